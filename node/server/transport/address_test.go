@@ -47,6 +47,43 @@ func TestAddressChanges(t *testing.T) {
 	}
 }
 
+// The timers of a memberlist outlive it. A peer that was suspected at the old
+// address stays a member at the new one.
+func TestSuspicionEndsWithTheAddress(t *testing.T) {
+	log, logs := observed()
+	a, b, network := delayedPair(t, 2*time.Millisecond, func(cfg *transport.Config) {
+		cfg.Bind, cfg.Advertise = "0.0.0.0:0", "127.0.0.1:0"
+		cfg.ReconnectInterval = time.Hour // the name still has the former address
+		if cfg.ID == "b" {
+			cfg.Log = log
+		}
+	})
+	awaitLine := func(line string) {
+		t.Helper()
+		tick := time.NewTicker(50 * time.Millisecond)
+		defer tick.Stop()
+		for late := time.After(patience); !hasLine(logs, line); {
+			select {
+			case <-tick.C:
+			case <-late:
+				t.Fatalf("b does not log %q", line)
+			}
+		}
+	}
+	cut(network, "east", "west")
+	awaitLine("Suspect a has failed")
+	to := netip.AddrPortFrom(netip.MustParseAddr("127.0.0.2"), netip.MustParseAddrPort(b.Addr()).Port())
+	if err := transport.Move(b.Transport, to); err != nil {
+		t.Fatal(err)
+	}
+	network.SetFaults(nil)
+	if err := b.Join(a.Addr()); err != nil {
+		t.Fatal(err)
+	}
+	awaitLine("Marking a as failed")
+	awaitAt(t, b, "a", a.Addr())
+}
+
 // Two nodes swap addresses, like containers that are reconnected to a network.
 // Their names are resolved again, and messages pass.
 func TestAddressesSwapped(t *testing.T) {

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -97,14 +98,17 @@ func (t *Transport) memberlistConfig(transport *memberlistTransport) *memberlist
 	c.GossipToTheDeadTime = 3 * t.cfg.ProbeInterval
 	// A dead node may return at another address at once.
 	c.DeadNodeReclaimTime = time.Nanosecond
-	d := delegate{t}
+	d := delegate{t, transport.ctx}
 	c.Delegate, c.Events, c.Alive = d, d, d
 	return c
 }
 
 // A delegate gets calls under memberlist's locks: never block or call
 // memberlist here.
-type delegate struct{ owner *Transport }
+type delegate struct {
+	owner *Transport
+	ctx   context.Context // ends with the memberlist
+}
 
 func (d delegate) NodeMeta(int) []byte             { return d.owner.meta }
 func (d delegate) NotifyMsg([]byte)                {}
@@ -119,12 +123,22 @@ func (d delegate) NotifyAlive(n *memberlist.Node) error {
 	return err
 }
 
-func (d delegate) NotifyJoin(n *memberlist.Node) { d.owner.memberAlive(n) }
+func (d delegate) NotifyJoin(n *memberlist.Node) { d.notify(func() { d.owner.memberAlive(n) }) }
 
-func (d delegate) NotifyUpdate(n *memberlist.Node) { d.owner.memberAlive(n) }
+func (d delegate) NotifyUpdate(n *memberlist.Node) { d.NotifyJoin(n) }
 
 func (d delegate) NotifyLeave(n *memberlist.Node) {
-	d.owner.memberDead(store.NodeID(n.Name))
+	d.notify(func() { d.owner.memberDead(store.NodeID(n.Name)) })
+}
+
+// notify calls f under Transport.mu, unless the memberlist was shut down. Its
+// suspicion timers still fire then, and its successor would never correct them.
+func (d delegate) notify(f func()) {
+	d.owner.mu.Lock()
+	defer d.owner.mu.Unlock()
+	if d.ctx.Err() == nil {
+		f()
+	}
 }
 
 func (t *Transport) memberAlive(n *memberlist.Node) {
@@ -132,8 +146,6 @@ func (t *Transport) memberAlive(n *memberlist.Node) {
 	if err != nil || m.ID == t.cfg.ID {
 		return
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
 	t.recordPeer(m)
 	if p := t.peers[m.ID]; p != nil {
 		if p.cancel != nil && p.member.Addr != m.Addr {
@@ -158,8 +170,6 @@ var errTooManyPeers = errors.New("too many peers")
 // memberDead keeps a working stream. Unless the peer left, rejoin keeps trying
 // its address: after a partition, memberlist alone never reconnects.
 func (t *Transport) memberDead(id store.NodeID) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
 	if p := t.peers[id]; p != nil {
 		p.alive = false
 		p.nudge()

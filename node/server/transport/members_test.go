@@ -11,7 +11,7 @@ import (
 // memberlist carries no payload. It may silently drop, reorder or keep
 // messages.
 func TestMemberlistCarriesNothing(t *testing.T) {
-	d := delegate{&Transport{}}
+	d := delegate{owner: &Transport{}}
 	if got := d.GetBroadcasts(0, 1400); len(got) != 0 {
 		t.Errorf("%d messages are in gossip, want none", len(got))
 	}
