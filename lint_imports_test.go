@@ -64,15 +64,16 @@ var mayImport = map[string]importRule{
 	"gossip/wire": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/progress", "gossip/membership", "gossip/lease", "gossip/bootcheck", "gossip/repair"}},
 
 	"node":    {pure: true, internal: []string{"clock", "store", "gossip", "gossip/membership", "gossip/lease", "gossip/bootcheck"}},
-	"node/kv": {pure: true, internal: []string{"clock", "store", "node"}},
+	"node/kv": {pure: true, internal: []string{"clock", "store", "node", "node/profile"}},
 
+	"node/profile":  {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "node"}},
 	"node/bookmark": {pure: true, internal: []string{"clock", "store"}},
 
 	// The HTTP front ends know neither gossip nor the server.
-	"node/server/api":         {internal: []string{"clock", "store", "node", "node/kv", "node/bookmark"}, external: []string{xsync}},
-	"node/server/api/apitest": {internal: []string{"clock", "store", "store/memstore", "node", "node/kv", "node/bookmark", "node/server/api"}},
+	"node/server/api":         {internal: []string{"clock", "store", "node", "node/profile", "node/kv", "node/bookmark"}, external: []string{xsync}},
+	"node/server/api/apitest": {internal: []string{"clock", "store", "store/memstore", "node", "node/profile", "node/kv", "node/bookmark", "node/server/api"}},
 	"node/server/backup":      {internal: []string{"clock", "store", "node", "node/kv", "node/server/api"}},
-	"node/server/rest":        {internal: []string{"clock", "store", "node", "node/kv", "node/server/api"}},
+	"node/server/rest":        {internal: []string{"clock", "store", "node", "node/profile", "node/kv", "node/server/api"}},
 	"node/server/binding":     {internal: []string{"clock", "store", "node", "node/kv", "node/server/api"}},
 	"node/server/admin":       {internal: []string{"clock", "store", "node", "node/server/backup"}, external: []string{prometheus}},
 
@@ -85,7 +86,7 @@ var mayImport = map[string]importRule{
 		external: []string{memberlist, msgpack, sockaddr, xsync, zap},
 	},
 	"node/server": {
-		internal: []string{"clock", "store", "store/pebblestore", "gossip", "gossip/bootcheck", "gossip/wire", "node", "node/kv", "node/bookmark", "node/record",
+		internal: []string{"clock", "store", "store/pebblestore", "gossip", "gossip/bootcheck", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "node/record",
 			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/server/transport", "node/wan"},
 		external: []string{lru, pebble, prometheus, zap},
 	},
@@ -126,7 +127,7 @@ var mayImport = map[string]importRule{
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {
-		internal: []string{"cmd/hearsay/live", "cmd/hearsay/load", "clock", "store", "gossip", "node", "node/chaos", "node/kv", "node/record", "node/server/admin", "node/server/backup", "node/server", "node/server/transport", "node/wan", "sim", "sim/engine", "sim/invariant", "sim/explain", "sim/explore", "sim/consistency", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace"},
+		internal: []string{"cmd/hearsay/live", "cmd/hearsay/load", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/kv", "node/record", "node/server/admin", "node/server/backup", "node/server", "node/server/transport", "node/wan", "sim", "sim/engine", "sim/invariant", "sim/explain", "sim/explore", "sim/consistency", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace"},
 		external: []string{cobra, pflag, zap},
 	},
 	"cmd/hearsay/clients": {}, // tests alone

@@ -30,10 +30,14 @@ type keyConflicts struct {
 // the loser, and it was not reported before.
 func (l *conflicts) record(loser, winner *store.Entry) (UpdateLost, bool) {
 	saw, sure := winner.Saw(loser.Version)
-	p := versionPair{loser.Version, winner.Version}
-	if _, old := l.pairs[p]; saw || old {
+	if _, old := l.pairs[versionPair{loser.Version, winner.Version}]; saw || old {
 		return UpdateLost{}, false
 	}
+	return l.add(loser, winner, sure), true
+}
+
+// add lists a lost update that is not listed yet.
+func (l *conflicts) add(loser, winner *store.Entry, sure bool) UpdateLost {
 	if len(l.list) == MaxLostUpdates {
 		l.drop(l.list[0])
 		l.list = l.list[1:]
@@ -41,10 +45,10 @@ func (l *conflicts) record(loser, winner *store.Entry) (UpdateLost, bool) {
 	e := UpdateLost{Key: loser.Key, Loser: loser.Version, Winner: winner.Version, Uncertain: !sure,
 		LoserExcerpt: ExcerptOf(loser), WinnerExcerpt: ExcerptOf(winner)}
 	l.list = append(l.list, e)
-	l.pairs[p] = struct{}{}
+	l.pairs[versionPair{e.Loser, e.Winner}] = struct{}{}
 	k := l.contexts[e.Key]
 	l.contexts[e.Key] = keyConflicts{k.context.WithEntry(loser), k.pairs + 1}
-	return e, true
+	return e
 }
 
 func (l *conflicts) drop(e UpdateLost) {

@@ -22,6 +22,8 @@ import (
 var (
 	// ErrWrite refuses a write that no replica could hold.
 	ErrWrite = errors.New("node: bad write")
+	// ErrTooSoon refuses a write because of its MinInterval.
+	ErrTooSoon = errors.New("node: the key was written a moment ago")
 	// ErrNotReady refuses a write because of the node's State. The error that wraps it has the reason.
 	ErrNotReady = errors.New("node: not ready")
 	// ErrNeedsSnapshot is wrapped beside ErrNotReady while the node catches up by snapshot: what it

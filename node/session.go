@@ -110,7 +110,9 @@ func (w *ReadTracker) Get(key store.Key) (*store.Entry, error) {
 func (w *ReadTracker) Scan(start, end store.Key, limit int) ([]*store.Entry, error) {
 	entries, err := w.Snapshot.Scan(start, end, limit)
 	for _, e := range entries {
-		w.Bookmark = w.Bookmark.WithEntry(e)
+		if e.Seq > 0 { // else it stands for a key that a profile hides
+			w.Bookmark = w.Bookmark.WithEntry(e)
+		}
 	}
 	return entries, err
 }

@@ -28,6 +28,11 @@ type Write struct {
 	Ack      Ack // how far the write has to be before the reply
 	// AckTimeout bounds the wait for AckAll, 0 for Config.PropagationBound.
 	AckTimeout time.Duration
+	// MinInterval refuses the write with ErrTooSoon if the key's version is younger, 0 for never.
+	MinInterval time.Duration
+	// Hidden is a version that a profile hid from the client, zero for none. If the write replaces it,
+	// the node reports a lost update.
+	Hidden store.Version
 }
 
 // A Ticket names a request until its Reply, perhaps many steps later. The caller chooses it, and
@@ -78,8 +83,23 @@ func (n *Node) checkWrite(now clock.Reading, w Write) error {
 	if err := n.Ready(now); err != nil {
 		return err
 	}
+	if n.isTooSoon(now, w) {
+		return ErrTooSoon
+	}
 	return checkAhead(now, w.Bookmark, n.cfg.MaxSkew)
 }
+
+// isTooSoon belongs to the step, because concurrent writes would all pass a check of the read view.
+func (n *Node) isTooSoon(now clock.Reading, w Write) bool {
+	if w.MinInterval == 0 || n.err != nil {
+		return false
+	}
+	var old *store.Entry
+	old, n.err = n.current(w.Key)
+	return old != nil && !w.retries(old) && -now.Ahead(old.Version.Timestamp) < w.MinInterval
+}
+
+func (w Write) retries(old *store.Entry) bool { return w.Request != "" && w.Request == old.Request }
 
 func (n *Node) write(now clock.Reading, t Ticket, w Write) error {
 	if w.Manifest != nil {
@@ -95,7 +115,7 @@ func (n *Node) accept(now clock.Reading, t Ticket, w Write) error {
 	if err != nil {
 		return err
 	}
-	if old != nil && w.Request != "" && w.Request == old.Request {
+	if old != nil && w.retries(old) {
 		if w.Manifest != nil {
 			n.large.drops = append(n.large.drops, w.Manifest.Upload)
 		}
@@ -109,6 +129,9 @@ func (n *Node) accept(now clock.Reading, t Ticket, w Write) error {
 	}
 	n.scheduleReply(Reply{Ticket: t, Version: e.Version, Seq: e.Seq}, w)
 	n.observe(WriteAccepted{Ticket: t, Key: w.Key, Version: e.Version, Delete: w.Delete})
+	if old != nil && old.Version == w.Hidden {
+		n.observe(n.conflicts.add(old, e, true))
+	}
 	return nil
 }
 

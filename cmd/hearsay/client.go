@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"net/url"
 	"os"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -33,6 +35,8 @@ type client struct {
 	bookmark bookmarkFile
 	timeout  time.Duration
 	stderr   func() io.Writer // receives warnings
+
+	notedHidden atomic.Bool
 }
 
 func addClient(cmd *cobra.Command) *client {
@@ -70,7 +74,8 @@ func (e apiError) Error() string {
 
 type request struct {
 	method      string
-	path        []string // segments below …/namespaces, unescaped
+	root        string   // below …/storage/kv, empty for namespaces
+	path        []string // segments below root, unescaped
 	query       url.Values
 	body        []byte
 	contentType string
@@ -100,7 +105,7 @@ func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
 	if c.timeout <= 0 {
 		return nil, usageError("--timeout is %v, want more than 0", c.timeout)
 	}
-	u := c.api.url + "/client/v4/accounts/local/storage/kv/namespaces"
+	u := c.api.url + "/client/v4/accounts/local/storage/kv/" + cmp.Or(r.root, "namespaces")
 	for _, s := range r.path {
 		u += "/" + url.PathEscape(s)
 	}
@@ -134,6 +139,10 @@ func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
 	if r.method != http.MethodGet && resp.Header.Get("Hearsay-Consistency") == "local" {
 		fmt.Fprintf(c.stderr(), "warning: the write is so far only on %s, because its region did not confirm it in time; see %s\n",
 			resp.Header.Get("Hearsay-Node"), hints("'hearsay cluster status'"))
+	}
+	if resp.Header.Get("Hearsay-Hidden") != "" && !c.notedHidden.Swap(true) {
+		fmt.Fprintf(c.stderr(), "note: the profile %s hides a newer write; see %s\n",
+			resp.Header.Get("Hearsay-Profile"), hints("'hearsay kv namespace profile --help'"))
 	}
 	return resp, nil
 }

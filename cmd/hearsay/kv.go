@@ -122,9 +122,9 @@ func (c *client) namespaceByTitle(ctx context.Context, title string) (namespace,
 func newNamespace(c *client) *cobra.Command {
 	return group(&cobra.Command{
 		Use:     "namespace",
-		Short:   "Create, list, rename and delete namespaces",
+		Short:   "Create, list, rename and delete namespaces, and set their profiles",
 		Example: "  hearsay kv namespace create notes\n  hearsay kv namespace list",
-	}, newNamespaceCreate(c), newNamespaceList(c), newNamespaceRename(c), newNamespaceDelete(c))
+	}, newNamespaceCreate(c), newNamespaceList(c), newNamespaceRename(c), newNamespaceDelete(c), newNamespaceProfile(c))
 }
 
 func newNamespaceCreate(c *client) *cobra.Command {

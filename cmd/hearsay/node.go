@@ -158,6 +158,7 @@ func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(
 	cmd.Flags().DurationVar(&cfg.Node.PropagationBound, "propagation-bound", time.Minute, "longest time for a write to reach all nodes; nodes report when it is exceeded")
 	cmd.Flags().StringSliceVar(&cfg.AllowHosts, "allow-host", nil, "host name that clients may use, such as kv.example.com; may be repeated. IP addresses, names without a dot, .local and .internal are always allowed")
 	cmd.Flags().BoolVar(&cfg.Insecure, "insecure", false, "allow other machines to reach the ports, without encryption or access control")
+	addProfileFlags(cmd, &cfg.Profile)
 	sync := addChoice(cmd, "sync", "", "when to sync writes to disk: always (before the acknowledgement) or interval. With interval, a crash may lose writes acknowledged local", "always", "interval")
 	interval := cmd.Flags().Duration("sync-interval", 100*time.Millisecond, "longest delay of a sync, with --sync=interval")
 	format := addChoice(cmd, "log-format", "", "format of the log on standard error", "console", "json")

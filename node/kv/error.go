@@ -11,6 +11,7 @@ const (
 	CodeTitleMissing      = 10019
 	CodeNoKeys            = 10029
 	CodeInvalidTTL        = 10034
+	CodeQuota             = 10048
 )
 
 // An Error rejects a request in the words of Workers KV. Nothing was changed.

@@ -9,6 +9,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/node"
+	"hearsay/node/profile"
 	"hearsay/store"
 )
 
@@ -40,6 +41,7 @@ type View struct {
 	Release func()
 
 	tracker *node.ReadTracker
+	reader  *profile.Reader // nil shows what the replica holds
 }
 
 // Watch makes v track the reads of a client whose bookmark is seen.
@@ -47,8 +49,17 @@ func (v *View) Watch(seen store.Bookmark) {
 	v.ReadView, v.tracker = v.ReadView.TrackReads(seen)
 }
 
+// Through makes all further reads go through r. Call it after Watch, and read only r's namespace.
+func (v *View) Through(r *profile.Reader) { v.reader, v.tracker.Snapshot = r, r }
+
 // Seen returns what the client of Watch has seen, except what every member has.
-func (v *View) Seen() store.Bookmark { return v.ReadView.ShortenBookmark(v.tracker.Bookmark) }
+func (v *View) Seen() store.Bookmark {
+	seen := v.ReadView.ShortenBookmark(v.tracker.Bookmark)
+	if v.reader != nil {
+		seen.Stable = clock.Later(seen.Stable, v.reader.Stable())
+	}
+	return seen
+}
 
 // Close must be called once.
 func (v *View) Close() {
@@ -75,13 +86,17 @@ func (v *View) Version(ns, key string) (store.Version, error) {
 	return e.Version, nil
 }
 
-// GetCached is Get with a cache TTL as the client wrote it. It checks the TTL and ignores it.
+// GetCached is Get with a cache TTL as the client wrote it. Only profile.WorkersKV uses the TTL.
 func (v *View) GetCached(ns, key, cacheTTL string) (*store.Entry, error) {
 	if err := checkKey(key); err != nil {
 		return nil, err
 	}
-	if err := checkCacheTTL(cacheTTL); err != nil {
+	ttl, err := parseCacheTTL(cacheTTL)
+	if err != nil {
 		return nil, err
+	}
+	if v.reader != nil {
+		v.reader.CacheTTL = ttl
 	}
 	return v.Get(ns, key)
 }

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"hearsay/node"
+	"hearsay/node/profile"
 	"hearsay/store"
 )
 
@@ -189,13 +190,18 @@ func (v *View) RenameNamespace(id, title string) (Namespace, []node.Write, error
 	return n, []node.Write{{Key: renamedKey(title)}, n.write()}, nil
 }
 
-// DeleteNamespace returns the write that deletes the namespace, or an *Error. The keys become
+// DeleteNamespace returns the writes that delete the namespace, or an *Error. The keys become
 // unreachable, but stay on disk.
 func (v *View) DeleteNamespace(id string) ([]node.Write, error) {
 	if err := v.CheckNamespace(id); err != nil {
 		return nil, err
 	}
-	return []node.Write{{Key: namespaceKey(id), Delete: true}}, nil
+	ws, unset := []node.Write{{Key: namespaceKey(id), Delete: true}}, profile.Unset(id)
+	setting, err := v.entry(unset.Key)
+	if setting != nil {
+		ws = append(ws, unset)
+	}
+	return ws, err
 }
 
 // checkTitle also rejects the title of a namespace other than self.

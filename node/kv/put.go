@@ -3,10 +3,12 @@ package kv
 import (
 	"bytes"
 	"encoding/json"
+	"math"
 	"time"
 	"unicode/utf8"
 
 	"hearsay/node"
+	"hearsay/node/profile"
 	"hearsay/store"
 )
 
@@ -101,14 +103,15 @@ func checkMetadata(text []byte) ([]byte, error) {
 	return line.Bytes(), nil
 }
 
-func checkCacheTTL(text string) error {
+func parseCacheTTL(text string) (time.Duration, error) {
 	if text == "" {
-		return nil
+		return profile.DefaultCacheTTL, nil
 	}
-	if n, ok := leadingInt(text); !ok || n < MinCacheTTL {
-		return refuse(400, CodeInvalid, "Invalid cache_ttl of %s. Cache TTL must be at least %d.", text, MinCacheTTL)
+	n, ok := leadingInt(text)
+	if !ok || n < MinCacheTTL {
+		return 0, refuse(400, CodeInvalid, "Invalid cache_ttl of %s. Cache TTL must be at least %d.", text, MinCacheTTL)
 	}
-	return nil
+	return time.Duration(min(n, math.MaxInt32)) * time.Second, nil
 }
 
 // maxDigits rules out overflow, and keeps numbers exact in JavaScript.

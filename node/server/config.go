@@ -11,6 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"hearsay/node"
+	"hearsay/node/profile"
 	"hearsay/node/server/transport"
 	"hearsay/store/pebblestore"
 )
@@ -43,6 +44,11 @@ type Config struct {
 	// CreateNamespaces creates a binding's namespace on first use, for
 	// development.
 	CreateNamespaces bool
+	// Profile makes reads on the client port staler than they need to be, for tests.
+	Profile profile.Config
+	// StaleRead gets the keys that a profile shows older than the node holds them;
+	// see api.Options. It may be nil.
+	StaleRead func(profile.StaleRead)
 
 	// DiskReserve is the free space, in bytes, below which the node accepts no
 	// data. 0 disables the check.

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -36,6 +37,9 @@ type loop struct {
 	drop      func([]store.Upload)
 	diskFull  func(now clock.Reading) bool
 	afterStep func(inputs int, took time.Duration)
+	// beforePublish and beforeEnd run while the last read view is still open.
+	beforePublish func(*node.ReadView) error
+	beforeEnd     func()
 
 	inbox *inbox
 	stop  chan struct{} // ends the loop
@@ -81,6 +85,9 @@ func newLoop(n replica, c Clock, f *readViews, clients, peers limit) *loop {
 		stop:      make(chan struct{}),
 		done:      make(chan struct{}),
 		pending:   make(map[node.Ticket]replySlot),
+
+		beforePublish: func(*node.ReadView) error { return nil },
+		beforeEnd:     func() {},
 	}
 }
 
@@ -134,6 +141,9 @@ func (l *loop) step() error {
 	}
 	// Readers first: a client that learns of a write must find it here.
 	if out.ReadView != nil {
+		if err := l.beforePublish(out.ReadView); err != nil {
+			return errors.Join(fmt.Errorf("publish: %w", err), out.ReadView.Entries.Close())
+		}
 		l.readViews.publish(out.ReadView)
 	}
 	if len(out.Messages) > 0 {
@@ -190,6 +200,7 @@ func (l *loop) answer(c *call, err error) {
 
 // end answers all pending calls with err, because their outcome is unknown.
 func (l *loop) end(err error) {
+	l.beforeEnd()
 	l.readViews.close()
 	l.inbox.closeQueue(&l.inbox.clients, err)
 	l.inbox.closeQueue(&l.inbox.peers, err)

@@ -55,7 +55,7 @@ func (s *Server) ClientHandler() http.Handler {
 	}
 	opt := api.Options{
 		BodyBudget: api.NewMemoryBudget(api.DefaultBodyBytes, api.DefaultBodyWait), Uploads: s.uploads,
-		Report: report, CreateNamespaces: s.cfg.CreateNamespaces,
+		Report: report, CreateNamespaces: s.cfg.CreateNamespaces, StaleRead: s.cfg.StaleRead,
 	}
 	return rejectOtherSites(api.ClientPort(
 		s.cfg.requireAllowedHost(rest.New(s, opt), rejectClient),

@@ -23,6 +23,7 @@ import (
 	"hearsay/node"
 	"hearsay/node/bookmark"
 	"hearsay/node/kv"
+	"hearsay/node/profile"
 	"hearsay/node/record"
 	"hearsay/node/server/admin"
 	"hearsay/node/server/api"
@@ -39,6 +40,7 @@ type Server struct {
 	store       *pebblestore.Store
 	recorder    *record.Recorder // nil for none
 	readViews   *readViews
+	profiles    *api.Profiles
 	loop        *loop
 	diskSpace   *diskSpace
 	largeValues *largeValues
@@ -200,11 +202,15 @@ func (s *Server) startNode() error {
 	seed := rand.Uint64()
 	cfg.Rand = record.NewRand(seed)
 	events := newEventLog(s.log)
+	table := profile.NewTable(s.cfg.Profile, cfg, s.store)
+	s.profiles = api.NewProfiles(table)
 	cfg.Observe = func(e node.Event) {
+		table.Observe(e)
 		s.counts.add(e)
 		events.write(e)
 	}
 	cfg.Arrived = func(a node.Arrival) {
+		table.Arrived(a)
 		s.arrivals.Add(a.Key, a)
 		if s.cfg.Arrived != nil {
 			s.cfg.Arrived(a)
@@ -234,6 +240,7 @@ func (s *Server) startNode() error {
 		steps = s.recorder
 	}
 	s.loop = newLoop(steps, s.cfg.Clock, s.readViews, clientLimit, peerLimit)
+	s.loop.beforePublish, s.loop.beforeEnd = s.profiles.Advance, s.profiles.Close
 	s.loop.drop = s.largeValues.drop
 	s.loop.diskFull = s.diskSpace.check
 	s.loop.afterStep = func(inputs int, took time.Duration) {
@@ -286,6 +293,9 @@ func (s *Server) View() *kv.View {
 
 // Staging implements api.Backend.
 func (s *Server) Staging() api.Staging { return s.largeValues }
+
+// Profiles implements api.Backend.
+func (s *Server) Profiles() *api.Profiles { return s.profiles }
 
 // ViewChanged implements api.Backend.
 func (s *Server) ViewChanged() <-chan struct{} { return s.readViews.viewChanged() }

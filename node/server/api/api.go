@@ -11,6 +11,7 @@ import (
 	"hearsay/node"
 	"hearsay/node/bookmark"
 	"hearsay/node/kv"
+	"hearsay/node/profile"
 	"hearsay/store"
 )
 
@@ -36,6 +37,7 @@ type Backend interface {
 	// BookmarkKey signs the cluster's bookmarks.
 	BookmarkKey() bookmark.Key
 	Staging() Staging
+	Profiles() *Profiles
 }
 
 // Identity names a node.
@@ -53,11 +55,12 @@ const (
 	headerVersion = "Hearsay-Version"
 )
 
-// Identify adds the node's name and region to the answers of h.
-func Identify(id Identity, h http.Handler) http.Handler {
+// Identify adds the node's name and region and the cluster's profile to the answers of h.
+func Identify(b Backend, h http.Handler) http.Handler {
+	region, name := []string{b.Identity().Region}, []string{b.Identity().Name}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set(headerRegion, id.Region)
-		w.Header().Set(headerNode, id.Name)
+		w.Header()[headerRegion], w.Header()[headerNode] = region, name
+		b.Profiles().SetHeader(w.Header(), profile.Cluster)
 		h.ServeHTTP(w, r)
 	})
 }

@@ -11,6 +11,7 @@ import (
 
 	"hearsay/node"
 	"hearsay/node/kv"
+	"hearsay/node/profile"
 )
 
 // An Envelope is any answer of the REST API except a value.
@@ -52,7 +53,7 @@ func PrepareError(w http.ResponseWriter, r *http.Request, report func(*http.Requ
 	// If this fails, the client reads no answer anyway.
 	_, _ = discardRest(r.Body)
 	e := toKVError(err)
-	if e.Status == http.StatusServiceUnavailable {
+	if e.Status == http.StatusServiceUnavailable || errors.Is(err, node.ErrTooSoon) {
 		w.Header().Set("Retry-After", "1")
 	}
 	if e.Status == http.StatusInternalServerError && report != nil {
@@ -66,6 +67,10 @@ func toKVError(err error) *kv.Error {
 	switch {
 	case errors.As(err, &e):
 		return e
+	case errors.Is(err, node.ErrTooSoon):
+		return &kv.Error{Status: 429, Code: kv.CodeInvalid, Reason: http.StatusText(429)}
+	case errors.Is(err, profile.ErrQuota):
+		return &kv.Error{Status: 429, Code: kv.CodeQuota, Reason: "your account has reached the free usage limit for this operation for today"}
 	case errors.Is(err, ErrOverloaded):
 		return unavailable("The node is overloaded. Please try again.")
 	case errors.Is(err, node.ErrBookmarkAhead):

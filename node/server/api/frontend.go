@@ -6,6 +6,7 @@ import (
 
 	"hearsay/node"
 	"hearsay/node/kv"
+	"hearsay/node/profile"
 	"hearsay/store"
 )
 
@@ -21,6 +22,9 @@ type Options struct {
 	// CreateNamespaces creates a namespace on the first use of its title by a binding, instead
 	// of a 404.
 	CreateNamespaces bool
+	// StaleRead is called for each key in the header Hearsay-Hidden, before the answer, from any
+	// goroutine. It may be nil.
+	StaleRead func(profile.StaleRead)
 }
 
 // A Frontend has what the protocols of Workers KV share.
@@ -44,12 +48,16 @@ func NewFrontend(b Backend, opt Options) *Frontend {
 // A Namespace returns the id of the namespace that a request names, if it is live.
 type Namespace func(*kv.View) (id string, err error)
 
-// Find is Read with the id of the namespace.
+// Find is Read with the id of the namespace, and under its profile.
 func Find[T any](f *Frontend, w http.ResponseWriter, r *http.Request, ns Namespace, find func(v *kv.View, id string) (T, error)) (T, error) {
 	return Read(w, r, f.Backend, func(v *kv.View) (found T, err error) {
 		id, err := ns(v)
 		if err != nil {
 			return found, err
+		}
+		if reader := f.Backend.Profiles().reader(r, v, id); reader != nil {
+			v.Through(reader)
+			defer f.describeReads(w.Header(), v, reader)
 		}
 		return find(v, id)
 	})
@@ -129,6 +137,9 @@ func (f *Frontend) Write(w http.ResponseWriter, r *http.Request, plan func(*kv.V
 	if err != nil {
 		return err
 	}
+	for i := range ws {
+		ws[i].MinInterval = f.Backend.Profiles().Of(ws[i].Key.Namespace).WriteInterval()
+	}
 	replies, err := f.Backend.Write(r.Context(), ws)
 	if err != nil {
 		return err
@@ -155,9 +166,17 @@ func (f *Frontend) Plan(r *http.Request, plan func(*kv.View) ([]node.Write, erro
 		return nil, bookmark, err
 	}
 	defer v.Close()
-	ws, err = plan(v)
+	if ws, err = plan(v); err != nil {
+		return nil, bookmark, err
+	}
 	for i := range ws {
 		ws[i].Bookmark, ws[i].Request, ws[i].Ack, ws[i].AckTimeout = bookmark, id, ack, wait
 	}
-	return ws, bookmark, err
+	if err := f.Backend.Profiles().admit(v, ws); err != nil {
+		for _, w := range ws {
+			f.Uploads.Discard(w.Manifest)
+		}
+		return nil, bookmark, err
+	}
+	return ws, bookmark, nil
 }

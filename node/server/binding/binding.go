@@ -19,7 +19,7 @@ import (
 
 // New returns the binding protocol of b.
 func New(b api.Backend, opt api.Options) http.Handler {
-	return api.Identify(b.Identity(), &handler{api.NewFrontend(b, opt)})
+	return api.Identify(b, &handler{api.NewFrontend(b, opt)})
 }
 
 type handler struct{ *api.Frontend }
@@ -60,7 +60,11 @@ func (h *handler) serve(w http.ResponseWriter, r *http.Request, ref string) erro
 	if err != nil {
 		return err
 	}
-	ns := func(v *kv.View) (id string, err error) { return h.resolve(r, v, ref) }
+	ns := func(v *kv.View) (id string, err error) {
+		id, err = h.resolve(r, v, ref)
+		h.Backend.Profiles().SetHeader(w.Header(), id)
+		return id, err
+	}
 	if r.Method == http.MethodPost && path == "bulk/get" {
 		return h.bulkGet(w, r, ns)
 	}

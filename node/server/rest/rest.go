@@ -14,7 +14,7 @@ import (
 
 // New returns the REST API of b.
 func New(b api.Backend, opt api.Options) http.Handler {
-	return api.Identify(b.Identity(), &handler{api.NewFrontend(b, opt)})
+	return api.Identify(b, &handler{api.NewFrontend(b, opt)})
 }
 
 type handler struct{ *api.Frontend }
@@ -37,7 +37,10 @@ type endpoint struct {
 	serve func(*handler, http.ResponseWriter, *http.Request, route) error
 }
 
-const namespaces = "/accounts/{account}/storage/kv/namespaces"
+const (
+	namespaces     = "/accounts/{account}/storage/kv/namespaces"
+	clusterProfile = "/accounts/{account}/storage/kv/profile"
+)
 
 // endpoints has them by path below /client/v4 and by method.
 var endpoints = map[string]map[string]endpoint{
@@ -75,6 +78,8 @@ var endpoints = map[string]map[string]endpoint{
 	namespaces + "/{id}/bulk/get": {
 		"POST": {"bulk get keys", (*handler).bulkGet},
 	},
+	namespaces + "/{id}/profile": profileEndpoints,
+	clusterProfile:               profileEndpoints,
 }
 
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -83,6 +88,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.fail(w, r, "", err)
 		return
 	}
+	h.Backend.Profiles().SetHeader(w.Header(), rt.namespace)
 	methods := endpoints[rt.pattern]
 	if methods == nil {
 		h.fail(w, r, "", &kv.Error{Status: 404, Code: codeNoRoute, Reason: "No route for that URI"})
@@ -112,6 +118,9 @@ func parseRoute(path string) (route, error) {
 		return route{pattern: strings.TrimPrefix(path, "/client/v4")}, nil
 	}
 	account, below, _ := strings.Cut(below, "/")
+	if below == "storage/kv/profile" {
+		return route{pattern: clusterProfile}, nil
+	}
 	below, ok = strings.CutPrefix(below, "storage/kv/namespaces")
 	switch {
 	case !ok:

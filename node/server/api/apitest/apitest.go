@@ -13,6 +13,7 @@ import (
 	"hearsay/node"
 	"hearsay/node/bookmark"
 	"hearsay/node/kv"
+	"hearsay/node/profile"
 	"hearsay/node/server/api"
 	"hearsay/store"
 	"hearsay/store/memstore"
@@ -28,6 +29,7 @@ type Backend struct {
 	mu             sync.Mutex
 	node           *node.Node
 	disk           *memstore.Store
+	profiles       *api.Profiles
 	lastUpload     uint64
 	readView       *node.ReadView
 	viewChanged    chan struct{} // closed with each read view
@@ -41,15 +43,23 @@ type Backend struct {
 // New returns a Backend for t, which fails if views are open at its end.
 func New(t testing.TB) *Backend {
 	t.Helper()
+	return NewWithProfile(t, profile.Config{})
+}
+
+// NewWithProfile is New for a node with these profiles.
+func NewWithProfile(t testing.TB, profiles profile.Config) *Backend {
+	t.Helper()
 	cfg := node.DefaultConfig()
 	cfg.ID, cfg.Region, cfg.Bootstrap = "n1", "fra", true
 	cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
 	disk := memstore.New()
+	table := profile.NewTable(profiles, cfg, disk)
+	cfg.Observe = table.Observe
 	n, err := node.New(cfg, disk)
 	if err != nil {
 		t.Fatalf("new node: %v", err)
 	}
-	b := &Backend{t: t, node: n, disk: disk, viewChanged: make(chan struct{}), now: clock.Reading{Wall: Epoch * int64(time.Second)}}
+	b := &Backend{t: t, node: n, disk: disk, profiles: api.NewProfiles(table), viewChanged: make(chan struct{}), now: clock.Reading{Wall: Epoch * int64(time.Second)}}
 	b.step()
 	t.Cleanup(func() {
 		b.mu.Lock()
@@ -141,6 +151,9 @@ func (a Recorder) Write(p []byte) (int, error) {
 	return a.ResponseRecorder.Write(p)
 }
 
+// Profiles implements api.Backend.
+func (b *Backend) Profiles() *api.Profiles { return b.profiles }
+
 // ViewChanged implements api.Backend.
 func (b *Backend) ViewChanged() <-chan struct{} {
 	b.mu.Lock()
@@ -227,6 +240,9 @@ func (b *Backend) step(inputs ...node.Input) []node.Reply {
 		b.t.Errorf("step: %v", err)
 	}
 	if out.ReadView != nil {
+		if err := b.profiles.Advance(out.ReadView); err != nil {
+			b.t.Errorf("advance profiles: %v", err)
+		}
 		close(b.viewChanged)
 		b.viewChanged = make(chan struct{})
 		b.readView = out.ReadView

@@ -1,0 +1,82 @@
+package profile
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"hearsay/clock"
+)
+
+// ErrQuota refuses an operation beyond its Quota.
+var ErrQuota = errors.New("profile: the daily quota is used up")
+
+// A Quota bounds the operations of one node under WorkersKV, from 00:00 UTC to the next. A limit of 0
+// is none. *Quota is a command-line flag.
+type Quota [4]uint64
+
+// The indexes of a Quota.
+const (
+	Reads = iota
+	Writes
+	Deletes
+	Lists
+)
+
+func quotaNames() []string { return []string{"reads", "writes", "deletes", "lists"} }
+
+func (q *Quota) String() string {
+	var parts []string
+	for kind, limit := range q {
+		if limit > 0 {
+			parts = append(parts, fmt.Sprintf("%s=%d", quotaNames()[kind], limit))
+		}
+	}
+	return strings.Join(parts, ",")
+}
+
+// Set implements pflag.Value. It takes "free" for the service's free plan, or limits such as
+// "reads=100,writes=10".
+func (q *Quota) Set(text string) error {
+	if text == "free" {
+		*q = Quota{Reads: 100_000, Writes: 1000, Deletes: 1000, Lists: 1000}
+		return nil
+	}
+	for part := range strings.SplitSeq(text, ",") {
+		name, number, _ := strings.Cut(part, "=")
+		kind := slices.Index(quotaNames(), name)
+		limit, err := strconv.ParseUint(number, 10, 64)
+		if kind < 0 || err != nil || limit == 0 {
+			return errors.New("want free, or limits above 0 such as reads=100,writes=10,deletes=10,lists=10")
+		}
+		q[kind] = limit
+	}
+	return nil
+}
+
+// Type implements pflag.Value.
+func (*Quota) Type() string { return "limits" }
+
+// usage counts the operations of one day.
+type usage struct {
+	day  int64 // since the Unix epoch
+	used Quota
+}
+
+// charge counts all of cost, or nothing if it returns ErrQuota.
+func (u *usage) charge(now clock.Reading, limits, cost Quota) error {
+	if day := now.Wall / int64(24*time.Hour); day > u.day {
+		*u = usage{day: day}
+	}
+	used := u.used
+	for kind, limit := range limits {
+		if used[kind] += cost[kind]; limit > 0 && used[kind] > limit {
+			return ErrQuota
+		}
+	}
+	u.used = used
+	return nil
+}

@@ -1,0 +1,241 @@
+package profile
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"time"
+
+	"hearsay/clock"
+	"hearsay/gossip"
+	"hearsay/node"
+	"hearsay/store"
+)
+
+const (
+	// pageSize bounds the entries or log rows of one call to the store.
+	pageSize = 256
+	// maxListLag is how far lists of Workers KV may be behind.
+	maxListLag = time.Minute
+)
+
+// A Table has the entries that one node shows in place of those that it holds. It lasts for one life
+// of the node. Calls must not overlap, but Arrived and Observe may run beside reads and Admit.
+type Table struct {
+	node     node.Config
+	store    store.Store
+	view     *node.ReadView // the latest
+	settings *Settings
+
+	cached pins // by a read under WorkersKV
+	hidden pins // by a write of another region
+	usage  usage
+
+	// The node's steps since the latest view have brought these.
+	arrivals    []node.Arrival
+	newSettings bool
+}
+
+// NewTable returns an empty table for the node with the config n on st. The owner passes it the node's
+// arrivals, events and read views. Reads may begin after the first view.
+func NewTable(cfg Config, n node.Config, st store.Store) *Table {
+	return &Table{node: n, store: st, view: &node.ReadView{}, settings: &Settings{Config: cfg}, newSettings: true}
+}
+
+// Settings returns those of the latest view.
+func (t *Table) Settings() *Settings { return t.settings }
+
+// Arrived takes the calls of node.Config.Arrived.
+func (t *Table) Arrived(a node.Arrival) {
+	t.arrivals = append(t.arrivals, a)
+	t.newSettings = t.newSettings || a.Key.Namespace == systemProfiles
+}
+
+// Observe takes the calls of node.Config.Observe.
+func (t *Table) Observe(e node.Event) {
+	switch e := e.(type) {
+	case node.WriteAccepted:
+		t.newSettings = t.newSettings || e.Key.Namespace == systemProfiles
+	case gossip.EntryRepaired, gossip.SnapshotInstalled:
+		t.newSettings = true
+	}
+}
+
+// Advance takes each read view, before any other output of its step leaves the node. A view must stay
+// open until the next call has returned. An error is the store's, and ends the node.
+func (t *Table) Advance(view *node.ReadView) error {
+	before, arrivals := t.view, t.arrivals
+	t.view, t.arrivals = view, t.arrivals[:0]
+	if err := t.updateSettings(); err != nil {
+		return err
+	}
+	if !before.CaughtUp() || !view.CaughtUp() {
+		t.reset() // such a view may have values that were deleted long ago
+		return nil
+	}
+	t.cached.sweep(view.Clock)
+	t.hidden.sweep(view.Clock)
+	for _, a := range arrivals {
+		if err := t.hide(before, a); err != nil {
+			return err
+		}
+	}
+	return t.revealOwnWrites(before.Vector)
+}
+
+func (t *Table) reset() { t.cached, t.hidden = pins{}, pins{} }
+
+func (t *Table) updateSettings() error {
+	if !t.newSettings {
+		return nil
+	}
+	next, err := loadSettings(t.settings.Config, t.view)
+	if err != nil {
+		return err
+	}
+	changed := func(key store.Key, _ *pin) bool { return t.settings.Of(key.Namespace) != next.Of(key.Namespace) }
+	t.cached.removeIf(changed)
+	t.hidden.removeIf(changed)
+	t.settings, t.newSettings = next, false
+	return nil
+}
+
+// hide pins the entry that a has replaced, unless the key is hidden already.
+func (t *Table) hide(before *node.ReadView, a node.Arrival) error {
+	now, p := t.view.Clock, t.settings.Of(a.Key.Namespace)
+	if p == Fast || !t.isRemote(a.Version.Origin) || t.hidden.find(now, a.Key) != nil {
+		return nil
+	}
+	stale, known := before.Staleness(now)
+	if !known {
+		return nil
+	}
+	replaced, err := entry(before, a.Key)
+	if err != nil {
+		return err
+	}
+	bound := t.node.PropagationBound
+	if p == WorkersKV {
+		bound = min(bound, maxListLag)
+	}
+	// The pin also hides older writes that lost to a. The staleness says how old they may be.
+	ttl := min(now.Ahead(a.Version.Timestamp)+t.delay(a.Key, bound), bound-stale)
+	t.hidden.add(a.Key, t.newPin(now, before, replaced, ttl))
+	return nil
+}
+
+// delay draws from the second half of bound. Namespace ids and versions differ between two runs of a
+// test, so they do not count.
+func (t *Table) delay(key store.Key, bound time.Duration) time.Duration {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%d %q %q", t.settings.Seed, t.node.Region, key.Name))
+	return bound/2 + time.Duration(binary.BigEndian.Uint64(sum[:])%uint64(bound/2))
+}
+
+func (t *Table) isRemote(o store.Origin) bool {
+	m, ok := t.view.Epoch.Member(o.Node)
+	return ok && m.Region != t.node.Region
+}
+
+// revealOwnWrites unpins the keys that the node's region has written since the vector before. It reads
+// the logs, because a write that loses does not arrive as an entry.
+func (t *Table) revealOwnWrites(before store.VersionVector) error {
+	if t.cached.bytes+t.hidden.bytes == 0 {
+		return nil
+	}
+	for _, last := range t.view.Vector {
+		if seq := before.At(last.Origin); seq < last.Seq && !t.isRemote(last.Origin) {
+			if err := t.revealLog(seq, last); err != nil {
+				return fmt.Errorf("read log of %v: %w", last.Origin, err)
+			}
+		}
+	}
+	return nil
+}
+
+func (t *Table) revealLog(after uint64, last store.Dot) error {
+	trimmed, err := t.store.Trimmed()
+	if err != nil {
+		return err
+	}
+	if trimmed.At(last.Origin) > after {
+		t.reset() // any key may have been written
+		return nil
+	}
+	for ; after < last.Seq; after += pageSize {
+		rows, err := t.store.Rows(last.Origin, after, int(min(pageSize, last.Seq-after)))
+		if err != nil {
+			return err
+		}
+		for _, row := range rows {
+			t.hidden.remove(row.Key)
+			if t.settings.OwnWrites == Promised {
+				t.cached.remove(row.Key)
+			}
+		}
+	}
+	return nil
+}
+
+// newPin returns a pin of e, which is in view.
+func (t *Table) newPin(now clock.Reading, view *node.ReadView, e *store.Entry, ttl time.Duration) *pin {
+	p := &pin{entry: e, since: now, ttl: ttl}
+	if _, known := view.Staleness(now); known {
+		p.ackedThrough = view.AckedThrough
+	}
+	if e != nil && e.Manifest != nil {
+		p.ttl = min(ttl, t.node.KeepSuperseded/2) // a download must end before the node drops the chunks
+	}
+	return p
+}
+
+// pinned returns the pin that a get of key would show, nil for none.
+func (t *Table) pinned(now clock.Reading, key store.Key) *pin {
+	if t.settings.Of(key.Namespace) == WorkersKV {
+		return t.cached.find(now, key)
+	}
+	return t.hidden.find(now, key)
+}
+
+// Admit counts ws against the quota, or returns ErrQuota for all of them. It sets Hidden in each write
+// that replaces a version which reads do not show yet.
+func (t *Table) Admit(now clock.Reading, ws []node.Write) error {
+	var cost Quota
+	for i, w := range ws {
+		switch {
+		case t.settings.Of(w.Key.Namespace) != WorkersKV:
+		case w.Delete:
+			cost[Deletes]++
+		default:
+			cost[Writes]++
+		}
+		p := t.pinned(now, w.Key)
+		if p == nil || !w.Bookmark.IsZero() {
+			continue
+		}
+		held, err := entry(t.view, w.Key)
+		if err != nil {
+			return err
+		}
+		if version(held) != version(p.entry) {
+			ws[i].Hidden = version(held)
+		}
+	}
+	return t.usage.charge(now, t.settings.Quota, cost)
+}
+
+// entry returns what view holds under key, live or not, nil for nothing.
+func entry(view *node.ReadView, key store.Key) (*store.Entry, error) {
+	e, err := view.Entries.Get(key)
+	if err != nil && !errors.Is(err, store.ErrNotFound) {
+		return nil, fmt.Errorf("get %v: %w", key, err)
+	}
+	return e, nil
+}
+
+func version(e *store.Entry) store.Version {
+	if e == nil {
+		return store.Version{}
+	}
+	return e.Version
+}

@@ -1,0 +1,260 @@
+package profile_test
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"hearsay/clock"
+	"hearsay/gossip/membership"
+	"hearsay/node"
+	"hearsay/node/profile"
+	"hearsay/store"
+	"hearsay/store/memstore"
+)
+
+// The writers: a node of the table's region, and one of another.
+const near, far store.NodeID = "near", "far"
+
+// A replica stands for the node that owns a table.
+type replica struct {
+	t     *testing.T
+	table *profile.Table
+	disk  *memstore.Store
+	view  node.ReadView
+	now   clock.Reading
+	lag   time.Duration // of the next views
+}
+
+func newReplica(t *testing.T, cfg profile.Config) *replica {
+	n := node.DefaultConfig()
+	n.Region = "here"
+	r := &replica{t: t, disk: memstore.New(), now: clock.Reading{Wall: int64(20_000 * 24 * time.Hour)}}
+	r.table = profile.NewTable(cfg, n, r.disk)
+	r.wait(0)
+	return r
+}
+
+func (r *replica) check(errs ...error) {
+	r.t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+// wait lets d pass, and publishes a view.
+func (r *replica) wait(d time.Duration) {
+	r.now.Wall, r.now.Mono = r.now.Wall+int64(d), r.now.Mono+d
+	entries, err := r.disk.Snapshot()
+	vector, vectorErr := r.disk.VersionVector()
+	resolved := clock.Timestamp{Wall: r.now.Wall - int64(r.lag)}
+	r.view = node.ReadView{
+		Entries: entries, Vector: vector, Resolved: resolved, AckedThrough: resolved, Clock: r.now,
+		Epoch: membership.Epoch{Members: []membership.Member{{Node: far, Region: "there"}, {Node: near, Region: "here"}}},
+	}
+	r.check(err, vectorErr, r.table.Advance(new(r.view)))
+}
+
+// receive applies a write that was made age ago.
+func (r *replica) receive(from store.NodeID, age time.Duration, w node.Write) {
+	v := store.Version{Timestamp: clock.Timestamp{Wall: r.now.Wall - int64(age)}, Origin: store.Origin{Node: from}}
+	e := &store.Entry{Key: w.Key, Value: w.Value, Tombstone: w.Delete, Version: v, Seq: r.view.Vector.At(v.Origin) + 1}
+	b := r.disk.NewBatch()
+	if old, _ := b.Get(e.Key); e.Supersedes(old) {
+		r.check(b.Put(e))
+		r.table.Arrived(node.Arrival{Key: e.Key, Version: v})
+	}
+	r.check(b.Log(v.Origin, store.Row{Seq: e.Seq, Key: e.Key, Timestamp: v.Timestamp}), b.SetSeq(v.Origin, e.Seq), b.Commit(true), b.Close())
+	r.wait(1)
+}
+
+func key(name string) store.Key { return store.Key{Namespace: "ns", Name: name} }
+
+func put(name, value string) node.Write { return node.Write{Key: key(name), Value: []byte(value)} }
+
+func (r *replica) reader() *profile.Reader {
+	access := func(f func(*profile.Table) error) error { return f(r.table) }
+	return r.table.Settings().NewReader(access, profile.Request{Namespace: "ns", Now: r.now})
+}
+
+// get returns the value that reader shows, empty for none.
+func (r *replica) get(reader *profile.Reader, name string) string {
+	e, err := reader.Get(key(name))
+	if errors.Is(err, store.ErrNotFound) {
+		return ""
+	}
+	r.check(err)
+	return string(e.Value)
+}
+
+func (r *replica) want(name, value string) {
+	r.t.Helper()
+	if got := r.get(r.reader(), name); got != value {
+		r.t.Errorf("at %v, %s is %.20q, want %.20q", r.now.Mono, name, got, value)
+	}
+}
+
+func eachProfile(t *testing.T, test func(*testing.T, *replica)) {
+	for _, p := range []profile.Profile{profile.WorkersKV, profile.Adversarial} {
+		t.Run(p.String(), func(t *testing.T) { test(t, newReplica(t, profile.Config{Default: p})) })
+	}
+}
+
+func TestAnswerStatesTheAgeOfItsPin(t *testing.T) {
+	eachProfile(t, func(t *testing.T, r *replica) {
+		r.want("k", "")
+		r.receive(far, 0, put("k", "new"))
+		r.wait(29*time.Second - 1)
+		reader, view := r.reader(), r.view
+		got := r.get(reader, "k")
+		reader.Amend(&view)
+		if stale, _ := view.Staleness(r.now); got != "" || stale != 29*time.Second || len(reader.Stale) != 1 {
+			t.Errorf("got %q, stale by %v, stale reads %v; want nothing, 29s and one", got, stale, reader.Stale)
+		}
+		r.wait(31 * time.Second)
+		r.want("k", "new")
+	})
+}
+
+func TestOwnWriteRevealsEvenIfItLoses(t *testing.T) {
+	eachProfile(t, func(_ *testing.T, r *replica) {
+		r.want("k", "")
+		r.receive(far, 0, put("k", "winner"))
+		r.want("k", "")
+		r.receive(near, time.Second, put("k", "loser"))
+		r.want("k", "winner")
+	})
+}
+
+func TestOwnWritesWithoutLogRevealAll(t *testing.T) {
+	eachProfile(t, func(_ *testing.T, r *replica) {
+		r.want("k", "")
+		r.receive(far, 0, put("k", "new"))
+		b, origin := r.disk.NewBatch(), store.Origin{Node: near}
+		r.check(b.Trim(origin, 5), b.SetSeq(origin, 5), b.Commit(true), b.Close())
+		r.wait(0)
+		r.want("k", "new")
+	})
+}
+
+func TestListsLag(t *testing.T) {
+	eachProfile(t, func(t *testing.T, r *replica) {
+		list := func() (names string) {
+			view := r.view
+			view.Entries = r.reader()
+			for next := key(""); next != (store.Key{}); {
+				live, after, err := node.Scan(r.now, &view, next, key("z"), 1)
+				r.check(err)
+				for _, e := range live {
+					names += e.Key.Name
+				}
+				next = after
+			}
+			return names
+		}
+		r.receive(near, 0, put("b", "v"))
+		r.receive(far, 0, put("a", "v"))
+		r.receive(far, 0, node.Write{Key: key("b"), Delete: true})
+		before := list()
+		r.wait(time.Minute)
+		if after := list(); before != "b" || after != "a" {
+			t.Errorf("lists are %q, then %q; want b, then a", before, after)
+		}
+	})
+}
+
+func TestHidingEndsAtThePropagationBound(t *testing.T) {
+	r := newReplica(t, profile.Config{Default: profile.Adversarial})
+	r.lag = 50 * time.Second
+	r.wait(0)
+	r.receive(far, 0, put("k", "new"))
+	r.wait(9 * time.Second)
+	r.want("k", "")
+	r.wait(time.Second)
+	r.want("k", "new")
+}
+
+func TestSeedDecidesTheMoment(t *testing.T) {
+	moment := func(seed uint64, start time.Duration) (seconds int) {
+		r := newReplica(t, profile.Config{Default: profile.Adversarial, Seed: seed})
+		r.wait(start)
+		for r.receive(far, 0, put("k", "v")); r.get(r.reader(), "k") == "" && seconds < 100; seconds++ {
+			r.wait(time.Second)
+		}
+		return seconds
+	}
+	seen := map[int]bool{}
+	for seed := range uint64(50) {
+		first, again := moment(seed, 0), moment(seed, time.Hour)
+		if seen[first] = true; first != again || first < 30 || first > 60 {
+			t.Errorf("seed %d hides for %d s, then %d s; want twice the same, from 30 to 60", seed, first, again)
+		}
+	}
+	if len(seen) < 15 {
+		t.Errorf("50 seeds give %d moments, want at least 15", len(seen))
+	}
+}
+
+func TestFullTableShowsTheNewest(t *testing.T) {
+	eachProfile(t, func(t *testing.T, r *replica) {
+		const room = 31 // values of this size, with their overhead
+		old := strings.Repeat("x", profile.MaxBytes/(room+1))
+		for round := range 2 {
+			for i := range room + 1 {
+				name := fmt.Sprint(round, i)
+				r.receive(near, 0, put(name, old))
+				r.want(name, old)
+				r.receive(far, 0, put(name, "new"))
+			}
+			r.want(fmt.Sprint(round, room), "new")
+			reader := r.reader()
+			for i := range room {
+				if r.get(reader, fmt.Sprint(round, i)) != old {
+					t.Errorf("round %d: key %d is not pinned", round, i)
+				}
+			}
+			if len(reader.Stale) != profile.MaxStaleReads {
+				t.Errorf("%d stale reads are listed, want %d", len(reader.Stale), profile.MaxStaleReads)
+			}
+			r.wait(time.Minute) // makes room
+		}
+	})
+}
+
+func TestChangeOfProfileRevealsItsNamespace(t *testing.T) {
+	eachProfile(t, func(_ *testing.T, r *replica) {
+		r.want("k", "")
+		r.receive(far, 0, put("k", "new"))
+		r.receive(far, 0, profile.Set("other", profile.Fast))
+		r.want("k", "")
+		r.receive(far, 0, profile.Set("ns", profile.Fast))
+		r.receive(far, 0, profile.Unset("ns"))
+		r.want("k", "new")
+	})
+}
+
+func TestFlags(t *testing.T) {
+	type flag interface {
+		fmt.Stringer
+		Set(string) error
+	}
+	for _, tt := range []struct {
+		flag       flag
+		text, want string // want is empty for an error
+	}{
+		{new(profile.Profile), "workers-kv", "workers-kv"},
+		{new(profile.Profile), "slow", ""},
+		{new(profile.OwnWrites), "unpromised", "unpromised"},
+		{new(profile.OwnWrites), "true", ""},
+		{new(profile.Quota), "free", "reads=100000,writes=1000,deletes=1000,lists=1000"},
+		{new(profile.Quota), "lists=2,reads=1", "reads=1,lists=2"},
+		{new(profile.Quota), "reads=0", ""},
+		{new(profile.Quota), "gets=1", ""},
+	} {
+		if err := tt.flag.Set(tt.text); (err != nil) != (tt.want == "") || err == nil && tt.flag.String() != tt.want {
+			t.Errorf("Set(%q) gives %v, %v, want %q", tt.text, tt.flag, err, tt.want)
+		}
+	}
+}

@@ -1,0 +1,119 @@
+package api
+
+import (
+	"net/http"
+	"net/url"
+	"sync"
+	"sync/atomic"
+
+	"hearsay/node"
+	"hearsay/node/kv"
+	"hearsay/node/profile"
+	"hearsay/store"
+)
+
+// Response headers
+const (
+	headerProfile     = "Hearsay-Profile"
+	headerHidden      = "Hearsay-Hidden" // one for each stale key, as a URL query: key, shown, held
+	headerCacheStatus = "CF-Cache-Status"
+)
+
+// Profiles shares a profile.Table between a node's steps and its requests. Requests under profile.Fast
+// take no lock.
+type Profiles struct {
+	settings atomic.Pointer[profile.Settings]
+
+	mu    sync.Mutex
+	table *profile.Table // nil after Close
+}
+
+// NewProfiles shares t. The caller still passes arrivals and events to t.
+func NewProfiles(t *profile.Table) *Profiles {
+	p := &Profiles{table: t}
+	p.settings.Store(t.Settings())
+	return p
+}
+
+// Advance is profile.Table.Advance. An error closes p.
+func (p *Profiles) Advance(view *node.ReadView) error {
+	return p.access(func(t *profile.Table) error {
+		if err := t.Advance(view); err != nil {
+			p.table = nil
+			return err
+		}
+		p.settings.Store(t.Settings())
+		return nil
+	})
+}
+
+// Close ends the use of the last view. Later reads of the table return ErrStopped.
+func (p *Profiles) Close() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.table = nil
+}
+
+// Of returns the profile of a namespace's id, or of profile.Cluster.
+func (p *Profiles) Of(scope string) profile.Profile { return p.settings.Load().Of(scope) }
+
+// SetHeader adds the profile of scope to an answer.
+func (p *Profiles) SetHeader(h http.Header, scope string) {
+	i := p.Of(scope)
+	h[headerProfile] = profileNames[i : i+1 : i+1]
+}
+
+// profileNames saves an allocation in each answer.
+var profileNames = profile.Names()
+
+func (p *Profiles) access(f func(*profile.Table) error) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.table == nil {
+		return ErrStopped
+	}
+	return f(p.table)
+}
+
+// reader returns nil if r is shown what v holds. AwaitView has checked the headers.
+func (p *Profiles) reader(r *http.Request, v *kv.View, ns string) *profile.Reader {
+	if p.Of(ns) == profile.Fast {
+		return nil
+	}
+	return p.settings.Load().NewReader(p.access, profile.Request{
+		Namespace: ns, Now: v.Now,
+		Bookmark:     r.Header.Get(headerBookmark) != "",
+		MaxStaleness: r.Header.Get(headerMaxStaleness) != "",
+		Region:       r.Header.Get(headerOnStale) == "refuse",
+	})
+}
+
+// admit is profile.Table.Admit for writes to one namespace.
+func (p *Profiles) admit(v *kv.View, ws []node.Write) error {
+	if len(ws) == 0 || p.Of(ws[0].Key.Namespace) == profile.Fast {
+		return nil
+	}
+	return p.access(func(t *profile.Table) error { return t.Admit(v.Now, ws) })
+}
+
+// describeReads adds to an answer what reader has shown in place of v.
+func (f *Frontend) describeReads(h http.Header, v *kv.View, reader *profile.Reader) {
+	reader.Amend(v.ReadView)
+	setStaleness(h, v)
+	if reader.CacheStatus != "" {
+		h.Set(headerCacheStatus, reader.CacheStatus)
+	}
+	for _, s := range reader.Stale {
+		h.Add(headerHidden, url.Values{"key": {s.Key.Name}, "shown": {versionText(s.Shown)}, "held": {versionText(s.Held)}}.Encode())
+		if f.StaleRead != nil {
+			f.StaleRead(s)
+		}
+	}
+}
+
+func versionText(e *store.Entry) string {
+	if e == nil {
+		return ""
+	}
+	return e.Version.String()
+}

@@ -1,0 +1,100 @@
+package binding_test
+
+import (
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"hearsay/node/profile"
+	"hearsay/node/server/api"
+	"hearsay/node/server/api/apitest"
+)
+
+func workersKV(t *testing.T, cfg profile.Config) testClient {
+	cfg.Default = profile.WorkersKV
+	return startOn(t, apitest.NewWithProfile(t, cfg), api.Options{CreateNamespaces: true})
+}
+
+func (a answer) wantHeader(t *testing.T, name, value string) answer {
+	t.Helper()
+	if got := a.header.Get(name); got != value {
+		t.Errorf("%s is %q, want %q", name, got, value)
+	}
+	return a
+}
+
+// A node without peers has stale reads only if its own writes are unpromised.
+func TestCache(t *testing.T) {
+	const status = "CF-Cache-Status"
+	r := workersKV(t, profile.Config{OwnWrites: profile.Unpromised})
+	r.want("404 Not Found", "", "GET", "/k", "").wantHeader(t, status, "MISS").wantHeader(t, "Hearsay-Profile", "workers-kv")
+	put := r.want("200 OK", "", "PUT", "/k", "1")
+	r.backend.Advance(59 * time.Second)
+	r.backend.Step()
+	r.want("404 Not Found", "", "GET", "/k", "").wantHeader(t, status, "HIT").
+		wantHeader(t, "Hearsay-Consistency", "stale").wantHeader(t, "Hearsay-Staleness", "59.500").wantHeader(t, "Hearsay-Version", "")
+	r.want("404 Not Found", "", "GET", "/mf/demo", "", "MF-URL", "https://fake-host/k").wantHeader(t, status, "HIT")
+	r.want("200 OK", `{"k":null}`+"\n", "POST", "/bulk/get", `{"keys":["k"]}`)
+
+	r.want("200 OK", "1", "GET", "/k", "", "Hearsay-Bookmark", put.header.Get("Hearsay-Bookmark"))
+	r.want("200 OK", "1", "GET", "/k", "", "Hearsay-Max-Staleness", "5")
+	r.want("200 OK", "1", "GET", "/k", "", "Hearsay-On-Stale", "refuse")
+
+	r.backend.Advance(time.Second)
+	r.want("200 OK", "1", "GET", "/k?cache_ttl=999999999999999", "").wantHeader(t, status, "MISS")
+	r.want("200 OK", "", "PUT", "/k?expiration_ttl=200", "2")
+	r.backend.Advance(100 * time.Second)
+	r.want("200 OK", "1", "GET", "/k?cache_ttl=101", "")
+	r.backend.Advance(time.Second)
+	r.want("200 OK", "2", "GET", "/k?cache_ttl=3600", "")
+	r.backend.Advance(99 * time.Second)
+	r.want("404 Not Found", "", "GET", "/k?cache_ttl=3600", "").wantHeader(t, status, "HIT")
+}
+
+func TestOneWriteASecond(t *testing.T) {
+	r := workersKV(t, profile.Config{})
+	r.want("200 OK", "", "PUT", "/k", "1", "Hearsay-Request", "first")
+	r.backend.Advance(time.Second - 1)
+	r.want("200 OK", "", "PUT", "/k", "1", "Hearsay-Request", "first")
+	r.want("429 Too Many Requests", "", "PUT", "/k", "2").wantHeader(t, "Retry-After", "1")
+	r.want("429 Too Many Requests", "", "DELETE", "/k", "")
+	r.want("200 OK", "1", "GET", "/k", "")
+
+	r.backend.Advance(1)
+	var accepted atomic.Int32
+	var writers sync.WaitGroup
+	for range 8 {
+		writers.Go(func() {
+			if r.do("PUT", "/k", "3").status == "200 OK" {
+				accepted.Add(1)
+			}
+		})
+	}
+	if writers.Wait(); accepted.Load() != 1 {
+		t.Errorf("%d concurrent writes were accepted, want 1", accepted.Load())
+	}
+	r.want("200 OK", "3", "GET", "/k", "")
+}
+
+func TestQuota(t *testing.T) {
+	const usedUp = "429 your account has reached the free usage limit for this operation for today"
+	r := workersKV(t, profile.Config{Quota: profile.Quota{1, 1, 1, 1}})
+	r.backend.Advance((86400 - apitest.Epoch%86400) * time.Second)
+	requests := [][2]string{{"GET", "/absent"}, {"PUT", "/a"}, {"DELETE", "/b"}, {"GET", "/"}}
+	for day := range 2 {
+		for _, q := range requests {
+			if got := r.do(q[0], q[1], ""); got.status != "200 OK" && got.status != "404 Not Found" {
+				t.Errorf("day %d: the first %v got %s", day, q, got.status)
+			}
+		}
+		r.backend.Advance(24*time.Hour - 1)
+		for _, q := range requests {
+			if got := r.want(usedUp, "", q[0], q[1], ""); !strings.Contains(got.body, "10048") {
+				t.Errorf("day %d: the second %v got %s, want code 10048", day, q, got.body)
+			}
+		}
+		r.backend.Advance(1)
+	}
+}

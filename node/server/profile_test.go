@@ -1,0 +1,92 @@
+package server_test
+
+import (
+	"encoding/json"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"hearsay/node/profile"
+	"hearsay/node/server"
+)
+
+// rest sends a request below …/storage/kv. A write waits for all nodes.
+func rest(t *testing.T, h *server.Server, wantStatus int, wantProfile, method, path, body string) *httptest.ResponseRecorder {
+	t.Helper()
+	r := httptest.NewRequest(method, "http://localhost/client/v4/accounts/a/storage/kv"+path, strings.NewReader(body))
+	r.Header.Set("Hearsay-Write", "all")
+	r.Header.Set("Hearsay-Wait", "60")
+	w := httptest.NewRecorder()
+	h.ClientHandler().ServeHTTP(w, r)
+	if got := w.Header().Get("Hearsay-Profile"); w.Code != wantStatus || got != wantProfile {
+		t.Fatalf("%s %s: %d under %q, %s; want %d under %s", method, path, w.Code, got, w.Body, wantStatus, wantProfile)
+	}
+	return w
+}
+
+func createNamespace(t *testing.T, h *server.Server) (path string) {
+	t.Helper()
+	var created struct{ Result struct{ ID string } }
+	if err := json.NewDecoder(rest(t, h, 200, "fast", "POST", "/namespaces", `{"title":"t"}`).Body).Decode(&created); err != nil {
+		t.Fatal(err)
+	}
+	return "/namespaces/" + created.Result.ID
+}
+
+func TestProfileHidesWriteOfAnotherRegion(t *testing.T) {
+	here := open(t, config(t.TempDir()))
+	var stale []profile.StaleRead
+	cfg := config(t.TempDir(), here.PeerAddr())
+	cfg.Region, cfg.Node.PropagationBound = "there", time.Hour
+	cfg.StaleRead = func(s profile.StaleRead) { stale = append(stale, s) }
+	there := open(t, cfg)
+	awaitReady(t, there)
+	awaitReady(t, here)
+
+	ns := createNamespace(t, here)
+	old := rest(t, here, 200, "fast", "PUT", ns+"/values/k", "old").Header().Get("Hearsay-Version")
+	rest(t, there, 200, "fast", "GET", ns+"/values/k", "")
+	rest(t, here, 200, "adversarial", "PUT", ns+"/profile", `{"profile":"adversarial"}`)
+	deleted := rest(t, here, 200, "adversarial", "DELETE", ns+"/values/k", "").Header().Get("Hearsay-Version")
+	rest(t, here, 404, "adversarial", "GET", ns+"/values/k", "")
+	got := rest(t, there, 200, "adversarial", "GET", ns+"/values/k", "")
+	want := url.Values{"key": {"k"}, "shown": {old}, "held": {deleted}}.Encode()
+	if hidden := got.Header().Get("Hearsay-Hidden"); got.Body.String() != "old" || hidden != want || len(stale) != 1 {
+		t.Errorf("got %q, Hearsay-Hidden %q, %d stale reads; want old, %q, 1", got.Body, hidden, len(stale), want)
+	}
+
+	rest(t, there, 200, "adversarial", "PUT", ns+"/values/k", "old, changed")
+	v := there.View()
+	defer v.Close()
+	if lost := v.ReadView.LostUpdates; len(lost) != 1 || lost[0].Loser.String() != deleted {
+		t.Errorf("lost updates are %v, want the hidden delete", lost)
+	}
+}
+
+func TestProfileSettings(t *testing.T) {
+	cfg := config(t.TempDir())
+	h := open(t, cfg)
+	awaitReady(t, h)
+	ns := createNamespace(t, h)
+	rest(t, h, 400, "fast", "PUT", ns+"/profile", `{"profile":"slow"}`)
+	rest(t, h, 404, "fast", "PUT", "/namespaces/cluster/profile", `{"profile":"adversarial"}`)
+	rest(t, h, 200, "workers-kv", "PUT", "/profile", `{"profile":"workers-kv"}`)
+	rest(t, h, 200, "workers-kv", "PUT", ns+"/bulk", `[{"key":"k","value":"1"},{"key":"k","value":"2"}]`)
+	rest(t, h, 200, "fast", "PUT", ns+"/profile", `{"profile":"fast"}`)
+	if err := h.Close(); err != nil {
+		t.Fatal(err)
+	}
+
+	cfg.Profile.Default = profile.Adversarial
+	h = open(t, cfg)
+	awaitReady(t, h)
+	rest(t, h, 200, "fast", "GET", ns+"/profile", "")
+	rest(t, h, 200, "workers-kv", "DELETE", ns+"/profile", "")
+	rest(t, h, 200, "adversarial", "DELETE", "/profile", "")
+
+	rest(t, h, 200, "fast", "PUT", ns+"/profile", `{"profile":"fast"}`)
+	rest(t, h, 200, "fast", "DELETE", ns, "")
+	rest(t, h, 404, "adversarial", "GET", ns+"/profile", "")
+}
