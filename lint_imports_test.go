@@ -121,13 +121,20 @@ var mayImport = map[string]importRule{
 	// Models of the protocol, without its code. They hash states with a random seed.
 	"sim/spec": {},
 
+	"cmd/hearsay/worker/project": {external: []string{"github.com/evanw/esbuild", "github.com/pelletier/go-toml/v2", "github.com/tailscale/hujson"}},
+	"cmd/hearsay/worker": {
+		internal: []string{"cmd/hearsay/worker/project", "store", "node/kv", "node/profile", "node/server/api"},
+		external: []string{"github.com/go-sourcemap/sourcemap"},
+	},
+	"cmd/hearsay/worker/suite": {internal: []string{"cmd/hearsay/worker"}},
+
 	"cmd/hearsay/load": {external: []string{hdr}},
 	"cmd/hearsay/live": {
 		internal: []string{"clock", "store", "node", "node/bookmark", "node/chaos", "node/server/admin", "node/server/backup", "sim", "sim/scenario"},
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {
-		internal: []string{"cmd/hearsay/live", "cmd/hearsay/load", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/kv", "node/record", "node/server/admin", "node/server/backup", "node/server", "node/server/transport", "node/wan", "sim", "sim/engine", "sim/invariant", "sim/explain", "sim/explore", "sim/consistency", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace"},
+		internal: []string{"cmd/hearsay/live", "cmd/hearsay/load", "cmd/hearsay/worker", "cmd/hearsay/worker/project", "cmd/hearsay/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/kv", "node/record", "node/server/admin", "node/server/backup", "node/server", "node/server/transport", "node/wan", "sim", "sim/engine", "sim/invariant", "sim/explain", "sim/explore", "sim/consistency", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace"},
 		external: []string{cobra, pflag, zap},
 	},
 	"cmd/hearsay/clients": {}, // tests alone

@@ -95,7 +95,7 @@ func plural[N int | uint64](n N, one string) string {
 func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1e3 }
 
 // shellCommand matches commands of this program without a path.
-var shellCommand = regexp.MustCompile(`(^|[^/\w])hearsay( (?:dev|node|kv|cluster|chaos|bench|sim|version|completion|--[a-z]+)\b)`)
+var shellCommand = regexp.MustCompile(`(^|[^/\w])hearsay( (?:dev|worker|node|kv|cluster|chaos|bench|sim|version|completion|--[a-z]+)\b)`)
 
 // hints returns text with commands as the user can run them: bin/hearsay may not be in the
 // PATH.

@@ -9,16 +9,11 @@ import (
 	"testing"
 )
 
-// testMiniflare runs the script of the README, which serves a Worker in Tokyo.
+// testMiniflare serves a Worker in Tokyo.
 func testMiniflare(t *testing.T, modules, tokyoAPI string) {
-	readme, err := os.ReadFile("../../../README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, script, _ := strings.Cut(string(readme), "```js\n")
-	script, _, _ = strings.Cut(script, "```\n")
-	script = strings.NewReplacer("http://127.0.0.1:8705", tokyoAPI, "dist/index.js", "worker.mjs", "port: 8790", "port: 0",
-		"await tokyo.ready", "console.log(String(await tokyo.ready))").Replace(script)
+	script := strings.ReplaceAll(`import { Miniflare } from "miniflare";
+const kvNamespaces = { KV: { id: "notes", remoteProxyConnectionString: new URL("NODE/mf/notes") } };
+console.log(String(await new Miniflare({ modules: true, scriptPath: "worker.mjs", port: 0, kvNamespaces }).ready));`, "NODE", tokyoAPI)
 	code, err := os.ReadFile("worker.mjs")
 	dir := t.TempDir()
 	if err := errors.Join(err,

@@ -1,0 +1,121 @@
+package project
+
+import (
+	"os"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+)
+
+type files map[string]string
+
+func (f files) write(t *testing.T, dir string) {
+	t.Helper()
+	for name, text := range f {
+		name = filepath.Join(dir, name)
+		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// load starts below the configuration.
+func load(t *testing.T, dir string, f files, env string, w *Watcher) (*Project, error) {
+	t.Helper()
+	files{"src/a.ts": "export default {}"}.write(t, dir)
+	f.write(t, dir)
+	config, err := Find(filepath.Join(dir, "src"))
+	if err != nil {
+		return nil, err
+	}
+	return Load(config, env, w)
+}
+
+func config(more string) string {
+	return `{"main": "src/a.ts", "compatibility_date": "2026-04-01", ` + more + `} // end`
+}
+
+func TestEnvironments(t *testing.T) {
+	f := files{"wrangler.toml": `
+main = "src/a.ts"
+compatibility_date = 2026-04-01
+vars = { TOP = 1, KEY = "public" }
+kv_namespaces = [{ binding = "A", id = "live", preview_id = "preview" }, { binding = "B" }]
+queues.producers = [{ binding = "JOBS" }]
+durable_objects.bindings = [{ name = "ROOMS", class_name = "Room", script_name = "chat" }]
+[env.staging]
+kv_namespaces = [{ binding = "A", id = "staged" }]`,
+		".dev.vars":         "# OFF=1\nKEY=pa$SWORD # why\r\nEMPTY=\nexport PEM=\"a#\\nb\nc\"\n",
+		".dev.vars.staging": "KEY='staged'",
+		".env":              "IGNORED=1",
+	}
+	type result struct {
+		namespaces []string
+		vars       map[string]any
+		notes      []string
+	}
+	for env, want := range map[string]result{
+		"": {[]string{"preview", "B"}, map[string]any{"TOP": 1.0, "KEY": "pa$SWORD", "EMPTY": "", "PEM": "a#\nb\nc"}, []string{
+			"env.JOBS is undefined: hearsay does not serve queues.",
+			"env.ROOMS is undefined: its class belongs to another Worker, chat.",
+		}},
+		"staging": {[]string{"staged"}, map[string]any{"KEY": "staged"}, []string{
+			"The environment staging does not inherit durable_objects, as in wrangler.",
+			"The environment staging does not inherit queues, as in wrangler.",
+			"The environment staging does not inherit vars, as in wrangler.",
+		}},
+	} {
+		p, err := load(t, t.TempDir(), f, env, new(Watcher))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := result{vars: p.Vars, notes: p.Notes}
+		for _, kv := range p.KV {
+			got.namespaces = append(got.namespaces, kv.Namespace())
+		}
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("environment %q:\n got %v\nwant %v", env, got, want)
+		}
+	}
+}
+
+func TestErrorsSayWhatToDo(t *testing.T) {
+	for want, f := range map[string]files{
+		"name the file with --config":         {},
+		"wrangler.jsonc: line 2":              {"wrangler.jsonc": "{\n main }"},
+		"wrangler.toml: line 2":               {"wrangler.toml": "\nmain = ="},
+		`"main" is missing`:                   {"wrangler.json": "null"},
+		`"compatibility_date" is missing`:     {"wrangler.json": `{"main": "a"}`},
+		`"dist/a.js", which does not exist`:   {"wrangler.json": config(`"main": "dist/a.js"`)},
+		`"public", which does not exist`:      {"wrangler.json": config(`"assets": {"directory": "public"}`)},
+		`"kv_namespaces" has the wrong type`:  {"wrangler.json": config(`"kv_namespaces": "A"`)},
+		`needs a "binding"`:                   {"wrangler.json": config(`"kv_namespaces": [{"id": "a"}]`)},
+		`no environment "test", only staging`: {"wrangler.json": config(`"env": {"staging": {}}`)},
+		"src/a.ts:1:":                         {"wrangler.json": config(""), "src/a.ts": "export }"},
+		"Run 'npm install'":                   {"wrangler.json": config(""), "src/a.ts": `import "not-installed"`},
+		`Add "nodejs_compat"`:                 {"wrangler.json": config(""), "src/a.ts": `import "crypto"`},
+	} {
+		if _, err := load(t, t.TempDir(), f, "test", new(Watcher)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("error %v, want one with %s", err, want)
+		}
+	}
+}
+
+func TestWatcher(t *testing.T) {
+	for name, matters := range map[string]bool{
+		"wrangler.json": true, ".dev.vars": true, "src/b.ts": true, "lib/missing.ts": true, "node_modules/new": true, "README.md": false,
+	} {
+		dir, w := t.TempDir(), new(Watcher)
+		if _, err := load(t, dir, files{"wrangler.json": config(""), "src/a.ts": `import "./b"; import "../lib/missing"`, "src/b.ts": ""}, "", w); err == nil {
+			t.Fatal("a missing import is no error")
+		}
+		files{name: "changed"}.write(t, dir)
+		if w.Changed() != matters {
+			t.Errorf("after a change of %s, Changed is %v", name, !matters)
+		}
+	}
+}
