@@ -120,7 +120,7 @@ func Parse(text []byte) (*Plan, error) {
 		return nil, fmt.Errorf("1: want plan: %s in the first line; run scenarios with 'hearsay sim run'", version)
 	}
 	var p Plan
-	err := yaml.UnmarshalWithOptions(text, &p, yaml.Strict(), yaml.CustomUnmarshaler(parseKind), yaml.CustomUnmarshaler(parseOperation))
+	err := yaml.UnmarshalWithOptions(text, &p, yaml.Strict())
 	var e yaml.Error
 	if errors.As(err, &e) && e.GetToken() != nil {
 		return nil, fmt.Errorf("%d: %s", e.GetToken().Position.Line, e.GetMessage())
@@ -128,23 +128,6 @@ func Parse(text []byte) (*Plan, error) {
 		return nil, fmt.Errorf("1: %w", err)
 	}
 	return &p, nil
-}
-
-func parseKind(k *sim.FaultKind, text []byte) error {
-	text = bytes.TrimSpace(text)
-	kind, known := sim.ParseFaultKind(string(text))
-	if !known {
-		return fmt.Errorf("unknown kind of fault %q", text)
-	}
-	*k = kind
-	return nil
-}
-
-func parseOperation(id *sim.OperationID, text []byte) error {
-	if _, err := fmt.Sscanf(string(text), "%d/%d", &id.Client, &id.Ordinal); err != nil {
-		return fmt.Errorf("operation %q: want client/ordinal, for example 3/17", text)
-	}
-	return nil
 }
 
 // Case returns the run of p.

@@ -4,6 +4,7 @@ import (
 	"go/parser"
 	"go/token"
 	"os"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -121,5 +122,22 @@ func TestGeneratedTestIsGo(t *testing.T) {
 	}
 	if _, err := parser.ParseFile(token.NewFileSet(), "seed1_test.go", text, parser.AllErrors); err != nil {
 		t.Errorf("%v, of\n%s", err, text)
+	}
+}
+
+// Half an hour of random faults is a plan with thousands of them.
+func TestParseIsLinear(t *testing.T) {
+	bytesPerFault := func(faults int) uint64 {
+		text := "plan: v1\nfaults:\n" + strings.Repeat("- {kind: pause}\n", faults)
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		if _, err := plan.Parse([]byte(text)); err != nil {
+			t.Fatal(err)
+		}
+		runtime.ReadMemStats(&after)
+		return (after.TotalAlloc - before.TotalAlloc) / uint64(faults)
+	}
+	if few, many := bytesPerFault(50), bytesPerFault(1000); many > 3*few {
+		t.Errorf("Parse allocates %d bytes for each of 50 faults, and %d for each of 1000", few, many)
 	}
 }
