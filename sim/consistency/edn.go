@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"unicode/utf16"
 
 	"hearsay/store"
 )
@@ -67,15 +68,15 @@ func (w *ednWriter) transaction(i uint32) uint32 {
 		}
 		returned = max(returned, op.Returned)
 		if op.Kind.isWrite() {
-			asked = append(asked, fmt.Sprintf("[:w %q %d]", w.KeyName(op.Key), w.number(op.Version)))
+			asked = append(asked, fmt.Sprintf("[:w %s %d]", ednString(w.KeyName(op.Key)), w.number(op.Version)))
 			continue
 		}
 		value := "nil"
 		if op.Version != (store.Version{}) {
 			value = fmt.Sprint(w.number(op.Version))
 		}
-		asked = append(asked, fmt.Sprintf("[:r %q nil]", w.KeyName(op.Key)))
-		answered = append(answered, fmt.Sprintf("[:r %q %s]", w.KeyName(op.Key), value))
+		asked = append(asked, fmt.Sprintf("[:r %s nil]", ednString(w.KeyName(op.Key))))
+		answered = append(answered, fmt.Sprintf("[:r %s %s]", ednString(w.KeyName(op.Key)), value))
 	}
 	process, known := w.processes[first.Session]
 	if !known || first.Session == NoSession {
@@ -105,4 +106,17 @@ func (w *ednWriter) number(v store.Version) int {
 		w.versions[v] = w.values
 	}
 	return w.values
+}
+
+// ednString quotes s in ASCII. EDN lacks some of Go's escapes, such as \x01.
+func ednString(s string) string {
+	quoted := []byte{'"'}
+	for _, c := range utf16.Encode([]rune(s)) {
+		if c < ' ' || c > '~' || c == '"' || c == '\\' {
+			quoted = fmt.Appendf(quoted, `\u%04x`, c)
+		} else {
+			quoted = append(quoted, byte(c))
+		}
+	}
+	return string(append(quoted, '"'))
 }

@@ -25,13 +25,29 @@ func TestWriteEDN(t *testing.T) {
 	if b.String() != want {
 		t.Errorf("WriteEDN wrote\n%s, want\n%s", b.String(), want)
 	}
+}
+
+// Jepsen's own reader takes a history with any key.
+func TestClojureReadsEDN(t *testing.T) {
+	const key = "a\"\\\x01é"
+	r := parse(t, "0-5 s1 a put "+key+" 10@a\n5-8 s1 a get "+key+" 10@a")
+	var b bytes.Buffer
+	if err := r.h.WriteEDN(&b); err != nil {
+		t.Fatal(err)
+	}
 	clojure, err := exec.LookPath("clojure")
 	if err != nil {
-		t.Skip("no clojure, which would read it")
+		t.Fatal("no clojure in PATH; make test installs it")
 	}
-	read := exec.Command(clojure, "-e", `(require 'clojure.edn) (println (count (filter #(vector? (:value %)) (map clojure.edn/read-string (line-seq (java.io.BufferedReader. *in*))))))`)
-	read.Stdin = &b
-	if out, err := read.CombinedOutput(); err != nil || strings.TrimSpace(string(out)) != "6" {
-		t.Errorf("clojure read %s, %v, want 6 operations", out, err)
+	read := exec.Command(clojure, "-e", `(require 'clojure.edn)
+		(doseq [line (line-seq (java.io.BufferedReader. *in*))
+		        :let [{kind :type [[f k v]] :value} (clojure.edn/read-string line)]
+		        :when (= kind :ok)]
+		  (println f (map int k) v))`)
+	var complaints strings.Builder
+	read.Stdin, read.Stderr = &b, &complaints
+	const want = ":w (97 34 92 1 233) 1\n:r (97 34 92 1 233) 1\n"
+	if out, err := read.Output(); err != nil || string(out) != want {
+		t.Errorf("clojure read %q, want %q: %v %s", out, want, err, &complaints)
 	}
 }
