@@ -23,7 +23,7 @@ func newCluster() *cobra.Command {
 		Example: "  hearsay cluster status\n  hearsay cluster conflicts\n  hearsay cluster forget us-east-2",
 	}
 	port := addAdmin(cmd)
-	return group(cmd, newClusterStatus(port), newClusterReady(port), newClusterReady(port), newClusterConflicts(port), newClusterForget(port), newClusterDrain(port), newClusterBackup(port), newClusterRestore(port))
+	return group(cmd, newClusterStatus(port), newClusterReady(port), newClusterRecord(), newClusterConflicts(port), newClusterForget(port), newClusterDrain(port), newClusterBackup(port), newClusterRestore(port))
 }
 
 func newClusterStatus(port *string) *cobra.Command {

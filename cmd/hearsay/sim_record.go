@@ -15,6 +15,36 @@ import (
 	"hearsay/sim/trace"
 )
 
+func newClusterRecord() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "record DIR COPY",
+		Short: "Save the recording of a node, also without its values",
+		Long: `Save what 'hearsay node --record DIR' has recorded, before the node overwrites it. Run it on the
+node's machine. The node may keep running. 'hearsay sim replay COPY' runs it again.
+
+DIR/previous has the recording of the start before, such as one that ended in a panic.`,
+		Example: "  hearsay cluster record /var/lib/hearsay/recording incident --without-values",
+	}
+	redact := cmd.Flags().Bool("without-values", false, "put zeros in place of values and metadata; keys and lengths stay")
+	cmd.RunE = func(cmd *cobra.Command, dirs []string) error {
+		segments, err := record.Save(dirs[0], dirs[1], *redact)
+		if err != nil {
+			return fmt.Errorf("save the recording: %w", err)
+		}
+		return printResult(cmd, savedRecording{dirs[1], segments})
+	}
+	return cmd
+}
+
+type savedRecording struct {
+	Folder   string `json:"folder"`
+	Segments int    `json:"segments"`
+}
+
+func (s savedRecording) String() string {
+	return plural(s.Segments, "segment") + " saved; to replay: hearsay sim replay " + quoted(s.Folder)
+}
+
 // A recordedRun is the result of a replay that did not differ.
 type recordedRun struct {
 	Steps uint64 `json:"steps"`

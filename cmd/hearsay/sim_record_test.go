@@ -1,6 +1,7 @@
 package main
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -19,6 +20,11 @@ func TestReplayOfKilledNode(t *testing.T) {
 	out := must(t, "sim", "replay", dir, "--trace", "key:hello")
 	if !strings.Contains(out, "write_accepted") || !strings.Contains(out, "steps replayed") {
 		t.Errorf("the replay prints\n%swant the write of hello, and the steps", out)
+	}
+	saved := filepath.Join(t.TempDir(), "copy")
+	must(t, "cluster", "record", dir, saved, "--without-values")
+	if got := must(t, "sim", "replay", saved, "--trace", "key:hello"); got != out {
+		t.Errorf("the copy without values prints\n%swant\n%s", got, out)
 	}
 	for _, flags := range [][]string{{"--until", "7"}, {"--trace", "node:one"}} {
 		if r := hearsay(t, append([]string{"sim", "replay", dir}, flags...)...); r.code != exitUsage {

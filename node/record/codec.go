@@ -57,18 +57,27 @@ var dynamicTypes = sync.OnceValue(func() map[string]reflect.Type {
 // each other's recordings.
 var layout = sync.OnceValue(func() uint32 {
 	text := crc32.New(castagnoli)
-	seen := make(map[reflect.Type]bool)
+	for _, t := range recordedTypes() {
+		fmt.Fprintln(text, t, t.Kind())
+		if t.Kind() == reflect.Struct {
+			for f := range t.Fields() {
+				fmt.Fprintln(text, f.Name, f.Type)
+			}
+		}
+	}
+	return text.Sum32()
+})
+
+func recordedTypes() (all []reflect.Type) {
 	var add func(t reflect.Type)
 	add = func(t reflect.Type) {
-		if seen[t] {
+		if slices.Contains(all, t) {
 			return
 		}
-		seen[t] = true
-		fmt.Fprintln(text, t, t.Kind())
+		all = append(all, t)
 		switch t.Kind() {
 		case reflect.Struct:
 			for i := range t.NumField() {
-				fmt.Fprintln(text, t.Field(i).Name)
 				add(t.Field(i).Type)
 			}
 		case reflect.Map:
@@ -83,8 +92,8 @@ var layout = sync.OnceValue(func() uint32 {
 	for _, name := range slices.Sorted(maps.Keys(dynamicTypes())) {
 		add(dynamicTypes()[name])
 	}
-	return text.Sum32()
-})
+	return all
+}
 
 type pointer struct {
 	at unsafe.Pointer
@@ -95,7 +104,11 @@ type pointer struct {
 type encoder struct {
 	buf  []byte
 	seen map[pointer]uint64 // the pointers in buf, numbered from 1
+	// values gets the valueFields, which are then blank in buf. With nil they stay in buf.
+	values *encoder
 }
+
+func newRedactor() *encoder { return &encoder{values: &encoder{}} }
 
 // encode encodes what v points to. The result is valid until the next call.
 func (e *encoder) encode(v any) (encoded []byte, err error) {
@@ -109,6 +122,9 @@ func (e *encoder) encode(v any) (encoded []byte, err error) {
 	}
 	e.buf = e.buf[:0]
 	clear(e.seen)
+	if e.values != nil {
+		e.values.buf = e.values.buf[:0]
+	}
 	e.value(reflect.ValueOf(v).Elem())
 	return e.buf, nil
 }
@@ -141,9 +157,7 @@ func (e *encoder) value(v reflect.Value) {
 	case reflect.String:
 		e.text(v.String())
 	case reflect.Struct:
-		for i := range v.NumField() {
-			e.value(v.Field(i))
-		}
+		e.fields(v)
 	case reflect.Array:
 		for i := range v.Len() {
 			e.value(v.Index(i))
@@ -174,6 +188,21 @@ func (e *encoder) value(v reflect.Value) {
 		e.bool(!v.IsNil())
 	default:
 		panic(fmt.Sprintf("%v is no plain data", v.Type()))
+	}
+}
+
+func (e *encoder) fields(v reflect.Value) {
+	var hidden []string
+	if e.values != nil {
+		hidden = valueFields(v.Type())
+	}
+	for i := range v.NumField() {
+		field := v.Field(i)
+		if hidden != nil && slices.Contains(hidden, v.Type().Field(i).Name) {
+			e.values.value(field)
+			field = blank(field)
+		}
+		e.value(field)
 	}
 }
 

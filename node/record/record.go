@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"hearsay/clock"
+	"hearsay/gossip"
 	"hearsay/gossip/membership"
 	"hearsay/node"
 	"hearsay/store"
@@ -42,11 +43,13 @@ type start struct {
 	Steps  uint64 // before it
 	Store  uint32 // digest of the store's content
 	Node   *node.Node
+	// Redacted says that the segment has no values.
+	Redacted bool
 }
 
 // A step is what a node took in.
 type step struct {
-	Output uint32 // digest of the step before
+	Output outputDigest // of the step before
 	Now    clock.Reading
 	Inputs []node.Input
 }
@@ -66,13 +69,14 @@ type Recorder struct {
 	start  start
 	failed func(error)
 
-	encoder encoder
-	file    *os.File // nil while nothing is recorded
-	buf     *bufio.Writer
-	bytes   int
-	segment int
-	due     time.Duration // Reading.Mono of the next segment
-	output  uint32        // digest of the last step
+	encoder  encoder
+	redactor *encoder // for digests
+	file     *os.File // nil while nothing is recorded
+	buf      *bufio.Writer
+	bytes    int
+	segment  int
+	due      time.Duration // Reading.Mono of the next segment
+	output   outputDigest  // of the last step
 }
 
 // New returns a recorder that writes to dir. The recording of the start before stays, as Previous. The
@@ -90,7 +94,7 @@ func New(dir, file string, seed uint64, n *node.Node, st Store, failed func(erro
 	if err := errors.Join(os.Link(file, probe), os.Remove(probe)); err != nil {
 		return nil, fmt.Errorf("record: %s must be on the file system of the data: %w", dir, err)
 	}
-	return &Recorder{Node: n, store: st, dir: latest, start: start{Layout: layout(), Seed: seed, Node: n}, failed: failed}, nil
+	return &Recorder{Node: n, store: st, dir: latest, start: start{Layout: layout(), Seed: seed, Node: n}, failed: failed, redactor: newRedactor()}, nil
 }
 
 // Step records the inputs before the node takes them. So the recording of a crash has its cause.
@@ -102,7 +106,7 @@ func (r *Recorder) Step(now clock.Reading, inputs []node.Input) (node.Output, er
 	}
 	r.start.Steps++
 	if r.file != nil {
-		r.output, err = outputDigest(&r.encoder, out)
+		r.output, err = digestOutput(r.redactor, out)
 		r.check(err)
 	}
 	if now.Mono >= r.due || r.bytes > segmentBytes {
@@ -143,7 +147,7 @@ func (r *Recorder) begin() error {
 	if r.file, err = os.Create(filepath.Join(dir, stepsName)); err != nil {
 		return err
 	}
-	r.buf, r.bytes, r.output = bufio.NewWriter(r.file), 0, 0
+	r.buf, r.bytes, r.output = bufio.NewWriter(r.file), 0, outputDigest{}
 	r.write(&encoder{}, &r.start)
 	return nil
 }
@@ -163,29 +167,46 @@ func (r *Recorder) write(e *encoder, v any) {
 	if r.file == nil {
 		return
 	}
-	encoded, err := e.encode(v)
-	if err == nil {
-		r.bytes += len(encoded)
-		_, err = r.buf.Write(binary.LittleEndian.AppendUint32(nil, uint32(len(encoded))))
-	}
-	if err == nil {
-		_, err = r.buf.Write(encoded)
-	}
-	if err == nil {
-		err = r.buf.Flush()
-	}
-	r.check(err)
+	r.check(writeRecord(r.buf, e, v))
+	r.bytes += len(e.buf)
 }
 
-// outputDigest leaves out parts of the read view that are long and seldom change.
-func outputDigest(e *encoder, out node.Output) (uint32, error) {
+func writeRecord(out *bufio.Writer, e *encoder, v any) error {
+	encoded, err := e.encode(v)
+	if err != nil {
+		return err
+	}
+	_, _ = out.Write(binary.LittleEndian.AppendUint32(nil, uint32(len(encoded)))) // Flush returns the errors
+	_, _ = out.Write(encoded)
+	return out.Flush()
+}
+
+// An outputDigest has two parts, so that a redacted recording can still check one.
+type outputDigest struct {
+	Values uint32 // and repair messages, which depend on them
+	Rest   uint32
+}
+
+// digestOutput leaves out parts of the read view that are long and seldom change.
+func digestOutput(redactor *encoder, out node.Output) (outputDigest, error) {
 	if out.ReadView != nil {
 		view := *out.ReadView
 		view.Epoch = membership.Epoch{Number: view.Epoch.Number}
 		view.LostUpdates = nil
 		out.ReadView = &view
 	}
-	return digest(e, &out)
+	var repairs, others []gossip.Envelope
+	for _, m := range out.Messages {
+		if _, is := m.Message.(*gossip.Repair); is {
+			repairs = append(repairs, m)
+		} else {
+			others = append(others, m)
+		}
+	}
+	out.Messages = others
+	values, repairErr := digest(redactor.values, &repairs)
+	rest, err := digest(redactor, &out)
+	return outputDigest{crc32.Update(values, castagnoli, redactor.values.buf), rest}, errors.Join(repairErr, err)
 }
 
 func storeDigest(st store.Store) (uint32, error) {

@@ -1,10 +1,13 @@
 package record
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
+	"slices"
 	"testing"
 	"time"
 
@@ -84,11 +87,12 @@ func (p *pair) node(id store.NodeID, rand gossip.Rand, st store.Store) *node.Nod
 // run lets both nodes write and exchange messages for d.
 func (p *pair) run(d time.Duration) {
 	for end := p.now + d; p.now < end; p.now += 250 * time.Millisecond {
+		p.write(self)
+		p.write(other)
+		inputs := p.inputs
+		p.inputs = map[store.NodeID][]node.Input{}
 		for _, id := range []store.NodeID{self, other} {
-			p.write(id)
-			inputs := p.inputs[id]
-			p.inputs[id] = nil
-			out, err := p.nodes[id].Step(clock.Reading{Wall: int64(time.Hour + p.now), Mono: p.now}, inputs)
+			out, err := p.nodes[id].Step(clock.Reading{Wall: int64(time.Hour + p.now), Mono: p.now}, inputs[id])
 			if err != nil {
 				p.t.Fatal(err)
 			}
@@ -104,10 +108,13 @@ func (p *pair) run(d time.Duration) {
 	}
 }
 
+const secret = "5ecR3t"
+
 func (p *pair) write(id store.NodeID) {
 	p.tickets++
-	name := fmt.Sprint("key ", p.tickets%100)
-	p.inputs[id] = append(p.inputs[id], node.WriteRequest{Ticket: p.tickets, Writes: []node.Write{{Key: store.Key{Namespace: "n", Name: name}, Value: []byte(name)}}})
+	name := fmt.Sprint("key ", (p.tickets+1)/2%100) // both nodes write it, so updates get lost
+	w := node.Write{Key: store.Key{Namespace: "n", Name: name}, Value: []byte(secret + name), Metadata: []byte(`"` + secret + `"`)}
+	p.inputs[id] = append(p.inputs[id], node.WriteRequest{Ticket: p.tickets, Writes: []node.Write{w}})
 }
 
 // A node that ended without a word replays to the same store, over several segments.
@@ -172,5 +179,79 @@ func TestReplayDiffers(t *testing.T) {
 	p.run(10 * time.Second)
 	if _, err := Replay(filepath.Join(p.dir, "recording", Latest), t.TempDir(), nil); !errors.Is(err, ErrDiffers) {
 		t.Errorf("the replay has error %v, want %v", err, ErrDiffers)
+	}
+}
+
+// A copy replays like the original, also without values.
+func TestSave(t *testing.T) {
+	p := newPair(t, NewRand(7))
+	p.run(segmentTime + 10*time.Second)
+	for _, redact := range []bool{false, true} {
+		to := filepath.Join(t.TempDir(), "copy")
+		if n, err := Save(filepath.Join(p.dir, "recording"), to, redact); n != 2 || err != nil {
+			t.Fatalf("redact %t: Save = %d, %v, want 2 segments", redact, n, err)
+		}
+		if _, err := Save(filepath.Join(p.dir, "recording"), to, redact); !errors.Is(err, os.ErrExist) {
+			t.Errorf("redact %t: a second Save has error %v, want %v", redact, err, os.ErrExist)
+		}
+		for _, files := range []string{"*/steps", "*/store/*.*"} {
+			if got := hasSecret(t, filepath.Join(to, files)); got == redact {
+				t.Errorf("redact %t: values in %s: %t", redact, files, got)
+			}
+		}
+		var lost, repairs bool
+		steps, err := Replay(to, t.TempDir(), func(m Moment) {
+			switch w := m.What.(type) {
+			case node.UpdateLost:
+				lost = true
+			case node.Received:
+				_, is := w.Message.(*gossip.Repair)
+				repairs = repairs || is
+			}
+		})
+		if want := p.recorder.start.Steps; err != nil || steps != want || !lost || !repairs {
+			t.Errorf("redact %t: %d steps, lost updates %t, repairs %t, %v; want %d steps with both", redact, steps, lost, repairs, err, want)
+		}
+	}
+}
+
+func hasSecret(t *testing.T, pattern string) bool {
+	t.Helper()
+	files, _ := filepath.Glob(pattern) // the pattern is valid
+	for _, file := range files {
+		content, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if bytes.Contains(content, []byte(secret)) {
+			return true
+		}
+	}
+	return false
+}
+
+func TestRedactedReplayDiffers(t *testing.T) {
+	p := newPair(t, NewRand(6))
+	p.run(10 * time.Second)
+	to := filepath.Join(t.TempDir(), "copy")
+	if _, err := Save(filepath.Join(p.dir, "recording"), to, true); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Replay(to, t.TempDir(), nil); !errors.Is(err, ErrDiffers) {
+		t.Errorf("the replay has error %v, want %v", err, ErrDiffers)
+	}
+}
+
+// A new field with bytes must not carry values into redacted recordings.
+func TestAllBytesAreRedacted(t *testing.T) {
+	for _, of := range recordedTypes() {
+		if of.Kind() != reflect.Struct || of.PkgPath() == "hearsay/gossip/progress" { // its bytes are packed numbers
+			continue
+		}
+		for f := range of.Fields() {
+			if f.Type == reflect.TypeFor[[]byte]() && !slices.Contains(valueFields(of), f.Name) {
+				t.Errorf("valueFields lacks %v.%s", of, f.Name)
+			}
+		}
 	}
 }

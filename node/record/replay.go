@@ -31,93 +31,71 @@ type Moment struct {
 // where the last one stays. It calls see, which may be nil, for each Moment in order. If the node ended by
 // an error or a panic, so does the replay.
 func Replay(dir, work string, see func(Moment)) (steps uint64, err error) {
-	if latest := filepath.Join(dir, Latest); exists(latest) {
-		dir = latest
-	}
-	segments, err := filepath.Glob(filepath.Join(dir, "*", stepsName))
-	if err != nil || segments == nil {
-		return 0, fmt.Errorf("%s has no recording of a node", dir)
+	segments, err := findSegments(dir)
+	if err != nil {
+		return 0, err
 	}
 	if see == nil {
 		see = func(Moment) {}
 	}
-	r := &replay{work: filepath.Join(work, storeName), see: see}
-	for _, path := range segments {
-		if err := r.segment(path); err != nil {
-			return r.at.Steps, fmt.Errorf("%s, step %d: %w", filepath.Dir(path), r.at.Steps, err)
+	r := &replay{see: see, redactor: newRedactor()}
+	for _, segment := range segments {
+		if err := readSegment(segment, filepath.Join(work, storeName), r.segment); err != nil {
+			return r.at.Steps, fmt.Errorf("%s, step %d: %w", segment, r.at.Steps, err)
 		}
 	}
 	return r.at.Steps, nil
 }
 
-func exists(path string) bool {
-	_, err := os.Stat(path)
-	return err == nil
+// findSegments returns their folders, the oldest first.
+func findSegments(dir string) ([]string, error) {
+	if _, err := os.Stat(filepath.Join(dir, Latest)); err == nil {
+		dir = filepath.Join(dir, Latest)
+	}
+	all, err := filepath.Glob(filepath.Join(dir, "*", stepsName))
+	if err != nil || all == nil {
+		return nil, fmt.Errorf("%s has no recording of a node", dir)
+	}
+	for i := range all {
+		all[i] = filepath.Dir(all[i])
+	}
+	return all, nil
 }
 
-type replay struct {
-	work    string
-	see     func(Moment)
-	at      start
-	now     clock.Reading
-	encoder encoder
-}
-
-func (r *replay) segment(path string) (err error) {
-	f, err := os.Open(path)
+// readSegment passes the parts of a segment to use. The store is a copy in work.
+func readSegment(dir, work string, use func(st *pebblestore.Store, state []byte, steps io.Reader) error) (err error) {
+	f, err := os.Open(filepath.Join(dir, stepsName))
 	if err != nil {
 		return err
 	}
 	defer f.Close()
 	in := bufio.NewReader(f)
-	encoded, err := next(in)
+	state, err := next(in)
 	if err != nil {
 		return nil // the node was killed before it had written its state
 	}
-	if err := errors.Join(os.RemoveAll(r.work), os.CopyFS(r.work, os.DirFS(filepath.Join(filepath.Dir(path), storeName)))); err != nil {
+	if err := errors.Join(os.RemoveAll(work), copyFolder(filepath.Join(dir, storeName), work)); err != nil {
 		return err
 	}
-	st, err := pebblestore.Open(r.work, pebblestore.DefaultOptions())
+	st, err := pebblestore.Open(work, pebblestore.DefaultOptions())
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, st.Close()) }()
-	if err := r.restore(encoded, st); err != nil {
-		return err
-	}
-	if err := r.steps(in); err != nil {
-		return err
-	}
-	r.at.Store, err = storeDigest(st)
-	return err
+	return use(st, state, in)
 }
 
-// restore makes the node what encoded says. If that follows the segment before, the node was the same.
-func (r *replay) restore(encoded []byte, st *pebblestore.Store) error {
+func decodeStart(encoded []byte, st *pebblestore.Store, observe func(node.Event)) (s start, err error) {
 	if written, _ := binary.Uvarint(encoded); written != uint64(layout()) {
-		return errors.New("another build of this program has recorded it: replay it with that one")
+		return s, errors.New("another build of this program has recorded it: use that one")
 	}
-	var now start
-	rand := func(purpose string, a, b uint64) uint64 { return NewRand(now.Seed)(purpose, a, b) }
-	observe := func(e node.Event) { r.see(Moment{r.at.Steps, r.now, e}) }
+	rand := func(purpose string, a, b uint64) uint64 { return NewRand(s.Seed)(purpose, a, b) }
 	d := decoder{outside: []any{st, rand, observe, func(node.Arrival) {}}}
-	if err := d.decode(encoded, &now); err != nil {
-		return err
-	}
-	before := r.at
-	r.at = now
-	if before.Steps != now.Steps {
-		return nil
-	}
-	same, err := r.encoder.encode(&before)
-	if err == nil && !bytes.Equal(same, encoded) {
-		err = fmt.Errorf("%w in the state after it", ErrDiffers)
-	}
-	return err
+	err = d.decode(encoded, &s)
+	return s, err
 }
 
-func (r *replay) steps(in io.Reader) error {
-	var output uint32
+func eachStep(in io.Reader, f func(*step) error) error {
 	for {
 		encoded, err := next(in)
 		if err != nil {
@@ -127,16 +105,64 @@ func (r *replay) steps(in io.Reader) error {
 		if err := (&decoder{}).decode(encoded, &s); err != nil {
 			return err
 		}
-		if s.Output != output {
-			return fmt.Errorf("%w in its messages, replies or read view", ErrDiffers)
-		}
-		if output, err = r.step(&s); err != nil {
+		if err := f(&s); err != nil {
 			return err
 		}
 	}
 }
 
-func (r *replay) step(s *step) (output uint32, err error) {
+type replay struct {
+	see      func(Moment)
+	at       start
+	now      clock.Reading
+	redactor *encoder
+}
+
+func (r *replay) segment(st *pebblestore.Store, state []byte, steps io.Reader) error {
+	if err := r.restore(state, st); err != nil {
+		return err
+	}
+	var output outputDigest
+	err := eachStep(steps, func(s *step) (err error) {
+		if r.at.Redacted {
+			output.Values = 0
+		}
+		if s.Output != output {
+			return fmt.Errorf("%w in its messages, replies or read view", ErrDiffers)
+		}
+		output, err = r.step(s)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	r.at.Store, err = storeDigest(st)
+	return err
+}
+
+// restore makes the node what encoded says. If that follows the segment before, the node was the same.
+func (r *replay) restore(encoded []byte, st *pebblestore.Store) error {
+	now, err := decodeStart(encoded, st, func(e node.Event) { r.see(Moment{r.at.Steps, r.now, e}) })
+	if err != nil {
+		return err
+	}
+	before := r.at
+	r.at = now
+	if before.Steps != now.Steps {
+		return nil
+	}
+	e := &encoder{}
+	if now.Redacted {
+		e = r.redactor
+	}
+	same, err := e.encode(&before)
+	if err == nil && !bytes.Equal(same, encoded) {
+		err = fmt.Errorf("%w in the state after it", ErrDiffers)
+	}
+	return err
+}
+
+func (r *replay) step(s *step) (output outputDigest, err error) {
 	r.at.Steps++
 	r.now = s.Now
 	show := func(what any) { r.see(Moment{r.at.Steps, s.Now, what}) }
@@ -145,7 +171,7 @@ func (r *replay) step(s *step) (output uint32, err error) {
 	}
 	out, err := r.at.Node.Step(s.Now, s.Inputs)
 	if err != nil {
-		return 0, err
+		return output, err
 	}
 	for _, m := range out.Messages {
 		show(m)
@@ -153,14 +179,14 @@ func (r *replay) step(s *step) (output uint32, err error) {
 	for _, reply := range out.Replies {
 		show(reply)
 	}
-	output, err = outputDigest(&r.encoder, out)
+	output, err = digestOutput(r.redactor, out)
 	if out.ReadView != nil {
 		err = errors.Join(err, out.ReadView.Entries.Close())
 	}
 	return output, err
 }
 
-// next reads what Recorder.write wrote. The end may be missing.
+// next reads what writeRecord wrote. The end may be missing.
 func next(in io.Reader) ([]byte, error) {
 	var size [4]byte
 	if _, err := io.ReadFull(in, size[:]); err != nil {

@@ -1,0 +1,115 @@
+package record
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"reflect"
+
+	"hearsay/gossip"
+	"hearsay/node"
+	"hearsay/store"
+	"hearsay/store/pebblestore"
+)
+
+// Save copies the recording in dir, as Replay finds it, to the new folder to. The node may still run.
+// With redact, the copy has zeros in place of values and metadata. After an error there is no copy.
+func Save(dir, to string, redact bool) (segments int, err error) {
+	all, err := findSegments(dir)
+	if err != nil {
+		return 0, err
+	}
+	if err := os.Mkdir(to, 0o700); err != nil {
+		return 0, err
+	}
+	save := copyFolder
+	if redact {
+		save = redactSegment
+	}
+	for _, from := range all {
+		if err := save(from, filepath.Join(to, filepath.Base(from))); err != nil {
+			return 0, errors.Join(fmt.Errorf("%s: %w", from, err), os.RemoveAll(to))
+		}
+	}
+	return len(all), nil
+}
+
+func copyFolder(from, to string) error { return os.CopyFS(to, os.DirFS(from)) }
+
+// valueFields returns the names of the fields of t that have values of clients, or hashes that would
+// confirm a guess.
+func valueFields(t reflect.Type) []string {
+	switch t {
+	case reflect.TypeFor[store.Entry](), reflect.TypeFor[node.Write]():
+		return []string{"Value", "Metadata"}
+	case reflect.TypeFor[node.Excerpt]():
+		return []string{"Prefix"}
+	case reflect.TypeFor[gossip.Chunk]():
+		return []string{"Data"}
+	case reflect.TypeFor[gossip.Repair]():
+		return []string{"Step", "Sums", "Items"} // a node ignores it without a step
+	}
+	return nil
+}
+
+// blank returns a field without its content. Bytes keep their length, which decides about batches.
+func blank(v reflect.Value) reflect.Value {
+	if v.Type() == reflect.TypeFor[[]byte]() && !v.IsNil() {
+		return reflect.ValueOf(make([]byte, v.Len()))
+	}
+	return reflect.Zero(v.Type())
+}
+
+func redactSegment(from, to string) (err error) {
+	work, err := os.MkdirTemp("", "hearsay-redact-")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(work)) }()
+	return readSegment(from, filepath.Join(work, storeName), func(st *pebblestore.Store, state []byte, steps io.Reader) error {
+		s, err := decodeStart(state, st, func(node.Event) {})
+		if err != nil {
+			return err
+		}
+		s.Redacted = true
+		if s.Store, err = redactStore(st, filepath.Join(to, storeName)); err != nil {
+			return err
+		}
+		f, err := os.Create(filepath.Join(to, stepsName))
+		if err != nil {
+			return err
+		}
+		return errors.Join(redactSteps(bufio.NewWriter(f), &s, steps), f.Close())
+	})
+}
+
+// redactStore returns the digest of the copy.
+func redactStore(st *pebblestore.Store, to string) (uint32, error) {
+	err := st.Rewrite(to, func(e *store.Entry) {
+		clear(e.Value)
+		clear(e.Metadata)
+	})
+	if err != nil {
+		return 0, err
+	}
+	redacted, err := pebblestore.Open(to, pebblestore.DefaultOptions())
+	if err != nil {
+		return 0, err
+	}
+	sum, err := storeDigest(redacted)
+	return sum, errors.Join(err, redacted.Close())
+}
+
+func redactSteps(out *bufio.Writer, first *start, steps io.Reader) error {
+	e := newRedactor()
+	if err := writeRecord(out, e, first); err != nil {
+		return err
+	}
+	return eachStep(steps, func(s *step) error {
+		s.Output.Values = 0
+		return writeRecord(out, e, s)
+	})
+}
