@@ -1,6 +1,7 @@
 package server
 
 import (
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 
 	"hearsay/node"
 	"hearsay/node/server/admin"
+	"hearsay/node/server/api"
 	"hearsay/node/server/transport"
 )
 
@@ -41,6 +43,7 @@ type metrics struct {
 	registry *prometheus.Registry
 	steps    prometheus.Histogram
 	inputs   prometheus.Counter
+	requests *prometheus.HistogramVec
 }
 
 func newMetrics(s *Server) *metrics {
@@ -55,10 +58,16 @@ func newMetrics(s *Server) *metrics {
 			Name: "hearsay_step_inputs_total",
 			Help: "Inputs processed in steps.",
 		}),
+		requests: prometheus.NewHistogramVec(prometheus.HistogramOpts{
+			Name:    "hearsay_http_request_duration_seconds",
+			Help:    "Duration of the requests of clients. Its count gives their rate and their errors.",
+			Buckets: []float64{.00025, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 10},
+		}, []string{"api", "method", "code"}),
 	}
 	m.registry.MustRegister(
 		m.steps,
 		m.inputs,
+		m.requests,
 		statusCollector{s},
 		collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
@@ -69,6 +78,10 @@ func newMetrics(s *Server) *metrics {
 func (m *metrics) addStep(inputs int, took time.Duration) {
 	m.steps.Observe(took.Seconds())
 	m.inputs.Add(float64(inputs))
+}
+
+func (m *metrics) addRequest(a api.Answered, took time.Duration) {
+	m.requests.WithLabelValues(a.API, a.Method, strconv.Itoa(a.Status)).Observe(took.Seconds())
 }
 
 // A statusCollector exports Status at each scrape.
@@ -85,6 +98,10 @@ func (c statusCollector) Collect(metrics chan<- prometheus.Metric) {
 	for name, n := range s.Events {
 		out.counter("events_total", "Events in the node since it started.", n, prometheus.Labels{"event": name})
 	}
+	out.gauge("node_info", "Always 1. The id is the label peer in the metrics of other nodes.", 1, prometheus.Labels{"id": string(s.ID), "name": s.Name, "region": s.Region})
+	out.flag("ready", "1 while /readyz succeeds, else 0.", c.server.Ready() == nil)
+	out.gauge("members", "Members of the cluster, as this node knows them.", float64(len(s.Freshness.Members)), nil)
+	out.gauge("epoch", "Number of the node's list of members.", float64(s.Freshness.Epoch), nil)
 	out.gauge("origins", "Origins in the replica's version vector.", float64(len(s.Vector)), nil)
 	if stale := s.Freshness.Staleness; stale != nil {
 		out.gauge("staleness_seconds", "Staleness that reads report, absent while it is unknown.", *stale, nil)

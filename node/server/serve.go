@@ -57,10 +57,11 @@ func (s *Server) ClientHandler() http.Handler {
 		BodyBudget: api.NewMemoryBudget(api.DefaultBodyBytes, api.DefaultBodyWait), Uploads: s.uploads,
 		Report: report, CreateNamespaces: s.cfg.CreateNamespaces, StaleRead: s.cfg.StaleRead,
 	}
-	return rejectOtherSites(api.ClientPort(
+	port := rejectOtherSites(api.ClientPort(
 		s.cfg.requireAllowedHost(rest.New(s, opt), rejectClient),
 		s.cfg.requireAllowedHost(binding.New(s, opt), rejectClient),
 	))
+	return api.Measure(port, s.metrics.addRequest)
 }
 
 // rejectClient also sets the reason phrase, which is all that a Worker sees.

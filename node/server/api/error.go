@@ -112,6 +112,9 @@ func WriteError(w http.ResponseWriter, e *kv.Error) {
 		return
 	}
 	defer conn.Close()
+	if measured, ok := w.(*statusWriter); ok {
+		measured.status = e.Status
+	}
 	var head strings.Builder
 	fmt.Fprintf(&head, "HTTP/1.1 %03d %s\r\n", e.Status, reason)
 	w.Header().Set("Connection", "close")

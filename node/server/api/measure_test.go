@@ -1,0 +1,28 @@
+package api
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"time"
+
+	"hearsay/node/kv"
+)
+
+// An error with its own reason phrase bypasses WriteHeader.
+func TestMeasureSeesErrors(t *testing.T) {
+	for _, reason := range []string{"Service Unavailable", "The disk is full."} {
+		seen := make(chan Answered, 1)
+		fail := func(w http.ResponseWriter, _ *http.Request) { WriteError(w, &kv.Error{Status: 503, Reason: reason}) }
+		port := httptest.NewServer(Measure(http.HandlerFunc(fail), func(a Answered, _ time.Duration) { seen <- a }))
+		defer port.Close()
+		answer, err := port.Client().Head(port.URL + "/client/v4/")
+		if err != nil {
+			t.Fatal(err)
+		}
+		answer.Body.Close()
+		if got, want := <-seen, (Answered{"rest", "other", 503}); got != want || answer.Status != "503 "+reason {
+			t.Errorf("%q is measured as %v, want %q as %v", answer.Status, got, reason, want)
+		}
+	}
+}
