@@ -112,7 +112,7 @@ func TestPage(t *testing.T) {
 	if n := look.Regions[1].Nodes[1]; n.ID != "eu-west-2" || look.Statuses[n.ID].NotReady != "" || len(look.Statuses[n.ID].Peers) != 3 {
 		t.Errorf("the page shows %+v, want eu-west-2, ready and with 3 peers", n)
 	}
-	if l := look.Links[0]; l.Cut || l.Delay < 20*time.Millisecond || l.Delay > 60*time.Millisecond {
+	if l := look.Links[0]; l.CutBy != nil || l.Delay < 20*time.Millisecond || l.Delay > 60*time.Millisecond {
 		t.Errorf("the page shows %+v, want a delay of half the round trip of about 70 ms", l)
 	}
 }

@@ -44,6 +44,15 @@ func TestPageInBrowser(t *testing.T) {
 	b.eval(t, `document.getElementById("heal").click()`)
 	b.await(t, "lost-list", `page "hello": "from Virginia", written by us-east-1`)
 
+	// A click heals a cut of the command line, and no other one.
+	must(t, "chaos", "isolate", "eu-west", "--for", "1h", "--admin", c.page.url())
+	must(t, "chaos", "cut", "us-east", "ap-northeast", "--for", "1h", "--admin", c.page.url())
+	b.await(t, "state", "5 directions cut")
+	b.eval(t, `document.querySelector("[title='Heal eu-west → us-east']").click()`)
+	b.await(t, "state", "1 direction cut")
+	b.eval(t, `document.querySelector("[title='Heal us-east → ap-northeast']").click()`)
+	b.await(t, "state", "nothing cut")
+
 	// The page shows a stopped node and keeps working.
 	if err := c.nodes()[0].Close(); err != nil {
 		t.Fatal(err)

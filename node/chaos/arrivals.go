@@ -14,8 +14,8 @@ import (
 // numbers in their order.
 type Arrivals struct {
 	mu    sync.Mutex
-	ring  [maxArrivals]Arrival
-	count uint64 // of all; the latest is ring[(count-1)%maxArrivals]
+	ring  []Arrival // grows up to maxArrivals
+	count uint64    // of all; the latest is ring[(count-1)%maxArrivals]
 }
 
 const (
@@ -35,6 +35,9 @@ type Arrival struct {
 func (a *Arrivals) Add(n node.Arrival) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if len(a.ring) < maxArrivals {
+		a.ring = append(a.ring, Arrival{})
+	}
 	a.ring[a.count%maxArrivals] = Arrival{n.Key.Namespace, n.Key.Name, n.Version.String(), time.Now()}
 	a.count++
 }

@@ -39,9 +39,11 @@ const (
 	Kill  Kind = "proc.crash" // without a goodbye; the node starts again at the end
 	Pause Kind = "proc.pause"
 	Wipe  Kind = "proc.wipe" // as Kill, and the node loses its data
+
+	Leave Kind = "member.leave" // a node that is drained meanwhile starts again at the end, as a new member
 )
 
-var kinds = []Kind{Cut, Delay, Loss, Bandwidth, Isolate, Step, Drift, SlowDisk, StalledDisk, FailedSync, FullDisk, Kill, Pause, Wipe}
+var kinds = []Kind{Cut, Delay, Loss, Bandwidth, Isolate, Step, Drift, SlowDisk, StalledDisk, FailedSync, FullDisk, Kill, Pause, Wipe, Leave}
 
 // A Fault is something that goes wrong for a while.
 type Fault struct {
@@ -125,7 +127,7 @@ func (f *Fault) Strikes(n wan.Node) bool {
 func NetFaults(all []Fault) []wan.Fault {
 	var net []wan.Fault
 	for _, f := range all {
-		path := wan.Fault{From: f.From, To: f.To}
+		path := wan.Fault{ID: f.ID, From: f.From, To: f.To}
 		switch f.Do {
 		case Cut:
 			path.Cut = true
@@ -136,8 +138,8 @@ func NetFaults(all []Fault) []wan.Fault {
 		case Bandwidth:
 			path.Rate = f.Rate
 		case Isolate:
-			net = append(net, wan.Fault{From: f.On, Cut: true})
-			path = wan.Fault{To: f.On, Cut: true}
+			net = append(net, wan.Fault{ID: f.ID, From: f.On, Cut: true})
+			path = wan.Fault{ID: f.ID, To: f.On, Cut: true}
 		default:
 			continue
 		}

@@ -40,11 +40,12 @@ type Process struct {
 	controller *Controller
 	power      *Power
 
-	mu         sync.Mutex
-	faults     []Fault
-	wipe       bool // before the next start
-	syncFailed bool // in the last child
-	child      *child
+	mu      sync.Mutex
+	faults  []Fault
+	wipe    bool // before the next start
+	leaves  bool // Leave has struck the child; its drain may outlast the fault
+	endedBy Kind // the fault by which the last child ended itself, or ""
+	child   *child
 }
 
 // A child is a running node.
@@ -85,7 +86,7 @@ func (p *Process) Run(ctx context.Context, serve func(http.Handler) io.Closer) (
 		}
 		exit, err := p.runChild(ctx, life)
 		killed := life.Err() != nil
-		if err != nil || !killed && exit != ExitSyncFailed {
+		if err != nil || !killed && p.endedBy == "" {
 			return exit, err
 		}
 		p.Log.Warn("a fault has stopped the node; it starts again when the fault ends")
@@ -150,7 +151,7 @@ func exitCode(s *os.ProcessState) int {
 func (p *Process) began(process *os.Process, admin string, faults io.Writer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.syncFailed = false
+	p.endedBy, p.leaves = "", false
 	p.child = &child{process: process, admin: p.proxy(admin), changed: make(chan struct{}, 1)}
 	go p.inform(p.child.changed, faults)
 	p.update()
@@ -161,7 +162,12 @@ func (p *Process) ended(exit int) {
 	defer p.mu.Unlock()
 	close(p.child.changed)
 	p.child = nil
-	p.syncFailed = exit == ExitSyncFailed
+	switch {
+	case exit == ExitSyncFailed:
+		p.endedBy = FailedSync
+	case exit == 0 && p.leaves:
+		p.endedBy = Leave
+	}
 	p.update()
 }
 
@@ -175,7 +181,8 @@ func (p *Process) apply(faults []Fault) {
 
 // update makes the faults strike the child. The caller holds mu.
 func (p *Process) update() {
-	p.power.Set(!p.strikes(Kill, Wipe) && !(p.syncFailed && p.strikes(FailedSync)))
+	p.leaves = p.leaves || p.strikes(Leave)
+	p.power.Set(!p.strikes(Kill, Wipe, p.endedBy))
 	if p.child == nil {
 		return
 	}

@@ -211,6 +211,21 @@ func TestProcessStartsAgainAfterFailedSync(t *testing.T) {
 	p.await(t, "/faults", "0")
 }
 
+func TestProcessStartsAgainAfterLeave(t *testing.T) {
+	p := run(t)
+	p.begin(t, "leave", chaos.Leave, time.Hour)
+	_, _ = http.Post(p.url+"/exit?code=0", "", nil)
+	p.await(t, "/", "down by a fault")
+	p.heal(t, "leave")
+	p.await(t, "/faults", "0")
+	p.begin(t, "leave", chaos.Leave, time.Hour)
+	p.heal(t, "leave")
+	_, _ = http.Post(p.url+"/exit?code=0", "", nil) // the drain outlasts the fault
+	p.await(t, "/faults", "0")
+	_, _ = http.Post(p.url+"/exit?code=0", "", nil) // an operator's drain
+	p.wantExit(t, "0 <nil>")
+}
+
 func TestProcessStops(t *testing.T) {
 	for _, do := range []chaos.Kind{chaos.Pause, chaos.Kill, chaos.Wipe, chaos.FullDisk} {
 		p := run(t)

@@ -9,6 +9,7 @@ import (
 // regions and nodes. An empty side stands for all nodes that the other side
 // does not name.
 type Fault struct {
+	ID       string // for Link.CutBy
 	From, To []string
 	Cut      bool          // nothing arrives
 	Delay    time.Duration // longer, give or take Jitter

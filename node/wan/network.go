@@ -121,7 +121,7 @@ func (n *Network) pathDelay(from, to Node, bytes int) time.Duration {
 type Link struct {
 	From, To string
 	Delay    time.Duration // one way, without jitter and faults
-	Cut      bool          // for all nodes of both regions
+	CutBy    []string      // ids of the faults that cut it for all nodes of both regions
 }
 
 // Links returns all directions between regions with an address, sorted.
@@ -137,7 +137,12 @@ func (n *Network) Links() []Link {
 			if from == to {
 				continue
 			}
-			l := Link{From: from, To: to, Cut: n.IsCut(Node{Region: from}, Node{Region: to})}
+			l := Link{From: from, To: to}
+			for _, f := range n.faults.Load().list {
+				if f.Cut && f.affects(Node{Region: from}, Node{Region: to}) {
+					l.CutBy = append(l.CutBy, f.ID)
+				}
+			}
 			if p := n.paths[pair{from, to}]; p != nil {
 				l.Delay = p.delay
 			}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -336,12 +337,12 @@ func TestLinks(t *testing.T) {
 	if node, ok := n.NodeAt("127.0.0.1:2"); !ok || node != at("eu-west") {
 		t.Errorf("NodeAt = %v, %v, want the one of eu-west", node, ok)
 	}
-	n.SetFaults([]wan.Fault{{From: []string{"eu-west"}, Cut: true}})
+	n.SetFaults([]wan.Fault{{ID: "out", From: []string{"eu-west"}, Cut: true}})
 	want := []wan.Link{
-		{From: "eu-west", To: "us-east", Delay: delay(n, at("eu-west"), at("us-east"), 1), Cut: true},
+		{From: "eu-west", To: "us-east", Delay: delay(n, at("eu-west"), at("us-east"), 1), CutBy: []string{"out"}},
 		{From: "us-east", To: "eu-west", Delay: delay(n, at("us-east"), at("eu-west"), 1)},
 	}
-	if got := n.Links(); !slices.Equal(got, want) {
+	if got := n.Links(); !reflect.DeepEqual(got, want) {
 		t.Errorf("Links() = %v, want %v", got, want)
 	}
 }

@@ -7,7 +7,7 @@ export async function fetchCluster() {
   const all = Object.values(statuses);
   return {
     regions: regions.map((r) => ({ ...r, nodes: r.nodes.map((n) => ({ ...n, ...describe(statuses[n.id], all) })) })),
-    links: (links ?? []).map((l) => ({ from: l.From, to: l.To, delay_ms: l.Delay / 1e6, cut: l.Cut })),
+    links: (links ?? []).map((l) => ({ from: l.From, to: l.To, delay_ms: l.Delay / 1e6, cut: l.CutBy !== null, cutBy: l.CutBy ?? [] })),
     absent: absent ?? [],
     lost: all.reduce((sum, s) => sum + (s.events.update_lost ?? 0), 0),
   };

@@ -44,14 +44,12 @@ export function drawLinks({ regions, links }) {
   byID("heal").ariaDisabled = !links.some((l) => l.cut); // unlike disabled, keeps the focus
 }
 
-// cutOff cuts or heals links. Each is a fault of its own.
+// cutOff cuts or heals links. Each cut is a fault of its own. A fault from the command line may cut
+// more links, which heal with it.
 export function cutOff(links, action) {
-  return change(links.map(({ from, to }) => {
-    const id = `${from}-to-${to}`;
-    return action === "cut"
-      ? [faults, "POST", { id, do: "net.cut", from: [from], to: [to], for: "24h" }]
-      : [`${faults}?id=${id}`, "DELETE"];
-  }));
+  return change(action === "cut"
+    ? links.map(({ from, to }) => [faults, "POST", { id: `${from}-to-${to}`, do: "net.cut", from: [from], to: [to], for: "24h" }])
+    : links.flatMap((l) => l.cutBy).map((id) => [`${faults}?id=${encodeURIComponent(id)}`, "DELETE"]));
 }
 
 async function change(requests) {
