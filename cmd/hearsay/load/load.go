@@ -92,7 +92,6 @@ func (l *Latencies) add(took time.Duration, err error) {
 // A Result is what was measured.
 type Result struct {
 	Gets, Puts *Latencies
-	Seconds    []Second
 	Took       time.Duration
 }
 
@@ -108,19 +107,28 @@ func Run(ctx context.Context, c Config, progress func(Second)) (*Result, error) 
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
+	client := NewClient(c.Namespace, c.MaxPending)
+	defer client.Close()
+	return run(ctx, c, client, progress), nil
+}
+
+func run(ctx context.Context, c Config, client *Client, progress func(Second)) *Result {
 	g := &generator{
-		Config: c, http: &http.Client{Timeout: c.Timeout, Transport: &http.Transport{MaxIdleConnsPerHost: c.MaxPending}},
-		result: Result{Gets: newLatencies(), Puts: newLatencies()}, second: newLatencies(), progress: progress,
-		pending: make(chan struct{}, c.MaxPending),
+		Config: c, client: client, progress: progress, pending: make(chan struct{}, c.MaxPending),
+		result: Result{Gets: newLatencies(), Puts: newLatencies()}, second: newLatencies(),
 	}
-	defer g.http.CloseIdleConnections()
+	ctx, stop := context.WithCancel(ctx)
+	var reporter sync.WaitGroup
+	reporter.Go(func() { g.everySecond(ctx) })
 	g.run(ctx)
-	return &g.result, nil
+	stop()
+	reporter.Wait()
+	return &g.result
 }
 
 type generator struct {
 	Config
-	http     *http.Client
+	client   *Client
 	progress func(Second)
 	pending  chan struct{} // one slot for each request without an answer
 
@@ -140,12 +148,9 @@ func (g *generator) run(ctx context.Context) {
 	value := bytes.Repeat([]byte("v"), g.Size)
 	start := time.Now()
 	var requests sync.WaitGroup
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	go g.everySecond(ctx)
 	for n := 0; ; n++ {
 		due := start.Add(time.Duration(float64(n) / g.Rate * float64(time.Second)))
-		if due.Sub(start) >= g.For || !sleepUntil(ctx, due) {
+		if due.Sub(start) >= g.For || !SleepUntil(ctx, due) {
 			break
 		}
 		key := uint64(0)
@@ -162,16 +167,20 @@ func (g *generator) run(ctx context.Context) {
 			continue
 		}
 		requests.Go(func() {
-			err := g.request(g.Nodes[n%len(g.Nodes)]+"/key-"+strconv.FormatUint(key, 10), put, value)
-			g.note(put, time.Since(due), err)
+			err := g.request(ctx, g.Nodes[n%len(g.Nodes)], "key-"+strconv.FormatUint(key, 10), put, value)
+			if ctx.Err() == nil { // an interruption is no error of the node
+				g.note(put, time.Since(due), err)
+			}
 			<-g.pending
 		})
 	}
+	SleepUntil(ctx, start.Add(g.For)) // or a low rate would seem higher
 	requests.Wait()
 	g.result.Took = time.Since(start)
 }
 
-func sleepUntil(ctx context.Context, at time.Time) bool {
+// SleepUntil waits until a request is due, and reports whether ctx still lasts.
+func SleepUntil(ctx context.Context, at time.Time) bool {
 	wait := time.Until(at)
 	if wait <= 0 {
 		return ctx.Err() == nil
@@ -180,7 +189,7 @@ func sleepUntil(ctx context.Context, at time.Time) bool {
 	defer timer.Stop()
 	select {
 	case <-timer.C:
-		return true
+		return ctx.Err() == nil
 	case <-ctx.Done():
 		return false
 	}
@@ -188,29 +197,14 @@ func sleepUntil(ctx context.Context, at time.Time) bool {
 
 // request returns an error for any answer but a value, a missing key, or an
 // acknowledgement.
-func (g *generator) request(url string, put bool, value []byte) error {
-	method, body := http.MethodGet, []byte(nil)
+func (g *generator) request(ctx context.Context, node, key string, put bool, value []byte) error {
+	r := Request{Method: http.MethodGet, Node: node, Key: key, Ack: g.Ack, Timeout: g.Timeout}
 	if put {
-		method, body = http.MethodPut, value
+		r.Method, r.Value = http.MethodPut, value
 	}
-	r, err := http.NewRequest(method, url, bytes.NewReader(body))
+	answer, err := g.client.Do(ctx, r, io.Discard)
 	if err != nil {
 		return err
-	}
-	r.Header.Set("X-KV-Namespace", g.Namespace)
-	if put {
-		r.Header.Set("Hearsay-Write", g.Ack)
-	}
-	answer, err := g.http.Do(r)
-	if err != nil {
-		if errors.Is(err, context.DeadlineExceeded) {
-			return errors.New("no answer in time")
-		}
-		return errors.New("no connection")
-	}
-	defer answer.Body.Close()
-	if _, err := io.Copy(io.Discard, answer.Body); err != nil {
-		return errors.New("the answer broke off")
 	}
 	if answer.StatusCode == http.StatusOK || !put && answer.StatusCode == http.StatusNotFound {
 		return nil
@@ -239,9 +233,8 @@ func (g *generator) everySecond(ctx context.Context) {
 			return
 		}
 		g.mu.Lock()
-		s := Second{uint64(g.second.TotalCount()), g.second.Errors, quantile(g.second, 50), quantile(g.second, 99)}
+		s := Second{uint64(g.second.TotalCount()), g.second.Errors, g.second.Quantile(50), g.second.Quantile(99)}
 		g.second = newLatencies()
-		g.result.Seconds = append(g.result.Seconds, s)
 		g.mu.Unlock()
 		if g.progress != nil {
 			g.progress(s)
@@ -249,10 +242,8 @@ func (g *generator) everySecond(ctx context.Context) {
 	}
 }
 
-func quantile(l *Latencies, percent float64) time.Duration {
-	return time.Duration(l.ValueAtQuantile(percent)) * time.Microsecond
-}
-
 // Quantile returns a latency that percent of the answered requests did not
 // exceed.
-func (l *Latencies) Quantile(percent float64) time.Duration { return quantile(l, percent) }
+func (l *Latencies) Quantile(percent float64) time.Duration {
+	return time.Duration(l.ValueAtQuantile(percent)) * time.Microsecond
+}
