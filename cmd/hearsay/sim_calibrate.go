@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	_ "embed"
 	"errors"
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -28,7 +30,7 @@ var calibrateScenario []byte
 func newSimCalibrate() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "calibrate [SCENARIO]",
-		Short: "Compare latencies between the simulator and real nodes",
+		Short: "Compare verdicts and latencies between the simulator and real nodes",
 		Long: `Run each variant of a scenario on real nodes of this machine, as 'hearsay chaos run' does, and in
 the simulator. Show how long operations take, and how long writes take to reach all nodes. The
 default scenario has six nodes in one, two and three regions.
@@ -36,7 +38,7 @@ default scenario has six nodes in one, two and three regions.
 The simulator gets the delays that the nodes emulate, and this machine's disk. It leaves out the
 processor. So use a quiet machine.
 
-The exit code is 1 if a median or 99th percentile differs by more than 10 % and 2 ms.`,
+The exit code is 1 if a verdict differs, or a median or 99th percentile by more than 10 % and 2 ms.`,
 		Example: "  hearsay sim calibrate\n  TMPDIR=/dev/shm hearsay sim calibrate sim/scenarios/one-region-without-faults.yaml",
 	}
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
@@ -49,18 +51,18 @@ The exit code is 1 if a median or 99th percentile differs by more than 10 % and 
 		}
 		ctx, stop := untilStopped(cmd.Context())
 		defer stop()
-		var all calibrations
+		all := calibrations{LeftOut: leftOut}
 		for _, v := range f.Variants {
-			some, err := calibrate(ctx, cmd, f, v)
+			one, err := calibrate(ctx, cmd, f, v)
 			if err != nil {
 				return err
 			}
-			all = append(all, some...)
+			all.Variants = append(all.Variants, one)
 		}
 		if err := printResult(cmd, all); err != nil {
 			return err
 		}
-		if slices.ContainsFunc(all, func(c calibration) bool { return !c.Agrees }) {
+		if slices.ContainsFunc(all.Variants, calibration.differs) {
 			return errors.New("the simulator and real nodes differ")
 		}
 		return nil
@@ -68,23 +70,63 @@ The exit code is 1 if a median or 99th percentile differs by more than 10 % and 
 	return cmd
 }
 
-// A calibration compares a quantile, in seconds.
+// leftOut is what real nodes have and simulated ones lack.
+var leftOut = []string{
+	"the processor: HTTP, encoding and the store take no time, and no node waits for a core",
+	"late timers, and pauses of the garbage collector",
+	"one disk under all nodes: real syncs wait for each other",
+	"the start of a process, and the handshakes of TCP",
+}
+
+type calibrations struct {
+	Variants []calibration `json:"variants"`
+	LeftOut  []string      `json:"simulator_leaves_out"`
+}
+
+// A calibration compares the two runs of a variant.
 type calibration struct {
-	Variant   string  `json:"variant"`
+	Variant   string         `json:"variant"`
+	Quantiles []quantilePair `json:"quantiles"`
+	Same      int            `json:"same_verdicts"`
+	Different []string       `json:"different_verdicts,omitempty"`
+	Notes     []string       `json:"notes,omitempty"`
+}
+
+func (c calibration) differs() bool {
+	return len(c.Different) > 0 || slices.ContainsFunc(c.Quantiles, func(q quantilePair) bool { return !q.Agrees })
+}
+
+// compareVerdicts leaves out what one run cannot decide, and what real nodes do not show.
+func (c *calibration) compareVerdicts(live, simulated []scenario.Verdict) {
+	for i, v := range live {
+		switch verb := v.Assertion.Verb; {
+		case verb == scenario.Measure || verb == scenario.Sometimes || v.Message == scenario.NotChecked:
+		case v.Holds == simulated[i].Holds:
+			c.Same++
+		default:
+			c.Different = append(c.Different, fmt.Sprintf("%s differs: real %s; simulated %s", v.Assertion.Text, v.Message, simulated[i].Message))
+		}
+	}
+}
+
+type quantilePair struct {
 	Metric    string  `json:"metric"`
 	Real      float64 `json:"real_seconds"`
 	Simulated float64 `json:"simulated_seconds"`
 	Agrees    bool    `json:"agrees"`
 }
 
-func calibrate(ctx context.Context, cmd *cobra.Command, f *scenario.File, v scenario.Variant) ([]calibration, error) {
+func calibrate(ctx context.Context, cmd *cobra.Command, f *scenario.File, v scenario.Variant) (result calibration, err error) {
 	c, err := f.Case(v, f.Seeds.From)
 	if err != nil {
-		return nil, err
+		return result, err
+	}
+	if err := (faultPlans{newFaultPlan(c)}).check(f.Name); err != nil {
+		return result, err
 	}
 	simulated, err := f.Case(v, f.Seeds.From)
 	if err != nil {
-		return nil, err
+		return result, err
 	}
 	disk := make(chan sim.Distribution, 1)
 	measuring, stop := context.WithCancel(ctx)
@@ -100,22 +142,23 @@ func calibrate(ctx context.Context, cmd *cobra.Command, f *scenario.File, v scen
 		return context.Cause(ctx)
 	})
 	if err != nil {
-		return nil, err
+		return result, err
 	}
 	stop()
 	simulated.Config.Network, simulated.Config.CommitTimes = emulatedNetwork(simulated.Config.Network), <-disk
 	other, err := simulated.Run(func(time.Duration) error { return context.Cause(ctx) })
 	if err != nil {
-		return nil, err
+		return result, err
 	}
-	var all []calibration
+	result = calibration{Variant: cmp.Or(v.String(), f.Name), Notes: live.Notes}
+	result.compareVerdicts(live.Verdicts, other.Verdicts)
 	for _, metric := range []string{"latency", "propagation"} {
 		for _, permille := range []int{500, 990} {
 			a, b := live.Metric(metric, permille).Value, other.Metric(metric, permille).Value
-			all = append(all, calibration{v.String(), fmt.Sprintf("%s p%d", metric, permille/10), a, b, agree(a, b)})
+			result.Quantiles = append(result.Quantiles, quantilePair{fmt.Sprintf("%s p%d", metric, permille/10), a, b, agree(a, b)})
 		}
 	}
-	return all, nil
+	return result, nil
 }
 
 func agree(a, b float64) bool { return max(a-b, b-a) <= max(agreeTime, a*agreeShare) }
@@ -130,7 +173,7 @@ func measureDisk(ctx context.Context) (t sim.Distribution) {
 	defer os.Remove(f.Name())
 	defer f.Close()
 	var took []time.Duration
-	for ctx.Err() == nil {
+	for len(took) == 0 || ctx.Err() == nil {
 		<-time.After(diskGap)
 		start := time.Now()
 		_, err := f.Write(make([]byte, 500))
@@ -174,16 +217,20 @@ func emulatedNetwork(n *sim.Network) *sim.Network {
 	return emulated
 }
 
-type calibrations []calibration
-
 func (all calibrations) String() string {
-	rows := []string{"VARIANT\tMETRIC\tREAL\tSIMULATED"}
-	for _, c := range all {
-		verdict := "agree"
-		if !c.Agrees {
-			verdict = "differ"
+	rows, notes := []string{"VARIANT\tMETRIC\tREAL\tSIMULATED\t"}, ""
+	for _, c := range all.Variants {
+		for _, q := range c.Quantiles {
+			verdict := "agree"
+			if !q.Agrees {
+				verdict = "differ"
+			}
+			rows = append(rows, fmt.Sprintf("%s\t%s\t%.1f ms\t%.1f ms\t%s", c.Variant, q.Metric, 1000*q.Real, 1000*q.Simulated, verdict))
 		}
-		rows = append(rows, fmt.Sprintf("%s\t%s\t%.1f ms\t%.1f ms\t%s", c.Variant, c.Metric, 1000*c.Real, 1000*c.Simulated, verdict))
+		notes += fmt.Sprintf("\n%s: %d of %d verdicts are the same", c.Variant, c.Same, c.Same+len(c.Different))
+		for _, note := range slices.Concat(c.Different, c.Notes) {
+			notes += "\n  " + note
+		}
 	}
-	return table(rows)
+	return table(rows) + "\n" + notes + "\n\nThe simulator leaves out:\n  " + strings.Join(all.LeftOut, "\n  ")
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/sim"
+	"hearsay/sim/scenario"
 )
 
 func TestCalibrationAgrees(t *testing.T) {
@@ -22,6 +23,17 @@ func TestCalibrationAgrees(t *testing.T) {
 		if got := agree(tt.real, tt.simulated); got != tt.want {
 			t.Errorf("%s: agree = %v, want %v", tt.name, got, tt.want)
 		}
+	}
+}
+
+func TestCalibrationComparesVerdicts(t *testing.T) {
+	always := scenario.Assertion{Verb: scenario.Always}
+	holds, fails := scenario.Verdict{Assertion: always, Holds: true}, scenario.Verdict{Assertion: always}
+	unchecked := scenario.Verdict{Assertion: always, Holds: true, Message: scenario.NotChecked}
+	var c calibration
+	c.compareVerdicts([]scenario.Verdict{holds, fails, unchecked}, []scenario.Verdict{holds, holds, holds})
+	if c.Same != 1 || len(c.Different) != 1 || !c.differs() {
+		t.Errorf("the comparison is %+v, want one same and one different verdict", c)
 	}
 }
 
