@@ -130,7 +130,7 @@ var mayImport = map[string]importRule{
 
 	"cmd/hearsay/load": {external: []string{hdr}},
 	"cmd/hearsay/live": {
-		internal: []string{"clock", "store", "node", "node/bookmark", "node/chaos", "node/server/admin", "node/server/backup", "sim", "sim/scenario"},
+		internal: []string{"cmd/hearsay/load", "clock", "store", "node", "node/bookmark", "node/chaos", "node/server/admin", "node/server/backup", "sim", "sim/scenario"},
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {

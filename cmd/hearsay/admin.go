@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -37,9 +38,9 @@ func (a *address) Type() string   { return "address" }
 // Set accepts s without http:// too.
 func (a *address) Set(s string) error {
 	parts := strings.Split(s, ",")
-	if a.several && s == "compose" {
+	if nodes := live.Compose(s); a.several && nodes != nil {
 		parts = nil
-		for _, n := range live.Compose() {
+		for _, n := range nodes {
 			parts = append(parts, n.Admin)
 		}
 	}
@@ -98,11 +99,11 @@ func sendAdmin(ctx context.Context, admin, method, path string, body io.Reader) 
 		return resp.Body, nil
 	}
 	defer resp.Body.Close()
-	var why struct{ Error string }
-	if err := json.NewDecoder(io.LimitReader(resp.Body, maxAdminAnswer)).Decode(&why); err != nil || why.Error == "" {
+	var why struct{ Error, Why string } // /readyz has the second
+	if err := json.NewDecoder(io.LimitReader(resp.Body, maxAdminAnswer)).Decode(&why); err != nil || why.Error+why.Why == "" {
 		return nil, fmt.Errorf("%s is no admin port (it answered %s); set --admin to one", admin, resp.Status)
 	}
-	return nil, fmt.Errorf("%s: %s", admin, why.Error)
+	return nil, fmt.Errorf("%s: %s", admin, cmp.Or(why.Error, why.Why))
 }
 
 // adminPorts replaces the page of 'hearsay dev' by the admin ports of all nodes.
@@ -110,17 +111,29 @@ func adminPorts(ctx context.Context, admin string) []string {
 	if ports := strings.Split(admin, ","); len(ports) > 1 {
 		return ports
 	}
-	var page endpoints
-	if askAdmin(ctx, admin, http.MethodGet, clusterPath, nil, &page) != nil {
+	nodes, err := devNodes(ctx, admin)
+	if err != nil {
 		return []string{admin} // the actual request reports the error
 	}
 	var ports []string
-	for _, r := range page.Regions {
-		for _, n := range r.Nodes {
-			ports = append(ports, admin+nodesPath+n.ID)
-		}
+	for _, n := range nodes {
+		ports = append(ports, n.Admin)
 	}
 	return ports
+}
+
+// devNodes returns the ports of the nodes behind the page of 'hearsay dev'.
+func devNodes(ctx context.Context, page string) (nodes []live.Node, err error) {
+	var all endpoints
+	if err := askAdmin(ctx, page, http.MethodGet, clusterPath, nil, &all); err != nil {
+		return nil, err
+	}
+	for _, r := range all.Regions {
+		for _, n := range r.Nodes {
+			nodes = append(nodes, live.Node{API: n.API, Admin: page + nodesPath + n.ID})
+		}
+	}
+	return nodes, nil
 }
 
 // askAll asks all ports in admin at once. It fails only if none answers, and warns about the

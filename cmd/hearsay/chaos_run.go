@@ -27,7 +27,8 @@ checkers. What only the simulator can check is marked. A plan, such as one of 'h
 runs too.
 
   --target local    start the scenario's nodes on this machine, with its delays
-  --target compose  use the containers of 'make cluster'
+  --target compose  use the containers of 'make cluster', or compose-large after SIZE=large
+  --target dev      use the 'hearsay dev' at --admin, and watch the run on its page
   --target FILE     use running nodes, which were started with --chaos. FILE is YAML:
                       nodes:
                         - {api: http://10.0.0.1:8701, admin: http://10.0.0.1:8703}
@@ -44,7 +45,8 @@ If a run fails on this machine, the data and logs of its nodes stay.
   hearsay chaos run sim/scenarios/region-has-wrong-time.yaml --target compose --report out/report.html
   hearsay chaos run --random --for 10m`,
 	}
-	target := cmd.Flags().String("target", "local", "local, compose, or a file with the addresses of nodes")
+	target := cmd.Flags().String("target", "local", "local, dev, compose, compose-large, or a file with the addresses of nodes")
+	completeFlag(cmd, "target", cobra.FixedCompletions([]string{"local", "dev", "compose", "compose-large"}, cobra.ShellCompDirectiveDefault))
 	seed := cmd.Flags().Uint64("seed", 1, "seed of the clients, and of the faults with --random (default there: any)")
 	variant := cmd.Flags().StringToString("variant", nil, "run only these variants of SCENARIO, like token=none; may be repeated")
 	dryRun := cmd.Flags().Bool("dry-run", false, "only show the faults, and what real nodes cannot do")
@@ -97,12 +99,9 @@ func openTarget(ctx context.Context, cmd *cobra.Command, name string, c *scenari
 	if name == "local" {
 		return startTarget(ctx, cmd, c)
 	}
-	nodes := live.Compose()
-	if name != "compose" {
-		var err error
-		if nodes, err = live.ReadNodes(name); err != nil {
-			return nil, nil, usageError("--target is %q, want local, compose, or a file with nodes: %w", name, err)
-		}
+	nodes, err := findNodes(ctx, cmd, name, c)
+	if err != nil {
+		return nil, nil, err
 	}
 	cluster, err := live.Connect(ctx, nodes)
 	if err != nil {
@@ -112,6 +111,24 @@ func openTarget(ctx context.Context, cmd *cobra.Command, name string, c *scenari
 		return nil, nil, err
 	}
 	return cluster, func(bool) error { return nil }, cluster.AwaitReady(ctx)
+}
+
+// findNodes returns the ports of a target that runs already.
+func findNodes(ctx context.Context, cmd *cobra.Command, target string, c *scenario.Case) ([]live.Node, error) {
+	if nodes := live.Compose(target); nodes != nil {
+		return nodes, nil
+	}
+	if target == "dev" {
+		if err := live.CheckFaults(c.Config, supportedInDev); err != nil {
+			return nil, err
+		}
+		return devNodes(ctx, cmd.Flag("admin").Value.String())
+	}
+	nodes, err := live.ReadNodes(target)
+	if err != nil {
+		return nil, usageError("--target is %q, want local, dev, compose, compose-large, or a file with nodes: %w", target, err)
+	}
+	return nodes, nil
 }
 
 // startTarget keeps the nodes' folder if a run fails.

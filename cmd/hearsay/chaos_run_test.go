@@ -52,6 +52,21 @@ func TestChaosRun(t *testing.T) {
 	}
 }
 
+func TestChaosRunOnDev(t *testing.T) {
+	page := startDev(t, 2, 2).page.url()
+	path := filepath.Join(t.TempDir(), "live.yaml")
+	if err := os.WriteFile(path, []byte(liveScenario), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if out := must(t, "chaos", "run", path, "--target", "dev", "--admin", page); !strings.Contains(out, "more nodes than the scenario") {
+		t.Errorf("the run prints\n%swant a note about the fourth node", out)
+	}
+	r := hearsay(t, "chaos", "run", "../../sim/scenarios/one-bad-day.yaml", "--target", "dev", "--admin", page)
+	if r.code == exitOK || !strings.Contains(r.stderr, "proc.pause") {
+		t.Errorf("a pause has exit code %d and %q, want a refusal", r.code, r.stderr)
+	}
+}
+
 func TestChaosDryRun(t *testing.T) {
 	files, err := filepath.Glob("../../sim/scenarios/*.yaml")
 	if err != nil {
@@ -72,6 +87,7 @@ func TestChaosDryRun(t *testing.T) {
 		"packet-loss":                   "TCP",
 		"power-cut-before-sync":         "only a power cut does",
 		"random-faults-on-200-nodes":    "want at most 30",
+		"replace-every-node":            "",
 		"region-hears-but-cannot-speak": "",
 	} {
 		if got := refused[name]; !strings.Contains(got, want) || want == "" && got != "" {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"net/netip"
 	"path/filepath"
 	"slices"
@@ -122,7 +123,10 @@ func (c *cluster) openNodes(configs []server.Config) error {
 		h := &configs[i]
 		m := chaos.NewMachine(wan.Node{Region: h.Region, Name: h.Name}, server.NewSystemClock())
 		c.machines = append(c.machines, m)
-		h.Clock, h.Store.FS, h.Chaos = m.Clock(), m.FS(), c.faults
+		arrivals, port := &chaos.Arrivals{}, http.NewServeMux()
+		port.Handle(chaos.Path, c.faults)
+		port.Handle(chaos.ArrivalsPath, arrivals)
+		h.Clock, h.Store.FS, h.Chaos, h.Arrived = m.Clock(), m.FS(), port, arrivals.Add
 	}
 	if err := server.BootstrapTogether(configs); err != nil {
 		return err
@@ -143,7 +147,7 @@ func (c *cluster) openNodes(configs []server.Config) error {
 // supportedInDev rejects faults that need a process for each node.
 func supportedInDev(f chaos.Fault) error {
 	switch f.Do {
-	case chaos.Pause, chaos.Wipe, chaos.FailedSync:
+	case chaos.Pause, chaos.Wipe, chaos.FailedSync, chaos.Leave:
 		return fmt.Errorf("%s: 'hearsay dev' runs all nodes in one process; use the containers of deploy/compose.yaml, or 'hearsay node --chaos'", f.Do)
 	}
 	return nil

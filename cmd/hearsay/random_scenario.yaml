@@ -18,6 +18,7 @@ assert:
   - {always: no_lost_acked_write}
   - {always: no_thin_air_reads}
   - {always: read_your_writes}
+  - {always: region_read_your_writes}
   - {always: monotonic_reads}
   - {always: honest_staleness}
   - {measure: availability}

@@ -231,7 +231,7 @@ func (t *reporter) runPlan(cmd *cobra.Command, path string) error {
 	t.start(path, "Does every guarantee hold under these faults?", p.Scenario)
 	ctx, stop := untilStopped(cmd.Context())
 	defer stop()
-	replay := cmd.CommandPath() + " " + quoted(path)
+	replay := cmd.CommandPath() + " " + quoted(path) + targetFlags(cmd)
 	run, err := t.run(ctx, cmd, c, replay)
 	if err != nil {
 		return err
@@ -250,7 +250,12 @@ func rerunCommand(cmd *cobra.Command, path string, c *scenario.Case) string {
 	for _, s := range c.Variant {
 		line += " --variant " + quoted(s.Name+"="+s.Value)
 	}
-	for _, name := range []string{"disk", "target"} {
+	return line + targetFlags(cmd)
+}
+
+// targetFlags returns the flags that say where a run takes place.
+func targetFlags(cmd *cobra.Command) (line string) {
+	for _, name := range []string{"disk", "target", "admin"} {
 		if f := cmd.Flag(name); f != nil && f.Changed {
 			line += " --" + name + " " + quoted(f.Value.String())
 		}

@@ -8,7 +8,7 @@ time: {run: 30s, settle: 2m}
 topology: {regions: [{id: a, at: [50, 8], nodes: 2}, {id: b, at: [-33.9, 151.2], nodes: 2}]}
 network: {bandwidth: {inter_region: 1Mbit, queue: 1MiB}}
 workload:
-  sessions: 20
+  sessions: 200 # a waiting client asks nothing, so few of them would lower the rate
   arrival: {rate: 300/s}
   values: {bytes: 3kB}
   mix: {get: 20%, put: 80%}

@@ -14,5 +14,6 @@ workload:
 assert:
   - {always: contract}
   - {always: read_your_writes}
+  - {always: region_read_your_writes}
   - {expect: availability, ge: 99.9%}
   - {expect: stale_reads, le: 0%}

@@ -6,15 +6,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
-	"net/url"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"hearsay/clock"
+	"hearsay/cmd/hearsay/load"
 	"hearsay/node"
 	"hearsay/node/bookmark"
 	"hearsay/sim"
@@ -24,8 +22,7 @@ import (
 // A client does single operations over HTTP, and records them as the simulator
 // does.
 type client struct {
-	http      *http.Client
-	namespace string
+	sender    *load.Client
 	bookmarks bookmark.Key
 	start     time.Time
 }
@@ -52,15 +49,15 @@ func (c *client) do(ctx context.Context, op operation) (sim.Record, string) {
 	if op.kind == sim.Put {
 		r.Content = sim.HashBytes(0, op.value)
 	}
-	ctx, cancel := context.WithTimeout(ctx, op.timeout)
-	defer cancel()
-	answer, body, err := c.send(ctx, op)
+	var read bytes.Buffer
+	answer, err := c.sender.Do(ctx, op.request(), &read)
+	body := read.Bytes()
 	r.Returned = time.Since(c.start)
 	switch {
-	case errors.Is(err, syscall.ECONNREFUSED):
-		r.Outcome, r.Refusal = sim.Failed, errDown
+	case errors.Is(err, load.ErrDown):
+		r.Outcome, r.Refusal = sim.Failed, err
 	case err != nil:
-		r.Outcome, r.Refusal = sim.Unknown, errNoAnswer
+		r.Outcome, r.Refusal = sim.Unknown, err
 	case answer.StatusCode == http.StatusOK, answer.StatusCode == http.StatusNotFound:
 		if r.Refusal = c.read(&r, answer, body, op); r.Refusal == nil {
 			return r, answer.Header.Get("Hearsay-Bookmark")
@@ -79,11 +76,6 @@ func (c *client) do(ctx context.Context, op operation) (sim.Record, string) {
 	}
 	return r, op.bookmark
 }
-
-var (
-	errDown     = errors.New("the node is down")
-	errNoAnswer = errors.New("no answer in time")
-)
 
 // reason returns the error in an answer.
 func reason(body []byte) error {
@@ -122,32 +114,11 @@ func (c *client) read(r *sim.Record, answer *http.Response, body []byte, op oper
 	return err
 }
 
-func (c *client) send(ctx context.Context, op operation) (*http.Response, []byte, error) {
-	method := [...]string{sim.Get: http.MethodGet, sim.Put: http.MethodPut, sim.Delete: http.MethodDelete}[op.kind]
-	at := op.node.API + "/" + url.PathEscape(op.key)
-	if op.ttl > 0 {
-		at += fmt.Sprintf("?expiration_ttl=%.0f", op.ttl.Seconds())
+func (op operation) request() load.Request {
+	return load.Request{
+		Method: [...]string{sim.Get: http.MethodGet, sim.Put: http.MethodPut, sim.Delete: http.MethodDelete}[op.kind],
+		Node:   op.node.API, Key: op.key, Value: op.value, TTL: op.ttl, Ack: op.ack.String(), Bookmark: op.bookmark, Timeout: op.timeout,
 	}
-	r, err := http.NewRequestWithContext(ctx, method, at, bytes.NewReader(op.value))
-	if err != nil {
-		return nil, nil, err
-	}
-	r.Header.Set("X-KV-Namespace", c.namespace)
-	if op.bookmark != "" {
-		r.Header.Set("Hearsay-Bookmark", op.bookmark)
-	}
-	if op.kind == sim.Get {
-		r.Header.Set("Hearsay-Wait", "1.8") // then the node says what it lacks
-	} else {
-		r.Header.Set("Hearsay-Write", op.ack.String())
-	}
-	answer, err := c.http.Do(r)
-	if err != nil {
-		return nil, nil, err
-	}
-	defer answer.Body.Close()
-	body, err := io.ReadAll(answer.Body)
-	return answer, body, err
 }
 
 // Timestamps become those of a simulated run, so that reports show seconds since

@@ -34,6 +34,7 @@ type Node struct {
 // scenario, once Fit has chosen them.
 type Cluster struct {
 	Nodes []Node
+	all   []Node // also those that Fit left out, which must obey cuts too
 	id    string
 	stop  func() error
 }
@@ -46,11 +47,22 @@ func (c *Cluster) Close() error {
 	return c.stop()
 }
 
-// Compose has the ports of deploy/compose.yaml.
-func Compose() []Node {
-	var nodes []Node
-	for i := range 6 {
-		nodes = append(nodes, Node{API: fmt.Sprintf("http://127.0.0.1:%d", 8711+i), Admin: fmt.Sprintf("http://127.0.0.1:%d", 8721+i)})
+// Compose returns the ports of deploy/compose.yaml for the names "compose" and
+// "compose-large", and nil for others.
+func Compose(name string) []Node {
+	switch name {
+	case "compose":
+		return published(8711, 8716)
+	case "compose-large":
+		return append(Compose("compose"), published(8731, 8739)...)
+	}
+	return nil
+}
+
+// published returns the nodes with these client ports.
+func published(first, last int) (nodes []Node) {
+	for port := first; port <= last; port++ {
+		nodes = append(nodes, Node{API: fmt.Sprint("http://127.0.0.1:", port), Admin: fmt.Sprint("http://127.0.0.1:", port+10)})
 	}
 	return nodes
 }
@@ -81,6 +93,7 @@ func ReadNodes(path string) ([]Node, error) {
 // Connect asks running nodes for their names and regions.
 func Connect(ctx context.Context, nodes []Node) (*Cluster, error) {
 	c := &Cluster{Nodes: slices.Clone(nodes)}
+	c.all = c.Nodes
 	for i := range c.Nodes {
 		n := &c.Nodes[i]
 		s, err := status(ctx, n.Admin)
@@ -163,9 +176,13 @@ func (c *Cluster) names(machines []int) []string {
 
 var errNotReady = errors.New("not ready")
 
+const readyTimeout = 2 * time.Minute
+
 // AwaitReady waits until all nodes take requests and have streams to all others.
 func (c *Cluster) AwaitReady(ctx context.Context) error {
-	return c.await(ctx, func(n Node) error { return ready(ctx, n, len(c.Nodes)-1) })
+	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
+	defer cancel()
+	return c.await(ctx, func(n Node) error { return ready(ctx, n, len(c.all)-1) })
 }
 
 func ready(ctx context.Context, n Node, others int) error {
@@ -226,10 +243,10 @@ func call(ctx context.Context, method, url string, body, out any) error {
 const maxAnswer = 64 << 20
 
 // forAll calls f for all nodes at once, and joins the errors.
-func (c *Cluster) forAll(f func(i int, n Node) error) error {
-	errs := make([]error, len(c.Nodes))
+func forAll(nodes []Node, f func(i int, n Node) error) error {
+	errs := make([]error, len(nodes))
 	var calls sync.WaitGroup
-	for i, n := range c.Nodes {
+	for i, n := range nodes {
 		calls.Go(func() { errs[i] = f(i, n) })
 	}
 	calls.Wait()

@@ -39,6 +39,8 @@ func emulated(f sim.Fault, a, b []string) ([]chaos.Fault, error) {
 		one.Do = chaos.Pause
 	case sim.Wipe, sim.BootstrapAgain:
 		one.Do = chaos.Wipe
+	case sim.Leave:
+		one.Do = chaos.Leave
 	case sim.ClockStep, sim.ClockJump:
 		one.Do, one.By = chaos.Step, chaos.Duration(f.Amount)
 	case sim.Drift:
@@ -57,6 +59,20 @@ func emulated(f sim.Fault, a, b []string) ([]chaos.Fault, error) {
 		return nil, fmt.Errorf("%v: real nodes cannot emulate it", f.Kind)
 	}
 	return []chaos.Fault{one}, nil
+}
+
+// CheckFaults returns the first error of supports about the faults of cfg, as real nodes emulate them.
+func CheckFaults(cfg sim.Config, supports func(chaos.Fault) error) error {
+	for _, f := range cfg.Faults {
+		faults, err := emulated(f, nil, nil)
+		if err == nil {
+			err = supports(faults[0]) // all are of one kind
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // bothWays adds the opposite direction.
@@ -81,7 +97,7 @@ func (c *Cluster) begin(ctx context.Context, f sim.Fault) error {
 	if err != nil {
 		return err
 	}
-	return c.forAll(func(_ int, n Node) error {
+	return forAll(c.all, func(_ int, n Node) error {
 		for _, f := range faults {
 			if err := call(ctx, http.MethodPost, n.Admin+chaos.Path, f, &struct{}{}); err != nil {
 				return err
@@ -91,8 +107,23 @@ func (c *Cluster) begin(ctx context.Context, f sim.Fault) error {
 	})
 }
 
+// strike begins a fault. A node may refuse to leave, as in the simulator.
+func (r *run) strike(ctx context.Context, f sim.Fault) error {
+	if err := r.cluster.begin(ctx, f); err != nil || f.Kind != sim.Leave {
+		return err
+	}
+	for _, machine := range f.A {
+		if err := call(ctx, http.MethodPost, r.cluster.Nodes[machine].Admin+"/admin/v1/drain", nil, &struct{}{}); err != nil {
+			r.mu.Lock()
+			r.result.Denials = append(r.result.Denials, sim.Denial{At: r.now(), Machines: []int{machine}, By: machine, Reason: err})
+			r.mu.Unlock()
+		}
+	}
+	return nil
+}
+
 func (c *Cluster) heal(ctx context.Context) error {
-	return c.forAll(func(_ int, n Node) error {
+	return forAll(c.all, func(_ int, n Node) error {
 		return call(ctx, http.MethodDelete, n.Admin+chaos.Path, nil, &struct{}{})
 	})
 }

@@ -69,7 +69,11 @@ func (r *run) poll(ctx context.Context, machine int) {
 		if err != nil || len(page.Arrivals) == 0 {
 			return
 		}
-		r.arrived(machine, page, page.From-n.next)
+		forgotten := page.From - min(n.next, page.From)
+		if page.Arrivals[0].At.Before(r.client.start) {
+			forgotten = 0 // they are of an earlier run
+		}
+		r.arrived(machine, page, forgotten)
 		n.next = page.Next
 	}
 }
@@ -126,7 +130,7 @@ func equal(replicas []sim.Replica) bool {
 // contents returns what all nodes hold.
 func (r *run) contents(ctx context.Context) ([]sim.Replica, error) {
 	all := make([]sim.Replica, len(r.cluster.Nodes))
-	err := r.cluster.forAll(func(i int, n Node) error {
+	err := forAll(r.cluster.Nodes, func(i int, n Node) error {
 		ctx, cancel := context.WithTimeout(ctx, time.Minute)
 		defer cancel()
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, n.Admin+admin.BackupPath, nil)

@@ -6,11 +6,12 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"hearsay/cmd/hearsay/load"
 	"hearsay/node/bookmark"
 	"hearsay/sim"
 	"hearsay/sim/scenario"
@@ -31,12 +32,12 @@ func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*sc
 	if err != nil {
 		return nil, err
 	}
-	transport := &http.Transport{MaxIdleConnsPerHost: cfg.Sessions}
-	defer transport.CloseIdleConnections()
+	sender := load.NewClient(id, cfg.Sessions)
+	defer sender.Close()
 	r := &run{
 		cluster: c, cfg: cfg, namespaceID: id, nodes: make([]observedNode, len(c.Nodes)),
 		spread: make(map[store.Version]*spread), seen: make(map[content][]store.Version), written: make(map[store.Version]bool), events: make(map[string]uint64),
-		client: client{http: &http.Client{Transport: transport}, namespace: id, bookmarks: bookmark.NewKey(c.id, nil), start: time.Now()},
+		client: client{sender: sender, bookmarks: bookmark.NewKey(c.id, nil), start: time.Now()},
 	}
 	defer func() { _ = c.heal(context.WithoutCancel(ctx)) }() // each fault also ends by itself
 	var work, clients sync.WaitGroup
@@ -51,7 +52,7 @@ func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*sc
 			if !r.sleepUntil(ctx, f.At) {
 				return
 			}
-			if err := c.begin(ctx, f); err != nil {
+			if err := r.strike(ctx, f); err != nil {
 				stop(fmt.Errorf("%v: %w", f.Kind, err))
 			}
 		})
@@ -87,6 +88,7 @@ type run struct {
 	client      client
 	namespaceID string
 	nodes       []observedNode // by machine
+	skipped     atomic.Uint64  // operations that were due while their client waited
 
 	mu        sync.Mutex // guards what follows, and calls of cfg.Record and cfg.Applied
 	result    sim.Result
@@ -106,14 +108,7 @@ func (r *run) now() time.Duration { return time.Since(r.client.start) }
 
 // sleepUntil reports whether the run still lasts then.
 func (r *run) sleepUntil(ctx context.Context, at time.Duration) bool {
-	timer := time.NewTimer(at - r.now())
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return ctx.Err() == nil
-	case <-ctx.Done():
-		return false
-	}
+	return load.SleepUntil(ctx, r.client.start.Add(at))
 }
 
 const watchInterval = 100 * time.Millisecond
@@ -176,6 +171,7 @@ func (r *run) session(ctx context.Context, c *sim.Client) {
 			return
 		}
 		if at < free { // it still waited
+			r.skipped.Add(1)
 			answered = false
 			continue
 		}
@@ -319,8 +315,14 @@ func (r *run) observation() (*scenario.Observation, error) {
 	for _, name := range slices.Sorted(maps.Keys(r.events)) {
 		s.NodeEvents = append(s.NodeEvents, sim.NodeEventCount{Name: name, Count: r.events[name]})
 	}
+	if spare := len(r.cluster.all) - len(r.cluster.Nodes); spare > 0 {
+		notes = append(notes, fmt.Sprintf("the cluster has %d more nodes than the scenario: they may pass writes around a cut", spare))
+	}
 	if r.late > 0 {
 		notes = append(notes, fmt.Sprintf("%d operations began more than %v late: this machine is too busy for exact times", r.late, lateOperation))
+	}
+	if n := r.skipped.Load(); n > (s.Reads+s.Writes)/10 {
+		notes = append(notes, fmt.Sprintf("%d operations were left out because their clients still waited: more sessions would keep up the rate", n))
 	}
 	if r.forgotten > 0 {
 		notes = append(notes, fmt.Sprintf("propagation lacks %d arrivals that nodes had forgotten", r.forgotten))

@@ -60,7 +60,8 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 		processes = append(processes, p)
 		c.Nodes = append(c.Nodes, Node{name, region, "http://" + api, "http://" + admin})
 	}
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	c.all = c.Nodes
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	for _, p := range processes {
 		go func() {
@@ -76,8 +77,6 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 	}
 	return c, nil
 }
-
-const startTimeout = 2 * time.Minute
 
 // wanMatrix returns the delays of a scenario in the form that --wan reads. The
 // round trip is twice the delay of each direction.

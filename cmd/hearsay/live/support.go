@@ -32,6 +32,9 @@ func Check(cfg sim.Config) Support {
 		if _, err := emulated(f, nil, nil); err != nil {
 			s.refuse("%v", err)
 		}
+		if f.Kind == sim.BootstrapAgain {
+			s.differ("proc.wipe with bootstrap: a real node joins the members that answer, and creates no second cluster")
+		}
 		if f.Kind == sim.Crash && cfg.SyncInterval > sim.SyncAlways {
 			s.refuse("store.sync_interval with proc.crash: a killed process loses nothing that waits for a sync, only a power cut does")
 		}
@@ -96,8 +99,8 @@ func add(list *[]string, reason string) {
 }
 
 // Survives reports whether real nodes can emulate f, and the cluster survives many
-// such faults in a row. It does not if two disks are lost at once.
+// such faults in a row. It does not if two disks are lost at once, or all nodes leave.
 func Survives(f sim.Fault) bool {
 	_, err := emulated(f, nil, nil)
-	return err == nil && f.Kind != sim.Wipe && f.Kind != sim.BootstrapAgain
+	return err == nil && f.Kind != sim.Wipe && f.Kind != sim.BootstrapAgain && f.Kind != sim.Leave
 }
