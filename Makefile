@@ -21,7 +21,7 @@ GOLDEN := go test ./sim -run '^TestGolden$$' -count=1
 export CGO_ENABLED ?= 0
 
 .DEFAULT_GOAL := help
-.PHONY: help dev build install cluster cluster-down cluster-test test race sim scenarios live fuzz bench lint cross check clean
+.PHONY: help dev build install cluster cluster-down cluster-test test race differential sim scenarios live fuzz bench lint cross check clean
 
 # $(call need,command,package) installs a system package for a missing command.
 need = command -v $(1) >/dev/null || { \
@@ -75,6 +75,10 @@ race: ## packages with goroutines, and the golden runs, under the race detector
 	@$(call need,gcc,gcc libc6-dev)
 	CGO_ENABLED=1 go test -race -timeout $(TIMEOUT) $(RACE)
 	CGO_ENABLED=1 $(GOLDEN) -race
+
+differential: ## 20,000 random calls on hearsay and on Miniflare's KV; ARGS=-seed=2
+	@$(call need,npm,npm)
+	go test ./cmd/hearsay/clients -run '^TestDifferential$$' -count=1 -timeout $(TIMEOUT) -v -operations=20000 $(ARGS)
 
 sim: ## SEEDS=200 random clusters, each twice; a failure prints its replay
 	go test ./sim -run '^TestSeeds$$' -count=1 -seeds=$(SEEDS)

@@ -1,5 +1,4 @@
-// Package clients tests a cluster with real, unmodified clients of Workers KV: wrangler, and a
-// Worker on workerd. They come from npm, with the versions in package-lock.json.
+// Package clients tests a cluster with real, unmodified clients of Workers KV. See DESIGN.md.
 package clients
 
 import (
@@ -9,10 +8,13 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
+	"log"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync"
 	"testing"
 	"time"
 
@@ -21,26 +23,58 @@ import (
 
 const (
 	buildTime = 5 * time.Minute
-	startTime = 30 * time.Second
-	stopTime  = 15 * time.Second
+	startTime = 3 * time.Minute
+	stopTime  = time.Minute
 )
 
-func TestClients(t *testing.T) {
-	modules := install(t)
-	c := startCluster(t)
-	t.Run("wrangler", func(t *testing.T) {
-		t.Parallel()
-		testWrangler(t, newWrangler(t, modules, c.api(t, "us-east-1")))
-	})
-	t.Run("workers", func(t *testing.T) {
-		t.Parallel()
+// binDir receives the program.
+var binDir string
+
+func TestMain(m *testing.M) {
+	var err error
+	if binDir, err = os.MkdirTemp("", "hearsay-clients-"); err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(binDir)
+	m.Run()
+}
+
+var build = sync.OnceValue(func() error {
+	ctx, cancel := context.WithTimeout(context.Background(), buildTime)
+	defer cancel()
+	if out, err := exec.CommandContext(ctx, "go", "build", "-o", binDir, "hearsay/cmd/hearsay").CombinedOutput(); err != nil {
+		return fmt.Errorf("go build hearsay/cmd/hearsay: %w\n%s", err, out)
+	}
+	return nil
+})
+
+func TestPinned(t *testing.T)  { testClients(t, pinned) }
+func TestCurrent(t *testing.T) { testClients(t, current) }
+
+func testClients(t *testing.T, v versions) {
+	t.Parallel()
+	modules := v.install(t)
+	c := startCluster(t, "--regions=3")
+	t.Run("workerd", func(t *testing.T) {
 		virginia, tokyo := startWorkers(t, modules, c.api(t, "us-east-1"), c.api(t, "ap-northeast-1"))
 		testWorkers(t, virginia, tokyo)
 	})
-	t.Run("miniflare", func(t *testing.T) {
-		t.Parallel()
-		testMiniflare(t, modules, c.api(t, "ap-northeast-1"))
-	})
+	for name, test := range map[string]func(*testing.T, *project){
+		"wrangler-kv":      testWrangler,
+		"wrangler-dev":     testWranglerDev,
+		"wrangler-types":   testWranglerTypes,
+		"getPlatformProxy": testPlatformProxy,
+		"miniflare":        testMiniflare,
+		"remote-binding":   testRemoteBinding,
+		"vitest":           v.testVitest,
+		"npm-sdk":          testNpmSDK,
+		"go-sdk":           v.testGoSDK,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, newProject(t, modules, c.api(t, "us-east-1")))
+		})
+	}
 }
 
 // A cluster is the first line of 'hearsay dev --output json'.
@@ -55,7 +89,7 @@ type cluster struct {
 }
 
 // api returns the URL of a node's client port.
-func (c cluster) api(t *testing.T, node string) string {
+func (c cluster) api(t testing.TB, node string) string {
 	t.Helper()
 	for _, r := range c.Regions {
 		for _, n := range r.Nodes {
@@ -68,17 +102,19 @@ func (c cluster) api(t *testing.T, node string) string {
 	return ""
 }
 
-// startCluster builds hearsay and runs 'hearsay dev' until the test ends.
-func startCluster(t *testing.T) cluster {
+// startNode returns the client port of a cluster of one.
+func startNode(t testing.TB) string {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), buildTime)
-	defer cancel()
-	bin := filepath.Join(t.TempDir(), "hearsay")
-	if out, err := exec.CommandContext(ctx, "go", "build", "-o", bin, "hearsay/cmd/hearsay").CombinedOutput(); err != nil {
-		t.Fatalf("go build hearsay/cmd/hearsay: %v\n%s", err, out)
-	}
+	return startCluster(t, "--regions=1", "--nodes-per-region=1").api(t, "us-east-1")
+}
 
-	cmd := exec.Command(bin, "dev", "--output", "json", "--listen", "127.0.0.1:0")
+// startCluster runs 'hearsay dev' until the test ends.
+func startCluster(t testing.TB, flags ...string) cluster {
+	t.Helper()
+	if err := build(); err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.Command(filepath.Join(binDir, "hearsay"), append([]string{"dev", "--output", "json", "--listen", "127.0.0.1:0"}, flags...)...)
 	lines, stdout := newPipe(t)
 	cmd.Stdout = stdout
 	start(t, cmd, stdout)
@@ -91,7 +127,7 @@ func startCluster(t *testing.T) cluster {
 }
 
 // newPipe returns both ends of a pipe. A read waits for startTime at most.
-func newPipe(t *testing.T) (lines *bufio.Scanner, w *os.File) {
+func newPipe(t testing.TB) (lines *bufio.Scanner, w *os.File) {
 	t.Helper()
 	r, w, err := os.Pipe()
 	if err != nil {
@@ -104,7 +140,7 @@ func newPipe(t *testing.T) (lines *bufio.Scanner, w *os.File) {
 	return bufio.NewScanner(r), w
 }
 
-func nextLine(t *testing.T, cmd *exec.Cmd, lines *bufio.Scanner) []byte {
+func nextLine(t testing.TB, cmd *exec.Cmd, lines *bufio.Scanner) []byte {
 	t.Helper()
 	if !lines.Scan() {
 		t.Fatalf("%v: no line, and then %v", cmd, cmp.Or(lines.Err(), io.EOF))
@@ -114,10 +150,10 @@ func nextLine(t *testing.T, cmd *exec.Cmd, lines *bufio.Scanner) []byte {
 
 // start runs cmd until the test ends, then interrupts it and waits. It closes pipe, which
 // belongs to cmd from then on. The test fails if the process exits with an error.
-func start(t *testing.T, cmd *exec.Cmd, pipe *os.File) {
+func start(t testing.TB, cmd *exec.Cmd, pipe *os.File) {
 	t.Helper()
 	var stderr bytes.Buffer
-	cmd.Stderr = &stderr
+	cmd.Stderr, cmd.WaitDelay = &stderr, stopTime
 	err := cmd.Start()
 	pipe.Close()
 	if err != nil {

@@ -9,25 +9,42 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync"
 	"testing"
 	"time"
 )
 
-const installTime = 10 * time.Minute
+const (
+	installTime = 10 * time.Minute
+	pluginDir   = "../../../deploy/npm"
+)
+
+// versions has one version of each client.
+type versions struct {
+	dir          string // with the lock files
+	goSDK        string // major version of cloudflare-go
+	vitestPlugin string
+	installing   *sync.Mutex
+}
+
+var (
+	pinned  = versions{"pinned", "v6", "@cloudflare/vitest-pool-workers", new(sync.Mutex)}
+	current = versions{"current", "v7", "@cloudflare/vitest-plugin", new(sync.Mutex)}
+)
 
 // install returns the folder of the npm packages in package-lock.json. It installs them once
 // per lock file, into .cache at the module's root. The folder appears only when it is complete.
-func install(t *testing.T) (modules string) {
+func (v versions) install(t testing.TB) (modules string) {
 	t.Helper()
-	lock, err := os.ReadFile("package-lock.json")
+	v.installing.Lock()
+	defer v.installing.Unlock()
+	readFile(t, pluginDir, "index.mjs") // makes go test run these tests again after a change
+	lock := filepath.Join(v.dir, "package-lock.json")
+	cache, err := filepath.Abs("../../../.cache/clients/npm") // the link to the plugin needs this depth
 	if err != nil {
 		t.Fatal(err)
 	}
-	cache, err := filepath.Abs("../../../.cache/clients")
-	if err != nil {
-		t.Fatal(err)
-	}
-	sum := sha256.Sum256(lock)
+	sum := sha256.Sum256([]byte(readFile(t, lock)))
 	dir := filepath.Join(cache, hex.EncodeToString(sum[:8]))
 	modules = filepath.Join(dir, "node_modules")
 	if _, err := os.Stat(modules); err == nil {
@@ -42,12 +59,8 @@ func install(t *testing.T) (modules string) {
 		t.Fatal(err)
 	}
 	defer os.RemoveAll(part)
-	for _, name := range []string{".npmrc", "package.json", "package-lock.json"} {
-		b, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(filepath.Join(part, name), b, 0o644); err != nil {
+	for _, file := range []string{".npmrc", filepath.Join(v.dir, "package.json"), lock} {
+		if err := os.WriteFile(filepath.Join(part, filepath.Base(file)), []byte(readFile(t, file)), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -1,7 +1,6 @@
 package clients
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -50,20 +49,28 @@ func startWorkers(t *testing.T, modules, virginiaAPI, tokyoAPI string) (virginia
 // the thrown error.
 func (w worker) call(t *testing.T, method string, args ...any) (result any, thrown string) {
 	t.Helper()
-	resp, err := http.Post(string(w), "application/json", bytes.NewReader(toJSON(t, map[string]any{"method": method, "args": args})))
-	if err != nil {
-		t.Fatalf("%s(%v): %v", method, args, err)
-	}
-	defer resp.Body.Close()
 	var answer struct {
 		Result any
 		Error  string
 	}
-	if err := json.NewDecoder(resp.Body).Decode(&answer); err != nil {
-		t.Fatalf("%s(%v): the Worker answered %s: %v", method, args, resp.Status, err)
-	}
+	w.post(t, object{"method": method, "args": args}, &answer)
 	return answer.Result, answer.Error
 }
+
+func (w worker) post(t *testing.T, request object, answer any) {
+	t.Helper()
+	resp, err := unpooled.Post(string(w), "application/json", strings.NewReader(toJSON(t, request)))
+	if err != nil {
+		t.Fatalf("%v: %v", request, err)
+	}
+	defer resp.Body.Close()
+	if err := json.NewDecoder(resp.Body).Decode(answer); err != nil {
+		t.Fatalf("%v: the Worker answered %s: %v", request, resp.Status, err)
+	}
+}
+
+// unpooled cannot race with a server that closes an idle connection.
+var unpooled = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 
 func (w worker) want(t *testing.T, want any, method string, args ...any) {
 	t.Helper()

@@ -1,13 +1,8 @@
 package clients
 
 import (
-	"bytes"
-	"context"
 	"encoding/json"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -15,68 +10,16 @@ import (
 	"time"
 )
 
-// A wrangler runs wrangler in a folder of its own.
-type wrangler struct {
-	bin string
-	dir string
-	env []string
-}
+// A wrangler runs 'wrangler kv' in a project.
+type wrangler struct{ *project }
 
-func newWrangler(t *testing.T, modules, api string) *wrangler {
-	dir := t.TempDir()
-	return &wrangler{
-		bin: filepath.Join(modules, ".bin", "wrangler"),
-		dir: dir,
-		env: []string{
-			"PATH=" + os.Getenv("PATH"),
-			"HOME=" + dir,
-			"CLOUDFLARE_API_BASE_URL=" + api + "/client/v4",
-			"CLOUDFLARE_API_TOKEN=x",
-			"CLOUDFLARE_ACCOUNT_ID=local",
-			"WRANGLER_SEND_METRICS=false",
-			"WRANGLER_SEND_ERROR_REPORTS=false",
-			"WRANGLER_HIDE_BANNER=true",
-			"CI=1",
-		},
-	}
-}
-
-// try runs wrangler kv with args and returns its standard output.
 func (w *wrangler) try(t *testing.T, args ...string) (string, error) {
-	t.Helper()
-	return w.command(t, append([]string{"kv"}, args...)...)
-}
-
-// command runs wrangler with args and returns its standard output.
-func (w *wrangler) command(t *testing.T, args ...string) (string, error) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, w.bin, args...)
-	cmd.Dir, cmd.Env = w.dir, w.env
-	var stdout, stderr bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &stdout, &stderr
-	if err := cmd.Run(); err != nil {
-		return stdout.String(), fmt.Errorf("wrangler %s: %w\n%s%s", strings.Join(args, " "), err, &stdout, &stderr)
-	}
-	return stdout.String(), nil
+	return w.project.try(t, append([]string{"wrangler", "kv"}, args...)...)
 }
 
 func (w *wrangler) run(t *testing.T, args ...string) string {
 	t.Helper()
-	out, err := w.try(t, args...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return out
-}
-
-func (w *wrangler) file(t *testing.T, name string, content []byte) string {
-	t.Helper()
-	if err := os.WriteFile(filepath.Join(w.dir, name), content, 0o644); err != nil {
-		t.Fatal(err)
-	}
-	return name
+	return w.project.run(t, append([]string{"wrangler", "kv"}, args...)...)
 }
 
 type wranglerNamespace struct{ ID, Title string }
@@ -100,7 +43,8 @@ func (w *wrangler) id(t *testing.T, title string) string {
 	return ""
 }
 
-func testWrangler(t *testing.T, w *wrangler) {
+func testWrangler(t *testing.T, p *project) {
+	w := &wrangler{p}
 	w.run(t, "namespace", "create", "pantry")
 	id := w.id(t, "pantry")
 	if id == "" {
@@ -113,16 +57,8 @@ func testWrangler(t *testing.T, w *wrangler) {
 	testWranglerAccount(t, w, id)
 
 	remote := func(args ...string) []string { return append(args, "--remote", "--namespace-id", id) }
-	t.Run("commands", func(t *testing.T) {
-		t.Run("key", func(t *testing.T) {
-			t.Parallel()
-			testWranglerKey(t, w, remote)
-		})
-		t.Run("bulk", func(t *testing.T) {
-			t.Parallel()
-			testWranglerBulk(t, w, remote)
-		})
-	})
+	testWranglerKey(t, w, remote)
+	testWranglerBulk(t, w, remote)
 
 	w.run(t, "namespace", "rename", "pantry", "--new-name", "larder")
 	if got := w.id(t, "larder"); got != id {
@@ -136,13 +72,13 @@ func testWrangler(t *testing.T, w *wrangler) {
 
 // testWranglerAccount makes wrangler find the account by itself.
 func testWranglerAccount(t *testing.T, w *wrangler, pantry string) {
-	otherAccount := &wrangler{bin: w.bin, dir: t.TempDir(), env: slices.DeleteFunc(slices.Clone(w.env), func(v string) bool {
+	otherAccount := &wrangler{&project{dir: t.TempDir(), env: slices.DeleteFunc(slices.Clone(w.env), func(v string) bool {
 		return strings.HasPrefix(v, "CLOUDFLARE_ACCOUNT_ID=")
-	})}
+	})}}
 	if got := otherAccount.id(t, "pantry"); got != pantry {
 		t.Errorf("without an account id, namespace list shows pantry with the id %q, want %q", got, pantry)
 	}
-	if out, err := otherAccount.command(t, "whoami", "--account", "local"); err != nil || !strings.Contains(out, "local@localhost") {
+	if out, err := otherAccount.project.try(t, "wrangler", "whoami", "--account", "local"); err != nil || !strings.Contains(out, "local@localhost") {
 		t.Errorf("whoami = %q, %v, want local@localhost", out, err)
 	}
 }
@@ -154,8 +90,10 @@ func testWranglerKey(t *testing.T, w *wrangler, remote func(args ...string) []st
 	}
 	const odd, binary, meta = "key/äpfel & co", "key/bytes", "key/meta"
 	w.run(t, remote("key", "put", odd, "grün")...)
-	w.run(t, remote("key", "put", binary, "--path", w.file(t, "bytes.bin", every))...)
+	w.run(t, remote("key", "put", binary, "--path", w.file(t, "bytes.bin", string(every)))...)
+	before := time.Now().Unix()
 	w.run(t, remote("key", "put", meta, "with metadata", "--metadata", `{"ripe":true,"from":"Évora"}`, "--ttl", "3600")...)
+	after := time.Now().Unix()
 	for key, want := range map[string]string{odd: "grün", binary: string(every), meta: "with metadata"} {
 		if got := w.run(t, remote("key", "get", key)...); got != want {
 			t.Errorf("key get %q = %q, want %q", key, got, want)
@@ -172,8 +110,8 @@ func testWranglerKey(t *testing.T, w *wrangler, remote func(args ...string) []st
 	if got, want := listed[1].Metadata, (map[string]any{"ripe": true, "from": "Évora"}); !reflect.DeepEqual(got, want) {
 		t.Errorf("key list shows metadata %v, want %v", got, want)
 	}
-	if in := time.Until(time.Unix(listed[1].Expiration, 0)); in < 58*time.Minute || in > time.Hour {
-		t.Errorf("key list shows that %s expires in %v, want about an hour", meta, in)
+	if written := listed[1].Expiration - 3600; written < before || written > after {
+		t.Errorf("key list shows that %s expires an hour after %d, want %d to %d", meta, written, before, after)
 	}
 
 	w.run(t, remote("key", "delete", binary)...)
@@ -209,7 +147,7 @@ func testWranglerBulk(t *testing.T, w *wrangler, remote func(args ...string) []s
 
 	get := []string{names[0], names[1], "bulk/none"}
 	out := w.run(t, remote("bulk", "get", w.file(t, "get.json", toJSON(t, get)))...)
-	out, _, _ = strings.Cut(out, "\nSuccess!") // this version prints it after the JSON
+	out, _, _ = strings.Cut(out, "\nSuccess!") // wrangler 4.86 prints it after the JSON
 	var values map[string]any
 	if err := json.Unmarshal([]byte(out), &values); err != nil {
 		t.Fatalf("bulk get printed %q: %v", out, err)
@@ -247,11 +185,11 @@ func namesOf(keys []wranglerKey) []string {
 	return names
 }
 
-func toJSON(t *testing.T, v any) []byte {
+func toJSON(t testing.TB, v any) string {
 	t.Helper()
 	b, err := json.Marshal(v)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return b
+	return string(b)
 }
