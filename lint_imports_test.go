@@ -128,13 +128,16 @@ var mayImport = map[string]importRule{
 	},
 	"cmd/hearsay/worker/suite": {internal: []string{"cmd/hearsay/worker"}},
 
+	"cmd/hearsay/migrate/sqlite": {},
+	"cmd/hearsay/migrate":        {internal: []string{"cmd/hearsay/migrate/sqlite", "node/kv"}},
+
 	"cmd/hearsay/load": {external: []string{hdr}},
 	"cmd/hearsay/live": {
 		internal: []string{"cmd/hearsay/load", "clock", "store", "node", "node/bookmark", "node/chaos", "node/server/admin", "node/server/backup", "sim", "sim/scenario"},
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {
-		internal: []string{"cmd/hearsay/live", "cmd/hearsay/load", "cmd/hearsay/worker", "cmd/hearsay/worker/project", "cmd/hearsay/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/kv", "node/record", "node/server/admin", "node/server/backup", "node/server", "node/server/transport", "node/wan", "sim", "sim/engine", "sim/invariant", "sim/explain", "sim/explore", "sim/consistency", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace"},
+		internal: []string{"cmd/hearsay/live", "cmd/hearsay/load", "cmd/hearsay/migrate", "cmd/hearsay/worker", "cmd/hearsay/worker/project", "cmd/hearsay/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/kv", "node/record", "node/server/admin", "node/server/backup", "node/server", "node/server/transport", "node/wan", "sim", "sim/engine", "sim/invariant", "sim/explain", "sim/explore", "sim/consistency", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace"},
 		external: []string{cobra, pflag, zap},
 	},
 	"cmd/hearsay/clients": {}, // tests alone

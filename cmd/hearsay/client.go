@@ -29,6 +29,8 @@ const (
 // maxAnswer is in bytes. A bulk get of the largest values would exceed it.
 const maxAnswer = 256 << 20
 
+const accountPath = "/client/v4/accounts/local"
+
 // A client speaks the REST API with one node.
 type client struct {
 	api      address
@@ -102,10 +104,7 @@ func (c *client) call(ctx context.Context, r request, out any) (*envelope, error
 
 // send accepts any status. The caller closes the answer's body.
 func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
-	if c.timeout <= 0 {
-		return nil, usageError("--timeout is %v, want more than 0", c.timeout)
-	}
-	u := c.api.url + "/client/v4/accounts/local/storage/kv/" + cmp.Or(r.root, "namespaces")
+	u := c.api.url + accountPath + "/storage/kv/" + cmp.Or(r.root, "namespaces")
 	for _, s := range r.path {
 		u += "/" + url.PathEscape(s)
 	}
@@ -126,6 +125,13 @@ func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
 	if r.id != "" {
 		req.Header.Set("Hearsay-Request", r.id)
 	}
+	return c.do(req)
+}
+
+func (c *client) do(req *http.Request) (*http.Response, error) {
+	if c.timeout <= 0 {
+		return nil, usageError("--timeout is %v, want more than 0", c.timeout)
+	}
 	if err := c.bookmark.send(req); err != nil {
 		return nil, err
 	}
@@ -136,7 +142,7 @@ func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
 	if err := c.bookmark.keep(resp); err != nil {
 		return nil, errors.Join(err, resp.Body.Close())
 	}
-	if r.method != http.MethodGet && resp.Header.Get("Hearsay-Consistency") == "local" {
+	if req.Method != http.MethodGet && resp.Header.Get("Hearsay-Consistency") == "local" {
 		fmt.Fprintf(c.stderr(), "warning: the write is so far only on %s, because its region did not confirm it in time; see %s\n",
 			resp.Header.Get("Hearsay-Node"), hints("'hearsay cluster status'"))
 	}

@@ -27,7 +27,7 @@ func newKV() *cobra.Command {
   hearsay kv key get hello --namespace notes --bookmark ./seen --api 127.0.0.1:8709`,
 	}
 	c := addClient(cmd)
-	return group(cmd, newNamespace(c), newKey(c), newBulk(c), newWhy(c))
+	return group(cmd, newNamespace(c), newKey(c), newBulk(c), newWhy(c), newImport(c), newExport(c))
 }
 
 // A target is the namespace of a command.

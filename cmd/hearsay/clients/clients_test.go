@@ -67,6 +67,7 @@ func testClients(t *testing.T, v versions) {
 		"miniflare":        testMiniflare,
 		"remote-binding":   testRemoteBinding,
 		"vitest":           v.testVitest,
+		"migration":        testMigration,
 		"npm-sdk":          testNpmSDK,
 		"go-sdk":           v.testGoSDK,
 	} {

@@ -1,0 +1,74 @@
+package main
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+)
+
+func TestExportIgnoresProfile(t *testing.T) {
+	nodes := startDev(t, 2, 1).nodes()
+	t.Chdir(t.TempDir())
+	at := func(node int, args string) string {
+		return must(t, append(strings.Fields(args), "--api", nodes[node].APIAddr())...)
+	}
+	at(0, "kv namespace create notes")
+	at(0, "kv namespace profile notes --set workers-kv --bookmark seen")
+	wait := " -n notes --bookmark seen --wait " + patience.String()
+	at(0, "kv key put first v -n notes --bookmark seen")
+	at(1, "kv key get first"+wait)
+	at(0, "kv key put hidden v -n notes --bookmark seen")
+	at(1, "kv key get hidden"+wait)
+	at(1, "kv export dump")
+	if got, err := os.ReadFile("dump/notes.json"); !strings.Contains(string(got), "hidden") {
+		t.Errorf("the export is %s, %v; want the key that the profile hides", got, err)
+	}
+}
+
+func TestCopyToCloudflareAndBack(t *testing.T) {
+	t.Setenv("HEARSAY_API", startDev(t, 1, 1).nodes()[0].APIAddr())
+	other := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: startDev(t, 1, 1).nodes()[0].APIAddr()})
+	var refused atomic.Bool
+	cloudflare := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Authorization") != "Bearer secret" || r.Method == http.MethodPut && !refused.Swap(true) {
+			w.WriteHeader(http.StatusForbidden)
+			return
+		}
+		other.ServeHTTP(w, r)
+	}))
+	defer cloudflare.Close()
+	t.Setenv("CLOUDFLARE_API_BASE_URL", cloudflare.URL+"/client/v4")
+	t.Setenv("CLOUDFLARE_API_TOKEN", "secret")
+	t.Chdir(t.TempDir())
+	must(t, "kv", "namespace", "create", "notes")
+	must(t, "kv", "key", "put", "k", "hello", "-n", "notes")
+
+	for _, step := range []struct {
+		args string
+		code int
+		want string
+	}{
+		{"export cloudflare:", exitUsage, "ACCOUNT_ID"},
+		{"export cloudflare:a", exitFailed, "nothing was done"},
+		{"import cloudflare:a", exitNotFound, "no namespaces"},
+		{"export cloudflare:a --force", exitFailed, "--resume notes/\n"},
+		{"export cloudflare:a --force --resume notes/", exitOK, "copied 1 key to notes"},
+		{"import cloudflare:a -n back", exitNotFound, `only ["notes"]`},
+		{"import cloudflare:a --as back -o json", exitOK, `{"namespaces":["back"],"keys":1,"expired":0}`},
+		{"key get k -n back", exitOK, "hello"},
+		{"export dump --as one", exitUsage, "--as needs one namespace"},
+		{"export dump/", exitOK, "copied 2 keys to back, notes"},
+		{"export dump", exitFailed, "name a new folder"},
+		{"import dump --api 127.0.0.1:1", exitNoAnswer, "hearsay dev"},
+	} {
+		r := hearsay(t, strings.Fields("kv "+step.args)...)
+		if r.code != step.code || !strings.Contains(r.stdout+r.stderr, step.want) {
+			t.Fatalf("%s: got %+v, want exit code %d and %q", step.args, r, step.code, step.want)
+		}
+	}
+}

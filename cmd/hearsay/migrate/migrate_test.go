@@ -1,0 +1,266 @@
+package migrate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"hearsay/node/kv"
+	"hearsay/node/server/api"
+	"hearsay/node/server/api/apitest"
+	"hearsay/node/server/rest"
+)
+
+func accountOf(h http.Handler) *Account {
+	return &Account{URL: "http://node/client/v4/accounts/a", Log: io.Discard, Do: func(r *http.Request) (*http.Response, error) {
+		w := httptest.NewRecorder()
+		h.ServeHTTP(w, r)
+		return w.Result(), nil
+	}}
+}
+
+func newAccount(t *testing.T) *Account { return accountOf(rest.New(apitest.New(t), api.Options{})) }
+
+// failing returns a whose nth request takes effect, but loses its answer.
+func failing(a Account, n int) *Account {
+	do := a.Do
+	a.Do = func(r *http.Request) (*http.Response, error) {
+		resp, err := do(r)
+		if n--; n == 0 {
+			return nil, io.ErrUnexpectedEOF
+		}
+		return resp, err
+	}
+	return &a
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func file(t *testing.T, name, content string) string {
+	path := filepath.Join(t.TempDir(), name)
+	return must(path, os.WriteFile(path, []byte(content), 0o600))
+}
+
+func source(t *testing.T, title, content string) []Source {
+	return must(Open(file(t, title+".json", content), ""))
+}
+
+func array(items ...string) string { return "[\n" + strings.Join(items, ",\n") + "\n]\n" }
+
+func numbered(n int) string {
+	items := make([]string, n)
+	for i := range items {
+		items[i] = fmt.Sprintf(`{"key":"k/ %04d","value":"%d"}`, i, i)
+	}
+	return array(items...)
+}
+
+func run(t *testing.T, to Destination, from []Source) (c Copy) {
+	t.Helper()
+	if err := c.Run(t.Context(), to, from); err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func newFolder(t *testing.T) Folder { return Folder(filepath.Join(t.TempDir(), "export")) }
+
+func export(t *testing.T, a *Account) Folder {
+	f := newFolder(t)
+	run(t, f, must(a.Sources(t.Context())))
+	return f
+}
+
+// wantFiles compares the files of f, joined in the order of their names.
+func wantFiles(t *testing.T, f Folder, want string) {
+	t.Helper()
+	var got string
+	for _, e := range must(os.ReadDir(string(f))) {
+		got += string(must(os.ReadFile(filepath.Join(string(f), e.Name()))))
+	}
+	if got != want {
+		t.Errorf("the export has %d bytes, want %d:\n%.1000s\nwant\n%.1000s", len(got), len(want), got, want)
+	}
+}
+
+func wantError(t *testing.T, err error, want string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %.300v, want an error with %q", err, want)
+	}
+}
+
+func TestRoundTrip(t *testing.T) {
+	content := array(
+		`{"key":"/a+b c%?\u0000é","value":"/wCA","base64":true,"expiration":4000000000,"metadata":{"z":"\\u003c","a":12345678901234567890}}`,
+		`{"key":"empty","value":"","metadata":0}`,
+		`{"key":"html","value":"`+"\ufeff\ufffd"+`","metadata":"`+strings.Repeat("<", kv.MaxMetadata-2)+`"}`,
+	)
+	first, second := newAccount(t), newAccount(t)
+	run(t, first, slices.Concat(source(t, "..%2Fa b", content), source(t, "none", "[]")))
+	if c := run(t, second, must(Open(string(export(t, first)), ""))); c.Keys != 3 || !slices.Equal(c.Namespaces, []string{"../a b", "none"}) {
+		t.Errorf("copied %+v, want 3 keys and both titles", c)
+	}
+	wantFiles(t, export(t, second), content+"[\n]\n")
+}
+
+// As JSON text, this value would exceed a request. With another one, it exceeds a bulk read.
+func TestLongestValue(t *testing.T) {
+	content := array(
+		`{"key":"a","value":"`+strings.Repeat("AAAA", kv.MaxValue/3)+`AA==","base64":true}`,
+		`{"key":"b","value":"v","expiration":4000000000,"metadata":"<"}`,
+	)
+	a, batches := newAccount(t), 0
+	c := Copy{Progress: func() { batches++ }}
+	if err := c.Run(t.Context(), a, source(t, "n", content)); err != nil || batches != 2 {
+		t.Fatalf("%d batches, %v; want 2", batches, err)
+	}
+	wantFiles(t, export(t, a), content)
+}
+
+func TestBulkGetOutput(t *testing.T) {
+	listing := file(t, "keys.json", `[{"name": "a", "expiration": 4000000000, "metadata": {"n": 1}}]`)
+	for _, values := range []string{`{"a": "v", "absent": null}` + "\nSuccess!\n", `{"a": {"value": "v"}, "absent": {"value": null}}`} {
+		f := newFolder(t)
+		run(t, f, must(Open(file(t, "values.json", values), listing)))
+		wantFiles(t, f, array(`{"key":"a","value":"v","expiration":4000000000,"metadata":{"n":1}}`))
+	}
+}
+
+func TestBadFileWritesNothing(t *testing.T) {
+	a, good := newAccount(t), source(t, "good", numbered(1))
+	for _, tt := range [][2]string{
+		{``, "invalid after byte 0"},
+		{`{1: 2}`, "invalid after byte 1"},
+		{`[{"key":"k","value":"v"}`, "invalid after byte 24"},
+		{`[] []`, "invalid after byte 2"},
+		{`[{"name":"k"}]`, `want {"key", "value"}`},
+		{`{"k":{"a":1}}`, "want a string"},
+		{`{"..":"v"}`, "not allowed"},
+		{`{"` + strings.Repeat("k", kv.MaxKey+1) + `":"v"}`, "not allowed"},
+		{`{"k":"` + strings.Repeat("v", kv.MaxValue+1) + `"}`, "a value of 26214401 bytes"},
+		{`[{"key":"k","value":"?","base64":true}]`, "illegal base64"},
+		{`[{"key":"k","value":"v","expiration_ttl":59}]`, "at least 60"},
+		{`[{"key":"k","value":"v","metadata":"` + strings.Repeat("m", kv.MaxMetadata-1) + `"}]`, "metadata of 1025 bytes"},
+	} {
+		wantError(t, new(Copy).Run(t.Context(), a, slices.Concat(good, source(t, "bad", tt[0]))), tt[1])
+	}
+	wantFiles(t, export(t, a), "")
+}
+
+func TestExpiringKeysAreLeftOut(t *testing.T) {
+	const stays = `{"key":"c","value":"v"}`
+	a, soon := newAccount(t), fmt.Sprintf(`{"key":"b","value":"v","expiration":%d}`, time.Now().Unix()+kv.MinTTL)
+	if c := run(t, a, source(t, "n", array(`{"key":"a","value":"v","expiration":1}`, soon, stays))); c.Keys != 1 || c.Expired != 2 {
+		t.Errorf("got %+v, want 1 key and 2 expired ones", c)
+	}
+	wantFiles(t, export(t, a), array(stays))
+}
+
+// resumed runs a copy, and continues it from the printed position if it fails.
+func resumed(t *testing.T, to Destination, from []Source, keys int) bool {
+	t.Helper()
+	var first, second Copy
+	if first.Run(t.Context(), to, from) == nil {
+		return false
+	}
+	if f, ok := to.(Folder); ok {
+		_, err := Open(string(f), "")
+		wantError(t, err, "no such file")
+		_, err = Open(f.partial(), "")
+		wantError(t, err, "incomplete export")
+		wantError(t, new(Copy).Run(t.Context(), f, from), "incomplete export")
+	}
+	if at := first.At.String(); at != "" {
+		must(0, second.At.Set(at))
+	}
+	if err := second.Run(t.Context(), to, from); err != nil || first.Keys+second.Keys != keys {
+		t.Fatalf("resumed at %s: %d and %d keys, %v; want %d", &first.At, first.Keys, second.Keys, err, keys)
+	}
+	return true
+}
+
+func TestResumeAfterEachRequest(t *testing.T) {
+	const keys = batchKeys + 2
+	one, many := numbered(1), numbered(batchKeys+1)
+	files := slices.Concat(source(t, "a", one), source(t, "b", many))
+	var a *Account
+	imports, exports := 0, 0
+	for a = newAccount(t); resumed(t, failing(*a, imports+1), files, keys); a = newAccount(t) {
+		wantFiles(t, export(t, a), one+many)
+		imports++
+	}
+	for f := newFolder(t); resumed(t, f, must(failing(*a, exports+2).Sources(t.Context())), keys); f = newFolder(t) {
+		wantFiles(t, f, one+many)
+		exports++
+	}
+	if imports != 7 || exports != 15 {
+		t.Errorf("an import has %d requests and an export %d, want 7 and 15", imports, exports)
+	}
+}
+
+func TestPositionMustFit(t *testing.T) {
+	from, filled, torn := source(t, "n", `{"a":"1","b":"2"}`), newAccount(t), newFolder(t)
+	run(t, filled, from)
+	must(0, os.Rename(filepath.Dir(file(t, "n.json", `[{"key":"a"`)), torn.partial()))
+	for name, tt := range map[string]struct {
+		to Destination
+		at Position
+	}{
+		"another source": {filled, Position{"other", "a"}},
+		"another file":   {filled, Position{"n", "other"}},
+		"a new cluster":  {newAccount(t), Position{"n", "a"}},
+		"a new folder":   {newFolder(t), Position{"n", "a"}},
+		"a torn file":    {torn, Position{"n", "a"}},
+	} {
+		if err := (&Copy{At: tt.at}).Run(t.Context(), tt.to, from); !errors.Is(err, ErrNoResume) {
+			t.Errorf("%s: got %v, want ErrNoResume", name, err)
+		}
+	}
+}
+
+func TestRetries(t *testing.T) {
+	for _, tt := range []struct {
+		status           int
+		retryAfter, body string
+		waits            time.Duration
+		want             string
+	}{
+		{403, "", `{"errors":[{"message":"Authentication error"}]}`, 0, "Authentication error"},
+		{502, "", "<html>", 511 * time.Second, "502 Bad Gateway"},
+		{429, "86400", "", (maxAttempts - 1) * maxPause, "429"},
+		{200, "", `{"success":true,"result":{"unsuccessful_keys":["k"]}}`, 511 * time.Second, "not written"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			a := accountOf(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				w.Header().Set("Retry-After", tt.retryAfter)
+				http.Error(w, tt.body, tt.status)
+			}))
+			for _, limit := range []time.Duration{24 * time.Hour, time.Millisecond} {
+				ctx, cancel := context.WithTimeoutCause(t.Context(), limit, errors.New(tt.want))
+				defer cancel()
+				began := time.Now()
+				_, err := a.write(ctx, "id", []pair{{Key: "k"}})
+				wantError(t, err, tt.want)
+				if got, want := time.Since(began), min(tt.waits, limit); got != want {
+					t.Errorf("status %d: gave up after %v of virtual time, want %v", tt.status, got, want)
+				}
+			}
+		})
+	}
+}

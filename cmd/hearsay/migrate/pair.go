@@ -1,0 +1,91 @@
+package migrate
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"hearsay/node/kv"
+)
+
+// maxText is in bytes. JSON may make a text six times as long, and a request holds 100 MB.
+const maxText = 4 << 20
+
+// A pair is an item of 'wrangler kv bulk put'.
+type pair struct {
+	Key        string   `json:"key"`
+	Value      *string  `json:"value"`
+	Base64     bool     `json:"base64,omitempty"`
+	Expiration int64    `json:"expiration,omitempty"` // Unix seconds
+	TTL        int64    `json:"expiration_ttl,omitempty"`
+	Metadata   metadata `json:"metadata,omitempty"`
+}
+
+func (p *pair) setValue(b []byte) {
+	if p.Base64 = len(b) > maxText || !utf8.Valid(b); p.Base64 {
+		b = base64.StdEncoding.AppendEncode(nil, b)
+	}
+	p.Value = new(string(b))
+}
+
+// check applies the limits of Workers KV.
+func (p pair) check() error {
+	size := len(*p.Value)
+	if p.Base64 {
+		b, err := base64.StdEncoding.DecodeString(*p.Value)
+		if err != nil {
+			return fmt.Errorf("key %q: %w", p.Key, err)
+		}
+		size = len(b)
+	}
+	switch {
+	case p.Key == "" || p.Key == "." || p.Key == ".." || len(p.Key) > kv.MaxKey:
+		return fmt.Errorf(`key %.60q is not allowed: want 1 to %d bytes, and neither "." nor ".."`, p.Key, kv.MaxKey)
+	case size > kv.MaxValue:
+		return fmt.Errorf("key %q has a value of %d bytes, want at most %d", p.Key, size, kv.MaxValue)
+	case len(p.Metadata) > kv.MaxMetadata:
+		return fmt.Errorf("key %q has metadata of %d bytes, want at most %d", p.Key, len(p.Metadata), kv.MaxMetadata)
+	case p.TTL != 0 && p.TTL < kv.MinTTL:
+		return fmt.Errorf("key %q has an expiration_ttl of %d, want at least %d", p.Key, p.TTL, kv.MinTTL)
+	}
+	return nil
+}
+
+// A listed is a key as the API and 'wrangler kv key list' list it.
+type listed struct {
+	Name       string
+	Expiration int64
+	Metadata   metadata
+}
+
+func (k listed) pair() pair { return pair{Key: k.Name, Expiration: k.Expiration, Metadata: k.Metadata} }
+
+// metadata is compact JSON text, or empty for none.
+type metadata string
+
+func (m metadata) MarshalJSON() ([]byte, error) { return []byte(m), nil }
+
+func (m *metadata) UnmarshalJSON(b []byte) error {
+	var text bytes.Buffer
+	if err := json.Compact(&text, b); err != nil || text.String() == "null" {
+		*m = ""
+		return err
+	}
+	*m = metadata(unescape.Replace(text.String()))
+	return nil
+}
+
+// unescape undoes the escapes of servers in Go, which could push metadata over its limit.
+var unescape = strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&", `\u2028`, "\u2028", `\u2029`, "\u2029")
+
+// marshal adds none of those escapes.
+func marshal(v any) ([]byte, error) {
+	var b bytes.Buffer
+	enc := json.NewEncoder(&b)
+	enc.SetEscapeHTML(false)
+	err := enc.Encode(v)
+	return bytes.TrimSpace(b.Bytes()), err
+}
