@@ -109,11 +109,13 @@ func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
 		u += "/" + url.PathEscape(s)
 	}
 	if r.json != nil {
-		var err error
-		if r.body, err = json.Marshal(r.json); err != nil {
+		var body bytes.Buffer
+		enc := json.NewEncoder(&body)
+		enc.SetEscapeHTML(false) // escapes would count against the limit of metadata
+		if err := enc.Encode(r.json); err != nil {
 			return nil, err
 		}
-		r.contentType = "application/json"
+		r.body, r.contentType = body.Bytes(), "application/json"
 	}
 	req, err := http.NewRequestWithContext(ctx, r.method, u+"?"+r.query.Encode(), bytes.NewReader(r.body))
 	if err != nil {

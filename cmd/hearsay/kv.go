@@ -17,7 +17,9 @@ func newKV() *cobra.Command {
 		Use:   "kv",
 		Short: "Read and write keys, with the commands of 'wrangler kv'",
 		Long: `Read and write keys over the REST API of one node. Commands and options are those of
-'wrangler kv'. The default node is the first one of 'hearsay dev'.`,
+'wrangler kv'. The default node is the first one of 'hearsay dev'.
+
+Listings are tables on a terminal. Elsewhere they are wrangler's JSON, unless --output is given.`,
 		Example: `  hearsay kv namespace create notes
   hearsay kv key put hello world --namespace notes
   hearsay kv key get hello --namespace notes --api 127.0.0.1:8709
@@ -27,6 +29,7 @@ func newKV() *cobra.Command {
   hearsay kv key get hello --namespace notes --bookmark ./seen --api 127.0.0.1:8709`,
 	}
 	c := addClient(cmd)
+	cmd.PersistentFlags().Bool("remote", false, "has no effect; scripts for wrangler pass it")
 	return group(cmd, newNamespace(c), newKey(c), newBulk(c), newWhy(c), newImport(c), newExport(c))
 }
 
@@ -152,7 +155,7 @@ func newNamespaceList(c *client) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return printResult(cmd, all)
+			return printListing(cmd, all)
 		},
 	}
 }

@@ -202,7 +202,7 @@ func newKeyList(c *client) *cobra.Command {
 		if err != nil {
 			return fmt.Errorf("list keys: %w", err)
 		}
-		return printResult(cmd, all)
+		return printListing(cmd, all)
 	}
 	return cmd
 }

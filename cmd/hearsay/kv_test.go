@@ -57,7 +57,7 @@ func testKey(t *testing.T, id string) {
 	if left := time.Until(time.Unix(keys[0].Expiration, 0)); left < time.Hour-time.Minute || left > time.Hour+time.Minute {
 		t.Errorf("--ttl 3600 expires in %v, want about an hour", left)
 	}
-	if text := must(t, "kv", "key", "list", "-n", "notes"); !strings.Contains(text, "plain") || !strings.Contains(text, "expires 2") {
+	if text := must(t, "kv", "key", "list", "-n", "notes", "-o", "text"); !strings.Contains(text, "plain") || !strings.Contains(text, "expires 2") {
 		t.Errorf("list = %q, want all keys and when they expire", text)
 	}
 
@@ -84,6 +84,7 @@ func testBulk(t *testing.T) {
 		pairs = append(pairs, fmt.Sprintf(`{"key":"bulk-%04d","value":"%d"}`, i, i))
 		keys = append(keys, fmt.Sprintf(`"bulk-%04d"`, i))
 	}
+	pairs[0] = `{"key":"bulk-0000","value":"0","metadata":"` + strings.Repeat("<", 1022) + `"}` // at the limit
 	in := func(list []string) string { return "[" + strings.Join(list, ",") + "]" }
 	if r := hearsayIn(t, in(pairs), "kv", "bulk", "put", "-", "-n", "notes"); r.code != exitOK {
 		t.Fatalf("bulk put: exit code %d: %s", r.code, r.stderr)
@@ -102,7 +103,7 @@ func testBulk(t *testing.T) {
 	if r := hearsayIn(t, in(keys), "kv", "bulk", "delete", "-", "--force", "-n", "notes"); r.code != exitOK {
 		t.Fatalf("bulk delete: exit code %d: %s", r.code, r.stderr)
 	}
-	if out := must(t, "kv", "key", "list", "-n", "notes", "--prefix", "bulk-"); out != "" {
+	if out := must(t, "kv", "key", "list", "-n", "notes", "--prefix", "bulk-"); out != "[]\n" {
 		t.Errorf("after bulk delete there are still %.100q", out)
 	}
 }
@@ -128,7 +129,7 @@ func testNamespace(t *testing.T, id string) {
 	if r := hearsayIn(t, "y\n", "kv", "namespace", "delete", "letters"); r.code != exitOK {
 		t.Errorf("delete, answered yes: exit code %d: %s", r.code, r.stderr)
 	}
-	if out := must(t, "kv", "namespace", "list"); out != "" {
+	if out := must(t, "kv", "namespace", "list"); out != "[]\n" {
 		t.Errorf("after the delete: %q, want none", out)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -59,6 +60,26 @@ func printResult(cmd *cobra.Command, result fmt.Stringer) error {
 	}
 	_, err := fmt.Fprintln(cmd.OutOrStdout(), text)
 	return err
+}
+
+// printListing prints wrangler's JSON into a pipe or a file, because scripts for wrangler parse it.
+func printListing(cmd *cobra.Command, result fmt.Stringer) error {
+	if cmd.Flag("output").Changed || isTerminal(cmd.OutOrStdout()) {
+		return printResult(cmd, result)
+	}
+	enc := json.NewEncoder(cmd.OutOrStdout())
+	enc.SetIndent("", "  ")
+	enc.SetEscapeHTML(false)
+	return enc.Encode(result)
+}
+
+func isTerminal(w io.Writer) bool {
+	f, ok := w.(*os.File)
+	if !ok {
+		return false
+	}
+	info, err := f.Stat()
+	return err == nil && info.Mode()&os.ModeCharDevice != 0
 }
 
 // table aligns the columns of rows, whose cells are separated by tabs.

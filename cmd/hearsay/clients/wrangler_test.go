@@ -171,6 +171,9 @@ type wranglerKey struct {
 func (w *wrangler) keys(t *testing.T, args ...string) (keys []wranglerKey) {
 	t.Helper()
 	out := w.run(t, args...)
+	if ours := w.project.run(t, append([]string{"hearsay", "kv"}, args...)...); ours != out {
+		t.Errorf("kv %s: hearsay printed %.500q, wrangler %.500q", strings.Join(args, " "), ours, out)
+	}
 	if err := json.Unmarshal([]byte(out), &keys); err != nil {
 		t.Fatalf("wrangler kv %s printed %q: %v", strings.Join(args, " "), out, err)
 	}
