@@ -61,10 +61,13 @@ func (s *Status) AckedThrough(members int) clock.Timestamp {
 // step is below, everything later above.
 func (e *Engine) closeTimestamp() error {
 	e.followEpoch()
-	if !e.isMember() || e.hasStopped() {
+	if !e.isMember() {
 		return nil
 	}
 	allowed := e.passedBootCheck() && !e.membership.Admitting()
+	if e.hasStopped() {
+		return nil // after the boot check, because a stopped member still has to vote
+	}
 	var c clock.Timestamp
 	if allowed {
 		var err error

@@ -100,3 +100,19 @@ func TestExpiredStaysExpired(t *testing.T) {
 		}
 	}
 }
+
+// A stopped member restarts, and misses the first status of the only other one. It must ask again:
+// it votes only after that status, and its removal needs its vote.
+func TestStoppedMemberVotesAfterRestart(t *testing.T) {
+	r := runPassing(t, sim.Config{
+		Seed: 410400011, Nodes: 4, Absent: []int{2, 3}, For: 2812500 * time.Microsecond, MaxValue: 1,
+		Links: sim.Streams, Collection: sim.Collect, Only: []sim.OperationID{{Client: 1, Ordinal: 17}},
+		Faults: []sim.Fault{
+			{ID: 1, Kind: sim.ClockJump, At: 220 * time.Millisecond, For: time.Millisecond, A: []int{0}, Amount: 2103 * time.Millisecond},
+			{Kind: sim.Crash, At: 2456 * time.Millisecond, For: 194 * time.Millisecond, A: []int{1}},
+		},
+	})
+	if r.Stats.DisksArchived != 1 {
+		t.Errorf("%d members were removed, want the stopped one", r.Stats.DisksArchived)
+	}
+}
