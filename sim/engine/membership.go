@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"hearsay/gossip/bootcheck"
+	"hearsay/gossip/membership"
 	"hearsay/node"
 	"hearsay/sim"
 	"hearsay/store"
@@ -32,8 +33,20 @@ func (w *World) survivesLossOf(lost ...int) bool {
 		hardState := sim.Must(node.ReadSavedState(other.disk)).Membership
 		_, member := w.epoch.Member(other.peer.ID)
 		_, knows := hardState.Epoch.Member(other.peer.ID)
-		return !member || !knows || other.peer.ID == other.forgetID || other.leaveFault != nil || other.leaveEpoch == w.epoch.Number || w.waitsForOperator(other)
+		return !member || !knows || w.losesMajority(&hardState.Value, lost) ||
+			other.peer.ID == other.forgetID || other.leaveFault != nil || other.leaveEpoch == w.epoch.Number || w.waitsForOperator(other)
 	})
+}
+
+// losesMajority reports whether an accepted epoch, which may be decided already, needs these disks.
+func (w *World) losesMajority(accepted *membership.Epoch, lost []int) bool {
+	left := 0
+	for _, m := range accepted.Members {
+		if !w.isLost(m.Node) && !slices.Contains(lost, w.byID[m.Node]) {
+			left++
+		}
+	}
+	return accepted.Number > 0 && left <= len(accepted.Members)/2
 }
 
 // archiveRemoved reports whether err says that the node of m was removed. If so, m starts as

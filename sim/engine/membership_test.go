@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/clock"
+	"hearsay/gossip/membership"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -212,5 +213,17 @@ func TestSurvivesLossOf(t *testing.T) {
 				t.Errorf("disks of %v may be lost: %v, want %v", tt.lost, got, tt.wants)
 			}
 		})
+	}
+}
+
+// An accepted epoch may be decided, though no node knows that yet. So it must keep its majority.
+func TestAcceptedEpochKeepsItsMajority(t *testing.T) {
+	w := healthyWorld(1)
+	accepted := membership.Epoch{Number: 3}
+	for i, want := range []bool{true, true, false} {
+		accepted.Members = append(accepted.Members, membership.Member{Node: w.machines[i].peer.ID})
+		if got := w.losesMajority(&accepted, []int{0}); got != want {
+			t.Errorf("%d members lose their majority with one disk: %v, want %v", i+1, got, want)
+		}
 	}
 }
