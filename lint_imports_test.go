@@ -93,11 +93,11 @@ var mayImport = map[string]importRule{
 
 	"sim/consistency": {pure: true, internal: []string{"clock", "store"}},
 
-	"sim": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/membership", "node"}},
+	"sim": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "gossip/membership", "node"}},
 
 	// What runs the nodes and what judges the run know nothing of each other.
 	"sim/engine":    {pure: true, internal: []string{"clock", "store", "store/memstore", "gossip", "gossip/bootcheck", "gossip/membership", "gossip/wire", "node", "node/bookmark", "sim"}},
-	"sim/invariant": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/membership", "node", "sim"}},
+	"sim/invariant": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "sim"}},
 
 	"sim/pbs": {pure: true, internal: []string{"clock", "store", "sim", "sim/consistency"}},
 

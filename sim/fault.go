@@ -47,6 +47,8 @@ const (
 	BootstrapAgain                  // machine A loses its disk, and its new node bootstraps a cluster at the end, because it is told no address
 	VoteCrash                       // power fails at machines A once they have sent a new vote or lease grant, and comes back soon
 	SnapshotCrash                   // the same once they have sent a page of a snapshot that is not the last
+	LeaseLoss                       // links lose the messages of leases in bursts, Permille of the time, and no others
+	PageLoss                        // Permille of the pages of snapshots are lost
 	randomKinds                     // plans are drawn from the kinds above
 
 	// BitRot is no random kind, because what a machine shows then breaks promises until it is
@@ -56,14 +58,14 @@ const (
 )
 
 var faultNames = [faultKinds]string{"crash", "pause", "cut one way", "cut region", "loss", "duplicate", "reorder", "clock step", "clock jump", "false suspicion", "wipe", "forget", "full disk", "failed sync", "slow disk",
-	"delay", "clog", "half open", "corrupt", "slow process", "stalled disk", "drift", "join", "leave", "suspend", "restore", "copy", "found again", "vote crash", "page crash", "bit rot"}
+	"delay", "clog", "half open", "corrupt", "slow process", "stalled disk", "drift", "join", "leave", "suspend", "restore", "copy", "found again", "vote crash", "page crash", "lease loss", "page loss", "bit rot"}
 
 func (k FaultKind) String() string { return faultNames[k] }
 
 // affectsMessages reports whether k affects all messages where it names no machines.
 func (k FaultKind) affectsMessages() bool {
 	switch k {
-	case Loss, Duplicate, Reorder, Delay, Clog, HalfOpen, Corrupt:
+	case Loss, Duplicate, Reorder, Delay, Clog, HalfOpen, Corrupt, LeaseLoss, PageLoss:
 		return true
 	}
 	return false
@@ -170,7 +172,7 @@ func (cfg Config) Plan() []Fault {
 	}
 	var plan []Fault
 	for kind := range randomKinds {
-		if Happens(Rand(cfg.Seed, "swarm", uint64(kind)), 500) || kind == Forget && cfg.Nodes < minNodesForForget || kind == CopyDisk && cfg.Nodes < MinNodesForCopy {
+		if cfg.leavesOut(kind) {
 			continue
 		}
 		for i := range int(cfg.For / faultInterval) {
@@ -183,8 +185,54 @@ func (cfg Config) Plan() []Fault {
 			}
 		}
 	}
-	plan = append(plan, cfg.combinedFaults()...)
+	if cfg.isMild() {
+		plan = append(plan, cfg.mildFaults()...)
+	} else {
+		plan = append(plan, cfg.combinedFaults()...)
+	}
 	slices.SortStableFunc(plan, func(f, g Fault) int { return cmp.Compare(f.At, g.At) })
+	return plan
+}
+
+// leavesOut reports whether the seed draws no single faults of a kind (Groce et al., "Swarm
+// Testing", ISSTA 2012).
+func (cfg Config) leavesOut(kind FaultKind) bool {
+	random := Rand(cfg.Seed, "swarm", uint64(kind))
+	switch {
+	case kind == Forget && cfg.Nodes < minNodesForForget, kind == CopyDisk && cfg.Nodes < MinNodesForCopy:
+		return true
+	case kind == LeaseLoss, kind == PageLoss, kind == Join && cfg.isMild():
+		return true // mildFaults draws them
+	case cfg.isMild():
+		return Happens(random, 950)
+	}
+	return Happens(random, 500)
+}
+
+// isMild reports whether the seed draws few faults. Other seeds draw about 50 in 20 s. Their nodes
+// seldom have leases or collect garbage for long, and some bugs need that.
+func (cfg Config) isMild() bool {
+	return cfg.Workloads == nil && Happens(Rand(cfg.Seed, "mild"), 200)
+}
+
+// mildFaults disturbs one part of a cluster that works: its leases, or the snapshots of new members.
+func (cfg Config) mildFaults() []Fault {
+	const id = 1 << 61
+	loss := Fault{ID: id, Kind: LeaseLoss, At: cfg.For / 5, For: cfg.For * 4 / 5, Permille: 300 + int(Below(Rand(cfg.Seed, "mild loss"), 400))}
+	if cfg.Collection != Collect {
+		return []Fault{loss}
+	}
+	loss.Kind = PageLoss
+	// The others hear one member late, so their stable timestamps still rise after an admission.
+	late := []int{1}
+	plan := []Fault{loss, {
+		ID: id + 1, Kind: Delay, At: loss.At, For: loss.For, A: late, B: cfg.otherMachines(late),
+		Amount: Between(Rand(cfg.Seed, "mild delay"), 500*time.Millisecond, 1500*time.Millisecond),
+	}}
+	joinAt := Between(Rand(cfg.Seed, "mild join"), cfg.For/3, cfg.For*2/3)
+	for i := max(MinNodes, cfg.Nodes-3); i < cfg.Nodes; i++ {
+		plan = append(plan, Fault{ID: id + uint64(i), Kind: Join, For: joinAt, A: []int{i}})
+	}
 	return plan
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/gossip"
+	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
 	"hearsay/node"
 	"hearsay/store"
@@ -201,6 +202,9 @@ func (v *Votes) Note(m gossip.Message) bool {
 	}
 	return false
 }
+
+// Holders returns the latest holder set that the node has named for a region.
+func (v *Votes) Holders(region string) lease.ID { return v.lease(region).HardState.Holders.ID }
 
 // lease returns what was said of a region.
 func (v *Votes) lease(region string) *gossip.LeaseState {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/gossip"
 	"hearsay/sim"
 )
 
@@ -94,6 +95,30 @@ func (n *network) randomDelivery(l link, id uint64, now time.Duration, size int)
 	f.delays[1] = clogged + n.delay(l, sim.Rand(n.seed, "delay of copy", a, b, id)) + sim.Between(sim.Rand(n.seed, "copy", a, b, id), 0, time.Second)
 	return f
 }
+
+// filters reports whether l loses m for its kind. Other faults hit all kinds alike, so one part of
+// the protocol seldom falls behind the others.
+func (n *network) filters(l link, m gossip.Message, now time.Duration) bool {
+	var kind sim.FaultKind
+	var subject uint64
+	switch m.(type) {
+	case *gossip.LeaseMessage:
+		kind, subject = sim.LeaseLoss, uint64(now/leaseBurst)
+	case *gossip.SnapshotPage:
+		kind, subject = sim.PageLoss, messageID(m, now)
+	default:
+		return false
+	}
+	return slices.ContainsFunc(n.faults, func(f *sim.Fault) bool {
+		if f.Kind != kind || !f.AffectsLink(l.from, l.to) || n.withinCore(l.from, l.to) {
+			return false
+		}
+		return sim.Happens(sim.Rand(n.seed, "filtered", f.ID, uint64(min(l.from, l.to)), uint64(max(l.from, l.to)), subject), f.Permille)
+	})
+}
+
+// leaseBurst is how long both directions of a link lose the messages of leases, or do not.
+const leaseBurst = 600 * time.Millisecond
 
 // randomLoss draws whether message id is lost on l. A stream sends it again, and again says how
 // long that takes.

@@ -56,8 +56,8 @@ func (w *World) transmit(l link, message gossip.Message, content uint64, sent *p
 	id := messageID(message, w.now)
 	delivery := w.network.randomDelivery(l, id, w.now, len(sent.data))
 	kind := sim.Sent
-	if delivery.copies == 0 {
-		kind = sim.Lost
+	if delivery.copies == 0 || w.network.filters(l, message, w.now) {
+		kind, delivery.copies = sim.Lost, 0
 		w.stats.LostInNetwork++
 	} else {
 		// A duplicate may still come before an earlier message.

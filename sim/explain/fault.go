@@ -23,7 +23,7 @@ func (t *story) downFault(at time.Duration) *sim.Fault {
 
 // lossCause returns the fault that lost l, or nil for an ordinary loss.
 func (t *story) lossCause(l *delivery) *sim.Fault {
-	return t.faultOn(l, sim.CutOneWay, sim.CutRegion, sim.HalfOpen, sim.Loss)
+	return t.faultOn(l, sim.CutOneWay, sim.CutRegion, sim.HalfOpen, sim.Loss, sim.PageLoss)
 }
 
 // faultOn returns the first fault of these kinds that affected l or its receiver, or nil.
@@ -61,5 +61,5 @@ func affects(f *sim.Fault, from, to int) bool {
 
 func isLinkFault(f *sim.Fault) bool {
 	return slices.Contains([]sim.FaultKind{sim.Loss, sim.Duplicate, sim.Reorder, sim.CutOneWay, sim.CutRegion,
-		sim.Delay, sim.Clog, sim.HalfOpen, sim.Corrupt}, f.Kind)
+		sim.Delay, sim.Clog, sim.HalfOpen, sim.Corrupt, sim.LeaseLoss, sim.PageLoss}, f.Kind)
 }

@@ -12,6 +12,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/gossip"
+	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
 	"hearsay/node"
 	"hearsay/sim"
@@ -44,6 +45,8 @@ type checker struct {
 	contexts      map[store.Version]writeContext
 	origins       []store.Origin          // of writes …
 	originNumbers map[store.Origin]uint32 // … and their places there
+
+	grantsAhead map[store.Version]map[store.NodeID]lease.ID // by write and grantor; see noteGrantsAhead
 
 	regionAcks    []regionAck                       // of regions, as clients were told
 	regionRemoved map[store.NodeID]bool             // removed with their whole regions: others may stand there now
@@ -97,6 +100,7 @@ func newChecker() *checker {
 		originLogs: map[store.Origin]*originLog{}, keys: map[store.Key]*keyHistory{}, authors: map[store.Version]sim.OperationID{}, issued: map[sim.OperationID]*issuedWrite{},
 		writePasts: map[sim.OperationID]causalPast{}, causalPasts: map[store.Version]causalPast{}, rolledBack: map[store.Origin]uint64{},
 		contexts: map[store.Version]writeContext{}, originNumbers: map[store.Origin]uint32{},
+		grantsAhead:   map[store.Version]map[store.NodeID]lease.ID{},
 		regionRemoved: map[store.NodeID]bool{}, farAhead: map[store.Version]bool{}, gcTimestamps: map[store.Version]clock.Timestamp{},
 	}
 }
@@ -217,6 +221,7 @@ func (c *checker) WriteAccepted(m sim.Machine, w *sim.ClientWrite, covered store
 	issued.versions = append(issued.versions, w.Version)
 	c.authors[w.Version] = w.ID
 	c.timestamped(w.Version)
+	c.noteGrantsAhead(m, w.Version)
 	c.noteContext(m, w.Key, w.Version, covered)
 	c.noteExpiry(w.Key, w.Version, issued)
 }

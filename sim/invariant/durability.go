@@ -32,6 +32,9 @@ func (c *checker) noteAck(m sim.Machine, key store.Key, r node.Reply) {
 		c.regionAcks = append(c.regionAcks, regionAck{c.cluster.Now(), store.SeenWrite{Dot: store.Dot{Origin: r.Version.Origin, Seq: r.Seq}, Timestamp: r.Version.Timestamp}, m.IsDuplicate()})
 		c.regionAcknowledged(m, h, r.Version)
 	}
+	if r.Ack == node.AckRegion {
+		c.checkGrantorsHold(m, r.Version, r.Seq)
+	}
 }
 
 // checkAck checks that a write is as durable as its acknowledgement says.

@@ -13,7 +13,6 @@ const head = `# Planted bugs
 
 Planted bugs test the simulator (mutation testing). Each file in [bugs](bugs) has a sentence and a small diff.
 ` + "`hearsay sim explore`" + ` must find every bug within 200 seeds and report the violation that the file names. The same seed must pass without the bug.
-` + "`donor-behind`" + ` takes 1,290 since lost pages no longer make a snapshot change its donor. That is too many.
 
     go test ./sim/mutants                                        # as in CI: the seeds below
     go test ./sim/mutants -update -timeout 1h                    # find and shrink all bugs, and write this page
