@@ -76,10 +76,11 @@ func (e *Engine) stoppedMembers(unwanted []store.NodeID) []store.NodeID {
 }
 
 // holdsAllOf reports whether this node holds all that the stopped member id holds, up to the first
-// write of each origin with a timestamp from far ahead.
+// write of each origin with a timestamp from far ahead. A member that needs a snapshot sends nothing,
+// so no node waits for it. Its writes go into its backup file.
 func (e *Engine) holdsAllOf(id store.NodeID) bool {
 	p := e.peer(id)
-	return p == nil || !p.stopped || !slices.ContainsFunc(p.held.vector, func(m store.Dot) bool {
+	return p == nil || !p.stopped || p.needsSnapshot || !slices.ContainsFunc(p.held.vector, func(m store.Dot) bool {
 		l := e.gapOf(m.Origin)
 		return !e.Holds(m.Origin, m.Seq) && (l == nil || !l.clockAhead)
 	})

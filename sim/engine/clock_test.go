@@ -116,3 +116,12 @@ func TestStoppedMemberVotesAfterRestart(t *testing.T) {
 		t.Errorf("%d members were removed, want the stopped one", r.Stats.DisksArchived)
 	}
 }
+
+// A member has stopped and needs a snapshot, so it neither takes nor sends writes. The others remove
+// it without them.
+func TestStoppedMemberThatNeedsASnapshotIsRemoved(t *testing.T) {
+	r := runPassing(t, sim.Config{Seed: 510300056, Nodes: 3})
+	if r.Stats.Count("clock_ahead") == 0 || r.Stats.UnsharedWrites == 0 {
+		t.Errorf("%d members stopped, and backup files have %d writes, want some", r.Stats.Count("clock_ahead"), r.Stats.UnsharedWrites)
+	}
+}
