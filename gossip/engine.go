@@ -180,6 +180,7 @@ func (e *Engine) Tick(now clock.Reading) error {
 	due := now.Mono >= e.status.next
 	if due {
 		e.status.due = true
+		e.remindForeign()
 		e.status.next = now.Mono + e.cfg.StatusInterval
 		if err := errors.Join(e.advanceOrigins(), e.coverRemoved(), e.closeTimestamp()); err != nil {
 			return err

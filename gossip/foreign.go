@@ -52,6 +52,19 @@ func (e *Engine) addForeign(p Peer) {
 	e.membership.AnnounceEpoch(p.ID)
 }
 
+// remindEvery is in one of how many rounds of statuses foreign nodes get the epoch.
+const remindEvery = 15
+
+// remindForeign sends the epoch again, because a founder that missed it would stay alone for good.
+func (e *Engine) remindForeign() {
+	if e.status.round%remindEvery != 0 {
+		return
+	}
+	for _, p := range e.foreign.peers {
+		e.membership.AnnounceEpoch(p.ID)
+	}
+}
+
 func (e *Engine) forgetForeign(id store.NodeID) {
 	if i, known := slices.BinarySearchFunc(e.foreign.peers, id, comparePeer); known {
 		e.foreign.peers = slices.Delete(slices.Clone(e.foreign.peers), i, i+1)

@@ -25,3 +25,16 @@ func TestBootstrapBesideCluster(t *testing.T) {
 		}
 	}
 }
+
+// The founder of a second cluster gives way, though the first messages of all members are lost.
+func TestFounderGivesWayAfterLoss(t *testing.T) {
+	w := newWorld(sim.Config{Seed: 1, Nodes: 3, For: 12 * time.Second, Faults: []sim.Fault{
+		{ID: 1, Kind: sim.BootstrapAgain, At: 5 * time.Second, For: time.Second, A: []int{0}},
+		{ID: 2, Kind: sim.Loss, At: 5 * time.Second, For: 6 * time.Second, A: []int{0}, Permille: 1000},
+	}})
+	for w.Step() {
+	}
+	if v := w.Result().Violation; v != nil || w.stats.ClustersSwitched != 1 {
+		t.Errorf("%d founders gave way, want 1: %v", w.stats.ClustersSwitched, v)
+	}
+}
