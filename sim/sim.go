@@ -35,7 +35,8 @@ type Config struct {
 	Network  *Network
 	For      time.Duration // how long faults last and clients ask, default 20 s
 	// Settle bounds how long the replicas may take to become equal once all is healed. Default 30
-	// s, and 2 s for each machine above 12: members are replaced one after the other.
+	// s, and 2 s for each machine above 12: members are replaced one after the other. A node that
+	// starts on a new disk within that time has at least 5 s.
 	Settle time.Duration
 	// Pace is the mean time between two operations on one machine. Default 150 ms.
 	Pace time.Duration

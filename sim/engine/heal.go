@@ -37,10 +37,26 @@ func (w *World) healCore(f *sim.Fault) {
 // probeInterval is the resolution of Result.Converged.
 const probeInterval = 20 * time.Millisecond
 
+// joinTime is how long a node on a new disk may take to become an equal member.
+const joinTime = 5 * time.Second
+
+// deadline returns when the replicas must be equal. A node that replaces a member just before Settle
+// is over still has its time to join.
+func (w *World) deadline() time.Duration {
+	settled := w.cfg.For + w.cfg.Settle
+	deadline := settled
+	for _, m := range w.present {
+		if m.disksLost > 0 {
+			deadline = max(deadline, min(m.BootedAt(), settled)+joinTime)
+		}
+	}
+	return deadline
+}
+
 // probe ends the run when all replicas are equal, or have had time enough.
 func (w *World) probe() {
 	w.endForeignClusters()
-	agreement := w.observer.Probe(w.now >= w.cfg.For+w.cfg.Settle)
+	agreement := w.observer.Probe(w.now >= w.deadline())
 	if agreement != sim.Different && w.converged == 0 {
 		w.converged = w.now - w.cfg.For
 	}

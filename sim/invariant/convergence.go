@@ -38,7 +38,7 @@ func (c *checker) Probe(late bool) sim.Agreement {
 		if c.converged {
 			promise = sim.BoundedResources
 		}
-		c.violatedMissing(promise, d.machine, c.anyMissing(d.machine), "%v after all was healed, %s", c.cfg.Settle, d.message)
+		c.violatedMissing(promise, d.machine, c.anyMissing(d.machine), "%v after all was healed, %s", c.cluster.Now()-c.cfg.For, d.message)
 	}
 	return agreement
 }
