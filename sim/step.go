@@ -58,8 +58,8 @@ const (
 	Preconnected               // an initial member gets streams to all others
 )
 
-var kindNames = [...]string{"wake", "synced", "doomed", "arrived", "peer up", "peer down", "looked", "asked", "roamed", "again", "fault begins", "fault ends", "healed", "probed",
-	"sent", "lost", "refused", "replied", "read", "told", "forgotten", "drained", "disowned", "tended", "gathered"}
+var kindNames = [...]string{"wake", "synced", "power loss", "arrived", "peer up", "peer down", "read view", "request", "session request", "session retry", "fault begins", "fault ends", "healed", "probed",
+	"sent", "lost", "refused", "replied", "read", "event", "forget", "drain", "rejected as copy", "operator check", "preconnected"}
 
 func (k Kind) String() string { return kindNames[k] }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"hearsay/gossip"
 	"hearsay/sim"
@@ -151,7 +152,7 @@ func (t *Tracer) describe(s *sim.Step) message {
 		text = text[1 : len(text)-1] // without braces
 		// Events contain the names of their keys.
 		about := slices.ContainsFunc(t.keys, func(key string) bool { return strings.Contains(text+" ", "/"+key+" ") })
-		return message{s.Detail + " " + text, about}
+		return message{s.Detail + " " + strings.Map(printable, text), about}
 	case *store.Entry:
 		if s.Kind != sim.Read || s.Key == (store.Key{}) {
 			break
@@ -186,4 +187,12 @@ func (t *Tracer) describeMessage(m gossip.Message) message {
 		text += ": " + strings.Join(keys, ", ")
 	}
 	return message{text, about}
+}
+
+// printable keeps the bytes of values from disturbing a terminal, or grep.
+func printable(r rune) rune {
+	if unicode.IsPrint(r) {
+		return r
+	}
+	return '.'
 }
