@@ -12,11 +12,11 @@ import (
 var (
 	// whoSentence matches a sentence whose subject has no name, up to its end.
 	whoSentence = regexp.MustCompile(`(?:^|\n\n|[.!?:]\s+|[|*-]\s+)((?:Who|Whom|Whoever)\s[^.?!]*[.?!]?)`)
-	oldWord     = regexp.MustCompile(`(?i)\b(?:anew|lest)\b`)
+	oldWord     = regexp.MustCompile(`(?i)\b(?:anew|lest|told|lies in)\b`)
 )
 
 // TestSentences checks the comments of Go files and all Markdown files: a sentence begins with a
-// noun, unless it is a question, and two old words have plain ones instead.
+// noun, unless it is a question, and some old words have plain ones instead.
 func TestSentences(t *testing.T) {
 	for _, file := range repositoryFiles(t) {
 		switch filepath.Ext(file) {
@@ -45,6 +45,6 @@ func checkSentences(t *testing.T, file string, line int, text string) {
 		}
 	}
 	for _, at := range oldWord.FindAllStringIndex(text, -1) {
-		t.Errorf("%s:%d: %q: say again, or so that … not", file, lineAt(at[0]), text[at[0]:at[1]])
+		t.Errorf("%s:%d: %q: use a plain word, such as again, so that, reported or is in", file, lineAt(at[0]), text[at[0]:at[1]])
 	}
 }

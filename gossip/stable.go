@@ -58,7 +58,7 @@ func (e *Engine) advanceStable(now clock.Reading) error {
 	if !e.progress.Stabilize(oldest, int64(e.cfg.GCStep)) {
 		return nil
 	}
-	return e.floorRaised()
+	return e.stableRaised()
 }
 
 // gcSteps returns how many whole steps of GCStep are below t.
@@ -67,10 +67,10 @@ func (e *Engine) gcSteps(t clock.Timestamp) int64 { return t.Wall / int64(e.cfg.
 // setStable takes over a stable timestamp that others found.
 func (e *Engine) setStable(stable clock.Timestamp) error {
 	e.progress.SetStable(stable)
-	return e.floorRaised()
+	return e.stableRaised()
 }
 
-func (e *Engine) floorRaised() error {
+func (e *Engine) stableRaised() error {
 	e.status.stableRound, e.progress.vectorMoved = e.status.round, true // this node holds all of the origins that are removed
 	if err := e.removeOrigins(); err != nil {
 		return err

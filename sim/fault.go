@@ -28,13 +28,13 @@ const (
 	ClockJump                       // the same beyond the maximum skew, until the end
 	FalseSuspicion                  // machines B believe that machines A are gone
 	Wipe                            // machine A loses its disk, and comes back at the end as another node of its name
-	Forget                          // machine B is told to remove machine A from the cluster, whatever that does
+	Forget                          // machine B is asked to remove machine A from the cluster, whatever that does
 	FullDisk                        // the disks of machines A have no room to spare
 	FailedSync                      // the next commit of machines A fails, and their nodes stop; they start again at the end
 	SlowDisk                        // each commit of machines A takes Amount more
 	Delay                           // messages take Amount longer, give or take Permille of that
 	Clog                            // messages are held back until the end, and none is lost
-	HalfOpen                        // messages are lost, and no node is told that the link is dead
+	HalfOpen                        // messages are lost, and no node learns that the link is dead
 	Corrupt                         // bits are flipped in Permille of all messages
 	SlowProcess                     // machines A take Amount for each input and each read
 	StalledDisk                     // no commit that machines A begin ends before the fault does
@@ -44,7 +44,7 @@ const (
 	Suspend                         // machines A sleep, and their monotonic clocks stand still
 	Restore                         // at the end machines A get their disks back as they were at the start
 	CopyDisk                        // another machine is started on a copy of machine A's disk, as the same node, until the end
-	BootstrapAgain                  // machine A loses its disk, and its new node bootstraps a cluster at the end, because it is told no address
+	BootstrapAgain                  // machine A loses its disk, and its new node bootstraps a cluster at the end, because it has no address to join
 	VoteCrash                       // power fails at machines A once they have sent a new vote or lease grant, and comes back soon
 	SnapshotCrash                   // the same once they have sent a page of a snapshot that is not the last
 	LeaseLoss                       // links lose the messages of leases in bursts, Permille of the time, and no others
@@ -58,7 +58,7 @@ const (
 )
 
 var faultNames = [faultKinds]string{"crash", "pause", "cut one way", "cut region", "loss", "duplicate", "reorder", "clock step", "clock jump", "false suspicion", "wipe", "forget", "full disk", "failed sync", "slow disk",
-	"delay", "clog", "half open", "corrupt", "slow process", "stalled disk", "drift", "join", "leave", "suspend", "restore", "copy", "found again", "vote crash", "page crash", "lease loss", "page loss", "bit rot"}
+	"delay", "clog", "half open", "corrupt", "slow process", "stalled disk", "drift", "join", "leave", "suspend", "restore", "copy", "bootstrap again", "vote crash", "page crash", "lease loss", "page loss", "bit rot"}
 
 func (k FaultKind) String() string { return faultNames[k] }
 

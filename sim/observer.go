@@ -152,7 +152,7 @@ type Machine interface {
 	// Votes are what its nodes have sent since the disk is there.
 	Votes() *Votes
 
-	// DiskFull reports whether its node was told so.
+	// DiskFull reports whether its node knows that.
 	DiskFull() bool
 	// DiskInDoubt reports whether the disk was copied or put back, and the cluster is not done with that.
 	DiskInDoubt() bool

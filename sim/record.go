@@ -84,7 +84,7 @@ type Record struct {
 	Staleness time.Duration
 	// Refusal is why the operation was not answered, nil for no reason given.
 	Refusal error
-	// Lost says that the session was told that its bookmark is lost. It begins again without one.
+	// Lost says that the session learned that its bookmark is lost. It begins again without one.
 	Lost bool
 	// In is the bookmark that the session passed, Out the one it was given.
 	In, Out store.Bookmark

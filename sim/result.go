@@ -34,7 +34,7 @@ type Stats struct {
 	SessionsTimedOut                  uint64 // and that the session never heard the end of
 	RegionWrites, RegionReads         uint64 // that said `region`
 	Deduplicated                      uint64 // writes that were found to be retries
-	LostUpdates                       uint64 // updates that nodes told of as lost, each once
+	LostUpdates                       uint64 // updates that nodes reported as lost, each once
 	DisksArchived, UnsharedWrites     uint64 // disks of removed nodes, and writes that only these had
 	BookmarksLost                     uint64 // of sessions
 	AtDownNode                        uint64 // operations on a machine that was down
@@ -66,13 +66,13 @@ type Stats struct {
 	ResolvedLag Latencies
 }
 
-// A NodeEventCount is how often the nodes told of one event.
+// A NodeEventCount is how often the nodes reported one event.
 type NodeEventCount struct {
 	Name  string
 	Count uint64
 }
 
-// Count returns how often the nodes told of the event of that name.
+// Count returns how often the nodes reported the event of that name.
 func (s *Stats) Count(event string) uint64 {
 	if i, ok := s.find(event); ok {
 		return s.NodeEvents[i].Count
@@ -154,24 +154,24 @@ func (r *Result) Report(took time.Duration) string {
 	line("digest", "%v after %d events", r.Digest, r.Events)
 	line("topology", "%s", r.topology())
 	line("faults", "%s", s.faults())
-	line("clients", "%d writes, %d acknowledged, %d refused; %d reads, %d of them within a turn; %d found their node down",
+	line("clients", "%d writes, %d acknowledged, %d refused; %d reads, %d of them within a step; %d found their node down",
 		s.Writes, s.Acknowledged, s.Refused, s.Reads, s.ReadsDuringCommit, s.AtDownNode)
 	line("sessions", "%d operations served, %d asked again, %d refused, %d never answered; %d of them lists",
 		s.SessionsServed, s.SessionsWaited, s.SessionsRefused, s.SessionsTimedOut, s.Lists)
-	line("crashes", "left %d open turns on the disk and lost %d, and took back %d writes; %d commits failed", s.StepsSurvived, s.StepsLost, s.RolledBack, s.FailedSyncs)
+	line("crashes", "left %d open steps on the disk and lost %d, and took back %d writes; %d commits failed", s.StepsSurvived, s.StepsLost, s.RolledBack, s.FailedSyncs)
 	line("messages", "%d sent, %d bytes; %d lost on the way, %d at machines that were down, %d at full inboxes, %d corrupted; %d repeated; %d received",
 		s.Sent, s.SentBytes, s.LostInNetwork, s.LostAtDownNode, s.LostAtFullInbox, s.Corrupted, s.Duplicated, s.Received)
 	line("traffic", "%d bytes a second from each node", s.SentBytes*uint64(time.Second)/uint64(max(r.At, 1))/uint64(r.Config.Nodes))
-	line("crossings", "to other regions: %s fresh frames per write, %s hedges, %s pulled",
+	line("crossings", "to other regions: %s fresh batches per write, %s hedges, %s pulled",
 		s.perWrite("wan_batch_sent"), s.perWrite("wan_hedge_sent"), s.perWrite("wan_pull_served"))
 	line("large values", "%d put, %d chunks fetched", s.LargeValues, s.Chunks)
-	line("floor", "rose %d times, %d entries were collected", s.StableAdvances, s.Collected)
+	line("collection", "the stable timestamp rose %d times, %d entries were collected", s.StableAdvances, s.Collected)
 	line("inboxes", "at most %d inputs", s.LongestInbox)
 	line("events", "%s", s.nodeEvents())
 	line("propagation", "to one more node p50 %v p99 %v of %d; everywhere p50 %v p99 %v of %d",
 		s.ReachedOne.Quantile(500), s.ReachedOne.Quantile(990), s.ReachedOne.Count(),
 		s.ReachedAll.Quantile(500), s.ReachedAll.Quantile(990), s.ReachedAll.Count())
-	line("staleness", "W behind the true time, at its rises, p50 %v p99 %v", s.ResolvedLag.Quantile(500), s.ResolvedLag.Quantile(990))
+	line("staleness", "of resolved timestamps, just before they rose, p50 %v p99 %v", s.ResolvedLag.Quantile(500), s.ResolvedLag.Quantile(990))
 	if r.Finished {
 		line("convergence", "%v after all was healed", r.Converged)
 	}

@@ -79,8 +79,8 @@ func TestSeeds(t *testing.T) {
 		what string
 		n    uint64
 	}{
-		{"a crash left an open turn on the disk", all.StepsSurvived},
-		{"a crash lost an open turn", all.StepsLost},
+		{"a crash left an open step on the disk", all.StepsSurvived},
+		{"a crash lost an open step", all.StepsLost},
 		{"a crash took back writes that were not synced", all.RolledBack},
 		{"a commit failed", all.FailedSyncs},
 		{"a read fell between an apply and its sync", all.ReadsDuringCommit},
@@ -121,7 +121,7 @@ func TestGolden(t *testing.T) {
 		if r.Violation != nil {
 			t.Errorf("%v\nreplay: %s", r.Violation, r.Command())
 		}
-		fmt.Fprintf(&got, "%v after %d happenings of %s\n", r.Digest, r.Events, r.Command())
+		fmt.Fprintf(&got, "%v after %d events of %s\n", r.Digest, r.Events, r.Command())
 	}
 	if *update {
 		if err := os.WriteFile(goldenPath, []byte(got.String()), 0o644); err != nil {

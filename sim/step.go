@@ -51,8 +51,8 @@ const (
 	Replied                    // a client hears that its write is durable
 	Read                       // a client reads
 	NodeEvent                  // a node tells its observer of an event
-	ForgetRequest              // a machine is told to remove another from the cluster
-	DrainRequest               // a machine is told to leave the cluster
+	ForgetRequest              // a machine is asked to remove another from the cluster
+	DrainRequest               // a machine is asked to leave the cluster
 	RejectedAsCopy             // a machine hears from another that its disk is old or a copy
 	OperatorCheck              // an operator looks after a machine whose disk is old
 	Preconnected               // an initial member gets streams to all others

@@ -84,8 +84,8 @@ func TestReportInBrowser(t *testing.T) {
 		confidence(points).every(([, low, high], i) => low <= points[i].fit && points[i].fit <= high))))`); bounded != "true" {
 		t.Errorf("how fresh reads are lies outside of its band: %s", bounded)
 	}
-	if told := b.eval(t, `resultOf([{ subject: "event.pull_sent", metrics: [{ value: 4538, unit: "", of: 1 }] }])`); told != "occurred 4,538 times" {
-		t.Errorf("4538 events: %q, want all of them", told)
+	if reported := b.eval(t, `resultOf([{ subject: "event.pull_sent", metrics: [{ value: 4538, unit: "", of: 1 }] }])`); reported != "occurred 4,538 times" {
+		t.Errorf("4538 events: %q, want all of them", reported)
 	}
 
 	// Everything fits a phone.

@@ -91,7 +91,7 @@ func (t *Table) Acked(i int) clock.Timestamp { return clock.Later(t.acked[i], t.
 func (t *Table) Closed() clock.Timestamp { return t.closed }
 
 // Close notes that this node closes c. A node that may not promise that closes nothing, and c is
-// only what others' progress is told against.
+// only what others' progress is measured against.
 func (t *Table) Close(c clock.Timestamp, may bool) {
 	t.closed = clock.Later(t.closed, c)
 	if may {

@@ -24,7 +24,7 @@ func TestPeerLag(t *testing.T) {
 	own := vector("a", 10, "b", 5)
 	tests := []struct {
 		name          string
-		told          []store.VersionVector
+		reported      []store.VersionVector
 		ahead, behind uint64
 	}{
 		{"no report", nil, 0, 0},
@@ -41,12 +41,12 @@ func TestPeerLag(t *testing.T) {
 			p := newPeerTable(3)
 			p.update("p", statusOf(own, 9), 1, 1) // ignored while it is down
 			p.add("p")
-			for _, w := range tt.told {
+			for _, w := range tt.reported {
 				p.update("p", statusOf(w, 0), 1, 1)
 			}
 			got, known := p.lag("p", own, clock.Timestamp{}, 1)
-			if got.missingHere != tt.ahead || got.missingThere != tt.behind || known != (tt.told != nil) {
-				t.Errorf("lag = %d missing here, %d there, known %v, want %d and %d, known %v", got.missingHere, got.missingThere, known, tt.ahead, tt.behind, tt.told != nil)
+			if got.missingHere != tt.ahead || got.missingThere != tt.behind || known != (tt.reported != nil) {
+				t.Errorf("lag = %d missing here, %d there, known %v, want %d and %d, known %v", got.missingHere, got.missingThere, known, tt.ahead, tt.behind, tt.reported != nil)
 			}
 			p.remove("p")
 			if _, known := p.lag("p", own, clock.Timestamp{}, 1); known {

@@ -26,7 +26,7 @@ func TestFullDisk(t *testing.T) {
 	}
 	r := runPassing(t, cfg)
 	if s := &r.Stats; refused == 0 || s.Count("disk_full") != 1 || s.Count("disk_space_recovered") != 1 || s.RegionWrites*20 < s.Acknowledged*17 {
-		t.Errorf("full for 16 of 40 s, one of three refused %d writes, told %d and %d times of it, and %d of %d writes were acknowledged region; want some, 1, 1 and 17 of 20 at least",
+		t.Errorf("full for 16 of 40 s, one of three refused %d writes, reported %d and %d times of it, and %d of %d writes were acknowledged region; want some, 1, 1 and 17 of 20 at least",
 			refused, s.Count("disk_full"), s.Count("disk_space_recovered"), s.RegionWrites, s.Acknowledged)
 	}
 }
@@ -96,7 +96,7 @@ func TestBitRotIsRepaired(t *testing.T) {
 			s := runPassing(t, cfg).Stats
 			for _, event := range []string{"digest_mismatch", "replica_mismatch", "entry_repaired"} {
 				if s.Count(event) == 0 {
-					t.Errorf("no %s was told of", event)
+					t.Errorf("no %s was reported", event)
 				}
 			}
 		})
@@ -108,7 +108,7 @@ func TestSoundReplicasDoNotDiffer(t *testing.T) {
 	for _, c := range []sim.Collection{sim.KeepAll, sim.Collect} {
 		s := runPassing(t, sim.Config{Nodes: 6, Seed: 5, Collection: c}).Stats
 		if got := s.Count("replica_mismatch") + s.Count("digest_mismatch"); got != 0 {
-			t.Errorf("collection %d: %d differences were told of, want none", c, got)
+			t.Errorf("collection %d: %d differences were reported, want none", c, got)
 		}
 		if s.BucketChecks == 0 || (s.Collected > 0) != (c == sim.Collect) {
 			t.Errorf("collection %d: buckets were compared %d times and %d entries collected", c, s.BucketChecks, s.Collected)

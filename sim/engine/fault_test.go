@@ -94,7 +94,7 @@ func TestFalseSuspicion(t *testing.T) {
 	steps, down := countStepsAndEvents(t, cfg, "peer_down")
 	_, up := countStepsAndEvents(t, cfg, "peer_up") // each of two runs
 	if got, want := fmt.Sprint(down, up[1:]), "[0 2 0] [0 2]"; got != want || steps[1] == 0 {
-		t.Errorf("of the machine that is said to be gone, which has %d turns meanwhile, another is told %s, want %s", steps[1], got, want)
+		t.Errorf("of the machine that is said to be gone, which has %d turns meanwhile, another gets %s, want %s", steps[1], got, want)
 	}
 }
 
@@ -262,7 +262,7 @@ func TestBlackout(t *testing.T) {
 		},
 	})
 	if s := &r.Stats; s.StepsSurvived == 0 || s.StepsLost == 0 {
-		t.Errorf("of the open turns %d survived and %d were lost, want some of both", s.StepsSurvived, s.StepsLost)
+		t.Errorf("of the open steps %d survived and %d were lost, want some of both", s.StepsSurvived, s.StepsLost)
 	}
 }
 
@@ -289,7 +289,7 @@ func TestCutLosesUpdates(t *testing.T) {
 		}
 		n := runPassing(t, cfg).Stats.LostUpdates
 		if cut += n; n != uint64(len(lost)) {
-			t.Errorf("seed %d: %d lost updates are counted, want %d, each once for all who told of it", seed, n, len(lost))
+			t.Errorf("seed %d: %d lost updates are counted, want %d, each once for all who reported it", seed, n, len(lost))
 		}
 	}
 	if cut < 10 || cut < 3*whole {

@@ -32,7 +32,7 @@ func TestLeave(t *testing.T) {
 	}
 }
 
-// A machine is removed while it is cut off and writes, and told to leave before that or when
+// A machine is removed while it is cut off and writes, and asked to leave before that or when
 // it is back. What only its disk has goes into a backup.
 func TestForgottenNodeLeaves(t *testing.T) {
 	const nodes = 5
@@ -42,10 +42,10 @@ func TestForgottenNodeLeaves(t *testing.T) {
 		name   string
 		faults []sim.Fault
 	}{
-		{"told before it is forgotten", []sim.Fault{
+		{"asked before it is forgotten", []sim.Fault{
 			{ID: 104, Kind: sim.Leave, At: 4 * time.Second, For: time.Second, A: []int{1}},
 		}},
-		{"told when it is back", []sim.Fault{
+		{"asked when it is back", []sim.Fault{
 			{ID: 104, Kind: sim.Leave, At: 11 * time.Second, For: time.Second, A: []int{1}},
 			{ID: 105, Kind: sim.ClockJump, At: 9 * time.Second, For: 5 * time.Second, A: []int{2}, Amount: -1500 * time.Millisecond},
 		}},

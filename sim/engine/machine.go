@@ -55,7 +55,7 @@ type machine struct {
 	timerID  uint64 // tells the Wake that counts
 
 	fullFaults   int           // that last now …
-	full         bool          // … and whether the node was told
+	full         bool          // … and whether the node knows
 	commitDelay  time.Duration // added to each commit
 	stalledUntil time.Duration // until when no commit ends
 	inputDelay   time.Duration // added to each input and each read
@@ -77,7 +77,7 @@ type machine struct {
 	crashOnSend     *sim.Fault // … and after the next one that sends what others continue from
 }
 
-// An input is one thing that a node is told in a step.
+// An input is one thing that a node receives in a step.
 type input struct {
 	kind   sim.Kind // Arrived, PeerUp, PeerDown, ClientRequest, or what an operator wants
 	other  int

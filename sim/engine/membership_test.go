@@ -104,7 +104,7 @@ func TestNoResurrectionAfterRemoval(t *testing.T) {
 }
 
 // A machine whose first write no other has is removed. A client that saw the write asks elsewhere,
-// once its timestamp is stable. It is told that the write is lost, and not that it was collected.
+// once its timestamp is stable. It learns that the write is lost, and not that it was collected.
 func TestDiscardedWriteIsNotTakenForCollected(t *testing.T) {
 	var lost uint64
 	for seed := range uint64(12) {
@@ -162,7 +162,7 @@ func TestWipedMachineIsReplaced(t *testing.T) {
 	}
 }
 
-// A minority neither removes nor admits members, whatever it is told.
+// A minority neither removes nor admits members, whatever an operator asks.
 func TestMinorityChangesNoMembership(t *testing.T) {
 	for seed := range uint64(6) {
 		const nodes = 5

@@ -18,7 +18,7 @@ func TestWriteCrossesOnceToEachRegion(t *testing.T) {
 	s := runPassing(t, fiveRegions()).Stats
 	t.Logf("%.2f crossings for each write", float64(s.Count("wan_batch_sent"))/float64(s.Count("write_accepted")))
 	if got, want := s.Count("wan_batch_sent"), 4*s.Count("write_accepted"); got != want || want == 0 {
-		t.Errorf("%d writes crossed %d times in fresh frames, want %d: once to each of 4 regions", s.Count("write_accepted"), got, want)
+		t.Errorf("%d writes crossed %d times in fresh batches, want %d: once to each of 4 regions", s.Count("write_accepted"), got, want)
 	}
 	// A link's tail may look like a loss, but seldom.
 	if got := s.Count("wan_hedge_sent") + s.Count("wan_pull_served"); got*20 > s.Count("write_accepted") {
@@ -30,7 +30,7 @@ func TestLossAddsFewCrossings(t *testing.T) {
 	s := runPassing(t, fiveRegions(sim.Fault{ID: 1, Kind: sim.Loss, For: 10 * time.Second, Permille: 10})).Stats
 	t.Logf("%.2f crossings for each write", float64(s.Count("wan_batch_sent"))/float64(s.Count("write_accepted")))
 	if got := s.Count("wan_batch_sent"); got*10 > 41*s.Count("write_accepted") {
-		t.Errorf("%d writes crossed %d times in fresh frames at 1 %% loss, want at most 4.1 each", s.Count("write_accepted"), got)
+		t.Errorf("%d writes crossed %d times in fresh batches at 1 %% loss, want at most 4.1 each", s.Count("write_accepted"), got)
 	}
 	again := s.Count("wan_hedge_sent") + s.Count("wan_pull_served")
 	if again == 0 || again*5 > s.Count("write_accepted") {

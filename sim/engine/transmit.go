@@ -25,7 +25,7 @@ func (w *World) send(m *machine, envelopes []gossip.Envelope) {
 			continue // that node is gone
 		}
 		if !ok {
-			w.violated("send", m, "%s sends to %s, which it was never told of", m.peer.ID, env.To)
+			w.violated("send", m, "%s sends to %s, which it does not know", m.peer.ID, env.To)
 			return
 		}
 		if env.Message != last {

@@ -172,7 +172,7 @@ func TestClosedLoopWorkload(t *testing.T) {
 }
 
 // The writes of one machine reach another late, by a third, whose own writes reach it at once. A
-// client that reads the latter has thereby seen the former, and is told to wait for it.
+// client that reads the latter has thereby seen the former, and is asked to wait for it.
 func TestSessionsFollowWhatTheyRead(t *testing.T) {
 	var waited uint64
 	for seed := range uint64(4) {

@@ -42,7 +42,7 @@ func (c *checker) checkBatchSize(m sim.Machine, b *gossip.LogBatch) bool {
 	return true
 }
 
-// checkTakesNothingWhenFull checks that a node takes nothing in once it was told that its disk is full.
+// checkTakesNothingWhenFull checks that a node takes nothing in once it learned that its disk is full.
 func (c *checker) checkTakesNothingWhenFull(m sim.Machine, e gossip.BatchApplied) {
 	if m.DiskFull() {
 		c.violated(sim.Durability, m, "takes in %d rows of %v, though its disk is full", e.Rows, e.Origin)

@@ -48,7 +48,7 @@ type checker struct {
 
 	grantsAhead map[store.Version]map[store.NodeID]lease.ID // by write and grantor; see noteGrantsAhead
 
-	regionAcks    []regionAck                       // of regions, as clients were told
+	regionAcks    []regionAck                       // of regions, as clients got them
 	regionRemoved map[store.NodeID]bool             // removed with their whole regions: others may stand there now
 	maxClockLead  time.Duration                     // by how much a wall clock was ahead of the truth at most
 	farAhead      map[store.Version]bool            // writes stamped beyond the skew ahead of the truth

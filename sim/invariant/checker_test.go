@@ -314,11 +314,11 @@ func TestCheckerNotices(t *testing.T) {
 			e := *held
 			e.Version = store.Version{Timestamp: held.Version.Timestamp, Origin: store.Origin{Node: "\xff"}}
 			c.contexts[e.Version] = writeContext{}
-			told, h := &c.state[m.Index()].conflicts, c.keyHistory(e.Key)
-			told.lost = map[store.Version]bool{}
-			told.context(h).held = held
+			reported, h := &c.state[m.Index()].conflicts, c.keyHistory(e.Key)
+			reported.lost = map[store.Version]bool{}
+			reported.context(h).held = held
 			c.timeline.stable = clock.Timestamp{} // below it no machine has to tell
-			told.touched = []*keyHistory{h}
+			reported.touched = []*keyHistory{h}
 			m.ReadView().Entries = oneEntry{m.ReadView().Entries, &e}
 			c.checkLostUpdates(m)
 		}, "LostUpdatesReported"},

@@ -13,7 +13,7 @@ import (
 // checkAckedThrough checks what the new read view of m claims.
 //
 // The claim is by wall clocks, one of which may have been ahead of the true time. While none is by
-// more than half the maximum skew, this is stricter than what a reader is told: that has the skew
+// more than half the maximum skew, this is stricter than what a reader gets: that has the skew
 // added.
 func (c *checker) checkAckedThrough(m sim.Machine) {
 	view := m.ReadView()

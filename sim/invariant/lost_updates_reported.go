@@ -74,12 +74,12 @@ func (l *causalHistory) covers(m *causalHistory) bool {
 	return true
 }
 
-// A conflictLog is what a machine has told of lost updates, and what it knows of keys.
+// A conflictLog is what a machine has reported lost updates, and what it knows of keys.
 type conflictLog struct {
 	keys    []keyContext           // by the number of a key's history; the last may be missing
 	touched []*keyHistory          // since the last read view
 	lost    map[store.Version]bool // by loser, since the disk is there
-	fresh   []node.UpdateLost      // told since the last read view
+	fresh   []node.UpdateLost      // reported since the last read view
 
 	received   []receivedEntry // in the open step, in their order
 	lastTicket node.Ticket     // of a write
@@ -88,7 +88,7 @@ type conflictLog struct {
 // A keyContext is what a machine knows of one key.
 type keyContext struct {
 	held     *store.Entry   // shown by the last read view, nil for none
-	certain  *causalHistory // shown by the machine, told by it as lost, or known to the writer of such a write
+	certain  *causalHistory // shown by the machine, reported by it as lost, or known to the writer of such a write
 	possible *causalHistory // reached the machine, or covered
 }
 
@@ -107,7 +107,7 @@ type writeContext struct {
 	certain  *causalHistory
 	possible *causalHistory // with the write itself
 	shown    *causalHistory // surely with the write itself
-	lost     bool           // a machine told that it is
+	lost     bool           // a machine reported that it is
 }
 
 // originNumber returns a short name for an origin.

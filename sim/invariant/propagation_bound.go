@@ -9,13 +9,13 @@ import (
 )
 
 // PropagationBound (C3): what a region had acknowledged is readable at every node that is up,
-// within the bound, or the node has told that it may not be. If nothing was wrong since, it is
+// within the bound, or the node has reported that it may not be. If nothing was wrong since, it is
 // readable for certain.
 
 // checkPropagation checks what m shows at the end of a step. It looks at each acknowledged write
 // once the bound has passed, and then for as long as m does not show it.
 //
-// A node judges by its own clock and by what others told, whose clocks may be ahead. A node that has
+// A node judges by its own clock and by what others reported, whose clocks may be ahead. A node that has
 // just started has as long to catch up, and so has one that took a snapshot.
 func (c *checker) checkPropagation(m sim.Machine) {
 	l, now, bound := &c.state[m.Index()], c.cluster.Now(), c.cfg.PropagationBound
@@ -34,7 +34,7 @@ func (c *checker) checkPropagation(m sim.Machine) {
 	}
 	a := c.regionAcks[l.shownAcks]
 	if due := max(sim.RunStart+int64(a.at+c.maxClockLead), l.firstWall) + int64(bound); l.stepWall > due && m.Node().Progress().LateSince == 0 {
-		c.violatedMissing(sim.PropagationBound, m, c.missingAck(m, a), "does not show write %d of %v, acknowledged at %v, and has not told that the bound of %v is exceeded", a.Seq, a.Origin, a.at, bound)
+		c.violatedMissing(sim.PropagationBound, m, c.missingAck(m, a), "does not show write %d of %v, acknowledged at %v, and has not reported that the bound of %v is exceeded", a.Seq, a.Origin, a.at, bound)
 		return
 	}
 	since, soon := max(a.at, m.BootedAt(), l.snapshotAt), bound

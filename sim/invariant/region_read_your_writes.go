@@ -13,7 +13,7 @@ import (
 // RegionReadYourWrites (C1): a read that says `region` shows every write that its region had
 // acknowledged before the read began.
 
-// A regionAck says that a client was told that a region holds a write.
+// A regionAck says that a client learned that a region holds a write.
 type regionAck struct {
 	at time.Duration
 	store.SeenWrite
@@ -25,7 +25,7 @@ func (c *checker) regionAcked(m sim.Machine, key store.Key) store.Version {
 	return c.keyHistory(key).regionAcked[c.cfg.Topology.Home[m.Index()]]
 }
 
-// regionAcknowledged notes that a client was told that the region of m holds v.
+// regionAcknowledged notes that a client learned that the region of m holds v.
 func (c *checker) regionAcknowledged(m sim.Machine, h *keyHistory, v store.Version) {
 	c.stats.RegionWrites++
 	if r := &h.regionAcked[c.cfg.Topology.Home[m.Index()]]; v.Compare(*r) > 0 {

@@ -61,7 +61,7 @@ func (c Config) Validate() error {
 	return nil
 }
 
-// maxLatency is the longest that is told apart, in microseconds.
+// maxLatency is the longest that is measured, in microseconds.
 const maxLatency = int64(time.Hour / time.Microsecond)
 
 // Latencies are those of one kind of requests. Times are in microseconds.

@@ -125,7 +125,7 @@ type Disk struct {
 	Full    bool   `json:"full"`
 	// SyncInterval is how long a write acknowledged `local` may be unsynced,
 	// and lost in a crash. 0 is never.
-	SyncInterval float64 `json:"sync_every_seconds"`
+	SyncInterval float64 `json:"sync_interval_seconds"`
 }
 
 // A Queue holds inputs in progress.
