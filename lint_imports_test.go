@@ -96,7 +96,7 @@ var mayImport = map[string]importRule{
 	"sim": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "gossip/membership", "node"}},
 
 	// What runs the nodes and what judges the run know nothing of each other.
-	"sim/engine":    {pure: true, internal: []string{"clock", "store", "store/memstore", "gossip", "gossip/bootcheck", "gossip/membership", "gossip/wire", "node", "node/bookmark", "sim"}},
+	"sim/engine":    {pure: true, internal: []string{"clock", "store", "store/memstore", "gossip", "gossip/bootcheck", "gossip/membership", "gossip/wire", "node", "node/kv", "node/bookmark", "sim"}},
 	"sim/invariant": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "sim"}},
 
 	"sim/pbs": {pure: true, internal: []string{"clock", "store", "sim", "sim/consistency"}},

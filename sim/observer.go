@@ -52,6 +52,8 @@ type Observer interface {
 	ReadBegan(m Machine, r *ClientRead)
 	// ReadEnded says what it is shown, nil for nothing.
 	ReadEnded(m Machine, r *ClientRead, shown *store.Entry)
+	// BulkRead says what a bulk get shows under one of its keys, nil for nothing.
+	BulkRead(m Machine, now clock.Reading, key store.Key, shown *store.Entry)
 	// Listed says that a client is shown the live entries of the keys whose entries are held.
 	Listed(m Machine, now clock.Reading, live, held []*store.Entry)
 

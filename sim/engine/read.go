@@ -2,9 +2,11 @@ package engine
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"hearsay/node"
+	"hearsay/node/kv"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -71,11 +73,31 @@ func (w *World) finishRead(m *machine, l *pendingRead) {
 	}
 	e, err := node.Read(l.Now, m.readView, l.op.key)
 	w.readDone(m, l, e, err)
+	w.bulkGet(m, l)
 	held := m.held(l.op.key)
 	if s := l.op.session; s == nil {
 		w.record(l.op, m.readRecord(l.Now, held))
 	} else if s.op.ordinal == l.op.ordinal {
 		w.sessionReadDone(m, s, l.Now, store.Bookmark{}, store.Bookmark{}, held)
+	}
+}
+
+// bulkGet repeats the read l as a bulk get, with a second key. Only the observer sees the result, so
+// the run and its digest do not depend on it.
+func (w *World) bulkGet(m *machine, l *pendingRead) {
+	random := w.rand("bulk get", uint64(l.op.author), l.op.ordinal)
+	if !sim.Happens(random, 250) {
+		return
+	}
+	view := kv.View{Now: l.Now, ReadView: m.readView, Staging: m.disk}
+	keys := []string{l.Key.Name, w.cfg.pickKey(sim.Mix(random)).Name}
+	found, err := view.BulkGet(namespace, kv.BulkGet{Keys: keys})
+	if keys = slices.Compact(keys); err != nil || len(found) != len(keys) {
+		w.violated("read", m, "bulk get of %q at %s has %d results: %v", keys, m.peer.ID, len(found), err)
+		return
+	}
+	for i, f := range found {
+		w.observer.BulkRead(m, l.Now, store.Key{Namespace: namespace, Name: keys[i]}, f.Entry)
 	}
 }
 

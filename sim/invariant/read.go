@@ -1,6 +1,8 @@
 package invariant
 
 import (
+	"bytes"
+
 	"hearsay/clock"
 	"hearsay/sim"
 	"hearsay/store"
@@ -26,6 +28,18 @@ func (c *checker) checkRead(m sim.Machine, now clock.Reading, key store.Key, e *
 	default:
 		c.checkWritten(m, key, e)
 	}
+}
+
+// BulkRead checks one key of a bulk get as a read. The entry of a large value comes with its bytes.
+func (c *checker) BulkRead(m sim.Machine, now clock.Reading, key store.Key, shown *store.Entry) {
+	if shown != nil && shown.Manifest != nil {
+		if value, err := m.Value(shown); err == nil && !bytes.Equal(value, shown.Value) {
+			c.violated(sim.UniqueWrites, m, "a bulk get shows other bytes than those of %s", describe(shown))
+		}
+		shown = new(*shown)
+		shown.Value = nil
+	}
+	c.checkRead(m, now, key, shown)
 }
 
 // Listed checks a list as a read of each key that it visited.
