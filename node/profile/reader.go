@@ -126,7 +126,7 @@ func (r *Reader) scan(t *Table, start, end store.Key, limit int) ([]*store.Entry
 	r.listed, r.stable = true, t.view.Stable
 	entries, err := t.view.Entries.Scan(start, end, limit)
 	for i, held := range entries {
-		if entries[i] = r.show(held.Key, held, t.hidden.find(r.now, held.Key)); entries[i] == nil {
+		if entries[i] = r.show(held.Key, held, t.hiding(r.now, held.Key)); entries[i] == nil {
 			// The key keeps its place, because a short page would end the list.
 			entries[i] = &store.Entry{Key: held.Key, Tombstone: true}
 		}

@@ -103,33 +103,48 @@ func (t *Table) updateSettings() error {
 
 // hide pins the entry that a has replaced, unless the key is hidden already.
 func (t *Table) hide(before *node.ReadView, a node.Arrival) error {
-	now, p := t.view.Clock, t.settings.Of(a.Key.Namespace)
-	if p == Fast || !t.isRemote(a.Version.Origin) || t.hidden.find(now, a.Key) != nil {
-		return nil
-	}
-	stale, known := before.Staleness(now)
-	if !known {
+	now := t.view.Clock
+	if t.settings.Of(a.Key.Namespace) == Fast || !t.isRemote(a.Version.Origin) || t.hiding(now, a.Key) != nil {
 		return nil
 	}
 	replaced, err := entry(before, a.Key)
 	if err != nil {
 		return err
 	}
-	bound := t.node.PropagationBound
-	if p == WorkersKV {
-		bound = min(bound, maxListLag)
-	}
-	// The pin also hides older writes that lost to a. The staleness says how old they may be.
-	ttl := min(now.Ahead(a.Version.Timestamp)+t.delay(a.Key, bound), bound-stale)
+	ttl := now.Ahead(a.Version.Timestamp) + t.delay(a.Key)
 	t.hidden.add(a.Key, t.newPin(now, before, replaced, ttl))
 	return nil
 }
 
-// delay draws from the second half of bound. Namespace ids and versions differ between two runs of a
-// test, so they do not count.
-func (t *Table) delay(key store.Key, bound time.Duration) time.Duration {
+// hiding returns the hidden pin of key, nil for none. A pin also hides older writes that arrived later,
+// or never. So it ends early if its staleness may be beyond the bound.
+func (t *Table) hiding(now clock.Reading, key store.Key) *pin {
+	p := t.hidden.find(now, key)
+	if p == nil {
+		return nil
+	}
+	claims := *t.view
+	claims.AckedThrough = p.ackedThrough
+	if stale, known := claims.Staleness(now); !known || stale > t.bound(key) {
+		t.hidden.remove(key)
+		return nil
+	}
+	return p
+}
+
+func (t *Table) bound(key store.Key) time.Duration {
+	if t.settings.Of(key.Namespace) == WorkersKV {
+		return min(t.node.PropagationBound, maxListLag)
+	}
+	return t.node.PropagationBound
+}
+
+// delay draws from the second half of the bound. Namespace ids and versions differ between two runs
+// of a test, so they do not count.
+func (t *Table) delay(key store.Key) time.Duration {
+	half := t.bound(key) / 2
 	sum := sha256.Sum256(fmt.Appendf(nil, "%d %q %q", t.settings.Seed, t.node.Region, key.Name))
-	return bound/2 + time.Duration(binary.BigEndian.Uint64(sum[:])%uint64(bound/2))
+	return half + time.Duration(binary.BigEndian.Uint64(sum[:])%uint64(half))
 }
 
 func (t *Table) isRemote(o store.Origin) bool {
@@ -194,7 +209,7 @@ func (t *Table) pinned(now clock.Reading, key store.Key) *pin {
 	if t.settings.Of(key.Namespace) == WorkersKV {
 		return t.cached.find(now, key)
 	}
-	return t.hidden.find(now, key)
+	return t.hiding(now, key)
 }
 
 // Admit counts ws against the quota, or returns ErrQuota for all of them. It sets Hidden in each write
