@@ -11,7 +11,7 @@ TIMEOUT  ?= 30m
 ARGS     ?=
 PREFIX   ?= /usr/local
 
-PURE := ./clock ./store ./store/memstore ./gossip/... ./node ./node/kv ./sim/...
+PURE := ./clock ./store ./store/memstore ./gossip/... ./node ./node/kv ./node/profile ./sim/...
 RACE := ./store/... ./node/...
 
 # Runs with pinned digests, which are the same on every platform.
@@ -21,7 +21,7 @@ GOLDEN := go test ./sim -run '^TestGolden$$' -count=1
 export CGO_ENABLED ?= 0
 
 .DEFAULT_GOAL := help
-.PHONY: help dev build install cluster cluster-down cluster-test test race differential sim scenarios live fuzz bench lint cross check clean
+.PHONY: help dev build install cluster cluster-down cluster-test test race differential sim profiles scenarios live fuzz bench lint cross check clean
 
 # $(call need,command,package) installs a system package for a missing command.
 need = command -v $(1) >/dev/null || { \
@@ -81,7 +81,12 @@ differential: ## 20,000 random calls on hearsay and on Miniflare's KV; ARGS=-see
 	go test ./cmd/hearsay/clients -run '^TestDifferential$$' -count=1 -timeout $(TIMEOUT) -v -operations=20000 $(ARGS)
 
 sim: ## SEEDS=200 random clusters, each twice; a failure prints its replay
-	go test ./sim -run '^TestSeeds$$' -count=1 -seeds=$(SEEDS)
+	go test ./sim -run '^Test(Profile)?Seeds$$' -count=1 -seeds=$(SEEDS)
+
+profiles: build ## SEEDS=200 random clusters under each profile, and the README's ages of reads
+	bin/hearsay sim explore --seeds $(SEEDS) --profile workers-kv
+	bin/hearsay sim explore --seeds $(SEEDS) --profile adversarial
+	go test ./cmd/hearsay -run '^$$' -bench ReadAges -v
 
 scenarios: build ## every scenario in sim/scenarios, with all its seeds
 	@for file in sim/scenarios/*.yaml; do \

@@ -93,25 +93,25 @@ var mayImport = map[string]importRule{
 
 	"sim/consistency": {pure: true, internal: []string{"clock", "store"}},
 
-	"sim": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "gossip/membership", "node"}},
+	"sim": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "node/profile"}},
 
 	// What runs the nodes and what judges the run know nothing of each other.
-	"sim/engine":    {pure: true, internal: []string{"clock", "store", "store/memstore", "gossip", "gossip/bootcheck", "gossip/membership", "gossip/wire", "node", "node/kv", "node/bookmark", "sim"}},
+	"sim/engine":    {pure: true, internal: []string{"clock", "store", "store/memstore", "gossip", "gossip/bootcheck", "gossip/membership", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "sim"}},
 	"sim/invariant": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "sim"}},
 
 	"sim/pbs": {pure: true, internal: []string{"clock", "store", "sim", "sim/consistency"}},
 
 	"sim/scenario": {
-		internal: []string{"clock", "store", "node", "node/wan", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/pbs"},
+		internal: []string{"clock", "store", "node", "node/profile", "node/wan", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/pbs"},
 		external: []string{yaml},
 	},
 
 	"sim/explain":    {internal: []string{"clock", "store", "gossip", "node", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/parallel", "sim/scenario", "sim/trace"}},
-	"sim/explore":    {internal: []string{"sim", "sim/parallel", "sim/plan", "sim/scenario", "sim/shrink"}},
+	"sim/explore":    {internal: []string{"node/profile", "sim", "sim/parallel", "sim/plan", "sim/scenario", "sim/shrink"}},
 	"sim/pebbledisk": {internal: []string{"sim", "store", "store/pebblestore"}, external: []string{pebble}},
 
 	"sim/parallel": {},
-	"sim/plan":     {internal: []string{"sim", "sim/scenario"}, external: []string{yaml}},
+	"sim/plan":     {internal: []string{"node/profile", "sim", "sim/scenario"}, external: []string{yaml}},
 	"sim/report":   {pure: true, internal: []string{"sim", "sim/consistency", "sim/scenario", "sim/pbs"}},
 	"sim/shrink":   {internal: []string{"sim", "sim/engine", "sim/invariant", "sim/parallel"}},
 	"sim/trace":    {internal: []string{"store", "gossip", "sim", "sim/engine", "sim/invariant"}},
@@ -133,7 +133,7 @@ var mayImport = map[string]importRule{
 
 	"cmd/hearsay/load": {external: []string{hdr}},
 	"cmd/hearsay/live": {
-		internal: []string{"cmd/hearsay/load", "clock", "store", "node", "node/bookmark", "node/chaos", "node/server/admin", "node/server/backup", "sim", "sim/scenario"},
+		internal: []string{"cmd/hearsay/load", "clock", "store", "node", "node/profile", "node/bookmark", "node/chaos", "node/server/admin", "node/server/backup", "sim", "sim/scenario"},
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {

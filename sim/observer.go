@@ -56,6 +56,8 @@ type Observer interface {
 	BulkRead(m Machine, now clock.Reading, key store.Key, shown *store.Entry)
 	// Listed says that a client is shown the live entries of the keys whose entries are held.
 	Listed(m Machine, now clock.Reading, live, held []*store.Entry)
+	// Answered says what a profile shows in place of that, for a read or one key of a list.
+	Answered(m Machine, a *Answer)
 
 	SessionObserver
 

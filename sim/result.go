@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"hearsay/node/profile"
 )
 
 // A Result is what came out of a run.
@@ -28,6 +30,7 @@ type Stats struct {
 	Writes, Acknowledged, Refused     uint64
 	Reads, ReadsDuringCommit          uint64 // the latter between an apply and its sync
 	Lists                             uint64 // of sessions
+	StaleReads                        uint64 // keys that a profile showed older than they were held
 	SessionsServed                    uint64 // operations of sessions that were done,
 	SessionsWaited                    uint64 // that were asked again where a machine was behind,
 	SessionsRefused                   uint64 // that were given up as behind, or as ahead of a clock,
@@ -132,9 +135,12 @@ func (l *Latencies) Quantile(permille int) time.Duration {
 }
 
 // Command returns the command that replays the run. It is right if the config has defaults in all
-// fields but Seed, Nodes, For and Disk, which then is that of package pebbledisk.
+// fields but Seed, Nodes, For, Profile and Disk, which then is that of package pebbledisk.
 func (r *Result) Command() string {
 	line := fmt.Sprintf("hearsay sim run --seed %d --nodes %d --for %v", r.Config.Seed, r.Config.Nodes, r.Config.For)
+	if r.Config.Profile != profile.Fast {
+		line += " --profile " + r.Config.Profile.String()
+	}
 	if r.Config.Disk != nil {
 		line += " --disk pebble"
 	}
@@ -156,6 +162,9 @@ func (r *Result) Report(took time.Duration) string {
 	line("faults", "%s", s.faults())
 	line("clients", "%d writes, %d acknowledged, %d refused; %d reads, %d of them within a step; %d found their node down",
 		s.Writes, s.Acknowledged, s.Refused, s.Reads, s.ReadsDuringCommit, s.AtDownNode)
+	if r.Config.Profile != profile.Fast {
+		line("profile", "%v showed %d keys older than their nodes held them", r.Config.Profile, s.StaleReads)
+	}
 	line("sessions", "%d operations served, %d asked again, %d refused, %d never answered; %d of them lists",
 		s.SessionsServed, s.SessionsWaited, s.SessionsRefused, s.SessionsTimedOut, s.Lists)
 	line("crashes", "left %d open steps on the disk and lost %d, and took back %d writes; %d commits failed", s.StepsSurvived, s.StepsLost, s.RolledBack, s.FailedSyncs)

@@ -19,12 +19,13 @@ import (
 	"time"
 
 	"hearsay/node"
+	"hearsay/node/profile"
 	"hearsay/store"
 )
 
 // Config says what to simulate. The zero value of a field other than Seed stands for its default.
-// Seed, Nodes and For make up the command that replays a run, so tests vary nothing else between
-// seeds.
+// Seed, Nodes, For and Profile make up the command that replays a run, so tests vary nothing else
+// between seeds.
 type Config struct {
 	Seed    uint64
 	Nodes   int // default 6
@@ -55,6 +56,8 @@ type Config struct {
 	MaxSkew time.Duration
 	// PropagationBound is that of the nodes. Default 4 s, short for runs as short as these.
 	PropagationBound time.Duration
+	// Profile is that of the cluster. Default profile.Fast.
+	Profile profile.Profile
 	// Links is how messages travel. Default by the seed.
 	Links Links
 	// Start is what the machines are to each other at first. Default StartByJoining, or
@@ -205,6 +208,7 @@ func (cfg Config) Validate() error {
 		checkRange("MaxValue", cfg.MaxValue, 1, 64<<10),
 		checkRange("Keys", cfg.Keys, HotKeys, 1<<30),
 		checkRange("Sessions", cfg.Sessions, 1, 1<<20),
+		checkRange("Profile", int(cfg.Profile), 0, len(profile.Names())-1),
 		checkRange("Links", cfg.Links, Datagrams, Streams),
 		checkRange("Start", cfg.Start, StartByJoining, StartAsMembers),
 		checkRange("Collection", cfg.Collection, KeepAll, Collect),

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/profile"
 	"hearsay/sim"
 	"hearsay/sim/engine"
 	"hearsay/sim/invariant"
@@ -101,6 +102,25 @@ func TestSeeds(t *testing.T) {
 	} {
 		if sometimes.n == 0 {
 			t.Errorf("in no seed did it happen that %s", sometimes.what)
+		}
+	}
+}
+
+// TestProfileSeeds runs a tenth of the seeds under each profile.
+func TestProfileSeeds(t *testing.T) {
+	for _, p := range []profile.Profile{profile.WorkersKV, profile.Adversarial} {
+		var stale uint64
+		for i := range uint64(max(*seeds/10, 3)) {
+			cfg := seedConfig(*firstSeed + i)
+			cfg.Profile = p
+			r := runTwice(t, cfg)
+			if r.Violation != nil {
+				t.Errorf("%v\nreplay: %s", r.Violation, r.Command())
+			}
+			stale += r.Stats.StaleReads
+		}
+		if stale == 0 {
+			t.Errorf("no read under %v was stale", p)
 		}
 	}
 }

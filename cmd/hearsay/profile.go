@@ -18,6 +18,11 @@ func addProfileFlags(cmd *cobra.Command, cfg *profile.Config) {
 	completeFlag(cmd, "profile", profileNames())
 }
 
+func addSimProfile(cmd *cobra.Command, p *profile.Profile) {
+	cmd.Flags().Var(p, "profile", "how stale reads are, without a SCENARIO: fast, workers-kv or adversarial")
+	completeFlag(cmd, "profile", profileNames())
+}
+
 func profileNames() cobra.CompletionFunc {
 	return cobra.FixedCompletions(profile.Names(), cobra.ShellCompDirectiveNoFileComp)
 }
@@ -57,7 +62,7 @@ each node. A change spreads like any write, survives restarts, and shows all tha
 			r.method = http.MethodDelete
 		case cmd.Flags().Changed("set"):
 			if _, err := profile.Parse(*set); err != nil {
-				return usageError("--set: %w", err)
+				return usageError("--set is %q, %w", *set, err)
 			}
 			r.method, r.json = http.MethodPut, profileSetting{*set}
 		}

@@ -86,6 +86,7 @@ clients (history.bin).
 	cmd.Flags().Uint64Var(&cfg.Seed, "seed", 1, "seed of the run; a SCENARIO runs all of its own, unless this is set")
 	cmd.Flags().IntVar(&cfg.Nodes, "nodes", 6, "number of nodes, without a SCENARIO")
 	cmd.Flags().DurationVar(&cfg.For, "for", 20*time.Second, "length of the phase with faults, in virtual time, without a SCENARIO")
+	addSimProfile(cmd, &cfg.Profile)
 	variant := cmd.Flags().StringToString("variant", nil, "run only these variants of SCENARIO, like token=none; may be repeated")
 	r := reporter{
 		disk:   addChoice(cmd, "disk", "", "storage of the simulated nodes; pebble is that of real nodes, and slower", disks...),
@@ -97,7 +98,7 @@ clients (history.bin).
 			return err
 		}
 		if len(files) == 1 {
-			for _, name := range []string{"nodes", "for"} {
+			for _, name := range []string{"nodes", "for", "profile"} {
 				if cmd.Flags().Changed(name) {
 					return usageError("--%s and SCENARIO exclude each other; change the scenario instead", name)
 				}

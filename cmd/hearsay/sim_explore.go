@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"hearsay/node/profile"
 	"hearsay/sim/explore"
 	"hearsay/sim/scenario"
 	"hearsay/sim/shrink"
@@ -41,16 +42,20 @@ seed. Only 'hearsay sim run' checks the metrics that a SCENARIO expects.
 	first := cmd.Flags().Uint64("first-seed", 1, "first seed")
 	nodes := cmd.Flags().Int("nodes", 0, "number of nodes, without a SCENARIO (default 6, and 36 for a few seeds)")
 	lasts := cmd.Flags().Duration("for", 20*time.Second, "length of the phase with faults, without a SCENARIO")
+	var shown profile.Profile
+	addSimProfile(cmd, &shown)
 	events := cmd.Flags().StringSlice("expect-event", nil, "`EVENT` of nodes that must happen under some seed, without a SCENARIO")
 	cmd.Flags().IntVar(&o.Jobs, "jobs", runtime.NumCPU(), "number of parallel runs")
 	cmd.Flags().IntVar(&o.Shrink, "runs", 2000, "number of runs to shrink a failure, at most")
 	cmd.Flags().IntVar(&o.Failures, "failures", 1, "number of different failures to look for; seeds with the same failure count as one")
 	keep := cmd.Flags().String("keep", "failures", "folder for failures")
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
-		space := explore.Random(*first, *seeds, *nodes, *lasts, *events...)
+		space := explore.Random(*first, *seeds, *nodes, *lasts, shown, *events...)
 		if len(files) == 1 {
-			if *events != nil {
-				return usageError("--expect-event and SCENARIO exclude each other; change the scenario instead")
+			for _, name := range []string{"expect-event", "profile"} {
+				if cmd.Flags().Changed(name) {
+					return usageError("--%s and SCENARIO exclude each other; change the scenario instead", name)
+				}
 			}
 			f, err := readScenario(files[0])
 			if err != nil {

@@ -6,7 +6,6 @@ package profile
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 )
@@ -27,11 +26,11 @@ const DefaultCacheTTL = time.Minute
 // Names returns the names of all profiles, in their order.
 func Names() []string { return []string{"fast", "workers-kv", "adversarial"} }
 
-// Parse returns the profile with that name.
+// Parse returns the profile with that name. The error lists the names.
 func Parse(name string) (Profile, error) {
 	i := slices.Index(Names(), name)
 	if i < 0 {
-		return Fast, fmt.Errorf("profile is %q, want fast, workers-kv or adversarial", name)
+		return Fast, errors.New("want fast, workers-kv or adversarial")
 	}
 	return Profile(i), nil
 }

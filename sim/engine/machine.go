@@ -9,6 +9,7 @@ import (
 	"hearsay/gossip/bootcheck"
 	"hearsay/gossip/membership"
 	"hearsay/node"
+	"hearsay/node/profile"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -28,6 +29,8 @@ type machine struct {
 	bootHistory bootcheck.History // of its last start that the disk has
 	node        *node.Node        // nil while the power is off
 	readView    *node.ReadView    // of the last step that the disk has
+	nodeConfig  node.Config
+	profiles    *profile.Table // nil under profile.Fast
 
 	inputs     []node.Input                  // of the open step
 	lastTicket node.Ticket                   // of all its starts
@@ -314,6 +317,7 @@ func (w *World) flush(m *machine) (node.Output, bool) {
 	}
 	m.bootHistory = m.node.BootHistory()
 	if out.ReadView != nil {
+		w.advanceProfile(m, out.ReadView)
 		w.closeReadView(m)
 		m.readView = out.ReadView
 	}
@@ -473,6 +477,7 @@ func (w *World) boot(m *machine, cause uint64) {
 		return w.noise(purpose, uint64(m.index), cause, a, b)
 	}
 	cfg.Observe = func(e node.Event) { w.nodeEvent(m, e) }
+	cfg.Arrived = m.arrived
 	m.uploadBoot, m.uploads, m.expected = w.rand("life", uint64(m.index), cause), 0, map[gossip.Piece]bool{}
 	if err := m.disk.Sweep(); err != nil {
 		w.violated("restart", m, "sweep of %s: %v", m.peer.ID, err)
@@ -490,7 +495,7 @@ func (w *World) boot(m *machine, cause uint64) {
 		w.violated("restart", m, "start of %s: %v", m.peer.ID, err)
 		return
 	}
-	m.node = n
+	m.node, m.nodeConfig = n, cfg
 	m.peerIDs = make([]store.NodeID, len(w.machines))
 	m.clocks.boot(w.now)
 	w.observer.Booted(m)

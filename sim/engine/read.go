@@ -74,11 +74,13 @@ func (w *World) finishRead(m *machine, l *pendingRead) {
 	e, err := node.Read(l.Now, m.readView, l.op.key)
 	w.readDone(m, l, e, err)
 	w.bulkGet(m, l)
-	held := m.held(l.op.key)
+	got := w.throughProfile(m, l.op, l.Now, m.held(l.op.key))
 	if s := l.op.session; s == nil {
-		w.record(l.op, m.readRecord(l.Now, held))
+		w.record(l.op, m.readRecord(got.now, got.claims, got.entries[0]))
+		// Random sessions list with bookmarks, which bypass a profile.
+		w.throughProfile(m, operation{kind: sim.List, key: l.op.key}, l.Now)
 	} else if s.op.ordinal == l.op.ordinal {
-		w.sessionReadDone(m, s, l.Now, store.Bookmark{}, store.Bookmark{}, held)
+		w.sessionReadDone(m, s, store.Bookmark{}, store.Bookmark{}, got)
 	}
 }
 

@@ -7,14 +7,15 @@ import (
 	"time"
 
 	"hearsay/clock"
+	"hearsay/node"
 	"hearsay/sim"
 	"hearsay/store"
 )
 
 // readRecord returns the record of a read at m that found e, nil for nothing.
-func (m *machine) readRecord(now clock.Reading, e *store.Entry) sim.Record {
-	r := sim.Record{Region: m.readView.LeaseValid(now)}
-	r.Staleness, _ = m.readView.Staleness(now)
+func (m *machine) readRecord(now clock.Reading, claims *node.ReadView, e *store.Entry) sim.Record {
+	r := sim.Record{Region: claims.LeaseValid(now)}
+	r.Staleness, _ = claims.Staleness(now)
 	if e == nil {
 		r.Stable = m.readView.Stable
 		return r
@@ -102,7 +103,7 @@ func (w *World) Replicas() []sim.Replica {
 		r := sim.Replica{Machine: m.index, Stable: m.readView.Stable}
 		for _, key := range w.keys {
 			if e := m.held(key); e != nil {
-				f := m.readRecord(now, e)
+				f := m.readRecord(now, m.readView, e)
 				r.Entries = append(r.Entries, sim.Holding{Key: key, Version: e.Version, Live: f.Live, Content: f.Content})
 			}
 		}

@@ -206,29 +206,31 @@ func (w *World) serve(m *machine, s *session, now clock.Reading, bookmark store.
 		return
 	}
 	view, tracker := m.readView.TrackReads(bookmark)
-	var held []*store.Entry
+	var got shown
 	if op.kind == sim.Get {
-		held = append(held, w.sessionRead(m, s, view))
+		got = w.throughProfile(m, op, now, w.sessionRead(m, s, view))
+		w.observer.SessionRead(m, s.number, op.key, got.entries[0])
 	} else {
-		held = w.sessionList(m, s, view, now)
+		got = w.throughProfile(m, op, now, w.sessionList(m, s, view, now)...)
 	}
-	w.sessionReadDone(m, s, now, bookmark, tracker.Bookmark, held...)
+	w.sessionReadDone(m, s, bookmark, tracker.Bookmark, got)
 }
 
 // sessionReadDone tells a session which entries its read or list found, nil for nothing. It had
 // passed bookmark in, and has now seen out.
-func (w *World) sessionReadDone(m *machine, s *session, now clock.Reading, in, out store.Bookmark, entries ...*store.Entry) {
+func (w *World) sessionReadDone(m *machine, s *session, in, out store.Bookmark, got shown) {
 	w.stats.SessionsServed++
 	if s.hasBookmark() {
 		out = m.readView.ShortenBookmark(out)
 		s.token = w.bookmarks.Seal(out)
 		w.observer.BookmarkGiven(m, s.number, out)
 	}
+	entries := got.entries
 	if len(entries) == 0 {
 		entries = []*store.Entry{nil} // an empty list has found nothing under its first key
 	}
 	for i, e := range entries {
-		r := m.readRecord(now, e)
+		r := m.readRecord(got.now, got.claims, e)
 		r.In, r.Out = in, out
 		if e != nil {
 			r.Key = e.Key
@@ -260,12 +262,10 @@ func (w *World) sessionWriteDone(s *session, op operation, r node.Reply) {
 // nothing. The view notes what it shows in the bookmark.
 func (w *World) sessionRead(m *machine, s *session, view *node.ReadView) *store.Entry {
 	l := w.startRead(m, s.op)
-	shown, err := node.Read(l.Now, view, s.op.key)
+	e, err := node.Read(l.Now, view, s.op.key)
 	w.stats.Reads++
-	w.readDone(m, l, shown, err)
-	held := m.held(s.op.key)
-	w.observer.SessionRead(m, s.number, s.op.key, held)
-	return held
+	w.readDone(m, l, e, err)
+	return m.held(s.op.key)
 }
 
 // sessionList is sessionRead for some keys from the one that s asks for.

@@ -18,7 +18,7 @@ type pendingWrite struct {
 
 // write gives a write to the node of m within a step.
 func (w *World) write(m *machine, now clock.Reading, op operation) {
-	write := w.writeOf(now, op)
+	write := w.admit(m, now, w.writeOf(now, op))
 	staged := w.stage(m, write)
 	m.lastTicket++
 	w.writeRequested(m, m.lastTicket, op, write, staged.Manifest != nil)

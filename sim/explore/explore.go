@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/node/profile"
 	"hearsay/sim"
 	"hearsay/sim/parallel"
 	"hearsay/sim/plan"
@@ -193,7 +194,7 @@ func (e *explorer) shrink(kind []failedCase) *Failure {
 
 // Random returns the space of random runs: the seed draws clients, faults and settings. If nodes is
 // 0, it draws their number too. Each of events must occur in at least one run.
-func Random(first, seeds uint64, nodes int, lasts time.Duration, events ...string) Space {
+func Random(first, seeds uint64, nodes int, lasts time.Duration, p profile.Profile, events ...string) Space {
 	var sometimes []scenario.Assertion
 	var wrong error
 	for _, event := range events {
@@ -201,7 +202,7 @@ func Random(first, seeds uint64, nodes int, lasts time.Duration, events ...strin
 		sometimes = append(sometimes, scenario.Assertion{Verb: scenario.Sometimes, Subject: "event." + event, Text: event})
 	}
 	return Space{First: first, Seeds: seeds, Cases: 1, Case: func(seed uint64, _ int) (*scenario.Case, error) {
-		c := &scenario.Case{Config: sim.Config{Seed: seed, Nodes: cmp.Or(nodes, nodeCount(seed)), For: lasts}, Asserts: sometimes}
+		c := &scenario.Case{Config: sim.Config{Seed: seed, Nodes: cmp.Or(nodes, nodeCount(seed)), For: lasts, Profile: p}, Asserts: sometimes}
 		return c, errors.Join(wrong, c.Config.Validate())
 	}}
 }

@@ -79,6 +79,7 @@ type machineState struct {
 	conflicts   conflictLog
 	collected   []*store.Entry                    // since the last read view
 	reads       map[*sim.ClientRead]store.Version // under way, and what their region had acknowledged when they began
+	gets        map[store.Key]lastGet             // under a profile, since the start
 	acked       []ackedWrite
 	coveredAcks int           // how many of the checker's regionAcks a read view has said it covers since the start …
 	shownAcks   int           // … and how many it was seen to show
@@ -89,7 +90,7 @@ type machineState struct {
 }
 
 func newMachineState() machineState {
-	return machineState{conflicts: newConflictLog(), reads: map[*sim.ClientRead]store.Version{}}
+	return machineState{conflicts: newConflictLog(), reads: map[*sim.ClientRead]store.Version{}, gets: map[store.Key]lastGet{}}
 }
 
 // All returns an observer that checks every promise, for one run.
@@ -201,6 +202,7 @@ func (c *checker) NodeEvent(m sim.Machine, e node.Event) {
 
 func (c *checker) WriteRequested(m sim.Machine, w *sim.ClientWrite) {
 	c.state[m.Index()].conflicts.lastTicket = w.Ticket
+	c.checkHidden(m, w)
 	if c.issued[w.ID] == nil {
 		c.issued[w.ID] = &issuedWrite{Write: w.Write}
 	}
@@ -217,12 +219,13 @@ func (c *checker) WriteAccepted(m sim.Machine, w *sim.ClientWrite, covered store
 		}
 		return
 	}
+	c.checkWriteInterval(m, w)
 	c.learnBefore(m, w)
 	issued.versions = append(issued.versions, w.Version)
 	c.authors[w.Version] = w.ID
 	c.timestamped(w.Version)
 	c.noteGrantsAhead(m, w.Version)
-	c.noteContext(m, w.Key, w.Version, covered)
+	c.noteContext(m, w.Key, w.Version, w.Hidden, covered)
 	c.noteExpiry(w.Key, w.Version, issued)
 }
 
@@ -273,6 +276,7 @@ func (c *checker) Crashed(m sim.Machine) {
 	l.resolved = clock.Timestamp{}
 	l.coveredAcks, l.shownAcks, l.firstWall = 0, 0, 0
 	clear(l.reads)
+	clear(l.gets)
 	c.rollBack(m)
 	c.checkKeepsVotes(m)
 	c.checkKeepsLeases(m)

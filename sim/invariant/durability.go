@@ -30,6 +30,7 @@ func (c *checker) noteAck(m sim.Machine, key store.Key, r node.Reply) {
 	}
 	if r.Ack != node.AckLocal {
 		c.regionAcks = append(c.regionAcks, regionAck{c.cluster.Now(), store.SeenWrite{Dot: store.Dot{Origin: r.Version.Origin, Seq: r.Seq}, Timestamp: r.Version.Timestamp}, m.IsDuplicate()})
+		h.regionAcks = append(h.regionAcks, c.regionAcks[len(c.regionAcks)-1])
 		c.regionAcknowledged(m, h, r.Version)
 	}
 	if r.Ack == node.AckRegion {

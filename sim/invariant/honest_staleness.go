@@ -3,6 +3,7 @@ package invariant
 import (
 	"time"
 
+	"hearsay/clock"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -24,16 +25,19 @@ func (c *checker) checkAckedThrough(m sim.Machine) {
 	c.checkCoversAcked(m, time.Duration(view.AckedThrough.Wall-sim.RunStart)-c.maxClockLead)
 }
 
-// checkStaleness checks how stale a read at m says that it may be. If a clock is off by more than
-// half the maximum skew, that may be too little by the rest.
+// checkStaleness checks how stale a read at m says that it may be.
 func (c *checker) checkStaleness(m sim.Machine, r *sim.ClientRead) {
-	stale, known := m.ReadView().Staleness(r.Now)
-	if !known {
-		return
+	if stale, known := m.ReadView().Staleness(r.Now); known {
+		c.checkCoversAcked(m, c.claimedBefore(r.At, r.Now, stale))
 	}
+}
+
+// claimedBefore returns the true time before which a read claims to miss nothing. If a clock is off by
+// more than half the maximum skew, stale may be too little by the rest.
+func (c *checker) claimedBefore(at time.Duration, now clock.Reading, stale time.Duration) time.Duration {
 	off := c.cfg.MaxSkew / 2
-	asked := min(r.At, time.Duration(r.Now.Wall-sim.RunStart)+off)
-	c.checkCoversAcked(m, asked-stale-max(0, c.maxClockLead-off))
+	asked := min(at, time.Duration(now.Wall-sim.RunStart)+off)
+	return asked - stale - max(0, c.maxClockLead-off)
 }
 
 // checkCoversAcked checks that the read view of m misses nothing that was acknowledged before.
@@ -41,7 +45,7 @@ func (c *checker) checkCoversAcked(m sim.Machine, before time.Duration) {
 	l := &c.state[m.Index()]
 	for ; l.coveredAcks < len(c.regionAcks) && c.regionAcks[l.coveredAcks].at < before; l.coveredAcks++ {
 		a := c.regionAcks[l.coveredAcks]
-		if a.duplicate && a.Origin.Node == m.ID() {
+		if a.byDuplicateOf(m) {
 			continue // neither of the two knows what the other writes
 		}
 		if !c.coveredBy(m, a.Origin, a.Seq) && !c.anyDiscarded(a.SeenWrite) {

@@ -107,6 +107,7 @@ type writeContext struct {
 	certain  *causalHistory
 	possible *causalHistory // with the write itself
 	shown    *causalHistory // surely with the write itself
+	hidden   store.Version  // known to the origin, but a profile hid it from the client
 	lost     bool           // a machine reported that it is
 }
 
@@ -158,7 +159,7 @@ func (c *checker) learn(m sim.Machine, before node.Ticket) {
 }
 
 // noteContext notes what m knew of key when it made v. Vector is what it covered, v included.
-func (c *checker) noteContext(m sim.Machine, key store.Key, v store.Version, vector store.VersionVector) {
+func (c *checker) noteContext(m sim.Machine, key store.Key, v, hidden store.Version, vector store.VersionVector) {
 	t, h := &c.state[m.Index()].conflicts, c.keyHistory(key)
 	l, origin, seq := t.context(h), c.originNumber(v.Origin), vector.At(v.Origin)
 	if i, wrote := slices.BinarySearch(h.origins, origin); !wrote {
@@ -171,7 +172,7 @@ func (c *checker) noteContext(m sim.Machine, key store.Key, v store.Version, vec
 		}
 	}
 	l.possible = l.possible.merge(covered)
-	c.contexts[v] = writeContext{seq: seq, certain: l.certain, possible: l.possible, shown: l.certain.merge(&causalHistory{[]originSeq{{origin, uint32(seq)}}})}
+	c.contexts[v] = writeContext{seq: seq, hidden: hidden, certain: l.certain, possible: l.possible, shown: l.certain.merge(&causalHistory{[]originSeq{{origin, uint32(seq)}}})}
 	t.touched = append(t.touched, h)
 }
 
@@ -189,7 +190,7 @@ func (c *checker) updateLost(m sim.Machine, e node.UpdateLost) {
 		c.violated(sim.LostUpdatesReported, m, "tells that %v lost to %v, which is not above it", e.Loser, e.Winner)
 		return
 	}
-	if !e.Uncertain && uint64(c.contexts[e.Winner].certain.at(c.originNumber(e.Loser.Origin))) >= c.contexts[e.Loser].seq {
+	if !e.Uncertain && e.Loser != c.contexts[e.Winner].hidden && uint64(c.contexts[e.Winner].certain.at(c.originNumber(e.Loser.Origin))) >= c.contexts[e.Loser].seq {
 		c.violated(sim.LostUpdatesReported, m, "tells that %v of %v was lost to %v, whose origin had known it", e.Loser, e.Key, e.Winner)
 	}
 }

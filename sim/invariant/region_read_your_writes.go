@@ -20,6 +20,8 @@ type regionAck struct {
 	duplicate bool // by one of two machines that ran as one node
 }
 
+func (a regionAck) byDuplicateOf(m sim.Machine) bool { return a.duplicate && a.Origin.Node == m.ID() }
+
 // regionAcked returns the greatest version of key that the region of m has acknowledged.
 func (c *checker) regionAcked(m sim.Machine, key store.Key) store.Version {
 	return c.keyHistory(key).regionAcked[c.cfg.Topology.Home[m.Index()]]
@@ -33,23 +35,25 @@ func (c *checker) regionAcknowledged(m sim.Machine, h *keyHistory, v store.Versi
 	}
 }
 
-// checkRegionRead checks a read at m that began when its region had acknowledged acked. An old disk
-// does not know what the region has acknowledged since, until its node meets a peer.
+// checkRegionRead checks a read at m that began when its region had acknowledged acked.
 func (c *checker) checkRegionRead(m sim.Machine, now clock.Reading, key store.Key, acked store.Version) {
 	if !m.ReadView().LeaseValid(now) {
 		return
 	}
 	c.stats.RegionReads++
-	if acked.Timestamp.IsZero() || m.AwaitsOperator() || c.regionRemoved[m.ID()] {
+	if !c.owesRegionWrite(m, key, acked) {
 		return
-	}
-	if c.isDiscarded(acked, c.keyHistory(key).seq(acked)) {
-		return // the grantors that held it were removed
 	}
 	held := shows(m, key)
 	if held == nil && !c.isCollected(key, acked, m.ReadView().Stable) || held != nil && held.Version.Compare(acked) < 0 {
 		c.violatedMissing(sim.RegionReadYourWrites, m, missingWrite(m, key, acked, held), "answers region with %s for %v, whose write %v the region had acknowledged before the read began", describe(held), key, acked)
 	}
+}
+
+// owesRegionWrite reports whether m must show acked. An old disk does not know what the region has
+// acknowledged since, until its node meets a peer. The grantors of a discarded write were removed.
+func (c *checker) owesRegionWrite(m sim.Machine, key store.Key, acked store.Version) bool {
+	return !acked.Timestamp.IsZero() && !m.AwaitsOperator() && !c.regionRemoved[m.ID()] && !c.isDiscarded(acked, c.keyHistory(key).seq(acked))
 }
 
 // checkKeepsLeases checks that the disk of m, which has crashed, has all its grants. A node that

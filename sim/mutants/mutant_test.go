@@ -13,6 +13,7 @@ type mutant struct {
 	name     string // of the file, without its extension
 	message  string // a sentence about the mistake
 	violates string // the violated promise or invariant, or crash for a panic
+	profile  string // under which it shows
 	changes  []change
 }
 
@@ -43,10 +44,10 @@ func readMutants() ([]*mutant, error) {
 	return mutants, nil
 }
 
-// parseMutant parses a file: lines with says and breaks, an empty line, and the changes. A change
-// is a line with @@ and the file, then lines as in a diff.
+// parseMutant parses a file: lines with says, breaks and perhaps profile, an empty line, and the
+// changes. A change is a line with @@ and the file, then lines as in a diff.
 func parseMutant(text string) (*mutant, error) {
-	b := &mutant{}
+	b := &mutant{profile: "fast"}
 	head, diff, _ := strings.Cut(text, "\n\n")
 	for line := range strings.Lines(head) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), ": ")
@@ -55,6 +56,8 @@ func parseMutant(text string) (*mutant, error) {
 			b.message = value
 		case "breaks":
 			b.violates = value
+		case "profile":
+			b.profile = value
 		default:
 			return nil, fmt.Errorf("%q: want says and breaks, then an empty line", name)
 		}

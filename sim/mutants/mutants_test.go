@@ -36,7 +36,11 @@ func TestMutants(t *testing.T) {
 	}
 	program := build(t, mutants)
 	var mu sync.Mutex
-	seeds := map[uint64]bool{}
+	type run struct {
+		seed    uint64
+		profile string
+	}
+	runs := map[run]bool{}
 	t.Run("bugs", func(t *testing.T) {
 		for _, b := range mutants {
 			t.Run(b.name, func(t *testing.T) {
@@ -47,11 +51,11 @@ func TestMutants(t *testing.T) {
 				}
 				f := killMutant(t, program, b, first)
 				if *update {
-					f = explore(t, program, b.name, f.seed, 1, 2000)
+					f = explore(t, program, b.name, b.profile, f.seed, 1, 2000)
 				}
 				mu.Lock()
 				defer mu.Unlock()
-				seeds[f.seed] = true
+				runs[run{f.seed, b.profile}] = true
 				if *update {
 					known[b.name] = *f
 					if err := writeTable(mutants, known); err != nil {
@@ -61,9 +65,9 @@ func TestMutants(t *testing.T) {
 			})
 		}
 	})
-	for seed := range seeds {
-		if f := explore(t, program, "", seed, 1, 0); f != nil {
-			t.Errorf("seed %d also fails without a mutant: %s", seed, f.message)
+	for r := range runs {
+		if f := explore(t, program, "", r.profile, r.seed, 1, 0); f != nil {
+			t.Errorf("seed %d also fails under %s without a mutant: %s", r.seed, r.profile, f.message)
 		}
 	}
 }
@@ -97,7 +101,7 @@ func TestShrunkFailuresAreSmall(t *testing.T) {
 func killMutant(t *testing.T, program string, b *mutant, first uint64) *detection {
 	t.Helper()
 	for seed := first; seed < first+maxSeeds; {
-		f := explore(t, program, b.name, seed, first+maxSeeds-seed, 0)
+		f := explore(t, program, b.name, b.profile, seed, first+maxSeeds-seed, 0)
 		if f == nil {
 			break
 		}
@@ -139,10 +143,10 @@ type detection struct {
 var tookRuns = regexp.MustCompile(`in ([0-9]+) runs\n`)
 
 // explore runs seeds with a mutant until one fails, and shrinks it. It returns nil if none fails.
-func explore(t *testing.T, program, mutant string, first, seeds uint64, runs int) *detection {
+func explore(t *testing.T, program, mutant, profile string, first, seeds uint64, runs int) *detection {
 	t.Helper()
 	keep := t.TempDir()
-	cmd := exec.CommandContext(t.Context(), program, "sim", "explore", "--keep", keep, "--jobs", "1",
+	cmd := exec.CommandContext(t.Context(), program, "sim", "explore", "--keep", keep, "--jobs", "1", "--profile", profile,
 		"--first-seed", fmt.Sprint(first), "--seeds", fmt.Sprint(seeds), "--runs", fmt.Sprint(runs))
 	cmd.Env = append(os.Environ(), mutantVariable+"="+mutant)
 	var stderr bytes.Buffer

@@ -20,6 +20,7 @@ Planted bugs test the simulator (mutation testing). Each file in [bugs](bugs) ha
 
 The bugs are never in the source. ` + "`go build -overlay`" + ` adds them to a test build ([overlay_test.go](overlay_test.go)).
 If you change a line that a bug changes, a test fails until you update the diff. To plant a bug, add a file and run the second command.
+A bug of a profile names that in a line such as "profile: adversarial".
 
 *Seeds* is the number of seeds until the failure. *Faults*, *operations* and *nodes* describe the shrunk failure.
 *Runs* and *seconds* (of one core) are the effort to shrink it.

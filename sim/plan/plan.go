@@ -14,6 +14,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
+	"hearsay/node/profile"
 	"hearsay/sim"
 	"hearsay/sim/scenario"
 )
@@ -31,6 +32,7 @@ type Plan struct {
 	Scenario string            `yaml:"scenario,omitempty"` // the text of the file
 	Variant  map[string]string `yaml:"variant,omitempty"`
 	Nodes    int               `yaml:"nodes,omitempty"`
+	Profile  string            `yaml:"profile,omitempty"` // empty for fast
 	// Disk is the --disk of 'hearsay sim run', or empty for memory. The caller must provide it.
 	Disk string `yaml:"disk,omitempty"`
 
@@ -89,6 +91,9 @@ func New(cfg sim.Config, of Source) *Plan {
 	if of.Scenario == "" {
 		p.Nodes = cfg.Nodes
 	}
+	if cfg.Profile != profile.Fast {
+		p.Profile = cfg.Profile.String()
+	}
 	if cfg.NoiseSeed != cfg.Seed {
 		p.NoiseSeed = cfg.NoiseSeed
 	}
@@ -140,6 +145,9 @@ func (p *Plan) Case() (*scenario.Case, error) {
 		}
 	}
 	cfg := &c.Config
+	if err := cfg.Profile.Set(cmp.Or(p.Profile, cfg.Profile.String())); err != nil {
+		return nil, fmt.Errorf("profile is %q, %w", p.Profile, err)
+	}
 	cfg.For, cfg.NoiseSeed, cfg.NoJitter, cfg.RareRepair, cfg.Absent = p.For, p.NoiseSeed, p.NoJitter, p.RareRepair, p.Absent
 	cfg.MaxValue, cfg.MaxLogRows, cfg.MaxBatchRows = p.MaxValue, p.MaxLogRows, p.MaxBatchRows
 	cfg.Links, cfg.Collection, cfg.SyncInterval = sim.Datagrams, sim.KeepAll, cmp.Or(p.SyncInterval, sim.SyncAlways)

@@ -150,7 +150,7 @@ func (c *Case) options(converged time.Duration) consistency.Options {
 	o := consistency.Options{
 		// A node accepts timestamps up to MaxSkew ahead of its clock. The clock may be a quarter of
 		// MaxSkew ahead.
-		MaxStaleness: c.Config.PropagationBound, Deadline: deadline, ClockStart: sim.RunStart, MaxOffset: c.Config.MaxSkew * 5 / 4,
+		MaxStaleness: c.Config.ReadBound(), Deadline: deadline, ClockStart: sim.RunStart, MaxOffset: c.Config.MaxSkew * 5 / 4,
 		ConvergedAt: int64(c.Config.For + converged),
 	}
 	// A region that was cut off may show deleted values for long. Only scenarios that assert
@@ -158,7 +158,7 @@ func (c *Case) options(converged time.Duration) consistency.Options {
 	if slices.ContainsFunc(c.Asserts, func(a Assertion) bool {
 		return strings.TrimSuffix(a.Subject, ".violated") == string(consistency.NoResurrection)
 	}) {
-		o.Grace = c.Config.PropagationBound
+		o.Grace = c.Config.ReadBound()
 	}
 	faults := c.Config.Faults
 	if faults == nil { // drawn by the seed

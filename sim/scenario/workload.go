@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/node"
+	"hearsay/node/profile"
 	"hearsay/sim"
 )
 
@@ -145,6 +146,7 @@ func (o *object) store(cfg *sim.Config) {
 	defer o.done()
 	cfg.MaxSkew = o.duration("max_skew", 500*time.Millisecond)
 	cfg.PropagationBound = o.duration("bound", time.Minute)
+	cfg.Profile, _ = profile.Parse(o.choice("profile", profile.Names()...)) // choice reports a wrong name
 	cfg.SyncInterval = sim.SyncAlways
 	if o.has("sync_interval") {
 		cfg.SyncInterval = o.duration("sync_interval", 0)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/node"
+	"hearsay/node/profile"
 	"hearsay/sim"
 )
 
@@ -27,6 +28,9 @@ func Check(cfg sim.Config) Support {
 	}
 	if cfg.Workloads == nil || cfg.Only != nil || cfg.Absent != nil {
 		s.refuse("the plan has clients that only the simulator knows")
+	}
+	if cfg.Profile != profile.Fast {
+		s.refuse("store.profile: scenarios run on real nodes only under fast")
 	}
 	for _, f := range cfg.Faults {
 		if _, err := emulated(f, nil, nil); err != nil {

@@ -51,7 +51,7 @@ func (h *handler) putProfile(w http.ResponseWriter, r *http.Request, rt route) e
 	}
 	p, err := profile.Parse(body.Profile)
 	if err != nil {
-		return invalid("%v", err)
+		return invalid("profile is %q, %v", body.Profile, err)
 	}
 	return h.writeProfile(w, r, rt, func(scope string) node.Write { return profile.Set(scope, p) })
 }

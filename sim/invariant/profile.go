@@ -1,0 +1,118 @@
+package invariant
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/clock"
+	"hearsay/sim"
+	"hearsay/store"
+)
+
+// This file is profiles: an answer may be older than what its machine holds, but keeps every promise.
+
+// profileRule names the violation of a rule that only a profile has.
+const profileRule = "profile"
+
+// A lastGet is what the last get of a key showed at a machine, and how long a cache may show it.
+type lastGet struct {
+	version store.Version // zero for nothing
+	filled  clock.Reading
+	ttl     time.Duration
+}
+
+// Answered checks what a profile shows under one key.
+func (c *checker) Answered(m sim.Machine, a *sim.Answer) {
+	dead := a.Entry == nil || a.Entry.Tombstone || c.hasExpired(m, a.Now, a.Entry)
+	switch {
+	case a.Live && dead:
+		c.violated(sim.Expiration, m, "shows %s as a value, which is deleted or has expired", describe(a.Entry))
+	case a.Live:
+		c.checkWritten(m, a.Key, a.Entry)
+	case !dead:
+		c.violated(profileRule, m, "shows no value for %s", describe(a.Entry))
+	}
+	if !a.List {
+		c.checkCache(m, a)
+	}
+	if versionOf(a.Entry) != versionOf(shows(m, a.Key)) {
+		c.checkStaleAnswer(m, a)
+	}
+}
+
+// checkCache checks that a hit repeats the last miss, within the shortest cache TTL since.
+func (c *checker) checkCache(m sim.Machine, a *sim.Answer) {
+	gets := c.state[m.Index()].gets
+	last := gets[a.Key]
+	if a.CacheStatus != "HIT" {
+		gets[a.Key] = lastGet{versionOf(a.Entry), a.Now, a.CacheTTL}
+		return
+	}
+	last.ttl = min(last.ttl, a.CacheTTL)
+	gets[a.Key] = last
+	switch age := max(a.Now.Mono-last.filled.Mono, time.Duration(a.Now.Wall-last.filled.Wall)); {
+	case versionOf(a.Entry) != last.version:
+		c.violated(profileRule, m, "shows %s from its cache, which had %v", describe(a.Entry), last.version)
+	case age >= last.ttl:
+		c.violated(sim.PropagationBound, m, "shows %v from its cache after %v, but the cache TTL is %v", a.Key, age, last.ttl)
+	}
+}
+
+// checkStaleAnswer checks the claims of an answer that differs from what m holds.
+func (c *checker) checkStaleAnswer(m sim.Machine, a *sim.Answer) {
+	if a.CacheStatus == "MISS" {
+		c.violated(profileRule, m, "answers a cache miss with %s, but holds %s", describe(a.Entry), describe(shows(m, a.Key)))
+	}
+	acked := c.regionAcked(m, a.Key)
+	if a.Claims.LeaseValid(a.Now) && c.owesRegionWrite(m, a.Key, acked) && c.misses(m, a, acked) {
+		c.violatedMissing(sim.RegionReadYourWrites, m, missingWrite(m, a.Key, acked, a.Entry), "answers region with %s for %v, and hides the write %v of its region", describe(a.Entry), a.Key, acked)
+	}
+	stale, known := a.Claims.Staleness(a.Now)
+	if !known {
+		return
+	}
+	if a.CacheStatus == "" && stale > c.cfg.PropagationBound {
+		c.violated(sim.PropagationBound, m, "hides a write to %v, though that makes it stale by %v, beyond the bound of %v", a.Key, stale, c.cfg.PropagationBound)
+	}
+	before := c.claimedBefore(c.cluster.Now(), a.Now, stale)
+	for _, ack := range c.keyHistory(a.Key).regionAcks {
+		v := store.Version{Timestamp: ack.Timestamp, Origin: ack.Origin}
+		if ack.at < before && c.misses(m, a, v) && !c.anyDiscarded(ack.SeenWrite) && !ack.byDuplicateOf(m) {
+			c.violatedMissing(sim.HonestStaleness, m, missingWrite(m, a.Key, v, a.Entry), "says that it misses nothing acknowledged before %v, but hides %v, acknowledged at %v", before, v, ack.at)
+		}
+	}
+}
+
+// misses reports whether a shows less than v. No entry may stand for one that was collected.
+func (c *checker) misses(m sim.Machine, a *sim.Answer, v store.Version) bool {
+	if a.Entry != nil {
+		return a.Entry.Version.Compare(v) < 0
+	}
+	return c.cfg.Collection != sim.Collect || !slices.ContainsFunc(c.keyHistory(a.Key).versions, func(n numberedVersion) bool {
+		due, ever := c.gcTimestamps[n.version]
+		return n.version.Compare(v) >= 0 && ever && due.Compare(m.ReadView().Stable) <= 0
+	})
+}
+
+// checkHidden checks that the version which w takes for hidden is not the one that m showed last.
+func (c *checker) checkHidden(m sim.Machine, w *sim.ClientWrite) {
+	if w.Hidden != (store.Version{}) && w.Hidden == c.state[m.Index()].gets[w.Key].version {
+		c.violated(sim.LostUpdatesReported, m, "takes %v of %v for hidden, but has shown it", w.Hidden, w.Key)
+	}
+}
+
+// checkWriteInterval checks that m did not have to refuse w, which it has accepted. A large value is
+// admitted in an earlier step, and a collected entry holds no write back.
+func (c *checker) checkWriteInterval(m sim.Machine, w *sim.ClientWrite) {
+	least, age := c.cfg.Profile.WriteInterval(), time.Duration(c.state[m.Index()].stepWall-w.Shown.Timestamp.Wall)
+	if _, collectable := c.gcTimestamps[w.Shown]; least > 0 && age < least && !w.Large && !collectable {
+		c.violated(profileRule, m, "accepts a write to %v only %v after %v", w.Key, age, w.Shown)
+	}
+}
+
+func versionOf(e *store.Entry) store.Version {
+	if e == nil {
+		return store.Version{}
+	}
+	return e.Version
+}
