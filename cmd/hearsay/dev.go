@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"hearsay/node/profile"
 	"hearsay/node/server"
 	"hearsay/node/wan"
 )
@@ -127,6 +128,9 @@ func runDev(cmd *cobra.Command, cfg clusterConfig) error {
 	}
 	if names := c.absent(); names != nil {
 		fmt.Fprintln(cmd.ErrOrStderr(), hints(explainAbsent(names)))
+	}
+	if p := c.nodes()[0].Profiles().Of(profile.Cluster); p != profile.Fast {
+		fmt.Fprintf(cmd.ErrOrStderr(), "The profile is %v, so reads may be old on purpose; see %s.\n", p, hints("'hearsay kv namespace profile --help'"))
 	}
 	if err = printResult(cmd, c.endpoints()); err == nil {
 		select {

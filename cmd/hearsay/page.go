@@ -17,6 +17,7 @@ import (
 
 	"hearsay/node"
 	"hearsay/node/kv"
+	"hearsay/node/profile"
 	"hearsay/node/server"
 	"hearsay/node/server/admin"
 	"hearsay/node/wan"
@@ -124,10 +125,11 @@ type pageCluster struct {
 	Statuses map[string]admin.Status `json:"statuses"` // by the node's name
 	Links    []wan.Link              `json:"links"`
 	Absent   []string                `json:"absent"`
+	Profile  string                  `json:"profile"`
 }
 
 func (c *cluster) pageStatus() pageCluster {
-	p := pageCluster{c.endpoints(), make(map[string]admin.Status), c.network.Links(), c.absent()}
+	p := pageCluster{c.endpoints(), make(map[string]admin.Status), c.network.Links(), c.absent(), c.nodes()[0].Profiles().Of(profile.Cluster).String()}
 	for _, h := range c.nodes() {
 		s := h.Status()
 		if err := h.Ready(); err != nil { // it may also have stopped

@@ -53,6 +53,9 @@ func TestPageInBrowser(t *testing.T) {
 	b.eval(t, `document.querySelector("[title='Heal us-east → ap-northeast']").click()`)
 	b.await(t, "state", "nothing cut")
 
+	b.eval(t, `{ const s = document.getElementById("profile"); s.value = "workers-kv"; s.dispatchEvent(new Event("change")); "" }`)
+	b.await(t, "profile-note", "caches each read")
+
 	// The page shows a stopped node and keeps working.
 	if err := c.nodes()[0].Close(); err != nil {
 		t.Fatal(err)

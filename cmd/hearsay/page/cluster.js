@@ -3,12 +3,13 @@
 import { plural } from "./draw.js";
 
 export async function fetchCluster() {
-  const { regions, statuses, links, absent } = await (await fetch("/v1/cluster")).json();
+  const { regions, statuses, links, absent, profile } = await (await fetch("/v1/cluster")).json();
   const all = Object.values(statuses);
   return {
     regions: regions.map((r) => ({ ...r, nodes: r.nodes.map((n) => ({ ...n, ...describe(statuses[n.id], all) })) })),
     links: (links ?? []).map((l) => ({ from: l.From, to: l.To, delay_ms: l.Delay / 1e6, cut: l.CutBy !== null, cutBy: l.CutBy ?? [] })),
     absent: absent ?? [],
+    profile,
     lost: all.reduce((sum, s) => sum + (s.events.update_lost ?? 0), 0),
   };
 }

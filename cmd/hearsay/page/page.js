@@ -3,6 +3,7 @@
 import { fetchCluster } from "./cluster.js";
 import { byID, plural, say } from "./draw.js";
 import * as links from "./links.js";
+import * as profile from "./profile.js";
 import * as race from "./race.js";
 import { drawLost } from "./lost.js";
 import { drawNodes } from "./nodes.js";
@@ -22,6 +23,7 @@ async function refresh() {
   }
   seen = new Date();
   drawHeader(cluster);
+  profile.drawProfile(cluster.profile);
   race.drawRace(cluster);
   links.drawLinks(cluster);
   drawNodes(cluster);
@@ -56,4 +58,5 @@ async function poll() {
 
 race.start();
 links.start(refresh);
+profile.start(refresh);
 poll();
