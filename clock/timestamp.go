@@ -64,8 +64,24 @@ func (t Timestamp) Next() Timestamp {
 func (t Timestamp) IsZero() bool { return t == Timestamp{} }
 
 // String returns decimal text of fixed width that sorts like timestamps.
-func (t Timestamp) String() string {
-	return fmt.Sprintf("%0*d.%0*d", wallDigits, t.Wall, logicalDigits, t.Logical)
+func (t Timestamp) String() string { return string(t.Append(make([]byte, 0, textLen))) }
+
+// Append appends the text of String to b.
+func (t Timestamp) Append(b []byte) []byte {
+	b = append(appendPadded(b, t.Wall, wallDigits), '.')
+	return appendPadded(b, int64(t.Logical), logicalDigits)
+}
+
+// appendPadded avoids package fmt where it can, because every answer to a read has two timestamps.
+func appendPadded(b []byte, n int64, width int) []byte {
+	if n < 0 {
+		return fmt.Appendf(b, "%0*d", width, n)
+	}
+	text := strconv.AppendInt(make([]byte, 0, wallDigits), n, 10)
+	for range width - len(text) {
+		b = append(b, '0')
+	}
+	return append(b, text...)
 }
 
 // ParseTimestamp is the inverse of String. It returns ErrTimestamp for other

@@ -2,6 +2,8 @@ package store
 
 import (
 	"cmp"
+	"encoding/binary"
+	"encoding/hex"
 	"fmt"
 	"strconv"
 	"strings"
@@ -57,8 +59,12 @@ func (o *Origin) before(p *Origin) bool {
 	return o.Incarnation.Compare(p.Incarnation) < 0
 }
 
-func (o Origin) String() string {
-	return fmt.Sprintf("%s/%v/%08x", o.Node, o.Incarnation.Start, o.Incarnation.Nonce)
+func (o Origin) String() string { return string(o.appendText(nil)) }
+
+func (o Origin) appendText(b []byte) []byte {
+	b = append(append(b, o.Node...), '/')
+	b = append(o.Incarnation.Start.Append(b), '/')
+	return hex.AppendEncode(b, binary.BigEndian.AppendUint32(make([]byte, 0, 4), o.Incarnation.Nonce))
 }
 
 // A Version orders all writes to a key: by timestamp, then by origin. No two
@@ -76,7 +82,10 @@ func (v Version) Compare(w Version) int {
 	return v.Origin.Compare(w.Origin)
 }
 
-func (v Version) String() string { return fmt.Sprintf("%v@%v", v.Timestamp, v.Origin) }
+func (v Version) String() string {
+	b := append(v.Timestamp.Append(make([]byte, 0, 128)), '@')
+	return string(v.Origin.appendText(b))
+}
 
 // ParseVersion is the inverse of String.
 func ParseVersion(text string) (v Version, err error) {
