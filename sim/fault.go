@@ -81,6 +81,10 @@ func ParseFaultKind(name string) (FaultKind, bool) {
 	return 0, false
 }
 
+// Abrupt is the Permille of a Crash that leaves nothing to chance. It strikes at once, and takes all that is
+// not synced.
+const Abrupt = 1000
+
 // A Fault is one thing that goes wrong for a while.
 type Fault struct {
 	// ID names the fault in every draw that is made for it. It stays when other faults are taken
@@ -92,6 +96,9 @@ type Fault struct {
 	Permille int
 	Amount   time.Duration
 }
+
+// IsAbrupt reports whether f is an Abrupt crash.
+func (f *Fault) IsAbrupt() bool { return f.Kind == Crash && f.Permille == Abrupt }
 
 func (f *Fault) String() string { return f.Describe(nil) }
 
@@ -120,7 +127,7 @@ func (f *Fault) Describe(names []string) string {
 		}
 		fmt.Fprintf(&b, " %s %s", to, list(f.B))
 	}
-	if f.Permille > 0 {
+	if f.Permille > 0 && !f.IsAbrupt() {
 		fmt.Fprintf(&b, " %d.%d%%", f.Permille/10, f.Permille%10)
 	}
 	if f.Amount != 0 {

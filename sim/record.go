@@ -1,10 +1,6 @@
 package sim
 
 import (
-	"fmt"
-	"regexp"
-	"strconv"
-	"strings"
 	"time"
 
 	"hearsay/clock"
@@ -13,25 +9,6 @@ import (
 
 // RunStart is the true wall time at which every run begins, in nanoseconds: 2026-01-01 UTC.
 const RunStart = 1767225600 * int64(time.Second)
-
-// ReadableTimes rewrites a text: timestamps and the time of a Violation become seconds since a moment
-// of the run, and origins their nodes.
-func ReadableTimes(text string, since time.Duration) string {
-	stamp := regexp.MustCompile(`/\d{19}\.\d+/[0-9a-f]+|\b\d{19}\.\d+\b|\bviolated at \S+`)
-	return stamp.ReplaceAllStringFunc(text, func(found string) string {
-		if found[0] == '/' {
-			return ""
-		}
-		if at, err := time.ParseDuration(strings.TrimPrefix(found, "violated at ")); err == nil {
-			return fmt.Sprintf("violated at %.4fs", (at - since).Seconds())
-		}
-		wall, err := strconv.ParseInt(found[:19], 10, 64)
-		if err != nil || wall == 0 {
-			return "never"
-		}
-		return fmt.Sprintf("%.4fs", (time.Duration(wall-RunStart) - since).Seconds())
-	})
-}
 
 // An Outcome is how an operation ended.
 type Outcome uint8
@@ -53,6 +30,9 @@ const (
 	Delete
 	List // one record for each key that it shows
 )
+
+// MaxListed bounds the keys that a list visits.
+const MaxListed = 8
 
 // NoSession is the session of a machine's own clients, which remember nothing.
 const NoSession = -1

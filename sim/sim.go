@@ -52,6 +52,8 @@ type Config struct {
 	// Workloads replace the clients of all machines and the sessions, unless nil. Pace and Keys
 	// then mean nothing, and Sessions is the sum of theirs.
 	Workloads []Workload
+	// Script replaces Workloads by single operations at exact times, unless nil.
+	Script []Action
 	// MaxSkew is that of the nodes. The clocks of the machines keep to it. Default 500 ms.
 	MaxSkew time.Duration
 	// PropagationBound is that of the nodes. Default 4 s, short for runs as short as these.
@@ -149,12 +151,18 @@ func (cfg Config) Complete() Config {
 	setDefault(&cfg.Pace, 150*time.Millisecond)
 	setDefault(&cfg.MaxValue, 64<<10)
 	setDefault(&cfg.Keys, 64)
-	if cfg.Workloads != nil {
+	switch {
+	case cfg.Script != nil:
+		cfg.Workloads, cfg.Sessions = []Workload{}, 1
+		for _, a := range cfg.Script {
+			cfg.Sessions = max(cfg.Sessions, a.Session+1)
+		}
+	case cfg.Workloads != nil:
 		cfg.Sessions = 0
 		for i := range cfg.Workloads {
 			cfg.Sessions += cfg.Workloads[i].Sessions
 		}
-	} else {
+	default:
 		setDefault(&cfg.Sessions, 6)
 	}
 	setDefault(&cfg.Links, Datagrams+Links(Below(Rand(cfg.Seed, "links"), 2)))
@@ -217,6 +225,7 @@ func (cfg Config) Validate() error {
 		checkRange("MaxBatchRows", cfg.MaxBatchRows, 0, 1<<16),
 		checkRange("PropagationBound", cfg.PropagationBound, node.MinPropagationBound, MaxFor),
 		checkRange("MaxSkew", cfg.MaxSkew, time.Millisecond, time.Minute),
+		cfg.validateScript(),
 	); err != nil {
 		return err
 	}

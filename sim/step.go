@@ -28,8 +28,8 @@ type Step struct {
 // A Kind is what an event or an effect is.
 type Kind uint8
 
-// The kinds. Those up to Probed wait in the queue, and so does Preconnected. The others only leave
-// traces.
+// The kinds. Those up to Probed wait in the queue, and so do Preconnected and SessionTimeout. The others
+// only leave traces.
 const (
 	Wake           Kind = iota // a machine's node has asked for a Tick
 	Synced                     // a machine's disk has the open step
@@ -56,10 +56,11 @@ const (
 	RejectedAsCopy             // a machine hears from another that its disk is old or a copy
 	OperatorCheck              // an operator looks after a machine whose disk is old
 	Preconnected               // an initial member gets streams to all others
+	SessionTimeout             // a session of a script stops waiting
 )
 
 var kindNames = [...]string{"wake", "synced", "power loss", "arrived", "peer up", "peer down", "read view", "request", "session request", "session retry", "fault begins", "fault ends", "healed", "probed",
-	"sent", "lost", "refused", "replied", "read", "event", "forget", "drain", "rejected as copy", "operator check", "preconnected"}
+	"sent", "lost", "refused", "replied", "read", "event", "forget", "drain", "rejected as copy", "operator check", "preconnected", "session timeout"}
 
 func (k Kind) String() string { return kindNames[k] }
 

@@ -25,6 +25,7 @@ type operation struct {
 	author   int            // the machine, or the session counted after all machines
 	session  *session       // nil for a machine's own client
 	bookmark store.Bookmark // of a session's write
+	action   *sim.Action    // nil without a script
 }
 
 func (op *operation) id() sim.OperationID {
@@ -86,6 +87,10 @@ var valueSizes = sim.Distribution{{Below: 0, Value: 0}, {Below: 32768, Value: 64
 
 // value returns what an operation puts. No other operation puts the same.
 func (cfg config) value(author int, ordinal uint64) []byte {
+	if ordinal < uint64(len(cfg.Script)) {
+		head := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(nil, uint32(author)), ordinal)
+		return append(head, cfg.Script[ordinal].Value...)
+	}
 	random := sim.Rand(cfg.Seed, "value", uint64(author), ordinal)
 	sizes := valueSizes
 	if workload := cfg.workloadOf(author - cfg.Nodes); author >= cfg.Nodes && workload != nil {
@@ -112,6 +117,9 @@ func (cfg config) authorOf(v []byte) (id sim.OperationID, ok bool) {
 // ackOf returns how durable the client of op wants it. Where syncs are put off that is mostly
 // local.
 func (w *World) ackOf(op operation) node.Ack {
+	if op.action != nil {
+		return op.action.Ack()
+	}
 	if op.session != nil && op.session.workload != nil {
 		return op.session.workload.Ack
 	}

@@ -67,7 +67,7 @@ func (w *World) commitTime(m *machine) time.Duration {
 
 // keepUnsynced decides by a draw whether the disk of m keeps in a crash what was not synced.
 func (w *World) keepUnsynced(m *machine, f *sim.Fault) {
-	if !m.disk.Unsynced() || !sim.Happens(w.rand("tail survives", f.ID, uint64(m.index)), 300) {
+	if !m.disk.Unsynced() || f.IsAbrupt() || !sim.Happens(w.rand("tail survives", f.ID, uint64(m.index)), 300) {
 		return
 	}
 	b := m.disk.NewBatch()

@@ -388,7 +388,7 @@ func (w *World) crash(m *machine, f *sim.Fault) {
 		return
 	}
 	m.powerLoss = f
-	if m.busy || sim.Happens(w.rand("crash now", f.ID, uint64(m.index)), 500) {
+	if m.busy || f.IsAbrupt() || sim.Happens(w.rand("crash now", f.ID, uint64(m.index)), 500) {
 		w.powerOff(m)
 	}
 }
@@ -398,7 +398,7 @@ func (w *World) crash(m *machine, f *sim.Fault) {
 func (w *World) powerOff(m *machine) {
 	f := m.powerLoss
 	m.powerLoss = nil
-	if m.busy && sim.Happens(w.rand("open turn survives", f.ID, uint64(m.index)), 500) {
+	if m.busy && !f.IsAbrupt() && sim.Happens(w.rand("open turn survives", f.ID, uint64(m.index)), 500) {
 		w.stats.StepsSurvived++
 		if _, ok := w.flush(m); !ok {
 			return // the disk failed, or the run has ended

@@ -61,7 +61,7 @@ func (w *World) throughProfile(m *machine, op operation, now clock.Reading, held
 	}
 	now = m.clocks.readByNode(w.now)
 	access := func(f func(*profile.Table) error) error { return f(m.profiles) }
-	reader := m.profiles.Settings().NewReader(access, profile.Request{Namespace: namespace, Now: now, Bookmark: op.session != nil && op.session.hasBookmark()})
+	reader := m.profiles.Settings().NewReader(access, profile.Request{Namespace: namespace, Now: now, Bookmark: op.session != nil && op.session.sendsBookmark(), MaxStaleness: op.hasMaxStaleness()})
 	if reader == nil {
 		return s
 	}
@@ -98,8 +98,8 @@ func answer(now clock.Reading, view *node.ReadView, op operation) (answers []sim
 		return []sim.Answer{{Key: op.key, Entry: e, Live: value != nil}}, err
 	}
 	end := store.Key{Namespace: namespace, Name: "\xff"}
-	live, _, err := node.Scan(now, view, op.key, end, maxListed)
-	visited, visitedErr := view.Entries.Scan(op.key, end, maxListed)
+	live, _, err := node.Scan(now, view, op.key, end, sim.MaxListed)
+	visited, visitedErr := view.Entries.Scan(op.key, end, sim.MaxListed)
 	for _, e := range visited {
 		a := sim.Answer{Key: e.Key, List: true, Live: slices.ContainsFunc(live, func(l *store.Entry) bool { return l.Key == e.Key })}
 		if e.Seq > 0 {

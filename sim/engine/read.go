@@ -29,7 +29,10 @@ var readDelay = sim.Distribution{{Below: 0, Value: 0}, {Below: 49152, Value: 0},
 // read lets a client begin to read at m, beside any open step.
 func (w *World) read(m *machine, op operation) {
 	l := w.startRead(m, op)
-	after := time.Duration(readDelay.Sample(w.noise("look", uint64(op.author), op.ordinal))) + m.inputDelay
+	after := m.inputDelay
+	if op.action == nil { // a script reads at exact times
+		after += time.Duration(readDelay.Sample(w.noise("look", uint64(op.author), op.ordinal)))
+	}
 	if after == 0 {
 		w.finishRead(m, l)
 		return

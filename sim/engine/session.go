@@ -24,10 +24,21 @@ type session struct {
 
 	workload *sim.Client   // nil for the default
 	nextAt   time.Duration // when its next operation was due
+	due      []int         // actions of a script that wait for op
 }
 
 // hasBookmark reports whether s passes one along.
-func (s *session) hasBookmark() bool { return s.workload == nil || s.workload.Token }
+func (s *session) hasBookmark() bool {
+	if s.op.action != nil {
+		return s.op.action.KeepsBookmark()
+	}
+	return s.workload == nil || s.workload.Token
+}
+
+// sendsBookmark is also true if s ignores the bookmark of the answer.
+func (s *session) sendsBookmark() bool {
+	return s.hasBookmark() || s.op.action != nil && s.op.action.SendsBookmark()
+}
 
 // timeout is how long s waits for an answer.
 func (s *session) timeout() time.Duration {
@@ -47,8 +58,6 @@ const (
 	// sessionKeys is how many keys only sessions use. Others would overwrite what one session sees
 	// before another can miss it.
 	sessionKeys = 16
-	// maxListed bounds the keys that a list visits.
-	maxListed = 8
 )
 
 func (cfg config) sessionOp(session int, ordinal uint64) operation {
@@ -81,6 +90,10 @@ func (w *World) scheduleSession(s *session, ordinal uint64) {
 
 // sessionRequest lets a session ask for its next operation, unless it waits for an answer.
 func (w *World) sessionRequest(s *session, ordinal uint64) {
+	if w.cfg.Script != nil {
+		w.actionDue(s, int(ordinal))
+		return
+	}
 	closed := s.workload != nil && s.workload.ClosedLoop
 	if !closed {
 		w.scheduleSession(s, ordinal+1)
@@ -123,6 +136,9 @@ func (w *World) finishSession(s *session, r sim.Record) {
 		s.workload.Unanswered()
 	}
 	w.record(s.op, r)
+	if s.op.action != nil {
+		w.actionEnded(s, int(s.op.ordinal))
+	}
 	if s.workload != nil && s.workload.ClosedLoop {
 		w.scheduleSession(s, s.op.ordinal+1)
 	}
@@ -136,7 +152,11 @@ func (w *World) trySession(s *session) {
 		w.finishSession(s, sim.Record{Outcome: sim.Failed, Refusal: errDown})
 		return
 	}
-	if !s.hasBookmark() {
+	if w.isTooStale(m, &s.op) {
+		w.retryOrRefuse(m, s, sim.ErrTooStale)
+		return
+	}
+	if !s.sendsBookmark() {
 		w.serve(m, s, m.clocks.readByNode(w.now), store.Bookmark{})
 		return
 	}
@@ -156,13 +176,30 @@ func (w *World) trySession(s *session) {
 		s.token = ""
 		w.stats.BookmarksLost++
 		w.finishSession(s, sim.Record{Outcome: sim.Failed, Lost: true, Refusal: err})
-	case errors.Is(err, node.ErrBookmarkBehind) && w.now+sessionRetryInterval < s.op.askedAt+s.timeout():
-		w.schedule(event{at: w.now + sessionRetryInterval, kind: sim.SessionRetry, machine: m.index, other: s.number, id: s.op.ordinal})
+	case errors.Is(err, node.ErrBookmarkBehind):
+		w.retryOrRefuse(m, s, err)
 	default:
-		w.stats.SessionsRefused++
-		w.finishSession(s, sim.Record{Outcome: sim.Failed, Refusal: err})
-		w.recordStep(sim.Step{Kind: sim.Refused, Machine: m.index, Other: s.number, ID: s.op.ordinal, Detail: err.Error()}, errorCode(err))
+		w.refuseSession(m, s, err)
 	}
+}
+
+// retryOrRefuse lets s ask m again soon, if it has the time.
+func (w *World) retryOrRefuse(m *machine, s *session, why error) {
+	at := w.now + sessionRetryInterval
+	if s.op.action != nil {
+		at = w.now + scriptRetryInterval
+	}
+	if at >= s.op.askedAt+s.timeout() {
+		w.refuseSession(m, s, why)
+		return
+	}
+	w.schedule(event{at: at, kind: sim.SessionRetry, machine: m.index, other: s.number, id: s.op.ordinal})
+}
+
+func (w *World) refuseSession(m *machine, s *session, why error) {
+	w.stats.SessionsRefused++
+	w.finishSession(s, sim.Record{Outcome: sim.Failed, Refusal: why})
+	w.recordStep(sim.Step{Kind: sim.Refused, Machine: m.index, Other: s.number, ID: s.op.ordinal, Detail: why.Error()}, errorCode(why))
 }
 
 func (w *World) retrySession(s *session, ordinal uint64) {
@@ -198,7 +235,9 @@ func (w *World) serve(m *machine, s *session, now clock.Reading, bookmark store.
 	switch {
 	case op.kind == sim.Put || op.kind == sim.Delete:
 		op.bookmark = bookmark
-		w.observer.SessionWrites(op.id())
+		if s.hasBookmark() {
+			w.observer.SessionWrites(op.id())
+		}
 		w.deliver(m, input{kind: sim.ClientRequest, op: op})
 		return
 	case op.kind == sim.Get && !s.hasBookmark():
@@ -271,7 +310,7 @@ func (w *World) sessionRead(m *machine, s *session, view *node.ReadView) *store.
 // sessionList is sessionRead for some keys from the one that s asks for.
 func (w *World) sessionList(m *machine, s *session, view *node.ReadView, now clock.Reading) []*store.Entry {
 	from, end := s.op.key, store.Key{Namespace: namespace, Name: "\xff"}
-	live, next, err := node.Scan(now, view, from, end, maxListed)
+	live, next, err := node.Scan(now, view, from, end, sim.MaxListed)
 	w.stats.Lists++
 	if next != (store.Key{}) {
 		end = next

@@ -147,6 +147,10 @@ func (w *World) startMachines() {
 }
 
 func (w *World) startSessions() {
+	if w.cfg.Script != nil {
+		w.startScript()
+		return
+	}
 	clients := w.cfg.Clients()
 	for i := range w.cfg.Sessions {
 		s := &session{number: i}
@@ -247,6 +251,8 @@ func (w *World) dispatch(h *event) {
 		w.sessionRequest(w.sessions[h.other], h.id)
 	case sim.SessionRetry:
 		w.retrySession(w.sessions[h.other], h.id)
+	case sim.SessionTimeout:
+		w.actionTimedOut(w.sessions[h.other], h.id)
 	case sim.FaultBegan:
 		w.inject(int(h.id))
 	case sim.FaultEnded:

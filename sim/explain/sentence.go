@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/sim"
+	"hearsay/sim/scenario"
 	"hearsay/store"
 )
 
@@ -15,7 +16,7 @@ import (
 func (t *story) sentence() string {
 	at, here := t.moment(t.at), t.names[t.machine]
 	if t.missing == nil {
-		return fmt.Sprintf("At %s, %s %s.", at, here, sim.ReadableTimes(t.message, t.workloadStart))
+		return fmt.Sprintf("At %s, %s %s.", at, here, scenario.ReadableTimes(t.message, t.workloadStart))
 	}
 	who, key := sessionText(t.session), t.missing.Key.Name
 	if t.losesToOlder() {

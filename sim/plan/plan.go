@@ -51,6 +51,7 @@ type Plan struct {
 	Faults       []Fault           `yaml:"faults"`
 	All          bool              `yaml:"all_operations,omitempty"`
 	Operations   []sim.OperationID `yaml:"operations,flow,omitempty"` // as client/ordinal
+	Script       []sim.Action      `yaml:"script,omitempty"`
 }
 
 // A Fault is a sim.Fault with names for YAML.
@@ -86,7 +87,7 @@ func New(cfg sim.Config, of Source) *Plan {
 		Version: version, Seed: cfg.Seed, Scenario: of.Scenario, Variant: map[string]string{},
 		For: cfg.For, NoJitter: cfg.NoJitter, RareRepair: cfg.RareRepair, Streams: cfg.Links == sim.Streams, Collect: cfg.Collection == sim.Collect,
 		MaxValue: cfg.MaxValue, MaxLogRows: cfg.MaxLogRows, MaxBatchRows: cfg.MaxBatchRows,
-		Absent: cfg.Absent, Faults: []Fault{}, All: cfg.Only == nil, Operations: cfg.Only,
+		Absent: cfg.Absent, Faults: []Fault{}, All: cfg.Only == nil, Operations: cfg.Only, Script: cfg.Script,
 	}
 	if of.Scenario == "" {
 		p.Nodes = cfg.Nodes
@@ -112,8 +113,15 @@ func New(cfg sim.Config, of Source) *Plan {
 // Text returns p as YAML.
 func (p *Plan) Text() ([]byte, error) {
 	return yaml.MarshalWithOptions(p, yaml.UseLiteralStyleIfMultiline(true),
+		yaml.CustomMarshaler(actionText),
 		yaml.CustomMarshaler(func(k sim.FaultKind) ([]byte, error) { return []byte(k.String()), nil }),
 		yaml.CustomMarshaler(func(id sim.OperationID) ([]byte, error) { return fmt.Appendf(nil, "%d/%d", id.Client, id.Ordinal), nil }))
+}
+
+// actionText quotes keys and values itself, because the library misreads some of its own plain strings.
+func actionText(a sim.Action) ([]byte, error) {
+	return fmt.Appendf(nil, "{at: %v, follows: %v, session: %d, machine: %d, operation: %s, key: %q, value: %q, model: %s}",
+		a.At, a.Follows, a.Session, a.Machine, sim.Operations()[a.Operation], a.Key, a.Value, a.Model), nil
 }
 
 // Parse parses a plan. Errors start with the line.
@@ -160,6 +168,9 @@ func (p *Plan) Case() (*scenario.Case, error) {
 	cfg.Faults = []sim.Fault{} // not nil, which stands for those of the seed
 	for _, f := range p.Faults {
 		cfg.Faults = append(cfg.Faults, sim.Fault(f))
+	}
+	if p.Script != nil {
+		cfg.Script = p.Script
 	}
 	if !p.All {
 		cfg.Only = append([]sim.OperationID{}, p.Operations...) // not nil, which stands for all

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/sim/scenario"
 )
@@ -258,7 +257,7 @@ func outcome(run *scenario.Run) string {
 
 // relativeTimes converts times in a message to seconds from the start of the workload.
 func relativeTimes(message string, workloadStart time.Duration) string {
-	return strings.TrimPrefix(sim.ReadableTimes(message, workloadStart), "sim: ")
+	return strings.TrimPrefix(scenario.ReadableTimes(message, workloadStart), "sim: ")
 }
 
 func seconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1e6 }

@@ -41,7 +41,7 @@ var faultActions = [...]faultAction{
 	{"net.clog", sim.Clog, (*planner).traffic},
 	{"net.swizzle", sim.Clog, (*planner).swizzle},
 	{"net.half_open", sim.HalfOpen, (*planner).traffic},
-	{"proc.crash", sim.Crash, (*planner).restart},
+	{"proc.crash", sim.Crash, (*planner).crash},
 	{"proc.pause", sim.Pause, (*planner).on},
 	{"proc.suspend", sim.Suspend, (*planner).on},
 	{"proc.slow", sim.SlowProcess, (*planner).by},
@@ -78,6 +78,13 @@ func (p *planner) by(o *object, f sim.Fault) {
 func (p *planner) restart(o *object, f sim.Fault) {
 	f.For = o.duration("restart_after", f.For)
 	p.on(o, f)
+}
+
+func (p *planner) crash(o *object, f sim.Fault) {
+	if o.flag("abrupt", false) {
+		f.Permille = sim.Abrupt
+	}
+	p.restart(o, f)
 }
 
 func (p *planner) wipe(o *object, f sim.Fault) {
@@ -152,7 +159,7 @@ func (o *object) faultAction() *faultAction {
 	return nil
 }
 
-func (p *planner) faults(items []ast.Node) {
+func (p *planner) faults(items []ast.Node, variant Variant) {
 	for i, n := range items {
 		o := p.src.object(n, fmt.Sprintf("faults[%d]", i))
 		id := o.text("id")
@@ -177,11 +184,15 @@ func (p *planner) faults(items []ast.Node) {
 			p.src.fail(n, "%s repeats %d times, want at most %d", o.path, (until-at)/every, maxFaults)
 			return
 		}
+		before := len(p.plan)
 		for round := uint64(0); ; round++ {
 			v.read(p, o, sim.Fault{Kind: v.kind, ID: uint64(i+1)<<32 | round<<12, At: at, For: lasts})
 			if at += every; every == 0 || at > until || p.src.err != nil {
 				break
 			}
+		}
+		if !o.in("when").applies(variant) {
+			p.plan = p.plan[:before]
 		}
 		o.noteDefaultDuration(v, lasts)
 		o.done()

@@ -28,6 +28,7 @@ type Run struct {
 	Live      bool // real nodes ran it
 	Notes     []string
 	faultFree *Run // the same run without faults, if a metric needs it; only Result is set
+	scripted  []sim.Record
 }
 
 // A Sample is the state at a moment: for each machine how far its clock was ahead of true time, and
@@ -55,6 +56,7 @@ type recorder struct {
 	// guarantees no longer apply.
 	sessions map[int]uint32
 	next     uint32
+	scripted []sim.Record // all operations, if they are those of a script
 }
 
 func (c *Case) record() *recorder {
@@ -67,6 +69,9 @@ func (c *Case) record() *recorder {
 	listener := c.Config.Record
 	c.Config.Record = func(o sim.Record) {
 		r.operation(o)
+		if complete.Script != nil {
+			r.scripted = append(r.scripted, o)
+		}
 		if listener != nil {
 			listener(o)
 		}
@@ -229,7 +234,7 @@ func (c *Case) RunOn(target Target, onProgress func(now time.Duration) error) (*
 		return nil, err
 	}
 	r.recordFinalState(o)
-	run := &Run{Case: c, Result: o.Result, Samples: o.Samples, History: &r.History, Live: o.Live, Notes: o.Notes}
+	run := &Run{Case: c, Result: o.Result, Samples: o.Samples, History: &r.History, Live: o.Live, Notes: o.Notes, scripted: r.scripted}
 	compares := func(a Assertion) bool { return a.Subject == lostUpdates }
 	if run.Result.Finished && !run.Live && len(faultFree.Faults) > 0 && slices.ContainsFunc(c.Asserts, compares) {
 		faultFree.Faults, faultFree.Record = []sim.Fault{}, nil

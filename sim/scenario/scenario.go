@@ -4,6 +4,7 @@ package scenario
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -62,6 +63,9 @@ type Case struct {
 	// Warmup is the time before the clients. Times of faults count from its end.
 	Warmup  time.Duration
 	Asserts []Assertion
+	// People names the sessions of a script, and Model is the default of its steps.
+	People []string
+	Model  sim.Model
 	// Stop may be nil. If it returns true, Judge ends early and its result is undefined.
 	Stop func() bool
 }
@@ -124,10 +128,24 @@ func (f *File) head(o *object) {
 	vary := o.in("vary")
 	f.Variants = vary.variants()
 	for _, key := range vary.keys {
-		if name := key.GetToken().Value; !strings.Contains(f.Text, "${"+name+"}") {
+		name := key.GetToken().Value
+		if !strings.Contains(f.Text, "${"+name+"}") && !o.selectsBy(name) {
 			o.src.fail(key, "vary lists %s, but the file never uses ${%s}", name, name)
 		}
 	}
+}
+
+// selectsBy reports whether a fault or a step of the file o has the variable in its when.
+func (o *object) selectsBy(name string) bool {
+	selects := func(path string, items []ast.Node) bool {
+		for i, n := range items {
+			if o.src.object(n, fmt.Sprintf("%s[%d]", path, i)).in("when").has(name) {
+				return true
+			}
+		}
+		return false
+	}
+	return selects("faults", o.list("faults")) || selects("script.steps", o.in("script").list("steps"))
 }
 
 func (o *object) variants() []Variant {
@@ -170,7 +188,7 @@ func (f *File) read(v Variant, seed uint64) (*Case, []*Error, error) {
 }
 
 func (o *object) run(v Variant) *Case {
-	for _, name := range [...]string{"scenario", "name", "doc", "seeds", "vary", "time", "topology", "network", "store", "workload", "faults", "swarm", "assert"} {
+	for _, name := range [...]string{"scenario", "name", "doc", "seeds", "vary", "time", "topology", "network", "store", "workload", "script", "faults", "swarm", "assert", "lesson"} {
 		o.ask(name)
 	}
 	o.done() // first, because a misspelt topology would cause other errors
@@ -191,7 +209,14 @@ func (o *object) run(v Variant) *Case {
 	c.Config.Topology = build(regions)
 	c.Config.Network, c.Config.Links = o.in("network").network(regions)
 	o.in("store").store(&c.Config)
-	c.Config.Workloads = o.workloads(regions)
+	switch {
+	case !o.has("script"):
+		c.Config.Workloads = o.workloads(regions)
+	case o.has("workload"):
+		o.src.fail(o.fields["script"], "the file has both script and workload, want one")
+	default:
+		o.in("script").script(c)
+	}
 	for i := range c.Config.Workloads {
 		l := &c.Config.Workloads[i]
 		l.Begin += c.Warmup
@@ -200,7 +225,7 @@ func (o *object) run(v Variant) *Case {
 		}
 	}
 	p := &planner{src: o.src, regions: regions, regionOf: c.Config.Topology.Home, names: c.Config.NodeIDs(), run: c.Config.For - c.Warmup}
-	p.faults(o.list("faults"))
+	p.faults(o.list("faults"), v)
 	p.swarm(o.in("swarm"), c)
 	c.Config.Faults = p.afterWarmup(c.Warmup)
 	c.Config.RareRepair = len(c.Config.Faults) == 0

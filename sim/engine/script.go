@@ -1,0 +1,75 @@
+package engine
+
+import (
+	"time"
+
+	"hearsay/sim"
+	"hearsay/store"
+)
+
+// scriptRetryInterval is short, because a script shows how long each request has waited.
+const scriptRetryInterval = time.Millisecond
+
+func (w *World) startScript() {
+	for i := range w.cfg.Sessions {
+		w.sessions = append(w.sessions, &session{number: i})
+	}
+	for i, a := range w.cfg.Script {
+		if !a.Follows {
+			w.scheduleAction(i, a.At)
+		}
+	}
+}
+
+func (w *World) scheduleAction(i int, at time.Duration) {
+	if at < w.cfg.For {
+		w.schedule(event{at: at, kind: sim.SessionRequest, machine: w.cfg.ActionMachine(i), other: w.cfg.Script[i].Session, id: uint64(i)})
+	}
+}
+
+// actionDue lets s begin action i, now or after those before it.
+func (w *World) actionDue(s *session, i int) {
+	a, ordinal, author := &w.cfg.Script[i], uint64(i), w.cfg.Nodes+s.number
+	switch {
+	case s.waiting:
+		s.due = append(s.due, i)
+	case !w.cfg.includes(author, ordinal):
+		w.actionEnded(s, i)
+	default:
+		s.waiting, s.op = true, operation{
+			kind: a.Operation, machine: w.cfg.ActionMachine(i), ordinal: ordinal, key: store.Key{Namespace: namespace, Name: a.Key},
+			askedAt: w.now, author: author, session: s, action: a,
+		}
+		w.schedule(event{at: w.now + sessionTimeout, kind: sim.SessionTimeout, machine: s.op.machine, other: s.number, id: ordinal})
+		w.trySession(s)
+	}
+}
+
+func (w *World) actionTimedOut(s *session, ordinal uint64) {
+	if s.waiting && s.op.ordinal == ordinal {
+		w.stats.SessionsTimedOut++
+		w.finishSession(s, sim.Record{Outcome: sim.Unknown})
+	}
+}
+
+// actionEnded schedules the actions that have waited for action i.
+func (w *World) actionEnded(s *session, i int) {
+	const gap = time.Microsecond // operations that touch in time would count as concurrent
+	if next := i + 1; next < len(w.cfg.Script) && w.cfg.Script[next].Follows {
+		w.scheduleAction(next, w.now+max(w.cfg.Script[next].At, gap))
+	}
+	if len(s.due) > 0 {
+		w.scheduleAction(s.due[0], w.now+gap)
+		s.due = s.due[1:]
+	}
+}
+
+func (op *operation) hasMaxStaleness() bool { return op.action != nil && op.action.MaxStaleness() > 0 }
+
+func (w *World) isTooStale(m *machine, op *operation) bool {
+	if !op.hasMaxStaleness() {
+		return false
+	}
+	staleness, known := m.readView.Staleness(m.clocks.readByNode(w.now))
+	return !known || staleness > op.action.MaxStaleness()
+}

@@ -1,0 +1,139 @@
+package sim
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"hearsay/node"
+)
+
+// An Action is one operation of a script. Its ordinal is its index there. A session that still waits
+// for an answer does its next action afterwards.
+type Action struct {
+	At time.Duration
+	// Follows makes At count from the end of the action before it in the script.
+	Follows   bool
+	Session   int
+	Machine   int // or AnyMachine
+	Operation Operation
+	Key       string // of a list: the first one
+	Value     string
+	Model     Model
+}
+
+// AnyMachine lets the seed choose the machine of an action, like a load balancer.
+const AnyMachine = -1
+
+// The bounds of a script.
+const (
+	MaxActions    = 1000
+	MaxActionText = 100 // bytes of a key or a value
+)
+
+// ActionMachine returns the machine that an action of the script asks. Cfg is complete.
+func (cfg *Config) ActionMachine(ordinal int) int {
+	if m := cfg.Script[ordinal].Machine; m != AnyMachine {
+		return m
+	}
+	return int(Below(Rand(cfg.Seed, "action machine", uint64(ordinal)), uint64(cfg.Nodes)))
+}
+
+// A Model is the consistency that a client asks for, by the headers of its requests.
+type Model string
+
+// The models.
+const (
+	Eventual         Model = "eventual"          // no header
+	MonotonicReads   Model = "monotonic-reads"   // reads pass a bookmark along
+	ReadYourWrites   Model = "read-your-writes"  // all requests send the bookmark of the last write
+	Causal           Model = "causal"            // all requests pass a bookmark along
+	BoundedStaleness Model = "bounded-staleness" // reads allow ModelStaleness
+	WriteAll         Model = "all"               // writes wait for every node
+	WriteLocal       Model = "local"             // writes wait for no other node, nor for a sync that is put off
+)
+
+// ModelStaleness is the maximum staleness of BoundedStaleness.
+const ModelStaleness = 2 * time.Second
+
+// ErrTooStale is the Refusal of a read with a maximum staleness.
+var ErrTooStale = errors.New("the node may be staler than the read allows")
+
+// Models returns the names of all models, Eventual first.
+func Models() []string {
+	return []string{string(Eventual), string(MonotonicReads), string(ReadYourWrites), string(Causal), string(BoundedStaleness), string(WriteAll), string(WriteLocal)}
+}
+
+// SendsBookmark reports whether the request has the session's bookmark.
+func (a *Action) SendsBookmark() bool { return a.KeepsBookmark() || a.Model == ReadYourWrites }
+
+// KeepsBookmark reports whether the answer's bookmark replaces the session's.
+func (a *Action) KeepsBookmark() bool {
+	if a.Operation.IsWrite() {
+		return a.Model == Causal || a.Model == ReadYourWrites
+	}
+	return a.Model == Causal || a.Model == MonotonicReads
+}
+
+// MaxStaleness returns that of the request, 0 for none.
+func (a *Action) MaxStaleness() time.Duration {
+	if a.Model == BoundedStaleness && !a.Operation.IsWrite() {
+		return ModelStaleness
+	}
+	return 0
+}
+
+// Ack returns what a write waits for.
+func (a *Action) Ack() node.Ack {
+	switch a.Model {
+	case WriteAll:
+		return node.AckAll
+	case WriteLocal:
+		return node.AckLocal
+	}
+	return node.AckRegion
+}
+
+// IsWrite reports whether o is a put or a delete.
+func (o Operation) IsWrite() bool { return o == Put || o == Delete }
+
+// Operations returns the name of each Operation.
+func Operations() []string { return []string{Get: "get", Put: "put", Delete: "delete", List: "list"} }
+
+// MarshalText returns the name of o.
+func (o Operation) MarshalText() ([]byte, error) { return []byte(Operations()[o]), nil }
+
+// UnmarshalText reads the name of an operation.
+func (o *Operation) UnmarshalText(name []byte) error {
+	i := slices.Index(Operations(), string(name))
+	if i < 0 {
+		return fmt.Errorf("unknown operation %q, want one of %v", name, Operations())
+	}
+	*o = Operation(i)
+	return nil
+}
+
+func (cfg *Config) validateScript() error {
+	for i, a := range cfg.Script {
+		of := fmt.Sprintf(" of action %d", i)
+		if !slices.Contains(Models(), string(a.Model)) {
+			return fmt.Errorf("sim: the model%s is %q, must be one of %v", of, a.Model, Models())
+		}
+		if i == 0 && a.Follows {
+			return fmt.Errorf("sim: the time%s must not count from another action, because it is the first", of)
+		}
+		if err := cmp.Or(
+			checkRange("the time"+of, a.At, 0, MaxFor),
+			checkRange("the session"+of, a.Session, 0, MaxActions),
+			checkRange("the machine"+of, a.Machine, AnyMachine, cfg.Nodes-1),
+			checkRange("the operation"+of, a.Operation, Get, List),
+			checkRange("the length of the key"+of, len(a.Key), 1, MaxActionText),
+			checkRange("the length of the value"+of, len(a.Value), 0, MaxActionText),
+		); err != nil {
+			return err
+		}
+	}
+	return checkRange("the length of Script", len(cfg.Script), 0, MaxActions)
+}
