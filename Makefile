@@ -39,6 +39,13 @@ dev: build ## a whole cluster on this machine; ARGS="--regions 3"
 build: ## the binary, into bin/
 	go build -o bin/ ./cmd/hearsay
 
+# Inlining is off, for a smaller download.
+ENGINE ?= bin
+.PHONY: engine lessons
+engine: ## the simulator for browsers, and its lessons, into ENGINE=bin
+	GOOS=wasip1 GOARCH=wasm go build -buildmode=c-shared -trimpath -buildvcs=false -gcflags=all=-l -ldflags='-s -w' -o $(ENGINE)/engine.wasm ./sim/stage/wasm
+	go run ./sim/lessons/compile $(ENGINE)
+
 install: build ## the binary and its bash completion, below PREFIX=/usr/local
 	install -D bin/hearsay $(DESTDIR)$(PREFIX)/bin/hearsay
 	mkdir -p $(DESTDIR)$(PREFIX)/share/bash-completion/completions
@@ -87,6 +94,9 @@ profiles: build ## SEEDS=200 random clusters under each profile, and the README'
 	bin/hearsay sim explore --seeds $(SEEDS) --profile workers-kv
 	bin/hearsay sim explore --seeds $(SEEDS) --profile adversarial
 	go test ./cmd/hearsay -run '^$$' -bench ReadAges -v
+
+lessons: ## each lesson on SEEDS=200 seeds: the anomaly comes without its knob, and never with it
+	go test ./sim/lessons -run '^TestSeeds' -count=1 -seeds=$(SEEDS)
 
 scenarios: build ## every scenario in sim/scenarios, with all its seeds
 	@for file in sim/scenarios/*.yaml; do \

@@ -116,6 +116,12 @@ var mayImport = map[string]importRule{
 	"sim/shrink":   {internal: []string{"sim", "sim/engine", "sim/invariant", "sim/parallel"}},
 	"sim/trace":    {internal: []string{"store", "gossip", "sim", "sim/engine", "sim/invariant"}},
 
+	// The browser runs sim/stage, so it must not import a YAML parser.
+	"sim/stage":           {pure: true, internal: []string{"clock", "store", "node", "node/profile", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/trace"}},
+	"sim/stage/wasm":      {internal: []string{"sim", "sim/stage"}},
+	"sim/lessons":         {internal: []string{"sim/plan", "sim/scenario", "sim/stage"}, external: []string{yaml}},
+	"sim/lessons/compile": {internal: []string{"sim/lessons"}},
+
 	"sim/mutants": {}, // tests alone
 
 	// Models of the protocol, without its code. They hash states with a random seed.
@@ -137,7 +143,7 @@ var mayImport = map[string]importRule{
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {
-		internal: []string{"cmd/hearsay/live", "cmd/hearsay/load", "cmd/hearsay/migrate", "cmd/hearsay/worker", "cmd/hearsay/worker/project", "cmd/hearsay/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/kv", "node/record", "node/server/admin", "node/server/backup", "node/server", "node/server/transport", "node/wan", "sim", "sim/engine", "sim/invariant", "sim/explain", "sim/explore", "sim/consistency", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace"},
+		internal: []string{"cmd/hearsay/live", "cmd/hearsay/load", "cmd/hearsay/migrate", "cmd/hearsay/worker", "cmd/hearsay/worker/project", "cmd/hearsay/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/kv", "node/record", "node/server/admin", "node/server/backup", "node/server", "node/server/transport", "node/wan", "sim", "sim/engine", "sim/invariant", "sim/explain", "sim/explore", "sim/consistency", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lessons", "sim/stage"},
 		external: []string{cobra, pflag, zap},
 	},
 	"cmd/hearsay/clients": {}, // tests alone

@@ -1,0 +1,68 @@
+scenario: v1
+name: two-people-one-cart
+doc: >-
+  Ann and Ken share a shopping cart. It is stored as one value under one name, its key. Both see it empty. At
+  the same moment, Ann adds milk in Virginia and Ken adds eggs in Tokyo.
+time: {run: 1s}
+topology:
+  regions:
+    - {id: us-east, name: Virginia, at: [38.9, -77.5]}
+    - {id: eu-central, name: Frankfurt, at: [50.1, 8.7]}
+    - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7]}
+network: {preset: wan/aws}
+vary: {model: [eventual, all], keys: [one, many]}
+script:
+  model: ${model}
+  steps:
+    - {at: 10ms, who: Ann, node: us-east-1, do: list, key: cart}
+    - {at: 10ms, who: Ken, node: ap-northeast-1, do: list, key: cart}
+    - {at: 30ms, who: Ann, node: us-east-1, do: put, key: cart, value: milk, when: {keys: one}}
+    - {at: 30ms, who: Ken, node: ap-northeast-1, do: put, key: cart, value: eggs, when: {keys: one}}
+    - {at: 30ms, who: Ann, node: us-east-1, do: put, key: cart/milk, value: milk, when: {keys: many}}
+    - {at: 30ms, who: Ken, node: ap-northeast-1, do: put, key: cart/eggs, value: eggs, when: {keys: many}}
+    - {after: 250ms, who: Ann, node: us-east-1, do: list, key: cart}
+
+lesson:
+  kind: lesson
+  title: Two people, one cart
+  anomaly: no_lost_update
+  question:
+    text: What is in the cart once all servers agree?
+    choices:
+      - {text: Milk and eggs, if: ["eggs, milk"]}
+      - {text: Only one of them, if: [eggs, milk]}
+  settings:
+    - id: one-key
+      label: One key for the cart
+      answer: 1
+      explanation: >-
+        Each of them saved a whole cart with one item. Servers do not merge values. They put a timestamp on
+        each save, and all keep the later one. The other item vanishes without an error. This is called a lost
+        update.
+    - id: key-per-item
+      label: Give each item its own key
+      code: cart/milk, cart/eggs
+      variant: {keys: many}
+      answer: 0
+      explanation: >-
+        Saves compete only if they have the same key. Now milk and eggs each have their own, and the cart is
+        the list of these keys.
+  price:
+    id: fetched
+    text: The app must fetch one key for each item, and put the cart together itself.
+  check:
+    text: >-
+      Back to one key. This time both saves wait for every server, as in the first lesson. What is in the
+      cart?
+    choices:
+      - {text: Milk and eggs, if: ["eggs, milk"]}
+      - {text: Only one of them, if: [eggs, milk]}
+    variant: {model: all}
+    answer: 1
+    explanation: >-
+      Both had seen the empty cart before either saved, and no waiting changes that. One key would need “save
+      only if unchanged”, called compare-and-set. Neither hearsay nor Workers KV has that.
+  elsewhere:
+    - system: Cassandra
+      setting: a row for each item, because the last write wins
+      url: https://cassandra.apache.org/doc/latest/cassandra/architecture/dynamo.html

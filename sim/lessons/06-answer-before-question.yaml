@@ -1,0 +1,69 @@
+scenario: v1
+name: answer-before-question
+doc: >-
+  Ann asks “Lunch?” in Virginia. Ben reads it in Oregon and answers “Yes!”. The link from Virginia to Tokyo is
+  slow today. In Tokyo, Ken sees Ben’s answer and looks for the question.
+time: {run: 2s}
+topology:
+  regions:
+    - {id: us-east, name: Virginia, at: [38.9, -77.5]}
+    - {id: us-west, name: Oregon, at: [45.8, -119.7]}
+    - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7]}
+network: {preset: wan/aws}
+vary: {model: [eventual, causal], scene: [main, check]}
+script:
+  model: ${model}
+  steps:
+    - {at: 20ms, who: Ann, node: us-east-1, do: put, key: question, value: "Lunch?"}
+    - {after: 60ms, who: Ben, node: us-west-1, do: get, key: question}
+    - {after: 10ms, who: Ben, node: us-west-1, do: put, key: answer, value: "Yes!"}
+    - {after: 80ms, who: Ken, node: ap-northeast-1, do: get, key: answer}
+    - {after: 10ms, who: Ken, node: ap-northeast-1, do: get, key: question}
+faults:
+  - {at: 0s, for: 2s, do: net.delay, link: "us-east-1 -> ap-northeast-1", by: 300ms, when: {scene: main}}
+  - {at: 0s, for: 2s, do: net.cut, link: "us-east-1 -> ap-northeast-1", when: {scene: check}}
+
+lesson:
+  kind: lesson
+  title: The answer before the question
+  anomaly: causal
+  question:
+    text: Does Ken find the question?
+    choices:
+      - {text: "Yes, it was saved first", if: ["Lunch?"]}
+      - {text: "No, only the answer", if: [nothing]}
+  settings:
+    - id: eventual
+      label: Just ask
+      answer: 1
+      explanation: >-
+        The two saves took different ways, and the answer overtook the question. To Tokyo they are two
+        unrelated keys. It cannot know that one caused the other.
+    - id: bookmark
+      label: Give everybody a bookmark
+      code: Hearsay-Bookmark
+      variant: {model: causal}
+      answer: 0
+      explanation: >-
+        Ben saves with his bookmark, so his answer is marked as following something. Ken reads the answer, and
+        his bookmark inherits that. Tokyo then waits until it has the question. This guarantee is called
+        causal consistency.
+  price:
+    id: read
+    text: Ken waits for the slow link. And every app in the chain must pass its bookmark along.
+  check:
+    text: >-
+      Everybody has a bookmark. Now the link from Virginia to Tokyo is cut altogether. What does Ken get when
+      he looks for the question?
+    choices:
+      - {text: "The question, after a wait", if: ["Lunch?"]}
+      - {text: An error, if: [error]}
+    variant: {model: causal, scene: check}
+    answer: 0
+    explanation: >-
+      Servers keep telling each other what they have. Tokyo learns that Oregon has something more, and fetches
+      it from there. This is called gossip.
+  elsewhere:
+    - system: MongoDB
+      setting: causally consistent sessions
+      url: https://www.mongodb.com/docs/manual/core/causal-consistency-read-write-concerns/

@@ -1,0 +1,69 @@
+scenario: v1
+name: the-old-price
+doc: >-
+  A broken cable cuts Frankfurt off from the other servers. Its customers can still reach it. Ann raises a
+  price from $10 to $12 in Virginia. Three seconds later, Ben asks Frankfurt for the price.
+time: {run: 8s}
+topology:
+  regions:
+    - {id: us-east, name: Virginia, at: [38.9, -77.5]}
+    - {id: eu-central, name: Frankfurt, at: [50.1, 8.7]}
+    - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7]}
+network: {preset: wan/aws}
+vary: {model: [eventual, bounded-staleness], scene: [main, check]}
+script:
+  model: ${model}
+  steps:
+    - {at: -1s, who: Ann, node: us-east-1, do: put, key: price, value: $10}
+    - {at: 20ms, who: Ann, node: us-east-1, do: put, key: price, value: $12}
+    - {after: 3s, who: Ben, node: eu-central-1, do: get, key: price, when: {scene: main}}
+    - {after: 3s, who: Ben, node: ap-northeast-1, do: get, key: price, when: {scene: check}}
+faults:
+  - {at: 0s, for: 5500ms, do: net.cut, on: eu-central-1}
+
+lesson:
+  kind: lesson
+  title: The old price
+  anomaly: bounded_staleness
+  question:
+    text: What does Ben get?
+    choices:
+      - {text: The old price, if: [$10]}
+      - {text: An error, if: [error]}
+  settings:
+    - id: eventual
+      label: Always answer
+      answer: 0
+      explanation: >-
+        Frankfurt answers from its own copy, as always. The shop stays open, but its price is wrong until the
+        cable is mended. That could take hours. Such a split is called a partition.
+    - id: max-staleness
+      label: Refuse answers over 2 seconds old
+      code: "Hearsay-Max-Staleness: 2"
+      variant: {model: bounded-staleness}
+      answer: 1
+      explanation: >-
+        Frankfurt cannot know the new price. But it knows how long it has had no news, so it refuses. This
+        guarantee is called bounded staleness.
+  price:
+    id: failed
+    text: >-
+      Ben gets no price at all. A server that is cut off can always answer or always be right, never both.
+      This is the heart of the CAP theorem.
+  check:
+    text: Ben keeps the limit of 2 seconds, but asks Tokyo. Tokyo has the new price. What does he get?
+    choices:
+      - {text: The new price, if: [$12]}
+      - {text: An error, if: [error]}
+    variant: {model: bounded-staleness, scene: check}
+    answer: 1
+    explanation: >-
+      Tokyo has the right price, but cannot be sure of it. Somebody may have saved a newer one in Frankfurt.
+      Where every server takes saves, one silent server leaves all others in doubt.
+  elsewhere:
+    - system: Azure Cosmos DB
+      setting: bounded staleness
+      url: https://learn.microsoft.com/azure/cosmos-db/consistency-levels
+    - system: CockroachDB
+      setting: bounded staleness reads
+      url: https://www.cockroachlabs.com/docs/stable/follower-reads

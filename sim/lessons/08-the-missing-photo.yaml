@@ -1,0 +1,66 @@
+scenario: v1
+name: the-missing-photo
+doc: >-
+  These servers have a cache, as Workers KV does: they remember each answer for a minute. Ken looks for a
+  photo in Tokyo, a moment before Ann uploads it. A second later it has reached every server, and he looks
+  again.
+time: {run: 2s}
+topology:
+  regions:
+    - {id: us-east, name: Virginia, at: [38.9, -77.5]}
+    - {id: eu-central, name: Frankfurt, at: [50.1, 8.7]}
+    - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7]}
+network: {preset: wan/aws}
+vary: {profile: [workers-kv, fast], scene: [main, check]}
+store: {profile: "${profile}"}
+script:
+  steps:
+    - {at: 10ms, who: Ken, node: ap-northeast-1, do: get, key: photo}
+    - {at: 50ms, who: Ann, node: us-east-1, do: put, key: photo, value: cat.jpg}
+    - {after: 1s, who: Ken, node: ap-northeast-1, do: get, key: photo, when: {scene: main}}
+    - {after: 1s, who: Ben, node: eu-central-1, do: get, key: photo, when: {scene: check}}
+
+lesson:
+  kind: lesson
+  title: The photo that is not there
+  anomaly: linearizable
+  question:
+    text: What does Ken get?
+    choices:
+      - {text: The photo, if: [cat.jpg]}
+      - {text: “Not found”, if: [nothing]}
+  settings:
+    - id: cache
+      label: Remember answers
+      code: --profile workers-kv
+      answer: 1
+      explanation: >-
+        “Not found” is an answer too, and Tokyo remembered it. By looking too early, Ken hid the photo from
+        everybody in Tokyo for a minute. This is called negative caching.
+    - id: no-cache
+      label: Turn the cache off
+      code: --profile fast
+      variant: {profile: fast}
+      answer: 0
+      explanation: Now Tokyo looks into its storage for every read. The photo shows as soon as it has arrived.
+  price:
+    id: fetched
+    text: >-
+      Every read goes to storage. That is cheap here, because each server has a full copy. In Workers KV the
+      storage may be an ocean away, so its cache is always on.
+  check:
+    text: >-
+      The cache is on again, and Ken has looked too early in Tokyo. A second later, Ben is the first to look
+      in Frankfurt. What does he get?
+    choices:
+      - {text: The photo, if: [cat.jpg]}
+      - {text: “Not found”, if: [nothing]}
+    variant: {scene: check}
+    answer: 0
+    explanation: >-
+      Each server has its own cache, and Frankfurt had no answer to remember. So there is a second cure: do
+      not ask for a key before it exists.
+  elsewhere:
+    - system: Workers KV
+      setting: cacheTtl, which also applies to missing keys
+      url: https://developers.cloudflare.com/kv/concepts/how-kv-works/

@@ -1,0 +1,69 @@
+scenario: v1
+name: the-receipt
+doc: >-
+  Disks are slow, so this server says “saved” first and writes to its disk a moment later. Ann pays a bill in
+  Virginia and sees “saved”. Then the power fails there. When it is back, she looks at her bill.
+time: {run: 3s}
+topology:
+  regions:
+    - {id: us-east, name: Virginia, at: [38.9, -77.5]}
+    - {id: eu-central, name: Frankfurt, at: [50.1, 8.7]}
+    - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7]}
+network: {preset: wan/aws}
+vary: {model: [local, eventual], scene: [main, check]}
+store: {sync_interval: 200ms}
+script:
+  model: ${model}
+  steps:
+    - {at: -1s, who: Ann, node: us-east-1, do: put, key: bill, value: unpaid}
+    - {at: 20ms, who: Ann, node: us-east-1, do: put, key: bill, value: paid}
+    - {at: 2500ms, who: Ann, node: us-east-1, do: get, key: bill, when: {scene: main}}
+    - {at: 400ms, who: Ann, node: eu-central-1, do: get, key: bill, when: {scene: check}}
+faults:
+  - {at: 30ms, for: 500ms, do: proc.crash, on: us-east-1, abrupt: true}
+  - {at: 0s, for: 500ms, do: net.cut, on: us-east-1, when: {scene: check}}
+
+lesson:
+  kind: lesson
+  title: The receipt
+  anomaly: no_lost_acked_write
+  question:
+    text: What does the bill say?
+    choices:
+      - {text: “paid”, if: [paid]}
+      - {text: “unpaid”, if: [unpaid]}
+  settings:
+    - id: local
+      label: Confirm from memory
+      code: "Hearsay-Write: local"
+      answer: 1
+      explanation: >-
+        The payment was only in Virginia’s memory, and memory needs power. No disk and no other server had it
+        yet. This save is not late. It is gone.
+    - id: region
+      label: Wait for the disk
+      code: "Hearsay-Write: region"
+      variant: {model: eventual}
+      answer: 0
+      explanation: >-
+        Now Virginia says “saved” only once the payment is on its disk. It finds it there when the power is
+        back. This guarantee is called durability, and it is hearsay’s default.
+  price:
+    id: write
+    text: Every save waits for the disk. That is far less than a trip across an ocean.
+  check:
+    text: >-
+      Virginia waits for its disk, but is cut off when Ann pays. While its power is out, she asks Frankfurt.
+      What does the bill say?
+    choices:
+      - {text: “paid”, if: [paid]}
+      - {text: “unpaid”, if: [unpaid]}
+    variant: {model: eventual, scene: check}
+    answer: 1
+    explanation: >-
+      The payment is safe on Virginia’s disk, but no other server has it. It spreads once Virginia is back.
+      Safe and visible are two different promises.
+  elsewhere:
+    - system: PostgreSQL
+      setting: synchronous_commit
+      url: https://www.postgresql.org/docs/current/wal-async-commit.html

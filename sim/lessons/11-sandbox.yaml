@@ -1,0 +1,67 @@
+scenario: v1
+name: sandbox
+doc: >-
+  Ann, Ben and Ken run into the troubles of the lessons. Switch the guarantee to see which ones remain, and at
+  what price. Then add your own saves, reads and faults.
+time: {run: 12s}
+topology:
+  regions:
+    - {id: us-east, name: Virginia, at: [38.9, -77.5]}
+    - {id: eu-central, name: Frankfurt, at: [50.1, 8.7]}
+    - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7]}
+    - {id: us-west, name: Oregon, at: [45.8, -119.7]}
+    - {id: sa-east, name: São Paulo, at: [-23.5, -46.6]}
+network: {preset: wan/aws}
+vary: {model: [eventual, monotonic-reads, read-your-writes, causal, bounded-staleness, all]}
+script:
+  model: ${model}
+  steps:
+    - {at: -1s, who: Ann, node: us-east-1, do: put, key: page, value: one}
+    # Ann is faster than her own write.
+    - {at: 20ms, who: Ann, node: us-east-1, do: put, key: page, value: two}
+    - {after: 20ms, who: Ann, node: ap-northeast-1, do: get, key: page}
+    # Ben moves to a node that is behind.
+    - {at: 1s, who: Ann, node: us-east-1, do: put, key: page, value: three}
+    - {at: 1030ms, who: Ben, node: us-east-1, do: get, key: page}
+    - {after: 20ms, who: Ben, node: ap-northeast-1, do: get, key: page}
+    # Ken asks a node that is cut off.
+    - {at: 2100ms, who: Ann, node: us-east-1, do: put, key: page, value: four}
+    - {at: 4500ms, who: Ken, node: sa-east-1, do: get, key: page}
+faults:
+  - {at: 2s, for: 5s, do: net.cut, on: sa-east-1}
+
+lesson:
+  kind: sandbox
+  title: Sandbox
+  settings:
+    - id: eventual
+      label: Eventual
+      variant: {model: eventual}
+      explanation: Every server answers at once, from its own copy. The copies agree in the end.
+    - id: monotonic-reads
+      label: Monotonic reads
+      code: Hearsay-Bookmark, from reads
+      variant: {model: monotonic-reads}
+      explanation: >-
+        Nobody reads anything older than they have read before. They may still miss their own saves.
+    - id: read-your-writes
+      label: Read-your-writes
+      code: Hearsay-Bookmark, from writes
+      variant: {model: read-your-writes}
+      explanation: Everybody sees their own saves. The saves of others may still come and go.
+    - id: causal
+      label: Causal session
+      code: Hearsay-Bookmark
+      variant: {model: causal}
+      explanation: >-
+        Everybody sees all that they have saved or read, and all that led to it. Other news may be late.
+    - id: bounded-staleness
+      label: Bounded staleness
+      code: "Hearsay-Max-Staleness: 2"
+      variant: {model: bounded-staleness}
+      explanation: No answer is more than 2 seconds out of date. Within these seconds, anything goes.
+    - id: all
+      label: Acknowledged by all
+      code: "Hearsay-Write: all"
+      variant: {model: all}
+      explanation: After “saved”, everybody sees the save. Until then, some servers show it and others do not.

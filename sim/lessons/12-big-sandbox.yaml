@@ -1,0 +1,93 @@
+scenario: v1
+name: big-sandbox
+doc: >-
+  Five cities have five servers each, and everybody saves at once. A save crosses to each other city only
+  once. The server that gets it passes it on to its neighbours.
+time: {run: 2s}
+topology:
+  regions:
+    - {id: us-east, name: Virginia, at: [38.9, -77.5], nodes: 5}
+    - {id: eu-central, name: Frankfurt, at: [50.1, 8.7], nodes: 5}
+    - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7], nodes: 5}
+    - {id: us-west, name: Oregon, at: [45.8, -119.7], nodes: 5}
+    - {id: sa-east, name: São Paulo, at: [-23.5, -46.6], nodes: 5}
+network: {preset: wan/aws}
+vary: {model: [eventual, causal, all]}
+script:
+  model: ${model}
+  steps:
+    - {at: 20ms, who: Ann, node: us-east-1, do: put, key: page, value: Ann 1}
+    - {at: 20ms, who: Ben, node: eu-central-1, do: put, key: page, value: Ben 1}
+    - {at: 20ms, who: Ken, node: ap-northeast-1, do: put, key: page, value: Ken 1}
+    - {at: 20ms, who: Olga, node: us-west-1, do: put, key: page, value: Olga 1}
+    - {at: 20ms, who: Rita, node: sa-east-1, do: put, key: page, value: Rita 1}
+    - {at: 23ms, who: Ann, node: us-east-2, do: put, key: page, value: Ann 2}
+    - {at: 23ms, who: Ben, node: eu-central-2, do: put, key: page, value: Ben 2}
+    - {at: 23ms, who: Ken, node: ap-northeast-2, do: put, key: page, value: Ken 2}
+    - {at: 23ms, who: Olga, node: us-west-2, do: put, key: page, value: Olga 2}
+    - {at: 23ms, who: Rita, node: sa-east-2, do: put, key: page, value: Rita 2}
+    - {at: 26ms, who: Ann, node: us-east-3, do: put, key: page, value: Ann 3}
+    - {at: 26ms, who: Ben, node: eu-central-3, do: put, key: page, value: Ben 3}
+    - {at: 26ms, who: Ken, node: ap-northeast-3, do: put, key: page, value: Ken 3}
+    - {at: 26ms, who: Olga, node: us-west-3, do: put, key: page, value: Olga 3}
+    - {at: 26ms, who: Rita, node: sa-east-3, do: put, key: page, value: Rita 3}
+    - {at: 29ms, who: Ann, node: us-east-4, do: put, key: page, value: Ann 4}
+    - {at: 29ms, who: Ben, node: eu-central-4, do: put, key: page, value: Ben 4}
+    - {at: 29ms, who: Ken, node: ap-northeast-4, do: put, key: page, value: Ken 4}
+    - {at: 29ms, who: Olga, node: us-west-4, do: put, key: page, value: Olga 4}
+    - {at: 29ms, who: Rita, node: sa-east-4, do: put, key: page, value: Rita 4}
+    - {at: 32ms, who: Ann, node: us-east-5, do: put, key: page, value: Ann 5}
+    - {at: 32ms, who: Ben, node: eu-central-5, do: put, key: page, value: Ben 5}
+    - {at: 32ms, who: Ken, node: ap-northeast-5, do: put, key: page, value: Ken 5}
+    - {at: 32ms, who: Olga, node: us-west-5, do: put, key: page, value: Olga 5}
+    - {at: 32ms, who: Rita, node: sa-east-5, do: put, key: page, value: Rita 5}
+    - {at: 35ms, who: Ann, node: us-east-1, do: put, key: page, value: Ann 6}
+    - {at: 35ms, who: Ben, node: eu-central-1, do: put, key: page, value: Ben 6}
+    - {at: 35ms, who: Ken, node: ap-northeast-1, do: put, key: page, value: Ken 6}
+    - {at: 35ms, who: Olga, node: us-west-1, do: put, key: page, value: Olga 6}
+    - {at: 35ms, who: Rita, node: sa-east-1, do: put, key: page, value: Rita 6}
+    - {at: 38ms, who: Ann, node: us-east-2, do: put, key: page, value: Ann 7}
+    - {at: 38ms, who: Ben, node: eu-central-2, do: put, key: page, value: Ben 7}
+    - {at: 38ms, who: Ken, node: ap-northeast-2, do: put, key: page, value: Ken 7}
+    - {at: 38ms, who: Olga, node: us-west-2, do: put, key: page, value: Olga 7}
+    - {at: 38ms, who: Rita, node: sa-east-2, do: put, key: page, value: Rita 7}
+    - {at: 41ms, who: Ann, node: us-east-3, do: put, key: page, value: Ann 8}
+    - {at: 41ms, who: Ben, node: eu-central-3, do: put, key: page, value: Ben 8}
+    - {at: 41ms, who: Ken, node: ap-northeast-3, do: put, key: page, value: Ken 8}
+    - {at: 41ms, who: Olga, node: us-west-3, do: put, key: page, value: Olga 8}
+    - {at: 41ms, who: Rita, node: sa-east-3, do: put, key: page, value: Rita 8}
+    - {at: 44ms, who: Ann, node: us-east-4, do: put, key: page, value: Ann 9}
+    - {at: 44ms, who: Ben, node: eu-central-4, do: put, key: page, value: Ben 9}
+    - {at: 44ms, who: Ken, node: ap-northeast-4, do: put, key: page, value: Ken 9}
+    - {at: 44ms, who: Olga, node: us-west-4, do: put, key: page, value: Olga 9}
+    - {at: 44ms, who: Rita, node: sa-east-4, do: put, key: page, value: Rita 9}
+    - {at: 47ms, who: Ann, node: us-east-5, do: put, key: page, value: Ann 10}
+    - {at: 47ms, who: Ben, node: eu-central-5, do: put, key: page, value: Ben 10}
+    - {at: 47ms, who: Ken, node: ap-northeast-5, do: put, key: page, value: Ken 10}
+    - {at: 47ms, who: Olga, node: us-west-5, do: put, key: page, value: Olga 10}
+    - {at: 47ms, who: Rita, node: sa-east-5, do: put, key: page, value: Rita 10}
+    - {at: 50ms, who: Ann, node: us-east-1, do: put, key: page, value: Ann 11}
+    - {at: 50ms, who: Ben, node: eu-central-1, do: put, key: page, value: Ben 11}
+    - {at: 50ms, who: Ken, node: ap-northeast-1, do: put, key: page, value: Ken 11}
+    - {at: 50ms, who: Olga, node: us-west-1, do: put, key: page, value: Olga 11}
+    - {at: 50ms, who: Rita, node: sa-east-1, do: put, key: page, value: Rita 11}
+
+lesson:
+  kind: sandbox
+  title: Sandbox with 25 servers
+  settings:
+    - id: eventual
+      label: Eventual
+      variant: {model: eventual}
+      explanation: Every server answers at once, from its own copy. The copies agree in the end.
+    - id: causal
+      label: Causal session
+      code: Hearsay-Bookmark
+      variant: {model: causal}
+      explanation: >-
+        Everybody sees all that they have saved or read, and all that led to it. Other news may be late.
+    - id: all
+      label: Acknowledged by all
+      code: "Hearsay-Write: all"
+      variant: {model: all}
+      explanation: After “saved”, everybody sees the save. Until then, some servers show it and others do not.

@@ -1,0 +1,35 @@
+scenario: v1
+name: break-it
+doc: >-
+  Ann saves a new page in Virginia. Ken opens it in Tokyo three seconds later, which is plenty of time. Make
+  him see the old page. You may spoil two links or messages.
+time: {run: 4s}
+topology:
+  regions:
+    - {id: us-east, name: Virginia, at: [38.9, -77.5]}
+    - {id: eu-central, name: Frankfurt, at: [50.1, 8.7]}
+    - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7]}
+network: {preset: wan/aws}
+script:
+  steps:
+    - {at: -1s, who: Ann, node: us-east-1, do: put, key: page, value: old}
+    - {at: 100ms, who: Ann, node: us-east-1, do: put, key: page, value: new}
+    - {after: 3s, who: Ken, node: ap-northeast-1, do: get, key: page}
+
+lesson:
+  kind: break
+  title: Break it with two faults
+  anomaly: bounded_staleness
+  settings:
+    - id: eventual
+      label: Eventual
+      explanation: >-
+        Servers notice what they lack, and fetch it from any server that has it. A save arrives as long as one
+        way is open.
+  rules:
+    faults: 2
+    allowed: [cut, slow, hold, drop]
+    hint: Cut the direct link before Ann saves, and watch how the page still gets to Tokyo.
+    solution:
+      - {do: cut, at: 0, node: 0, to: 2}
+      - {do: cut, at: 0, node: 1, to: 2}

@@ -1,0 +1,167 @@
+package stage
+
+import (
+	"fmt"
+	"slices"
+
+	"hearsay/sim"
+	"hearsay/sim/consistency"
+)
+
+// A Badge is a guarantee, in plain words and by its term.
+type Badge struct {
+	ID     string  `json:"id"`
+	Label  string  `json:"label"`
+	Term   string  `json:"term"`
+	Broken *Breach `json:"broken,omitempty"` // the first
+}
+
+// A Breach says when and how a guarantee was broken. The last operation broke it.
+type Breach struct {
+	At         Millis `json:"at"`
+	Text       string `json:"text"`
+	Operations []int  `json:"operations"`
+}
+
+// Breach returns how the badge with that id was broken, nil if it is intact.
+func (r *Recording) Breach(id string) *Breach {
+	for _, b := range r.Badges {
+		if b.ID == id {
+			return b.Broken
+		}
+	}
+	return nil
+}
+
+// noLostUpdate is reported by the nodes. Package consistency judges the other guarantees.
+const noLostUpdate = "no_lost_update"
+
+var guarantees = [...]struct {
+	property    consistency.Property
+	label, term string
+}{
+	{consistency.Linearizable, "Everybody sees the latest save", "linearizability"},
+	{consistency.Causal, "Causes show before their effects", "causal consistency"},
+	{consistency.ReadYourWrites, "You see your own saves", "read-your-writes"},
+	{consistency.MonotonicReads, "Time never runs backwards", "monotonic reads"},
+	{consistency.BoundedStaleness, "No answer is over 2 s out of date", "bounded staleness"},
+	{consistency.LWWInversion, "The later save wins", "real-time order of writes"},
+	{noLostUpdate, "No save is overwritten unseen", "no lost updates"},
+	{consistency.NoLostAckedWrite, "Saved means saved", "durability"},
+	{consistency.Availability, "Every request is served", "availability"},
+}
+
+func (r *recorder) badges(final []sim.Replica) (all []Badge) {
+	history, ordinals := r.history(final)
+	x := history.Index(consistency.Options{MaxStaleness: sim.ModelStaleness})
+	_, bounded := x.Staleness()
+	report := consistency.Report{Findings: slices.Concat(x.Sessions(), x.Order(), x.Replicas(), []consistency.Finding{bounded})}
+	for _, g := range guarantees {
+		b := Badge{ID: string(g.property), Label: g.label, Term: g.term}
+		switch f := report.Finding(g.property); {
+		case g.property == noLostUpdate:
+			b.Broken = r.firstLostUpdate()
+		case g.property == consistency.Availability:
+			b.Broken = r.firstFailure()
+		case len(f.Witness) > 0:
+			var witness []int
+			for _, op := range f.Witness {
+				witness = append(witness, ordinals[op])
+			}
+			b.Broken = r.breach(g.property, witness)
+		}
+		all = append(all, b)
+	}
+	return all
+}
+
+// history also returns the ordinal of each of its operations.
+func (r *recorder) history(final []sim.Replica) (h *consistency.History, ordinals []int) {
+	h = &consistency.History{}
+	for _, n := range r.lesson.Nodes {
+		h.Node(n.ID, r.lesson.Regions[n.Region].ID)
+	}
+	kinds := [...]consistency.Kind{sim.Get: consistency.Get, sim.Put: consistency.Put, sim.Delete: consistency.Delete, sim.List: consistency.List}
+	outcomes := [...]consistency.Outcome{sim.Done: consistency.OK, sim.Failed: consistency.Fail, sim.Unknown: consistency.Info}
+	for ordinal, s := range r.steps {
+		for _, o := range s.records {
+			ordinals = append(ordinals, ordinal)
+			h.Add(consistency.Op{
+				Session: uint32(o.Session), Node: uint32(o.Machine), Key: h.Key(o.Key.Name), Kind: kinds[o.Operation], Outcome: outcomes[o.Outcome],
+				Invoked: int64(o.Invoked), Returned: int64(o.Returned), Version: o.Version, Tombstone: o.Operation != sim.Put && !o.Live, Hash: o.Content,
+			})
+		}
+	}
+	for _, m := range final {
+		h.AddFinalNode(uint32(m.Machine), m.Stable)
+		for _, e := range m.Entries {
+			h.AddFinalVersion(uint32(m.Machine), h.Key(e.Key.Name), e.Version, !e.Live, e.Content)
+		}
+	}
+	return h, ordinals
+}
+
+// breach puts a witness into words. Its first operation is the write that its last one should have respected.
+func (r *recorder) breach(p consistency.Property, witness []int) *Breach {
+	b := &Breach{}
+	for _, ordinal := range witness {
+		b.Operations = append(b.Operations, r.steps[ordinal].index)
+	}
+	write, op := r.out.Operations[b.Operations[0]], r.out.Operations[b.Operations[len(witness)-1]]
+	who, writer, value := r.lesson.People[op.Person], r.person(witness[0]), r.quote(witness[0])
+	byOthers := p == consistency.Causal && write.Person != op.Person
+	b.At, b.Text = op.Returned, op.Text+" "
+	switch {
+	case p == consistency.NoLostAckedWrite:
+		b.At = r.nextPowerCut(op)
+		b.Text += "The save was confirmed, but a power cut takes its only copy."
+	case op.Do.IsWrite():
+		b.Text += fmt.Sprintf("It loses against %s, which was saved before it but has a later timestamp.", value)
+	case p == consistency.MonotonicReads, byOthers && r.hasRead(op, witness[0]):
+		b.Text += fmt.Sprintf("But %s has already seen %s, which is newer.", who, value)
+	case byOthers:
+		b.Text += fmt.Sprintf("But %s has already seen a save that followed from %s.", who, value)
+	case write.Outcome == answered && write.Returned < op.Invoked:
+		b.Text += fmt.Sprintf("But %s saved %s %v earlier.", writer, value, op.Invoked-write.Returned)
+	default:
+		b.Text += fmt.Sprintf("But an earlier read has already shown %s.", value)
+	}
+	return b
+}
+
+// hasRead reports whether the person of op had read a write before op.
+func (r *recorder) hasRead(op Operation, write int) bool {
+	version := r.steps[write].records[0].Version
+	return r.anyRecord(func(o sim.Record) bool {
+		return o.Session == op.Person && o.Version == version && r.since(o.Returned) < op.Invoked
+	})
+}
+
+func (r *recorder) nextPowerCut(op Operation) Millis {
+	for _, f := range r.out.Faults {
+		if f.Do == "kill" && f.Node == op.Node && f.At >= op.Returned {
+			return f.At
+		}
+	}
+	return r.out.Duration
+}
+
+func (r *recorder) firstLostUpdate() *Breach {
+	if len(r.lostUpdates) == 0 {
+		return nil
+	}
+	u := r.lostUpdates[0]
+	return &Breach{
+		At: min(r.since(u.at), r.out.Duration), Operations: []int{r.steps[u.loser].index, r.steps[u.winner].index},
+		Text: fmt.Sprintf("%s saved %s, and %s replaces it. The server that took %[3]s had never shown %[2]s.", r.person(u.loser), r.quote(u.loser), r.quote(u.winner)),
+	}
+}
+
+func (r *recorder) firstFailure() (first *Breach) {
+	for i, op := range r.out.Operations {
+		if op.Outcome != answered && (first == nil || op.Returned < first.At) {
+			first = &Breach{op.Returned, op.Text + " " + op.Why, []int{i}}
+		}
+	}
+	return first
+}

@@ -1,0 +1,106 @@
+package stage
+
+import (
+	"slices"
+	"sort"
+	"strings"
+	"time"
+
+	"hearsay/sim"
+)
+
+// A Fault is one of the lesson's or the learner's, at one node or link.
+type Fault struct {
+	Action
+	Text string `json:"text"`
+}
+
+type faultKind struct {
+	do      string
+	kind    sim.FaultKind
+	link    bool
+	message bool // it lasts only for the instant in which one message leaves
+	text    string
+}
+
+var faultKinds = [...]faultKind{
+	{"cut", sim.CutOneWay, true, false, "The link from $node to $to is cut."},
+	{"slow", sim.Delay, true, false, "Messages from $node to $to take $by longer."},
+	{"hold", sim.Delay, true, true, "A message from $node to $to is held back. Later ones wait behind it."},
+	{"drop", sim.HalfOpen, true, true, "A message from $node to $to is dropped."},
+	{"isolate", sim.CutRegion, false, false, "$node is cut off from all others."},
+	{"freeze", sim.Pause, false, false, "$node is frozen."},
+	{"kill", sim.Crash, false, false, "The power fails in $node."},
+	{"skew", sim.ClockJump, false, false, "The clock in $node is moved by $by."},
+}
+
+// instant reaches from just before a moment to just after it, because events of one moment have any order.
+const instant = 2 * time.Nanosecond
+
+func faultKindOf(do string) (faultKind, bool) {
+	for _, k := range faultKinds {
+		if k.do == do {
+			return k, true
+		}
+	}
+	return faultKind{}, false
+}
+
+// fault returns a, which is valid, for a run that lasts until end.
+func (a Action) fault(id uint64, at, end time.Duration) sim.Fault {
+	k, _ := faultKindOf(a.Do)
+	f := sim.Fault{ID: id, Kind: k.kind, At: at, For: end - at, A: []int{a.Node}, Amount: a.By.duration()}
+	if a.For != nil {
+		f.For = max(a.For.duration(), time.Microsecond) // it must not end before it begins
+	}
+	if k.link {
+		f.B = []int{*a.To}
+	}
+	if k.message {
+		f.At, f.For, f.Amount = at-instant/2, instant, f.For
+	}
+	if k.kind == sim.Crash {
+		f.Permille = sim.Abrupt
+	}
+	return f
+}
+
+func (r *recorder) listFaults() {
+	for rest := r.cfg.Faults; len(rest) > 0; rest = rest[1:] {
+		f := rest[0]
+		// A scenario isolates a node by two cuts, one in each direction.
+		if f.Kind == sim.CutOneWay && len(f.B) == len(r.lesson.Nodes)-1 && len(rest) > 1 && rest[1].ID == f.ID+1 && slices.Equal(rest[1].A, f.B) {
+			f.Kind, f.B, rest = sim.CutRegion, nil, rest[1:]
+		}
+		r.out.Faults = append(r.out.Faults, r.describeFault(f)...)
+	}
+	sort.SliceStable(r.out.Faults, func(i, j int) bool { return r.out.Faults[i].At < r.out.Faults[j].At })
+}
+
+// describeFault is the reverse of Action.fault.
+func (r *recorder) describeFault(f sim.Fault) (all []Fault) {
+	var k faultKind
+	for _, other := range faultKinds {
+		if other.kind == f.Kind && other.message == (f.For == instant) {
+			k = other
+		}
+	}
+	a := Action{Do: k.do, At: r.since(f.At), For: new(millis(f.For)), By: millis(f.Amount)}
+	if k.message {
+		a.At, a.For, a.By = r.since(f.At+instant/2), new(a.By), 0
+	}
+	if k.do == "drop" {
+		*a.For = 0
+	}
+	for _, a.Node = range f.A {
+		text := strings.ReplaceAll(strings.ReplaceAll(k.text, "$by", a.By.String()), "$node", r.name(a.Node))
+		if !k.link {
+			all = append(all, Fault{a, text})
+		}
+		for _, to := range f.B {
+			a.To = &to
+			all = append(all, Fault{a, strings.ReplaceAll(text, "$to", r.name(to))})
+		}
+	}
+	return all
+}

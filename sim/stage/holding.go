@@ -1,0 +1,179 @@
+package stage
+
+import (
+	"fmt"
+	"slices"
+
+	"hearsay/node"
+	"hearsay/sim"
+	"hearsay/sim/trace"
+	"hearsay/store"
+)
+
+// A Message carries writes. Other messages are not recorded.
+type Message struct {
+	From    int    `json:"from"`
+	To      int    `json:"to"`
+	Sent    Millis `json:"sent"`
+	Arrives Millis `json:"arrives"` // or would have
+	Lost    bool   `json:"lost"`
+	Writes  []int  `json:"writes"`
+}
+
+// A Holding is what a node holds under a key, until the next holding of both.
+type Holding struct {
+	At    Millis `json:"at"`
+	Node  int    `json:"node"`
+	Key   string `json:"key"`
+	Value string `json:"value"` // empty for nothing
+	Write int    `json:"write"` // -1 for none
+	Stale bool   `json:"stale"` // another node holds a newer version
+	Why   string `json:"why"`
+	Path  []int  `json:"path"` // the messages that brought it
+}
+
+// A replica is one key at one node.
+type replica struct {
+	version    store.Version
+	path       []int
+	rolledBack store.Version   // by the crash that left version
+	beaten     node.UpdateLost // the last that the node reported
+	why        string          // of the last holding
+}
+
+// A route is the way of a write to a node.
+type route struct {
+	version store.Version
+	to      int
+}
+
+func (r *recorder) sent(s sim.Step) {
+	entries := trace.Entries(s.Payload)
+	if len(entries) == 0 || r.now >= r.cfg.For {
+		return
+	}
+	if s.Kind == sim.Lost {
+		s.Delay = r.cfg.Network.Paths[r.cfg.Topology.Home[s.Machine]][r.cfg.Topology.Home[s.Other]].Least
+	}
+	m := Message{From: s.Machine, To: s.Other, Sent: r.since(s.At), Arrives: r.since(s.At + s.Delay), Lost: s.Kind == sim.Lost}
+	for _, e := range entries {
+		m.Writes = append(m.Writes, r.writers[e.Version])
+		way := route{e.Version, m.To}
+		r.routes[way] = append(r.routes[way], len(r.out.Messages))
+	}
+	r.out.Messages = append(r.out.Messages, m)
+	for _, e := range entries {
+		r.explain(e.Key.Name, m.To)
+	}
+}
+
+func (r *recorder) StepEnded(m sim.Machine, published bool) {
+	r.Observer.StepEnded(m, published)
+	if !published || r.now >= r.cfg.For {
+		return
+	}
+	for _, key := range r.keys {
+		var held store.Version
+		if e, err := m.ReadView().Entries.Get(key); err == nil {
+			held = e.Version
+		}
+		c := &r.copies[key.Name][m.Index()]
+		if held != c.version {
+			r.replace(key.Name, m.Index(), held)
+		} else if c.beaten.Key == key {
+			r.explain(key.Name, m.Index())
+		}
+	}
+}
+
+func (r *recorder) replace(key string, at int, v store.Version) {
+	c := &r.copies[key][at]
+	next := replica{version: v, path: r.path(route{v, at}, r.since(r.now)), beaten: c.beaten}
+	if v.Compare(c.version) < 0 {
+		next.rolledBack = c.version
+	}
+	*c = next
+	for n := range r.copies[key] {
+		r.explain(key, n)
+	}
+}
+
+// path returns the messages that had brought a write to a node by some time.
+func (r *recorder) path(way route, by Millis) []int {
+	last := -1
+	for _, i := range r.routes[way] {
+		if m := r.out.Messages[i]; !m.Lost && m.Arrives <= by && (last < 0 || m.Arrives > r.out.Messages[last].Arrives) {
+			last = i
+		}
+	}
+	if last < 0 || r.steps[r.writers[way.version]].origin == way.to {
+		return nil
+	}
+	m := r.out.Messages[last]
+	return append(r.path(route{way.version, m.From}, m.Sent), last)
+}
+
+// explain adds a holding if a node has a new value, or a new reason for its value.
+func (r *recorder) explain(key string, at int) {
+	c := &r.copies[key][at]
+	h := Holding{At: r.since(r.now), Node: at, Key: key, Write: -1, Why: r.source(c, at), Path: append([]int{}, c.path...)}
+	if ordinal, written := r.writers[c.version]; written {
+		h.Write, h.Value = ordinal, r.value(ordinal)
+	}
+	if _, ok := r.writers[c.rolledBack]; ok {
+		h.Why += fmt.Sprintf(" The power failed before %s was on the disk.", r.quoteVersion(c.rolledBack))
+	}
+	if h.Write >= 0 && c.beaten.Winner == c.version {
+		h.Why += fmt.Sprintf(" It won against %s, which has an earlier timestamp.", r.quoteVersion(c.beaten.Loser))
+	}
+	newest := slices.MaxFunc(r.copies[key], func(a, b replica) int { return a.version.Compare(b.version) }).version
+	if h.Stale = newest != c.version; h.Stale {
+		h.Why += " " + r.missing(route{newest, at})
+	}
+	if h.Why != c.why {
+		c.why = h.Why
+		r.addHolding(h)
+	}
+}
+
+// addHolding replaces a holding of the same moment, which nobody could see.
+func (r *recorder) addHolding(h Holding) {
+	all := r.out.Holdings
+	for i := len(all) - 1; i >= 0 && all[i].At == h.At; i-- {
+		if all[i].Node == h.Node && all[i].Key == h.Key {
+			all[i] = h
+			return
+		}
+	}
+	r.out.Holdings = append(r.out.Holdings, h)
+}
+
+func (r *recorder) source(c *replica, at int) string {
+	ordinal, written := r.writers[c.version]
+	if !written {
+		return r.name(at) + " holds nothing under this key."
+	}
+	text := fmt.Sprintf("%s saved %s in %s.", r.person(ordinal), r.quote(ordinal), r.name(r.steps[ordinal].origin))
+	if len(c.path) == 0 {
+		return text
+	}
+	first, last := r.out.Messages[c.path[0]], r.out.Messages[c.path[len(c.path)-1]]
+	text += fmt.Sprintf(" It travelled to %s in %v", r.name(at), last.Arrives-first.Sent)
+	if len(c.path) > 1 {
+		text += ", by way of " + r.name(last.From)
+	}
+	return text + "."
+}
+
+func (r *recorder) missing(way route) string {
+	value, here := r.quoteVersion(way.version), r.name(way.to)
+	messages := r.routes[way]
+	if len(messages) == 0 {
+		return fmt.Sprintf("No server has sent %s to %s yet.", value, here)
+	}
+	m := r.out.Messages[messages[len(messages)-1]]
+	if m.Lost {
+		return fmt.Sprintf("%s has sent %s, but the message was lost.", r.name(m.From), value)
+	}
+	return fmt.Sprintf("%s has sent %s, but %s does not have it yet.", r.name(m.From), value, here)
+}

@@ -1,0 +1,83 @@
+package stage
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"hearsay/sim/consistency"
+)
+
+// A Verdict ends a game. Won is for the kind break.
+type Verdict struct {
+	Won  bool   `json:"won"`
+	Text string `json:"text"`
+}
+
+// mark answers the question from what has happened, and judges a game.
+func (r *recorder) mark(q Request) {
+	question, outcome := r.lesson.Question, r.outcome()
+	switch {
+	case q.Check:
+		question = &r.lesson.Check.Question
+	case r.lesson.Kind == "guess":
+		outcome, r.out.Verdict = r.out.strongest()
+	case r.lesson.Kind == "break":
+		r.out.Verdict = r.lesson.Rules.judge(q.Actions, r.out.Breach(r.lesson.Anomaly))
+	}
+	r.out.Answer = -1
+	if question != nil {
+		r.out.Answer = slices.IndexFunc(question.Choices, func(c Choice) bool { return slices.Contains(c.Outcomes, outcome) })
+	}
+}
+
+func (r *recorder) outcome() string {
+	last := r.steps[len(r.scene.Script)-1]
+	if last.records == nil {
+		return ""
+	}
+	switch op := r.out.Operations[last.index]; {
+	case op.Outcome != answered:
+		return "error"
+	case op.Do.IsWrite():
+		return "saved"
+	default:
+		return cmp.Or(op.Value, "nothing")
+	}
+}
+
+// strongest returns the strongest intact guarantee, and why no stronger one holds. It takes one key with
+// one writer. Then the history is causal if it has both session guarantees, so there is no tie.
+func (r *Recording) strongest() (string, *Verdict) {
+	var intact, reasons []string
+	for _, p := range [...]consistency.Property{consistency.ReadYourWrites, consistency.MonotonicReads} {
+		if b := r.Breach(string(p)); b != nil {
+			reasons = append(reasons, b.Text)
+		} else {
+			intact = append(intact, string(p))
+		}
+	}
+	if reasons != nil {
+		return append(intact, "eventual")[0], &Verdict{Text: strings.Join(reasons, " ")}
+	}
+	if b := r.Breach(string(consistency.Linearizable)); b != nil {
+		return string(consistency.Causal), &Verdict{Text: b.Text + " Still, nobody misses an own save, and nobody goes back in time."}
+	}
+	return string(consistency.Linearizable), &Verdict{Text: "Every read shows the latest save. A single server could have given these answers."}
+}
+
+func (rules *Rules) judge(actions []Action, breach *Breach) *Verdict {
+	for _, a := range actions {
+		if !slices.Contains(rules.Allowed, a.Do) {
+			return &Verdict{Text: fmt.Sprintf("The rules do not allow %s, only %s.", a.Do, strings.Join(rules.Allowed, ", "))}
+		}
+	}
+	switch {
+	case len(actions) > rules.Faults:
+		return &Verdict{Text: fmt.Sprintf("You used %d faults. The rules allow %d.", len(actions), rules.Faults)}
+	case breach == nil:
+		return &Verdict{Text: "The guarantee holds. Watch which way the save takes."}
+	}
+	return &Verdict{true, breach.Text}
+}

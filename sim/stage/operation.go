@@ -1,0 +1,232 @@
+package stage
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"sort"
+	"strings"
+
+	"hearsay/clock"
+	"hearsay/node"
+	"hearsay/node/profile"
+	"hearsay/sim"
+	"hearsay/store"
+)
+
+// An Operation is a request of a person, with its answer.
+type Operation struct {
+	Do       sim.Operation `json:"do"`
+	Person   int           `json:"person"`
+	Node     int           `json:"node"`
+	Key      string        `json:"key"`
+	Invoked  Millis        `json:"invoked"`
+	Returned Millis        `json:"returned"`
+	Outcome  string        `json:"outcome"` // ok, failed or unknown
+	Value    string        `json:"value"`   // empty for nothing; a list joins its values
+	Stale    bool          `json:"stale"`   // the read missed a write that was acknowledged before it began
+	Text     string        `json:"text"`
+	Why      string        `json:"why"`
+}
+
+const answered = "ok"
+
+// A step is what became of an action of the script.
+type step struct {
+	records []sim.Record // one for each key; nil if it never ended
+	why     []string     // of each key that was read
+	origin  int          // the node that accepted a write
+	index   int          // in Recording.Operations
+}
+
+func (r *recorder) person(ordinal int) string { return r.lesson.People[r.cfg.Script[ordinal].Session] }
+
+func (r *recorder) value(ordinal int) string {
+	if a := r.cfg.Script[ordinal]; a.Operation == sim.Put {
+		return a.Value
+	}
+	return ""
+}
+
+// quote names a write in a sentence.
+func (r *recorder) quote(ordinal int) string {
+	if r.cfg.Script[ordinal].Operation == sim.Delete {
+		return "the deletion"
+	}
+	return quote(r.value(ordinal))
+}
+
+func (r *recorder) quoteVersion(v store.Version) string { return r.quote(r.writers[v]) }
+
+func quote(value string) string {
+	if value == "" {
+		return "nothing"
+	}
+	return "“" + value + "”"
+}
+
+func (r *recorder) record(o sim.Record) {
+	s := &r.steps[o.Ordinal]
+	s.records = append(s.records, o)
+	if !o.Operation.IsWrite() && o.Outcome == sim.Done {
+		s.why = append(s.why, r.whyShown(o))
+	}
+}
+
+func (r *recorder) whyShown(o sim.Record) string {
+	copies, here := r.copies[o.Key.Name], r.name(o.Machine)
+	if copies == nil || copies[o.Machine].why == "" {
+		return r.source(&replica{}, o.Machine)
+	}
+	switch c := copies[o.Machine]; {
+	case c.version == o.Version || r.cfg.Profile == profile.Fast:
+		return c.why
+	case r.cfg.Profile == profile.WorkersKV && o.Operation == sim.Get:
+		return fmt.Sprintf("%s already holds %s. But its cache repeats an earlier answer for a minute.", here, r.quoteVersion(c.version))
+	default:
+		return fmt.Sprintf("%s already holds %s. But it hides saves from elsewhere for up to a minute.", here, r.quoteVersion(c.version))
+	}
+}
+
+func (r *recorder) listOperations() {
+	var ended []*step
+	for i := range r.steps {
+		if r.steps[i].records != nil {
+			ended = append(ended, &r.steps[i])
+		}
+	}
+	sort.SliceStable(ended, func(i, j int) bool { return ended[i].records[0].Invoked < ended[j].records[0].Invoked })
+	for i, s := range ended {
+		s.index = i
+		r.addUnlisted(s)
+		r.out.Operations = append(r.out.Operations, r.operation(s))
+	}
+}
+
+// addUnlisted adds a record for each key that a list has passed over, so that a missing key counts as stale.
+func (r *recorder) addUnlisted(s *step) {
+	last, full := s.records[len(s.records)-1], len(s.records) >= sim.MaxListed
+	if last.Operation != sim.List || last.Outcome != sim.Done {
+		return
+	}
+	for _, key := range r.keys {
+		passed := key.Name >= r.cfg.Script[last.Ordinal].Key && (!full || key.Name < last.Key.Name)
+		if passed && !slices.ContainsFunc(s.records, func(o sim.Record) bool { return o.Key == key }) {
+			nothing := last
+			nothing.Key, nothing.Version, nothing.Live, nothing.Content = key, store.Version{}, false, 0
+			s.records = append(s.records, nothing)
+		}
+	}
+}
+
+func (r *recorder) operation(s *step) Operation {
+	first := s.records[0]
+	ordinal := int(first.Ordinal)
+	a := &r.cfg.Script[ordinal]
+	op := Operation{
+		Do: a.Operation, Person: a.Session, Node: first.Machine, Key: a.Key, Invoked: r.since(first.Invoked), Returned: r.since(first.Returned),
+		Outcome: [...]string{sim.Done: answered, sim.Failed: "failed", sim.Unknown: "unknown"}[first.Outcome], Value: r.value(ordinal),
+	}
+	does := [...]string{
+		sim.Get: "reads the " + a.Key, sim.Put: "saves " + quote(a.Value) + " as the " + a.Key,
+		sim.Delete: "deletes the " + a.Key, sim.List: "lists the keys starting at " + quote(a.Key),
+	}[a.Operation]
+	op.Text = fmt.Sprintf("%s %s in %s", r.person(ordinal), does, r.name(op.Node))
+	switch {
+	case first.Outcome == sim.Unknown:
+		op.Text += " and gets no answer."
+		op.Why = "No confirmation came within 2 s. The save may still take effect."
+	case first.Outcome == sim.Failed:
+		op.Text += " and gets an error."
+		op.Why = r.name(op.Node) + " " + whyRefused(first.Refusal)
+	case a.Operation.IsWrite():
+		op.Text += "."
+		op.Why = fmt.Sprintf("%s confirmed it after %v. %s", r.name(op.Node), op.Returned-op.Invoked, whyAcknowledged(a.Ack()))
+	default:
+		r.describeRead(&op, s)
+	}
+	return op
+}
+
+func (r *recorder) describeRead(op *Operation, s *step) {
+	var values []string
+	for _, o := range s.records {
+		if o.Live {
+			values = append(values, r.value(r.writers[o.Version]))
+		}
+		op.Stale = op.Stale || r.isStale(o)
+	}
+	op.Value, op.Why = strings.Join(values, ", "), strings.Join(s.why, " ")
+	op.Text += " and gets " + quote(op.Value) + "."
+	if op.Returned > op.Invoked {
+		op.Why = fmt.Sprintf("The read waited %v for %s to catch up. %s", op.Returned-op.Invoked, r.name(op.Node), op.Why)
+	}
+}
+
+func (r *recorder) anyRecord(matches func(sim.Record) bool) bool {
+	return slices.ContainsFunc(r.steps, func(s step) bool { return slices.ContainsFunc(s.records, matches) })
+}
+
+func (r *recorder) isStale(read sim.Record) bool {
+	return r.anyRecord(func(w sim.Record) bool {
+		return w.Operation.IsWrite() && w.Outcome == sim.Done && w.Key == read.Key && w.Returned < read.Invoked && w.Version.Compare(read.Version) > 0
+	})
+}
+
+func whyAcknowledged(ack node.Ack) string {
+	switch ack {
+	case node.AckAll:
+		return "It waited until every server had it."
+	case node.AckLocal:
+		return "It waited for no other server."
+	}
+	return "It waited for the disk, but for no other city."
+}
+
+func whyRefused(err error) string {
+	switch {
+	case errors.Is(err, node.ErrBookmarkBehind):
+		return "lacks a save that the bookmark names, even after waiting."
+	case errors.Is(err, node.ErrBookmarkLost):
+		return "knows that a save in the bookmark is lost for good."
+	case errors.Is(err, sim.ErrTooStale):
+		return "has not heard from every server lately. So it cannot promise a recent value."
+	case errors.Is(err, clock.ErrAhead), errors.Is(err, node.ErrBookmarkAhead):
+		return "refuses, because the clocks are too far apart."
+	}
+	return fmt.Sprintf("cannot serve it: %s.", strings.TrimPrefix(fmt.Sprint(err), "node: "))
+}
+
+// A Price is a measure by which settings differ. More is worse.
+type Price struct {
+	ID    string  `json:"id"`
+	Label string  `json:"label"`
+	Value float64 `json:"value"`
+	Unit  string  `json:"unit"` // ms, or empty for a count
+}
+
+func (r *recorder) prices() []Price {
+	var write, read Millis
+	failed, fetched := 0, -r.cacheHits
+	for _, s := range r.steps {
+		if s.records == nil {
+			continue
+		}
+		switch op := r.out.Operations[s.index]; {
+		case op.Invoked < 0:
+		case op.Outcome != answered:
+			failed++
+		case op.Do.IsWrite():
+			write = max(write, op.Returned-op.Invoked)
+		default:
+			read = max(read, op.Returned-op.Invoked)
+			fetched += len(s.why)
+		}
+	}
+	return []Price{
+		{"write", "Slowest save", float64(write), "ms"},
+		{"read", "Slowest read", float64(read), "ms"},
+		{"failed", "Requests that failed", float64(failed), ""},
+		{"fetched", "Keys fetched from storage", float64(fetched), ""},
+	}
+}

@@ -1,0 +1,157 @@
+package stage
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/sim"
+)
+
+// A Request names one run of a lesson.
+type Request struct {
+	Seed    uint64   `json:"seed"`
+	Setting string   `json:"setting"` // empty for the first
+	Check   bool     `json:"check"`   // the run of the last question, in place of a setting
+	Actions []Action `json:"actions"`
+}
+
+// An Action is an operation or a fault that a learner adds. It changes nothing before its time.
+type Action struct {
+	Do   string `json:"do"`
+	At   Millis `json:"at"`
+	Node int    `json:"node"`
+
+	Person int       `json:"person,omitempty"`
+	Key    string    `json:"key,omitempty"`
+	Value  string    `json:"value,omitempty"`
+	Model  sim.Model `json:"model,omitempty"` // empty for that of the setting
+
+	To  *int    `json:"to,omitempty"`
+	For *Millis `json:"for,omitempty"` // nil for the rest of the run
+	By  Millis  `json:"by,omitempty"`
+}
+
+// Millis are milliseconds. Moments count from the end of the warmup.
+type Millis float64
+
+func millis(d time.Duration) Millis { return Millis(d) / 1e6 }
+
+func (m Millis) duration() time.Duration { return time.Duration(math.Round(float64(m * 1e6))) }
+
+func (m Millis) String() string {
+	switch size := max(m, -m); {
+	case 0 < size && size < 1:
+		return fmt.Sprintf("%.2f ms", m)
+	case size < 1000:
+		return fmt.Sprintf("%.0f ms", m)
+	}
+	return fmt.Sprintf("%.1f s", m/1000)
+}
+
+// The bounds of a request.
+const (
+	MaxActions        = 200
+	MaxTime    Millis = 120_000 // of At, For and By
+)
+
+// aftermath is how long a run lasts after the learner's last action. It exceeds a client's timeout.
+const aftermath = 3 * time.Second
+
+// Setting returns the setting that q asks for.
+func (l *Lesson) Setting(q Request) (*Setting, error) {
+	if q.Check {
+		if l.Check == nil {
+			return nil, fmt.Errorf("%s has no last question", l.ID)
+		}
+		return &l.Check.Setting, nil
+	}
+	var known []string
+	for i, s := range l.Settings {
+		if s.ID == q.Setting || q.Setting == "" {
+			return &l.Settings[i], nil
+		}
+		known = append(known, s.ID)
+	}
+	return nil, fmt.Errorf("%s has no setting %q, only %s", l.ID, q.Setting, strings.Join(known, ", "))
+}
+
+// Config returns the valid run of s with the seed and the actions of q, or what is wrong with these.
+func (l *Lesson) Config(s *Setting, q Request) (sim.Config, error) {
+	cfg := l.config(&s.Scene, q.Seed)
+	if len(q.Actions) > MaxActions {
+		return cfg, fmt.Errorf("the run has %d actions, want at most %d", len(q.Actions), MaxActions)
+	}
+	for i, a := range q.Actions {
+		if err := l.validate(a); err != nil {
+			return cfg, fmt.Errorf("action %d: %w", i+1, err)
+		}
+		end := a.At
+		if a.For != nil {
+			end += *a.For
+		}
+		cfg.For = max(cfg.For, s.Scene.Warmup+end.duration()+aftermath)
+	}
+	for i, a := range q.Actions {
+		at := s.Scene.Warmup + a.At.duration()
+		if op := slices.Index(sim.Operations(), a.Do); op >= 0 {
+			cfg.Script = append(cfg.Script, sim.Action{
+				At: at, Session: a.Person, Machine: a.Node, Operation: sim.Operation(op), Key: a.Key, Value: a.Value, Model: cmp.Or(a.Model, s.Scene.Model),
+			})
+		} else {
+			cfg.Faults = append(cfg.Faults, a.fault(uint64(i+1), at, cfg.For))
+		}
+	}
+	return cfg, cfg.Validate()
+}
+
+func (l *Lesson) validate(a Action) error {
+	isNode := func(n int) bool { return 0 <= n && n < len(l.Nodes) }
+	isTime := func(m Millis) bool { return 0 <= m && m <= MaxTime }
+	kind, isFault := faultKindOf(a.Do)
+	switch {
+	case !isFault && !slices.Contains(sim.Operations(), a.Do):
+		return fmt.Errorf("do is %q, want get, put, delete, list, cut, slow, hold, drop, isolate, freeze, kill or skew", a.Do)
+	case !isTime(a.At) || a.For != nil && !isTime(*a.For) || !isTime(a.By) && (a.Do != "skew" || !isTime(-a.By)):
+		return fmt.Errorf("times must be from 0 to %v", MaxTime)
+	case !isNode(a.Node):
+		return fmt.Errorf("node is %d, want 0 to %d", a.Node, len(l.Nodes)-1)
+	case kind.link && (a.To == nil || !isNode(*a.To) || *a.To == a.Node):
+		return fmt.Errorf("%s needs another node in to", a.Do)
+	case isFault:
+		return nil
+	case a.Person < 0 || a.Person >= len(l.People):
+		return fmt.Errorf("person is %d, want 0 to %d", a.Person, len(l.People)-1)
+	case a.Key == "" || max(len(a.Key), len(a.Value)) > sim.MaxActionText:
+		return fmt.Errorf("keys and values must have 1 to %d bytes", sim.MaxActionText)
+	case a.Do == "put" && a.Value == "":
+		return errors.New("put needs a value")
+	}
+	return nil
+}
+
+// Commands repeat a run in a POSIX shell: in the simulator, and on real nodes.
+type Commands struct {
+	Native string `json:"native"`
+	Live   string `json:"live"`
+}
+
+func (l *Lesson) commands(s *Setting, q Request) Commands {
+	words := []string{fmt.Sprintf("hearsay sim lesson %s --seed %d", l.ID, q.Seed)}
+	if q.Check {
+		words = append(words, "--check")
+	} else {
+		words = append(words, "--setting", s.ID)
+	}
+	for _, a := range q.Actions {
+		// A link from a stranger must not end the quotes.
+		words = append(words, "--do", "'"+strings.ReplaceAll(string(sim.Must(json.Marshal(a))), "'", `\u0027`)+"'")
+	}
+	native := strings.Join(words, " ")
+	return Commands{native, native + " --plan lesson.yaml && hearsay chaos run lesson.yaml"}
+}

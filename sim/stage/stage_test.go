@@ -1,0 +1,177 @@
+package stage_test
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"hearsay/sim"
+	"hearsay/sim/lessons"
+	"hearsay/sim/stage"
+)
+
+const virginia, frankfurt, tokyo = 0, 1, 2
+
+var compiled = sync.OnceValues(lessons.All)
+
+func lesson(id string) *lessons.Lesson {
+	all := sim.Must(compiled())
+	return all[slices.IndexFunc(all, func(l *lessons.Lesson) bool { return l.ID == id })]
+}
+
+// play adds actions to a scene in which Ann replaces “old” by “new” in Virginia, at 100 ms.
+func play(t *testing.T, actions ...stage.Action) *stage.Recording {
+	t.Helper()
+	return playIn(t, lesson("break-it"), stage.Request{Seed: 1, Actions: actions})
+}
+
+func playIn(t *testing.T, l *lessons.Lesson, q stage.Request) *stage.Recording {
+	t.Helper()
+	r, err := l.Play(q)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r.Violation != "" {
+		t.Fatalf("%s: %s", r.Commands.Native, r.Violation)
+	}
+	return r
+}
+
+func holding(r *stage.Recording, node int, at stage.Millis) (last stage.Holding) {
+	for _, h := range r.Holdings {
+		if h.Node == node && h.At <= at {
+			last = h
+		}
+	}
+	return last
+}
+
+func TestHoldAndDropOneMessage(t *testing.T) {
+	calm := play(t)
+	i := holding(calm, tokyo, calm.Duration).Path[0]
+	m := calm.Messages[i]
+	a := stage.Action{Do: "hold", At: m.Sent, Node: m.From, To: &m.To, For: new(stage.Millis(50))}
+	held := play(t, a)
+	if late := held.Messages[i].Arrives - m.Arrives; late.String() != "50 ms" || !reflect.DeepEqual(held.Faults[0].Action, a) {
+		t.Errorf("the message is %v late because of %+v", late, held.Faults)
+	}
+	a.Do = "drop"
+	dropped := play(t, a)
+	for j, m := range dropped.Messages {
+		if m.Lost != (j == i) {
+			t.Errorf("message %d is dropped, and message %d is %+v", i, j, m)
+		}
+	}
+}
+
+func TestWhyFollowsADetour(t *testing.T) {
+	r := play(t, stage.Action{Do: "cut", At: 99, Node: virginia, To: new(tokyo)})
+	if h := holding(r, tokyo, 200); h.Value != "old" || !h.Stale || !strings.HasSuffix(h.Why, "Virginia has sent “new”, but the message was lost.") {
+		t.Errorf("at first Tokyo has %+v", h)
+	}
+	h := holding(r, tokyo, r.Duration)
+	if h.Stale || r.Operations[h.Write].Value != "new" || len(h.Path) != 2 || r.Messages[h.Path[0]].To != frankfurt || !strings.HasSuffix(h.Why, "by way of Frankfurt.") {
+		t.Errorf("in the end Tokyo has %+v", h)
+	}
+}
+
+func TestListMissesAKey(t *testing.T) {
+	r := play(t, stage.Action{Do: "put", At: 500, Key: "b", Value: "x"}, stage.Action{Do: "list", At: 540, Node: tokyo, Key: "a"})
+	const want = "Ann lists the keys starting at “a” in Tokyo and gets “new”. But Ann saved “x”"
+	if b := r.Breach("read_your_writes"); b == nil || !strings.HasPrefix(b.Text, want) || !r.Operations[3].Stale {
+		t.Errorf("the breach is %+v, and the list %+v", b, r.Operations[3])
+	}
+}
+
+func TestPeopleAskOneThingAtATime(t *testing.T) {
+	r := play(t, stage.Action{Do: "kill", At: 400, Node: tokyo},
+		stage.Action{Do: "put", At: 500, Key: "k", Value: "x", Model: sim.WriteAll}, stage.Action{Do: "get", At: 600, Key: "k"})
+	if put, get := r.Operations[2], r.Operations[3]; put.Outcome != "unknown" || put.Returned != 2500 || get.Invoked != 2500.001 || get.Value != "x" {
+		t.Errorf("got %+v and %+v", put, get)
+	}
+}
+
+func TestCutsAroundANodeAreOneFault(t *testing.T) {
+	if got := playIn(t, lesson("the-old-price"), stage.Request{}).Faults; len(got) != 1 || got[0].Text != "Frankfurt is cut off from all others." {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestBounds(t *testing.T) {
+	long := strings.Repeat("k", sim.MaxActionText)
+	most := slices.Repeat([]stage.Action{{Do: "put", Key: long, Value: long}}, stage.MaxActions)
+	most[0].At = stage.MaxTime
+	if got := len(play(t, most...).Operations); got != stage.MaxActions+3 {
+		t.Errorf("%d operations at the bound", got)
+	}
+	for want, actions := range map[string][]stage.Action{
+		"at most 200":        append(most, most[0]),
+		"want get, put":      {{Do: "burn"}},
+		"times must be":      {{Do: "kill", At: stage.MaxTime + 1}},
+		"from 0 to":          {{Do: "slow", To: new(1), By: -1}},
+		"node is 3":          {{Do: "kill", Node: 3}},
+		"needs another node": {{Do: "cut"}},
+		"person is 2":        {{Do: "get", Person: 2, Key: "k"}},
+		"1 to 100 bytes":     {{Do: "get", Key: long + "k"}},
+		"needs a value":      {{Do: "put", Key: "k"}},
+		`"strong"`:           {{Do: "get", Key: "k", Model: "strong"}},
+	} {
+		if _, err := lesson("break-it").Play(stage.Request{Actions: actions}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}
+
+// A learner who clicks at random breaks no promise, and never changes the past. Stepping back relies on that.
+func FuzzLearner(f *testing.F) {
+	for seed := range uint64(28) {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, seed uint64) {
+		all := sim.Must(compiled())
+		l := all[seed%uint64(len(all))]
+		actions := randomActions(l, seed)
+		half := len(actions) / 2
+		before, after := playIn(t, l, stage.Request{Seed: seed, Actions: actions[:half]}), playIn(t, l, stage.Request{Seed: seed, Actions: actions})
+		if a, b := past(before, actions[half].At), past(after, actions[half].At); !slices.Equal(a, b) {
+			t.Errorf("%s changes the past from\n%q to\n%q", after.Commands.Native, a, b)
+		}
+	})
+}
+
+func randomActions(l *lessons.Lesson, seed uint64) (all []stage.Action) {
+	kinds := strings.Fields("get get get put put put put delete list cut slow hold drop isolate freeze kill skew")
+	var at stage.Millis
+	for i := range uint64(30) {
+		draw := func(what string, n int) int { return int(sim.Below(sim.Rand(seed, what, i), uint64(n))) }
+		at += stage.Millis(draw("at", 150))
+		a := stage.Action{
+			Do: kinds[draw("do", len(kinds))], At: at, Node: draw("node", len(l.Nodes)), Person: draw("person", len(l.People)),
+			Key: []string{l.Keys[0], "k"}[draw("key", 2)], Value: fmt.Sprint("v", i), Model: sim.Model(sim.Models()[draw("model", len(sim.Models()))]),
+			By: stage.Millis(draw("by", 2000)),
+		}
+		a.To = new((a.Node + 1 + draw("to", len(l.Nodes)-1)) % len(l.Nodes))
+		if draw("ends", 4) > 0 {
+			a.For = new(stage.Millis(draw("for", 1500)))
+		}
+		all = append(all, a)
+	}
+	return all
+}
+
+func past(r *stage.Recording, until stage.Millis) (lines []string) {
+	for _, h := range r.Holdings {
+		if h.At < until {
+			lines = append(lines, fmt.Sprintf("%#v", h))
+		}
+	}
+	for _, op := range r.Operations {
+		if op.Returned < until {
+			lines = append(lines, fmt.Sprintf("%#v", op))
+		}
+	}
+	return lines
+}

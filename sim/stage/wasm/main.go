@@ -1,0 +1,46 @@
+//go:build wasip1
+
+// Command wasm is package stage as a WebAssembly reactor. Its host is sim/page/src/engine/reactor.ts.
+package main
+
+import (
+	"encoding/json"
+	"unsafe"
+
+	"hearsay/sim"
+	"hearsay/sim/stage"
+)
+
+// buffer has the JSON of a call, and then that of its result.
+var buffer []byte
+
+//go:wasmexport reserve
+func reserve(bytes uint32) { buffer = make([]byte, bytes) }
+
+//go:wasmexport address
+func address() unsafe.Pointer { return unsafe.Pointer(unsafe.SliceData(buffer)) }
+
+// play turns {lesson, request} into {recording} or {error}, and returns the length of that.
+//
+//go:wasmexport play
+func play() uint32 {
+	var call struct {
+		Lesson  stage.Lesson
+		Request stage.Request
+	}
+	var result struct {
+		Recording *stage.Recording `json:"recording,omitempty"`
+		Error     string           `json:"error,omitempty"`
+	}
+	err := json.Unmarshal(buffer, &call)
+	if err == nil {
+		result.Recording, err = call.Lesson.Play(call.Request)
+	}
+	if err != nil {
+		result.Error = err.Error()
+	}
+	buffer = sim.Must(json.Marshal(result))
+	return uint32(len(buffer))
+}
+
+func main() {}
