@@ -19,7 +19,7 @@ import (
 )
 
 func newSim() *cobra.Command {
-	commands := []*cobra.Command{newSimInit(), newSimRun(), newSimExplore(), newSimExplain(), newSimReplay(), newSimDiff(), newSimJudge(), newSimCalibrate()}
+	commands := []*cobra.Command{newSimInit(), newSimRun(), newSimExplore(), newSimExplain(), newSimReplay(), newSimDiff(), newSimJudge(), newSimCalibrate(), newSimLesson()}
 	for _, c := range commands {
 		c.RunE = reportPanic(c.RunE)
 	}
@@ -265,16 +265,17 @@ func targetFlags(cmd *cobra.Command) (line string) {
 }
 
 type runReport struct {
-	Seed      uint64            `json:"seed"`
-	Variant   map[string]string `json:"variant,omitempty"`
-	Passed    bool              `json:"passed"`
-	Violation string            `json:"violation,omitempty"`
-	Command   string            `json:"command,omitempty"` // repeats the run
-	Digest    string            `json:"digest"`
-	Events    uint64            `json:"events"`
-	Denied    []string          `json:"denied,omitempty"` // rejected faults of members
-	Notes     []string          `json:"notes,omitempty"`  // what makes a run on real nodes less exact
-	Verdicts  []verdictReport   `json:"verdicts,omitempty"`
+	Seed       uint64            `json:"seed"`
+	Variant    map[string]string `json:"variant,omitempty"`
+	Passed     bool              `json:"passed"`
+	Violation  string            `json:"violation,omitempty"`
+	Command    string            `json:"command,omitempty"` // repeats the run
+	Digest     string            `json:"digest"`
+	Events     uint64            `json:"events"`
+	Denied     []string          `json:"denied,omitempty"`     // rejected faults of members
+	Notes      []string          `json:"notes,omitempty"`      // what makes a run on real nodes less exact
+	Transcript []string          `json:"transcript,omitempty"` // of a script
+	Verdicts   []verdictReport   `json:"verdicts,omitempty"`
 
 	text string
 }
@@ -292,6 +293,10 @@ func newRunReport(r *scenario.Run, replay string) runReport {
 	report := runReport{
 		Seed: r.Case.Config.Seed, Variant: map[string]string{}, Passed: r.Code() == scenario.Passed,
 		Command: replay, Digest: r.Result.Digest.String(), Events: r.Result.Events, Denied: r.Denied(), Notes: r.Notes, text: strings.TrimSuffix(r.Summary(), "\n"),
+		Transcript: r.Transcript(),
+	}
+	for _, line := range report.Transcript {
+		report.text += "\n  " + line
 	}
 	if v := r.Result.Violation; v != nil {
 		report.Violation = v.Error()

@@ -40,6 +40,8 @@ type operation struct {
 	ack      node.Ack
 	bookmark string
 	timeout  time.Duration
+
+	maxStaleness time.Duration // 0 for none
 }
 
 // do returns the record of op, and the session's next bookmark. The record
@@ -118,6 +120,7 @@ func (op operation) request() load.Request {
 	return load.Request{
 		Method: [...]string{sim.Get: http.MethodGet, sim.Put: http.MethodPut, sim.Delete: http.MethodDelete}[op.kind],
 		Node:   op.node.API, Key: op.key, Value: op.value, TTL: op.ttl, Ack: op.ack.String(), Bookmark: op.bookmark, Timeout: op.timeout,
+		MaxStaleness: op.maxStaleness,
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
+	"hearsay/node/profile"
 	"hearsay/node/server/admin"
 	"hearsay/sim"
 )
@@ -255,19 +256,38 @@ func forAll(nodes []Node, f func(i int, n Node) error) error {
 
 // createNamespace returns the id of a new namespace, once all nodes have it.
 func (c *Cluster) createNamespace(ctx context.Context, title string) (string, error) {
-	const path = "/client/v4/accounts/hearsay/storage/kv/namespaces"
 	var created struct{ Result struct{ ID string } }
-	if err := call(ctx, http.MethodPost, c.Nodes[0].API+path, map[string]string{"title": title}, &created); err != nil {
+	if err := call(ctx, http.MethodPost, c.Nodes[0].API+namespacesPath, map[string]string{"title": title}, &created); err != nil {
 		return "", fmt.Errorf("create a namespace: %w", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, namespaceTimeout)
 	defer cancel()
 	return created.Result.ID, c.await(ctx, func(n Node) error {
-		return call(ctx, http.MethodGet, n.API+path+"/"+created.Result.ID, nil, &struct{}{})
+		return call(ctx, http.MethodGet, n.API+namespacesPath+"/"+created.Result.ID, nil, &struct{}{})
 	})
 }
 
-const namespaceTimeout = 30 * time.Second
+// setProfile returns once all nodes show a namespace under p.
+func (c *Cluster) setProfile(ctx context.Context, id string, p profile.Profile) error {
+	path := namespacesPath + "/" + id + "/profile"
+	if err := call(ctx, http.MethodPut, c.Nodes[0].API+path, map[string]string{"profile": p.String()}, &struct{}{}); err != nil {
+		return fmt.Errorf("set the profile: %w", err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, namespaceTimeout)
+	defer cancel()
+	return c.await(ctx, func(n Node) error {
+		var got struct{ Result struct{ Profile string } }
+		if err := call(ctx, http.MethodGet, n.API+path, nil, &got); err != nil || got.Result.Profile == p.String() {
+			return err
+		}
+		return fmt.Errorf("the profile is still %s", got.Result.Profile)
+	})
+}
+
+const (
+	namespacesPath   = "/client/v4/accounts/hearsay/storage/kv/namespaces"
+	namespaceTimeout = 30 * time.Second
+)
 
 // await waits until f succeeds for each node.
 func (c *Cluster) await(ctx context.Context, f func(Node) error) error {

@@ -13,6 +13,7 @@ import (
 
 	"hearsay/cmd/hearsay/load"
 	"hearsay/node/bookmark"
+	"hearsay/node/profile"
 	"hearsay/sim"
 	"hearsay/sim/scenario"
 	"hearsay/store"
@@ -32,6 +33,11 @@ func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*sc
 	if err != nil {
 		return nil, err
 	}
+	if cfg.Profile != profile.Fast {
+		if err := c.setProfile(ctx, id, cfg.Profile); err != nil {
+			return nil, err
+		}
+	}
 	sender := load.NewClient(id, cfg.Sessions)
 	defer sender.Close()
 	r := &run{
@@ -47,6 +53,7 @@ func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*sc
 	for _, client := range cfg.Clients() {
 		clients.Go(func() { r.session(ctx, client) })
 	}
+	clients.Go(func() { r.script(ctx) })
 	for _, f := range slices.Concat(cfg.Faults, clockErrors(cfg)) {
 		work.Go(func() {
 			if !r.sleepUntil(ctx, f.At) {

@@ -29,12 +29,15 @@ func Check(cfg sim.Config) Support {
 	if cfg.Workloads == nil || cfg.Only != nil || cfg.Absent != nil {
 		s.refuse("the plan has clients that only the simulator knows")
 	}
-	if cfg.Profile != profile.Fast {
-		s.refuse("store.profile: scenarios run on real nodes only under fast")
+	if cfg.Profile != profile.Fast && cfg.Script == nil {
+		s.refuse("store.profile: workloads run on real nodes only under fast")
 	}
 	for _, f := range cfg.Faults {
 		if _, err := emulated(f, nil, nil); err != nil {
 			s.refuse("%v", err)
+		}
+		if f.For < time.Microsecond && (f.Kind == sim.Delay || f.Kind == sim.HalfOpen) {
+			s.differ("hold and drop: real nodes cannot single out a message, so it may pass")
 		}
 		if f.Kind == sim.BootstrapAgain {
 			s.differ("proc.wipe with bootstrap: a real node joins the members that answer, and creates no second cluster")
@@ -50,6 +53,9 @@ func Check(cfg sim.Config) Support {
 		if w.Mix[sim.List] > 0 {
 			s.differ("mix.list: clients read single keys instead, because lists show no versions")
 		}
+	}
+	if slices.ContainsFunc(cfg.Script, func(a sim.Action) bool { return a.Operation == sim.List }) {
+		s.differ("script: a list reads its keys one by one, because lists show no versions")
 	}
 	if l := cfg.Network.Losses; l.PerMillion > 0 || l.Bad > 0 {
 		s.differ("network.loss: none, because TCP repeats what is lost")

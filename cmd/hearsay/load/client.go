@@ -46,6 +46,8 @@ type Request struct {
 	Ack      string        // of a write: region, local or all
 	Bookmark string        // "" for none
 	Timeout  time.Duration
+	// MaxStaleness is of a get, 0 for none.
+	MaxStaleness time.Duration
 }
 
 // Do returns the answer with any status, and copies its body to body.
@@ -85,6 +87,9 @@ func (c *Client) encode(ctx context.Context, r Request) (*http.Request, error) {
 	request.Header.Set("X-KV-Namespace", c.namespace)
 	if r.Bookmark != "" {
 		request.Header.Set("Hearsay-Bookmark", r.Bookmark)
+	}
+	if r.MaxStaleness > 0 {
+		request.Header.Set("Hearsay-Max-Staleness", fmt.Sprintf("%.3f", r.MaxStaleness.Seconds()))
 	}
 	if r.Method == http.MethodGet {
 		// The node gives up first, so that it can say what it lacks.

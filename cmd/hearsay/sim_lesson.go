@@ -1,0 +1,141 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"hearsay/sim/lessons"
+	"hearsay/sim/scenario"
+	"hearsay/sim/stage"
+)
+
+func newSimLesson() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "lesson [NAME]",
+		Short: "Play a lesson of the page, with what a learner did",
+		Long: `Play a lesson of the page. The run and its digest are the same as in the browser. The page shows
+this command for each run. Without NAME, list the lessons and their settings.
+
+--do adds an operation or a fault, as JSON. Times are milliseconds. Nodes and people count from 0.
+
+--plan writes the run for 'hearsay sim replay', and for real nodes with 'hearsay chaos run'.`,
+		Example: `  hearsay sim lesson near-and-far
+  hearsay sim lesson near-and-far --setting all --plan lesson.yaml
+  hearsay sim lesson sandbox --do '{"do":"cut","at":0,"node":0,"to":2}'`,
+		ValidArgsFunction: func(*cobra.Command, []string, string) (names []string, _ cobra.ShellCompDirective) {
+			all, _ := lessons.All() // the command reports it
+			for _, l := range all {
+				names = append(names, l.ID+"\t"+l.Title)
+			}
+			return names, cobra.ShellCompDirectiveNoFileComp
+		},
+	}
+	var q stage.Request
+	cmd.Flags().Uint64Var(&q.Seed, "seed", 1, "seed of the delays and clocks")
+	cmd.Flags().StringVar(&q.Setting, "setting", "", "one of the lesson's settings (default the first)")
+	cmd.Flags().BoolVar(&q.Check, "check", false, "play the lesson's last question in place of a setting")
+	actions := cmd.Flags().StringArray("do", nil, "add this `ACTION`; may be repeated")
+	planFile := cmd.Flags().String("plan", "", "also write the plan to this `FILE`")
+	cmd.RunE = func(cmd *cobra.Command, names []string) error {
+		all, err := lessons.All()
+		if err != nil {
+			return err
+		}
+		if len(names) == 0 {
+			return printResult(cmd, course(all))
+		}
+		i := slices.IndexFunc(all, func(l *lessons.Lesson) bool { return l.ID == names[0] })
+		if i < 0 {
+			return usageError("there is no lesson %q; 'hearsay sim lesson' lists them", names[0])
+		}
+		q.Actions = make([]stage.Action, len(*actions))
+		for i, text := range *actions {
+			d := json.NewDecoder(strings.NewReader(text))
+			d.DisallowUnknownFields()
+			if err := d.Decode(&q.Actions[i]); err != nil {
+				return usageError("--do %s: %w", text, err)
+			}
+		}
+		return playLesson(cmd, all[i], q, *planFile)
+	}
+	return cmd
+}
+
+func playLesson(cmd *cobra.Command, l *lessons.Lesson, q stage.Request, planFile string) error {
+	r, err := l.Play(q)
+	if err != nil {
+		return usageError("%w", err)
+	}
+	if planFile != "" {
+		p, err := l.Plan(q)
+		if err != nil {
+			return err
+		}
+		p.Digest = r.Digest
+		text, err := p.Text()
+		if err != nil {
+			return err
+		}
+		if err := os.WriteFile(planFile, text, 0o644); err != nil {
+			return err
+		}
+	}
+	if err := printResult(cmd, playedLesson{r}); err != nil || r.Violation == "" {
+		return err
+	}
+	return simError(scenario.FailureCode(scenario.Contract), "%s", r.Violation)
+}
+
+type course []*lessons.Lesson
+
+func (c course) String() string {
+	rows := []string{row("NAME", "TITLE", "SETTINGS")}
+	for _, l := range c {
+		var settings []string
+		for _, s := range l.Settings {
+			settings = append(settings, s.ID)
+		}
+		rows = append(rows, row(l.ID, l.Title, strings.Join(settings, ", ")))
+	}
+	return table(rows)
+}
+
+type playedLesson struct{ *stage.Recording }
+
+func (p playedLesson) String() string {
+	type moment struct {
+		at   stage.Millis
+		text string
+	}
+	var moments []moment
+	for _, f := range p.Faults {
+		moments = append(moments, moment{f.At, f.Text})
+	}
+	for _, op := range p.Operations {
+		moments = append(moments, moment{op.Invoked, fmt.Sprintf("%s\n%12s%s", op.Text, "", op.Why)})
+	}
+	slices.SortStableFunc(moments, func(a, b moment) int { return cmp.Compare(a.at, b.at) })
+	var text strings.Builder
+	for _, m := range moments {
+		fmt.Fprintf(&text, "%7.3fs  %s\n", m.at/1000, m.text)
+	}
+	var rows []string
+	for _, b := range p.Badges {
+		if b.Broken != nil {
+			rows = append(rows, row("Broken: "+b.Term, b.Broken.Text))
+		}
+	}
+	for _, price := range p.Prices {
+		rows = append(rows, row(price.Label, strings.TrimSpace(fmt.Sprintf("%.0f %s", price.Value, price.Unit))))
+	}
+	if p.Verdict != nil {
+		rows = append(rows, row("Verdict", p.Verdict.Text))
+	}
+	return text.String() + "\n" + table(append(rows, row("Digest", p.Digest)))
+}
