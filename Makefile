@@ -21,7 +21,7 @@ GOLDEN := go test ./sim -run '^TestGolden$$' -count=1
 export CGO_ENABLED ?= 0
 
 .DEFAULT_GOAL := help
-.PHONY: help dev build install cluster cluster-down cluster-test test race differential sim profiles scenarios live fuzz bench lint cross check clean
+.PHONY: help dev build install image cluster cluster-roll cluster-down cluster-test test race differential sim profiles scenarios live fuzz bench lint cross check clean
 
 # $(call need,command,package) installs a system package for a missing command.
 need = command -v $(1) >/dev/null || { \
@@ -55,13 +55,25 @@ install: build ## the binary and its bash completion, below PREFIX=/usr/local
 PROJECT ?= hearsay
 COMPOSE = $(shell docker compose version >/dev/null 2>&1 && echo docker compose || echo docker-compose) -p $(PROJECT) -f deploy/compose.yaml
 
-cluster: build ## six nodes in containers, with delays and faults; needs Docker
+# SIZE=large has five regions of three nodes.
+SIZE  :=
+NODES  = $$($(COMPOSE) --profile large ps --services --filter status=running | grep -v proxy)
+
+image: build
 	docker build --quiet --file deploy/binary.Dockerfile --tag hearsay bin
-	$(COMPOSE) up --detach
-	bin/hearsay cluster ready --wait 2m --admin 127.0.0.1:8721,127.0.0.1:8722,127.0.0.1:8723,127.0.0.1:8724,127.0.0.1:8725,127.0.0.1:8726
+
+cluster: image ## six nodes in containers, or 15 with SIZE=large; needs Docker
+	$(COMPOSE) $(if $(SIZE),--profile $(SIZE)) up --detach
+	bin/hearsay cluster ready --wait 2m --admin compose$(if $(SIZE),-$(SIZE))
+
+cluster-roll: image ## replace them by a new build, one after another
+	@for node in $(NODES); do \
+		$(COMPOSE) up --detach --no-deps $$node && \
+		$(COMPOSE) exec -T $$node /hearsay cluster ready --wait 2m --admin 127.0.0.1:8703 || exit; \
+	done
 
 cluster-down: ## stop them, and remove their data
-	$(COMPOSE) down --volumes
+	$(COMPOSE) --profile large --profile proxy down --volumes
 
 cluster-test: export PROJECT = hearsay-test
 cluster-test: build ## such a cluster under faults; starts a container engine if none runs
@@ -74,6 +86,7 @@ cluster-test: build ## such a cluster under faults; starts a container engine if
 test: ## go vet and every test, real clients and a real browser included
 	@$(call need,npm,npm)
 	@$(call need,chromium,chromium)
+	@$(call need,clojure,clojure default-jre-headless)
 	@$(call need,curl,curl)
 	go vet ./...
 	go test -timeout $(TIMEOUT) ./...

@@ -4,7 +4,7 @@
 #   clients       127.0.0.1:8711 to 8716 for each node; 8701 to 8703 for each region (load balancer)
 #   admin ports   127.0.0.1:8721 to 8726
 #
-# With --profile large there are five regions of three nodes.
+# With --profile large there are five regions of three nodes. The other nine have 8731 to 8739, and 8741 to 8749.
 x-node: &node
   image: hearsay
   environment:
