@@ -28,6 +28,7 @@ type Arrival struct {
 	Namespace string    `json:"namespace"` // id
 	Key       string    `json:"key"`
 	Version   string    `json:"version"`
+	Tombstone bool      `json:"tombstone,omitempty"`
 	At        time.Time `json:"at"` // true time, also where the node's clock is wrong
 }
 
@@ -38,7 +39,7 @@ func (a *Arrivals) Add(n node.Arrival) {
 	if len(a.ring) < maxArrivals {
 		a.ring = append(a.ring, Arrival{})
 	}
-	a.ring[a.count%maxArrivals] = Arrival{n.Key.Namespace, n.Key.Name, n.Version.String(), time.Now()}
+	a.ring[a.count%maxArrivals] = Arrival{n.Key.Namespace, n.Key.Name, n.Version.String(), n.Tombstone, time.Now()}
 	a.count++
 }
 

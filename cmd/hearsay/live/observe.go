@@ -35,7 +35,9 @@ const observeInterval = 200 * time.Millisecond
 
 // observe asks a node again and again what it received, and which events it counts.
 func (r *run) observe(ctx context.Context, machine int) {
-	for ok := true; ok; ok = r.sleepUntil(ctx, r.now()+observeInterval) {
+	// Nodes take turns. All at once would occupy the cores, and show in the clients' latency.
+	turn := observeInterval * time.Duration(machine) / time.Duration(len(r.nodes))
+	for ok := true; ok; ok = r.sleepUntil(ctx, (r.now()+observeInterval-turn).Truncate(observeInterval)+turn) {
 		r.poll(ctx, machine)
 	}
 }
@@ -83,11 +85,14 @@ func (r *run) arrived(machine int, page chaos.ArrivalsPage, forgotten uint64) {
 	defer r.mu.Unlock()
 	r.forgotten += forgotten
 	for _, a := range page.Arrivals {
-		if a.Namespace != r.namespaceID {
+		v, err := store.ParseVersion(a.Version)
+		if err != nil || a.Namespace != r.namespaceID {
 			continue
 		}
-		if v, err := store.ParseVersion(a.Version); err == nil {
-			r.hold(machine, store.Key{Namespace: namespace, Name: a.Key}, r.client.since(v), a.At.Sub(r.client.start))
+		key, v := store.Key{Namespace: namespace, Name: a.Key}, r.client.since(v)
+		r.hold(machine, key, v, a.At.Sub(r.client.start))
+		if a.Tombstone { // it may be collected before a read or the last replicas show it
+			r.see(key, 0, v)
 		}
 	}
 }

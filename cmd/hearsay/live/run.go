@@ -100,7 +100,7 @@ type run struct {
 	mu        sync.Mutex // guards what follows, and calls of cfg.Record and cfg.Applied
 	result    sim.Result
 	spread    map[store.Version]*spread
-	seen      map[content][]store.Version // by reads and in replicas
+	seen      map[content][]store.Version // by reads, in replicas, and as tombstones arrive
 	written   map[store.Version]bool      // by a known operation
 	unknown   []sim.Record                // writes that were not answered
 	events    map[string]uint64           // of all nodes, by name

@@ -1,0 +1,34 @@
+package live
+
+import (
+	"testing"
+	"time"
+
+	"hearsay/clock"
+	"hearsay/node/chaos"
+	"hearsay/sim"
+	"hearsay/store"
+)
+
+// Otherwise the deleted write would count as lost once the tombstone is collected.
+func TestUnansweredDeleteGetsItsVersionFromAnArrival(t *testing.T) {
+	var got sim.Record
+	r := &run{
+		cfg:    sim.Config{Record: func(o sim.Record) { got = o }, Applied: func(int, store.Key, store.Version, time.Duration) {}},
+		client: client{start: time.Unix(0, sim.RunStart)}, spread: map[store.Version]*spread{},
+		seen: map[content][]store.Version{}, written: map[store.Version]bool{},
+	}
+	at := func(d time.Duration) store.Version {
+		return store.Version{Timestamp: clock.Timestamp{Wall: sim.RunStart + int64(d)}, Origin: store.Origin{Node: "a"}}
+	}
+	r.record(sim.Record{Operation: sim.Delete, Key: store.Key{Namespace: namespace, Name: "k"}, Outcome: sim.Unknown, Invoked: 2 * time.Second}, 0)
+	r.arrived(1, chaos.ArrivalsPage{Arrivals: []chaos.Arrival{
+		{Key: "k", Version: at(1 * time.Second).String(), Tombstone: true}, // too early
+		{Key: "k", Version: at(3 * time.Second).String()},
+		{Key: "k", Version: at(4 * time.Second).String(), Tombstone: true},
+	}}, 0)
+	r.recordUnknown()
+	if want := at(4 * time.Second); got.Version != want {
+		t.Errorf("the delete has version %v, want %v", got.Version, want)
+	}
+}
