@@ -71,6 +71,8 @@ type Config struct {
 
 	// ListenAdmin opens the admin port; nil listens at Admin.
 	ListenAdmin func() (net.Listener, error)
+	// Page serves the page for the browser at the root of the admin port; nil for none.
+	Page http.Handler
 	// Chaos serves emulated faults below /admin/v1/chaos/; nil for none. Arrived gets
 	// each entry that came from a peer and won its key; it may be nil.
 	Chaos   http.Handler

@@ -111,7 +111,7 @@ func (c Config) ServeAdmin(l net.Listener, handler http.Handler) io.Closer {
 
 // AdminHandler returns the handler of the admin port.
 func (s *Server) AdminHandler() http.Handler {
-	operators := s.cfg.ProtectAdmin(admin.New(s, admin.Options{Metrics: s.metrics.registry, Chaos: s.cfg.Chaos}))
+	operators := s.cfg.ProtectAdmin(admin.New(s, admin.Options{Metrics: s.metrics.registry, Chaos: s.cfg.Chaos, Page: s.cfg.Page, Client: s.ClientHandler()}))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		api.RequireBodyRate(w, r)
 		operators.ServeHTTP(w, r)

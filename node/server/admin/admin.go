@@ -45,6 +45,8 @@ type Source interface {
 type Options struct {
 	Metrics prometheus.Gatherer // nil for none
 	Chaos   http.Handler        // of emulated faults; nil for none
+	Page    http.Handler        // of the page and its files; nil for none
+	Client  http.Handler        // of the client port, which the page cannot reach by itself; nil for none
 }
 
 // New returns the handler of the admin port. It has no authentication: only
@@ -84,6 +86,13 @@ func New(s Source, opt Options) http.Handler {
 	mux.HandleFunc("POST "+RestorePath, func(w http.ResponseWriter, r *http.Request) { serveRestore(w, r, s) })
 	if opt.Metrics != nil {
 		mux.Handle("GET /metrics", promhttp.HandlerFor(opt.Metrics, promhttp.HandlerOpts{}))
+	}
+	if opt.Page != nil {
+		mux.Handle("GET /{$}", opt.Page)
+		mux.Handle("GET /{file}", opt.Page)
+	}
+	if opt.Client != nil {
+		mux.Handle("/admin/v1/client/v4/", http.StripPrefix("/admin/v1", opt.Client))
 	}
 	faults := opt.Chaos
 	if faults == nil {
