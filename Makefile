@@ -36,13 +36,13 @@ help: ## list the targets
 dev: build ## a whole cluster on this machine; ARGS="--regions 3"
 	bin/hearsay dev $(ARGS)
 
-build: ## the binary, into bin/
+build: engine ## the binary with the lessons, into bin/
 	go build -o bin/ ./cmd/hearsay
 
 # Inlining is off, for a smaller download.
-ENGINE ?= bin
+ENGINE := sim/page/dist
 .PHONY: engine lessons
-engine: ## the simulator for browsers, and its lessons, into ENGINE=bin
+engine: ## the simulator for browsers, and its lessons, into ENGINE=sim/page/dist
 	GOOS=wasip1 GOARCH=wasm go build -buildmode=c-shared -trimpath -buildvcs=false -gcflags=all=-l -ldflags='-s -w' -o $(ENGINE)/engine.wasm ./sim/stage/wasm
 	go run ./sim/lessons/compile $(ENGINE)
 
@@ -50,6 +50,27 @@ install: build ## the binary and its bash completion, below PREFIX=/usr/local
 	install -D bin/hearsay $(DESTDIR)$(PREFIX)/bin/hearsay
 	mkdir -p $(DESTDIR)$(PREFIX)/share/bash-completion/completions
 	bin/hearsay completion bash > $(DESTDIR)$(PREFIX)/share/bash-completion/completions/hearsay
+
+SITE ?= out/site
+PAGE_MODULES := sim/page/node_modules/.package-lock.json
+.PHONY: site page page-test
+
+site: engine ## the lessons for any static host, into SITE=out/site
+	@$(call need,node,nodejs)
+	node sim/page/site.js $(SITE)
+
+page: $(PAGE_MODULES) ## sim/page/dist, after a change of the page's source
+	cd sim/page && npm run build
+
+page-test: $(PAGE_MODULES) build site ## the page in Chromium; SHOTS=/some/folder keeps screenshots
+	@$(call need,chromium,chromium)
+	cd sim/page && npm run build -- --outDir ../../.cache/page --emptyOutDir
+	@diff -rq -x engine.wasm -x lessons.json .cache/page sim/page/dist || { echo "sim/page/dist does not match its source: run make page" >&2; exit 1; }
+	SITE=$(SITE) node --test --test-concurrency=1 --test-reporter=spec sim/page/test/*.test.js
+
+$(PAGE_MODULES): sim/page/package-lock.json
+	@$(call need,npm,npm)
+	cd sim/page && npm ci --ignore-scripts
 
 # Debian's Compose is docker-compose; others have the plugin.
 PROJECT ?= hearsay
@@ -90,6 +111,7 @@ test: ## go vet and every test, real clients and a real browser included
 	@$(call need,curl,curl)
 	go vet ./...
 	go test -timeout $(TIMEOUT) ./...
+	$(MAKE) page-test
 
 race: ## packages with goroutines, and the golden runs, under the race detector
 	@$(call need,gcc,gcc libc6-dev)
@@ -163,4 +185,4 @@ cross: ## the golden runs on other platforms and settings of Go; pure packages o
 check: lint test race sim scenarios fuzz cross ## what CI runs, in this order
 
 clean: ## remove what was built and downloaded here
-	rm -rf bin .cache
+	rm -rf bin .cache out/site sim/page/node_modules sim/page/dist/engine.wasm sim/page/dist/lessons.json

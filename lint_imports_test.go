@@ -99,6 +99,8 @@ var mayImport = map[string]importRule{
 	"sim/engine":    {pure: true, internal: []string{"clock", "store", "store/memstore", "gossip", "gossip/bootcheck", "gossip/membership", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "sim"}},
 	"sim/invariant": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "sim"}},
 
+	"sim/page": {}, // files for the browser
+
 	"sim/pbs": {pure: true, internal: []string{"clock", "store", "sim", "sim/consistency"}},
 
 	"sim/scenario": {
@@ -143,7 +145,7 @@ var mayImport = map[string]importRule{
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {
-		internal: []string{"cmd/hearsay/live", "cmd/hearsay/load", "cmd/hearsay/migrate", "cmd/hearsay/worker", "cmd/hearsay/worker/project", "cmd/hearsay/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/kv", "node/record", "node/server/admin", "node/server/backup", "node/server", "node/server/transport", "node/wan", "sim", "sim/engine", "sim/invariant", "sim/explain", "sim/explore", "sim/consistency", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lessons", "sim/stage"},
+		internal: []string{"cmd/hearsay/live", "cmd/hearsay/load", "cmd/hearsay/migrate", "cmd/hearsay/worker", "cmd/hearsay/worker/project", "cmd/hearsay/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/kv", "node/record", "node/server/admin", "node/server/backup", "node/server", "node/server/transport", "node/wan", "sim", "sim/engine", "sim/invariant", "sim/explain", "sim/explore", "sim/consistency", "sim/page", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lessons", "sim/stage"},
 		external: []string{cobra, pflag, zap},
 	},
 	"cmd/hearsay/clients": {}, // tests alone

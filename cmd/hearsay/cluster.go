@@ -67,7 +67,7 @@ type cluster struct {
 	machines []*chaos.Machine // of the nodes, in order
 	regions  []region
 	running  []atomic.Pointer[server.Server] // ordered by region; a removed node is replaced
-	page     *page
+	page     *pageServer
 
 	ctx   context.Context // ends when the cluster closes or a node fails, which is the cause
 	stop  context.CancelCauseFunc

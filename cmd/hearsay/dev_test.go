@@ -87,8 +87,8 @@ func TestPage(t *testing.T) {
 	page := c.page.url()
 
 	for path, want := range map[string]string{
-		"/":                                "<title>hearsay dev</title>",
-		"/cluster.js":                      "/v1/cluster",
+		"/":                                `data-features="live cluster chaos`,
+		"/page.js":                         "v1/cluster",
 		"/page.css":                        "prefers-color-scheme",
 		"/nodes/us-east-1/healthz":         `"alive": true`,
 		"/nodes/eu-west-2/metrics":         "hearsay_events_total",

@@ -14,6 +14,7 @@ import (
 
 	"hearsay/node"
 	"hearsay/node/server"
+	"hearsay/sim/page"
 )
 
 func newNode() *cobra.Command {
@@ -119,6 +120,10 @@ func prepareRejoin(cfg *server.Config) error {
 func runOnce(cmd *cobra.Command, cfg server.Config) error {
 	ctx, stop := untilStopped(cmd.Context())
 	defer stop()
+	cfg.Page = page.Handler(page.Node)
+	if cfg.Chaos != nil {
+		cfg.Page = page.Handler(page.ChaosNode)
+	}
 	h, err := server.Open(cfg)
 	if err != nil {
 		return explainOpen(err, cfg, "api, --peer or --admin")

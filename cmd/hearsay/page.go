@@ -2,11 +2,9 @@ package main
 
 import (
 	"context"
-	"embed"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net"
 	"net/http"
 	"slices"
@@ -21,11 +19,9 @@ import (
 	"hearsay/node/server"
 	"hearsay/node/server/admin"
 	"hearsay/node/wan"
+	"hearsay/sim/page"
 	"hearsay/store"
 )
-
-//go:embed page
-var pageFiles embed.FS
 
 const (
 	pageHeaderTimeout = 10 * time.Second
@@ -40,8 +36,8 @@ const (
 	pageNamespace = "page"
 )
 
-// A page shows a cluster in the browser. It is also the gateway to the nodes' admin ports.
-type page struct {
+// A pageServer shows a cluster in the browser. It is also the gateway to the nodes' admin ports.
+type pageServer struct {
 	ln     net.Listener
 	server *http.Server
 
@@ -50,7 +46,7 @@ type page struct {
 }
 
 // openPage only listens. Browsers wait for serve.
-func openPage(addr string) (*page, error) {
+func openPage(addr string) (*pageServer, error) {
 	ln, err := net.Listen("tcp", addr)
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return nil, fmt.Errorf("the page: %w; stop the program that uses the port (another 'hearsay dev'?), or set another address with --listen", err)
@@ -58,40 +54,38 @@ func openPage(addr string) (*page, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the page: %w", err)
 	}
-	p := &page{ln: ln}
+	p := &pageServer{ln: ln}
 	p.server = &http.Server{Handler: p, ReadHeaderTimeout: pageHeaderTimeout, MaxHeaderBytes: maxPageHeader}
 	return p, nil
 }
 
-func (p *page) url() string { return "http://" + p.ln.Addr().String() }
+func (p *pageServer) url() string { return "http://" + p.ln.Addr().String() }
 
 // show makes p show the present nodes of c.
-func (p *page) show(c *cluster) {
+func (p *pageServer) show(c *cluster) {
 	p.handlerMu.Lock() // so that the last call stores the newest handler
 	defer p.handlerMu.Unlock()
 	handler := c.pageHandler()
 	p.handler.Store(&handler)
 }
 
-func (p *page) ServeHTTP(w http.ResponseWriter, r *http.Request) { (*p.handler.Load()).ServeHTTP(w, r) }
+func (p *pageServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	(*p.handler.Load()).ServeHTTP(w, r)
+}
 
 // serve fails only after close.
-func (p *page) serve() { _ = p.server.Serve(p.ln) }
+func (p *pageServer) serve() { _ = p.server.Serve(p.ln) }
 
 // close does not wait for browsers.
-func (p *page) close() {
+func (p *pageServer) close() {
 	_ = p.server.Close()
 	_ = p.ln.Close() // unless the server did
 }
 
 // pageHandler serves the page, the admin ports and, through the first node, clients.
 func (c *cluster) pageHandler() http.Handler {
-	files, err := fs.Sub(pageFiles, "page")
-	if err != nil {
-		panic(err) // the folder is embedded above
-	}
 	mux := http.NewServeMux()
-	mux.Handle("/", http.FileServerFS(files))
+	mux.Handle("/", page.Handler(page.Cluster))
 	mux.HandleFunc("GET "+clusterPath, func(w http.ResponseWriter, _ *http.Request) { showPage(w, c.pageStatus()) })
 	mux.HandleFunc("GET /v1/lost", func(w http.ResponseWriter, _ *http.Request) { showPage(w, c.lostUpdates()) })
 	mux.HandleFunc("POST /v1/put", c.servePut)
@@ -101,22 +95,13 @@ func (c *cluster) pageHandler() http.Handler {
 	}
 	mux.Handle("/admin/v1/", c.nodes()[0].AdminHandler())
 	// Other sites in the same browser must not read or change anything here.
-	page := http.NewCrossOriginProtection().Handler(secured(mux))
-	return c.nodes()[0].Gateway(page)
+	return c.nodes()[0].Gateway(http.NewCrossOriginProtection().Handler(mux))
 }
 
 func showPage(w http.ResponseWriter, what any) {
 	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
 	_ = json.NewEncoder(w).Encode(what) // the browser may have gone away
-}
-
-func secured(h http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Content-Security-Policy", "default-src 'self'; img-src data:; frame-ancestors 'none'")
-		w.Header().Set("X-Content-Type-Options", "nosniff")
-		w.Header().Set("Cache-Control", "no-store")
-		h.ServeHTTP(w, r)
-	})
 }
 
 // A pageCluster is the state of the cluster. The page's scripts derive what they show.
@@ -142,17 +127,14 @@ func (c *cluster) pageStatus() pageCluster {
 
 const maxPageConflicts = 10
 
-// lostUpdates returns sentences about the latest ones.
-func (c *cluster) lostUpdates() []string {
+// lostUpdates returns the latest ones, the oldest first.
+func (c *cluster) lostUpdates() conflicts {
 	var all []conflictsAt
 	for _, h := range c.nodes() {
 		all = append(all, conflictsAt{Conflicts: h.Conflicts()})
 	}
-	texts := []string{}
-	for _, lost := range slices.Backward(mergeConflicts(all)) {
-		texts = append(texts, lost.String())
-	}
-	return texts[:min(len(texts), maxPageConflicts)]
+	merged := mergeConflicts(all)
+	return conflicts{merged[max(0, len(merged)-maxPageConflicts):]}
 }
 
 // A putEvent is one line of the answer. "asked" names the nodes, the writing one first.

@@ -13,76 +13,6 @@ import (
 	"time"
 )
 
-// A real browser uses the page like a person.
-func TestPageInBrowser(t *testing.T) {
-	c := startDev(t, 3, 1)
-	b := startBrowser(t)
-	b.open(t, c.page.url())
-
-	b.await(t, "state", "3 of 3 nodes ready, nothing cut")
-	b.eval(t, `document.querySelector("#put button").click()`)
-	b.await(t, "outcome", "all 3 nodes showed it")
-
-	// A region that is cut off receives nothing, by no path.
-	b.eval(t, `document.querySelector("[aria-label='Cut off eu-west']").click()`)
-	b.await(t, "state", "3 of 3 nodes ready, 4 directions cut")
-	b.eval(t, `document.querySelector("#put button").click()`)
-	b.await(t, "outcome", "2 of 3 nodes show it, waiting for eu-west-1")
-	b.await(t, "regions", "1 behind")
-	b.await(t, "regions", "s stale")
-	b.eval(t, `document.getElementById("heal").click()`)
-	b.await(t, "outcome", "all 3 nodes showed it")
-
-	// A key that was written on both sides of a cut gets one value. The page shows the other
-	// one as lost.
-	b.eval(t, `document.querySelector("[aria-label='Cut off eu-west']").click()`)
-	b.await(t, "state", "4 directions cut")
-	b.put(t, "us-east", "from Virginia")
-	b.await(t, "outcome", "2 of 3 nodes show it")
-	b.put(t, "eu-west", "from Ireland")
-	b.await(t, "outcome", "1 of 3 nodes show it")
-	b.eval(t, `document.getElementById("heal").click()`)
-	b.await(t, "lost-list", `page "hello": "from Virginia", written by us-east-1`)
-
-	// A click heals a cut of the command line, and no other one.
-	must(t, "chaos", "isolate", "eu-west", "--for", "1h", "--admin", c.page.url())
-	must(t, "chaos", "cut", "us-east", "ap-northeast", "--for", "1h", "--admin", c.page.url())
-	b.await(t, "state", "5 directions cut")
-	b.eval(t, `document.querySelector("[title='Heal eu-west → us-east']").click()`)
-	b.await(t, "state", "1 direction cut")
-	b.eval(t, `document.querySelector("[title='Heal us-east → ap-northeast']").click()`)
-	b.await(t, "state", "nothing cut")
-
-	b.eval(t, `{ const s = document.getElementById("profile"); s.value = "workers-kv"; s.dispatchEvent(new Event("change")); "" }`)
-	b.await(t, "profile-note", "caches each read")
-
-	// The page shows a stopped node and keeps working.
-	if err := c.nodes()[0].Close(); err != nil {
-		t.Fatal(err)
-	}
-	b.await(t, "state", "2 of 3 nodes ready")
-	b.put(t, "eu-west", "world")
-	b.await(t, "outcome", "2 of 3 nodes show it, waiting for us-east-1")
-	if len(b.complaints) > 0 {
-		t.Errorf("the console shows %q, want nothing", b.complaints)
-	}
-}
-
-// A drained node is no problem: it does not count, and still answers reads.
-func TestPageShowsLeftNodes(t *testing.T) {
-	c := startDev(t, 2, 1)
-	b := startBrowser(t)
-	b.open(t, c.page.url())
-	if err := c.nodes()[1].Drain(); err != nil {
-		t.Fatal(err)
-	}
-	b.await(t, "state", "1 of 1 node ready, 1 left, nothing cut")
-	b.await(t, "regions", "it has left the cluster")
-	if class := b.eval(t, `document.getElementById("state").className`); class != "" {
-		t.Errorf("the state is drawn as %q, want it as if all were well", class)
-	}
-}
-
 const browserWait = 20 * time.Second
 
 // A browser is Chromium, controlled by its devtools protocol over two pipes. Messages are JSON
@@ -159,16 +89,6 @@ func (b *browser) open(t *testing.T, url string) {
 	b.call(t, "Runtime.enable", nil, nil)
 	b.call(t, "Log.enable", nil, nil)
 	b.call(t, "Page.navigate", map[string]any{"url": url}, nil)
-}
-
-func (b *browser) put(t *testing.T, region, value string) {
-	t.Helper()
-	b.eval(t, fmt.Sprintf(`{
-		const form = document.getElementById("put");
-		form.elements.region.value = %q;
-		form.elements.value.value = %q;
-		form.querySelector("button").click();
-	}`, region, value))
 }
 
 // call decodes the browser's answer into result, which may be nil.

@@ -1,0 +1,63 @@
+// Small controls that several views share.
+
+import type { ComponentChildren } from "preact";
+import { useId, useState } from "preact/hooks";
+
+export function Card({ title, class: more = "", children }: { title: string; class?: string; children: ComponentChildren }) {
+  const id = useId();
+  return (
+    <section class={`card ${more}`} aria-labelledby={id}>
+      <h2 id={id}>{title}</h2>
+      {children}
+    </section>
+  );
+}
+
+interface Field<T> {
+  label: string;
+  value: T;
+  set: (value: T) => void;
+}
+
+export function Select<T>({ label, value, set, options, name = String }: Field<T> & { options: readonly T[]; name?: (option: T) => string }) {
+  const id = useId();
+  return (
+    <div class="field">
+      <label for={id}>{label}</label>
+      <select id={id} value={options.indexOf(value)} onChange={(e) => set(options[e.currentTarget.selectedIndex])}>
+        {options.map((option, i) => <option value={i}>{name(option)}</option>)}
+      </select>
+    </div>
+  );
+}
+
+export function Input({ label, value, set, max, required }: Field<string> & { max: number; required?: boolean }) {
+  return (
+    <label class="field">
+      {label}
+      <input value={value} onInput={(e) => set(e.currentTarget.value)} maxLength={max} required={required} autocomplete="off" spellcheck={false} />
+    </label>
+  );
+}
+
+export function Form({ submit, children }: { submit: () => void; children: ComponentChildren }) {
+  function onSubmit(event: Event) {
+    event.preventDefault();
+    submit();
+  }
+  return <form class="row" onSubmit={onSubmit}>{children}</form>;
+}
+
+export const Problem = ({ text }: { text?: string }) => (text ? <p class="problem" role="alert">{text}</p> : null);
+
+/** Shows a text with a button that copies it. Plain HTTP has no clipboard, so a click also selects the text. */
+export function Copy({ label, text }: { label: string; text: string }) {
+  const [copied, setCopied] = useState("");
+  const copy = () => navigator.clipboard.writeText(text).then(() => setCopied(text));
+  return (
+    <div class="copy" role="group" aria-label={label}>
+      <code tabIndex={0}>{text}</code>
+      {navigator.clipboard && <button class="small" onClick={copy}>{copied === text ? "Copied" : "Copy"}</button>}
+    </div>
+  );
+}

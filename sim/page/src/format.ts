@@ -1,0 +1,10 @@
+export const plural = (n: number, one: string) => `${n} ${one}${n === 1 ? "" : "s"}`;
+
+/** Formats milliseconds for people. */
+export function duration(ms: number): string {
+  if (ms < 9.95) return `${Number(ms.toFixed(1))}\u00a0ms`;
+  if (ms < 999.5) return `${ms.toFixed(0)}\u00a0ms`;
+  return `${Number((ms / 1000).toFixed(ms < 99_995 ? 2 : 1))}\u00a0s`;
+}
+
+export const messageOf = (error: unknown) => (error instanceof Error ? error.message : String(error));

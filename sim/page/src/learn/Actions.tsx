@@ -1,0 +1,124 @@
+// The learner's own actions. Each happens at the time of the cursor.
+
+import { useState } from "preact/hooks";
+import { Form, Input, Select } from "../controls";
+import type { Action, Ask, Fault, Lesson, Message } from "../engine";
+import { duration, plural } from "../format";
+import type { Recorded } from "./run";
+import { inFlight } from "./scene";
+
+const verbs: Record<Action["do"], string> = {
+  put: "Save", get: "Read", list: "List", delete: "Delete",
+  isolate: "Cut off", cut: "Cut one way", slow: "Slow one way", freeze: "Freeze", kill: "Power off", skew: "Clock ahead",
+  hold: "Hold", drop: "Drop",
+};
+const nodeFaults: Fault["do"][] = ["isolate", "cut", "slow", "freeze", "kill", "skew"];
+const amounts: Partial<Record<Fault["do"], number>> = { slow: 500, skew: 400 }; // ms
+const maxBranches = 5;
+const maxMessages = 6;
+
+const isAsk = (action: Action): action is Ask => "person" in action;
+
+function describe({ nodes, people }: Lesson, a: Action): string {
+  if (isAsk(a)) return `${verbs[a.do]} ${a.key}${a.value ? ` = “${a.value}”` : ""}: ${people[a.person]} in ${nodes[a.node].name}`;
+  return `${verbs[a.do]}: ${nodes[a.node].name}${a.to === undefined ? "" : ` → ${nodes[a.to].name}`}${a.by ? `, by ${duration(a.by)}` : ""}${a.for ? `, for ${duration(a.for)}` : ""}`;
+}
+
+export function Actions({ run }: { run: Recorded }) {
+  const { lesson, recording, time } = run;
+  const { rules } = lesson;
+  const actions = run.request.actions ?? [];
+  const [branches, setBranches] = useState<Action[][]>([]);
+  const allowed = (kind: Fault["do"]) => rules?.allowed.includes(kind) ?? true;
+
+  // An action in the past forks the run. A game has one plan, which the player edits in any order.
+  async function add(action: Action) {
+    const kept = actions.filter((a) => rules || a.at <= time);
+    const done = await run.load({ actions: [...kept, action] }, rules ? "pause" : "play", time);
+    if (done && kept.length < actions.length) setBranches([...branches, actions].slice(-maxBranches));
+  }
+  const replace = (changed: Action[]) => run.load({ actions: changed }, "pause", time);
+  function switchTo(branch: number) {
+    setBranches(branches.with(branch, actions));
+    replace(branches[branch]);
+  }
+  const end = (i: number, fault: Fault) => run.load({ actions: actions.with(i, { ...fault, for: time - fault.at }) }, "play", time);
+
+  const touched = (m: Message) => actions.some((a) => !isAsk(a) && a.at === m.sent && a.node === m.from && a.to === m.to);
+  const onMessages = (["hold", "drop"] as const).filter(allowed);
+  const flying = run.playing || onMessages.length === 0 ? [] : recording.messages.filter((m) => inFlight(m, time) && !m.lost && !touched(m));
+  return (
+    <div class="stack actions">
+      {!rules && <AskForm run={run} add={add} />}
+      {actions.length < (rules?.faults ?? Infinity) && (
+        <>
+          <FaultForm run={run} add={add} kinds={nodeFaults.filter(allowed)} />
+          <p class="note">You act at the time on the map.{onMessages.length > 0 && " Pause while a message flies to catch it."}</p>
+          {flying.slice(0, maxMessages).map((m) => {
+            const name = `${lesson.nodes[m.from].name} → ${lesson.nodes[m.to].name}`;
+            return (
+              <p class="spread">
+                <span>Message {name}</span>
+                {onMessages.map((kind) => <button class="small" aria-label={`${verbs[kind]} ${name}`} onClick={() => add({ do: kind, at: m.sent, node: m.from, to: m.to })}>{verbs[kind]}</button>)}
+              </p>
+            );
+          })}
+        </>
+      )}
+      <ol class="lines" aria-label="Your actions">
+        {actions.map((a, i) => (
+          <li class="spread">
+            <span><time>{duration(a.at)}</time> {describe(lesson, a)}</span>
+            {!isAsk(a) && a.do !== "drop" && !a.for && a.at < time && <button class="small" onClick={() => end(i, a)}>{a.do === "hold" ? "Release" : "Heal"}</button>}
+            <button class="small" onClick={() => replace(actions.toSpliced(i, 1))}>Undo</button>
+          </li>
+        ))}
+      </ol>
+      {branches.map((branch, i) => (
+        <p class="spread note"><span>You changed the past. Another future has {plural(branch.length, "action")}.</span><button class="small" onClick={() => switchTo(i)}>Switch to it</button></p>
+      ))}
+    </div>
+  );
+}
+
+interface FormProps { run: Recorded; add: (action: Action) => void }
+
+const nodeOptions = ({ nodes }: Lesson) => ({ options: [...nodes.keys()], name: (n: number) => nodes[n].name });
+
+function AskForm({ run: { lesson, time }, add }: FormProps) {
+  const [person, setPerson] = useState(0);
+  const [node, setNode] = useState(0);
+  const [key, setKey] = useState(lesson.keys[0]);
+  const [value, setValue] = useState("hello");
+  const [bookmark, setBookmark] = useState(false);
+  const ask = (kind: Ask["do"]) => add({ do: kind, at: time, person, node, key, value: kind === "put" ? value : undefined, model: bookmark ? "causal" : undefined });
+  return (
+    <Form submit={() => ask("put")}>
+      <Select label="Person" options={[...lesson.people.keys()]} name={(p) => lesson.people[p]} value={person} set={setPerson} />
+      <Select label="Place" {...nodeOptions(lesson)} value={node} set={setNode} />
+      <Select label="Key" options={lesson.keys} value={key} set={setKey} />
+      <Input label="Value" value={value} set={setValue} max={12} required />
+      <div class="row full">
+        <button class="primary">Save</button>
+        {(["get", "list", "delete"] as const).map((kind) => <button type="button" onClick={() => ask(kind)}>{verbs[kind]}</button>)}
+        <label class="check"><input type="checkbox" checked={bookmark} onChange={() => setBookmark(!bookmark)} /> with a bookmark</label>
+      </div>
+    </Form>
+  );
+}
+
+function FaultForm({ run: { lesson, time }, add, kinds }: FormProps & { kinds: Fault["do"][] }) {
+  const [kind, setKind] = useState(kinds[0]);
+  const [node, setNode] = useState(0);
+  const [wanted, setTo] = useState(1);
+  const others = [...lesson.nodes.keys()].filter((n) => n !== node);
+  const to = kind !== "cut" && kind !== "slow" ? undefined : wanted === node ? others[0] : wanted;
+  return (
+    <Form submit={() => add({ do: kind, at: time, node, to, by: amounts[kind] })}>
+      <Select label="Fault" options={kinds} name={(k) => verbs[k]} value={kind} set={setKind} />
+      <Select label={to === undefined ? "Server" : "From"} {...nodeOptions(lesson)} value={node} set={setNode} />
+      {to !== undefined && <Select label="To" {...nodeOptions(lesson)} options={others} value={to} set={setTo} />}
+      <button>Break</button>
+    </Form>
+  );
+}

@@ -1,0 +1,86 @@
+import { useState } from "preact/hooks";
+import { Card } from "../controls";
+import { duration } from "../format";
+import { Actions } from "./Actions";
+import { Badges, Choices, Fold, Layout, Next, Share, Verdict, type ViewProps } from "./parts";
+import { isRecorded, useRun } from "./run";
+import { Log, Stage } from "./Stage";
+
+/** The player places a few faults to break a guarantee. */
+export function BreakIt({ lesson, request, heading }: ViewProps) {
+  const run = useRun(lesson, request, "pause");
+  const rules = lesson.rules!;
+  const verdict = run.watched && run.recording?.verdict;
+  return (
+    <Layout
+      run={run}
+      intro={<>{heading}<p class="story">{lesson.story}</p></>}
+      stage={<Stage run={run} />}
+      result={isRecorded(run) && (
+        <>
+          <p class="eyebrow">{run.request.actions?.length ?? 0} of {rules.faults} faults placed</p>
+          <Actions run={run} />
+          {verdict
+            ? <button onClick={() => run.load({}, "pause")}>Rewind and try again</button>
+            : <button class="primary" onClick={() => run.load({}, "play")}>Run the scene</button>}
+          <div aria-live="polite">{verdict && <p class="conclusion"><b class={verdict.won ? "good" : "bad"}>{verdict.won ? "You won." : "Not yet."}</b> {verdict.text}</p>}</div>
+          <Log run={run} />
+          <Fold title="A hint">
+            <p>{rules.hint}</p>
+            <button onClick={() => run.load({ actions: rules.solution }, "play")}>Show a solution</button>
+          </Fold>
+        </>
+      )}
+      more={isRecorded(run) && <><Badges run={run} /><Share run={run} /></>}
+    />
+  );
+}
+
+/** The player sees only what people saw, and names the strongest guarantee that allows it. */
+export function Guess({ lesson, request, heading }: ViewProps) {
+  const run = useRun(lesson, request, "pause");
+  const [answers, setAnswers] = useState<{ seed: number; guess: number; right: boolean }[]>([]);
+  const { seed } = run.request;
+  const guess = answers.find((a) => a.seed === seed)?.guess;
+  const revealed = isRecorded(run) && guess !== undefined;
+
+  function choose(guess: number) {
+    setAnswers([...answers, { seed, guess, right: guess === run.recording!.answer }]);
+    run.seek(Infinity);
+  }
+  return (
+    <Layout
+      run={run}
+      intro={<>{heading}<p class="story">{lesson.story}</p></>}
+      stage={
+        <Card title={`History ${seed}`}>
+          <table>
+            <thead><tr><th>Asked</th><th>Answered</th><th>Event</th></tr></thead>
+            <tbody>
+              {run.recording?.operations.map((o, i) => (
+                <tr class={revealed && run.recording.badges.some((b) => b.broken?.operations.includes(i)) ? "bad" : ""}>
+                  {[o.invoked, o.returned].map((t) => <td><time>{t < 0 ? "earlier" : duration(t)}</time></td>)}<td>{o.text}</td>
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        </Card>
+      }
+      result={isRecorded(run) && (
+        <>
+          <Choices question={lesson.question!} guess={guess} answer={revealed ? run.recording.answer : undefined} choose={choose} />
+          <div aria-live="polite">
+            {revealed && (
+              <Next class="conclusion">
+                <p><Verdict guess={guess} answer={run.recording.answer} />{run.recording.verdict?.text}</p>
+                <button class="primary" onClick={() => run.load({ seed: seed + 1 }, "pause")}>Another history</button>
+                <p class="note">{answers.filter((a) => a.right).length} of {answers.length} right so far.</p>
+              </Next>
+            )}
+          </div>
+        </>
+      )}
+      more={revealed && <><Badges run={run} /><Stage run={run} /><Share run={run} /></>}
+    />
+  );
+}

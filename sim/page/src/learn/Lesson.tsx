@@ -1,0 +1,100 @@
+// A lesson: predict, see it break, mend it and pay, then answer a last question.
+
+import { useState } from "preact/hooks";
+import type { Recording } from "../engine";
+import { useLoad } from "../hooks";
+import { Actions } from "./Actions";
+import { amount, Badges, Choices, Fold, Layout, Next, Share, Verdict, type ViewProps } from "./parts";
+import { isRecorded, record, useRun, type Recorded } from "./run";
+import { Log, Stage } from "./Stage";
+
+export function LessonView({ lesson, request, heading, next }: ViewProps) {
+  const [plain, knob] = lesson.settings;
+  // A link to a question does not give its answer away.
+  const run = useRun(lesson, request, request.setting === knob.id || request.actions?.length ? "play" : "wait");
+  const part = run.request.check ? "check" : run.request.setting === knob.id ? "mend" : "predict";
+  const [guesses, setGuesses] = useState<Record<string, number | undefined>>({});
+  const guess = guesses[part];
+  // The texts describe the lesson's own scene.
+  const changed = Boolean(run.request.actions?.length);
+
+  function choose(i: number) {
+    setGuesses({ ...guesses, [part]: i });
+    run.load({}, "play");
+  }
+  function go(to: typeof part) {
+    setGuesses({ ...guesses, [to]: undefined });
+    run.load({ setting: to === "mend" ? knob.id : undefined, check: to === "check", actions: [] }, to === "mend" ? "play" : "wait");
+  }
+  const choices = <Choices question={part === "check" ? lesson.check! : lesson.question!} guess={guess} answer={run.watched && !changed ? run.recording?.answer : undefined} choose={choose} />;
+  const intros = {
+    predict: <><p class="story">{lesson.story}</p>{choices}</>,
+    mend: <Next key="mend"><p class="story">The same scene again, with one change:</p><p class="knob"><b>{knob.label}</b> <code>{knob.code}</code></p></Next>,
+    check: <Next key="check"><p class="eyebrow">Last question</p>{choices}</Next>,
+  };
+
+  function conclusion(run: Recorded) {
+    const verdict = <Verdict guess={guess} answer={run.recording.answer} />;
+    if (changed) return <><p>You have changed the scene.</p><button onClick={() => go(part)}>Back to the lesson</button></>;
+    switch (part) {
+      case "predict":
+        return <><p>{verdict}{plain.explanation}</p><button class="primary" onClick={() => go("mend")}>Fix it: {knob.label}</button></>;
+      case "mend":
+        return <><p>{knob.explanation}</p><Cost run={run} /><button class="primary" onClick={() => go("check")}>One last question</button></>;
+      case "check":
+        return (
+          <>
+            <p>{verdict}{lesson.check!.explanation}</p>
+            {next && <a class="button primary" href={`#${next.id}`}>Next: {next.title}</a>}
+            <p class="eyebrow">The same idea elsewhere</p>
+            <ul class="note">{lesson.elsewhere?.map((e) => <li>{e.system}: <a href={e.url} target="_blank" rel="noreferrer">{e.setting}</a></li>)}</ul>
+          </>
+        );
+    }
+  }
+
+  const shown = isRecorded(run) && run.started;
+  return (
+    <Layout
+      run={run}
+      intro={<>{heading}{intros[part]}</>}
+      stage={<Stage run={run} />}
+      result={
+        <>
+          {!shown && <p class="note">Take a guess. A real database then plays the scene in your browser, over a simulated network.</p>}
+          <div aria-live="polite">{shown && run.watched && (changed ? <div class="stack conclusion">{conclusion(run)}</div> : <Next key={part} class="conclusion">{conclusion(run)}</Next>)}</div>
+          {shown && <Log run={run} />}
+        </>
+      }
+      more={shown && (
+        <>
+          <Fold title="Which guarantees held?"><Badges run={run} /></Fold>
+          <Fold title="Change the scene yourself"><Actions run={run} /></Fold>
+          <Share run={run} />
+        </>
+      )}
+    />
+  );
+}
+
+/** Compares the price of this run with that of the same run without the knob. */
+function Cost({ run }: { run: Recorded }) {
+  const { id, text } = run.lesson.price!;
+  const { value: without } = useLoad(() => record(run.lesson, { ...run.request, setting: undefined }), [run.request]);
+  const priceOf = (r?: Recording) => r?.prices.find((p) => p.id === id);
+  const prices = { before: priceOf(without), now: priceOf(run.recording)! };
+  const most = Math.max(prices.before?.value ?? 0, prices.now.value) || 1;
+  return (
+    <>
+      <p><b>The price.</b> {text}</p>
+      <figure>
+        <figcaption class="eyebrow">{prices.now.label}</figcaption>
+        <ul class="lanes cost">
+          {Object.entries(prices).map(([when, price]) => (
+            <li><span>{when}</span><span class="lane"><i style={{ width: `${(100 * (price?.value ?? 0)) / most}%` }} /></span><b>{price ? amount(price) : "…"}</b></li>
+          ))}
+        </ul>
+      </figure>
+    </>
+  );
+}

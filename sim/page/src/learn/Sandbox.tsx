@@ -1,0 +1,68 @@
+// The sandbox: one run under each consistency model.
+
+import { useMemo, useState } from "preact/hooks";
+import { Problem } from "../controls";
+import type { Lesson, Request } from "../engine";
+import { useLoad } from "../hooks";
+import { Actions } from "./Actions";
+import { amount, Badges, Fold, Layout, Mark, Share, type ViewProps } from "./parts";
+import { isRecorded, record, useRun } from "./run";
+import { Log, Stage } from "./Stage";
+
+export function Sandbox({ lesson, request, heading }: ViewProps) {
+  const run = useRun(lesson, request, "play");
+  const setting = lesson.settings.find((s) => s.id === run.request.setting) ?? lesson.settings[0];
+  // The comparison costs a run for each model, so it waits until it is wanted.
+  const [comparing, compare] = useState(false);
+  const comparison = useMemo(() => <Comparison lesson={lesson} request={run.request} />, [run.request]);
+  return (
+    <Layout
+      run={run}
+      intro={
+        <>
+          {heading}
+          <p>{lesson.story}</p>
+          <fieldset class="row">
+            <legend class="eyebrow">Consistency model</legend>
+            {lesson.settings.map((s) => (
+              <button class="small" aria-pressed={s === setting} onClick={() => run.load({ setting: s.id }, "pause", Infinity)}>{s.label}</button>
+            ))}
+          </fieldset>
+          <p class="note" role="status">{setting.explanation} {setting.code && <code>{setting.code}</code>}</p>
+        </>
+      }
+      stage={<Stage run={run} />}
+      result={isRecorded(run) && (
+        <>
+          <Fold title="Your turn" open><Actions run={run} /></Fold>
+          <Fold title="The story so far" open><Log run={run} /></Fold>
+        </>
+      )}
+      more={isRecorded(run) && (
+        <>
+          <Badges run={run} />
+          <dl class="prices">{run.recording.prices.map((p) => <div><dt>{p.label}</dt><dd>{amount(p)}</dd></div>)}</dl>
+          <details onToggle={(e) => compare(e.currentTarget.open)}><summary>Compare all models on this run</summary>{comparing && comparison}</details>
+          <Share run={run} />
+        </>
+      )}
+    />
+  );
+}
+
+function Comparison({ lesson, request }: { lesson: Lesson; request: Request }) {
+  const { value: runs, error } = useLoad(() => Promise.all(lesson.settings.map((s) => record(lesson, { ...request, setting: s.id }))), [request.actions]);
+  if (error) return <Problem text={error} />;
+  if (!runs) return <p class="note">Running …</p>;
+  return (
+    <div class="scroll">
+      <table class="comparison">
+        <thead><tr><td />{lesson.settings.map((s) => <th>{s.label}</th>)}</tr></thead>
+        <tbody>
+          {runs[0].badges.map((b, i) => <tr><th scope="row">{b.label}</th>{runs.map((r) => <td><Mark ok={!r.badges[i].broken} /></td>)}</tr>)}
+          {runs[0].prices.map((p, i) => <tr><th scope="row">{p.label}</th>{runs.map((r) => <td>{amount(r.prices[i])}</td>)}</tr>)}
+        </tbody>
+      </table>
+    </div>
+  );
+}

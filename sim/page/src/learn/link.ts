@@ -1,0 +1,26 @@
+// A run in the address: #LESSON?seed=1&setting=ID&actions=BASE64. The engine checks the values.
+
+import type { Request } from "../engine";
+
+export function toHash({ lesson, seed, setting, check, actions }: Request): string {
+  const query = new URLSearchParams({ seed: String(seed) });
+  if (setting) query.set("setting", setting);
+  if (check) query.set("check", "1");
+  if (actions?.length) query.set("actions", btoa(String.fromCharCode(...new TextEncoder().encode(JSON.stringify(actions)))));
+  return `#${lesson}?${query}`;
+}
+
+/** Returns undefined for a damaged link. */
+export function fromHash(hash: string): Request | undefined {
+  const [lesson, rest] = hash.slice(1).split("?");
+  const query = new URLSearchParams(rest);
+  const seed = Number(query.get("seed") ?? 1);
+  try {
+    const bytes = Uint8Array.from(atob(query.get("actions") ?? ""), (c) => c.charCodeAt(0));
+    const actions = JSON.parse(new TextDecoder().decode(bytes) || "[]");
+    if (!Number.isSafeInteger(seed) || !actions.every((a: object) => "do" in a)) return undefined;
+    return { lesson, seed, setting: query.get("setting") ?? undefined, check: query.has("check"), actions };
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,43 @@
+// A run has microseconds that matter and minutes that do not. Its pace gives each part the time to be followed.
+
+import type { Recording } from "../engine";
+import { clamp } from "../map/layout";
+
+// In ms on the screen.
+const perFlightMs = 40;
+const longestFlight = 2000;
+const longestIdle = 700;
+const perSentence = 900;
+const allSentences = 9000;
+
+const shortestStep = 1; // virtual ms
+
+export interface Pace {
+  /** The virtual times at which something visible happens, from 0 to the end. */
+  steps: number[];
+  /** The length of the film in ms. */
+  length: number;
+  toFilm: (time: number) => number;
+  toTime: (film: number) => number;
+}
+
+export function paceOf({ operations, messages, holdings, faults, duration }: Recording): Pace {
+  const spoken = new Set([0, ...operations.flatMap((o) => [o.invoked, o.returned]), ...faults.flatMap((f) => [f.at, f.at + f.for])]);
+  const all = [...spoken, ...messages.flatMap((m) => (m.lost ? [] : [m.sent, m.arrives])), ...holdings.map((h) => h.at), duration];
+  const moments = [...new Set(all)].filter((t) => t >= 0 && t <= duration).sort((a, b) => a - b);
+  const pause = Math.min(perSentence, allSentences / spoken.size);
+  const film = [0];
+  for (const [i, to] of moments.slice(1).entries()) {
+    const from = moments[i];
+    const flying = messages.some((m) => m.sent <= from && from < m.arrives);
+    film.push(film[i] + clamp(perFlightMs * (to - from), spoken.has(from) ? pause : 0, flying ? longestFlight : longestIdle));
+  }
+  const steps = moments.filter((t, i) => spoken.has(t) || (moments[i + 1] ?? Infinity) - t > shortestStep);
+  return { steps, length: film.at(-1)!, toFilm: (t) => interpolate(moments, film, t), toTime: (f) => interpolate(film, moments, f) };
+}
+
+function interpolate(xs: number[], ys: number[], x: number): number {
+  const i = xs.findIndex((next) => next > x);
+  if (i <= 0) return ys.at(i)!; // before the first, or after the last
+  return ys[i - 1] + ((ys[i] - ys[i - 1]) * (x - xs[i - 1])) / (xs[i] - xs[i - 1]);
+}

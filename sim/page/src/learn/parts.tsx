@@ -1,0 +1,94 @@
+// The parts that lessons, sandbox and games share.
+
+import type { ComponentChildren } from "preact";
+import { useLayoutEffect, useRef } from "preact/hooks";
+import { Copy, Problem } from "../controls";
+import type { Lesson, Price, Question, Request } from "../engine";
+import { duration } from "../format";
+import { toHash } from "./link";
+import type { Recorded, Run } from "./run";
+
+export interface ViewProps { lesson: Lesson; request: Request; heading: ComponentChildren; next?: Lesson }
+
+/** A wide screen has the text beside the stage. A phone has intro, stage, result and more in this order. */
+export function Layout({ run, intro, stage, result, more }: { run: Run } & Record<"intro" | "stage" | "result" | "more", ComponentChildren>) {
+  return (
+    <div class="learn" aria-busy={run.busy}>
+      <div class="column"><div class="intro">{intro}</div><div class="result">{result}</div></div>
+      <div class="column"><div class="stage">{stage}</div><div class="more">{more}</div></div>
+      {(run.error || run.recording?.violation) && (
+        <div class="toast">
+          <Problem text={run.error ?? `You found a bug in hearsay. Please report it with this link. ${run.recording!.violation}`} />
+          {!run.recording && <a href={`#${run.lesson.id}`}>Start again</a>}
+        </div>
+      )}
+    </div>
+  );
+}
+
+/** A block that takes the focus when it appears, if the last control has gone. */
+export function Next({ children, class: more = "" }: { children: ComponentChildren; class?: string }) {
+  const block = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    if (document.activeElement === document.body) block.current!.focus({ preventScroll: true });
+    block.current!.scrollIntoView({ block: "nearest" });
+  }, []);
+  return <div ref={block} tabIndex={-1} class={`stack ${more}`}>{children}</div>;
+}
+
+/** Marks the right choice once `answer` is given. */
+export function Choices({ question, guess, answer, choose }: { question: Question; guess?: number; answer?: number; choose: (i: number) => void }) {
+  const open = guess === undefined && answer === undefined;
+  const mark = (i: number) => (answer === undefined ? "" : i === answer ? "right" : i === guess ? "wrong" : "");
+  return (
+    <fieldset class="choices">
+      <legend>{question.text}</legend>
+      {question.choices.map(({ text }, i) => (
+        <button class={mark(i)} aria-pressed={i === guess} aria-disabled={!open} onClick={() => open && choose(i)}>{text}</button>
+      ))}
+    </fieldset>
+  );
+}
+
+export function Verdict({ guess, answer }: { guess?: number; answer: number }) {
+  if (guess === undefined) return null;
+  return <b class={guess === answer ? "good" : "bad"}>{guess === answer ? "You were right. " : "Not this time. "}</b>;
+}
+
+export const amount = ({ value, unit }: Price) => (unit === "ms" ? duration(value) : String(value));
+
+export function Fold({ title, open, children }: { title: string; open?: boolean; children: ComponentChildren }) {
+  return <details open={open}><summary>{title}</summary><div class="stack">{children}</div></details>;
+}
+
+/** Each badge turns red when the cursor reaches the operation that broke it. */
+export function Badges({ run }: { run: Recorded }) {
+  return (
+    <ul class="badges" aria-label="Guarantees">
+      {run.recording.badges.map(({ label, term, broken }) => {
+        const red = broken && broken.at <= run.time;
+        return (
+          <li class={red ? "broken" : ""}>
+            <Mark ok={!red} /> {label} <small>{term}</small>
+            {red && <p>{broken.text} <button class="link" onClick={() => run.seek(broken.at)}>Show me</button></p>}
+          </li>
+        );
+      })}
+    </ul>
+  );
+}
+
+export const Mark = ({ ok }: { ok: boolean }) => <b role="img" class={ok ? "good" : "bad"} aria-label={ok ? "holds" : "broken"}>{ok ? "✓" : "✗"}</b>;
+
+export function Share({ run }: { run: Recorded }) {
+  const { digest, commands } = run.recording;
+  return (
+    <Fold title="Share this run, or run it on your machine">
+      <p class="note">This link gives everyone the same run, with the fingerprint <code id="digest">{digest}</code>.</p>
+      <Copy label="Link" text={new URL(toHash(run.request), location.href).href} />
+      <p class="note">The simulator repeats it in a terminal:</p>
+      <Copy label="Command for the simulator" text={commands.native} />
+      {commands.live && <><p class="note">Real nodes run it too:</p><Copy label="Command for real nodes" text={commands.live} /></>}
+    </Fold>
+  );
+}

@@ -1,0 +1,80 @@
+// Emulated faults.
+
+import { useState } from "preact/hooks";
+import { Card, Form, Select } from "../controls";
+import { has } from "../features";
+import { city } from "../map/places";
+import { faults, send, type Change } from "./api";
+import { isCut, linkOf, type Cluster, type Link } from "./cluster";
+
+const troubles = [
+  { name: "slow disk", fault: { do: "disk.slow", by: "200ms" } },
+  { name: "full disk", fault: { do: "disk.full" } },
+  { name: "clock 5 s ahead", fault: { do: "clock.step", by: "5s" } },
+  // A single node would take its page with it.
+  ...(has("cluster") ? [{ name: "crash", fault: { do: "proc.crash" } }] : []),
+];
+
+const cut = ({ from, to }: Link) => send("POST", faults, { id: `${from}-to-${to}`, do: "net.cut", from: [from], to: [to], for: "24h" });
+
+/** Ends faults; all of them without ids. A fault from the command line may cut more links, which heal with it. */
+const heal = (ids: string[]) => send("DELETE", `${faults}?${new URLSearchParams(ids.map((id) => ["id", id]))}`);
+
+const toggle = (links: Link[]) => (links.every(isCut) ? heal(links.flatMap((l) => l.cutBy)) : Promise.all(links.filter((l) => !isCut(l)).map(cut)));
+
+export function Chaos({ cluster, change }: { cluster: Cluster; change: Change }) {
+  const nodes = cluster.nodes.filter((n) => n.admin !== undefined).map((n) => n.name);
+  const [node, setNode] = useState(nodes[0]);
+  const [trouble, setTrouble] = useState(troubles[0]);
+  const inTable = new Set(cluster.links.flatMap((l) => l.cutBy));
+  const begin = () => send("POST", faults, { ...trouble.fault, id: `${node}-${trouble.fault.do.replace(".", "-")}`, on: [node], for: "10m" });
+  return (
+    <Card title="Break and heal">
+      {cluster.links.length > 0 && <Links cluster={cluster} change={change} />}
+      <Form submit={() => change(begin)}>
+        <Select label="Node" options={nodes} value={node} set={setNode} />
+        <Select label="Fault for 10 minutes" options={troubles} name={(t) => t.name} value={trouble} set={setTrouble} />
+        <button>Begin</button>
+        <button type="button" aria-disabled={cluster.faults.length === 0} onClick={() => change(() => heal([]))}>Heal all</button>
+      </Form>
+      {cluster.faults.filter((f) => !inTable.has(f.id)).map((f) => (
+        <p key={f.id} class="spread bad">
+          {f.do} {f.on ? `on ${f.on}` : `from ${f.from ?? "all"} to ${f.to ?? "all"}`}
+          <button class="small" aria-label={`Heal ${f.id}`} onClick={() => change(() => heal([f.id]))}>Heal</button>
+        </p>
+      ))}
+    </Card>
+  );
+}
+
+function Links({ cluster, change }: { cluster: Cluster; change: Change }) {
+  function cell(link?: Link) {
+    return link && (
+      <button aria-pressed={isCut(link)} aria-label={`Cut from ${city(link.from)} to ${city(link.to)}, ${link.ms.toFixed(0)} ms`} onClick={() => change(() => toggle([link]))}>
+        {isCut(link) ? "cut" : link.ms.toFixed(0)}
+      </button>
+    );
+  }
+  function row(from: string) {
+    const own = cluster.links.filter((l) => l.from === from || l.to === from);
+    const verb = own.every(isCut) ? "Heal" : "Cut off";
+    return (
+      <tr key={from}>
+        <th scope="row">{city(from)}</th>
+        <td><button class="small" aria-label={`${verb} ${city(from)}`} onClick={() => change(() => toggle(own))}>{verb}</button></td>
+        {cluster.regions.map((to) => <td>{cell(linkOf(cluster, from, to))}</td>)}
+      </tr>
+    );
+  }
+  return (
+    <>
+      <p class="note">Press a delay (in ms) to cut that direction. Writes take a way around, if there is one.</p>
+      <div class="scroll">
+        <table class="links">
+          <thead><tr><th colSpan={2}>from ↓ to →</th>{cluster.regions.map((r) => <th>{city(r)}</th>)}</tr></thead>
+          <tbody>{cluster.regions.map(row)}</tbody>
+        </table>
+      </div>
+    </>
+  );
+}

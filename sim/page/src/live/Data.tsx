@@ -1,0 +1,113 @@
+// Namespaces and keys, through the REST API of one node.
+
+import { useState } from "preact/hooks";
+import { Card, Form, Input, Problem, Select } from "../controls";
+import { useLoad } from "../hooks";
+import { get, kv, send, type Change, type Key } from "./api";
+import { reachable, type Cluster } from "./cluster";
+
+const poll = 2000; // ms
+const keysPerPage = 30;
+const maxEditable = 64 << 10; // bytes
+
+interface Namespace { id: string; title: string }
+interface Listed { name: string; expiration?: number; metadata?: unknown }
+
+/** A key in the editor. The value is undefined if editing it as text would damage it. */
+interface Draft { key: string; value?: string; expiration?: number; metadata?: unknown }
+
+interface Props { changes: number; change: Change; watch: (key: Key) => void }
+
+export function Data({ cluster, ...props }: Props & { cluster: Cluster }) {
+  const nodes = reachable(cluster);
+  const [name, setName] = useState("");
+  const node = nodes.find((n) => n.name === name) ?? nodes.at(0);
+  const path = `${node?.admin}${kv}/namespaces`;
+  // Keys are listed after the namespaces, because a change may have deleted theirs.
+  const { value: { all, changes } = { all: [], changes: 0 }, error } = useLoad(async () => ({
+    all: node ? (await get<{ result: Namespace[] }>(`${path}?order=title&per_page=1000`)).result : [],
+    changes: props.changes,
+  }), [path, props.changes], poll);
+  const [chosen, choose] = useState("");
+  const namespace = all.find((n) => n.title === chosen) ?? all.at(0);
+
+  function askTitle(method: string, at: string, old?: string) {
+    const title = prompt("Title of the namespace", old);
+    if (title) props.change(() => send(method, at, { title }).then(() => choose(title)));
+  }
+  function remove({ id, title }: Namespace) {
+    if (confirm(`Delete “${title}” with all its keys, in every region?`)) props.change(() => send("DELETE", `${path}/${id}`));
+  }
+
+  if (!node) return <Card title="Namespaces and keys"><p class="empty">No node is ready.</p></Card>;
+  return (
+    <Card title="Namespaces and keys">
+      <div class="row">
+        {nodes.length > 1 && <Select label="At node" options={nodes.map((n) => n.name)} value={node.name} set={setName} />}
+        {namespace && <Select label="Namespace" options={all.map((n) => n.title)} value={namespace.title} set={choose} />}
+      </div>
+      <div class="row">
+        <button class="small" onClick={() => askTitle("POST", path)}>New namespace</button>
+        {namespace && <button class="small" onClick={() => askTitle("PUT", `${path}/${namespace.id}`, namespace.title)}>Rename</button>}
+        {namespace && <button class="small" onClick={() => remove(namespace)}>Delete namespace</button>}
+      </div>
+      <Problem text={error} />
+      {namespace && <Keys key={namespace.id} path={`${path}/${namespace.id}`} title={namespace.title} {...props} changes={changes} />}
+    </Card>
+  );
+}
+
+function asText(bytes: ArrayBuffer): string | undefined {
+  if (bytes.byteLength > maxEditable) return undefined;
+  const text = new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
+  return /[\ufffd\r\0]/.test(text) ? undefined : text; // a textarea drops \r
+}
+
+function Keys({ path, title, changes, change, watch }: Props & { path: string; title: string }) {
+  // Lists count against a quota, so the page does not poll them.
+  const [query, setQuery] = useState({ prefix: "", cursor: "" });
+  const { value: page, error } = useLoad(() => get<{ result: Listed[]; result_info: { cursor: string } }>(`${path}/keys?limit=${keysPerPage}&${new URLSearchParams(query)}`), [path, query, changes]);
+  const [draft, setDraft] = useState<Draft>();
+
+  async function open(key: string) {
+    watch({ namespace: title, key });
+    const [answer, metadata] = await Promise.all([send("GET", `${path}/values/${encodeURIComponent(key)}`), get<{ result: unknown }>(`${path}/metadata/${encodeURIComponent(key)}`)]);
+    setDraft({ key, value: asText(await answer.arrayBuffer()), metadata: metadata.result ?? undefined, expiration: Number(answer.headers.get("Expiration")) || undefined });
+  }
+  // The bulk form keeps metadata and expiration in one request.
+  async function write(method: string, key: string, item: unknown) {
+    const { result } = await (await send(method, `${path}/bulk`, [item])).json();
+    if (result.successful_key_count !== 1) throw new Error(`“${key}” was not written. Try again.`);
+    watch({ namespace: title, key });
+    setDraft(undefined);
+  }
+
+  return (
+    <>
+      <div class="row">
+        <Input label="Keys that begin with" value={query.prefix} set={(prefix) => setQuery({ prefix, cursor: "" })} max={512} />
+        <button onClick={() => setQuery({ ...query, cursor: "" })}>List again</button>
+        <button onClick={() => setDraft({ key: "", value: "" })}>New key</button>
+      </div>
+      <Problem text={error} />
+      <div class="row keys">
+        {page?.result.map(({ name }) => <button key={name} class="small" aria-pressed={name === draft?.key} onClick={() => change(() => open(name))}>{name}</button>)}
+        {page?.result.length === 0 && <p class="note">The node listed no keys.</p>}
+        {page?.result_info.cursor && <button class="small primary" onClick={() => setQuery({ ...query, cursor: page.result_info.cursor })}>Next keys</button>}
+      </div>
+      {draft && (
+        <Form submit={() => change(() => write("PUT", draft.key, draft))}>
+          <Input label="Name" value={draft.key} set={(key) => setDraft({ ...draft, key })} max={512} required />
+          {draft.value === undefined
+            ? <p class="note full">This value is large, or no plain text. Change it with <code>hearsay kv key put</code>.</p>
+            : <label class="field full">Content<textarea rows={3} value={draft.value} onInput={(e) => setDraft({ ...draft, value: e.currentTarget.value })} /></label>}
+          {draft.metadata !== undefined && <p class="note full">It keeps its metadata: <code>{JSON.stringify(draft.metadata)}</code></p>}
+          {draft.expiration && <p class="note full">It expires on {new Date(1000 * draft.expiration).toLocaleString()}.</p>}
+          <button class="primary" disabled={draft.value === undefined}>Save</button>
+          <button type="button" onClick={() => confirm(`Delete “${draft.key}” in every region?`) && change(() => write("DELETE", draft.key, draft.key))}>Delete key</button>
+          <button type="button" onClick={() => setDraft(undefined)}>Cancel</button>
+        </Form>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,80 @@
+// The live cluster.
+
+import { useState } from "preact/hooks";
+import { Problem, Select } from "../controls";
+import { has } from "../features";
+import { messageOf, plural } from "../format";
+import { useLoad } from "../hooks";
+import { kv, send, type Change, type Key } from "./api";
+import { Chaos } from "./Chaos";
+import { fetchCluster, isCut, isDown, type Cluster } from "./cluster";
+import { Copies, fetchCopies } from "./Copies";
+import { Data } from "./Data";
+import { LiveMap } from "./LiveMap";
+import { Lost } from "./Lost";
+import { Nodes } from "./Nodes";
+import { Put } from "./Put";
+
+const poll = 500; // ms
+
+const profiles: Record<string, string> = {
+  "fast": "A node shows a write as soon as it arrives.",
+  "workers-kv": "A node caches each read for 60 s. So a read may be older than the map.",
+  "adversarial": "Other regions hide a write for up to the propagation bound. So a read may be older than the map.",
+};
+
+export function Live() {
+  const [watched, watch] = useState<Key | undefined>(has("cluster") ? { namespace: "page", key: "hello" } : undefined);
+  const [changes, setChanges] = useState(0);
+  const [refused, setRefused] = useState<string>();
+  const { value, error } = useLoad(async () => {
+    const cluster = await fetchCluster();
+    return { cluster, copies: await fetchCopies(cluster, watched), subject: watched };
+  }, [watched, changes], poll);
+
+  const reload = () => setChanges((n) => n + 1);
+  const change: Change = async (request) => {
+    setRefused(await request().then(() => undefined, messageOf));
+    reload();
+  };
+
+  if (!value) return <p class="loading" role="status">{error ? `No answer from the cluster: ${error}` : "Connecting to the cluster …"}</p>;
+  const { cluster, copies, subject } = value;
+  const silent = error && `No answer since ${cluster.seen.toLocaleTimeString()}. The page shows the state of that time. Check that hearsay is running.`;
+  const troubled = silent || cluster.nodes.some(isDown) || cluster.missing.length > 0;
+  return (
+    <>
+      <div class="headline">
+        <div>
+          <h1>{has("cluster") ? "Your cluster, live" : `The cluster, as ${cluster.nodes[0].name} sees it`}</h1>
+          <p id="state" role="status" class={troubled ? "bad" : ""}>{silent || summary(cluster)}</p>
+        </div>
+        {cluster.profile && (
+          <div class="row profile">
+            <p class="note" role="status">{profiles[cluster.profile]}</p>
+            <Select label="Profile" options={Object.keys(profiles)} value={cluster.profile} set={(profile) => change(() => send("PUT", `${kv}/profile`, { profile }))} />
+          </div>
+        )}
+      </div>
+      {refused && <div class="toast"><Problem text={`The request failed: ${refused}`} /><button class="small" onClick={() => setRefused(undefined)}>Close</button></div>}
+      <div class="dashboard" inert={Boolean(silent)}>
+        {has("cluster") && <Put cluster={cluster} watch={watch} written={reload} />}
+        <LiveMap key={JSON.stringify(subject)} cluster={cluster} copies={copies} subject={subject} />
+        {subject && <Copies key={`copies ${JSON.stringify(subject)}`} cluster={cluster} copies={copies} subject={subject} />}
+        {has("chaos") && <Chaos cluster={cluster} change={change} />}
+        <Data cluster={cluster} changes={changes} change={change} watch={watch} />
+        <Lost cluster={cluster} />
+        <Nodes cluster={cluster} />
+      </div>
+    </>
+  );
+}
+
+function summary({ nodes, links, missing }: Cluster): string {
+  const count = (state: string) => nodes.filter((n) => n.state === state).length;
+  const cut = links.filter(isCut).length;
+  const parts = has("cluster")
+    ? [`${count("ready")} of ${plural(nodes.length - count("left"), "node")} ready`, count("left") && `${count("left")} left`, cut ? `${plural(cut, "direction")} cut` : "nothing cut"]
+    : [nodes[0].state, `connected to ${count("connected")} of ${plural(nodes.length - 1, "peer")}`];
+  return [...parts, missing.length && `${missing.length} missing`].filter(Boolean).join(", ");
+}

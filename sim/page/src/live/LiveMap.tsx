@@ -1,0 +1,48 @@
+// The map of a live cluster. It repeats each arrival of the watched key slowly, on the way that it took.
+
+import { useRef, useState } from "preact/hooks";
+import { reducedMotion } from "../features";
+import { useFrames } from "../hooks";
+import { clamp } from "../map/layout";
+import { Value, WorldMap, type Way } from "../map/WorldMap";
+import type { Key } from "./api";
+import { isCut, isDown, linkOf, nodesOf, staleness, type Cluster, type Node } from "./cluster";
+import { colourOf, Held, type CopiesByNode } from "./Copies";
+
+const slower = 15; // times
+
+interface Arrival extends Way { colour: string; start: number; ms: number; before: CopiesByNode }
+
+function arrivals(cluster: Cluster, before: CopiesByNode, after: CopiesByNode, start: number): Arrival[] {
+  return cluster.nodes.flatMap(({ name, region: to }) => {
+    const entry = after.get(name)?.holds;
+    const from = cluster.nodes.find((n) => n.name === entry?.from)?.region;
+    if (!entry || !from || from === to || !before.has(name) || entry.write.version === before.get(name)!.holds?.write.version) return [];
+    return { from, to, colour: colourOf(entry), start, ms: clamp(slower * (linkOf(cluster, from, to)?.ms ?? 0), 400, 2500), before };
+  });
+}
+
+export function LiveMap({ cluster, copies, subject }: { cluster: Cluster; copies: CopiesByNode; subject?: Key }) {
+  const last = useRef({ copies, flying: [] as Arrival[] });
+  const now = performance.now();
+  const onMap = (way: Way) => cluster.regions.includes(way.from) && cluster.regions.includes(way.to);
+  const flying = [...last.current.flying, ...arrivals(cluster, last.current.copies, copies, now)]
+    .filter((a) => now < a.start + a.ms && onMap(a) && !reducedMotion());
+  last.current = { copies, flying };
+  const [, redraw] = useState(0);
+  useFrames(flying.length > 0, () => redraw((n) => n + 1));
+
+  function chip(node: Node) {
+    const copy = (flying.find((a) => a.to === node.region)?.before ?? copies).get(node.name);
+    return <span title={node.name} class={isDown(node) ? "down" : ""}>{copy ? <Held entry={copy.holds} /> : <Value text={node.state} />}</span>;
+  }
+  function label(region: string) {
+    const nodes = nodesOf(cluster, region);
+    return <><div class="copies">{nodes.map(chip)}</div><small>{staleness(...nodes.map((n) => n.staleness))}</small></>;
+  }
+  return (
+    <WorldMap regions={cluster.regions} label={label} cuts={cluster.links.filter(isCut).filter(onMap)} flights={flying.map((a) => ({ ...a, share: (now - a.start) / a.ms }))}>
+      <p class="legend">{subject ? `Each box is a node with its copy of “${subject.key}”. Arrivals are shown in slow motion.` : "Each box is a node. Open a key to watch it."}</p>
+    </WorldMap>
+  );
+}

@@ -1,0 +1,35 @@
+// Lost updates: writes that a concurrent write replaced.
+
+import { Card, Problem } from "../controls";
+import { has } from "../features";
+import { useLoad } from "../hooks";
+import { colour, grey, Value } from "../map/WorldMap";
+import { excerpt, get, type Conflict, type Update } from "./api";
+import { between, type Cluster } from "./cluster";
+
+const shown = 10;
+
+const text = (update: Update) => (update.deleted ? "(deleted)" : excerpt(update));
+
+export function Lost({ cluster }: { cluster: Cluster }) {
+  const { value, error } = useLoad(() => get<{ conflicts: Conflict[] | null }>(has("cluster") ? "v1/lost" : "admin/v1/conflicts"), [cluster.lost]);
+  const latest = (value?.conflicts ?? []).slice(-shown).reverse();
+  return (
+    <Card title="Lost updates">
+      <p class="note">Two regions can write one key without knowing of each other. The later write wins everywhere.</p>
+      <Problem text={error} />
+      <ul class="lines" aria-live="polite">
+        {latest.map(({ title, namespace, key, loser, winner, doubtful }) => (
+          <li key={loser.version}>
+            <b>{title || namespace} / {key}</b>: <Value text={text(loser)} colour={grey} /> lost to <Value text={text(winner)} colour={colour(0)} />
+            <p class="note">
+              {loser.name || loser.node} wrote at {new Date(loser.at).toLocaleTimeString()}. {winner.name || winner.node} wrote {between(loser.at, winner.at)} later,
+              {doubtful && " perhaps"} without having seen it.
+            </p>
+          </li>
+        ))}
+      </ul>
+      {value && latest.length === 0 && <p class="empty">None was noticed.{has("cluster") && " Cut a region off, put a key there and elsewhere, and heal."}</p>}
+    </Card>
+  );
+}

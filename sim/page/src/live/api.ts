@@ -1,0 +1,74 @@
+// Requests to the admin port and the REST API. Paths are relative, so the page also works below a prefix.
+
+export const kv = "admin/v1/client/v4/accounts/local/storage/kv";
+export const faults = "admin/v1/chaos/faults";
+
+const timeout = 30_000; // ms
+
+/** Sends body as JSON. It throws the server's own sentence if the request fails. */
+export async function send(method: string, path: string, body?: unknown, signal = AbortSignal.timeout(timeout)): Promise<Response> {
+  const json = body !== undefined && { body: JSON.stringify(body), headers: { "Content-Type": "application/json" } };
+  const answer = await fetch(path, { method, signal, cache: "no-store", ...json });
+  if (answer.ok) return answer;
+  if (!answer.headers.get("Content-Type")?.includes("json")) throw new Error(await answer.text());
+  const { error, errors } = await answer.json();
+  throw new Error(error ?? errors[0].message);
+}
+
+export const get = async <T>(path: string): Promise<T> => (await send("GET", path)).json();
+
+/** Yields the JSON value in each line of an answer. */
+export async function* lines<T>(answer: Response): AsyncGenerator<T> {
+  const reader = answer.body!.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = "";
+  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+    const parts = (rest + chunk.value).split("\n");
+    rest = parts.pop()!;
+    for (const part of parts) yield JSON.parse(part);
+  }
+}
+
+/** A key. The namespace is a title. */
+export interface Key { namespace: string; key: string }
+
+/** Runs a change, shows its error, and loads the cluster again. */
+export type Change = (request: () => Promise<unknown>) => void;
+
+// These mirror node/server/admin and node/chaos.
+
+export interface Status {
+  id: string;
+  name: string;
+  state: string;
+  region: string;
+  not_ready?: string;
+  freshness: { staleness_seconds: number | null; members: { id: string; name: string }[] | null };
+  version_vector: { node: string; incarnation: string; seq: number }[] | null;
+  peers: Peer[] | null;
+  events: Record<string, number>;
+}
+
+export interface Peer {
+  id: string;
+  name: string;
+  region: string;
+  api: string;
+  connected: boolean;
+  trouble?: string;
+  ahead: number | null;
+  behind: number | null;
+  staleness_seconds: number | null;
+}
+
+export interface Write { version: string; node: string; name: string; region: string; at: string }
+export interface Excerpt { bytes: number; begins: string }
+export interface Entry extends Excerpt { write: Write; state: "live" | "deleted" | "expired"; from?: string; arrived?: string }
+export interface Provenance { namespace: string; holds: Entry | null }
+export type Update = Write & Excerpt & { deleted: boolean };
+export interface Conflict { namespace: string; title: string; key: string; loser: Update; winner: Update; doubtful: boolean }
+export interface Fault { id: string; do: string; from?: string[]; to?: string[]; on?: string[] }
+
+export function excerpt({ bytes, begins }: Excerpt): string {
+  if (begins === "") return `${bytes} bytes`;
+  return new TextEncoder().encode(begins).length < bytes ? `${begins}…` : begins;
+}

@@ -1,0 +1,130 @@
+// The state of the cluster, from all nodes of `hearsay dev` or from one node's admin port.
+
+import { has } from "../features";
+import { duration, plural } from "../format";
+import { faults, get, type Fault, type Peer, type Status } from "./api";
+
+export interface Node {
+  name: string;
+  region: string;
+  /** The prefix of its admin port, if the page can reach it. */
+  admin?: string;
+  /** The URL of its client port. */
+  api?: string;
+  state: "ready" | "not ready" | "left" | "connected" | "not connected";
+  /** Reads may lack writes of the last so many seconds. Null is unknown. */
+  staleness: number | null;
+  /** The number of writes that it is known to lack. */
+  behind: number;
+  details: string[];
+}
+
+export interface Link { from: string; to: string; ms: number; cutBy: string[] }
+
+export interface Cluster {
+  regions: string[];
+  nodes: Node[];
+  links: Link[];
+  /** Members that do not run, or that the node has not heard of. */
+  missing: string[];
+  faults: Fault[];
+  /** Grows with each lost update. */
+  lost: number;
+  profile?: string;
+  seen: Date;
+}
+
+export async function fetchCluster(): Promise<Cluster> {
+  const [view, chaos] = await Promise.all([
+    has("cluster") ? fetchAll() : fetchOne(),
+    has("chaos") ? get<{ faults: Fault[] }>(faults) : { faults: [] },
+  ]);
+  return { ...view, faults: chaos.faults, regions: [...new Set(view.nodes.map((n) => n.region))], seen: new Date() };
+}
+
+// It mirrors pageCluster of cmd/hearsay.
+interface DevCluster {
+  regions: { nodes: { id: string; api: string }[] | null }[];
+  statuses: Record<string, Status>;
+  links: { From: string; To: string; Delay: number; CutBy: string[] | null }[] | null;
+  absent: string[] | null;
+  profile: string;
+}
+
+async function fetchAll() {
+  const { regions, statuses, links, absent, profile } = await get<DevCluster>("v1/cluster");
+  const all = Object.values(statuses);
+  return {
+    nodes: regions.flatMap((r) => r.nodes ?? []).map(({ id, api }): Node => ({ ...fromStatus(statuses[id], all), api, admin: `nodes/${id}/` })),
+    links: (links ?? []).map((l) => ({ from: l.From, to: l.To, ms: l.Delay / 1e6, cutBy: l.CutBy ?? [] })),
+    missing: absent ?? [],
+    lost: all.reduce((sum, s) => sum + (s.events.update_lost ?? 0), 0),
+    profile,
+  };
+}
+
+async function fetchOne() {
+  const status = await get<Status>("admin/v1/status");
+  const peers = status.peers ?? [];
+  const known = new Set([status, ...peers].map((n) => n.id));
+  const self: Node = { ...fromStatus(status, [status]), admin: "", behind: Math.max(0, ...peers.map((p) => p.ahead ?? 0)) };
+  return {
+    nodes: [self, ...peers.map(fromPeer)],
+    links: [],
+    missing: (status.freshness.members ?? []).filter((m) => !known.has(m.id)).map((m) => m.name || m.id),
+    lost: status.events.update_lost ?? 0,
+  };
+}
+
+function fromStatus(status: Status, all: Status[]): Node {
+  const lag = lacking(status, all);
+  const details = lag.map((l) => `lacks ${l.writes} of ${l.writer}`);
+  const connected = (status.peers ?? []).filter((p) => p.connected).length;
+  if (connected < all.length - 1) details.push(`connected to ${connected} of ${plural(all.length - 1, "other")}`);
+  return {
+    name: status.name,
+    region: status.region,
+    state: status.state === "removed" ? "left" : status.not_ready ? "not ready" : "ready",
+    staleness: status.freshness.staleness_seconds,
+    behind: lag.reduce((sum, l) => sum + l.writes, 0),
+    details: status.not_ready ? [status.not_ready.replace(/^(node: )?not ready: /, "")] : details,
+  };
+}
+
+const fromPeer = (peer: Peer): Node => ({
+  name: peer.name || peer.id,
+  region: peer.region,
+  api: peer.api && `http://${peer.api}`,
+  state: peer.connected ? "connected" : "not connected",
+  staleness: peer.connected ? peer.staleness_seconds : null,
+  behind: peer.behind ?? 0,
+  details: [peer.trouble ?? "by its last report"],
+});
+
+/** Counts the writes that some node has and this one lacks, by their writers. */
+function lacking(status: Status, all: Status[]) {
+  const origin = (dot: { node: string; incarnation: string }) => `${dot.node} ${dot.incarnation}`;
+  const have = new Map(status.version_vector?.map((dot) => [origin(dot), dot.seq]));
+  const lag = new Map<string, { writes: number; writer: string }>();
+  for (const dot of all.flatMap((s) => s.version_vector ?? [])) {
+    const writes = dot.seq - (have.get(origin(dot)) ?? 0);
+    if (writes > (lag.get(origin(dot))?.writes ?? 0)) {
+      lag.set(origin(dot), { writes, writer: all.find((s) => s.id === dot.node)?.name ?? dot.node });
+    }
+  }
+  return [...lag.values()];
+}
+
+export const isCut = (link: Link) => link.cutBy.length > 0;
+export const isDown = (node: Node) => node.state === "not ready" || node.state === "not connected";
+export const nodesOf = (cluster: Cluster, region: string) => cluster.nodes.filter((n) => n.region === region);
+export const reachable = (cluster: Cluster) => cluster.nodes.filter((n) => n.admin !== undefined && n.state === "ready");
+export const linkOf = (cluster: Cluster, from: string, to: string) => cluster.links.find((l) => l.from === from && l.to === to);
+
+/** Describes the worst of some figures in seconds. It rounds up, because a figure must never be too small. */
+export function staleness(...seconds: (number | null)[]): string {
+  const worst = Math.max(...seconds.map((s) => s ?? NaN));
+  return Number.isNaN(worst) ? "staleness unknown" : `≤\u00a0${(Math.ceil(10 * worst) / 10).toFixed(1)}\u00a0s stale`;
+}
+
+export const between = (earlier: string, later: string) => duration(Math.max(0, Date.parse(later) - Date.parse(earlier)));

@@ -1,0 +1,33 @@
+import { render } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { has } from "./features";
+import { Learn } from "./learn/Learn";
+import { Live } from "./live/Live";
+import "./page.css";
+
+const tabs = [
+  ...(has("live") ? [{ name: "Live", ids: ["live"] }] : []),
+  ...(has("lessons") ? [{ name: "Lessons", ids: ["lessons"] }, { name: "Sandbox", ids: ["sandbox", "big-sandbox"] }, { name: "Games", ids: ["break-it", "name-the-guarantee"] }] : []),
+];
+
+function App() {
+  // Views keep their run in the address. Only a followed link starts a view again.
+  const [visit, setVisit] = useState(0);
+  useEffect(() => addEventListener("hashchange", () => setVisit((n) => n + 1)), []);
+  const id = location.hash.slice(1).split("?")[0] || tabs[0].ids[0];
+  const current = tabs.find((t) => t.ids.includes(id))?.name ?? (has("lessons") ? "Lessons" : "Live");
+  return (
+    <>
+      <header>
+        <p class="brand">hearsay <span>eventual consistency, in slow motion</span></p>
+        <nav aria-label="Parts">{tabs.map((t) => <a href={`#${t.ids[0]}`} aria-current={t.name === current && "page"}>{t.name}</a>)}</nav>
+      </header>
+      <main>{current === "Live" ? <Live /> : <Learn key={visit} followed={visit > 0} />}</main>
+      <footer class="note">
+        hearsay is a key-value store for many regions. This page shows its real code at work. <a href="licences.txt">Licences</a>
+      </footer>
+    </>
+  );
+}
+
+render(<App />, document.body);

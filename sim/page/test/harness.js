@@ -1,0 +1,76 @@
+// Real Chromium and the real binary. Tests wait for states; the timeout only ends a test that hangs.
+
+import assert from "node:assert/strict";
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { createInterface } from "node:readline";
+import { after } from "node:test";
+import { promisify } from "node:util";
+import { chromium } from "playwright-core";
+
+export const root = join(import.meta.dirname, "../../..");
+export const phone = { viewport: { width: 375, height: 740 }, hasTouch: true };
+export const exec = promisify(execFile);
+
+const binary = join(root, "bin/hearsay");
+const executablePath = ["chromium", "chromium-browser", "google-chrome"]
+  .flatMap((name) => process.env.PATH.split(delimiter).map((dir) => join(dir, name)))
+  .find(existsSync);
+assert(executablePath, "no chromium in PATH; make test installs it");
+
+const browser = await chromium.launch({ executablePath, args: ["--disable-gpu"] });
+after(() => browser.close());
+
+/** Opens url in a fresh profile. Errors in the console fail the test, unless they match `expected`. */
+export async function open(t, url, { expected, ...options } = {}) {
+  const page = await browser.newPage({ viewport: { width: 1366, height: 820 }, reducedMotion: "reduce", ...options });
+  page.setDefaultTimeout(Number(process.env.PAGE_TIMEOUT_MS ?? 120_000));
+  const errors = [];
+  page.on("console", (m) => m.type() === "error" && !expected?.test(m.text()) && errors.push(`${m.text()} ${m.location().url}`));
+  page.on("pageerror", (e) => errors.push(e.stack));
+  cleanUp(t, async () => {
+    await page.close();
+    assert.deepEqual(errors, []);
+  });
+  await page.goto(url);
+  return page;
+}
+
+const cleanUps = new WeakMap();
+
+/** Like t.after, but in reverse order and also after a failure. So a page closes before its server. */
+export function cleanUp(t, step) {
+  const earlier = cleanUps.get(t);
+  if (!earlier) t.after(() => cleanUps.get(t)());
+  cleanUps.set(t, () => Promise.resolve().then(step).finally(earlier));
+}
+
+export const hearsay = (...args) => exec(binary, args);
+
+/** Starts a command that keeps running. It returns the first line of its output, and `stop`. */
+export async function start(t, ...args) {
+  const child = spawn(binary, [...args, "--output", "json", "--log-level", "error"], { stdio: ["ignore", "pipe", "inherit"] });
+  const ended = once(child, "exit");
+  async function stop() {
+    child.kill();
+    await ended;
+  }
+  cleanUp(t, stop);
+  for await (const line of createInterface(child.stdout)) return { ...JSON.parse(line), stop };
+  assert.fail(`hearsay ${args.join(" ")} ended before it was ready`);
+}
+
+export const button = (scope, name) => scope.getByRole("button", { name, exact: true });
+export const press = (scope, name) => button(scope, name).first().click();
+export const field = (scope, label) => scope.getByLabel(label, { exact: true });
+export const select = (scope, label, option) => field(scope, label).selectOption({ label: option });
+export const sees = (scope, text) => scope.getByText(text).filter({ visible: true }).first().waitFor();
+export const onMap = (page, city) => page.getByRole("listitem", { name: city, exact: true });
+
+/** Checks that the page fits the width of its window. With SHOTS=folder, it also takes a screenshot. */
+export async function look(page, name) {
+  if (process.env.SHOTS) await page.screenshot({ path: join(process.env.SHOTS, `${name}.png`), fullPage: true });
+  assert.equal(await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth), 0, `${name} is too wide`);
+}

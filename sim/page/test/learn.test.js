@@ -1,0 +1,249 @@
+// The static site, behind a server that knows nothing but files.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { mkdtemp, readdir, readFile, rm, stat } from "node:fs/promises";
+import { createServer } from "node:http";
+import { tmpdir } from "node:os";
+import { delimiter, extname, join } from "node:path";
+import test from "node:test";
+import { button, cleanUp, exec, field, look, onMap, open, phone, press, root, sees, select } from "./harness.js";
+
+const site = process.env.SITE;
+const lessons = JSON.parse(await readFile(join(site, "lessons.json"))).filter((l) => l.kind === "lesson");
+const types = { ".html": "text/html", ".js": "text/javascript", ".css": "text/css" };
+
+async function visit(t, hash = "", options = {}) {
+  const folder = "/some/folder/";
+  const server = createServer(async (request, response) => {
+    const name = request.url.slice(folder.length) || "index.html";
+    const body = await readFile(join(site, name));
+    response.writeHead(200, { "Content-Type": types[extname(name)] ?? "application/octet-stream", "Cache-Control": "no-store" }).end(body);
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const stopServer = () => server.close().closeAllConnections();
+  cleanUp(t, stopServer);
+  return Object.assign(await open(t, `http://127.0.0.1:${server.address().port}${folder}${hash}`, options), { stopServer });
+}
+
+const clock = (page) => page.locator(".clock").textContent();
+const digest = (page) => page.locator("#digest").textContent();
+const log = (page) => page.getByRole("log");
+
+/** Presses a button, and waits for the run that it asks for. */
+async function act(page, name) {
+  await press(page, name);
+  await page.locator("[aria-busy=false]").waitFor();
+}
+
+async function stepUntil(page, step, locator) {
+  while (!(await locator.first().isVisible())) {
+    const before = await page.locator(".chart i").getAttribute("style");
+    await press(page, step);
+    assert.notEqual(await page.locator(".chart i").getAttribute("style"), before, `the run ended without ${locator}`);
+  }
+}
+
+test("the site is small", async () => {
+  for (const [suffix, limit] of [[".br", 1.5e6], [".gz", 1.9e6]]) {
+    const files = await Promise.all((await readdir(site)).filter((name) => name.endsWith(suffix)).map((name) => stat(join(site, name))));
+    const bytes = files.reduce((sum, file) => sum + file.size, 0);
+    assert(bytes > 0 && bytes <= limit, `the ${suffix} files have ${bytes} bytes, want at most ${limit}`);
+  }
+});
+
+for (const [name, options] of Object.entries({ wide: {}, phone: { ...phone, colorScheme: "dark" } })) {
+  test(`every lesson, from the first click to the last: ${name}`, async (t) => {
+    const page = await visit(t, "", options);
+    // The wide learner is always right, the other one never.
+    async function guess({ choices }, answer) {
+      await press(page, choices[name === "wide" ? answer : (answer + 1) % choices.length].text);
+      await sees(page, name === "wide" ? "You were right." : "Not this time.");
+    }
+    assert.equal(lessons.length, 10);
+    for (const [i, { title, question, settings: [plain, knob], price, check }] of lessons.entries()) {
+      await sees(page.getByRole("heading"), title);
+      await guess(question, plain.answer);
+      await sees(page, plain.explanation);
+      await look(page, `${name}-${i + 1}-anomaly`);
+      await press(page, `Fix it: ${knob.label}`);
+      await sees(page, price.text);
+      await sees(page.getByRole("figure"), /before\d/);
+      await look(page, `${name}-${i + 1}-price`);
+      await act(page, "One last question");
+      await guess(check, check.answer);
+      await look(page, `${name}-${i + 1}-check`);
+      await page.getByRole("link", { name: /^Next/ }).click();
+    }
+    await sees(page, "Your turn");
+    await look(page, `${name}-sandbox`);
+  });
+}
+
+test("the keyboard alone finishes a lesson", async (t) => {
+  const page = await visit(t);
+  async function tabTo(target, maxTabs) {
+    for (let tabs = 0; !(await target.evaluate((e) => e === document.activeElement)); tabs++) {
+      assert(tabs < maxTabs, `${target} is more than ${maxTabs} tabs away`);
+      await page.keyboard.press("Tab");
+    }
+    await page.keyboard.press("Enter");
+  }
+  await tabTo(button(page, lessons[0].question.choices[0].text), 14);
+  await tabTo(button(page, /^Fix it/), 2);
+  await tabTo(button(page, "One last question"), 2);
+  await tabTo(button(page, lessons[0].check.choices[0].text), 2);
+  await tabTo(page.getByRole("link", { name: /^Next/ }), 2);
+  await sees(page.locator("h1:focus"), lessons[1].title);
+});
+
+test("time plays, steps back and scrubs", async (t) => {
+  const page = await visit(t, "", { reducedMotion: "no-preference" });
+  const tokyo = (value) => button(page, `Why does Tokyo hold ${value} for page?`);
+  await tokyo("old").waitFor();
+  await look(page, "first");
+  await press(page, "The old page");
+  await press(page, "Speed 1×");
+  await press(page, "Speed 0.25×");
+  await sees(page, "You were right.");
+  await tokyo("old").waitFor();
+
+  await press(page, "To the end");
+  await tokyo("new").click();
+  await sees(page.locator(".why"), "Virginia");
+  await stepUntil(page, "Step back", tokyo("old"));
+  await look(page, "why");
+  await press(page, "Step forward");
+  await tokyo("new").waitFor();
+
+  await press(log(page), /Ken/);
+  await tokyo("old").waitFor();
+  await sees(onMap(page, "Tokyo"), "Ken got “old”");
+  await field(page, "Time").press("Home");
+  assert.match(await clock(page), /^0\sms$/);
+
+  await page.getByText("Which guarantees held?").click();
+  assert.equal(await page.locator(".broken").count(), 0);
+  await press(page, "Play");
+  await press(page, "Show me");
+  await tokyo("old").waitFor();
+});
+
+test("a message can be held, released and dropped", async (t) => {
+  const page = await visit(t);
+  await act(page, "The old page");
+  const untouched = await digest(page);
+  await page.getByText("Change the scene yourself").click();
+  for (const verb of ["Hold", "Drop"]) {
+    await press(page, "To the start");
+    await stepUntil(page, "Step forward", button(page, `${verb} Virginia → Tokyo`));
+    await act(page, `${verb} Virginia → Tokyo`);
+    await sees(page, "You have changed the scene.");
+    assert.notEqual(await digest(page), untouched);
+    if (verb === "Hold") {
+      await press(log(page), /Ken/);
+      await act(page, "Release");
+      await sees(page, /Hold: Virginia → Tokyo, for \d/);
+    }
+    await act(page, "Undo");
+    assert.equal(await digest(page), untouched);
+  }
+});
+
+test("the sandbox compares models, forks, and shares its run", async (t) => {
+  const page = await visit(t, "#sandbox", { permissions: ["clipboard-read", "clipboard-write"] });
+  const ownWrites = page.locator(".broken", { hasText: /read.your.writes/i });
+  await ownWrites.waitFor();
+  await act(page, "Read-your-writes");
+  await ownWrites.waitFor({ state: "detached" });
+  await page.getByText("Compare all models").click();
+  await page.getByRole("table").waitFor();
+  await look(page, "comparison");
+  await page.getByText("Compare all models").click();
+
+  await field(page, "Value").fill("grüß 'dich'");
+  await act(page, "Save");
+  await sees(onMap(page, "Oregon"), "grüß");
+  await select(page, "Person", "Ken");
+  await select(page, "Place", "Tokyo");
+  await page.getByLabel("with a bookmark").check();
+  await act(page, "Read");
+  await sees(onMap(page, "Tokyo"), "Ken got “grüß 'dich'”");
+  await act(page, "Delete");
+  await act(page, "List");
+  await sees(onMap(page, "Tokyo"), "Ken got nothing");
+  for (const [fault, sign] of [["Cut off", "cut off"], ["Freeze", "frozen"], ["Power off", "no power"], ["Clock ahead", "wrong clock"]]) {
+    await select(page, "Fault", fault);
+    await act(page, "Break");
+    await sees(onMap(page, "Virginia"), sign);
+    await act(page, "Heal");
+    await onMap(page, "Virginia").getByText(sign).waitFor({ state: "detached" });
+  }
+
+  const shared = await digest(page);
+  await press(page, "To the start");
+  await select(page, "Fault", "Slow one way");
+  await act(page, "Break");
+  assert.notEqual(await digest(page), shared);
+  await act(page, "Switch to it");
+  assert.equal(await digest(page), shared);
+
+  await page.getByText("Share this run").click();
+  await press(field(page, "Link"), "Copy");
+  await sees(page, "Copied");
+  await look(page, "share");
+  assert.equal(await digest(await open(t, await page.evaluate(() => navigator.clipboard.readText()))), shared);
+
+  const cwd = await mkdtemp(join(tmpdir(), "hearsay-page-"));
+  cleanUp(t, () => rm(cwd, { recursive: true }));
+  const command = await field(page, "Command for the simulator").locator("code").textContent();
+  const { stdout } = await exec("sh", ["-c", command], { cwd, env: { PATH: join(root, "bin") + delimiter + process.env.PATH } });
+  assert(stdout.includes(shared), `${command} printed ${stdout}, want ${shared}`);
+});
+
+test("both games can be lost and won", async (t) => {
+  const page = await visit(t, "#break-it");
+  await select(page, "To", "Tokyo");
+  await act(page, "Break");
+  await act(page, "Run the scene");
+  await sees(page, "Not yet.");
+  await act(page, "Rewind and try again");
+  await select(page, "From", "Frankfurt");
+  await act(page, "Break");
+  await act(page, "Run the scene");
+  await sees(page, "You won.");
+  await look(page, "break-it");
+  await act(page, "Undo");
+  await page.getByText("A hint").click();
+  await act(page, "Show a solution");
+  await sees(page, "You won.");
+
+  await page.getByRole("link", { name: "Name the guarantee" }).click();
+  const verdicts = new Set();
+  for (let round = 1; verdicts.size < 2; round++) {
+    assert(round < 30, "one answer is always right, or never");
+    await sees(page, `History ${round}`);
+    await press(page, /^Causal/);
+    verdicts.add(await page.locator(".conclusion b").textContent());
+    await look(page, "name-the-guarantee");
+    await act(page, "Another history");
+  }
+});
+
+test("a damaged link says so", async (t) => {
+  const page = await visit(t, "#sandbox?actions=W3si");
+  await sees(page, "This link is damaged");
+  await page.goto(new URL(`#sandbox?actions=${btoa('[{"do":"kill","at":0,"node":99}]')}`, page.url()).href);
+  await page.getByRole("link", { name: "Start again" }).click();
+  await sees(page, "Your turn");
+});
+
+test("the site works without its server after one visit", async (t) => {
+  const page = await visit(t, "#big-sandbox");
+  const online = await digest(page);
+  await look(page, "big-sandbox");
+  await page.evaluate(() => navigator.serviceWorker.ready);
+  page.stopServer();
+  await page.reload();
+  assert.equal(await digest(page), online);
+});

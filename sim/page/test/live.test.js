@@ -1,0 +1,147 @@
+import assert from "node:assert/strict";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import test from "node:test";
+import { button, cleanUp, field, hearsay, look, onMap, open, phone, press, sees, select, start } from "./harness.js";
+
+const anyPort = "127.0.0.1:0";
+const dev = (t, regions) => start(t, "dev", "--listen", anyPort, "--regions", regions, "--nodes-per-region", 1);
+const card = (page, name) => page.getByRole("region", { name });
+
+async function put(page, city, value) {
+  await select(page, "Region", city);
+  await field(page, "Value").fill(value);
+  await press(page, "Put");
+}
+
+test("a partition shows two values, and then a lost update", async (t) => {
+  const cluster = await dev(t, 3);
+  const page = await open(t, cluster.page, { reducedMotion: "no-preference" });
+  await sees(page, "3 of 3 nodes ready, nothing cut");
+  await put(page, "Virginia", "world");
+  await sees(page, "All 3 nodes had it");
+  await sees(onMap(page, "Tokyo"), "world");
+
+  await press(page, "Cut off Ireland");
+  await sees(page, "4 directions cut");
+  await put(page, "Virginia", "book");
+  await sees(page, "2 of 3 nodes have it, waiting for eu-west-1");
+  await sees(card(page, "Regions and nodes"), /1 behind, ≤\s[\d.]+\ss stale/);
+  await put(page, "Ireland", "lamp");
+  await sees(onMap(page, "Ireland"), "lamp");
+  await sees(onMap(page, "Tokyo"), "book");
+  await press(page, "Read it as a client");
+  await sees(page.getByRole("row", { name: /^Ireland/ }), "“lamp”");
+  await sees(page.getByRole("row", { name: /^Tokyo/ }), "“book”");
+  await look(page, "live-partition");
+
+  await press(page, "Heal Ireland");
+  await sees(page, "All 3 nodes had it");
+  await sees(card(page, "Lost updates"), "page / hello: book lost to lamp");
+  await page.setViewportSize(phone.viewport);
+  await look(page, "live-phone");
+
+  // The binary also has the lessons, and its content policy lets them run.
+  await page.getByRole("link", { name: "Lessons" }).click();
+  await button(page, /^Why does/).first().waitFor();
+});
+
+test("faults and the profile can be changed", async (t) => {
+  const cluster = await dev(t, 3);
+  const page = await open(t, cluster.page);
+
+  // A click heals a cut of the command line, and no other one.
+  await hearsay("chaos", "isolate", "eu-west", "--for", "1h", "--admin", cluster.page);
+  await press(page, /^Cut from Virginia to Tokyo/);
+  await sees(page, "5 directions cut");
+  await press(page, /^Cut from Ireland to Virginia/);
+  await sees(page, "1 direction cut");
+  await press(page, "Heal all");
+  await sees(page, "nothing cut");
+
+  await press(page, "Begin");
+  await press(page, "Heal us-east-1-disk-slow");
+  await page.getByText("disk.slow on us-east-1").waitFor({ state: "detached" });
+
+  await select(page, "Profile", "workers-kv");
+  await sees(page, "caches each read");
+});
+
+test("the page outlives nodes and the cluster", async (t) => {
+  const cluster = await dev(t, 3);
+  const page = await open(t, cluster.page, { expected: /Failed to load resource/ });
+  await put(page, "Ireland", "first");
+  await sees(page, "All 3 nodes had it");
+
+  // A node that has left is no problem.
+  await fetch(`${cluster.page}/nodes/ap-northeast-1/admin/v1/drain`, { method: "POST" });
+  await sees(page.locator("#state:not(.bad)"), "2 of 2 nodes ready, 1 left, nothing cut");
+  await sees(page, "it has left the cluster");
+
+  await hearsay("chaos", "kill", "us-east-1", "--for", "1h", "--admin", cluster.page);
+  await sees(page.locator("#state.bad"), "1 of 2 nodes ready");
+  await put(page, "Ireland", "second");
+  await sees(page, "waiting for us-east-1");
+
+  await cluster.stop();
+  await sees(page, "No answer since");
+});
+
+test("a node's admin port edits namespaces and keys", async (t) => {
+  const data = await mkdtemp(join(tmpdir(), "hearsay-page-"));
+  cleanUp(t, () => rm(data, { recursive: true }));
+  const run = (name, region, ...more) =>
+    start(t, "node", "--cluster", "c", "--name", name, "--region", region, "--data", join(data, name), "--api", anyPort, "--peer", anyPort, "--admin", anyPort, ...more);
+  const node = await run("a", "attic", "--bootstrap");
+  await run("b", "cellar", "--join", node.peer);
+  const page = await open(t, node.admin, { expected: /status of 40[04]/ }); // a title twice; a list that meets the deletion
+  await sees(page, "ready, connected to 1 of 1 peer");
+  assert.equal(await card(page, "Break and heal").count(), 0);
+  async function answer(name, text) {
+    page.once("dialog", (dialog) => dialog.accept(text));
+    await press(page, name);
+  }
+
+  await answer("New namespace", "notes");
+  await sees(page, "The node listed no keys.");
+  await answer("New namespace", "notes");
+  await sees(page, /The request failed: .*already exists/);
+  await press(page, "Close");
+
+  const namespaces = `${node.api}/client/v4/accounts/a/storage/kv/namespaces`;
+  const result = async (url) => (await (await fetch(url)).json()).result;
+  const notes = `${namespaces}/${(await result(namespaces))[0].id}`;
+  const extras = { expiration: Math.floor(Date.now() / 1000) + 86400, metadata: { by: "me" } };
+  const keys = [{ key: "a/<b>?", value: "old", ...extras }, { key: "binary", value: "/w==", base64: true }];
+  for (let i = 10; i < 40; i++) keys.push({ key: `k${i}`, value: "" });
+  await fetch(`${notes}/bulk`, { method: "PUT", body: JSON.stringify(keys), headers: { "Content-Type": "application/json" } });
+
+  await press(page, "List again");
+  await press(page, "a/<b>?");
+  await page.locator("textarea").fill("néw");
+  await look(page, "live-node");
+  await press(page, "Save");
+  await sees(onMap(page, "attic"), "néw");
+  await page.locator("textarea").waitFor({ state: "detached" });
+  assert.deepEqual((await result(`${notes}/keys`))[0], { name: "a/<b>?", ...extras });
+
+  await press(page, "binary");
+  await sees(page, "no plain text");
+  assert(await button(page, "Save").isDisabled());
+  await answer("Delete key");
+  await button(page, "binary").waitFor({ state: "detached" });
+  await press(page, "Next keys");
+  await sees(page, "k39");
+
+  await field(page, "Keys that begin with").fill("z");
+  await press(page, "New key");
+  await field(page, "Name").fill("zebra");
+  await press(page, "Save");
+  await button(page, "zebra").waitFor();
+
+  await answer("Rename", "memos");
+  await select(page, "Namespace", "memos");
+  await answer("Delete namespace");
+  await field(page, "Namespace").waitFor({ state: "detached" });
+});
