@@ -30,7 +30,7 @@ func (r replica) RemoveOrigin(origin store.Origin) error {
 	return nil
 }
 
-// Collect implements gossip.Replica.
+// Collect implements gossip.Replica. It removes tombstones and expired entries at or below stable.
 func (r replica) Collect(stable clock.Timestamp, limit int) (more bool, err error) {
 	removed, more, err := r.n.openBatch().Collect(stable, limit)
 	if err != nil {
