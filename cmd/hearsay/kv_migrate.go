@@ -107,8 +107,11 @@ func (c *client) cloudflare(arg string) (*migrate.Account, error) {
 		return nil, nil
 	}
 	token := os.Getenv("CLOUDFLARE_API_TOKEN")
-	if id == "" || token == "" {
-		return nil, usageError("want cloudflare:ACCOUNT_ID, and a token for Workers KV in CLOUDFLARE_API_TOKEN; 'wrangler whoami' shows the id")
+	switch {
+	case id == "":
+		return nil, usageError("want cloudflare:ACCOUNT_ID; 'wrangler whoami' shows the id")
+	case token == "":
+		return nil, usageError("CLOUDFLARE_API_TOKEN is empty; set it to a token for Workers KV")
 	}
 	base := strings.TrimSuffix(cmp.Or(os.Getenv("CLOUDFLARE_API_BASE_URL"), "https://api.cloudflare.com/client/v4"), "/")
 	fmt.Fprintf(c.stderr(), "using the account %s at %s\n", id, base) // the variable may still name a node
@@ -170,7 +173,7 @@ func selectSources(all []migrate.Source, only, as string) ([]migrate.Source, err
 type copyReport struct{ migrate.Copy }
 
 func (c copyReport) String() string {
-	text := fmt.Sprintf("copied %s to %s", plural(c.Keys, "key"), strings.Join(c.Namespaces, ", "))
+	text := fmt.Sprintf("copied %s of %s", plural(c.Keys, "key"), strings.Join(c.Namespaces, ", "))
 	if c.Expired > 0 {
 		text += fmt.Sprintf("\nleft out %s, expired or about to expire", plural(c.Expired, "key"))
 	}

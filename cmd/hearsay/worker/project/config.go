@@ -180,7 +180,11 @@ func parse(file string) (config map[string]any, err error) {
 func (p *Project) selectEnv(config map[string]any, env string) error {
 	all, _ := config["env"].(map[string]any)
 	delete(config, "env")
-	if env == "" || len(all) == 0 { // without environments, the name only selects the secrets
+	if env == "" {
+		return nil
+	}
+	if len(all) == 0 {
+		p.note("The configuration has no environments, so %q only selects the file of secrets.", env)
 		return nil
 	}
 	own, ok := all[env].(map[string]any)
@@ -233,6 +237,8 @@ func (p *Project) noteDifferences(config map[string]any) {
 		case "vars", "kv_namespaces", "assets", "durable_objects":
 		case "site", "text_blobs", "data_blobs", "wasm_modules":
 			p.note("The bindings of %s are undefined: hearsay does not serve them.", key)
+		case "kv", "kv_namespace", "kv-namespaces", "kvNamespaces":
+			p.note("The key %s is unknown. Did you mean kv_namespaces?", key)
 		case "triggers":
 			p.note("Cron triggers do not fire by themselves. A request to /cdn-cgi/handler/scheduled fires one.")
 		default:
