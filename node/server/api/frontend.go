@@ -22,7 +22,7 @@ type Options struct {
 	// CreateNamespaces creates a namespace on the first use of its title by a binding, instead
 	// of a 404.
 	CreateNamespaces bool
-	// StaleRead is called for each key in the header Hearsay-Hidden, before the answer, from any
+	// StaleRead is called for each key in profile.Reader.Stale, before the answer, from any
 	// goroutine. It may be nil.
 	StaleRead func(profile.StaleRead)
 }

@@ -19,6 +19,10 @@ const (
 	headerCacheStatus = "CF-Cache-Status"
 )
 
+// maxHidden bounds the values of headerHidden together, in bytes. The longest key fits. Node.js refuses
+// more than 16 KiB of headers, and nginx more than 4 KiB.
+const maxHidden = 2 << 10
+
 // Profiles shares a profile.Table between a node's steps and its requests. Requests under profile.Fast
 // take no lock.
 type Profiles struct {
@@ -103,8 +107,12 @@ func (f *Frontend) describeReads(h http.Header, v *kv.View, reader *profile.Read
 	if reader.CacheStatus != "" {
 		h.Set(headerCacheStatus, reader.CacheStatus)
 	}
+	size := 0
 	for _, s := range reader.Stale {
-		h.Add(headerHidden, url.Values{"key": {s.Key.Name}, "shown": {versionText(s.Shown)}, "held": {versionText(s.Held)}}.Encode())
+		text := url.Values{"key": {s.Key.Name}, "shown": {versionText(s.Shown)}, "held": {versionText(s.Held)}}.Encode()
+		if size += len(text); size <= maxHidden {
+			h.Add(headerHidden, text)
+		}
 		if f.StaleRead != nil {
 			f.StaleRead(s)
 		}

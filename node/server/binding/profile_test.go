@@ -98,3 +98,19 @@ func TestQuota(t *testing.T) {
 		r.backend.Advance(1)
 	}
 }
+
+// Node.js, and so wrangler, refuses an answer with more than 16 KiB of headers.
+func TestLongHiddenKeysFitTheHeaders(t *testing.T) {
+	r := workersKV(t, profile.Config{OwnWrites: profile.Unpromised})
+	var keys []string
+	for i := range profile.MaxStaleReads {
+		key := strings.Repeat("é", 255) + string(rune('a'+i))
+		r.want("404 Not Found", "", "GET", "/"+key, "")
+		r.want("200 OK", "", "PUT", "/"+key, "v")
+		keys = append(keys, key)
+	}
+	hidden := r.do("POST", "/bulk/get", `{"keys":["`+strings.Join(keys, `","`)+`"]}`).header["Hearsay-Hidden"]
+	if size := len(strings.Join(hidden, "")); size == 0 || size > 2<<10 {
+		t.Errorf("Hearsay-Hidden has %d bytes, want some and at most 2 KiB", size)
+	}
+}
