@@ -52,7 +52,7 @@ func readTable(file, wal []byte, table string) ([]Row, error) {
 	if size < 512 {
 		return nil, errDamaged
 	}
-	db := database{pages: make(map[int][]byte), usable: size - int(file[20])}
+	db := database{pages: make(map[int][]byte), usable: size - int(file[20]), unread: len(file) + len(wal)}
 	for n := 1; n*size <= len(file); n++ {
 		db.pages[n] = file[(n-1)*size:]
 	}
@@ -70,6 +70,7 @@ func readTable(file, wal []byte, table string) ([]Row, error) {
 type database struct {
 	pages  map[int][]byte // by number, from 1
 	usable int            // bytes of each page
+	unread int            // bytes that further rows can have, unless cells overlap
 	err    error          // once it is set, results have no meaning
 }
 
@@ -145,6 +146,9 @@ func (db *database) scan(rows []Row, n, depth int) []Row {
 // payload joins the bytes of a leaf cell with those of its overflow pages.
 func (db *database) payload(cell cursor) cursor {
 	size, _ := cell.varint(), cell.varint()
+	if db.unread -= size; db.unread < 0 {
+		db.err = errDamaged
+	}
 	most, least := db.usable-35, (db.usable-12)*32/255-23
 	if size <= most {
 		return cursor{cell.take(size), &db.err}

@@ -81,3 +81,14 @@ func TestFileLimit(t *testing.T) {
 		t.Errorf("got %v, want the limit", err)
 	}
 }
+
+// With the largest page, such a file of 64 KiB would fill gigabytes.
+func TestCellsMustNotShareBytes(t *testing.T) {
+	file := make([]byte, 512)
+	copy(file, "SQLite format 3\x00\x02")
+	copy(file[fileHeader:], "\x0d\x00\x00\x00\x40\x00\x00\x00"+strings.Repeat("\x01\x00", 64)) // 64 cells, all at byte 256
+	copy(file[256:], []byte{100, 1, 100})                                                      // a row of 99 nulls
+	if _, err := readTable(file, nil, "t"); !errors.Is(err, errDamaged) {
+		t.Errorf("got %v, want %v", err, errDamaged)
+	}
+}
