@@ -95,11 +95,16 @@ func parseEntry(row sqlite.Row) (e entry, ok bool) {
 
 func blobSource(dir, id string, entries []entry) Source {
 	return Source{Title: id, local: true, read: func(_ context.Context, after string, yield func(pair) error) error {
+		root, err := os.OpenRoot(dir) // a link must not bring in other files
+		if err != nil {
+			return err
+		}
+		defer root.Close()
 		for _, e := range entries {
 			if e.Key <= after {
 				continue
 			}
-			value, err := os.ReadFile(filepath.Join(dir, id, "blobs", e.blob))
+			value, err := root.ReadFile(filepath.Join(id, "blobs", e.blob))
 			if err != nil {
 				return fmt.Errorf("key %q: %w; stop 'wrangler dev' if it runs", e.Key, err)
 			}

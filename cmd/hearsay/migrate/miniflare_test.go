@@ -33,3 +33,12 @@ func TestBlobs(t *testing.T) {
 	must(0, (&Copy{At: Position{"n", "a"}}).Run(t.Context(), a, []Source{blobSource(dir, "n", entries[:2])}))
 	wantFiles(t, export(t, a), array(`{"key":"b","value":"/w==","base64":true}`))
 }
+
+// The state may come with a stranger's repository.
+func TestBlobStaysInItsFolder(t *testing.T) {
+	dir := t.TempDir()
+	must(0, os.MkdirAll(dir+"/n/blobs", 0o700))
+	must(0, os.Symlink(file(t, "secret", "v"), dir+"/n/blobs/aa"))
+	from := blobSource(dir, "n", []entry{{pair{Key: "a"}, "aa"}})
+	wantError(t, new(Copy).Run(t.Context(), newFolder(t), []Source{from}), "escapes")
+}
