@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"unicode/utf8"
 )
 
 // maxItem is in bytes. It allows for the longest value with every byte escaped.
@@ -114,7 +115,7 @@ func readItems(path string, yield func(name *string, item []byte) error) error {
 	in := &io.LimitedReader{R: f, N: maxItem}
 	d := json.NewDecoder(in)
 	invalid := func() error {
-		return fmt.Errorf("%s is invalid after byte %d: want one JSON array or object, with items below %d MiB", path, d.InputOffset(), maxItem>>20)
+		return fmt.Errorf("%s is invalid after byte %d: want one JSON array or object in UTF-8, with items below %d MiB", path, d.InputOffset(), maxItem>>20)
 	}
 	open, _ := d.Token()
 	if open != json.Delim('[') && open != json.Delim('{') {
@@ -123,14 +124,15 @@ func readItems(path string, yield func(name *string, item []byte) error) error {
 	for ; d.More(); in.N = maxItem {
 		var name *string
 		if open == json.Delim('{') {
+			start := d.InputOffset()
 			token, err := d.Token()
-			if err != nil {
+			if err != nil || !isUTF8(f, start, d.InputOffset()) {
 				return invalid()
 			}
 			name = new(token.(string))
 		}
 		var item json.RawMessage
-		if d.Decode(&item) != nil {
+		if d.Decode(&item) != nil || !utf8.Valid(item) {
 			return invalid()
 		}
 		if err := yield(name, item); err != nil {
@@ -144,4 +146,11 @@ func readItems(path string, yield func(name *string, item []byte) error) error {
 		return invalid()
 	}
 	return err
+}
+
+// isUTF8 reads a part of f again, because the JSON decoder silently replaces invalid bytes.
+func isUTF8(f io.ReaderAt, start, end int64) bool {
+	raw := make([]byte, end-start)
+	_, err := f.ReadAt(raw, start)
+	return err == nil && utf8.Valid(raw)
 }

@@ -14,6 +14,9 @@ import (
 // maxText is in bytes. JSON may make a text six times as long, and a request holds 100 MB.
 const maxText = 4 << 20
 
+// maxSeconds is the greatest expiration or TTL that a node accepts.
+const maxSeconds = 1e15 - 1
+
 // A pair is an item of 'wrangler kv bulk put'.
 type pair struct {
 	Key        string   `json:"key"`
@@ -50,6 +53,8 @@ func (p pair) check() error {
 		return fmt.Errorf("key %q has metadata of %d bytes, want at most %d", p.Key, len(p.Metadata), kv.MaxMetadata)
 	case p.TTL != 0 && p.TTL < kv.MinTTL:
 		return fmt.Errorf("key %q has an expiration_ttl of %d, want at least %d", p.Key, p.TTL, kv.MinTTL)
+	case max(p.TTL, p.Expiration) > maxSeconds:
+		return fmt.Errorf("key %q has an expiration of %d, want seconds", p.Key, max(p.TTL, p.Expiration))
 	}
 	return nil
 }
