@@ -69,8 +69,12 @@ func printError(stderr io.Writer, cmd *cobra.Command, err error) int {
 	return code
 }
 
-// untilStopped returns a context that ends with the first SIGINT or SIGTERM. Once it is stopped,
-// another signal ends the process at once.
+// untilStopped returns a context that ends with the first SIGINT, SIGTERM or SIGHUP. Once it is
+// stopped, another signal ends the process at once.
 func untilStopped(ctx context.Context) (context.Context, context.CancelFunc) {
-	return signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
+	if !signal.Ignored(syscall.SIGHUP) { // nohup must keep working
+		signals = append(signals, syscall.SIGHUP)
+	}
+	return signal.NotifyContext(ctx, signals...)
 }

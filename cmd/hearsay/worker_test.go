@@ -9,10 +9,12 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"hearsay/cmd/hearsay/worker"
@@ -156,6 +158,16 @@ func TestWorkerTestNeedsRequests(t *testing.T) {
 	r := hearsay(t, "worker", "test", "-c", "testdata/worker", "--regions=1", "true")
 	if r.code != exitFailed || !strings.Contains(r.stderr, "WORKER_URL") {
 		t.Errorf("tests that ignore the Worker: %+v", r)
+	}
+}
+
+// The tests have their own process group, so a closed terminal does not reach them.
+func TestWorkerTestEndsAtHangup(t *testing.T) {
+	ctx, stop := signal.NotifyContext(t.Context(), syscall.SIGHUP) // or the child would inherit a nohup
+	defer stop()
+	out, err := process(ctx, t, "worker", "test", "-c", "testdata/worker", "--regions=1", "sh", "-c", "kill -HUP $PPID; exec sleep 120").CombinedOutput()
+	if !strings.Contains(string(out), "the tests were interrupted") {
+		t.Errorf("worker test: %v\n%swant it to end the tests", err, out)
 	}
 }
 
