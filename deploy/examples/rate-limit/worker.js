@@ -25,6 +25,8 @@ app.get("/kv/:client", async (c) => {
   return c.text("ok");
 });
 
+app.get("/kv/:client/used", async (c) => c.json(Number(await c.env.COUNTS.get(c.req.param("client")))));
+
 app.get("/object/:client", async (c) => {
   const count = await c.env.COUNTERS.getByName(c.req.param("client")).increment();
   return count > LIMIT ? c.text("slow down", 429) : c.text("ok");

@@ -8,6 +8,9 @@ async function assertLimit(path) {
   assert.deepEqual(answers, ["ok", "ok", "ok", 429]);
 }
 
-test("a counter in KV allows three requests", () => assertLimit("/kv/crawler"));
+test("a counter in KV allows three requests", async () => {
+  assert.equal(await tokyo("GET", "/kv/crawler/used"), 0);
+  await assertLimit("/kv/crawler");
+});
 
 test("a counter in a Durable Object allows three requests", () => assertLimit("/object/crawler"));
