@@ -38,6 +38,7 @@ func newReadViews(closing func(error)) *readViews {
 // publish takes ownership of v. Calls of publish and close must not overlap.
 func (s *readViews) publish(v *node.ReadView) {
 	next := &readView{ReadView: *v, replaced: make(chan struct{})}
+	next.Entries = &systemCache{Snapshot: v.Entries}
 	next.release = func() { s.release(next) }
 	next.refs.Store(1) // held by latest
 	s.open.Add(1)
