@@ -56,9 +56,6 @@ func (o *object) region() region {
 	if at != nil {
 		r.place.latitude, r.place.longitude = o.src.degrees(at)
 		r.known = true
-		if city, err := closest(r.place, allCities(), 20_038); err == nil {
-			r.zone = city.zone
-		}
 	}
 	return r
 }
@@ -142,6 +139,9 @@ func (o *object) network(regions []region) (*sim.Network, sim.Links) {
 func (o *object) between(regions []region) func(from, to region) sim.Path {
 	matrix := o.in("matrix_rtt_ms").matrix(regions)
 	preset := o.choice("preset", "", "wan/aws", "wan/aws-2013")
+	if preset == "" {
+		findZones(regions)
+	}
 	g := newGeo()
 	if o.has("geo") {
 		o.in("geo").geo(g)
@@ -168,6 +168,19 @@ func (o *object) between(regions []region) func(from, to region) sim.Path {
 			return sim.Path{}
 		}
 		return g.path(from.place, to.place)
+	}
+}
+
+// findZones gives regions the zone of their closest city. That is slow, and only delays by distance need it.
+func findZones(regions []region) {
+	cities := allCities()
+	for i, r := range regions {
+		if !r.known || r.zone != "" {
+			continue
+		}
+		if city, err := closest(r.place, cities, 20_038); err == nil {
+			regions[i].zone = city.zone
+		}
 	}
 }
 
