@@ -69,12 +69,23 @@ func (r *recorder) sent(s sim.Step) {
 
 func (r *recorder) StepEnded(m sim.Machine, published bool) {
 	r.Observer.StepEnded(m, published)
-	if !published || r.now >= r.cfg.For {
+	if published {
+		r.look(m, m.ReadView().Entries.Get)
+	}
+}
+
+func (r *recorder) Crashed(m sim.Machine) {
+	r.Observer.Crashed(m)
+	r.look(m, m.Disk().Get)
+}
+
+func (r *recorder) look(m sim.Machine, get func(store.Key) (*store.Entry, error)) {
+	if r.now >= r.cfg.For {
 		return
 	}
 	for _, key := range r.keys {
 		var held store.Version
-		if e, err := m.ReadView().Entries.Get(key); err == nil {
+		if e, err := get(key); err == nil {
 			held = e.Version
 		}
 		c := &r.copies[key.Name][m.Index()]

@@ -1,6 +1,7 @@
 package stage_test
 
 import (
+	"flag"
 	"fmt"
 	"reflect"
 	"slices"
@@ -14,6 +15,8 @@ import (
 )
 
 const virginia, frankfurt, tokyo = 0, 1, 2
+
+var seeds = flag.Uint64("seeds", 28, "how many random learners play")
 
 var compiled = sync.OnceValues(lessons.All)
 
@@ -100,6 +103,13 @@ func TestCutsAroundANodeAreOneFault(t *testing.T) {
 	}
 }
 
+func TestPowerCutTakesAValueAtOnce(t *testing.T) {
+	r := playIn(t, lesson("the-receipt"), stage.Request{Seed: 1})
+	if h := holding(r, virginia, r.Faults[0].At); h.Value != "unpaid" || !strings.Contains(h.Why, "failed before “paid” was on the disk") {
+		t.Errorf("got %+v", h)
+	}
+}
+
 func TestBounds(t *testing.T) {
 	long := strings.Repeat("k", sim.MaxActionText)
 	most := slices.Repeat([]stage.Action{{Do: "put", Key: long, Value: long}}, stage.MaxActions)
@@ -126,12 +136,9 @@ func TestBounds(t *testing.T) {
 }
 
 // A learner who clicks at random breaks no promise, and never changes the past. Stepping back relies on that.
-func FuzzLearner(f *testing.F) {
-	for seed := range uint64(28) {
-		f.Add(seed)
-	}
-	f.Fuzz(func(t *testing.T, seed uint64) {
-		all := sim.Must(compiled())
+func TestRandomLearners(t *testing.T) {
+	all := sim.Must(compiled())
+	for seed := range *seeds {
 		l := all[seed%uint64(len(all))]
 		actions := randomActions(l, seed)
 		half := len(actions) / 2
@@ -139,7 +146,7 @@ func FuzzLearner(f *testing.F) {
 		if a, b := past(before, actions[half].At), past(after, actions[half].At); !slices.Equal(a, b) {
 			t.Errorf("%s changes the past from\n%q to\n%q", after.Commands.Native, a, b)
 		}
-	})
+	}
 }
 
 func randomActions(l *lessons.Lesson, seed uint64) (all []stage.Action) {
