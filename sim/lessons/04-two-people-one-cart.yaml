@@ -3,7 +3,7 @@ name: two-people-one-cart
 doc: >-
   Ann and Ken share a shopping cart. It is stored as one value under one name, its key. Both see it empty. At
   the same moment, Ann adds milk in Virginia and Ken adds eggs in Tokyo.
-time: {run: 1s}
+time: {run: 2s}
 topology:
   regions:
     - {id: us-east, name: Virginia, at: [38.9, -77.5]}
@@ -20,7 +20,7 @@ script:
     - {at: 30ms, who: Ken, node: ap-northeast-1, do: put, key: cart, value: eggs, when: {keys: one}}
     - {at: 30ms, who: Ann, node: us-east-1, do: put, key: cart/milk, value: milk, when: {keys: many}}
     - {at: 30ms, who: Ken, node: ap-northeast-1, do: put, key: cart/eggs, value: eggs, when: {keys: many}}
-    - {after: 250ms, who: Ann, node: us-east-1, do: list, key: cart}
+    - {after: 500ms, who: Ann, node: us-east-1, do: list, key: cart}
 
 lesson:
   kind: lesson

@@ -15,9 +15,9 @@ script:
   model: ${model}
   steps:
     - {at: 20ms, who: Ann, node: us-east-1, do: put, key: question, value: "Lunch?"}
-    - {after: 60ms, who: Ben, node: us-west-1, do: get, key: question}
+    - {after: 120ms, who: Ben, node: us-west-1, do: get, key: question}
     - {after: 10ms, who: Ben, node: us-west-1, do: put, key: answer, value: "Yes!"}
-    - {after: 80ms, who: Ken, node: ap-northeast-1, do: get, key: answer}
+    - {after: 110ms, who: Ken, node: ap-northeast-1, do: get, key: answer}
     - {after: 10ms, who: Ken, node: ap-northeast-1, do: get, key: question}
 faults:
   - {at: 0s, for: 2s, do: net.delay, link: "us-east-1 -> ap-northeast-1", by: 300ms, when: {scene: main}}

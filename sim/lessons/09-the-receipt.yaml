@@ -20,7 +20,9 @@ script:
     - {at: 2500ms, who: Ann, node: us-east-1, do: get, key: bill, when: {scene: main}}
     - {at: 400ms, who: Ann, node: eu-central-1, do: get, key: bill, when: {scene: check}}
 faults:
-  - {at: 30ms, for: 500ms, do: proc.crash, on: us-east-1, abrupt: true}
+  # The power fails after the acknowledgement, which comes later if it waits for the disk.
+  - {at: 20.14ms, for: 500ms, do: proc.crash, on: us-east-1, abrupt: true, when: {model: local}}
+  - {at: 60ms, for: 500ms, do: proc.crash, on: us-east-1, abrupt: true, when: {model: eventual}}
   - {at: 0s, for: 500ms, do: net.cut, on: us-east-1, when: {scene: check}}
 
 lesson:

@@ -21,56 +21,61 @@ script:
     - {at: 20ms, who: Ken, node: ap-northeast-1, do: put, key: page, value: Ken 1}
     - {at: 20ms, who: Olga, node: us-west-1, do: put, key: page, value: Olga 1}
     - {at: 20ms, who: Rita, node: sa-east-1, do: put, key: page, value: Rita 1}
+    - {at: 20ms, who: Amy, node: us-east-3, do: put, key: page, value: Amy 1}
+    - {at: 20ms, who: Bea, node: eu-central-3, do: put, key: page, value: Bea 1}
+    - {at: 20ms, who: Kai, node: ap-northeast-3, do: put, key: page, value: Kai 1}
+    - {at: 20ms, who: Otto, node: us-west-3, do: put, key: page, value: Otto 1}
+    - {at: 20ms, who: Rui, node: sa-east-3, do: put, key: page, value: Rui 1}
     - {at: 23ms, who: Ann, node: us-east-2, do: put, key: page, value: Ann 2}
     - {at: 23ms, who: Ben, node: eu-central-2, do: put, key: page, value: Ben 2}
     - {at: 23ms, who: Ken, node: ap-northeast-2, do: put, key: page, value: Ken 2}
     - {at: 23ms, who: Olga, node: us-west-2, do: put, key: page, value: Olga 2}
     - {at: 23ms, who: Rita, node: sa-east-2, do: put, key: page, value: Rita 2}
+    - {at: 23ms, who: Amy, node: us-east-4, do: put, key: page, value: Amy 2}
+    - {at: 23ms, who: Bea, node: eu-central-4, do: put, key: page, value: Bea 2}
+    - {at: 23ms, who: Kai, node: ap-northeast-4, do: put, key: page, value: Kai 2}
+    - {at: 23ms, who: Otto, node: us-west-4, do: put, key: page, value: Otto 2}
+    - {at: 23ms, who: Rui, node: sa-east-4, do: put, key: page, value: Rui 2}
     - {at: 26ms, who: Ann, node: us-east-3, do: put, key: page, value: Ann 3}
     - {at: 26ms, who: Ben, node: eu-central-3, do: put, key: page, value: Ben 3}
     - {at: 26ms, who: Ken, node: ap-northeast-3, do: put, key: page, value: Ken 3}
     - {at: 26ms, who: Olga, node: us-west-3, do: put, key: page, value: Olga 3}
     - {at: 26ms, who: Rita, node: sa-east-3, do: put, key: page, value: Rita 3}
+    - {at: 26ms, who: Amy, node: us-east-5, do: put, key: page, value: Amy 3}
+    - {at: 26ms, who: Bea, node: eu-central-5, do: put, key: page, value: Bea 3}
+    - {at: 26ms, who: Kai, node: ap-northeast-5, do: put, key: page, value: Kai 3}
+    - {at: 26ms, who: Otto, node: us-west-5, do: put, key: page, value: Otto 3}
+    - {at: 26ms, who: Rui, node: sa-east-5, do: put, key: page, value: Rui 3}
     - {at: 29ms, who: Ann, node: us-east-4, do: put, key: page, value: Ann 4}
     - {at: 29ms, who: Ben, node: eu-central-4, do: put, key: page, value: Ben 4}
     - {at: 29ms, who: Ken, node: ap-northeast-4, do: put, key: page, value: Ken 4}
     - {at: 29ms, who: Olga, node: us-west-4, do: put, key: page, value: Olga 4}
     - {at: 29ms, who: Rita, node: sa-east-4, do: put, key: page, value: Rita 4}
+    - {at: 29ms, who: Amy, node: us-east-1, do: put, key: page, value: Amy 4}
+    - {at: 29ms, who: Bea, node: eu-central-1, do: put, key: page, value: Bea 4}
+    - {at: 29ms, who: Kai, node: ap-northeast-1, do: put, key: page, value: Kai 4}
+    - {at: 29ms, who: Otto, node: us-west-1, do: put, key: page, value: Otto 4}
+    - {at: 29ms, who: Rui, node: sa-east-1, do: put, key: page, value: Rui 4}
     - {at: 32ms, who: Ann, node: us-east-5, do: put, key: page, value: Ann 5}
     - {at: 32ms, who: Ben, node: eu-central-5, do: put, key: page, value: Ben 5}
     - {at: 32ms, who: Ken, node: ap-northeast-5, do: put, key: page, value: Ken 5}
     - {at: 32ms, who: Olga, node: us-west-5, do: put, key: page, value: Olga 5}
     - {at: 32ms, who: Rita, node: sa-east-5, do: put, key: page, value: Rita 5}
+    - {at: 32ms, who: Amy, node: us-east-2, do: put, key: page, value: Amy 5}
+    - {at: 32ms, who: Bea, node: eu-central-2, do: put, key: page, value: Bea 5}
+    - {at: 32ms, who: Kai, node: ap-northeast-2, do: put, key: page, value: Kai 5}
+    - {at: 32ms, who: Otto, node: us-west-2, do: put, key: page, value: Otto 5}
+    - {at: 32ms, who: Rui, node: sa-east-2, do: put, key: page, value: Rui 5}
     - {at: 35ms, who: Ann, node: us-east-1, do: put, key: page, value: Ann 6}
     - {at: 35ms, who: Ben, node: eu-central-1, do: put, key: page, value: Ben 6}
     - {at: 35ms, who: Ken, node: ap-northeast-1, do: put, key: page, value: Ken 6}
     - {at: 35ms, who: Olga, node: us-west-1, do: put, key: page, value: Olga 6}
     - {at: 35ms, who: Rita, node: sa-east-1, do: put, key: page, value: Rita 6}
-    - {at: 38ms, who: Ann, node: us-east-2, do: put, key: page, value: Ann 7}
-    - {at: 38ms, who: Ben, node: eu-central-2, do: put, key: page, value: Ben 7}
-    - {at: 38ms, who: Ken, node: ap-northeast-2, do: put, key: page, value: Ken 7}
-    - {at: 38ms, who: Olga, node: us-west-2, do: put, key: page, value: Olga 7}
-    - {at: 38ms, who: Rita, node: sa-east-2, do: put, key: page, value: Rita 7}
-    - {at: 41ms, who: Ann, node: us-east-3, do: put, key: page, value: Ann 8}
-    - {at: 41ms, who: Ben, node: eu-central-3, do: put, key: page, value: Ben 8}
-    - {at: 41ms, who: Ken, node: ap-northeast-3, do: put, key: page, value: Ken 8}
-    - {at: 41ms, who: Olga, node: us-west-3, do: put, key: page, value: Olga 8}
-    - {at: 41ms, who: Rita, node: sa-east-3, do: put, key: page, value: Rita 8}
-    - {at: 44ms, who: Ann, node: us-east-4, do: put, key: page, value: Ann 9}
-    - {at: 44ms, who: Ben, node: eu-central-4, do: put, key: page, value: Ben 9}
-    - {at: 44ms, who: Ken, node: ap-northeast-4, do: put, key: page, value: Ken 9}
-    - {at: 44ms, who: Olga, node: us-west-4, do: put, key: page, value: Olga 9}
-    - {at: 44ms, who: Rita, node: sa-east-4, do: put, key: page, value: Rita 9}
-    - {at: 47ms, who: Ann, node: us-east-5, do: put, key: page, value: Ann 10}
-    - {at: 47ms, who: Ben, node: eu-central-5, do: put, key: page, value: Ben 10}
-    - {at: 47ms, who: Ken, node: ap-northeast-5, do: put, key: page, value: Ken 10}
-    - {at: 47ms, who: Olga, node: us-west-5, do: put, key: page, value: Olga 10}
-    - {at: 47ms, who: Rita, node: sa-east-5, do: put, key: page, value: Rita 10}
-    - {at: 50ms, who: Ann, node: us-east-1, do: put, key: page, value: Ann 11}
-    - {at: 50ms, who: Ben, node: eu-central-1, do: put, key: page, value: Ben 11}
-    - {at: 50ms, who: Ken, node: ap-northeast-1, do: put, key: page, value: Ken 11}
-    - {at: 50ms, who: Olga, node: us-west-1, do: put, key: page, value: Olga 11}
-    - {at: 50ms, who: Rita, node: sa-east-1, do: put, key: page, value: Rita 11}
+    - {at: 35ms, who: Amy, node: us-east-3, do: put, key: page, value: Amy 6}
+    - {at: 35ms, who: Bea, node: eu-central-3, do: put, key: page, value: Bea 6}
+    - {at: 35ms, who: Kai, node: ap-northeast-3, do: put, key: page, value: Kai 6}
+    - {at: 35ms, who: Otto, node: us-west-3, do: put, key: page, value: Otto 6}
+    - {at: 35ms, who: Rui, node: sa-east-3, do: put, key: page, value: Rui 6}
 
 lesson:
   kind: sandbox
