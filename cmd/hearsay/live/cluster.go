@@ -206,17 +206,21 @@ func ready(ctx context.Context, n Node, others int) error {
 	return nil
 }
 
-// statusTimeout is short, because a paused node does not answer.
-const statusTimeout = 5 * time.Second
+const (
+	statusTimeout = 5 * time.Second // short, because a paused node does not answer
+	callTimeout   = time.Minute     // long, because a failed call ends the whole run
+)
 
 func status(ctx context.Context, port string) (s admin.Status, err error) {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
 	err = call(ctx, http.MethodGet, port+"/admin/v1/status", nil, &s)
 	return s, err
 }
 
 // call sends body as JSON to an admin port, and decodes the answer into out.
 func call(ctx context.Context, method, url string, body, out any) error {
-	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	in, err := json.Marshal(body)
 	if err != nil {
