@@ -35,9 +35,7 @@ const observeInterval = 200 * time.Millisecond
 
 // observe asks a node again and again what it received, and which events it counts.
 func (r *run) observe(ctx context.Context, machine int) {
-	// Nodes take turns. All at once would occupy the cores, and show in the clients' latency.
-	turn := observeInterval * time.Duration(machine) / time.Duration(len(r.nodes))
-	for ok := true; ok; ok = r.sleepUntil(ctx, (r.now()+observeInterval-turn).Truncate(observeInterval)+turn) {
+	for ok := true; ok; ok = r.sleepUntil(ctx, r.now()+observeInterval) {
 		r.poll(ctx, machine)
 	}
 }
