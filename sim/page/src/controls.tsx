@@ -24,8 +24,8 @@ export function Select<T>({ label, value, set, options, name = String }: Field<T
   return (
     <div class="field">
       <label for={id}>{label}</label>
-      <select id={id} value={options.indexOf(value)} onChange={(e) => set(options[e.currentTarget.selectedIndex])}>
-        {options.map((option, i) => <option value={i}>{name(option)}</option>)}
+      <select id={id} value={String(options.indexOf(value))} onChange={(e) => set(options[e.currentTarget.selectedIndex])}>
+        {options.map((option, i) => <option value={String(i)}>{name(option)}</option>)}
       </select>
     </div>
   );

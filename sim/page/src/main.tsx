@@ -1,5 +1,5 @@
 import { render } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { has } from "./features";
 import { Learn } from "./learn/Learn";
 import { Live } from "./live/Live";
@@ -13,7 +13,7 @@ const tabs = [
 function App() {
   // Views keep their run in the address. Only a followed link starts a view again.
   const [visit, setVisit] = useState(0);
-  useEffect(() => addEventListener("hashchange", () => setVisit((n) => n + 1)), []);
+  useLayoutEffect(() => addEventListener("hashchange", () => setVisit((n) => n + 1)), []);
   const id = location.hash.slice(1).split("?")[0] || tabs[0].ids[0];
   const current = tabs.find((t) => t.ids.includes(id))?.name ?? (has("lessons") ? "Lessons" : "Live");
   return (
@@ -24,7 +24,8 @@ function App() {
       </header>
       <main>{current === "Live" ? <Live /> : <Learn key={visit} followed={visit > 0} />}</main>
       <footer class="note">
-        hearsay is a key-value store for many regions. This page shows its real code at work. <a href="licences.txt">Licences</a>
+        hearsay is a key-value store for many regions. This page shows its real code at work.
+        {!has("lessons") && <> A binary from <code>make build</code> also has lessons.</>} <a href="licences.txt">Licences</a>
       </footer>
     </>
   );

@@ -124,6 +124,16 @@ test("time plays, steps back and scrubs", async (t) => {
 
   await page.getByText("Which guarantees held?").click();
   assert.equal(await page.locator(".broken").count(), 0);
+  // Both presses come before the next frame, so the run cannot end between them.
+  const between = await button(page, "Play").evaluate(async (toggle) => {
+    await toggle.click();
+    const name = toggle.ariaLabel;
+    toggle.click();
+    return name;
+  });
+  assert.equal(between, "Pause");
+  await button(page, "Play").waitFor();
+  assert.match(await clock(page), /^0\sms$/);
   await press(page, "Play");
   await press(page, "Show me");
   await tokyo("old").waitFor();

@@ -114,7 +114,7 @@ test("a node's admin port edits namespaces and keys", async (t) => {
   const notes = `${namespaces}/${(await result(namespaces))[0].id}`;
   const extras = { expiration: Math.floor(Date.now() / 1000) + 86400, metadata: { by: "me" } };
   const keys = [{ key: "a/<b>?", value: "old", ...extras }, { key: "binary", value: "/w==", base64: true }];
-  for (let i = 10; i < 40; i++) keys.push({ key: `k${i}`, value: "" });
+  for (let i = 10; i < 40; i++) keys.push({ key: `k${i}`, value: "", metadata: { id: 2 ** 60 } });
   await fetch(`${notes}/bulk`, { method: "PUT", body: JSON.stringify(keys), headers: { "Content-Type": "application/json" } });
 
   await press(page, "List again");
@@ -130,9 +130,11 @@ test("a node's admin port edits namespaces and keys", async (t) => {
   await sees(page, "no plain text");
   assert(await button(page, "Save").isDisabled());
   await answer("Delete key");
-  await button(page, "binary").waitFor({ state: "detached" });
+  await button(page, "k38").waitFor(); // it moves up to the first page
   await press(page, "Next keys");
-  await sees(page, "k39");
+  await press(page, "k39");
+  await sees(page, "huge numbers");
+  await press(page, "Cancel");
 
   await field(page, "Keys that begin with").fill("z");
   await press(page, "New key");

@@ -21,7 +21,7 @@ const isAsk = (action: Action): action is Ask => "person" in action;
 
 function describe({ nodes, people }: Lesson, a: Action): string {
   if (isAsk(a)) return `${verbs[a.do]} ${a.key}${a.value ? ` = “${a.value}”` : ""}: ${people[a.person]} in ${nodes[a.node].name}`;
-  return `${verbs[a.do]}: ${nodes[a.node].name}${a.to === undefined ? "" : ` → ${nodes[a.to].name}`}${a.by ? `, by ${duration(a.by)}` : ""}${a.for ? `, for ${duration(a.for)}` : ""}`;
+  return `${verbs[a.do]}: ${nodes[a.node].name}${a.to === undefined ? "" : ` → ${nodes[a.to]?.name}`}${a.by ? `, by ${duration(a.by)}` : ""}${a.for ? `, for ${duration(a.for)}` : ""}`;
 }
 
 export function Actions({ run }: { run: Recorded }) {

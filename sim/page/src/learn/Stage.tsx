@@ -74,7 +74,7 @@ function Scene({ run }: { run: Recorded }) {
   }
 
   return (
-    <div ref={frame} class={crowded ? "scene crowded" : "scene"} data-flights={flights.length}>
+    <div ref={frame} class={crowded ? "scene crowded" : "scene"}>
       <WorldMap regions={lesson.regions.map((r) => r.id)} label={label} flights={[...path, ...flights]} cuts={cuts}>
         {run.started && <p class="clock">{duration(time)}</p>}
         <p class={asked ? "legend why" : "legend"} role="status">

@@ -1,6 +1,6 @@
 // A run in the address: #LESSON?seed=1&setting=ID&actions=BASE64. The engine checks the values.
 
-import type { Request } from "../engine";
+import type { Action, Request } from "../engine";
 
 export function toHash({ lesson, seed, setting, check, actions }: Request): string {
   const query = new URLSearchParams({ seed: String(seed) });
@@ -18,7 +18,7 @@ export function fromHash(hash: string): Request | undefined {
   try {
     const bytes = Uint8Array.from(atob(query.get("actions") ?? ""), (c) => c.charCodeAt(0));
     const actions = JSON.parse(new TextDecoder().decode(bytes) || "[]");
-    if (!Number.isSafeInteger(seed) || !actions.every((a: object) => "do" in a)) return undefined;
+    if (!Number.isSafeInteger(seed) || !actions.every((a: Action) => Number.isFinite(a.at) && Number.isInteger(a.node))) return undefined;
     return { lesson, seed, setting: query.get("setting") ?? undefined, check: query.has("check"), actions };
   } catch {
     return undefined;

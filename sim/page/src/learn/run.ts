@@ -46,7 +46,7 @@ export type Begin = "wait" | "pause" | "play";
 
 function moved(s: State, time: number, playing: boolean): State {
   const end = playing && !s.watched ? s.climax : s.recording!.duration;
-  return { ...s, time: Math.min(time, end), playing: playing && time < end, watched: s.watched || time >= s.climax };
+  return { ...s, error: undefined, time: Math.min(time, end), playing: playing && time < end, watched: s.watched || time >= s.climax };
 }
 
 // A lesson stops at its last answer, while the map still shows the reason for it.

@@ -2,6 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { Card } from "../controls";
+import { has } from "../features";
 import { messageOf } from "../format";
 import { city } from "../map/places";
 import { colour, Value } from "../map/WorldMap";
@@ -57,8 +58,8 @@ export function Copies({ cluster, copies, subject }: { cluster: Cluster; copies:
   }
 
   return (
-    <Card title={`“${subject.key}”, side by side`}>
-      <p class="note">This is the copy of one node in each region. A profile can make a read older than the copy.</p>
+    <Card title={`“${subject.key}”${has("cluster") ? ", side by side" : " at this node"}`}>
+      <p class="note">{has("cluster") && "This is the copy of one node in each region. "}A profile can make a read older than the copy.</p>
       <div class="scroll">
         <table>
           <thead><tr><th>Region</th><th>Holds</th><th>Why</th>{reads && <th>Read at {reads.at.toLocaleTimeString()}</th>}</tr></thead>

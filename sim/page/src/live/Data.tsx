@@ -63,6 +63,10 @@ function asText(bytes: ArrayBuffer): string | undefined {
   return /[\ufffd\r\0]/.test(text) ? undefined : text; // a textarea drops \r
 }
 
+/** Reports whether parsed JSON has a number that JavaScript may have rounded. */
+const isRounded = (json: unknown): boolean =>
+  json instanceof Object ? Object.values(json).some(isRounded) : typeof json === "number" && Math.abs(json) > Number.MAX_SAFE_INTEGER;
+
 function Keys({ path, title, changes, change, watch }: Props & { path: string; title: string }) {
   // Lists count against a quota, so the page does not poll them.
   const [query, setQuery] = useState({ prefix: "", cursor: "" });
@@ -71,8 +75,10 @@ function Keys({ path, title, changes, change, watch }: Props & { path: string; t
 
   async function open(key: string) {
     watch({ namespace: title, key });
-    const [answer, metadata] = await Promise.all([send("GET", `${path}/values/${encodeURIComponent(key)}`), get<{ result: unknown }>(`${path}/metadata/${encodeURIComponent(key)}`)]);
-    setDraft({ key, value: asText(await answer.arrayBuffer()), metadata: metadata.result ?? undefined, expiration: Number(answer.headers.get("Expiration")) || undefined });
+    const answer = await send("GET", `${path}/values/${encodeURIComponent(key)}`);
+    const text = asText(await answer.arrayBuffer());
+    const metadata = (await get<{ result: unknown }>(`${path}/metadata/${encodeURIComponent(key)}`)).result ?? undefined;
+    setDraft({ key, value: isRounded(metadata) ? undefined : text, metadata, expiration: Number(answer.headers.get("Expiration")) || undefined });
   }
   // The bulk form keeps metadata and expiration in one request.
   async function write(method: string, key: string, item: unknown) {
@@ -99,7 +105,7 @@ function Keys({ path, title, changes, change, watch }: Props & { path: string; t
         <Form submit={() => change(() => write("PUT", draft.key, draft))}>
           <Input label="Name" value={draft.key} set={(key) => setDraft({ ...draft, key })} max={512} required />
           {draft.value === undefined
-            ? <p class="note full">This value is large, or no plain text. Change it with <code>hearsay kv key put</code>.</p>
+            ? <p class="note full">The value is large or no plain text, or its metadata has huge numbers. Change it with <code>hearsay kv key put</code>.</p>
             : <label class="field full">Content<textarea rows={3} value={draft.value} onInput={(e) => setDraft({ ...draft, value: e.currentTarget.value })} /></label>}
           {draft.metadata !== undefined && <p class="note full">It keeps its metadata: <code>{JSON.stringify(draft.metadata)}</code></p>}
           {draft.expiration && <p class="note full">It expires on {new Date(1000 * draft.expiration).toLocaleString()}.</p>}

@@ -7,7 +7,7 @@ import { messageOf, plural } from "../format";
 import { useLoad } from "../hooks";
 import { kv, send, type Change, type Key } from "./api";
 import { Chaos } from "./Chaos";
-import { fetchCluster, isCut, isDown, type Cluster } from "./cluster";
+import { fetchCluster, isCut, isDown, reachable, type Cluster } from "./cluster";
 import { Copies, fetchCopies } from "./Copies";
 import { Data } from "./Data";
 import { LiveMap } from "./LiveMap";
@@ -46,13 +46,13 @@ export function Live() {
     <>
       <div class="headline">
         <div>
-          <h1>{has("cluster") ? "Your cluster, live" : `The cluster, as ${cluster.nodes[0].name} sees it`}</h1>
+          <h1>{has("cluster") ? "Your cluster, live" : `The cluster, as node ${cluster.nodes[0].name} sees it`}</h1>
           <p id="state" role="status" class={troubled ? "bad" : ""}>{silent || summary(cluster)}</p>
         </div>
         {cluster.profile && (
           <div class="row profile">
             <p class="note" role="status">{profiles[cluster.profile]}</p>
-            <Select label="Profile" options={Object.keys(profiles)} value={cluster.profile} set={(profile) => change(() => send("PUT", `${kv}/profile`, { profile }))} />
+            <Select label="Profile" options={Object.keys(profiles)} value={cluster.profile} set={(profile) => change(() => send("PUT", `${reachable(cluster)[0]?.admin ?? ""}${kv}/profile`, { profile }))} />
           </div>
         )}
       </div>
