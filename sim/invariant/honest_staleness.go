@@ -45,8 +45,8 @@ func (c *checker) checkCoversAcked(m sim.Machine, before time.Duration) {
 	l := &c.state[m.Index()]
 	for ; l.coveredAcks < len(c.regionAcks) && c.regionAcks[l.coveredAcks].at < before; l.coveredAcks++ {
 		a := c.regionAcks[l.coveredAcks]
-		if a.byDuplicateOf(m) {
-			continue // neither of the two knows what the other writes
+		if a.duplicate {
+			continue // the other one closes timestamps, and knows nothing of this write
 		}
 		if !c.coveredBy(m, a.Origin, a.Seq) && !c.anyDiscarded(a.SeenWrite) {
 			c.violatedMissing(sim.HonestStaleness, m, c.missingAck(m, a), "says that it misses nothing acknowledged before %v, but does not cover write %d of %v, acknowledged at %v", before, a.Seq, a.Origin, a.at)

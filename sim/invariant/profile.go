@@ -77,7 +77,7 @@ func (c *checker) checkStaleAnswer(m sim.Machine, a *sim.Answer) {
 	before := c.claimedBefore(c.cluster.Now(), a.Now, stale)
 	for _, ack := range c.keyHistory(a.Key).regionAcks {
 		v := store.Version{Timestamp: ack.Timestamp, Origin: ack.Origin}
-		if ack.at < before && c.misses(m, a, v) && !c.anyDiscarded(ack.SeenWrite) && !ack.byDuplicateOf(m) {
+		if ack.at < before && c.misses(m, a, v) && !c.anyDiscarded(ack.SeenWrite) && !ack.duplicate {
 			c.violatedMissing(sim.HonestStaleness, m, missingWrite(m, a.Key, v, a.Entry), "says that it misses nothing acknowledged before %v, but hides %v, acknowledged at %v", before, v, ack.at)
 		}
 	}

@@ -20,8 +20,6 @@ type regionAck struct {
 	duplicate bool // by one of two machines that ran as one node
 }
 
-func (a regionAck) byDuplicateOf(m sim.Machine) bool { return a.duplicate && a.Origin.Node == m.ID() }
-
 // regionAcked returns the greatest version of key that the region of m has acknowledged.
 func (c *checker) regionAcked(m sim.Machine, key store.Key) store.Version {
 	return c.keyHistory(key).regionAcked[c.cfg.Topology.Home[m.Index()]]
