@@ -202,7 +202,7 @@ func (t *story) whyNotSent() string {
 			holders = append(holders, name)
 		}
 	}
-	had := fmt.Sprintf("%d machines had %s, but none", len(holders), t.newestText())
+	had := fmt.Sprintf("%d machines had %s, but they", len(holders), t.newestText())
 	switch len(holders) {
 	case 0:
 		return "no machine had " + t.newestText() + " by then"
