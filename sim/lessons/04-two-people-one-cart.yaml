@@ -1,8 +1,8 @@
 scenario: v1
 name: two-people-one-cart
 doc: >-
-  Ann and Ken share a shopping cart. It is stored as one value under one name, its key. Both see it empty. At
-  the same moment, Ann adds milk in Virginia and Ken adds eggs in Tokyo.
+  Ann and Ken share a shopping cart. It is stored as one value under one name, its key. Both see it empty. Ann
+  adds milk in Virginia. The link to Tokyo is slow today. Before the news arrives there, Ken adds eggs.
 time: {run: 2s}
 topology:
   regions:
@@ -17,10 +17,13 @@ script:
     - {at: 10ms, who: Ann, node: us-east-1, do: list, key: cart}
     - {at: 10ms, who: Ken, node: ap-northeast-1, do: list, key: cart}
     - {at: 30ms, who: Ann, node: us-east-1, do: put, key: cart, value: milk, when: {keys: one}}
-    - {at: 30ms, who: Ken, node: ap-northeast-1, do: put, key: cart, value: eggs, when: {keys: one}}
+    - {at: 280ms, who: Ken, node: ap-northeast-1, do: put, key: cart, value: eggs, when: {keys: one}}
     - {at: 30ms, who: Ann, node: us-east-1, do: put, key: cart/milk, value: milk, when: {keys: many}}
-    - {at: 30ms, who: Ken, node: ap-northeast-1, do: put, key: cart/eggs, value: eggs, when: {keys: many}}
+    - {at: 280ms, who: Ken, node: ap-northeast-1, do: put, key: cart/eggs, value: eggs, when: {keys: many}}
     - {after: 500ms, who: Ann, node: us-east-1, do: list, key: cart}
+faults:
+  # Any two clocks differ by up to 200 ms. Ken saves 250 ms later, so he always wins. The saves must still cross.
+  - {at: 0s, for: 2s, do: net.delay, link: "us-east-1 -> ap-northeast-1", by: 300ms}
 
 lesson:
   kind: lesson
@@ -30,15 +33,16 @@ lesson:
     text: What is in the cart once all servers agree?
     choices:
       - {text: Milk and eggs, if: ["eggs, milk"]}
-      - {text: Only one of them, if: [eggs, milk]}
+      - {text: Only the milk, if: [milk]}
+      - {text: Only the eggs, if: [eggs]}
   settings:
     - id: one-key
       label: One key for the cart
-      answer: 1
+      answer: 2
       explanation: >-
         Each of them saved a whole cart with one item. Servers do not merge values. They put a timestamp on
-        each save, and all keep the later one. The other item vanishes without an error. This is called a lost
-        update.
+        each save, and all keep the later one: Ken’s eggs. Ann’s milk vanishes without an error. This is
+        called a lost update.
     - id: key-per-item
       label: Give each item its own key
       code: cart/milk, cart/eggs
@@ -56,12 +60,14 @@ lesson:
       cart?
     choices:
       - {text: Milk and eggs, if: ["eggs, milk"]}
-      - {text: Only one of them, if: [eggs, milk]}
+      - {text: Only the milk, if: [milk]}
+      - {text: Only the eggs, if: [eggs]}
     variant: {model: all}
-    answer: 1
+    answer: 2
     explanation: >-
-      Both had seen the empty cart before either saved, and no waiting changes that. One key would need “save
-      only if unchanged”, called compare-and-set. Neither hearsay nor Workers KV has that.
+      Both had seen the empty cart before either saved, and no waiting changes that. Ken’s later save still
+      wins. One key would need “save only if unchanged”, called compare-and-set. This database does not have
+      that.
   elsewhere:
     - system: Cassandra
       setting: a row for each item, because the last write wins

@@ -46,8 +46,8 @@ lesson:
       answer: 0
       explanation: >-
         Ben saves with his bookmark, so his answer is marked as following something. Ken reads the answer, and
-        his bookmark inherits that. Tokyo then waits until it has the question. This guarantee is called
-        causal consistency.
+        his bookmark inherits that. He still sees the answer first. But when he looks for the question, Tokyo
+        waits until it has it. This guarantee is called causal consistency.
   price:
     id: read
     text: Ken waits for the slow link. And every app in the chain must pass its bookmark along.

@@ -43,13 +43,13 @@ lesson:
       variant: {model: bounded-staleness}
       answer: 1
       explanation: >-
-        Frankfurt cannot know the new price. But it knows how long it has had no news, so it refuses. This
-        guarantee is called bounded staleness.
+        Frankfurt cannot know the new price. But it knows how long it has had no news. It waits 2 seconds for
+        some, and then refuses. This guarantee is called bounded staleness.
   price:
     id: failed
     text: >-
-      Ben gets no price at all. A server that is cut off can always answer or always be right, never both.
-      This is the heart of the CAP theorem.
+      Ben waits, and then gets only an error. A server that is cut off can always answer or always be right,
+      never both. No database escapes this choice. The proof of that is called the CAP theorem.
   check:
     text: Ben keeps the limit of 2 seconds, but asks Tokyo. Tokyo has the new price. What does he get?
     choices:

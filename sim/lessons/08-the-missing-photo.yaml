@@ -1,9 +1,9 @@
 scenario: v1
 name: the-missing-photo
 doc: >-
-  These servers have a cache, as Workers KV does: they remember each answer for a minute. Ken looks for a
-  photo in Tokyo, a moment before Ann uploads it. A second later it has reached every server, and he looks
-  again.
+  These servers have a cache: they remember each answer for a minute. So does Workers KV, a database that the
+  company Cloudflare runs. Ken looks for a photo in Tokyo, a moment before Ann uploads it. A second later it
+  has reached every server, and he looks again.
 time: {run: 2s}
 topology:
   regions:

@@ -2,7 +2,7 @@ scenario: v1
 name: the-receipt
 doc: >-
   Disks are slow, so this server says “saved” first and writes to its disk a moment later. Ann pays a bill in
-  Virginia and sees “saved”. Then the power fails there. When it is back, she looks at her bill.
+  Virginia and sees “saved”. Just after that, the power fails there. When it is back, she looks at her bill.
 time: {run: 3s}
 topology:
   regions:
@@ -48,8 +48,10 @@ lesson:
       variant: {model: eventual}
       answer: 0
       explanation: >-
-        Now Virginia says “saved” only once the payment is on its disk. It finds it there when the power is
-        back. This guarantee is called durability, and it is hearsay’s default.
+        Now Virginia says “saved” only once the payment is on its disk. The power again fails just after
+        “saved”, so the cut comes later too. This time the payment survives. A cut before “saved” could still
+        lose it, but Ann would have no false receipt. “Saved means saved” is called durability, and it is
+        hearsay’s default.
   price:
     id: write
     text: Every save waits for the disk. That is far less than a trip across an ocean.

@@ -2,7 +2,8 @@ scenario: v1
 name: green-tests-red-production
 doc: >-
   Ann’s test creates an account in Virginia, sleeps for a second, and logs in at Frankfurt. It has passed a
-  thousand times. The store only promises that a save shows within a minute. Today it takes its time.
+  thousand times. But on a bad day, a save may need a minute or more to show elsewhere. Today the servers run
+  in a test mode that imitates such a day on purpose.
 time: {run: 2s}
 topology:
   regions:
@@ -35,7 +36,8 @@ lesson:
       answer: 0
       explanation: >-
         The code relied on what usually happens, not on what is promised. In production, a bad day finds such
-        a bug. Here Frankfurt hid the account on purpose, so that a test finds it first.
+        a bug. Here Frankfurt already had the account. The test mode hid it, so that a test finds the bug
+        first.
     - id: bookmark
       label: Replace the sleep with a bookmark
       code: Hearsay-Bookmark
@@ -50,8 +52,8 @@ lesson:
       The app must carry the bookmark, perhaps in a cookie. The login waits, but far less than the sleep did.
   check:
     text: >-
-      Ann puts the sleep back, and removes the bookmark. She tests on servers that hide nothing. Does the test
-      find the bug?
+      Ann puts the sleep back, and removes the bookmark. She turns the test mode off, so the servers hide
+      nothing. Does the test find the bug?
     choices:
       - {text: "Yes, the login fails", if: [nothing]}
       - {text: "No, the test passes", if: [active]}
@@ -59,10 +61,10 @@ lesson:
     answer: 1
     explanation: >-
       The bug is still there, and the test is green. So test against the worst that your store may do. The
-      command “hearsay worker test” does that for a Worker.
+      command “hearsay worker test” does that for a Worker, a program that runs on Cloudflare’s servers.
   elsewhere:
     - system: Workers KV
-      setting: changes may take 60 seconds or more to show elsewhere
+      setting: changes may take a minute or more to show elsewhere
       url: https://developers.cloudflare.com/kv/concepts/how-kv-works/
     - system: Cloudflare D1
       setting: sessions with bookmarks
