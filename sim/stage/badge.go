@@ -41,7 +41,7 @@ var guarantees = [...]struct {
 	label, term string
 }{
 	{consistency.Linearizable, "Everybody sees the latest save", "linearizability"},
-	{consistency.Causal, "Causes show before their effects", "causal consistency"},
+	{consistency.Causal, "If you see an effect, you can see its cause", "causal consistency"},
 	{consistency.ReadYourWrites, "You see your own saves", "read-your-writes"},
 	{consistency.MonotonicReads, "Time never runs backwards", "monotonic reads"},
 	{consistency.BoundedStaleness, "No answer is over 2 s out of date", "bounded staleness"},

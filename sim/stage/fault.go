@@ -31,7 +31,7 @@ var faultKinds = [...]faultKind{
 	{"isolate", sim.CutRegion, false, false, "$node is cut off from all others."},
 	{"freeze", sim.Pause, false, false, "$node is frozen."},
 	{"kill", sim.Crash, false, false, "The power fails in $node."},
-	{"skew", sim.ClockJump, false, false, "The clock in $node is moved by $by."},
+	{"skew", sim.ClockJump, false, false, "The clock in $node jumps $by ahead."},
 }
 
 // instant reaches from just before a moment to just after it, because events of one moment have any order.
@@ -92,8 +92,11 @@ func (r *recorder) describeFault(f sim.Fault) (all []Fault) {
 	if k.do == "drop" {
 		*a.For = 0
 	}
+	if a.By < 0 {
+		k.text = strings.Replace(k.text, "ahead", "back", 1)
+	}
 	for _, a.Node = range f.A {
-		text := strings.ReplaceAll(strings.ReplaceAll(k.text, "$by", a.By.String()), "$node", r.name(a.Node))
+		text := strings.ReplaceAll(strings.ReplaceAll(k.text, "$by", max(a.By, -a.By).String()), "$node", r.name(a.Node))
 		if !k.link {
 			all = append(all, Fault{a, text})
 		}

@@ -132,14 +132,14 @@ func (r *recorder) explain(key string, at int) {
 		h.Write, h.Value = ordinal, r.value(ordinal)
 	}
 	if _, ok := r.writers[c.rolledBack]; ok {
-		h.Why += fmt.Sprintf(" The power failed before %s was on the disk.", r.quoteVersion(c.rolledBack))
+		h.Why = fmt.Sprintf("The power failed before %s was on the disk. %s", r.quoteVersion(c.rolledBack), h.Why)
 	}
 	if h.Write >= 0 && c.beaten.Winner == c.version {
 		h.Why += fmt.Sprintf(" It won against %s, which has an earlier timestamp.", r.quoteVersion(c.beaten.Loser))
 	}
 	newest := slices.MaxFunc(r.copies[key], func(a, b replica) int { return a.version.Compare(b.version) }).version
 	if h.Stale = newest != c.version; h.Stale {
-		h.Why += " " + r.missing(route{newest, at})
+		h.Why = r.missing(route{newest, at}) + " " + h.Why
 	}
 	if h.Why != c.why {
 		c.why = h.Why
@@ -163,6 +163,9 @@ func (r *recorder) source(c *replica, at int) string {
 	ordinal, written := r.writers[c.version]
 	if !written {
 		return r.name(at) + " holds nothing under this key."
+	}
+	if r.steps[ordinal].setUp {
+		return fmt.Sprintf("%s still holds %s, which %s saved earlier.", r.name(at), r.quote(ordinal), r.person(ordinal))
 	}
 	text := fmt.Sprintf("%s saved %s in %s.", r.person(ordinal), r.quote(ordinal), r.name(r.steps[ordinal].origin))
 	if len(c.path) == 0 {

@@ -1,6 +1,7 @@
 package stage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -31,11 +32,15 @@ type Operation struct {
 
 const answered = "ok"
 
+// longWait is the shortest wait that a text mentions. Nearly every save waits a little for the disk.
+const longWait Millis = 5
+
 // A step is what became of an action of the script.
 type step struct {
 	records []sim.Record // one for each key; nil if it never ended
 	why     []string     // of each key that was read
 	origin  int          // the node that accepted a write
+	setUp   bool         // the write came before time 0, so the learner has not seen it
 	index   int          // in Recording.Operations
 }
 
@@ -83,6 +88,8 @@ func (r *recorder) whyShown(o sim.Record) string {
 		return c.why
 	case r.cfg.Profile == profile.WorkersKV && o.Operation == sim.Get:
 		return fmt.Sprintf("%s already holds %s. But its cache repeats an earlier answer for a minute.", here, r.quoteVersion(c.version))
+	case r.cfg.Profile == profile.Adversarial:
+		return fmt.Sprintf("%s already holds %s. But the test mode hides it on purpose.", here, r.quoteVersion(c.version))
 	default:
 		return fmt.Sprintf("%s already holds %s. But it hides saves from elsewhere for up to a minute.", here, r.quoteVersion(c.version))
 	}
@@ -127,11 +134,11 @@ func (r *recorder) operation(s *step) Operation {
 		Do: a.Operation, Person: a.Session, Node: first.Machine, Key: a.Key, Invoked: r.since(first.Invoked), Returned: r.since(first.Returned),
 		Outcome: [...]string{sim.Done: answered, sim.Failed: "failed", sim.Unknown: "unknown"}[first.Outcome], Value: r.value(ordinal),
 	}
-	does := [...]string{
-		sim.Get: "reads the " + a.Key, sim.Put: "saves " + quote(a.Value) + " as the " + a.Key,
-		sim.Delete: "deletes the " + a.Key, sim.List: "lists the keys starting at " + quote(a.Key),
-	}[a.Operation]
-	op.Text = fmt.Sprintf("%s %s in %s", r.person(ordinal), does, r.name(op.Node))
+	op.Text = fmt.Sprintf("%s %s in %s", r.person(ordinal), r.does(a, s), r.name(op.Node))
+	waited := op.Returned - op.Invoked
+	if waited >= longWait {
+		op.Text += fmt.Sprintf(", waits %v", waited)
+	}
 	switch {
 	case first.Outcome == sim.Unknown:
 		op.Text += " and gets no answer."
@@ -140,12 +147,33 @@ func (r *recorder) operation(s *step) Operation {
 		op.Text += " and gets an error."
 		op.Why = r.name(op.Node) + " " + whyRefused(first.Refusal)
 	case a.Operation.IsWrite():
+		if waited >= longWait {
+			op.Text += " and gets the confirmation"
+		}
 		op.Text += "."
-		op.Why = fmt.Sprintf("%s confirmed it after %v. %s", r.name(op.Node), op.Returned-op.Invoked, whyAcknowledged(a.Ack()))
+		op.Why = fmt.Sprintf("%s confirmed it after %v. %s", r.name(op.Node), waited, whyAcknowledged(a.Ack()))
 	default:
 		r.describeRead(&op, s)
 	}
 	return op
+}
+
+// does uses a key as a noun where it can. Keys such as cart/milk are parts of the cart.
+func (r *recorder) does(a *sim.Action, s *step) string {
+	unrelated := func(o sim.Record) bool { return o.Live && !strings.HasPrefix(o.Key.Name+"/", a.Key+"/") }
+	switch {
+	case a.Operation == sim.Get:
+		return "reads the " + a.Key
+	case a.Operation == sim.Delete:
+		return "deletes the " + a.Key
+	case a.Operation == sim.Put && strings.Contains(a.Key, "/"):
+		return "saves " + quote(a.Value) + " under the key " + quote(a.Key)
+	case a.Operation == sim.Put:
+		return "saves " + quote(a.Value) + " as the " + a.Key
+	case slices.Contains(r.lesson.Keys, a.Key) && !slices.ContainsFunc(s.records, unrelated):
+		return "looks through the " + a.Key
+	}
+	return "lists the keys starting at " + quote(a.Key)
 }
 
 func (r *recorder) describeRead(op *Operation, s *step) {
@@ -157,7 +185,11 @@ func (r *recorder) describeRead(op *Operation, s *step) {
 		op.Stale = op.Stale || r.isStale(o)
 	}
 	op.Value, op.Why = strings.Join(values, ", "), strings.Join(s.why, " ")
-	op.Text += " and gets " + quote(op.Value) + "."
+	if op.Do == sim.List {
+		op.Text += " and finds " + quote(op.Value) + "."
+	} else {
+		op.Text += " and gets " + quote(cmp.Or(op.Value, "not found")) + "."
+	}
 	if op.Returned > op.Invoked {
 		op.Why = fmt.Sprintf("The read waited %v for %s to catch up. %s", op.Returned-op.Invoked, r.name(op.Node), op.Why)
 	}

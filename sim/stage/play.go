@@ -92,6 +92,7 @@ func (r *recorder) trace(s sim.Step) {
 func (r *recorder) WriteAccepted(m sim.Machine, w *sim.ClientWrite, covered store.VersionVector) {
 	r.Observer.WriteAccepted(m, w, covered)
 	r.writers[w.Version], r.steps[w.ID.Ordinal].origin = int(w.ID.Ordinal), m.Index()
+	r.steps[w.ID.Ordinal].setUp = r.now < r.scene.Warmup
 	if !slices.Contains(r.keys, w.Key) {
 		r.keys = append(r.keys, w.Key)
 		r.copies[w.Key.Name] = make([]replica, len(r.lesson.Nodes))

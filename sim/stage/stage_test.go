@@ -72,7 +72,7 @@ func TestHoldAndDropOneMessage(t *testing.T) {
 
 func TestWhyFollowsADetour(t *testing.T) {
 	r := play(t, stage.Action{Do: "cut", At: 99, Node: virginia, To: new(tokyo)})
-	if h := holding(r, tokyo, 200); h.Value != "old" || !h.Stale || !strings.HasSuffix(h.Why, "Virginia has sent “new”, but the message was lost.") {
+	if h := holding(r, tokyo, 200); h.Value != "old" || !h.Stale || h.Why != "Virginia has sent “new”, but the message was lost. Tokyo still holds “old”, which Ann saved earlier." {
 		t.Errorf("at first Tokyo has %+v", h)
 	}
 	h := holding(r, tokyo, r.Duration)
@@ -83,7 +83,7 @@ func TestWhyFollowsADetour(t *testing.T) {
 
 func TestListMissesAKey(t *testing.T) {
 	r := play(t, stage.Action{Do: "put", At: 500, Key: "b", Value: "x"}, stage.Action{Do: "list", At: 540, Node: tokyo, Key: "a"})
-	const want = "Ann lists the keys starting at “a” in Tokyo and gets “new”. But Ann saved “x”"
+	const want = "Ann lists the keys starting at “a” in Tokyo and finds “new”. But Ann saved “x”"
 	if b := r.Breach("read_your_writes"); b == nil || !strings.HasPrefix(b.Text, want) || !r.Operations[3].Stale {
 		t.Errorf("the breach is %+v, and the list %+v", b, r.Operations[3])
 	}
@@ -100,6 +100,25 @@ func TestPeopleAskOneThingAtATime(t *testing.T) {
 func TestCutsAroundANodeAreOneFault(t *testing.T) {
 	if got := playIn(t, lesson("the-old-price"), stage.Request{}).Faults; len(got) != 1 || got[0].Text != "Frankfurt is cut off from all others." {
 		t.Errorf("got %+v", got)
+	}
+}
+
+func TestTextOfTheLastOperation(t *testing.T) {
+	for _, c := range []struct{ lesson, setting, want string }{
+		{"two-people-one-cart", "one-key", "Ann looks through the cart in Virginia and finds “eggs”."},
+		{"the-old-price", "max-staleness", "Ben reads the price in Frankfurt, waits 2.0 s and gets an error."},
+		{"the-missing-photo", "cache", "Ken reads the photo in Tokyo and gets “not found”."},
+	} {
+		ops := playIn(t, lesson(c.lesson), stage.Request{Seed: 1, Setting: c.setting}).Operations
+		if got := ops[len(ops)-1].Text; got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}
+
+func TestClockJumpsHaveADirection(t *testing.T) {
+	if got := play(t, stage.Action{Do: "skew", By: -200}).Faults[0].Text; got != "The clock in Virginia jumps 200 ms back." {
+		t.Errorf("got %q", got)
 	}
 }
 
