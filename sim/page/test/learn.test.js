@@ -181,7 +181,7 @@ test("the sandbox compares models, forks, and shares its run", async (t) => {
   await sees(onMap(page, "Tokyo"), "Ken got “grüß 'dich'”");
   await act(page, "Delete");
   await act(page, "List");
-  await sees(onMap(page, "Tokyo"), "Ken got nothing");
+  await sees(onMap(page, "Tokyo"), "Ken found nothing");
   for (const [fault, sign] of [["Cut off", "cut off"], ["Freeze", "frozen"], ["Power off", "no power"], ["Clock ahead", "wrong clock"]]) {
     await select(page, "Fault", fault);
     await act(page, "Break");

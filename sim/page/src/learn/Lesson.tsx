@@ -29,7 +29,7 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
   const choices = <Choices question={part === "check" ? lesson.check! : lesson.question!} guess={guess} answer={run.watched && !changed ? run.recording?.answer : undefined} choose={choose} />;
   const intros = {
     predict: <><p class="story">{lesson.story}</p>{choices}</>,
-    mend: <Next key="mend"><p class="story">The same scene again, with one change:</p><p class="knob"><b>{knob.label}</b> <code>{knob.code}</code></p></Next>,
+    mend: <Next key="mend"><p class="story">The same scene again, with one change:</p><p class="knob"><b>{knob.label}</b> <span><small>A programmer uses</small> <code>{knob.code}</code></span></p></Next>,
     check: <Next key="check"><p class="eyebrow">Last question</p>{choices}</Next>,
   };
 
@@ -86,7 +86,7 @@ function Cost({ run }: { run: Recorded }) {
   const most = Math.max(prices.before?.value ?? 0, prices.now.value) || 1;
   return (
     <>
-      <p><b>The price.</b> {text}</p>
+      <p><b>The cost.</b> {text}</p>
       <figure>
         <figcaption class="eyebrow">{prices.now.label}</figcaption>
         <ul class="lanes cost">

@@ -28,7 +28,7 @@ export function Sandbox({ lesson, request, heading }: ViewProps) {
               <button class="small" aria-pressed={s === setting} onClick={() => run.load({ setting: s.id }, "pause", Infinity)}>{s.label}</button>
             ))}
           </fieldset>
-          <p class="note" role="status">{setting.explanation} {setting.code && <code>{setting.code}</code>}</p>
+          <p class="note" role="status">{setting.explanation} {setting.code && <>A programmer uses <code>{setting.code}</code>.</>}</p>
         </>
       }
       stage={<Stage run={run} />}

@@ -90,10 +90,10 @@ function Scene({ run }: { run: Recorded }) {
 
 function Person({ name, operation: o, time }: { name: string; operation: Operation; time: number }) {
   const seen = o.value ? `“${o.value}”` : "nothing";
-  const [during, after] = { get: ["reading", `got ${seen}`], list: ["reading", `got ${seen}`], put: ["saving", `saved ${seen}`], delete: ["deleting", "deleted"] }[o.do];
+  const [during, after] = { get: ["reading", `got “${o.value || "not found"}”`], list: ["reading", `found ${seen}`], put: ["saving", `saved ${seen}`], delete: ["deleting", "deleted"] }[o.do];
   if (time < o.invoked) return <p class="person"><b>{name}</b> is here</p>;
   if (time < o.returned) return <p class="person"><b>{name}</b> {during}&nbsp;…</p>;
-  return <p class={isOdd(o) ? "person odd" : "person"}><b>{name}</b> {o.outcome === "ok" ? after : "got an error"}</p>;
+  return <p class={isOdd(o) ? "person odd" : "person"}><b>{name}</b> {{ ok: after, failed: "got an error", unknown: "got no answer" }[o.outcome]}</p>;
 }
 
 /** Tells the run up to the cursor. A press on a line goes back to it. */
