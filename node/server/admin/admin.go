@@ -92,7 +92,10 @@ func New(s Source, opt Options) http.Handler {
 		mux.Handle("GET /{file}", opt.Page)
 	}
 	if opt.Client != nil {
-		mux.Handle("/admin/v1/client/v4/", http.StripPrefix("/admin/v1", opt.Client))
+		mux.HandleFunc("/admin/v1/client/v4/", func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("X-Content-Type-Options", "nosniff") // a stored value is no script of the page
+			http.StripPrefix("/admin/v1", opt.Client).ServeHTTP(w, r)
+		})
 	}
 	faults := opt.Chaos
 	if faults == nil {
