@@ -243,7 +243,7 @@ func TestChaosCommands(t *testing.T) {
 }
 
 func awaitTrue(done func() bool) bool {
-	for range 500 {
+	for end := time.Now().Add(patience); time.Now().Before(end); {
 		if done() {
 			return true
 		}
