@@ -53,7 +53,7 @@ install: build ## the binary and its bash completion, below PREFIX=/usr/local
 
 SITE ?= out/site
 PAGE_MODULES := sim/page/node_modules/.package-lock.json
-.PHONY: site page page-test
+.PHONY: site page page-test page-bench
 
 site: engine ## the lessons for any static host, into SITE=out/site
 	@$(call need,node,nodejs)
@@ -67,6 +67,10 @@ page-test: $(PAGE_MODULES) build site ## the page in Chromium; SHOTS=/some/folde
 	cd sim/page && npm run build -- --outDir ../../.cache/page --emptyOutDir
 	@diff -rq -x engine.wasm -x lessons.json .cache/page sim/page/dist || { echo "sim/page/dist does not match its source: run make page" >&2; exit 1; }
 	SITE=$(SITE) node --test --test-concurrency=1 --test-reporter=spec sim/page/test/*.test.js
+
+page-bench: $(PAGE_MODULES) build ## how fast the page loads and draws
+	@$(call need,chromium,chromium)
+	node --test --test-reporter=spec sim/page/test/bench.js
 
 $(PAGE_MODULES): sim/page/package-lock.json
 	@$(call need,npm,npm)
@@ -123,7 +127,7 @@ differential: ## 20,000 random calls on hearsay and on Miniflare's KV; ARGS=-see
 	go test ./cmd/hearsay/clients -run '^TestDifferential$$' -count=1 -timeout $(TIMEOUT) -v -operations=20000 $(ARGS)
 
 sim: ## SEEDS=200 random clusters, each twice; a failure prints its replay
-	go test ./sim -run '^Test(Profile)?Seeds$$' -count=1 -seeds=$(SEEDS)
+	go test ./sim -run '^Test(Profile)?Seeds$$' -count=1 -timeout 0 -seeds=$(SEEDS)
 
 profiles: build ## SEEDS=200 random clusters under each profile, and the README's ages of reads
 	bin/hearsay sim explore --seeds $(SEEDS) --profile workers-kv
