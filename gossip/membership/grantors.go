@@ -283,12 +283,12 @@ func (r *Membership) removeFewer(a *proposal) {
 		return
 	}
 	a.removals = nil
-	r.removeAfter = r.now + removalPause*r.cfg.RetryTimeout
+	r.removal.notBefore = r.now + removalPause*r.cfg.RetryTimeout
 	if a.silence < r.cfg.Horizon {
-		r.silentForAllAt = r.now + r.cfg.Horizon - a.silence
+		r.removal.silentForAllAt = r.now + r.cfg.Horizon - a.silence
 	}
-	if r.checkGrantorsRemain(r.forgetRequests) != nil {
-		r.forgetRequests = nil
+	if r.checkGrantorsRemain(r.removal.forget) != nil {
+		r.removal.forget = nil
 	}
 }
 

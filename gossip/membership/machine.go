@@ -22,13 +22,9 @@ type Membership struct {
 	startedAt      time.Duration                  // the first input
 	lastSeen       map[store.NodeID]time.Duration // when there was a stream to each member and newcomer
 	newcomers      []newcomer                     // sorted by node
-	forgetRequests []store.NodeID                 // for an operator, sorted
-	leaveRequests  []store.NodeID                 // in this epoch, sorted
-	removeAfter    time.Duration                  // no removal starts earlier
-	failedRemovals int                            // in a row
+	removal        removal
 	leaving        bool
 	grantorCheckAt time.Duration
-	silentForAllAt time.Duration  // until then another member has seen those that are silent here
 	switchedOff    []store.NodeID // by an operator's word
 	quorum         quorum
 	adoptedAt      time.Duration
@@ -184,7 +180,7 @@ func (r *Membership) scheduleGrantorCheck() {
 func (r *Membership) wantsNewEpoch() bool {
 	removals := r.nextRemovals()
 	admit := r.admissible(removals)
-	if len(removals) > 0 && (len(r.forgetRequests)+len(r.leaveRequests) > 0 || r.startsRemoval(removals)) {
+	if len(removals) > 0 && (len(r.removal.forget)+len(r.removal.leave) > 0 || r.startsRemoval(removals)) {
 		return true
 	}
 	return slices.ContainsFunc(admit, func(m Member) bool {
@@ -263,7 +259,7 @@ func (r *Membership) adopt(e Epoch) {
 	if a := r.proposal; a != nil && len(without(e.Members, a.removals)) < len(e.Members) {
 		r.countFailedRemoval()
 	} else {
-		r.failedRemovals = 0
+		r.removal.failures = 0
 	}
 	r.proposal = nil
 	r.lastAsked = "" // this epoch's proposer admits the next newcomers too
@@ -271,7 +267,7 @@ func (r *Membership) adopt(e Epoch) {
 	if r.adoptedAt = r.now; r.grantorsAt == 0 || slices.ContainsFunc(e.GrantorSets, func(g GrantorSet) bool { return g.Epoch > old.Number }) {
 		r.grantorsAt, r.grantsExpired = r.now, clock.Timestamp{}
 	}
-	r.forgetRequests = slices.DeleteFunc(r.forgetRequests, func(id store.NodeID) bool {
+	r.removal.forget = slices.DeleteFunc(r.removal.forget, func(id store.NodeID) bool {
 		_, in := e.find(id)
 		return !in
 	})
@@ -279,7 +275,7 @@ func (r *Membership) adopt(e Epoch) {
 		_, in := e.find(m.Node)
 		return in
 	})
-	r.leaveRequests = nil // they ask again once the new members hold their writes
+	r.removal.leave = nil // they ask again once the new members hold their writes
 	// Newcomers without room ask again.
 	r.newcomers = r.newcomers[:min(len(r.newcomers), max(0, r.cfg.MaxMembers-len(e.Members)))]
 	r.resetLastSeen(&old)

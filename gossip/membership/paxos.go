@@ -218,7 +218,7 @@ func (r *Membership) nextEpoch(a *proposal) Epoch {
 		Members: without(now.Members, a.removals), Removed: slices.Clone(now.Removed),
 	}
 	if next.recordRemovals(now, a, r.cfg.Horizon); next.countRanges() > MaxRanges {
-		a.removals, r.removeAfter = nil, r.now+removalPause*r.cfg.RetryTimeout
+		a.removals, r.removal.notBefore = nil, r.now+removalPause*r.cfg.RetryTimeout
 		return r.nextEpoch(a)
 	}
 	for _, m := range admit {

@@ -14,6 +14,15 @@ import (
 // more of them. The epoch names the union. A majority of reports is not enough, because another
 // member may hold more and show it.
 
+// removal says which members this node was asked to remove, and when it may start.
+type removal struct {
+	forget         []store.NodeID // for an operator, sorted
+	leave          []store.NodeID // at their own request in this epoch, sorted
+	notBefore      time.Duration
+	failures       int           // in a row
+	silentForAllAt time.Duration // until then another member has seen those that are silent here
+}
+
 // ErrForget is returned by Forget and Find. Nothing changed.
 var ErrForget = errors.New("cannot forget a member")
 
@@ -76,9 +85,9 @@ func (r *Membership) Forget(now time.Duration, ids []store.NodeID, force bool) e
 		return err
 	}
 	for _, id := range ids {
-		r.forgetRequests = insert(r.forgetRequests, id)
+		r.removal.forget = insert(r.removal.forget, id)
 	}
-	r.removeAfter, r.due = 0, r.now
+	r.removal.notBefore, r.due = 0, r.now
 	return nil
 }
 
@@ -109,7 +118,7 @@ func (r *Membership) receiveLeaveRequest(from store.NodeID, m *Message) {
 	if _, member := r.hardState.Epoch.find(from); !member {
 		return
 	}
-	r.leaveRequests = insert(r.leaveRequests, from)
+	r.removal.leave = insert(r.removal.leave, from)
 	r.tickSoon()
 }
 
@@ -135,7 +144,7 @@ func (m Member) label() string {
 // because all must report. It also waits for grantsExpired: grantors cannot consent earlier, and a
 // failed ballot restarts that wait.
 func (r *Membership) nextRemovals() []store.NodeID {
-	if r.now < r.removeAfter || r.grantsExpired.IsZero() {
+	if r.now < r.removal.notBefore || r.grantsExpired.IsZero() {
 		return nil
 	}
 	removals := r.removable()
@@ -156,7 +165,7 @@ func (r *Membership) nextRemovals() []store.NodeID {
 func (r *Membership) removable() []store.NodeID {
 	var ids []store.NodeID
 	for _, m := range r.hardState.Epoch.Members {
-		if m.Node != r.self.Node && (slices.Contains(r.forgetRequests, m.Node) || slices.Contains(r.leaveRequests, m.Node) && r.mayConsent() || r.isGone(m)) {
+		if m.Node != r.self.Node && (slices.Contains(r.removal.forget, m.Node) || slices.Contains(r.removal.leave, m.Node) && r.mayConsent() || r.isGone(m)) {
 			ids = append(ids, m.Node)
 		}
 	}
@@ -172,7 +181,7 @@ func (r *Membership) mayConsent() bool {
 
 func (r *Membership) isGone(m Member) bool {
 	silence := r.silence(m.Node)
-	return silence >= r.cfg.Horizon && r.now >= r.silentForAllAt || silence >= r.cfg.Silence && r.isReplaced(m)
+	return silence >= r.cfg.Horizon && r.now >= r.removal.silentForAllAt || silence >= r.cfg.Silence && r.isReplaced(m)
 }
 
 func (r *Membership) isReplaced(m Member) bool {
@@ -186,10 +195,10 @@ func without(members []Member, removals []store.NodeID) []Member {
 // countFailedRemoval pauses removals after maxFailedRemovals. Members cannot reject writes or delay
 // newcomers for ever.
 func (r *Membership) countFailedRemoval() {
-	if r.failedRemovals++; r.failedRemovals < maxFailedRemovals {
+	if r.removal.failures++; r.removal.failures < maxFailedRemovals {
 		return
 	}
-	r.failedRemovals, r.removeAfter = 0, r.now+removalPause*r.cfg.RetryTimeout
+	r.removal.failures, r.removal.notBefore = 0, r.now+removalPause*r.cfg.RetryTimeout
 }
 
 const (

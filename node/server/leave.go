@@ -34,4 +34,4 @@ func (s *Server) Drain() error {
 }
 
 // Drained is closed once the node has left the cluster after Drain.
-func (s *Server) Drained() <-chan struct{} { return s.drained.Done() }
+func (s *Server) Drained() <-chan struct{} { return s.life.drained.Done() }

@@ -13,7 +13,7 @@ const isolatedAfter = 5 * time.Second
 
 func (s *Server) networkStatus(now time.Duration) admin.Network {
 	var n admin.Network
-	if since := time.Duration(s.isolated.Load()); since > 0 && now-since >= isolatedAfter {
+	if since := time.Duration(s.status.isolated.Load()); since > 0 && now-since >= isolatedAfter {
 		n.Isolated = *seconds(now - since)
 	}
 	if s.transport != nil && s.transport.Unreachable() {
@@ -24,7 +24,7 @@ func (s *Server) networkStatus(now time.Duration) admin.Network {
 			n.Lossy = append(n.Lossy, m.Name)
 		}
 	}
-	for _, p := range s.progress.Load().Foreign {
+	for _, p := range s.status.progress.Load().Foreign {
 		n.Foreign = append(n.Foreign, cmp.Or(p.Name, string(p.ID)))
 	}
 	return n

@@ -136,7 +136,7 @@ func (s *Server) Serve(ctx context.Context) error {
 	var err error
 	select {
 	case <-ctx.Done():
-		s.leaving.Store(true)
+		s.life.leaving.Store(true)
 		select {
 		case <-time.After(s.cfg.ShutdownDelay):
 		case <-s.Done():
@@ -145,7 +145,7 @@ func (s *Server) Serve(ctx context.Context) error {
 		err = s.Err()
 	case err = <-failed:
 	}
-	s.leaving.Store(true)
+	s.life.leaving.Store(true)
 	// The admin port closes last, to report the reason.
 	for i, server := range servers {
 		s.shutdown(server)

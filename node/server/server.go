@@ -12,7 +12,6 @@ import (
 	"net"
 	"path/filepath"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	lru "github.com/hashicorp/golang-lru"
@@ -48,7 +47,6 @@ type Server struct {
 	backupMu    sync.Mutex // for one backup or restore
 	transport   *transport.Transport
 	peers       *peerTable
-	counts      counts
 
 	arrivals *lru.Cache // the last node.Arrival of each key, for /admin/v1/why
 	metrics  *metrics
@@ -60,20 +58,9 @@ type Server struct {
 	bootHistory bootcheck.History
 	knownPeers  []transport.Member // from before this start
 	bookmarkKey bookmark.Key
-	started     time.Time
-	opened      time.Duration // Reading.Mono
-	ready       atomic.Bool   // was ready once
-	progress    atomic.Pointer[node.Progress]
-	progressDue time.Duration // Reading.Mono
-	isolated    atomic.Int64  // Reading.Mono since when no other member is reachable, or 0
-	leaving     atomic.Bool
-	drained     context.Context // ends once the node has left the cluster
-	setDrained  context.CancelFunc
-	running     bool
-	stopped     context.Context // ends with the cause; api.ErrStopped if it did not stop by itself
-	stop        context.CancelCauseFunc
-	storeFailed atomic.Bool // its calls may never return
-	closeOnce   func() error
+
+	status status
+	life   lifecycle
 }
 
 var (
@@ -96,10 +83,10 @@ func Open(cfg Config) (*Server, error) {
 	}
 	setMaxProcs()
 	cfg.Clock = &latestClock{Clock: cfg.Clock}
-	s := &Server{cfg: cfg, log: cfg.Log, counts: newCounts(), peers: newPeerTable(cfg.Node.Gossip.MaxOrigins)}
-	s.drained, s.setDrained = context.WithCancel(context.Background())
-	s.stopped, s.stop = context.WithCancelCause(context.Background())
-	s.closeOnce = sync.OnceValue(s.close)
+	s := &Server{cfg: cfg, log: cfg.Log, status: status{counts: newCounts()}, peers: newPeerTable(cfg.Node.Gossip.MaxOrigins)}
+	s.life.drained, s.life.setDrained = context.WithCancel(context.Background())
+	s.life.stopped, s.life.stop = context.WithCancelCause(context.Background())
+	s.life.closeOnce = sync.OnceValue(s.close)
 	s.metrics = newMetrics(s)
 	var err error
 	if s.arrivals, err = lru.New(maxArrivals); err != nil {
@@ -120,7 +107,7 @@ func Open(cfg Config) (*Server, error) {
 
 func (s *Server) open() (err error) {
 	now := s.cfg.Clock.Read()
-	s.started, s.opened = time.Unix(0, now.Wall), now.Mono
+	s.status.started, s.status.opened = time.Unix(0, now.Wall), now.Mono
 	if s.dir, err = openDirectory(s.cfg.Dir); err != nil {
 		return err
 	}
@@ -141,7 +128,7 @@ func (s *Server) open() (err error) {
 		s.largeValues.expectFetched(out)
 		s.transport.Send(out)
 	}
-	s.running = true
+	s.life.running = true
 	go s.runLoop()
 	return nil
 }
@@ -206,7 +193,7 @@ func (s *Server) startNode() error {
 	s.profiles = api.NewProfiles(table)
 	cfg.Observe = func(e node.Event) {
 		table.Observe(e)
-		s.counts.add(e)
+		s.status.counts.add(e)
 		events.write(e)
 	}
 	cfg.Arrived = func(a node.Arrival) {
@@ -247,7 +234,7 @@ func (s *Server) startNode() error {
 		s.metrics.addStep(inputs, took)
 		s.refreshProgress(n)
 		if n.Drained() {
-			s.setDrained()
+			s.life.setDrained()
 		}
 		s.updateBootHistory(n.BootHistory())
 	}
@@ -269,9 +256,9 @@ func (s *Server) runLoop() {
 	s.loop.run()
 	if err := s.loop.err; err != nil {
 		s.log.Error("node stopped", zap.Error(err))
-		s.stop(err)
+		s.life.stop(err)
 	}
-	s.stop(api.ErrStopped)
+	s.life.stop(api.ErrStopped)
 }
 
 // Identity implements api.Backend.
@@ -334,7 +321,7 @@ func (s *Server) PeerDown(id store.NodeID) {
 // Receive implements transport.Inbox. It waits for room in the inbox.
 func (s *Server) Receive(from store.NodeID, m gossip.Message, size int) {
 	if status, ok := m.(*gossip.Status); ok {
-		s.peers.update(from, status, len(s.progress.Load().Members), s.cfg.Clock.Read().Mono)
+		s.peers.update(from, status, len(s.status.progress.Load().Members), s.cfg.Clock.Read().Mono)
 	}
 	if c, ok := m.(*gossip.Chunk); ok {
 		if c = s.largeValues.stageChunk(from, c); c == nil {
@@ -343,102 +330,4 @@ func (s *Server) Receive(from store.NodeID, m gossip.Message, size int) {
 		m, size = c, 0
 	}
 	s.loop.enqueue(node.Received{From: from, Message: m}, size)
-}
-
-// fatal never returns, because then Pebble would end the process at once.
-func (s *Server) fatal(err error) {
-	s.storeFailed.Store(true)
-	s.log.Error("node stopped: its disk failed", zap.Error(err))
-	s.stop(fmt.Errorf("%w: store: %w", api.ErrStopped, err))
-	select {}
-}
-
-// Done is closed when the node has stopped.
-func (s *Server) Done() <-chan struct{} { return s.stopped.Done() }
-
-// Alive returns why the node has stopped, or nil while it runs.
-func (s *Server) Alive() error { return context.Cause(s.stopped) }
-
-// Err returns why the node stopped by itself, else nil.
-func (s *Server) Err() error {
-	if err := s.Alive(); err != api.ErrStopped { //nolint:errorlint // others wrap it
-		return err
-	}
-	return nil
-}
-
-// Leave rejects new writes, answers the pending ones, informs the peers, and
-// closes. If ctx ends, it closes at once.
-func (s *Server) Leave(ctx context.Context) error {
-	s.leaving.Store(true)
-	if s.storeFailed.Load() {
-		return s.Close()
-	}
-	clients := &s.loop.inbox.clients
-	s.loop.inbox.closeQueue(clients, api.ErrStopped)
-	select {
-	case <-clients.drained:
-	case <-ctx.Done():
-	}
-	return errors.Join(s.transport.Leave(ctx), s.Close())
-}
-
-// Close stops the node at once. Pending writes return api.ErrStopped. It waits
-// up to StopWait for open views. If some stay open, so does the store, and
-// Close returns an error.
-func (s *Server) Close() error { return s.closeOnce() }
-
-// close undoes open, which may have failed halfway.
-func (s *Server) close() error {
-	var errs []error
-	note := func(what string, err error) {
-		if err != nil && !errors.Is(err, net.ErrClosed) {
-			errs = append(errs, fmt.Errorf("close %s: %w", what, err))
-		}
-	}
-	if s.storeFailed.Load() {
-		return nil // every wait could be endless
-	}
-	if s.loop != nil {
-		s.loop.halt(s.running)
-	}
-	s.stop(api.ErrStopped)
-	if s.transport != nil {
-		note("peer port", s.transport.Close())
-	}
-	for _, l := range []net.Listener{s.api, s.admin} {
-		if l != nil {
-			note("port", l.Close())
-		}
-	}
-	if s.readViews != nil {
-		if err := s.awaitViews(); err != nil {
-			return errors.Join(append(errs, err)...)
-		}
-	}
-	if s.recorder != nil {
-		note("recording", s.recorder.Close())
-	}
-	if s.largeValues != nil {
-		s.largeValues.close()
-	}
-	if s.store != nil {
-		note("store", s.store.Close())
-	}
-	if s.dir != nil {
-		note("data directory", s.dir.close())
-	}
-	return errors.Join(errs...)
-}
-
-// awaitViews waits for readers, because reads of a closed store fail.
-func (s *Server) awaitViews() error {
-	timer := time.NewTimer(s.cfg.StopWait)
-	defer timer.Stop()
-	select {
-	case <-s.readViews.drained:
-		return nil
-	case <-timer.C:
-		return fmt.Errorf("close store: left open, because views were still in use after %v", s.cfg.StopWait)
-	}
 }

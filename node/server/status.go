@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"hearsay/clock"
@@ -16,6 +17,17 @@ import (
 	"hearsay/store"
 )
 
+// status is the state that only /readyz and the admin port read.
+type status struct {
+	started     time.Time
+	opened      time.Duration // Reading.Mono
+	ready       atomic.Bool   // was ready once
+	progress    atomic.Pointer[node.Progress]
+	progressDue time.Duration // Reading.Mono
+	isolated    atomic.Int64  // Reading.Mono since when no other member is reachable, or 0
+	counts      counts
+}
+
 // Ready returns why clients should not use this node yet, or nil. A node
 // becomes ready when it accepts writes and misses none older than
 // readyStaleness. If it is partitioned from its start, it becomes ready after
@@ -24,26 +36,26 @@ func (s *Server) Ready() error {
 	if err := s.Alive(); err != nil {
 		return err
 	}
-	if s.leaving.Load() {
+	if s.life.leaving.Load() {
 		return errors.New("node is leaving")
 	}
 	v := s.View()
 	defer v.Close()
-	snapshot := snapshotStatus(s.progress.Load().Snapshot)
-	if snapshot != nil && (v.ReadView.NeedsSnapshot || !s.ready.Load()) {
+	snapshot := snapshotStatus(s.status.progress.Load().Snapshot)
+	if snapshot != nil && (v.ReadView.NeedsSnapshot || !s.status.ready.Load()) {
 		return errors.New(snapshot.String())
 	}
 	if v.ReadView.NotReady != nil {
 		return s.withUnreachable(v.ReadView.NotReady)
 	}
-	if s.ready.Load() {
+	if s.status.ready.Load() {
 		return nil
 	}
 	stale, known := v.ReadView.Staleness(v.Now)
-	waited := v.Now.Mono - s.opened
+	waited := v.Now.Mono - s.status.opened
 	switch {
 	case known && stale <= readyStaleness, waited >= s.cfg.StartWait:
-		s.ready.Store(true)
+		s.status.ready.Store(true)
 		return nil
 	case !known:
 		return errors.New("catching up: no peer has reported its progress yet")
@@ -67,7 +79,7 @@ func (s *Server) Status() admin.Status {
 		Name:    s.identity.Name,
 		Region:  s.identity.Region,
 		Cluster: s.identity.Cluster,
-		Started: s.started,
+		Started: s.status.started,
 
 		State:       v.ReadView.State.String(),
 		NotReady:    reason,
@@ -84,7 +96,7 @@ func (s *Server) Status() admin.Status {
 		},
 		Disk:           s.diskStatus(),
 		RemovedBackups: s.dir.removedBackups(),
-		Events:         s.counts.snapshot(),
+		Events:         s.status.counts.snapshot(),
 	}
 }
 
@@ -95,17 +107,17 @@ const progressInterval = 100 * time.Millisecond
 // refreshProgress updates progress if that is due. Only the loop may call it.
 func (s *Server) refreshProgress(n *node.Node) {
 	now := s.cfg.Clock.Read().Mono
-	if now < s.progressDue {
+	if now < s.status.progressDue {
 		return
 	}
-	s.progressDue = now + progressInterval
+	s.status.progressDue = now + progressInterval
 	p := n.Progress()
-	s.progress.Store(&p)
+	s.status.progress.Store(&p)
 	switch {
 	case p.ReachableMembers > 0 || len(p.Members) < 2:
-		s.isolated.Store(0)
-	case s.isolated.Load() == 0:
-		s.isolated.Store(int64(now))
+		s.status.isolated.Store(0)
+	case s.status.isolated.Load() == 0:
+		s.status.isolated.Store(int64(now))
 	}
 }
 
@@ -118,7 +130,7 @@ func (s *Server) freshnessStatus(v *kv.View) admin.Freshness {
 	if stale, known := v.ReadView.Staleness(v.Now); known {
 		f.Staleness = seconds(stale)
 	}
-	p := s.progress.Load()
+	p := s.status.progress.Load()
 	if p.LateSince != 0 {
 		f.ExceededSince = time.Unix(0, p.LateSince)
 	}
@@ -134,7 +146,7 @@ func (s *Server) freshnessStatus(v *kv.View) admin.Freshness {
 }
 
 func (s *Server) clockRejected(v *kv.View) []admin.ClockRejected {
-	p := s.progress.Load()
+	p := s.status.progress.Load()
 	shown := make([]admin.ClockRejected, len(p.ClockRejections))
 	for i, r := range p.ClockRejections {
 		shown[i] = admin.ClockRejected{ID: r.Node, Ahead: *seconds(r.Ahead), For: *seconds(v.Now.Mono - r.Since)}

@@ -44,19 +44,19 @@ func (w *World) bootstrapMachine() *machine {
 }
 
 func (w *World) isNewcomer(m *machine) bool {
-	return slices.ContainsFunc(w.faults, func(f sim.Fault) bool { return f.Kind == sim.Join && slices.Contains(f.A, m.index) })
+	return slices.ContainsFunc(w.faults.all, func(f sim.Fault) bool { return f.Kind == sim.Join && slices.Contains(f.A, m.index) })
 }
 
 // holdBackJoining keeps those machines off that are to join later.
 func (w *World) holdBackJoining() {
-	for i, f := range w.faults {
+	for i, f := range w.faults.all {
 		if f.Kind != sim.Join {
 			continue
 		}
-		w.activeFaults[i] = true
+		w.faults.active[i] = true
 		for _, m := range f.A {
 			if w.machines[m] != w.bootstrapMachine() {
-				w.machines[m].crashes++
+				w.machines[m].faults.crashes++
 			}
 		}
 	}
@@ -75,9 +75,9 @@ const bootstrapAfter = 10 * time.Second
 // bootstrapConfig says when the node of m bootstraps a cluster. It does so at once on its first
 // disk, or if the operator gives it no address to ask.
 func (w *World) bootstrapConfig(m *machine, cfg *node.Config) {
-	again := m.wipedBy != nil && m.wipedBy.Kind == sim.BootstrapAgain
+	again := m.faults.wipe != nil && m.faults.wipe.Kind == sim.BootstrapAgain
 	cfg.Bootstrap = w.bootstraps(m) || again
-	if m.disksLost == 0 {
+	if m.faults.disksLost == 0 {
 		cfg.InitialMembers = w.initialMembers
 	} else if !again {
 		cfg.BootstrapAfter = bootstrapAfter
@@ -90,7 +90,7 @@ var errForeignCluster = errors.New("this node belongs to another cluster")
 // isForeign reports whether the node of m belongs to a second cluster. The observer knows one
 // cluster, so no client sees such a node until it gives way.
 func (w *World) isForeign(m *machine) bool {
-	first, own := w.epoch.Cluster, m.node.Epoch().Cluster
+	first, own := w.latest.epoch.Cluster, m.node.Epoch().Cluster
 	return first != 0 && own != 0 && own != first
 }
 
@@ -100,7 +100,7 @@ func (m *machine) hasStarted() bool { return m.readView != nil || m.foreign }
 // switchCluster reports whether err, of m's Flush, says that another cluster was there first. The
 // node then starts again on an empty disk.
 func (w *World) switchCluster(m *machine, err error) bool {
-	if m.disksLost == 0 || !errors.Is(err, gossip.ErrSwitchesCluster) {
+	if m.faults.disksLost == 0 || !errors.Is(err, gossip.ErrSwitchesCluster) {
 		return false
 	}
 	w.stats.ClustersSwitched++
@@ -109,10 +109,10 @@ func (w *World) switchCluster(m *machine, err error) bool {
 }
 
 func (w *World) restartEmpty(m *machine) {
-	f := cmp.Or(m.wipedBy, &sim.Fault{ID: sim.HashText(0, string(m.peer.ID))})
+	f := cmp.Or(m.faults.wipe, &sim.Fault{ID: sim.HashText(0, string(m.peer.ID))})
 	w.stop(m, f)
 	w.newDisk(m)
-	m.crashes++
+	m.faults.crashes++
 	w.restart(m, sim.Mix(f.ID))
 }
 

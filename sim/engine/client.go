@@ -7,9 +7,28 @@ import (
 	"time"
 
 	"hearsay/node"
+	"hearsay/node/bookmark"
 	"hearsay/sim"
 	"hearsay/store"
 )
+
+// clients is the state of all clients of a run.
+type clients struct {
+	sessions  []*session
+	bookmarks bookmark.Key
+	keys      []store.Key // that they have written, in order …
+	written   map[store.Key]bool
+	issued    map[sim.OperationID]node.Write    // that a client may ask for again
+	accepted  map[sim.OperationID]store.Version // of writes whose sessions may never hear of them
+	unknown   []sim.Record                      // of writes whose clients never heard how they ended
+}
+
+func newClients() clients {
+	return clients{
+		bookmarks: bookmark.NewKey("sim", nil), written: map[store.Key]bool{},
+		issued: map[sim.OperationID]node.Write{}, accepted: map[sim.OperationID]store.Version{},
+	}
+}
 
 // An operation is what one client asks of one machine. It follows from the seed, the machine and
 // the ordinal alone.

@@ -15,7 +15,7 @@ func (w *World) copyDisk(m *machine, f *sim.Fault) {
 	i := slices.IndexFunc(w.present, func(other *machine) bool {
 		return other != m && w.cfg.regionOf(other.index) == w.cfg.regionOf(m.index)
 	})
-	if _, member := w.epoch.Member(m.peer.ID); i < 0 || !member || len(w.epoch.Members) < sim.MinNodesForCopy || m.copyFault != nil {
+	if _, member := w.latest.epoch.Member(m.peer.ID); i < 0 || !member || len(w.latest.epoch.Members) < sim.MinNodesForCopy || m.faults.copy != nil {
 		w.deny(m, f.A, errNotSurvivable)
 		return
 	}
@@ -28,7 +28,7 @@ func (w *World) copyDisk(m *machine, f *sim.Fault) {
 	disk := m.disk.Copy().(sim.Disk)
 	w.wipe(duplicate, f)
 	duplicate.disk, duplicate.bootHistory, duplicate.peer = disk, m.bootHistory, m.peer
-	duplicate.oldDiskFault, m.copyFault = f, f
+	duplicate.faults.oldDisk, m.faults.copy = f, f
 	w.copies = append(w.copies, duplicate)
 	w.observer.DiskReplaced(duplicate)
 	w.restart(duplicate, f.ID)
@@ -37,17 +37,17 @@ func (w *World) copyDisk(m *machine, f *sim.Fault) {
 // endCopy stops the machine that runs on a copy made for f, unless it has ended, and empties its
 // disk.
 func (w *World) endCopy(f *sim.Fault) {
-	i := slices.IndexFunc(w.copies, func(m *machine) bool { return m.oldDiskFault == f })
+	i := slices.IndexFunc(w.copies, func(m *machine) bool { return m.faults.oldDisk == f })
 	if i < 0 {
 		return
 	}
 	duplicate := w.copies[i]
 	for _, m := range w.present {
-		if m.copyFault == f && m.node == nil {
-			m.oldDiskFault = f // the copy was the node meanwhile, and m does not know what it granted
+		if m.faults.copy == f && m.node == nil {
+			m.faults.oldDisk = f // the copy was the node meanwhile, and m does not know what it granted
 		}
 	}
-	duplicate.crashes++
+	duplicate.faults.crashes++
 	if duplicate.node != nil {
 		w.stop(duplicate, f)
 	}

@@ -15,6 +15,7 @@ type digestLog struct {
 	digest      sim.Digest
 	checkpoints []sim.Digest
 	events      uint64 // so far
+	eventCodes  map[string]uint64
 }
 
 // add takes in an event or an effect.

@@ -14,31 +14,31 @@ var errSyncFailed = errors.New("sim: the disk did not sync")
 // failNextSync makes the next commit of m fail. A draw decides whether the disk has it all the
 // same.
 func (w *World) failNextSync(m *machine, f *sim.Fault) {
-	m.syncFaults = append(m.syncFaults, f)
+	m.faults.failedSyncs = append(m.faults.failedSyncs, f)
 	m.disk.Fail(errSyncFailed, sim.Happens(w.rand("failed sync kept", f.ID, uint64(m.index)), 500))
 }
 
 // stopForFailedSync stops m if err, of its Flush, is a failed sync of f.
 func (w *World) stopForFailedSync(m *machine, err error) bool {
-	if len(m.syncFaults) == 0 || !errors.Is(err, errSyncFailed) {
+	if len(m.faults.failedSyncs) == 0 || !errors.Is(err, errSyncFailed) {
 		return false
 	}
 	w.stats.FailedSyncs++
-	m.crashes++
-	m.stoppedBy = m.syncFaults[0]
-	w.stop(m, m.stoppedBy)
+	m.faults.crashes++
+	m.faults.stoppedBy = m.faults.failedSyncs[0]
+	w.stop(m, m.faults.stoppedBy)
 	return true
 }
 
 // stallDisk makes no commit that m begins end before the fault does.
 func (w *World) stallDisk(m *machine, f *sim.Fault) {
-	m.stalledUntil = max(m.stalledUntil, min(w.now+f.For, w.cfg.For))
+	m.faults.stalledUntil = max(m.faults.stalledUntil, min(w.now+f.For, w.cfg.For))
 }
 
 // repairDisk ends a FailedSync, and starts the node again that it stopped.
 func (w *World) repairDisk(m *machine, f *sim.Fault) {
-	m.syncFaults = slices.DeleteFunc(m.syncFaults, func(g *sim.Fault) bool { return g == f })
-	if len(m.syncFaults) == 0 {
+	m.faults.failedSyncs = slices.DeleteFunc(m.faults.failedSyncs, func(g *sim.Fault) bool { return g == f })
+	if len(m.faults.failedSyncs) == 0 {
 		m.disk.Fail(nil, false)
 	}
 	w.rejoin(m, f)
@@ -46,8 +46,8 @@ func (w *World) repairDisk(m *machine, f *sim.Fault) {
 
 // reportDiskSpace tells the node of m whether its disk is full, as a server does.
 func (m *machine) reportDiskSpace() {
-	m.full = m.fullFaults > 0
-	m.feed(node.DiskSpace{Full: m.full})
+	m.faults.knowsFull = m.faults.fullDisks > 0
+	m.feed(node.DiskSpace{Full: m.faults.knowsFull})
 }
 
 // applyTime is how long a step takes that is not synced.
@@ -62,7 +62,7 @@ func (w *World) commitTime(m *machine) time.Duration {
 	if !w.cfg.NoJitter {
 		took = w.cfg.CommitTime(w.noise("sync", uint64(m.index), uint64(w.now/time.Millisecond)))
 	}
-	return max(m.stalledUntil-w.now, 0) + took + m.commitDelay
+	return max(m.faults.stalledUntil-w.now, 0) + took + m.faults.commitDelay
 }
 
 // keepUnsynced decides by a draw whether the disk of m keeps in a crash what was not synced.
@@ -79,13 +79,13 @@ func (w *World) keepUnsynced(m *machine, f *sim.Fault) {
 
 // injectBitRot spoils one live entry of m.
 func (w *World) injectBitRot(m *machine, f *sim.Fault) {
-	for i := range w.keys {
-		key := w.keys[(f.ID+uint64(i))%uint64(len(w.keys))]
+	for i := range w.clients.keys {
+		key := w.clients.keys[(f.ID+uint64(i))%uint64(len(w.clients.keys))]
 		e, err := m.disk.Get(key)
 		if err != nil || e.Tombstone {
 			continue
 		}
-		w.bitRot = true
+		w.faults.bitRot = true
 		if f.Permille == 0 {
 			m.disk.BitRot(key, nil)
 			return

@@ -19,7 +19,7 @@ func TestForgottenHalfOfRegionStopsServing(t *testing.T) {
 	w := newWorld(cfg)
 	next, refused := 33*time.Second, 0
 	for w.Step() {
-		if m := w.machines[0]; w.now > next && w.now < cfg.For && !m.busy {
+		if m := w.machines[0]; w.now > next && w.now < cfg.For && !m.step.open {
 			next += time.Second / 2
 			forget := node.ForgetRequest{IDs: []store.NodeID{w.machines[2].peer.ID, w.machines[4].peer.ID}}
 			m.node.Prepare(m.clocks.read(w.now), []node.Input{forget})

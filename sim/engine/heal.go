@@ -9,11 +9,11 @@ import (
 
 // heal ends all faults, and clients stop.
 func (w *World) heal() {
-	for i := range w.faults {
+	for i := range w.faults.all {
 		if w.cfg.Core == nil {
 			w.endFault(i)
-		} else if w.activeFaults[i] {
-			w.healCore(&w.faults[i])
+		} else if w.faults.active[i] {
+			w.healCore(&w.faults.all[i])
 		}
 	}
 	w.healed = true
@@ -46,7 +46,7 @@ func (w *World) deadline() time.Duration {
 	settled := w.cfg.For + w.cfg.Settle
 	deadline := settled
 	for _, m := range w.present {
-		if m.disksLost > 0 {
+		if m.faults.disksLost > 0 {
 			deadline = max(deadline, min(m.BootedAt(), settled)+joinTime)
 		}
 	}

@@ -5,7 +5,43 @@ import (
 	"time"
 
 	"hearsay/sim"
+	"hearsay/store"
 )
+
+// runFaults are the faults of a run.
+type runFaults struct {
+	all     []sim.Fault
+	active  []bool // by fault: it has begun and not ended
+	denials []sim.Denial
+	bitRot  bool // an entry was spoilt
+}
+
+// machineFaults are the present effects of faults on one machine.
+type machineFaults struct {
+	crashes, pauses int           // that last now
+	powerLoss       *sim.Fault    // cuts the power in the next step that has a write …
+	crashOnSend     *sim.Fault    // … and after the next one that sends what others continue from
+	stoppedBy       *sim.Fault    // ended the node, by a failed commit or because it left, and keeps it down
+	inputDelay      time.Duration // added to each input and each read
+
+	fullDisks    int           // that last now …
+	knowsFull    bool          // … and whether the node knows
+	commitDelay  time.Duration // added to each commit
+	stalledUntil time.Duration // until when no commit ends
+	failedSyncs  []*sim.Fault  // make a commit fail
+
+	disksLost    int        // so far
+	wipe         *sim.Fault // took its last disk
+	backup       backup     // the last
+	copy         *sim.Fault // the disk was copied, or found to be old
+	oldDisk      *sim.Fault // the disk was put back or is a copy, and was not found out …
+	withOperator *sim.Fault // … or was, and the operator is not done with it
+
+	leave      *sim.Fault   // makes the node leave the cluster
+	leaveEpoch uint64       // the latest epoch when the node stopped while it was to leave
+	forgetID   store.NodeID // that an operator wants removed
+	archived   bool         // its disk is being archived because its node was removed
+}
 
 // An effect is how a fault begins or ends at one machine.
 type effect func(*machine, *sim.Fault)
@@ -41,13 +77,13 @@ func (w *World) effects(kind sim.FaultKind) (begin, end effect) {
 		return func(m *machine, f *sim.Fault) { m.clocks.changeRate(w.now, f.Amount) },
 			func(m *machine, f *sim.Fault) { m.clocks.changeRate(w.now, -f.Amount) }
 	case sim.SlowProcess:
-		return addAmount(func(m *machine) *time.Duration { return &m.inputDelay })
+		return addAmount(func(m *machine) *time.Duration { return &m.faults.inputDelay })
 	case sim.SlowDisk:
-		return addAmount(func(m *machine) *time.Duration { return &m.commitDelay })
+		return addAmount(func(m *machine) *time.Duration { return &m.faults.commitDelay })
 	case sim.StalledDisk:
 		return w.stallDisk, nothing
 	case sim.FullDisk:
-		return func(m *machine, _ *sim.Fault) { m.fullFaults++ }, func(m *machine, _ *sim.Fault) { m.fullFaults-- }
+		return func(m *machine, _ *sim.Fault) { m.faults.fullDisks++ }, func(m *machine, _ *sim.Fault) { m.faults.fullDisks-- }
 	case sim.FailedSync:
 		return w.failNextSync, w.repairDisk
 	case sim.Restore:
@@ -77,12 +113,12 @@ func (w *World) inject(i int) {
 	if w.healed {
 		return
 	}
-	f := &w.faults[i]
+	f := &w.faults.all[i]
 	if (f.Kind == sim.Wipe || f.Kind == sim.BootstrapAgain) && !w.survivesLossOf(f.A...) {
 		w.deny(w.machines[f.A[0]], f.A, errNotSurvivable)
 		return
 	}
-	w.activeFaults[i] = true
+	w.faults.active[i] = true
 	w.observer.FaultBegins()
 	w.stats.Faults[f.Kind]++
 	begin, _ := w.effects(f.Kind)
@@ -98,9 +134,9 @@ func (w *World) inject(i int) {
 
 // endFault ends a fault, unless healing has ended it or it lasts for good.
 func (w *World) endFault(i int) {
-	if w.activeFaults[i] && !w.healed {
-		w.activeFaults[i] = false
-		w.revert(&w.faults[i], affected(&w.faults[i]))
+	if w.faults.active[i] && !w.healed {
+		w.faults.active[i] = false
+		w.revert(&w.faults.all[i], affected(&w.faults.all[i]))
 	}
 }
 
@@ -124,7 +160,7 @@ var errNotSurvivable = errors.New("the cluster would not get over it")
 
 // deny notes that m does not do to others what it was asked for.
 func (w *World) deny(m *machine, others []int, why error) {
-	if len(w.denials) < maxDenials {
-		w.denials = append(w.denials, sim.Denial{At: w.now, Machines: others, By: m.index, Reason: why})
+	if len(w.faults.denials) < maxDenials {
+		w.faults.denials = append(w.faults.denials, sim.Denial{At: w.now, Machines: others, By: m.index, Reason: why})
 	}
 }

@@ -12,15 +12,21 @@ import (
 	"hearsay/store"
 )
 
+// uploads are the large values that a machine stages during one start.
+type uploads struct {
+	boot, count uint64                // name an upload
+	expected    map[gossip.Piece]bool // chunks that the node has asked for
+}
+
 // stage puts a large value on the disk of m in chunks, as a server does, and a manifest in its
 // place.
 func (w *World) stage(m *machine, write node.Write) node.Write {
 	if len(write.Value) <= largeValue {
 		return write
 	}
-	m.uploads++
+	m.uploads.count++
 	up := &store.Manifest{
-		Upload: store.Upload{Boot: m.uploadBoot, Number: m.uploads}, Size: int64(len(write.Value)), ChunkBytes: chunkBytes,
+		Upload: store.Upload{Boot: m.uploads.boot, Number: m.uploads.count}, Size: int64(len(write.Value)), ChunkBytes: chunkBytes,
 	}
 	for i := 0; int64(i)*chunkBytes < up.Size; i++ {
 		offset, size := up.Chunk(i)
@@ -39,7 +45,7 @@ func (w *World) dropUploads(m *machine, drops ...store.Upload) {
 		if err := m.disk.Drop(u); err != nil {
 			w.violated("store", m, "drop %v: %v", u, err)
 		}
-		maps.DeleteFunc(m.expected, func(p gossip.Piece, _ bool) bool { return p.Upload == u })
+		maps.DeleteFunc(m.uploads.expected, func(p gossip.Piece, _ bool) bool { return p.Upload == u })
 	}
 }
 
@@ -48,7 +54,7 @@ func (w *World) loadChunk(m *machine, msg gossip.Message) gossip.Message {
 	switch msg := msg.(type) {
 	case *gossip.Fetch:
 		for _, p := range msg.Pieces {
-			m.expected[p] = true
+			m.uploads.expected[p] = true
 		}
 	case *gossip.Chunk:
 		data := make([]byte, msg.Size)
@@ -63,18 +69,18 @@ func (w *World) loadChunk(m *machine, msg gossip.Message) gossip.Message {
 
 // stageChunk stages a chunk that reached m, and reports whether the node has to hear of it.
 func (w *World) stageChunk(m *machine, c *gossip.Chunk) bool {
-	if !m.expected[c.Piece] {
+	if !m.uploads.expected[c.Piece] {
 		return false
 	}
 	if !c.Missing && sha256.Sum256(c.Data) != c.Hash {
 		w.violated(sim.UniqueWrites, m, "receives other bytes than it asked for as %v", c.Upload)
 		return false
 	}
-	delete(m.expected, c.Piece)
+	delete(m.uploads.expected, c.Piece)
 	if c.Missing {
 		return true
 	}
-	if m.full {
+	if m.faults.knowsFull {
 		return false
 	}
 	if err := errors.Join(m.disk.Stage(c.Upload, c.Offset, c.Data), m.disk.SyncStaged(c.Upload)); err != nil {

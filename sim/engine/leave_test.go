@@ -22,12 +22,12 @@ func TestLeave(t *testing.T) {
 			t.Errorf("seed %d: %v", seed, v)
 			continue
 		}
-		now, member := w.epoch.Member(m.peer.ID)
-		if !member || now.Since.Wall < sim.RunStart+int64(3*time.Second) || len(w.epoch.Members) != 4 {
-			t.Errorf("seed %d: members are %v, want %s admitted", seed, w.epoch.Members, m.peer.ID)
+		now, member := w.latest.epoch.Member(m.peer.ID)
+		if !member || now.Since.Wall < sim.RunStart+int64(3*time.Second) || len(w.latest.epoch.Members) != 4 {
+			t.Errorf("seed %d: members are %v, want %s admitted", seed, w.latest.epoch.Members, m.peer.ID)
 		}
-		if m.disksLost != 1 {
-			t.Errorf("seed %d: %s has lost %d disks, want 1", seed, m.peer.ID, m.disksLost)
+		if m.faults.disksLost != 1 {
+			t.Errorf("seed %d: %s has lost %d disks, want 1", seed, m.peer.ID, m.faults.disksLost)
 		}
 	}
 }

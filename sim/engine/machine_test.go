@@ -19,7 +19,7 @@ func untilWritten(t *testing.T, w *World) store.Key {
 	t.Helper()
 	m := w.machines[0]
 	for w.Step() {
-		if m.busy {
+		if m.step.open {
 			for _, p := range m.pending {
 				return p.Key // the only one: this is the machine's first write
 			}
@@ -42,8 +42,8 @@ func TestCrashInOpenTurn(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		m.powerLoss = &sim.Fault{ID: id, Kind: sim.Crash, A: []int{0}}
-		m.crashes++
+		m.faults.powerLoss = &sim.Fault{ID: id, Kind: sim.Crash, A: []int{0}}
+		m.faults.crashes++
 		w.powerOff(m)
 		after, err := m.disk.VersionVector()
 		if err != nil {
@@ -86,7 +86,7 @@ func TestReadBesideOpenTurn(t *testing.T) {
 	if e, err := node.Read(now, m.readView, key); err == nil {
 		t.Errorf("read of %v beside the step that writes it = %v, want nothing before the sync", key, e)
 	}
-	for m.busy && w.Step() {
+	for m.step.open && w.Step() {
 	}
 	if e, err := m.readView.Entries.Get(key); err != nil || e.Version.Origin.Node != m.peer.ID {
 		t.Errorf("after the sync %v holds %v (%v), want the write", key, e, err)
@@ -99,22 +99,22 @@ func TestInboxBound(t *testing.T) {
 	for m.readView == nil {
 		w.Step()
 	}
-	m.pauses++
+	m.faults.pauses++
 	for i := range uint64(maxInbox + 10) {
 		w.deliver(m, input{kind: sim.ClientRequest, op: w.cfg.operation(0, 1_000_000+i)})
 	}
-	if got := len(m.inbox); got > maxInbox {
+	if got := len(m.inbox.inputs); got > maxInbox {
 		t.Errorf("inbox holds %d inputs, want at most %d", got, maxInbox)
 	}
 	if w.stats.LostAtFullInbox < 10 {
 		t.Errorf("%d inputs found the inbox full, want 10 at least", w.stats.LostAtFullInbox)
 	}
-	full := len(m.inbox)
+	full := len(m.inbox.inputs)
 	for range 3 {
 		w.deliver(m, input{kind: sim.PeerDown, other: 1})
 		w.deliver(m, input{kind: sim.PeerUp, other: 1})
 	}
-	if got := len(m.inbox); got > full+1 || m.inbox[got-1].kind != sim.PeerUp {
+	if got := len(m.inbox.inputs); got > full+1 || m.inbox.inputs[got-1].kind != sim.PeerUp {
 		t.Errorf("after six news of one peer the inbox holds %d inputs more, want the last alone", got-full)
 	}
 	if w.violation != nil {

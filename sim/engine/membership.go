@@ -16,7 +16,7 @@ import (
 type diskPair struct{ from, to int }
 
 func (w *World) diskPair(from, to int) diskPair {
-	return diskPair{w.machines[from].disksLost, w.machines[to].disksLost}
+	return diskPair{w.machines[from].faults.disksLost, w.machines[to].faults.disksLost}
 }
 
 // survivesLossOf reports whether the cluster survives the loss of these machines' disks. All others
@@ -25,16 +25,16 @@ func (w *World) diskPair(from, to int) diskPair {
 func (w *World) survivesLossOf(lost ...int) bool {
 	return slices.ContainsFunc(w.present, func(other *machine) bool {
 		saved := sim.Must(node.ReadSavedState(other.disk)).Progress
-		return !slices.Contains(lost, other.index) && !saved.NeedsSnapshot && saved.Resolved.Compare(w.stable) >= 0
+		return !slices.Contains(lost, other.index) && !saved.NeedsSnapshot && saved.Resolved.Compare(w.latest.stable) >= 0
 	}) && !slices.ContainsFunc(w.present, func(other *machine) bool {
 		if slices.Contains(lost, other.index) {
 			return false
 		}
 		hardState := sim.Must(node.ReadSavedState(other.disk)).Membership
-		_, member := w.epoch.Member(other.peer.ID)
+		_, member := w.latest.epoch.Member(other.peer.ID)
 		_, knows := hardState.Epoch.Member(other.peer.ID)
 		return !member || !knows || w.losesMajority(&hardState.Value, lost) ||
-			other.peer.ID == other.forgetID || other.leaveFault != nil || other.leaveEpoch == w.epoch.Number || w.waitsForOperator(other)
+			other.peer.ID == other.faults.forgetID || other.faults.leave != nil || other.faults.leaveEpoch == w.latest.epoch.Number || w.waitsForOperator(other)
 	})
 }
 
@@ -59,7 +59,7 @@ func (w *World) archiveRemoved(m *machine, err error) bool {
 	w.stats.DisksArchived++
 	unshared := sim.Must(node.Unreplicated(m.disk))
 	backup := sim.Replica{Machine: m.index}
-	for _, key := range w.keys {
+	for _, key := range w.clients.keys {
 		if e, err := m.disk.Get(key); err == nil && unshared(e) {
 			backup.Entries = append(backup.Entries, sim.Holding{Key: key, Version: e.Version})
 		}
@@ -68,35 +68,35 @@ func (w *World) archiveRemoved(m *machine, err error) bool {
 	w.stats.UnsharedWrites += uint64(len(backup.Entries))
 	cause := sim.Mix(sim.HashText(0, string(m.peer.ID)))
 	if m.node != nil {
-		m.archived = true
+		m.faults.archived = true
 		w.stop(m, &sim.Fault{ID: cause})
-		m.archived = false
+		m.faults.archived = false
 	}
 	w.newDisk(m)
-	m.crashes++
+	m.faults.crashes++
 	w.restart(m, cause)
 	return true
 }
 
 // wipe takes the disk of m. Another node of the same name comes back.
 func (w *World) wipe(m *machine, f *sim.Fault) {
-	m.crashes++
+	m.faults.crashes++
 	if m.node != nil {
-		m.powerLoss = f
+		m.faults.powerLoss = f
 		w.powerOff(m)
 	}
 	w.newDisk(m)
-	m.wipedBy = f
+	m.faults.wipe = f
 }
 
 // newDisk gives m, which is off, an empty disk, and so a node with another id.
 func (w *World) newDisk(m *machine) {
-	m.disk, m.bootHistory, m.oldDiskFault, m.copyFault = w.cfg.newDisk(), bootcheck.History{}, nil, nil
-	m.disksLost++
-	m.wipedBy = nil
+	m.disk, m.bootHistory, m.faults.oldDisk, m.faults.copy = w.cfg.newDisk(), bootcheck.History{}, nil, nil
+	m.faults.disksLost++
+	m.faults.wipe = nil
 	w.copies = slices.DeleteFunc(w.copies, func(duplicate *machine) bool { return duplicate == m })
 	m.peer.Name = string(w.cfg.Topology.NodeID(m.index))
-	m.peer.ID = store.NodeID(fmt.Sprintf("%s.%d", m.peer.Name, m.disksLost))
+	m.peer.ID = store.NodeID(fmt.Sprintf("%s.%d", m.peer.Name, m.faults.disksLost))
 	w.byID[m.peer.ID] = m.index
 	m.votes = sim.Votes{}
 	w.observer.DiskReplaced(m)
@@ -124,12 +124,12 @@ func (w *World) forgetNodes(m *machine, in *input) {
 		}
 		ids = append(ids, id)
 		for _, member := range m.node.Epoch().Members {
-			if w.machines[other].operatorFault != nil && w.isLost(member.Node) {
+			if w.machines[other].faults.withOperator != nil && w.isLost(member.Node) {
 				ids = append(ids, member.Node)
 			}
 		}
 	}
 	// No other node is on a disk for which the operator has stopped a machine.
-	off := !slices.ContainsFunc(in.others, func(other int) bool { return w.machines[other].operatorFault == nil })
+	off := !slices.ContainsFunc(in.others, func(other int) bool { return w.machines[other].faults.withOperator == nil })
 	m.feed(node.ForgetRequest{Ticket: m.request(in), IDs: ids, Force: true, SwitchedOff: off})
 }

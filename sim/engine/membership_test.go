@@ -82,7 +82,7 @@ func TestNoResurrectionAfterRemoval(t *testing.T) {
 			if len(deleted) > 0 || w.now < 9*time.Second {
 				continue
 			}
-			for _, key := range w.keys {
+			for _, key := range w.clients.keys {
 				if e, err := w.machines[full].disk.Get(key); err == nil && !e.Tombstone && e.Version.Origin.Node == removed {
 					deleted[key] = author(w.machines[full], e)
 					op := operation{kind: sim.Delete, ordinal: 1<<30 + uint64(len(deleted)), key: key, askedAt: w.now}
@@ -155,9 +155,9 @@ func TestWipedMachineIsReplaced(t *testing.T) {
 		if v := w.Result().Violation; v != nil {
 			t.Fatalf("seed %d: %v", seed, v)
 		}
-		_, old := w.epoch.Member(w.cfg.Topology.NodeID(m.index))
-		if _, now := w.epoch.Member(m.peer.ID); !now || old || m.disksLost != 1 {
-			t.Errorf("seed %d: members are %v, want %s in place of its former self", seed, w.epoch.Members, m.peer.ID)
+		_, old := w.latest.epoch.Member(w.cfg.Topology.NodeID(m.index))
+		if _, now := w.latest.epoch.Member(m.peer.ID); !now || old || m.faults.disksLost != 1 {
+			t.Errorf("seed %d: members are %v, want %s in place of its former self", seed, w.latest.epoch.Members, m.peer.ID)
 		}
 	}
 }
@@ -199,10 +199,10 @@ func TestSurvivesLossOf(t *testing.T) {
 		wants bool
 	}{
 		{"all are well", func(*World) {}, []int{0}, true},
-		{"another one is about to leave", func(w *World) { w.machines[1].leaveFault = &sim.Fault{} }, []int{0}, false},
-		{"so is one that loses its own", func(w *World) { w.machines[1].leaveFault = &sim.Fault{} }, []int{0, 1}, true},
-		{"another one was, before it crashed", func(w *World) { w.machines[1].leaveEpoch = w.epoch.Number }, []int{0}, false},
-		{"nobody else holds what the floor has passed", func(w *World) { w.stable = clock.Timestamp{Wall: math.MaxInt64} }, []int{0}, false},
+		{"another one is about to leave", func(w *World) { w.machines[1].faults.leave = &sim.Fault{} }, []int{0}, false},
+		{"so is one that loses its own", func(w *World) { w.machines[1].faults.leave = &sim.Fault{} }, []int{0, 1}, true},
+		{"another one was, before it crashed", func(w *World) { w.machines[1].faults.leaveEpoch = w.latest.epoch.Number }, []int{0}, false},
+		{"nobody else holds what the floor has passed", func(w *World) { w.latest.stable = clock.Timestamp{Wall: math.MaxInt64} }, []int{0}, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w := healthyWorld(1)

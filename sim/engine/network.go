@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/gossip"
+	"hearsay/gossip/wire"
 	"hearsay/sim"
 )
 
@@ -22,10 +23,12 @@ type network struct {
 	core        []int           // sorted: no fault lasts between two of these machines
 	lastArrival []time.Duration // by link, when its last message arrives; nil for datagrams
 	busyUntil   []time.Duration // by link, when its queue is empty; nil for no bound
+	encoder     *wire.Encoder
+	encoded     []byte // the last message
 }
 
 func newNetwork(cfg config) network {
-	n := network{Network: cfg.Network, seed: cfg.NoiseSeed, noJitter: cfg.NoJitter, healAt: cfg.For, regions: cfg.Topology.Home}
+	n := network{Network: cfg.Network, seed: cfg.NoiseSeed, noJitter: cfg.NoJitter, healAt: cfg.For, regions: cfg.Topology.Home, encoder: wire.NewEncoder()}
 	if cfg.Links == sim.Streams {
 		n.lastArrival = make([]time.Duration, cfg.Nodes*cfg.Nodes)
 	}

@@ -29,16 +29,16 @@ func (m *machine) Pending() int { return len(m.pending) }
 
 func (m *machine) Votes() *sim.Votes { return &m.votes }
 
-func (m *machine) DiskFull() bool { return m.full }
+func (m *machine) DiskFull() bool { return m.faults.knowsFull }
 
 func (m *machine) AwaitsOperator() bool { return m.world.waitsForOperator(m) }
 
 func (m *machine) IsDuplicate() bool { return m.world.isDuplicate(m) }
 
-func (m *machine) Interrupted() bool { return m.stoppedBy != nil || m.archived }
+func (m *machine) Interrupted() bool { return m.faults.stoppedBy != nil || m.faults.archived }
 
 func (m *machine) DiskInDoubt() bool {
-	return m.copyFault != nil || m.oldDiskFault != nil || m.world.waitsForOperator(m)
+	return m.faults.copy != nil || m.faults.oldDisk != nil || m.world.waitsForOperator(m)
 }
 
 // Config implements sim.Cluster.
@@ -51,7 +51,7 @@ func (w *World) Now() time.Duration { return w.now }
 func (w *World) Machines() []sim.Machine { return w.observed }
 
 // BitRot implements sim.Cluster.
-func (w *World) BitRot() bool { return w.bitRot }
+func (w *World) BitRot() bool { return w.faults.bitRot }
 
 // Machine implements sim.Cluster.
 func (w *World) Machine(id store.NodeID) sim.Machine { return w.machines[w.byID[id]] }
@@ -66,23 +66,23 @@ func (w *World) Author(value []byte) (sim.OperationID, bool) { return w.cfg.auth
 
 // Bookmark implements sim.Cluster.
 func (w *World) Bookmark(session int) (store.Bookmark, error) {
-	return w.openBookmark(w.sessions[session])
+	return w.openBookmark(w.clients.sessions[session])
 }
 
 // HealthySince reports whether no fault has lasted since then, and no member is about to be
 // removed. A member that has stopped or lost its disk is: until then other nodes take no write of
 // it.
 func (w *World) HealthySince(since time.Duration) bool {
-	for i, f := range w.faults {
-		if w.activeFaults[i] || f.At <= w.now && f.At+f.For >= since {
+	for i, f := range w.faults.all {
+		if w.faults.active[i] || f.At <= w.now && f.At+f.For >= since {
 			return false
 		}
 	}
-	if slices.ContainsFunc(w.epoch.Members, func(m membership.Member) bool { return w.isLost(m.Node) }) {
+	if slices.ContainsFunc(w.latest.epoch.Members, func(m membership.Member) bool { return w.isLost(m.Node) }) {
 		return false
 	}
-	return w.removedAt <= since && !slices.ContainsFunc(w.machines, func(m *machine) bool {
-		_, member := w.epoch.Member(m.peer.ID)
-		return member && (m.forgetID == m.peer.ID || m.readView != nil && m.readView.Stopped) || w.waitsForOperator(m)
+	return w.latest.removedAt <= since && !slices.ContainsFunc(w.machines, func(m *machine) bool {
+		_, member := w.latest.epoch.Member(m.peer.ID)
+		return member && (m.faults.forgetID == m.peer.ID || m.readView != nil && m.readView.Stopped) || w.waitsForOperator(m)
 	})
 }

@@ -29,7 +29,7 @@ var readDelay = sim.Distribution{{Below: 0, Value: 0}, {Below: 49152, Value: 0},
 // read lets a client begin to read at m, beside any open step.
 func (w *World) read(m *machine, op operation) {
 	l := w.startRead(m, op)
-	after := m.inputDelay
+	after := m.faults.inputDelay
 	if op.action == nil { // a script reads at exact times
 		after += time.Duration(readDelay.Sample(w.noise("look", uint64(op.author), op.ordinal)))
 	}
@@ -56,7 +56,7 @@ func (w *World) takeReadView(m *machine, name uint64) {
 	if !under {
 		return // its machine crashed
 	}
-	if m.pauses > 0 {
+	if m.faults.pauses > 0 {
 		w.schedule(event{at: w.now + 20*time.Millisecond, kind: sim.ReadSnapshot, machine: m.index, id: name})
 		return
 	}
@@ -71,7 +71,7 @@ func (w *World) finishRead(m *machine, l *pendingRead) {
 		return
 	}
 	w.stats.Reads++
-	if m.busy {
+	if m.step.open {
 		w.stats.ReadsDuringCommit++
 	}
 	e, err := node.Read(l.Now, m.readView, l.op.key)

@@ -55,7 +55,7 @@ func (w *World) record(op operation, r sim.Record) {
 	if op.session != nil {
 		r.Session = op.session.number
 		if r.Outcome == sim.Unknown {
-			w.unknown = append(w.unknown, r) // the node may still accept it
+			w.clients.unknown = append(w.clients.unknown, r) // the node may still accept it
 			return
 		}
 	}
@@ -80,16 +80,16 @@ func (w *World) recordUnknown() {
 	for _, m := range w.machines {
 		w.recordUnanswered(m)
 	}
-	for _, s := range w.sessions {
+	for _, s := range w.clients.sessions {
 		if s.waiting && s.op.kind != sim.Get && s.op.kind != sim.List {
 			w.record(s.op, sim.Record{Outcome: sim.Unknown})
 		}
 	}
-	for _, r := range w.unknown {
-		r.Version = w.accepted[sim.OperationID{Client: w.cfg.Nodes + r.Session, Ordinal: r.Ordinal}]
+	for _, r := range w.clients.unknown {
+		r.Version = w.clients.accepted[sim.OperationID{Client: w.cfg.Nodes + r.Session, Ordinal: r.Ordinal}]
 		w.cfg.Record(r)
 	}
-	w.unknown = nil
+	w.clients.unknown = nil
 }
 
 // Replicas returns what all machines of the core hold, or all machines, if they are up.
@@ -101,7 +101,7 @@ func (w *World) Replicas() []sim.Replica {
 		}
 		now := m.clocks.read(w.now)
 		r := sim.Replica{Machine: m.index, Stable: m.readView.Stable}
-		for _, key := range w.keys {
+		for _, key := range w.clients.keys {
 			if e := m.held(key); e != nil {
 				f := m.readRecord(now, m.readView, e)
 				r.Entries = append(r.Entries, sim.Holding{Key: key, Version: e.Version, Live: f.Live, Content: f.Content})
@@ -118,8 +118,8 @@ func (w *World) Backups() []sim.Replica { return w.backups }
 // SampleAgreement asks all machines that are up for some random keys. It returns for how many keys,
 // and for how many of these all answered the same.
 func (w *World) SampleAgreement(keys int) (asked, alike int) {
-	for i := range min(keys, len(w.keys)) {
-		key := w.keys[sim.Below(w.rand("alike", uint64(w.now), uint64(i)), uint64(len(w.keys)))]
+	for i := range min(keys, len(w.clients.keys)) {
+		key := w.clients.keys[sim.Below(w.rand("alike", uint64(w.now), uint64(i)), uint64(len(w.clients.keys)))]
 		answers := map[store.Version]bool{}
 		for _, m := range w.machines {
 			if !m.canAnswer() {

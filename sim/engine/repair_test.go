@@ -57,9 +57,9 @@ func TestBadDiskIsRepaired(t *testing.T) {
 			if i < 0 {
 				t.Fatal("the machine holds no such entry")
 			}
-			for m.busy && w.Step() {
+			for m.step.open && w.Step() {
 			}
-			w.bitRot = true
+			w.faults.bitRot = true
 			digest, err := m.disk.Digest()
 			if err != nil {
 				t.Fatal(err)

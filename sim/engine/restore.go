@@ -22,8 +22,8 @@ type backup struct {
 }
 
 func (w *World) backUp(m *machine, f *sim.Fault) {
-	if _, member := w.epoch.Member(m.peer.ID); m.node != nil && member {
-		m.backup = backup{f, m.peer.ID, m.disk.Copy().(sim.Disk), m.bootHistory}
+	if _, member := w.latest.epoch.Member(m.peer.ID); m.node != nil && member {
+		m.faults.backup = backup{f, m.peer.ID, m.disk.Copy().(sim.Disk), m.bootHistory}
 	}
 }
 
@@ -31,24 +31,24 @@ func (w *World) backUp(m *machine, f *sim.Fault) {
 // losing the disk. The node does not know what it has voted, granted and closed since. Its first
 // peer does, and rejects it. The operator then has the cluster remove the node.
 func (w *World) restore(m *machine, f *sim.Fault) {
-	b := m.backup
+	b := m.faults.backup
 	if b.fault != f {
 		return
 	}
-	m.backup = backup{}
-	if _, member := w.epoch.Member(m.peer.ID); !member || b.node != m.peer.ID || !w.survivesLossOf(m.index) || !w.oldDiskIsDetectable(m, b.disk) {
+	m.faults.backup = backup{}
+	if _, member := w.latest.epoch.Member(m.peer.ID); !member || b.node != m.peer.ID || !w.survivesLossOf(m.index) || !w.oldDiskIsDetectable(m, b.disk) {
 		w.deny(m, f.A, errNotSurvivable)
 		return
 	}
 	w.stats.Restored++
-	m.crashes++
+	m.faults.crashes++
 	if m.node != nil {
-		m.powerLoss = f
+		m.faults.powerLoss = f
 		w.powerOff(m)
 	}
 	m.disk, m.bootHistory = b.disk, b.bootHistory
-	m.disksLost++
-	m.oldDiskFault = f
+	m.faults.disksLost++
+	m.faults.oldDisk = f
 	m.votes = sim.Votes{}
 	w.observer.DiskReplaced(m)
 	w.restart(m, f.ID)
@@ -62,7 +62,7 @@ func (w *World) oldDiskIsDetectable(m *machine, disk sim.Disk) bool {
 	if len(saved.Membership.Epoch.Members) < 2 {
 		return false
 	}
-	member, _ := w.epoch.Member(m.peer.ID)
+	member, _ := w.latest.epoch.Member(m.peer.ID)
 	bound := clock.Later(saved.ClosedBound, member.Since)
 	return !saved.ClosedBound.IsZero() && !slices.ContainsFunc(w.present, func(other *machine) bool {
 		return other != m && sim.Must(node.ReadSavedState(other.disk)).Progress.Resolved.Compare(bound) <= 0
@@ -71,7 +71,7 @@ func (w *World) oldDiskIsDetectable(m *machine, disk sim.Disk) bool {
 
 // rejectPeer tells other that m refuses it for its disk.
 func (w *World) rejectPeer(m, other *machine, why error) {
-	if other.oldDiskFault == nil && other.copyFault == nil {
+	if other.faults.oldDisk == nil && other.faults.copy == nil {
 		w.violated("admit", m, "%s turns %s away: %v", m.peer.ID, other.peer.ID, why)
 		return
 	}
@@ -80,22 +80,22 @@ func (w *World) rejectPeer(m, other *machine, why error) {
 
 // stopForStaleDisk stops m if err, of its Flush, says that its disk is old or a copy.
 func (w *World) stopForStaleDisk(m *machine, err error) bool {
-	if m.oldDiskFault == nil && m.copyFault == nil || !errors.Is(err, bootcheck.ErrOtherDisk) {
+	if m.faults.oldDisk == nil && m.faults.copy == nil || !errors.Is(err, bootcheck.ErrOtherDisk) {
 		return false
 	}
 	w.stats.StaleDisksFound++
 	if slices.Contains(w.copies, m) {
-		w.endCopy(m.oldDiskFault)
+		w.endCopy(m.faults.oldDisk)
 		return true
 	}
-	if m.copyFault != nil {
-		w.endCopy(m.copyFault)
+	if m.faults.copy != nil {
+		w.endCopy(m.faults.copy)
 	}
-	m.crashes++
-	m.operatorFault = cmp.Or(m.oldDiskFault, m.copyFault)
-	w.stop(m, m.operatorFault)
-	m.oldDiskFault, m.copyFault = nil, m.operatorFault // a peer that does not know of the removal rejects it again
-	if sim.Happens(w.rand("old disk emptied", m.operatorFault.ID, uint64(m.index)), 500) {
+	m.faults.crashes++
+	m.faults.withOperator = cmp.Or(m.faults.oldDisk, m.faults.copy)
+	w.stop(m, m.faults.withOperator)
+	m.faults.oldDisk, m.faults.copy = nil, m.faults.withOperator // a peer that does not know of the removal rejects it again
+	if sim.Happens(w.rand("old disk emptied", m.faults.withOperator.ID, uint64(m.index)), 500) {
 		w.newDisk(m)
 	}
 	w.operatorCheck(m)
@@ -108,28 +108,28 @@ const operatorInterval = 3 * time.Second
 // operatorCheck starts m again once its node is no member. Until then it asks a member to remove
 // that.
 func (w *World) operatorCheck(m *machine) {
-	if _, member := w.epoch.Member(m.peer.ID); !member {
-		cause := sim.Mix(m.operatorFault.ID)
-		m.operatorFault = nil
+	if _, member := w.latest.epoch.Member(m.peer.ID); !member {
+		cause := sim.Mix(m.faults.withOperator.ID)
+		m.faults.withOperator = nil
 		w.restart(m, cause)
 		return
 	}
 	for _, other := range w.present {
-		if _, member := w.epoch.Member(other.peer.ID); member && other != m && other.running() {
+		if _, member := w.latest.epoch.Member(other.peer.ID); member && other != m && other.running() {
 			w.deliver(other, input{kind: sim.ForgetRequest, others: []int{m.index}})
 			break
 		}
 	}
-	w.schedule(event{at: w.now + operatorInterval, kind: sim.OperatorCheck, machine: m.index, id: m.operatorFault.ID})
+	w.schedule(event{at: w.now + operatorInterval, kind: sim.OperatorCheck, machine: m.index, id: m.faults.withOperator.ID})
 }
 
 // waitsForOperator reports whether the disk of m was put back, and either the cluster or m does not
 // know yet that its node is to go.
 func (w *World) waitsForOperator(m *machine) bool {
-	_, member := w.epoch.Member(m.peer.ID)
-	if m.copyFault != nil && !member && m.readView != nil {
+	_, member := w.latest.epoch.Member(m.peer.ID)
+	if m.faults.copy != nil && !member && m.readView != nil {
 		_, unaware := m.readView.Epoch.Member(m.peer.ID)
 		return unaware
 	}
-	return m.operatorFault != nil || m.oldDiskFault != nil && member
+	return m.faults.withOperator != nil || m.faults.oldDisk != nil && member
 }

@@ -12,7 +12,7 @@ const scriptRetryInterval = time.Millisecond
 
 func (w *World) startScript() {
 	for i := range w.cfg.Sessions {
-		w.sessions = append(w.sessions, &session{number: i})
+		w.clients.sessions = append(w.clients.sessions, &session{number: i})
 	}
 	for i, a := range w.cfg.Script {
 		if !a.Follows {

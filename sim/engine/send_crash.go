@@ -11,8 +11,8 @@ import (
 
 // awaitSend makes the power of m fail once it has sent what the fault waits for.
 func (w *World) awaitSend(m *machine, f *sim.Fault) {
-	m.crashes++
-	m.crashOnSend = f
+	m.faults.crashes++
+	m.faults.crashOnSend = f
 }
 
 // crashAfterSend notes the votes that m has sent, and reports whether its power fails now. The
@@ -31,7 +31,7 @@ func (w *World) crashAfterSend(m *machine, sent []gossip.Envelope) bool {
 			paged = message.Next != store.Key{}
 		}
 	}
-	f := m.crashOnSend
+	f := m.faults.crashOnSend
 	if f == nil {
 		return false
 	}
@@ -44,8 +44,8 @@ func (w *World) crashAfterSend(m *machine, sent []gossip.Envelope) bool {
 	if !awaited {
 		return false
 	}
-	m.crashOnSend, m.powerLoss = nil, f
-	i := slices.IndexFunc(w.faults, func(g sim.Fault) bool { return g.ID == f.ID })
+	m.faults.crashOnSend, m.faults.powerLoss = nil, f
+	i := slices.IndexFunc(w.faults.all, func(g sim.Fault) bool { return g.ID == f.ID })
 	w.schedule(event{at: w.now + sim.Between(rand("crash amid for"), time.Millisecond, away), kind: sim.FaultEnded, id: uint64(i)})
 	if sim.Happens(rand("crash amid now"), 500) {
 		w.powerOff(m)

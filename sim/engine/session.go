@@ -214,7 +214,7 @@ func (w *World) openBookmark(s *session) (store.Bookmark, error) {
 		return store.Bookmark{}, nil
 	}
 	if s.bookmark.token != s.token {
-		bookmark, err := w.bookmarks.Open(s.token)
+		bookmark, err := w.clients.bookmarks.Open(s.token)
 		if err != nil {
 			return bookmark, err
 		}
@@ -261,7 +261,7 @@ func (w *World) sessionReadDone(m *machine, s *session, in, out store.Bookmark, 
 	w.stats.SessionsServed++
 	if s.hasBookmark() {
 		out = m.readView.ShortenBookmark(out)
-		s.token = w.bookmarks.Seal(out)
+		s.token = w.clients.bookmarks.Seal(out)
 		w.observer.BookmarkGiven(m, s.number, out)
 	}
 	entries := got.entries
@@ -290,7 +290,7 @@ func (w *World) sessionWriteDone(s *session, op operation, r node.Reply) {
 	if s.hasBookmark() {
 		w.observer.SessionWrote(s.number, op.key, r.Version)
 		ended.Out = op.bookmark.WithWrite(r.Version, r.Seq)
-		s.token = w.bookmarks.Seal(ended.Out)
+		s.token = w.clients.bookmarks.Seal(ended.Out)
 		w.observer.BookmarkGiven(w.machines[op.machine], s.number, ended.Out)
 	}
 	w.stats.SessionsServed++
@@ -316,7 +316,7 @@ func (w *World) sessionList(m *machine, s *session, view *node.ReadView, now clo
 		end = next
 	}
 	// A list that skips some keys must not hide that behind a limit.
-	held, heldErr := m.readView.Entries.Scan(from, end, len(w.keys)+1)
+	held, heldErr := m.readView.Entries.Scan(from, end, len(w.clients.keys)+1)
 	if err := errors.Join(err, heldErr); err != nil {
 		w.violated("read", m, "list from %v at %s: %v", from, m.peer.ID, err)
 		return nil

@@ -30,11 +30,11 @@ func (w *World) send(m *machine, envelopes []gossip.Envelope) {
 		}
 		if env.Message != last {
 			var err error
-			if w.encoded, err = w.encoder.Append(w.encoded[:0], w.loadChunk(m, env.Message)); err != nil {
+			if w.network.encoded, err = w.network.encoder.Append(w.network.encoded[:0], w.loadChunk(m, env.Message)); err != nil {
 				w.violated("wire", m, "encode a message of %s: %v", m.peer.ID, err)
 				return
 			}
-			sent = &packet{data: bytes.Clone(w.encoded)}
+			sent = &packet{data: bytes.Clone(w.network.encoded)}
 			last, content = env.Message, sim.HashBytes(0, sent.data)
 		}
 		l := link{m.index, to}

@@ -8,9 +8,7 @@ import (
 	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/gossip/membership"
-	"hearsay/gossip/wire"
 	"hearsay/node"
-	"hearsay/node/bookmark"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -20,50 +18,40 @@ type config struct{ sim.Config }
 
 // A World is one run. It belongs to one goroutine.
 type World struct {
-	cfg            config
-	now            time.Duration // virtual
-	queue          queue
-	scheduled      uint64 // events so far
-	digest         digestLog
-	eventCodes     map[string]uint64
-	network        network
+	cfg       config
+	noiseSeed uint64        // Config.NoiseSeed, later that of Config.Reseed
+	now       time.Duration // virtual
+	queue     queue
+	scheduled uint64 // events so far
+	digest    digestLog
+	network   network
+	clients   clients
+	faults    runFaults
+	observer  sim.Observer
+
 	machines       []*machine
 	present        []*machine    // those that are part of the run …
 	observed       []sim.Machine // … and the same for the observer
-	sessions       []*session
-	regions        [][]int             // the machines of each
-	initialMembers []membership.Member // nil for a single one
-	unknown        []sim.Record        // of writes whose clients never heard how they ended
+	regions        [][]int       // the machines of each
 	byID           map[store.NodeID]int
-	copies         []*machine // that run on a copy of another's disk
-	faults         []sim.Fault
-	activeFaults   []bool // by fault: it has begun and not ended
-	encoder        *wire.Encoder
-	encoded        []byte // the last message
-	observer       sim.Observer
+	copies         []*machine          // that run on a copy of another's disk
+	initialMembers []membership.Member // nil for a single one
+	maxBatch       gossip.Config       // the bounds that all nodes have
+	latest         latest
 
-	epoch     membership.Epoch // the latest that any node has
-	removedAt time.Duration    // when an epoch last removed a member
-	stable    clock.Timestamp  // the greatest of any read view
-	keys      []store.Key      // that clients have written, in order …
-	written   map[store.Key]bool
-	issued    map[sim.OperationID]node.Write    // that a client may ask for again
-	accepted  map[sim.OperationID]store.Version // of writes whose sessions may never hear of them
-	maxBatch  gossip.Config                     // the bounds that all nodes have
-	bitRot    bool
-
-	// noiseSeed is Config.NoiseSeed, later that of Config.Reseed.
-	noiseSeed uint64
-
-	bookmarks bookmark.Key
 	stats     sim.Stats
-	denials   []sim.Denial
 	backups   []sim.Replica
-
 	healed    bool
 	converged time.Duration // since the healing
 	violation *sim.Violation
 	done      bool
+}
+
+// latest is how far the most advanced node has come.
+type latest struct {
+	epoch     membership.Epoch
+	removedAt time.Duration // when an epoch last removed a member
+	stable    clock.Timestamp
 }
 
 // New returns a run at its start. The config is valid. An observer sees one run only.
@@ -74,9 +62,7 @@ func New(cfg sim.Config, observer sim.Observer) *World {
 	cfg = cfg.Complete()
 	w := &World{
 		cfg: config{cfg}, observer: observer, noiseSeed: cfg.NoiseSeed,
-		encoder: wire.NewEncoder(), eventCodes: eventCodes(), bookmarks: bookmark.NewKey("sim", nil),
-		byID: map[store.NodeID]int{}, written: map[store.Key]bool{},
-		issued: map[sim.OperationID]node.Write{}, accepted: map[sim.OperationID]store.Version{},
+		digest: digestLog{eventCodes: eventCodes()}, clients: newClients(), byID: map[store.NodeID]int{},
 	}
 	w.maxBatch = gossip.DefaultConfig()
 	w.batchConfig(&w.maxBatch)
@@ -86,11 +72,11 @@ func New(cfg sim.Config, observer sim.Observer) *World {
 	for region := range cfg.Topology.Regions {
 		w.regions = append(w.regions, cfg.Topology.Machines(region))
 	}
-	if w.faults = cfg.Faults; w.faults == nil {
-		w.faults = cfg.Plan()
+	if w.faults.all = cfg.Faults; w.faults.all == nil {
+		w.faults.all = cfg.Plan()
 	}
-	w.faults = w.cfg.remainingFaults(w.faults)
-	w.activeFaults = make([]bool, len(w.faults))
+	w.faults.all = w.cfg.remainingFaults(w.faults.all)
+	w.faults.active = make([]bool, len(w.faults.all))
 	for i := range cfg.Nodes {
 		m := w.newMachine(i)
 		w.machines = append(w.machines, m)
@@ -103,7 +89,7 @@ func New(cfg sim.Config, observer sim.Observer) *World {
 	w.observer.Start(w, &w.stats)
 	w.startMachines()
 	w.startSessions()
-	for i, f := range w.faults {
+	for i, f := range w.faults.all {
 		w.schedule(event{at: f.At, kind: sim.FaultBegan, id: uint64(i)})
 		w.schedule(event{at: f.At + f.For, kind: sim.FaultEnded, id: uint64(i)})
 	}
@@ -130,7 +116,7 @@ func (w *World) startMachines() {
 	w.holdBackJoining()
 	w.setInitialMembers()
 	for _, m := range w.present {
-		if m.crashes == 0 {
+		if m.faults.crashes == 0 {
 			w.boot(m, bootCause)
 		}
 	}
@@ -157,7 +143,7 @@ func (w *World) startSessions() {
 		if i < len(clients) {
 			s.workload, s.nextAt = clients[i], clients[i].Begin
 		}
-		w.sessions = append(w.sessions, s)
+		w.clients.sessions = append(w.clients.sessions, s)
 		w.scheduleSession(s, 0)
 	}
 }
@@ -192,7 +178,7 @@ func (w *World) eventID(h *event) uint64 {
 	case sim.Wake, sim.Synced, sim.PowerLoss, sim.Preconnected:
 		return 0
 	case sim.FaultBegan, sim.FaultEnded:
-		return w.faults[h.id].ID
+		return w.faults.all[h.id].ID
 	}
 	return h.id
 }
@@ -224,7 +210,7 @@ func (w *World) dispatch(h *event) {
 	m := w.machines[h.machine]
 	switch h.kind {
 	case sim.Wake:
-		if m.timerSet && h.id == m.timerID {
+		if m.timer.set && h.id == m.timer.id {
 			w.fireTimer(m)
 		}
 	case sim.Synced:
@@ -232,7 +218,7 @@ func (w *World) dispatch(h *event) {
 			w.finishStep(m)
 		}
 	case sim.PowerLoss:
-		if h.id == m.boots && m.powerLoss != nil {
+		if h.id == m.boots && m.faults.powerLoss != nil {
 			w.powerOff(m)
 		}
 	case sim.Arrived:
@@ -248,11 +234,11 @@ func (w *World) dispatch(h *event) {
 	case sim.ClientRequest:
 		w.clientRequest(m, h.id)
 	case sim.SessionRequest:
-		w.sessionRequest(w.sessions[h.other], h.id)
+		w.sessionRequest(w.clients.sessions[h.other], h.id)
 	case sim.SessionRetry:
-		w.retrySession(w.sessions[h.other], h.id)
+		w.retrySession(w.clients.sessions[h.other], h.id)
 	case sim.SessionTimeout:
-		w.actionTimedOut(w.sessions[h.other], h.id)
+		w.actionTimedOut(w.clients.sessions[h.other], h.id)
 	case sim.FaultBegan:
 		w.inject(int(h.id))
 	case sim.FaultEnded:
@@ -279,7 +265,7 @@ func (w *World) recordStep(s sim.Step, code ...uint64) {
 
 // nodeEvent takes in an event that the node of m reports.
 func (w *World) nodeEvent(m *machine, e node.Event) {
-	w.recordStep(sim.Step{Kind: sim.NodeEvent, Machine: m.index, Detail: e.EventName(), Payload: e}, w.eventCodes[e.EventName()])
+	w.recordStep(sim.Step{Kind: sim.NodeEvent, Machine: m.index, Detail: e.EventName(), Payload: e}, w.digest.eventCodes[e.EventName()])
 	w.stats.CountEvent(e.EventName())
 	switch e := e.(type) {
 	case node.WriteAccepted:
@@ -318,7 +304,7 @@ func (w *World) Result() *sim.Result {
 		Finished:    w.done && w.violation == nil,
 		Converged:   w.converged,
 		Stats:       w.stats,
-		Denials:     w.denials,
+		Denials:     w.faults.denials,
 	}
 }
 

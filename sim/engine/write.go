@@ -27,7 +27,7 @@ func (w *World) write(m *machine, now clock.Reading, op operation) {
 
 // writeOf returns what op asks for. A retry asks for exactly the same again.
 func (w *World) writeOf(now clock.Reading, op operation) node.Write {
-	if first, ok := w.issued[op.id()]; ok {
+	if first, ok := w.clients.issued[op.id()]; ok {
 		return first
 	}
 	write := node.Write{Key: op.key, Delete: op.kind == sim.Delete, Request: op.request, Bookmark: op.bookmark, Ack: w.ackOf(op)}
@@ -54,11 +54,11 @@ func (w *World) writeRequested(m *machine, t node.Ticket, op operation, write no
 	}
 	m.pending[t] = p
 	if op.request != "" {
-		w.issued[p.ID] = write
+		w.clients.issued[p.ID] = write
 	}
-	if !w.written[op.key] {
-		w.written[op.key] = true
-		w.keys = append(w.keys, op.key)
+	if !w.clients.written[op.key] {
+		w.clients.written[op.key] = true
+		w.clients.keys = append(w.clients.keys, op.key)
 	}
 	w.observer.WriteRequested(m, &p.ClientWrite)
 }
@@ -76,7 +76,7 @@ func (w *World) writeVersioned(m *machine, t node.Ticket, v store.Version, retry
 	if retry {
 		w.stats.Deduplicated++
 	} else if w.cfg.Record != nil && p.op.session != nil {
-		w.accepted[p.ID] = v
+		w.clients.accepted[p.ID] = v
 	}
 	w.observer.WriteAccepted(m, &p.ClientWrite, m.node.VersionVector())
 }

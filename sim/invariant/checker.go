@@ -37,10 +37,8 @@ type checker struct {
 	epoch      membership.Epoch // the latest that any node has
 	state      []machineState   // by machine
 
-	sessions    []causalPast                   // what each has seen
-	writePasts  map[sim.OperationID]causalPast // what a session had seen when it asked for a write
-	causalPasts map[store.Version]causalPast   // the same, once the write has a version
-	rolledBack  map[store.Origin]uint64        // how much of an origin a crash left
+	pasts      causalPasts
+	rolledBack map[store.Origin]uint64 // how much of an origin a crash left
 
 	contexts      map[store.Version]writeContext
 	origins       []store.Origin          // of writes …
@@ -99,7 +97,7 @@ func All() sim.Observer { return newChecker() }
 func newChecker() *checker {
 	return &checker{
 		originLogs: map[store.Origin]*originLog{}, keys: map[store.Key]*keyHistory{}, authors: map[store.Version]sim.OperationID{}, issued: map[sim.OperationID]*issuedWrite{},
-		writePasts: map[sim.OperationID]causalPast{}, causalPasts: map[store.Version]causalPast{}, rolledBack: map[store.Origin]uint64{},
+		pasts: causalPasts{requests: map[sim.OperationID]causalPast{}, versions: map[store.Version]causalPast{}}, rolledBack: map[store.Origin]uint64{},
 		contexts: map[store.Version]writeContext{}, originNumbers: map[store.Origin]uint32{},
 		grantsAhead:   map[store.Version]map[store.NodeID]lease.ID{},
 		regionRemoved: map[store.NodeID]bool{}, farAhead: map[store.Version]bool{}, gcTimestamps: map[store.Version]clock.Timestamp{},
@@ -111,7 +109,7 @@ func (c *checker) Start(cluster sim.Cluster, stats *sim.Stats) {
 	for range c.cfg.Nodes {
 		c.state = append(c.state, newMachineState())
 	}
-	c.sessions = make([]causalPast, c.cfg.Sessions)
+	c.pasts.sessions = make([]causalPast, c.cfg.Sessions)
 }
 
 func (c *checker) Violation() *sim.Violation { return c.violation }

@@ -335,21 +335,21 @@ func TestCheckerNotices(t *testing.T) {
 		{"a session shown what was deleted where it read nothing", func(t *testing.T, c *checker, m *harmedMachine) {
 			older := *firstEntry(t, m)
 			older.Version.Timestamp.Wall--
-			c.sessions[0] = nil
+			c.pasts.sessions[0] = nil
 			c.SessionRead(m, 0, older.Key, nil)
 			c.SessionRead(m, 0, older.Key, &older)
 		}, "SessionOrder"},
 		{"a list with less than what the writer of a read value had seen", func(t *testing.T, c *checker, m *harmedMachine) {
 			older, newer := twoEntries(t, m)
-			c.causalPasts[newer.Version] = causalPast{{older.Key, newer.Version, readIt}}
-			c.sessions[0] = nil
+			c.pasts.versions[newer.Version] = causalPast{{older.Key, newer.Version, readIt}}
+			c.pasts.sessions[0] = nil
 			c.SessionRead(m, 0, newer.Key, newer)
 			c.SessionListed(m, 0, store.Key{}, store.Key{Namespace: "\xff"}, []*store.Entry{older})
 		}, "SessionOrder"},
 		{"a session's write that loses to what it had seen", func(t *testing.T, c *checker, m *harmedMachine) {
 			older, newer := twoEntries(t, m)
 			id := sim.OperationID{Client: c.cfg.Nodes}
-			c.writePasts[id] = causalPast{{older.Key, newer.Version, readIt}}
+			c.pasts.requests[id] = causalPast{{older.Key, newer.Version, readIt}}
 			c.checkSessionWrite(m, &sim.ClientWrite{Write: node.Write{Key: older.Key}, ID: id, Version: older.Version})
 		}, "SessionOrder"},
 		{"a session shown less than its region had acknowledged", func(t *testing.T, c *checker, m *harmedMachine) {

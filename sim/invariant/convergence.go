@@ -153,7 +153,7 @@ func (c *checker) live(m sim.Machine) []*store.Entry {
 
 // unserved returns whose bookmark m does not serve, nil if it serves all.
 func (c *checker) unserved(m sim.Machine) *difference {
-	for session := range c.sessions {
+	for session := range c.pasts.sessions {
 		bookmark, err := c.cluster.Bookmark(session)
 		if err == nil {
 			err = m.ReadView().CheckBookmark(m.Clock(), bookmark)

@@ -352,8 +352,8 @@ func (c *checker) truncate(origin store.Origin, seq uint64) {
 		h.versions = slices.DeleteFunc(h.versions, func(n numberedVersion) bool { return n.version == v })
 		h.dropAcks(func(a store.Version) bool { return a == v })
 		h.recent = slices.DeleteFunc(h.recent, func(e *store.Entry) bool { return e.Version == v })
-		for i := range c.sessions {
-			c.sessions[i] = slices.DeleteFunc(c.sessions[i], func(f fact) bool { return f.version == v })
+		for i := range c.pasts.sessions {
+			c.pasts.sessions[i] = slices.DeleteFunc(c.pasts.sessions[i], func(f fact) bool { return f.version == v })
 		}
 	}
 	s.writes = s.writes[:seq]

@@ -31,6 +31,13 @@ const (
 // A causalPast is the facts of one session, by key.
 type causalPast []fact
 
+// causalPasts has the causal past of each session and of each of their writes.
+type causalPasts struct {
+	sessions []causalPast
+	requests map[sim.OperationID]causalPast // of the session, when it asked for a write
+	versions map[store.Version]causalPast   // the same, once the write has a version
+}
+
 func (p causalPast) find(key store.Key) (int, bool) {
 	return slices.BinarySearchFunc(p, key, func(f fact, key store.Key) int { return f.key.Compare(key) })
 }
@@ -66,7 +73,7 @@ func (c *checker) SessionRead(m sim.Machine, session int, key store.Key, held *s
 	c.checkShown(m, session, key, store.Key{Namespace: key.Namespace, Name: key.Name + "\x00"}, found)
 	if view := m.ReadView(); held == nil && !view.NeedsSnapshot {
 		if gone := c.newest(key, view.Vector, view.Stable); gone != nil {
-			c.sessions[session].add(fact{key, *gone, sawGone})
+			c.pasts.sessions[session].add(fact{key, *gone, sawGone})
 		}
 	}
 }
@@ -77,7 +84,7 @@ func (c *checker) SessionListed(m sim.Machine, session int, start, end store.Key
 }
 
 func (c *checker) checkShown(m sim.Machine, session int, start, end store.Key, held []*store.Entry) {
-	past := &c.sessions[session]
+	past := &c.pasts.sessions[session]
 	from, _ := past.find(start)
 	through, _ := past.find(end)
 	for _, f := range (*past)[from:through] {
@@ -98,7 +105,7 @@ func (c *checker) checkShown(m sim.Machine, session int, start, end store.Key, h
 	}
 	for _, e := range held {
 		past.add(fact{e.Key, e.Version, readIt})
-		for _, f := range c.causalPasts[e.Version] {
+		for _, f := range c.pasts.versions[e.Version] {
 			f.how = hadBefore
 			past.add(f)
 		}
@@ -107,14 +114,14 @@ func (c *checker) checkShown(m sim.Machine, session int, start, end store.Key, h
 
 // SessionWrites notes what a session has seen when it asks for a write.
 func (c *checker) SessionWrites(id sim.OperationID) {
-	c.writePasts[id] = slices.Clone(c.sessions[id.Client-c.cfg.Nodes])
+	c.pasts.requests[id] = slices.Clone(c.pasts.sessions[id.Client-c.cfg.Nodes])
 }
 
 // checkSessionWrite checks that the write of a session wins over what the session had seen.
 func (c *checker) checkSessionWrite(m sim.Machine, w *sim.ClientWrite) {
-	past := c.writePasts[w.ID]
-	delete(c.writePasts, w.ID)
-	c.causalPasts[w.Version] = past
+	past := c.pasts.requests[w.ID]
+	delete(c.pasts.requests, w.ID)
+	c.pasts.versions[w.Version] = past
 	if i, ok := past.find(w.Key); ok && w.Version.Compare(past[i].version) <= 0 {
 		c.violatedMissing(sim.SessionOrder, m, &sim.MissingWrite{Machine: m.Index(), Key: w.Key, Version: w.Version, Found: past[i].version, Session: w.Session}, "makes %v of a write of session %d to %v, whose version %v it %s", w.Version, w.Session, w.Key, past[i].version, past[i].how)
 	}
@@ -122,13 +129,13 @@ func (c *checker) checkSessionWrite(m sim.Machine, w *sim.ClientWrite) {
 
 // SessionWrote takes in that a session knows of its write.
 func (c *checker) SessionWrote(session int, key store.Key, v store.Version) {
-	c.sessions[session].add(fact{key, v, wroteIt})
+	c.pasts.sessions[session].add(fact{key, v, wroteIt})
 }
 
 // BookmarkGiven checks that b says all that the session has seen. Otherwise a machine that lacks
 // some of it could not tell.
 func (c *checker) BookmarkGiven(m sim.Machine, session int, b store.Bookmark) {
-	for _, f := range c.sessions[session] {
+	for _, f := range c.pasts.sessions[session] {
 		seq := c.keyHistory(f.key).seq(f.version)
 		if f.version.Timestamp.Compare(clock.Later(b.Through, b.Stable)) <= 0 || seq == 0 || c.isDiscarded(f.version, seq) {
 			continue
@@ -145,7 +152,7 @@ func (c *checker) BookmarkLost(m sim.Machine, session int, b store.Bookmark, why
 	if !errors.Is(why, node.ErrBookmarkLost) || !c.namesDiscarded(b) && !c.isRolledBack(b) {
 		c.violated(sim.SessionOrder, m, "tells session %d that its bookmark is lost: %v", session, why)
 	}
-	c.sessions[session] = nil
+	c.pasts.sessions[session] = nil
 }
 
 // namesDiscarded reports whether b names a discarded write.

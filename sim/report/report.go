@@ -62,8 +62,11 @@ type Run struct {
 	// Notes say what makes a run on real nodes less exact.
 	Notes []string `json:"notes,omitempty"`
 
-	// The remaining fields are missing if there are too many runs.
+	Details
+}
 
+// Details are the charts of a run. They are missing if there are too many runs.
+type Details struct {
 	Timeline    *Timeline    `json:"timeline,omitempty"`
 	Freshness   *Freshness   `json:"freshness,omitempty"`
 	Staleness   *Staleness   `json:"staleness,omitempty"`

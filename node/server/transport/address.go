@@ -35,8 +35,8 @@ func (t *Transport) advertisedAddr(now netip.AddrPort) (netip.AddrPort, error) {
 	switch {
 	case t.cfg.Advertise != "":
 		return t.resolveAdvertise(now)
-	case !t.bound.Addr().IsUnspecified():
-		return t.bound, nil
+	case !t.port.bound.Addr().IsUnspecified():
+		return t.port.bound, nil
 	case isOwn(now.Addr()):
 		return now, nil
 	}
@@ -48,7 +48,7 @@ func (t *Transport) advertisedAddr(now netip.AddrPort) (netip.AddrPort, error) {
 	if err != nil {
 		return netip.AddrPort{}, errors.New("no private address found, set --advertise to the address that peers should use")
 	}
-	return netip.AddrPortFrom(ip, t.bound.Port()), nil
+	return netip.AddrPortFrom(ip, t.port.bound.Port()), nil
 }
 
 // resolveAdvertise prefers now among several addresses.
@@ -59,7 +59,7 @@ func (t *Transport) resolveAdvertise(now netip.AddrPort) (netip.AddrPort, error)
 	}
 	for i, a := range addrs {
 		if a.Port() == 0 {
-			addrs[i] = netip.AddrPortFrom(a.Addr(), t.bound.Port())
+			addrs[i] = netip.AddrPortFrom(a.Addr(), t.port.bound.Port())
 		}
 	}
 	if slices.Contains(addrs, now) {

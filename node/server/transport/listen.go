@@ -24,6 +24,13 @@ const (
 
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interval: 5 * time.Second, Count: 3}
 
+// A port is the same port number on TCP and UDP.
+type port struct {
+	tcp   net.Listener
+	udp   *net.UDPConn
+	bound netip.AddrPort
+}
+
 func (t *Transport) listen() error {
 	at, err := net.ResolveTCPAddr("tcp", t.cfg.Bind)
 	if err != nil {
@@ -40,9 +47,9 @@ func (t *Transport) listen() error {
 	if err != nil {
 		return err
 	}
-	_ = t.udp.SetReadBuffer(udpBuffer)
-	bound := t.tcp.Addr().(*net.TCPAddr).AddrPort()
-	t.bound = netip.AddrPortFrom(bound.Addr().Unmap(), bound.Port())
+	_ = t.port.udp.SetReadBuffer(udpBuffer)
+	bound := t.port.tcp.Addr().(*net.TCPAddr).AddrPort()
+	t.port.bound = netip.AddrPortFrom(bound.Addr().Unmap(), bound.Port())
 	addr, err := t.advertisedAddr(netip.AddrPort{})
 	t.addr.Store(&addr)
 	return err
@@ -59,13 +66,13 @@ func (t *Transport) bind(at *net.TCPAddr) error {
 		tcp.Close()
 		return err
 	}
-	t.tcp, t.udp = tcp, udp
+	t.port.tcp, t.port.udp = tcp, udp
 	return nil
 }
 
 func (t *Transport) accept() {
 	for {
-		conn, err := t.tcp.Accept()
+		conn, err := t.port.tcp.Accept()
 		if err == nil {
 			t.sniff(conn)
 			continue

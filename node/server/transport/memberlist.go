@@ -44,7 +44,7 @@ func (t *memberlistTransport) WriteTo(b []byte, addr string) (time.Time, error) 
 	}
 	p := t.owner.pathToAddr(addr)
 	if p == nil {
-		_, err = t.owner.udp.WriteToUDPAddrPort(b, to)
+		_, err = t.owner.port.udp.WriteToUDPAddrPort(b, to)
 		return time.Now(), err
 	}
 	delay, arrives := p.net.PacketDelay(p.from, p.to, len(b))
@@ -59,7 +59,7 @@ func (t *memberlistTransport) WriteTo(b []byte, addr string) (time.Time, error) 
 	time.AfterFunc(delay, func() {
 		defer t.inFlight.Add(-1)
 		if !p.cut() {
-			t.owner.udp.WriteToUDPAddrPort(b, to) //nolint:errcheck // a packet may be lost
+			t.owner.port.udp.WriteToUDPAddrPort(b, to) //nolint:errcheck // a packet may be lost
 		}
 	})
 	return time.Now(), nil
@@ -134,7 +134,7 @@ func (t *memberlistTransport) Shutdown() error {
 func (t *Transport) receivePackets() {
 	buf := make([]byte, 64<<10)
 	for {
-		n, from, err := t.udp.ReadFromUDPAddrPort(buf)
+		n, from, err := t.port.udp.ReadFromUDPAddrPort(buf)
 		if errors.Is(err, net.ErrClosed) {
 			return
 		}

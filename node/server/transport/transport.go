@@ -71,10 +71,8 @@ type Transport struct {
 	limitedLog  *zap.Logger
 	ctx         context.Context // ends with Close
 	cancel      context.CancelFunc
-	tcp         net.Listener
-	udp         *net.UDPConn
-	bound       netip.AddrPort                 // where tcp and udp listen
-	addr        atomic.Pointer[netip.AddrPort] // where peers reach them
+	port        port
+	addr        atomic.Pointer[netip.AddrPort] // where peers reach the port
 	bootHistory atomic.Pointer[bootcheck.History]
 	meta        []byte // encoded, for memberlist
 	list        atomic.Pointer[localMemberlist]
@@ -347,11 +345,11 @@ func (t *Transport) shut() {
 	t.closing = true
 	t.mu.Unlock()
 	t.cancel()
-	if t.tcp != nil {
-		t.tcp.Close()
+	if t.port.tcp != nil {
+		t.port.tcp.Close()
 	}
-	if t.udp != nil {
-		t.udp.Close()
+	if t.port.udp != nil {
+		t.port.udp.Close()
 	}
 }
 

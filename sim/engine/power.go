@@ -1,0 +1,158 @@
+package engine
+
+import (
+	"hearsay/gossip"
+	"hearsay/node"
+	"hearsay/sim"
+	"hearsay/store"
+)
+
+// crash cuts the power of m, now or, by a draw, between the apply and the sync of its next write.
+func (w *World) crash(m *machine, f *sim.Fault) {
+	m.faults.crashes++
+	if m.node == nil {
+		return
+	}
+	m.faults.powerLoss = f
+	if m.step.open || f.IsAbrupt() || sim.Happens(w.rand("crash now", f.ID, uint64(m.index)), 500) {
+		w.powerOff(m)
+	}
+}
+
+// powerOff stops m. A draw decides whether the disk has the open step. If so, the step is durable
+// though no other machine has heard of it.
+func (w *World) powerOff(m *machine) {
+	f := m.faults.powerLoss
+	m.faults.powerLoss = nil
+	if m.step.open && !f.IsAbrupt() && sim.Happens(w.rand("open turn survives", f.ID, uint64(m.index)), 500) {
+		w.stats.StepsSurvived++
+		if _, ok := w.flush(m); !ok {
+			return // the disk failed, or the run has ended
+		}
+	} else if m.step.open {
+		w.stats.StepsLost++
+	}
+	w.stop(m, f)
+}
+
+// stop leaves of m what its disk has.
+func (w *World) stop(m *machine, f *sim.Fault) {
+	m.foreign = false
+	w.closeReadView(m)
+	w.keepUnsynced(m, f)
+	m.disk.Crash()
+	m.node, m.inbox, m.step, m.timer.set = nil, inbox{}, step{}, false
+	if m.faults.leave != nil {
+		m.faults.leaveEpoch = w.latest.epoch.Number
+	}
+	m.uploads.expected, m.faults.leave = nil, nil
+	m.boots++
+	clear(m.reads)
+	clear(m.requests)
+	w.recordUnanswered(m)
+	clear(m.pending)
+	w.observer.Crashed(m)
+	w.suspect(m, f.ID)
+}
+
+// endCrash ends a fault that had cut the power of m, or was about to.
+func (w *World) endCrash(m *machine, f *sim.Fault) {
+	if m.faults.crashOnSend == f {
+		m.faults.crashOnSend = nil
+	}
+	w.restart(m, f.ID)
+}
+
+// restart starts m again, unless another fault keeps it down. Cause names the start in draws.
+func (w *World) restart(m *machine, cause uint64) {
+	m.faults.crashes--
+	if m.faults.crashes > 0 {
+		return
+	}
+	m.faults.powerLoss = nil
+	if m.node != nil {
+		return
+	}
+	if m.faults.copy != nil && w.isDuplicate(m) {
+		m.faults.oldDisk = m.faults.copy // as in endCopy
+	}
+	w.boot(m, cause)
+	w.announce(m, cause, true)
+}
+
+// boot starts m on what its disk holds. Cause names the start in draws.
+func (w *World) boot(m *machine, cause uint64) {
+	cfg := node.DefaultConfig()
+	cfg.ID, cfg.Region, cfg.Name, cfg.MaxSkew = m.peer.ID, m.peer.Region, m.peer.Name, w.cfg.MaxSkew
+	cfg.PropagationBound = w.cfg.PropagationBound
+	w.bootstrapConfig(m, &cfg)
+	cfg.Gossip.Membership.Silence = replaceAfterSilence
+	if w.cfg.RemovesSilentMembers() {
+		cfg.Gossip.Membership.Horizon = shortHorizon
+	}
+	if !w.cfg.RareRepair {
+		cfg.Gossip.RepairInterval, cfg.Gossip.Scrub = repairInterval, scrub
+	}
+	w.cfg.gcConfig(&cfg.Gossip)
+	w.batchConfig(&cfg.Gossip)
+	largeConfig(&cfg)
+	if w.cfg.SyncInterval > sim.SyncAlways {
+		cfg.SyncInterval = w.cfg.SyncInterval
+	}
+	cfg.Rand = func(purpose string, a, b uint64) uint64 {
+		return w.noise(purpose, uint64(m.index), cause, a, b)
+	}
+	cfg.Observe = func(e node.Event) { w.nodeEvent(m, e) }
+	cfg.Arrived = m.arrived
+	m.uploads = uploads{boot: w.rand("life", uint64(m.index), cause), expected: map[gossip.Piece]bool{}}
+	if err := m.disk.Sweep(); err != nil {
+		w.violated("restart", m, "sweep of %s: %v", m.peer.ID, err)
+		return
+	}
+	if w.cfg.Tune != nil {
+		w.cfg.Tune(&cfg)
+	}
+	w.cfg.limitConfig(&cfg.Gossip)
+	n, err := node.New(cfg, m.disk)
+	if w.archiveRemoved(m, err) {
+		return
+	}
+	if err != nil {
+		w.violated("restart", m, "start of %s: %v", m.peer.ID, err)
+		return
+	}
+	m.node, m.nodeConfig = n, cfg
+	m.peerIDs = make([]store.NodeID, len(w.machines))
+	m.clocks.boot(w.now)
+	w.observer.Booted(m)
+	w.startStep(m)
+}
+
+func (w *World) pause(m *machine, f *sim.Fault) {
+	m.faults.pauses++
+	w.suspect(m, f.ID)
+}
+
+func (w *World) resume(m *machine, f *sim.Fault) {
+	m.faults.pauses--
+	if m.running() && m.step.syncedWhilePaused {
+		m.step.syncedWhilePaused = false
+		w.finishStep(m)
+	}
+	if m.running() && !m.step.open {
+		w.setTimer(m)
+		w.startStep(m)
+	}
+	w.announce(m, f.ID, true)
+}
+
+// suspend makes m sleep, while its monotonic clock stands still.
+func (w *World) suspend(m *machine, f *sim.Fault) {
+	m.clocks.sleep(w.now)
+	w.pause(m, f)
+}
+
+func (w *World) wake(m *machine, f *sim.Fault) {
+	m.clocks.wake(w.now)
+	w.resume(m, f)
+}
