@@ -4,7 +4,49 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"hearsay/clock"
+	"hearsay/node"
+	"hearsay/store"
 )
+
+// A Workload is sessions of one kind, as a scenario describes them.
+type Workload struct {
+	Sessions   int
+	Begin, End time.Duration // when the first and the last operations may come; End 0 is the end of the run
+	// Weights says how likely sessions begin in each region, and move there.
+	Weights []int
+	// Interval is the time between two operations of one session, in nanoseconds. In a closed loop
+	// it begins with the answer.
+	Interval   Distribution
+	ClosedLoop bool
+	// Keys is how many keys these sessions ask for: the first ones of those that all workloads
+	// share. Key i has the chance of Popularity[i]-Popularity[i-1] in Popularity[Keys-1]. Nil makes
+	// all equally likely.
+	Keys       int
+	Popularity []uint64
+	// Mix is how many operations in a thousand are gets, puts, deletes and lists.
+	Mix [4]int
+	// Counter makes each session read a key and then write the same one, whatever Mix says: a
+	// read-modify-write.
+	Counter bool
+	Size    Distribution // of values, in bytes
+	// TTL is how long a value lasts, in nanoseconds. Nil is for ever.
+	TTL Distribution
+	// Token says that a session passes its bookmark along.
+	Token bool
+	// Sticky makes a session stay at one node of a region. Otherwise it asks any.
+	Sticky bool
+	// Roam is the time until a session moves, in nanoseconds. Nil is never. It moves to another
+	// region or, with Near, to another node of its region.
+	Roam Distribution
+	Near bool
+	// Failover is how long a session waits for an answer, up to 2 s. Then it turns to another node of
+	// its region. 0 is never.
+	Failover time.Duration
+	// Ack is how far a write has to be before it is acknowledged.
+	Ack node.Ack
+}
 
 // A Client is one session of a workload. It draws what the session asks, of
 // which machine and when. The draws are keyed by the ordinal of the operation, so
@@ -149,4 +191,79 @@ func (c *Client) chooseRegion(from int) int {
 // ValueSize returns the size of what the operation puts, in bytes.
 func (c *Client) ValueSize(ordinal uint64) int {
 	return int(c.Size.Sample(c.rand("given size", ordinal)))
+}
+
+// An Outcome is how an operation ended.
+type Outcome uint8
+
+// How an operation ends.
+const (
+	Done    Outcome = iota
+	Failed          // surely not applied
+	Unknown         // a write whose client never heard of its end
+)
+
+// An Operation is what a session asks for.
+type Operation uint8
+
+// What a session asks for, in the order of Workload.Mix.
+const (
+	Get Operation = iota
+	Put
+	Delete
+	List // one record for each key that it shows
+)
+
+// MaxListed bounds the keys that a list visits.
+const MaxListed = 8
+
+// NoSession is the session of a machine's own clients, which remember nothing.
+const NoSession = -1
+
+// A Record is one operation of a client.
+type Record struct {
+	Session   int
+	Ordinal   uint64
+	Machine   int
+	Operation Operation
+	Key       store.Key
+	Invoked   time.Duration
+	Returned  time.Duration // when the client had the answer, or gave up
+	Outcome   Outcome
+	// Version is the version that was written or found, zero for none.
+	Version store.Version
+	// Live says that a read found a value.
+	Live bool
+	// Expires says that the value of a put does.
+	Expires bool
+	// Content is a hash of the value that was written or found, 0 for none.
+	Content uint64
+	// Stable is the stable timestamp of a machine whose read found nothing: the entry may have been
+	// collected.
+	Stable clock.Timestamp
+	// Region says that the answer was consistent within its region.
+	Region bool
+	// Staleness is how stale the answer to a read said that it may be, 0 for unknown.
+	Staleness time.Duration
+	// Refusal is why the operation was not answered, nil for no reason given.
+	Refusal error
+	// Lost says that the session learned that its bookmark is lost. It begins again without one.
+	Lost bool
+	// In is the bookmark that the session passed, Out the one it was given.
+	In, Out store.Bookmark
+}
+
+// A Replica is what one machine holds at the end of a run.
+type Replica struct {
+	Machine int
+	Stable  clock.Timestamp // the stable timestamp
+	Entries []Holding       // by the order in which their keys were first written
+}
+
+// A Holding is what a machine holds under one key.
+type Holding struct {
+	Key     store.Key
+	Version store.Version
+	Live    bool // by its own clock
+	Content uint64
 }

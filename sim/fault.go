@@ -81,6 +81,21 @@ func ParseFaultKind(name string) (FaultKind, bool) {
 	return 0, false
 }
 
+// UnmarshalYAML reads the name of a kind. The YAML library also has hooks that get bytes. Each call
+// of those reads the whole document, so a plan with thousands of faults would take minutes.
+func (k *FaultKind) UnmarshalYAML(decode func(any) error) error {
+	var text string
+	if err := decode(&text); err != nil {
+		return err
+	}
+	kind, known := ParseFaultKind(text)
+	if !known {
+		return fmt.Errorf("unknown kind of fault %q", text)
+	}
+	*k = kind
+	return nil
+}
+
 // Abrupt is the Permille of a Crash that leaves nothing to chance. It strikes at once, and takes all that is
 // not synced.
 const Abrupt = 1000

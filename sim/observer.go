@@ -118,6 +118,21 @@ type ClientRead struct {
 	Now clock.Reading // … and by that
 }
 
+// An Answer is what a profile shows a client under one key.
+type Answer struct {
+	Key store.Key
+	Now clock.Reading
+	// Entry may be deleted or expired, and is nil for none. Live says that the client gets its value.
+	Entry *store.Entry
+	Live  bool
+	// Claims has the staleness and the consistency that the answer states.
+	Claims *node.ReadView
+	// CacheStatus is HIT or MISS for a get under profile.WorkersKV with that CacheTTL, else empty.
+	CacheStatus string
+	CacheTTL    time.Duration
+	List        bool
+}
+
 // A Cluster is all machines of a run, as an observer sees them.
 type Cluster interface {
 	// Config returns what is run, with the defaults filled in.

@@ -266,6 +266,33 @@ func checkRange[T cmp.Ordered](name string, value, least, most T) error {
 	return nil
 }
 
+// ProfileConfig returns the profiles of all nodes. Own writes are unpromised in a quarter of the seeds
+// with random clients.
+func (cfg *Config) ProfileConfig() profile.Config {
+	c := profile.Config{Default: cfg.Profile, Seed: cfg.Seed}
+	if cfg.Workloads == nil && Happens(Rand(cfg.Seed, "own writes"), 250) {
+		c.OwnWrites = profile.Unpromised
+	}
+	return c
+}
+
+// CacheTTL turns a draw into the cache TTL of a get. Random clients take short ones, so that runs of
+// seconds see them end. Cfg is complete.
+func (cfg *Config) CacheTTL(random uint64) time.Duration {
+	if cfg.Workloads != nil {
+		return profile.DefaultCacheTTL
+	}
+	return Between(random, cfg.PropagationBound/4, 2*cfg.PropagationBound)
+}
+
+// ReadBound returns how soon every read shows a write while nothing is wrong. Cfg is complete.
+func (cfg *Config) ReadBound() time.Duration {
+	if cfg.Profile == profile.WorkersKV {
+		return cfg.PropagationBound + profile.DefaultCacheTTL
+	}
+	return cfg.PropagationBound
+}
+
 // An OperationID names one operation of one client. Machines are the first clients, sessions the
 // next.
 type OperationID struct {
@@ -277,6 +304,21 @@ type OperationID struct {
 func (id OperationID) Compare(other OperationID) int {
 	return cmp.Or(cmp.Compare(id.Client, other.Client), cmp.Compare(id.Ordinal, other.Ordinal))
 }
+
+// UnmarshalYAML reads client/ordinal.
+func (id *OperationID) UnmarshalYAML(decode func(any) error) error {
+	var text string
+	if err := decode(&text); err != nil {
+		return err
+	}
+	if _, err := fmt.Sscanf(text, "%d/%d", &id.Client, &id.Ordinal); err != nil {
+		return fmt.Errorf("operation %q: want client/ordinal, for example 3/17", text)
+	}
+	return nil
+}
+
+// RunStart is the true wall time at which every run begins, in nanoseconds: 2026-01-01 UTC.
+const RunStart = 1767225600 * int64(time.Second)
 
 // StartMode is what the machines are to each other at first.
 type StartMode uint8
