@@ -8,7 +8,7 @@ import (
 )
 
 // What every run must keep. The first ten are promised to clients, the others hold among replicas.
-// DESIGN.md says when each is checked.
+// invariant/DESIGN.md says when each is checked.
 const (
 	RegionReadYourWrites = "RegionReadYourWrites" // a read that says `region` shows every write that its region had acknowledged
 	Convergence          = "Convergence"          // when the network heals, all replicas become equal

@@ -8,7 +8,7 @@
 //	result := engine.Run(sim.Config{Seed: 7}, invariant.All())
 //
 // Package engine runs a Config, and package invariant judges the run: neither knows the other. They
-// meet in Observer. DESIGN.md says how faithful the simulation is.
+// meet in Observer. engine/DESIGN.md says how faithful the simulation is.
 package sim
 
 import (

@@ -202,7 +202,7 @@ func TestSurvivesLossOf(t *testing.T) {
 		{"another one is about to leave", func(w *World) { w.machines[1].faults.leave = &sim.Fault{} }, []int{0}, false},
 		{"so is one that loses its own", func(w *World) { w.machines[1].faults.leave = &sim.Fault{} }, []int{0, 1}, true},
 		{"another one was, before it crashed", func(w *World) { w.machines[1].faults.leaveEpoch = w.latest.epoch.Number }, []int{0}, false},
-		{"nobody else holds what the floor has passed", func(w *World) { w.latest.stable = clock.Timestamp{Wall: math.MaxInt64} }, []int{0}, false},
+		{"no other node holds the stable writes", func(w *World) { w.latest.stable = clock.Timestamp{Wall: math.MaxInt64} }, []int{0}, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w := healthyWorld(1)

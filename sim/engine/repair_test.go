@@ -21,13 +21,13 @@ func TestBadDiskIsRepaired(t *testing.T) {
 		picks func(e *store.Entry, stable clock.Timestamp) bool
 		spoil func(b store.Batch, e *store.Entry) error
 	}{
-		{"lost below the floor", smallAndStable, func(b store.Batch, e *store.Entry) error { return b.Remove(e.Key) }},
-		{"changed below the floor", smallAndStable, func(b store.Batch, e *store.Entry) error {
+		{"lost below the stable timestamp", smallAndStable, func(b store.Batch, e *store.Entry) error { return b.Remove(e.Key) }},
+		{"changed below the stable timestamp", smallAndStable, func(b store.Batch, e *store.Entry) error {
 			c := *e
 			c.Metadata = []byte("rotten")
 			return b.Put(&c)
 		}},
-		{"a large value lost below the floor", func(e *store.Entry, stable clock.Timestamp) bool {
+		{"a large value lost below the stable timestamp", func(e *store.Entry, stable clock.Timestamp) bool {
 			return e.Manifest != nil && e.Version.Timestamp.Compare(stable) <= 0
 		}, func(b store.Batch, e *store.Entry) error {
 			return errors.Join(b.Remove(e.Key), b.Release(e.Manifest.Upload))
