@@ -161,8 +161,9 @@ fuzz: ## each fuzz target for FUZZTIME=30s
 bench: ## benchmarks, in the form that benchstat reads
 	go test ./... -run '^$$' -bench . -benchmem
 
-lint: $(GOLANGCI) ## go.mod, gofmt and golangci-lint
+lint: $(GOLANGCI) ## go.mod, imports, words and sentences, gofmt and golangci-lint
 	go mod tidy -diff
+	go test .
 	$(GOLANGCI) run ./...
 
 $(GOLANGCI):

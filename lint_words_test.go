@@ -10,9 +10,41 @@ import (
 	"testing"
 )
 
-// formerWords has former names of events, metrics, flags and keys, with the present ones. Names that
+// formerWords has former Go names, events, metrics, flags and keys, with the present ones. Names that
 // are plain English too are not here.
 var formerWords = map[string]string{
+	// Go names and packages.
+	"Roster":        "Membership",
+	"Ledger":        "HardState",
+	"Sponsor":       "Proposer",
+	"Founder":       "Bootstrap",
+	"Granters":      "Grantors",
+	"granter":       "grantor",
+	"Standings":     "Progress",
+	"Disown":        "RejectedAsCopy",
+	"PutOff":        "Deferred",
+	"Watermarks":    "VersionVector",
+	"takeIn":        "applied",
+	"oweTo":         "scheduleStatus",
+	"fromAfar":      "forwardFrom",
+	"RunsAhead":     "ClockAhead",
+	"SetMemo":       "SetMeta",
+	"Fenced":        "NeedsSnapshot",
+	"Doomed":        "PowerLoss",
+	"Roamed":        "SessionRequest",
+	"Tended":        "OperatorCheck",
+	"Anew":          "Reseed",
+	"Luck":          "NoiseSeed",
+	"Tally":         "StableVotes",
+	"Vague":         "Summarized",
+	"gossip/roster": "gossip/membership",
+	"gossip/view":   "gossip/lease",
+	"node/host":     "node/server",
+	"sim/wars":      "sim/pbs",
+	"sim/planted":   "sim/mutants",
+	"sim/history":   "sim/consistency",
+	"sim/model":     "sim/spec",
+
 	// Events.
 	"below_floor":       "late_stream_dropped",
 	"entry_below_floor": "late_entry_dropped",
@@ -53,6 +85,9 @@ var formerWords = map[string]string{
 	"hearsay_peer_ahead_writes": "hearsay_node_missing_writes",
 	"hearsay_turn_seconds":      "hearsay_step_seconds",
 	"hearsay_turn_inputs_total": "hearsay_step_inputs_total",
+
+	// Keys of the status.
+	"takes_no_writes": "not_ready",
 
 	// Flags, and the variables that set them.
 	"--found":            "--bootstrap",

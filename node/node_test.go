@@ -239,7 +239,7 @@ func TestRestartBeginsANewOrigin(t *testing.T) {
 func TestRestartedMemberStampsAboveItsAdmission(t *testing.T) {
 	st := memstore.New()
 	since := clock.Timestamp{Wall: 100 * second}
-	hardState := fmt.Sprintf(`{"Epoch":{"Number":1,"Founder":"b","Members":[{"Node":"a","Since":{"Wall":%d}}],"Sponsor":"b"}}`, since.Wall)
+	hardState := fmt.Sprintf(`{"Epoch":{"Number":1,"Members":[{"Node":"a","Since":{"Wall":%d}}],"Proposer":"b"}}`, since.Wall)
 	b := st.NewBatch()
 	if err := errors.Join(b.SetMeta("membership", []byte(hardState)), b.Commit(true), b.Close()); err != nil {
 		t.Fatal(err)
