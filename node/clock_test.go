@@ -16,6 +16,8 @@ func TestStalenessNeedsAClock(t *testing.T) {
 	readView := node.ReadView{AckedThrough: clock.Timestamp{Wall: 98 * second}, Clock: at(100), MaxSkew: 500 * time.Millisecond}
 	off := readView
 	off.ClockSkewed = true
+	corrected := readView
+	corrected.Wall = 3700 * second
 	set := func(by time.Duration) clock.Reading {
 		now := at(101)
 		now.Wall += int64(by)
@@ -32,6 +34,7 @@ func TestStalenessNeedsAClock(t *testing.T) {
 		{"slewed", readView, set(-250 * time.Millisecond), 3250 * time.Millisecond, true},
 		{"set back since", readView, set(-251 * time.Millisecond), 0, false},
 		{"set ahead since", readView, set(251 * time.Millisecond), 0, false},
+		{"an hour ahead earlier", corrected, set(0), 3500 * time.Millisecond, true},
 		{"known to be off", off, set(0), 0, false},
 	}
 	for _, tt := range tests {

@@ -59,27 +59,34 @@ func (n *Node) TakingSnapshot() bool {
 	return taking
 }
 
+// ExceedsBound reports whether the node may lack a write that is older than Config.PropagationBound.
+func (n *Node) ExceedsBound() bool { return n.propagation.lateSince != 0 }
+
 // propagation is whether this node shows each write within Config.PropagationBound of its
 // acknowledgement.
 type propagation struct {
-	startWall int64 // greatest wall time at the first commit
+	startWall int64 // of the first commit, or the least since
 	lateSince int64 // see Progress
 }
 
 // watchPropagationBound reports when the bound begins to be exceeded, and when it is met again. A
 // node that has just started has as long to catch up.
 func (n *Node) watchPropagationBound() {
-	if n.published == nil {
-		n.propagation.startWall = n.clocks.wall
+	wall := n.step.now.Wall
+	if n.clocks.skewReported {
+		wall = n.clocks.wall // a clock that was set back must not end the report
+	}
+	if n.published == nil || wall < n.propagation.startWall {
+		n.propagation.startWall = wall
 	}
 	ackedThrough := n.engine.AckedThrough()
 	due := max(ackedThrough.Wall, n.propagation.startWall) + int64(n.cfg.PropagationBound)
-	switch late := n.clocks.wall > due; {
+	switch late := wall > due; {
 	case late && n.propagation.lateSince == 0:
 		n.propagation.lateSince = due
 		n.observe(PropagationBoundExceeded{Bound: n.cfg.PropagationBound, AckedThrough: ackedThrough, Laggard: laggard(n.engine.Progress())})
 	case !late && n.propagation.lateSince != 0:
-		n.observe(PropagationBoundMet{After: time.Duration(n.clocks.wall - n.propagation.lateSince)})
+		n.observe(PropagationBoundMet{After: time.Duration(max(wall-n.propagation.lateSince, 0))})
 		n.propagation.lateSince = 0
 	}
 }

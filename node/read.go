@@ -110,7 +110,8 @@ func (f *ReadView) Staleness(now clock.Reading) (time.Duration, bool) {
 	if f.AckedThrough.IsZero() || f.NeedsSnapshot || f.Stopped || f.ClockSkewed || set.Abs() > f.MaxSkew/2 {
 		return 0, false
 	}
-	return time.Duration(f.wallAt(now)-f.AckedThrough.Wall) + f.MaxSkew, true
+	// The greatest wall time would keep the error of a clock that was ahead once.
+	return time.Duration(max(now.Wall, f.Clock.Wall)-f.AckedThrough.Wall) + f.MaxSkew, true
 }
 
 // CaughtUp reports whether reads without any condition may be answered from f. Before that a missing

@@ -154,8 +154,8 @@ func (n *Node) commit() (out Output, err error) {
 		}
 		out.Drop = n.uploadsToDrop()
 	}
-	n.watchPropagationBound()
 	n.watchClock()
+	n.watchPropagationBound()
 	n.acknowledge()
 	if out.ReadView, err = n.nextReadView(wrote); err != nil {
 		return Output{}, err

@@ -27,9 +27,22 @@ func (c *checker) checkAckedThrough(m sim.Machine) {
 
 // checkStaleness checks how stale a read at m says that it may be.
 func (c *checker) checkStaleness(m sim.Machine, r *sim.ClientRead) {
-	if stale, known := m.ReadView().Staleness(r.Now); known {
-		c.checkCoversAcked(m, c.claimedBefore(r.At, r.Now, stale))
+	stale, known := m.ReadView().Staleness(r.Now)
+	if !known {
+		return
 	}
+	c.checkCoversAcked(m, c.claimedBefore(r.At, r.Now, stale))
+	// Too large a figure is honest, but it fails reads that have a maximum.
+	if age, ok := c.ageByRightClock(m, r.At, r.Now.Wall); ok && stale > age+2*c.cfg.MaxSkew {
+		c.violated(sim.HonestStaleness, m, "says that it is %v stale, though its clock is right and it misses nothing older than %v", stale, age)
+	}
+}
+
+// ageByRightClock returns the true age of what the read view of m may miss. It reports false if the
+// clock of m, which showed wall at the true time at, is wrong or is taken for wrong.
+func (c *checker) ageByRightClock(m sim.Machine, at time.Duration, wall int64) (time.Duration, bool) {
+	now, view := sim.RunStart+int64(at), m.ReadView()
+	return time.Duration(now - view.AckedThrough.Wall), time.Duration(wall-now).Abs() <= c.cfg.MaxSkew/2 && !view.ClockSkewed
 }
 
 // claimedBefore returns the true time before which a read claims to miss nothing. If a clock is off by

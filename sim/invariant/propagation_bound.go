@@ -25,6 +25,12 @@ func (c *checker) checkPropagation(m sim.Machine) {
 	if m.Node().TakingSnapshot() || m.ReadView() == nil || !m.ReadView().CaughtUp() {
 		l.snapshotAt = now
 	}
+	if m.ReadView() != nil && m.Node().ExceedsBound() {
+		if age, ok := c.ageByRightClock(m, now, l.stepWall); ok && age+c.cfg.MaxSkew < bound {
+			c.violated(sim.PropagationBound, m, "reports that the bound of %v is exceeded, though its clock is right and it misses nothing older than %v", bound, age)
+			return
+		}
+	}
 	before := now - bound
 	for l.shownAcks < len(c.regionAcks) && c.regionAcks[l.shownAcks].at < before && c.showsAck(m, c.regionAcks[l.shownAcks]) {
 		l.shownAcks++
@@ -33,7 +39,7 @@ func (c *checker) checkPropagation(m sim.Machine) {
 		return
 	}
 	a := c.regionAcks[l.shownAcks]
-	if due := max(sim.RunStart+int64(a.at+c.maxClockLead), l.firstWall) + int64(bound); l.stepWall > due && m.Node().Progress().LateSince == 0 {
+	if due := max(sim.RunStart+int64(a.at+c.maxClockLead), l.firstWall) + int64(bound); l.stepWall > due && !m.Node().ExceedsBound() {
 		c.violatedMissing(sim.PropagationBound, m, c.missingAck(m, a), "does not show write %d of %v, acknowledged at %v, and has not reported that the bound of %v is exceeded", a.Seq, a.Origin, a.at, bound)
 		return
 	}
