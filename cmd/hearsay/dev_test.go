@@ -218,6 +218,9 @@ func TestChaosCommands(t *testing.T) {
 	if must(t, "chaos", "kill", "us-east-1"); !awaitTrue(func() bool { return before.Alive() != nil }) {
 		t.Error("a killed node is alive")
 	}
+	if r := hearsay(t, "cluster", "status"); !strings.Contains(r.stderr, "us-east-1 is down") || !strings.Contains(r.stdout, "as eu-west-1 sees it") {
+		t.Errorf("cluster status takes the word of a killed node:\n%s%s", r.stderr, r.stdout)
+	}
 	must(t, "chaos", "heal") // the page works without its first node
 	if !awaitTrue(func() bool { return c.nodes()[0] != before && c.ready() == nil }) {
 		t.Errorf("a killed node did not start again: %v", c.ready())

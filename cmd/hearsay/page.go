@@ -91,11 +91,26 @@ func (c *cluster) pageHandler() http.Handler {
 	mux.HandleFunc("POST /v1/put", c.servePut)
 	for _, h := range c.nodes() {
 		at := nodesPath + h.Identity().Name
-		mux.Handle(at+"/", http.StripPrefix(at, h.AdminHandler()))
+		mux.Handle(at+"/", http.StripPrefix(at, adminUnlessDown(h)))
 	}
 	mux.Handle("/admin/v1/", c.nodes()[0].AdminHandler())
 	// Other sites in the same browser must not read or change anything here.
 	return c.nodes()[0].Gateway(http.NewCrossOriginProtection().Handler(mux))
+}
+
+// adminUnlessDown is the admin port of h. A killed node reports no status, because that would be
+// from before its end.
+func adminUnlessDown(h *server.Server) http.Handler {
+	port := h.AdminHandler()
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == statusPath && h.Alive() != nil {
+			w.Header().Set("Content-Type", "application/json")
+			w.WriteHeader(http.StatusServiceUnavailable)
+			showPage(w, map[string]string{"error": h.Identity().Name + " is down by a fault"})
+			return
+		}
+		port.ServeHTTP(w, r)
+	})
 }
 
 func showPage(w http.ResponseWriter, what any) {
