@@ -95,6 +95,9 @@ func (p provenances) String() string {
 	case len(versions) == 1:
 		verdict = fmt.Sprintf("All %d nodes agree.", len(p.Nodes))
 	}
+	if profile := p.Nodes[0].Profile; profile != "" {
+		verdict += " Reads may show older values, because the profile is " + profile + "."
+	}
 	return table(rows) + "\n\n" + verdict
 }
 
@@ -114,7 +117,7 @@ func describeEntry(h *admin.HeldEntry) string {
 func describeReplaced(h *admin.HeldEntry) string {
 	var which []string
 	if through, err := clock.ParseTimestamp(h.Through); err == nil {
-		which = append(which, fmt.Sprintf("versions up to %.1f s before it", h.Write.At.Sub(time.Unix(0, through.Wall)).Seconds()))
+		which = append(which, fmt.Sprintf("all over %.1f s older", h.Write.At.Sub(time.Unix(0, through.Wall)).Seconds()))
 	}
 	for _, r := range h.Replaced {
 		which = append(which, writer(r))

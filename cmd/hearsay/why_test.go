@@ -63,6 +63,12 @@ func TestProvenance(t *testing.T) {
 	if out := must(t, "kv", "why", "hello", "-n", "notes", "--admin", c.page.url()); !strings.Contains(out, "REPLACED") || !strings.Contains(out, "4 nodes") {
 		t.Errorf("kv why = %s, want a table and a verdict", out)
 	}
+	must(t, "kv", "namespace", "profile", "notes", "--set", "adversarial", "--api", writer.API)
+	if !awaitTrue(func() bool {
+		return strings.Contains(must(t, "kv", "why", "hello", "-n", "notes", "--admin", c.page.url()), "the profile is adversarial")
+	}) {
+		t.Error("kv why does not name the profile")
+	}
 	if out := must(t, "kv", "key", "get", "never", "-n", "notes", "--all-nodes", "--admin", c.page.url()); strings.Count(out, "nothing") != 4 || !strings.Contains(out, "All 4 nodes agree.") {
 		t.Errorf("kv key get --all-nodes of no key = %s, want nothing at 4 nodes", out)
 	}
@@ -91,8 +97,8 @@ func TestDescribeReplaced(t *testing.T) {
 		want     string
 	}{
 		{want: ""},
-		{through: clock.Timestamp{Wall: 100e9}.String(), want: "versions up to 0.5 s before it"},
-		{clock.Timestamp{Wall: 99e9}.String(), true, []admin.Write{{Name: "a"}, {Node: "b"}}, "versions up to 1.5 s before it, a, b, perhaps others"},
+		{through: clock.Timestamp{Wall: 100e9}.String(), want: "all over 0.5 s older"},
+		{clock.Timestamp{Wall: 99e9}.String(), true, []admin.Write{{Name: "a"}, {Node: "b"}}, "all over 1.5 s older, a, b, perhaps others"},
 	} {
 		h.Through, h.Doubtful, h.Replaced = tt.through, tt.doubtful, tt.replaced
 		if got := describeReplaced(&h); got != tt.want {

@@ -8,6 +8,7 @@ import (
 
 	"hearsay/node"
 	"hearsay/node/kv"
+	"hearsay/node/profile"
 	"hearsay/node/server/admin"
 	"hearsay/node/server/api"
 	"hearsay/store"
@@ -28,6 +29,9 @@ func (s *Server) Provenance(ns, key string) (admin.Provenance, error) {
 		return result, err
 	}
 	result.Namespace = id
+	if p := s.profiles.Of(id); p != profile.Fast {
+		result.Profile = p.String()
+	}
 	e, err := v.ReadView.Entries.Get(store.Key{Namespace: id, Name: key})
 	switch {
 	case errors.Is(err, store.ErrNotFound):

@@ -14,7 +14,8 @@ type Provenance struct {
 	Region    string       `json:"region"`
 	Namespace string       `json:"namespace"` // id, empty if unknown
 	Key       string       `json:"key"`
-	Entry     *HeldEntry   `json:"holds"` // nil for none
+	Profile   string       `json:"profile,omitempty"` // of the namespace, empty for fast
+	Entry     *HeldEntry   `json:"holds"`             // nil for none
 }
 
 // A HeldEntry is the entry of a key at one node.
