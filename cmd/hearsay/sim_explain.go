@@ -196,7 +196,7 @@ func (t *reporter) explain(cmd *cobra.Command, c *scenario.Case, timeout time.Du
 		Seeds: 1, Cases: 1, Scenario: t.data.Scenario, Case: func(uint64, int) (*scenario.Case, error) { return c, nil },
 	}, explore.Options{Jobs: o.Jobs, Shrink: failureRuns, Stop: o.Stop, Progress: func(p explore.Progress) {
 		if p.Shrinking {
-			tick("shrinking the run of seed %d, after %d runs: %s", c.Config.Seed, p.Shrunk, sizeText(p.Size))
+			tick("looking for the smallest example in seed %d, after %d runs: %s", c.Config.Seed, p.Shrunk, sizeText(p.Size))
 		}
 	}})
 	if err != nil || len(out.Failures) == 0 {

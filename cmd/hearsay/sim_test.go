@@ -46,7 +46,7 @@ func TestSimScenario(t *testing.T) {
 		code       int
 		says       string
 	}{
-		{"passes", head + "assert: [{always: causal}, {measure: propagation}]\n", exitOK, "holds      {always: causal}: 0 of"},
+		{"passes", head + "assert: [{always: causal}, {measure: propagation}]\n", exitOK, "holds      {always: causal}: 0 violations in"},
 		{"breaks a promise", head + "assert: [{never: convergence}]\n", int(scenario.Safety), "FAILS      {never: convergence}"},
 		{"is not as expected", head + "assert: [{expect: propagation, le: 1ns}]\n", int(scenario.Expectation), "FAILS"},
 		{"lacks what should come", head + "assert: [{sometimes: event.replica_mismatch}]\n", int(scenario.Coverage), "not seen"},

@@ -131,7 +131,7 @@ func TestMeasurements(t *testing.T) {
 	if want := r.Result.Converged.Seconds(); i < 0 || rows[i][3] != fmt.Sprint(want) {
 		t.Errorf("converged: row %d of %v, want %v", i, rows, want)
 	}
-	if text := made.Markdown(); !strings.Contains(text, "**1 of 1 runs passed.**") || !strings.Contains(text, "| ✓ | `{always: convergence}` | 0 of 5 |") {
+	if text := made.Markdown(); !strings.Contains(text, "**1 of 1 runs passed.**") || !strings.Contains(text, "| ✓ | `{always: convergence}` | 0 violations in 5 |") {
 		t.Errorf("Markdown lacks the verdict: %s", text)
 	}
 }

@@ -90,10 +90,10 @@ func (r *Run) judge(a Assertion) Verdict {
 		v.Measurements = []Measurement{{Value: float64(n), Of: 1}}
 	default:
 		f := r.Report.Finding(consistency.Property(subject))
-		v.Finding, v.Holds, v.Message = f, f.Holds(), fmt.Sprintf("0 of %d", f.Checked)
+		v.Finding, v.Holds, v.Message = f, f.Holds(), fmt.Sprintf("0 violations in %d", f.Checked)
 		switch took := r.Result.Converged; {
 		case !f.Holds():
-			v.Message = fmt.Sprintf("%d of %d; first: %s", f.Violations, f.Checked, f.Message)
+			v.Message = fmt.Sprintf("%d violations in %d; first: %s", f.Violations, f.Checked, f.Message)
 			if a.Verb == Always && !violated {
 				v.note(r.lacksBookmark(f))
 			}
