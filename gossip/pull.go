@@ -21,6 +21,8 @@ type gap struct {
 	leaveToRelay bool
 }
 
+// receiveLogBatch applies the writes of a peer. A batch above a gap is applied too, but the version
+// vector waits until sendPulls has fetched the gap.
 func (e *Engine) receiveLogBatch(now clock.Reading, from store.NodeID, f *LogBatch) error {
 	if e.readOnly {
 		return nil

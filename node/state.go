@@ -12,7 +12,7 @@ import (
 type State uint8
 
 const (
-	// Joining is before the cluster has not admitted the node.
+	// Joining is until the cluster has admitted the node.
 	Joining State = iota
 	// CatchingUp is while the node installs a snapshot, because its data may have been deleted elsewhere.
 	CatchingUp

@@ -103,7 +103,7 @@ func (g *Group) requestedAt(round uint64) (requestedAt clock.Reading, known bool
 }
 
 // updateLease finds until when a majority grants a lease. A grant counts once this node covers its
-// vector.
+// vector. Reads say `region` while the lease is valid: see node.ReadView.LeaseValid.
 func (g *Group) updateLease(covers func(store.VersionVector) bool) {
 	g.lease = Lease{}
 	if !g.hardState.Holders.Has(g.self) {
