@@ -236,7 +236,8 @@ func (a *Account) send(ctx context.Context, method, path string, body, answer an
 	}
 	r := append(envelope.Errors, refusal{Message: "this is no answer of the Workers KV API"})[0]
 	r.Message = fmt.Sprintf("%s answered %s: %s", req.Host, resp.Status, r.Message)
-	r.status, r.temporary = resp.StatusCode, resp.StatusCode == http.StatusTooManyRequests || resp.StatusCode >= 500
+	r.status = resp.StatusCode
+	r.temporary = r.status >= 500 || r.status == http.StatusTooManyRequests && r.Code != kv.CodeQuota // a quota lasts until midnight
 	if seconds, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil {
 		r.retryAfter = time.Duration(seconds) * time.Second
 	}

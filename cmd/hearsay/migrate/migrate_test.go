@@ -245,6 +245,7 @@ func TestRetries(t *testing.T) {
 		want             string
 	}{
 		{403, "", `{"errors":[{"message":"Authentication error"}]}`, 0, "Authentication error"},
+		{429, "", `{"errors":[{"code":10048,"message":"usage limit"}]}`, 0, "usage limit"},
 		{502, "", "<html>", 511 * time.Second, "502 Bad Gateway"},
 		{429, "86400", "", (maxAttempts - 1) * maxPause, "429"},
 		{200, "", `{"success":true,"result":{"unsuccessful_keys":["k"]}}`, 511 * time.Second, "not written"},
