@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -66,7 +67,11 @@ func fileSource(path string, keys map[string]listed) Source {
 	}
 	return Source{Title: title, local: true, read: func(_ context.Context, after string, yield func(pair) error) error {
 		begun := after == ""
+		var names []string // the first three
 		err := readItems(path, func(name *string, item []byte) error {
+			if name != nil && len(names) < 3 {
+				names = append(names, *name)
+			}
 			p, err := parsePair(name, item, keys)
 			switch {
 			case err != nil:
@@ -79,6 +84,9 @@ func fileSource(path string, keys map[string]listed) Source {
 			begun = p.Key == after
 			return nil
 		})
+		if slices.Sort(names); err == nil && len(keys) == 0 && slices.Equal(names, []string{"key", "value"}) {
+			return fmt.Errorf("%s has one pair; put [ and ] around it, or add --keys if 'wrangler kv bulk get' printed it", path)
+		}
 		if err == nil && !begun {
 			return fmt.Errorf("%w: %s has no key %q", ErrNoResume, path, after)
 		}

@@ -150,6 +150,7 @@ func TestBadFileWritesNothing(t *testing.T) {
 		{`[{"key":"k","value":"v"}`, "invalid after byte 24"},
 		{`[] []`, "invalid after byte 2"},
 		{`[{"name":"k"}]`, `want {"key", "value"}`},
+		{`{"key":"a","value":"1"}`, "put [ and ] around it"},
 		{`{"k":{"a":1}}`, "want a string"},
 		{"[{\"key\":\"k\",\"value\":\"caf\xe9\"}]", "UTF-8"},
 		{"{\"caf\xe9\":\"1\",\"caf\xe8\":\"2\"}", "UTF-8"},
