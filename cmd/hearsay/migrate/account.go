@@ -118,11 +118,11 @@ func (a *Account) readValues(ctx context.Context, id string, keys []listed, yiel
 	return nil
 }
 
-// escape leaves no character that a URL or a file system treats specially, except dots.
+// escape leaves no character that a URL treats specially, except dots.
 func escape(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+", "%20") }
 
-func (*Account) begin(bool) error { return nil }
-func (*Account) end() error       { return nil }
+func (*Account) begin([]Source, bool) error { return nil }
+func (*Account) end() error                 { return nil }
 
 func (a *Account) open(ctx context.Context, title string, resume bool) (writer, error) {
 	all, err := a.namespaces(ctx)

@@ -8,6 +8,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
+	"unicode/utf8"
 )
 
 // A Folder is the path of a new folder. It gets a file for 'wrangler kv bulk put' for each
@@ -17,11 +19,30 @@ type Folder string
 const (
 	partial  = ".partial"
 	arrayEnd = "\n]\n"
+	maxName  = 255 // bytes, in most file systems
 )
 
 func (f Folder) partial() string { return filepath.Clean(string(f)) + partial }
 
-func (f Folder) begin(resume bool) error {
+// fileName escapes what some file system refuses, and the escape character itself.
+func fileName(title string) string {
+	var name []byte
+	for _, b := range []byte(title) {
+		if b < ' ' || strings.IndexByte(`%/\:*?"<>|`, b) >= 0 || b >= utf8.RuneSelf && !utf8.ValidString(title) {
+			name = fmt.Appendf(name, "%%%02X", b)
+		} else {
+			name = append(name, b)
+		}
+	}
+	return string(name) + ".json"
+}
+
+func (f Folder) begin(from []Source, resume bool) error {
+	for _, s := range from {
+		if len(fileName(s.Title)) > maxName {
+			return fmt.Errorf("the title %q is too long for a file name; export each namespace with --namespace, and shorten this one with --as", s.Title)
+		}
+	}
 	if _, err := os.Lstat(string(f)); err == nil {
 		return fmt.Errorf("%s exists; name a new folder", f)
 	}
@@ -38,7 +59,7 @@ func (f Folder) begin(resume bool) error {
 func (f Folder) end() error { return os.Rename(f.partial(), filepath.Clean(string(f))) }
 
 func (f Folder) open(_ context.Context, title string, resume bool) (writer, error) {
-	path := filepath.Join(f.partial(), escape(title)+".json")
+	path := filepath.Join(f.partial(), fileName(title))
 	_, err := os.Stat(path)
 	switch {
 	case resume && err != nil:

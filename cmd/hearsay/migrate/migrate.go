@@ -30,7 +30,7 @@ func (s Source) String() string { return s.Title }
 // A Destination is an *Account or a Folder.
 type Destination interface {
 	// begin and end enclose a copy. Only a complete copy ends.
-	begin(resume bool) error
+	begin(from []Source, resume bool) error
 	end() error
 	// open creates a missing namespace, unless the copy resumes within it.
 	open(ctx context.Context, title string, resume bool) (writer, error)
@@ -97,7 +97,7 @@ func (c *Copy) Run(ctx context.Context, to Destination, from []Source) error {
 			return fmt.Errorf("namespace %q: %w; nothing was written", s.Title, err)
 		}
 	}
-	if err := to.begin(resume); err != nil {
+	if err := to.begin(from, resume); err != nil {
 		return err
 	}
 	for i, s := range from {

@@ -119,6 +119,22 @@ func TestRoundTrip(t *testing.T) {
 	wantFiles(t, export(t, second), content+"[\n]\n")
 }
 
+func TestFileNames(t *testing.T) {
+	from := source(t, "n", "[]")
+	for _, title := range []string{strings.Repeat("用户会话", 8), strings.Repeat("n", 250), "%41+/\\:\n\x00\xff"} {
+		f := newFolder(t)
+		from[0].Title = title
+		if run(t, f, from); must(Open(string(f), ""))[0].Title != title {
+			t.Errorf("the title %q comes back as %q", title, must(Open(string(f), "")))
+		}
+	}
+	f := newFolder(t)
+	wantError(t, new(Copy).Run(t.Context(), f, append(from, Source{Title: strings.Repeat("n", 251)})), "--as")
+	if _, err := os.Stat(f.partial()); err == nil {
+		t.Error("the export began despite a title that is too long")
+	}
+}
+
 // As JSON text, this value would exceed a request. With another one, it exceeds a bulk read.
 func TestLongestValue(t *testing.T) {
 	content := array(
