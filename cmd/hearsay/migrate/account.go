@@ -121,8 +121,8 @@ func (a *Account) readValues(ctx context.Context, id string, keys []listed, yiel
 // escape leaves no character that a URL treats specially, except dots.
 func escape(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+", "%20") }
 
-func (*Account) begin([]Source, bool) error { return nil }
-func (*Account) end() error                 { return nil }
+func (*Account) begin([]Source, *Position) error { return nil }
+func (*Account) end() error                      { return nil }
 
 func (a *Account) open(ctx context.Context, title string, resume bool) (writer, error) {
 	all, err := a.namespaces(ctx)

@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -24,6 +25,8 @@ const (
 
 func (f Folder) partial() string { return filepath.Clean(string(f)) + partial }
 
+func (f Folder) file(title string) string { return filepath.Join(f.partial(), fileName(title)) }
+
 // fileName escapes what some file system refuses, and the escape character itself.
 func fileName(title string) string {
 	var name []byte
@@ -37,7 +40,7 @@ func fileName(title string) string {
 	return string(name) + ".json"
 }
 
-func (f Folder) begin(from []Source, resume bool) error {
+func (f Folder) begin(from []Source, at *Position) error {
 	for _, s := range from {
 		if len(fileName(s.Title)) > maxName {
 			return fmt.Errorf("the title %q is too long for a file name; export each namespace with --namespace, and shorten this one with --as", s.Title)
@@ -46,24 +49,44 @@ func (f Folder) begin(from []Source, resume bool) error {
 	if _, err := os.Lstat(string(f)); err == nil {
 		return fmt.Errorf("%s exists; name a new folder", f)
 	}
-	if resume {
-		return nil
+	if *at == (Position{}) {
+		if err := os.Mkdir(f.partial(), 0o700); !errors.Is(err, fs.ErrExist) {
+			return err
+		}
 	}
-	err := os.Mkdir(f.partial(), 0o700)
-	if errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("%s is an incomplete export; resume it or remove it", f.partial())
+	reached, err := f.position(from)
+	switch {
+	case err != nil || reached == Position{}:
+		return fmt.Errorf("%w: %s has no intact export of these namespaces; remove it if it exists", ErrNoResume, f.partial())
+	case reached != *at:
+		*at = reached
+		return fmt.Errorf("%s is an incomplete export that ends at %s", f.partial(), at)
 	}
-	return err
+	return nil
+}
+
+// position returns where the files of an incomplete export end.
+func (f Folder) position(from []Source) (at Position, err error) {
+	for _, s := range from {
+		if _, err := os.Stat(f.file(s.Title)); err != nil {
+			break
+		}
+		at.title = s.Title
+	}
+	if at.title == "" {
+		return at, nil
+	}
+	var last struct{ Key string }
+	err = readItems(f.file(at.title), func(_ *string, item []byte) error { return json.Unmarshal(item, &last) })
+	return Position{at.title, last.Key}, err
 }
 
 func (f Folder) end() error { return os.Rename(f.partial(), filepath.Clean(string(f))) }
 
 func (f Folder) open(_ context.Context, title string, resume bool) (writer, error) {
-	path := filepath.Join(f.partial(), fileName(title))
+	path := f.file(title)
 	_, err := os.Stat(path)
 	switch {
-	case resume && err != nil:
-		err = fmt.Errorf("%w: %w", ErrNoResume, err)
 	case !resume && err == nil: // also where two titles differ only in case, and file names do not
 		err = fmt.Errorf("%w: %s exists", ErrNoResume, path)
 	case !resume:

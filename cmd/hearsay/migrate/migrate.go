@@ -29,8 +29,9 @@ func (s Source) String() string { return s.Title }
 
 // A Destination is an *Account or a Folder.
 type Destination interface {
-	// begin and end enclose a copy. Only a complete copy ends.
-	begin(from []Source, resume bool) error
+	// begin and end enclose a copy. Only a complete copy ends. If the destination knows that at
+	// is wrong, begin corrects it and fails.
+	begin(from []Source, at *Position) error
 	end() error
 	// open creates a missing namespace, unless the copy resumes within it.
 	open(ctx context.Context, title string, resume bool) (writer, error)
@@ -81,7 +82,7 @@ type Copy struct {
 // Run copies the sources in order. It overwrites keys, and deletes none. It writes nothing if a
 // file has an invalid pair.
 func (c *Copy) Run(ctx context.Context, to Destination, from []Source) error {
-	resume := c.At != Position{}
+	all, resume := from, c.At != Position{}
 	if resume {
 		i := slices.IndexFunc(from, func(s Source) bool { return s.Title == c.At.title })
 		if i < 0 {
@@ -97,7 +98,7 @@ func (c *Copy) Run(ctx context.Context, to Destination, from []Source) error {
 			return fmt.Errorf("namespace %q: %w; nothing was written", s.Title, err)
 		}
 	}
-	if err := to.begin(from, resume); err != nil {
+	if err := to.begin(all, &c.At); err != nil {
 		return err
 	}
 	for i, s := range from {

@@ -254,6 +254,20 @@ func TestPositionMustFit(t *testing.T) {
 	}
 }
 
+func TestExportKnowsItsPosition(t *testing.T) {
+	from := slices.Concat(source(t, "m", `{"a":"1"}`), source(t, "n", `{"a":"1","b":"2","c":"3"}`), source(t, "o", `{"a":"1"}`))
+	for _, at := range []Position{{}, {"m", "a"}, {"n", ""}, {"n", "a"}, {"n", "c"}, {"o", ""}} {
+		f := newFolder(t)
+		run(t, Folder(f.partial()), slices.Concat(from[:1], source(t, "n", `{"a":"1","b":"2"}`)))
+		c := Copy{At: at}
+		if err := c.Run(t.Context(), f, from); err == nil || errors.Is(err, ErrNoResume) || c.At != (Position{"n", "b"}) {
+			t.Errorf("from %s: got %v and the position %s, want an error and n/b", &at, err, &c.At)
+		} else if err := c.Run(t.Context(), f, from); err != nil || c.Keys != 2 {
+			t.Errorf("from n/b: got %d keys and %v, want 2", c.Keys, err)
+		}
+	}
+}
+
 func TestRetries(t *testing.T) {
 	for _, tt := range []struct {
 		status           int
