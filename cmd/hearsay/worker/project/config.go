@@ -11,7 +11,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -262,10 +261,6 @@ func (p *Project) noteDifferences(config map[string]any) {
 	}
 }
 
-// secret matches NAME="value", NAME='value' and NAME=value. Go's dotenv libraries would expand a $
-// in a password.
-var secret = regexp.MustCompile(`(?m)^\s*(?:export +)?([\w.-]+) *= *(?:"((?:\\"|[^"])*)"|'([^']*)'|([^#\n]*))`)
-
 // readSecrets takes one .dev.vars file, or else merges all .env files.
 func (p *Project) readSecrets(env string, watched *Watcher) error {
 	names := []string{".dev.vars", ".env", ".env.local"}
@@ -281,9 +276,7 @@ func (p *Project) readSecrets(env string, watched *Watcher) error {
 		if err != nil {
 			return err
 		}
-		for _, m := range secret.FindAllStringSubmatch(string(text), -1) {
-			p.Vars[m[1]] = strings.ReplaceAll(m[2], `\n`, "\n") + m[3] + strings.TrimSpace(m[4])
-		}
+		maps.Copy(p.Vars, parseSecrets(string(text)))
 		if strings.HasPrefix(name, ".dev.vars") {
 			break
 		}

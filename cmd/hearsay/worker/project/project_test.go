@@ -83,6 +83,32 @@ kv_namespaces = [{ binding = "A", id = "staged" }]`,
 	}
 }
 
+func TestSecretsAreThoseOfWrangler(t *testing.T) {
+	var text string
+	want := make(map[string]any)
+	for _, tt := range [][3]string{
+		{"A=`back tick`", "A", "back tick"},
+		{"D: colon", "D", "colon"},
+		{"K\t=\ttab", "K", "tab"},
+		{"Q='it's'", "Q", "it's"},
+		{`P="a"b`, "P", `"a"b`},
+		{`H="C:\dir\"`, "H", `C:\dir\`},
+		{`N="next" # "why"`, "N", "next"},
+		{`J="{\"a#\": 1}\r"`, "J", `{\"a#\": 1}` + "\r"},
+		{"no secret\nexport\tM='a\\n\r\nB=b'", "M", "a\\n\nB=b"},
+		{`U="`, "U", `"`},
+	} {
+		text, want[tt[1]] = text+tt[0]+"\n", tt[2]
+	}
+	p, err := load(t, t.TempDir(), files{"wrangler.json": config(""), ".dev.vars": "\ufeff" + text}, "", new(Watcher))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !reflect.DeepEqual(p.Vars, want) {
+		t.Errorf("\n got %q\nwant %q", p.Vars, want)
+	}
+}
+
 func TestErrorsSayWhatToDo(t *testing.T) {
 	for want, f := range map[string]files{
 		"name the file with --config":         {},
