@@ -1,6 +1,7 @@
 package project
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"encoding/json"
@@ -78,6 +79,9 @@ func (p *Project) bundle(watched *Watcher) error {
 		switch filepath.Base(f.Path) {
 		case Script:
 			p.Bundle.Code = f.Contents
+			if bytes.HasPrefix(f.Contents, []byte("#!")) { // valid only in the first line, and workerd gets another before it
+				copy(p.Bundle.Code, "//")
+			}
 		case Script + ".map":
 			p.Bundle.SourceMap = f.Contents
 		}

@@ -131,6 +131,16 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 	}
 }
 
+func TestHashbangBecomesAComment(t *testing.T) {
+	p, err := load(t, t.TempDir(), files{"wrangler.json": config(""), "src/a.ts": "#!/usr/bin/env node\nexport default {}"}, "", new(Watcher))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.HasPrefix(string(p.Bundle.Code), "///usr/bin/env node\n") {
+		t.Errorf("the bundle begins with %.30q", p.Bundle.Code)
+	}
+}
+
 func TestWatcher(t *testing.T) {
 	for name, matters := range map[string]bool{
 		"wrangler.json": true, ".dev.vars": true, "src/b.ts": true, "lib/missing.ts": true, "node_modules/new": true, "README.md": false,
