@@ -148,6 +148,11 @@ func (p *Project) readConfig(file, env string) error {
 	case slices.ContainsFunc(p.KV, func(kv KV) bool { return kv.Binding == "" }):
 		return errors.New(`each entry of "kv_namespaces" needs a "binding"`)
 	}
+	for i, kv := range p.KV {
+		if slices.ContainsFunc(p.KV[:i], func(earlier KV) bool { return earlier.Binding == kv.Binding }) {
+			return fmt.Errorf(`"kv_namespaces" has the binding %q twice; rename or remove one`, kv.Binding)
+		}
+	}
 	p.noteDifferences(config)
 	return nil
 }

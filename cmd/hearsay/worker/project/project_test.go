@@ -120,6 +120,7 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 		`"public", which does not exist`:      {"wrangler.json": config(`"assets": {"directory": "public"}`)},
 		`"kv_namespaces" has the wrong type`:  {"wrangler.json": config(`"kv_namespaces": "A"`)},
 		`needs a "binding"`:                   {"wrangler.json": config(`"kv_namespaces": [{"id": "a"}]`)},
+		`the binding "A" twice`:               {"wrangler.json": config(`"kv_namespaces": [{"binding": "A"}, {"binding": "A", "id": "b"}]`)},
 		`no environment "test", only staging`: {"wrangler.json": config(`"env": {"staging": {}}`)},
 		"src/a.ts:1:":                         {"wrangler.json": config(""), "src/a.ts": "export }"},
 		"Run 'npm install'":                   {"wrangler.json": config(""), "src/a.ts": `import "not-installed"`},
