@@ -110,13 +110,23 @@ var (
 	failure = regexp.MustCompile(`^\s*(?:` + strings.Join([]string{
 		`not ok \d+ - ((?:\\.|[^#])+)`, // TAP, without a TODO
 		`✖ (.+) \([\d.]+ms\)`,          // node:test
-		`FAIL .*? > (.+)`,              // Vitest
+		`FAIL +(.+ > .+)`,              // Vitest
 		`--- FAIL: (\S+) .*`,           // Go
 	}, "|") + `)$`)
+	// heading matches the line with which node:test begins a group. One of its groups has the name.
+	heading     = regexp.MustCompile(`^\s*(?:# Subtest: (.+)|▶ (.+))$`)
 	unescapeTAP = strings.NewReplacer(`\#`, "#", `\\`, `\`)
 )
 
+// A group holds the tests that are indented more than its heading.
+type group struct {
+	indent int
+	prefix string // of their full names
+}
+
 func (r *Run) read(output io.Reader, out io.Writer) {
+	var open []group
+	summary := false // that of node:test repeats the failures without their groups
 	for lines := bufio.NewReaderSize(output, maxLine); ; {
 		raw, _, err := lines.ReadLine()
 		if err != nil {
@@ -125,18 +135,24 @@ func (r *Run) read(output io.Reader, out io.Writer) {
 		fmt.Fprintf(out, "%s\n", raw)
 		line := color.ReplaceAllString(string(raw), "")
 		r.tail = append(r.tail[max(0, len(r.tail)+1-maxTail):], line)
-		if m := failure.FindStringSubmatch(line); m != nil {
-			name := unescapeTAP.Replace(m[1]) + strings.Join(m[2:], "")
-			if len(r.Failures) < maxFailures && !slices.Contains(r.Failures, name) {
-				r.Failures = append(r.Failures, name)
-			}
+		summary = summary || line == "✖ failing tests:"
+		m, failed := heading.FindStringSubmatch(line), false
+		if m == nil {
+			m, failed = failure.FindStringSubmatch(line), true
 		}
-		// node:test also reports the group around a failed test.
-		if strings.TrimSpace(line) == "failureType: 'subtestsFailed'" && len(r.Failures) > 1 {
-			r.Failures = r.Failures[:len(r.Failures)-1]
+		if m == nil || summary && strings.HasPrefix(line, "✖") {
+			continue
 		}
-		if line == "✖ failing tests:" { // this summary has no groups
-			r.Failures = nil
+		name, indent := unescapeTAP.Replace(m[1])+strings.Join(m[2:], ""), len(line)-len(strings.TrimLeft(line, " "))
+		if open = slices.DeleteFunc(open, func(g group) bool { return g.indent >= indent }); len(open) > 0 {
+			name = open[len(open)-1].prefix + name
+		}
+		// A group fails with its tests, and adds nothing to them.
+		known := func(test string) bool { return test == name || strings.HasPrefix(test, name+" > ") }
+		if !failed {
+			open = append(open, group{indent, name + " > "})
+		} else if len(r.Failures) < maxFailures && !slices.ContainsFunc(r.Failures, known) {
+			r.Failures = append(r.Failures, name)
 		}
 	}
 }

@@ -11,14 +11,42 @@ import (
 )
 
 func TestFailuresAreNamed(t *testing.T) {
-	for output, want := range map[string]string{
-		"ok 1 - a\n    not ok 2 - bug \\#7\nnot ok 1 - group\n  failureType: 'subtestsFailed'\nnot ok 3 - later # TODO": "bug #7",
-		"  ✖ logs out (1.5ms)\n✖ group (2ms)\n✖ failing tests:\n✖ logs out (1.5ms)":                                     "logs out",
-		"\x1b[41m FAIL \x1b[49m test/a.test.ts > group > logs out":                                                      "group > logs out",
-		"--- FAIL: TestLogout (0.01s)": "TestLogout",
+	const tap = `# Subtest: one
+    # Subtest: in \#7
+        # Subtest: works
+        not ok 1 - works
+    not ok 1 - in \#7
+not ok 1 - one
+# Subtest: two
+    # Subtest: fine
+    ok 1 - fine
+    # Subtest: works
+    not ok 2 - works
+not ok 2 - two
+not ok 3 - later # TODO
+not ok 4 - top`
+	const spec = `▶ one
+  ▶ in #7
+    ✖ works (1.5ms)
+  ✖ in #7 (2ms)
+✖ one (2ms)
+▶ two
+  ✖ works (1ms)
+✖ two (1ms)
+✖ top (1ms)
+✖ failing tests:
+✖ works (1.5ms)
+✖ works (1ms)
+✖ top (1ms)`
+	nested := []string{"one > in #7 > works", "two > works", "top"}
+	for output, want := range map[string][]string{
+		tap:  nested,
+		spec: nested,
+		"\x1b[41m FAIL \x1b[49m a.test.ts > group > works\n FAIL  b.test.ts > group > works": {"a.test.ts > group > works", "b.test.ts > group > works"},
+		"--- FAIL: TestLogout (0.01s)": {"TestLogout"},
 	} {
 		var r Run
-		if r.read(strings.NewReader(output), io.Discard); !slices.Equal(r.Failures, []string{want}) {
+		if r.read(strings.NewReader(output), io.Discard); !slices.Equal(r.Failures, want) {
 			t.Errorf("%q has the failures %q, want %q", output, r.Failures, want)
 		}
 	}
