@@ -217,8 +217,13 @@ func (t *Table) pinned(now clock.Reading, key store.Key) *pin {
 func (t *Table) Admit(now clock.Reading, ws []node.Write) error {
 	var cost Quota
 	for i, w := range ws {
+		held, err := entry(t.view, w.Key)
+		if err != nil {
+			return err
+		}
 		switch {
 		case t.settings.Of(w.Key.Namespace) != WorkersKV:
+		case w.MinInterval > 0 && held != nil && -now.Ahead(held.Version.Timestamp) < w.MinInterval: // the node will refuse it
 		case w.Delete:
 			cost[Deletes]++
 		default:
@@ -227,10 +232,6 @@ func (t *Table) Admit(now clock.Reading, ws []node.Write) error {
 		p := t.pinned(now, w.Key)
 		if p == nil || !w.Bookmark.IsZero() {
 			continue
-		}
-		held, err := entry(t.view, w.Key)
-		if err != nil {
-			return err
 		}
 		if version(held) != version(p.entry) {
 			ws[i].Hidden = version(held)

@@ -133,12 +133,15 @@ func (f *Frontend) Delete(w http.ResponseWriter, r *http.Request, ns Namespace, 
 // Write executes the writes that plan returns for r, and adds the version of the last one, the
 // acknowledgement level and the client's bookmark to the answer.
 func (f *Frontend) Write(w http.ResponseWriter, r *http.Request, plan func(*kv.View) ([]node.Write, error)) error {
-	ws, bookmark, err := f.Plan(r, plan)
+	ws, bookmark, err := f.Plan(r, func(v *kv.View) ([]node.Write, error) {
+		ws, err := plan(v)
+		for i := range ws { // before the quota counts them
+			ws[i].MinInterval = f.Backend.Profiles().Of(ws[i].Key.Namespace).WriteInterval()
+		}
+		return ws, err
+	})
 	if err != nil {
 		return err
-	}
-	for i := range ws {
-		ws[i].MinInterval = f.Backend.Profiles().Of(ws[i].Key.Namespace).WriteInterval()
 	}
 	replies, err := f.Backend.Write(r.Context(), ws)
 	if err != nil {

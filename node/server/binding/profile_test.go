@@ -99,6 +99,14 @@ func TestQuota(t *testing.T) {
 	}
 }
 
+func TestTooSoonIsFree(t *testing.T) {
+	r := workersKV(t, profile.Config{Quota: profile.Quota{profile.Writes: 2}})
+	r.want("200 OK", "", "PUT", "/k", "1")
+	r.want("429 Too Many Requests", "", "PUT", "/k", "2")
+	r.backend.Advance(time.Second)
+	r.want("200 OK", "", "PUT", "/k", "3")
+}
+
 // Node.js, and so wrangler, refuses an answer with more than 16 KiB of headers.
 func TestLongHiddenKeysFitTheHeaders(t *testing.T) {
 	r := workersKV(t, profile.Config{OwnWrites: profile.Unpromised})
