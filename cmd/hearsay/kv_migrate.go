@@ -40,7 +40,7 @@ Files are checked before anything is written.` + copyHelp,
   wrangler kv bulk get keys.json --binding KV --remote > values.json
   hearsay kv import values.json --keys keys.json --as notes`,
 	}
-	run := addCopy(cmd)
+	run := addCopy(cmd, c)
 	listing := cmd.Flags().String("keys", "", "output of 'wrangler kv key list', with the metadata and expirations that 'bulk get' leaves out")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		account, err := c.cloudflare(args[0])
@@ -71,7 +71,7 @@ func newExport(c *client) *cobra.Command {
 		Example: `  hearsay kv export dump && wrangler kv bulk put dump/notes.json --binding KV --local
   hearsay kv export cloudflare:$CLOUDFLARE_ACCOUNT_ID --namespace notes --as notes-staging`,
 	}
-	run := addCopy(cmd)
+	run := addCopy(cmd, c)
 	completeFlag(cmd, "namespace", namespaceNames(c, title))
 	force := cmd.Flags().BoolP("force", "f", false, "do not ask before writing to Cloudflare")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -100,6 +100,10 @@ func (c *client) account() *migrate.Account {
 	return &migrate.Account{URL: c.api.url + accountPath, Do: c.do, Log: c.stderr()}
 }
 
+func cloudflareURL() string {
+	return strings.TrimSuffix(cmp.Or(os.Getenv("CLOUDFLARE_API_BASE_URL"), "https://api.cloudflare.com/client/v4"), "/")
+}
+
 // cloudflare returns nil if arg is a path.
 func (c *client) cloudflare(arg string) (*migrate.Account, error) {
 	id, ok := strings.CutPrefix(arg, "cloudflare:")
@@ -113,7 +117,7 @@ func (c *client) cloudflare(arg string) (*migrate.Account, error) {
 	case token == "":
 		return nil, usageError("CLOUDFLARE_API_TOKEN is empty; set it to a token for Workers KV")
 	}
-	base := strings.TrimSuffix(cmp.Or(os.Getenv("CLOUDFLARE_API_BASE_URL"), "https://api.cloudflare.com/client/v4"), "/")
+	base := cloudflareURL()
 	fmt.Fprintf(c.stderr(), "using the account %s at %s\n", id, base) // the variable may still name a node
 	return &migrate.Account{
 		URL: base + "/accounts/" + url.PathEscape(id), Token: token, Do: (&http.Client{Timeout: c.timeout}).Do, Log: c.stderr(),
@@ -121,15 +125,19 @@ func (c *client) cloudflare(arg string) (*migrate.Account, error) {
 }
 
 // addCopy adds the flags of both directions, and returns the function that copies.
-func addCopy(cmd *cobra.Command) func(to migrate.Destination, from []migrate.Source, ask bool) error {
+func addCopy(cmd *cobra.Command, node *client) func(to migrate.Destination, from []migrate.Source, ask bool) error {
 	var c copyReport
 	only := cmd.Flags().StringP("namespace", "n", "", "title of the one namespace to copy (default all)")
 	as := cmd.Flags().String("as", "", "another title for it at the destination")
 	cmd.Flags().Var(&c.At, "resume", "continue after this position of an interrupted command")
-	return func(to migrate.Destination, from []migrate.Source, ask bool) error {
-		from, err := selectSources(from, *only, *as)
+	return func(to migrate.Destination, all []migrate.Source, ask bool) error {
+		from, err := selectSources(all, *only, *as)
 		if err != nil {
 			return err
+		}
+		renamed := *as != "" && *as != cmp.Or(*only, all[0].Title)
+		if !renamed && strings.HasPrefix(cmd.Flags().Arg(0), "cloudflare:") && cloudflareURL() == node.api.url+"/client/v4" {
+			return usageError("source and destination are both %s; unset CLOUDFLARE_API_BASE_URL to reach Cloudflare", node.api.url)
 		}
 		if ask {
 			if err := confirm(cmd, fmt.Sprintf("Overwrite keys of %q in this account?", from), "--force"); err != nil {

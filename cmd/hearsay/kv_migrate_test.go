@@ -72,3 +72,17 @@ func TestCopyToCloudflareAndBack(t *testing.T) {
 		}
 	}
 }
+
+func TestCopyOntoItselfIsRefused(t *testing.T) {
+	node := "http://" + startDev(t, 1, 1).nodes()[0].APIAddr()
+	t.Setenv("HEARSAY_API", node)
+	t.Setenv("CLOUDFLARE_API_BASE_URL", node+"/client/v4/")
+	t.Setenv("CLOUDFLARE_API_TOKEN", "x")
+	must(t, "kv", "namespace", "create", "notes")
+	for _, args := range []string{"import cloudflare:a", "export cloudflare:a --force", "import cloudflare:a --as notes"} {
+		if r := hearsay(t, strings.Fields("kv "+args)...); r.code != exitUsage || !strings.Contains(r.stderr, "unset CLOUDFLARE_API_BASE_URL") {
+			t.Errorf("%s: got %+v, want a refusal", args, r)
+		}
+	}
+	must(t, "kv", "import", "cloudflare:a", "--as", "copy")
+}
