@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -79,10 +81,14 @@ func newExport(c *client) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		node := c.account()
+		node, warned := c.account(), false
 		node.Do = func(r *http.Request) (*http.Response, error) {
 			r.Header.Set("Hearsay-Max-Staleness", "604800") // any maximum shows the writes that a profile hides
-			return c.do(r)
+			resp, err := c.do(r)
+			if err == nil && !warned {
+				warned = warnIfStale(c.stderr(), resp.Header.Get("Hearsay-Staleness"))
+			}
+			return resp, err
 		}
 		from, err := node.Sources(cmd.Context())
 		if err != nil {
@@ -94,6 +100,20 @@ func newExport(c *client) *cobra.Command {
 		return run(migrate.Folder(args[0]), from, false)
 	}
 	return cmd
+}
+
+// usualStaleness is in seconds. A node that hears from all members stays below it.
+const usualStaleness = 5
+
+func warnIfStale(stderr io.Writer, staleness string) (warned bool) {
+	missing := "writes of any age"
+	if seconds, err := strconv.ParseFloat(staleness, 64); seconds > usualStaleness {
+		missing = fmt.Sprintf("writes of the last %.0f seconds", seconds)
+	} else if err == nil || staleness == "" {
+		return false
+	}
+	fmt.Fprintf(stderr, "warning: the export may lack %s, because the node is behind; see %s\n", missing, hints("'hearsay cluster status'"))
+	return true
 }
 
 func (c *client) account() *migrate.Account {

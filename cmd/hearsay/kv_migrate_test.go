@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -85,4 +86,21 @@ func TestCopyOntoItselfIsRefused(t *testing.T) {
 		}
 	}
 	must(t, "kv", "import", "cloudflare:a", "--as", "copy")
+}
+
+func TestStaleExportWarns(t *testing.T) {
+	for staleness, warnings := range map[string]int{"1.500": 0, "61.000": 1, "unknown": 1} {
+		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Hearsay-Staleness", staleness)
+			result := `[{"id": "1", "title": "notes"}]`
+			if strings.HasSuffix(r.URL.Path, "/keys") {
+				result = "[]"
+			}
+			fmt.Fprintf(w, `{"success": true, "result": %s}`, result)
+		}))
+		r := hearsay(t, "kv", "export", t.TempDir()+"/dump", "--api", node.URL)
+		if node.Close(); r.code != exitOK || strings.Count(r.stderr, "warning: the export may lack") != warnings {
+			t.Errorf("staleness %s: got %+v, want %d warnings", staleness, r, warnings)
+		}
+	}
 }
