@@ -75,7 +75,10 @@ func (f workerFlags) run(ctx context.Context, use func(*cluster, *worker.Worker)
 	if names := c.absent(); names != nil {
 		return usageError("--data also has the nodes %s; use the --regions of the last start, or another folder", strings.Join(names, ", "))
 	}
-	f.worker.State = filepath.Join(cfg.dir, "workerd")
+	if err := c.awaitProfiles(ctx); err != nil {
+		return err
+	}
+	f.worker.State, f.worker.Settle = filepath.Join(cfg.dir, "workerd"), c.settle
 	for _, h := range c.nodes() {
 		f.worker.Regions = append(f.worker.Regions, worker.Region{Name: h.Identity().Region, Node: h.APIAddr()})
 	}
@@ -154,7 +157,7 @@ type workerEndpoints struct {
 }
 
 func describeWorker(c *cluster, w *worker.Worker) workerEndpoints {
-	e := workerEndpoints{w.Endpoints, w.Profile.String(), make(map[string]string), c.page.url()}
+	e := workerEndpoints{w.Endpoints, c.nodes()[0].Profiles().Of(profile.Cluster).String(), make(map[string]string), c.page.url()}
 	for _, kv := range w.Project().KV {
 		e.Namespaces[kv.Binding] = kv.Namespace()
 	}

@@ -154,6 +154,28 @@ func TestWorkerDev(t *testing.T) {
 	w.expect(t, 1, "/any", "daily")
 }
 
+func TestWorkerSettlesANamespaceWithItsOwnProfile(t *testing.T) {
+	w := startWorkerDev(t, "testdata/worker", "--regions=2", "--profile=fast")
+	w.expect(t, 0, "/cdn-cgi/handler/scheduled?cron=old", "ok")
+	must(t, "kv", "namespace", "profile", w.Namespaces["KV"], "--set", "workers-kv", "--api", w.Page)
+	w.expect(t, 0, worker.SettlePath, "")
+	w.expect(t, 1, "/get", "old")
+	w.expect(t, 0, "/cdn-cgi/handler/scheduled?cron=new", "ok")
+	w.expect(t, 0, worker.SettlePath, "")
+	w.expect(t, 1, "/get", "new")
+}
+
+func TestSettleNamesTheNodeThatLacksWrites(t *testing.T) {
+	c := startDev(t, 2, 1)
+	c.isolate("eu-west")
+	must(t, "kv", "namespace", "create", "notes", "--api", c.nodesOf("us-east")[0].APIAddr())
+	ctx, stop := context.WithCancel(t.Context())
+	stop()
+	if err := c.settle(ctx); err == nil || !strings.Contains(err.Error(), "eu-west-1 lacks writes of us-east-1") {
+		t.Errorf("settle during a cut: %v", err)
+	}
+}
+
 func TestWorkerTestNeedsRequests(t *testing.T) {
 	r := hearsay(t, "worker", "test", "-c", "testdata/worker", "--regions=1", "true")
 	if r.code != exitFailed || !strings.Contains(r.stderr, "WORKER_URL") {

@@ -71,7 +71,7 @@ func (t *Table) Advance(view *node.ReadView) error {
 		return err
 	}
 	if !before.CaughtUp() || !view.CaughtUp() {
-		t.reset() // such a view may have values that were deleted long ago
+		t.Reveal() // such a view may have values that were deleted long ago
 		return nil
 	}
 	t.cached.sweep(view.Clock)
@@ -84,7 +84,8 @@ func (t *Table) Advance(view *node.ReadView) error {
 	return t.revealOwnWrites(before.Vector)
 }
 
-func (t *Table) reset() { t.cached, t.hidden = pins{}, pins{} }
+// Reveal removes all pins, so that each key shows its newest entry.
+func (t *Table) Reveal() { t.cached, t.hidden = pins{}, pins{} }
 
 func (t *Table) updateSettings() error {
 	if !t.newSettings {
@@ -174,7 +175,7 @@ func (t *Table) revealLog(after uint64, last store.Dot) error {
 		return err
 	}
 	if trimmed.At(last.Origin) > after {
-		t.reset() // any key may have been written
+		t.Reveal() // any key may have been written
 		return nil
 	}
 	for ; after < last.Seq; after += pageSize {

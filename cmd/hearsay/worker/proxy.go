@@ -90,7 +90,7 @@ func (w *Worker) front(region string) http.Handler {
 	}
 	return http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == SettlePath {
-			if err := w.settle(context.WithoutCancel(r.Context())); err != nil {
+			if err := w.opt.Settle(r.Context()); err != nil {
 				http.Error(rw, "hearsay: "+err.Error(), http.StatusServiceUnavailable)
 			}
 			return

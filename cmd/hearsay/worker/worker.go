@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"hearsay/cmd/hearsay/worker/project"
-	"hearsay/node/profile"
 )
 
 const (
@@ -42,6 +41,8 @@ type Options struct {
 	State string
 	// WriteAll makes each write wait for all regions. Then only the profile makes reads stale.
 	WriteAll bool
+	// Settle serves SettlePath. Calls may overlap.
+	Settle func(context.Context) error
 	// Notes gets hearsay's own messages. Log gets the Worker's output, requests and anomalies.
 	// Both get whole lines, one at a time.
 	Notes, Log io.Writer
@@ -61,8 +62,6 @@ type Worker struct {
 	Endpoints []Endpoint
 	// RoamingURL sends each request to the next region, like a client that travels.
 	RoamingURL string
-	// Profile is that of the cluster at the start.
-	Profile profile.Profile
 
 	opt      Options
 	proxies  []Region // with the addresses of the proxies before the nodes
@@ -71,7 +70,6 @@ type Worker struct {
 	watched  *project.Watcher
 	current  atomic.Pointer[process]
 	requests atomic.Int64
-	settling sync.Mutex
 	advised  sync.Map // the advice that the log has shown
 
 	mu       sync.Mutex // also for the writers and callbacks of opt
@@ -88,7 +86,7 @@ func Start(ctx context.Context, opt Options) (*Worker, error) {
 	return w, nil
 }
 
-func (w *Worker) start(ctx context.Context) (err error) {
+func (w *Worker) start(ctx context.Context) error {
 	for _, r := range w.opt.Regions {
 		addr, err := w.listen(0, w.nodeProxy(r))
 		if err != nil {
@@ -101,10 +99,6 @@ func (w *Worker) start(ctx context.Context) (err error) {
 	}
 	var fronts []http.Handler
 	for i, r := range w.opt.Regions {
-		// A profile hides nothing until its node has heard from all regions.
-		if w.Profile, err = w.askProfile(ctx, r, http.MethodGet, 0); err != nil {
-			return err
-		}
 		port := w.opt.Port
 		if port > 0 {
 			port += i

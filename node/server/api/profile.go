@@ -51,6 +51,17 @@ func (p *Profiles) Advance(view *node.ReadView) error {
 	})
 }
 
+// Reveal is profile.Table.Reveal.
+func (p *Profiles) Reveal() error {
+	return p.access(func(t *profile.Table) error {
+		t.Reveal()
+		return nil
+	})
+}
+
+// Uses is profile.Settings.Uses.
+func (p *Profiles) Uses(q profile.Profile) bool { return p.settings.Load().Uses(q) }
+
 // Close ends the use of the last view. Later reads of the table return ErrStopped.
 func (p *Profiles) Close() {
 	p.mu.Lock()
