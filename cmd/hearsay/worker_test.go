@@ -176,6 +176,34 @@ func TestSettleNamesTheNodeThatLacksWrites(t *testing.T) {
 	}
 }
 
+func TestReloadLetsRequestsFinish(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS("testdata/worker")); err != nil {
+		t.Fatal(err)
+	}
+	w := startWorkerDev(t, dir, "--regions=1")
+	body, upload := io.Pipe()
+	defer upload.Close()
+	status := make(chan string, 1)
+	go func() {
+		resp, err := http.Post(w.Regions[0].URL+"/upload", "", body)
+		if err != nil {
+			status <- err.Error()
+			return
+		}
+		resp.Body.Close()
+		status <- resp.Status
+	}()
+	fmt.Fprint(upload, "begun")
+	w.awaitLog(t, `uploading`)
+	bashIn(t, dir, "echo second >new; mv new version.txt")
+	w.awaitLog(t, `Reloaded`)
+	upload.Close()
+	if got := <-status; got != "200 OK" {
+		t.Errorf("the request in flight got %s", got)
+	}
+}
+
 func TestWorkerTestNeedsRequests(t *testing.T) {
 	r := hearsay(t, "worker", "test", "-c", "testdata/worker", "--regions=1", "true")
 	if r.code != exitFailed || !strings.Contains(r.stderr, "WORKER_URL") {

@@ -129,7 +129,7 @@ func (w *Worker) listen(port int, h http.Handler) (addr string, err error) {
 	return ln.Addr().String(), nil
 }
 
-// load replaces the running version only if the new one starts.
+// load replaces the running version only if the new one starts. The caller ends the old one.
 func (w *Worker) load(ctx context.Context) error {
 	w.watched = new(project.Watcher)
 	p, err := project.Load(w.opt.Config, w.opt.Env, w.watched)
@@ -155,9 +155,6 @@ func (w *Worker) load(ctx context.Context) error {
 		return err
 	}
 	w.current.Store(next)
-	if old != nil {
-		old.stop()
-	}
 	return nil
 }
 
@@ -177,6 +174,7 @@ func (w *Worker) Watch(ctx context.Context) error {
 		}
 		if err := w.load(ctx); err == nil {
 			w.say("Reloaded.")
+			running.drain(ctx)
 		} else if ctx.Err() == nil {
 			w.say(fmt.Sprintf("Not reloaded: %v\nThe last good version keeps running.", err))
 		}

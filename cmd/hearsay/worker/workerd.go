@@ -17,6 +17,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"syscall"
 	"text/template"
 	"time"
 
@@ -34,6 +35,8 @@ var (
 
 const (
 	startWait = 2 * time.Minute
+	// drainWait is short, because a WebSocket would keep workerd for ever, and the next reload waits.
+	drainWait = 3 * time.Second
 	// maxLine is in bytes. A longer line of the log is split.
 	maxLine = 64 << 10
 
@@ -106,7 +109,19 @@ func startProcess(ctx context.Context, b binary, p *project.Project, regions []R
 	return w, nil
 }
 
-// stop does not drain, because a WebSocket would keep workerd for ever.
+// drain stops workerd after its requests in flight. It does not wait if the Worker has Durable
+// Objects, because two processes would run the same object.
+func (w *process) drain(ctx context.Context) {
+	if len(w.project.DurableObjects.Bindings) == 0 && w.cmd.Process.Signal(syscall.SIGTERM) == nil {
+		select {
+		case <-w.exited:
+		case <-ctx.Done():
+		case <-time.After(drainWait):
+		}
+	}
+	w.stop()
+}
+
 func (w *process) stop() {
 	_ = w.cmd.Process.Kill() // it may have ended
 	<-w.exited

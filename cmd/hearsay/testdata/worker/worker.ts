@@ -6,6 +6,7 @@ const routes: Record<string, (request: Request, env: any) => unknown> = {
   "/throw": () => { throw new Error("on purpose"); },
   "/log": () => console.error("%s\nlines", "two"),
   "/version": () => version,
+  "/upload": (request) => (console.log("uploading"), request.text()),
   "/count": () => ++count,
   "/node": () => require("path").join("a", "b"),
   "/city": (request) => request.cf.city,
