@@ -40,6 +40,7 @@ func addWorkerFlags(cmd *cobra.Command, regions int, wan string) *workerFlags {
 	f.cluster = clusterConfig{node: server.DefaultConfig(), listen: "127.0.0.1:0"}
 	cmd.Flags().StringVarP(&f.worker.Config, "config", "c", ".", "wrangler.jsonc or wrangler.toml, or its folder")
 	cmd.Flags().StringVarP(&f.worker.Env, "env", "e", os.Getenv("CLOUDFLARE_ENV"), "environment in that file, as in wrangler")
+	completeFlag(cmd, "env", completeWith(func(context.Context, string) []string { return project.Environments(f.worker.Config) }))
 	cmd.Flags().IntVar(&f.regions, "regions", regions, "number of regions")
 	return f
 }

@@ -204,6 +204,14 @@ func TestReloadLetsRequestsFinish(t *testing.T) {
 	}
 }
 
+func TestEnvCompletes(t *testing.T) {
+	dir := t.TempDir()
+	bashIn(t, dir, `echo '{"env": {"staging": {}, "live": {}}}' >wrangler.json`)
+	if out := must(t, "__complete", "worker", "dev", "-c", dir, "--env", ""); !strings.HasPrefix(out, "live\nstaging\n:4") {
+		t.Errorf("--env completes with %q", out)
+	}
+}
+
 func TestWorkerTestNeedsRequests(t *testing.T) {
 	r := hearsay(t, "worker", "test", "-c", "testdata/worker", "--regions=1", "true")
 	if r.code != exitFailed || !strings.Contains(r.stderr, "WORKER_URL") {

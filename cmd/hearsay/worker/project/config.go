@@ -179,6 +179,14 @@ func parse(file string) (config map[string]any, err error) {
 	return config, err
 }
 
+// Environments returns the names in the configuration that Find finds, or none if it cannot be read.
+func Environments(path string) []string {
+	file, _ := Find(path)
+	config, _ := parse(file)
+	all, _ := config["env"].(map[string]any)
+	return slices.Collect(maps.Keys(all))
+}
+
 // selectEnv puts the keys of an environment over the top level. As in wrangler, an environment
 // inherits no variables and no bindings.
 func (p *Project) selectEnv(config map[string]any, env string) error {
