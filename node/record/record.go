@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"time"
@@ -83,18 +82,13 @@ type Recorder struct {
 // node draws from NewRand(seed). File is one beside st's: segments link the files of st, so dir must be
 // on the same file system. After a failure the recorder reports it, and waits for the next segment.
 func New(dir, file string, seed uint64, n *node.Node, st Store, failed func(error)) (*Recorder, error) {
-	latest, previous, probe := filepath.Join(dir, Latest), filepath.Join(dir, Previous), filepath.Join(dir, "probe")
-	err := errors.Join(os.MkdirAll(dir, 0o700), os.RemoveAll(previous))
-	if e := os.Rename(latest, previous); !errors.Is(e, fs.ErrNotExist) {
-		err = errors.Join(err, e)
-	}
-	if err = errors.Join(err, os.Mkdir(latest, 0o700)); err != nil {
+	if err := checkFolder(dir, file); err != nil {
 		return nil, fmt.Errorf("record: %w", err)
 	}
-	if err := errors.Join(os.Link(file, probe), os.Remove(probe)); err != nil {
-		return nil, fmt.Errorf("record: %s must be on the file system of the data: %w", dir, err)
+	if err := rotate(dir); err != nil {
+		return nil, fmt.Errorf("record: %w", err)
 	}
-	return &Recorder{Node: n, store: st, dir: latest, start: start{Layout: layout(), Seed: seed, Node: n}, failed: failed, redactor: newRedactor()}, nil
+	return &Recorder{Node: n, store: st, dir: filepath.Join(dir, Latest), start: start{Layout: layout(), Seed: seed, Node: n}, failed: failed, redactor: newRedactor()}, nil
 }
 
 // Step records the inputs before the node takes them. So the recording of a crash has its cause.

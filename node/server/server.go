@@ -217,7 +217,6 @@ func (s *Server) startNode() error {
 	}
 	s.bootHistory = n.BootHistory()
 	s.knownPeers = s.knownMembers(n)
-	s.readViews = newReadViews(func(err error) { s.log.Warn("cannot close a snapshot", zap.Error(err)) })
 	var steps replica = n
 	if s.cfg.Record != "" {
 		failed := func(err error) { s.log.Warn("the recording pauses", zap.Error(err)) }
@@ -226,6 +225,8 @@ func (s *Server) startNode() error {
 		}
 		steps = s.recorder
 	}
+	// Only the loop closes the views, so no error may return between the two.
+	s.readViews = newReadViews(func(err error) { s.log.Warn("cannot close a snapshot", zap.Error(err)) })
 	s.loop = newLoop(steps, s.cfg.Clock, s.readViews, clientLimit, peerLimit)
 	s.loop.beforePublish, s.loop.beforeEnd = s.profiles.Advance, s.profiles.Close
 	s.loop.drop = s.largeValues.drop

@@ -1,0 +1,64 @@
+package record
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// checkFolder fails unless rotate would remove only recordings, and dir can have links to file.
+func checkFolder(dir, file string) error {
+	for _, name := range []string{Latest, Previous} {
+		if err := checkRecording(filepath.Join(dir, name)); err != nil {
+			return fmt.Errorf("%w; move it away, or record in another folder", err)
+		}
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	probe, err := os.MkdirTemp(dir, "probe-")
+	if err != nil {
+		return err
+	}
+	if err = os.Link(file, filepath.Join(probe, "link")); err != nil {
+		err = fmt.Errorf("%s must be on the file system of the data: %w", dir, err)
+	}
+	return errors.Join(err, os.RemoveAll(probe))
+}
+
+// checkRecording fails if dir has something that no recorder wrote.
+func checkRecording(dir string) error {
+	return filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+		inSegment := path != dir && filepath.Dir(path) != dir
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+			return nil
+		case err != nil:
+			return err
+		case inSegment && e.IsDir() && e.Name() == storeName:
+			return fs.SkipDir
+		case inSegment && !e.IsDir() && e.Name() == stepsName, !inSegment && e.IsDir() && (path == dir || isSegment(e.Name())):
+			return nil
+		}
+		return fmt.Errorf("%s is no part of a recording", path)
+	})
+}
+
+func isSegment(name string) bool { return len(name) >= 6 && strings.Trim(name, "0123456789") == "" }
+
+// rotate makes room for the recording of a new start.
+func rotate(dir string) error {
+	latest, to := filepath.Join(dir, Latest), filepath.Join(dir, Previous)
+	if _, err := os.Stat(latest); err == nil {
+		if err := os.RemoveAll(to); err != nil {
+			return err
+		}
+		if err := os.Rename(latest, to); err != nil {
+			return err
+		}
+	}
+	return os.Mkdir(latest, 0o700)
+}
