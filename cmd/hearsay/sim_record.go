@@ -22,7 +22,9 @@ func newClusterRecord() *cobra.Command {
 		Long: `Save what 'hearsay node --record DIR' has recorded, before the node overwrites it. Run it on the
 node's machine. The node may keep running. 'hearsay sim replay COPY' runs it again.
 
-DIR/previous has the recording of the start before, such as one that ended in a panic.`,
+DIR/previous has the last start that ended cleanly. After a panic, a failed step or a kill, the next
+start moves the recording to DIR/crashed. A crash within 2 minutes of a start does not replace that
+one: it goes to DIR/crashed-again.`,
 		Example: "  hearsay cluster record /var/lib/hearsay/recording incident --without-values",
 	}
 	redact := cmd.Flags().Bool("without-values", false, "put zeros in place of values and metadata; keys and lengths stay")

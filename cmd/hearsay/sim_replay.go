@@ -51,9 +51,9 @@ func newSimReplay() *cobra.Command {
 stops at a time, or after the event with that number, and prints the last steps. To go on,
 use the next number. With --output json, each line is one step.
 
-With the FOLDER of 'hearsay node --record', run that node again from what it took in. FOLDER/previous
-has the start before the latest one. --trace all prints all events and messages, and
---trace key:NAME those about a key.
+With the FOLDER of 'hearsay node --record', run that node again from what it took in. After a restart,
+FOLDER/crashed has a start that crashed, and FOLDER/previous one that ended cleanly. --trace all
+prints all events and messages, and --trace key:NAME those about a key.
 
 ` + simExits,
 		Example: `  hearsay sim run --seed 7 --report out/report.html

@@ -11,7 +11,7 @@ import (
 
 // checkFolder fails unless rotate would remove only recordings, and dir can have links to file.
 func checkFolder(dir, file string) error {
-	for _, name := range []string{Latest, Previous} {
+	for _, name := range []string{Latest, Previous, Crashed, CrashedAgain} {
 		if err := checkRecording(filepath.Join(dir, name)); err != nil {
 			return fmt.Errorf("%w; move it away, or record in another folder", err)
 		}
@@ -40,7 +40,8 @@ func checkRecording(dir string) error {
 			return err
 		case inSegment && e.IsDir() && e.Name() == storeName:
 			return fs.SkipDir
-		case inSegment && !e.IsDir() && e.Name() == stepsName, !inSegment && e.IsDir() && (path == dir || isSegment(e.Name())):
+		case inSegment && !e.IsDir() && e.Name() == stepsName, !inSegment && e.IsDir() && (path == dir || isSegment(e.Name())),
+			path == filepath.Join(dir, runningName):
 			return nil
 		}
 		return fmt.Errorf("%s is no part of a recording", path)
@@ -49,16 +50,30 @@ func checkRecording(dir string) error {
 
 func isSegment(name string) bool { return len(name) >= 6 && strings.Trim(name, "0123456789") == "" }
 
-// rotate makes room for the recording of a new start.
-func rotate(dir string) error {
+// rotate makes room for the recording of a new start. It returns the folder of the start before, if that
+// one crashed.
+func rotate(dir string) (crash string, err error) {
 	latest, to := filepath.Join(dir, Latest), filepath.Join(dir, Previous)
-	if _, err := os.Stat(latest); err == nil {
+	if exists(filepath.Join(latest, runningName)) {
+		to = filepath.Join(dir, Crashed)
+		// A node that crashes at each start must not replace the first crash, which has the cause.
+		if short := exists(segmentDir(latest, 1)) && !exists(segmentDir(latest, 2)); short && exists(to) {
+			to = filepath.Join(dir, CrashedAgain)
+		}
+		crash = to
+	}
+	if exists(latest) {
 		if err := os.RemoveAll(to); err != nil {
-			return err
+			return "", err
 		}
 		if err := os.Rename(latest, to); err != nil {
-			return err
+			return "", err
 		}
 	}
-	return os.Mkdir(latest, 0o700)
+	return crash, os.Mkdir(latest, 0o700)
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
 }

@@ -29,10 +29,13 @@ const (
 
 // The folders of a recording.
 const (
-	Latest    = "latest"   // since the last start
-	Previous  = "previous" // of the start before
-	storeName = "store"    // in a segment: a store
-	stepsName = "steps"    // in a segment: a start, then steps
+	Latest       = "latest"        // since the last start
+	Previous     = "previous"      // of the last start before that ended cleanly
+	Crashed      = "crashed"       // of a start that did not
+	CrashedAgain = "crashed-again" // of one that crashed in its first segment, while Crashed was taken
+	runningName  = "running"       // in a recording: a file that stays unless the node ends cleanly
+	storeName    = "store"         // in a segment: a store
+	stepsName    = "steps"         // in a segment: a start, then steps
 )
 
 // A start is the state of a node between two steps.
@@ -63,6 +66,9 @@ type Store interface {
 // A Recorder runs the steps of a node and records them. It is used like the node.
 type Recorder struct {
 	*node.Node
+	// Crash is the folder that has the start before, if that one did not end cleanly.
+	Crash string
+
 	store  Store
 	dir    string
 	start  start
@@ -78,17 +84,18 @@ type Recorder struct {
 	output   outputDigest  // of the last step
 }
 
-// New returns a recorder that writes to dir. The recording of the start before stays, as Previous. The
+// New returns a recorder that writes to dir. The recording of the start before stays beside it. The
 // node draws from NewRand(seed). File is one beside st's: segments link the files of st, so dir must be
 // on the same file system. After a failure the recorder reports it, and waits for the next segment.
 func New(dir, file string, seed uint64, n *node.Node, st Store, failed func(error)) (*Recorder, error) {
 	if err := checkFolder(dir, file); err != nil {
 		return nil, fmt.Errorf("record: %w", err)
 	}
-	if err := rotate(dir); err != nil {
+	crash, err := rotate(dir)
+	if err != nil {
 		return nil, fmt.Errorf("record: %w", err)
 	}
-	return &Recorder{Node: n, store: st, dir: filepath.Join(dir, Latest), start: start{Layout: layout(), Seed: seed, Node: n}, failed: failed, redactor: newRedactor()}, nil
+	return &Recorder{Node: n, Crash: crash, store: st, dir: filepath.Join(dir, Latest), start: start{Layout: layout(), Seed: seed, Node: n}, failed: failed, redactor: newRedactor()}, nil
 }
 
 // Step records the inputs before the node takes them. So the recording of a crash has its cause.
@@ -110,8 +117,15 @@ func (r *Recorder) Step(now clock.Reading, inputs []node.Input) (node.Output, er
 	return out, nil
 }
 
-// Close ends the recording.
-func (r *Recorder) Close() error {
+// Close ends the recording. Unless the node ended cleanly, the next start keeps it as Crashed.
+func (r *Recorder) Close(clean bool) error {
+	if running := filepath.Join(r.dir, runningName); clean && exists(running) {
+		return errors.Join(r.closeFile(), os.Remove(running))
+	}
+	return r.closeFile()
+}
+
+func (r *Recorder) closeFile() error {
 	if r.file == nil {
 		return nil
 	}
@@ -122,13 +136,13 @@ func (r *Recorder) Close() error {
 
 func (r *Recorder) check(err error) {
 	if err != nil {
-		r.failed(errors.Join(err, r.Close()))
+		r.failed(errors.Join(err, r.closeFile()))
 	}
 }
 
 // begin begins a segment. It comes after a step, when the node has no open batch.
 func (r *Recorder) begin() error {
-	err := r.Close()
+	err := r.closeFile()
 	r.segment++
 	dir := segmentDir(r.dir, r.segment)
 	go removeSegment(segmentDir(r.dir, r.segment-keptSegments))
@@ -143,7 +157,7 @@ func (r *Recorder) begin() error {
 	}
 	r.buf, r.bytes, r.output = bufio.NewWriter(r.file), 0, outputDigest{}
 	r.write(&encoder{}, &r.start)
-	return nil
+	return os.WriteFile(filepath.Join(r.dir, runningName), nil, 0o600)
 }
 
 func segmentDir(dir string, number int) string {
@@ -153,7 +167,7 @@ func segmentDir(dir string, number int) string {
 // removeSegment removes the steps first: a store alone is no segment.
 func removeSegment(dir string) {
 	_ = os.Remove(filepath.Join(dir, stepsName))
-	_ = os.RemoveAll(dir) // a rest goes at the next start but one
+	_ = os.RemoveAll(dir) // a rest goes with the whole recording
 }
 
 // write hands v to the operating system. So a crash of the process loses nothing.

@@ -56,7 +56,7 @@ func newPair(t *testing.T, rand gossip.Rand) *pair {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := errors.Join(p.recorder.Close(), st.Close()); err != nil {
+		if err := errors.Join(p.recorder.Close(true), st.Close()); err != nil {
 			t.Error(err)
 		}
 	})
@@ -252,6 +252,23 @@ func TestAllBytesAreRedacted(t *testing.T) {
 			if f.Type == reflect.TypeFor[[]byte]() && !slices.Contains(valueFields(of), f.Name) {
 				t.Errorf("valueFields lacks %v.%s", of, f.Name)
 			}
+		}
+	}
+}
+
+// Only a crash after a whole segment replaces the recording of another crash.
+func TestCrashLoopKeepsFirstCrash(t *testing.T) {
+	dir := t.TempDir()
+	for i, tt := range []struct {
+		segment int // the last one
+		want    string
+	}{{1, Crashed}, {1, CrashedAgain}, {1, CrashedAgain}, {9, Crashed}, {1, CrashedAgain}} {
+		latest := filepath.Join(dir, Latest)
+		if err := errors.Join(os.MkdirAll(segmentDir(latest, tt.segment), 0o700), os.WriteFile(filepath.Join(latest, runningName), nil, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := rotate(dir); err != nil || got != filepath.Join(dir, tt.want) {
+			t.Errorf("crash %d is in %s (%v), want %s", i, got, err, tt.want)
 		}
 	}
 }

@@ -32,3 +32,26 @@ func TestRecordKeepsForeignFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestRecordingOfKillSurvivesRestarts(t *testing.T) {
+	running := config(t.TempDir())
+	running.Record = t.TempDir()
+	write(t, open(t, running), "before the kill", "v")
+	cfg := config(t.TempDir())
+	cfg.Record = t.TempDir()
+	if err := os.CopyFS(cfg.Record, os.DirFS(running.Record)); err != nil { // what a kill leaves
+		t.Fatal(err)
+	}
+	for range 3 {
+		if err := open(t, cfg).Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	steps, err := os.ReadFile(filepath.Join(cfg.Record, "crashed", "000001", "steps"))
+	if !strings.Contains(string(steps), "before the kill") {
+		t.Errorf("the recording of the kill is gone: %v", err)
+	}
+	if all, err := os.ReadDir(cfg.Record); len(all) != 3 {
+		t.Errorf("the folder has %v (%v), want crashed, latest and previous", all, err)
+	}
+}

@@ -223,6 +223,9 @@ func (s *Server) startNode() error {
 		if s.recorder, err = record.New(s.cfg.Record, filepath.Join(s.dir.path, idFile), seed, n, s.store, failed); err != nil {
 			return err
 		}
+		if dir := s.recorder.Crash; dir != "" {
+			s.log.Warn("the start before did not end cleanly: its recording is kept", zap.String("dir", dir))
+		}
 		steps = s.recorder
 	}
 	// Only the loop closes the views, so no error may return between the two.

@@ -97,7 +97,7 @@ func (s *Server) close() error {
 		}
 	}
 	if s.recorder != nil {
-		note("recording", s.recorder.Close())
+		note("recording", s.recorder.Close(s.loop.err == nil))
 	}
 	if s.largeValues != nil {
 		s.largeValues.close()
