@@ -49,11 +49,16 @@ func (s savedRecording) String() string {
 
 // A recordedRun is the result of a replay that did not differ.
 type recordedRun struct {
-	Steps uint64 `json:"steps"`
+	Steps  uint64 `json:"steps"`
+	Unread int    `json:"unread_bytes,omitempty"`
 }
 
 func (r recordedRun) String() string {
-	return plural(r.Steps, "step") + " replayed: the same messages, replies and read views"
+	text := plural(r.Steps, "step") + " replayed: the same messages, replies and read views"
+	if r.Unread > 0 {
+		text += "\nnot replayed: " + plural(r.Unread, "byte") + " at the end, where a record is not whole"
+	}
+	return text
 }
 
 // replayRecording runs the node of a recording again. With about, it prints the steps.
@@ -82,14 +87,14 @@ func replayRecording(cmd *cobra.Command, dir string, about []string) (err error)
 	if about == nil {
 		see = nil
 	}
-	steps, err := record.Replay(dir, work, see)
+	steps, unread, err := record.Replay(dir, work, see)
 	switch {
 	case errors.Is(err, record.ErrDiffers):
 		return simError(scenario.Nondeterministic, "%w; a change of the code can be the reason", err)
 	case err != nil, failed != nil:
 		return errors.Join(err, failed)
 	}
-	return printResult(cmd, recordedRun{steps})
+	return printResult(cmd, recordedRun{steps, unread})
 }
 
 // describeMoment reports whether m is about one of the keys, or worth a line if there are none.

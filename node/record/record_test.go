@@ -2,6 +2,7 @@ package record
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"os"
@@ -123,7 +124,7 @@ func TestReplay(t *testing.T) {
 	p.run(segmentTime + 10*time.Second)
 	work := t.TempDir()
 	events := make(map[string]int)
-	steps, err := Replay(filepath.Join(p.dir, "recording"), work, func(m Moment) {
+	steps, _, err := Replay(filepath.Join(p.dir, "recording"), work, func(m Moment) {
 		if e, ok := m.What.(node.Event); ok {
 			events[e.EventName()]++
 		}
@@ -163,7 +164,7 @@ func TestRecordingOfPanic(t *testing.T) {
 		_, _ = p.recorder.Step(clock.Reading{Wall: int64(2 * time.Hour), Mono: p.now}, []node.Input{node.DrainRequest{Ticket: 1234}})
 	}()
 	var last any
-	_, err := Replay(filepath.Join(p.dir, "recording"), t.TempDir(), func(m Moment) {
+	_, _, err := Replay(filepath.Join(p.dir, "recording"), t.TempDir(), func(m Moment) {
 		if in, ok := m.What.(node.Input); ok {
 			last = in
 		}
@@ -177,7 +178,7 @@ func TestRecordingOfPanic(t *testing.T) {
 func TestReplayDiffers(t *testing.T) {
 	p := newPair(t, NewRand(6))
 	p.run(10 * time.Second)
-	if _, err := Replay(filepath.Join(p.dir, "recording", Latest), t.TempDir(), nil); !errors.Is(err, ErrDiffers) {
+	if _, _, err := Replay(filepath.Join(p.dir, "recording", Latest), t.TempDir(), nil); !errors.Is(err, ErrDiffers) {
 		t.Errorf("the replay has error %v, want %v", err, ErrDiffers)
 	}
 }
@@ -200,7 +201,7 @@ func TestSave(t *testing.T) {
 			}
 		}
 		var lost, repairs bool
-		steps, err := Replay(to, t.TempDir(), func(m Moment) {
+		steps, _, err := Replay(to, t.TempDir(), func(m Moment) {
 			switch w := m.What.(type) {
 			case node.UpdateLost:
 				lost = true
@@ -237,7 +238,7 @@ func TestRedactedReplayDiffers(t *testing.T) {
 	if _, err := Save(filepath.Join(p.dir, "recording"), to, true); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Replay(to, t.TempDir(), nil); !errors.Is(err, ErrDiffers) {
+	if _, _, err := Replay(to, t.TempDir(), nil); !errors.Is(err, ErrDiffers) {
 		t.Errorf("the replay has error %v, want %v", err, ErrDiffers)
 	}
 }
@@ -270,5 +271,54 @@ func TestCrashLoopKeepsFirstCrash(t *testing.T) {
 		if got, err := rotate(dir); err != nil || got != filepath.Join(dir, tt.want) {
 			t.Errorf("crash %d is in %s (%v), want %s", i, got, err, tt.want)
 		}
+	}
+}
+
+// Only the last segment may end within a record.
+func TestDamagedRecording(t *testing.T) {
+	p := newPair(t, NewRand(7))
+	p.run(time.Second)
+	p.recorder.due = 0 // a second segment
+	p.run(2 * time.Second)
+	torn := func(b []byte) []byte { return b[:len(b)-1] }
+	firstStep := func(b []byte) []byte { return b[4+binary.LittleEndian.Uint32(b):] }
+	for _, tt := range []struct {
+		name    string
+		segment int
+		damage  func([]byte) []byte
+		replays bool
+	}{
+		{"torn end", 2, torn, true},
+		{"zeros after a power cut", 2, func(b []byte) []byte { return append(b, make([]byte, 500)...) }, true},
+		{"torn middle", 1, torn, false},
+		{"empty", 1, func([]byte) []byte { return nil }, false},
+		{"length beyond the end", 2, func(b []byte) []byte { firstStep(b)[3] = 0x7f; return b }, false},
+		{"no length", 2, func(b []byte) []byte { clear(firstStep(b)[:4]); return b }, false},
+	} {
+		dir := filepath.Join(t.TempDir(), "c[2]") // no pattern
+		if _, err := Save(filepath.Join(p.dir, "recording"), dir, false); err != nil {
+			t.Fatal(err)
+		}
+		path := filepath.Join(segmentDir(dir, tt.segment), stepsName)
+		steps, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, tt.damage(steps), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, unread, err := Replay(dir, t.TempDir(), nil); (err == nil) != tt.replays || tt.replays && unread == 0 {
+			t.Errorf("%s: %d unread bytes, %v; want a replay: %t", tt.name, unread, err, tt.replays)
+		}
+	}
+}
+
+func TestRecordingWithoutSteps(t *testing.T) {
+	dir := t.TempDir()
+	if err := errors.Join(os.Mkdir(segmentDir(dir, 1), 0o700), os.WriteFile(filepath.Join(segmentDir(dir, 1), stepsName), nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := Replay(dir, t.TempDir(), nil); err == nil {
+		t.Error("an empty file replays")
 	}
 }

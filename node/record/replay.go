@@ -3,6 +3,7 @@ package record
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -29,37 +30,67 @@ type Moment struct {
 // Replay runs the node of a recording again, and returns after how many steps it ended. Dir is that of
 // New, for the latest start, or one of the folders there. Replay copies the store of each segment to work,
 // where the last one stays. It calls see, which may be nil, for each Moment in order. If the node ended by
-// an error or a panic, so does the replay.
-func Replay(dir, work string, see func(Moment)) (steps uint64, err error) {
+// an error or a panic, so does the replay. Unread are the bytes of a last record that is not whole.
+func Replay(dir, work string, see func(Moment)) (steps uint64, unread int, err error) {
 	segments, err := findSegments(dir)
 	if err != nil {
-		return 0, err
+		return 0, 0, err
 	}
 	if see == nil {
 		see = func(Moment) {}
 	}
 	r := &replay{see: see, redactor: newRedactor()}
-	for _, segment := range segments {
+	unread, err = eachSegment(segments, func(segment string) error {
 		if err := readSegment(segment, filepath.Join(work, storeName), r.segment); err != nil {
-			return r.at.Steps, fmt.Errorf("%s, step %d: %w", segment, r.at.Steps, err)
+			return fmt.Errorf("step %d: %w", r.at.Steps, err)
 		}
+		return nil
+	})
+	if err == nil && !r.stepped {
+		err = fmt.Errorf("%s has no whole step: it is damaged, or the node ended at its start", dir)
 	}
-	return r.at.Steps, nil
+	return r.at.Steps, unread, err
 }
 
 // findSegments returns their folders, the oldest first.
-func findSegments(dir string) ([]string, error) {
-	if _, err := os.Stat(filepath.Join(dir, Latest)); err == nil {
+func findSegments(dir string) (all []string, err error) {
+	if exists(filepath.Join(dir, Latest)) {
 		dir = filepath.Join(dir, Latest)
 	}
-	all, err := filepath.Glob(filepath.Join(dir, "*", stepsName))
-	if err != nil || all == nil {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range entries {
+		if segment := filepath.Join(dir, e.Name()); exists(filepath.Join(segment, stepsName)) {
+			all = append(all, segment)
+		}
+	}
+	if all == nil {
 		return nil, fmt.Errorf("%s has no recording of a node", dir)
 	}
-	for i := range all {
-		all[i] = filepath.Dir(all[i])
-	}
 	return all, nil
+}
+
+// A tornError says that a file ends within a record.
+type tornError struct{ unread int }
+
+func (e tornError) Error() string {
+	return fmt.Sprintf("the file ends within a record, after %d bytes of it; without this segment the others replay", e.unread)
+}
+
+// eachSegment lets only the last segment be torn: the node may have been killed while it wrote.
+func eachSegment(segments []string, f func(segment string) error) (unread int, err error) {
+	for i, segment := range segments {
+		err := f(segment)
+		if torn, is := errors.AsType[tornError](err); is && i == len(segments)-1 {
+			return torn.unread, nil
+		}
+		if err != nil {
+			return 0, fmt.Errorf("%s: %w", segment, err)
+		}
+	}
+	return 0, nil
 }
 
 // readSegment passes the parts of a segment to use. The store is a copy in work.
@@ -71,8 +102,10 @@ func readSegment(dir, work string, use func(st *pebblestore.Store, state []byte,
 	defer f.Close()
 	in := bufio.NewReader(f)
 	state, err := next(in)
-	if err != nil {
-		return nil // the node was killed before it had written its state
+	if errors.Is(err, io.EOF) {
+		return tornError{}
+	} else if err != nil {
+		return err
 	}
 	if err := errors.Join(os.RemoveAll(work), copyFolder(filepath.Join(dir, storeName), work)); err != nil {
 		return err
@@ -98,12 +131,17 @@ func decodeStart(encoded []byte, st *pebblestore.Store, observe func(node.Event)
 func eachStep(in io.Reader, f func(*step) error) error {
 	for {
 		encoded, err := next(in)
-		if err != nil {
+		if errors.Is(err, io.EOF) {
 			return nil
 		}
 		var s step
-		if err := (&decoder{}).decode(encoded, &s); err != nil {
-			return err
+		var d decoder
+		decodeErr := d.decode(encoded, &s)
+		switch {
+		case decodeErr == nil && (err != nil || len(d.buf) > 0): // the beginning of a step never decodes
+			return errLength
+		case err != nil, decodeErr != nil:
+			return cmp.Or(err, decodeErr)
 		}
 		if err := f(&s); err != nil {
 			return err
@@ -116,6 +154,7 @@ type replay struct {
 	at       start
 	now      clock.Reading
 	redactor *encoder
+	stepped  bool
 }
 
 func (r *replay) segment(st *pebblestore.Store, state []byte, steps io.Reader) error {
@@ -164,7 +203,7 @@ func (r *replay) restore(encoded []byte, st *pebblestore.Store) error {
 
 func (r *replay) step(s *step) (output outputDigest, err error) {
 	r.at.Steps++
-	r.now = s.Now
+	r.now, r.stepped = s.Now, true
 	show := func(what any) { r.see(Moment{r.at.Steps, s.Now, what}) }
 	for _, in := range s.Inputs {
 		show(in)
@@ -186,16 +225,27 @@ func (r *replay) step(s *step) (output outputDigest, err error) {
 	return output, err
 }
 
-// next reads what writeRecord wrote. The end may be missing.
+var errLength = errors.New("the file is damaged: a record has a wrong length")
+
+// next reads what writeRecord wrote, or returns io.EOF. With a tornError comes what there is of the record.
 func next(in io.Reader) ([]byte, error) {
 	var size [4]byte
-	if _, err := io.ReadFull(in, size[:]); err != nil {
+	if n, err := io.ReadFull(in, size[:]); errors.Is(err, io.ErrUnexpectedEOF) {
+		return nil, tornError{n}
+	} else if err != nil {
 		return nil, err
 	}
 	n := int64(binary.LittleEndian.Uint32(size[:]))
+	if n == 0 { // a power cut can leave zeros at the end
+		rest, err := io.ReadAll(in)
+		if err != nil || len(bytes.Trim(rest, "\x00")) > 0 {
+			return nil, cmp.Or(err, errLength)
+		}
+		return nil, tornError{len(size) + len(rest)}
+	}
 	encoded, err := io.ReadAll(io.LimitReader(in, n))
-	if err == nil && (n == 0 || int64(len(encoded)) < n) {
-		err = io.ErrUnexpectedEOF
+	if err == nil && int64(len(encoded)) < n {
+		err = tornError{len(size) + len(encoded)}
 	}
 	return encoded, err
 }

@@ -3,7 +3,6 @@ package record
 import (
 	"bufio"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -29,10 +28,8 @@ func Save(dir, to string, redact bool) (segments int, err error) {
 	if redact {
 		save = redactSegment
 	}
-	for _, from := range all {
-		if err := save(from, filepath.Join(to, filepath.Base(from))); err != nil {
-			return 0, errors.Join(fmt.Errorf("%s: %w", from, err), os.RemoveAll(to))
-		}
+	if _, err := eachSegment(all, func(from string) error { return save(from, filepath.Join(to, filepath.Base(from))) }); err != nil {
+		return 0, errors.Join(err, os.RemoveAll(to))
 	}
 	return len(all), nil
 }
