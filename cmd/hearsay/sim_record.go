@@ -86,6 +86,7 @@ func replayRecording(cmd *cobra.Command, dir string, about []string) (err error)
 	}
 	if about == nil {
 		see = nil
+		fmt.Fprintln(cmd.ErrOrStderr(), "To see the steps, add --trace all or --trace key:NAME.")
 	}
 	steps, unread, err := record.Replay(dir, work, see)
 	switch {

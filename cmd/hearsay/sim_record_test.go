@@ -26,9 +26,12 @@ func TestReplayOfKilledNode(t *testing.T) {
 	if got := must(t, "sim", "replay", saved, "--trace", "key:hello"); got != out {
 		t.Errorf("the copy without values prints\n%swant\n%s", got, out)
 	}
+	if r := hearsay(t, "sim", "replay", dir); !strings.Contains(r.stderr, "--trace all") {
+		t.Errorf("the plain replay says %q, want a hint at --trace", r.stderr)
+	}
 	for _, flags := range [][]string{{"--until", "7"}, {"--trace", "node:one"}} {
-		if r := hearsay(t, append([]string{"sim", "replay", dir}, flags...)...); r.code != exitUsage {
-			t.Errorf("%v: exit code %d, %s; want %d", flags, r.code, r.stderr, exitUsage)
+		if r := hearsay(t, append([]string{"sim", "replay", dir}, flags...)...); r.code != exitUsage || !strings.Contains(r.stderr, "key:NAME") {
+			t.Errorf("%v: exit code %d, %s; want %d and what to do", flags, r.code, r.stderr, exitUsage)
 		}
 	}
 }

@@ -68,7 +68,7 @@ prints all events and messages, and --trace key:NAME those about a key.
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		if info, err := os.Stat(files[0]); err == nil && info.IsDir() {
 			if *until != "" {
-				return usageError("--until needs a PLAN")
+				return usageError("--until needs a PLAN; for a recording use --trace all or --trace key:NAME, whose lines begin with step and time")
 			}
 			return replayRecording(cmd, files[0], *about)
 		}
