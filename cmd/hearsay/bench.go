@@ -1,6 +1,8 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -24,12 +26,23 @@ func newBench() *cobra.Command {
 		Long: `Send gets and puts at a fixed rate, and measure how long each takes from the moment at
 which it was due. Several nodes are asked in turn.
 
-The namespace gets the keys key-0, key-1 and so on, and keeps them.`,
+The namespace gets the keys key-0, key-1 and so on, and keeps them. A get of a key that was
+never put is cheaper, so the result counts those. A first run with --puts 1 fills the namespace.
+
+The command fails if no request succeeds.`,
 		Example: `  hearsay bench --namespace notes --rate 2000 --for 30s
   hearsay bench --namespace notes --api 127.0.0.1:8701,127.0.0.1:8703 --puts 0.5 --skew 1.1 --picture latency.svg`,
 	}
 	cmd.Flags().Var(api, "api", "client port of a node, several ones with commas")
 	cmd.Flags().StringVar(&c.Namespace, "namespace", "", "title or id of the namespace (required)")
+	completeFlag(cmd, "namespace", completeWith(func(ctx context.Context, _ string) (titles []string) {
+		first, _, _ := strings.Cut(api.url, ",")
+		all, _ := (&client{api: address{url: first}, timeout: completionWait, stderr: cmd.ErrOrStderr}).namespaces(ctx)
+		for _, ns := range all {
+			titles = append(titles, ns.Title)
+		}
+		return titles
+	}))
 	cmd.Flags().Float64Var(&c.Rate, "rate", 1000, "requests a second")
 	cmd.Flags().DurationVar(&c.For, "for", 30*time.Second, "how long")
 	cmd.Flags().Float64Var(&c.Puts, "puts", 0.1, "share of puts, from 0 to 1")
@@ -54,14 +67,31 @@ The namespace gets the keys key-0, key-1 and so on, and keeps them.`,
 		if err != nil {
 			return err
 		}
-		if picture != "" {
-			if err := os.WriteFile(picture, []byte(result.Picture()), 0o644); err != nil {
-				return err
-			}
+		if err := printResult(cmd, newBenchResult(result)); err != nil {
+			return err
 		}
-		return printResult(cmd, newBenchResult(result))
+		if result.Gets.TotalCount()+result.Puts.TotalCount() == 0 {
+			return notMeasured(c, result)
+		}
+		if picture == "" {
+			return nil
+		}
+		return os.WriteFile(picture, []byte(result.Picture()), 0o644)
 	}
 	return cmd
+}
+
+// notMeasured returns why no request was answered.
+func notMeasured(c load.Config, r *load.Result) error {
+	has := func(reason error) bool { return r.Gets.Reasons[reason.Error()]+r.Puts.Reasons[reason.Error()] > 0 }
+	switch {
+	case has(load.ErrNoNamespace):
+		return notFound("there is no namespace %q; 'hearsay kv namespace create' creates one", c.Namespace)
+	case has(load.ErrDown), has(load.ErrTimeout), has(load.ErrBrokeOff):
+		return &exitError{exitNoAnswer, fmt.Errorf(
+			"no answer from %s; start a cluster with 'hearsay dev', or set --api to a node's client port", strings.Join(c.Nodes, ", "))}
+	}
+	return errors.New("nothing was measured, because no request succeeded")
 }
 
 type benchResult struct {
@@ -73,6 +103,7 @@ type benchResult struct {
 type benchOperation struct {
 	Name      string             `json:"name"`
 	Answered  int64              `json:"answered"`
+	NoKey     uint64             `json:"no_key,omitempty"` // of the answered ones
 	Errors    uint64             `json:"errors"`
 	Latencies map[string]float64 `json:"ms"`
 	Reasons   map[string]uint64  `json:"reasons,omitempty"`
@@ -83,13 +114,14 @@ var benchPercentiles = []float64{50, 90, 99, 99.9, 100}
 func newBenchResult(r *load.Result) benchResult {
 	result := benchResult{Took: r.Took.Seconds()}
 	for _, of := range []struct {
-		name string
+		name  string
+		noKey uint64
 		*load.Latencies
-	}{{"get", r.Gets}, {"put", r.Puts}} {
+	}{{"get", r.NoKey, r.Gets}, {"put", 0, r.Puts}} {
 		if of.TotalCount() == 0 && of.Errors == 0 {
 			continue
 		}
-		o := benchOperation{Name: of.name, Answered: of.TotalCount(), Errors: of.Errors, Reasons: of.Reasons, Latencies: make(map[string]float64)}
+		o := benchOperation{Name: of.name, Answered: of.TotalCount(), NoKey: of.noKey, Errors: of.Errors, Reasons: of.Reasons, Latencies: make(map[string]float64)}
 		for _, p := range benchPercentiles {
 			o.Latencies[percentileName(p)] = milliseconds(of.Quantile(p))
 		}
@@ -117,6 +149,9 @@ func (r benchResult) String() string {
 			cells = append(cells, fmt.Sprintf("%.2f", o.Latencies[percentileName(p)]))
 		}
 		rows = append(rows, row(cells...))
+		if o.NoKey > 0 {
+			reasons += fmt.Sprintf("\n%s: %d of %d found no key; a first run with --puts 1 fills the namespace", o.Name, o.NoKey, o.Answered)
+		}
 		for _, reason := range slices.Sorted(maps.Keys(o.Reasons)) {
 			reasons += fmt.Sprintf("\n%s: %d times %s", o.Name, o.Reasons[reason], reason)
 		}

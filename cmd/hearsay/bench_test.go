@@ -8,8 +8,10 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -19,6 +21,29 @@ import (
 	"hearsay/node/wan"
 	"hearsay/store"
 )
+
+func TestBenchSaysWhatItDidNotMeasure(t *testing.T) {
+	v := &nodeProcess{args: []string{"node", "--cluster", "c", "--region", "r", "--name", "one", "--data", t.TempDir(), "--output", "json"}}
+	v.start(t)
+	t.Cleanup(func() { _ = v.kill() })
+	must(t, "kv", "namespace", "create", "notes", "--api", v.ready.API)
+	for _, tt := range []struct {
+		name, want string
+		code       int
+		flags      []string
+	}{
+		{"no namespace", "no such namespace", exitNotFound, []string{"--namespace", "other"}},
+		{"no node", "the node is down", exitNoAnswer, []string{"--api", "127.0.0.1:1"}},
+		{"no keys, and no folder", "get: 10 of 10 found no key", exitFailed, []string{"--picture", filepath.Join(t.TempDir(), "no", "p.svg")}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			r := hearsay(t, append([]string{"bench", "--api", v.ready.API, "--namespace", "notes", "--rate", "10", "--for", "1s", "--puts", "0"}, tt.flags...)...)
+			if r.code != tt.code || !strings.Contains(r.stdout, tt.want) {
+				t.Errorf("exit code %d with\n%s%swant %d with %q", r.code, r.stdout, r.stderr, tt.code, tt.want)
+			}
+		})
+	}
+}
 
 // These benchmarks print figures of BENCHMARKS.md.
 

@@ -15,6 +15,7 @@ func TestCompletionAsksTheCluster(t *testing.T) {
 	tests := []struct{ line, want string }{
 		{"kv key get --namespace", "notes"},
 		{"kv why --namespace", "notes"},
+		{"bench --namespace", "notes"},
 		{"kv key put --namespace-id", id + "\tnotes"},
 		{"kv namespace delete", "notes"},
 		{"kv namespace rename", "notes"},

@@ -10,7 +10,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net/http"
 	"strconv"
@@ -92,6 +91,7 @@ func (l *Latencies) add(took time.Duration, err error) {
 // A Result is what was measured.
 type Result struct {
 	Gets, Puts *Latencies
+	NoKey      uint64 // gets that were answered without a value
 	Took       time.Duration
 }
 
@@ -137,7 +137,13 @@ type generator struct {
 	second *Latencies // of the present second
 }
 
-var errNotSent = errors.New("not sent: too many requests are pending")
+// ErrNoNamespace is among the Reasons if a node lacks the namespace.
+var ErrNoNamespace = errors.New("no such namespace")
+
+var (
+	errNotSent = errors.New("not sent: too many requests are pending")
+	errNoKey   = errors.New("no such key") // counts as an answer
+)
 
 func (g *generator) run(ctx context.Context) {
 	random := rand.New(rand.NewPCG(g.Seed, 0))
@@ -195,21 +201,37 @@ func SleepUntil(ctx context.Context, at time.Time) bool {
 	}
 }
 
-// request returns an error for any answer but a value, a missing key, or an
-// acknowledgement.
+// request returns an error for any answer but a value or an acknowledgement.
 func (g *generator) request(ctx context.Context, node, key string, put bool, value []byte) error {
 	r := Request{Method: http.MethodGet, Node: node, Key: key, Ack: g.Ack, Timeout: g.Timeout}
 	if put {
 		r.Method, r.Value = http.MethodPut, value
 	}
-	answer, err := g.client.Do(ctx, r, io.Discard)
+	var body head
+	answer, err := g.client.Do(ctx, r, &body)
 	if err != nil {
 		return err
 	}
-	if answer.StatusCode == http.StatusOK || !put && answer.StatusCode == http.StatusNotFound {
+	switch notFound := answer.StatusCode == http.StatusNotFound; {
+	case answer.StatusCode == http.StatusOK:
 		return nil
+	case notFound && bytes.Contains(body, []byte(codeNoNamespace)):
+		return ErrNoNamespace
+	case notFound && !put:
+		return errNoKey
 	}
 	return errors.New(answer.Status)
+}
+
+// codeNoNamespace tells a missing namespace from a missing key. Both have the status 404.
+const codeNoNamespace = `"code":10013`
+
+// A head keeps the beginning of an answer, which is enough for the code of an error.
+type head []byte
+
+func (h *head) Write(p []byte) (int, error) {
+	*h = append(*h, p[:min(len(p), 128-len(*h))]...)
+	return len(p), nil
 }
 
 func (g *generator) note(put bool, took time.Duration, err error) {
@@ -218,6 +240,10 @@ func (g *generator) note(put bool, took time.Duration, err error) {
 	of := g.result.Gets
 	if put {
 		of = g.result.Puts
+	}
+	if errors.Is(err, errNoKey) {
+		g.result.NoKey++
+		err = nil
 	}
 	of.add(took, err)
 	g.second.add(took, err)
