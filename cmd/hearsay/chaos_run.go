@@ -34,6 +34,7 @@ runs too.
                         - {api: http://10.0.0.1:8701, admin: http://10.0.0.1:8703}
 
 A running cluster needs as many regions and nodes as the scenario. It keeps its own delays.
+Each run creates a namespace scenario-NUMBER there, and deletes it if the run passes.
 
 --random draws faults for three regions of two nodes, and writes them to random-SEED.yaml. That
 plan runs again here and with 'hearsay sim replay'.
@@ -110,7 +111,15 @@ func openTarget(ctx context.Context, cmd *cobra.Command, name string, c *scenari
 	if err := cluster.Fit(c.Config.Complete().Topology); err != nil {
 		return nil, nil, err
 	}
-	return cluster, func(bool) error { return nil }, cluster.AwaitReady(ctx)
+	return cluster, func(passed bool) error {
+		if !passed {
+			return nil
+		}
+		if err := cluster.DeleteNamespace(ctx); err != nil { // the verdict does not depend on it
+			fmt.Fprintf(cmd.ErrOrStderr(), "warning: the namespace of this run stays: %v\n", err)
+		}
+		return nil
+	}, cluster.AwaitReady(ctx)
 }
 
 // findNodes returns the ports of a target that runs already.

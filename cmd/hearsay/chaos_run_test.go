@@ -2,12 +2,17 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/spf13/cobra"
 
 	"hearsay/sim/plan"
+	"hearsay/sim/scenario"
 )
 
 const liveScenario = `scenario: v1
@@ -64,6 +69,52 @@ func TestChaosRunOnDev(t *testing.T) {
 	r := hearsay(t, "chaos", "run", "../../sim/scenarios/one-bad-day.yaml", "--target", "dev", "--admin", page)
 	if r.code == exitOK || !strings.Contains(r.stderr, "proc.pause") {
 		t.Errorf("a pause has exit code %d and %q, want a refusal", r.code, r.stderr)
+	}
+}
+
+// The namespace of a run has the scenario's profile, and stays only after a failure.
+func TestNamespaceOfChaosRun(t *testing.T) {
+	dev := startDev(t, 1, 3)
+	t.Setenv("HEARSAY_API", dev.endpoints().Regions[0].Nodes[0].API)
+	must(t, "kv", "namespace", "profile", "--set", "adversarial")
+	f, err := scenario.Parse([]byte(`scenario: v1
+name: short
+time: {warmup: 0s, run: 1s}
+topology: {regions: [{id: a, at: [50, 8], nodes: 3}]}
+workload: {sessions: 1, arrival: {rate: 5/s}}
+assert: [{always: convergence}]
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := f.Case(nil, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := &cobra.Command{}
+	*addAdmin(cmd) = dev.page.url()
+	nodes, end, err := openTarget(t.Context(), cmd, "dev", c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := c.RunOn(nodes, func(time.Duration) error { return nil }); err != nil {
+		t.Fatal(err)
+	}
+	after := func(passed bool) (all namespaces) {
+		if err := errors.Join(end(passed), json.Unmarshal([]byte(must(t, "kv", "namespace", "list", "-o", "json")), &all)); err != nil {
+			t.Fatal(err)
+		}
+		return all
+	}
+	kept := after(false)
+	if len(kept) != 1 {
+		t.Fatalf("a failed run leaves the namespaces %v, want one", kept)
+	}
+	if got := must(t, "kv", "namespace", "profile", kept[0].Title); got != "fast\n" {
+		t.Errorf("the run had the profile %q, want fast", got)
+	}
+	if left := after(true); len(left) > 0 {
+		t.Errorf("a passed run leaves the namespaces %v", left)
 	}
 }
 

@@ -38,6 +38,8 @@ type Cluster struct {
 	all   []Node // also those that Fit left out, which must obey cuts too
 	id    string
 	stop  func() error
+
+	lastNamespace string // id of the one that Run created
 }
 
 // Close stops the nodes that Start started.
@@ -269,6 +271,11 @@ func (c *Cluster) createNamespace(ctx context.Context, title string) (string, er
 	return created.Result.ID, c.await(ctx, func(n Node) error {
 		return call(ctx, http.MethodGet, n.API+namespacesPath+"/"+created.Result.ID, nil, &struct{}{})
 	})
+}
+
+// DeleteNamespace deletes the namespace of the last Run.
+func (c *Cluster) DeleteNamespace(ctx context.Context) error {
+	return call(ctx, http.MethodDelete, c.Nodes[0].API+namespacesPath+"/"+c.lastNamespace, nil, &struct{}{})
 }
 
 // setProfile returns once all nodes show a namespace under p.

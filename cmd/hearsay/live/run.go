@@ -13,7 +13,6 @@ import (
 
 	"hearsay/cmd/hearsay/load"
 	"hearsay/node/bookmark"
-	"hearsay/node/profile"
 	"hearsay/sim"
 	"hearsay/sim/scenario"
 	"hearsay/store"
@@ -33,10 +32,10 @@ func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*sc
 	if err != nil {
 		return nil, err
 	}
-	if cfg.Profile != profile.Fast {
-		if err := c.setProfile(ctx, id, cfg.Profile); err != nil {
-			return nil, err
-		}
+	c.lastNamespace = id
+	// Also for fast: the namespace would follow the cluster's profile.
+	if err := c.setProfile(ctx, id, cfg.Profile); err != nil {
+		return nil, err
 	}
 	sender := load.NewClient(id, cfg.Sessions)
 	defer sender.Close()
