@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/cmd/hearsay/live"
+	"hearsay/sim"
 	"hearsay/sim/plan"
 	"hearsay/sim/scenario"
 )
@@ -37,7 +38,7 @@ A running cluster needs as many regions and nodes as the scenario. It keeps its 
 Each run creates a namespace scenario-NUMBER there, and deletes it if the run passes.
 
 --random draws faults for three regions of two nodes, and writes them to random-SEED.yaml. That
-plan runs again here and with 'hearsay sim replay'.
+plan runs again here and with 'hearsay sim replay'. With --dry-run no file is written.
 
 If a run fails on this machine, the data and logs of its nodes stay.
 
@@ -50,7 +51,7 @@ If a run fails on this machine, the data and logs of its nodes stay.
 	completeFlag(cmd, "target", cobra.FixedCompletions([]string{"local", "dev", "compose", "compose-large"}, cobra.ShellCompDirectiveDefault))
 	seed := cmd.Flags().Uint64("seed", 1, "seed of the clients, and of the faults with --random (default there: any)")
 	variant := cmd.Flags().StringToString("variant", nil, "run only these variants of SCENARIO, like token=none; may be repeated")
-	dryRun := cmd.Flags().Bool("dry-run", false, "only show the faults, and what real nodes cannot do")
+	dryRun := cmd.Flags().Bool("dry-run", false, "only show the faults, and what the nodes of --target cannot do")
 	random := cmd.Flags().Bool("random", false, "draw faults, without a SCENARIO")
 	lasts := cmd.Flags().Duration("for", 10*time.Minute, "length of the phase with faults, with --random")
 	memory := "memory"
@@ -63,18 +64,33 @@ If a run fails on this machine, the data and logs of its nodes stay.
 		if err := r.check(); err != nil {
 			return err
 		}
+		if *variant != nil && (*random || isPlan(files[0])) {
+			return usageError("--variant needs a SCENARIO")
+		}
+		if *target != "local" && *target != "dev" {
+			if _, err := listedNodes(*target); err != nil {
+				return err
+			}
+		}
+		var cases []*scenario.Case
+		var err error
 		if *random {
 			if !cmd.Flags().Changed("seed") {
 				*seed = rand.Uint64N(1_000_000)
 			}
-			path, err := drawPlan(*seed, *lasts)
-			if err != nil {
-				return err
-			}
-			files = []string{path}
+			files = []string{fmt.Sprintf("random-%d.yaml", *seed)}
+			cases, err = drawCases(files[0], *seed, *lasts, *dryRun)
+		} else {
+			cases, err = readCases(files[0], *seed, *variant)
 		}
-		plans, err := planFaults(files[0], *seed, *variant)
-		if err == nil && *dryRun {
+		if err != nil {
+			return err
+		}
+		var plans faultPlans
+		for _, c := range cases {
+			plans = append(plans, newFaultPlan(c, *target))
+		}
+		if *dryRun {
 			err = printResult(cmd, plans)
 		}
 		if err == nil {
@@ -100,7 +116,7 @@ func openTarget(ctx context.Context, cmd *cobra.Command, name string, c *scenari
 	if name == "local" {
 		return startTarget(ctx, cmd, c)
 	}
-	nodes, err := findNodes(ctx, cmd, name, c)
+	nodes, err := findNodes(ctx, cmd, name)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -123,15 +139,17 @@ func openTarget(ctx context.Context, cmd *cobra.Command, name string, c *scenari
 }
 
 // findNodes returns the ports of a target that runs already.
-func findNodes(ctx context.Context, cmd *cobra.Command, target string, c *scenario.Case) ([]live.Node, error) {
+func findNodes(ctx context.Context, cmd *cobra.Command, target string) ([]live.Node, error) {
+	if target == "dev" {
+		return devNodes(ctx, cmd.Flag("admin").Value.String())
+	}
+	return listedNodes(target)
+}
+
+// listedNodes returns the ports of compose or of a file. It asks no node.
+func listedNodes(target string) ([]live.Node, error) {
 	if nodes := live.Compose(target); nodes != nil {
 		return nodes, nil
-	}
-	if target == "dev" {
-		if err := live.CheckFaults(c.Config, supportedInDev); err != nil {
-			return nil, err
-		}
-		return devNodes(ctx, cmd.Flag("admin").Value.String())
 	}
 	nodes, err := live.ReadNodes(target)
 	if err != nil {
@@ -200,34 +218,41 @@ func (all faultPlans) check(path string) error {
 	return nil
 }
 
-func planFaults(path string, seed uint64, values map[string]string) (faultPlans, error) {
+// readCases returns the case of a plan, or one for each chosen variant of a scenario.
+func readCases(path string, seed uint64, values map[string]string) ([]*scenario.Case, error) {
 	if isPlan(path) {
 		_, c, err := readPlan(path)
 		if err != nil {
 			return nil, err
 		}
-		return faultPlans{newFaultPlan(c)}, nil
+		return []*scenario.Case{c}, nil
 	}
 	f, err := readScenario(path)
 	if err != nil {
 		return nil, err
 	}
-	var all faultPlans
-	for _, v := range f.Variants {
-		if !v.Has(values) {
-			continue
-		}
+	variants, err := chooseVariants(f, path, values)
+	if err != nil {
+		return nil, err
+	}
+	var all []*scenario.Case
+	for _, v := range variants {
 		c, err := f.Case(v, seed)
 		if err != nil {
 			return nil, simError(scenario.InvalidScenario, "%s:%w", path, err)
 		}
-		all = append(all, newFaultPlan(c))
+		all = append(all, c)
 	}
 	return all, nil
 }
 
-func newFaultPlan(c *scenario.Case) faultPlan {
+func newFaultPlan(c *scenario.Case, target string) faultPlan {
 	can := live.Check(c.Config)
+	if target == "dev" && len(can.Refused) == 0 {
+		if err := live.CheckFaults(c.Config, supportedInDev); err != nil {
+			can.Refused = []string{err.Error()}
+		}
+	}
 	p := faultPlan{Variant: c.Variant.String(), Faults: []string{}, Refused: append([]string{}, can.Refused...), Differs: append([]string{}, can.Differs...)}
 	names := c.Config.NodeIDs()
 	for _, fault := range c.Config.Faults {
@@ -245,31 +270,34 @@ func isPlan(path string) bool {
 //go:embed random_scenario.yaml
 var randomScenario string
 
-// drawPlan draws faults as 'hearsay sim run --seed' does, and leaves out those that real nodes
-// cannot emulate or do not survive. It returns the file with them.
-func drawPlan(seed uint64, lasts time.Duration) (path string, err error) {
+// drawCases draws faults as 'hearsay sim run --seed' does, and leaves out those that real nodes
+// cannot emulate or do not survive. It writes their plan to path, except in a dry run.
+func drawCases(path string, seed uint64, lasts time.Duration, dryRun bool) ([]*scenario.Case, error) {
 	text := strings.Replace(randomScenario, "10m", lasts.String(), 1)
 	f, err := scenario.Parse([]byte(text))
 	if err != nil {
-		return "", usageError("--for is %v: %w", lasts, err)
+		return nil, usageError("--for is %v: %w", lasts, err)
 	}
 	c, err := f.Case(nil, seed)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	cfg := c.Config
 	cfg.Faults = nil
 	all := cfg.Plan()
-	cfg.Faults = cfg.Faults[:0:0]
+	cfg.Faults = []sim.Fault{} // nil would stand for all faults of the seed
 	for _, fault := range all {
 		if fault.At >= c.Warmup && live.Survives(fault) {
 			cfg.Faults = append(cfg.Faults, fault)
 		}
 	}
-	p, err := plan.New(cfg, plan.Source{Scenario: text}).Text()
-	if err != nil {
-		return "", err
+	p := plan.New(cfg, plan.Source{Scenario: text})
+	if c, err = p.Case(); err != nil || dryRun {
+		return []*scenario.Case{c}, err
 	}
-	path = fmt.Sprintf("random-%d.yaml", seed)
-	return path, os.WriteFile(path, p, 0o644)
+	written, err := p.Text()
+	if err != nil {
+		return nil, err
+	}
+	return []*scenario.Case{c}, os.WriteFile(path, written, 0o644)
 }

@@ -147,10 +147,36 @@ func TestChaosDryRun(t *testing.T) {
 	}
 }
 
+func TestDryRunRefusesWhatARunWould(t *testing.T) {
+	for _, tt := range []struct {
+		flags, want string
+		code        int
+	}{
+		{"--variant foo=bar", "variant", exitUsage},
+		{"--target nonsense", "--target is", exitUsage},
+		{"--target dev", "one process", exitFailed},
+	} {
+		r := hearsay(t, strings.Fields("chaos run ../../sim/scenarios/one-bad-day.yaml --dry-run "+tt.flags)...)
+		if r.code != tt.code || !strings.Contains(r.stderr, tt.want) {
+			t.Errorf("%s: exit code %d, %s; want %d with %q", tt.flags, r.code, r.stderr, tt.code, tt.want)
+		}
+	}
+}
+
 // What --random draws is a plan that real nodes can run.
 func TestRandomPlan(t *testing.T) {
 	t.Chdir(t.TempDir())
+	if out := must(t, "chaos", "run", "--random", "--for", "1s", "--seed", "5", "--dry-run"); strings.Contains("\n"+out, "\n-") {
+		t.Errorf("faults begin in the warmup:\n%s", out)
+	}
 	out := must(t, "chaos", "run", "--random", "--for", "1m", "--seed", "7", "--dry-run")
+	if files, err := os.ReadDir("."); len(files) > 0 || err != nil {
+		t.Errorf("dry runs wrote %v (%v)", files, err)
+	}
+	if err := os.WriteFile("down.yaml", []byte("nodes: [{api: 'http://127.0.0.1:1', admin: 'http://127.0.0.1:1'}]"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	hearsay(t, "chaos", "run", "--random", "--for", "1m", "--seed", "7", "--target", "down.yaml") // fails after it wrote the plan
 	text, err := os.ReadFile("random-7.yaml")
 	if err != nil {
 		t.Fatal(err)

@@ -163,18 +163,27 @@ func readScenario(path string) (*scenario.File, error) {
 	return f, nil
 }
 
+// chooseVariants returns those with the given values, at least one.
+func chooseVariants(f *scenario.File, path string, values map[string]string) ([]scenario.Variant, error) {
+	variants := slices.DeleteFunc(slices.Clone(f.Variants), func(v scenario.Variant) bool { return !v.Has(values) })
+	if len(variants) == 0 && len(f.Variants[0]) == 0 {
+		return nil, usageError("%s has no variants; remove --variant", path)
+	}
+	if len(variants) == 0 {
+		return nil, usageError("%s has no such variant, only %q", path, f.Variants)
+	}
+	return variants, nil
+}
+
 // runScenario runs the variants with the given values, under all seeds or only the one of --seed.
 func (t *reporter) runScenario(cmd *cobra.Command, path string, seed uint64, values map[string]string) error {
 	f, err := readScenario(path)
 	if err != nil {
 		return err
 	}
-	variants := slices.DeleteFunc(slices.Clone(f.Variants), func(v scenario.Variant) bool { return !v.Has(values) })
-	if len(variants) == 0 && len(f.Variants[0]) == 0 {
-		return usageError("%s has no variants; remove --variant", path)
-	}
-	if len(variants) == 0 {
-		return usageError("%s has no such variant, only %q", path, f.Variants)
+	variants, err := chooseVariants(f, path, values)
+	if err != nil {
+		return err
 	}
 	for _, note := range f.Notes {
 		fmt.Fprintf(cmd.ErrOrStderr(), "%s:%v\n", path, note)

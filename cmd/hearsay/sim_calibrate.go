@@ -121,7 +121,7 @@ func calibrate(ctx context.Context, cmd *cobra.Command, f *scenario.File, v scen
 	if err != nil {
 		return result, err
 	}
-	if err := (faultPlans{newFaultPlan(c)}).check(f.Name); err != nil {
+	if err := (faultPlans{newFaultPlan(c, "local")}).check(f.Name); err != nil {
 		return result, err
 	}
 	simulated, err := f.Case(v, f.Seeds.From)
