@@ -225,18 +225,22 @@ func changeFaults(ctx context.Context, ports, method, query string, body any) er
 type faultList chaos.List
 
 // listFaults merges the lists of all ports.
-func listFaults(cmd *cobra.Command, ports string) (all faultList, err error) {
+func listFaults(cmd *cobra.Command, ports string) (faultList, error) {
 	lists, err := askAll[faultList](cmd, ports, chaos.Path)
+	return mergeFaults(lists), err
+}
+
+func mergeFaults(lists []faultList) (all faultList) {
 	all.Faults = []chaos.Fault{}
 	for _, l := range lists {
-		all.Nodes = append(all.Nodes, l.Nodes...)
+		all.Nodes, all.Regions = append(all.Nodes, l.Nodes...), append(all.Regions, l.Regions...)
 		for _, f := range l.Faults {
 			if !slices.ContainsFunc(all.Faults, func(other chaos.Fault) bool { return other.ID == f.ID }) {
 				all.Faults = append(all.Faults, f)
 			}
 		}
 	}
-	return all, err
+	return all
 }
 
 func printFaults(cmd *cobra.Command, ports string) error {
@@ -244,7 +248,7 @@ func printFaults(cmd *cobra.Command, ports string) error {
 	if err != nil {
 		return err
 	}
-	l.Nodes = nil
+	l.Nodes, l.Regions = nil, nil
 	return printResult(cmd, l)
 }
 
@@ -311,13 +315,14 @@ func listPlaces(ctx context.Context, ports string) (nodes, regions []string) {
 // checkPlaces returns an error if a name is unknown, or if ports lacks that of a member, which would
 // not learn of the fault.
 func checkPlaces(cmd *cobra.Command, ports string, names []string) error {
-	l, err := listFaults(cmd, ports)
+	lists, err := askAll[faultList](cmd, ports, chaos.Path)
 	if err != nil {
 		return err
 	}
+	l := mergeFaults(lists)
 	nodes, regions := listPlaces(cmd.Context(), ports)
-	if nodes == nil {
-		return nil // all are down by faults
+	if nodes == nil { // all are down by faults
+		nodes, regions = slices.Compact(slices.Sorted(slices.Values(l.Nodes))), slices.Compact(slices.Sorted(slices.Values(l.Regions)))
 	}
 	for _, name := range names {
 		if !slices.Contains(nodes, name) && !slices.Contains(regions, name) {
@@ -325,6 +330,9 @@ func checkPlaces(cmd *cobra.Command, ports string, names []string) error {
 		}
 	}
 	missing := slices.DeleteFunc(nodes, func(name string) bool { return slices.Contains(l.Nodes, name) })
+	if len(missing) > 0 && len(lists) <= strings.Count(ports, ",") {
+		return &exitError{exitNoAnswer, fmt.Errorf("no admin port answers for %s: a fault needs all nodes; start what is down, or mend --admin", strings.Join(missing, ", "))}
+	}
 	if len(missing) > 0 {
 		return usageError("--admin lacks the admin ports of %s: a fault needs those of all nodes, with commas; 'make cluster' has --admin compose", strings.Join(missing, ", "))
 	}

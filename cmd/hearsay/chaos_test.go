@@ -65,6 +65,18 @@ func TestChaosNodes(t *testing.T) {
 	if r := hearsay(t, "chaos", "kill", "b", "--admin", nodes[0].Admin); r.code != exitUsage || !strings.Contains(r.stderr, "lacks the admin ports of b, c") {
 		t.Errorf("with one admin port: exit code %d, %s, want %d and the nodes that are missing", r.code, r.stderr, exitUsage)
 	}
+	if r := hearsay(t, "chaos", "kill", "b", "--admin", nodes[0].Admin+","+nodes[1].Admin+",127.0.0.1:1"); r.code != exitNoAnswer || strings.Contains(r.stderr, "lacks") {
+		t.Errorf("with a dead admin port: exit code %d, %s, want %d and no answer", r.code, r.stderr, exitNoAnswer)
+	}
+	await(1, http.StatusOK, "")
+
+	for _, region := range []string{"ra", "rb", "rc"} {
+		must(t, "chaos", "pause", region)
+	}
+	if r := hearsay(t, "chaos", "kill", "nosuchnode"); r.code != exitUsage || !strings.Contains(r.stderr, "ra, rb, rc, a, b, c") {
+		t.Errorf("with all nodes paused: exit code %d, %s, want %d and the names", r.code, r.stderr, exitUsage)
+	}
+	must(t, "chaos", "heal")
 	await(1, http.StatusOK, "")
 
 	must(t, "chaos", "kill", "b")

@@ -89,11 +89,11 @@ func (c *cluster) start(ctx context.Context, cfg clusterConfig) (err error) {
 	if err != nil {
 		return err
 	}
-	var names []string
+	var names, regions []string
 	for _, h := range configs {
-		names = append(names, h.Name)
+		names, regions = append(names, h.Name), append(regions, h.Region)
 	}
-	c.faults = chaos.NewController(names, supportedInDev, c.applyFaults)
+	c.faults = chaos.NewController(names, regions, supportedInDev, c.applyFaults)
 	if c.page, err = openPage(cfg.listen); err != nil {
 		return err
 	}

@@ -17,7 +17,7 @@ const MaxFaults = 256
 // A Controller keeps the faults that last. Each ends by itself, whatever happens
 // to the client that began it.
 type Controller struct {
-	nodes []string
+	nodes, regions []string
 	// apply gets all faults that last, one call at a time.
 	apply func([]Fault)
 	// supports returns why a fault is impossible here, or nil.
@@ -29,10 +29,10 @@ type Controller struct {
 	closed bool
 }
 
-// NewController returns a Controller for the nodes with these names. It calls apply
+// NewController returns a Controller for these nodes and their regions. It calls apply
 // after each change, with all faults that last. An error of supports rejects a fault.
-func NewController(nodes []string, supports func(Fault) error, apply func([]Fault)) *Controller {
-	return &Controller{nodes: nodes, apply: apply, supports: supports, timers: make(map[string]*time.Timer)}
+func NewController(nodes, regions []string, supports func(Fault) error, apply func([]Fault)) *Controller {
+	return &Controller{nodes: nodes, regions: regions, apply: apply, supports: supports, timers: make(map[string]*time.Timer)}
 }
 
 // Close ends all faults, and rejects later ones.
@@ -116,8 +116,9 @@ const maxBody = 64 << 10
 
 // A List answers each request at Path.
 type List struct {
-	Nodes  []string `json:"nodes,omitempty"` // that the port serves
-	Faults []Fault  `json:"faults"`          // that last, the oldest first
+	Nodes   []string `json:"nodes,omitempty"`   // that the port serves
+	Regions []string `json:"regions,omitempty"` // of Nodes; a paused node cannot name its own
+	Faults  []Fault  `json:"faults"`            // that last, the oldest first
 }
 
 // ServeHTTP serves Path.
@@ -143,7 +144,7 @@ func (c *Controller) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		answer(w, http.StatusMethodNotAllowed, map[string]string{"error": r.Method + " is not allowed"})
 		return
 	}
-	answer(w, http.StatusOK, List{c.nodes, append([]Fault{}, c.Faults()...)})
+	answer(w, http.StatusOK, List{c.nodes, c.regions, append([]Fault{}, c.Faults()...)})
 }
 
 func answer(w http.ResponseWriter, status int, body any) {

@@ -32,7 +32,7 @@ func (r *recorder) apply(faults []chaos.Fault) {
 func (r *recorder) ids() []string { return *r.last.Load() }
 
 func newController(r *recorder) *chaos.Controller {
-	return chaos.NewController([]string{"a"}, func(f chaos.Fault) error {
+	return chaos.NewController([]string{"a"}, nil, func(f chaos.Fault) error {
 		if f.Do == chaos.Pause {
 			return errors.New("no pauses here")
 		}

@@ -70,7 +70,7 @@ const (
 // ctx stops the node. Serve serves the parent's admin port.
 func (p *Process) Run(ctx context.Context, serve func(http.Handler) io.Closer) (exit int, err error) {
 	p.power = NewPower()
-	p.controller = NewController([]string{p.Node.Name}, func(Fault) error { return nil }, p.apply)
+	p.controller = NewController([]string{p.Node.Name}, []string{p.Node.Region}, func(Fault) error { return nil }, p.apply)
 	defer p.controller.Close()
 	mux := http.NewServeMux()
 	mux.Handle(Path, p.controller)
