@@ -203,6 +203,7 @@ func newChaosHeal(ports *string) *cobra.Command {
 func newChaosList(ports *string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list",
+		Aliases: []string{"rules"},
 		Short:   "Show the faults that last",
 		Example: "  hearsay chaos list\n  hearsay chaos list --output json",
 	}
