@@ -262,6 +262,17 @@ func newFaultPlan(c *scenario.Case, target string) faultPlan {
 	return p
 }
 
+// activeFaults returns the end of a line of progress.
+func activeFaults(c *scenario.Case, now time.Duration) (text string) {
+	for _, f := range c.Config.Faults {
+		if f.At <= now && now < min(f.At+f.For, c.Config.For) {
+			_, what, _ := strings.Cut(f.Describe(c.Config.NodeIDs()), " ") // without its time
+			text += "; " + what
+		}
+	}
+	return text
+}
+
 func isPlan(path string) bool {
 	text, err := os.ReadFile(path)
 	return err == nil && bytes.HasPrefix(text, []byte("plan: "))

@@ -63,10 +63,14 @@ func TestChaosRunOnDev(t *testing.T) {
 	if err := os.WriteFile(path, []byte(liveScenario), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if out := must(t, "chaos", "run", path, "--target", "dev", "--admin", page); !strings.Contains(out, "more nodes than the scenario") {
-		t.Errorf("the run prints\n%swant a note about the fourth node", out)
+	r := hearsay(t, "chaos", "run", path, "--target", "dev", "--admin", page)
+	if r.code != exitOK || !strings.Contains(r.stdout, "more nodes than the scenario") {
+		t.Errorf("the run has exit code %d and prints\n%swant a note about the fourth node", r.code, r.stdout)
 	}
-	r := hearsay(t, "chaos", "run", "../../sim/scenarios/one-bad-day.yaml", "--target", "dev", "--admin", page)
+	if !strings.Contains(r.stderr, "a-1 for 2s") {
+		t.Errorf("the progress is\n%swant the crash of a-1", r.stderr)
+	}
+	r = hearsay(t, "chaos", "run", "../../sim/scenarios/one-bad-day.yaml", "--target", "dev", "--admin", page)
 	if r.code == exitOK || !strings.Contains(r.stderr, "proc.pause") {
 		t.Errorf("a pause has exit code %d and %q, want a refusal", r.code, r.stderr)
 	}

@@ -63,7 +63,11 @@ func (t *reporter) start(name, question, scenario string) {
 func (t *reporter) run(ctx context.Context, cmd *cobra.Command, c *scenario.Case, replay string) (*scenario.Run, error) {
 	asked, start, tick := *c, time.Now(), newTicker(cmd)
 	progress := func(now time.Duration) error {
-		tick("seed %d: %.0f s of %.0f s", c.Config.Seed, min(now, c.Config.For).Seconds(), c.Config.For.Seconds())
+		faults := ""
+		if t.target != nil { // in the simulator a fault is over before anybody reads its name
+			faults = activeFaults(c, now)
+		}
+		tick("seed %d: %.0f s of %.0f s%s", c.Config.Seed, min(now, c.Config.For).Seconds(), c.Config.For.Seconds(), faults)
 		return context.Cause(ctx)
 	}
 	run, err := t.runOnce(ctx, c, progress)
