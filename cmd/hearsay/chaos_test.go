@@ -62,6 +62,12 @@ func TestChaosNodes(t *testing.T) {
 		return string(s.ID)
 	}
 
+	if !awaitTrue(func() bool {
+		members, _ := listPlaces(t.Context(), nodes[0].Admin)
+		return len(members) == len(nodes)
+	}) {
+		t.Fatal("a does not learn of all members")
+	}
 	if r := hearsay(t, "chaos", "kill", "b", "--admin", nodes[0].Admin); r.code != exitUsage || !strings.Contains(r.stderr, "lacks the admin ports of b, c") {
 		t.Errorf("with one admin port: exit code %d, %s, want %d and the nodes that are missing", r.code, r.stderr, exitUsage)
 	}
