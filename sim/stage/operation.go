@@ -235,30 +235,32 @@ type Price struct {
 	Label string  `json:"label"`
 	Value float64 `json:"value"`
 	Unit  string  `json:"unit"` // ms, or empty for a count
+	// Failed says that the slowest request did not succeed.
+	Failed bool `json:"failed"`
 }
 
 func (r *recorder) prices() []Price {
-	var write, read Millis
+	write, read := Price{ID: "write", Label: "Slowest save", Unit: "ms"}, Price{ID: "read", Label: "Slowest read", Unit: "ms"}
 	failed, fetched := 0, -r.cacheHits
 	for _, s := range r.steps {
-		if s.records == nil {
+		if s.records == nil || r.out.Operations[s.index].Invoked < 0 {
 			continue
 		}
-		switch op := r.out.Operations[s.index]; {
-		case op.Invoked < 0:
-		case op.Outcome != answered:
-			failed++
-		case op.Do.IsWrite():
-			write = max(write, op.Returned-op.Invoked)
-		default:
-			read = max(read, op.Returned-op.Invoked)
-			fetched += len(s.why)
+		op, slowest := r.out.Operations[s.index], &read
+		if op.Do.IsWrite() {
+			slowest = &write
 		}
+		if waited := float64(op.Returned - op.Invoked); waited > slowest.Value {
+			slowest.Value, slowest.Failed = waited, op.Outcome != answered
+		}
+		if op.Outcome != answered {
+			failed++
+		}
+		fetched += len(s.why)
 	}
 	return []Price{
-		{"write", "Slowest save", float64(write), "ms"},
-		{"read", "Slowest read", float64(read), "ms"},
-		{"failed", "Requests that failed", float64(failed), ""},
-		{"fetched", "Keys fetched from storage", float64(fetched), ""},
+		write, read,
+		{ID: "failed", Label: "Requests that failed", Value: float64(failed)},
+		{ID: "fetched", Label: "Keys fetched from storage", Value: float64(fetched)},
 	}
 }

@@ -167,7 +167,7 @@ test("the sandbox compares models, forks, and shares its run", async (t) => {
   await act(page, "Read-your-writes");
   await ownWrites.waitFor({ state: "detached" });
   await page.getByText("Compare all models").click();
-  await page.getByRole("table").waitFor();
+  for (const name of [/^Slowest save/, /^Slowest read/]) await sees(page.getByRole("row", { name }), /^2\ss, failed$/);
   await look(page, "comparison");
   await page.getByText("Compare all models").click();
 

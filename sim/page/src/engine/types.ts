@@ -160,4 +160,6 @@ export interface Price {
   label: string
   value: number
   unit: 'ms' | ''
+  /** The slowest request did not succeed. */
+  failed: boolean
 }
