@@ -116,6 +116,9 @@ func (p playedLesson) String() string {
 	var moments []moment
 	for _, f := range p.Faults {
 		moments = append(moments, moment{f.At, f.Text})
+		if f.Ends != "" {
+			moments = append(moments, moment{f.At + *f.For, f.Ends})
+		}
 	}
 	for _, op := range p.Operations {
 		moments = append(moments, moment{op.Invoked, fmt.Sprintf("%s\n%12s%s", op.Text, "", op.Why)})

@@ -64,4 +64,6 @@ lesson:
       label: Acknowledged by all
       code: "Hearsay-Write: all"
       variant: {model: all}
-      explanation: After “saved”, everybody sees the save. Until then, some servers show it and others do not.
+      explanation: >-
+        After “saved”, everybody sees the save. Until then, some servers show it and others do not. So a reader
+        who changes servers can still go back in time.

@@ -13,25 +13,26 @@ import (
 type Fault struct {
 	Action
 	Text string `json:"text"`
+	Ends string `json:"ends,omitempty"` // empty if it strikes one message, or lasts to the end
 }
 
 type faultKind struct {
-	do      string
-	kind    sim.FaultKind
-	link    bool
-	message bool // it lasts only for the instant in which one message leaves
-	text    string
+	do         string
+	kind       sim.FaultKind
+	link       bool
+	message    bool // it lasts only for the instant in which one message leaves
+	text, ends string
 }
 
 var faultKinds = [...]faultKind{
-	{"cut", sim.CutOneWay, true, false, "The link from $node to $to is cut."},
-	{"slow", sim.Delay, true, false, "Messages from $node to $to take $by longer."},
-	{"hold", sim.Delay, true, true, "A message from $node to $to is held back. Later ones wait behind it."},
-	{"drop", sim.HalfOpen, true, true, "A message from $node to $to is dropped."},
-	{"isolate", sim.CutRegion, false, false, "$node is cut off from all others."},
-	{"freeze", sim.Pause, false, false, "$node is frozen."},
-	{"kill", sim.Crash, false, false, "The power fails in $node."},
-	{"skew", sim.ClockJump, false, false, "The clock in $node jumps $by ahead."},
+	{"cut", sim.CutOneWay, true, false, "The link from $node to $to is cut.", "The link from $node to $to works again."},
+	{"slow", sim.Delay, true, false, "Messages from $node to $to take $by longer.", "Messages from $node to $to are fast again."},
+	{"hold", sim.Delay, true, true, "A message from $node to $to is held back. Later ones wait behind it.", ""},
+	{"drop", sim.HalfOpen, true, true, "A message from $node to $to is dropped.", ""},
+	{"isolate", sim.CutRegion, false, false, "$node is cut off from all others.", "$node can reach the others again."},
+	{"freeze", sim.Pause, false, false, "$node is frozen.", "$node runs again."},
+	{"kill", sim.Crash, false, false, "The power fails in $node.", "The power is back in $node."},
+	{"skew", sim.ClockJump, false, false, "The clock in $node jumps $by ahead.", "The clock in $node is corrected."},
 }
 
 // instant reaches from just before a moment to just after it, because events of one moment have any order.
@@ -95,14 +96,22 @@ func (r *recorder) describeFault(f sim.Fault) (all []Fault) {
 	if a.By < 0 {
 		k.text = strings.Replace(k.text, "ahead", "back", 1)
 	}
+	if f.At+f.For >= r.cfg.For {
+		k.ends = ""
+	}
+	fill := func(text string) string {
+		if a.To != nil {
+			text = strings.ReplaceAll(text, "$to", r.name(*a.To))
+		}
+		return strings.ReplaceAll(strings.ReplaceAll(text, "$by", max(a.By, -a.By).String()), "$node", r.name(a.Node))
+	}
 	for _, a.Node = range f.A {
-		text := strings.ReplaceAll(strings.ReplaceAll(k.text, "$by", max(a.By, -a.By).String()), "$node", r.name(a.Node))
 		if !k.link {
-			all = append(all, Fault{a, text})
+			all = append(all, Fault{a, fill(k.text), fill(k.ends)})
 		}
 		for _, to := range f.B {
 			a.To = &to
-			all = append(all, Fault{a, strings.ReplaceAll(text, "$to", r.name(to))})
+			all = append(all, Fault{a, fill(k.text), fill(k.ends)})
 		}
 	}
 	return all

@@ -25,9 +25,12 @@ type Operation struct {
 	Returned Millis        `json:"returned"`
 	Outcome  string        `json:"outcome"` // ok, failed or unknown
 	Value    string        `json:"value"`   // empty for nothing; a list joins its values
-	Stale    bool          `json:"stale"`   // the read missed a write that was acknowledged before it began
+	Stale    bool          `json:"stale"`   // the read missed a write that was acknowledged or read before it began
 	Text     string        `json:"text"`
 	Why      string        `json:"why"`
+	// Begins and Ends tell a long wait in two sentences, because other things happen meanwhile.
+	Begins string `json:"begins,omitempty"`
+	Ends   string `json:"ends,omitempty"`
 }
 
 const answered = "ok"
@@ -134,26 +137,30 @@ func (r *recorder) operation(s *step) Operation {
 		Do: a.Operation, Person: a.Session, Node: first.Machine, Key: a.Key, Invoked: r.since(first.Invoked), Returned: r.since(first.Returned),
 		Outcome: [...]string{sim.Done: answered, sim.Failed: "failed", sim.Unknown: "unknown"}[first.Outcome], Value: r.value(ordinal),
 	}
-	op.Text = fmt.Sprintf("%s %s in %s", r.person(ordinal), r.does(a, s), r.name(op.Node))
+	asks := fmt.Sprintf("%s %s in %s", r.person(ordinal), r.does(a, s), r.name(op.Node))
 	waited := op.Returned - op.Invoked
-	if waited >= longWait {
-		op.Text += fmt.Sprintf(", waits %v", waited)
-	}
+	var result string
 	switch {
 	case first.Outcome == sim.Unknown:
-		op.Text += " and gets no answer."
+		result = "gets no answer"
 		op.Why = "No confirmation came within 2 s. The save may still take effect."
 	case first.Outcome == sim.Failed:
-		op.Text += " and gets an error."
+		result = "gets an error"
 		op.Why = r.name(op.Node) + " " + whyRefused(first.Refusal)
 	case a.Operation.IsWrite():
-		if waited >= longWait {
-			op.Text += " and gets the confirmation"
-		}
-		op.Text += "."
+		result = "gets the confirmation"
 		op.Why = fmt.Sprintf("%s confirmed it after %v. %s", r.name(op.Node), waited, whyAcknowledged(a.Ack()))
 	default:
-		r.describeRead(&op, s)
+		result = r.describeRead(&op, s)
+	}
+	switch {
+	case waited >= longWait:
+		op.Text = fmt.Sprintf("%s, waits %v and %s.", asks, waited, result)
+		op.Begins, op.Ends = asks+" and waits.", fmt.Sprintf("%s %s after %v.", r.person(ordinal), result, waited)
+	case a.Operation.IsWrite() && first.Outcome == sim.Done:
+		op.Text = asks + "."
+	default:
+		op.Text = asks + " and " + result + "."
 	}
 	return op
 }
@@ -176,7 +183,7 @@ func (r *recorder) does(a *sim.Action, s *step) string {
 	return "lists the keys starting at " + quote(a.Key)
 }
 
-func (r *recorder) describeRead(op *Operation, s *step) {
+func (r *recorder) describeRead(op *Operation, s *step) (result string) {
 	var values []string
 	for _, o := range s.records {
 		if o.Live {
@@ -185,14 +192,13 @@ func (r *recorder) describeRead(op *Operation, s *step) {
 		op.Stale = op.Stale || r.isStale(o)
 	}
 	op.Value, op.Why = strings.Join(values, ", "), strings.Join(s.why, " ")
-	if op.Do == sim.List {
-		op.Text += " and finds " + quote(op.Value) + "."
-	} else {
-		op.Text += " and gets " + quote(cmp.Or(op.Value, "not found")) + "."
-	}
 	if op.Returned > op.Invoked {
 		op.Why = fmt.Sprintf("The read waited %v for %s to catch up. %s", op.Returned-op.Invoked, r.name(op.Node), op.Why)
 	}
+	if op.Do == sim.List {
+		return "finds " + quote(op.Value)
+	}
+	return "gets " + quote(cmp.Or(op.Value, "not found"))
 }
 
 func (r *recorder) anyRecord(matches func(sim.Record) bool) bool {
@@ -201,7 +207,7 @@ func (r *recorder) anyRecord(matches func(sim.Record) bool) bool {
 
 func (r *recorder) isStale(read sim.Record) bool {
 	return r.anyRecord(func(w sim.Record) bool {
-		return w.Operation.IsWrite() && w.Outcome == sim.Done && w.Key == read.Key && w.Returned < read.Invoked && w.Version.Compare(read.Version) > 0
+		return w.Outcome == sim.Done && w.Key == read.Key && w.Returned < read.Invoked && w.Version.Compare(read.Version) > 0
 	})
 }
 

@@ -98,7 +98,7 @@ func TestPeopleAskOneThingAtATime(t *testing.T) {
 }
 
 func TestCutsAroundANodeAreOneFault(t *testing.T) {
-	if got := playIn(t, lesson("the-old-price"), stage.Request{}).Faults; len(got) != 1 || got[0].Text != "Frankfurt is cut off from all others." {
+	if got := playIn(t, lesson("the-old-price"), stage.Request{}).Faults; len(got) != 1 || got[0].Text != "Frankfurt is cut off from all others." || got[0].Ends != "Frankfurt can reach the others again." {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -117,8 +117,8 @@ func TestTextOfTheLastOperation(t *testing.T) {
 }
 
 func TestClockJumpsHaveADirection(t *testing.T) {
-	if got := play(t, stage.Action{Do: "skew", By: -200}).Faults[0].Text; got != "The clock in Virginia jumps 200 ms back." {
-		t.Errorf("got %q", got)
+	if got := play(t, stage.Action{Do: "skew", By: -200}).Faults[0]; got.Text != "The clock in Virginia jumps 200 ms back." || got.Ends != "" {
+		t.Errorf("got %+v", got)
 	}
 }
 

@@ -164,6 +164,10 @@ test("the sandbox compares models, forks, and shares its run", async (t) => {
   const page = await visit(t, "#sandbox", { permissions: ["clipboard-read", "clipboard-write"] });
   const ownWrites = page.locator(".broken", { hasText: /read.your.writes/i });
   await ownWrites.waitFor();
+  await act(page, "Acknowledged by all");
+  assert.match(await log(page).textContent(), /saves “three”.* and waits\..*Ben .* gets “three”.*Ann gets the confirmation after.*São Paulo can reach the others again/);
+  await sees(log(page).locator(".odd"), /Ben .* gets “two”.*Tokyo does not have it yet/);
+  await look(page, "story");
   await act(page, "Read-your-writes");
   await ownWrites.waitFor({ state: "detached" });
   await page.getByText("Compare all models").click();

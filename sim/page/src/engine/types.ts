@@ -89,8 +89,8 @@ export interface Recording {
   operations: Operation[]
   messages: Message[]
   holdings: Holding[]
-  /** The lesson's and the learner's. */
-  faults: (Fault & { for: number; text: string })[]
+  /** The lesson's and the learner's. `ends` tells of the heal, if the run has one. */
+  faults: (Fault & { for: number; text: string; ends?: string })[]
   badges: Badge[]
   prices: Price[]
   /** The right choice of the question, or -1 if the run fits none. */
@@ -112,11 +112,14 @@ export interface Operation {
   outcome: 'ok' | 'failed' | 'unknown'
   /** Written or read, empty for nothing. A list joins its values with commas. */
   value: string
-  /** The read missed a write that was saved before it began. */
+  /** The read missed a write that was saved or read before it began. */
   stale: boolean
   /** Ken reads page in Tokyo and gets “old”. */
   text: string
   why: string
+  /** A long wait in two sentences, for `invoked` and `returned`. */
+  begins?: string
+  ends?: string
 }
 
 /** Only messages that carry writes are recorded. */

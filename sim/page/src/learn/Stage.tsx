@@ -99,13 +99,14 @@ function Person({ name, operation: o, time }: { name: string; operation: Operati
 /** Tells the run up to the cursor. A press on a line goes back to it. */
 export function Log({ run }: { run: Recorded }) {
   const { recording } = run;
-  const lines = useMemo(() => [
-    ...recording.faults.map((f) => ({ at: Math.max(0, f.at), text: f.text, why: "", odd: false })),
-    ...recording.operations.filter((o) => o.invoked >= 0).map((o) => ({ at: o.returned, text: o.text, why: o.why, odd: isOdd(o) })),
-  ].sort((a, b) => a.at - b.at).map(({ at, text, why, odd }) => ({
+  const line = (at: number, text?: string, why?: string) => ({
     at,
-    item: <button class={odd ? "odd" : ""} onClick={() => run.seek(at)}><time>{duration(at)}</time><span>{text}{odd && <small>{why}</small>}</span></button>,
-  })), [recording]);
+    item: text && <button class={why ? "odd" : ""} onClick={() => run.seek(at)}><time>{duration(at)}</time><span>{text}{why && <small>{why}</small>}</span></button>,
+  });
+  const lines = useMemo(() => [
+    ...recording.faults.flatMap((f) => [line(Math.max(0, f.at), f.text), line(f.at + f.for, f.ends)]),
+    ...recording.operations.filter((o) => o.invoked >= 0).flatMap((o) => [line(o.invoked, o.begins), line(o.returned, o.ends ?? o.text, isOdd(o) ? o.why : "")]),
+  ].filter((l) => l.item).sort((a, b) => a.at - b.at), [recording]);
   return (
     <div class="log" role="log" aria-label="The story so far">
       {lines.filter((l) => run.watched || l.at <= run.time).map((l) => <div class={l.at > run.time ? "later" : ""}>{l.item}</div>)}
