@@ -3,6 +3,7 @@ package stage
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"hearsay/node"
 	"hearsay/sim"
@@ -135,7 +136,7 @@ func (r *recorder) explain(key string, at int) {
 		h.Why = fmt.Sprintf("The power failed before %s was on the disk. %s", r.quoteVersion(c.rolledBack), h.Why)
 	}
 	if h.Write >= 0 && c.beaten.Winner == c.version {
-		h.Why += fmt.Sprintf(" It won against %s, which has an earlier timestamp.", r.quoteVersion(c.beaten.Loser))
+		h.Why += r.whyWon(c.beaten)
 	}
 	newest := slices.MaxFunc(r.copies[key], func(a, b replica) int { return a.version.Compare(b.version) }).version
 	if h.Stale = newest != c.version; h.Stale {
@@ -145,6 +146,16 @@ func (r *recorder) explain(key string, at int) {
 		c.why = h.Why
 		r.addHolding(h)
 	}
+}
+
+const wonAgainst = " The later timestamp wins: "
+
+// whyWon counts timestamps from time 0, like the story. So a wrong clock shows.
+func (r *recorder) whyWon(u node.UpdateLost) string {
+	stamp := func(v store.Version) string {
+		return fmt.Sprintf("%s stamped %s with %.0f ms", r.name(r.steps[r.writers[v]].origin), r.quoteVersion(v), r.since(time.Duration(v.Timestamp.Wall-sim.RunStart)))
+	}
+	return wonAgainst + stamp(u.Winner) + ", and " + stamp(u.Loser) + ". No clock is exact."
 }
 
 // addHolding replaces a holding of the same moment, which nobody could see.

@@ -26,6 +26,7 @@ type Operation struct {
 	Outcome  string        `json:"outcome"` // ok, failed or unknown
 	Value    string        `json:"value"`   // empty for nothing; a list joins its values
 	Stale    bool          `json:"stale"`   // the read missed a write that was acknowledged or read before it began
+	Lost     bool          `json:"lost"`    // the read shows the winner of a lost update
 	Text     string        `json:"text"`
 	Why      string        `json:"why"`
 	// Begins and Ends tell a long wait in two sentences, because other things happen meanwhile.
@@ -42,6 +43,7 @@ const longWait Millis = 5
 type step struct {
 	records []sim.Record // one for each key; nil if it never ended
 	why     []string     // of each key that was read
+	lost    bool         // see Operation.Lost
 	origin  int          // the node that accepted a write
 	setUp   bool         // the write came before time 0, so the learner has not seen it
 	index   int          // in Recording.Operations
@@ -77,7 +79,18 @@ func (r *recorder) record(o sim.Record) {
 	s := &r.steps[o.Ordinal]
 	s.records = append(s.records, o)
 	if !o.Operation.IsWrite() && o.Outcome == sim.Done {
-		s.why = append(s.why, r.whyShown(o))
+		why := r.whyShown(o)
+		for _, u := range slices.Backward(r.lostUpdates) {
+			if u.Winner == o.Version {
+				// Not every node notices the loss, so the holding may not mention it.
+				s.lost = true
+				if !strings.Contains(why, wonAgainst) {
+					why += r.whyWon(u.UpdateLost)
+				}
+				break
+			}
+		}
+		s.why = append(s.why, why)
 	}
 }
 
@@ -191,7 +204,7 @@ func (r *recorder) describeRead(op *Operation, s *step) (result string) {
 		}
 		op.Stale = op.Stale || r.isStale(o)
 	}
-	op.Value, op.Why = strings.Join(values, ", "), strings.Join(s.why, " ")
+	op.Value, op.Why, op.Lost = strings.Join(values, ", "), strings.Join(s.why, " "), s.lost
 	if op.Returned > op.Invoked {
 		op.Why = fmt.Sprintf("The read waited %v for %s to catch up. %s", op.Returned-op.Invoked, r.name(op.Node), op.Why)
 	}

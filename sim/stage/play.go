@@ -70,6 +70,7 @@ type recorder struct {
 }
 
 type lostUpdate struct {
+	node.UpdateLost
 	at            time.Duration
 	loser, winner int
 }
@@ -84,7 +85,7 @@ func (r *recorder) trace(s sim.Step) {
 		r.sent(s)
 	}
 	if e, ok := s.Payload.(node.UpdateLost); ok {
-		r.lostUpdates = append(r.lostUpdates, lostUpdate{s.At, r.writers[e.Loser], r.writers[e.Winner]})
+		r.lostUpdates = append(r.lostUpdates, lostUpdate{e, s.At, r.writers[e.Loser], r.writers[e.Winner]})
 		r.copies[e.Key.Name][s.Machine].beaten = e
 	}
 }

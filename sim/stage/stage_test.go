@@ -116,6 +116,17 @@ func TestTextOfTheLastOperation(t *testing.T) {
 	}
 }
 
+func TestReadOfALostUpdateNamesTheTimestamps(t *testing.T) {
+	for _, id := range []string{"two-people-one-cart", "the-typo-comes-back"} {
+		for i, s := range lesson(id).Settings {
+			ops := playIn(t, lesson(id), stage.Request{Seed: 1, Setting: s.ID}).Operations
+			if op := ops[len(ops)-1]; op.Lost != (i == 0) || op.Lost != (strings.Count(op.Why, " stamped ") == 2) {
+				t.Errorf("%s with %s ends with %+v", id, s.ID, op)
+			}
+		}
+	}
+}
+
 func TestClockJumpsHaveADirection(t *testing.T) {
 	if got := play(t, stage.Action{Do: "skew", By: -200}).Faults[0]; got.Text != "The clock in Virginia jumps 200 ms back." || got.Ends != "" {
 		t.Errorf("got %+v", got)

@@ -114,6 +114,8 @@ export interface Operation {
   value: string
   /** The read missed a write that was saved or read before it began. */
   stale: boolean
+  /** The read shows the winner of a lost update. */
+  lost: boolean
   /** Ken reads page in Tokyo and gets “old”. */
   text: string
   why: string

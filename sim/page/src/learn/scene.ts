@@ -22,7 +22,7 @@ export const faultsAt = ({ faults, duration }: Recording, time: number) => fault
 
 export const inFlight = (m: Message, time: number) => m.sent <= time && time < m.arrives;
 
-export const isOdd = (o: Operation) => o.stale || o.outcome !== "ok";
+export const isOdd = (o: Operation) => o.stale || o.lost || o.outcome !== "ok";
 
 export const keysOf = ({ holdings }: Recording) => [...new Set(holdings.map((h) => h.key))];
 
