@@ -24,7 +24,7 @@ func (r *recorder) mark(q Request) {
 	case r.lesson.Kind == "guess":
 		outcome, r.out.Verdict = r.out.strongest()
 	case r.lesson.Kind == "break":
-		r.out.Verdict = r.lesson.Rules.judge(q.Actions, r.out.Breach(r.lesson.Anomaly))
+		r.out.Verdict = r.judge(q.Actions)
 	}
 	r.out.Answer = -1
 	if question != nil {
@@ -67,7 +67,8 @@ func (r *Recording) strongest() (string, *Verdict) {
 	return string(consistency.Linearizable), &Verdict{Text: "Every read shows the latest save. A single server could have given these answers."}
 }
 
-func (rules *Rules) judge(actions []Action, breach *Breach) *Verdict {
+func (r *recorder) judge(actions []Action) *Verdict {
+	rules, breach := r.lesson.Rules, r.out.Breach(r.lesson.Anomaly)
 	for _, a := range actions {
 		if !slices.Contains(rules.Allowed, a.Do) {
 			return &Verdict{Text: fmt.Sprintf("The rules do not allow %s, only %s.", a.Do, strings.Join(rules.Allowed, ", "))}
@@ -77,7 +78,20 @@ func (rules *Rules) judge(actions []Action, breach *Breach) *Verdict {
 	case len(actions) > rules.Faults:
 		return &Verdict{Text: fmt.Sprintf("You used %d faults. The rules allow %d.", len(actions), rules.Faults)}
 	case breach == nil:
-		return &Verdict{Text: "The guarantee holds. Watch which way the save takes."}
+		return &Verdict{Text: r.whyNotBroken(actions)}
 	}
-	return &Verdict{true, breach.Text}
+	return &Verdict{Won: true, Text: breach.Text}
+}
+
+// whyNotBroken explains the script's last step, which is a read.
+func (r *recorder) whyNotBroken(actions []Action) string {
+	read := r.out.Operations[r.steps[len(r.scene.Script)-1].index]
+	arrival := slices.IndexFunc(r.out.Holdings, func(h Holding) bool { return h.Node == read.Node && h.Key == read.Key && h.Value == read.Value })
+	for _, a := range actions {
+		if arrival >= 0 && a.At >= r.out.Holdings[arrival].At {
+			return fmt.Sprintf("%s Your fault at %v came too late: %s had %s at %v. Undo it, and rewind.",
+				read.Text, a.At, r.name(read.Node), quote(read.Value), r.out.Holdings[arrival].At)
+		}
+	}
+	return read.Text + " Watch which way the save takes."
 }

@@ -81,6 +81,14 @@ func TestWhyFollowsADetour(t *testing.T) {
 	}
 }
 
+func TestVerdictNamesALateFault(t *testing.T) {
+	for at, want := range map[stage.Millis]string{0: "gets “new”. Watch which way", 3000: "Your fault at 3.0 s came too late"} {
+		if got := play(t, stage.Action{Do: "cut", At: at, Node: virginia, To: new(tokyo)}).Verdict.Text; !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestListMissesAKey(t *testing.T) {
 	r := play(t, stage.Action{Do: "put", At: 500, Key: "b", Value: "x"}, stage.Action{Do: "list", At: 540, Node: tokyo, Key: "a"})
 	const want = "Ann lists the keys starting at “a” in Tokyo and finds “new”. But Ann saved “x”"

@@ -221,12 +221,14 @@ test("both games can be lost and won", async (t) => {
   await act(page, "Break");
   await act(page, "Run the scene");
   await sees(page, "Not yet.");
-  await act(page, "Rewind and try again");
+  await look(page, "break-it-lost");
   await select(page, "From", "Frankfurt");
   await act(page, "Break");
+  assert.match(await clock(page), /^0\sms$/);
   await act(page, "Run the scene");
   await sees(page, "You won.");
   await look(page, "break-it");
+  await act(page, "Rewind and try again");
   await act(page, "Undo");
   await page.getByText("A hint").click();
   await act(page, "Show a solution");

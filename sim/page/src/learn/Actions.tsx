@@ -30,11 +30,13 @@ export function Actions({ run }: { run: Recorded }) {
   const actions = run.request.actions ?? [];
   const [branches, setBranches] = useState<Action[][]>([]);
   const allowed = (kind: Fault["do"]) => rules?.allowed.includes(kind) ?? true;
+  // A fault at the end of a game could change nothing, so the game rewinds.
+  const over = rules && time >= recording.duration;
 
   // An action in the past forks the run. A game has one plan, which the player edits in any order.
   async function add(action: Action) {
     const kept = actions.filter((a) => rules || a.at <= time);
-    const done = await run.load({ actions: [...kept, action] }, rules ? "pause" : "play", time);
+    const done = await run.load({ actions: [...kept, over ? { ...action, at: 0 } : action] }, rules ? "pause" : "play", over ? 0 : time);
     if (done && kept.length < actions.length) setBranches([...branches, actions].slice(-maxBranches));
   }
   const replace = (changed: Action[]) => run.load({ actions: changed }, "pause", time);
@@ -53,7 +55,7 @@ export function Actions({ run }: { run: Recorded }) {
       {actions.length < (rules?.faults ?? Infinity) && (
         <>
           <FaultForm run={run} add={add} kinds={nodeFaults.filter(allowed)} />
-          <p class="note">You act at the time on the map.{onMessages.length > 0 && " Pause while a message flies to catch it."}</p>
+          <p class="note">{over ? "The run is over. A new fault rewinds it, and begins at 0 ms." : "You act at the time on the map."}{onMessages.length > 0 && " Pause while a message flies to catch it."}</p>
           {flying.slice(0, maxMessages).map((m) => {
             const name = `${lesson.nodes[m.from].name} → ${lesson.nodes[m.to].name}`;
             return (
