@@ -2,7 +2,7 @@ scenario: v1
 name: name-the-guarantee
 doc: >-
   Ann counts up from 1. She and Ben read the count from servers that are picked at random. You see only what
-  they saw.
+  they saw. Only Ann saves, so “causal” comes down to two things: she sees her saves, and nobody goes back.
 time: {run: 1s}
 topology:
   regions:
@@ -28,7 +28,7 @@ lesson:
     text: Which is the strongest guarantee that these answers keep?
     choices:
       - {text: "Linearizable: every read shows the latest save", if: [linearizable]}
-      - {text: "Causal: Ann sees her saves, and nobody goes back", if: [causal]}
+      - {text: "Causal: if you see an effect, you can see its cause", if: [causal]}
       - {text: "Only read-your-writes: Ann sees her saves", if: [read_your_writes]}
       - {text: "Only monotonic reads: nobody goes back", if: [monotonic_reads]}
       - {text: "Only eventual: none of these", if: [eventual]}

@@ -16,7 +16,7 @@ type Badge struct {
 	Broken *Breach `json:"broken,omitempty"` // the first
 }
 
-// A Breach says when and how a guarantee was broken. The last operation broke it.
+// A Breach says when and how a guarantee was broken. Text names the operations, and the last one broke it.
 type Breach struct {
 	At         Millis `json:"at"`
 	Text       string `json:"text"`
@@ -103,11 +103,9 @@ func (r *recorder) history(final []sim.Replica) (h *consistency.History, ordinal
 
 // breach puts a witness into words. Its first operation is the write that its last one should have respected.
 func (r *recorder) breach(p consistency.Property, witness []int) *Breach {
-	b := &Breach{}
-	for _, ordinal := range witness {
-		b.Operations = append(b.Operations, r.steps[ordinal].index)
-	}
-	write, op := r.out.Operations[b.Operations[0]], r.out.Operations[b.Operations[len(witness)-1]]
+	b := &Breach{Operations: []int{r.steps[witness[0]].index, r.steps[witness[len(witness)-1]].index}}
+	write, op := r.out.Operations[b.Operations[0]], r.out.Operations[b.Operations[1]]
+	seen, hasSeen := r.earlierRead(op, witness[0])
 	who, writer, value := r.lesson.People[op.Person], r.person(witness[0]), r.quote(witness[0])
 	byOthers := p == consistency.Causal && write.Person != op.Person
 	b.At, b.Text = op.Returned, op.Text+" "
@@ -117,7 +115,10 @@ func (r *recorder) breach(p consistency.Property, witness []int) *Breach {
 		b.Text += "The save was confirmed, but a power cut takes its only copy."
 	case op.Do.IsWrite():
 		b.Text += fmt.Sprintf("It loses against %s, which was saved before it but has a later timestamp.", value)
-	case p == consistency.MonotonicReads, byOthers && r.hasRead(op, witness[0]):
+	case p == consistency.MonotonicReads, byOthers && hasSeen:
+		if hasSeen {
+			b.Operations[0] = seen
+		}
 		b.Text += fmt.Sprintf("But %s has already seen %s, which is newer.", who, value)
 	case byOthers:
 		b.Text += fmt.Sprintf("But %s has already seen a save that followed from %s.", who, value)
@@ -129,12 +130,17 @@ func (r *recorder) breach(p consistency.Property, witness []int) *Breach {
 	return b
 }
 
-// hasRead reports whether the person of op had read a write before op.
-func (r *recorder) hasRead(op Operation, write int) bool {
+// earlierRead returns the operation in which the person of op had read a write before op.
+func (r *recorder) earlierRead(op Operation, write int) (index int, found bool) {
 	version := r.steps[write].records[0].Version
-	return r.anyRecord(func(o sim.Record) bool {
-		return o.Session == op.Person && o.Version == version && r.since(o.Returned) < op.Invoked
-	})
+	for _, s := range r.steps {
+		for _, o := range s.records {
+			if !o.Operation.IsWrite() && o.Session == op.Person && o.Version == version && r.since(o.Returned) < op.Invoked {
+				return s.index, true
+			}
+		}
+	}
+	return 0, false
 }
 
 func (r *recorder) nextPowerCut(op Operation) Millis {

@@ -13,6 +13,8 @@ import (
 type Verdict struct {
 	Won  bool   `json:"won"`
 	Text string `json:"text"`
+	// Operations are those that Text names, in the kind guess.
+	Operations []int `json:"operations,omitempty"`
 }
 
 // mark answers the question from what has happened, and judges a game.
@@ -51,18 +53,19 @@ func (r *recorder) outcome() string {
 // one writer. Then the history is causal if it has both session guarantees, so there is no tie.
 func (r *Recording) strongest() (string, *Verdict) {
 	var intact, reasons []string
+	var named []int
 	for _, p := range [...]consistency.Property{consistency.ReadYourWrites, consistency.MonotonicReads} {
 		if b := r.Breach(string(p)); b != nil {
-			reasons = append(reasons, b.Text)
+			reasons, named = append(reasons, b.Text), append(named, b.Operations...)
 		} else {
 			intact = append(intact, string(p))
 		}
 	}
 	if reasons != nil {
-		return append(intact, "eventual")[0], &Verdict{Text: strings.Join(reasons, " ")}
+		return append(intact, "eventual")[0], &Verdict{Text: strings.Join(reasons, " "), Operations: named}
 	}
 	if b := r.Breach(string(consistency.Linearizable)); b != nil {
-		return string(consistency.Causal), &Verdict{Text: b.Text + " Still, nobody misses an own save, and nobody goes back in time."}
+		return string(consistency.Causal), &Verdict{Text: b.Text + " Still, nobody misses an own save, and nobody goes back in time.", Operations: b.Operations}
 	}
 	return string(consistency.Linearizable), &Verdict{Text: "Every read shows the latest save. A single server could have given these answers."}
 }

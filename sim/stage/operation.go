@@ -214,14 +214,11 @@ func (r *recorder) describeRead(op *Operation, s *step) (result string) {
 	return "gets " + quote(cmp.Or(op.Value, "not found"))
 }
 
-func (r *recorder) anyRecord(matches func(sim.Record) bool) bool {
-	return slices.ContainsFunc(r.steps, func(s step) bool { return slices.ContainsFunc(s.records, matches) })
-}
-
 func (r *recorder) isStale(read sim.Record) bool {
-	return r.anyRecord(func(w sim.Record) bool {
-		return w.Outcome == sim.Done && w.Key == read.Key && w.Returned < read.Invoked && w.Version.Compare(read.Version) > 0
-	})
+	newer := func(o sim.Record) bool {
+		return o.Outcome == sim.Done && o.Key == read.Key && o.Returned < read.Invoked && o.Version.Compare(read.Version) > 0
+	}
+	return slices.ContainsFunc(r.steps, func(s step) bool { return slices.ContainsFunc(s.records, newer) })
 }
 
 func whyAcknowledged(ack node.Ack) string {

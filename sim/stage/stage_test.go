@@ -89,6 +89,17 @@ func TestVerdictNamesALateFault(t *testing.T) {
 	}
 }
 
+func TestVerdictNamesBothReads(t *testing.T) {
+	r := playIn(t, lesson("name-the-guarantee"), stage.Request{Seed: 2})
+	var got []string
+	for _, i := range r.Verdict.Operations {
+		got = append(got, r.Operations[i].Text)
+	}
+	if want := []string{"Ben reads the count in Virginia and gets “3”.", "Ben reads the count in Tokyo and gets “2”."}; !slices.Equal(got, want) {
+		t.Errorf("%q names %q, want %q", r.Verdict.Text, got, want)
+	}
+}
+
 func TestListMissesAKey(t *testing.T) {
 	r := play(t, stage.Action{Do: "put", At: 500, Key: "b", Value: "x"}, stage.Action{Do: "list", At: 540, Node: tokyo, Key: "a"})
 	const want = "Ann lists the keys starting at “a” in Tokyo and finds “new”. But Ann saved “x”"

@@ -95,8 +95,8 @@ export interface Recording {
   prices: Price[]
   /** The right choice of the question, or -1 if the run fits none. */
   answer: number
-  /** Of games. `won` is for kind `break`. */
-  verdict?: { won: boolean; text: string }
+  /** Of games. `won` is for kind `break`. In kind `guess`, the text names the `operations`. */
+  verdict?: { won: boolean; text: string; operations?: number[] }
   /** A broken promise of hearsay: a bug. */
   violation?: string
   commands: { native: string; live: string }

@@ -58,7 +58,7 @@ export function Guess({ lesson, request, heading }: ViewProps) {
             <thead><tr><th>Asked</th><th>Answered</th><th>Event</th></tr></thead>
             <tbody>
               {run.recording?.operations.map((o, i) => (
-                <tr class={revealed && run.recording.badges.some((b) => b.broken?.operations.includes(i)) ? "bad" : ""}>
+                <tr class={revealed && run.recording.verdict?.operations?.includes(i) ? "bad" : ""}>
                   {[o.invoked, o.returned].map((t) => <td><time>{t < 0 ? "earlier" : duration(t)}</time></td>)}<td>{o.text}</td>
                 </tr>
               ))}
