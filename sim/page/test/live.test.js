@@ -27,7 +27,7 @@ test("a partition shows two values, and then a lost update", async (t) => {
   await sees(page, "4 directions cut");
   await put(page, "Virginia", "book");
   await sees(page, "2 of 3 nodes have it, waiting for eu-west-1");
-  await sees(card(page, "Regions and nodes"), /1 behind, ≤\s[\d.]+\ss stale/);
+  await sees(card(page, "Regions and nodes"), /1 behind, ≤\s[\d.]+\ss stale, lacks \d writes? made at us-east-1/);
   await put(page, "Ireland", "lamp");
   await sees(onMap(page, "Ireland"), "lamp");
   await sees(onMap(page, "Tokyo"), "book");
@@ -39,6 +39,8 @@ test("a partition shows two values, and then a lost update", async (t) => {
   await press(page, "Heal Ireland");
   await sees(page, "All 3 nodes had it");
   await sees(card(page, "Lost updates"), "page / hello: book lost to lamp");
+  const colourIn = (scope) => scope.getByText("lamp", { exact: true }).evaluate((e) => e.style.background);
+  assert.equal(await colourIn(card(page, "Lost updates")), await colourIn(onMap(page, "Ireland")));
   await page.setViewportSize(phone.viewport);
   await look(page, "live-phone");
 

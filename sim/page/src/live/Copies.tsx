@@ -7,7 +7,7 @@ import { messageOf } from "../format";
 import { city } from "../map/places";
 import { colour, Value } from "../map/WorldMap";
 import { between, reachable, staleness, type Cluster, type Node } from "./cluster";
-import { excerpt, get, kv, send, type Entry, type Key, type Provenance } from "./api";
+import { excerpt, get, kv, send, type Entry, type Key, type Provenance, type Write } from "./api";
 
 /** The entries of one key, by node. A node that did not answer is left out. */
 export type CopiesByNode = Map<string, Provenance>;
@@ -24,14 +24,14 @@ const maxVersions = 600;
 const versions = new Map<string, string>();
 
 /** Gives each new version the next colour. */
-export function colourOf({ write }: Entry): string {
+export function colourOf({ version }: Write): string {
   if (versions.size > maxVersions) versions.clear();
-  if (!versions.has(write.version)) versions.set(write.version, colour(versions.size));
-  return versions.get(write.version)!;
+  if (!versions.has(version)) versions.set(version, colour(versions.size));
+  return versions.get(version)!;
 }
 
 export function Held({ entry }: { entry: Entry | null }) {
-  return entry?.state === "live" ? <Value text={excerpt(entry)} colour={colourOf(entry)} /> : <Value text={entry?.state ?? "nothing"} />;
+  return entry?.state === "live" ? <Value text={excerpt(entry)} colour={colourOf(entry.write)} /> : <Value text={entry?.state ?? "nothing"} />;
 }
 
 function origin({ write, from, arrived }: Entry): string {

@@ -18,7 +18,7 @@ function arrivals(cluster: Cluster, before: CopiesByNode, after: CopiesByNode, s
     const entry = after.get(name)?.holds;
     const from = cluster.nodes.find((n) => n.name === entry?.from)?.region;
     if (!entry || !from || from === to || !before.has(name) || entry.write.version === before.get(name)!.holds?.write.version) return [];
-    return { from, to, colour: colourOf(entry), start, ms: clamp(slower * (linkOf(cluster, from, to)?.ms ?? 0), 400, 2500), before };
+    return { from, to, colour: colourOf(entry.write), start, ms: clamp(slower * (linkOf(cluster, from, to)?.ms ?? 0), 400, 2500), before };
   });
 }
 
@@ -42,7 +42,7 @@ export function LiveMap({ cluster, copies, subject }: { cluster: Cluster; copies
   }
   return (
     <WorldMap regions={cluster.regions} label={label} cuts={cluster.links.filter(isCut).filter(onMap)} flights={flying.map((a) => ({ ...a, share: (now - a.start) / a.ms }))}>
-      <p class="legend">{subject ? `Each box is a node with its copy of “${subject.key}”. Arrivals are shown in slow motion.` : "Each box is a node. Open a key to watch it."}</p>
+      <p class="legend">{subject ? `Each box is a region, with each node’s copy of “${subject.key}”. Arrivals are shown in slow motion.` : "Each box is a region with its nodes. Open a key to watch it."}</p>
     </WorldMap>
   );
 }

@@ -3,9 +3,10 @@
 import { Card, Problem } from "../controls";
 import { has } from "../features";
 import { useLoad } from "../hooks";
-import { colour, grey, Value } from "../map/WorldMap";
+import { Value } from "../map/WorldMap";
 import { excerpt, get, type Conflict, type Update } from "./api";
 import { between, type Cluster } from "./cluster";
+import { colourOf } from "./Copies";
 
 const shown = 10;
 
@@ -21,7 +22,7 @@ export function Lost({ cluster }: { cluster: Cluster }) {
       <ul class="lines" aria-live="polite">
         {latest.map(({ title, namespace, key, loser, winner, doubtful }) => (
           <li key={loser.version}>
-            <b>{title || namespace} / {key}</b>: <Value text={text(loser)} colour={grey} /> lost to <Value text={text(winner)} colour={colour(0)} />
+            <b>{title || namespace} / {key}</b>: <Value text={text(loser)} colour={colourOf(loser)} /> lost to <Value text={text(winner)} colour={colourOf(winner)} />
             <p class="note">
               {loser.name || loser.node} wrote at {new Date(loser.at).toLocaleTimeString()}. {winner.name || winner.node} wrote {between(loser.at, winner.at)} later,
               {doubtful && " perhaps"} without having seen it.

@@ -78,9 +78,10 @@ async function fetchOne() {
 
 function fromStatus(status: Status, all: Status[]): Node {
   const lag = lacking(status, all);
-  const details = lag.map((l) => `lacks ${l.writes} of ${l.writer}`);
+  const details = lag.map((l) => `lacks ${plural(l.writes, "write")} made at ${l.writer}`);
   const connected = (status.peers ?? []).filter((p) => p.connected).length;
-  if (connected < all.length - 1) details.push(`connected to ${connected} of ${plural(all.length - 1, "other")}`);
+  const others = all.length - 1;
+  if (connected < others) details.push(`knows that ${others - connected} of its ${plural(others, "connection")} ${others - connected === 1 ? "is" : "are"} down`);
   return {
     name: status.name,
     region: status.region,
