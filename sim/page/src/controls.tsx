@@ -1,7 +1,7 @@
 // Small controls that several views share.
 
 import type { ComponentChildren } from "preact";
-import { useId, useState } from "preact/hooks";
+import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 
 export function Card({ title, class: more = "", children }: { title: string; class?: string; children: ComponentChildren }) {
   const id = useId();
@@ -46,6 +46,19 @@ export function Form({ submit, children }: { submit: () => void; children: Compo
     submit();
   }
   return <form class="row" onSubmit={onSubmit}>{children}</form>;
+}
+
+/** Holds a table that may be too wide, and then says so. Phones show no scroll bar. */
+export function Scroll({ children }: { children: ComponentChildren }) {
+  const frame = useRef<HTMLDivElement>(null);
+  const [wide, setWide] = useState(false);
+  useLayoutEffect(() => {
+    const box = frame.current!;
+    const observer = new ResizeObserver(() => setWide(box.scrollWidth > box.clientWidth));
+    for (const e of [box, ...box.children]) observer.observe(e);
+    return () => observer.disconnect();
+  }, []);
+  return <>{wide && <p class="note sideways">Scroll sideways for more →</p>}<div ref={frame} class="scroll">{children}</div></>;
 }
 
 export const Problem = ({ text }: { text?: string }) => (text ? <p class="problem" role="alert">{text}</p> : null);

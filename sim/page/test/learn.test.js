@@ -69,6 +69,7 @@ for (const [name, options] of Object.entries({ wide: {}, phone: { ...phone, colo
       await press(page, `Fix it: ${knob.label}`);
       await sees(page, price.text);
       await sees(page.getByRole("figure"), /before\d/);
+      assert((await page.locator(".knob").boundingBox()).y >= 0, `the setting of lesson ${i + 1} is out of view`);
       await look(page, `${name}-${i + 1}-price`);
       await act(page, "One last question");
       await guess(check, check.answer);
@@ -76,6 +77,10 @@ for (const [name, options] of Object.entries({ wide: {}, phone: { ...phone, colo
       await page.getByRole("link", { name: /^Next/ }).click();
     }
     await sees(page, "Your turn");
+    if (name === "phone") {
+      await page.getByText("Compare all models").click();
+      await sees(page, "Scroll sideways");
+    }
     await look(page, `${name}-sandbox`);
   });
 }

@@ -62,7 +62,7 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
       result={
         <>
           {!shown && <p class="note">Take a guess. A real database then plays the scene in your browser, over a simulated network.</p>}
-          <div aria-live="polite">{shown && run.watched && (changed ? <div class="stack conclusion">{conclusion(run)}</div> : <Next key={part} class="conclusion">{conclusion(run)}</Next>)}</div>
+          <div aria-live="polite">{shown && run.watched && (changed ? <div class="stack conclusion">{conclusion(run)}</div> : <Next key={part} class="conclusion" peek={part === "mend"}>{conclusion(run)}</Next>)}</div>
           {shown && <Log run={run} />}
         </>
       }

@@ -1,7 +1,7 @@
 // The sandbox: one run under each consistency model.
 
 import { useMemo, useState } from "preact/hooks";
-import { Problem } from "../controls";
+import { Problem, Scroll } from "../controls";
 import type { Lesson, Request } from "../engine";
 import { useLoad } from "../hooks";
 import { Actions } from "./Actions";
@@ -55,7 +55,7 @@ function Comparison({ lesson, request }: { lesson: Lesson; request: Request }) {
   if (error) return <Problem text={error} />;
   if (!runs) return <p class="note">Running …</p>;
   return (
-    <div class="scroll">
+    <Scroll>
       <table class="comparison">
         <thead><tr><td />{lesson.settings.map((s) => <th>{s.label}</th>)}</tr></thead>
         <tbody>
@@ -63,6 +63,6 @@ function Comparison({ lesson, request }: { lesson: Lesson; request: Request }) {
           {runs[0].prices.map((p, i) => <tr><th scope="row">{p.label}</th>{runs.map((r) => <td>{amount(r.prices[i])}</td>)}</tr>)}
         </tbody>
       </table>
-    </div>
+    </Scroll>
   );
 }

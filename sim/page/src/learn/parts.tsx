@@ -26,12 +26,15 @@ export function Layout({ run, intro, stage, result, more }: { run: Run } & Recor
   );
 }
 
-/** A block that takes the focus when it appears, if the last control has gone. */
-export function Next({ children, class: more = "" }: { children: ComponentChildren; class?: string }) {
+/** A block that takes the focus when it appears, if the last control has gone. With `peek`, only its first lines scroll into view. */
+export function Next({ children, class: more = "", peek }: { children: ComponentChildren; class?: string; peek?: boolean }) {
   const block = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     if (document.activeElement === document.body) block.current!.focus({ preventScroll: true });
-    block.current!.scrollIntoView({ block: "nearest" });
+    const firstLines = 100; // px
+    const hidden = block.current!.getBoundingClientRect().top + firstLines - innerHeight;
+    if (!peek) block.current!.scrollIntoView({ block: "nearest" });
+    else if (hidden > 0) scrollBy(0, hidden);
   }, []);
   return <div ref={block} tabIndex={-1} class={`stack ${more}`}>{children}</div>;
 }

@@ -1,7 +1,7 @@
 // Emulated faults.
 
 import { useState } from "preact/hooks";
-import { Card, Form, Select } from "../controls";
+import { Card, Form, Scroll, Select } from "../controls";
 import { has } from "../features";
 import { city } from "../map/places";
 import { faults, send, type Change } from "./api";
@@ -69,12 +69,12 @@ function Links({ cluster, change }: { cluster: Cluster; change: Change }) {
   return (
     <>
       <p class="note">Press a delay (in ms) to cut that direction. Writes take a way around, if there is one.</p>
-      <div class="scroll">
+      <Scroll>
         <table class="links">
           <thead><tr><th colSpan={2}>from ↓ to →</th>{cluster.regions.map((r) => <th>{city(r)}</th>)}</tr></thead>
           <tbody>{cluster.regions.map(row)}</tbody>
         </table>
-      </div>
+      </Scroll>
     </>
   );
 }

@@ -1,7 +1,7 @@
 // One key in all regions, side by side.
 
 import { useState } from "preact/hooks";
-import { Card } from "../controls";
+import { Card, Scroll } from "../controls";
 import { has } from "../features";
 import { messageOf } from "../format";
 import { city } from "../map/places";
@@ -60,7 +60,7 @@ export function Copies({ cluster, copies, subject }: { cluster: Cluster; copies:
   return (
     <Card title={`“${subject.key}”${has("cluster") ? ", side by side" : " at this node"}`}>
       <p class="note">{has("cluster") && "This is the copy of one node in each region. "}A profile can make a read older than the copy.</p>
-      <div class="scroll">
+      <Scroll>
         <table>
           <thead><tr><th>Region</th><th>Holds</th><th>Why</th>{reads && <th>Read at {reads.at.toLocaleTimeString()}</th>}</tr></thead>
           <tbody>
@@ -77,7 +77,7 @@ export function Copies({ cluster, copies, subject }: { cluster: Cluster; copies:
             })}
           </tbody>
         </table>
-      </div>
+      </Scroll>
       <div class="row"><button onClick={readAll}>Read it as a client</button></div>
     </Card>
   );
