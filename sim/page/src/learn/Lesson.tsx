@@ -15,6 +15,8 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
   const part = run.request.check ? "check" : run.request.setting === knob.id ? "mend" : "predict";
   const [guesses, setGuesses] = useState<Record<string, number | undefined>>({});
   const guess = guesses[part];
+  // A link may lead past the part that tells the story.
+  const [skipped, setSkipped] = useState(part !== "predict");
   // The texts describe the lesson's own scene.
   const changed = Boolean(run.request.actions?.length);
 
@@ -24,12 +26,13 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
   }
   function go(to: typeof part) {
     setGuesses({ ...guesses, [to]: undefined });
+    if (to !== part) setSkipped(false);
     run.load({ setting: to === "mend" ? knob.id : undefined, check: to === "check", actions: [] }, to === "mend" ? "play" : "wait");
   }
   const choices = <Choices question={part === "check" ? lesson.check! : lesson.question!} guess={guess} answer={run.watched && !changed ? run.recording?.answer : undefined} choose={choose} />;
   const intros = {
-    predict: <><p class="story">{lesson.story}</p>{choices}</>,
-    mend: <Next key="mend"><p class="story">The same scene again, with one change:</p><p class="knob"><b>{knob.label}</b> <span><small>A programmer uses</small> <code>{knob.code}</code></span></p></Next>,
+    predict: choices,
+    mend: <Next key="mend"><p class="story">{skipped ? "This run adds a fix to that scene:" : "The same scene again, with a fix:"}</p><p class="knob"><b>{knob.label}</b> <span><small>A programmer uses</small> <code>{knob.code}</code></span></p></Next>,
     check: <Next key="check"><p class="eyebrow">Last question</p>{choices}</Next>,
   };
 
@@ -57,7 +60,7 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
   return (
     <Layout
       run={run}
-      intro={<>{heading}{intros[part]}</>}
+      intro={<>{heading}{(skipped || part === "predict") && <p class="story">{lesson.story}</p>}{intros[part]}</>}
       stage={<Stage run={run} />}
       result={
         <>
