@@ -48,6 +48,7 @@ export function TimeBar(props: Props) {
             {chart}
             <i class={watched ? "watched" : ""} style={{ left: `${100 * share}%` }} />
           </div>
+          <small class="key" aria-hidden="true">Bars: what a server holds. Slanted lines: messages. Rings: answers, red if something went wrong.</small>
         </>
       )}
     </div>
