@@ -53,7 +53,9 @@ lesson:
         the list of these keys.
   price:
     id: fetched
-    text: The app must fetch one key for each item, and put the cart together itself.
+    text: >-
+      The app must put the cart together itself. Ann’s last look now fetches two keys in place of one. The
+      chart also counts the two looks at the empty cart.
   check:
     text: >-
       Back to one key. This time both saves wait for every server, as in the first lesson. What is in the

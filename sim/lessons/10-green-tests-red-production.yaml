@@ -37,7 +37,7 @@ lesson:
       explanation: >-
         The code relied on what usually happens, not on what is promised. In production, a bad day finds such
         a bug. Here Frankfurt already had the account. The test mode hid it, so that a test finds the bug
-        first.
+        first. A server runs in that mode with “--profile adversarial”.
     - id: bookmark
       label: Replace the sleep with a bookmark
       code: Hearsay-Bookmark
@@ -49,7 +49,8 @@ lesson:
   price:
     id: read
     text: >-
-      The app must carry the bookmark, perhaps in a cookie. The login waits, but far less than the sleep did.
+      The app must carry the bookmark, perhaps in a cookie. The read itself now waits a little, as the chart
+      shows. In return, the whole second of sleep before it is gone.
   check:
     text: >-
       Ann puts the sleep back, and removes the bookmark. She turns the test mode off, so the servers hide

@@ -1,8 +1,8 @@
 scenario: v1
 name: sandbox
 doc: >-
-  Ann, Ben and Ken run into the troubles of the lessons. Switch the guarantee to see which ones remain, and at
-  what price. Then add your own saves, reads and faults.
+  Ann, Ben and Ken run into the troubles of the lessons. Switch the model to see which ones remain, and at
+  what price. No model here promises “Everybody sees the latest save”. Add your own saves, reads and faults.
 time: {run: 12s}
 topology:
   regions:
