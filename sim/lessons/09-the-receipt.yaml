@@ -1,9 +1,10 @@
 scenario: v1
 name: the-receipt
 doc: >-
-  Disks are slow, so this server says “saved” first and writes to its disk a moment later. Ann pays a bill in
-  Virginia and sees “saved”. Just after that, the power fails there. When it is back, she looks at her bill.
-time: {run: 3s}
+  Disks are slow, so this server says “saved” first and writes to its disk a moment later. Today Virginia is also
+  cut off from the other servers. Ann pays a bill there and sees “saved”. Just after that, the power fails.
+  When it is back, she looks at her bill.
+time: {run: 4s}
 topology:
   regions:
     - {id: us-east, name: Virginia, at: [38.9, -77.5]}
@@ -23,7 +24,8 @@ faults:
   # The power fails after the acknowledgement, which comes later if it waits for the disk.
   - {at: 20.14ms, for: 500ms, do: proc.crash, on: us-east-1, abrupt: true, when: {model: local}}
   - {at: 60ms, for: 500ms, do: proc.crash, on: us-east-1, abrupt: true, when: {model: eventual}}
-  - {at: 0s, for: 500ms, do: net.cut, on: us-east-1, when: {scene: check}}
+  # No other server gets the payment before Ann looks, so only the disk can keep it.
+  - {at: 0s, for: 2600ms, do: net.cut, on: us-east-1}
 
 lesson:
   kind: lesson
@@ -41,24 +43,25 @@ lesson:
       answer: 1
       explanation: >-
         The payment was only in Virginia’s memory, and memory needs power. No disk and no other server had it
-        yet. This save is not late. It is gone.
+        yet. This save is not late. It is gone. Ann’s app chose this risk with “Hearsay-Write: local”.
     - id: region
       label: Wait for the disk
       code: "Hearsay-Write: region"
       variant: {model: eventual}
       answer: 0
       explanation: >-
-        Now Virginia says “saved” only once the payment is on its disk. The power again fails just after
-        “saved”, so the cut comes later too. This time the payment survives. A cut before “saved” could still
-        lose it, but Ann would have no false receipt. “Saved means saved” is called durability, and it is
-        hearsay’s default.
+        Now Virginia says “saved” only once the payment is on its disk. That takes longer, so we moved the
+        power failure too: it still comes after “saved”. No other server has the payment, yet it survives. An
+        earlier failure could lose it, but Ann would have no false receipt. “Saved means saved” is called
+        durability. The setting is hearsay’s default. Its name is “region”, because it also waits for the
+        other servers of that city, if there are any.
   price:
     id: write
     text: Every save waits for the disk. That is far less than a trip across an ocean.
   check:
     text: >-
-      Virginia waits for its disk, but is cut off when Ann pays. While its power is out, she asks Frankfurt.
-      What does the bill say?
+      Virginia waits for its disk, and is still cut off. While its power is out, Ann asks Frankfurt. What does
+      the bill say?
     choices:
       - {text: “paid”, if: [paid]}
       - {text: “unpaid”, if: [unpaid]}

@@ -112,7 +112,7 @@ func (r *recorder) breach(p consistency.Property, witness []int) *Breach {
 	switch {
 	case p == consistency.NoLostAckedWrite:
 		b.At = r.nextPowerCut(op)
-		b.Text += "The save was confirmed, but a power cut takes its only copy."
+		b.Text += "The save was confirmed, but a power failure takes its only copy."
 	case op.Do.IsWrite():
 		b.Text += fmt.Sprintf("It loses against %s, which was saved before it but has a later timestamp.", value)
 	case p == consistency.MonotonicReads, byOthers && hasSeen:

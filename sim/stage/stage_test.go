@@ -154,8 +154,18 @@ func TestClockJumpsHaveADirection(t *testing.T) {
 
 func TestPowerCutTakesAValueAtOnce(t *testing.T) {
 	r := playIn(t, lesson("the-receipt"), stage.Request{Seed: 1})
-	if h := holding(r, virginia, r.Faults[0].At); h.Value != "unpaid" || !strings.Contains(h.Why, "failed before “paid” was on the disk") {
+	if h := holding(r, virginia, r.Faults[1].At); h.Value != "unpaid" || !strings.Contains(h.Why, "failed before “paid” was on the disk") {
 		t.Errorf("got %+v", h)
+	}
+}
+
+func TestOnlyTheDiskKeepsTheReceipt(t *testing.T) {
+	r := playIn(t, lesson("the-receipt"), stage.Request{Seed: 1, Setting: "region"})
+	read := r.Operations[len(r.Operations)-1]
+	for node, want := range []string{"paid", "unpaid", "unpaid"} {
+		if h := holding(r, node, read.Returned); h.Value != want {
+			t.Errorf("got %+v, want %s", h, want)
+		}
 	}
 }
 
