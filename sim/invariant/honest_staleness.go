@@ -38,11 +38,11 @@ func (c *checker) checkStaleness(m sim.Machine, r *sim.ClientRead) {
 	}
 }
 
-// ageByRightClock returns the true age of what the read view of m may miss. It reports false if the
-// clock of m, which showed wall at the true time at, is wrong or is taken for wrong.
+// ageByRightClock returns the true age of what the read view of m may miss now. It reports false if
+// the clock of m, which showed wall at the true time at, was wrong or is taken for wrong.
 func (c *checker) ageByRightClock(m sim.Machine, at time.Duration, wall int64) (time.Duration, bool) {
-	now, view := sim.RunStart+int64(at), m.ReadView()
-	return time.Duration(now - view.AckedThrough.Wall), time.Duration(wall-now).Abs() <= c.cfg.MaxSkew/2 && !view.ClockSkewed
+	view, off := m.ReadView(), time.Duration(wall-sim.RunStart)-at
+	return c.cluster.Now() - time.Duration(view.AckedThrough.Wall-sim.RunStart), off.Abs() <= c.cfg.MaxSkew/2 && !view.ClockSkewed
 }
 
 // claimedBefore returns the true time before which a read claims to miss nothing. If a clock is off by
