@@ -119,7 +119,9 @@ func (r *Membership) receiveLeaveRequest(from store.NodeID, m *Message) {
 		return
 	}
 	r.removal.leave = insert(r.removal.leave, from)
-	r.tickSoon()
+	if !r.leaving { // else two members that leave would interrupt each other's ballots for ever
+		r.tickSoon()
+	}
 }
 
 // RejectsWrites reports whether this node rejects writes of id, from its report about id until the

@@ -65,3 +65,14 @@ func TestForgottenNodeLeaves(t *testing.T) {
 		})
 	}
 }
+
+// The last two members leave together. Each request to leave started a ballot at the other member,
+// which overtook the ballot of the sender.
+func TestLastTwoMembersLeave(t *testing.T) {
+	w := newWorld(sim.Config{Seed: 1225001022, Nodes: 5, For: 20 * time.Second})
+	for w.Step() {
+	}
+	if v := w.Result().Violation; v != nil {
+		t.Error(v)
+	}
+}
