@@ -58,17 +58,17 @@ func (o owner) Stopped(unwanted []store.NodeID) []store.NodeID {
 	return stopped
 }
 
+// stoppedMembers returns nothing unless all members but the unwanted ones are up, with right clocks.
 func (e *Engine) stoppedMembers(unwanted []store.NodeID) []store.NodeID {
 	var stopped []store.NodeID
 	for _, m := range e.progress.members {
-		if m.Node == e.self.ID || slices.Contains(unwanted, m.Node) {
-			continue
-		}
-		p := e.peer(m.Node)
-		if e.stops.self || p == nil || !(owner{e}).ClocksAgree(m.Node) {
-			return nil
-		}
-		if p.stopped {
+		switch p := e.peer(m.Node); {
+		case m.Node == e.self.ID:
+		case e.stops.self || p == nil || !(owner{e}).ClocksAgree(m.Node):
+			if !slices.Contains(unwanted, m.Node) {
+				return nil
+			}
+		case p.stopped: // also an unwanted one, because a stopped grantor cannot consent to its removal
 			stopped = append(stopped, m.Node)
 		}
 	}

@@ -125,3 +125,9 @@ func TestStoppedMemberThatNeedsASnapshotIsRemoved(t *testing.T) {
 		t.Errorf("%d members stopped, and backup files have %d writes, want some", r.Stats.Count("clock_ahead"), r.Stats.UnsharedWrites)
 	}
 }
+
+// The only grantor of a region drains, and then stops. It cannot consent to its removal any more, so
+// it has to count as stopped.
+func TestStoppedGrantorLeaves(t *testing.T) {
+	runPassing(t, sim.Config{Seed: 1225003483, Nodes: 6, For: 20 * time.Second})
+}
