@@ -76,7 +76,10 @@ func (n *Node) nextReadView(wrote bool) (*ReadView, error) {
 	if err != nil {
 		return nil, fmt.Errorf("take snapshot: %w", err)
 	}
-	n.published = &status
+	if n.published == nil {
+		n.published = new(viewStatus) // &status would be allocated in every step
+	}
+	*n.published = status
 	if n.viewVector == nil {
 		n.viewVector = n.vector.Clone()
 	}

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"container/heap"
 	"testing"
 	"time"
 
@@ -77,17 +76,17 @@ func TestQueueOrder(t *testing.T) {
 	var q queue
 	for i := range uint64(1000) {
 		random := sim.Mix(i)
-		heap.Push(&q, &event{at: time.Duration(sim.Below(random, 20)), tiebreak: sim.Below(sim.Mix(random), 3), order: i})
+		q.push(event{at: time.Duration(sim.Below(random, 20)), tiebreak: sim.Below(sim.Mix(random), 3)})
 	}
-	last := heap.Pop(&q).(*event)
+	last := q.pop()
 	for range 999 {
-		h := heap.Pop(&q).(*event)
-		if !(queue{last, h}).Less(0, 1) {
+		h := q.pop()
+		if !(eventHeap{&last, &h}).Less(0, 1) {
 			t.Fatalf("%v/%d/%d came before %v/%d/%d", last.at, last.tiebreak, last.order, h.at, h.tiebreak, h.order)
 		}
 		last = h
 	}
-	if len(q) != 0 {
-		t.Errorf("%d events are left, want 0", len(q))
+	if len(q.events) != 0 {
+		t.Errorf("%d events are left, want 0", len(q.events))
 	}
 }

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"container/heap"
 	"time"
 
 	"hearsay/sim"
@@ -23,12 +24,38 @@ type event struct {
 	packet    *packet  // a message
 }
 
-// A queue is a heap of events, the earliest on top.
-type queue []*event
+// A queue has the events that are to come.
+type queue struct {
+	events eventHeap
+	pushed uint64
+	spare  []*event // reused, because events would be a tenth of all allocations
+}
 
-func (q queue) Len() int { return len(q) }
+func (q *queue) push(e event) {
+	if len(q.spare) == 0 {
+		q.spare = append(q.spare, new(event))
+	}
+	last := len(q.spare) - 1
+	slot := q.spare[last]
+	q.spare = q.spare[:last]
+	q.pushed++
+	*slot, slot.order = e, q.pushed
+	heap.Push(&q.events, slot)
+}
 
-func (q queue) Less(i, j int) bool {
+// pop removes the earliest event. The queue must not be empty.
+func (q *queue) pop() event {
+	slot := heap.Pop(&q.events).(*event)
+	q.spare = append(q.spare, slot)
+	return *slot
+}
+
+// An eventHeap has the earliest event on top.
+type eventHeap []*event
+
+func (q eventHeap) Len() int { return len(q) }
+
+func (q eventHeap) Less(i, j int) bool {
 	a, b := q[i], q[j]
 	if a.at != b.at {
 		return a.at < b.at
@@ -39,11 +66,11 @@ func (q queue) Less(i, j int) bool {
 	return a.order < b.order
 }
 
-func (q queue) Swap(i, j int) { q[i], q[j] = q[j], q[i] }
+func (q eventHeap) Swap(i, j int) { q[i], q[j] = q[j], q[i] }
 
-func (q *queue) Push(e any) { *q = append(*q, e.(*event)) }
+func (q *eventHeap) Push(e any) { *q = append(*q, e.(*event)) }
 
-func (q *queue) Pop() any {
+func (q *eventHeap) Pop() any {
 	last := len(*q) - 1
 	e := (*q)[last]
 	(*q)[last] = nil

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"container/heap"
 	"fmt"
 	"time"
 
@@ -22,7 +21,6 @@ type World struct {
 	noiseSeed uint64        // Config.NoiseSeed, later that of Config.Reseed
 	now       time.Duration // virtual
 	queue     queue
-	scheduled uint64 // events so far
 	digest    digestLog
 	network   network
 	clients   clients
@@ -167,9 +165,7 @@ func (w *World) reseed() {
 
 func (w *World) schedule(h event) {
 	h.tiebreak = w.noise("tie", uint64(h.kind), uint64(h.machine), uint64(h.other), w.eventID(&h))
-	w.scheduled++
-	h.order = w.scheduled
-	heap.Push(&w.queue, &h)
+	w.queue.push(h)
 }
 
 // eventID tells h from other events of its kind on its machine. It does not count earlier events.
@@ -191,13 +187,13 @@ func (w *World) Step() bool {
 	if w.done {
 		return false
 	}
-	h := heap.Pop(&w.queue).(*event)
+	h := w.queue.pop()
 	w.now = h.at
 	if w.cfg.Reseed != nil && w.now > w.cfg.Reseed.From && w.noiseSeed != w.cfg.Reseed.Seed {
 		w.reseed()
 	}
-	w.recordStep(sim.Step{Kind: h.kind, Machine: h.machine, Other: h.other, ID: w.eventID(h)})
-	w.dispatch(h)
+	w.recordStep(sim.Step{Kind: h.kind, Machine: h.machine, Other: h.other, ID: w.eventID(&h)})
+	w.dispatch(&h)
 	w.judge()
 	w.digest.step()
 	if w.done {
