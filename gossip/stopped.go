@@ -60,6 +60,9 @@ func (o owner) Stopped(unwanted []store.NodeID) []store.NodeID {
 
 // stoppedMembers returns nothing unless all members but the unwanted ones are up, with right clocks.
 func (e *Engine) stoppedMembers(unwanted []store.NodeID) []store.NodeID {
+	if !slices.ContainsFunc(e.peers.all, func(p *peer) bool { return p.stopped }) {
+		return nil // the usual case needs no clock of any peer
+	}
 	var stopped []store.NodeID
 	for _, m := range e.progress.members {
 		switch p := e.peer(m.Node); {

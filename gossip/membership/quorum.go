@@ -99,14 +99,14 @@ func (r *Membership) receiveQuorumAck(from store.NodeID, m *Message) {
 // countQuorum finds since when a majority has answered.
 func (r *Membership) countQuorum() {
 	q, e := &r.quorum, &r.hardState.Epoch
-	var requestedAt []clock.Reading
+	if len(q.answered) < e.majority() { // it has only members
+		return
+	}
+	requestedAt := make([]clock.Reading, 0, len(q.answered))
 	for _, m := range e.Members {
 		if at, answered := q.answered[m.Node]; answered {
 			requestedAt = append(requestedAt, at)
 		}
-	}
-	if len(requestedAt) < e.majority() {
-		return
 	}
 	slices.SortFunc(requestedAt, func(a, b clock.Reading) int { return cmp.Compare(b.Mono, a.Mono) })
 	q.since = requestedAt[e.majority()-1]
