@@ -93,7 +93,7 @@ func (e *Epoch) setGrantors(now *Epoch, a *proposal, horizon time.Duration) bool
 			if !e.hasMember(tiebreaker) {
 				tiebreaker = "" // removed by this epoch
 			}
-			r = r.changeOne(e, tiebreaker)
+			r = r.changeOne(e, tiebreaker, a.outgoing)
 		}
 		if !r.hasMajority(e.hasMember) {
 			if r = now.GrantorSets[i]; !a.replaceGrantors(&r, e, horizon) {
@@ -184,14 +184,20 @@ func (e *Epoch) wasOffline(id store.NodeID) bool {
 		}))
 }
 
-func (r GrantorSet) changeOne(e *Epoch, tiebreaker store.NodeID) GrantorSet {
+// changeOne adds or removes one grantor, if e calls for that. It adds no outgoing member, because
+// each one would take further epochs to remove.
+func (r GrantorSet) changeOne(e *Epoch, tiebreaker store.NodeID, outgoing []store.NodeID) GrantorSet {
 	own := e.Nodes(r.Region)
 	if i := slices.IndexFunc(r.Grantors, func(id store.NodeID) bool { return !e.hasMember(id) }); i >= 0 && len(r.Grantors) > 1 {
 		return r.without(i, e)
 	}
-	for _, id := range own {
-		if len(r.Grantors) < MaxGrantors && !slices.Contains(r.Grantors, id) {
-			return r.with(id, e)
+	if len(r.Grantors) < MaxGrantors {
+		others := slices.DeleteFunc(slices.Clone(own), func(id store.NodeID) bool { return slices.Contains(r.Grantors, id) })
+		if i := slices.IndexFunc(others, func(id store.NodeID) bool { return !slices.Contains(outgoing, id) }); i >= 0 {
+			return r.with(others[i], e)
+		}
+		if len(others) > 0 {
+			return r
 		}
 	}
 	isTiebreaker := func(id store.NodeID) bool { return !slices.Contains(own, id) }
@@ -231,7 +237,7 @@ func (r *Membership) shouldChangeGrantors(peers []store.NodeID) bool {
 		}
 	}
 	i, has := e.findGrantorSet(r.self.Region)
-	return has && !slices.Equal(e.GrantorSets[i].changeOne(e, r.owner.Tiebreaker()).Grantors, e.GrantorSets[i].Grantors)
+	return has && !slices.Equal(e.GrantorSets[i].changeOne(e, r.owner.Tiebreaker(), r.outgoing()).Grantors, e.GrantorSets[i].Grantors)
 }
 
 // SetSwitchedOff names all members that an operator has declared off. A message from one of them

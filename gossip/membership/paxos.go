@@ -19,6 +19,7 @@ type proposal struct {
 	tiebreakers map[string]store.NodeID
 	removals    []store.NodeID // members to remove
 	offline     []store.NodeID // those of removals that findOffline named
+	outgoing    []store.NodeID // see Membership.outgoing
 	silence     time.Duration  // how long no remaining member had a stream to removals
 }
 
@@ -28,6 +29,7 @@ func (r *Membership) startProposal() {
 	}
 	r.proposal = &proposal{ballot: Ballot{Round: r.hardState.Promised.Round + 1, Node: r.self.Node}, tiebreakers: map[string]store.NodeID{}, removals: r.nextRemovals()}
 	r.proposal.offline, r.proposal.silence = r.findOffline(r.proposal.removals), never
+	r.proposal.outgoing = r.outgoing()
 	r.due = r.now + r.retryDelay()
 	m := Message{Step: Prepare, Number: r.hardState.Epoch.Number + 1, Ballot: r.proposal.ballot, Removals: r.proposal.removals}
 	r.sendToMembers(m)
@@ -86,6 +88,7 @@ func (r *Membership) receivePrepare(from store.NodeID, m *Message) {
 		GrantsExpired: r.grantsExpired, Resolved: r.owner.Resolved(), Tiebreaker: r.owner.Tiebreaker(),
 	}
 	if len(m.Removals) > 0 {
+		r.removal.proposed, r.removal.proposedAt = slices.Clone(m.Removals), r.now
 		// A node to be removed reports too, because the ballot may have to keep it.
 		others := slices.DeleteFunc(slices.Clone(m.Removals), func(id store.NodeID) bool { return id == r.self.Node })
 		promise.Silence = r.leastSilence(others) // before reportHeld rejects them

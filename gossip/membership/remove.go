@@ -19,8 +19,10 @@ type removal struct {
 	forget         []store.NodeID // for an operator, sorted
 	leave          []store.NodeID // at their own request in this epoch, sorted
 	notBefore      time.Duration
-	failures       int           // in a row
-	silentForAllAt time.Duration // until then another member has seen those that are silent here
+	failures       int            // in a row
+	silentForAllAt time.Duration  // until then another member has seen those that are silent here
+	proposed       []store.NodeID // by the last ballot with removals, of any member
+	proposedAt     time.Duration
 }
 
 // ErrForget is returned by Forget and Find. Nothing changed.
@@ -207,6 +209,15 @@ const (
 	maxFailedRemovals = 3
 	removalPause      = 4
 )
+
+// outgoing returns the members that a recent ballot tried to remove. Its proposer tries again after a
+// pause.
+func (r *Membership) outgoing() []store.NodeID {
+	if r.now-r.removal.proposedAt > 2*removalPause*r.cfg.RetryTimeout {
+		return nil
+	}
+	return r.removal.proposed
+}
 
 // reportHeld returns this node's writes of removals and of nodes removed earlier, and rejects more
 // of them. It reports false if the node cannot tell yet.

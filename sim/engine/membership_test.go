@@ -227,3 +227,14 @@ func TestAcceptedEpochKeepsItsMajority(t *testing.T) {
 		}
 	}
 }
+
+// Five of a region's six nodes are forgotten while they run, and one of them is its only grantor. If the
+// other four become grantors first, their removal takes 37 s.
+func TestOutgoingMembersBecomeNoGrantors(t *testing.T) {
+	w := newWorld(sim.Config{Seed: 1225000588, Nodes: 11, For: 20 * time.Second})
+	for w.Step() {
+	}
+	if v := w.Result().Violation; v != nil {
+		t.Error(v)
+	}
+}
