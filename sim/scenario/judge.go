@@ -93,7 +93,7 @@ func (r *Run) judge(a Assertion) Verdict {
 		v.Finding, v.Holds, v.Message = f, f.Holds(), fmt.Sprintf("0 violations in %d", f.Checked)
 		switch took := r.Result.Converged; {
 		case !f.Holds():
-			v.Message = fmt.Sprintf("%d violations in %d; first: %s", f.Violations, f.Checked, f.Message)
+			v.Message = fmt.Sprintf("%d of %d; first: %s", f.Violations, f.Checked, f.Message)
 			if a.Verb == Always && !violated {
 				v.note(r.lacksBookmark(f))
 			}
