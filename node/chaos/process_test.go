@@ -102,6 +102,7 @@ func run(t *testing.T) *parent {
 	return p
 }
 
+// await waits for the node's answer want, or for the parent's word that the node is in that state.
 func (p *parent) await(t *testing.T, path, want string) {
 	t.Helper()
 	got := ""
@@ -109,7 +110,7 @@ func (p *parent) await(t *testing.T, path, want string) {
 		if r, err := http.Get(p.url + path); err == nil {
 			body, _ := io.ReadAll(r.Body)
 			r.Body.Close()
-			if got = string(body); strings.Contains(got, want) {
+			if got = string(body); got == want || strings.Contains(got, "the node is "+want) {
 				return
 			}
 		}
