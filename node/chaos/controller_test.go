@@ -94,7 +94,9 @@ func TestFaultsAreBounded(t *testing.T) {
 	})
 }
 
-func TestControllerOverHTTP(t *testing.T) {
+func TestControllerOverHTTP(t *testing.T) { synctest.Test(t, testControllerOverHTTP) }
+
+func testControllerOverHTTP(t *testing.T) {
 	var r recorder
 	c := newController(&r)
 	defer c.Close()
