@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"hearsay/clock"
+	"hearsay/gossip/bootcheck"
 	"hearsay/node"
 	"hearsay/node/kv"
 	"hearsay/node/server"
@@ -656,5 +657,16 @@ func TestRefusedWrite(t *testing.T) {
 	}
 	if got := read(h, "c"); !strings.Contains(got, store.ErrNotFound.Error()) {
 		t.Errorf("a write behind a rejected one = %q, want it not done", got)
+	}
+}
+
+// A node on an old disk stops while a healthy peer connects. Its own reason must not reach that peer as
+// a verdict, which would end the peer too.
+func TestStoppedNodeBlamesNoDisk(t *testing.T) {
+	h := open(t, config(t.TempDir()))
+	h.RejectedAsCopy("peer", "an old backup")
+	<-h.Done()
+	if err := h.VerifyDisk("peer", bootcheck.History{}); !errors.Is(err, api.ErrStopped) || errors.Is(err, bootcheck.ErrOtherDisk) {
+		t.Errorf("VerifyDisk = %v, want only that the node has stopped", err)
 	}
 }
