@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -266,12 +267,17 @@ func TestDevLeadsToOtherPorts(t *testing.T) {
 }
 
 func TestDevRefuses(t *testing.T) {
-	taken, err := net.Listen("tcp", "127.0.0.1:0")
+	var at netip.AddrPort
+	var before string
+	for before == "" || !free(before) {
+		at = netip.MustParseAddrPort(reservedAddr(t))
+		before = netip.AddrPortFrom(at.Addr(), at.Port()-1).String()
+	}
+	taken, err := net.Listen("tcp", at.String())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer taken.Close()
-	before := fmt.Sprintf("127.0.0.1:%d", taken.Addr().(*net.TCPAddr).Port-1)
 	tests := []struct {
 		name string
 		args []string
