@@ -3,11 +3,9 @@
 package lint
 
 import (
-	"go/build/constraint"
 	"go/parser"
 	"go/token"
 	"io/fs"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -209,7 +207,7 @@ var pureStdlib = []string{
 }
 
 // sources returns the Go files of the module by folder, without tests. A folder with tests alone
-// has no file. Files with the build tag canary are planted bugs, and are left out.
+// has no file.
 func sources(t *testing.T) map[string][]string {
 	t.Helper()
 	packages := make(map[string][]string)
@@ -228,7 +226,7 @@ func sources(t *testing.T) map[string][]string {
 		}
 		dir := filepath.ToSlash(filepath.Dir(file))
 		files := packages[dir]
-		if !strings.HasSuffix(name, "_test.go") && !isCanary(t, file) {
+		if !strings.HasSuffix(name, "_test.go") {
 			files = append(files, file)
 		}
 		packages[dir] = files
@@ -238,29 +236,6 @@ func sources(t *testing.T) map[string][]string {
 		t.Fatalf("walk the module: %v", err)
 	}
 	return packages
-}
-
-// isCanary reports whether file is built with the tag canary only.
-func isCanary(t *testing.T, file string) bool {
-	t.Helper()
-	b, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.Lines(string(b)) {
-		if strings.HasPrefix(line, "package ") {
-			break
-		}
-		if !constraint.IsGoBuild(line) {
-			continue
-		}
-		expr, err := constraint.Parse(strings.TrimSpace(line))
-		if err != nil {
-			t.Fatalf("%s: %v", file, err)
-		}
-		return !expr.Eval(func(tag string) bool { return tag != "canary" })
-	}
-	return false
 }
 
 func importsOf(t *testing.T, file string) (imports []string) {

@@ -1,7 +1,12 @@
 package engine_test
 
 import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -75,7 +80,22 @@ func TestCanary(t *testing.T) {
 	if _, err := exec.LookPath("go"); err != nil {
 		t.Skip("needs the go command")
 	}
-	out, err := exec.CommandContext(t.Context(), "go", "test", "-tags=canary", "-count=1", "-run=^TestRunTwice$", ".").CombinedOutput()
+	const (
+		inOrder = "for _, env := range envelopes {"
+		mixed   = "mixed := map[int]gossip.Envelope{}; for i, env := range envelopes { mixed[i] = env }; for _, env := range mixed {"
+	)
+	source, err := os.ReadFile("transmit.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	planted, overlay := filepath.Join(t.TempDir(), "transmit.go"), filepath.Join(t.TempDir(), "overlay.json")
+	if err := errors.Join(
+		os.WriteFile(planted, bytes.Replace(source, []byte(inOrder), []byte(mixed), 1), 0o600),
+		os.WriteFile(overlay, fmt.Appendf(nil, `{"Replace": {"transmit.go": %q}}`, planted), 0o600),
+	); err != nil {
+		t.Fatal(err)
+	}
+	out, err := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-count=1", "-run=^TestRunTwice$", ".").CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "not deterministic") {
 		t.Errorf("two runs that range over a map were found equal: %v\n%s", err, out)
 	}

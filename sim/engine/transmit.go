@@ -14,7 +14,6 @@ import (
 
 // send puts the messages of a step on the network. A message to several peers is encoded once.
 func (w *World) send(m *machine, envelopes []gossip.Envelope) {
-	stir(envelopes)
 	var last gossip.Message
 	var sent *packet
 	var content uint64
