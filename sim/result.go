@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -59,9 +60,9 @@ type Stats struct {
 	Collected                         int    // entries, by all machines
 	LongestInbox                      int    // the longest that an inbox was
 	Faults                            [faultKinds]uint64
-	ClustersSwitched                  uint64           // nodes that gave up a second cluster
-	Restored, Copied, StaleDisksFound uint64           // disks that were put back, and that were copied; and nodes that ended for either
-	NodeEvents                        []NodeEventCount // of all nodes, sorted by name
+	ClustersSwitched                  uint64            // nodes that gave up a second cluster
+	Restored, Copied, StaleDisksFound uint64            // disks that were put back, and that were copied; and nodes that ended for either
+	NodeEvents                        map[string]uint64 // of all nodes, by name
 	// ReachedOne is the time from when a write was durable until a second machine covered it,
 	// ReachedAll until the last one did.
 	ReachedOne, ReachedAll Latencies
@@ -69,32 +70,8 @@ type Stats struct {
 	ResolvedLag Latencies
 }
 
-// A NodeEventCount is how often the nodes reported one event.
-type NodeEventCount struct {
-	Name  string
-	Count uint64
-}
-
 // Count returns how often the nodes reported the event of that name.
-func (s *Stats) Count(event string) uint64 {
-	if i, ok := s.find(event); ok {
-		return s.NodeEvents[i].Count
-	}
-	return 0
-}
-
-func (s *Stats) find(event string) (int, bool) {
-	return slices.BinarySearchFunc(s.NodeEvents, event, func(c NodeEventCount, name string) int { return strings.Compare(c.Name, name) })
-}
-
-// CountEvent notes an event of a node.
-func (s *Stats) CountEvent(name string) {
-	i, ok := s.find(name)
-	if !ok {
-		s.NodeEvents = slices.Insert(s.NodeEvents, i, NodeEventCount{Name: name})
-	}
-	s.NodeEvents[i].Count++
-}
+func (s *Stats) Count(event string) uint64 { return s.NodeEvents[event] }
 
 // Latencies counts times in steps of a tenth of a millisecond. Times above maxLatency count as
 // that.
@@ -238,8 +215,8 @@ func (s *Stats) faults() string {
 
 func (s *Stats) nodeEvents() string {
 	var parts []string
-	for _, e := range s.NodeEvents {
-		parts = append(parts, fmt.Sprintf("%s %d", e.Name, e.Count))
+	for _, name := range slices.Sorted(maps.Keys(s.NodeEvents)) {
+		parts = append(parts, fmt.Sprintf("%s %d", name, s.NodeEvents[name]))
 	}
 	return strings.Join(parts, ", ")
 }

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"hearsay/store"
@@ -62,10 +63,7 @@ var cloudJitter = Distribution{{0, 0}, {32768, 20}, {58982, 190}, {62259, 250}, 
 
 // defaultTopology spreads the machines over the default regions in turn.
 func defaultTopology(nodes, regions int) *Topology {
-	t := &Topology{Home: make([]int, nodes)}
-	for region := range regions {
-		t.Regions = append(t.Regions, regionNames[region])
-	}
+	t := &Topology{Regions: slices.Clone(regionNames[:regions]), Home: make([]int, nodes)}
 	for i := range t.Home {
 		t.Home[i] = i % regions
 	}

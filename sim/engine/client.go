@@ -54,12 +54,12 @@ func (op *operation) id() sim.OperationID {
 const namespace = "sim"
 
 // opAt returns when a machine's operation comes: at a random moment in each Pace.
-func (cfg config) opAt(machine int, ordinal uint64) time.Duration {
+func (cfg *config) opAt(machine int, ordinal uint64) time.Duration {
 	random := sim.Rand(cfg.Seed, "operation at", uint64(machine), ordinal)
 	return time.Duration(ordinal)*cfg.Pace + time.Duration(sim.Below(random, uint64(cfg.Pace)))
 }
 
-func (cfg config) operation(machine int, ordinal uint64) operation {
+func (cfg *config) operation(machine int, ordinal uint64) operation {
 	random := sim.Rand(cfg.Seed, "operation", uint64(machine), ordinal)
 	op := operation{machine: machine, author: machine, ordinal: ordinal, key: cfg.pickKey(sim.Mix(random))}
 	switch kind := sim.Below(random, 100); {
@@ -80,7 +80,7 @@ func (cfg config) operation(machine int, ordinal uint64) operation {
 }
 
 // retries returns the write before op if the client retries that in place of op, and else op.
-func (cfg config) retries(op operation) operation {
+func (cfg *config) retries(op operation) operation {
 	if op.ordinal == 0 || !sim.Happens(sim.Rand(cfg.Seed, "retry", uint64(op.machine), op.ordinal), 300) {
 		return op
 	}
@@ -90,7 +90,7 @@ func (cfg config) retries(op operation) operation {
 	return op
 }
 
-func (cfg config) pickKey(random uint64) store.Key {
+func (cfg *config) pickKey(random uint64) store.Key {
 	n := uint64(cfg.Keys)
 	if random&1 == 0 {
 		n = sim.HotKeys
@@ -105,7 +105,7 @@ const valueHead = 12
 var valueSizes = sim.Distribution{{Below: 0, Value: 0}, {Below: 32768, Value: 64}, {Below: 58982, Value: 512}, {Below: 64881, Value: 8 << 10}, {Below: 65536, Value: 64 << 10}}
 
 // value returns what an operation puts. No other operation puts the same.
-func (cfg config) value(author int, ordinal uint64) []byte {
+func (cfg *config) value(author int, ordinal uint64) []byte {
 	if ordinal < uint64(len(cfg.Script)) {
 		head := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(nil, uint32(author)), ordinal)
 		return append(head, cfg.Script[ordinal].Value...)
@@ -125,7 +125,7 @@ func (cfg config) value(author int, ordinal uint64) []byte {
 }
 
 // authorOf returns which operation puts v, if one does.
-func (cfg config) authorOf(v []byte) (id sim.OperationID, ok bool) {
+func (cfg *config) authorOf(v []byte) (id sim.OperationID, ok bool) {
 	if len(v) < valueHead || binary.BigEndian.Uint32(v) >= uint32(cfg.Nodes+cfg.Sessions) {
 		return id, false
 	}

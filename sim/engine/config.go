@@ -10,7 +10,7 @@ import (
 	"hearsay/store/memstore"
 )
 
-func (cfg config) regionOf(machine int) int { return cfg.Topology.Home[machine] }
+func (cfg *config) regionOf(machine int) int { return cfg.Topology.Home[machine] }
 
 func (cfg *config) inCore(machine int) bool {
 	_, found := slices.BinarySearch(cfg.Core, machine)
@@ -47,7 +47,7 @@ func (cfg *config) remainingFaults(plan []sim.Fault) []sim.Fault {
 	return left
 }
 
-func (cfg config) newDisk() sim.Disk {
+func (cfg *config) newDisk() sim.Disk {
 	if cfg.Disk != nil {
 		return cfg.Disk()
 	}
@@ -67,7 +67,7 @@ func (w *World) batchConfig(c *gossip.Config) {
 
 // limitConfig sets the bounds that the config names. The smaller a log and a batch, the fewer
 // operations a failure needs that depends on them.
-func (cfg config) limitConfig(c *gossip.Config) {
+func (cfg *config) limitConfig(c *gossip.Config) {
 	if cfg.MaxLogRows > 0 {
 		c.MaxRows = cfg.MaxLogRows
 	}
@@ -85,7 +85,7 @@ const (
 
 // gcConfig sets how a node collects. In every other seed logs are so short that a node that was
 // away for some seconds needs a snapshot.
-func (cfg config) gcConfig(c *gossip.Config) {
+func (cfg *config) gcConfig(c *gossip.Config) {
 	c.GCMinAge, c.GCStep = stableAge, stableStep
 	c.Sweep = 0
 	if cfg.Collection != sim.Collect {

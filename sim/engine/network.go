@@ -227,9 +227,7 @@ func (n *network) isBlocked(from, to int) bool {
 }
 
 func (n *network) endFault(f *sim.Fault) {
-	if i := slices.Index(n.faults, f); i >= 0 {
-		n.faults = slices.Delete(n.faults, i, i+1)
-	}
+	n.faults = slices.DeleteFunc(n.faults, func(g *sim.Fault) bool { return g == f })
 }
 
 // lossPeriod is how long a link stays good or bad.

@@ -60,7 +60,7 @@ const (
 	sessionKeys = 16
 )
 
-func (cfg config) sessionOp(session int, ordinal uint64) operation {
+func (cfg *config) sessionOp(session int, ordinal uint64) operation {
 	random := sim.Rand(cfg.Seed, "session operation", uint64(session), ordinal)
 	op := operation{
 		machine: int(sim.Below(sim.Rand(cfg.Seed, "session place", uint64(session), ordinal/opsPerMachine), uint64(cfg.Nodes))),

@@ -30,7 +30,6 @@ type World struct {
 	machines       []*machine
 	present        []*machine    // those that are part of the run …
 	observed       []sim.Machine // … and the same for the observer
-	regions        [][]int       // the machines of each
 	byID           map[store.NodeID]int
 	copies         []*machine          // that run on a copy of another's disk
 	initialMembers []membership.Member // nil for a single one
@@ -65,11 +64,8 @@ func New(cfg sim.Config, observer sim.Observer) *World {
 	w.maxBatch = gossip.DefaultConfig()
 	w.batchConfig(&w.maxBatch)
 	w.cfg.limitConfig(&w.maxBatch)
-	w.stats.ByRegions = make([]sim.Flow, cfg.Regions*cfg.Regions)
+	w.stats = sim.Stats{ByRegions: make([]sim.Flow, cfg.Regions*cfg.Regions), NodeEvents: map[string]uint64{}}
 	w.network = newNetwork(w.cfg)
-	for region := range cfg.Topology.Regions {
-		w.regions = append(w.regions, cfg.Topology.Machines(region))
-	}
 	if w.faults.all = cfg.Faults; w.faults.all == nil {
 		w.faults.all = cfg.Plan()
 	}
@@ -261,8 +257,9 @@ func (w *World) recordStep(s sim.Step, code ...uint64) {
 
 // nodeEvent takes in an event that the node of m reports.
 func (w *World) nodeEvent(m *machine, e node.Event) {
-	w.recordStep(sim.Step{Kind: sim.NodeEvent, Machine: m.index, Detail: e.EventName(), Payload: e}, w.digest.eventCodes[e.EventName()])
-	w.stats.CountEvent(e.EventName())
+	name := e.EventName()
+	w.recordStep(sim.Step{Kind: sim.NodeEvent, Machine: m.index, Detail: name, Payload: e}, w.digest.eventCodes[name])
+	w.stats.NodeEvents[name]++
 	switch e := e.(type) {
 	case node.WriteAccepted:
 		w.writeVersioned(m, e.Ticket, e.Version, false)

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -318,9 +317,7 @@ func (r *run) observation() (*scenario.Observation, error) {
 		}
 	}
 	r.recordUnknown()
-	for _, name := range slices.Sorted(maps.Keys(r.events)) {
-		s.NodeEvents = append(s.NodeEvents, sim.NodeEventCount{Name: name, Count: r.events[name]})
-	}
+	s.NodeEvents = r.events
 	if spare := len(r.cluster.all) - len(r.cluster.Nodes); spare > 0 {
 		notes = append(notes, fmt.Sprintf("the cluster has %d more nodes than the scenario: they may pass writes around a cut", spare))
 	}
