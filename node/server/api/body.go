@@ -97,16 +97,16 @@ func ReadAll(body io.Reader, size, keep int64) (data []byte, excess int64, err e
 		keep = min(keep, size)
 		room = keep
 	}
-	data, err = readFull(body, make([]byte, 0, room))
-	if err == nil && room < keep {
+	data, more, err := readFull(body, make([]byte, 0, room))
+	if more && room < keep {
 		// Grown once: doubling would hold two copies of a large body.
-		data, err = readFull(body, append(make([]byte, 0, keep), data...))
+		data, more, err = readFull(body, append(make([]byte, 0, keep), data...))
 	}
-	if err == nil {
+	if more {
 		excess, err = discardRest(body)
 	}
-	if err != nil && !errors.Is(err, io.EOF) {
-		return nil, 0, unreadableBody(err)
+	if err != nil {
+		return nil, 0, err
 	}
 	if len(data) < cap(data)/2 {
 		data = slices.Clone(data)
@@ -114,27 +114,30 @@ func ReadAll(body io.Reader, size, keep int64) (data []byte, excess int64, err e
 	return data, excess, nil
 }
 
-// readFull fills data to its capacity, or returns io.EOF. Unlike io.ReadFull, it tells the end
-// of body from a broken connection.
-func readFull(body io.Reader, data []byte) ([]byte, error) {
-	for len(data) < cap(data) {
-		n, err := body.Read(data[len(data):cap(data)])
-		data = data[:len(data)+n]
-		if err != nil {
-			return data, err
-		}
+// readFull fills buf to its capacity, or to the end of body. More is false after that end, and
+// with an error. Unlike io.ReadFull, it tells the end of body from a broken connection.
+func readFull(body io.Reader, buf []byte) (data []byte, more bool, err error) {
+	for len(buf) < cap(buf) && err == nil {
+		var n int
+		n, err = body.Read(buf[len(buf):cap(buf)])
+		buf = buf[:len(buf)+n]
 	}
-	return data, nil
+	return buf, err == nil, bodyError(err)
 }
 
 // discardRest returns the number of bytes that were left.
 func discardRest(body io.Reader) (int64, error) {
 	n, err := io.CopyN(io.Discard, body, maxDiscard)
-	switch {
-	case errors.Is(err, io.EOF):
-		return n, nil
-	case err == nil:
-		return n, fmt.Errorf("body is more than %d bytes too long", int64(maxDiscard))
+	if err == nil {
+		err = fmt.Errorf("body is more than %d bytes too long", int64(maxDiscard))
 	}
-	return n, err
+	return n, bodyError(err)
+}
+
+// bodyError returns the client's error for that of a read. The end of the body is none.
+func bodyError(err error) error {
+	if err == nil || errors.Is(err, io.EOF) {
+		return nil
+	}
+	return Invalid("The request body could not be read: %v.", err)
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"strings"
 	"time"
@@ -87,6 +88,11 @@ func toKVError(err error) *kv.Error {
 	return &kv.Error{Status: 500, Code: codeInternal, Reason: http.StatusText(500)}
 }
 
+// Invalid returns the error for a malformed request.
+func Invalid(format string, args ...any) error {
+	return &kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: fmt.Sprintf(format, args...)}
+}
+
 func unavailable(format string, args ...any) *kv.Error {
 	return &kv.Error{Status: 503, Code: codeInternal, Reason: fmt.Sprintf(format, args...)}
 }
@@ -100,13 +106,11 @@ func WriteError(w http.ResponseWriter, e *kv.Error) {
 		panic("api: encode an envelope as JSON: " + err.Error())
 	}
 	w.Header().Set("Content-Type", "application/json")
-	if reason == http.StatusText(e.Status) {
-		w.WriteHeader(e.Status)
-		_, _ = w.Write(body)
-		return
+	var conn net.Conn
+	if reason != http.StatusText(e.Status) {
+		conn, _, err = http.NewResponseController(w).Hijack() // fails for HTTP/2, which has no phrases
 	}
-	conn, _, err := http.NewResponseController(w).Hijack()
-	if err != nil { // HTTP/2 has no reason phrases
+	if conn == nil || err != nil {
 		w.WriteHeader(e.Status)
 		_, _ = w.Write(body)
 		return

@@ -3,6 +3,10 @@ package api
 import (
 	"fmt"
 	"net/http"
+	"net/url"
+	"regexp"
+	"strconv"
+	"strings"
 
 	"hearsay/node"
 	"hearsay/node/kv"
@@ -60,6 +64,18 @@ func Find[T any](f *Frontend, w http.ResponseWriter, r *http.Request, ns Namespa
 			defer f.describeReads(w.Header(), v, reader)
 		}
 		return find(v, id)
+	})
+}
+
+// List returns the page of keys that the query q asks for. Each protocol has its own name for
+// the limit.
+func (f *Frontend) List(w http.ResponseWriter, r *http.Request, ns Namespace, q url.Values, limitName string) (kv.Page, error) {
+	limit, err := kv.ParseLimit(limitName, q.Get(limitName))
+	if err != nil {
+		return kv.Page{}, err
+	}
+	return Find(f, w, r, ns, func(v *kv.View, id string) (kv.Page, error) {
+		return v.List(id, q.Get("prefix"), limit, q.Get("cursor"))
 	})
 }
 
@@ -149,7 +165,7 @@ func (f *Frontend) Write(w http.ResponseWriter, r *http.Request, plan func(*kv.V
 	}
 	SetVersion(w.Header(), replies[len(replies)-1].Version)
 	SetAckLevel(w.Header(), replies...)
-	SetWriteToken(w.Header(), f.Backend, bookmark, replies...)
+	SetWriteBookmark(w.Header(), f.Backend, bookmark, replies...)
 	return nil
 }
 
@@ -182,4 +198,47 @@ func (f *Frontend) Plan(r *http.Request, plan func(*kv.View) ([]node.Write, erro
 		return nil, bookmark, err
 	}
 	return ws, bookmark, nil
+}
+
+// WriteValue answers r with the version and the value of e, and streams large values. If their
+// bytes are unreadable or corrupt, it reports that and aborts the connection.
+func (f *Frontend) WriteValue(w http.ResponseWriter, r *http.Request, e *store.Entry) {
+	SetVersion(w.Header(), e.Version)
+	w.Header().Set("Content-Type", "application/octet-stream")
+	w.Header().Set("Content-Length", strconv.FormatInt(e.ValueSize(), 10))
+	if e.Manifest == nil {
+		_, _ = w.Write(e.Value) // only the connection can fail
+		return
+	}
+	var gone error // of a client
+	err := store.ReadLarge(f.Backend.Staging(), e.Manifest, func(piece []byte) error {
+		_, gone = w.Write(piece)
+		return gone
+	})
+	if err != nil && gone == nil {
+		if f.Report != nil {
+			f.Report(r, err)
+		}
+		panic(http.ErrAbortHandler)
+	}
+}
+
+// escapes matches a percent sign with its digits, if any.
+var escapes = regexp.MustCompile(`%([0-9A-Fa-f]{2})?`)
+
+// Query returns the parameters of r. It keeps those with a bare semicolon or percent sign,
+// which net/http drops: a listing would lose its prefix.
+func Query(r *http.Request) (url.Values, error) {
+	form := strings.ReplaceAll(r.URL.RawQuery, ";", "%3B")
+	form = escapes.ReplaceAllStringFunc(form, func(escape string) string {
+		if escape == "%" {
+			return "%25"
+		}
+		return escape
+	})
+	values, err := url.ParseQuery(form)
+	if err != nil {
+		return nil, Invalid("The query could not be read: %v.", err)
+	}
+	return values, nil
 }

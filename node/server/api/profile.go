@@ -12,13 +12,6 @@ import (
 	"hearsay/store"
 )
 
-// Response headers
-const (
-	headerProfile     = "Hearsay-Profile"
-	headerHidden      = "Hearsay-Hidden" // one for each stale key, as a URL query: key, shown, held
-	headerCacheStatus = "CF-Cache-Status"
-)
-
 // maxHidden bounds the values of headerHidden together, in bytes. The longest key fits. Node.js refuses
 // more than 16 KiB of headers, and nginx more than 4 KiB.
 const maxHidden = 2 << 10

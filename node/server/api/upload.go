@@ -4,14 +4,12 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"fmt"
 	"hash"
 	"io"
 	"slices"
 	"time"
 
 	"hearsay/node"
-	"hearsay/node/kv"
 	"hearsay/store"
 )
 
@@ -31,8 +29,8 @@ const (
 const (
 	// ChunkBytes is the chunk length of staged values.
 	ChunkBytes = store.MaxChunk
-	// pieceBytes is the part of a body in memory.
-	pieceBytes = 128 << 10
+	// pieceBytes is the part of a body in memory. Every inline value fits.
+	pieceBytes = 2 * store.MaxInline
 )
 
 // Uploads reads values from request bodies, and streams large ones to the node's staging.
@@ -77,40 +75,33 @@ func (u *Uploads) Read(ctx context.Context, body io.Reader, size int64) (Value, 
 		value, excess, err := ReadAll(body, size, size)
 		return Value{Value: value, Excess: excess}, err
 	}
-	first, err := readFull(body, make([]byte, 0, pieceBytes))
-	if errors.Is(err, io.EOF) && len(first) <= store.MaxInline {
-		return Value{Value: slices.Clone(first)}, nil
+	first, _, err := readFull(body, make([]byte, 0, pieceBytes))
+	if err != nil {
+		return Value{}, err
 	}
-	if err != nil && !errors.Is(err, io.EOF) {
-		return Value{}, unreadableBody(err)
+	if len(first) <= store.MaxInline { // less than a piece, so the body has ended
+		return Value{Value: slices.Clone(first)}, nil
 	}
 	return u.stage(body, first)
 }
 
 // stage reads a body that begins with first, and reuses its buffer.
 func (u *Uploads) stage(body io.Reader, first []byte) (Value, error) {
-	c := newChunker(u.staging, u.staging.NewUpload())
-	for piece := first; len(piece) > 0; {
-		if c.size+int64(len(piece)) > node.MaxValue {
-			n, err := discardRest(body)
-			if err != nil && !errors.Is(err, io.EOF) {
-				err = unreadableBody(err)
-			} else {
-				err = nil
-			}
-			return Value{Excess: c.size + int64(len(piece)) + n}, errors.Join(err, c.discard())
+	c := newChunker(u.staging)
+	var err error
+	for piece := first; len(piece) > 0 && err == nil; {
+		if size := c.size + int64(len(piece)); size > node.MaxValue {
+			rest, err := discardRest(body)
+			return Value{Excess: size + rest}, errors.Join(err, c.discard())
 		}
 		u.workSlots <- struct{}{}
-		err := c.add(piece)
+		err = c.add(piece)
 		<-u.workSlots
-		if err != nil {
-			return Value{}, errors.Join(err, c.discard())
-		}
-		if piece, err = readFull(body, piece[:0:pieceBytes]); err != nil && !errors.Is(err, io.EOF) {
-			return Value{}, errors.Join(unreadableBody(err), c.discard())
+		if err == nil {
+			piece, _, err = readFull(body, piece[:0])
 		}
 	}
-	m, err := c.finish()
+	m, err := c.finish(err)
 	return Value{Manifest: m}, err
 }
 
@@ -125,15 +116,16 @@ func (u *Uploads) Discard(m *store.Manifest) {
 // StageLarge returns ws with staged values above store.MaxInline bytes. After an error nothing
 // stays staged.
 func StageLarge(s Staging, ws []node.Write) ([]node.Write, error) {
-	staged := ws
+	if !slices.ContainsFunc(ws, isLarge) {
+		return ws, nil
+	}
+	staged := slices.Clone(ws)
 	for i, w := range ws {
-		if len(w.Value) <= store.MaxInline {
+		if !isLarge(w) {
 			continue
 		}
-		if len(staged) > 0 && &staged[0] == &ws[0] {
-			staged = slices.Clone(ws)
-		}
-		m, err := stageValue(s, w.Value)
+		c := newChunker(s)
+		m, err := c.finish(c.add(w.Value))
 		if err != nil {
 			return nil, errors.Join(err, DropLarge(s, staged[:i]))
 		}
@@ -141,6 +133,8 @@ func StageLarge(s Staging, ws []node.Write) ([]node.Write, error) {
 	}
 	return staged, nil
 }
+
+func isLarge(w node.Write) bool { return len(w.Value) > store.MaxInline }
 
 // DropLarge drops the uploads of ws.
 func DropLarge(s Staging, ws []node.Write) error {
@@ -153,15 +147,6 @@ func DropLarge(s Staging, ws []node.Write) error {
 	return errors.Join(errs...)
 }
 
-func stageValue(s Staging, value []byte) (*store.Manifest, error) {
-	c := newChunker(s, s.NewUpload())
-	err := c.add(value)
-	if err == nil {
-		return c.finish()
-	}
-	return nil, errors.Join(err, c.discard())
-}
-
 // A chunker stages a value and hashes its chunks.
 type chunker struct {
 	staging store.Staging
@@ -171,8 +156,8 @@ type chunker struct {
 	hashes  []store.Hash
 }
 
-func newChunker(s store.Staging, u store.Upload) *chunker {
-	return &chunker{staging: s, upload: u, hash: sha256.New()}
+func newChunker(s Staging) *chunker {
+	return &chunker{staging: s, upload: s.NewUpload(), hash: sha256.New()}
 }
 
 func (c *chunker) add(piece []byte) error {
@@ -196,19 +181,19 @@ func (c *chunker) endChunk() {
 	c.hash.Reset()
 }
 
-// finish discards the upload on an error.
-func (c *chunker) finish() (*store.Manifest, error) {
+// finish makes the upload durable, unless err interrupted it. After any error it discards the
+// upload.
+func (c *chunker) finish(err error) (*store.Manifest, error) {
+	if err == nil {
+		err = c.staging.SyncStaged(c.upload)
+	}
+	if err != nil {
+		return nil, errors.Join(err, c.discard())
+	}
 	if c.size%ChunkBytes != 0 {
 		c.endChunk()
-	}
-	if err := c.staging.SyncStaged(c.upload); err != nil {
-		return nil, errors.Join(err, c.discard())
 	}
 	return &store.Manifest{Upload: c.upload, Size: c.size, ChunkBytes: ChunkBytes, Hashes: c.hashes}, nil
 }
 
 func (c *chunker) discard() error { return c.staging.Drop(c.upload) }
-
-func unreadableBody(err error) error {
-	return &kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: fmt.Sprintf("The request body could not be read: %v.", err)}
-}

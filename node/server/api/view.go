@@ -4,19 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"strconv"
-	"strings"
 	"time"
 
 	"hearsay/node"
 	"hearsay/node/kv"
 	"hearsay/store"
-)
-
-const (
-	headerStaleness    = "Hearsay-Staleness"     // of an answer
-	headerMaxStaleness = "Hearsay-Max-Staleness" // of a request
-	headerWait         = "Hearsay-Wait"          // of a request
 )
 
 const (
@@ -26,7 +18,7 @@ const (
 
 // AwaitView returns a view for the read r, and adds its staleness and consistency to the
 // answer. It waits until a view meets the conditions in the headers of r. The view tracks reads
-// for SetReadToken. The caller closes it.
+// for the client's bookmark. The caller closes it.
 func AwaitView(w http.ResponseWriter, r *http.Request, b Backend) (*kv.View, error) {
 	d, err := parseReadOptions(r, b)
 	if err != nil {
@@ -55,7 +47,7 @@ func Read[T any](w http.ResponseWriter, r *http.Request, b Backend, find func(*k
 	}
 	defer v.Close()
 	found, err = find(v)
-	SetReadToken(w.Header(), b, v) // absent keys count too
+	setBookmark(w.Header(), b, v.Seen()) // absent keys count too
 	return found, err
 }
 
@@ -89,16 +81,14 @@ func parseReadOptions(r *http.Request, b Backend) (d readOptions, err error) {
 		return d, err
 	}
 	wait, given, err := parseSeconds(r.Header, headerWait)
-	switch {
-	case err != nil:
-		return d, err
-	case !given:
-		wait = defaultWait
-	case wait > maxWait:
-		return d, invalid("Invalid %s of %s. It must be at most %.0f seconds.", headerWait, r.Header.Get(headerWait), maxWait.Seconds())
+	if wait > maxWait {
+		return d, Invalid("Invalid %s of %s. It must be at most %.0f seconds.", headerWait, r.Header.Get(headerWait), maxWait.Seconds())
 	}
-	d.wait = wait
-	return d, nil
+	d.wait = defaultWait
+	if given {
+		d.wait = wait
+	}
+	return d, err
 }
 
 // check returns why v does not meet the conditions. Final means that no later view can.
@@ -122,7 +112,7 @@ func (d *readOptions) check(v *kv.View) (final bool, err error) {
 
 // awaitView passes each candidate to report.
 func (d *readOptions) awaitView(r *http.Request, b Backend, report func(*kv.View)) (*kv.View, error) {
-	var timer *time.Timer
+	var timeout <-chan time.Time // only for requests that wait
 	for timedOut := false; ; {
 		wake := b.ViewChanged()
 		v := b.View()
@@ -137,26 +127,16 @@ func (d *readOptions) awaitView(r *http.Request, b Backend, report func(*kv.View
 			return nil, ErrStopped
 		case timedOut, final:
 			return nil, reason
-		case timer == nil:
-			timer = time.NewTimer(d.wait)
-			defer timer.Stop()
+		case timeout == nil:
+			timeout = time.After(d.wait)
 		}
 		select {
 		case <-wake:
-		case <-timer.C:
+		case <-timeout:
 			timedOut = true // one last look, for an up-to-date error
 		case <-r.Context().Done():
 			return nil, r.Context().Err()
 		}
-	}
-}
-
-func setStaleness(h http.Header, v *kv.View) {
-	h.Set(headerConsistency, Consistency(v))
-	if stale, known := v.ReadView.Staleness(v.Now); known {
-		h.Set(headerStaleness, strconv.FormatFloat(stale.Seconds(), 'f', 3, 64))
-	} else {
-		h.Set(headerStaleness, "unknown")
 	}
 }
 
@@ -169,19 +149,13 @@ func tooStale(stale time.Duration, known bool, limit, wait time.Duration) error 
 		found, headerMaxStaleness, limit, wait)
 }
 
-func parseSeconds(h http.Header, name string) (d time.Duration, given bool, err error) {
-	values := h.Values(name)
-	if len(values) == 0 {
-		return 0, false, nil
+// bookmarkError translates an error of node.ReadView.CheckBookmark.
+func bookmarkError(err error, wait time.Duration) *kv.Error {
+	switch {
+	case errors.Is(err, node.ErrBookmarkLost):
+		return &kv.Error{Status: 412, Code: kv.CodeInvalid, Reason: "The bookmark names a write that was lost with its node. Please start a new session, without " + headerBookmark + "."}
+	case errors.Is(err, node.ErrBookmarkAhead):
+		return unavailable("The bookmark is ahead of this node's clock by more than the maximum skew. Please try again, or ask another node.")
 	}
-	text := strings.Join(values, ", ")
-	d, err = time.ParseDuration(text + "s")
-	if err != nil || strings.Trim(text, "0123456789.") != "" {
-		return 0, false, invalid("Invalid %s of %s. It must be a number of seconds, such as 2 or 0.5.", name, text)
-	}
-	return d, true, nil
-}
-
-func invalid(format string, args ...any) error {
-	return &kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: fmt.Sprintf(format, args...)}
+	return unavailable("The node does not have all writes of the bookmark yet (waited %v). Please try again, ask another node, or allow a longer %s.", wait, headerWait)
 }

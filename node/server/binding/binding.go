@@ -31,25 +31,13 @@ const (
 )
 
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	ns := r.Header.Get(api.HeaderNamespace)
-	if title, ok := strings.CutPrefix(r.URL.EscapedPath(), "/mf/"); ok && ns == "" {
-		inner, err := unwrapMiniflare(r)
-		if err == nil {
-			ns, err = url.PathUnescape(title)
-		}
-		if err != nil {
-			h.fail(w, r, err)
-			return
-		}
-		r = inner
+	r, ref, err := unwrap(r)
+	if err == nil {
+		err = h.serve(w, r, ref)
 	}
-	if err := h.serve(w, r, ns); err != nil {
-		h.fail(w, r, err)
+	if err != nil {
+		api.WriteError(w, api.PrepareError(w, r, h.Report, err))
 	}
-}
-
-func (h *handler) fail(w http.ResponseWriter, r *http.Request, err error) {
-	api.WriteError(w, api.PrepareError(w, r, h.Report, err))
 }
 
 // serve takes the namespace as ref, an id or a title.
@@ -73,7 +61,7 @@ func (h *handler) serve(w http.ResponseWriter, r *http.Request, ref string) erro
 	}
 	key, err := url.PathUnescape(path)
 	if err != nil {
-		return invalidRequest(400, "Could not URL-decode key name")
+		return api.Invalid("Could not URL-decode key name")
 	}
 	switch r.Method {
 	case http.MethodGet:
@@ -83,7 +71,7 @@ func (h *handler) serve(w http.ResponseWriter, r *http.Request, ref string) erro
 	case http.MethodDelete:
 		return h.Delete(w, r, ns, key)
 	}
-	return invalidRequest(405, http.StatusText(405))
+	return statusError(405, kv.CodeInvalid)
 }
 
 func (h *handler) get(w http.ResponseWriter, r *http.Request, ns api.Namespace, key string, q url.Values) error {
@@ -101,7 +89,7 @@ func (h *handler) get(w http.ResponseWriter, r *http.Request, ns api.Namespace, 
 		return e, err
 	})
 	if errors.Is(err, store.ErrNotFound) {
-		return &kv.Error{Status: 404, Code: kv.CodeKeyNotFound, Reason: http.StatusText(404)}
+		return statusError(404, kv.CodeKeyNotFound)
 	}
 	if err != nil {
 		return err
@@ -139,13 +127,7 @@ type page struct {
 }
 
 func (h *handler) list(w http.ResponseWriter, r *http.Request, ns api.Namespace, q url.Values) error {
-	limit, err := kv.ParseLimit("key_count_limit", q.Get("key_count_limit"))
-	if err != nil {
-		return err
-	}
-	keys, err := api.Find(h.Frontend, w, r, ns, func(v *kv.View, id string) (kv.Page, error) {
-		return v.List(id, q.Get("prefix"), limit, q.Get("cursor"))
-	})
+	keys, err := h.List(w, r, ns, q, "key_count_limit")
 	if err != nil {
 		return err
 	}
@@ -171,7 +153,7 @@ func (h *handler) bulkGet(w http.ResponseWriter, r *http.Request, ns api.Namespa
 		CacheTTL json.RawMessage `json:"cacheTtl"`
 	}
 	if json.Unmarshal(data, &body) != nil {
-		return invalidRequest(400, `The body must be JSON: {"keys": [...]}`)
+		return api.Invalid(`The body must be JSON: {"keys": [...]}`)
 	}
 	q := kv.BulkGet{Keys: body.Keys, Type: body.Type, CacheTTL: strings.Trim(string(body.CacheTTL), `"`)}
 	return h.BulkGet(w, r, ns, q, api.BulkFormat{Metadata: body.WithMetadata}, "", "\n")
@@ -180,15 +162,10 @@ func (h *handler) bulkGet(w http.ResponseWriter, r *http.Request, ns api.Namespa
 // resolve may create the namespace.
 func (h *handler) resolve(r *http.Request, v *kv.View, ref string) (ns string, err error) {
 	ns, err = v.Resolve(ref)
-	var e *kv.Error
-	if h.CreateNamespaces && errors.As(err, &e) && e.Code == kv.CodeNamespaceNotFound {
-		return h.createNamespace(r, v, ref)
+	if e, ok := errors.AsType[*kv.Error](err); !ok || e.Code != kv.CodeNamespaceNotFound || !h.CreateNamespaces {
+		return ns, err
 	}
-	return ns, err
-}
-
-func (h *handler) createNamespace(r *http.Request, v *kv.View, title string) (ns string, err error) {
-	n, ws, err := v.CreateNamespace(title)
+	n, ws, err := v.CreateNamespace(ref)
 	if err != nil {
 		return "", err
 	}
@@ -196,6 +173,7 @@ func (h *handler) createNamespace(r *http.Request, v *kv.View, title string) (ns
 	return n.ID, err
 }
 
-func invalidRequest(status int, reason string) error {
-	return &kv.Error{Status: status, Code: kv.CodeInvalid, Reason: reason}
+// statusError has the standard phrase as its reason.
+func statusError(status, code int) error {
+	return &kv.Error{Status: status, Code: code, Reason: http.StatusText(status)}
 }

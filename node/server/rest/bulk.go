@@ -3,13 +3,11 @@ package rest
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 
 	"hearsay/node"
 	"hearsay/node/kv"
@@ -34,39 +32,29 @@ type item struct {
 	Metadata   json.RawMessage `json:"metadata"`
 }
 
-func (i item) put(ns string) (kv.Put, error) {
+func (i item) write(v *kv.View, ns string) (node.Write, error) {
 	if i.Value == nil {
-		return kv.Put{}, invalid("value is missing")
+		return node.Write{}, api.Invalid("value is missing")
 	}
-	p := kv.Put{
-		Namespace: ns, Key: i.Key, Value: []byte(*i.Value), Metadata: i.Metadata,
-		TTL: i.TTL.String(), Expiration: i.Expiration.String(),
-	}
-	if !i.Base64 {
-		return p, nil
-	}
-	value, err := base64.StdEncoding.DecodeString(*i.Value)
-	if err != nil {
-		return kv.Put{}, invalid("value is not base64")
-	}
-	p.Value = value
-	return p, nil
-}
-
-func (h *handler) bulkPut(w http.ResponseWriter, r *http.Request, rt route) error {
-	return bulkWrite(h, w, r, rt, "key/value pairs", func(v *kv.View, i item) (node.Write, error) {
-		p, err := i.put(rt.namespace)
-		if err != nil {
-			return node.Write{}, err
+	value := []byte(*i.Value)
+	if i.Base64 {
+		var err error
+		if value, err = base64.StdEncoding.DecodeString(*i.Value); err != nil {
+			return node.Write{}, api.Invalid("value is not base64")
 		}
-		return v.Put(p)
+	}
+	return v.Put(kv.Put{
+		Namespace: ns, Key: i.Key, Value: value, Metadata: i.Metadata,
+		TTL: i.TTL.String(), Expiration: i.Expiration.String(),
 	})
 }
 
-func (h *handler) bulkDelete(w http.ResponseWriter, r *http.Request, rt route) error {
-	return bulkWrite(h, w, r, rt, "keys", func(v *kv.View, key string) (node.Write, error) {
-		return v.Delete(rt.namespace, key)
-	})
+func (c request) bulkPut() (any, error) {
+	return bulkWrite(c, "key/value pairs", func(v *kv.View, i item) (node.Write, error) { return i.write(v, c.namespace) })
+}
+
+func (c request) bulkDelete() (any, error) {
+	return bulkWrite(c, "keys", func(v *kv.View, key string) (node.Write, error) { return v.Delete(c.namespace, key) })
 }
 
 type outcome struct {
@@ -75,44 +63,43 @@ type outcome struct {
 }
 
 // bulkWrite writes what check returns for each item. One invalid item rejects them all.
-func bulkWrite[T any](h *handler, w http.ResponseWriter, r *http.Request, rt route, what string, check func(*kv.View, T) (node.Write, error)) error {
-	if err := api.NoRequestID(r.Header); err != nil {
-		return err
+func bulkWrite[T any](c request, what string, check func(*kv.View, T) (node.Write, error)) (any, error) {
+	if err := api.NoRequestID(c.r.Header); err != nil {
+		return nil, err
 	}
-	data, release, err := h.ReadBody(r, maxBulkBody)
+	data, release, err := c.ReadBody(c.r, maxBulkBody)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer release()
 	items, n, err := parseList[T](data)
 	switch {
 	case err != nil:
-		h.fail(w, r, "could not parse array of "+what+" from request body", invalid("%v", err))
-		return nil
+		c.fail("could not parse array of "+what+" from request body", api.Invalid("%v", err))
+		return answered{}, nil
 	case n > maxBulkWrites:
-		return invalid("received %d %s, but max allowed per request is: %d", n, what, maxBulkWrites)
+		return nil, api.Invalid("received %d %s, but max allowed per request is: %d", n, what, maxBulkWrites)
 	}
-	ws, bookmark, err := h.Plan(r, func(v *kv.View) ([]node.Write, error) { return checkList(v, rt, items, check) })
+	ws, bookmark, err := c.Plan(c.r, func(v *kv.View) ([]node.Write, error) { return checkList(v, c.route, items, check) })
 	if err != nil {
-		return err
+		return nil, err
 	}
-	replies, err := h.writeSlices(r.Context(), ws)
-	written := len(replies)
+	replies, err := c.writeSlices(ws)
 	switch {
-	case err != nil && written == 0:
-		return err
+	case err != nil && len(replies) == 0:
+		return nil, err
 	case err != nil:
 		// The answer lists the remaining keys.
-		_ = api.PrepareError(w, r, h.Report, err)
+		_ = api.PrepareError(c.w, c.r, c.Report, err)
 	}
-	out := outcome{Successful: written, Unsuccessful: []string{}}
-	for _, rest := range ws[written:] {
+	out := outcome{Successful: len(replies), Unsuccessful: []string{}}
+	for _, rest := range ws[len(replies):] {
 		out.Unsuccessful = append(out.Unsuccessful, rest.Key.Name)
 	}
-	api.SetAckLevel(w.Header(), replies...)
-	api.SetWriteToken(w.Header(), h.Backend, bookmark, replies...)
-	writeResult(w, out, nil)
-	return nil
+	api.SetAckLevel(c.w.Header(), replies...)
+	api.SetWriteBookmark(c.w.Header(), c.Backend, bookmark, replies...)
+	c.succeed(out, nil) // before release: the answer may hold many keys
+	return answered{}, nil
 }
 
 func checkList[T any](v *kv.View, rt route, items []T, check func(*kv.View, T) (node.Write, error)) (ws []node.Write, err error) {
@@ -134,7 +121,7 @@ func checkList[T any](v *kv.View, rt route, items []T, check func(*kv.View, T) (
 }
 
 // writeSlices returns the replies of the acknowledged writes, which are the first of ws.
-func (h *handler) writeSlices(ctx context.Context, ws []node.Write) (replies []node.Reply, err error) {
+func (c request) writeSlices(ws []node.Write) (replies []node.Reply, err error) {
 	for len(replies) < len(ws) {
 		n, size := 0, 0
 		rest := ws[len(replies):]
@@ -145,7 +132,7 @@ func (h *handler) writeSlices(ctx context.Context, ws []node.Write) (replies []n
 			}
 			n++
 		}
-		done, err := h.Backend.Write(ctx, rest[:n])
+		done, err := c.Backend.Write(c.r.Context(), rest[:n])
 		replies = append(replies, done...)
 		if err != nil {
 			return replies, err
@@ -184,10 +171,10 @@ func parseList[T any](data []byte) (items []T, n int, err error) {
 	return items, n, nil
 }
 
-func (h *handler) bulkGet(w http.ResponseWriter, r *http.Request, rt route) error {
-	data, release, err := h.ReadBody(r, maxGetBody)
+func (c request) bulkGet() (any, error) {
+	data, release, err := c.ReadBody(c.r, maxGetBody)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer release()
 	var body struct {
@@ -196,9 +183,9 @@ func (h *handler) bulkGet(w http.ResponseWriter, r *http.Request, rt route) erro
 		WithMetadata bool     `json:"withMetadata"`
 	}
 	if err := json.Unmarshal(data, &body); err != nil {
-		return invalid("could not parse the body: %v", err)
+		return nil, api.Invalid("could not parse the body: %v", err)
 	}
-	return h.BulkGet(w, r, rt.live, kv.BulkGet{Keys: body.Keys, Type: body.Type},
+	return answered{}, c.BulkGet(c.w, c.r, c.live, kv.BulkGet{Keys: body.Keys, Type: body.Type},
 		api.BulkFormat{Metadata: body.WithMetadata, Expiration: body.WithMetadata},
 		`{"success":true,"errors":[],"messages":[],"result":{"values":`, "}}\n")
 }

@@ -5,7 +5,6 @@ import (
 	"io"
 	"mime"
 	"mime/multipart"
-	"net/http"
 	"strings"
 
 	"hearsay/node/server/api"
@@ -18,41 +17,33 @@ const (
 )
 
 // parsePut reads a value, or a form with the parts value and metadata. It ignores other parts,
-// as the service does.
-func (h *handler) parsePut(r *http.Request) (value api.Value, metadata []byte, err error) {
+// as the service does. It may return a staged value beside an error.
+func (c request) parsePut() (value api.Value, metadata []byte, err error) {
+	r := c.r
 	kind, params, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	if err != nil || kind != "multipart/form-data" {
-		value, err = h.Uploads.Read(r.Context(), r.Body, r.ContentLength)
+		value, err = c.Uploads.Read(r.Context(), r.Body, r.ContentLength)
 		return value, nil, err
 	}
-	value, metadata, err = h.parseForm(r, params["boundary"])
-	if err != nil {
-		h.Uploads.Discard(value.Manifest)
-	}
-	return value, metadata, err
-}
-
-// parseForm may return a value beside an error.
-func (h *handler) parseForm(r *http.Request, boundary string) (value api.Value, metadata []byte, err error) {
 	hasValue := false
-	form := multipart.NewReader(endWithError(r.Body), boundary)
+	form := multipart.NewReader(endWithError(r.Body), params["boundary"])
 	for range maxParts {
 		// Raw, because a value is never decoded.
 		part, err := form.NextRawPart()
 		switch {
 		case errors.Is(err, io.EOF) && !hasValue:
-			return value, nil, invalid("the form has no part named value")
+			return value, nil, api.Invalid("the form has no part named value")
 		case errors.Is(err, io.EOF):
 			return value, metadata, nil
 		case err != nil:
-			return value, nil, invalid("the form could not be read: %v", err)
+			return value, nil, api.Invalid("the form could not be read: %v", err)
 		}
 		switch name := part.FormName(); {
 		case name == "value" && hasValue:
-			return value, nil, invalid("the form has two parts named value")
+			return value, nil, api.Invalid("the form has two parts named value")
 		case name == "value":
 			hasValue = true
-			value, err = h.Uploads.Read(r.Context(), part, r.ContentLength)
+			value, err = c.Uploads.Read(r.Context(), part, r.ContentLength)
 		case name == "metadata":
 			metadata, _, err = api.ReadAll(part, -1, maxMetadataPart)
 		}
@@ -60,7 +51,7 @@ func (h *handler) parseForm(r *http.Request, boundary string) (value api.Value, 
 			return value, nil, err
 		}
 	}
-	return value, nil, invalid("the form has more than %d parts", maxParts)
+	return value, nil, api.Invalid("the form has more than %d parts", maxParts)
 }
 
 // endWithError adds a line end, which some clients omit after the last boundary, and then an

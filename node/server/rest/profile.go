@@ -1,9 +1,6 @@
 package rest
 
 import (
-	"encoding/json"
-	"net/http"
-
 	"hearsay/node"
 	"hearsay/node/kv"
 	"hearsay/node/profile"
@@ -12,9 +9,9 @@ import (
 
 // These endpoints are ours: the service has no profiles.
 var profileEndpoints = map[string]endpoint{
-	"GET":    {"", (*handler).getProfile},
-	"PUT":    {"", (*handler).putProfile},
-	"DELETE": {"", (*handler).deleteProfile},
+	"GET":    {"", request.getProfile},
+	"PUT":    {"", request.putProfile},
+	"DELETE": {"", request.deleteProfile},
 }
 
 const maxProfileBody = 1 << 10
@@ -31,48 +28,41 @@ func (rt route) scope(v *kv.View) (string, error) {
 	return rt.live(v)
 }
 
-func (h *handler) getProfile(w http.ResponseWriter, r *http.Request, rt route) error {
-	scope, err := api.Read(w, r, h.Backend, rt.scope)
-	if err == nil {
-		h.answerProfile(w, scope)
+func (c request) getProfile() (any, error) {
+	scope, err := api.Read(c.w, c.r, c.Backend, c.scope)
+	if err != nil {
+		return nil, err
 	}
-	return err
+	return c.showProfile(scope), nil
 }
 
-func (h *handler) putProfile(w http.ResponseWriter, r *http.Request, rt route) error {
-	data, release, err := h.ReadBody(r, maxProfileBody)
-	if err != nil {
-		return err
-	}
-	defer release()
+func (c request) putProfile() (any, error) {
 	var body profileBody
-	if json.Unmarshal(data, &body) != nil {
-		return invalid(`the body must be JSON: {"profile": "..."}`)
+	if err := c.readJSON(maxProfileBody, &body, `{"profile": "..."}`); err != nil {
+		return nil, err
 	}
 	p, err := profile.Parse(body.Profile)
 	if err != nil {
-		return invalid("profile is %q, %v", body.Profile, err)
+		return nil, api.Invalid("profile is %q, %v", body.Profile, err)
 	}
-	return h.writeProfile(w, r, rt, func(scope string) node.Write { return profile.Set(scope, p) })
+	return c.writeProfile(func(scope string) node.Write { return profile.Set(scope, p) })
 }
 
-func (h *handler) deleteProfile(w http.ResponseWriter, r *http.Request, rt route) error {
-	return h.writeProfile(w, r, rt, profile.Unset)
-}
+func (c request) deleteProfile() (any, error) { return c.writeProfile(profile.Unset) }
 
-func (h *handler) writeProfile(w http.ResponseWriter, r *http.Request, rt route, write func(scope string) node.Write) error {
+func (c request) writeProfile(write func(scope string) node.Write) (any, error) {
 	var scope string
-	err := h.Write(w, r, func(v *kv.View) (ws []node.Write, err error) {
-		scope, err = rt.scope(v)
+	err := c.Write(c.w, c.r, func(v *kv.View) (ws []node.Write, err error) {
+		scope, err = c.scope(v)
 		return []node.Write{write(scope)}, err
 	})
-	if err == nil {
-		h.answerProfile(w, scope)
+	if err != nil {
+		return nil, err
 	}
-	return err
+	return c.showProfile(scope), nil
 }
 
-func (h *handler) answerProfile(w http.ResponseWriter, scope string) {
-	h.Backend.Profiles().SetHeader(w.Header(), scope)
-	writeResult(w, profileBody{h.Backend.Profiles().Of(scope).String()}, nil)
+func (c request) showProfile(scope string) profileBody {
+	c.Backend.Profiles().SetHeader(c.w.Header(), scope)
+	return profileBody{c.Backend.Profiles().Of(scope).String()}
 }

@@ -3,6 +3,7 @@
 package rest
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -30,78 +31,133 @@ func (rt route) live(v *kv.View) (id string, err error) {
 	return rt.namespace, v.CheckNamespace(rt.namespace)
 }
 
-// An endpoint answers a request or returns an error. Errors begin with op, if the service does
-// so.
+// A request is what an endpoint works on.
+type request struct {
+	*api.Frontend
+	route
+	w http.ResponseWriter
+	r *http.Request
+}
+
+// An endpoint returns the result for the envelope, or an error. Errors begin with op, if the
+// service does so.
 type endpoint struct {
 	op    string
-	serve func(*handler, http.ResponseWriter, *http.Request, route) error
+	serve func(request) (result any, err error)
 }
+
+// A paged result is a part of a list, with its result_info.
+type paged struct{ items, info any }
+
+// answered is the result of an endpoint that has written its own answer.
+type answered struct{}
 
 const (
 	namespaces     = "/accounts/{account}/storage/kv/namespaces"
 	clusterProfile = "/accounts/{account}/storage/kv/profile"
 )
 
+// The cluster is one account, which clients look for before its namespaces. Every token is
+// valid: a node has no access control.
+const (
+	account    = `{"id":"local","name":"local"}`
+	membership = `{"id":"local","status":"accepted","account":` + account + `,"roles":[]}`
+	user       = `{"id":"local","email":"local@localhost"}`
+	token      = `{"id":"local","status":"active"}`
+)
+
+// always answers with a fixed result.
+func always(result string) func(request) (any, error) {
+	return func(request) (any, error) { return json.RawMessage(result), nil }
+}
+
+// listOf answers with a list of one fixed item.
+func listOf(item string) func(request) (any, error) {
+	return func(c request) (any, error) {
+		q, err := api.Query(c.r)
+		if err != nil {
+			return nil, err
+		}
+		return paginate(q, []json.RawMessage{json.RawMessage(item)})
+	}
+}
+
 // endpoints has them by path below /client/v4 and by method.
 var endpoints = map[string]map[string]endpoint{
-	"/memberships":        {"GET": {"", (*handler).listMemberships}},
-	"/accounts":           {"GET": {"", (*handler).listAccounts}},
-	"/user":               {"GET": {"", (*handler).getUser}},
-	"/user/tokens/verify": {"GET": {"", (*handler).verifyToken}},
+	"/memberships":        {"GET": {"", listOf(membership)}},
+	"/accounts":           {"GET": {"", listOf(account)}},
+	"/user":               {"GET": {"", always(user)}},
+	"/user/tokens/verify": {"GET": {"", always(token)}},
 	namespaces: {
-		"GET":  {"list namespaces", (*handler).listNamespaces},
-		"POST": {"", (*handler).createNamespace},
+		"GET":  {"list namespaces", request.listNamespaces},
+		"POST": {"", request.createNamespace},
 	},
 	namespaces + "/{id}": {
-		"GET":    {"get namespace", (*handler).getNamespace},
-		"PUT":    {"", (*handler).renameNamespace},
-		"DELETE": {"", (*handler).deleteNamespace},
+		"GET":    {"get namespace", request.getNamespace},
+		"PUT":    {"", request.renameNamespace},
+		"DELETE": {"", request.deleteNamespace},
 	},
 	namespaces + "/{id}/keys": {
-		"GET": {"list keys", (*handler).listKeys},
+		"GET": {"list keys", request.listKeys},
 	},
 	namespaces + "/{id}/values/{key}": {
-		"GET":    {"get", (*handler).getValue},
-		"PUT":    {"put", (*handler).putValue},
-		"DELETE": {"remove key", (*handler).deleteValue},
+		"GET":    {"get", request.getValue},
+		"PUT":    {"put", request.putValue},
+		"DELETE": {"remove key", request.deleteValue},
 	},
 	namespaces + "/{id}/metadata/{key}": {
-		"GET": {"get", (*handler).getMetadata},
+		"GET": {"get", request.getMetadata},
 	},
 	namespaces + "/{id}/bulk": {
-		"PUT":    {"bulk put", (*handler).bulkPut},
-		"DELETE": {"bulk delete", (*handler).bulkDelete},
+		"PUT":    {"bulk put", request.bulkPut},
+		"DELETE": {"bulk delete", request.bulkDelete},
 	},
 	namespaces + "/{id}/bulk/delete": {
-		"POST": {"bulk delete", (*handler).bulkDelete},
+		"POST": {"bulk delete", request.bulkDelete},
 	},
 	namespaces + "/{id}/bulk/get": {
-		"POST": {"bulk get keys", (*handler).bulkGet},
+		"POST": {"bulk get keys", request.bulkGet},
 	},
 	namespaces + "/{id}/profile": profileEndpoints,
 	clusterProfile:               profileEndpoints,
 }
 
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	rt, err := parseRoute(r.URL.EscapedPath())
+	c := request{Frontend: h.Frontend, w: w, r: r}
+	e, err := c.findEndpoint()
 	if err != nil {
-		h.fail(w, r, "", err)
+		c.fail("", err)
 		return
 	}
-	h.Backend.Profiles().SetHeader(w.Header(), rt.namespace)
-	methods := endpoints[rt.pattern]
+	result, err := e.serve(c)
+	if err != nil {
+		c.fail(e.op, err)
+		return
+	}
+	switch result := result.(type) {
+	case answered:
+	case paged:
+		c.succeed(result.items, result.info)
+	default:
+		c.succeed(result, nil)
+	}
+}
+
+// findEndpoint also sets the route of c.
+func (c *request) findEndpoint() (e endpoint, err error) {
+	if c.route, err = parseRoute(c.r.URL.EscapedPath()); err != nil {
+		return e, err
+	}
+	c.Backend.Profiles().SetHeader(c.w.Header(), c.namespace)
+	methods := endpoints[c.pattern]
 	if methods == nil {
-		h.fail(w, r, "", &kv.Error{Status: 404, Code: codeNoRoute, Reason: "No route for that URI"})
-		return
+		return e, &kv.Error{Status: 404, Code: codeNoRoute, Reason: "No route for that URI"}
 	}
-	e, ok := methods[r.Method]
+	e, ok := methods[c.r.Method]
 	if !ok {
-		h.fail(w, r, "", &kv.Error{Status: 405, Code: codeMethod, Reason: "Method not allowed for this URI"})
-		return
+		return e, &kv.Error{Status: 405, Code: codeMethod, Reason: "Method not allowed for this URI"}
 	}
-	if err := e.serve(h, w, r, rt); err != nil {
-		h.fail(w, r, e.op, err)
-	}
+	return e, nil
 }
 
 // Codes of the REST API that do not belong to KV.
@@ -117,7 +173,7 @@ func parseRoute(path string) (route, error) {
 	if !ok {
 		return route{pattern: strings.TrimPrefix(path, "/client/v4")}, nil
 	}
-	account, below, _ := strings.Cut(below, "/")
+	accountID, below, _ := strings.Cut(below, "/")
 	if below == "storage/kv/profile" {
 		return route{pattern: clusterProfile}, nil
 	}
@@ -125,7 +181,7 @@ func parseRoute(path string) (route, error) {
 	switch {
 	case !ok:
 		return route{}, nil
-	case account == "":
+	case accountID == "":
 		return route{}, misrouted(path)
 	case below == "" || below == "/":
 		return route{pattern: namespaces}, nil
@@ -145,7 +201,7 @@ func parseRoute(path string) (route, error) {
 	}
 	key, err := url.PathUnescape(escaped)
 	if err != nil {
-		return route{}, invalid("Could not URL-decode key name")
+		return route{}, api.Invalid("Could not URL-decode key name")
 	}
 	return route{pattern: namespaces + "/{id}/" + kind + "/{key}", namespace: ns, key: key}, nil
 }
@@ -155,21 +211,30 @@ func misrouted(path string) error {
 	return &kv.Error{Status: 400, Code: codeMisrouted, Reason: "Could not route to " + path + ", perhaps your object identifier is invalid?"}
 }
 
-func (h *handler) fail(w http.ResponseWriter, r *http.Request, op string, err error) {
-	e := api.PrepareError(w, r, h.Report, err)
-	message := e.Reason
-	if op != "" {
-		message = fmt.Sprintf("%s: '%s'", op, message)
-	}
-	api.WriteJSON(w, e.Status, api.ErrorEnvelope(e.Code, message))
-}
-
-func writeResult(w http.ResponseWriter, result, info any) {
-	api.WriteJSON(w, http.StatusOK, api.Envelope{
+func (c request) succeed(result, info any) {
+	api.WriteJSON(c.w, http.StatusOK, api.Envelope{
 		Success: true, Errors: []api.EnvelopeError{}, Messages: []struct{}{}, Result: result, ResultInfo: info,
 	})
 }
 
-func invalid(format string, args ...any) error {
-	return &kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: fmt.Sprintf(format, args...)}
+func (c request) fail(op string, err error) {
+	e := api.PrepareError(c.w, c.r, c.Report, err)
+	message := e.Reason
+	if op != "" {
+		message = fmt.Sprintf("%s: '%s'", op, message)
+	}
+	api.WriteJSON(c.w, e.Status, api.ErrorEnvelope(e.Code, message))
+}
+
+// readJSON decodes a body of at most limit bytes. Its error shows shape to the client.
+func (c request) readJSON(limit int64, body any, shape string) error {
+	data, release, err := c.ReadBody(c.r, limit)
+	if err != nil {
+		return err
+	}
+	defer release()
+	if json.Unmarshal(data, body) != nil {
+		return api.Invalid("the body must be JSON: %s", shape)
+	}
+	return nil
 }

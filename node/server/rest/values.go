@@ -3,7 +3,6 @@ package rest
 import (
 	"encoding/json"
 	"errors"
-	"net/http"
 	"strconv"
 
 	"hearsay/node/kv"
@@ -27,81 +26,65 @@ type cursors struct {
 	} `json:"cursors"`
 }
 
-func (h *handler) listKeys(w http.ResponseWriter, r *http.Request, rt route) error {
-	q, err := api.Query(r)
+func (c request) listKeys() (any, error) {
+	q, err := api.Query(c.r)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	limit, err := kv.ParseLimit("limit", q.Get("limit"))
+	page, err := c.List(c.w, c.r, c.live, q, "limit")
 	if err != nil {
-		return err
+		return nil, err
 	}
-	page, err := api.Find(h.Frontend, w, r, rt.live, func(v *kv.View, id string) (kv.Page, error) {
-		return v.List(id, q.Get("prefix"), limit, q.Get("cursor"))
-	})
-	if err != nil {
-		return err
-	}
-	result := make([]listed, len(page.Keys))
+	keys := make([]listed, len(page.Keys))
 	for i, k := range page.Keys {
-		result[i] = listed{Name: k.Name, Expiration: k.Expires, Metadata: k.Metadata}
+		keys[i] = listed{Name: k.Name, Expiration: k.Expires, Metadata: k.Metadata}
 	}
-	info := cursors{Count: len(result), Cursor: page.Cursor}
+	info := cursors{Count: len(keys), Cursor: page.Cursor}
 	info.Cursors.After = page.Cursor
-	writeResult(w, result, info)
-	return nil
+	return paged{keys, info}, nil
 }
 
-func (h *handler) entry(w http.ResponseWriter, r *http.Request, rt route) (*store.Entry, error) {
-	e, err := api.Find(h.Frontend, w, r, rt.live, func(v *kv.View, id string) (*store.Entry, error) { return v.Get(id, rt.key) })
+func (c request) entry() (*store.Entry, error) {
+	e, err := api.Find(c.Frontend, c.w, c.r, c.live, func(v *kv.View, id string) (*store.Entry, error) { return v.Get(id, c.key) })
 	if errors.Is(err, store.ErrNotFound) {
 		return nil, &kv.Error{Status: 404, Code: kv.CodeKeyNotFound, Reason: "key not found"}
 	}
 	return e, err
 }
 
-func (h *handler) getValue(w http.ResponseWriter, r *http.Request, rt route) error {
-	e, err := h.entry(w, r, rt)
+func (c request) getValue() (any, error) {
+	e, err := c.entry()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if e.Expires != 0 {
-		w.Header().Set("Expiration", strconv.FormatInt(e.Expires, 10))
+		c.w.Header().Set("Expiration", strconv.FormatInt(e.Expires, 10))
 	}
-	h.WriteValue(w, r, e)
-	return nil
+	c.WriteValue(c.w, c.r, e)
+	return answered{}, nil
 }
 
-func (h *handler) getMetadata(w http.ResponseWriter, r *http.Request, rt route) error {
-	e, err := h.entry(w, r, rt)
+func (c request) getMetadata() (any, error) {
+	e, err := c.entry()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	api.SetVersion(w.Header(), e.Version)
-	writeResult(w, json.RawMessage(e.Metadata), nil)
-	return nil
+	api.SetVersion(c.w.Header(), e.Version)
+	return json.RawMessage(e.Metadata), nil
 }
 
-func (h *handler) putValue(w http.ResponseWriter, r *http.Request, rt route) error {
-	q, err := api.Query(r)
+func (c request) putValue() (any, error) {
+	q, err := api.Query(c.r)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	value, metadata, err := h.parsePut(r)
+	value, metadata, err := c.parsePut()
 	if err != nil {
-		return err
+		c.Uploads.Discard(value.Manifest)
+		return nil, err
 	}
-	p := kv.Put{Key: rt.key, Metadata: metadata, TTL: q.Get("expiration_ttl"), Expiration: q.Get("expiration")}
-	return answerEmpty(w, h.Put(w, r, rt.live, value, p))
+	p := kv.Put{Key: c.key, Metadata: metadata, TTL: q.Get("expiration_ttl"), Expiration: q.Get("expiration")}
+	return nil, c.Put(c.w, c.r, c.live, value, p)
 }
 
-func (h *handler) deleteValue(w http.ResponseWriter, r *http.Request, rt route) error {
-	return answerEmpty(w, h.Delete(w, r, rt.live, rt.key))
-}
-
-func answerEmpty(w http.ResponseWriter, err error) error {
-	if err == nil {
-		writeResult(w, nil, nil)
-	}
-	return err
-}
+func (c request) deleteValue() (any, error) { return nil, c.Delete(c.w, c.r, c.live, c.key) }

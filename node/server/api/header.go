@@ -1,0 +1,169 @@
+package api
+
+import (
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"hearsay/node"
+	"hearsay/node/bookmark"
+	"hearsay/node/kv"
+	"hearsay/store"
+)
+
+// HeaderNamespace has a binding's namespace, by id or title.
+const HeaderNamespace = "X-KV-Namespace"
+
+const (
+	// headerBookmark goes from each answer to the client's next request, at any node.
+	headerBookmark = "Hearsay-Bookmark"
+
+	// Of requests:
+	headerMaxStaleness = "Hearsay-Max-Staleness"
+	headerOnStale      = "Hearsay-On-Stale" // flag or refuse
+	headerRequest      = "Hearsay-Request"
+	headerWait         = "Hearsay-Wait"
+	headerWrite        = "Hearsay-Write" // region, local or all
+
+	// Of answers:
+	headerCacheStatus = "CF-Cache-Status"
+	headerConsistency = "Hearsay-Consistency" // region, local or all for a write; region or stale for a read
+	headerHidden      = "Hearsay-Hidden"      // one for each stale key, as a URL query: key, shown, held
+	headerNode        = "Hearsay-Node"
+	headerProfile     = "Hearsay-Profile"
+	headerRegion      = "Hearsay-Region"
+	headerStaleness   = "Hearsay-Staleness"
+	headerVersion     = "Hearsay-Version"
+)
+
+// ParseAck returns the acknowledgement level and timeout of a write from its headers.
+func ParseAck(h http.Header) (ack node.Ack, timeout time.Duration, err error) {
+	switch v := strings.Join(h.Values(headerWrite), ", "); v {
+	case "", "region":
+		ack = node.AckRegion
+	case "local":
+		ack = node.AckLocal
+	case "all":
+		ack = node.AckAll
+	default:
+		return 0, 0, Invalid("Invalid %s of %s. It must be region, local or all.", headerWrite, v)
+	}
+	timeout, given, err := parseSeconds(h, headerWait)
+	if given {
+		timeout = max(timeout, 1) // 0 would mean the default
+	}
+	return ack, timeout, err
+}
+
+// SetAckLevel adds the weakest acknowledgement level of the replies.
+func SetAckLevel(h http.Header, replies ...node.Reply) {
+	rank := [...]int{node.AckLocal: 0, node.AckRegion: 1, node.AckAll: 2}
+	least := node.AckAll
+	for _, r := range replies {
+		if rank[r.Ack] < rank[least] {
+			least = r.Ack
+		}
+	}
+	h.Set(headerConsistency, least.String())
+}
+
+// Consistency returns region if v shows all writes that its region has acknowledged, else
+// stale.
+func Consistency(v *kv.View) string {
+	if v.ReadView.LeaseValid(v.Now) {
+		return "region"
+	}
+	return "stale"
+}
+
+// parseOnStale returns how a read treats stale answers:
+//
+//   - refuse: it wants region
+//   - flag: it takes any answer, even from a replica that lacks the cluster's data
+//   - default: it takes stale answers, except from such a replica
+func parseOnStale(h http.Header) (wantRegion, takeAny bool, err error) {
+	switch v := strings.Join(h.Values(headerOnStale), ", "); v {
+	case "":
+		return false, false, nil
+	case "flag":
+		return false, true, nil
+	case "refuse":
+		return true, false, nil
+	default:
+		return false, false, Invalid("Invalid %s of %s. It must be flag or refuse.", headerOnStale, v)
+	}
+}
+
+func setStaleness(h http.Header, v *kv.View) {
+	h.Set(headerConsistency, Consistency(v))
+	if stale, known := v.ReadView.Staleness(v.Now); known {
+		h.Set(headerStaleness, strconv.FormatFloat(stale.Seconds(), 'f', 3, 64))
+	} else {
+		h.Set(headerStaleness, "unknown")
+	}
+}
+
+// SetVersion adds a version to an answer.
+func SetVersion(h http.Header, v store.Version) { h.Set(headerVersion, v.String()) }
+
+// SetWriteBookmark adds the client's bookmark after writes with these replies.
+func SetWriteBookmark(h http.Header, b Backend, bookmark store.Bookmark, replies ...node.Reply) {
+	for _, r := range replies {
+		bookmark = bookmark.WithWrite(r.Version, r.Seq)
+	}
+	setBookmark(h, b, bookmark)
+}
+
+func setBookmark(h http.Header, b Backend, bookmark store.Bookmark) {
+	if !bookmark.IsZero() {
+		h.Set(headerBookmark, b.BookmarkKey().Seal(bookmark))
+	}
+}
+
+func parseBookmark(h http.Header, key bookmark.Key) (store.Bookmark, error) {
+	values := h.Values(headerBookmark)
+	if len(values) == 0 {
+		return store.Bookmark{}, nil
+	}
+	b, err := key.Open(strings.Join(values, ", "))
+	if err != nil {
+		return b, Invalid("Invalid %s: %v. Leave it out to start a new session.", headerBookmark, err)
+	}
+	return b, nil
+}
+
+// RequestID returns the client's id for a write, or "". A retry with it writes nothing while
+// the key still has the first write.
+func RequestID(h http.Header) (string, error) {
+	values := h.Values(headerRequest)
+	if len(values) == 0 {
+		return "", nil
+	}
+	id := strings.Join(values, ", ")
+	if id == "" || len(id) > store.MaxRequest || strings.ContainsFunc(id, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		return "", Invalid("Invalid %s. It must be 1 to %d characters of ASCII without spaces, such as a UUID.", headerRequest, store.MaxRequest)
+	}
+	return id, nil
+}
+
+// NoRequestID rejects an id for a bulk write.
+func NoRequestID(h http.Header) error {
+	if len(h.Values(headerRequest)) > 0 {
+		return Invalid("%s is for a single write. Leave it out here: a bulk write can be repeated safely.", headerRequest)
+	}
+	return nil
+}
+
+func parseSeconds(h http.Header, name string) (d time.Duration, given bool, err error) {
+	values := h.Values(name)
+	if len(values) == 0 {
+		return 0, false, nil
+	}
+	text := strings.Join(values, ", ")
+	d, err = time.ParseDuration(text + "s")
+	if err != nil || strings.Trim(text, "0123456789.") != "" {
+		return 0, false, Invalid("Invalid %s of %s. It must be a number of seconds, such as 2 or 0.5.", name, text)
+	}
+	return d, true, nil
+}
