@@ -5,6 +5,7 @@ package admin
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 
@@ -52,7 +53,7 @@ type Options struct {
 // New returns the handler of the admin port. It has no authentication: only
 // operators may reach it.
 func New(s Source, opt Options) http.Handler {
-	mux := http.NewServeMux()
+	h, mux := handlers{s}, http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
 		status, body := healthBody("alive", s.Alive())
 		writeJSON(w, status, body)
@@ -73,17 +74,11 @@ func New(s Source, opt Options) http.Handler {
 	mux.HandleFunc("GET /admin/v1/conflicts", func(w http.ResponseWriter, _ *http.Request) {
 		writeJSON(w, http.StatusOK, map[string]any{"name": s.Status().Name, "conflicts": s.Conflicts()})
 	})
-	mux.HandleFunc("GET /admin/v1/why", serveProvenance(s))
-	mux.HandleFunc("POST /admin/v1/forget", func(w http.ResponseWriter, r *http.Request) { serveForget(w, r, s) })
-	mux.HandleFunc("POST /admin/v1/drain", func(w http.ResponseWriter, _ *http.Request) {
-		if err := s.Drain(); err != nil {
-			writeError(w, http.StatusConflict, err.Error())
-			return
-		}
-		writeJSON(w, http.StatusOK, struct{}{})
-	})
-	mux.HandleFunc("GET "+BackupPath, func(w http.ResponseWriter, _ *http.Request) { serveBackup(w, s) })
-	mux.HandleFunc("POST "+RestorePath, func(w http.ResponseWriter, r *http.Request) { serveRestore(w, r, s) })
+	mux.HandleFunc("GET /admin/v1/why", h.why)
+	mux.HandleFunc("POST /admin/v1/forget", h.forget)
+	mux.HandleFunc("POST /admin/v1/drain", h.drain)
+	mux.HandleFunc("GET "+BackupPath, h.backup)
+	mux.HandleFunc("POST "+RestorePath, h.restore)
 	if opt.Metrics != nil {
 		mux.Handle("GET /metrics", promhttp.HandlerFor(opt.Metrics, promhttp.HandlerOpts{}))
 	}
@@ -107,6 +102,50 @@ func New(s Source, opt Options) http.Handler {
 	return mux
 }
 
+// handlers serve the commands of operators.
+type handlers struct{ node Source }
+
+func (h handlers) why(w http.ResponseWriter, r *http.Request) {
+	ns, key := r.URL.Query().Get("namespace"), r.URL.Query().Get("key")
+	if ns == "" || key == "" {
+		writeError(w, http.StatusBadRequest, "no key given, use ?namespace=ID-OR-TITLE&key=KEY")
+		return
+	}
+	found, err := h.node.Provenance(ns, key)
+	writeResult(w, found, err, http.StatusServiceUnavailable)
+}
+
+// A ForgetRequest is the body of a POST to /admin/v1/forget.
+type ForgetRequest struct {
+	Nodes       []string `json:"nodes"`        // names or ids
+	Force       bool     `json:"force"`        // also running members
+	SwitchedOff bool     `json:"switched_off"` // off for good, not just partitioned
+}
+
+// A ForgetResponse has the ids of the members to be removed.
+type ForgetResponse struct {
+	IDs []store.NodeID `json:"ids"`
+}
+
+const maxForget = 64 << 10 // bytes
+
+func (h handlers) forget(w http.ResponseWriter, r *http.Request) {
+	var in ForgetRequest
+	switch err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxForget)).Decode(&in); {
+	case err != nil:
+		writeError(w, http.StatusBadRequest, fmt.Sprintf(`body must be {"nodes": ["…"]}: %v`, err))
+	case len(in.Nodes) == 0:
+		writeError(w, http.StatusBadRequest, `"nodes" is empty: give the names or ids to forget`)
+	default:
+		ids, err := h.node.Forget(in)
+		writeResult(w, ForgetResponse{ids}, err, http.StatusConflict)
+	}
+}
+
+func (h handlers) drain(w http.ResponseWriter, _ *http.Request) {
+	writeResult(w, struct{}{}, h.node.Drain(), http.StatusConflict)
+}
+
 func healthBody(question string, reason error) (status int, body map[string]any) {
 	if reason != nil {
 		return http.StatusServiceUnavailable, map[string]any{question: false, "why": reason.Error()}
@@ -124,4 +163,13 @@ func writeJSON(w http.ResponseWriter, status int, body any) {
 
 func writeError(w http.ResponseWriter, status int, reason string) {
 	writeJSON(w, status, map[string]string{"error": reason})
+}
+
+// writeResult answers with result, or with err under errStatus.
+func writeResult(w http.ResponseWriter, result any, err error, errStatus int) {
+	if err != nil {
+		writeError(w, errStatus, err.Error())
+		return
+	}
+	writeJSON(w, http.StatusOK, result)
 }

@@ -40,10 +40,10 @@ func (r *RestoreResponse) addReplaced(key store.Key) {
 	}
 }
 
-func serveBackup(w http.ResponseWriter, s Source) {
+func (h handlers) backup(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/octet-stream")
 	out := &stallWriter{out: w, conn: http.NewResponseController(w)}
-	err := s.Backup(out)
+	err := h.node.Backup(out)
 	switch {
 	case err == nil:
 	case out.started:
@@ -53,14 +53,14 @@ func serveBackup(w http.ResponseWriter, s Source) {
 	}
 }
 
-func serveRestore(w http.ResponseWriter, r *http.Request, s Source) {
+func (h handlers) restore(w http.ResponseWriter, r *http.Request) {
 	conn := http.NewResponseController(w)
 	// Some connections have no deadlines.
 	_ = conn.SetWriteDeadline(time.Time{})
 	defer func() { _ = conn.SetWriteDeadline(time.Now().Add(stallTimeout)) }()
 	var done RestoreResponse
 	var err error
-	done.Restored, err = s.Restore(r.Context(), &stallReader{in: r.Body, conn: conn}, backup.Options{
+	done.Restored, err = h.node.Restore(r.Context(), &stallReader{in: r.Body, conn: conn}, backup.Options{
 		Overwrite:    r.URL.Query().Get("overwrite") == "true",
 		OnReplace:    done.addReplaced,
 		DryRun:       r.URL.Query().Get("dry-run") == "true",
