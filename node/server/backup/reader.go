@@ -3,6 +3,7 @@ package backup
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/json"
@@ -47,7 +48,29 @@ func NewReader(in io.Reader) (*Reader, error) {
 		return nil, fmt.Errorf("%w: it does not begin with a backup's header", ErrDamaged)
 	}
 	r.sum.Write(first)
-	return r, r.json(kindHeader, &r.header)
+	kind, payload, err := r.piece()
+	switch {
+	case err != nil:
+		return nil, err
+	case kind != kindHeader:
+		return nil, r.damaged("found piece %q instead of %q", kind, kindHeader)
+	}
+	if err := json.Unmarshal(payload, &r.header); err != nil {
+		return nil, r.damaged("piece %q: %v", kind, err)
+	}
+	return r, nil
+}
+
+// Check reads a whole backup, or returns ErrDamaged.
+func Check(in io.Reader) (Header, Totals, error) {
+	r, err := NewReader(in)
+	for err == nil {
+		_, err = r.Next()
+	}
+	if !errors.Is(err, io.EOF) {
+		return Header{}, Totals{}, err
+	}
+	return r.header, r.totals, nil
 }
 
 // Header returns the header of the backup.
@@ -58,28 +81,29 @@ func (r *Reader) Totals() Totals { return r.totals }
 
 // Next skips the rest of the value and returns the next entry. After a complete
 // backup it returns io.EOF.
-func (r *Reader) Next() (Entry, error) {
+func (r *Reader) Next() (e Entry, err error) {
+	if r.err == nil {
+		e, r.err = r.next()
+	}
+	return e, r.err
+}
+
+func (r *Reader) next() (Entry, error) {
 	if _, err := io.Copy(io.Discard, r); err != nil {
 		return Entry{}, err
-	}
-	if r.err != nil {
-		return Entry{}, r.err
 	}
 	kind, payload, err := r.piece()
 	switch {
 	case err != nil:
-		return Entry{}, r.fail(err)
+		return Entry{}, err
 	case kind == kindFooter:
-		return Entry{}, r.fail(r.end(payload))
+		return Entry{}, r.end(payload)
 	case kind != kindEntry:
-		return Entry{}, r.fail(r.damaged("found piece %q instead of an entry", kind))
+		return Entry{}, r.damaged("found piece %q instead of an entry", kind)
 	}
 	var e Entry
-	if err := json.Unmarshal(payload, &e); err != nil {
-		return Entry{}, r.fail(r.damaged("entry: %v", err))
-	}
-	if err := e.validate(); err != nil {
-		return Entry{}, r.fail(r.damaged("entry: %v", err))
+	if err := cmp.Or(json.Unmarshal(payload, &e), e.validate()); err != nil {
+		return Entry{}, r.damaged("entry: %v", err)
 	}
 	r.left = e.Size
 	r.totals.add(&e)
@@ -92,26 +116,19 @@ func (r *Reader) Read(p []byte) (int, error) {
 		if r.left == 0 {
 			return 0, io.EOF
 		}
-		if err := r.more(); err != nil {
-			return 0, r.fail(err)
+		kind, payload, err := r.piece()
+		if err == nil && (kind != kindValue || len(payload) == 0 || int64(len(payload)) > r.left) {
+			err = r.damaged("found piece %q of %d bytes where a value has %d bytes left", kind, len(payload), r.left)
 		}
+		if err != nil {
+			r.err = err
+			return 0, err
+		}
+		r.value, r.left = payload, r.left-int64(len(payload))
 	}
 	n := copy(p, r.value)
 	r.value = r.value[n:]
 	return n, nil
-}
-
-func (r *Reader) more() error {
-	kind, payload, err := r.piece()
-	switch {
-	case err != nil:
-		return err
-	case kind != kindValue || len(payload) == 0 || int64(len(payload)) > r.left:
-		return r.damaged("found piece %q of %d bytes where a value has %d bytes left", kind, len(payload), r.left)
-	}
-	r.value = payload
-	r.left -= int64(len(payload))
-	return nil
 }
 
 // end returns io.EOF if the backup is complete.
@@ -135,20 +152,6 @@ func (r *Reader) end(payload []byte) error {
 	return io.EOF
 }
 
-func (r *Reader) json(want byte, v any) error {
-	kind, payload, err := r.piece()
-	if err != nil {
-		return err
-	}
-	if kind != want {
-		return r.damaged("found piece %q instead of %q", kind, want)
-	}
-	if err := json.Unmarshal(payload, v); err != nil {
-		return r.damaged("piece %q: %v", kind, err)
-	}
-	return nil
-}
-
 // piece returns the next piece, valid until the next call.
 func (r *Reader) piece() (kind byte, payload []byte, err error) {
 	r.sum.Write(r.buf) // never fails
@@ -158,7 +161,7 @@ func (r *Reader) piece() (kind byte, payload []byte, err error) {
 	}
 	kind = r.buf[0]
 	n := int64(binary.BigEndian.Uint32(r.buf[1:]))
-	if most := int64(maxPayload(kind)); n > most {
+	if most := maxPayload[kind]; n > most {
 		return 0, nil, r.damaged("piece %q of %d bytes, the maximum is %d", kind, n, most)
 	}
 	r.buf = slices.Grow(r.buf, int(n)+sumBytes)[:prefixBytes+int(n)+sumBytes]
@@ -172,16 +175,8 @@ func (r *Reader) piece() (kind byte, payload []byte, err error) {
 	return kind, r.buf[prefixBytes:body], nil
 }
 
-// maxPayload returns 0 for an unknown kind.
-func maxPayload(kind byte) int {
-	switch kind {
-	case kindHeader, kindEntry, kindFooter:
-		return maxJSON
-	case kindValue:
-		return maxValue
-	}
-	return 0
-}
+// maxPayload has the bound of each kind of piece. An unknown kind may have no payload.
+var maxPayload = map[byte]int64{kindHeader: maxJSON, kindEntry: maxJSON, kindFooter: maxJSON, kindValue: maxValue}
 
 func (r *Reader) fill(p []byte) error {
 	n, err := io.ReadFull(r.in, p)
@@ -194,9 +189,4 @@ func (r *Reader) fill(p []byte) error {
 
 func (r *Reader) damaged(format string, args ...any) error {
 	return fmt.Errorf("%w: %s, at byte %d", ErrDamaged, fmt.Sprintf(format, args...), r.at)
-}
-
-func (r *Reader) fail(err error) error {
-	r.err = err
-	return err
 }

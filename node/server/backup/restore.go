@@ -74,6 +74,14 @@ func Restore(ctx context.Context, in io.Reader, to Target, uploads *api.Uploads,
 
 func (r Restored) sum() uint64 { return r.Written + r.Deleted + r.Kept + r.Expired + r.NoNamespace }
 
+func (r *Restored) count(w node.Write) {
+	if w.Delete {
+		r.Deleted++
+	} else {
+		r.Written++
+	}
+}
+
 type restorer struct {
 	Options
 	ctx     context.Context
@@ -125,27 +133,20 @@ func (s *restorer) entry(e Entry) error {
 	}
 	w := node.Write{Key: key, Delete: e.Tombstone, Metadata: e.Metadata, Expires: e.Expires}
 	switch {
-	case s.DryRun && e.Tombstone:
-		s.done.Deleted++
-		return nil
 	case s.DryRun:
-		s.done.Written++
+		s.done.count(w)
 		return nil
-	case e.Tombstone:
-		return s.add(w)
-	}
-	if e.Size <= store.MaxInline {
+	case e.Size > store.MaxInline:
+		var value api.Value
+		value, err = s.uploads.Read(s.ctx, s.in, e.Size)
+		w.Value, w.Manifest = value.Value, value.Manifest
+	case !e.Tombstone:
 		w.Value = make([]byte, e.Size)
-		if _, err := io.ReadFull(s.in, w.Value); err != nil {
-			return err
-		}
-		return s.add(w)
+		_, err = io.ReadFull(s.in, w.Value)
 	}
-	value, err := s.uploads.Read(s.ctx, s.in, e.Size)
 	if err != nil {
 		return err
 	}
-	w.Value, w.Manifest = value.Value, value.Manifest
 	return s.add(w)
 }
 
@@ -226,12 +227,8 @@ func (s *restorer) flush() error {
 		return nil
 	}
 	replies, err := s.to.Write(s.ctx, s.batch)
-	for i := range replies {
-		if s.batch[i].Delete {
-			s.done.Deleted++
-		} else {
-			s.done.Written++
-		}
+	for _, w := range s.batch[:len(replies)] {
+		s.done.count(w)
 	}
 	s.batch, s.bytes = nil, 0 // the node keeps the slice
 	return err

@@ -49,8 +49,7 @@ func (w *Writer) Write(p []byte) (n int, err error) {
 	if int64(len(p)) > w.left {
 		return 0, fmt.Errorf("value is %d bytes longer than its size", int64(len(p))-w.left)
 	}
-	for n < len(p) {
-		part := p[n:min(len(p), n+maxValue)]
+	for part := range slices.Chunk(p, maxValue) {
 		if err := w.piece(kindValue, part); err != nil {
 			return n, err
 		}
