@@ -64,7 +64,7 @@ func (t *Transport) sendBulk(ctx context.Context, p *peer, item chunkItem) error
 	t.mu.Lock()
 	m := p.member
 	t.mu.Unlock()
-	s, err := t.dial(ctx, p.id, m, t.hello(true))
+	s, err := t.dial(ctx, m, true)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -9,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"hearsay/gossip"
 	"hearsay/gossip/bootcheck"
 	"hearsay/gossip/wire"
 	"hearsay/store"
@@ -96,41 +98,57 @@ func (t *Transport) liftLimit(c *limitedConn) error {
 	return c.SetDeadline(time.Time{})
 }
 
-// handshake is the dialer's half, with the hello own. The caller sets the
-// deadline.
-func (t *Transport) handshake(conn net.Conn, want store.NodeID, own []byte) (wire.Hello, *wire.Reader, error) {
-	if _, err := conn.Write(append([]byte(magic), own...)); err != nil {
-		return wire.Hello{}, nil, err
+// handshake is the dialer's half, with the hello own. It records the peer in s.
+func (t *Transport) handshake(s *stream, want store.NodeID, own []byte) error {
+	ctx, cancel := context.WithTimeout(s.ctx, t.cfg.DialTimeout)
+	defer cancel()
+	if err := s.path.await(ctx, s.path.send(len(own))); err != nil {
+		return err
 	}
-	m := t.limitHello(conn)
-	var verdict [1]byte
-	if _, err := io.ReadFull(m, verdict[:]); err != nil {
-		return wire.Hello{}, nil, fmt.Errorf("read answer: %w", err)
+	if err := s.conn.SetDeadline(time.Now().Add(t.cfg.DialTimeout)); err != nil {
+		return err
 	}
-	if verdict[0] != accept {
-		reason, err := readReject(m)
-		if err == nil {
-			err = fmt.Errorf("rejected by the peer: %q", reason)
-		}
-		if verdict[0] == rejectFatal {
-			t.inbox.RejectedAsCopy(want, reason)
-		} else {
-			t.inbox.Deferred()
-		}
-		return wire.Hello{}, nil, err
+	if _, err := s.conn.Write(append([]byte(magic), own...)); err != nil {
+		return err
 	}
-	frames := wire.NewReader(m)
-	hello, err := t.readHello(frames)
+	in := t.limitHello(s.conn)
+	if err := t.readVerdict(in, want); err != nil {
+		return err
+	}
+	s.heartbeats = wire.NewReader(in)
+	hello, err := t.readHello(s.heartbeats)
 	if err != nil {
-		return wire.Hello{}, nil, err
+		return err
 	}
 	if hello.Node != want {
-		return wire.Hello{}, nil, fmt.Errorf("the peer is node %q, not %q", hello.Node, want)
+		return fmt.Errorf("the peer is node %q, not %q", hello.Node, want)
 	}
 	if err := t.inbox.VerifyDisk(hello.Node, hello.BootHistory); err != nil {
-		return wire.Hello{}, nil, err
+		return err
 	}
-	return hello, frames, t.liftLimit(m)
+	s.peer, s.boot = gossip.Peer{ID: want, Region: hello.Region, Name: hello.Name}, hello.BootHistory.Last()
+	return t.liftLimit(in)
+}
+
+// readVerdict returns nil if the peer accepts. The inbox learns of a rejection.
+func (t *Transport) readVerdict(r io.Reader, from store.NodeID) error {
+	var verdict [1]byte
+	if _, err := io.ReadFull(r, verdict[:]); err != nil {
+		return fmt.Errorf("read answer: %w", err)
+	}
+	if verdict[0] == accept {
+		return nil
+	}
+	reason, err := readReject(r)
+	if verdict[0] == rejectFatal {
+		t.inbox.RejectedAsCopy(from, reason)
+	} else {
+		t.inbox.Deferred()
+	}
+	if err != nil {
+		return fmt.Errorf("read reason of rejection: %w", err)
+	}
+	return fmt.Errorf("rejected by the peer: %q", reason)
 }
 
 func (t *Transport) readHello(frames *wire.Reader) (wire.Hello, error) {
@@ -153,11 +171,11 @@ func (t *Transport) readHello(frames *wire.Reader) (wire.Hello, error) {
 func readReject(r io.Reader) (string, error) {
 	var n [1]byte
 	if _, err := io.ReadFull(r, n[:]); err != nil {
-		return "", fmt.Errorf("read reason of rejection: %w", err)
+		return "", err
 	}
 	reason := make([]byte, n[0])
 	if _, err := io.ReadFull(r, reason); err != nil {
-		return "", fmt.Errorf("read reason of rejection: %w", err)
+		return "", err
 	}
 	return string(reason), nil
 }

@@ -64,7 +64,13 @@ func (t *Transport) serve(conn net.Conn) {
 		return
 	}
 	t.nudge(hello.Node)
-	t.readStream(conn, frames, hello, back)
+	err = t.readStream(conn, frames, hello.Node, back)
+	if errors.Is(err, wire.ErrMalformed) || errors.Is(err, wire.ErrTooLarge) || errors.Is(err, wire.ErrVersion) {
+		t.limitedLog.Warn("closed a stream with a malformed message", zap.String("peer", string(hello.Node)), zap.String("name", hello.Name), zap.Error(err),
+			zap.Uint64("since_start", t.count.Malformed.Add(1)))
+		return
+	}
+	t.log.Debug("stream from peer ended", zap.String("peer", string(hello.Node)), zap.String("name", hello.Name), zap.Error(err))
 }
 
 func (t *Transport) sendAccept(conn net.Conn, back *path) error {
@@ -121,28 +127,21 @@ func (t *Transport) removeInbound(key inboundKey, s *inbound) {
 	}
 }
 
-func (t *Transport) readStream(conn net.Conn, frames *wire.Reader, hello wire.Hello, back *path) {
-	log := t.log.With(zap.String("peer", string(hello.Node)), zap.String("name", hello.Name))
+// readStream returns why the stream ended.
+func (t *Transport) readStream(conn net.Conn, frames *wire.Reader, from store.NodeID, back *path) error {
 	var lastHeartbeat time.Time
 	for {
 		frame, err := frames.Next()
-		if err == nil {
-			err = t.receive(hello.Node, frame)
-		}
-		if malformed(err) {
-			t.limitedLog.Warn("closed a stream with a malformed message", zap.String("peer", string(hello.Node)), zap.String("name", hello.Name), zap.Error(err),
-				zap.Uint64("since_start", t.count.Malformed.Add(1)))
-			return
-		}
 		if err != nil {
-			log.Debug("stream from peer ended", zap.Error(err))
-			return
+			return err
+		}
+		if err := t.receive(from, frame); err != nil {
+			return err
 		}
 		if now := time.Now(); now.Sub(lastHeartbeat) >= t.cfg.IdleTimeout/3 && !back.cut() {
 			lastHeartbeat = now
 			if err := t.sendHeartbeat(conn); err != nil {
-				log.Debug("stream from peer ended", zap.Error(err))
-				return
+				return err
 			}
 		}
 	}
@@ -175,8 +174,4 @@ func (t *Transport) sendHeartbeat(conn net.Conn) error {
 	n, err := conn.Write(heartbeat)
 	t.count.BytesOut.Add(uint64(n))
 	return err
-}
-
-func malformed(err error) bool {
-	return errors.Is(err, wire.ErrMalformed) || errors.Is(err, wire.ErrTooLarge) || errors.Is(err, wire.ErrVersion)
 }

@@ -37,11 +37,8 @@ func (t *Transport) listen() error {
 		return fmt.Errorf("bind %q: %w", t.cfg.Bind, err)
 	}
 	for range portTries {
-		if err = t.bind(at); err == nil {
+		if err = t.bind(at); at.Port != 0 || !errors.Is(err, syscall.EADDRINUSE) {
 			break
-		}
-		if at.Port != 0 || !errors.Is(err, syscall.EADDRINUSE) {
-			return err
 		}
 	}
 	if err != nil {

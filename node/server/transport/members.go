@@ -2,7 +2,6 @@ package transport
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -156,7 +155,7 @@ func (t *Transport) memberAlive(n *memberlist.Node) {
 		return
 	}
 	if len(t.peers) >= t.cfg.MaxPeers {
-		t.log.Warn("ignored a member, too many peers", zap.String("peer", string(m.ID)), zap.Error(errTooManyPeers), zap.Int("limit", t.cfg.MaxPeers))
+		t.log.Warn("ignored a member, too many peers", zap.String("peer", string(m.ID)), zap.Int("limit", t.cfg.MaxPeers))
 		return
 	}
 	p := &peer{id: m.ID, wake: make(chan struct{}, 1), chunks: make(chan chunkItem, maxBulk), member: m, alive: true}
@@ -164,8 +163,6 @@ func (t *Transport) memberAlive(n *memberlist.Node) {
 		t.peers[m.ID] = p
 	}
 }
-
-var errTooManyPeers = errors.New("too many peers")
 
 // memberDead keeps a working stream. Unless the peer left, rejoin keeps trying
 // its address: after a partition, memberlist alone never reconnects.

@@ -10,7 +10,6 @@ import (
 
 	"go.uber.org/zap"
 
-	"hearsay/gossip"
 	"hearsay/store"
 )
 
@@ -58,7 +57,7 @@ func (t *Transport) maintain(p *peer) {
 			return
 		}
 		begun := time.Now()
-		s, err := t.dial(ctx, p.id, m, t.hello(false))
+		s, err := t.dial(ctx, m, false)
 		lostBefore := lostLarge
 		lostLarge = 0
 		if err == nil {
@@ -112,10 +111,8 @@ func (t *Transport) target(p *peer, cancel context.CancelCauseFunc) (Member, boo
 
 // pause ends early if p is nudged.
 func (t *Transport) pause(p *peer, d time.Duration) {
-	timer := time.NewTimer(addJitter(d))
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(addJitter(d)):
 	case <-p.wake:
 	case <-t.ctx.Done():
 	}
@@ -123,12 +120,12 @@ func (t *Transport) pause(p *peer, d time.Duration) {
 
 func addJitter(d time.Duration) time.Duration { return d/2 + rand.N(d/2) }
 
-// dial opens a stream to node id at m. It ends with ctx.
-func (t *Transport) dial(ctx context.Context, id store.NodeID, m Member, hello []byte) (*stream, error) {
+// dial opens a stream to m, with bulk one for chunks. It ends with ctx.
+func (t *Transport) dial(ctx context.Context, m Member, bulk bool) (*stream, error) {
 	if m.Addr == t.Addr() {
 		return nil, errors.New("the peer's last address is now this node's")
 	}
-	p := t.pathTo(m.Region, m.Name)
+	hello, p := t.hello(bulk), t.pathTo(m.Region, m.Name)
 	conn, err := connect(ctx, m.Addr, p, t.cfg.DialTimeout)
 	if err != nil {
 		return nil, err
@@ -141,25 +138,11 @@ func (t *Transport) dial(ctx context.Context, id store.NodeID, m Member, hello [
 	}
 	s.ctx, s.fail = context.WithCancelCause(ctx)
 	context.AfterFunc(s.ctx, func() { conn.Close() })
-	if err := t.handshakeWithin(s, id, hello); err != nil {
+	if err := t.handshake(s, m.ID, hello); err != nil {
 		s.fail(err)
 		return nil, fmt.Errorf("handshake with %s: %w", m.Addr, err)
 	}
 	return s, nil
-}
-
-func (t *Transport) handshakeWithin(s *stream, id store.NodeID, hello []byte) error {
-	ctx, cancel := context.WithTimeout(s.ctx, t.cfg.DialTimeout)
-	defer cancel()
-	if err := s.path.await(ctx, s.path.send(len(hello))); err != nil {
-		return err
-	}
-	if err := s.conn.SetDeadline(time.Now().Add(t.cfg.DialTimeout)); err != nil {
-		return err
-	}
-	peer, heartbeats, err := t.handshake(s.conn, id, hello)
-	s.peer, s.boot, s.heartbeats = gossip.Peer{ID: id, Region: peer.Region, Name: peer.Name}, peer.BootHistory.Last(), heartbeats
-	return err
 }
 
 func (t *Transport) runStream(p *peer, s *stream) error {
@@ -169,7 +152,9 @@ func (t *Transport) runStream(p *peer, s *stream) error {
 	}
 	t.inbox.PeerUp(s.peer)
 	err := s.run()
-	t.streamDown(p)
+	t.mu.Lock()
+	p.outbound = nil
+	t.mu.Unlock()
 	t.inbox.PeerDown(p.id)
 	return err
 }
@@ -186,12 +171,6 @@ func (t *Transport) streamUp(p *peer, s *stream) error {
 	p.outbound = s
 	t.count.Streams.Add(1)
 	return nil
-}
-
-func (t *Transport) streamDown(p *peer) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	p.outbound = nil
 }
 
 var (

@@ -23,21 +23,11 @@ const (
 
 // rejoin joins the seeds and dead members that memberlist does not show alive.
 func (t *Transport) rejoin() {
-	timer := time.NewTimer(0)
-	defer timer.Stop()
 	warned := false
 	for {
-		select {
-		case <-timer.C:
-		case <-t.joining:
-		case <-t.ctx.Done():
-			return
-		}
 		begun := time.Now()
 		addrs, err := t.missingAddrs()
-		if e := t.joinAll(addrs); e != nil {
-			err = e
-		}
+		err = cmp.Or(t.joinAll(addrs), err)
 		wait := t.cfg.ReconnectInterval
 		if alone := len(t.Members()) == 0; alone {
 			wait /= 10
@@ -48,7 +38,12 @@ func (t *Transport) rejoin() {
 		} else {
 			warned = false
 		}
-		timer.Reset(time.Until(begun.Add(addJitter(wait))))
+		select {
+		case <-time.After(addJitter(wait) - time.Since(begun)):
+		case <-t.joining:
+		case <-t.ctx.Done():
+			return
+		}
 	}
 }
 

@@ -122,8 +122,7 @@ func Open(cfg Config, in Inbox) (*Transport, error) {
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	if err := t.open(); err != nil {
-		t.shut()
-		t.work.Wait()
+		t.shut() // open starts goroutines only after its last error
 		return nil, fmt.Errorf("open transport: %w", err)
 	}
 	return t, nil
@@ -161,11 +160,10 @@ func (t *Transport) open() error {
 // every runs f after each interval until Close.
 func (t *Transport) every(interval time.Duration, f func()) {
 	t.work.Go(func() {
-		tick := time.NewTicker(interval)
-		defer tick.Stop()
+		tick := time.Tick(interval)
 		for {
 			select {
-			case <-tick.C:
+			case <-tick:
 				f()
 			case <-t.ctx.Done():
 				return
@@ -183,14 +181,13 @@ func (t *Transport) Join(seed string) error {
 		return fmt.Errorf("join: %w", err)
 	}
 	t.mu.Lock()
+	defer t.mu.Unlock()
 	if !slices.Contains(t.seeds, seed) {
 		if len(t.seeds) >= maxSeeds {
-			t.mu.Unlock()
 			return fmt.Errorf("join %s: there are already %d seeds, the maximum", seed, maxSeeds)
 		}
 		t.seeds = append(t.seeds, seed)
 	}
-	t.mu.Unlock()
 	signal(t.joining)
 	return nil
 }
@@ -347,8 +344,6 @@ func (t *Transport) shut() {
 	t.cancel()
 	if t.port.tcp != nil {
 		t.port.tcp.Close()
-	}
-	if t.port.udp != nil {
 		t.port.udp.Close()
 	}
 }
@@ -362,3 +357,18 @@ func (t *Transport) start(f func()) bool {
 	t.work.Go(f)
 	return true
 }
+
+// Stats counts events since Open.
+type Stats struct {
+	Dropped     atomic.Uint64 // statuses, because a queue was full
+	Undelivered atomic.Uint64 // messages without a stream, or too large
+	Resets      atomic.Uint64 // streams, because a queue was full
+	Streams     atomic.Uint64 // outbound streams opened
+	Refused     atomic.Uint64 // inbound connections rejected
+	Malformed   atomic.Uint64 // inbound streams with a malformed message
+	BytesIn     atomic.Uint64 // on streams
+	BytesOut    atomic.Uint64
+}
+
+// Stats returns the running counts.
+func (t *Transport) Stats() *Stats { return &t.count }
