@@ -32,8 +32,12 @@ var aws []byte
 // regions. It is immutable.
 type Matrix struct {
 	regions []string
-	rtt     map[pair]time.Duration
-	rate    map[pair]int64 // bytes a second; a missing direction has no limit
+	rows    map[pair]row
+}
+
+type row struct {
+	rtt  time.Duration
+	rate int64 // bytes a second, 0 for no limit
 }
 
 // A pair is a direction between two regions.
@@ -67,23 +71,18 @@ func Load(path string) (Matrix, error) {
 // regions takes the first n.
 func (m Matrix) Regions() []string { return slices.Clone(m.regions) }
 
-// Rate returns bytes a second, 0 for no limit.
-func (m Matrix) Rate(from, to string) int64 { return m.rate[pair{from, to}] }
-
 // RTT returns the measured round trip.
 func (m Matrix) RTT(from, to string) (time.Duration, bool) {
-	d, ok := m.rtt[pair{from, to}]
-	return d, ok
+	r, ok := m.rows[pair{from, to}]
+	return r.rtt, ok
 }
 
 func parseMatrix(name string, r io.Reader) (Matrix, error) {
-	rows := csv.NewReader(r)
+	rows := csv.NewReader(r) // it wants as many fields in each row as the header has
 	rows.Comment = '#'
-	rows.FieldsPerRecord = 0 // as many as the header has
-	rows.ReuseRecord = true
-	m := Matrix{rtt: make(map[pair]time.Duration), rate: make(map[pair]int64)}
+	m := Matrix{rows: make(map[pair]row)}
 	for header := true; ; header = false {
-		row, err := rows.Read()
+		fields, err := rows.Read()
 		if errors.Is(err, io.EOF) {
 			break
 		}
@@ -92,12 +91,12 @@ func parseMatrix(name string, r io.Reader) (Matrix, error) {
 		}
 		line, _ := rows.FieldPos(0)
 		if header {
-			if columns := []string{"from", "to", "rtt_ms", "mbit_s"}; !slices.Equal(row, columns[:3]) && !slices.Equal(row, columns) {
+			if columns := []string{"from", "to", "rtt_ms", "mbit_s"}; !slices.Equal(fields, columns[:3]) && !slices.Equal(fields, columns) {
 				return Matrix{}, fmt.Errorf("wan matrix %s: line %d: the header must be from,to,rtt_ms, or from,to,rtt_ms,mbit_s", name, line)
 			}
 			continue
 		}
-		if err := m.add(row); err != nil {
+		if err := m.add(fields); err != nil {
 			return Matrix{}, fmt.Errorf("wan matrix %s: line %d: %w", name, line, err)
 		}
 	}
@@ -107,20 +106,25 @@ func parseMatrix(name string, r io.Reader) (Matrix, error) {
 	return m, nil
 }
 
-func (m *Matrix) add(row []string) error {
-	p := pair{row[0], row[1]}
+func (m *Matrix) add(fields []string) error {
+	p := pair{fields[0], fields[1]}
 	if p.from == p.to {
 		return fmt.Errorf("from %q to itself: remove the row, delays are between regions", p.from)
 	}
-	if _, ok := m.rtt[p]; ok {
+	if _, ok := m.rows[p]; ok {
 		return fmt.Errorf("duplicate row from %q to %q", p.from, p.to)
 	}
-	ms, err := strconv.ParseFloat(row[2], 64)
+	ms, err := strconv.ParseFloat(fields[2], 64)
 	if err != nil || !(ms >= 0 && ms <= float64(MaxRTT.Milliseconds())) {
-		return fmt.Errorf("rtt_ms is %q: give milliseconds from 0 to %d", row[2], MaxRTT.Milliseconds())
+		return fmt.Errorf("rtt_ms is %q: give milliseconds from 0 to %d", fields[2], MaxRTT.Milliseconds())
 	}
-	if err := m.limit(p, row[3:]); err != nil {
-		return err
+	r := row{rtt: time.Duration(ms * float64(time.Millisecond)).Round(time.Microsecond)}
+	if len(fields) > 3 && fields[3] != "" {
+		mbit, err := strconv.ParseFloat(fields[3], 64)
+		if err != nil || !(mbit >= 0.01 && mbit <= MaxMbit) {
+			return fmt.Errorf("mbit_s is %q: give megabits a second from 0.01 to %d, or nothing for no limit", fields[3], MaxMbit)
+		}
+		r.rate = int64(mbit * 1e6 / 8)
 	}
 	for _, region := range []string{p.from, p.to} {
 		if region == "" || len(region) > maxName {
@@ -134,19 +138,7 @@ func (m *Matrix) add(row []string) error {
 		}
 		m.regions = append(m.regions, region)
 	}
-	m.rtt[p] = time.Duration(ms * float64(time.Millisecond)).Round(time.Microsecond)
-	return nil
-}
-
-func (m *Matrix) limit(p pair, column []string) error {
-	if len(column) == 0 || column[0] == "" {
-		return nil
-	}
-	mbit, err := strconv.ParseFloat(column[0], 64)
-	if err != nil || !(mbit >= 0.01 && mbit <= MaxMbit) {
-		return fmt.Errorf("mbit_s is %q: give megabits a second from 0.01 to %d, or nothing for no limit", column[0], MaxMbit)
-	}
-	m.rate[p] = int64(mbit * 1e6 / 8)
+	m.rows[p] = r
 	return nil
 }
 
@@ -157,18 +149,15 @@ func (m *Matrix) fillReverse() error {
 	}
 	for _, from := range m.regions {
 		for _, to := range m.regions {
-			p, back := pair{from, to}, pair{to, from}
-			if _, ok := m.rtt[p]; ok || from == to {
+			p := pair{from, to}
+			if _, ok := m.rows[p]; ok || from == to {
 				continue
 			}
-			d, ok := m.rtt[back]
+			r, ok := m.rows[pair{to, from}]
 			if !ok {
 				return fmt.Errorf("no row between %q and %q", from, to)
 			}
-			m.rtt[p] = d
-			if rate := m.rate[back]; rate > 0 {
-				m.rate[p] = rate
-			}
+			m.rows[p] = r
 		}
 	}
 	return nil

@@ -1,9 +1,7 @@
 package wan
 
 import (
-	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -57,14 +55,11 @@ func (q *queue) add(now time.Time, bytes int) time.Duration {
 // New returns a network without faults. The jitter of a direction's n-th packet
 // is rand("wan jitter", direction, n).
 func New(m Matrix, rand func(purpose string, a, b uint64) uint64) *Network {
-	n := &Network{rand: rand, paths: make(map[pair]*path, len(m.rtt)), nodes: make(map[string]Node)}
+	n := &Network{rand: rand, paths: make(map[pair]*path, len(m.rows)), nodes: make(map[string]Node)}
 	n.SetFaults(nil)
-	for i, from := range m.regions {
-		for j, to := range m.regions {
-			if rtt, ok := m.RTT(from, to); ok {
-				n.paths[pair{from, to}] = &path{number: uint64(i*MaxRegions + j), delay: rtt / 2, queue: queue{rate: m.Rate(from, to)}}
-			}
-		}
+	for p, row := range m.rows {
+		number := slices.Index(m.regions, p.from)*MaxRegions + slices.Index(m.regions, p.to)
+		n.paths[p] = &path{number: uint64(number), delay: row.rtt / 2, queue: queue{rate: row.rate}}
 	}
 	return n
 }
@@ -85,13 +80,16 @@ func (n *Network) NodeAt(addr string) (Node, bool) {
 	return node, ok
 }
 
-// Nodes returns the nodes of all addresses, each once, sorted.
-func (n *Network) Nodes() []Node {
+// regions returns those of all addresses, sorted.
+func (n *Network) regions() []string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return slices.Compact(slices.SortedFunc(maps.Values(n.nodes), func(a, b Node) int {
-		return cmp.Or(cmp.Compare(a.Region, b.Region), cmp.Compare(a.Name, b.Name))
-	}))
+	var regions []string
+	for _, node := range n.nodes {
+		regions = append(regions, node.Region)
+	}
+	slices.Sort(regions)
+	return slices.Compact(regions)
 }
 
 // An Arrival is when a message arrives. It counts the delay of faults while one
@@ -126,11 +124,7 @@ type Link struct {
 
 // Links returns all directions between regions with an address, sorted.
 func (n *Network) Links() []Link {
-	var regions []string
-	for _, node := range n.Nodes() {
-		regions = append(regions, node.Region)
-	}
-	regions = slices.Compact(regions)
+	regions := n.regions()
 	var links []Link
 	for _, from := range regions {
 		for _, to := range regions {
