@@ -7,7 +7,6 @@ import (
 
 	"go.uber.org/zap"
 
-	"hearsay/gossip/bootcheck"
 	"hearsay/node"
 	"hearsay/node/server/transport"
 	"hearsay/store"
@@ -55,14 +54,4 @@ func (s *Server) writeAddresses(peers []transport.Member) {
 	if err := s.dir.write(addressFile, strings.Join(lines, "\n")); err != nil {
 		s.log.Warn("cannot save the addresses of peers", zap.Error(err))
 	}
-}
-
-// updateBootHistory sets the history for new streams, once it is on disk. Only
-// the loop calls it.
-func (s *Server) updateBootHistory(history bootcheck.History) {
-	if history == s.bootHistory || s.transport == nil {
-		return
-	}
-	s.bootHistory = history
-	s.transport.SetBootHistory(history)
 }

@@ -85,6 +85,11 @@ func (d *directory) backupUnshared() (path string, keys int, err error) {
 	if err != nil {
 		return "", 0, err
 	}
+	entries, err := st.Snapshot()
+	if err != nil {
+		return "", 0, err
+	}
+	defer func() { err = errors.Join(err, entries.Close()) }()
 	count := func(e *store.Entry) bool {
 		if !unshared(e) {
 			return false
@@ -92,29 +97,21 @@ func (d *directory) backupUnshared() (path string, keys int, err error) {
 		keys++
 		return true
 	}
+	v := &kv.View{Now: clock.Reading{Wall: time.Now().UnixNano()}, Cluster: cluster, ReadView: &node.ReadView{Entries: entries}, Staging: st}
 	path = filepath.Join(d.path, fmt.Sprintf("removed-%s.backup", d.id))
 	id := api.Identity{Cluster: cluster, Node: d.id, Name: string(d.id[:8])}
-	if err := backupMatching(path, st, id, count); err != nil {
+	err = writeFile(path, func(f *os.File) error {
+		out := bufio.NewWriter(f)
+		_, err := backup.SaveOnly(out, v, id, count)
+		return errors.Join(err, out.Flush())
+	})
+	if err != nil {
 		return "", 0, fmt.Errorf("back up the writes that only node %s has: %w", d.id, err)
 	}
 	if keys == 0 {
 		return "", 0, os.Remove(path)
 	}
 	return path, keys, nil
-}
-
-func backupMatching(path string, st store.Store, id api.Identity, match func(*store.Entry) bool) (err error) {
-	entries, err := st.Snapshot()
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, entries.Close()) }()
-	v := &kv.View{Now: clock.Reading{Wall: time.Now().UnixNano()}, Cluster: id.Cluster, ReadView: &node.ReadView{Entries: entries}, Staging: st}
-	return writeFile(path, func(f *os.File) error {
-		out := bufio.NewWriter(f)
-		_, err := backup.SaveOnly(out, v, id, match)
-		return errors.Join(err, out.Flush())
-	})
 }
 
 func (d *directory) removedBackups() []string {

@@ -1,16 +1,13 @@
 package server
 
 import (
-	"fmt"
 	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
 
 	"hearsay/clock"
-	"hearsay/node"
 	"hearsay/node/server/admin"
-	"hearsay/store"
 	"hearsay/store/pebblestore"
 )
 
@@ -67,16 +64,4 @@ func (s *Server) diskStatus() admin.Disk {
 		d.Free = new(space.free.Load())
 	}
 	return d
-}
-
-var errDiskFull = fmt.Errorf("%w: %w", node.ErrNotReady, node.ErrDiskFull)
-
-// Stage implements store.Staging.
-func (l *largeValues) Stage(u store.Upload, offset int64, data []byte) error {
-	if l.full() {
-		return errDiskFull
-	}
-	diskSlots <- struct{}{}
-	defer func() { <-diskSlots }()
-	return l.Staging.Stage(u, offset, data)
 }

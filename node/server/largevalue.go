@@ -1,10 +1,10 @@
 package server
 
 import (
-	"crypto/rand"
 	"crypto/sha256"
-	"encoding/binary"
 	"errors"
+	"fmt"
+	"math/rand/v2"
 	"runtime"
 	"slices"
 	"sync"
@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"hearsay/gossip"
+	"hearsay/node"
 	"hearsay/store"
 )
 
@@ -43,13 +44,21 @@ var diskSlots = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1))
 const maxExpected = 1 << 12
 
 func newLargeValues(s store.Staging, log *zap.Logger) (*largeValues, error) {
-	var seed [8]byte
-	if _, err := rand.Read(seed[:]); err != nil {
-		return nil, err
-	}
-	l := &largeValues{Staging: s, full: func() bool { return false }, log: log, boot: binary.BigEndian.Uint64(seed[:])}
+	l := &largeValues{Staging: s, full: func() bool { return false }, log: log, boot: rand.Uint64()}
 	l.dropDone = sync.NewCond(&l.mu)
 	return l, s.Sweep()
+}
+
+var errDiskFull = fmt.Errorf("%w: %w", node.ErrNotReady, node.ErrDiskFull)
+
+// Stage implements store.Staging.
+func (l *largeValues) Stage(u store.Upload, offset int64, data []byte) error {
+	if l.full() {
+		return errDiskFull
+	}
+	diskSlots <- struct{}{}
+	defer func() { <-diskSlots }()
+	return l.Staging.Stage(u, offset, data)
 }
 
 // SyncStaged implements store.Staging.

@@ -50,7 +50,6 @@ type loop struct {
 	inputs     []node.Input // of items
 	lastTicket node.Ticket
 	pending    map[node.Ticket]replySlot
-	answered   []*call // in the present step
 }
 
 // A call waits for the replies to a request. Its fields belong to the loop
@@ -164,16 +163,15 @@ func (l *loop) reply(replies []node.Reply) {
 			panic("server: reply to an unknown ticket")
 		}
 		delete(l.pending, r.Ticket)
-		p.call.replies[p.index] = r
-		if p.call.left--; p.call.left == 0 {
-			l.answered = append(l.answered, p.call)
+		c := p.call
+		c.replies[p.index] = r
+		if c.left--; c.left > 0 {
+			continue
 		}
-	}
-	for _, c := range l.answered {
 		if i := slices.IndexFunc(c.replies, func(r node.Reply) bool { return r.Err != nil }); i >= 0 {
 			c.replies, c.err = c.replies[:i], c.replies[i].Err
 		}
-		l.answer(c, c.err)
+		l.answer(c)
 	}
 }
 
@@ -188,12 +186,10 @@ func (l *loop) releaseInputs() {
 		l.inbox.release(it.queueLimit, count, it.size)
 	}
 	clear(l.items)
-	clear(l.answered)
-	l.items, l.answered = l.items[:0], l.answered[:0]
+	l.items = l.items[:0]
 }
 
-func (l *loop) answer(c *call, err error) {
-	c.err = err
+func (l *loop) answer(c *call) {
 	close(c.done)
 	l.inbox.release(c.queueLimit, 1, 0)
 }
@@ -215,8 +211,8 @@ func (l *loop) end(err error) {
 		open[p.call] = true
 	}
 	for c := range open {
-		c.replies = nil
-		l.answer(c, err)
+		c.replies, c.err = nil, err
+		l.answer(c)
 	}
 	l.pending = nil
 	l.releaseInputs()
@@ -225,28 +221,26 @@ func (l *loop) end(err error) {
 // write runs ws in steps of at most maxStepBytes; see Server.Write. It drops
 // the uploads of rejected writes.
 func (l *loop) write(ctx context.Context, ws []node.Write, patience time.Duration) ([]node.Reply, error) {
+	defer func() { l.dropUploads(ws) }() // those that the node never got
 	replies := make([]node.Reply, 0, len(ws))
 	for len(ws) > 0 {
-		n, size := l.nextBatch(ws)
+		n, size := nextBatch(ws)
 		batch := ws[:n]
 		c := newCall(n, func(first node.Ticket) node.Input { return node.WriteRequest{Ticket: first, Writes: batch} })
 		c.size, c.queueLimit = size, &l.inbox.clients
 		if err := l.inbox.put(ctx, c.item, patience, api.ErrOverloaded); err != nil {
-			l.dropUploads(ws)
 			return replies, err
 		}
+		ws = ws[n:]
 		select {
 		case <-c.done:
 		case <-ctx.Done():
-			l.dropUploads(ws[n:])
 			return replies, fmt.Errorf("outcome of the write unknown: %w", ctx.Err())
 		}
 		replies = append(replies, c.replies...)
 		if c.err != nil {
-			l.dropUploads(ws[n:])
 			return replies, c.err
 		}
-		ws = ws[n:]
 	}
 	return replies, nil
 }
@@ -259,7 +253,7 @@ func (l *loop) dropUploads(ws []node.Write) {
 	}
 }
 
-func (l *loop) nextBatch(ws []node.Write) (n int, size int64) {
+func nextBatch(ws []node.Write) (n int, size int64) {
 	for n < len(ws) {
 		s := writeSize(ws[n])
 		if n > 0 && size+s > maxStepBytes {

@@ -21,11 +21,10 @@ func (s *Server) Provenance(ns, key string) (admin.Provenance, error) {
 	defer v.Close()
 	result := admin.Provenance{Node: s.identity.Node, Name: s.identity.Name, Region: s.identity.Region, Key: key}
 	id, err := v.Resolve(ns)
-	var unknown *kv.Error
-	switch {
-	case errors.As(err, &unknown):
+	if _, unknown := errors.AsType[*kv.Error](err); unknown {
 		return result, nil // an unknown namespace has no keys
-	case err != nil:
+	}
+	if err != nil {
 		return result, err
 	}
 	result.Namespace = id
@@ -95,4 +94,29 @@ func (c identities) describeWrite(v store.Version) admin.Write {
 		Version: v.String(), Node: id, Name: c[id].Name, Region: c[id].Region,
 		At: time.Unix(0, v.Timestamp.Wall).UTC(),
 	}
+}
+
+// Conflicts returns the lost updates that the node detected since its start,
+// oldest first, at most node.MaxLost.
+func (s *Server) Conflicts() []admin.Conflict {
+	v := s.View()
+	defer v.Close()
+	identities := s.identities()
+	titles := make(map[string]string) // by id
+	conflicts := make([]admin.Conflict, len(v.ReadView.LostUpdates))
+	for i, l := range v.ReadView.LostUpdates {
+		title, known := titles[l.Key.Namespace]
+		if !known {
+			ns, _ := v.Namespace(l.Key.Namespace) // empty if it does not exist
+			title = ns.Title
+			titles[l.Key.Namespace] = title
+		}
+		conflicts[i] = admin.Conflict{
+			Namespace: l.Key.Namespace, Title: title, Key: l.Key.Name,
+			Loser:    admin.Update{Write: identities.describeWrite(l.Loser), Excerpt: l.LoserExcerpt},
+			Winner:   admin.Update{Write: identities.describeWrite(l.Winner), Excerpt: l.WinnerExcerpt},
+			Doubtful: l.Uncertain,
+		}
+	}
+	return conflicts
 }

@@ -11,7 +11,6 @@ import (
 
 	"go.uber.org/zap"
 
-	"hearsay/node/kv"
 	"hearsay/node/server/admin"
 	"hearsay/node/server/api"
 	"hearsay/node/server/binding"
@@ -64,25 +63,6 @@ func (s *Server) ClientHandler() http.Handler {
 	return api.Measure(port, s.metrics.addRequest)
 }
 
-// rejectClient also sets the reason phrase, which is all that a Worker sees.
-func rejectClient(w http.ResponseWriter, r *http.Request, reason string) {
-	api.WriteError(w, api.PrepareError(w, r, nil, &kv.Error{Status: http.StatusForbidden, Code: kv.CodeInvalid, Reason: reason}))
-}
-
-func rejectOperator(w http.ResponseWriter, _ *http.Request, reason string) {
-	api.WriteJSON(w, http.StatusForbidden, map[string]string{"error": reason})
-}
-
-// rejectOtherSites rejects changes from web pages of other sites, because a
-// browser can reach private ports.
-func rejectOtherSites(handler http.Handler) http.Handler {
-	guard := http.NewCrossOriginProtection()
-	guard.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		http.Error(w, "Requests from web pages of other sites may not change data.", http.StatusForbidden)
-	}))
-	return guard.Handler(handler)
-}
-
 // Gateway serves the requests of the client port, and passes the rest to other.
 func (s *Server) Gateway(other http.Handler) http.Handler {
 	client := s.ClientHandler()
@@ -123,35 +103,29 @@ func (s *Server) AdminHandler() http.Handler {
 // StopWait to finish. Call it once, then Leave or Close.
 func (s *Server) Serve(ctx context.Context) error {
 	failed := make(chan error, 2)
-	client := httpServer(s.ClientHandler(), s.log)
-	ended := []<-chan struct{}{serveHTTP(client, newLimitListener(s.api, maxClientConns, s.log), "client port", failed)}
-	servers := []*http.Server{client}
-	if s.admin != nil {
+	if s.admin != nil { // It closes last, to report the reason.
 		operators := httpServer(s.AdminHandler(), s.log)
 		operators.ReadTimeout = headerTimeout // also for bodies that no handler reads; see api.RequireBodyRate
-		ended = append(ended, serveHTTP(operators, newLimitListener(s.admin, maxAdminConns, s.log), "admin port", failed))
-		servers = append(servers, operators)
+		ended := serveHTTP(operators, newLimitListener(s.admin, maxAdminConns, s.log), "admin port", failed)
+		defer s.shutdown(operators, ended)
 	}
+	clients := httpServer(s.ClientHandler(), s.log)
+	ended := serveHTTP(clients, newLimitListener(s.api, maxClientConns, s.log), "client port", failed)
+	defer s.shutdown(clients, ended)
 
-	var err error
 	select {
-	case <-ctx.Done():
-		s.life.leaving.Store(true)
-		select {
-		case <-time.After(s.cfg.ShutdownDelay):
-		case <-s.Done():
-		}
 	case <-s.Done():
-		err = s.Err()
-	case err = <-failed:
+		return s.Err()
+	case err := <-failed:
+		return err
+	case <-ctx.Done():
 	}
 	s.life.leaving.Store(true)
-	// The admin port closes last, to report the reason.
-	for i, server := range servers {
-		s.shutdown(server)
-		<-ended[i]
+	select {
+	case <-time.After(s.cfg.ShutdownDelay):
+	case <-s.Done():
 	}
-	return err
+	return nil
 }
 
 func httpServer(handler http.Handler, log *zap.Logger) *http.Server {
@@ -183,11 +157,14 @@ func serveHTTP(s *http.Server, p *limitListener, what string, failed chan<- erro
 	return ended
 }
 
-func (s *Server) shutdown(server *http.Server) {
+// shutdown makes the node unready, and waits for the requests of server and for its end.
+func (s *Server) shutdown(server *http.Server, ended <-chan struct{}) {
+	s.life.leaving.Store(true)
 	ctx, cancel := context.WithTimeout(context.Background(), s.cfg.StopWait)
 	defer cancel()
 	if server.Shutdown(ctx) != nil {
 		s.log.Warn("aborted pending requests", zap.Duration("after", s.cfg.StopWait))
 		_ = server.Close() // the listener is closed
 	}
+	<-ended
 }

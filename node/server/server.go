@@ -5,12 +5,15 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"os"
 	"path/filepath"
+	"runtime"
 	"sync"
 	"time"
 
@@ -27,7 +30,6 @@ import (
 	"hearsay/node/server/admin"
 	"hearsay/node/server/api"
 	"hearsay/node/server/transport"
-	"hearsay/store"
 	"hearsay/store/pebblestore"
 )
 
@@ -75,13 +77,24 @@ const (
 	writeWait = 2 * time.Second
 )
 
+// maxProcs is two more than the number of cores, unless GOMAXPROCS is set. A
+// sync blocks its processor for up to 10 ms: on two cores, two nodes that sync
+// would block everything.
+var maxProcs = func() int {
+	n := runtime.GOMAXPROCS(0)
+	if os.Getenv("GOMAXPROCS") == "" {
+		n += 2
+	}
+	return n
+}()
+
 // Open starts a node on the data in cfg.Dir. When it returns, reads, writes and
 // the peer port work. Serve serves the HTTP ports. End it with Leave or Close.
 func Open(cfg Config) (*Server, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	setMaxProcs()
+	runtime.GOMAXPROCS(maxProcs)
 	cfg.Clock = &latestClock{Clock: cfg.Clock}
 	s := &Server{cfg: cfg, log: cfg.Log, status: status{counts: newCounts()}, peers: newPeerTable(cfg.Node.Gossip.MaxOrigins)}
 	s.life.drained, s.life.setDrained = context.WithCancel(context.Background())
@@ -135,10 +148,7 @@ func (s *Server) open() (err error) {
 
 func (s *Server) setIdentity() {
 	id := s.dir.id
-	name := s.cfg.Name
-	if name == "" {
-		name = string(id[:8])
-	}
+	name := cmp.Or(s.cfg.Name, string(id[:8]))
 	s.identity = api.Identity{Cluster: s.cfg.Cluster, Node: id, Name: name, Region: s.cfg.Region}
 	s.bookmarkKey = bookmark.NewKey(s.cfg.Cluster, s.cfg.ClusterKey)
 	s.log = s.log.With(zap.String("node", name))
@@ -152,14 +162,14 @@ func (s *Server) listen() (err error) {
 	if s.api, err = net.Listen("tcp", s.cfg.API); err != nil {
 		return fmt.Errorf("client port: %w", err)
 	}
-	if s.cfg.Admin == "" {
-		return nil
+	switch {
+	case s.cfg.Admin == "":
+	case s.cfg.ListenAdmin != nil:
+		s.admin, err = s.cfg.ListenAdmin()
+	default:
+		s.admin, err = net.Listen("tcp", s.cfg.Admin)
 	}
-	listen := s.cfg.ListenAdmin
-	if listen == nil {
-		listen = func() (net.Listener, error) { return net.Listen("tcp", s.cfg.Admin) }
-	}
-	if s.admin, err = listen(); err != nil {
+	if err != nil {
 		return fmt.Errorf("admin port: %w", err)
 	}
 	return nil
@@ -256,6 +266,16 @@ func (s *Server) transportConfig() transport.Config {
 	return cfg
 }
 
+// updateBootHistory sets the history for new streams, once it is on disk. Only
+// the loop calls it.
+func (s *Server) updateBootHistory(history bootcheck.History) {
+	if history == s.bootHistory || s.transport == nil {
+		return
+	}
+	s.bootHistory = history
+	s.transport.SetBootHistory(history)
+}
+
 func (s *Server) runLoop() {
 	s.loop.run()
 	if err := s.loop.err; err != nil {
@@ -308,30 +328,4 @@ func (s *Server) Write(ctx context.Context, ws []node.Write) ([]node.Reply, erro
 		return nil, err
 	}
 	return s.loop.write(ctx, ws, writeWait)
-}
-
-// PeerUp implements transport.Inbox.
-func (s *Server) PeerUp(p gossip.Peer) {
-	s.peers.add(p.ID)
-	s.loop.enqueue(node.PeerUp{Peer: p}, 0)
-}
-
-// PeerDown implements transport.Inbox.
-func (s *Server) PeerDown(id store.NodeID) {
-	s.peers.remove(id)
-	s.loop.enqueue(node.PeerDown{ID: id}, 0)
-}
-
-// Receive implements transport.Inbox. It waits for room in the inbox.
-func (s *Server) Receive(from store.NodeID, m gossip.Message, size int) {
-	if status, ok := m.(*gossip.Status); ok {
-		s.peers.update(from, status, len(s.status.progress.Load().Members), s.cfg.Clock.Read().Mono)
-	}
-	if c, ok := m.(*gossip.Chunk); ok {
-		if c = s.largeValues.stageChunk(from, c); c == nil {
-			return
-		}
-		m, size = c, 0
-	}
-	s.loop.enqueue(node.Received{From: from, Message: m}, size)
 }

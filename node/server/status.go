@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -128,7 +129,7 @@ func (s *Server) freshnessStatus(v *kv.View) admin.Freshness {
 		MaxSkew:          s.cfg.Node.MaxSkew.Seconds(),
 	}
 	if stale, known := v.ReadView.Staleness(v.Now); known {
-		f.Staleness = seconds(stale)
+		f.Staleness = new(seconds(stale))
 	}
 	p := s.status.progress.Load()
 	if p.LateSince != 0 {
@@ -139,7 +140,7 @@ func (s *Server) freshnessStatus(v *kv.View) admin.Freshness {
 	for i, m := range p.Members {
 		f.Members[i] = admin.Member{ID: m.Node, Name: m.Name, Region: m.Region, AckedThrough: formatTimestamp(m.AckedThrough)}
 		if !m.AckedThrough.IsZero() {
-			f.Members[i].Age = seconds(time.Duration(v.Now.Wall - m.AckedThrough.Wall))
+			f.Members[i].Age = new(seconds(time.Duration(v.Now.Wall - m.AckedThrough.Wall)))
 		}
 	}
 	return f
@@ -149,7 +150,7 @@ func (s *Server) clockRejected(v *kv.View) []admin.ClockRejected {
 	p := s.status.progress.Load()
 	shown := make([]admin.ClockRejected, len(p.ClockRejections))
 	for i, r := range p.ClockRejections {
-		shown[i] = admin.ClockRejected{ID: r.Node, Ahead: *seconds(r.Ahead), For: *seconds(v.Now.Mono - r.Since)}
+		shown[i] = admin.ClockRejected{ID: r.Node, Ahead: seconds(r.Ahead), For: seconds(v.Now.Mono - r.Since)}
 		if m := slices.IndexFunc(p.Members, func(m gossip.MemberProgress) bool { return m.Node == r.Node }); m >= 0 {
 			shown[i].Name = p.Members[m].Name
 		}
@@ -161,7 +162,7 @@ func snapshotStatus(c *gossip.SnapshotProgress) *admin.Snapshot {
 	if c == nil {
 		return nil
 	}
-	return &admin.Snapshot{Required: c.Required, Donor: c.Donor, Entries: c.Entries, Total: c.Total, For: *seconds(c.For)}
+	return &admin.Snapshot{Required: c.Required, Donor: c.Donor, Entries: c.Entries, Total: c.Total, For: seconds(c.For)}
 }
 
 func formatTimestamp(t clock.Timestamp) string {
@@ -172,9 +173,7 @@ func formatTimestamp(t clock.Timestamp) string {
 }
 
 // seconds rounds down to a millisecond.
-func seconds(d time.Duration) *float64 {
-	return new(float64(d.Milliseconds()) / 1e3)
-}
+func seconds(d time.Duration) float64 { return float64(d.Milliseconds()) / 1e3 }
 
 func vectorStatus(vector store.VersionVector) []admin.Dot {
 	shown := make([]admin.Dot, len(vector))
@@ -197,10 +196,39 @@ func (s *Server) peerStatus(v *kv.View) []admin.Peer {
 		if lag, known := s.peers.lag(m.ID, v.ReadView.Vector, v.ReadView.Stable, v.Now.Mono); known {
 			p.MissingHere, p.MissingThere = new(lag.missingHere), new(lag.missingThere)
 			if !lag.ackedThrough.IsZero() {
-				p.Staleness = seconds(time.Duration(v.Now.Wall-lag.ackedThrough.Wall) + s.cfg.Node.MaxSkew)
+				p.Staleness = new(seconds(time.Duration(v.Now.Wall-lag.ackedThrough.Wall) + s.cfg.Node.MaxSkew))
 			}
 		}
 		shown[i] = p
 	}
 	return shown
+}
+
+// isolatedAfter allows others to restart.
+const isolatedAfter = 5 * time.Second
+
+func (s *Server) networkStatus(now time.Duration) admin.Network {
+	var n admin.Network
+	if since := time.Duration(s.status.isolated.Load()); since > 0 && now-since >= isolatedAfter {
+		n.Isolated = seconds(now - since)
+	}
+	if s.transport.Unreachable() {
+		n.Unreachable = s.transport.Addr()
+	}
+	for _, m := range s.transport.Members() {
+		if m.Lossy {
+			n.Lossy = append(n.Lossy, m.Name)
+		}
+	}
+	for _, p := range s.status.progress.Load().Foreign {
+		n.Foreign = append(n.Foreign, cmp.Or(p.Name, string(p.ID)))
+	}
+	return n
+}
+
+func (s *Server) withUnreachable(reason error) error {
+	if !s.transport.Unreachable() {
+		return reason
+	}
+	return fmt.Errorf("%w; no other node reaches it at %s", reason, s.transport.Addr())
 }

@@ -92,8 +92,11 @@ func (s *Server) close() error {
 		}
 	}
 	if s.readViews != nil {
-		if err := s.awaitViews(); err != nil {
-			return errors.Join(append(errs, err)...)
+		select {
+		case <-s.readViews.drained: // reads of a closed store would fail
+		case <-time.After(s.cfg.StopWait):
+			note("store", fmt.Errorf("left open, because views were still in use after %v", s.cfg.StopWait))
+			return errors.Join(errs...)
 		}
 	}
 	if s.recorder != nil {
@@ -109,16 +112,4 @@ func (s *Server) close() error {
 		note("data directory", s.dir.close())
 	}
 	return errors.Join(errs...)
-}
-
-// awaitViews waits for readers, because reads of a closed store fail.
-func (s *Server) awaitViews() error {
-	timer := time.NewTimer(s.cfg.StopWait)
-	defer timer.Stop()
-	select {
-	case <-s.readViews.drained:
-		return nil
-	case <-timer.C:
-		return fmt.Errorf("close store: left open, because views were still in use after %v", s.cfg.StopWait)
-	}
 }

@@ -72,11 +72,7 @@ func NewWithProfile(t testing.TB, profiles profile.Config) *Backend {
 }
 
 // Step runs the node once.
-func (b *Backend) Step() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.step()
-}
+func (b *Backend) Step() { b.StepLate(0) }
 
 // StepLate is Step, but the new view appears only after d.
 func (b *Backend) StepLate(d time.Duration) {

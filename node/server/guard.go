@@ -9,6 +9,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"hearsay/node/kv"
+	"hearsay/node/server/api"
 )
 
 // requireAllowedHost rejects requests under foreign host names. Otherwise a web
@@ -44,4 +47,23 @@ func (c Config) isAllowedHost(name string) bool {
 func hostname(host string) string {
 	name := (&url.URL{Host: host}).Hostname()
 	return strings.ToLower(strings.TrimSuffix(name, "."))
+}
+
+// rejectClient also sets the reason phrase, which is all that a Worker sees.
+func rejectClient(w http.ResponseWriter, r *http.Request, reason string) {
+	api.WriteError(w, api.PrepareError(w, r, nil, &kv.Error{Status: http.StatusForbidden, Code: kv.CodeInvalid, Reason: reason}))
+}
+
+func rejectOperator(w http.ResponseWriter, _ *http.Request, reason string) {
+	api.WriteJSON(w, http.StatusForbidden, map[string]string{"error": reason})
+}
+
+// rejectOtherSites rejects changes from web pages of other sites, because a
+// browser can reach private ports.
+func rejectOtherSites(handler http.Handler) http.Handler {
+	guard := http.NewCrossOriginProtection()
+	guard.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "Requests from web pages of other sites may not change data.", http.StatusForbidden)
+	}))
+	return guard.Handler(handler)
 }

@@ -7,7 +7,11 @@ import (
 
 	"go.uber.org/zap"
 
+	"hearsay/node"
+	"hearsay/node/server/admin"
+	"hearsay/node/server/api"
 	"hearsay/node/server/backup"
+	"hearsay/store"
 )
 
 // errBackupRunning: a second backup or restore would keep more old data, or
@@ -53,3 +57,32 @@ func (s *Server) Restore(ctx context.Context, r io.Reader, opt backup.Options) (
 	s.log.Info("backup restored", zap.Uint64("written", done.Written), zap.Uint64("deleted", done.Deleted), zap.Uint64("kept", done.Kept), zap.Error(err))
 	return done, err
 }
+
+// Forget implements admin.Source.
+func (s *Server) Forget(in admin.ForgetRequest) ([]store.NodeID, error) {
+	view := s.readViews.acquire()
+	if view == nil {
+		return nil, api.ErrStopped
+	}
+	defer view.release()
+	ids := make([]store.NodeID, len(in.Nodes))
+	for i, name := range in.Nodes {
+		id, err := view.Epoch.Find(name)
+		if err != nil {
+			return nil, err
+		}
+		ids[i] = id
+	}
+	err := s.loop.ask(func(t node.Ticket) node.Input {
+		return node.ForgetRequest{Ticket: t, IDs: ids, Force: in.Force, SwitchedOff: in.SwitchedOff}
+	})
+	return ids, err
+}
+
+// Drain implements admin.Source.
+func (s *Server) Drain() error {
+	return s.loop.ask(func(t node.Ticket) node.Input { return node.DrainRequest{Ticket: t} })
+}
+
+// Drained is closed once the node has left the cluster after Drain.
+func (s *Server) Drained() <-chan struct{} { return s.life.drained.Done() }
