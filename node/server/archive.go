@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"time"
@@ -115,9 +116,12 @@ func (d *directory) backupUnshared() (path string, keys int, err error) {
 }
 
 func (d *directory) removedBackups() []string {
-	files, err := filepath.Glob(filepath.Join(d.path, removedBackupGlob))
+	files, err := fs.Glob(os.DirFS(d.path), removedBackupGlob)
 	if err != nil {
 		panic(err) // the pattern is a constant
+	}
+	for i, name := range files {
+		files[i] = filepath.Join(d.path, name)
 	}
 	return files
 }

@@ -153,3 +153,19 @@ func TestArchiveData(t *testing.T) {
 		t.Errorf("the new node does not know the addresses of the others: %v", err)
 	}
 }
+
+// The path of a data directory is no pattern.
+func TestRemovedBackupsUnderAnyPath(t *testing.T) {
+	for _, name := range []string{"data", "data[1]", "data["} {
+		d, err := openDirectory(filepath.Join(t.TempDir(), name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := errors.Join(d.write("removed-1.backup", ""), d.close()); err != nil {
+			t.Fatal(err)
+		}
+		if got, want := d.removedBackups(), filepath.Join(d.path, "removed-1.backup"); len(got) != 1 || got[0] != want {
+			t.Errorf("removedBackups() = %q, want %q", got, want)
+		}
+	}
+}
