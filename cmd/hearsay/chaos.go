@@ -34,7 +34,7 @@ can also be set once, such as 'export HEARSAY_ADMIN=compose' for the containers 
 	}
 	port := addAdmin(cmd)
 	var all []*cobra.Command
-	for _, v := range faultCommands() {
+	for _, v := range faultCommands {
 		all = append(all, v.command(port))
 	}
 	return group(cmd, append(all, newChaosHeal(port), newChaosList(port), newChaosRun())...)
@@ -42,105 +42,54 @@ can also be set once, such as 'export HEARSAY_ADMIN=compose' for the containers 
 
 // A faultCommand begins a fault.
 type faultCommand struct {
-	use, short, example string
-	do                  chaos.Kind // unless a flag says another
-	flags               func(cmd *cobra.Command, f *chaos.Fault)
+	do                  chaos.Kind // unless --fault says another
+	use, short, example string     // the example has only the arguments
 }
 
-func faultCommands() []faultCommand {
-	by := func(usage string) func(*cobra.Command, *chaos.Fault) {
-		return func(cmd *cobra.Command, f *chaos.Fault) {
-			cmd.Flags().DurationVar((*time.Duration)(&f.By), "by", 0, usage)
-		}
-	}
-	return []faultCommand{
-		{
-			"isolate NAME", "Cut a region or a node off from all others, in both directions",
-			"hearsay chaos isolate ap-northeast --for 30s", chaos.Isolate, nil,
-		},
-		{
-			"cut FROM TO", "Lose everything that one region or node sends to another",
-			"hearsay chaos cut us-east eu-west", chaos.Cut, nil,
-		},
-		{
-			"delay FROM TO", "Delay everything that one region or node sends to another",
-			"hearsay chaos delay us-east eu-west --by 500ms --jitter 100ms", chaos.Delay,
-			func(cmd *cobra.Command, f *chaos.Fault) {
-				by("additional delay (required)")(cmd, f)
-				cmd.Flags().DurationVar((*time.Duration)(&f.Jitter), "jitter", 0, "the delay varies by up to this")
-			},
-		},
-		{
-			"loss FROM TO", "Lose a share of the packets from one region or node to another",
-			"hearsay chaos loss us-east eu-west --share 0.2", chaos.Loss,
-			func(cmd *cobra.Command, f *chaos.Fault) {
-				cmd.Flags().Float64Var(&f.Share, "share", 0, "share of lost packets, from 0 to 1 (required)")
-			},
-		},
-		{
-			"bandwidth FROM TO", "Limit the bandwidth from one region or node to another",
-			"hearsay chaos bandwidth us-east eu-west --rate 125000", chaos.Bandwidth,
-			func(cmd *cobra.Command, f *chaos.Fault) {
-				cmd.Flags().Int64Var(&f.Rate, "rate", 0, "bytes a second for each sending node (required)")
-			},
-		},
-		{
-			"kill NAME", "Kill a node, or all nodes of a region, and start them again later",
-			"hearsay chaos kill eu-west-1 --for 5s", chaos.Kill, nil,
-		},
-		{
-			"wipe NAME", "Kill a node, and start it again later without its data",
-			"hearsay chaos wipe eu-west-1 --for 5s", chaos.Wipe, nil,
-		},
-		{
-			"pause NAME", "Stop a node, or all nodes of a region, and resume them later",
-			"hearsay chaos pause eu-west-1 --for 20s", chaos.Pause, nil,
-		},
-		{
-			"clock NAME", "Set the clock of a node wrong",
-			"hearsay chaos clock eu-west-1 --by 1h", chaos.Step,
-			by("how far the clock is ahead; -1m is behind (required)"),
-		},
-		{
-			"drift NAME", "Let the clock of a node run fast or slow",
-			"hearsay chaos drift eu-west-1 --ppm 500", chaos.Drift,
-			func(cmd *cobra.Command, f *chaos.Fault) {
-				cmd.Flags().Int64Var(&f.PPM, "ppm", 0, "microseconds that the clock gains in each second; with a minus, it loses them (required)")
-			},
-		},
-		{
-			"disk NAME", "Let the disk of a node be slow, hang, fail or be full",
-			"hearsay chaos disk eu-west-1 --fault slow --by 200ms", chaos.SlowDisk,
-			func(cmd *cobra.Command, f *chaos.Fault) {
-				kind := &diskFault{f, choice{"slow", []string{"slow", "stall", "full", "fail"}}}
-				cmd.Flags().Var(kind, "fault", "slow (each sync, by --by), stall (no sync ends), full, or fail (a sync fails, and the node stops)")
-				completeFlag(cmd, "fault", cobra.FixedCompletions(kind.allowed, cobra.ShellCompDirectiveNoFileComp))
-				by("how much longer each sync takes, with --fault slow")(cmd, f)
-			},
-		},
+var faultCommands = []faultCommand{
+	{chaos.Isolate, "isolate NAME", "Cut a region or a node off from all others, in both directions", "ap-northeast --for 30s"},
+	{chaos.Cut, "cut FROM TO", "Lose everything that one region or node sends to another", "us-east eu-west"},
+	{chaos.Delay, "delay FROM TO", "Delay everything that one region or node sends to another", "us-east eu-west --by 500ms --jitter 100ms"},
+	{chaos.Loss, "loss FROM TO", "Lose a share of the packets from one region or node to another", "us-east eu-west --share 0.2"},
+	{chaos.Bandwidth, "bandwidth FROM TO", "Limit the bandwidth from one region or node to another", "us-east eu-west --rate 125000"},
+	{chaos.Kill, "kill NAME", "Kill a node, or all nodes of a region, and start them again later", "eu-west-1 --for 5s"},
+	{chaos.Wipe, "wipe NAME", "Kill a node, and start it again later without its data", "eu-west-1 --for 5s"},
+	{chaos.Pause, "pause NAME", "Stop a node, or all nodes of a region, and resume them later", "eu-west-1 --for 20s"},
+	{chaos.Step, "clock NAME", "Set the clock of a node wrong", "eu-west-1 --by 1h"},
+	{chaos.Drift, "drift NAME", "Let the clock of a node run fast or slow", "eu-west-1 --ppm 500"},
+	{chaos.SlowDisk, "disk NAME", "Let the disk of a node be slow, hang, fail or be full", "eu-west-1 --fault slow --by 200ms"},
+}
+
+var diskFaults = map[string]chaos.Kind{"slow": chaos.SlowDisk, "stall": chaos.StalledDisk, "full": chaos.FullDisk, "fail": chaos.FailedSync}
+
+// addFaultFlags adds the flags that fit the kind of f.
+func addFaultFlags(cmd *cobra.Command, f *chaos.Fault) {
+	flags, by := cmd.Flags(), (*time.Duration)(&f.By)
+	flags.DurationVar((*time.Duration)(&f.For), "for", time.Minute, "when the fault ends")
+	switch f.Do {
+	case chaos.Delay:
+		flags.DurationVar(by, "by", 0, "additional delay (required)")
+		flags.DurationVar((*time.Duration)(&f.Jitter), "jitter", 0, "the delay varies by up to this")
+	case chaos.Loss:
+		flags.Float64Var(&f.Share, "share", 0, "share of lost packets, from 0 to 1 (required)")
+	case chaos.Bandwidth:
+		flags.Int64Var(&f.Rate, "rate", 0, "bytes a second for each sending node (required)")
+	case chaos.Step:
+		flags.DurationVar(by, "by", 0, "how far the clock is ahead; -1m is behind (required)")
+	case chaos.Drift:
+		flags.Int64Var(&f.PPM, "ppm", 0, "microseconds that the clock gains in each second; with a minus, it loses them (required)")
+	case chaos.SlowDisk:
+		flags.DurationVar(by, "by", 0, "how much longer each sync takes, with --fault slow")
+		kind := addChoice(cmd, "fault", "", "slow (each sync, by --by), stall (no sync ends), full, or fail (a sync fails, and the node stops)", "slow", "stall", "full", "fail")
+		cmd.PreRun = func(*cobra.Command, []string) { f.Do = diskFaults[*kind] }
 	}
 }
-
-// A diskFault is a flag that sets the kind of a fault.
-type diskFault struct {
-	f *chaos.Fault
-	choice
-}
-
-func (d *diskFault) Set(s string) error {
-	d.f.Do = map[string]chaos.Kind{"slow": chaos.SlowDisk, "stall": chaos.StalledDisk, "full": chaos.FullDisk, "fail": chaos.FailedSync}[s]
-	return d.choice.Set(s)
-}
-
-const defaultFaultTime = time.Minute
 
 func (v faultCommand) command(ports *string) *cobra.Command {
+	cmd := &cobra.Command{Use: v.use, Short: v.short}
+	cmd.Example = "  hearsay chaos " + cmd.Name() + " " + v.example
 	f := chaos.Fault{Do: v.do}
-	cmd := &cobra.Command{Use: v.use, Short: v.short, Example: "  " + v.example}
-	cmd.Flags().DurationVar((*time.Duration)(&f.For), "for", defaultFaultTime, "when the fault ends")
-	if v.flags != nil {
-		v.flags(cmd, &f)
-	}
+	addFaultFlags(cmd, &f)
 	names := len(strings.Fields(v.use)) - 1
 	cmd.ValidArgsFunction = firstArgs(names, completeWith(func(ctx context.Context, _ string) []string {
 		nodes, regions := listPlaces(ctx, *ports)
@@ -183,7 +132,7 @@ func newChaosHeal(ports *string) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, ids []string) error {
 		query := ""
 		if len(ids) > 0 {
-			l, err := listFaults(cmd, *ports)
+			l, _, err := listFaults(cmd, *ports)
 			if err != nil {
 				return err
 			}
@@ -201,14 +150,13 @@ func newChaosHeal(ports *string) *cobra.Command {
 }
 
 func newChaosList(ports *string) *cobra.Command {
-	cmd := &cobra.Command{
+	return &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"rules"},
 		Short:   "Show the faults that last",
 		Example: "  hearsay chaos list\n  hearsay chaos list --output json",
+		RunE:    func(cmd *cobra.Command, _ []string) error { return printFaults(cmd, *ports) },
 	}
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return printFaults(cmd, *ports) }
-	return cmd
 }
 
 // changeFaults sends a change to all ports at once. Each node applies what concerns it.
@@ -225,13 +173,9 @@ func changeFaults(ctx context.Context, ports, method, query string, body any) er
 
 type faultList chaos.List
 
-// listFaults merges the lists of all ports.
-func listFaults(cmd *cobra.Command, ports string) (faultList, error) {
+// listFaults merges the lists of all ports, and counts the ports that answered.
+func listFaults(cmd *cobra.Command, ports string) (all faultList, answered int, err error) {
 	lists, err := askAll[faultList](cmd, ports, chaos.Path)
-	return mergeFaults(lists), err
-}
-
-func mergeFaults(lists []faultList) (all faultList) {
 	all.Faults = []chaos.Fault{}
 	for _, l := range lists {
 		all.Nodes, all.Regions = append(all.Nodes, l.Nodes...), append(all.Regions, l.Regions...)
@@ -241,11 +185,11 @@ func mergeFaults(lists []faultList) (all faultList) {
 			}
 		}
 	}
-	return all
+	return all, len(lists), err
 }
 
 func printFaults(cmd *cobra.Command, ports string) error {
-	l, err := listFaults(cmd, ports)
+	l, _, err := listFaults(cmd, ports)
 	if err != nil {
 		return err
 	}
@@ -316,11 +260,10 @@ func listPlaces(ctx context.Context, ports string) (nodes, regions []string) {
 // checkPlaces returns an error if a name is unknown, or if ports lacks that of a member, which would
 // not learn of the fault.
 func checkPlaces(cmd *cobra.Command, ports string, names []string) error {
-	lists, err := askAll[faultList](cmd, ports, chaos.Path)
+	l, answered, err := listFaults(cmd, ports)
 	if err != nil {
 		return err
 	}
-	l := mergeFaults(lists)
 	nodes, regions := listPlaces(cmd.Context(), ports)
 	if nodes == nil { // all are down by faults
 		nodes, regions = slices.Compact(slices.Sorted(slices.Values(l.Nodes))), slices.Compact(slices.Sorted(slices.Values(l.Regions)))
@@ -331,7 +274,7 @@ func checkPlaces(cmd *cobra.Command, ports string, names []string) error {
 		}
 	}
 	missing := slices.DeleteFunc(nodes, func(name string) bool { return slices.Contains(l.Nodes, name) })
-	if len(missing) > 0 && len(lists) <= strings.Count(ports, ",") {
+	if len(missing) > 0 && answered <= strings.Count(ports, ",") {
 		return &exitError{exitNoAnswer, fmt.Errorf("no admin port answers for %s: a fault needs all nodes; start what is down, or mend --admin", strings.Join(missing, ", "))}
 	}
 	if len(missing) > 0 {
