@@ -54,9 +54,7 @@ If a run fails on this machine, the data and logs of its nodes stay.
 	dryRun := cmd.Flags().Bool("dry-run", false, "only show the faults, and what the nodes of --target cannot do")
 	random := cmd.Flags().Bool("random", false, "draw faults, without a SCENARIO")
 	lasts := cmd.Flags().Duration("for", 10*time.Minute, "length of the phase with faults, with --random")
-	memory := "memory"
-	r := reporter{disk: &memory, format: addOutput(cmd, "text", "json", "markdown")}
-	cmd.Flags().StringVar(&r.report, "report", "", "write a report for the browser to this `FILE`, and its data to a folder beside it")
+	r := addReporter(cmd)
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		if len(files) == 1 == *random {
 			return usageError("chaos run needs either a SCENARIO or --random")
@@ -99,13 +97,11 @@ If a run fails on this machine, the data and logs of its nodes stay.
 		if err != nil || *dryRun {
 			return err
 		}
-		r.target = func(ctx context.Context, c *scenario.Case) (scenario.Target, func(bool) error, error) {
-			return openTarget(ctx, cmd, *target, c)
-		}
+		r.target = *target
 		if isPlan(files[0]) {
-			return r.runPlan(cmd, files[0])
+			return r.runPlan(files[0])
 		}
-		return r.runScenario(cmd, files[0], *seed, *variant)
+		return r.runScenario(files[0], *seed, *variant)
 	}
 	return cmd
 }
@@ -113,10 +109,16 @@ If a run fails on this machine, the data and logs of its nodes stay.
 // openTarget starts the nodes of a scenario, or connects to running ones. The returned function
 // ends that, and needs to know whether the run has passed.
 func openTarget(ctx context.Context, cmd *cobra.Command, name string, c *scenario.Case) (*live.Cluster, func(passed bool) error, error) {
-	if name == "local" {
+	var nodes []live.Node
+	var err error
+	switch name {
+	case "local":
 		return startTarget(ctx, cmd, c)
+	case "dev":
+		nodes, err = devNodes(ctx, cmd.Flag("admin").Value.String())
+	default:
+		nodes, err = listedNodes(name)
 	}
-	nodes, err := findNodes(ctx, cmd, name)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -136,14 +138,6 @@ func openTarget(ctx context.Context, cmd *cobra.Command, name string, c *scenari
 		}
 		return nil
 	}, cluster.AwaitReady(ctx)
-}
-
-// findNodes returns the ports of a target that runs already.
-func findNodes(ctx context.Context, cmd *cobra.Command, target string) ([]live.Node, error) {
-	if target == "dev" {
-		return devNodes(ctx, cmd.Flag("admin").Value.String())
-	}
-	return listedNodes(target)
 }
 
 // listedNodes returns the ports of compose or of a file. It asks no node.
@@ -222,21 +216,14 @@ func (all faultPlans) check(path string) error {
 func readCases(path string, seed uint64, values map[string]string) ([]*scenario.Case, error) {
 	if isPlan(path) {
 		_, c, err := readPlan(path)
-		if err != nil {
-			return nil, err
-		}
-		return []*scenario.Case{c}, nil
+		return []*scenario.Case{c}, err
 	}
-	f, err := readScenario(path)
-	if err != nil {
-		return nil, err
-	}
-	variants, err := chooseVariants(f, path, values)
+	f, err := readScenario(path, values)
 	if err != nil {
 		return nil, err
 	}
 	var all []*scenario.Case
-	for _, v := range variants {
+	for _, v := range f.Variants {
 		c, err := f.Case(v, seed)
 		if err != nil {
 			return nil, simError(scenario.InvalidScenario, "%s:%w", path, err)

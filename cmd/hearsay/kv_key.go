@@ -270,7 +270,7 @@ Standard error then shows the age of the write and, if --admin answers, its trav
 			r.trace(cmd, *port, from.id)
 			fmt.Fprintln(cmd.ErrOrStderr(), r.describeArrival())
 		}
-		if isJSON(cmd) {
+		if outputFormat(cmd) == "json" {
 			return printResult(cmd, r)
 		}
 		if f.text {

@@ -47,11 +47,11 @@ func addOutput(cmd *cobra.Command, formats ...string) *string {
 	return addChoice(cmd, "output", "o", "format of the result", formats...)
 }
 
-func isJSON(cmd *cobra.Command) bool { return cmd.Flag("output").Value.String() == "json" }
+func outputFormat(cmd *cobra.Command) string { return cmd.Flag("output").Value.String() }
 
 // printResult prints result in the format of --output. An empty text is no line.
 func printResult(cmd *cobra.Command, result fmt.Stringer) error {
-	if isJSON(cmd) {
+	if outputFormat(cmd) == "json" {
 		return json.NewEncoder(cmd.OutOrStdout()).Encode(result)
 	}
 	text := result.String()

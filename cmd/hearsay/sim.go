@@ -88,22 +88,18 @@ clients (history.bin).
 	cmd.Flags().DurationVar(&cfg.For, "for", 20*time.Second, "length of the phase with faults, in virtual time, without a SCENARIO")
 	addSimProfile(cmd, &cfg.Profile)
 	variant := cmd.Flags().StringToString("variant", nil, "run only these variants of SCENARIO, like token=none; may be repeated")
-	r := reporter{
-		disk:   addChoice(cmd, "disk", "", "storage of the simulated nodes; pebble is that of real nodes, and slower", disks...),
-		format: addOutput(cmd, "text", "json", "markdown"),
-	}
-	cmd.Flags().StringVar(&r.report, "report", "", "write a report for the browser to this `FILE`, and its data to a folder beside it")
+	disk := addChoice(cmd, "disk", "", "storage of the simulated nodes; pebble is that of real nodes, and slower", disks...)
+	r := addReporter(cmd)
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		if err := r.check(); err != nil {
 			return err
 		}
+		r.disk = *disk
 		if len(files) == 1 {
-			for _, name := range []string{"nodes", "for", "profile"} {
-				if cmd.Flags().Changed(name) {
-					return usageError("--%s and SCENARIO exclude each other; change the scenario instead", name)
-				}
+			if err := rejectWithScenario(cmd, "nodes", "for", "profile"); err != nil {
+				return err
 			}
-			return r.runScenario(cmd, files[0], cfg.Seed, *variant)
+			return r.runScenario(files[0], cfg.Seed, *variant)
 		}
 		if *variant != nil {
 			return usageError("--variant needs a SCENARIO")
@@ -114,9 +110,16 @@ clients (history.bin).
 		if err := cfg.Validate(); err != nil {
 			return usageError("%w", err)
 		}
-		return r.runSeed(cmd, cfg)
+		return r.runSeed(cfg)
 	}
 	return cmd
+}
+
+func rejectWithScenario(cmd *cobra.Command, flags ...string) error {
+	if i := slices.IndexFunc(flags, cmd.Flags().Changed); i >= 0 {
+		return usageError("--%s and SCENARIO exclude each other; change the scenario instead", flags[i])
+	}
+	return nil
 }
 
 var disks = []string{"memory", "pebble"}
@@ -128,20 +131,15 @@ func diskOf(name string) func() sim.Disk {
 	return nil
 }
 
-func (t *reporter) runSeed(cmd *cobra.Command, cfg sim.Config) error {
-	cfg.Disk = diskOf(*t.disk)
+func (t *reporter) runSeed(cfg sim.Config) error {
+	cfg.Disk = diskOf(t.disk)
 	cfg = cfg.Complete()
 	cfg.Faults = cfg.Plan()
 	t.start(fmt.Sprintf("seed %d", cfg.Seed), "Random clients and faults from a seed. Does every guarantee hold?", "")
-	ctx, stop := untilStopped(cmd.Context())
-	defer stop()
 	c := &scenario.Case{Config: cfg, Asserts: []scenario.Assertion{{Verb: scenario.Always, Subject: scenario.Contract, Text: "always: contract"}}}
 	replay := hints((&sim.Result{Config: cfg}).Command())
-	run, err := t.run(ctx, cmd, c, replay)
+	run, err := t.runOnly(c, replay)
 	if err != nil {
-		return err
-	}
-	if err := t.finish(cmd); err != nil {
 		return err
 	}
 	if v := run.Result.Violation; v != nil {
@@ -150,62 +148,63 @@ func (t *reporter) runSeed(cmd *cobra.Command, cfg sim.Config) error {
 	return nil
 }
 
-// readScenario reads a scenario. An error names the file, line and column.
-func readScenario(path string) (*scenario.File, error) {
+// parseFile reads a scenario or a plan. An error names the file, line and column.
+func parseFile[T any](path string, parse func([]byte) (*T, error)) (*T, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, simError(scenario.InvalidScenario, "%w", err)
 	}
-	f, err := scenario.Parse(text)
+	parsed, err := parse(text)
 	if err != nil {
 		return nil, simError(scenario.InvalidScenario, "%s:%w", path, err)
 	}
-	return f, nil
+	return parsed, nil
 }
 
-// chooseVariants returns those with the given values, at least one.
-func chooseVariants(f *scenario.File, path string, values map[string]string) ([]scenario.Variant, error) {
-	variants := slices.DeleteFunc(slices.Clone(f.Variants), func(v scenario.Variant) bool { return !v.Has(values) })
-	if len(variants) == 0 && len(f.Variants[0]) == 0 {
+// readScenario keeps only the variants with the given values, at least one.
+func readScenario(path string, values map[string]string) (*scenario.File, error) {
+	f, err := parseFile(path, scenario.Parse)
+	if err != nil {
+		return nil, err
+	}
+	all := f.Variants
+	f.Variants = slices.DeleteFunc(slices.Clone(all), func(v scenario.Variant) bool { return !v.Has(values) })
+	switch {
+	case len(f.Variants) > 0:
+		return f, nil
+	case len(all[0]) == 0:
 		return nil, usageError("%s has no variants; remove --variant", path)
 	}
-	if len(variants) == 0 {
-		return nil, usageError("%s has no such variant, only %q", path, f.Variants)
-	}
-	return variants, nil
+	return nil, usageError("%s has no such variant, only %q", path, all)
 }
 
 // runScenario runs the variants with the given values, under all seeds or only the one of --seed.
-func (t *reporter) runScenario(cmd *cobra.Command, path string, seed uint64, values map[string]string) error {
-	f, err := readScenario(path)
-	if err != nil {
-		return err
-	}
-	variants, err := chooseVariants(f, path, values)
+func (t *reporter) runScenario(path string, seed uint64, values map[string]string) error {
+	f, err := readScenario(path, values)
 	if err != nil {
 		return err
 	}
 	for _, note := range f.Notes {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%s:%v\n", path, note)
+		fmt.Fprintf(t.cmd.ErrOrStderr(), "%s:%v\n", path, note)
 	}
-	oneSeed := cmd.Flags().Changed("seed")
+	oneSeed := t.cmd.Flags().Changed("seed")
 	if oneSeed {
 		f.Seeds = scenario.Seeds{From: seed, Count: 1}
 	}
 	t.start(f.Name, f.Doc, f.Text)
-	ctx, stop := untilStopped(cmd.Context())
+	ctx, stop := untilStopped(t.cmd.Context())
 	defer stop()
 	var runs []*scenario.Run
 	worst, worstReplay := scenario.Passed, ""
-	for _, v := range variants {
+	for _, v := range f.Variants {
 		for s := range f.Seeds.Count {
 			c, err := f.Case(v, f.Seeds.From+s)
 			if err != nil {
 				return simError(scenario.InvalidScenario, "%s:%w", path, err)
 			}
-			c.Config.Disk = diskOf(*t.disk)
-			replay := rerunCommand(cmd, path, c)
-			run, err := t.run(ctx, cmd, c, replay)
+			c.Config.Disk = diskOf(t.disk)
+			replay := rerunCommand(t.cmd, path, c)
+			run, err := t.run(ctx, c, replay)
 			if err != nil {
 				return err
 			}
@@ -220,7 +219,7 @@ func (t *reporter) runScenario(cmd *cobra.Command, path string, seed uint64, val
 	for _, a := range missing {
 		t.data.Missing = append(t.data.Missing, a.Text)
 	}
-	if err := t.finish(cmd); err != nil {
+	if err := t.finish(); err != nil {
 		return err
 	}
 	if worst != scenario.Passed {
@@ -233,20 +232,15 @@ func (t *reporter) runScenario(cmd *cobra.Command, path string, seed uint64, val
 }
 
 // runPlan runs a plan on the reporter's nodes.
-func (t *reporter) runPlan(cmd *cobra.Command, path string) error {
+func (t *reporter) runPlan(path string) error {
 	p, c, err := readPlan(path)
 	if err != nil {
 		return err
 	}
 	t.start(path, "Does every guarantee hold under these faults?", p.Scenario)
-	ctx, stop := untilStopped(cmd.Context())
-	defer stop()
-	replay := cmd.CommandPath() + " " + quoted(path) + targetFlags(cmd)
-	run, err := t.run(ctx, cmd, c, replay)
+	replay := t.cmd.CommandPath() + " " + quoted(path) + targetFlags(t.cmd)
+	run, err := t.runOnly(c, replay)
 	if err != nil {
-		return err
-	}
-	if err := t.finish(cmd); err != nil {
 		return err
 	}
 	if code := run.Code(); code != scenario.Passed {

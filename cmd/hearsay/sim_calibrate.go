@@ -44,7 +44,7 @@ The exit code is 1 if a verdict differs, or a median or 99th percentile by more 
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		f, err := scenario.Parse(calibrateScenario)
 		if len(files) == 1 {
-			f, err = readScenario(files[0])
+			f, err = readScenario(files[0], nil)
 		}
 		if err != nil {
 			return err
@@ -132,12 +132,8 @@ func calibrate(ctx context.Context, cmd *cobra.Command, f *scenario.File, v scen
 	measuring, stop := context.WithCancel(ctx)
 	defer stop()
 	go func() { disk <- measureDisk(measuring) }()
-	memory := "memory"
-	r := reporter{disk: &memory, target: func(ctx context.Context, c *scenario.Case) (scenario.Target, func(bool) error, error) {
-		return startTarget(ctx, cmd, c)
-	}}
 	tick := newTicker(cmd)
-	live, err := r.runOnce(ctx, c, func(now time.Duration) error {
+	live, err := runCase(ctx, cmd, "local", c, func(now time.Duration) error {
 		tick("%v: %.0f s of %.0f s", v, min(now, c.Config.For).Seconds(), c.Config.For.Seconds())
 		return context.Cause(ctx)
 	})

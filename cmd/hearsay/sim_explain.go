@@ -48,7 +48,7 @@ first moment from which all runs fail. This takes up to --timeout.`,
 			return fmt.Errorf("%s: %w", files[0], err)
 		}
 		explained := planExplanation{explanationReport: newExplanationReport(story, dir)}
-		if !isJSON(cmd) { // the rest takes up to a minute
+		if outputFormat(cmd) == "text" { // the rest takes up to a minute
 			fmt.Fprintln(cmd.OutOrStdout(), explained.explanationReport)
 		}
 		if o.Runs > 0 {
@@ -184,14 +184,12 @@ func failureKind(run *scenario.Run) string {
 
 // explain shrinks the failure of c, saves it with the report, and explains it. It returns nil
 // if c does not fail.
-func (t *reporter) explain(cmd *cobra.Command, c *scenario.Case, timeout time.Duration) (*report.Failure, error) {
-	ctx, stop := untilStopped(cmd.Context())
-	defer stop()
-	ctx, stop = context.WithTimeout(ctx, timeout)
+func (t *reporter) explain(ctx context.Context, c *scenario.Case, timeout time.Duration) (*report.Failure, error) {
+	ctx, stop := context.WithTimeout(ctx, timeout)
 	defer stop()
 	o := defaultChances()
 	o.Stop = func() bool { return ctx.Err() != nil }
-	tick := newTicker(cmd)
+	tick := newTicker(t.cmd)
 	out, err := explore.Explore(explore.Space{
 		Seeds: 1, Cases: 1, Scenario: t.data.Scenario, Case: func(uint64, int) (*scenario.Case, error) { return c, nil },
 	}, explore.Options{Jobs: o.Jobs, Shrink: failureRuns, Stop: o.Stop, Progress: func(p explore.Progress) {
@@ -203,7 +201,7 @@ func (t *reporter) explain(cmd *cobra.Command, c *scenario.Case, timeout time.Du
 		return nil, err
 	}
 	f := out.Failures[0]
-	f.Plan.Disk = *t.disk
+	f.Plan.Disk = t.disk
 	saved, err := saveFailure(f, t.dataDir())
 	if err != nil {
 		return nil, err

@@ -52,12 +52,10 @@ seed. Only 'hearsay sim run' checks the metrics that a SCENARIO expects.
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		space := explore.Random(*first, *seeds, *nodes, *lasts, shown, *events...)
 		if len(files) == 1 {
-			for _, name := range []string{"expect-event", "profile"} {
-				if cmd.Flags().Changed(name) {
-					return usageError("--%s and SCENARIO exclude each other; change the scenario instead", name)
-				}
+			if err := rejectWithScenario(cmd, "expect-event", "profile"); err != nil {
+				return err
 			}
-			f, err := readScenario(files[0])
+			f, err := readScenario(files[0], nil)
 			if err != nil {
 				return err
 			}

@@ -22,13 +22,9 @@ import (
 )
 
 func readPlan(path string) (*plan.Plan, *scenario.Case, error) {
-	text, err := os.ReadFile(path)
+	p, err := parseFile(path, plan.Parse)
 	if err != nil {
-		return nil, nil, simError(scenario.InvalidScenario, "%w", err)
-	}
-	p, err := plan.Parse(text)
-	if err != nil {
-		return nil, nil, simError(scenario.InvalidScenario, "%s:%w", path, err)
+		return nil, nil, err
 	}
 	c, err := p.Case()
 	if p.Disk != "" && !slices.Contains(disks, p.Disk) {
@@ -164,21 +160,20 @@ effect of the fault.`,
 		if (len(files) == 2) == cmd.Flags().Changed("without") {
 			return usageError("sim diff needs a second PLAN, or --without with the number of a fault")
 		}
-		_, c, err := readPlan(files[0])
-		if err != nil {
-			return err
-		}
-		cfgs := [2]sim.Config{c.Config, c.Config}
-		if len(files) == 2 {
-			if _, c, err = readPlan(files[1]); err != nil {
+		var cfgs [2]sim.Config
+		for i, path := range files {
+			_, c, err := readPlan(path)
+			if err != nil {
 				return err
 			}
-			cfgs[1] = c.Config
-		} else {
-			faults := c.Config.Faults
+			cfgs[i] = c.Config
+		}
+		if len(files) == 1 {
+			faults := cfgs[0].Faults
 			if *without < 1 || *without > len(faults) {
 				return usageError("--without is %d, but %s has %s", *without, files[0], plural(len(faults), "fault"))
 			}
+			cfgs[1] = cfgs[0]
 			cfgs[1].Faults = slices.Delete(slices.Clone(faults), *without-1, *without)
 			files = append(files, fmt.Sprintf("%s without fault %d", files[0], *without))
 		}

@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/spf13/cobra"
 
@@ -27,18 +27,24 @@ const (
 
 // A reporter runs cases and prints them. If it has a path, it also writes a report.
 type reporter struct {
-	report       string // path, or empty
-	format, disk *string
-	data         *report.Report
+	cmd    *cobra.Command
+	report string // path, or empty
+	disk   string // of simulated nodes
+	target string // --target of real nodes, or empty for the simulator
+	data   *report.Report
 	// plan and history are of the first run with the highest rank, which the page opens with.
 	plan    *plan.Plan
 	history bytes.Buffer
 	rank    rank
 	// explained has the explained kinds of failures.
 	explained []string
-	// target opens the nodes that run a case, nil for the simulator. The returned function closes
-	// them.
-	target func(context.Context, *scenario.Case) (nodes scenario.Target, closeNodes func(passed bool) error, err error)
+}
+
+func addReporter(cmd *cobra.Command) *reporter {
+	t := &reporter{cmd: cmd, disk: "memory"}
+	addOutput(cmd, "text", "json", "markdown")
+	cmd.Flags().StringVar(&t.report, "report", "", "write a report for the browser to this `FILE`, and its data to a folder beside it")
+	return t
 }
 
 // A rank is how much there is to see in a run.
@@ -59,18 +65,29 @@ func (t *reporter) start(name, question, scenario string) {
 	t.data = &report.Report{Format: report.Format, Name: name, Question: question, Scenario: scenario, Program: buildVersion().Version}
 }
 
+// runOnly runs c as the only case of the report.
+func (t *reporter) runOnly(c *scenario.Case, replay string) (*scenario.Run, error) {
+	ctx, stop := untilStopped(t.cmd.Context())
+	defer stop()
+	run, err := t.run(ctx, c, replay)
+	if err != nil {
+		return nil, err
+	}
+	return run, t.finish()
+}
+
 // run runs c and prints the result. replay is the command that repeats the run.
-func (t *reporter) run(ctx context.Context, cmd *cobra.Command, c *scenario.Case, replay string) (*scenario.Run, error) {
-	asked, start, tick := *c, time.Now(), newTicker(cmd)
+func (t *reporter) run(ctx context.Context, c *scenario.Case, replay string) (*scenario.Run, error) {
+	asked, start, tick := *c, time.Now(), newTicker(t.cmd)
 	progress := func(now time.Duration) error {
 		faults := ""
-		if t.target != nil { // in the simulator a fault is over before anybody reads its name
+		if t.target != "" { // in the simulator a fault is over before anybody reads its name
 			faults = activeFaults(c, now)
 		}
 		tick("seed %d: %.0f s of %.0f s%s", c.Config.Seed, min(now, c.Config.For).Seconds(), c.Config.For.Seconds(), faults)
 		return context.Cause(ctx)
 	}
-	run, err := t.runOnce(ctx, c, progress)
+	run, err := runCase(ctx, t.cmd, t.target, c, progress)
 	if ctx.Err() == nil && err != nil {
 		return nil, err
 	}
@@ -82,19 +99,20 @@ func (t *reporter) run(ctx context.Context, cmd *cobra.Command, c *scenario.Case
 	if t.data.Scenario == "" { // a single seed has no assertions, and room for figures
 		result.text, result.Denied, result.Verdicts = strings.TrimSuffix(hints(run.Result.Report(took)), "\n"), nil, nil
 	}
-	if *t.format != "markdown" {
-		if err := printResult(cmd, result); err != nil || t.report == "" {
+	if outputFormat(t.cmd) != "markdown" {
+		if err := printResult(t.cmd, result); err != nil || t.report == "" {
 			return run, err
 		}
 	}
-	return run, t.addRun(cmd, run, took, replay, asked)
+	return run, t.addRun(ctx, run, took, replay, asked)
 }
 
-func (t *reporter) runOnce(ctx context.Context, c *scenario.Case, progress func(time.Duration) error) (run *scenario.Run, err error) {
-	if t.target == nil {
+// runCase runs c on the real nodes of target, or in the simulator if that is empty.
+func runCase(ctx context.Context, cmd *cobra.Command, target string, c *scenario.Case, progress func(time.Duration) error) (run *scenario.Run, err error) {
+	if target == "" {
 		return c.Run(progress)
 	}
-	nodes, closeNodes, err := t.target(ctx, c)
+	nodes, closeNodes, err := openTarget(ctx, cmd, target, c)
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +122,7 @@ func (t *reporter) runOnce(ctx context.Context, c *scenario.Case, progress func(
 
 // addRun explains the first run of each kind of failure or expected violation. asked is its case
 // before it ran.
-func (t *reporter) addRun(cmd *cobra.Command, run *scenario.Run, took time.Duration, replay string, asked scenario.Case) error {
+func (t *reporter) addRun(ctx context.Context, run *scenario.Run, took time.Duration, replay string, asked scenario.Case) error {
 	failure, timeout := failureKind(run), failureTime
 	wanted := failure == ""
 	if wanted {
@@ -115,7 +133,7 @@ func (t *reporter) addRun(cmd *cobra.Command, run *scenario.Run, took time.Durat
 	if t.report != "" && !run.Live && failure != "" && !slices.Contains(t.explained, failure) && len(t.explained) < maxExplained {
 		t.explained = append(t.explained, failure)
 		var err error
-		if explained, err = t.explain(cmd, &asked, timeout); err != nil {
+		if explained, err = t.explain(ctx, &asked, timeout); err != nil {
 			return err
 		}
 	}
@@ -131,7 +149,7 @@ func (t *reporter) addRun(cmd *cobra.Command, run *scenario.Run, took time.Durat
 		t.rank = rank
 		t.plan = plan.New(run.Case.Config, plan.Source{Scenario: t.data.Scenario, Variant: run.Case.Variant})
 		t.plan.Failure, t.plan.Message, t.plan.Digest = failureKind(run), run.FailureMessage(), run.Result.Digest.String()
-		t.plan.Disk = *t.disk
+		t.plan.Disk = t.disk
 		t.history.Reset()
 		if err := run.WriteHistory(&t.history); err != nil {
 			return err
@@ -152,9 +170,9 @@ func expectedViolation(run *scenario.Run) string {
 }
 
 // finish writes the output that needs all runs.
-func (t *reporter) finish(cmd *cobra.Command) error {
-	if *t.format == "markdown" {
-		fmt.Fprint(cmd.OutOrStdout(), t.data.Markdown())
+func (t *reporter) finish() error {
+	if outputFormat(t.cmd) == "markdown" {
+		fmt.Fprint(t.cmd.OutOrStdout(), t.data.Markdown())
 	}
 	if t.report == "" {
 		return nil
@@ -202,12 +220,11 @@ func (t *reporter) write() error {
 	return nil
 }
 
+var plainWord = regexp.MustCompile(`^[\pL\p{Nd}_./:,=%+@-]+$`)
+
 // quoted quotes an argument for a shell.
 func quoted(argument string) string {
-	plain := func(r rune) bool {
-		return unicode.IsLetter(r) || unicode.IsDigit(r) || strings.ContainsRune("-_./:,=%+@", r)
-	}
-	if argument != "" && !strings.ContainsFunc(argument, func(r rune) bool { return !plain(r) }) {
+	if plainWord.MatchString(argument) {
 		return argument
 	}
 	return "'" + strings.ReplaceAll(argument, "'", `'\''`) + "'"

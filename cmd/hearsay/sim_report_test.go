@@ -175,3 +175,18 @@ func TestReportKeepsOthersFiles(t *testing.T) {
 		t.Errorf("replay on a floppy: exit code %d, %s; want %d", r.code, r.stderr, scenario.InvalidScenario)
 	}
 }
+
+func TestQuoted(t *testing.T) {
+	for argument, want := range map[string]string{
+		"a-b_c/é.1:,=%+@": "a-b_c/é.1:,=%+@",
+		"":                "''",
+		"a b":             "'a b'",
+		"a\n":             "'a\n'",
+		"$HOME":           "'$HOME'",
+		"it's":            `'it'\''s'`,
+	} {
+		if got := quoted(argument); got != want {
+			t.Errorf("quoted(%q) = %s, want %s", argument, got, want)
+		}
+	}
+}
