@@ -92,8 +92,7 @@ func sendAdmin(ctx context.Context, admin, method, path string, body io.Reader) 
 	}
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
-		return nil, &exitError{exitNoAnswer, fmt.Errorf(
-			"no answer from %s: %w; start a cluster with 'hearsay dev', or set --admin to an admin port", admin, cause(err))}
+		return nil, noAnswer("no answer from %s: %w; start a cluster with 'hearsay dev', or set --admin to an admin port", admin, cause(err))
 	}
 	if resp.StatusCode == http.StatusOK {
 		return resp.Body, nil

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -18,8 +17,6 @@ import (
 
 func newBench() *cobra.Command {
 	c := load.Config{MaxPending: 10_000, Timeout: 10 * time.Second}
-	api := &address{url: "http://127.0.0.1:8701", several: true}
-	var picture string
 	cmd := &cobra.Command{
 		Use:   "bench",
 		Short: "Measure the latency of a cluster at a fixed rate of requests",
@@ -33,16 +30,10 @@ The command fails if no request succeeds.`,
 		Example: `  hearsay bench --namespace notes --rate 2000 --for 30s
   hearsay bench --namespace notes --api 127.0.0.1:8701,127.0.0.1:8703 --puts 0.5 --skew 1.1 --picture latency.svg`,
 	}
-	cmd.Flags().Var(api, "api", "client port of a node, several ones with commas")
+	nodes := &client{api: address{url: defaultAPI, several: true}, timeout: completionWait, stderr: cmd.ErrOrStderr}
+	cmd.Flags().Var(&nodes.api, "api", "client port of a node, several ones with commas")
 	cmd.Flags().StringVar(&c.Namespace, "namespace", "", "title or id of the namespace (required)")
-	completeFlag(cmd, "namespace", completeWith(func(ctx context.Context, _ string) (titles []string) {
-		first, _, _ := strings.Cut(api.url, ",")
-		all, _ := (&client{api: address{url: first}, timeout: completionWait, stderr: cmd.ErrOrStderr}).namespaces(ctx)
-		for _, ns := range all {
-			titles = append(titles, ns.Title)
-		}
-		return titles
-	}))
+	completeFlag(cmd, "namespace", namespaceNames(nodes, title))
 	cmd.Flags().Float64Var(&c.Rate, "rate", 1000, "requests a second")
 	cmd.Flags().DurationVar(&c.For, "for", 30*time.Second, "how long")
 	cmd.Flags().Float64Var(&c.Puts, "puts", 0.1, "share of puts, from 0 to 1")
@@ -50,9 +41,9 @@ The command fails if no request succeeds.`,
 	cmd.Flags().Float64Var(&c.Skew, "skew", 0, "exponent of Zipf's distribution of the keys, above 1; 0 asks for all alike")
 	cmd.Flags().IntVar(&c.Size, "size", 256, "bytes of a value")
 	ack := addChoice(cmd, "write", "", "how far a put must be before its answer", "region", "local", "all")
-	cmd.Flags().StringVar(&picture, "picture", "", "SVG file for the latencies by percentile")
+	picture := cmd.Flags().String("picture", "", "SVG file for the latencies by percentile")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		c.Nodes, c.Ack, c.Seed = strings.Split(api.url, ","), *ack, rand.Uint64()
+		c.Nodes, c.Ack, c.Seed = strings.Split(nodes.api.url, ","), *ack, rand.Uint64()
 		if c.Namespace == "" {
 			return usageError("--namespace is required; 'hearsay kv namespace create' creates one")
 		}
@@ -73,10 +64,10 @@ The command fails if no request succeeds.`,
 		if result.Gets.TotalCount()+result.Puts.TotalCount() == 0 {
 			return notMeasured(c, result)
 		}
-		if picture == "" {
+		if *picture == "" {
 			return nil
 		}
-		return os.WriteFile(picture, []byte(result.Picture()), 0o644)
+		return os.WriteFile(*picture, []byte(result.Picture()), 0o644)
 	}
 	return cmd
 }
@@ -88,8 +79,7 @@ func notMeasured(c load.Config, r *load.Result) error {
 	case has(load.ErrNoNamespace):
 		return notFound("there is no namespace %q; 'hearsay kv namespace create' creates one", c.Namespace)
 	case has(load.ErrDown), has(load.ErrTimeout), has(load.ErrBrokeOff):
-		return &exitError{exitNoAnswer, fmt.Errorf(
-			"no answer from %s; start a cluster with 'hearsay dev', or set --api to a node's client port", strings.Join(c.Nodes, ", "))}
+		return noAnswer("no answer from %s; %s", strings.Join(c.Nodes, ", "), findNodeAdvice)
 	}
 	return errors.New("nothing was measured, because no request succeeded")
 }

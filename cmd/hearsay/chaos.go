@@ -275,7 +275,7 @@ func checkPlaces(cmd *cobra.Command, ports string, names []string) error {
 	}
 	missing := slices.DeleteFunc(nodes, func(name string) bool { return slices.Contains(l.Nodes, name) })
 	if len(missing) > 0 && answered <= strings.Count(ports, ",") {
-		return &exitError{exitNoAnswer, fmt.Errorf("no admin port answers for %s: a fault needs all nodes; start what is down, or mend --admin", strings.Join(missing, ", "))}
+		return noAnswer("no admin port answers for %s: a fault needs all nodes; start what is down, or mend --admin", strings.Join(missing, ", "))
 	}
 	if len(missing) > 0 {
 		return usageError("--admin lacks the admin ports of %s: a fault needs those of all nodes, with commas; 'make cluster' has --admin compose", strings.Join(missing, ", "))

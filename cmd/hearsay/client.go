@@ -17,21 +17,24 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"hearsay/node/kv"
 )
 
-// Codes of errors. codeRetry is that of temporary ones.
-const (
-	codeRetry             = 10001
-	codeKeyNotFound       = 10009
-	codeNamespaceNotFound = 10013
-)
+// codeRetry is the code of temporary errors.
+const codeRetry = 10001
 
 // maxAnswer is in bytes. A bulk get of the largest values would exceed it.
 const maxAnswer = 256 << 20
 
+// defaultAPI is the first node of 'hearsay dev'.
+const defaultAPI = "http://127.0.0.1:8701"
+
 const accountPath = "/client/v4/accounts/local"
 
-// A client speaks the REST API with one node.
+const findNodeAdvice = "start a cluster with 'hearsay dev', or set --api to a node's client port"
+
+// A client speaks the REST API with one node: the first in api.
 type client struct {
 	api      address
 	bookmark bookmarkFile
@@ -42,7 +45,7 @@ type client struct {
 }
 
 func addClient(cmd *cobra.Command) *client {
-	c := &client{api: address{url: "http://127.0.0.1:8701"}, stderr: cmd.ErrOrStderr}
+	c := &client{api: address{url: defaultAPI}, stderr: cmd.ErrOrStderr}
 	cmd.PersistentFlags().Var(&c.api, "api", "client port of a node")
 	cmd.PersistentFlags().StringVar((*string)(&c.bookmark), "bookmark", "", "file that remembers what these commands have seen, so that the next one sees at least that, at any node")
 	cmd.PersistentFlags().DurationVar(&c.timeout, "timeout", time.Minute, "longest wait for an answer")
@@ -85,15 +88,26 @@ type request struct {
 	id          string // of a write, or empty
 }
 
-// call decodes the result into out, which may be nil.
+// call decodes the result into out, which may be nil. A *[]byte gets a value, which has no envelope.
 func (c *client) call(ctx context.Context, r request, out any) (*envelope, error) {
 	resp, err := c.send(ctx, r)
 	if err != nil {
 		return nil, err
 	}
 	defer resp.Body.Close()
-	env, err := c.decode(resp)
-	if err != nil || out == nil {
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
+	if err != nil {
+		return nil, c.noAnswer(err)
+	}
+	if len(body) > maxAnswer {
+		return nil, fmt.Errorf("the answer from %s is longer than %d bytes; request fewer keys", c.api.url, maxAnswer)
+	}
+	env := &envelope{headers: resp.Header}
+	if value, ok := out.(*[]byte); ok && resp.StatusCode == http.StatusOK {
+		*value = body
+		return env, nil
+	}
+	if err := c.decode(resp.Status, body, env); err != nil || out == nil {
 		return env, err
 	}
 	if err := json.Unmarshal(env.Result, out); err != nil {
@@ -104,7 +118,8 @@ func (c *client) call(ctx context.Context, r request, out any) (*envelope, error
 
 // send accepts any status. The caller closes the answer's body.
 func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
-	u := c.api.url + accountPath + "/storage/kv/" + cmp.Or(r.root, "namespaces")
+	node, _, _ := strings.Cut(c.api.url, ",")
+	u := node + accountPath + "/storage/kv/" + cmp.Or(r.root, "namespaces")
 	for _, s := range r.path {
 		u += "/" + url.PathEscape(s)
 	}
@@ -156,8 +171,7 @@ func (c *client) do(req *http.Request) (*http.Response, error) {
 }
 
 func (c *client) noAnswer(err error) error {
-	return &exitError{exitNoAnswer, fmt.Errorf(
-		"no answer from %s: %w; start a cluster with 'hearsay dev', or set --api to a node's client port", c.api.url, cause(err))}
+	return noAnswer("no answer from %s: %w; %s", c.api.url, cause(err), findNodeAdvice)
 }
 
 // cause removes the URL, which the caller names itself.
@@ -168,32 +182,24 @@ func cause(err error) error {
 	return err
 }
 
-func (c *client) decode(resp *http.Response) (*envelope, error) {
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
-	if err != nil {
-		return nil, c.noAnswer(err)
-	}
-	if len(body) > maxAnswer {
-		return nil, fmt.Errorf("the answer from %s is longer than %d bytes; request fewer keys", c.api.url, maxAnswer)
-	}
-	env := envelope{headers: resp.Header}
-	if err := json.Unmarshal(body, &env); err != nil {
-		return nil, fmt.Errorf("%s is no client port of a node (it answered %s); set --api to one", c.api.url, resp.Status)
-	}
-	if env.Success {
-		return &env, nil
-	}
-	if len(env.Errors) == 0 {
-		return nil, fmt.Errorf("%s answered %s without a reason", c.api.url, resp.Status)
+// decode returns the error that an answer reports.
+func (c *client) decode(status string, body []byte, env *envelope) error {
+	switch {
+	case json.Unmarshal(body, env) != nil:
+		return fmt.Errorf("%s is no client port of a node (it answered %s); set --api to one", c.api.url, status)
+	case env.Success:
+		return nil
+	case len(env.Errors) == 0:
+		return fmt.Errorf("%s answered %s without a reason", c.api.url, status)
 	}
 	e := env.Errors[0]
 	switch {
-	case e.Code == codeKeyNotFound || e.Code == codeNamespaceNotFound:
-		return nil, &exitError{exitNotFound, e}
+	case e.Code == kv.CodeKeyNotFound || e.Code == kv.CodeNamespaceNotFound:
+		return &exitError{exitNotFound, e}
 	case strings.Contains(e.Message, headerBookmark): // it came from the file
-		return nil, fmt.Errorf("--bookmark %s: the bookmark is not valid here, remove the file: %w", c.bookmark, e)
+		return fmt.Errorf("--bookmark %s: the bookmark is not valid here, remove the file: %w", c.bookmark, e)
 	}
-	return nil, e
+	return e
 }
 
 const headerBookmark = "Hearsay-Bookmark"

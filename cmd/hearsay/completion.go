@@ -11,8 +11,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-
-	"hearsay/node/server/admin"
 )
 
 const (
@@ -80,12 +78,8 @@ func (t *target) keyNames() cobra.CompletionFunc {
 }
 
 func memberNames(port *string) cobra.CompletionFunc {
-	return completeWith(func(ctx context.Context, _ string) (names []string) {
-		var s admin.Status
-		_ = askAdmin(ctx, *port, http.MethodGet, statusPath, nil, &s)
-		for _, m := range s.Freshness.Members {
-			names = append(names, m.Name)
-		}
+	return completeWith(func(ctx context.Context, _ string) []string {
+		names, _ := listPlaces(ctx, *port)
 		return names
 	})
 }

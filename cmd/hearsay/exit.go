@@ -40,6 +40,10 @@ func notFound(format string, args ...any) error {
 	return &exitError{exitNotFound, fmt.Errorf(format, args...)}
 }
 
+func noAnswer(format string, args ...any) error {
+	return &exitError{exitNoAnswer, fmt.Errorf(format, args...)}
+}
+
 func exitCode(err error) int {
 	if err == nil {
 		return exitOK

@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"github.com/spf13/cobra"
+
+	"hearsay/node/kv"
 )
 
 const (
@@ -16,8 +18,6 @@ const (
 	maxBulkFile = 1 << 30
 	// bulkPart is in keys, as in wrangler.
 	bulkPart = 1000
-	// bulkGetPart is the limit of the REST API.
-	bulkGetPart = 100
 )
 
 func newBulk(c *client) *cobra.Command {
@@ -87,7 +87,7 @@ array of keys, or of {"name"}. The result is a JSON object. Absent keys are null
 			return err
 		}
 		all := make(values, len(keys))
-		err = sendBulk(cmd, from, keys, bulkGetPart, func(part []keyName) error {
+		err = sendBulk(cmd, from, keys, kv.MaxBulkKeys, func(part []keyName) error {
 			var result struct{ Values values }
 			r := request{method: http.MethodPost, path: []string{from.id, "bulk", "get"}, json: map[string]any{"keys": part}}
 			_, err := from.call(cmd.Context(), r, &result)

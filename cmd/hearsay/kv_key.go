@@ -23,9 +23,6 @@ import (
 	"hearsay/node/kv"
 )
 
-// maxValue is in bytes.
-const maxValue = 25 << 20
-
 func newKey(c *client) *cobra.Command {
 	return group(&cobra.Command{
 		Use:     "key",
@@ -126,7 +123,7 @@ func valueToPut(cmd *cobra.Command, args []string, path string) ([]byte, error) 
 	case path == "":
 		return nil, usageError("no value; add VALUE or --path FILE")
 	}
-	return readInput(cmd, path, maxValue)
+	return readInput(cmd, path, kv.MaxValue)
 }
 
 // openInput opens the file at path, or standard input for "-".
@@ -353,20 +350,12 @@ func (t *target) get(ctx context.Context, key string) (*readReport, error) {
 	if err := t.find(ctx); err != nil {
 		return nil, err
 	}
-	resp, err := t.send(ctx, request{method: http.MethodGet, path: []string{t.id, "values", key}})
+	var value []byte
+	env, err := t.call(ctx, request{method: http.MethodGet, path: []string{t.id, "values", key}}, &value)
 	if err != nil {
 		return nil, err
 	}
-	defer resp.Body.Close()
-	if resp.StatusCode != http.StatusOK {
-		_, err := t.decode(resp)
-		return nil, err
-	}
-	value, err := io.ReadAll(io.LimitReader(resp.Body, maxValue))
-	if err != nil {
-		return nil, t.noAnswer(err)
-	}
-	return newReadReport(key, value, resp.Header), nil
+	return newReadReport(key, value, env.headers), nil
 }
 
 // A readReport is the answer to a read, as --output json prints it.
