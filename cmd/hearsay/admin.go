@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -139,12 +138,10 @@ func devNodes(ctx context.Context, page string) (nodes []live.Node, err error) {
 // others.
 func askAll[T any](cmd *cobra.Command, admin, path string) ([]T, error) {
 	ports := adminPorts(cmd.Context(), admin)
-	answers, errs := make([]T, len(ports)), make([]error, len(ports))
-	var requests sync.WaitGroup
-	for i, port := range ports {
-		requests.Go(func() { errs[i] = askAdmin(cmd.Context(), port, http.MethodGet, path, nil, &answers[i]) })
-	}
-	requests.Wait()
+	answers := make([]T, len(ports))
+	errs := concurrently(ports, func(i int, port string) error {
+		return askAdmin(cmd.Context(), port, http.MethodGet, path, nil, &answers[i])
+	})
 	var all []T
 	skipped := ""
 	for i, err := range errs {

@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -161,13 +160,9 @@ func newChaosList(ports *string) *cobra.Command {
 
 // changeFaults sends a change to all ports at once. Each node applies what concerns it.
 func changeFaults(ctx context.Context, ports, method, query string, body any) error {
-	all := strings.Split(ports, ",")
-	errs := make([]error, len(all))
-	var requests sync.WaitGroup
-	for i, port := range all {
-		requests.Go(func() { errs[i] = askAdmin(ctx, port, method, chaos.Path+query, body, &faultList{}) })
-	}
-	requests.Wait()
+	errs := concurrently(strings.Split(ports, ","), func(_ int, port string) error {
+		return askAdmin(ctx, port, method, chaos.Path+query, body, &faultList{})
+	})
 	return errors.Join(errs...)
 }
 

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -44,7 +45,7 @@ type clusterConfig struct {
 	network *wan.Network
 	// listen is the address of the page. The nodes' client ports follow it.
 	listen string
-	dir    string // has a folder for each node
+	dir    string // has a folder for each node; empty for a temporary one
 
 	// progress reports why the cluster is not ready. It may be nil.
 	progress func(format string, args ...any)
@@ -62,12 +63,14 @@ func nodeName(region string, n int) string { return fmt.Sprintf("%s-%d", region,
 
 // A cluster runs all nodes and their page in this process.
 type cluster struct {
-	network  *wan.Network
-	faults   *chaos.Controller
-	machines []*chaos.Machine // of the nodes, in order
-	regions  []region
-	running  []atomic.Pointer[server.Server] // ordered by region; a removed node is replaced
-	page     *pageServer
+	network   *wan.Network
+	faults    *chaos.Controller
+	machines  []*chaos.Machine // of the nodes, in order
+	regions   []region
+	running   []atomic.Pointer[server.Server] // ordered by region; a removed node is replaced
+	page      *pageServer
+	dir       string
+	temporary bool // close removes dir
 
 	ctx   context.Context // ends when the cluster closes or a node fails, which is the cause
 	stop  context.CancelCauseFunc
@@ -76,7 +79,7 @@ type cluster struct {
 
 // startCluster returns when all nodes are ready and connected.
 func startCluster(ctx context.Context, cfg clusterConfig) (*cluster, error) {
-	c := &cluster{network: cfg.network, regions: cfg.regions}
+	c := &cluster{network: cfg.network, regions: cfg.regions, dir: cfg.dir}
 	c.ctx, c.stop = context.WithCancelCause(context.WithoutCancel(ctx))
 	if err := c.start(ctx, cfg); err != nil {
 		return nil, errors.Join(err, c.close())
@@ -85,7 +88,12 @@ func startCluster(ctx context.Context, cfg clusterConfig) (*cluster, error) {
 }
 
 func (c *cluster) start(ctx context.Context, cfg clusterConfig) (err error) {
-	configs, err := cfg.hosts()
+	if c.temporary = c.dir == ""; c.temporary {
+		if c.dir, err = os.MkdirTemp("", "hearsay-dev-"); err != nil {
+			return err
+		}
+	}
+	configs, err := cfg.hosts(c.dir)
 	if err != nil {
 		return err
 	}
@@ -132,13 +140,7 @@ func (c *cluster) openNodes(configs []server.Config) error {
 		return err
 	}
 	c.running = make([]atomic.Pointer[server.Server], len(configs))
-	errs := make([]error, len(configs))
-	var opened sync.WaitGroup
-	for i, config := range configs {
-		opened.Go(func() { errs[i] = c.openNode(i, config) })
-	}
-	opened.Wait()
-	if err := errors.Join(errs...); err != nil {
+	if err := errors.Join(concurrently(configs, c.openNode)...); err != nil {
 		return err
 	}
 	return c.join()
@@ -226,7 +228,7 @@ func (c *cluster) reopenNode(i int, cfg server.Config) error {
 }
 
 // hosts returns the configs of all nodes.
-func (cfg clusterConfig) hosts() ([]server.Config, error) {
+func (cfg clusterConfig) hosts(dir string) ([]server.Config, error) {
 	at, text, err := net.SplitHostPort(cfg.listen)
 	port, invalid := strconv.ParseUint(text, 10, 16)
 	if err != nil || invalid != nil {
@@ -245,7 +247,7 @@ func (cfg clusterConfig) hosts() ([]server.Config, error) {
 			hc := cfg.node
 			hc.API = net.JoinHostPort(at, strconv.FormatUint(port, 10))
 			hc.Cluster, hc.Region, hc.Name = "dev", r.name, nodeName(r.name, n+1)
-			hc.Dir = filepath.Join(cfg.dir, hc.Name)
+			hc.Dir = filepath.Join(dir, hc.Name)
 			hc.CreateNamespaces = true
 			hc.StopWait = devStopWait
 			hc.Transport.ReconnectInterval = devReconnectInterval
@@ -332,19 +334,28 @@ func ensureNamespace(ctx context.Context, h *server.Server, title string) (kv.Na
 
 // await calls done until it returns nil, or until ctx ends.
 func await(ctx context.Context, done func() error) error {
-	tick := time.NewTicker(readyPoll)
-	defer tick.Stop()
-	for {
+	for tick := time.Tick(readyPoll); ; {
 		err := done()
 		if err == nil {
 			return nil
 		}
 		select {
-		case <-tick.C:
+		case <-tick:
 		case <-ctx.Done():
 			return fmt.Errorf("%w: %w", err, ctx.Err())
 		}
 	}
+}
+
+// concurrently calls f for all items at once, and returns the error of each.
+func concurrently[T any](items []T, f func(i int, item T) error) []error {
+	errs := make([]error, len(items))
+	var calls sync.WaitGroup
+	for i, item := range items {
+		calls.Go(func() { errs[i] = f(i, item) })
+	}
+	calls.Wait()
+	return errs
 }
 
 // close stops all nodes after their last requests, and without goodbyes.
@@ -354,13 +365,9 @@ func (c *cluster) close() error {
 		c.page.close()
 		c.faults.Close() // a stalled disk would not close
 	}
-	c.serve.Wait()
-	all := c.nodes()
-	closed := make([]error, len(all))
-	var closing sync.WaitGroup
-	for i, h := range all {
-		closing.Go(func() { closed[i] = h.Close() })
+	if c.temporary {
+		defer os.RemoveAll(c.dir)
 	}
-	closing.Wait()
-	return errors.Join(closed...)
+	c.serve.Wait()
+	return errors.Join(concurrently(c.nodes(), func(_ int, h *server.Server) error { return h.Close() })...)
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"math/rand/v2"
-	"os"
 	"regexp"
 	"strings"
 
@@ -50,12 +49,6 @@ once.`,
 		cfg, err := f.config()
 		if err != nil {
 			return err
-		}
-		if cfg.dir == "" {
-			if cfg.dir, err = os.MkdirTemp("", "hearsay-dev-"); err != nil {
-				return err
-			}
-			defer os.RemoveAll(cfg.dir)
 		}
 		return runDev(cmd, cfg)
 	}

@@ -213,10 +213,9 @@ func (c *cluster) follow(ctx context.Context, writer *server.Server, key string,
 	}
 	report(putEvent{Event: "acknowledged", Node: writer.Identity().Name, MS: milliseconds(time.Since(start))})
 	version := replies[0].Version
-	tick := time.NewTicker(followPoll)
-	defer tick.Stop()
+	tick := time.Tick(followPoll)
 	for len(waiting) > 0 && ctx.Err() == nil {
-		<-tick.C
+		<-tick
 		waiting = slices.DeleteFunc(waiting, func(h *server.Server) bool {
 			if !shows(h, write.Key, version) {
 				return false

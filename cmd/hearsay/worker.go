@@ -54,12 +54,6 @@ func (f workerFlags) run(ctx context.Context, use func(*cluster, *worker.Worker)
 	if f.worker.Config, err = project.Find(f.worker.Config); err != nil {
 		return usageError("%w", err)
 	}
-	if cfg.dir == "" {
-		if cfg.dir, err = os.MkdirTemp("", "hearsay-worker-"); err != nil {
-			return err
-		}
-		defer os.RemoveAll(cfg.dir)
-	}
 	var c *cluster
 	var running atomic.Pointer[worker.Worker]
 	cfg.staleRead = func(region string, r profile.StaleRead) {
@@ -79,7 +73,7 @@ func (f workerFlags) run(ctx context.Context, use func(*cluster, *worker.Worker)
 	if err := c.awaitProfiles(ctx); err != nil {
 		return err
 	}
-	f.worker.State, f.worker.Settle = filepath.Join(cfg.dir, "workerd"), c.settle
+	f.worker.State, f.worker.Settle = filepath.Join(c.dir, "workerd"), c.settle
 	for _, h := range c.nodes() {
 		f.worker.Regions = append(f.worker.Regions, worker.Region{Name: h.Identity().Region, Node: h.APIAddr()})
 	}
