@@ -47,16 +47,13 @@ The command fails if no request succeeds.`,
 		if c.Namespace == "" {
 			return usageError("--namespace is required; 'hearsay kv namespace create' creates one")
 		}
-		if err := c.Validate(); err != nil {
-			return usageError("%w", err)
-		}
 		ctx, stop := untilStopped(cmd.Context())
 		defer stop()
 		result, err := load.Run(ctx, c, func(s load.Second) {
 			fmt.Fprintf(cmd.ErrOrStderr(), "%d answered, %d errors, p50 %v, p99 %v\n", s.Answered, s.Errors, s.P50, s.P99)
 		})
 		if err != nil {
-			return err
+			return usageError("%w", err)
 		}
 		if err := printResult(cmd, newBenchResult(result)); err != nil {
 			return err

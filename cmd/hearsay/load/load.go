@@ -39,8 +39,8 @@ type Config struct {
 	Seed       uint64
 }
 
-// Validate returns an error that says how to mend the first wrong field.
-func (c Config) Validate() error {
+// validate returns an error that says how to mend the first wrong field.
+func (c Config) validate() error {
 	switch {
 	case len(c.Nodes) == 0:
 		return errors.New("no nodes to ask")
@@ -102,9 +102,9 @@ type Second struct {
 }
 
 // Run sends the requests. Progress is called after each second, and may be nil.
-// After the end of ctx it returns what was measured until then.
+// After the end of ctx it returns what was measured until then. It fails only if c is invalid.
 func Run(ctx context.Context, c Config, progress func(Second)) (*Result, error) {
-	if err := c.Validate(); err != nil {
+	if err := c.validate(); err != nil {
 		return nil, err
 	}
 	client := NewClient(c.Namespace, c.MaxPending)
@@ -147,9 +147,9 @@ var (
 
 func (g *generator) run(ctx context.Context) {
 	random := rand.New(rand.NewPCG(g.Seed, 0))
-	var zipf *rand.Zipf
+	nextKey := func() uint64 { return random.Uint64N(uint64(g.Keys)) }
 	if g.Skew > 0 {
-		zipf = rand.NewZipf(random, g.Skew, 1, uint64(g.Keys-1))
+		nextKey = rand.NewZipf(random, g.Skew, 1, uint64(g.Keys-1)).Uint64
 	}
 	value := bytes.Repeat([]byte("v"), g.Size)
 	start := time.Now()
@@ -159,12 +159,7 @@ func (g *generator) run(ctx context.Context) {
 		if due.Sub(start) >= g.For || !SleepUntil(ctx, due) {
 			break
 		}
-		key := uint64(0)
-		if zipf != nil {
-			key = zipf.Uint64()
-		} else {
-			key = random.Uint64N(uint64(g.Keys))
-		}
+		key := nextKey()
 		put := random.Float64() < g.Puts
 		select {
 		case g.pending <- struct{}{}:
@@ -187,18 +182,13 @@ func (g *generator) run(ctx context.Context) {
 
 // SleepUntil waits until a request is due, and reports whether ctx still lasts.
 func SleepUntil(ctx context.Context, at time.Time) bool {
-	wait := time.Until(at)
-	if wait <= 0 {
-		return ctx.Err() == nil
+	if wait := time.Until(at); wait > 0 {
+		select {
+		case <-time.After(wait):
+		case <-ctx.Done():
+		}
 	}
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return ctx.Err() == nil
-	case <-ctx.Done():
-		return false
-	}
+	return ctx.Err() == nil
 }
 
 // request returns an error for any answer but a value or an acknowledgement.
@@ -250,11 +240,9 @@ func (g *generator) note(put bool, took time.Duration, err error) {
 }
 
 func (g *generator) everySecond(ctx context.Context) {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	for {
+	for tick := time.Tick(time.Second); ; {
 		select {
-		case <-tick.C:
+		case <-tick:
 		case <-ctx.Done():
 			return
 		}
