@@ -85,7 +85,7 @@ prints all events and messages, and --trace key:NAME those about a key.
 		if digest := run.Result.Digest.String(); p.Digest != "" && p.Digest != digest {
 			fmt.Fprintf(cmd.ErrOrStderr(), "warning: this run differs from the original with digest %s, because the plan or the code has changed\n", p.Digest)
 		}
-		if failure, _ := c.Fails(c.Config); failure != "" {
+		if failure := failureKind(run); failure != "" {
 			return simError(scenario.FailureCode(failure), "%s", run.FailureMessage())
 		}
 		return nil
