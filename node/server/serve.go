@@ -48,7 +48,10 @@ func (s *Server) PeerAddr() string { return s.transport.Addr() }
 func (s *Server) Join(seed string) error { return s.transport.Join(seed) }
 
 // ClientHandler returns the handler of the client port.
-func (s *Server) ClientHandler() http.Handler {
+func (s *Server) ClientHandler() http.Handler { return s.clients }
+
+// newClientHandler serves all ports of a node, so that they share the bounds on memory.
+func (s *Server) newClientHandler() http.Handler {
 	report := func(r *http.Request, err error) {
 		s.log.Warn("request failed", zap.String("method", r.Method), zap.String("path", r.URL.EscapedPath()), zap.Error(err))
 	}
@@ -65,11 +68,10 @@ func (s *Server) ClientHandler() http.Handler {
 
 // Gateway serves the requests of the client port, and passes the rest to other.
 func (s *Server) Gateway(other http.Handler) http.Handler {
-	client := s.ClientHandler()
 	other = s.cfg.requireAllowedHost(other, rejectOperator)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if api.ForClientPort(r) {
-			client.ServeHTTP(w, r)
+			s.clients.ServeHTTP(w, r)
 			return
 		}
 		other.ServeHTTP(w, r)
@@ -91,7 +93,7 @@ func (c Config) ServeAdmin(l net.Listener, handler http.Handler) io.Closer {
 
 // AdminHandler returns the handler of the admin port.
 func (s *Server) AdminHandler() http.Handler {
-	operators := s.cfg.ProtectAdmin(admin.New(s, admin.Options{Metrics: s.metrics.registry, Chaos: s.cfg.Chaos, Page: s.cfg.Page, Client: s.ClientHandler()}))
+	operators := s.cfg.ProtectAdmin(admin.New(s, admin.Options{Metrics: s.metrics.registry, Chaos: s.cfg.Chaos, Page: s.cfg.Page, Client: s.clients}))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		api.RequireBodyRate(w, r)
 		operators.ServeHTTP(w, r)
@@ -109,7 +111,7 @@ func (s *Server) Serve(ctx context.Context) error {
 		ended := serveHTTP(operators, newLimitListener(s.admin, maxAdminConns, s.log), "admin port", failed)
 		defer s.shutdown(operators, ended)
 	}
-	clients := httpServer(s.ClientHandler(), s.log)
+	clients := httpServer(s.clients, s.log)
 	ended := serveHTTP(clients, newLimitListener(s.api, maxClientConns, s.log), "client port", failed)
 	defer s.shutdown(clients, ended)
 

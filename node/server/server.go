@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -46,6 +47,7 @@ type Server struct {
 	diskSpace   *diskSpace
 	largeValues *largeValues
 	uploads     *api.Uploads
+	clients     http.Handler
 	backupMu    sync.Mutex // for one backup or restore
 	transport   *transport.Transport
 	peers       *peerTable
@@ -141,6 +143,7 @@ func (s *Server) open() (err error) {
 		s.largeValues.expectFetched(out)
 		s.transport.Send(out)
 	}
+	s.clients = s.newClientHandler()
 	s.life.running = true
 	go s.runLoop()
 	return nil

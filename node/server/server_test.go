@@ -13,6 +13,7 @@ import (
 	"runtime"
 	"runtime/pprof"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -517,6 +518,33 @@ func TestOtherSitesChangeNothing(t *testing.T) {
 		if refused := w.Code == http.StatusForbidden && strings.Contains(w.Body.String(), "other sites"); refused != tt.refused {
 			t.Errorf("%s %s from %q = %d %q, want it refused: %v", tt.method, tt.path, tt.site, w.Code, w.Body, tt.refused)
 		}
+	}
+}
+
+func TestPortsShareMemoryForBodies(t *testing.T) {
+	h := open(t, config(t.TempDir()))
+	bulk := "/client/v4/accounts/a/storage/kv/namespaces/" + strings.Repeat("0", 32) + "/bulk"
+	// A body of unknown length reserves as much as the largest.
+	put := func(ctx context.Context, port http.Handler, path string, body io.Reader) int {
+		w := httptest.NewRecorder()
+		port.ServeHTTP(w, httptest.NewRequestWithContext(ctx, "PUT", "http://localhost"+path, io.NopCloser(body)))
+		return w.Code
+	}
+	var clients sync.WaitGroup
+	t.Cleanup(clients.Wait)
+	port := h.ClientHandler()
+	for range 2 {
+		body, sender := io.Pipe()
+		t.Cleanup(func() { sender.Close() })
+		clients.Go(func() { put(t.Context(), port, bulk, body) })
+		if _, err := sender.Write([]byte("[")); err != nil { // it returns once the node reads
+			t.Fatal(err)
+		}
+	}
+	soon, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+	defer cancel()
+	if code := put(soon, h.AdminHandler(), "/admin/v1"+bulk, strings.NewReader("[]")); code < 500 {
+		t.Errorf("the admin port answers %d while the client port holds all memory for bodies, want it to wait", code)
 	}
 }
 
