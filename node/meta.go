@@ -124,11 +124,38 @@ func (n *Node) saveState() error {
 	if !changed {
 		return nil
 	}
-	if err := n.saveMeta(metaMembership, hardState); err != nil {
+	if err := n.saveHardState(hardState); err != nil {
 		return err
 	}
 	n.adoptEpoch(&hardState.Epoch)
 	return nil
+}
+
+// An epochText is the beginning of a saved membership.HardState: its JSON up to the end of the epoch.
+type epochText struct {
+	number uint64
+	text   string
+}
+
+// saveHardState is saveMeta, but encodes each epoch once. Every vote and every answer to a quorum
+// check saves the state again, and nearly all of it is the list of members.
+func (n *Node) saveHardState(h membership.HardState) error {
+	if n.savedEpoch.text == "" || n.savedEpoch.number != h.Epoch.Number {
+		epoch, err := json.Marshal(h.Epoch)
+		if err != nil {
+			return fmt.Errorf("write %s: %w", metaMembership, err)
+		}
+		n.savedEpoch = epochText{h.Epoch.Number, `{"Epoch":` + string(epoch) + ","}
+	}
+	rest, err := json.Marshal(struct {
+		membership.HardState
+		Epoch any `json:",omitempty"` // hides that of HardState
+	}{HardState: h})
+	if err != nil {
+		return fmt.Errorf("write %s: %w", metaMembership, err)
+	}
+	text := append(make([]byte, 0, len(n.savedEpoch.text)+len(rest)), n.savedEpoch.text...)
+	return n.putMeta(metaMembership, append(text, rest[len("{"):]...))
 }
 
 // adoptEpoch takes over whether the node is a member of e. Its timestamps are above the one that it

@@ -49,6 +49,7 @@ type Node struct {
 	due         time.Duration // Reading.Mono at which the next step is due
 	unsynced    unsynced
 	bootHistory bootcheck.History // this start included
+	savedEpoch  epochText
 
 	own        ownLog
 	vector     store.VersionVector // the open step included

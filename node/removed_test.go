@@ -168,3 +168,29 @@ func TestPromiseReportsRowsAboveGaps(t *testing.T) {
 		t.Errorf("the node reports %v, want %v", held, want)
 	}
 }
+
+// A node encodes each epoch once. Its disk has the plain JSON of the whole state all the same.
+func TestSavedMembershipIsPlainJSON(t *testing.T) {
+	disk := bootstrapped(t, "b")
+	n := open(t, "b", disk)
+	check := func(after string, promised uint64) {
+		t.Helper()
+		flush(t, n)
+		saved, err := node.ReadSavedState(disk)
+		got, metaErr := disk.Meta("membership")
+		saved.Membership.Epoch, saved.Membership.Promised.Round = *n.Epoch(), promised
+		want, jsonErr := json.Marshal(saved.Membership)
+		if err := errors.Join(err, metaErr, jsonErr); err != nil || string(got) != string(want) {
+			t.Errorf("after %s the disk has %s, %v, want %s", after, got, err, want)
+		}
+	}
+	n.Prepare(at(1), nil)
+	check("the start", 0)
+	installEpoch(n, at(2), nil, "a", "b")
+	check("a new epoch", 0)
+	prepare := membership.Message{Step: membership.Prepare, Number: 3, Ballot: membership.Ballot{Round: 7, Node: "a"}}
+	n.Apply(at(2), node.Received{From: "a", Message: &gossip.MembershipMessage{Message: prepare}})
+	check("a promise", 7)
+	installEpoch(n, at(3), nil, "a", "b", "c")
+	check("the next epoch", 0)
+}
