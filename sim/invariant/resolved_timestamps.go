@@ -93,10 +93,11 @@ func (c *checker) checkMajority(m sim.Machine, before *membership.Epoch) {
 		if c.isLost(member.Node) || other.DiskInDoubt() || hardState.Epoch.Number >= c.epoch.Number || sameProposal(&hardState.Value, &c.epoch) {
 			votes++
 		}
+		if 2*votes > len(before.Members) {
+			return // each further disk would take long to decode
+		}
 	}
-	if 2*votes <= len(before.Members) {
-		c.violated(sim.ResolvedTimestamps, m, "takes epoch %d for decided, which %d of %d members have accepted", c.epoch.Number, votes, len(before.Members))
-	}
+	c.violated(sim.ResolvedTimestamps, m, "takes epoch %d for decided, which %d of %d members have accepted", c.epoch.Number, votes, len(before.Members))
 }
 
 // checkKeepsVotes checks that the disk of m, which has crashed, has all its votes on epochs. A node that
