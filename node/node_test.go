@@ -167,6 +167,78 @@ func TestNothingLeavesWhenTheCommitFails(t *testing.T) {
 	}
 }
 
+// faulty is a store whose batches fail in one method.
+type faulty struct {
+	store.Store
+	method  string
+	commits int
+}
+
+type faultyBatch struct {
+	store.Batch
+	of *faulty
+}
+
+func (f *faulty) NewBatch() store.Batch { return faultyBatch{f.Store.NewBatch(), f} }
+
+func (b faultyBatch) result(method string, err error) error {
+	if method == b.of.method {
+		return errDisk
+	}
+	return err
+}
+
+func (b faultyBatch) Get(k store.Key) (*store.Entry, error) {
+	if b.of.method == "Get" {
+		return nil, errDisk
+	}
+	return b.Batch.Get(k)
+}
+
+func (b faultyBatch) Put(e *store.Entry) error { return b.result("Put", b.Batch.Put(e)) }
+
+func (b faultyBatch) Log(o store.Origin, row store.Row) error {
+	return b.result("Log", b.Batch.Log(o, row))
+}
+
+func (b faultyBatch) SetSeq(o store.Origin, seq uint64) error {
+	return b.result("SetSeq", b.Batch.SetSeq(o, seq))
+}
+
+func (b faultyBatch) SetMeta(name string, value []byte) error {
+	return b.result("SetMeta", b.Batch.SetMeta(name, value))
+}
+
+func (b faultyBatch) Commit(sync bool) error {
+	b.of.commits++
+	return b.Batch.Commit(sync)
+}
+
+func TestStepWithAFailedCallIsNotCommitted(t *testing.T) {
+	writer := open(t, "b", bootstrapped(t, "b"))
+	writer.Apply(at(5), node.PeerUp{Peer: gossip.Peer{ID: "a"}})
+	inputs := map[string]node.Input{
+		"own write": node.WriteRequest{Ticket: 1, Writes: []node.Write{put("k", "v")}},
+		"log batch": node.Received{From: "b", Message: logBatches(write(t, writer, at(5), put("k", "v")))[0]},
+	}
+	for name, in := range inputs {
+		for _, method := range []string{"Get", "Put", "Log", "SetSeq", "SetMeta"} {
+			st := &faulty{Store: bootstrapped(t, "a")}
+			n := open(t, "a", st)
+			n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b"}})
+			flush(t, n)
+			st.method, st.commits = method, 0
+			for _, step := range [][]node.Input{{in}, nil} {
+				out, err := n.Step(at(5), step)
+				if !errors.Is(err, errDisk) || st.commits > 0 || len(out.Messages) > 0 || len(out.Replies) > 0 || out.ReadView != nil {
+					t.Errorf("%s, %s fails: Step = %+v, %v after %d commits, want %v alone", name, method, out, err, st.commits, errDisk)
+				}
+				st.method = "" // the node has ended all the same
+			}
+		}
+	}
+}
+
 // order is a store that notes when it commits and when it is read for messages.
 type order struct {
 	store.Store
