@@ -125,26 +125,26 @@ func (e *Engine) appliedThrough(origin store.Origin) uint64 {
 
 // advanceApplied notes that the rows of origin are applied up to through, and joins those above a
 // gap.
-func (e *Engine) advanceApplied(origin store.Origin, through uint64) error {
-	return e.markApplied(origin, e.applied.join(origin, through))
+func (e *Engine) advanceApplied(origin store.Origin, through uint64) {
+	e.markApplied(origin, e.applied.join(origin, through))
 }
 
 // markApplied notes that every row of origin up to through is applied, and advances the version
 // vector.
-func (e *Engine) markApplied(origin store.Origin, through uint64) error {
+func (e *Engine) markApplied(origin store.Origin, through uint64) {
 	e.followEpoch() // a new epoch drops rows that were applied before
 	if through > e.appliedThrough(origin) {
 		e.applied.vector.Set(origin, through)
 	}
-	return e.advanceOrigin(origin)
+	e.advanceOrigin(origin)
 }
 
 // advanceOrigin advances the version vector of origin up to the first row that waits. If this node
 // has reported how far it holds the origin of a member that is being removed, the vector stays.
-func (e *Engine) advanceOrigin(origin store.Origin) error {
+func (e *Engine) advanceOrigin(origin store.Origin) {
 	e.followEpoch() // a new epoch may discard what is applied
 	if e.membership.RejectsWrites(origin.Node) {
-		return nil
+		return
 	}
 	through := e.appliedThrough(origin)
 	if first, waits := e.applied.firstWait(origin); waits {
@@ -153,17 +153,14 @@ func (e *Engine) advanceOrigin(origin store.Origin) error {
 	if through >= e.applied.vector.At(origin) {
 		e.applied.vector.Reset(origin, 0)
 	}
-	return e.advanceVector(origin, through)
+	e.advanceVector(origin, through)
 }
 
 // advanceOrigins advances the version vectors that stood still while a member was being removed.
-func (e *Engine) advanceOrigins() error {
+func (e *Engine) advanceOrigins() {
 	for _, m := range e.applied.vector.Clone() {
-		if err := e.advanceOrigin(m.Origin); err != nil {
-			return err
-		}
+		e.advanceOrigin(m.Origin)
 	}
-	return nil
 }
 
 // awaitValues fetches the large values of f that are incomplete here, and makes the rows wait that
@@ -212,7 +209,7 @@ func (e *Engine) BecameVisible(en *store.Entry) {
 }
 
 // settleVisible ends the waits for entries that became visible.
-func (e *Engine) settleVisible() error {
+func (e *Engine) settleVisible() {
 	a := &e.applied
 	for len(a.visible) > 0 {
 		shown := a.visible[0]
@@ -226,12 +223,9 @@ func (e *Engine) settleVisible() error {
 			return over
 		})
 		for _, o := range origins {
-			if err := e.advanceOrigin(o); err != nil {
-				return err
-			}
+			e.advanceOrigin(o)
 		}
 		e.endDownloads(shown)
 	}
 	a.visible = nil
-	return nil
 }

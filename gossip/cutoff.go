@@ -128,9 +128,7 @@ func (e *Engine) coverRemoved() error {
 	if e.progress.cutoffsReached || e.NeedsSnapshot() {
 		return nil
 	}
-	if err := e.removeOrigins(); err != nil { // they may have been below the stable timestamp when their nodes were removed
-		return err
-	}
+	e.removeOrigins() // they may have been below the stable timestamp when their nodes were removed
 	e.progress.cutoffsReached = true
 	for _, r := range e.membership.Epoch().Removed {
 		for _, seqs := range r.Ranges {
@@ -172,11 +170,10 @@ func (e *Engine) coverRange(seqs membership.SeqRange) error {
 	}
 	for discarded := rows[0]; covered < through && covered < seqs.From; covered++ {
 		discarded.Seq = covered + 1
-		if err := e.replica.Log(seqs.Origin, discarded); err != nil {
-			return err
-		}
+		e.replica.Log(seqs.Origin, discarded)
 	}
-	return e.markApplied(seqs.Origin, through)
+	e.markApplied(seqs.Origin, through)
+	return nil
 }
 
 // allDiscarded reports whether none of the numbers from+1 to through of origin counts.

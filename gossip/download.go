@@ -258,28 +258,23 @@ func (e *Engine) failSource(now time.Duration, d *download) {
 }
 
 // tickLarge does what is due for large values.
-func (e *Engine) tickLarge(now clock.Reading) error {
-	if err := e.settleVisible(); err != nil {
-		return err
-	}
-	if err := e.tickDownloads(now); err != nil {
-		return err
-	}
+func (e *Engine) tickLarge(now clock.Reading) {
+	e.settleVisible()
+	e.tickDownloads(now)
 	e.tickOffers(now)
-	return e.settleVisible()
+	e.settleVisible()
 }
 
 // tickDownloads makes values visible that are complete, and requests chunks that are missing.
-func (e *Engine) tickDownloads(now clock.Reading) error {
+func (e *Engine) tickDownloads(now clock.Reading) {
 	if now.Mono < e.nextDownload() {
-		return nil
+		return
 	}
 	e.downloads.due, e.downloads.at = false, now.Mono
 	for _, d := range slices.Clone(e.downloads.list) {
-		var err error
 		switch {
 		case d.IsComplete() && d.entry != nil:
-			err = e.finishDownload(now, d)
+			e.finishDownload(now, d)
 		case d.entry == nil && now.Mono >= d.since+e.cfg.KeepOffered:
 			e.downloads.discard(d)
 		case d.IsComplete() && !d.announced:
@@ -291,21 +286,19 @@ func (e *Engine) tickDownloads(now clock.Reading) error {
 		case d.isFetching() && now.Mono >= e.downloadDeadline(d):
 			e.failSource(now.Mono, d)
 		}
-		if err != nil {
-			return err
-		}
 	}
 	e.requestChunks(now)
-	return nil
 }
 
 // finishDownload makes d's entry visible. An entry that this node rejects waits for the next epoch.
-func (e *Engine) finishDownload(now clock.Reading, d *download) error {
+func (e *Engine) finishDownload(now clock.Reading, d *download) {
 	if e.RejectsEntry(d.entry) {
-		return nil
+		return
 	}
-	if err := e.adoptDownload(now, d); err != nil {
-		return err
+	if !d.replace {
+		e.replica.Adopt(now, d.entry, d.via)
+	} else if repaired, _ := e.replica.Repair(now, d.entry.Key, d.entry, true); repaired {
+		e.replica.Observe(EntryRepaired{Peer: d.via.From, Key: d.entry.Key})
 	}
 	if e.applied.isVisible(d.entry) {
 		e.downloads.remove(d)
@@ -318,18 +311,6 @@ func (e *Engine) finishDownload(now clock.Reading, d *download) error {
 			e.send(p, &Has{Upload: d.Upload()})
 		}
 	}
-	return nil
-}
-
-func (e *Engine) adoptDownload(now clock.Reading, d *download) error {
-	if !d.replace {
-		return e.replica.Adopt(now, d.entry, d.via)
-	}
-	repaired, _, err := e.replica.Repair(now, d.entry.Key, d.entry, true)
-	if repaired {
-		e.replica.Observe(EntryRepaired{Peer: d.via.From, Key: d.entry.Key})
-	}
-	return err
 }
 
 // A fetching is what is requested of one peer, and what is to be.

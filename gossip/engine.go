@@ -1,7 +1,6 @@
 package gossip
 
 import (
-	"errors"
 	"time"
 
 	"hearsay/clock"
@@ -133,7 +132,8 @@ func (e *Engine) Receive(now clock.Reading, from store.NodeID, m Message) error 
 		e.receiveLease(now, from, m)
 		return nil
 	case *LogBatch:
-		return e.receiveLogBatch(now, from, m)
+		e.receiveLogBatch(now, from, m)
+		return nil
 	}
 	p := e.peer(from)
 	if p == nil {
@@ -148,7 +148,7 @@ func (e *Engine) Receive(now clock.Reading, from store.NodeID, m Message) error 
 	case *SnapshotRequest:
 		e.receiveSnapshotRequest(p, m)
 	case *SnapshotPage:
-		return e.receiveSnapshotPage(now, p, m)
+		e.receiveSnapshotPage(now, p, m)
 	case *LogTruncated:
 		e.receiveLogTruncated(now, p, m)
 	case *Repair:
@@ -174,22 +174,20 @@ func (e *Engine) Tick(now clock.Reading) error {
 	if err := e.tickRepair(now); err != nil {
 		return err
 	}
-	if err := e.tickLarge(now); err != nil {
-		return err
-	}
+	e.tickLarge(now)
 	due := now.Mono >= e.status.next
 	if due {
 		e.status.due = true
 		e.remindForeign()
 		e.status.next = now.Mono + e.cfg.StatusInterval
-		if err := errors.Join(e.advanceOrigins(), e.coverRemoved(), e.closeTimestamp()); err != nil {
+		e.advanceOrigins()
+		if err := e.coverRemoved(); err != nil {
 			return err
 		}
+		e.closeTimestamp()
 	}
 	e.tickGaps(now)
-	if err := e.tickSnapshot(now); err != nil {
-		return err
-	}
+	e.tickSnapshot(now)
 	e.tickRelays(now)
 	if due {
 		e.giveUpSilentRelays()
@@ -202,14 +200,13 @@ func (e *Engine) Tick(now clock.Reading) error {
 	}
 	e.advanceResolved()
 	if due {
-		if err := e.advanceStable(now); err != nil {
-			return err
-		}
+		e.advanceStable(now)
 	}
 	if err := e.sweepNext(); err != nil {
 		return err
 	}
-	return e.saveProgress()
+	e.saveProgress()
+	return nil
 }
 
 // NextTick returns the Reading.Mono at which Tick next has work to do.
@@ -264,16 +261,13 @@ func (e *Engine) send(to *peer, m Message) {
 }
 
 // advanceVector moves the replica's version vector of origin up to seq.
-func (e *Engine) advanceVector(origin store.Origin, seq uint64) error {
+func (e *Engine) advanceVector(origin store.Origin, seq uint64) {
 	old := e.replica.VersionVector().At(origin)
 	if seq <= old {
-		return nil
+		return
 	}
-	if err := e.replica.Advance(origin, seq); err != nil {
-		return err
-	}
+	e.replica.Advance(origin, seq)
 	e.noteMoved(origin, old, seq)
-	return nil
 }
 
 func (e *Engine) noteMoved(origin store.Origin, old, seq uint64) {

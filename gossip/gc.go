@@ -36,9 +36,7 @@ func (e *Engine) sweepNext() error {
 	if e.cfg.Sweep == 0 {
 		return nil
 	}
-	if err := e.boundLogs(); err != nil {
-		return err
-	}
+	e.boundLogs()
 	if e.Stable() != e.gc.sweep.stable {
 		e.gc.sweep = sweep{stable: e.Stable()}
 	}
@@ -49,9 +47,9 @@ func (e *Engine) sweepNext() error {
 	case !s.rows:
 		return e.sweepLogs()
 	}
-	more, err := e.replica.Collect(s.stable, e.cfg.Sweep)
+	more := e.replica.Collect(s.stable, e.cfg.Sweep)
 	s.done = !more
-	return err
+	return nil
 }
 
 // sweepLogs trims the next logs up to the stable timestamp.
@@ -69,9 +67,7 @@ func (e *Engine) sweepLogs() error {
 		if err != nil {
 			return err
 		}
-		if err := e.trim(m.Origin, seq); err != nil {
-			return err
-		}
+		e.trim(m.Origin, seq)
 	}
 	e.gc.sweep.rows = true
 	return nil
@@ -94,10 +90,10 @@ func (e *Engine) lastStableRow(m store.Dot) (uint64, error) {
 }
 
 // boundLogs trims the longest log if all together have too many rows.
-func (e *Engine) boundLogs() error {
+func (e *Engine) boundLogs() {
 	over := e.gc.rows - e.cfg.MaxRows
 	if over <= 0 {
-		return nil
+		return
 	}
 	var longest store.Dot
 	most := 0
@@ -112,7 +108,7 @@ func (e *Engine) boundLogs() error {
 	if longest.Origin == e.own.origin {
 		seq = min(seq, e.own.sentThrough) // the rest is sent first
 	}
-	return e.trim(longest.Origin, seq)
+	e.trim(longest.Origin, seq)
 }
 
 // countRows notes that the log of origin has grown from row old to row seq.
@@ -125,14 +121,14 @@ func (e *Engine) logLength(m store.Dot) int {
 	return int(m.Seq - min(m.Seq, e.replica.Trimmed().At(m.Origin)))
 }
 
-func (e *Engine) trim(origin store.Origin, seq uint64) error {
+func (e *Engine) trim(origin store.Origin, seq uint64) {
 	base := e.replica.Trimmed().At(origin)
 	if seq <= base {
-		return nil
+		return
 	}
 	e.skipTrimmed(origin, seq)
 	e.gc.rows -= e.logLength(store.Dot{Origin: origin, Seq: min(seq, e.replica.VersionVector().At(origin))})
-	return e.replica.Trim(origin, seq)
+	e.replica.Trim(origin, seq)
 }
 
 // skipTrimmed sends nothing more of origin's trimmed rows. A node that lacks them has to ask.
@@ -194,12 +190,10 @@ func (e *Engine) BelowStable(t clock.Timestamp) bool {
 
 // trimBelowStable trims the log up to the last row of f that is at or below the stable timestamp.
 // No row may name an entry that was not merged.
-func (e *Engine) trimBelowStable(f *LogBatch) error {
-	n := e.rowsBelowStable(f)
-	if n == 0 {
-		return nil
+func (e *Engine) trimBelowStable(f *LogBatch) {
+	if n := e.rowsBelowStable(f); n > 0 {
+		e.trim(f.Origin, f.From+uint64(n))
 	}
-	return e.trim(f.Origin, f.From+uint64(n))
 }
 
 // rowsBelowStable returns how many rows of f there are up to the last one at or below the stable
@@ -213,21 +207,17 @@ func (e *Engine) rowsBelowStable(f *LogBatch) int {
 }
 
 // removeOrigins removes the origins that no node needs to name any more.
-func (e *Engine) removeOrigins() error {
+func (e *Engine) removeOrigins() {
 	if e.cfg.Sweep == 0 {
-		return nil
+		return
 	}
 	vector := e.replica.VersionVector().Clone()
 	for i, m := range vector {
 		if !isRemovable(e.membership.Epoch(), vector, i, e.Stable()) {
 			continue
 		}
-		if err := e.trim(m.Origin, m.Seq); err != nil {
-			return err
-		}
-		if err := e.replica.RemoveOrigin(m.Origin); err != nil {
-			return err
-		}
+		e.trim(m.Origin, m.Seq)
+		e.replica.RemoveOrigin(m.Origin)
 		e.status.hash -= HashDot(m.Origin, m.Seq)
 		e.status.moved.Reset(m.Origin, 0)
 		e.applied.forgetOutOfOrder(m.Origin)
@@ -238,7 +228,6 @@ func (e *Engine) removeOrigins() error {
 		}
 		e.replica.Observe(OriginRemoved{Origin: m.Origin})
 	}
-	return nil
 }
 
 // prune removes from what p is known to hold the origins that p itself has removed. Then both have

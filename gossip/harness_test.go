@@ -2,7 +2,6 @@ package gossip_test
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"testing"
@@ -65,22 +64,20 @@ func (r *replica) Rows(o store.Origin, after uint64, limit int) ([]store.Row, er
 	return rows, nil
 }
 
-func (r *replica) Advance(o store.Origin, seq uint64) error {
+func (r *replica) Advance(o store.Origin, seq uint64) {
 	if old := r.vector.At(o); seq <= old {
-		return fmt.Errorf("raised %v from %d to %d", o, old, seq)
+		r.net.t.Fatalf("raised %v from %d to %d", o, old, seq)
 	}
 	for s := max(r.vector.At(o), r.trimmed.At(o)) + 1; s <= seq; s++ {
 		if _, ok := r.rows[o][s]; !ok {
-			return fmt.Errorf("raised %v to %d without row %d", o, seq, s)
+			r.net.t.Fatalf("raised %v to %d without row %d", o, seq, s)
 		}
 	}
 	r.vector.Set(o, seq)
-	return nil
 }
 
-func (r *replica) Log(o store.Origin, row store.Row) error {
+func (r *replica) Log(o store.Origin, row store.Row) {
 	r.log(o, row)
-	return nil
 }
 
 func (r *replica) RowsAboveGaps(node store.NodeID, limit int) (early []store.LogRow, err error) {
@@ -104,32 +101,30 @@ func (r *replica) NextTimestamp() clock.Timestamp {
 
 func (r *replica) Trimmed() store.VersionVector { return r.trimmed }
 
-func (r *replica) Trim(o store.Origin, seq uint64) error {
+func (r *replica) Trim(o store.Origin, seq uint64) {
 	for s := r.trimmed.At(o) + 1; s <= seq; s++ {
 		delete(r.rows[o], s)
 	}
 	r.trimmed.Set(o, seq)
-	return nil
 }
 
-func (r *replica) RemoveOrigin(o store.Origin) error {
+func (r *replica) RemoveOrigin(o store.Origin) {
 	delete(r.rows, o)
 	r.vector.Reset(o, 0)
 	r.trimmed.Reset(o, 0)
-	return nil
 }
 
-func (r *replica) Collect(stable clock.Timestamp, limit int) (bool, error) {
+func (r *replica) Collect(stable clock.Timestamp, limit int) bool {
 	for k, e := range r.entries {
 		if !e.CanCollect(stable) {
 			continue
 		}
 		if limit--; limit < 0 {
-			return true, nil
+			return true
 		}
 		delete(r.entries, k)
 	}
-	return false, nil
+	return false
 }
 
 func (r *replica) Scan(start, end store.Key, limit int) ([]*store.Entry, error) {
@@ -142,10 +137,10 @@ func (r *replica) Scan(start, end store.Key, limit int) ([]*store.Entry, error) 
 	return found, nil
 }
 
-func (r *replica) Load(_ clock.Reading, entries []*store.Entry, via gossip.Via) ([]bool, time.Duration, error) {
+func (r *replica) Load(_ clock.Reading, entries []*store.Entry, via gossip.Via) ([]bool, time.Duration) {
 	for _, e := range entries {
 		if e == r.ahead {
-			return nil, time.Hour, nil
+			return nil, time.Hour
 		}
 	}
 	incomplete := make([]bool, len(entries))
@@ -153,10 +148,10 @@ func (r *replica) Load(_ clock.Reading, entries []*store.Entry, via gossip.Via) 
 		incomplete[i] = r.merge(e)
 		r.vias = append(r.vias, via)
 	}
-	return incomplete, 0, nil
+	return incomplete, 0
 }
 
-func (r *replica) Clear(start store.Key, p *gossip.SnapshotPage, resolved clock.Timestamp, limit int) (store.Key, error) {
+func (r *replica) Clear(start store.Key, p *gossip.SnapshotPage, resolved clock.Timestamp, limit int) store.Key {
 	held, _ := r.Scan(start, p.Next, limit)
 	for _, old := range held {
 		given := slices.ContainsFunc(p.Entries, func(e *store.Entry) bool { return e.Key == old.Key })
@@ -165,30 +160,30 @@ func (r *replica) Clear(start store.Key, p *gossip.SnapshotPage, resolved clock.
 		}
 	}
 	if len(held) < limit {
-		return p.Next, nil
+		return p.Next
 	}
 	last := held[limit-1].Key
-	return store.Key{Namespace: last.Namespace, Name: last.Name + "\x00"}, nil
+	return store.Key{Namespace: last.Namespace, Name: last.Name + "\x00"}
 }
 
-func (r *replica) SaveProgress(k gossip.SavedProgress) error { r.progress = k; return nil }
+func (r *replica) SaveProgress(k gossip.SavedProgress) { r.progress = k }
 
-func (r *replica) Close() (clock.Timestamp, error) { return r.NextTimestamp(), nil }
+func (r *replica) Close() clock.Timestamp { return r.NextTimestamp() }
 
-func (r *replica) Apply(_ clock.Reading, f *gossip.LogBatch, via gossip.Via) (gossip.ApplyResult, error) {
+func (r *replica) Apply(_ clock.Reading, f *gossip.LogBatch, via gossip.Via) gossip.ApplyResult {
 	r.vias = append(r.vias, via)
 	done := gossip.ApplyResult{Through: f.Through(), Incomplete: make([]bool, len(f.Entries))}
 	for i, row := range f.Rows {
 		seq := f.From + 1 + uint64(i)
 		if r.horizon > 0 && row.Timestamp.Wall > r.horizon {
 			done.Through, done.Pause = seq-1, time.Duration(row.Timestamp.Wall-r.horizon)
-			return done, nil
+			return done
 		}
 		e := f.Entries[row.Entry]
 		done.Incomplete[row.Entry] = r.merge(e)
 		r.log(f.Origin, store.Row{Seq: seq, Key: e.Key, Timestamp: row.Timestamp})
 	}
-	return done, nil
+	return done
 }
 
 // merge reports whether e supersedes the entry here but lacks chunks.
@@ -211,9 +206,8 @@ func (r *replica) IsTooFarAhead(t clock.Timestamp) bool {
 	return t.Wall-r.net.now.Wall-r.skew > int64(time.Second)
 }
 
-func (r *replica) Adopt(_ clock.Reading, e *store.Entry, _ gossip.Via) error {
+func (r *replica) Adopt(_ clock.Reading, e *store.Entry, _ gossip.Via) {
 	r.merge(e)
-	return nil
 }
 
 func (r *replica) RecordConflict(_, _ *store.Entry) {}
@@ -504,22 +498,22 @@ func (r *replica) Bucket(i int) ([]*store.Entry, error) {
 	return found, nil
 }
 
-func (r *replica) Recount(i int) (bad, done bool, err error) {
+func (r *replica) Recount(i int) (bad, done bool) {
 	bad = r.badBuckets[i]
 	delete(r.badBuckets, i)
-	return bad, true, nil
+	return bad, true
 }
 
-func (r *replica) Repair(_ clock.Reading, key store.Key, e *store.Entry, replace bool) (repaired, incomplete bool, err error) {
+func (r *replica) Repair(_ clock.Reading, key store.Key, e *store.Entry, replace bool) (repaired, incomplete bool) {
 	switch {
 	case e == nil:
 		delete(r.entries, key)
-		return true, false, nil
+		return true, false
 	case !replace && !e.Supersedes(r.entries[key]):
-		return false, false, nil
+		return false, false
 	case e.Manifest == nil || r.engine.IsStaged(e.Manifest):
 		delete(r.entries, key)
 	}
 	incomplete = r.merge(e)
-	return !incomplete, incomplete, nil
+	return !incomplete, incomplete
 }

@@ -23,23 +23,23 @@ type gap struct {
 
 // receiveLogBatch applies the writes of a peer. A batch above a gap is applied too, but the version
 // vector waits until sendPulls has fetched the gap.
-func (e *Engine) receiveLogBatch(now clock.Reading, from store.NodeID, f *LogBatch) error {
+func (e *Engine) receiveLogBatch(now clock.Reading, from store.NodeID, f *LogBatch) {
 	if e.readOnly {
-		return nil
+		return
 	}
 	if reason := e.rejectReason(f); reason != "" {
 		e.replica.Observe(MessageRefused{From: from, Why: reason})
-		return nil
+		return
 	}
 	if e.NeedsSnapshot() {
-		return nil // it comes again after the snapshot
+		return // it comes again after the snapshot
 	}
 	applied := e.appliedThrough(f.Origin)
 	inOrder := f.From <= applied
 	if p := e.peer(from); p != nil && f.Kind != OutOfOrderBatch {
 		if !p.noteApplied(f.Origin, f.Through(), e.cfg.MaxOrigins) {
 			e.replica.Observe(MessageRefused{From: from, Why: "log batch of one origin more than the bound"})
-			return nil
+			return
 		}
 		e.noteBatch(now, p, f, inOrder)
 		if p.far {
@@ -48,36 +48,31 @@ func (e *Engine) receiveLogBatch(now clock.Reading, from store.NodeID, f *LogBat
 	}
 	if f.Origin == e.own.origin && f.Through() > applied {
 		e.replica.Observe(MessageRefused{From: from, Why: "log batch of this node's own stream past its last write"})
-		return nil
+		return
 	}
 	if e.OriginRemoved(f.Origin) {
 		e.replica.Observe(LateStreamDropped{From: from, Origin: f.Origin})
-		return nil
+		return
 	}
 	if f.Through() <= applied {
 		e.replica.Observe(BatchRepeated{From: from, Origin: f.Origin})
-		return nil
+		return
 	}
 	if e.downloadsFull() && slices.ContainsFunc(f.Entries, func(en *store.Entry) bool { return en.Manifest != nil }) {
 		if e.downloadsStalled(now) {
 			e.discardIncomplete() // what superseded them may be in f
 		}
 		e.pause(now, f, fullPause)
-		return nil
+		return
 	}
 	if !inOrder && e.rowsBelowStable(f) > 0 {
 		// They cannot be trimmed above a gap, and come again in order.
 		e.noteGap(now, f.Origin, f.From, true)
-		return nil
+		return
 	}
 	via := e.via(from, f, applied)
-	result, err := e.replica.Apply(now, f, via)
-	if err != nil {
-		return err
-	}
-	if err := e.trimBelowStable(f); err != nil {
-		return err
-	}
+	result := e.replica.Apply(now, f, via)
+	e.trimBelowStable(f)
 	e.awaitValues(now, f, result, via)
 	through, pause := result.Through, result.Pause
 	if through > f.From {
@@ -96,13 +91,13 @@ func (e *Engine) receiveLogBatch(now clock.Reading, from store.NodeID, f *LogBat
 		}
 		e.replica.Observe(GapFound{Origin: f.Origin, Applied: applied, From: f.From})
 		e.noteGap(now, f.Origin, f.From, f.Kind != OutOfOrderBatch)
-		return nil
+		return
 	}
 	if l := e.gapOf(f.Origin); l != nil && l.source == "" && pause == 0 {
 		// The rest is under way.
 		l.due, l.leaveToRelay = max(l.due, now.Mono+e.cfg.Grace), e.relayWillFetch(f.Origin)
 	}
-	return e.advanceApplied(f.Origin, through)
+	e.advanceApplied(f.Origin, through)
 }
 
 // noteBatch counts what p sent: credit to renew, bytes to confirm, and whether a pull gets on.

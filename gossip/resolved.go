@@ -59,21 +59,18 @@ func (s *Status) AckedThrough(members int) clock.Timestamp {
 
 // closeTimestamp closes this node's next timestamp, if it may close one. All that it wrote in this
 // step is below, everything later above.
-func (e *Engine) closeTimestamp() error {
+func (e *Engine) closeTimestamp() {
 	e.followEpoch()
 	if !e.isMember() {
-		return nil
+		return
 	}
 	allowed := e.passedBootCheck() && !e.membership.Admitting()
 	if e.hasStopped() {
-		return nil // after the boot check, because a stopped member still has to vote
+		return // after the boot check, because a stopped member still has to vote
 	}
 	var c clock.Timestamp
 	if allowed {
-		var err error
-		if c, err = e.replica.Close(); err != nil {
-			return err
-		}
+		c = e.replica.Close()
 	} else {
 		c = e.replica.NextTimestamp() // an old disk has to stay known by its bound
 	}
@@ -81,7 +78,6 @@ func (e *Engine) closeTimestamp() error {
 		c = minTimestamp
 	}
 	e.progress.Close(c, allowed)
-	return nil
 }
 
 // isMember reports whether this node is a member of the epoch that it follows.

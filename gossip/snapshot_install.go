@@ -65,9 +65,9 @@ func (e *Engine) snapshotCovers(o store.Origin, seq uint64) bool {
 }
 
 // requireSnapshot makes this node send and take no entries until it has a snapshot.
-func (e *Engine) requireSnapshot() error {
+func (e *Engine) requireSnapshot() {
 	if e.NeedsSnapshot() {
-		return nil
+		return
 	}
 	if e.snapshot == nil {
 		e.snapshot = &snapshotInstall{since: e.now.Mono}
@@ -80,26 +80,25 @@ func (e *Engine) requireSnapshot() error {
 		p.serving.cursors = nil
 	}
 	e.replica.Observe(SnapshotNeeded{Required: true})
-	return e.saveProgress()
+	e.saveProgress()
 }
 
 // tickSnapshot merges the pages that have come, and asks for the others.
-func (e *Engine) tickSnapshot(now clock.Reading) error {
+func (e *Engine) tickSnapshot(now clock.Reading) {
 	s := e.snapshot
 	if s == nil || e.readOnly || now.Mono < s.nextTick() {
-		return nil
+		return
 	}
 	switch {
 	case !s.required && e.appliedThrough(s.truncated.Origin) >= s.truncated.Seq:
 		e.endSnapshot(now) // a peer came that had the rows
-		return nil
 	case s.pages.First() != nil:
-		return e.mergePage(now)
+		e.mergePage(now)
 	case s.pages.Complete():
-		return e.installSnapshot(now)
+		e.installSnapshot(now)
+	default:
+		e.chooseDonor(now)
 	}
-	e.chooseDonor(now)
-	return nil
 }
 
 // nextSnapshot returns when tickSnapshot has work to do, or limit if that is earlier.
@@ -205,61 +204,53 @@ func (e *Engine) requestPages(now clock.Reading, p *peer) {
 	e.send(p, s.pages.Request(p.pull.meter.begin(e.cfg.Credit)))
 }
 
-func (e *Engine) receiveSnapshotPage(now clock.Reading, p *peer, m *snapshot.Page) error {
+func (e *Engine) receiveSnapshotPage(now clock.Reading, p *peer, m *snapshot.Page) {
 	s := e.snapshot
 	if s == nil || p.ID != s.donor || !s.pages.IsDue(m) {
-		return nil
+		return
 	}
 	for ; m != nil; m = s.pages.NextEarly() {
-		if err := e.acceptPage(now, p, m); err != nil {
-			return err
-		}
+		e.acceptPage(now, p, m)
 	}
-	return nil
 }
 
 // acceptPage takes in the page that is due, from p.
-func (e *Engine) acceptPage(now clock.Reading, p *peer, m *snapshot.Page) error {
+func (e *Engine) acceptPage(now clock.Reading, p *peer, m *snapshot.Page) {
 	s := e.snapshot
 	if !s.pages.Begun() {
 		if len(m.Vector) > e.cfg.MaxOrigins {
 			e.replica.Observe(MessageRefused{From: p.ID, Why: "snapshot of more origins than the bound"})
-			return nil
+			return
 		}
 		if m.Facts.Epoch > e.membership.Epoch().Number {
-			return nil // its resolved timestamp counts over members that are not known here yet
+			return // its resolved timestamp counts over members that are not known here yet
 		}
 		if e.Resolved().Compare(m.Facts.Stable) < 0 && !s.required {
-			return e.requireSnapshot()
+			e.requireSnapshot()
+			return
 		}
 	}
 	if !s.pages.Accept(m) {
 		e.replica.Observe(SnapshotRestarted{From: p.ID, Entries: s.entries})
 		e.restartSnapshot()
 		s.due = now.Mono + e.cfg.StatusInterval
-		return nil
+		return
 	}
 	s.tries, s.due = 0, now.Mono+e.pullTimeout(p)
 	p.measurePull(now)
-	return nil
 }
 
 // mergePage merges a bounded part of the first page that has come.
-func (e *Engine) mergePage(now clock.Reading) error {
+func (e *Engine) mergePage(now clock.Reading) {
 	s := e.snapshot
 	m := s.pages.First()
-	if !s.loaded {
-		if loaded, err := e.loadPage(now, m); !loaded || err != nil {
-			return err
-		}
+	if !s.loaded && !e.loadPage(now, m) {
+		return
 	}
 	if s.required {
-		next, err := e.replica.Clear(s.cleared, m, s.pages.Resolved(), e.cfg.Sweep)
-		if err != nil {
-			return err
-		}
-		if s.cleared = next; next != m.Next {
-			return nil
+		s.cleared = e.replica.Clear(s.cleared, m, s.pages.Resolved(), e.cfg.Sweep)
+		if s.cleared != m.Next {
+			return
 		}
 	}
 	s.pages.Merged()
@@ -270,25 +261,21 @@ func (e *Engine) mergePage(now clock.Reading) error {
 			s.due += e.pullTimeout(p) // it was not idle meanwhile
 		}
 	}
-	return nil
 }
 
 // loadPage merges the entries of m. It reports false if m has to wait.
-func (e *Engine) loadPage(now clock.Reading, m *snapshot.Page) (loaded bool, err error) {
+func (e *Engine) loadPage(now clock.Reading, m *snapshot.Page) (loaded bool) {
 	s := e.snapshot
 	if e.downloadsFull() && slices.ContainsFunc(m.Entries, func(en *store.Entry) bool { return en.Manifest != nil }) {
 		s.pausedUntil = now.Mono + fullPause
 		e.giveUpSnapshotValues(now)
-		return false, nil
+		return false
 	}
-	incomplete, pause, err := e.mergeEntries(now, m)
-	if err != nil {
-		return false, err
-	}
+	incomplete, pause := e.mergeEntries(now, m)
 	if pause > 0 {
 		s.pages.Rewind() // because the donor may write its keys again until then
 		s.due = now.Mono + min(pause, maxPause)
-		return false, nil
+		return false
 	}
 	for i, en := range m.Entries {
 		if incomplete[i] {
@@ -298,14 +285,14 @@ func (e *Engine) loadPage(now clock.Reading, m *snapshot.Page) (loaded bool, err
 	}
 	s.entries += uint64(len(m.Entries))
 	s.loaded, s.cleared = true, m.From
-	return true, nil
+	return true
 }
 
 // mergeEntries merges the entries of m, or returns how long they have to wait. A write of a member
 // that is being removed waits for the next epoch.
-func (e *Engine) mergeEntries(now clock.Reading, m *snapshot.Page) (incomplete []bool, pause time.Duration, err error) {
+func (e *Engine) mergeEntries(now clock.Reading, m *snapshot.Page) (incomplete []bool, pause time.Duration) {
 	if slices.ContainsFunc(m.Entries, e.RejectsEntry) {
-		return nil, e.cfg.StatusInterval, nil
+		return nil, e.cfg.StatusInterval
 	}
 	return e.replica.Load(now, m.Entries, Via{From: e.snapshot.donor, Path: PathSnapshot})
 }
@@ -328,13 +315,13 @@ func (e *Engine) giveUpSnapshotValues(now clock.Reading) {
 
 // installSnapshot takes over what the donor held before the first page, once all large values are
 // complete.
-func (e *Engine) installSnapshot(now clock.Reading) error {
+func (e *Engine) installSnapshot(now clock.Reading) {
 	s := e.snapshot
 	vector := e.upToCutoffs(s.pages.Vector())
 	if e.awaitsSnapshotValues() || slices.ContainsFunc(vector, func(m store.Dot) bool { return e.membership.RejectsWrites(m.Origin.Node) }) {
 		s.due = now.Mono + e.cfg.StatusInterval
 		e.giveUpSnapshotValues(now)
-		return nil
+		return
 	}
 	for _, m := range vector {
 		if m.Origin == e.own.origin || e.OriginRemoved(m.Origin) {
@@ -342,24 +329,18 @@ func (e *Engine) installSnapshot(now clock.Reading) error {
 		}
 		if s.required || m.Seq > e.replica.VersionVector().At(m.Origin) {
 			// Rows up to there are not all here, or name keys that were cleared.
-			if err := e.trim(m.Origin, m.Seq); err != nil {
-				return err
-			}
+			e.trim(m.Origin, m.Seq)
 		}
 		e.applied.endWaits(m.Origin, m.Seq)
-		if err := e.advanceApplied(m.Origin, m.Seq); err != nil {
-			return err
-		}
+		e.advanceApplied(m.Origin, m.Seq)
 	}
 	e.progress.Install(s.pages.Resolved())
 	e.replica.Observe(SnapshotInstalled{From: s.donor, Entries: s.entries, Took: now.Mono - s.since})
 	if s.pages.Stable().Compare(e.Stable()) > 0 {
-		if err := e.setStable(s.pages.Stable()); err != nil {
-			return err
-		}
+		e.setStable(s.pages.Stable())
 	}
 	e.endSnapshot(now)
-	return e.saveProgress()
+	e.saveProgress()
 }
 
 // endSnapshot notes the gaps again that no log could fill, and that the snapshot did not.

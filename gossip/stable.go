@@ -18,7 +18,7 @@ func (e *Engine) Stable() clock.Timestamp { return e.progress.Stable() }
 // receiveFacts takes in what p says of itself and of the cluster. Its resolved timestamp counts for
 // the stable one if p is a member. Its stable timestamp holds here too, once this node follows the
 // epoch over which it counts.
-func (e *Engine) receiveFacts(p *peer, s *Status) error {
+func (e *Engine) receiveFacts(p *peer, s *Status) {
 	e.followEpoch()
 	f := s.Facts
 	if f.Stable.Compare(p.held.stable) > 0 {
@@ -39,51 +39,46 @@ func (e *Engine) receiveFacts(p *peer, s *Status) error {
 	}
 	switch {
 	case f.Epoch > e.membership.Epoch().Number || p.held.stable.Compare(e.Stable()) <= 0 || e.NeedsSnapshot():
-		return nil
-	case e.Resolved().Compare(p.held.stable) < 0 && e.cfg.Sweep > 0:
-		return e.requireSnapshot()
-	case e.Resolved().Compare(p.held.stable) < 0:
-		return nil
+	case e.Resolved().Compare(p.held.stable) >= 0:
+		e.setStable(p.held.stable)
+	case e.cfg.Sweep > 0:
+		e.requireSnapshot()
 	}
-	return e.setStable(p.held.stable)
 }
 
 // advanceStable makes the least resolved timestamp of all members the stable one, in whole steps
 // and not younger than GCMinAge. A node that is no member, or needs a snapshot, has no part in it.
-func (e *Engine) advanceStable(now clock.Reading) error {
+func (e *Engine) advanceStable(now clock.Reading) {
 	if !e.isMember() || e.NeedsSnapshot() {
-		return nil
+		return
 	}
 	oldest := clock.Timestamp{Wall: max(0, now.Wall-int64(e.cfg.GCMinAge))}
-	if !e.progress.Stabilize(oldest, int64(e.cfg.GCStep)) {
-		return nil
+	if e.progress.Stabilize(oldest, int64(e.cfg.GCStep)) {
+		e.stableRaised()
 	}
-	return e.stableRaised()
 }
 
 // gcSteps returns how many whole steps of GCStep are below t.
 func (e *Engine) gcSteps(t clock.Timestamp) int64 { return t.Wall / int64(e.cfg.GCStep) }
 
 // setStable takes over a stable timestamp that others found.
-func (e *Engine) setStable(stable clock.Timestamp) error {
+func (e *Engine) setStable(stable clock.Timestamp) {
 	e.progress.SetStable(stable)
-	return e.stableRaised()
+	e.stableRaised()
 }
 
-func (e *Engine) stableRaised() error {
+func (e *Engine) stableRaised() {
 	e.status.stableRound, e.progress.vectorMoved = e.status.round, true // this node holds all of the origins that are removed
-	if err := e.removeOrigins(); err != nil {
-		return err
-	}
+	e.removeOrigins()
 	e.replica.Observe(StableAdvanced{Stable: e.Stable()})
-	return e.saveProgress()
+	e.saveProgress()
 }
 
 // saveProgress makes the replica remember the progress, in the open step, if it changed enough.
-func (e *Engine) saveProgress() error {
+func (e *Engine) saveProgress() {
 	if e.Stable() == e.progress.saved.Stable && e.gcSteps(e.Resolved()) == e.gcSteps(e.progress.saved.Resolved) && e.NeedsSnapshot() == e.progress.saved.NeedsSnapshot {
-		return nil
+		return
 	}
 	e.progress.saved = SavedProgress{Resolved: e.Resolved(), Stable: e.Stable(), NeedsSnapshot: e.NeedsSnapshot()}
-	return e.replica.SaveProgress(e.progress.saved)
+	e.replica.SaveProgress(e.progress.saved)
 }

@@ -41,9 +41,7 @@ func (e *Engine) receiveStatus(now clock.Reading, p *peer, s *Status) error {
 	}
 	p.epoch = max(p.epoch, s.Facts.Epoch)
 	neededSnapshot := p.needsSnapshot
-	if err := e.receiveFacts(p, s); err != nil {
-		return err
-	}
+	e.receiveFacts(p, s)
 	e.status.received = e.status.received || p.memberIndex >= 0 && s.Facts.Epoch <= e.progress.epoch
 	if neededSnapshot && !p.needsSnapshot {
 		for _, m := range slices.Concat(p.held.vector, p.held.applied) { // it can send these now

@@ -13,20 +13,18 @@ import (
 // node reports them, so that they count.
 
 // Log implements gossip.Replica.
-func (r replica) Log(origin store.Origin, row store.Row) error {
+func (r replica) Log(origin store.Origin, row store.Row) {
 	if err := r.n.openBatch().Log(origin, row); err != nil {
-		return fmt.Errorf("log %v of %v: %w", row.Key, origin, err)
+		r.n.failf("log %v of %v: %w", row.Key, origin, err)
 	}
 	r.n.step.logged = append(r.n.step.logged, store.LogRow{Origin: origin, Row: row})
-	return nil
 }
 
 // logEntry logs e under its own number. It came with the row of another write, or in a snapshot.
-func (r replica) logEntry(e *store.Entry, result outcome) error {
-	if result == mergeIncomplete || !r.n.engine.NeedsOwnRow(e) {
-		return nil
+func (r replica) logEntry(e *store.Entry, result outcome) {
+	if result != mergeIncomplete && r.n.engine.NeedsOwnRow(e) {
+		r.Log(e.Version.Origin, store.Row{Seq: e.Seq, Key: e.Key, Timestamp: e.Version.Timestamp})
 	}
-	return r.Log(e.Version.Origin, store.Row{Seq: e.Seq, Key: e.Key, Timestamp: e.Version.Timestamp})
 }
 
 // RowsAboveGaps implements gossip.Replica.
@@ -45,10 +43,12 @@ func (r replica) RowsAboveGaps(node store.NodeID, limit int) ([]store.LogRow, er
 	}
 	var failed error
 	found = slices.DeleteFunc(found, func(row store.LogRow) bool {
-		shown, err := r.n.current(row.Key)
-		failed = errors.Join(failed, err)
+		shown, err := r.n.openBatch().Get(row.Key)
+		if err != nil && !errors.Is(err, store.ErrNotFound) {
+			failed = fmt.Errorf("get %v: %w", row.Key, err)
+		}
 		wrote := store.Version{Timestamp: row.Timestamp, Origin: row.Origin}
-		return row.Seq <= r.n.vector.At(row.Origin) || shown == nil || shown.Version.Compare(wrote) < 0
+		return row.Seq <= r.n.vector.At(row.Origin) || err != nil || shown.Version.Compare(wrote) < 0
 	})
 	slices.SortFunc(found, func(a, b store.LogRow) int {
 		return cmp.Or(a.Origin.Compare(b.Origin), cmp.Compare(a.Seq, b.Seq))

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -41,23 +40,21 @@ func (n *Node) offerLarge(now clock.Reading, t Ticket, w Write) {
 
 // acceptOffered accepts the writes whose chunks the region holds. While the node may give no
 // timestamps it refuses them all: with a later timestamp they would win over newer writes.
-func (n *Node) acceptOffered(now clock.Reading) error {
+func (n *Node) acceptOffered(now clock.Reading) {
 	if len(n.large.offered) == 0 {
-		return nil
+		return
 	}
 	if _, reason := n.mayTimestamp(now); reason != nil {
 		n.refuseOffered(reason)
-		return nil
+		return
 	}
-	var err error
 	n.large.offered = slices.DeleteFunc(n.large.offered, func(o offered) bool {
-		if err != nil || !n.engine.Offered(o.write.Manifest.Upload) {
+		if !n.engine.Offered(o.write.Manifest.Upload) {
 			return false
 		}
-		err = n.accept(now, o.ticket, o.write)
+		n.accept(now, o.ticket, o.write)
 		return true
 	})
-	return err
 }
 
 func (n *Node) refuseOffered(reason error) {
@@ -69,32 +66,37 @@ func (n *Node) refuseOffered(reason error) {
 }
 
 // put replaces old, nil for nothing, by e.
-func (n *Node) put(old, e *store.Entry) error {
-	batch := n.openBatch()
-	if err := batch.Put(e); err != nil {
-		return fmt.Errorf("put %v: %w", e.Key, err)
+func (n *Node) put(old, e *store.Entry) {
+	if err := n.openBatch().Put(e); err != nil {
+		n.failf("put %v: %w", e.Key, err)
 	}
 	n.engine.BecameVisible(e)
-	if old == nil || sameUpload(old, e) {
-		return nil
+	if old != nil && !sameUpload(old, e) {
+		n.releaseUpload(old)
 	}
-	return n.releaseUpload(old)
+}
+
+// remove removes old from its key, and leaves no tombstone.
+func (n *Node) remove(old *store.Entry) {
+	if err := n.openBatch().Remove(old.Key); err != nil {
+		n.failf("remove %v: %w", old.Key, err)
+	}
+	n.releaseUpload(old)
 }
 
 // releaseUpload releases the large value of old, which its key no longer holds.
-func (n *Node) releaseUpload(old *store.Entry) error {
+func (n *Node) releaseUpload(old *store.Entry) {
 	if old.Manifest == nil {
-		return nil
+		return
 	}
 	if err := n.openBatch().Release(old.Manifest.Upload); err != nil {
-		return fmt.Errorf("release %v: %w", old.Key, err)
+		n.failf("release %v: %w", old.Key, err)
 	}
 	if len(n.large.superseded) == maxSuperseded {
 		n.large.drops = append(n.large.drops, n.large.superseded[0].upload)
 		n.large.superseded = slices.Delete(n.large.superseded, 0, 1)
 	}
 	n.large.superseded = append(n.large.superseded, supersededUpload{old.Manifest.Upload, n.step.now.Mono + n.cfg.KeepSuperseded})
-	return nil
 }
 
 // sameUpload reports whether old and e have the same large value.

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -59,12 +60,11 @@ func (n *Node) loadState(newest clock.Timestamp) (gossip.SavedState, error) {
 
 // saveWall makes sure that a restart brings no expired key back. The clock bound does not, if the
 // clock was wrong or not compared yet, and so moved no bound.
-func (n *Node) saveWall() error {
-	if n.clocks.wall+int64(clockBoundLead/4) <= max(n.clocks.bound.Wall, n.clocks.savedWall) {
-		return nil
+func (n *Node) saveWall() {
+	if n.clocks.wall+int64(clockBoundLead/4) > max(n.clocks.bound.Wall, n.clocks.savedWall) {
+		n.clocks.savedWall = n.clocks.wall + int64(clockBoundLead)
+		n.saveMeta(metaWall, n.clocks.savedWall)
 	}
-	n.clocks.savedWall = n.clocks.wall + int64(clockBoundLead)
-	return n.saveMeta(metaWall, n.clocks.savedWall)
 }
 
 // readMeta reads the state of that name in st into v. Without one v stays as it is.
@@ -80,22 +80,23 @@ func readMeta(st store.Store, name string, v any) error {
 }
 
 // saveMeta writes v under that name in this step.
-func (n *Node) saveMeta(name string, v any) error {
+func (n *Node) saveMeta(name string, v any) { n.putMeta(name, n.encodeMeta(name, v)) }
+
+func (n *Node) encodeMeta(name string, v any) []byte {
 	text, err := json.Marshal(v)
 	if err != nil {
-		return fmt.Errorf("write %s: %w", name, err)
+		n.failf("write %s: %w", name, err)
 	}
-	return n.putMeta(name, text)
+	return text
 }
 
 // putMeta writes text under that name in this step. The commit is synced: a crash must not take back a
 // promise or a ballot.
-func (n *Node) putMeta(name string, text []byte) error {
+func (n *Node) putMeta(name string, text []byte) {
 	n.step.mustSync = true
 	if err := n.openBatch().SetMeta(name, text); err != nil {
-		return fmt.Errorf("write %s: %w", name, err)
+		n.failf("write %s: %w", name, err)
 	}
-	return nil
 }
 
 // bootstrap founds a cluster if the node is to do so and no member has answered in time.
@@ -106,29 +107,18 @@ func (n *Node) bootstrap() {
 }
 
 // saveState writes the state that has changed in this step.
-func (n *Node) saveState() error {
-	if err := n.saveWall(); err != nil {
-		return err
-	}
+func (n *Node) saveState() {
+	n.saveWall()
 	if leaseGroups, changed := n.engine.SaveLeases(); changed {
-		if err := n.saveMeta(metaLeases, leaseGroups); err != nil {
-			return err
-		}
+		n.saveMeta(metaLeases, leaseGroups)
 	}
 	if knownBoots, changed := n.engine.SaveBoots(); changed {
-		if err := n.saveMeta(metaKnownBoots, knownBoots); err != nil {
-			return err
-		}
+		n.saveMeta(metaKnownBoots, knownBoots)
 	}
-	hardState, changed := n.engine.Membership().Save()
-	if !changed {
-		return nil
+	if hardState, changed := n.engine.Membership().Save(); changed {
+		n.saveHardState(hardState)
+		n.adoptEpoch(&hardState.Epoch)
 	}
-	if err := n.saveHardState(hardState); err != nil {
-		return err
-	}
-	n.adoptEpoch(&hardState.Epoch)
-	return nil
 }
 
 // An epochText is the beginning of a saved membership.HardState: its JSON up to the end of the epoch.
@@ -139,23 +129,16 @@ type epochText struct {
 
 // saveHardState is saveMeta, but encodes each epoch once. Every vote and every answer to a quorum
 // check saves the state again, and nearly all of it is the list of members.
-func (n *Node) saveHardState(h membership.HardState) error {
+func (n *Node) saveHardState(h membership.HardState) {
 	if n.savedEpoch.text == "" || n.savedEpoch.number != h.Epoch.Number {
-		epoch, err := json.Marshal(h.Epoch)
-		if err != nil {
-			return fmt.Errorf("write %s: %w", metaMembership, err)
-		}
-		n.savedEpoch = epochText{h.Epoch.Number, `{"Epoch":` + string(epoch) + ","}
+		n.savedEpoch = epochText{h.Epoch.Number, `{"Epoch":` + string(n.encodeMeta(metaMembership, h.Epoch)) + ","}
 	}
-	rest, err := json.Marshal(struct {
+	rest := n.encodeMeta(metaMembership, struct {
 		membership.HardState
 		Epoch any `json:",omitempty"` // hides that of HardState
 	}{HardState: h})
-	if err != nil {
-		return fmt.Errorf("write %s: %w", metaMembership, err)
-	}
 	text := append(make([]byte, 0, len(n.savedEpoch.text)+len(rest)), n.savedEpoch.text...)
-	return n.putMeta(metaMembership, append(text, rest[len("{"):]...))
+	n.putMeta(metaMembership, append(text, bytes.TrimPrefix(rest, []byte("{"))...))
 }
 
 // adoptEpoch takes over whether the node is a member of e. Its timestamps are above the one that it

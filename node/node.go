@@ -42,7 +42,7 @@ type Node struct {
 	store  store.Store
 	engine *gossip.Engine
 	hlc    *clock.HLC
-	err    error // the first failure of the store; it ends the node
+	err    error // see failf
 
 	step        openStep
 	deferred    []Received    // messages that wait for a step; see deferMessage
@@ -113,8 +113,8 @@ func New(cfg Config, st store.Store) (*Node, error) {
 		return nil, err
 	}
 	n.bootHistory = n.bootHistory.Next(cfg.Rand("life", n.bootHistory.Boots, 0))
-	if err := n.saveMeta(metaBootHistory, n.bootHistory); err != nil {
-		return nil, err
+	if n.saveMeta(metaBootHistory, n.bootHistory); n.err != nil {
+		return nil, n.err
 	}
 	self := gossip.Peer{ID: cfg.ID, Region: cfg.Region, Name: cfg.Name}
 	n.engine = gossip.NewEngine(self, cfg.Gossip, cfg.Rand, replica{st, n}, past)
@@ -139,15 +139,23 @@ func (n *Node) openBatch() store.Batch {
 }
 
 // current returns the entry of key as the open step leaves it, nil if there is none.
-func (n *Node) current(key store.Key) (*store.Entry, error) {
+func (n *Node) current(key store.Key) *store.Entry {
 	e, err := n.openBatch().Get(key)
-	if errors.Is(err, store.ErrNotFound) {
-		return nil, nil
+	if err == nil {
+		return e
 	}
-	if err != nil {
-		return nil, fmt.Errorf("get %v: %w", key, err)
+	if !errors.Is(err, store.ErrNotFound) {
+		n.failf("get %v: %w", key, err)
 	}
-	return e, nil
+	return nil
+}
+
+// failf ends the node, unless an earlier failure has. The step may go on in memory, but Commit
+// writes nothing of it and returns the error. So a function that changes the open step returns none.
+func (n *Node) failf(format string, args ...any) {
+	if n.err == nil {
+		n.err = fmt.Errorf(format, args...)
+	}
 }
 
 func (n *Node) observe(e Event) {

@@ -2,7 +2,6 @@ package node
 
 import (
 	"errors"
-	"fmt"
 	"time"
 
 	"hearsay/clock"
@@ -20,16 +19,15 @@ func (r replica) VersionVector() store.VersionVector { return r.n.vector }
 
 func (r replica) Observe(e gossip.Event) { r.n.observe(e) }
 
-func (r replica) Advance(origin store.Origin, seq uint64) error {
+func (r replica) Advance(origin store.Origin, seq uint64) {
 	if seq <= r.n.vector.At(origin) {
 		panic("node: the version vector would go back for " + origin.String())
 	}
 	r.n.vector.Set(origin, seq)
 	r.n.viewVector = nil
 	if err := r.n.openBatch().SetSeq(origin, seq); err != nil {
-		return fmt.Errorf("advance %v: %w", origin, err)
+		r.n.failf("advance %v: %w", origin, err)
 	}
-	return nil
 }
 
 // NextTimestamp returns a timestamp above all that this node has given or received. A clock that may be
@@ -43,23 +41,20 @@ func (r replica) NextTimestamp() clock.Timestamp {
 }
 
 // Close returns a timestamp like NextTimestamp. The disk makes sure that a restart begins above it.
-func (r replica) Close() (clock.Timestamp, error) {
+func (r replica) Close() clock.Timestamp {
 	c := r.NextTimestamp()
 	if c.Wall+int64(clockBoundLead/2) <= r.n.clocks.bound.Wall {
-		return c, nil
+		return c
 	}
-	bound := clock.Timestamp{Wall: c.Wall + int64(clockBoundLead)}
-	if err := r.n.putMeta(metaClockBound, []byte(bound.String())); err != nil {
-		return clock.Timestamp{}, err
-	}
-	r.n.clocks.bound = bound
-	return c, nil
+	r.n.clocks.bound = clock.Timestamp{Wall: c.Wall + int64(clockBoundLead)}
+	r.n.putMeta(metaClockBound, []byte(r.n.clocks.bound.String()))
+	return c
 }
 
-func (r replica) SaveProgress(k gossip.SavedProgress) error { return r.n.saveMeta(metaProgress, k) }
+func (r replica) SaveProgress(k gossip.SavedProgress) { r.n.saveMeta(metaProgress, k) }
 
 // Apply takes in f row by row. A timestamp too far ahead stops it between two rows.
-func (r replica) Apply(now clock.Reading, f *gossip.LogBatch, via gossip.Via) (gossip.ApplyResult, error) {
+func (r replica) Apply(now clock.Reading, f *gossip.LogBatch, via gossip.Via) gossip.ApplyResult {
 	done := gossip.ApplyResult{Through: f.Through(), Incomplete: make([]bool, len(f.Entries))}
 	held := r.n.vector.At(f.Origin)
 	merged := make([]bool, len(f.Entries))
@@ -67,21 +62,17 @@ func (r replica) Apply(now clock.Reading, f *gossip.LogBatch, via gossip.Via) (g
 	for i, row := range f.Rows {
 		seq := f.From + 1 + uint64(i)
 		e := f.Entries[row.Entry]
-		if pause := r.skewDelay(now, e.Version.Origin.Node, e.Version.Timestamp); pause > 0 {
+		if pause := r.skewDelay(now, e); pause > 0 {
 			done.Through, done.Pause = seq-1, pause
-			return done, nil
+			return done
 		}
 		if !merged[row.Entry] {
 			merged[row.Entry] = true
-			outcome, err := r.merge(now, e)
-			if err != nil {
-				return done, err
-			}
+			r.observeTimestamp(now, e)
+			outcome := r.merge(e)
 			done.Incomplete[row.Entry] = outcome == mergeIncomplete
 			if e.Version.Origin != f.Origin || e.Seq > f.Through() {
-				if err := r.logEntry(e, outcome); err != nil {
-					return done, err
-				}
+				r.logEntry(e, outcome)
 			}
 			switch outcome {
 			case mergeWon:
@@ -90,38 +81,37 @@ func (r replica) Apply(now clock.Reading, f *gossip.LogBatch, via gossip.Via) (g
 				superseded++
 			}
 		}
-		if seq <= held {
-			continue
-		}
-		if err := r.Log(f.Origin, store.Row{Seq: seq, Key: e.Key, Timestamp: row.Timestamp}); err != nil {
-			return done, err
+		if seq > held {
+			r.Log(f.Origin, store.Row{Seq: seq, Key: e.Key, Timestamp: row.Timestamp})
 		}
 	}
 	r.n.observe(EntriesMerged{Offered: len(f.Entries), Won: len(f.Entries) - superseded})
-	return done, nil
+	return done
 }
 
-func (r replica) Adopt(now clock.Reading, e *store.Entry, via gossip.Via) error {
-	outcome, err := r.mergeObserved(e)
-	if outcome == mergeWon && err == nil {
+func (r replica) Adopt(now clock.Reading, e *store.Entry, via gossip.Via) { r.adopt(now, e, via) }
+
+// adopt merges e, which came without a row of its own.
+func (r replica) adopt(now clock.Reading, e *store.Entry, via gossip.Via) outcome {
+	result := r.merge(e)
+	r.logEntry(e, result)
+	if result == mergeWon {
 		r.n.arrived(now, e, via)
 	}
-	return errors.Join(err, r.logEntry(e, outcome))
+	return result
 }
 
-func (r replica) RecordConflict(loser, winner *store.Entry) { r.n.recordConflict(loser, winner) }
-
-// skewDelay returns how long an entry of node id with the timestamp t has to wait, until that is not
-// ahead of this machine's clock by more than the maximum skew.
-func (r replica) skewDelay(now clock.Reading, id store.NodeID, t clock.Timestamp) time.Duration {
-	ahead := now.Ahead(t)
-	if ahead > 2*r.n.cfg.MaxSkew {
-		r.n.engine.RejectClock(now, id, ahead)
+// skewDelay returns how long e has to wait, until its timestamp is not ahead of this machine's clock by
+// more than the maximum skew.
+func (r replica) skewDelay(now clock.Reading, e *store.Entry) time.Duration {
+	ahead := now.Ahead(e.Version.Timestamp)
+	if ahead > r.n.maxAhead() {
+		r.n.engine.RejectClock(now, e.Version.Origin.Node, ahead)
 	}
 	return max(0, ahead-r.n.cfg.MaxSkew)
 }
 
-func (r replica) IsTooFarAhead(t clock.Timestamp) bool { return r.n.isTooFarAhead(t) }
+func (r replica) IsTooFarAhead(t clock.Timestamp) bool { return r.n.step.now.Ahead(t) > r.n.maxAhead() }
 
 // An outcome is what became of an entry that was merged.
 type outcome uint8
@@ -132,95 +122,96 @@ const (
 	mergeIncomplete // its large value is incomplete here
 )
 
-// merge makes e the entry of its key, unless the key holds the same or a later version, or the large value
-// of e is incomplete.
-func (r replica) merge(now clock.Reading, e *store.Entry) (outcome, error) {
+// observeTimestamp makes the node's later timestamps greater than that of e.
+func (r replica) observeTimestamp(now clock.Reading, e *store.Entry) {
 	if err := r.n.hlc.Observe(e.Version.Timestamp, now.Wall); err != nil {
-		return mergeLost, fmt.Errorf("observe %v: %w", e.Version, err)
+		r.n.failf("observe %v: %w", e.Version, err)
 	}
-	return r.mergeObserved(e)
 }
 
-// mergeObserved is merge for an entry whose timestamp the hybrid clock has seen.
-func (r replica) mergeObserved(e *store.Entry) (outcome, error) {
+// merge makes e the entry of its key, unless the key holds the same or a later version, or the large value
+// of e is incomplete. The hybrid clock has seen its timestamp.
+func (r replica) merge(e *store.Entry) outcome {
 	if r.n.engine.BelowStable(e.Version.Timestamp) {
 		// Every member had e or a later version, which may have been collected since.
 		r.n.observe(LateEntryDropped{Key: e.Key, Version: e.Version})
-		return mergeLost, nil
+		return mergeLost
 	}
-	old, err := r.n.current(e.Key)
-	if err != nil {
-		return mergeLost, err
-	}
+	old := r.n.current(e.Key)
 	if !e.Supersedes(old) {
-		r.n.recordConflict(e, old)
-		return mergeLost, nil
+		r.RecordConflict(e, old)
+		return mergeLost
 	}
-	if e.Manifest != nil && !sameUpload(old, e) && !r.n.engine.IsStaged(e.Manifest) {
-		return mergeIncomplete, nil
+	if r.lacksValue(old, e) {
+		return mergeIncomplete
 	}
 	if old != nil {
-		r.n.recordConflict(old, e)
+		r.RecordConflict(old, e)
 	}
-	return mergeWon, r.n.put(old, e)
+	r.n.put(old, e)
+	return mergeWon
 }
 
-// recordConflict notes that two entries of one key met here. They may be the same.
-func (n *Node) recordConflict(loser, winner *store.Entry) {
-	if e, lost := n.conflicts.record(loser, winner); lost {
-		n.observe(e)
+// lacksValue reports whether e, which is to replace old, has a large value that is incomplete here.
+func (r replica) lacksValue(old, e *store.Entry) bool {
+	return e.Manifest != nil && !sameUpload(old, e) && !r.n.engine.IsStaged(e.Manifest)
+}
+
+// RecordConflict notes that two entries of one key met here. They may be the same.
+func (r replica) RecordConflict(loser, winner *store.Entry) {
+	if e, lost := r.n.conflicts.record(loser, winner); lost {
+		r.n.observe(e)
 	}
 }
 
-func (r replica) Recount(i int) (bad, done bool, err error) {
+func (r replica) Recount(i int) (bad, done bool) {
 	if r.n.step.batch != nil {
-		return false, false, nil
+		return false, false
 	}
-	digest, err := r.Digest()
-	if err != nil {
-		return false, false, fmt.Errorf("read digest: %w", err)
-	}
+	digest, digestErr := r.Digest()
 	entries, err := r.Bucket(i)
-	if err != nil {
-		return false, false, fmt.Errorf("read bucket %d: %w", i, err)
+	if err := errors.Join(digestErr, err); err != nil {
+		r.n.failf("read bucket %d: %w", i, err)
+		return false, false
 	}
 	counted := store.Bucket{Newest: digest[i].Newest}
 	for _, e := range entries {
 		counted.Replace(nil, e)
 	}
 	if counted.Equal(digest[i]) {
-		return false, true, nil
+		return false, true
 	}
 	if err := r.n.openBatch().SetBucket(i, counted); err != nil {
-		return false, false, fmt.Errorf("recount bucket %d: %w", i, err)
+		r.n.failf("recount bucket %d: %w", i, err)
 	}
-	return true, true, nil
+	return true, true
 }
 
 // Repair implements gossip.Replica.
-func (r replica) Repair(now clock.Reading, key store.Key, e *store.Entry, replace bool) (repaired, incomplete bool, err error) {
-	if e != nil && (r.skewDelay(now, e.Version.Origin.Node, e.Version.Timestamp) > 0 || r.n.engine.RejectsEntry(e)) {
-		return false, false, nil
+func (r replica) Repair(now clock.Reading, key store.Key, e *store.Entry, replace bool) (repaired, incomplete bool) {
+	if e != nil && (r.skewDelay(now, e) > 0 || r.n.engine.RejectsEntry(e)) {
+		return false, false
 	}
 	if !replace {
-		outcome, err := r.merge(now, e)
-		return outcome == mergeWon, outcome == mergeIncomplete, errors.Join(err, r.logEntry(e, outcome))
+		r.observeTimestamp(now, e)
+		outcome := r.merge(e)
+		r.logEntry(e, outcome)
+		return outcome == mergeWon, outcome == mergeIncomplete
 	}
-	old, err := r.n.current(key)
+	old := r.n.current(key)
 	switch {
-	case err != nil, old == nil && e == nil, old != nil && e != nil && old.Fingerprint() == e.Fingerprint():
-		return false, false, err
+	case old == nil && e == nil, old != nil && e != nil && old.Fingerprint() == e.Fingerprint():
+		return false, false
 	case old != nil && !r.n.engine.BelowStable(old.Version.Timestamp) && (e == nil || e.Version.Compare(old.Version) < 0):
-		return false, false, nil // it was written since
+		return false, false // it was written since
 	case e == nil:
-		err = errors.Join(r.n.openBatch().Remove(key), r.n.releaseUpload(old))
-		return err == nil, false, err
-	case e.Manifest != nil && !sameUpload(old, e) && !r.n.engine.IsStaged(e.Manifest):
-		return false, true, nil
+		r.n.remove(old)
+	case r.lacksValue(old, e):
+		return false, true
+	default:
+		r.observeTimestamp(now, e)
+		r.n.put(old, e)
+		r.logEntry(e, mergeWon)
 	}
-	if err := r.n.hlc.Observe(e.Version.Timestamp, now.Wall); err != nil {
-		return false, false, fmt.Errorf("observe %v: %w", e.Version, err)
-	}
-	err = errors.Join(r.n.put(old, e), r.logEntry(e, mergeWon))
-	return err == nil, false, err
+	return true, false
 }

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -96,23 +95,21 @@ func (n *Node) Prepare(now clock.Reading, inputs []Input) (pending bool) {
 	}
 	n.advanceTo(now)
 	if n.err == nil {
-		n.err = n.doDue(now)
+		n.doDue(now)
 	}
 	return true
 }
 
 // doDue does what is due at now. It comes after the inputs, because the resolved timestamp counts
 // what they brought.
-func (n *Node) doDue(now clock.Reading) error {
+func (n *Node) doDue(now clock.Reading) {
 	n.bootstrap()
-	if err := n.acceptOffered(now); err != nil {
-		return fmt.Errorf("accept large values: %w", err)
-	}
+	n.acceptOffered(now)
 	n.leave(now)
-	if err := errors.Join(n.watchLead(now), n.engine.Tick(now)); err != nil {
-		return fmt.Errorf("tick: %w", err)
+	n.watchLead(now)
+	if err := n.engine.Tick(now); err != nil {
+		n.failf("tick: %w", err)
 	}
-	return nil
 }
 
 // Commit is the second half of Step. It commits all that the step wrote, and only then releases what
@@ -134,8 +131,8 @@ func (n *Node) Commit() (Output, error) {
 }
 
 func (n *Node) commit() (out Output, err error) {
-	if err := n.saveState(); err != nil {
-		return Output{}, err
+	if n.saveState(); n.err != nil {
+		return Output{}, n.err
 	}
 	wrote := n.step.batch != nil
 	synced, err := n.commitBatch()
@@ -206,7 +203,7 @@ func (n *Node) receive(now clock.Reading, r Received) {
 		return
 	}
 	if err := n.engine.Receive(now, r.From, r.Message); err != nil {
-		n.err = fmt.Errorf("receive from %s: %w", r.From, err)
+		n.failf("receive from %s: %w", r.From, err)
 	}
 }
 
@@ -227,10 +224,8 @@ func (v VerifyDisk) apply(n *Node, now clock.Reading) {
 
 func (r RejectedAsCopy) apply(n *Node, now clock.Reading) {
 	n.advanceTo(now)
-	if n.err == nil {
-		reason := strings.TrimPrefix(r.Reason, bootcheck.ErrOtherDisk.Error()+": ")
-		n.err = fmt.Errorf("%w: %s rejects it: %s", bootcheck.ErrOtherDisk, r.By, reason)
-	}
+	reason := strings.TrimPrefix(r.Reason, bootcheck.ErrOtherDisk.Error()+": ")
+	n.failf("%w: %s rejects it: %s", bootcheck.ErrOtherDisk, r.By, reason)
 }
 
 func (Deferred) apply(n *Node, now clock.Reading) {

@@ -15,9 +15,6 @@ import (
 // further apart.
 func (n *Node) maxAhead() time.Duration { return 2 * n.cfg.MaxSkew }
 
-// isTooFarAhead reports whether the node rejects what has the timestamp t.
-func (n *Node) isTooFarAhead(t clock.Timestamp) bool { return n.step.now.Ahead(t) > n.maxAhead() }
-
 // alone reports whether the node is the only member of its cluster.
 func (n *Node) alone() bool {
 	members := n.Epoch().Members
@@ -41,19 +38,18 @@ type stop struct {
 
 // watchLead stops the node if its timestamps run ahead. A restart alone sets them ahead by
 // clockBoundLead.
-func (n *Node) watchLead(now clock.Reading) error {
+func (n *Node) watchLead(now clock.Reading) {
 	if n.awaitingClocks(now) || n.clockSkewed(now) {
-		return nil
+		return
 	}
 	lead := n.lead(now)
 	switch {
 	case n.stopped == nil && n.membership.member && lead > n.maxAhead()+clockBoundLead:
 		n.observe(ClockAhead{By: lead})
-		return n.setStopped(&stop{Lead: lead, at: now})
+		n.setStopped(&stop{Lead: lead, at: now})
 	case n.stopped != nil && lead <= n.maxAhead() && (n.wasBehind(now) || n.engine.MajorityStopped()):
-		return n.setStopped(nil)
+		n.setStopped(nil)
 	}
-	return nil
 }
 
 // wasBehind reports whether the node stopped because its clock was behind: the clock has been set
@@ -64,11 +60,11 @@ func (n *Node) wasBehind(now clock.Reading) bool {
 }
 
 // setStopped stops the node, or makes it go on if s is nil.
-func (n *Node) setStopped(s *stop) error {
+func (n *Node) setStopped(s *stop) {
 	n.stopped = s
 	n.engine.SetStopped(s != nil)
 	n.engine.SetReadOnly(n.disk.full || s != nil)
-	return n.saveMeta(metaStopped, s)
+	n.saveMeta(metaStopped, s)
 }
 
 // ClockAhead says that the node's timestamps are so far ahead of the cluster's clocks that

@@ -55,13 +55,16 @@ func (r WriteRequest) apply(n *Node, now clock.Reading) {
 	n.advanceTo(now)
 	for i, w := range r.Writes {
 		ticket := r.Ticket + Ticket(i)
-		refusal := n.checkWrite(now, w)
-		if refusal != nil {
+		switch refusal := n.checkWrite(now, w); {
+		case refusal != nil:
 			n.refuseWrites(ticket, r.Writes[i:], refusal)
 			return
-		}
-		if n.err == nil {
-			n.err = n.write(now, ticket, w)
+		case n.err != nil:
+			return
+		case w.Manifest != nil:
+			n.offerLarge(now, ticket, w)
+		default:
+			n.accept(now, ticket, w)
 		}
 	}
 }
@@ -94,45 +97,30 @@ func (n *Node) isTooSoon(now clock.Reading, w Write) bool {
 	if w.MinInterval == 0 || n.err != nil {
 		return false
 	}
-	var old *store.Entry
-	old, n.err = n.current(w.Key)
+	old := n.current(w.Key)
 	return old != nil && !w.retries(old) && -now.Ahead(old.Version.Timestamp) < w.MinInterval
 }
 
 func (w Write) retries(old *store.Entry) bool { return w.Request != "" && w.Request == old.Request }
 
-func (n *Node) write(now clock.Reading, t Ticket, w Write) error {
-	if w.Manifest != nil {
-		n.offerLarge(now, t, w)
-		return nil
-	}
-	return n.accept(now, t, w)
-}
-
 // accept turns w into an entry, unless a retry finds the first one's entry, and schedules the reply.
-func (n *Node) accept(now clock.Reading, t Ticket, w Write) error {
-	old, err := n.current(w.Key)
-	if err != nil {
-		return err
-	}
+func (n *Node) accept(now clock.Reading, t Ticket, w Write) {
+	old := n.current(w.Key)
 	if old != nil && w.retries(old) {
 		if w.Manifest != nil {
 			n.large.drops = append(n.large.drops, w.Manifest.Upload)
 		}
 		n.scheduleReply(Reply{Ticket: t, Version: old.Version, Seq: old.Seq}, w)
 		n.observe(WriteDeduplicated{Ticket: t, Key: w.Key, Version: old.Version})
-		return nil
+		return
 	}
 	e := n.newEntry(now, w, old)
-	if err := n.append(now, e, old); err != nil {
-		return err
-	}
+	n.append(now, e, old)
 	n.scheduleReply(Reply{Ticket: t, Version: e.Version, Seq: e.Seq}, w)
 	n.observe(WriteAccepted{Ticket: t, Key: w.Key, Version: e.Version, Delete: w.Delete})
 	if old != nil && old.Version == w.Hidden {
 		n.observe(n.conflicts.add(old, e, true))
 	}
-	return nil
 }
 
 // newEntry returns the entry for w, whose key holds old, nil for nothing. Its timestamp is above the
@@ -167,21 +155,16 @@ func (n *Node) newEntry(now clock.Reading, w Write, old *store.Entry) *store.Ent
 }
 
 // append puts e in the place of old and at the end of the own log.
-func (n *Node) append(now clock.Reading, e, old *store.Entry) error {
-	if err := n.put(old, e); err != nil {
-		return err
-	}
+func (n *Node) append(now clock.Reading, e, old *store.Entry) {
+	n.put(old, e)
 	row := store.Row{Seq: e.Seq, Key: e.Key, Timestamp: e.Version.Timestamp}
 	if err := n.openBatch().Log(n.own.origin, row); err != nil {
-		return fmt.Errorf("log %v: %w", e.Key, err)
+		n.failf("log %v: %w", e.Key, err)
 	}
-	if err := (replica{n: n}).Advance(n.own.origin, e.Seq); err != nil {
-		return err
-	}
+	replica{n: n}.Advance(n.own.origin, e.Seq)
 	n.own.seq = e.Seq
 	n.step.mustSync = n.step.mustSync || n.cfg.SyncInterval == 0
 	n.engine.Wrote(now, n.own.origin, n.own.seq)
-	return nil
 }
 
 // The longest parts of a write, in bytes, as in Workers KV.

@@ -13,8 +13,8 @@ import (
 type Replica interface {
 	Digest() ([]store.Bucket, error)
 	Bucket(i int) ([]*store.Entry, error)
-	Recount(i int) (bad, done bool, err error)
-	Repair(now clock.Reading, key store.Key, e *store.Entry, replace bool) (repaired, incomplete bool, err error)
+	Recount(i int) (bad, done bool)
+	Repair(now clock.Reading, key store.Key, e *store.Entry, replace bool) (repaired, incomplete bool)
 }
 
 // A Node is the node that a Repairer works for.
@@ -83,10 +83,7 @@ func (r *Repairer) scrub(n Node) error {
 		if digest[i].Count == 0 {
 			continue
 		}
-		bad, done, err := n.Recount(i)
-		if err != nil {
-			return err
-		}
+		bad, done := n.Recount(i)
 		if !done {
 			r.nextBucket = i
 			return nil
@@ -239,10 +236,7 @@ func (r *Repairer) compareItems(now clock.Reading, n Node, from store.NodeID, m 
 	}
 	bucket := int(m.Prefix) / parts
 	if r.badBuckets[bucket] && len(m.Items) < MaxDifferences {
-		entries, err = removeCollected(now, n, m, entries)
-		if err != nil {
-			return err
-		}
+		entries = removeCollected(now, n, m, entries)
 	}
 	hasItem := func(item Item) bool {
 		_, has := slices.BinarySearchFunc(m.Items, item, func(a, b Item) int {
@@ -275,16 +269,16 @@ func (r *Repairer) compareItems(now clock.Reading, n Node, from store.NodeID, m 
 
 // removeCollected removes the entries at or below the stable timestamp for whose keys the peer has
 // nothing, and returns the others.
-func removeCollected(now clock.Reading, n Node, m *Message, entries []*store.Entry) (kept []*store.Entry, err error) {
+func removeCollected(now clock.Reading, n Node, m *Message, entries []*store.Entry) (kept []*store.Entry) {
 	for _, en := range entries {
 		place := en.Key.Hash()
 		if en.Version.Timestamp.Compare(m.Stable) > 0 || slices.ContainsFunc(m.Items, func(item Item) bool { return item.Place == place }) {
 			kept = append(kept, en)
-		} else if _, _, err := n.Repair(now, en.Key, nil, true); err != nil {
-			return nil, err
+		} else {
+			n.Repair(now, en.Key, nil, true)
 		}
 	}
-	return kept, nil
+	return kept
 }
 
 // applyDifferences repairs this replica by the peer's entries, and answers with those that it
@@ -292,9 +286,7 @@ func removeCollected(now clock.Reading, n Node, m *Message, entries []*store.Ent
 func (r *Repairer) applyDifferences(now clock.Reading, n Node, from store.NodeID, m *Message) error {
 	bad := r.badBuckets[int(m.Prefix)/parts]
 	for _, en := range m.Entries {
-		if err := applyDifference(now, n, from, m, en, bad); err != nil {
-			return err
-		}
+		applyDifference(now, n, from, m, en, bad)
 	}
 	if len(m.Requested) == 0 {
 		return nil
@@ -322,18 +314,14 @@ func (r *Repairer) applyDifferences(now clock.Reading, n Node, from store.NodeID
 
 // applyDifference takes over en if that is right: it is newer, or this node's own disk is bad. At or
 // below the stable timestamp one of the two nodes may have collected it.
-func applyDifference(now clock.Reading, n Node, from store.NodeID, m *Message, en *store.Entry, bad bool) error {
+func applyDifference(now clock.Reading, n Node, from store.NodeID, m *Message, en *store.Entry, bad bool) {
 	if !bad && en.Version.Timestamp.Compare(m.Stable) <= 0 {
-		return nil
+		return
 	}
-	repaired, incomplete, err := n.Repair(now, en.Key, en, bad)
-	switch {
-	case err != nil:
-		return err
+	switch repaired, incomplete := n.Repair(now, en.Key, en, bad); {
 	case repaired:
 		n.Observe(EntryRepaired{Peer: from, Key: en.Key})
 	case incomplete:
 		n.FetchValue(now, from, en, bad)
 	}
-	return nil
 }

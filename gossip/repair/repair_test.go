@@ -114,18 +114,18 @@ func (n *node) Bucket(i int) (entries []*store.Entry, err error) {
 	return entries, nil
 }
 
-func (n *node) Recount(i int) (bad, done bool, err error) { return n.bad[i], true, nil }
+func (n *node) Recount(i int) (bad, done bool) { return n.bad[i], true }
 
-func (n *node) Repair(_ clock.Reading, key store.Key, e *store.Entry, replace bool) (repaired, incomplete bool, err error) {
+func (n *node) Repair(_ clock.Reading, key store.Key, e *store.Entry, replace bool) (repaired, incomplete bool) {
 	switch {
 	case e == nil:
 		delete(n.entries, key)
 	case !replace && !e.Supersedes(n.entries[key]):
-		return false, false, nil
+		return false, false
 	default:
 		n.entries[key] = e
 	}
-	return true, false, nil
+	return true, false
 }
 
 func (n *node) FetchValue(clock.Reading, store.NodeID, *store.Entry, bool) {}
