@@ -10,12 +10,7 @@ import (
 
 // requestJoin asks the last proposer first, so that newcomers do not make members compete.
 func (r *Membership) requestJoin(peers []store.NodeID) {
-	var members []store.NodeID
-	for _, id := range peers {
-		if _, ok := r.hardState.Epoch.find(id); ok {
-			members = append(members, id)
-		}
-	}
+	members := slices.DeleteFunc(slices.Clone(peers), func(id store.NodeID) bool { return !r.hardState.Epoch.hasMember(id) })
 	if len(members) == 0 {
 		r.due = never // until ObservePeer
 		return
@@ -33,17 +28,23 @@ func (r *Membership) receiveJoinRequest(from store.NodeID, m *Message) {
 	if !r.IsMember() {
 		return
 	}
-	if _, known := r.hardState.Epoch.find(from); known {
+	if r.hardState.Epoch.hasMember(from) {
 		r.send(Message{Step: Decided, Value: r.hardState.Epoch}, from)
 		return
 	}
 	if _, removed := r.hardState.Epoch.findRemoved(from); removed {
 		return // it learns that, and starts as a new node
 	}
-	if _, waits := r.findNewcomer(from); !waits && len(r.hardState.Epoch.Members)+len(r.newcomers) >= r.cfg.MaxMembers {
-		return
+	i, waits := r.findNewcomer(from)
+	if !waits {
+		if len(r.hardState.Epoch.Members)+len(r.newcomers) >= r.cfg.MaxMembers {
+			return
+		}
+		r.newcomers = slices.Insert(r.newcomers, i, newcomer{})
 	}
-	r.recordNewcomer(from, m.Newcomer)
+	r.newcomers[i] = newcomer{m.Newcomer, r.now}
+	r.newcomers[i].Node = from
+	r.lastSeen[from] = r.now
 	r.tickSoon()
 }
 
@@ -59,16 +60,6 @@ func (r *Membership) tickSoon() {
 type newcomer struct {
 	Member
 	askedAt time.Duration // Reading.Mono
-}
-
-func (r *Membership) recordNewcomer(id store.NodeID, member Member) {
-	i, waits := r.findNewcomer(id)
-	if !waits {
-		r.newcomers = slices.Insert(r.newcomers, i, newcomer{})
-	}
-	member.Node = id
-	r.newcomers[i] = newcomer{member, r.now}
-	r.lastSeen[id] = r.now
 }
 
 func (r *Membership) findNewcomer(id store.NodeID) (int, bool) {

@@ -53,13 +53,7 @@ func (e *Epoch) GrantorSet(name string) GrantorSet {
 
 // Nodes returns the members of a region, sorted.
 func (e *Epoch) Nodes(region string) []store.NodeID {
-	var nodes []store.NodeID
-	for _, m := range e.Members {
-		if m.Region == region {
-			nodes = append(nodes, m.Node)
-		}
-	}
-	return nodes
+	return e.nodesWhere(func(m Member) bool { return m.Region == region })
 }
 
 func (e *Epoch) findGrantorSet(name string) (int, bool) {
@@ -83,8 +77,7 @@ func (e *Epoch) setGrantors(now *Epoch, a *proposal, horizon time.Duration) bool
 		i, old := now.findGrantorSet(name)
 		if !old || !slices.ContainsFunc(now.Nodes(name), e.hasMember) {
 			// No remaining member has ever answered `region` there.
-			own := e.Nodes(name)
-			e.GrantorSets = append(e.GrantorSets, GrantorSet{Region: name, Grantors: own[:min(len(own), MaxGrantors)], Epoch: e.Number})
+			e.GrantorSets = append(e.GrantorSets, GrantorSet{Region: name, Grantors: e.firstGrantors(name), Epoch: e.Number})
 			continue
 		}
 		r := now.GrantorSets[i]
@@ -105,9 +98,10 @@ func (e *Epoch) setGrantors(now *Epoch, a *proposal, horizon time.Duration) bool
 	return true
 }
 
-func (e *Epoch) hasMember(id store.NodeID) bool {
-	_, member := e.find(id)
-	return member
+// firstGrantors returns the grantors of a region that has none.
+func (e *Epoch) firstGrantors(region string) []store.NodeID {
+	own := e.Nodes(region)
+	return own[:min(len(own), MaxGrantors)]
 }
 
 func (r *GrantorSet) hasMajority(is func(store.NodeID) bool) bool {
@@ -142,23 +136,16 @@ func (a *proposal) reportOf(id store.NodeID) memberReport {
 // replaceGrantors removes all grantors that e lacks, unless most of r may still grant leases.
 // MinResolved makes the others catch up with every remaining member.
 func (a *proposal) replaceGrantors(r *GrantorSet, e *Epoch, horizon time.Duration) bool {
-	var remaining []store.NodeID
 	offline := func(id store.NodeID) bool { return e.wasOffline(id) || a.isOffline(id, horizon) }
 	if r.hasMajority(func(id store.NodeID) bool { return !e.hasMember(id) && !offline(id) }) {
 		return false
 	}
-	for _, id := range r.Grantors {
-		switch {
-		case !e.hasMember(id):
-		case a.reportOf(id).grantsExpired.IsZero():
-			return false
-		default:
-			remaining = append(remaining, id)
-		}
+	remaining := slices.DeleteFunc(slices.Clone(r.Grantors), func(id store.NodeID) bool { return !e.hasMember(id) })
+	if slices.ContainsFunc(remaining, func(id store.NodeID) bool { return a.reportOf(id).grantsExpired.IsZero() }) {
+		return false
 	}
 	if len(remaining) == 0 {
-		own := e.Nodes(r.Region)
-		remaining = own[:min(len(own), MaxGrantors)]
+		remaining = e.firstGrantors(r.Region)
 	}
 	*r = GrantorSet{Region: r.Region, Grantors: remaining, Epoch: e.Number}
 	for _, v := range a.remainingReports() {

@@ -20,7 +20,7 @@ func (r *Membership) resetLastSeen(old *Epoch) {
 	}
 	for _, m := range r.hardState.Epoch.Members {
 		lastSeen[m.Node] = r.lastSeen[m.Node]
-		if _, known := old.find(m.Node); !known {
+		if !old.hasMember(m.Node) {
 			lastSeen[m.Node] = r.now
 		}
 	}

@@ -91,10 +91,7 @@ func (r *Membership) Bootstrap(members ...Member) {
 func (r *Membership) Epoch() *Epoch { return &r.hardState.Epoch }
 
 // IsMember reports whether this node is a member.
-func (r *Membership) IsMember() bool {
-	_, ok := r.hardState.Epoch.find(r.self.Node)
-	return ok
-}
+func (r *Membership) IsMember() bool { return r.hardState.Epoch.hasMember(r.self.Node) }
 
 // MinTimestamp returns the bound above which this node may close nothing until the next epoch, if
 // there is one. This node has proposed members that write above it.
@@ -241,15 +238,12 @@ func (r *Membership) Receive(now time.Duration, from store.NodeID, m *Message) {
 }
 
 func (r *Membership) receiveDecided(e Epoch) {
-	own := &r.hardState.Epoch
-	if own.Number > 0 && e.Cluster != own.Cluster {
+	switch own := &r.hardState.Epoch; {
+	case own.Number > 0 && e.Cluster != own.Cluster:
 		r.handleForeignCluster(&e)
-		return
+	case e.Number > own.Number:
+		r.adopt(e)
 	}
-	if e.Number <= own.Number {
-		return
-	}
-	r.adopt(e)
 }
 
 func (r *Membership) adopt(e Epoch) {
@@ -267,14 +261,8 @@ func (r *Membership) adopt(e Epoch) {
 	if r.adoptedAt = r.now; r.grantorsAt == 0 || slices.ContainsFunc(e.GrantorSets, func(g GrantorSet) bool { return g.Epoch > old.Number }) {
 		r.grantorsAt, r.grantsExpired = r.now, clock.Timestamp{}
 	}
-	r.removal.forget = slices.DeleteFunc(r.removal.forget, func(id store.NodeID) bool {
-		_, in := e.find(id)
-		return !in
-	})
-	r.newcomers = slices.DeleteFunc(r.newcomers, func(m newcomer) bool {
-		_, in := e.find(m.Node)
-		return in
-	})
+	r.removal.forget = slices.DeleteFunc(r.removal.forget, func(id store.NodeID) bool { return !e.hasMember(id) })
+	r.newcomers = slices.DeleteFunc(r.newcomers, func(m newcomer) bool { return e.hasMember(m.Node) })
 	r.removal.leave = nil // they ask again once the new members hold their writes
 	// Newcomers without room ask again.
 	r.newcomers = r.newcomers[:min(len(r.newcomers), max(0, r.cfg.MaxMembers-len(e.Members)))]

@@ -52,6 +52,22 @@ func (e *Epoch) find(id store.NodeID) (int, bool) {
 	return slices.BinarySearchFunc(e.Members, id, func(m Member, id store.NodeID) int { return cmp.Compare(m.Node, id) })
 }
 
+func (e *Epoch) hasMember(id store.NodeID) bool {
+	_, member := e.find(id)
+	return member
+}
+
+// nodesWhere returns the members, sorted, that match.
+func (e *Epoch) nodesWhere(match func(Member) bool) []store.NodeID {
+	var nodes []store.NodeID
+	for _, m := range e.Members {
+		if match(m) {
+			nodes = append(nodes, m.Node)
+		}
+	}
+	return nodes
+}
+
 func (e *Epoch) majority() int { return len(e.Members)/2 + 1 }
 
 // Ballot numbers a Paxos proposal. The zero Ballot is below all others.

@@ -37,13 +37,7 @@ func (r *Membership) startProposal() {
 }
 
 func (r *Membership) sendToMembers(m Message) {
-	var others []store.NodeID
-	for _, member := range r.hardState.Epoch.Members {
-		if member.Node != r.self.Node {
-			others = append(others, member.Node)
-		}
-	}
-	r.send(m, others...)
+	r.send(m, r.hardState.Epoch.nodesWhere(func(other Member) bool { return other.Node != r.self.Node })...)
 }
 
 func (r *Membership) send(m Message, to ...store.NodeID) {
@@ -117,10 +111,7 @@ func (r *Membership) receiveAccept(from store.NodeID, m *Message) {
 
 func (r *Membership) receiveVote(from store.NodeID, m *Message) {
 	a := r.proposal
-	if a == nil || m.Number != r.hardState.Epoch.Number+1 {
-		return
-	}
-	if _, member := r.hardState.Epoch.find(from); !member {
+	if a == nil || m.Number != r.hardState.Epoch.Number+1 || !r.hardState.Epoch.hasMember(from) {
 		return
 	}
 	if m.Step == Reject {
@@ -239,7 +230,7 @@ func (r *Membership) nextEpoch(a *proposal) Epoch {
 // decide also informs the members that e removes.
 func (r *Membership) decide(e Epoch) {
 	for _, m := range r.hardState.Epoch.Members {
-		if _, stays := e.find(m.Node); !stays {
+		if !e.hasMember(m.Node) {
 			r.send(Message{Step: Decided, Value: e}, m.Node)
 		}
 	}

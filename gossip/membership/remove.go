@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -73,7 +74,7 @@ func (r *Membership) Forget(now time.Duration, ids []store.NodeID, force bool) e
 		}
 	}
 	for _, id := range ids {
-		if _, member := e.find(id); !member {
+		if !e.hasMember(id) {
 			return fmt.Errorf("%w: %s is not a member", ErrForget, id)
 		}
 	}
@@ -114,10 +115,7 @@ func (r *Membership) requestLeave() {
 }
 
 func (r *Membership) receiveLeaveRequest(from store.NodeID, m *Message) {
-	if !r.isForNextEpoch(from, m) {
-		return
-	}
-	if _, member := r.hardState.Epoch.find(from); !member {
+	if !r.isForNextEpoch(from, m) || !r.hardState.Epoch.hasMember(from) {
 		return
 	}
 	r.removal.leave = insert(r.removal.leave, from)
@@ -137,12 +135,7 @@ func (r *Membership) RejectsWrites(id store.NodeID) bool {
 	return refused || removed
 }
 
-func (m Member) label() string {
-	if m.Name == "" {
-		return string(m.Node)
-	}
-	return m.Name
-}
+func (m Member) label() string { return cmp.Or(m.Name, string(m.Node)) }
 
 // nextRemovals returns the members to remove. It returns none while another member is silent,
 // because all must report. It also waits for grantsExpired: grantors cannot consent earlier, and a
@@ -167,13 +160,9 @@ func (r *Membership) nextRemovals() []store.NodeID {
 
 // removable returns the other members, sorted, to remove for reasons other than their timestamps.
 func (r *Membership) removable() []store.NodeID {
-	var ids []store.NodeID
-	for _, m := range r.hardState.Epoch.Members {
-		if m.Node != r.self.Node && (slices.Contains(r.removal.forget, m.Node) || slices.Contains(r.removal.leave, m.Node) && r.mayConsent() || r.isGone(m)) {
-			ids = append(ids, m.Node)
-		}
-	}
-	return ids
+	return r.hardState.Epoch.nodesWhere(func(m Member) bool {
+		return m.Node != r.self.Node && (slices.Contains(r.removal.forget, m.Node) || slices.Contains(r.removal.leave, m.Node) && r.mayConsent() || r.isGone(m))
+	})
 }
 
 // mayConsent reports whether a grantor could consent now, judged by this node. A grantor that
