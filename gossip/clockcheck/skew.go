@@ -81,14 +81,14 @@ func (t *Table) Has(id store.NodeID) bool {
 func (c *peerClock) add(now clock.Reading, wall int64) bool {
 	old := *c
 	shown := wall - int64(now.Mono)
-	if c.readings == 0 || now.Mono-c.since >= window {
-		c.latest[1], c.since = c.latest[0], now.Mono
-		if c.readings == 0 {
-			c.latest[1] = shown
-		}
-		c.latest[0] = shown
+	switch {
+	case c.readings == 0:
+		c.latest, c.since = [2]int64{shown, shown}, now.Mono
+	case now.Mono-c.since >= window:
+		c.latest, c.since = [2]int64{shown, c.latest[0]}, now.Mono
+	default:
+		c.latest[0] = max(c.latest[0], shown)
 	}
-	c.latest[0] = max(c.latest[0], shown)
 	c.readings = min(c.readings+1, minReadings)
 	return *c != old
 }

@@ -92,11 +92,9 @@ func New(self store.NodeID, cfg Config, hardState HardState, now clock.Reading, 
 func (g *Group) Configure(grantorEpoch uint64, nodes, grantors []store.NodeID) {
 	old, grantorsChanged := g.peers, grantorEpoch != g.grantorEpoch
 	g.peers, g.grantors, g.grantorEpoch = nil, nil, grantorEpoch
-	for _, id := range slices.Concat(nodes, grantors) {
-		i, has := findPeer(g.peers, id)
-		if has {
-			continue
-		}
+	ids := slices.Concat(nodes, grantors)
+	slices.Sort(ids)
+	for _, id := range slices.Compact(ids) {
 		p := &peer{id: id, lastRequest: longAgo, lastReply: longAgo}
 		if j, known := findPeer(old, id); known {
 			p = old[j]
@@ -106,14 +104,12 @@ func (g *Group) Configure(grantorEpoch uint64, nodes, grantors []store.NodeID) {
 			p.grant = grant{}
 		}
 		p.inRegion, p.grantor = slices.Contains(nodes, id), slices.Contains(grantors, id)
-		g.peers = slices.Insert(g.peers, i, p)
-	}
-	g.own = g.peer(g.self)
-	for _, p := range g.peers {
+		g.peers = append(g.peers, p)
 		if p.grantor {
 			g.grantors = append(g.grantors, p)
 		}
 	}
+	g.own = g.peer(g.self)
 	for _, p := range old {
 		if g.peer(p.id) == nil {
 			g.grantsFrom = max(g.grantsFrom, p.grantedUntil) // it may still hold a lease
@@ -137,9 +133,6 @@ func (g *Group) peer(id store.NodeID) *peer {
 }
 
 func (g *Group) majority() int { return len(g.grantors)/2 + 1 }
-
-// Holders returns the highest set that this node knows. The caller must not change it.
-func (g *Group) Holders() *HolderSet { return &g.hardState.Holders }
 
 // Tag returns the Tag for this node's reports.
 func (g *Group) Tag() Tag { return Tag{Granted: g.hardState.Granted, GrantorEpoch: g.grantorEpoch} }

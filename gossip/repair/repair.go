@@ -62,16 +62,11 @@ func New(cfg Config, first time.Duration) *Repairer {
 // NextTick returns when the next comparison is due.
 func (r *Repairer) NextTick() time.Duration { return r.next }
 
-// Tick checks some buckets of the node's own disk. It is called when the next comparison is due,
+// Tick compares some buckets of the node's own disk with the digest. A bad bucket is counted again,
+// so that its difference from other replicas shows. Tick is called when the next comparison is due,
 // before Begin.
 func (r *Repairer) Tick(now clock.Reading, n Node) error {
 	r.next = now.Mono + r.cfg.Interval
-	return r.scrub(n)
-}
-
-// scrub compares some buckets with the digest. A bad bucket is counted again, so that its
-// difference from other replicas shows.
-func (r *Repairer) scrub(n Node) error {
 	digest, err := n.Digest()
 	if err != nil {
 		return err
@@ -215,15 +210,6 @@ func entriesWithin(n Node, prefix uint16) ([]*store.Entry, error) {
 	return slices.DeleteFunc(entries, func(en *store.Entry) bool { return prefixOf(en.Key.Hash()) != prefix }), nil
 }
 
-// isSettled reports whether the bucket of m still has nothing newer than m.Through.
-func isSettled(n Node, m *Message) (bool, error) {
-	digest, err := n.Digest()
-	if err != nil {
-		return false, err
-	}
-	return digest[m.Prefix/parts].Newest.Compare(m.Through) <= 0, nil
-}
-
 // compareItems answers with the differences. In a bad bucket it removes old entries that the peer
 // does not have: they were collected.
 func (r *Repairer) compareItems(now clock.Reading, n Node, from store.NodeID, m *Message) error {
@@ -231,10 +217,10 @@ func (r *Repairer) compareItems(now clock.Reading, n Node, from store.NodeID, m 
 	if err != nil {
 		return err
 	}
-	if settled, err := isSettled(n, m); !settled || err != nil {
-		return err
-	}
 	bucket := int(m.Prefix) / parts
+	if digest, err := n.Digest(); err != nil || digest[bucket].Newest.Compare(m.Through) > 0 {
+		return err // nil if the bucket was written since
+	}
 	if r.badBuckets[bucket] && len(m.Items) < MaxDifferences {
 		entries = removeCollected(now, n, m, entries)
 	}
