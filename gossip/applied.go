@@ -153,7 +153,10 @@ func (e *Engine) advanceOrigin(origin store.Origin) {
 	if through >= e.applied.vector.At(origin) {
 		e.applied.vector.Reset(origin, 0)
 	}
-	e.advanceVector(origin, through)
+	if old := e.replica.VersionVector().At(origin); through > old {
+		e.replica.Advance(origin, through)
+		e.noteMoved(origin, old, through)
+	}
 }
 
 // advanceOrigins advances the version vectors that stood still while a member was being removed.
@@ -196,7 +199,7 @@ func (e *Engine) discardIncomplete() {
 	for _, m := range applied {
 		e.stopSending(m.Origin)
 		if most := e.mostHeld(m.Origin); most > e.appliedThrough(m.Origin) {
-			e.noteGap(clock.Reading{Mono: e.now.Mono}, m.Origin, most, true)
+			e.noteGap(e.now, m.Origin, most, true)
 		}
 	}
 }

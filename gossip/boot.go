@@ -78,7 +78,7 @@ func (e *Engine) closedBy(p *peer) clock.Timestamp {
 		return clock.Timestamp{}
 	}
 	closed := clock.Later(e.progress.Complete(i), e.Resolved()) // which may be from before a restart of this node
-	if closed.Compare(e.progress.members[i].Since) <= 0 {
+	if closed.Compare(e.progress.Members()[i].Since) <= 0 {
 		return clock.Timestamp{}
 	}
 	return closed

@@ -62,6 +62,6 @@ func (o owner) ClocksAgree(id store.NodeID) bool {
 	if e.replica.IsTooFarAhead(e.progress.Closed()) {
 		return false
 	}
-	apart, known := e.clocks.table.RecentOffset(clock.Reading{Wall: e.now.Wall, Mono: e.now.Mono}, id, e.measuredRTT(id))
+	apart, known := e.clocks.table.RecentOffset(e.now, id, e.measuredRTT(id))
 	return !known || !e.replica.IsTooFarAhead(clock.Timestamp{Wall: e.now.Wall + int64(apart.Abs())})
 }

@@ -113,7 +113,7 @@ func (e *Engine) applyCutoffs() {
 	for _, r := range e.membership.Epoch().Removed {
 		for _, seqs := range r.Ranges {
 			if most := e.mostHeld(seqs.Origin); !e.Holds(seqs.Origin, most) {
-				e.noteGap(clock.Reading{Mono: e.now.Mono}, seqs.Origin, most, true)
+				e.noteGap(e.now, seqs.Origin, most, true)
 			}
 		}
 	}
@@ -204,7 +204,7 @@ func (e *Engine) Forget(now clock.Reading, ids []store.NodeID, force bool) error
 // members of which it does not know that.
 func (e *Engine) HandedOver() bool {
 	e.followEpoch()
-	need := min(2, len(e.progress.members)-1)
+	need := min(2, len(e.progress.Members())-1)
 	if need < 1 {
 		return false // it is alone
 	}

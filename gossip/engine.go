@@ -260,20 +260,20 @@ func (e *Engine) send(to *peer, m Message) {
 	e.out = append(e.out, Envelope{To: to.ID, Message: m})
 }
 
-// advanceVector moves the replica's version vector of origin up to seq.
-func (e *Engine) advanceVector(origin store.Origin, seq uint64) {
-	old := e.replica.VersionVector().At(origin)
-	if seq <= old {
-		return
-	}
-	e.replica.Advance(origin, seq)
-	e.noteMoved(origin, old, seq)
-}
-
 func (e *Engine) noteMoved(origin store.Origin, old, seq uint64) {
 	e.status.hash += HashDot(origin, seq) - HashDot(origin, old)
 	e.status.moved.Set(origin, seq)
 	e.progress.vectorMoved = true
 	e.scheduleAck(origin, seq)
 	e.countRows(origin, old, seq)
+}
+
+// SetReadOnly tells whether the node's disk has no room. Then the node applies no entry and stages
+// no chunk: what comes is dropped as if it were lost, and nothing is requested. The node still
+// closes timestamps, votes and sends what it holds. Afterwards it catches up like one that was cut
+// off.
+func (e *Engine) SetReadOnly(readOnly bool) {
+	e.readOnly = readOnly
+	e.downloads.wake()
+	e.leases.setReadOnly(readOnly)
 }

@@ -148,7 +148,7 @@ func (e *Engine) requestingGroups() []*leaseGroup {
 		return nil
 	}
 	if e.isMember() {
-		if since := e.progress.members[e.progress.Self()].Since; e.AckedThrough().Compare(since) < 0 && e.lacksOlderGrantor(since) {
+		if since := e.progress.Members()[e.progress.Self()].Since; e.AckedThrough().Compare(since) < 0 && e.lacksOlderGrantor(since) {
 			return nil
 		}
 	}
@@ -262,16 +262,10 @@ func (o owner) Tiebreaker() store.NodeID {
 		}
 	}
 	present := o.e.leases.tiebreaker
-	switch {
-	case nearest == nil:
-		return present
-	case present == "":
+	if nearest != nil && (present == "" || nearest.rtt <= o.e.measuredRTT(present)/2) {
 		return nearest.ID
 	}
-	if p := o.e.peer(present); p == nil || p.rtt == 0 || nearest.rtt > p.rtt/2 {
-		return present
-	}
-	return nearest.ID
+	return present
 }
 
 // ownTiebreaker returns the tiebreaker of this node's region, empty if there is none.

@@ -10,6 +10,7 @@ import (
 	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
 	"hearsay/gossip/progress"
+	"hearsay/gossip/snapshot"
 	"hearsay/store"
 )
 
@@ -196,3 +197,10 @@ type Envelope struct {
 	To      store.NodeID
 	Message Message
 }
+
+type (
+	// SnapshotRequest asks for pages of a snapshot.
+	SnapshotRequest = snapshot.Request
+	// SnapshotPage is a page of a snapshot.
+	SnapshotPage = snapshot.Page
+)

@@ -87,7 +87,7 @@ type sent struct {
 
 // serving is what a peer pulls from this node.
 type serving struct {
-	cursors  []store.Dot // the next batch of each stream begins past Seq
+	cursors  store.VersionVector // the next batch of each stream begins past Seq
 	snapshot snapshot.Cursor
 	credit   int // bytes that the peer has room for
 }

@@ -14,7 +14,6 @@ import (
 type epochProgress struct {
 	*progress.Table
 	epoch          uint64
-	members        []membership.Member
 	cutoffsReached bool // this node holds all writes of removed members that count
 	pendingReports int  // how many peers have one
 	vectorMoved    bool // since these were last looked at
@@ -34,8 +33,8 @@ type MemberProgress struct {
 // Progress returns how complete this node is with each member, in the order of their ids, as of the
 // last Tick. The member with the least holds the resolved timestamp back. The caller owns them.
 func (e *Engine) Progress() []MemberProgress {
-	all := make([]MemberProgress, len(e.progress.members))
-	for i, m := range e.progress.members {
+	all := make([]MemberProgress, len(e.progress.Members()))
+	for i, m := range e.progress.Members() {
 		all[i] = MemberProgress{Node: m.Node, Region: m.Region, Name: m.Name, AckedThrough: e.progress.Acked(i)}
 	}
 	return all
@@ -89,7 +88,6 @@ func (e *Engine) followEpoch() {
 	if now.Number == e.progress.epoch {
 		return
 	}
-	e.progress.members = now.Members
 	e.progress.SetMembers(now.Members, e.self.ID)
 	e.progress.epoch, e.progress.cutoffsReached = now.Number, len(now.Removed) == 0
 	e.downloads.wake()
@@ -181,21 +179,22 @@ func (e *Engine) recheckReport(p *peer) {
 // first.
 func (e *Engine) vouchForRegion(now clock.Reading) {
 	e.followEpoch()
-	if e.Lease().Valid(now) && e.boots.check.TrustsMajority(len(e.progress.members)) {
+	if e.Lease().Valid(now) && e.boots.check.TrustsMajority(len(e.progress.Members())) {
 		e.progress.Vouch(e.self.Region)
 	}
 }
 
+// collectMembership puts the membership's messages first, because the others may need an epoch that
+// it announces.
 func (e *Engine) collectMembership() {
-	earlier := e.out // they go after an announced epoch
-	e.out = nil
-	defer func() { e.out = append(e.out, earlier...) }()
+	var first []Envelope
 	for _, env := range e.membership.Collect() {
 		m := &MembershipMessage{env.Message}
 		for _, to := range env.To {
-			e.out = append(e.out, Envelope{To: to, Message: m})
+			first = append(first, Envelope{To: to, Message: m})
 		}
 	}
+	e.out = slices.Insert(e.out, 0, first...)
 }
 
 func (e *Engine) peerIDs() []store.NodeID {

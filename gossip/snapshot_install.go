@@ -271,7 +271,12 @@ func (e *Engine) loadPage(now clock.Reading, m *snapshot.Page) (loaded bool) {
 		e.giveUpSnapshotValues(now)
 		return false
 	}
-	incomplete, pause := e.mergeEntries(now, m)
+	via := Via{From: s.donor, Path: PathSnapshot}
+	var incomplete []bool
+	pause := e.cfg.StatusInterval // a write of a member that is being removed waits for the next epoch
+	if !slices.ContainsFunc(m.Entries, e.RejectsEntry) {
+		incomplete, pause = e.replica.Load(now, m.Entries, via)
+	}
 	if pause > 0 {
 		s.pages.Rewind() // because the donor may write its keys again until then
 		s.due = now.Mono + min(pause, maxPause)
@@ -280,21 +285,12 @@ func (e *Engine) loadPage(now clock.Reading, m *snapshot.Page) (loaded bool) {
 	for i, en := range m.Entries {
 		if incomplete[i] {
 			e.applied.awaitSnapshotValue(en)
-			e.downloadFrom(now, en, Via{From: s.donor, Path: PathSnapshot}, false)
+			e.downloadFrom(now, en, via, false)
 		}
 	}
 	s.entries += uint64(len(m.Entries))
 	s.loaded, s.cleared = true, m.From
 	return true
-}
-
-// mergeEntries merges the entries of m, or returns how long they have to wait. A write of a member
-// that is being removed waits for the next epoch.
-func (e *Engine) mergeEntries(now clock.Reading, m *snapshot.Page) (incomplete []bool, pause time.Duration) {
-	if slices.ContainsFunc(m.Entries, e.RejectsEntry) {
-		return nil, e.cfg.StatusInterval
-	}
-	return e.replica.Load(now, m.Entries, Via{From: e.snapshot.donor, Path: PathSnapshot})
 }
 
 // awaitsSnapshotValues reports whether the snapshot waits for large values.

@@ -25,7 +25,7 @@ func (e *Engine) hasStopped() bool { return e.stops.self }
 // Then none removes another: they go on once their lead has passed.
 func (e *Engine) MajorityStopped() bool {
 	stopped := 0
-	for _, m := range e.progress.members {
+	for _, m := range e.progress.Members() {
 		switch p := e.peer(m.Node); {
 		case m.Node == e.self.ID && e.stops.self, p != nil && p.stopped:
 			stopped++
@@ -33,7 +33,7 @@ func (e *Engine) MajorityStopped() bool {
 			return false
 		}
 	}
-	return stopped > len(e.progress.members)/2
+	return stopped > len(e.progress.Members())/2
 }
 
 // Stopped implements membership.Owner. It returns nothing before all members have been up for a
@@ -64,7 +64,7 @@ func (e *Engine) stoppedMembers(unwanted []store.NodeID) []store.NodeID {
 		return nil // the usual case needs no clock of any peer
 	}
 	var stopped []store.NodeID
-	for _, m := range e.progress.members {
+	for _, m := range e.progress.Members() {
 		switch p := e.peer(m.Node); {
 		case m.Node == e.self.ID:
 		case e.stops.self || p == nil || !(owner{e}).ClocksAgree(m.Node):

@@ -39,9 +39,7 @@ func (e *Engine) receivePull(p *peer, m *Pull) {
 		if base := e.replica.Trimmed().At(start.Origin); base > start.Seq {
 			truncated.Set(start.Origin, base)
 		} else if e.appliedThrough(start.Origin) > start.Seq {
-			cursors := store.VersionVector(p.serving.cursors)
-			cursors.Set(start.Origin, start.Seq)
-			p.serving.cursors = cursors
+			p.serving.cursors.Set(start.Origin, start.Seq)
 		}
 	}
 	if len(truncated) > 0 {
@@ -62,13 +60,19 @@ func (e *Engine) collectFresh() error {
 		return nil
 	}
 	e.relays.hedging = false
-	cuts := cutter{e: e, through: wrote}
-	for ; e.own.sentThrough < wrote && len(e.localPeers()) > 0; e.own.sentThrough = cuts.last.Through() {
-		if err := cuts.cut(e.own.sentThrough); err != nil {
+	var batch *LogBatch
+	read := func(from uint64) (err error) {
+		if batch == nil || batch.From != from { // most regions get the same batch
+			batch, err = e.readBatch(e.own.origin, from, wrote)
+		}
+		return err
+	}
+	for ; e.own.sentThrough < wrote && len(e.localPeers()) > 0; e.own.sentThrough = batch.Through() {
+		if err := read(e.own.sentThrough); err != nil {
 			return err
 		}
 		for _, p := range e.localPeers() {
-			e.push(p, cuts.last)
+			e.push(p, batch)
 		}
 	}
 	e.own.sentThrough = wrote
@@ -76,39 +80,24 @@ func (e *Engine) collectFresh() error {
 		if r.name == e.self.Region {
 			continue
 		}
-		for ; r.sentThrough < wrote; r.sentThrough = cuts.last.Through() {
+		for ; r.sentThrough < wrote; r.sentThrough = batch.Through() {
 			p := e.relay(r)
 			if !e.keepsUp(p) {
 				r.sentThrough = e.resendFrom(r.sentThrough)
 				break
 			}
-			if err := cuts.cut(r.sentThrough); err != nil {
+			if err := read(r.sentThrough); err != nil {
 				return err
 			}
-			e.push(p, cuts.last)
+			e.push(p, batch)
 			if r.sentThrough < r.hedgedThrough {
-				e.replica.Observe(WANHedgeSent{wanBatchOf(p, cuts.last)})
+				e.replica.Observe(WANHedgeSent{wanBatchOf(p, batch)})
 			} else {
-				e.replica.Observe(WANBatchSent{wanBatchOf(p, cuts.last)})
+				e.replica.Observe(WANBatchSent{wanBatchOf(p, batch)})
 			}
 		}
 	}
 	return nil
-}
-
-// A cutter cuts this node's own log into batches. Those that go to several peers are cut once.
-type cutter struct {
-	e       *Engine
-	through uint64
-	last    *LogBatch
-}
-
-// cut makes last the batch that begins past from.
-func (c *cutter) cut(from uint64) (err error) {
-	if c.last == nil || c.last.From != from {
-		c.last, err = c.e.readBatch(c.e.own.origin, from, c.through)
-	}
-	return err
 }
 
 // beginOrigin makes origin this node's present one. All regions were sent it up to sentThrough.
@@ -270,4 +259,23 @@ func (e *Engine) entryFor(key store.Key, wrote store.Version) (*store.Entry, err
 		return pending, nil
 	}
 	return nil, fmt.Errorf("nothing stands for %v: %w", wrote, store.ErrNotFound)
+}
+
+func (e *Engine) receiveSnapshotRequest(p *peer, m *SnapshotRequest) {
+	if e.NeedsSnapshot() {
+		return // the peer asks another node
+	}
+	p.serving.snapshot.Start(m)
+	p.serving.credit = max(p.serving.credit, 0) // the page that overdrew it is lost, or of another scan
+	e.grantCredit(p, m.Credit)
+}
+
+// sendPage sends p the next page of its snapshot and returns its size.
+func (e *Engine) sendPage(p *peer) (int, error) {
+	m, err := p.serving.snapshot.Next(e.replica, e.facts(), e.cfg.MaxBatchRows, e.cfg.MaxBatchBytes)
+	if err != nil {
+		return 0, err
+	}
+	e.send(p, m)
+	return m.Size(), nil
 }

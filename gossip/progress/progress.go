@@ -66,8 +66,8 @@ func (t *Table) SetMembers(members []membership.Member, self store.NodeID) {
 	t.self, t.votes, t.changed = t.Index(self), nil, true
 }
 
-// Members returns how many members the epoch has.
-func (t *Table) Members() int { return len(t.members) }
+// Members returns those of the epoch, sorted by node. The caller does not change them.
+func (t *Table) Members() []membership.Member { return t.members }
 
 // Index returns the place of a member in the epoch, -1 if id is none.
 func (t *Table) Index(id store.NodeID) int {
