@@ -45,7 +45,11 @@ func (n *Node) acceptOffered(now clock.Reading) {
 		return
 	}
 	if _, reason := n.mayTimestamp(now); reason != nil {
-		n.refuseOffered(reason)
+		n.engine.WithdrawOffers()
+		for _, o := range n.large.offered {
+			n.refuseWrites(o.ticket, []Write{o.write}, reason)
+		}
+		n.large.offered = nil
 		return
 	}
 	n.large.offered = slices.DeleteFunc(n.large.offered, func(o offered) bool {
@@ -55,14 +59,6 @@ func (n *Node) acceptOffered(now clock.Reading) {
 		n.accept(now, o.ticket, o.write)
 		return true
 	})
-}
-
-func (n *Node) refuseOffered(reason error) {
-	n.engine.WithdrawOffers()
-	for _, o := range n.large.offered {
-		n.refuseWrites(o.ticket, []Write{o.write}, reason)
-	}
-	n.large.offered = nil
 }
 
 // put replaces old, nil for nothing, by e.
@@ -93,10 +89,13 @@ func (n *Node) releaseUpload(old *store.Entry) {
 		n.failf("release %v: %w", old.Key, err)
 	}
 	if len(n.large.superseded) == maxSuperseded {
-		n.large.drops = append(n.large.drops, n.large.superseded[0].upload)
-		n.large.superseded = slices.Delete(n.large.superseded, 0, 1)
+		n.large.dropOldest()
 	}
 	n.large.superseded = append(n.large.superseded, supersededUpload{old.Manifest.Upload, n.step.now.Mono + n.cfg.KeepSuperseded})
+}
+
+func (l *largeWrites) dropOldest() {
+	l.drops, l.superseded = append(l.drops, l.superseded[0].upload), l.superseded[1:]
 }
 
 // sameUpload reports whether old and e have the same large value.
@@ -106,12 +105,9 @@ func sameUpload(old, e *store.Entry) bool {
 
 // uploadsToDrop returns the uploads that nobody needs any more, as of the last commit.
 func (n *Node) uploadsToDrop() []store.Upload {
-	i := 0
-	for i < len(n.large.superseded) && n.large.superseded[i].until <= n.step.now.Mono {
-		n.large.drops = append(n.large.drops, n.large.superseded[i].upload)
-		i++
+	for len(n.large.superseded) > 0 && n.large.superseded[0].until <= n.step.now.Mono {
+		n.large.dropOldest()
 	}
-	n.large.superseded = slices.Delete(n.large.superseded, 0, i)
 	drops := append(n.large.drops, n.engine.UnusedUploads()...)
 	n.large.drops = nil
 	return slices.DeleteFunc(drops, n.engine.Downloading)

@@ -115,11 +115,8 @@ func (n *Node) doDue(now clock.Reading) {
 // Commit is the second half of Step. It commits all that the step wrote, and only then releases what
 // the step caused. Messages wait until everything is synced, which may take another step; see sync.go.
 func (n *Node) Commit() (Output, error) {
-	if n.err != nil {
+	if n.err != nil || !n.step.dirty {
 		return Output{}, n.err
-	}
-	if !n.step.dirty {
-		return Output{}, nil
 	}
 	out, err := n.commit()
 	if err != nil {

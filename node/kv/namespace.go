@@ -1,6 +1,7 @@
 package kv
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
@@ -46,10 +47,7 @@ type Namespace struct {
 
 // older reports whether n keeps a title that m has too.
 func (n Namespace) older(m Namespace) bool {
-	if n.Created != m.Created {
-		return n.Created < m.Created
-	}
-	return n.ID < m.ID
+	return cmp.Or(cmp.Compare(n.Created, m.Created), cmp.Compare(n.ID, m.ID)) < 0
 }
 
 type record struct {
@@ -215,13 +213,11 @@ func (v *View) checkTitle(title, self string) error {
 		return refuse(400, CodeInvalid, "a title may have at most %d characters", MaxTitle)
 	}
 	n, err := v.ByTitle(title)
-	switch {
-	case isCode(err, CodeNamespaceNotFound):
+	if isCode(err, CodeNamespaceNotFound) {
 		return nil
-	case err != nil:
+	}
+	if err != nil || n.ID == self {
 		return err
-	case n.ID == self:
-		return nil
 	}
 	return refuse(400, CodeTitleTaken, "a namespace with this account ID and title already exists")
 }
@@ -318,6 +314,6 @@ func errNamespaceNotFound() error {
 }
 
 func isCode(err error, code int) bool {
-	var e *Error
-	return errors.As(err, &e) && e.Code == code
+	e, ok := errors.AsType[*Error](err)
+	return ok && e.Code == code
 }

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"math"
+	"strconv"
+	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -119,21 +121,11 @@ const maxDigits = 15
 
 // leadingInt parses like JavaScript's parseInt: clients send 60.9 and mean 60.
 func leadingInt(text string) (n int64, ok bool) {
-	digits, negative := text, false
-	if digits != "" && (digits[0] == '-' || digits[0] == '+') {
-		negative = digits[0] == '-'
-		digits = digits[1:]
+	digits := text
+	if strings.HasPrefix(text, "-") || strings.HasPrefix(text, "+") {
+		digits = text[1:]
 	}
-	read := 0
-	for read < len(digits) && digits[read] >= '0' && digits[read] <= '9' {
-		if read == maxDigits {
-			return 0, false
-		}
-		n = n*10 + int64(digits[read]-'0')
-		read++
-	}
-	if negative {
-		n = -n
-	}
-	return n, read > 0
+	rest := strings.TrimLeft(digits, "0123456789")
+	n, err := strconv.ParseInt(strings.TrimSuffix(text, rest), 10, 64)
+	return n, err == nil && len(digits)-len(rest) <= maxDigits
 }
