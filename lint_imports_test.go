@@ -44,7 +44,8 @@ const (
 // mayImport has the rule of each package, lowest first. Tests may import anything.
 var mayImport = map[string]importRule{
 	"clock":             {pure: true},
-	"store":             {pure: true, internal: []string{"clock"}},
+	"store/msgpack":     {pure: true},
+	"store":             {pure: true, internal: []string{"clock", "store/msgpack"}},
 	"store/memstore":    {pure: true, internal: []string{"clock", "store"}, external: []string{btree}},
 	"store/storetest":   {internal: []string{"clock", "store"}, external: []string{rapid}},
 	"store/pebblestore": {internal: []string{"clock", "store"}, external: []string{pebble}},
@@ -59,7 +60,7 @@ var mayImport = map[string]importRule{
 	"gossip/repair":     {pure: true, internal: []string{"clock", "store", "gossip/membership"}},
 	"gossip": {pure: true, internal: []string{"clock", "store", "gossip/progress", "gossip/membership", "gossip/lease",
 		"gossip/clockcheck", "gossip/bootcheck", "gossip/largevalue", "gossip/repair", "gossip/snapshot"}},
-	"gossip/wire": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/progress", "gossip/membership", "gossip/lease", "gossip/bootcheck", "gossip/repair"}},
+	"gossip/wire": {pure: true, internal: []string{"clock", "store", "store/msgpack", "gossip", "gossip/progress", "gossip/membership", "gossip/lease", "gossip/bootcheck", "gossip/repair"}},
 
 	"node":    {pure: true, internal: []string{"clock", "store", "gossip", "gossip/membership", "gossip/lease", "gossip/bootcheck"}},
 	"node/kv": {pure: true, internal: []string{"clock", "store", "node", "node/profile"}},

@@ -44,11 +44,12 @@ var impure = map[string]struct {
 
 // allowedVars has the package-level variables that pure packages may keep, each with the reason.
 var allowedVars = map[string]string{
-	"sim.cloudJitter":       "a quantile table, passed whole to methods that only look it up",
-	"sim.syncTime":          "a quantile table likewise",
-	"sim/engine.valueSizes": "a quantile table likewise",
-	"sim/engine.readDelay":  "a quantile table likewise",
-	"sim/report.page":       "files that are part of the program",
+	"gossip/wire.castagnoli": "the table of a checksum, which package crc32 only reads",
+	"sim.cloudJitter":        "a quantile table, passed whole to methods that only look it up",
+	"sim.syncTime":           "a quantile table likewise",
+	"sim/engine.valueSizes":  "a quantile table likewise",
+	"sim/engine.readDelay":   "a quantile table likewise",
+	"sim/report.page":        "files that are part of the program",
 }
 
 // TestPurity checks that the pure packages are deterministic.

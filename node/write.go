@@ -170,7 +170,7 @@ func (n *Node) append(now clock.Reading, e, old *store.Entry) {
 // The longest parts of a write, in bytes, as in Workers KV.
 const (
 	MaxValue    = store.MaxValue
-	MaxMetadata = 1024
+	MaxMetadata = store.MaxMetadata
 )
 
 func (w Write) validate() error {

@@ -128,8 +128,11 @@ const (
 	MaxName      = 512
 )
 
-// MaxRequest bounds Entry.Request, in bytes.
-const MaxRequest = 64
+// Bounds of an entry's fields, in bytes.
+const (
+	MaxRequest  = 64
+	MaxMetadata = 1024 // the limit of Workers KV
+)
 
 // An Entry is the outcome of one write. Value, metadata, expiration and
 // deletion win or lose together. Entries are immutable and shared by pointer.

@@ -21,10 +21,10 @@ const kindHello = 1
 
 // AppendHello appends h to dst as Append does a message.
 func (e *Encoder) AppendHello(dst []byte, h Hello) ([]byte, error) {
-	e.start(dst)
-	e.kind = kindHello
-	e.hello("hello", &h)
-	return e.finish(dst)
+	e.c.start(dst)
+	e.c.kind = kindHello
+	e.c.hello("hello", &h)
+	return e.c.finish(dst)
 }
 
 // IsHello reports whether frame, without its length prefix, is for DecodeHello.
@@ -33,8 +33,8 @@ func IsHello(frame []byte) bool { return len(frame) >= headLen && frame[1] == ki
 // DecodeHello returns the Hello in frame, which has no length prefix. Errors are as those of
 // Decode.
 func DecodeHello(frame []byte) (Hello, error) {
-	c, err := unwrap(frame)
-	if err != nil {
+	var c codec
+	if err := c.unwrap(frame); err != nil {
 		return Hello{}, err
 	}
 	if c.kind != kindHello {
@@ -49,25 +49,20 @@ func DecodeHello(frame []byte) (Hello, error) {
 }
 
 func (c *codec) hello(what string, h *Hello) {
-	defer c.end(c.begin(what))
-	text(c, "cluster", &h.Cluster, 0, MaxLabel)
-	c.node("node", &h.Node)
-	text(c, "name", &h.Name, 0, MaxLabel)
-	text(c, "region", &h.Region, 0, MaxLabel)
-	c.bool("bulk", &h.Bulk)
-	c.uint("boots", &h.BootHistory.Boots)
+	defer c.End(c.Begin(what))
+	c.label("cluster", &h.Cluster)
+	c.Node("node", &h.Node)
+	c.label("name", &h.Name)
+	c.label("region", &h.Region)
+	c.Bool("bulk", &h.Bulk)
+	c.Uint("boots", &h.BootHistory.Boots)
 	c.nonces("nonces", &h.BootHistory)
-	c.uint("cluster's nonce", &h.BootHistory.Cluster)
+	c.Uint("cluster's nonce", &h.BootHistory.Cluster)
 }
 
 // nonces has those of the latest boots, the newest first.
 func (c *codec) nonces(what string, h *bootcheck.History) {
-	n := int(min(h.Boots, bootcheck.MaxBoots))
-	n = c.length(what, arrays, n, n, n)
-	fields := c.fields
-	c.fields = n
-	for i := range uint64(n) {
-		c.uint("nonce", &h.Nonces[(h.Boots-i)%bootcheck.MaxBoots])
-	}
-	c.fields = fields
+	c.Repeat(what, int(min(h.Boots, bootcheck.MaxBoots)), func(i int) {
+		c.Uint("nonce", &h.Nonces[(h.Boots-uint64(i))%bootcheck.MaxBoots])
+	})
 }

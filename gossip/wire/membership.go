@@ -7,99 +7,99 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/gossip/membership"
-	"hearsay/store"
+	"hearsay/store/msgpack"
 )
 
 func (c *codec) membership(what string, m *gossip.MembershipMessage) {
-	defer c.end(c.begin(what))
-	number(c, "step", &m.Step, membership.JoinRequest, membership.QuorumAck)
-	c.uint("number", &m.Number)
+	defer c.End(c.Begin(what))
+	msgpack.Number(&c.Cursor, "step", &m.Step, membership.JoinRequest, membership.QuorumAck)
+	c.Uint("number", &m.Number)
 	c.ballot("ballot", &m.Ballot)
 	c.ballot("accepted ballot", &m.Accepted)
-	if !c.null(m.Value.Number == 0 && len(m.Value.Members) == 0) {
+	if !c.Null(m.Value.Number == 0 && len(m.Value.Members) == 0) {
 		c.epoch("epoch", &m.Value)
 	} else if m.Step == membership.Accept || m.Step == membership.Decided {
-		c.fail("epoch", "missing in a proposal or decision")
+		c.Fail("epoch", "missing in a proposal or decision")
 	}
 	joins := m.Step == membership.JoinRequest
-	if !c.null(!joins) {
+	if !c.Null(!joins) {
 		c.member("newcomer", &m.Newcomer)
 	}
 	if joins == (m.Newcomer == membership.Member{}) {
-		c.fail("newcomer", "belongs to a join request, and only there")
+		c.Fail("newcomer", "belongs to a join request, and only there")
 	}
 	c.optionalTimestamp("grants expired", &m.GrantsExpired)
 	c.optionalTimestamp("resolved", &m.Resolved)
-	text(c, "tiebreaker", &m.Tiebreaker, 0, store.MaxNodeID)
+	c.optionalNode("tiebreaker", &m.Tiebreaker)
 	c.nodes("removal", &m.Removals, MaxMembers)
 	c.ranges("held range", &m.Held)
 	c.optionalTimestamp("timestamp", &m.Timestamp)
-	number(c, "silence", &m.Silence, 0, math.MaxInt64)
+	msgpack.Number(&c.Cursor, "silence", &m.Silence, 0, math.MaxInt64)
 }
 
 func (c *codec) ballot(what string, b *membership.Ballot) {
-	defer c.end(c.begin(what))
-	c.uint("round", &b.Round)
-	text(c, "node", &b.Node, 0, store.MaxNodeID)
+	defer c.End(c.Begin(what))
+	c.Uint("round", &b.Round)
+	c.optionalNode("node", &b.Node)
 }
 
 func (c *codec) epoch(what string, e *membership.Epoch) {
-	defer c.end(c.begin(what))
-	number(c, "number", &e.Number, 1, math.MaxUint64)
-	number(c, "cluster", &e.Cluster, 1, math.MaxUint64)
-	set(c, "member", &e.Members, 1, MaxMembers, (*codec).member,
+	defer c.End(c.Begin(what))
+	msgpack.Number(&c.Cursor, "number", &e.Number, 1, math.MaxUint64)
+	msgpack.Number(&c.Cursor, "cluster", &e.Cluster, 1, math.MaxUint64)
+	msgpack.Set(&c.Cursor, "member", &e.Members, 1, MaxMembers, c.member,
 		func(m, n membership.Member) int { return cmp.Compare(m.Node, n.Node) })
-	c.node("proposer", &e.Proposer)
-	c.timestamp("minimum timestamp", &e.MinTimestamp)
-	set(c, "region", &e.GrantorSets, 0, MaxMembers, (*codec).grantorSet,
+	c.Node("proposer", &e.Proposer)
+	c.Timestamp("minimum timestamp", &e.MinTimestamp)
+	msgpack.Set(&c.Cursor, "region", &e.GrantorSets, 0, MaxMembers, c.grantorSet,
 		func(s, t membership.GrantorSet) int { return cmp.Compare(s.Region, t.Region) })
-	set(c, "removed member", &e.Removed, 0, membership.MaxRemoved, (*codec).removed,
+	msgpack.Set(&c.Cursor, "removed member", &e.Removed, 0, membership.MaxRemoved, c.removed,
 		func(r, s membership.Removed) int { return cmp.Compare(r.Node, s.Node) })
 	ranges := 0
 	for i := range e.Removed {
 		ranges += len(e.Removed[i].Ranges)
 	}
 	if ranges > membership.MaxRanges {
-		c.fail("removed members", "%d ranges, the most is %d", ranges, membership.MaxRanges)
+		c.Fail("removed members", "%d ranges, the most is %d", ranges, membership.MaxRanges)
 	}
 }
 
 func (c *codec) member(what string, m *membership.Member) {
-	defer c.end(c.begin(what))
-	c.node("node", &m.Node)
-	text(c, "region", &m.Region, 0, MaxLabel)
-	text(c, "name", &m.Name, 0, MaxLabel)
-	c.timestamp("since", &m.Since)
+	defer c.End(c.Begin(what))
+	c.Node("node", &m.Node)
+	c.label("region", &m.Region)
+	c.label("name", &m.Name)
+	c.Timestamp("since", &m.Since)
 }
 
 func (c *codec) grantorSet(what string, s *membership.GrantorSet) {
-	defer c.end(c.begin(what))
-	text(c, "name", &s.Region, 0, MaxLabel)
+	defer c.End(c.Begin(what))
+	c.label("name", &s.Region)
 	c.nodes("grantor", &s.Grantors, membership.MaxGrantors)
-	c.uint("epoch", &s.Epoch)
+	c.Uint("epoch", &s.Epoch)
 	c.optionalTimestamp("minimum resolved", &s.MinResolved)
 }
 
 func (c *codec) removed(what string, r *membership.Removed) {
-	defer c.end(c.begin(what))
-	c.node("node", &r.Node)
-	text(c, "region", &r.Region, 0, MaxLabel)
-	text(c, "name", &r.Name, 0, MaxLabel)
-	c.uint("epoch", &r.Epoch)
-	c.timestamp("resolved", &r.Resolved)
-	c.timestamp("maximum timestamp", &r.MaxTimestamp)
-	c.bool("offline", &r.Offline)
+	defer c.End(c.Begin(what))
+	c.Node("node", &r.Node)
+	c.label("region", &r.Region)
+	c.label("name", &r.Name)
+	c.Uint("epoch", &r.Epoch)
+	c.Timestamp("resolved", &r.Resolved)
+	c.Timestamp("maximum timestamp", &r.MaxTimestamp)
+	c.Bool("offline", &r.Offline)
 	c.ranges("range", &r.Ranges)
 	for i := range r.Ranges {
 		if r.Ranges[i].Origin.Node != r.Node {
-			c.fail(fmt.Sprint("range ", i), "of another node")
+			c.Fail(fmt.Sprint("range ", i), "of another node")
 		}
 	}
 }
 
 // ranges are in order, and do not overlap.
 func (c *codec) ranges(what string, ranges *[]membership.SeqRange) {
-	set(c, what, ranges, 0, membership.MaxRanges, (*codec).seqRange, func(r, s membership.SeqRange) int {
+	msgpack.Set(&c.Cursor, what, ranges, 0, membership.MaxRanges, c.seqRange, func(r, s membership.SeqRange) int {
 		if r.Origin == s.Origin && r.Through <= s.From {
 			return -1
 		}
@@ -108,11 +108,11 @@ func (c *codec) ranges(what string, ranges *[]membership.SeqRange) {
 }
 
 func (c *codec) seqRange(what string, r *membership.SeqRange) {
-	defer c.end(c.begin(what))
-	c.origin("origin", &r.Origin)
-	c.uint("from", &r.From)
-	c.uint("through", &r.Through)
+	defer c.End(c.Begin(what))
+	c.Origin("origin", &r.Origin)
+	c.Uint("from", &r.From)
+	c.Uint("through", &r.Through)
 	if r.From >= r.Through {
-		c.fail("through", "%d, though it begins after %d", r.Through, r.From)
+		c.Fail("through", "%d, though it begins after %d", r.Through, r.From)
 	}
 }

@@ -2,47 +2,46 @@ package wire
 
 import (
 	"cmp"
-	"math"
 
 	"hearsay/clock"
 	"hearsay/store"
+	"hearsay/store/msgpack"
 )
 
 func (c *codec) vector(what string, v *store.VersionVector) {
-	set(c, what, (*[]store.Dot)(v), 0, MaxFrame, (*codec).dot, func(a, b store.Dot) int { return a.Origin.Compare(b.Origin) })
+	msgpack.Set(&c.Cursor, what, (*[]store.Dot)(v), 0, MaxFrame, c.dot, func(a, b store.Dot) int { return a.Origin.Compare(b.Origin) })
 }
 
 func (c *codec) dot(what string, d *store.Dot) {
-	defer c.end(c.begin(what))
-	c.origin("origin", &d.Origin)
-	c.uint("seq", &d.Seq)
-}
-
-func (c *codec) origin(what string, o *store.Origin) {
-	defer c.end(c.begin(what))
-	c.node("node", &o.Node)
-	c.timestamp("start", &o.Incarnation.Start)
-	number(c, "nonce", &o.Incarnation.Nonce, 0, math.MaxUint32)
+	defer c.End(c.Begin(what))
+	c.Origin("origin", &d.Origin)
+	c.Uint("seq", &d.Seq)
 }
 
 // nodes is a set.
 func (c *codec) nodes(what string, ids *[]store.NodeID, most int) {
-	set(c, what, ids, 0, most, (*codec).node, cmp.Compare[store.NodeID])
+	msgpack.Set(&c.Cursor, what, ids, 0, most, c.Node, cmp.Compare[store.NodeID])
 }
 
-func (c *codec) node(what string, id *store.NodeID) { text(c, what, id, 1, store.MaxNodeID) }
+// optionalNode may be empty.
+func (c *codec) optionalNode(what string, id *store.NodeID) {
+	c.Text(what, (*string)(id), 0, store.MaxNodeID)
+}
 
-// timestamp writes two fields.
-func (c *codec) timestamp(what string, t *clock.Timestamp) {
-	number(c, what, &t.Wall, 0, math.MaxInt64)
-	number(c, what, &t.Logical, 0, math.MaxUint32)
+func (c *codec) label(what string, s *string) { c.Text(what, s, 0, MaxLabel) }
+
+func bit(b bool) uint64 {
+	if b {
+		return 1
+	}
+	return 0
 }
 
 // optionalTimestamp writes one field.
 func (c *codec) optionalTimestamp(what string, t *clock.Timestamp) {
-	if c.null(t.IsZero()) {
+	if c.Null(t.IsZero()) {
 		return
 	}
-	defer c.end(c.begin(what))
-	c.timestamp("", t)
+	defer c.End(c.Begin(what))
+	c.Timestamp("", t)
 }

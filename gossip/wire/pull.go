@@ -1,14 +1,17 @@
 package wire
 
-import "hearsay/gossip"
+import (
+	"hearsay/gossip"
+	"hearsay/store/msgpack"
+)
 
 func (c *codec) pull(what string, p *gossip.Pull) {
-	defer c.end(c.begin(what))
+	defer c.End(c.Begin(what))
 	c.vector("from", &p.From)
-	number(c, "credit", &p.Credit, 0, MaxCredit)
+	msgpack.Number(&c.Cursor, "credit", &p.Credit, 0, MaxCredit)
 }
 
 func (c *codec) logTruncated(what string, t *gossip.LogTruncated) {
-	defer c.end(c.begin(what))
+	defer c.End(c.Begin(what))
 	c.vector("version vector", &t.Vector)
 }

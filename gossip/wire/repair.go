@@ -6,6 +6,7 @@ import (
 	"hearsay/gossip"
 	"hearsay/gossip/repair"
 	"hearsay/store"
+	"hearsay/store/msgpack"
 )
 
 type bounds struct{ least, most int }
@@ -18,33 +19,33 @@ var repairBounds = map[repair.Step]struct{ depth, sums, items, entries, requeste
 }
 
 func (c *codec) repair(what string, m *gossip.Repair) {
-	defer c.end(c.begin(what))
-	number(c, "step", &m.Step, repair.Sums, repair.Differences)
+	defer c.End(c.Begin(what))
+	msgpack.Number(&c.Cursor, "step", &m.Step, repair.Sums, repair.Differences)
 	b := repairBounds[m.Step]
-	c.timestamp("stable", &m.Stable)
-	c.timestamp("through", &m.Through)
-	number(c, "prefix", &m.Prefix, 0, math.MaxUint16)
-	number(c, "depth", &m.Depth, uint8(b.depth.least), uint8(b.depth.most))
+	c.Timestamp("stable", &m.Stable)
+	c.Timestamp("through", &m.Through)
+	msgpack.Number(&c.Cursor, "prefix", &m.Prefix, 0, math.MaxUint16)
+	msgpack.Number(&c.Cursor, "depth", &m.Depth, uint8(b.depth.least), uint8(b.depth.most))
 	if m.Prefix>>(4*m.Depth) != 0 {
-		c.fail("prefix", "%#x at depth %d", m.Prefix, m.Depth)
+		c.Fail("prefix", "%#x at depth %d", m.Prefix, m.Depth)
 	}
-	list(c, "sum", &m.Sums, b.sums.least, b.sums.most, (*codec).uint)
-	list(c, "item", &m.Items, b.items.least, b.items.most, (*codec).item)
-	list(c, "entry", &m.Entries, b.entries.least, b.entries.most, (*codec).singleEntry)
-	list(c, "requested place", &m.Requested, b.requested.least, b.requested.most, (*codec).uint)
-	c.uint("epoch", &m.Epoch)
+	msgpack.List(&c.Cursor, "sum", &m.Sums, b.sums.least, b.sums.most, c.Uint)
+	msgpack.List(&c.Cursor, "item", &m.Items, b.items.least, b.items.most, c.item)
+	msgpack.List(&c.Cursor, "entry", &m.Entries, b.entries.least, b.entries.most, c.singleEntry)
+	msgpack.List(&c.Cursor, "requested place", &m.Requested, b.requested.least, b.requested.most, c.Uint)
+	c.Uint("epoch", &m.Epoch)
 }
 
 func (c *codec) item(what string, i *repair.Item) {
-	defer c.end(c.begin(what))
-	c.uint("place", &i.Place)
-	c.uint("fingerprint", &i.Fingerprint)
+	defer c.End(c.Begin(what))
+	c.Uint("place", &i.Place)
+	c.Uint("fingerprint", &i.Fingerprint)
 }
 
 // singleEntry writes an entry as a batch of its origin's log.
 func (c *codec) singleEntry(what string, p **store.Entry) {
 	b := &gossip.LogBatch{}
-	if e := *p; !c.reading {
+	if e := *p; !c.Reading() {
 		b = &gossip.LogBatch{
 			Origin:  e.Version.Origin,
 			From:    e.Seq - 1,
@@ -53,10 +54,9 @@ func (c *codec) singleEntry(what string, p **store.Entry) {
 		}
 	}
 	c.logBatch(what, b)
-	c.reset()
 	if len(b.Entries) != 1 || len(b.Rows) != 1 {
-		c.fail(what, "%d entries and %d rows, must have one each", len(b.Entries), len(b.Rows))
-	} else if c.reading {
+		c.Fail(what, "%d entries and %d rows, must have one each", len(b.Entries), len(b.Rows))
+	} else if c.Reading() {
 		*p = b.Entries[0]
 	}
 }

@@ -5,40 +5,42 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/store"
+	"hearsay/store/msgpack"
 )
 
 func (c *codec) snapshotRequest(what string, r *gossip.SnapshotRequest) {
-	defer c.end(c.begin(what))
-	c.uint("number", &r.Number)
+	defer c.End(c.Begin(what))
+	c.Uint("number", &r.Number)
 	c.key("from", &r.From)
-	number(c, "credit", &r.Credit, 0, MaxCredit)
+	msgpack.Number(&c.Cursor, "credit", &r.Credit, 0, MaxCredit)
 }
 
 func (c *codec) snapshotPage(what string, p *gossip.SnapshotPage) {
-	defer c.end(c.begin(what))
-	c.uint("number", &p.Number)
+	defer c.End(c.Begin(what))
+	defer c.resetTable()
+	c.Uint("number", &p.Number)
 	c.key("from", &p.From)
 	c.key("next", &p.Next)
-	c.originTable(0, p.Entries)
-	set(c, "entry", &p.Entries, 0, MaxFrame, (*codec).entry, func(e, f *store.Entry) int { return e.Key.Compare(f.Key) })
+	c.OriginTable("origin", 0, MaxFrame, p.Entries)
+	msgpack.Set(&c.Cursor, "entry", &p.Entries, 0, MaxFrame, c.entry, func(e, f *store.Entry) int { return e.Key.Compare(f.Key) })
 	c.vector("version vector", &p.Vector)
 	c.facts("facts", &p.Facts)
-	c.uint("total", &p.Total)
+	c.Uint("total", &p.Total)
 
 	last := p.Next == store.Key{}
 	if !last && p.Next.Compare(p.From) <= 0 {
-		c.fail("next", "not after from")
+		c.Fail("next", "not after from")
 	}
 	for i, e := range p.Entries {
-		if c.err == nil && (e.Key.Compare(p.From) < 0 || !last && e.Key.Compare(p.Next) >= 0) {
-			c.fail(fmt.Sprint("entry ", i), "its key is outside the page")
+		if c.Err() == nil && (e.Key.Compare(p.From) < 0 || !last && e.Key.Compare(p.Next) >= 0) {
+			c.Fail(fmt.Sprint("entry ", i), "its key is outside the page")
 		}
 	}
 }
 
 // key is one, or the bound of a range, whose name may have one byte more.
 func (c *codec) key(what string, k *store.Key) {
-	defer c.end(c.begin(what))
-	text(c, "namespace", &k.Namespace, 0, store.MaxNamespace)
-	text(c, "name", &k.Name, 0, store.MaxName+1)
+	defer c.End(c.Begin(what))
+	c.Text("namespace", &k.Namespace, 0, store.MaxNamespace)
+	c.Text("name", &k.Name, 0, store.MaxName+1)
 }

@@ -6,51 +6,52 @@ import (
 	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/gossip/progress"
+	"hearsay/store/msgpack"
 )
 
 func (c *codec) status(what string, s *gossip.Status) {
-	defer c.end(c.begin(what))
+	defer c.End(c.Begin(what))
 	c.vector("version vector", &s.Vector)
 	c.statusFlags("flags", s)
-	c.uint("hash", &s.Hash)
+	c.Uint("hash", &s.Hash)
 	c.facts("facts", &s.Facts)
-	if !c.null(s.Progress == nil) {
-		c.progress("progress", allocated(c, &s.Progress), s.Facts.Resolved)
+	if !c.Null(s.Progress == nil) {
+		c.progress("progress", msgpack.Allocated(&c.Cursor, &s.Progress), s.Facts.Resolved)
 	}
 	c.tag("tag", &s.Tag)
 	rare := s.Wall != 0 || !s.ReceiverClosed.IsZero()
-	if c.more(rare || s.StableVotes != nil || len(s.Applied) > 0) {
-		if !c.null(s.StableVotes == nil) {
-			c.stableVotes("stable votes", allocated(c, &s.StableVotes))
+	if c.More(rare || s.StableVotes != nil || len(s.Applied) > 0) {
+		if !c.Null(s.StableVotes == nil) {
+			c.stableVotes("stable votes", msgpack.Allocated(&c.Cursor, &s.StableVotes))
 		}
 		c.vector("applied", &s.Applied)
 	}
-	if c.more(rare) {
-		number(c, "wall", &s.Wall, 0, math.MaxInt64)
-		c.timestamp("receiver closed", &s.ReceiverClosed)
+	if c.More(rare) {
+		msgpack.Number(&c.Cursor, "wall", &s.Wall, 0, math.MaxInt64)
+		c.Timestamp("receiver closed", &s.ReceiverClosed)
 	}
 }
 
 func (c *codec) statusFlags(what string, s *gossip.Status) {
 	flags := bit(s.Full) | bit(s.RequestFull)<<1
-	number(c, what, &flags, 0, 3)
-	if c.reading {
+	msgpack.Number(&c.Cursor, what, &flags, 0, 3)
+	if c.Reading() {
 		s.Full, s.RequestFull = flags&1 != 0, flags&2 != 0
 	}
 }
 
 func (c *codec) facts(what string, f *gossip.Facts) {
-	defer c.end(c.begin(what))
-	c.timestamp("resolved", &f.Resolved)
-	c.uint("epoch", &f.Epoch)
-	if c.more(f.Stopped || f.NeedsSnapshot || !f.Stable.IsZero()) {
-		c.timestamp("stable", &f.Stable)
+	defer c.End(c.Begin(what))
+	c.Timestamp("resolved", &f.Resolved)
+	c.Uint("epoch", &f.Epoch)
+	if c.More(f.Stopped || f.NeedsSnapshot || !f.Stable.IsZero()) {
+		c.Timestamp("stable", &f.Stable)
 	}
-	if c.more(f.Stopped || f.NeedsSnapshot) {
-		c.bool("needs snapshot", &f.NeedsSnapshot)
+	if c.More(f.Stopped || f.NeedsSnapshot) {
+		c.Bool("needs snapshot", &f.NeedsSnapshot)
 	}
-	if c.more(f.Stopped) {
-		c.bool("stopped", &f.Stopped)
+	if c.More(f.Stopped) {
+		c.Bool("stopped", &f.Stopped)
 	}
 }
 
@@ -63,25 +64,25 @@ const (
 // progress writes the closed wall time relative to the sender's resolved timestamp. They mostly
 // differ by less than a second.
 func (c *codec) progress(what string, r *progress.Report, resolved clock.Timestamp) {
-	defer c.end(c.begin(what))
+	defer c.End(c.Begin(what))
 	offset := r.Closed.Wall - resolved.Wall
 	zigzag := uint64(offset<<1 ^ offset>>63)
-	c.uint("closed", &zigzag)
-	if c.reading {
+	c.Uint("closed", &zigzag)
+	if c.Reading() {
 		r.Closed.Wall = resolved.Wall + (int64(zigzag>>1) ^ -int64(zigzag&1))
 	}
 	if r.Closed.Wall < 0 {
-		c.fail("closed", "wall time %d is negative", r.Closed.Wall)
+		c.Fail("closed", "wall time %d is negative", r.Closed.Wall)
 	}
-	number(c, "closed", &r.Closed.Logical, 0, math.MaxUint32)
-	c.bytes("lags", &r.Lags, 1, maxLags)
-	if c.more(r.Acked != nil) && !c.null(r.Acked == nil) {
-		c.bytes("acknowledged", &r.Acked, len(r.Lags), len(r.Lags))
+	msgpack.Number(&c.Cursor, "closed", &r.Closed.Logical, 0, math.MaxUint32)
+	c.Bytes("lags", &r.Lags, 1, maxLags)
+	if c.More(r.Acked != nil) && !c.Null(r.Acked == nil) {
+		c.Bytes("acknowledged", &r.Acked, len(r.Lags), len(r.Lags))
 	}
 }
 
 func (c *codec) stableVotes(what string, v *progress.Votes) {
-	defer c.end(c.begin(what))
-	c.timestamp("at", &v.At)
-	c.bytes("have", &v.Have, 1, maxStableVotes)
+	defer c.End(c.Begin(what))
+	c.Timestamp("at", &v.At)
+	c.Bytes("have", &v.Have, 1, maxStableVotes)
 }

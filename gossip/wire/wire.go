@@ -9,6 +9,8 @@ import (
 	"hash/crc32"
 
 	"hearsay/gossip"
+	"hearsay/store"
+	"hearsay/store/msgpack"
 )
 
 // Version is the version of the format. Nodes of different versions do not talk to each other.
@@ -20,8 +22,6 @@ const (
 	// MaxFrame is in bytes, without the length prefix. It suffices for a status with the most
 	// origins, and for a gossip.LogBatch of the largest entries.
 	MaxFrame = 8 << 20
-	// MaxMetadata is in bytes, the limit of Workers KV.
-	MaxMetadata = 1024
 	// MaxCredit is in bytes. It fits an int of 32 bits.
 	MaxCredit = 1 << 30
 	// MaxLabel is in bytes. It bounds the names in a Hello, and is the longest host name on Linux.
@@ -51,42 +51,50 @@ const (
 	sumLen    = 4 // the checksum
 )
 
+// A codec writes a message to a frame, or reads one from it. Each type has one method for both
+// directions: see msgpack.Cursor.
+type codec struct {
+	store.Codec
+	kind byte // of the message
+	table
+}
+
 // message writes m, or reads a new one. It reports whether there is such a kind of message.
 func (c *codec) message(m *gossip.Message) bool {
-	return isKind(c, m, 2, "log batch", (*codec).logBatch) ||
-		isKind(c, m, 3, "status", (*codec).status) ||
-		isKind(c, m, 4, "pull", (*codec).pull) ||
-		isKind(c, m, 5, "membership message", (*codec).membership) ||
-		isKind(c, m, 6, "lease message", (*codec).lease) ||
-		isKind(c, m, 16, "fetch", (*codec).fetch) ||
-		isKind(c, m, 17, "chunk", (*codec).chunk) ||
-		isKind(c, m, 18, "offer", (*codec).offer) ||
-		isKind(c, m, 19, "has", (*codec).has) ||
-		isKind(c, m, 24, "repair", (*codec).repair) ||
-		isKind(c, m, 25, "snapshot request", (*codec).snapshotRequest) ||
-		isKind(c, m, 26, "snapshot page", (*codec).snapshotPage) ||
-		isKind(c, m, 27, "truncated log", (*codec).logTruncated)
+	return isKind(c, m, 2, "log batch", c.logBatch) ||
+		isKind(c, m, 3, "status", c.status) ||
+		isKind(c, m, 4, "pull", c.pull) ||
+		isKind(c, m, 5, "membership message", c.membership) ||
+		isKind(c, m, 6, "lease message", c.lease) ||
+		isKind(c, m, 16, "fetch", c.fetch) ||
+		isKind(c, m, 17, "chunk", c.chunk) ||
+		isKind(c, m, 18, "offer", c.offer) ||
+		isKind(c, m, 19, "has", c.has) ||
+		isKind(c, m, 24, "repair", c.repair) ||
+		isKind(c, m, 25, "snapshot request", c.snapshotRequest) ||
+		isKind(c, m, 26, "snapshot page", c.snapshotPage) ||
+		isKind(c, m, 27, "truncated log", c.logTruncated)
 }
 
 // isKind writes or reads m if it is of that kind.
 func isKind[T any, M interface {
 	*T
 	gossip.Message
-}](c *codec, m *gossip.Message, kind byte, name string, body func(*codec, string, M)) bool {
-	if c.reading && c.kind == kind {
+}](c *codec, m *gossip.Message, kind byte, name string, body func(string, M)) bool {
+	if c.Reading() && c.kind == kind {
 		*m = M(new(T))
 	}
 	typed, ok := (*m).(M)
 	if ok {
 		c.kind = kind
-		body(c, name, typed)
+		body(name, typed)
 	}
 	return ok
 }
 
 // An Encoder encodes messages as frames. It keeps its scratch space between calls, but no part of a
 // message. One goroutine uses it.
-type Encoder struct{ codec }
+type Encoder struct{ c codec }
 
 // NewEncoder returns an Encoder for any number of messages.
 func NewEncoder() *Encoder { return &Encoder{} }
@@ -95,27 +103,26 @@ func NewEncoder() *Encoder { return &Encoder{} }
 // entries allocates. Append returns ErrMalformed or ErrTooLarge for a message that Decode would
 // reject. Then dst is unchanged, except for the space after it.
 func (e *Encoder) Append(dst []byte, m gossip.Message) ([]byte, error) {
-	e.start(dst)
-	if !e.message(&m) {
-		e.fail("", "%T has no encoding", m)
+	e.c.start(dst)
+	if !e.c.message(&m) {
+		e.c.Fail("", "%T has no encoding", m)
 	}
-	return e.finish(dst)
+	return e.c.finish(dst)
 }
 
 // start leaves room for what finish adds.
-func (e *Encoder) start(dst []byte) {
-	e.frame, e.err = append(dst, 0, 0, 0, 0, Version, 0), nil
+func (c *codec) start(dst []byte) {
+	c.Cursor = msgpack.Writer(append(dst, 0, 0, 0, 0, Version, 0), msgpack.Strict)
 }
 
-func (e *Encoder) finish(dst []byte) ([]byte, error) {
-	frame := e.frame
-	e.frame = nil
-	e.reset()
-	if e.err != nil {
-		return dst, fmt.Errorf("%w: %w", ErrMalformed, e.err)
+func (c *codec) finish(dst []byte) ([]byte, error) {
+	frame, err := c.Written(), c.Err()
+	c.Cursor = msgpack.Cursor{}
+	if err != nil {
+		return dst, fmt.Errorf("%w: %w", ErrMalformed, err)
 	}
 	added := frame[len(dst):]
-	added[prefixLen+1] = e.kind
+	added[prefixLen+1] = c.kind
 	n := len(added) - prefixLen + sumLen
 	if n > MaxFrame {
 		return dst, fmt.Errorf("%w: %d bytes, the most is %d", ErrTooLarge, n, MaxFrame)
@@ -128,8 +135,8 @@ func (e *Encoder) finish(dst []byte) ([]byte, error) {
 // frame. Its memory is in proportion to the frame, whatever the frame claims. Errors are
 // ErrTooLarge, ErrVersion, ErrKind and ErrMalformed.
 func Decode(frame []byte) (gossip.Message, error) {
-	c, err := unwrap(frame)
-	if err != nil {
+	var c codec
+	if err := c.unwrap(frame); err != nil {
 		return nil, err
 	}
 	var m gossip.Message
@@ -145,33 +152,33 @@ func Decode(frame []byte) (gossip.Message, error) {
 	return m, nil
 }
 
-// unwrap checks a frame, and returns a codec that reads its body.
-func unwrap(frame []byte) (*codec, error) {
+// unwrap checks a frame, and makes c read its body.
+func (c *codec) unwrap(frame []byte) error {
 	if len(frame) > MaxFrame {
-		return nil, fmt.Errorf("%w: %d bytes, the most is %d", ErrTooLarge, len(frame), MaxFrame)
+		return fmt.Errorf("%w: %d bytes, the most is %d", ErrTooLarge, len(frame), MaxFrame)
 	}
 	if len(frame) < headLen+sumLen {
-		return nil, fmt.Errorf("%w: %d bytes are too few for a frame", ErrMalformed, len(frame))
+		return fmt.Errorf("%w: %d bytes are too few for a frame", ErrMalformed, len(frame))
 	}
 	if v := frame[0]; v != Version {
-		return nil, fmt.Errorf("%w: %d here, %d there; run the same release on all nodes", ErrVersion, Version, v)
+		return fmt.Errorf("%w: %d here, %d there; run the same release on all nodes", ErrVersion, Version, v)
 	}
 	body := frame[:len(frame)-sumLen]
 	if checksum(body) != binary.BigEndian.Uint32(frame[len(body):]) {
-		return nil, fmt.Errorf("%w: wrong checksum: the frame was corrupted in transit", ErrMalformed)
+		return fmt.Errorf("%w: wrong checksum: the frame was corrupted in transit", ErrMalformed)
 	}
-	return &codec{reading: true, frame: body, at: headLen, kind: frame[1], fields: 1}, nil
+	c.Cursor, c.kind = msgpack.Reader(body[headLen:], msgpack.Strict), frame[1]
+	return nil
 }
 
 // done returns the error of a codec that has read a body.
 func (c *codec) done() error {
-	if c.remaining() > 0 {
-		c.fail("", "%d bytes follow the body", c.remaining())
-	}
-	if c.err != nil {
-		return fmt.Errorf("%w: %w", ErrMalformed, c.err)
+	if err := c.Done(); err != nil {
+		return fmt.Errorf("%w: %w", ErrMalformed, err)
 	}
 	return nil
 }
 
-func checksum(b []byte) uint32 { return crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)) }
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+func checksum(b []byte) uint32 { return crc32.Checksum(b, castagnoli) }
