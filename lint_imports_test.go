@@ -66,7 +66,7 @@ var mayImport = map[string]importRule{
 	"node/kv": {pure: true, internal: []string{"clock", "store", "node", "node/profile"}},
 
 	"node/profile":  {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "node"}},
-	"node/bookmark": {pure: true, internal: []string{"clock", "store"}},
+	"node/bookmark": {pure: true, internal: []string{"store", "store/msgpack"}},
 
 	// The HTTP front ends know neither gossip nor the server.
 	"node/server/api":         {internal: []string{"clock", "store", "node", "node/profile", "node/kv", "node/bookmark"}, external: []string{xsync}},
