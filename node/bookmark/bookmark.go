@@ -39,11 +39,11 @@ func NewKey(cluster string, secret []byte) Key {
 
 // Seal returns the text of b.
 func (k Key) Seal(b store.Bookmark) string {
-	out := append(make([]byte, 0, 32+80*len(b.Dots)+signature), version) // typical sizes
+	out := append(make([]byte, 0, 32+80*len(b.Dots)+sha256.Size), version) // typical sizes
 	c := store.Codec{Cursor: msgpack.Writer(out, msgpack.Lenient)}
 	c.Bookmark("", &b)
 	out = c.Written()
-	return base64.RawURLEncoding.EncodeToString(k.sign(out, out))
+	return string(base64.RawURLEncoding.AppendEncode(make([]byte, 0, 1<<10), k.sign(out, out))) // on the stack
 }
 
 // Open is the inverse of Seal. It returns ErrInvalid for other text.
@@ -67,7 +67,7 @@ func (k Key) Open(text string) (store.Bookmark, error) {
 func (k Key) sign(dst, body []byte) []byte {
 	h := hmac.New(sha256.New, k.mac)
 	h.Write(body)
-	return append(dst, h.Sum(nil)[:signature]...)
+	return h.Sum(dst)[:len(dst)+signature]
 }
 
 // parse validates body although it was signed, because the secret may be empty.
