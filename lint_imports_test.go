@@ -48,7 +48,7 @@ var mayImport = map[string]importRule{
 	"store":             {pure: true, internal: []string{"clock", "store/msgpack"}},
 	"store/memstore":    {pure: true, internal: []string{"clock", "store"}, external: []string{btree}},
 	"store/storetest":   {internal: []string{"clock", "store"}, external: []string{rapid}},
-	"store/pebblestore": {internal: []string{"clock", "store"}, external: []string{pebble}},
+	"store/pebblestore": {internal: []string{"clock", "store", "store/msgpack"}, external: []string{pebble}},
 
 	"gossip/membership": {pure: true, internal: []string{"clock", "store"}},
 	"gossip/progress":   {pure: true, internal: []string{"clock", "store", "gossip/membership"}},

@@ -19,9 +19,10 @@ type Codec struct {
 
 // Implied has the fields of an entry that its reader can tell. They are written as nil if they match.
 type Implied struct {
-	Namespace, Name *string // nil if unknown
-	Version         Version
-	Seq             uint64 // 0 if the version is unknown
+	Key                   Key
+	HasNamespace, HasName bool
+	Version               Version
+	Seq                   uint64 // 0 if the version is unknown
 }
 
 // Entry is an array of the fields of e.
@@ -32,8 +33,8 @@ func (c *Codec) Entry(what string, e *Entry, implied *Implied) {
 	} else if c.Reading() {
 		e.Version, e.Seq = implied.Version, implied.Seq
 	}
-	c.keyPart("namespace", &e.Key.Namespace, implied.Namespace, MaxNamespace)
-	c.keyPart("name", &e.Key.Name, implied.Name, MaxName)
+	c.keyPart("namespace", &e.Key.Namespace, implied.HasNamespace, implied.Key.Namespace, MaxNamespace)
+	c.keyPart("name", &e.Key.Name, implied.HasName, implied.Key.Name, MaxName)
 	c.content(e)
 	if !c.Null(e.Metadata == nil || len(e.Metadata) == 0 && !c.Lenient()) {
 		c.Bytes("metadata", &e.Metadata, 1, MaxMetadata)
@@ -58,11 +59,11 @@ func (c *Codec) write(what string, o *Origin, seq *uint64, leastSeq uint64, t *c
 	c.Timestamp("timestamp", t)
 }
 
-func (c *Codec) keyPart(what string, s, implied *string, most int) {
-	if implied == nil || !c.Null(*s == *implied) {
+func (c *Codec) keyPart(what string, s *string, isImplied bool, implied string, most int) {
+	if !isImplied || !c.Null(*s == implied) {
 		c.Text(what, s, 0, most)
 	} else if c.Reading() {
-		*s = *implied
+		*s = implied
 	}
 }
 

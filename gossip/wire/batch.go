@@ -12,11 +12,11 @@ import (
 
 // A table has what the entries of a message refer to, so that it travels once.
 type table struct {
-	batch    *gossip.LogBatch // nil for a snapshot page
-	lastRows []int            // the last row that names each entry, from 1; empty if row i names entry i
-	entries  int              // so far
-	before   *store.Entry     // the last of them
-	keys     map[store.Key]struct{}
+	batch     *gossip.LogBatch // nil for a snapshot page
+	lastRows  []int            // the last row that names each entry, from 1; empty if row i names entry i
+	entries   int              // so far
+	namespace string           // of the last of them
+	keys      map[store.Key]struct{}
 }
 
 // resetTable leaves nothing of the entries in c.
@@ -25,7 +25,7 @@ func (c *codec) resetTable() {
 		c.table = table{}
 	}
 	clear(c.keys)
-	c.batch, c.entries, c.before = nil, 0, nil
+	c.batch, c.entries, c.namespace = nil, 0, ""
 	c.ForgetOrigins()
 }
 
@@ -105,10 +105,7 @@ func (c *codec) checkKeys(entries []*store.Entry) {
 
 // entry leaves out the namespace of the entry before it, and the version of the last row that names it.
 func (c *codec) entry(what string, p **store.Entry) {
-	var implied store.Implied
-	if c.before != nil {
-		implied.Namespace = &c.before.Key.Namespace
-	}
+	implied := store.Implied{Key: store.Key{Namespace: c.namespace}, HasNamespace: c.entries > 0}
 	if b := c.batch; b != nil {
 		row := c.entries + 1
 		if len(c.lastRows) > 0 {
@@ -116,7 +113,7 @@ func (c *codec) entry(what string, p **store.Entry) {
 		}
 		implied.Version, implied.Seq = store.Version{Timestamp: b.Rows[row-1].Timestamp, Origin: b.Origin}, b.From+uint64(row)
 	}
-	c.entries++
-	c.before = msgpack.Allocated(&c.Cursor, p)
-	c.Entry(what, c.before, &implied)
+	e := msgpack.Allocated(&c.Cursor, p)
+	c.Entry(what, e, &implied)
+	c.entries, c.namespace = c.entries+1, e.Key.Namespace
 }

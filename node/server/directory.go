@@ -36,7 +36,7 @@ const (
 
 // dataFormat is the format of the whole data directory. Raise it when two
 // releases would misread each other's directories.
-const dataFormat = "3"
+const dataFormat = "4"
 
 // openDirectory opens and locks the directory at path, and creates it if
 // needed. A directory with a store never gets a new id.

@@ -120,34 +120,40 @@ func codeOf(b byte) code {
 	return code{family: numbers}
 }
 
-// peek returns the family of the next value, if its head is whole.
-func (c *Cursor) peek() family {
-	if c.at == len(c.buf) || int(codes[c.buf[c.at]].width) >= c.remaining() {
-		return none
+// firstCode has no family unless in begins with a whole head.
+func firstCode(in []byte) code {
+	if len(in) == 0 || int(codes[in[0]].width) >= len(in) {
+		return code{}
 	}
-	return codes[c.buf[c.at]].family
+	return codes[in[0]]
 }
+
+func (c *Cursor) peek() family { return firstCode(c.buf[c.at:]).family }
 
 // read reads the head of a field of family f: its number or length.
 func (c *Cursor) read(what string, f family) uint64 {
-	if c.fields == 0 || c.peek() != f {
+	in := c.buf[c.at:]
+	code := firstCode(in)
+	if c.fields == 0 || code.family != f {
 		c.failToRead(what, f)
 		return 0
 	}
-	in := c.buf[c.at:]
-	code := codes[in[0]]
 	c.fields--
-	c.at += 1 + int(code.width)
-	switch code.width {
+	switch code.width { // with constant steps, the next read need not wait for the table
 	case 0:
+		c.at++
 		return uint64(code.short)
 	case 1:
+		c.at += 2
 		return uint64(in[1])
 	case 2:
+		c.at += 3
 		return uint64(binary.BigEndian.Uint16(in[1:]))
 	case 4:
+		c.at += 5
 		return uint64(binary.BigEndian.Uint32(in[1:]))
 	}
+	c.at += 9
 	return binary.BigEndian.Uint64(in[1:])
 }
 

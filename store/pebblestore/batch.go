@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -54,6 +55,12 @@ func (b *batch) deleteRange(first, last []byte) {
 	_ = b.writes.DeleteRange(first, append(last, 0), nil)
 }
 
+// setRecord keeps the memory of record for the next one.
+func (b *batch) setRecord(key, record []byte) {
+	b.set(key, record)
+	b.buf = record
+}
+
 func (b *batch) Get(key store.Key) (*store.Entry, error) {
 	e, err := b.lookup(key)
 	if err == nil && e == nil {
@@ -85,11 +92,10 @@ func (b *batch) Put(e *store.Entry) error {
 	if err != nil {
 		return err
 	}
+	b.setRecord(entryKey(e.Key), entryRecord(slices.Grow(b.buf[:0], e.Size()), e))
 	if old == nil {
-		b.set(hashKey(e.Key), nil)
+		b.set(hashKey(b.buf, e.Key), nil)
 	}
-	b.buf = entryRecord(b.buf, e)
-	b.set(entryKey(e.Key), b.buf)
 	if t, ever := e.GCTimestamp(); ever {
 		b.set(gcKey(t, e.Key), nil)
 	}
@@ -107,7 +113,7 @@ func (b *batch) Remove(key store.Key) error {
 	if err != nil || old == nil {
 		return err
 	}
-	b.delete(hashKey(key))
+	b.delete(hashKey(b.buf, key))
 	b.delete(entryKey(key))
 	b.updateDigest(key, old, nil)
 	b.entries[key] = nil
@@ -162,8 +168,7 @@ func (b *batch) Log(origin store.Origin, row store.Row) error {
 	if row.Seq == 0 {
 		return fmt.Errorf("log %v: %w", origin, errSeq)
 	}
-	b.buf = rowRecord(b.buf, row)
-	b.set(rowKey(origin, row.Seq), b.buf)
+	b.setRecord(rowKey(origin, row.Seq), rowRecord(b.buf, row))
 	b.newest = clock.Later(b.newest, row.Timestamp)
 	return nil
 }
@@ -175,7 +180,7 @@ func (b *batch) SetSeq(origin store.Origin, seq uint64) error {
 	if seq == 0 {
 		b.delete(originKey(kindVector, origin))
 	} else {
-		b.set(originKey(kindVector, origin), seqRecord(seq))
+		b.setRecord(originKey(kindVector, origin), seqRecord(b.buf, seq))
 	}
 	b.vectors = append(b.vectors, func(s *Store) { s.vector.Reset(origin, seq) })
 	return nil
@@ -187,7 +192,7 @@ func (b *batch) Trim(origin store.Origin, seq uint64) error {
 		return err
 	}
 	b.deleteRange(rowKey(origin, 0), rowKey(origin, seq))
-	b.set(originKey(kindTrimmed, origin), seqRecord(seq))
+	b.setRecord(originKey(kindTrimmed, origin), seqRecord(b.buf, seq))
 	b.vectors = append(b.vectors, func(s *Store) { s.trimmed.Raise(origin, seq) })
 	return nil
 }
@@ -253,10 +258,10 @@ func (b *batch) write(sync bool) (err error) {
 		}
 	}()
 	for i, c := range b.buckets {
-		b.set(bucketKey(i), bucketRecord(c))
+		b.setRecord(bucketKey(i), bucketRecord(b.buf, c))
 	}
 	if b.newest.Compare(b.store.newest) > 0 {
-		b.set([]byte{kindNewest}, newestRecord(b.newest))
+		b.setRecord([]byte{kindNewest}, newestRecord(b.buf, b.newest))
 	}
 	switch {
 	case !sync:

@@ -3,9 +3,7 @@ package pebblestore
 import (
 	"encoding/binary"
 	"errors"
-	"slices"
 
-	"hearsay/clock"
 	"hearsay/store"
 )
 
@@ -57,35 +55,12 @@ func (b *batch) SetBucket(i int, c store.Bucket) error {
 }
 
 func (s *Store) loadDigest() error {
-	return each(s.db, []byte{kindBucket}, []byte{kindBucket + 1}, func(k, record []byte) (bool, error) {
+	return each(s.db, []byte{kindBucket}, []byte{kindBucket + 1}, func(k, value []byte) (bool, error) {
 		if len(k) != 3 || binary.BigEndian.Uint16(k[1:]) >= store.Buckets {
 			return false, errCorrupt
 		}
-		c, err := parseBucket(record)
-		s.digest[binary.BigEndian.Uint16(k[1:])] = c
-		return true, err
+		return true, parse(value, func(r *record) { r.bucket(&s.digest[binary.BigEndian.Uint16(k[1:])]) })
 	})
 }
 
 func bucketKey(i int) []byte { return binary.BigEndian.AppendUint16([]byte{kindBucket}, uint16(i)) }
-
-const bucketSize = 1 + 8 + 16 + 8 + 4 // format, count, sum and newest timestamp
-
-func bucketRecord(c store.Bucket) []byte {
-	b := slices.Grow([]byte{recordFormat}, bucketSize)
-	for _, n := range []uint64{c.Count, c.Sum[0], c.Sum[1], uint64(c.Newest.Wall)} {
-		b = binary.BigEndian.AppendUint64(b, n)
-	}
-	return binary.BigEndian.AppendUint32(b, c.Newest.Logical)
-}
-
-func parseBucket(b []byte) (store.Bucket, error) {
-	if len(b) != bucketSize || b[0] != recordFormat {
-		return store.Bucket{}, errCorrupt
-	}
-	number := func(i int) uint64 { return binary.BigEndian.Uint64(b[1+8*i:]) }
-	return store.Bucket{
-		Count: number(0), Sum: store.Fingerprint{number(1), number(2)},
-		Newest: clock.Timestamp{Wall: int64(number(3)), Logical: binary.BigEndian.Uint32(b[33:])},
-	}, nil
-}

@@ -2,10 +2,13 @@ package pebblestore
 
 import (
 	"bytes"
+	"errors"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"pgregory.net/rapid"
 
 	"hearsay/clock"
@@ -77,28 +80,37 @@ func TestParseRefuses(t *testing.T) {
 			t.Errorf("parseEntry of the first %d of %d bytes = %v, want an error", n, len(whole), e)
 		}
 	}
+	// entry returns a record with these bytes for its timestamp, and for its key and content.
+	entry := func(timestamp, content string) []byte {
+		return []byte("\x02\x99\x94\x94\xa1n\x01\x00\x00\x01" + timestamp + content + "\xc0\x00\xc0\xc0\xc0")
+	}
+	const timestamp, tombstone = "\x01\x00", "\xc0\xc0\xc0"
+	if e, err := parseEntry(store.Key{}, entry(timestamp, tombstone)); err != nil || !e.Tombstone {
+		t.Fatalf("parseEntry of a tombstone = %v, %v", e, err)
+	}
 	entries := map[string][]byte{
-		"unknown format":             append([]byte{recordFormat + 1}, whole[1:]...),
-		"unknown flag":               append([]byte{recordFormat, 0x80}, whole[2:]...),
-		"too much known":             entryRecord(nil, &store.Entry{Context: contextOf(store.MaxContextVersions + 1)}),
-		"too much seen":              entryRecord(nil, &store.Entry{Bookmark: bookmarkOf(store.MaxDots + 1)}),
-		"tombstone with a value":     {recordFormat, flagTombstone, 1, 0, 0, 1, 0, 0, 1, 'v'},
-		"wall past its bound":        {recordFormat, 0, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 1, 0, 0, 1, 0, 0, 1},
-		"logical past its bound":     {recordFormat, 0, 1, 0x80, 0x80, 0x80, 0x80, 0x10, 0, 1, 0, 0, 1},
-		"length past the end":        {recordFormat, 0, 1, 0, 9, 'a'},
-		"length past all memory":     {recordFormat, 0, 1, 0, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1},
-		"number that never ends":     bytes.Repeat([]byte{0xff}, 12),
-		"number with too many bytes": append([]byte{recordFormat, 0}, bytes.Repeat([]byte{0xff}, 12)...),
+		"unknown format":         append([]byte{recordFormat + 1}, whole[1:]...),
+		"a byte too many":        append(slices.Clone(whole), 0),
+		"too much known":         entryRecord(nil, &store.Entry{Context: contextOf(store.MaxContextVersions + 1)}),
+		"too much seen":          entryRecord(nil, &store.Entry{Bookmark: bookmarkOf(store.MaxDots + 1)}),
+		"manifest of nothing":    entryRecord(nil, &store.Entry{Manifest: &store.Manifest{}}),
+		"another key":            entry(timestamp, "\xc0\xa1k\xc0"),
+		"tombstone with a value": entry(timestamp, tombstone+"\xc4\x01v"),
+		"wall past its bound":    entry("\xcf\x80\x00\x00\x00\x00\x00\x00\x00\x00", tombstone),
+		"logical past its bound": entry("\x01\xcf\x00\x00\x00\x01\x00\x00\x00\x00", tombstone),
+		"length past the end":    entry(timestamp, "\xc0\xc0\xc4\x09v"),
+		"length past all memory": entry(timestamp, "\xc0\xc0\xc6\xff\xff\xff\xff"),
+		"signed number":          entry("\xff\x00", tombstone),
 	}
 	for name, b := range entries {
 		if e, err := parseEntry(store.Key{}, b); err == nil {
 			t.Errorf("%s: parseEntry = %v, want an error", name, e)
 		}
 	}
-	if _, err := parse([]byte{recordFormat, 1, 1}, (*record).uvarint); err == nil {
+	if err := parse([]byte{recordFormat, 1, 1}, func(r *record) { r.Uint("", new(uint64)) }); err == nil {
 		t.Error("parse of a number with a byte too many = nil, want an error")
 	}
-	if _, err := parse([]byte{recordFormat, 1}, (*record).timestamp); err == nil {
+	if err := parse([]byte{recordFormat, 1}, func(r *record) { r.Timestamp("", new(clock.Timestamp)) }); err == nil {
 		t.Error("parse of a timestamp without a logical part = nil, want an error")
 	}
 	for _, k := range []string{"", "x", "e", "e\x00", "ea\x00", "ea\x00\x02", "ea\x00\xff"} {
@@ -110,6 +122,21 @@ func TestParseRefuses(t *testing.T) {
 		if got, _, err := parseOriginKey([]byte(k)); err == nil {
 			t.Errorf("parseOriginKey(%q) = %v, want an error", k, got)
 		}
+	}
+}
+
+func TestOpenRefusesAnEarlierFormat(t *testing.T) {
+	opt := DefaultOptions()
+	opt.FS = vfs.NewMem()
+	s, err := Open("data", opt)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(s.db.Set([]byte{kindNewest}, []byte{1, 1, 0}, nil), s.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Open("data", opt); err == nil || !strings.Contains(err.Error(), "format 1, this release reads only 2") {
+		t.Errorf("Open = %v, want an error with both formats", err)
 	}
 }
 

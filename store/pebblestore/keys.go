@@ -1,9 +1,9 @@
 package pebblestore
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
+	"strings"
 
 	"hearsay/clock"
 	"hearsay/store"
@@ -56,8 +56,9 @@ const (
 
 func entryKey(k store.Key) []byte { return appendKey(newKey(kindEntry, k), k) }
 
-func hashKey(k store.Key) []byte {
-	return appendKey(binary.BigEndian.AppendUint64(newKey(kindHash, k), k.Hash()), k)
+// hashKey overwrites b.
+func hashKey(b []byte, k store.Key) []byte {
+	return appendKey(binary.BigEndian.AppendUint64(append(b[:0], kindHash), k.Hash()), k)
 }
 
 func gcKey(t clock.Timestamp, k store.Key) []byte {
@@ -85,18 +86,19 @@ func rowKey(o store.Origin, seq uint64) []byte {
 
 // parseKey skips the bytes of prefix.
 func parseKey(prefix int, b []byte) (store.Key, error) {
-	namespace, name, err := cutText(b[min(prefix, len(b)):])
-	return store.Key{Namespace: namespace, Name: string(name)}, err
+	namespace, name, err := cutText(string(b[min(prefix, len(b)):]))
+	return store.Key{Namespace: namespace, Name: name}, err
 }
 
 const incarnationSize = 8 + 4 + 4
 
 // parseOriginKey returns what follows the origin.
 func parseOriginKey(b []byte) (o store.Origin, rest []byte, err error) {
-	node, rest, err := cutText(b[min(1, len(b)):])
-	if err != nil || len(rest) < incarnationSize {
+	node, after, err := cutText(string(b[min(1, len(b)):]))
+	if err != nil || len(after) < incarnationSize {
 		return store.Origin{}, nil, errCorrupt
 	}
+	rest = b[len(b)-len(after):]
 	return store.Origin{
 		Node: store.NodeID(node),
 		Incarnation: store.Incarnation{
@@ -131,35 +133,15 @@ func appendKey(b []byte, k store.Key) []byte {
 }
 
 func appendText(b []byte, s string) []byte {
-	for i := range len(s) {
-		if s[i] == 0 {
-			b = append(b, textZero...)
-			continue
-		}
-		b = append(b, s[i])
-	}
-	return append(b, textEnd...)
+	return append(append(b, strings.ReplaceAll(s, "\x00", textZero)...), textEnd...)
 }
 
-// cutText splits b after its first text.
-func cutText(b []byte) (text string, rest []byte, err error) {
-	var long []byte // the text so far, if it holds a 00
-	for {
-		i := bytes.IndexByte(b, 0)
-		if i < 0 || i+1 == len(b) {
-			return "", nil, errCorrupt
-		}
-		head, escape := b[:i], b[i+1]
-		b = b[i+2:]
-		switch {
-		case escape == textEnd[1] && long == nil:
-			return string(head), b, nil
-		case escape == textEnd[1]:
-			return string(append(long, head...)), b, nil
-		case escape == textZero[1]:
-			long = append(append(long, head...), 0)
-		default:
-			return "", nil, errCorrupt
-		}
+// cutText splits s after its first text.
+func cutText(s string) (text, rest string, err error) {
+	text, rest, found := strings.Cut(s, textEnd)
+	zeros := strings.Count(text, "\x00")
+	if !found || zeros > 0 && zeros != strings.Count(text, textZero) {
+		return "", "", errCorrupt
 	}
+	return strings.Replace(text, textZero, "\x00", zeros), rest, nil
 }

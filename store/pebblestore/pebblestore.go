@@ -100,17 +100,17 @@ func (s *Store) load() error {
 			if err != nil {
 				return false, err
 			}
-			seq, err := parse(value, (*record).uvarint)
-			*vector = append(*vector, store.Dot{Origin: origin, Seq: seq})
+			dot := store.Dot{Origin: origin}
+			err = parse(value, func(r *record) { r.Uint("seq", &dot.Seq) })
+			*vector = append(*vector, dot)
 			return true, err
 		})
 		if err != nil {
 			return err
 		}
 	}
-	return each(s.db, []byte{kindNewest}, []byte{kindNewest + 1}, func(_, value []byte) (_ bool, err error) {
-		s.newest, err = parse(value, (*record).timestamp)
-		return true, err
+	return each(s.db, []byte{kindNewest}, []byte{kindNewest + 1}, func(_, value []byte) (bool, error) {
+		return true, parse(value, func(r *record) { r.Timestamp("newest", &s.newest) })
 	})
 }
 

@@ -32,7 +32,7 @@ func (s *Store) Rows(origin store.Origin, after uint64, limit int) ([]store.Row,
 	if after < base {
 		return nil, fmt.Errorf("rows of %v past %d: the log was trimmed up to %d", origin, after, base)
 	}
-	rows, err := read(s, func() ([]store.Row, error) { return rows(s.db, origin, after, limit) })
+	rows, err := read(s, func() ([]store.Row, error) { return rows(s.db, origin, after, held, limit) })
 	if err == nil && len(rows) < limit && after+uint64(len(rows)) < held {
 		err = fmt.Errorf("row %d is missing", after+uint64(len(rows))+1)
 	}
@@ -146,10 +146,13 @@ func scan(r pebble.Reader, start, end store.Key, limit int) (found []*store.Entr
 	return found, err
 }
 
-// rows ends before a gap.
-func rows(r pebble.Reader, origin store.Origin, after uint64, limit int) (found []store.Row, err error) {
+// rows ends before a gap. The rows up to held have none.
+func rows(r pebble.Reader, origin store.Origin, after, held uint64, limit int) (found []store.Row, err error) {
 	if limit <= 0 {
 		return nil, nil
+	}
+	if held > after {
+		found = make([]store.Row, 0, min(held-after, uint64(limit), 1024))
 	}
 	seq := after + 1
 	err = each(r, rowKey(origin, seq), append(rowKey(origin, math.MaxUint64), 0), func(k, value []byte) (bool, error) {

@@ -41,7 +41,7 @@ func (s *Store) rewrite(to *Store, change func(*store.Entry)) error {
 	}
 	for i, bucket := range to.digest {
 		bucket.Newest = s.digest[i].Newest // removed entries count too
-		if err := to.db.Set(bucketKey(i), bucketRecord(bucket), pebble.NoSync); err != nil {
+		if err := to.db.Set(bucketKey(i), bucketRecord(nil, bucket), pebble.NoSync); err != nil {
 			return err
 		}
 	}
