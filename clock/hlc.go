@@ -24,9 +24,7 @@ func NewHLC(maxSkew time.Duration) *HLC { return &HLC{maxSkew: maxSkew} }
 // above, the version to replace.
 func (c *HLC) Now(wall int64, above Timestamp) Timestamp {
 	t := c.last.Next()
-	if u := above.Next(); u.Compare(t) > 0 {
-		t = u
-	}
+	t = Later(t, above.Next())
 	if wall > t.Wall {
 		t = Timestamp{Wall: wall}
 	}
@@ -37,27 +35,16 @@ func (c *HLC) Now(wall int64, above Timestamp) Timestamp {
 // Observe moves the clock up to remote. It compares remote with the physical
 // clock, because the hybrid clock may itself be ahead.
 func (c *HLC) Observe(remote Timestamp, wall int64) error {
-	if c.Ahead(remote, wall) > c.maxSkew {
+	if (Reading{Wall: wall}).Ahead(remote) > c.maxSkew {
 		return ErrAhead
 	}
-	if remote.Compare(c.last) > 0 {
-		c.last = remote
-	}
+	c.last = Later(c.last, remote)
 	return nil
-}
-
-// Ahead is Reading.Ahead.
-func (c *HLC) Ahead(remote Timestamp, wall int64) time.Duration {
-	return Reading{Wall: wall}.Ahead(remote)
 }
 
 // Restore moves the clock up to last, the greatest timestamp held before a
 // restart. It does not check the skew.
-func (c *HLC) Restore(last Timestamp) {
-	if last.Compare(c.last) > 0 {
-		c.last = last
-	}
-}
+func (c *HLC) Restore(last Timestamp) { c.last = Later(c.last, last) }
 
 // Last returns the greatest timestamp given, observed or restored.
 func (c *HLC) Last() Timestamp { return c.last }

@@ -96,11 +96,10 @@ func TestObserveWithAClockBefore1970(t *testing.T) {
 }
 
 func TestAhead(t *testing.T) {
-	c := clock.NewHLC(maxSkew)
-	if got := c.Ahead(at(30, 9), 10); got != 20 {
+	if got := (clock.Reading{Wall: 10}).Ahead(at(30, 9)); got != 20 {
 		t.Errorf("Ahead = %d, want 20", got)
 	}
-	if got := c.Ahead(at(10, 9), 30); got != -20 {
+	if got := (clock.Reading{Wall: 30}).Ahead(at(10, 9)); got != -20 {
 		t.Errorf("Ahead = %d, want -20", got)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+	"strings"
 )
 
 // A Timestamp is a hybrid logical time of 96 bits (Kulkarni et al., "Logical
@@ -87,25 +88,11 @@ func appendPadded(b []byte, n int64, width int) []byte {
 // ParseTimestamp is the inverse of String. It returns ErrTimestamp for other
 // text.
 func ParseTimestamp(s string) (Timestamp, error) {
-	if len(s) != textLen || s[wallDigits] != '.' || !digits(s[:wallDigits]) || !digits(s[wallDigits+1:]) {
+	wallText, logicalText, _ := strings.Cut(s, ".")
+	wall, wallErr := strconv.ParseUint(wallText, 10, 63)
+	logical, logicalErr := strconv.ParseUint(logicalText, 10, 32)
+	if wallErr != nil || logicalErr != nil || len(wallText) != wallDigits || len(logicalText) != logicalDigits {
 		return Timestamp{}, fmt.Errorf("%w: %q", ErrTimestamp, s)
 	}
-	wall, err := strconv.ParseInt(s[:wallDigits], 10, 64)
-	if err != nil {
-		return Timestamp{}, fmt.Errorf("%w: %q", ErrTimestamp, s)
-	}
-	logical, err := strconv.ParseUint(s[wallDigits+1:], 10, 32)
-	if err != nil {
-		return Timestamp{}, fmt.Errorf("%w: %q", ErrTimestamp, s)
-	}
-	return Timestamp{Wall: wall, Logical: uint32(logical)}, nil
-}
-
-func digits(s string) bool {
-	for i := range len(s) {
-		if s[i] < '0' || s[i] > '9' {
-			return false
-		}
-	}
-	return true
+	return Timestamp{Wall: int64(wall), Logical: uint32(logical)}, nil
 }
