@@ -49,16 +49,14 @@ func mergeVersions(v, w []Version) []Version {
 	all := make([]Version, 0, len(v)+len(w))
 	for len(v) > 0 && len(w) > 0 {
 		switch c := v[0].Origin.Compare(w[0].Origin); {
-		case c < 0 || c == 0 && v[0].Compare(w[0]) >= 0:
-			all = append(all, v[0])
-			if v = v[1:]; c == 0 {
-				w = w[1:]
-			}
+		case c < 0:
+			all, v = append(all, v[0]), v[1:]
+		case c > 0:
+			all, w = append(all, w[0]), w[1:]
+		case v[0].Compare(w[0]) < 0:
+			v = v[1:]
 		default:
-			all = append(all, w[0])
-			if w = w[1:]; c == 0 {
-				v = v[1:]
-			}
+			w = w[1:]
 		}
 	}
 	return append(append(all, v...), w...)
