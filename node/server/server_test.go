@@ -293,7 +293,7 @@ func TestOpenFailsCleanly(t *testing.T) {
 		{"peer port taken", func(c *server.Config) { c.Transport.Bind = taken.Addr().String() }, "peer port"},
 		{"bad seed", func(c *server.Config) { c.Transport.Seeds = []string{"nowhere"} }, "nowhere"},
 		{"bad node config", func(c *server.Config) { c.Node.MaxSkew = 0 }, "MaxSkew"},
-		{"bad store options", func(c *server.Config) { c.Store.MaxOpenFiles = 0 }, "MaxOpenFiles"},
+		{"bad store options", func(c *server.Config) { c.Store.Compactions = 0 }, "Compactions"},
 		{"no directory", func(c *server.Config) { c.Dir = filepath.Join(c.Dir, "file") }, "not a directory"},
 	}
 	for _, tt := range tests {

@@ -16,8 +16,6 @@ type Options struct {
 	// MemTableBytes bounds one memtable. Four may wait before commits do, and a
 	// start replays as much.
 	MemTableBytes int
-	// MaxOpenFiles is a soft bound on open tables.
-	MaxOpenFiles int
 	// Compactions bounds concurrent compactions.
 	Compactions int
 	FS          vfs.FS // nil is the machine's
@@ -34,7 +32,6 @@ func DefaultOptions() Options {
 	return Options{
 		CacheBytes:    64 << 20,
 		MemTableBytes: 16 << 20,
-		MaxOpenFiles:  1000,
 		Compactions:   min(4, runtime.GOMAXPROCS(0)),
 	}
 }
@@ -48,7 +45,6 @@ func (o Options) Validate() error {
 	}{
 		{"CacheBytes", o.CacheBytes, 0, 1 << 40},
 		{"MemTableBytes", int64(o.MemTableBytes), 256 << 10, 1 << 30},
-		{"MaxOpenFiles", int64(o.MaxOpenFiles), 16, 1 << 20},
 		{"Compactions", int64(o.Compactions), 1, 64},
 	} {
 		if n.value < n.min || n.value > n.max {
@@ -83,7 +79,6 @@ func (o Options) pebble(e *fatalHandler) *pebble.Options {
 		MemTableSize:       uint64(o.MemTableBytes),
 		// for bursts during a slow flush
 		MemTableStopWritesThreshold: 4,
-		MaxOpenFiles:                o.MaxOpenFiles,
 		CompactionConcurrencyRange:  func() (lower, upper int) { return 1, o.Compactions },
 		// Reads look into each sublevel, so compact early.
 		L0CompactionThreshold: 2,

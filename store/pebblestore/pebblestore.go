@@ -4,6 +4,7 @@
 package pebblestore
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -46,9 +47,7 @@ func Open(dir string, opt Options) (*Store, error) {
 	if err := opt.Validate(); err != nil {
 		return nil, err
 	}
-	if opt.FS == nil {
-		opt.FS = vfs.Default
-	}
+	opt.FS = cmp.Or(opt.FS, vfs.Default)
 	s, err := open(dir, opt)
 	if err != nil {
 		return nil, fmt.Errorf("open store in %s: %w", dir, err)
@@ -86,8 +85,7 @@ func open(dir string, opt Options) (*Store, error) {
 // it cannot be created.
 func lockDirectory(dir string, fsys vfs.FS) (*pebble.Lock, error) {
 	lock, err := pebble.LockDirectory(dir, fsys)
-	var path *fs.PathError
-	if err == nil || errors.As(err, &path) {
+	if _, isPath := errors.AsType[*fs.PathError](err); err == nil || isPath {
 		return lock, err
 	}
 	return nil, fmt.Errorf("%w (%w)", ErrLocked, err)

@@ -94,7 +94,6 @@ func TestOptions(t *testing.T) {
 	}{
 		{"CacheBytes", func(o *pebblestore.Options) { o.CacheBytes = -1 }},
 		{"MemTableBytes", func(o *pebblestore.Options) { o.MemTableBytes = 256<<10 - 1 }},
-		{"MaxOpenFiles", func(o *pebblestore.Options) { o.MaxOpenFiles = 15 }},
 		{"Compactions", func(o *pebblestore.Options) { o.Compactions = 0 }},
 	}
 	for _, tt := range tests {
