@@ -2,7 +2,6 @@ package sim
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"hearsay/store"
@@ -63,7 +62,8 @@ var cloudJitter = Distribution{{0, 0}, {32768, 20}, {58982, 190}, {62259, 250}, 
 
 // defaultTopology spreads the machines over the default regions in turn.
 func defaultTopology(nodes, regions int) *Topology {
-	t := &Topology{Regions: slices.Clone(regionNames[:regions]), Home: make([]int, nodes)}
+	names := regionNames
+	t := &Topology{Regions: names[:regions], Home: make([]int, nodes)}
 	for i := range t.Home {
 		t.Home[i] = i % regions
 	}
