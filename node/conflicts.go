@@ -1,8 +1,9 @@
 package node
 
 import (
-	"hearsay/store"
 	"unicode/utf8"
+
+	"hearsay/store"
 )
 
 // MaxLostUpdates bounds the lost updates that a node lists.
