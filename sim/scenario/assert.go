@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/goccy/go-yaml/ast"
-
 	"hearsay/sim/consistency"
 )
 
@@ -79,105 +77,104 @@ func CheckEvent(name string) error {
 	return nil
 }
 
-func (p *planner) asserts(items []ast.Node, c *Case) []Assertion {
-	var all []Assertion
-	for i, n := range items {
-		o := p.src.object(n, fmt.Sprintf("assert[%d]", i))
-		a, applies := o.assertion(c.Variant)
-		applies = p.narrow(o, &a, c) && applies
-		o.done()
-		if applies {
+func (p *planner) asserts(asserts list[assertionSpec], c *Case) (all []Assertion) {
+	for _, n := range items(asserts) {
+		s := decode[assertionSpec](p.reader, n)
+		a, fields := p.subject(n)
+		p.only(n, strings.Fields(string(a.Verb)+" when "+fields)...)
+		applies := p.applies(s.When)
+		if p.err != nil {
+			return nil
+		}
+		if a.Verb == Expect || a.Verb == Measure {
+			p.metric(&s, &a)
+		}
+		if p.narrow(n, &s, &a, c) && applies {
 			all = append(all, a)
 		}
 	}
 	return all
 }
 
-// assertion reads an assertion, and whether it applies to v.
-func (o *object) assertion(v Variant) (Assertion, bool) {
-	a := Assertion{Text: strings.TrimSpace(o.node.String())}
+// subject reads the verb and the subject of an assertion, and returns which fields they allow.
+func (r *reader) subject(assertion object[assertionSpec]) (a Assertion, fields string) {
 	verbs := []Verb{Always, Never, Sometimes, Expect, Measure}
-	at := slices.IndexFunc(verbs, func(verb Verb) bool { return o.has(string(verb)) })
-	if at < 0 {
-		o.src.fail(o.node, "an assertion needs always, never, sometimes, expect or measure")
-		return a, false
+	i := slices.IndexFunc(verbs, func(verb Verb) bool { return field(assertion, string(verb)) != nil })
+	if i < 0 {
+		r.fail(assertion, "an assertion needs always, never, sometimes, expect or measure")
+		return a, ""
 	}
-	a.Verb = verbs[at]
-	n := o.fields[string(a.Verb)]
-	a.Subject = o.text(string(a.Verb))
+	n := field(assertion, string(verbs[i]))
+	a = Assertion{Verb: verbs[i], Subject: r.text(n), Text: strings.TrimSpace(assertion.String())}
 	switch a.Verb {
 	case Always, Never:
-		o.property(n, a.Subject)
-	case Sometimes:
-		if property, violated := strings.CutSuffix(a.Subject, ".violated"); violated {
-			o.property(n, property)
-		} else if event, ok := strings.CutPrefix(a.Subject, "event."); !ok {
-			o.src.fail(n, "sometimes: %s: want PROPERTY.violated or event.NAME", a.Subject)
-		} else if err := CheckEvent(event); err != nil {
-			o.src.fail(n, "%v", err)
-		}
-	case Expect, Measure:
-		o.metric(n, &a)
+		return a, r.propertyFields(n, a.Subject)
+	case Expect:
+		return a, r.metricFields(n, a) + " ge le"
+	case Measure:
+		return a, r.metricFields(n, a)
 	}
-	return a, o.in("when").applies(v)
+	if property, violated := strings.CutSuffix(a.Subject, ".violated"); violated {
+		return a, r.propertyFields(n, property)
+	}
+	if event, ok := strings.CutPrefix(a.Subject, "event."); !ok {
+		r.fail(n, "sometimes: %s: want PROPERTY.violated or event.NAME", a.Subject)
+	} else if err := CheckEvent(event); err != nil {
+		r.fail(n, "%v", err)
+	}
+	return a, ""
 }
 
-func (o *object) property(n ast.Node, name string) {
+// scopeFields select operations.
+const scopeFields = "on after within except by"
+
+func (r *reader) propertyFields(n text, name string) string {
 	if known := properties(); !slices.Contains(known, name) {
-		o.src.fail(n, "there is no property %s%s", name, suggest(name, known))
+		r.fail(n, "there is no property %s%s", name, suggest(name, known))
 	}
+	switch consistency.Property(name) {
+	case Contract:
+		return ""
+	case consistency.Convergence:
+		return "within"
+	case consistency.NoLostAckedWrite:
+		return "scope"
+	}
+	return scopeFields
 }
 
-// applies reports whether v has one of the listed values for each name.
-func (o *object) applies(v Variant) bool {
-	all := true
-	for _, key := range o.keys {
-		name := key.GetToken().Value
-		var values []string
-		for _, n := range o.nonEmptyList(name) {
-			values = append(values, o.src.text(n, o.at(name)))
+func (r *reader) metricFields(n text, a Assertion) string {
+	var names []string
+	for _, m := range metrics() {
+		if m.name == a.Subject {
+			return m.fields
 		}
-		i := slices.IndexFunc(v, func(s Setting) bool { return s.Name == name })
-		if i < 0 {
-			o.src.fail(key, "when uses %s, which is not in vary", name)
-			return false
-		}
-		all = all && slices.Contains(values, v[i].Value)
+		names = append(names, m.name)
 	}
-	return all
+	if slices.Contains(properties(), a.Subject) {
+		r.fail(n, "%s is a property: use always, never or sometimes instead of %s", a.Subject, a.Verb)
+	}
+	r.fail(n, "there is no metric %s%s", a.Subject, suggest(a.Subject, names))
+	return ""
 }
 
-func (o *object) metric(n ast.Node, a *Assertion) {
-	m, known := metricOf(a.Subject)
-	if !known {
-		var names []string
-		for _, m := range metrics() {
-			names = append(names, m.name)
-		}
-		if slices.Contains(properties(), a.Subject) {
-			o.src.fail(n, "%s is a property: use always, never or sometimes instead of %s", a.Subject, a.Verb)
-			return
-		}
-		o.src.fail(n, "there is no metric %s%s", a.Subject, suggest(a.Subject, names))
-		return
+// metric reads what a measures, and its limits.
+func (r *reader) metric(s *assertionSpec, a *Assertion) {
+	m := metricOf(a.Subject)
+	for _, n := range r.nonEmpty(s.At) {
+		a.At = append(a.At, r.durationIn(n, 0, 0, time.Hour))
 	}
-	a.At = []time.Duration{0}
-	if m.filters&moment != 0 && o.has("at") {
-		a.At = nil
-		for _, n := range o.nonEmptyList("at") {
-			a.At = append(a.At, time.Duration(o.src.value(n, o.at("at"), o.src.text(n, o.at("at")), nanoseconds, 0, int64(time.Hour))))
-		}
+	if a.At == nil {
+		a.At = []time.Duration{0}
 	}
-	if m.filters&quantile != 0 {
-		a.Permille = int(o.share("quantile", 990_000) / 1000)
+	if strings.Contains(m.fields, "quantile") {
+		a.Permille = int(r.share(s.Quantile, 990_000) / 1000)
 	}
-	if m.filters&kind != 0 {
-		a.Kind = o.choice("kind", "", "get", "put", "delete", "list")
-	}
+	a.Kind = r.choice(s.Kind, "", "get", "put", "delete", "list")
 	if a.Verb == Expect {
-		if !o.has("ge") && !o.has("le") {
-			o.src.fail(n, "expect: %s needs ge or le", m.name)
+		if s.Ge == nil && s.Le == nil {
+			r.fail(s.Expect, "expect: %s needs ge or le", m.name)
 		}
-		a.Least, a.Most = o.value("ge", m.read, 0, 0, unbounded), o.value("le", m.read, unbounded, 0, unbounded)
+		a.Least, a.Most = r.number(s.Ge, m.read, 0, 0, unbounded), r.number(s.Le, m.read, unbounded, 0, unbounded)
 	}
 }

@@ -44,11 +44,12 @@ func lognormal(median, sigma int64) sim.Distribution {
 }
 
 // distribution reads a field like 5ms, uniform(1ms..5ms), exp(50ms) or lognormal(200, 1.0).
-func (o *object) distribution(name string, u unit) sim.Distribution {
-	n, text := o.fields[name], o.text(name)
-	number := func(text string, u unit) int64 {
-		return o.src.value(n, o.at(name), strings.TrimSpace(text), u, 0, unbounded)
+func (r *reader) distribution(n distribution, u unit, otherwise sim.Distribution) sim.Distribution {
+	if n == nil {
+		return otherwise
 	}
+	text := r.text(n)
+	number := func(text string, u unit) int64 { return r.parse(n, strings.TrimSpace(text), u, 0, unbounded) }
 	if of, ok := call(text, "uniform"); ok {
 		from, to, _ := strings.Cut(of, "..")
 		return sim.Distribution{{Below: 0, Value: number(from, u)}, {Below: 65536, Value: number(to, u)}}
@@ -60,32 +61,26 @@ func (o *object) distribution(name string, u unit) sim.Distribution {
 		return lognormal(number(strings.TrimPrefix(median, "lognormal("), u), number(strings.TrimSuffix(sigma, ")"), thousandths))
 	}
 	if _, err := u.read(text); err != nil && !strings.HasPrefix(text, "swarm(") {
-		o.src.fail(n, "%s is %q, want %s, uniform(a..b), exp(mean) or \"lognormal(median, sigma)\" in quotes", o.at(name), text, u.want)
-		return constant(0)
+		r.reject(n, "is %q, want %s, uniform(a..b), exp(mean) or \"lognormal(median, sigma)\" in quotes", text, u.want)
 	}
 	return constant(number(text, u))
 }
 
-// popularity reads how often n keys are used: uniform, or zipf(s) with weight i^-s for the i-th
-// key. It returns cumulative weights, nil for uniform.
-func (o *object) popularity(name string, n int) []uint64 {
-	text := "uniform"
-	if o.has(name) {
-		text = o.text(name)
-	}
-	if text == "uniform" {
+// popularity reads how often each of some keys is used: uniform, or zipf(s) with weight i^-s for
+// the i-th key. It returns cumulative weights, nil for uniform.
+func (r *reader) popularity(n distribution, keys int) []uint64 {
+	text := r.text(n)
+	if n == nil || text == "uniform" {
 		return nil
 	}
 	exponent, ok := call(text, "zipf")
 	if !ok {
-		o.src.fail(o.fields[name], "%s is %q, want uniform or zipf(0.99)", o.at(name), text)
-		return nil
+		r.reject(n, "is %q, want uniform or zipf(0.99)", text)
 	}
 	if strings.Contains(exponent, "..") {
 		exponent = "swarm(" + exponent + ")"
 	}
-	s := o.src.value(o.fields[name], o.at(name), exponent, thousandths, 0, 5000)
-	return zipf(n, s)
+	return zipf(keys, r.parse(n, exponent, thousandths, 0, 5000))
 }
 
 // zipf returns the cumulative weights of n ranks. The exponent is in thousandths.

@@ -3,7 +3,6 @@ package scenario
 import (
 	_ "embed" // the tables
 	"encoding/csv"
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -68,13 +67,13 @@ type geo struct {
 	factors        map[[2]string]float64
 }
 
-func newGeo() *geo {
-	g := &geo{perMillisecond: 199.86, jitter: backbone(), factors: map[[2]string]float64{}}
+func inflationFactors() map[[2]string]float64 {
+	factors := map[[2]string]float64{}
 	for _, row := range rows(inflation) {
 		k := degrees(row[2])
-		g.factors[[2]string{row[0], row[1]}], g.factors[[2]string{row[1], row[0]}] = k, k
+		factors[[2]string{row[0], row[1]}], factors[[2]string{row[1], row[0]}] = k, k
 	}
-	return g
+	return factors
 }
 
 // path returns the delays between two places. Each pair has a fixed random factor, because cables
@@ -140,16 +139,12 @@ var sites2013 = []place{
 	{code: "sydney", latitude: -33.9, longitude: 151.2}, {code: "sao paulo", latitude: -23.5, longitude: -46.6},
 }
 
-// closest returns the closest place within the given number of kilometres.
-func closest(p place, places []place, within float64) (place, error) {
-	best, least := place{}, within
+// closest returns the closest place within the given number of kilometres, or one without a code.
+func closest(p place, places []place, within float64) (best place) {
 	for _, q := range places {
-		if d := kilometres(p, q); d < least {
-			best, least = q, d
+		if d := kilometres(p, q); d < within {
+			best, within = q, d
 		}
 	}
-	if best.code == "" {
-		return best, fmt.Errorf("no known place within %.0f km of [%v, %v]", within, p.latitude, p.longitude)
-	}
-	return best, nil
+	return best
 }

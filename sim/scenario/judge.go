@@ -98,7 +98,7 @@ func (r *Run) judge(a Assertion) Verdict {
 				v.note(r.lacksBookmark(f))
 			}
 		case a.Within > 0 && took > a.Within:
-			v.Holds, v.Message = false, "took "+duration(int64(took))
+			v.Holds, v.Message = false, "took "+roundedTime(int64(took))
 		}
 	}
 	if a.Verb == Never || violated {
@@ -141,7 +141,7 @@ func (r *Run) lacksBookmark(f *consistency.Finding) string {
 }
 
 func (r *Run) measure(a Assertion, v *Verdict) {
-	m, _ := metricOf(a.Subject)
+	m := metricOf(a.Subject)
 	v.Holds = true
 	var all []string
 	add := func(name string, value int64, of uint64) {
@@ -176,7 +176,7 @@ func (r *Run) measure(a Assertion, v *Verdict) {
 func (r *Run) unmeasured(m metric, kind string) string {
 	answered, asked := r.answered(kind)
 	switch {
-	case m.filters&scope == 0 || answered > 0:
+	case !strings.Contains(m.fields, scopeFields) || answered > 0:
 		return "nothing to measure"
 	case asked == 0:
 		return "no such operation"

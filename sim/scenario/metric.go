@@ -14,7 +14,7 @@ type metric struct {
 	scale
 	// measure returns the value and the number of cases.
 	measure func(*Run, *Assertion) (value int64, of uint64)
-	filters filter
+	fields  string // that an assertion about it may have
 }
 
 // A scale converts values. parts is the number of its steps in one unit, which is s, share, B, or
@@ -26,16 +26,7 @@ type scale struct {
 	parts float64
 }
 
-type filter uint8
-
-const (
-	moment   filter = 1 << iota // at
-	quantile                    // a share of all cases
-	scope                       // on, after, within, except, by
-	kind                        // of operations
-)
-
-func duration(v int64) string { return time.Duration(v).Round(10 * time.Microsecond).String() }
+func roundedTime(v int64) string { return time.Duration(v).Round(10 * time.Microsecond).String() }
 
 // percent rounds to two digits. Only exact values become 0.00 % or 100.00 %.
 func percent(v int64) string {
@@ -52,42 +43,39 @@ const lostUpdates = "lost_updates"
 
 func metrics() []metric {
 	shares := scale{millionths, percent, "share", 1e6}
-	times := scale{nanoseconds, duration, "s", 1e9}
+	times := scale{nanoseconds, roundedTime, "s", 1e9}
 	numbers := scale{thousandths, hundredths, "", 1e3}
 	counts := scale{whole, func(v int64) string { return fmt.Sprint(v) }, "", 1}
 	return []metric{
-		{"t_visibility", shares, (*Run).visibility, moment | scope},
-		{"pbs_error", shares, (*Run).pbsError, 0},
-		{"availability", shares, (*Run).availability, scope | kind},
-		{"latency", times, (*Run).latency, quantile | scope | kind},
-		{"ready", times, (*Run).ready, scope},
-		{"propagation", times, (*Run).propagation, quantile},
-		{"staleness", times, (*Run).staleness, quantile | scope},
-		{"missed_versions", counts, (*Run).missed, quantile | scope},
-		{"stale_reads", shares, (*Run).staleReads, scope},
-		{"replicas_alike", shares, func(r *Run, _ *Assertion) (int64, uint64) { return r.ReplicaAgreement() }, 0},
-		{"furthest_behind", times, (*Run).maxResolvedLag, quantile},
-		{"converged", times, (*Run).converged, 0},
-		{"messages_per_write", numbers, (*Run).messages, 0},
-		{"messages_per_second", numbers, (*Run).messageRate, 0},
-		{"bytes_per_write", scale{thousandths, hundredths, "B", 1e3}, (*Run).bytes, 0},
-		{lostUpdates, shares, (*Run).lostUpdates, 0},
-		{"lost_increments", shares, (*Run).lostIncrements, 0},
+		{"t_visibility", shares, (*Run).visibility, "at " + scopeFields},
+		{"pbs_error", shares, (*Run).pbsError, ""},
+		{"availability", shares, (*Run).availability, "kind " + scopeFields},
+		{"latency", times, (*Run).latency, "quantile kind " + scopeFields},
+		{"ready", times, (*Run).ready, scopeFields},
+		{"propagation", times, (*Run).propagation, "quantile"},
+		{"staleness", times, (*Run).staleness, "quantile " + scopeFields},
+		{"missed_versions", counts, (*Run).missed, "quantile " + scopeFields},
+		{"stale_reads", shares, (*Run).staleReads, scopeFields},
+		{"replicas_alike", shares, func(r *Run, _ *Assertion) (int64, uint64) { return r.ReplicaAgreement() }, ""},
+		{"furthest_behind", times, (*Run).maxResolvedLag, "quantile"},
+		{"converged", times, (*Run).converged, ""},
+		{"messages_per_write", numbers, (*Run).messages, ""},
+		{"messages_per_second", numbers, (*Run).messageRate, ""},
+		{"bytes_per_write", scale{thousandths, hundredths, "B", 1e3}, (*Run).bytes, ""},
+		{lostUpdates, shares, (*Run).lostUpdates, ""},
+		{"lost_increments", shares, (*Run).lostIncrements, ""},
 	}
 }
 
-func metricOf(name string) (metric, bool) {
-	for _, m := range metrics() {
-		if m.name == name {
-			return m, true
-		}
-	}
-	return metric{}, false
+// metricOf takes a valid name.
+func metricOf(name string) metric {
+	all := metrics()
+	return all[slices.IndexFunc(all, func(m metric) bool { return m.name == name })]
 }
 
 // Metric returns a metric of all operations. permille selects the quantile, for metrics with one.
 func (r *Run) Metric(name string, permille int) Measurement {
-	m, _ := metricOf(name)
+	m := metricOf(name)
 	value, of := m.measure(r, &Assertion{Permille: permille})
 	return Measurement{Name: name, Value: float64(value) / m.parts, Unit: m.unit, Of: of}
 }

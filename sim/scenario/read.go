@@ -1,266 +1,133 @@
 package scenario
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/token"
 
 	"hearsay/sim"
 )
 
-// An Error is an error in a scenario file, with its position.
-type Error struct {
-	Line, Column int
-	Text         string
+// A reader reads the values of a file for one variant and one seed. It keeps the first error; later
+// results are undefined.
+type reader struct {
+	seed    uint64
+	variant Variant
+	// inSwarm allows plain ranges and lists, from which the seed draws one value.
+	inSwarm bool
+	err     *Error
+	notes   []*Error // warnings
 }
 
-func (e *Error) Error() string { return fmt.Sprintf("%d:%d: %s", e.Line, e.Column, e.Text) }
-
-// A source reads a file for one seed. It keeps the first error; later results are undefined.
-type source struct {
-	seed uint64
-	vary map[string]string // the values of ${name}
-	err  *Error
-	// notes are warnings.
-	notes []*Error
+func (r *reader) fail(n ast.Node, format string, args ...any) {
+	r.err = cmp.Or(r.err, errorAt(n, format, args...))
 }
 
-func (s *source) fail(n ast.Node, format string, args ...any) {
-	if s.err == nil {
-		s.err = at(n, format, args...)
-	}
+// reject is fail for a sentence whose subject is the path of n.
+func (r *reader) reject(n ast.Node, format string, args ...any) {
+	r.fail(n, "%s %s", pathOf(n), fmt.Sprintf(format, args...))
 }
 
 // note adds a warning once.
-func (s *source) note(n ast.Node, format string, args ...any) {
-	note := at(n, format, args...)
-	if !slices.ContainsFunc(s.notes, func(old *Error) bool { return *old == *note }) {
-		s.notes = append(s.notes, note)
+func (r *reader) note(n ast.Node, format string, args ...any) {
+	note := errorAt(n, format, args...)
+	if !slices.ContainsFunc(r.notes, func(old *Error) bool { return *old == *note }) {
+		r.notes = append(r.notes, note)
 	}
 }
 
-func at(n ast.Node, format string, args ...any) *Error {
-	e := &Error{Line: 1, Column: 1, Text: fmt.Sprintf(format, args...)}
+func (r *reader) rand(path string, n uint64) uint64 {
+	return sim.Rand(r.seed, "scenario "+path) % max(n, 1)
+}
+
+// nonEmpty is items for a list that needs an item if it is present.
+func (r *reader) nonEmpty(n ast.Node) []ast.Node {
+	if n != nil && len(items(n)) == 0 {
+		r.reject(n, "is empty, want at least one value")
+	}
+	return items(n)
+}
+
+// text returns "" for a missing value. It replaces ${name}, and draws a word for "swarm(a|b)".
+func (r *reader) text(n text) string {
 	if n == nil {
-		return e
-	}
-	if m, ok := n.(*ast.MappingNode); ok && len(m.Values) > 0 {
-		n = m.Values[0].Key
-	}
-	if t := n.GetToken(); t != nil && t.Position != nil {
-		e.Line, e.Column = t.Position.Line, t.Position.Column
-	}
-	return e
-}
-
-// An object is a mapping whose fields are read by name. done reports fields that were never read.
-type object struct {
-	src       *source
-	node      ast.Node
-	path      string // for errors and draws
-	fields    map[string]ast.Node
-	keys      []ast.MapKeyNode
-	asked     []string
-	typeError *Error // the file has a single value instead
-	// swarm allows ranges and lists, from which the seed draws one value.
-	swarm bool
-}
-
-func (s *source) object(n ast.Node, path string) *object {
-	o := &object{src: s, node: n, path: path, fields: map[string]ast.Node{}}
-	var values []*ast.MappingValueNode
-	switch n := n.(type) {
-	case nil, *ast.NullNode:
-	case *ast.MappingNode:
-		values = n.Values
-	case *ast.MappingValueNode:
-		values = []*ast.MappingValueNode{n}
-	default:
-		o.typeError = at(n, "%s is %s", o.title(), n)
-		if s.err == nil {
-			s.err = o.typeError
-		}
-	}
-	for _, v := range values {
-		name := v.Key.GetToken().Value
-		if _, twice := o.fields[name]; twice {
-			s.fail(v.Key, "duplicate field %s", name)
-		}
-		o.fields[name] = v.Value
-		o.keys = append(o.keys, v.Key)
-	}
-	return o
-}
-
-// done reports the first unknown field.
-func (o *object) done() {
-	if o.typeError != nil {
-		o.typeError.Text += ", want fields: " + oneOf(o.asked)
-		o.typeError = nil
-	}
-	for _, key := range o.keys {
-		name := key.GetToken().Value
-		if slices.Contains(o.asked, name) {
-			continue
-		}
-		o.src.fail(key, "%s has no %s%s", o.title(), name, suggest(name, o.asked))
-	}
-}
-
-func (o *object) title() string {
-	if o.path == "" {
-		return "a scenario"
-	}
-	return o.path
-}
-
-func (o *object) ask(name string) (ast.Node, bool) {
-	if !slices.Contains(o.asked, name) {
-		o.asked = append(o.asked, name)
-	}
-	n, ok := o.fields[name]
-	return n, ok
-}
-
-func (o *object) has(name string) bool {
-	_, ok := o.ask(name)
-	return ok
-}
-
-// require reports a missing field. example is a value.
-func (o *object) require(name, example string) {
-	if !o.has(name) {
-		o.src.fail(o.node, "%s needs %s, for example %s: %s", o.path, name, name, example)
-	}
-}
-
-func (o *object) at(name string) string { return strings.TrimPrefix(o.path+"."+name, ".") }
-
-// in returns the object in a field, an empty one if it is missing.
-func (o *object) in(name string) *object {
-	n, _ := o.ask(name)
-	return o.src.object(n, o.at(name))
-}
-
-// list returns the items of a field, or nil. A single value is a list of one.
-func (o *object) list(name string) []ast.Node {
-	n, ok := o.ask(name)
-	if !ok {
-		return nil
-	}
-	if s, ok := n.(*ast.SequenceNode); ok {
-		return s.Values
-	}
-	return []ast.Node{n}
-}
-
-// nonEmptyList is list for a field that needs an item.
-func (o *object) nonEmptyList(name string) []ast.Node {
-	items := o.list(name)
-	if items != nil && len(items) == 0 {
-		o.src.fail(o.fields[name], "%s is empty, want at least one value", o.at(name))
-		return nil
-	}
-	return items
-}
-
-// text returns a field as text, or "". It replaces ${name}, and draws a word for "swarm(a|b)".
-func (o *object) text(name string) string {
-	n, ok := o.ask(name)
-	if !ok {
 		return ""
 	}
-	if list, ok := n.(*ast.SequenceNode); ok && o.swarm && len(list.Values) > 0 {
-		n = list.Values[o.src.rand(o.at(name), uint64(len(list.Values)))]
+	if all := items(n); len(all) == 1 || len(all) > 1 && r.inSwarm {
+		n = all[r.rand(n.GetPath(), uint64(len(all)))]
 	}
-	text := o.src.text(n, o.at(name))
-	if o.swarm && strings.Contains(text, "..") && !strings.Contains(text, "(") {
-		return "swarm(" + text + ")"
-	}
-	return text
-}
-
-func (s *source) text(n ast.Node, path string) string {
-	var text string
-	if list, ok := n.(*ast.SequenceNode); ok && len(list.Values) == 1 {
-		n = list.Values[0]
-	}
+	s := n.GetToken().Value
 	switch n := n.(type) {
 	case *ast.LiteralNode:
-		text = n.Value.Value
-	case *ast.MappingNode, *ast.MappingValueNode, *ast.SequenceNode:
-		s.fail(n, "%s has several values, want one", path)
-		return ""
-	default:
-		text = n.GetToken().Value
-	}
-	for {
-		before, rest, varies := strings.Cut(text, "${")
-		if !varies {
-			break
+		s = n.Value.Value
+	case *ast.MappingNode, *ast.SequenceNode:
+		if kind := n.GetToken().Type; kind != token.NullType && kind != token.ImplicitNullType { // see prepare
+			r.reject(n, "has several values, want one")
 		}
+	}
+	for strings.Contains(s, "${") {
+		before, rest, _ := strings.Cut(s, "${")
 		name, after, closed := strings.Cut(rest, "}")
-		value, known := s.vary[name]
+		value, known := r.variant.value(name)
 		if !closed || !known {
-			s.fail(n, "%s uses ${%s}, which is not in vary", path, name)
+			r.reject(n, "uses ${%s}, which is not in vary", name)
 			return ""
 		}
-		text = before + value + after
+		s = before + value + after
 	}
-	if options, ok := call(text, "swarm"); ok && strings.Contains(options, "|") {
+	if options, ok := call(s, "swarm"); ok && strings.Contains(options, "|") {
 		of := strings.Split(options, "|")
-		return strings.TrimSpace(of[s.rand(path, uint64(len(of)))])
+		s = strings.TrimSpace(of[r.rand(n.GetPath(), uint64(len(of)))])
 	}
-	return text
+	if r.inSwarm && strings.Contains(s, "..") && !strings.Contains(s, "(") {
+		return "swarm(" + s + ")"
+	}
+	return s
 }
 
-func (s *source) rand(path string, n uint64) uint64 {
-	return sim.Rand(s.seed, "scenario "+path) % max(n, 1)
-}
-
-// choice returns a field that must be one of words. The default is the first.
-func (o *object) choice(name string, words ...string) string {
-	if !o.has(name) {
+// choice returns a value that must be one of words. The default is the first.
+func (r *reader) choice(n text, words ...string) string {
+	if n == nil {
 		return words[0]
 	}
-	text := o.text(name)
-	if !slices.Contains(words, text) {
+	word := r.text(n)
+	if !slices.Contains(words, word) {
 		hint := ""
 		if len(words) > 1 {
-			hint = didYouMean(text, words)
+			hint = didYouMean(word, words)
 		}
-		o.src.fail(o.fields[name], "%s is %q, want %s%s", o.at(name), text, oneOf(words), hint)
+		r.reject(n, "is %q, want %s%s", word, oneOf(words), hint)
 	}
-	return text
+	return word
 }
 
-func (o *object) flag(name string, otherwise bool) bool {
-	if !o.has(name) {
+func (r *reader) flag(n flag, otherwise bool) bool {
+	if n == nil {
 		return otherwise
 	}
-	return o.choice(name, "false", "true") == "true"
+	return r.choice(n, "false", "true") == "true"
 }
 
-// value returns a number field between least and most. It draws one for "swarm(a..b)".
-func (o *object) value(name string, u unit, otherwise, least, most int64) int64 {
-	n, ok := o.ask(name)
-	if !ok {
+// number returns a value between least and most.
+func (r *reader) number(n number, u unit, otherwise, least, most int64) int64 {
+	if n == nil {
 		return otherwise
 	}
-	return o.src.value(n, o.at(name), o.text(name), u, least, most)
+	return r.parse(n, r.text(n), u, least, most)
 }
 
-func (s *source) value(n ast.Node, path, text string, u unit, least, most int64) int64 {
-	from, to := text, text
-	if rest, ok := strings.CutPrefix(text, "swarm("); ok {
+// parse returns the number in s, which is a part of n. It draws one for "swarm(a..b)".
+func (r *reader) parse(n ast.Node, s string, u unit, least, most int64) int64 {
+	from, to := s, s
+	if rest, ok := strings.CutPrefix(s, "swarm("); ok {
 		inner, behind, _ := strings.Cut(rest, ")")
 		from, to, _ = strings.Cut(inner+behind, "..")
-		if to == "" {
-			to = from
-		}
+		to = cmp.Or(to, from)
 		// The start of a range may lack the unit.
 		if _, err := u.read(from); err != nil {
 			from += strings.TrimLeft(to, "0123456789.-+")
@@ -270,44 +137,50 @@ func (s *source) value(n ast.Node, path, text string, u unit, least, most int64)
 	high, errHigh := u.read(strings.TrimSpace(to))
 	switch {
 	case errLow != nil || errHigh != nil:
-		s.fail(n, "%s is %q, want %s", path, text, u.want)
+		r.reject(n, "is %q, want %s", s, u.want)
 		return least
 	case low < least || high > most || low > high:
-		s.fail(n, "%s is %s, want %s", path, text, u.bounds(least, most))
+		r.reject(n, "is %s, want %s", s, u.bounds(least, most))
 		return least
 	}
-	return low + int64(s.rand(path, uint64(high-low)+1))
+	return low + int64(r.rand(n.GetPath(), uint64(high-low)+1))
 }
 
-func (o *object) duration(name string, otherwise time.Duration) time.Duration {
-	return time.Duration(o.value(name, nanoseconds, int64(otherwise), 0, int64(sim.MaxFor)))
+func (r *reader) duration(n duration, otherwise time.Duration) time.Duration {
+	return r.durationIn(n, otherwise, 0, sim.MaxFor)
 }
 
-func (o *object) number(name string, otherwise, least, most int64) int64 {
-	return o.value(name, whole, otherwise, least, most)
+func (r *reader) durationIn(n duration, otherwise, least, most time.Duration) time.Duration {
+	return time.Duration(r.number(n, nanoseconds, int64(otherwise), int64(least), int64(most)))
 }
 
-// share returns a field like 0.01% in millionths.
-func (o *object) share(name string, otherwise int64) int64 {
-	return o.value(name, millionths, otherwise, 0, 1_000_000)
+// share returns millionths.
+func (r *reader) share(n share, otherwise int64) int64 {
+	return r.number(n, millionths, otherwise, 0, 1_000_000)
+}
+
+// applies reports whether the variant has one of the listed values for each name.
+func (r *reader) applies(when byName[list[text]]) bool {
+	all := true
+	for _, pair := range r.mapping(when, "{name: value}") {
+		var values []string
+		for _, n := range r.nonEmpty(pair.Value) {
+			values = append(values, r.text(n))
+		}
+		value, known := r.variant.value(nameOf(pair))
+		if !known {
+			r.fail(pair.Key, "when uses %s, which is not in vary", nameOf(pair))
+		}
+		all = all && slices.Contains(values, value)
+	}
+	return all
 }
 
 // call returns the argument of name(…).
-func call(text, name string) (string, bool) {
-	rest, ok := strings.CutPrefix(text, name+"(")
+func call(s, name string) (string, bool) {
+	rest, ok := strings.CutPrefix(s, name+"(")
 	if !ok {
 		return "", false
 	}
 	return strings.CutSuffix(rest, ")")
-}
-
-// oneOf lists words. An empty first word, which means no value, is left out.
-func oneOf(words []string) string {
-	if words[0] == "" {
-		words = words[1:]
-	}
-	if len(words) == 1 {
-		return words[0]
-	}
-	return strings.Join(words[:len(words)-1], ", ") + " or " + words[len(words)-1]
 }

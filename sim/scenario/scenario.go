@@ -3,13 +3,10 @@
 package scenario
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/parser"
 
@@ -25,7 +22,7 @@ type File struct {
 	Variants []Variant
 	// Notes are warnings.
 	Notes []*Error
-	body  ast.Node
+	spec  fileSpec
 }
 
 // Seeds are Count consecutive seeds.
@@ -47,13 +44,19 @@ func (v Variant) String() string {
 
 // Has reports whether v has these values, by name.
 func (v Variant) Has(values map[string]string) bool {
-	found := 0
-	for _, s := range v {
-		if want, asked := values[s.Name]; asked && want == s.Value {
-			found++
+	for name, want := range values {
+		if value, ok := v.value(name); !ok || value != want {
+			return false
 		}
 	}
-	return found == len(values)
+	return true
+}
+
+func (v Variant) value(name string) (string, bool) {
+	if i := slices.IndexFunc(v, func(s Setting) bool { return s.Name == name }); i >= 0 {
+		return v[i].Value, true
+	}
+	return "", false
 }
 
 // A Case is one run of a scenario.
@@ -89,78 +92,57 @@ func Parse(text []byte) (*File, error) {
 	if len(tree.Docs) != 1 || tree.Docs[0].Body == nil {
 		return nil, &Error{1, 1, "want a YAML document with the fields of a scenario"}
 	}
-	f := &File{Text: string(text), body: tree.Docs[0].Body}
-	src := &source{}
-	f.head(src.object(f.body, ""))
-	if src.err != nil {
-		return nil, src.err
+	r := &reader{}
+	f := r.file(r.prepare(tree.Docs[0].Body, ""), string(text))
+	if r.err != nil {
+		return nil, r.err
 	}
 	for _, v := range f.Variants {
-		_, notes, err := f.read(v, f.Seeds.From)
-		if err != nil {
+		if _, f.Notes, err = f.read(v, f.Seeds.From); err != nil {
 			return nil, err
 		}
-		f.Notes = notes
 	}
 	return f, nil
 }
 
-func malformed(err error) *Error {
-	var e yaml.Error
-	if !errors.As(err, &e) || e.GetToken() == nil {
-		return &Error{1, 1, err.Error()}
+// file reads the fields that are equal for all runs.
+func (r *reader) file(body ast.Node, source string) *File {
+	// The version comes first, because a file of another kind has other fields.
+	if field(body, "plan") != nil {
+		r.fail(body, "this file is a plan: run it with 'hearsay sim replay'")
+	} else if field(body, "scenario") == nil {
+		r.fail(body, "a scenario starts with the line scenario: v1")
 	}
-	at := e.GetToken().Position
-	return &Error{at.Line, at.Column, e.GetMessage()}
-}
-
-func (f *File) head(o *object) {
-	if _, isPlan := o.fields["plan"]; isPlan {
-		o.src.fail(o.node, "this file is a plan: run it with 'hearsay sim replay'")
-	} else if !o.has("scenario") {
-		o.src.fail(o.node, "a scenario starts with the line scenario: v1")
+	r.choice(field(body, "scenario"), "v1")
+	s := decode[fileSpec](r, body, strict)
+	f := &File{Name: r.text(s.Name), Doc: strings.TrimSpace(r.text(s.Doc)), Text: source, Variants: r.variants(s.Vary), spec: s}
+	f.Seeds = Seeds{uint64(r.number(s.Seeds.From, whole, 1, 0, 1<<62)), uint64(r.number(s.Seeds.Count, whole, 1, 1, maxSeeds))}
+	if f.Name == "" {
+		r.fail(body, "a scenario needs a name")
 	}
-	o.choice("scenario", "v1")
-	f.Name, f.Doc = o.text("name"), strings.TrimSpace(o.text("doc"))
-	seeds := o.in("seeds")
-	f.Seeds = Seeds{uint64(seeds.number("from", 1, 0, 1<<62)), uint64(seeds.number("count", 1, 1, maxSeeds))}
-	seeds.done()
-	vary := o.in("vary")
-	f.Variants = vary.variants()
-	for _, key := range vary.keys {
-		name := key.GetToken().Value
-		if !strings.Contains(f.Text, "${"+name+"}") && !o.selectsBy(name) {
-			o.src.fail(key, "vary lists %s, but the file never uses ${%s}", name, name)
+	selected := slices.Concat(items(s.Faults), items(field(s.Script, "steps")))
+	for _, pair := range pairs(s.Vary) {
+		name := nameOf(pair)
+		selects := func(n ast.Node) bool { return field(field(n, "when"), name) != nil }
+		if r.err == nil && !strings.Contains(source, "${"+name+"}") && !slices.ContainsFunc(selected, selects) {
+			r.fail(pair.Key, "vary lists %s, but the file never uses ${%s}", name, name)
 		}
 	}
+	return f
 }
 
-// selectsBy reports whether a fault or a step of the file o has the variable in its when.
-func (o *object) selectsBy(name string) bool {
-	selects := func(path string, items []ast.Node) bool {
-		for i, n := range items {
-			if o.src.object(n, fmt.Sprintf("%s[%d]", path, i)).in("when").has(name) {
-				return true
-			}
-		}
-		return false
-	}
-	return selects("faults", o.list("faults")) || selects("script.steps", o.in("script").list("steps"))
-}
-
-func (o *object) variants() []Variant {
+func (r *reader) variants(vary byName[list[text]]) []Variant {
 	all := []Variant{nil}
-	for _, key := range o.keys {
-		name := key.GetToken().Value
+	for _, pair := range r.mapping(vary, "{name: [values]}") {
 		var next []Variant
 		for _, v := range all {
-			for _, n := range o.list(name) {
-				next = append(next, append(slices.Clone(v), Setting{name, o.src.text(n, o.at(name))}))
+			for _, n := range items(pair.Value) {
+				next = append(next, append(slices.Clone(v), Setting{nameOf(pair), r.text(n)}))
 			}
 		}
 		if all = next; len(all) == 0 || len(all) > maxVariants {
-			o.src.fail(key, "vary has %d combinations (up to %s), want 1 to %d", len(all), name, maxVariants)
-			return []Variant{nil}
+			r.fail(pair.Key, "vary has %d combinations (up to %s), want 1 to %d", len(all), nameOf(pair), maxVariants)
+			return nil
 		}
 	}
 	return all
@@ -173,62 +155,41 @@ func (f *File) Case(v Variant, seed uint64) (*Case, error) {
 }
 
 func (f *File) read(v Variant, seed uint64) (*Case, []*Error, error) {
-	src := &source{seed: seed, vary: map[string]string{}}
-	for _, s := range v {
-		src.vary[s.Name] = s.Value
-	}
-	c := src.object(f.body, "").run(v)
-	if src.err != nil {
-		return nil, nil, src.err
+	r := &reader{seed: seed, variant: v}
+	c := r.compile(&f.spec)
+	if r.err != nil {
+		return nil, nil, r.err
 	}
 	if err := c.Config.Validate(); err != nil {
 		return nil, nil, &Error{1, 1, err.Error()}
 	}
-	return c, src.notes, nil
+	return c, r.notes, nil
 }
 
-func (o *object) run(v Variant) *Case {
-	for _, name := range [...]string{"scenario", "name", "doc", "seeds", "vary", "time", "topology", "network", "store", "workload", "script", "faults", "swarm", "assert", "lesson"} {
-		o.ask(name)
-	}
-	o.done() // first, because a misspelt topology would cause other errors
-	if o.text("name") == "" {
-		o.src.fail(o.node, "a scenario needs a name")
-	}
-	c := &Case{Variant: v}
-	c.Config.Seed = o.src.seed
-	times := o.in("time")
-	c.Warmup = times.duration("warmup", 5*time.Second)
-	c.Config.For = c.Warmup + times.duration("run", 30*time.Second)
-	c.Config.Settle = times.duration("settle", 30*time.Second)
-	times.done()
-	regions := o.in("topology").topology()
-	if o.src.err != nil {
+func (r *reader) compile(s *fileSpec) *Case {
+	c := &Case{Variant: r.variant, Warmup: r.duration(s.Time.Warmup, 5*time.Second)}
+	run := r.duration(s.Time.Run, 30*time.Second)
+	c.Config = sim.Config{Seed: r.seed, For: c.Warmup + run, Settle: r.duration(s.Time.Settle, 30*time.Second)}
+	regions := r.topology(s.Topology)
+	if r.err != nil {
 		return c
 	}
 	c.Config.Topology = build(regions)
-	c.Config.Network, c.Config.Links = o.in("network").network(regions)
-	o.in("store").store(&c.Config)
+	c.Config.Network, c.Config.Links = r.network(&s.Network, regions)
+	r.store(&s.Store, &c.Config)
 	switch {
-	case !o.has("script"):
-		c.Config.Workloads = o.workloads(regions)
-	case o.has("workload"):
-		o.src.fail(o.fields["script"], "the file has both script and workload, want one")
+	case s.Script == nil:
+		c.Config.Workloads = r.workloads(s.Workload, regions, c.Warmup)
+	case s.Workload != nil:
+		r.fail(s.Script, "the file has both script and workload, want one")
 	default:
-		o.in("script").script(c)
+		r.script(s.Script, c)
 	}
-	for i := range c.Config.Workloads {
-		l := &c.Config.Workloads[i]
-		l.Begin += c.Warmup
-		if l.End > 0 {
-			l.End += c.Warmup
-		}
-	}
-	p := &planner{src: o.src, regions: regions, regionOf: c.Config.Topology.Home, names: c.Config.NodeIDs(), run: c.Config.For - c.Warmup}
-	p.faults(o.list("faults"), v)
-	p.swarm(o.in("swarm"), c)
+	p := &planner{reader: r, topology: c.Config.Topology, names: c.Config.NodeIDs(), run: run, plan: []sim.Fault{}}
+	p.faults(s.Faults)
+	p.swarm(&s.Swarm, c)
 	c.Config.Faults = p.afterWarmup(c.Warmup)
 	c.Config.RareRepair = len(c.Config.Faults) == 0
-	c.Asserts = p.asserts(o.list("assert"), c)
+	c.Asserts = p.asserts(s.Assert, c)
 	return c
 }

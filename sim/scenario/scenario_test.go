@@ -1,6 +1,7 @@
 package scenario_test
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -119,6 +120,15 @@ func TestErrors(t *testing.T) {
 		{"an unknown event", small + "assert: [{sometimes: event.pull_snt}]\n", "7:22: there is no event pull_snt, did you mean pull_sent?"},
 		{"expect with a property", small + "assert: [{expect: causal, ge: 1}]\n", "7:19: causal is a property: use always"},
 		{"a mix for counters", small + "workload: {counter: true, mix: {get: 100%}}\n", "7:33: workload.mix has no effect with counter: each session reads and writes in turn"},
+		{"an empty value", small + "time:\n  run:\n", `time.run is "null", want a time`},
+		{"two values", small + "time: {run: [1s, 2s]}\n", "7:13: time.run has several values, want one"},
+		{"a number as a name", small + "time: {1: 5s}\n", "7:8: time has no 1, want warmup, run or settle"},
+		{"the first of many unknown fields", small + "network: {geo: {flor: 1ms, a: 1, b: 1, c: 1, d: 1}}\n", "7:17: network.geo has no flor, did you mean floor?"},
+		{"a misspelt required field", small + "faults: [{do: proc.pause, onn: all}]\n", "7:27: faults[0] has no onn, did you mean on?"},
+		{"a field of another model", small + "network: {loss: {p_bad: 1%}}\n", "7:18: network.loss has no p_bad, want model or p"},
+		{"an anchor", small + "time: {run: &t 5s, settle: *t}\n", "7:13: a scenario cannot have YAML anchors"},
+		{"a merge key", small + "time: {<<: {run: 5s}}\n", "7:8: time has no <<"},
+		{"no core", small + "swarm: {then: {demand: {within: 5s}}}\n", "7:16: swarm.then needs heal"},
 		{"too many variants", small + "vary: {a: [1,2,3,4,5,6,7,8,9], b: [1,2,3,4,5,6,7,8]}\n", "vary has 72 combinations"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -137,6 +147,30 @@ func TestTooLong(t *testing.T) {
 	}
 	if _, err := scenario.Parse([]byte(text[:scenario.MaxBytes])); err != nil {
 		t.Errorf("Parse of 1 MiB = %v, want none", err)
+	}
+}
+
+// No text makes Parse panic, and every error has a position.
+func FuzzParse(f *testing.F) {
+	f.Add(small + "store:\nworkload: {weights: {a: 1}, keys: {count: \"swarm(1..9)\"}}\nassert: {always: causal, by: node}\n")
+	f.Add(small + "vary: {v: [1s, 2s]}\nfaults: [{do: net.cut, link: a -> b, for: \"${v}\"}]\nswarm: {plan: [{do: proc.crash, count: 1..3}]}\n")
+	f.Add(small + "script: {steps: [{at: 1s, who: Ann, do: get, key: k}, ~]}\n")
+	f.Fuzz(func(t *testing.T, text string) {
+		_, err := scenario.Parse([]byte(text))
+		if _, ok := errors.AsType[*scenario.Error](err); err != nil && !ok {
+			t.Errorf("Parse = %v, want an error with a position", err)
+		}
+	})
+}
+
+// Paths are the keys of draws. A change of a path would change the runs of existing files.
+func TestPathsKeyDraws(t *testing.T) {
+	const wide = `"swarm(1..1000)"`
+	c := firstCase(t, small+"workload: [{sessions: "+wide+"}, {sessions: "+wide+"}]\nfaults: {do: clock.drift, on: all, ppm: "+wide+"}\n")
+	for path, got := range map[string]int{"workload.sessions": c.Config.Workloads[1].Sessions, "faults[0].ppm": int(c.Config.Faults[0].Amount.Microseconds())} {
+		if want := 1 + int(sim.Rand(1, "scenario "+path)%1000); got != want {
+			t.Errorf("%s is %d, want %d", path, got, want)
+		}
 	}
 }
 

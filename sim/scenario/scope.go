@@ -10,55 +10,48 @@ import (
 )
 
 // narrow reads the fields that limit an assertion, and reports whether it applies to c.
-func (p *planner) narrow(o *object, a *Assertion, c *Case) bool {
-	if p.src.err != nil {
-		return false
-	}
-	property := consistency.Property(strings.TrimSuffix(a.Subject, ".violated"))
-	m, isMetric := metricOf(a.Subject)
-	switch {
-	case isMetric && m.filters&scope != 0:
-		p.scope(o, a, c)
-	case isMetric || property == Contract || strings.HasPrefix(a.Subject, "event."):
-	case property == consistency.Convergence:
-		a.Within = o.duration("within", 0)
-	case property == consistency.NoLostAckedWrite:
-		if o.choice("scope", "all", "region") == "region" {
+func (p *planner) narrow(n ast.Node, s *assertionSpec, a *Assertion, c *Case) bool {
+	switch property := consistency.Property(strings.TrimSuffix(a.Subject, ".violated")); property {
+	case consistency.Convergence:
+		a.Within = p.duration(s.Within, 0)
+	case consistency.NoLostAckedWrite:
+		if p.choice(s.Scope, "all", "region") == "region" {
 			a.Scope = &consistency.Scope{ReplicatedOnly: true}
 		}
 		if c.Config.Core != nil {
-			p.src.note(o.node, "%s is skipped: with swarm.then, a node that stays broken may have the only copy of a write", property)
+			p.note(n, "%s is skipped: with swarm.then, a node that stays broken may have the only copy of a write", property)
 			return false
 		}
 	default:
-		p.scope(o, a, c)
+		p.scope(n, s, a, c)
 	}
 	return true
 }
 
 // scope reads which operations a covers.
-func (p *planner) scope(o *object, a *Assertion, c *Case) {
+func (p *planner) scope(n ast.Node, spec *assertionSpec, a *Assertion, c *Case) {
 	var s consistency.Scope
 	nodes := p.all()
-	if o.has("on") {
-		nodes = p.pick(o, "on", o.text("on"), 1<<62)
+	if spec.On != nil {
+		nodes = p.pick(n, "on", p.text(spec.On), 1<<62)
 		s.Nodes = numbers(nodes)
 	}
-	if o.has("after") {
-		s.From = int64(c.Warmup + o.duration("after", 0))
+	from := c.Warmup + p.duration(spec.After, 0)
+	if spec.After != nil {
+		s.From = int64(from)
 	}
-	if o.has("within") {
-		s.To = max(s.From, int64(c.Warmup)) + int64(o.duration("within", 0))
+	if spec.Within != nil {
+		s.To = int64(from + p.duration(spec.Within, 0))
 	}
-	for _, n := range o.list("except") {
-		s.Except = append(s.Except, p.faultWindows(n, p.src.text(n, o.at("except")), c)...)
+	for _, id := range items(spec.Except) {
+		s.Except = append(s.Except, p.faultWindows(id, c)...)
 	}
 	if s.Nodes != nil || s.From != 0 || s.To != 0 || s.Except != nil {
 		a.Scope = &s
 	}
-	by := o.choice("by", "", "region", "region_pair", "node")
+	by := p.choice(spec.By, "", "region", "region_pair", "node")
 	if by == "region_pair" && a.Subject != "t_visibility" {
-		p.src.fail(o.fields["by"], "%s has no pairs of regions, want by: region or by: node", a.Subject)
+		p.fail(spec.By, "%s has no pairs of regions, want by: region or by: node", a.Subject)
 	}
 	if by != "" {
 		a.Parts = p.parts(*a, s, nodes, by)
@@ -79,8 +72,8 @@ func (p *planner) parts(a Assertion, s consistency.Scope, nodes []int, by string
 			all = append(all, part)
 			return
 		}
-		for _, from := range p.regions {
-			part.Part, part.From = from.code+" -> "+name, from.code
+		for _, from := range p.topology.Regions {
+			part.Part, part.From = from+" -> "+name, from
 			all = append(all, part)
 		}
 	}
@@ -90,8 +83,8 @@ func (p *planner) parts(a Assertion, s consistency.Scope, nodes []int, by string
 		}
 		return all
 	}
-	for i, r := range p.regions {
-		add(r.code, slices.DeleteFunc(slices.Clone(nodes), func(m int) bool { return p.regionOf[m] != i }))
+	for i, region := range p.topology.Regions {
+		add(region, slices.DeleteFunc(slices.Clone(nodes), func(m int) bool { return p.topology.Home[m] != i }))
 	}
 	return all
 }
@@ -105,11 +98,12 @@ func numbers(machines []int) []uint32 {
 }
 
 // faultWindows returns the times at which the fault with this id is active.
-func (p *planner) faultWindows(n ast.Node, id string, c *Case) []consistency.Window {
+func (p *planner) faultWindows(n text, c *Case) []consistency.Window {
+	id := p.text(n)
 	number := slices.Index(p.faultIDs, id)
 	if number < 0 || id == "" {
 		named := slices.DeleteFunc(slices.Clone(p.faultIDs), func(name string) bool { return name == "" })
-		p.src.fail(n, "unknown fault id %s%s", id, suggest(id, named))
+		p.fail(n, "unknown fault id %s%s", id, suggest(id, named))
 		return nil
 	}
 	var all []consistency.Window

@@ -5,51 +5,49 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"time"
 
 	"hearsay/sim"
 )
 
 // script reads the actions of c, which replace its workloads.
-func (o *object) script(c *Case) {
-	defer o.done()
-	c.Model = sim.Model(o.choice("model", sim.Models()...))
-	o.require("steps", "[{at: 1s, who: Ann, node: any, do: get, key: page}]")
-	for i, n := range o.nonEmptyList("steps") {
-		step := o.src.object(n, fmt.Sprintf("script.steps[%d]", i))
-		if a := step.action(c); step.in("when").applies(c.Variant) {
+func (r *reader) script(n object[scriptSpec], c *Case) {
+	s := decode[scriptSpec](r, n, strict)
+	c.Model = sim.Model(r.choice(s.Model, sim.Models()...))
+	r.require(n, "steps", "[{at: 1s, who: Ann, node: any, do: get, key: page}]")
+	for _, item := range r.nonEmpty(s.Steps) {
+		if a, applies := r.step(item, c); applies {
 			c.Config.Script = append(c.Config.Script, a)
 		}
-		step.done()
 	}
 	if c.Config.Script == nil {
-		o.src.fail(o.node, "script has no step for the variant %v", c.Variant)
+		r.fail(n, "script has no step for the variant %v", c.Variant)
 	}
 }
 
-func (o *object) action(c *Case) sim.Action {
-	o.require("who", "Ann")
-	o.require("do", "get")
-	o.require("key", "page")
-	a := sim.Action{Key: o.text("key"), Value: o.text("value"), Model: c.Model, Follows: o.has("after")}
-	if a.Follows == o.has("at") {
-		o.src.fail(o.node, "%s needs either at or after", o.path)
+func (r *reader) step(n object[stepSpec], c *Case) (a sim.Action, applies bool) {
+	s := decode[stepSpec](r, n, strict)
+	r.require(n, "who", "Ann")
+	r.require(n, "do", "get")
+	r.require(n, "key", "page")
+	a = sim.Action{At: r.duration(s.After, 0), Follows: s.After != nil, Key: r.text(s.Key), Value: r.text(s.Value), Model: c.Model}
+	if a.Follows == (s.At != nil) {
+		r.reject(n, "needs either at or after")
 	}
-	if a.At = o.duration("after", 0); !a.Follows {
-		a.At = c.Warmup + time.Duration(o.value("at", nanoseconds, 0, -int64(c.Warmup), int64(c.Config.For-c.Warmup-1)))
+	if !a.Follows {
+		a.At = c.Warmup + r.durationIn(s.At, 0, -c.Warmup, c.Config.For-c.Warmup-1)
 	}
-	who := o.text("who")
+	who := r.text(s.Who)
 	if !slices.Contains(c.People, who) {
 		c.People = append(c.People, who)
 	}
 	a.Session = slices.Index(c.People, who)
-	a.Operation = sim.Operation(slices.Index(sim.Operations(), o.choice("do", sim.Operations()...)))
+	a.Operation = sim.Operation(slices.Index(sim.Operations(), r.choice(s.Do, sim.Operations()...)))
 	nodes := append([]string{"any"}, c.Config.NodeIDs()...)
-	a.Machine = sim.AnyMachine + slices.Index(nodes, o.choice("node", nodes...))
-	if o.has("model") {
-		a.Model = sim.Model(o.choice("model", sim.Models()...))
+	a.Machine = sim.AnyMachine + slices.Index(nodes, r.choice(s.Node, nodes...))
+	if s.Model != nil {
+		a.Model = sim.Model(r.choice(s.Model, sim.Models()...))
 	}
-	return a
+	return a, r.applies(s.When)
 }
 
 // Transcript returns a line for each operation of a script, in order. It is empty for other runs.

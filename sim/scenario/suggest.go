@@ -46,3 +46,14 @@ func distance(a, b string) int {
 	}
 	return row[len(b)]
 }
+
+// oneOf lists words. An empty first word, which means no value, is left out.
+func oneOf(words []string) string {
+	if words[0] == "" {
+		words = words[1:]
+	}
+	if len(words) == 1 {
+		return words[0]
+	}
+	return strings.Join(words[:len(words)-1], ", ") + " or " + words[len(words)-1]
+}

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/goccy/go-yaml/ast"
-
 	"hearsay/sim"
 )
 
@@ -15,50 +13,32 @@ const maxCount = 1000
 
 // swarm reads the faults that a seed may draw. The seed draws whether an entry applies, how often
 // and how long. The default target is one random node.
-func (p *planner) swarm(o *object, c *Case) {
-	run := c.Config.For - c.Warmup
-	enable := o.in("enable")
-	off := uint64(enable.share("each_fault_p", 500_000))
-	enable.done()
-	fixed := len(p.plan)
-	for i, n := range o.list("plan") {
-		path := fmt.Sprintf("swarm.plan[%d]", i)
-		enabled := p.src.rand(path, 1_000_000) >= off
-		p.expandEntry(n, path, uint64(i), run, enabled)
+func (p *planner) swarm(s *swarmSpec, c *Case) {
+	off, fixed := uint64(p.share(s.Enable.EachFaultP, 500_000)), len(p.plan)
+	for i, n := range items(s.Plan) {
+		p.expandEntry(n, uint64(i), p.rand(n.GetPath(), 1_000_000) >= off)
 	}
-	protect := o.in("protect")
-	if down := protect.share("max_down", 1_000_000); down < 1_000_000 {
+	if down := p.share(s.Protect.MaxDown, 1_000_000); down < 1_000_000 {
 		p.protect(fixed, len(p.names)*int(down)/1_000_000)
 	}
-	protect.done()
-	p.finalFaults(o.in("then"), c, run)
-	o.done()
+	p.finalFaults(s.Then, c)
 }
 
-// expandEntry adds the faults that this seed draws for an entry.
-func (p *planner) expandEntry(n ast.Node, path string, entry uint64, run time.Duration, enabled bool) {
-	seed, fixed := p.src.seed, len(p.plan)
-	defer func() { p.src.seed = seed }()
-	for occurrence, count := uint64(0), uint64(1); occurrence < count && p.src.err == nil; occurrence++ {
-		o := p.src.object(n, path)
-		o.swarm = true
-		if number := uint64(o.number("count", 1, 0, maxCount)); occurrence == 0 {
-			count = max(number, 1)
-			enabled = enabled && number > 0
-		}
-		// Each fault has its own draws. It is read even if the entry is off, to find errors.
-		p.src.seed = sim.Rand(seed, "scenario strike", entry, occurrence)
-		lasts := min(o.duration("for", time.Second), run)
-		v := o.faultAction()
-		if v == nil {
-			return
-		}
-		at := time.Duration(p.src.rand(path+" at", uint64(run-lasts)+1))
-		v.read(p, o, sim.Fault{Kind: v.kind, ID: 1<<60 | (entry+1)<<32 | occurrence<<12, At: at, For: lasts})
-		o.noteDefaultDuration(v, lasts)
-		o.done()
-		if !enabled {
-			p.plan = p.plan[:fixed]
+// expandEntry adds the faults that this seed draws for an entry. It reads one even if the entry is
+// off, to find errors.
+func (p *planner) expandEntry(n object[faultSpec], entry uint64, enabled bool) {
+	seed, before := p.seed, len(p.plan)
+	p.inSwarm = true
+	defer func() { p.seed, p.inSwarm = seed, false }()
+	s := &fault{decode[faultSpec](p.reader, n), n}
+	count := uint64(p.number(s.Count, whole, 1, 0, maxCount))
+	for occurrence := uint64(0); occurrence < max(count, 1) && p.err == nil; occurrence++ {
+		p.seed = sim.Rand(seed, "scenario strike", entry, occurrence) // each fault has its own draws
+		lasts := min(p.duration(s.For, time.Second), p.run)
+		at := time.Duration(p.rand(n.GetPath()+" at", uint64(p.run-lasts)+1))
+		p.strike(s, p.action(s, "do count for"), sim.Fault{ID: 1<<60 | (entry+1)<<32 | occurrence<<12, At: at, For: lasts})
+		if !enabled || count == 0 {
+			p.plan = p.plan[:before]
 			return
 		}
 	}
@@ -92,27 +72,22 @@ func (p *planner) protect(fixed, most int) {
 
 // finalFaults reads swarm.then. The core is healed and must converge. Every other node fails
 // permanently in the last quarter of the run.
-func (p *planner) finalFaults(o *object, c *Case, run time.Duration) {
-	defer o.done()
-	if len(o.keys) == 0 {
+func (p *planner) finalFaults(n object[thenSpec], c *Case) {
+	s := decode[thenSpec](p.reader, n, strict)
+	if len(pairs(n)) == 0 {
 		return
 	}
 	const id = 1 << 61
-	heal := o.in("heal")
-	c.Config.Core = p.machines(heal, "core", id)
-	heal.done()
-	demand := o.in("demand")
-	c.Config.Settle = demand.duration("within", c.Config.Settle)
-	demand.done()
-	everyone := p.all()
-	for _, m := range everyone {
-		if slices.Contains(c.Config.Core, m) {
-			continue
-		}
+	if p.require(n, "heal", "{core: majority}"); p.err != nil {
+		return
+	}
+	c.Config.Core = p.machines(field(n, "heal"), "core", id)
+	c.Config.Settle = p.duration(s.Demand.Within, c.Config.Settle)
+	for _, m := range without(p.all(), c.Config.Core) {
 		f := sim.Fault{ID: id + uint64(m) + 1, A: []int{m}, For: 2 * sim.MaxFor}
-		others := slices.Delete(slices.Clone(everyone), m, m+1)
-		f.At = run - time.Duration(p.src.rand(fmt.Sprint("broken at ", m), uint64(run/4)+1))
-		switch p.src.rand(fmt.Sprint("broken how ", m), 5) {
+		others := without(p.all(), f.A)
+		f.At = p.run - time.Duration(p.rand(fmt.Sprint("broken at ", m), uint64(p.run/4)+1))
+		switch p.rand(fmt.Sprint("broken how ", m), 5) {
 		case 0:
 			f.Kind = sim.Crash
 		case 1:

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,36 +11,45 @@ import (
 	"hearsay/sim"
 )
 
+// A direction without to has the traffic of some machines with all others. One without from too has all traffic.
 type direction struct{ from, to []int }
 
 func bothDirections(a, b []int) []direction { return []direction{{a, b}, {b, a}} }
 
-// directions reads a link, a shape, or on.
-func (p *planner) directions(o *object, id uint64) []direction {
-	switch link, shape := o.has("link"), o.has("shape"); {
-	case link && shape:
-		p.src.fail(o.fields["shape"], "%s has both link and shape, want one", o.path)
-	case link:
-		return p.link(o, id)
-	case shape:
-		return p.shape(o, id)
+// directions reads the link, the shape or the machines of a network fault.
+func (p *planner) directions(s *fault, a faultAction, id uint64) []direction {
+	switch {
+	case s.Link != nil && s.Shape != nil:
+		p.fail(s.Shape, "%s has both link and shape, want one", pathOf(s.node))
+	case s.Link != nil:
+		return p.link(s, id)
+	case s.Shape != nil:
+		return p.shape(s, id)
+	case s.On == nil && a.kind != sim.CutOneWay && (!p.inSwarm || a.takes("p")):
+		return []direction{{}}
 	}
-	on := p.isolatedMachines(o, id)
-	return bothDirections(on, without(p.all(), on))
+	on := p.machines(s.node, "on", id)
+	if len(on) == len(p.names) {
+		p.fail(cmp.Or(s.On, s.node), "%s affects traffic with the other nodes, but on selects all nodes", pathOf(s.node))
+	}
+	if a.kind == sim.CutOneWay {
+		return bothDirections(on, without(p.all(), on))
+	}
+	return []direction{{from: on}}
 }
 
 // link reads "A -> B" or "A <-> B".
-func (p *planner) link(o *object, id uint64) []direction {
-	text := o.text("link")
+func (p *planner) link(s *fault, id uint64) []direction {
+	text := p.text(s.Link)
 	a, b, isBoth := strings.Cut(text, "<->")
 	if !isBoth {
 		var ok bool
 		if a, b, ok = strings.Cut(text, "->"); !ok {
-			p.src.fail(position(o.fields["link"], o.node), `%s has link %q, want one like "region:euw -> all" or "use <-> aps"`, o.path, text)
+			p.fail(s.Link, `%s has link %q, want one like "region:euw -> all" or "use <-> aps"`, pathOf(s.node), text)
 			return nil
 		}
 	}
-	from, to := p.pick(o, "link", strings.TrimSpace(a), id), p.pick(o, "link", strings.TrimSpace(b), id+1)
+	from, to := p.pick(s.node, "link", strings.TrimSpace(a), id), p.pick(s.node, "link", strings.TrimSpace(b), id+1)
 	// Machines on both sides count for the first, unless the second would be empty.
 	if rest := without(to, from); len(rest) > 0 {
 		to = rest
@@ -58,13 +68,11 @@ func without(machines, others []int) []int {
 	return slices.DeleteFunc(slices.Clone(machines), func(m int) bool { return slices.Contains(others, m) })
 }
 
-// shapes are partitions with random sides.
-var shapes = [...]string{"halves", "isolate", "bridge", "ring", "one-way"}
-
-func (p *planner) shape(o *object, id uint64) []direction {
+// shape reads a partition with random sides.
+func (p *planner) shape(s *fault, id uint64) []direction {
 	all := p.shuffled(id)
 	half := len(all) / 2
-	switch o.choice("shape", shapes[:]...) {
+	switch p.choice(s.Shape, "halves", "isolate", "bridge", "ring", "one-way") {
 	case "halves":
 		return bothDirections(sorted(all[:half]), sorted(all[half:]))
 	case "isolate":
@@ -77,7 +85,7 @@ func (p *planner) shape(o *object, id uint64) []direction {
 	// In a ring each machine sees a majority, and each part a different one.
 	const parts = 5
 	if len(all) < parts {
-		p.src.fail(o.fields["shape"], "%s: a ring needs at least %d nodes", o.path, parts)
+		p.fail(s.Shape, "%s: a ring needs at least %d nodes", pathOf(s.node), parts)
 		return nil
 	}
 	part := func(i int) []int { return all[i%parts*len(all)/parts : (i%parts+1)*len(all)/parts] }
@@ -88,26 +96,20 @@ func (p *planner) shape(o *object, id uint64) []direction {
 	return directions
 }
 
-func (p *planner) machines(o *object, name string, id uint64) []int {
-	text := o.text(name)
-	if text == "" && o.swarm {
+// machines reads the selector in a field of n.
+func (p *planner) machines(n ast.Node, name string, id uint64) []int {
+	text := p.text(field(n, name))
+	if text == "" && p.inSwarm {
 		text = "random(1)"
 	}
 	if text == "" {
-		p.src.fail(o.node, "%s needs %s, for example %s: node:%s", o.path, name, name, p.names[0])
+		p.reject(n, "needs %s, for example %s: node:%s", name, name, p.names[0])
 		return nil
 	}
-	return p.pick(o, name, text, id)
+	return p.pick(n, name, text, id)
 }
 
-// isolatedMachines reads the machines whose traffic with all others is affected.
-func (p *planner) isolatedMachines(o *object, id uint64) []int {
-	on := p.machines(o, "on", id)
-	if len(on) == len(p.names) {
-		p.src.fail(position(o.fields["on"], o.node), "%s affects traffic with the other nodes, but on selects all nodes", o.path)
-	}
-	return on
-}
+func sorted(machines []int) []int { return slices.Sorted(slices.Values(machines)) }
 
 func (p *planner) all() []int {
 	all := make([]int, len(p.names))
@@ -119,7 +121,7 @@ func (p *planner) all() []int {
 
 func (p *planner) shuffled(id uint64) []int {
 	all := p.all()
-	random := sim.Rand(p.src.seed, "scenario target", id)
+	random := sim.Rand(p.seed, "scenario target", id)
 	for i := range all {
 		random = sim.Rand(random, "next")
 		j := i + int(random%uint64(len(all)-i))
@@ -128,21 +130,22 @@ func (p *planner) shuffled(id uint64) []int {
 	return all
 }
 
-func (p *planner) pick(o *object, field, selector string, id uint64) []int {
+// pick returns the machines of a selector, which is a part of a field of n.
+func (p *planner) pick(n ast.Node, name, selector string, id uint64) []int {
 	all := p.all()
-	some := func(n int) []int { return sorted(p.shuffled(id)[:min(max(n, 1), len(all))]) }
+	some := func(count int) []int { return sorted(p.shuffled(id)[:min(max(count, 1), len(all))]) }
 	if but, ok := call(selector, "all_but"); ok {
-		left := without(all, p.pick(o, field, but, id))
+		left := without(all, p.pick(n, name, but, id))
 		if len(left) == 0 {
-			p.src.fail(position(o.fields[field], o.node), "%s has %s %q, which selects no node", o.path, field, selector)
+			p.fail(field(n, name), "%s has %s %q, which selects no node", pathOf(n), name, selector)
 		}
 		return left
 	}
-	if n, ok := call(selector, "random"); ok {
-		if share, err := millionths.read(n); err == nil && strings.HasSuffix(n, "%") {
+	if amount, ok := call(selector, "random"); ok {
+		if share, err := millionths.read(amount); err == nil && strings.HasSuffix(amount, "%") {
 			return some(len(all) * int(share) / 1_000_000)
 		}
-		if count, err := strconv.Atoi(n); err == nil && count >= 1 && count <= len(all) {
+		if count, err := strconv.Atoi(amount); err == nil && count >= 1 && count <= len(all) {
 			return some(count)
 		}
 	}
@@ -154,26 +157,16 @@ func (p *planner) pick(o *object, field, selector string, id uint64) []int {
 	case "majority":
 		return some(len(all)/2 + 1)
 	}
-	name := strings.TrimPrefix(selector, "node:")
-	if i := slices.Index(p.names, name); i >= 0 {
+	if i := slices.Index(p.names, strings.TrimPrefix(selector, "node:")); i >= 0 {
 		return []int{i}
 	}
-	name = strings.TrimPrefix(selector, "region:")
-	if r := slices.IndexFunc(p.regions, func(r region) bool { return r.code == name }); r >= 0 {
-		return slices.DeleteFunc(all, func(m int) bool { return p.regionOf[m] != r })
+	if i := slices.Index(p.topology.Regions, strings.TrimPrefix(selector, "region:")); i >= 0 {
+		return p.topology.Machines(i)
 	}
 	words := []string{"all", "minority", "majority", "random(2)", "random(40%)", "all_but(…)"}
-	for _, r := range p.regions {
-		words = append(words, "region:"+r.code)
+	for _, region := range p.topology.Regions {
+		words = append(words, "region:"+region)
 	}
-	p.src.fail(position(o.fields[field], o.node), "%s has %s %q, want a node like node:%s%s", o.path, field, selector, p.names[0], suggest(selector, words))
+	p.fail(field(n, name), "%s has %s %q, want a node like node:%s%s", pathOf(n), name, selector, p.names[0], suggest(selector, words))
 	return nil
-}
-
-// position returns n, or otherwise if n is nil.
-func position(n, otherwise ast.Node) ast.Node {
-	if n == nil {
-		return otherwise
-	}
-	return n
 }

@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -22,60 +21,56 @@ type region struct {
 
 const maxRegions = 400
 
-func (o *object) topology() []region {
-	defer o.done()
-	if o.has("generate") {
-		if o.has("regions") {
-			o.src.fail(o.fields["generate"], "topology has both regions and generate, want one")
+func (r *reader) topology(n object[topologySpec]) []region {
+	s := decode[topologySpec](r, n, strict)
+	if s.Generate != nil {
+		if s.Regions != nil {
+			r.fail(s.Generate, "topology has both regions and generate, want one")
 		}
-		return o.in("generate").generated()
+		return r.generated(s.Generate)
 	}
 	var all []region
-	for i, n := range o.list("regions") {
-		r := o.src.object(n, fmt.Sprintf("topology.regions[%d]", i)).region()
-		if slices.ContainsFunc(all, func(q region) bool { return q.code == r.code }) {
-			o.src.fail(n, "duplicate region %s", r.code)
+	for _, item := range items(s.Regions) {
+		next := r.region(item)
+		if slices.ContainsFunc(all, func(q region) bool { return q.code == next.code }) {
+			r.fail(item, "duplicate region %s", next.code)
 		}
-		all = append(all, r)
+		all = append(all, next)
 	}
 	if len(all) == 0 || len(all) > maxRegions {
-		o.src.fail(o.node, "topology has %d regions, want 1 to %d: use regions or generate", len(all), maxRegions)
+		r.fail(n, "topology has %d regions, want 1 to %d: use regions or generate", len(all), maxRegions)
 	}
 	return all
 }
 
-func (o *object) region() region {
-	r := region{node: o.node, nodes: int(o.number("nodes", 1, 1, sim.MaxNodes))}
-	r.code = o.text("id")
-	o.text("name") // for people
-	at := o.nonEmptyList("at")
-	o.done()
-	if r.code == "" {
-		o.src.fail(o.node, "a region needs an id")
+func (r *reader) region(n object[regionSpec]) region {
+	s := decode[regionSpec](r, n, strict)
+	r.text(s.Name) // for people
+	p := place{code: r.text(s.ID)}
+	if p.code == "" {
+		r.fail(n, "a region needs an id")
 	}
-	if at != nil {
-		r.place.latitude, r.place.longitude = o.src.degrees(at)
-		r.known = true
+	if at := r.nonEmpty(s.At); len(at) == 2 {
+		p.latitude, p.longitude = r.degrees(at[0], "latitude", 90), r.degrees(at[1], "longitude", 180)
+	} else if len(at) > 0 {
+		r.fail(at[0], "a place has %d numbers, want latitude and longitude, for example [38.9, -77.5]", len(at))
 	}
-	return r
+	return region{place: p, node: n, known: s.At != nil, nodes: int(r.number(s.Nodes, whole, 1, 1, sim.MaxNodes))}
 }
 
-func (s *source) degrees(at []ast.Node) (latitude, longitude float64) {
-	if len(at) != 2 {
-		s.fail(at[0], "a place has %d numbers, want latitude and longitude, for example [38.9, -77.5]", len(at))
-		return 0, 0
-	}
-	return float64(s.value(at[0], "latitude", s.text(at[0], "latitude"), thousandths, -90_000, 90_000)) / 1000,
-		float64(s.value(at[1], "longitude", s.text(at[1], "longitude"), thousandths, -180_000, 180_000)) / 1000
+// degrees reads a coordinate. Its name replaces its path in errors and draws.
+func (r *reader) degrees(n number, name string, most int64) float64 {
+	named := ast.String(n.GetToken())
+	named.SetPath(name)
+	return float64(r.number(named, thousandths, 0, -1000*most, 1000*most)) / 1000
 }
 
 // generated reads generated regions: cities of the world. With zipf the first have the most nodes.
-func (o *object) generated() []region {
-	defer o.done()
-	cities := allCities()
-	regions := int(o.number("regions", 5, 1, int64(len(cities))))
-	nodes := int(o.number("nodes", int64(regions), int64(regions), sim.MaxNodes))
-	sums := o.popularity("per_region", regions)
+func (r *reader) generated(n object[generateSpec]) []region {
+	s, cities := decode[generateSpec](r, n, strict), allCities()
+	regions := int(r.number(s.Regions, whole, 5, 1, int64(len(cities))))
+	nodes := int(r.number(s.Nodes, whole, int64(regions), int64(regions), sim.MaxNodes))
+	sums := r.popularity(s.PerRegion, regions)
 	share := func(i int) int {
 		if sums == nil {
 			return nodes*(i+1)/regions - nodes*i/regions
@@ -90,7 +85,7 @@ func (o *object) generated() []region {
 	}
 	var all []region
 	for i, city := range cities[:regions] {
-		all = append(all, region{place: city, node: o.node, known: true, nodes: share(i)})
+		all = append(all, region{place: city, node: n, known: true, nodes: share(i)})
 	}
 	return all
 }
@@ -109,15 +104,12 @@ func build(regions []region) *sim.Topology {
 // within has the default round trips within a region, between zones of AWS in 2013.
 var within = percentiles{400 * time.Microsecond, 4 * time.Millisecond, 15 * time.Millisecond, 60 * time.Millisecond}
 
-func (o *object) network(regions []region) (*sim.Network, sim.Links) {
-	defer o.done()
-	between := o.between(regions)
-	inside := within
-	if o.has("intra_region") {
-		inside = o.in("intra_region").percentiles()
+func (r *reader) network(s *networkSpec, regions []region) (*sim.Network, sim.Links) {
+	between, inside := r.between(s, regions), r.intraRegion(s.IntraRegion)
+	n := &sim.Network{
+		Offset: r.duration(s.PerLinkOffset.Max, 0), Losses: r.losses(s.Loss),
+		Rate: r.number(s.Bandwidth.InterRegion, rate, 0, 1000, 1e12/8), Queue: r.number(s.Bandwidth.Queue, size, 256<<10, 0, 1<<30),
 	}
-	n := &sim.Network{Offset: o.in("per_link_offset").offset(), Losses: o.in("loss").losses()}
-	n.Rate, n.Queue = o.in("bandwidth").bandwidth()
 	for i, from := range regions {
 		var paths []sim.Path
 		for j, to := range regions {
@@ -129,25 +121,22 @@ func (o *object) network(regions []region) (*sim.Network, sim.Links) {
 		}
 		n.Paths = append(n.Paths, paths)
 	}
-	links := sim.Streams
-	if o.choice("transport", "stream", "datagram") == "datagram" {
-		links = sim.Datagrams
+	if r.choice(s.Transport, "stream", "datagram") == "datagram" {
+		return n, sim.Datagrams
 	}
-	return n, links
+	return n, sim.Streams
 }
 
-func (o *object) between(regions []region) func(from, to region) sim.Path {
-	matrix := o.in("matrix_rtt_ms").matrix(regions)
-	preset := o.choice("preset", "", "wan/aws", "wan/aws-2013")
+func (r *reader) between(s *networkSpec, regions []region) func(from, to region) sim.Path {
+	matrix := r.matrix(s.Matrix, regions)
+	preset := r.choice(s.Preset, "", "wan/aws", "wan/aws-2013")
 	if preset == "" {
 		findZones(regions)
 	}
-	g := newGeo()
-	if o.has("geo") {
-		o.in("geo").geo(g)
-	}
-	if o.has("jitter") {
-		g.jitter = o.in("jitter").jitter()
+	g := geo{
+		perMillisecond: float64(r.number(s.Geo.KmPerMs, thousandths, 199_860, 1000, 300_000)) / 1000,
+		inflation:      float64(r.number(s.Geo.Inflation, thousandths, 0, 0, 10_000)) / 1000,
+		minDelay:       r.duration(s.Geo.Floor, 0), jitter: r.jitter(s.Jitter), factors: inflationFactors(),
 	}
 	aws := wan.AWS()
 	return func(from, to region) sim.Path {
@@ -158,13 +147,13 @@ func (o *object) between(regions []region) func(from, to region) sim.Path {
 		case preset == "wan/aws":
 			rtt, known := aws.RTT(from.code, to.code)
 			if !known {
-				o.src.fail(from.node, "wan/aws has no delay between %s and %s; its regions are %s", from.code, to.code, strings.Join(aws.Regions(), ", "))
+				r.fail(from.node, "wan/aws has no delay between %s and %s; its regions are %s", from.code, to.code, strings.Join(aws.Regions(), ", "))
 			}
 			return sim.Path{Least: rtt / 2, Jitter: g.jitter}
 		case preset == "wan/aws-2013":
-			return o.src.path2013(from, to)
+			return r.path2013(from, to)
 		case !from.known || !to.known:
-			o.src.fail(from.node, "unknown distance between %s and %s: set at for both regions, or add the pair to network.matrix_rtt_ms", from.code, to.code)
+			r.fail(from.node, "unknown distance between %s and %s: set at for both regions, or add the pair to network.matrix_rtt_ms", from.code, to.code)
 			return sim.Path{}
 		}
 		return g.path(from.place, to.place)
@@ -175,119 +164,105 @@ func (o *object) between(regions []region) func(from, to region) sim.Path {
 func findZones(regions []region) {
 	cities := allCities()
 	for i, r := range regions {
-		if !r.known || r.zone != "" {
-			continue
-		}
-		if city, err := closest(r.place, cities, 20_038); err == nil {
-			regions[i].zone = city.zone
+		if r.known && r.zone == "" {
+			regions[i].zone = closest(r.place, cities, 20_038).zone
 		}
 	}
 }
 
-func (s *source) path2013(from, to region) sim.Path {
-	a, errA := closest(from.place, sites2013, 300)
-	b, errB := closest(to.place, sites2013, 300)
-	if errA != nil || errB != nil || !from.known || !to.known {
-		s.fail(from.node, "wan/aws-2013 does not have both %s and %s, only Virginia, Oregon, California, Ireland, Singapore, Tokyo, Sydney and Sao Paulo", from.code, to.code)
+func (r *reader) path2013(from, to region) sim.Path {
+	a, b := closest(from.place, sites2013, 300), closest(to.place, sites2013, 300)
+	if a.code == "" || b.code == "" || !from.known || !to.known {
+		r.fail(from.node, "wan/aws-2013 does not have both %s and %s, only Virginia, Oregon, California, Ireland, Singapore, Tokyo, Sydney and Sao Paulo", from.code, to.code)
 		return sim.Path{}
 	}
-	for _, r := range aws2013 {
-		if r.a == a.code && r.b == b.code || r.a == b.code && r.b == a.code {
+	for _, row := range aws2013 {
+		if row.a == a.code && row.b == b.code || row.a == b.code && row.b == a.code {
 			ms := func(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
-			return percentiles{ms(r.p50), ms(r.p99), ms(r.p999), ms(r.most)}.path()
+			return percentiles{ms(row.p50), ms(row.p99), ms(row.p999), ms(row.most)}.path()
 		}
 	}
 	return within.path() // the same site
 }
 
-func (o *object) percentiles() percentiles {
-	defer o.done()
-	p := percentiles{p50: o.duration("p50", within.p50)}
-	p.p99 = o.duration("p99", p.p50)
-	p.p999 = o.duration("p999", p.p99)
-	p.most = 2 * p.p999
-	return o.src.checkAscending(o.node, p)
+func (r *reader) intraRegion(n object[percentilesSpec]) percentiles {
+	if n == nil {
+		return within
+	}
+	s := decode[percentilesSpec](r, n, strict)
+	p50 := r.duration(s.P50, within.p50)
+	p99 := r.duration(s.P99, p50)
+	return r.ascending(n, p50, p99, r.duration(s.P999, p99))
 }
 
-func (s *source) checkAscending(n ast.Node, p percentiles) percentiles {
-	if p.p50 > p.p99 || p.p99 > p.p999 {
-		s.fail(n, "p50, p99 and p99.9 are %v, %v and %v, want an ascending order", p.p50, p.p99, p.p999)
+func (r *reader) ascending(n ast.Node, p50, p99, p999 time.Duration) percentiles {
+	if p50 > p99 || p99 > p999 {
+		r.fail(n, "p50, p99 and p99.9 are %v, %v and %v, want an ascending order", p50, p99, p999)
 	}
-	return p
+	return percentiles{p50, p99, p999, 2 * p999}
 }
 
 // matrix reads round trips between regions, in milliseconds: a-b: [p50, p99, p99.9].
-func (o *object) matrix(regions []region) map[[2]string]percentiles {
-	m := map[[2]string]percentiles{}
-	if len(o.fields) == 0 {
-		return m // the loop is slow for hundreds of regions
+func (r *reader) matrix(n byName[list[number]], regions []region) map[[2]string]percentiles {
+	if n == nil {
+		return nil // the loop is slow for hundreds of regions
 	}
+	byPair := map[string]ast.Node{}
+	for _, pair := range pairs(n) {
+		byPair[nameOf(pair)] = pair.Value
+	}
+	m := map[[2]string]percentiles{}
+	var names []string
 	for _, a := range regions {
 		for _, b := range regions {
 			name := a.code + "-" + b.code
-			items := o.nonEmptyList(name)
-			if items == nil {
+			names = append(names, name)
+			given := r.nonEmpty(byPair[name])
+			if len(given) == 0 {
 				continue
 			}
-			var ms [3]time.Duration
-			for i := range ms {
-				n := items[min(i, len(items)-1)]
-				ms[i] = time.Duration(o.src.value(n, o.at(name), o.src.text(n, o.at(name)), thousandths, 0, 60_000_000)) * time.Microsecond
+			ms := func(i int) time.Duration {
+				return time.Duration(r.number(given[min(i, len(given)-1)], thousandths, 0, 0, 60_000_000)) * time.Microsecond
 			}
-			p := o.src.checkAscending(items[0], percentiles{ms[0], ms[1], ms[2], 2 * ms[2]})
+			p := r.ascending(given[0], ms(0), ms(1), ms(2))
 			m[[2]string{a.code, b.code}] = p
-			if _, given := o.fields[b.code+"-"+a.code]; !given {
+			if byPair[b.code+"-"+a.code] == nil {
 				m[[2]string{b.code, a.code}] = p
 			}
 		}
 	}
-	o.done()
+	r.only(n, names...)
 	return m
-}
-
-func (o *object) geo(g *geo) {
-	defer o.done()
-	g.perMillisecond = float64(o.value("km_per_ms", thousandths, 199_860, 1000, 300_000)) / 1000
-	g.inflation = float64(o.value("inflation", thousandths, 0, 0, 10_000)) / 1000
-	g.minDelay = o.duration("floor", 0)
 }
 
 // jitter reads the extra delay: log-normal, with an optional tail. The result is in permille of the
 // delay.
-func (o *object) jitter() sim.Distribution {
-	defer o.done()
-	sigma := o.value("sigma", thousandths, 250, 0, 3000)
-	t := lognormal(100, sigma)
-	if !o.has("tail") {
+func (r *reader) jitter(n object[jitterSpec]) sim.Distribution {
+	if n == nil {
+		return backbone()
+	}
+	s := decode[jitterSpec](r, n, strict)
+	t := lognormal(100, r.number(s.Sigma, thousandths, 250, 0, 3000))
+	if s.Tail == nil {
 		return t
 	}
-	tail := o.in("tail")
-	defer tail.done()
-	p, upTo := tail.share("p", 1000), tail.duration("up_to", 400*time.Millisecond)
+	tail := decode[tailSpec](r, s.Tail, strict)
+	p, upTo := r.share(tail.P, 1000), r.duration(tail.UpTo, 400*time.Millisecond)
 	from := uint64(65536 - 65536*p/1_000_000)
 	t = slices.DeleteFunc(t, func(q sim.Quantile) bool { return q.Below > from })
 	// The tail is given as a time, but stored in permille: it is exact for a delay of 100 ms.
 	return append(t, sim.Quantile{Below: 65536, Value: int64(upTo / (100 * time.Microsecond))})
 }
 
-func (o *object) offset() time.Duration {
-	defer o.done()
-	return o.duration("max", 0)
-}
-
 // losses reads independent losses, or bursts after Gilbert and Elliott. Their model has
 // probabilities for each message; the result has the share of bad time.
-func (o *object) losses() sim.Losses {
-	defer o.done()
-	if o.choice("model", "iid", "gilbert-elliott") == "iid" {
-		return sim.Losses{PerMillion: int(o.share("p", 0))}
+func (r *reader) losses(n object[lossSpec]) sim.Losses {
+	s := decode[lossSpec](r, n)
+	if r.choice(s.Model, "iid", "gilbert-elliott") == "iid" {
+		r.only(n, "model", "p")
+		return sim.Losses{PerMillion: int(r.share(s.P, 0))}
 	}
-	bad, recover := o.share("p_bad", 0), o.share("p_recover", 200_000)
-	return sim.Losses{Bad: int(bad * 1_000_000 / max(bad+recover, 1)), BadPerMillion: int(o.share("loss_bad", 500_000))}
-}
-
-// bandwidth returns bytes a second, and the bytes of the queue.
-func (o *object) bandwidth() (bytesPerSecond, queue int64) {
-	defer o.done()
-	return o.value("inter_region", rate, 0, 1000, 1e12/8), o.value("queue", size, 256<<10, 0, 1<<30)
+	r.only(n, "model", "p_bad", "p_recover", "loss_bad")
+	bad, recover := r.share(s.PBad, 0), r.share(s.PRecover, 200_000)
+	return sim.Losses{Bad: int(bad * 1_000_000 / max(bad+recover, 1)), BadPerMillion: int(r.share(s.LossBad, 500_000))}
 }

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -15,164 +16,115 @@ const (
 )
 
 // workloads reads the workloads, or the default one.
-func (o *object) workloads(regions []region) []sim.Workload {
-	var all []sim.Workload
-	for _, n := range o.list("workload") {
-		all = append(all, o.src.object(n, "workload").workload(regions))
+func (r *reader) workloads(n list[workloadSpec], regions []region, warmup time.Duration) (all []sim.Workload) {
+	for _, item := range items(n) {
+		all = append(all, r.workload(decode[workloadSpec](r, item, strict), regions, warmup))
 	}
 	if all == nil {
-		all = append(all, o.src.object(nil, "workload").workload(regions))
+		all = append(all, r.workload(workloadSpec{}, regions, warmup))
 	}
 	return all
 }
 
-func (o *object) workload(regions []region) sim.Workload {
-	defer o.done()
-	o.text("name") // for people
-	l := sim.Workload{Sessions: int(o.number("sessions", 20, 1, maxSessions)), Begin: o.duration("from", 0), End: o.duration("until", 0)}
-	if o.has("until") && l.End <= l.Begin {
-		o.src.fail(o.fields["until"], "%s ends at %v, but begins at %v", o.path, l.End, l.Begin)
+var acks = map[string]node.Ack{"region": node.AckRegion, "local": node.AckLocal, "all": node.AckAll}
+
+func (r *reader) workload(s workloadSpec, regions []region, warmup time.Duration) sim.Workload {
+	r.text(s.Name) // for people
+	l := sim.Workload{
+		Sessions: int(r.number(s.Sessions, whole, 20, 1, maxSessions)), Weights: r.weights(&s, regions), Begin: warmup + r.duration(s.From, 0),
+		Keys: int(r.number(s.Keys.Count, whole, 100, 1, maxKeys)), Mix: r.mix(s.Mix), Counter: r.flag(s.Counter, false),
+		Size: r.distribution(s.Values.Bytes, size, constant(100)), TTL: r.distribution(s.Values.TTL, nanoseconds, nil),
+		Token: r.choice(s.Session.Token, "none", "rw", "causal") != "none", Sticky: r.flag(s.Session.Sticky, true),
+		Failover: r.durationIn(s.Session.Failover, 0, 0, deadline), Ack: acks[r.choice(s.Write, "region", "local", "all")],
+		Near: r.choice(s.Roam.To, "other_region", "other_node") == "other_node", Roam: r.distribution(s.Roam.Every, nanoseconds, nil),
 	}
-	l.Weights = o.weights(regions)
-	o.in("arrival").arrival(&l)
-	keys := o.in("keys")
-	l.Keys = int(keys.number("count", 100, 1, maxKeys))
-	l.Popularity = keys.popularity("popularity", l.Keys)
-	keys.done()
-	l.Size = o.in("values").values(&l)
-	l.Mix = o.in("mix").mix()
-	if l.Counter = o.flag("counter", false); l.Counter && o.has("mix") {
-		o.src.fail(o.fields["mix"], "%s.mix has no effect with counter: each session reads and writes in turn", o.path)
+	l.ClosedLoop, l.Interval = r.arrival(s.Arrival, l.Sessions)
+	l.Popularity = r.popularity(s.Keys.Popularity, l.Keys)
+	most := r.number(s.Values.Max, size, 64<<10, 0, 64<<10)
+	for i := range l.Size {
+		l.Size[i].Value = min(l.Size[i].Value, most)
 	}
-	session := o.in("session")
-	l.Token = session.choice("token", "none", "rw", "causal") != "none"
-	l.Sticky = session.flag("sticky", true)
-	l.Failover = time.Duration(session.value("failover", nanoseconds, 0, 0, int64(deadline)))
-	session.done()
-	o.in("roam").roam(&l)
-	switch o.choice("write", "region", "local", "all") {
-	case "region":
-		l.Ack = node.AckRegion
-	case "local":
-		l.Ack = node.AckLocal
-	case "all":
-		l.Ack = node.AckAll
+	if s.Until != nil {
+		l.End = warmup + r.duration(s.Until, 0)
+	}
+	switch {
+	case s.Until != nil && l.End <= l.Begin:
+		r.fail(s.Until, "workload ends at %v, but begins at %v", l.End-warmup, l.Begin-warmup)
+	case l.Counter && s.Mix != nil:
+		r.reject(s.Mix, "has no effect with counter: each session reads and writes in turn")
+	case l.Near && !l.Sticky:
+		r.reject(s.Roam.To, "is other_node, which needs session: {sticky: true}")
 	}
 	return l
 }
 
 // weights reads how many sessions start in each region. A region that weights omits has none.
-func (o *object) weights(regions []region) []int {
-	place := o.choice("place", "evenly", "by-node", "by-region-weight")
-	given := o.in("weights")
-	var all []int
-	for _, r := range regions {
+func (r *reader) weights(s *workloadSpec, regions []region) (all []int) {
+	place := r.choice(s.Place, "evenly", "by-node", "by-region-weight")
+	var names []string
+	for _, region := range regions {
 		weight := 1
 		switch {
-		case o.has("weights"):
-			weight = 0
+		case s.Weights != nil:
+			weight = int(r.number(field(s.Weights, region.code), whole, 0, 0, 1<<20))
 		case place == "by-node":
-			weight = r.nodes
+			weight = region.nodes
 		}
-		all = append(all, int(given.number(r.code, int64(weight), 0, 1<<20)))
+		all, names = append(all, weight), append(names, region.code)
 	}
-	given.done()
-	if o.has("weights") && slices.Max(all) == 0 {
-		o.src.fail(o.fields["weights"], "%s.weights has no weight above 0", o.path)
+	r.only(s.Weights, names...)
+	if slices.Max(all) == 0 {
+		r.fail(s.Weights, "workload.weights has no weight above 0")
 	}
 	return all
 }
 
-// arrival reads when operations start: at a rate for all sessions, or after a pause.
-func (o *object) arrival(l *sim.Workload) {
-	defer o.done()
-	if o.choice("model", "poisson", "closed") == "closed" {
-		l.ClosedLoop = true
-		l.Interval = exponential(int64(100 * time.Millisecond))
-		if o.has("think") {
-			l.Interval = o.distribution("think", nanoseconds)
-		}
-		return
+// arrival reads when operations start: after a pause, or at a rate for all sessions.
+func (r *reader) arrival(n object[arrivalSpec], sessions int) (closedLoop bool, interval sim.Distribution) {
+	s := decode[arrivalSpec](r, n)
+	if r.choice(s.Model, "poisson", "closed") == "closed" {
+		r.only(n, "model", "think")
+		return true, r.distribution(s.Think, nanoseconds, exponential(int64(100*time.Millisecond)))
 	}
-	rate := o.value("rate", perSecond, 20_000, 1, 1_000_000_000)
-	l.Interval = exponential(int64(l.Sessions) * int64(time.Second) * 1000 / rate)
+	r.only(n, "model", "rate")
+	rate := r.number(s.Rate, perSecond, 20_000, 1, 1_000_000_000)
+	return false, exponential(int64(sessions) * int64(time.Second) * 1000 / rate)
 }
 
-func (o *object) values(l *sim.Workload) sim.Distribution {
-	defer o.done()
-	sizes := constant(100)
-	if o.has("bytes") {
-		sizes = o.distribution("bytes", size)
-	}
-	if o.has("ttl") {
-		l.TTL = o.distribution("ttl", nanoseconds)
-	}
-	most := o.value("max", size, 64<<10, 0, 64<<10)
-	for i := range sizes {
-		sizes[i].Value = min(sizes[i].Value, most)
-	}
-	return sizes
-}
-
-func (o *object) mix() [4]int {
-	var mix [4]int
-	sum := 0
-	for i, name := range [...]string{"get", "put", "delete", "list"} {
-		mix[i] = int(o.share(name, 0) / 1000)
-		sum += mix[i]
-	}
-	o.done()
-	if len(o.fields) == 0 {
+func (r *reader) mix(n object[mixSpec]) (permille [4]int) {
+	s, sum := decode[mixSpec](r, n, strict), 0
+	if s == (mixSpec{}) {
 		return [4]int{700, 250, 50, 0}
 	}
+	for i, part := range [...]share{s.Get, s.Put, s.Delete, s.List} {
+		permille[i] = int(r.share(part, 0) / 1000)
+		sum += permille[i]
+	}
 	if sum != 1000 {
-		o.src.fail(o.node, "the shares of %s add up to %d.%d%%, want 100%%", o.path, sum/10, sum%10)
+		r.fail(n, "the shares of workload.mix add up to %d.%d%%, want 100%%", sum/10, sum%10)
 	}
-	return mix
+	return permille
 }
 
-func (o *object) roam(l *sim.Workload) {
-	defer o.done()
-	l.Near = o.choice("to", "other_region", "other_node") == "other_node"
-	if o.has("every") {
-		l.Roam = o.distribution("every", nanoseconds)
-	}
-	if l.Near && !l.Sticky {
-		o.src.fail(o.fields["to"], "%s.to is other_node, which needs session: {sticky: true}", o.path)
-	}
-}
-
-func (o *object) store(cfg *sim.Config) {
-	defer o.done()
-	cfg.MaxSkew = o.duration("max_skew", 500*time.Millisecond)
-	cfg.PropagationBound = o.duration("bound", time.Minute)
-	cfg.Profile, _ = profile.Parse(o.choice("profile", profile.Names()...)) // choice reports a wrong name
-	cfg.SyncInterval = sim.SyncAlways
-	if o.has("sync_interval") {
-		cfg.SyncInterval = o.duration("sync_interval", 0)
-	}
+func (r *reader) store(s *storeSpec, cfg *sim.Config) {
+	cfg.MaxSkew = r.duration(s.MaxSkew, 500*time.Millisecond)
+	cfg.PropagationBound = r.duration(s.Bound, time.Minute)
+	cfg.Profile, _ = profile.Parse(r.choice(s.Profile, profile.Names()...)) // choice reports a wrong name
+	cfg.SyncInterval = r.duration(s.SyncInterval, sim.SyncAlways)
 	cfg.Collection = sim.Collect
-	if !o.flag("collect", true) {
+	if !r.flag(s.Collect, true) {
 		cfg.Collection = sim.KeepAll
 	}
-	status := o.duration("status_interval", 200*time.Millisecond)
-	repair := o.duration("repair_interval", 0)
-	gcMinAge, gcStep := o.duration("gc_min_age", 10*time.Minute), o.duration("gc_step", time.Minute)
-	silence, horizon := o.duration("silence", 0), o.duration("horizon", 0)
+	g := node.DefaultConfig().Gossip
+	g.StatusInterval = r.duration(s.StatusInterval, 200*time.Millisecond)
+	g.GCMinAge, g.GCStep = r.duration(s.GCMinAge, 10*time.Minute), r.duration(s.GCStep, time.Minute)
+	// For these, 0s also means the default.
+	g.RepairInterval = cmp.Or(r.duration(s.RepairInterval, 0), g.RepairInterval)
+	g.Membership.Silence = cmp.Or(r.duration(s.Silence, 0), g.Membership.Silence)
+	g.Membership.Horizon = cmp.Or(r.duration(s.Horizon, 0), g.Membership.Horizon)
 	cfg.Tune = func(c *node.Config) {
-		defaults := node.DefaultConfig()
 		sweep := c.Gossip.Sweep
-		c.Gossip = defaults.Gossip
-		c.Gossip.StatusInterval, c.Gossip.GCMinAge, c.Gossip.GCStep = status, gcMinAge, gcStep
+		c.Gossip = g
 		c.Gossip.Sweep = sweep
-		if repair > 0 {
-			c.Gossip.RepairInterval = repair
-		}
-		if silence > 0 {
-			c.Gossip.Membership.Silence = silence
-		}
-		if horizon > 0 {
-			c.Gossip.Membership.Horizon = horizon
-		}
 	}
 }

@@ -1,0 +1,167 @@
+package scenario
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/goccy/go-yaml"
+	"github.com/goccy/go-yaml/ast"
+)
+
+// An Error is an error in a scenario file, with its position.
+type Error struct {
+	Line, Column int
+	Text         string
+}
+
+func (e *Error) Error() string { return fmt.Sprintf("%d:%d: %s", e.Line, e.Column, e.Text) }
+
+// errorAt returns an error at n, or at the start of the file for nil.
+func errorAt(n ast.Node, format string, args ...any) *Error {
+	e := &Error{Line: 1, Column: 1, Text: fmt.Sprintf(format, args...)}
+	if fields := pairs(n); len(fields) > 0 {
+		n = fields[0].Key
+	}
+	if n != nil {
+		e.Line, e.Column = n.GetToken().Position.Line, n.GetToken().Position.Column
+	}
+	return e
+}
+
+// malformed converts an error of the library.
+func malformed(err error) *Error {
+	e, ok := errors.AsType[yaml.Error](err)
+	if !ok || e.GetToken() == nil {
+		return &Error{1, 1, err.Error()}
+	}
+	at := e.GetToken().Position
+	return &Error{at.Line, at.Column, e.GetMessage()}
+}
+
+// numbered has the lists whose items have their index in their path. Paths are the keys of draws,
+// so a change here changes runs.
+var numbered = []string{"topology.regions", "script.steps", "faults", "swarm.plan", "assert"}
+
+// prepare returns n ready for decoding, and gives each node its path, such as faults[0].on.
+func (r *reader) prepare(n ast.Node, path string) ast.Node {
+	if n.Type() == ast.NullType { // the library would drop it, but an empty number must be an error
+		n = ast.Mapping(n.GetToken(), true)
+	}
+	if n.Type() != ast.SequenceType && slices.Contains(numbered, path) {
+		path += "[0]"
+	}
+	n.SetPath(path)
+	switch n := n.(type) {
+	case *ast.AnchorNode, *ast.AliasNode, *ast.TagNode: // aliases let a small file expand without bound
+		r.fail(n, "a scenario cannot have YAML anchors, aliases or tags: write the value out, or put it in quotes")
+	case *ast.MappingNode:
+		for _, pair := range n.Values {
+			pair.Key = ast.String(pair.Key.GetToken()) // the library skips a mapping with another kind of key
+			pair.Value = r.prepare(pair.Value, strings.TrimPrefix(path+"."+nameOf(pair), "."))
+		}
+	case *ast.SequenceNode:
+		for i, item := range n.Values {
+			itemPath := path
+			if slices.Contains(numbered, path) {
+				itemPath = fmt.Sprintf("%s[%d]", path, i)
+			}
+			n.Values[i] = r.prepare(item, itemPath)
+		}
+	}
+	return n
+}
+
+// strict makes decode refuse unknown fields. A caller omits it if one field decides on the others,
+// and calls only instead.
+var strict = yaml.Strict()
+
+// decode returns the fields of n, which may be nil.
+func decode[T any](r *reader, n ast.Node, options ...yaml.DecodeOption) (spec T) {
+	if n == nil {
+		return spec
+	}
+	if err := yaml.NodeToValue(n, &spec, options...); err != nil {
+		r.explain(n, reflect.TypeFor[T]())
+		r.err = cmp.Or(r.err, malformed(err))
+	}
+	return spec
+}
+
+// explain reports why n does not fit the struct t. The library's error lacks the valid names.
+func (r *reader) explain(n ast.Node, t reflect.Type) {
+	if t.Kind() != reflect.Struct {
+		return
+	}
+	var names []string
+	for f := range t.Fields() {
+		names = append(names, cmp.Or(f.Tag.Get("yaml"), strings.ToLower(f.Name)))
+	}
+	r.only(n, names...)
+	for _, pair := range pairs(n) {
+		if i := slices.Index(names, nameOf(pair)); i >= 0 {
+			r.explain(pair.Value, t.Field(i).Type)
+		}
+	}
+}
+
+// only reports the first field of n that has none of these names.
+func (r *reader) only(n ast.Node, names ...string) {
+	for _, pair := range r.mapping(n, "fields: "+oneOf(names)) {
+		if name := nameOf(pair); !slices.Contains(names, name) {
+			r.fail(pair.Key, "%s has no %s%s", pathOf(n), name, suggest(name, names))
+			return
+		}
+	}
+}
+
+// require reports a missing field. example is a value.
+func (r *reader) require(n ast.Node, name, example string) {
+	if field(n, name) == nil {
+		r.reject(n, "needs %s, for example %s: %s", name, name, example)
+	}
+}
+
+// mapping is pairs, but it reports a node of another kind.
+func (r *reader) mapping(n ast.Node, want string) []*ast.MappingValueNode {
+	if n != nil && n.Type() != ast.MappingType {
+		r.reject(n, "is %s, want %s", n, want)
+	}
+	return pairs(n)
+}
+
+// pairs returns the fields of a mapping, and nil for other nodes.
+func pairs(n ast.Node) []*ast.MappingValueNode {
+	if m, ok := n.(*ast.MappingNode); ok {
+		return m.Values
+	}
+	return nil
+}
+
+// field returns the value with this name, or nil.
+func field(n ast.Node, name string) ast.Node {
+	for _, pair := range pairs(n) {
+		if nameOf(pair) == name {
+			return pair.Value
+		}
+	}
+	return nil
+}
+
+func nameOf(pair *ast.MappingValueNode) string { return pair.Key.GetToken().Value }
+
+func pathOf(n ast.Node) string { return cmp.Or(n.GetPath(), "a scenario") }
+
+// items returns the items of a list, which may be nil.
+func items(n ast.Node) []ast.Node {
+	switch n := n.(type) {
+	case nil:
+		return nil
+	case *ast.SequenceNode:
+		return n.Values
+	}
+	return []ast.Node{n}
+}

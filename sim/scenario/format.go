@@ -1,0 +1,193 @@
+package scenario
+
+import "github.com/goccy/go-yaml/ast"
+
+// The structs of this file are the format of scenario files. REFERENCE.md explains each field.
+// A field without a tag has its name in lower case.
+
+// Values stay nodes of the syntax tree, because each variant and each seed reads them again.
+// A missing value is nil. These names say what a reader makes of the node.
+type (
+	text          = ast.Node
+	flag          = ast.Node // true or false
+	number        = ast.Node // some have a unit, such as 4kB, 100Mbit or 50/s
+	duration      = ast.Node // 200ms
+	share         = ast.Node // 0.5%
+	distribution  = ast.Node // 5ms, exp(50ms) or zipf(0.99)
+	selector      = ast.Node // of nodes: region:fra or random(2)
+	list[T any]   = ast.Node // a single value is a list of one
+	byName[T any] = ast.Node // the file chooses the names
+	object[T any] = ast.Node // its presence or its position matters, so decode[T] reads it later
+)
+
+type fileSpec struct {
+	Scenario, Name, Doc text
+	Seeds               struct{ From, Count number }
+	Vary                byName[list[text]]
+	Time                struct{ Warmup, Run, Settle duration }
+	Topology            object[topologySpec]
+	Network             networkSpec
+	Store               storeSpec
+	Workload            list[workloadSpec]
+	Script              object[scriptSpec]
+	Faults              list[faultSpec]
+	Swarm               swarmSpec
+	Assert              list[assertionSpec]
+	Lesson              ast.Node // package lessons reads it
+}
+
+type topologySpec struct {
+	Generate object[generateSpec]
+	Regions  list[regionSpec]
+}
+
+type generateSpec struct {
+	Regions, Nodes number
+	PerRegion      distribution `yaml:"per_region"`
+}
+
+type regionSpec struct {
+	ID, Name text
+	At       list[number] // latitude and longitude
+	Nodes    number
+}
+
+type networkSpec struct {
+	Preset, Transport text
+	Matrix            byName[list[number]] `yaml:"matrix_rtt_ms"`
+	Geo               struct {
+		KmPerMs   number `yaml:"km_per_ms"`
+		Inflation number
+		Floor     duration
+	}
+	Jitter        object[jitterSpec]
+	IntraRegion   object[percentilesSpec] `yaml:"intra_region"`
+	PerLinkOffset struct{ Max duration }  `yaml:"per_link_offset"`
+	Loss          object[lossSpec]
+	Bandwidth     struct {
+		InterRegion number `yaml:"inter_region"`
+		Queue       number
+	}
+}
+
+type jitterSpec struct {
+	Sigma number
+	Tail  object[tailSpec]
+}
+
+type tailSpec struct {
+	P    share
+	UpTo duration `yaml:"up_to"`
+}
+
+type percentilesSpec struct{ P50, P99, P999 duration }
+
+// The model decides which fields a lossSpec may have.
+type lossSpec struct {
+	Model    text
+	P        share
+	PBad     share `yaml:"p_bad"`
+	PRecover share `yaml:"p_recover"`
+	LossBad  share `yaml:"loss_bad"`
+}
+
+type storeSpec struct {
+	Profile                 text
+	Collect                 flag
+	Bound, Silence, Horizon duration
+	MaxSkew                 duration `yaml:"max_skew"`
+	SyncInterval            duration `yaml:"sync_interval"`
+	StatusInterval          duration `yaml:"status_interval"`
+	RepairInterval          duration `yaml:"repair_interval"`
+	GCMinAge                duration `yaml:"gc_min_age"`
+	GCStep                  duration `yaml:"gc_step"`
+}
+
+type workloadSpec struct {
+	Name, Place, Write text
+	Sessions           number
+	From, Until        duration
+	Weights            byName[number]
+	Arrival            object[arrivalSpec]
+	Keys               struct {
+		Count      number
+		Popularity distribution
+	}
+	Values struct {
+		Bytes, TTL distribution
+		Max        number
+	}
+	Mix     object[mixSpec]
+	Counter flag
+	Session struct {
+		Token    text
+		Sticky   flag
+		Failover duration
+	}
+	Roam struct {
+		To    text
+		Every distribution
+	}
+}
+
+// The model decides which fields an arrivalSpec may have.
+type arrivalSpec struct {
+	Model text
+	Rate  number
+	Think distribution
+}
+
+type mixSpec struct{ Get, Put, Delete, List share }
+
+type scriptSpec struct {
+	Model text
+	Steps list[stepSpec]
+}
+
+type stepSpec struct {
+	Who, Do, Key, Value, Node, Model text
+	At, After                        duration
+	When                             byName[list[text]]
+}
+
+// The row of Do in faultActions decides which fields a faultSpec may have.
+type faultSpec struct {
+	ID, Do, Link, Shape           text
+	At, For, Every, Until, Window duration
+	RestartAfter                  duration `yaml:"restart_after"`
+	On, Asks                      selector
+	By                            duration // a selector for member.suspect
+	P, Jitter                     share
+	Count, PPM                    number
+	Abrupt, Bootstrap             flag
+	When                          byName[list[text]]
+}
+
+type swarmSpec struct {
+	Enable struct {
+		EachFaultP share `yaml:"each_fault_p"`
+	}
+	Plan    list[faultSpec]
+	Protect struct {
+		MaxDown share `yaml:"max_down"`
+	}
+	Then object[thenSpec]
+}
+
+type thenSpec struct {
+	Heal   struct{ Core selector }
+	Demand struct{ Within duration }
+}
+
+// The subject decides which fields an assertionSpec may have: see metrics and subjectFields.
+type assertionSpec struct {
+	Always, Never, Sometimes, Expect, Measure text // one of them has the subject
+	Kind, By, Scope                           text
+	At                                        list[duration]
+	Quantile                                  share
+	Ge, Le                                    number
+	On                                        selector
+	After, Within                             duration
+	Except                                    list[text] // ids of faults
+	When                                      byName[list[text]]
+}
