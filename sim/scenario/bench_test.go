@@ -18,7 +18,7 @@ scenario: v1
 name: cities
 doc: How long does a second of the world take?
 time: {warmup: 2s, run: 3s}
-topology: {pops: 330}
+topology: {generate: {regions: 330}}
 workload: {sessions: 1000, arrival: {rate: 200/s}, keys: {count: 10000, popularity: zipf(0.9)}, mix: {get: 50%, put: 50%, delete: 0%}}
 `))
 	if err != nil {
