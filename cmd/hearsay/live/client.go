@@ -30,29 +30,18 @@ type client struct {
 // operationTimeout is that of the simulator's sessions.
 const operationTimeout = 2 * time.Second
 
-// An operation is what a session asks of one node.
-type operation struct {
-	kind     sim.Operation
-	node     Node
-	key      string
-	value    []byte
-	ttl      time.Duration // 0 for none
-	ack      node.Ack
-	bookmark string
-	timeout  time.Duration
-
-	maxStaleness time.Duration // 0 for none
-}
+var methods = [...]string{sim.Get: http.MethodGet, sim.Put: http.MethodPut, sim.Delete: http.MethodDelete}
 
 // do returns the record of op, and the session's next bookmark. The record
 // lacks Session, Ordinal and Machine.
-func (c *client) do(ctx context.Context, op operation) (sim.Record, string) {
-	r := sim.Record{Operation: op.kind, Key: store.Key{Namespace: namespace, Name: op.key}, Expires: op.ttl > 0, Invoked: time.Since(c.start)}
-	if op.kind == sim.Put {
-		r.Content = sim.HashBytes(0, op.value)
+func (c *client) do(ctx context.Context, kind sim.Operation, op load.Request) (sim.Record, string) {
+	op.Method = methods[kind]
+	r := sim.Record{Operation: kind, Key: store.Key{Namespace: namespace, Name: op.Key}, Expires: op.TTL > 0, Invoked: time.Since(c.start)}
+	if kind == sim.Put {
+		r.Content = sim.HashBytes(0, op.Value)
 	}
 	var read bytes.Buffer
-	answer, err := c.sender.Do(ctx, op.request(), &read)
+	answer, err := c.sender.Do(ctx, op, &read)
 	body := read.Bytes()
 	r.Returned = time.Since(c.start)
 	switch {
@@ -61,7 +50,7 @@ func (c *client) do(ctx context.Context, op operation) (sim.Record, string) {
 	case err != nil:
 		r.Outcome, r.Refusal = sim.Unknown, err
 	case answer.StatusCode == http.StatusOK, answer.StatusCode == http.StatusNotFound:
-		if r.Refusal = c.read(&r, answer, body, op); r.Refusal == nil {
+		if r.Refusal = c.read(&r, answer, body, op.Bookmark); r.Refusal == nil {
 			return r, answer.Header.Get("Hearsay-Bookmark")
 		}
 		r.Outcome = sim.Unknown
@@ -73,10 +62,10 @@ func (c *client) do(ctx context.Context, op operation) (sim.Record, string) {
 	default:
 		r.Outcome, r.Refusal = sim.Failed, reason(body)
 	}
-	if op.kind == sim.Get {
+	if kind == sim.Get {
 		r.Outcome = sim.Failed
 	}
-	return r, op.bookmark
+	return r, op.Bookmark
 }
 
 // reason returns the error in an answer.
@@ -88,8 +77,8 @@ func reason(body []byte) error {
 	return errors.New(answer.Errors[0].Message)
 }
 
-// read takes the answer into r.
-func (c *client) read(r *sim.Record, answer *http.Response, body []byte, op operation) (err error) {
+// read takes the answer into r. sent is the bookmark of the request.
+func (c *client) read(r *sim.Record, answer *http.Response, body []byte, sent string) (err error) {
 	h := answer.Header
 	if text := h.Get("Hearsay-Version"); text != "" {
 		if r.Version, err = store.ParseVersion(text); err != nil {
@@ -101,7 +90,7 @@ func (c *client) read(r *sim.Record, answer *http.Response, body []byte, op oper
 	}
 	level := h.Get("Hearsay-Consistency")
 	r.Region = level == node.AckRegion.String() || level == node.AckAll.String()
-	if op.kind == sim.Get {
+	if r.Operation == sim.Get {
 		if r.Live = answer.StatusCode == http.StatusOK; r.Live {
 			r.Content = sim.HashBytes(0, body)
 		}
@@ -109,19 +98,11 @@ func (c *client) read(r *sim.Record, answer *http.Response, body []byte, op oper
 			r.Staleness = time.Duration(seconds*float64(time.Second)) + time.Millisecond // it was rounded
 		}
 	}
-	if r.In, err = c.open(op.bookmark); err != nil {
+	if r.In, err = c.open(sent); err != nil {
 		return err
 	}
 	r.Out, err = c.open(h.Get("Hearsay-Bookmark"))
 	return err
-}
-
-func (op operation) request() load.Request {
-	return load.Request{
-		Method: [...]string{sim.Get: http.MethodGet, sim.Put: http.MethodPut, sim.Delete: http.MethodDelete}[op.kind],
-		Node:   op.node.API, Key: op.key, Value: op.value, TTL: op.ttl, Ack: op.ack.String(), Bookmark: op.bookmark, Timeout: op.timeout,
-		MaxStaleness: op.maxStaleness,
-	}
 }
 
 // Timestamps become those of a simulated run, so that reports show seconds since

@@ -6,6 +6,7 @@
 package live
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -114,58 +115,41 @@ func Connect(ctx context.Context, nodes []Node) (*Cluster, error) {
 
 // Fit leaves as many regions and nodes as t has, in the order of its machines.
 func (c *Cluster) Fit(t *sim.Topology) error {
-	var regions []string
+	var regions [][]Node
 	for _, n := range c.Nodes {
-		if !slices.Contains(regions, n.Region) {
-			regions = append(regions, n.Region)
+		if i := slices.IndexFunc(regions, func(r []Node) bool { return r[0].Region == n.Region }); i >= 0 {
+			regions[i] = append(regions[i], n)
+		} else {
+			regions = append(regions, []Node{n})
 		}
+	}
+	var needed [][]int
+	for region := range t.Regions {
+		needed = append(needed, t.Machines(region))
 	}
 	// The largest regions serve the largest of the scenario.
-	in := func(region string) (all []Node) {
-		return slices.DeleteFunc(slices.Clone(c.Nodes), func(n Node) bool { return n.Region != region })
-	}
-	slices.SortStableFunc(regions, func(a, b string) int { return len(in(b)) - len(in(a)) })
-	order := make([]int, len(t.Regions))
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortStableFunc(order, func(a, b int) int { return len(t.Machines(b)) - len(t.Machines(a)) })
+	slices.SortStableFunc(regions, largerFirst)
 	fitted := make([]Node, len(t.Home))
-	for i, region := range order {
-		machines := t.Machines(region)
-		if i >= len(regions) || len(in(regions[i])) < len(machines) {
-			return fmt.Errorf("the scenario needs %s; the cluster has %s", shape(t), c.shape(regions))
+	for i, machines := range slices.SortedStableFunc(slices.Values(needed), largerFirst) {
+		if i >= len(regions) || len(regions[i]) < len(machines) {
+			return fmt.Errorf("the scenario needs %s; the cluster has %s", shape(needed), shape(regions))
 		}
 		for k, machine := range machines {
-			fitted[machine] = in(regions[i])[k]
+			fitted[machine] = regions[i][k]
 		}
 	}
 	c.Nodes = fitted
 	return nil
 }
 
-func shape(t *sim.Topology) string {
-	var sizes []int
-	for region := range t.Regions {
-		sizes = append(sizes, len(t.Machines(region)))
-	}
-	return sizesText(sizes)
-}
+func largerFirst[T any](a, b []T) int { return len(b) - len(a) }
 
-func (c *Cluster) shape(regions []string) string {
-	sizes := make([]int, len(regions))
-	for _, n := range c.Nodes {
-		sizes[slices.Index(regions, n.Region)]++
+func shape[T any](regions [][]T) string {
+	var sizes []string
+	for _, nodes := range regions {
+		sizes = append(sizes, fmt.Sprint(len(nodes)))
 	}
-	return sizesText(sizes)
-}
-
-func sizesText(sizes []int) string {
-	var text []string
-	for _, n := range sizes {
-		text = append(text, fmt.Sprint(n))
-	}
-	return fmt.Sprintf("%d regions of %s nodes", len(sizes), strings.Join(text, ", "))
+	return fmt.Sprintf("%d regions of %s nodes", len(sizes), strings.Join(sizes, ", "))
 }
 
 // names returns the names of all nodes, by machine.
@@ -177,23 +161,19 @@ func (c *Cluster) names(machines []int) []string {
 	return all
 }
 
-var errNotReady = errors.New("not ready")
-
 const readyTimeout = 2 * time.Minute
 
 // AwaitReady waits until all nodes take requests and have streams to all others.
 func (c *Cluster) AwaitReady(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
-	defer cancel()
-	return c.await(ctx, func(n Node) error { return ready(ctx, n, len(c.all)-1) })
+	return c.await(ctx, readyTimeout, c.ready)
 }
 
-func ready(ctx context.Context, n Node, others int) error {
+func (c *Cluster) ready(ctx context.Context, n Node) error {
 	s, err := status(ctx, n.Admin)
 	if err != nil {
 		return err
 	}
-	connected := 0
+	connected, others := 0, len(c.all)-1
 	for _, p := range s.Peers {
 		if p.Connected {
 			connected++
@@ -201,9 +181,9 @@ func ready(ctx context.Context, n Node, others int) error {
 	}
 	switch {
 	case s.NotReady != "":
-		return fmt.Errorf("%w: %s", errNotReady, s.NotReady)
+		return fmt.Errorf("not ready: %s", s.NotReady)
 	case connected < others:
-		return fmt.Errorf("%w: it is connected to %d of %d nodes", errNotReady, connected, others)
+		return fmt.Errorf("not ready: it is connected to %d of %d nodes", connected, others)
 	}
 	return nil
 }
@@ -222,13 +202,24 @@ func status(ctx context.Context, port string) (s admin.Status, err error) {
 
 // call sends body as JSON to an admin port, and decodes the answer into out.
 func call(ctx context.Context, method, url string, body, out any) error {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
 	in, err := json.Marshal(body)
 	if err != nil {
 		return err
 	}
-	r, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(string(in)))
+	return fetch(ctx, method, url, in, func(answer io.Reader) error {
+		text, err := io.ReadAll(io.LimitReader(answer, maxAnswer))
+		if err != nil {
+			return err
+		}
+		return json.Unmarshal(text, out)
+	})
+}
+
+// fetch sends a request, and passes the body of a successful answer to read.
+func fetch(ctx context.Context, method, url string, body []byte, read func(io.Reader) error) error {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	r, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
@@ -237,14 +228,11 @@ func call(ctx context.Context, method, url string, body, out any) error {
 		return err
 	}
 	defer answer.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer))
-	if err != nil {
-		return err
-	}
 	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s answered %s: %s", url, answer.Status, strings.TrimSpace(string(text)))
+		text, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer))
+		return errors.Join(fmt.Errorf("%s answered %s: %s", url, answer.Status, bytes.TrimSpace(text)), err)
 	}
-	return json.Unmarshal(text, out)
+	return read(answer.Body)
 }
 
 const maxAnswer = 64 << 20
@@ -266,9 +254,7 @@ func (c *Cluster) createNamespace(ctx context.Context, title string) (string, er
 	if err := call(ctx, http.MethodPost, c.Nodes[0].API+namespacesPath, map[string]string{"title": title}, &created); err != nil {
 		return "", fmt.Errorf("create a namespace: %w", err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, namespaceTimeout)
-	defer cancel()
-	return created.Result.ID, c.await(ctx, func(n Node) error {
+	return created.Result.ID, c.await(ctx, namespaceTimeout, func(ctx context.Context, n Node) error {
 		return call(ctx, http.MethodGet, n.API+namespacesPath+"/"+created.Result.ID, nil, &struct{}{})
 	})
 }
@@ -284,9 +270,7 @@ func (c *Cluster) setProfile(ctx context.Context, id string, p profile.Profile) 
 	if err := call(ctx, http.MethodPut, c.Nodes[0].API+path, map[string]string{"profile": p.String()}, &struct{}{}); err != nil {
 		return fmt.Errorf("set the profile: %w", err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, namespaceTimeout)
-	defer cancel()
-	return c.await(ctx, func(n Node) error {
+	return c.await(ctx, namespaceTimeout, func(ctx context.Context, n Node) error {
 		var got struct{ Result struct{ Profile string } }
 		if err := call(ctx, http.MethodGet, n.API+path, nil, &got); err != nil || got.Result.Profile == p.String() {
 			return err
@@ -301,13 +285,11 @@ const (
 )
 
 // await waits until f succeeds for each node.
-func (c *Cluster) await(ctx context.Context, f func(Node) error) error {
+func (c *Cluster) await(ctx context.Context, timeout time.Duration, f func(context.Context, Node) error) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
 	for _, n := range c.Nodes {
-		for {
-			err := f(n)
-			if err == nil {
-				break
-			}
+		for err := f(ctx, n); err != nil; err = f(ctx, n) {
 			select {
 			case <-ctx.Done():
 				return fmt.Errorf("%s: %w", n.Name, err)

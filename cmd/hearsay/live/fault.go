@@ -10,6 +10,12 @@ import (
 	"hearsay/sim"
 )
 
+// plainFaults are the faults of nodes that have no amount.
+var plainFaults = map[sim.FaultKind]chaos.Kind{
+	sim.Crash: chaos.Kill, sim.Pause: chaos.Pause, sim.Wipe: chaos.Wipe, sim.BootstrapAgain: chaos.Wipe, sim.Leave: chaos.Leave,
+	sim.StalledDisk: chaos.StalledDisk, sim.FailedSync: chaos.FailedSync, sim.FullDisk: chaos.FullDisk,
+}
+
 // emulated returns a fault of a scenario as real nodes emulate it, or why they
 // cannot. A and b are the names of its machines.
 func emulated(f sim.Fault, a, b []string) ([]chaos.Fault, error) {
@@ -33,30 +39,19 @@ func emulated(f sim.Fault, a, b []string) ([]chaos.Fault, error) {
 		path.Do, path.By = chaos.Delay, chaos.Duration(f.Amount)
 		path.Jitter = chaos.Duration(f.Amount / 1000 * time.Duration(f.Permille))
 		return acrossBorder(path), nil
-	case sim.Crash:
-		one.Do = chaos.Kill
-	case sim.Pause:
-		one.Do = chaos.Pause
-	case sim.Wipe, sim.BootstrapAgain:
-		one.Do = chaos.Wipe
-	case sim.Leave:
-		one.Do = chaos.Leave
 	case sim.ClockStep, sim.ClockJump:
 		one.Do, one.By = chaos.Step, chaos.Duration(f.Amount)
 	case sim.Drift:
 		one.Do, one.PPM = chaos.Drift, f.Amount.Microseconds()
 	case sim.SlowDisk:
 		one.Do, one.By = chaos.SlowDisk, chaos.Duration(f.Amount)
-	case sim.StalledDisk:
-		one.Do = chaos.StalledDisk
-	case sim.FailedSync:
-		one.Do = chaos.FailedSync
-	case sim.FullDisk:
-		one.Do = chaos.FullDisk
 	case sim.Duplicate, sim.Reorder, sim.Corrupt:
 		return nil, fmt.Errorf("%v: real nodes use TCP, which hides it", f.Kind)
 	default:
-		return nil, fmt.Errorf("%v: real nodes cannot emulate it", f.Kind)
+		var known bool
+		if one.Do, known = plainFaults[f.Kind]; !known {
+			return nil, fmt.Errorf("%v: real nodes cannot emulate it", f.Kind)
+		}
 	}
 	return []chaos.Fault{one}, nil
 }

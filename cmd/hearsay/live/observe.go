@@ -122,34 +122,19 @@ func (r *run) lostUpdates(ctx context.Context) (uint64, error) {
 }
 
 func equal(replicas []sim.Replica) bool {
-	for _, r := range replicas[1:] {
-		if !slices.Equal(r.Entries, replicas[0].Entries) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(replicas[1:], func(r sim.Replica) bool { return !slices.Equal(r.Entries, replicas[0].Entries) })
 }
 
 // contents returns what all nodes hold.
 func (r *run) contents(ctx context.Context) ([]sim.Replica, error) {
 	all := make([]sim.Replica, len(r.cluster.Nodes))
 	err := forAll(r.cluster.Nodes, func(i int, n Node) error {
-		ctx, cancel := context.WithTimeout(ctx, time.Minute)
-		defer cancel()
-		request, err := http.NewRequestWithContext(ctx, http.MethodGet, n.Admin+admin.BackupPath, nil)
-		if err != nil {
+		err := fetch(ctx, http.MethodGet, n.Admin+admin.BackupPath, nil, func(answer io.Reader) (err error) {
+			all[i] = sim.Replica{Machine: i, Stable: collectedThrough(r.now())}
+			all[i].Entries, err = r.entries(answer)
 			return err
-		}
-		answer, err := http.DefaultClient.Do(request)
+		})
 		if err != nil {
-			return err
-		}
-		defer answer.Body.Close()
-		if answer.StatusCode != http.StatusOK {
-			return fmt.Errorf("%s answered %s", n.Name, answer.Status)
-		}
-		all[i] = sim.Replica{Machine: i, Stable: collectedThrough(r.now())}
-		if all[i].Entries, err = r.entries(answer.Body); err != nil {
 			return fmt.Errorf("%s: %w", n.Name, err)
 		}
 		return nil

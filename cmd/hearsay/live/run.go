@@ -187,17 +187,17 @@ func (r *run) session(ctx context.Context, c *sim.Client) {
 			continue // an update needs the read before it
 		}
 		ask, machine := c.Operation(ordinal), c.Machine(at, ordinal)
-		op := operation{kind: ask.Kind, node: r.cluster.Nodes[machine], key: ask.Key, ttl: ask.TTL, ack: c.Ack, timeout: cmp.Or(c.Failover, operationTimeout)}
-		if op.kind == sim.List {
-			op.kind = sim.Get
+		op := load.Request{Node: r.cluster.Nodes[machine].API, Key: ask.Key, TTL: ask.TTL, Ack: c.Ack.String(), Timeout: cmp.Or(c.Failover, operationTimeout)}
+		if ask.Kind == sim.List {
+			ask.Kind = sim.Get
 		}
-		if op.kind == sim.Put {
-			op.value = value(c, ordinal)
+		if ask.Kind == sim.Put {
+			op.Value = value(c, ordinal)
 		}
 		if c.Token {
-			op.bookmark = bookmark
+			op.Bookmark = bookmark
 		}
-		record, next := r.client.do(ctx, op)
+		record, next := r.client.do(ctx, ask.Kind, op)
 		if ctx.Err() != nil {
 			return
 		}

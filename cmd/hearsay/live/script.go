@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/cmd/hearsay/load"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -41,19 +42,19 @@ func (r *run) act(ctx context.Context, p *person, ordinal int, late time.Duratio
 	p.Lock()
 	defer p.Unlock()
 	a, machine := &r.cfg.Script[ordinal], r.cfg.ActionMachine(ordinal)
-	op := operation{kind: a.Operation, node: r.cluster.Nodes[machine], ack: a.Ack(), maxStaleness: a.MaxStaleness(), timeout: operationTimeout}
-	keys := []string{a.Key}
+	op := load.Request{Node: r.cluster.Nodes[machine].API, Ack: a.Ack().String(), MaxStaleness: a.MaxStaleness(), Timeout: operationTimeout}
+	kind, keys := a.Operation, []string{a.Key}
 	switch a.Operation {
 	case sim.Put: // no other action puts the same
-		op.value = fmt.Appendf(nil, "%s (%d)", a.Value, ordinal)
+		op.Value = fmt.Appendf(nil, "%s (%d)", a.Value, ordinal)
 	case sim.List:
-		op.kind, keys = sim.Get, listedKeys(r.cfg.Script, a.Key)
+		kind, keys = sim.Get, listedKeys(r.cfg.Script, a.Key)
 	}
-	for _, op.key = range keys {
+	for _, op.Key = range keys {
 		if a.SendsBookmark() {
-			op.bookmark = p.bookmark
+			op.Bookmark = p.bookmark
 		}
-		record, next := r.client.do(ctx, op)
+		record, next := r.client.do(ctx, kind, op)
 		if ctx.Err() != nil {
 			return
 		}

@@ -36,6 +36,8 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
+	ctx, cancel := context.WithCancel(ctx) // also when a process ends, because it cannot get ready
+	defer cancel()
 	var processes []*process
 	c := &Cluster{id: "scenario", stop: func() error { return stopAll(processes) }}
 	var join []string
@@ -53,7 +55,7 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 		if cfg.SyncInterval > sim.SyncAlways {
 			args = append(args, "--sync", "interval", "--sync-interval", cfg.SyncInterval.String())
 		}
-		p, err := startProcess(filepath.Join(dir, name), args...)
+		p, err := startProcess(filepath.Join(dir, name), cancel, args...)
 		if err != nil {
 			return nil, errors.Join(err, c.Close())
 		}
@@ -61,17 +63,6 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 		c.Nodes = append(c.Nodes, Node{name, region, "http://" + api, "http://" + admin})
 	}
 	c.all = c.Nodes
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	for _, p := range processes {
-		go func() {
-			select {
-			case <-p.done:
-				cancel() // it cannot get ready
-			case <-ctx.Done():
-			}
-		}()
-	}
 	if err := c.AwaitReady(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("the nodes did not start: %w; see the logs in %s", err, dir), c.Close())
 	}
@@ -120,7 +111,7 @@ type process struct {
 	done chan struct{} // closed at its end
 }
 
-func startProcess(log string, args ...string) (*process, error) {
+func startProcess(log string, onExit func(), args ...string) (*process, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, err
@@ -138,6 +129,7 @@ func startProcess(log string, args ...string) (*process, error) {
 	go func() {
 		_ = p.cmd.Wait() // its log says why it ended
 		close(p.done)
+		onExit()
 	}()
 	return p, nil
 }
