@@ -95,10 +95,10 @@ func Shrink(cfg sim.Config, judge Judge, o Options) Result {
 	for before := (Size{}); s.failure != "" && before != s.size() && s.hasBudget(); {
 		before = s.size()
 		s.shorten()
-		s.faults()
-		s.clients()
+		minimize(s, s.best.Faults, 0, func(cfg *sim.Config, left []sim.Fault) { cfg.Faults = left })
+		minimize(s, clientsOf(s.best.Only), 0, keepClients)
 		s.limitLogs()
-		s.operations()
+		minimize(s, s.best.Only, 0, func(cfg *sim.Config, left []sim.OperationID) { cfg.Only = left })
 		s.machines()
 		if s.size() == before { // these take many runs, so the runs must be short first
 			s.narrowFaults()
@@ -224,12 +224,6 @@ func keepClients(cfg *sim.Config, clients []int) {
 	cfg.Only = nonNil(slices.DeleteFunc(slices.Clone(cfg.Only), func(id sim.OperationID) bool { return !slices.Contains(clients, id.Client) }))
 }
 
-func (s *shrinker) faults() {
-	minimize(s, s.best.Faults, 0, func(cfg *sim.Config, left []sim.Fault) { cfg.Faults = left })
-}
-
-func (s *shrinker) clients() { minimize(s, clientsOf(s.best.Only), 0, keepClients) }
-
 // fewOperations is a number of operations at which smaller logs and batches no longer help.
 const fewOperations = 8
 
@@ -246,10 +240,6 @@ func (s *shrinker) limitLogs() {
 		candidates = append(candidates, cfg)
 	}
 	s.try(candidates...)
-}
-
-func (s *shrinker) operations() {
-	minimize(s, s.best.Only, 0, func(cfg *sim.Config, left []sim.OperationID) { cfg.Only = left })
 }
 
 func (s *shrinker) machines() {
@@ -269,24 +259,23 @@ func (s *shrinker) narrowFaults() {
 	for i := range s.best.Faults {
 		for s.hasBudget() && s.best.Faults[i].For > time.Millisecond {
 			half := s.best.Faults[i].For / 2
-			if s.try(s.fault(i, func(f *sim.Fault) { f.For = half }), s.fault(i, func(f *sim.Fault) { f.At += half; f.For = half })) < 0 {
+			first, second := s.best, s.best
+			ownFault(&first, i).For = half
+			late := ownFault(&second, i)
+			late.At, late.For = late.At+half, half
+			if s.try(first, second) < 0 {
 				break
 			}
 		}
-		minimize(s, s.best.Faults[i].A, 1, func(cfg *sim.Config, left []int) { set(cfg, i, func(f *sim.Fault) { f.A = left }) })
-		minimize(s, s.best.Faults[i].B, 1, func(cfg *sim.Config, left []int) { set(cfg, i, func(f *sim.Fault) { f.B = left }) })
+		minimize(s, s.best.Faults[i].A, 1, func(cfg *sim.Config, left []int) { ownFault(cfg, i).A = left })
+		minimize(s, s.best.Faults[i].B, 1, func(cfg *sim.Config, left []int) { ownFault(cfg, i).B = left })
 	}
 }
 
-func (s *shrinker) fault(i int, change func(*sim.Fault)) sim.Config {
-	cfg := s.best
-	set(&cfg, i, change)
-	return cfg
-}
-
-func set(cfg *sim.Config, i int, change func(*sim.Fault)) {
+// ownFault returns a fault of cfg that no other config shares.
+func ownFault(cfg *sim.Config, i int) *sim.Fault {
 	cfg.Faults = slices.Clone(cfg.Faults)
-	change(&cfg.Faults[i])
+	return &cfg.Faults[i]
 }
 
 func (s *shrinker) removeNoise() {
