@@ -71,17 +71,8 @@ func compile(name string) (*Lesson, error) {
 	return l, nil
 }
 
-// scenarioCase returns the first variant that has the values of s.
-func (l *Lesson) scenarioCase(s *stage.Setting, seed uint64) (*scenario.Case, error) {
-	i := slices.IndexFunc(l.file.Variants, func(v scenario.Variant) bool { return v.Has(s.Variant) })
-	if i < 0 {
-		return nil, fmt.Errorf("vary has no variant %v", s.Variant)
-	}
-	return l.file.Case(l.file.Variants[i], seed)
-}
-
 func (l *Lesson) addScene(s *stage.Setting) error {
-	c, err := l.scenarioCase(s, 1)
+	c, err := l.file.CaseWith(s.Variant, 1)
 	if err != nil {
 		return err
 	}

@@ -162,7 +162,7 @@ func TestScenesEqualTheirScenarios(t *testing.T) {
 	for _, l := range all(t) {
 		for _, q := range requests(l, 7) {
 			s, _ := l.Setting(q)
-			c, err := l.scenarioCase(s, q.Seed)
+			c, err := l.file.CaseWith(s.Variant, q.Seed)
 			if err != nil {
 				t.Fatal(err)
 			}

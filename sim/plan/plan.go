@@ -8,7 +8,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -183,11 +182,7 @@ func (p *Plan) scenarioCase() (*scenario.Case, error) {
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(f.Variants, func(v scenario.Variant) bool { return v.Has(p.Variant) })
-	if i < 0 {
-		return nil, fmt.Errorf("no variant %v", p.Variant)
-	}
-	c, err := f.Case(f.Variants[i], p.Seed)
+	c, err := f.CaseWith(p.Variant, p.Seed)
 	if err != nil {
 		return nil, err
 	}

@@ -136,13 +136,11 @@ func (r *Run) propagation(a *Assertion) (int64, uint64) {
 func (r *Run) staleness(a *Assertion) (int64, uint64) {
 	s := &r.Report.Staleness
 	// The quantile is over all reads, and fresh ones have staleness 0.
-	stale := s.Stale * 1000
-	if fresh := (s.Reads - s.Stale) * 1000; fresh >= s.Reads*uint64(a.Permille) {
+	rank, fresh := s.Reads*uint64(a.Permille), (s.Reads-s.Stale)*1000
+	if fresh >= rank || s.Stale == 0 {
 		return 0, s.Reads
-	} else if stale > 0 {
-		return s.Time.Quantile((s.Reads*uint64(a.Permille) - fresh) / s.Stale), s.Reads
 	}
-	return 0, s.Reads
+	return s.Time.Quantile((rank - fresh) / s.Stale), s.Reads
 }
 
 func (r *Run) missed(a *Assertion) (int64, uint64) {

@@ -203,15 +203,17 @@ func (simulator) Run(cfg sim.Config, onProgress func(now time.Duration) error) (
 	w := engine.New(cfg, invariant.All())
 	o := &Observation{}
 	next, step := time.Duration(0), cfg.Complete().For/MaxSamples
-	err := runSteps(w, onProgress, func() {
+	for n := 0; w.Step(); n++ {
 		if w.Now() >= next {
 			compared, equal := w.SampleAgreement(sampledKeys)
 			o.Samples = append(o.Samples, Sample{w.Now(), w.ClockErrors(), w.ResolvedLag(), compared, equal})
 			next = w.Now() + step
 		}
-	})
-	if err != nil {
-		return nil, err
+		if n%(1<<14) == 0 && onProgress != nil {
+			if err := onProgress(w.Now()); err != nil {
+				return nil, err
+			}
+		}
 	}
 	if o.Result = w.Result(); o.Result.Finished {
 		o.Replicas, o.Backups = w.Replicas(), w.Backups()
@@ -250,19 +252,6 @@ func (c *Case) RunOn(target Target, onProgress func(now time.Duration) error) (*
 		run.Verdicts = append(run.Verdicts, j.verdict(a))
 	}
 	return run, nil
-}
-
-// runSteps runs w to its end and calls afterStep after each step.
-func runSteps(w *engine.World, onProgress func(now time.Duration) error, afterStep func()) error {
-	for n := 0; w.Step(); n++ {
-		afterStep()
-		if n%(1<<14) == 0 && onProgress != nil {
-			if err := onProgress(w.Now()); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }
 
 // WriteHistory writes the history for consistency.Read.

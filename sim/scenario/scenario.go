@@ -3,6 +3,7 @@
 package scenario
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -152,6 +153,15 @@ func (r *reader) variants(vary byName[list[text]]) []Variant {
 func (f *File) Case(v Variant, seed uint64) (*Case, error) {
 	c, _, err := f.read(v, seed)
 	return c, err
+}
+
+// CaseWith is Case for the first variant that has these values.
+func (f *File) CaseWith(values map[string]string, seed uint64) (*Case, error) {
+	i := slices.IndexFunc(f.Variants, func(v Variant) bool { return v.Has(values) })
+	if i < 0 {
+		return nil, fmt.Errorf("vary has no variant %v", values)
+	}
+	return f.Case(f.Variants[i], seed)
 }
 
 func (f *File) read(v Variant, seed uint64) (*Case, []*Error, error) {
