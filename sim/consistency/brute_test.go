@@ -108,7 +108,9 @@ func (b *brute) violations() map[consistency.Property][]int {
 	isCausal := func(op bruteOp) bool {
 		return op.Session != consistency.NoSession && (ryw(op) || mr(op) || mw(op) || wfr(op) ||
 			op.write && sees(op, func(r bruteOp) bool { return !r.write && inSession(r, op) }) ||
-			sees(op, func(w bruteOp) bool { return acked(w) && w.Session != consistency.NoSession && knew(op, w) }))
+			sees(op, func(p bruteOp) bool {
+				return (acked(p) || !p.write) && p.Session != consistency.NoSession && knew(op, p)
+			}))
 	}
 	unwritten := func(r bruteOp) bool {
 		return !r.write && r.Version != (store.Version{}) && !b.any(func(w bruteOp) bool { return readsFrom(r, w) })

@@ -251,69 +251,60 @@ func (c *causality) check(s, op uint32) {
 	}
 	row := int(c.row[s]) * c.width
 	past, lastRead := c.past[row:row+c.width], c.lastRead[row:row+c.width]
-	var written, readBy, inPast requirement
+	var inPast requirement
+	var direct [2]requirement // by what the writers that s has read had written, and read
 	sessionKeys := c.sessionKeys[c.first[key]:c.first[key+1]]
 	for i := range sessionKeys {
 		r := &sessionKeys[i]
-		if r.newest[byWriting] > slot && past[r.column] > 0 {
-			newer := c.firstAbove(r, byWriting, slot)
-			inPast.raise(newer, byWriting, past[r.column])
+		for kind, newest := range r.newest {
+			if newest <= slot || past[r.column] == 0 {
+				continue
+			}
+			newer := c.firstAbove(r, kind, slot)
+			inPast.raise(newer, kind, past[r.column])
 			if isRead {
-				written.raise(newer, byWriting, lastRead[r.column])
+				direct[kind].raise(newer, kind, lastRead[r.column])
 			}
 		}
-		if isRead && r.newest[byReading] > slot && lastRead[r.column] > 0 {
-			readBy.raise(c.firstAbove(r, byReading, slot), byReading, lastRead[r.column])
-		}
 	}
-	if written.slot > slot {
-		c.addViolation(mw, op, written.slot, writtenByWriter, func() []uint32 { return c.reading(s, written.write) })
+	if r := direct[byWriting]; r.slot > slot {
+		c.addViolation(mw, op, r.slot, writtenByWriter, func() []uint32 { return c.reading(s, r) })
 	}
-	if readBy.slot > slot {
-		c.addViolation(wfr, op, readBy.slot, readByWriter, func() []uint32 {
-			reader := x.h.ops[c.ops[readBy.write]].Session
-			return append([]uint32{c.find(reader, readBy.slot)}, c.reading(s, readBy.write)...)
-		})
+	if r := direct[byReading]; r.slot > slot {
+		c.addViolation(wfr, op, r.slot, readByWriter, func() []uint32 { return c.reading(s, r) })
 	}
 	if inPast.slot > slot {
-		c.addViolation(causal, op, inPast.slot, inItsPast, func() []uint32 { return c.chain(s, inPast.slot) })
+		c.addViolation(causal, op, inPast.slot, inItsPast, func() []uint32 { return c.chain(s, inPast.position) })
 	}
 }
 
 // A requirement is the newest slot that a session must see because of a write that it may have
-// read.
-type requirement struct{ slot, write uint32 }
+// read. The operation at position had written or read that slot.
+type requirement struct{ slot, position, write uint32 }
 
 // raise applies a step that comes before the given position.
 func (c *requirement) raise(s step, kind int, before uint32) {
 	if s.position < before && s.newest[kind] > c.slot {
-		*c = requirement{s.newest[kind], before}
+		*c = requirement{s.newest[kind], s.position, before}
 	}
 }
 
-// reading returns the write at a position, and an operation of s that read it.
-func (c *causality) reading(s, position uint32) []uint32 {
-	w := c.ops[position]
-	return []uint32{w, c.find(s, c.x.slot[w])}
+// reading returns the operation that caused r, the later write of its session, and the read of that by s.
+func (c *causality) reading(s uint32, r requirement) []uint32 {
+	x, w := c.x, c.ops[r.write]
+	read := slices.IndexFunc(x.sessions[s], func(op uint32) bool { return x.slot[op] == x.slot[w] && !x.h.ops[op].Kind.isWrite() })
+	return []uint32{c.ops[r.position], w, x.sessions[s][read]}
 }
 
-func (c *causality) find(s, slot uint32) uint32 {
-	for _, op := range c.x.sessions[s] {
-		if c.x.slot[op] == slot && !c.x.h.ops[op].Kind.isWrite() {
-			return op
-		}
-	}
-	return none
-}
-
-// chain returns the operations that connect the write of a slot to s.
-func (c *causality) chain(s, slot uint32) (ops []uint32) {
-	from := c.x.h.ops[c.x.writer[slot]].Session
+// chain returns the operations that connect the one at a position to s, beginning with that one.
+func (c *causality) chain(s, position uint32) (ops []uint32) {
+	from := c.x.h.ops[c.ops[position]].Session
 	for s != from {
-		read, written := c.source(s, from, c.position[slot])
+		read, written := c.source(s, from, position)
 		ops = append(ops, read, written)
 		s = c.x.h.ops[written].Session
 	}
+	ops = append(ops, c.ops[position])
 	slices.Reverse(ops)
 	return ops
 }
@@ -325,7 +316,7 @@ func (c *causality) source(s, from, position uint32) (read, written uint32) {
 	for _, op := range x.sessions[s] {
 		slot := x.slot[op]
 		w := x.writer[slot]
-		if x.h.ops[op].Kind.isWrite() || w == none || c.position[slot] == none {
+		if x.h.ops[op].Kind.isWrite() || !x.h.ops[op].found() || w == none || c.position[slot] == none {
 			continue
 		}
 		at := c.writerPast[slot]
@@ -344,7 +335,8 @@ func (c *causality) learn(s, op, position uint32) {
 		c.advanceKey(key, column)
 	}
 	if !x.h.ops[op].Kind.isWrite() {
-		if w := x.writer[slot]; w != none && x.h.ops[w].Session != NoSession {
+		// A collected tombstone shows nothing of what its writer had seen.
+		if w := x.writer[slot]; w != none && x.h.ops[w].Session != NoSession && x.h.ops[op].found() {
 			c.learnRead(s, slot, w)
 		}
 		return
