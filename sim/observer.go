@@ -17,7 +17,7 @@ import (
 type Observer interface {
 	// Start comes first. The observer counts in stats what it measures, and calls Config.Applied.
 	Start(c Cluster, stats *Stats)
-	// Violation returns the first one so far, nil for none.
+	// Violation returns the first one so far, nil for none. Some show only at the end of the run.
 	Violation() *Violation
 
 	// Booted says that m has a node again, on what its disk holds.
@@ -48,9 +48,7 @@ type Observer interface {
 	WriteAccepted(m Machine, w *ClientWrite, covered store.VersionVector)
 	// Replied says that the write is acknowledged.
 	Replied(m Machine, w *ClientWrite, r node.Reply)
-	// ReadBegan says that a client takes the clock of m to read a key.
-	ReadBegan(m Machine, r *ClientRead)
-	// ReadEnded says what it is shown, nil for nothing.
+	// ReadEnded says what a client that reads a key is shown, nil for nothing.
 	ReadEnded(m Machine, r *ClientRead, shown *store.Entry)
 	// BulkRead says what a bulk get shows under one of its keys, nil for nothing.
 	BulkRead(m Machine, now clock.Reading, key store.Key, shown *store.Entry)
@@ -100,7 +98,6 @@ const (
 type ClientWrite struct {
 	node.Write // as the client asked for it, with its value
 	ID         OperationID
-	Session    int         // of the client, NoSession for none
 	Ticket     node.Ticket // on that machine, ascending
 	Large      bool        // its value is staged, so it gets its version after all inputs of a step
 	// Shown is the version that the machine showed under the key when it was asked.

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"hearsay/store"
 )
 
 // A Property is a consistency property, by its name in scenarios.
@@ -57,6 +59,9 @@ type Finding struct {
 	// Message describes the witness. Reason explains the violation without names and times, so it
 	// identifies equal violations.
 	Message, Reason string
+	// Expected is the version that the violating operation should have seen or exceeded, zero for none.
+	// It stands for %s in Reason.
+	Expected store.Version
 }
 
 // Holds reports whether there is no violation.
@@ -71,11 +76,12 @@ func (x *Index) addViolation(f *Finding, op, expected uint32, reason string, via
 	if len(f.Witness) > 0 && x.h.ops[op].Invoked >= x.h.ops[f.Witness[len(f.Witness)-1]].Invoked {
 		return false
 	}
-	f.Witness, f.Message, f.Reason = nil, x.describe(op), reason
+	f.Witness, f.Message, f.Reason, f.Expected = nil, x.describe(op), reason, store.Version{}
 	if expected == none {
 		f.Message += ", but " + reason
 	} else {
 		f.Message += ", but " + fmt.Sprintf(reason, x.describeVersion(expected))
+		f.Expected = x.h.storeVersion(x.versions[expected])
 		f.addWitness(x.writer[expected])
 	}
 	if via != nil {

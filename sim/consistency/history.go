@@ -190,6 +190,10 @@ func (h *History) version(v store.Version) version {
 	return version{v.Timestamp.Wall, v.Timestamp.Logical, h.origins.number(v.Origin)}
 }
 
+func (h *History) storeVersion(v version) store.Version {
+	return store.Version{Timestamp: v.timestamp(), Origin: h.origins.values[v.Origin]}
+}
+
 func (h *History) compare(a, b version) int {
 	if c := a.timestamp().Compare(b.timestamp()); c != 0 || a.Origin == b.Origin {
 		return c
@@ -238,15 +242,15 @@ func (h *History) Add(op Op) {
 // Len returns the number of operations.
 func (h *History) Len() int { return len(h.ops) }
 
-// Op returns an operation by its number, without the claims of its answer.
+// Op returns an operation by its number. Of the claims of its answer it has only Staleness.
 func (h *History) Op(number uint32) Op {
 	o := &h.ops[number]
 	op := Op{
 		Session: o.Session, Node: o.Node, Key: o.Key, Kind: o.Kind, Outcome: o.Outcome, Invoked: o.Invoked, Returned: o.Returned,
-		Hash: o.Hash, Tombstone: o.Tombstone, Expires: o.Expires,
+		Hash: o.Hash, Tombstone: o.Tombstone, Expires: o.Expires, Staleness: o.Staleness,
 	}
 	if o.found() {
-		op.Version = store.Version{Timestamp: o.Version.timestamp(), Origin: h.origins.values[o.Version.Origin]}
+		op.Version = h.storeVersion(o.Version)
 	}
 	return op
 }

@@ -18,9 +18,7 @@ type pendingRead struct {
 }
 
 func (w *World) startRead(m *machine, op operation) *pendingRead {
-	l := &pendingRead{sim.ClientRead{Key: op.key, At: w.now, Now: m.clocks.readByNode(w.now)}, op}
-	w.observer.ReadBegan(m, &l.ClientRead)
-	return l
+	return &pendingRead{sim.ClientRead{Key: op.key, At: w.now, Now: m.clocks.readByNode(w.now)}, op}
 }
 
 // readDelay is how long a read takes between the clock and the read view: mostly nothing.

@@ -45,10 +45,7 @@ func (w *World) writeOf(now clock.Reading, op operation) node.Write {
 
 // writeRequested notes a write that the node of m is asked for.
 func (w *World) writeRequested(m *machine, t node.Ticket, op operation, write node.Write, large bool) {
-	p := &pendingWrite{sim.ClientWrite{Write: write, ID: op.id(), Ticket: t, Large: large, Session: sim.NoSession}, op}
-	if op.session != nil {
-		p.Session = op.session.number
-	}
+	p := &pendingWrite{sim.ClientWrite{Write: write, ID: op.id(), Ticket: t, Large: large}, op}
 	if e := m.held(op.key); e != nil {
 		p.Shown = e.Version
 	}

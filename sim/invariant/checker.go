@@ -1,6 +1,6 @@
 // Package invariant checks the promises of a simulated run while package engine runs it. Each promise
 // has a file of its name. They share what was ever written (history.go), and what a client is shown
-// (read.go).
+// (read.go). Package consistency judges what needs no look inside the machines (clients.go).
 //
 // Start at checker.go: it says what is checked when.
 package invariant
@@ -10,9 +10,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/tidwall/btree"
+
 	"hearsay/clock"
 	"hearsay/gossip"
-	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
 	"hearsay/node"
 	"hearsay/sim"
@@ -29,27 +30,26 @@ type checker struct {
 
 	originLogs map[store.Origin]*originLog
 	keys       map[store.Key]*keyHistory
-	histories  []*keyHistory                     // all keys, in the order in which the checker first met them
-	authors    map[store.Version]sim.OperationID // of writes
+	histories  []*keyHistory // all keys, in the order in which the checker first met them
+	sortedKeys *btree.BTreeG[*keyHistory]
+	writes     map[store.Version]*clientWrite
 	issued     map[sim.OperationID]*issuedWrite
 	timeline   writeTimeline
 	converged  bool             // all replicas were equal once
 	epoch      membership.Epoch // the latest that any node has
 	state      []machineState   // by machine
 
-	pasts      causalPasts
+	clients    clientHistory
+	sessions   []session
 	rolledBack map[store.Origin]uint64 // how much of an origin a crash left
 
 	contexts      map[store.Version]writeContext
 	origins       []store.Origin          // of writes …
 	originNumbers map[store.Origin]uint32 // … and their places there
 
-	grantsAhead map[store.Version]map[store.NodeID]lease.ID // by write and grantor; see noteGrantsAhead
-
 	regionAcks    []regionAck                       // of regions, as clients got them
 	regionRemoved map[store.NodeID]bool             // removed with their whole regions: others may stand there now
 	maxClockLead  time.Duration                     // by how much a wall clock was ahead of the truth at most
-	farAhead      map[store.Version]bool            // writes stamped beyond the skew ahead of the truth
 	gcTimestamps  map[store.Version]clock.Timestamp // the stable timestamp at which a version may be collected, if ever
 	expiries      []expiry                          // of versions that are above the stable timestamp
 }
@@ -75,9 +75,8 @@ type machineState struct {
 		steps int // without an input, since then
 	}
 	conflicts   conflictLog
-	collected   []*store.Entry                    // since the last read view
-	reads       map[*sim.ClientRead]store.Version // under way, and what their region had acknowledged when they began
-	gets        map[store.Key]lastGet             // under a profile, since the start
+	collected   []*store.Entry        // since the last read view
+	gets        map[store.Key]lastGet // under a profile, since the start
 	acked       []ackedWrite
 	coveredAcks int           // how many of the checker's regionAcks a read view has said it covers since the start …
 	shownAcks   int           // … and how many it was seen to show
@@ -88,7 +87,7 @@ type machineState struct {
 }
 
 func newMachineState() machineState {
-	return machineState{conflicts: newConflictLog(), reads: map[*sim.ClientRead]store.Version{}, gets: map[store.Key]lastGet{}}
+	return machineState{conflicts: newConflictLog(), gets: map[store.Key]lastGet{}}
 }
 
 // All returns an observer that checks every promise, for one run.
@@ -96,11 +95,11 @@ func All() sim.Observer { return newChecker() }
 
 func newChecker() *checker {
 	return &checker{
-		originLogs: map[store.Origin]*originLog{}, keys: map[store.Key]*keyHistory{}, authors: map[store.Version]sim.OperationID{}, issued: map[sim.OperationID]*issuedWrite{},
-		pasts: causalPasts{requests: map[sim.OperationID]causalPast{}, versions: map[store.Version]causalPast{}}, rolledBack: map[store.Origin]uint64{},
+		originLogs: map[store.Origin]*originLog{}, keys: map[store.Key]*keyHistory{}, writes: map[store.Version]*clientWrite{}, issued: map[sim.OperationID]*issuedWrite{},
+		sortedKeys: btree.NewBTreeGOptions(func(a, b *keyHistory) bool { return a.key.Compare(b.key) < 0 }, btree.Options{NoLocks: true}),
+		clients:    clientHistory{asked: map[sim.OperationID]sessionWrite{}}, rolledBack: map[store.Origin]uint64{},
 		contexts: map[store.Version]writeContext{}, originNumbers: map[store.Origin]uint32{},
-		grantsAhead:   map[store.Version]map[store.NodeID]lease.ID{},
-		regionRemoved: map[store.NodeID]bool{}, farAhead: map[store.Version]bool{}, gcTimestamps: map[store.Version]clock.Timestamp{},
+		regionRemoved: map[store.NodeID]bool{}, gcTimestamps: map[store.Version]clock.Timestamp{},
 	}
 }
 
@@ -109,7 +108,9 @@ func (c *checker) Start(cluster sim.Cluster, stats *sim.Stats) {
 	for range c.cfg.Nodes {
 		c.state = append(c.state, newMachineState())
 	}
-	c.pasts.sessions = make([]causalPast, c.cfg.Sessions)
+	for i := range c.cfg.Sessions {
+		c.sessions = append(c.sessions, session{number: uint32(i)})
+	}
 }
 
 func (c *checker) Violation() *sim.Violation { return c.violation }
@@ -123,6 +124,7 @@ func (c *checker) violated(invariant string, m sim.Machine, format string, args 
 func (c *checker) violatedMissing(invariant string, m sim.Machine, missed *sim.MissingWrite, format string, args ...any) {
 	if c.violation == nil {
 		c.violation = &sim.Violation{Invariant: invariant, At: c.cluster.Now(), Machine: m.ID(), Message: fmt.Sprintf(format, args...), Format: format, Missing: missed}
+		c.judgeClients()
 	}
 }
 
@@ -207,9 +209,6 @@ func (c *checker) WriteRequested(m sim.Machine, w *sim.ClientWrite) {
 }
 
 func (c *checker) WriteAccepted(m sim.Machine, w *sim.ClientWrite, covered store.VersionVector) {
-	if w.Session != sim.NoSession {
-		c.checkSessionWrite(m, w)
-	}
 	issued := c.issued[w.ID]
 	if w.Retry {
 		if !slices.Contains(issued.versions, w.Version) {
@@ -220,7 +219,7 @@ func (c *checker) WriteAccepted(m sim.Machine, w *sim.ClientWrite, covered store
 	c.checkWriteInterval(m, w)
 	c.learnBefore(m, w)
 	issued.versions = append(issued.versions, w.Version)
-	c.authors[w.Version] = w.ID
+	c.noteWrite(m, w)
 	c.timestamped(w.Version)
 	c.noteGrantsAhead(m, w.Version)
 	c.noteContext(m, w.Key, w.Version, w.Hidden, covered)
@@ -254,16 +253,9 @@ func (c *checker) checkReply(m sim.Machine, w *sim.ClientWrite, r node.Reply) bo
 	return true
 }
 
-func (c *checker) ReadBegan(m sim.Machine, r *sim.ClientRead) {
-	c.state[m.Index()].reads[r] = c.regionAcked(m, r.Key)
-}
-
 func (c *checker) ReadEnded(m sim.Machine, r *sim.ClientRead, shown *store.Entry) {
-	reads := c.state[m.Index()].reads
-	acked := reads[r]
-	delete(reads, r)
 	c.checkRead(m, r.Now, r.Key, shown)
-	c.checkRegionRead(m, r.Now, r.Key, acked)
+	c.noteRegionRead(m, r.At, r.Now, r.Key)
 	c.checkStaleness(m, r)
 }
 
@@ -273,7 +265,6 @@ func (c *checker) Crashed(m sim.Machine) {
 	l.conflicts.fresh, l.collected = nil, nil
 	l.resolved = clock.Timestamp{}
 	l.coveredAcks, l.shownAcks, l.firstWall = 0, 0, 0
-	clear(l.reads)
 	clear(l.gets)
 	c.rollBack(m)
 	c.checkKeepsVotes(m)

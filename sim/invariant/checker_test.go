@@ -3,6 +3,7 @@ package invariant
 import (
 	"errors"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -121,6 +122,36 @@ func twoEntries(t *testing.T, m sim.Machine) (older, newer *store.Entry) {
 	e := *older
 	e.Version.Timestamp.Wall++
 	return older, &e
+}
+
+// wait lets a moment pass, so that two operations are in order.
+func wait(c *checker) { c.cluster = laterCluster{c.cluster, time.Microsecond} }
+
+func justAfter(key store.Key) store.Key {
+	return store.Key{Namespace: key.Namespace, Name: key.Name + "\x00"}
+}
+
+func sessionReads(c *checker, m sim.Machine, session int, key store.Key, e *store.Entry) {
+	wait(c)
+	c.SessionRead(m, session, key, e)
+}
+
+// sessionWrites lets a session write e, which its region acknowledges.
+func sessionWrites(c *checker, m sim.Machine, session int, e *store.Entry) {
+	wait(c)
+	id := sim.OperationID{Client: c.cfg.Nodes + session, Ordinal: 1 << 20}
+	c.SessionWrites(id)
+	c.noteWrite(m, &sim.ClientWrite{Write: node.Write{Key: e.Key, Delete: e.Tombstone}, ID: id, Version: e.Version})
+	c.noteAck(m, e.Key, node.Reply{Version: e.Version, Seq: e.Seq, Ack: node.AckRegion})
+	c.SessionWrote(session, e.Key, e.Version)
+}
+
+// passOn lets one session write a new key, and another one read it.
+func passOn(c *checker, m sim.Machine, writer, reader int) {
+	e := &store.Entry{Key: store.Key{Namespace: "note", Name: strconv.Itoa(writer)}}
+	e.Version.Timestamp.Wall = sim.RunStart + int64(c.cluster.Now())
+	sessionWrites(c, m, writer, e)
+	sessionReads(c, m, reader, e.Key, e)
 }
 
 // hideAcked makes m show nothing that a region had acknowledged.
@@ -324,40 +355,62 @@ func TestCheckerNotices(t *testing.T) {
 		}, "LostUpdatesReported"},
 		{"a session shown less than it had written", func(t *testing.T, c *checker, m *harmedMachine) {
 			older, newer := twoEntries(t, m)
-			c.SessionWrote(0, older.Key, newer.Version)
-			c.SessionRead(m, 0, older.Key, older)
+			sessionWrites(c, m, 0, newer)
+			sessionReads(c, m, 0, older.Key, older)
 		}, "SessionOrder"},
 		{"a session shown nothing of what it had read", func(t *testing.T, c *checker, m *harmedMachine) {
 			held := firstEntry(t, m)
-			c.SessionRead(m, 0, held.Key, held)
-			c.SessionRead(m, 0, held.Key, nil)
+			sessionReads(c, m, 0, held.Key, held)
+			sessionReads(c, m, 0, held.Key, nil)
 		}, "SessionOrder"},
 		{"a session shown what was deleted where it read nothing", func(t *testing.T, c *checker, m *harmedMachine) {
-			older := *firstEntry(t, m)
-			older.Version.Timestamp.Wall--
-			c.pasts.sessions[0] = nil
-			c.SessionRead(m, 0, older.Key, nil)
-			c.SessionRead(m, 0, older.Key, &older)
+			older, dead := twoEntries(t, m)
+			c.cfg.Collection, m.ReadView().Stable, dead.Tombstone = sim.Collect, dead.Version.Timestamp, true
+			sessionWrites(c, m, 1, dead)
+			c.keyHistory(dead.Key).insert(numberedVersion{dead.Version, dead.Seq})
+			c.noteExpiry(dead.Key, dead.Version, &issuedWrite{Write: node.Write{Delete: true}})
+			sessionReads(c, m, 0, older.Key, nil)
+			sessionReads(c, m, 0, older.Key, older)
 		}, "SessionOrder"},
 		{"a list with less than what the writer of a read value had seen", func(t *testing.T, c *checker, m *harmedMachine) {
 			older, newer := twoEntries(t, m)
-			c.pasts.versions[newer.Version] = causalPast{{older.Key, newer.Version, readIt}}
-			c.pasts.sessions[0] = nil
-			c.SessionRead(m, 0, newer.Key, newer)
-			c.SessionListed(m, 0, store.Key{}, store.Key{Namespace: "\xff"}, []*store.Entry{older})
+			sessionReads(c, m, 1, newer.Key, newer)
+			passOn(c, m, 1, 0)
+			wait(c)
+			c.SessionListed(m, 0, older.Key, justAfter(older.Key), []*store.Entry{older})
+		}, "SessionOrder"},
+		{"a list without a key that its session had read", func(t *testing.T, c *checker, m *harmedMachine) {
+			held := firstEntry(t, m)
+			sessionReads(c, m, 0, held.Key, held)
+			wait(c)
+			c.SessionListed(m, 0, held.Key, justAfter(held.Key), nil)
+		}, "SessionOrder"},
+		{"a session shown less than what the writer before the last had read", func(t *testing.T, c *checker, m *harmedMachine) {
+			older, newer := twoEntries(t, m)
+			sessionReads(c, m, 2, newer.Key, newer)
+			passOn(c, m, 2, 1)
+			passOn(c, m, 1, 0)
+			sessionReads(c, m, 0, older.Key, older)
 		}, "SessionOrder"},
 		{"a session's write that loses to what it had seen", func(t *testing.T, c *checker, m *harmedMachine) {
 			older, newer := twoEntries(t, m)
-			id := sim.OperationID{Client: c.cfg.Nodes}
-			c.pasts.requests[id] = causalPast{{older.Key, newer.Version, readIt}}
-			c.checkSessionWrite(m, &sim.ClientWrite{Write: node.Write{Key: older.Key}, ID: id, Version: older.Version})
+			sessionReads(c, m, 0, newer.Key, newer)
+			loser := *older
+			loser.Version.Timestamp.Logical++
+			sessionWrites(c, m, 0, &loser)
+			c.writes[loser.Version].heard = false // even if the session gave up
+		}, "SessionOrder"},
+		{"a bookmark without what its session has read", func(t *testing.T, c *checker, m *harmedMachine) {
+			held := firstEntry(t, m)
+			c.sessions[0].given = store.Bookmark{}
+			sessionReads(c, m, 0, held.Key, held)
+			c.BookmarkGiven(m, 0, c.writes[held.Version].bookmark.WithoutOrigin(held.Version.Origin))
 		}, "SessionOrder"},
 		{"a session shown less than its region had acknowledged", func(t *testing.T, c *checker, m *harmedMachine) {
 			older, newer := twoEntries(t, m)
-			c.keyHistory(older.Key).regionAcked[c.cfg.Topology.Home[m.Index()]] = newer.Version
-			read := &sim.ClientRead{Key: older.Key, At: c.cluster.Now(), Now: m.Clock()}
-			c.ReadBegan(m, read)
-			c.ReadEnded(m, read, older)
+			sessionWrites(c, m, 0, newer)
+			wait(c)
+			c.ReadEnded(m, &sim.ClientRead{Key: older.Key, At: c.cluster.Now(), Now: m.Clock()}, older)
 		}, "RegionReadYourWrites"},
 		{"a bookmark that is lost", func(t *testing.T, c *checker, m *harmedMachine) {
 			v := store.Version{Origin: store.Origin{Node: m.ID()}, Timestamp: m.ReadView().Resolved}
@@ -471,6 +524,9 @@ func TestCheckerNotices(t *testing.T) {
 			c := healthyRun(t, 3*time.Second)
 			m := c.cluster.Machines()[0]
 			tt.harm(t, c, &harmedMachine{m, m.Disk(), m.Node()})
+			if c.violation == nil {
+				c.judgeClients()
+			}
 			if c.violation == nil || c.violation.Invariant != tt.wants {
 				t.Errorf("violation is %v, want one of %s", c.violation, tt.wants)
 			}

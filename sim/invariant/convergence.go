@@ -33,6 +33,9 @@ func (c *checker) Probe(late bool) sim.Agreement {
 		if whole {
 			c.checkSweep()
 		}
+		if c.violation == nil {
+			c.judgeClients()
+		}
 	} else if late {
 		promise := sim.Convergence
 		if c.converged {
@@ -153,7 +156,7 @@ func (c *checker) live(m sim.Machine) []*store.Entry {
 
 // unserved returns whose bookmark m does not serve, nil if it serves all.
 func (c *checker) unserved(m sim.Machine) *difference {
-	for session := range c.pasts.sessions {
+	for session := range c.sessions {
 		bookmark, err := c.cluster.Bookmark(session)
 		if err == nil {
 			err = m.ReadView().CheckBookmark(m.Clock(), bookmark)

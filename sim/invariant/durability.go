@@ -7,6 +7,7 @@ import (
 	"hearsay/gossip/membership"
 	"hearsay/node"
 	"hearsay/sim"
+	"hearsay/sim/consistency"
 	"hearsay/store"
 )
 
@@ -25,13 +26,12 @@ func (c *checker) noteAck(m sim.Machine, key store.Key, r node.Reply) {
 	l, h := &c.state[m.Index()], c.keyHistory(key)
 	l.acked = append(l.acked, ackedWrite{key, r.Version, r.Ack == node.AckLocal})
 	h.acks = append(h.acks, r.Version)
-	if r.Version.Compare(h.maxAcked) > 0 {
-		h.maxAcked = r.Version
+	h.maxAcked = later(h.maxAcked, r.Version)
+	if w := c.writes[r.Version]; w.Local { // a retry may go further than the first try
+		w.Outcome, w.Returned, w.Local = consistency.OK, int64(c.cluster.Now()), r.Ack == node.AckLocal
 	}
 	if r.Ack != node.AckLocal {
-		c.regionAcks = append(c.regionAcks, regionAck{c.cluster.Now(), store.SeenWrite{Dot: store.Dot{Origin: r.Version.Origin, Seq: r.Seq}, Timestamp: r.Version.Timestamp}, m.IsDuplicate()})
-		h.regionAcks = append(h.regionAcks, c.regionAcks[len(c.regionAcks)-1])
-		c.regionAcknowledged(m, h, r.Version)
+		c.regionAcknowledged(m, h, r)
 	}
 	if r.Ack == node.AckRegion {
 		c.checkGrantorsHold(m, r.Version, r.Seq)
@@ -139,7 +139,7 @@ func (c *checker) Left(m sim.Machine) {
 func (c *checker) checkCutoff(m sim.Machine, before *membership.Epoch, removed membership.Removed) {
 	lost := slices.ContainsFunc(c.epoch.Members, func(m membership.Member) bool { return c.isLost(m.Node) })
 	for _, t := range c.timeline.writes {
-		if t.origin.Node != removed.Node || c.farAhead[t.version()] {
+		if t.origin.Node != removed.Node || c.writes[t.version()].farAhead {
 			continue
 		}
 		shown, held := false, false

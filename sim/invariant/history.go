@@ -50,17 +50,17 @@ func (c *checker) countHolders(vector store.VersionVector, machines int) {
 
 // A keyHistory is all that was ever written to one key.
 type keyHistory struct {
-	key         store.Key
-	number      int               // among all
-	origins     []uint32          // that wrote it, by originNumber, ascending
-	versions    []numberedVersion // ascending
-	acks        []store.Version   // that were acknowledged …
-	maxAcked    store.Version     // … the greatest of them …
-	regionAcked []store.Version   // … and, by region, that its region holds
-	regionAcks  []regionAck       // those of the checker that are for this key
-	recent      []*store.Entry    // the last few
-	expired     store.Version     // the greatest that may be collected …
-	expiredAt   clock.Timestamp   // … and the first known stable timestamp at which it may
+	key        store.Key
+	number     int               // among all
+	origins    []uint32          // that wrote it, by originNumber, ascending
+	versions   []numberedVersion // ascending
+	acks       []store.Version   // that were acknowledged …
+	maxAcked   store.Version     // … the greatest of them …
+	lost       store.Version     // … the greatest that was discarded, or lost with a disk …
+	duplicated store.Version     // … and the greatest by one of two machines that ran as one node
+	recent     []*store.Entry    // the last few
+	expired    store.Version     // the greatest that may be collected …
+	expiredAt  clock.Timestamp   // … and the first known stable timestamp at which it may
 }
 
 // A numberedVersion is one write of its origin.
@@ -72,8 +72,9 @@ type numberedVersion struct {
 func (c *checker) keyHistory(key store.Key) *keyHistory {
 	h := c.keys[key]
 	if h == nil {
-		h = &keyHistory{key: key, number: len(c.histories), regionAcked: make([]store.Version, c.cfg.Regions)}
+		h = &keyHistory{key: key, number: len(c.histories)}
 		c.keys[key] = h
+		c.sortedKeys.Set(h)
 		c.histories = append(c.histories, h)
 	}
 	return h
@@ -113,10 +114,19 @@ func (h *keyHistory) dropAcks(gone func(store.Version) bool) {
 	h.acks = slices.DeleteFunc(h.acks, gone)
 	h.maxAcked = store.Version{}
 	for _, v := range h.acks {
-		if v.Compare(h.maxAcked) > 0 {
-			h.maxAcked = v
-		}
+		h.maxAcked = later(h.maxAcked, v)
 	}
+}
+
+func later(a, b store.Version) store.Version {
+	if a.Compare(b) > 0 {
+		return a
+	}
+	return b
+}
+
+func seenWrite(v store.Version, seq uint64) store.SeenWrite {
+	return store.SeenWrite{Dot: store.Dot{Origin: v.Origin, Seq: seq}, Timestamp: v.Timestamp}
 }
 
 // A timedWrite is durable at its origin.
@@ -202,20 +212,26 @@ func (c *checker) mayHoldNothing(m sim.Machine, key store.Key, v store.Version) 
 	return c.isCollected(key, v, l.stable) || l.needsSnapshot && c.isCollected(key, v, c.timeline.stable)
 }
 
-// isCollected reports whether a replica with that stable timestamp may hold nothing in place of v:
-// the greatest version up to there, which every member holds, may be collected.
+// isCollected reports whether a replica with that stable timestamp may hold nothing in place of v.
 func (c *checker) isCollected(key store.Key, v store.Version, stable clock.Timestamp) bool {
-	if c.cfg.Collection != sim.Collect || v.Timestamp.Compare(stable) > 0 {
-		return false
+	return v.Timestamp.Compare(stable) <= 0 && c.collected(c.keyHistory(key), stable) != (store.Version{})
+}
+
+// collected returns the greatest version up to a stable timestamp, which every member holds, if that
+// may be collected. Otherwise it returns zero.
+func (c *checker) collected(h *keyHistory, stable clock.Timestamp) store.Version {
+	if c.cfg.Collection != sim.Collect {
+		return store.Version{}
 	}
-	h := c.keyHistory(key)
 	for _, n := range slices.Backward(h.versions) {
 		if n.version.Timestamp.Compare(stable) <= 0 && c.isCounted(h, n.version) {
-			due, ever := c.gcTimestamps[n.version]
-			return ever && due.Compare(stable) <= 0
+			if due, ever := c.gcTimestamps[n.version]; ever && due.Compare(stable) <= 0 {
+				return n.version
+			}
+			break
 		}
 	}
-	return false
+	return store.Version{}
 }
 
 // isCounted reports whether v counts. A version that was collected, or hidden by one that was,
@@ -238,7 +254,7 @@ func (c *checker) newest(key store.Key, vector store.VersionVector, stable clock
 	h := c.keyHistory(key)
 	for i := len(h.versions) - 1; i >= 0; i-- {
 		n := &h.versions[i]
-		if !c.isDiscarded(n.version, n.seq) && !c.farAhead[n.version] && c.covers(vector, stable, n.version.Origin, n.seq) {
+		if !c.isDiscarded(n.version, n.seq) && !c.writes[n.version].farAhead && c.covers(vector, stable, n.version.Origin, n.seq) {
 			return &n.version
 		}
 	}
@@ -287,12 +303,10 @@ func (c *checker) DiskReplaced(m sim.Machine) {
 	c.countHolders(l.vector, -1)
 	*l = newMachineState()
 	for _, h := range c.histories {
-		h.dropAcks(func(v store.Version) bool { return c.isGone(h, v) })
-		for region, v := range h.regionAcked {
-			if c.isGone(h, v) {
-				h.regionAcked[region] = store.Version{}
-			}
+		if c.isGone(h, h.maxAcked) {
+			h.lost = later(h.lost, h.maxAcked)
 		}
+		h.dropAcks(func(v store.Version) bool { return c.isGone(h, v) })
 	}
 	l.vector, l.syncedVector = vector, vector
 	c.countHolders(vector, 1)
@@ -352,9 +366,7 @@ func (c *checker) truncate(origin store.Origin, seq uint64) {
 		h.versions = slices.DeleteFunc(h.versions, func(n numberedVersion) bool { return n.version == v })
 		h.dropAcks(func(a store.Version) bool { return a == v })
 		h.recent = slices.DeleteFunc(h.recent, func(e *store.Entry) bool { return e.Version == v })
-		for i := range c.pasts.sessions {
-			c.pasts.sessions[i] = slices.DeleteFunc(c.pasts.sessions[i], func(f fact) bool { return f.version == v })
-		}
+		c.releaseSessions(v, i+1)
 	}
 	s.writes = s.writes[:seq]
 	c.rolledBack[origin] = seq

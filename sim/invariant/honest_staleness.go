@@ -73,7 +73,5 @@ func (c *checker) checkCoversAcked(m sim.Machine, before time.Duration) {
 func (c *checker) timestamped(v store.Version) {
 	ahead := time.Duration(v.Timestamp.Wall-sim.RunStart) - c.cluster.Now()
 	c.maxClockLead = max(c.maxClockLead, ahead)
-	if ahead > c.cfg.MaxSkew {
-		c.farAhead[v] = true
-	}
+	c.writes[v].farAhead = ahead > c.cfg.MaxSkew
 }

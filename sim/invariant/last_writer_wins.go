@@ -18,7 +18,7 @@ func (c *checker) checkWins(m sim.Machine, w *sim.ClientWrite, r node.Reply) {
 // checkRequested checks that a client asked for v, which m has made durable. An old write under a
 // new version would win over what had replaced it.
 func (c *checker) checkRequested(m sim.Machine, key store.Key, v store.Version) bool {
-	_, requested := c.authors[v]
+	requested := c.writes[v] != nil
 	if !requested {
 		c.violated(sim.LastWriterWins, m, "writes %v of %v, which no client asked for", v, key)
 	}

@@ -1,7 +1,6 @@
 package invariant
 
 import (
-	"slices"
 	"time"
 
 	"hearsay/clock"
@@ -58,40 +57,20 @@ func (c *checker) checkCache(m sim.Machine, a *sim.Answer) {
 	}
 }
 
-// checkStaleAnswer checks the claims of an answer that differs from what m holds.
+// checkStaleAnswer checks an answer that differs from what m holds, and records its claims.
 func (c *checker) checkStaleAnswer(m sim.Machine, a *sim.Answer) {
 	if a.CacheStatus == "MISS" {
 		c.violated(profileRule, m, "answers a cache miss with %s, but holds %s", describe(a.Entry), describe(shows(m, a.Key)))
 	}
-	acked := c.regionAcked(m, a.Key)
-	if a.Claims.LeaseValid(a.Now) && c.owesRegionWrite(m, a.Key, acked) && c.misses(m, a, acked) {
-		c.violatedMissing(sim.RegionReadYourWrites, m, missingWrite(m, a.Key, acked, a.Entry), "answers region with %s for %v, and hides the write %v of its region", describe(a.Entry), a.Key, acked)
-	}
 	stale, known := a.Claims.Staleness(a.Now)
-	if !known {
-		return
+	now, allowed := c.cluster.Now(), time.Duration(0)
+	if known {
+		allowed = now - c.claimedBefore(now, a.Now, stale)
 	}
-	if a.CacheStatus == "" && stale > c.cfg.PropagationBound {
+	c.noteClaims(m, a.Key, a.Entry, now, a.Claims.LeaseValid(a.Now), allowed)
+	if known && a.CacheStatus == "" && stale > c.cfg.PropagationBound {
 		c.violated(sim.PropagationBound, m, "hides a write to %v, though that makes it stale by %v, beyond the bound of %v", a.Key, stale, c.cfg.PropagationBound)
 	}
-	before := c.claimedBefore(c.cluster.Now(), a.Now, stale)
-	for _, ack := range c.keyHistory(a.Key).regionAcks {
-		v := store.Version{Timestamp: ack.Timestamp, Origin: ack.Origin}
-		if ack.at < before && c.misses(m, a, v) && !c.anyDiscarded(ack.SeenWrite) && !ack.duplicate {
-			c.violatedMissing(sim.HonestStaleness, m, missingWrite(m, a.Key, v, a.Entry), "says that it misses nothing acknowledged before %v, but hides %v, acknowledged at %v", before, v, ack.at)
-		}
-	}
-}
-
-// misses reports whether a shows less than v. No entry may stand for one that was collected.
-func (c *checker) misses(m sim.Machine, a *sim.Answer, v store.Version) bool {
-	if a.Entry != nil {
-		return a.Entry.Version.Compare(v) < 0
-	}
-	return c.cfg.Collection != sim.Collect || !slices.ContainsFunc(c.keyHistory(a.Key).versions, func(n numberedVersion) bool {
-		due, ever := c.gcTimestamps[n.version]
-		return n.version.Compare(v) >= 0 && ever && due.Compare(m.ReadView().Stable) <= 0
-	})
 }
 
 // checkHidden checks that the version which w takes for hidden is not the one that m showed last.

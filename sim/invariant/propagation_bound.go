@@ -73,7 +73,7 @@ func (c *checker) missingAck(m sim.Machine, a regionAck) *sim.MissingWrite {
 		return nil // its origin never had it durable, which is another violation
 	}
 	key := known.key.key
-	return missingWrite(m, key, store.Version{Timestamp: a.Timestamp, Origin: a.Origin}, shows(m, key))
+	return missingWrite(m, key, a.version(), shows(m, key))
 }
 
 // clockRead notes what the wall clock of m shows, and how far that is ahead of the true time.

@@ -50,7 +50,7 @@ func (c *checker) Listed(m sim.Machine, now clock.Reading, live, held []*store.E
 			shown, live = live[0], live[1:]
 		}
 		c.checkRead(m, now, e.Key, shown)
-		c.checkRegionRead(m, now, e.Key, c.regionAcked(m, e.Key))
+		c.noteRegionRead(m, c.cluster.Now(), now, e.Key)
 	}
 	if len(live) > 0 {
 		c.violated(sim.NoResurrection, m, "lists %s, which is not there", describe(live[0]))

@@ -6,52 +6,57 @@ import (
 	"hearsay/clock"
 	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
+	"hearsay/node"
 	"hearsay/sim"
 	"hearsay/store"
 )
 
 // RegionReadYourWrites (C1): a read that says `region` shows every write that its region had
-// acknowledged before the read began.
+// acknowledged before the read began. The history says whether it did (clients.go). This file says which
+// reads and writes count, and checks the leases on which the promise rests.
 
 // A regionAck says that a client learned that a region holds a write.
 type regionAck struct {
 	at time.Duration
 	store.SeenWrite
+	key       *keyHistory
 	duplicate bool // by one of two machines that ran as one node
 }
 
-// regionAcked returns the greatest version of key that the region of m has acknowledged.
-func (c *checker) regionAcked(m sim.Machine, key store.Key) store.Version {
-	return c.keyHistory(key).regionAcked[c.cfg.Topology.Home[m.Index()]]
+func (a *regionAck) version() store.Version {
+	return store.Version{Timestamp: a.Timestamp, Origin: a.Origin}
 }
 
-// regionAcknowledged notes that a client learned that the region of m holds v.
-func (c *checker) regionAcknowledged(m sim.Machine, h *keyHistory, v store.Version) {
+// regionAcknowledged notes that a client learned that the region of m holds a write.
+func (c *checker) regionAcknowledged(m sim.Machine, h *keyHistory, r node.Reply) {
 	c.stats.RegionWrites++
-	if r := &h.regionAcked[c.cfg.Topology.Home[m.Index()]]; v.Compare(*r) > 0 {
-		*r = v
+	a := regionAck{c.cluster.Now(), seenWrite(r.Version, r.Seq), h, m.IsDuplicate()}
+	c.regionAcks = append(c.regionAcks, a)
+	c.excuseDiscarded(&a)
+	if a.duplicate {
+		h.duplicated = later(h.duplicated, r.Version)
 	}
 }
 
-// checkRegionRead checks a read at m that began when its region had acknowledged acked.
-func (c *checker) checkRegionRead(m sim.Machine, now clock.Reading, key store.Key, acked store.Version) {
-	if !m.ReadView().LeaseValid(now) {
-		return
-	}
-	c.stats.RegionReads++
-	if !c.owesRegionWrite(m, key, acked) {
-		return
-	}
-	held := shows(m, key)
-	if held == nil && !c.isCollected(key, acked, m.ReadView().Stable) || held != nil && held.Version.Compare(acked) < 0 {
-		c.violatedMissing(sim.RegionReadYourWrites, m, missingWrite(m, key, acked, held), "answers region with %s for %v, whose write %v the region had acknowledged before the read began", describe(held), key, acked)
+// excuseDiscarded lets reads miss the write of a if that was discarded. Its grantors were removed.
+func (c *checker) excuseDiscarded(a *regionAck) {
+	if c.anyDiscarded(a.SeenWrite) {
+		a.key.lost = later(a.key.lost, a.version())
 	}
 }
 
-// owesRegionWrite reports whether m must show acked. An old disk does not know what the region has
-// acknowledged since, until its node meets a peer. The grantors of a discarded write were removed.
-func (c *checker) owesRegionWrite(m sim.Machine, key store.Key, acked store.Version) bool {
-	return !acked.Timestamp.IsZero() && !m.AwaitsOperator() && !c.regionRemoved[m.ID()] && !c.isDiscarded(acked, c.keyHistory(key).seq(acked))
+// noteRegionRead records a read at m that took the clock at began, if the read view of m says `region`.
+func (c *checker) noteRegionRead(m sim.Machine, began time.Duration, now clock.Reading, key store.Key) {
+	if m.ReadView().LeaseValid(now) {
+		c.stats.RegionReads++
+		c.noteClaims(m, key, shows(m, key), began, true, 0)
+	}
+}
+
+// answersForRegion reports whether the promise holds for m. An old disk does not know what the region
+// has acknowledged since, until its node meets a peer.
+func (c *checker) answersForRegion(m sim.Machine) bool {
+	return !m.AwaitsOperator() && !c.regionRemoved[m.ID()]
 }
 
 // checkKeepsLeases checks that the disk of m, which has crashed, has all its grants. A node that
@@ -83,13 +88,13 @@ func grantorsOf(m sim.Machine) membership.GrantorSet {
 
 // noteGrantsAhead notes the grants of grantors that know a later holder set than m, as m writes v.
 func (c *checker) noteGrantsAhead(m sim.Machine, v store.Version) {
-	set := grantorsOf(m)
+	w, set := c.writes[v], grantorsOf(m)
 	for _, id := range set.Grantors {
 		if grantor := c.cluster.Machine(id); grantor.Votes().Holders(set.Region).Compare(m.Votes().Holders(set.Region)) > 0 {
-			if c.grantsAhead[v] == nil {
-				c.grantsAhead[v] = map[store.NodeID]lease.ID{}
+			if w.grantsAhead == nil {
+				w.grantsAhead = map[store.NodeID]lease.ID{}
 			}
-			c.grantsAhead[v][id] = savedLease(grantor, set.Region).Granted
+			w.grantsAhead[id] = savedLease(grantor, set.Region).Granted
 		}
 	}
 }
@@ -97,11 +102,11 @@ func (c *checker) noteGrantsAhead(m sim.Machine, v store.Version) {
 // checkGrantorsHold checks rule 5 of gossip/lease/DESIGN.md: a majority of grantors held an acknowledged
 // write before they granted a later holder set. A read shows a breach only after several more faults.
 func (c *checker) checkGrantorsHold(m sim.Machine, v store.Version, seq uint64) {
-	ahead := c.grantsAhead[v]
+	ahead := c.writes[v].grantsAhead
 	if ahead == nil {
 		return
 	}
-	delete(c.grantsAhead, v)
+	c.writes[v].grantsAhead = nil
 	set := grantorsOf(m)
 	holders, inTime, late := savedLease(m, set.Region).Holders.ID, 0, 0
 	for _, id := range set.Grantors {

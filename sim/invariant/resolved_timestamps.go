@@ -71,6 +71,9 @@ func (c *checker) checkEpoch(m sim.Machine) {
 			c.checkCutoff(m, &before, r)
 		}
 	}
+	for i := range c.regionAcks {
+		c.excuseDiscarded(&c.regionAcks[i])
+	}
 	c.timeline.writes = slices.DeleteFunc(c.timeline.writes, func(t timedWrite) bool { return c.isDiscarded(t.version(), t.seq) })
 }
 

@@ -3,55 +3,34 @@ package invariant
 import (
 	"errors"
 	"slices"
+	"time"
 
-	"hearsay/clock"
 	"hearsay/node"
 	"hearsay/sim"
+	"hearsay/sim/consistency"
 	"hearsay/store"
 )
 
 // SessionOrder (C8): a client with a bookmark reads its own writes, and never reads backwards. Nor is
-// it shown less than what the writer of anything that it read had seen.
+// it shown less than what the writer of anything that it read had seen. The history says whether it
+// was (clients.go). This file records sessions there, and checks their bookmarks.
 
-// A fact is that a session cannot be shown less than this version of a key.
-type fact struct {
-	key     store.Key
-	version store.Version
-	how     string
+// A session is a client with a bookmark.
+type session struct {
+	number uint32           // in the history; see restartSession
+	given  store.Bookmark   // the last one
+	shown  []store.Bookmark // what the present answer adds to that
 }
 
-// How a session came to a fact: the guarantees by their names.
-const (
-	wroteIt   = "had written (read your writes)"
-	readIt    = "had read (monotonic reads)"
-	sawGone   = "had seen gone (monotonic reads)"
-	hadBefore = "was seen or written by a session before it wrote what this one read (writes follow reads, monotonic writes)"
-)
-
-// A causalPast is the facts of one session, by key.
-type causalPast []fact
-
-// causalPasts has the causal past of each session and of each of their writes.
-type causalPasts struct {
-	sessions []causalPast
-	requests map[sim.OperationID]causalPast // of the session, when it asked for a write
-	versions map[store.Version]causalPast   // the same, once the write has a version
+// A sessionWrite is a write that has no version yet.
+type sessionWrite struct {
+	session uint32 // in the history
+	at      time.Duration
 }
 
-func (p causalPast) find(key store.Key) (int, bool) {
-	return slices.BinarySearchFunc(p, key, func(f fact, key store.Key) int { return f.key.Compare(key) })
-}
-
-// add takes in a fact, unless p has a greater one.
-func (p *causalPast) add(f fact) {
-	i, known := p.find(f.key)
-	switch {
-	case !known:
-		*p = slices.Insert(*p, i, f)
-	case f.version.Compare((*p)[i].version) > 0:
-		(*p)[i] = f
-	}
-}
+// restartSession frees s of its past. The history takes it for a new session, whose number leaves the
+// same remainder.
+func (c *checker) restartSession(s *session) { s.number += uint32(c.cfg.Sessions) }
 
 // SessionServed checks that b names no discarded write that m does not hold.
 func (c *checker) SessionServed(m sim.Machine, session int, b store.Bookmark) {
@@ -63,86 +42,74 @@ func (c *checker) SessionServed(m sim.Machine, session int, b store.Bookmark) {
 	}
 }
 
-// SessionRead checks what m shows a session of key. If that is nothing because m has collected a
+// SessionRead records what m shows a session of key. If that is nothing because m has collected a
 // deletion, no other machine may show the session what the deletion had hidden.
 func (c *checker) SessionRead(m sim.Machine, session int, key store.Key, held *store.Entry) {
-	var found []*store.Entry
-	if held != nil {
-		found = append(found, held)
+	s, h := &c.sessions[session], c.keyHistory(key)
+	op := c.readOp(m, h, held)
+	op.Session = s.number
+	if held == nil {
+		op.CollectedThrough = c.collected(h, m.ReadView().Stable).Timestamp
+		s.shown = append(s.shown, store.Bookmark{Through: op.CollectedThrough})
+	} else if w := c.writes[held.Version]; w != nil {
+		s.shown = append(s.shown, naming(held.Version, held.Seq), w.bookmark)
 	}
-	c.checkShown(m, session, key, store.Key{Namespace: key.Namespace, Name: key.Name + "\x00"}, found)
-	if view := m.ReadView(); held == nil && !view.NeedsSnapshot {
-		if gone := c.newest(key, view.Vector, view.Stable); gone != nil {
-			c.pasts.sessions[session].add(fact{key, *gone, sawGone})
-		}
-	}
+	c.clients.Add(op)
 }
 
-// SessionListed checks what m shows a session of the keys from start on and before end.
+// SessionListed records a list as a read of each key from start on and before end, shown or not.
 func (c *checker) SessionListed(m sim.Machine, session int, start, end store.Key, held []*store.Entry) {
-	c.checkShown(m, session, start, end, held)
+	c.sortedKeys.Ascend(&keyHistory{key: start}, func(h *keyHistory) bool {
+		switch {
+		case h.key.Compare(end) >= 0:
+			return false
+		case len(held) > 0 && held[0].Key == h.key:
+			c.SessionRead(m, session, h.key, held[0])
+			held = held[1:]
+		default:
+			c.SessionRead(m, session, h.key, nil)
+		}
+		return true
+	})
 }
 
-func (c *checker) checkShown(m sim.Machine, session int, start, end store.Key, held []*store.Entry) {
-	past := &c.pasts.sessions[session]
-	from, _ := past.find(start)
-	through, _ := past.find(end)
-	for _, f := range (*past)[from:through] {
-		i, ok := slices.BinarySearchFunc(held, f.key, func(e *store.Entry, key store.Key) int { return e.Key.Compare(key) })
-		if !ok && c.mayHoldNothing(m, f.key, f.version) && c.isCounted(c.keyHistory(f.key), f.version) {
-			continue // what superseded it is gone too
-		}
-		if !ok || held[i].Version.Compare(f.version) < 0 {
-			var shown *store.Entry
-			if ok {
-				shown = held[i]
-			}
-			lacks := missingWrite(m, f.key, f.version, shown)
-			lacks.Session = session
-			c.violatedMissing(sim.SessionOrder, m, lacks, "shows session %d %s for %v, whose version %v it %s", session, describe(shown), f.key, f.version, f.how)
-			return
-		}
-	}
-	for _, e := range held {
-		past.add(fact{e.Key, e.Version, readIt})
-		for _, f := range c.pasts.versions[e.Version] {
-			f.how = hadBefore
-			past.add(f)
-		}
-	}
-}
-
-// SessionWrites notes what a session has seen when it asks for a write.
+// SessionWrites notes when a session asks for a write. It may have given up when that gets a version.
 func (c *checker) SessionWrites(id sim.OperationID) {
-	c.pasts.requests[id] = slices.Clone(c.pasts.sessions[id.Client-c.cfg.Nodes])
-}
-
-// checkSessionWrite checks that the write of a session wins over what the session had seen.
-func (c *checker) checkSessionWrite(m sim.Machine, w *sim.ClientWrite) {
-	past := c.pasts.requests[w.ID]
-	delete(c.pasts.requests, w.ID)
-	c.pasts.versions[w.Version] = past
-	if i, ok := past.find(w.Key); ok && w.Version.Compare(past[i].version) <= 0 {
-		c.violatedMissing(sim.SessionOrder, m, &sim.MissingWrite{Machine: m.Index(), Key: w.Key, Version: w.Version, Found: past[i].version, Session: w.Session}, "makes %v of a write of session %d to %v, whose version %v it %s", w.Version, w.Session, w.Key, past[i].version, past[i].how)
-	}
+	c.clients.asked[id] = sessionWrite{c.sessions[id.Client-c.cfg.Nodes].number, c.cluster.Now()}
 }
 
 // SessionWrote takes in that a session knows of its write.
 func (c *checker) SessionWrote(session int, key store.Key, v store.Version) {
-	c.pasts.sessions[session].add(fact{key, v, wroteIt})
+	s := &c.sessions[session]
+	s.shown = append(s.shown, naming(v, c.keyHistory(key).seq(v)))
+	if w := c.writes[v]; w != nil { // else checkReply has objected
+		w.heard = true
+	}
 }
 
-// BookmarkGiven checks that b says all that the session has seen. Otherwise a machine that lacks
-// some of it could not tell.
+// naming returns the bookmark of one write, without the help of the code under test.
+func naming(v store.Version, seq uint64) store.Bookmark {
+	return store.Bookmark{Dots: []store.SeenWrite{seenWrite(v, seq)}}
+}
+
+// BookmarkGiven checks that b covers the last bookmark, the answer, and the bookmarks of its writers.
+// Otherwise a machine that lacks some of that could not tell.
 func (c *checker) BookmarkGiven(m sim.Machine, session int, b store.Bookmark) {
-	for _, f := range c.pasts.sessions[session] {
-		seq := c.keyHistory(f.key).seq(f.version)
-		if f.version.Timestamp.Compare(clock.Later(b.Through, b.Stable)) <= 0 || seq == 0 || c.isDiscarded(f.version, seq) {
-			continue
+	s := &c.sessions[session]
+	for _, seen := range append(s.shown, s.given) {
+		if consistency.CompareBookmarks(seen, b) == consistency.NotCovered {
+			c.violated(sim.SessionOrder, m, "gives session %d a bookmark that does not cover %v, which the session has seen", session, seen)
 		}
-		if !slices.ContainsFunc(b.Dots, func(s store.SeenWrite) bool { return s.Origin == f.version.Origin && s.Seq >= seq }) {
-			c.violated(sim.SessionOrder, m, "gives session %d a bookmark that does not say of %v the version %v, which it %s", session, f.key, f.version, f.how)
-			break
+	}
+	s.given, s.shown = b, s.shown[:0]
+}
+
+// releaseSessions restarts the sessions that may have seen write seq, which a crash took back.
+func (c *checker) releaseSessions(v store.Version, seq uint64) {
+	lost := naming(v, seq)
+	for i := range c.sessions {
+		if s := &c.sessions[i]; consistency.CompareBookmarks(lost, s.given) == consistency.Covered {
+			c.restartSession(s)
 		}
 	}
 }
@@ -152,7 +119,8 @@ func (c *checker) BookmarkLost(m sim.Machine, session int, b store.Bookmark, why
 	if !errors.Is(why, node.ErrBookmarkLost) || !c.namesDiscarded(b) && !c.isRolledBack(b) {
 		c.violated(sim.SessionOrder, m, "tells session %d that its bookmark is lost: %v", session, why)
 	}
-	c.pasts.sessions[session] = nil
+	c.restartSession(&c.sessions[session])
+	c.sessions[session].given = store.Bookmark{}
 }
 
 // namesDiscarded reports whether b names a discarded write.
