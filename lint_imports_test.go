@@ -90,9 +90,9 @@ var mayImport = map[string]importRule{
 		external: []string{lru, pebble, prometheus, zap},
 	},
 
-	"sim/consistency": {pure: true, internal: []string{"clock", "store"}},
+	"sim/consistency": {pure: true, internal: []string{"clock", "store"}, external: []string{hdr}},
 
-	"sim": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "node/profile"}},
+	"sim": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "node/profile", "sim/consistency"}},
 
 	// What runs the nodes and what judges the run know nothing of each other.
 	"sim/engine":    {pure: true, internal: []string{"clock", "store", "store/memstore", "gossip", "gossip/bootcheck", "gossip/membership", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "sim"}},

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/node/profile"
+	"hearsay/sim/consistency"
 )
 
 // A Result is what came out of a run.
@@ -73,42 +74,26 @@ type Stats struct {
 // Count returns how often the nodes reported the event of that name.
 func (s *Stats) Count(event string) uint64 { return s.NodeEvents[event] }
 
-// Latencies counts times in steps of a tenth of a millisecond. Times above maxLatency count as
-// that.
-type Latencies struct {
-	counts []uint32 // by step
-	n      uint64
-}
+// Latencies counts times in steps of a tenth of a millisecond, to three significant digits.
+type Latencies struct{ steps consistency.Histogram }
 
-const (
-	latencyStep = 100 * time.Microsecond
-	maxLatency  = time.Minute
-)
+const latencyStep = 100 * time.Microsecond
 
 // Add notes a time.
 func (l *Latencies) Add(d time.Duration) {
-	i := int(min(d, maxLatency) / latencyStep)
-	if missing := i + 1 - len(l.counts); missing > 0 {
-		l.counts = append(l.counts, make([]uint32, missing)...)
-	}
-	l.counts[i]++
-	l.n++
+	l.steps.Digits = 3
+	l.steps.Add(int64(d / latencyStep))
 }
 
 // Count returns how many times were noted.
-func (l *Latencies) Count() uint64 { return l.n }
+func (l *Latencies) Count() uint64 { return l.steps.Count() }
 
-// Quantile returns a time that permille of all do not exceed, to a tenth of a millisecond, 0 if
-// there are none.
+// Quantile returns a time that permille of all do not exceed, 0 if there are none.
 func (l *Latencies) Quantile(permille int) time.Duration {
-	rest := (l.n*uint64(permille) + 999) / 1000
-	for i, n := range l.counts {
-		if rest <= uint64(n) && n > 0 {
-			return time.Duration(i+1) * latencyStep
-		}
-		rest -= min(rest, uint64(n))
+	if l.Count() == 0 {
+		return 0
 	}
-	return 0
+	return time.Duration(l.steps.Quantile(uint64(permille))+1) * latencyStep
 }
 
 // Command returns the command that replays the run. It is right if the config has defaults in all

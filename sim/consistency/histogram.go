@@ -1,73 +1,64 @@
 package consistency
 
-import "math/bits"
+import (
+	"cmp"
+	"math"
 
-// bucket numbers the buckets for non-negative values. The width of a bucket is 1, or 2^-fine of its
-// values.
-func bucket(v int64, fine uint) int {
-	exp := uint(bits.Len64(uint64(v)))
-	if exp <= fine {
-		return int(v)
-	}
-	shift := exp - 1 - fine
-	return int(shift)<<fine + int(v>>shift)
-}
+	"github.com/HdrHistogram/hdrhistogram-go"
+)
 
-func bucketMin(bucket int, fine uint) int64 {
-	if bucket < 2<<fine {
-		return int64(bucket)
-	}
-	shift := uint(bucket)>>fine - 1
-	return int64(bucket-int(shift)<<fine) << shift
-}
-
-// A Histogram counts non-negative values with a relative error of 1/32.
+// A Histogram counts non-negative values. Its memory grows with the number of different values. The
+// zero value is empty.
 type Histogram struct {
-	counts []uint64
-	n      uint64
+	// Digits is the number of significant digits, 2 if zero. It counts when the first value is added.
+	Digits int
+	packed *hdrhistogram.PackedHistogram
 }
 
-const histogramFine = 5
+// Add counts a value.
+func (h *Histogram) Add(v int64) { h.addTimes(max(v, 0), 1) }
 
-func (h *Histogram) add(v int64) {
-	i := bucket(v, histogramFine)
-	for i >= len(h.counts) {
-		h.counts = append(h.counts, 0)
+func (h *Histogram) addTimes(v, n int64) {
+	if h.packed == nil {
+		h.packed = hdrhistogram.NewPacked(1, math.MaxInt64, cmp.Or(h.Digits, 2))
 	}
-	h.counts[i]++
-	h.n++
+	_ = h.packed.RecordValues(v, n) // the range has room for every value
+}
+
+// buckets yields the least value and the count of each bucket that is not empty.
+func (h *Histogram) buckets(yield func(least, n int64) bool) {
+	if h.packed != nil {
+		h.packed.ForEachBucket(yield)
+	}
 }
 
 // Merge adds the values of o.
 func (h *Histogram) Merge(o *Histogram) {
-	h.counts = append(h.counts, make([]uint64, max(len(o.counts)-len(h.counts), 0))...)
-	for i, n := range o.counts {
-		h.counts[i] += n
+	for least, n := range o.buckets {
+		h.addTimes(least, n)
 	}
-	h.n += o.n
 }
 
 // Count returns the number of values.
-func (h *Histogram) Count() uint64 { return h.n }
+func (h *Histogram) Count() uint64 { return h.Above(-1) }
 
-// Above returns the number of values above v, with its relative error.
-func (h *Histogram) Above(v int64) uint64 {
-	n := uint64(0)
-	for _, count := range h.counts[min(bucket(v, histogramFine)+1, len(h.counts)):] {
-		n += count
+// Above returns the number of values above the bucket of v.
+func (h *Histogram) Above(v int64) (count uint64) {
+	for least, n := range h.buckets {
+		if least > v {
+			count += uint64(n)
+		}
 	}
-	return n
+	return count
 }
 
-// Quantile returns an upper bound for permille of the values, with the relative error. It returns 0
-// if there are none.
+// Quantile returns an upper bound for permille of the values, or 0 if there are none.
 func (h *Histogram) Quantile(permille uint64) int64 {
-	rest := (h.n*permille + 999) / 1000
-	for i, n := range h.counts {
-		if rest <= n && n > 0 {
-			return bucketMin(i+1, histogramFine) - 1
-		}
-		rest -= min(rest, n)
+	n := h.Count()
+	if n == 0 {
+		return 0
 	}
-	return 0
+	// The library rounds a float to the nearest rank. A whole rank gives the same on every platform.
+	rank := max((n*permille+999)/1000, 1)
+	return h.packed.ValueAtPercentile(100 * float64(rank) / float64(n))
 }

@@ -132,7 +132,7 @@ func TestCurve(t *testing.T) {
 	}
 }
 
-// Quantiles are exact to 1/32.
+// Quantiles are exact to two digits.
 func TestPropagationLatency(t *testing.T) {
 	h := &consistency.History{}
 	near, far, key := h.Node("near", "here"), h.Node("far", "there"), h.Key("k")
@@ -151,8 +151,8 @@ func TestPropagationLatency(t *testing.T) {
 	}
 	for _, permille := range []uint64{1, 12, 500, 990, 1000} {
 		want := int64(permille) * 1000 * n / 1000
-		if got := latencies[0].Time.Quantile(permille); got < want || got > want+want/32+1 {
-			t.Errorf("Quantile(%d) = %d, want %d, or up to 1/32 more", permille, got, want)
+		if got := latencies[0].Time.Quantile(permille); got < want || got > want+want/100+1 {
+			t.Errorf("Quantile(%d) = %d, want %d, or up to 1/100 more", permille, got, want)
 		}
 	}
 }

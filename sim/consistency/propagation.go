@@ -32,7 +32,7 @@ func (x *Index) PropagationLatencies() []PropagationLatency {
 	times := make([]Histogram, len(regions)*len(regions))
 	x.arrivals(func(slot, node uint32, after int64) {
 		if writer := x.write(slot).Node; writer != node {
-			times[int(h.regionOf[writer])*len(regions)+int(h.regionOf[node])].add(after)
+			times[int(h.regionOf[writer])*len(regions)+int(h.regionOf[node])].Add(after)
 		}
 	})
 	var latencies []PropagationLatency
@@ -78,7 +78,7 @@ func (x *Index) Propagation() Propagation {
 	})
 	writes := make([]uint64, result.Nodes+1) // that have reached this number of nodes
 	for cell := range last + 1 {
-		p := PropagationPoint{After: bucketMin(cell+1+visibilityFrom, visibilityFine)}
+		p := PropagationPoint{After: cellStart(cell + 1)}
 		for number := range writes {
 			writes[number] += reached[number][cell]
 			for i, permille := range [...]uint64{500, 900, 990, 1000} {

@@ -199,7 +199,7 @@ func (x *Index) refusal(op *operation) string {
 func (x *Index) OperationLatencies() (took [kinds]Histogram) {
 	for i := range x.h.ops {
 		if op := &x.h.ops[i]; op.Outcome == OK && x.inScope(uint32(i)) {
-			took[op.Kind].add(op.Returned - op.Invoked)
+			took[op.Kind].Add(op.Returned - op.Invoked)
 		}
 	}
 	return took
@@ -223,7 +223,7 @@ func (x *Index) Readiness() (took Histogram) {
 	}
 	for _, w := range until {
 		if w.From != never {
-			took.add(max(min(w.To, end)-w.From, 0))
+			took.Add(max(min(w.To, end)-w.From, 0))
 		}
 	}
 	return took

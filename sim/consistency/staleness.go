@@ -3,6 +3,7 @@ package consistency
 import (
 	"fmt"
 	"math"
+	"math/bits"
 	"slices"
 )
 
@@ -26,15 +27,23 @@ type Visibility struct {
 // A cell counts reads of a similar age since the acknowledgement.
 type cell struct{ reads, fresh, newer uint64 }
 
+// Each power of two from 2^15 ns on has four cells. The first cell also has everything below.
 const (
-	visibilityFine  = 2  // four cells for each power of two
-	visibilityFrom  = 56 // the bucket of 2^15 ns; the first cell has everything below
+	firstPower      = 15
 	visibilityCells = 104
 )
 
 func visibilityCell(after int64) int {
-	return min(max(bucket(after, visibilityFine)-visibilityFrom, 0), visibilityCells-1)
+	power := bits.Len64(uint64(after)) - 1
+	if power < firstPower {
+		return 0
+	}
+	quarter := int(after>>(power-2)) - 4
+	return min(4*(power-firstPower)+quarter, visibilityCells-1)
 }
+
+// cellStart returns the least age in a cell after the first.
+func cellStart(cell int) int64 { return int64(4+cell%4) << (firstPower + cell/4 - 2) }
 
 // A Point covers the reads that began at least After nanoseconds after the acknowledgement, and
 // before the next point. Fresh ones saw the write or a Newer one. Low and High bound the fresh
@@ -54,7 +63,7 @@ func (v *Visibility) Curve() []Point {
 		}
 		p := Point{Reads: c.reads, Fresh: c.fresh, Newer: c.newer}
 		if i > 0 {
-			p.After = bucketMin(i+visibilityFrom, visibilityFine)
+			p.After = cellStart(i)
 		}
 		p.Low, p.High = wilson(c.fresh, c.reads)
 		points = append(points, p)
@@ -151,8 +160,8 @@ func (x *Index) Staleness() (Staleness, Finding) {
 			older, _ := slices.BinarySearch(acked, slot+1)
 			missed := len(acked) - older
 			result.Stale++
-			result.Time.add(stale)
-			result.Missed.add(int64(missed))
+			result.Time.Add(stale)
+			result.Missed.Add(int64(missed))
 			if x.o.MaxStaleness > 0 && stale > int64(x.o.MaxStaleness) && x.addViolation(&bounded, op, x.supersededBy[slot], ackedBefore, nil) {
 				bounded.Message += fmt.Sprintf("; the read is %s stale and misses %d acknowledged writes", formatDuration(stale), missed)
 			}
