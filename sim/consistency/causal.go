@@ -3,6 +3,7 @@ package consistency
 import (
 	"cmp"
 	"slices"
+	"sort"
 )
 
 // A causality visits the operations of all sessions, each read after the write that it read. It
@@ -149,26 +150,10 @@ func (c *causality) advanceKey(key, column uint32) {
 	r.reached++
 }
 
-// firstAbove returns the first step of r whose newest slot of this kind is above slot. It exists,
-// usually near the end.
+// firstAbove returns the first step of r whose newest slot of this kind is above slot. It exists.
 func (c *causality) firstAbove(r *sessionKey, kind int, slot uint32) step {
-	to := r.reached - 1
-	from := to
-	for far := uint32(1); from > r.from && c.steps[from].newest[kind] > slot; far *= 2 {
-		to = from
-		from -= min(far, from-r.from)
-	}
-	if c.steps[from].newest[kind] > slot {
-		return c.steps[from]
-	}
-	for to-from > 1 {
-		if mid := from + (to-from)/2; c.steps[mid].newest[kind] > slot {
-			to = mid
-		} else {
-			from = mid
-		}
-	}
-	return c.steps[to]
+	steps := c.steps[r.from:r.reached]
+	return steps[sort.Search(len(steps), func(i int) bool { return steps[i].newest[kind] > slot })]
 }
 
 // run visits the operations in the order of invocation. A session that reads an unvisited write

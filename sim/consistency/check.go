@@ -27,10 +27,8 @@ func Check(h *History, o Options) *Report {
 
 // Finding returns the finding for p, or nil.
 func (r *Report) Finding(p Property) *Finding {
-	for i := range r.Findings {
-		if r.Findings[i].Property == p {
-			return &r.Findings[i]
-		}
+	if i := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Property == p }); i >= 0 {
+		return &r.Findings[i]
 	}
 	return nil
 }
@@ -52,10 +50,10 @@ func (r *Report) Level() []Property {
 	var level []Property
 	implied := map[Property]bool{}
 	for _, p := range [...]Property{Linearizable, Causal, LWWInversion, MonotonicWrites, WritesFollowReads, ReadYourWrites, MonotonicReads} {
-		if !implied[p] && !r.Finding(p).Holds() {
-			continue
-		}
 		if !implied[p] {
+			if !r.Finding(p).Holds() {
+				continue
+			}
 			level = append(level, p)
 		}
 		for _, q := range p.Implies() {

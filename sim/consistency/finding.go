@@ -3,7 +3,6 @@ package consistency
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"hearsay/store"
 )
@@ -106,11 +105,9 @@ func (f *Finding) addWitness(ops ...uint32) {
 
 func (x *Index) describe(op uint32) string {
 	h := x.h
-	var b strings.Builder
-	if s := h.ops[op].Session; s == NoSession {
-		b.WriteString("a client")
-	} else {
-		fmt.Fprintf(&b, "session %d", s)
+	client := "a client"
+	if s := h.ops[op].Session; s != NoSession {
+		client = fmt.Sprint("session ", s)
 	}
 	at := fmt.Sprintf("%s at %s (operation %d)", h.keys.values[h.ops[op].Key], h.nodes.values[h.ops[op].Node], op)
 	found := "nothing"
@@ -121,17 +118,8 @@ func (x *Index) describe(op uint32) string {
 	default:
 		found = x.describeVersion(slot)
 	}
-	switch h.ops[op].Kind {
-	case Put:
-		fmt.Fprintf(&b, " put %s as %s", at, found)
-	case Delete:
-		fmt.Fprintf(&b, " deleted %s as %s", at, found)
-	case Get:
-		fmt.Fprintf(&b, " read %s and found %s", at, found)
-	default:
-		fmt.Fprintf(&b, " listed %s and found %s", at, found)
-	}
-	return b.String()
+	did := [kinds]string{Put: "%s put %s as %s", Delete: "%s deleted %s as %s", Get: "%s read %s and found %s", List: "%s listed %s and found %s"}
+	return fmt.Sprintf(did[h.ops[op].Kind], client, at, found)
 }
 
 func (x *Index) describeVersion(slot uint32) string {

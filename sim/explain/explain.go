@@ -121,7 +121,7 @@ func (f *failure) fromFinding(found *consistency.Finding) {
 		f.missing = missing
 		return
 	}
-	f.at, f.since, f.session, f.read = last.Returned, last.Invoked, last.Session, !isWrite(last)
+	f.at, f.since, f.session, f.read = last.Returned, last.Invoked, last.Session, !last.Operation.IsWrite()
 	if newest.Compare(last.Version) <= 0 {
 		return // another kind of failure
 	}

@@ -28,13 +28,9 @@ func (t *story) lossCause(l *delivery) *sim.Fault {
 
 // faultOn returns the first fault of these kinds that affected l or its receiver, or nil.
 func (t *story) faultOn(l *delivery, kinds ...sim.FaultKind) *sim.Fault {
-	for i := range t.faults {
-		f := &t.faults[i]
-		if slices.Contains(kinds, f.Kind) && f.At <= l.sent && l.sent <= f.At+f.For && affects(f, l.from, l.to) {
-			return f
-		}
-	}
-	return nil
+	return find(t.faults, func(f *sim.Fault) bool {
+		return slices.Contains(kinds, f.Kind) && f.At <= l.sent && l.sent <= f.At+f.For && affects(f, l.from, l.to)
+	})
 }
 
 // faultsOf returns the faults from a moment until the failure that affected one of these machines,

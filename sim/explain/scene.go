@@ -85,9 +85,9 @@ func (t *story) noteWrite(s *scene) {
 	for _, r := range t.evidence() {
 		who := sessionText(r.Session)
 		switch here := r.Key == t.missing.Key; {
-		case here && !isWrite(r):
+		case here && !r.Operation.IsWrite():
 			s.note(r.Returned, r.Machine, observed, "%s sees %s", who, t.newestText())
-		case !here && isWrite(r):
+		case !here && r.Operation.IsWrite():
 			s.note(r.Returned, r.Machine, observed, "%s writes %s", who, r.Key.Name)
 		case !here:
 			s.note(r.Returned, r.Machine, observed, "%s reads this %s", who, r.Key.Name)

@@ -85,10 +85,8 @@ func (t *story) writtenText(w *write) string {
 }
 
 func (t *story) writer(v store.Version) int {
-	for i := range t.records {
-		if r := &t.records[i]; r.Version == v && isWrite(r) {
-			return r.Session
-		}
+	if r := find(t.records, func(r *sim.Record) bool { return r.Version == v && r.Operation.IsWrite() }); r != nil {
+		return r.Session
 	}
 	return sim.NoSession
 }
@@ -101,7 +99,7 @@ func (t *story) whyExpected() string {
 	case len(known) > 1:
 		return fmt.Sprintf("%s, and the session had read %s, whose writer had seen that", t.writeText(t.newest()), known[len(known)-1].Key.Name)
 	}
-	if w := t.writeOf(known[0].Version); w != nil && isWrite(known[0]) {
+	if w := t.writeOf(known[0].Version); w != nil && known[0].Operation.IsWrite() {
 		return "the session had " + t.writtenText(w)
 	}
 	return fmt.Sprintf("the session had seen %s on %s at %s", t.newestText(), t.names[known[0].Machine], t.moment(known[0].Returned))

@@ -161,13 +161,18 @@ func (t *story) recordDelivery(s *sim.Step, uploads map[store.Upload]bool) {
 	}
 }
 
-func (t *story) writeOf(v store.Version) *write {
-	for i := range t.writes {
-		if t.writes[i].version == v {
-			return &t.writes[i]
+// find returns the first element for which is reports true, or nil.
+func find[T any](all []T, is func(*T) bool) *T {
+	for i := range all {
+		if is(&all[i]) {
+			return &all[i]
 		}
 	}
 	return nil
+}
+
+func (t *story) writeOf(v store.Version) *write {
+	return find(t.writes, func(w *write) bool { return w.version == v })
 }
 
 // held returns the last period until a moment in which a machine showed the write, or nil.
@@ -185,18 +190,12 @@ func (t *story) holdsAt(m int, at time.Duration) bool {
 	return p != nil && at < p.until
 }
 
-func isWrite(r *sim.Record) bool { return r.Operation == sim.Put || r.Operation == sim.Delete }
-
 // firstSeen returns the first operation by which a session knew the missing write before a moment,
 // or nil.
 func (t *story) firstSeen(session int, before time.Duration) *sim.Record {
-	for i := range t.records {
-		r := &t.records[i]
-		if r.Session == session && r.Key == t.missing.Key && r.Returned <= before && r.Version.Compare(t.newest()) >= 0 {
-			return r
-		}
-	}
-	return nil
+	return find(t.records, func(r *sim.Record) bool {
+		return r.Session == session && r.Key == t.missing.Key && r.Returned <= before && r.Version.Compare(t.newest()) >= 0
+	})
 }
 
 // evidence returns the operations by which the session knew of the missing write. It saw or wrote it
@@ -210,13 +209,13 @@ func (t *story) evidence() []*sim.Record {
 	}
 	writes := map[store.Version]*sim.Record{}
 	for i := range t.records {
-		if r := &t.records[i]; isWrite(r) && r.Session != sim.NoSession {
+		if r := &t.records[i]; r.Operation.IsWrite() && r.Session != sim.NoSession {
 			writes[r.Version] = r
 		}
 	}
 	for i := range t.records {
 		r := &t.records[i]
-		if r.Session != t.session || isWrite(r) || r.Returned > t.since {
+		if r.Session != t.session || r.Operation.IsWrite() || r.Returned > t.since {
 			continue
 		}
 		if w := writes[r.Version]; w != nil && r.Version != (store.Version{}) {

@@ -54,7 +54,7 @@ func (r *Run) markdown(b *strings.Builder) {
 	if len(r.Verdicts) > 0 {
 		b.WriteString("| | assertion | result |\n|---|---|---|\n")
 		for _, v := range r.Verdicts {
-			fmt.Fprintf(b, "| %s | `%s` | %s |\n", v.sign(), strings.ReplaceAll(v.Text, "|", `\|`), strings.ReplaceAll(v.Message, "|", `\|`))
+			fmt.Fprintf(b, "| %s | `%s` | %s |\n", v.sign(), cell(v.Text), cell(v.Message))
 		}
 		b.WriteByte('\n')
 	}
@@ -66,13 +66,16 @@ func (r *Run) markdown(b *strings.Builder) {
 		b.WriteString("\n| unanswered operations | |\n|---|--:|\n")
 	}
 	for _, refusal := range r.Refusals {
-		fmt.Fprintf(b, "| %s in %s: %s | %d |\n", refusal.Kind, refusal.Region, strings.ReplaceAll(refusal.Reason, "|", `\|`), refusal.Count)
+		fmt.Fprintf(b, "| %s in %s: %s | %d |\n", refusal.Kind, refusal.Region, cell(refusal.Reason), refusal.Count)
 	}
 	if r.Timeline != nil {
 		fmt.Fprintf(b, "\n    operations %s\n", r.Timeline.sparkline(consistency.OK))
 		fmt.Fprintf(b, "    refused    %s\n", r.Timeline.sparkline(consistency.Fail))
 	}
 }
+
+// cell escapes a text for a table.
+func cell(text string) string { return strings.ReplaceAll(text, "|", `\|`) }
 
 func (v *Verdict) sign() string {
 	switch {

@@ -62,6 +62,12 @@ func latencyQuantiles() []int {
 	return []int{0, 25_000, 50_000, 75_000, 90_000, 95_000, 98_000, 99_000, 99_500, 99_800, 99_900, 99_950, 99_980, 99_990, 100_000}
 }
 
+// quantile returns one of sorted nanoseconds, in seconds. The share is in hundred-thousandths.
+func quantile(sorted []int64, share int) float64 {
+	rank := (int64(len(sorted))*int64(share) + 99_999) / 100_000
+	return seconds(time.Duration(sorted[max(rank, 1)-1]))
+}
+
 const maxRegions = 12
 
 func (w *analyzedRun) latencies() []Latency {
@@ -91,7 +97,7 @@ func (w *analyzedRun) latencies() []Latency {
 			slices.Sort(t)
 			l := Latency{Kind: kind.String(), Region: region, Count: len(t)}
 			for _, s := range latencyQuantiles() {
-				l.Times = append(l.Times, seconds(time.Duration(t[max((len(t)*s+99_999)/100_000, 1)-1])))
+				l.Times = append(l.Times, quantile(t, s))
 			}
 			latencies = append(latencies, l)
 		}

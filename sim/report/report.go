@@ -168,11 +168,8 @@ func (r *Report) Add(run *scenario.Run, took time.Duration, replay string, failu
 	for _, refusal := range run.Report.Refusals[:min(len(run.Report.Refusals), maxRefusals)] {
 		one.Refusals = append(one.Refusals, Refusal{refusal.Kind.String(), refusal.Region, refusal.Reason, refusal.Count})
 	}
-	if !r.keep(one) {
-		return
-	}
-	if r.size < maxDetail {
-		one.addDetails(run)
+	if r.keep(one) && r.size < maxDetail {
+		one.Details = details(run)
 		r.size += one.jsonSize()
 	}
 }
@@ -213,16 +210,9 @@ func (r *Report) keep(run *Run) bool {
 	return false
 }
 
-func (r *Run) addDetails(run *scenario.Run) {
+func details(run *scenario.Run) Details {
 	w := &analyzedRun{Run: run, index: run.History.Index(consistency.Options{}), workloadStart: run.Case.Warmup}
-	r.Timeline = w.timeline()
-	r.Freshness = w.freshness()
-	r.Staleness = w.staleness()
-	r.Propagation = w.propagation()
-	r.Latencies = w.latencies()
-	r.Traffic = w.traffic()
-	r.Clocks = w.clocks()
-	r.Keys = w.keys()
+	return Details{w.timeline(), w.freshness(), w.staleness(), w.propagation(), w.latencies(), w.traffic(), w.clocks(), w.keys()}
 }
 
 type analyzedRun struct {

@@ -125,8 +125,7 @@ func quantiles(times []int64) (q [4]*float64) {
 	}
 	slices.Sort(times)
 	for i, permille := range [...]int{500, 950, 990, 1000} {
-		s := seconds(time.Duration(times[(len(times)*permille+999)/1000-1]))
-		q[i] = &s
+		q[i] = new(quantile(times, 100*permille))
 	}
 	return q
 }

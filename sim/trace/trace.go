@@ -21,7 +21,7 @@ type Tracer struct {
 	nodes    []int    // selected nodes
 	keys     []string // selected keys; everything if both are empty
 	inFlight map[arrival]message
-	faults   map[uint64]*sim.Fault
+	faults   []sim.Fault
 }
 
 type arrival struct {
@@ -37,13 +37,9 @@ type message struct {
 // New returns a tracer for a run of cfg. about selects nodes and keys, as node:NAME or key:NAME.
 // Without any, everything is selected.
 func New(cfg sim.Config, about ...string) (*Tracer, error) {
-	t := &Tracer{names: cfg.NodeIDs(), inFlight: map[arrival]message{}, faults: map[uint64]*sim.Fault{}}
-	faults := cfg.Faults
-	if faults == nil {
-		faults = cfg.Plan()
-	}
-	for i := range faults {
-		t.faults[faults[i].ID] = &faults[i]
+	t := &Tracer{names: cfg.NodeIDs(), inFlight: map[arrival]message{}, faults: cfg.Faults}
+	if t.faults == nil {
+		t.faults = cfg.Plan()
 	}
 	for _, text := range about {
 		what, name, _ := strings.Cut(text, ":")
@@ -106,7 +102,7 @@ func (t *Tracer) Line(s sim.Step) (Line, bool) {
 		l.What += ": " + t.names[s.Other]
 		selected = selected || t.selects(s.Other)
 	case sim.FaultBegan, sim.FaultEnded:
-		f := t.faults[s.ID]
+		f := &t.faults[slices.IndexFunc(t.faults, func(f sim.Fault) bool { return f.ID == s.ID })]
 		l.Where, l.What = "", l.What+": "+f.Describe(t.names)
 		selected = len(f.A) == 0 && len(t.nodes) > 0 || slices.ContainsFunc(slices.Concat(f.A, f.B), t.selects)
 	case sim.Healed, sim.Probed:
