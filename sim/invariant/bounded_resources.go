@@ -29,7 +29,7 @@ func (c *checker) checkIdle(m sim.Machine) {
 }
 
 // checkBatchSize checks a batch that reached m. A single entry may be larger than the bound.
-func (c *checker) checkBatchSize(m sim.Machine, b *gossip.LogBatch) bool {
+func (c *checker) checkBatchSize(m sim.Machine, b *gossip.LogBatch) {
 	bytes := 0
 	for _, e := range b.Entries {
 		bytes += e.Size()
@@ -37,9 +37,7 @@ func (c *checker) checkBatchSize(m sim.Machine, b *gossip.LogBatch) bool {
 	maxRows, maxBytes := c.cluster.MaxBatch()
 	if len(b.Rows) > maxRows || len(b.Entries) > 1 && bytes > maxBytes {
 		c.violated(sim.BoundedResources, m, "receives a batch of %d rows and %d bytes", len(b.Rows), bytes)
-		return false
 	}
-	return true
 }
 
 // checkTakesNothingWhenFull checks that a node takes nothing in once it learned that its disk is full.

@@ -7,7 +7,6 @@ package invariant
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/tidwall/btree"
@@ -33,7 +32,7 @@ type checker struct {
 	histories  []*keyHistory // all keys, in the order in which the checker first met them
 	sortedKeys *btree.BTreeG[*keyHistory]
 	writes     map[store.Version]*clientWrite
-	issued     map[sim.OperationID]*issuedWrite
+	issued     map[sim.OperationID]*node.Write
 	timeline   writeTimeline
 	converged  bool             // all replicas were equal once
 	epoch      membership.Epoch // the latest that any node has
@@ -52,12 +51,6 @@ type checker struct {
 	maxClockLead  time.Duration                     // by how much a wall clock was ahead of the truth at most
 	gcTimestamps  map[store.Version]clock.Timestamp // the stable timestamp at which a version may be collected, if ever
 	expiries      []expiry                          // of versions that are above the stable timestamp
-}
-
-// An issuedWrite is what a client has asked for, and the versions that it became.
-type issuedWrite struct {
-	node.Write
-	versions []store.Version
 }
 
 // A machineState is what the checker keeps of one machine.
@@ -87,7 +80,7 @@ type machineState struct {
 }
 
 func newMachineState() machineState {
-	return machineState{conflicts: newConflictLog(), gets: map[store.Key]lastGet{}}
+	return machineState{conflicts: conflictLog{lost: map[store.Version]bool{}}, gets: map[store.Key]lastGet{}}
 }
 
 // All returns an observer that checks every promise, for one run.
@@ -95,7 +88,7 @@ func All() sim.Observer { return newChecker() }
 
 func newChecker() *checker {
 	return &checker{
-		originLogs: map[store.Origin]*originLog{}, keys: map[store.Key]*keyHistory{}, writes: map[store.Version]*clientWrite{}, issued: map[sim.OperationID]*issuedWrite{},
+		originLogs: map[store.Origin]*originLog{}, keys: map[store.Key]*keyHistory{}, writes: map[store.Version]*clientWrite{}, issued: map[sim.OperationID]*node.Write{},
 		sortedKeys: btree.NewBTreeGOptions(func(a, b *keyHistory) bool { return a.key.Compare(b.key) < 0 }, btree.Options{NoLocks: true}),
 		clients:    clientHistory{asked: map[sim.OperationID]sessionWrite{}}, rolledBack: map[store.Origin]uint64{},
 		contexts: map[store.Version]writeContext{}, originNumbers: map[store.Origin]uint32{},
@@ -115,7 +108,7 @@ func (c *checker) Start(cluster sim.Cluster, stats *sim.Stats) {
 
 func (c *checker) Violation() *sim.Violation { return c.violation }
 
-// violated notes the first promise that did not hold.
+// violated notes the first promise that did not hold. So a check may go on after a violation.
 func (c *checker) violated(invariant string, m sim.Machine, format string, args ...any) {
 	c.violatedMissing(invariant, m, nil, format, args...)
 }
@@ -128,7 +121,8 @@ func (c *checker) violatedMissing(invariant string, m sim.Machine, missed *sim.M
 	}
 }
 
-// savedState returns the state of its node that the disk of m has.
+// savedState returns the state of its node that the disk of m has. It may be ahead of the last read
+// view, if a commit failed and is there all the same.
 func savedState(m sim.Machine) gossip.SavedState { return sim.Must(node.ReadSavedState(m.Disk())) }
 
 // entries returns all that a store or a snapshot holds. The caller owns the slice.
@@ -142,7 +136,7 @@ func (c *checker) StepEnded(m sim.Machine, published bool) {
 	if published {
 		c.published(m)
 	} else {
-		c.noteSynced(m)
+		c.Synced(m)
 	}
 	c.checkPropagation(m)
 }
@@ -157,16 +151,12 @@ func (c *checker) published(m sim.Machine) {
 		c.checkVector(m, l.vector, view.Vector)
 		l.vector = view.Vector
 	}
-	c.noteSynced(m)
+	c.Synced(m)
 	c.checkResolved(m)
 	c.checkAckedThrough(m)
 	c.checkStableEverywhere(m)
 	c.checkLostUpdates(m)
 	l.epoch = view.Epoch
-}
-
-func (c *checker) Synced(m sim.Machine) {
-	c.noteSynced(m)
 }
 
 func (c *checker) StepBegan(m sim.Machine, wall int64, idle bool) {
@@ -204,53 +194,40 @@ func (c *checker) WriteRequested(m sim.Machine, w *sim.ClientWrite) {
 	c.state[m.Index()].conflicts.lastTicket = w.Ticket
 	c.checkHidden(m, w)
 	if c.issued[w.ID] == nil {
-		c.issued[w.ID] = &issuedWrite{Write: w.Write}
+		c.issued[w.ID] = new(w.Write)
 	}
 }
 
 func (c *checker) WriteAccepted(m sim.Machine, w *sim.ClientWrite, covered store.VersionVector) {
-	issued := c.issued[w.ID]
 	if w.Retry {
-		if !slices.Contains(issued.versions, w.Version) {
+		if first := c.writes[w.Version]; first == nil || first.id != w.ID {
 			c.violated("reply", m, "takes %v for the first try of a write to %v, which it is not", w.Version, w.Key)
 		}
 		return
 	}
 	c.checkWriteInterval(m, w)
 	c.learnBefore(m, w)
-	issued.versions = append(issued.versions, w.Version)
 	c.noteWrite(m, w)
 	c.timestamped(w.Version)
 	c.noteGrantsAhead(m, w.Version)
 	c.noteContext(m, w.Key, w.Version, w.Hidden, covered)
-	c.noteExpiry(w.Key, w.Version, issued)
+	c.noteExpiry(w.Key, w.Version, c.issued[w.ID])
 }
 
+// Replied checks an acknowledgement: the write is durable, and wins over what its node had shown.
 func (c *checker) Replied(m sim.Machine, w *sim.ClientWrite, r node.Reply) {
-	if c.checkReply(m, w, r) {
+	switch seq := c.keyHistory(w.Key).id(r.Version).seq; {
+	case seq == 0:
+		c.violated(sim.Durability, m, "acknowledges a write to %v as %v, which is not durable", w.Key, r.Version)
+	case r.Seq != seq:
+		c.violated("reply", m, "acknowledges write %d of %v, which is its write %d", r.Seq, r.Version, seq)
+	case r.Version != w.Version:
+		c.violated("reply", m, "acknowledges a write to %v as %v, but had given it %v", w.Key, r.Version, w.Version)
+	default:
+		c.checkWins(m, w, r)
+		c.checkAck(m, r)
 		c.noteAck(m, w.Key, r)
 	}
-}
-
-// checkReply checks an acknowledgement: the write is durable, and wins over what its node had
-// shown.
-func (c *checker) checkReply(m sim.Machine, w *sim.ClientWrite, r node.Reply) bool {
-	h := c.keyHistory(w.Key)
-	if !h.has(r.Version) {
-		c.violated(sim.Durability, m, "acknowledges a write to %v as %v, which is not durable", w.Key, r.Version)
-		return false
-	}
-	if seq := h.seq(r.Version); r.Seq != seq {
-		c.violated("reply", m, "acknowledges write %d of %v, which is its write %d", r.Seq, r.Version, seq)
-		return false
-	}
-	if r.Version != w.Version {
-		c.violated("reply", m, "acknowledges a write to %v as %v, but had given it %v", w.Key, r.Version, w.Version)
-		return false
-	}
-	c.checkWins(m, w, r)
-	c.checkAck(m, r)
-	return true
 }
 
 func (c *checker) ReadEnded(m sim.Machine, r *sim.ClientRead, shown *store.Entry) {

@@ -82,7 +82,7 @@ func twoVersions(t *testing.T, c *checker) (older, newer store.Version) {
 	t.Helper()
 	for _, h := range c.histories {
 		if len(h.versions) > 1 {
-			return h.versions[0].version, h.versions[1].version
+			return h.versions[0].Version, h.versions[1].Version
 		}
 	}
 	t.Fatal("no key was written twice")
@@ -154,6 +154,11 @@ func passOn(c *checker, m sim.Machine, writer, reader int) {
 	sessionReads(c, m, reader, e.Key, e)
 }
 
+// unknownWrite returns one that m neither covers nor can have collected.
+func unknownWrite(m sim.Machine) writeID {
+	return writeID{store.Version{Origin: store.Origin{Node: "x", Incarnation: store.Incarnation{Start: m.ReadView().Resolved}}}, 1}
+}
+
 // hideAcked makes m show nothing that a region had acknowledged.
 func hideAcked(t *testing.T, c *checker, m *harmedMachine) {
 	t.Helper()
@@ -173,8 +178,8 @@ func TestCollectedWhileSnapshotIsNeeded(t *testing.T) {
 	m := c.cluster.Machines()[0]
 	held, dead := twoEntries(t, m)
 	dead.Tombstone, dead.Expires = true, 0
-	c.keyHistory(held.Key).insert(numberedVersion{dead.Version, dead.Seq})
-	c.noteExpiry(dead.Key, dead.Version, &issuedWrite{Write: node.Write{Delete: true}})
+	c.keyHistory(held.Key).insert(writeID{dead.Version, dead.Seq})
+	c.noteExpiry(dead.Key, dead.Version, &node.Write{Delete: true})
 	b := m.Disk().NewBatch()
 	if err := errors.Join(b.Remove(held.Key), b.Commit(true), b.Close()); err != nil {
 		t.Fatal(err)
@@ -190,7 +195,7 @@ func TestCollectedWhileSnapshotIsNeeded(t *testing.T) {
 	// The key was put again while the machine was away, which it does not know yet.
 	again := *dead
 	again.Version.Timestamp.Wall++
-	c.keyHistory(held.Key).insert(numberedVersion{again.Version, again.Seq + 1})
+	c.keyHistory(held.Key).insert(writeID{again.Version, again.Seq + 1})
 	c.state[m.Index()].stable, c.state[m.Index()].needsSnapshot = dead.Version.Timestamp, true
 	c.timeline.stable = again.Version.Timestamp
 	if _, holds := c.holds(m, held.Key, held.Version); !holds {
@@ -367,8 +372,8 @@ func TestCheckerNotices(t *testing.T) {
 			older, dead := twoEntries(t, m)
 			c.cfg.Collection, m.ReadView().Stable, dead.Tombstone = sim.Collect, dead.Version.Timestamp, true
 			sessionWrites(c, m, 1, dead)
-			c.keyHistory(dead.Key).insert(numberedVersion{dead.Version, dead.Seq})
-			c.noteExpiry(dead.Key, dead.Version, &issuedWrite{Write: node.Write{Delete: true}})
+			c.keyHistory(dead.Key).insert(writeID{dead.Version, dead.Seq})
+			c.noteExpiry(dead.Key, dead.Version, &node.Write{Delete: true})
 			sessionReads(c, m, 0, older.Key, nil)
 			sessionReads(c, m, 0, older.Key, older)
 		}, "SessionOrder"},
@@ -430,11 +435,11 @@ func TestCheckerNotices(t *testing.T) {
 			c.checkCutoff(m, &before, c.epoch.Removed[0])
 		}, "Durability"},
 		{"a write that was acknowledged before, and is missing", func(t *testing.T, c *checker, m *harmedMachine) {
-			c.regionAcks = append(c.regionAcks[:c.state[m.Index()].coveredAcks], regionAck{SeenWrite: store.SeenWrite{Dot: store.Dot{Origin: store.Origin{Node: "x", Incarnation: store.Incarnation{Start: m.ReadView().Resolved}}, Seq: 1}}})
+			c.regionAcks = append(c.regionAcks[:c.state[m.Index()].coveredAcks], regionAck{writeID: unknownWrite(m), key: c.histories[0]})
 			c.checkAckedThrough(m)
 		}, "HonestStaleness"},
 		{"a staleness that is too little", func(t *testing.T, c *checker, m *harmedMachine) {
-			c.regionAcks = append(c.regionAcks[:c.state[m.Index()].coveredAcks], regionAck{at: c.cluster.Now() - time.Second, SeenWrite: store.SeenWrite{Dot: store.Dot{Origin: store.Origin{Node: "x", Incarnation: store.Incarnation{Start: m.ReadView().Resolved}}, Seq: 1}}})
+			c.regionAcks = append(c.regionAcks[:c.state[m.Index()].coveredAcks], regionAck{at: c.cluster.Now() - time.Second, writeID: unknownWrite(m), key: c.histories[0]})
 			m.ReadView().AckedThrough.Wall = sim.RunStart + int64(c.cluster.Now()+c.cfg.MaxSkew)
 			held := firstEntry(t, m)
 			c.ReadEnded(m, &sim.ClientRead{Key: held.Key, At: c.cluster.Now(), Now: m.Clock()}, held)
@@ -477,9 +482,9 @@ func TestCheckerNotices(t *testing.T) {
 		{"a value that was deleted, once the deletion is gone", func(t *testing.T, c *checker, m *harmedMachine) {
 			held, dead := twoEntries(t, m)
 			h := c.keyHistory(held.Key)
-			h.insert(numberedVersion{dead.Version, dead.Seq})
+			h.insert(writeID{dead.Version, dead.Seq})
 			dead.Tombstone, dead.Expires = true, 0
-			c.noteExpiry(dead.Key, dead.Version, &issuedWrite{Write: node.Write{Delete: true}})
+			c.noteExpiry(dead.Key, dead.Version, &node.Write{Delete: true})
 			c.expire(dead.Version.Timestamp)
 			m.ReadView().Resolved = dead.Version.Timestamp
 			c.state[m.Index()].conflicts.touched = []*keyHistory{h}

@@ -25,6 +25,7 @@ type clientHistory struct {
 // A clientWrite is a write with a version. Its outcome is unknown until its node replies.
 type clientWrite struct {
 	consistency.Op
+	id          sim.OperationID
 	bookmark    store.Bookmark            // that came with it
 	heard       bool                      // its session still waited for the reply
 	farAhead    bool                      // it was stamped beyond the skew ahead of the truth
@@ -72,7 +73,7 @@ func (c *checker) noteWrite(m sim.Machine, w *sim.ClientWrite) {
 		delete(c.clients.asked, w.ID)
 		op.Session, op.Invoked = asked.session, int64(asked.at)
 	}
-	c.writes[w.Version] = &clientWrite{Op: op, bookmark: w.Bookmark}
+	c.writes[w.Version] = &clientWrite{Op: op, id: w.ID, bookmark: w.Bookmark}
 	c.clients.writes = append(c.clients.writes, c.writes[w.Version])
 }
 

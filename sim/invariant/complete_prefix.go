@@ -31,8 +31,13 @@ func (c *checker) checkVector(m sim.Machine, old, vector store.VersionVector) {
 
 // checkCovered checks the writes of origin past from and up to through, which m has come to cover.
 func (c *checker) checkCovered(m sim.Machine, origin store.Origin, from, through uint64) {
-	from, ok := c.checkCoveredBySnapshot(m, origin, from, through)
-	if !ok || from == through {
+	// After a snapshot, m covers writes without their rows.
+	for trimmed := sim.Must(m.Disk().Trimmed()).At(origin); from < min(through, trimmed); from++ {
+		if !m.Node().Epoch().IsDiscarded(origin, from+1) {
+			c.checkHolds(m, origin, from+1)
+		}
+	}
+	if from == through {
 		return
 	}
 	rows, err := m.Disk().Rows(origin, from, int(through-from))
@@ -50,44 +55,29 @@ func (c *checker) checkCovered(m sim.Machine, origin store.Origin, from, through
 		known := c.findWrite(origin, row.Seq)
 		if known != nil && (known.key.key != row.Key || known.timestamp != row.Timestamp) {
 			c.violated(sim.UniqueWrites, m, "write %d of %v is %v at %v, elsewhere %v at %v", row.Seq, origin, row.Key, row.Timestamp, known.key.key, known.timestamp)
-			return
 		}
-		if !c.checkHolds(m, origin, row.Seq, known) {
-			return
-		}
+		c.checkHolds(m, origin, row.Seq)
 	}
 }
 
-// checkCoveredBySnapshot checks the writes that m covers without their rows, as it does after a
-// snapshot, and returns up to where these go.
-func (c *checker) checkCoveredBySnapshot(m sim.Machine, origin store.Origin, from, through uint64) (uint64, bool) {
-	for trimmed := sim.Must(m.Disk().Trimmed()).At(origin); from < min(through, trimmed); from++ {
-		if !m.Node().Epoch().IsDiscarded(origin, from+1) && !c.checkHolds(m, origin, from+1, c.findWrite(origin, from+1)) {
-			return from, false
-		}
-	}
-	return from, true
-}
-
-// checkHolds checks that m, which has come to cover write seq of origin, holds it. Known is that
-// write, nil if it is not durable at its origin.
-func (c *checker) checkHolds(m sim.Machine, origin store.Origin, seq uint64, known *write) bool {
+// checkHolds checks that m, which has come to cover write seq of origin, holds it.
+func (c *checker) checkHolds(m sim.Machine, origin store.Origin, seq uint64) {
+	known := c.findWrite(origin, seq)
 	if known == nil {
 		c.violated(sim.CompletePrefix, m, "covers write %d of %v, which its origin does not hold durable", seq, origin)
-		return false
+		return
 	}
 	key, v := known.key.key, store.Version{Timestamp: known.timestamp, Origin: origin}
 	e, ok := c.holds(m, key, v)
 	if !ok {
 		c.violatedMissing(sim.CompletePrefix, m, missingWrite(m, key, v, e), "covers write %d of %v to %v at %v, but holds %s", seq, origin, key, known.timestamp, describe(e))
-		return false
+		return
 	}
 	c.checkValue(m, e)
 	c.countHolder(known)
 	if c.cfg.Applied != nil {
 		c.cfg.Applied(m.Index(), key, v, c.cluster.Now())
 	}
-	return true
 }
 
 // countHolder notes that one more machine covers w.
@@ -103,14 +93,11 @@ func (c *checker) countHolder(w *write) {
 }
 
 // checkShowsNewest checks that what m shows under key, nil for nothing, is no older than what it covers.
-func (c *checker) checkShowsNewest(m sim.Machine, key store.Key, held *store.Entry) bool {
-	view := m.ReadView()
-	newest := c.newest(key, view.Vector, view.Stable)
-	if newest == nil || held != nil && held.Version.Compare(*newest) >= 0 || held == nil && c.isCollected(key, *newest, view.Stable) {
-		return true
+func (c *checker) checkShowsNewest(m sim.Machine, key store.Key, held *store.Entry) {
+	newest := c.newest(m, key)
+	if versionOf(held).Compare(newest) < 0 && (held != nil || !c.isCollected(key, newest, m.ReadView().Stable)) {
+		c.violatedMissing(sim.CompletePrefix, m, missingWrite(m, key, newest, held), "shows %s for %v, but covers %v", describe(held), key, newest)
 	}
-	c.violatedMissing(sim.CompletePrefix, m, missingWrite(m, key, *newest, held), "shows %s for %v, but covers %v", describe(held), key, *newest)
-	return false
 }
 
 // checkValue checks that a large value that m shows is whole.

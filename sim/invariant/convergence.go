@@ -41,7 +41,8 @@ func (c *checker) Probe(late bool) sim.Agreement {
 		if c.converged {
 			promise = sim.BoundedResources
 		}
-		c.violatedMissing(promise, d.machine, c.anyMissing(d.machine), "%v after all was healed, %s", c.cluster.Now()-c.cfg.For, d.message)
+		_, missing := c.missingAcked(append([]sim.Machine{d.machine}, c.cluster.Machines()...))
+		c.violatedMissing(promise, d.machine, missing, "%v after all was healed, %s", c.cluster.Now()-c.cfg.For, d.message)
 	}
 	return agreement
 }
@@ -65,8 +66,8 @@ func (c *checker) difference() *difference {
 		machines = slices.DeleteFunc(slices.Clone(machines), func(m sim.Machine) bool { return !slices.Contains(c.cfg.Core, m.Index()) })
 	}
 	for _, m := range machines {
-		if why := c.notReady(m); why != nil {
-			return why
+		if d := c.notReady(m); d != nil {
+			return d
 		}
 		if d := c.vectorDifference(m, machines[0]); d != nil {
 			return d
@@ -110,7 +111,7 @@ func (c *checker) notReady(m sim.Machine) *difference {
 // discardedEntry returns a discarded write that m holds, live or not, nil if there is none.
 func (c *checker) discardedEntry(m sim.Machine) *difference {
 	for _, e := range c.entries(m.ReadView().Entries) {
-		if c.isDiscarded(e.Version, e.Seq) {
+		if c.isDiscarded(idOf(e)) {
 			return differs(m, "holds %s, which was discarded", describe(e))
 		}
 	}
@@ -132,16 +133,10 @@ func (c *checker) vectorDifference(a, b sim.Machine) *difference {
 
 // entryDifference returns the first key under which m and other do not show the same.
 func (c *checker) entryDifference(m, other sim.Machine) *difference {
-	a, b := c.live(m), c.live(other)
-	for i := range max(len(a), len(b)) {
-		var x, y *store.Entry
-		if i < len(a) {
-			x = a[i]
-		}
-		if i < len(b) {
-			y = b[i]
-		}
-		if x == nil || y == nil || !sameEntry(x, y) {
+	// A nil stands for the end of each list.
+	a, b := append(c.live(m), nil), append(c.live(other), nil)
+	for i := 0; a[i] != nil || b[i] != nil; i++ {
+		if x, y := a[i], b[i]; x == nil || y == nil || !sameEntry(x, y) {
 			return differs(m, "shows %s where %s shows %s", describe(x), other.ID(), describe(y))
 		}
 	}

@@ -12,12 +12,10 @@ func (c *checker) checkMergeOrder(m sim.Machine, h *keyHistory, e *store.Entry) 
 	for _, x := range h.recent {
 		if e.Supersedes(x) == x.Supersedes(e) {
 			c.violated(sim.DeterministicMerge, m, "neither or both of %s and %s supersede the other", describe(e), describe(x))
-			return
 		}
 		for _, y := range h.recent {
 			if a, b := winner(e, x, y), winner(y, x, e); a != b {
 				c.violated(sim.DeterministicMerge, m, "%s or %s wins as the order is", describe(a), describe(b))
-				return
 			}
 		}
 	}
@@ -68,11 +66,9 @@ func (c *checker) compareBuckets(a, b sim.Machine) {
 		}
 		m, ok := c.uncollected(a, i, x[i])
 		n, also := c.uncollected(b, i, y[i])
-		if !ok || !also || m.Equal(n) {
-			continue
+		if ok && also && !m.Equal(n) {
+			c.violated(sim.DeterministicMerge, a, "counts %+v in bucket %d, where %s counts %+v, and neither misses anything up to %v", m, i, b.ID(), n, through)
 		}
-		c.violated(sim.DeterministicMerge, a, "counts %+v in bucket %d, where %s counts %+v, and neither misses anything up to %v", m, i, b.ID(), n, through)
-		return
 	}
 	c.stats.BucketChecks++
 }
@@ -81,7 +77,7 @@ func (c *checker) compareBuckets(a, b sim.Machine) {
 // false if some of it was discarded: m was removed, and does not know it yet.
 func (c *checker) uncollected(m sim.Machine, i int, all store.Bucket) (store.Bucket, bool) {
 	for _, e := range sim.Must(m.Disk().Bucket(i)) {
-		if c.isDiscarded(e.Version, e.Seq) {
+		if c.isDiscarded(idOf(e)) {
 			return all, false
 		}
 		if e.CanCollect(m.ReadView().Stable) {

@@ -51,8 +51,8 @@ func (c *checker) checkAck(m sim.Machine, r node.Reply) {
 	}
 }
 
-// noteSynced notes what the disk of m holds for good, once a step is over.
-func (c *checker) noteSynced(m sim.Machine) {
+// Synced notes what the disk of m holds for good, once a step is over.
+func (c *checker) Synced(m sim.Machine) {
 	if m.Disk().Unsynced() {
 		c.stats.Unsynced++
 		return
@@ -63,9 +63,8 @@ func (c *checker) noteSynced(m sim.Machine) {
 	}
 	l.syncedVector = l.vector
 	for _, dot := range l.vector.Of(m.ID()) {
-		if s := c.originLogs[dot.Origin]; s != nil {
-			s.synced = max(s.synced, dot.Seq)
-		}
+		s := c.originLog(dot.Origin)
+		s.synced = max(s.synced, dot.Seq)
 	}
 }
 
@@ -80,7 +79,6 @@ func (c *checker) checkKeepsAcked(m sim.Machine) {
 	for _, a := range c.state[m.Index()].acked {
 		if e, ok := c.holds(m, a.key, a.version); !ok {
 			c.violatedMissing(sim.Durability, m, missingWrite(m, a.key, a.version, e), "came back from a crash with %s for %v, whose write %v it had acknowledged", describe(e), a.key, a.version)
-			return
 		}
 	}
 }
@@ -88,47 +86,32 @@ func (c *checker) checkKeepsAcked(m sim.Machine) {
 // checkDurability checks at the end that every machine holds every acknowledged write, or what
 // supersedes it.
 func (c *checker) checkDurability() {
-	for _, m := range c.cluster.Machines() {
-		if x := c.missingAcked(m); x != nil {
-			c.violatedMissing(sim.Durability, m, x, "lacks the write %v of %v, which was acknowledged, and holds %v", x.Version, x.Key, x.Found)
-			return
-		}
+	if m, x := c.missingAcked(c.cluster.Machines()); x != nil {
+		c.violatedMissing(sim.Durability, m, x, "lacks the write %v of %v, which was acknowledged, and holds %v", x.Version, x.Key, x.Found)
 	}
 }
 
-// missingAcked returns the first acknowledged write that m lacks, nil for none.
-func (c *checker) missingAcked(m sim.Machine) *sim.MissingWrite {
-	for _, h := range c.histories {
-		if h.maxAcked.Timestamp.IsZero() {
-			continue
-		}
-		if e, ok := c.holds(m, h.key, h.maxAcked); !ok {
-			return missingWrite(m, h.key, h.maxAcked, e)
-		}
-	}
-	return nil
-}
-
-// anyMissing returns what m lacks or, if it lacks nothing, what another machine does.
-func (c *checker) anyMissing(m sim.Machine) *sim.MissingWrite {
-	for _, m := range append([]sim.Machine{m}, c.cluster.Machines()...) {
-		if x := c.missingAcked(m); x != nil {
-			return x
+// missingAcked returns the first of machines that lacks an acknowledged write, and that write.
+func (c *checker) missingAcked(machines []sim.Machine) (sim.Machine, *sim.MissingWrite) {
+	for _, m := range machines {
+		for _, h := range c.histories {
+			if e, ok := c.holds(m, h.key, h.maxAcked); !ok && !h.maxAcked.Timestamp.IsZero() {
+				return m, missingWrite(m, h.key, h.maxAcked, e)
+			}
 		}
 	}
-	return nil
+	return nil, nil
 }
 
 // Left checks that every acknowledged write that m holds is held elsewhere too.
 func (c *checker) Left(m sim.Machine) {
 	for _, h := range c.histories {
 		for _, v := range h.acks {
-			if _, held := c.holds(m, h.key, v); !held || c.isDiscarded(v, h.seq(v)) {
+			if _, held := c.holds(m, h.key, v); !held || c.isDiscarded(h.id(v)) {
 				continue // a discarded write goes into a backup
 			}
 			if !slices.ContainsFunc(c.cluster.Machines(), func(other sim.Machine) bool { _, ok := c.holds(other, h.key, v); return other != m && ok }) {
 				c.violated(sim.Durability, m, "has left the cluster with write %v of %v, which was acknowledged and no other machine holds", v, h.key)
-				return
 			}
 		}
 	}
@@ -139,7 +122,7 @@ func (c *checker) Left(m sim.Machine) {
 func (c *checker) checkCutoff(m sim.Machine, before *membership.Epoch, removed membership.Removed) {
 	lost := slices.ContainsFunc(c.epoch.Members, func(m membership.Member) bool { return c.isLost(m.Node) })
 	for _, t := range c.timeline.writes {
-		if t.origin.Node != removed.Node || c.writes[t.version()].farAhead {
+		if t.Origin.Node != removed.Node || c.writes[t.Version].farAhead {
 			continue
 		}
 		shown, held := false, false
@@ -151,34 +134,28 @@ func (c *checker) checkCutoff(m sim.Machine, before *membership.Epoch, removed m
 				shown, held = shown || shows, held || has
 			}
 		}
-		if discarded := c.isDiscarded(t.version(), t.seq); discarded && shown || !discarded && !held && !lost {
-			c.violated(sim.Durability, m, "takes over epoch %d, which discards write %d of %v: %v; members that stay hold it: %v", c.epoch.Number, t.seq, t.origin, discarded, held)
-			return
+		if discarded := c.isDiscarded(t); discarded && shown || !discarded && !held && !lost {
+			c.violated(sim.Durability, m, "takes over epoch %d, which discards write %d of %v: %v; members that stay hold it: %v", c.epoch.Number, t.seq, t.Origin, discarded, held)
 		}
 	}
 }
 
 // showsOrHolds reports whether m covers t, and whether it holds t or what supersedes it, be it above
 // a gap.
-func (c *checker) showsOrHolds(m sim.Machine, t timedWrite) (shows, holds bool) {
-	l := &c.state[m.Index()]
-	if c.covers(l.vector, l.stable, t.origin, t.seq) {
+func (c *checker) showsOrHolds(m sim.Machine, t writeID) (shows, holds bool) {
+	if c.hasShown(m, t.Origin, t.seq) {
 		return true, true
 	}
-	known := c.findWrite(t.origin, t.seq)
-	early, err := m.Disk().RowsAboveGaps(t.origin.Node, gossip.DefaultConfig().MaxRows)
-	if err != nil || known == nil || !slices.ContainsFunc(early, func(r store.LogRow) bool { return r.Origin == t.origin && r.Seq == t.seq }) {
+	known := c.findWrite(t.Origin, t.seq)
+	early, err := m.Disk().RowsAboveGaps(t.Origin.Node, gossip.DefaultConfig().MaxRows)
+	if err != nil || known == nil || !slices.ContainsFunc(early, func(r store.LogRow) bool { return r.Origin == t.Origin && r.Seq == t.seq }) {
 		return false, false
 	}
-	e, holds := holdsOnDisk(m, known.key.key, t.version())
-	return holds && e.Version == t.version(), holds
+	e, holds := holdsOnDisk(m, known.key.key, t.Version)
+	return holds && e.Version == t.Version, holds
 }
 
 // missingWrite says that m has found under key, nil for nothing, and not v.
 func missingWrite(m sim.Machine, key store.Key, v store.Version, found *store.Entry) *sim.MissingWrite {
-	x := &sim.MissingWrite{Machine: m.Index(), Key: key, Version: v, Session: sim.NoSession}
-	if found != nil {
-		x.Found = found.Version
-	}
-	return x
+	return &sim.MissingWrite{Machine: m.Index(), Key: key, Version: v, Found: versionOf(found), Session: sim.NoSession}
 }

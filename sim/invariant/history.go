@@ -28,6 +28,13 @@ type write struct {
 	content    store.Fingerprint // of its entry, zero until one was seen
 }
 
+func (c *checker) originLog(origin store.Origin) *originLog {
+	if c.originLogs[origin] == nil {
+		c.originLogs[origin] = &originLog{}
+	}
+	return c.originLogs[origin]
+}
+
 // findWrite returns write number seq of origin, nil if no such write ever became durable there.
 func (c *checker) findWrite(origin store.Origin, seq uint64) *write {
 	s := c.originLogs[origin]
@@ -51,23 +58,25 @@ func (c *checker) countHolders(vector store.VersionVector, machines int) {
 // A keyHistory is all that was ever written to one key.
 type keyHistory struct {
 	key        store.Key
-	number     int               // among all
-	origins    []uint32          // that wrote it, by originNumber, ascending
-	versions   []numberedVersion // ascending
-	acks       []store.Version   // that were acknowledged …
-	maxAcked   store.Version     // … the greatest of them …
-	lost       store.Version     // … the greatest that was discarded, or lost with a disk …
-	duplicated store.Version     // … and the greatest by one of two machines that ran as one node
-	recent     []*store.Entry    // the last few
-	expired    store.Version     // the greatest that may be collected …
-	expiredAt  clock.Timestamp   // … and the first known stable timestamp at which it may
+	number     int             // among all
+	origins    []uint32        // that wrote it, by originNumber, ascending
+	versions   []writeID       // ascending
+	acks       []store.Version // that were acknowledged …
+	maxAcked   store.Version   // … the greatest of them …
+	lost       store.Version   // … the greatest that was discarded, or lost with a disk …
+	duplicated store.Version   // … and the greatest by one of two machines that ran as one node
+	recent     []*store.Entry  // the last few
+	expired    store.Version   // the greatest that may be collected …
+	expiredAt  clock.Timestamp // … and the first known stable timestamp at which it may
 }
 
-// A numberedVersion is one write of its origin.
-type numberedVersion struct {
-	version store.Version
-	seq     uint64
+// A writeID names a write: by its version, and by its number at its origin.
+type writeID struct {
+	store.Version
+	seq uint64
 }
+
+func idOf(e *store.Entry) writeID { return writeID{e.Version, e.Seq} }
 
 func (c *checker) keyHistory(key store.Key) *keyHistory {
 	h := c.keys[key]
@@ -80,33 +89,21 @@ func (c *checker) keyHistory(key store.Key) *keyHistory {
 	return h
 }
 
-func (h *keyHistory) insert(n numberedVersion) {
-	i := len(h.versions)
-	h.versions = append(h.versions, n)
-	for i > 0 && h.versions[i-1].version.Compare(n.version) > 0 {
-		h.versions[i] = h.versions[i-1]
-		i--
-	}
-	h.versions[i] = n
+func (h *keyHistory) find(v store.Version) (int, bool) {
+	return slices.BinarySearchFunc(h.versions, v, func(w writeID, v store.Version) int { return w.Compare(v) })
 }
 
-// seq returns the number of v, 0 if it is not among h.
-func (h *keyHistory) seq(v store.Version) uint64 {
-	for _, n := range slices.Backward(h.versions) {
-		if n.version == v {
-			return n.seq
-		}
-	}
-	return 0
+func (h *keyHistory) insert(w writeID) {
+	i, _ := h.find(w.Version)
+	h.versions = slices.Insert(h.versions, i, w)
 }
 
-func (h *keyHistory) has(v store.Version) bool {
-	for i := len(h.versions) - 1; i >= 0; i-- {
-		if c := h.versions[i].version.Compare(v); c <= 0 {
-			return c == 0
-		}
+// id returns v with its number, which is 0 if v is not among h.
+func (h *keyHistory) id(v store.Version) writeID {
+	if i, ok := h.find(v); ok {
+		return h.versions[i]
 	}
-	return false
+	return writeID{Version: v}
 }
 
 // dropAcks forgets the acknowledgements that gone picks: no machine owes these writes any more.
@@ -125,31 +122,16 @@ func later(a, b store.Version) store.Version {
 	return b
 }
 
-func seenWrite(v store.Version, seq uint64) store.SeenWrite {
-	return store.SeenWrite{Dot: store.Dot{Origin: v.Origin, Seq: seq}, Timestamp: v.Timestamp}
-}
-
-// A timedWrite is durable at its origin.
-type timedWrite struct {
-	timestamp clock.Timestamp
-	origin    store.Origin
-	seq       uint64
-}
-
-func (t timedWrite) version() store.Version {
-	return store.Version{Timestamp: t.timestamp, Origin: t.origin}
-}
-
 // A writeTimeline holds all durable writes in the order of their timestamps.
 type writeTimeline struct {
-	writes      []timedWrite
+	writes      []writeID
 	maxResolved clock.Timestamp // the greatest of any read view
 	stable      clock.Timestamp // likewise
 }
 
 // after returns the index of the first write past t.
 func (c *writeTimeline) after(t clock.Timestamp) int {
-	return sort.Search(len(c.writes), func(i int) bool { return c.writes[i].timestamp.Compare(t) > 0 })
+	return sort.Search(len(c.writes), func(i int) bool { return c.writes[i].Timestamp.Compare(t) > 0 })
 }
 
 // sameVector reports whether a and b share their memory, as read views do until a vector changes.
@@ -171,26 +153,35 @@ func (c *checker) coveredBy(m sim.Machine, origin store.Origin, seq uint64) bool
 	return c.covers(view.Vector, view.Stable, origin, seq)
 }
 
+// hasShown is covers for what m showed last, also if it is down.
+func (c *checker) hasShown(m sim.Machine, origin store.Origin, seq uint64) bool {
+	l := &c.state[m.Index()]
+	return c.covers(l.vector, l.stable, origin, seq)
+}
+
 // holds reports whether m, which covers v, holds under key what it has to: v, what supersedes it,
-// or nothing where that was collected. It returns the entry, nil for none.
+// or nothing where that was collected, be it by the donor of a snapshot. It returns the entry, nil for none.
 func (c *checker) holds(m sim.Machine, key store.Key, v store.Version) (*store.Entry, bool) {
-	e, ok := holdsOnDisk(m, key, v)
-	return e, ok || e == nil && c.mayHoldNothing(m, key, v)
+	if e, ok := holdsOnDisk(m, key, v); e != nil {
+		return e, ok
+	}
+	l := &c.state[m.Index()]
+	return nil, c.isCollected(key, v, l.stable) || l.needsSnapshot && c.isCollected(key, v, c.timeline.stable)
 }
 
 // holdsOnDisk returns the entry that m holds under key, nil for none, and whether it is v or
 // supersedes it.
 func holdsOnDisk(m sim.Machine, key store.Key, v store.Version) (*store.Entry, bool) {
-	e, err := m.Disk().Get(key)
-	if err != nil {
-		return nil, false
-	}
-	return e, e.Version.Compare(v) >= 0
+	e := entryOf(m.Disk(), key)
+	return e, e != nil && e.Version.Compare(v) >= 0
 }
 
 // shows returns the entry that clients of m are shown under key, live or not, nil for none.
-func shows(m sim.Machine, key store.Key) *store.Entry {
-	e, err := m.ReadView().Entries.Get(key)
+func shows(m sim.Machine, key store.Key) *store.Entry { return entryOf(m.ReadView().Entries, key) }
+
+// entryOf returns what a store or a snapshot holds under key, nil for nothing.
+func entryOf(r store.Reader, key store.Key) *store.Entry {
+	e, err := r.Get(key)
 	if err != nil {
 		return nil
 	}
@@ -205,13 +196,6 @@ func (c *checker) isGone(h *keyHistory, v store.Version) bool {
 // isLost reports whether the disk of a node is no more.
 func (c *checker) isLost(id store.NodeID) bool { return c.cluster.Machine(id).ID() != id }
 
-// mayHoldNothing reports whether m may hold nothing in place of v because that was collected. If m
-// needs a snapshot, the donor may have collected it.
-func (c *checker) mayHoldNothing(m sim.Machine, key store.Key, v store.Version) bool {
-	l := &c.state[m.Index()]
-	return c.isCollected(key, v, l.stable) || l.needsSnapshot && c.isCollected(key, v, c.timeline.stable)
-}
-
 // isCollected reports whether a replica with that stable timestamp may hold nothing in place of v.
 func (c *checker) isCollected(key store.Key, v store.Version, stable clock.Timestamp) bool {
 	return v.Timestamp.Compare(stable) <= 0 && c.collected(c.keyHistory(key), stable) != (store.Version{})
@@ -223,10 +207,11 @@ func (c *checker) collected(h *keyHistory, stable clock.Timestamp) store.Version
 	if c.cfg.Collection != sim.Collect {
 		return store.Version{}
 	}
-	for _, n := range slices.Backward(h.versions) {
-		if n.version.Timestamp.Compare(stable) <= 0 && c.isCounted(h, n.version) {
-			if due, ever := c.gcTimestamps[n.version]; ever && due.Compare(stable) <= 0 {
-				return n.version
+	for _, w := range slices.Backward(h.versions) {
+		// A version that was collected, or hidden by one that was, before its node was removed still counts.
+		if w.Timestamp.Compare(stable) <= 0 && (w.Compare(h.expired) <= 0 || !c.isDiscarded(w)) {
+			if due, ever := c.gcTimestamps[w.Version]; ever && due.Compare(stable) <= 0 {
+				return w.Version
 			}
 			break
 		}
@@ -234,40 +219,23 @@ func (c *checker) collected(h *keyHistory, stable clock.Timestamp) store.Version
 	return store.Version{}
 }
 
-// isCounted reports whether v counts. A version that was collected, or hidden by one that was,
-// before its node was removed stays so.
-func (c *checker) isCounted(h *keyHistory, v store.Version) bool {
-	return v.Compare(h.expired) <= 0 || !c.isDiscarded(v, h.seq(v))
-}
+// isDiscarded reports whether w is past the cutoff of a removed node.
+func (c *checker) isDiscarded(w writeID) bool { return c.epoch.IsDiscarded(w.Origin, w.seq) }
 
-// isDiscarded reports whether v, write seq of its origin, is past the cutoff of a removed node.
-func (c *checker) isDiscarded(v store.Version, seq uint64) bool {
-	return c.epoch.IsDiscarded(v.Origin, seq)
-}
-
-// anyDiscarded reports whether a client that saw s has seen a discarded write.
-func (c *checker) anyDiscarded(s store.SeenWrite) bool { return c.epoch.DiscardsAny(s.Origin, s.Seq) }
-
-// newest returns the greatest version of key that a replica covers, nil for none. It leaves out
+// newest returns the greatest version of key that the read view of m covers, zero for none. It leaves out
 // writes that a wrong clock stamped far ahead: a later write may have a lower timestamp.
-func (c *checker) newest(key store.Key, vector store.VersionVector, stable clock.Timestamp) *store.Version {
-	h := c.keyHistory(key)
-	for i := len(h.versions) - 1; i >= 0; i-- {
-		n := &h.versions[i]
-		if !c.isDiscarded(n.version, n.seq) && !c.writes[n.version].farAhead && c.covers(vector, stable, n.version.Origin, n.seq) {
-			return &n.version
+func (c *checker) newest(m sim.Machine, key store.Key) store.Version {
+	for _, w := range slices.Backward(c.keyHistory(key).versions) {
+		if !c.isDiscarded(w) && !c.writes[w.Version].farAhead && c.coveredBy(m, w.Origin, w.seq) {
+			return w.Version
 		}
 	}
-	return nil
+	return store.Version{}
 }
 
 // writesDurable takes in what m has made durable of its own writes.
 func (c *checker) writesDurable(m sim.Machine, origin store.Origin, rows []store.Row) {
-	s := c.originLogs[origin]
-	if s == nil {
-		s = &originLog{}
-		c.originLogs[origin] = s
-	}
+	s := c.originLog(origin)
 	for _, row := range rows {
 		if row.Seq <= uint64(len(s.writes)) {
 			continue // m holds again what its disk had lost
@@ -282,8 +250,8 @@ func (c *checker) writesDurable(m sim.Machine, origin store.Origin, rows []store
 			return
 		}
 		s.writes = append(s.writes, write{key: h, timestamp: row.Timestamp, at: c.cluster.Now()})
-		h.insert(numberedVersion{version, row.Seq})
-		c.addToTimeline(m, timedWrite{row.Timestamp, origin, row.Seq})
+		h.insert(writeID{version, row.Seq})
+		c.addToTimeline(m, writeID{version, row.Seq})
 		if e, err := m.Disk().Get(row.Key); err == nil && e.Version == version {
 			s.writes[row.Seq-1].content = e.Fingerprint()
 			c.checkMergeOrder(m, h, e)
@@ -363,14 +331,14 @@ func (c *checker) truncate(origin store.Origin, seq uint64) {
 		c.stats.RolledBack++
 		h := s.writes[i].key
 		v := store.Version{Timestamp: s.writes[i].timestamp, Origin: origin}
-		h.versions = slices.DeleteFunc(h.versions, func(n numberedVersion) bool { return n.version == v })
+		h.versions = slices.DeleteFunc(h.versions, func(w writeID) bool { return w.Version == v })
 		h.dropAcks(func(a store.Version) bool { return a == v })
 		h.recent = slices.DeleteFunc(h.recent, func(e *store.Entry) bool { return e.Version == v })
-		c.releaseSessions(v, i+1)
+		c.releaseSessions(writeID{v, i + 1})
 	}
 	s.writes = s.writes[:seq]
 	c.rolledBack[origin] = seq
-	c.timeline.writes = slices.DeleteFunc(c.timeline.writes, func(t timedWrite) bool { return t.origin == origin && t.seq > seq })
+	c.timeline.writes = slices.DeleteFunc(c.timeline.writes, func(w writeID) bool { return w.Origin == origin && w.seq > seq })
 }
 
 // CopyEnded forgets what the copy wrote and no other machine has heard of. No cutoff says so,
@@ -378,7 +346,7 @@ func (c *checker) truncate(origin store.Origin, seq uint64) {
 func (c *checker) CopyEnded(duplicate sim.Machine) {
 	for _, dot := range c.state[duplicate.Index()].vector.Of(duplicate.ID()) {
 		heard := slices.ContainsFunc(c.cluster.Machines(), func(m sim.Machine) bool {
-			if l := &c.state[m.Index()]; m == duplicate || c.covers(l.vector, l.stable, dot.Origin, 1) {
+			if m == duplicate || c.hasShown(m, dot.Origin, 1) {
 				return m != duplicate
 			}
 			if m.Node() != nil && m.Node().VersionVector().At(dot.Origin) > 0 {

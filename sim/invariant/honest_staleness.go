@@ -20,7 +20,6 @@ func (c *checker) checkAckedThrough(m sim.Machine) {
 	view := m.ReadView()
 	if view.AckedThrough.Compare(view.Resolved) < 0 {
 		c.violated(sim.HonestStaleness, m, "says that it misses nothing up to %v, but nothing acknowledged only up to %v", view.Resolved, view.AckedThrough)
-		return
 	}
 	c.checkCoversAcked(m, time.Duration(view.AckedThrough.Wall-sim.RunStart)-c.maxClockLead)
 }
@@ -57,13 +56,10 @@ func (c *checker) claimedBefore(at time.Duration, now clock.Reading, stale time.
 func (c *checker) checkCoversAcked(m sim.Machine, before time.Duration) {
 	l := &c.state[m.Index()]
 	for ; l.coveredAcks < len(c.regionAcks) && c.regionAcks[l.coveredAcks].at < before; l.coveredAcks++ {
-		a := c.regionAcks[l.coveredAcks]
-		if a.duplicate {
-			continue // the other one closes timestamps, and knows nothing of this write
-		}
-		if !c.coveredBy(m, a.Origin, a.Seq) && !c.anyDiscarded(a.SeenWrite) {
-			c.violatedMissing(sim.HonestStaleness, m, c.missingAck(m, a), "says that it misses nothing acknowledged before %v, but does not cover write %d of %v, acknowledged at %v", before, a.Seq, a.Origin, a.at)
-			return
+		a := &c.regionAcks[l.coveredAcks]
+		// Of two machines that run as one node, the other one closes timestamps, and knows nothing of this write.
+		if !a.duplicate && !c.coveredBy(m, a.Origin, a.seq) && !c.isExcused(a) {
+			c.violatedMissing(sim.HonestStaleness, m, a.missingAt(m), "says that it misses nothing acknowledged before %v, but does not cover write %d of %v, acknowledged at %v", before, a.seq, a.Origin, a.at)
 		}
 	}
 }

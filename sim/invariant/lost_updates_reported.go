@@ -1,9 +1,9 @@
 package invariant
 
 import (
+	"cmp"
 	"math"
 	"slices"
-	"sort"
 
 	"hearsay/node"
 	"hearsay/sim"
@@ -24,11 +24,10 @@ func (l *causalHistory) at(origin uint32) uint32 {
 	if l == nil {
 		return 0
 	}
-	i := sort.Search(len(l.latest), func(i int) bool { return l.latest[i].origin >= origin })
-	if i == len(l.latest) || l.latest[i].origin != origin {
-		return 0
+	if i, ok := slices.BinarySearchFunc(l.latest, origin, func(w originSeq, o uint32) int { return cmp.Compare(w.origin, o) }); ok {
+		return l.latest[i].seq
 	}
-	return l.latest[i].seq
+	return 0
 }
 
 // merge returns what l and m are together.
@@ -91,8 +90,6 @@ type keyContext struct {
 	certain  *causalHistory // shown by the machine, reported by it as lost, or known to the writer of such a write
 	possible *causalHistory // reached the machine, or covered
 }
-
-func newConflictLog() conflictLog { return conflictLog{lost: map[store.Version]bool{}} }
 
 func (t *conflictLog) context(h *keyHistory) *keyContext {
 	for h.number >= len(t.keys) {
@@ -188,7 +185,6 @@ func (c *checker) updateLost(m sim.Machine, e node.UpdateLost) {
 	t.fresh = append(t.fresh, e)
 	if e.Loser.Compare(e.Winner) >= 0 {
 		c.violated(sim.LostUpdatesReported, m, "tells that %v lost to %v, which is not above it", e.Loser, e.Winner)
-		return
 	}
 	if !e.Uncertain && e.Loser != c.contexts[e.Winner].hidden && uint64(c.contexts[e.Winner].certain.at(c.originNumber(e.Loser.Origin))) >= c.contexts[e.Loser].seq {
 		c.violated(sim.LostUpdatesReported, m, "tells that %v of %v was lost to %v, whose origin had known it", e.Loser, e.Key, e.Winner)
@@ -214,7 +210,6 @@ func (c *checker) checkLostUpdates(m sim.Machine) {
 		l.held, l.certain = now, l.certain.merge(c.contexts[now.Version].shown)
 		if old != nil && old.Version != now.Version && !t.lost[old.Version] && c.isLostUpdate(m, old, now) && !c.unawareOfRemoval(m, old) {
 			c.violated(sim.LostUpdatesReported, m, "gave up %s for %s, whose origin had not known it, and did not tell", describe(old), describe(now))
-			return
 		}
 	}
 	t.touched = t.touched[:0]
@@ -228,8 +223,8 @@ func (c *checker) isLostUpdate(m sim.Machine, old, now *store.Entry) bool {
 	}
 	origin := c.originNumber(old.Version.Origin)
 	for _, n := range c.keyHistory(old.Key).versions {
-		between := n.version.Compare(old.Version) > 0 && n.version.Compare(now.Version) <= 0
-		if between && uint64(c.contexts[n.version].possible.at(origin)) >= old.Seq {
+		between := n.Version.Compare(old.Version) > 0 && n.Version.Compare(now.Version) <= 0
+		if between && uint64(c.contexts[n.Version].possible.at(origin)) >= old.Seq {
 			return false
 		}
 	}
@@ -239,7 +234,7 @@ func (c *checker) isLostUpdate(m sim.Machine, old, now *store.Entry) bool {
 // unawareOfRemoval reports whether e was discarded, and m, whose node was removed, did not know that
 // in its last step.
 func (c *checker) unawareOfRemoval(m sim.Machine, e *store.Entry) bool {
-	return c.isDiscarded(e.Version, e.Seq) && !c.state[m.Index()].epoch.IsDiscarded(e.Version.Origin, e.Seq)
+	return c.isDiscarded(idOf(e)) && !c.state[m.Index()].epoch.IsDiscarded(e.Version.Origin, e.Seq)
 }
 
 // resetContexts makes m know of each key what its disk holds, where that is not what it had shown.
@@ -247,10 +242,7 @@ func (c *checker) resetContexts(m sim.Machine) {
 	t := &c.state[m.Index()].conflicts
 	for _, h := range c.histories {
 		l := t.context(h)
-		now, err := m.Disk().Get(h.key)
-		if err != nil {
-			now = nil
-		}
+		now := entryOf(m.Disk(), h.key)
 		if l.held == nil || now != nil && sameEntry(now, l.held) {
 			continue
 		}

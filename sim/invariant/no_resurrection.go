@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"hearsay/clock"
+	"hearsay/node"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -19,7 +20,7 @@ type expiry struct {
 }
 
 // noteExpiry notes from which stable timestamp on a write may be collected.
-func (c *checker) noteExpiry(key store.Key, v store.Version, w *issuedWrite) {
+func (c *checker) noteExpiry(key store.Key, v store.Version, w *node.Write) {
 	e := store.Entry{Key: key, Version: v, Tombstone: w.Delete, Expires: w.Expires}
 	at, ever := e.GCTimestamp()
 	if !ever {
@@ -36,7 +37,7 @@ func (c *checker) expire(stable clock.Timestamp) {
 		g := c.expiries[0]
 		c.expiries = c.expiries[1:]
 		h := c.keyHistory(g.key)
-		if h.has(g.version) && !c.isDiscarded(g.version, h.seq(g.version)) && g.version.Compare(h.expired) > 0 {
+		if w := h.id(g.version); w.seq > 0 && !c.isDiscarded(w) && g.version.Compare(h.expired) > 0 {
 			h.expired, h.expiredAt = g.version, stable
 		}
 	}
@@ -61,7 +62,7 @@ func (c *checker) checkAfterSnapshot(m sim.Machine) {
 // checkKeepsNeedsSnapshot checks that the disk of m, which has crashed, knows that others have
 // collected what m has not seen. A step that was never published may have ended that.
 func (c *checker) checkKeepsNeedsSnapshot(m sim.Machine) {
-	if c.state[m.Index()].needsSnapshot && !savedProgress(m).NeedsSnapshot && !m.Interrupted() {
+	if c.state[m.Index()].needsSnapshot && !savedState(m).Progress.NeedsSnapshot && !m.Interrupted() {
 		c.violated(sim.NoResurrection, m, "forgets in a crash that what it shows may be deleted long since")
 	}
 }

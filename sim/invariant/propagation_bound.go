@@ -5,7 +5,6 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/sim"
-	"hearsay/store"
 )
 
 // PropagationBound (C3): what a region had acknowledged is readable at every node that is up,
@@ -28,11 +27,10 @@ func (c *checker) checkPropagation(m sim.Machine) {
 	if m.ReadView() != nil && m.Node().ExceedsBound() {
 		if age, ok := c.ageByRightClock(m, now, l.stepWall); ok && age+c.cfg.MaxSkew < bound {
 			c.violated(sim.PropagationBound, m, "reports that the bound of %v is exceeded, though its clock is right and it misses nothing older than %v", bound, age)
-			return
 		}
 	}
 	before := now - bound
-	for l.shownAcks < len(c.regionAcks) && c.regionAcks[l.shownAcks].at < before && c.showsAck(m, c.regionAcks[l.shownAcks]) {
+	for l.shownAcks < len(c.regionAcks) && c.regionAcks[l.shownAcks].at < before && c.showsAck(m, &c.regionAcks[l.shownAcks]) {
 		l.shownAcks++
 	}
 	if l.shownAcks == len(c.regionAcks) || c.regionAcks[l.shownAcks].at >= before {
@@ -40,8 +38,7 @@ func (c *checker) checkPropagation(m sim.Machine) {
 	}
 	a := c.regionAcks[l.shownAcks]
 	if due := max(sim.RunStart+int64(a.at+c.maxClockLead), l.firstWall) + int64(bound); l.stepWall > due && !m.Node().ExceedsBound() {
-		c.violatedMissing(sim.PropagationBound, m, c.missingAck(m, a), "does not show write %d of %v, acknowledged at %v, and has not reported that the bound of %v is exceeded", a.Seq, a.Origin, a.at, bound)
-		return
+		c.violatedMissing(sim.PropagationBound, m, a.missingAt(m), "does not show write %d of %v, acknowledged at %v, and has not reported that the bound of %v is exceeded", a.seq, a.Origin, a.at, bound)
 	}
 	since, soon := max(a.at, m.BootedAt(), l.snapshotAt), bound
 	if rows, _ := c.cluster.MaxBatch(); rows < gossip.DefaultConfig().MaxBatchRows {
@@ -49,7 +46,7 @@ func (c *checker) checkPropagation(m sim.Machine) {
 		soon += time.Duration(int(c.stats.Writes)/rows) * longRoundTrip
 	}
 	if now > since+soon && c.cluster.HealthySince(since) {
-		c.violatedMissing(sim.PropagationBound, m, c.missingAck(m, a), "does not show write %d of %v, acknowledged at %v, though nothing was wrong for the bound of %v", a.Seq, a.Origin, a.at, bound)
+		c.violatedMissing(sim.PropagationBound, m, a.missingAt(m), "does not show write %d of %v, acknowledged at %v, though nothing was wrong for the bound of %v", a.seq, a.Origin, a.at, bound)
 	}
 }
 
@@ -57,23 +54,17 @@ func (c *checker) checkPropagation(m sim.Machine) {
 const longRoundTrip = 400 * time.Millisecond
 
 // showsAck reports whether m shows the write of a, or what supersedes it.
-func (c *checker) showsAck(m sim.Machine, a regionAck) bool {
-	if c.coveredBy(m, a.Origin, a.Seq) || c.anyDiscarded(a.SeenWrite) {
+func (c *checker) showsAck(m sim.Machine, a *regionAck) bool {
+	if c.coveredBy(m, a.Origin, a.seq) || c.isExcused(a) {
 		return true
 	}
-	known := c.findWrite(a.Origin, a.Seq)
-	_, ok := c.holds(m, known.key.key, store.Version{Timestamp: known.timestamp, Origin: a.Origin})
+	_, ok := c.holds(m, a.key.key, a.Version)
 	return ok
 }
 
-// missingAck says what m shows in place of the write of a.
-func (c *checker) missingAck(m sim.Machine, a regionAck) *sim.MissingWrite {
-	known := c.findWrite(a.Origin, a.Seq)
-	if known == nil {
-		return nil // its origin never had it durable, which is another violation
-	}
-	key := known.key.key
-	return missingWrite(m, key, a.version(), shows(m, key))
+// missingAt says what m shows in place of the write of a.
+func (a *regionAck) missingAt(m sim.Machine) *sim.MissingWrite {
+	return missingWrite(m, a.key.key, a.Version, shows(m, a.key.key))
 }
 
 // clockRead notes what the wall clock of m shows, and how far that is ahead of the true time.

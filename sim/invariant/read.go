@@ -13,9 +13,7 @@ import (
 // checkRead checks what a client read at m, nil for nothing, against what m shows and covers.
 func (c *checker) checkRead(m sim.Machine, now clock.Reading, key store.Key, e *store.Entry) {
 	held := shows(m, key)
-	if !c.checkShowsNewest(m, key, held) {
-		return
-	}
+	c.checkShowsNewest(m, key, held)
 	expired := c.hasExpired(m, now, held)
 	switch {
 	case e == nil && (held == nil || held.Tombstone || expired):

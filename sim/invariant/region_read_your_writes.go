@@ -18,19 +18,15 @@ import (
 // A regionAck says that a client learned that a region holds a write.
 type regionAck struct {
 	at time.Duration
-	store.SeenWrite
+	writeID
 	key       *keyHistory
 	duplicate bool // by one of two machines that ran as one node
-}
-
-func (a *regionAck) version() store.Version {
-	return store.Version{Timestamp: a.Timestamp, Origin: a.Origin}
 }
 
 // regionAcknowledged notes that a client learned that the region of m holds a write.
 func (c *checker) regionAcknowledged(m sim.Machine, h *keyHistory, r node.Reply) {
 	c.stats.RegionWrites++
-	a := regionAck{c.cluster.Now(), seenWrite(r.Version, r.Seq), h, m.IsDuplicate()}
+	a := regionAck{c.cluster.Now(), writeID{r.Version, r.Seq}, h, m.IsDuplicate()}
 	c.regionAcks = append(c.regionAcks, a)
 	c.excuseDiscarded(&a)
 	if a.duplicate {
@@ -38,10 +34,13 @@ func (c *checker) regionAcknowledged(m sim.Machine, h *keyHistory, r node.Reply)
 	}
 }
 
+// isExcused reports whether the write of a, or an earlier one of its origin, was discarded.
+func (c *checker) isExcused(a *regionAck) bool { return c.epoch.DiscardsAny(a.Origin, a.seq) }
+
 // excuseDiscarded lets reads miss the write of a if that was discarded. Its grantors were removed.
 func (c *checker) excuseDiscarded(a *regionAck) {
-	if c.anyDiscarded(a.SeenWrite) {
-		a.key.lost = later(a.key.lost, a.version())
+	if c.isExcused(a) {
+		a.key.lost = later(a.key.lost, a.Version)
 	}
 }
 
@@ -66,7 +65,6 @@ func (c *checker) checkKeepsLeases(m sim.Machine) {
 		kept := savedLease(m, sent.Region)
 		if kept.Granted.Compare(sent.HardState.Granted) < 0 || kept.Holders.Compare(sent.HardState.Holders.ID) < 0 {
 			c.violated(sim.RegionReadYourWrites, m, "forgets in a crash that it named holders %v of %s and granted %v: others may be granted beside these", sent.HardState.Holders.ID, sent.Region, sent.HardState.Granted)
-			return
 		}
 	}
 }
@@ -111,12 +109,12 @@ func (c *checker) checkGrantorsHold(m sim.Machine, v store.Version, seq uint64) 
 	holders, inTime, late := savedLease(m, set.Region).Holders.ID, 0, 0
 	for _, id := range set.Grantors {
 		grantor := c.cluster.Machine(id)
-		switch l := &c.state[grantor.Index()]; {
+		switch {
 		case grantor.ID() != id || grantor.DiskInDoubt():
 			inTime++ // its disk does not tell
 		case ahead[id].Compare(holders) > 0:
 			late++
-		case c.covers(l.vector, l.stable, v.Origin, seq):
+		case c.hasShown(grantor, v.Origin, seq):
 			inTime++
 		}
 	}

@@ -21,9 +21,8 @@ func (c *checker) checkResolved(m sim.Machine) {
 		return
 	}
 	for _, t := range c.timeline.writes[c.timeline.after(l.resolved):c.timeline.after(resolved)] {
-		if !c.coveredBy(m, t.origin, t.seq) {
-			c.violated(sim.ResolvedTimestamps, m, "says that it misses nothing up to %v, but does not cover write %d of %v at %v", resolved, t.seq, t.origin, t.timestamp)
-			return
+		if !c.coveredBy(m, t.Origin, t.seq) {
+			c.violated(sim.ResolvedTimestamps, m, "says that it misses nothing up to %v, but does not cover write %d of %v at %v", resolved, t.seq, t.Origin, t.Timestamp)
 		}
 	}
 	if resolved != l.resolved && !l.resolved.IsZero() {
@@ -36,15 +35,14 @@ func (c *checker) checkResolved(m sim.Machine) {
 // addToTimeline notes a write that m has made durable: no node has resolved its timestamp before. Of
 // two machines that run as one node, each cut off with others, one may close timestamps below which
 // the other writes.
-func (c *checker) addToTimeline(m sim.Machine, t timedWrite) {
-	if c.isDiscarded(t.version(), t.seq) || m.IsDuplicate() {
+func (c *checker) addToTimeline(m sim.Machine, t writeID) {
+	if c.isDiscarded(t) || m.IsDuplicate() {
 		return
 	}
-	if t.timestamp.Compare(c.timeline.maxResolved) <= 0 {
-		c.violated(sim.ResolvedTimestamps, m, "makes write %d of %v durable at %v, where a node had said that it misses nothing up to %v", t.seq, t.origin, t.timestamp, c.timeline.maxResolved)
-		return
+	if t.Timestamp.Compare(c.timeline.maxResolved) <= 0 {
+		c.violated(sim.ResolvedTimestamps, m, "makes write %d of %v durable at %v, where a node had said that it misses nothing up to %v", t.seq, t.Origin, t.Timestamp, c.timeline.maxResolved)
 	}
-	i := c.timeline.after(t.timestamp)
+	i := c.timeline.after(t.Timestamp)
 	c.timeline.writes = slices.Insert(c.timeline.writes, i, t)
 }
 
@@ -54,7 +52,6 @@ func (c *checker) checkEpoch(m sim.Machine) {
 	e := m.Node().Epoch()
 	if e.Number == c.epoch.Number && !sameProposal(e, &c.epoch) {
 		c.violated(sim.ResolvedTimestamps, m, "takes epoch %d of %s for decided, where others take that of %s", e.Number, e.Proposer, c.epoch.Proposer)
-		return
 	}
 	if e.Number <= c.epoch.Number {
 		return
@@ -74,7 +71,7 @@ func (c *checker) checkEpoch(m sim.Machine) {
 	for i := range c.regionAcks {
 		c.excuseDiscarded(&c.regionAcks[i])
 	}
-	c.timeline.writes = slices.DeleteFunc(c.timeline.writes, func(t timedWrite) bool { return c.isDiscarded(t.version(), t.seq) })
+	c.timeline.writes = slices.DeleteFunc(c.timeline.writes, c.isDiscarded)
 }
 
 // sameProposal reports whether a and b are one proposal.

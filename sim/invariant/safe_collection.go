@@ -34,10 +34,9 @@ func (c *checker) checkStableEverywhere(m sim.Machine) {
 	}
 	members := m.Node().Progress().Members
 	for _, t := range c.timeline.writes[c.timeline.after(c.timeline.stable):c.timeline.after(stable)] {
-		if other := c.memberWithout(members, t.origin, t.seq); other != nil {
+		if other := c.memberWithout(members, t.Origin, t.seq); other != nil {
 			c.violated(sim.SafeCollection, m, "says that everything up to %v is everywhere, but %s does not cover write %d of %v at %v",
-				stable, other.ID(), t.seq, t.origin, t.timestamp)
-			return
+				stable, other.ID(), t.seq, t.Origin, t.Timestamp)
 		}
 	}
 	c.expire(stable)
@@ -77,7 +76,6 @@ func (c *checker) checkCollected(m sim.Machine) {
 	for _, e := range l.collected {
 		if !e.CanCollect(stable) {
 			c.violated(sim.SafeCollection, m, "collects %s, though its stable timestamp is %v", describe(e), stable)
-			return
 		}
 		for _, other := range c.cluster.Machines() {
 			member, is := c.epoch.Member(other.ID())
@@ -87,14 +85,9 @@ func (c *checker) checkCollected(m sim.Machine) {
 			hidden, err := other.Disk().Get(e.Key)
 			if err == nil && hidden.Version.Compare(e.Version) < 0 {
 				c.violated(sim.SafeCollection, m, "collects %s, which hides what %s still holds: %s", describe(e), other.ID(), describe(hidden))
-				return
 			}
 		}
 	}
 	c.stats.Collected += len(l.collected)
 	l.collected = nil
 }
-
-// savedProgress returns the resolved and stable timestamps that the disk of m has. They may be above
-// those of its last read view, if a commit failed and is there all the same.
-func savedProgress(m sim.Machine) gossip.SavedProgress { return savedState(m).Progress }

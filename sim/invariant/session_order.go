@@ -35,9 +35,8 @@ func (c *checker) restartSession(s *session) { s.number += uint32(c.cfg.Sessions
 // SessionServed checks that b names no discarded write that m does not hold.
 func (c *checker) SessionServed(m sim.Machine, session int, b store.Bookmark) {
 	for _, dot := range b.Dots {
-		if c.anyDiscarded(dot) && m.ReadView().Vector.At(dot.Origin) < dot.Seq {
+		if c.epoch.DiscardsAny(dot.Origin, dot.Seq) && m.ReadView().Vector.At(dot.Origin) < dot.Seq {
 			c.violated(sim.SessionOrder, m, "serves session %d, whose bookmark names write %d of %v, which is lost", session, dot.Seq, dot.Origin)
-			break
 		}
 	}
 }
@@ -52,7 +51,7 @@ func (c *checker) SessionRead(m sim.Machine, session int, key store.Key, held *s
 		op.CollectedThrough = c.collected(h, m.ReadView().Stable).Timestamp
 		s.shown = append(s.shown, store.Bookmark{Through: op.CollectedThrough})
 	} else if w := c.writes[held.Version]; w != nil {
-		s.shown = append(s.shown, naming(held.Version, held.Seq), w.bookmark)
+		s.shown = append(s.shown, idOf(held).bookmark(), w.bookmark)
 	}
 	c.clients.Add(op)
 }
@@ -81,15 +80,15 @@ func (c *checker) SessionWrites(id sim.OperationID) {
 // SessionWrote takes in that a session knows of its write.
 func (c *checker) SessionWrote(session int, key store.Key, v store.Version) {
 	s := &c.sessions[session]
-	s.shown = append(s.shown, naming(v, c.keyHistory(key).seq(v)))
-	if w := c.writes[v]; w != nil { // else checkReply has objected
+	s.shown = append(s.shown, c.keyHistory(key).id(v).bookmark())
+	if w := c.writes[v]; w != nil { // else Replied has objected
 		w.heard = true
 	}
 }
 
-// naming returns the bookmark of one write, without the help of the code under test.
-func naming(v store.Version, seq uint64) store.Bookmark {
-	return store.Bookmark{Dots: []store.SeenWrite{seenWrite(v, seq)}}
+// bookmark returns one that names only w, without the help of the code under test.
+func (w writeID) bookmark() store.Bookmark {
+	return store.Bookmark{Dots: []store.SeenWrite{{Dot: store.Dot{Origin: w.Origin, Seq: w.seq}, Timestamp: w.Timestamp}}}
 }
 
 // BookmarkGiven checks that b covers the last bookmark, the answer, and the bookmarks of its writers.
@@ -104,9 +103,9 @@ func (c *checker) BookmarkGiven(m sim.Machine, session int, b store.Bookmark) {
 	s.given, s.shown = b, s.shown[:0]
 }
 
-// releaseSessions restarts the sessions that may have seen write seq, which a crash took back.
-func (c *checker) releaseSessions(v store.Version, seq uint64) {
-	lost := naming(v, seq)
+// releaseSessions restarts the sessions that may have seen w, which a crash took back.
+func (c *checker) releaseSessions(w writeID) {
+	lost := w.bookmark()
 	for i := range c.sessions {
 		if s := &c.sessions[i]; consistency.CompareBookmarks(lost, s.given) == consistency.Covered {
 			c.restartSession(s)
@@ -125,7 +124,7 @@ func (c *checker) BookmarkLost(m sim.Machine, session int, b store.Bookmark, why
 
 // namesDiscarded reports whether b names a discarded write.
 func (c *checker) namesDiscarded(b store.Bookmark) bool {
-	return slices.ContainsFunc(b.Dots, c.anyDiscarded)
+	return slices.ContainsFunc(b.Dots, func(s store.SeenWrite) bool { return c.epoch.DiscardsAny(s.Origin, s.Seq) })
 }
 
 // isRolledBack reports whether b names a write that a crash took back.

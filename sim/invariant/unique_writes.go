@@ -12,7 +12,7 @@ import (
 
 // checkKeepsVector checks that m has come back with all that it covered.
 func (c *checker) checkKeepsVector(m sim.Machine) bool {
-	vector, stable := m.Node().VersionVector(), savedProgress(m).Stable
+	vector, stable := m.Node().VersionVector(), savedState(m).Progress.Stable
 	for _, old := range c.state[m.Index()].vector {
 		if now := vector.At(old.Origin); now < old.Seq && (now > 0 || !c.originCollected(old.Origin, vector, stable)) {
 			c.violated(sim.UniqueWrites, m, "covers %v up to %d after a crash, and up to %d before", old.Origin, now, old.Seq)
@@ -26,23 +26,17 @@ func (c *checker) checkKeepsVector(m sim.Machine) bool {
 // first step may trim their rows.
 func (c *checker) recordSurvived(m sim.Machine) {
 	for _, own := range m.Node().VersionVector().Of(m.ID()) {
-		var known uint64
-		if s := c.originLogs[own.Origin]; s != nil {
-			known = uint64(len(s.writes))
+		if known := uint64(len(c.originLog(own.Origin).writes)); known < own.Seq {
+			c.writesDurable(m, own.Origin, sim.Must(m.Disk().Rows(own.Origin, known, int(own.Seq-known))))
 		}
-		if known >= own.Seq {
-			continue
-		}
-		c.writesDurable(m, own.Origin, sim.Must(m.Disk().Rows(own.Origin, known, int(own.Seq-known))))
 	}
 }
 
 // batchReceived checks the entries and rows of a batch that reached m: they are durable at their
 // origin, and the same as everywhere.
 func (c *checker) batchReceived(m sim.Machine, b *gossip.LogBatch) {
-	if !c.checkBatchSize(m, b) || !c.entriesReceived(m, b.Entries) {
-		return
-	}
+	c.checkBatchSize(m, b)
+	c.entriesReceived(m, b.Entries)
 	for i, row := range b.Rows {
 		seq, e := b.From+1+uint64(i), b.Entries[row.Entry]
 		if c.epoch.IsDiscarded(b.Origin, seq) {
@@ -51,22 +45,20 @@ func (c *checker) batchReceived(m sim.Machine, b *gossip.LogBatch) {
 		known := c.findWrite(b.Origin, seq)
 		if known == nil || !c.isSynced(b.Origin, seq) || known.key.key != e.Key || known.timestamp != row.Timestamp {
 			c.violated(sim.UniqueWrites, m, "receives a row for write %d of %v to %v at %v, which is another", seq, b.Origin, e.Key, row.Timestamp)
-			return
 		}
 		if e.Version.Compare(store.Version{Timestamp: row.Timestamp, Origin: b.Origin}) < 0 {
 			c.violated(sim.CompletePrefix, m, "receives %s for write %d of %v at %v, which it does not supersede", describe(e), seq, b.Origin, row.Timestamp)
-			return
 		}
 	}
 }
 
 // entriesReceived checks the entries of a batch or a page that reached m.
-func (c *checker) entriesReceived(m sim.Machine, entries []*store.Entry) bool {
+func (c *checker) entriesReceived(m sim.Machine, entries []*store.Entry) {
 	for _, e := range entries {
 		known := c.findWrite(e.Version.Origin, e.Seq)
 		if known == nil || !c.isSynced(e.Version.Origin, e.Seq) {
 			c.violated(sim.Durability, m, "receives %s, which its origin does not hold durable", describe(e))
-			return false
+			return
 		}
 		content := e.Fingerprint()
 		if known.content == (store.Fingerprint{}) {
@@ -74,11 +66,9 @@ func (c *checker) entriesReceived(m sim.Machine, entries []*store.Entry) bool {
 		}
 		if known.key.key != e.Key || known.timestamp != e.Version.Timestamp || known.content != content {
 			c.violated(sim.UniqueWrites, m, "receives %s as write %d of its origin, which is another", describe(e), e.Seq)
-			return false
 		}
 		c.entryReceived(m, e)
 	}
-	return true
 }
 
 // repairReceived notes the entries that a machine is offered beside all streams.
