@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"sort"
 	"time"
 
 	"hearsay/clock"
@@ -121,7 +122,10 @@ func (x *Index) assignSlots(others []write) (unwritten []write) {
 		}
 	}
 	slices.SortFunc(writes, func(a, b write) int {
-		return cmp.Or(cmp.Compare(a.key, b.key), h.compare(a.version, b.version), cmp.Compare(a.op, b.op))
+		if a.key != b.key {
+			return cmp.Compare(a.key, b.key)
+		}
+		return cmp.Or(h.compare(a.version, b.version), cmp.Compare(a.op, b.op))
 	})
 	x.slot = slices.Repeat([]uint32{none}, len(h.ops))
 	slots := len(writes) + len(h.keys.values)
@@ -236,13 +240,16 @@ func (x *Index) ackedAt(slot uint32) int64 {
 	return x.acked[slot]
 }
 
+// find returns the slot of a version, or none. With slices.BinarySearchFunc it takes twice as long.
 func (x *Index) find(key uint32, v version) uint32 {
-	from, to := x.base[key], x.base[key+1]
-	i, found := slices.BinarySearchFunc(x.versions[from:to], v, x.h.compare)
-	if !found {
+	versions := x.versions[x.base[key]:x.base[key+1]]
+	i := sort.Search(len(versions), func(i int) bool {
+		return versions[i].Wall > v.Wall || versions[i].Wall == v.Wall && x.h.compare(versions[i], v) >= 0
+	})
+	if i == len(versions) || versions[i] != v {
 		return none
 	}
-	return from + uint32(i)
+	return x.base[key] + uint32(i)
 }
 
 // collectedAt returns the newest slot of key that may be collected at this stable timestamp, or its
