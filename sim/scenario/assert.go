@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/goccy/go-yaml/ast"
+
 	"hearsay/sim/consistency"
 )
 
@@ -30,7 +32,7 @@ type Assertion struct {
 	// its name.
 	Parts []Assertion
 	Part  string
-	Text  string // as in the file
+	Text  string // as in the file, on one line
 }
 
 // A Verb is the kind of an assertion.
@@ -105,7 +107,10 @@ func (r *reader) subject(assertion object[assertionSpec]) (a Assertion, fields s
 		return a, ""
 	}
 	n := field(assertion, string(verbs[i]))
-	a = Assertion{Verb: verbs[i], Subject: r.text(n), Text: strings.TrimSpace(assertion.String())}
+	a = Assertion{Verb: verbs[i], Subject: r.text(n), Text: oneLine(assertion)}
+	if a.Subject == "" {
+		r.reject(n, "is empty, want the name of a property, a metric or an event")
+	}
 	switch a.Verb {
 	case Always, Never:
 		return a, r.propertyFields(n, a.Subject)
@@ -125,11 +130,26 @@ func (r *reader) subject(assertion object[assertionSpec]) (a Assertion, fields s
 	return a, ""
 }
 
+// oneLine returns the text of a mapping, with commas in place of the line breaks between its fields.
+func oneLine(mapping ast.Node) string {
+	if text := strings.TrimSpace(mapping.String()); !strings.Contains(text, "\n") {
+		return text
+	}
+	var fields []string
+	for _, pair := range pairs(mapping) {
+		fields = append(fields, strings.Join(strings.Fields(pair.String()), " "))
+	}
+	return strings.Join(fields, ", ")
+}
+
 // scopeFields select operations.
 const scopeFields = "on after within except by"
 
 func (r *reader) propertyFields(n text, name string) string {
 	if known := properties(); !slices.Contains(known, name) {
+		if name != strings.ToLower(name) {
+			r.fail(n, "there is no property %s: %s covers all promises, and other properties are in lower case", name, Contract)
+		}
 		r.fail(n, "there is no property %s%s", name, suggest(name, known))
 	}
 	switch consistency.Property(name) {
@@ -175,6 +195,10 @@ func (r *reader) metric(s *assertionSpec, a *Assertion) {
 		if s.Ge == nil && s.Le == nil {
 			r.fail(s.Expect, "expect: %s needs ge or le", m.name)
 		}
-		a.Least, a.Most = r.number(s.Ge, m.read, 0, 0, unbounded), r.number(s.Le, m.read, unbounded, 0, unbounded)
+		most := int64(unbounded)
+		if m.unit == "share" { // else "le: 5" would mean 500 %, and always hold
+			most = int64(m.parts)
+		}
+		a.Least, a.Most = r.number(s.Ge, m.read, 0, 0, most), r.number(s.Le, m.read, unbounded, 0, most)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/token"
 )
 
 // An Error is an error in a scenario file, with its position.
@@ -155,13 +156,16 @@ func nameOf(pair *ast.MappingValueNode) string { return pair.Key.GetToken().Valu
 
 func pathOf(n ast.Node) string { return cmp.Or(n.GetPath(), "a scenario") }
 
-// items returns the items of a list, which may be nil.
+// isBlank reports whether nothing follows the colon of a field.
+func isBlank(n ast.Node) bool { return n.GetToken().Type == token.ImplicitNullType }
+
+// items returns the items of a list, which may be nil or blank.
 func items(n ast.Node) []ast.Node {
-	switch n := n.(type) {
-	case nil:
+	if list, ok := n.(*ast.SequenceNode); ok {
+		return list.Values
+	}
+	if n == nil || isBlank(n) {
 		return nil
-	case *ast.SequenceNode:
-		return n.Values
 	}
 	return []ast.Node{n}
 }

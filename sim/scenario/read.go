@@ -66,7 +66,10 @@ func (r *reader) text(n text) string {
 	case *ast.LiteralNode:
 		s = n.Value.Value
 	case *ast.MappingNode, *ast.SequenceNode:
-		if kind := n.GetToken().Type; kind != token.NullType && kind != token.ImplicitNullType { // see prepare
+		if isBlank(n) {
+			return ""
+		}
+		if n.GetToken().Type != token.NullType { // see prepare
 			r.reject(n, "has several values, want one")
 		}
 	}

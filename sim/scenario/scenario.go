@@ -88,7 +88,11 @@ func Parse(text []byte) (*File, error) {
 	}
 	tree, err := parser.ParseBytes(text, 0)
 	if err != nil {
-		return nil, malformed(err)
+		e := malformed(err)
+		if !strings.Contains(e.Text, "already defined") { // the library's other words give no advice
+			e.Text += "; in YAML, fields of one level have the same indentation, by spaces, and a space after the colon"
+		}
+		return nil, e
 	}
 	if len(tree.Docs) != 1 || tree.Docs[0].Body == nil {
 		return nil, &Error{1, 1, "want a YAML document with the fields of a scenario"}

@@ -81,6 +81,10 @@ func TestErrors(t *testing.T) {
 		{"too many faults", small + "faults: [{do: proc.pause, on: all, every: 1ms, until: 1h}]\n", "repeats 3600000 times"},
 		{"an unknown property", small + "assert: [{always: read_your_write}]\n", "7:19: there is no property read_your_write, did you mean read_your_writes?"},
 		{"another unknown property", small + "assert: [{always: ttl}]\n", "7:19: there is no property ttl"},
+		{"a promise as a property", small + "assert: [{always: Durability}]\n", "7:19: there is no property Durability: contract covers all promises"},
+		{"a share without its sign", small + "assert: [{expect: availability, le: 5}]\n", "7:37: assert[0].le is 5, want 0% to 100%"},
+		{"a blank value", small + "assert:\n  - always:\n", "assert[0].always is empty, want the name"},
+		{"a tab", small + "time:\n\trun: 5s\n", "the same indentation, by spaces"},
 		{"an expect without a bound", small + "assert: [{expect: staleness}]\n", "expect: staleness needs ge or le"},
 		{"two faults with one id", small + "faults: [{id: x, do: net.loss, p: 1%}, {id: x, do: net.dup, p: 1%}]\n", "7:45: duplicate fault id x"},
 		{"an unknown fault in except", small + "assert: [{always: causal, except: glass}]\n", "7:35: unknown fault id glass"},
@@ -120,7 +124,7 @@ func TestErrors(t *testing.T) {
 		{"an unknown event", small + "assert: [{sometimes: event.pull_snt}]\n", "7:22: there is no event pull_snt, did you mean pull_sent?"},
 		{"expect with a property", small + "assert: [{expect: causal, ge: 1}]\n", "7:19: causal is a property: use always"},
 		{"a mix for counters", small + "workload: {counter: true, mix: {get: 100%}}\n", "7:33: workload.mix has no effect with counter: each session reads and writes in turn"},
-		{"an empty value", small + "time:\n  run:\n", `time.run is "null", want a time`},
+		{"an empty value", small + "time:\n  run:\n", `time.run is "", want a time`},
 		{"two values", small + "time: {run: [1s, 2s]}\n", "7:13: time.run has several values, want one"},
 		{"a number as a name", small + "time: {1: 5s}\n", "7:8: time has no 1, want warmup, run or settle"},
 		{"the first of many unknown fields", small + "network: {geo: {flor: 1ms, a: 1, b: 1, c: 1, d: 1}}\n", "7:17: network.geo has no flor, did you mean floor?"},
@@ -137,6 +141,20 @@ func TestErrors(t *testing.T) {
 				t.Errorf("Parse = %v, want an error with %q, of\n%s", err, tt.want, tt.text)
 			}
 		})
+	}
+}
+
+func TestBlockStyle(t *testing.T) {
+	f, err := scenario.Parse([]byte(small + "faults:\nassert:\n  - expect: availability\n    ge: 99%\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := f.Case(nil, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := c.Asserts[0].Text, "expect: availability, ge: 99%"; got != want || len(c.Config.Faults) > 0 {
+		t.Errorf("the assertion is %q with %d faults, want %q with none", got, len(c.Config.Faults), want)
 	}
 }
 
