@@ -28,7 +28,8 @@ PATH      fresh (sent by the writing node), relay (forwarded by another one) or 
           request); early if older writes of that node arrived later; forgotten after a
           restart or some thousand arrivals
 REPLACED  earlier versions of the key that the writer had seen. Other versions are lost
-          updates: see 'hearsay cluster conflicts'.
+          updates: see 'hearsay cluster conflicts'. "any over 0.4 s older" means that the
+          writer had seen every version of that age, if there was one.
 
 The command asks the nodes in --admin. The default is all nodes of 'hearsay dev'.`,
 		Example: `  hearsay kv why hello --namespace notes
@@ -117,7 +118,7 @@ func describeEntry(h *admin.HeldEntry) string {
 func describeReplaced(h *admin.HeldEntry) string {
 	var which []string
 	if through, err := clock.ParseTimestamp(h.Through); err == nil {
-		which = append(which, fmt.Sprintf("all over %.1f s older", h.Write.At.Sub(time.Unix(0, through.Wall)).Seconds()))
+		which = append(which, fmt.Sprintf("any over %.1f s older", h.Write.At.Sub(time.Unix(0, through.Wall)).Seconds()))
 	}
 	for _, r := range h.Replaced {
 		which = append(which, writer(r))

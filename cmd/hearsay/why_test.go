@@ -97,8 +97,8 @@ func TestDescribeReplaced(t *testing.T) {
 		want     string
 	}{
 		{want: ""},
-		{through: clock.Timestamp{Wall: 100e9}.String(), want: "all over 0.5 s older"},
-		{clock.Timestamp{Wall: 99e9}.String(), true, []admin.Write{{Name: "a"}, {Node: "b"}}, "all over 1.5 s older, a, b, perhaps others"},
+		{through: clock.Timestamp{Wall: 100e9}.String(), want: "any over 0.5 s older"},
+		{clock.Timestamp{Wall: 99e9}.String(), true, []admin.Write{{Name: "a"}, {Node: "b"}}, "any over 1.5 s older, a, b, perhaps others"},
 	} {
 		h.Through, h.Doubtful, h.Replaced = tt.through, tt.doubtful, tt.replaced
 		if got := describeReplaced(&h); got != tt.want {
