@@ -141,7 +141,7 @@ func sessionWrites(c *checker, m sim.Machine, session int, e *store.Entry) {
 	wait(c)
 	id := sim.OperationID{Client: c.cfg.Nodes + session, Ordinal: 1 << 20}
 	c.SessionWrites(id)
-	c.noteWrite(m, &sim.ClientWrite{Write: node.Write{Key: e.Key, Delete: e.Tombstone}, ID: id, Version: e.Version})
+	c.noteWrite(m, &sim.ClientWrite{Write: node.Write{Key: e.Key, Delete: e.Tombstone, Expires: e.Expires}, ID: id, Version: e.Version})
 	c.noteAck(m, e.Key, node.Reply{Version: e.Version, Seq: e.Seq, Ack: node.AckRegion})
 	c.SessionWrote(session, e.Key, e.Version)
 }
@@ -153,6 +153,19 @@ func passOn(c *checker, m sim.Machine, writer, reader int) {
 	sessionWrites(c, m, writer, e)
 	sessionReads(c, m, reader, e.Key, e)
 }
+
+// successor returns an entry of another node that supersedes e.
+func successor(e *store.Entry, of store.NodeID) *store.Entry {
+	next := *e
+	next.Version.Timestamp.Wall++
+	next.Version.Origin.Node, next.Seq = of, 1
+	return &next
+}
+
+// A duplicateMachine runs as the same node as another.
+type duplicateMachine struct{ sim.Machine }
+
+func (duplicateMachine) IsDuplicate() bool { return true }
 
 // unknownWrite returns one that m neither covers nor can have collected.
 func unknownWrite(m sim.Machine) writeID {
@@ -417,6 +430,33 @@ func TestCheckerNotices(t *testing.T) {
 			wait(c)
 			c.ReadEnded(m, &sim.ClientRead{Key: older.Key, At: c.cluster.Now(), Now: m.Clock()}, older)
 		}, "RegionReadYourWrites"},
+		{"a region read that misses a write which came after a discarded one", func(t *testing.T, c *checker, m *harmedMachine) {
+			older := firstEntry(t, m)
+			discarded := successor(older, "gone")
+			c.epoch.Removed = []membership.Removed{{Node: "gone"}}
+			sessionWrites(c, m, 0, discarded)
+			sessionWrites(c, m, 1, successor(discarded, "stays"))
+			wait(c)
+			c.noteRegionRead(m, c.cluster.Now(), m.Clock(), older.Key)
+		}, "RegionReadYourWrites"},
+		{"a stale answer that misses a write which came after that of a duplicate", func(t *testing.T, c *checker, m *harmedMachine) {
+			older := firstEntry(t, m)
+			excused := successor(older, "twice")
+			sessionWrites(c, duplicateMachine{m}, 0, excused)
+			sessionWrites(c, m, 1, successor(excused, "once"))
+			wait(c)
+			c.noteClaims(m, older.Key, older, c.cluster.Now(), false, time.Nanosecond)
+		}, "HonestStaleness"},
+		{"a stale answer of nothing for a stable value that has not expired", func(t *testing.T, c *checker, m *harmedMachine) {
+			e := successor(firstEntry(t, m), "other")
+			e.Expires = m.Clock().Wall/int64(time.Second) + 3600
+			c.cfg.Collection, m.ReadView().Stable = sim.Collect, e.Version.Timestamp
+			sessionWrites(c, m, 0, e)
+			c.keyHistory(e.Key).insert(idOf(e))
+			c.noteExpiry(e.Key, e.Version, &node.Write{Expires: e.Expires})
+			wait(c)
+			c.noteClaims(m, e.Key, nil, c.cluster.Now(), false, time.Nanosecond)
+		}, "HonestStaleness"},
 		{"a bookmark that is lost", func(t *testing.T, c *checker, m *harmedMachine) {
 			v := store.Version{Origin: store.Origin{Node: m.ID()}, Timestamp: m.ReadView().Resolved}
 			c.BookmarkLost(m, 0, store.Bookmark{}.WithWrite(v, 1), node.ErrBookmarkLost)

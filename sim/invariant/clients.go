@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/clock"
 	"hearsay/gossip/lease"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
@@ -39,25 +40,47 @@ const followedSessions = 512
 func (c *checker) readOp(m sim.Machine, h *keyHistory, e *store.Entry) consistency.Op {
 	return consistency.Op{
 		Session: consistency.NoSession, Node: uint32(m.Index()), Key: uint32(h.number), Kind: consistency.Get,
-		Invoked: int64(c.cluster.Now()), Returned: int64(c.cluster.Now()), Version: versionOf(e), CollectedThrough: m.ReadView().Stable,
+		Invoked: int64(c.cluster.Now()), Returned: int64(c.cluster.Now()), Version: versionOf(e),
 	}
 }
 
 // noteClaims records what the answer to a read claims: the consistency of its region, and a staleness
-// unless that is 0. Most answers miss no acknowledged write, and need no record.
+// unless that is 0. The history knows of no excuses, so it gets a claim only if the answer misses a
+// write that has none. Most answers miss nothing.
 func (c *checker) noteClaims(m sim.Machine, key store.Key, e *store.Entry, began time.Duration, region bool, stale time.Duration) {
 	h, shown := c.keyHistory(key), versionOf(e)
-	if shown.Compare(h.maxAcked) >= 0 || shown.Compare(h.lost) < 0 {
-		return
+	if e == nil {
+		shown = c.collectable(h, m.ReadView().Stable)
 	}
 	op := c.readOp(m, h, e)
-	op.Invoked, op.Region = int64(began), region && c.answersForRegion(m)
-	if shown.Compare(h.duplicated) >= 0 {
-		op.Staleness = int64(stale)
+	op.Invoked, op.CollectedThrough = int64(began), shown.Timestamp
+	for _, a := range slices.Backward(h.regionAcks) {
+		if a.Compare(shown) <= 0 {
+			break
+		}
+		owed := !c.isExcused(&a)
+		if region && a.region == c.cfg.Topology.Home[m.Index()] && a.at < began {
+			// Only the greatest counts: what it had replaced went with it.
+			op.Region, region = owed && !a.gone && c.answersForRegion(m), false
+		}
+		if owed && !a.duplicate && a.at < began-stale {
+			op.Staleness = int64(stale)
+		}
 	}
 	if op.Region || op.Staleness > 0 {
 		c.clients.Add(op)
 	}
+}
+
+// collectable returns the greatest version that may be collected at a stable timestamp, zero for none.
+// A cache may show nothing for it, whatever was written since.
+func (c *checker) collectable(h *keyHistory, stable clock.Timestamp) store.Version {
+	for _, w := range slices.Backward(h.versions) {
+		if due, ever := c.gcTimestamps[w.Version]; ever && due.Compare(stable) <= 0 && c.cfg.Collection == sim.Collect {
+			return w.Version
+		}
+	}
+	return store.Version{}
 }
 
 // noteWrite records that m has given w a version.

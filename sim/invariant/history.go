@@ -63,8 +63,7 @@ type keyHistory struct {
 	versions   []writeID       // ascending
 	acks       []store.Version // that were acknowledged …
 	maxAcked   store.Version   // … the greatest of them …
-	lost       store.Version   // … the greatest that was discarded, or lost with a disk …
-	duplicated store.Version   // … and the greatest by one of two machines that ran as one node
+	regionAcks []regionAck     // … and those of regions, ascending
 	recent     []*store.Entry  // the last few
 	expired    store.Version   // the greatest that may be collected …
 	expiredAt  clock.Timestamp // … and the first known stable timestamp at which it may
@@ -271,8 +270,8 @@ func (c *checker) DiskReplaced(m sim.Machine) {
 	c.countHolders(l.vector, -1)
 	*l = newMachineState()
 	for _, h := range c.histories {
-		if c.isGone(h, h.maxAcked) {
-			h.lost = later(h.lost, h.maxAcked)
+		for i := len(h.regionAcks) - 1; i >= 0 && c.isGone(h, h.regionAcks[i].Version); i-- {
+			h.regionAcks[i].gone = true
 		}
 		h.dropAcks(func(v store.Version) bool { return c.isGone(h, v) })
 	}

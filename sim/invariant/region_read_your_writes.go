@@ -1,6 +1,7 @@
 package invariant
 
 import (
+	"slices"
 	"time"
 
 	"hearsay/clock"
@@ -20,29 +21,22 @@ type regionAck struct {
 	at time.Duration
 	writeID
 	key       *keyHistory
+	region    int
 	duplicate bool // by one of two machines that ran as one node
+	gone      bool // with the last disk that held it; only its key's history knows
 }
 
 // regionAcknowledged notes that a client learned that the region of m holds a write.
 func (c *checker) regionAcknowledged(m sim.Machine, h *keyHistory, r node.Reply) {
 	c.stats.RegionWrites++
-	a := regionAck{c.cluster.Now(), writeID{r.Version, r.Seq}, h, m.IsDuplicate()}
+	a := regionAck{at: c.cluster.Now(), writeID: writeID{r.Version, r.Seq}, key: h, region: c.cfg.Topology.Home[m.Index()], duplicate: m.IsDuplicate()}
 	c.regionAcks = append(c.regionAcks, a)
-	c.excuseDiscarded(&a)
-	if a.duplicate {
-		h.duplicated = later(h.duplicated, r.Version)
-	}
+	i, _ := slices.BinarySearchFunc(h.regionAcks, r.Version, regionAck.Compare)
+	h.regionAcks = slices.Insert(h.regionAcks, i, a)
 }
 
 // isExcused reports whether the write of a, or an earlier one of its origin, was discarded.
 func (c *checker) isExcused(a *regionAck) bool { return c.epoch.DiscardsAny(a.Origin, a.seq) }
-
-// excuseDiscarded lets reads miss the write of a if that was discarded. Its grantors were removed.
-func (c *checker) excuseDiscarded(a *regionAck) {
-	if c.isExcused(a) {
-		a.key.lost = later(a.key.lost, a.Version)
-	}
-}
 
 // noteRegionRead records a read at m that took the clock at began, if the read view of m says `region`.
 func (c *checker) noteRegionRead(m sim.Machine, began time.Duration, now clock.Reading, key store.Key) {

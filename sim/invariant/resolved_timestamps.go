@@ -68,9 +68,6 @@ func (c *checker) checkEpoch(m sim.Machine) {
 			c.checkCutoff(m, &before, r)
 		}
 	}
-	for i := range c.regionAcks {
-		c.excuseDiscarded(&c.regionAcks[i])
-	}
 	c.timeline.writes = slices.DeleteFunc(c.timeline.writes, c.isDiscarded)
 }
 
