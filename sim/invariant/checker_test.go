@@ -162,6 +162,18 @@ func successor(e *store.Entry, of store.NodeID) *store.Entry {
 	return &next
 }
 
+// readRolledBack lets a session read a write that a crash then takes back.
+func readRolledBack(c *checker, m sim.Machine, session int) store.Key {
+	e := &store.Entry{Key: store.Key{Namespace: "note", Name: "unsynced"}, Seq: 1}
+	e.Version = store.Version{Timestamp: clock.Timestamp{Wall: sim.RunStart + int64(c.cluster.Now())}, Origin: store.Origin{Node: m.ID()}}
+	c.noteWrite(m, &sim.ClientWrite{Write: node.Write{Key: e.Key}, Version: e.Version})
+	c.writesDurable(m, e.Version.Origin, []store.Row{{Seq: e.Seq, Key: e.Key, Timestamp: e.Version.Timestamp}})
+	sessionReads(c, m, session, e.Key, e)
+	c.sessions[session].given = idOf(e).bookmark()
+	c.truncate(e.Version.Origin, 0)
+	return e.Key
+}
+
 // A duplicateMachine runs as the same node as another.
 type duplicateMachine struct{ sim.Machine }
 
@@ -381,6 +393,19 @@ func TestCheckerNotices(t *testing.T) {
 			sessionReads(c, m, 0, held.Key, held)
 			sessionReads(c, m, 0, held.Key, nil)
 		}, "SessionOrder"},
+		{"a session shown less than it had read before a crash took another write back", func(t *testing.T, c *checker, m *harmedMachine) {
+			held := firstEntry(t, m)
+			sessionReads(c, m, 0, held.Key, held)
+			readRolledBack(c, m, 0)
+			sessionReads(c, m, 0, held.Key, nil)
+		}, "SessionOrder"},
+		{"a session shown less than it had written before a crash took another write back", func(t *testing.T, c *checker, m *harmedMachine) {
+			older, newer := twoEntries(t, m)
+			sessionWrites(c, m, 0, newer)
+			c.keyHistory(newer.Key).insert(idOf(newer))
+			readRolledBack(c, m, 0)
+			sessionReads(c, m, 0, older.Key, older)
+		}, "SessionOrder"},
 		{"a session shown what was deleted where it read nothing", func(t *testing.T, c *checker, m *harmedMachine) {
 			older, dead := twoEntries(t, m)
 			c.cfg.Collection, m.ReadView().Stable, dead.Tombstone = sim.Collect, dead.Version.Timestamp, true
@@ -576,6 +601,15 @@ func TestCheckerNotices(t *testing.T) {
 				t.Errorf("violation is %v, want one of %s", c.violation, tt.wants)
 			}
 		})
+	}
+}
+
+func TestSessionMayMissWhatACrashTookBack(t *testing.T) {
+	c := healthyRun(t, 3*time.Second)
+	m := c.cluster.Machines()[0]
+	sessionReads(c, m, 0, readRolledBack(c, m, 0), nil)
+	if c.judgeClients(); c.violation != nil {
+		t.Error(c.violation)
 	}
 }
 

@@ -326,6 +326,7 @@ func (c *checker) rollBack(m sim.Machine) {
 // truncate forgets the writes of origin past seq, which no other machine ever had.
 func (c *checker) truncate(origin store.Origin, seq uint64) {
 	s := c.originLogs[origin]
+	var lost []writeID
 	for i := seq; i < uint64(len(s.writes)); i++ {
 		c.stats.RolledBack++
 		h := s.writes[i].key
@@ -333,10 +334,11 @@ func (c *checker) truncate(origin store.Origin, seq uint64) {
 		h.versions = slices.DeleteFunc(h.versions, func(w writeID) bool { return w.Version == v })
 		h.dropAcks(func(a store.Version) bool { return a == v })
 		h.recent = slices.DeleteFunc(h.recent, func(e *store.Entry) bool { return e.Version == v })
-		c.releaseSessions(writeID{v, i + 1})
+		lost = append(lost, writeID{v, i + 1})
 	}
 	s.writes = s.writes[:seq]
 	c.rolledBack[origin] = seq
+	c.releaseSessions(lost)
 	c.timeline.writes = slices.DeleteFunc(c.timeline.writes, func(w writeID) bool { return w.Origin == origin && w.seq > seq })
 }
 

@@ -103,12 +103,35 @@ func (c *checker) BookmarkGiven(m sim.Machine, session int, b store.Bookmark) {
 	s.given, s.shown = b, s.shown[:0]
 }
 
-// releaseSessions restarts the sessions that may have seen w, which a crash took back.
-func (c *checker) releaseSessions(w writeID) {
-	lost := w.bookmark()
+// releaseSessions frees the sessions that may have seen one of lost, which a crash took back, of those
+// writes. Each is restarted, and reads again every version that it had seen and that is left.
+func (c *checker) releaseSessions(lost []writeID) {
+	restarted := map[uint32]uint32{}
 	for i := range c.sessions {
-		if s := &c.sessions[i]; consistency.CompareBookmarks(lost, s.given) == consistency.Covered {
+		s := &c.sessions[i]
+		if slices.ContainsFunc(lost, func(w writeID) bool {
+			return consistency.CompareBookmarks(w.bookmark(), s.given) == consistency.Covered
+		}) {
+			before := s.number
 			c.restartSession(s)
+			restarted[before] = s.number
+		}
+	}
+	if len(restarted) == 0 {
+		return
+	}
+	readAgain := func(op consistency.Op) {
+		if number, ok := restarted[op.Session]; ok && c.histories[op.Key].id(op.Version).seq > 0 && !c.isRolledBack(c.writes[op.Version].bookmark) {
+			op.Session, op.Kind, op.Invoked = number, consistency.Get, op.Returned
+			c.clients.Add(op)
+		}
+	}
+	for i := range uint32(c.clients.Len()) {
+		readAgain(c.clients.Op(i))
+	}
+	for _, w := range c.clients.writes {
+		if w.heard {
+			readAgain(w.Op)
 		}
 	}
 }
