@@ -19,6 +19,8 @@ type Observer interface {
 	Start(c Cluster, stats *Stats)
 	// Violation returns the first one so far, nil for none. Some show only at the end of the run.
 	Violation() *Violation
+	// Stopped says that the run ends early, and that the observer has no violation yet. It comes last.
+	Stopped()
 
 	// Booted says that m has a node again, on what its disk holds.
 	Booted(m Machine)

@@ -117,8 +117,12 @@ func replaySteps(cmd *cobra.Command, cfg sim.Config, until string, about []strin
 	var last []trace.Line
 	var failed error
 	past := false // beyond the end
+	var reached time.Duration
 	cfg.Trace = func(s sim.Step) {
 		past = past || s.At > end || s.Number > number
+		if !past {
+			reached = s.At
+		}
 		line, asked := tracer.Line(s)
 		switch {
 		case past || !asked:
@@ -137,7 +141,8 @@ func replaySteps(cmd *cobra.Command, cfg sim.Config, until string, about []strin
 	if failed != nil {
 		return failed
 	}
-	if v := w.Result().Violation; v != nil && !past {
+	w.Stop()
+	if v := w.Result().Violation; v != nil && (!past || v.At < reached) {
 		return simError(scenario.FailureCode(v.Invariant), "%w", v)
 	}
 	return ctx.Err()

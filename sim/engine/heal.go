@@ -61,7 +61,7 @@ func (w *World) probe() {
 		w.converged = w.now - w.cfg.For
 	}
 	if agreement == sim.Settled {
-		w.done = true
+		w.done, w.settled = true, true
 		return
 	}
 	w.schedule(event{at: w.now + probeInterval, kind: sim.Probed})

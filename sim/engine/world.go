@@ -42,6 +42,7 @@ type World struct {
 	converged time.Duration // since the healing
 	violation *sim.Violation
 	done      bool
+	settled   bool // it is done because all replicas are equal
 }
 
 // latest is how far the most advanced node has come.
@@ -276,13 +277,21 @@ func (w *World) judge() {
 	}
 }
 
+// Stop ends the run now. Result then has the violations too that show only at the end of a run.
+func (w *World) Stop() {
+	if w.judge(); !w.done {
+		w.observer.Stopped()
+		w.judge()
+		w.done = true
+	}
+}
+
 // violated ends the run because the engine itself has found something wrong.
 func (w *World) violated(invariant string, m *machine, format string, args ...any) {
-	if w.judge(); w.violation != nil {
+	if w.Stop(); w.violation != nil {
 		return
 	}
 	w.violation = &sim.Violation{Invariant: invariant, At: w.now, Machine: m.peer.ID, Message: fmt.Sprintf(format, args...), Format: format}
-	w.done = true
 }
 
 // Result returns what came out so far.
@@ -294,7 +303,7 @@ func (w *World) Result() *sim.Result {
 		Checkpoints: w.digest.checkpoints,
 		Events:      w.digest.events,
 		At:          w.now,
-		Finished:    w.done && w.violation == nil,
+		Finished:    w.settled && w.violation == nil,
 		Converged:   w.converged,
 		Stats:       w.stats,
 		Denials:     w.faults.denials,

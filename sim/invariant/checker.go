@@ -108,6 +108,8 @@ func (c *checker) Start(cluster sim.Cluster, stats *sim.Stats) {
 
 func (c *checker) Violation() *sim.Violation { return c.violation }
 
+func (c *checker) Stopped() { c.judgeClients() }
+
 // violated notes the first promise that did not hold. So a check may go on after a violation.
 func (c *checker) violated(invariant string, m sim.Machine, format string, args ...any) {
 	c.violatedMissing(invariant, m, nil, format, args...)

@@ -604,6 +604,21 @@ func TestCheckerNotices(t *testing.T) {
 	}
 }
 
+func TestStoppedRunIsJudged(t *testing.T) {
+	c := newChecker()
+	w := engine.New(sim.Config{Seed: 1, Nodes: 3, For: 5 * time.Second, Faults: []sim.Fault{}}, c)
+	for w.Now() < 3*time.Second && w.Step() {
+	}
+	m := c.cluster.Machines()[0]
+	held := firstEntry(t, m)
+	sessionReads(c, m, 0, held.Key, held)
+	sessionReads(c, m, 0, held.Key, nil)
+	w.Stop()
+	if r := w.Result(); r.Violation == nil || r.Violation.Invariant != sim.SessionOrder || r.Finished {
+		t.Errorf("violation is %v, finished: %v; want one of SessionOrder", r.Violation, r.Finished)
+	}
+}
+
 func TestSessionMayMissWhatACrashTookBack(t *testing.T) {
 	c := healthyRun(t, 3*time.Second)
 	m := c.cluster.Machines()[0]
