@@ -113,6 +113,7 @@ func (h *clientHistory) addWrites() {
 		}
 		h.Add(op)
 	}
+	h.writes = nil // a step may stop the run, and then break a promise
 }
 
 // judgeClients judges the history at the end of the run. The first violation there replaces any other,
