@@ -7,8 +7,8 @@ import (
 	"hearsay/store/msgpack"
 )
 
-// A Codec writes and reads timestamps, versions and entries. Messages, records on disk,
-// fingerprints and bookmarks all use it. So a change here needs a new format of each.
+// A Codec writes and reads timestamps, versions and entries. Messages, records on disk and
+// bookmarks all use it. So a change here needs a new format of each.
 type Codec struct {
 	msgpack.Cursor
 	// Origins is the table of OriginTable. Without a table, entries have their origins in full.

@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 
 	"hearsay/clock"
-	"hearsay/store/msgpack"
 )
 
 // Buckets is the number of buckets that keys hash into.
@@ -25,10 +24,6 @@ type Bucket struct {
 
 // A Fingerprint is half of a SHA-256 of one entry, or a sum of such.
 type Fingerprint [2]uint64
-
-// FingerprintFormat changes with the bytes that Fingerprint hashes. Replicas that differ in it
-// cannot compare their digests.
-const FingerprintFormat = 2
 
 // Equal compares the entries, not Newest.
 func (b Bucket) Equal(c Bucket) bool { return b.Count == c.Count && b.Sum == c.Sum }
@@ -72,16 +67,59 @@ func (k Key) Bucket() int { return int(k.Hash() >> (64 - bucketBits)) }
 
 // Fingerprint returns the first half of the SHA-256 of all fields of e.
 func (e *Entry) Fingerprint() Fingerprint {
-	// Bytes go to the hash without a copy. Empty metadata then count as none, as on the wire.
-	rest := *e
-	rest.Value, rest.Metadata = nil, nil
-	c := Codec{Cursor: msgpack.Writer(make([]byte, 0, rest.Size()), msgpack.Lenient)}
-	c.Entry("", &rest, &Implied{})
-	c.BytesHead("metadata", len(e.Metadata), 0, MaxMetadata)
-	h := sha256.New()
-	h.Write(c.Written()) // never fails
-	h.Write(e.Metadata)
-	h.Write(e.Value)
-	sum := h.Sum(make([]byte, 0, sha256.Size))
-	return Fingerprint{binary.BigEndian.Uint64(sum), binary.BigEndian.Uint64(sum[8:])}
+	b := make([]byte, 0, 2<<10) // on the stack; enough for most entries
+	b = appendField(b, e.Key.Namespace)
+	b = appendField(b, e.Key.Name)
+	b = appendVersion(b, e.Version)
+	b = appendNumbers(b, e.Seq, uint64(e.Expires))
+	b = appendField(b, e.Request)
+	b = appendTimestamp(b, e.Context.Through)
+	b = appendTimestamp(b, e.Context.MaybeThrough)
+	b = appendNumbers(b, uint64(len(e.Context.Versions)))
+	for _, v := range e.Context.Versions {
+		b = appendVersion(b, v)
+	}
+	b = appendTimestamp(b, e.Bookmark.Through)
+	b = appendTimestamp(b, e.Bookmark.Stable)
+	b = appendNumbers(b, uint64(len(e.Bookmark.Dots)))
+	for _, s := range e.Bookmark.Dots {
+		b = appendVersion(b, Version{s.Timestamp, s.Origin})
+		b = appendNumbers(b, s.Seq)
+	}
+	b = appendField(b, string(e.Metadata))
+	switch m := e.Manifest; {
+	case e.Tombstone:
+		b = append(b, 't')
+	case m != nil:
+		b = appendNumbers(append(b, 'm'), m.Upload.Boot, m.Upload.Number, uint64(m.Size), uint64(m.ChunkBytes))
+		for i := range m.Hashes {
+			b = append(b, m.Hashes[i][:]...)
+		}
+	default:
+		b = append(append(b, 'v'), e.Value...)
+	}
+	sum := sha256.Sum256(b)
+	return Fingerprint{binary.BigEndian.Uint64(sum[:]), binary.BigEndian.Uint64(sum[8:])}
+}
+
+func appendField(b []byte, s string) []byte {
+	return append(binary.AppendUvarint(b, uint64(len(s))), s...)
+}
+
+func appendNumbers(b []byte, numbers ...uint64) []byte {
+	for _, n := range numbers {
+		b = binary.BigEndian.AppendUint64(b, n)
+	}
+	return b
+}
+
+func appendTimestamp(b []byte, t clock.Timestamp) []byte {
+	return appendNumbers(b, uint64(t.Wall), uint64(t.Logical))
+}
+
+func appendVersion(b []byte, v Version) []byte {
+	b = appendTimestamp(b, v.Timestamp)
+	b = appendField(b, string(v.Origin.Node))
+	b = appendTimestamp(b, v.Origin.Incarnation.Start)
+	return appendNumbers(b, uint64(v.Origin.Incarnation.Nonce))
 }

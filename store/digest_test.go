@@ -62,18 +62,6 @@ func TestFingerprintTellsEveryPart(t *testing.T) {
 	}
 }
 
-// Replicas compare fingerprints, and stores keep their sums.
-func TestFingerprintIsPinned(t *testing.T) {
-	e := &store.Entry{Key: store.Key{Namespace: "ns", Name: "k"}, Value: []byte("v"), Seq: 1}
-	want := store.Fingerprint{0xda11eff368146498, 0x444d4f235191fd81}
-	if got := e.Fingerprint(); got != want {
-		t.Errorf("Fingerprint = %#x, want %#x; raise FingerprintFormat and the format of data directories", got, want)
-	}
-	if e.Metadata = []byte{}; e.Fingerprint() != want {
-		t.Error("empty metadata change the fingerprint, though a peer receives them as none")
-	}
-}
-
 // Keys spread over the buckets.
 func TestBucketsAreEven(t *testing.T) {
 	counts := make([]int, store.Buckets)

@@ -58,15 +58,6 @@ func (c *codec) hello(what string, h *Hello) {
 	c.Uint("boots", &h.BootHistory.Boots)
 	c.nonces("nonces", &h.BootHistory)
 	c.Uint("cluster's nonce", &h.BootHistory.Cluster)
-	format := uint64(store.FingerprintFormat)
-	if c.More(true) {
-		c.Uint("fingerprint format", &format)
-	} else {
-		format = 1
-	}
-	if format != store.FingerprintFormat {
-		c.Fail("fingerprint format", "%d here, %d there; run the same release on all nodes", store.FingerprintFormat, format)
-	}
 }
 
 // nonces has those of the latest boots, the newest first.

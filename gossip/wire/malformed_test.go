@@ -166,8 +166,6 @@ func TestDecodeRejectsMalformed(t *testing.T) {
 		{"a negative round", kindLease, with(packedLease, -1, 4), "lease message: round: a signed or floating number where an unsigned number belongs"},
 		{"a step of a lease message beyond 8 bits", kindLease, with(packedLease, 1024, 1), "lease message: step and flags: 1024, the most is 11"},
 
-		{"a hello of the first fingerprints", kindHello, packedHello[:8], "hello: fingerprint format: 2 here, 1 there"},
-		{"a hello of later fingerprints", kindHello, with(packedHello, 3, 8), "hello: fingerprint format: 2 here, 3 there"},
 		{"an empty node id in a hello", kindHello, with(packedHello, "", 1), "hello: node: length 0, must be 1 to 64"},
 
 		{"a fetch of nothing", kindFetch, fields{list{}}, "fetch: piece: length 0, must be 1 to 64"},

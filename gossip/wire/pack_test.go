@@ -12,7 +12,6 @@ import (
 	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
 	"hearsay/gossip/wire"
-	"hearsay/store"
 )
 
 // Trees for frames that no encoder writes: list is an array of any length, fields an array of known
@@ -129,7 +128,7 @@ var (
 	packedRemoved      = fields{"d", "r", "four", 2, 6, 1, 7, 0, true, list{packedRange, fields{fields{"d", 1, 0, 0}, 4, 6}}}
 	packedRange        = fields{fields{"d", 1, 0, 0}, 0, 3}
 	packedJoinRequest  = fields{int(membership.JoinRequest), 0, fields{0, ""}, fields{0, ""}, nil, fields{"c", "r", "three", 4, 0}, nil, nil, "", list{}, list{}, nil, 0}
-	packedHello        = fields{"cluster", "node", "name", "region", true, 2, list{7, 8}, 9, store.FingerprintFormat}
+	packedHello        = fields{"cluster", "node", "name", "region", true, 2, list{7, 8}, 9}
 )
 
 const (
