@@ -68,10 +68,9 @@ type Index struct {
 	duplicates [][2]uint32
 
 	// Numbers of operations, in the order of invocation or return.
-	byInvoked         []uint32
-	sessions          [][]uint32 // by session
-	invoked, returned [][]uint32 // by key
-	writes, ended     [][]uint32 // by node: writes as invoked, and as returned
+	byInvoked, byReturned []uint32
+	sessions              [][]uint32 // by session
+	invoked, returned     [][]uint32 // by key
 	// Numbers of applied versions, in the order of time.
 	byApplied  []uint32
 	appliedKey [][]uint32 // by key
@@ -288,27 +287,20 @@ func (x *Index) dropUnseen() {
 }
 
 func (x *Index) sort() {
-	ops, keys, nodes := x.h.ops, len(x.h.keys.values), len(x.h.nodes.values)
+	ops, keys := x.h.ops, len(x.h.keys.values)
 	x.byInvoked = make([]uint32, 0, len(ops))
 	for op, slot := range x.slot {
 		if slot != none {
 			x.byInvoked = append(x.byInvoked, uint32(op))
 		}
 	}
-	byReturned := slices.DeleteFunc(slices.Clone(x.byInvoked), func(op uint32) bool { return ops[op].Outcome != OK })
+	x.byReturned = slices.DeleteFunc(slices.Clone(x.byInvoked), func(op uint32) bool { return ops[op].Outcome != OK })
 	byTime(x.byInvoked, func(op uint32) int64 { return ops[op].Invoked })
-	byTime(byReturned, func(op uint32) int64 { return ops[op].Returned })
+	byTime(x.byReturned, func(op uint32) int64 { return ops[op].Returned })
 
 	keyOf := func(op uint32) uint32 { return ops[op].Key }
-	writerNode := func(op uint32) uint32 {
-		if ops[op].Kind.isWrite() {
-			return ops[op].Node
-		}
-		return none
-	}
 	x.sessions = groupBy(x.byInvoked, 0, func(op uint32) uint32 { return ops[op].Session })
-	x.invoked, x.returned = groupBy(x.byInvoked, keys, keyOf), groupBy(byReturned, keys, keyOf)
-	x.writes, x.ended = groupBy(x.byInvoked, nodes, writerNode), groupBy(byReturned, nodes, writerNode)
+	x.invoked, x.returned = groupBy(x.byInvoked, keys, keyOf), groupBy(x.byReturned, keys, keyOf)
 
 	x.byApplied = indices(len(x.h.applied))
 	byTime(x.byApplied, func(i uint32) int64 { return x.h.applied[i].At })

@@ -46,38 +46,45 @@ func (x *Index) isThinAir(op uint32) bool {
 func (x *Index) Clock() []Finding {
 	monotone, ahead := Finding{Property: HLCMonotone}, Finding{Property: HLCBounded}
 	h := x.h
-	applied := groupBy(x.byApplied, len(h.nodes.values), func(i uint32) uint32 { return h.applied[i].Node })
-	for node := range uint32(len(h.nodes.values)) {
-		ended, merged := x.ended[node], applied[node]
-		newest := uint32(none)
-		raise := func(slot uint32) {
-			if newest == none || h.compare(x.versions[slot], x.versions[newest]) > 0 {
-				newest = slot
+	// One pass over all nodes reads the history in its order. A pass for each node misses the cache.
+	seen := slices.Repeat([]newestSeen{{slot: none}}, len(h.nodes.values))
+	raise := func(node, slot uint32, v version) {
+		if seen[node].slot == none || h.compare(v, seen[node].version) > 0 {
+			seen[node] = newestSeen{slot, v}
+		}
+	}
+	returned, applied := x.byReturned, x.byApplied
+	for _, op := range x.byInvoked {
+		w := &h.ops[op]
+		if !w.Kind.isWrite() || !x.inScope(op) {
+			continue
+		}
+		for ; len(returned) > 0 && h.ops[returned[0]].Returned < w.Invoked; returned = returned[1:] {
+			if earlier := &h.ops[returned[0]]; earlier.Kind.isWrite() {
+				raise(earlier.Node, x.slot[returned[0]], earlier.Version)
 			}
 		}
-		for _, op := range x.writes[node] {
-			began, slot := h.ops[op].Invoked, x.slot[op]
-			for ; len(ended) > 0 && h.ops[ended[0]].Returned < began; ended = ended[1:] {
-				raise(x.slot[ended[0]])
-			}
-			for ; len(merged) > 0 && h.applied[merged[0]].At < began; merged = merged[1:] {
-				raise(x.applied[merged[0]])
-			}
-			if !x.inScope(op) {
-				continue
-			}
-			monotone.Checked++
-			if newest != none && x.writer[slot] == op && x.versions[slot].timestamp().Compare(x.versions[newest].timestamp()) <= 0 {
-				x.addViolation(&monotone, op, newest, appliedBefore, nil)
-			}
-			if x.o.MaxOffset > 0 && h.ops[op].Outcome == OK && !slices.Contains(x.o.SkewedNodes, node) {
-				ahead.Checked++
-				by := x.versions[slot].Wall - x.o.ClockStart - h.ops[op].Returned
-				if by > int64(x.o.MaxOffset) && x.addViolation(&ahead, op, none, "that timestamp is ahead of the true time", nil) {
-					ahead.Message += " by " + formatDuration(by)
-				}
+		for ; len(applied) > 0 && h.applied[applied[0]].At < w.Invoked; applied = applied[1:] {
+			held := &h.applied[applied[0]]
+			raise(held.Node, x.applied[applied[0]], held.Version)
+		}
+		monotone.Checked++
+		if newest := seen[w.Node]; newest.slot != none && w.Version.timestamp().Compare(newest.version.timestamp()) <= 0 && x.writer[x.slot[op]] == op {
+			x.addViolation(&monotone, op, newest.slot, appliedBefore, nil)
+		}
+		if x.o.MaxOffset > 0 && w.Outcome == OK && !slices.Contains(x.o.SkewedNodes, w.Node) {
+			ahead.Checked++
+			by := w.Version.Wall - x.o.ClockStart - w.Returned
+			if by > int64(x.o.MaxOffset) && x.addViolation(&ahead, op, none, "that timestamp is ahead of the true time", nil) {
+				ahead.Message += " by " + formatDuration(by)
 			}
 		}
 	}
 	return []Finding{monotone, ahead}
+}
+
+// A newestSeen is the greatest version that a node has issued or applied.
+type newestSeen struct {
+	slot    uint32 // none if there is no such version
+	version version
 }
