@@ -1,7 +1,7 @@
 // Package repair finds and repairs replicas that differ although both say that they miss nothing: a
 // disk or a program has failed.
 //
-// Two nodes play ball. The one that gets sums over sixteen parts of the keys answers with the sums
+// Two nodes take turns. The one that gets sums over sixteen parts of the keys answers with the sums
 // of one part that differs, and from a certain depth on with its items. Once a part is small
 // enough, the entries that differ travel.
 //
