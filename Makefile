@@ -5,7 +5,8 @@ GOLANGCI_VERSION := v2.15.0
 GOLANGCI         := .cache/bin/golangci-lint-$(GOLANGCI_VERSION)
 
 SEEDS    ?= 200
-FUZZTIME ?= 30s
+# A count of inputs. Go 1.26 can report the end of a duration as a failure (go.dev/issue/75804).
+FUZZTIME ?= 200000x
 # For each package, on a busy machine.
 TIMEOUT  ?= 30m
 ARGS     ?=
@@ -150,7 +151,7 @@ live: build ## one seed of each scenario that real nodes can run, on this machin
 		bin/hearsay chaos run "$$file" --seed 1 || failed=1; \
 	done; [ -z "$$failed" ]
 
-fuzz: ## each fuzz target for FUZZTIME=30s
+fuzz: ## each fuzz target on FUZZTIME=200000x inputs
 	@grep -rl --include='*_test.go' '^func Fuzz' . | xargs -r -n1 dirname | sort -u | while read -r dir; do \
 		for name in $$(go test "$$dir" -list '^Fuzz' | grep '^Fuzz'); do \
 			echo "$$dir $$name"; \
