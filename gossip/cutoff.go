@@ -1,6 +1,8 @@
 package gossip
 
 import (
+	"errors"
+	"fmt"
 	"slices"
 
 	"hearsay/clock"
@@ -51,8 +53,8 @@ func (o owner) Held(id store.NodeID) (runs []membership.SeqRange, ok bool) {
 	if o.e.snapshot != nil || !o.e.holdsAllOf(id) {
 		return nil, false
 	}
-	above, err := o.e.replica.RowsAboveGaps(id, maxEarly)
-	if err != nil || len(above) == maxEarly {
+	above := o.e.replica.RowsAboveGaps(id, maxEarly)
+	if len(above) == maxEarly {
 		return nil, false
 	}
 	for _, row := range above {
@@ -158,11 +160,8 @@ func (e *Engine) coverRange(seqs membership.SeqRange) error {
 	if err != nil {
 		return err
 	}
-	if i := slices.IndexFunc(rows, func(r store.Row) bool { return !e.isVisible(seqs.Origin, r) }); i >= 0 {
-		rows = rows[:i]
-	}
-	if len(rows) == 0 {
-		return nil
+	if rows, err = e.visiblePrefix(seqs.Origin, rows); err != nil || len(rows) == 0 {
+		return err
 	}
 	through := rows[len(rows)-1].Seq
 	if covered < seqs.From {
@@ -184,10 +183,18 @@ func (e *Engine) allDiscarded(origin store.Origin, from, through uint64) bool {
 	})
 }
 
-// isVisible reports whether the key of r, a row of origin, shows that write or a later one.
-func (e *Engine) isVisible(origin store.Origin, r store.Row) bool {
-	shown, err := e.replica.Get(r.Key)
-	return err == nil && shown.Version.Compare(store.Version{Timestamp: r.Timestamp, Origin: origin}) >= 0
+// visiblePrefix returns the first rows of origin whose keys show that write or a later one.
+func (e *Engine) visiblePrefix(origin store.Origin, rows []store.Row) ([]store.Row, error) {
+	for i, r := range rows {
+		shown, err := e.replica.Get(r.Key)
+		if err != nil && !errors.Is(err, store.ErrNotFound) {
+			return nil, fmt.Errorf("get %v: %w", r.Key, err)
+		}
+		if err != nil || shown.Version.Compare(store.Version{Timestamp: r.Timestamp, Origin: origin}) < 0 {
+			return rows[:i], nil
+		}
+	}
+	return rows, nil
 }
 
 // Forget is membership.Membership.Forget, with the peers that are up now. The membership looks at

@@ -1,6 +1,7 @@
 package gossip_test
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -225,6 +226,25 @@ func TestDiscardedNumbersAreSkipped(t *testing.T) {
 			t.Errorf("%s shows a discarded write", s.peer.ID)
 		}
 	}
+}
+
+// A failed read must not pass for a missing write. The version vector would stand still in silence.
+func TestFailedReadOfRemovedWriteIsReturned(t *testing.T) {
+	n := newCluster(t, "a1", "a2", "a3")
+	b, gone := n.sites[1], n.sites[2]
+	n.lose = func(store.NodeID, store.NodeID, gossip.Message) bool { return true }
+	n.write(gone, "lost", 10)
+	n.deliver(sent{gone.peer.ID, b.peer.ID, logBatch(n.write(gone, "kept", 10))})
+	n.adoptRemoval(b, gone, membership.SeqRange{Origin: gone.origin, From: 1, Through: 2})
+
+	b.replica.getErr = errors.New("bad sector")
+	for range 2 { // the first tick enters the epoch
+		n.now.Mono += n.cfg.StatusInterval
+		if err := b.Tick(n.now); errors.Is(err, b.replica.getErr) {
+			return
+		}
+	}
+	t.Error("Tick did not return the error of the read")
 }
 
 // A large value is replaced while its writer is up for removal. The vector covers the value if the

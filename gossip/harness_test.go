@@ -28,6 +28,7 @@ type replica struct {
 	hardState  membership.HardState
 	badBuckets map[int]bool // buckets that Recount will report
 	ahead      *store.Entry // Load delays pages with this entry
+	getErr     error        // every Get fails with it
 	// Computed once for a replica with many entries.
 	digest   []store.Bucket
 	buckets  map[int][]*store.Entry
@@ -46,6 +47,9 @@ func (r *replica) VersionVector() store.VersionVector { return r.vector }
 func (r *replica) Observe(e gossip.Event)             { r.events = append(r.events, e) }
 
 func (r *replica) Get(key store.Key) (*store.Entry, error) {
+	if r.getErr != nil {
+		return nil, r.getErr
+	}
 	if e := r.entries[key]; e != nil {
 		return e, nil
 	}
@@ -80,7 +84,7 @@ func (r *replica) Log(o store.Origin, row store.Row) {
 	r.log(o, row)
 }
 
-func (r *replica) RowsAboveGaps(node store.NodeID, limit int) (early []store.LogRow, err error) {
+func (r *replica) RowsAboveGaps(node store.NodeID, limit int) (early []store.LogRow) {
 	for _, o := range slices.SortedFunc(maps.Keys(r.rows), store.Origin.Compare) {
 		for _, seq := range slices.Sorted(maps.Keys(r.rows[o])) {
 			row := r.rows[o][seq]
@@ -91,7 +95,7 @@ func (r *replica) RowsAboveGaps(node store.NodeID, limit int) (early []store.Log
 			}
 		}
 	}
-	return early, nil
+	return early
 }
 
 func (r *replica) NextTimestamp() clock.Timestamp {

@@ -25,8 +25,9 @@ type Replica interface {
 	Bucket(i int) ([]*store.Entry, error)
 	// RowsAboveGaps returns up to limit rows of the logs of node that are above the version vector,
 	// by origin and number, the open step included. The replica holds each of these writes, or what
-	// superseded it. If it returns limit rows there may be more.
-	RowsAboveGaps(node store.NodeID, limit int) ([]store.LogRow, error)
+	// superseded it. If it returns limit rows there may be more. After a failed read, nothing of the
+	// step may leave the node.
+	RowsAboveGaps(node store.NodeID, limit int) []store.LogRow
 
 	// Apply merges the entries of f that are above the stable timestamp. It logs the rows past the
 	// version vector, which stays. It stops before the first row that is ahead of this machine's

@@ -2,8 +2,6 @@ package node
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"slices"
 
 	"hearsay/store"
@@ -28,31 +26,28 @@ func (r replica) logEntry(e *store.Entry, result outcome) {
 }
 
 // RowsAboveGaps implements gossip.Replica.
-func (r replica) RowsAboveGaps(node store.NodeID, limit int) ([]store.LogRow, error) {
+func (r replica) RowsAboveGaps(node store.NodeID, limit int) []store.LogRow {
 	found, err := r.n.store.RowsAboveGaps(node, limit)
 	if err != nil {
-		return nil, fmt.Errorf("rows of %s above gaps: %w", node, err)
+		r.n.failf("rows of %s above gaps: %w", node, err)
+		return nil
 	}
 	if len(found) == limit {
-		return found, nil
+		return found
 	}
 	for _, row := range r.n.step.logged {
 		if row.Origin.Node == node {
 			found = append(found, row)
 		}
 	}
-	var failed error
 	found = slices.DeleteFunc(found, func(row store.LogRow) bool {
-		shown, err := r.n.openBatch().Get(row.Key)
-		if err != nil && !errors.Is(err, store.ErrNotFound) {
-			failed = fmt.Errorf("get %v: %w", row.Key, err)
-		}
+		shown := r.n.current(row.Key)
 		wrote := store.Version{Timestamp: row.Timestamp, Origin: row.Origin}
-		return row.Seq <= r.n.vector.At(row.Origin) || err != nil || shown.Version.Compare(wrote) < 0
+		return row.Seq <= r.n.vector.At(row.Origin) || shown == nil || shown.Version.Compare(wrote) < 0
 	})
 	slices.SortFunc(found, func(a, b store.LogRow) int {
 		return cmp.Or(a.Origin.Compare(b.Origin), cmp.Compare(a.Seq, b.Seq))
 	})
 	same := func(a, b store.LogRow) bool { return a.Origin == b.Origin && a.Seq == b.Seq }
-	return slices.CompactFunc(found, same), failed
+	return slices.CompactFunc(found, same)
 }

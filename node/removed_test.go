@@ -169,6 +169,30 @@ func TestPromiseReportsRowsAboveGaps(t *testing.T) {
 	}
 }
 
+// A node that cannot read its writes of a member ends. Otherwise it would block the removal in silence.
+func TestFailedReadForAPromiseEndsTheNode(t *testing.T) {
+	st := &faulty{Store: memstore.New()}
+	n := open(t, "a", st)
+	n.Prepare(at(2), nil)
+	installEpoch(n, at(3), nil, "a", "b", "x")
+	n.Apply(at(3), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
+	e := &store.Entry{Key: key("k"), Version: store.Version{Timestamp: timestamp(2), Origin: origin("x")}, Seq: 2}
+	n.Apply(at(3), node.Received{From: "b", Message: &gossip.LogBatch{
+		Origin: origin("x"), From: 1, Rows: []gossip.BatchRow{{Timestamp: timestamp(2)}}, Entries: []*store.Entry{e},
+	}})
+	n.Prepare(at(3), nil)
+	flush(t, n)
+
+	st.method = "Get"
+	prepare := membership.Message{
+		Step: membership.Prepare, Number: n.Epoch().Number + 1, Ballot: membership.Ballot{Round: 99, Node: "b"}, Removals: []store.NodeID{"x"},
+	}
+	out, err := n.Step(at(4), []node.Input{node.Received{From: "b", Message: &gossip.MembershipMessage{Message: prepare}}})
+	if !errors.Is(err, errDisk) || len(out.Messages) > 0 {
+		t.Errorf("Step = %+v, %v, want %v alone", out, err, errDisk)
+	}
+}
+
 // A node encodes each epoch once. Its disk has the plain JSON of the whole state all the same.
 func TestSavedMembershipIsPlainJSON(t *testing.T) {
 	disk := bootstrapped(t, "b")
