@@ -39,6 +39,7 @@ type client struct {
 	api      address
 	bookmark bookmarkFile
 	timeout  time.Duration
+	hold     time.Duration    // how long the node may hold a request back; 0 leaves that to the node
 	stderr   func() io.Writer // receives warnings
 
 	notedHidden atomic.Bool
@@ -141,6 +142,9 @@ func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
 	}
 	if r.id != "" {
 		req.Header.Set("Hearsay-Request", r.id)
+	}
+	if c.hold > 0 {
+		req.Header.Set("Hearsay-Wait", fmt.Sprintf("%.3f", c.hold.Seconds()))
 	}
 	return c.do(req)
 }

@@ -2,9 +2,12 @@ package main
 
 import (
 	"encoding/json"
+	"net/http"
 	"net/http/httptest"
+	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"hearsay/node/server"
@@ -79,5 +82,30 @@ func TestGetWaitShowsWhyNodeIsNotReady(t *testing.T) {
 	r := hearsay(t, "kv", "key", "get", "hello", "--namespace-id", strings.Repeat("0", 32), "--api", client.URL, "--wait", "50ms")
 	if r.code != exitFailed || !strings.Contains(r.stderr, "still failing after 50ms: The node does not have the data of its cluster yet") {
 		t.Errorf("get --wait from a node that was never admitted = %+v, want exit code %d and the reason", r, exitFailed)
+	}
+}
+
+// A node holds a read back while it lacks the writes of a bookmark. That time counts for --wait.
+func TestGetWaitBoundsAHeldRead(t *testing.T) {
+	c := startDev(t, 2, 1)
+	near, far := c.endpoints().Regions[0].Nodes[0], c.endpoints().Regions[1].Nodes[0]
+	id := strings.TrimSpace(must(t, "kv", "namespace", "create", "notes", "--api", near.API))
+	bookmark := filepath.Join(t.TempDir(), "seen")
+	must(t, "chaos", "cut", near.region(), far.region(), "--admin", c.page.url())
+	must(t, "kv", "key", "put", "hello", "world", "--namespace-id", id, "--api", near.API, "--bookmark", bookmark)
+
+	var reads atomic.Int32
+	counted := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		reads.Add(1)
+		c.nodesOf(far.region())[0].ClientHandler().ServeHTTP(w, r)
+	}))
+	defer counted.Close()
+	get := []string{"kv", "key", "get", "hello", "--namespace-id", id, "--api", counted.URL, "--bookmark", bookmark}
+	if r := hearsay(t, append(get, "--wait", "200ms")...); reads.Load() != 1 || !strings.Contains(r.stderr, "(waited 200ms)") {
+		t.Errorf("get --wait 200ms = %+v after %d reads, want one read that waited as long", r, reads.Load())
+	}
+	must(t, "chaos", "heal", "--admin", c.page.url())
+	if r := hearsay(t, append(get, "--wait", "1h", "--timeout", "1h")...); r.stdout != "world" {
+		t.Errorf("get --wait 1h = %+v, want world", r)
 	}
 }

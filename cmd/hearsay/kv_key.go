@@ -223,6 +223,9 @@ func (t *target) keys(ctx context.Context, prefix string) (listedKeys, error) {
 // waitPoll is short beside the delay between regions.
 const waitPoll = 2 * time.Millisecond
 
+// maxHold is the longest Hearsay-Wait that a node accepts.
+const maxHold = time.Minute
+
 type getFlags struct {
 	text, allNodes bool
 	wait           time.Duration
@@ -303,14 +306,16 @@ func (f getFlags) matches(r *readReport) bool {
 
 // read returns the entry of key, at once or when it matches f.
 func (t *target) read(ctx context.Context, key string, f getFlags) (*readReport, error) {
-	r, err := t.get(ctx, key)
+	t.hold = min(f.wait, t.timeout/2, maxHold)
+	deadline := time.Now().Add(f.wait)
+	r, err := t.get(ctx, key) // it may pass the deadline, so that even a short wait has an answer
 	if f.wait <= 0 {
 		if isTemporary(err) {
 			err = fmt.Errorf("%w; retry with --wait 10s", err)
 		}
 		return r, err
 	}
-	ctx, stop := context.WithTimeout(ctx, f.wait)
+	ctx, stop := context.WithDeadline(ctx, deadline)
 	defer stop()
 	for {
 		switch {
