@@ -75,11 +75,11 @@ func (p provenances) String() string {
 		h := n.Entry
 		if h == nil {
 			versions[""] = true
-			rows = append(rows, row(n.Region, n.Name, "nothing"))
+			rows = append(rows, row(n.Region, n.Name, "nothing", "-", "-", "-", "-", "-")) // a short row would break the columns
 			continue
 		}
 		versions[h.Write.Version] = true
-		after, path := "", cmp.Or(h.Path, "forgotten")
+		after, path := "-", cmp.Or(h.Path, "forgotten")
 		if h.From != "" {
 			after, path = fmt.Sprintf("%.1f ms", milliseconds(h.Arrived.Sub(h.Write.At))), path+" from "+h.From
 		}
@@ -87,7 +87,7 @@ func (p provenances) String() string {
 			path += ", early"
 		}
 		at := h.Write.At.Format("2006-01-02T15:04:05.000000000Z07:00")
-		rows = append(rows, row(n.Region, n.Name, describeEntry(h), writer(h.Write), at, after, path, describeReplaced(h)))
+		rows = append(rows, row(n.Region, n.Name, describeEntry(h), writer(h.Write), at, after, path, cmp.Or(describeReplaced(h), "-")))
 	}
 	verdict := fmt.Sprintf("The %d nodes differ: some lack the newest write.", len(p.Nodes))
 	switch {

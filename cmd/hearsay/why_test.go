@@ -121,3 +121,16 @@ func TestDescribeEntry(t *testing.T) {
 		}
 	}
 }
+
+func TestProvenanceColumnsStayAligned(t *testing.T) {
+	out := provenances{[]admin.Provenance{
+		{Region: "a", Name: "a-1"},
+		{Region: "b", Name: "b-1", Entry: &admin.HeldEntry{State: "deleted", Path: "fresh"}},
+		{Region: "c", Name: "c-1", Entry: &admin.HeldEntry{State: "deleted", Path: "relay", Doubtful: true}},
+	}}.String()
+	lines := strings.Split(out, "\n")
+	if strings.Index(lines[0], "PATH") != strings.Index(lines[2], "fresh") ||
+		strings.Index(lines[0], "REPLACED") != strings.Index(lines[3], "perhaps") {
+		t.Errorf("kv why prints\n%s\nwant each cell below its header", out)
+	}
+}
