@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -114,7 +115,7 @@ func (c *cluster) start(ctx context.Context, cfg clusterConfig) (err error) {
 	ready := func() error {
 		err := c.ready()
 		if err != nil && cfg.progress != nil {
-			cfg.progress("not ready yet: %v", err)
+			cfg.progress("not ready yet: %v", c.blameAbsent(err))
 		}
 		return err
 	}
@@ -315,6 +316,14 @@ func (c *cluster) absent() []string {
 	}
 	slices.Sort(names)
 	return names
+}
+
+// blameAbsent adds the likely cause to an error of ready.
+func (c *cluster) blameAbsent(err error) error {
+	if names := c.absent(); names != nil {
+		return fmt.Errorf("%w; members in --data that do not run: %s", err, strings.Join(names, ", "))
+	}
+	return err
 }
 
 // ensureNamespace creates the namespace if it is absent.

@@ -335,12 +335,14 @@ func TestDevShowsWhyItIsNotReady(t *testing.T) {
 // A cluster starts with fewer nodes than before, and says what to do.
 func TestDevNamesAbsentMembers(t *testing.T) {
 	f := devTestFlags(3, 1, "none", t.TempDir())
+	var progress string
 	start := func(regions int) *cluster {
 		f.regions = regions
 		cfg, err := f.config()
 		if err != nil {
 			t.Fatal(err)
 		}
+		cfg.progress = func(format string, args ...any) { progress = fmt.Sprintf(format, args...) }
 		c, err := startCluster(t.Context(), cfg)
 		if err != nil {
 			t.Fatal(err)
@@ -354,7 +356,12 @@ func TestDevNamesAbsentMembers(t *testing.T) {
 	if err := c.close(); err != nil {
 		t.Fatal(err)
 	}
+	progress = ""
 	c = start(2)
+	// On a busy machine the nodes may be ready at the first look.
+	if progress != "" && !strings.Contains(progress, "ap-northeast-1") {
+		t.Errorf("the start reports %q while it waits, want the absent node", progress)
+	}
 	if got := c.pageStatus().Absent; !slices.Equal(got, []string{"ap-northeast-1"}) {
 		t.Errorf("the page shows %q as absent, want ap-northeast-1", got)
 	}
