@@ -12,9 +12,10 @@ func suggest(name string, known []string) string {
 
 // didYouMean suggests a similar name, or returns "".
 func didYouMean(name string, known []string) string {
-	best, least := "", min(len(name)/2+1, 3)
+	best, least := "", min(len(name)/3+1, 3)
 	for _, word := range known {
-		if d := distance(name, word); d < least {
+		// Two edits and another first letter make another word, such as session and lesson.
+		if d := distance(name, word); d < least && (d < 2 || name[0] == word[0]) {
 			best, least = word, d
 		}
 		if strings.HasSuffix(word, "."+name) {
@@ -27,21 +28,24 @@ func didYouMean(name string, known []string) string {
 	return ""
 }
 
-// distance returns the Levenshtein distance.
+// distance returns the Levenshtein distance, where a swap of neighbours is one edit.
 func distance(a, b string) int {
-	row := make([]int, len(b)+1)
+	older, last, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j
 	}
 	for i := range len(a) {
-		diagonal := row[0]
+		older, last, row = last, row, older
 		row[0] = i + 1
 		for j := range len(b) {
 			cost := 1
 			if a[i] == b[j] {
 				cost = 0
 			}
-			diagonal, row[j+1] = row[j+1], min(row[j]+1, row[j+1]+1, diagonal+cost)
+			row[j+1] = min(row[j]+1, last[j+1]+1, last[j]+cost)
+			if i > 0 && j > 0 && a[i] == b[j-1] && a[i-1] == b[j] {
+				row[j+1] = min(row[j+1], older[j-1]+1)
+			}
 		}
 	}
 	return row[len(b)]
