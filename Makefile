@@ -162,7 +162,7 @@ fuzz: ## each fuzz target on FUZZTIME=200000x inputs
 bench: ## benchmarks, in the form that benchstat reads
 	go test ./... -run '^$$' -bench . -benchmem
 
-lint: $(GOLANGCI) ## go.mod, imports, words and sentences, gofmt and golangci-lint
+lint: $(GOLANGCI) ## go.mod, imports, purity, links, gofmt and golangci-lint
 	go mod tidy -diff
 	go test .
 	$(GOLANGCI) run ./...
