@@ -55,6 +55,10 @@ type holdings struct {
 	stable    clock.Timestamp
 	complete  clock.Timestamp // its stable timestamp when vector last was all that it holds
 	prunable  bool            // vector or stable has changed; see prune
+
+	// These are for PeerLags only.
+	knownUntil   time.Duration   // Reading.Mono until which vector counts as all that it holds
+	ackedThrough clock.Timestamp // see Status.AckedThrough
 }
 
 // statusDue is what the next status to a peer has to say.

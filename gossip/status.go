@@ -116,6 +116,8 @@ func (e *Engine) compareHashes(now clock.Reading, p *peer, s *Status) {
 		if s.Facts.Epoch <= e.progress.epoch { // else it may have removed this node and its origins
 			p.held.complete = p.held.stable
 		}
+		p.held.knownUntil = now.Mono + maxLagAge
+		p.held.ackedThrough = clock.Later(p.held.ackedThrough, s.AckedThrough(len(e.progress.Members())))
 		e.confirmBoot(p, s)
 		e.receiveReport(p, s)
 		if e.clocks.table.Has(p.ID) {

@@ -53,6 +53,10 @@ func (n *Node) Progress() Progress {
 	}
 }
 
+// PeerLags returns how the node compared with each connected peer at its last Commit, sorted by id.
+// The caller owns the result.
+func (n *Node) PeerLags() []gossip.PeerLag { return n.engine.PeerLags() }
+
 // TakingSnapshot reports whether the node installs a snapshot.
 func (n *Node) TakingSnapshot() bool {
 	_, taking := n.engine.SnapshotProgress()

@@ -30,21 +30,16 @@ func (s *Server) Deferred() { s.loop.enqueue(node.Deferred{}, 0) }
 
 // PeerUp implements transport.Inbox.
 func (s *Server) PeerUp(p gossip.Peer) {
-	s.peers.add(p.ID)
 	s.loop.enqueue(node.PeerUp{Peer: p}, 0)
 }
 
 // PeerDown implements transport.Inbox.
 func (s *Server) PeerDown(id store.NodeID) {
-	s.peers.remove(id)
 	s.loop.enqueue(node.PeerDown{ID: id}, 0)
 }
 
 // Receive implements transport.Inbox. It waits for room in the inbox.
 func (s *Server) Receive(from store.NodeID, m gossip.Message, size int) {
-	if status, ok := m.(*gossip.Status); ok {
-		s.peers.update(from, status, len(s.status.progress.Load().Members), s.cfg.Clock.Read().Mono)
-	}
 	if c, ok := m.(*gossip.Chunk); ok {
 		if c = s.largeValues.stageChunk(from, c); c == nil {
 			return

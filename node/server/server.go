@@ -50,7 +50,6 @@ type Server struct {
 	clients     http.Handler
 	backupMu    sync.Mutex // for one backup or restore
 	transport   *transport.Transport
-	peers       *peerTable
 
 	arrivals *lru.Cache // the last node.Arrival of each key, for /admin/v1/why
 	metrics  *metrics
@@ -98,7 +97,7 @@ func Open(cfg Config) (*Server, error) {
 	}
 	runtime.GOMAXPROCS(maxProcs)
 	cfg.Clock = &latestClock{Clock: cfg.Clock}
-	s := &Server{cfg: cfg, log: cfg.Log, status: status{counts: newCounts()}, peers: newPeerTable(cfg.Node.Gossip.MaxOrigins)}
+	s := &Server{cfg: cfg, log: cfg.Log, status: status{counts: newCounts()}}
 	s.life.drained, s.life.setDrained = context.WithCancel(context.Background())
 	s.life.stopped, s.life.stop = context.WithCancelCause(context.Background())
 	s.life.closeOnce = sync.OnceValue(s.close)

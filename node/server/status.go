@@ -23,10 +23,16 @@ type status struct {
 	started     time.Time
 	opened      time.Duration // Reading.Mono
 	ready       atomic.Bool   // was ready once
-	progress    atomic.Pointer[node.Progress]
+	progress    atomic.Pointer[progress]
 	progressDue time.Duration // Reading.Mono
 	isolated    atomic.Int64  // Reading.Mono since when no other member is reachable, or 0
 	counts      counts
+}
+
+// progress is what the loop last copied from the node. It never changes.
+type progress struct {
+	node.Progress
+	lags map[store.NodeID]gossip.PeerLag // of the peers to which there is a stream
 }
 
 // Ready returns why clients should not use this node yet, or nil. A node
@@ -112,7 +118,10 @@ func (s *Server) refreshProgress(n *node.Node) {
 		return
 	}
 	s.status.progressDue = now + progressInterval
-	p := n.Progress()
+	p := progress{Progress: n.Progress(), lags: make(map[store.NodeID]gossip.PeerLag)}
+	for _, lag := range n.PeerLags() {
+		p.lags[lag.Peer] = lag
+	}
 	s.status.progress.Store(&p)
 	switch {
 	case p.ReachableMembers > 0 || len(p.Members) < 2:
@@ -189,14 +198,14 @@ func vectorStatus(vector store.VersionVector) []admin.Dot {
 }
 
 func (s *Server) peerStatus(v *kv.View) []admin.Peer {
-	members := s.transport.Members()
+	members, lags := s.transport.Members(), s.status.progress.Load().lags
 	shown := make([]admin.Peer, len(members))
 	for i, m := range members {
 		p := admin.Peer{ID: m.ID, Name: m.Name, Region: m.Region, Peer: m.Addr, API: m.API, Connected: m.Connected, DialError: m.DialError}
-		if lag, known := s.peers.lag(m.ID, v.ReadView.Vector, v.ReadView.Stable, v.Now.Mono); known {
-			p.MissingHere, p.MissingThere = new(lag.missingHere), new(lag.missingThere)
-			if !lag.ackedThrough.IsZero() {
-				p.Staleness = new(seconds(time.Duration(v.Now.Wall-lag.ackedThrough.Wall) + s.cfg.Node.MaxSkew))
+		if lag := lags[m.ID]; lag.Known {
+			p.MissingHere, p.MissingThere = &lag.MissingHere, &lag.MissingThere
+			if !lag.AckedThrough.IsZero() {
+				p.Staleness = new(seconds(time.Duration(v.Now.Wall-lag.AckedThrough.Wall) + s.cfg.Node.MaxSkew))
 			}
 		}
 		shown[i] = p
