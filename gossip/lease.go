@@ -120,6 +120,9 @@ func (e *Engine) updateLeaseGroups(now clock.Reading) {
 			g := &leaseGroup{region: r.Region, group: lease.New(e.self.ID, e.cfg.Lease, l.hardState(r.Region), now, e.rand)}
 			g.group.SetReadOnly(e.readOnly)
 			l.groups = slices.Insert(l.groups, i, g)
+			if r.Region == e.self.Region && e.own.last > 0 {
+				e.recordWrite(now, e.own.last) // it was accepted in the step that admitted this node
+			}
 		}
 	}
 	for _, g := range l.groups { // also those in which this node has no part any more

@@ -2,30 +2,53 @@ package node
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 )
 
-// An Ack says which nodes have synced a write when it is acknowledged. With Config.SyncInterval a write
-// that is acknowledged AckLocal may not be synced yet.
+// An Ack is a write level: it says which nodes must have synced a write before it is acknowledged. A write
+// asks for a level, and its Reply has the level that it reached, which is AckLocal, AckRegion or AckAll.
+// These three are ordered from the weakest to the strongest.
 type Ack uint8
 
 const (
-	// AckRegion is for each node of the writer's region that holds a lease, and a majority of the region's
-	// grantors (see gossip/lease).
-	AckRegion Ack = iota
-	// AckLocal is for this node.
+	// AckPreferRegion is the default level. The write waits for its region like AckRegion, but if the
+	// region does not confirm it, it is acknowledged AckLocal instead of failing.
+	AckPreferRegion Ack = iota
+	// AckLocal requires only this node. With Config.SyncInterval the write may not be synced yet.
 	AckLocal
-	// AckAll is for every member of the cluster.
+	// AckRegion requires each node of the writer's region that holds a lease, and a majority of the
+	// region's grantors (see gossip/lease).
+	AckRegion
+	// AckAll requires every member of the cluster.
 	AckAll
 )
 
-func (a Ack) String() string { return [...]string{"region", "local", "all"}[a] }
+// AckNames returns the names of all levels, in their order. The first one is the default.
+func AckNames() []string { return []string{"prefer-region", "local", "region", "all"} }
+
+// ParseAck returns the level with that name, and whether there is one.
+func ParseAck(name string) (Ack, bool) {
+	i := slices.Index(AckNames(), name)
+	return Ack(max(i, 0)), i >= 0
+}
+
+func (a Ack) String() string { return AckNames()[a] }
+
+// An UnconfirmedError is the error of a write that did not reach the level that it required. Unlike a
+// refused write it is stored and replicated, so it may still take effect everywhere.
+type UnconfirmedError struct{ Required, Reached Ack }
+
+func (e *UnconfirmedError) Error() string {
+	return fmt.Sprintf("node: the write reached the level %v instead of %v, and may still take effect", e.Reached, e.Required)
+}
 
 // A pendingReply waits for other nodes.
 type pendingReply struct {
 	reply Reply
-	due   time.Duration // Reading.Mono at which it goes out with what was reached
+	want  Ack
+	due   time.Duration // Reading.Mono at which it stops waiting
 }
 
 // pendingReplies wait for the region, or for all members.
@@ -41,25 +64,37 @@ func (w *pendingReplies) nextDue(limit time.Duration) time.Duration {
 	return limit
 }
 
-// scheduleReply replies to a write in this step, or once enough nodes have it. If this node has no lease
-// itself, its clients do not wait for the nodes that have one.
+// scheduleReply replies to a write in this step, or once enough nodes have it.
 func (n *Node) scheduleReply(r Reply, of Write) {
-	own := r.Version.Origin == n.own.origin // else a retry found it here, and its holders are unknown
-	w := pendingReply{reply: r}
-	switch {
-	case of.Ack == AckAll && own:
-		n.engine.AwaitAll(r.Seq)
-		w.due = n.step.now.Mono + min(cmp.Or(of.AckTimeout, n.cfg.PropagationBound), n.cfg.PropagationBound)
-		n.pendingReplies.all = append(n.pendingReplies.all, w)
-	case of.Ack == AckRegion && own && n.engine.Lease().Valid(n.step.now):
-		w.due = n.step.now.Mono + 2*n.cfg.Gossip.Lease.Lease // a new set of lease holders mostly confirms it by then
-		n.pendingReplies.region = append(n.pendingReplies.region, w)
-	default:
-		w.reply.Ack = AckLocal
-		n.reply(w.reply)
+	if of.Ack == AckLocal {
+		n.step.mustSync = n.step.mustSync || n.cfg.SyncInterval == 0 && n.unsynced.any // a retry may have found a peer's entry
+		r.Ack = AckLocal
+		n.reply(r)
 		return
 	}
-	n.step.mustSync = n.step.mustSync || r.Seq > n.own.durable
+	n.step.mustSync = n.step.mustSync || n.unsynced.any || n.own.seq > n.own.durable
+	w := pendingReply{reply: r, want: of.Ack, due: n.step.now.Mono + n.ackTimeout(of)}
+	if of.Ack == AckAll {
+		n.engine.AwaitAll(r.Seq)
+		n.pendingReplies.all = append(n.pendingReplies.all, w)
+	} else {
+		n.pendingReplies.region = append(n.pendingReplies.region, w)
+	}
+}
+
+// ackTimeout returns how long w waits for other nodes.
+func (n *Node) ackTimeout(w Write) time.Duration {
+	forRegion := 2 * n.cfg.Gossip.Lease.Lease // a new set of lease holders usually confirms a write by then
+	switch {
+	case w.Ack == AckAll:
+		return min(cmp.Or(w.AckTimeout, n.cfg.PropagationBound), n.cfg.PropagationBound)
+	case w.Ack == AckRegion:
+		return cmp.Or(min(w.AckTimeout, n.cfg.PropagationBound), forRegion)
+	case n.engine.Lease().Valid(n.step.now):
+		return forRegion
+	}
+	// A node without a lease is probably partitioned, and its clients should not wait in vain.
+	return 0
 }
 
 // acknowledge sends the replies that have waited long enough.
@@ -72,26 +107,37 @@ func (n *Node) acknowledge() {
 	}
 }
 
-// sendReplies sends the replies for writes up to number through, as ack, and those that are due, with
-// what they have reached. It returns the others.
+// sendReplies acknowledges the writes up to number through as ack, and ends the wait of those that are
+// due. It returns the others.
 func (n *Node) sendReplies(list []pendingReply, through uint64, ack Ack) []pendingReply {
 	return slices.DeleteFunc(list, func(w pendingReply) bool {
 		switch {
-		case w.reply.Version.Origin != n.own.origin: // that log has ended, and nobody reports on it any more
-			w.reply.Ack = AckLocal
+		case w.reply.Version.Origin != n.own.origin: // peers confirm only the writes of this node's present log
+			n.finishWrite(w, AckLocal)
 		case w.reply.Seq <= through:
-			w.reply.Ack = ack
-		case w.due <= n.step.now.Mono:
-			w.reply.Ack = AckLocal
-			if w.reply.Seq <= n.heldByRegion() {
-				w.reply.Ack = AckRegion
-			}
-		default:
+			n.finishWrite(w, ack)
+		case w.due > n.step.now.Mono:
 			return false
+		case w.reply.Seq <= n.heldByRegion():
+			n.finishWrite(w, AckRegion)
+		default:
+			n.finishWrite(w, AckLocal)
 		}
-		n.reply(w.reply)
 		return true
 	})
+}
+
+// finishWrite replies to a write that has reached a level, which may be weaker than the one it asked for.
+func (n *Node) finishWrite(w pendingReply, reached Ack) {
+	w.reply.Ack = reached
+	switch {
+	case reached < w.want:
+		w.reply.Err = &UnconfirmedError{Required: w.want, Reached: reached}
+		n.observe(WriteUnconfirmed{Ticket: w.reply.Ticket, Version: w.reply.Version, Required: w.want})
+	case reached == AckLocal:
+		n.observe(WriteDowngraded{Ticket: w.reply.Ticket, Version: w.reply.Version})
+	}
+	n.reply(w.reply)
 }
 
 // heldByRegion returns up to which number the region has synced this node's writes.

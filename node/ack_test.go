@@ -1,6 +1,11 @@
 package node_test
 
 import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -19,19 +24,24 @@ type pair struct {
 	disks       map[store.NodeID]*memstore.Store
 	partitioned bool // no message arrives
 	last        map[store.NodeID]node.Output
-	acks        map[node.Ticket]node.Ack // of node a
+	replies     map[node.Ticket]node.Reply
+	events      map[node.Ticket]string // that report a level which was not reached
 	lastTicket  node.Ticket
 }
 
 func newPair(t *testing.T) *pair {
-	p := &pair{t: t, now: at(100), nodes: map[store.NodeID]*node.Node{}, disks: map[store.NodeID]*memstore.Store{}, last: map[store.NodeID]node.Output{}, acks: map[node.Ticket]node.Ack{}}
+	p := &pair{t: t, now: at(100), nodes: map[store.NodeID]*node.Node{}, disks: map[store.NodeID]*memstore.Store{}, last: map[store.NodeID]node.Output{}, replies: map[node.Ticket]node.Reply{}, events: map[node.Ticket]string{}}
 	for _, id := range []store.NodeID{"a", "b"} {
 		p.disks[id] = memstore.New()
 		p.start(id)
 	}
+	p.connect()
+	return p
+}
+
+func (p *pair) connect() {
 	p.nodes["a"].Apply(p.now, node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
 	p.nodes["b"].Apply(p.now, node.PeerUp{Peer: gossip.Peer{ID: "a", Region: "r"}})
-	return p
 }
 
 // start starts or restarts a node on its disk.
@@ -41,6 +51,14 @@ func (p *pair) start(id store.NodeID) {
 	cfg.ID, cfg.Region, cfg.Bootstrap = id, "r", id == "a"
 	cfg.PropagationBound = 5 * time.Second
 	cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
+	cfg.Observe = func(e node.Event) {
+		switch e := e.(type) {
+		case node.WriteDowngraded:
+			p.events[e.Ticket] += ", " + e.EventName()
+		case node.WriteUnconfirmed:
+			p.events[e.Ticket] += ", " + e.EventName()
+		}
+	}
 	n, err := node.New(cfg, p.disks[id])
 	if err != nil {
 		p.t.Fatal(err)
@@ -67,86 +85,210 @@ func (p *pair) run(d time.Duration) {
 				p.last[id] = out
 			}
 			for _, r := range out.Replies {
-				p.acks[r.Ticket] = r.Ack
+				p.replies[r.Ticket] = r
 			}
 		}
 	}
 }
 
-// write sends a write to node a, and returns the Ack of its reply after d, and whether there is one.
-func (p *pair) write(want node.Ack, d time.Duration) (node.Ack, bool) {
+// write sends w to a node, which must accept it.
+func (p *pair) write(id store.NodeID, w node.Write) node.Ticket {
 	p.t.Helper()
-	w := put("k", "v")
-	w.Ack = want
 	p.lastTicket++
-	if err := p.nodes["a"].Write(p.now, p.lastTicket, w); err != nil {
+	if err := p.nodes[id].Write(p.now, p.lastTicket, w); err != nil {
 		p.t.Fatal(err)
 	}
-	p.run(d)
-	ack, answered := p.acks[p.lastTicket]
-	return ack, answered
+	return p.lastTicket
 }
 
-func TestWriteWaitsForItsRegion(t *testing.T) {
-	p := newPair(t)
-	p.run(10 * time.Millisecond) // a founds the cluster
-	if ack, ok := p.write(node.AckRegion, 10*time.Millisecond); !ok || ack != node.AckLocal {
-		t.Errorf("before there is a view a write is acknowledged %v, %v, want local at once", ack, ok)
+// outcome describes the reply to a write, and the events about its level.
+func (p *pair) outcome(t node.Ticket) string {
+	r, replied := p.replies[t]
+	_, unconfirmed := errors.AsType[*node.UnconfirmedError](r.Err)
+	switch {
+	case !replied:
+		return "waiting"
+	case unconfirmed:
+		return "unconfirmed" + p.events[t]
+	case r.Err != nil:
+		return r.Err.Error()
 	}
+	return r.Ack.String() + p.events[t]
+}
+
+// formedPair returns a pair in which both nodes have a lease.
+func formedPair(t *testing.T) *pair {
+	t.Helper()
+	p := newPair(t)
 	p.run(8 * time.Second) // b is admitted, and becomes a grantor
 	for _, id := range []store.NodeID{"a", "b"} {
 		if f := p.last[id].ReadView; f == nil || !f.LeaseValid(p.now) {
-			t.Fatalf("%s does not answer region after 8 s", id)
+			t.Fatalf("%s has no lease after 8 s", id)
 		}
 	}
-	if ack, ok := p.write(node.AckRegion, 50*time.Millisecond); !ok || ack != node.AckRegion {
-		t.Errorf("a write is acknowledged %v, %v, want region after a round trip", ack, ok)
-	}
-	if ack, ok := p.write(node.AckAll, 500*time.Millisecond); !ok || ack != node.AckAll {
-		t.Errorf("a write for all is acknowledged %v, %v, want all", ack, ok)
-	}
+	return p
+}
 
+func TestWriteLevels(t *testing.T) {
+	const ms = time.Millisecond
+	const healthy, partitioned, withoutLease = "healthy", "partitioned", "without a lease"
+	for _, tt := range []struct {
+		state          string
+		level          node.Ack
+		timeout        time.Duration
+		waits, replied time.Duration // it has no reply after the first, and has one after the second
+		want           string
+	}{
+		{healthy, node.AckPreferRegion, 0, 0, 50 * ms, "region"},
+		{healthy, node.AckLocal, 0, 0, 10 * ms, "local"},
+		{healthy, node.AckRegion, 0, 0, 50 * ms, "region"},
+		{healthy, node.AckAll, 0, 0, 500 * ms, "all"},
+		{partitioned, node.AckPreferRegion, 0, 1900 * ms, 2100 * ms, "local, write_downgraded"},
+		{partitioned, node.AckLocal, 0, 0, 10 * ms, "local"},
+		{partitioned, node.AckRegion, 0, 1900 * ms, 2100 * ms, "unconfirmed, write_unconfirmed"},
+		{partitioned, node.AckRegion, 3 * time.Second, 2900 * ms, 3100 * ms, "unconfirmed, write_unconfirmed"},
+		{partitioned, node.AckRegion, time.Hour, 4900 * ms, 5100 * ms, "unconfirmed, write_unconfirmed"},
+		{partitioned, node.AckAll, time.Second, 900 * ms, 1100 * ms, "unconfirmed, write_unconfirmed"},
+		{partitioned, node.AckAll, 0, 4900 * ms, 5100 * ms, "unconfirmed, write_unconfirmed"},
+		{withoutLease, node.AckPreferRegion, 0, 0, 10 * ms, "local, write_downgraded"},
+		{withoutLease, node.AckRegion, 0, 1900 * ms, 2100 * ms, "unconfirmed, write_unconfirmed"},
+	} {
+		t.Run(fmt.Sprintf("%s/%v/%v", tt.state, tt.level, tt.timeout), func(t *testing.T) {
+			p := formedPair(t)
+			p.partitioned = tt.state != healthy
+			if tt.state == withoutLease {
+				p.run(2 * time.Second)
+			}
+			w := put("k", "v")
+			w.Ack, w.AckTimeout = tt.level, tt.timeout
+			ticket := p.write("a", w)
+			if p.run(tt.waits); p.outcome(ticket) != "waiting" {
+				t.Fatalf("after %v the write is %s, want it to wait", tt.waits, p.outcome(ticket))
+			}
+			if p.run(tt.replied - tt.waits); p.outcome(ticket) != tt.want {
+				t.Errorf("after %v the write is %s, want %s", tt.replied, p.outcome(ticket), tt.want)
+			}
+		})
+	}
+}
+
+func TestWritesTimeOutIndependently(t *testing.T) {
+	p := formedPair(t)
 	p.partitioned = true
-	if ack, ok := p.write(node.AckLocal, 10*time.Millisecond); !ok || ack != node.AckLocal {
-		t.Errorf("cut off, a local write is acknowledged %v, %v, want local at once", ack, ok)
+	w := put("k", "v")
+	w.Ack = node.AckAll
+	patient := p.write("a", w)
+	w.AckTimeout = time.Second
+	hasty := p.write("a", w)
+	if p.run(1100 * time.Millisecond); p.outcome(patient) != "waiting" || p.outcome(hasty) == "waiting" {
+		t.Errorf("the write with a timeout of 1 s is %s and the earlier one is %s, want only the earlier one to wait", p.outcome(hasty), p.outcome(patient))
 	}
-	if ack, ok := p.write(node.AckRegion, time.Second); ok {
-		t.Errorf("cut off, a write is acknowledged %v after a second, want it to wait", ack)
-	}
-	p.run(1100 * time.Millisecond)
-	for ticket := node.Ticket(1); ticket <= 5; ticket++ {
-		if _, answered := p.acks[ticket]; !answered {
-			t.Errorf("write %d has no answer after two leases", ticket)
+}
+
+func TestRetryOfUnconfirmedWriteSucceedsAtAnyNode(t *testing.T) {
+	for _, level := range []node.Ack{node.AckRegion, node.AckAll} {
+		for _, where := range []string{"a", "b", "a restarted"} {
+			t.Run(level.String()+" at "+where, func(t *testing.T) {
+				p := formedPair(t)
+				p.partitioned = true
+				w := put("k", "v")
+				w.Ack, w.AckTimeout, w.Request, w.TTL, w.Expires = level, time.Second, "id", 100, 1000
+				first := p.write("a", w)
+				if p.run(1100 * time.Millisecond); !strings.HasPrefix(p.outcome(first), "unconfirmed") {
+					t.Fatalf("the first try is %s, want unconfirmed", p.outcome(first))
+				}
+				id, restarted := strings.CutSuffix(where, " restarted")
+				if p.partitioned = false; restarted {
+					p.start("a")
+					p.connect()
+				}
+				p.run(10 * time.Second)
+				if got := value(t, p.now, p.last["b"].ReadView, "k"); got != "v" {
+					t.Fatalf("b has %q, want the first try", got)
+				}
+				w.Expires += 11
+				retry := p.write(store.NodeID(id), w)
+				if p.run(time.Second); p.outcome(retry) != level.String() {
+					t.Errorf("the retry is %s, want %v", p.outcome(retry), level)
+				}
+				if same := p.replies[retry].Version == p.replies[first].Version; same != (where == "a") {
+					t.Errorf("the retry has the version of the first try: %v, want that only in the same log", same)
+				}
+				if e, err := node.Read(p.now, p.last["b"].ReadView, w.Key); err != nil || e.Expires != 1000 {
+					t.Errorf("after the retry b has %+v, %v, want the expiration of the first try", e, err)
+				}
+			})
 		}
 	}
-	if ack := p.acks[5]; ack != node.AckLocal {
-		t.Errorf("a write that only a holds is acknowledged %v, want local", ack)
+}
+
+// A node that is its whole region confirms a write as soon as it accepts writes at all.
+func TestLoneNodeNeverDowngrades(t *testing.T) {
+	p := newPair(t)
+	p.partitioned = true // b is never admitted
+	p.nodes["a"].Apply(p.now, node.PeerDown{ID: "b"})
+	for _, when := range []string{"after its first start", "after a restart", "after a pause"} {
+		switch when {
+		case "after a restart":
+			p.start("a")
+		case "after a pause":
+			p.now.Mono += time.Minute
+			p.now.Wall += int64(time.Minute)
+		}
+		for end := p.now.Mono + time.Minute; p.nodes["a"].Ready(p.now) != nil && p.now.Mono < end; {
+			p.run(10 * time.Millisecond)
+		}
+		ticket := p.write("a", put("k", "v"))
+		if p.run(10 * time.Millisecond); p.outcome(ticket) != "region" {
+			t.Errorf("%s the first write is %s, want region", when, p.outcome(ticket))
+		}
 	}
-	if f := p.last["a"].ReadView; f.LeaseValid(p.now) {
-		t.Error("a answers region alone, one of two grantors")
+}
+
+func TestRequestIDIsNotReused(t *testing.T) {
+	large := func(hash byte) func(*node.Write) {
+		return func(w *node.Write) {
+			w.Value, w.Manifest = nil, manifest(store.MaxInline+1)
+			w.Manifest.Upload, w.Manifest.Hashes[0][0] = store.Upload{Boot: 1, Number: uint64(hash)}, hash
+		}
 	}
-	hasty := put("k", "v")
-	hasty.Ack, hasty.AckTimeout = node.AckAll, time.Second
-	if ack, ok := p.write(node.AckAll, 10*time.Millisecond); ok {
-		t.Errorf("cut off, a write for all is acknowledged %v at once, want it to wait", ack)
-	}
-	p.lastTicket++
-	ticket := p.lastTicket
-	if err := p.nodes["a"].Write(p.now, ticket, hasty); err != nil {
-		t.Fatal(err)
-	}
-	p.run(1100 * time.Millisecond)
-	if ack, ok := p.acks[ticket]; !ok || ack != node.AckLocal {
-		t.Errorf("cut off, a write for all that has a second is acknowledged %v, %v after that, want local", ack, ok)
-	}
-	if _, ok := p.acks[ticket-1]; ok {
-		t.Error("a write for all did not wait, as a later one had less patience")
-	}
-	if ack, ok := p.write(node.AckAll, 4900*time.Millisecond); ok {
-		t.Errorf("cut off, a write for all is acknowledged %v before the bound, want it to wait", ack)
-	}
-	p.run(200 * time.Millisecond)
-	if ack, ok := p.acks[ticket+1]; !ok || ack != node.AckLocal {
-		t.Errorf("cut off, a write for all is acknowledged %v, %v after the bound, want local", ack, ok)
+	same := func(*node.Write) {}
+	remove := func(w *node.Write) { w.Delete = true }
+	expire := func(ttl, at int64) func(*node.Write) { return func(w *node.Write) { w.TTL, w.Expires = ttl, at } }
+	for _, tt := range []struct {
+		name          string
+		first, second func(*node.Write)
+		want          error
+	}{
+		{"the same put", same, same, nil},
+		{"the same delete", remove, remove, nil},
+		{"the same TTL later", expire(60, 160), expire(60, 161), nil},
+		{"the same large value", large(1), large(1), nil},
+		{"a delete after a put", same, remove, node.ErrRequestReused},
+		{"a put after a delete", remove, same, node.ErrRequestReused},
+		{"another value", same, func(w *node.Write) { w.Value = []byte("w") }, node.ErrRequestReused},
+		{"other metadata", same, func(w *node.Write) { w.Metadata = []byte("1") }, node.ErrRequestReused},
+		{"a new TTL", same, expire(60, 160), node.ErrRequestReused},
+		{"another TTL", expire(60, 160), expire(59, 160), node.ErrRequestReused},
+		{"another expiration", expire(0, 160), expire(0, 161), node.ErrRequestReused},
+		{"another large value", large(1), large(2), node.ErrRequestReused},
+		{"a large value after a small one", same, large(1), node.ErrRequestReused},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			n := open(t, "a", bootstrapped(t, "a"))
+			first, second := put("k", "v"), put("k", "v")
+			first.Request, second.Request = "id", "id"
+			tt.first(&first)
+			tt.second(&second)
+			// Both are in one step, so a large value meets the other one only after it was offered.
+			out, err := n.Step(at(10), []node.Input{node.WriteRequest{Ticket: 1, Writes: []node.Write{first}}, node.WriteRequest{Ticket: 2, Writes: []node.Write{second}}})
+			if err != nil || len(out.Replies) != 2 {
+				t.Fatalf("Step = %+v, %v, want two replies", out.Replies, err)
+			}
+			slices.SortFunc(out.Replies, func(a, b node.Reply) int { return cmp.Compare(a.Ticket, b.Ticket) })
+			if a, b := out.Replies[0], out.Replies[1]; a.Err != nil || !errors.Is(b.Err, tt.want) || b.Err == nil && a.Version != b.Version {
+				t.Errorf("the replies are %+v and %+v, want the second to have the error %v or the first one's version", a, b, tt.want)
+			}
+		})
 	}
 }

@@ -57,6 +57,8 @@ func Events() []Event {
 		DiskFull{},
 		DiskSpaceRecovered{},
 		UpdateLost{},
+		WriteDowngraded{},
+		WriteUnconfirmed{},
 	}
 }
 
@@ -73,6 +75,18 @@ type (
 		Ticket  Ticket
 		Key     store.Key
 		Version store.Version
+	}
+	// WriteDowngraded says that a write of the level AckPreferRegion was acknowledged AckLocal, because its
+	// region did not confirm it.
+	WriteDowngraded struct {
+		Ticket  Ticket
+		Version store.Version
+	}
+	// WriteUnconfirmed says that a write failed with an UnconfirmedError.
+	WriteUnconfirmed struct {
+		Ticket   Ticket
+		Version  store.Version
+		Required Ack
 	}
 	// EntriesMerged says how many entries of a log batch won their keys.
 	EntriesMerged struct{ Offered, Won int }
@@ -109,6 +123,8 @@ type (
 
 func (WriteAccepted) EventName() string            { return "write_accepted" }
 func (WriteDeduplicated) EventName() string        { return "write_deduplicated" }
+func (WriteDowngraded) EventName() string          { return "write_downgraded" }
+func (WriteUnconfirmed) EventName() string         { return "write_unconfirmed" }
 func (EntriesMerged) EventName() string            { return "entries_merged" }
 func (EntriesCollected) EventName() string         { return "entries_collected" }
 func (LateEntryDropped) EventName() string         { return "late_entry_dropped" }

@@ -56,7 +56,11 @@ func (n *Node) acceptOffered(now clock.Reading) {
 		if !n.engine.Offered(o.write.Manifest.Upload) {
 			return false
 		}
-		n.accept(now, o.ticket, o.write)
+		if n.reusesRequest(o.write) { // the key has changed during the wait
+			n.refuseWrites(o.ticket, []Write{o.write}, ErrRequestReused)
+		} else {
+			n.accept(now, o.ticket, o.write)
+		}
 		return true
 	})
 }

@@ -24,6 +24,8 @@ var (
 	ErrWrite = errors.New("node: bad write")
 	// ErrTooSoon refuses a write because of its MinInterval.
 	ErrTooSoon = errors.New("node: the key was written a moment ago")
+	// ErrRequestReused refuses a write whose key holds a different write with the same Request.
+	ErrRequestReused = errors.New("node: the request id was used for a different write")
 	// ErrNotReady refuses a write because of the node's State. The error that wraps it has the reason.
 	ErrNotReady = errors.New("node: not ready")
 	// ErrNeedsSnapshot is wrapped beside ErrNotReady while the node catches up by snapshot: what it

@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"hearsay/clock"
@@ -18,15 +19,18 @@ type Write struct {
 	Manifest *store.Manifest
 	Metadata []byte // JSON text, nil for none
 	Expires  int64  // seconds since the Unix epoch, 0 for never
-	Delete   bool   // leaves a tombstone; Value, Metadata and Expires are ignored
-	// Request is the client's own name for the write, empty for none. A retry under the same name
-	// writes nothing if its key still holds the first one's entry.
+	// TTL is the number of seconds from which Expires was computed, 0 if the client gave the time itself.
+	// A retry has the same TTL as its first try, but a later Expires.
+	TTL    int64
+	Delete bool // leaves a tombstone; Value, Metadata and Expires are ignored
+	// Request is the client's id for the write, empty for none. It has no spaces. See retry.go.
 	Request string
 	// Bookmark is what the client has seen. The write gets a timestamp above it, and a client that
 	// reads the write has seen it too. The caller made sure that the node serves it; see ReadView.Serve.
 	Bookmark store.Bookmark
-	Ack      Ack // how far the write has to be before the reply
-	// AckTimeout bounds the wait for AckAll, 0 for Config.PropagationBound.
+	Ack      Ack // the level that the write waits for
+	// AckTimeout bounds the wait for AckRegion and AckAll, and is itself limited to Config.PropagationBound.
+	// With 0, AckRegion waits for two leases and AckAll for Config.PropagationBound.
 	AckTimeout time.Duration
 	// MinInterval refuses the write with ErrTooSoon if the key's version is younger, 0 for never.
 	MinInterval time.Duration
@@ -42,9 +46,9 @@ type Ticket uint64
 // A Reply says that a request is done, or why it was refused.
 type Reply struct {
 	Ticket Ticket
-	Err    error // the request was refused, and nothing changed; nil if it is done
-	// The rest is for writes: the version, its number in the log of its origin, and how far the write is,
-	// which may be less than the client wanted.
+	// Err is nil if the request is done. Any error but an *UnconfirmedError means that nothing changed.
+	Err error
+	// The rest is for writes: the version, its number in the log of its origin, and the level that it reached.
 	Version store.Version
 	Seq     uint64
 	Ack     Ack
@@ -86,6 +90,9 @@ func (n *Node) checkWrite(now clock.Reading, w Write) error {
 	if err := n.Ready(now); err != nil {
 		return err
 	}
+	if n.reusesRequest(w) {
+		return ErrRequestReused
+	}
 	if n.isTooSoon(now, w) {
 		return ErrTooSoon
 	}
@@ -101,18 +108,16 @@ func (n *Node) isTooSoon(now clock.Reading, w Write) bool {
 	return old != nil && !w.retries(old) && -now.Ahead(old.Version.Timestamp) < w.MinInterval
 }
 
-func (w Write) retries(old *store.Entry) bool { return w.Request != "" && w.Request == old.Request }
-
-// accept turns w into an entry, unless a retry finds the first one's entry, and schedules the reply.
+// accept turns w into an entry, unless it is a retry that its first try satisfies, and schedules the reply.
 func (n *Node) accept(now clock.Reading, t Ticket, w Write) {
 	old := n.current(w.Key)
 	if old != nil && w.retries(old) {
-		if w.Manifest != nil {
-			n.large.drops = append(n.large.drops, w.Manifest.Upload)
+		if n.satisfies(old, w.Ack) {
+			n.deduplicate(t, w, old)
+			return
 		}
-		n.scheduleReply(Reply{Ticket: t, Version: old.Version, Seq: old.Seq}, w)
-		n.observe(WriteDeduplicated{Ticket: t, Key: w.Key, Version: old.Version})
-		return
+		// The new entry repeats the first try, so it expires at the same time and loses no update.
+		w.Expires, w.Hidden = old.Expires, store.Version{}
 	}
 	e := n.newEntry(now, w, old)
 	n.append(now, e, old)
@@ -139,7 +144,7 @@ func (n *Node) newEntry(now clock.Reading, w Write, old *store.Entry) *store.Ent
 		Key:      w.Key,
 		Version:  store.Version{Timestamp: t, Origin: n.own.origin},
 		Seq:      n.own.seq + 1,
-		Request:  w.Request,
+		Request:  w.storedRequest(),
 		Bookmark: w.Bookmark.Above(n.engine.Stable(), counting(n.vector, n.Epoch())).WithoutOrigin(n.own.origin),
 	}
 	// The key's former entry may have been collected here and not everywhere.
@@ -185,8 +190,8 @@ func (w Write) validate() error {
 		return fmt.Errorf("%w: a manifest beside a value or in a delete", ErrWrite)
 	case len(w.Metadata) > MaxMetadata:
 		return fmt.Errorf("%w: metadata has %d bytes, must have at most %d", ErrWrite, len(w.Metadata), MaxMetadata)
-	case len(w.Request) > store.MaxRequest:
-		return fmt.Errorf("%w: request has %d bytes, must have at most %d", ErrWrite, len(w.Request), store.MaxRequest)
+	case len(w.Request) > MaxRequestID || strings.Contains(w.Request, " "):
+		return fmt.Errorf("%w: request id %.80q must have at most %d bytes and no spaces", ErrWrite, w.Request, MaxRequestID)
 	case w.Ack > AckAll:
 		return fmt.Errorf("%w: acknowledgement %d is unknown", ErrWrite, w.Ack)
 	case w.Expires < 0:

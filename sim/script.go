@@ -93,7 +93,7 @@ func (a *Action) Ack() node.Ack {
 	case WriteLocal:
 		return node.AckLocal
 	}
-	return node.AckRegion
+	return node.AckPreferRegion
 }
 
 // IsWrite reports whether o is a put or a delete.

@@ -35,7 +35,7 @@ func seedConfig(seed uint64) sim.Config {
 
 func TestSeeds(t *testing.T) {
 	var all sim.Stats
-	var failed uint64 // fetches
+	var failed, downgraded, unconfirmed uint64 // fetches
 	if testing.Short() {
 		*seeds = min(*seeds, 5)
 	}
@@ -60,6 +60,8 @@ func TestSeeds(t *testing.T) {
 		all.LargeValues += r.Stats.LargeValues
 		all.Chunks += r.Stats.Chunks
 		failed += r.Stats.Count("fetch_failed")
+		downgraded += r.Stats.Count("write_downgraded")
+		unconfirmed += r.Stats.Count("write_unconfirmed")
 		all.SessionsServed += r.Stats.SessionsServed
 		all.SessionsWaited += r.Stats.SessionsWaited
 		all.SessionsRefused += r.Stats.SessionsRefused
@@ -89,6 +91,8 @@ func TestSeeds(t *testing.T) {
 		{"a message was lost on the way", all.LostInNetwork},
 		{"a message reached a machine that was down", all.LostAtDownNode},
 		{"a retry found its first try", all.Deduplicated},
+		{"a write fell back to local", downgraded},
+		{"a write did not reach the level that it required", unconfirmed},
 		{"an update was lost", all.LostUpdates},
 		{"a large value was put", all.LargeValues},
 		{"a chunk was fetched", all.Chunks},

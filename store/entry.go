@@ -130,7 +130,7 @@ const (
 
 // Bounds of an entry's fields, in bytes.
 const (
-	MaxRequest  = 64
+	MaxRequest  = 96
 	MaxMetadata = 1024 // the limit of Workers KV
 )
 
@@ -149,7 +149,7 @@ type Entry struct {
 	Tombstone bool
 	Version   Version
 	Seq       uint64        // number of the write at Version.Origin, from 1
-	Request   string        // the client's own id for the write, may be empty
+	Request   string        // identifies the client's request for retries, may be empty
 	Context   CausalContext // versions of Key that the origin knew
 	// Bookmark is the client's. A client that reads the entry has seen those
 	// writes too.

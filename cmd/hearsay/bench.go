@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/cmd/hearsay/load"
+	"hearsay/node"
 )
 
 func newBench() *cobra.Command {
@@ -40,7 +41,7 @@ The command fails if no request succeeds.`,
 	cmd.Flags().IntVar(&c.Keys, "keys", 10_000, "number of keys")
 	cmd.Flags().Float64Var(&c.Skew, "skew", 0, "exponent of Zipf's distribution of the keys, above 1; 0 asks for all alike")
 	cmd.Flags().IntVar(&c.Size, "size", 256, "bytes of a value")
-	ack := addChoice(cmd, "write", "", "how far a put must be before its answer", "region", "local", "all")
+	ack := addChoice(cmd, "write", "", writeLevelUsage, node.AckNames()...)
 	picture := cmd.Flags().String("picture", "", "SVG file for the latencies by percentile")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		c.Nodes, c.Ack, c.Seed = strings.Split(nodes.api.url, ","), *ack, rand.Uint64()

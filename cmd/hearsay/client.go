@@ -32,6 +32,8 @@ const defaultAPI = "http://127.0.0.1:8701"
 
 const accountPath = "/client/v4/accounts/local"
 
+const writeLevelUsage = "level that a write waits for; prefer-region falls back to local, while region and all fail if they are not reached"
+
 const findNodeAdvice = "start a cluster with 'hearsay dev', or set --api to a node's client port"
 
 // A client speaks the REST API with one node: the first in api.

@@ -51,7 +51,9 @@ func (g *Group) receiveRequest(p *peer, m *Message) {
 
 // tryGrant reports whether this node grants p a lease in set.
 func (g *Group) tryGrant(p *peer, set ID) bool {
-	if g.own == nil || !g.own.grantor || g.grantsPaused || g.now.Mono < g.grantsFrom {
+	// The leases that this node has forgotten conflict only with those of a higher set.
+	waits := g.now.Mono < g.grantsFrom && (!g.alone() || set != g.hardState.Granted)
+	if g.own == nil || !g.own.grantor || g.grantsPaused || waits {
 		return false
 	}
 	if set != g.hardState.Holders.ID || !g.hardState.Holders.Has(p.id) {

@@ -132,6 +132,9 @@ func (g *Group) peer(id store.NodeID) *peer {
 	return nil
 }
 
+// alone reports whether this node is both the whole region and its only grantor.
+func (g *Group) alone() bool { return len(g.peers) == 1 && g.own != nil }
+
 func (g *Group) majority() int { return len(g.grantors)/2 + 1 }
 
 // Tag returns the Tag for this node's reports.

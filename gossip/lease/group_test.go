@@ -388,11 +388,13 @@ func TestLateAckConfirmsNothing(t *testing.T) {
 }
 
 func TestRestartedGrantorWaits(t *testing.T) {
-	w := healthyNet(t, 1, shape{1, 1})
-	w.sites[0].crash(1)
-	took, ok := w.until(2*time.Second, func() bool { return w.sites[0].started && allHold(w.nodes()) })
-	if cfg := lease.DefaultConfig(); !ok || took < cfg.Lease+cfg.Slack-20*time.Millisecond {
-		t.Errorf("leases after %v, %v; want them after a lease and its slack", took, ok)
+	for nodes, waits := range map[int]bool{1: false, 2: true} {
+		w := healthyNet(t, 1, shape{nodes, 1})
+		w.sites[0].crash(1)
+		took, ok := w.until(2*time.Second, func() bool { return w.sites[0].started && allHold(w.nodes()) })
+		if cfg := lease.DefaultConfig(); !ok || waits != (took >= cfg.Lease+cfg.Slack-20*time.Millisecond) {
+			t.Errorf("%d nodes have leases after %v, %v; want a wait of one lease and its slack: %v", nodes, took, ok, waits)
+		}
 	}
 }
 

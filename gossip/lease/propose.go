@@ -46,8 +46,11 @@ func (g *Group) propose(set []store.NodeID) {
 	}
 }
 
-// proposalDelay is random, so that grantors seldom compete.
+// proposalDelay is random, so that grantors seldom compete. A node that is alone has no competitor.
 func (g *Group) proposalDelay() time.Duration {
+	if g.alone() {
+		return 0
+	}
 	jitter := g.rand("view patience", g.hardState.Holders.Number, uint64(g.now.Mono)) % uint64(g.cfg.Retry)
 	return g.cfg.Settle + time.Duration(jitter)
 }

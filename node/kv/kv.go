@@ -37,6 +37,9 @@ type View struct {
 	// Cluster is an id. Namespace ids depend on it.
 	Cluster string
 	Staging store.Staging
+	// Request is the client's id for the write that is planned on this view, empty for none. It lets a retry
+	// create or delete a namespace that its first try has already created or deleted.
+	Request string
 	// Release may be nil.
 	Release func()
 

@@ -158,7 +158,10 @@ func (v *View) Resolve(ref string) (id string, err error) {
 
 // CreateNamespace returns a new namespace and the writes that create it, or an *Error.
 func (v *View) CreateNamespace(title string) (Namespace, []node.Write, error) {
-	if err := v.checkTitle(title, ""); err != nil {
+	switch err := v.checkTitle(title, ""); {
+	case isCode(err, CodeTitleTaken):
+		return v.retryCreate(title, err)
+	case err != nil:
 		return Namespace{}, nil, err
 	}
 	for number := range uint64(maxNumber) {
@@ -172,6 +175,28 @@ func (v *View) CreateNamespace(title string) (Namespace, []node.Write, error) {
 		}
 	}
 	return Namespace{}, nil, refuse(400, CodeInvalid, "This title was created too often. Please use a different title.")
+}
+
+// retryCreate returns the namespace with the title and its write if v.Request has created it. Otherwise it
+// returns the error taken.
+func (v *View) retryCreate(title string, taken error) (Namespace, []node.Write, error) {
+	n, err := v.ByTitle(title)
+	if err != nil {
+		return Namespace{}, nil, err
+	}
+	if retry, err := v.isRetry(n.ID); !retry {
+		return Namespace{}, nil, cmp.Or(err, taken)
+	}
+	return n, []node.Write{n.write()}, nil
+}
+
+// isRetry reports whether v.Request made the latest change to the namespace.
+func (v *View) isRetry(id string) (bool, error) {
+	if v.Request == "" {
+		return false, nil
+	}
+	e, err := v.entry(namespaceKey(id))
+	return e != nil && e.Request == v.Request, err
 }
 
 // RenameNamespace returns the renamed namespace and the writes that rename it, or an *Error.
@@ -191,8 +216,10 @@ func (v *View) RenameNamespace(id, title string) (Namespace, []node.Write, error
 // DeleteNamespace returns the writes that delete the namespace, or an *Error. The keys become
 // unreachable, but stay on disk.
 func (v *View) DeleteNamespace(id string) ([]node.Write, error) {
-	if err := v.CheckNamespace(id); err != nil {
-		return nil, err
+	if missing := v.CheckNamespace(id); missing != nil {
+		if retry, err := v.isRetry(id); !retry {
+			return nil, cmp.Or(err, missing)
+		}
 	}
 	ws, unset := []node.Write{{Key: namespaceKey(id), Delete: true}}, profile.Unset(id)
 	setting, err := v.entry(unset.Key)

@@ -46,12 +46,14 @@ func (v *View) Put(p Put) (node.Write, error) {
 	if n := int64(len(p.Value)) + p.Excess; n > MaxValue {
 		return node.Write{}, refuse(413, CodeInvalid, "Value length of %d exceeds limit of %d.", n, MaxValue)
 	}
+	ttl, _ := leadingInt(p.TTL) // 0 if there is none
 	return node.Write{
 		Key:      store.Key{Namespace: p.Namespace, Name: p.Key},
 		Value:    p.Value,
 		Manifest: p.Manifest,
 		Metadata: metadata,
 		Expires:  expires,
+		TTL:      ttl,
 	}, nil
 }
 

@@ -79,12 +79,19 @@ func (cfg *config) operation(machine int, ordinal uint64) operation {
 	return op
 }
 
-// retries returns the write before op if the client retries that in place of op, and else op.
+// retries returns op, or an earlier write that is retried in its place. One retry in three is of a write
+// that went to the next machine first.
 func (cfg *config) retries(op operation) operation {
-	if op.ordinal == 0 || !sim.Happens(sim.Rand(cfg.Seed, "retry", uint64(op.machine), op.ordinal), 300) {
+	random := sim.Rand(cfg.Seed, "retry", uint64(op.machine), op.ordinal)
+	if op.ordinal == 0 || !sim.Happens(random, 300) {
 		return op
 	}
-	if first := cfg.operation(op.machine, op.ordinal-1); first.request != "" {
+	machine := op.machine
+	if sim.Below(sim.Mix(random), 3) == 0 {
+		machine = (machine + 1) % cfg.Nodes
+	}
+	if first := cfg.operation(machine, op.ordinal-1); first.request != "" {
+		first.machine = op.machine
 		return first
 	}
 	return op
@@ -133,8 +140,8 @@ func (cfg *config) authorOf(v []byte) (id sim.OperationID, ok bool) {
 	return id, bytes.Equal(v, cfg.value(id.Client, id.Ordinal))
 }
 
-// ackOf returns how durable the client of op wants it. Where syncs are put off that is mostly
-// local.
+// ackOf returns the level that the client of op asks for. That is mostly the default level, or local
+// where syncs are delayed.
 func (w *World) ackOf(op operation) node.Ack {
 	if op.action != nil {
 		return op.action.Ack()
@@ -142,14 +149,13 @@ func (w *World) ackOf(op operation) node.Ack {
 	if op.session != nil && op.session.workload != nil {
 		return op.session.workload.Ack
 	}
-	if w.cfg.SyncInterval <= sim.SyncAlways {
-		return node.AckRegion
-	}
 	switch d := sim.Below(w.rand("ack", uint64(op.author), op.ordinal), 16); {
 	case d == 0:
 		return node.AckAll
-	case d <= 3:
+	case d <= 2:
 		return node.AckRegion
+	case d == 3 || w.cfg.SyncInterval <= sim.SyncAlways:
+		return node.AckPreferRegion
 	}
 	return node.AckLocal
 }

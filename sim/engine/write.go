@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -86,6 +87,13 @@ func (w *World) reply(m *machine, r node.Reply) {
 		return
 	}
 	delete(m.pending, r.Ticket)
+	if _, unconfirmed := errors.AsType[*node.UnconfirmedError](r.Err); unconfirmed {
+		if p.Ack < node.AckRegion || r.Version != p.Version {
+			w.violated("reply", m, "reports write %v of the level %v as unconfirmed write %v", p.Version, p.Ack, r.Version)
+		}
+		w.finish(p.op, sim.Record{Outcome: sim.Unknown, Version: r.Version, Refusal: r.Err})
+		return
+	}
 	if r.Err != nil {
 		if !p.Version.Timestamp.IsZero() {
 			w.violated("reply", m, "refuses a write to %v that it had given %v", p.Key, p.Version)

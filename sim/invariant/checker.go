@@ -225,6 +225,8 @@ func (c *checker) Replied(m sim.Machine, w *sim.ClientWrite, r node.Reply) {
 		c.violated("reply", m, "acknowledges write %d of %v, which is its write %d", r.Seq, r.Version, seq)
 	case r.Version != w.Version:
 		c.violated("reply", m, "acknowledges a write to %v as %v, but had given it %v", w.Key, r.Version, w.Version)
+	case r.Ack < max(w.Ack, node.AckLocal):
+		c.violated(sim.Durability, m, "acknowledges a write to %v as %v, but its client required %v", w.Key, r.Ack, w.Ack)
 	default:
 		c.checkWins(m, w, r)
 		c.checkAck(m, r)

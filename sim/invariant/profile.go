@@ -83,6 +83,9 @@ func (c *checker) checkHidden(m sim.Machine, w *sim.ClientWrite) {
 // checkWriteInterval checks that m did not have to refuse w, which it has accepted. A large value is
 // admitted in an earlier step, and a collected entry holds no write back.
 func (c *checker) checkWriteInterval(m sim.Machine, w *sim.ClientWrite) {
+	if first := c.writes[w.Shown]; first != nil && first.id == w.ID {
+		return // a retry is not limited by its own first try
+	}
 	least, age := c.cfg.Profile.WriteInterval(), time.Duration(c.state[m.Index()].stepWall-w.Shown.Timestamp.Wall)
 	if _, collectable := c.gcTimestamps[w.Shown]; least > 0 && age < least && !w.Large && !collectable {
 		c.violated(profileRule, m, "accepts a write to %v only %v after %v", w.Key, age, w.Shown)

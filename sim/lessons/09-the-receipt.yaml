@@ -46,15 +46,15 @@ lesson:
         yet. This save is not late. It is gone. Ann’s app chose this risk with “Hearsay-Write: local”.
     - id: region
       label: Wait for the disk
-      code: "Hearsay-Write: region"
+      code: "Hearsay-Write: prefer-region"
       variant: {model: eventual}
       answer: 0
       explanation: >-
         Now Virginia says “saved” only once the payment is on its disk. That takes longer, so we moved the
         power failure too: it still comes after “saved”. No other server has the payment, yet it survives. An
         earlier failure could lose it, but Ann would have no false receipt. “Saved means saved” is called
-        durability. The setting is hearsay’s default. Its name is “region”, because it also waits for the
-        other servers of that city, if there are any.
+        durability. The setting is hearsay’s default. Its name is “prefer-region”, because it also waits
+        for the other servers of that city, if there are any.
   price:
     id: write
     text: Every save waits for the disk. That is far less than a trip across an ocean.

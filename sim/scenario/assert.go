@@ -68,7 +68,7 @@ var events = [...]string{
 	"propagation_bound_exceeded", "propagation_bound_met", "pull_sent", "pull_timed_out", "relay_timed_out",
 	"replica_mismatch", "snapshot_installed", "snapshot_needed", "snapshot_restarted",
 	"stable_advanced", "timestamps_accepted", "timestamps_rejected", "update_lost", "wan_batch_sent",
-	"wan_hedge_sent", "wan_pull_served", "write_accepted", "write_deduplicated",
+	"wan_hedge_sent", "wan_pull_served", "write_accepted", "write_deduplicated", "write_downgraded", "write_unconfirmed",
 }
 
 // CheckEvent returns an error if there is no such event.

@@ -26,16 +26,15 @@ func (r *reader) workloads(n list[workloadSpec], regions []region, warmup time.D
 	return all
 }
 
-var acks = map[string]node.Ack{"region": node.AckRegion, "local": node.AckLocal, "all": node.AckAll}
-
 func (r *reader) workload(s workloadSpec, regions []region, warmup time.Duration) sim.Workload {
 	r.text(s.Name) // for people
+	ack, _ := node.ParseAck(r.choice(s.Write, node.AckNames()...))
 	l := sim.Workload{
 		Sessions: int(r.number(s.Sessions, whole, 20, 1, maxSessions)), Weights: r.weights(&s, regions), Begin: warmup + r.duration(s.From, 0),
 		Keys: int(r.number(s.Keys.Count, whole, 100, 1, maxKeys)), Mix: r.mix(s.Mix), Counter: r.flag(s.Counter, false),
 		Size: r.distribution(s.Values.Bytes, size, constant(100)), TTL: r.distribution(s.Values.TTL, nanoseconds, nil),
 		Token: r.choice(s.Session.Token, "none", "rw", "causal") != "none", Sticky: r.flag(s.Session.Sticky, true),
-		Failover: r.durationIn(s.Session.Failover, 0, 0, deadline), Ack: acks[r.choice(s.Write, "region", "local", "all")],
+		Failover: r.durationIn(s.Session.Failover, 0, 0, deadline), Ack: ack,
 		Near: r.choice(s.Roam.To, "other_region", "other_node") == "other_node", Roam: r.distribution(s.Roam.Every, nanoseconds, nil),
 	}
 	l.ClosedLoop, l.Interval = r.arrival(s.Arrival, l.Sessions)

@@ -43,7 +43,7 @@ type Request struct {
 	Key      string
 	Value    []byte
 	TTL      time.Duration // 0 for none
-	Ack      string        // of a write: region, local or all
+	Ack      string        // level of a write, as in the header Hearsay-Write
 	Bookmark string        // "" for none
 	Timeout  time.Duration
 	// MaxStaleness is of a get, 0 for none.

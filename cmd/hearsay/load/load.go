@@ -31,7 +31,7 @@ type Config struct {
 	// keys equally likely.
 	Skew float64
 	Size int    // of values, in bytes
-	Ack  string // region, local or all
+	Ack  string // level of the puts, as in the header Hearsay-Write
 	// MaxPending bounds the requests without an answer. A request that is due
 	// beyond that is not sent, and counts as an error.
 	MaxPending int

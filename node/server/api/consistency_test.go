@@ -23,7 +23,8 @@ func TestParseAck(t *testing.T) {
 		patience   time.Duration
 		ok         bool
 	}{
-		{nil, nil, node.AckRegion, 0, true},
+		{nil, nil, node.AckPreferRegion, 0, true},
+		{[]string{"prefer-region"}, nil, node.AckPreferRegion, 0, true},
 		{[]string{"region"}, nil, node.AckRegion, 0, true},
 		{[]string{"local"}, nil, node.AckLocal, 0, true},
 		{[]string{"all"}, nil, node.AckAll, 0, true},
@@ -45,6 +46,7 @@ func TestSetAckLevelTakesTheWeakest(t *testing.T) {
 		acks []node.Ack
 		want string
 	}{
+		{nil, ""},
 		{[]node.Ack{node.AckRegion}, "region"},
 		{[]node.Ack{node.AckAll, node.AckAll}, "all"},
 		{[]node.Ack{node.AckAll, node.AckRegion}, "region"},
@@ -78,6 +80,7 @@ func awaitViewOf(t *testing.T, b api.Backend, onStale string) (consistency strin
 func TestAwaitViewSetsConsistency(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := apitest.New(t)
+		b.Advance(2 * time.Second) // the lease expires
 		if got, err := awaitViewOf(t, b, "flag"); got != "stale" || err != nil {
 			t.Errorf("a node without a lease says %q, %v, want stale", got, err)
 		}

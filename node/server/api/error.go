@@ -65,9 +65,16 @@ func PrepareError(w http.ResponseWriter, r *http.Request, report func(*http.Requ
 
 func toKVError(err error) *kv.Error {
 	var e *kv.Error
+	var unconfirmed *node.UnconfirmedError
 	switch {
 	case errors.As(err, &e):
 		return e
+	case errors.As(err, &unconfirmed):
+		return &kv.Error{Status: http.StatusGatewayTimeout, Code: codeInternal, Reason: fmt.Sprintf(
+			"The write did not reach the level %v in time, but it may still take effect. Please repeat the same request, at this node or another one.", unconfirmed.Required)}
+	case errors.Is(err, node.ErrRequestReused):
+		return &kv.Error{Status: http.StatusUnprocessableEntity, Code: kv.CodeInvalid, Reason: "The id in " + headerRequest +
+			" was already used for a different write to this key, so nothing was written. Please use a new id for each write."}
 	case errors.Is(err, node.ErrTooSoon):
 		return &kv.Error{Status: 429, Code: kv.CodeInvalid, Reason: http.StatusText(429)}
 	case errors.Is(err, profile.ErrQuota):

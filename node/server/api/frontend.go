@@ -185,6 +185,7 @@ func (f *Frontend) Plan(r *http.Request, plan func(*kv.View) ([]node.Write, erro
 		return nil, bookmark, err
 	}
 	defer v.Close()
+	v.Request = id
 	if ws, err = plan(v); err != nil {
 		return nil, bookmark, err
 	}

@@ -24,7 +24,7 @@ const (
 	headerOnStale      = "Hearsay-On-Stale" // flag or refuse
 	headerRequest      = "Hearsay-Request"
 	headerWait         = "Hearsay-Wait"
-	headerWrite        = "Hearsay-Write" // region, local or all
+	headerWrite        = "Hearsay-Write" // the name of a node.Ack
 
 	// Of answers:
 	headerCacheStatus = "CF-Cache-Status"
@@ -39,15 +39,11 @@ const (
 
 // ParseAck returns the acknowledgement level and timeout of a write from its headers.
 func ParseAck(h http.Header) (ack node.Ack, timeout time.Duration, err error) {
-	switch v := strings.Join(h.Values(headerWrite), ", "); v {
-	case "", "region":
-		ack = node.AckRegion
-	case "local":
-		ack = node.AckLocal
-	case "all":
-		ack = node.AckAll
-	default:
-		return 0, 0, Invalid("Invalid %s of %s. It must be region, local or all.", headerWrite, v)
+	if v := strings.Join(h.Values(headerWrite), ", "); v != "" {
+		var known bool
+		if ack, known = node.ParseAck(v); !known {
+			return 0, 0, Invalid("Invalid %s of %s. It must be prefer-region, local, region or all.", headerWrite, v)
+		}
 	}
 	timeout, given, err := parseSeconds(h, headerWait)
 	if given {
@@ -56,14 +52,14 @@ func ParseAck(h http.Header) (ack node.Ack, timeout time.Duration, err error) {
 	return ack, timeout, err
 }
 
-// SetAckLevel adds the weakest acknowledgement level of the replies.
+// SetAckLevel adds the weakest level that the replies have reached. Without replies it adds nothing.
 func SetAckLevel(h http.Header, replies ...node.Reply) {
-	rank := [...]int{node.AckLocal: 0, node.AckRegion: 1, node.AckAll: 2}
+	if len(replies) == 0 {
+		return
+	}
 	least := node.AckAll
 	for _, r := range replies {
-		if rank[r.Ack] < rank[least] {
-			least = r.Ack
-		}
+		least = min(least, r.Ack)
 	}
 	h.Set(headerConsistency, least.String())
 }
@@ -133,16 +129,15 @@ func parseBookmark(h http.Header, key bookmark.Key) (store.Bookmark, error) {
 	return b, nil
 }
 
-// RequestID returns the client's id for a write, or "". A retry with it writes nothing while
-// the key still has the first write.
+// RequestID returns the client's id for a write, or "". See node.Write.Request.
 func RequestID(h http.Header) (string, error) {
 	values := h.Values(headerRequest)
 	if len(values) == 0 {
 		return "", nil
 	}
 	id := strings.Join(values, ", ")
-	if id == "" || len(id) > store.MaxRequest || strings.ContainsFunc(id, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return "", Invalid("Invalid %s. It must be 1 to %d characters of ASCII without spaces, such as a UUID.", headerRequest, store.MaxRequest)
+	if id == "" || len(id) > node.MaxRequestID || strings.ContainsFunc(id, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		return "", Invalid("Invalid %s. It must be 1 to %d characters of ASCII without spaces, such as a UUID.", headerRequest, node.MaxRequestID)
 	}
 	return id, nil
 }

@@ -5,12 +5,12 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/node"
 	"hearsay/node/server/api"
-	"hearsay/store"
 )
 
 func TestRequestID(t *testing.T) {
-	longest := strings.Repeat("x", store.MaxRequest)
+	longest := strings.Repeat("x", node.MaxRequestID)
 	tests := []struct {
 		name string
 		sent []string

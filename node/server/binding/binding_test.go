@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
 	"hearsay/node/server/binding"
@@ -334,9 +335,6 @@ func TestResponsesNameNodeAndVersion(t *testing.T) {
 	if v := put.Get("Hearsay-Version"); v == "" || get.Get("Hearsay-Version") != v {
 		t.Errorf("version is %q when written and %q when read", v, get.Get("Hearsay-Version"))
 	}
-	if put.Get("Hearsay-Consistency") != "local" || get.Get("Hearsay-Consistency") != "stale" {
-		t.Errorf("consistency is %q when written and %q when read by a node in no view, want local and stale", put.Get("Hearsay-Consistency"), get.Get("Hearsay-Consistency"))
-	}
 	deleted := r.want("200 OK", "", "DELETE", "/k", "").header.Get("Hearsay-Version")
 	missing := r.do("GET", "/k", "")
 	if v := missing.header.Get("Hearsay-Version"); !strings.HasPrefix(missing.status, "404") || deleted == "" || v != deleted {
@@ -353,12 +351,22 @@ func TestResponsesNameNodeAndVersion(t *testing.T) {
 
 func TestRegionWritesAndReads(t *testing.T) {
 	r := dev(t)
-	r.want("200 OK", "", "PUT", "/k", "v")
-	r.backend.AwaitLease()
 	put := r.want("200 OK", "", "PUT", "/k", "v").header
 	get := r.want("200 OK", "v", "GET", "/k", "").header
 	if put.Get("Hearsay-Consistency") != "region" || get.Get("Hearsay-Consistency") != "region" {
 		t.Errorf("consistency is %q when written and %q when read, want region", put.Get("Hearsay-Consistency"), get.Get("Hearsay-Consistency"))
+	}
+}
+
+func TestUnconfirmedWriteFails(t *testing.T) {
+	r := dev(t)
+	r.want("200 OK", "", "PUT", "/k", "v")
+	r.backend.FailAfter(0, &node.UnconfirmedError{Required: node.AckRegion, Reached: node.AckLocal})
+	for _, method := range []string{"PUT", "DELETE"} {
+		// A Worker sees only the status line.
+		if got := r.do(method, "/k", "", "Hearsay-Write", "region").status; !strings.HasPrefix(got, "504") || !strings.Contains(got, "may still take effect") {
+			t.Errorf("%s = %q, want 504 and that the write may still take effect", method, got)
+		}
 	}
 }
 

@@ -85,21 +85,31 @@ func bulkWrite[T any](c request, what string, check func(*kv.View, T) (node.Writ
 		return nil, err
 	}
 	replies, err := c.writeSlices(ws)
-	switch {
-	case err != nil && len(replies) == 0:
+	if err != nil && len(replies) == 0 {
 		return nil, err
-	case err != nil:
-		// The answer lists the remaining keys.
-		_ = api.PrepareError(c.w, c.r, c.Report, err)
 	}
 	out := outcome{Successful: len(replies), Unsuccessful: []string{}}
 	for _, rest := range ws[len(replies):] {
 		out.Unsuccessful = append(out.Unsuccessful, rest.Key.Name)
 	}
-	api.SetAckLevel(c.w.Header(), replies...)
 	api.SetWriteBookmark(c.w.Header(), c.Backend, bookmark, replies...)
-	c.succeed(out, nil) // before release: the answer may hold many keys
+	// The response is sent before release, because it may list many keys.
+	if err != nil {
+		c.failPartly(out, err)
+	} else {
+		api.SetAckLevel(c.w.Header(), replies...)
+		c.succeed(out, nil)
+	}
 	return answered{}, nil
+}
+
+// failPartly responds to a bulk write that failed after its first keys. It sends the status of the error, because
+// a client that does not look at unsuccessful_keys would take 200 for success.
+func (c request) failPartly(out outcome, err error) {
+	e := api.PrepareError(c.w, c.r, c.Report, err)
+	env := api.ErrorEnvelope(e.Code, fmt.Sprintf("Only the first %d of %d keys succeeded. %s", out.Successful, out.Successful+len(out.Unsuccessful), e.Reason))
+	env.Result = out
+	api.WriteJSON(c.w, e.Status, env)
 }
 
 func checkList[T any](v *kv.View, rt route, items []T, check func(*kv.View, T) (node.Write, error)) (ws []node.Write, err error) {

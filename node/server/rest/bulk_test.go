@@ -134,7 +134,7 @@ func TestBulkListsFailedKeys(t *testing.T) {
 	}
 	list := "[" + strings.Join(keys, ",") + "]"
 	r.backend.FailAfter(1, api.ErrOverloaded)
-	r.want(`{"successful_key_count":1000,"unsuccessful_keys":["k1000","k1001"]}`, "DELETE", ns+"/bulk", list)
+	r.do("DELETE", ns+"/bulk", list).wantFailure(t, 503, `"result":{"successful_key_count":1000,"unsuccessful_keys":["k1000","k1001"]}`)
 	r.refused(503, 10001, "bulk delete: 'The node is overloaded. Please try again.'", "DELETE", ns+"/bulk", list)
 }
 
@@ -152,7 +152,8 @@ func TestBulkListsKeysWrittenBeforeAFailure(t *testing.T) {
 	srv := httptest.NewServer(rest.New(failingBackend{r.backend}, api.Options{}))
 	defer srv.Close()
 	r.url = srv.URL
-	got := r.want(`{"successful_key_count":1,"unsuccessful_keys":["b","c"]}`, "DELETE", ns+"/bulk", `["a","b","c"]`)
+	got := r.do("DELETE", ns+"/bulk", `["a","b","c"]`)
+	got.wantFailure(t, 503, `"result":{"successful_key_count":1,"unsuccessful_keys":["b","c"]}`)
 	if got.header.Get("Hearsay-Bookmark") == "" {
 		t.Error("the answer has no bookmark, want one that names the write")
 	}

@@ -205,8 +205,8 @@ func TestResponsesNameNodeAndVersion(t *testing.T) {
 	if version == "" || get.Get("Hearsay-Version") != version || metadata.Get("Hearsay-Version") != version {
 		t.Errorf("version is %q when written, %q and %q when read", version, get.Get("Hearsay-Version"), metadata.Get("Hearsay-Version"))
 	}
-	if put.Get("Hearsay-Consistency") != "local" {
-		t.Errorf("consistency of a write is %q, want local", put.Get("Hearsay-Consistency"))
+	if put.Get("Hearsay-Consistency") != "region" {
+		t.Errorf("consistency of a write is %q, want region", put.Get("Hearsay-Consistency"))
 	}
 	if get.Get("Hearsay-Region") != "fra" || get.Get("Hearsay-Node") != "fra-1" {
 		t.Errorf("the answer came from %q in %q, want fra-1 in fra", get.Get("Hearsay-Node"), get.Get("Hearsay-Region"))

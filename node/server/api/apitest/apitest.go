@@ -22,7 +22,7 @@ import (
 // Epoch is when a Backend starts, in seconds since the Unix epoch.
 const Epoch = 1_800_000_000
 
-// A Backend is one node without peers. Only Advance moves its clock.
+// A Backend is one node without peers. Its clock moves only in Advance, and while a write waits for its level.
 type Backend struct {
 	t testing.TB
 
@@ -174,6 +174,10 @@ func (b *Backend) Write(_ context.Context, ws []node.Write) ([]node.Reply, error
 	b.callsUntilFail--
 	b.sizes = append(b.sizes, len(ws))
 	replies := b.step(node.WriteRequest{Writes: ws})
+	for len(replies) < len(ws) { // the node waits for its region
+		b.advance(max(b.node.NextStep()-b.now.Mono, 0))
+		replies = append(replies, b.step()...)
+	}
 	for _, r := range replies {
 		if r.Err != nil {
 			return nil, r.Err

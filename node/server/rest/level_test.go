@@ -1,0 +1,74 @@
+package rest_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"hearsay/node"
+	"hearsay/node/server/api"
+)
+
+// wantFailure checks that a is an error with the status, and that its body contains part.
+func (a answer) wantFailure(t *testing.T, status int, part string) {
+	t.Helper()
+	if a.code != status || !strings.Contains(a.body, `"success":false`) || !strings.Contains(a.body, part) {
+		t.Errorf("got %d %.300s, want a failure with status %d and %s", a.code, a.body, status, part)
+	}
+}
+
+func TestUnconfirmedWriteFails(t *testing.T) {
+	r := start(t, api.Options{})
+	ns := r.create("n")
+	for _, q := range []struct {
+		method, path, body string
+		confirmed          int // slices of a bulk write
+	}{
+		{"PUT", ns + "/values/k", "v", 0},
+		{"DELETE", ns + "/values/k", "", 0},
+		{"PUT", ns + "/bulk", `[{"key":"k","value":"v"}]`, 0},
+		{"DELETE", ns + "/bulk", "[" + strings.Repeat(`"k",`, 1000) + `"last"]`, 1},
+		{"POST", "", `{"title":"m"}`, 0},
+		{"PUT", ns, `{"title":"m"}`, 0},
+		{"DELETE", ns, "", 0},
+		{"PUT", ns + "/profile", `{"profile":"fast"}`, 0},
+	} {
+		r.backend.FailAfter(q.confirmed, &node.UnconfirmedError{Required: node.AckAll, Reached: node.AckRegion})
+		r.do(q.method, q.path, q.body, "Hearsay-Write", "all").wantFailure(t, 504, "did not reach the level all in time, but it may still take effect")
+	}
+}
+
+func TestRequestIDIsNotReused(t *testing.T) {
+	r := start(t, api.Options{})
+	key := r.create("n") + "/values/k"
+	id := []string{"Hearsay-Request", strings.Repeat("x", node.MaxRequestID)}
+	r.want("null", "PUT", key+"?expiration_ttl=999999999999999", "v", id...)
+	r.backend.Advance(5 * time.Second)
+	r.want("null", "PUT", key+"?expiration_ttl=999999999999999", "v", id...)
+	r.do("PUT", key+"?expiration_ttl=60", "v", id...).wantFailure(t, 422, "a different write")
+	r.do("PUT", key+"?expiration_ttl=999999999999999", "w", id...).wantFailure(t, 422, "a different write")
+	r.do("DELETE", key, "", id...).wantFailure(t, 422, "a different write")
+	if got := r.do("GET", key, ""); got.body != "v" {
+		t.Errorf("the key has %q, want the first value", got.body)
+	}
+}
+
+func TestNamespaceOperationsCanBeRetried(t *testing.T) {
+	r := start(t, api.Options{})
+	twice := func(id, method, path, body string) {
+		t.Helper()
+		first := r.do(method, path, body, "Hearsay-Request", id, "Hearsay-Write", "region")
+		r.backend.Advance(time.Second)
+		retry := r.do(method, path, body, "Hearsay-Request", id, "Hearsay-Write", "region")
+		if first.code != 200 || retry.code != 200 || retry.body != first.body {
+			t.Errorf("%s %s is %d %s, and its retry %d %s; want the same success", method, path, first.code, first.body, retry.code, retry.body)
+		}
+	}
+	twice("create", "POST", "", `{"title":"new"}`)
+	r.do("POST", "", `{"title":"new"}`, "Hearsay-Request", "other").wantFailure(t, 400, "already exists")
+	ns := r.create("n")
+	twice("rename", "PUT", ns, `{"title":"m"}`)
+	r.do("DELETE", ns, "", "Hearsay-Request", "rename").wantFailure(t, 422, "a different write")
+	twice("delete", "DELETE", ns, "")
+	r.do("DELETE", ns, "", "Hearsay-Request", "other").wantFailure(t, 404, "not found")
+}
