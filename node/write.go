@@ -37,6 +37,8 @@ type Write struct {
 	// Hidden is a version that a profile hid from the client, zero for none. If the write replaces it,
 	// the node reports a lost update.
 	Hidden store.Version
+	// Condition is set for the writes of a restore, and nil otherwise.
+	Condition *Condition
 }
 
 // A Ticket names a request until its Reply, perhaps many steps later. The caller chooses it, and
@@ -52,6 +54,8 @@ type Reply struct {
 	Version store.Version
 	Seq     uint64
 	Ack     Ack
+	// Skip says why a write with a Condition was not made. Such a write has no version.
+	Skip Skip
 }
 
 // apply accepts the writes up to the first that it has to refuse.
@@ -111,6 +115,9 @@ func (n *Node) isTooSoon(now clock.Reading, w Write) bool {
 // accept turns w into an entry, unless it is a retry that its first try satisfies, and schedules the reply.
 func (n *Node) accept(now clock.Reading, t Ticket, w Write) {
 	old := n.current(w.Key)
+	if n.skipRestored(t, w, old) {
+		return
+	}
 	if old != nil && w.retries(old) {
 		if n.satisfies(old, w.Ack) {
 			n.deduplicate(t, w, old)

@@ -4,6 +4,9 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -95,8 +98,8 @@ func TestBackupAndRestore(t *testing.T) {
 	if err := json.Unmarshal([]byte(must(t, "cluster", "restore", file, "--admin", fresh.page.url(), "-o", "json")), &r); err != nil {
 		t.Fatal(err)
 	}
-	if want := (backup.Restored{Written: 3, Namespaces: 2}); r.Restored != want {
-		t.Errorf("restore = %+v, want %+v", r.Restored, want)
+	if want := (backup.Restored{Written: 3, Namespaces: 2}); r.Restored != want || !r.Foreign {
+		t.Errorf("restore = %+v, want %+v from another cluster of the same name", r, want)
 	}
 	fresh.awaitVector(t, fresh.vector())
 	second := fresh.endpoints().Regions[1].Nodes[0].API
@@ -111,6 +114,38 @@ func TestBackupAndRestore(t *testing.T) {
 	}
 	if _, err := getBody(t.Context(), fresh.nodes()[1], "large", &got); err != nil || !bytes.Equal(got.Bytes(), want.Bytes()) {
 		t.Errorf("the large value has %d bytes (%v), want the %d that were put", got.Len(), err, want.Len())
+	}
+}
+
+func TestRestoreReportsFailureOfNode(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "all.backup")
+	if err := os.WriteFile(file, otherCluster(t), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	port := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Get("dry-run") == "true" {
+			fmt.Fprint(w, `{"maybe_deleted": {"count": 1, "first": [{"name": "session"}]}}`)
+			return
+		}
+		http.Error(w, `{"written": 7, "error": "a write lost"}`, http.StatusConflict)
+	}))
+	defer port.Close()
+	if out := must(t, "cluster", "restore", file, "--dry-run", "--admin", port.URL); !strings.Contains(out, `only --revive writes 1 key that may have been deleted since the backup: "session"`) {
+		t.Errorf("a dry run prints %q, want the key and the flag", out)
+	}
+	if out := hearsay(t, "cluster", "restore", file, "--admin", port.URL); out.code != exitFailed || !strings.Contains(out.stdout, "7 keys written") || !strings.Contains(out.stderr, "a write lost") {
+		t.Errorf("restore = %+v, want exit code %d with the counts and the reason", out, exitFailed)
+	}
+}
+
+func TestBackupOfStaleNodeWarns(t *testing.T) {
+	for behind, want := range map[time.Duration]bool{time.Second: false, time.Hour: true} {
+		var r backupReport
+		r.Taken = time.Unix(1e9, 0)
+		r.Resolved.Wall = r.Taken.Add(-behind).UnixNano()
+		if strings.Contains(r.String(), "may lack writes") != want {
+			t.Errorf("%v behind: the report is %q, want a warning: %t", behind, r, want)
+		}
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"hearsay/cmd/hearsay/migrate"
 	"hearsay/node/server/admin"
 	"hearsay/node/server/backup"
 )
@@ -25,8 +27,15 @@ type backupReport struct {
 }
 
 func (s backupReport) String() string {
-	return fmt.Sprintf("%s: a complete backup of cluster %s, from node %s at %s: %d entries with %d bytes, %s",
+	text := fmt.Sprintf("%s: a complete backup of cluster %s, from node %s at %s: %d entries with %d bytes, %s",
 		s.File, s.Cluster, s.Name, s.Taken.Format(time.RFC3339), s.Entries, s.Bytes, plural(s.Tombstones, "deleted key"))
+	switch behind := s.Taken.Sub(time.Unix(0, s.Resolved.Wall)); {
+	case s.Resolved.IsZero():
+		text += "\nwarning: it may lack writes of other nodes, of any age"
+	case behind > usualStaleness*time.Second:
+		text += fmt.Sprintf("\nwarning: it may lack writes of other nodes from the %v before that, because its node had not heard from all members", behind.Round(time.Second))
+	}
+	return text
 }
 
 func newClusterBackup(port *string) *cobra.Command {
@@ -83,7 +92,7 @@ func saveFile(cmd *cobra.Command, port, file string) (s backupReport, err error)
 	if err != nil {
 		return s, errors.Join(err, os.Remove(f.Name()))
 	}
-	return s, nil
+	return s, migrate.Sync(filepath.Dir(file))
 }
 
 // saveTo also verifies the backup.
@@ -134,14 +143,26 @@ Each entry becomes a new write. These stay as they are:
     and brings deleted namespaces back)
   - keys that are not in the backup
 
+An absent key counts as deleted if this cluster once had the backup's write. If the backup is
+of another cluster, even one with the same name, absent keys are written. A removed node's
+backup has writes that the cluster never had, so after about ten minutes the node cannot tell
+whether such a key was deleted. The command then lists these keys, leaves them out and fails,
+unless you add --revive.
+
+Clients may keep writing. The restore never replaces a later write that its node has received,
+but a write that is still in flight from another node can lose. The command waits until it
+has heard from all members, and fails with a list of such keys. With --overwrite it does not wait.
+
 Expired entries are left out. Namespaces keep their ids. If another namespace has the same
-title now, the keys go there. A restore can be repeated safely.`,
+title now, the keys go there. An interrupted restore can be repeated.`,
 		Example: `  hearsay cluster restore all.backup
   hearsay cluster restore removed-4f1c.backup --dry-run
   hearsay cluster restore all.backup --overwrite --admin http://127.0.0.1:8703`,
 	}
 	overwrite := cmd.Flags().Bool("overwrite", false, "replace later writes and deletions too")
-	other := cmd.Flags().Bool("other-cluster", false, "accept a backup of another cluster")
+	revive := cmd.Flags().Bool("revive", false, "also write absent keys that may have been deleted since the backup")
+	wait := cmd.Flags().Duration("wait", backup.DefaultWait, "longest wait for the writes of other nodes, before and after the restore")
+	other := cmd.Flags().Bool("other-cluster", false, "accept a backup of a cluster with another name")
 	dry := cmd.Flags().Bool("dry-run", false, "only show what would be written and replaced")
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		if files[0] == "-" {
@@ -151,21 +172,29 @@ title now, the keys go there. A restore can be repeated safely.`,
 		if err != nil {
 			return err
 		}
-		path := fmt.Sprintf("%s?overwrite=%t&other-cluster=%t&dry-run=", admin.RestorePath, *overwrite, *other)
+		path := fmt.Sprintf("%s?overwrite=%t&revive=%t&other-cluster=%t&wait=%s&dry-run=", admin.RestorePath, *overwrite, *revive, *other, url.QueryEscape(wait.String()))
 		r, err := restore(cmd, *port, path+"true", files[0])
+		if err == nil && r.Error != "" {
+			return errors.New(r.Error)
+		}
 		if err == nil && !*dry {
-			fmt.Fprint(cmd.ErrOrStderr(), r.replaced())
+			fmt.Fprint(cmd.ErrOrStderr(), r.preview())
 			r, err = restore(cmd, *port, path+"false", files[0])
 		}
 		if err != nil {
 			return err
 		}
 		r.Cluster, r.DryRun = s.Cluster, *dry
-		return printResult(cmd, r)
+		if r.Error == "" {
+			return printResult(cmd, r)
+		}
+		return errors.Join(printResult(cmd, r), errors.New(r.Error))
 	}
 	return cmd
 }
 
+// restore sends the file to the node. If the node responds that the restore has failed, the
+// report has the reason and the error is nil.
 func restore(cmd *cobra.Command, port, path, file string) (restoreReport, error) {
 	r := restoreReport{File: file}
 	f, err := os.Open(file)
@@ -173,37 +202,48 @@ func restore(cmd *cobra.Command, port, path, file string) (restoreReport, error)
 		return r, err
 	}
 	defer f.Close()
-	answer, err := sendAdmin(cmd.Context(), port, http.MethodPost, path, &progressReader{in: f, tick: newTicker(cmd)})
+	port, _, _ = strings.Cut(port, ",")
+	req, err := http.NewRequestWithContext(cmd.Context(), http.MethodPost, port+path, &progressReader{in: f, tick: newTicker(cmd)})
 	if err != nil {
 		return r, err
 	}
-	defer answer.Close()
-	return r, json.NewDecoder(io.LimitReader(answer, maxAdminAnswer)).Decode(&r.RestoreResponse)
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return r, noAnswer("no response from %s: %w; the restore is not confirmed, so check --admin and repeat it", port, cause(err))
+	}
+	defer resp.Body.Close()
+	err = json.NewDecoder(io.LimitReader(resp.Body, maxAdminAnswer)).Decode(&r.RestoreResponse)
+	if err != nil || resp.StatusCode != http.StatusOK && r.Error == "" {
+		return r, fmt.Errorf("%s responded %s without the result of a restore; check --admin and repeat it", port, resp.Status)
+	}
+	return r, nil
 }
 
-// replaced returns a line with the replaced keys, if any.
-func (r restoreReport) replaced() string {
-	if r.Replaced == 0 {
-		return ""
+// preview returns the lines that describe a restore before it happens.
+func (r restoreReport) preview() (text string) {
+	if r.Foreign {
+		text += "the backup is of another cluster, so keys that are absent here are written\n"
 	}
-	more := ""
-	if r.Replaced > uint64(len(r.Keys)) {
-		more = ", …"
+	if r.Replaced.Count > 0 {
+		text += fmt.Sprintf("values of %s are replaced: %v\n", plural(r.Replaced.Count, "key"), r.Replaced)
 	}
-	names := strings.Trim(fmt.Sprintf("%q", r.Keys), "[]")
-	return fmt.Sprintf("values of %s are replaced: %s%s\n", plural(r.Replaced, "key"), names, more)
+	if r.DryRun && r.MaybeDeleted.Count > 0 {
+		text += fmt.Sprintf("only --revive writes %s that may have been deleted since the backup: %v\n", plural(r.MaybeDeleted.Count, "key"), r.MaybeDeleted)
+	}
+	return text
 }
 
 func (r restoreReport) String() string {
 	text := fmt.Sprintf("%s: %s written, %d deleted", r.File, plural(r.Written, "key"), r.Deleted)
 	if r.DryRun {
-		text = fmt.Sprintf("%s%s: dry run; a restore writes %s and deletes %d", r.replaced(), r.File, plural(r.Written, "key"), r.Deleted)
+		text = fmt.Sprintf("%s%s: dry run; a restore writes %s and deletes %d", r.preview(), r.File, plural(r.Written, "key"), r.Deleted)
 	}
 	for _, part := range []struct {
 		n         uint64
 		one, what string
 	}{
-		{r.Kept, "key", "unchanged, because the cluster has the same or a later write"},
+		{r.Kept, "key", "unchanged, because the cluster has the same write, or a later write or deletion"},
+		{r.MaybeDeleted.Count, "key", "left out as possibly deleted"},
 		{r.Expired, "key", "left out as expired"},
 		{r.NoNamespace, "key", "left out, because the namespace is deleted"},
 		{r.Namespaces, "namespace", "created"},

@@ -117,7 +117,7 @@ func TestRemovedNodeKeepsItsWrites(t *testing.T) {
 		if err := json.Unmarshal([]byte(must(t, "cluster", "restore", file, "--dry-run", "-o", "json", "--admin", page)), &r); err != nil {
 			t.Fatal(err)
 		}
-		if r.Written != 1 || r.Replaced != 0 {
+		if r.Written != 1 || r.Replaced.Count != 0 || r.Foreign {
 			t.Errorf("a dry run = %+v, want one key to write and none to replace", r)
 		}
 		if out := hearsay(t, "kv", "key", "get", key, "-n", "notes", "--api", page); out.code == exitOK {

@@ -86,6 +86,10 @@ func (d *directory) backupUnshared() (path string, keys int, err error) {
 	if err != nil {
 		return "", 0, err
 	}
+	saved, err := node.ReadSavedState(st)
+	if err != nil {
+		return "", 0, err
+	}
 	entries, err := st.Snapshot()
 	if err != nil {
 		return "", 0, err
@@ -98,7 +102,7 @@ func (d *directory) backupUnshared() (path string, keys int, err error) {
 		keys++
 		return true
 	}
-	v := &kv.View{Now: clock.Reading{Wall: time.Now().UnixNano()}, Cluster: cluster, ReadView: &node.ReadView{Entries: entries}, Staging: st}
+	v := &kv.View{Now: clock.Reading{Wall: time.Now().UnixNano()}, Cluster: cluster, ReadView: &node.ReadView{Entries: entries, Epoch: saved.Membership.Epoch}, Staging: st}
 	path = filepath.Join(d.path, fmt.Sprintf("removed-%s.backup", d.id))
 	id := api.Identity{Cluster: cluster, Node: d.id, Name: string(d.id[:8])}
 	err = writeFile(path, func(f *os.File) error {

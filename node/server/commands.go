@@ -45,17 +45,25 @@ func (s *Server) Backup(w io.Writer) error {
 }
 
 // Restore implements admin.Source.
-func (s *Server) Restore(ctx context.Context, r io.Reader, opt backup.Options) (backup.Restored, error) {
+func (s *Server) Restore(ctx context.Context, r io.Reader, opt backup.Options) (backup.Report, error) {
 	if err := s.Ready(); err != nil {
-		return backup.Restored{}, err
+		return backup.Report{}, err
 	}
 	if !s.backupMu.TryLock() {
-		return backup.Restored{}, errBackupRunning
+		return backup.Report{}, errBackupRunning
 	}
 	defer s.backupMu.Unlock()
-	done, err := backup.Restore(ctx, r, s, s.uploads, opt)
-	s.log.Info("backup restored", zap.Uint64("written", done.Written), zap.Uint64("deleted", done.Deleted), zap.Uint64("kept", done.Kept), zap.Error(err))
+	done, err := backup.Restore(ctx, r, restoreTarget{s, s.store}, s.uploads, opt)
+	if !opt.DryRun {
+		s.log.Info("restore ended", zap.Uint64("written", done.Written), zap.Uint64("deleted", done.Deleted), zap.Uint64("kept", done.Kept), zap.Error(err))
+	}
 	return done, err
+}
+
+// A restoreTarget is a server with the logs of its store. The store stays open while a view is.
+type restoreTarget struct {
+	*Server
+	node.Log
 }
 
 // Forget implements admin.Source.

@@ -81,7 +81,26 @@ func (f Folder) position(from []Source) (at Position, err error) {
 	return Position{at.title, last.Key}, err
 }
 
-func (f Folder) end() error { return os.Rename(f.partial(), filepath.Clean(string(f))) }
+func (f Folder) end() error {
+	final := filepath.Clean(string(f))
+	if err := Sync(f.partial()); err != nil {
+		return err
+	}
+	if err := os.Rename(f.partial(), final); err != nil {
+		return err
+	}
+	return Sync(filepath.Dir(final))
+}
+
+// Sync makes a file, or the names in a directory, durable. Otherwise a crash could take back what a
+// command has reported as written.
+func Sync(path string) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
+}
 
 func (f Folder) open(_ context.Context, title string, resume bool) (writer, error) {
 	path := f.file(title)
@@ -90,7 +109,9 @@ func (f Folder) open(_ context.Context, title string, resume bool) (writer, erro
 	case !resume && err == nil: // also where two titles differ only in case, and file names do not
 		err = fmt.Errorf("%w: %s exists", ErrNoResume, path)
 	case !resume:
-		err = os.WriteFile(path, []byte("["+arrayEnd), 0o600)
+		if err = os.WriteFile(path, []byte("["+arrayEnd), 0o600); err == nil {
+			err = Sync(path)
+		}
 	}
 	return func(batch []pair) (int, error) { return len(batch), appendPairs(path, batch) }, err
 }

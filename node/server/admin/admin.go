@@ -39,7 +39,7 @@ type Source interface {
 	Backup(w io.Writer) error
 	// Restore writes a backup to the cluster. Its result is valid even with an
 	// error.
-	Restore(ctx context.Context, r io.Reader, opt backup.Options) (backup.Restored, error)
+	Restore(ctx context.Context, r io.Reader, opt backup.Options) (backup.Report, error)
 }
 
 // Options are the optional parts of the admin port.

@@ -57,12 +57,12 @@ func (n node) Backup(w io.Writer) error {
 	return errors.Join(err, n.fail)
 }
 
-func (n node) Restore(_ context.Context, r io.Reader, opt backup.Options) (backup.Restored, error) {
+func (n node) Restore(_ context.Context, r io.Reader, opt backup.Options) (backup.Report, error) {
 	b, err := io.ReadAll(r)
 	if opt.Overwrite {
-		return backup.Restored{Written: uint64(len(b))}, err
+		return backup.Report{Restored: backup.Restored{Written: uint64(len(b))}}, err
 	}
-	return backup.Restored{Kept: uint64(len(b))}, errors.Join(err, n.refusal)
+	return backup.Report{Restored: backup.Restored{Kept: uint64(len(b))}}, errors.Join(err, n.refusal)
 }
 
 func ask(h http.Handler, method, path, body string) (status int, text string) {

@@ -1,20 +1,23 @@
 package admin
 
 import (
+	"fmt"
 	"io"
 	"net/http"
+	"net/url"
+	"strconv"
 	"time"
 
 	"hearsay/node/server/backup"
-	"hearsay/store"
 )
 
 const (
 	// BackupPath answers a GET with a backup. If the response breaks off, it is
 	// invalid.
 	BackupPath = "/admin/v1/backup"
-	// RestorePath takes a backup by POST, with overwrite, other-cluster and
-	// dry-run as parameters (see backup.Options). It answers a RestoreResponse.
+	// RestorePath takes a backup by POST, with overwrite, revive, other-cluster,
+	// dry-run and wait as parameters (see backup.Options). It responds with a
+	// RestoreResponse.
 	RestorePath = "/admin/v1/restore"
 )
 
@@ -23,21 +26,8 @@ const stallTimeout = time.Minute
 
 // A RestoreResponse is the result of a restore.
 type RestoreResponse struct {
-	backup.Restored
-	// Replaced counts the keys that had another value. Keys has the first
-	// MaxReplaced.
-	Replaced uint64   `json:"replaced"`
-	Keys     []string `json:"replaced_keys,omitempty"`
-	Error    string   `json:"error,omitempty"` // empty after a complete restore
-}
-
-// MaxReplaced bounds RestoreResponse.Keys.
-const MaxReplaced = 100
-
-func (r *RestoreResponse) addReplaced(key store.Key) {
-	if r.Replaced++; len(r.Keys) < MaxReplaced {
-		r.Keys = append(r.Keys, key.Name)
-	}
+	backup.Report
+	Error string `json:"error,omitempty"` // empty after a complete restore
 }
 
 func (h handlers) backup(w http.ResponseWriter, _ *http.Request) {
@@ -54,24 +44,56 @@ func (h handlers) backup(w http.ResponseWriter, _ *http.Request) {
 }
 
 func (h handlers) restore(w http.ResponseWriter, r *http.Request) {
+	opt, err := restoreOptions(r.URL.Query())
+	if err != nil {
+		writeError(w, http.StatusBadRequest, err.Error())
+		return
+	}
 	conn := http.NewResponseController(w)
 	// Some connections have no deadlines.
 	_ = conn.SetWriteDeadline(time.Time{})
 	defer func() { _ = conn.SetWriteDeadline(time.Now().Add(stallTimeout)) }()
 	var done RestoreResponse
-	var err error
-	done.Restored, err = h.node.Restore(r.Context(), &stallReader{in: r.Body, conn: conn}, backup.Options{
-		Overwrite:    r.URL.Query().Get("overwrite") == "true",
-		OnReplace:    done.addReplaced,
-		DryRun:       r.URL.Query().Get("dry-run") == "true",
-		OtherCluster: r.URL.Query().Get("other-cluster") == "true",
-	})
+	done.Report, err = h.node.Restore(r.Context(), &stallReader{in: r.Body, conn: conn}, opt)
 	if err != nil {
 		done.Error = err.Error()
 		writeJSON(w, http.StatusConflict, done)
 		return
 	}
 	writeJSON(w, http.StatusOK, done)
+}
+
+// restoreOptions rejects what it does not understand, because a mistyped dry-run would write.
+func restoreOptions(query url.Values) (opt backup.Options, err error) {
+	flags := map[string]*bool{"overwrite": &opt.Overwrite, "revive": &opt.Revive, "dry-run": &opt.DryRun, "other-cluster": &opt.OtherCluster}
+	for name := range query {
+		switch flag := flags[name]; {
+		case name == "wait":
+			opt.Wait, err = parseWait(query)
+		case flag == nil:
+			err = fmt.Errorf("unknown parameter %q: use overwrite, revive, dry-run, other-cluster or wait", name)
+		default:
+			if *flag, err = strconv.ParseBool(query.Get(name)); err != nil {
+				err = fmt.Errorf("%s is %q: use true or false", name, query.Get(name))
+			}
+		}
+		if err != nil {
+			return opt, err
+		}
+	}
+	return opt, nil
+}
+
+// parseWait returns the parameter wait, or 0 without it.
+func parseWait(query url.Values) (time.Duration, error) {
+	if !query.Has("wait") {
+		return 0, nil
+	}
+	wait, err := time.ParseDuration(query.Get("wait"))
+	if err != nil || wait <= 0 {
+		return 0, fmt.Errorf("wait is %q: use a positive duration, such as 30s", query.Get("wait"))
+	}
+	return wait, nil
 }
 
 type stallWriter struct {
@@ -93,5 +115,9 @@ type stallReader struct {
 
 func (s *stallReader) Read(p []byte) (int, error) {
 	_ = s.conn.SetReadDeadline(time.Now().Add(stallTimeout))
-	return s.in.Read(p)
+	n, err := s.in.Read(p)
+	if err != nil { // a deadline would cancel the request while the restore waits for other nodes
+		_ = s.conn.SetReadDeadline(time.Time{})
+	}
+	return n, err
 }

@@ -56,6 +56,9 @@ func TestRestore(t *testing.T) {
 	}{
 		{"keeping", "", node{}, http.StatusOK, `"kept": 8`},
 		{"overwriting", "?overwrite=true", node{}, http.StatusOK, `"written": 8`},
+		{"a mistyped parameter", "?dryrun=true", node{}, http.StatusBadRequest, "unknown parameter"},
+		{"a mistyped value", "?dry-run=yes", node{}, http.StatusBadRequest, "use true or false"},
+		{"no duration", "?wait=0", node{}, http.StatusBadRequest, "positive duration"},
 		{"failed on the way", "", node{refusal: errors.New("disk full")}, http.StatusConflict, "disk full"},
 		{"failed on the way, so far", "", node{refusal: errors.New("disk full")}, http.StatusConflict, `"kept": 8`},
 	}

@@ -47,8 +47,10 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // A Header describes a backup.
 type Header struct {
-	Cluster  string              `json:"cluster"` // id
-	Node     store.NodeID        `json:"node"`    // that took it
+	Cluster string `json:"cluster"` // the value of --cluster
+	// Identity tells apart clusters of the same name; see membership.Epoch.Cluster. It is 0 if unknown.
+	Identity uint64              `json:"identity,string,omitempty"`
+	Node     store.NodeID        `json:"node"` // that took it
 	Name     string              `json:"name"`
 	Taken    time.Time           `json:"taken"` // by the node's clock
 	Resolved clock.Timestamp     `json:"w"`     // zero if unknown

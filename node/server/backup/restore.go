@@ -1,10 +1,12 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 	"time"
 
@@ -21,30 +23,38 @@ const (
 	maxRemapped = 1 << 12
 )
 
-// A Target is a node of the cluster to restore to.
+// DefaultWait is the default of Options.Wait.
+const DefaultWait = 30 * time.Second
+
+// A Target is a node of the cluster to restore to. The methods are those of api.Backend.
 type Target interface {
+	node.Log
 	View() *kv.View
+	ViewChanged() <-chan struct{}
 	Write(ctx context.Context, ws []node.Write) ([]node.Reply, error)
 	Identity() api.Identity
 }
 
 // Options of a restore. By default it keeps later entries of the cluster.
 type Options struct {
-	// Overwrite replaces later entries and deletions.
+	// Overwrite replaces later entries and deletions. Such a restore does not wait for other nodes.
 	Overwrite bool
+	// Revive writes the keys that would otherwise be listed in Restored.MaybeDeleted.
+	Revive bool
 	// DryRun only counts.
 	DryRun bool
-	// OnReplace is called for each key whose value is replaced; may be nil.
-	OnReplace func(store.Key)
-	// OtherCluster accepts a backup of another cluster.
+	// OtherCluster accepts a backup of a cluster with another name.
 	OtherCluster bool
+	// Wait bounds each of the two waits for the writes of other nodes, before the first write and
+	// after the last. When it runs out, the restore fails. Zero means DefaultWait.
+	Wait time.Duration
 }
 
 // Restored counts the entries of a backup by outcome.
 type Restored struct {
 	Written     uint64 `json:"written"`
 	Deleted     uint64 `json:"deleted"`
-	Kept        uint64 `json:"kept"`         // the cluster has the same or a later write
+	Kept        uint64 `json:"kept"`         // the cluster has the same or a later write or deletion
 	Expired     uint64 `json:"expired"`      // since the backup
 	NoNamespace uint64 `json:"no_namespace"` // their namespace is deleted here
 	Namespaces  uint64 `json:"namespaces"`   // that were missing
@@ -52,33 +62,152 @@ type Restored struct {
 	Merged uint64 `json:"merged"`
 }
 
+// A Report is the result of a restore.
+type Report struct {
+	Restored
+	// Foreign says that the backup is of another cluster, whatever its name, so absent keys are written.
+	Foreign bool `json:"other_cluster"`
+	// Replaced lists the written or deleted keys that had a value.
+	Replaced Keys `json:"replaced"`
+	// MaybeDeleted lists the absent keys that were left out, because they may have been deleted.
+	MaybeDeleted Keys `json:"maybe_deleted"`
+	// Lost lists the key of each write that was in flight from another node and lost to the restore.
+	Lost Keys `json:"lost"`
+}
+
+// Keys counts keys, and has the first MaxListed of them.
+type Keys struct {
+	Count uint64 `json:"count"`
+	First []Key  `json:"first,omitempty"`
+}
+
+// A Key is a key in a Report.
+type Key struct {
+	Namespace string `json:"namespace"` // id
+	Name      string `json:"name"`
+}
+
+// MaxListed bounds Keys.First.
+const MaxListed = 100
+
+func (k *Keys) add(key store.Key) {
+	if k.Count++; len(k.First) < MaxListed {
+		k.First = append(k.First, Key(key))
+	}
+}
+
+// String returns the quoted names.
+func (k Keys) String() string {
+	var names []string
+	for _, key := range k.First {
+		names = append(names, strconv.Quote(key.Name))
+	}
+	if more := k.Count - uint64(len(names)); more > 0 {
+		names = append(names, fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(names, ", ")
+}
+
 // Restore writes each entry of a backup as a new write, so that old timestamps
 // cannot return. Expirations do not change.
 //
-// All writes are acknowledged before Restore returns. Run Check on the backup
-// first. After an error Restore may be repeated.
-func Restore(ctx context.Context, in io.Reader, to Target, uploads *api.Uploads, opt Options) (Restored, error) {
+// It succeeds only if all its writes are acknowledged, no write of a client lost
+// to them, and no key was left out in doubt. The report is valid even with an
+// error. Run Check on the backup first. After an error Restore may be repeated.
+func Restore(ctx context.Context, in io.Reader, to Target, uploads *api.Uploads, opt Options) (Report, error) {
 	r, err := NewReader(in)
 	if err != nil {
-		return Restored{}, err
+		return Report{}, err
 	}
-	if of, here := r.Header().Cluster, to.Identity().Cluster; of != here && !opt.OtherCluster {
-		return Restored{}, fmt.Errorf("the backup is of cluster %q, this is %q: use --other-cluster to restore it here", of, here)
+	h, here := r.Header(), to.Identity().Cluster
+	if h.Cluster != here && !opt.OtherCluster {
+		return Report{}, fmt.Errorf("the backup is of cluster %q, this is %q: use --other-cluster to restore it here", h.Cluster, here)
 	}
+	opt.Wait = cmp.Or(opt.Wait, DefaultWait)
 	s := restorer{Options: opt, ctx: ctx, in: r, to: to, uploads: uploads, remapped: make(map[string]string)}
-	if err := s.all(); err != nil {
-		return s.done, fmt.Errorf("after %d entries of the backup: %w", s.done.sum(), err)
+	v := to.View()
+	s.done.Foreign = h.Cluster != here || h.Identity != 0 && h.Identity != v.ReadView.Epoch.Cluster
+	s.restore = node.NewRestore(v.Now, node.RestorePolicy{Foreign: s.done.Foreign, Overwrite: opt.Overwrite, Revive: opt.Revive}, s.done.Lost.add)
+	v.Close()
+	if opt.DryRun {
+		err = s.all()
+	} else {
+		err = s.run()
 	}
-	return s.done, nil
+	return s.done, err
 }
 
-func (r Restored) sum() uint64 { return r.Written + r.Deleted + r.Kept + r.Expired + r.NoNamespace }
-
-func (r *Restored) count(w node.Write) {
-	if w.Delete {
-		r.Deleted++
+func (s *restorer) run() error {
+	if err := s.await(s.restore.MayBegin); err != nil {
+		return fmt.Errorf("nothing was restored, because this node may lack recent writes that the backup would replace: %w", err)
+	}
+	var errs []error
+	if err := s.all(); err != nil {
+		errs = append(errs, fmt.Errorf("after %d entries of the backup: %w", s.done.sum(), err))
+	}
+	// The writes of an incomplete restore may have replaced others too.
+	if err := s.await(s.observe); err != nil {
+		errs = append(errs, fmt.Errorf("%w: %w; 'hearsay cluster conflicts' lists such writes once they arrive", node.ErrRestoreUnverified, err))
 	} else {
+		errs = append(errs, s.restore.Err())
+	}
+	if lost := s.done.Lost; lost.Count > 0 {
+		errs = append(errs, fmt.Errorf("the backup replaced writes that were in flight from other nodes, so write these keys again: %v; 'hearsay cluster conflicts' shows the lost values", lost))
+	}
+	if left := s.done.MaybeDeleted; left.Count > 0 {
+		errs = append(errs, fmt.Errorf("these keys were left out, because they may have been deleted since the backup: %v; add --revive to write them", left))
+	}
+	return errors.Join(errs...)
+}
+
+// await waits until done is true of the node's view.
+func (s *restorer) await(done func(*node.ReadView) bool) error {
+	timeout := time.NewTimer(s.Wait)
+	defer timeout.Stop()
+	for {
+		changed := s.to.ViewChanged()
+		if changed == nil {
+			return api.ErrStopped
+		}
+		if s.withView(done) {
+			return nil
+		}
+		select {
+		case <-changed:
+		case <-timeout.C:
+			return fmt.Errorf("not all members have responded within %v, see 'hearsay cluster status'", s.Wait)
+		case <-s.ctx.Done():
+			return s.ctx.Err()
+		}
+	}
+}
+
+func (s *restorer) withView(f func(*node.ReadView) bool) bool {
+	v := s.to.View()
+	defer v.Close()
+	return f(v.ReadView)
+}
+
+func (s *restorer) observe(v *node.ReadView) (complete bool) { return s.restore.Observe(v, s.to) }
+
+func (r *Report) sum() uint64 {
+	return r.Written + r.Deleted + r.Kept + r.Expired + r.NoNamespace + r.MaybeDeleted.Count
+}
+
+// count notes the outcome of w. Replaces says that its key had a value.
+func (r *Report) count(w node.Write, skip node.Skip, replaces bool) {
+	switch {
+	case skip == node.SkipSuperseded:
+		r.Kept++
+	case skip == node.SkipMaybeDeleted:
+		r.MaybeDeleted.add(w.Key)
+	case w.Delete:
+		r.Deleted++
+	default:
 		r.Written++
+	}
+	if replaces && skip == node.NotSkipped {
+		r.Replaced.add(w.Key)
 	}
 }
 
@@ -88,10 +217,12 @@ type restorer struct {
 	in      *Reader
 	to      Target
 	uploads *api.Uploads
-	done    Restored
+	restore *node.Restore
+	done    Report
 	// remapped maps missing namespaces to those that get their content.
 	remapped map[string]string
 	batch    []node.Write
+	replaces []bool // for each write of batch, whether its key had a value
 	bytes    int
 }
 
@@ -121,21 +252,11 @@ func (s *restorer) entry(e Entry) error {
 	if to, ok := s.remapped[key.Namespace]; ok {
 		key.Namespace = to
 	}
-	v := s.to.View()
-	count, err := s.classify(v, key, e)
-	v.Close()
-	if err != nil {
-		return err
-	}
-	if count != nil {
-		*count++
-		return nil
-	}
-	w := node.Write{Key: key, Delete: e.Tombstone, Metadata: e.Metadata, Expires: e.Expires}
+	w := node.Write{Key: key, Delete: e.Tombstone, Metadata: e.Metadata, Expires: e.Expires, Condition: s.restore.Condition(e.Version, e.Seq)}
+	send, replaces, err := s.classify(w)
 	switch {
-	case s.DryRun:
-		s.done.count(w)
-		return nil
+	case !send:
+		return err
 	case e.Size > store.MaxInline:
 		var value api.Value
 		value, err = s.uploads.Read(s.ctx, s.in, e.Size)
@@ -147,32 +268,37 @@ func (s *restorer) entry(e Entry) error {
 	if err != nil {
 		return err
 	}
-	return s.add(w)
+	return s.add(w, replaces)
 }
 
-// classify returns the counter for an entry that needs no write, else nil.
-func (s *restorer) classify(v *kv.View, key store.Key, e Entry) (count *uint64, err error) {
-	if s.remapped[key.Namespace] == "" && v.CheckNamespace(key.Namespace) != nil {
-		return &s.done.NoNamespace, nil
+// classify counts w unless it has to be sent to the node. That saves staging the
+// values of most skipped writes. The node decides again, because a client may
+// write the key in the meantime.
+func (s *restorer) classify(w node.Write) (send, replaces bool, err error) {
+	v := s.to.View()
+	defer v.Close()
+	living, err := isLiving(v, w.Key.Namespace)
+	if err != nil {
+		return false, false, err
 	}
-	if e.Expires != 0 && e.Expires <= v.Wall()/int64(time.Second) {
-		return &s.done.Expired, nil
+	if !living && s.remapped[w.Key.Namespace] == "" {
+		s.done.NoNamespace++
+		return false, false, nil
 	}
-	held, err := v.ReadView.Entries.Get(key)
-	if err != nil && !errors.Is(err, store.ErrNotFound) {
-		return nil, err
+	if w.Expires != 0 && w.Expires <= v.Wall()/int64(time.Second) {
+		s.done.Expired++
+		return false, false, nil
 	}
-	switch {
-	case held == nil && e.Tombstone,
-		held != nil && held.Version == e.Version,
-		held != nil && held.Tombstone && e.Tombstone,
-		held != nil && !s.Overwrite && held.Version.Compare(e.Version) > 0:
-		return &s.done.Kept, nil
+	skip, held, err := v.ReadView.Skips(w)
+	if err != nil {
+		return false, false, err
 	}
-	if s.OnReplace != nil && held != nil && held.Live(v.Wall()) {
-		s.OnReplace(key)
+	replaces = held != nil && held.Live(v.Wall())
+	if skip != node.NotSkipped || s.DryRun {
+		s.done.count(w, skip, replaces)
+		return false, false, nil
 	}
-	return nil, nil
+	return true, replaces, nil
 }
 
 // namespace restores a namespace, or chooses another one for its content. A
@@ -202,19 +328,29 @@ func (s *restorer) namespace(e Entry) error {
 	if len(ws) == 0 {
 		return nil
 	}
-	s.done.Namespaces++
 	if s.DryRun {
+		s.done.Namespaces++
 		s.remapped[id] = id // as if it were here
 		return nil
 	}
-	_, err = s.to.Write(s.ctx, ws)
-	return err
+	// The last write is the namespace's record, which a client may write in the meantime.
+	record := len(ws) - 1
+	ws[record].Condition = s.restore.Condition(e.Version, e.Seq)
+	s.withView(s.observe)
+	replies, err := s.to.Write(s.ctx, ws)
+	if err != nil {
+		return err
+	}
+	if s.restore.Wrote(replies[record]); replies[record].Skip == node.NotSkipped {
+		s.done.Namespaces++
+	}
+	return nil
 }
 
 // add sends full batches. A large value is staged already, so it is sent at
 // once.
-func (s *restorer) add(w node.Write) error {
-	s.batch = append(s.batch, w)
+func (s *restorer) add(w node.Write, replaces bool) error {
+	s.batch, s.replaces = append(s.batch, w), append(s.replaces, replaces)
 	s.bytes += len(w.Value)
 	if len(s.batch) < batchWrites && s.bytes < batchBytes && w.Manifest == nil {
 		return nil
@@ -226,10 +362,12 @@ func (s *restorer) flush() error {
 	if len(s.batch) == 0 {
 		return nil
 	}
+	s.withView(s.observe)
 	replies, err := s.to.Write(s.ctx, s.batch)
-	for _, w := range s.batch[:len(replies)] {
-		s.done.count(w)
+	for i, reply := range replies {
+		s.restore.Wrote(reply)
+		s.done.count(s.batch[i], reply.Skip, s.replaces[i])
 	}
-	s.batch, s.bytes = nil, 0 // the node keeps the slice
+	s.batch, s.replaces, s.bytes = nil, nil, 0 // the node keeps the batch
 	return err
 }

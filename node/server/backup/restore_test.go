@@ -2,6 +2,7 @@ package backup_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,7 +23,21 @@ import (
 // A target is a node to back up and restore.
 type target struct{ *apitest.Backend }
 
+// newTarget returns a new cluster. Its identity depends on the time of its creation, which is always
+// the same, so the backups of a target name another identity unless they are taken by savedHere.
 func newTarget(t *testing.T) target { return target{apitest.New(t)} }
+
+// ViewChanged lets time pass while a restore waits.
+func (b target) ViewChanged() <-chan struct{} {
+	changed := b.Backend.ViewChanged()
+	b.pass(time.Second)
+	return changed
+}
+
+func (b target) pass(d time.Duration) {
+	b.Advance(d)
+	b.Step()
+}
 
 func (b target) accept(t *testing.T, ws ...node.Write) {
 	t.Helper()
@@ -68,6 +83,8 @@ func (b target) save(t *testing.T, out io.Writer) {
 	t.Helper()
 	v := b.View()
 	defer v.Close()
+	v.ReadView = new(*v.ReadView)
+	v.ReadView.Epoch.Cluster++
 	if _, err := backup.Save(out, v, b.Identity()); err != nil {
 		t.Fatal(err)
 	}
@@ -80,9 +97,26 @@ func (b target) saved(t *testing.T) []byte {
 	return out.Bytes()
 }
 
+func (b target) savedHere(t *testing.T) []byte {
+	t.Helper()
+	var out bytes.Buffer
+	v := b.View()
+	defer v.Close()
+	if _, err := backup.Save(&out, v, b.Identity()); err != nil {
+		t.Fatal(err)
+	}
+	return out.Bytes()
+}
+
 func (b target) restore(ctx context.Context, whole []byte, opt backup.Options) (backup.Restored, error) {
+	report, err := b.restoreThrough(ctx, b, whole, opt)
+	return report.Restored, err
+}
+
+func (b target) restoreThrough(ctx context.Context, to backup.Target, whole []byte, opt backup.Options) (backup.Report, error) {
 	b.Advance(time.Second)
-	return backup.Restore(ctx, bytes.NewReader(whole), b, api.NewUploads(b.Staging(), 1<<20, time.Second), opt)
+	opt.Wait = cmp.Or(opt.Wait, time.Hour)
+	return backup.Restore(ctx, bytes.NewReader(whole), to, api.NewUploads(b.Staging(), 1<<20, time.Second), opt)
 }
 
 func (b target) mustRestore(t *testing.T, whole []byte, opt backup.Options) backup.Restored {
@@ -173,7 +207,7 @@ func TestRestoreKeepsLaterWrites(t *testing.T) {
 	}
 	b.put(t, ns, "gone", "old")
 	b.accept(t, node.Write{Key: store.Key{Namespace: ns, Name: "gone"}, Delete: true})
-	whole := b.saved(t)
+	whole := b.savedHere(t)
 	b.put(t, ns, "changed", "new")
 	b.put(t, ns, "gone", "back")
 	b.put(t, ns, "other", "new")
@@ -222,7 +256,7 @@ func TestDeletedNamespaceComesBackOnlyOverwriting(t *testing.T) {
 	b := newTarget(t)
 	ns := b.create(t, "n")
 	b.put(t, ns, "k", "v")
-	whole := b.saved(t)
+	whole := b.savedHere(t)
 	b.deleteNamespace(t, ns)
 	if done, want := b.mustRestore(t, whole, backup.Options{}), (backup.Restored{NoNamespace: 1}); done != want {
 		t.Errorf("Restore = %+v, want %+v", done, want)
@@ -436,12 +470,11 @@ func TestDryRun(t *testing.T) {
 	b.create(t, "ns")
 	b.Advance(time.Minute)
 	b.put(t, ns, "k", "0")
-	var replaced []string
-	opt := backup.Options{DryRun: true, Overwrite: true, OnReplace: func(k store.Key) { replaced = append(replaced, k.Name) }}
+	opt := backup.Options{DryRun: true, Overwrite: true}
 	before := b.shows(t, ns)
-	done := b.mustRestore(t, whole, opt)
-	if done.Written != 1 || !slices.Equal(replaced, []string{"k"}) {
-		t.Errorf("a dry run reports %+v and replaces %q, want 1 write that replaces the key", done, replaced)
+	done, err := b.restoreThrough(t.Context(), b, whole, opt)
+	if err != nil || done.Written != 1 || !slices.Equal(done.Replaced.First, []backup.Key{{Namespace: ns, Name: "k"}}) {
+		t.Errorf("a dry run reports %+v, %v, want 1 write that replaces the key", done, err)
 	}
 	if now := b.shows(t, ns); now != before {
 		t.Errorf("after a dry run the namespace shows %s, want %s as before", now, before)

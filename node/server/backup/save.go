@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -26,7 +27,7 @@ func Save(out io.Writer, v *kv.View, id api.Identity) (Totals, error) {
 // SaveOnly is Save with all namespaces, but only the entries that only selects.
 func SaveOnly(out io.Writer, v *kv.View, id api.Identity, only func(*store.Entry) bool) (Totals, error) {
 	w, err := NewWriter(out, Header{
-		Cluster: id.Cluster, Node: id.Node, Name: id.Name,
+		Cluster: id.Cluster, Identity: v.ReadView.Epoch.Cluster, Node: id.Node, Name: id.Name,
 		Taken: time.Unix(0, v.Now.Wall).UTC(), Resolved: v.ReadView.Resolved, Vector: v.ReadView.Vector,
 	})
 	if err != nil {
@@ -75,7 +76,10 @@ func (s *saver) add(e *store.Entry) error {
 	}
 	if ns := e.Key.Namespace; ns != s.namespace {
 		s.namespace = ns
-		s.living = strings.HasPrefix(ns, store.SystemPrefix) || s.v.CheckNamespace(ns) == nil
+		var err error
+		if s.living, err = isLiving(s.v, ns); err != nil {
+			return err
+		}
 	}
 	// A restore always needs the namespaces.
 	if !s.living || !strings.HasPrefix(e.Key.Namespace, store.SystemPrefix) && !s.only(e) {
@@ -96,4 +100,16 @@ func (s *saver) add(e *store.Entry) error {
 	}
 	_, err = s.out.Write(e.Value)
 	return err
+}
+
+// isLiving reports whether the keys of a namespace are reachable in v.
+func isLiving(v *kv.View, namespace string) (bool, error) {
+	if strings.HasPrefix(namespace, store.SystemPrefix) {
+		return true, nil
+	}
+	err := v.CheckNamespace(namespace)
+	if _, missing := errors.AsType[*kv.Error](err); missing {
+		return false, nil
+	}
+	return err == nil, err
 }

@@ -2,6 +2,7 @@
 package apitest
 
 import (
+	"cmp"
 	"context"
 	"net/http/httptest"
 	"slices"
@@ -178,6 +179,7 @@ func (b *Backend) Write(_ context.Context, ws []node.Write) ([]node.Reply, error
 		b.advance(max(b.node.NextStep()-b.now.Mono, 0))
 		replies = append(replies, b.step()...)
 	}
+	slices.SortFunc(replies, func(a, b node.Reply) int { return cmp.Compare(a.Ticket, b.Ticket) })
 	for _, r := range replies {
 		if r.Err != nil {
 			return nil, r.Err
@@ -188,6 +190,13 @@ func (b *Backend) Write(_ context.Context, ws []node.Write) ([]node.Reply, error
 
 // Staging implements api.Backend.
 func (b *Backend) Staging() api.Staging { return staging{b} }
+
+// Rows implements node.Log.
+func (b *Backend) Rows(origin store.Origin, after uint64, limit int) ([]store.Row, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.disk.Rows(origin, after, limit)
+}
 
 // Uploads returns the staged uploads.
 func (b *Backend) Uploads() []store.Upload {

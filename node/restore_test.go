@@ -1,0 +1,92 @@
+package node_test
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"hearsay/gossip/membership"
+	"hearsay/node"
+	"hearsay/store"
+	"hearsay/store/memstore"
+)
+
+func TestAbsentKeyCountsAsDeletedOnlyIfClusterHadTheWrite(t *testing.T) {
+	epoch := membership.Epoch{
+		Members: []membership.Member{{Node: "a"}, {Node: "b"}},
+		Removed: []membership.Removed{{Node: "e", Ranges: []membership.SeqRange{{Origin: origin("e"), Through: 2}, {Origin: origin("e"), From: 4, Through: 5}}}},
+	}
+	entries, err := memstore.New().Snapshot()
+	if err != nil {
+		t.Fatal(err)
+	}
+	view := node.ReadView{Entries: entries, Stable: timestamp(10), Epoch: epoch, Vector: store.VersionVector{{Origin: origin("a"), Seq: 3}, {Origin: origin("e"), Seq: 5}}}
+	for _, tt := range []struct {
+		name string
+		node store.NodeID
+		seq  uint64
+		at   int64
+		want node.Skip
+	}{
+		{"a member's write", "a", 3, 10, node.SkipSuperseded},
+		{"a write of a collected origin", "b", 1, 10, node.SkipSuperseded},
+		{"a write that a crash took back", "a", 4, 10, node.SkipMaybeDeleted},
+		{"a removed node's write that counts", "e", 5, 10, node.SkipSuperseded},
+		{"a void write", "e", 3, 10, node.SkipMaybeDeleted},
+		{"a void write whose deletion would still have a tombstone", "e", 6, 11, node.NotSkipped},
+		{"a write of a node that the epoch has forgotten", "x", 1, 10, node.SkipMaybeDeleted},
+	} {
+		w := put("k", "old")
+		w.Condition = &node.Condition{Version: store.Version{Timestamp: timestamp(tt.at), Origin: origin(tt.node)}, Seq: tt.seq}
+		if got, _, err := view.Skips(w); got != tt.want || err != nil {
+			t.Errorf("%s: Skips = %v, %v, want %v", tt.name, got, err, tt.want)
+		}
+	}
+}
+
+// Node b writes while a cannot hear it. Then a restores that key and another one.
+func TestRestoreFindsWriteThatWasInFlight(t *testing.T) {
+	p := newPair(t)
+	p.run(8 * time.Second)
+	var lost []store.Key
+	restore := node.NewRestore(p.now, node.RestorePolicy{Foreign: true}, func(k store.Key) { lost = append(lost, k) })
+	observe := func() bool { return restore.Observe(p.last["a"].ReadView, p.disks["a"]) }
+	if restore.MayBegin(p.last["a"].ReadView) {
+		t.Error("the restore may begin before a has heard from b")
+	}
+	if p.run(2 * time.Second); !restore.MayBegin(p.last["a"].ReadView) {
+		t.Error("the restore may not begin, although a has heard from b")
+	}
+	observe()
+
+	p.partitioned = true
+	p.nodes["b"].Apply(p.now, node.WriteRequest{Ticket: 1, Writes: []node.Write{put("raced", "new"), put("unrelated", "new")}})
+	p.run(100 * time.Millisecond)
+	writes := []node.Write{put("raced", "old"), put("later", "old")}
+	for i := range writes {
+		writes[i].Ack, writes[i].Condition = node.AckLocal, restore.Condition(store.Version{Timestamp: timestamp(1)}, 1)
+	}
+	out, err := p.nodes["a"].Step(p.now, []node.Input{node.WriteRequest{Ticket: 3, Writes: writes}})
+	if err != nil || len(out.Replies) != 2 {
+		t.Fatalf("Step = %+v, %v, want two replies", out.Replies, err)
+	}
+	for _, reply := range out.Replies {
+		restore.Wrote(reply)
+	}
+	p.run(100 * time.Millisecond)
+	p.nodes["b"].Apply(p.now, node.WriteRequest{Ticket: 5, Writes: []node.Write{put("later", "new")}})
+	if p.run(time.Second); observe() {
+		t.Error("the restore is complete while b is unreachable")
+	}
+	blind := node.NewRestore(p.now, node.RestorePolicy{}, nil)
+	blind.Wrote(out.Replies[0])
+
+	p.partitioned = false
+	if p.run(10 * time.Second); !observe() || restore.Err() != nil || !slices.Equal(lost, []store.Key{key("raced")}) {
+		t.Errorf("the restore reports %v and %v, want it complete with the key raced", lost, restore.Err())
+	}
+	if blind.Observe(p.last["a"].ReadView, memstore.New()); !errors.Is(blind.Err(), node.ErrRestoreUnverified) {
+		t.Errorf("without the logs the restore reports %v, want %v", blind.Err(), node.ErrRestoreUnverified)
+	}
+}
