@@ -42,13 +42,49 @@ func (n *Node) drain() error {
 	return nil
 }
 
+func (r CancelDrainRequest) apply(n *Node, now clock.Reading) {
+	n.advanceTo(now)
+	n.reply(Reply{Ticket: r.Ticket, Err: n.cancelDrain(now)})
+}
+
+func (n *Node) cancelDrain(now clock.Reading) error {
+	m := n.engine.Membership()
+	switch {
+	case !n.membership.draining && !m.LeavePending():
+		return errors.New("cannot cancel the drain: the node is not draining")
+	case !m.IsMember():
+		return fmt.Errorf("cannot cancel the drain: %w; restart it to join as a new member", ErrLeft)
+	}
+	n.membership.draining = false
+	m.Stay(now.Mono)
+	return nil
+}
+
 // Drained reports whether the node has left since a DrainRequest. A node that others removed before
 // it had handed over its writes has not.
-func (n *Node) Drained() bool { return n.engine.Left() }
+func (n *Node) Drained() bool { return n.membership.drained }
 
-// leave asks for the node's removal once others hold all that it wrote.
+// DrainResult interprets a read view that follows the Reply to a DrainRequest. It returns done and a
+// nil error only if the node has confirmed that it has left. A nil view stands for a node that has stopped.
+func DrainResult(f *ReadView) (done bool, err error) {
+	switch {
+	case f == nil:
+		return true, errors.New("the node stopped before it had left the cluster")
+	case f.Drained:
+		return true, nil
+	case f.State != Draining && f.State != Removed:
+		return true, errors.New("the drain was cancelled")
+	}
+	return false, nil
+}
+
+// leave asks for the removal of a draining node once others hold all that it wrote.
 func (n *Node) leave(now clock.Reading) {
-	if n.membership.draining && n.membership.member && len(n.large.offered) == 0 && n.engine.HandedOver() {
+	if !n.membership.draining || n.membership.drained {
+		return
+	}
+	if n.membership.member && len(n.large.offered) == 0 && n.engine.HandedOver() {
 		n.engine.Membership().Leave(now.Mono)
 	}
+	n.membership.drained = n.engine.Left()
 }

@@ -36,6 +36,8 @@ type ReadView struct {
 	NeedsSnapshot bool
 	// Stopped says that the node has stopped; see stop.go.
 	Stopped bool
+	// Drained says that the node has left the cluster after a DrainRequest; see DrainResult.
+	Drained bool
 	// AwaitingStatus says that the node has just started, and no member has sent a status yet. The cluster
 	// may have removed the node meanwhile.
 	AwaitingStatus bool
@@ -57,7 +59,7 @@ type viewStatus struct {
 	lease                          lease.Lease
 	state                          State
 	ready, clockSkewed             bool
-	awaitingStatus                 bool
+	awaitingStatus, drained        bool
 }
 
 // nextReadView returns the view of what the step has committed, nil if nothing changed. Wrote says that
@@ -68,6 +70,7 @@ func (n *Node) nextReadView(wrote bool) (*ReadView, error) {
 	status := viewStatus{
 		resolved: n.engine.Resolved(), ackedThrough: n.engine.AckedThrough(), stable: n.engine.Stable(), lease: n.engine.Lease(),
 		state: state, ready: notReady == nil, clockSkewed: n.clocks.skewReported, awaitingStatus: n.awaitingStatus(now),
+		drained: n.membership.drained,
 	}
 	if !wrote && n.published != nil && status == *n.published {
 		return nil, nil
@@ -95,6 +98,7 @@ func (n *Node) nextReadView(wrote bool) (*ReadView, error) {
 		NotReady:       notReady,
 		NeedsSnapshot:  n.engine.NeedsSnapshot(),
 		Stopped:        n.stopped != nil,
+		Drained:        status.drained,
 		AwaitingStatus: status.awaitingStatus,
 		MaxSkew:        n.cfg.MaxSkew,
 		Wall:           n.clocks.wall,

@@ -218,3 +218,80 @@ func TestSavedMembershipIsPlainJSON(t *testing.T) {
 	installEpoch(n, at(3), nil, "a", "b", "c")
 	check("the next epoch", 0)
 }
+
+// drainUntilRequested drains b until it has asked for its removal, and partitions it before a has decided.
+func drainUntilRequested(t *testing.T) *pair {
+	t.Helper()
+	p := newPair(t)
+	p.run(8 * time.Second)
+	if err := p.nodes["b"].Drain(p.now); err != nil {
+		t.Fatal(err)
+	}
+	for range 1000 {
+		p.run(10 * time.Millisecond)
+		if saved, err := node.ReadSavedState(p.disks["b"]); err != nil || saved.Membership.LeaveRequested {
+			p.partitioned = true
+			return p
+		}
+	}
+	t.Fatal("b has not asked for its removal")
+	return nil
+}
+
+// The other member may act on the request at any time, and would discard a write that b accepts meanwhile.
+func TestInterruptedDrainAcceptsNoWritesUntilDecided(t *testing.T) {
+	for name, interrupt := range map[string]func(*pair){
+		"cancel":  func(p *pair) { p.nodes["b"].Apply(p.now, node.CancelDrainRequest{}) },
+		"restart": func(p *pair) { p.start("b") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := drainUntilRequested(t)
+			interrupt(p)
+			p.run(20 * time.Second)
+			if state, err := p.nodes["b"].State(p.now); state != node.Draining {
+				t.Fatalf("while its request is pending b is %v (%v), want draining", state, err)
+			}
+			p.start("a") // it forgets the request
+			p.partitioned = false
+			p.nodes["a"].Apply(p.now, node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
+			p.nodes["b"].Apply(p.now, node.PeerUp{Peer: gossip.Peer{ID: "a", Region: "r"}})
+			p.run(20 * time.Second)
+			if state, err := p.nodes["b"].State(p.now); state != node.Active {
+				t.Errorf("after the next epoch b is %v (%v), want active", state, err)
+			}
+		})
+	}
+}
+
+// Both members are drained at once, so one of them has nobody to hand its writes to.
+func TestDrainOfLastMemberCanBeCancelled(t *testing.T) {
+	p := newPair(t)
+	p.run(8 * time.Second)
+	if err := errors.Join(p.nodes["a"].Drain(p.now), p.nodes["b"].Drain(p.now)); err != nil {
+		t.Fatal(err)
+	}
+	p.run(time.Minute)
+	last, left := store.NodeID("a"), store.NodeID("b")
+	if p.nodes[last].Drained() {
+		last, left = left, last
+	}
+	if done, err := node.DrainResult(p.last[left].ReadView); !done || err != nil {
+		t.Fatalf("DrainResult of %s = %t, %v, want that it has left", left, done, err)
+	}
+	if done, err := node.DrainResult(p.last[last].ReadView); done {
+		t.Fatalf("DrainResult of the last member = %t, %v, want it not done", done, err)
+	}
+	for _, tt := range []struct {
+		id      store.NodeID
+		refused bool
+	}{{left, true}, {last, false}, {last, true}} {
+		out, err := p.nodes[tt.id].Step(p.now, []node.Input{node.CancelDrainRequest{}})
+		if err != nil || (out.Replies[0].Err != nil) != tt.refused {
+			t.Errorf("cancelling the drain of %s = %+v, %v, want refused: %t", tt.id, out.Replies, err, tt.refused)
+		}
+	}
+	p.run(time.Second)
+	if done, err := node.DrainResult(p.last[last].ReadView); !done || err == nil || p.nodes[last].Ready(p.now) != nil {
+		t.Errorf("DrainResult = %t, %v and Ready = %v, want a cancelled drain and a ready node", done, err, p.nodes[last].Ready(p.now))
+	}
+}

@@ -35,6 +35,7 @@ type memberState struct {
 	member          bool
 	removed         error // ErrRemoved, once the disk has the epoch that removes the node
 	draining        bool
+	drained         bool // it has left, and a majority of the remaining members know that
 	heardFromMember bool // see awaitingStatus
 }
 
@@ -52,6 +53,8 @@ func (n *Node) State(now clock.Reading) (State, error) {
 		return Draining, fmt.Errorf("%w: draining", ErrNotReady)
 	case n.membership.draining:
 		return Removed, fmt.Errorf("%w: %w", ErrNotReady, ErrLeft)
+	case n.engine.Membership().LeavePending():
+		return Draining, fmt.Errorf("%w: its drain was interrupted, and a majority of the members has yet to confirm that it stays", ErrNotReady)
 	case n.disk.full:
 		return ReadOnly, fmt.Errorf("%w: %w, and it takes no writes until there is room", ErrNotReady, ErrDiskFull)
 	}

@@ -60,9 +60,12 @@ type (
 		Force, SwitchedOff bool
 	}
 	// DrainRequest has the node leave the cluster. It takes no more writes. Once others hold all of its
-	// own, the cluster removes it, and Drained says so. Until then it is a member. The Reply's
+	// own, the cluster removes it, and DrainResult says so. Until then it is a member. The Reply's
 	// error is ErrDrain.
 	DrainRequest struct{ Ticket Ticket }
+	// CancelDrainRequest has a draining node stay. If the node has already asked for its removal, its
+	// State remains Draining until the cluster has decided, and it may still be removed.
+	CancelDrainRequest struct{ Ticket Ticket }
 )
 
 // Output is what a step sends to the outside world.

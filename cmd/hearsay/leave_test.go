@@ -2,6 +2,10 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -72,5 +76,74 @@ func TestNodesLeave(t *testing.T) {
 	}
 	if out := must(t, "cluster", "drain", name(0), "--admin", page); !strings.Contains(out, "removed: "+name(0)) {
 		t.Errorf("drain of the page's own node = %q", out)
+	}
+}
+
+// fakeAdmin serves the status of a node n3 that knows no cluster, and handles other requests with command.
+func fakeAdmin(t *testing.T, command http.HandlerFunc) string {
+	t.Helper()
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET "+statusPath, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"id": "3", "name": "n3"}`) })
+	mux.HandleFunc("POST /", command)
+	s := httptest.NewServer(mux)
+	t.Cleanup(s.Close)
+	return s.URL
+}
+
+func TestDrainFailsWithoutConfirmation(t *testing.T) {
+	for name, drain := range map[string]http.HandlerFunc{
+		"the node dies":     func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) },
+		"it has only begun": func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{}") },
+		"a proxy responds":  func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) },
+	} {
+		out := hearsay(t, "cluster", "drain", "n3", "--admin", fakeAdmin(t, drain))
+		if out.code == exitOK || out.stdout != "" || !strings.Contains(out.stderr, "Keep its data directory") {
+			t.Errorf("%s: drain = %+v, want a failure that says to keep the data", name, out)
+		}
+	}
+}
+
+// The node that got the request has restarted on an empty directory, so it lists no members.
+func TestForgetNeedsLaterEpoch(t *testing.T) {
+	at := fakeAdmin(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"ids": ["2"], "epoch": 4}`) })
+	if out := hearsay(t, "cluster", "forget", "n2", "--wait", "1ms", "--admin", at); out.code == exitOK || !strings.Contains(out.stderr, "not confirmed") {
+		t.Errorf("forget = %+v, want a failure", out)
+	}
+}
+
+// A partitioned node has a write that it cannot hand over.
+func TestDrainCanBeCancelled(t *testing.T) {
+	c := startDev(t, 2, 1)
+	page, region := c.page.url(), c.endpoints().Regions[1]
+	name, api := region.Nodes[0].ID, region.Nodes[0].API
+	must(t, "kv", "namespace", "create", "notes", "--api", api)
+	must(t, "chaos", "isolate", c.nodes()[1].Identity().Region, "--admin", page)
+	must(t, "kv", "key", "put", "k", "only here", "-n", "notes", "--api", api)
+	if out := hearsay(t, "cluster", "drain", name, "--wait", "100ms", "--admin", page); out.code != exitFailed || !strings.Contains(out.stderr, "--cancel") {
+		t.Fatalf("drain = %+v, want a failure that names --cancel", out)
+	}
+	if out := must(t, "cluster", "drain", name, "--cancel", "--admin", page); !strings.Contains(out, "stays a member") {
+		t.Errorf("drain --cancel = %q", out)
+	}
+	must(t, "kv", "key", "put", "k", "again", "-n", "notes", "--api", api)
+
+	interrupted := make(chan error)
+	go func() {
+		_, err := c.nodes()[1].Drain(t.Context(), time.Hour)
+		interrupted <- err
+	}()
+	if err := await(t.Context(), func() error {
+		if c.nodes()[1].Status().State != "draining" {
+			return errors.New("not draining")
+		}
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.nodes()[1].Close(); err != nil {
+		t.Fatal(err)
+	}
+	if err := <-interrupted; err == nil || !strings.Contains(err.Error(), "stopped before it had left") {
+		t.Errorf("Drain of a node that stops = %v, want an error that says so", err)
 	}
 }

@@ -95,6 +95,8 @@ type HardState struct {
 	// RejectsWrites.
 	RejectedNodes   []store.NodeID
 	SwitchesCluster bool
+	// LeaveRequested says that this node has asked for its removal in this epoch; see LeavePending.
+	LeaveRequested bool `json:",omitempty"`
 	// QuorumAt is the Reading.Wall of the last quorum; see HasQuorum.
 	QuorumAt int64
 }

@@ -99,8 +99,20 @@ func (r *Membership) Leave(now time.Duration) {
 	r.advanceTo(now)
 	if !r.leaving && r.IsMember() {
 		r.leaving, r.due = true, r.now
+		r.hardState.LeaveRequested, r.dirty = true, true
 	}
 }
+
+// Stay undoes Leave as far as possible; see LeavePending. This node must be a member.
+func (r *Membership) Stay(now time.Duration) {
+	r.advanceTo(now)
+	r.leaving, r.due = false, r.now
+}
+
+// LeavePending reports whether another member may still remove this node at its own request, even
+// after Stay or a restart. A request cannot be taken back, but it is valid for the next epoch only.
+// So a node that wants to stay proposes that epoch itself, and accepts no writes until it is decided.
+func (r *Membership) LeavePending() bool { return r.hardState.LeaveRequested }
 
 // Left reports whether this node was removed after Leave.
 func (r *Membership) Left() bool { return r.leaving && !r.IsMember() }

@@ -150,6 +150,36 @@ func TestReplay(t *testing.T) {
 	}
 }
 
+// A server calls the node's getters between steps. If one of them changed the node, a replay would differ.
+func TestGettersOfDrainingNodeChangeNothing(t *testing.T) {
+	p := newPair(t, NewRand(7))
+	p.run(5 * time.Second)
+	p.tickets++
+	p.inputs[self] = append(p.inputs[self], node.DrainRequest{Ticket: p.tickets})
+	n := reflect.ValueOf(p.recorder.Node)
+	state := func() uint32 {
+		sum, err := digest(&encoder{}, &p.recorder.start)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return sum
+	}
+	for range 120 {
+		p.run(250 * time.Millisecond)
+		before := state()
+		for i := range n.NumMethod() {
+			if name := n.Type().Method(i).Name; n.Method(i).Type().NumIn() == 0 && name != "Commit" {
+				if n.Method(i).Call(nil); state() != before {
+					t.Fatalf("%s has changed the node at %v", name, p.now)
+				}
+			}
+		}
+	}
+	if _, _, err := Replay(filepath.Join(p.dir, "recording"), t.TempDir(), nil); err != nil || !p.recorder.Drained() {
+		t.Errorf("the replay has error %v, and the node is drained: %t", err, p.recorder.Drained())
+	}
+}
+
 // The recording of a panic has its cause.
 func TestRecordingOfPanic(t *testing.T) {
 	p := newPair(t, NewRand(7))

@@ -3,7 +3,9 @@ package server
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -67,29 +69,79 @@ type restoreTarget struct {
 }
 
 // Forget implements admin.Source.
-func (s *Server) Forget(in admin.ForgetRequest) ([]store.NodeID, error) {
+func (s *Server) Forget(in admin.ForgetRequest) (admin.ForgetResponse, error) {
 	view := s.readViews.acquire()
 	if view == nil {
-		return nil, api.ErrStopped
+		return admin.ForgetResponse{}, api.ErrStopped
 	}
 	defer view.release()
 	ids := make([]store.NodeID, len(in.Nodes))
 	for i, name := range in.Nodes {
 		id, err := view.Epoch.Find(name)
 		if err != nil {
-			return nil, err
+			return admin.ForgetResponse{}, err
 		}
 		ids[i] = id
 	}
 	err := s.loop.ask(func(t node.Ticket) node.Input {
 		return node.ForgetRequest{Ticket: t, IDs: ids, Force: in.Force, SwitchedOff: in.SwitchedOff}
 	})
-	return ids, err
+	return admin.ForgetResponse{IDs: ids, Epoch: view.Epoch.Number}, err
 }
 
 // Drain implements admin.Source.
-func (s *Server) Drain() error {
-	return s.loop.ask(func(t node.Ticket) node.Input { return node.DrainRequest{Ticket: t} })
+func (s *Server) Drain(ctx context.Context, wait time.Duration) (left admin.DrainResponse, err error) {
+	if err := s.loop.ask(func(t node.Ticket) node.Input { return node.DrainRequest{Ticket: t} }); err != nil || wait == 0 {
+		return left, err
+	}
+	timeout := fmt.Errorf("it has not left after %v, and keeps trying without accepting writes", wait)
+	err = s.awaitView(ctx, wait, timeout, func(v *node.ReadView) (bool, error) {
+		done, err := node.DrainResult(v)
+		if done && err == nil {
+			left = admin.DrainResponse{Left: true, Epoch: v.Epoch.Number}
+		}
+		return done, err
+	})
+	return left, err
+}
+
+// CancelDrain implements admin.Source.
+func (s *Server) CancelDrain(ctx context.Context, wait time.Duration) error {
+	if err := s.loop.ask(func(t node.Ticket) node.Input { return node.CancelDrainRequest{Ticket: t} }); err != nil {
+		return err
+	}
+	timeout := fmt.Errorf("it had already asked for its removal, and no majority has confirmed within %v that it stays; it keeps trying without accepting writes", wait)
+	return s.awaitView(ctx, wait, timeout, func(v *node.ReadView) (bool, error) {
+		if v == nil || v.State == node.Removed {
+			return true, errors.New("the node stopped or was removed before its drain was cancelled")
+		}
+		return v.State != node.Draining, nil
+	})
+}
+
+// awaitView calls result with each new view until it is done, and returns its error. After the node
+// has stopped the view is nil, and result must be done. If wait runs out, awaitView returns timeout.
+func (s *Server) awaitView(ctx context.Context, wait time.Duration, timeout error, result func(*node.ReadView) (done bool, err error)) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, wait, timeout)
+	defer cancel()
+	for {
+		changed := s.readViews.viewChanged()
+		view := s.readViews.acquire()
+		if view == nil {
+			_, err := result(nil)
+			return err
+		}
+		done, err := result(&view.ReadView)
+		view.release()
+		if done {
+			return err
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
 }
 
 // Drained is closed once the node has left the cluster after Drain.

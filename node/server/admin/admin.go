@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
@@ -17,7 +18,7 @@ import (
 )
 
 // A Source is the node behind the handler. Its methods must not block, except
-// Backup and Restore.
+// Drain, CancelDrain, Backup and Restore.
 type Source interface {
 	// Alive returns why the node has stopped, or nil while it runs.
 	Alive() error
@@ -29,12 +30,15 @@ type Source interface {
 	// Provenance returns the node's entry of a key. Namespace is an id or a
 	// title.
 	Provenance(namespace, key string) (Provenance, error)
-	// Forget removes members by name or id, and returns their ids. It is done
-	// when Status no longer lists them.
-	Forget(ForgetRequest) ([]store.NodeID, error)
-	// Drain makes the node leave the cluster. It is done when Status no longer
-	// lists it as a member.
-	Drain() error
+	// Forget starts to remove members by name or id. It is done when Status has
+	// a later epoch that does not list them.
+	Forget(ForgetRequest) (ForgetResponse, error)
+	// Drain makes the node leave the cluster, and fails unless it has left
+	// within wait. If wait is 0, Drain only starts that.
+	Drain(ctx context.Context, wait time.Duration) (DrainResponse, error)
+	// CancelDrain makes a draining node stay, and fails unless that is certain
+	// within wait.
+	CancelDrain(ctx context.Context, wait time.Duration) error
 	// Backup writes a backup to w, which is invalid after an error.
 	Backup(w io.Writer) error
 	// Restore writes a backup to the cluster. Its result is valid even with an
@@ -76,7 +80,8 @@ func New(s Source, opt Options) http.Handler {
 	})
 	mux.HandleFunc("GET /admin/v1/why", h.why)
 	mux.HandleFunc("POST /admin/v1/forget", h.forget)
-	mux.HandleFunc("POST /admin/v1/drain", h.drain)
+	mux.HandleFunc("POST "+DrainPath, h.drain)
+	mux.HandleFunc("DELETE "+DrainPath, h.drain)
 	mux.HandleFunc("GET "+BackupPath, h.backup)
 	mux.HandleFunc("POST "+RestorePath, h.restore)
 	if opt.Metrics != nil {
@@ -124,7 +129,8 @@ type ForgetRequest struct {
 
 // A ForgetResponse has the ids of the members to be removed.
 type ForgetResponse struct {
-	IDs []store.NodeID `json:"ids"`
+	IDs   []store.NodeID `json:"ids"`
+	Epoch uint64         `json:"epoch"` // in which they are members
 }
 
 const maxForget = 64 << 10 // bytes
@@ -137,13 +143,38 @@ func (h handlers) forget(w http.ResponseWriter, r *http.Request) {
 	case len(in.Nodes) == 0:
 		writeError(w, http.StatusBadRequest, `"nodes" is empty: give the names or ids to forget`)
 	default:
-		ids, err := h.node.Forget(in)
-		writeResult(w, ForgetResponse{ids}, err, http.StatusConflict)
+		forgotten, err := h.node.Forget(in)
+		writeResult(w, forgotten, err, http.StatusConflict)
 	}
 }
 
-func (h handlers) drain(w http.ResponseWriter, _ *http.Request) {
-	writeResult(w, struct{}{}, h.node.Drain(), http.StatusConflict)
+// DrainPath starts a drain with POST, and cancels it with DELETE. The parameter
+// wait is a duration; see Source.Drain and Source.CancelDrain.
+const DrainPath = "/admin/v1/drain"
+
+// A DrainResponse is the result of a request to DrainPath.
+type DrainResponse struct {
+	// Left confirms that other nodes have all of the node's writes, and that it
+	// is no longer a member as of Epoch.
+	Left  bool   `json:"left,omitempty"`
+	Epoch uint64 `json:"epoch,omitempty"`
+	// Cancelled confirms that the node remains a member.
+	Cancelled bool `json:"cancelled,omitempty"`
+}
+
+func (h handlers) drain(w http.ResponseWriter, r *http.Request) {
+	wait, err := parseWait(r.URL.Query())
+	if err != nil {
+		writeError(w, http.StatusBadRequest, err.Error())
+		return
+	}
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(wait + stallTimeout)) // some connections have no deadlines
+	if r.Method == http.MethodDelete {
+		writeResult(w, DrainResponse{Cancelled: true}, h.node.CancelDrain(r.Context(), wait), http.StatusConflict)
+		return
+	}
+	left, err := h.node.Drain(r.Context(), wait)
+	writeResult(w, left, err, http.StatusConflict)
 }
 
 func healthBody(question string, reason error) (status int, body map[string]any) {

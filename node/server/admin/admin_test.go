@@ -43,11 +43,15 @@ func (n node) Provenance(ns, key string) (admin.Provenance, error) {
 	return admin.Provenance{Node: "0011", Namespace: ns, Key: key, Entry: n.held}, nil
 }
 
-func (n node) Forget(in admin.ForgetRequest) ([]store.NodeID, error) {
-	return []store.NodeID{store.NodeID(fmt.Sprint(in.Nodes, in.Force, in.SwitchedOff))}, n.refusal
+func (n node) Forget(in admin.ForgetRequest) (admin.ForgetResponse, error) {
+	return admin.ForgetResponse{IDs: []store.NodeID{store.NodeID(fmt.Sprint(in.Nodes, in.Force, in.SwitchedOff))}}, n.refusal
 }
 
-func (n node) Drain() error { return n.refusal }
+func (n node) Drain(_ context.Context, wait time.Duration) (admin.DrainResponse, error) {
+	return admin.DrainResponse{Left: wait > 0}, n.refusal
+}
+
+func (n node) CancelDrain(context.Context, time.Duration) error { return n.refusal }
 
 func (n node) Backup(w io.Writer) error {
 	if n.refusal != nil {

@@ -25,6 +25,8 @@ func TestCommands(t *testing.T) {
 		{"a body beyond the bound", node{}, "forget", `{"nodes":["` + strings.Repeat("x", 64<<10) + `"]}`, http.StatusBadRequest, "body must be"},
 		{"refused", node{refusal: no}, "forget", `{"nodes":["a"]}`, http.StatusConflict, "no majority"},
 		{"drain", node{}, "drain", "", http.StatusOK, "{}"},
+		{"drain and wait", node{}, "drain?wait=1m", "", http.StatusOK, `"left": true`},
+		{"drain with a bad wait", node{}, "drain?wait=soon", "", http.StatusBadRequest, "positive duration"},
 		{"drain refused", node{refusal: no}, "drain", "", http.StatusConflict, "no majority"},
 	}
 	for _, tt := range tests {
