@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 
 	"github.com/spf13/cobra"
+	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
 	"hearsay/cmd/hearsay/worker"
@@ -113,7 +114,9 @@ waiting a minute: afterwards all regions show all earlier writes.`,
 			f.cluster.listen = freePageAddress()
 		}
 		f.cluster.progress = newTicker(cmd)
-		f.worker.Notes, f.worker.Log = cmd.ErrOrStderr(), cmd.ErrOrStderr()
+		stderr := zapcore.Lock(zapcore.AddSync(cmd.ErrOrStderr()))
+		f.worker.Notes, f.worker.Log = stderr, stderr
+		f.cluster.node.Log = zap.New(zapcore.NewCore(zapcore.NewConsoleEncoder(zapcore.EncoderConfig{MessageKey: "message"}), stderr, zap.ErrorLevel))
 		signals, stop := untilStopped(cmd.Context())
 		defer stop()
 		context.AfterFunc(signals, stop)
@@ -190,7 +193,8 @@ A request to ` + worker.SettlePath + ` stands for waiting a minute: afterwards a
 all earlier writes. This affects all tests that run at that time.
 
 Stale reads are traced to single tests of node:test and Vitest. Other runners can send the name
-of the test in the header Hearsay-Test. The exit code is 1 if any run fails.`,
+of the test in the header Hearsay-Test. The exit code is 1 if any run fails or is inconclusive:
+it sent no request, or it used more data than the profile can keep stale.`,
 		Example: `  hearsay worker test
   hearsay worker test --profile adversarial -- npx vitest run`,
 	}
@@ -218,11 +222,15 @@ of the test in the header Hearsay-Test. The exit code is 1 if any run fails.`,
 		for _, p := range profiles {
 			run := &suite.Run{Profile: p.String()}
 			f.cluster.node.Profile.Default, f.worker.Anomaly = p, run.Record
-			err := f.run(ctx, func(_ *cluster, w *worker.Worker) error {
+			err := f.run(ctx, func(c *cluster, w *worker.Worker) error {
 				if p == profile.Fast {
 					fmt.Fprintf(stderr, "Running '%s' against %s, once for each profile.\n", strings.Join(command, " "), plural(f.regions, "region"))
 				}
-				return run.Exec(ctx, w, command, f.worker.Log)
+				err := run.Exec(ctx, w, command, f.worker.Log)
+				if slices.ContainsFunc(c.nodes(), func(h *server.Server) bool { return h.Profiles().Evictions() > 0 }) {
+					run.Doubt(fmt.Sprintf("the profile can keep only %d MiB of old values, so some reads were too fresh; run fewer tests at once, or use less data", profile.MaxBytes>>20))
+				}
+				return err
 			})
 			if err != nil {
 				return err

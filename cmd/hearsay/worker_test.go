@@ -219,6 +219,33 @@ func TestWorkerTestNeedsRequests(t *testing.T) {
 	}
 }
 
+// TestWorkerTestIsInconclusive runs a test command that succeeds under every profile, but proves nothing
+// under workers-kv.
+func TestWorkerTestIsInconclusive(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"wrangler.jsonc": `{"name":"w","main":"worker.js","compatibility_date":"2025-01-01","kv_namespaces":[{"binding":"KV","id":"kv"}]}`,
+		"worker.js": `export default { async fetch(request, env) {
+			for (let i = 0; i < Number(new URL(request.url).pathname.slice(1)); i++) {
+				await env.KV.put("k" + i, "x".repeat(65536));
+				await env.KV.get("k" + i, { cacheTtl: 86400 });
+			}
+			return new Response("done");
+		} }`,
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for want, command := range map[string]string{"sent no request": "true", "32 MiB of old values": "curl -fsS $WORKER_URL/512"} {
+		script := `if [ $WORKER_PROFILE = fast ]; then curl -fsS $WORKER_URL/0; else ` + command + `; fi`
+		r := hearsay(t, "worker", "test", "-c", dir, "--regions=1", "--profile=workers-kv", "sh", "-c", script)
+		if r.code != exitFailed || strings.Contains(r.stdout, "pass") || !strings.Contains(r.stderr, "workers-kv is inconclusive") || !strings.Contains(r.stderr, want) {
+			t.Errorf("worker test with %q = %+v, want it to be inconclusive and to say %q", command, r, want)
+		}
+	}
+}
+
 // The tests have their own process group, so a closed terminal does not reach them.
 func TestWorkerTestEndsAtHangup(t *testing.T) {
 	ctx, stop := signal.NotifyContext(t.Context(), syscall.SIGHUP) // or the child would inherit a nohup

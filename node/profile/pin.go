@@ -1,7 +1,7 @@
 package profile
 
 import (
-	"maps"
+	"container/list"
 	"time"
 
 	"hearsay/clock"
@@ -11,8 +11,8 @@ import (
 const (
 	// MaxBytes bounds the cached entries of a Table, and likewise the hidden ones.
 	MaxBytes = 32 << 20
-	// pinOverhead is about what a pin and its slot in a map take, in bytes.
-	pinOverhead = 256
+	// pinOverhead is about what a pin takes with its places in a map and a list, in bytes.
+	pinOverhead = 320
 	// sweepInterval is long, because a sweep visits every pin while the node waits.
 	sweepInterval = 5 * time.Second
 )
@@ -38,52 +38,73 @@ func (p *pin) size(key store.Key) int {
 	return n
 }
 
-// pins has at most one pin for each key. The zero value is empty.
+// pins has at most one pin for each key, and at most MaxBytes of them. The zero value is empty. It must
+// not be copied after its first use.
 type pins struct {
-	byKey     map[store.Key]*pin
+	byKey     map[store.Key]*list.Element
+	byAge     list.List // of keyedPin, the oldest first
 	bytes     int
+	evictions uint64        // pins that were removed early to make room
 	nextSweep time.Duration // Reading.Mono
+}
+
+type keyedPin struct {
+	key store.Key
+	*pin
 }
 
 // find returns nil if key has no pin at now. It removes one that is over, so that no read with an
 // earlier clock finds it again.
 func (s *pins) find(now clock.Reading, key store.Key) *pin {
-	p := s.byKey[key]
-	if p != nil && p.over(now) {
+	e := s.byKey[key]
+	if e == nil {
+		return nil
+	}
+	p := e.Value.(keyedPin).pin
+	if p.over(now) {
 		s.remove(key)
 		return nil
 	}
 	return p
 }
 
-// add pins a key that has no pin. It does nothing if s is full.
+// add pins a key that has no pin. If s is full, it evicts the oldest pins.
 func (s *pins) add(key store.Key, p *pin) {
-	if p.ttl <= 0 || s.bytes+p.size(key) > MaxBytes {
+	if p.ttl <= 0 {
 		return
 	}
 	if s.byKey == nil {
-		s.byKey = make(map[store.Key]*pin)
+		s.byKey = make(map[store.Key]*list.Element)
 	}
-	s.byKey[key] = p
+	s.byKey[key] = s.byAge.PushBack(keyedPin{key, p})
 	s.bytes += p.size(key)
+	for s.bytes > MaxBytes {
+		oldest := s.byAge.Front().Value.(keyedPin)
+		if !oldest.over(p.since) {
+			s.evictions++
+		}
+		s.remove(oldest.key)
+	}
 }
 
 func (s *pins) remove(key store.Key) {
-	if p := s.byKey[key]; p != nil {
-		s.bytes -= p.size(key)
+	if e := s.byKey[key]; e != nil {
+		s.bytes -= s.byAge.Remove(e).(keyedPin).size(key)
 		delete(s.byKey, key)
 	}
 }
 
 func (s *pins) removeIf(drop func(store.Key, *pin) bool) {
-	maps.DeleteFunc(s.byKey, func(key store.Key, p *pin) bool {
-		if !drop(key, p) {
-			return false
+	for e := s.byAge.Front(); e != nil; {
+		p := e.Value.(keyedPin)
+		e = e.Next()
+		if drop(p.key, p.pin) {
+			s.remove(p.key)
 		}
-		s.bytes -= p.size(key)
-		return true
-	})
+	}
 }
+
+func (s *pins) removeAll() { *s = pins{evictions: s.evictions} }
 
 func (s *pins) sweep(now clock.Reading) {
 	if now.Mono >= s.nextSweep {

@@ -17,7 +17,7 @@ type Profile uint8
 const (
 	Fast        Profile = iota // shows a write at once
 	WorkersKV                  // caches reads, delays lists and limits writes, as the service documents
-	Adversarial                // hides writes of other regions for most of the propagation bound
+	Adversarial                // freezes a key for most of the propagation bound when another region writes it
 )
 
 // DefaultCacheTTL is how long WorkersKV caches a read that names no cacheTtl.

@@ -85,7 +85,14 @@ func (t *Table) Advance(view *node.ReadView) error {
 }
 
 // Reveal removes all pins, so that each key shows its newest entry.
-func (t *Table) Reveal() { t.cached, t.hidden = pins{}, pins{} }
+func (t *Table) Reveal() {
+	t.cached.removeAll()
+	t.hidden.removeAll()
+}
+
+// Evictions returns how many pins were removed early because the table was full. Reads of their keys may
+// have been fresher than the profile says.
+func (t *Table) Evictions() uint64 { return t.cached.evictions + t.hidden.evictions }
 
 func (t *Table) updateSettings() error {
 	if !t.newSettings {

@@ -197,20 +197,26 @@ func TestSeedDecidesTheMoment(t *testing.T) {
 	}
 }
 
-func TestFullTableShowsTheNewest(t *testing.T) {
+func TestFullTableEvictsTheOldest(t *testing.T) {
 	eachProfile(t, func(t *testing.T, r *replica) {
 		const room = 31 // values of this size, with their overhead
 		old := strings.Repeat("x", profile.MaxBytes/(room+1))
 		for round := range 2 {
+			before := r.table.Evictions()
 			for i := range room + 1 {
+				if got := r.table.Evictions(); got != before {
+					t.Fatalf("round %d: %d evictions with %d pins, want none before the table is full", round, got-before, i)
+				}
 				name := fmt.Sprint(round, i)
 				r.receive(near, 0, put(name, old))
 				r.want(name, old)
 				r.receive(far, 0, put(name, "new"))
 			}
-			r.want(fmt.Sprint(round, room), "new")
+			if r.table.Evictions() == before {
+				t.Errorf("round %d: no eviction was counted", round)
+			}
 			reader := r.reader()
-			for i := range room {
+			for i := 1; i <= room; i++ {
 				if r.get(reader, fmt.Sprint(round, i)) != old {
 					t.Errorf("round %d: key %d is not pinned", round, i)
 				}
@@ -218,9 +224,34 @@ func TestFullTableShowsTheNewest(t *testing.T) {
 			if len(reader.Stale) != profile.MaxStaleReads {
 				t.Errorf("%d stale reads are listed, want %d", len(reader.Stale), profile.MaxStaleReads)
 			}
+			r.want(fmt.Sprint(round, 0), "new")
 			r.wait(time.Minute) // makes room
 		}
+		counted := r.table.Evictions()
+		if r.table.Reveal(); r.table.Evictions() != counted {
+			t.Errorf("Reveal changed the count of evictions from %d to %d", counted, r.table.Evictions())
+		}
 	})
+}
+
+// The README describes this: each value stays for 30 to 60 s, and is then replaced by the newest one.
+func TestAdversarialShowsABusyKeyInJumps(t *testing.T) {
+	r := newReplica(t, profile.Config{Default: profile.Adversarial})
+	shown, since, jumps := "", 0, 0
+	for second := range 200 {
+		newest := fmt.Sprint(second)
+		r.receive(far, 0, put("k", newest))
+		r.wait(time.Second - 1)
+		if got := r.get(r.reader(), "k"); got != shown {
+			if lasted := second + 1 - since; got != newest || lasted < 30 || lasted > 60 {
+				t.Errorf("after %d s the key jumps to %s, want the newest value %s after 30 to 60 s", lasted, got, newest)
+			}
+			shown, since, jumps = got, second+1, jumps+1
+		}
+	}
+	if jumps < 3 {
+		t.Errorf("the key changed %d times in 200 s, want at least 3", jumps)
+	}
 }
 
 func TestChangeOfProfileRevealsItsNamespace(t *testing.T) {

@@ -26,6 +26,12 @@ func newEventLog(log *zap.Logger) eventLog {
 	return eventLog{log: log, sampled: transport.Sampled(log, sampleFirst)}
 }
 
+// profileEvicted logs at the error level, because 'hearsay dev' shows no warnings by default.
+func (l eventLog) profileEvicted(total uint64) {
+	l.sampled.Error("the profile is out of memory for old values and evicts the oldest: some reads are fresher than the profile says; use less data under it",
+		zap.Uint64("evictions", total))
+}
+
 func (l eventLog) write(e node.Event) {
 	switch e := e.(type) {
 	case gossip.PeerUp:

@@ -118,6 +118,7 @@ func (c statusCollector) Collect(metrics chan<- prometheus.Metric) {
 		out.gauge("disk_free_bytes", "Free bytes on the disk of the data directory, absent if unknown.", float64(*s.Disk.Free), nil)
 	}
 	out.gauge("open_read_views", "Read views that are the latest or in use by readers.", float64(c.server.readViews.count()), nil)
+	out.counter("profile_evictions_total", "Old values that a profile stopped showing early, because its table was full.", c.server.profiles.Evictions(), nil)
 	out.peers(s.Peers)
 	for _, q := range s.Queues {
 		queue := prometheus.Labels{"queue": q.Name}

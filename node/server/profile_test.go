@@ -2,14 +2,19 @@ package server_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
 	"time"
 
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
+
 	"hearsay/node/profile"
 	"hearsay/node/server"
+	"hearsay/store"
 )
 
 // rest sends a request below …/storage/kv. A write waits for all nodes.
@@ -89,4 +94,34 @@ func TestProfileSettings(t *testing.T) {
 	rest(t, h, 200, "fast", "PUT", ns+"/profile", `{"profile":"fast"}`)
 	rest(t, h, 200, "fast", "DELETE", ns, "")
 	rest(t, h, 404, "adversarial", "GET", ns+"/profile", "")
+}
+
+func TestProfileEvictionsAreLoggedAndCounted(t *testing.T) {
+	core, logs := observer.New(zap.ErrorLevel)
+	cfg := config(t.TempDir())
+	cfg.Log = zap.New(core)
+	h := open(t, cfg)
+	awaitReady(t, h)
+	ns := createNamespace(t, h)
+	const keys = profile.MaxBytes / store.MaxInline // with their overhead they do not fit
+	var pairs []string
+	for i := range keys {
+		pairs = append(pairs, fmt.Sprintf(`{"key":"%d","value":"%s"}`, i, strings.Repeat("x", store.MaxInline)))
+	}
+	rest(t, h, 200, "fast", "PUT", ns+"/bulk", "["+strings.Join(pairs, ",")+"]")
+	rest(t, h, 200, "workers-kv", "PUT", ns+"/profile", `{"profile":"workers-kv"}`)
+	for i := range keys {
+		r := httptest.NewRequest("GET", fmt.Sprintf("http://localhost/%d?cache_ttl=86400", i), nil)
+		r.Header.Set("X-KV-Namespace", "t")
+		h.ClientHandler().ServeHTTP(httptest.NewRecorder(), r)
+	}
+	metrics := httptest.NewRecorder()
+	h.AdminHandler().ServeHTTP(metrics, httptest.NewRequest("GET", "http://localhost/metrics", nil))
+	n := h.Profiles().Evictions()
+	if want := fmt.Sprintf("\nhearsay_profile_evictions_total %d\n", n); n == 0 || !strings.Contains(metrics.Body.String(), want) {
+		t.Errorf("there are %d evictions, want some, and %q in the metrics", n, want)
+	}
+	if logs.FilterMessageSnippet("evicts the oldest").Len() == 0 {
+		t.Errorf("the log has %v, want a line about the evictions", logs.All())
+	}
 }

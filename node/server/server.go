@@ -203,6 +203,7 @@ func (s *Server) startNode() error {
 	events := newEventLog(s.log)
 	table := profile.NewTable(s.cfg.Profile, cfg, s.store)
 	s.profiles = api.NewProfiles(table)
+	s.profiles.Evicted = events.profileEvicted
 	cfg.Observe = func(e node.Event) {
 		table.Observe(e)
 		s.status.counts.add(e)

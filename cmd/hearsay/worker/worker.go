@@ -166,7 +166,7 @@ func (w *Worker) Watch(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-running.exited:
-			return fmt.Errorf("workerd has stopped: %v", running.cmd.ProcessState)
+			return w.Err()
 		case <-tick:
 		}
 		if !w.watched.Changed() {
@@ -178,6 +178,17 @@ func (w *Worker) Watch(ctx context.Context) error {
 		} else if ctx.Err() == nil {
 			w.say(fmt.Sprintf("Not reloaded: %v\nThe last good version keeps running.", err))
 		}
+	}
+}
+
+// Err returns an error if workerd has stopped.
+func (w *Worker) Err() error {
+	running := w.current.Load()
+	select {
+	case <-running.exited:
+		return fmt.Errorf("workerd has stopped: %v", running.cmd.ProcessState)
+	default:
+		return nil
 	}
 }
 

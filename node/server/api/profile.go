@@ -19,7 +19,12 @@ const maxHidden = 2 << 10
 // Profiles shares a profile.Table between a node's steps and its requests. Requests under profile.Fast
 // take no lock.
 type Profiles struct {
-	settings atomic.Pointer[profile.Settings]
+	// Evicted is called after the table has evicted pins, with the total so far. It may be nil. It must be
+	// set before the first use, and must not call the methods of Profiles.
+	Evicted func(total uint64)
+
+	settings  atomic.Pointer[profile.Settings]
+	evictions atomic.Uint64
 
 	mu    sync.Mutex
 	table *profile.Table // nil after Close
@@ -52,6 +57,9 @@ func (p *Profiles) Reveal() error {
 	})
 }
 
+// Evictions is profile.Table.Evictions. It also works after Close.
+func (p *Profiles) Evictions() uint64 { return p.evictions.Load() }
+
 // Uses is profile.Settings.Uses.
 func (p *Profiles) Uses(q profile.Profile) bool { return p.settings.Load().Uses(q) }
 
@@ -80,7 +88,12 @@ func (p *Profiles) access(f func(*profile.Table) error) error {
 	if p.table == nil {
 		return ErrStopped
 	}
-	return f(p.table)
+	t := p.table
+	err := f(t)
+	if total := t.Evictions(); p.evictions.Swap(total) != total && p.Evicted != nil {
+		p.Evicted(total)
+	}
+	return err
 }
 
 // reader returns nil if r is shown what v holds. AwaitView has checked the headers.

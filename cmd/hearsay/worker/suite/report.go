@@ -23,29 +23,39 @@ func (r Report) Comparable() bool {
 	return base.Requests > 0 && (base.Passed || len(base.Failures) > 0)
 }
 
-// Err returns nil if the tests have reached the Worker, and have passed in all runs.
+// Err returns nil if all runs have passed.
 func (r Report) Err() error {
-	var failed []string
+	if r.Runs[0].Requests == 0 {
+		return errors.New(noRequests)
+	}
+	var errs []error
+	if failed := r.profiles((*Run).commandFailed); failed != "" {
+		errs = append(errs, fmt.Errorf("the tests fail under %s; --verbose shows their output and the Worker's log", failed))
+	}
 	for _, run := range r.Runs {
-		if !run.Passed {
-			failed = append(failed, run.Profile)
+		if run.Inconclusive != "" {
+			errs = append(errs, fmt.Errorf("the run under %s is inconclusive: %s", run.Profile, run.Inconclusive))
 		}
 	}
-	switch {
-	case r.Runs[0].Requests == 0:
-		return errors.New("the tests sent no request to the Worker; let them fetch the URL in the variable WORKER_URL. " +
-			"Tests that import the Worker, or use cloudflare:test, do not reach it")
-	case failed != nil:
-		return fmt.Errorf("the tests fail under %s; --verbose shows their output and the Worker's log", strings.Join(failed, " and "))
+	return errors.Join(errs...)
+}
+
+// profiles names the profiles of the runs that match.
+func (r Report) profiles(match func(*Run) bool) string {
+	var names []string
+	for _, run := range r.Runs {
+		if match(run) {
+			names = append(names, run.Profile)
+		}
 	}
-	return nil
+	return strings.Join(names, " and ")
 }
 
 // String explains each failure.
 func (r Report) String() string {
 	var b strings.Builder
 	base := r.Runs[0]
-	if !base.Passed {
+	if base.commandFailed() {
 		fmt.Fprintf(&b, "\nThe tests fail even without stale reads. Their output ends with:\n\n  %s\n\n", strings.Join(base.tail, "\n  "))
 		for _, test := range base.Failures {
 			fmt.Fprintf(&b, "✗ %s\n  fails under %s\n", test, base.Profile)
@@ -61,7 +71,7 @@ func (r Report) String() string {
 		}
 	}
 	if r.Err() == nil {
-		b.WriteString("\nThe tests pass under every profile.")
+		fmt.Fprintf(&b, "\nThe tests pass under %s.", r.profiles(func(run *Run) bool { return run.Passed }))
 		if !slices.ContainsFunc(r.Runs, func(run *Run) bool { return len(run.Anomalies) > 0 }) {
 			b.WriteString(" But no read was stale: let a test write in one region, and read in another.")
 		}
@@ -73,7 +83,7 @@ func (r Report) String() string {
 const wholeCommand = "the test command"
 
 func (r *Run) failed() []string {
-	if !r.Passed && len(r.Failures) == 0 {
+	if r.commandFailed() && len(r.Failures) == 0 {
 		return []string{wholeCommand}
 	}
 	return r.Failures

@@ -34,9 +34,11 @@ const (
 
 // A Run is one execution of the tests.
 type Run struct {
-	Profile  string `json:"profile"`
-	Passed   bool   `json:"passed"`
-	Requests int    `json:"requests"`
+	Profile string `json:"profile"`
+	Passed  bool   `json:"passed"`
+	// Inconclusive says why the run proves nothing although the command succeeded. Passed is false then.
+	Inconclusive string `json:"inconclusive,omitempty"`
+	Requests     int    `json:"requests"`
 	// Failures has the tests that failed, if the output names them.
 	Failures  []string         `json:"failures"`
 	Anomalies []worker.Anomaly `json:"anomalies"`
@@ -49,9 +51,21 @@ func (r *Run) String() string {
 	verdict := "FAILED"
 	if r.Passed {
 		verdict = "passed"
+	} else if r.Inconclusive != "" {
+		verdict = "INCONCLUSIVE"
 	}
 	return fmt.Sprintf("%-12s %s  requests: %d, stale reads and refused writes: %d", r.Profile, verdict, r.Requests, len(r.Anomalies))
 }
+
+// Doubt turns a run that has passed into an inconclusive one.
+func (r *Run) Doubt(reason string) {
+	if r.Passed {
+		r.Passed, r.Inconclusive = false, reason
+	}
+}
+
+// commandFailed reports whether the test command exited with an error.
+func (r *Run) commandFailed() bool { return !r.Passed && r.Inconclusive == "" }
 
 // Record is for worker.Options.Anomaly.
 func (r *Run) Record(a worker.Anomaly) {
@@ -101,8 +115,14 @@ func (r *Run) Exec(ctx context.Context, w *worker.Worker, command []string, out 
 	if r.Passed {
 		r.Failures = nil // a retry has passed
 	}
-	return nil
+	if r.Requests == 0 {
+		r.Doubt(noRequests)
+	}
+	return w.Err()
 }
+
+const noRequests = "the tests sent no request to the Worker; let them fetch the URL in the variable WORKER_URL, and turn off any caching " +
+	"of test results. Tests that import the Worker, or use cloudflare:test, do not reach it"
 
 var (
 	color = regexp.MustCompile(`\x1b\[[0-9;]*m`)

@@ -101,3 +101,14 @@ The tests fail even without stale reads. Their output ends with:
 		t.Errorf("error %v and report%v\nwant%s", r.Err(), r, want)
 	}
 }
+
+func TestReportClaimsOnlyWhatPassed(t *testing.T) {
+	r := Report{[]*Run{{Profile: "fast", Passed: true, Requests: 1}, {Profile: "adversarial", Passed: true, Requests: 1}}}
+	if r.Err() != nil || !strings.Contains(r.String(), "The tests pass under fast and adversarial.") {
+		t.Errorf("error %v and report %q, want a pass under the two profiles that ran", r.Err(), r)
+	}
+	r.Runs[1].Doubt("a reason")
+	if err := r.Err(); err == nil || err.Error() != "the run under adversarial is inconclusive: a reason" || r.String() != "" || strings.Contains(r.Runs[1].String(), "passed") {
+		t.Errorf("error %v, report %q and run %q, want neither a pass nor a failed test", err, r, r.Runs[1])
+	}
+}
