@@ -690,7 +690,7 @@ assert: [{always: hlc_bounded}]
 // starts without any.
 func TestGuaranteesInChaos(t *testing.T) {
 	lost, checked := uint64(0), map[consistency.Property]uint64{}
-	for seed := range uint64(12) {
+	for seed := uint64(0); seed < 12 || lost == 0 && seed < 200; seed++ { // few seeds lose a bookmark
 		c := &scenario.Case{Config: sim.Config{Seed: seed, Nodes: 6, For: 20 * time.Second}}
 		r, err := c.Run(nil)
 		if err != nil || r.Result.Violation != nil {
