@@ -27,7 +27,8 @@ which it was due. Several nodes are asked in turn.
 The namespace gets the keys key-0, key-1 and so on, and keeps them. A get of a key that was
 never put is cheaper, so the result counts those. A first run with --puts 1 fills the namespace.
 
-The command fails if no request succeeds.`,
+The latencies are those of the requests that succeeded. The command prints them in any case, but
+fails if any request failed or if it was interrupted.`,
 		Example: `  hearsay bench --namespace notes --rate 2000 --for 30s
   hearsay bench --namespace notes --api 127.0.0.1:8701,127.0.0.1:8703 --puts 0.5 --skew 1.1 --picture latency.svg`,
 	}
@@ -59,13 +60,21 @@ The command fails if no request succeeds.`,
 		if err := printResult(cmd, newBenchResult(result)); err != nil {
 			return err
 		}
-		if result.Gets.TotalCount()+result.Puts.TotalCount() == 0 {
+		succeeded, failed := uint64(result.Gets.TotalCount()+result.Puts.TotalCount()), result.Gets.Errors+result.Puts.Errors
+		if *picture != "" && succeeded > 0 {
+			if err := os.WriteFile(*picture, []byte(result.Picture()), 0o644); err != nil {
+				return err
+			}
+		}
+		switch {
+		case ctx.Err() != nil:
+			return &exitError{exitInterrupted, fmt.Errorf("interrupted after %v of %v", result.Took.Round(time.Millisecond), c.For)}
+		case succeeded == 0:
 			return notMeasured(c, result)
+		case failed > 0:
+			return fmt.Errorf("%d of %d requests failed, and the latencies do not include them", failed, succeeded+failed)
 		}
-		if *picture == "" {
-			return nil
-		}
-		return os.WriteFile(*picture, []byte(result.Picture()), 0o644)
+		return nil
 	}
 	return cmd
 }
@@ -89,12 +98,13 @@ type benchResult struct {
 
 // A benchOperation has its latencies in milliseconds.
 type benchOperation struct {
-	Name      string             `json:"name"`
-	Answered  int64              `json:"answered"`
-	NoKey     uint64             `json:"no_key,omitempty"` // of the answered ones
-	Errors    uint64             `json:"errors"`
-	Latencies map[string]float64 `json:"ms"`
-	Reasons   map[string]uint64  `json:"reasons,omitempty"`
+	Name       string             `json:"name"`
+	Answered   int64              `json:"answered"`
+	NoKey      uint64             `json:"no_key,omitempty"`     // of the answered ones
+	Downgraded uint64             `json:"downgraded,omitempty"` // of the answered ones
+	Errors     uint64             `json:"errors"`
+	Latencies  map[string]float64 `json:"ms"` // empty if none was answered
+	Reasons    map[string]uint64  `json:"reasons,omitempty"`
 }
 
 var benchPercentiles = []float64{50, 90, 99, 99.9, 100}
@@ -102,16 +112,18 @@ var benchPercentiles = []float64{50, 90, 99, 99.9, 100}
 func newBenchResult(r *load.Result) benchResult {
 	result := benchResult{Took: r.Took.Seconds()}
 	for _, of := range []struct {
-		name  string
-		noKey uint64
+		name              string
+		noKey, downgraded uint64
 		*load.Latencies
-	}{{"get", r.NoKey, r.Gets}, {"put", 0, r.Puts}} {
+	}{{"get", r.NoKey, 0, r.Gets}, {"put", 0, r.Downgraded, r.Puts}} {
 		if of.TotalCount() == 0 && of.Errors == 0 {
 			continue
 		}
-		o := benchOperation{Name: of.name, Answered: of.TotalCount(), NoKey: of.noKey, Errors: of.Errors, Reasons: of.Reasons, Latencies: make(map[string]float64)}
+		o := benchOperation{Name: of.name, Answered: of.TotalCount(), NoKey: of.noKey, Downgraded: of.downgraded, Errors: of.Errors, Reasons: of.Reasons, Latencies: make(map[string]float64)}
 		for _, p := range benchPercentiles {
-			o.Latencies[percentileName(p)] = milliseconds(of.Quantile(p))
+			if o.Answered > 0 {
+				o.Latencies[percentileName(p)] = milliseconds(of.Quantile(p))
+			}
 		}
 		result.Operations = append(result.Operations, o)
 	}
@@ -134,11 +146,18 @@ func (r benchResult) String() string {
 	for _, o := range r.Operations {
 		cells := []any{o.Name, o.Answered, fmt.Sprintf("%.0f", float64(o.Answered)/r.Took), o.Errors}
 		for _, p := range benchPercentiles {
-			cells = append(cells, fmt.Sprintf("%.2f", o.Latencies[percentileName(p)]))
+			cell := "-"
+			if ms, measured := o.Latencies[percentileName(p)]; measured {
+				cell = fmt.Sprintf("%.2f", ms)
+			}
+			cells = append(cells, cell)
 		}
 		rows = append(rows, row(cells...))
 		if o.NoKey > 0 {
 			reasons += fmt.Sprintf("\n%s: %d of %d found no key; a first run with --puts 1 fills the namespace", o.Name, o.NoKey, o.Answered)
+		}
+		if o.Downgraded > 0 {
+			reasons += fmt.Sprintf("\n%s: %d of %d fell back to the level local, because their region did not confirm them", o.Name, o.Downgraded, o.Answered)
 		}
 		for _, reason := range slices.Sorted(maps.Keys(o.Reasons)) {
 			reasons += fmt.Sprintf("\n%s: %d times %s", o.Name, o.Reasons[reason], reason)

@@ -2,12 +2,14 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -40,6 +42,45 @@ func TestBenchSaysWhatItDidNotMeasure(t *testing.T) {
 			r := hearsay(t, append([]string{"bench", "--api", v.ready.API, "--namespace", "notes", "--rate", "10", "--for", "1s", "--puts", "0"}, tt.flags...)...)
 			if r.code != tt.code || !strings.Contains(r.stdout, tt.want) {
 				t.Errorf("exit code %d with\n%s%swant %d with %q", r.code, r.stdout, r.stderr, tt.code, tt.want)
+			}
+		})
+	}
+}
+
+func TestBenchReportsPartialSuccess(t *testing.T) {
+	for _, tt := range []struct {
+		name, node, level string // the last two are headers of the responses
+		putStatus         int
+		interrupt         bool
+		code              int
+		want              string
+	}{
+		{"all succeed", "n", "region", 200, false, exitOK, "put"},
+		{"puts fall back", "n", "local", 200, false, exitOK, "fell back to the level local"},
+		{"only gets succeed", "n", "", 504, false, exitFailed, "requests failed"},
+		{"another server", "", "", 200, false, exitFailed, "not from the client port of a node"},
+		{"interrupted", "n", "region", 200, true, exitInterrupted, "interrupted after"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			t.Parallel()
+			ctx, interrupt := context.WithCancel(t.Context())
+			defer interrupt()
+			srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				w.Header().Set("Hearsay-Node", tt.node)
+				w.Header().Set("Hearsay-Consistency", tt.level)
+				if tt.interrupt {
+					interrupt()
+				}
+				if r.Method == http.MethodPut {
+					w.WriteHeader(tt.putStatus)
+				}
+			}))
+			defer srv.Close()
+			var stdout, stderr bytes.Buffer
+			args := []string{"bench", "--api", srv.URL, "--namespace", "n", "--rate", "60", "--for", "1s", "--puts", "0.5"}
+			code := run(ctx, args, nil, &stdout, &stderr)
+			if out := stdout.String() + stderr.String(); code != tt.code || !strings.Contains(out, tt.want) {
+				t.Errorf("exit code %d with\n%swant %d with %q", code, out, tt.code, tt.want)
 			}
 		})
 	}

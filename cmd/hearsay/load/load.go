@@ -92,6 +92,7 @@ func (l *Latencies) add(took time.Duration, err error) {
 type Result struct {
 	Gets, Puts *Latencies
 	NoKey      uint64 // gets that were answered without a value
+	Downgraded uint64 // puts that asked for their region and were acknowledged local
 	Took       time.Duration
 }
 
@@ -141,8 +142,10 @@ type generator struct {
 var ErrNoNamespace = errors.New("no such namespace")
 
 var (
-	errNotSent = errors.New("not sent: too many requests are pending")
-	errNoKey   = errors.New("no such key") // counts as an answer
+	errNotSent    = errors.New("not sent: too many requests are pending")
+	errNoKey      = errors.New("no such key")        // counts as an answer
+	errDowngraded = errors.New("acknowledged local") // counts as an answer
+	errNotANode   = errors.New("the response is not from the client port of a node")
 )
 
 func (g *generator) run(ctx context.Context) {
@@ -203,6 +206,10 @@ func (g *generator) request(ctx context.Context, node, key string, put bool, val
 		return err
 	}
 	switch notFound := answer.StatusCode == http.StatusNotFound; {
+	case (notFound || answer.StatusCode == http.StatusOK) && answer.Header.Get("Hearsay-Node") == "":
+		return errNotANode
+	case put && answer.Header.Get("Hearsay-Consistency") == "local" && g.Ack != "local":
+		return errDowngraded
 	case answer.StatusCode == http.StatusOK:
 		return nil
 	case notFound && bytes.Contains(body, []byte(codeNoNamespace)):
@@ -231,8 +238,12 @@ func (g *generator) note(put bool, took time.Duration, err error) {
 	if put {
 		of = g.result.Puts
 	}
-	if errors.Is(err, errNoKey) {
+	switch {
+	case errors.Is(err, errNoKey):
 		g.result.NoKey++
+		err = nil
+	case errors.Is(err, errDowngraded):
+		g.result.Downgraded++
 		err = nil
 	}
 	of.add(took, err)

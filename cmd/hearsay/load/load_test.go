@@ -24,7 +24,7 @@ func (f fakeNode) RoundTrip(r *http.Request) (*http.Response, error) {
 	if !SleepUntil(r.Context(), time.Now().Add(takes)) {
 		return nil, r.Context().Err()
 	}
-	return &http.Response{StatusCode: status, Status: fmt.Sprint(status), Body: http.NoBody}, nil
+	return &http.Response{StatusCode: status, Status: fmt.Sprint(status), Header: http.Header{"Hearsay-Node": {"n"}}, Body: http.NoBody}, nil
 }
 
 func (f fakeNode) client() *Client { return &Client{http: http.Client{Transport: f}} }
