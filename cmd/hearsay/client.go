@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -18,6 +19,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"hearsay/node"
 	"hearsay/node/kv"
 )
 
@@ -41,6 +43,7 @@ type client struct {
 	api      address
 	bookmark bookmarkFile
 	timeout  time.Duration
+	level    choice           // of writes; empty leaves it to the node
 	hold     time.Duration    // how long the node may hold a request back; 0 leaves that to the node
 	stderr   func() io.Writer // receives warnings
 
@@ -52,6 +55,9 @@ func addClient(cmd *cobra.Command) *client {
 	cmd.PersistentFlags().Var(&c.api, "api", "client port of a node")
 	cmd.PersistentFlags().StringVar((*string)(&c.bookmark), "bookmark", "", "file that remembers what these commands have seen, so that the next one sees at least that, at any node")
 	cmd.PersistentFlags().DurationVar(&c.timeout, "timeout", time.Minute, "longest wait for an answer")
+	c.level = choice{node.AckPreferRegion.String(), node.AckNames()}
+	cmd.PersistentFlags().Var(&c.level, "write", writeLevelUsage)
+	completeFlag(cmd, "write", cobra.FixedCompletions(node.AckNames(), cobra.ShellCompDirectiveNoFileComp))
 	return c
 }
 
@@ -77,8 +83,16 @@ func (e apiError) Error() string {
 	if _, quoted, ok := strings.Cut(reason, ": '"); ok {
 		reason = strings.TrimSuffix(quoted, "'")
 	}
-	return fmt.Sprintf("%s (code %d)", reason, e.Code)
+	return fmt.Sprintf("%s (code %d)", headersAsFlags.Replace(reason), e.Code)
 }
+
+// headersAsFlags rewrites a node's advice about HTTP headers for a user of the command line.
+var headersAsFlags = strings.NewReplacer(
+	"Please try again, ask another node, or allow a longer Hearsay-Wait.",
+	"It may be partitioned from the node that has them. Please try again later, choose another node with --api, or leave out --bookmark.",
+	headerBookmark, "--bookmark",
+	"Hearsay-Request", "--request-id",
+)
 
 type request struct {
 	method      string
@@ -107,6 +121,9 @@ func (c *client) call(ctx context.Context, r request, out any) (*envelope, error
 	}
 	env := &envelope{headers: resp.Header}
 	if value, ok := out.(*[]byte); ok && resp.StatusCode == http.StatusOK {
+		if resp.Header.Get("Hearsay-Version") == "" {
+			return nil, c.notANode(resp.Status)
+		}
 		*value = body
 		return env, nil
 	}
@@ -121,8 +138,8 @@ func (c *client) call(ctx context.Context, r request, out any) (*envelope, error
 
 // send accepts any status. The caller closes the answer's body.
 func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
-	node, _, _ := strings.Cut(c.api.url, ",")
-	u := node + accountPath + "/storage/kv/" + cmp.Or(r.root, "namespaces")
+	first, _, _ := strings.Cut(c.api.url, ",")
+	u := first + accountPath + "/storage/kv/" + cmp.Or(r.root, "namespaces")
 	for _, s := range r.path {
 		u += "/" + url.PathEscape(s)
 	}
@@ -158,15 +175,24 @@ func (c *client) do(req *http.Request) (*http.Response, error) {
 	if err := c.bookmark.send(req); err != nil {
 		return nil, err
 	}
-	resp, err := (&http.Client{Timeout: c.timeout}).Do(req)
+	writes := req.Method != http.MethodGet && (req.Method != http.MethodPost || !strings.HasSuffix(req.URL.Path, "/bulk/get"))
+	if writes {
+		c.requestLevel(req.Header)
+	}
+	// Following a redirect would turn a write into a GET, which succeeds.
+	web := http.Client{Timeout: c.timeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	resp, err := web.Do(req)
+	if op, _ := errors.AsType[*net.OpError](err); err != nil && writes && (op == nil || op.Op != "dial") {
+		return nil, noAnswer("no response from %s: %w; the write may still take effect", c.api.url, cause(err))
+	}
 	if err != nil {
 		return nil, c.noAnswer(err)
 	}
 	if err := c.bookmark.keep(resp); err != nil {
 		return nil, errors.Join(err, resp.Body.Close())
 	}
-	if req.Method != http.MethodGet && resp.Header.Get("Hearsay-Consistency") == "local" {
-		fmt.Fprintf(c.stderr(), "warning: the write is so far only on %s, because its region did not confirm it in time; see %s\n",
+	if local := node.AckLocal.String(); writes && resp.Header.Get("Hearsay-Consistency") == local && c.level.value != local {
+		fmt.Fprintf(c.stderr(), "warning: only %s has confirmed the write, not its region; --write region makes that an error; see %s\n",
 			resp.Header.Get("Hearsay-Node"), hints("'hearsay cluster status'"))
 	}
 	if resp.Header.Get("Hearsay-Hidden") != "" && !c.notedHidden.Swap(true) {
@@ -174,6 +200,18 @@ func (c *client) do(req *http.Request) (*http.Response, error) {
 			resp.Header.Get("Hearsay-Profile"), hints("'hearsay kv namespace profile --help'"))
 	}
 	return resp, nil
+}
+
+// requestLevel adds --write to the headers of a write.
+func (c *client) requestLevel(h http.Header) {
+	h.Set("Hearsay-Write", c.level.value)
+	if c.level.value == node.AckAll.String() { // the node must give up before this client does
+		h.Set("Hearsay-Wait", fmt.Sprintf("%.3f", min(c.timeout/2, maxHold).Seconds()))
+	}
+}
+
+func (c *client) notANode(status string) error {
+	return fmt.Errorf("%s is no client port of a node (it answered %s); set --api to one", c.api.url, status)
 }
 
 func (c *client) noAnswer(err error) error {
@@ -192,7 +230,7 @@ func cause(err error) error {
 func (c *client) decode(status string, body []byte, env *envelope) error {
 	switch {
 	case json.Unmarshal(body, env) != nil:
-		return fmt.Errorf("%s is no client port of a node (it answered %s); set --api to one", c.api.url, status)
+		return c.notANode(status)
 	case env.Success:
 		return nil
 	case len(env.Errors) == 0:

@@ -19,7 +19,11 @@ func newKV() *cobra.Command {
 		Long: `Read and write keys over the REST API of one node. Commands and options are those of
 'wrangler kv'. The default node is the first one of 'hearsay dev'.
 
-Listings are tables on a terminal. Elsewhere they are wrangler's JSON, unless --output is given.`,
+Listings are tables on a terminal. Elsewhere they are wrangler's JSON, unless --output is given.
+
+By default a write that its region does not confirm succeeds with a warning. With --write region
+or --write all it fails instead, but may still take effect. Repeat it at any node, with the same
+--request-id if it had one.`,
 		Example: `  hearsay kv namespace create notes
   hearsay kv key put hello world --namespace notes
   hearsay kv key get hello --namespace notes --api 127.0.0.1:8709
@@ -98,7 +102,7 @@ func (c *client) namespaces(ctx context.Context) (namespaces, error) {
 			"per_page": {strconv.Itoa(namespacePage)}, "page": {strconv.Itoa(page)}, "order": {"title"}, "direction": {"asc"},
 		}}, &some)
 		if err != nil {
-			return nil, fmt.Errorf("list namespaces: %w", err)
+			return nil, err
 		}
 		all = append(all, some...)
 		if len(some) < namespacePage {
@@ -153,7 +157,7 @@ func newNamespaceList(c *client) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			all, err := c.namespaces(cmd.Context())
 			if err != nil {
-				return err
+				return fmt.Errorf("list namespaces: %w", err)
 			}
 			return printListing(cmd, all)
 		},

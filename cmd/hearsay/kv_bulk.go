@@ -43,9 +43,29 @@ func newBulkPut(c *client) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		for i, pair := range pairs {
+			if err := checkPair(pair); err != nil {
+				return fmt.Errorf("%s: item %d: %w; '%s --help' describes the array", args[0], i, err, cmd.CommandPath())
+			}
+		}
 		return writeBulk(cmd, to, http.MethodPut, pairs)
 	}
 	return cmd
+}
+
+// checkPair rejects unknown fields, which a node ignores. With "expirationTtl", for example, the key
+// would never expire.
+func checkPair(pair json.RawMessage) error {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(pair, &fields) != nil {
+		return errors.New("not a JSON object")
+	}
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		if !slices.Contains([]string{"key", "value", "expiration", "expiration_ttl", "metadata", "base64"}, name) {
+			return fmt.Errorf("unknown field %q", name)
+		}
+	}
+	return nil
 }
 
 func newBulkDelete(c *client) *cobra.Command {
@@ -117,13 +137,7 @@ func (bulkReport) String() string { return "" }
 
 func writeBulk[T any](cmd *cobra.Command, to *target, method string, items []T) error {
 	err := sendBulk(cmd, to, items, bulkPart, func(part []T) error {
-		var result struct {
-			Unsuccessful []string `json:"unsuccessful_keys"`
-		}
-		_, err := to.call(cmd.Context(), request{method: method, path: []string{to.id, "bulk"}, json: part}, &result)
-		if n := len(result.Unsuccessful); n > 0 {
-			return fmt.Errorf("%d keys were rejected, the first is %q", n, result.Unsuccessful[0])
-		}
+		_, err := to.call(cmd.Context(), request{method: method, path: []string{to.id, "bulk"}, json: part}, nil)
 		return err
 	})
 	if err != nil {
@@ -161,6 +175,9 @@ func readArray[T any](cmd *cobra.Command, path string) ([]T, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: want a JSON array: %w", path, err)
 	}
+	if items == nil {
+		return nil, fmt.Errorf("%s: want a JSON array, not null", path)
+	}
 	return items, nil
 }
 
@@ -169,9 +186,9 @@ type keyName string
 
 func (k *keyName) UnmarshalJSON(b []byte) error {
 	if b[0] != '{' {
-		return json.Unmarshal(b, (*string)(k))
+		return json.Unmarshal(b, (*kv.JSONKey)(k))
 	}
-	var o struct{ Name string }
+	var o struct{ Name kv.JSONKey }
 	err := json.Unmarshal(b, &o)
 	*k = keyName(o.Name)
 	return err

@@ -104,6 +104,10 @@ func TestGetWaitBoundsAHeldRead(t *testing.T) {
 	if r := hearsay(t, append(get, "--wait", "200ms")...); reads.Load() != 1 || !strings.Contains(r.stderr, "(waited 200ms)") {
 		t.Errorf("get --wait 200ms = %+v after %d reads, want one read that waited as long", r, reads.Load())
 	}
+	byTitle := hearsay(t, "kv", "key", "get", "hello", "-n", "notes", "--api", far.API, "--bookmark", bookmark, "--wait", "50ms")
+	if text := byTitle.stderr; !strings.Contains(text, "leave out --bookmark") || strings.Contains(text, "list namespaces") || strings.Contains(text, "Hearsay-") {
+		t.Errorf("get --wait behind its bookmark says %q, want advice about flags, and no request or header", text)
+	}
 	must(t, "chaos", "heal", "--admin", c.page.url())
 	if r := hearsay(t, append(get, "--wait", "1h", "--timeout", "1h")...); r.stdout != "world" {
 		t.Errorf("get --wait 1h = %+v, want world", r)

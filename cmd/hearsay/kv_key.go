@@ -90,7 +90,7 @@ func newKeyDelete(c *client) *cobra.Command {
 }
 
 func addRequestID(cmd *cobra.Command) *string {
-	return cmd.Flags().String("request-id", "", "id of this write; a retry with the same id does nothing while the key still has this write")
+	return cmd.Flags().String("request-id", "", "id of this write; repeating the command with the same id is a retry of the write, not a new one")
 }
 
 // A writeReport is the answer to a write, as --output json prints it.
@@ -229,7 +229,9 @@ const maxHold = time.Minute
 type getFlags struct {
 	text, allNodes bool
 	wait           time.Duration
-	until, version string // empty for any
+	until          string // if hasUntil; a value may be empty
+	hasUntil       bool
+	version        string // empty for any
 }
 
 func newKeyGet(c *client) *cobra.Command {
@@ -256,11 +258,12 @@ Standard error then shows the age of the write and, if --admin answers, its trav
 	exclude(cmd, "all-nodes", "wait")
 	port := addAdmin(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if f.allNodes {
-			return from.why(cmd, *port, args[0])
-		}
+		f.hasUntil = cmd.Flags().Changed("until")
 		if err := f.check(); err != nil {
 			return err
+		}
+		if f.allNodes {
+			return from.why(cmd, *port, args[0])
 		}
 		r, err := from.read(cmd.Context(), args[0], f)
 		if err != nil {
@@ -285,7 +288,7 @@ Standard error then shows the age of the write and, if --admin answers, its trav
 func (f getFlags) check() error {
 	_, err := parseVersion(f.version)
 	switch {
-	case f.wait <= 0 && f.until+f.version != "":
+	case f.wait <= 0 && (f.hasUntil || f.version != ""):
 		return usageError("--until and --until-version need --wait, such as --wait 10s")
 	case f.version != "" && err != nil:
 		return usageError("--until-version is %q, want a version, as 'hearsay kv key put --output json' prints it", f.version)
@@ -301,7 +304,7 @@ func parseVersion(version string) (time.Time, error) {
 }
 
 func (f getFlags) matches(r *readReport) bool {
-	return (f.until == "" || f.until == string(r.bytes)) && r.Version >= f.version
+	return (!f.hasUntil || f.until == string(r.bytes)) && r.Version >= f.version
 }
 
 // read returns the entry of key, at once or when it matches f.

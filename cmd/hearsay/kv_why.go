@@ -57,7 +57,7 @@ func (t *target) why(cmd *cobra.Command, port, key string) error {
 	slices.SortStableFunc(all, func(a, b admin.Provenance) int {
 		return cmp.Or(cmp.Compare(a.Region, b.Region), cmp.Compare(a.Name, b.Name))
 	})
-	return printResult(cmd, provenances{all})
+	return printResult(cmd, provenances{all, max(len(adminPorts(cmd.Context(), port))-len(all), 0)})
 }
 
 func askWhy(cmd *cobra.Command, port, ns, key string) ([]admin.Provenance, error) {
@@ -66,6 +66,8 @@ func askWhy(cmd *cobra.Command, port, ns, key string) ([]admin.Provenance, error
 
 type provenances struct {
 	Nodes []admin.Provenance `json:"nodes"`
+	// Silent is the number of nodes that were asked and did not respond.
+	Silent int `json:"silent_nodes"`
 }
 
 func (p provenances) String() string {
@@ -91,6 +93,8 @@ func (p provenances) String() string {
 	}
 	verdict := fmt.Sprintf("The %d nodes differ: some lack the newest write.", len(p.Nodes))
 	switch {
+	case p.Silent > 0 && len(versions) == 1:
+		verdict = fmt.Sprintf("Only %d of %d nodes responded, so it is unknown whether all agree.", len(p.Nodes), len(p.Nodes)+p.Silent)
 	case len(p.Nodes) == 1:
 		verdict = "Only one node was asked; add admin ports to --admin, separated by commas."
 	case len(versions) == 1:

@@ -108,7 +108,7 @@ func TestEnvironment(t *testing.T) {
 		{name: "two that exclude each other", env: map[string]string{"HEARSAY_NAMESPACE": "a", "HEARSAY_NAMESPACE_ID": "b"},
 			args: "kv key get k", code: exitUsage, complaints: "exclude each other"},
 		{name: "a flag overrules the variable that it excludes", env: map[string]string{"HEARSAY_NAMESPACE_ID": "b", "HEARSAY_API": "http://127.0.0.1:1"},
-			args: "kv key get k -n a", code: exitNoAnswer, complaints: "list namespaces: no answer from http://127.0.0.1:1"},
+			args: "kv key get k -n a", code: exitNoAnswer, complaints: "no answer from http://127.0.0.1:1"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -161,7 +161,7 @@ func TestEveryCommandHasJSON(t *testing.T) {
 }
 
 func TestWriteOfOneNodeIsReported(t *testing.T) {
-	for consistency, want := range map[string]string{"region": "", "local": "so far only on us-east-1"} {
+	for consistency, want := range map[string]string{"region": "", "local": "only us-east-1 has confirmed the write"} {
 		srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Hearsay-Consistency", consistency)
 			w.Header().Set("Hearsay-Node", "us-east-1")
@@ -187,6 +187,7 @@ func TestClientErrors(t *testing.T) {
 		{"a namespace that is not there", 404, `{"success":false,"errors":[{"code":10013,"message":"namespace not found"}]}`, exitNotFound, "namespace not found"},
 		{"another refusal", 400, `{"success":false,"errors":[{"code":10034,"message":"invalid expiration_ttl"}]}`, exitFailed, "invalid expiration_ttl (code 10034)"},
 		{"no reason", 500, `{"success":false}`, exitFailed, "without a reason"},
+		{"something else serves every path", 200, `<html>`, exitFailed, "is no client port of a node"},
 		{"something else listens there", 404, `<html>`, exitFailed, "is no client port of a node"},
 	}
 	for _, tt := range tests {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"unicode/utf8"
 
 	"hearsay/node"
 	"hearsay/node/kv"
@@ -24,7 +25,7 @@ const (
 )
 
 type item struct {
-	Key        string          `json:"key"`
+	Key        kv.JSONKey      `json:"key"`
 	Value      *string         `json:"value"`
 	Base64     bool            `json:"base64"`
 	Expiration json.Number     `json:"expiration"`
@@ -44,7 +45,7 @@ func (i item) write(v *kv.View, ns string) (node.Write, error) {
 		}
 	}
 	return v.Put(kv.Put{
-		Namespace: ns, Key: i.Key, Value: value, Metadata: i.Metadata,
+		Namespace: ns, Key: string(i.Key), Value: value, Metadata: i.Metadata,
 		TTL: i.TTL.String(), Expiration: i.Expiration.String(),
 	})
 }
@@ -54,7 +55,7 @@ func (c request) bulkPut() (any, error) {
 }
 
 func (c request) bulkDelete() (any, error) {
-	return bulkWrite(c, "keys", func(v *kv.View, key string) (node.Write, error) { return v.Delete(c.namespace, key) })
+	return bulkWrite(c, "keys", func(v *kv.View, key kv.JSONKey) (node.Write, error) { return v.Delete(c.namespace, string(key)) })
 }
 
 type outcome struct {
@@ -154,6 +155,9 @@ func (c request) writeSlices(ws []node.Write) (replies []node.Reply, err error) 
 // parseList returns the first maxBulkWrites items of a JSON list, and the number of all. It
 // takes the whole text, because a json.Decoder on a stream scans white space repeatedly.
 func parseList[T any](data []byte) (items []T, n int, err error) {
+	if !utf8.Valid(data) { // package json would replace those bytes of a value
+		return nil, 0, errors.New("not UTF-8; send binary values with base64")
+	}
 	d := json.NewDecoder(bytes.NewReader(data))
 	if t, err := d.Token(); err != nil {
 		return nil, 0, err

@@ -158,3 +158,15 @@ func TestBulkListsKeysWrittenBeforeAFailure(t *testing.T) {
 		t.Error("the answer has no bookmark, want one that names the write")
 	}
 }
+
+func TestBulkDoesNotAlterText(t *testing.T) {
+	r := start(t, api.Options{})
+	ns := r.create("n")
+	r.want(`{"successful_key_count":3,"unsuccessful_keys":[]}`, "PUT", ns+"/bulk",
+		`[{"key":"a\ufffd","value":"v"},{"key":"\ud83d\ude00","value":"v"},{"key":"\\ud800","value":"v"}]`)
+	for _, key := range []string{`a\ud800`, `a\udc00`, `\ud800a`, `\ud800\ud800\udc00`} {
+		r.do("PUT", ns+"/bulk", `[{"key":"`+key+`","value":"w"}]`).wantFailure(t, 400, "not valid Unicode")
+		r.do("DELETE", ns+"/bulk", `["`+key+`"]`).wantFailure(t, 400, "not valid Unicode")
+	}
+	r.do("PUT", ns+"/bulk", "[{\"key\":\"k\",\"value\":\"\xff\"}]").wantFailure(t, 400, "not UTF-8")
+}

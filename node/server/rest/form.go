@@ -20,8 +20,9 @@ const (
 // as the service does. It may return a staged value beside an error.
 func (c request) parsePut() (value api.Value, metadata []byte, err error) {
 	r := c.r
-	kind, params, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
-	if err != nil || kind != "multipart/form-data" {
+	// A form with invalid parameters has no boundary, and fails below instead of being stored as a value.
+	kind, params, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	if kind != "multipart/form-data" {
 		value, err = c.Uploads.Read(r.Context(), r.Body, r.ContentLength)
 		return value, nil, err
 	}

@@ -248,3 +248,8 @@ func TestRetriedWrite(t *testing.T) {
 		t.Errorf("bulk put with a request id = %d %s, want 400", got.code, got.body)
 	}
 }
+
+func TestFormWithInvalidParametersIsNotStored(t *testing.T) {
+	r := start(t, api.Options{})
+	r.do("PUT", r.create("n")+"/values/k", "--b--", "Content-Type", "multipart/form-data; boundary").wantFailure(t, 400, "form")
+}
