@@ -23,9 +23,13 @@ func TestForgottenHalfOfRegionStopsServing(t *testing.T) {
 			next += time.Second / 2
 			forget := node.ForgetRequest{IDs: []store.NodeID{w.machines[2].peer.ID, w.machines[4].peer.ID}}
 			m.node.Prepare(m.clocks.read(w.now), []node.Input{forget})
-			out, ok := w.flush(m)
-			if ok && len(out.Replies) == 1 && errors.Is(out.Replies[0].Err, membership.ErrForget) {
-				refused++
+			out, _ := w.flush(m)
+			for _, r := range out.Replies {
+				if r.Ticket != forget.Ticket {
+					w.reply(m, r) // a client's write that ends in this step
+				} else if errors.Is(r.Err, membership.ErrForget) {
+					refused++
+				}
 			}
 		}
 	}
