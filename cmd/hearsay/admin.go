@@ -110,7 +110,7 @@ func adminPorts(ctx context.Context, admin string) []string {
 		return ports
 	}
 	nodes, err := devNodes(ctx, admin)
-	if err != nil {
+	if err != nil || len(nodes) == 0 {
 		return []string{admin} // the actual request reports the error
 	}
 	var ports []string
@@ -134,15 +134,20 @@ func devNodes(ctx context.Context, page string) (nodes []live.Node, err error) {
 	return nodes, nil
 }
 
-// askAll asks all ports in admin at once. It fails only if none answers, and warns about the
-// others.
+// askAll is askEach for callers that do not need to know how many ports did not respond.
 func askAll[T any](cmd *cobra.Command, admin, path string) ([]T, error) {
+	all, _, err := askEach[T](cmd, admin, path)
+	return all, err
+}
+
+// askEach asks all ports in admin at once. It fails only if none responds. It warns about those that
+// do not, and returns their number.
+func askEach[T any](cmd *cobra.Command, admin, path string) (all []T, silent int, err error) {
 	ports := adminPorts(cmd.Context(), admin)
 	answers := make([]T, len(ports))
 	errs := concurrently(ports, func(i int, port string) error {
 		return askAdmin(cmd.Context(), port, http.MethodGet, path, nil, &answers[i])
 	})
-	var all []T
 	skipped := ""
 	for i, err := range errs {
 		if err != nil {
@@ -152,8 +157,21 @@ func askAll[T any](cmd *cobra.Command, admin, path string) ([]T, error) {
 		all = append(all, answers[i])
 	}
 	if all == nil {
-		return nil, errs[0]
+		return nil, len(ports), errs[0]
 	}
 	fmt.Fprint(cmd.ErrOrStderr(), skipped)
-	return all, nil
+	return all, len(ports) - len(all), nil
+}
+
+// checkComplete returns an error if a result lacks the responses of some nodes.
+func checkComplete(responded, silent int) error {
+	if silent == 0 {
+		return nil
+	}
+	return noAnswer("the result is incomplete, because %d of %d nodes did not respond", silent, responded+silent)
+}
+
+// notAdminPort is the error for a response that is valid JSON, but not that of a node.
+func notAdminPort(admin string) error {
+	return fmt.Errorf("%s is not the admin port of a node; check --admin", admin)
 }

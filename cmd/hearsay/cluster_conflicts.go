@@ -24,16 +24,20 @@ other one is lost. Write that value again to bring it back.
 Every node keeps the last 1024 lost updates since its start, with the first 64 bytes of
 both values. "Perhaps" means that the later node may have seen the earlier write.
 
-The command asks the nodes in --admin. The default is all nodes of 'hearsay dev'.`,
+The command asks the nodes in --admin. The default is all nodes of 'hearsay dev'. If some of
+them do not respond, it lists what the others have, and exits with code 4.`,
 		Example: `  hearsay cluster conflicts
   hearsay cluster conflicts --admin http://10.0.0.1:8703,http://10.1.0.1:8703
   hearsay cluster conflicts --output json`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			all, err := askAll[conflictsAt](cmd, *port, "/admin/v1/conflicts")
+			all, silent, err := askEach[conflictsAt](cmd, *port, "/admin/v1/conflicts")
 			if err != nil {
 				return err
 			}
-			return printResult(cmd, conflicts{mergeConflicts(all)})
+			if slices.ContainsFunc(all, func(at conflictsAt) bool { return at.Node == "" }) {
+				return notAdminPort(*port)
+			}
+			return cmp.Or(printResult(cmd, conflicts{mergeConflicts(all), silent}), checkComplete(len(all), silent))
 		},
 	}
 }
@@ -45,10 +49,15 @@ type conflictsAt struct {
 
 type conflicts struct {
 	Conflicts []conflict `json:"conflicts"`
+	Silent    int        `json:"silent_nodes"` // number of nodes that did not respond
 }
 
 func (all conflicts) String() string {
-	if len(all.Conflicts) == 0 {
+	switch {
+	case len(all.Conflicts) > 0:
+	case all.Silent > 0:
+		return "No lost updates at the nodes that responded."
+	default:
 		return "No lost updates."
 	}
 	var lines []string

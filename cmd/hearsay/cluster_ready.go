@@ -2,8 +2,8 @@ package main
 
 import (
 	"context"
+	"errors"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -11,8 +11,11 @@ import (
 
 func newClusterReady(port *string) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:     "ready",
-		Short:   "Succeed if all nodes in --admin are ready for clients",
+		Use:   "ready",
+		Short: "Succeed if all nodes in --admin serve reads and accept writes",
+		Long: `Succeed if all nodes in --admin serve reads and accept writes, as /readyz?write does for one
+node. A node with a full disk is not ready. A node that cannot reach other members is ready,
+because it still accepts writes; 'hearsay cluster status' shows such problems.`,
 		Example: "  hearsay cluster ready --admin 127.0.0.1:8703\n  hearsay cluster ready --admin 127.0.0.1:8721,127.0.0.1:8722 --wait 1m",
 	}
 	wait := cmd.Flags().Duration("wait", 0, "how long the nodes may take")
@@ -21,15 +24,25 @@ func newClusterReady(port *string) *cobra.Command {
 		defer stop()
 		ctx, cancel := context.WithTimeout(ctx, max(*wait, time.Millisecond))
 		defer cancel()
-		for at := range strings.SplitSeq(*port, ",") {
-			ready := func() error { return askAdmin(cmd.Context(), at, http.MethodGet, "/readyz", nil, &readiness{}) }
-			if err := await(ctx, ready); err != nil {
-				return err
-			}
+		if err := await(ctx, func() error { return allReady(cmd.Context(), *port) }); err != nil {
+			return err
 		}
 		return printResult(cmd, readiness{true})
 	}
 	return cmd
+}
+
+// allReady asks all nodes at once, so that a node that was ready earlier and has failed since does
+// not count.
+func allReady(ctx context.Context, ports string) error {
+	return errors.Join(concurrently(adminPorts(ctx, ports), func(_ int, port string) error {
+		var r readiness
+		err := askAdmin(ctx, port, http.MethodGet, "/readyz?write", nil, &r)
+		if err == nil && !r.Ready {
+			return notAdminPort(port)
+		}
+		return err
+	})...)
 }
 
 type readiness struct {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"net/http"
 	"strings"
 	"testing"
 )
@@ -15,5 +16,20 @@ func TestClusterReadySaysWhy(t *testing.T) {
 	}
 	if r := hearsay(t, "cluster", "ready", "--admin", port); r.code == exitOK || !strings.Contains(r.stderr, "stop") {
 		t.Errorf("a stopped node has exit code %d and %q, want the reason", r.code, r.stderr)
+	}
+}
+
+func TestClusterReadyNeedsWrites(t *testing.T) {
+	c := startDev(t, 1, 1)
+	port := c.page.url() + nodesPath + "us-east-1"
+	must(t, "chaos", "disk", "us-east-1", "--fault", "full", "--admin", c.page.url())
+	if !awaitTrue(func() bool { return c.nodes()[0].Ready() != nil }) {
+		t.Fatal("the node does not notice its full disk")
+	}
+	if r := hearsay(t, "cluster", "ready", "--admin", port); r.code == exitOK || !strings.Contains(r.stderr, "disk is full") {
+		t.Errorf("a read-only node has exit code %d and %q, want a failure with the reason", r.code, r.stderr)
+	}
+	if code, body := get(t, port+"/readyz"); code != http.StatusOK {
+		t.Errorf("GET /readyz = %d %s, want 200, because the node serves reads", code, body)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"hearsay/node"
 	"hearsay/node/server/admin"
 	"hearsay/store"
 )
@@ -41,16 +42,28 @@ COMPLETE UP TO  the first node has all writes of this one up to that time; the o
                 time limits how fresh its reads are
 STALENESS       reads may lack writes that are younger than this
 CONSISTENCY     region: reads show all writes that the region has acknowledged
-                stale: reads may lack some of them`,
+                stale: reads may lack some of them
+
+Below the table it lists problems, such as a partition or a lost majority, and what to do about
+them. Give it the admin ports of all nodes, so that it can tell a partition from nodes that are
+down. It exits with code 0 whenever a node responds. In scripts, use 'hearsay cluster ready',
+or check that "problems" in the JSON output is empty.`,
 		Example: `  hearsay cluster status
   hearsay cluster status --admin http://127.0.0.1:8700/nodes/eu-west-1   # as another node of 'hearsay dev' sees them
   hearsay cluster status --admin http://10.0.0.1:8703,http://10.1.0.1:8703 --output json`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			all, err := askAll[admin.Status](cmd, *port, statusPath)
+			all, silent, err := askEach[admin.Status](cmd, *port, statusPath)
 			if err != nil {
 				return err
 			}
-			return printResult(cmd, mergeStatus(all))
+			if slices.ContainsFunc(all, func(s admin.Status) bool { return s.ID == "" }) {
+				return notAdminPort(*port)
+			}
+			c := mergeStatus(all)
+			if silent > 0 {
+				c.Problems = append(c.Problems, fmt.Sprintf("%d of the %d nodes in --admin did not respond.", silent, len(all)+silent))
+			}
+			return printResult(cmd, c)
 		},
 	}
 }
@@ -63,7 +76,8 @@ type clusterStatus struct {
 	Staleness        *float64     `json:"staleness_seconds"` // null if unknown
 	PropagationBound float64      `json:"bound_seconds"`
 	ExceededSince    time.Time    `json:"exceeded_since,omitzero"`
-	Nodes            []nodeStatus `json:"nodes"` // ordered by region and name
+	Nodes            []nodeStatus `json:"nodes"`    // ordered by region and name
+	Problems         []string     `json:"problems"` // sentences
 }
 
 type nodeStatus struct {
@@ -106,7 +120,9 @@ func mergeStatus(statuses []admin.Status) clusterStatus {
 	for _, own := range statuses {
 		i := slices.IndexFunc(c.Nodes, func(n nodeStatus) bool { return n.ID == own.ID })
 		if i < 0 {
-			continue // of another cluster, or new
+			// The first node does not know this one, which may be new, cut off, or of another cluster.
+			i = len(c.Nodes)
+			c.Nodes = append(c.Nodes, nodeStatus{ID: own.ID, Name: own.Name, Region: own.Region})
 		}
 		n := &c.Nodes[i]
 		n.Missing = new(missingWrites(own.Vector, s.Vector))
@@ -115,7 +131,26 @@ func mergeStatus(statuses []admin.Status) clusterStatus {
 	slices.SortFunc(c.Nodes, func(a, b nodeStatus) int {
 		return cmp.Or(cmp.Compare(a.Region, b.Region), cmp.Compare(a.Name, b.Name))
 	})
+	c.Problems = c.findProblems()
 	return c
+}
+
+func (c clusterStatus) findProblems() []string {
+	problems := []string{}
+	late := func(n nodeStatus) bool { return n.Status != nil && !n.Status.Freshness.ExceededSince.IsZero() }
+	if slices.ContainsFunc(c.Nodes, late) {
+		problems = append(problems, "The propagation bound is exceeded. The member with the oldest time under COMPLETE UP TO delays the writes.")
+	}
+	for _, s := range c.sides() {
+		problems = append(problems, c.explain(s)...)
+	}
+	seenBy := c.label(c.Nodes[slices.IndexFunc(c.Nodes, func(n nodeStatus) bool { return n.Self })])
+	for _, n := range c.Nodes {
+		for _, problem := range n.problems(seenBy) {
+			problems = append(problems, fmt.Sprintf("%s %s.", c.label(n), problem))
+		}
+	}
+	return problems
 }
 
 // missingWrites counts the writes in other that vector lacks.
@@ -143,7 +178,7 @@ func missingGrantors(s *admin.Status) []string {
 		}
 		unreachable = append(unreachable, name)
 	}
-	if s.Consistency != "stale" || 2*len(unreachable) < len(s.Freshness.Grantors) {
+	if s.Consistency != "stale" || s.State == node.Joining.String() || 2*len(unreachable) < len(s.Freshness.Grantors) {
 		return nil
 	}
 	return unreachable
@@ -151,18 +186,11 @@ func missingGrantors(s *admin.Status) []string {
 
 func (c clusterStatus) String() string {
 	rows := []string{"REGION\tNODE\tSTATE\tCONNECTION\tBEHIND\tCOMPLETE UP TO\tSTALENESS\tCONSISTENCY"}
-	var problems []string
 	for _, n := range c.Nodes {
 		rows = append(rows, n.row())
-		for _, problem := range n.problems(c.SeenBy) {
-			problems = append(problems, fmt.Sprintf("\n%s %s.", n.Name, problem))
-		}
 	}
-	bound := fmt.Sprintf("writes arrive within the bound of %v s", c.PropagationBound)
-	if !c.ExceededSince.IsZero() {
-		bound = fmt.Sprintf("writes exceed the bound of %v s since %s, and the node with the oldest time above delays them", c.PropagationBound, c.ExceededSince.Format(time.RFC3339))
-	}
-	return fmt.Sprintf("%s\n\nCluster %s in epoch %d as %s sees it: %s.%s", table(rows), c.Cluster, c.Epoch, c.SeenBy, bound, strings.Join(problems, ""))
+	summary := fmt.Sprintf("Cluster %s in epoch %d as %s sees it: %s.", c.Cluster, c.Epoch, c.SeenBy, c.describeBound())
+	return table(rows) + "\n\n" + hints(strings.Join(append([]string{summary}, c.Problems...), "\n"))
 }
 
 func (n nodeStatus) row() string {
@@ -199,11 +227,14 @@ func (n nodeStatus) problems(seenBy string) (all []string) {
 		return all
 	}
 	all = append(all, s.Network.Problems()...)
-	if s.Freshness.Snapshot != nil {
-		all = append(all, "is "+s.Freshness.Snapshot.String())
+	if !n.Member && s.NotReady == "" {
+		all = append(all, "is ready, but "+seenBy+" does not know it as a member: it may belong to another cluster")
 	}
-	if missing := missingGrantors(s); len(missing) > 0 && s.Network.Isolated == 0 { // else its own network is the problem
-		all = append(all, hints("serves stale reads, because it does not reach "+strings.Join(missing, " and ")+": restart them, or repair the network; if they are gone for good, use 'hearsay cluster forget'"))
+	if snapshot := s.Freshness.Snapshot; snapshot != nil && n.Member && !strings.Contains(s.NotReady, "by snapshot") {
+		all = append(all, "is "+snapshot.String())
+	}
+	if missing := missingGrantors(s); len(missing) > 0 {
+		all = append(all, "serves stale reads, because it does not reach "+joinAnd(missing))
 	}
 	if s.NotReady != "" {
 		all = append(all, "is "+s.NotReady)
@@ -212,7 +243,7 @@ func (n nodeStatus) problems(seenBy string) (all []string) {
 		all = append(all, r.String())
 	}
 	for _, file := range s.RemovedBackups {
-		all = append(all, hints("was removed and is a new member; writes that no other node had are in "+file+": 'hearsay cluster restore "+file+" --dry-run' shows what they would replace"))
+		all = append(all, "was removed and is a new member; writes that no other node had are in "+file+": 'hearsay cluster restore "+file+" --dry-run' shows what they would replace")
 	}
 	return all
 }

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"hearsay/node/server/admin"
 	"hearsay/store"
@@ -57,8 +59,8 @@ func TestClusterStatusShowsMissingGrantors(t *testing.T) {
 	}{
 		{nil, ""},
 		{[]store.NodeID{"a", "b", "c"}, ""},
-		{[]store.NodeID{"a", "c"}, "a serves stale reads, because it does not reach us-east-3: "},
-		{[]store.NodeID{"a", "b", "c", "d"}, "a serves stale reads, because it does not reach us-east-3 and d (just removed): "},
+		{[]store.NodeID{"a", "c"}, "a serves stale reads, because it does not reach us-east-3."},
+		{[]store.NodeID{"a", "b", "c", "d"}, "a serves stale reads, because it does not reach us-east-3 and d (just removed)."},
 	} {
 		s.Freshness.Grantors = tt.grantors
 		out := mergeStatus([]admin.Status{s}).String()
@@ -68,7 +70,6 @@ func TestClusterStatusShowsMissingGrantors(t *testing.T) {
 	}
 }
 
-// If a node's own network fails, the other nodes are not blamed.
 func TestClusterStatusShowsNetworkProblems(t *testing.T) {
 	cutOff := admin.Status{
 		ID: "a", Name: "a", Region: "r", Consistency: "stale",
@@ -78,16 +79,64 @@ func TestClusterStatusShowsNetworkProblems(t *testing.T) {
 		network admin.Network
 		want    string
 	}{
-		{admin.Network{}, "a serves stale reads, because it does not reach c: restart them, or repair the network"},
-		{admin.Network{Isolated: 8}, "a has reached no other member for 8s: check its network."},
+		{admin.Network{}, "a serves stale reads, because it does not reach c."},
+		{admin.Network{Isolated: 8}, "a has reached no other member for 8s: either its own network has failed"},
 		{admin.Network{Unreachable: "10.0.0.1:8702"}, "no node reaches it at 10.0.0.1:8702"},
 		{admin.Network{Lossy: []string{"c"}}, "a loses large messages to c, small ones arrive: check the MTU"},
 		{admin.Network{Foreign: []string{"x", "y"}}, "a sees x and y of another cluster with the same name"},
 	} {
 		cutOff.Network = tt.network
 		out := mergeStatus([]admin.Status{cutOff}).String()
-		if !strings.Contains(out, tt.want) || tt.network.Isolated > 0 && strings.Contains(out, "does not reach") {
+		if !strings.Contains(out, tt.want) {
 			t.Errorf("with %+v the status is\n%s\nwant %q", tt.network, out, tt.want)
 		}
+	}
+}
+
+// The summary claims that writes arrive in time only if every node confirms it.
+func TestClusterStatusBound(t *testing.T) {
+	fresh := admin.Freshness{Staleness: new(0.7), PropagationBound: 60, MaxSkew: 0.5, Members: []admin.Member{{ID: "a"}, {ID: "b"}}}
+	for _, tt := range []struct {
+		change func(*admin.Freshness)
+		want   string
+	}{
+		{func(*admin.Freshness) {}, "writes arrive within the bound of 60 s."},
+		{func(f *admin.Freshness) { f.Staleness = new(10.5) }, "writes of the last 10 s may be missing"},
+		{func(f *admin.Freshness) { f.Staleness = nil }, "it is unknown whether writes reach b"},
+		{func(f *admin.Freshness) { f.Staleness = new(3600.5) }, "writes exceed the bound of 60 s, and those of the last 3600 s may be missing."},
+		{func(f *admin.Freshness) { f.ExceededSince = time.Unix(0, 0).UTC() }, "writes exceed the bound of 60 s since 1970-01-01T00:00:00Z at b."},
+		{func(f *admin.Freshness) {
+			f.Staleness, f.Members = new(21.5), []admin.Member{{ID: "a", Unreachable: new(9.0)}, {ID: "b"}}
+		}, "writes of the last 21 s may be missing; the bound of 60 s is not exceeded so far."},
+	} {
+		second := admin.Status{ID: "b", Name: "b", Freshness: fresh}
+		tt.change(&second.Freshness)
+		if out := mergeStatus([]admin.Status{{ID: "a", Name: "a", Freshness: fresh}, second}).String(); !strings.Contains(out, tt.want) {
+			t.Errorf("the status is\n%s\nwant it to say %q", out, tt.want)
+		}
+	}
+}
+
+// The command to run for lost members depends on whether a majority remains.
+func TestClusterStatusAdviceForLostMembers(t *testing.T) {
+	for lost, want := range map[int]string{2: "'hearsay cluster forget n5 n6'", 3: "'hearsay cluster recover --lost n4,n5,n6'"} {
+		s := admin.Status{ID: "n1", Name: "n1"}
+		for i := 1; i <= 6; i++ {
+			m := admin.Member{ID: store.NodeID(fmt.Sprint("n", i)), Name: fmt.Sprint("n", i)}
+			if i > 6-lost {
+				m.Unreachable = new(30.0)
+			}
+			s.Freshness.Members = append(s.Freshness.Members, m)
+		}
+		if out := mergeStatus([]admin.Status{s}).String(); !strings.Contains(out, want) || strings.Count(out, "'hearsay ") != 1 {
+			t.Errorf("with %d of 6 members lost the status is\n%s\nwant %s as the only command", lost, out, want)
+		}
+	}
+}
+
+func TestClusterStatusShowsNodesThatTheFirstDoesNotKnow(t *testing.T) {
+	out := mergeStatus([]admin.Status{{ID: "a", Name: "a"}, {ID: "x", Name: "stranger"}}).String()
+	if want := "stranger is ready, but a does not know it as a member"; !strings.Contains(out, want) {
+		t.Errorf("the status is\n%s\nwant it to say %q", out, want)
 	}
 }

@@ -409,7 +409,7 @@ func newReadReport(key string, value []byte, h http.Header) *readReport {
 
 // trace adds how the entry came to its node, if an admin port knows that.
 func (r *readReport) trace(cmd *cobra.Command, port, ns string) {
-	all, _ := askWhy(cmd, port, ns, r.Key)
+	all, _, _ := askWhy(cmd, port, ns, r.Key)
 	for _, s := range all {
 		h := s.Entry
 		if s.Name != r.Node || h == nil || h.Write.Version != r.Version {

@@ -31,7 +31,8 @@ REPLACED  earlier versions of the key that the writer had seen. Other versions a
           updates: see 'hearsay cluster conflicts'. "any over 0.4 s older" means that the
           writer had seen every version of that age, if there was one.
 
-The command asks the nodes in --admin. The default is all nodes of 'hearsay dev'.`,
+The command asks the nodes in --admin. The default is all nodes of 'hearsay dev'. If some of
+them do not respond, it shows the others, and exits with code 4.`,
 		Example: `  hearsay kv why hello --namespace notes
   hearsay kv why hello --namespace notes --admin http://10.0.0.1:8703,http://10.1.0.1:8703 --output json`,
 	}
@@ -47,21 +48,26 @@ func (t *target) why(cmd *cobra.Command, port, key string) error {
 	if ns == "" {
 		return errNoNamespace()
 	}
-	all, err := askWhy(cmd, port, ns, key)
+	all, silent, err := askWhy(cmd, port, ns, key)
 	if err != nil {
 		return err
 	}
 	if !slices.ContainsFunc(all, func(p admin.Provenance) bool { return p.Namespace != "" }) {
+		if silent > 0 {
+			return noAnswer("no node that responded has a namespace %q, but %d of %d nodes did not respond", ns, silent, len(all)+silent)
+		}
 		return notFound("no node has a namespace %q; 'hearsay kv namespace list' shows all", ns)
 	}
 	slices.SortStableFunc(all, func(a, b admin.Provenance) int {
 		return cmp.Or(cmp.Compare(a.Region, b.Region), cmp.Compare(a.Name, b.Name))
 	})
-	return printResult(cmd, provenances{all, max(len(adminPorts(cmd.Context(), port))-len(all), 0)})
+	asked := len(all)
+	all = slices.CompactFunc(all, func(a, b admin.Provenance) bool { return a.Node == b.Node }) // a node does not confirm itself
+	return cmp.Or(printResult(cmd, provenances{all, silent}), checkComplete(asked, silent))
 }
 
-func askWhy(cmd *cobra.Command, port, ns, key string) ([]admin.Provenance, error) {
-	return askAll[admin.Provenance](cmd, port, whyPath+"?"+url.Values{"namespace": {ns}, "key": {key}}.Encode())
+func askWhy(cmd *cobra.Command, port, ns, key string) (all []admin.Provenance, silent int, err error) {
+	return askEach[admin.Provenance](cmd, port, whyPath+"?"+url.Values{"namespace": {ns}, "key": {key}}.Encode())
 }
 
 type provenances struct {

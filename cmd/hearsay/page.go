@@ -131,11 +131,7 @@ type pageCluster struct {
 func (c *cluster) pageStatus() pageCluster {
 	p := pageCluster{c.endpoints(), make(map[string]admin.Status), c.network.Links(), c.absent(), c.nodes()[0].Profiles().Of(profile.Cluster).String()}
 	for _, h := range c.nodes() {
-		s := h.Status()
-		if err := h.Ready(); err != nil { // it may also have stopped
-			s.NotReady = err.Error()
-		}
-		p.Statuses[s.Name] = s
+		p.Statuses[h.Identity().Name] = h.Status()
 	}
 	return p
 }
@@ -149,7 +145,7 @@ func (c *cluster) lostUpdates() conflicts {
 		all = append(all, conflictsAt{Conflicts: h.Conflicts()})
 	}
 	merged := mergeConflicts(all)
-	return conflicts{merged[max(0, len(merged)-maxPageConflicts):]}
+	return conflicts{Conflicts: merged[max(0, len(merged)-maxPageConflicts):]}
 }
 
 // A putEvent is one line of the answer. "asked" names the nodes, the writing one first.

@@ -74,7 +74,7 @@ func TestProvenance(t *testing.T) {
 	}
 	two := c.page.url() + "/nodes/" + writer.ID + "," + c.page.url() + "/nodes/nobody"
 	r := hearsay(t, "kv", "why", "hello", "-n", "notes", "--admin", two)
-	if r.code != exitOK || !strings.Contains(r.stdout, "Only 1 of 2 nodes responded") || !strings.Contains(r.stderr, "skipped: ") {
+	if r.code != exitNoAnswer || !strings.Contains(r.stdout, "Only 1 of 2 nodes responded") || !strings.Contains(r.stderr, "skipped: ") {
 		t.Errorf("kv why of two ports, one of them closed: exit code %d, %q and %q, want one node and the closed port", r.code, r.stdout, r.stderr)
 	}
 	if r := hearsay(t, "kv", "why", "hello", "-n", "notes", "--admin", "http://127.0.0.1:1"); r.code != exitNoAnswer {

@@ -54,8 +54,8 @@ type Config struct {
 	// data. 0 disables the check.
 	DiskReserve int64
 
-	// StartWait is how long a member that cannot tell whether it has caught up
-	// stays not ready.
+	// StartWait is how long a member that has started stays not ready while it
+	// makes no progress in catching up, for example because it is partitioned.
 	StartWait time.Duration
 	// ShutdownDelay is how long a stopping node still serves clients. It is not
 	// ready then, so load balancers turn to others.

@@ -112,8 +112,10 @@ func TestServerOnAFullDisk(t *testing.T) {
 	if code, text, _ := ask("GET", client.URL+"/k", ""); code != 200 || !strings.HasSuffix(text, "kept") {
 		t.Errorf("get on a full disk: %s, want what was put", text)
 	}
-	if code, text, _ := ask("GET", admin.URL+"/readyz", ""); code != 503 || !strings.Contains(text, "disk is full") {
-		t.Errorf("/readyz on a full disk: %s, want 503 that says so", text)
+	for path, want := range map[string]int{"/readyz": 200, "/readyz?write": 503} {
+		if code, text, _ := ask("GET", admin.URL+path, ""); code != want || !strings.Contains(text, "disk is full") {
+			t.Errorf("%s on a full disk: %s, want %d that names the problem", path, text, want)
+		}
 	}
 	if code, text, _ := ask("GET", admin.URL+"/healthz", ""); code != 200 {
 		t.Errorf("/healthz on a full disk: %s, want 200: a restart would not help", text)
@@ -124,8 +126,11 @@ func TestServerOnAFullDisk(t *testing.T) {
 			t.Errorf("status of a full disk lacks %s", want)
 		}
 	}
-	if _, text, _ := ask("GET", admin.URL+"/metrics", ""); !strings.Contains(text, "hearsay_disk_full 1") {
-		t.Error("metrics do not show the full disk")
+	_, text, _ = ask("GET", admin.URL+"/metrics", "")
+	for _, want := range []string{"\nhearsay_disk_full 1", "\nhearsay_ready 1", "\nhearsay_writable 0"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the metrics of a full disk lack %q", want)
+		}
 	}
 
 	setFree(1 << 30)

@@ -22,6 +22,7 @@ import (
 type largeValues struct {
 	store.Staging
 	log        *zap.Logger
+	names      nodeNames
 	full       func() bool // no space for staging
 	boot       uint64
 	lastUpload atomic.Uint64
@@ -43,8 +44,8 @@ var diskSlots = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1))
 // maxExpected bounds the expected chunks. Forgotten ones are requested again.
 const maxExpected = 1 << 12
 
-func newLargeValues(s store.Staging, log *zap.Logger) (*largeValues, error) {
-	l := &largeValues{Staging: s, full: func() bool { return false }, log: log, boot: rand.Uint64()}
+func newLargeValues(s store.Staging, log *zap.Logger, names nodeNames) (*largeValues, error) {
+	l := &largeValues{Staging: s, full: func() bool { return false }, log: log, names: names, boot: rand.Uint64()}
 	l.dropDone = sync.NewCond(&l.mu)
 	return l, s.Sweep()
 }
@@ -134,7 +135,7 @@ func (l *largeValues) stageChunk(from store.NodeID, c *gossip.Chunk) *gossip.Chu
 		return nil // it will be requested again
 	}
 	if sha256.Sum256(c.Data) != c.Hash {
-		l.log.Warn("a peer sent a chunk with a wrong checksum", peerField(from), zap.Stringer("upload", c.Upload))
+		l.log.Warn("a peer sent a chunk with a wrong checksum", l.names.peerField(from), zap.Stringer("upload", c.Upload))
 		return &gossip.Chunk{Piece: c.Piece, Missing: true}
 	}
 	if err := errors.Join(l.Stage(c.Upload, c.Offset, c.Data), l.SyncStaged(c.Upload)); err != nil {

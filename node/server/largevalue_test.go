@@ -14,7 +14,7 @@ import (
 func TestHeldUploadsAreNotDropped(t *testing.T) {
 	st := memstore.New()
 	defer st.Close()
-	l, err := newLargeValues(st, zap.NewNop())
+	l, err := newLargeValues(st, zap.NewNop(), newNodeNames())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,6 @@ import (
 	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/node/server/transport"
-	"hearsay/store"
 )
 
 // An eventLog logs events. Warnings and errors are for operators.
@@ -18,12 +17,13 @@ type eventLog struct {
 	// sampled is for events that a peer can cause at will. The counters have
 	// all of them.
 	sampled *zap.Logger
+	names   nodeNames
 }
 
 const sampleFirst = 5
 
-func newEventLog(log *zap.Logger) eventLog {
-	return eventLog{log: log, sampled: transport.Sampled(log, sampleFirst)}
+func newEventLog(log *zap.Logger, names nodeNames) eventLog {
+	return eventLog{log: log, sampled: transport.Sampled(log, sampleFirst), names: names}
 }
 
 // profileEvicted logs at the error level, because 'hearsay dev' shows no warnings by default.
@@ -33,6 +33,7 @@ func (l eventLog) profileEvicted(total uint64) {
 }
 
 func (l eventLog) write(e node.Event) {
+	peerField, originField := l.names.peerField, l.names.originField
 	switch e := e.(type) {
 	case gossip.PeerUp:
 		l.log.Info("peer is up", peerField(e.Peer.ID), zap.String("region", e.Peer.Region))
@@ -65,7 +66,7 @@ func (l eventLog) write(e node.Event) {
 		l.sampled.Warn("entry repaired from a peer that differed", peerField(e.Peer), zap.Stringer("key", e.Key))
 	case node.PropagationBoundExceeded:
 		l.log.Warn("writes older than the propagation bound may be missing here",
-			zap.Duration("bound", e.Bound), zap.Stringer("acked", e.AckedThrough), zap.String("laggard", string(e.Laggard)))
+			zap.Duration("bound", e.Bound), zap.Stringer("acked", e.AckedThrough), zap.String("laggard", l.names.label(e.Laggard)))
 	case node.PropagationBoundMet:
 		l.log.Info("no write older than the propagation bound is missing", zap.Duration("after", e.After))
 	case gossip.OriginPaused:
@@ -101,12 +102,8 @@ func (l eventLog) write(e node.Event) {
 	}
 }
 
-func peerField(id store.NodeID) zap.Field { return zap.String("peer", string(id)) }
-
-func originField(o store.Origin) zap.Field { return zap.Stringer("origin", o) }
-
 func storeEvents(log *zap.Logger) *pebble.EventListener {
-	sampled := newEventLog(log).sampled // Pebble retries at once
+	sampled := transport.Sampled(log, sampleFirst) // Pebble retries at once
 	return &pebble.EventListener{
 		BackgroundError: func(err error) { sampled.Warn("store error", zap.String("error", err.Error())) },
 		DataCorruption:  func(i pebble.DataCorruptionInfo) { log.Error("store is corrupt", zap.Stringer("what", i)) },

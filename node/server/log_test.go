@@ -109,7 +109,7 @@ func TestEventLogLevels(t *testing.T) {
 	}
 	for _, e := range node.Events() {
 		core, lines := observer.New(zap.DebugLevel)
-		newEventLog(zap.New(core)).write(e)
+		newEventLog(zap.New(core), newNodeNames()).write(e)
 		level, ok := want[e.EventName()]
 		if !ok {
 			level = zap.DebugLevel
@@ -125,7 +125,7 @@ func TestEventLogLevels(t *testing.T) {
 
 func TestEventLogIsBounded(t *testing.T) {
 	core, lines := observer.New(zap.DebugLevel)
-	l := newEventLog(zap.New(core))
+	l := newEventLog(zap.New(core), newNodeNames())
 	for i := range 100 {
 		l.write(gossip.MessageRefused{From: "p", Why: "too old"})
 		l.write(gossip.MessageRefused{From: "p", Why: fmt.Sprint("once ", i/100)})

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"hearsay/clock"
@@ -45,6 +46,8 @@ type loop struct {
 	stop  chan struct{} // ends the loop
 	done  chan struct{} // the loop has ended
 	err   error         // why it ended by itself; valid after done
+	// stepStart is when the running step began, by the machine's own clock. It is nil between steps.
+	stepStart atomic.Pointer[time.Time]
 
 	items      []item       // of the present step
 	inputs     []node.Input // of items
@@ -124,9 +127,20 @@ func (l *loop) halt(running bool) {
 
 func (l *loop) untilStep() time.Duration { return l.node.NextStep() - l.clock.Read().Mono }
 
+// stepDuration returns how long the present step has been running, or 0 between steps. Any goroutine
+// may call it.
+func (l *loop) stepDuration() time.Duration {
+	if start := l.stepStart.Load(); start != nil {
+		return time.Since(*start)
+	}
+	return 0
+}
+
 // step runs one step. After an error it has released no output, and the node
 // must stop.
 func (l *loop) step() error {
+	l.stepStart.Store(new(time.Now()))
+	defer l.stepStart.Store(nil)
 	l.items = l.inbox.take(l.items, maxStepBytes)
 	now := l.clock.Read()
 	l.inputs = append(l.inputs[:0], node.DiskSpace{Full: l.diskFull(now)})

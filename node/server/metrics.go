@@ -99,7 +99,10 @@ func (c statusCollector) Collect(metrics chan<- prometheus.Metric) {
 		out.counter("events_total", "Events in the node since it started.", n, prometheus.Labels{"event": name})
 	}
 	out.gauge("node_info", "Always 1. The id is the label peer in the metrics of other nodes.", 1, prometheus.Labels{"id": string(s.ID), "name": s.Name, "region": s.Region})
-	out.flag("ready", "1 while /readyz succeeds, else 0.", c.server.Ready() == nil)
+	out.flag("ready", "1 while /readyz succeeds, else 0.", c.server.ReadyForReads() == nil)
+	out.flag("writable", "1 while /readyz?write succeeds, else 0.", s.NotReady == "")
+	out.gauge("unreachable_members", "Members to which this node has no connection.", float64(len(s.Freshness.Unreachable())), nil)
+	out.flag("majority_reachable", "1 while the node reaches a majority of the members, counting itself, else 0.", s.Freshness.ReachesMajority())
 	out.gauge("members", "Members of the cluster, as this node knows them.", float64(len(s.Freshness.Members)), nil)
 	out.gauge("epoch", "Number of the node's list of members.", float64(s.Freshness.Epoch), nil)
 	out.gauge("origins", "Origins in the replica's version vector.", float64(len(s.Vector)), nil)

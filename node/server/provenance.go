@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -10,7 +9,6 @@ import (
 	"hearsay/node/kv"
 	"hearsay/node/profile"
 	"hearsay/node/server/admin"
-	"hearsay/node/server/api"
 	"hearsay/store"
 )
 
@@ -43,9 +41,9 @@ func (s *Server) Provenance(ns, key string) (admin.Provenance, error) {
 }
 
 func (s *Server) describeEntry(v *kv.View, e *store.Entry) *admin.HeldEntry {
-	identities, excerpt := s.identities(), node.ExcerptOf(e)
+	excerpt := node.ExcerptOf(e)
 	held := &admin.HeldEntry{
-		Write:    identities.describeWrite(e.Version),
+		Write:    s.describeWrite(e.Version),
 		State:    "live",
 		Bytes:    excerpt.Bytes,
 		Begins:   excerpt.Prefix,
@@ -64,7 +62,7 @@ func (s *Server) describeEntry(v *kv.View, e *store.Entry) *admin.HeldEntry {
 		held.State = "expired"
 	}
 	for i, r := range e.Context.Versions {
-		held.Replaced[i] = identities.describeWrite(r)
+		held.Replaced[i] = s.describeWrite(r)
 	}
 	if e.Version.Origin.Node == s.identity.Node {
 		held.Path, held.Arrived = admin.WrittenHere, held.Write.At
@@ -72,26 +70,16 @@ func (s *Server) describeEntry(v *kv.View, e *store.Entry) *admin.HeldEntry {
 	}
 	if last, known := s.arrivals.Get(e.Key); known && last.(node.Arrival).Version == e.Version {
 		a := last.(node.Arrival)
-		held.Path, held.OutOfOrder, held.From = string(a.Via.Path), a.Via.OutOfOrder, cmp.Or(identities[a.Via.From].Name, string(a.Via.From))
+		held.Path, held.OutOfOrder, held.From = string(a.Via.Path), a.Via.OutOfOrder, s.names.label(a.Via.From)
 		held.Arrived = time.Unix(0, a.Wall).UTC()
 	}
 	return held
 }
 
-type identities map[store.NodeID]api.Identity
-
-func (s *Server) identities() identities {
-	all := identities{s.identity.Node: s.identity}
-	for _, m := range s.transport.Members() {
-		all[m.ID] = api.Identity{Name: m.Name, Region: m.Region}
-	}
-	return all
-}
-
-func (c identities) describeWrite(v store.Version) admin.Write {
-	id := v.Origin.Node
+func (s *Server) describeWrite(v store.Version) admin.Write {
+	writer := s.names.lookup(v.Origin.Node)
 	return admin.Write{
-		Version: v.String(), Node: id, Name: c[id].Name, Region: c[id].Region,
+		Version: v.String(), Node: writer.ID, Name: writer.Name, Region: writer.Region,
 		At: time.Unix(0, v.Timestamp.Wall).UTC(),
 	}
 }
@@ -101,7 +89,6 @@ func (c identities) describeWrite(v store.Version) admin.Write {
 func (s *Server) Conflicts() []admin.Conflict {
 	v := s.View()
 	defer v.Close()
-	identities := s.identities()
 	titles := make(map[string]string) // by id
 	conflicts := make([]admin.Conflict, len(v.ReadView.LostUpdates))
 	for i, l := range v.ReadView.LostUpdates {
@@ -113,8 +100,8 @@ func (s *Server) Conflicts() []admin.Conflict {
 		}
 		conflicts[i] = admin.Conflict{
 			Namespace: l.Key.Namespace, Title: title, Key: l.Key.Name,
-			Loser:    admin.Update{Write: identities.describeWrite(l.Loser), Excerpt: l.LoserExcerpt},
-			Winner:   admin.Update{Write: identities.describeWrite(l.Winner), Excerpt: l.WinnerExcerpt},
+			Loser:    admin.Update{Write: s.describeWrite(l.Loser), Excerpt: l.LoserExcerpt},
+			Winner:   admin.Update{Write: s.describeWrite(l.Winner), Excerpt: l.WinnerExcerpt},
 			Doubtful: l.Uncertain,
 		}
 	}

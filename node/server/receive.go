@@ -30,6 +30,7 @@ func (s *Server) Deferred() { s.loop.enqueue(node.Deferred{}, 0) }
 
 // PeerUp implements transport.Inbox.
 func (s *Server) PeerUp(p gossip.Peer) {
+	s.names.add(p)
 	s.loop.enqueue(node.PeerUp{Peer: p}, 0)
 }
 

@@ -51,6 +51,7 @@ type Server struct {
 	backupMu    sync.Mutex // for one backup or restore
 	transport   *transport.Transport
 
+	names    nodeNames
 	arrivals *lru.Cache // the last node.Arrival of each key, for /admin/v1/why
 	metrics  *metrics
 	log      *zap.Logger
@@ -97,7 +98,7 @@ func Open(cfg Config) (*Server, error) {
 	}
 	runtime.GOMAXPROCS(maxProcs)
 	cfg.Clock = &latestClock{Clock: cfg.Clock}
-	s := &Server{cfg: cfg, log: cfg.Log, status: status{counts: newCounts()}}
+	s := &Server{cfg: cfg, log: cfg.Log, names: newNodeNames(), status: status{counts: newCounts(), stallLimit: defaultStallLimit}}
 	s.life.drained, s.life.setDrained = context.WithCancel(context.Background())
 	s.life.stopped, s.life.stop = context.WithCancelCause(context.Background())
 	s.life.closeOnce = sync.OnceValue(s.close)
@@ -120,8 +121,7 @@ func Open(cfg Config) (*Server, error) {
 }
 
 func (s *Server) open() (err error) {
-	now := s.cfg.Clock.Read()
-	s.status.started, s.status.opened = time.Unix(0, now.Wall), now.Mono
+	s.status.started = time.Unix(0, s.cfg.Clock.Read().Wall)
 	if s.dir, err = openDirectory(s.cfg.Dir); err != nil {
 		return err
 	}
@@ -152,6 +152,7 @@ func (s *Server) setIdentity() {
 	id := s.dir.id
 	name := cmp.Or(s.cfg.Name, string(id[:8]))
 	s.identity = api.Identity{Cluster: s.cfg.Cluster, Node: id, Name: name, Region: s.cfg.Region}
+	s.names.add(gossip.Peer{ID: id, Region: s.cfg.Region, Name: name})
 	s.bookmarkKey = bookmark.NewKey(s.cfg.Cluster, s.cfg.ClusterKey)
 	s.log = s.log.With(zap.String("node", name))
 	if every := s.cfg.Node.SyncInterval; every > 0 {
@@ -186,7 +187,7 @@ func (s *Server) openStore() error {
 	}
 	s.store = st
 	s.diskSpace = newDiskSpace(st, s.cfg.DiskReserve, s.log)
-	if s.largeValues, err = newLargeValues(st, s.log); err != nil {
+	if s.largeValues, err = newLargeValues(st, s.log, s.names); err != nil {
 		return err
 	}
 	s.largeValues.full = s.diskSpace.full.Load
@@ -200,7 +201,7 @@ func (s *Server) startNode() error {
 	cfg.ID, cfg.Region, cfg.Name = s.identity.Node, s.identity.Region, s.identity.Name
 	seed := rand.Uint64()
 	cfg.Rand = record.NewRand(seed)
-	events := newEventLog(s.log)
+	events := newEventLog(s.log, s.names)
 	table := profile.NewTable(s.cfg.Profile, cfg, s.store)
 	s.profiles = api.NewProfiles(table)
 	s.profiles.Evicted = events.profileEvicted
@@ -208,10 +209,14 @@ func (s *Server) startNode() error {
 		table.Observe(e)
 		s.status.counts.add(e)
 		events.write(e)
+		if w, ok := e.(node.WriteAccepted); ok {
+			s.status.latest.observe(w.Key, w.Version)
+		}
 	}
 	cfg.Arrived = func(a node.Arrival) {
 		table.Arrived(a)
 		s.arrivals.Add(a.Key, a)
+		s.status.latest.observe(a.Key, a.Version)
 		if s.cfg.Arrived != nil {
 			s.cfg.Arrived(a)
 		}

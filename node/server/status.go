@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -20,48 +19,75 @@ import (
 
 // status is the state that only /readyz and the admin port read.
 type status struct {
-	started     time.Time
-	opened      time.Duration // Reading.Mono
-	ready       atomic.Bool   // was ready once
-	progress    atomic.Pointer[progress]
+	started  time.Time
+	ready    atomic.Bool // the node has caught up since its start
+	progress atomic.Pointer[progress]
+	counts   counts
+	// stallLimit is how long a step may take before the node counts as not accepting writes.
+	stallLimit time.Duration
+
+	// Only the loop uses these.
 	progressDue time.Duration // Reading.Mono
-	isolated    atomic.Int64  // Reading.Mono since when no other member is reachable, or 0
-	counts      counts
+	latest      latestWrite
 }
 
-// progress is what the loop last copied from the node. It never changes.
-type progress struct {
-	node.Progress
-	lags map[store.NodeID]gossip.PeerLag // of the peers to which there is a stream
-}
+const (
+	readyStaleness    = 10 * time.Second
+	defaultStallLimit = 10 * time.Second
+)
 
-// Ready returns why clients should not use this node yet, or nil. A node
-// becomes ready when it accepts writes and misses none older than
-// readyStaleness. If it is partitioned from its start, it becomes ready after
-// StartWait. Later partitions do not matter.
+// Ready returns nil if the node serves reads and accepts writes, and otherwise the reason.
 func (s *Server) Ready() error {
+	v := s.View()
+	defer v.Close()
+	if err := s.readyForReads(v); err != nil {
+		return err
+	}
+	if v.ReadView.NotReady != nil {
+		return s.explainNotReady(v.ReadView)
+	}
+	if took := s.loop.stepDuration(); took >= s.status.stallLimit {
+		return fmt.Errorf("%w: a commit has been running for %v, so its disk may be stalled", node.ErrNotReady, took.Round(time.Second))
+	}
+	return nil
+}
+
+// ReadyForReads returns nil if clients should read from this node, and otherwise the reason.
+//
+// After its start a node is ready once it misses no write older than readyStaleness, or once it has
+// made no progress towards that for Config.StartWait. It stays ready during a later partition and
+// with a full disk, because those usually affect all replicas that a client could use instead. It is
+// not ready with a wrong clock, because the clock decides which values have expired.
+func (s *Server) ReadyForReads() error {
+	v := s.View()
+	defer v.Close()
+	return s.readyForReads(v)
+}
+
+func (s *Server) readyForReads(v *kv.View) error {
 	if err := s.Alive(); err != nil {
 		return err
 	}
 	if s.life.leaving.Load() {
 		return errors.New("node is leaving")
 	}
-	v := s.View()
-	defer v.Close()
-	snapshot := snapshotStatus(s.status.progress.Load().Snapshot)
-	if snapshot != nil && (v.ReadView.NeedsSnapshot || !s.status.ready.Load()) {
+	view, p := v.ReadView, s.status.progress.Load()
+	if snapshot := s.snapshotStatus(p.Snapshot); snapshot != nil && !p.cannotJoin() && (view.NeedsSnapshot || !s.status.ready.Load()) {
 		return errors.New(snapshot.String())
 	}
-	if v.ReadView.NotReady != nil {
-		return s.withUnreachable(v.ReadView.NotReady)
-	}
-	if s.status.ready.Load() {
+	// A full disk hides the node's other reasons for rejecting writes.
+	onlyDiskFull := errors.Is(view.NotReady, node.ErrDiskFull) && p.member && !view.ClockSkewed && view.CaughtUp()
+	switch {
+	case view.NotReady != nil && !onlyDiskFull:
+		return s.explainNotReady(view)
+	case !view.CaughtUp():
+		return errors.New("catching up: it does not have the data of its cluster yet")
+	case s.status.ready.Load():
 		return nil
 	}
-	stale, known := v.ReadView.Staleness(v.Now)
-	waited := v.Now.Mono - s.status.opened
+	stale, known := view.Staleness(v.Now)
 	switch {
-	case known && stale <= readyStaleness, waited >= s.cfg.StartWait:
+	case known && stale <= readyStaleness, v.Now.Mono-p.catchUp.advancedAt >= s.cfg.StartWait:
 		s.status.ready.Store(true)
 		return nil
 	case !known:
@@ -70,16 +96,28 @@ func (s *Server) Ready() error {
 	return fmt.Errorf("catching up: missing writes may be %v old", stale.Round(time.Millisecond))
 }
 
-const readyStaleness = 10 * time.Second
+// explainNotReady returns view.NotReady, with what the server knows about its cause.
+func (s *Server) explainNotReady(view *node.ReadView) error {
+	switch {
+	case s.transport.Unreachable():
+		return fmt.Errorf("%w; no other node reaches it at %s", view.NotReady, s.transport.Addr())
+	case view.State == node.Joining && s.status.progress.Load().cannotJoin():
+		return fmt.Errorf("%w: it cannot join, because no majority of the members is reachable", node.ErrNotReady)
+	}
+	return view.NotReady
+}
 
 // Status implements admin.Source.
 func (s *Server) Status() admin.Status {
 	v := s.View()
 	defer v.Close()
 	vector := v.ReadView.Vector
-	reason := ""
-	if v.ReadView.NotReady != nil {
-		reason = strings.TrimPrefix(s.withUnreachable(v.ReadView.NotReady).Error(), "node: ")
+	state, reason := v.ReadView.State.String(), ""
+	if err := s.Ready(); err != nil {
+		reason = "not ready: " + strings.TrimPrefix(err.Error(), node.ErrNotReady.Error()+": ")
+	}
+	if s.Alive() != nil {
+		state = "stopped"
 	}
 	return admin.Status{
 		ID:      s.identity.Node,
@@ -88,7 +126,7 @@ func (s *Server) Status() admin.Status {
 		Cluster: s.identity.Cluster,
 		Started: s.status.started,
 
-		State:       v.ReadView.State.String(),
+		State:       state,
 		NotReady:    reason,
 		Consistency: api.Consistency(v),
 
@@ -96,6 +134,7 @@ func (s *Server) Status() admin.Status {
 		Freshness:     s.freshnessStatus(v),
 		ClockRejected: s.clockRejected(v),
 		Vector:        vectorStatus(vector),
+		LatestWrite:   s.latestWriteStatus(v),
 		Peers:         s.peerStatus(v),
 		Queues: []admin.Queue{
 			s.loop.inbox.status("clients", &s.loop.inbox.clients),
@@ -107,28 +146,13 @@ func (s *Server) Status() admin.Status {
 	}
 }
 
-// progressInterval: an update takes time for each member, too much for every
-// step.
-const progressInterval = 100 * time.Millisecond
-
-// refreshProgress updates progress if that is due. Only the loop may call it.
-func (s *Server) refreshProgress(n *node.Node) {
-	now := s.cfg.Clock.Read().Mono
-	if now < s.status.progressDue {
-		return
+func (s *Server) latestWriteStatus(v *kv.View) *admin.LatestWrite {
+	latest := s.status.progress.Load().latest
+	ns, err := v.Namespace(latest.key.Namespace)
+	if err != nil {
+		return nil // there was no write, or its namespace is gone
 	}
-	s.status.progressDue = now + progressInterval
-	p := progress{Progress: n.Progress(), lags: make(map[store.NodeID]gossip.PeerLag)}
-	for _, lag := range n.PeerLags() {
-		p.lags[lag.Peer] = lag
-	}
-	s.status.progress.Store(&p)
-	switch {
-	case p.ReachableMembers > 0 || len(p.Members) < 2:
-		s.status.isolated.Store(0)
-	case s.status.isolated.Load() == 0:
-		s.status.isolated.Store(int64(now))
-	}
+	return &admin.LatestWrite{Namespace: ns.Title, Key: latest.key.Name, Version: latest.version.String()}
 }
 
 func (s *Server) freshnessStatus(v *kv.View) admin.Freshness {
@@ -137,19 +161,27 @@ func (s *Server) freshnessStatus(v *kv.View) admin.Freshness {
 		PropagationBound: s.cfg.Node.PropagationBound.Seconds(),
 		MaxSkew:          s.cfg.Node.MaxSkew.Seconds(),
 	}
-	if stale, known := v.ReadView.Staleness(v.Now); known {
-		f.Staleness = new(seconds(stale))
-	}
 	p := s.status.progress.Load()
 	if p.LateSince != 0 {
 		f.ExceededSince = time.Unix(0, p.LateSince)
 	}
-	f.Snapshot = snapshotStatus(p.Snapshot)
+	if stale, known := v.ReadView.Staleness(v.Now); known {
+		f.Staleness = new(seconds(stale))
+		// A node whose step is stalled cannot notice that it exceeds the bound.
+		due := time.Unix(0, v.ReadView.AckedThrough.Wall).Add(s.cfg.Node.PropagationBound)
+		if p.LateSince == 0 && s.loop.stepDuration() >= s.status.stallLimit && v.Now.Wall > due.UnixNano() {
+			f.ExceededSince = due
+		}
+	}
+	f.Snapshot = s.snapshotStatus(p.Snapshot)
 	f.Epoch, f.Members, f.Grantors = p.Epoch, make([]admin.Member, len(p.Members)), p.Grantors
 	for i, m := range p.Members {
 		f.Members[i] = admin.Member{ID: m.Node, Name: m.Name, Region: m.Region, AckedThrough: formatTimestamp(m.AckedThrough)}
 		if !m.AckedThrough.IsZero() {
 			f.Members[i].Age = new(seconds(time.Duration(v.Now.Wall - m.AckedThrough.Wall)))
+		}
+		if since, unreachable := p.unreachable[m.Node]; unreachable {
+			f.Members[i].Unreachable = new(seconds(max(0, v.Now.Mono-since)))
 		}
 	}
 	return f
@@ -159,19 +191,16 @@ func (s *Server) clockRejected(v *kv.View) []admin.ClockRejected {
 	p := s.status.progress.Load()
 	shown := make([]admin.ClockRejected, len(p.ClockRejections))
 	for i, r := range p.ClockRejections {
-		shown[i] = admin.ClockRejected{ID: r.Node, Ahead: seconds(r.Ahead), For: seconds(v.Now.Mono - r.Since)}
-		if m := slices.IndexFunc(p.Members, func(m gossip.MemberProgress) bool { return m.Node == r.Node }); m >= 0 {
-			shown[i].Name = p.Members[m].Name
-		}
+		shown[i] = admin.ClockRejected{ID: r.Node, Name: s.names.lookup(r.Node).Name, Ahead: seconds(r.Ahead), For: seconds(v.Now.Mono - r.Since)}
 	}
 	return shown
 }
 
-func snapshotStatus(c *gossip.SnapshotProgress) *admin.Snapshot {
+func (s *Server) snapshotStatus(c *gossip.SnapshotProgress) *admin.Snapshot {
 	if c == nil {
 		return nil
 	}
-	return &admin.Snapshot{Required: c.Required, Donor: c.Donor, Entries: c.Entries, Total: c.Total, For: seconds(c.For)}
+	return &admin.Snapshot{Required: c.Required, Donor: c.Donor, DonorName: s.names.lookup(c.Donor).Name, Entries: c.Entries, Total: c.Total, For: seconds(c.For)}
 }
 
 func formatTimestamp(t clock.Timestamp) string {
@@ -218,8 +247,8 @@ const isolatedAfter = 5 * time.Second
 
 func (s *Server) networkStatus(now time.Duration) admin.Network {
 	var n admin.Network
-	if since := time.Duration(s.status.isolated.Load()); since > 0 && now-since >= isolatedAfter {
-		n.Isolated = seconds(now - since)
+	if isolated := s.status.progress.Load().isolatedFor(now); isolated >= isolatedAfter {
+		n.Isolated = seconds(isolated)
 	}
 	if s.transport.Unreachable() {
 		n.Unreachable = s.transport.Addr()
@@ -233,11 +262,4 @@ func (s *Server) networkStatus(now time.Duration) admin.Network {
 		n.Foreign = append(n.Foreign, cmp.Or(p.Name, string(p.ID)))
 	}
 	return n
-}
-
-func (s *Server) withUnreachable(reason error) error {
-	if !s.transport.Unreachable() {
-		return reason
-	}
-	return fmt.Errorf("%w; no other node reaches it at %s", reason, s.transport.Addr())
 }

@@ -181,7 +181,7 @@ func (c *Cluster) ready(ctx context.Context, n Node) error {
 	}
 	switch {
 	case s.NotReady != "":
-		return fmt.Errorf("not ready: %s", s.NotReady)
+		return errors.New(s.NotReady)
 	case connected < others:
 		return fmt.Errorf("not ready: it is connected to %d of %d nodes", connected, others)
 	}

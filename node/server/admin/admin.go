@@ -22,7 +22,9 @@ import (
 type Source interface {
 	// Alive returns why the node has stopped, or nil while it runs.
 	Alive() error
-	// Ready returns why clients should not use the node yet, or nil.
+	// ReadyForReads returns why clients should not read from the node, or nil.
+	ReadyForReads() error
+	// Ready is ReadyForReads, but also fails if the node does not accept writes.
 	Ready() error
 	Status() Status
 	// Conflicts returns the detected lost updates, oldest first.
@@ -62,9 +64,16 @@ func New(s Source, opt Options) http.Handler {
 		status, body := healthBody("alive", s.Alive())
 		writeJSON(w, status, body)
 	})
-	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
-		status, body := healthBody("ready", s.Ready())
-		if problems := s.Status().Network.Problems(); len(problems) > 0 {
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
+		reason, readOnly := s.ReadyForReads(), s.Ready()
+		if r.URL.Query().Has("write") {
+			reason = readOnly
+		}
+		status, body := healthBody("ready", reason)
+		if reason == nil && readOnly != nil {
+			body["read_only"] = readOnly.Error()
+		}
+		if problems := s.Status().networkProblems(); len(problems) > 0 {
 			body["network"] = problems // the node may still be ready
 		}
 		if opt.Chaos != nil {
@@ -76,7 +85,8 @@ func New(s Source, opt Options) http.Handler {
 		writeJSON(w, http.StatusOK, s.Status())
 	})
 	mux.HandleFunc("GET /admin/v1/conflicts", func(w http.ResponseWriter, _ *http.Request) {
-		writeJSON(w, http.StatusOK, map[string]any{"name": s.Status().Name, "conflicts": s.Conflicts()})
+		found := map[string]any{"name": s.Status().Name, "conflicts": s.Conflicts()}
+		writeResult(w, found, s.Alive(), http.StatusServiceUnavailable) // a stopped node lists none
 	})
 	mux.HandleFunc("GET /admin/v1/why", h.why)
 	mux.HandleFunc("POST /admin/v1/forget", h.forget)

@@ -23,6 +23,7 @@ import (
 // node is a Source with given answers.
 type node struct {
 	alive, ready error
+	readOnly     error
 	status       admin.Status
 	conflicts    []admin.Conflict
 	held         *admin.HeldEntry
@@ -31,7 +32,8 @@ type node struct {
 }
 
 func (n node) Alive() error         { return n.alive }
-func (n node) Ready() error         { return n.ready }
+func (n node) ReadyForReads() error { return n.ready }
+func (n node) Ready() error         { return errors.Join(n.ready, n.readOnly) }
 func (n node) Status() admin.Status { return n.status }
 
 func (n node) Conflicts() []admin.Conflict { return n.conflicts }
@@ -87,7 +89,10 @@ func TestHealth(t *testing.T) {
 		{"stopped", node{alive: errors.New("disk full")}, "/healthz", http.StatusServiceUnavailable, "disk full"},
 		{"ready", node{}, "/readyz", http.StatusOK, `"ready": true`},
 		{"not ready", node{ready: errors.New("no seed reached")}, "/readyz", http.StatusServiceUnavailable, "no seed reached"},
-		{"ready, but isolated", node{status: admin.Status{Network: admin.Network{Isolated: 20}}}, "/readyz", http.StatusOK, "has reached no other member for 20s: check its network"},
+		{"ready, but isolated", node{status: admin.Status{Network: admin.Network{Isolated: 20}}}, "/readyz", http.StatusOK, "has reached no other member for 20s: either its own network"},
+		{"read-only", node{readOnly: errors.New("disk full")}, "/readyz", http.StatusOK, `"read_only": "disk full"`},
+		{"read-only, asked for writes", node{readOnly: errors.New("disk full")}, "/readyz?write", http.StatusServiceUnavailable, "disk full"},
+		{"writable", node{}, "/readyz?write", http.StatusOK, `"ready": true`},
 		{"not ready but alive", node{ready: errors.New("no seed reached")}, "/healthz", http.StatusOK, `"alive": true`},
 		{"no metrics to show", node{}, "/metrics", http.StatusNotFound, ""},
 		{"nothing there", node{}, "/", http.StatusNotFound, ""},

@@ -16,8 +16,8 @@ type Status struct {
 	Region   string       `json:"region"`
 	Cluster  string       `json:"cluster"`
 	Started  time.Time    `json:"started"`
-	State    string       `json:"state"`               // see node.State
-	NotReady string       `json:"not_ready,omitempty"` // why the node rejects writes, if it does
+	State    string       `json:"state"`               // see node.State, or "stopped"
+	NotReady string       `json:"not_ready,omitempty"` // why /readyz?write fails, if it does
 	// Consistency is region while reads return all writes that the region
 	// acknowledged, else stale.
 	Consistency   string          `json:"consistency"`
@@ -25,6 +25,7 @@ type Status struct {
 	Freshness     Freshness       `json:"freshness"`
 	ClockRejected []ClockRejected `json:"refused"`
 	Vector        []Dot           `json:"version_vector"`
+	LatestWrite   *LatestWrite    `json:"latest_write,omitempty"` // nil for none
 	Peers         []Peer          `json:"peers"`
 	Queues        []Queue         `json:"queues"`
 	Disk          Disk            `json:"disk"`
@@ -32,6 +33,13 @@ type Status struct {
 	// this data directory.
 	RemovedBackups []string          `json:"removed,omitempty"`
 	Events         map[string]uint64 `json:"events"` // by name, since the start
+}
+
+// A LatestWrite is the newest write that the node has accepted or received since its start.
+type LatestWrite struct {
+	Namespace string `json:"namespace"` // the title
+	Key       string `json:"key"`
+	Version   string `json:"version"` // sorts by age as a string
 }
 
 // Freshness says how much of others' writes the node may miss.
@@ -67,21 +75,23 @@ func (r ClockRejected) String() string {
 type Snapshot struct {
 	// Required: the node's entries may be deleted elsewhere, so it rejects
 	// writes.
-	Required bool         `json:"required"`
-	Donor    store.NodeID `json:"donor"` // sender, empty for none yet
-	Entries  uint64       `json:"entries"`
-	Total    uint64       `json:"total"` // estimate, 0 if unknown
-	For      float64      `json:"for_seconds"`
+	Required  bool         `json:"required"`
+	Donor     store.NodeID `json:"donor"` // sender, empty for none yet
+	DonorName string       `json:"donor_name,omitempty"`
+	Entries   uint64       `json:"entries"`
+	Total     uint64       `json:"total"` // estimate, 0 if unknown
+	For       float64      `json:"for_seconds"`
 }
 
 func (s *Snapshot) String() string {
+	donor := cmp.Or(s.DonorName, string(s.Donor))
 	switch {
-	case s.Donor == "":
+	case donor == "":
 		return "catching up by snapshot: waiting for a donor"
 	case s.Total == 0:
-		return fmt.Sprintf("catching up by snapshot from %s", s.Donor)
+		return fmt.Sprintf("catching up by snapshot from %s", donor)
 	}
-	return fmt.Sprintf("catching up by snapshot from %s: %d entries of about %d", s.Donor, s.Entries, s.Total)
+	return fmt.Sprintf("catching up by snapshot from %s: %d entries of about %d", donor, s.Entries, s.Total)
 }
 
 // A Member says up to when no write of its region is missing. The oldest Age
@@ -93,6 +103,9 @@ type Member struct {
 	// AckedThrough is empty and Age nil if unknown.
 	AckedThrough string   `json:"closed"`
 	Age          *float64 `json:"age_seconds"`
+	// Unreachable estimates how long the member has been unreachable. It is
+	// nil while there is a connection, and for the node itself.
+	Unreachable *float64 `json:"unreachable_seconds,omitempty"`
 }
 
 // A Dot is an element of a version vector.
@@ -156,7 +169,7 @@ func (n Network) Problems() []string {
 	var all []string
 	if n.Isolated > 0 {
 		lasts := time.Duration(n.Isolated * float64(time.Second)).Round(time.Second)
-		all = append(all, fmt.Sprintf("has reached no other member for %v: check its network", lasts))
+		all = append(all, fmt.Sprintf("has reached no other member for %v: either its own network has failed, or all other members are down", lasts))
 	}
 	if n.Unreachable != "" {
 		all = append(all, fmt.Sprintf("reaches others, but no node reaches it at %s: open that port for UDP and TCP, or set --advertise", n.Unreachable))

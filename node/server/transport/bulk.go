@@ -48,7 +48,10 @@ func (t *Transport) runBulk(ctx context.Context, p *peer) {
 		select {
 		case first := <-p.chunks:
 			if err := t.sendBulk(ctx, p, first); err != nil && ctx.Err() == nil {
-				t.log.Info("failed to send chunks to peer", zap.String("peer", string(p.id)), zap.Error(err))
+				t.mu.Lock()
+				name := p.member.Name
+				t.mu.Unlock()
+				t.log.Info("failed to send chunks to peer", append(peerFields(p.id, name), zap.Error(err))...)
 				for len(p.chunks) > 0 {
 					<-p.chunks
 				}

@@ -70,7 +70,7 @@ func (t *Transport) serve(conn net.Conn) {
 			zap.Uint64("since_start", t.count.Malformed.Add(1)))
 		return
 	}
-	t.log.Debug("stream from peer ended", zap.String("peer", string(hello.Node)), zap.String("name", hello.Name), zap.Error(err))
+	t.log.Debug("stream from peer ended", append(peerFields(hello.Node, hello.Name), zap.Error(err))...)
 }
 
 func (t *Transport) sendAccept(conn net.Conn, back *path) error {

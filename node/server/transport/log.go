@@ -1,12 +1,15 @@
 package transport
 
 import (
+	"cmp"
 	"log"
 	"strings"
 	"time"
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
+
+	"hearsay/store"
 )
 
 // Sampled logs only the first equal lines of each minute.
@@ -17,6 +20,11 @@ func Sampled(z *zap.Logger, first int) *zap.Logger {
 }
 
 const sampleFirst = 5
+
+// peerFields identifies a peer in the log. A replacement has the same name but another id.
+func peerFields(id store.NodeID, name string) []zap.Field {
+	return []zap.Field{zap.String("peer", cmp.Or(name, string(id))), zap.String("peer_id", string(id))}
+}
 
 // memberlistLog lowers memberlist's errors to warnings, because none of them
 // stops this node or loses data. Peers can cause them at will, so equal lines

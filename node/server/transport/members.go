@@ -155,7 +155,7 @@ func (t *Transport) memberAlive(n *memberlist.Node) {
 		return
 	}
 	if len(t.peers) >= t.cfg.MaxPeers {
-		t.log.Warn("ignored a member, too many peers", zap.String("peer", string(m.ID)), zap.Int("limit", t.cfg.MaxPeers))
+		t.log.Warn("ignored a member, too many peers", append(peerFields(m.ID, m.Name), zap.Int("limit", t.cfg.MaxPeers))...)
 		return
 	}
 	p := &peer{id: m.ID, wake: make(chan struct{}, 1), chunks: make(chan chunkItem, maxBulk), member: m, alive: true}

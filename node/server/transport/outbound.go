@@ -46,7 +46,6 @@ func (t *Transport) maintain(p *peer) {
 	bulk, stop := context.WithCancel(t.ctx)
 	defer stop()
 	t.work.Go(func() { t.runBulk(bulk, p) })
-	log := t.log.With(zap.String("peer", string(p.id)))
 	wait := t.cfg.BackoffMin
 	lostLarge := 0 // consecutive streams that fell silent after a large message
 	for {
@@ -56,18 +55,19 @@ func (t *Transport) maintain(p *peer) {
 			cancel(nil)
 			return
 		}
+		log := t.log.With(peerFields(m.ID, m.Name)...)
 		begun := time.Now()
 		s, err := t.dial(ctx, m, false)
 		lostBefore := lostLarge
 		lostLarge = 0
 		if err == nil {
 			t.setDialError(p, "")
-			log.Info("stream to peer is up", zap.String("name", m.Name), zap.String("region", s.peer.Region), zap.String("addr", m.Addr))
+			log.Info("stream to peer is up", zap.String("region", s.peer.Region), zap.String("addr", m.Addr))
 			// A partition breaks only one stream. A peer that hangs accepts no
 			// second one.
 			s.lossy.Store(lostBefore > 1)
 			if lostBefore == 2 {
-				log.Warn("large messages to a peer are lost, small ones arrive: check the MTU of the path", zap.String("name", m.Name), zap.String("addr", m.Addr))
+				log.Warn("large messages to a peer are lost, small ones arrive: check the MTU of the path", zap.String("addr", m.Addr))
 			}
 			log.Info("stream to peer is down", zap.Error(t.runStream(p, s)))
 			if s.lostLargeWrite() {
@@ -75,7 +75,7 @@ func (t *Transport) maintain(p *peer) {
 			}
 		} else if ctx.Err() == nil && t.setDialError(p, err.Error()) {
 			// Once, not at each attempt.
-			log.Warn("cannot connect to peer, retrying", zap.String("name", m.Name), zap.String("addr", m.Addr), zap.Error(err))
+			log.Warn("cannot connect to peer, retrying", zap.String("addr", m.Addr), zap.Error(err))
 		}
 		cancel(nil)
 		// A long attempt or stream was pause enough.

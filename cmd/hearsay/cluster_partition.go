@@ -1,0 +1,134 @@
+package main
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/node/server/admin"
+)
+
+// A side is a group of nodes that cannot reach the same members, such as one side of a partition.
+type side struct {
+	nodes []string
+	view  admin.Freshness // of the first node
+}
+
+// sides groups the nodes that responded by the members that they cannot reach.
+func (c clusterStatus) sides() []side {
+	var sides []side
+	for _, n := range c.Nodes {
+		if n.Status == nil || len(n.Status.Freshness.Unreachable()) == 0 {
+			continue
+		}
+		view := n.Status.Freshness
+		i := slices.IndexFunc(sides, func(s side) bool {
+			return slices.EqualFunc(s.view.Unreachable(), view.Unreachable(), func(a, b admin.Member) bool { return a.ID == b.ID })
+		})
+		if i < 0 {
+			i, sides = len(sides), append(sides, side{view: view})
+		}
+		sides[i].nodes = append(sides[i].nodes, c.label(n))
+	}
+	return sides
+}
+
+// explain returns sentences that say which members s cannot reach, what that prevents, and what to
+// do. A node cannot tell a partition from members that are down, so the advice also depends on which
+// of those members responded to this command.
+func (c clusterStatus) explain(s side) []string {
+	who := joinAnd(s.nodes)
+	lines := []string{fmt.Sprintf("%s %s not reached %s.", who, verb(s.nodes, "has", "have"), s.view.DescribeUnreachable())}
+	if !s.view.ReachesMajority() {
+		lines = append(lines, fmt.Sprintf("%s %s %s.", who, verb(s.nodes, "reaches", "reach"), s.view.DescribeMinority()))
+	}
+	var running, silent []string
+	for _, m := range s.view.Unreachable() {
+		if slices.ContainsFunc(c.Nodes, func(n nodeStatus) bool { return n.ID == m.ID && n.Status != nil }) {
+			running = append(running, m.Label())
+		} else {
+			silent = append(silent, m.Label())
+		}
+	}
+	if len(running) > 0 {
+		lines = append(lines, fmt.Sprintf("%s %s running, so the network is partitioned. Replication resumes by itself once that is repaired.",
+			joinAnd(running), verb(running, "is", "are")))
+	}
+	subject, they := joinAnd(silent)+" "+verb(silent, "is", "are"), verb(silent, "it is", "they are")
+	switch {
+	case len(silent) == 0:
+	case s.view.ReachesMajority():
+		lines = append(lines, fmt.Sprintf("Check whether %s down or cut off by the network. If %s permanently lost, run 'hearsay cluster forget %s'.",
+			subject, they, strings.Join(silent, " ")))
+	case len(s.view.Members)-len(silent) < s.view.Majority(): // otherwise repairing the network restores the majority
+		lines = append(lines, fmt.Sprintf("Check whether %s down or cut off by the network. Only if %s permanently lost, run 'hearsay cluster recover --lost %s', which builds a new cluster from the data of the surviving members.",
+			subject, they, strings.Join(silent, ",")))
+	}
+	return lines
+}
+
+// usualDelay is more than writes take in a healthy cluster. A longer delay is the first sign of a
+// partition, because nodes need some seconds more to notice that their connections are broken.
+const usualDelay = 5 * time.Second
+
+// describeBound says whether writes arrive within the propagation bound. It claims that they do only
+// if every node that responded confirms it.
+func (c clusterStatus) describeBound() string {
+	var exceeded, unknown []string
+	var first *admin.Freshness // of the node that exceeded the bound first
+	var worst float64          // age of the oldest write that a node may lack
+	for _, n := range c.Nodes {
+		if n.Status == nil {
+			continue
+		}
+		switch f := &n.Status.Freshness; {
+		case !f.ExceededSince.IsZero():
+			exceeded = append(exceeded, c.label(n))
+			if first == nil || f.ExceededSince.Before(first.ExceededSince) {
+				first = f
+			}
+		case f.Staleness == nil:
+			unknown = append(unknown, c.label(n))
+		default:
+			worst = max(worst, *f.Staleness-f.MaxSkew)
+		}
+	}
+	switch {
+	case first != nil:
+		return fmt.Sprintf("writes exceed the bound of %v s since %s at %s", first.PropagationBound, first.ExceededSince.Format(time.RFC3339), joinAnd(exceeded))
+	case worst > c.PropagationBound: // a node that has just started does not report that itself
+		return fmt.Sprintf("writes exceed the bound of %v s, and those of the last %.0f s may be missing", c.PropagationBound, worst)
+	case len(unknown) > 0:
+		return fmt.Sprintf("it is unknown whether writes reach %s in the %v s that the bound allows", joinAnd(unknown), c.PropagationBound)
+	case len(c.sides()) > 0, worst > usualDelay.Seconds():
+		return fmt.Sprintf("writes of the last %.0f s may be missing; the bound of %v s is not exceeded so far", math.Ceil(worst), c.PropagationBound)
+	}
+	return fmt.Sprintf("writes arrive within the bound of %v s", c.PropagationBound)
+}
+
+// label returns the name of n for a sentence. It marks a node that waits to replace a member of the
+// same name.
+func (c clusterStatus) label(n nodeStatus) string {
+	if !n.Member && slices.ContainsFunc(c.Nodes, func(m nodeStatus) bool { return m.Member && m.Name == n.Name }) {
+		return n.Name + " (new)"
+	}
+	return n.Name
+}
+
+// joinAnd returns "a", "a and b", or "a, b and c".
+func joinAnd(names []string) string {
+	if last := len(names) - 1; last > 0 {
+		return strings.Join(names[:last], ", ") + " and " + names[last]
+	}
+	return strings.Join(names, "")
+}
+
+// verb returns the form of a verb that agrees with the number of subjects.
+func verb(subjects []string, singular, plural string) string {
+	if len(subjects) == 1 {
+		return singular
+	}
+	return plural
+}

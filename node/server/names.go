@@ -1,0 +1,59 @@
+package server
+
+import (
+	"cmp"
+
+	lru "github.com/hashicorp/golang-lru"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zapcore"
+
+	"hearsay/gossip"
+	"hearsay/store"
+)
+
+// nodeNames maps the ids of nodes to their names and regions. It keeps nodes that are unreachable or
+// were removed, because logs and stored writes still refer to them. It is safe for concurrent use.
+type nodeNames struct{ cache *lru.Cache }
+
+// maxNames is several times the size of the largest cluster. The least recently used name is dropped.
+const maxNames = 8192
+
+func newNodeNames() nodeNames {
+	cache, err := lru.New(maxNames)
+	if err != nil {
+		panic(err) // the size is positive
+	}
+	return nodeNames{cache}
+}
+
+func (n nodeNames) add(p gossip.Peer) { n.cache.Add(p.ID, p) }
+
+// lookup returns the node with this id. The name and the region of an unknown node are empty.
+func (n nodeNames) lookup(id store.NodeID) gossip.Peer {
+	if p, known := n.cache.Get(id); known {
+		return p.(gossip.Peer)
+	}
+	return gossip.Peer{ID: id}
+}
+
+// label returns the name of a node, or its id if the name is unknown.
+func (n nodeNames) label(id store.NodeID) string { return cmp.Or(n.lookup(id).Name, string(id)) }
+
+// peerField logs both the name and the id of a node, because a replacement has the same name.
+func (n nodeNames) peerField(id store.NodeID) zap.Field {
+	return inlineFields(zap.String("peer", n.label(id)), zap.String("peer_id", string(id)))
+}
+
+// originField logs an origin together with the name of its node.
+func (n nodeNames) originField(o store.Origin) zap.Field {
+	return inlineFields(zap.String("writer", n.label(o.Node)), zap.Stringer("origin", o))
+}
+
+func inlineFields(fields ...zap.Field) zap.Field {
+	return zap.Inline(zapcore.ObjectMarshalerFunc(func(enc zapcore.ObjectEncoder) error {
+		for _, f := range fields {
+			f.AddTo(enc)
+		}
+		return nil
+	}))
+}

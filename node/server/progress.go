@@ -1,0 +1,140 @@
+package server
+
+import (
+	"math"
+	"strings"
+	"time"
+
+	"hearsay/gossip"
+	"hearsay/node"
+	"hearsay/store"
+)
+
+// progress is the loop's latest copy of the node's state, for /readyz and the admin port. A copy
+// never changes, so any goroutine may read it.
+type progress struct {
+	node.Progress
+	member bool
+	// lags has an entry for each peer to which there is a stream.
+	lags map[store.NodeID]gossip.PeerLag
+	// unreachable has the other members to which there is no stream, and since when (Reading.Mono).
+	unreachable map[store.NodeID]time.Duration
+	catchUp     catchUp
+	latest      latestWrite
+}
+
+// progressInterval is the time between two copies. A copy takes time for each member, which is too
+// much for every step.
+const progressInterval = 100 * time.Millisecond
+
+// maxDetection is about the longest time that the transport needs to notice a silent peer.
+const maxDetection = 20 * time.Second
+
+// refreshProgress replaces the copy if that is due. Only the loop may call it.
+func (s *Server) refreshProgress(n *node.Node) {
+	reading := s.cfg.Clock.Read()
+	now := reading.Mono
+	if now < s.status.progressDue {
+		return
+	}
+	s.status.progressDue = now + progressInterval
+	old := s.status.progress.Load()
+	if old == nil {
+		old = &progress{catchUp: newCatchUp(now)}
+	}
+	p := &progress{
+		Progress: n.Progress(), catchUp: old.catchUp, latest: s.status.latest,
+		lags: make(map[store.NodeID]gossip.PeerLag), unreachable: make(map[store.NodeID]time.Duration),
+	}
+	if p.Epoch != old.Epoch {
+		for _, m := range n.Epoch().Members {
+			s.names.add(gossip.Peer{ID: m.Node, Region: m.Region, Name: m.Name})
+		}
+	}
+	lags := n.PeerLags()
+	for _, lag := range lags {
+		p.lags[lag.Peer] = lag
+	}
+	for _, m := range p.Members {
+		_, connected := p.lags[m.Node]
+		_, wasConnected := old.lags[m.Node]
+		since, known := old.unreachable[m.Node]
+		switch {
+		case m.Node == s.identity.Node:
+			p.member = true
+		case connected:
+		case known:
+			p.unreachable[m.Node] = since
+		case wasConnected:
+			// A stream breaks some time after a partition begins, but the member's progress stops at once.
+			silence := time.Duration(reading.Wall - m.AckedThrough.Wall)
+			p.unreachable[m.Node] = now - min(max(silence, 0), maxDetection)
+		default:
+			p.unreachable[m.Node] = now
+		}
+	}
+	if p.member {
+		p.catchUp.observe(now, lags)
+	} else {
+		p.catchUp = newCatchUp(now)
+	}
+	s.status.progress.Store(p)
+}
+
+// cannotJoin reports whether the node waits to be admitted to a cluster of which it reaches no majority.
+func (p *progress) cannotJoin() bool {
+	return !p.member && len(p.Members) > 0 && 2*len(p.unreachable) >= len(p.Members)
+}
+
+// isolatedFor returns how long no other member has been reachable, or 0 if one is.
+func (p *progress) isolatedFor(now time.Duration) time.Duration {
+	others := len(p.Members)
+	if p.member {
+		others--
+	}
+	if others == 0 || len(p.unreachable) < others {
+		return 0
+	}
+	var last time.Duration = math.MinInt64
+	for _, since := range p.unreachable {
+		last = max(last, since)
+	}
+	return now - last
+}
+
+// catchUp tracks whether a node that has started is still receiving the writes that it missed.
+type catchUp struct {
+	// advancedAt is the Reading.Mono at which the node became a member, or at which its backlog last
+	// reached a new minimum above zero. Config.StartWait counts from there.
+	advancedAt time.Duration
+	backlog    uint64 // the smallest number of missing writes so far
+}
+
+func newCatchUp(now time.Duration) catchUp { return catchUp{advancedAt: now, backlog: math.MaxUint64} }
+
+func (c *catchUp) observe(now time.Duration, lags []gossip.PeerLag) {
+	var backlog uint64
+	known := false
+	for _, lag := range lags {
+		backlog, known = max(backlog, lag.MissingHere), known || lag.Known
+	}
+	if !known || backlog >= c.backlog {
+		return
+	}
+	if c.backlog = backlog; backlog > 0 {
+		c.advancedAt = now
+	}
+}
+
+// A latestWrite is the newest write of a client that the node has accepted or received since its
+// start. The web UI follows it.
+type latestWrite struct {
+	key     store.Key
+	version store.Version
+}
+
+func (l *latestWrite) observe(key store.Key, version store.Version) {
+	if version.Compare(l.version) > 0 && !strings.HasPrefix(key.Namespace, store.SystemPrefix) {
+		l.key, l.version = key, version
+	}
+}

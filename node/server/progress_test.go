@@ -1,0 +1,88 @@
+package server
+
+import (
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+
+	"hearsay/gossip"
+	"hearsay/node"
+	"hearsay/store"
+)
+
+func TestCatchUpLastsWhileTheBacklogShrinks(t *testing.T) {
+	c := newCatchUp(0)
+	for i, step := range []struct {
+		lag  gossip.PeerLag
+		want time.Duration
+	}{
+		{gossip.PeerLag{}, 0}, // no peer has reported yet
+		{gossip.PeerLag{Known: true, MissingHere: 900}, 1},
+		{gossip.PeerLag{Known: true, MissingHere: 500}, 2},
+		{gossip.PeerLag{Known: true, MissingHere: 500}, 2}, // a node that is stuck does not wait forever
+		{gossip.PeerLag{Known: true}, 2},
+		{gossip.PeerLag{Known: true, MissingHere: 3}, 2}, // new writes are not a backlog
+	} {
+		if c.observe(time.Duration(i), []gossip.PeerLag{step.lag}); c.advancedAt != step.want {
+			t.Errorf("after step %d the wait counts from step %d, want %d", i, c.advancedAt, step.want)
+		}
+	}
+}
+
+// eventually waits until ok returns true.
+func eventually(t *testing.T, what string, ok func() bool) {
+	t.Helper()
+	for end, tick := time.Now().Add(2*time.Minute), time.Tick(2*time.Millisecond); !ok(); <-tick {
+		if time.Now().After(end) {
+			t.Fatalf("waited 2m for %s", what)
+		}
+	}
+}
+
+// loneConfig returns the config of the only node of a cluster.
+func loneConfig(t *testing.T) Config {
+	t.Helper()
+	cfg := DefaultConfig()
+	cfg.Dir, cfg.Cluster, cfg.Region, cfg.Node.Bootstrap = t.TempDir(), "test", "here", true
+	return cfg
+}
+
+func TestStalledDiskAcceptsNoWrites(t *testing.T) {
+	var stall atomic.Bool
+	release := make(chan struct{})
+	cfg := loneConfig(t)
+	cfg.Store.FS = errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if stall.Load() && op.Kind == errorfs.OpFileSyncData {
+			<-release
+		}
+		return nil
+	}))
+	h, err := Open(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "a ready node", func() bool { return h.Ready() == nil })
+	h.status.stallLimit = 200 * time.Millisecond
+	stall.Store(true)
+	written := make(chan error, 1)
+	go func() {
+		_, err := h.Write(t.Context(), []node.Write{{Key: store.Key{Namespace: "ns", Name: "k"}}})
+		written <- err
+	}()
+	eventually(t, "the status to name the stall", func() bool { return strings.Contains(h.Status().NotReady, "its disk may be stalled") })
+	if err := h.ReadyForReads(); err != nil {
+		t.Errorf("ReadyForReads = %v, want nil, because reads do not wait for the disk", err)
+	}
+	close(release)
+	if err := <-written; err != nil {
+		t.Error(err)
+	}
+	eventually(t, "a ready node", func() bool { return h.Ready() == nil })
+	if err := h.Close(); err != nil {
+		t.Error(err)
+	}
+}

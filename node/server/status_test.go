@@ -1,0 +1,127 @@
+package server_test
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
+
+	"hearsay/node/server"
+)
+
+// getAdmin returns the status code and the body of a response of the admin port, in one string.
+func getAdmin(h *server.Server, path string) string {
+	w := httptest.NewRecorder()
+	h.AdminHandler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://localhost"+path, nil))
+	return fmt.Sprintf("%d %s", w.Code, w.Body)
+}
+
+func awaitAdmin(t *testing.T, h *server.Server, path string, code int, text string) {
+	t.Helper()
+	var got string
+	defer func() {
+		if t.Failed() {
+			t.Logf("the last response was %s", got)
+		}
+	}()
+	await(t, fmt.Sprintf("%d with %q at %s", code, text, path), func() bool {
+		got = getAdmin(h, path)
+		return strings.HasPrefix(got, fmt.Sprint(code)) && strings.Contains(got, text)
+	})
+}
+
+func namedConfig(t *testing.T, name string, seeds ...string) server.Config {
+	t.Helper()
+	cfg := config(t.TempDir(), seeds...)
+	cfg.Name = name
+	return cfg
+}
+
+// One of two members loses its disk, and starts again under its name.
+func TestReadinessWithoutAMajority(t *testing.T) {
+	n1 := open(t, namedConfig(t, "n1"))
+	n2 := open(t, namedConfig(t, "n2", n1.PeerAddr()))
+	awaitReady(t, n2)
+	awaitAdmin(t, n1, "/metrics", 200, "\nhearsay_majority_reachable 1\n")
+	if err := n2.Close(); err != nil {
+		t.Fatal(err)
+	}
+	replacement := open(t, namedConfig(t, "n2", n1.PeerAddr()))
+
+	for _, path := range []string{"/readyz", "/readyz?write"} {
+		awaitAdmin(t, n1, path, 200, "has not reached n2 for about")
+		awaitAdmin(t, n1, path, 200, "reaches 1 of 2 members, which is not a majority")
+		awaitAdmin(t, replacement, path, 503, "it cannot join, because no majority of the members is reachable")
+	}
+	awaitAdmin(t, n1, "/metrics", 200, "\nhearsay_majority_reachable 0\n")
+	awaitAdmin(t, n1, "/metrics", 200, "\nhearsay_unreachable_members 1\n")
+}
+
+// A full disk is no reason to turn reads away, but it must not hide that a node has no data.
+func TestEmptyNodeWithAFullDiskIsNotReady(t *testing.T) {
+	disk := vfs.NewMem()
+	disk.TestingSetDiskUsage(vfs.DiskUsage{TotalBytes: 1 << 40})
+	cfg := config(t.TempDir(), "127.0.0.1:1") // no listener
+	cfg.Store.FS, cfg.StartWait = disk, 0
+	awaitAdmin(t, open(t, cfg), "/readyz", 503, "disk is full")
+}
+
+func TestStoppedNodeDoesNotLookHealthy(t *testing.T) {
+	h := open(t, config(t.TempDir()))
+	if err := h.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if got := getAdmin(h, "/admin/v1/conflicts"); !strings.HasPrefix(got, "503") {
+		t.Errorf("the conflicts of a stopped node are %s, want 503 instead of an empty list", got)
+	}
+	if s := h.Status(); s.State != "stopped" || s.NotReady == "" {
+		t.Errorf("a stopped node has the state %q and the reason %q, want stopped and a reason", s.State, s.NotReady)
+	}
+}
+
+func TestStoppedPeerKeepsItsName(t *testing.T) {
+	core, logs := observer.New(zap.InfoLevel)
+	cfg := namedConfig(t, "n1")
+	cfg.Log, cfg.CreateNamespaces = zap.New(core), true
+	n1 := open(t, cfg)
+	cfg2 := namedConfig(t, "n2", n1.PeerAddr())
+	cfg2.CreateNamespaces = true
+	n2 := open(t, cfg2)
+	awaitReady(t, n2)
+	put := httptest.NewRequest(http.MethodPut, "http://localhost/hello", strings.NewReader("world"))
+	put.Header.Set("X-KV-Namespace", "notes")
+	n2.ClientHandler().ServeHTTP(httptest.NewRecorder(), put)
+	const why = "/admin/v1/why?namespace=notes&key=hello"
+	awaitAdmin(t, n1, why, 200, "world")
+	if err := n2.Close(); err != nil {
+		t.Fatal(err)
+	}
+	await(t, "n2 to be declared dead", func() bool { return len(n1.Status().Peers) == 0 })
+
+	wantName := func(h *server.Server) {
+		t.Helper()
+		p, err := h.Provenance("notes", "hello")
+		if err != nil || p.Entry.Write.Name != "n2" || p.Entry.Write.Region != "here" || p.Entry.From != "" && p.Entry.From != "n2" {
+			t.Errorf("Provenance = %+v, %v, want the name and the region of n2", p.Entry, err)
+		}
+	}
+	wantName(n1)
+	lines := logs.Filter(func(e observer.LoggedEntry) bool { return e.ContextMap()["peer"] != nil }).All()
+	for _, line := range lines {
+		if peer := line.ContextMap()["peer"]; peer != "n2" {
+			t.Errorf("the log line %q names the peer %v, want n2", line.Message, peer)
+		}
+	}
+	if len(lines) == 0 {
+		t.Error("no log line names the peer")
+	}
+	if err := n1.Close(); err != nil {
+		t.Fatal(err)
+	}
+	wantName(open(t, cfg)) // from the membership on disk
+}
