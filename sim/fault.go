@@ -49,6 +49,8 @@ const (
 	SnapshotCrash                   // the same once they have sent a page of a snapshot that is not the last
 	LeaseLoss                       // links lose the messages of leases in bursts, Permille of the time, and no others
 	PageLoss                        // Permille of the pages of snapshots are lost
+	RestoreBackup                   // a backup is taken at the start, and machine A restores it from the end on while clients write
+	InterruptDrain                  // machine A is drained; unless it has left by the end, it restarts then or the drain is cancelled
 	randomKinds                     // plans are drawn from the kinds above
 
 	// BitRot is no random kind, because what a machine shows then breaks promises until it is
@@ -58,7 +60,7 @@ const (
 )
 
 var faultNames = [faultKinds]string{"crash", "pause", "cut one way", "cut region", "loss", "duplicate", "reorder", "clock step", "clock jump", "false suspicion", "wipe", "forget", "full disk", "failed sync", "slow disk",
-	"delay", "clog", "half open", "corrupt", "slow process", "stalled disk", "drift", "join", "leave", "suspend", "restore", "copy", "bootstrap again", "vote crash", "page crash", "lease loss", "page loss", "bit rot"}
+	"delay", "clog", "half open", "corrupt", "slow process", "stalled disk", "drift", "join", "leave", "suspend", "restore", "copy", "bootstrap again", "vote crash", "page crash", "lease loss", "page loss", "restore backup", "interrupt drain", "bit rot"}
 
 func (k FaultKind) String() string { return faultNames[k] }
 
@@ -223,6 +225,8 @@ func (cfg Config) leavesOut(kind FaultKind) bool {
 	switch {
 	case kind == Forget && cfg.Nodes < minNodesForForget, kind == CopyDisk && cfg.Nodes < MinNodesForCopy:
 		return true
+	case cfg.Workloads != nil && (kind == RestoreBackup || kind == InterruptDrain):
+		return true // scenarios have no such faults
 	case kind == LeaseLoss, kind == PageLoss, kind == Join && cfg.isMild():
 		return true // mildFaults draws them
 	case cfg.isMild():
@@ -289,7 +293,7 @@ func (cfg Config) randomFault(kind FaultKind, id uint64, from time.Duration) Fau
 		f.B = machines("fault observers", cfg.Nodes-1)
 	case VoteCrash, SnapshotCrash: // it may take a while until they send that
 		f.A, f.For = machines("fault machines", 1+cfg.Nodes/2), min(2*faultInterval, cfg.For-f.At)
-	case Wipe, Leave, Restore, CopyDisk, BootstrapAgain:
+	case Wipe, Leave, InterruptDrain, RestoreBackup, Restore, CopyDisk, BootstrapAgain:
 		f.A = machines("fault machines", 1)
 	case Forget:
 		f.A, f.B = machines("fault machines", 1), machines("fault asked", 1)

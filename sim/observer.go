@@ -26,7 +26,7 @@ type Observer interface {
 	Booted(m Machine)
 	// Crashed says that m has none any more, whether its power failed or it was stopped.
 	Crashed(m Machine)
-	// Left says that the node of m has left the cluster by itself, and is about to stop.
+	// Left says that the operator who drains m is told that its node has left the cluster.
 	Left(m Machine)
 	// DiskReplaced says that the disk of m is another one, and so perhaps its node.
 	DiskReplaced(m Machine)
@@ -50,6 +50,9 @@ type Observer interface {
 	WriteAccepted(m Machine, w *ClientWrite, covered store.VersionVector)
 	// Replied says that the write is acknowledged.
 	Replied(m Machine, w *ClientWrite, r node.Reply)
+	// RestoreEnded says that a restore at m has made these writes, and reports that writes of other
+	// nodes lost to them only under these keys.
+	RestoreEnded(m Machine, written []*ClientWrite, lost []store.Key)
 	// ReadEnded says what a client that reads a key is shown, nil for nothing.
 	ReadEnded(m Machine, r *ClientRead, shown *store.Entry)
 	// BulkRead says what a bulk get shows under one of its keys, nil for nothing.
@@ -187,6 +190,7 @@ type Machine interface {
 type Votes struct {
 	Epoch              uint64 // that is being decided
 	Promised, Accepted membership.Ballot
+	Leave              uint64              // the epoch from which the node has asked to be removed
 	Leases             []gossip.LeaseState // the latest that it named, and that it granted
 }
 
@@ -194,6 +198,9 @@ type Votes struct {
 func (v *Votes) Note(m gossip.Message) bool {
 	switch m := m.(type) {
 	case *gossip.MembershipMessage:
+		if m.Step == membership.LeaveRequest {
+			v.Leave = m.Number
+		}
 		if m.Step != membership.Promise && m.Step != membership.Accepted || m.Number < v.Epoch {
 			return false
 		}

@@ -40,6 +40,7 @@ type Stats struct {
 	RegionWrites, RegionReads         uint64 // that said `region`
 	Deduplicated                      uint64 // writes that were found to be retries
 	LostUpdates                       uint64 // updates that nodes reported as lost, each once
+	Restores, LostToRestores          uint64 // restores that ended with a verdict, and the writes in flight that they listed
 	DisksArchived, UnsharedWrites     uint64 // disks of removed nodes, and writes that only these had
 	BookmarksLost                     uint64 // of sessions
 	AtDownNode                        uint64 // operations on a machine that was down

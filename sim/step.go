@@ -57,10 +57,11 @@ const (
 	OperatorCheck              // an operator looks after a machine whose disk is old
 	Preconnected               // an initial member gets streams to all others
 	SessionTimeout             // a session of a script stops waiting
+	CancelDrain                // a machine is asked to stay in the cluster after all
 )
 
 var kindNames = [...]string{"wake", "synced", "power loss", "arrived", "peer up", "peer down", "read view", "request", "session request", "session retry", "fault begins", "fault ends", "healed", "probed",
-	"sent", "lost", "refused", "replied", "read", "event", "forget", "drain", "rejected as copy", "operator check", "preconnected", "session timeout"}
+	"sent", "lost", "refused", "replied", "read", "event", "forget", "drain", "rejected as copy", "operator check", "preconnected", "session timeout", "cancel drain"}
 
 func (k Kind) String() string { return kindNames[k] }
 

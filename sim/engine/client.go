@@ -41,10 +41,11 @@ type operation struct {
 	request string        // the client's own name for it, empty for none
 	askedAt time.Duration
 
-	author   int            // the machine, or the session counted after all machines
-	session  *session       // nil for a machine's own client
-	bookmark store.Bookmark // of a session's write
-	action   *sim.Action    // nil without a script
+	author    int             // the machine, or the session counted after all machines
+	session   *session        // nil for a machine's own client
+	bookmark  store.Bookmark  // of a session's write
+	action    *sim.Action     // nil without a script
+	condition *node.Condition // nil except in a restore
 }
 
 func (op *operation) id() sim.OperationID {
@@ -133,7 +134,7 @@ func (cfg *config) value(author int, ordinal uint64) []byte {
 
 // authorOf returns which operation puts v, if one does.
 func (cfg *config) authorOf(v []byte) (id sim.OperationID, ok bool) {
-	if len(v) < valueHead || binary.BigEndian.Uint32(v) >= uint32(cfg.Nodes+cfg.Sessions) {
+	if len(v) < valueHead || binary.BigEndian.Uint32(v) > uint32(cfg.operator()) {
 		return id, false
 	}
 	id = sim.OperationID{Client: int(binary.BigEndian.Uint32(v)), Ordinal: binary.BigEndian.Uint64(v[4:])}

@@ -10,10 +10,12 @@ import (
 
 // runFaults are the faults of a run.
 type runFaults struct {
-	all     []sim.Fault
-	active  []bool // by fault: it has begun and not ended
-	denials []sim.Denial
-	bitRot  bool // an entry was spoilt
+	all         []sim.Fault
+	active      []bool // by fault: it has begun and not ended
+	denials     []sim.Denial
+	saved       map[*sim.Fault]savedBackup // by RestoreBackup faults that have not ended
+	voidEntries []*store.Entry             // that only the last removed node had
+	bitRot      bool                       // an entry was spoilt
 }
 
 // machineFaults are the present effects of faults on one machine.
@@ -36,6 +38,8 @@ type machineFaults struct {
 	copy         *sim.Fault // the disk was copied, or found to be old
 	oldDisk      *sim.Fault // the disk was put back or is a copy, and was not found out …
 	withOperator *sim.Fault // … or was, and the operator is not done with it
+
+	restore *restoreRun // in progress
 
 	leave      *sim.Fault   // makes the node leave the cluster
 	leaveEpoch uint64       // the latest epoch when the node stopped while it was to leave
@@ -61,6 +65,10 @@ func (w *World) effects(kind sim.FaultKind) (begin, end effect) {
 		return nothing, w.join // it is away from the start
 	case sim.Leave:
 		return w.drain, w.rejoin
+	case sim.InterruptDrain:
+		return w.drain, w.interruptDrain
+	case sim.RestoreBackup:
+		return w.takeBackup, w.restoreBackup
 	case sim.Forget:
 		return w.askToForget, nothing
 	case sim.Pause:

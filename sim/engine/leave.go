@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"hearsay/node"
 	"hearsay/sim"
 )
 
@@ -16,11 +17,38 @@ func (w *World) drain(m *machine, f *sim.Fault) {
 	w.deliver(m, input{kind: sim.DrainRequest})
 }
 
+// reportDrain tells the operator who drains m what a server would, and reports whether that is a success.
+// It is called after each step, and when the node stops.
+func (w *World) reportDrain(m *machine) (left bool) {
+	if m.faults.leave == nil {
+		return false
+	}
+	done, err := node.DrainResult(m.readView)
+	if left = done && err == nil; left {
+		w.observer.Left(m)
+	}
+	return left
+}
+
+// interruptDrain restarts m or cancels its drain, by a draw, unless the drain of f is over.
+func (w *World) interruptDrain(m *machine, f *sim.Fault) {
+	switch {
+	case m.faults.leave != f:
+		w.rejoin(m, f)
+	case sim.Happens(w.rand("drain is cancelled", f.ID), 500):
+		w.deliver(m, input{kind: sim.CancelDrain})
+	default:
+		m.faults.crashes++
+		m.faults.powerLoss = f
+		w.powerOff(m)
+		w.restart(m, f.ID)
+	}
+}
+
 // finishLeave stops m, whose node has left. Another node takes its place: on an empty disk, or on
 // the old one, which it archives.
 func (w *World) finishLeave(m *machine) {
 	f := m.faults.leave
-	w.observer.Left(m)
 	w.stop(m, f)
 	if sim.Happens(w.rand("leaves its disk", f.ID, uint64(m.index)), 500) {
 		w.newDisk(m)

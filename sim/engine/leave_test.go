@@ -76,3 +76,25 @@ func TestLastTwoMembersLeave(t *testing.T) {
 		t.Error(v)
 	}
 }
+
+// The drain is interrupted before, while and after the node asks for its removal.
+func TestInterruptedDrain(t *testing.T) {
+	stayed := 0
+	const seeds = 12
+	for seed := range uint64(seeds) {
+		w := newWorld(sim.Config{Seed: seed, Nodes: 4, For: 8 * time.Second, Faults: []sim.Fault{
+			{ID: seed, Kind: sim.InterruptDrain, At: 4 * time.Second, For: time.Duration(seed*seed) * 20 * time.Millisecond, A: []int{1}},
+		}})
+		for w.Step() {
+		}
+		if v := w.Result().Violation; v != nil {
+			t.Errorf("seed %d: %v", seed, v)
+		}
+		if w.machines[1].faults.disksLost == 0 {
+			stayed++
+		}
+	}
+	if stayed == 0 || stayed == seeds {
+		t.Errorf("the node stayed in %d of %d runs, want both outcomes", stayed, seeds)
+	}
+}

@@ -126,6 +126,8 @@ func (w *World) requestDone(m *machine, in *input, err error) {
 		in.verified = true
 		m.inbox.inputs = slices.Insert(m.inbox.inputs, 0, *in) // before what the peer has sent
 		w.checkInbox(m)
+	case in.kind == sim.CancelDrain:
+		m.faults.leave, m.faults.leaveEpoch = nil, w.latest.epoch.Number
 	case in.kind == sim.ForgetRequest:
 		for _, other := range in.others {
 			w.machines[other].faults.forgetID = w.machines[other].peer.ID
@@ -168,6 +170,8 @@ func (w *World) applyInput(m *machine, now clock.Reading, in *input) {
 		w.forgetNodes(m, in)
 	case sim.DrainRequest:
 		m.feed(node.DrainRequest{Ticket: m.request(in)})
+	case sim.CancelDrain:
+		m.feed(node.CancelDrainRequest{Ticket: m.request(in)})
 	case sim.RejectedAsCopy:
 		m.feed(node.RejectedAsCopy{By: in.from, Reason: "its disk is old"})
 	case sim.ClientRequest:
@@ -204,7 +208,7 @@ func (w *World) finishStep(m *machine) {
 		return
 	}
 	w.dropUploads(m, out.Drop...)
-	if m.node.Drained() {
+	if w.reportDrain(m) {
 		w.finishLeave(m)
 		return
 	}
@@ -212,6 +216,7 @@ func (w *World) finishStep(m *machine) {
 	if len(m.inbox.inputs) > 0 {
 		w.startStep(m)
 	}
+	w.continueRestore(m)
 }
 
 // flush commits the open step of m and publishes its read view.

@@ -59,9 +59,11 @@ func (w *World) archiveRemoved(m *machine, err error) bool {
 	w.stats.DisksArchived++
 	unshared := sim.Must(node.Unreplicated(m.disk))
 	backup := sim.Replica{Machine: m.index}
+	w.faults.voidEntries = nil
 	for _, key := range w.clients.keys {
 		if e, err := m.disk.Get(key); err == nil && unshared(e) {
 			backup.Entries = append(backup.Entries, sim.Holding{Key: key, Version: e.Version})
+			w.faults.voidEntries = append(w.faults.voidEntries, e)
 		}
 	}
 	w.backups = append(w.backups, backup)

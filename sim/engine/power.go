@@ -39,13 +39,14 @@ func (w *World) powerOff(m *machine) {
 func (w *World) stop(m *machine, f *sim.Fault) {
 	m.foreign = false
 	w.closeReadView(m)
+	w.reportDrain(m)
 	w.keepUnsynced(m, f)
 	m.disk.Crash()
 	m.node, m.inbox, m.step, m.timer.set = nil, inbox{}, step{}, false
 	if m.faults.leave != nil {
 		m.faults.leaveEpoch = w.latest.epoch.Number
 	}
-	m.uploads.expected, m.faults.leave = nil, nil
+	m.uploads.expected, m.faults.leave, m.faults.restore = nil, nil, nil
 	m.boots++
 	clear(m.reads)
 	clear(m.requests)

@@ -71,6 +71,7 @@ func New(cfg sim.Config, observer sim.Observer) *World {
 		w.faults.all = cfg.Plan()
 	}
 	w.faults.all = w.cfg.remainingFaults(w.faults.all)
+	w.faults.saved = map[*sim.Fault]savedBackup{}
 	w.faults.active = make([]bool, len(w.faults.all))
 	for i := range cfg.Nodes {
 		m := w.newMachine(i)

@@ -19,7 +19,12 @@ type pendingWrite struct {
 
 // write gives a write to the node of m within a step.
 func (w *World) write(m *machine, now clock.Reading, op operation) {
-	write := w.admit(m, now, w.writeOf(now, op))
+	write := w.writeOf(now, op)
+	if op.condition == nil {
+		write = w.admit(m, now, write)
+	} else { // a restore bypasses profiles
+		write.Condition, write.Ack = op.condition, node.AckPreferRegion
+	}
 	staged := w.stage(m, write)
 	m.lastTicket++
 	w.writeRequested(m, m.lastTicket, op, write, staged.Manifest != nil)
@@ -87,6 +92,11 @@ func (w *World) reply(m *machine, r node.Reply) {
 		return
 	}
 	delete(m.pending, r.Ticket)
+	if p.Condition != nil {
+		if w.restoreReplied(m, p, r); r.Skip != node.NotSkipped {
+			return
+		}
+	}
 	if _, unconfirmed := errors.AsType[*node.UnconfirmedError](r.Err); unconfirmed {
 		if p.Ack < node.AckRegion || r.Version != p.Version {
 			w.violated("reply", m, "reports write %v of the level %v as unconfirmed write %v", p.Version, p.Ack, r.Version)

@@ -50,6 +50,7 @@ type checker struct {
 	regionRemoved map[store.NodeID]bool             // removed with their whole regions: others may stand there now
 	maxClockLead  time.Duration                     // by how much a wall clock was ahead of the truth at most
 	gcTimestamps  map[store.Version]clock.Timestamp // the stable timestamp at which a version may be collected, if ever
+	restoredAt    map[store.Version]clock.Timestamp // the stable timestamp when a restored write was accepted
 	expiries      []expiry                          // of versions that are above the stable timestamp
 }
 
@@ -92,7 +93,7 @@ func newChecker() *checker {
 		sortedKeys: btree.NewBTreeGOptions(func(a, b *keyHistory) bool { return a.key.Compare(b.key) < 0 }, btree.Options{NoLocks: true}),
 		clients:    clientHistory{asked: map[sim.OperationID]sessionWrite{}}, rolledBack: map[store.Origin]uint64{},
 		contexts: map[store.Version]writeContext{}, originNumbers: map[store.Origin]uint32{},
-		regionRemoved: map[store.NodeID]bool{}, gcTimestamps: map[store.Version]clock.Timestamp{},
+		regionRemoved: map[store.NodeID]bool{}, gcTimestamps: map[store.Version]clock.Timestamp{}, restoredAt: map[store.Version]clock.Timestamp{},
 	}
 }
 
@@ -207,7 +208,12 @@ func (c *checker) WriteAccepted(m sim.Machine, w *sim.ClientWrite, covered store
 		}
 		return
 	}
-	c.checkWriteInterval(m, w)
+	if w.Condition != nil {
+		c.checkRestored(m, w, covered)
+	} else {
+		c.checkWriteInterval(m, w)
+	}
+	c.checkNotLeaving(m, w)
 	c.learnBefore(m, w)
 	c.noteWrite(m, w)
 	c.timestamped(w.Version)

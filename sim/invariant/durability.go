@@ -103,8 +103,19 @@ func (c *checker) missingAcked(machines []sim.Machine) (sim.Machine, *sim.Missin
 	return nil, nil
 }
 
-// Left checks that every acknowledged write that m holds is held elsewhere too.
+// checkNotLeaving checks that no request of m to be removed is pending, because the removal could discard w.
+func (c *checker) checkNotLeaving(m sim.Machine, w *sim.ClientWrite) {
+	if from := m.Votes().Leave; from > m.Node().Epoch().Number && !m.DiskInDoubt() {
+		c.violated(sim.Durability, m, "accepts a write to %v, although it has asked to be removed in epoch %d", w.Key, from)
+	}
+}
+
+// Left checks that m is no longer a member, and that every acknowledged write that it holds is held
+// elsewhere too.
 func (c *checker) Left(m sim.Machine) {
+	if _, member := c.epoch.Member(m.ID()); member {
+		c.violated(sim.Durability, m, "is reported to have left the cluster, but is a member of epoch %d", c.epoch.Number)
+	}
 	for _, h := range c.histories {
 		for _, v := range h.acks {
 			if _, held := c.holds(m, h.key, v); !held || c.isDiscarded(h.id(v)) {

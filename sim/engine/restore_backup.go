@@ -1,0 +1,116 @@
+package engine
+
+import (
+	"fmt"
+	"slices"
+
+	"hearsay/clock"
+	"hearsay/node"
+	"hearsay/sim"
+	"hearsay/store"
+)
+
+// An operator restores a backup while clients keep writing, through node.Restore as a server does.
+// The file format is not simulated. A restored put gets a value of its own, so that the checks can
+// tell it from the original.
+
+// A savedBackup is what a RestoreBackup fault has saved at its start.
+type savedBackup struct {
+	entries []*store.Entry
+	foreign bool // it stands for the backup of another cluster
+}
+
+// A restoreRun is a restore in progress at one machine.
+type restoreRun struct {
+	*node.Restore
+	fault   *sim.Fault
+	left    []*store.Entry // of the backup, not sent yet
+	begun   bool
+	pending int // writes without a reply
+	written []*sim.ClientWrite
+	lost    []store.Key
+}
+
+const (
+	restoreBatch = 8
+	// maxForeignKeys bounds the backup of another cluster.
+	maxForeignKeys = 64
+)
+
+// operator returns the number of the client that restores. It follows those of machines and sessions.
+func (cfg *config) operator() int { return cfg.Nodes + cfg.Sessions }
+
+// takeBackup saves the entries of m, and those that only the last removed node had. By a draw it makes
+// up the backup of another cluster instead, which has every key and therefore writes the most.
+func (w *World) takeBackup(m *machine, f *sim.Fault) {
+	var b savedBackup
+	if b.foreign = sim.Happens(w.rand("backup of another cluster", f.ID), 500); b.foreign {
+		version := store.Version{Timestamp: clock.Timestamp{Wall: sim.RunStart + int64(f.At+f.For)}, Origin: store.Origin{Node: "elsewhere"}}
+		for i := range min(w.cfg.Keys, maxForeignKeys) {
+			b.entries = append(b.entries, &store.Entry{Key: store.Key{Namespace: namespace, Name: fmt.Sprintf("k%d", i)}, Version: version, Seq: uint64(i) + 1})
+		}
+	} else if m.canAnswer() {
+		b.entries = slices.Concat(sim.Must(m.readView.Entries.Scan(store.Key{}, store.Key{}, len(w.clients.keys)+1)), w.faults.voidEntries)
+	}
+	w.faults.saved[f] = b
+}
+
+// restoreBackup begins to restore the backup of f, unless m is down or busy with another restore.
+func (w *World) restoreBackup(m *machine, f *sim.Fault) {
+	b := w.faults.saved[f]
+	delete(w.faults.saved, f)
+	if !m.running() || m.faults.restore != nil {
+		return
+	}
+	r := &restoreRun{fault: f, left: b.entries}
+	r.Restore = node.NewRestore(m.Clock(), node.RestorePolicy{Foreign: b.foreign}, func(key store.Key) { r.lost = append(r.lost, key) })
+	m.faults.restore = r
+}
+
+// continueRestore is called after each step of m. It sends the next batch, or ends the restore.
+func (w *World) continueRestore(m *machine) {
+	r := m.faults.restore
+	if r == nil || r.pending > 0 || m.readView == nil {
+		return
+	}
+	if r.begun = r.begun || r.MayBegin(m.readView); !r.begun {
+		return
+	}
+	complete := r.Observe(m.readView, m.disk)
+	if w.healed {
+		r.left = nil // clients have stopped, and so does the operator
+	}
+	if len(r.left) == 0 && complete {
+		m.faults.restore = nil
+		if r.Err() == nil {
+			w.stats.Restores++
+			w.stats.LostToRestores += uint64(len(r.lost))
+			w.observer.RestoreEnded(m, r.written, r.lost)
+		}
+	}
+	for ; len(r.left) > 0 && r.pending < restoreBatch; r.pending++ {
+		e := r.left[0]
+		r.left = r.left[1:]
+		op := operation{
+			kind: sim.Put, machine: m.index, author: w.cfg.operator(), ordinal: sim.Mix(sim.Mix(r.fault.ID) + uint64(len(r.left))),
+			key: e.Key, askedAt: w.now, condition: r.Condition(e.Version, e.Seq),
+		}
+		if e.Tombstone {
+			op.kind = sim.Delete
+		}
+		w.deliver(m, input{kind: sim.ClientRequest, op: op})
+	}
+}
+
+// restoreReplied takes the reply to a write of the restore at m. A refusal ends the restore early.
+func (w *World) restoreReplied(m *machine, p *pendingWrite, reply node.Reply) {
+	r := m.faults.restore
+	r.pending--
+	if reply.Err != nil {
+		r.left = nil
+		return
+	}
+	if r.Wrote(reply); reply.Skip == node.NotSkipped {
+		r.written = append(r.written, &p.ClientWrite)
+	}
+}

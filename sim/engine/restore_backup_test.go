@@ -1,0 +1,22 @@
+package engine_test
+
+import (
+	"testing"
+	"time"
+
+	"hearsay/sim"
+)
+
+// The backups are old enough for later deletions to be collected, and clients in other regions race with the restores.
+func TestRestoreUnderLoad(t *testing.T) {
+	var restores, lost, collected uint64
+	for seed := range uint64(6) {
+		r := runPassing(t, sim.Config{Seed: seed, Nodes: 4, For: 12 * time.Second, Pace: 30 * time.Millisecond, Collection: sim.Collect, Faults: []sim.Fault{
+			{ID: seed, Kind: sim.RestoreBackup, At: 4 * time.Second, For: 4 * time.Second, A: []int{0}},
+		}})
+		restores, lost, collected = restores+r.Stats.Restores, lost+r.Stats.LostToRestores, collected+r.Stats.Count("entries_collected")
+	}
+	if restores == 0 || lost == 0 || collected == 0 {
+		t.Errorf("%d restores ended, %d writes lost to them and %d collections ran, want some of each", restores, lost, collected)
+	}
+}
