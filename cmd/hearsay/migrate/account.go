@@ -2,7 +2,9 @@ package migrate
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -36,6 +38,9 @@ type Account struct {
 	// Log gets a line for each retry.
 	Log io.Writer
 }
+
+// headerMetadata asks a node to respond to the read of a value with its metadata, in base64.
+const headerMetadata = "Hearsay-Metadata"
 
 type namespace struct{ ID, Title string }
 
@@ -101,21 +106,60 @@ func (a *Account) readValues(ctx context.Context, id string, keys []listed, yiel
 		return err
 	}
 	for _, k := range keys {
-		p := k.pair()
-		var value []byte
-		if json.Unmarshal(bulk.Result.Values[k.Name], &p) == nil && p.Value != nil && !strings.ContainsRune(*p.Value, utf8.RuneError) {
-			value = []byte(*p.Value)
-		} else if err := a.call(ctx, http.MethodGet, "/"+id+"/values/"+escape(k.Name), nil, &value); refusalOf(err).Code == kv.CodeKeyNotFound {
+		// Only the name comes from the listing, because the key may have been overwritten since.
+		p := pair{Key: k.Name}
+		found := json.Unmarshal(bulk.Result.Values[k.Name], &p) == nil && p.Value != nil
+		// The expiration is optional in a bulk read, so a single read confirms that it is gone.
+		if found && !strings.ContainsRune(*p.Value, utf8.RuneError) && (p.Expiration != 0 || k.Expiration == 0) {
+			p.setValue([]byte(*p.Value))
+		} else if p, err = a.readPair(ctx, id, k); refusalOf(err).Code == kv.CodeKeyNotFound {
 			continue // deleted since the listing
 		} else if err != nil {
 			return fmt.Errorf("key %q: %w", k.Name, err)
 		}
-		p.setValue(value)
 		if err := yield(p); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// A rawValue is the response to the read of one value.
+type rawValue struct {
+	body   []byte
+	header http.Header
+}
+
+// readPair reads one key. A node responds with the value, expiration and metadata at once. Cloudflare
+// needs another request for the metadata, so it has to be the same before and after the value is read.
+func (a *Account) readPair(ctx context.Context, id string, k listed) (p pair, err error) {
+	for range maxAttempts {
+		var value rawValue
+		if err := a.call(ctx, http.MethodGet, "/"+id+"/values/"+escape(k.Name), nil, &value); err != nil {
+			return p, err
+		}
+		p = pair{Key: k.Name}
+		p.setValue(value.body)
+		if p.Expiration, err = strconv.ParseInt(cmp.Or(value.header.Get("Expiration"), "0"), 10, 64); err != nil {
+			return p, fmt.Errorf("expiration: %w", err)
+		}
+		if encoded := value.header.Get(headerMetadata); encoded != "" {
+			text, err := base64.StdEncoding.DecodeString(encoded)
+			if err == nil {
+				err = json.Unmarshal(text, &p.Metadata)
+			}
+			return p, err
+		}
+		var after struct{ Result metadata }
+		if err := a.call(ctx, http.MethodGet, "/"+id+"/metadata/"+escape(k.Name), nil, &after); err != nil {
+			return p, err
+		}
+		if p.Metadata = after.Result; p.Metadata == k.Metadata {
+			return p, nil
+		}
+		k.Metadata = p.Metadata
+	}
+	return p, fmt.Errorf("its metadata changed during each of %d reads; pause its writers", maxAttempts)
 }
 
 // escape leaves no character that a URL treats specially, except dots.
@@ -199,7 +243,7 @@ func (a *Account) retry(ctx context.Context, try func() error) error {
 	}
 }
 
-// send takes a path below the namespaces. It decodes JSON into answer, unless that is a *[]byte.
+// send takes a path below the namespaces. It decodes JSON into answer, unless that is a *rawValue.
 func (a *Account) send(ctx context.Context, method, path string, body, answer any) (err error) {
 	var text []byte
 	if body != nil {
@@ -212,6 +256,10 @@ func (a *Account) send(ctx context.Context, method, path string, body, answer an
 		return err
 	}
 	req.Header.Set("Content-Type", "application/json")
+	value, raw := answer.(*rawValue)
+	if raw {
+		req.Header.Set(headerMetadata, "true")
+	}
 	if a.Token != "" {
 		req.Header.Set("Authorization", "Bearer "+a.Token)
 	}
@@ -223,8 +271,8 @@ func (a *Account) send(ctx context.Context, method, path string, body, answer an
 	if text, err = io.ReadAll(http.MaxBytesReader(nil, resp.Body, maxAnswer)); err != nil {
 		return fmt.Errorf("answer of %s: %w", req.Host, err)
 	}
-	if value, ok := answer.(*[]byte); ok && resp.StatusCode == http.StatusOK {
-		*value = text
+	if raw && resp.StatusCode == http.StatusOK {
+		*value = rawValue{text, resp.Header}
 		return nil
 	}
 	var envelope struct {

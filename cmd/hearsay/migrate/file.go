@@ -1,16 +1,21 @@
 package migrate
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
+	"unicode/utf16"
 	"unicode/utf8"
 )
 
@@ -46,17 +51,18 @@ func Open(path, listing string) (sources []Source, err error) {
 }
 
 func readListing(path string) (map[string]listed, error) {
-	keys := make(map[string]listed)
 	if path == "" {
-		return keys, nil
+		return nil, nil
 	}
+	keys := make(map[string]listed)
 	return keys, readItems(path, func(_ *string, item []byte) error {
 		var k listed
-		if json.Unmarshal(item, &k) != nil || k.Name == "" {
+		var raw struct{ Name json.RawMessage }
+		if json.Unmarshal(item, &k) != nil || k.Name == "" || json.Unmarshal(item, &raw) != nil {
 			return fmt.Errorf("%s: want the output of 'wrangler kv key list'", path)
 		}
 		keys[k.Name] = k
-		return nil
+		return checkEscapes(fmt.Sprintf("%s: the name %s", path, raw.Name), raw.Name)
 	})
 }
 
@@ -68,14 +74,16 @@ func fileSource(path string, keys map[string]listed) Source {
 	return Source{Title: title, local: true, read: func(_ context.Context, after string, yield func(pair) error) error {
 		begun := after == ""
 		var names []string // the first three
+		record := 0
 		err := readItems(path, func(name *string, item []byte) error {
+			record++
 			if name != nil && len(names) < 3 {
 				names = append(names, *name)
 			}
 			p, err := parsePair(name, item, keys)
 			switch {
 			case err != nil:
-				return fmt.Errorf("%s: %w", path, err)
+				return fmt.Errorf("%s: record %d: %w", path, record, err)
 			case name != nil && p.Value == nil: // the bulk read did not find it
 				return nil
 			case begun:
@@ -94,23 +102,88 @@ func fileSource(path string, keys map[string]listed) Source {
 	}}
 }
 
-// parsePair parses an item of 'wrangler kv bulk put', or a named one of 'wrangler kv bulk get'.
+// parsePair parses an item of 'wrangler kv bulk put', or a named one of 'wrangler kv bulk get'. Keys
+// is nil without a listing.
 func parsePair(name *string, item []byte, keys map[string]listed) (p pair, err error) {
 	if name == nil {
-		if json.Unmarshal(item, &p) != nil || p.Value == nil {
-			return p, fmt.Errorf(`found %.80q, want {"key", "value"} with strings, as for 'wrangler kv bulk put'`, item)
+		var fields map[string]json.RawMessage
+		switch {
+		case keys != nil:
+			return p, errors.New("the input of 'wrangler kv bulk put' has its own metadata and expirations; leave out --keys")
+		case json.Unmarshal(item, &fields) == nil && fields["value"] != nil:
+			err = p.setFields(fields)
 		}
-		return p, nil
+		if err == nil && p.Value == nil {
+			err = fmt.Errorf(`found %.80q, want {"key", "value"} with strings, as for 'wrangler kv bulk put'`, item)
+		}
+		return p, err
 	}
-	p = keys[*name].pair()
-	if json.Unmarshal(item, &p.Value) != nil {
-		var wrapped struct{ Value json.RawMessage } // with --local
-		if json.Unmarshal(item, &wrapped) != nil || wrapped.Value == nil || json.Unmarshal(item, &p) != nil {
-			return p, fmt.Errorf("key %q has %.80q, want a string, as from 'wrangler kv bulk get'", *name, item)
-		}
+	k, isListed := keys[*name]
+	p = k.pair()
+	var wrapped map[string]json.RawMessage // with --local
+	switch {
+	case json.Unmarshal(item, &wrapped) == nil && wrapped["value"] != nil:
+		err = p.setFields(wrapped)
+	case json.Unmarshal(item, &p.Value) == nil:
+		err = checkEscapes("the value", item)
+	default:
+		return p, fmt.Errorf("key %q has %.80q, want a string, as from 'wrangler kv bulk get'", *name, item)
 	}
 	p.Key = *name
+	switch {
+	case err != nil:
+		return p, fmt.Errorf("key %q: %w", *name, err)
+	case keys != nil && !isListed && p.Value != nil:
+		return p, fmt.Errorf("key %q is not in the list of keys, so its expiration is unknown; use the list that 'wrangler kv bulk get' was given", *name)
+	}
 	return p, nil
+}
+
+// setFields decodes the fields of a record. It rejects unknown ones, because ignoring a misspelled
+// expiration would keep the key for ever.
+func (p *pair) setFields(fields map[string]json.RawMessage) error {
+	targets := map[string]any{"key": &p.Key, "value": &p.Value, "base64": &p.Base64, "expiration": &p.Expiration, "expiration_ttl": &p.TTL, "metadata": &p.Metadata}
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		target, known := targets[name]
+		if !known {
+			return fmt.Errorf("unknown field %q, want one of %s", name, strings.Join(slices.Sorted(maps.Keys(targets)), ", "))
+		}
+		if err := json.Unmarshal(fields[name], target); err != nil {
+			return fmt.Errorf("field %q has the wrong type: %.80s", name, fields[name])
+		}
+		if name == "metadata" {
+			continue // it stays JSON text, with its escapes
+		}
+		if err := checkEscapes(fmt.Sprintf("field %q", name), fields[name]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkEscapes fails if valid JSON text has half of a UTF-16 surrogate pair. UTF-8 cannot represent
+// that, and the decoder would silently replace it, so that different strings become equal.
+func checkEscapes(what string, text []byte) error {
+	const length = len(`\u0000`)
+	escaped := func(text []byte) rune {
+		if !bytes.HasPrefix(text, []byte(`\u`)) {
+			return 0
+		}
+		r, _ := strconv.ParseUint(string(text[2:length]), 16, 16) // the text is valid
+		return rune(r)
+	}
+	for i := bytes.IndexByte(text, '\\'); i >= 0; i = bytes.IndexByte(text, '\\') {
+		text = text[i:]
+		switch r := escaped(text); {
+		case !utf16.IsSurrogate(r):
+			text = text[2:]
+		case utf16.DecodeRune(r, escaped(text[length:])) != utf8.RuneError:
+			text = text[2*length:]
+		default:
+			return fmt.Errorf("%s has the unpaired surrogate %s, which UTF-8 cannot represent", what, text[:length])
+		}
+	}
+	return nil
 }
 
 // readItems yields the elements of a JSON array without names, or the members of an object.
@@ -129,13 +202,18 @@ func readItems(path string, yield func(name *string, item []byte) error) error {
 	if open != json.Delim('[') && open != json.Delim('{') {
 		return invalid()
 	}
-	for ; d.More(); in.N = maxItem {
+	for record := 1; d.More(); record, in.N = record+1, maxItem {
 		var name *string
 		if open == json.Delim('{') {
 			start := d.InputOffset()
 			token, err := d.Token()
-			if err != nil || !isUTF8(f, start, d.InputOffset()) {
+			// The decoder silently replaces what is not UTF-8, so the name is read again.
+			raw := make([]byte, d.InputOffset()-start)
+			if _, readErr := f.ReadAt(raw, start); err != nil || readErr != nil || !utf8.Valid(raw) {
 				return invalid()
+			}
+			if err := checkEscapes("the key", raw); err != nil {
+				return fmt.Errorf("%s: record %d: %w", path, record, err)
 			}
 			name = new(token.(string))
 		}
@@ -154,11 +232,4 @@ func readItems(path string, yield func(name *string, item []byte) error) error {
 		return invalid()
 	}
 	return err
-}
-
-// isUTF8 reads a part of f again, because the JSON decoder silently replaces invalid bytes.
-func isUTF8(f io.ReaderAt, start, end int64) bool {
-	raw := make([]byte, end-start)
-	_, err := f.ReadAt(raw, start)
-	return err == nil && utf8.Valid(raw)
 }

@@ -158,6 +158,67 @@ func TestBulkGetOutput(t *testing.T) {
 	}
 }
 
+// Without its line in the list, a key would lose its expiration.
+func TestListingMustFitValues(t *testing.T) {
+	for _, tt := range [][3]string{
+		{`[{"name": "a"}]`, `{"a": "v", "b": "v"}`, `key "b" is not in the list`},
+		{`[]`, `{"a": "v"}`, `key "a" is not in the list`},
+		{`[{"name": "a"}]`, `[{"key": "a", "value": "v"}]`, "leave out --keys"},
+		{`[{"name": "a\ud800"}]`, `{}`, "unpaired surrogate"},
+	} {
+		from, err := Open(file(t, "values.json", tt[1]), file(t, "keys.json", tt[0]))
+		if err == nil {
+			err = new(Copy).Run(t.Context(), newFolder(t), from)
+		}
+		wantError(t, err, tt[2])
+	}
+}
+
+// A key is overwritten after each of the export's requests in turn.
+func TestExportHasOneWriteOfEachKey(t *testing.T) {
+	for _, values := range [][2]string{{`"trial"`, `"paid"`}, {`"/wA=","base64":true`, `"/gA=","base64":true`}} {
+		with, without := array(`{"key":"k","value":`+values[0]+`,"expiration":4000000000,"metadata":1}`), array(`{"key":"k","value":`+values[1]+`}`)
+		for _, writes := range [][2]string{{with, without}, {without, with}} {
+			for _, cloudflare := range []bool{false, true} {
+				for after := 1; after <= 5; after++ {
+					a := newAccount(t)
+					run(t, a, source(t, "n", writes[0]))
+					racing, requests := *a, 0
+					racing.Do = func(r *http.Request) (*http.Response, error) {
+						if cloudflare {
+							r.Header.Del(headerMetadata)
+						}
+						resp, err := a.Do(r)
+						if requests++; requests == after {
+							run(t, a, source(t, "n", writes[1]))
+						}
+						return resp, err
+					}
+					if got := string(must(os.ReadFile(filepath.Join(string(export(t, &racing)), "n.json")))); got != with && got != without {
+						t.Errorf("overwritten after request %d, at Cloudflare %t: the export has %s, which nobody wrote", after, cloudflare, got)
+					}
+				}
+			}
+		}
+	}
+}
+
+func TestExportGivesUpOnKeyThatKeepsChanging(t *testing.T) {
+	a, writes := newAccount(t), 0
+	write := func() {
+		writes++
+		run(t, a, source(t, "n", fmt.Sprintf(`[{"key":"k","value":"/wA=","base64":true,"metadata":%d}]`, writes)))
+	}
+	write()
+	racing := *a
+	racing.Do = func(r *http.Request) (*http.Response, error) {
+		r.Header.Del(headerMetadata)
+		write()
+		return a.Do(r)
+	}
+	wantError(t, new(Copy).Run(t.Context(), newFolder(t), must(racing.Sources(t.Context()))), "changed during each of 10 reads")
+}
+
 func TestBadFileWritesNothing(t *testing.T) {
 	a, good := newAccount(t), source(t, "good", numbered(1))
 	for _, tt := range [][2]string{
@@ -172,6 +233,14 @@ func TestBadFileWritesNothing(t *testing.T) {
 		{"{\"caf\xe9\":\"1\",\"caf\xe8\":\"2\"}", "UTF-8"},
 		{`[{"key":"k","value":"v","expiration":1800000000000000}]`, "want seconds"},
 		{`{"..":"v"}`, "not allowed"},
+		{`[{"key":"a","value":"v"},{"key":"b","value":"v","expirationTtl":120}]`, `record 2: unknown field "expirationTtl"`},
+		{`{"k":{"value":"v","expires":4000000000}}`, `record 1: key "k": unknown field "expires"`},
+		{`[{"key":"k","value":"v","expiration":"soon"}]`, `record 1: field "expiration"`},
+		{`[{"key":"k","value":"v","expiration":-1}]`, "want seconds"},
+		{`[{"key":"a\ud800","value":"1"},{"key":"a\udc00","value":"2"}]`, `record 1: field "key" has the unpaired surrogate \ud800`},
+		{`[{"key":"k","value":"\ud83d\ude00\\ud800\uDC00"}]`, `record 1: field "value" has the unpaired surrogate \uDC00`},
+		{`{"a":"1","a\ud800\u0041":"2"}`, `record 2: the key has the unpaired surrogate \ud800`},
+		{`{"k":"\ud800"}`, `record 1: key "k": the value has the unpaired surrogate \ud800`},
 		{`{"` + strings.Repeat("k", kv.MaxKey+1) + `":"v"}`, "not allowed"},
 		{`{"k":"` + strings.Repeat("v", kv.MaxValue+1) + `"}`, "a value of 26214401 bytes"},
 		{`[{"key":"k","value":"?","base64":true}]`, "illegal base64"},

@@ -53,6 +53,10 @@ func (p pair) check() error {
 		return fmt.Errorf("key %q has metadata of %d bytes, want at most %d", p.Key, len(p.Metadata), kv.MaxMetadata)
 	case p.TTL != 0 && p.TTL < kv.MinTTL:
 		return fmt.Errorf("key %q has an expiration_ttl of %d, want at least %d", p.Key, p.TTL, kv.MinTTL)
+	case p.Expiration < 0:
+		return fmt.Errorf("key %q has an expiration of %d, want seconds since 1970", p.Key, p.Expiration)
+	case !utf8.ValidString(p.Key):
+		return fmt.Errorf("key %q is not valid UTF-8", p.Key)
 	case max(p.TTL, p.Expiration) > maxSeconds:
 		return fmt.Errorf("key %q has an expiration of %d, want seconds", p.Key, max(p.TTL, p.Expiration))
 	}

@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"strconv"
@@ -9,6 +10,10 @@ import (
 	"hearsay/node/server/api"
 	"hearsay/store"
 )
+
+// headerMetadata in the request for a value adds the metadata of the same write to the response, as
+// JSON in base64. A separate request for the metadata could see another write.
+const headerMetadata = "Hearsay-Metadata"
 
 type listed struct {
 	Name       string          `json:"name"`
@@ -59,6 +64,13 @@ func (c request) getValue() (any, error) {
 	}
 	if e.Expires != 0 {
 		c.w.Header().Set("Expiration", strconv.FormatInt(e.Expires, 10))
+	}
+	if c.r.Header.Get(headerMetadata) != "" {
+		text := e.Metadata
+		if len(text) == 0 {
+			text = []byte("null")
+		}
+		c.w.Header().Set(headerMetadata, base64.StdEncoding.EncodeToString(text))
 	}
 	c.WriteValue(c.w, c.r, e)
 	return answered{}, nil
