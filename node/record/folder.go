@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -27,6 +28,28 @@ func checkFolder(dir, file string) error {
 		err = fmt.Errorf("%s must be on the file system of the data: %w", dir, err)
 	}
 	return errors.Join(err, os.RemoveAll(probe))
+}
+
+// checkDestination fails if a copy at path would be in a directory that a recorder manages. The node
+// would refuse to start because of it, or remove it.
+func checkDestination(path string) error {
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return err
+	}
+	parent, err := filepath.EvalSymlinks(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	for at := filepath.Join(parent, filepath.Base(path)); at != filepath.Dir(at); at = filepath.Dir(at) {
+		if !slices.Contains([]string{Latest, Previous, Crashed, CrashedAgain}, filepath.Base(at)) {
+			continue
+		}
+		if _, err := findSegments(filepath.Join(filepath.Dir(at), Latest)); err == nil {
+			return fmt.Errorf("%s belongs to the node's recorder; save the copy outside of %s", at, filepath.Dir(at))
+		}
+	}
+	return nil
 }
 
 // checkRecording fails if dir has something that no recorder wrote.

@@ -213,6 +213,24 @@ func TestReplayDiffers(t *testing.T) {
 	}
 }
 
+// The node would refuse to start with a copy among its recordings, or remove the copy.
+func TestSaveRefusesDirectoriesOfRecorder(t *testing.T) {
+	p := newPair(t, NewRand(7))
+	p.run(time.Second)
+	dir, link := filepath.Join(p.dir, "recording"), filepath.Join(t.TempDir(), "link")
+	if err := os.Symlink(filepath.Join(dir, Latest), link); err != nil {
+		t.Fatal(err)
+	}
+	for to, refused := range map[string]bool{
+		filepath.Join(dir, Latest, "copy"): true, filepath.Join(dir, Previous): true, filepath.Join(link, "copy"): true,
+		filepath.Join(dir, "copy"): false, filepath.Join(t.TempDir(), Latest): false,
+	} {
+		if _, err := Save(dir, to, false); (err != nil) != refused || exists(to) == refused {
+			t.Errorf("Save to %s = %v, want refused: %t", to, err, refused)
+		}
+	}
+}
+
 // A copy replays like the original, also without values.
 func TestSave(t *testing.T) {
 	p := newPair(t, NewRand(7))

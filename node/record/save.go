@@ -21,6 +21,9 @@ func Save(dir, to string, redact bool) (segments int, err error) {
 	if err != nil {
 		return 0, err
 	}
+	if err := checkDestination(to); err != nil {
+		return 0, err
+	}
 	if err := os.Mkdir(to, 0o700); err != nil {
 		return 0, err
 	}

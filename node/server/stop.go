@@ -100,7 +100,7 @@ func (s *Server) close() error {
 		}
 	}
 	if s.recorder != nil {
-		note("recording", s.recorder.Close(s.loop.err == nil))
+		note("recording", s.recorder.Close(s.loop.err == nil || MustRejoin(s.loop.err)))
 	}
 	if s.largeValues != nil {
 		s.largeValues.close()
