@@ -14,7 +14,8 @@ import (
 type Workload struct {
 	Sessions   int
 	Begin, End time.Duration // when the first and the last operations may come; End 0 is the end of the run
-	// Weights says how likely sessions begin in each region, and move there.
+	// Weights has a weight for each region. Sessions begin in the regions in these proportions, and
+	// move to them with these probabilities.
 	Weights []int
 	// Interval is the time between two operations of one session, in nanoseconds. In a closed loop
 	// it begins with the answer.
@@ -27,8 +28,8 @@ type Workload struct {
 	Popularity []uint64
 	// Mix is how many operations in a thousand are gets, puts, deletes and lists.
 	Mix [4]int
-	// Counter makes each session read a key and then write the same one, whatever Mix says: a
-	// read-modify-write.
+	// Counter replaces Mix by increments: a session reads a key, and writes it as soon as it has the
+	// response. Interval is then the time between two increments.
 	Counter bool
 	Size    Distribution // of values, in bytes
 	// TTL is how long a value lasts, in nanoseconds. Nil is for ever.
@@ -58,6 +59,7 @@ type Client struct {
 	seed    uint64
 	regions [][]int // the machines of each
 	region  int     // where it is for now
+	home    uint64  // selects its machine there, if it is sticky
 	steps   uint64  // to other machines of its region, by roaming near or without an answer
 	moves   uint64
 	until   time.Duration // the next move
@@ -70,7 +72,8 @@ type Ask struct {
 	TTL  time.Duration // 0 for none
 }
 
-// Clients returns one client for each session of the workloads.
+// Clients returns one client for each session of the workloads. It spreads them over the regions by
+// the weights, and within each region evenly over the machines. The seed only breaks ties.
 func (cfg Config) Clients() []*Client {
 	cfg = cfg.Complete()
 	regions := make([][]int, cfg.Regions)
@@ -79,13 +82,29 @@ func (cfg Config) Clients() []*Client {
 	}
 	var all []*Client
 	for i := range cfg.Workloads {
-		for range cfg.Workloads[i].Sessions {
-			c := &Client{Workload: &cfg.Workloads[i], Number: len(all), seed: cfg.Seed, regions: regions}
-			c.region = c.chooseRegion(-1)
-			all = append(all, c)
+		w, placed := &cfg.Workloads[i], make([]int, cfg.Regions)
+		first := int(Below(Rand(cfg.Seed, "first region", uint64(i)), uint64(cfg.Regions)))
+		for range w.Sessions {
+			region := nextRegion(w.Weights, placed, first)
+			home := Below(Rand(cfg.Seed, "first home", uint64(i), uint64(region)), uint64(len(regions[region]))) + uint64(placed[region])
+			all = append(all, &Client{Workload: w, Number: len(all), seed: cfg.Seed, regions: regions, region: region, home: home})
+			placed[region]++
 		}
 	}
 	return all
+}
+
+// nextRegion returns the region that is furthest below its share of sessions, by the Sainte-Laguë
+// method. Among equal regions it returns the next one from first on.
+func nextRegion(weights, placed []int, first int) int {
+	best := first
+	for i := range weights {
+		r := (first + i) % len(weights)
+		if int64(weights[r])*int64(2*placed[best]+1) > int64(weights[best])*int64(2*placed[r]+1) {
+			best = r
+		}
+	}
+	return best
 }
 
 func (c *Client) rand(purpose string, ordinal uint64) uint64 {
@@ -101,6 +120,15 @@ func (c *Client) Wait(ordinal uint64) time.Duration {
 // IsUpdate reports whether a counting client writes in that operation, after it
 // has read the key in the one before.
 func (c *Client) IsUpdate(ordinal uint64) bool { return c.Counter && ordinal%2 == 1 }
+
+// Next returns the first operation after this one that comes after a Wait. An update does not,
+// because it follows its read immediately.
+func (c *Client) Next(ordinal uint64) uint64 {
+	if c.IsUpdate(ordinal + 1) {
+		return ordinal + 2
+	}
+	return ordinal + 1
+}
 
 // Operation returns what the client asks for.
 func (c *Client) Operation(ordinal uint64) Ask {
@@ -144,14 +172,10 @@ func (c *Client) Machine(now time.Duration, ordinal uint64) int {
 	}
 	in := c.regions[c.region]
 	n := uint64(len(in))
-	random := c.rand("given node", ordinal)
-	switch {
-	case c.Near:
-		random = c.rand("given home", 0)
-	case c.Sticky:
-		random = c.rand("given home", c.moves)
+	if c.Near || c.Sticky {
+		return in[(c.home+c.steps)%n]
 	}
-	return in[(Below(random, n)+c.steps)%n]
+	return in[(Below(c.rand("given node", ordinal), n)+c.steps)%n]
 }
 
 // Unanswered notes that an operation had no answer.
@@ -173,15 +197,14 @@ func (c *Client) move() {
 		c.steps += 1 + Below(c.rand("given step", c.moves), others)
 	default:
 		c.region = c.chooseRegion(c.region)
+		c.home = Below(c.rand("given home", c.moves), uint64(len(c.regions[c.region])))
 	}
 }
 
 // chooseRegion draws the next region. It is not from if there are others.
 func (c *Client) chooseRegion(from int) int {
 	weights := slices.Clone(c.Weights)
-	if from >= 0 {
-		weights[from] = 0
-	}
+	weights[from] = 0
 	if to := Pick(weights, c.rand("given region", c.moves)); to >= 0 {
 		return to
 	}

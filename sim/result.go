@@ -45,7 +45,7 @@ type Stats struct {
 	BookmarksLost                     uint64 // of sessions
 	AtDownNode                        uint64 // operations on a machine that was down
 	Sent, SentBytes                   uint64
-	ByClass                           [TrafficClasses]Flow // the same, by purpose
+	ByClass                           [TrafficClasses]Flow // those since Config.Warmup, by purpose
 	ByRegions                         []Flow               // and from region a to region b, at a*Config.Regions + b
 	LostInNetwork, LostAtDownNode     uint64               // by the network; at a machine without power
 	Corrupted                         uint64               // and refused by the receiver
@@ -74,6 +74,15 @@ type Stats struct {
 
 // Count returns how often the nodes reported the event of that name.
 func (s *Stats) Count(event string) uint64 { return s.NodeEvents[event] }
+
+// Traffic returns all that the nodes sent after Config.Warmup.
+func (s *Stats) Traffic() (total Flow) {
+	for _, f := range s.ByClass {
+		total.Messages += f.Messages
+		total.Bytes += f.Bytes
+	}
+	return total
+}
 
 // Latencies counts times in steps of a tenth of a millisecond, to three significant digits.
 type Latencies struct{ steps consistency.Histogram }

@@ -35,6 +35,9 @@ type Config struct {
 	Topology *Topology
 	Network  *Network
 	For      time.Duration // how long faults last and clients ask, default 20 s
+	// Warmup is the first part of For, in which the cluster forms. Times in reports count from its
+	// end, and so do Stats.ByClass and Stats.ByRegions. The default is 0.
+	Warmup time.Duration
 	// Settle bounds how long the replicas may take to become equal once all is healed. Default 30
 	// s, and 2 s for each machine above 12: members are replaced one after the other. A node that
 	// starts on a new disk within that time has at least 5 s.
@@ -133,9 +136,10 @@ const (
 
 // The bounds of a run.
 const (
-	MinNodes = 3
-	MaxNodes = 1000
-	MaxFor   = 24 * time.Hour
+	MinNodes    = 3
+	MaxNodes    = 1000
+	MaxSessions = 1 << 20
+	MaxFor      = 24 * time.Hour
 )
 
 // Complete returns cfg with its defaults filled in.
@@ -215,7 +219,7 @@ func (cfg Config) Validate() error {
 		checkRange("Pace", cfg.Pace, time.Microsecond, MaxFor),
 		checkRange("MaxValue", cfg.MaxValue, 1, 64<<10),
 		checkRange("Keys", cfg.Keys, HotKeys, 1<<30),
-		checkRange("Sessions", cfg.Sessions, 1, 1<<20),
+		checkRange("Sessions", cfg.Sessions, 1, MaxSessions),
 		checkRange("Profile", int(cfg.Profile), 0, len(profile.Names())-1),
 		checkRange("Links", cfg.Links, Datagrams, Streams),
 		checkRange("Start", cfg.Start, StartByJoining, StartAsMembers),

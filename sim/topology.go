@@ -22,9 +22,9 @@ type Network struct {
 	// Losses are of single messages. A stream sends a lost message again, which holds up the next
 	// ones.
 	Losses Losses
-	// Rate is how many bytes a second one machine gets through to a machine of another region, 0
-	// for no bound. Queue is how many bytes may wait for that. A message that finds the queue full
-	// is lost.
+	// Rate is the bandwidth from one region to another in bytes a second, or 0 for no limit. All
+	// machines of the two regions share it, and each direction has its own. Queue is how many bytes
+	// may wait in one direction. A message that finds the queue full is lost.
 	Rate, Queue int64
 }
 
@@ -82,12 +82,15 @@ func defaultNetwork(regions int) *Network {
 	return n
 }
 
+// MaxDelay is the longest that a message may take without faults and jitter.
+const MaxDelay = time.Minute
+
 // validate checks that no message takes for ever. Package scenario checks all else, because it knows
 // the line of the file.
 func (n *Network) validate() error {
 	for from, paths := range n.Paths {
 		for to, p := range paths {
-			if p.Least+n.Offset > time.Minute {
+			if p.Least+n.Offset > MaxDelay {
 				return fmt.Errorf("sim: a message from region %d to %d takes %v, must take at most 1m", from, to, p.Least+n.Offset)
 			}
 		}

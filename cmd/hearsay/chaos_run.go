@@ -243,7 +243,7 @@ func newFaultPlan(c *scenario.Case, target string) faultPlan {
 	p := faultPlan{Variant: c.Variant.String(), Faults: []string{}, Refused: append([]string{}, can.Refused...), Differs: append([]string{}, can.Differs...)}
 	names := c.Config.NodeIDs()
 	for _, fault := range c.Config.Faults {
-		fault.At -= c.Warmup
+		fault.At -= c.Config.Warmup
 		p.Faults = append(p.Faults, fault.Describe(names))
 	}
 	return p
@@ -285,7 +285,7 @@ func drawCases(path string, seed uint64, lasts time.Duration, dryRun bool) ([]*s
 	all := cfg.Plan()
 	cfg.Faults = []sim.Fault{} // nil would stand for all faults of the seed
 	for _, fault := range all {
-		if fault.At >= c.Warmup && live.Survives(fault) {
+		if fault.At >= c.Config.Warmup && live.Survives(fault) {
 			cfg.Faults = append(cfg.Faults, fault)
 		}
 	}

@@ -66,7 +66,7 @@ func TestNewWritesOvertakeCatchUp(t *testing.T) {
 		fresh    time.Duration
 	}{
 		{"one node", []int{0, 1, 2}, 0, 2 * catchUpTransfer, 500 * time.Millisecond},
-		{"two nodes", []int{0, 1, 2, 1}, 0, catchUpTransfer, 500 * time.Millisecond},
+		{"two nodes, which share the links", []int{0, 1, 2, 1}, 0, 2 * catchUpTransfer, time.Second},
 		{"by snapshot", []int{0, 1, 2}, 2500, 2 * catchUpTransfer, 700 * time.Millisecond},
 	} {
 		cfg := catchUp(tt.home)

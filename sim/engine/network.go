@@ -22,7 +22,7 @@ type network struct {
 	faults      []*sim.Fault    // that last now, in the order in which they began
 	core        []int           // sorted: no fault lasts between two of these machines
 	lastArrival []time.Duration // by link, when its last message arrives; nil for datagrams
-	busyUntil   []time.Duration // by link, when its queue is empty; nil for no bound
+	busyUntil   []time.Duration // by pair of regions, when its queue is empty; nil for no bound
 	encoder     *wire.Encoder
 	encoded     []byte // the last message
 }
@@ -33,7 +33,7 @@ func newNetwork(cfg config) network {
 		n.lastArrival = make([]time.Duration, cfg.Nodes*cfg.Nodes)
 	}
 	if n.Rate > 0 {
-		n.busyUntil = make([]time.Duration, cfg.Nodes*cfg.Nodes)
+		n.busyUntil = make([]time.Duration, cfg.Regions*cfg.Regions)
 	}
 	return n
 }
@@ -162,12 +162,14 @@ func (n *network) timeout(l link) time.Duration {
 	return max(minTimeout, there.Delay(percentile99)+back.Delay(percentile99))
 }
 
-// queue puts a message of size bytes in the queue of l, and returns how long it waits.
+// queue puts a message of size bytes in the queue from the region of l.from to that of l.to, and
+// returns how long it waits.
 func (n *network) queue(l link, now time.Duration, size int) (queued time.Duration, full bool) {
-	if n.busyUntil == nil || n.regions[l.from] == n.regions[l.to] {
+	from, to := n.regions[l.from], n.regions[l.to]
+	if n.busyUntil == nil || from == to {
 		return 0, false
 	}
-	busy := &n.busyUntil[n.index(l)]
+	busy := &n.busyUntil[from*len(n.Paths)+to]
 	begin := max(*busy, now)
 	if n.Queue > 0 && begin > now && n.bytesIn(begin-now)+int64(size) > n.Queue {
 		return 0, true

@@ -10,6 +10,10 @@ import (
 // scriptRetryInterval is short, because a script shows how long each request has waited.
 const scriptRetryInterval = time.Millisecond
 
+// operationGap separates an operation from the next one of its session, because operations that
+// touch in time would count as concurrent.
+const operationGap = time.Microsecond
+
 func (w *World) startScript() {
 	for i := range w.cfg.Sessions {
 		w.clients.sessions = append(w.clients.sessions, &session{number: i})
@@ -54,12 +58,11 @@ func (w *World) actionTimedOut(s *session, ordinal uint64) {
 
 // actionEnded schedules the actions that have waited for action i.
 func (w *World) actionEnded(s *session, i int) {
-	const gap = time.Microsecond // operations that touch in time would count as concurrent
 	if next := i + 1; next < len(w.cfg.Script) && w.cfg.Script[next].Follows {
-		w.scheduleAction(next, w.now+max(w.cfg.Script[next].At, gap))
+		w.scheduleAction(next, w.now+max(w.cfg.Script[next].At, operationGap))
 	}
 	if len(s.due) > 0 {
-		w.scheduleAction(s.due[0], w.now+gap)
+		w.scheduleAction(s.due[0], w.now+operationGap)
 		s.due = s.due[1:]
 	}
 }

@@ -95,8 +95,8 @@ func (w *World) sessionRequest(s *session, ordinal uint64) {
 		return
 	}
 	closed := s.workload != nil && s.workload.ClosedLoop
-	if !closed {
-		w.scheduleSession(s, ordinal+1)
+	if !closed && !s.isUpdate(ordinal) {
+		w.scheduleSession(s, s.next(ordinal))
 	}
 	if s.waiting && (w.now < s.op.askedAt+s.timeout() || closed && s.op.ordinal+1 != ordinal) {
 		return
@@ -110,7 +110,7 @@ func (w *World) sessionRequest(s *session, ordinal uint64) {
 	}
 	if !w.cfg.includes(w.cfg.Nodes+s.number, ordinal) || !s.readBeforeUpdate(ordinal) {
 		if closed {
-			w.scheduleSession(s, ordinal+1)
+			w.scheduleSession(s, s.next(ordinal))
 		}
 		return
 	}
@@ -139,8 +139,11 @@ func (w *World) finishSession(s *session, r sim.Record) {
 	if s.op.action != nil {
 		w.actionEnded(s, int(s.op.ordinal))
 	}
-	if s.workload != nil && s.workload.ClosedLoop {
-		w.scheduleSession(s, s.op.ordinal+1)
+	switch {
+	case s.answered && s.isUpdate(s.op.ordinal+1):
+		w.scheduleUpdate(s)
+	case s.workload != nil && s.workload.ClosedLoop:
+		w.scheduleSession(s, s.next(s.op.ordinal))
 	}
 }
 

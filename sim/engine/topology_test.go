@@ -104,6 +104,22 @@ func TestRate(t *testing.T) {
 	}
 }
 
+// All links from one region to another share a queue. The opposite direction has its own.
+func TestRegionsShareRate(t *testing.T) {
+	paths := twoRegions().Paths
+	n := newNetwork(config{sim.Config{
+		Topology: &sim.Topology{Regions: []string{"a", "b"}, Home: []int{0, 1, 0, 1}}, Network: &sim.Network{Paths: paths, Rate: 1_000_000},
+	}.Complete()})
+	for i, tt := range []struct {
+		link link
+		want time.Duration
+	}{{link{0, 1}, 1}, {link{0, 3}, 2}, {link{2, 1}, 3}, {link{1, 0}, 1}, {link{3, 2}, 2}, {link{0, 2}, 0}} {
+		if got, _ := n.queue(tt.link, 0, 1000); got != tt.want*time.Millisecond {
+			t.Errorf("message %d, on %v, is queued for %v, want %d ms", i, tt.link, got, tt.want)
+		}
+	}
+}
+
 // A given topology is what runs.
 func TestTopology(t *testing.T) {
 	path := sim.Path{Least: time.Millisecond, Jitter: sim.Distribution{{Below: 0, Value: 0}, {Below: 65536, Value: 0}}}

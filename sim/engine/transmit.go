@@ -144,6 +144,9 @@ func trafficClassOf(m gossip.Message) sim.TrafficClass {
 }
 
 func (w *World) countTraffic(l link, m gossip.Message, bytes int) {
+	if w.now < w.cfg.Warmup {
+		return
+	}
 	w.stats.ByClass[trafficClassOf(m)].Add(bytes)
 	w.stats.ByRegions[w.cfg.regionOf(l.from)*w.cfg.Regions+w.cfg.regionOf(l.to)].Add(bytes)
 }

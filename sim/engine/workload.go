@@ -27,7 +27,30 @@ func (w *World) workloadOp(s *session, ordinal uint64) operation {
 
 // readBeforeUpdate reports whether s may do its next operation: an update needs the read before it.
 func (s *session) readBeforeUpdate(ordinal uint64) bool {
-	return s.workload == nil || !s.workload.IsUpdate(ordinal) || s.answered && s.op.ordinal == ordinal-1
+	return !s.isUpdate(ordinal) || s.answered && s.op.ordinal == ordinal-1
+}
+
+func (s *session) isUpdate(ordinal uint64) bool {
+	return s.workload != nil && s.workload.IsUpdate(ordinal)
+}
+
+// next is sim.Client.Next for any session.
+func (s *session) next(ordinal uint64) uint64 {
+	if s.workload == nil {
+		return ordinal + 1
+	}
+	return s.workload.Next(ordinal)
+}
+
+// scheduleUpdate schedules the write of an increment whose read has just succeeded.
+func (w *World) scheduleUpdate(s *session) {
+	at := w.now + operationGap
+	if s.workload.ClosedLoop {
+		s.nextAt = at
+	}
+	if at < w.cfg.For {
+		w.schedule(event{at: at, kind: sim.SessionRequest, other: s.number, id: s.op.ordinal + 1})
+	}
 }
 
 // scheduleWorkload schedules the next operation of s, if it comes before the end.

@@ -148,7 +148,7 @@ func TestFailureChances(t *testing.T) {
 // All times in an explanation count from the start of the workload.
 func TestOneClock(t *testing.T) {
 	c := newCase(t, "read_your_writes")
-	s, err := explain.Explain(c, c.Warmup)
+	s, err := explain.Explain(c, c.Config.Warmup)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -159,7 +159,7 @@ func TestOneClock(t *testing.T) {
 			t.Errorf("found the time %s, want at most 1.1 s: %s", moment, s.Sentence)
 		}
 	}
-	if len(moments) < 5 || chances[0].From != -c.Warmup {
-		t.Errorf("found %d times, and a run that starts at %v; want at least 5, and %v", len(moments), chances[0].From, -c.Warmup)
+	if len(moments) < 5 || chances[0].From != -c.Config.Warmup {
+		t.Errorf("found %d times, and a run that starts at %v; want at least 5, and %v", len(moments), chances[0].From, -c.Config.Warmup)
 	}
 }

@@ -63,6 +63,7 @@ type machineState struct {
 	epoch         membership.Epoch
 	vector        store.VersionVector
 
+	leased       bool                // see noteLeases
 	syncedVector store.VersionVector // of the last step after which all was synced
 	idle         struct {
 		since time.Duration

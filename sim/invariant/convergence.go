@@ -16,6 +16,7 @@ import (
 // Probe checks the replicas once all is healed.
 func (c *checker) Probe(late bool) sim.Agreement {
 	c.checkBuckets()
+	c.noteLeases()
 	whole := c.cfg.Core == nil
 	d, agreement := c.difference(), sim.Different
 	if d == nil {
@@ -45,6 +46,17 @@ func (c *checker) Probe(late bool) sim.Agreement {
 		c.violatedMissing(promise, d.machine, missing, "%v after all was healed, %s", c.cluster.Now()-c.cfg.For, d.message)
 	}
 	return agreement
+}
+
+// noteLeases records which machines have their region lease. A network that loses messages by
+// itself never heals, so some lease of a large cluster is always being renewed late. There it is
+// enough that each machine has had its lease at some time since the healing.
+func (c *checker) noteLeases() {
+	lossy := c.cfg.Network.Losses.PerMillion > 0 || c.cfg.Network.Losses.Bad > 0
+	for _, m := range c.cluster.Machines() {
+		state, view := &c.state[m.Index()], m.ReadView()
+		state.leased = lossy && state.leased || view != nil && view.LeaseValid(m.Clock())
+	}
 }
 
 // A difference says why the replicas are not equal yet.
@@ -99,7 +111,7 @@ func (c *checker) notReady(m sim.Machine) *difference {
 	if end := sim.RunStart + int64(c.cfg.For); view.Resolved.Wall < end {
 		return differs(m, "cannot tell that it misses nothing of the last %v before the healing", time.Duration(end-view.Resolved.Wall))
 	}
-	if !view.LeaseValid(m.Clock()) {
+	if !c.state[m.Index()].leased {
 		return differs(m, "does not answer region")
 	}
 	if n := m.Pending(); n > 0 {

@@ -146,7 +146,7 @@ type Property struct {
 func (r *Report) Add(run *scenario.Run, took time.Duration, replay string, failure *Failure) {
 	cfg := run.Result.Config
 	one := &Run{
-		Seed: cfg.Seed, Outcome: outcome(run), Message: relativeTimes(run.FailureMessage(), run.Case.Warmup), Replay: replay, Digest: run.Result.Digest.String(),
+		Seed: cfg.Seed, Outcome: outcome(run), Message: relativeTimes(run.FailureMessage(), run.Case.Config.Warmup), Replay: replay, Digest: run.Result.Digest.String(),
 		Simulated: seconds(run.Result.At), Took: seconds(took), Events: run.Result.Events,
 		Operations: run.History.Len(), Nodes: cfg.Nodes, Failure: failure, Verdicts: []Verdict{}, Properties: []Property{},
 	}
@@ -154,11 +154,11 @@ func (r *Report) Add(run *scenario.Run, took time.Duration, replay string, failu
 		one.Variant = append(one.Variant, Setting{s.Name, s.Value})
 	}
 	for _, v := range run.Verdicts {
-		one.Verdicts = append(one.Verdicts, verdict(&v, run.Case.Warmup))
+		one.Verdicts = append(one.Verdicts, verdict(&v, run.Case.Config.Warmup))
 	}
 	for _, f := range run.Report.Findings {
 		if f.Checked > 0 {
-			one.Properties = append(one.Properties, Property{string(f.Property), f.Checked, f.Violations, relativeTimes(f.Message, run.Case.Warmup)})
+			one.Properties = append(one.Properties, Property{string(f.Property), f.Checked, f.Violations, relativeTimes(f.Message, run.Case.Config.Warmup)})
 		}
 	}
 	for _, p := range run.Report.Level() {
@@ -211,7 +211,7 @@ func (r *Report) keep(run *Run) bool {
 }
 
 func details(run *scenario.Run) Details {
-	w := &analyzedRun{Run: run, index: run.History.Index(consistency.Options{}), workloadStart: run.Case.Warmup}
+	w := &analyzedRun{Run: run, index: run.History.Index(consistency.Options{}), workloadStart: run.Case.Config.Warmup}
 	return Details{w.timeline(), w.freshness(), w.staleness(), w.propagation(), w.latencies(), w.traffic(), w.clocks(), w.keys()}
 }
 

@@ -94,8 +94,8 @@ func TestMeasurements(t *testing.T) {
 		{"reads by pair", byPair, reads},
 		{"stale reads by age", got.Staleness.Older[0], r.Report.Staleness.Stale},
 		{"stale reads by what they missed", missed, r.Report.Staleness.Stale},
-		{"bytes by purpose", byPurpose, stats.SentBytes},
-		{"bytes by link", byLink, stats.SentBytes},
+		{"bytes by purpose", byPurpose, stats.Traffic().Bytes},
+		{"bytes by link", byLink, stats.Traffic().Bytes},
 		{"nodes with the slowest write at the end", uint64(got.Propagation.Points[len(got.Propagation.Points)-1][4]), 4},
 		{"faults", uint64(len(got.Timeline.Faults)), 2},
 	} {

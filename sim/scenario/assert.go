@@ -91,7 +91,7 @@ func (p *planner) asserts(asserts list[assertionSpec], c *Case) (all []Assertion
 		if a.Verb == Expect || a.Verb == Measure {
 			p.metric(&s, &a)
 		}
-		if p.narrow(n, &s, &a, c) && applies {
+		if p.narrow(n, &s, &a, c); applies {
 			all = append(all, a)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -41,6 +42,26 @@ func malformed(err error) *Error {
 	}
 	at := e.GetToken().Position
 	return &Error{at.Line, at.Column, e.GetMessage()}
+}
+
+// unquotedVariable matches a ${name} that begins a value and has no quotes.
+var unquotedVariable = regexp.MustCompile(`[:,\[]\s*(\$\{\w+\}[^\s,\]}]*)`)
+
+// syntaxError converts an error of the YAML parser and adds the likely fix, because the library's
+// messages give no advice.
+func syntaxError(err error, source string) *Error {
+	e := malformed(err)
+	if strings.Contains(e.Text, "already defined") {
+		return e
+	}
+	if lines := strings.Split(source, "\n"); e.Line >= 1 && e.Line <= len(lines) {
+		if found := unquotedVariable.FindStringSubmatch(lines[e.Line-1]); found != nil {
+			e.Text += fmt.Sprintf("; inside braces or brackets a variable needs quotes: %q", found[1])
+			return e
+		}
+	}
+	e.Text += "; in YAML, fields of one level have the same indentation, by spaces, and a space after the colon"
+	return e
 }
 
 // numbered has the lists whose items have their index in their path. Paths are the keys of draws,

@@ -12,7 +12,7 @@ func table(value func(u float64) float64) sim.Distribution {
 	const step = 1024
 	var t sim.Distribution
 	add := func(below uint64, u float64) {
-		t = append(t, sim.Quantile{Below: below, Value: int64(value(u))})
+		t = append(t, sim.Quantile{Below: below, Value: int64(min(value(u), unbounded))})
 	}
 	for below := uint64(0); below < 65536; {
 		add(below, max(float64(below)/65536, 1.0/131072))
@@ -43,27 +43,42 @@ func lognormal(median, sigma int64) sim.Distribution {
 	})
 }
 
-// distribution reads a field like 5ms, uniform(1ms..5ms), exp(50ms) or lognormal(200, 1.0).
-func (r *reader) distribution(n distribution, u unit, otherwise sim.Distribution) sim.Distribution {
+// maxSigma is the largest sigma of a log-normal distribution, in thousandths. With it, the largest
+// values are already a billion times the median.
+const maxSigma = 5000
+
+// distribution reads a field like 5ms, uniform(1ms..5ms), exp(50ms) or lognormal(200, 1.0). most
+// limits the values that the field names, but not the tail of the distribution.
+func (r *reader) distribution(n distribution, u unit, most int64, otherwise sim.Distribution) sim.Distribution {
 	if n == nil {
 		return otherwise
 	}
 	text := r.text(n)
-	number := func(text string, u unit) int64 { return r.parse(n, strings.TrimSpace(text), u, 0, unbounded) }
+	number := func(text string) int64 { return r.parse(n, strings.TrimSpace(text), u, 0, most) }
 	if of, ok := call(text, "uniform"); ok {
 		from, to, _ := strings.Cut(of, "..")
-		return sim.Distribution{{Below: 0, Value: number(from, u)}, {Below: 65536, Value: number(to, u)}}
+		low, high := number(from), number(to)
+		if low > high {
+			r.reject(n, "is %s, want the smaller value first", text)
+		}
+		return sim.Distribution{{Below: 0, Value: low}, {Below: 65536, Value: high}}
 	}
 	if of, ok := call(text, "exp"); ok {
-		return exponential(number(of, u))
+		return exponential(number(of))
 	}
 	if median, sigma, ok := strings.Cut(text, ","); ok && strings.HasPrefix(text, "lognormal(") {
-		return lognormal(number(strings.TrimPrefix(median, "lognormal("), u), number(strings.TrimSuffix(sigma, ")"), thousandths))
+		spread := r.parse(n, strings.TrimSpace(strings.TrimSuffix(sigma, ")")), thousandths, 0, unbounded)
+		if spread > maxSigma {
+			r.reject(n, "has the sigma %s, want %s: sigma is the standard deviation of the logarithm, and 1 is typical",
+				thousandths.write(spread), thousandths.bounds(0, maxSigma))
+			return otherwise
+		}
+		return lognormal(number(strings.TrimPrefix(median, "lognormal(")), spread)
 	}
 	if _, err := u.read(text); err != nil && !strings.HasPrefix(text, "swarm(") {
 		r.reject(n, "is %q, want %s, uniform(a..b), exp(mean) or \"lognormal(median, sigma)\" in quotes", text, u.want)
 	}
-	return constant(number(text, u))
+	return constant(number(text))
 }
 
 // popularity reads how often each of some keys is used: uniform, or zipf(s) with weight i^-s for

@@ -147,6 +147,9 @@ func (p *planner) strike(s *fault, a faultAction, f sim.Fault) {
 		}
 		p.add(f)
 	}
+	if len(p.plan) > maxFaults {
+		p.reject(s.node, "brings the run to more than %d faults: use fewer", maxFaults)
+	}
 }
 
 // parameters reads all fields of s but its time and its targets.
@@ -197,11 +200,7 @@ func (p *planner) swizzle(s *fault, f sim.Fault) {
 	}
 }
 
-func (p *planner) add(f sim.Fault) {
-	if len(p.plan) < maxFaults {
-		p.plan = append(p.plan, f)
-	}
-}
+func (p *planner) add(f sim.Fault) { p.plan = append(p.plan, f) }
 
 // afterWarmup shifts the plan by the warmup. Nodes that join later are absent from the start.
 func (p *planner) afterWarmup(warmup time.Duration) []sim.Fault {

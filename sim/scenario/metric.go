@@ -161,7 +161,7 @@ func (r *Run) staleReads(*Assertion) (int64, uint64) {
 func (r *Run) ReplicaAgreement() (int64, uint64) {
 	compared, equal := 0, 0
 	for _, sample := range r.Samples {
-		if sample.At >= r.Case.Warmup {
+		if sample.At >= r.Case.Config.Warmup {
 			compared, equal = compared+sample.KeysCompared, equal+sample.KeysEqual
 		}
 	}
@@ -173,7 +173,7 @@ func (r *Run) ReplicaAgreement() (int64, uint64) {
 func (r *Run) maxResolvedLag(a *Assertion) (int64, uint64) {
 	var most []time.Duration
 	for _, sample := range r.Samples {
-		if sample.At >= r.Case.Warmup {
+		if sample.At >= r.Case.Config.Warmup {
 			most = append(most, slices.Max(sample.ResolvedLag))
 		}
 	}
@@ -193,17 +193,18 @@ func (r *Run) converged(*Assertion) (int64, uint64) {
 
 func (r *Run) messages(*Assertion) (int64, uint64) {
 	s := &r.Result.Stats
-	return int64(s.Sent * 1000 / max(s.Writes, 1)), s.Writes
+	return int64(s.Traffic().Messages * 1000 / max(s.Writes, 1)), s.Writes
 }
 
 func (r *Run) messageRate(*Assertion) (int64, uint64) {
-	s, nodes := &r.Result.Stats, uint64(len(r.Case.Config.NodeIDs()))
-	return int64(s.Sent * 1_000_000 / nodes / uint64(max(r.Result.At.Milliseconds(), 1))), s.Sent
+	sent, nodes := r.Result.Stats.Traffic().Messages, uint64(len(r.Case.Config.NodeIDs()))
+	lasted := r.Result.At - r.Case.Config.Warmup
+	return int64(sent * 1_000_000 / nodes / uint64(max(lasted.Milliseconds(), 1))), sent
 }
 
 func (r *Run) bytes(*Assertion) (int64, uint64) {
 	s := &r.Result.Stats
-	return int64(s.SentBytes * 1000 / max(s.Writes, 1)), s.Writes
+	return int64(s.Traffic().Bytes * 1000 / max(s.Writes, 1)), s.Writes
 }
 
 func (r *Run) lostUpdates(*Assertion) (int64, uint64) {

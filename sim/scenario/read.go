@@ -16,8 +16,9 @@ import (
 // A reader reads the values of a file for one variant and one seed. It keeps the first error; later
 // results are undefined.
 type reader struct {
-	seed    uint64
-	variant Variant
+	seed     uint64
+	variant  Variant
+	variants []Variant // all of the file
 	// inSwarm allows plain ranges and lists, from which the seed draws one value.
 	inSwarm bool
 	err     *Error
@@ -166,13 +167,18 @@ func (r *reader) share(n share, otherwise int64) int64 {
 func (r *reader) applies(when byName[list[text]]) bool {
 	all := true
 	for _, pair := range r.mapping(when, "{name: value}") {
+		name := nameOf(pair)
+		value, known := r.variant.value(name)
+		if !known {
+			r.fail(pair.Key, "when uses %s, which is not in vary", name)
+		}
 		var values []string
 		for _, n := range r.nonEmpty(pair.Value) {
-			values = append(values, r.text(n))
-		}
-		value, known := r.variant.value(nameOf(pair))
-		if !known {
-			r.fail(pair.Key, "when uses %s, which is not in vary", nameOf(pair))
+			wanted := r.text(n)
+			if !slices.ContainsFunc(r.variants, func(v Variant) bool { return v.Has(map[string]string{name: wanted}) }) {
+				r.reject(n, "is %q, so it never applies: want a value that vary lists for %s", wanted, name)
+			}
+			values = append(values, wanted)
 		}
 		all = all && slices.Contains(values, value)
 	}

@@ -203,7 +203,12 @@ func (simulator) Run(cfg sim.Config, onProgress func(now time.Duration) error) (
 	w := engine.New(cfg, invariant.All())
 	o := &Observation{}
 	next, step := time.Duration(0), cfg.Complete().For/MaxSamples
+	unformed, formedAt := initialMachines(w), time.Duration(0)
+	members := len(unformed)
 	for n := 0; w.Step(); n++ {
+		for len(unformed) > 0 && hasJoined(unformed[0], members) {
+			unformed, formedAt = unformed[1:], w.Now()
+		}
 		if w.Now() >= next {
 			compared, equal := w.SampleAgreement(sampledKeys)
 			o.Samples = append(o.Samples, Sample{w.Now(), w.ClockErrors(), w.ResolvedLag(), compared, equal})
@@ -218,7 +223,29 @@ func (simulator) Run(cfg sim.Config, onProgress func(now time.Duration) error) (
 	if o.Result = w.Result(); o.Result.Finished {
 		o.Replicas, o.Backups = w.Replicas(), w.Backups()
 	}
+	const late = "the cluster had not formed when the warmup ended%s, so the results include its start: raise time.warmup"
+	switch {
+	case cfg.Workloads == nil && cfg.Script == nil: // random clients have no warmup
+	case len(unformed) > 0 && w.Now() > cfg.Warmup:
+		o.Notes = append(o.Notes, fmt.Sprintf(late, ""))
+	case formedAt > cfg.Warmup:
+		o.Notes = append(o.Notes, fmt.Sprintf(late, fmt.Sprintf(" (it took %v)", formedAt.Round(time.Millisecond))))
+	}
 	return o, nil
+}
+
+// initialMachines returns the machines that are meant to form the cluster during the warmup.
+func initialMachines(w *engine.World) []sim.Machine {
+	faults := w.Config().Faults
+	return slices.DeleteFunc(slices.Clone(w.Machines()), func(m sim.Machine) bool {
+		return slices.ContainsFunc(faults, func(f sim.Fault) bool { return f.Kind == sim.Join && slices.Contains(f.A, m.Index()) })
+	})
+}
+
+// hasJoined reports whether m accepts writes, and knows a cluster of at least that many members.
+func hasJoined(m sim.Machine, members int) bool {
+	view := m.ReadView()
+	return view != nil && view.NotReady == nil && len(view.Epoch.Members) >= members
 }
 
 // Run runs c in the simulator; see RunOn.

@@ -3,6 +3,7 @@
 package scenario
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -64,8 +65,6 @@ func (v Variant) value(name string) (string, bool) {
 type Case struct {
 	Config  sim.Config
 	Variant Variant
-	// Warmup is the time before the clients. Times of faults count from its end.
-	Warmup  time.Duration
 	Asserts []Assertion
 	// People names the sessions of a script, and Model is the default of its steps.
 	People []string
@@ -88,11 +87,7 @@ func Parse(text []byte) (*File, error) {
 	}
 	tree, err := parser.ParseBytes(text, 0)
 	if err != nil {
-		e := malformed(err)
-		if !strings.Contains(e.Text, "already defined") { // the library's other words give no advice
-			e.Text += "; in YAML, fields of one level have the same indentation, by spaces, and a space after the colon"
-		}
-		return nil, e
+		return nil, syntaxError(err, string(text))
 	}
 	if len(tree.Docs) != 1 || tree.Docs[0].Body == nil {
 		return nil, &Error{1, 1, "want a YAML document with the fields of a scenario"}
@@ -120,7 +115,7 @@ func (r *reader) file(body ast.Node, source string) *File {
 	}
 	r.choice(field(body, "scenario"), "v1")
 	s := decode[fileSpec](r, body, strict)
-	f := &File{Name: r.text(s.Name), Doc: strings.TrimSpace(r.text(s.Doc)), Text: source, Variants: r.variants(s.Vary), spec: s}
+	f := &File{Name: r.text(s.Name), Doc: strings.TrimSpace(r.text(s.Doc)), Text: source, Variants: r.combinations(s.Vary), spec: s}
 	f.Seeds = Seeds{uint64(r.number(s.Seeds.From, whole, 1, 0, 1<<62)), uint64(r.number(s.Seeds.Count, whole, 1, 1, maxSeeds))}
 	if f.Name == "" {
 		r.fail(body, "a scenario needs a name")
@@ -136,7 +131,7 @@ func (r *reader) file(body ast.Node, source string) *File {
 	return f
 }
 
-func (r *reader) variants(vary byName[list[text]]) []Variant {
+func (r *reader) combinations(vary byName[list[text]]) []Variant {
 	all := []Variant{nil}
 	for _, pair := range r.mapping(vary, "{name: [values]}") {
 		var next []Variant
@@ -169,7 +164,7 @@ func (f *File) CaseWith(values map[string]string, seed uint64) (*Case, error) {
 }
 
 func (f *File) read(v Variant, seed uint64) (*Case, []*Error, error) {
-	r := &reader{seed: seed, variant: v}
+	r := &reader{seed: seed, variant: v, variants: f.Variants}
 	c := r.compile(&f.spec)
 	if r.err != nil {
 		return nil, nil, r.err
@@ -181,9 +176,13 @@ func (f *File) read(v Variant, seed uint64) (*Case, []*Error, error) {
 }
 
 func (r *reader) compile(s *fileSpec) *Case {
-	c := &Case{Variant: r.variant, Warmup: r.duration(s.Time.Warmup, 5*time.Second)}
-	run := r.duration(s.Time.Run, 30*time.Second)
-	c.Config = sim.Config{Seed: r.seed, For: c.Warmup + run, Settle: r.duration(s.Time.Settle, 30*time.Second)}
+	warmup := r.duration(s.Time.Warmup, 5*time.Second)
+	run := r.durationIn(s.Time.Run, 30*time.Second, time.Millisecond, sim.MaxFor)
+	if warmup+run > sim.MaxFor {
+		r.fail(cmp.Or(s.Time.Run, s.Time.Warmup), "time.warmup and time.run add up to %v, want at most %v", warmup+run, sim.MaxFor)
+	}
+	settle := r.durationIn(s.Time.Settle, 30*time.Second, time.Millisecond, sim.MaxFor)
+	c := &Case{Variant: r.variant, Config: sim.Config{Seed: r.seed, Warmup: warmup, For: warmup + run, Settle: settle}}
 	regions := r.topology(s.Topology)
 	if r.err != nil {
 		return c
@@ -193,7 +192,7 @@ func (r *reader) compile(s *fileSpec) *Case {
 	r.store(&s.Store, &c.Config)
 	switch {
 	case s.Script == nil:
-		c.Config.Workloads = r.workloads(s.Workload, regions, c.Warmup)
+		c.Config.Workloads = r.workloads(s.Workload, regions, warmup)
 	case s.Workload != nil:
 		r.fail(s.Script, "the file has both script and workload, want one")
 	default:
@@ -202,7 +201,7 @@ func (r *reader) compile(s *fileSpec) *Case {
 	p := &planner{reader: r, topology: c.Config.Topology, names: c.Config.NodeIDs(), run: run, plan: []sim.Fault{}}
 	p.faults(s.Faults)
 	p.swarm(&s.Swarm, c)
-	c.Config.Faults = p.afterWarmup(c.Warmup)
+	c.Config.Faults = p.afterWarmup(warmup)
 	c.Config.RareRepair = len(c.Config.Faults) == 0
 	c.Asserts = p.asserts(s.Assert, c)
 	return c

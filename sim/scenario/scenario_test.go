@@ -136,6 +136,27 @@ func TestErrors(t *testing.T) {
 		{"an anchor", small + "time: {run: &t 5s, settle: *t}\n", "7:13: a scenario cannot have YAML anchors"},
 		{"a merge key", small + "time: {<<: {run: 5s}}\n", "7:8: time has no <<"},
 		{"no core", small + "swarm: {then: {demand: {within: 5s}}}\n", "7:16: swarm.then needs heal"},
+		{"a sigma that overflows", small + "workload: {values: {bytes: \"lognormal(1kB, 1000)\"}}\n", "7:28: workload.values.bytes has the sigma 1000, want 0 to 5"},
+		{"a value that is too large", small + "workload: {values: {bytes: 1MB}}\n", "7:28: workload.values.bytes is 1MB, want 0KiB to 64KiB"},
+		{"a descending range", small + "workload: {values: {ttl: uniform(5s..1s)}}\n", "7:26: workload.values.ttl is uniform(5s..1s), want the smaller value first"},
+		{"too few nodes", strings.Replace(small, "nodes: 2", "nodes: 1", 1), "4:3: topology has 2 nodes in all regions together, want 3 to 1000"},
+		{"too many nodes together", strings.Replace(small, "nodes: 2", "nodes: 1000", 1), "4:3: topology has 1001 nodes"},
+		{"too many sessions together", small + "workload:\n" + strings.Repeat("  - {sessions: 100000}\n", 11), "18:6: the workloads have 1100000 sessions"},
+		{"no time to run", small + "time: {run: 0s}\n", "7:13: time.run is 0s, want 1ms to"},
+		{"no time to settle", small + "time: {settle: 0s}\n", "7:16: time.settle is 0s, want 1ms to"},
+		{"too long a run", small + "time: {run: 24h}\n", "7:13: time.warmup and time.run add up to 24h0m5s"},
+		{"too small a bound", small + "store: {bound: 1ms}\n", "7:16: store.bound is 1ms, want"},
+		{"too large a skew", small + "store: {max_skew: 1h}\n", "7:19: store.max_skew is 1h, want 1ms to 1m0s"},
+		{"too long a sync interval", small + "store: {sync_interval: 1h}\n", "7:24: store.sync_interval is 1h, want 0s to"},
+		{"no status interval", small + "store: {status_interval: 0s}\n", "7:26: store.status_interval is 0s, want 1ms to"},
+		{"no step of collection", small + "store: {gc_step: 0s}\n", "7:18: store.gc_step is 0s, want 1ms to"},
+		{"too slow a network", small + "network: {geo: {floor: 2m}}\n", "7:24: network delays a message from a to b by"},
+		{"a first step that follows", small + "script: {steps: [{after: 1s, who: Ann, do: get, key: k}]}\n", "7:19: script.steps[0] is the first step, so it needs at"},
+		{"too long a key", small + "script: {steps: [{at: 1s, who: Ann, do: get, key: " + strings.Repeat("k", 101) + "}]}\n", "7:51: script.steps[0] has a key of 101 bytes"},
+		{"a variable without quotes", small + "vary: {x: [1s]}\nfaults: [{do: proc.pause, on: all, for: ${x}}]\n", `a variable needs quotes: "${x}"`},
+		{"a condition that never applies", small + "vary: {token: [none, rw]}\nworkload: {session: {token: \"${token}\"}}\nassert: [{always: causal, when: {token: wr}}]\n", `9:41: assert[0].when.token is "wr", so it never applies`},
+		{"more faults than a run can have", small + "faults: [{do: net.cut, link: a <-> b, for: 1ms, every: 1ms, until: 6s}]\n", "7:11: faults[0] brings the run to more than 10000 faults"},
+		{"durability with broken nodes", small + "swarm: {then: {heal: {core: majority}}}\nassert: [{always: no_lost_acked_write}]\n", "8:11: no_lost_acked_write cannot be checked with swarm.then"},
 		{"too many variants", small + "vary: {a: [1,2,3,4,5,6,7,8,9], b: [1,2,3,4,5,6,7,8]}\n", "vary has 72 combinations"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -721,7 +742,7 @@ func TestLateDeleteIsNoResurrection(t *testing.T) {
 	for asserted, holds := range map[string]bool{"contract": true, "no_resurrection": false} {
 		r, err := firstCase(t, small+`time: {run: 12s}
 store: {bound: 4s}
-workload: {arrival: {rate: 50/s}, keys: {count: 20}, mix: {get: 40%, put: 30%, delete: 30%}}
+workload: {arrival: {rate: 50/s}, keys: {count: 50}, mix: {get: 70%, put: 15%, delete: 15%}}
 faults: [{at: 1s, for: 10s, do: net.cut, on: "region:b"}]
 assert: [{always: `+asserted+`}]
 `).Run(nil)

@@ -9,8 +9,8 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// narrow reads the fields that limit an assertion, and reports whether it applies to c.
-func (p *planner) narrow(n ast.Node, s *assertionSpec, a *Assertion, c *Case) bool {
+// narrow reads the fields that limit an assertion.
+func (p *planner) narrow(n ast.Node, s *assertionSpec, a *Assertion, c *Case) {
 	switch property := consistency.Property(strings.TrimSuffix(a.Subject, ".violated")); property {
 	case consistency.Convergence:
 		a.Within = p.duration(s.Within, 0)
@@ -19,13 +19,11 @@ func (p *planner) narrow(n ast.Node, s *assertionSpec, a *Assertion, c *Case) bo
 			a.Scope = &consistency.Scope{ReplicatedOnly: true}
 		}
 		if c.Config.Core != nil {
-			p.note(n, "%s is skipped: with swarm.then, a node that stays broken may have the only copy of a write", property)
-			return false
+			p.fail(n, "%s cannot be checked with swarm.then, because a node that stays broken may have the only copy of a write: remove one of them", property)
 		}
 	default:
 		p.scope(n, s, a, c)
 	}
-	return true
 }
 
 // scope reads which operations a covers.
@@ -36,7 +34,7 @@ func (p *planner) scope(n ast.Node, spec *assertionSpec, a *Assertion, c *Case) 
 		nodes = p.pick(n, "on", p.text(spec.On), 1<<62)
 		s.Nodes = numbers(nodes)
 	}
-	from := c.Warmup + p.duration(spec.After, 0)
+	from := c.Config.Warmup + p.duration(spec.After, 0)
 	if spec.After != nil {
 		s.From = int64(from)
 	}

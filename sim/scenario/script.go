@@ -16,11 +16,17 @@ func (r *reader) script(n object[scriptSpec], c *Case) {
 	r.require(n, "steps", "[{at: 1s, who: Ann, node: any, do: get, key: page}]")
 	for _, item := range r.nonEmpty(s.Steps) {
 		if a, applies := r.step(item, c); applies {
+			if a.Follows && c.Config.Script == nil {
+				r.reject(item, "is the first step, so it needs at instead of after")
+			}
 			c.Config.Script = append(c.Config.Script, a)
 		}
 	}
-	if c.Config.Script == nil {
+	switch steps := len(c.Config.Script); {
+	case steps == 0:
 		r.fail(n, "script has no step for the variant %v", c.Variant)
+	case steps > sim.MaxActions:
+		r.fail(n, "script has %d steps, want at most %d", steps, sim.MaxActions)
 	}
 }
 
@@ -33,8 +39,14 @@ func (r *reader) step(n object[stepSpec], c *Case) (a sim.Action, applies bool) 
 	if a.Follows == (s.At != nil) {
 		r.reject(n, "needs either at or after")
 	}
+	if len(a.Key) < 1 || len(a.Key) > sim.MaxActionText {
+		r.fail(cmp.Or(s.Key, n), "%s has a key of %d bytes, want 1 to %d", pathOf(n), len(a.Key), sim.MaxActionText)
+	}
+	if len(a.Value) > sim.MaxActionText {
+		r.reject(s.Value, "has %d bytes, want at most %d", len(a.Value), sim.MaxActionText)
+	}
 	if !a.Follows {
-		a.At = c.Warmup + r.durationIn(s.At, 0, -c.Warmup, c.Config.For-c.Warmup-1)
+		a.At = c.Config.Warmup + r.durationIn(s.At, 0, -c.Config.Warmup, c.Config.For-c.Config.Warmup-1)
 	}
 	who := r.text(s.Who)
 	if !slices.Contains(c.People, who) {
@@ -72,7 +84,7 @@ func (r *Run) Transcript() (lines []string) {
 		case o.Operation == sim.Put || o.Live:
 			result = strconv.Quote(values[o.Content])
 		}
-		lines = append(lines, fmt.Sprintf("%.3fs %s: %s %s at %s, %d ms: %s", (o.Invoked-c.Warmup).Seconds(), who,
+		lines = append(lines, fmt.Sprintf("%.3fs %s: %s %s at %s, %d ms: %s", (o.Invoked-c.Config.Warmup).Seconds(), who,
 			sim.Operations()[o.Operation], o.Key.Name, names[o.Machine], (o.Returned-o.Invoked).Milliseconds(), result))
 	}
 	return lines

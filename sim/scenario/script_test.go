@@ -42,14 +42,14 @@ func TestScript(t *testing.T) {
 func TestScriptMistakes(t *testing.T) {
 	for _, c := range [][3]string{
 		{"at: -1s, ", "", "needs either at or after"},
-		{"at: -1s", "after: 1s", "it is the first"},
+		{"at: -1s", "after: 1s", "is the first step"},
 		{"at: -1s", "at: 2s", "script.steps[0].at"},
 		{"node: a-1", "node: a-2", "a-1"},
 		{"do: put", "do: putt", "script.steps[0].do"},
 		{"who: Ann, ", "", "who"},
 		{"script:", "workload: {sessions: 1}\nscript:", "both script and workload"},
 		{", when: {power: fails}", "", "never uses"},
-		{"steps:\n", "steps:\n" + strings.Repeat("    - {at: 0s, who: A, do: get, key: k}\n", 998), "is 1001"},
+		{"steps:\n", "steps:\n" + strings.Repeat("    - {at: 0s, who: A, do: get, key: k}\n", 998), "has 1001 steps"},
 	} {
 		if _, err := Parse([]byte(strings.Replace(scripted, c[0], c[1], 1))); err == nil || !strings.Contains(err.Error(), c[2]) {
 			t.Errorf("got %v, want %s", err, c[2])

@@ -82,7 +82,7 @@ func (p *planner) finalFaults(n object[thenSpec], c *Case) {
 		return
 	}
 	c.Config.Core = p.machines(field(n, "heal"), "core", id)
-	c.Config.Settle = p.duration(s.Demand.Within, c.Config.Settle)
+	c.Config.Settle = p.durationIn(s.Demand.Within, c.Config.Settle, time.Millisecond, sim.MaxFor)
 	for _, m := range without(p.all(), c.Config.Core) {
 		f := sim.Fault{ID: id + uint64(m) + 1, A: []int{m}, For: 2 * sim.MaxFor}
 		others := without(p.all(), f.A)

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -22,6 +23,17 @@ type region struct {
 const maxRegions = 400
 
 func (r *reader) topology(n object[topologySpec]) []region {
+	all, nodes := r.regions(n), 0
+	for _, region := range all {
+		nodes += region.nodes
+	}
+	if nodes < sim.MinNodes || nodes > sim.MaxNodes {
+		r.fail(n, "topology has %d nodes in all regions together, want %d to %d: change nodes", nodes, sim.MinNodes, sim.MaxNodes)
+	}
+	return all
+}
+
+func (r *reader) regions(n object[topologySpec]) []region {
 	s := decode[topologySpec](r, n, strict)
 	if s.Generate != nil {
 		if s.Regions != nil {
@@ -113,11 +125,15 @@ func (r *reader) network(s *networkSpec, regions []region) (*sim.Network, sim.Li
 	for i, from := range regions {
 		var paths []sim.Path
 		for j, to := range regions {
-			if i == j {
-				paths = append(paths, inside.path())
-				continue
+			path := inside.path()
+			if i != j {
+				path = between(from, to)
 			}
-			paths = append(paths, between(from, to))
+			if delay := path.Least + n.Offset; delay > sim.MaxDelay {
+				r.fail(cmp.Or(s.PerLinkOffset.Max, s.Geo.Floor, s.IntraRegion, from.node),
+					"network delays a message from %s to %s by %v, want at most %v", from.code, to.code, delay, sim.MaxDelay)
+			}
+			paths = append(paths, path)
 		}
 		n.Paths = append(n.Paths, paths)
 	}

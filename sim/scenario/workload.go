@@ -13,12 +13,18 @@ import (
 const (
 	maxSessions = 100_000
 	maxKeys     = 1_000_000
+	maxValue    = 64 << 10 // bytes
+	maxTime     = int64(sim.MaxFor)
 )
 
 // workloads reads the workloads, or the default one.
 func (r *reader) workloads(n list[workloadSpec], regions []region, warmup time.Duration) (all []sim.Workload) {
+	sessions := 0
 	for _, item := range items(n) {
 		all = append(all, r.workload(decode[workloadSpec](r, item, strict), regions, warmup))
+		if sessions += all[len(all)-1].Sessions; sessions > sim.MaxSessions {
+			r.fail(item, "the workloads have %d sessions together, want at most %d", sessions, sim.MaxSessions)
+		}
 	}
 	if all == nil {
 		all = append(all, r.workload(workloadSpec{}, regions, warmup))
@@ -32,14 +38,14 @@ func (r *reader) workload(s workloadSpec, regions []region, warmup time.Duration
 	l := sim.Workload{
 		Sessions: int(r.number(s.Sessions, whole, 20, 1, maxSessions)), Weights: r.weights(&s, regions), Begin: warmup + r.duration(s.From, 0),
 		Keys: int(r.number(s.Keys.Count, whole, 100, 1, maxKeys)), Mix: r.mix(s.Mix), Counter: r.flag(s.Counter, false),
-		Size: r.distribution(s.Values.Bytes, size, constant(100)), TTL: r.distribution(s.Values.TTL, nanoseconds, nil),
+		Size: r.distribution(s.Values.Bytes, size, maxValue, constant(100)), TTL: r.distribution(s.Values.TTL, nanoseconds, maxTime, nil),
 		Token: r.choice(s.Session.Token, "none", "rw", "causal") != "none", Sticky: r.flag(s.Session.Sticky, true),
 		Failover: r.durationIn(s.Session.Failover, 0, 0, deadline), Ack: ack,
-		Near: r.choice(s.Roam.To, "other_region", "other_node") == "other_node", Roam: r.distribution(s.Roam.Every, nanoseconds, nil),
+		Near: r.choice(s.Roam.To, "other_region", "other_node") == "other_node", Roam: r.distribution(s.Roam.Every, nanoseconds, maxTime, nil),
 	}
 	l.ClosedLoop, l.Interval = r.arrival(s.Arrival, l.Sessions)
 	l.Popularity = r.popularity(s.Keys.Popularity, l.Keys)
-	most := r.number(s.Values.Max, size, 64<<10, 0, 64<<10)
+	most := r.number(s.Values.Max, size, maxValue, 0, maxValue)
 	for i := range l.Size {
 		l.Size[i].Value = min(l.Size[i].Value, most)
 	}
@@ -83,7 +89,7 @@ func (r *reader) arrival(n object[arrivalSpec], sessions int) (closedLoop bool, 
 	s := decode[arrivalSpec](r, n)
 	if r.choice(s.Model, "poisson", "closed") == "closed" {
 		r.only(n, "model", "think")
-		return true, r.distribution(s.Think, nanoseconds, exponential(int64(100*time.Millisecond)))
+		return true, r.distribution(s.Think, nanoseconds, maxTime, exponential(int64(100*time.Millisecond)))
 	}
 	r.only(n, "model", "rate")
 	rate := r.number(s.Rate, perSecond, 20_000, 1, 1_000_000_000)
@@ -106,17 +112,18 @@ func (r *reader) mix(n object[mixSpec]) (permille [4]int) {
 }
 
 func (r *reader) store(s *storeSpec, cfg *sim.Config) {
-	cfg.MaxSkew = r.duration(s.MaxSkew, 500*time.Millisecond)
-	cfg.PropagationBound = r.duration(s.Bound, time.Minute)
+	cfg.MaxSkew = r.durationIn(s.MaxSkew, 500*time.Millisecond, time.Millisecond, time.Minute)
+	cfg.PropagationBound = r.durationIn(s.Bound, time.Minute, node.MinPropagationBound, sim.MaxFor)
 	cfg.Profile, _ = profile.Parse(r.choice(s.Profile, profile.Names()...)) // choice reports a wrong name
-	cfg.SyncInterval = r.duration(s.SyncInterval, sim.SyncAlways)
+	cfg.SyncInterval = max(r.durationIn(s.SyncInterval, 0, 0, node.MaxSyncInterval), sim.SyncAlways)
 	cfg.Collection = sim.Collect
 	if !r.flag(s.Collect, true) {
 		cfg.Collection = sim.KeepAll
 	}
 	g := node.DefaultConfig().Gossip
-	g.StatusInterval = r.duration(s.StatusInterval, 200*time.Millisecond)
-	g.GCMinAge, g.GCStep = r.duration(s.GCMinAge, 10*time.Minute), r.duration(s.GCStep, time.Minute)
+	g.StatusInterval = r.durationIn(s.StatusInterval, 200*time.Millisecond, time.Millisecond, sim.MaxFor)
+	g.GCMinAge = r.durationIn(s.GCMinAge, 10*time.Minute, time.Millisecond, sim.MaxFor)
+	g.GCStep = r.durationIn(s.GCStep, time.Minute, time.Millisecond, sim.MaxFor)
 	// For these, 0s also means the default.
 	g.RepairInterval = cmp.Or(r.duration(s.RepairInterval, 0), g.RepairInterval)
 	g.Membership.Silence = cmp.Or(r.duration(s.Silence, 0), g.Membership.Silence)

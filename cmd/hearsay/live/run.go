@@ -169,24 +169,27 @@ func (r *run) session(ctx context.Context, c *sim.Client) {
 	var free time.Duration // when it had its last answer
 	at, answered := c.Begin, false
 	for ordinal := uint64(0); ; ordinal++ {
-		if c.ClosedLoop {
-			at = max(at, free)
+		due := free // an update follows its read immediately
+		if !c.IsUpdate(ordinal) {
+			if c.ClosedLoop {
+				at = max(at, free)
+			}
+			if at += c.Wait(ordinal); at >= r.cfg.For || c.Ended(at) {
+				return
+			}
+			due = at
+		} else if !answered {
+			continue // an update needs the read before it
 		}
-		if at += c.Wait(ordinal); at >= r.cfg.For || c.Ended(at) {
-			return
-		}
-		if at < free { // it still waited
+		if due < free { // it still waited
 			r.skipped.Add(1)
 			answered = false
 			continue
 		}
-		if !r.sleepUntil(ctx, at) {
+		if !r.sleepUntil(ctx, due) {
 			return
 		}
-		if c.IsUpdate(ordinal) && !answered {
-			continue // an update needs the read before it
-		}
-		ask, machine := c.Operation(ordinal), c.Machine(at, ordinal)
+		ask, machine := c.Operation(ordinal), c.Machine(due, ordinal)
 		op := load.Request{Node: r.cluster.Nodes[machine].API, Key: ask.Key, TTL: ask.TTL, Ack: c.Ack.String(), Timeout: cmp.Or(c.Failover, operationTimeout)}
 		if ask.Kind == sim.List {
 			ask.Kind = sim.Get
@@ -209,7 +212,7 @@ func (r *run) session(ctx context.Context, c *sim.Client) {
 		if !c.Token {
 			record.In, record.Out = store.Bookmark{}, store.Bookmark{}
 		}
-		r.record(record, record.Invoked-at)
+		r.record(record, record.Invoked-due)
 	}
 }
 

@@ -60,6 +60,9 @@ func Check(cfg sim.Config) Support {
 	if l := cfg.Network.Losses; l.PerMillion > 0 || l.Bad > 0 {
 		s.differ("network.loss: none, because TCP repeats what is lost")
 	}
+	if cfg.Network.Rate > 0 {
+		s.differ("network.bandwidth: the limit applies to each sending node, not to its whole region")
+	}
 	if cfg.Links == sim.Datagrams {
 		s.differ("network.transport: real nodes use TCP")
 	}

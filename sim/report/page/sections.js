@@ -177,7 +177,7 @@ function drawTraffic(run) {
   const most = Math.max(...t.by_class.map((p) => p.bytes));
   const rows = () => [...t.by_class.map((p) => [p.class, "", "", p]), ...t.by_regions.map((l) => ["", l.from, l.to, l])].map(([p, a, b, f]) => [p, a, b, f.messages, f.bytes]);
   section("traffic", "Traffic between nodes",
-    `All traffic divided by ${plural(t.writes, "write")}, including the traffic of idle times.`,
+    `All traffic after the warmup divided by ${plural(t.writes, "write")}, including the traffic of idle times.`,
     el("div", { className: "pair" }, el("div", { className: "scroll" }, table(["for", ["messages a write", "n"], ["bytes a write", "n"], ""],
       t.by_class.map((p) => [p.class, digits(per(p.messages)), bytes(per(p.bytes)), el("div", { style: "width: min(8vw, 12rem)" }, bar(p.bytes / most))]))),
     t.by_regions.length > 1 && el("div", {}, el("h3", { textContent: "By region" }), heat(t.by_regions, (l) => l.bytes, bytes, "from ↓ to →"))),
