@@ -146,14 +146,19 @@ scenarios: build ## every scenario in sim/scenarios, with all its seeds
 
 live: build ## one seed of each scenario that real nodes can run, on this machine: an hour
 	@for file in sim/scenarios/*.yaml; do \
-		bin/hearsay chaos run "$$file" --dry-run >/dev/null 2>&1 || continue; \
-		echo "$$file"; \
+		if ! why=$$(bin/hearsay chaos run "$$file" --dry-run 2>&1 >/dev/null); then \
+			echo "not run: $$why"; \
+			case "$$why" in *"real nodes cannot run"*) ;; *) failed=1 ;; esac; \
+			continue; \
+		fi; \
+		echo "$$file"; ran=1; \
 		bin/hearsay chaos run "$$file" --seed 1 || failed=1; \
-	done; [ -z "$$failed" ]
+	done; [ -n "$$ran" ] && [ -z "$$failed" ]
 
 fuzz: ## each fuzz target on FUZZTIME=200000x inputs
 	@grep -rl --include='*_test.go' '^func Fuzz' . | xargs -r -n1 dirname | sort -u | while read -r dir; do \
-		for name in $$(go test "$$dir" -list '^Fuzz' | grep '^Fuzz'); do \
+		names=$$(go test "$$dir" -list '^Fuzz' | grep '^Fuzz') || { echo "$$dir has no fuzz target that builds" >&2; exit 1; }; \
+		for name in $$names; do \
 			echo "$$dir $$name"; \
 			go test "$$dir" -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 100x || exit; \
 		done || exit; \

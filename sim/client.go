@@ -287,6 +287,6 @@ type Replica struct {
 type Holding struct {
 	Key     store.Key
 	Version store.Version
-	Live    bool // by its own clock
+	Live    bool // by the true time
 	Content uint64
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -180,7 +181,16 @@ func (r *Result) verdict() string {
 	if !r.Finished {
 		return "not finished"
 	}
+	if r.Idle() {
+		return "not checked: no operation of a client succeeded"
+	}
 	return "passed"
+}
+
+// Idle reports whether no operation succeeded, so that the guarantees to clients were not checked.
+// It is false for a shrunk run, whose operations were left out on purpose.
+func (r *Result) Idle() bool {
+	return r.Stats.Acknowledged+r.Stats.Reads+r.Stats.Lists == 0 && r.Config.Only == nil
 }
 
 func (r *Result) topology() string {
@@ -248,6 +258,9 @@ type Denial struct {
 	By       int   // the machine that refused
 	Reason   error
 }
+
+// ErrFaultSkipped is the Reason of a Denial if the simulator left a fault out.
+var ErrFaultSkipped = errors.New("fault skipped: the cluster could not recover from it")
 
 // A Flow is how much was sent.
 type Flow struct{ Messages, Bytes uint64 }

@@ -36,6 +36,9 @@ func seedConfig(seed uint64) sim.Config {
 func TestSeeds(t *testing.T) {
 	var all sim.Stats
 	var failed, downgraded, unconfirmed uint64 // fetches
+	if *seeds < 1 {
+		t.Fatalf("-seeds is %d, want at least 1", *seeds)
+	}
 	if testing.Short() {
 		*seeds = min(*seeds, 5)
 	}

@@ -129,12 +129,13 @@ func newChaosHeal(ports *string) *cobra.Command {
 		return ids
 	}))
 	cmd.RunE = func(cmd *cobra.Command, ids []string) error {
+		l, answered, err := listFaults(cmd, *ports)
+		if err != nil {
+			return err
+		}
+		incomplete := checkPorts(cmd.Context(), *ports, l, answered)
 		query := ""
 		if len(ids) > 0 {
-			l, _, err := listFaults(cmd, *ports)
-			if err != nil {
-				return err
-			}
 			if !slices.ContainsFunc(l.Faults, func(f chaos.Fault) bool { return f.ID == ids[0] }) {
 				return notFound("there is no fault %s; 'hearsay chaos list' shows all", ids[0])
 			}
@@ -142,6 +143,9 @@ func newChaosHeal(ports *string) *cobra.Command {
 		}
 		if err := changeFaults(cmd.Context(), *ports, http.MethodDelete, query, nil); err != nil {
 			return err
+		}
+		if incomplete != nil {
+			return fmt.Errorf("only some nodes were healed: %w", incomplete)
 		}
 		return printFaults(cmd, *ports)
 	}
@@ -154,7 +158,18 @@ func newChaosList(ports *string) *cobra.Command {
 		Aliases: []string{"rules"},
 		Short:   "Show the faults that last",
 		Example: "  hearsay chaos list\n  hearsay chaos list --output json",
-		RunE:    func(cmd *cobra.Command, _ []string) error { return printFaults(cmd, *ports) },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			l, answered, err := listFaults(cmd, *ports)
+			if err != nil {
+				return err
+			}
+			if len(l.Faults) == 0 { // "No faults." needs a response of every node
+				if err := checkPorts(cmd.Context(), *ports, l, answered); err != nil {
+					return fmt.Errorf("only some nodes were checked, and they have no faults: %w", err)
+				}
+			}
+			return printResult(cmd, faultList{Faults: l.Faults})
+		},
 	}
 }
 
@@ -188,8 +203,7 @@ func printFaults(cmd *cobra.Command, ports string) error {
 	if err != nil {
 		return err
 	}
-	l.Nodes, l.Regions = nil, nil
-	return printResult(cmd, l)
+	return printResult(cmd, faultList{Faults: l.Faults})
 }
 
 func (l faultList) String() string {
@@ -268,12 +282,19 @@ func checkPlaces(cmd *cobra.Command, ports string, names []string) error {
 			return usageError("there is no region or node %q; there are %s", name, strings.Join(slices.Concat(regions, nodes), ", "))
 		}
 	}
+	return checkPorts(cmd.Context(), ports, l, answered)
+}
+
+// checkPorts returns an error unless every member contributed to l, which listFaults returned
+// together with answered.
+func checkPorts(ctx context.Context, ports string, l faultList, answered int) error {
+	nodes, _ := listPlaces(ctx, ports)
 	missing := slices.DeleteFunc(nodes, func(name string) bool { return slices.Contains(l.Nodes, name) })
 	if len(missing) > 0 && answered <= strings.Count(ports, ",") {
-		return noAnswer("no admin port answers for %s: a fault needs all nodes; start what is down, or mend --admin", strings.Join(missing, ", "))
+		return noAnswer("no admin port answers for %s: faults involve all nodes; start what is down, or fix --admin", strings.Join(missing, ", "))
 	}
 	if len(missing) > 0 {
-		return usageError("--admin lacks the admin ports of %s: a fault needs those of all nodes, with commas; 'make cluster' has --admin compose", strings.Join(missing, ", "))
+		return usageError("--admin lacks the admin ports of %s: list those of all nodes, with commas; 'make cluster' has --admin compose", strings.Join(missing, ", "))
 	}
 	return nil
 }

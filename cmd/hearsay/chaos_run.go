@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,8 +25,8 @@ func newChaosRun() *cobra.Command {
 		Use:   "run [SCENARIO]",
 		Short: "Run a scenario of the simulator on real nodes",
 		Long: `Run a scenario of the simulator on real nodes: the same clients and faults, judged by the same
-checkers. What only the simulator can check is marked. A plan, such as one of 'hearsay sim explore',
-runs too.
+checkers. Assertions that need the simulator, such as "contract", are reported as not checked, so the
+scenario needs at least one other to pass. A plan, such as one of 'hearsay sim explore', runs too.
 
   --target local    start the scenario's nodes on this machine, with its delays
   --target compose  use the containers of 'make cluster', or compose-large after SIZE=large
@@ -288,6 +289,9 @@ func drawCases(path string, seed uint64, lasts time.Duration, dryRun bool) ([]*s
 		if fault.At >= c.Config.Warmup && live.Survives(fault) {
 			cfg.Faults = append(cfg.Faults, fault)
 		}
+	}
+	if slices.ContainsFunc(cfg.Faults, scenario.SkewsClocks) { // the guarantee does not cover such a run
+		text = strings.Replace(text, "  - {always: honest_staleness}\n", "", 1)
 	}
 	p := plan.New(cfg, plan.Source{Scenario: text})
 	if c, err = p.Case(); err != nil || dryRun {

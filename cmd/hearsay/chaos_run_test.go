@@ -51,9 +51,12 @@ func TestChaosRun(t *testing.T) {
 	}
 	for _, v := range r.Verdicts {
 		t.Logf("%s: %s", v.Assertion, v.Message)
-		if !v.Holds {
-			t.Errorf("%s does not hold", v.Assertion)
+		if simulatorOnly := v.Assertion == "{always: contract}"; v.Holds == simulatorOnly || v.Unchecked != simulatorOnly {
+			t.Errorf("%s: holds is %v and not checked is %v", v.Assertion, v.Holds, v.Unchecked)
 		}
+	}
+	if strings.Contains(string(out), "digest") || strings.Contains(string(out), `"events"`) {
+		t.Errorf("the result has fields of the simulator: %s", out)
 	}
 }
 

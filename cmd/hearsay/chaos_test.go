@@ -71,6 +71,11 @@ func TestChaosNodes(t *testing.T) {
 	if r := hearsay(t, "chaos", "kill", "b", "--admin", nodes[0].Admin); r.code != exitUsage || !strings.Contains(r.stderr, "lacks the admin ports of b, c") {
 		t.Errorf("with one admin port: exit code %d, %s, want %d and the nodes that are missing", r.code, r.stderr, exitUsage)
 	}
+	for _, command := range []string{"list", "heal"} {
+		if r := hearsay(t, "chaos", command, "--admin", nodes[0].Admin); r.code != exitUsage || r.stdout != "" || !strings.Contains(r.stderr, "lacks the admin ports of b, c") {
+			t.Errorf("%s with one admin port: exit code %d, %s%s; want %d and no claim about the other nodes", command, r.code, r.stdout, r.stderr, exitUsage)
+		}
+	}
 	if r := hearsay(t, "chaos", "kill", "b", "--admin", nodes[0].Admin+","+nodes[1].Admin+",127.0.0.1:1"); r.code != exitNoAnswer || strings.Contains(r.stderr, "lacks") {
 		t.Errorf("with a dead admin port: exit code %d, %s, want %d and no answer", r.code, r.stderr, exitNoAnswer)
 	}

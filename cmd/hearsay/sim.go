@@ -55,7 +55,8 @@ const simExits = `Exit codes (the lowest, if several apply):
   10   a guarantee was violated, or an "always" or "never" of the scenario
   11   the replicas did not become equal in time, or a bound was exceeded
   12   a metric is out of the range that the scenario expects
-  13   a "sometimes" of the scenario never happened
+  13   not checked: an assertion examined nothing, a fault of the scenario was skipped,
+       or a "sometimes" never happened
   14   the same run had two different results
   15   a node or the simulator panicked
   16   the file is no valid scenario or plan
@@ -136,7 +137,7 @@ func (t *reporter) runSeed(cfg sim.Config) error {
 	cfg = cfg.Complete()
 	cfg.Faults = cfg.Plan()
 	t.start(fmt.Sprintf("seed %d", cfg.Seed), "Random clients and faults from a seed. Does every guarantee hold?", "")
-	c := &scenario.Case{Config: cfg, Asserts: []scenario.Assertion{{Verb: scenario.Always, Subject: scenario.Contract, Text: "always: contract"}}}
+	c := &scenario.Case{Config: cfg, Asserts: []scenario.Assertion{scenario.AlwaysContract()}}
 	replay := hints((&sim.Result{Config: cfg}).Command())
 	run, err := t.runOnly(c, replay)
 	if err != nil {
@@ -145,7 +146,23 @@ func (t *reporter) runSeed(cfg sim.Config) error {
 	if v := run.Result.Violation; v != nil {
 		return simError(scenario.FailureCode(v.Invariant), "a guarantee was violated: %w; replay it with '%s'", v, replay)
 	}
+	if why := run.Unchecked(); why != "" {
+		return simError(scenario.Coverage, "not checked: %s; set a longer --for", why)
+	}
 	return nil
+}
+
+// runError returns the error for the result of a run, or nil if it passed. name is that of its
+// scenario or plan, and replay is the command that repeats it.
+func runError(run *scenario.Run, name, replay string) error {
+	switch code := run.Code(); code {
+	case scenario.Passed:
+		return nil
+	case scenario.Coverage:
+		return simError(code, "%s was not checked: %s; replay it with '%s'", name, run.Unchecked(), replay)
+	default:
+		return simError(code, "%s fails; replay it with '%s'", name, replay)
+	}
 }
 
 // parseFile reads a scenario or a plan. An error names the file, line and column.
@@ -195,7 +212,7 @@ func (t *reporter) runScenario(path string, seed uint64, values map[string]strin
 	ctx, stop := untilStopped(t.cmd.Context())
 	defer stop()
 	var runs []*scenario.Run
-	worst, worstReplay := scenario.Passed, ""
+	var worst error
 	for _, v := range f.Variants {
 		for s := range f.Seeds.Count {
 			c, err := f.Case(v, f.Seeds.From+s)
@@ -210,8 +227,8 @@ func (t *reporter) runScenario(path string, seed uint64, values map[string]strin
 			}
 			run.History, run.Samples = nil, nil
 			runs = append(runs, run)
-			if code := run.Code(); code != scenario.Passed && (worst == scenario.Passed || code < worst) {
-				worst, worstReplay = code, replay
+			if err := runError(run, f.Name, replay); err != nil && (worst == nil || exitCode(err) < exitCode(worst)) {
+				worst = err
 			}
 		}
 	}
@@ -222,11 +239,14 @@ func (t *reporter) runScenario(path string, seed uint64, values map[string]strin
 	if err := t.finish(); err != nil {
 		return err
 	}
-	if worst != scenario.Passed {
-		return simError(worst, "%s fails; replay it with '%s'", f.Name, worstReplay)
+	if worst != nil || len(missing) == 0 {
+		return worst
 	}
-	if len(missing) > 0 && !oneSeed {
+	if !oneSeed {
 		return simError(scenario.Coverage, "never happened in %d runs: %s", len(runs), missing[0].Text)
+	}
+	for _, a := range missing {
+		fmt.Fprintf(t.cmd.ErrOrStderr(), "not checked: %s did not happen under this seed; run without --seed to check it\n", a.Text)
 	}
 	return nil
 }
@@ -243,10 +263,7 @@ func (t *reporter) runPlan(path string) error {
 	if err != nil {
 		return err
 	}
-	if code := run.Code(); code != scenario.Passed {
-		return simError(code, "%s fails; run it again with '%s'", path, replay)
-	}
-	return nil
+	return runError(run, path, replay)
 }
 
 func rerunCommand(cmd *cobra.Command, path string, c *scenario.Case) string {
@@ -272,9 +289,9 @@ type runReport struct {
 	Variant    map[string]string `json:"variant,omitempty"`
 	Passed     bool              `json:"passed"`
 	Violation  string            `json:"violation,omitempty"`
-	Command    string            `json:"command,omitempty"` // repeats the run
-	Digest     string            `json:"digest"`
-	Events     uint64            `json:"events"`
+	Command    string            `json:"command,omitempty"`    // repeats the run
+	Digest     string            `json:"digest,omitempty"`     // of a simulated run
+	Events     uint64            `json:"events,omitempty"`     // likewise
 	Denied     []string          `json:"denied,omitempty"`     // rejected faults of members
 	Notes      []string          `json:"notes,omitempty"`      // what makes a run on real nodes less exact
 	Transcript []string          `json:"transcript,omitempty"` // of a script
@@ -289,14 +306,18 @@ type verdictReport struct {
 	Assertion string `json:"assertion"`
 	Verb      string `json:"verb"`
 	Holds     bool   `json:"holds"`
+	Unchecked bool   `json:"not_checked,omitempty"`
 	Message   string `json:"says"`
 }
 
 func newRunReport(r *scenario.Run, replay string) runReport {
 	report := runReport{
 		Seed: r.Case.Config.Seed, Variant: map[string]string{}, Passed: r.Code() == scenario.Passed,
-		Command: replay, Digest: r.Result.Digest.String(), Events: r.Result.Events, Denied: r.Denied(), Notes: r.Notes, text: strings.TrimSuffix(r.Summary(), "\n"),
+		Command: replay, Denied: r.Denied(), Notes: r.Notes, text: strings.TrimSuffix(r.Summary(), "\n"),
 		Transcript: r.Transcript(),
+	}
+	if !r.Live {
+		report.Digest, report.Events = r.Result.Digest.String(), r.Result.Events
 	}
 	for _, line := range report.Transcript {
 		report.text += "\n  " + line
@@ -308,7 +329,7 @@ func newRunReport(r *scenario.Run, replay string) runReport {
 		report.Variant[s.Name] = s.Value
 	}
 	for _, v := range r.Verdicts {
-		report.Verdicts = append(report.Verdicts, verdictReport{v.Assertion.Text, string(v.Assertion.Verb), v.Holds, v.Message})
+		report.Verdicts = append(report.Verdicts, verdictReport{v.Assertion.Text, string(v.Assertion.Verb), v.Holds, v.Unchecked, v.Message})
 	}
 	return report
 }

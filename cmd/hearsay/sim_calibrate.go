@@ -38,7 +38,8 @@ default scenario has six nodes in one, two and three regions.
 The simulator gets the delays that the nodes emulate, and this machine's disk. It leaves out the
 processor. So use a quiet machine.
 
-The exit code is 1 if a verdict differs, or a median or 99th percentile by more than 10 % and 2 ms.`,
+The exit code is 1 if a verdict differs, or a median or 99th percentile by more than 10 % and 2 ms.
+It is 13 if a run had no latency or propagation to compare.`,
 		Example: "  hearsay sim calibrate\n  TMPDIR=/dev/shm hearsay sim calibrate sim/scenarios/one-region-without-faults.yaml",
 	}
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
@@ -64,6 +65,9 @@ The exit code is 1 if a verdict differs, or a median or 99th percentile by more 
 		}
 		if slices.ContainsFunc(all.Variants, calibration.differs) {
 			return errors.New("the simulator and real nodes differ")
+		}
+		if slices.ContainsFunc(all.Variants, calibration.incomplete) {
+			return simError(scenario.Coverage, "not checked: a metric had nothing to measure; use a scenario with reads and writes that succeed")
 		}
 		return nil
 	}
@@ -93,15 +97,19 @@ type calibration struct {
 }
 
 func (c calibration) differs() bool {
-	return len(c.Different) > 0 || slices.ContainsFunc(c.Quantiles, func(q quantilePair) bool { return !q.Agrees })
+	return len(c.Different) > 0 || slices.ContainsFunc(c.Quantiles, func(q quantilePair) bool { return !q.Agrees && !q.Unchecked })
+}
+
+func (c calibration) incomplete() bool {
+	return slices.ContainsFunc(c.Quantiles, func(q quantilePair) bool { return q.Unchecked })
 }
 
 // compareVerdicts leaves out what one run cannot decide, and what real nodes do not show.
 func (c *calibration) compareVerdicts(live, simulated []scenario.Verdict) {
 	for i, v := range live {
 		switch verb := v.Assertion.Verb; {
-		case verb == scenario.Measure || verb == scenario.Sometimes || v.Message == scenario.NotChecked:
-		case v.Holds == simulated[i].Holds:
+		case verb == scenario.Measure || verb == scenario.Sometimes || v.SimulatorOnly || v.Unchecked && simulated[i].Unchecked:
+		case v.Holds == simulated[i].Holds && v.Unchecked == simulated[i].Unchecked:
 			c.Same++
 		default:
 			c.Different = append(c.Different, fmt.Sprintf("%s differs: real %s; simulated %s", v.Assertion.Text, v.Message, simulated[i].Message))
@@ -114,6 +122,12 @@ type quantilePair struct {
 	Real      float64 `json:"real_seconds"`
 	Simulated float64 `json:"simulated_seconds"`
 	Agrees    bool    `json:"agrees"`
+	Unchecked bool    `json:"not_checked,omitempty"` // a run had nothing to measure
+}
+
+func newQuantilePair(metric string, live, simulated scenario.Measurement) quantilePair {
+	measured := live.Of > 0 && simulated.Of > 0
+	return quantilePair{metric, live.Value, simulated.Value, measured && agree(live.Value, simulated.Value), !measured}
 }
 
 func calibrate(ctx context.Context, cmd *cobra.Command, f *scenario.File, v scenario.Variant) (result calibration, err error) {
@@ -148,10 +162,15 @@ func calibrate(ctx context.Context, cmd *cobra.Command, f *scenario.File, v scen
 	}
 	result = calibration{Variant: cmp.Or(v.String(), f.Name), Notes: live.Notes}
 	result.compareVerdicts(live.Verdicts, other.Verdicts)
+	for _, run := range []*scenario.Run{live, other} {
+		if v := run.Result.Violation; v != nil {
+			return result, simError(run.Code(), "%s: %w", result.Variant, v)
+		}
+	}
 	for _, metric := range []string{"latency", "propagation"} {
 		for _, permille := range []int{500, 990} {
-			a, b := live.Metric(metric, permille).Value, other.Metric(metric, permille).Value
-			result.Quantiles = append(result.Quantiles, quantilePair{fmt.Sprintf("%s p%d", metric, permille/10), a, b, agree(a, b)})
+			name := fmt.Sprintf("%s p%d", metric, permille/10)
+			result.Quantiles = append(result.Quantiles, newQuantilePair(name, live.Metric(metric, permille), other.Metric(metric, permille)))
 		}
 	}
 	return result, nil
@@ -218,7 +237,9 @@ func (all calibrations) String() string {
 	for _, c := range all.Variants {
 		for _, q := range c.Quantiles {
 			verdict := "agree"
-			if !q.Agrees {
+			if q.Unchecked {
+				verdict = "not checked"
+			} else if !q.Agrees {
 				verdict = "differ"
 			}
 			rows = append(rows, fmt.Sprintf("%s\t%s\t%.1f ms\t%.1f ms\t%s", c.Variant, q.Metric, 1000*q.Real, 1000*q.Simulated, verdict))

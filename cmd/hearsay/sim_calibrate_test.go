@@ -1,6 +1,7 @@
 package main
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -29,11 +30,18 @@ func TestCalibrationAgrees(t *testing.T) {
 func TestCalibrationComparesVerdicts(t *testing.T) {
 	always := scenario.Assertion{Verb: scenario.Always}
 	holds, fails := scenario.Verdict{Assertion: always, Holds: true}, scenario.Verdict{Assertion: always}
-	unchecked := scenario.Verdict{Assertion: always, Holds: true, Message: scenario.NotChecked}
+	unchecked := scenario.Verdict{Assertion: always, Unchecked: true, SimulatorOnly: true}
 	var c calibration
 	c.compareVerdicts([]scenario.Verdict{holds, fails, unchecked}, []scenario.Verdict{holds, holds, holds})
 	if c.Same != 1 || len(c.Different) != 1 || !c.differs() {
 		t.Errorf("the comparison is %+v, want one same and one different verdict", c)
+	}
+}
+
+func TestCalibrationNeedsMeasurements(t *testing.T) {
+	c := calibration{Quantiles: []quantilePair{newQuantilePair("propagation p50", scenario.Measurement{}, scenario.Measurement{})}}
+	if text := (calibrations{Variants: []calibration{c}}).String(); !c.incomplete() || c.differs() || !strings.Contains(text, "not checked") {
+		t.Errorf("two runs without a write give %+v and\n%s\nwant not checked", c, text)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -30,7 +31,8 @@ same way. A folder in --keep gets a plan for 'hearsay sim replay', a diagram, an
 Go test.
 
 Each "sometimes" of the SCENARIO, and each --expect-event, must happen under at least one
-seed. Only 'hearsay sim run' checks the metrics that a SCENARIO expects.
+seed, and each "always" and "never" must examine something under at least one seed. Only
+'hearsay sim run' checks the metrics that a SCENARIO expects.
 
 ` + simExits,
 		Example: `  hearsay sim explore --seeds 200
@@ -52,7 +54,7 @@ seed. Only 'hearsay sim run' checks the metrics that a SCENARIO expects.
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		space := explore.Random(*first, *seeds, *nodes, *lasts, shown, *events...)
 		if len(files) == 1 {
-			if err := rejectWithScenario(cmd, "expect-event", "profile"); err != nil {
+			if err := rejectWithScenario(cmd, "expect-event", "profile", "nodes", "for"); err != nil {
 				return err
 			}
 			f, err := readScenario(files[0], nil)
@@ -66,6 +68,7 @@ seed. Only 'hearsay sim run' checks the metrics that a SCENARIO expects.
 				f.Seeds.From = *first
 			}
 			space = explore.ScenarioSpace(f, f.Text)
+			warnOfExpectations(cmd, space)
 			// Two scenarios may have the same failure under the same seed.
 			*keep = filepath.Join(*keep, strings.TrimSuffix(filepath.Base(files[0]), filepath.Ext(files[0])))
 		}
@@ -75,9 +78,23 @@ seed. Only 'hearsay sim run' checks the metrics that a SCENARIO expects.
 		if *seeds < 1 || *lasts == 0 || o.Jobs < 1 || o.Failures < 1 || o.Shrink < 0 {
 			return usageError("--seeds, --for, --jobs and --failures must be above 0, --runs at least 0")
 		}
+		if space.Seeds > math.MaxUint32 {
+			return usageError("--seeds is %d, want at most %d", space.Seeds, uint32(math.MaxUint32))
+		}
 		return exploreSpace(cmd, space, o, *keep)
 	}
 	return cmd
+}
+
+// warnOfExpectations says so if the scenario expects metrics, which an exploration does not measure.
+func warnOfExpectations(cmd *cobra.Command, space explore.Space) {
+	for n := range space.Cases {
+		c, err := space.Case(space.First, n) // the exploration reports an error
+		if err == nil && slices.ContainsFunc(c.Asserts, func(a scenario.Assertion) bool { return a.Verb == scenario.Expect }) {
+			fmt.Fprintln(cmd.ErrOrStderr(), hints("not checked: the metrics that the scenario expects; 'hearsay sim run' checks them"))
+			return
+		}
+	}
 }
 
 func exploreSpace(cmd *cobra.Command, space explore.Space, o explore.Options, keep string) error {
@@ -100,7 +117,7 @@ func exploreSpace(cmd *cobra.Command, space explore.Space, o explore.Options, ke
 	if ctx.Err() != nil && len(out.Failures) == 0 {
 		return fmt.Errorf("interrupted after %d runs: %w", out.Runs, context.Cause(ctx))
 	}
-	found := exploration{out.Runs, out.Events, out.Missing, []failureReport{}}
+	found := exploration{out.Runs, out.Events, out.Missing, out.Unchecked, []failureReport{}}
 	for _, f := range out.Failures {
 		saved, err := saveFailure(f, keep)
 		if err != nil {
@@ -116,6 +133,9 @@ func exploreSpace(cmd *cobra.Command, space explore.Space, o explore.Options, ke
 		worst := slices.MinFunc(out.Failures, func(a, b *explore.Failure) int { return cmp.Compare(code(a), code(b)) })
 		return simError(code(worst), "seed %d fails: %s", worst.Seed, worst.Shrunk.Failure)
 	}
+	if out.Unchecked != nil {
+		return simError(scenario.Coverage, "not checked in any run: %s; 'hearsay sim run' gives the reason", out.Unchecked[0])
+	}
 	if out.Missing != nil {
 		return simError(scenario.Coverage, "an expected event never happened; try more seeds")
 	}
@@ -123,15 +143,23 @@ func exploreSpace(cmd *cobra.Command, space explore.Space, o explore.Options, ke
 }
 
 type exploration struct {
-	Runs     uint64          `json:"runs"`
-	Events   uint64          `json:"events"`
-	Missing  []string        `json:"missing,omitempty"` // expected events and properties that never happened
-	Failures []failureReport `json:"failures"`
+	Runs      uint64          `json:"runs"`
+	Events    uint64          `json:"events"`
+	Missing   []string        `json:"missing,omitempty"`     // expected events and properties that never happened
+	Unchecked []string        `json:"not_checked,omitempty"` // assertions that examined nothing
+	Failures  []failureReport `json:"failures"`
 }
 
 func (e exploration) String() string {
 	if len(e.Failures) == 0 {
-		text := fmt.Sprintf("%d runs passed, %d events", e.Runs, e.Events)
+		result := "passed"
+		if e.Missing != nil || e.Unchecked != nil {
+			result = "without a failure"
+		}
+		text := fmt.Sprintf("%d runs %s, %d events", e.Runs, result, e.Events)
+		for _, unchecked := range e.Unchecked {
+			text += "\nnot checked: " + unchecked
+		}
 		for _, missing := range e.Missing {
 			text += "\nin none of them: " + missing
 		}

@@ -12,11 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/sim"
-	"hearsay/sim/consistency"
 	"hearsay/sim/engine"
 	"hearsay/sim/invariant"
 	"hearsay/sim/plan"
-	"hearsay/sim/report"
 	"hearsay/sim/scenario"
 	"hearsay/sim/trace"
 )
@@ -72,15 +70,26 @@ prints all events and messages, and --trace key:NAME those about a key.
 		if err != nil {
 			return err
 		}
-		if *until != "" || *about != nil {
-			return replaySteps(cmd, c.Config, *until, *about)
+		if !p.All { // the operations that are left matter only to the plan's failure
+			c.Asserts = slices.DeleteFunc(c.Asserts, func(a scenario.Assertion) bool {
+				return a.Subject != scenario.Contract && !(a.Decides() && a.Subject == p.Failure)
+			})
+		}
+		stepwise := *until != "" || *about != nil
+		if stepwise {
+			// The assertions need the history of a whole run, so the plan runs once more for them.
+			if whole, err := replaySteps(cmd, c.Config, *until, *about); err != nil || !whole || len(c.Asserts) == 0 {
+				return err
+			}
 		}
 		run, err := c.Run(nil)
 		if err != nil {
 			return err
 		}
-		if err := printResult(cmd, newRunReport(run, "")); err != nil {
-			return err
+		if !stepwise {
+			if err := printResult(cmd, newRunReport(run, "")); err != nil {
+				return err
+			}
 		}
 		if digest := run.Result.Digest.String(); p.Digest != "" && p.Digest != digest {
 			fmt.Fprintf(cmd.ErrOrStderr(), "warning: this run differs from the original with digest %s, because the plan or the code has changed\n", p.Digest)
@@ -88,7 +97,10 @@ prints all events and messages, and --trace key:NAME those about a key.
 		if failure := failureKind(run); failure != "" {
 			return simError(scenario.FailureCode(failure), "%s", run.FailureMessage())
 		}
-		return nil
+		if p.Failure != "" {
+			fmt.Fprintf(cmd.ErrOrStderr(), "The plan's failure, %s, did not happen again.\n", p.Failure)
+		}
+		return runError(run, files[0], cmd.CommandPath()+" "+quoted(files[0]))
 	}
 	return cmd
 }
@@ -96,21 +108,21 @@ prints all events and messages, and --trace key:NAME those about a key.
 // lastSteps is how many steps are printed before --until.
 const lastSteps = 20
 
-// replaySteps prints the steps of about or, if it is empty, the last ones.
-func replaySteps(cmd *cobra.Command, cfg sim.Config, until string, about []string) error {
+// replaySteps prints the steps of about or, if it is empty, the last ones. It reports whether it
+// reached the end of the run.
+func replaySteps(cmd *cobra.Command, cfg sim.Config, until string, about []string) (whole bool, err error) {
 	end, number := sim.MaxFor+cfg.Complete().Settle, uint64(1<<63)
 	if until != "" {
-		var err error
 		if number, err = strconv.ParseUint(until, 10, 63); err != nil {
 			number = 1 << 63
 			if end, err = time.ParseDuration(until); err != nil {
-				return usageError("--until %s: want a time like 4.12s, or the number of an event", until)
+				return false, usageError("--until %s: want a time like 4.12s, or the number of an event", until)
 			}
 		}
 	}
 	tracer, err := trace.New(cfg, about...)
 	if err != nil {
-		return usageError("--trace %w", err)
+		return false, usageError("--trace %w", err)
 	}
 	ctx, stop := untilStopped(cmd.Context())
 	defer stop()
@@ -139,13 +151,13 @@ func replaySteps(cmd *cobra.Command, cfg sim.Config, until string, about []strin
 		failed = errors.Join(failed, printResult(cmd, line))
 	}
 	if failed != nil {
-		return failed
+		return false, failed
 	}
 	w.Stop()
 	if v := w.Result().Violation; v != nil && (!past || v.At < reached) {
-		return simError(scenario.FailureCode(v.Invariant), "%w", v)
+		return false, simError(scenario.FailureCode(v.Invariant), "%w", v)
 	}
-	return ctx.Err()
+	return !past, ctx.Err()
 }
 
 func newSimDiff() *cobra.Command {
@@ -213,61 +225,4 @@ func (c comparison) String() string {
 		}
 	}
 	return strings.Join(text, "\n")
-}
-
-func newSimJudge() *cobra.Command {
-	cmd := &cobra.Command{
-		Use:   "judge HISTORY",
-		Short: "Check the guarantees in a recorded history",
-		Long: `Check what clients saw in a run: the history.bin that 'hearsay sim run --report' writes.
-Nothing runs again. So the current checks can judge runs of older code.
-
---edn writes the history as Elle and Knossos, the checkers of Jepsen, read it.`,
-		Example: "  hearsay sim judge out/report-data/history.bin\n  hearsay sim judge out/report-data/history.bin --edn out/history.edn",
-	}
-	edn := cmd.Flags().String("edn", "", "also write the history to this `FILE`, for Elle's rw-register")
-	cmd.RunE = func(cmd *cobra.Command, files []string) error {
-		f, err := os.Open(files[0])
-		if err != nil {
-			return simError(scenario.InvalidScenario, "%w", err)
-		}
-		defer f.Close()
-		h, o, err := consistency.Read(f)
-		if err != nil {
-			return simError(scenario.InvalidScenario, "%s: %w", files[0], err)
-		}
-		if *edn != "" {
-			if err := writeEDN(*edn, h); err != nil {
-				return err
-			}
-		}
-		var all properties
-		for _, f := range consistency.Check(h, o).Findings {
-			all = append(all, report.Property{Name: string(f.Property), Checked: f.Checked, Violations: f.Violations, Message: f.Message})
-		}
-		return printResult(cmd, all)
-	}
-	return cmd
-}
-
-func writeEDN(path string, h *consistency.History) error {
-	f, err := os.Create(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(h.WriteEDN(f), f.Close())
-}
-
-type properties []report.Property
-
-func (all properties) String() string {
-	var rows []string
-	for _, p := range all {
-		if p.Checked == 0 {
-			rows = append(rows, row(p.Name, "not checked", "the history lacks the data for this"))
-		} else {
-			rows = append(rows, row(p.Name, fmt.Sprintf("%d of %d broken", p.Violations, p.Checked), p.Message))
-		}
-	}
-	return table(rows)
 }

@@ -148,8 +148,10 @@ func (t *reporter) addRun(ctx context.Context, run *scenario.Run, took time.Dura
 	if rank > t.rank {
 		t.rank = rank
 		t.plan = plan.New(run.Case.Config, plan.Source{Scenario: t.data.Scenario, Variant: run.Case.Variant})
-		t.plan.Failure, t.plan.Message, t.plan.Digest = failureKind(run), run.FailureMessage(), run.Result.Digest.String()
-		t.plan.Disk = t.disk
+		t.plan.Failure, t.plan.Message = failureKind(run), run.FailureMessage()
+		if !run.Live {
+			t.plan.Digest, t.plan.Disk = run.Result.Digest.String(), t.disk
+		}
 		t.history.Reset()
 		if err := run.WriteHistory(&t.history); err != nil {
 			return err

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -50,7 +51,7 @@ func TestReportInBrowser(t *testing.T) {
 		t.Errorf("the diagram: %s", picture)
 	}
 	replay := strings.Fields(b.eval(t, `document.querySelector("#failure .command code").textContent`))
-	if r := hearsay(t, replay[1:]...); replay[0] != "bin/hearsay" || r.code != int(scenario.Safety) || !strings.Contains(r.stdout, "FAILS      {always: read_your_writes}") {
+	if r := hearsay(t, replay[1:]...); replay[0] != "bin/hearsay" || r.code != int(scenario.Safety) || !strings.Contains(r.stdout, "FAILS       {always: read_your_writes}") {
 		t.Errorf("%v: exit code %d, %s%s; want bin/hearsay and the same failure", replay, r.code, r.stdout, r.stderr)
 	}
 	b.await(t, "timeline", "crash a-1")
@@ -96,6 +97,48 @@ func TestReportInBrowser(t *testing.T) {
 	b.eval(t, `document.querySelector("#run .map button").click()`)
 	if notes := b.eval(t, `document.querySelector("#failure .notes").checkVisibility() ? document.querySelector("#failure .notes li").textContent : "hidden"`); !strings.Contains(notes, " writes key-") {
 		t.Errorf("on a phone the notes below the diagram begin with %q, want the write", notes)
+	}
+	if len(b.complaints) > 0 {
+		t.Errorf("the console shows %q, want nothing", b.complaints)
+	}
+}
+
+// An assertion that examined nothing has no tick, and the report of real nodes has no fields of the
+// simulator.
+func TestUncheckedReportInBrowser(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const text = `scenario: v1
+name: unchecked
+time: {warmup: 1s, run: 2s}
+topology: {regions: [{id: a, at: [50, 8], nodes: 3}]}
+assert: [{always: contract}, {always: convergence}, {always: causal, after: 1h}]
+`
+	if err := os.WriteFile("unchecked.yaml", []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	out, err := process(t.Context(), t, "chaos", "run", "unchecked.yaml", "--report", "report.html", "--output", "markdown").Output()
+	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != int(scenario.Coverage) {
+		t.Fatalf("chaos run: %v, want exit code %d\n%s", err, scenario.Coverage, out)
+	}
+	if text := string(out); !strings.Contains(text, "| not checked | `{always: contract}` |") || strings.Contains(text, "digest") || strings.Contains(text, "messages sent") {
+		t.Errorf("want contract not checked, and neither a digest nor traffic:\n%s", text)
+	}
+	page, err := filepath.Abs("report.html")
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := startBrowser(t)
+	b.open(t, "file://"+page)
+	b.await(t, "answer", "? Not checked")
+	b.await(t, "answer", "?All promises of hearsay holdalways: contractnot checked: only the simulator can check this")
+	b.await(t, "answer", "✓All nodes are equal at the end")
+	b.await(t, "answer", "not checked: the assertion selects no operation")
+	b.await(t, "brand", "hearsay chaos")
+	shown := b.eval(t, `[document.title, ...[...document.querySelectorAll("#run dt, h2, footer")].map((e) => e.textContent)].join("\n")`)
+	for _, word := range []string{"hearsay sim", "simulated", "events", "digest", "Traffic", "virtual"} {
+		if strings.Contains(shown, word) {
+			t.Errorf("the report of real nodes says %q:\n%s", word, shown)
+		}
 	}
 	if len(b.complaints) > 0 {
 		t.Errorf("the console shows %q, want nothing", b.complaints)
@@ -151,7 +194,7 @@ func TestReportKeepsOthersFiles(t *testing.T) {
 	if err := errors.Join(clients.Write(&recorded, consistency.Options{}), os.WriteFile(silent, recorded.Bytes(), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	judged := regexp.MustCompile(`(?m)^region_read_your_writes +0 of 1 broken(?s:.*)^honest_staleness +0 of 1 broken(?s:.*)^convergence +not checked`)
+	judged := regexp.MustCompile(`(?m)^region_read_your_writes +yes +0 of 1 violated(?s:.*)^honest_staleness +yes +0 of 1 violated(?s:.*)^convergence +yes +not checked`)
 	if r := hearsay(t, "sim", "judge", silent); r.code != exitOK || !judged.MatchString(r.stdout) {
 		t.Errorf("judge of what clients saw: exit code %d, %s%s; want what is not checked too", r.code, r.stdout, r.stderr)
 	}

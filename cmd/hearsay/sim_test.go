@@ -46,10 +46,11 @@ func TestSimScenario(t *testing.T) {
 		code       int
 		says       string
 	}{
-		{"passes", head + "assert: [{always: causal}, {measure: propagation}]\n", exitOK, "holds      {always: causal}: 0 violations in"},
-		{"breaks a promise", head + "assert: [{never: convergence}]\n", int(scenario.Safety), "FAILS      {never: convergence}"},
+		{"passes", head + "assert: [{always: causal}, {measure: propagation}]\n", exitOK, "holds       {always: causal}: 0 violations in"},
+		{"breaks a promise", head + "assert: [{never: convergence}]\n", int(scenario.Safety), "FAILS       {never: convergence}"},
 		{"is not as expected", head + "assert: [{expect: propagation, le: 1ns}]\n", int(scenario.Expectation), "FAILS"},
 		{"lacks what should come", head + "assert: [{sometimes: event.replica_mismatch}]\n", int(scenario.Coverage), "not seen"},
+		{"checks nothing", head + "assert: [{always: causal, after: 1h}]\n", int(scenario.Coverage), "not checked {always: causal, after: 1h}: the assertion selects no operation"},
 		{"is none", head + "assert: [{always: causality}]\n", int(scenario.InvalidScenario), "there is no property causality"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -122,7 +123,7 @@ func TestSimExplore(t *testing.T) {
 		}
 	}
 	again := hearsay(t, "sim", "replay", filepath.Join(kept, "plan.yaml"))
-	if again.code != int(scenario.Safety) || !strings.Contains(again.stdout, "FAILS      {always: read_your_writes}: 1 of") || strings.Contains(again.stderr, "has changed") {
+	if again.code != int(scenario.Safety) || !strings.Contains(again.stdout, "FAILS       {always: read_your_writes}: 1 of") || strings.Contains(again.stderr, "has changed") {
 		t.Errorf("replay: exit code %d, %s%s; want the same failure and digest", again.code, again.stdout, again.stderr)
 	}
 	explainsPlan(t, r.stdout, kept)
@@ -160,6 +161,45 @@ func TestReplayedStepsFail(t *testing.T) {
 		}
 	}
 	must(t, "sim", "replay", path, "--until", "3s")
+}
+
+// No command exits with 0 if it examined nothing, or if what it examined fails.
+func TestSimNeverPassesFalsely(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const head = "scenario: v1\nname: small\ntime: {run: 2s}\ntopology: {regions: [{id: a, at: [50, 8], nodes: 3}]}\n"
+	for name, text := range map[string]string{
+		"late.yaml":   head + "assert: [{always: causal, after: 1h}]\n",
+		"slow.yaml":   head + "assert: [{expect: propagation, le: 1ns}]\n",
+		"stale.yaml":  stale,
+		"varied.yaml": head + "vary: {n: [1, 2]}\nworkload: {sessions: \"${n}\"}\n",
+	} {
+		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, tt := range []struct {
+		command string
+		code    scenario.Code
+		says    string
+	}{
+		{"run --seed 1 --for 1ms", scenario.Coverage, "not checked: no operation of a client succeeded"},
+		{"explore --seeds 1 --for 1ms", scenario.Coverage, "not checked: always: contract"},
+		{"explore late.yaml", scenario.Coverage, "not checked: {always: causal, after: 1h}"},
+		{"explore slow.yaml", scenario.Passed, "not checked: the metrics that the scenario expects"},
+		{"explore slow.yaml --nodes 20", exitUsage, "--nodes and SCENARIO exclude each other"},
+		{"explore varied.yaml --seeds 9223372036854775808", exitUsage, "--seeds is"},
+		{"run late.yaml --report late.html --output markdown", scenario.Coverage, "**0 of 1 runs passed.**"},
+		{"replay late-data/plan.yaml", scenario.Coverage, "was not checked"},
+		{"run slow.yaml --report slow.html", scenario.Expectation, "FAILS"},
+		{"replay slow-data/plan.yaml", scenario.Expectation, "FAILS"},
+		{"judge slow-data/history.bin", scenario.Passed, "passed: no guaranteed property was violated"},
+		{"explore stale.yaml --runs 0", scenario.Safety, "seed 1 fails"},
+		{"replay failures/stale/read_your_writes-seed-1/plan.yaml --trace key:none", scenario.Safety, "read_your_writes"},
+	} {
+		if r := hearsay(t, strings.Fields("sim "+tt.command)...); r.code != int(tt.code) || !strings.Contains(r.stdout+r.stderr, tt.says) {
+			t.Errorf("sim %s: exit code %d, want %d and %q:\n%s%s", tt.command, r.code, tt.code, tt.says, r.stdout, r.stderr)
+		}
+	}
 }
 
 func TestSimReportsPanic(t *testing.T) {

@@ -33,6 +33,48 @@ func (r *Report) Finding(p Property) *Finding {
 	return nil
 }
 
+// Demands reports whether a history with these options must have p: hearsay guarantees p and it is
+// not waived, or p is required.
+func (o *Options) Demands(p Property) bool {
+	switch p {
+	case NoThinAirReads, ReadYourWrites, MonotonicReads, MonotonicWrites, WritesFollowReads, Causal, SessionTokens,
+		RegionReadYourWrites, HonestStaleness, Convergence, NoLostAckedWrite, NoResurrection, HLCMonotone:
+		if !slices.Contains(o.Waived, p) {
+			return true
+		}
+	}
+	return slices.Contains(o.Required, p)
+}
+
+// WhyUnchecked returns what a history lacks if the check of p examined nothing.
+func (o *Options) WhyUnchecked(p Property) string {
+	switch p {
+	case Convergence:
+		return "no key was written, or the run ended before the replicas converged"
+	case NoLostAckedWrite:
+		return "no write was acknowledged, or the run ended before the replicas converged"
+	case NoResurrection:
+		if o.Grace > 0 {
+			return "no read began more than " + formatDuration(int64(o.Grace)) + " after a delete of its key"
+		}
+		return "no deleted key was read after the replicas had converged"
+	case SessionTokens:
+		return "no operation had a bookmark"
+	case RegionReadYourWrites:
+		return "no read claimed to be consistent within its region"
+	case HonestStaleness:
+		if len(o.SkewedNodes) > 0 {
+			return "the guarantee does not cover runs with clock faults"
+		}
+		return "no read stated its staleness"
+	case LWWInversion, HLCMonotone, HLCBounded:
+		return "no write was examined"
+	case NoThinAirReads, ReadYourWrites, MonotonicReads, WritesFollowReads, BoundedStaleness:
+		return "no read was examined"
+	}
+	return "no operation was examined"
+}
+
 // Implies returns the properties that p implies, after Viotti and Vukolić, "Consistency in
 // Non-Transactional Distributed Storage Systems", 2016.
 func (p Property) Implies() []Property {
@@ -45,13 +87,14 @@ func (p Property) Implies() []Property {
 	return nil
 }
 
-// Level returns the strongest client-side properties that hold, without those that others imply.
+// Level returns the strongest client-side properties that were checked and hold, without those
+// that others imply.
 func (r *Report) Level() []Property {
 	var level []Property
 	implied := map[Property]bool{}
 	for _, p := range [...]Property{Linearizable, Causal, LWWInversion, MonotonicWrites, WritesFollowReads, ReadYourWrites, MonotonicReads} {
 		if !implied[p] {
-			if !r.Finding(p).Holds() {
+			if f := r.Finding(p); !f.Holds() || f.Checked == 0 {
 				continue
 			}
 			level = append(level, p)

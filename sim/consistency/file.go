@@ -15,7 +15,7 @@ import (
 
 const (
 	magic  = "hearsay history v"
-	format = "4\n"
+	format = "5\n"
 )
 
 type file struct {

@@ -85,7 +85,7 @@ func TestPartOfAFile(t *testing.T) {
 // The error for another version differs from that for another kind of file.
 func TestHistoryOfAnotherVersion(t *testing.T) {
 	r := parse(t, "0-5 s1 a put x 10@a")
-	file := bytes.Replace(written(t, &r.h, r.options), []byte("history v4"), []byte("history v1"), 1)
+	file := bytes.Replace(written(t, &r.h, r.options), []byte("history v5"), []byte("history v1"), 1)
 	if _, _, err := consistency.Read(bytes.NewReader(file)); err == nil || !strings.Contains(err.Error(), "unsupported version") {
 		t.Errorf("error for a history v1 = %v, want one that mentions the version", err)
 	}

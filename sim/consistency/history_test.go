@@ -55,7 +55,10 @@ func TestLevel(t *testing.T) {
 		name, text string
 		want       []consistency.Property
 	}{
-		{"nothing", "", []consistency.Property{consistency.Linearizable}},
+		{"nothing", "", nil},
+		{"fresh", `
+0-1 s0 a put x 10@a
+2-3 s1 b get x 10@a`, []consistency.Property{consistency.Linearizable}},
 		{"stale", `
 0-1 s0 a put x 10@a
 2-3 s1 b get x -`, []consistency.Property{consistency.Causal, consistency.LWWInversion}},

@@ -29,6 +29,10 @@ type Options struct {
 	// result is exact for these.
 	Writers int
 	Scope   Scope
+	// Waived are guarantees of hearsay that did not apply to the run, for example those of sessions if
+	// clients had no bookmarks. Required are properties that the run had to have in any case. They
+	// change no finding; see Demands.
+	Waived, Required []Property
 }
 
 // A Scope selects the operations to judge. The others still count as what these should have seen.

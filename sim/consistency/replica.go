@@ -35,9 +35,10 @@ func (x *Index) Replicas() []Finding {
 				newest[key] = max(newest[key], x.collectedAt(uint32(key), end.Stable))
 			}
 		}
-		kept.Checked++
 		x.checkLost(&kept, uint32(key), newest[key])
-
+		if x.base[key+1] == x.base[key]+1 {
+			continue // the key has no version, so the nodes cannot differ
+		}
 		converged.Checked++
 		first := h.finalNodes[0].Node
 		for _, end := range h.finalNodes {
@@ -88,14 +89,21 @@ func (f *Finding) addKey(message string, witness ...uint32) {
 // checkLost compares the acknowledged writes of a key with the newest version held at the end.
 func (x *Index) checkLost(f *Finding, key, newest uint32) {
 	lost := uint32(none) // the first one acknowledged
-	for s := newest + 1; s < x.base[key+1]; s++ {
-		if x.acked[s] < x.ackedAt(lost) && !(x.o.Scope.ReplicatedOnly && x.write(s).Local) {
+	acked := false
+	for s := x.base[key] + 1; s < x.base[key+1]; s++ {
+		if x.acked[s] == never || x.o.Scope.ReplicatedOnly && x.write(s).Local {
+			continue
+		}
+		if acked = true; s > newest && x.acked[s] < x.ackedAt(lost) {
 			lost = s
 		}
 	}
-	name := x.h.keys.values[key]
+	name, unwritten := x.h.keys.values[key], x.writer[newest] == none && newest > x.base[key]
+	if acked || unwritten {
+		f.Checked++
+	}
 	switch {
-	case x.writer[newest] == none && newest > x.base[key]:
+	case unwritten:
 		f.addKey(fmt.Sprintf("at the end a node holds %s of %s", x.describeVersion(newest), name))
 	case lost != none:
 		f.addKey(fmt.Sprintf("%s, and was acknowledged, but the newest version of %s at the end is %s", x.describe(x.writer[lost]), name, x.describeVersion(newest)),

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"errors"
 	"time"
 
 	"hearsay/sim"
@@ -164,7 +163,7 @@ func (w *World) revert(f *sim.Fault, machines []int) {
 // maxDenials bounds how many a run keeps. An operator asks again and again.
 const maxDenials = 100
 
-var errNotSurvivable = errors.New("the cluster would not get over it")
+var errNotSurvivable = sim.ErrFaultSkipped
 
 // deny notes that m does not do to others what it was asked for.
 func (w *World) deny(m *machine, others []int, why error) {

@@ -100,6 +100,7 @@ func (w *World) Replicas() []sim.Replica {
 			continue
 		}
 		now := m.clocks.read(w.now)
+		now.Wall = sim.RunStart + int64(w.now) // or equal replicas would differ by a value that is just expiring
 		r := sim.Replica{Machine: m.index, Stable: m.readView.Stable}
 		for _, key := range w.clients.keys {
 			if e := m.held(key); e != nil {

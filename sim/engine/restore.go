@@ -33,6 +33,7 @@ func (w *World) backUp(m *machine, f *sim.Fault) {
 func (w *World) restore(m *machine, f *sim.Fault) {
 	b := m.faults.backup
 	if b.fault != f {
+		w.deny(m, f.A, errNotSurvivable)
 		return
 	}
 	m.faults.backup = backup{}

@@ -5,6 +5,7 @@ package explore
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -68,13 +69,16 @@ type Outcome struct {
 	Failures []*Failure // one of each kind, by seed
 	// Missing has the sometimes assertions that held in no run. It is nil after a failure.
 	Missing []string
+	// Unchecked has the always and never assertions that examined nothing in any run, and says so if
+	// every run skipped a fault of the scenario. It is nil after a failure.
+	Unchecked []string
 }
 
 // Explore runs the cases in the order of seeds, until it has found enough kinds of failures. It
 // shrinks the first failure of each kind. The result does not depend on the machine or on Jobs.
 func Explore(s Space, o Options) (*Outcome, error) {
 	o.Failures = max(o.Failures, 1)
-	e := &explorer{Space: s, Options: o, end: s.Seeds * uint64(s.Cases), sometimes: map[string]bool{}}
+	e := &explorer{Space: s, Options: o, end: s.Seeds * uint64(s.Cases), asserts: map[string]scenario.Verb{}, held: map[string]bool{}}
 	parallel.Do(o.Jobs, e.end, e.run)
 	out := &Outcome{Runs: e.progress.Runs, Events: e.progress.Events}
 	if e.err != nil {
@@ -83,12 +87,21 @@ func Explore(s Space, o Options) (*Outcome, error) {
 	for _, kind := range e.kinds() {
 		out.Failures = append(out.Failures, e.shrink(kind))
 	}
-	for text, seen := range e.sometimes {
-		if !seen && len(out.Failures) == 0 {
+	if len(out.Failures) > 0 {
+		return out, nil
+	}
+	for _, text := range slices.Sorted(maps.Keys(e.asserts)) {
+		switch verb := e.asserts[text]; {
+		case e.held[text]:
+		case verb == scenario.Sometimes:
 			out.Missing = append(out.Missing, text)
+		case verb == scenario.Always || verb == scenario.Never:
+			out.Unchecked = append(out.Unchecked, text)
 		}
 	}
-	slices.Sort(out.Missing)
+	if e.skipped > 0 && e.skipped == out.Runs {
+		out.Unchecked = append(out.Unchecked, "a fault that the cluster could not recover from")
+	}
 	return out, nil
 }
 
@@ -96,12 +109,14 @@ type explorer struct {
 	Space
 	Options
 
-	mu        sync.Mutex
-	end       uint64 // cases from here on are not needed
-	failed    []failedCase
-	sometimes map[string]bool // sometimes assertions, and whether they held
-	progress  Progress
-	err       error
+	mu       sync.Mutex
+	end      uint64 // cases from here on are not needed
+	failed   []failedCase
+	asserts  map[string]scenario.Verb // of all runs, by text
+	held     map[string]bool          // in at least one run
+	skipped  uint64                   // runs that skipped a fault
+	progress Progress
+	err      error
 }
 
 type failedCase struct {
@@ -130,9 +145,13 @@ func (e *explorer) run(n uint64) bool {
 		return false
 	}
 	for _, a := range c.Asserts {
-		if a.Verb == scenario.Sometimes {
-			e.sometimes[a.Text] = e.sometimes[a.Text] || slices.Contains(o.Seen, a.Text)
-		}
+		e.asserts[a.Text] = a.Verb
+	}
+	for _, text := range o.Held {
+		e.held[text] = true
+	}
+	if o.SkippedFault {
+		e.skipped++
 	}
 	e.progress.Runs++
 	e.progress.Events += o.Events
@@ -195,14 +214,14 @@ func (e *explorer) shrink(kind []failedCase) *Failure {
 // Random returns the space of random runs: the seed draws clients, faults and settings. If nodes is
 // 0, it draws their number too. Each of events must occur in at least one run.
 func Random(first, seeds uint64, nodes int, lasts time.Duration, p profile.Profile, events ...string) Space {
-	var sometimes []scenario.Assertion
+	asserts := []scenario.Assertion{scenario.AlwaysContract()}
 	var wrong error
 	for _, event := range events {
 		wrong = errors.Join(wrong, scenario.CheckEvent(event))
-		sometimes = append(sometimes, scenario.Assertion{Verb: scenario.Sometimes, Subject: "event." + event, Text: event})
+		asserts = append(asserts, scenario.Assertion{Verb: scenario.Sometimes, Subject: "event." + event, Text: event})
 	}
 	return Space{First: first, Seeds: seeds, Cases: 1, Case: func(seed uint64, _ int) (*scenario.Case, error) {
-		c := &scenario.Case{Config: sim.Config{Seed: seed, Nodes: cmp.Or(nodes, nodeCount(seed)), For: lasts, Profile: p}, Asserts: sometimes}
+		c := &scenario.Case{Config: sim.Config{Seed: seed, Nodes: cmp.Or(nodes, nodeCount(seed)), For: lasts, Profile: p}, Asserts: asserts}
 		return c, errors.Join(wrong, c.Config.Validate())
 	}}
 }

@@ -16,6 +16,9 @@ var compiled = sync.OnceValues(All)
 
 func all(t *testing.T) []*Lesson {
 	t.Helper()
+	if *seeds == 0 {
+		t.Fatal("-seeds is 0, want at least 1")
+	}
 	all, err := compiled()
 	if err != nil {
 		t.Fatal(err)

@@ -16,7 +16,7 @@ func (r *Report) Markdown() string {
 	if r.Question != "" {
 		fmt.Fprintf(&b, "%s\n\n", r.Question)
 	}
-	passed := r.Omitted
+	passed := r.Omitted - r.OmittedFailed
 	for _, run := range r.Runs {
 		if run.Outcome == "passed" {
 			passed++
@@ -44,7 +44,11 @@ func (r *Run) markdown(b *strings.Builder) {
 	if r.Failure != nil && r.Failure.Sentence != "" {
 		fmt.Fprintf(b, "%s\n\n", r.Failure.Sentence)
 	}
-	fmt.Fprintf(b, "`%s` (digest %s)\n\n", r.Replay, r.Digest)
+	fmt.Fprintf(b, "`%s`", r.Replay)
+	if r.Digest != "" {
+		fmt.Fprintf(b, " (digest %s)", r.Digest)
+	}
+	b.WriteString("\n\n")
 	for _, why := range r.Denied {
 		fmt.Fprintf(b, "Refused: %s\n\n", why)
 	}
@@ -79,6 +83,8 @@ func cell(text string) string { return strings.ReplaceAll(text, "|", `\|`) }
 
 func (v *Verdict) sign() string {
 	switch {
+	case v.Unchecked:
+		return "not checked"
 	case v.Verb == "measure" || v.Verb == "sometimes" && !v.Holds:
 		return "·"
 	case v.Holds:

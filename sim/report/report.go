@@ -22,12 +22,16 @@ type Report struct {
 	Question string `json:"question,omitempty"` // the scenario's doc
 	Scenario string `json:"scenario,omitempty"` // the scenario's text
 	Program  string `json:"program"`
+	// Live says that real nodes ran the scenario. Its runs then have no digest, events, virtual time or
+	// traffic.
+	Live bool `json:"live,omitempty"`
 	// Missing has the sometimes assertions that held in no run.
 	Missing []string `json:"missing,omitempty"`
 	Runs    []*Run   `json:"runs"`
-	// Omitted counts further runs, which all passed.
-	Omitted int `json:"omitted,omitempty"`
-	size    int // JSON bytes of all details
+	// Omitted counts further runs, and OmittedFailed those of them that did not pass.
+	Omitted       int `json:"omitted,omitempty"`
+	OmittedFailed int `json:"omitted_failed,omitempty"`
+	size          int // JSON bytes of all details
 }
 
 // Format is the version of the JSON format.
@@ -37,15 +41,16 @@ const Format = "v1"
 type Run struct {
 	Seed    uint64    `json:"seed"`
 	Variant []Setting `json:"variant,omitempty"`
-	// Outcome is passed, safety, unpromised, liveness or expectation. Unpromised means that only
-	// guarantees failed that hearsay does not promise without bookmarks.
+	// Outcome is passed, safety, unpromised, liveness, expectation or unchecked. Unpromised means
+	// that only guarantees failed that hearsay does not promise without bookmarks. Unchecked means
+	// that nothing failed, but an assertion examined nothing or a fault was skipped.
 	Outcome    string  `json:"outcome"`
 	Message    string  `json:"message,omitempty"`
 	Replay     string  `json:"replay"` // the command
-	Digest     string  `json:"digest"`
-	Simulated  float64 `json:"simulated"` // virtual time
-	Took       float64 `json:"took"`      // real time
-	Events     uint64  `json:"events"`
+	Digest     string  `json:"digest,omitempty"`
+	Simulated  float64 `json:"simulated,omitempty"` // virtual time
+	Took       float64 `json:"took"`                // real time
+	Events     uint64  `json:"events,omitempty"`
 	Operations int     `json:"operations"`
 	Nodes      int     `json:"nodes"`
 
@@ -113,8 +118,10 @@ type Verdict struct {
 	Verb    string `json:"verb"`
 	Subject string `json:"subject"`
 	Holds   bool   `json:"holds"`
-	Message string `json:"message"`
-	Note    string `json:"note,omitempty"` // an explanation, also part of Message
+	// Unchecked says that there was nothing to examine. Message has the reason.
+	Unchecked bool   `json:"not_checked,omitempty"`
+	Message   string `json:"message"`
+	Note      string `json:"note,omitempty"` // an explanation, also part of Message
 	// For a property: the cases, the violations and the first violation. For a metric: the
 	// measurements.
 	Checked      uint64        `json:"checked,omitempty"`
@@ -146,9 +153,14 @@ type Property struct {
 func (r *Report) Add(run *scenario.Run, took time.Duration, replay string, failure *Failure) {
 	cfg := run.Result.Config
 	one := &Run{
-		Seed: cfg.Seed, Outcome: outcome(run), Message: relativeTimes(run.FailureMessage(), run.Case.Config.Warmup), Replay: replay, Digest: run.Result.Digest.String(),
-		Simulated: seconds(run.Result.At), Took: seconds(took), Events: run.Result.Events,
+		Seed: cfg.Seed, Outcome: outcome(run), Message: relativeTimes(run.FailureMessage(), run.Case.Config.Warmup), Replay: replay, Took: seconds(took),
 		Operations: run.History.Len(), Nodes: cfg.Nodes, Failure: failure, Verdicts: []Verdict{}, Properties: []Property{},
+	}
+	if r.Live = run.Live; !run.Live {
+		one.Digest, one.Simulated, one.Events = run.Result.Digest.String(), seconds(run.Result.At), run.Result.Events
+	}
+	if run.Code() == scenario.Coverage {
+		one.Message = "Not checked: " + run.Unchecked()
 	}
 	for _, s := range run.Case.Variant {
 		one.Variant = append(one.Variant, Setting{s.Name, s.Value})
@@ -175,7 +187,7 @@ func (r *Report) Add(run *scenario.Run, took time.Duration, replay string, failu
 }
 
 func verdict(v *scenario.Verdict, workloadStart time.Duration) Verdict {
-	result := Verdict{Text: v.Assertion.Text, Verb: string(v.Assertion.Verb), Subject: v.Assertion.Subject, Holds: v.Holds, Message: relativeTimes(v.Message, workloadStart), Note: v.Note}
+	result := Verdict{Text: v.Assertion.Text, Verb: string(v.Assertion.Verb), Subject: v.Assertion.Subject, Holds: v.Holds, Unchecked: v.Unchecked, Message: relativeTimes(v.Message, workloadStart), Note: v.Note}
 	if f := v.Finding; f != nil {
 		result.Checked, result.Broken, result.First = f.Checked, f.Violations, relativeTimes(f.Message, workloadStart)
 	}
@@ -207,6 +219,7 @@ func (r *Report) keep(run *Run) bool {
 			return true
 		}
 	}
+	r.OmittedFailed++
 	return false
 }
 
@@ -240,8 +253,10 @@ func outcome(run *scenario.Run) string {
 		return "liveness"
 	case scenario.Expectation:
 		return "expectation"
+	case scenario.Coverage:
+		return "unchecked"
 	}
-	promised := func(v scenario.Verdict) bool { return !v.Holds && v.Assertion.Decides() && v.Note == "" }
+	promised := func(v scenario.Verdict) bool { return v.Fails() && v.Assertion.Decides() && v.Note == "" }
 	if run.Result.Violation == nil && !slices.ContainsFunc(run.Verdicts, promised) {
 		return "unpromised"
 	}

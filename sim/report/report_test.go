@@ -159,6 +159,16 @@ func TestAbortedRun(t *testing.T) {
 	}
 }
 
+func TestOmittedRunsMayHaveFailed(t *testing.T) {
+	r := run(t, 2)
+	r.Verdicts[1].Holds = false
+	made := &report.Report{Runs: slices.Repeat([]*report.Run{{Outcome: "safety"}}, 1000)}
+	made.Add(r, time.Second, "hearsay sim run small.yaml", nil)
+	if text, want := made.Markdown(), "**0 of 1001 runs passed.**"; !strings.Contains(text, want) {
+		t.Errorf("Markdown starts with %q, want %s", text[:80], want)
+	}
+}
+
 // The page contains the JSON and loads nothing. It stays small for any number of runs, and never
 // drops a failed run in favor of one that passed.
 func TestPage(t *testing.T) {

@@ -75,6 +75,9 @@ func (r *Report) Tables() []*Table {
 				latency.add(run, l.Kind, l.Region, float64(share)/100_000, l.Times[i])
 			}
 		}
+		if run.Traffic == nil {
+			continue
+		}
 		for _, f := range append(run.Traffic.ByClass, run.Traffic.ByRegions...) {
 			traffic.add(run, f.Class, f.From, f.To, f.Messages, f.Bytes)
 		}

@@ -25,6 +25,9 @@ type Flow struct {
 }
 
 func (w *analyzedRun) traffic() *Traffic {
+	if w.Live { // the traffic of real nodes is not recorded
+		return nil
+	}
 	s, regions := &w.Result.Stats, w.Result.Config.Topology.Regions
 	t := &Traffic{Writes: s.Writes, ByClass: []Flow{}, ByRegions: []Flow{}}
 	for class, f := range s.ByClass {

@@ -51,6 +51,11 @@ const (
 // Contract is the property that no built-in check of the simulator fails.
 const Contract = "contract"
 
+// AlwaysContract returns the assertion of a run without a scenario.
+func AlwaysContract() Assertion {
+	return Assertion{Verb: Always, Subject: Contract, Text: "always: contract"}
+}
+
 func properties() []string {
 	all := []string{Contract}
 	for _, f := range consistency.Check(&consistency.History{}, consistency.Options{}).Findings {

@@ -1,10 +1,13 @@
 package scenario
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
+
+	"hearsay/sim"
 )
 
 // A Code is the exit code for the result of runs.
@@ -16,7 +19,7 @@ const (
 	Safety           Code = 10 // a promise, always or never was violated
 	Liveness         Code = 11 // the replicas did not converge in time
 	Expectation      Code = 12 // an expect failed
-	Coverage         Code = 13 // a sometimes held in no run
+	Coverage         Code = 13 // an assertion examined nothing, or a sometimes held in no run
 	Nondeterministic Code = 14 // the same run had two results
 	Crashed          Code = 15 // a node or the simulator panicked
 	InvalidScenario  Code = 16 // the scenario file is invalid
@@ -49,14 +52,50 @@ func (r *Run) Code() Code {
 	code := Passed
 	for _, v := range r.Verdicts {
 		switch verb := v.Assertion.Verb; {
-		case v.Holds || verb == Sometimes || verb == Measure:
+		case !v.Fails() || verb == Sometimes || verb == Measure:
 		case verb == Expect && code == Passed:
 			code = Expectation
 		case verb == Always || verb == Never:
 			code = Safety
 		}
 	}
+	if code == Passed && r.Unchecked() != "" {
+		return Coverage
+	}
 	return code
+}
+
+// Unchecked returns why the run cannot pass even if nothing failed, or "". That is so if an
+// assertion examined nothing, or if a fault that the file lists was skipped. Real nodes can pass
+// without the assertions that need the simulator, unless there are no others.
+func (r *Run) Unchecked() string {
+	checked, simulatorOnly := false, ""
+	for _, v := range r.Verdicts {
+		switch verb := v.Assertion.Verb; {
+		case verb == Sometimes || verb == Measure:
+		case v.SimulatorOnly:
+			simulatorOnly = v.Assertion.Text + ": " + v.Message + ", and the scenario asserts nothing else"
+		case v.Unchecked:
+			return v.Assertion.Text + ": " + v.Message
+		default:
+			checked = true
+		}
+	}
+	if i := r.skippedFault(); i >= 0 {
+		return r.Denied()[i]
+	}
+	if checked {
+		return ""
+	}
+	return simulatorOnly
+}
+
+// skippedFault returns the index of the denial of a fault that the run needed, or -1.
+func (r *Run) skippedFault() int {
+	if !r.Case.needsFaults {
+		return -1
+	}
+	return slices.IndexFunc(r.Result.Denials, func(d sim.Denial) bool { return errors.Is(d.Reason, sim.ErrFaultSkipped) })
 }
 
 // Uncovered returns the Sometimes assertions that held in no run.
@@ -92,28 +131,28 @@ func (r *Run) Summary() string {
 	}
 	b.WriteByte('\n')
 	for _, note := range r.Notes {
-		fmt.Fprintf(&b, "  note       %s\n", note)
+		fmt.Fprintf(&b, "  note        %s\n", note)
 	}
 	if v := r.Result.Violation; v != nil {
-		fmt.Fprintf(&b, "  violated   %v\n", v)
+		fmt.Fprintf(&b, "  violated    %v\n", v)
 	}
 	for _, why := range r.Denied() {
-		fmt.Fprintf(&b, "  refused    %s\n", why)
+		fmt.Fprintf(&b, "  refused     %s\n", why)
 	}
 	for _, v := range r.Verdicts {
 		if v.Parts == nil {
-			fmt.Fprintf(&b, "  %-10s %s: %s\n", v.word(), v.Assertion.Text, v.Message)
+			fmt.Fprintf(&b, "  %-11s %s: %s\n", v.word(), v.Assertion.Text, v.Message)
 			continue
 		}
-		fmt.Fprintf(&b, "  %-10s %s:\n", v.word(), v.Assertion.Text)
+		fmt.Fprintf(&b, "  %-11s %s:\n", v.word(), v.Assertion.Text)
 		for _, part := range v.Parts {
-			fmt.Fprintf(&b, "  %-10s   %s: %s\n", "", part.Assertion.Part, part.Message)
+			fmt.Fprintf(&b, "  %-11s   %s: %s\n", "", part.Assertion.Part, part.Message)
 		}
 	}
 	return b.String()
 }
 
-// Denied lists the refused member.forget and member.leave faults with their reasons.
+// Denied lists the faults that a node refused or the simulator skipped, with their reasons.
 func (r *Run) Denied() []string {
 	names := r.Case.Config.NodeIDs()
 	var all []string
@@ -129,8 +168,8 @@ func (r *Run) Denied() []string {
 
 func (v Verdict) word() string {
 	switch verb := v.Assertion.Verb; {
-	case v.Message == NotChecked:
-		return "-"
+	case v.Unchecked:
+		return "not checked"
 	case verb == Measure:
 		return "measured"
 	case verb == Sometimes && v.Holds:

@@ -10,7 +10,11 @@ import (
 // A Verdict is the result of an assertion in one run.
 type Verdict struct {
 	Assertion Assertion
-	Holds     bool
+	// Holds says that the assertion was checked and is true. Unchecked says that there was nothing to
+	// examine. If neither is set, the assertion fails.
+	Holds, Unchecked bool
+	// SimulatorOnly says that the assertion is Unchecked because real nodes do not expose its subject.
+	SimulatorOnly bool
 	// Message describes the result, including denominators and Note.
 	Message string
 	// Note explains the result if possible: why operations were refused, or which setting a
@@ -21,6 +25,13 @@ type Verdict struct {
 	Measurements []Measurement
 	// Parts has the verdicts of Assertion.Parts.
 	Parts []Verdict
+}
+
+// Fails reports whether the assertion was checked and is false.
+func (v *Verdict) Fails() bool { return !v.Holds && !v.Unchecked }
+
+func (v *Verdict) notChecked(reason string) {
+	v.Holds, v.Unchecked, v.Message = false, true, reason
 }
 
 // A Measurement is the value of a metric at one moment or for one part.
@@ -61,8 +72,8 @@ func (j *judge) verdict(a Assertion) Verdict {
 			f.Name = strings.TrimSpace(part.Part + " " + f.Name)
 			all.Measurements = append(all.Measurements, f)
 		}
-		if !v.Holds && all.Holds {
-			all.Holds, all.Finding = false, v.Finding
+		if !v.Holds && !all.Fails() { // the first failure outweighs parts that were not checked
+			all.Holds, all.Unchecked, all.Finding = false, v.Unchecked, v.Finding
 		}
 		all.Parts = append(all.Parts, v)
 	}
@@ -75,14 +86,16 @@ func (r *Run) judge(a Assertion) Verdict {
 	subject, violated := strings.CutSuffix(a.Subject, ".violated")
 	switch {
 	case r.Live && !a.observable():
-		v.Holds, v.Message = a.Verb != Sometimes, NotChecked
-		return v
+		v.notChecked("only the simulator can check this")
+		v.SimulatorOnly = true
 	case a.Verb == Expect || a.Verb == Measure:
 		r.measure(a, &v)
 	case subject == Contract:
 		v.Holds, v.Message = r.Result.Violation == nil, "no violation"
 		if !v.Holds {
 			v.Message = r.Result.Violation.Error()
+		} else if r.Result.Idle() {
+			v.notChecked("no operation of a client succeeded")
 		}
 	case strings.HasPrefix(subject, "event."):
 		n := r.Result.Stats.Count(strings.TrimPrefix(subject, "event."))
@@ -97,11 +110,13 @@ func (r *Run) judge(a Assertion) Verdict {
 			if a.Verb == Always && !violated {
 				v.note(r.lacksBookmark(f))
 			}
+		case f.Checked == 0:
+			v.notChecked(r.whyUnchecked(a, f.Property))
 		case a.Within > 0 && took > a.Within:
 			v.Holds, v.Message = false, "took "+roundedTime(int64(took))
 		}
 	}
-	if a.Verb == Never || violated {
+	if (a.Verb == Never || violated) && !v.Unchecked {
 		v.Holds = !v.Holds
 	}
 	return v
@@ -114,8 +129,17 @@ func (v *Verdict) note(text string) {
 	}
 }
 
-// NotChecked is the message for an assertion that only the simulator can judge.
-const NotChecked = "not checked: real nodes do not show it"
+// whyUnchecked explains why the check of p examined nothing, and what to change.
+func (r *Run) whyUnchecked(a Assertion, p consistency.Property) string {
+	if _, asked := r.answered(""); asked == 0 && a.Scope != nil && r.History.Len() > 0 {
+		return "the assertion selects no operation: check its on, after, within, except and by"
+	}
+	o := r.Case.options(r.Result.Converged)
+	if p == consistency.NoResurrection {
+		return o.WhyUnchecked(p) + ": the run needs deletes, and must be longer than store.bound"
+	}
+	return o.WhyUnchecked(p)
+}
 
 // observable reports whether clients and replicas of real nodes show what a is about.
 func (a Assertion) observable() bool {
@@ -142,8 +166,8 @@ func (r *Run) lacksBookmark(f *consistency.Finding) string {
 
 func (r *Run) measure(a Assertion, v *Verdict) {
 	m := metricOf(a.Subject)
-	v.Holds = true
 	var all []string
+	var outOfRange, unmeasured bool
 	add := func(name string, value int64, of uint64) {
 		f := Measurement{Name: name, Value: float64(value) / m.parts, Unit: m.unit, Of: of}
 		text := fmt.Sprintf("%s, of %d", m.show(value), of)
@@ -161,8 +185,11 @@ func (r *Run) measure(a Assertion, v *Verdict) {
 		}
 		value, of := m.measure(r, &one)
 		add(name, value, of)
-		v.Holds = v.Holds && (a.Verb == Measure || of > 0 && value >= a.Least && value <= a.Most)
+		unmeasured = unmeasured || of == 0
+		outOfRange = outOfRange || of > 0 && (value < a.Least || value > a.Most)
 	}
+	v.Holds = a.Verb == Measure || !outOfRange && !unmeasured
+	v.Unchecked = !v.Holds && !outOfRange
 	if a.Subject == lostUpdates && r.faultFree != nil {
 		value, of := r.faultFree.lostUpdates(&a)
 		add("without faults", value, of)

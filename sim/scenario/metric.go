@@ -74,8 +74,12 @@ func metricOf(name string) metric {
 }
 
 // Metric returns a metric of all operations. permille selects the quantile, for metrics with one.
+// Its Of is 0 if there was nothing to measure.
 func (r *Run) Metric(name string, permille int) Measurement {
 	m := metricOf(name)
+	if r.Live && !(Assertion{Subject: name}).observable() {
+		return Measurement{Name: name, Unit: m.unit}
+	}
 	value, of := m.measure(r, &Assertion{Permille: permille})
 	return Measurement{Name: name, Value: float64(value) / m.parts, Unit: m.unit, Of: of}
 }

@@ -165,18 +165,24 @@ func (c *Case) options(converged time.Duration) consistency.Options {
 	}) {
 		o.Grace = c.Config.ReadBound()
 	}
-	faults := c.Config.Faults
-	if faults == nil { // drawn by the seed
-		faults = c.Config.Plan()
-	}
-	for _, f := range faults {
-		if f.Kind == sim.ClockJump || f.Kind == sim.Drift {
+	for _, f := range c.faults() {
+		if SkewsClocks(f) {
 			for _, m := range f.A {
 				o.SkewedNodes = append(o.SkewedNodes, uint32(m))
 			}
 		}
 	}
 	return o
+}
+
+// SkewsClocks reports whether f may take clocks beyond the maximum skew.
+func SkewsClocks(f sim.Fault) bool { return f.Kind == sim.ClockJump || f.Kind == sim.Drift }
+
+func (c *Case) faults() []sim.Fault {
+	if c.Config.Faults == nil { // drawn by the seed
+		return c.Config.Plan()
+	}
+	return c.Config.Faults
 }
 
 // A Target runs the clients and the faults of a scenario: the simulator, or real nodes. It reports
@@ -283,7 +289,37 @@ func (c *Case) RunOn(target Target, onProgress func(now time.Duration) error) (*
 
 // WriteHistory writes the history for consistency.Read.
 func (r *Run) WriteHistory(to io.Writer) error {
-	return r.History.Write(to, r.Case.options(r.Result.Converged))
+	o := r.Case.options(r.Result.Converged)
+	o.Waived = r.waived(&o)
+	o.Required = []consistency.Property{consistency.Convergence} // so the history of an aborted run cannot pass
+	for _, a := range r.Case.Asserts {
+		if a.Verb == Always && a.Decides() && a.Scope == nil && a.Parts == nil {
+			o.Required = append(o.Required, consistency.Property(a.Subject))
+		}
+	}
+	return r.History.Write(to, o)
+}
+
+// waived returns the guarantees that a history of r need not have. consistency/DESIGN.md lists them.
+func (r *Run) waived(o *consistency.Options) (all []consistency.Property) {
+	cfg := &r.Result.Config
+	if slices.ContainsFunc(cfg.Workloads, func(w sim.Workload) bool { return !w.Token }) ||
+		slices.ContainsFunc(cfg.Script, func(a sim.Action) bool { return a.Model != sim.Causal }) {
+		all = append(all, consistency.ReadYourWrites, consistency.MonotonicReads, consistency.MonotonicWrites, consistency.WritesFollowReads, consistency.Causal)
+	}
+	losesDisk := func(f sim.Fault) bool {
+		return f.Kind == sim.Wipe || f.Kind == sim.BootstrapAgain || f.Kind == sim.Restore || f.Kind == sim.CopyDisk
+	}
+	if slices.ContainsFunc(r.Case.faults(), losesDisk) || r.Result.Stats.DisksArchived > 0 || cfg.Core != nil {
+		all = append(all, consistency.NoLostAckedWrite, consistency.RegionReadYourWrites, consistency.HonestStaleness, consistency.HLCMonotone)
+	}
+	if cfg.SyncInterval > sim.SyncAlways {
+		all = append(all, consistency.NoLostAckedWrite, consistency.HLCMonotone)
+	}
+	if len(o.SkewedNodes) > 0 {
+		all = append(all, consistency.HLCMonotone)
+	}
+	return all
 }
 
 // An Outcome describes the failure of a run, if any.
@@ -296,7 +332,8 @@ type Outcome struct {
 	At            time.Duration // of the failure, or the end of the run
 	Digest        string        // empty after a panic
 	Events        uint64
-	Seen          []string // the Sometimes assertions that held, as in the file
+	Held          []string // the assertions that were checked and held, as in the file
+	SkippedFault  bool     // the simulator left out a fault that the file lists
 	// Witness has the sorted operations that prove the failure, if it concerns operations.
 	Witness []sim.OperationID
 }
@@ -343,7 +380,7 @@ func (c *Case) Judge(cfg sim.Config) (o Outcome) {
 			return Outcome{}
 		}
 		for _, a := range c.Asserts {
-			if a.Verb == Sometimes {
+			if a.Verb == Sometimes || a.Subject == Contract {
 				run.Verdicts = append(run.Verdicts, run.judge(a))
 			}
 		}
@@ -363,10 +400,11 @@ func (c *Case) Judge(cfg sim.Config) (o Outcome) {
 		}
 	}
 	for _, v := range run.Verdicts {
-		if v.Assertion.Verb == Sometimes && v.Holds {
-			o.Seen = append(o.Seen, v.Assertion.Text)
+		if v.Holds {
+			o.Held = append(o.Held, v.Assertion.Text)
 		}
 	}
+	o.SkippedFault = run.skippedFault() >= 0
 	return o
 }
 
@@ -388,7 +426,7 @@ func (c *Case) Fails(cfg sim.Config) (failure string, at time.Duration) {
 // Failed returns the first failed verdict about the history, or nil.
 func (r *Run) Failed() *Verdict {
 	for i, v := range r.Verdicts {
-		if !v.Holds && v.Assertion.Decides() {
+		if v.Fails() && v.Assertion.Decides() {
 			return &r.Verdicts[i]
 		}
 	}

@@ -71,6 +71,8 @@ type Case struct {
 	Model  sim.Model
 	// Stop may be nil. If it returns true, Judge ends early and its result is undefined.
 	Stop func() bool
+	// needsFaults says that the file lists every fault, so the run is pointless if one is skipped.
+	needsFaults bool
 }
 
 // Limits of a file.
@@ -202,6 +204,7 @@ func (r *reader) compile(s *fileSpec) *Case {
 	p.faults(s.Faults)
 	p.swarm(&s.Swarm, c)
 	c.Config.Faults = p.afterWarmup(warmup)
+	c.needsFaults = s.Swarm.Plan == nil
 	c.Config.RareRepair = len(c.Config.Faults) == 0
 	c.Asserts = p.asserts(s.Assert, c)
 	return c

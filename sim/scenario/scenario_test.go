@@ -718,6 +718,11 @@ func TestGuaranteesInChaos(t *testing.T) {
 			t.Fatalf("seed %d: %v, %v", seed, err, r.Result.Violation)
 		}
 		lost += r.Result.Stats.BookmarksLost
+		for p, f := range demanded(t, r) {
+			if !f.Holds() {
+				t.Errorf("seed %d passes, but its history violates %s: %s", seed, p, f.Message)
+			}
+		}
 		for _, p := range []consistency.Property{consistency.ReadYourWrites, consistency.MonotonicReads, consistency.MonotonicWrites, consistency.WritesFollowReads, consistency.Causal,
 			consistency.RegionReadYourWrites, consistency.HonestStaleness} {
 			f := r.Report.Finding(p)
@@ -816,7 +821,7 @@ faults:
 	}
 	for fault, want := range map[string]string{
 		`on: "region:c", asks: a-1`: "",
-		`on: "region:b", asks: c-1`: "  refused    after 15s, b-1, b-2, requested from c-1: cannot forget ",
+		`on: "region:b", asks: c-1`: "  refused     after 15s, b-1, b-2, requested from c-1: cannot forget ",
 	} {
 		r, err := firstCase(t, islands+"  - {at: 15s, do: member.forget, "+fault+"}\n").Run(nil)
 		if err != nil || r.Result.Violation != nil {

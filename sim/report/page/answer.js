@@ -85,6 +85,10 @@ function inWords({ text, verb, subject }) {
 
 // resultOf describes the result of an assertion over several runs.
 function resultOf(verdicts) {
+  const unchecked = verdicts.filter((v) => v.not_checked);
+  if (unchecked.length === verdicts.length) return `not checked: ${unchecked[0].message}`;
+  const late = verdicts.find((v) => v.verb === "always" && fails(v) && !v.violations);
+  if (late) return late.message;
   const of = verdicts.reduce((n, v) => n + (v.checked ?? 0), 0), broken = verdicts.reduce((n, v) => n + (v.violations ?? 0), 0);
   if (broken) return `violated in ${count(broken)} of ${plural(of, "case")}, ${percent(broken / of)}`;
   if (of) return `held in ${of === 1 ? "the only case" : `all ${count(of)} cases`}`;
@@ -102,13 +106,16 @@ function range(metrics, tell = units[metrics[0].unit]) {
 }
 
 const decides = (v) => v.verb === "always" || v.verb === "never" || v.verb === "expect";
+const fails = (v) => !v.holds && !v.not_checked;
 
 // signOf returns the mark for an assertion. For sometimes, one run is enough.
 function signOf(verdicts) {
   const [{ verb }] = verdicts;
+  if (verdicts.every((v) => v.not_checked)) return ["?", "not checked", "note"];
   if (verb === "measure") return ["·", "measured", "note"];
   if (verb === "sometimes") return verdicts.some((v) => v.holds) ? ["✓", "observed", ""] : ["·", "not observed", "note"];
-  return verdicts.every((v) => v.holds) ? ["✓", "holds", ""] : ["✕", "fails", "bad"];
+  if (verdicts.some(fails)) return ["✕", "fails", "bad"];
+  return verdicts.every((v) => v.holds) ? ["✓", "holds", ""] : ["?", "not checked in some runs", "note"];
 }
 
 const manyMetrics = 8;
@@ -116,7 +123,8 @@ const manyMetrics = 8;
 function answer(text, results) {
   const verdicts = results.map(([, v]) => v);
   const [sign, word, kind] = signOf(verdicts);
-  const failing = verdicts.filter((v) => decides(v) && !v.holds);
+  const notHolding = verdicts.filter((v) => decides(v) && !v.holds);
+  const failing = notHolding.some(fails) ? notHolding.filter(fails) : notHolding;
   const variants = [...Map.groupBy(results, ([run]) => variantName(run))];
   const metrics = verdicts[0].metrics?.length ?? 0;
   let result;
@@ -141,16 +149,18 @@ const endings = {
   unpromised: ["✕", "Failed: an assertion needs more than hearsay promises"],
   liveness: ["✕", "Failed: the nodes did not converge in time"],
   expectation: ["!", "Failed: a metric is out of range"],
+  unchecked: ["?", "Not checked: the run did not examine all that the scenario asks"],
 };
 
 // drawAnswer shows all assertions with their results.
 function drawAnswer(report) {
-  const outcome = ["safety", "liveness", "unpromised", "expectation"].find((o) => report.runs.some((r) => r.outcome === o)) ?? "passed";
+  const outcome = ["safety", "liveness", "unpromised", "expectation", "unchecked"].find((o) => report.runs.some((r) => r.outcome === o)) ?? "passed";
   const missing = outcome === "passed" && report.missing?.length;
   const [sign, title] = missing ? ["!", "An expected event never happened"] : endings[outcome];
-  const runs = report.runs.length + (report.omitted ?? 0), failed = report.runs.filter((r) => r.outcome !== "passed").length;
+  const runs = report.runs.length + (report.omitted ?? 0), failed = report.runs.filter((r) => r.outcome !== "passed").length + (report.omitted_failed ?? 0);
   const results = Map.groupBy(report.runs.flatMap((run) => run.verdicts.map((v) => [run, v])), ([, v]) => v.text);
-  const part = section("answer", `${sign} ${title}`, failed ? `${failed} of ${plural(runs, "run")} failed.` : runs > 1 ? `In ${runs === 2 ? "both" : `all ${count(runs)}`} runs.` : "",
+  const part = section("answer", `${sign} ${title}`, failed ? `${failed} of ${plural(runs, "run")} ${report.runs.some((r) => r.outcome === "unchecked") ? "did not pass" : "failed"}.` : runs > 1 ? `In ${runs === 2 ? "both" : `all ${count(runs)}`} runs.` : "",
+    outcome === "unchecked" && el("p", { textContent: report.runs.find((r) => r.outcome === outcome).message }),
     el("ul", { className: "asked" }, ...[...results].map(([text, verdicts]) => answer(text, verdicts))));
   part.className = missing ? "expectation" : outcome;
 }

@@ -36,10 +36,12 @@ function draw(report, run) {
 }
 
 unpack().then((report) => {
-  document.title = `${report.name} · hearsay sim`;
+  const tool = report.live ? "chaos" : "sim";
+  document.title = `${report.name} · hearsay ${tool}`;
+  document.querySelector("#brand span").textContent = tool;
   document.getElementById("name").textContent = report.name;
   document.getElementById("question").textContent = report.question ?? "";
-  document.getElementById("footer").textContent = `Made by hearsay ${report.program}. Times are virtual unless stated otherwise.`;
+  document.getElementById("footer").textContent = `Made by hearsay ${report.program}. ${report.live ? "The runs used real nodes, in real time." : "Times are virtual unless stated otherwise."}`;
   document.body.append(tip);
   draw(report, report.runs.find((r) => r.outcome !== "passed") ?? report.runs.find((r) => r.failure) ?? report.runs[0]);
 });

@@ -6,6 +6,7 @@ const outcomes = {
   unpromised: ["✕", "failed: an assertion needs more than hearsay promises"],
   liveness: ["✕", "failed: the nodes did not converge in time"],
   expectation: ["!", "failed: a metric is out of range"],
+  unchecked: ["?", "not checked"],
 };
 
 const variantName = (run) => (run.variant ?? []).map((s) => `${s.name} = ${s.value}`).join(", ");
@@ -27,13 +28,13 @@ function drawRun(report, run, show) {
   section("run", `${many ? "One run: s" : "S"}eed ${run.seed}${run.variant ? `, ${variantName(run)}` : ""}`,
     many ? "The rest of the page is about this run. Press a square to select another one." : "",
     many && el("div", { className: "map" }, ...squares),
-    report.omitted && el("p", { className: "note", textContent: `${count(report.omitted)} more runs passed and are not shown.` }),
+    report.omitted && el("p", { className: "note", textContent: `${count(report.omitted)} more runs are not shown. ${report.omitted_failed ? `${count(report.omitted_failed)} of them did not pass` : "They all passed"}.` }),
     el("dl", { className: "facts" },
-      fact("simulated", time(run.simulated), run.took ? `${digits(run.simulated / run.took)} × real time` : ""),
+      report.live ? fact("took", time(run.took)) : fact("simulated", time(run.simulated), run.took ? `${digits(run.simulated / run.took)} × real time` : ""),
       fact("nodes", count(run.nodes)),
       fact("operations", count(run.operations)),
-      fact("events", count(run.events)),
-      fact("digest", "", run.digest)),
+      !report.live && fact("events", count(run.events)),
+      !report.live && fact("digest", "", run.digest)),
     run.denied?.length > 0 && el("ul", {}, ...run.denied.map((why) => el("li", { textContent: `Refused: ${why}` }))),
     run.notes?.length > 0 && el("ul", {}, ...run.notes.map((note) => el("li", { textContent: `Note: ${note}` }))),
     command(run.replay));
