@@ -24,6 +24,9 @@ script:
     - {at: 1s, who: Ann, node: us-east-1, do: put, key: page, value: three}
     - {at: 1030ms, who: Ben, node: us-east-1, do: get, key: page}
     - {after: 20ms, who: Ben, node: ap-northeast-1, do: get, key: page}
+    # Ben and Ken save at the same moment, so one of them overwrites the other unseen.
+    - {at: 1500ms, who: Ben, node: eu-central-1, do: put, key: page, value: Ben’s}
+    - {at: 1500ms, who: Ken, node: ap-northeast-1, do: put, key: page, value: Ken’s}
     # Ken asks a node that is cut off.
     - {at: 2100ms, who: Ann, node: us-east-1, do: put, key: page, value: four}
     - {at: 4500ms, who: Ken, node: sa-east-1, do: get, key: page}

@@ -40,6 +40,11 @@ func play(t *testing.T, l *Lesson, q stage.Request) *stage.Recording {
 	if r.Violation != "" {
 		t.Fatalf("%s: %s", r.Commands.Native, r.Violation)
 	}
+	for _, b := range r.Badges {
+		if b.Guaranteed && b.Broken != nil {
+			t.Errorf("%s: %s is marked as guaranteed, but %s", r.Commands.Native, b.Term, b.Broken.Text)
+		}
+	}
 	return r
 }
 
@@ -87,22 +92,36 @@ func TestSeedsOfLessons(t *testing.T) {
 func TestSeedsOfSandbox(t *testing.T) {
 	t.Parallel()
 	want := map[string][]string{
-		"eventual":          {"linearizable", "causal", "read_your_writes", "monotonic_reads", "bounded_staleness"},
-		"monotonic-reads":   {"linearizable", "causal", "read_your_writes", "bounded_staleness"},
-		"read-your-writes":  {"linearizable", "causal", "monotonic_reads", "bounded_staleness"},
-		"causal":            {"linearizable", "bounded_staleness"},
-		"bounded-staleness": {"linearizable", "causal", "read_your_writes", "monotonic_reads", "availability"},
-		"all":               {"linearizable", "causal", "monotonic_reads", "availability"},
+		"eventual":          {"linearizable", "causal", "read_your_writes", "monotonic_reads", "bounded_staleness", "no_lost_update"},
+		"monotonic-reads":   {"linearizable", "causal", "read_your_writes", "bounded_staleness", "no_lost_update"},
+		"read-your-writes":  {"linearizable", "causal", "monotonic_reads", "bounded_staleness", "no_lost_update"},
+		"causal":            {"linearizable", "bounded_staleness", "no_lost_update"},
+		"bounded-staleness": {"linearizable", "causal", "read_your_writes", "monotonic_reads", "no_lost_update", "availability"},
+		"all":               {"linearizable", "causal", "monotonic_reads", "no_lost_update", "availability"},
+	}
+	wantGuaranteed := map[string][]string{
+		"eventual":          {"no_lost_acked_write"},
+		"monotonic-reads":   {"monotonic_reads", "no_lost_acked_write"},
+		"read-your-writes":  {"read_your_writes", "no_lost_acked_write"},
+		"causal":            {"causal", "read_your_writes", "monotonic_reads", "no_lost_acked_write"},
+		"bounded-staleness": {"bounded_staleness", "no_lost_acked_write"},
+		"all":               {"read_your_writes", "bounded_staleness", "no_lost_acked_write"},
 	}
 	l := find(t, "sandbox")
 	for seed := range *seeds {
 		for _, q := range requests(l, seed+1) {
 			r := play(t, l, q)
-			var broken []string
+			var broken, guaranteed []string
 			for _, b := range r.Badges {
 				if b.Broken != nil {
 					broken = append(broken, b.ID)
 				}
+				if b.Guaranteed {
+					guaranteed = append(guaranteed, b.ID)
+				}
+			}
+			if !slices.Equal(guaranteed, wantGuaranteed[q.Setting]) {
+				t.Errorf("%s guarantees %v, want %v", r.Commands.Native, guaranteed, wantGuaranteed[q.Setting])
 			}
 			if !slices.Equal(broken, want[q.Setting]) {
 				t.Errorf("%s breaks %v, want %v", r.Commands.Native, broken, want[q.Setting])

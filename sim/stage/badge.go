@@ -4,16 +4,20 @@ import (
 	"fmt"
 	"slices"
 
+	"hearsay/node/profile"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 )
 
 // A Badge is a guarantee, in plain words and by its term.
 type Badge struct {
-	ID     string  `json:"id"`
-	Label  string  `json:"label"`
-	Term   string  `json:"term"`
-	Broken *Breach `json:"broken,omitempty"` // the first
+	ID    string `json:"id"`
+	Label string `json:"label"`
+	Term  string `json:"term"`
+	// Guaranteed says that the run's model rules a breach out. A badge that is neither guaranteed nor
+	// broken only happened to hold.
+	Guaranteed bool    `json:"guaranteed"`
+	Broken     *Breach `json:"broken,omitempty"` // the first
 }
 
 // A Breach says when and how a guarantee was broken. Text names the operations, and the last one broke it.
@@ -51,13 +55,37 @@ var guarantees = [...]struct {
 	{consistency.Availability, "Every request is served", "availability"},
 }
 
+// isGuaranteed reports whether p follows from the models that the operations of cfg ask for, whatever
+// their timing.
+func isGuaranteed(p consistency.Property, cfg *sim.Config) bool {
+	only := func(models ...sim.Model) bool {
+		return !slices.ContainsFunc(cfg.Script, func(a sim.Action) bool { return !slices.Contains(models, a.Model) })
+	}
+	// Every node has a write that all have acknowledged, but a profile may hide it.
+	shownEverywhere := only(sim.WriteAll) && cfg.Profile == profile.Fast
+	switch p {
+	case consistency.Causal:
+		return only(sim.Causal)
+	case consistency.ReadYourWrites:
+		return only(sim.Causal, sim.ReadYourWrites) || shownEverywhere
+	case consistency.MonotonicReads:
+		return only(sim.Causal, sim.MonotonicReads)
+	case consistency.BoundedStaleness:
+		wrongClock := slices.ContainsFunc(cfg.Faults, func(f sim.Fault) bool { return f.Kind == sim.ClockJump })
+		return only(sim.BoundedStaleness) && !wrongClock || shownEverywhere
+	case consistency.NoLostAckedWrite:
+		return cfg.SyncInterval <= sim.SyncAlways || !slices.ContainsFunc(cfg.Script, func(a sim.Action) bool { return a.Model == sim.WriteLocal })
+	}
+	return false
+}
+
 func (r *recorder) badges(final []sim.Replica) (all []Badge) {
 	history, ordinals := r.history(final)
 	x := history.Index(consistency.Options{MaxStaleness: sim.ModelStaleness})
 	_, bounded := x.Staleness()
 	report := consistency.Report{Findings: slices.Concat(x.Sessions(), x.Order(), x.Replicas(), []consistency.Finding{bounded})}
 	for _, g := range guarantees {
-		b := Badge{ID: string(g.property), Label: g.label, Term: g.term}
+		b := Badge{ID: string(g.property), Label: g.label, Term: g.term, Guaranteed: isGuaranteed(g.property, &r.cfg)}
 		switch f := report.Finding(g.property); {
 		case g.property == noLostUpdate:
 			b.Broken = r.firstLostUpdate()

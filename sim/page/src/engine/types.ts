@@ -157,6 +157,8 @@ export interface Badge {
   /** In plain words, and as the literature has it. */
   label: string
   term: string
+  /** The run's model rules a violation out. Otherwise an unbroken badge only happened to hold. */
+  guaranteed: boolean
   broken?: { at: number; text: string; operations: number[] }
 }
 

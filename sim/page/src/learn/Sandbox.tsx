@@ -5,7 +5,7 @@ import { Problem, Scroll } from "../controls";
 import type { Lesson, Request } from "../engine";
 import { useLoad } from "../hooks";
 import { Actions } from "./Actions";
-import { amount, Badges, Fold, Layout, Mark, Share, type ViewProps } from "./parts";
+import { amount, Badges, Fold, Layout, Legend, Mark, Share, stateOf, type ViewProps } from "./parts";
 import { isRecorded, record, useRun } from "./run";
 import { Log, Stage } from "./Stage";
 
@@ -55,14 +55,17 @@ function Comparison({ lesson, request }: { lesson: Lesson; request: Request }) {
   if (error) return <Problem text={error} />;
   if (!runs) return <p class="note">Running …</p>;
   return (
-    <Scroll>
-      <table class="comparison">
-        <thead><tr><td />{lesson.settings.map((s) => <th>{s.label}</th>)}</tr></thead>
-        <tbody>
-          {runs[0].badges.map((b, i) => <tr><th scope="row">{b.label}</th>{runs.map((r) => <td><Mark ok={!r.badges[i].broken} /></td>)}</tr>)}
-          {runs[0].prices.map((p, i) => <tr><th scope="row">{p.label}</th>{runs.map((r) => <td>{amount(r.prices[i])}</td>)}</tr>)}
-        </tbody>
-      </table>
-    </Scroll>
+    <>
+      <Scroll>
+        <table class="comparison">
+          <thead><tr><td />{lesson.settings.map((s) => <th>{s.label}</th>)}</tr></thead>
+          <tbody>
+            {runs[0].badges.map((b, i) => <tr><th scope="row">{b.label}</th>{runs.map((r) => <td><Mark state={stateOf(r.badges[i])} /></td>)}</tr>)}
+            {runs[0].prices.map((p, i) => <tr><th scope="row">{p.label}</th>{runs.map((r) => <td>{amount(r.prices[i])}</td>)}</tr>)}
+          </tbody>
+        </table>
+      </Scroll>
+      <Legend />
+    </>
   );
 }

@@ -3,7 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { Copy, Problem } from "../controls";
-import type { Lesson, Price, Question, Request } from "../engine";
+import type { Badge, Lesson, Price, Question, Request } from "../engine";
 import { duration } from "../format";
 import { toHash } from "./link";
 import type { Recorded, Run } from "./run";
@@ -67,21 +67,41 @@ export function Fold({ title, open, children }: { title: string; open?: boolean;
 /** Each badge turns red when the cursor reaches the operation that broke it. */
 export function Badges({ run }: { run: Recorded }) {
   return (
-    <ul class="badges" aria-label="Guarantees">
-      {run.recording.badges.map(({ label, term, broken }) => {
-        const red = broken && broken.at <= run.time;
-        return (
-          <li class={red ? "broken" : ""}>
-            <Mark ok={!red} /> {label} <small>{term}</small>
-            {red && <p>{broken.text} <button class="link" onClick={() => run.seek(broken.at)}>Show me</button></p>}
-          </li>
-        );
-      })}
-    </ul>
+    <>
+      <ul class="badges" aria-label="Guarantees">
+        {run.recording.badges.map((badge) => {
+          const { label, term, broken } = badge;
+          const state = stateOf(badge, run.time);
+          return (
+            <li class={state}>
+              <Mark state={state} /> {label} <small>{term}</small>
+              {broken && state === "broken" && <p>{broken.text} <button class="link" onClick={() => run.seek(broken.at)}>Show me</button></p>}
+            </li>
+          );
+        })}
+      </ul>
+      <Legend />
+    </>
   );
 }
 
-export const Mark = ({ ok }: { ok: boolean }) => <b role="img" class={ok ? "good" : "bad"} aria-label={ok ? "holds" : "broken"}>{ok ? "✓" : "✗"}</b>;
+const marks = {
+  guaranteed: { sign: "✓", text: "guaranteed", color: "good" },
+  held: { sign: "○", text: "happened to hold", color: "" },
+  broken: { sign: "✗", text: "violated", color: "bad" },
+};
+
+type State = keyof typeof marks;
+
+/** Returns the state of a badge at a time of its run, by default at the end. */
+export function stateOf({ guaranteed, broken }: Badge, time = Infinity): State {
+  if (broken && broken.at <= time) return "broken";
+  return guaranteed ? "guaranteed" : "held";
+}
+
+export const Mark = ({ state }: { state: State }) => <b role="img" class={marks[state].color} aria-label={marks[state].text}>{marks[state].sign}</b>;
+
+export const Legend = () => <p class="note">{Object.values(marks).map(({ sign, text }) => `${sign} ${text}`).join(" · ")}</p>;
 
 export function Share({ run }: { run: Recorded }) {
   const { digest, commands } = run.recording;
