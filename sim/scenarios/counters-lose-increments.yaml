@@ -17,5 +17,8 @@ workload:
 assert:
   - {always: contract}
   - {always: no_lost_acked_write}
-  - {expect: lost_increments, ge: 50%}
+  # An increment is lost if its read misses the write before it: for milliseconds within a region,
+  # and for the delay of the ocean between two.
+  - {expect: lost_increments, ge: 1%, le: 10%, when: {nyc: 0}}
+  - {expect: lost_increments, ge: 25%, when: {nyc: 1}}
   - {measure: lost_updates}

@@ -1,7 +1,7 @@
 scenario: v1
 name: more-writes-than-bandwidth
 doc: >
-  Two nodes on each side of an ocean have one megabit a second each, and clients write more than
+  Two nodes on each side of an ocean share one megabit a second, and clients write more than
   that. Do queues stay bounded, do nodes report their lag, and do they converge once the writes
   stop?
 time: {run: 30s, settle: 2m}
