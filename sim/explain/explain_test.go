@@ -68,15 +68,16 @@ func TestExplain(t *testing.T) {
 
 // The sentence for a lost write names the machine that had it.
 func TestLostWrite(t *testing.T) {
-	s, err := explain.Explain(caseOf(t, `scenario: v1
+	c := caseOf(t, `scenario: v1
 name: lazy
 time: {warmup: 4s, run: 2s}
 topology: {regions: [{id: a, at: [50, 8], nodes: 3}]}
 store: {sync_interval: 200ms}
 workload: {sessions: 30, arrival: {rate: 1000/s}, keys: {count: 5000}, mix: {put: 100%}, write: local}
-faults: [{at: 1s, do: proc.crash, on: all, restart_after: 200ms}]
+faults: [{at: 1s, do: proc.crash, on: all, restart_after: 200ms, abrupt: true}]
 assert: [{always: no_lost_acked_write}]
-`), 0)
+`)
+	s, err := explain.Explain(c, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,11 +106,11 @@ func TestRefusedWrite(t *testing.T) {
 name: forget
 time: {warmup: 4s, run: 2s}
 topology: {regions: [{id: a, at: [50, 8], nodes: 3}, {id: b, at: [40, -74], nodes: 2}]}
-workload: {sessions: 10, arrival: {rate: 600/s}, keys: {count: 100}, roam: {every: 50ms}}
+# Clients think for longer than a write travels, so they miss only writes that were rejected.
+workload: {sessions: 600, arrival: {model: closed, think: uniform(500ms..700ms)}, keys: {count: 100}, mix: {get: 50%, put: 50%}, roam: {every: 50ms}}
 faults: [{at: 500ms, for: 1s, do: member.forget, on: a-1, asks: b-1}]
 assert: [{always: causal}]
 `)
-	c.Config.Seed = 10
 	s, err := explain.Explain(c, 0)
 	if err != nil {
 		t.Fatal(err)

@@ -68,7 +68,7 @@ func TestSessionsArePlacedEvenly(t *testing.T) {
 }
 
 func TestUnformedClusterIsReported(t *testing.T) {
-	for warmup, want := range map[string]bool{"5s": true, "40s": false} {
+	for warmup, want := range map[string]bool{"1s": true, "40s": false} {
 		r := run(t, `scenario: v1
 name: x
 time: {warmup: `+warmup+`, run: 8s}
