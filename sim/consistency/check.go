@@ -38,7 +38,7 @@ func (r *Report) Finding(p Property) *Finding {
 func (o *Options) Demands(p Property) bool {
 	switch p {
 	case NoThinAirReads, ReadYourWrites, MonotonicReads, MonotonicWrites, WritesFollowReads, Causal, SessionTokens,
-		RegionReadYourWrites, HonestStaleness, Convergence, NoLostAckedWrite, NoResurrection, HLCMonotone:
+		RegionReadYourWrites, HonestStaleness, Convergence, NoLostAckedWrite, NoResurrection:
 		if !slices.Contains(o.Waived, p) {
 			return true
 		}

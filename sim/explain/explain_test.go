@@ -106,18 +106,30 @@ func TestRefusedWrite(t *testing.T) {
 name: forget
 time: {warmup: 4s, run: 2s}
 topology: {regions: [{id: a, at: [50, 8], nodes: 3}, {id: b, at: [40, -74], nodes: 2}]}
-# Clients think for longer than a write travels, so they miss only writes that were rejected.
-workload: {sessions: 600, arrival: {model: closed, think: uniform(500ms..700ms)}, keys: {count: 100}, mix: {get: 50%, put: 50%}, roam: {every: 50ms}}
+# Clients stay in one region and think for longer than a write travels there, so they miss only
+# writes of the node that is being removed.
+workload:
+  {sessions: 60, weights: {a: 1}, arrival: {model: closed, think: uniform(30ms..40ms)}, keys: {count: 10},
+   mix: {get: 70%, put: 30%}, roam: {every: 30ms, to: other_node}, write: local}
 faults: [{at: 500ms, for: 1s, do: member.forget, on: a-1, asks: b-1}]
-assert: [{always: causal}]
+assert: [{always: read_your_writes, after: 500ms}]
 `)
-	s, err := explain.Explain(c, 0)
-	if err != nil {
-		t.Fatal(err)
+	rejected := regexp.MustCompile(` arrived from a-1 at \S+ s, but \S+ rejected it: log batch of a node that is being removed\.$`)
+	const seeds = 30 // a write is rejected only in a short part of the removal
+	for seed := range uint64(seeds) {
+		seeded := *c
+		seeded.Config.Seed = seed
+		switch s, err := explain.Explain(&seeded, 0); {
+		case errors.Is(err, explain.ErrPassed):
+		case err != nil:
+			t.Fatal(err)
+		case rejected.MatchString(s.Sentence):
+			return
+		default:
+			t.Logf("seed %d: %s", seed, s.Sentence)
+		}
 	}
-	if !regexp.MustCompile(` arrived from a-1 at \S+ s, but \S+ rejected it: log batch of a node that is being removed\.$`).MatchString(s.Sentence) {
-		t.Errorf("sentence: %s", s.Sentence)
-	}
+	t.Errorf("none of %d seeds has a sentence about a rejected write", seeds)
 }
 
 // The failure is certain at its own time, and less likely before.

@@ -290,7 +290,7 @@ func (c *Case) RunOn(target Target, onProgress func(now time.Duration) error) (*
 // WriteHistory writes the history for consistency.Read.
 func (r *Run) WriteHistory(to io.Writer) error {
 	o := r.Case.options(r.Result.Converged)
-	o.Waived = r.waived(&o)
+	o.Waived = r.waived()
 	o.Required = []consistency.Property{consistency.Convergence} // so the history of an aborted run cannot pass
 	for _, a := range r.Case.Asserts {
 		if a.Verb == Always && a.Decides() && a.Scope == nil && a.Parts == nil {
@@ -301,7 +301,7 @@ func (r *Run) WriteHistory(to io.Writer) error {
 }
 
 // waived returns the guarantees that a history of r need not have. consistency/DESIGN.md lists them.
-func (r *Run) waived(o *consistency.Options) (all []consistency.Property) {
+func (r *Run) waived() (all []consistency.Property) {
 	cfg := &r.Result.Config
 	if slices.ContainsFunc(cfg.Workloads, func(w sim.Workload) bool { return !w.Token }) ||
 		slices.ContainsFunc(cfg.Script, func(a sim.Action) bool { return a.Model != sim.Causal }) {
@@ -311,13 +311,10 @@ func (r *Run) waived(o *consistency.Options) (all []consistency.Property) {
 		return f.Kind == sim.Wipe || f.Kind == sim.BootstrapAgain || f.Kind == sim.Restore || f.Kind == sim.CopyDisk
 	}
 	if slices.ContainsFunc(r.Case.faults(), losesDisk) || r.Result.Stats.DisksArchived > 0 || cfg.Core != nil {
-		all = append(all, consistency.NoLostAckedWrite, consistency.RegionReadYourWrites, consistency.HonestStaleness, consistency.HLCMonotone)
+		all = append(all, consistency.NoLostAckedWrite, consistency.RegionReadYourWrites, consistency.HonestStaleness)
 	}
 	if cfg.SyncInterval > sim.SyncAlways {
-		all = append(all, consistency.NoLostAckedWrite, consistency.HLCMonotone)
-	}
-	if len(o.SkewedNodes) > 0 {
-		all = append(all, consistency.HLCMonotone)
+		all = append(all, consistency.NoLostAckedWrite)
 	}
 	return all
 }
