@@ -164,7 +164,16 @@ func TestGettersOfDrainingNodeChangeNothing(t *testing.T) {
 		}
 		return sum
 	}
+	silent := 8 // rounds after the removal in which the node does not hear that its peer knows of it
 	for range 120 {
+		if len(p.nodes[other].(*node.Node).Epoch().Members) == 1 && silent > 0 {
+			silent--
+			p.inputs[self] = slices.DeleteFunc(p.inputs[self], func(in node.Input) bool {
+				received, _ := in.(node.Received)
+				_, status := received.Message.(*gossip.Status)
+				return status
+			})
+		}
 		p.run(250 * time.Millisecond)
 		before := state()
 		for i := range n.NumMethod() {
