@@ -355,6 +355,22 @@ func TestReplyToAFormerBootIsIgnored(t *testing.T) {
 	}
 }
 
+func TestGrantCountsOnceItsVectorIsCovered(t *testing.T) {
+	now := clock.Reading{Wall: int64(time.Hour), Mono: time.Hour}
+	g := pair(lease.HardState{Holders: firstHolders}, 2)
+	g.Tick(now)
+	reply := g.Collect(nil, coversNothing)[0].Message
+	vector := store.VersionVector{{Origin: store.Origin{Node: "b"}, Seq: 1}}
+	reply.Step, reply.Granted, reply.Vector = lease.Reply, true, vector
+	g.Receive(now, "b", &reply)
+	if g.Collect(nil, coversNothing); g.Lease().Valid(now) {
+		t.Error("a has a lease, though it lacks a write that its grantor has")
+	}
+	if g.Collect(vector, vector.Covers); !g.Lease().Valid(now) {
+		t.Error("a has no lease, though it has all writes of its grantor")
+	}
+}
+
 func TestLateAckConfirmsNothing(t *testing.T) {
 	g, now := leasedPair(t)
 	own := store.Origin{Node: "a"}
