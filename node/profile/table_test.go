@@ -139,6 +139,20 @@ func TestOwnWritesWithoutLogRevealAll(t *testing.T) {
 	})
 }
 
+// The table does not follow the logs while its node installs a snapshot, so it cannot know which
+// keys its region wrote in that time. It has to drop all pins.
+func TestOwnWriteInASnapshotReveals(t *testing.T) {
+	eachProfile(t, func(_ *testing.T, r *replica) {
+		r.want("k", "")
+		r.receive(far, 0, put("k", "far"))
+		during := r.view
+		during.NeedsSnapshot = true
+		r.check(r.table.Advance(&during))
+		r.receive(near, 0, put("k", "own"))
+		r.want("k", "own")
+	})
+}
+
 func TestListsLag(t *testing.T) {
 	eachProfile(t, func(t *testing.T, r *replica) {
 		list := func() (names string) {
