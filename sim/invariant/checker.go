@@ -13,6 +13,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/gossip"
+	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
 	"hearsay/node"
 	"hearsay/sim"
@@ -69,6 +70,7 @@ type machineState struct {
 		since time.Duration
 		steps int // without an input, since then
 	}
+	leasedIn    lease.ID // the latest holder set in which it had a lease
 	conflicts   conflictLog
 	collected   []*store.Entry        // since the last read view
 	gets        map[store.Key]lastGet // under a profile, since the start
@@ -160,6 +162,7 @@ func (c *checker) published(m sim.Machine) {
 	c.checkAckedThrough(m)
 	c.checkStableEverywhere(m)
 	c.checkLostUpdates(m)
+	c.checkOneHolderSet(m)
 	l.epoch = view.Epoch
 }
 

@@ -52,6 +52,35 @@ func (c *checker) answersForRegion(m sim.Machine) bool {
 	return !m.AwaitsOperator() && !c.regionRemoved[m.ID()]
 }
 
+// checkOneHolderSet checks rules 2, 3 and 6 of gossip/lease/DESIGN.md: when m gets its first lease in
+// a holder set, no machine still has a lease in an earlier set. Such an overlap may last only a few
+// milliseconds, so a client's read would almost never reveal it.
+func (c *checker) checkOneHolderSet(m sim.Machine) {
+	if !m.ReadView().LeaseValid(m.Clock()) {
+		return
+	}
+	home := c.cfg.Topology.Home
+	region, state := c.cfg.Topology.Regions[home[m.Index()]], &c.state[m.Index()]
+	holders := m.Votes().Holders(region)
+	if holders == state.leasedIn {
+		return
+	}
+	state.leasedIn = holders
+	// A node on an old or copied disk does not know all that it has granted or given up.
+	if !c.answersForRegion(m) || slices.ContainsFunc(c.cluster.Machines(), sim.Machine.DiskInDoubt) {
+		return
+	}
+	for _, other := range c.cluster.Machines() {
+		view := other.ReadView()
+		if home[other.Index()] != home[m.Index()] || view == nil || !view.LeaseValid(other.Clock()) || !c.answersForRegion(other) {
+			continue
+		}
+		if earlier := other.Votes().Holders(region); earlier.Compare(holders) < 0 {
+			c.violated(sim.RegionReadYourWrites, m, "has a lease in holder set %v while %s still has one in the earlier set %v", holders, other.ID(), earlier)
+		}
+	}
+}
+
 // checkKeepsLeases checks that the disk of m, which has crashed, has all its grants. A node that
 // forgets one may give another: then two sets of nodes answer for one region.
 func (c *checker) checkKeepsLeases(m sim.Machine) {
