@@ -51,6 +51,7 @@ const (
 	PageLoss                        // Permille of the pages of snapshots are lost
 	RestoreBackup                   // a backup is taken at the start, and machine A restores it from the end on while clients write
 	InterruptDrain                  // machine A is drained; unless it has left by the end, it restarts then or the drain is cancelled
+	EpochLoss                       // Permille of the messages from which a node learns that an epoch is decided are lost
 	randomKinds                     // plans are drawn from the kinds above
 
 	// BitRot is no random kind, because what a machine shows then breaks promises until it is
@@ -60,14 +61,14 @@ const (
 )
 
 var faultNames = [faultKinds]string{"crash", "pause", "cut one way", "cut region", "loss", "duplicate", "reorder", "clock step", "clock jump", "false suspicion", "wipe", "forget", "full disk", "failed sync", "slow disk",
-	"delay", "clog", "half open", "corrupt", "slow process", "stalled disk", "drift", "join", "leave", "suspend", "restore", "copy", "bootstrap again", "vote crash", "page crash", "lease loss", "page loss", "restore backup", "interrupt drain", "bit rot"}
+	"delay", "clog", "half open", "corrupt", "slow process", "stalled disk", "drift", "join", "leave", "suspend", "restore", "copy", "bootstrap again", "vote crash", "page crash", "lease loss", "page loss", "restore backup", "interrupt drain", "epoch loss", "bit rot"}
 
 func (k FaultKind) String() string { return faultNames[k] }
 
 // affectsMessages reports whether k affects all messages where it names no machines.
 func (k FaultKind) affectsMessages() bool {
 	switch k {
-	case Loss, Duplicate, Reorder, Delay, Clog, HalfOpen, Corrupt, LeaseLoss, PageLoss:
+	case Loss, Duplicate, Reorder, Delay, Clog, HalfOpen, Corrupt, LeaseLoss, PageLoss, EpochLoss:
 		return true
 	}
 	return false
@@ -194,6 +195,9 @@ func (cfg Config) Plan() []Fault {
 	if cfg.RemovesSilentMembers() {
 		return cfg.regionSplit()
 	}
+	if plan := cfg.situation(); plan != nil {
+		return plan
+	}
 	var plan []Fault
 	for kind := range randomKinds {
 		if cfg.leavesOut(kind) {
@@ -229,6 +233,8 @@ func (cfg Config) leavesOut(kind FaultKind) bool {
 		return true // scenarios have no such faults
 	case kind == LeaseLoss, kind == PageLoss, kind == Join && cfg.isMild():
 		return true // mildFaults draws them
+	case kind == EpochLoss:
+		return true // lateJoin draws it
 	case cfg.isMild():
 		return Happens(random, 950)
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/gossip"
+	"hearsay/gossip/membership"
 	"hearsay/gossip/wire"
 	"hearsay/sim"
 )
@@ -104,11 +105,16 @@ func (n *network) randomDelivery(l link, id uint64, now time.Duration, size int)
 func (n *network) filters(l link, m gossip.Message, now time.Duration) bool {
 	var kind sim.FaultKind
 	var subject uint64
-	switch m.(type) {
+	switch m := m.(type) {
 	case *gossip.LeaseMessage:
 		kind, subject = sim.LeaseLoss, uint64(now/leaseBurst)
 	case *gossip.SnapshotPage:
 		kind, subject = sim.PageLoss, messageID(m, now)
+	case *gossip.MembershipMessage:
+		if m.Step != membership.Accepted && m.Step != membership.Decided {
+			return false
+		}
+		kind, subject = sim.EpochLoss, messageID(m, now)
 	default:
 		return false
 	}

@@ -57,5 +57,5 @@ func affects(f *sim.Fault, from, to int) bool {
 
 func isLinkFault(f *sim.Fault) bool {
 	return slices.Contains([]sim.FaultKind{sim.Loss, sim.Duplicate, sim.Reorder, sim.CutOneWay, sim.CutRegion,
-		sim.Delay, sim.Clog, sim.HalfOpen, sim.Corrupt, sim.LeaseLoss, sim.PageLoss}, f.Kind)
+		sim.Delay, sim.Clog, sim.HalfOpen, sim.Corrupt, sim.LeaseLoss, sim.PageLoss, sim.EpochLoss}, f.Kind)
 }

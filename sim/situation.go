@@ -1,0 +1,90 @@
+package sim
+
+import (
+	"slices"
+	"time"
+)
+
+// A situation is a set of faults that are timed to hit one rule of the protocol in an otherwise
+// healthy cluster. Independent faults almost never coincide that closely, and in a run with many of
+// them the cluster is rarely in the state that the rule protects.
+
+// situationID is the ID of the first fault of a situation.
+const situationID = 1 << 59
+
+// situation returns the faults of the seed's situation, or nil if the seed has none. About one seed
+// in six has one, if the run is long enough for the cluster to form first.
+func (cfg Config) situation() []Fault {
+	if cfg.Workloads != nil || cfg.For < 2*faultInterval || cfg.isMild() || !Happens(Rand(cfg.Seed, "timed"), 200) {
+		return nil
+	}
+	// A late join matters most if the new node is alone in its region, because it can then
+	// acknowledge writes without any other member.
+	newcomer, probability := cfg.Nodes-1, 200
+	for region := range cfg.Regions {
+		if in := cfg.Topology.Machines(region); len(in) == 1 && in[0] != 0 {
+			newcomer, probability = in[0], 700
+		}
+	}
+	if Happens(Rand(cfg.Seed, "late join"), probability) {
+		return cfg.lateJoin(newcomer)
+	}
+	return cfg.partitionedHolders()
+}
+
+// lateJoin adds a node to the cluster while only the first machine can learn that it was admitted.
+// The new node starts to write, and later both are partitioned from the other members, which still
+// use the old epoch.
+func (cfg Config) lateJoin(newcomer int) []Fault {
+	informed := []int{0, newcomer}
+	joinAt := Between(Rand(cfg.Seed, "late join at"), cfg.For/4, cfg.For*2/5)
+	cutAt := joinAt + Between(Rand(cfg.Seed, "late join cut"), cfg.For/5, cfg.For*2/5)
+	end := cutAt + cfg.For/6
+	return []Fault{
+		{ID: situationID, Kind: Join, For: joinAt, A: []int{newcomer}},
+		{ID: situationID + 1, Kind: EpochLoss, At: joinAt, For: end - joinAt, A: cfg.otherMachines(nil), B: cfg.otherMachines(informed), Permille: 1000},
+		{ID: situationID + 2, Kind: CutRegion, At: cutAt, For: end - cutAt, A: informed},
+	}
+}
+
+const (
+	// holderPartition is how long a lease holder is partitioned. It is longer than a lease.
+	holderPartition = 1500 * time.Millisecond
+	// holderDrift is how much the holder's clock loses, and the other clocks gain, in each second.
+	// Together they use the half of a lease's slack that is meant for clock rates.
+	holderDrift = 12 * time.Millisecond
+)
+
+// partitionedHolders partitions one lease holder in each faultInterval, while its clock is slow and
+// the clocks of its grantors are fast. Half of the time the grantors also restart at once, so they
+// forget a lease that the holder still uses.
+func (cfg Config) partitionedHolders() []Fault {
+	var plan []Fault
+	for from := faultInterval; from+faultInterval <= cfg.For; from += faultInterval {
+		id := situationID + uint64(len(plan))
+		rand := func(what string) uint64 { return Rand(cfg.Seed, what, uint64(from)) }
+		holder := cfg.someMachines(rand("holder"), 1)
+		others := cfg.otherMachines(holder)
+		at := from + Between(rand("holder cut at"), 0, faultInterval/4)
+		plan = append(plan,
+			Fault{ID: id, Kind: CutRegion, At: at, For: holderPartition, A: holder},
+			Fault{ID: id + 1, Kind: Drift, At: at, For: holderPartition, A: holder, Amount: -holderDrift},
+			Fault{ID: id + 2, Kind: Drift, At: at, For: holderPartition, A: others, Amount: holderDrift},
+		)
+		if Happens(rand("grantors restart"), 500) {
+			down := Between(rand("grantors down for"), time.Millisecond, 50*time.Millisecond)
+			plan = append(plan, Fault{ID: id + 3, Kind: Crash, At: at, For: down, A: cfg.possibleGrantors(holder[0]), Permille: Abrupt})
+		}
+	}
+	return plan
+}
+
+// possibleGrantors returns the other machines that may grant leases to holder. These are the rest of
+// its region or, because a small region borrows a grantor from any other region, all other machines.
+func (cfg Config) possibleGrantors(holder int) []int {
+	region := cfg.Topology.Machines(cfg.Topology.Home[holder])
+	if len(region) < 3 {
+		return cfg.otherMachines([]int{holder})
+	}
+	return slices.DeleteFunc(region, func(m int) bool { return m == holder })
+}
