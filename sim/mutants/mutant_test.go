@@ -14,7 +14,14 @@ type mutant struct {
 	message  string // a sentence about the mistake
 	violates string // the violated promise or invariant, or crash for a panic
 	profile  string // under which it shows
+	test     namedTest
 	changes  []change
+}
+
+// A namedTest is an ordinary test that fails with a mutant. A mutant needs one if no seed finds it.
+type namedTest struct {
+	dir  string // of its package, relative to the root of the module
+	name string // empty if the mutant has no such test
 }
 
 type change struct {
@@ -44,8 +51,8 @@ func readMutants() ([]*mutant, error) {
 	return mutants, nil
 }
 
-// parseMutant parses a file: lines with says, breaks and perhaps profile, an empty line, and the
-// changes. A change is a line with @@ and the file, then lines as in a diff.
+// parseMutant parses a file: lines with says, breaks and perhaps profile and test, an empty line, and
+// the changes. A change is a line with @@ and the file, then lines as in a diff.
 func parseMutant(text string) (*mutant, error) {
 	b := &mutant{profile: "fast"}
 	head, diff, _ := strings.Cut(text, "\n\n")
@@ -58,6 +65,10 @@ func parseMutant(text string) (*mutant, error) {
 			b.violates = value
 		case "profile":
 			b.profile = value
+		case "test":
+			if b.test.dir, b.test.name, _ = strings.Cut(value, " "); b.test.name == "" {
+				return nil, fmt.Errorf("%q: want a directory and a test, for example gossip/lease TestLease", value)
+			}
 		default:
 			return nil, fmt.Errorf("%q: want says and breaks, then an empty line", name)
 		}
