@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -120,7 +121,10 @@ func TestStoppedMemberVotesAfterRestart(t *testing.T) {
 // A member has stopped and needs a snapshot, so it neither takes nor sends writes. The others remove
 // it without them.
 func TestStoppedMemberThatNeedsASnapshotIsRemoved(t *testing.T) {
-	r := runPassing(t, sim.Config{Seed: 510300056, Nodes: 3})
+	cfg := sim.Config{Seed: 510300056, Nodes: 3}
+	// The kinds of faults after PageLoss did not exist when this seed failed, and they prevent the stop.
+	cfg.Faults = slices.DeleteFunc(cfg.Plan(), func(f sim.Fault) bool { return f.Kind > sim.PageLoss })
+	r := runPassing(t, cfg)
 	if r.Stats.Count("clock_ahead") == 0 || r.Stats.UnsharedWrites == 0 {
 		t.Errorf("%d members stopped, and backup files have %d writes, want some", r.Stats.Count("clock_ahead"), r.Stats.UnsharedWrites)
 	}
