@@ -109,11 +109,16 @@ clients (history.bin).
 			return usageError("--nodes and --for must be above 0")
 		}
 		if err := cfg.Validate(); err != nil {
-			return usageError("%w", err)
+			return flagRangeError(err)
 		}
 		return r.runSeed(cfg)
 	}
 	return cmd
+}
+
+// flagRangeError returns an error of sim.Config.Validate with the name of the flag in place of the field.
+func flagRangeError(err error) error {
+	return usageError("%s", strings.NewReplacer("sim: Nodes is", "--nodes is", "sim: For is", "--for is").Replace(err.Error()))
 }
 
 func rejectWithScenario(cmd *cobra.Command, flags ...string) error {

@@ -73,7 +73,7 @@ seed, and each "always" and "never" must examine something under at least one se
 			*keep = filepath.Join(*keep, strings.TrimSuffix(filepath.Base(files[0]), filepath.Ext(files[0])))
 		}
 		if _, err := space.Case(space.First, 0); err != nil {
-			return usageError("%w", err)
+			return flagRangeError(err)
 		}
 		if *seeds < 1 || *lasts == 0 || o.Jobs < 1 || o.Failures < 1 || o.Shrink < 0 {
 			return usageError("--seeds, --for, --jobs and --failures must be above 0, --runs at least 0")

@@ -33,7 +33,7 @@ func TestSimRun(t *testing.T) {
 	if r := must(t, "sim", "run", "--seed", "3", "--nodes", "3", "--for", "2s", "--disk", "pebble"); !strings.Contains(r, report.Digest) {
 		t.Errorf("the same seed with Pebble is another run than %s: %s", report.Digest, r)
 	}
-	if r := hearsay(t, "sim", "run", "--nodes", "1"); r.code != exitUsage || !strings.Contains(r.stderr, "Nodes") {
+	if r := hearsay(t, "sim", "run", "--nodes", "1"); r.code != exitUsage || !strings.Contains(r.stderr, "--nodes is 1") {
 		t.Errorf("--nodes 1: exit code %d, %q; want %d and the limit", r.code, r.stderr, exitUsage)
 	}
 }
@@ -134,10 +134,10 @@ func TestSimExplore(t *testing.T) {
 		!strings.Contains(r.stdout, "in none of them: replica_mismatch") || strings.Contains(r.stdout, "batch_applied") {
 		t.Errorf("an event that never comes: exit code %d, %s%s; want %d and its name", r.code, r.stdout, r.stderr, scenario.Coverage)
 	}
-	if r := hearsay(t, "sim", "explore", "--nodes", "2"); r.code != exitUsage || !strings.Contains(r.stderr, "Nodes is 2") {
+	if r := hearsay(t, "sim", "explore", "--nodes", "2"); r.code != exitUsage || !strings.Contains(r.stderr, "--nodes is 2") {
 		t.Errorf("--nodes 2: exit code %d, %s%s; want %d and the limit", r.code, r.stdout, r.stderr, exitUsage)
 	}
-	if r := hearsay(t, "sim", "run", "--for", "-1s"); r.code != exitUsage || !strings.Contains(r.stderr, "For is -1s, must be from 1ms") {
+	if r := hearsay(t, "sim", "run", "--for", "-1s"); r.code != exitUsage || !strings.Contains(r.stderr, "--for is -1s, must be from 1ms") {
 		t.Errorf("--for -1s: exit code %d, %s%s; want %d and the limit as a time", r.code, r.stdout, r.stderr, exitUsage)
 	}
 	if r := hearsay(t, "sim", "run", "--nodes", "0"); r.code != exitUsage {

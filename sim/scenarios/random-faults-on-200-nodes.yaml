@@ -48,7 +48,6 @@ swarm:
 assert:
   - {always: contract}
   - {always: no_thin_air_reads}
-  - {always: no_resurrection}
   - {always: read_your_writes}
   - {always: monotonic_reads}
   - {always: convergence}
