@@ -122,7 +122,7 @@ func (w *World) inject(i int) {
 	}
 	f := &w.faults.all[i]
 	if (f.Kind == sim.Wipe || f.Kind == sim.BootstrapAgain) && !w.survivesLossOf(f.A...) {
-		w.deny(w.machines[f.A[0]], f.A, errNotSurvivable)
+		w.deny(w.machines[f.A[0]], f.A, sim.ErrFaultSkipped)
 		return
 	}
 	w.faults.active[i] = true
@@ -162,8 +162,6 @@ func (w *World) revert(f *sim.Fault, machines []int) {
 
 // maxDenials bounds how many a run keeps. An operator asks again and again.
 const maxDenials = 100
-
-var errNotSurvivable = sim.ErrFaultSkipped
 
 // deny notes that m does not do to others what it was asked for.
 func (w *World) deny(m *machine, others []int, why error) {
