@@ -369,3 +369,19 @@ func TestRemovedNodeStaysOut(t *testing.T) {
 		t.Error("it does not know that it was removed")
 	}
 }
+
+// No member has received the request to leave, so nothing else calls for a new epoch. The node has to
+// decide one without any change, or it would never know that the request has expired.
+func TestNodeThatStaysDecidesNextEpoch(t *testing.T) {
+	w := grownNet(t, 1, 3)
+	w.until(time.Minute, func() bool { return false }) // the grantors settle
+	staying := w.sites[2].membership
+	staying.Leave(w.now)
+	staying.Stay(w.now)
+	if !staying.LeavePending() {
+		t.Fatal("the request is not pending")
+	}
+	if !w.until(20*time.Second, func() bool { return !staying.LeavePending() }) || !staying.IsMember() {
+		t.Errorf("the request is pending: %t, and the node is a member: %t", staying.LeavePending(), staying.IsMember())
+	}
+}

@@ -148,8 +148,7 @@ func (r *Membership) Tick(now time.Duration, peers func() []store.NodeID) {
 	case r.proposal != nil && r.mayPropose(r.proposal) && !r.proposal.awaitsReports(&r.hardState.Epoch):
 		r.due = now + r.retryDelay()
 		r.propose(r.proposal)
-	case r.proposal != nil, r.hardState.Value.Number > 0, !r.hardState.MinTimestamp.IsZero(), len(r.hardState.RejectedNodes) > 0, r.wantsNewEpoch(),
-		r.LeavePending() && !r.leaving:
+	case r.proposal != nil, r.hardState.Value.Number > 0, !r.hardState.MinTimestamp.IsZero(), len(r.hardState.RejectedNodes) > 0, r.wantsNewEpoch(), r.staying():
 		r.startProposal()
 	case r.grantorCheckAt == 0:
 		r.scheduleGrantorCheck()

@@ -188,7 +188,7 @@ func (r *Membership) propose(a *proposal) {
 		r.proposal, r.due = nil, r.now+r.retryDelay()
 		return
 	}
-	if r.hardState.MinTimestamp.IsZero() && len(r.hardState.RejectedNodes) == 0 && a.highest == (Ballot{}) && a.value.same(&r.hardState.Epoch) {
+	if r.hardState.MinTimestamp.IsZero() && len(r.hardState.RejectedNodes) == 0 && a.highest == (Ballot{}) && a.value.same(&r.hardState.Epoch) && !r.staying() {
 		r.proposal = nil
 		r.scheduleGrantorCheck()
 		return

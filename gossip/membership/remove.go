@@ -114,6 +114,8 @@ func (r *Membership) Stay(now time.Duration) {
 // So a node that wants to stay proposes that epoch itself, and accepts no writes until it is decided.
 func (r *Membership) LeavePending() bool { return r.hardState.LeaveRequested }
 
+func (r *Membership) staying() bool { return r.LeavePending() && !r.leaving }
+
 // Left reports whether this node was removed after Leave.
 func (r *Membership) Left() bool { return r.leaving && !r.IsMember() }
 
