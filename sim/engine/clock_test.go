@@ -133,5 +133,9 @@ func TestStoppedMemberThatNeedsASnapshotIsRemoved(t *testing.T) {
 // The only grantor of a region drains, and then stops. It cannot consent to its removal any more, so
 // it has to count as stopped.
 func TestStoppedGrantorLeaves(t *testing.T) {
-	runPassing(t, sim.Config{Seed: 1225003483, Nodes: 6, For: 20 * time.Second})
+	// Half of the members stop while two drain. Depending on timing, their removals take 10 to 40 s.
+	cfg := sim.Config{Seed: 1225003483, Nodes: 6, For: 20 * time.Second, Settle: 2 * time.Minute}
+	// The kinds of faults after PageLoss did not exist when this seed failed.
+	cfg.Faults = slices.DeleteFunc(cfg.Plan(), func(f sim.Fault) bool { return f.Kind > sim.PageLoss })
+	runPassing(t, cfg)
 }
