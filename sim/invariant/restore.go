@@ -30,7 +30,7 @@ func (c *checker) checkRestored(m sim.Machine, w *sim.ClientWrite, covered store
 			return
 		}
 		promise := sim.LastWriterWins
-		if _, ends := c.gcTimestamps[v]; ends {
+		if shows(m, w.Key) == nil {
 			promise = sim.NoResurrection
 		}
 		c.violated(promise, m, "restores %v of %v from a backup, although it had received %v", w.Condition.Version, w.Key, v)
