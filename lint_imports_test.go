@@ -30,6 +30,7 @@ const (
 	cobra      = "github.com/spf13/cobra"
 	lru        = "github.com/hashicorp/golang-lru"
 	memberlist = "github.com/hashicorp/memberlist"
+	memlimit   = "github.com/KimMachineGun/automemlimit"
 	msgpack    = "github.com/vmihailenco/msgpack/v5"
 	pebble     = "github.com/cockroachdb/pebble/v2"
 	pflag      = "github.com/spf13/pflag"
@@ -145,7 +146,7 @@ var mayImport = map[string]importRule{
 	},
 	"cmd/hearsay": {
 		internal: []string{"cmd/hearsay/live", "cmd/hearsay/load", "cmd/hearsay/migrate", "cmd/hearsay/worker", "cmd/hearsay/worker/project", "cmd/hearsay/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/kv", "node/record", "node/server/admin", "node/server/backup", "node/server", "node/server/transport", "node/wan", "sim", "sim/engine", "sim/invariant", "sim/explain", "sim/explore", "sim/consistency", "sim/page", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lessons", "sim/stage"},
-		external: []string{cobra, pflag, zap},
+		external: []string{cobra, memlimit, pflag, zap},
 	},
 	"cmd/hearsay/clients": {}, // tests alone
 

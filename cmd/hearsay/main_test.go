@@ -22,6 +22,7 @@ func TestMain(m *testing.M) {
 			os.Unsetenv(name) // the developer may use the program too
 		}
 	}
+	os.Setenv("HEARSAY_BALLAST", "0") // it would take 128 MiB for each node
 	os.Exit(m.Run())
 }
 

@@ -8,6 +8,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/spf13/cobra"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
@@ -44,6 +45,7 @@ SIGTERM or Ctrl-C stops the node cleanly, a second one at once.`,
 	cmd.Flags().StringVar(&cfg.Transport.Advertise, "advertise", "", "address of the peer port for other nodes, if it differs from --peer; a host name is resolved repeatedly")
 	clusterKey := cmd.Flags().String("cluster-key", "", "file with the secret that signs bookmarks, the same for all nodes (default none: any client can forge a bookmark)")
 	reserve := cmd.Flags().Int64("disk-reserve", cfg.DiskReserve>>20, "MiB of disk space to keep free, or 0; with less, the node takes no writes")
+	ballast := cmd.Flags().Int64("ballast", 128, "MiB of a file in --data that the node deletes if it has to start on a full disk, or 0")
 	cmd.Flags().StringVar(&cfg.Record, "record", "", "record the last minutes of the node in this folder, for 'hearsay sim replay'; it must be on the file system of --data")
 	cmd.Flags().DurationVar(&cfg.ShutdownDelay, "shutdown-delay", 0, "how long a stopping node still serves clients, while /readyz turns load balancers away")
 	var faults chaosFlags
@@ -62,7 +64,7 @@ SIGTERM or Ctrl-C stops the node cleanly, a second one at once.`,
 		if cfg.ClusterKey, err = readClusterKey(*clusterKey); err != nil {
 			return err
 		}
-		cfg.DiskReserve = *reserve << 20
+		cfg.DiskReserve, cfg.Ballast = *reserve<<20, *ballast<<20
 		if err := cfg.Validate(); err != nil {
 			return usageError("%w", err)
 		}
@@ -91,6 +93,7 @@ func (r nodeReady) String() string {
 
 // runNode restarts a removed node, and one that gives way to another cluster, as a new member.
 func runNode(cmd *cobra.Command, cfg server.Config) error {
+	limitMemory(cfg.Log, memlimit.FromCgroup)
 	for {
 		err := runOnce(cmd, cfg)
 		if !server.MustRejoin(err) {
@@ -143,10 +146,11 @@ func runOnce(cmd *cobra.Command, cfg server.Config) error {
 		case <-ctx.Done():
 		}
 	}()
+	var printErr error
 	if err := await(ctx, h.Ready); err == nil {
 		id := h.Identity()
 		ready := nodeReady{id.Name, string(id.Node), id.Region, "http://" + h.APIAddr(), h.PeerAddr(), "http://" + h.AdminAddr()}
-		if err := printResult(cmd, ready); err != nil {
+		if printErr = printResult(cmd, ready); printErr != nil {
 			stop()
 		}
 	}
@@ -154,7 +158,7 @@ func runOnce(cmd *cobra.Command, cfg server.Config) error {
 	stop() // from here on, a signal ends the process at once
 	leaving, cancel := context.WithTimeout(context.Background(), leaveWait)
 	defer cancel()
-	return errors.Join(err, h.Leave(leaving))
+	return errors.Join(printErr, err, h.Leave(leaving))
 }
 
 // addNodeFlags adds the flags that 'hearsay node' and 'hearsay dev' share. The returned function

@@ -53,6 +53,10 @@ type Config struct {
 	// DiskReserve is the free space, in bytes, below which the node accepts no
 	// data. 0 disables the check.
 	DiskReserve int64
+	// Ballast is the size, in bytes, of a file that the node deletes if it has to
+	// start on a full disk. It should exceed four times Store.MemTableBytes. The
+	// default is 0, for no file.
+	Ballast int64
 
 	// StartWait is how long a member that has started stays not ready while it
 	// makes no progress in catching up, for example because it is partitioned.
@@ -124,6 +128,9 @@ func (c Config) Validate() error {
 	}
 	if c.DiskReserve < 0 {
 		return fmt.Errorf("server: DiskReserve is %d, must not be negative", c.DiskReserve)
+	}
+	if c.Ballast < 0 {
+		return fmt.Errorf("server: Ballast (--ballast) is %d, must not be negative", c.Ballast)
 	}
 	for _, seed := range c.Transport.Seeds {
 		if err := transport.CheckSeed(seed); err != nil {

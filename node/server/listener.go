@@ -1,10 +1,13 @@
 package server
 
 import (
+	"bytes"
 	"container/list"
+	"errors"
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 
 	"go.uber.org/zap"
 
@@ -34,10 +37,11 @@ func newLimitListener(l net.Listener, limit int, log *zap.Logger) *limitListener
 
 // Accept implements net.Listener.
 func (p *limitListener) Accept() (net.Conn, error) {
-	conn, err := p.Listener.Accept()
+	accepted, err := p.Listener.Accept()
 	if err != nil {
 		return nil, err
 	}
+	conn := &headerConn{Conn: accepted}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for len(p.open) >= p.limit && !p.closed {
@@ -70,6 +74,7 @@ func (p *limitListener) closeIdle() {
 
 // trackState is the http.Server's ConnState.
 func (p *limitListener) trackState(conn net.Conn, state http.ConnState) {
+	conn.(*headerConn).setState(state)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	e, ours := p.open[conn]
@@ -97,4 +102,43 @@ func (p *limitListener) Close() error {
 	p.mu.Unlock()
 	p.changed.Broadcast()
 	return p.Listener.Close()
+}
+
+// A headerConn fails a request whose header goes on after maxHeaderLines. net/http
+// bounds only the bytes of a header, but a short line takes many times its size in
+// memory.
+type headerConn struct {
+	net.Conn
+	active atomic.Bool  // the header of the present request has been read
+	lines  atomic.Int64 // read since the connection became idle
+}
+
+var errHeaderLines = errors.New("the request header has too many lines")
+
+func (c *headerConn) setState(state http.ConnState) {
+	c.active.Store(state == http.StateActive)
+	c.lines.Store(0)
+}
+
+// Read checks the limit only before it reads, because the read that completes a
+// header may also return lines of the body.
+func (c *headerConn) Read(p []byte) (int, error) {
+	if c.active.Load() {
+		return c.Conn.Read(p)
+	}
+	if c.lines.Load() > maxHeaderLines {
+		return 0, errHeaderLines
+	}
+	n, err := c.Conn.Read(p)
+	c.lines.Add(int64(bytes.Count(p[:n], []byte("\n"))))
+	return n, err
+}
+
+// CloseWrite lets net/http deliver a response before it closes a connection with
+// unread input.
+func (c *headerConn) CloseWrite() error {
+	if tcp, ok := c.Conn.(*net.TCPConn); ok {
+		return tcp.CloseWrite()
+	}
+	return nil
 }

@@ -83,7 +83,7 @@ func (l eventLog) write(e node.Event) {
 	case gossip.FetchFailed:
 		l.sampled.Info("a peer did not send a large value", peerField(e.From), zap.Stringer("upload", e.Upload))
 	case gossip.MessageRefused:
-		l.sampled.Warn("message rejected: "+e.Why, peerField(e.From))
+		transport.LogByKind(l.sampled, zap.WarnLevel, "message rejected: ", e.Why, peerField(e.From))
 	case gossip.GapFound:
 		l.sampled.Info("rows are missing from a stream", originField(e.Origin), zap.Uint64("applied", e.Applied), zap.Uint64("from", e.From))
 	case gossip.RelayTimedOut:
@@ -102,10 +102,10 @@ func (l eventLog) write(e node.Event) {
 	}
 }
 
-func storeEvents(log *zap.Logger) *pebble.EventListener {
+func storeEvents(log *zap.Logger, corrupt func(pebble.DataCorruptionInfo)) *pebble.EventListener {
 	sampled := transport.Sampled(log, sampleFirst) // Pebble retries at once
 	return &pebble.EventListener{
 		BackgroundError: func(err error) { sampled.Warn("store error", zap.String("error", err.Error())) },
-		DataCorruption:  func(i pebble.DataCorruptionInfo) { log.Error("store is corrupt", zap.Stringer("what", i)) },
+		DataCorruption:  corrupt,
 	}
 }

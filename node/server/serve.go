@@ -15,6 +15,7 @@ import (
 	"hearsay/node/server/api"
 	"hearsay/node/server/binding"
 	"hearsay/node/server/rest"
+	"hearsay/node/server/transport"
 )
 
 // workerd closes connections after 5.0 s of idleness. If the server were first,
@@ -25,7 +26,10 @@ const (
 	// 0.7 Mbit/s.
 	requestTimeout = 5 * time.Minute
 	idleTimeout    = 2 * time.Minute
-	maxHeader      = 1 << 20 // bytes
+	// maxHeader and maxHeaderLines bound the header of a request, so that those of
+	// all connections fit into memory. The longest bookmark has under 6 KiB.
+	maxHeader      = 32 << 10 // bytes
+	maxHeaderLines = 128
 	maxClientConns = 4096
 	maxAdminConns  = 64
 )
@@ -52,8 +56,9 @@ func (s *Server) ClientHandler() http.Handler { return s.clients }
 
 // newClientHandler serves all ports of a node, so that they share the bounds on memory.
 func (s *Server) newClientHandler() http.Handler {
+	sampled := transport.Sampled(s.log, sampleFirst) // the metrics count all failures
 	report := func(r *http.Request, err error) {
-		s.log.Warn("request failed", zap.String("method", r.Method), zap.String("path", r.URL.EscapedPath()), zap.Error(err))
+		sampled.Warn("request failed", zap.String("method", r.Method), zap.String("path", r.URL.EscapedPath()), zap.Error(err))
 	}
 	opt := api.Options{
 		BodyBudget: api.NewMemoryBudget(api.DefaultBodyBytes, api.DefaultBodyWait), Uploads: s.uploads,

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -240,5 +241,38 @@ func TestIdleConnection(t *testing.T) {
 			awaitAnswer(t, r)
 		}
 		wantClosed(t, conn, time.Now(), idleTimeout)
+	})
+}
+
+// The headers of all connections have to fit into memory together, also while they are unfinished.
+func TestLargeHeaderIsRejected(t *testing.T) {
+	var fields strings.Builder
+	for i := 0; fields.Len() < 16<<10; i++ {
+		fmt.Fprintf(&fields, "%x:\n", i) // each takes about 20 times its size in memory
+	}
+	for name, unfinished := range map[string]string{"one long field": "X: " + strings.Repeat("a", 64<<10), "many fields": fields.String()} {
+		t.Run(name, func(t *testing.T) {
+			withConnection(t, 1, func(t *testing.T, conn net.Conn) {
+				go io.WriteString(conn, "GET / HTTP/1.1\r\nHost: h\r\n"+unfinished) //nolint:errcheck // the server hangs up
+				begun := time.Now()
+				res, err := http.ReadResponse(bufio.NewReader(conn), nil)
+				if err != nil || res.StatusCode/100 != 4 || time.Since(begun) >= headerTimeout {
+					t.Errorf("the response is %v, %v; want a rejection before the header times out", res, err)
+				}
+				<-time.After(time.Second) // net/http lingers before it closes
+			})
+		})
+	}
+}
+
+// The limits on a header apply to each request, and not to its body.
+func TestHeaderAtItsLimits(t *testing.T) {
+	withConnection(t, 1, func(t *testing.T, conn net.Conn) {
+		body, responses := strings.Repeat("\n", 64<<10), bufio.NewReader(conn)
+		large := strings.Repeat("X: "+strings.Repeat("a", 250)+"\r\n", maxHeaderLines-3)
+		for _, fields := range []string{large, "", large} {
+			send(t, conn, fmt.Sprintf("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: %d\r\n%s\r\n%s", len(body), fields, body))
+			awaitAnswer(t, responses)
+		}
 	})
 }

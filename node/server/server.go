@@ -112,8 +112,9 @@ func Open(cfg Config) (*Server, error) {
 	select {
 	case err := <-opened:
 		if err != nil {
-			return nil, errors.Join(fmt.Errorf("open node: %w", err), s.Close())
+			return nil, errors.Join(fmt.Errorf("open node: %w", s.explainCorruption(err)), s.Close())
 		}
+		s.life.opened.Store(true)
 		return s, nil
 	case <-s.Done(): // open may never return
 		return nil, fmt.Errorf("open node: %w", s.Alive())
@@ -126,6 +127,10 @@ func (s *Server) open() (err error) {
 		return err
 	}
 	s.setIdentity()
+	ballast := s.newBallast()
+	if err := ballast.releaseIfNeeded(); err != nil {
+		return fmt.Errorf("ballast: %w", err)
+	}
 	if err := s.listen(); err != nil {
 		return err
 	}
@@ -145,6 +150,7 @@ func (s *Server) open() (err error) {
 	s.clients = s.newClientHandler()
 	s.life.running = true
 	go s.runLoop()
+	s.life.background.Go(func() { ballast.keep(s.life.stopped, ballastRetry) })
 	return nil
 }
 
@@ -180,7 +186,7 @@ func (s *Server) listen() (err error) {
 
 func (s *Server) openStore() error {
 	opt := s.cfg.Store
-	opt.Events, opt.Fatal = storeEvents(s.log), s.fatal
+	opt.Events, opt.Fatal = storeEvents(s.log, s.storeCorrupt), s.fatal
 	st, err := pebblestore.Open(s.dir.store(), opt)
 	if err != nil {
 		return err
@@ -286,7 +292,7 @@ func (s *Server) updateBootHistory(history bootcheck.History) {
 
 func (s *Server) runLoop() {
 	s.loop.run()
-	if err := s.loop.err; err != nil {
+	if err := s.explainCorruption(s.loop.err); err != nil {
 		s.log.Error("node stopped", zap.Error(err))
 		s.life.stop(err)
 	}

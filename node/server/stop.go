@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -15,7 +16,9 @@ import (
 
 // A lifecycle says how far a server is on its way from running to closed.
 type lifecycle struct {
-	running     bool // the loop was started
+	running     bool           // the loop was started
+	opened      atomic.Bool    // Open has succeeded
+	background  sync.WaitGroup // goroutines that end with stopped
 	leaving     atomic.Bool
 	drained     context.Context // ends once the node has left the cluster
 	setDrained  context.CancelFunc
@@ -28,6 +31,7 @@ type lifecycle struct {
 // fatal never returns, because then Pebble would end the process at once.
 func (s *Server) fatal(err error) {
 	s.life.storeFailed.Store(true)
+	err = s.explainCorruption(err)
 	s.log.Error("node stopped: its disk failed", zap.Error(err))
 	s.life.stop(fmt.Errorf("%w: store: %w", api.ErrStopped, err))
 	select {}
@@ -83,6 +87,7 @@ func (s *Server) close() error {
 		s.loop.halt(s.life.running)
 	}
 	s.life.stop(api.ErrStopped)
+	s.life.background.Wait()
 	if s.transport != nil {
 		note("peer port", s.transport.Close())
 	}

@@ -47,7 +47,7 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 	for i, name := range cfg.NodeIDs() {
 		api, peer, admin := ports[3*i], ports[3*i+1], ports[3*i+2]
 		region := cfg.Topology.Regions[cfg.Topology.Home[i]]
-		args := []string{"node", "--chaos",
+		args := []string{"node", "--chaos", "--ballast", "0",
 			"--cluster", c.id, "--region", region, "--name", name, "--data", filepath.Join(dir, name),
 			"--api", api, "--peer", peer, "--admin", admin, "--join", strings.Join(join, ","),
 			"--wan", matrix, "--propagation-bound", cfg.PropagationBound.String(), "--disk-reserve", "1",

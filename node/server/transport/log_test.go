@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"fmt"
 	"testing"
 
 	"go.uber.org/zap"
@@ -40,5 +41,20 @@ func TestMemberlistLogIsBounded(t *testing.T) {
 	}
 	if got, want := logs.Len(), 2*sampleFirst; got != want {
 		t.Errorf("two errors a hundred times each leave %d lines, want %d", got, want)
+	}
+}
+
+func TestRandomPacketsLeaveFewLines(t *testing.T) {
+	core, logs := observer.New(zap.DebugLevel)
+	l := memberlistLog(zap.New(core))
+	for i := range 1000 {
+		l.Printf("[ERR] memberlist: discarding packet with unacceptable label %q: from=1.2.3.4:5", fmt.Sprintf("%x", i*7919))
+		l.Printf("[ERR] memberlist: cannot decode label; packet has been truncated at %d from=1.2.3.4:5", i)
+		l.Printf("[ERR] memberlist: msg type (%d) not supported from=1.2.3.4:5", i)
+		l.Printf("[WARN] memberlist: Got invalid checksum for UDP packet: %x, %x", i, i*7919)
+	}
+	l.Print("[WARN] memberlist: something else")
+	if got, want := logs.Len(), 4*sampleFirst+1; got != want {
+		t.Errorf("four kinds of errors and another line leave %d lines, want %d", got, want)
 	}
 }

@@ -1,0 +1,108 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math/rand/v2"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"go.uber.org/zap"
+)
+
+// A ballast is a file that only takes up space, as in CockroachDB. A store cannot open on a full
+// disk, because it first has to write the contents of its log to a table. So a node that finds its
+// disk full at its start deletes the ballast, and creates it again once there is room.
+type ballast struct {
+	fs      vfs.FS
+	dir     string
+	size    int64 // 0 for no ballast
+	reserve int64 // see Config.DiskReserve
+	log     *zap.Logger
+}
+
+const (
+	ballastFile  = "ballast"
+	ballastChunk = 1 << 20
+	// ballastRetry is how often a node without a ballast checks whether there is room for it.
+	ballastRetry = 10 * time.Second
+)
+
+func (s *Server) newBallast() ballast {
+	b := ballast{fs: s.cfg.Store.FS, dir: s.dir.path, size: s.cfg.Ballast, reserve: s.cfg.DiskReserve, log: s.log}
+	if b.fs == nil {
+		b.fs = vfs.Default
+	}
+	return b
+}
+
+func (b ballast) path() string { return b.fs.PathJoin(b.dir, ballastFile) }
+
+// releaseIfNeeded deletes the ballast if the disk has less free space than the ballast's size, or if
+// the file does not have that size.
+func (b ballast) releaseIfNeeded() error {
+	info, err := b.fs.Stat(b.path())
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if info.Size() == b.size {
+		// If the free space is unknown, the store may well open.
+		if usage, err := b.fs.GetDiskUsage(b.dir); err != nil || usage.AvailBytes >= uint64(b.size) {
+			return nil
+		}
+		b.log.Warn("the disk is full: deleting the ballast file, so that the node can start; free some space now", zap.String("file", b.path()))
+	}
+	return b.fs.Remove(b.path())
+}
+
+// keep returns once the ballast exists, or when ctx ends.
+func (b ballast) keep(ctx context.Context, retry time.Duration) {
+	if _, err := b.fs.Stat(b.path()); err == nil || b.size == 0 {
+		return
+	}
+	for first := true; ; first = false {
+		err := b.create(ctx)
+		if err == nil || ctx.Err() != nil {
+			return
+		}
+		if first {
+			b.log.Warn("cannot create the ballast file, retrying; without it the node cannot start on a full disk", zap.Error(err))
+		}
+		select {
+		case <-time.After(retry):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// create writes random bytes, because a sparse or compressed file would not take up the space. It
+// leaves enough room that the ballast does not make the node read-only.
+func (b ballast) create(ctx context.Context) error {
+	usage, err := b.fs.GetDiskUsage(b.dir)
+	if err != nil {
+		return fmt.Errorf("read the free space: %w", err)
+	}
+	if need := uint64(b.reserve + 2*b.size); usage.AvailBytes < need {
+		return fmt.Errorf("%d MiB are free, and it needs %d", usage.AvailBytes>>20, need>>20)
+	}
+	f, err := b.fs.Create(b.path(), vfs.WriteCategoryUnspecified)
+	if err != nil {
+		return err
+	}
+	random, chunk := rand.NewChaCha8([32]byte{}), make([]byte, ballastChunk)
+	for left := b.size; left > 0 && err == nil; left -= ballastChunk {
+		_, _ = random.Read(chunk) // never fails
+		_, err = f.Write(chunk[:min(left, ballastChunk)])
+		err = errors.Join(err, f.SyncData(), ctx.Err()) // one large sync would delay the store's
+	}
+	if err := errors.Join(err, f.Close()); err != nil {
+		return errors.Join(err, b.fs.Remove(b.path()))
+	}
+	return nil
+}
