@@ -49,6 +49,40 @@ test("a partition shows two values, and then a lost update", async (t) => {
   await button(page, /^Why does/).first().waitFor();
 });
 
+test("the page follows the latest write, and names its namespace", async (t) => {
+  const cluster = await dev(t, 2);
+  const write = (namespace, key, body) => fetch(`${cluster.regions[0].nodes[0].api}/${key}`, { method: "PUT", body, headers: { "X-KV-Namespace": namespace } });
+  await write("notes", "hello", "world");
+  const page = await open(t, cluster.page);
+  await sees(onMap(page, "Ireland"), "world");
+  await sees(page, "“hello” in notes");
+  await write("carts", "mine", "book");
+  await sees(page, "“mine” in carts");
+
+  // A key that the user has opened stays.
+  await select(page, "Namespace", "notes");
+  await press(page, "hello");
+  await write("carts", "yours", "lamp");
+  await sees(page, "“hello” in notes");
+  await press(page, "Follow the latest write");
+  await sees(page, "“yours” in carts");
+});
+
+test("a partition is named, and is not green", async (t) => {
+  const cluster = await start(t, "dev", "--listen", anyPort, "--regions", 3, "--nodes-per-region", 1, "--propagation-bound", "5s");
+  const page = await open(t, cluster.page);
+  const healthy = () => sees(page.locator("#state:not(.bad)"), "3 of 3 nodes ready, nothing cut");
+  await healthy();
+  await hearsay("chaos", "isolate", "ap-northeast", "--for", "1h", "--admin", cluster.page);
+  await sees(page.locator("#state.bad"), "4 directions cut");
+  await sees(page, /eu-west-1 and us-east-1 have not reached region ap-northeast for about \d+\ss\./);
+  await sees(page, /^ap-northeast-1 has not reached region eu-west .* not a majority/);
+  await sees(page, /The propagation bound of 5\ss is exceeded/);
+  await look(page, "live-isolated");
+  await press(page, "Heal all");
+  await healthy();
+});
+
 test("faults and the profile can be changed", async (t) => {
   const cluster = await dev(t, 3);
   const page = await open(t, cluster.page);
@@ -94,7 +128,7 @@ test("a node's admin port edits namespaces and keys", async (t) => {
   const data = await mkdtemp(join(tmpdir(), "hearsay-page-"));
   cleanUp(t, () => rm(data, { recursive: true }));
   const run = (name, region, ...more) =>
-    start(t, "node", "--cluster", "c", "--name", name, "--region", region, "--data", join(data, name), "--api", anyPort, "--peer", anyPort, "--admin", anyPort, ...more);
+    start(t, "node", "--ballast", 0, "--cluster", "c", "--name", name, "--region", region, "--data", join(data, name), "--api", anyPort, "--peer", anyPort, "--admin", anyPort, ...more);
   const node = await run("a", "attic", "--bootstrap");
   await run("b", "cellar", "--join", node.peer);
   const page = await open(t, node.admin, { expected: /status of 40[04]/ }); // a title twice; a list that meets the deletion

@@ -48,7 +48,8 @@ async function read(node: Node, namespace: string, key: string): Promise<string>
   return `${text}, ${staleness(parseFloat(answer.headers.get("Hearsay-Staleness") ?? ""))}`;
 }
 
-export function Copies({ cluster, copies, subject }: { cluster: Cluster; copies: CopiesByNode; subject: Key }) {
+/** `follow` returns to the latest write. It is missing while the card already follows that. */
+export function Copies({ cluster, copies, subject, follow }: { cluster: Cluster; copies: CopiesByNode; subject: Key; follow?: () => void }) {
   const [reads, setReads] = useState<{ at: Date; answers: Map<string, string> }>();
   const nodes = cluster.regions.flatMap((region) => cluster.nodes.find((n) => n.region === region && copies.has(n.name)) ?? []);
 
@@ -58,7 +59,7 @@ export function Copies({ cluster, copies, subject }: { cluster: Cluster; copies:
   }
 
   return (
-    <Card title={`“${subject.key}”${has("cluster") ? ", side by side" : " at this node"}`}>
+    <Card title={`“${subject.key}” in ${subject.namespace}${has("cluster") ? ", side by side" : " at this node"}`}>
       <p class="note">{has("cluster") && "This is the copy of one node in each region. "}A profile can make a read older than the copy.</p>
       <Scroll>
         <table>
@@ -78,7 +79,7 @@ export function Copies({ cluster, copies, subject }: { cluster: Cluster; copies:
           </tbody>
         </table>
       </Scroll>
-      <div class="row"><button onClick={readAll}>Read it as a client</button></div>
+      <div class="row"><button onClick={readAll}>Read it as a client</button>{follow && <button onClick={follow}>Follow the latest write</button>}</div>
     </Card>
   );
 }

@@ -23,14 +23,25 @@ const profiles: Record<string, string> = {
   "adversarial": "Other regions hide a write for up to the propagation bound. So a read may be older than the map.",
 };
 
+/** A key that the user chose. It is shown while `latest` is the version of the latest write, or permanently if it is pinned. */
+interface Choice { key: Key; pinned: boolean; latest?: string }
+
+/** Returns the key to show: the user's choice, or else the key of the latest write. */
+function subjectOf({ latest }: Cluster, choice?: Choice): Key | undefined {
+  if (choice && (choice.pinned || choice.latest === latest?.version)) return choice.key;
+  if (latest) return { namespace: latest.namespace, key: latest.key };
+  return has("cluster") ? { namespace: "page", key: "hello" } : undefined;
+}
+
 export function Live() {
-  const [watched, watch] = useState<Key | undefined>(has("cluster") ? { namespace: "page", key: "hello" } : undefined);
+  const [choice, choose] = useState<Choice>();
   const [changes, setChanges] = useState(0);
   const [refused, setRefused] = useState<string>();
   const { value, error } = useLoad(async () => {
     const cluster = await fetchCluster();
-    return { cluster, copies: await fetchCopies(cluster, watched), subject: watched };
-  }, [watched, changes], poll);
+    const subject = subjectOf(cluster, choice);
+    return { cluster, copies: await fetchCopies(cluster, subject), subject };
+  }, [choice, changes], poll);
 
   const reload = () => setChanges((n) => n + 1);
   const change: Change = async (request) => {
@@ -41,13 +52,15 @@ export function Live() {
   if (!value) return <p class="loading" role="status">{error ? `No answer from the cluster: ${error}` : "Connecting to the cluster …"}</p>;
   const { cluster, copies, subject } = value;
   const silent = error && `No answer since ${cluster.seen.toLocaleTimeString()}. The page shows the state of that time. Check that hearsay is running.`;
-  const troubled = silent || cluster.nodes.some(isDown) || cluster.missing.length > 0;
+  const troubled = silent || cluster.nodes.some(isDown) || cluster.missing.length > 0 || cluster.links.some(isCut) || cluster.problems.length > 0;
+  const watch = (pinned: boolean) => (key: Key) => choose({ key, pinned, latest: cluster.latest?.version });
   return (
     <>
       <div class="headline">
         <div>
           <h1>{has("cluster") ? "Your cluster, live" : `The cluster, as node ${cluster.nodes[0].name} sees it`}</h1>
           <p id="state" role="status" class={troubled ? "bad" : ""}>{silent || summary(cluster)}</p>
+          {!silent && cluster.problems.map((text) => <p class="note bad">{text}</p>)}
         </div>
         {cluster.profile && (
           <div class="row profile">
@@ -58,11 +71,11 @@ export function Live() {
       </div>
       {refused && <div class="toast"><Problem text={`The request failed: ${refused}`} /><button class="small" onClick={() => setRefused(undefined)}>Close</button></div>}
       <div class="dashboard" inert={Boolean(silent)}>
-        {has("cluster") && <Put cluster={cluster} watch={watch} written={reload} />}
+        {has("cluster") && <Put cluster={cluster} watch={watch(false)} written={reload} />}
         <LiveMap key={JSON.stringify(subject)} cluster={cluster} copies={copies} subject={subject} />
-        {subject && <Copies key={`copies ${JSON.stringify(subject)}`} cluster={cluster} copies={copies} subject={subject} />}
+        {subject && <Copies key={`copies ${JSON.stringify(subject)}`} cluster={cluster} copies={copies} subject={subject} follow={choice?.pinned ? () => choose(undefined) : undefined} />}
         {has("chaos") && <Chaos cluster={cluster} change={change} />}
-        <Data cluster={cluster} changes={changes} change={change} watch={watch} />
+        <Data cluster={cluster} changes={changes} change={change} watch={watch(true)} />
         <Lost cluster={cluster} />
         <Nodes cluster={cluster} />
       </div>

@@ -42,7 +42,7 @@ export function LiveMap({ cluster, copies, subject }: { cluster: Cluster; copies
   }
   return (
     <WorldMap regions={cluster.regions} label={label} cuts={cluster.links.filter(isCut).filter(onMap)} flights={flying.map((a) => ({ ...a, share: (now - a.start) / a.ms }))}>
-      <p class="legend">{subject ? `Each box is a region, with each node’s copy of “${subject.key}”. Arrivals are shown in slow motion.` : "Each box is a region with its nodes. Open a key to watch it."}</p>
+      <p class="legend">{subject ? `Each box is a region, with each node’s copy of “${subject.key}” in the namespace ${subject.namespace}. Arrivals are shown in slow motion.` : "Each box is a region with its nodes. Open a key to watch it."}</p>
     </WorldMap>
   );
 }

@@ -42,11 +42,17 @@ export interface Status {
   state: string;
   region: string;
   not_ready?: string;
-  freshness: { staleness_seconds: number | null; members: { id: string; name: string }[] | null };
+  freshness: { staleness_seconds: number | null; bound_seconds: number; max_skew_seconds: number; exceeded_since?: string; members: Member[] | null };
+  latest_write?: LatestWrite;
   version_vector: { node: string; incarnation: string; seq: number }[] | null;
   peers: Peer[] | null;
   events: Record<string, number>;
 }
+
+export interface Member { id: string; name: string; region: string; unreachable_seconds?: number }
+
+/** Versions sort by age as strings. */
+export interface LatestWrite extends Key { version: string }
 
 export interface Peer {
   id: string;

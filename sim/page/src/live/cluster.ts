@@ -2,7 +2,8 @@
 
 import { has } from "../features";
 import { duration, plural } from "../format";
-import { faults, get, type Fault, type Peer, type Status } from "./api";
+import { faults, get, type Fault, type LatestWrite, type Peer, type Status } from "./api";
+import { findProblems } from "./problems";
 
 export interface Node {
   name: string;
@@ -27,6 +28,9 @@ export interface Cluster {
   links: Link[];
   /** Members that do not run, or that the node has not heard of. */
   missing: string[];
+  /** Sentences about partitions and the propagation bound. */
+  problems: string[];
+  latest?: LatestWrite;
   faults: Fault[];
   /** Grows with each lost update. */
   lost: number;
@@ -58,6 +62,8 @@ async function fetchAll() {
     nodes: regions.flatMap((r) => r.nodes ?? []).map(({ id, api }): Node => ({ ...fromStatus(statuses[id], all), api, admin: `nodes/${id}/` })),
     links: (links ?? []).map((l) => ({ from: l.From, to: l.To, ms: l.Delay / 1e6, cutBy: l.CutBy ?? [] })),
     missing: absent ?? [],
+    problems: findProblems(all),
+    latest: all.flatMap((s) => s.latest_write ?? []).sort((a, b) => (a.version < b.version ? -1 : 1)).at(-1),
     lost: all.reduce((sum, s) => sum + (s.events.update_lost ?? 0), 0),
     profile,
   };
@@ -72,6 +78,8 @@ async function fetchOne() {
     nodes: [self, ...peers.map(fromPeer)],
     links: [],
     missing: (status.freshness.members ?? []).filter((m) => !known.has(m.id)).map((m) => m.name || m.id),
+    problems: findProblems([status]),
+    latest: status.latest_write,
     lost: status.events.update_lost ?? 0,
   };
 }
@@ -88,7 +96,7 @@ function fromStatus(status: Status, all: Status[]): Node {
     state: status.state === "removed" ? "left" : status.not_ready ? "not ready" : "ready",
     staleness: status.freshness.staleness_seconds,
     behind: lag.reduce((sum, l) => sum + l.writes, 0),
-    details: status.not_ready ? [status.not_ready.replace(/^(node: )?not ready: /, "")] : details,
+    details: status.not_ready ? [status.not_ready.replace(/^not ready: /, "")] : details,
   };
 }
 
