@@ -134,12 +134,6 @@ func devNodes(ctx context.Context, page string) (nodes []live.Node, err error) {
 	return nodes, nil
 }
 
-// askAll is askEach for callers that do not need to know how many ports did not respond.
-func askAll[T any](cmd *cobra.Command, admin, path string) ([]T, error) {
-	all, _, err := askEach[T](cmd, admin, path)
-	return all, err
-}
-
 // askEach asks all ports in admin at once. It fails only if none responds. It warns about those that
 // do not, and returns their number.
 func askEach[T any](cmd *cobra.Command, admin, path string) (all []T, silent int, err error) {

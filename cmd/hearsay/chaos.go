@@ -185,7 +185,7 @@ type faultList chaos.List
 
 // listFaults merges the lists of all ports, and counts the ports that answered.
 func listFaults(cmd *cobra.Command, ports string) (all faultList, answered int, err error) {
-	lists, err := askAll[faultList](cmd, ports, chaos.Path)
+	lists, _, err := askEach[faultList](cmd, ports, chaos.Path)
 	all.Faults = []chaos.Fault{}
 	for _, l := range lists {
 		all.Nodes, all.Regions = append(all.Nodes, l.Nodes...), append(all.Regions, l.Regions...)
