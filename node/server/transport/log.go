@@ -20,7 +20,7 @@ func Sampled(z *zap.Logger, first int) *zap.Logger {
 	}))
 }
 
-const sampleFirst = 5
+const sampleFirst = 2
 
 // kindOfLine matches up to four leading words that consist of letters only.
 var kindOfLine = regexp.MustCompile(`^[A-Za-z]*(:? [A-Za-z]+\b){0,3}`)
