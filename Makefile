@@ -83,7 +83,7 @@ COMPOSE = $(shell docker compose version >/dev/null 2>&1 && echo docker compose 
 
 # SIZE=large has five regions of three nodes.
 SIZE  :=
-NODES  = $$($(COMPOSE) --profile large ps --services --filter status=running | grep -v proxy)
+NODES  = $$($(COMPOSE) --profile large ps --services --filter status=running | grep -vx -e proxy -e init)
 
 image: build
 	docker build --quiet --file deploy/binary.Dockerfile --tag hearsay bin

@@ -86,7 +86,7 @@ var mayImport = map[string]importRule{
 		external: []string{memberlist, msgpack, sockaddr, xsync, zap},
 	},
 	"node/server": {
-		internal: []string{"clock", "store", "store/pebblestore", "gossip", "gossip/bootcheck", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "node/record",
+		internal: []string{"clock", "store", "store/pebblestore", "gossip", "gossip/membership", "gossip/bootcheck", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "node/record",
 			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/server/transport", "node/wan"},
 		external: []string{lru, pebble, prometheus, zap},
 	},

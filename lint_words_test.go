@@ -90,12 +90,12 @@ var formerWords = map[string]string{
 	"takes_no_writes": "not_ready",
 
 	// Flags, and the variables that set them.
-	"--found":            "--bootstrap",
+	"--found":            "cluster init",
 	"--bound":            "--propagation-bound",
 	"--everywhere":       "--all-nodes",
 	"--sometimes":        "--expect-event",
 	"--sync-every":       "--sync-interval",
-	"HEARSAY_FOUND":      "HEARSAY_BOOTSTRAP",
+	"HEARSAY_FOUND":      "cluster init",
 	"HEARSAY_BOUND":      "HEARSAY_PROPAGATION_BOUND",
 	"HEARSAY_EVERYWHERE": "HEARSAY_ALL_NODES",
 	"HEARSAY_SOMETIMES":  "HEARSAY_EXPECT_EVENT",

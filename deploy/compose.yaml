@@ -13,7 +13,8 @@ x-node: &node
     HEARSAY_API: 0.0.0.0:8701
     HEARSAY_PEER: 0.0.0.0:8702
     HEARSAY_ADMIN: 0.0.0.0:8703
-    HEARSAY_JOIN: us-east-1:8702,eu-west-1:8702,ap-northeast-1:8702
+    # 'cluster init' creates a cluster only if all six respond and none knows one. The nodes of the large profile only join.
+    HEARSAY_JOIN: us-east-1:8702,us-east-2:8702,eu-west-1:8702,eu-west-2:8702,ap-northeast-1:8702,ap-northeast-2:8702
     HEARSAY_INSECURE: "true"
     HEARSAY_CHAOS: "true"
     HEARSAY_WAN: aws
@@ -37,10 +38,20 @@ x-large: &large
   profiles: [large]
 
 services:
-  # This node creates the cluster if its volume is empty and no member answers. Keep the flag.
+  # This service creates the cluster and exits. It records that on its own volume, so a later start does
+  # nothing, whichever of the nodes' volumes have been lost.
+  init:
+    image: hearsay
+    command: [cluster, init, "--admin=us-east-1:8703", --wait=2m, --marker=/data/initialized]
+    volumes: ["init:/data"]
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
+    restart: on-failure
+
   us-east-1:
     <<: *node
-    command: [node, --region=us-east, --name=us-east-1, --bootstrap]
+    command: [node, --region=us-east, --name=us-east-1]
     ports: ["127.0.0.1:8711:8701", "127.0.0.1:8721:8703"]
     volumes: ["us-east-1:/data"]
   us-east-2:
@@ -125,6 +136,7 @@ services:
     restart: unless-stopped
 
 volumes:
+  init:
   us-east-1:
   us-east-2:
   eu-west-1:

@@ -1,17 +1,14 @@
 package gossip
 
 import (
-	"errors"
+	"cmp"
+	"fmt"
 	"slices"
 
 	"hearsay/clock"
 	"hearsay/gossip/membership"
 	"hearsay/store"
 )
-
-// ErrSwitchesCluster ends a node that bootstrapped a cluster where there was one already. Its disk
-// says so too. The node starts again on an empty disk, and joins the other cluster.
-var ErrSwitchesCluster = errors.New("gossip: this node founded a cluster where there is another one of that name; it begins again as a new member of that one")
 
 // foreignPeers are nodes of other clusters of this one's name. A node says to which cluster its
 // disk belongs when a stream begins (bootcheck.History), and to a node that is no member it sends
@@ -36,13 +33,30 @@ func (e *Engine) ReachableMembers() int {
 	return n
 }
 
-// isForeign reports whether the node id has said that it belongs to another cluster.
+// isForeign reports whether the node id has said that it belongs to another cluster, or was left
+// behind by a recovery.
 func (e *Engine) isForeign(id store.NodeID) bool {
-	return e.boots.disks.IsForeign(e.membership.Epoch().Cluster, id)
+	epoch := e.membership.Epoch()
+	return e.boots.disks.IsForeign(epoch.Cluster, id) || epoch.WasLost(id)
+}
+
+// CheckRecovery is membership.Membership.CheckRecovery with the peers that are up now. It also
+// refuses survivors whose timestamps ran ahead, because the new cluster would have to wait for these.
+func (e *Engine) CheckRecovery(lost []store.NodeID) error {
+	if err := e.membership.CheckRecovery(lost, e.peerIDs()); err != nil {
+		return err
+	}
+	for _, m := range e.membership.Epoch().Members {
+		if p := e.peer(m.Node); p != nil && p.stopped || m.Node == e.self.ID && e.hasStopped() {
+			return fmt.Errorf("%w: the timestamps of %s ran ahead of the other clocks: back it up, switch it off and add it to --lost",
+				membership.ErrRecover, cmp.Or(m.Name, string(m.Node)))
+		}
+	}
+	return nil
 }
 
 // addForeign notes that there is a stream to p, of another cluster, and answers with this node's
-// epoch: the smaller of the two clusters may give way.
+// epoch, from which p learns whether its cluster was replaced.
 func (e *Engine) addForeign(p Peer) {
 	i, known := slices.BinarySearchFunc(e.foreign.peers, p.ID, comparePeer)
 	if !known {
@@ -55,7 +69,7 @@ func (e *Engine) addForeign(p Peer) {
 // remindEvery is in one of how many rounds of statuses foreign nodes get the epoch.
 const remindEvery = 15
 
-// remindForeign sends the epoch again, because a founder that missed it would stay alone for good.
+// remindForeign sends the epoch again, because a replaced node that missed it would keep serving.
 func (e *Engine) remindForeign() {
 	if e.status.round%remindEvery != 0 {
 		return

@@ -59,9 +59,6 @@ func TestForeignClusterIsNotBelieved(t *testing.T) {
 			t.Errorf("Foreign of %s = %v, want %v", s.peer.ID, got, want)
 		}
 	}
-	if a.Membership().SwitchesCluster() || b.Membership().SwitchesCluster() {
-		t.Error("a cluster with two members or more gives way")
-	}
 	n.restart(n.sites[1])
 	n.run(2 * time.Second)
 	misses(n.sites[1])

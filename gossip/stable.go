@@ -74,9 +74,17 @@ func (e *Engine) stableRaised() {
 	e.saveProgress()
 }
 
+// Recovering reports whether the cluster is being recovered, and this node may still lack writes that
+// a survivor had.
+func (e *Engine) Recovering() bool {
+	return e.membership.Recovering() || e.membership.IsMember() && e.Resolved().Compare(e.membership.Epoch().Recovery.Timestamp) < 0
+}
+
 // saveProgress makes the replica remember the progress, in the open step, if it changed enough.
 func (e *Engine) saveProgress() {
-	if e.Stable() == e.progress.saved.Stable && e.gcSteps(e.Resolved()) == e.gcSteps(e.progress.saved.Resolved) && e.NeedsSnapshot() == e.progress.saved.NeedsSnapshot {
+	recovered := e.membership.Epoch().Recovery.Timestamp
+	completed := e.progress.saved.Resolved.Compare(recovered) < 0 && e.Resolved().Compare(recovered) >= 0
+	if !completed && e.Stable() == e.progress.saved.Stable && e.gcSteps(e.Resolved()) == e.gcSteps(e.progress.saved.Resolved) && e.NeedsSnapshot() == e.progress.saved.NeedsSnapshot {
 		return
 	}
 	e.progress.saved = SavedProgress{Resolved: e.Resolved(), Stable: e.Stable(), NeedsSnapshot: e.NeedsSnapshot()}

@@ -33,13 +33,12 @@ type Config struct {
 	// `local`, and nothing else.
 	SyncInterval time.Duration
 	Gossip       gossip.Config
-	// Bootstrap makes the node found a cluster if it finds none and its store knows of none. One
-	// node of a cluster does so, and the others join.
+	// Bootstrap makes the node create a cluster in its first step, unless its store knows one. It asks no
+	// other node first, so it is only for clusters whose nodes are all started by one program, such as
+	// tests and 'hearsay dev'. Operators create a cluster with an InitRequest.
 	Bootstrap bool
-	// BootstrapAfter is how long it looks for a member before that, 0 for a node without addresses.
-	BootstrapAfter time.Duration
-	// InitialMembers found the cluster together, this node among them, sorted. Each of them has the same
-	// list. Nil is this node alone.
+	// InitialMembers are the nodes that bootstrap together, this node among them, sorted. Each of them has
+	// the same list. Nil is this node alone.
 	InitialMembers []membership.Member
 	// Rand is the only source of chance; see gossip.Rand.
 	Rand gossip.Rand

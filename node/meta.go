@@ -99,13 +99,6 @@ func (n *Node) putMeta(name string, text []byte) {
 	}
 }
 
-// bootstrap founds a cluster if the node is to do so and no member has answered in time.
-func (n *Node) bootstrap() {
-	if n.cfg.Bootstrap && n.step.now.Mono-n.clocks.waitsSince >= n.cfg.BootstrapAfter {
-		n.engine.Membership().Bootstrap(n.cfg.InitialMembers...)
-	}
-}
-
 // saveState writes the state that has changed in this step.
 func (n *Node) saveState() {
 	n.saveWall()
@@ -123,15 +116,15 @@ func (n *Node) saveState() {
 
 // An epochText is the beginning of a saved membership.HardState: its JSON up to the end of the epoch.
 type epochText struct {
-	number uint64
-	text   string
+	cluster, number uint64
+	text            string
 }
 
 // saveHardState is saveMeta, but encodes each epoch once. Every vote and every answer to a quorum
 // check saves the state again, and nearly all of it is the list of members.
 func (n *Node) saveHardState(h membership.HardState) {
-	if n.savedEpoch.text == "" || n.savedEpoch.number != h.Epoch.Number {
-		n.savedEpoch = epochText{h.Epoch.Number, `{"Epoch":` + string(n.encodeMeta(metaMembership, h.Epoch)) + ","}
+	if n.savedEpoch.text == "" || n.savedEpoch.cluster != h.Epoch.Cluster || n.savedEpoch.number != h.Epoch.Number {
+		n.savedEpoch = epochText{h.Epoch.Cluster, h.Epoch.Number, `{"Epoch":` + string(n.encodeMeta(metaMembership, h.Epoch)) + ","}
 	}
 	rest := n.encodeMeta(metaMembership, struct {
 		membership.HardState
@@ -145,6 +138,9 @@ func (n *Node) saveHardState(h membership.HardState) {
 // was admitted with.
 func (n *Node) adoptEpoch(e *membership.Epoch) {
 	var m membership.Member
+	if was := n.bootHistory.Cluster; n.engine != nil && was != 0 && was != e.Cluster && !n.membership.member {
+		n.membership.restart = true
+	}
 	n.bootHistory.Cluster = e.Cluster
 	m, n.membership.member = e.Member(n.cfg.ID)
 	n.hlc.Restore(m.Since)
@@ -155,14 +151,11 @@ func (n *Node) adoptEpoch(e *membership.Epoch) {
 }
 
 // Unreplicated returns a function that reports whether an entry of st counts at no other node. St is the
-// store of a removed node, or of one that switches to another cluster.
+// store of a removed node.
 func Unreplicated(st store.Store) (func(*store.Entry) bool, error) {
 	saved, err := ReadSavedState(st)
 	if err != nil {
 		return nil, err
-	}
-	if saved.Membership.SwitchesCluster {
-		return func(*store.Entry) bool { return true }, nil
 	}
 	return func(e *store.Entry) bool { return saved.Membership.Epoch.IsDiscarded(e.Version.Origin, e.Seq) }, nil
 }

@@ -36,6 +36,9 @@ var (
 	ErrRemoved = errors.New("node: removed from the cluster")
 	// ErrLeft is wrapped beside ErrNotReady by a node that was drained.
 	ErrLeft = errors.New("it has left the cluster")
+	// ErrReplaced is wrapped beside ErrNotReady in the state Replaced.
+	ErrReplaced = errors.New("its cluster was replaced by 'hearsay cluster recover', which declared this node lost. " +
+		"Its data is unchanged: save it with 'hearsay cluster backup', then restart the node on an empty directory to join the new cluster")
 )
 
 // Node is one replica. Its methods must be called from one goroutine.

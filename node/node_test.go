@@ -10,7 +10,6 @@ import (
 
 	"hearsay/clock"
 	"hearsay/gossip"
-	"hearsay/gossip/membership"
 	"hearsay/node"
 	"hearsay/store"
 	"hearsay/store/memstore"
@@ -482,58 +481,5 @@ func TestConfigValidate(t *testing.T) {
 				t.Errorf("Validate = %v, want %q", err, tt.want)
 			}
 		})
-	}
-}
-
-// A node that founded a cluster alone ends once it finds another one, and at each start after that.
-func TestBootstrappedNodeSwitchesCluster(t *testing.T) {
-	disk := memstore.New()
-	n := open(t, "a", disk)
-	n.Prepare(at(1), nil)
-	flush(t, n)
-	theirs := membership.Epoch{Number: 4, Cluster: 1, Proposer: "b", Members: []membership.Member{{Node: "b", Region: "r"}, {Node: "c", Region: "r"}}}
-	n.Apply(at(4), node.Received{From: "b", Message: &gossip.MembershipMessage{Message: membership.Message{Step: membership.Decided, Value: theirs}}})
-	n.Prepare(at(4), nil)
-	if _, err := n.Commit(); !errors.Is(err, gossip.ErrSwitchesCluster) {
-		t.Errorf("after it met two of another cluster Flush = %v, want %v", err, gossip.ErrSwitchesCluster)
-	}
-	disk.Crash()
-	n = open(t, "a", disk)
-	n.Prepare(at(5), nil)
-	if _, err := n.Commit(); !errors.Is(err, gossip.ErrSwitchesCluster) {
-		t.Errorf("after a restart Flush = %v, want %v", err, gossip.ErrSwitchesCluster)
-	}
-}
-
-// A node with Bootstrap and addresses looks for a member first, and founds no cluster if it finds one.
-func TestBootstrapLooksForMembersFirst(t *testing.T) {
-	const wait = 10 * time.Second
-	start := func() *node.Node {
-		cfg := node.DefaultConfig()
-		cfg.ID, cfg.Region, cfg.Bootstrap, cfg.BootstrapAfter = "a", "r", true, wait
-		cfg.Rand = func(string, uint64, uint64) uint64 { return 0 }
-		n, err := node.New(cfg, memstore.New())
-		if err != nil {
-			t.Fatal(err)
-		}
-		n.Prepare(at(1), nil)
-		flush(t, n)
-		return n
-	}
-	alone := start()
-	alone.Prepare(at(10), nil)
-	if e := alone.Epoch(); e.Number != 0 {
-		t.Errorf("after 9 s it is in epoch %d, want it to wait for %v", e.Number, wait)
-	}
-	alone.Prepare(at(11), nil)
-	if e := alone.Epoch(); e.Number != 1 {
-		t.Errorf("after %v it is in epoch %d, want a cluster of its own", wait, e.Number)
-	}
-	joins := start()
-	theirs := membership.Epoch{Number: 4, Cluster: 1, Proposer: "b", Members: []membership.Member{{Node: "b", Region: "r"}}}
-	joins.Apply(at(10), node.Received{From: "b", Message: &gossip.MembershipMessage{Message: membership.Message{Step: membership.Decided, Value: theirs}}})
-	joins.Prepare(at(20), nil)
-	if e := joins.Epoch(); e.Cluster != 1 {
-		t.Errorf("it founded cluster %x, though a member of another one had answered", e.Cluster)
 	}
 }

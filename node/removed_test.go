@@ -92,18 +92,18 @@ func TestUnreplicated(t *testing.T) {
 	late := store.Origin{Node: "d", Incarnation: store.Incarnation{Start: timestamp(6)}}
 	collected := store.Origin{Node: "d", Incarnation: store.Incarnation{Start: timestamp(5)}}
 	tests := []struct {
-		name                   string
-		origin                 store.Origin
-		seq                    uint64
-		unreplicated, switches bool
+		name         string
+		origin       store.Origin
+		seq          uint64
+		unreplicated bool
 	}{
-		{"what counts", origin("e"), 2, false, true},
-		{"a void number", origin("e"), 3, true, true},
-		{"what counts above a void number", origin("e"), 5, false, true},
-		{"past the last that counts", origin("e"), 7, true, true},
-		{"of an origin that nobody else holds", late, 1, true, true},
-		{"of an origin that is collected", collected, 1, false, true},
-		{"of a member", origin("a"), 9, false, true},
+		{"what counts", origin("e"), 2, false},
+		{"a void number", origin("e"), 3, true},
+		{"what counts above a void number", origin("e"), 5, false},
+		{"past the last that counts", origin("e"), 7, true},
+		{"of an origin that nobody else holds", late, 1, true},
+		{"of an origin that is collected", collected, 1, false},
+		{"of a member", origin("a"), 9, false},
 	}
 	of := func(l membership.HardState) func(*store.Entry) bool {
 		text, err := json.Marshal(l)
@@ -121,14 +121,11 @@ func TestUnreplicated(t *testing.T) {
 		}
 		return unreplicated
 	}
-	ofRemoved, ofFounder := of(membership.HardState{Epoch: epochWithRemovals()}), of(membership.HardState{Epoch: epochWithRemovals(), SwitchesCluster: true})
+	ofRemoved := of(membership.HardState{Epoch: epochWithRemovals()})
 	for _, tt := range tests {
 		e := &store.Entry{Key: key("k"), Version: store.Version{Timestamp: timestamp(7), Origin: tt.origin}, Seq: tt.seq}
 		if got := ofRemoved(e); got != tt.unreplicated {
 			t.Errorf("%s: unshared at a removed node: %v, want %v", tt.name, got, tt.unreplicated)
-		}
-		if got := ofFounder(e); got != tt.switches {
-			t.Errorf("%s: unshared at a node that gives way: %v, want %v", tt.name, got, tt.switches)
 		}
 	}
 }

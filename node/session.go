@@ -19,8 +19,8 @@ var (
 	// ErrBookmarkAhead refuses a bookmark that is too far ahead of this machine's clock: one of two clocks
 	// is wrong.
 	ErrBookmarkAhead = errors.New("node: bookmark is ahead of this machine's clock by more than the maximum skew")
-	// ErrBookmarkLost refuses a bookmark that may name a write which only a removed node had. The client
-	// has to go on without a bookmark.
+	// ErrBookmarkLost refuses a bookmark that may name a write which only a removed node had, or that
+	// was issued before a recovery. The client has to go on without a bookmark.
 	ErrBookmarkLost = errors.New("node: bookmark lost")
 )
 
@@ -32,6 +32,9 @@ func (f *ReadView) CheckBookmark(now clock.Reading, b store.Bookmark) error {
 	}
 	if b.IsZero() {
 		return nil
+	}
+	if b.Stable.Compare(f.Epoch.Recovery.Timestamp) < 0 {
+		return fmt.Errorf("%w: it was issued before the cluster was recovered", ErrBookmarkLost)
 	}
 	for _, through := range [...]clock.Timestamp{b.Through, b.Stable} {
 		if f.Resolved.IsZero() || f.Resolved.Compare(through) < 0 {
@@ -59,7 +62,14 @@ func (f *ReadView) CheckBookmark(now clock.Reading, b store.Bookmark) error {
 // ShortenBookmark returns b, which f serves, without the writes at or below f's stable timestamp. Every node
 // that has resolved that timestamp serves them.
 func (f *ReadView) ShortenBookmark(b store.Bookmark) store.Bookmark {
-	return b.Above(f.Stable, counting(f.Vector, &f.Epoch))
+	return f.markRecovered(b.Above(f.Stable, counting(f.Vector, &f.Epoch)))
+}
+
+// markRecovered marks b as issued after the cluster's last recovery. The old cluster's bookmarks lack
+// the mark, because its stable timestamp had not reached that of the recovery.
+func (f *ReadView) markRecovered(b store.Bookmark) store.Bookmark {
+	b.Stable = clock.Later(b.Stable, f.Epoch.Recovery.Timestamp)
+	return b
 }
 
 // counting returns a function that reports whether a write at or below the stable timestamp counts: it
@@ -84,7 +94,7 @@ func checkAhead(now clock.Reading, b store.Bookmark, maxSkew time.Duration) erro
 // stable timestamp, and a node that has not resolved that does not serve the new bookmark.
 func (f *ReadView) TrackReads(bookmark store.Bookmark) (*ReadView, *ReadTracker) {
 	bookmark.Stable = clock.Later(bookmark.Stable, f.Stable)
-	tracker := &ReadTracker{Snapshot: f.Entries, Bookmark: bookmark}
+	tracker := &ReadTracker{Snapshot: f.Entries, Bookmark: f.markRecovered(bookmark)}
 	tracked := *f
 	tracked.Entries = tracker
 	return &tracked, tracker

@@ -24,16 +24,28 @@ const (
 	Draining
 	// Removed is a node that has left.
 	Removed
+	// Recovering is a member of a recovered cluster until it has every write that a survivor had. It
+	// serves neither reads nor writes.
+	Recovering
+	// Replaced is a member of a cluster that a recovery has replaced. It keeps its data, and never
+	// serves reads or writes again.
+	Replaced
 )
 
 func (s State) String() string {
-	return [...]string{"joining", "catching up", "read-only", "active", "draining", "removed"}[s]
+	return [...]string{"joining", "catching up", "read-only", "active", "draining", "removed", "recovering", "replaced"}[s]
 }
+
+// Serves reports whether a node in state s may respond to clients at all, even to those that accept
+// stale data.
+func (s State) Serves() bool { return s != Recovering && s != Replaced }
 
 // memberState is how the node stands to the cluster, by what its disk has.
 type memberState struct {
 	member          bool
-	removed         error // ErrRemoved, once the disk has the epoch that removes the node
+	removed         error   // ErrRemoved, once the disk has the epoch that removes the node
+	restart         bool    // see ErrRestart
+	init            *Ticket // of the pending InitRequest
 	draining        bool
 	drained         bool // it has left, and a majority of the remaining members know that
 	heardFromMember bool // see awaitingStatus
@@ -49,6 +61,10 @@ func (n *Node) Ready(now clock.Reading) error {
 // wraps ErrNotReady.
 func (n *Node) State(now clock.Reading) (State, error) {
 	switch {
+	case n.engine.Membership().Replaced():
+		return Replaced, fmt.Errorf("%w: %w", ErrNotReady, ErrReplaced)
+	case n.engine.Recovering():
+		return Recovering, fmt.Errorf("%w: the cluster was recovered, and this node does not have the writes of all members yet", ErrNotReady)
 	case n.membership.draining && n.membership.member:
 		return Draining, fmt.Errorf("%w: draining", ErrNotReady)
 	case n.membership.draining:
@@ -67,8 +83,8 @@ func (n *Node) mayTimestamp(now clock.Reading) (State, error) {
 		return s, fmt.Errorf("%w: "+format, append([]any{ErrNotReady}, args...)...)
 	}
 	switch {
-	case !n.membership.member && n.cfg.Bootstrap && n.Epoch().Number == 0:
-		return refuse(Joining, "it looks for a member of the cluster, and bootstraps a cluster if none answers")
+	case n.Epoch().Number == 0:
+		return refuse(Joining, "it knows no cluster yet: it waits for a member at --join, or for 'hearsay cluster init' if the cluster is new")
 	case !n.membership.member:
 		if other, taken := n.Epoch().Namesake(membership.Member{Node: n.cfg.ID, Region: n.cfg.Region, Name: n.cfg.Name}); taken {
 			return refuse(Joining, "the cluster has a member of its name, %s, in its region: it takes that place once node %s is silent, or give it another --name", n.cfg.Name, other.Node)

@@ -11,7 +11,7 @@ import (
 	"hearsay/store"
 )
 
-// An Input is one thing that happens to a node. The types below are all there are. Those with a
+// An Input is one thing that happens to a node. The types below, InitRequest and RecoverRequest are all there are. Those with a
 // Ticket are requests: each gets one Reply.
 type Input interface {
 	apply(n *Node, now clock.Reading)
@@ -113,6 +113,7 @@ func (n *Node) doDue(now clock.Reading) {
 	if err := n.engine.Tick(now); err != nil {
 		n.failf("tick: %w", err)
 	}
+	n.replyToInit()
 }
 
 // Commit is the second half of Step. It commits all that the step wrote, and only then releases what
@@ -142,8 +143,8 @@ func (n *Node) commit() (out Output, err error) {
 	if n.membership.removed != nil {
 		return Output{}, n.membership.removed
 	}
-	if n.engine.Membership().SwitchesCluster() {
-		return Output{}, gossip.ErrSwitchesCluster
+	if n.membership.restart {
+		return Output{}, ErrRestart
 	}
 	if synced {
 		if out.Messages, err = n.engine.Collect(); err != nil {

@@ -44,7 +44,7 @@ const (
 	Suspend                         // machines A sleep, and their monotonic clocks stand still
 	Restore                         // at the end machines A get their disks back as they were at the start
 	CopyDisk                        // another machine is started on a copy of machine A's disk, as the same node, until the end
-	BootstrapAgain                  // machine A loses its disk, and its new node bootstraps a cluster at the end, because it has no address to join
+	InitAgain                       // machine A loses its disk, and at the end an operator runs `cluster init` on its new node
 	VoteCrash                       // power fails at machines A once they have sent a new vote or lease grant, and comes back soon
 	SnapshotCrash                   // the same once they have sent a page of a snapshot that is not the last
 	LeaseLoss                       // links lose the messages of leases in bursts, Permille of the time, and no others
@@ -52,16 +52,20 @@ const (
 	RestoreBackup                   // a backup is taken at the start, and machine A restores it from the end on while clients write
 	InterruptDrain                  // machine A is drained; unless it has left by the end, it restarts then or the drain is cancelled
 	EpochLoss                       // Permille of the messages from which a node learns that an epoch is decided are lost
+	ConcurrentInit                  // no machine creates the cluster by itself; from the start operators run `cluster init` on machines A
 	randomKinds                     // plans are drawn from the kinds above
 
 	// BitRot is no random kind, because what a machine shows then breaks promises until it is
 	// repaired. The disks of machines A lose an entry or, with Permille, hold another value.
-	BitRot     = randomKinds
-	faultKinds = BitRot + 1
+	BitRot = randomKinds
+	// LoseMajority is not a random kind, because it must name at least half of the members. Machines A
+	// lose their disks together. At the end they start on empty disks, and an operator recovers the cluster.
+	LoseMajority = BitRot + 1
+	faultKinds   = LoseMajority + 1
 )
 
 var faultNames = [faultKinds]string{"crash", "pause", "cut one way", "cut region", "loss", "duplicate", "reorder", "clock step", "clock jump", "false suspicion", "wipe", "forget", "full disk", "failed sync", "slow disk",
-	"delay", "clog", "half open", "corrupt", "slow process", "stalled disk", "drift", "join", "leave", "suspend", "restore", "copy", "bootstrap again", "vote crash", "page crash", "lease loss", "page loss", "restore backup", "interrupt drain", "epoch loss", "bit rot"}
+	"delay", "clog", "half open", "corrupt", "slow process", "stalled disk", "drift", "join", "leave", "suspend", "restore", "copy", "init again", "vote crash", "page crash", "lease loss", "page loss", "restore backup", "interrupt drain", "epoch loss", "concurrent init", "bit rot", "lose majority"}
 
 func (k FaultKind) String() string { return faultNames[k] }
 
@@ -205,8 +209,8 @@ func (cfg Config) Plan() []Fault {
 		}
 		for i := range int(cfg.For / faultInterval) {
 			id := uint64(kind)<<32 | uint64(i)
-			if kind == Join && i > 0 {
-				break // a machine joins once
+			if (kind == Join || kind == ConcurrentInit) && i > 0 {
+				break // these happen once, at the start
 			}
 			if Happens(Rand(cfg.Seed, "fault strikes", id), 700) {
 				plan = append(plan, cfg.randomFault(kind, id, time.Duration(i)*faultInterval))
@@ -295,11 +299,13 @@ func (cfg Config) randomFault(kind FaultKind, id uint64, from time.Duration) Fau
 		f.Amount = Between(rand("fault amount"), -maxFaultyDrift, maxFaultyDrift)
 	case Join:
 		f.At, f.For = 0, Between(rand("fault for"), cfg.For/100, cfg.For*2/3)
+	case ConcurrentInit:
+		f.At, f.For, f.A = 0, 0, machines("fault machines", cfg.Nodes)
 	case FalseSuspicion:
 		f.B = machines("fault observers", cfg.Nodes-1)
 	case VoteCrash, SnapshotCrash: // it may take a while until they send that
 		f.A, f.For = machines("fault machines", 1+cfg.Nodes/2), min(2*faultInterval, cfg.For-f.At)
-	case Wipe, Leave, InterruptDrain, RestoreBackup, Restore, CopyDisk, BootstrapAgain:
+	case Wipe, Leave, InterruptDrain, RestoreBackup, Restore, CopyDisk, InitAgain:
 		f.A = machines("fault machines", 1)
 	case Forget:
 		f.A, f.B = machines("fault machines", 1), machines("fault asked", 1)

@@ -26,6 +26,7 @@ const (
 	UniqueWrites       = "UniqueWrites"       // a number names one write everywhere
 	DeterministicMerge = "DeterministicMerge" // which entry wins does not depend on the order
 	SafeCollection     = "SafeCollection"     // what is collected is at every member, and hides nothing
+	OneCluster         = "OneCluster"         // no node creates a second cluster
 	BoundedResources   = "BoundedResources"   // batches, steps and staged values keep to their bounds
 )
 

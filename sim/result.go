@@ -63,7 +63,7 @@ type Stats struct {
 	Collected                         int    // entries, by all machines
 	LongestInbox                      int    // the longest that an inbox was
 	Faults                            [faultKinds]uint64
-	ClustersSwitched                  uint64            // nodes that gave up a second cluster
+	ClustersCreated                   uint64            // the first one, and one for each recovery
 	Restored, Copied, StaleDisksFound uint64            // disks that were put back, and that were copied; and nodes that ended for either
 	NodeEvents                        map[string]uint64 // of all nodes, by name
 	// ReachedOne is the time from when a write was durable until a second machine covered it,

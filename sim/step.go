@@ -28,7 +28,8 @@ type Step struct {
 // A Kind is what an event or an effect is.
 type Kind uint8
 
-// The kinds. Those up to Probed wait in the queue, and so do Preconnected and SessionTimeout. The others
+// The kinds. Those up to Probed wait in the queue, and so do OperatorCheck, Preconnected, SessionTimeout,
+// InitRequest and RecoverRequest. The others
 // only leave traces.
 const (
 	Wake           Kind = iota // a machine's node has asked for a Tick
@@ -58,10 +59,12 @@ const (
 	Preconnected               // an initial member gets streams to all others
 	SessionTimeout             // a session of a script stops waiting
 	CancelDrain                // a machine is asked to stay in the cluster after all
+	InitRequest                // an operator runs `cluster init` on a machine
+	RecoverRequest             // an operator runs `cluster recover` on a machine
 )
 
 var kindNames = [...]string{"wake", "synced", "power loss", "arrived", "peer up", "peer down", "read view", "request", "session request", "session retry", "fault begins", "fault ends", "healed", "probed",
-	"sent", "lost", "refused", "replied", "read", "event", "forget", "drain", "rejected as copy", "operator check", "preconnected", "session timeout", "cancel drain"}
+	"sent", "lost", "refused", "replied", "read", "event", "forget", "drain", "rejected as copy", "operator check", "preconnected", "session timeout", "cancel drain", "init", "recover"}
 
 func (k Kind) String() string { return kindNames[k] }
 

@@ -16,6 +16,7 @@ import (
 func TestChaosNodes(t *testing.T) {
 	var nodes []nodeReady
 	var processes []*exec.Cmd
+	first := reservedAddr(t) // the admin port for init
 	start := func(name string, args ...string) {
 		cmd := process(t.Context(), t, append([]string{"node", "--chaos", "--cluster", "c", "--region", "r" + name, "--name", name,
 			"--data", t.TempDir(), "--api", "127.0.0.1:0", "--peer", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--disk-reserve", "1", "-o", "json"}, args...)...)
@@ -25,6 +26,9 @@ func TestChaosNodes(t *testing.T) {
 		}
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
+		}
+		if len(nodes) == 0 {
+			must(t, "cluster", "init", "--admin", first, "--wait", patience.String())
 		}
 		line, err := bufio.NewReader(out).ReadBytes('\n')
 		if err != nil {
@@ -36,7 +40,7 @@ func TestChaosNodes(t *testing.T) {
 		}
 		nodes, processes = append(nodes, ready), append(processes, cmd)
 	}
-	start("a", "--bootstrap")
+	start("a", "--admin", first)
 	start("b", "--join", nodes[0].Peer)
 	start("c", "--join", nodes[0].Peer)
 	t.Setenv("HEARSAY_ADMIN", strings.Join([]string{nodes[0].Admin, nodes[1].Admin, nodes[2].Admin}, ","))

@@ -186,7 +186,7 @@ func (c *cluster) openNode(i int, cfg server.Config) error {
 	}
 	h, err := server.Open(cfg)
 	if server.MustRejoin(err) {
-		return c.reopenNode(i, cfg)
+		return c.reopenNode(i, cfg, err)
 	}
 	if err != nil {
 		return explainOpen(err, cfg, "listen")
@@ -204,8 +204,9 @@ func (c *cluster) openNode(i int, cfg server.Config) error {
 			}
 			c.page.show(c)
 		case server.MustRejoin(err):
+			cause := err
 			if err = h.Close(); err == nil {
-				err = c.reopenNode(i, cfg)
+				err = c.reopenNode(i, cfg, cause)
 			}
 			c.page.show(c)
 		}
@@ -217,8 +218,8 @@ func (c *cluster) openNode(i int, cfg server.Config) error {
 }
 
 // reopenNode opens a new member in place of the one in cfg.Dir.
-func (c *cluster) reopenNode(i int, cfg server.Config) error {
-	if err := prepareRejoin(&cfg); err != nil {
+func (c *cluster) reopenNode(i int, cfg server.Config, cause error) error {
+	if err := prepareRejoin(&cfg, cause); err != nil {
 		return err
 	}
 	cfg.Transport.Seeds = nil

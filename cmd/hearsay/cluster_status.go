@@ -19,12 +19,12 @@ const statusPath = "/admin/v1/status"
 func newCluster() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "cluster",
-		Short:   "Inspect a running cluster, remove nodes, back up and restore",
-		Long:    "Inspect a running cluster, remove nodes, back up and restore. Without --admin, this is the cluster of 'hearsay dev'.",
+		Short:   "Create and inspect a cluster, remove nodes, back up, restore and recover",
+		Long:    "Create and inspect a cluster, remove nodes, back up, restore and recover. Without --admin, this is the cluster of 'hearsay dev'.",
 		Example: "  hearsay cluster status\n  hearsay cluster conflicts\n  hearsay cluster forget us-east-2",
 	}
 	port := addAdmin(cmd)
-	return group(cmd, newClusterStatus(port), newClusterReady(port), newClusterRecord(), newClusterConflicts(port), newClusterForget(port), newClusterDrain(port), newClusterBackup(port), newClusterRestore(port))
+	return group(cmd, newClusterInit(port), newClusterRecover(port), newClusterStatus(port), newClusterReady(port), newClusterRecord(), newClusterConflicts(port), newClusterForget(port), newClusterDrain(port), newClusterBackup(port), newClusterRestore(port))
 }
 
 func newClusterStatus(port *string) *cobra.Command {
@@ -36,6 +36,7 @@ adds its own figures. Those of other nodes may be unknown, or seconds old.
 
 STATE           active: takes reads and writes
                 joining, catching up, read-only, draining, removed: takes no writes
+                recovering, replaced: serves nothing; see 'hearsay cluster recover'
 CONNECTION      whether the first node is connected to this one
 BEHIND          number of writes that the first node has and this one lacks
 COMPLETE UP TO  the first node has all writes of this one up to that time; the oldest

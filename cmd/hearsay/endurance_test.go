@@ -13,6 +13,7 @@ import (
 	"net"
 	"net/http"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -237,12 +238,17 @@ func (c *cluster) missing(name string) (missing uint64) {
 // A nodeProcess is a process of 'hearsay node' that can be killed and restarted on the same
 // data and ports.
 type nodeProcess struct {
-	args  []string // all except --join
-	join  string
-	ready nodeReady // of the first start; the ports stay the same
-	proxy *proxy    // in front of its peer port, or nil
-	cmd   *exec.Cmd
+	args   []string // all except --join
+	join   string
+	ready  nodeReady // of the first start; the ports stay the same
+	proxy  *proxy    // in front of its peer port, or nil
+	cmd    *exec.Cmd
+	stdout io.Reader
+	stderr *bytes.Buffer // may be read after kill
 }
+
+// reserved has the addresses that reservedAddr has returned. They look free while their nodes are down.
+var reserved sync.Map
 
 // reservedAddr returns a free address that survives restarts: the system never uses its port
 // for outgoing connections.
@@ -251,7 +257,7 @@ func reservedAddr(t *testing.T) string {
 	const first, count, tries = 20_000, 10_000, 100 // below the range of Linux
 	for range tries {
 		addr := fmt.Sprintf("127.0.0.1:%d", first+rand.IntN(count))
-		if free(addr) && free(strings.Replace(addr, "127.0.0.1", "127.0.0.2", 1)) {
+		if _, taken := reserved.LoadOrStore(addr, true); !taken && free(addr) && free(strings.Replace(addr, "127.0.0.1", "127.0.0.2", 1)) {
 			return addr
 		}
 	}
@@ -272,37 +278,57 @@ func free(addr string) bool {
 	return udp.Close() == nil
 }
 
+// start starts the node and waits until it is ready. A node without --join creates its cluster.
 func (v *nodeProcess) start(t *testing.T) {
 	t.Helper()
-	args := v.args
-	if v.ready.API != "" {
-		args = append(args, "--api", strings.TrimPrefix(v.ready.API, "http://"), "--peer", v.ready.Peer, "--admin", strings.TrimPrefix(v.ready.Admin, "http://"))
-	} else {
-		args = append(args, "--api", reservedAddr(t), "--peer", reservedAddr(t), "--admin", reservedAddr(t))
+	v.launch(t)
+	if v.join == "" {
+		must(t, "cluster", "init", "--admin", v.ready.Admin, "--wait", patience.String())
 	}
+	v.awaitReady(t)
+}
+
+// reservePorts chooses the node's ports, unless it has some.
+func (v *nodeProcess) reservePorts(t *testing.T) {
+	t.Helper()
+	if v.ready.API == "" {
+		v.ready = nodeReady{API: "http://" + reservedAddr(t), Peer: reservedAddr(t), Admin: "http://" + reservedAddr(t)}
+	}
+}
+
+// launch starts the process and returns at once.
+func (v *nodeProcess) launch(t *testing.T) {
+	t.Helper()
+	v.reservePorts(t)
+	args := append(slices.Clone(v.args), "--api", strings.TrimPrefix(v.ready.API, "http://"), "--peer", v.ready.Peer, "--admin", strings.TrimPrefix(v.ready.Admin, "http://"))
 	if v.proxy != nil { // only later output counts
 		args = append(args, "--peer", v.proxy.to, "--advertise", v.proxy.addr)
 	}
-	if v.join == "" {
-		args = append(args, "--bootstrap")
-	} else {
+	if v.join != "" {
 		args = append(args, "--join", v.join)
 	}
 	v.cmd = process(context.WithoutCancel(t.Context()), t, args...)
-	var stderr bytes.Buffer
-	v.cmd.Stderr = &stderr
-	stdout, err := v.cmd.StdoutPipe()
-	if err != nil {
+	v.stderr = &bytes.Buffer{}
+	v.cmd.Stderr = v.stderr
+	var err error
+	if v.stdout, err = v.cmd.StdoutPipe(); err != nil {
 		t.Fatal(err)
 	}
 	if err := v.cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	line, err := bufio.NewReader(stdout).ReadBytes('\n')
+}
+
+// awaitReady waits for the line by which the process says that it is ready.
+func (v *nodeProcess) awaitReady(t *testing.T) {
+	t.Helper()
+	cmd := v.cmd
+	defer time.AfterFunc(patience, func() { _ = cmd.Process.Kill() }).Stop()
+	line, err := bufio.NewReader(v.stdout).ReadBytes('\n')
 	if err != nil {
-		t.Fatalf("node did not become ready: %v: %s", err, errors.Join(v.kill(), errors.New(stderr.String())))
+		t.Fatalf("node did not become ready: %v: %s", err, errors.Join(v.kill(), errors.New(v.stderr.String())))
 	}
-	if v.ready.API != "" {
+	if v.ready.ID != "" {
 		return // as before
 	}
 	if err := json.Unmarshal(line, &v.ready); err != nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"os"
 	"time"
 
@@ -23,15 +24,17 @@ func newNode() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "node",
 		Short: "Run one node of a cluster",
-		Long: `Run one node of a cluster. Start the first node with --bootstrap, and the others with --join
-and the peer port of any member. Both flags may stay: a node bootstraps only with an empty
-data folder, and only if no member answers at --join for 10 s.
+		Long: `Run one node of a cluster. A node on an empty directory joins the cluster of the nodes
+at --join. It never creates a cluster by itself: for a new cluster, start the nodes and then
+run 'hearsay cluster init' once. Give every node the same --join list.
 
 The log goes to standard error. One line on standard output says that the node is ready.
 SIGTERM or Ctrl-C stops the node cleanly, a second one at once.`,
-		Example: `  hearsay node --cluster demo --region us-east --name us-east-1 --data ./us-east-1 --bootstrap
+		Example: `  hearsay node --cluster demo --region us-east --name us-east-1 --data ./us-east-1 \
+    --join 127.0.0.1:8702,127.0.0.1:8712
   hearsay node --cluster demo --region eu-west --name eu-west-1 --data ./eu-west-1 \
-    --api 127.0.0.1:8711 --peer 127.0.0.1:8712 --admin 127.0.0.1:8713 --join 127.0.0.1:8702`,
+    --api 127.0.0.1:8711 --peer 127.0.0.1:8712 --admin 127.0.0.1:8713 --join 127.0.0.1:8702,127.0.0.1:8712
+  hearsay cluster init --admin 127.0.0.1:8703`,
 	}
 	cmd.Flags().StringVar(&cfg.Name, "name", "", "label of the node, whose id is in the data folder (default the start of the id)")
 	cmd.Flags().StringVar(&cfg.Region, "region", "", "region of the node (required)")
@@ -40,8 +43,7 @@ SIGTERM or Ctrl-C stops the node cleanly, a second one at once.`,
 	cmd.Flags().StringVar(&cfg.API, "api", "127.0.0.1:8701", "address of the client port")
 	cmd.Flags().StringVar(&cfg.Transport.Bind, "peer", "127.0.0.1:8702", "address of the peer port, UDP and TCP")
 	cmd.Flags().StringVar(&cfg.Admin, "admin", "127.0.0.1:8703", "address of the admin port")
-	cmd.Flags().BoolVar(&cfg.Node.Bootstrap, "bootstrap", false, "create the cluster, unless the data folder belongs to one or a member answers at --join")
-	cmd.Flags().StringSliceVar(&cfg.Transport.Seeds, "join", nil, "peer port of a member; may be repeated, and may include this node")
+	cmd.Flags().StringSliceVar(&cfg.Transport.Seeds, "join", nil, "peer ports of other nodes, separated by commas; the list may include this node")
 	cmd.Flags().StringVar(&cfg.Transport.Advertise, "advertise", "", "address of the peer port for other nodes, if it differs from --peer; a host name is resolved repeatedly")
 	clusterKey := cmd.Flags().String("cluster-key", "", "file with the secret that signs bookmarks, the same for all nodes (default none: any client can forge a bookmark)")
 	reserve := cmd.Flags().Int64("disk-reserve", cfg.DiskReserve>>20, "MiB of disk space to keep free, or 0; with less, the node takes no writes")
@@ -91,7 +93,7 @@ func (r nodeReady) String() string {
 	return fmt.Sprintf("%s is ready: clients %s, peers %s, admin %s", r.Name, r.API, r.Peer, r.Admin)
 }
 
-// runNode restarts a removed node, and one that gives way to another cluster, as a new member.
+// runNode restarts a node that has to rejoin its cluster.
 func runNode(cmd *cobra.Command, cfg server.Config) error {
 	limitMemory(cfg.Log, memlimit.FromCgroup)
 	for {
@@ -99,14 +101,18 @@ func runNode(cmd *cobra.Command, cfg server.Config) error {
 		if !server.MustRejoin(err) {
 			return err
 		}
-		if err := prepareRejoin(&cfg); err != nil {
+		if err := prepareRejoin(&cfg, err); err != nil {
 			return err
 		}
 	}
 }
 
-// prepareRejoin archives the data, and makes cfg that of a new member.
-func prepareRejoin(cfg *server.Config) error {
+// prepareRejoin prepares the next start of a node that ended with cause, for which server.MustRejoin
+// is true. It archives the data of a removed node, and makes cfg that of a new member.
+func prepareRejoin(cfg *server.Config, cause error) error {
+	if !errors.Is(cause, node.ErrRemoved) {
+		return nil
+	}
 	archive, err := server.ArchiveData(cfg.Dir)
 	if err != nil {
 		return err
@@ -131,8 +137,9 @@ func runOnce(cmd *cobra.Command, cfg server.Config) error {
 	if err != nil {
 		return explainOpen(err, cfg, "api, --peer or --admin")
 	}
-	if !h.HasSeeds() && !cfg.Node.Bootstrap && h.Status().Freshness.Epoch == 0 {
-		cfg.Log.Warn("no --join was given: the node waits until another node contacts it")
+	if h.Status().ClusterID == "" {
+		cfg.Log.Warn("this node knows no cluster yet, and waits for a member; if the cluster is new, create it with this command, once",
+			zap.String("command", hints("hearsay cluster init --admin "+dialAddress(h.AdminAddr()))))
 	}
 	served := make(chan error, 1)
 	go func() {
@@ -159,6 +166,14 @@ func runOnce(cmd *cobra.Command, cfg server.Config) error {
 	leaving, cancel := context.WithTimeout(context.Background(), leaveWait)
 	defer cancel()
 	return errors.Join(printErr, err, h.Leave(leaving))
+}
+
+// dialAddress returns the address under which this machine reaches a listener.
+func dialAddress(listener string) string {
+	if at, err := netip.ParseAddrPort(listener); err == nil && at.Addr().IsUnspecified() {
+		return fmt.Sprintf("127.0.0.1:%d", at.Port())
+	}
+	return listener
 }
 
 // addNodeFlags adds the flags that 'hearsay node' and 'hearsay dev' share. The returned function

@@ -3,7 +3,6 @@ package main
 import (
 	"bufio"
 	"bytes"
-	"context"
 	"encoding/json"
 	"net/http"
 	"os"
@@ -11,7 +10,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 )
 
 func TestNodeRefuses(t *testing.T) {
@@ -53,38 +51,12 @@ func TestNodeRefuses(t *testing.T) {
 	}
 }
 
-// A new node without --bootstrap and --join waits forever, and says why.
-func TestNodeWithoutSeedsWarns(t *testing.T) {
-	ctx, stop := context.WithTimeout(t.Context(), 20*time.Second)
-	defer stop()
-	cmd := process(ctx, t, "node", "--cluster", "c", "--region", "r", "--data", t.TempDir(),
-		"--api", "127.0.0.1:0", "--peer", "127.0.0.1:0", "--admin", "127.0.0.1:0")
-	stderr, err := cmd.StderrPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	lines := bufio.NewScanner(stderr)
-	warned := false
-	for !warned && lines.Scan() {
-		warned = strings.Contains(lines.Text(), "no --join was given")
-	}
-	if !warned {
-		t.Error("the node says nothing")
-	}
-	if err := cmd.Process.Kill(); err != nil {
-		t.Error(err)
-	}
-	_ = cmd.Wait() // killed
-}
-
 // A real process with all flags from the environment.
 func TestNodeProcess(t *testing.T) {
-	cmd := process(t.Context(), t, "node", "--bootstrap", "-o", "json")
+	cmd := process(t.Context(), t, "node", "-o", "json")
+	adminPort := reservedAddr(t)
 	cmd.Env = append(cmd.Env, "HEARSAY_CLUSTER=c", "HEARSAY_REGION=eu-west", "HEARSAY_NAME=one", "HEARSAY_DATA="+t.TempDir(),
-		"HEARSAY_API=127.0.0.1:0", "HEARSAY_PEER=127.0.0.1:0", "HEARSAY_ADMIN=127.0.0.1:0", "HEARSAY_LOG_FORMAT=json")
+		"HEARSAY_API=127.0.0.1:0", "HEARSAY_PEER=127.0.0.1:0", "HEARSAY_ADMIN="+adminPort, "HEARSAY_LOG_FORMAT=json")
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	stdout, err := cmd.StdoutPipe()
@@ -94,6 +66,7 @@ func TestNodeProcess(t *testing.T) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
+	must(t, "cluster", "init", "--admin", adminPort, "--wait", patience.String())
 	line, err := bufio.NewReader(stdout).ReadBytes('\n')
 	if err != nil {
 		t.Fatalf("no line that says ready: %v: %s", err, stderr.String())
@@ -120,8 +93,8 @@ func TestNodeProcess(t *testing.T) {
 		if !json.Valid([]byte(line)) {
 			t.Errorf("log line %q is not JSON", line)
 		}
-		if strings.Contains(line, "--join") {
-			t.Errorf("a founder says %q, want no word of others", line)
-		}
+	}
+	if want := "cluster init --admin " + adminPort; !strings.Contains(stderr.String(), want) {
+		t.Errorf("the log of a node on an empty directory lacks %q: %s", want, stderr.String())
 	}
 }

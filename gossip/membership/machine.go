@@ -32,6 +32,8 @@ type Membership struct {
 	grantsExpired  clock.Timestamp // see memberReport
 	lastAsked      store.NodeID    // for admission
 	proposal       *proposal
+	init           *initAttempt
+	recovery       *recoveryAttempt
 	due            time.Duration // the next work for Tick
 	out            []Envelope
 }
@@ -71,22 +73,6 @@ func (r *Membership) advanceTo(now time.Duration) {
 	r.now, r.startedAt = now, min(r.startedAt, now)
 }
 
-// Bootstrap creates a cluster, unless this node knows one. Nodes that bootstrap together pass equal
-// members, sorted by node.
-func (r *Membership) Bootstrap(members ...Member) {
-	if r.hardState.Epoch.Number > 0 {
-		return
-	}
-	if len(members) == 0 {
-		self := r.self
-		self.Since = r.owner.NextTimestamp()
-		members = []Member{self}
-	}
-	e := Epoch{Number: 1, Cluster: nonceOf(members), Members: members, Proposer: members[0].Node}
-	e.setGrantors(&Epoch{}, &proposal{}, 0)
-	r.adopt(e)
-}
-
 // Epoch returns the last epoch that this node knows. The caller must not change it.
 func (r *Membership) Epoch() *Epoch { return &r.hardState.Epoch }
 
@@ -123,13 +109,21 @@ func (r *Membership) Collect() []Envelope {
 }
 
 // NextTick returns the Reading.Mono of the next work for Tick.
-func (r *Membership) NextTick() time.Duration { return min(r.due, r.quorum.due) }
+func (r *Membership) NextTick() time.Duration {
+	if r.Replaced() {
+		return never
+	}
+	return min(r.due, r.quorum.due)
+}
 
 // Tick does what is due. There is a stream to each of peers.
 func (r *Membership) Tick(now time.Duration, peers func() []store.NodeID) {
 	r.advanceTo(now)
+	if r.Replaced() {
+		return
+	}
 	r.checkQuorum(peers)
-	if now < r.due || r.hardState.SwitchesCluster {
+	if now < r.due {
 		return
 	}
 	up := peers()
@@ -140,7 +134,12 @@ func (r *Membership) Tick(now time.Duration, peers func() []store.NodeID) {
 	if r.leaving && r.IsMember() {
 		r.requestLeave()
 	}
+	if r.tickRecovery() {
+		return
+	}
 	switch {
+	case r.hardState.Epoch.Number == 0:
+		r.tickInit()
 	case !r.IsMember() && r.leaving:
 		r.due = never
 	case !r.IsMember():
@@ -210,10 +209,17 @@ func (r *Membership) ObservePeer(now time.Duration, peer store.NodeID, epoch uin
 	}
 }
 
+// AnnounceEpoch sends the present epoch, if there is one, to nodes that may not belong to this cluster.
+func (r *Membership) AnnounceEpoch(to ...store.NodeID) {
+	if r.hardState.Epoch.Number > 0 {
+		r.send(Message{Step: Decided, Value: r.hardState.Epoch}, to...)
+	}
+}
+
 // Receive ignores a message that does not fit, because its sender tries again.
 func (r *Membership) Receive(now time.Duration, from store.NodeID, m *Message) {
 	r.advanceTo(now)
-	if r.hardState.SwitchesCluster {
+	if r.Replaced() {
 		return
 	}
 	r.switchedOff = slices.DeleteFunc(r.switchedOff, func(id store.NodeID) bool { return id == from })
@@ -234,14 +240,16 @@ func (r *Membership) Receive(now time.Duration, from store.NodeID, m *Message) {
 		r.receiveCheckQuorum(from, m)
 	case QuorumAck:
 		r.receiveQuorumAck(from, m)
+	case Claim, ClaimGranted, ClaimRefused, ClaimReleased:
+		r.receiveClaimStep(from, m)
 	}
 }
 
 func (r *Membership) receiveDecided(e Epoch) {
 	switch own := &r.hardState.Epoch; {
 	case own.Number > 0 && e.Cluster != own.Cluster:
-		r.handleForeignCluster(&e)
-	case e.Number > own.Number:
+		r.receiveForeignEpoch(e)
+	case e.Number > own.Number && !r.Recovering():
 		r.adopt(e)
 	}
 }
@@ -255,7 +263,8 @@ func (r *Membership) adopt(e Epoch) {
 	} else {
 		r.removal.failures = 0
 	}
-	r.proposal = nil
+	r.finishInit(ErrClusterExists)
+	r.proposal, r.recovery = nil, nil
 	r.lastAsked = "" // this epoch's proposer admits the next newcomers too
 	r.due, r.grantorCheckAt = r.now, 0
 	if r.adoptedAt = r.now; r.grantorsAt == 0 || slices.ContainsFunc(e.GrantorSets, func(g GrantorSet) bool { return g.Epoch > old.Number }) {

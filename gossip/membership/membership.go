@@ -28,7 +28,7 @@ type Member struct {
 // Epoch is a decided membership. Numbers start at 1.
 type Epoch struct {
 	Number uint64
-	// Cluster is a nonce, because two clusters may have the same name.
+	// Cluster is the cluster's identity. It is a nonce, because two clusters may have the same name.
 	Cluster uint64
 	Members []Member // sorted by node
 	// Proposer closes nothing above MinTimestamp before it adopts the epoch, and new members write
@@ -37,6 +37,7 @@ type Epoch struct {
 	MinTimestamp clock.Timestamp
 	GrantorSets  []GrantorSet // sorted by name
 	Removed      []Removed    // sorted by node, the last MaxRemoved
+	Recovery     Recovery     `json:",omitzero"`
 }
 
 // Member returns the member with the id.
@@ -93,8 +94,11 @@ type HardState struct {
 	MinTimestamp clock.Timestamp
 	// RejectedNodes are the nodes, sorted, whose writes are rejected until the next epoch; see
 	// RejectsWrites.
-	RejectedNodes   []store.NodeID
-	SwitchesCluster bool
+	RejectedNodes []store.NodeID
+	// Claim is the claim that the node has granted while it knows no cluster; see Membership.Init.
+	Claim Ballot `json:",omitzero"`
+	// Replaced is set permanently; see Membership.Replaced.
+	Replaced bool `json:",omitzero"`
 	// LeaveRequested says that this node has asked for its removal in this epoch; see LeavePending.
 	LeaveRequested bool `json:",omitempty"`
 	// QuorumAt is the Reading.Wall of the last quorum; see HasQuorum.
@@ -115,33 +119,39 @@ type Config struct {
 	Silence time.Duration
 	// Horizon is how long a member is silent before the others remove it. A grantor that is cut off
 	// stops after half of it.
-	Horizon    time.Duration
-	MaxMembers int
+	Horizon time.Duration
+	// InitTimeout is how long Init waits for its claims before it fails.
+	InitTimeout time.Duration
+	MaxMembers  int
 }
 
 // DefaultConfig returns settings for regions far apart.
 func DefaultConfig() Config {
 	return Config{
 		BatchDelay: 100 * time.Millisecond, RetryTimeout: 2 * time.Second, GrantExpiry: 1500 * time.Millisecond,
-		Silence: 5 * time.Second, Horizon: 7 * 24 * time.Hour, MaxMembers: 1024,
+		Silence: 5 * time.Second, Horizon: 7 * 24 * time.Hour, InitTimeout: 5 * time.Second, MaxMembers: 1024,
 	}
 }
 
 // Step is the kind of a Message.
 type Step uint8
 
-// The steps of joining, of Paxos, of leaving and of a quorum check.
+// The steps of joining, of Paxos, of leaving, of a quorum check and of creating a cluster.
 const (
-	JoinRequest  Step = iota + 1 // a node asks to become a member
-	Prepare                      // Paxos phase 1a
-	Promise                      // Paxos phase 1b
-	Reject                       // the sender has promised a higher ballot
-	Accept                       // Paxos phase 2a
-	Accepted                     // Paxos phase 2b
-	Decided                      // Value is decided
-	LeaveRequest                 // a member asks to be removed
-	CheckQuorum                  // a grantor asks for a later epoch
-	QuorumAck                    // there is none
+	JoinRequest   Step = iota + 1 // a node asks to become a member
+	Prepare                       // Paxos phase 1a
+	Promise                       // Paxos phase 1b
+	Reject                        // the sender has promised a higher ballot
+	Accept                        // Paxos phase 2a
+	Accepted                      // Paxos phase 2b
+	Decided                       // Value is decided
+	LeaveRequest                  // a member asks to be removed
+	CheckQuorum                   // a grantor asks for a later epoch
+	QuorumAck                     // there is none
+	Claim                         // the sender wants to create a cluster, in the attempt Ballot
+	ClaimGranted                  // the sender grants no other claim than Ballot
+	ClaimRefused                  // the sender has granted the claim Accepted instead
+	ClaimReleased                 // the attempt Ballot has ended without a cluster
 )
 
 // Message goes from one node's Membership to another's.

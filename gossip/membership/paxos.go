@@ -13,6 +13,7 @@ type proposal struct {
 	value    Epoch  // the epoch to propose
 	highest  Ballot // in which a member had accepted value
 	proposed bool   // the Accept is sent
+	recovers bool   // its quorum is all members but removals; see recover.go
 	reports  []memberReport
 	accepted []store.NodeID
 	// tiebreakers are what members suggest for their regions.
@@ -41,7 +42,9 @@ func (r *Membership) sendToMembers(m Message) {
 }
 
 func (r *Membership) send(m Message, to ...store.NodeID) {
-	r.out = append(r.out, Envelope{To: to, Message: m})
+	if len(to) > 0 && !r.Replaced() {
+		r.out = append(r.out, Envelope{To: to, Message: m})
+	}
 }
 
 func (r *Membership) reply(to store.NodeID, m Message) {
@@ -83,6 +86,9 @@ func (r *Membership) receivePrepare(from store.NodeID, m *Message) {
 	}
 	if len(m.Removals) > 0 {
 		r.removal.proposed, r.removal.proposedAt = slices.Clone(m.Removals), r.now
+		if r.grantorsAt == 0 {
+			r.grantorsAt = r.now // a node that restarted during a ballot has not begun to wait for its grants
+		}
 		// A node to be removed reports too, because the ballot may have to keep it.
 		others := slices.DeleteFunc(slices.Clone(m.Removals), func(id store.NodeID) bool { return id == r.self.Node })
 		promise.Silence = r.leastSilence(others) // before reportHeld rejects them
@@ -94,7 +100,7 @@ func (r *Membership) receivePrepare(from store.NodeID, m *Message) {
 }
 
 func (r *Membership) receiveAccept(from store.NodeID, m *Message) {
-	if !r.isForNextEpoch(from, m) || m.Value.Number != m.Number {
+	if !r.isForNextEpoch(from, m) || m.Value.Number != m.Number || r.Recovering() && !m.Value.recovers() {
 		return
 	}
 	if m.Ballot.Compare(r.hardState.Promised) < 0 {
@@ -123,6 +129,10 @@ func (r *Membership) receiveVote(from store.NodeID, m *Message) {
 		return
 	}
 	if m.Ballot != a.ballot {
+		return
+	}
+	if a.recovers {
+		r.countRecoveryVote(a, from, m)
 		return
 	}
 	if m.Step == Promise {
@@ -176,7 +186,7 @@ func (r *Membership) urgent(a *proposal) bool {
 }
 
 func (r *Membership) mayPropose(a *proposal) bool {
-	return !a.proposed && len(a.reports) >= r.hardState.Epoch.majority()
+	return !a.proposed && !a.recovers && len(a.reports) >= r.hardState.Epoch.majority()
 }
 
 func (r *Membership) propose(a *proposal) {
@@ -209,7 +219,7 @@ func (r *Membership) nextEpoch(a *proposal) Epoch {
 	}
 	next := Epoch{
 		Number: now.Number + 1, Cluster: now.Cluster, Proposer: r.self.Node, MinTimestamp: r.hardState.MinTimestamp,
-		Members: without(now.Members, a.removals), Removed: slices.Clone(now.Removed),
+		Members: without(now.Members, a.removals), Removed: slices.Clone(now.Removed), Recovery: now.Recovery,
 	}
 	if next.recordRemovals(now, a, r.cfg.Horizon); next.countRanges() > MaxRanges {
 		a.removals, r.removal.notBefore = nil, r.now+removalPause*r.cfg.RetryTimeout

@@ -26,7 +26,7 @@ type removal struct {
 	proposedAt     time.Duration
 }
 
-// ErrForget is returned by Forget and Find. Nothing changed.
+// ErrForget is returned by Forget. Nothing changed.
 var ErrForget = errors.New("cannot forget a member")
 
 // Find returns the member with the name or id.
@@ -42,11 +42,11 @@ func (e *Epoch) Find(name string) (store.NodeID, error) {
 	}
 	switch len(found) {
 	case 0:
-		return "", fmt.Errorf("%w: no member has the name or id %q", ErrForget, name)
+		return "", fmt.Errorf("no member has the name or id %q", name)
 	case 1:
 		return store.NodeID(found[0]), nil
 	}
-	return "", fmt.Errorf("%w: %d members have the name %q: give the id of one: %s", ErrForget, len(found), name, strings.Join(found, ", "))
+	return "", fmt.Errorf("%d members have the name %q: give the id of one: %s", len(found), name, strings.Join(found, ", "))
 }
 
 // Forget starts to remove ids, which must be silent unless force is set. The removal is done when

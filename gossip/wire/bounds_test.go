@@ -279,7 +279,7 @@ func TestAppendAtBounds(t *testing.T) {
 		{"least step", int(membership.Prepare), 0, func(n int) gossip.Message {
 			return &gossip.MembershipMessage{Message: membership.Message{Step: membership.Step(n)}}
 		}},
-		{"step", int(membership.QuorumAck), int(membership.QuorumAck) + 1, decision(func(m *membership.Message, n int) { m.Step = membership.Step(n) })},
+		{"step", int(membership.ClaimReleased), int(membership.ClaimReleased) + 1, decision(func(m *membership.Message, n int) { m.Step = membership.Step(n) })},
 		{"step without an epoch", int(membership.Accepted), int(membership.Decided), func(n int) gossip.Message {
 			return &gossip.MembershipMessage{Message: membership.Message{Step: membership.Step(n)}}
 		}},
@@ -297,6 +297,9 @@ func TestAppendAtBounds(t *testing.T) {
 			for i := range n {
 				m.Value.Removed = append(m.Value.Removed, membership.Removed{Node: store.NodeID(fmt.Sprintf("%05d", i))})
 			}
+		})},
+		{"replaced clusters", membership.MaxReplaced, membership.MaxReplaced + 1, decision(func(m *membership.Message, n int) {
+			m.Value.Recovery = membership.Recovery{Replaces: make([]uint64, n), Epoch: 1}
 		})},
 		{"ranges of all removed members", membership.MaxRanges - 1, membership.MaxRanges, decision(func(m *membership.Message, n int) {
 			m.Value.Removed = []membership.Removed{{Node: "a", Ranges: rangesOf("a", n)}, {Node: "b", Ranges: rangesOf("b", 1)}}

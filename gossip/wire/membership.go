@@ -12,7 +12,7 @@ import (
 
 func (c *codec) membership(what string, m *gossip.MembershipMessage) {
 	defer c.End(c.Begin(what))
-	msgpack.Number(&c.Cursor, "step", &m.Step, membership.JoinRequest, membership.QuorumAck)
+	msgpack.Number(&c.Cursor, "step", &m.Step, membership.JoinRequest, membership.ClaimReleased)
 	c.Uint("number", &m.Number)
 	c.ballot("ballot", &m.Ballot)
 	c.ballot("accepted ballot", &m.Accepted)
@@ -62,6 +62,16 @@ func (c *codec) epoch(what string, e *membership.Epoch) {
 	if ranges > membership.MaxRanges {
 		c.Fail("removed members", "%d ranges, the most is %d", ranges, membership.MaxRanges)
 	}
+	if recovered := e.Recovery.Epoch > 0; c.More(recovered) && !c.Null(!recovered) {
+		c.recovery("recovery", &e.Recovery)
+	}
+}
+
+func (c *codec) recovery(what string, r *membership.Recovery) {
+	defer c.End(c.Begin(what))
+	msgpack.List(&c.Cursor, "replaced cluster", &r.Replaces, 1, membership.MaxReplaced, c.Uint)
+	msgpack.Number(&c.Cursor, "epoch", &r.Epoch, 1, math.MaxUint64)
+	c.Timestamp("timestamp", &r.Timestamp)
 }
 
 func (c *codec) member(what string, m *membership.Member) {

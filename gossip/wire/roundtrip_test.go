@@ -191,6 +191,12 @@ func drawEpoch(t *rapid.T) membership.Epoch {
 			Resolved: drawTimestamp(t), MaxTimestamp: drawTimestamp(t), Ranges: drawRanges(t, node),
 		})
 	}
+	if rapid.Bool().Draw(t, "recovered") {
+		v.Recovery = membership.Recovery{
+			Replaces: rapid.SliceOfN(rapid.Uint64(), 1, membership.MaxReplaced).Draw(t, "replaces"),
+			Epoch:    rapid.Uint64Min(1).Draw(t, "epoch of the recovery"), Timestamp: drawTimestamp(t),
+		}
+	}
 	return v
 }
 

@@ -42,10 +42,6 @@ func (s *Server) readAddresses() []transport.Member {
 	return peers
 }
 
-// HasSeeds reports whether the server started with the address of any other
-// node.
-func (s *Server) HasSeeds() bool { return len(s.cfg.Transport.Seeds)+len(s.knownPeers) > 0 }
-
 func (s *Server) writeAddresses(peers []transport.Member) {
 	lines := make([]string, len(peers))
 	for i, m := range peers {

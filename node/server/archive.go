@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"hearsay/clock"
-	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/node/kv"
 	"hearsay/node/server/api"
@@ -19,9 +18,8 @@ import (
 	"hearsay/store/pebblestore"
 )
 
-// A removed node starts again as a new member. So does a node that bootstrapped
-// a second cluster. Writes that no other node had go to a backup file, which
-// only an operator restores or deletes.
+// A removed node starts again as a new member. Writes that no other node had go
+// to a backup file, which only an operator restores or deletes.
 
 const (
 	// archiveFolder holds the data of the last archived node only.
@@ -30,9 +28,10 @@ const (
 	removedBackupGlob = "removed-*.backup"
 )
 
-// MustRejoin reports whether err requires ArchiveData and a new start.
+// MustRejoin reports whether err asks for a new start of the node. If err is
+// node.ErrRemoved, the caller runs ArchiveData first.
 func MustRejoin(err error) bool {
-	return errors.Is(err, node.ErrRemoved) || errors.Is(err, gossip.ErrSwitchesCluster)
+	return errors.Is(err, node.ErrRemoved) || errors.Is(err, node.ErrRestart)
 }
 
 // An Archive is the result of ArchiveData.

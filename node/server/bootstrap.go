@@ -1,13 +1,70 @@
 package server
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"time"
 
+	"go.uber.org/zap"
+
 	"hearsay/clock"
 	"hearsay/gossip"
+	"hearsay/gossip/membership"
 	"hearsay/node"
+	"hearsay/node/server/admin"
+	"hearsay/store"
 )
+
+// Init implements admin.Source. It creates a cluster with this node as its first member, unless this
+// node or a node that it reaches knows a cluster. It fails unless all seeds, and all other nodes that
+// this node is connected to, grant a claim; see node.InitRequest.
+func (s *Server) Init(ctx context.Context) (admin.InitResponse, error) {
+	s.initMu.Lock()
+	defer s.initMu.Unlock()
+	if err := errors.Join(s.Alive(), ctx.Err()); err != nil {
+		return admin.InitResponse{}, err
+	}
+	epoch, _ := s.membership()
+	cluster, created := epoch.Cluster, false
+	if cluster == 0 {
+		var err error
+		if cluster, created, err = s.createCluster(ctx); err != nil {
+			return admin.InitResponse{}, err
+		}
+	}
+	return admin.InitResponse{Created: created, Cluster: s.identity.Cluster, ClusterID: formatCluster(cluster)}, nil
+}
+
+// createCluster returns the identity of the cluster that it created or found.
+func (s *Server) createCluster(ctx context.Context) (cluster uint64, created bool, err error) {
+	hellos, silent := s.transport.IdentifySeeds(ctx)
+	var nodes []store.NodeID
+	for _, h := range hellos {
+		if h.BootHistory.Cluster != 0 {
+			return h.BootHistory.Cluster, false, nil
+		}
+		nodes = append(nodes, h.Node)
+	}
+	if epoch, _ := s.membership(); epoch.Cluster != 0 {
+		return epoch.Cluster, false, nil // a member has contacted this node in the meantime
+	}
+	if silent != nil {
+		return 0, false, fmt.Errorf("%w, because every --join address must respond, and these did not: %w", membership.ErrInit, silent)
+	}
+	for _, m := range s.transport.Members() {
+		nodes = append(nodes, m.ID)
+	}
+	err = s.loop.ask(func(t node.Ticket) node.Input { return node.InitRequest{Ticket: t, Nodes: nodes} })
+	if err != nil && !errors.Is(err, membership.ErrClusterExists) {
+		return 0, false, err
+	}
+	epoch, _ := s.membership()
+	if err == nil {
+		s.log.Info("cluster created", zap.String("cluster_id", formatCluster(epoch.Cluster)))
+	}
+	return epoch.Cluster, err == nil, nil
+}
 
 // BootstrapTogether makes new nodes bootstrap a cluster at once, because each
 // admission takes round trips between regions. If one of them has run before,

@@ -9,6 +9,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"hearsay/gossip/membership"
 	"hearsay/node"
 	"hearsay/node/server/admin"
 	"hearsay/node/server/api"
@@ -79,7 +80,7 @@ func (s *Server) Forget(in admin.ForgetRequest) (admin.ForgetResponse, error) {
 	for i, name := range in.Nodes {
 		id, err := view.Epoch.Find(name)
 		if err != nil {
-			return admin.ForgetResponse{}, err
+			return admin.ForgetResponse{}, fmt.Errorf("%w: %w", membership.ErrForget, err)
 		}
 		ids[i] = id
 	}

@@ -95,8 +95,6 @@ const maxLabel = 64 // bytes of cluster, region and name
 // DefaultConfig returns a config with free loopback ports. Dir, Cluster and
 // Region are missing.
 func DefaultConfig() Config {
-	n := node.DefaultConfig()
-	n.BootstrapAfter = 10 * time.Second
 	return Config{
 		API:         "127.0.0.1:0",
 		Admin:       "127.0.0.1:0",
@@ -104,7 +102,7 @@ func DefaultConfig() Config {
 		StartWait:   10 * time.Second,
 		StopWait:    5 * time.Second,
 		Transport:   transport.Config{Bind: "127.0.0.1:0"},
-		Node:        n,
+		Node:        node.DefaultConfig(),
 		Store:       pebblestore.DefaultOptions(),
 		Clock:       NewSystemClock(),
 		Log:         zap.NewNop(),

@@ -48,6 +48,7 @@ type Server struct {
 	largeValues *largeValues
 	uploads     *api.Uploads
 	clients     http.Handler
+	initMu      sync.Mutex // for one Init
 	backupMu    sync.Mutex // for one backup or restore
 	transport   *transport.Transport
 
@@ -227,9 +228,6 @@ func (s *Server) startNode() error {
 			s.cfg.Arrived(a)
 		}
 	}
-	if len(s.cfg.Transport.Seeds)+len(s.readAddresses()) == 0 {
-		cfg.BootstrapAfter = 0 // no node to wait for
-	}
 	n, err := node.New(cfg, s.store)
 	if err != nil {
 		return err
@@ -255,7 +253,11 @@ func (s *Server) startNode() error {
 	// Only the loop closes the views, so no error may return between the two.
 	s.readViews = newReadViews(func(err error) { s.log.Warn("cannot close a snapshot", zap.Error(err)) })
 	s.loop = newLoop(steps, s.cfg.Clock, s.readViews, clientLimit, peerLimit)
-	s.loop.beforePublish, s.loop.beforeEnd = s.profiles.Advance, s.profiles.Close
+	s.loop.beforePublish = func(v *node.ReadView) error {
+		s.logRecovery(v)
+		return s.profiles.Advance(v)
+	}
+	s.loop.beforeEnd = s.profiles.Close
 	s.loop.drop = s.largeValues.drop
 	s.loop.diskFull = s.diskSpace.check
 	s.loop.afterStep = func(inputs int, took time.Duration) {

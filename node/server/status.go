@@ -29,6 +29,7 @@ type status struct {
 	// Only the loop uses these.
 	progressDue time.Duration // Reading.Mono
 	latest      latestWrite
+	logged      node.State // the last state that logRecovery saw
 }
 
 const (
@@ -125,6 +126,9 @@ func (s *Server) Status() admin.Status {
 		Region:  s.identity.Region,
 		Cluster: s.identity.Cluster,
 		Started: s.status.started,
+
+		ClusterID: formatCluster(v.ReadView.Epoch.Cluster),
+		Replaces:  formatReplaced(&v.ReadView.Epoch),
 
 		State:       state,
 		NotReady:    reason,

@@ -1,8 +1,6 @@
 package engine
 
 import (
-	"cmp"
-	"errors"
 	"slices"
 	"time"
 
@@ -10,6 +8,7 @@ import (
 	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/sim"
+	"hearsay/store"
 )
 
 // setInitialMembers names the machines that bootstrap the cluster together, if they do.
@@ -69,59 +68,69 @@ func (w *World) join(m *machine, f *sim.Fault) {
 	}
 }
 
-// bootstrapAfter is how long a node that may bootstrap a cluster looks for a member first.
-const bootstrapAfter = 10 * time.Second
-
-// bootstrapConfig says when the node of m bootstraps a cluster. It does so at once on its first
-// disk, or if the operator gives it no address to ask.
+// bootstrapConfig says whether the node of m bootstraps the cluster in its first step. A node on a
+// replaced disk never does.
 func (w *World) bootstrapConfig(m *machine, cfg *node.Config) {
-	again := m.faults.wipe != nil && m.faults.wipe.Kind == sim.BootstrapAgain
-	cfg.Bootstrap = w.bootstraps(m) || again
-	if m.faults.disksLost == 0 {
-		cfg.InitialMembers = w.initialMembers
-	} else if !again {
-		cfg.BootstrapAfter = bootstrapAfter
+	if m.faults.disksLost == 0 && !w.startsByInit() {
+		cfg.Bootstrap, cfg.InitialMembers = w.bootstraps(m), w.initialMembers
 	}
-}
-
-// errForeignCluster is what a client hears of a machine whose node belongs to a second cluster.
-var errForeignCluster = errors.New("this node belongs to another cluster")
-
-// isForeign reports whether the node of m belongs to a second cluster. The observer knows one
-// cluster, so no client sees such a node until it gives way.
-func (w *World) isForeign(m *machine) bool {
-	first, own := w.latest.epoch.Cluster, m.node.Epoch().Cluster
-	return first != 0 && own != 0 && own != first
 }
 
 // hasStarted reports whether the first step since the last start of m is on its disk.
-func (m *machine) hasStarted() bool { return m.readView != nil || m.foreign }
+func (m *machine) hasStarted() bool { return m.readView != nil }
 
-// switchCluster reports whether err, of m's Flush, says that another cluster was there first. The
-// node then starts again on an empty disk.
-func (w *World) switchCluster(m *machine, err error) bool {
-	if m.faults.disksLost == 0 || !errors.Is(err, gossip.ErrSwitchesCluster) {
-		return false
+// initInterval is how often an operator repeats `cluster init` or `cluster recover`.
+const initInterval = time.Second
+
+// startsByInit reports whether operators create the cluster.
+func (w *World) startsByInit() bool {
+	return w.cfg.Start == sim.StartByJoining && slices.ContainsFunc(w.faults.all, func(f sim.Fault) bool { return f.Kind == sim.ConcurrentInit })
+}
+
+// scheduleInit has an operator run `cluster init` on m while the machines discover each other.
+func (w *World) scheduleInit(m *machine, f *sim.Fault) {
+	after := sim.Between(w.rand("init after", f.ID, uint64(m.index)), 0, 2*firstDiscoveryMax)
+	w.schedule(event{at: w.now + after, kind: sim.InitRequest, machine: m.index})
+}
+
+// runInit runs `cluster init --wait` on m, which ends when the node of m knows a cluster.
+func (w *World) runInit(m *machine) {
+	if m.readView != nil && m.readView.Epoch.Number > 0 {
+		return
 	}
-	w.stats.ClustersSwitched++
-	w.restartEmpty(m)
-	return true
+	w.deliver(m, input{kind: sim.InitRequest})
+	w.schedule(event{at: w.now + initInterval, kind: sim.InitRequest, machine: m.index})
 }
 
-func (w *World) restartEmpty(m *machine) {
-	f := cmp.Or(m.faults.wipe, &sim.Fault{ID: sim.HashText(0, string(m.peer.ID))})
-	w.stop(m, f)
-	w.newDisk(m)
-	m.faults.crashes++
-	w.restart(m, sim.Mix(f.ID))
-}
-
-// endForeignClusters has the operator end a second cluster that has admitted others, because
-// neither gives way.
-func (w *World) endForeignClusters() {
+// joinList returns the nodes at the --join addresses, which are those of the machines that exist from
+// the start.
+func (w *World) joinList() []store.NodeID {
+	var ids []store.NodeID
 	for _, m := range w.present {
-		if m.foreign && m.node != nil && len(m.node.Epoch().Members) > 1 {
-			w.restartEmpty(m)
+		if m == w.bootstrapMachine() || !w.isNewcomer(m) {
+			ids = append(ids, m.peer.ID)
 		}
 	}
+	return ids
+}
+
+// restartAndInit starts m on its new disk, and has an operator run `cluster init` on it by mistake.
+func (w *World) restartAndInit(m *machine, f *sim.Fault) {
+	w.endCrash(m, f)
+	w.runInit(m)
+}
+
+// checkOneCluster reports whether the node of m knows no other cluster than the latest one, or one
+// that a recovery links to it.
+func (w *World) checkOneCluster(m *machine) bool {
+	latest, own := &w.latest.epoch, m.node.Epoch()
+	switch {
+	case own.Cluster == 0, own.Cluster == latest.Cluster, slices.Contains(latest.Recovery.Replaces, own.Cluster):
+	case latest.Cluster == 0, slices.Contains(own.Recovery.Replaces, latest.Cluster):
+		w.stats.ClustersCreated++
+	default:
+		w.violated(sim.OneCluster, m, "%s belongs to a second cluster", m.peer.ID)
+		return false
+	}
+	return true
 }

@@ -1,40 +1,86 @@
 package engine
 
 import (
+	"flag"
+	"slices"
 	"testing"
 	"time"
 
 	"hearsay/sim"
 )
 
-// A machine loses its disk, and its new node bootstraps a second cluster. The members of the first
-// one restart afterwards, and none believes the second.
-func TestBootstrapBesideCluster(t *testing.T) {
-	for seed := range uint64(10) {
-		w := newWorld(sim.Config{Seed: seed, Nodes: 4, For: 20 * time.Second, Faults: []sim.Fault{
-			{ID: 1, Kind: sim.BootstrapAgain, At: 5 * time.Second, For: time.Second, A: []int{0}},
-			{ID: 2, Kind: sim.Crash, At: 9 * time.Second, For: time.Second, A: []int{2}},
+// Operators run init on all machines at once, while messages are lost and machines crash.
+func TestConcurrentInitsCreateOneCluster(t *testing.T) {
+	for seed := range uint64(20) {
+		crashAt := time.Duration(seed) * 40 * time.Millisecond
+		r := run(sim.Config{Seed: seed, Nodes: 4, For: 4 * time.Second, Faults: []sim.Fault{
+			{ID: 1, Kind: sim.ConcurrentInit, A: []int{0, 1, 2, 3}},
+			{ID: 2, Kind: sim.Loss, For: 4 * time.Second, Permille: 300},
+			{ID: 3, Kind: sim.Crash, At: crashAt, For: 300 * time.Millisecond, A: []int{int(seed % 4)}},
 		}})
-		for w.Step() {
-		}
-		if v := w.Result().Violation; v != nil {
-			t.Errorf("seed %d: %v", seed, v)
-		}
-		if w.stats.Faults[sim.BootstrapAgain] == 0 {
-			t.Errorf("seed %d: no machine founded again", seed)
+		if r.Violation != nil || r.Stats.ClustersCreated != 1 {
+			t.Errorf("seed %d: %d clusters, want 1: %v", seed, r.Stats.ClustersCreated, r.Violation)
 		}
 	}
 }
 
-// The founder of a second cluster gives way, though the first messages of all members are lost.
-func TestFounderGivesWayAfterLoss(t *testing.T) {
-	w := newWorld(sim.Config{Seed: 1, Nodes: 3, For: 12 * time.Second, Faults: []sim.Fault{
-		{ID: 1, Kind: sim.BootstrapAgain, At: 5 * time.Second, For: time.Second, A: []int{0}},
-		{ID: 2, Kind: sim.Loss, At: 5 * time.Second, For: 6 * time.Second, A: []int{0}, Permille: 1000},
-	}})
-	for w.Step() {
+// A machine loses its disk and restarts while it is partitioned, and an operator runs init on it.
+// It creates no cluster, and its clients get no responses until it has joined.
+func TestEmptyNodeWaitsDuringPartition(t *testing.T) {
+	const wipedAt, healedAt = 5 * time.Second, 20 * time.Second
+	refused := 0
+	r := run(sim.Config{
+		Seed: 1, Nodes: 3, For: 22 * time.Second,
+		Faults: append(apart(3, wipedAt, healedAt-wipedAt, 0), sim.Fault{ID: 1, Kind: sim.InitAgain, At: wipedAt, For: time.Second, A: []int{0}}),
+		Record: func(op sim.Record) {
+			if op.Machine != 0 || op.Invoked < wipedAt+time.Second || op.Returned > healedAt {
+				return
+			}
+			if refused++; op.Outcome == sim.Done {
+				t.Errorf("the empty node served %+v", op)
+			}
+		},
+	})
+	if r.Violation != nil || r.Stats.Faults[sim.InitAgain] != 1 || r.Stats.ClustersCreated != 1 || refused == 0 {
+		t.Errorf("%d disks lost, %d clusters, %d requests refused; want 1, 1 and some: %v", r.Stats.Faults[sim.InitAgain], r.Stats.ClustersCreated, refused, r.Violation)
 	}
-	if v := w.Result().Violation; v != nil || w.stats.ClustersSwitched != 1 {
-		t.Errorf("%d founders gave way, want 1: %v", w.stats.ClustersSwitched, v)
+}
+
+var recoverySeeds = flag.Uint("recovery-seeds", 24, "number of seeds for TestRecovery")
+
+// Half of the members or more lose their disks under load. Messages are lost before and after, so the
+// survivors differ and have writes above gaps, and a survivor crashes during the recovery. The
+// checker verifies that every write of a survivor is kept and that nothing deleted returns.
+func TestRecovery(t *testing.T) {
+	gaps := 0
+	for seed := range uint64(*recoverySeeds) {
+		nodes := 3 + int(seed%4)
+		var lost []int
+		for i := range (nodes + 1) / 2 {
+			lost = append(lost, (int(seed/4)+i)%nodes)
+		}
+		slices.Sort(lost)
+		const lostAt = 10 * time.Second
+		w := newWorld(sim.Config{Seed: seed, Nodes: nodes, Start: sim.StartAsMembers, For: 20 * time.Second, Pace: 100 * time.Millisecond, Faults: []sim.Fault{
+			{ID: 1, Kind: sim.Loss, At: lostAt - time.Second, For: time.Second, Permille: 600},
+			{ID: 2, Kind: sim.LoseMajority, At: lostAt, For: time.Second, A: lost},
+			{ID: 3, Kind: sim.Loss, At: lostAt, For: 10 * time.Second, Permille: int(seed%3) * 150},
+			{ID: 4, Kind: sim.VoteCrash, At: lostAt + sim.Between(sim.Rand(seed, "crash"), 0, 8*time.Second), For: 2 * time.Second, A: othersOf(nodes, lost...)[:1]},
+		}})
+		for w.Step() {
+		}
+		if r := w.Result(); r.Violation != nil || r.Stats.ClustersCreated != 2 {
+			t.Errorf("seed %d: %d clusters, want the first and the recovered one: %v", seed, r.Stats.ClustersCreated, r.Violation)
+		}
+		for _, removed := range w.latest.epoch.Removed {
+			for _, kept := range removed.Ranges {
+				if kept.From > 0 {
+					gaps++
+				}
+			}
+		}
+	}
+	if gaps == 0 {
+		t.Error("no survivor had a write above a gap, which equal version vectors would not have preserved")
 	}
 }

@@ -55,7 +55,6 @@ func (w *World) deadline() time.Duration {
 
 // probe ends the run when all replicas are equal, or have had time enough.
 func (w *World) probe() {
-	w.endForeignClusters()
 	agreement := w.observer.Probe(w.now >= w.deadline())
 	if agreement != sim.Different && w.converged == 0 {
 		w.converged = w.now - w.cfg.For

@@ -32,7 +32,6 @@ type machineFaults struct {
 	failedSyncs  []*sim.Fault  // make a commit fail
 
 	disksLost    int        // so far
-	wipe         *sim.Fault // took its last disk
 	backup       backup     // the last
 	copy         *sim.Fault // the disk was copied, or found to be old
 	oldDisk      *sim.Fault // the disk was put back or is a copy, and was not found out …
@@ -58,8 +57,14 @@ func (w *World) effects(kind sim.FaultKind) (begin, end effect) {
 		return w.crash, w.endCrash
 	case sim.VoteCrash, sim.SnapshotCrash:
 		return w.awaitSend, w.endCrash
-	case sim.Wipe, sim.BootstrapAgain:
+	case sim.Wipe:
 		return w.wipe, w.endCrash
+	case sim.ConcurrentInit:
+		return w.scheduleInit, nothing
+	case sim.InitAgain:
+		return w.wipe, w.restartAndInit
+	case sim.LoseMajority:
+		return w.wipe, w.restartAndRecover
 	case sim.Join:
 		return nothing, w.join // it is away from the start
 	case sim.Leave:
@@ -121,7 +126,7 @@ func (w *World) inject(i int) {
 		return
 	}
 	f := &w.faults.all[i]
-	if (f.Kind == sim.Wipe || f.Kind == sim.BootstrapAgain) && !w.survivesLossOf(f.A...) {
+	if (f.Kind == sim.Wipe || f.Kind == sim.InitAgain) && !w.survivesLossOf(f.A...) {
 		w.deny(w.machines[f.A[0]], f.A, sim.ErrFaultSkipped)
 		return
 	}

@@ -27,7 +27,6 @@ type machine struct {
 
 	node        *node.Node // nil while the power is off
 	nodeConfig  node.Config
-	foreign     bool              // its node belongs to a second cluster
 	peerIDs     []store.NodeID    // of the node to which it has a stream on each other machine
 	bootHistory bootcheck.History // of its last start that the disk has
 	votes       sim.Votes
@@ -66,7 +65,9 @@ func (m *machine) running() bool { return m.node != nil && m.faults.pauses == 0 
 
 // canAnswer reports whether clients are answered from m. No client here takes answers of a replica
 // that still needs its first snapshot.
-func (m *machine) canAnswer() bool { return m.readView != nil && m.readView.CaughtUp() }
+func (m *machine) canAnswer() bool {
+	return m.readView != nil && m.readView.CaughtUp() && m.readView.State.Serves()
+}
 
 // startStep begins a step of m: inputs and Tick now, Flush when the disk has had its time. It does
 // nothing while a step is open or the machine is paused.
@@ -144,6 +145,9 @@ func (w *World) refused(m *machine, in *input, reason error) {
 		return
 	}
 	w.recordStep(sim.Step{Kind: sim.Refused, Machine: m.index, Detail: reason.Error()}, errorCode(reason))
+	if in.kind == sim.InitRequest || in.kind == sim.RecoverRequest {
+		return // the operator tries again
+	}
 	if in.kind == sim.DrainRequest {
 		in.others, m.faults.leave = []int{m.index}, nil
 	}
@@ -172,13 +176,13 @@ func (w *World) applyInput(m *machine, now clock.Reading, in *input) {
 		m.feed(node.DrainRequest{Ticket: m.request(in)})
 	case sim.CancelDrain:
 		m.feed(node.CancelDrainRequest{Ticket: m.request(in)})
+	case sim.InitRequest:
+		m.feed(node.InitRequest{Ticket: m.request(in), Nodes: w.joinList()})
+	case sim.RecoverRequest:
+		m.feed(node.RecoverRequest{Ticket: m.request(in), Lost: w.lostMembers(m)})
 	case sim.RejectedAsCopy:
 		m.feed(node.RejectedAsCopy{By: in.from, Reason: "its disk is old"})
 	case sim.ClientRequest:
-		if m.foreign {
-			w.refuse(m, in.op, errForeignCluster)
-			return
-		}
 		w.write(m, now, in.op)
 	}
 }
@@ -222,7 +226,7 @@ func (w *World) finishStep(m *machine) {
 // flush commits the open step of m and publishes its read view.
 func (w *World) flush(m *machine) (node.Output, bool) {
 	out, err := m.node.Commit()
-	if err != nil && (w.stopForFailedSync(m, err) || w.stopForStaleDisk(m, err) || w.switchCluster(m, err) || w.archiveRemoved(m, err)) {
+	if err != nil && (w.stopForFailedSync(m, err) || w.stopForStaleDisk(m, err) || w.restartToRejoin(m, err) || w.archiveRemoved(m, err)) {
 		return out, false
 	}
 	if err != nil {
@@ -235,9 +239,8 @@ func (w *World) flush(m *machine) (node.Output, bool) {
 		w.closeReadView(m)
 		m.readView = out.ReadView
 	}
-	if m.foreign = w.isForeign(m); m.foreign {
-		w.closeReadView(m)
-		return out, true
+	if !w.checkOneCluster(m) {
+		return out, false
 	}
 	if out.ReadView != nil {
 		w.published(m)

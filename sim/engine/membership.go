@@ -88,14 +88,12 @@ func (w *World) wipe(m *machine, f *sim.Fault) {
 		w.powerOff(m)
 	}
 	w.newDisk(m)
-	m.faults.wipe = f
 }
 
 // newDisk gives m, which is off, an empty disk, and so a node with another id.
 func (w *World) newDisk(m *machine) {
 	m.disk, m.bootHistory, m.faults.oldDisk, m.faults.copy = w.cfg.newDisk(), bootcheck.History{}, nil, nil
 	m.faults.disksLost++
-	m.faults.wipe = nil
 	w.copies = slices.DeleteFunc(w.copies, func(duplicate *machine) bool { return duplicate == m })
 	m.peer.Name = string(w.cfg.Topology.NodeID(m.index))
 	m.peer.ID = store.NodeID(fmt.Sprintf("%s.%d", m.peer.Name, m.faults.disksLost))
@@ -121,7 +119,7 @@ func (w *World) forgetNodes(m *machine, in *input) {
 	for _, other := range in.others {
 		id, err := m.node.Epoch().Find(w.machines[other].peer.Name)
 		if err != nil {
-			w.refused(m, in, err)
+			w.refused(m, in, fmt.Errorf("%w: %w", membership.ErrForget, err))
 			return
 		}
 		ids = append(ids, id)

@@ -37,7 +37,6 @@ func (w *World) powerOff(m *machine) {
 
 // stop leaves of m what its disk has.
 func (w *World) stop(m *machine, f *sim.Fault) {
-	m.foreign = false
 	w.closeReadView(m)
 	w.reportDrain(m)
 	w.keepUnsynced(m, f)

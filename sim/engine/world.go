@@ -239,6 +239,10 @@ func (w *World) dispatch(h *event) {
 		w.endFault(int(h.id))
 	case sim.OperatorCheck:
 		w.operatorCheck(m)
+	case sim.InitRequest:
+		w.runInit(m)
+	case sim.RecoverRequest:
+		w.runRecover(m, h.id)
 	case sim.Healed:
 		w.heal()
 	case sim.Probed:

@@ -18,7 +18,7 @@ func (t *story) because(how string, f *sim.Fault) string {
 
 // downFault returns the fault that stopped the machine that lacks the write at a moment, or nil.
 func (t *story) downFault(at time.Duration) *sim.Fault {
-	return t.faultOn(&delivery{from: t.machine, to: t.machine, sent: at}, sim.Crash, sim.Pause, sim.Wipe, sim.BootstrapAgain, sim.FailedSync)
+	return t.faultOn(&delivery{from: t.machine, to: t.machine, sent: at}, sim.Crash, sim.Pause, sim.Wipe, sim.InitAgain, sim.FailedSync)
 }
 
 // lossCause returns the fault that lost l, or nil for an ordinary loss.

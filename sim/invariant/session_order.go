@@ -145,8 +145,12 @@ func (c *checker) BookmarkLost(m sim.Machine, session int, b store.Bookmark, why
 	c.sessions[session].given = store.Bookmark{}
 }
 
-// namesDiscarded reports whether b names a discarded write.
+// namesDiscarded reports whether b names a discarded write. Every bookmark from before a recovery
+// counts as one that does.
 func (c *checker) namesDiscarded(b store.Bookmark) bool {
+	if !b.IsZero() && b.Stable.Compare(c.epoch.Recovery.Timestamp) < 0 {
+		return true
+	}
 	return slices.ContainsFunc(b.Dots, func(s store.SeenWrite) bool { return c.epoch.DiscardsAny(s.Origin, s.Seq) })
 }
 

@@ -45,7 +45,7 @@ var faultActions = [...]faultAction{
 	{"proc.pause", sim.Pause, "on"},
 	{"proc.suspend", sim.Suspend, "on"},
 	{"proc.slow", sim.SlowProcess, "by on"},
-	{"proc.wipe", sim.Wipe, "bootstrap restart_after on"},
+	{"proc.wipe", sim.Wipe, "init restart_after on"},
 	{"proc.restore", sim.Restore, "on"},
 	{"proc.clone", sim.CopyDisk, "on"},
 	{"disk.slow", sim.SlowDisk, "by on"},
@@ -182,8 +182,8 @@ func (p *planner) parameters(s *fault, f *sim.Fault) {
 	if p.flag(s.Abrupt, false) {
 		f.Permille = sim.Abrupt
 	}
-	if p.flag(s.Bootstrap, false) {
-		f.Kind = sim.BootstrapAgain
+	if p.flag(s.Init, false) {
+		f.Kind = sim.InitAgain
 	}
 }
 

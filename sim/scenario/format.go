@@ -159,7 +159,7 @@ type faultSpec struct {
 	By                            duration // a selector for member.suspect
 	P, Jitter                     share
 	Count, PPM                    number
-	Abrupt, Bootstrap             flag
+	Abrupt, Init                  flag
 	When                          byName[list[text]]
 }
 

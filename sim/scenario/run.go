@@ -308,7 +308,7 @@ func (r *Run) waived() (all []consistency.Property) {
 		all = append(all, consistency.ReadYourWrites, consistency.MonotonicReads, consistency.MonotonicWrites, consistency.WritesFollowReads, consistency.Causal)
 	}
 	losesDisk := func(f sim.Fault) bool {
-		return f.Kind == sim.Wipe || f.Kind == sim.BootstrapAgain || f.Kind == sim.Restore || f.Kind == sim.CopyDisk
+		return f.Kind == sim.Wipe || f.Kind == sim.InitAgain || f.Kind == sim.Restore || f.Kind == sim.CopyDisk
 	}
 	if slices.ContainsFunc(r.Case.faults(), losesDisk) || r.Result.Stats.DisksArchived > 0 || cfg.Core != nil {
 		all = append(all, consistency.NoLostAckedWrite, consistency.RegionReadYourWrites, consistency.HonestStaleness)

@@ -314,7 +314,7 @@ faults:
 		{"do: proc.pause, on: 'all_but(region:a)'}", "15s pause 3, 4 for 2s"},
 		{"do: proc.suspend, on: a-1}", "15s suspend 0 for 2s"},
 		{"do: proc.wipe, on: 'node:b-1'}", "15s wipe 3 for 2s"},
-		{"do: proc.wipe, on: 'node:b-1', bootstrap: true}", "15s bootstrap again 3 for 2s"},
+		{"do: proc.wipe, on: 'node:b-1', init: true}", "15s init again 3 for 2s"},
 		{"do: disk.slow, on: all, by: 50ms}", "15s slow disk 0, 1, 2, 3, 4 by 50ms for 2s"},
 		{"do: disk.full, on: a-1}", "15s full disk 0 for 2s"},
 		{"do: disk.fsync_fail, on: a-1}", "15s failed sync 0 for 2s"},

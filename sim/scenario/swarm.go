@@ -45,7 +45,7 @@ func (p *planner) expandEntry(n object[faultSpec], entry uint64, enabled bool) {
 }
 
 // down has the faults that stop a machine.
-var down = [...]sim.FaultKind{sim.Crash, sim.Pause, sim.Suspend, sim.Wipe, sim.BootstrapAgain, sim.FailedSync, sim.Join}
+var down = [...]sim.FaultKind{sim.Crash, sim.Pause, sim.Suspend, sim.Wipe, sim.InitAgain, sim.FailedSync, sim.Join}
 
 // protect removes drawn faults that would stop more than the given number of machines at once.
 func (p *planner) protect(fixed, most int) {

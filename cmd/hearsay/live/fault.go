@@ -12,7 +12,7 @@ import (
 
 // plainFaults are the faults of nodes that have no amount.
 var plainFaults = map[sim.FaultKind]chaos.Kind{
-	sim.Crash: chaos.Kill, sim.Pause: chaos.Pause, sim.Wipe: chaos.Wipe, sim.BootstrapAgain: chaos.Wipe, sim.Leave: chaos.Leave,
+	sim.Crash: chaos.Kill, sim.Pause: chaos.Pause, sim.Wipe: chaos.Wipe, sim.InitAgain: chaos.Wipe, sim.Leave: chaos.Leave,
 	sim.StalledDisk: chaos.StalledDisk, sim.FailedSync: chaos.FailedSync, sim.FullDisk: chaos.FullDisk,
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"hearsay/node/server/admin"
 	"hearsay/sim"
 )
 
@@ -45,13 +47,12 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 		join = append(join, ports[3*i+1])
 	}
 	for i, name := range cfg.NodeIDs() {
-		api, peer, admin := ports[3*i], ports[3*i+1], ports[3*i+2]
+		api, peer, adminPort := ports[3*i], ports[3*i+1], ports[3*i+2]
 		region := cfg.Topology.Regions[cfg.Topology.Home[i]]
 		args := []string{"node", "--chaos", "--ballast", "0",
 			"--cluster", c.id, "--region", region, "--name", name, "--data", filepath.Join(dir, name),
-			"--api", api, "--peer", peer, "--admin", admin, "--join", strings.Join(join, ","),
-			"--wan", matrix, "--propagation-bound", cfg.PropagationBound.String(), "--disk-reserve", "1",
-			fmt.Sprintf("--bootstrap=%v", i == 0)}
+			"--api", api, "--peer", peer, "--admin", adminPort, "--join", strings.Join(join, ","),
+			"--wan", matrix, "--propagation-bound", cfg.PropagationBound.String(), "--disk-reserve", "1"}
 		if cfg.SyncInterval > sim.SyncAlways {
 			args = append(args, "--sync", "interval", "--sync-interval", cfg.SyncInterval.String())
 		}
@@ -60,13 +61,24 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 			return nil, errors.Join(err, c.Close())
 		}
 		processes = append(processes, p)
-		c.Nodes = append(c.Nodes, Node{name, region, "http://" + api, "http://" + admin})
+		c.Nodes = append(c.Nodes, Node{name, region, "http://" + api, "http://" + adminPort})
 	}
 	c.all = c.Nodes
-	if err := c.AwaitReady(ctx); err != nil {
+	if err := c.create(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("the nodes did not start: %w; see the logs in %s", err, dir), c.Close())
 	}
 	return c, nil
+}
+
+// create creates the cluster of nodes that have just been started, and waits until they are ready.
+func (c *Cluster) create(ctx context.Context) error {
+	err := c.await(ctx, readyTimeout, func(ctx context.Context, _ Node) error {
+		return call(ctx, http.MethodPost, c.Nodes[0].Admin+admin.InitPath, nil, &admin.InitResponse{})
+	})
+	if err != nil {
+		return err
+	}
+	return c.AwaitReady(ctx)
 }
 
 // wanMatrix returns the delays of a scenario in the form that --wan reads. The

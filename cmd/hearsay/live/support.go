@@ -39,8 +39,8 @@ func Check(cfg sim.Config) Support {
 		if f.For < time.Microsecond && (f.Kind == sim.Delay || f.Kind == sim.HalfOpen) {
 			s.differ("hold and drop: real nodes cannot single out a message, so it may pass")
 		}
-		if f.Kind == sim.BootstrapAgain {
-			s.differ("proc.wipe with bootstrap: a real node joins the members that answer, and creates no second cluster")
+		if f.Kind == sim.InitAgain {
+			s.differ("proc.wipe with init: the real node joins its cluster, and 'cluster init' is not run on it")
 		}
 		if f.Kind == sim.Crash && cfg.SyncInterval > sim.SyncAlways {
 			s.refuse("store.sync_interval with proc.crash: a killed process loses nothing that waits for a sync, only a power cut does")
@@ -115,5 +115,5 @@ func add(list *[]string, reason string) {
 // such faults in a row. It does not if two disks are lost at once, or all nodes leave.
 func Survives(f sim.Fault) bool {
 	_, err := emulated(f, nil, nil)
-	return err == nil && f.Kind != sim.Wipe && f.Kind != sim.BootstrapAgain && f.Kind != sim.Leave
+	return err == nil && f.Kind != sim.Wipe && f.Kind != sim.InitAgain && f.Kind != sim.Leave
 }

@@ -18,7 +18,7 @@ import (
 )
 
 // A Source is the node behind the handler. Its methods must not block, except
-// Drain, CancelDrain, Backup and Restore.
+// Init, Drain, CancelDrain, Backup and Restore.
 type Source interface {
 	// Alive returns why the node has stopped, or nil while it runs.
 	Alive() error
@@ -32,6 +32,10 @@ type Source interface {
 	// Provenance returns the node's entry of a key. Namespace is an id or a
 	// title.
 	Provenance(namespace, key string) (Provenance, error)
+	// Init creates the cluster unless it exists. It may block for some seconds.
+	Init(context.Context) (InitResponse, error)
+	// Recover checks or starts a recovery.
+	Recover(RecoverRequest) (RecoverResponse, error)
 	// Forget starts to remove members by name or id. It is done when Status has
 	// a later epoch that does not list them.
 	Forget(ForgetRequest) (ForgetResponse, error)
@@ -89,6 +93,8 @@ func New(s Source, opt Options) http.Handler {
 		writeResult(w, found, s.Alive(), http.StatusServiceUnavailable) // a stopped node lists none
 	})
 	mux.HandleFunc("GET /admin/v1/why", h.why)
+	mux.HandleFunc("POST "+InitPath, h.init)
+	mux.HandleFunc("POST "+RecoverPath, h.recover)
 	mux.HandleFunc("POST /admin/v1/forget", h.forget)
 	mux.HandleFunc("POST "+DrainPath, h.drain)
 	mux.HandleFunc("DELETE "+DrainPath, h.drain)

@@ -45,6 +45,14 @@ func (n node) Provenance(ns, key string) (admin.Provenance, error) {
 	return admin.Provenance{Node: "0011", Namespace: ns, Key: key, Entry: n.held}, nil
 }
 
+func (n node) Init(context.Context) (admin.InitResponse, error) {
+	return admin.InitResponse{Created: true}, n.refusal
+}
+
+func (n node) Recover(in admin.RecoverRequest) (admin.RecoverResponse, error) {
+	return admin.RecoverResponse{Replaces: in.Replace}, n.refusal
+}
+
 func (n node) Forget(in admin.ForgetRequest) (admin.ForgetResponse, error) {
 	return admin.ForgetResponse{IDs: []store.NodeID{store.NodeID(fmt.Sprint(in.Nodes, in.Force, in.SwitchedOff))}}, n.refusal
 }

@@ -11,13 +11,17 @@ import (
 
 // A Status describes a node. Durations are in seconds.
 type Status struct {
-	ID       store.NodeID `json:"id"`
-	Name     string       `json:"name"`
-	Region   string       `json:"region"`
-	Cluster  string       `json:"cluster"`
-	Started  time.Time    `json:"started"`
-	State    string       `json:"state"`               // see node.State, or "stopped"
-	NotReady string       `json:"not_ready,omitempty"` // why /readyz?write fails, if it does
+	ID      store.NodeID `json:"id"`
+	Name    string       `json:"name"`
+	Region  string       `json:"region"`
+	Cluster string       `json:"cluster"`
+	// ClusterID tells apart clusters of the same name, and is empty until the node knows its cluster.
+	// Replaces is the ClusterID before the last recovery, if there was one.
+	ClusterID string    `json:"cluster_id"`
+	Replaces  string    `json:"replaces,omitempty"`
+	Started   time.Time `json:"started"`
+	State     string    `json:"state"`               // see node.State, or "stopped"
+	NotReady  string    `json:"not_ready,omitempty"` // why /readyz?write fails, if it does
 	// Consistency is region while reads return all writes that the region
 	// acknowledged, else stale.
 	Consistency   string          `json:"consistency"`

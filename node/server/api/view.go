@@ -93,6 +93,9 @@ func parseReadOptions(r *http.Request, b Backend) (d readOptions, err error) {
 
 // check returns why v does not meet the conditions. Final means that no later view can.
 func (d *readOptions) check(v *kv.View) (final bool, err error) {
+	if state := v.ReadView.State; !state.Serves() {
+		return state == node.Replaced, unavailable("The node serves no requests, because it is %v after a recovery of its cluster. Please try again later, or ask another node.", state)
+	}
 	if !d.allowNotCaughtUp && !v.ReadView.CaughtUp() {
 		return false, unavailable("The node does not have the data of its cluster yet (waited %v). Please try again, or ask another node.", d.wait)
 	}
@@ -153,7 +156,7 @@ func tooStale(stale time.Duration, known bool, limit, wait time.Duration) error 
 func bookmarkError(err error, wait time.Duration) *kv.Error {
 	switch {
 	case errors.Is(err, node.ErrBookmarkLost):
-		return &kv.Error{Status: 412, Code: kv.CodeInvalid, Reason: "The bookmark names a write that was lost with its node. Please start a new session, without " + headerBookmark + "."}
+		return &kv.Error{Status: 412, Code: kv.CodeInvalid, Reason: "The bookmark may name a write that was lost with its node. Please start a new session, without " + headerBookmark + "."}
 	case errors.Is(err, node.ErrBookmarkAhead):
 		return unavailable("The bookmark is ahead of this node's clock by more than the maximum skew. Please try again, or ask another node.")
 	}

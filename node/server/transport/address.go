@@ -53,7 +53,7 @@ func (t *Transport) advertisedAddr(now netip.AddrPort) (netip.AddrPort, error) {
 
 // resolveAdvertise prefers now among several addresses.
 func (t *Transport) resolveAdvertise(now netip.AddrPort) (netip.AddrPort, error) {
-	addrs, err := t.resolve(t.cfg.Advertise)
+	addrs, err := resolve(t.ctx, t.cfg.Advertise)
 	if err != nil || len(addrs) == 0 || addrs[0].Addr().IsUnspecified() {
 		return netip.AddrPort{}, cmp.Or(err, fmt.Errorf("advertise %q: give the host:port that peers should use", t.cfg.Advertise))
 	}

@@ -116,6 +116,8 @@ func (t *Transport) sniff(conn net.Conn) {
 			conn.Close()
 		case string(head) == magic:
 			t.serve(conn)
+		case string(head) == identifyMagic:
+			t.serveIdentify(conn)
 		case head[0] == magic[0]:
 			reject("unknown protocol")
 		default:

@@ -2,6 +2,7 @@ package transport
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -119,7 +120,7 @@ func (t *Transport) missingAddrs() (missing []string, err error) {
 	t.mu.Unlock()
 	var addrs []string
 	for _, seed := range seeds {
-		found, e := t.resolve(seed)
+		found, e := resolve(t.ctx, seed)
 		if e != nil {
 			err = fmt.Errorf("resolve %s: %w", seed, e)
 		}
@@ -151,16 +152,16 @@ func (t *Transport) missingAddrs() (missing []string, err error) {
 }
 
 // resolve looks a name up each time, because its addresses may change.
-func (t *Transport) resolve(seed string) ([]netip.AddrPort, error) {
+func resolve(ctx context.Context, seed string) ([]netip.AddrPort, error) {
 	host, service, err := net.SplitHostPort(seed)
 	if err != nil {
 		return nil, err
 	}
-	port, err := net.DefaultResolver.LookupPort(t.ctx, "tcp", service)
+	port, err := net.DefaultResolver.LookupPort(ctx, "tcp", service)
 	if err != nil {
 		return nil, err
 	}
-	ips, err := net.DefaultResolver.LookupNetIP(t.ctx, "ip", host)
+	ips, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 	if err != nil {
 		return nil, err
 	}

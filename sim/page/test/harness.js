@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
+import { createServer } from "node:net";
 import { delimiter, join } from "node:path";
 import { createInterface } from "node:readline";
 import { after } from "node:test";
@@ -48,6 +49,15 @@ export function cleanUp(t, step) {
 }
 
 export const hearsay = (...args) => exec(binary, args);
+
+/** Returns a loopback address that is free now. */
+export async function freeAddress() {
+  const server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const { port } = server.address();
+  await once(server.close(), "close");
+  return `127.0.0.1:${port}`;
+}
 
 /** Starts a command that keeps running. It returns the first line of its output, and `stop`. */
 export async function start(t, ...args) {

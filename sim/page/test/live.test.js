@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "node:test";
-import { button, cleanUp, field, hearsay, look, onMap, open, phone, press, sees, select, start } from "./harness.js";
+import { button, cleanUp, field, freeAddress, hearsay, look, onMap, open, phone, press, sees, select, start } from "./harness.js";
 
 const anyPort = "127.0.0.1:0";
 const dev = (t, regions) => start(t, "dev", "--listen", anyPort, "--regions", regions, "--nodes-per-region", 1);
@@ -129,7 +129,8 @@ test("a node's admin port edits namespaces and keys", async (t) => {
   cleanUp(t, () => rm(data, { recursive: true }));
   const run = (name, region, ...more) =>
     start(t, "node", "--ballast", 0, "--cluster", "c", "--name", name, "--region", region, "--data", join(data, name), "--api", anyPort, "--peer", anyPort, "--admin", anyPort, ...more);
-  const node = await run("a", "attic", "--bootstrap");
+  const admin = await freeAddress();
+  const [node] = await Promise.all([run("a", "attic", "--admin", admin), hearsay("cluster", "init", "--admin", admin, "--wait", "2m")]);
   await run("b", "cellar", "--join", node.peer);
   const page = await open(t, node.admin, { expected: /status of 40[04]/ }); // a title twice; a list that meets the deletion
   await sees(page, "ready, connected to 1 of 1 peer");

@@ -1,0 +1,199 @@
+package main
+
+import (
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"hearsay/node/server/admin"
+)
+
+// recoverAt runs 'hearsay cluster recover' at v, and answers its question.
+func recoverAt(t *testing.T, v *nodeProcess, answer, lost string, flags ...string) result {
+	t.Helper()
+	args := []string{"cluster", "recover", "--admin", v.ready.Admin, "--lost", lost, "--backup", filepath.Join(t.TempDir(), "backup")}
+	return hearsayIn(t, answer, append(args, flags...)...)
+}
+
+// awaitPlan waits until v accepts the plan to recover without lost, and returns that plan.
+func awaitPlan(t *testing.T, v *nodeProcess, lost string) string {
+	t.Helper()
+	var r result
+	if !awaitTrue(func() bool { r = recoverAt(t, v, "", lost, "--dry-run"); return r.code == exitOK }) {
+		t.Fatalf("a dry run fails: %s", r.stderr)
+	}
+	return r.stdout
+}
+
+// readWithBookmark reads the list of namespaces, and returns the status and the new bookmark.
+func readWithBookmark(t *testing.T, v *nodeProcess, bookmark string) (int, string) {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, v.ready.API+"/client/v4/accounts/a/storage/kv/namespaces", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if bookmark != "" {
+		req.Header.Set("Hearsay-Bookmark", bookmark)
+	}
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	return resp.StatusCode, resp.Header.Get("Hearsay-Bookmark")
+}
+
+func TestRecoverOneOfTwoDisks(t *testing.T) {
+	nodes := newProcesses(t, "a-1", "a-2")
+	initProcesses(t, nodes...)
+	survivor, old := nodes[0], nodes[0].clusterID(t)
+	_, bookmark := readWithBookmark(t, survivor, "")
+	if r := recoverAt(t, survivor, "y\n", "a-2"); r.code != exitFailed || !strings.Contains(r.stderr, "a majority of the members is reachable") {
+		t.Errorf("recover of a healthy cluster: %+v, want a refusal", r)
+	}
+
+	loseDisks(t, nodes[1])
+	launchAll(t, nodes[1]) // the replacement waits, because one of two members cannot admit it
+	nodes[1].awaitStatus(t, "the old cluster", func(s admin.Status) bool { return s.ClusterID == old })
+	awaitPlan(t, survivor, "a-2")
+	for _, tt := range []struct{ answer, lost, want string }{
+		{"y\n", "", "neither reachable nor named as lost: a-2"},
+		{"y\n", "a-1,a-2", "named as lost, but reachable: a-1"},
+		{"y\n", "a-3", `no member has the name or id "a-3"`},
+		{"n\n", "a-2", "not confirmed"},
+		{"", "a-2", "not confirmed"},
+	} {
+		if r := recoverAt(t, survivor, tt.answer, tt.lost); r.code != exitFailed || !strings.Contains(r.stderr, tt.want) {
+			t.Errorf("recover --lost %q, answered %q: %+v, want a failure with %q", tt.lost, tt.answer, r, tt.want)
+		}
+	}
+	if got := survivor.clusterID(t); got != old {
+		t.Fatalf("a refused recovery has replaced cluster %s by %s", old, got)
+	}
+
+	backup := filepath.Join(t.TempDir(), "backup")
+	if r := recoverAt(t, survivor, "y\n", "a-2", "--backup", backup); r.code != exitOK || !strings.Contains(r.stdout, "Recovered cluster shop from 1 survivor") {
+		t.Fatalf("recover: %+v", r)
+	}
+	must(t, "cluster", "backup", backup, "--check")
+	recovered := survivor.clusterID(t)
+	awaitGet(t, nodes[1], "first")
+	nodes[1].awaitStatus(t, "the new cluster", func(s admin.Status) bool { return s.ClusterID == recovered && s.Replaces == old && recovered != old })
+	for _, v := range nodes {
+		if status, _ := readWithBookmark(t, v, bookmark); status != http.StatusPreconditionFailed {
+			t.Errorf("%s responds to an old bookmark with %d, want 412", v.ready.Name, status)
+		}
+		_, fresh := readWithBookmark(t, v, "")
+		if status, _ := readWithBookmark(t, v, fresh); status != http.StatusOK || fresh == "" {
+			t.Errorf("%s responds to its new bookmark %q with %d, want 200", v.ready.Name, fresh, status)
+		}
+	}
+	if r := recoverAt(t, survivor, "y\n", "a-2"); r.code != exitOK || !strings.Contains(r.stdout, "already been recovered") || survivor.clusterID(t) != recovered {
+		t.Errorf("a repeated recover: %+v, want it to change nothing", r)
+	}
+}
+
+// Three of six disks are lost. The survivors differ by an overwrite, a deletion and an expiry, and one
+// of them alone has a write of a lost node. The first attempt to recover is interrupted.
+func TestRecoverThreeOfSixDisks(t *testing.T) {
+	t.Parallel() // it mostly waits for the expiry
+	nodes := newProcesses(t, "a-1", "b-1", "c-1", "a-2", "b-2", "c-2")
+	survivors, lost := nodes[:3], nodes[3:]
+	initProcesses(t, nodes...)
+	for _, key := range []string{"overwritten", "deleted", "expired", "last"} {
+		nodes[0].put(t, key, "old")
+	}
+	for _, v := range nodes {
+		awaitGet(t, v, "last")
+	}
+
+	killAll(t, survivors[0], survivors[1])
+	lost[0].put(t, "of-lost-node", "kept")
+	awaitGet(t, survivors[2], "of-lost-node")
+	survivors[2].kv(t, "put", "expired", "new", "--ttl", "60")
+	expires := time.Now().Add(61 * time.Second)
+	loseDisks(t, lost...)
+	killAll(t, survivors[2])
+	survivors[1].start(t)
+	survivors[1].put(t, "overwritten", "new")
+	survivors[1].kv(t, "delete", "deleted")
+	killAll(t, survivors[1])
+	launchAll(t, survivors[0]) // it has only the old values
+	if r := recoverAt(t, survivors[0], "y\n", "a-2,b-2,c-2"); r.code != exitFailed || !strings.Contains(r.stderr, "neither reachable nor named as lost: b-1, c-1") {
+		t.Errorf("recover while survivors are down: %+v, want a refusal", r)
+	}
+
+	launchAll(t, survivors[1:]...)
+	awaitPlan(t, survivors[0], "a-2,b-2,c-2")
+	if r := recoverAt(t, survivors[0], "", "a-2,b-2,c-2", "--yes", "--wait", "0s"); r.code != exitFailed || !strings.Contains(r.stderr, "not complete") {
+		t.Errorf("recover without time to finish: %+v, want a failure", r)
+	}
+	killAll(t, survivors[0])
+	launchAll(t, survivors[0])
+	awaitPlan(t, survivors[0], "a-2,b-2,c-2")
+	if r := recoverAt(t, survivors[0], "", "a-2,b-2,c-2", "--yes"); r.code != exitOK {
+		t.Fatalf("recover: %+v", r)
+	}
+	launchAll(t, lost...)
+	for _, v := range nodes {
+		awaitGet(t, v, "of-lost-node")
+		awaitGet(t, v, "overwritten")
+	}
+	<-time.After(time.Until(expires)) // Workers KV allows no shorter TTL
+	for _, v := range nodes {
+		if got := v.kv(t, "get", "overwritten"); got != "new" {
+			t.Errorf("%s has the %s value of a key that a survivor had overwritten", v.ready.Name, got)
+		}
+		for _, key := range []string{"deleted", "expired"} {
+			if r := hearsay(t, "kv", "key", "get", key, "-n", "load", "--api", v.ready.API); r.code != exitNotFound {
+				t.Errorf("the %s key at %s: %+v, want it absent", key, v.ready.Name, r)
+			}
+		}
+	}
+}
+
+// One of two regions is declared lost, but a node of it returns with its disk.
+func TestRecoverOneOfTwoRegions(t *testing.T) {
+	nodes := newProcesses(t, "a-1", "a-2", "b-1", "b-2")
+	initProcesses(t, nodes...)
+	survivors, returning := nodes[:2], nodes[2]
+	killAll(t, survivors...)
+	returning.put(t, "only-in-b", "saved")
+	killAll(t, returning)
+	loseDisks(t, nodes[3])
+	launchAll(t, survivors...)
+	if plan := awaitPlan(t, survivors[1], "b-1,b-2"); strings.Count(plan, " survives\n") != 2 || strings.Count(plan, " lost\n") != 2 {
+		t.Errorf("the plan does not list two survivors and two lost members:\n%s", plan)
+	}
+	if r := recoverAt(t, survivors[1], "y\n", "b-1,b-2"); r.code != exitOK {
+		t.Fatalf("recover: %+v", r)
+	}
+	for _, v := range survivors {
+		v.awaitStatus(t, "a region lease", func(s admin.Status) bool { return s.Consistency == "region" && s.Replaces != "" })
+	}
+
+	launchAll(t, returning, nodes[3])
+	awaitGet(t, nodes[3], "first") // the empty node joins the new cluster, although it also meets the old one
+	for range 2 {                  // the node remembers that it was replaced
+		returning.awaitStatus(t, "its replacement", func(s admin.Status) bool { return s.State == "replaced" })
+		returning.refusesReads(t)
+		killAll(t, returning)
+		if log := returning.stderr.String(); !strings.Contains(log, "restart the node on an empty directory") {
+			t.Errorf("the log of the replaced node does not say what to do: %s", log)
+		}
+		launchAll(t, returning)
+	}
+	if r := hearsay(t, "kv", "key", "get", "only-in-b", "-n", "load", "--api", survivors[0].ready.API); r.code != exitNotFound {
+		t.Errorf("the new cluster has a write of the replaced one: %+v", r)
+	}
+	backup := filepath.Join(t.TempDir(), "backup")
+	if !awaitTrue(func() bool {
+		return hearsay(t, "cluster", "backup", backup, "--admin", returning.ready.Admin).code == exitOK
+	}) {
+		t.Fatal("the replaced node gives no backup")
+	}
+	must(t, "cluster", "restore", backup, "--admin", survivors[0].ready.Admin)
+	awaitGet(t, survivors[1], "only-in-b")
+}

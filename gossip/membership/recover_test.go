@@ -1,0 +1,140 @@
+package membership_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"hearsay/clock"
+	"hearsay/gossip/membership"
+	"hearsay/store"
+)
+
+// loseMajority returns a cluster of six members of which the last three are down, and these three.
+func loseMajority(t *testing.T, seed uint64) (*net, []store.NodeID) {
+	t.Helper()
+	w := newNet(seed, 6, 2)
+	for !w.allJoined() || !w.hasExpectedGrantors() {
+		if w.step(); w.now > 10*time.Minute {
+			t.Fatalf("seed %d: the cluster does not form", seed)
+		}
+	}
+	var lost []store.NodeID
+	for _, s := range w.sites[3:] {
+		s.down, lost = true, append(lost, s.id)
+	}
+	return w, lost
+}
+
+// Operators start recoveries at random survivors, while messages are lost and survivors restart.
+func TestRecoveriesAgree(t *testing.T) {
+	for seed := range uint64(40) {
+		w, lost := loseMajority(t, seed)
+		survivors, old := w.sites[:3], w.sites[0].disk.Epoch.Cluster
+		origin := store.Origin{Node: lost[0], Incarnation: store.Incarnation{Start: clock.Timestamp{Wall: int64(time.Hour)}}}
+		var want []membership.SeqRange
+		for i, s := range survivors {
+			s.held = []membership.SeqRange{{Origin: origin, From: uint64(2 * i), Through: uint64(2*i + 1)}}
+			s.resolved, want = clock.Timestamp{Wall: 1}, append(want, s.held...)
+		}
+		w.loss = 0.1
+		for end := w.now + time.Hour; slices.ContainsFunc(survivors, func(s *site) bool { return s.disk.Epoch.Cluster == old }); w.step() {
+			if w.now > end || w.failure != "" {
+				t.Fatalf("seed %d: no recovery: %s", seed, w.failure)
+			}
+			switch s := survivors[w.rng.IntN(len(survivors))]; {
+			case s.membership.Recovering() && w.rng.IntN(50) == 0:
+				w.boot(s)
+			case s.disk.Epoch.Cluster == old && w.rng.IntN(100) == 0:
+				s.membership.Recover(w.now, lost)
+			}
+		}
+		for _, s := range survivors {
+			e := s.disk.Epoch
+			removed, _ := e.WasRemoved(lost[0])
+			if e.Cluster != survivors[0].disk.Epoch.Cluster || !slices.Equal(e.Recovery.Replaces, []uint64{old}) || len(e.Members) != 3 || !slices.Equal(removed.Ranges, want) {
+				t.Errorf("seed %d: %s has %+v, want one new cluster of the survivors with the writes %v", seed, s.id, e, want)
+			}
+		}
+	}
+}
+
+func TestRecoveryNeedsEverySurvivor(t *testing.T) {
+	for name, obstruct := range map[string]func(*net){
+		"a survivor is down":           func(w *net) { w.sites[2].down = true },
+		"a survivor cannot report yet": func(w *net) { w.sites[2].inSnapshot = true },
+		"a lost member is running":     func(w *net) { w.sites[5].down = false },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, lost := loseMajority(t, 1)
+			old := w.sites[0].disk.Epoch.Cluster
+			obstruct(w)
+			for end := w.now + time.Minute; w.now < end; w.step() {
+				w.sites[0].membership.Recover(w.now, lost)
+			}
+			if w.sites[0].disk.Epoch.Cluster != old || w.sites[0].membership.Recovering() {
+				t.Error("the cluster was recovered")
+			}
+		})
+	}
+}
+
+func TestForeignEpoch(t *testing.T) {
+	members := func(ids ...store.NodeID) (all []membership.Member) {
+		for _, id := range ids {
+			all = append(all, membership.Member{Node: id})
+		}
+		return all
+	}
+	recovered := func(number uint64, ids []membership.Member, replaces ...uint64) membership.Epoch {
+		return membership.Epoch{Number: number + 1, Cluster: 9, Members: ids, Recovery: membership.Recovery{Replaces: replaces, Epoch: number}}
+	}
+	member, waiting := membership.Epoch{Number: 4, Cluster: 1, Members: members("a", "b")}, membership.Epoch{Number: 8, Cluster: 1, Members: members("b")}
+	for _, tt := range []struct {
+		name             string
+		own, theirs      membership.Epoch
+		adopts, replaced bool
+	}{
+		{"a lone founder meets a larger cluster", membership.Epoch{Number: 1, Cluster: 1, Members: members("a")}, membership.Epoch{Number: 2, Cluster: 9, Members: members("b", "c")}, false, false},
+		{"an unrelated cluster was recovered", member, recovered(5, members("c"), 2), false, false},
+		{"a survivor missed the decision", member, recovered(5, members("a"), 1), true, false},
+		{"a survivor went on in the old cluster", member, recovered(4, members("a"), 1), false, true},
+		{"a lost member returns", member, recovered(5, members("b"), 1), false, true},
+		{"a lost member returns after two recoveries", member, recovered(7, members("b"), 1, 2), false, true},
+		{"a node was waiting to join", waiting, recovered(5, members("b"), 1), true, false},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			stamp := stubOwner(func() clock.Timestamp { return clock.Timestamp{Wall: 1} })
+			rand := func(string, uint64, uint64) uint64 { return 0 }
+			r := membership.New(nodeA, membership.DefaultConfig(), membership.HardState{Epoch: tt.own}, stamp, rand)
+			r.Receive(0, "b", &membership.Message{Step: membership.Decided, Value: tt.theirs})
+			saved, _ := r.Save()
+			r = membership.New(nodeA, membership.DefaultConfig(), saved, stamp, rand)
+			if adopts := r.Epoch().Cluster == 9; adopts != tt.adopts || r.Replaced() != tt.replaced {
+				t.Errorf("adopts: %v, replaced: %v; want %v and %v", adopts, r.Replaced(), tt.adopts, tt.replaced)
+			}
+			if r.AnnounceEpoch("f"); (len(r.Collect()) == 0) != tt.replaced {
+				t.Error("a node must announce its cluster exactly if that was not replaced")
+			}
+		})
+	}
+}
+
+// The list of replaced identities keeps the newest ones.
+func TestReplacedClustersAreBounded(t *testing.T) {
+	w, lost := loseMajority(t, 1)
+	for _, s := range w.sites {
+		s.disk.Epoch.Recovery = membership.Recovery{Replaces: slices.Repeat([]uint64{7}, membership.MaxReplaced), Epoch: 1}
+	}
+	for _, s := range w.sites[:3] {
+		w.boot(s)
+	}
+	first := w.sites[0]
+	old := first.disk.Epoch.Cluster
+	for end := w.now + time.Minute; w.now < end && first.disk.Epoch.Cluster == old; w.step() {
+		first.membership.Recover(w.now, lost)
+	}
+	if got := first.disk.Epoch.Recovery.Replaces; len(got) != membership.MaxReplaced || got[len(got)-1] != old {
+		t.Errorf("Replaces = %v, want %d identities that end with %d", got, membership.MaxReplaced, old)
+	}
+}

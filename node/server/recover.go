@@ -1,0 +1,133 @@
+package server
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"go.uber.org/zap"
+
+	"hearsay/gossip/membership"
+	"hearsay/node"
+	"hearsay/node/server/admin"
+	"hearsay/store"
+)
+
+// Recover implements admin.Source. If the requested recovery has already been decided, Recover changes
+// nothing and describes that recovery, so a client repeats its request until the response is Complete.
+func (s *Server) Recover(in admin.RecoverRequest) (admin.RecoverResponse, error) {
+	epoch, state := s.membership()
+	if in.Replace != "" && in.Replace == formatReplaced(&epoch) {
+		return s.lastRecovery(&epoch, state), nil
+	}
+	if id := formatCluster(epoch.Cluster); in.Replace != "" && in.Replace != id {
+		return admin.RecoverResponse{}, fmt.Errorf("%w: this node belongs to cluster %s, not to %s", membership.ErrRecover, id, in.Replace)
+	}
+	lost, lostBefore, err := findLost(&epoch, in.Lost)
+	if err != nil {
+		return admin.RecoverResponse{}, err
+	}
+	err = s.loop.ask(func(t node.Ticket) node.Input {
+		return node.RecoverRequest{Ticket: t, Lost: lost, DryRun: in.Replace == ""}
+	})
+	if now, _ := s.membership(); now.Cluster != epoch.Cluster {
+		return s.Recover(in) // the recovery was decided in the meantime
+	}
+	switch {
+	case errors.Is(err, membership.ErrHasMajority) && lostBefore:
+		return s.lastRecovery(&epoch, state), nil
+	case err != nil:
+		return admin.RecoverResponse{}, err
+	}
+	plan := admin.RecoverResponse{Cluster: s.identity.Cluster, Replaces: formatCluster(epoch.Cluster)}
+	for _, m := range epoch.Members {
+		if slices.Contains(lost, m.Node) {
+			plan.Lost = append(plan.Lost, recoveryMember(m.Node, m.Name, m.Region))
+		} else {
+			plan.Survivors = append(plan.Survivors, recoveryMember(m.Node, m.Name, m.Region))
+		}
+	}
+	return plan, nil
+}
+
+// membership returns the epoch and the state of the latest read view.
+func (s *Server) membership() (membership.Epoch, node.State) {
+	v := s.View()
+	defer v.Close()
+	return v.ReadView.Epoch, v.ReadView.State
+}
+
+// findLost returns the members with these names or ids. LostBefore reports that the last recovery
+// already left behind a member of each name, whose place a new member may have taken since.
+func findLost(e *membership.Epoch, names []string) (lost []store.NodeID, lostBefore bool, err error) {
+	lostBefore = len(names) > 0
+	for _, name := range names {
+		before := slices.ContainsFunc(e.Removed, func(r membership.Removed) bool {
+			return e.WasLost(r.Node) && (r.Name == name || string(r.Node) == name)
+		})
+		lostBefore = lostBefore && before
+		switch id, err := e.Find(name); {
+		case err == nil:
+			lost = append(lost, id)
+		case !before && e.Number > 0: // without a cluster, the node gives the better reason
+			return nil, false, fmt.Errorf("%w: %w", membership.ErrRecover, err)
+		}
+	}
+	return lost, lostBefore, nil
+}
+
+// lastRecovery describes the recovery from which the cluster of e came.
+func (s *Server) lastRecovery(e *membership.Epoch, state node.State) admin.RecoverResponse {
+	done := admin.RecoverResponse{
+		Cluster: s.identity.Cluster, Replaces: formatReplaced(e), ClusterID: formatCluster(e.Cluster),
+		Complete: state.Serves() && state != node.Joining,
+	}
+	for _, m := range e.Members {
+		if m.Since.Compare(e.Recovery.Timestamp) < 0 {
+			done.Survivors = append(done.Survivors, recoveryMember(m.Node, m.Name, m.Region))
+		}
+	}
+	for _, r := range e.Removed {
+		if e.WasLost(r.Node) {
+			done.Lost = append(done.Lost, recoveryMember(r.Node, r.Name, r.Region))
+		}
+	}
+	return done
+}
+
+func recoveryMember(id store.NodeID, name, region string) admin.RecoveryMember {
+	return admin.RecoveryMember{ID: id, Name: cmp.Or(name, string(id)), Region: region}
+}
+
+// formatCluster returns the identity of a cluster as text, which is empty for no cluster.
+func formatCluster(nonce uint64) string {
+	if nonce == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%016x", nonce)
+}
+
+// formatReplaced returns the identity that the cluster of e had before its last recovery, if any.
+func formatReplaced(e *membership.Epoch) string {
+	if replaces := e.Recovery.Replaces; len(replaces) > 0 {
+		return formatCluster(replaces[len(replaces)-1])
+	}
+	return ""
+}
+
+// logRecovery logs when a recovery makes the node stop or resume serving. Only the loop calls it.
+func (s *Server) logRecovery(v *node.ReadView) {
+	state, before := v.State, s.status.logged
+	s.status.logged = state
+	switch {
+	case state == before:
+	case state == node.Replaced:
+		s.log.Error("this node has stopped serving: " + node.ErrReplaced.Error())
+	case state == node.Recovering:
+		s.log.Warn("the cluster is recovering: this node serves nothing until it has the writes of all members")
+	case before == node.Recovering:
+		s.log.Info("this node has all data of the recovered cluster",
+			zap.String("cluster_id", formatCluster(v.Epoch.Cluster)), zap.String("replaces", formatReplaced(&v.Epoch)))
+	}
+}

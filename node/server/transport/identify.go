@@ -1,0 +1,97 @@
+package transport
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"hearsay/gossip/wire"
+)
+
+// identifyMagic starts a connection that only asks which node listens at an address. The acceptor
+// responds with its hello and closes the connection. It has the length and first byte of magic.
+const identifyMagic = "hearsay?"
+
+func (t *Transport) serveIdentify(conn net.Conn) {
+	defer conn.Close()
+	conn.Write(t.hello(false)) //nolint:errcheck // the dialer reports a missing response
+}
+
+// IdentifySeeds asks every seed which node listens there, and returns the hellos of those that
+// responded within DialTimeout, this node's own included. The error names the other seeds.
+//
+// A seed may resolve to several addresses, as a headless service in Kubernetes does. All addresses of
+// one IP version must then respond, because a node need not listen on both versions.
+func (t *Transport) IdentifySeeds(ctx context.Context) ([]wire.Hello, error) {
+	signal(t.joining) // the caller is about to need streams to the seeds
+	ctx, cancel := context.WithTimeout(ctx, t.cfg.DialTimeout)
+	defer cancel()
+	t.mu.Lock()
+	seeds := t.seeds
+	t.mu.Unlock()
+	hellos, errs := make([][]wire.Hello, len(seeds)), make([]error, len(seeds))
+	var calls sync.WaitGroup
+	for i, seed := range seeds {
+		calls.Go(func() {
+			if hellos[i], errs[i] = t.identifySeed(ctx, seed); errs[i] != nil {
+				errs[i] = fmt.Errorf("%s: %w", seed, errs[i])
+			}
+		})
+	}
+	calls.Wait()
+	return slices.Concat(hellos...), errors.Join(errs...)
+}
+
+func (t *Transport) identifySeed(ctx context.Context, seed string) ([]wire.Hello, error) {
+	addrs, err := resolve(ctx, seed)
+	if err != nil {
+		return nil, err
+	}
+	hellos, errs := make([]wire.Hello, len(addrs)), make([]error, len(addrs))
+	var calls sync.WaitGroup
+	for i, addr := range addrs {
+		calls.Go(func() { hellos[i], errs[i] = t.identify(ctx, addr) })
+	}
+	calls.Wait()
+	hellos = slices.DeleteFunc(hellos, func(h wire.Hello) bool { return h.Node == "" })
+	failures := map[bool]error{} // by IP version
+	for i, addr := range addrs {
+		failures[addr.Addr().Is4()] = cmp.Or(failures[addr.Addr().Is4()], errs[i])
+	}
+	for _, failure := range failures {
+		if failure == nil {
+			return hellos, nil
+		}
+	}
+	return hellos, cmp.Or(failures[true], failures[false])
+}
+
+func (t *Transport) identify(ctx context.Context, addr netip.AddrPort) (wire.Hello, error) {
+	conn, err := connect(ctx, addr.String(), t.pathToAddr(addr.String()), t.cfg.DialTimeout)
+	if err != nil {
+		return wire.Hello{}, err
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { conn.SetDeadline(time.Now()) })()
+	if _, err := conn.Write([]byte(identifyMagic)); err != nil {
+		return wire.Hello{}, err
+	}
+	frame, err := wire.NewReader(t.limitHello(conn)).Next()
+	if err != nil {
+		return wire.Hello{}, fmt.Errorf("no response from a peer port: %w", err)
+	}
+	hello, err := wire.DecodeHello(frame)
+	switch {
+	case err != nil:
+		return wire.Hello{}, err
+	case hello.Cluster != t.cfg.Cluster:
+		return wire.Hello{}, fmt.Errorf("the node there has --cluster %q, and this node has %q", hello.Cluster, t.cfg.Cluster)
+	}
+	return hello, nil
+}

@@ -1,0 +1,105 @@
+package spec
+
+// An InitClause is one rule of the claims by which `cluster init` creates at most one cluster.
+type InitClause uint32
+
+// The clauses.
+const (
+	AwaitGrant        InitClause = 1 << iota // a node creates a cluster only after the other node has granted its claim
+	OneClaim                                 // a node grants one claim at a time
+	ClaimKept                                // a grant survives a restart of the grantor
+	NoExpiry                                 // a grant lasts until the claimant releases it
+	GrantNamesRound                          // a grant counts only for the round of claims that asked for it
+	ReleaseNamesRound                        // a release frees only the claim of the round that has ended
+)
+
+// AllInitClauses is the protocol.
+const AllInitClauses = ReleaseNamesRound<<1 - 1
+
+// claimants is the number of nodes that run init. They are A and B, and both claim C.
+const claimants = 2
+
+// Init models two nodes that run `cluster init` and have a single node in common, which is the least
+// that the protocol requires. A message that was sent may arrive at any later time, any number of
+// times, or never.
+type Init struct {
+	On     InitClause
+	Rounds int // of claims by each node, at most 7
+}
+
+type claimant struct {
+	round   uint8 // the last one, from 1
+	running bool  // that round has not ended
+	created bool
+	// These are the rounds, as sets, for which such a message was sent.
+	granted, released uint8
+}
+
+// An InitState is a state of Init.
+type InitState struct {
+	nodes [claimants]claimant
+	// holder and round are the claim that C has granted. Round is 0 for none.
+	holder, round uint8
+}
+
+// Start implements System.
+func (m Init) Start() InitState { return InitState{} }
+
+func (m Init) has(c InitClause) bool { return m.On&c != 0 }
+
+// Steps implements System.
+func (m Init) Steps(s *InitState, yield func(*InitState, Step)) {
+	step := func(text string, n, round uint8, change func(*InitState, *claimant)) {
+		next := *s
+		change(&next, &next.nodes[n])
+		yield(&next, Step{Text: text, Node: n, Arg: round})
+	}
+	free := func(s *InitState, _ *claimant) { s.holder, s.round = 0, 0 }
+	if !m.has(ClaimKept) {
+		step("C restarts", 0, 0, free)
+	}
+	if !m.has(NoExpiry) {
+		step("the grant of C expires", 0, 0, free)
+	}
+	for n := range uint8(claimants) {
+		c := s.nodes[n]
+		switch {
+		case c.running:
+			step("{node} ends round {arg} without a cluster", n, c.round, func(_ *InitState, c *claimant) {
+				c.running, c.released = false, c.released|1<<c.round
+			})
+			if c.granted>>c.round&1 != 0 || !m.has(GrantNamesRound) && c.granted != 0 || !m.has(AwaitGrant) {
+				step("{node} creates a cluster", n, 0, func(_ *InitState, c *claimant) { c.running, c.created = false, true })
+			}
+		case !c.created && int(c.round) < m.Rounds:
+			step("{node} begins round {arg}", n, c.round+1, func(_ *InitState, c *claimant) { c.round, c.running = c.round+1, true })
+		}
+		for round := uint8(1); round <= c.round; round++ {
+			if s.round == 0 || !m.has(OneClaim) {
+				step("C grants claim {arg} of {node}", n, round, func(s *InitState, c *claimant) {
+					s.holder, s.round, c.granted = n, round, c.granted|1<<round
+				})
+			}
+			if c.released>>round&1 != 0 && s.holder == n && (s.round == round || !m.has(ReleaseNamesRound)) {
+				step("C receives the release of claim {arg} of {node}", n, round, free)
+			}
+		}
+	}
+}
+
+// Violation implements System.
+func (m Init) Violation(s *InitState) (promise, how string) {
+	if s.nodes[0].created && s.nodes[1].created {
+		return "OneCluster", "A and B have each created a cluster"
+	}
+	return "", ""
+}
+
+// Interchangeable implements System. The model is small enough without symmetry.
+func (m Init) Interchangeable() int { return 1 }
+
+// Rename implements System.
+func (m Init) Rename(s *InitState, _ renaming) InitState { return *s }
+
+// Describe implements System.
+func (m Init) Describe(_, _ *InitState, step Step) string { return step.String() }
