@@ -59,6 +59,11 @@ func (e *Epoch) WasLost(id store.NodeID) bool {
 	return removed && r.Epoch == e.Recovery.Epoch
 }
 
+// Continues reports whether the cluster of e has that identity, or had it before a recovery.
+func (e *Epoch) Continues(cluster uint64) bool {
+	return e.Cluster == cluster || slices.Contains(e.Recovery.Replaces, cluster)
+}
+
 // recovers reports whether e is the first epoch of a recovered cluster.
 func (e *Epoch) recovers() bool { return e.Number > 0 && e.Number == e.Recovery.Epoch }
 

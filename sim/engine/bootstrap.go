@@ -125,8 +125,8 @@ func (w *World) restartAndInit(m *machine, f *sim.Fault) {
 func (w *World) checkOneCluster(m *machine) bool {
 	latest, own := &w.latest.epoch, m.node.Epoch()
 	switch {
-	case own.Cluster == 0, own.Cluster == latest.Cluster, slices.Contains(latest.Recovery.Replaces, own.Cluster):
-	case latest.Cluster == 0, slices.Contains(own.Recovery.Replaces, latest.Cluster):
+	case own.Cluster == 0, latest.Continues(own.Cluster):
+	case latest.Cluster == 0, own.Continues(latest.Cluster):
 		w.stats.ClustersCreated++
 	default:
 		w.violated(sim.OneCluster, m, "%s belongs to a second cluster", m.peer.ID)

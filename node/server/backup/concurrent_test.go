@@ -148,6 +148,31 @@ func TestRestoreKeepsCollectedDeletion(t *testing.T) {
 	}
 }
 
+// recovered is a target whose cluster has been replaced by a recovery.
+type recovered struct{ target }
+
+func (b recovered) View() *kv.View {
+	v := b.target.View()
+	view := *v.ReadView
+	view.Epoch.Recovery.Replaces = []uint64{view.Epoch.Cluster}
+	view.Epoch.Cluster++
+	v.ReadView = &view
+	return v
+}
+
+func TestRestoreAfterRecoveryKeepsCollectedDeletion(t *testing.T) {
+	b := newTarget(t)
+	ns := b.create(t, "n")
+	b.put(t, ns, "session", "valid")
+	whole := b.savedHere(t)
+	b.delete(t, ns, "session")
+	b.collect(t, ns, "session")
+	done, err := b.restoreThrough(t.Context(), recovered{b}, whole, backup.Options{})
+	if err != nil || done.Foreign || b.shows(t, ns) != "" {
+		t.Errorf("Restore = %+v, %v and shows %q, want the key to stay deleted", done, err, b.shows(t, ns))
+	}
+}
+
 // The other cluster has the same name, and even the same node id.
 func TestRestoreIntoClusterThatHasCollectedTombstones(t *testing.T) {
 	whole, b, ns := lostCluster(t, "old", "k")

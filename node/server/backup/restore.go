@@ -126,7 +126,7 @@ func Restore(ctx context.Context, in io.Reader, to Target, uploads *api.Uploads,
 	opt.Wait = cmp.Or(opt.Wait, DefaultWait)
 	s := restorer{Options: opt, ctx: ctx, in: r, to: to, uploads: uploads, remapped: make(map[string]string)}
 	v := to.View()
-	s.done.Foreign = h.Cluster != here || h.Identity != 0 && h.Identity != v.ReadView.Epoch.Cluster
+	s.done.Foreign = h.Cluster != here || h.Identity != 0 && !v.ReadView.Epoch.Continues(h.Identity)
 	s.restore = node.NewRestore(v.Now, node.RestorePolicy{Foreign: s.done.Foreign, Overwrite: opt.Overwrite, Revive: opt.Revive}, s.done.Lost.add)
 	v.Close()
 	if opt.DryRun {
