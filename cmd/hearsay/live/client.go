@@ -49,7 +49,7 @@ func (c *client) do(ctx context.Context, kind sim.Operation, op load.Request) (s
 		r.Outcome, r.Refusal = sim.Failed, err
 	case err != nil:
 		r.Outcome, r.Refusal = sim.Unknown, err
-	case answer.StatusCode == http.StatusOK, answer.StatusCode == http.StatusNotFound:
+	case answer.StatusCode == http.StatusOK, answer.StatusCode == http.StatusNotFound && kind == sim.Get:
 		if r.Refusal = c.read(&r, answer, body, op.Bookmark); r.Refusal == nil {
 			return r, answer.Header.Get("Hearsay-Bookmark")
 		}
