@@ -151,6 +151,10 @@ func adminOf(ctx context.Context, port, name string) (at string, id store.NodeID
 			continue
 		}
 		if s.Name == name || string(s.ID) == name {
+			namesakes := slices.DeleteFunc(s.Freshness.Members, func(m admin.Member) bool { return m.Name != name })
+			if len(namesakes) > 1 {
+				return "", "", usageError("%d members have the name %q; give the id of one, as 'hearsay cluster status --output json' shows it", len(namesakes), name)
+			}
 			return at, s.ID, nil
 		}
 		others = append(others, s.Name)

@@ -103,6 +103,16 @@ func TestDrainFailsWithoutConfirmation(t *testing.T) {
 	}
 }
 
+func TestDrainRefusesAmbiguousName(t *testing.T) {
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"id": "1", "name": "n", "freshness": {"members": [{"id": "1", "name": "n"}, {"id": "2", "name": "n"}]}}`)
+	}))
+	defer s.Close()
+	if out := hearsay(t, "cluster", "drain", "n", "--admin", s.URL+","+s.URL); out.code != exitUsage || !strings.Contains(out.stderr, "2 members have the name") {
+		t.Errorf("drain = %+v, want a refusal", out)
+	}
+}
+
 // The node that got the request has restarted on an empty directory, so it lists no members.
 func TestForgetNeedsLaterEpoch(t *testing.T) {
 	at := fakeAdmin(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"ids": ["2"], "epoch": 4}`) })
