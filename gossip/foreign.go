@@ -22,17 +22,6 @@ type foreignPeers struct {
 // The caller does not change them.
 func (e *Engine) Foreign() []Peer { return e.foreign.peers }
 
-// ReachableMembers returns to how many other members there is a stream.
-func (e *Engine) ReachableMembers() int {
-	n := 0
-	for _, p := range e.peers.all {
-		if p.memberIndex >= 0 {
-			n++
-		}
-	}
-	return n
-}
-
 // isForeign reports whether the node id has said that it belongs to another cluster, or was left
 // behind by a recovery.
 func (e *Engine) isForeign(id store.NodeID) bool {

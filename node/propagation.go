@@ -28,10 +28,8 @@ type Progress struct {
 	Snapshot *gossip.SnapshotProgress
 	// ClockRejections are the nodes whose timestamps this one rejects, sorted by node.
 	ClockRejections []gossip.ClockRejection
-	// ReachableMembers counts the other members with an open stream. Foreign are the connected nodes
-	// of other clusters of the same name, sorted.
-	ReachableMembers int
-	Foreign          []gossip.Peer
+	// Foreign are the connected nodes of other clusters of the same name, sorted.
+	Foreign []gossip.Peer
 }
 
 // Progress returns how far the node was at its last Commit. The caller owns it.
@@ -41,15 +39,14 @@ func (n *Node) Progress() Progress {
 		snapshot = &c
 	}
 	return Progress{
-		Snapshot:         snapshot,
-		Resolved:         n.engine.Resolved(),
-		Epoch:            n.engine.Membership().Epoch().Number,
-		Members:          n.engine.Progress(),
-		Grantors:         slices.Clone(n.engine.Membership().Epoch().GrantorSet(n.cfg.Region).Grantors),
-		LateSince:        n.propagation.lateSince,
-		ClockRejections:  n.engine.ClockRejections(),
-		ReachableMembers: n.engine.ReachableMembers(),
-		Foreign:          n.engine.Foreign(),
+		Snapshot:        snapshot,
+		Resolved:        n.engine.Resolved(),
+		Epoch:           n.engine.Membership().Epoch().Number,
+		Members:         n.engine.Progress(),
+		Grantors:        slices.Clone(n.engine.Membership().Epoch().GrantorSet(n.cfg.Region).Grantors),
+		LateSince:       n.propagation.lateSince,
+		ClockRejections: n.engine.ClockRejections(),
+		Foreign:         n.engine.Foreign(),
 	}
 }
 
