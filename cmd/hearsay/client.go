@@ -54,7 +54,7 @@ func addClient(cmd *cobra.Command) *client {
 	c := &client{api: address{url: defaultAPI}, stderr: cmd.ErrOrStderr}
 	cmd.PersistentFlags().Var(&c.api, "api", "client port of a node")
 	cmd.PersistentFlags().StringVar((*string)(&c.bookmark), "bookmark", "", "file that remembers what these commands have seen, so that the next one sees at least that, at any node")
-	cmd.PersistentFlags().DurationVar(&c.timeout, "timeout", time.Minute, "longest wait for an answer")
+	cmd.PersistentFlags().DurationVar(&c.timeout, "timeout", time.Minute, "longest wait for a response; a write waits half as long for its level")
 	c.level = choice{node.AckPreferRegion.String(), node.AckNames()}
 	cmd.PersistentFlags().Var(&c.level, "write", writeLevelUsage)
 	completeFlag(cmd, "write", cobra.FixedCompletions(node.AckNames(), cobra.ShellCompDirectiveNoFileComp))

@@ -252,6 +252,9 @@ func TestTwoClustersStayApart(t *testing.T) {
 	for i, v := range nodes {
 		v.awaitStatus(t, "the other cluster", func(s admin.Status) bool { return slices.Contains(s.Network.Foreign, nodes[1-i].ready.Name) })
 	}
+	if r := hearsay(t, "cluster", "ready", "--admin", nodes[0].ready.Admin+","+nodes[1].ready.Admin); r.code != exitFailed || !strings.Contains(r.stderr, "different clusters") {
+		t.Errorf("cluster ready: %+v, want a failure", r)
+	}
 	for _, v := range nodes {
 		if got := v.kv(t, "get", "owner"); got != v.ready.Name {
 			t.Errorf("%s has the value of %s", v.ready.Name, got)

@@ -60,10 +60,10 @@ func (c clusterStatus) explain(s side) []string {
 	switch {
 	case len(silent) == 0:
 	case s.view.ReachesMajority():
-		lines = append(lines, fmt.Sprintf("Check whether %s down or cut off by the network. If %s permanently lost, run 'hearsay cluster forget %s'.",
+		lines = append(lines, fmt.Sprintf("Check whether %s down or cut off by the network. If %s permanently lost, run 'hearsay cluster forget %s' with --admin set to a member.",
 			subject, they, strings.Join(silent, " ")))
 	case len(s.view.Members)-len(silent) < s.view.Majority(): // otherwise repairing the network restores the majority
-		lines = append(lines, fmt.Sprintf("Check whether %s down or cut off by the network. Only if %s permanently lost, run 'hearsay cluster recover --lost %s', which builds a new cluster from the data of the surviving members.",
+		lines = append(lines, fmt.Sprintf("Check whether %s down or cut off by the network. Only if %s permanently lost, run 'hearsay cluster recover --lost %s' with --admin set to a survivor, which builds a new cluster from the data of the surviving members.",
 			subject, they, strings.Join(silent, ",")))
 	}
 	return lines

@@ -176,7 +176,14 @@ func TestRecoverOneOfTwoRegions(t *testing.T) {
 
 	launchAll(t, returning, nodes[3])
 	awaitGet(t, nodes[3], "first") // the empty node joins the new cluster, although it also meets the old one
-	for range 2 {                  // the node remembers that it was replaced
+	killAll(t, nodes[3])
+	if !awaitTrue(func() bool {
+		return strings.Contains(recoverAt(t, survivors[0], "y\n", "b-2").stderr, "cluster forget")
+	}) {
+		t.Error("recover takes the loss of a replacement for the loss that it has already handled")
+	}
+	nodes[3].start(t)
+	for range 2 { // the node remembers that it was replaced
 		returning.awaitStatus(t, "its replacement", func(s admin.Status) bool { return s.State == "replaced" })
 		returning.refusesReads(t)
 		killAll(t, returning)

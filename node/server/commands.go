@@ -95,7 +95,7 @@ func (s *Server) Drain(ctx context.Context, wait time.Duration) (left admin.Drai
 	if err := s.loop.ask(func(t node.Ticket) node.Input { return node.DrainRequest{Ticket: t} }); err != nil || wait == 0 {
 		return left, err
 	}
-	timeout := fmt.Errorf("it has not left after %v, and keeps trying without accepting writes", wait)
+	timeout := fmt.Errorf("it has not left after %v, and keeps trying without accepting writes; a node can leave only while all other members are reachable", wait)
 	err = s.awaitView(ctx, wait, timeout, func(v *node.ReadView) (bool, error) {
 		done, err := node.DrainResult(v)
 		if done && err == nil {

@@ -11,6 +11,7 @@ import (
 	"hearsay/gossip/membership"
 	"hearsay/node"
 	"hearsay/node/server/admin"
+	"hearsay/node/server/transport"
 	"hearsay/store"
 )
 
@@ -35,7 +36,7 @@ func (s *Server) Recover(in admin.RecoverRequest) (admin.RecoverResponse, error)
 		return s.Recover(in) // the recovery was decided in the meantime
 	}
 	switch {
-	case errors.Is(err, membership.ErrHasMajority) && lostBefore:
+	case errors.Is(err, membership.ErrHasMajority) && lostBefore && s.reachesAll(lost):
 		return s.lastRecovery(&epoch, state), nil
 	case err != nil:
 		return admin.RecoverResponse{}, err
@@ -49,6 +50,14 @@ func (s *Server) Recover(in admin.RecoverRequest) (admin.RecoverResponse, error)
 		}
 	}
 	return plan, nil
+}
+
+// reachesAll reports whether this node is, or has a stream to, each of ids.
+func (s *Server) reachesAll(ids []store.NodeID) bool {
+	peers := s.transport.Members()
+	return !slices.ContainsFunc(ids, func(id store.NodeID) bool {
+		return id != s.identity.Node && !slices.ContainsFunc(peers, func(m transport.Member) bool { return m.ID == id && m.Connected })
+	})
 }
 
 // membership returns the epoch and the state of the latest read view.

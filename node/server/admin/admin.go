@@ -77,7 +77,11 @@ func New(s Source, opt Options) http.Handler {
 		if reason == nil && readOnly != nil {
 			body["read_only"] = readOnly.Error()
 		}
-		if problems := s.Status().networkProblems(); len(problems) > 0 {
+		own := s.Status()
+		if own.ClusterID != "" {
+			body["cluster_id"] = own.ClusterID
+		}
+		if problems := own.networkProblems(); len(problems) > 0 {
 			body["network"] = problems // the node may still be ready
 		}
 		if opt.Chaos != nil {

@@ -71,7 +71,7 @@ func toKVError(err error) *kv.Error {
 		return e
 	case errors.As(err, &unconfirmed):
 		return &kv.Error{Status: http.StatusGatewayTimeout, Code: codeInternal, Reason: fmt.Sprintf(
-			"The write did not reach the level %v in time, but it may still take effect. Please repeat the same request, at this node or another one.", unconfirmed.Required)}
+			"The write did not reach the level %v in time, but it may still take effect. Please repeat the same request, with the same Hearsay-Request if it had one, at this node or another one.", unconfirmed.Required)}
 	case errors.Is(err, node.ErrRequestReused):
 		return &kv.Error{Status: http.StatusUnprocessableEntity, Code: kv.CodeInvalid, Reason: "The id in " + headerRequest +
 			" was already used for a different write to this key, so nothing was written. Please use a new id for each write."}
