@@ -34,11 +34,11 @@ func (n *Node) clockSkewed(now clock.Reading) bool {
 const clockWait = 5 * time.Second
 
 // awaitingClocks reports whether the node still waits for these clocks. The only member, and a node that
-// bootstraps a cluster, do not wait.
+// creates a cluster, do not wait.
 func (n *Node) awaitingClocks(now clock.Reading) bool {
 	members := len(n.Epoch().Members)
 	n.clocks.compared = n.clocks.compared || n.engine.ClocksCompared() >= max(1, min(2, members-1)) || now.Mono-n.clocks.waitsSince > clockWait
-	return !n.clocks.compared && members != 1 && (members > 0 || !n.cfg.Bootstrap)
+	return !n.clocks.compared && members != 1 && (members > 0 || !n.cfg.Bootstrap && n.membership.init == nil)
 }
 
 // watchClock reports when the clock begins to be wrong, and when it is right again.

@@ -181,7 +181,7 @@ func (s *Server) freshnessStatus(v *kv.View) admin.Freshness {
 	f.Epoch, f.Members, f.Grantors = p.Epoch, make([]admin.Member, len(p.Members)), p.Grantors
 	for i, m := range p.Members {
 		f.Members[i] = admin.Member{ID: m.Node, Name: m.Name, Region: m.Region, AckedThrough: formatTimestamp(m.AckedThrough)}
-		if m.AckedThrough.Wall > 0 { // a founder that has not compared its clock begins at wall time 0
+		if !m.AckedThrough.IsZero() {
 			f.Members[i].Age = new(seconds(time.Duration(v.Now.Wall - m.AckedThrough.Wall)))
 		}
 		if since, unreachable := p.unreachable[m.Node]; unreachable {
