@@ -21,6 +21,12 @@ import (
 // overload the queue.
 var errBackupRunning = errors.New("a backup or restore is already running on this node: wait for it, or use another node")
 
+var errNoData = errors.New("the node does not have the data of its cluster yet: back up another node, or retry later")
+
+// backupWait is how long a backup waits for the node to have its cluster's data. A node that has just
+// started first waits up to 1.5 s for the status of another member.
+const backupWait = 5 * time.Second
+
 // Backup implements admin.Source. Superseded large values are kept until it
 // ends.
 func (s *Server) Backup(w io.Writer) error {
@@ -31,12 +37,21 @@ func (s *Server) Backup(w io.Writer) error {
 		return errBackupRunning
 	}
 	defer s.backupMu.Unlock()
+	err := s.awaitView(context.Background(), backupWait, errNoData, func(v *node.ReadView) (bool, error) {
+		if v == nil {
+			return true, api.ErrStopped
+		}
+		return v.CaughtUp(), nil
+	})
+	if err != nil {
+		return err
+	}
 	s.largeValues.pauseDrops()
 	defer s.largeValues.resumeDrops()
 	v := s.View()
 	defer v.Close()
 	if !v.ReadView.CaughtUp() {
-		return errors.New("the node does not have the data of its cluster yet: back up another node, or retry later")
+		return errNoData
 	}
 	saved, err := backup.Save(w, v, s.identity)
 	if err != nil {
