@@ -30,10 +30,17 @@ func (e *Engine) isForeign(id store.NodeID) bool {
 }
 
 // CheckRecovery is membership.Membership.CheckRecovery with the peers that are up now. It also
-// refuses survivors whose timestamps ran ahead, because the new cluster would have to wait for these.
+// refuses while this node installs a snapshot, and refuses survivors whose timestamps ran ahead, because the new cluster would have to wait for these.
 func (e *Engine) CheckRecovery(lost []store.NodeID) error {
 	if err := e.membership.CheckRecovery(lost, e.peerIDs()); err != nil {
 		return err
+	}
+	switch {
+	case e.NeedsSnapshot():
+		return fmt.Errorf("%w: this node has only part of a snapshot: ask a survivor that has all data; "+
+			"if there is none, create a new cluster on empty directories and restore a backup", membership.ErrRecover)
+	case e.snapshot != nil:
+		return fmt.Errorf("%w: this node is installing a snapshot: wait for that, or restart the node if its donor is lost", membership.ErrRecover)
 	}
 	for _, m := range e.membership.Epoch().Members {
 		if p := e.peer(m.Node); p != nil && p.stopped || m.Node == e.self.ID && e.hasStopped() {

@@ -33,6 +33,10 @@ func (r DrainRequest) apply(n *Node, now clock.Reading) {
 
 func (n *Node) drain() error {
 	switch {
+	case n.engine.Membership().Replaced():
+		return fmt.Errorf("%w: %w", ErrDrain, ErrReplaced)
+	case n.engine.Recovering():
+		return fmt.Errorf("%w: the recovery of its cluster is not complete", ErrDrain)
 	case !n.membership.member && !n.membership.draining:
 		return fmt.Errorf("%w: it is no member of the cluster", ErrDrain)
 	case len(n.Epoch().Members) == 1 && n.membership.member:

@@ -64,11 +64,15 @@ accepting writes until it meets the new cluster; it then stops serving and keeps
 			}
 			fmt.Fprintf(cmd.ErrOrStderr(), "Saved a backup in %s.\n", r.Backup)
 		}
-		request.Replace = r.Replaces
+		request.Replace, r.planned = r.Replaces, slices.Clone(r.Lost)
 		ctx, stop := untilStopped(cmd.Context())
 		defer stop()
 		if err := retry(ctx, *wait, newTicker(cmd), func() error { return r.advance(ctx, *port, request) }); err != nil {
 			return fmt.Errorf("the recovery is not complete: %w; check 'hearsay cluster status', and run this command again", err)
+		}
+		if r.deviates() {
+			return errors.New("an earlier or concurrent recovery with other lost members was decided instead of this plan; " +
+				"check 'hearsay cluster status' for members that are still lost, and for nodes in the state replaced")
 		}
 		return printResult(cmd, r)
 	}
@@ -81,16 +85,21 @@ type recovery struct {
 	DryRun  bool   `json:"dry_run"`
 	Earlier bool   `json:"earlier"`          // an earlier command started it
 	Backup  string `json:"backup,omitempty"` // the file that this command saved
+
+	planned []admin.RecoveryMember // the lost members, as the operator has confirmed them
 }
 
-// advance repeats the request, and returns nil once the recovery is complete.
+// deviates reports whether the decided recovery is not the planned one.
+func (r *recovery) deviates() bool { return r.ClusterID != "" && !slices.Equal(r.Lost, r.planned) }
+
+// advance repeats the request, and returns nil once the recovery is complete or deviates from the plan.
 func (r *recovery) advance(ctx context.Context, port string, request admin.RecoverRequest) error {
 	switch err := askAdmin(ctx, port, http.MethodPost, admin.RecoverPath, request, &r.RecoverResponse); {
 	case err != nil:
 		return err
 	case r.ClusterID == "":
 		return errors.New("not all survivors have agreed on the new cluster yet")
-	case !r.Complete:
+	case !r.Complete && !r.deviates():
 		return errors.New("the node does not have the writes of all survivors yet")
 	}
 	return nil
@@ -120,7 +129,8 @@ func (r recovery) String() string {
 	case !r.Complete:
 		return fmt.Sprintf("Cluster %s is being recovered: id %s replaces %s, but this node does not have all data yet.", r.Cluster, r.ClusterID, r.Replaces)
 	case r.Earlier || r.DryRun:
-		return fmt.Sprintf("Cluster %s has already been recovered: id %s replaces %s. Nothing was changed.", r.Cluster, r.ClusterID, r.Replaces)
+		return hints(fmt.Sprintf("Cluster %s has already been recovered from the loss of these nodes: id %s replaces %s. Nothing was changed.\n"+
+			"A node that has joined under one of their names is a new member. If that node is lost too, see 'hearsay cluster status'.", r.Cluster, r.ClusterID, r.Replaces))
 	}
 	return fmt.Sprintf("Recovered cluster %s from %s: id %s replaces %s. Start replacement nodes on empty directories.",
 		r.Cluster, plural(len(r.Survivors), "survivor"), r.ClusterID, r.Replaces)

@@ -229,7 +229,7 @@ func (r *Membership) Receive(now time.Duration, from store.NodeID, m *Message) {
 	case LeaveRequest:
 		r.receiveLeaveRequest(from, m)
 	case Decided:
-		r.receiveDecided(m.Value)
+		r.receiveDecided(from, m.Value)
 	case Prepare:
 		r.receivePrepare(from, m)
 	case Accept:
@@ -245,11 +245,12 @@ func (r *Membership) Receive(now time.Duration, from store.NodeID, m *Message) {
 	}
 }
 
-func (r *Membership) receiveDecided(e Epoch) {
+func (r *Membership) receiveDecided(from store.NodeID, e Epoch) {
 	switch own := &r.hardState.Epoch; {
+	case r.ignoresEpoch(from, &e):
 	case own.Number > 0 && e.Cluster != own.Cluster:
 		r.receiveForeignEpoch(e)
-	case e.Number > own.Number && !r.Recovering():
+	case e.Number > own.Number:
 		r.adopt(e)
 	}
 }

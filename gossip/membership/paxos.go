@@ -14,8 +14,10 @@ type proposal struct {
 	highest  Ballot // in which a member had accepted value
 	proposed bool   // the Accept is sent
 	recovers bool   // its quorum is all members but removals; see recover.go
-	reports  []memberReport
-	accepted []store.NodeID
+	// superseded are the identities of recoveries that survivors have accepted before.
+	superseded []uint64
+	reports    []memberReport
+	accepted   []store.NodeID
 	// tiebreakers are what members suggest for their regions.
 	tiebreakers map[string]store.NodeID
 	removals    []store.NodeID // members to remove

@@ -20,7 +20,8 @@ import (
 
 // A Recovery describes the last recovery in the history of a cluster. It is zero if there was none.
 type Recovery struct {
-	// Replaces lists the identities that the cluster had before, oldest first, up to MaxReplaced.
+	// Replaces lists the identities that the cluster had before, oldest first, up to MaxReplaced. It
+	// includes those of interrupted recoveries, which a lost member may know as decided.
 	Replaces []uint64
 	// Epoch is the number of the first epoch with the present identity.
 	Epoch uint64
@@ -71,6 +72,14 @@ func (e *Epoch) recovers() bool { return e.Number > 0 && e.Number == e.Recovery.
 // Other survivors may already be in the new cluster, so the node takes no further part in the old
 // one, and it completes the recovery even after a restart.
 func (r *Membership) Recovering() bool { return r.hardState.Value.recovers() }
+
+// ignoresEpoch reports whether the recovery that this node has accepted takes precedence over e. It
+// does not if e comes from one of that recovery's survivors: a survivor that has gone on to another
+// epoch will never accept the recovery, which therefore cannot be decided.
+func (r *Membership) ignoresEpoch(from store.NodeID, e *Epoch) bool {
+	accepted := &r.hardState.Value
+	return r.Recovering() && !e.Continues(accepted.Cluster) && !accepted.hasMember(from)
+}
 
 // Replaced reports whether a recovery has replaced this node's cluster without this node. The node
 // then sends and handles no membership messages, even after a restart.
@@ -164,13 +173,21 @@ func (r *Membership) countRecoveryVote(a *proposal, from store.NodeID, m *Messag
 			r.decide(a.value)
 		}
 	case m.Step == Promise && a.reportOf(from).node == "":
-		// An earlier recovery may have been decided. An ordinary epoch belongs to the old cluster.
-		if m.Value.recovers() && m.Accepted.Compare(a.highest) > 0 {
-			a.highest, a.value = m.Accepted, m.Value
+		if m.Value.recovers() { // an ordinary epoch belongs to the old cluster
+			a.superseded = append(append(a.superseded, m.Value.Recovery.Replaces...), m.Value.Cluster)
+			if m.Accepted.Compare(a.highest) > 0 {
+				a.highest, a.value = m.Accepted, m.Value
+			}
 		}
 		a.silence = min(a.silence, m.Silence)
 		a.reports = append(a.reports, memberReport{from, m.GrantsExpired, m.Resolved, m.Held, m.Timestamp})
-		if len(a.reports) == len(survivors) && (a.value.Number > 0 || r.draftRecovery(a)) {
+		if len(a.reports) < len(survivors) {
+			return
+		}
+		// An earlier recovery may have been decided, so this ballot completes it. If that recovery has
+		// other survivors, only an operator's request may supersede it, and the new cluster replaces both.
+		sameSurvivors := slices.EqualFunc(a.value.Members, survivors, func(m Member, id store.NodeID) bool { return m.Node == id })
+		if sameSurvivors || r.recovery != nil && r.draftRecovery(a) {
 			a.proposed = true
 			r.sendToSurvivors(Message{Step: Accept, Number: a.value.Number, Ballot: a.ballot, Value: a.value})
 		}
@@ -184,7 +201,13 @@ func (r *Membership) draftRecovery(a *proposal) bool {
 	if a.awaitsReports(now) || a.silence < r.cfg.Silence {
 		return false
 	}
-	replaces := append(slices.Clone(now.Recovery.Replaces), now.Cluster)
+	replaces := slices.Clone(now.Recovery.Replaces)
+	for _, id := range a.superseded {
+		if id != now.Cluster && !slices.Contains(replaces, id) {
+			replaces = append(replaces, id)
+		}
+	}
+	replaces = append(replaces, now.Cluster)
 	next := Epoch{
 		Number: now.Number + 1, Cluster: max(1, r.rand("recovered cluster", now.Cluster, uint64(r.owner.Wall()))), Proposer: r.self.Node,
 		Members: without(now.Members, a.removals), Removed: slices.Clone(now.Removed),

@@ -59,6 +59,67 @@ func TestRecoveriesAgree(t *testing.T) {
 	}
 }
 
+// interruptRecovery returns a cluster of six in which only the first of three survivors has accepted a
+// recovery. That survivor is down.
+func interruptRecovery(t *testing.T, seed uint64) *net {
+	t.Helper()
+	w, lost := loseMajority(t, seed)
+	first := w.sites[0]
+	for end := w.now + time.Hour; !first.membership.Recovering(); w.step() {
+		if first.membership.Recover(w.now, lost); w.now > end {
+			t.Fatalf("seed %d: no recovery", seed)
+		}
+	}
+	w.inFlight, first.down = nil, true
+	return w
+}
+
+// await steps until done is true, for at most an hour.
+func (w *net) await(t *testing.T, what string, done func() bool) {
+	t.Helper()
+	for end := w.now + time.Hour; !done(); w.step() {
+		if w.now > end {
+			t.Fatalf("waited an hour for %s", what)
+		}
+	}
+}
+
+// The lost members return, and the old cluster goes on before the recovery is complete.
+func TestInterruptedRecoveryIsAbandoned(t *testing.T) {
+	w := interruptRecovery(t, 1)
+	first, old := w.sites[0], w.sites[0].disk.Epoch
+	for _, s := range w.sites[3:] {
+		w.boot(s)
+	}
+	w.await(t, "the next epoch", func() bool { return w.sites[1].disk.Epoch.Number > old.Number })
+	w.boot(first)
+	w.await(t, "the first survivor", func() bool { return first.disk.Epoch.Number > old.Number })
+	if first.disk.Epoch.Cluster != old.Cluster || first.membership.Recovering() || first.membership.Replaced() {
+		t.Errorf("the first survivor has %+v, want it back in the old cluster", first.disk)
+	}
+}
+
+// One survivor is lost after the interruption, and one lost member returns. The operator's new plan
+// counts, and its cluster also replaces that of the interrupted recovery.
+func TestInterruptedRecoveryIsSuperseded(t *testing.T) {
+	w := interruptRecovery(t, 1)
+	first, returned := w.sites[0], w.sites[3]
+	old, interrupted := first.disk.Epoch.Cluster, first.disk.Value.Cluster
+	w.sites[1].down = true
+	w.boot(first)
+	w.boot(returned)
+	w.await(t, "the recovery", func() bool {
+		if first.disk.Epoch.Cluster == old {
+			first.membership.Recover(w.now, []store.NodeID{"n1", "n4", "n5"})
+		}
+		return returned.disk.Epoch.Cluster != old || returned.membership.Replaced()
+	})
+	e := returned.disk.Epoch
+	if _, kept := e.Member("n1"); kept || len(e.Members) != 3 || !slices.Equal(e.Recovery.Replaces, []uint64{interrupted, old}) {
+		t.Errorf("the returned member has %+v, want a cluster without n1 that replaces %d and %d", returned.disk, interrupted, old)
+	}
+}
+
 func TestRecoveryNeedsEverySurvivor(t *testing.T) {
 	for name, obstruct := range map[string]func(*net){
 		"a survivor is down":           func(w *net) { w.sites[2].down = true },

@@ -25,7 +25,10 @@ func (s *Server) Init(ctx context.Context) (admin.InitResponse, error) {
 	if err := errors.Join(s.Alive(), ctx.Err()); err != nil {
 		return admin.InitResponse{}, err
 	}
-	epoch, _ := s.membership()
+	epoch, state := s.membership()
+	if state == node.Replaced {
+		return admin.InitResponse{}, fmt.Errorf("%w on this node, because %w", membership.ErrInit, node.ErrReplaced)
+	}
 	cluster, created := epoch.Cluster, false
 	if cluster == 0 {
 		var err error

@@ -67,15 +67,19 @@ func (s *Server) membership() (membership.Epoch, node.State) {
 	return v.ReadView.Epoch, v.ReadView.State
 }
 
-// findLost returns the members with these names or ids. LostBefore reports that the last recovery
-// already left behind a member of each name, whose place a new member may have taken since.
+// findLost returns the members with these names or ids, and skips the names of former members.
+// LostBefore reports that the names repeat the last recovery: each is that of a former member, whose
+// place a new member may have taken since, and the last recovery left some of them behind.
 func findLost(e *membership.Epoch, names []string) (lost []store.NodeID, lostBefore bool, err error) {
-	lostBefore = len(names) > 0
+	allBefore := true
 	for _, name := range names {
-		before := slices.ContainsFunc(e.Removed, func(r membership.Removed) bool {
-			return e.WasLost(r.Node) && (r.Name == name || string(r.Node) == name)
-		})
-		lostBefore = lostBefore && before
+		before := false
+		for _, r := range e.Removed {
+			if r.Name == name || string(r.Node) == name {
+				before, lostBefore = true, lostBefore || e.WasLost(r.Node)
+			}
+		}
+		allBefore = allBefore && before
 		switch id, err := e.Find(name); {
 		case err == nil:
 			lost = append(lost, id)
@@ -83,7 +87,7 @@ func findLost(e *membership.Epoch, names []string) (lost []store.NodeID, lostBef
 			return nil, false, fmt.Errorf("%w: %w", membership.ErrRecover, err)
 		}
 	}
-	return lost, lostBefore, nil
+	return lost, lostBefore && allBefore, nil
 }
 
 // lastRecovery describes the recovery from which the cluster of e came.
