@@ -196,10 +196,11 @@ func TestRecoverOneOfTwoRegions(t *testing.T) {
 		t.Errorf("the new cluster has a write of the replaced one: %+v", r)
 	}
 	backup := filepath.Join(t.TempDir(), "backup")
-	if !awaitTrue(func() bool {
-		return hearsay(t, "cluster", "backup", backup, "--admin", returning.ready.Admin).code == exitOK
-	}) {
-		t.Fatal("the replaced node gives no backup")
+	must(t, "cluster", "backup", backup, "--admin", returning.ready.Admin)
+	for _, command := range [][]string{{"init"}, {"drain", "b-1"}} {
+		if r := hearsay(t, append([]string{"cluster", "--admin", returning.ready.Admin}, command...)...); r.code != exitFailed || !strings.Contains(r.stderr, "was replaced") {
+			t.Errorf("cluster %s at the replaced node: %+v, want a refusal", command[0], r)
+		}
 	}
 	must(t, "cluster", "restore", backup, "--admin", survivors[0].ready.Admin)
 	awaitGet(t, survivors[1], "only-in-b")
