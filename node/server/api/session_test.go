@@ -91,7 +91,7 @@ func TestBookmarkIsRefused(t *testing.T) {
 		{"behind", nil, func(h *sessionBackend) string { return seen(h, 2, time.Second) }, 2 * time.Second, 503,
 			"The node does not have all writes of the bookmark yet (waited 2s). Please try again, ask another node, or allow a longer Hearsay-Wait."},
 		{"behind, without patience", []string{"Hearsay-Wait", "0"}, func(h *sessionBackend) string { return seen(h, 2, time.Second) }, 0, 503, "(waited 0s)."},
-		{"lost, at once", nil, func(h *sessionBackend) string { return seen(h, 2, -time.Second) }, 0, 412, "The bookmark names a write that was lost with its node. Please start a new session"},
+		{"lost, at once", nil, func(h *sessionBackend) string { return seen(h, 2, -time.Second) }, 0, 412, "The bookmark may name a write that was lost with its node. Please start a new session"},
 		{"ahead, at once", nil, func(h *sessionBackend) string { return seen(h, 1, 1501*time.Millisecond) }, 0, 503, "ahead of this node's clock by more than the maximum skew"},
 		{"not one of this cluster", nil, func(*sessionBackend) string { return "aGVsbG8" }, 0, 400, "Invalid Hearsay-Bookmark: not a bookmark of this cluster"},
 	}
