@@ -121,7 +121,10 @@ func (e *Engine) Receive(now clock.Reading, from store.NodeID, m Message) error 
 		return nil
 	}
 	if m, ok := m.(*MembershipMessage); ok {
-		e.receiveMembership(now, from, m)
+		// A stopped node's ballot for a leaving member would fail, and delay its own removal.
+		if m.Step != membership.LeaveRequest || !e.hasStopped() {
+			e.receiveMembership(now, from, m)
+		}
 		return nil
 	}
 	if e.isForeign(from) {

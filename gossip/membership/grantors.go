@@ -266,10 +266,16 @@ func (r *Membership) checkGrantorsRemain(ids []store.NodeID) error {
 
 // removeFewer withdraws the last removal of a, which a region's grantors do not allow. It withdraws
 // all if that member has not reported. Stopped members go together, because one that stays would
-// report the others' writes.
+// report the others' writes. They also go first: they hold back the resolved timestamp, without which
+// no grantor can consent to another removal.
 func (r *Membership) removeFewer(a *proposal) {
-	a.removals = a.removals[:len(a.removals)-1]
-	if len(r.owner.Stopped(r.removable())) > 0 {
+	stopped := r.owner.Stopped(r.removable())
+	switch {
+	case len(stopped) == 0:
+		a.removals = a.removals[:len(a.removals)-1]
+	case len(stopped) < len(a.removals) && !slices.ContainsFunc(stopped, func(id store.NodeID) bool { return !slices.Contains(a.removals, id) }):
+		a.removals = stopped
+	default:
 		a.removals = nil
 	}
 	if len(a.removals) > 0 && !a.awaitsReports(&r.hardState.Epoch) {

@@ -133,9 +133,19 @@ func TestStoppedMemberThatNeedsASnapshotIsRemoved(t *testing.T) {
 // The only grantor of a region drains, and then stops. It cannot consent to its removal any more, so
 // it has to count as stopped.
 func TestStoppedGrantorLeaves(t *testing.T) {
-	// Half of the members stop while two drain. Depending on timing, their removals take 10 to 40 s.
-	cfg := sim.Config{Seed: 1225003483, Nodes: 6, For: 20 * time.Second, Settle: 2 * time.Minute}
+	cfg := sim.Config{Seed: 1225003483, Nodes: 6, For: 20 * time.Second}
 	// The kinds of faults after PageLoss did not exist when this seed failed.
 	cfg.Faults = slices.DeleteFunc(cfg.Plan(), func(f sim.Fault) bool { return f.Kind > sim.PageLoss })
 	runPassing(t, cfg)
+}
+
+// The only grantor of a region drains while another member has stopped. The grantor cannot consent to
+// its removal before the stopped member is gone, so a ballot for both must remove that member alone.
+func TestStoppedMemberGoesBeforeLeavingGrantor(t *testing.T) {
+	cfg := sim.Config{Seed: 2026122700065}
+	// The kinds of faults after ConcurrentInit did not exist when this seed failed.
+	cfg.Faults = slices.DeleteFunc(cfg.Plan(), func(f sim.Fault) bool { return f.Kind > sim.ConcurrentInit })
+	if r := runPassing(t, cfg); r.Stats.Count("clock_ahead") == 0 {
+		t.Error("no member stopped")
+	}
 }
