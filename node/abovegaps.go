@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"slices"
+	"sort"
 
 	"hearsay/store"
 )
@@ -45,8 +46,8 @@ func (r replica) RowsAboveGaps(node store.NodeID, limit int) []store.LogRow {
 		wrote := store.Version{Timestamp: row.Timestamp, Origin: row.Origin}
 		return row.Seq <= r.n.vector.At(row.Origin) || shown == nil || shown.Version.Compare(wrote) < 0
 	})
-	slices.SortFunc(found, func(a, b store.LogRow) int {
-		return cmp.Or(a.Origin.Compare(b.Origin), cmp.Compare(a.Seq, b.Seq))
+	sort.SliceStable(found, func(i, j int) bool {
+		return cmp.Or(found[i].Origin.Compare(found[j].Origin), cmp.Compare(found[i].Seq, found[j].Seq)) < 0
 	})
 	same := func(a, b store.LogRow) bool { return a.Origin == b.Origin && a.Seq == b.Seq }
 	return slices.CompactFunc(found, same)

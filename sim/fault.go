@@ -1,9 +1,9 @@
 package sim
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 	"time"
@@ -222,7 +222,7 @@ func (cfg Config) Plan() []Fault {
 	} else {
 		plan = append(plan, cfg.combinedFaults()...)
 	}
-	slices.SortStableFunc(plan, func(f, g Fault) int { return cmp.Compare(f.At, g.At) })
+	sort.SliceStable(plan, func(i, j int) bool { return plan[i].At < plan[j].At })
 	return plan
 }
 

@@ -1,9 +1,9 @@
 package membership
 
 import (
-	"cmp"
 	"maps"
 	"slices"
+	"sort"
 	"time"
 
 	"hearsay/clock"
@@ -108,7 +108,7 @@ func (r *Membership) countQuorum() {
 			requestedAt = append(requestedAt, at)
 		}
 	}
-	slices.SortFunc(requestedAt, func(a, b clock.Reading) int { return cmp.Compare(b.Mono, a.Mono) })
+	sort.SliceStable(requestedAt, func(i, j int) bool { return requestedAt[i].Mono > requestedAt[j].Mono })
 	q.since = requestedAt[e.majority()-1]
 	r.hardState.QuorumAt, r.dirty = q.since.Wall, true
 	if q.since.Mono >= q.round {

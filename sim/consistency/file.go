@@ -1,3 +1,7 @@
+// The lessons in the browser use no history files, and would have to download package gob for them.
+
+//go:build !wasip1
+
 package consistency
 
 import (

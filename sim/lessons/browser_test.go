@@ -15,7 +15,8 @@ import (
 	"hearsay/sim/stage"
 )
 
-// maxDownload leaves 100 kB of 1.9 MB to the page.
+// maxDownload leaves 100 kB of 1.9 MB to the page. Each element type that slices.SortFunc sorts adds
+// about 3 kB, so code that seldom runs uses sort.SliceStable.
 const maxDownload = 1_800_000
 
 const driver = `
