@@ -188,7 +188,7 @@ cross: ## the golden runs on other platforms and settings of Go; pure packages o
 	GOARCH=arm64 go vet ./...
 	GOARCH=386 go vet $(PURE)
 	@if GOARCH=386 go test -run '^$$' ./clock >/dev/null; then \
-		set -x; GOARCH=386 go test -short $(PURE); \
+		set -x; GOARCH=386 go test -short -timeout $(TIMEOUT) $(PURE); \
 	else echo "this kernel runs no 386 programs: vetted only"; fi
 	GOOS=js GOARCH=wasm go vet $(PURE)
 	GOOS=js GOARCH=wasm go test ./sim -run '^(TestGolden|TestSeeds)$$' -count=1 -exec "$$(go env GOROOT)/lib/wasm/go_js_wasm_exec" -args -seeds=2
