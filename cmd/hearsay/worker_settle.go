@@ -46,7 +46,7 @@ func (c *cluster) settle(ctx context.Context) error {
 		}
 	}
 	for _, h := range c.nodes() {
-		if err := h.Profiles().Reveal(); err != nil {
+		if err := h.Profiles().Age(time.Minute); err != nil {
 			return fmt.Errorf("%s: %w", h.Identity().Name, err)
 		}
 	}

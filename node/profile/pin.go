@@ -104,6 +104,15 @@ func (s *pins) removeIf(drop func(store.Key, *pin) bool) {
 	}
 }
 
+// age moves the start of every pin back by d.
+func (s *pins) age(d time.Duration) {
+	for e := s.byAge.Front(); e != nil; e = e.Next() {
+		p := e.Value.(keyedPin)
+		p.since.Wall -= int64(d)
+		p.since.Mono -= d
+	}
+}
+
 func (s *pins) removeAll() { *s = pins{evictions: s.evictions} }
 
 func (s *pins) sweep(now clock.Reading) {

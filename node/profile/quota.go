@@ -11,8 +11,19 @@ import (
 	"hearsay/clock"
 )
 
-// ErrQuota refuses an operation beyond its Quota.
-var ErrQuota = errors.New("profile: the daily quota is used up")
+// A QuotaError refuses an operation that would exceed a Quota.
+type QuotaError struct {
+	Kind int // Reads, Writes, Deletes or Lists
+}
+
+func (e QuotaError) Error() string { return QuotaMessage(e.Kind) }
+
+// QuotaMessage returns the message that a Worker gets from Workers KV when the daily quota of kind
+// is used up. The kind is Reads, Writes, Deletes or Lists.
+func QuotaMessage(kind int) string {
+	method := [...]string{Reads: "get", Writes: "put", Deletes: "delete", Lists: "list"}[kind]
+	return "KV " + method + "() limit exceeded for the day."
+}
 
 // A Quota bounds the operations of one node under WorkersKV, from 00:00 UTC to the next. A limit of 0
 // is none. *Quota is a command-line flag.
@@ -60,21 +71,22 @@ func (q *Quota) Set(text string) error {
 // Type implements pflag.Value.
 func (*Quota) Type() string { return "limits" }
 
-// usage counts the operations of one day.
-type usage struct {
+// A Usage counts the operations of one day, which begins at 00:00 UTC. The zero value has counted none.
+type Usage struct {
 	day  int64 // since the Unix epoch
 	used Quota
 }
 
-// charge counts all of cost, or nothing if it returns ErrQuota.
-func (u *usage) charge(now clock.Reading, limits, cost Quota) error {
+// Charge adds cost to the usage of the day that contains now. If that would exceed one of the limits,
+// Charge counts nothing and returns a QuotaError.
+func (u *Usage) Charge(now clock.Reading, limits, cost Quota) error {
 	if day := now.Wall / int64(24*time.Hour); day > u.day {
-		*u = usage{day: day}
+		*u = Usage{day: day}
 	}
 	used := u.used
 	for kind, limit := range limits {
 		if used[kind] += cost[kind]; limit > 0 && used[kind] > limit {
-			return ErrQuota
+			return QuotaError{kind}
 		}
 	}
 	u.used = used

@@ -66,7 +66,7 @@ func (s *Settings) NewReader(access Access, q Request) *Reader {
 	return &Reader{Profile: p, CacheTTL: DefaultCacheTTL, access: access, now: q.Now, unpromised: unpromised}
 }
 
-// Get implements store.Reader. It may return ErrQuota.
+// Get implements store.Reader. It may return a QuotaError.
 func (r *Reader) Get(key store.Key) (*store.Entry, error) {
 	if key != r.lastKey {
 		if err := r.access(func(t *Table) error { return r.get(t, key) }); err != nil {
@@ -86,7 +86,7 @@ func (r *Reader) get(t *Table, key store.Key) error {
 		return err
 	}
 	if r.Profile == WorkersKV {
-		if err := t.usage.charge(r.now, t.settings.Quota, Quota{Reads: 1}); err != nil {
+		if err := t.usage.Charge(r.now, t.settings.Quota, Quota{Reads: 1}); err != nil {
 			return err
 		}
 		r.CacheStatus = r.cache(t, key, held)
@@ -108,7 +108,7 @@ func (r *Reader) cache(t *Table, key store.Key, held *store.Entry) (status strin
 	return "MISS"
 }
 
-// Scan implements store.Reader. It may return ErrQuota.
+// Scan implements store.Reader. It may return a QuotaError.
 func (r *Reader) Scan(start, end store.Key, limit int) (shown []*store.Entry, err error) {
 	err = r.access(func(t *Table) error {
 		shown, err = r.scan(t, start, end, limit)
@@ -119,7 +119,7 @@ func (r *Reader) Scan(start, end store.Key, limit int) (shown []*store.Entry, er
 
 func (r *Reader) scan(t *Table, start, end store.Key, limit int) ([]*store.Entry, error) {
 	if r.Profile == WorkersKV && !r.listed {
-		if err := t.usage.charge(r.now, t.settings.Quota, Quota{Lists: 1}); err != nil {
+		if err := t.usage.Charge(r.now, t.settings.Quota, Quota{Lists: 1}); err != nil {
 			return nil, err
 		}
 	}

@@ -30,7 +30,7 @@ type Table struct {
 
 	cached pins // by a read under WorkersKV
 	hidden pins // by a write of another region
-	usage  usage
+	usage  Usage
 
 	// The node's steps since the latest view have brought these.
 	arrivals    []node.Arrival
@@ -71,7 +71,7 @@ func (t *Table) Advance(view *node.ReadView) error {
 		return err
 	}
 	if !before.CaughtUp() || !view.CaughtUp() {
-		t.Reveal() // such a view may have values that were deleted long ago
+		t.reveal() // such a view may have values that were deleted long ago
 		return nil
 	}
 	t.cached.sweep(view.Clock)
@@ -84,8 +84,15 @@ func (t *Table) Advance(view *node.ReadView) error {
 	return t.revealOwnWrites(before.Vector)
 }
 
-// Reveal removes all pins, so that each key shows its newest entry.
-func (t *Table) Reveal() {
+// Age makes every cached read older by d, so a read that was cached for longer than d stays and the
+// others end. It also shows all writes that are hidden. No clock moves, so no entry expires.
+func (t *Table) Age(d time.Duration) {
+	t.cached.age(d)
+	t.hidden.removeAll()
+}
+
+// reveal removes all pins, so that each key shows its newest entry.
+func (t *Table) reveal() {
 	t.cached.removeAll()
 	t.hidden.removeAll()
 }
@@ -182,7 +189,7 @@ func (t *Table) revealLog(after uint64, last store.Dot) error {
 		return err
 	}
 	if trimmed.At(last.Origin) > after {
-		t.Reveal() // any key may have been written
+		t.reveal() // any key may have been written
 		return nil
 	}
 	for ; after < last.Seq; after += pageSize {
@@ -220,8 +227,8 @@ func (t *Table) pinned(now clock.Reading, key store.Key) *pin {
 	return t.hiding(now, key)
 }
 
-// Admit counts ws against the quota, or returns ErrQuota for all of them. It sets Hidden in each write
-// that replaces a version which reads do not show yet.
+// Admit counts ws against the quota, or returns a QuotaError for all of them. It sets Hidden in each
+// write that replaces a version which reads do not show yet.
 func (t *Table) Admit(now clock.Reading, ws []node.Write) error {
 	var cost Quota
 	for i, w := range ws {
@@ -245,7 +252,7 @@ func (t *Table) Admit(now clock.Reading, ws []node.Write) error {
 			ws[i].Hidden = version(held)
 		}
 	}
-	return t.usage.charge(now, t.settings.Quota, cost)
+	return t.usage.Charge(now, t.settings.Quota, cost)
 }
 
 // entry returns what view holds under key, live or not, nil for nothing.

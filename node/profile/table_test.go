@@ -118,6 +118,33 @@ func TestAnswerStatesTheAgeOfItsPin(t *testing.T) {
 	})
 }
 
+func TestAgeEndsShortCachesAndHiding(t *testing.T) {
+	eachProfile(t, func(_ *testing.T, r *replica) {
+		r.want("k", "")
+		r.receive(far, 0, put("k", "new"))
+		r.want("k", "")
+		r.table.Age(time.Minute)
+		r.want("k", "new")
+	})
+}
+
+func TestAgeShortensLongCaches(t *testing.T) {
+	r := newReplica(t, profile.Config{Default: profile.WorkersKV})
+	get := func() string {
+		reader := r.reader()
+		reader.CacheTTL = 2 * time.Minute
+		return r.get(reader, "k")
+	}
+	get()
+	r.receive(far, 0, put("k", "new"))
+	for minutes, want := range []string{"", "", "new"} {
+		if got := get(); got != want {
+			t.Errorf("after aging by %d minutes, k is %q, want %q", minutes, got, want)
+		}
+		r.table.Age(time.Minute)
+	}
+}
+
 func TestOwnWriteRevealsEvenIfItLoses(t *testing.T) {
 	eachProfile(t, func(_ *testing.T, r *replica) {
 		r.want("k", "")
@@ -242,8 +269,8 @@ func TestFullTableEvictsTheOldest(t *testing.T) {
 			r.wait(time.Minute) // makes room
 		}
 		counted := r.table.Evictions()
-		if r.table.Reveal(); r.table.Evictions() != counted {
-			t.Errorf("Reveal changed the count of evictions from %d to %d", counted, r.table.Evictions())
+		if r.table.Age(time.Minute); r.table.Evictions() != counted {
+			t.Errorf("Age changed the count of evictions from %d to %d", counted, r.table.Evictions())
 		}
 	})
 }

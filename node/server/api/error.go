@@ -77,7 +77,7 @@ func toKVError(err error) *kv.Error {
 			" was already used for a different write to this key, so nothing was written. Please use a new id for each write."}
 	case errors.Is(err, node.ErrTooSoon):
 		return &kv.Error{Status: 429, Code: kv.CodeInvalid, Reason: http.StatusText(429)}
-	case errors.Is(err, profile.ErrQuota):
+	case errors.As(err, new(profile.QuotaError)):
 		return &kv.Error{Status: 429, Code: kv.CodeQuota, Reason: "your account has reached the free usage limit for this operation for today"}
 	case errors.Is(err, ErrOverloaded):
 		return unavailable("The node is overloaded. Please try again.")
@@ -93,6 +93,15 @@ func toKVError(err error) *kv.Error {
 		return unavailable("The request was not answered in time. Please try again.")
 	}
 	return &kv.Error{Status: 500, Code: codeInternal, Reason: http.StatusText(500)}
+}
+
+// ForWorker returns err in the wording that a Worker gets, which differs from that of the REST API
+// for an exhausted quota.
+func ForWorker(err error) error {
+	if quota, ok := errors.AsType[profile.QuotaError](err); ok {
+		return &kv.Error{Status: 429, Code: kv.CodeQuota, Reason: quota.Error()}
+	}
+	return err
 }
 
 // Invalid returns the error for a malformed request.

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"hearsay/node"
 	"hearsay/node/kv"
@@ -49,10 +50,10 @@ func (p *Profiles) Advance(view *node.ReadView) error {
 	})
 }
 
-// Reveal is profile.Table.Reveal.
-func (p *Profiles) Reveal() error {
+// Age calls profile.Table.Age. It returns ErrStopped after Close.
+func (p *Profiles) Age(d time.Duration) error {
 	return p.access(func(t *profile.Table) error {
-		t.Reveal()
+		t.Age(d)
 		return nil
 	})
 }

@@ -36,7 +36,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		err = h.serve(w, r, ref)
 	}
 	if err != nil {
-		api.WriteError(w, api.PrepareError(w, r, h.Report, err))
+		api.WriteError(w, api.PrepareError(w, r, h.Report, api.ForWorker(err)))
 	}
 }
 

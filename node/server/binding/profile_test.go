@@ -79,10 +79,9 @@ func TestOneWriteASecond(t *testing.T) {
 }
 
 func TestQuota(t *testing.T) {
-	const usedUp = "429 your account has reached the free usage limit for this operation for today"
 	r := workersKV(t, profile.Config{Quota: profile.Quota{1, 1, 1, 1}})
 	r.backend.Advance((86400 - apitest.Epoch%86400) * time.Second)
-	requests := [][2]string{{"GET", "/absent"}, {"PUT", "/a"}, {"DELETE", "/b"}, {"GET", "/"}}
+	requests := [][3]string{{"GET", "/absent", "get"}, {"PUT", "/a", "put"}, {"DELETE", "/b", "delete"}, {"GET", "/", "list"}}
 	for day := range 2 {
 		for _, q := range requests {
 			if got := r.do(q[0], q[1], ""); got.status != "200 OK" && got.status != "404 Not Found" {
@@ -91,7 +90,7 @@ func TestQuota(t *testing.T) {
 		}
 		r.backend.Advance(24*time.Hour - 1)
 		for _, q := range requests {
-			if got := r.want(usedUp, "", q[0], q[1], ""); !strings.Contains(got.body, "10048") {
+			if got := r.want("429 KV "+q[2]+"() limit exceeded for the day.", "", q[0], q[1], ""); !strings.Contains(got.body, "10048") {
 				t.Errorf("day %d: the second %v got %s, want code 10048", day, q, got.body)
 			}
 		}
