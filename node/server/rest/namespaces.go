@@ -117,12 +117,16 @@ func (c request) writeTitle(plan func(v *kv.View, title string) (kv.Namespace, [
 	var body struct {
 		Title        string `json:"title"`
 		Jurisdiction string `json:"jurisdiction"`
+		Mode         string `json:"mode"` // omitted for a classic namespace; the API has no name for that mode
 	}
 	if err := c.readJSON(maxTitleBody, &body, `{"title": "..."}`); err != nil {
 		return nil, err
 	}
 	if body.Jurisdiction != "" {
 		return nil, api.Invalid("jurisdictions are not supported: every node holds every namespace")
+	}
+	if body.Mode != "" {
+		return nil, api.Invalid("the mode %q is not supported: omit the mode to create a classic namespace", body.Mode)
 	}
 	var n kv.Namespace
 	err := c.Write(c.w, c.r, func(v *kv.View) (ws []node.Write, err error) {
