@@ -41,9 +41,12 @@ func newNamespaceProfile(c *client) *cobra.Command {
 
   fast          A node shows a write as soon as it arrives.
   workers-kv    A node caches each read for its cacheTtl, 60 s by default, also "not found".
-                Lists lag by up to 60 s. A second write to a key within a second gets 429.
+                A second write to a key within a second gets 429.
   adversarial   After a write in another region, a key keeps its old value for half to all of
                 the propagation bound. Then it shows its newest value, however recent.
+
+Under workers-kv and adversarial, lists lag by half to all of the propagation bound, even in
+the region of the writer. Under workers-kv they lag by at most 60 s.
 
 A namespace without a profile follows the cluster. A cluster without one follows --profile of
 each node. A change spreads like any write, survives restarts, and shows all that was hidden.`,

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// MaxBytes bounds the cached entries of a Table, and likewise the hidden ones.
+	// MaxBytes bounds each of the three sets of pins in a Table.
 	MaxBytes = 32 << 20
 	// pinOverhead is about what a pin takes with its places in a map and a list, in bytes.
 	pinOverhead = 320

@@ -17,7 +17,7 @@ type Profile uint8
 const (
 	Fast        Profile = iota // shows a write at once
 	WorkersKV                  // caches reads, delays lists and limits writes, as the service documents
-	Adversarial                // freezes a key for most of the propagation bound when another region writes it
+	Adversarial                // freezes a key for most of the propagation bound when it is written
 )
 
 // DefaultCacheTTL is how long WorkersKV caches a read that names no cacheTtl.

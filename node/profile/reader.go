@@ -46,14 +46,15 @@ type Reader struct {
 	// Stale has the first keys that were shown older than the node held them.
 	Stale []StaleRead
 
-	access     Access
-	now        clock.Reading
-	unpromised bool
-	oldest     *pin            // of those shown
-	stable     clock.Timestamp // of the newest view that was read
-	listed     bool
-	lastKey    store.Key // a request that gets a key twice is one read
-	last       *store.Entry
+	access    Access
+	now       clock.Reading
+	region    bool            // the client refuses a response that is marked stale
+	markStale bool            // the response may lack writes of the node's own region
+	oldest    *pin            // of those shown
+	stable    clock.Timestamp // of the newest view that was read
+	listed    bool
+	lastKey   store.Key // a request that gets a key twice is one read
+	last      *store.Entry
 }
 
 // NewReader returns the reader for q, or nil if q is shown what the node holds.
@@ -63,7 +64,7 @@ func (s *Settings) NewReader(access Access, q Request) *Reader {
 	if p == Fast || q.Bookmark || q.MaxStaleness || q.Region && unpromised {
 		return nil
 	}
-	return &Reader{Profile: p, CacheTTL: DefaultCacheTTL, access: access, now: q.Now, unpromised: unpromised}
+	return &Reader{Profile: p, CacheTTL: DefaultCacheTTL, access: access, now: q.Now, region: q.Region, markStale: unpromised}
 }
 
 // Get implements store.Reader. It may return a QuotaError.
@@ -108,7 +109,9 @@ func (r *Reader) cache(t *Table, key store.Key, held *store.Entry) (status strin
 	return "MISS"
 }
 
-// Scan implements store.Reader. It may return a QuotaError.
+// Scan implements store.Reader. Lists lag behind the writes of the node's own region too, so a list that
+// lags is marked stale, and a client that refuses that gets the newest entries. Scan may return a
+// QuotaError.
 func (r *Reader) Scan(start, end store.Key, limit int) (shown []*store.Entry, err error) {
 	err = r.access(func(t *Table) error {
 		shown, err = r.scan(t, start, end, limit)
@@ -125,8 +128,13 @@ func (r *Reader) scan(t *Table, start, end store.Key, limit int) ([]*store.Entry
 	}
 	r.listed, r.stable = true, t.view.Stable
 	entries, err := t.view.Entries.Scan(start, end, limit)
+	if r.region {
+		return entries, err
+	}
 	for i, held := range entries {
-		if entries[i] = r.show(held.Key, held, t.hiding(r.now, held.Key)); entries[i] == nil {
+		p := t.hiding(&t.unlisted, r.now, held.Key)
+		r.markStale = r.markStale || p != nil
+		if entries[i] = r.show(held.Key, held, p); entries[i] == nil {
 			// The key keeps its place, because a short page would end the list.
 			entries[i] = &store.Entry{Key: held.Key, Tombstone: true}
 		}
@@ -158,7 +166,7 @@ func (r *Reader) Amend(view *node.ReadView) {
 	if r.oldest != nil && r.oldest.ackedThrough.Compare(view.AckedThrough) < 0 {
 		view.AckedThrough = r.oldest.ackedThrough
 	}
-	if r.unpromised {
+	if r.markStale {
 		view.Lease = lease.Lease{}
 	}
 }

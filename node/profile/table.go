@@ -28,12 +28,13 @@ type Table struct {
 	view     *node.ReadView // the latest
 	settings *Settings
 
-	cached pins // by a read under WorkersKV
-	hidden pins // by a write of another region
-	usage  Usage
+	cached   pins // for gets, made by a get under WorkersKV
+	hidden   pins // for gets, made by a write of another region
+	unlisted pins // for lists, made by any write
+	usage    Usage
 
 	// The node's steps since the latest view have brought these.
-	arrivals    []node.Arrival
+	arrivals    []node.Arrival // including the node's own writes
 	newSettings bool
 }
 
@@ -56,7 +57,7 @@ func (t *Table) Arrived(a node.Arrival) {
 func (t *Table) Observe(e node.Event) {
 	switch e := e.(type) {
 	case node.WriteAccepted:
-		t.newSettings = t.newSettings || e.Key.Namespace == systemProfiles
+		t.Arrived(node.Arrival{Key: e.Key, Version: e.Version})
 	case gossip.EntryRepaired, gossip.SnapshotInstalled:
 		t.newSettings = true
 	}
@@ -76,6 +77,7 @@ func (t *Table) Advance(view *node.ReadView) error {
 	}
 	t.cached.sweep(view.Clock)
 	t.hidden.sweep(view.Clock)
+	t.unlisted.sweep(view.Clock)
 	for _, a := range arrivals {
 		if err := t.hide(before, a); err != nil {
 			return err
@@ -85,21 +87,26 @@ func (t *Table) Advance(view *node.ReadView) error {
 }
 
 // Age makes every cached read older by d, so a read that was cached for longer than d stays and the
-// others end. It also shows all writes that are hidden. No clock moves, so no entry expires.
+// others end. It also shows all writes that are hidden from gets or lists. No clock moves, so no entry
+// expires.
 func (t *Table) Age(d time.Duration) {
 	t.cached.age(d)
 	t.hidden.removeAll()
+	t.unlisted.removeAll()
 }
 
 // reveal removes all pins, so that each key shows its newest entry.
 func (t *Table) reveal() {
 	t.cached.removeAll()
 	t.hidden.removeAll()
+	t.unlisted.removeAll()
 }
 
 // Evictions returns how many pins were removed early because the table was full. Reads of their keys may
 // have been fresher than the profile says.
-func (t *Table) Evictions() uint64 { return t.cached.evictions + t.hidden.evictions }
+func (t *Table) Evictions() uint64 {
+	return t.cached.evictions + t.hidden.evictions + t.unlisted.evictions
+}
 
 func (t *Table) updateSettings() error {
 	if !t.newSettings {
@@ -112,36 +119,46 @@ func (t *Table) updateSettings() error {
 	changed := func(key store.Key, _ *pin) bool { return t.settings.Of(key.Namespace) != next.Of(key.Namespace) }
 	t.cached.removeIf(changed)
 	t.hidden.removeIf(changed)
+	t.unlisted.removeIf(changed)
 	t.settings, t.newSettings = next, false
 	return nil
 }
 
-// hide pins the entry that a has replaced, unless the key is hidden already.
+// hide keeps the write a out of lists and, if another region made it, out of gets.
 func (t *Table) hide(before *node.ReadView, a node.Arrival) error {
-	now := t.view.Clock
-	if t.settings.Of(a.Key.Namespace) == Fast || !t.isRemote(a.Version.Origin) || t.hiding(now, a.Key) != nil {
+	if t.settings.Of(a.Key.Namespace) == Fast {
 		return nil
 	}
 	replaced, err := entry(before, a.Key)
 	if err != nil {
 		return err
 	}
-	ttl := now.Ahead(a.Version.Timestamp) + t.delay(a.Key)
-	t.hidden.add(a.Key, t.newPin(now, before, replaced, ttl))
+	now := t.view.Clock
+	freeze := func(set *pins, delay time.Duration) {
+		if t.hiding(set, now, a.Key) == nil {
+			set.add(a.Key, t.newPin(now, before, replaced, now.Ahead(a.Version.Timestamp)+delay))
+		}
+	}
+	get, list := t.delays(a.Key)
+	freeze(&t.unlisted, list)
+	if t.isRemote(a.Version.Origin) {
+		freeze(&t.hidden, get)
+	}
 	return nil
 }
 
-// hiding returns the hidden pin of key, nil for none. A pin also hides older writes that arrived later,
-// or never. So it ends early if its staleness may be beyond the bound.
-func (t *Table) hiding(now clock.Reading, key store.Key) *pin {
-	p := t.hidden.find(now, key)
+// hiding returns the pin of key in set, which is t.hidden or t.unlisted, or nil if there is none. A pin
+// also hides older writes that arrived later, or never, so it ends early if its staleness may be
+// beyond the bound.
+func (t *Table) hiding(set *pins, now clock.Reading, key store.Key) *pin {
+	p := set.find(now, key)
 	if p == nil {
 		return nil
 	}
 	claims := *t.view
 	claims.AckedThrough = p.ackedThrough
 	if stale, known := claims.Staleness(now); !known || stale > t.bound(key) {
-		t.hidden.remove(key)
+		set.remove(key)
 		return nil
 	}
 	return p
@@ -154,12 +171,14 @@ func (t *Table) bound(key store.Key) time.Duration {
 	return t.node.PropagationBound
 }
 
-// delay draws from the second half of the bound. Namespace ids and versions differ between two runs
-// of a test, so they do not count.
-func (t *Table) delay(key store.Key) time.Duration {
-	half := t.bound(key) / 2
+// delays returns for how long after its timestamp a write to key is hidden from gets and from lists.
+// They depend only on the seed, the region and the key's name, because namespace ids and versions
+// differ between two runs of a test.
+func (t *Table) delays(key store.Key) (get, list time.Duration) {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%d %q %q", t.settings.Seed, t.node.Region, key.Name))
-	return half + time.Duration(binary.BigEndian.Uint64(sum[:])%uint64(half))
+	half := t.bound(key) / 2
+	list = half + time.Duration(binary.BigEndian.Uint64(sum[:])%uint64(half))
+	return list, list
 }
 
 func (t *Table) isRemote(o store.Origin) bool {
@@ -167,8 +186,8 @@ func (t *Table) isRemote(o store.Origin) bool {
 	return ok && m.Region != t.node.Region
 }
 
-// revealOwnWrites unpins the keys that the node's region has written since the vector before. It reads
-// the logs, because a write that loses does not arrive as an entry.
+// revealOwnWrites lets gets show the keys that the node's region has written since the vector before.
+// It reads the logs, because a write that loses does not arrive as an entry.
 func (t *Table) revealOwnWrites(before store.VersionVector) error {
 	if t.cached.bytes+t.hidden.bytes == 0 {
 		return nil
@@ -189,7 +208,9 @@ func (t *Table) revealLog(after uint64, last store.Dot) error {
 		return err
 	}
 	if trimmed.At(last.Origin) > after {
-		t.reveal() // any key may have been written
+		// Any key may have been written.
+		t.cached.removeAll()
+		t.hidden.removeAll()
 		return nil
 	}
 	for ; after < last.Seq; after += pageSize {
@@ -224,7 +245,7 @@ func (t *Table) pinned(now clock.Reading, key store.Key) *pin {
 	if t.settings.Of(key.Namespace) == WorkersKV {
 		return t.cached.find(now, key)
 	}
-	return t.hiding(now, key)
+	return t.hiding(&t.hidden, now, key)
 }
 
 // Admit counts ws against the quota, or returns a QuotaError for all of them. It sets Hidden in each

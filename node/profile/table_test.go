@@ -15,8 +15,8 @@ import (
 	"hearsay/store/memstore"
 )
 
-// The writers: a node of the table's region, and one of another.
-const near, far store.NodeID = "near", "far"
+// The writers are the table's own node, another node of its region, and a node of another region.
+const self, near, far store.NodeID = "self", "near", "far"
 
 // A replica stands for the node that owns a table.
 type replica struct {
@@ -52,7 +52,7 @@ func (r *replica) wait(d time.Duration) {
 	resolved := clock.Timestamp{Wall: r.now.Wall - int64(r.lag)}
 	r.view = node.ReadView{
 		Entries: entries, Vector: vector, Resolved: resolved, AckedThrough: resolved, Clock: r.now,
-		Epoch: membership.Epoch{Members: []membership.Member{{Node: far, Region: "there"}, {Node: near, Region: "here"}}},
+		Epoch: membership.Epoch{Members: []membership.Member{{Node: far, Region: "there"}, {Node: near, Region: "here"}, {Node: self, Region: "here"}}},
 	}
 	r.check(err, vectorErr, r.table.Advance(new(r.view)))
 }
@@ -64,7 +64,11 @@ func (r *replica) receive(from store.NodeID, age time.Duration, w node.Write) {
 	b := r.disk.NewBatch()
 	if old, _ := b.Get(e.Key); e.Supersedes(old) {
 		r.check(b.Put(e))
-		r.table.Arrived(node.Arrival{Key: e.Key, Version: v})
+		if from == self {
+			r.table.Observe(node.WriteAccepted{Key: e.Key, Version: v})
+		} else {
+			r.table.Arrived(node.Arrival{Key: e.Key, Version: v})
+		}
 	}
 	r.check(b.Log(v.Origin, store.Row{Seq: e.Seq, Key: e.Key, Timestamp: v.Timestamp}), b.SetSeq(v.Origin, e.Seq), b.Commit(true), b.Close())
 	r.wait(1)
@@ -93,6 +97,24 @@ func (r *replica) want(name, value string) {
 	r.t.Helper()
 	if got := r.get(r.reader(), name); got != value {
 		r.t.Errorf("at %v, %s is %.20q, want %.20q", r.now.Mono, name, got, value)
+	}
+}
+
+// wantList lists the namespace in pages of one key, and compares the concatenated names.
+func (r *replica) wantList(want string) {
+	r.t.Helper()
+	view, got := r.view, ""
+	view.Entries = r.reader()
+	for next := key(""); next != (store.Key{}); {
+		live, after, err := node.Scan(r.now, &view, next, key("z"), 1)
+		r.check(err)
+		for _, e := range live {
+			got += e.Key.Name
+		}
+		next = after
+	}
+	if got != want {
+		r.t.Errorf("at %v, the list is %q, want %q", r.now.Mono, got, want)
 	}
 }
 
@@ -125,6 +147,7 @@ func TestAgeEndsShortCachesAndHiding(t *testing.T) {
 		r.want("k", "")
 		r.table.Age(time.Minute)
 		r.want("k", "new")
+		r.wantList("k")
 	})
 }
 
@@ -155,7 +178,7 @@ func TestOwnWriteRevealsEvenIfItLoses(t *testing.T) {
 	})
 }
 
-func TestOwnWritesWithoutLogRevealAll(t *testing.T) {
+func TestOwnWritesWithoutLogRevealAllGets(t *testing.T) {
 	eachProfile(t, func(_ *testing.T, r *replica) {
 		r.want("k", "")
 		r.receive(far, 0, put("k", "new"))
@@ -163,6 +186,7 @@ func TestOwnWritesWithoutLogRevealAll(t *testing.T) {
 		r.check(b.Trim(origin, 5), b.SetSeq(origin, 5), b.Commit(true), b.Close())
 		r.wait(0)
 		r.want("k", "new")
+		r.wantList("")
 	})
 }
 
@@ -181,28 +205,40 @@ func TestOwnWriteInASnapshotReveals(t *testing.T) {
 }
 
 func TestListsLag(t *testing.T) {
-	eachProfile(t, func(t *testing.T, r *replica) {
-		list := func() (names string) {
-			view := r.view
-			view.Entries = r.reader()
-			for next := key(""); next != (store.Key{}); {
-				live, after, err := node.Scan(r.now, &view, next, key("z"), 1)
-				r.check(err)
-				for _, e := range live {
-					names += e.Key.Name
-				}
-				next = after
-			}
-			return names
-		}
-		r.receive(near, 0, put("b", "v"))
-		r.receive(far, 0, put("a", "v"))
-		r.receive(far, 0, node.Write{Key: key("b"), Delete: true})
-		before := list()
-		r.wait(time.Minute)
-		if after := list(); before != "b" || after != "a" {
-			t.Errorf("lists are %q, then %q; want b, then a", before, after)
-		}
+	for _, writer := range []store.NodeID{self, near, far} {
+		t.Run(string(writer), func(t *testing.T) {
+			eachProfile(t, func(_ *testing.T, r *replica) {
+				r.receive(near, time.Minute, put("b", "v"))
+				r.receive(writer, 0, put("a", "v"))
+				r.receive(writer, 0, node.Write{Key: key("b"), Delete: true})
+				r.wait(29 * time.Second)
+				r.wantList("b")
+				r.wait(31 * time.Second)
+				r.wantList("a")
+			})
+		})
+	}
+}
+
+func TestGetShowsOwnWriteThatListsLack(t *testing.T) {
+	eachProfile(t, func(_ *testing.T, r *replica) {
+		r.want("k", "")
+		r.receive(far, 0, put("k", "far"))
+		r.receive(self, 0, put("k", "own"))
+		r.want("k", "own")
+		r.wantList("")
+	})
+}
+
+func TestListLagEndsAtThePropagationBound(t *testing.T) {
+	eachProfile(t, func(_ *testing.T, r *replica) {
+		r.lag = 50 * time.Second
+		r.wait(0)
+		r.receive(self, 0, put("k", "v"))
+		r.wait(9 * time.Second)
+		r.wantList("")
+		r.wait(time.Second)
+		r.wantList("k")
 	})
 }
 
@@ -249,7 +285,7 @@ func TestFullTableEvictsTheOldest(t *testing.T) {
 					t.Fatalf("round %d: %d evictions with %d pins, want none before the table is full", round, got-before, i)
 				}
 				name := fmt.Sprint(round, i)
-				r.receive(near, 0, put(name, old))
+				r.receive(near, time.Minute, put(name, old))
 				r.want(name, old)
 				r.receive(far, 0, put(name, "new"))
 			}
@@ -304,6 +340,7 @@ func TestChangeOfProfileRevealsItsNamespace(t *testing.T) {
 		r.receive(far, 0, profile.Set("ns", profile.Fast))
 		r.receive(far, 0, profile.Unset("ns"))
 		r.want("k", "new")
+		r.wantList("k")
 	})
 }
 

@@ -70,6 +70,42 @@ func TestProfileHidesWriteOfAnotherRegion(t *testing.T) {
 	}
 }
 
+func TestListLagsInTheOnlyRegion(t *testing.T) {
+	start := func(seeds ...string) *server.Server {
+		cfg := config(t.TempDir(), seeds...)
+		cfg.Profile.Default, cfg.Node.PropagationBound = profile.Adversarial, time.Hour
+		h := open(t, cfg)
+		awaitReady(t, h)
+		return h
+	}
+	first := start()
+	var created struct{ Result struct{ ID string } }
+	if err := json.NewDecoder(rest(t, first, 200, "adversarial", "POST", "/namespaces", `{"title":"t"}`).Body).Decode(&created); err != nil {
+		t.Fatal(err)
+	}
+	ns := "/namespaces/" + created.Result.ID
+	wantLag := func(h *server.Server, key string) {
+		t.Helper()
+		rest(t, h, 200, "adversarial", "GET", ns+"/values/"+key, "")
+		got := rest(t, h, 200, "adversarial", "GET", ns+"/keys?prefix="+key, "")
+		if mark := got.Header().Get("Hearsay-Consistency"); !strings.Contains(got.Body.String(), `"result":[]`) || mark != "stale" {
+			t.Errorf("%s lists %s as %q, want no key and stale", h.Identity().Name, got.Body, mark)
+		}
+	}
+	rest(t, first, 200, "adversarial", "PUT", ns+"/values/alone", "v")
+	wantLag(first, "alone")
+
+	second := start(first.PeerAddr())
+	await(t, "the namespace to reach the second node", func() bool {
+		v := second.View()
+		defer v.Close()
+		return v.CheckNamespace(created.Result.ID) == nil
+	})
+	rest(t, second, 200, "adversarial", "PUT", ns+"/values/joined", "v")
+	wantLag(second, "joined")
+	wantLag(first, "joined")
+}
+
 func TestProfileSettings(t *testing.T) {
 	cfg := config(t.TempDir())
 	h := open(t, cfg)

@@ -266,6 +266,9 @@ func (w *World) nodeEvent(m *machine, e node.Event) {
 	name := e.EventName()
 	w.recordStep(sim.Step{Kind: sim.NodeEvent, Machine: m.index, Detail: name, Payload: e}, w.digest.eventCodes[name])
 	w.stats.NodeEvents[name]++
+	if m.profiles != nil {
+		m.profiles.Observe(e)
+	}
 	switch e := e.(type) {
 	case node.WriteAccepted:
 		w.writeVersioned(m, e.Ticket, e.Version, false)

@@ -107,7 +107,7 @@ func (r *recorder) whyShown(o sim.Record) string {
 	case r.cfg.Profile == profile.Adversarial:
 		return fmt.Sprintf("%s already holds %s. But the test mode hides it on purpose.", here, r.quoteVersion(c.version))
 	default:
-		return fmt.Sprintf("%s already holds %s. But it hides saves from elsewhere for up to a minute.", here, r.quoteVersion(c.version))
+		return fmt.Sprintf("%s already holds %s. But its lists lag behind for up to a minute.", here, r.quoteVersion(c.version))
 	}
 }
 

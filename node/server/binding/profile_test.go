@@ -1,6 +1,8 @@
 package binding_test
 
 import (
+	"net/url"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -25,7 +27,7 @@ func (a answer) wantHeader(t *testing.T, name, value string) answer {
 	return a
 }
 
-// A node without peers has stale reads only if its own writes are unpromised.
+// A node without peers has stale gets only if its own writes are unpromised.
 func TestCache(t *testing.T) {
 	const status = "CF-Cache-Status"
 	r := workersKV(t, profile.Config{OwnWrites: profile.Unpromised})
@@ -51,6 +53,46 @@ func TestCache(t *testing.T) {
 	r.want("200 OK", "2", "GET", "/k?cache_ttl=3600", "")
 	r.backend.Advance(99 * time.Second)
 	r.want("404 Not Found", "", "GET", "/k?cache_ttl=3600", "").wantHeader(t, status, "HIT")
+}
+
+func TestListLagsBehindOwnWrite(t *testing.T) {
+	const (
+		empty       = `{"keys":[],"list_complete":true}` + "\n"
+		listed      = `{"keys":[{"name":"k"}],"list_complete":true}` + "\n"
+		consistency = "Hearsay-Consistency"
+	)
+	for _, p := range []profile.Profile{profile.WorkersKV, profile.Adversarial} {
+		t.Run(p.String(), func(t *testing.T) {
+			var stale []profile.StaleRead
+			r := startOn(t, apitest.NewWithProfile(t, profile.Config{Default: p}), api.Options{
+				CreateNamespaces: true, StaleRead: func(s profile.StaleRead) { stale = append(stale, s) },
+			})
+			put := r.want("200 OK", "", "PUT", "/k", "1")
+			r.backend.Advance(20 * time.Second)
+			r.backend.AwaitLease()
+			r.want("200 OK", "1", "GET", "/k", "").wantHeader(t, consistency, "region")
+			r.want("200 OK", empty, "GET", "/?prefix=other", "").wantHeader(t, consistency, "region")
+
+			hidden := url.Values{"key": {"k"}, "shown": {""}, "held": {put.header.Get("Hearsay-Version")}}.Encode()
+			got := r.want("200 OK", empty, "GET", "/", "").wantHeader(t, consistency, "stale").wantHeader(t, "Hearsay-Hidden", hidden)
+			if seconds, err := strconv.ParseFloat(got.header.Get("Hearsay-Staleness"), 64); err != nil || seconds < 20 {
+				t.Errorf("Hearsay-Staleness is %v, %v; want at least the 20 s since the write", seconds, err)
+			}
+			if len(stale) != 1 || stale[0].Key.Name != "k" || !stale[0].List {
+				t.Errorf("the stale reads are %v, want the list of k", stale)
+			}
+
+			for _, condition := range [][]string{
+				{"Hearsay-On-Stale", "refuse"}, {"Hearsay-Max-Staleness", "50"}, {"Hearsay-Bookmark", put.header.Get("Hearsay-Bookmark")},
+			} {
+				r.want("200 OK", listed, "GET", "/", "", condition...).wantHeader(t, consistency, "region")
+			}
+
+			r.backend.Advance(40 * time.Second)
+			r.backend.AwaitLease()
+			r.want("200 OK", listed, "GET", "/", "").wantHeader(t, consistency, "region")
+		})
+	}
 }
 
 func TestOneWriteASecond(t *testing.T) {
