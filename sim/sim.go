@@ -289,6 +289,10 @@ func (cfg *Config) CacheTTL(random uint64) time.Duration {
 	return Between(random, cfg.PropagationBound/4, 2*cfg.PropagationBound)
 }
 
+// MaxReplicationDelay is the longest time for which a cache miss under profile.WorkersKV may lack a write
+// that its machine holds.
+const MaxReplicationDelay = profile.MaxReplicationDelay
+
 // ReadBound returns how soon every read shows a write while nothing is wrong. Cfg is complete.
 func (cfg *Config) ReadBound() time.Duration {
 	if cfg.Profile == profile.WorkersKV {

@@ -41,6 +41,7 @@ func newNamespaceProfile(c *client) *cobra.Command {
 
   fast          A node shows a write as soon as it arrives.
   workers-kv    A node caches each read for its cacheTtl, 60 s by default, also "not found".
+                An uncached read can miss a write of another region for up to 6 s.
                 A second write to a key within a second gets 429.
   adversarial   After a write in another region, a key keeps its old value for half to all of
                 the propagation bound. Then it shows its newest value, however recent.

@@ -65,7 +65,7 @@ func BenchmarkReadAges(b *testing.B) {
 		{"Tokyo reads with `cacheTtl: 120`", "up to 120 s", tokyo, false, "/KEY?cache_ttl=120", "/KEY?cache_ttl=120", 2 * time.Minute},
 		{"Tokyo had read with 120, and now reads with 30", "up to 30 s", tokyo, false, "/KEY?cache_ttl=120", "/KEY?cache_ttl=30", 30 * time.Second},
 		{"Tokyo lists a new key", "up to 60 s", tokyo, true, "/?prefix=KEY", "/?prefix=KEY", time.Minute},
-		{"Virginia lists a new key", "up to 60 s", virginia, true, "/?prefix=KEY", "/?prefix=KEY", time.Minute},
+		{"Virginia lists a new key, at its other node", "up to 60 s", virginia, true, "/?prefix=KEY", "/?prefix=KEY", time.Minute},
 		{"Virginia had read the key, at its other node", "usually at once", virginia, false, "/KEY", "/KEY", time.Minute},
 	}
 	askBinding(b, "PUT", c.nodes()[0].APIAddr()+"/creates-the-namespace", "", "all")
@@ -96,7 +96,7 @@ func (a ageCase) measure(b *testing.B, c *cluster, key string, delay time.Durati
 	if !a.absent {
 		askBinding(b, "PUT", writer, "old", "all")
 	}
-	<-time.After(profile.WorkersKV.WriteInterval())
+	<-time.After(profile.MaxReplicationDelay) // so that the first read shows the old value, and the key accepts a write
 	old := read(a.before)
 	<-time.After(delay)
 	askBinding(b, "PUT", writer, "new", "region")

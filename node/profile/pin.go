@@ -25,10 +25,13 @@ type pin struct {
 	ttl          time.Duration
 }
 
-// over asks both clocks: the wall clock may step back, and the monotonic one stops in a suspended machine.
-func (p *pin) over(now clock.Reading) bool {
-	return max(now.Mono-p.since.Mono, time.Duration(now.Wall-p.since.Wall)) >= p.ttl
+// elapsed returns the age of p. It asks both clocks, because the wall clock may step back and the
+// monotonic clock stops in a suspended machine.
+func (p *pin) elapsed(now clock.Reading) time.Duration {
+	return max(now.Mono-p.since.Mono, time.Duration(now.Wall-p.since.Wall))
 }
+
+func (p *pin) over(now clock.Reading) bool { return p.elapsed(now) >= p.ttl }
 
 func (p *pin) size(key store.Key) int {
 	n := pinOverhead + len(key.Namespace) + len(key.Name)

@@ -97,7 +97,8 @@ func (r *Reader) get(t *Table, key store.Key) error {
 	return nil
 }
 
-// cache pins held, unless key has a pin that is younger than the cache TTL.
+// cache pins what an uncached get of key shows, unless key has a cached pin that is younger than the
+// cache TTL. That is held, except while a write of another region is hidden.
 func (r *Reader) cache(t *Table, key store.Key, held *store.Entry) (status string) {
 	if p := t.cached.find(r.now, key); p != nil {
 		p.ttl = min(p.ttl, r.CacheTTL)
@@ -105,7 +106,11 @@ func (r *Reader) cache(t *Table, key store.Key, held *store.Entry) (status strin
 	if t.cached.find(r.now, key) != nil {
 		return "HIT"
 	}
-	t.cached.add(key, t.newPin(r.now, t.view, held, r.CacheTTL))
+	if p := t.hiding(&t.hidden, r.now, key); p != nil {
+		t.cached.add(key, t.extend(r.now, p, r.CacheTTL))
+	} else {
+		t.cached.add(key, t.newPin(r.now, t.view, held, r.CacheTTL))
+	}
 	return "MISS"
 }
 

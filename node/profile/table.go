@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math/bits"
 	"time"
 
 	"hearsay/clock"
@@ -18,6 +19,11 @@ const (
 	pageSize = 256
 	// maxListLag is how far lists of Workers KV may be behind.
 	maxListLag = time.Minute
+	// replicationHalfLife shapes the distribution of replicationDelay.
+	replicationHalfLife = 650 * time.Millisecond
+	// MaxReplicationDelay bounds for how long an uncached get under WorkersKV misses a write of another
+	// region, counted from the write's timestamp.
+	MaxReplicationDelay = 9 * replicationHalfLife
 )
 
 // A Table has the entries that one node shows in place of those that it holds. It lasts for one life
@@ -178,7 +184,19 @@ func (t *Table) delays(key store.Key) (get, list time.Duration) {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%d %q %q", t.settings.Seed, t.node.Region, key.Name))
 	half := t.bound(key) / 2
 	list = half + time.Duration(binary.BigEndian.Uint64(sum[:])%uint64(half))
+	if t.settings.Of(key.Namespace) == WorkersKV {
+		return min(replicationDelay(binary.BigEndian.Uint64(sum[8:])), t.bound(key)), list
+	}
 	return list, list
+}
+
+// replicationDelay turns a random number into the time that Workers KV needs to bring a write to another
+// region. Half of the remaining writes arrive in each replicationHalfLife, which gives a median of
+// 0.65 s and a 99th percentile of 4.37 s. Cloudflare's post on KV Instant (2026-10-01) reports less
+// than 1 s and 4.38 s for classic KV.
+func replicationDelay(random uint64) time.Duration {
+	halvings := time.Duration(bits.LeadingZeros8(uint8(random)))
+	return halvings*replicationHalfLife + time.Duration(random>>8)%replicationHalfLife
 }
 
 func (t *Table) isRemote(o store.Origin) bool {
@@ -234,16 +252,29 @@ func (t *Table) newPin(now clock.Reading, view *node.ReadView, e *store.Entry, t
 	if _, known := view.Staleness(now); known {
 		p.ackedThrough = view.AckedThrough
 	}
-	if e != nil && e.Manifest != nil {
-		p.ttl = min(ttl, t.node.KeepSuperseded/2) // a download must end before the node drops the chunks
-	}
+	t.limitLarge(p, 0)
 	return p
+}
+
+// extend returns a pin that shows the same as p from now on, for ttl.
+func (t *Table) extend(now clock.Reading, p *pin, ttl time.Duration) *pin {
+	next := &pin{entry: p.entry, ackedThrough: p.ackedThrough, since: now, ttl: ttl}
+	t.limitLarge(next, p.elapsed(now))
+	return next
+}
+
+// limitLarge shortens the pin of a large value so that a download can end before the node drops the
+// chunks. The value has already been superseded for the given time.
+func (t *Table) limitLarge(p *pin, superseded time.Duration) {
+	if p.entry != nil && p.entry.Manifest != nil {
+		p.ttl = min(p.ttl, t.node.KeepSuperseded/2-superseded)
+	}
 }
 
 // pinned returns the pin that a get of key would show, nil for none.
 func (t *Table) pinned(now clock.Reading, key store.Key) *pin {
-	if t.settings.Of(key.Namespace) == WorkersKV {
-		return t.cached.find(now, key)
+	if p := t.cached.find(now, key); p != nil {
+		return p
 	}
 	return t.hiding(&t.hidden, now, key)
 }

@@ -274,6 +274,53 @@ func TestSeedDecidesTheMoment(t *testing.T) {
 	}
 }
 
+func TestFirstReadMissesAWriteForAFewSeconds(t *testing.T) {
+	const keys = 2000
+	// missed returns how many of the keys a first get misses at the given age of their writes.
+	missed := func(age time.Duration) (n int) {
+		r := newReplica(t, profile.Config{Default: profile.WorkersKV})
+		for i := range keys {
+			r.receive(far, age, put(fmt.Sprint(i), "v"))
+			if r.get(r.reader(), fmt.Sprint(i)) == "" {
+				n++
+			}
+		}
+		return n
+	}
+	for _, tt := range []struct {
+		age         time.Duration
+		least, most int
+	}{
+		{0, keys, keys},
+		{650 * time.Millisecond, keys * 45 / 100, keys * 55 / 100},
+		{4380 * time.Millisecond, keys / 200, keys * 3 / 200},
+		{profile.MaxReplicationDelay, 0, 0},
+	} {
+		if got := missed(tt.age); got < tt.least || got > tt.most {
+			t.Errorf("after %v, first reads miss %d of %d writes, want %d to %d", tt.age, got, keys, tt.least, tt.most)
+		}
+	}
+}
+
+func TestFirstReadThatMissesAWriteIsCached(t *testing.T) {
+	r := newReplica(t, profile.Config{Default: profile.WorkersKV})
+	r.receive(near, time.Minute, put("k", "old"))
+	r.lag = 5 * time.Second
+	r.wait(0)
+	r.lag = 0
+	r.receive(far, 0, put("k", "new"))
+	r.want("k", "old")
+	r.wait(time.Minute - 1)
+	reader, view := r.reader(), r.view
+	got := r.get(reader, "k")
+	reader.Amend(&view)
+	if stale, _ := view.Staleness(r.now); got != "old" || reader.CacheStatus != "HIT" || stale != 65*time.Second {
+		t.Errorf("got %q as a %s, stale by %v; want old, HIT and 65s", got, reader.CacheStatus, stale)
+	}
+	r.wait(1)
+	r.want("k", "new")
+}
+
 func TestFullTableEvictsTheOldest(t *testing.T) {
 	eachProfile(t, func(t *testing.T, r *replica) {
 		const room = 31 // values of this size, with their overhead

@@ -59,8 +59,8 @@ func (c *checker) checkCache(m sim.Machine, a *sim.Answer) {
 
 // checkStaleAnswer checks an answer that differs from what m holds, and records its claims.
 func (c *checker) checkStaleAnswer(m sim.Machine, a *sim.Answer) {
-	if a.CacheStatus == "MISS" {
-		c.violated(profileRule, m, "answers a cache miss with %s, but holds %s", describe(a.Entry), describe(shows(m, a.Key)))
+	if held := shows(m, a.Key); a.CacheStatus == "MISS" && held != nil && -a.Now.Ahead(held.Version.Timestamp) >= sim.MaxReplicationDelay {
+		c.violated(profileRule, m, "answers a cache miss with %s, but holds %s, which is older than any replication delay", describe(a.Entry), describe(held))
 	}
 	stale, known := a.Claims.Staleness(a.Now)
 	now, allowed := c.cluster.Now(), time.Duration(0)
@@ -68,7 +68,7 @@ func (c *checker) checkStaleAnswer(m sim.Machine, a *sim.Answer) {
 		allowed = now - c.claimedBefore(now, a.Now, stale)
 	}
 	c.noteClaims(m, a.Key, a.Entry, now, a.Claims.LeaseValid(a.Now), allowed)
-	if known && a.CacheStatus == "" && stale > c.cfg.PropagationBound {
+	if known && a.CacheStatus != "HIT" && stale > c.cfg.PropagationBound {
 		c.violated(sim.PropagationBound, m, "hides a write to %v, though that makes it stale by %v, beyond the bound of %v", a.Key, stale, c.cfg.PropagationBound)
 	}
 }

@@ -4,21 +4,21 @@ doc: >-
   These servers have a cache: they remember each answer for a minute. So does Workers KV, a database that the
   company Cloudflare runs. Ken looks for a photo in Tokyo, a moment before Ann uploads it. A second later it
   has reached every server, and he looks again.
-time: {run: 2s}
+time: {run: "${run}"}
 topology:
   regions:
     - {id: us-east, name: Virginia, at: [38.9, -77.5]}
     - {id: eu-central, name: Frankfurt, at: [50.1, 8.7]}
     - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7]}
 network: {preset: wan/aws}
-vary: {profile: [workers-kv, fast], scene: [main, check]}
+vary: {profile: [workers-kv, fast], run: [2s, 7s]}
 store: {profile: "${profile}"}
 script:
   steps:
     - {at: 10ms, who: Ken, node: ap-northeast-1, do: get, key: photo}
     - {at: 50ms, who: Ann, node: us-east-1, do: put, key: photo, value: cat.jpg}
-    - {after: 1s, who: Ken, node: ap-northeast-1, do: get, key: photo, when: {scene: main}}
-    - {after: 1s, who: Ben, node: eu-central-1, do: get, key: photo, when: {scene: check}}
+    - {after: 1s, who: Ken, node: ap-northeast-1, do: get, key: photo, when: {run: 2s}}
+    - {after: 6s, who: Ben, node: eu-central-1, do: get, key: photo, when: {run: 7s}}
 
 lesson:
   kind: lesson
@@ -50,16 +50,16 @@ lesson:
       storage may be an ocean away, so its cache is always on.
   check:
     text: >-
-      The cache is on again, and Ken has looked too early in Tokyo. A second later, Ben is the first to look
-      in Frankfurt. What does he get?
+      The cache is on again, and Ken has looked too early in Tokyo. Six seconds later, Ben is the first to
+      look in Frankfurt. What does he get?
     choices:
       - {text: The photo, if: [cat.jpg]}
       - {text: “Not found”, if: [nothing]}
-    variant: {scene: check}
+    variant: {run: 7s}
     answer: 0
     explanation: >-
       Each server has its own cache, and Frankfurt had no answer to remember. So there is a second cure: do
-      not ask for a key before it exists.
+      not ask for a key until a few seconds after it was saved.
   elsewhere:
     - system: Workers KV
       setting: cacheTtl, which also applies to missing keys

@@ -102,7 +102,9 @@ func (r *recorder) whyShown(o sim.Record) string {
 	switch c := copies[o.Machine]; {
 	case c.version == o.Version || r.cfg.Profile == profile.Fast:
 		return c.why
-	case r.cfg.Profile == profile.WorkersKV && o.Operation == sim.Get:
+	case r.cacheStatus == "MISS":
+		return fmt.Sprintf("%s already holds %s. But a save from elsewhere can take a few seconds to show.", here, r.quoteVersion(c.version))
+	case r.cacheStatus == "HIT":
 		return fmt.Sprintf("%s already holds %s. But its cache repeats an earlier answer for a minute.", here, r.quoteVersion(c.version))
 	case r.cfg.Profile == profile.Adversarial:
 		return fmt.Sprintf("%s already holds %s. But the test mode hides it on purpose.", here, r.quoteVersion(c.version))

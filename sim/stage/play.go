@@ -67,6 +67,7 @@ type recorder struct {
 	routes      map[route][]int       // messages
 	lostUpdates []lostUpdate
 	cacheHits   int
+	cacheStatus string // of the latest answer
 }
 
 type lostUpdate struct {
@@ -102,7 +103,7 @@ func (r *recorder) WriteAccepted(m sim.Machine, w *sim.ClientWrite, covered stor
 
 func (r *recorder) Answered(m sim.Machine, a *sim.Answer) {
 	r.Observer.Answered(m, a)
-	if a.CacheStatus == "HIT" {
+	if r.cacheStatus = a.CacheStatus; r.cacheStatus == "HIT" {
 		r.cacheHits++
 	}
 }
