@@ -129,15 +129,18 @@ var mayImport = map[string]importRule{
 	// Models of the protocol, without its code. They hash states with a random seed.
 	"sim/spec": {},
 
-	"cmd/hearsay/worker/project": {external: []string{"github.com/evanw/esbuild", "github.com/pelletier/go-toml/v2", "github.com/tailscale/hujson"}},
+	"cmd/hearsay/worker/hook": {},
 	"cmd/hearsay/worker": {
-		internal: []string{"cmd/hearsay/worker/project", "store", "node/kv", "node/profile", "node/server/api"},
-		external: []string{"github.com/go-sourcemap/sourcemap"},
+		internal: []string{"cmd/hearsay/migrate", "cmd/hearsay/worker/hook", "clock", "store", "node", "node/kv", "node/profile", "node/server/api", "node/server/binding"},
+		external: []string{lru},
 	},
-	"cmd/hearsay/worker/suite": {internal: []string{"cmd/hearsay/worker"}},
+	"cmd/hearsay/worker/suite": {
+		internal: []string{"cmd/hearsay/worker", "cmd/hearsay/worker/hook", "clock", "store", "store/memstore", "node", "node/bookmark", "node/kv", "node/profile", "node/server/api", "node/server/binding"},
+		external: []string{"github.com/tidwall/btree"},
+	},
 
 	"cmd/hearsay/migrate/sqlite": {},
-	"cmd/hearsay/migrate":        {internal: []string{"cmd/hearsay/migrate/sqlite", "node/kv"}},
+	"cmd/hearsay/migrate":        {internal: []string{"cmd/hearsay/migrate/sqlite", "store", "node", "node/kv"}},
 
 	"cmd/hearsay/load": {external: []string{hdr}},
 	"cmd/hearsay/live": {
@@ -145,7 +148,7 @@ var mayImport = map[string]importRule{
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {
-		internal: []string{"cmd/hearsay/live", "cmd/hearsay/load", "cmd/hearsay/migrate", "cmd/hearsay/worker", "cmd/hearsay/worker/project", "cmd/hearsay/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/kv", "node/record", "node/server/admin", "node/server/backup", "node/server", "node/server/transport", "node/wan", "sim", "sim/engine", "sim/invariant", "sim/explain", "sim/explore", "sim/consistency", "sim/page", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lessons", "sim/stage"},
+		internal: []string{"cmd/hearsay/live", "cmd/hearsay/load", "cmd/hearsay/migrate", "cmd/hearsay/worker", "cmd/hearsay/worker/hook", "cmd/hearsay/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/kv", "node/record", "node/server/admin", "node/server/api", "node/server/backup", "node/server", "node/server/transport", "node/wan", "sim", "sim/engine", "sim/invariant", "sim/explain", "sim/explore", "sim/consistency", "sim/page", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lessons", "sim/stage"},
 		external: []string{cobra, memlimit, pflag, zap},
 	},
 	"cmd/hearsay/clients": {}, // tests alone

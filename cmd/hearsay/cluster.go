@@ -20,7 +20,6 @@ import (
 
 	"hearsay/node/chaos"
 	"hearsay/node/kv"
-	"hearsay/node/profile"
 	"hearsay/node/server"
 	"hearsay/node/server/admin"
 	"hearsay/node/wan"
@@ -50,8 +49,6 @@ type clusterConfig struct {
 
 	// progress reports why the cluster is not ready. It may be nil.
 	progress func(format string, args ...any)
-	// staleRead is server.Config.StaleRead of all nodes. It may be nil.
-	staleRead func(region string, r profile.StaleRead)
 }
 
 type region struct {
@@ -255,9 +252,6 @@ func (cfg clusterConfig) hosts(dir string) ([]server.Config, error) {
 			hc.Transport.ReconnectInterval = devReconnectInterval
 			hc.Transport.WAN = cfg.network
 			hc.Store.CacheBytes, hc.Store.MemTableBytes = devCacheBytes, devMemTableBytes
-			if cfg.staleRead != nil {
-				hc.StaleRead = func(read profile.StaleRead) { cfg.staleRead(r.name, read) }
-			}
 			all = append(all, hc)
 		}
 	}

@@ -1,15 +1,19 @@
 // The tests reach the Worker through these clients. Each returns the body, or the status of an error.
-if (!process.env.WORKER_URLS) throw new Error("run these tests with: hearsay worker test");
+import { exports } from "cloudflare:workers";
 
-export const [virginia, dublin, tokyo] = process.env.WORKER_URLS.split(",").map((url) => async (method, path, body, headers) => {
-  const response = await fetch(url + path, { method, headers, body: typeof body === "object" ? JSON.stringify(body) : body });
+// Without hearsay, the header has no effect.
+const clientIn = (region) => async (method, path, body, headers) => {
+  const response = await exports.default.fetch(`http://example${path}`, {
+    method,
+    headers: { ...headers, "Hearsay-Region": region },
+    body: typeof body === "object" ? JSON.stringify(body) : body,
+  });
   const text = await response.text();
   if (!response.ok) return response.status;
   return response.headers.get("Content-Type")?.includes("json") ? JSON.parse(text) : text;
-});
+};
+
+export const [virginia, dublin, tokyo] = ["us-east", "eu-west", "ap-northeast"].map(clientIn);
 
 // aMinutePasses makes all regions show all earlier writes, without the wait.
-export async function aMinutePasses() {
-  const status = await virginia("POST", "/cdn-cgi/hearsay/settle");
-  if (status) throw new Error(`the regions did not settle: status ${status}`);
-}
+export const aMinutePasses = () => globalThis.hearsay?.settle();

@@ -2,8 +2,6 @@ package profile
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"hearsay/node"
@@ -46,12 +44,6 @@ func (s *Settings) Of(scope string) Profile {
 		return p
 	}
 	return s.Default
-}
-
-// Uses reports whether any namespace may have the profile p.
-func (s *Settings) Uses(p Profile) bool {
-	scopes := append(slices.Sorted(maps.Keys(s.scopes)), Cluster)
-	return slices.ContainsFunc(scopes, func(scope string) bool { return s.Of(scope) == p })
 }
 
 func loadSettings(cfg Config, view *node.ReadView) (*Settings, error) {

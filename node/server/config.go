@@ -46,9 +46,6 @@ type Config struct {
 	CreateNamespaces bool
 	// Profile makes reads on the client port staler than they need to be, for tests.
 	Profile profile.Config
-	// StaleRead gets the keys that a profile shows older than the node holds them;
-	// see api.Options. It may be nil.
-	StaleRead func(profile.StaleRead)
 
 	// DiskReserve is the free space, in bytes, below which the node accepts no
 	// data. 0 disables the check.

@@ -42,10 +42,8 @@ func createNamespace(t *testing.T, h *server.Server) (path string) {
 
 func TestProfileHidesWriteOfAnotherRegion(t *testing.T) {
 	here := open(t, config(t.TempDir()))
-	var stale []profile.StaleRead
 	cfg := config(t.TempDir(), here.PeerAddr())
 	cfg.Region, cfg.Node.PropagationBound = "there", time.Hour
-	cfg.StaleRead = func(s profile.StaleRead) { stale = append(stale, s) }
 	there := open(t, cfg)
 	awaitReady(t, there)
 	awaitReady(t, here)
@@ -58,8 +56,8 @@ func TestProfileHidesWriteOfAnotherRegion(t *testing.T) {
 	rest(t, here, 404, "adversarial", "GET", ns+"/values/k", "")
 	got := rest(t, there, 200, "adversarial", "GET", ns+"/values/k", "")
 	want := url.Values{"key": {"k"}, "shown": {old}, "held": {deleted}}.Encode()
-	if hidden := got.Header().Get("Hearsay-Hidden"); got.Body.String() != "old" || hidden != want || len(stale) != 1 {
-		t.Errorf("got %q, Hearsay-Hidden %q, %d stale reads; want old, %q, 1", got.Body, hidden, len(stale), want)
+	if hidden := got.Header().Get("Hearsay-Hidden"); got.Body.String() != "old" || hidden != want {
+		t.Errorf("got %q, Hearsay-Hidden %q; want old, %q", got.Body, hidden, want)
 	}
 
 	rest(t, there, 200, "adversarial", "PUT", ns+"/values/k", "old, changed")

@@ -62,7 +62,7 @@ func (s *Server) newClientHandler() http.Handler {
 	}
 	opt := api.Options{
 		BodyBudget: api.NewMemoryBudget(api.DefaultBodyBytes, api.DefaultBodyWait), Uploads: s.uploads,
-		Report: report, CreateNamespaces: s.cfg.CreateNamespaces, StaleRead: s.cfg.StaleRead,
+		Report: report, CreateNamespaces: s.cfg.CreateNamespaces,
 	}
 	port := rejectOtherSites(api.ClientPort(
 		s.cfg.requireAllowedHost(rest.New(s, opt), rejectClient),

@@ -34,7 +34,7 @@ func BenchmarkWorkerd(b *testing.B) {
 	defer bare.Close()
 	api := startNode(b)
 	p := newProject(b, current.install(b), api)
-	w := p.serve(b, "node", "miniflare.mjs", "bench.mjs", toJSON(b, object{"KV": object{}, "BARE": object{"api": bare.URL}}))
+	w := p.serve(b, "node", "miniflare.mjs", "bench.mjs", toJSON(b, object{"KV": api, "BARE": bare.URL}))
 
 	puts := make(turns) // they fill the stores, so they run exactly once
 	for first := 0; first < *listedKeys; first += callsInTurn {

@@ -18,7 +18,9 @@ import (
 	"testing"
 	"time"
 
-	_ "hearsay/node/server" // makes go test run these tests again after a change
+	// These make go test run the tests again after a change.
+	_ "hearsay/cmd/hearsay/worker/suite"
+	_ "hearsay/node/server"
 )
 
 const (
@@ -60,16 +62,11 @@ func testClients(t *testing.T, v versions) {
 		testWorkers(t, virginia, tokyo)
 	})
 	for name, test := range map[string]func(*testing.T, *project){
-		"wrangler-kv":      testWrangler,
-		"wrangler-dev":     testWranglerDev,
-		"wrangler-types":   testWranglerTypes,
-		"getPlatformProxy": testPlatformProxy,
-		"miniflare":        testMiniflare,
-		"remote-binding":   testRemoteBinding,
-		"vitest":           v.testVitest,
-		"migration":        testMigration,
-		"npm-sdk":          testNpmSDK,
-		"go-sdk":           v.testGoSDK,
+		"wrangler-kv":    testWrangler,
+		"remote-binding": testRemoteBinding,
+		"migration":      testMigration,
+		"npm-sdk":        testNpmSDK,
+		"go-sdk":         v.testGoSDK,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -15,12 +15,13 @@ var (
 // TestDifferential compares hearsay with Miniflare's own KV, as one Worker sees them.
 func TestDifferential(t *testing.T) {
 	t.Parallel()
-	p := newProject(t, current.install(t), startNode(t))
+	api := startNode(t)
+	p := newProject(t, current.install(t), api)
 	var report struct {
 		Differences []string
 		Outcomes    map[string]int
 	}
-	w := p.serve(t, "node", "miniflare.mjs", "differential.mjs", `{"KV": {}}`)
+	w := p.serve(t, "node", "miniflare.mjs", "differential.mjs", toJSON(t, object{"KV": api}))
 	w.post(t, object{"seed": *seed, "operations": *operations}, &report)
 	for _, d := range report.Differences {
 		t.Errorf("-seed=%d, %.2000s", *seed, d)

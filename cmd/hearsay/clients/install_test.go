@@ -14,22 +14,22 @@ import (
 	"time"
 )
 
-const (
-	installTime = 10 * time.Minute
-	pluginDir   = "../../../deploy/npm"
-)
+const installTime = 10 * time.Minute
 
 // versions has one version of each client.
 type versions struct {
-	dir          string // with the lock files
-	goSDK        string // major version of cloudflare-go
-	vitestPlugin string
-	installing   *sync.Mutex
+	dir        string // with the lock files
+	goSDK      string // major version of cloudflare-go
+	installing *sync.Mutex
 }
 
 var (
-	pinned  = versions{"pinned", "v6", "@cloudflare/vitest-pool-workers", new(sync.Mutex)}
-	current = versions{"current", "v7", "@cloudflare/vitest-plugin", new(sync.Mutex)}
+	// oldest has only what 'hearsay worker' needs.
+	oldest  = versions{"oldest", "", new(sync.Mutex)}
+	pinned  = versions{"pinned", "v6", new(sync.Mutex)}
+	current = versions{"current", "v7", new(sync.Mutex)}
+	// examples has the packages of the example Workers.
+	examples = versions{"../../../deploy/examples", "", new(sync.Mutex)}
 )
 
 // install returns the folder of the npm packages in package-lock.json. It installs them once
@@ -38,9 +38,8 @@ func (v versions) install(t testing.TB) (modules string) {
 	t.Helper()
 	v.installing.Lock()
 	defer v.installing.Unlock()
-	readFile(t, pluginDir, "index.mjs") // makes go test run these tests again after a change
 	lock := filepath.Join(v.dir, "package-lock.json")
-	cache, err := filepath.Abs("../../../.cache/clients/npm") // the link to the plugin needs this depth
+	cache, err := filepath.Abs("../../../.cache/clients/npm")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,12 +23,13 @@ type project struct {
 func newProject(t testing.TB, modules, api string) *project {
 	t.Helper()
 	dir := t.TempDir()
-	if err := errors.Join(os.CopyFS(dir, os.DirFS("testdata")), os.Symlink(modules, filepath.Join(dir, "node_modules"))); err != nil {
+	if err := errors.Join(build(), os.CopyFS(dir, os.DirFS("testdata")), os.Symlink(modules, filepath.Join(dir, "node_modules"))); err != nil {
 		t.Fatal(err)
 	}
 	p := &project{dir: dir, env: []string{
 		"PATH=" + strings.Join([]string{binDir, filepath.Join(modules, ".bin"), os.Getenv("PATH")}, ":"),
 		"HOME=" + dir,
+		"TMPDIR=" + os.TempDir(),
 		"NODE_COMPILE_CACHE=" + filepath.Join(modules, ".compiled"),
 		"HEARSAY_API=" + api,
 		"CLOUDFLARE_API_BASE_URL=" + api + "/client/v4",

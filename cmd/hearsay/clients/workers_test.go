@@ -246,3 +246,12 @@ func make101Keys() []string {
 	}
 	return keys
 }
+
+// testRemoteBinding reaches the node as Miniflare reaches a namespace at Cloudflare.
+func testRemoteBinding(t *testing.T, p *project) {
+	w := p.serve(t, "node", "miniflare.mjs", "worker.mjs", "{}", t.Name())
+	testWorkers(t, w, w)
+	if got := p.run(t, "hearsay", "kv", "key", "get", "text", "--namespace", t.Name()); got != "grüße" {
+		t.Errorf("hearsay has %q, want the value that the Worker wrote", got)
+	}
+}

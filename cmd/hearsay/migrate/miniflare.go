@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"hearsay/cmd/hearsay/migrate/sqlite"
+	"hearsay/node"
 )
 
 // Miniflare keeps the keys of a namespace in indexDir/HASH.sqlite, and each value in ID/blobs/BLOB.
@@ -27,6 +28,29 @@ func findMiniflare(path string) string {
 		}
 	}
 	return ""
+}
+
+// ReadMiniflare returns the keys in Miniflare's KV directory, by the id of their namespace. The keys of the writes
+// have no namespace. A directory that does not exist has no keys.
+func ReadMiniflare(ctx context.Context, dir string) (map[string][]node.Write, error) {
+	if dir == "" {
+		return nil, nil
+	}
+	sources, err := openMiniflare(dir)
+	if err != nil {
+		return nil, err
+	}
+	namespaces := make(map[string][]node.Write)
+	for _, s := range sources {
+		if err := s.read(ctx, "", func(p pair) error {
+			w, err := p.write()
+			namespaces[s.Title] = append(namespaces[s.Title], w)
+			return err
+		}); err != nil {
+			return nil, fmt.Errorf("namespace %q: %w", s.Title, err)
+		}
+	}
+	return namespaces, nil
 }
 
 // openMiniflare returns the namespaces that have keys. Their ids become their titles.
@@ -72,7 +96,7 @@ func readIndex(path string) (entries []entry, err error) {
 	for _, row := range rows {
 		e, ok := parseEntry(row)
 		if !ok {
-			return nil, errors.New("the table of keys is not that of Miniflare 4 or 5")
+			return nil, errors.New("the table of keys is not that of Miniflare 3, 4 or 5")
 		}
 		entries = append(entries, e)
 	}

@@ -8,7 +8,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"hearsay/node"
 	"hearsay/node/kv"
+	"hearsay/store"
 )
 
 // maxText is in bytes. JSON may make a text six times as long, and a request holds 100 MB.
@@ -32,6 +34,18 @@ func (p *pair) setValue(b []byte) {
 		b = base64.StdEncoding.AppendEncode(nil, b)
 	}
 	p.Value = new(string(b))
+}
+
+// write returns p as a write without a namespace. It ignores a TTL.
+func (p pair) write() (w node.Write, err error) {
+	w = node.Write{Key: store.Key{Name: p.Key}, Value: []byte(*p.Value), Expires: p.Expiration}
+	if p.Metadata != "" {
+		w.Metadata = []byte(p.Metadata)
+	}
+	if p.Base64 {
+		w.Value, err = base64.StdEncoding.DecodeString(*p.Value)
+	}
+	return w, err
 }
 
 // check applies the limits of Workers KV.

@@ -2,108 +2,159 @@ package worker
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
+	"strconv"
 	"strings"
-	"time"
+	"unicode/utf8"
 
-	"hearsay/node/kv"
-	"hearsay/node/profile"
-	"hearsay/node/server/api"
 	"hearsay/store"
 )
 
-// An Anomaly is the result of a KV operation that a strongly consistent store would not give.
+// A Kind classifies an Anomaly.
+type Kind string
+
+// The kinds of anomalies.
+const (
+	// StaleRead is a get or a list that missed a write.
+	StaleRead Kind = "stale-read"
+	// LostUpdate is a write over a version that is newer than the one which the request had read.
+	LostUpdate Kind = "lost-update"
+	// RevivedKey is a LostUpdate whose newer version was a deletion.
+	RevivedKey Kind = "revived-key"
+	// DuplicateKey is a new key that a request wrote after a stale list had shown no key with its prefix.
+	DuplicateKey Kind = "duplicate-key"
+
+	// WriteRate is a second write to a key within a second that was accepted, and WriteRefused one that was not.
+	WriteRate      Kind = "write-rate"
+	WriteRefused   Kind = "write-refused"
+	OperationLimit Kind = "operation-limit"
+	QuotaExceeded  Kind = "quota"
+
+	// InjectedFault says what a Worker did about a Fault.
+	InjectedFault Kind = "fault"
+	// Gap is something that hearsay cannot check or emulate in this project.
+	Gap Kind = "gap"
+)
+
+// Permanent reports whether an anomaly of this kind leaves wrong data behind, which no waiting repairs.
+func (k Kind) Permanent() bool { return k == LostUpdate || k == RevivedKey || k == DuplicateKey }
+
+// Refusal reports whether a limit has made the call fail.
+func (k Kind) Refusal() bool { return k == WriteRefused || k == OperationLimit || k == QuotaExceeded }
+
+// An Anomaly is a difference between Workers KV in production and the local KV of wrangler, as one call met it.
 type Anomaly struct {
-	Region string `json:"region"`
-	Text   string `json:"text"`
-	Advice string `json:"advice"`
-	// Tests had a request in flight in the region, so one of them is the cause. It may be empty.
-	Tests []string `json:"tests,omitempty"`
+	Kind Kind `json:"kind"`
+	// Test, Request and Region say where the call was made. Each may be empty.
+	Test    string `json:"test,omitempty"`
+	Request string `json:"request,omitempty"`
+	Region  string `json:"region,omitempty"`
+	Text    string `json:"text"`
+	Advice  string `json:"advice,omitempty"`
+
+	// Missed is the request whose write the call did not see. It is nil if there is none, or if it is unknown.
+	Missed *Request `json:"-"`
+}
+
+// String returns the request and what happened to it.
+func (a Anomaly) String() string {
+	switch {
+	case a.Request == "":
+		return a.Text
+	case a.Region == "":
+		return a.Request + ": " + a.Text
+	}
+	return a.Request + " in " + a.Region + ": " + a.Text
+}
+
+// NewLog returns an Options.Report that says every anomaly, and each piece of advice once.
+func NewLog(say func(string)) func(Anomaly) {
+	advised := map[string]bool{"": true}
+	return func(a Anomaly) {
+		say(strings.ReplaceAll(string(a.Kind), "-", " ") + ": " + a.String())
+		if !advised[a.Advice] {
+			advised[a.Advice] = true
+			say("→ " + a.Advice)
+		}
+	}
 }
 
 const (
-	adviceAbsent  = `A new key can be "not found" elsewhere for a minute. Pass the value along, or fall back to its source. A lock needs a Durable Object.`
-	adviceDeleted = "A deleted key can live on elsewhere for a minute. Accept that, or keep revocations in a Durable Object."
-	adviceOld     = "An old value can last elsewhere for a minute. Give each version a key of its own. Read-modify-write needs a Durable Object."
-	adviceList    = "A list can be a minute behind. Let the client add its own changes, or keep the index in a Durable Object."
-	adviceRefused = "A key takes one write a second. Retry after a second, or spread the writes over keys. A counter needs a Durable Object."
+	adviceAbsent = `Elsewhere, a new key can be "not found" for about a minute. Pass the value along instead of reading it back, ` +
+		"or fall back to its source. Data that the next request must see belongs in a Durable Object or D1."
+	adviceDeleted = "Elsewhere, a deleted key can stay readable for about a minute. If that must not happen, as with a revoked " +
+		"session or a code for one use, check it in a Durable Object or D1."
+	adviceOld = "Elsewhere, an old value can be served for about a minute. Make the old and the new value both acceptable, " +
+		"or keep the value in a Durable Object or D1."
+	adviceLongCache = `A long cacheTtl also keeps an old value or "not found" for that long, and no write ends it early. ` +
+		"Use a long cacheTtl only for keys that exist before they are first read and never change."
+	adviceList = "A list can be about a minute behind, even in the request that wrote. Read a known key with get, " +
+		"let the client add its own changes, or keep the index in a Durable Object or D1."
+	adviceLost = "Waiting or retrying does not bring a lost update back, because KV has no compare-and-set. Give each item a key of its own " +
+		"and write it without reading first, or do the read and the write in a Durable Object or a D1 transaction."
+	adviceRevived = "The deletion is undone permanently, in every region. Do not write back what you have read. Record the " +
+		"revocation under a key of its own that nothing overwrites, or keep the record in a Durable Object or D1."
+	adviceDuplicate = "An empty list does not prove that there is no key, and the duplicates are permanent. Create such a key once, " +
+		"when you deploy or in a Durable Object, and do not wait for a list to show it."
+	adviceWriteRate = "KV accepts one write a second for each key. Write the key less often, spread the writes over several keys, " +
+		"or catch the error. A counter belongs in a Durable Object."
+	adviceOperations = "Read up to 100 keys in one call with get([…]), or split the work over several invocations, for example with a queue."
+	adviceQuota      = "The quota of the free plan starts again at 00:00 UTC. Catch this error, or make fewer operations."
 )
 
-// maxQuoted is the length of a value in an anomaly, in characters.
-const maxQuoted = 40
+const (
+	// maxQuoted and maxQuotedKey bound a value and a key in a text, in bytes.
+	maxQuoted, maxQuotedKey = 48, 100
+	// quoteContext is how much of two values is shown before their first difference, in bytes.
+	quoteContext = 16
+)
 
-// ReportStale logs r as an anomaly. Call it before the node of the region answers the read. The
-// view v is of that node, and stays the caller's.
-func (w *Worker) ReportStale(region string, v *kv.View, r profile.StaleRead) {
-	ns, err := v.Namespace(r.Key.Namespace)
-	if err != nil || r.Held == nil {
-		return // the namespace or the key is gone
-	}
-	writer, _ := v.ReadView.Epoch.Member(r.Held.Version.Origin.Node)
-	now := time.Now()
-	found := r.Shown != nil && r.Shown.Live(now.UnixNano())
-	result, listed, change, advice := "null", "missed", "wrote "+quote(r.Held), adviceAbsent
-	if found {
-		result, listed, advice = quote(r.Shown), "showed an old", adviceOld
-	}
-	if r.Held.Tombstone {
-		if !found {
-			return
-		}
-		change, advice = "deleted it", adviceDeleted
-	}
-	call := fmt.Sprintf("get(%q) returned %s", r.Held.Key.Name, result)
-	if r.List {
-		call, advice = fmt.Sprintf("list() %s %q", listed, r.Held.Key.Name), adviceList
-	}
-	age := now.Sub(time.Unix(0, r.Held.Version.Timestamp.Wall))
-	w.report(region, advice, fmt.Sprintf("stale read: %s.%s, but %s %s %.2f s before", w.binding(ns.Title), call, writer.Region, change, age.Seconds()))
-}
+func quoteKey(key string) string { return excerpt([]byte(key), 0, maxQuotedKey) }
 
-func quote(e *store.Entry) string {
-	if e.Manifest != nil {
+// quote describes what a get returns for e. If other is a long value too, quote shows where the two differ.
+func quote(e, other *store.Entry) string {
+	switch {
+	case !live(e):
+		return "null"
+	case e.Manifest != nil || !utf8.Valid(e.Value):
 		return fmt.Sprintf("%d bytes", e.ValueSize())
+	case !live(other):
+		return excerpt(e.Value, 0, maxQuoted)
+	case slices.Equal(e.Value, other.Value) && !slices.Equal(e.Metadata, other.Metadata):
+		return "the metadata " + excerptAtDifference(e.Metadata, other.Metadata)
 	}
-	text, more := []rune(string(e.Value)), ""
-	if len(text) > maxQuoted {
-		text, more = text[:maxQuoted], "…"
-	}
-	if slices.Contains(text, '"') {
-		return fmt.Sprintf("%#q", string(text)+more)
-	}
-	return fmt.Sprintf("%q", string(text)+more)
+	return excerptAtDifference(e.Value, other.Value)
 }
 
-func (w *Worker) reportRefusal(region string, r *http.Request) {
-	w.report(region, adviceRefused, fmt.Sprintf("refused write: %s.%s(%q) threw a 429, because the key was written less than a second before",
-		w.binding(r.Header.Get(api.HeaderNamespace)), strings.ToLower(r.Method), strings.TrimPrefix(r.URL.Path, "/")))
+func excerptAtDifference(text, other []byte) string {
+	same := 0
+	for same < min(len(text), len(other)) && text[same] == other[same] {
+		same++
+	}
+	if max(len(text), len(other)) <= maxQuoted || same <= quoteContext {
+		return excerpt(text, 0, maxQuoted)
+	}
+	return excerpt(text, same-quoteContext, maxQuoted)
 }
 
-// binding returns the Worker's name for a namespace, or else its title.
-func (w *Worker) binding(title string) string {
-	for _, b := range w.Project().KV {
-		if b.Namespace() == title {
-			return b.Binding
-		}
+// excerpt quotes about size bytes of text from start on, and marks what it leaves out.
+func excerpt(text []byte, start, size int) string {
+	end := min(start+size, len(text))
+	for start > 0 && !utf8.RuneStart(text[start]) {
+		start--
 	}
-	return title
-}
-
-func (w *Worker) report(region, advice, text string) {
-	w.log(region, text)
-	if _, shown := w.advised.LoadOrStore(advice, true); !shown {
-		w.log(region, "→ "+advice)
+	for end < len(text) && !utf8.RuneStart(text[end]) {
+		end++
 	}
-	a := Anomaly{Region: region, Text: text, Advice: advice}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for r := range w.inFlight {
-		if r.region == region && r.test != "" && !slices.Contains(a.Tests, r.test) {
-			a.Tests = append(a.Tests, r.test)
-		}
+	part := string(text[start:end])
+	if start > 0 {
+		part = "…" + part
 	}
-	if w.opt.Anomaly != nil {
-		w.opt.Anomaly(a)
+	if end < len(text) {
+		part += "…"
 	}
+	if slices.Contains(text[start:end], '"') && strconv.CanBackquote(part) {
+		return "`" + part + "`"
+	}
+	return strconv.Quote(part)
 }

@@ -2,7 +2,7 @@ package worker
 
 import "syscall"
 
-// childAttributes keep Ctrl-C for the parent, and end workerd if the parent is killed.
+// childAttributes give a child its own process group, and end it if this process is killed.
 func childAttributes() *syscall.SysProcAttr {
-	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
 }

@@ -4,5 +4,5 @@ package worker
 
 import "syscall"
 
-// childAttributes keep Ctrl-C for the parent.
+// childAttributes give a child its own process group.
 func childAttributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }

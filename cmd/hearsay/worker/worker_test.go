@@ -1,63 +1,191 @@
 package worker
 
 import (
-	"errors"
+	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
-	"hearsay/cmd/hearsay/worker/project"
+	"hearsay/clock"
+	"hearsay/store"
 )
 
-// The tests with a real workerd and a cluster are in cmd/hearsay.
-
-func TestLogHasRegionsAndBoundedLines(t *testing.T) {
-	var got []string
-	copyLog(strings.NewReader("\x1eeu\n"+strings.Repeat("x", maxLine+1)+"\n\x1e\nservice us: own\nstack: 1\nservice eu: own\n"), nil, func(region, line string) {
-		got = append(got, fmt.Sprint(region, len(line)))
-	})
-	if want := []string{fmt.Sprint("eu", maxLine), "eu1", "3"}; !slices.Equal(got, want) {
-		t.Errorf("regions and lengths are %q, want %q", got, want)
-	}
-}
-
-func TestRefusedWriteIsTracedToItsTest(t *testing.T) {
-	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(429) }))
-	defer node.Close()
-	var got Anomaly
-	w := &Worker{opt: Options{Log: t.Output(), Anomaly: func(a Anomaly) { got = a }}, inFlight: make(map[*request]bool)}
-	w.current.Store(&process{project: &project.Project{KV: []project.KV{{Binding: "COUNTS", ID: "abc"}}}})
-	w.track(&request{"eu", "finished"})()
-	w.track(&request{"us", "elsewhere"})
-	w.track(&request{"eu", "counts"})
-
-	put, answer := httptest.NewRequest("PUT", "/a%2Fb", nil), httptest.NewRecorder()
-	put.Header.Set("X-KV-Namespace", "abc")
-	w.nodeProxy(Region{"eu", node.Listener.Addr().String()}).ServeHTTP(answer, put)
-	if answer.Code != 429 || !strings.Contains(got.Text, `COUNTS.put("a/b")`) || !slices.Equal(got.Tests, []string{"counts"}) {
-		t.Errorf("status %d and anomaly %+v", answer.Code, got)
-	}
-}
-
-func TestWorkerdOfPnpmIsFound(t *testing.T) {
-	for version, usable := range map[string]bool{oldestVersion: true, "1.20240101.0": false, "2": false} {
-		dir := t.TempDir()
-		hidden := filepath.Join(dir, "node_modules/.pnpm/wrangler@4/node_modules")
-		if err := errors.Join(
-			os.MkdirAll(filepath.Join(hidden, "wrangler"), 0o755),
-			os.Symlink(filepath.Join(hidden, "wrangler"), filepath.Join(dir, "node_modules/wrangler")),
-			os.MkdirAll(filepath.Join(hidden, binaryPackage), 0o755),
-			os.WriteFile(filepath.Join(hidden, binaryPackage, "package.json"), []byte(`{"version": "`+version+`"}`), 0o644),
-		); err != nil {
+func TestDevArgs(t *testing.T) {
+	const plugin = `"devDependencies": {"@cloudflare/vite-plugin": "1"}`
+	for _, c := range []struct{ file, text, want string }{
+		{"wrangler.toml", `main = "index.js"`, "wrangler dev"},
+		{"wrangler.toml", `pages_build_output_dir = "public"`, "wrangler pages dev"},
+		{"wrangler.jsonc", `{ // "pages_build_output_dir": "public"`, "wrangler dev"},
+		{"package.json", `{"scripts": {"dev": "wrangler dev src/index.ts"}}`, "npm run dev"},
+		{"package.json", `{"scripts": {"dev": "tsc --watch", "start": "npx wrangler pages dev ./"}}`, "npm run start"},
+		{"package.json", `{"scripts": {"dev": "wrangler dev --remote"}}`, "wrangler dev"},
+		{"package.json", `{"scripts": {"dev": "vite"}}`, "wrangler dev"},
+		{"package.json", `{"scripts": {"dev": "react-router dev"}, ` + plugin + `}`, "npm run dev"},
+		{"package.json", `{` + plugin + `}`, "vite dev"},
+		{"package.json", `broken`, "wrangler dev"},
+	} {
+		t.Chdir(t.TempDir())
+		if err := os.WriteFile(c.file, []byte(c.text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if b, ok := resolveWorkerd(dir); ok != usable || b.version != version {
-			t.Errorf("version %s: found %v, usable %v", version, b, ok)
+		if got := strings.Join(DevArgs(), " "); got != c.want {
+			t.Errorf("%s with %s gives %q, want %q", c.file, c.text, got, c.want)
 		}
+	}
+}
+
+func TestPinnedWranglerRunsOnTheUsersNode(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("PATH", dir)
+	for node, want := range map[string]string{"v18.20.0": "", "v20.20.2": "4.86.0", "v22.12.0": "4.86.0", "v22.19.0": "4.173.1", "v24.1.0": "4.173.1"} {
+		if err := os.WriteFile(filepath.Join(dir, "node"), []byte("#!/bin/sh\necho "+node), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := pinnedWrangler(t.Context()); got != want || (err == nil) != (want != "") {
+			t.Errorf("Node.js %s gets %q, %v; want %q", node, got, err, want)
+		}
+	}
+}
+
+func TestServerFindsItsURL(t *testing.T) {
+	for output, want := range map[string]string{
+		"[wrangler:info] Ready on http://localhost:8787":                                "http://localhost:8787",
+		"  ➜  Local:   https://localhost:5173/":                                         "https://localhost:5173",
+		"http://[::1]:3000":                                                             "http://[::1]:3000",
+		"Local: http://localhost:5173\nReady on http://127.0.0.1:8787":                  "http://127.0.0.1:8787",
+		"Ready on http://127.0.0.1:8787\nLocal: http://localhost:5173":                  "http://127.0.0.1:8787",
+		`env.SERVER ("http://localhost:3000")   Environment Variable   local`:           "<nil>",
+		"Debugger listening on http://127.0.0.1:9229\nsee https://example.com:443/docs": "<nil>",
+	} {
+		s := &Server{found: make(chan struct{})}
+		for line := range strings.SplitSeq(output, "\n") {
+			s.scan(line)
+		}
+		if got := fmt.Sprint(s.url.Load()); got != want {
+			t.Errorf("%q gives %s, want %s", output, got, want)
+		}
+	}
+}
+
+func TestCommandEndsItsDescendants(t *testing.T) {
+	held, err := os.MkdirTemp("", "") // the path of a named pipe must be short
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(held)
+	pipe := filepath.Join(held, "pipe")
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	// The descendant ignores signals, and holds the pipe open for as long as it lives.
+	script := `mkfifo "$0"; echo created; (trap '' INT TERM; exec 3>"$0"; printf '\033[31mopen\033[0m\n'; exec sleep 600) & wait`
+	var reader *os.File
+	var lines []string
+	_ = Command{Args: []string{"sh", "-c", script, pipe}}.Run(ctx, io.Discard, func(line string) {
+		if lines = append(lines, line); line == "created" {
+			reader, err = os.Open(pipe)
+		} else {
+			cancel()
+		}
+	})
+	if err != nil || !slices.Equal(lines, []string{"created", "open"}) {
+		t.Fatalf("the output is %q, %v", lines, err)
+	}
+	defer reader.Close()
+	if _, err := io.ReadAll(reader); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestFrontAddsOnlyItsRegion(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprint(w, r.Host, " ", r.RequestURI, " ", r.Header.Get(headerRegion), " ", r.Header["X-Forwarded-For"])
+	}))
+	defer server.Close()
+	upstream := func(context.Context) (*url.URL, error) { return url.Parse(server.URL) }
+	for region, want := range map[string]string{"eu-west": "eu-west", "": "named"} {
+		r, w := httptest.NewRequest(http.MethodGet, "http://front:8801//a/../b%2F?x=;", nil), httptest.NewRecorder()
+		r.Header.Set(headerRegion, "named")
+		newFront(region, upstream, nil).ServeHTTP(w, r)
+		if want := "front:8801 //a/../b%2F?x=; " + want + " []"; w.Body.String() != want {
+			t.Errorf("got %q, want %q", w.Body, want)
+		}
+	}
+}
+
+func TestQuoteShowsWhereValuesDiffer(t *testing.T) {
+	long := strings.Repeat("é", 100)
+	for _, c := range []struct{ value, other, want string }{
+		{"short", "shorter", `"short"`},
+		{`{"a":1}`, "", "`{\"a\":1}`"},
+		{long + "admin" + long, long + "guest" + long, `"…éééééééé` + `admin` + `éééééééééééééé…"`},
+		{long, long + "!", `"…éééééééé"`},
+		{"\xff\xfe", "", "2 bytes"},
+	} {
+		if got := quote(&store.Entry{Value: []byte(c.value)}, &store.Entry{Value: []byte(c.other)}); got != c.want {
+			t.Errorf("got %s, want %s", got, c.want)
+		}
+	}
+}
+
+func TestTicketsForgetTheOldest(t *testing.T) {
+	tickets := newTickets("t")
+	for i := range maxTickets + 1 {
+		tickets.announce(&announcement{Ticket: fmt.Sprint("t", i), Key: "key"})
+	}
+	if a, err := tickets.await(t.Context(), "t1"); err != nil || a.Key != "key" {
+		t.Errorf("the oldest ticket within the bound gives %v, %v", a, err)
+	}
+	tickets.close()
+	if a, err := tickets.await(t.Context(), "t0"); err == nil {
+		t.Errorf("the ticket beyond the bound gives %v", a)
+	}
+}
+
+func TestHistoryForgetsTheOldest(t *testing.T) {
+	var reported []Anomaly
+	h := newHistory(func(a Anomaly) { reported = append(reported, a) })
+	call := func(op Op, request int) *Call {
+		return &Call{Op: op, Keys: []string{"key"}, Request: &Request{ID: fmt.Sprint(request), Label: fmt.Sprint("request ", request)}}
+	}
+	entry := func(n int) *store.Entry {
+		return &store.Entry{Value: fmt.Append(nil, "v", n), Version: store.Version{Timestamp: clock.Timestamp{Wall: int64(n + 1)}}}
+	}
+	for i := range maxWriters + 1 {
+		h.write(call(Put, -1), nil, entry(i))
+	}
+	if oldest, next := h.writer(call(Get, 0), entry(0)), h.writer(call(Get, 0), entry(1)); oldest != "another client" || next != "request -1" {
+		t.Errorf("the writers are %q and %q", oldest, next)
+	}
+	for i := range maxRequests + 1 {
+		h.read(call(Get, i), []Read{{Key: "key"}}, false)
+	}
+	h.write(call(Put, 1), entry(1), entry(2))
+	h.write(call(Put, 0), entry(2), entry(3))
+	if len(reported) != 1 || reported[0].Request != "request 1" {
+		t.Errorf("got %v, want the lost update of the request within the bound", reported)
+	}
+}
+
+func TestRandomFaultsFollowTheirSeed(t *testing.T) {
+	draw := func(op Op, seed uint64) (faults []Fault) {
+		next := RandomFaults(0.5, seed)
+		for range 100 {
+			faults = append(faults, next(&Call{Op: op}))
+		}
+		return faults
+	}
+	writes := draw(Put, 1)
+	if !slices.Equal(writes, draw(Put, 1)) || slices.Equal(writes, draw(Put, 2)) {
+		t.Error("the faults do not depend on the seed alone")
+	}
+	if kinds := slices.Compact(slices.Sorted(slices.Values(writes))); len(kinds) != 4 || slices.Contains(draw(Get, 1), AppliedError) {
+		t.Errorf("writes get %q, want all faults and none; reads must not get %s", kinds, AppliedError)
 	}
 }

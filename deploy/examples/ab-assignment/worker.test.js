@@ -1,13 +1,12 @@
-import assert from "node:assert/strict";
-import test from "node:test";
+import { expect, test } from "vitest";
 import { tokyo, virginia } from "../regions.js";
 
-async function assertSameBucket(path) {
+async function expectSameBucket(path) {
   const first = await virginia("GET", path);
-  assert.match(first.variant, /^[AB]$/);
-  assert.deepEqual(await tokyo("GET", path), first);
+  expect(first.variant).toMatch(/^[AB]$/);
+  expect(await tokyo("GET", path)).toEqual(first);
 }
 
-test("a stored bucket is the same everywhere", () => assertSameBucket("/stored/reader"));
+test("a stored bucket is the same everywhere", () => expectSameBucket("/stored/reader"));
 
-test("a hashed bucket is the same everywhere", () => assertSameBucket("/hashed/reader"));
+test("a hashed bucket is the same everywhere", () => expectSameBucket("/hashed/reader"));

@@ -1,18 +1,17 @@
-import assert from "node:assert/strict";
-import test from "node:test";
+import { expect, test } from "vitest";
 import { aMinutePasses, tokyo, virginia } from "../regions.js";
 
 test("flags that share a key change together", async () => {
-  assert.deepEqual(await tokyo("GET", "/flags/shop"), {});
+  expect(await tokyo("GET", "/flags/shop")).toEqual({});
   await virginia("PUT", "/flags/shop", { newCart: true, newCheckout: true });
   const flags = await tokyo("GET", "/flags/shop");
-  assert.equal(flags.newCart, flags.newCheckout);
+  expect(flags.newCart).toBe(flags.newCheckout);
   await aMinutePasses();
-  assert.deepEqual(await tokyo("GET", "/flags/shop"), { newCart: true, newCheckout: true });
+  expect(await tokyo("GET", "/flags/shop")).toEqual({ newCart: true, newCheckout: true });
 });
 
 test("a kill switch acts everywhere at once", async () => {
-  assert.deepEqual(await tokyo("GET", "/flags/mail"), {});
+  expect(await tokyo("GET", "/flags/mail")).toEqual({});
   await virginia("PUT", "/flags/mail", { stopped: true });
-  assert.deepEqual(await tokyo("GET", "/flags/mail"), { stopped: true });
+  expect(await tokyo("GET", "/flags/mail")).toEqual({ stopped: true });
 });

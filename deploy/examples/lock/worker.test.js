@@ -1,13 +1,12 @@
-import assert from "node:assert/strict";
-import test from "node:test";
+import { expect, test } from "vitest";
 import { dublin, tokyo, virginia } from "../regions.js";
 
 test("a lock in KV has one holder", async () => {
-  assert.equal(await virginia("POST", "/kv/invoices"), "acquired");
-  assert.equal(await tokyo("POST", "/kv/invoices"), 409);
+  expect(await virginia("POST", "/kv/invoices")).toBe("acquired");
+  expect(await tokyo("POST", "/kv/invoices")).toBe(409);
 });
 
 test("a lock in a Durable Object has one holder", async () => {
   const answers = await Promise.all([virginia, dublin, tokyo].map((region) => region("POST", "/object/invoices")));
-  assert.deepEqual(answers.sort(), [409, 409, "acquired"]);
+  expect(answers.sort()).toEqual([409, 409, "acquired"]);
 });

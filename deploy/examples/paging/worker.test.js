@@ -1,5 +1,4 @@
-import assert from "node:assert/strict";
-import test from "node:test";
+import { expect, test } from "vitest";
 import { aMinutePasses, dublin, tokyo, virginia } from "../regions.js";
 
 test("pages from different regions have each post once", async () => {
@@ -13,10 +12,10 @@ test("pages from different regions have each post once", async () => {
     seen.push(...page.posts);
     cursor = page.next;
   }
-  assert.deepEqual(seen, posts);
+  expect(seen).toEqual(posts);
 });
 
 test("a new post is listed everywhere at once", async () => {
   await virginia("PUT", "/diary/today", "text");
-  assert.deepEqual((await tokyo("GET", "/diary")).posts, ["diary/today"]);
+  expect((await tokyo("GET", "/diary")).posts).toEqual(["diary/today"]);
 });

@@ -1,16 +1,15 @@
-import assert from "node:assert/strict";
-import test from "node:test";
+import { expect, test } from "vitest";
 import { tokyo, virginia } from "../regions.js";
 
-async function assertLimit(path) {
+async function expectLimit(path) {
   const answers = [];
   for (const region of [virginia, tokyo, virginia, tokyo]) answers.push(await region("GET", path));
-  assert.deepEqual(answers, ["ok", "ok", "ok", 429]);
+  expect(answers).toEqual(["ok", "ok", "ok", 429]);
 }
 
 test("a counter in KV allows three requests", async () => {
-  assert.equal(await tokyo("GET", "/kv/crawler/used"), 0);
-  await assertLimit("/kv/crawler");
+  expect(await tokyo("GET", "/kv/crawler/used")).toBe(0);
+  await expectLimit("/kv/crawler");
 });
 
-test("a counter in a Durable Object allows three requests", () => assertLimit("/object/crawler"));
+test("a counter in a Durable Object allows three requests", () => expectLimit("/object/crawler"));

@@ -1,15 +1,14 @@
-import assert from "node:assert/strict";
-import test from "node:test";
+import { expect, test } from "vitest";
 import { aMinutePasses, tokyo, virginia } from "../regions.js";
 
-test("an old report is served once more, and replaced in the background", { timeout: 120_000 }, async (t) => {
+test("an old report is served once more, and replaced in the background", async ({ signal }) => {
   const old = await virginia("GET", "/report");
   await aMinutePasses();
-  assert.equal(await tokyo("GET", "/report?max-age=0"), old);
+  expect(await tokyo("GET", "/report?max-age=0")).toBe(old);
 
   let fresh = old;
-  while (fresh === old && !t.signal.aborted) fresh = await tokyo("GET", "/report");
-  assert.match(fresh, /^report /);
+  while (fresh === old && !signal.aborted) fresh = await tokyo("GET", "/report");
+  expect(fresh).toMatch(/^report /);
   await aMinutePasses();
-  assert.equal(await virginia("GET", "/report"), fresh);
+  expect(await virginia("GET", "/report")).toBe(fresh);
 });

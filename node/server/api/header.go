@@ -15,6 +15,9 @@ import (
 // HeaderNamespace has a binding's namespace, by id or title.
 const HeaderNamespace = "X-KV-Namespace"
 
+// HeaderVersion has the version that a response has read or written.
+const HeaderVersion = "Hearsay-Version"
+
 const (
 	// headerBookmark goes from each answer to the client's next request, at any node.
 	headerBookmark = "Hearsay-Bookmark"
@@ -34,7 +37,6 @@ const (
 	headerProfile     = "Hearsay-Profile"
 	headerRegion      = "Hearsay-Region"
 	headerStaleness   = "Hearsay-Staleness"
-	headerVersion     = "Hearsay-Version"
 )
 
 // ParseAck returns the acknowledgement level and timeout of a write from its headers.
@@ -101,7 +103,7 @@ func setStaleness(h http.Header, v *kv.View) {
 }
 
 // SetVersion adds a version to an answer.
-func SetVersion(h http.Header, v store.Version) { h.Set(headerVersion, v.String()) }
+func SetVersion(h http.Header, v store.Version) { h.Set(HeaderVersion, v.String()) }
 
 // SetWriteBookmark adds the client's bookmark after writes with these replies.
 func SetWriteBookmark(h http.Header, b Backend, bookmark store.Bookmark, replies ...node.Reply) {

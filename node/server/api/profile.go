@@ -61,9 +61,6 @@ func (p *Profiles) Age(d time.Duration) error {
 // Evictions is profile.Table.Evictions. It also works after Close.
 func (p *Profiles) Evictions() uint64 { return p.evictions.Load() }
 
-// Uses is profile.Settings.Uses.
-func (p *Profiles) Uses(q profile.Profile) bool { return p.settings.Load().Uses(q) }
-
 // Close ends the use of the last view. Later reads of the table return ErrStopped.
 func (p *Profiles) Close() {
 	p.mu.Lock()

@@ -1,8 +1,8 @@
 // Serves the Worker of the first argument on Miniflare, and prints its URL. The binding LOCAL is
-// Miniflare's own KV. The second argument has the options of the plugin by binding, as JSON.
+// Miniflare's own KV. The second argument has further bindings and the URLs of their nodes, as JSON.
 // A third one names a namespace for KV, as a remote binding.
 import * as miniflare from "miniflare";
-import { kvNamespace } from "hearsay-miniflare";
+import { direct } from "./direct.mjs";
 
 const [scriptPath, bindings, remote] = process.argv.slice(2);
 const options = {
@@ -11,7 +11,7 @@ const options = {
   compatibilityDate: "2026-04-20",
   cf: false,
   kvNamespaces: { LOCAL: "local" },
-  unsafeBindings: Object.entries(JSON.parse(bindings)).map(([name, options]) => kvNamespace(name, options)),
+  unsafeBindings: Object.entries(JSON.parse(bindings)).map(([name, api]) => direct(name, api)),
   // Miniflare's entry Worker would add its own time to every measurement.
   unsafeDirectSockets: [{ port: 0 }],
 };

@@ -7,136 +7,335 @@ import (
 	"strings"
 
 	"hearsay/cmd/hearsay/worker"
+	"hearsay/cmd/hearsay/worker/hook"
+	"hearsay/node/profile"
 )
 
-// maxShown is the number of anomalies in the text, for each test and profile.
-const maxShown = 3
-
-// A Report compares runs. The first one is the baseline, in which no read is stale.
+// A Report is the result of a Search. A test with an empty name stands for the whole command, if hearsay does not
+// know its runner.
 type Report struct {
-	Runs []*Run `json:"runs"`
+	// Passed counts the tests that pass in the control run, and Broken has those that fail in it.
+	Passed int       `json:"passed"`
+	Broken []Failure `json:"broken"`
+	// Findings are the tests that fail only with stale reads.
+	Findings []Finding `json:"findings"`
+	// Unexplained are the tests that failed in a later run without any stale read to blame.
+	Unexplained []Failure `json:"unexplained"`
+
+	// NotChecked are the tests that send no request. CallingKV counts those that call KV themselves, and Roaming
+	// has those that fail if each such call goes to another region. They are warnings.
+	NotChecked []string  `json:"notChecked"`
+	CallingKV  int       `json:"callingKV"`
+	Roaming    []Failure `json:"roaming"`
+	// Warnings are the limits, lost updates and gaps that failed no test.
+	Warnings []worker.Anomaly `json:"warnings"`
+	Faults   []FaultResult    `json:"faults"`
+	// Coverage is nil if there was no search.
+	Coverage *Coverage `json:"coverage"`
+
+	output tail // of the control run, if it has failed and names no failing test
 }
 
-// Comparable reports whether further runs can show more than the baseline.
-func (r Report) Comparable() bool {
-	base := r.Runs[0]
-	return base.Requests > 0 && (base.Passed || len(base.Failures) > 0)
+// A Failure is a test that has failed in one run.
+type Failure struct {
+	Test  string `json:"test"`
+	Error string `json:"error,omitempty"`
+	// Causes are the anomalies that the test has met, in their order.
+	Causes []worker.Anomaly `json:"causes"`
+	// Indirect says that the test has met no anomaly itself. Causes are then those of an earlier test in its file.
+	Indirect bool `json:"indirect,omitempty"`
 }
 
-// Err returns nil if all runs have passed.
-func (r Report) Err() error {
-	if r.Runs[0].Requests == 0 {
-		return errors.New(noRequests)
+// A Finding is a test that fails if the writes of some requests lag.
+type Finding struct {
+	Failure
+	Lagged []Lagged `json:"lagged"`
+	// Profile is workers-kv if cached reads or lists suffice for the failure, and otherwise adversarial.
+	Profile string `json:"profile"`
+	// Permanent says that wrong data stays behind.
+	Permanent bool `json:"permanent"`
+	// Repeat is the command line that repeats the finding.
+	Repeat string `json:"repeat"`
+}
+
+// Lagged is a request whose writes lag.
+type Lagged struct {
+	Target
+	Request string `json:"request"`
+}
+
+// A FaultResult is what came of an injected fault.
+type FaultResult struct {
+	worker.Anomaly
+	// State is that of the test, as in hook.Result. It is empty if that is unknown.
+	State string `json:"state,omitempty"`
+}
+
+// Coverage says how complete a search was.
+type Coverage struct {
+	// Requests counts the requests that write to KV. Covered counts those that have lagged in every way that
+	// matters, including the Unread ones, for which no lag could have made a read stale.
+	Requests int `json:"requests"`
+	Covered  int `json:"covered"`
+	Unread   int `json:"unread"`
+	Runs     int `json:"runs"`
+	// OutOfTime says that the budget has ended the search.
+	OutOfTime bool `json:"outOfTime"`
+}
+
+func (c *Coverage) count(control *run, all, left []trial) {
+	requests := make(map[Target]bool)
+	for _, w := range control.store.order {
+		requests[w.Target] = true
 	}
-	var errs []error
-	if failed := r.profiles((*Run).commandFailed); failed != "" {
-		errs = append(errs, fmt.Errorf("the tests fail under %s; --verbose shows their output and the Worker's log", failed))
-	}
-	for _, run := range r.Runs {
-		if run.Inconclusive != "" {
-			errs = append(errs, fmt.Errorf("the run under %s is inconclusive: %s", run.Profile, run.Inconclusive))
+	distinct := func(trials []trial) int {
+		targets := make(map[Target]bool)
+		for _, t := range trials {
+			targets[t.target] = true
 		}
+		return len(targets)
 	}
-	return errors.Join(errs...)
+	c.Requests = len(requests)
+	c.Covered, c.Unread = c.Requests-distinct(left), c.Requests-distinct(all)
 }
 
-// profiles names the profiles of the runs that match.
-func (r Report) profiles(match func(*Run) bool) string {
-	var names []string
-	for _, run := range r.Runs {
-		if match(run) {
-			names = append(names, run.Profile)
-		}
+// Err returns an error if a test has failed in the control run or with lag.
+func (r *Report) Err() error {
+	var reasons []string
+	if len(r.Broken) > 0 {
+		reasons = append(reasons, countTests(r.Broken)+" failed without any stale read")
 	}
-	return strings.Join(names, " and ")
+	if len(r.Findings) > 0 {
+		var failures []Failure
+		for _, f := range r.Findings {
+			failures = append(failures, f.Failure)
+		}
+		reasons = append(reasons, countTests(failures)+" failed because of stale reads")
+	}
+	if len(r.Unexplained) > 0 {
+		reasons = append(reasons, countTests(r.Unexplained)+" failed for an unknown reason")
+	}
+	if reasons == nil {
+		return nil
+	}
+	return errors.New(strings.Join(reasons, ", and ") + "; --verbose shows the output of the tests")
 }
 
-// String explains each failure.
-func (r Report) String() string {
-	var b strings.Builder
-	base := r.Runs[0]
-	if base.commandFailed() {
-		fmt.Fprintf(&b, "\nThe tests fail even without stale reads. Their output ends with:\n\n  %s\n\n", strings.Join(base.tail, "\n  "))
-		for _, test := range base.Failures {
-			fmt.Fprintf(&b, "✗ %s\n  fails under %s\n", test, base.Profile)
-		}
+func countTests(failures []Failure) string {
+	tests := make(map[string]bool)
+	for _, f := range failures {
+		tests[f.Test] = true
 	}
-	explained := slices.Clone(base.Failures)
-	for _, run := range r.Runs[1:] {
-		for _, test := range run.failed() {
-			if !slices.Contains(explained, test) {
-				explained = append(explained, test)
-				r.explain(&b, test)
+	if tests[""] && len(tests) == 1 {
+		return wholeCommand
+	}
+	return count(len(tests), "test")
+}
+
+func newReport(control *run) *Report {
+	r := &Report{Broken: []Failure{}, Findings: []Finding{}, Unexplained: []Failure{}, NotChecked: []string{}, Roaming: []Failure{}, Warnings: []worker.Anomaly{}, Faults: []FaultResult{}}
+	refusal := func(a worker.Anomaly) bool { return a.Kind.Refusal() }
+	for _, result := range control.results {
+		switch result.State {
+		case hook.Passed:
+			r.Passed++
+			if !control.sentRequests(result.Test) {
+				r.NotChecked = append(r.NotChecked, result.Test)
+			}
+		case hook.Failed:
+			if !control.passed {
+				r.Broken = append(r.Broken, Failure{Test: result.Test, Error: result.Error, Causes: control.anomaliesOf(result.Test, refusal)})
 			}
 		}
 	}
-	if r.Err() == nil {
-		fmt.Fprintf(&b, "\nThe tests pass under %s.", r.profiles(func(run *Run) bool { return run.Passed }))
-		if !slices.ContainsFunc(r.Runs, func(run *Run) bool { return len(run.Anomalies) > 0 }) {
-			b.WriteString(" But no read was stale: let a test write in one region, and read in another.")
+	if !control.passed && len(r.Broken) == 0 {
+		r.Broken, r.output = append(r.Broken, Failure{Causes: control.anomaliesOf("", refusal)}), control.tail
+	} else if len(control.results) == 0 && !control.sentRequests("") {
+		r.NotChecked = append(r.NotChecked, "")
+	}
+	for _, gap := range control.log.Gaps {
+		r.warn(worker.Anomaly{Kind: worker.Gap, Text: gap})
+	}
+	for _, a := range control.anomalies {
+		if !a.Kind.Refusal() || !anyConcerned(r.Broken, a) {
+			r.warn(a)
 		}
 	}
-	return b.String()
+	return r
 }
 
-// wholeCommand stands for the tests of a runner whose output is unknown.
-const wholeCommand = "the test command"
+// maxWarnings bounds the warnings of a report.
+const maxWarnings = 1000
 
-func (r *Run) failed() []string {
-	if r.commandFailed() && len(r.Failures) == 0 {
-		return []string{wholeCommand}
+// warn adds a warning, unless the same request of the same test has one of that kind.
+func (r *Report) warn(a worker.Anomaly) {
+	same := func(b worker.Anomaly) bool {
+		return a.Kind == b.Kind && a.Test == b.Test && a.Request == b.Request && (a.Kind != worker.Gap || a.Text == b.Text)
 	}
-	return r.Failures
+	if len(r.Warnings) < maxWarnings && !slices.ContainsFunc(r.Warnings, same) {
+		r.Warnings = append(r.Warnings, a)
+	}
 }
 
-func (r Report) explain(b *strings.Builder, test string) {
-	fmt.Fprintf(b, "\n✗ %s\n", test)
-	var advice []string
-	for _, run := range r.Runs {
-		if !slices.Contains(run.failed(), test) {
-			if run.Passed || test != wholeCommand && len(run.Failures) > 0 {
-				fmt.Fprintf(b, "  passes under %s\n", run.Profile)
+// concerns reports whether something that was done under one name may be the doing of a test. The name may be that
+// of the test's group or of its subtest, and is empty if it is unknown.
+func concerns(name, test string) bool {
+	return name == "" || test == "" || name == test || strings.HasPrefix(test, name+" > ") || strings.HasPrefix(name, test+" > ")
+}
+
+func anyConcerned(failures []Failure, a worker.Anomaly) bool {
+	return slices.ContainsFunc(failures, func(f Failure) bool { return concerns(a.Test, f.Test) })
+}
+
+// sentRequests reports whether a test may have sent a request. If no request has named its test, any test may have.
+func (r *run) sentRequests(test string) bool {
+	named := false
+	for name, a := range r.tests {
+		if a.requests && (name == test || test == "" || a.concurrent && concerns(name, test)) {
+			return true
+		}
+		named = named || a.requests && name != ""
+	}
+	return !named && r.activity("").calls > 0
+}
+
+func (r *run) anomaliesOf(test string, match func(worker.Anomaly) bool) []worker.Anomaly {
+	found := []worker.Anomaly{}
+	for _, a := range r.anomalies {
+		if match(a) && concerns(a.Test, test) {
+			found = append(found, a)
+		}
+	}
+	return found
+}
+
+func causedByLag(a worker.Anomaly) bool { return a.Kind == worker.StaleRead || a.Kind.Permanent() }
+
+// failuresSince returns the tests that fail in r and have passed in the control run.
+func (r *run) failuresSince(control *run) []Failure {
+	if r.passed {
+		return nil
+	}
+	results := make(map[string]hook.Result)
+	for _, result := range r.results {
+		results[result.Test] = result
+	}
+	var failures []Failure
+	for i, before := range control.results {
+		result := results[before.Test]
+		if before.State != hook.Passed || result.State == hook.Passed {
+			continue
+		}
+		f := Failure{Test: before.Test, Error: result.Error, Causes: r.anomaliesOf(before.Test, causedByLag)}
+		if result.State != hook.Failed && (len(f.Causes) == 0 || len(r.results) == 0) {
+			continue // the runner did not get to this test, or hearsay does not know
+		}
+		if len(f.Causes) == 0 {
+			f.Causes = r.earlierCauses(control.results[:i], before.Test, results)
+			f.Indirect = len(f.Causes) > 0
+		}
+		failures = append(failures, f)
+	}
+	if failures == nil && (control.passed || r.timedOut) {
+		f := Failure{Causes: r.anomaliesOf("", causedByLag)}
+		if r.timedOut {
+			f.Error = "It did not end in time. A test that waits for a write must call settle, because nothing else ends a lag."
+		}
+		failures = append(failures, f)
+	}
+	return failures
+}
+
+// earlierCauses returns the anomalies of the last earlier test in the same file that may have left something wrong
+// behind: it has failed, or done permanent damage.
+func (r *run) earlierCauses(earlier []hook.Result, test string, results map[string]hook.Result) []worker.Anomaly {
+	file, _, _ := strings.Cut(test, " > ")
+	for _, e := range slices.Backward(earlier) {
+		if causes := r.anomaliesOf(e.Test, causedByLag); concerns(file, e.Test) && len(causes) > 0 && (results[e.Test].State == hook.Failed || permanent(causes)) {
+			return causes
+		}
+	}
+	return []worker.Anomaly{}
+}
+
+func permanent(causes []worker.Anomaly) bool {
+	return slices.ContainsFunc(causes, func(a worker.Anomaly) bool { return a.Kind.Permanent() })
+}
+
+// addLagRun takes a run in which requests have lagged.
+func (r *Report) addLagRun(control, lagged *run, repeat func(flags ...string) string) {
+	failures := lagged.failuresSince(control)
+	for _, failure := range failures {
+		f := lagged.explain(failure, repeat)
+		if len(f.Lagged) == 0 {
+			if !slices.ContainsFunc(r.Unexplained, func(u Failure) bool { return u.Test == f.Test }) {
+				r.Unexplained = append(r.Unexplained, failure)
 			}
 			continue
 		}
-		fmt.Fprintf(b, "  fails under %s\n", run.Profile)
-		causes := run.anomaliesOf(test)
-		if len(causes) == 0 {
-			b.WriteString("    It met no stale read and no refused write. It may be flaky, or depend on another test.\n")
-		}
-		if len(causes) > maxShown { // a test ends at its failure, so the last ones matter most
-			fmt.Fprintf(b, "    … %d more, then:\n", len(causes)-maxShown)
-			causes = causes[len(causes)-maxShown:]
-		}
-		for _, a := range causes {
-			doubt := ""
-			if len(a.Tests) != 1 && test != wholeCommand {
-				doubt = " (perhaps in another test)"
-			}
-			fmt.Fprintf(b, "    [%s] %s%s\n", a.Region, a.Text, doubt)
-			if !slices.Contains(advice, a.Advice) {
-				advice = append(advice, a.Advice)
-			}
+		i := slices.IndexFunc(r.Findings, func(g Finding) bool {
+			return g.Test == f.Test && slices.EqualFunc(g.Lagged, f.Lagged, func(a, b Lagged) bool { return a.Target == b.Target })
+		})
+		if i < 0 {
+			r.Findings = append(r.Findings, f)
+		} else if f.Profile == profile.WorkersKV.String() {
+			r.Findings[i] = f // it happens more often
 		}
 	}
-	for _, text := range advice {
-		fmt.Fprintf(b, "  → %s\n", text)
+	for _, a := range lagged.anomalies {
+		if !anyConcerned(failures, a) && !anyConcerned(r.Broken, a) && (a.Kind.Permanent() || a.Kind.Refusal()) {
+			r.warn(a)
+		}
 	}
 }
 
-// anomaliesOf returns the anomalies of a test, or else those of no known test.
-func (r *Run) anomaliesOf(test string) []worker.Anomaly {
-	var own, unknown []worker.Anomaly
-	isTest := func(name string) bool { return test == name || strings.HasSuffix(test, " > "+name) }
-	for _, a := range r.Anomalies {
-		if test == wholeCommand || slices.ContainsFunc(a.Tests, isTest) {
-			own = append(own, a)
-		} else if len(a.Tests) == 0 {
-			unknown = append(unknown, a)
+// explain adds to a failure the requests whose lag it has met.
+func (r *run) explain(failure Failure, repeat func(flags ...string) string) Finding {
+	f := Finding{Failure: failure, Permanent: permanent(failure.Causes)}
+	lag, flags := profile.WorkersKV, []string(nil)
+	for _, a := range f.Causes {
+		if a.Missed == nil {
+			continue
+		}
+		if w := r.store.writers[a.Missed.ID]; w != nil && w.lag != profile.Fast && !slices.Contains(f.Lagged, w.Lagged) {
+			f.Lagged, lag, flags = append(f.Lagged, w.Lagged), max(lag, w.lag), append(flags, "--lag", w.String())
 		}
 	}
-	if own == nil {
-		return unknown
+	f.Profile = lag.String()
+	f.Repeat = repeat(append([]string{"--profile", f.Profile}, flags...)...)
+	f.Causes = append(f.Causes, r.anomaliesOf(f.Test, func(a worker.Anomaly) bool { return a.Kind.Refusal() })...)
+	return f
+}
+
+func (r *Report) addRoamingRun(control, roaming *run) {
+	r.CallingKV = len(roaming.plan.roam)
+	r.Roaming = append(r.Roaming, roaming.failuresSince(control)...)
+}
+
+func (r *Report) addFaultRun(faulty *run) {
+	for _, a := range faulty.anomaliesOf("", func(a worker.Anomaly) bool { return a.Kind == worker.InjectedFault }) {
+		result := FaultResult{Anomaly: a}
+		if i := slices.IndexFunc(faulty.results, func(t hook.Result) bool { return t.Test == a.Test }); i >= 0 {
+			result.State = faulty.results[i].State
+		}
+		r.Faults = append(r.Faults, result)
 	}
-	return own
+}
+
+// summary describes a run that has ended, in one line.
+func (r *run) summary() string {
+	states := make(map[string]int)
+	for _, result := range r.results {
+		states[result.State]++
+	}
+	outcome := fmt.Sprintf("%d passed and %d failed", states[hook.Passed], states[hook.Failed])
+	switch {
+	case r.timedOut:
+		outcome = "The command was stopped"
+	case !r.passed && states[hook.Failed] == 0:
+		outcome = "The command failed"
+	case len(r.results) == 0:
+		outcome = "The command passed"
+	}
+	return fmt.Sprintf("%s, with %s in %.1f s.", outcome, count(r.calls, "KV call"), r.took.Seconds())
 }

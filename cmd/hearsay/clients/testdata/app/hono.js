@@ -1,0 +1,4 @@
+import { Hono } from "hono";
+import { routes } from "./routes.js";
+
+export const app = new Hono().all("*", (c) => routes(c.req.raw, c.env));

@@ -1,0 +1,3 @@
+import { routes } from "./routes.js";
+
+addEventListener("fetch", (event) => event.respondWith(routes(event.request, { KV }, event)));

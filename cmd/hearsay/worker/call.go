@@ -1,0 +1,170 @@
+// Package worker runs a project's own wrangler, Vite or test command, and serves the KV calls of its Workers.
+//
+// A [hook.Hook] in the command sends every KV call to a [Gateway], together with the request that made it. The
+// gateway applies the limits of Workers KV, passes the call to a [Store], and reports each [Anomaly]. For 'hearsay
+// worker dev' the store is a cluster of real [Nodes]. Package suite has the store for 'hearsay worker test'.
+//
+// Read call.go first, and then gateway.go. DESIGN.md has the reasons.
+package worker
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"hearsay/node"
+	"hearsay/store"
+)
+
+// A Request is one event that a Worker handles: an HTTP request with its calls over service bindings, a cron
+// trigger, a batch of a queue, an alarm or a WebSocket message.
+type Request struct {
+	ID string
+	// Label describes the event, for example "GET /me" or "scheduled()".
+	Label string
+	// Region is the name of a region. It is empty if the sender has named none.
+	Region string
+	// Object identifies the Durable Object that handles the event. It is empty for a plain Worker.
+	Object string
+	// Test is the name of the test that sent the request, as in hook.Result. It is empty if that is unknown.
+	Test string
+	// Attempt tells the retries of a test apart.
+	Attempt int
+	// Concurrent says that the test runs beside others, so that Test names only its group.
+	Concurrent bool
+}
+
+// An Op is a method of a KV binding. Get includes getWithMetadata and bulk reads.
+type Op string
+
+// The methods of a KV binding.
+const (
+	Get    Op = "get"
+	List   Op = "list"
+	Put    Op = "put"
+	Delete Op = "delete"
+)
+
+// Writes reports whether o changes a key.
+func (o Op) Writes() bool { return o == Put || o == Delete }
+
+// A Call is one call of a method of a KV binding.
+type Call struct {
+	Op Op
+	// Binding is the Worker's name for the namespace, and Namespace is its id in the project's configuration.
+	Binding, Namespace string
+	// Storage is the directory in which Miniflare would have kept the namespace. Calls with different
+	// directories would not have shared any data.
+	Storage string
+	// Keys has the key, the keys of a bulk read, or the prefix of a list.
+	Keys []string
+	// CacheTTL is for how long a get may be cached.
+	CacheTTL time.Duration
+
+	// Request is nil for a call outside any request, such as a test's seed or assertion.
+	Request *Request
+	// Number counts the calls of one invocation of the Worker, from 1.
+	Number int
+	// Test is the name of the running test, if that is known.
+	Test string
+	// Setup says that the call was made by a hook such as beforeEach, and not by the test itself.
+	Setup bool
+}
+
+// maxKeysShown bounds the keys of a bulk read in a description.
+const maxKeysShown = 3
+
+// String returns the call as the Worker might have written it, for example `SESSIONS.get("42")`.
+func (c *Call) String() string {
+	var args string
+	switch {
+	case c.Op == List && c.Keys[0] != "":
+		args = fmt.Sprintf("{prefix: %s}", quoteKey(c.Keys[0]))
+	case c.Op == List:
+	case len(c.Keys) == 1:
+		args = quoteKey(c.Keys[0])
+	default:
+		args = "[" + quoteKeys(c.Keys) + "]"
+	}
+	return fmt.Sprintf("%s.%s(%s)", c.Binding, c.Op, args)
+}
+
+func quoteKeys(keys []string) string {
+	var quoted []string
+	for _, key := range keys[:min(len(keys), maxKeysShown)] {
+		quoted = append(quoted, quoteKey(key))
+	}
+	if more := len(keys) - maxKeysShown; more > 0 {
+		quoted = append(quoted, fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(quoted, ", ")
+}
+
+// A Read is what a get or a list has seen of one key. The entries may be deleted or expired, and are nil for a
+// key that was never written.
+type Read struct {
+	Key string
+	// Shown is the entry that the Worker got, and Newest is the one that a strongly consistent store would have
+	// returned.
+	Shown, Newest *store.Entry
+	// LongCache says that the entry came from a cache with a cacheTtl above the default.
+	LongCache bool
+}
+
+// Stale reports whether the Worker can tell the result of an op from a fresh one.
+func (r Read) Stale(op Op) bool {
+	if !live(r.Shown) || !live(r.Newest) {
+		return live(r.Shown) != live(r.Newest)
+	}
+	if op == List {
+		return !bytes.Equal(r.Shown.Metadata, r.Newest.Metadata)
+	}
+	return !sameContent(r.Shown, r.Newest)
+}
+
+func live(e *store.Entry) bool { return e != nil && e.Live(time.Now().UnixNano()) }
+
+func versionOf(e *store.Entry) store.Version {
+	if e == nil {
+		return store.Version{}
+	}
+	return e.Version
+}
+
+func sameContent(a, b *store.Entry) bool {
+	if a.Manifest != nil || b.Manifest != nil {
+		return a.Version == b.Version
+	}
+	return bytes.Equal(a.Value, b.Value) && bytes.Equal(a.Metadata, b.Metadata)
+}
+
+// An Action changes all data in a storage directory.
+type Action string
+
+// The actions.
+const (
+	// Settle stands for waiting a minute.
+	Settle Action = "settle"
+	// Push saves the state, Pop returns to the last saved state, and Reset deletes all keys. Test runners
+	// use them to isolate tests.
+	Push  Action = "push"
+	Pop   Action = "pop"
+	Reset Action = "reset"
+)
+
+// A Store keeps the data of a Worker. It is safe for concurrent use.
+type Store interface {
+	// Serve responds to r, which is c in the protocol of KV bindings. For a get it returns a Read of each key,
+	// and for a list at least those that are stale.
+	Serve(w http.ResponseWriter, r *http.Request, c *Call) ([]Read, error)
+	// Newest returns the entry that was last written to a key of c's namespace in any region, or nil.
+	Newest(c *Call, key string) (*store.Entry, error)
+	// Seed gives a namespace its first keys, which are visible everywhere at once. It does nothing if the
+	// namespace exists. The keys of ws have no namespace.
+	Seed(ctx context.Context, storage, namespace string, ws []node.Write) error
+	// Apply performs the action on a storage directory.
+	Apply(ctx context.Context, a Action, storage string) error
+}

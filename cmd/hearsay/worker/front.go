@@ -1,0 +1,165 @@
+package worker
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"syscall"
+)
+
+// SettlePath is the path of a request that stands for waiting a minute. Cloudflare reserves /cdn-cgi/, so it
+// hides no route of a Worker.
+const SettlePath = "/cdn-cgi/hearsay/settle"
+
+// headerRegion names the region of a request. The hook's runtime removes it.
+const headerRegion = "Hearsay-Region"
+
+// A location has the fields of request.cf that differ between regions.
+type location struct {
+	Colo        string `json:"colo"`
+	City        string `json:"city"`
+	Region      string `json:"region"`
+	RegionCode  string `json:"regionCode"`
+	PostalCode  string `json:"postalCode"`
+	Country     string `json:"country"`
+	Continent   string `json:"continent"`
+	Timezone    string `json:"timezone"`
+	Latitude    string `json:"latitude"`
+	Longitude   string `json:"longitude"`
+	IsEUCountry any    `json:"isEUCountry"` // "1" or false
+}
+
+var locations = map[string]location{
+	"us-east":         {"IAD", "Ashburn", "Virginia", "VA", "20147", "US", "NA", "America/New_York", "39.04", "-77.49", false},
+	"eu-west":         {"DUB", "Dublin", "Leinster", "L", "D02", "IE", "EU", "Europe/Dublin", "53.35", "-6.26", "1"},
+	"ap-northeast":    {"NRT", "Tokyo", "Tokyo", "13", "100-0001", "JP", "AS", "Asia/Tokyo", "35.69", "139.69", false},
+	"sa-east":         {"GRU", "São Paulo", "São Paulo", "SP", "01000-000", "BR", "SA", "America/Sao_Paulo", "-23.55", "-46.63", false},
+	"ap-south":        {"BOM", "Mumbai", "Maharashtra", "MH", "400001", "IN", "AS", "Asia/Kolkata", "19.08", "72.88", false},
+	"us-west":         {"PDX", "Portland", "Oregon", "OR", "97201", "US", "NA", "America/Los_Angeles", "45.52", "-122.68", false},
+	"eu-central":      {"FRA", "Frankfurt", "Hesse", "HE", "60311", "DE", "EU", "Europe/Berlin", "50.11", "8.68", "1"},
+	"ap-southeast":    {"SYD", "Sydney", "New South Wales", "NSW", "2000", "AU", "OC", "Australia/Sydney", "-33.87", "151.21", false},
+	"af-south":        {"CPT", "Cape Town", "Western Cape", "WC", "8001", "ZA", "AF", "Africa/Johannesburg", "-33.92", "18.42", false},
+	"ca-central":      {"YUL", "Montréal", "Quebec", "QC", "H2Y", "CA", "NA", "America/Toronto", "45.50", "-73.57", false},
+	"me-south":        {"BAH", "Manama", "Manama", "13", "304", "BH", "AS", "Asia/Bahrain", "26.23", "50.59", false},
+	"ap-southeast-sg": {"SIN", "Singapore", "Singapore", "01", "018956", "SG", "AS", "Asia/Singapore", "1.29", "103.85", false},
+}
+
+// An Endpoint is the address of the Worker in a region.
+type Endpoint struct {
+	Region string `json:"name"`
+	City   string `json:"city,omitempty"`
+	URL    string `json:"url"`
+}
+
+// Fronts are reverse proxies before the project's development server. Each adds its region to the requests.
+type Fronts struct {
+	Endpoints []Endpoint
+	servers   []*http.Server
+}
+
+// An Upstream returns the URL of the development server. It may wait until that is ready.
+type Upstream func(context.Context) (*url.URL, error)
+
+// ErrPortInUse is wrapped by the error of OpenFronts if another program has one of the ports.
+var ErrPortInUse = errors.New("is in use")
+
+// OpenFronts listens for each region, on consecutive ports from port on, or on free ones if port is 0. The front
+// of an empty name adds no region. The caller closes the fronts.
+func OpenFronts(regions []string, port int, upstream Upstream, g *Gateway) (*Fronts, error) {
+	f := new(Fronts)
+	for _, region := range regions {
+		s, addr, err := listen(port, newFront(region, upstream, g))
+		if errors.Is(err, syscall.EADDRINUSE) {
+			err = fmt.Errorf("port %d %w", port, ErrPortInUse)
+		}
+		if err != nil {
+			f.Close()
+			return nil, err
+		}
+		f.servers, f.Endpoints = append(f.servers, s), append(f.Endpoints, Endpoint{region, locations[region].City, "http://" + addr})
+		if port > 0 {
+			port++
+		}
+	}
+	return f, nil
+}
+
+// Close ends all requests.
+func (f *Fronts) Close() {
+	for _, s := range f.servers {
+		s.Close()
+	}
+}
+
+// toUpstream makes a new connection for each request, because workerd closes idle ones, and a POST that meets
+// a closed connection cannot be repeated.
+var toUpstream = &http.Transport{
+	DisableKeepAlives: true, DisableCompression: true, DialContext: dialLeniently,
+	TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, // a development server signs its own certificate
+}
+
+func newFront(region string, upstream Upstream, g *Gateway) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == SettlePath {
+			if err := g.Settle(r.Context()); err != nil {
+				http.Error(w, "hearsay: "+err.Error(), http.StatusServiceUnavailable)
+				return
+			}
+			fmt.Fprintln(w, "settled")
+			return
+		}
+		unreachable := func(w http.ResponseWriter, _ *http.Request, err error) {
+			http.Error(w, "hearsay: the development server does not respond: "+err.Error(), http.StatusBadGateway)
+		}
+		target, err := upstream(r.Context())
+		if err != nil {
+			unreachable(w, r, err)
+			return
+		}
+		proxy := httputil.ReverseProxy{
+			Transport: toUpstream, ErrorHandler: unreachable, ErrorLog: log.New(io.Discard, "", 0), // it logs clients that went away
+			Rewrite: func(r *httputil.ProxyRequest) {
+				// The Host header stays, so that the Worker's redirects and links lead to the same region.
+				*r.Out.URL = *r.In.URL
+				r.Out.URL.Scheme, r.Out.URL.Host = target.Scheme, target.Host
+				for _, name := range []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"} {
+					r.Out.Header[name] = r.In.Header[name] // ReverseProxy has removed them
+				}
+				if region != "" {
+					r.Out.Header.Set(headerRegion, region)
+				}
+			},
+		}
+		w.Header()["Content-Type"] = nil                     // net/http would guess one
+		_ = http.NewResponseController(w).EnableFullDuplex() // a Worker may respond while it reads
+		proxy.ServeHTTP(w, r)
+		if r.ContentLength != 0 { // in full duplex, an unread body breaks the connection
+			_ = http.NewResponseController(w).Flush()
+			_, _ = io.Copy(io.Discard, r.Body)
+		}
+	})
+}
+
+// A lenientConn ignores failed writes. A Worker may respond without reading the request's body, and net/http
+// would report the broken pipe instead of that response. A real failure also fails the read.
+type lenientConn struct{ net.Conn }
+
+func (c lenientConn) Write(p []byte) (int, error) {
+	_, _ = c.Conn.Write(p)
+	return len(p), nil
+}
+
+func dialLeniently(ctx context.Context, network, addr string) (net.Conn, error) {
+	c, err := new(net.Dialer).DialContext(ctx, network, addr)
+	if err != nil {
+		return nil, err
+	}
+	return lenientConn{c}, nil
+}

@@ -1,0 +1,264 @@
+package worker
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"hearsay/store"
+)
+
+// A history forgets the oldest requests and writes beyond these bounds. It may then miss a lost update, or say
+// "another client" instead of naming a request.
+const (
+	maxRequests = 4096
+	maxWriters  = 1 << 16
+	// maxNotes bounds the keys, the lists and the faults that are remembered for one request.
+	maxNotes = 10_000
+)
+
+// A history remembers what each request has read and who wrote each version, and finds anomalies in that. It is
+// not safe for concurrent use.
+type history struct {
+	requests *cache[string, *activity] // by Request.ID
+	writers  *cache[store.Version, writer]
+	gaps     map[string]bool // those that were reported
+	deliver  func(Anomaly)
+}
+
+type writer struct {
+	request *Request // nil for a call outside any request
+	test    string
+	at      time.Time
+}
+
+type namespacedKey struct{ namespace, key string }
+
+// An activity is what one request has done so far.
+type activity struct {
+	seen       map[namespacedKey]*store.Entry // what the last get of each key returned
+	emptyLists []emptyList
+	faults     []*injected // that have not been reported
+	outcome    string      // empty until the request has ended
+}
+
+// An emptyList is a list that showed no key although its prefix had one.
+type emptyList struct {
+	call   *Call
+	missed Read
+}
+
+type injected struct {
+	call    *Call
+	fault   Fault
+	retried bool
+}
+
+func newHistory(deliver func(Anomaly)) *history {
+	return &history{
+		requests: newCache[string, *activity](maxRequests), writers: newCache[store.Version, writer](maxWriters),
+		gaps: make(map[string]bool), deliver: deliver,
+	}
+}
+
+// activity returns that of r. Calls outside requests have nothing in common, so each gets a new one.
+func (h *history) activity(r *Request) *activity {
+	if r != nil {
+		if a, ok := h.requests.get(r.ID); ok {
+			return a
+		}
+	}
+	a := &activity{seen: make(map[namespacedKey]*store.Entry)}
+	if r != nil {
+		h.requests.add(r.ID, a)
+	}
+	return a
+}
+
+// report adds to a where c was made, and delivers it.
+func (h *history) report(c *Call, a Anomaly) {
+	a.Test = c.Test
+	if c.Request != nil {
+		a.Request, a.Region = c.Request.Label, c.Request.Region
+	}
+	h.deliver(a)
+}
+
+func (h *history) reportGap(c *Call, id, text string) {
+	if !h.gaps[id] {
+		h.gaps[id] = true
+		h.report(c, Anomaly{Kind: Gap, Text: text})
+	}
+}
+
+// begin takes every call before it is served.
+func (h *history) begin(c *Call, untraced bool) {
+	if c.Request == nil {
+		if untraced {
+			h.reportGap(c, "untraced", fmt.Sprintf("%v was called outside any request that hearsay can follow, probably in an RPC method or a Workflow. "+
+				"Such calls have no region and no limits, and a test run does not check them.", c))
+		}
+		return
+	}
+	if c.Request.Concurrent {
+		h.reportGap(c, "concurrent", "Vitest does not say which of several concurrent tests sends a request, so their requests count for their group.")
+	}
+	for _, f := range h.activity(c.Request).faults {
+		f.retried = f.retried || f.call.Op == c.Op && f.call.Namespace == c.Namespace && slices.Equal(f.call.Keys, c.Keys)
+	}
+}
+
+// read takes the results of a get or a list. Empty says that a list has shown no key.
+func (h *history) read(c *Call, reads []Read, empty bool) {
+	a := h.activity(c.Request)
+	for _, r := range reads {
+		if c.Op == Get && len(a.seen) < maxNotes {
+			a.seen[namespacedKey{c.Namespace, r.Key}] = r.Shown
+		}
+	}
+	stale := slices.DeleteFunc(reads, func(r Read) bool { return !r.Stale(c.Op) })
+	if len(stale) == 0 {
+		return
+	}
+	first := stale[0]
+	if empty && len(a.emptyLists) < maxNotes {
+		a.emptyLists = append(a.emptyLists, emptyList{c, first})
+	}
+	found := Anomaly{Kind: StaleRead, Missed: h.request(first.Newest)}
+	if c.Op == List {
+		found.Text, found.Advice = h.describeList(c, first), adviceList
+	} else {
+		found.Text, found.Advice = h.describeGet(c, first)
+	}
+	if more := len(stale) - 1; more > 0 {
+		found.Text += fmt.Sprintf(" The result is stale for %d more of the keys.", more)
+	}
+	h.report(c, found)
+}
+
+func (h *history) describeGet(c *Call, r Read) (text, advice string) {
+	result, change := quote(r.Shown, r.Newest), "written "+quote(r.Newest, r.Shown)
+	switch {
+	case !live(r.Newest):
+		change, advice = "deleted the key", adviceDeleted
+	case !live(r.Shown):
+		advice = adviceAbsent
+	default:
+		advice = adviceOld
+	}
+	if len(c.Keys) > 1 {
+		result += " for " + quoteKey(r.Key)
+	}
+	if r.LongCache {
+		result, advice = result+" from a cache with a long cacheTtl", adviceLongCache
+	}
+	return fmt.Sprintf("%v returned %s, although %s had %s.", c, result, h.writer(c, r.Newest), change), advice
+}
+
+func (h *history) describeList(c *Call, r Read) string {
+	result, change := "showed old metadata for", "changed"
+	if !live(r.Newest) {
+		result, change = "still showed", "deleted"
+	} else if !live(r.Shown) {
+		result, change = "missed", "written"
+	}
+	return fmt.Sprintf("%v %s %s, which %s had %s.", c, result, quoteKey(r.Key), h.writer(c, r.Newest), change)
+}
+
+// write takes a write that has replaced an entry, which may be nil. Only a request that has read an older
+// version and then puts a value can lose an update, so a blind write is never reported.
+func (h *history) write(c *Call, replaced, written *store.Entry) {
+	h.writers.add(written.Version, writer{c.Request, c.Test, time.Now()})
+	a, key := h.activity(c.Request), namespacedKey{c.Namespace, c.Keys[0]}
+	seen, wasRead := a.seen[key]
+	delete(a.seen, key)
+	missed := wasRead && versionOf(seen) != versionOf(replaced) && Read{Shown: seen, Newest: replaced}.Stale(Get)
+	if w := h.request(replaced); w != nil && c.Request != nil && w.ID == c.Request.ID {
+		missed = false // the request's own calls have overlapped
+	}
+	switch {
+	case c.Op == Delete || missed && filledTwice(seen, replaced, written):
+		// The key ends up as it would have after a fresh read.
+	case missed && live(replaced):
+		h.report(c, Anomaly{Kind: LostUpdate, Missed: h.request(replaced), Advice: adviceLost, Text: fmt.Sprintf(
+			"%v lost an update: the request had read %s, and replaced %s, which %s had written, with %s.",
+			c, quote(seen, replaced), quote(replaced, seen), h.writer(c, replaced), quote(written, replaced))})
+	case missed && replaced != nil && replaced.Tombstone:
+		h.report(c, Anomaly{Kind: RevivedKey, Missed: h.request(replaced), Advice: adviceRevived, Text: fmt.Sprintf(
+			"%v revived a deleted key: the request had read %s, although %s had deleted the key.", c, quote(seen, nil), h.writer(c, replaced))})
+	case !live(replaced):
+		h.checkDuplicate(c, a)
+	}
+}
+
+// filledTwice reports whether two requests have found a key missing and written the same value, as they do to fill
+// a cache. That loses nothing, unless the value is the first of a counter.
+func filledTwice(seen, replaced, written *store.Entry) bool {
+	_, notNumber := strconv.Atoi(string(written.Value))
+	return !live(seen) && live(replaced) && sameContent(replaced, written) && notNumber != nil
+}
+
+// checkDuplicate takes a put that creates a key.
+func (h *history) checkDuplicate(c *Call, a *activity) {
+	i := slices.IndexFunc(a.emptyLists, func(l emptyList) bool {
+		return l.call.Namespace == c.Namespace && strings.HasPrefix(c.Keys[0], l.call.Keys[0])
+	})
+	if i < 0 {
+		return
+	}
+	l := a.emptyLists[i]
+	a.emptyLists = slices.Delete(a.emptyLists, i, i+1)
+	h.report(c, Anomaly{Kind: DuplicateKey, Missed: h.request(l.missed.Newest), Advice: adviceDuplicate, Text: fmt.Sprintf(
+		"%v probably created a duplicate: %v had been empty, although %s had written %s.", c, l.call, h.writer(c, l.missed.Newest), quoteKey(l.missed.Key))})
+}
+
+// request returns the request that wrote e, or nil.
+func (h *history) request(e *store.Entry) *Request {
+	w, _ := h.writers.get(versionOf(e))
+	return w.request
+}
+
+// writer names the writer of e in a text about c.
+func (h *history) writer(c *Call, e *store.Entry) string {
+	w, known := h.writers.get(versionOf(e))
+	switch {
+	case !known || w.request == nil && w.test == "":
+		return "another client"
+	case w.request == nil && w.test == c.Test:
+		return "the test"
+	case w.request == nil:
+		return "an earlier test"
+	case c.Request != nil && w.request.ID == c.Request.ID:
+		return "the same request"
+	case w.request.Region != "":
+		return w.request.Label + " in " + w.request.Region
+	case c.Request != nil && w.request.Label == c.Request.Label:
+		return "an earlier " + w.request.Label
+	}
+	return w.request.Label
+}
+
+// inject takes a call that gets a fault. The fault is reported when its request ends.
+func (h *history) inject(c *Call, f Fault) {
+	a := h.activity(c.Request)
+	if a.outcome != "" {
+		h.report(c, Anomaly{Kind: InjectedFault, Text: fmt.Sprintf("%s in the background, after the Worker had %s.", f.describe(c), a.outcome)})
+	} else if len(a.faults) < maxNotes {
+		a.faults = append(a.faults, &injected{call: c, fault: f})
+	}
+}
+
+// end takes the outcome of a request, such as "responded with 200".
+func (h *history) end(r *Request, outcome string) {
+	a := h.activity(r)
+	for _, f := range a.faults {
+		reaction := outcome
+		if f.retried {
+			reaction = "repeated the call and " + outcome
+		}
+		h.report(f.call, Anomaly{Kind: InjectedFault, Text: fmt.Sprintf("%s. The Worker %s.", f.fault.describe(f.call), strings.TrimSuffix(reaction, "."))})
+	}
+	a.faults, a.outcome = nil, outcome
+}

@@ -1,0 +1,25 @@
+// A reporter for Vitest that passes the result of each test to hearsay. preload.cjs adds it to the command line.
+const { record, uniqueName } = process[Symbol.for("hearsay.reporter")];
+
+// visit takes a file, a group or a test, and functions that return the children and the result of one.
+function visit(task, name, childrenOf, resultOf) {
+  const children = childrenOf(task);
+  if (!children) return record({ result: { test: name, ...resultOf(task) } });
+  for (const child of children) visit(child, `${name} > ${uniqueName(child, children)}`, childrenOf, resultOf);
+}
+
+export default class {
+  // Vitest 3 and later call this method.
+  onTestRunEnd(modules) {
+    this.reported = true;
+    const resultOf = (test) => ({ state: test.result().state, error: test.result().errors?.[0]?.message });
+    for (const module of modules) visit(module, module.moduleId, (task) => task.children?.array(), resultOf);
+  }
+
+  // Vitest 1 and 2 call this one.
+  onFinished(files = []) {
+    if (this.reported) return;
+    const resultOf = ({ result }) => ({ state: { pass: "passed", fail: "failed" }[result?.state] ?? "skipped", error: result?.errors?.[0]?.message });
+    for (const file of files) visit(file, file.filepath, (task) => task.tasks, resultOf);
+  }
+}

@@ -1,0 +1,159 @@
+package worker
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"hearsay/clock"
+	"hearsay/node/kv"
+	"hearsay/node/profile"
+	"hearsay/store"
+)
+
+// DefaultMaxOperations is the number of KV operations that Workers KV allows in one invocation of a Worker. The
+// source is the page "Limits" of its documentation.
+const DefaultMaxOperations = 1000
+
+// Limits are the limits of Workers KV that depend on more than one call. They apply only to the calls of requests.
+type Limits struct {
+	// MaxOperations bounds the KV calls of one invocation. A bulk read counts once. Zero means no limit.
+	MaxOperations int
+	// Quota bounds the operations of a day.
+	Quota profile.Quota
+	// EnforceWriteRate refuses a second write to a key within a second, as production may. Otherwise such a
+	// write succeeds and is reported, because tests and scripts run much faster than users act.
+	EnforceWriteRate bool
+}
+
+// A limiter applies Limits, and reports the calls that exceed them.
+type limiter struct {
+	Limits
+	usage   profile.Usage
+	settled map[string]time.Time // of the last settle, by storage directory
+}
+
+func newLimiter(l Limits) limiter { return limiter{Limits: l, settled: make(map[string]time.Time)} }
+
+// settle ends the second after each earlier write.
+func (l *limiter) settle(storage string) { l.settled[storage] = time.Now() }
+
+// admit returns the error that production would give c, or nil. The hook's runtime knows these messages.
+func (l *limiter) admit(c *Call, h *history) error {
+	if c.Request == nil {
+		return nil
+	}
+	if l.MaxOperations > 0 && c.Number > l.MaxOperations {
+		const reason = "Too many API requests by single worker invocation."
+		if c.Number == l.MaxOperations+1 {
+			h.report(c, Anomaly{Kind: OperationLimit, Advice: adviceOperations,
+				Text: fmt.Sprintf("%v threw %q, because one invocation may make only %d KV operations.", c, reason, l.MaxOperations)})
+		}
+		return tooMany(reason)
+	}
+	kind := map[Op]int{Get: profile.Reads, List: profile.Lists, Put: profile.Writes, Delete: profile.Deletes}[c.Op]
+	var cost profile.Quota
+	cost[kind] = uint64(len(c.Keys))
+	if l.usage.Charge(clock.Reading{Wall: time.Now().UnixNano()}, l.Quota, cost) != nil {
+		reason := profile.QuotaMessage(kind)
+		h.report(c, Anomaly{Kind: QuotaExceeded, Advice: adviceQuota,
+			Text: fmt.Sprintf("%v threw %q, because the daily quota (%v) is used up.", c, reason, &l.Quota)})
+		return tooMany(reason)
+	}
+	return nil
+}
+
+// admitWrite applies the limit of one write a second to a write that replaces an entry.
+func (l *limiter) admitWrite(c *Call, replaced *store.Entry, h *history) error {
+	w, ok := h.writers.get(versionOf(replaced))
+	if c.Request == nil || !ok || w.request == nil || time.Since(w.at) >= time.Second || w.at.Before(l.settled[c.Storage]) {
+		return nil
+	}
+	earlier := fmt.Sprintf("%s had written the key less than a second before", h.writer(c, replaced))
+	if !l.EnforceWriteRate {
+		h.report(c, Anomaly{Kind: WriteRate, Advice: adviceWriteRate, Text: fmt.Sprintf("%v may fail with 429 in production, because %s.", c, earlier)})
+		return nil
+	}
+	h.report(c, Anomaly{Kind: WriteRefused, Advice: adviceWriteRate, Text: fmt.Sprintf("%v failed with 429, because %s.", c, earlier)})
+	return tooMany(http.StatusText(http.StatusTooManyRequests))
+}
+
+func tooMany(reason string) error {
+	return &kv.Error{Status: http.StatusTooManyRequests, Code: kv.CodeInvalid, Reason: reason}
+}
+
+// A Fault is a failure of Workers KV that a gateway can inject into a call.
+type Fault string
+
+// The faults.
+const (
+	NoFault Fault = ""
+	// ServerError makes the call throw without any effect.
+	ServerError Fault = "server-error"
+	// Slow delays the call by SlowDelay.
+	Slow Fault = "slow"
+	// AppliedError makes a write throw although it was applied.
+	AppliedError Fault = "applied-error"
+)
+
+// SlowDelay is long enough to trip a short timeout of a Worker, and below Vitest's limit of 5 s for a test.
+const SlowDelay = 2 * time.Second
+
+// Faults returns the faults that can be injected into an op.
+func Faults(op Op) []Fault {
+	if op.Writes() {
+		return []Fault{ServerError, Slow, AppliedError}
+	}
+	return []Fault{ServerError, Slow}
+}
+
+var errInjected = &kv.Error{Status: http.StatusInternalServerError, Reason: http.StatusText(http.StatusInternalServerError)}
+
+// before injects the part of f that comes before the call is served.
+func (f Fault) before(ctx context.Context) error {
+	switch f {
+	case ServerError:
+		return errInjected
+	case Slow:
+		select {
+		case <-time.After(SlowDelay):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+// after injects the part of f that comes after the call was served.
+func (f Fault) after() error {
+	if f == AppliedError {
+		return errInjected
+	}
+	return nil
+}
+
+func (f Fault) describe(c *Call) string {
+	switch f {
+	case Slow:
+		return fmt.Sprintf("%v took %v", c, SlowDelay)
+	case AppliedError:
+		return fmt.Sprintf("%v failed with 500 although it was applied", c)
+	}
+	return fmt.Sprintf("%v failed with 500", c)
+}
+
+// RandomFaults returns an Options.Observe that gives each call a fault with a probability. The same seed and the
+// same order of calls give the same faults.
+func RandomFaults(probability float64, seed uint64) func(*Call) Fault {
+	var calls atomic.Uint64
+	return func(c *Call) Fault {
+		draw := rand.New(rand.NewPCG(seed, calls.Add(1)))
+		if faults := Faults(c.Op); draw.Float64() < probability {
+			return faults[draw.IntN(len(faults))]
+		}
+		return NoFault
+	}
+}

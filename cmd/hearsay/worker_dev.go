@@ -1,0 +1,234 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zapcore"
+
+	"hearsay/cmd/hearsay/worker"
+	"hearsay/cmd/hearsay/worker/hook"
+	"hearsay/node/profile"
+	"hearsay/node/server"
+	"hearsay/node/server/api"
+)
+
+// urlHintAfter is how long a command may run without a URL before the user is told about --upstream.
+const urlHintAfter = 30 * time.Second
+
+type workerDevFlags struct {
+	devFlags
+	limits    *limitFlags
+	port      int
+	upstream  string
+	faults    bool
+	faultRate float64
+}
+
+func newWorkerDev() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "dev [COMMAND]...",
+		Short: "Run your project's development server with a URL for each of five regions",
+		Long: `Run your project's own development server, and print a URL for each region. Its KV bindings lead
+to a cluster that behaves like production, and the log explains each stale read. The configuration,
+bundling, reloading and all other bindings remain the job of wrangler or Vite.
+
+Without a COMMAND, hearsay runs the project's script "dev" or "start" if that uses wrangler or
+Cloudflare's Vite plugin, and otherwise 'wrangler dev' or 'wrangler pages dev'. It installs a
+wrangler for itself if the project has none. The Worker starts with the keys of wrangler's local state.
+
+A request to ` + worker.SettlePath + ` stands for waiting a minute.
+
+hearsay supports ` + hook.Supported + `.`,
+		Example: `  hearsay worker dev
+  hearsay worker dev --profile adversarial -- npx wrangler dev --env staging
+  hearsay worker dev --faults -- npx vite dev`,
+	}
+	f := workerDevFlags{devFlags: devFlags{nodesPerRegion: 1, cluster: clusterConfig{node: server.DefaultConfig()}}}
+	profiles := &f.cluster.node.Profile
+	profiles.Default = profile.WorkersKV
+	cmd.Flags().SetInterspersed(false) // later flags belong to the command
+	cmd.Flags().IntVar(&f.regions, "regions", 5, "number of regions")
+	cmd.Flags().IntVar(&f.port, "port", 8801, "port of the Worker in the first region; the others follow it (0: free ports)")
+	cmd.Flags().StringVar(&f.upstream, "upstream", "", "URL of the server that COMMAND starts (default the one that it prints)")
+	cmd.Flags().StringVar(&f.cluster.listen, "listen", "", "address of the web UI; the nodes' client ports follow it (default 127.0.0.1:8700, if that is free)")
+	cmd.Flags().StringVar(&f.cluster.dir, "data", "", "directory for the KV data (default a temporary one, removed at the end)")
+	cmd.Flags().Var(&profiles.Default, "profile", "how stale reads are: fast, workers-kv or adversarial; 'hearsay kv namespace profile' explains and overrules it")
+	completeFlag(cmd, "profile", profileNames())
+	cmd.Flags().Var(&profiles.OwnWrites, "own-writes", "whether a region reads its own writes at once under workers-kv: promised or unpromised")
+	f.limits = addLimitFlags(cmd)
+	cmd.Flags().BoolVar(&f.faults, "faults", false, "inject errors, slow responses, and writes that throw although they were applied")
+	cmd.Flags().Float64Var(&f.faultRate, "fault-rate", 0.1, "probability that --faults hits a KV call")
+	cmd.Flags().Uint64Var(&profiles.Seed, "seed", 0, "seed that decides which calls get faults, and for how long each key is hidden")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		ctx, stop := untilStopped(cmd.Context())
+		defer stop()
+		context.AfterFunc(ctx, stop)
+		if len(args) == 0 {
+			args = worker.DevArgs()
+		}
+		if err := f.run(ctx, cmd, args); ctx.Err() == nil || !errors.Is(err, context.Canceled) {
+			return err
+		}
+		return nil // interrupted
+	}
+	return cmd
+}
+
+// check validates the flags, and returns the URL of --upstream, which may be nil.
+func (f *workerDevFlags) check() (*url.URL, error) {
+	if last := 1<<16 - f.regions; f.port < 0 || f.port > last {
+		return nil, usageError("--port is %d, want 0 to %d", f.port, last)
+	}
+	if !(f.faultRate > 0 && f.faultRate <= 1) {
+		return nil, usageError("--fault-rate is %v, want more than 0 and at most 1", f.faultRate)
+	}
+	if f.upstream == "" {
+		return nil, nil
+	}
+	u, err := url.Parse(f.upstream)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Port() == "" {
+		return nil, usageError("--upstream is %q, want a URL like http://localhost:3000", f.upstream)
+	}
+	return u, nil
+}
+
+func (f *workerDevFlags) run(ctx context.Context, cmd *cobra.Command, args []string) (err error) {
+	profiles := f.cluster.node.Profile
+	if f.wan = "aws"; profiles.Default == profile.Fast {
+		f.wan = "none" // its writes wait for all regions
+	}
+	stderr := zapcore.Lock(zapcore.AddSync(cmd.ErrOrStderr()))
+	say := func(text string) { fmt.Fprintln(stderr, "[hearsay] "+hints(text)) }
+	f.cluster.listen, f.cluster.progress = cmp.Or(f.cluster.listen, freePageAddress()), newTicker(cmd)
+	f.cluster.node.Log = zap.New(zapcore.NewCore(zapcore.NewConsoleEncoder(zapcore.EncoderConfig{MessageKey: "message"}), stderr, zap.ErrorLevel))
+	cfg, configErr := f.config()
+	upstream, flagErr := f.check()
+	limits, limitErr := f.limits.get(cmd, profiles.Default)
+	if err := cmp.Or(configErr, flagErr, limitErr); err != nil {
+		return err
+	}
+	command, err := worker.NewServerCommand(ctx, args, say)
+	if err != nil {
+		return err
+	}
+	if isTerminal(cmd.ErrOrStderr()) && os.Getenv("NO_COLOR") == "" {
+		command.Env = append(command.Env, "FORCE_COLOR=1")
+	}
+
+	c, err := startCluster(ctx, cfg)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, context.Cause(c.ctx), c.close()) }()
+	if names := c.absent(); names != nil {
+		return usageError("--data also has the nodes %s; use the --regions of the last start, or another directory", strings.Join(names, ", "))
+	}
+	opt := worker.Options{Store: c.workerNodes(), Limits: limits, Report: worker.NewLog(say)}
+	if f.faults {
+		opt.Observe = worker.RandomFaults(f.faultRate, profiles.Seed)
+	}
+	g, err := worker.NewGateway(opt)
+	if err != nil {
+		return err
+	}
+	defer g.Close()
+
+	say(fmt.Sprintf("Running '%v'.", command))
+	s, err := worker.StartServer(command, g.HookSettings(), upstream, stderr, func(string) {})
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	return f.serve(ctx, cmd, c, g, s, say)
+}
+
+// serve prints the URLs once the server is ready, and returns when it, the cluster or ctx ends.
+func (f *workerDevFlags) serve(ctx context.Context, cmd *cobra.Command, c *cluster, g *worker.Gateway, s *worker.Server, say func(string)) error {
+	var regions []string
+	for _, r := range c.regions {
+		regions = append(regions, r.name)
+	}
+	fronts, err := worker.OpenFronts(regions, f.port, s.URL, g)
+	if errors.Is(err, worker.ErrPortInUse) && !cmd.Flags().Changed("port") {
+		fronts, err = worker.OpenFronts(regions, 0, s.URL, g)
+	}
+	if err != nil {
+		return fmt.Errorf("%w; choose other ports with --port", err)
+	}
+	defer fronts.Close()
+
+	hint := time.AfterFunc(urlHintAfter, func() { say("The command is not ready yet. If it runs but prints no URL, name that with --upstream.") })
+	log, err := s.AwaitReady(ctx)
+	hint.Stop()
+	if err := cmp.Or(err, c.workerNodes().AwaitProfiles(ctx)); err != nil {
+		return err
+	}
+	if len(log.Namespaces) == 0 {
+		log.Gaps = append(log.Gaps, "The Worker has no KV namespace, so only request.cf differs between the regions.")
+	}
+	for _, gap := range log.Gaps {
+		say(gap)
+	}
+	if err := printResult(cmd, workerEndpoints{fronts.Endpoints, c.nodes()[0].Profiles().Of(profile.Cluster).String(), log.Namespaces, c.page.url()}); err != nil {
+		return err
+	}
+	select {
+	case <-ctx.Done():
+	case <-c.ctx.Done():
+	case <-s.Exited():
+		return s.Err()
+	}
+	return nil
+}
+
+func (c *cluster) workerNodes() worker.Nodes {
+	return func() (all []api.Backend) {
+		for _, h := range c.nodes() {
+			all = append(all, h)
+		}
+		return all
+	}
+}
+
+// freePageAddress prefers the default of the other commands. 'hearsay dev' may have taken it.
+func freePageAddress() string {
+	ln, err := net.Listen("tcp", strings.TrimPrefix(defaultPage, "http://"))
+	if err != nil {
+		return "127.0.0.1:0"
+	}
+	defer ln.Close()
+	return ln.Addr().String()
+}
+
+type workerEndpoints struct {
+	Regions    []worker.Endpoint `json:"regions"`
+	Profile    string            `json:"profile"`
+	Namespaces map[string]string `json:"namespaces"` // titles by binding
+	Page       string            `json:"page"`
+}
+
+func (e workerEndpoints) String() string {
+	rows := []string{"REGION\tCITY\tWORKER"}
+	for _, r := range e.Regions {
+		rows = append(rows, row(r.Region, r.City, r.URL))
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "\n%s\n\nThe profile is %s. The web UI at %s can partition the regions.\n", table(rows), e.Profile, e.Page)
+	for _, binding := range slices.Sorted(maps.Keys(e.Namespaces)) {
+		fmt.Fprintf(&b, "The keys of env.%s: hearsay kv key list --namespace %s --api %s\n", binding, worker.ShellQuote(e.Namespaces[binding]), e.Page)
+	}
+	b.WriteString("Ctrl-C stops the Worker and the cluster.\n")
+	return hints(b.String())
+}
