@@ -41,11 +41,11 @@ build: engine ## the binary with the lessons, into bin/
 	go build -o bin/ ./cmd/hearsay
 
 # Inlining is off, for a smaller download.
-ENGINE := sim/page/dist
+ENGINE := sim/web/dist
 .PHONY: engine lessons
-engine: ## the simulator for browsers, and its lessons, into ENGINE=sim/page/dist
+engine: ## the simulator for browsers, and its lessons, into ENGINE=sim/web/dist
 	GOOS=wasip1 GOARCH=wasm go build -buildmode=c-shared -trimpath -buildvcs=false -gcflags=all=-l -ldflags='-s -w' -o $(ENGINE)/engine.wasm ./sim/stage/wasm
-	go run ./sim/lessons/compile $(ENGINE)
+	go run ./sim/lesson/compile $(ENGINE)
 
 install: build ## the binary and its bash completion, below PREFIX=/usr/local
 	install -D bin/hearsay $(DESTDIR)$(PREFIX)/bin/hearsay
@@ -53,29 +53,29 @@ install: build ## the binary and its bash completion, below PREFIX=/usr/local
 	bin/hearsay completion bash > $(DESTDIR)$(PREFIX)/share/bash-completion/completions/hearsay
 
 SITE ?= out/site
-PAGE_MODULES := sim/page/node_modules/.package-lock.json
+PAGE_MODULES := sim/web/node_modules/.package-lock.json
 .PHONY: site page page-test page-bench
 
 site: engine ## the lessons for any static host, into SITE=out/site
 	@$(call need,node,nodejs)
-	node sim/page/site.js $(SITE)
+	node sim/web/site.js $(SITE)
 
-page: $(PAGE_MODULES) ## sim/page/dist, after a change of the page's source
-	cd sim/page && npm run build
+page: $(PAGE_MODULES) ## sim/web/dist, after a change of the page's source
+	cd sim/web && npm run build
 
 page-test: $(PAGE_MODULES) build site ## the page in Chromium; SHOTS=/some/folder keeps screenshots
 	@$(call need,chromium,chromium)
-	cd sim/page && npm run build -- --outDir ../../.cache/page --emptyOutDir
-	@diff -rq -x engine.wasm -x lessons.json .cache/page sim/page/dist || { echo "sim/page/dist does not match its source: run make page" >&2; exit 1; }
-	SITE=$(SITE) node --test --test-concurrency=1 --test-reporter=spec sim/page/test/*.test.js
+	cd sim/web && npm run build -- --outDir ../../.cache/page --emptyOutDir
+	@diff -rq -x engine.wasm -x lessons.json .cache/page sim/web/dist || { echo "sim/web/dist does not match its source: run make page" >&2; exit 1; }
+	SITE=$(SITE) node --test --test-concurrency=1 --test-reporter=spec sim/web/test/*.test.js
 
 page-bench: $(PAGE_MODULES) build ## how fast the page loads and draws
 	@$(call need,chromium,chromium)
-	node --test --test-reporter=spec sim/page/test/bench.js
+	node --test --test-reporter=spec sim/web/test/bench.js
 
-$(PAGE_MODULES): sim/page/package-lock.json
+$(PAGE_MODULES): sim/web/package-lock.json
 	@$(call need,npm,npm)
-	cd sim/page && npm ci --ignore-scripts
+	cd sim/web && npm ci --ignore-scripts
 
 # Debian's Compose is docker-compose; others have the plugin.
 PROJECT ?= hearsay
@@ -125,7 +125,7 @@ race: ## packages with goroutines, and the golden runs, under the race detector
 
 differential: ## 20,000 random calls on hearsay and on Miniflare's KV; ARGS=-seed=2
 	@$(call need,npm,npm)
-	go test ./cmd/hearsay/clients -run '^TestDifferential$$' -count=1 -timeout $(TIMEOUT) -v -operations=20000 $(ARGS)
+	go test ./cmd/internal/e2e -run '^TestDifferential$$' -count=1 -timeout $(TIMEOUT) -v -operations=20000 $(ARGS)
 
 sim: ## SEEDS=200 random clusters, each twice; a failure prints its replay
 	go test ./sim -run '^Test(Profile)?Seeds$$' -count=1 -timeout 0 -seeds=$(SEEDS)
@@ -136,7 +136,7 @@ profiles: build ## SEEDS=200 random clusters under each profile, and the README'
 	go test ./cmd/hearsay -run '^$$' -bench ReadAges -v
 
 lessons: ## each lesson on SEEDS=200 seeds: the anomaly comes without its knob, and never with it
-	go test ./sim/lessons -run '^TestSeeds' -count=1 -seeds=$(SEEDS)
+	go test ./sim/lesson -run '^TestSeeds' -count=1 -seeds=$(SEEDS)
 
 scenarios: build ## every scenario in sim/scenarios, with all its seeds
 	@for file in sim/scenarios/*.yaml; do \
@@ -169,7 +169,7 @@ bench: ## benchmarks, in the form that benchstat reads
 
 lint: $(GOLANGCI) ## go.mod, imports, purity, links, gofmt and golangci-lint
 	go mod tidy -diff
-	go test .
+	go test ./cmd/internal/lint
 	$(GOLANGCI) run ./...
 
 $(GOLANGCI):
@@ -196,4 +196,4 @@ cross: ## the golden runs on other platforms and settings of Go; pure packages o
 check: lint test race sim scenarios fuzz cross ## what CI runs, in this order
 
 clean: ## remove what was built and downloaded here
-	rm -rf bin .cache out/site sim/page/node_modules sim/page/dist/engine.wasm sim/page/dist/lessons.json
+	rm -rf bin .cache out/site sim/web/node_modules sim/web/dist/engine.wasm sim/web/dist/lessons.json

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"hearsay/clock"
-	"hearsay/gossip/clockcheck"
+	"hearsay/gossip/internal/clockcheck"
 	"hearsay/store"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"hearsay/clock"
-	"hearsay/gossip/largevalue"
+	"hearsay/gossip/internal/largevalue"
 	"hearsay/store"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/gossip/bootcheck"
-	"hearsay/gossip/clockcheck"
+	"hearsay/gossip/internal/clockcheck"
 	"hearsay/gossip/membership"
 	"hearsay/gossip/progress"
 	"hearsay/gossip/repair"

@@ -6,11 +6,11 @@ package gossip
 
 import (
 	"hearsay/clock"
-	"hearsay/gossip/largevalue"
+	"hearsay/gossip/internal/largevalue"
+	"hearsay/gossip/internal/snapshot"
 	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
 	"hearsay/gossip/progress"
-	"hearsay/gossip/snapshot"
 	"hearsay/store"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"hearsay/clock"
+	"hearsay/gossip/internal/snapshot"
 	"hearsay/gossip/progress"
-	"hearsay/gossip/snapshot"
 	"hearsay/store"
 )
 

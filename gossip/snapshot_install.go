@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"hearsay/clock"
-	"hearsay/gossip/snapshot"
+	"hearsay/gossip/internal/snapshot"
 	"hearsay/store"
 )
 

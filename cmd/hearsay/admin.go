@@ -14,7 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"hearsay/cmd/hearsay/live"
+	"hearsay/cmd/internal/live"
 )
 
 const (

@@ -12,12 +12,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"hearsay/cmd/hearsay/load"
+	"hearsay/cmd/internal/bench"
 	"hearsay/node"
 )
 
 func newBench() *cobra.Command {
-	c := load.Config{MaxPending: 10_000, Timeout: 10 * time.Second}
+	c := bench.Config{MaxPending: 10_000, Timeout: 10 * time.Second}
 	cmd := &cobra.Command{
 		Use:   "bench",
 		Short: "Measure the latency of a cluster at a fixed rate of requests",
@@ -51,7 +51,7 @@ fails if any request failed or if it was interrupted.`,
 		}
 		ctx, stop := untilStopped(cmd.Context())
 		defer stop()
-		result, err := load.Run(ctx, c, func(s load.Second) {
+		result, err := bench.Run(ctx, c, func(s bench.Second) {
 			fmt.Fprintf(cmd.ErrOrStderr(), "%d answered, %d errors, p50 %v, p99 %v\n", s.Answered, s.Errors, s.P50, s.P99)
 		})
 		if err != nil {
@@ -80,12 +80,12 @@ fails if any request failed or if it was interrupted.`,
 }
 
 // notMeasured returns why no request was answered.
-func notMeasured(c load.Config, r *load.Result) error {
+func notMeasured(c bench.Config, r *bench.Result) error {
 	has := func(reason error) bool { return r.Gets.Reasons[reason.Error()]+r.Puts.Reasons[reason.Error()] > 0 }
 	switch {
-	case has(load.ErrNoNamespace):
+	case has(bench.ErrNoNamespace):
 		return notFound("there is no namespace %q; 'hearsay kv namespace create' creates one", c.Namespace)
-	case has(load.ErrDown), has(load.ErrTimeout), has(load.ErrBrokeOff):
+	case has(bench.ErrDown), has(bench.ErrTimeout), has(bench.ErrBrokeOff):
 		return noAnswer("no answer from %s; %s", strings.Join(c.Nodes, ", "), findNodeAdvice)
 	}
 	return errors.New("nothing was measured, because no request succeeded")
@@ -109,12 +109,12 @@ type benchOperation struct {
 
 var benchPercentiles = []float64{50, 90, 99, 99.9, 100}
 
-func newBenchResult(r *load.Result) benchResult {
+func newBenchResult(r *bench.Result) benchResult {
 	result := benchResult{Took: r.Took.Seconds()}
 	for _, of := range []struct {
 		name              string
 		noKey, downgraded uint64
-		*load.Latencies
+		*bench.Latencies
 	}{{"get", r.NoKey, 0, r.Gets}, {"put", 0, r.Downgraded, r.Puts}} {
 		if of.TotalCount() == 0 && of.Errors == 0 {
 			continue

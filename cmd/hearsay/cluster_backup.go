@@ -15,7 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"hearsay/cmd/hearsay/migrate"
+	"hearsay/cmd/internal/migrate"
 	"hearsay/node/server/admin"
 	"hearsay/node/server/backup"
 )

@@ -16,7 +16,7 @@ import (
 
 	"hearsay/node"
 	"hearsay/node/server"
-	"hearsay/sim/page"
+	"hearsay/sim/web"
 )
 
 func newNode() *cobra.Command {
@@ -129,9 +129,9 @@ func prepareRejoin(cfg *server.Config, cause error) error {
 func runOnce(cmd *cobra.Command, cfg server.Config) error {
 	ctx, stop := untilStopped(cmd.Context())
 	defer stop()
-	cfg.Page = page.Handler(page.Node)
+	cfg.Page = web.Handler(web.Node)
 	if cfg.Chaos != nil {
-		cfg.Page = page.Handler(page.ChaosNode)
+		cfg.Page = web.Handler(web.ChaosNode)
 	}
 	h, err := server.Open(cfg)
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 	"hearsay/node/server"
 	"hearsay/node/server/admin"
 	"hearsay/node/wan"
-	"hearsay/sim/page"
+	"hearsay/sim/web"
 	"hearsay/store"
 )
 
@@ -85,7 +85,7 @@ func (p *pageServer) close() {
 // pageHandler serves the page, the admin ports and, through the first node, clients.
 func (c *cluster) pageHandler() http.Handler {
 	mux := http.NewServeMux()
-	mux.Handle("/", page.Handler(page.Cluster))
+	mux.Handle("/", web.Handler(web.Cluster))
 	mux.HandleFunc("GET "+clusterPath, func(w http.ResponseWriter, _ *http.Request) { showPage(w, c.pageStatus()) })
 	mux.HandleFunc("GET /v1/lost", func(w http.ResponseWriter, _ *http.Request) { showPage(w, c.lostUpdates()) })
 	mux.HandleFunc("POST /v1/put", c.servePut)

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/node/record"
 	"hearsay/node/server/admin"
+	"hearsay/node/server/record"
 	"hearsay/store"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"hearsay/sim/lessons"
+	"hearsay/sim/lesson"
 	"hearsay/sim/scenario"
 	"hearsay/sim/stage"
 )
@@ -29,7 +29,7 @@ this command for each run. Without NAME, list the lessons and their settings.
   hearsay sim lesson near-and-far --setting all --plan lesson.yaml
   hearsay sim lesson sandbox --do '{"do":"cut","at":0,"node":0,"to":2}'`,
 		ValidArgsFunction: func(*cobra.Command, []string, string) (names []string, _ cobra.ShellCompDirective) {
-			all, _ := lessons.All() // the command reports it
+			all, _ := lesson.All() // the command reports it
 			for _, l := range all {
 				names = append(names, l.ID+"\t"+l.Title)
 			}
@@ -43,14 +43,14 @@ this command for each run. Without NAME, list the lessons and their settings.
 	actions := cmd.Flags().StringArray("do", nil, "add this `ACTION`; may be repeated")
 	planFile := cmd.Flags().String("plan", "", "also write the plan to this `FILE`")
 	cmd.RunE = func(cmd *cobra.Command, names []string) error {
-		all, err := lessons.All()
+		all, err := lesson.All()
 		if err != nil {
 			return err
 		}
 		if len(names) == 0 {
 			return printResult(cmd, course(all))
 		}
-		i := slices.IndexFunc(all, func(l *lessons.Lesson) bool { return l.ID == names[0] })
+		i := slices.IndexFunc(all, func(l *lesson.Lesson) bool { return l.ID == names[0] })
 		if i < 0 {
 			return usageError("there is no lesson %q; 'hearsay sim lesson' lists them", names[0])
 		}
@@ -67,7 +67,7 @@ this command for each run. Without NAME, list the lessons and their settings.
 	return cmd
 }
 
-func playLesson(cmd *cobra.Command, l *lessons.Lesson, q stage.Request, planFile string) error {
+func playLesson(cmd *cobra.Command, l *lesson.Lesson, q stage.Request, planFile string) error {
 	r, err := l.Play(q)
 	if err != nil {
 		return usageError("%w", err)
@@ -92,7 +92,7 @@ func playLesson(cmd *cobra.Command, l *lessons.Lesson, q stage.Request, planFile
 	return simError(scenario.FailureCode(scenario.Contract), "%s", r.Violation)
 }
 
-type course []*lessons.Lesson
+type course []*lesson.Lesson
 
 func (c course) String() string {
 	rows := []string{row("NAME", "TITLE", "SETTINGS")}

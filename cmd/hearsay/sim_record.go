@@ -10,7 +10,7 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/node"
-	"hearsay/node/record"
+	"hearsay/node/server/record"
 	"hearsay/sim/scenario"
 	"hearsay/sim/trace"
 )

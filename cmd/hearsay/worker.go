@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"hearsay/cmd/hearsay/worker"
+	"hearsay/cmd/internal/worker"
 	"hearsay/node/profile"
 )
 

@@ -17,8 +17,8 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
-	"hearsay/cmd/hearsay/worker"
-	"hearsay/cmd/hearsay/worker/hook"
+	"hearsay/cmd/internal/worker"
+	"hearsay/cmd/internal/worker/hook"
 	"hearsay/node/profile"
 	"hearsay/node/server"
 	"hearsay/node/server/api"

@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/pflag"
 	"go.uber.org/zap/zapcore"
 
-	"hearsay/cmd/hearsay/worker"
-	"hearsay/cmd/hearsay/worker/hook"
-	"hearsay/cmd/hearsay/worker/suite"
+	"hearsay/cmd/internal/worker"
+	"hearsay/cmd/internal/worker/hook"
+	"hearsay/cmd/internal/worker/suite"
 	"hearsay/node/profile"
 	"hearsay/node/wan"
 )

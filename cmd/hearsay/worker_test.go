@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"hearsay/cmd/hearsay/worker"
+	"hearsay/cmd/internal/worker"
 )
 
 // The tests with real Workers are in the directory clients.

@@ -8,7 +8,7 @@ import (
 	"go.uber.org/zap"
 
 	"hearsay/node"
-	"hearsay/node/server/transport"
+	"hearsay/node/internal/transport"
 	"hearsay/store"
 )
 

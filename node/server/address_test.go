@@ -9,8 +9,8 @@ import (
 	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/node"
-	"hearsay/node/record"
-	"hearsay/node/server/transport"
+	"hearsay/node/internal/transport"
+	"hearsay/node/server/record"
 	"hearsay/store/memstore"
 )
 

@@ -11,8 +11,8 @@ import (
 	"go.uber.org/zap"
 
 	"hearsay/node"
+	"hearsay/node/internal/transport"
 	"hearsay/node/profile"
-	"hearsay/node/server/transport"
 	"hearsay/store/pebblestore"
 )
 

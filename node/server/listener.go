@@ -11,7 +11,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"hearsay/node/server/transport"
+	"hearsay/node/internal/transport"
 )
 
 // A limitListener bounds its open connections. A further one replaces the

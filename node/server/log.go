@@ -8,7 +8,7 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/node"
-	"hearsay/node/server/transport"
+	"hearsay/node/internal/transport"
 )
 
 // An eventLog logs events. Warnings and errors are for operators.

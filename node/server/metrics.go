@@ -9,9 +9,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"hearsay/node"
+	"hearsay/node/internal/transport"
 	"hearsay/node/server/admin"
 	"hearsay/node/server/api"
-	"hearsay/node/server/transport"
 )
 
 // counts counts events by name. Its keys never change.

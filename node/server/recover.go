@@ -10,8 +10,8 @@ import (
 
 	"hearsay/gossip/membership"
 	"hearsay/node"
+	"hearsay/node/internal/transport"
 	"hearsay/node/server/admin"
-	"hearsay/node/server/transport"
 	"hearsay/store"
 )
 

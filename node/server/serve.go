@@ -11,11 +11,11 @@ import (
 
 	"go.uber.org/zap"
 
+	"hearsay/node/internal/transport"
 	"hearsay/node/server/admin"
 	"hearsay/node/server/api"
 	"hearsay/node/server/binding"
 	"hearsay/node/server/rest"
-	"hearsay/node/server/transport"
 )
 
 // workerd closes connections after 5.0 s of idleness. If the server were first,

@@ -25,12 +25,12 @@ import (
 	"hearsay/gossip/bootcheck"
 	"hearsay/node"
 	"hearsay/node/bookmark"
+	"hearsay/node/internal/transport"
 	"hearsay/node/kv"
 	"hearsay/node/profile"
-	"hearsay/node/record"
 	"hearsay/node/server/admin"
 	"hearsay/node/server/api"
-	"hearsay/node/server/transport"
+	"hearsay/node/server/record"
 	"hearsay/store/pebblestore"
 )
 

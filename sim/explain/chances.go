@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"hearsay/sim"
-	"hearsay/sim/parallel"
+	"hearsay/sim/internal/parallel"
 	"hearsay/sim/scenario"
 )
 

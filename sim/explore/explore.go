@@ -12,7 +12,7 @@ import (
 
 	"hearsay/node/profile"
 	"hearsay/sim"
-	"hearsay/sim/parallel"
+	"hearsay/sim/internal/parallel"
 	"hearsay/sim/plan"
 	"hearsay/sim/scenario"
 	"hearsay/sim/shrink"

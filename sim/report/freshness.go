@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"hearsay/sim/consistency"
-	"hearsay/sim/pbs"
+	"hearsay/sim/internal/pbs"
 )
 
 // Freshness is the share of reads that saw the latest acknowledged write, by the time since its

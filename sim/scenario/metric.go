@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"hearsay/sim/consistency"
-	"hearsay/sim/pbs"
+	"hearsay/sim/internal/pbs"
 )
 
 type metric struct {

@@ -12,8 +12,8 @@ import (
 
 	"hearsay/sim"
 	"hearsay/sim/engine"
+	"hearsay/sim/internal/parallel"
 	"hearsay/sim/invariant"
-	"hearsay/sim/parallel"
 )
 
 // A Judge runs a config. It returns the violated promise or property and its time, or an empty name

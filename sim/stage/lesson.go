@@ -1,7 +1,7 @@
 // Package stage plays a lesson in the simulator, with the actions of a learner. It records all that a
 // page needs to show the run and to explain it. Start at Lesson.Play.
 //
-// The JSON of its types is the interface of the page: see sim/page/src/engine/types.ts. Nodes, people,
+// The JSON of its types is the interface of the page: see sim/web/src/engine/types.ts. Nodes, people,
 // operations and messages are indices into their lists.
 package stage
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"hearsay/sim"
-	"hearsay/sim/lessons"
+	"hearsay/sim/lesson"
 	"hearsay/sim/stage"
 )
 
@@ -18,20 +18,20 @@ const virginia, frankfurt, tokyo = 0, 1, 2
 
 var seeds = flag.Uint64("seeds", 28, "how many random learners play")
 
-var compiled = sync.OnceValues(lessons.All)
+var compiled = sync.OnceValues(lesson.All)
 
-func lesson(id string) *lessons.Lesson {
+func loadLesson(id string) *lesson.Lesson {
 	all := sim.Must(compiled())
-	return all[slices.IndexFunc(all, func(l *lessons.Lesson) bool { return l.ID == id })]
+	return all[slices.IndexFunc(all, func(l *lesson.Lesson) bool { return l.ID == id })]
 }
 
 // play adds actions to a scene in which Ann replaces “old” by “new” in Virginia, at 100 ms.
 func play(t *testing.T, actions ...stage.Action) *stage.Recording {
 	t.Helper()
-	return playIn(t, lesson("break-it"), stage.Request{Seed: 1, Actions: actions})
+	return playIn(t, loadLesson("break-it"), stage.Request{Seed: 1, Actions: actions})
 }
 
-func playIn(t *testing.T, l *lessons.Lesson, q stage.Request) *stage.Recording {
+func playIn(t *testing.T, l *lesson.Lesson, q stage.Request) *stage.Recording {
 	t.Helper()
 	r, err := l.Play(q)
 	if err != nil {
@@ -90,7 +90,7 @@ func TestVerdictNamesALateFault(t *testing.T) {
 }
 
 func TestVerdictNamesBothReads(t *testing.T) {
-	r := playIn(t, lesson("name-the-guarantee"), stage.Request{Seed: 2})
+	r := playIn(t, loadLesson("name-the-guarantee"), stage.Request{Seed: 2})
 	var got []string
 	for _, i := range r.Verdict.Operations {
 		got = append(got, r.Operations[i].Text)
@@ -117,7 +117,7 @@ func TestPeopleAskOneThingAtATime(t *testing.T) {
 }
 
 func TestCutsAroundANodeAreOneFault(t *testing.T) {
-	if got := playIn(t, lesson("the-old-price"), stage.Request{}).Faults; len(got) != 1 || got[0].Text != "Frankfurt is cut off from all others." || got[0].Ends != "Frankfurt can reach the others again." {
+	if got := playIn(t, loadLesson("the-old-price"), stage.Request{}).Faults; len(got) != 1 || got[0].Text != "Frankfurt is cut off from all others." || got[0].Ends != "Frankfurt can reach the others again." {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -128,7 +128,7 @@ func TestTextOfTheLastOperation(t *testing.T) {
 		{"the-old-price", "max-staleness", "Ben reads the price in Frankfurt, waits 2.0 s and gets an error."},
 		{"the-missing-photo", "cache", "Ken reads the photo in Tokyo and gets “not found”."},
 	} {
-		ops := playIn(t, lesson(c.lesson), stage.Request{Seed: 1, Setting: c.setting}).Operations
+		ops := playIn(t, loadLesson(c.lesson), stage.Request{Seed: 1, Setting: c.setting}).Operations
 		if got := ops[len(ops)-1].Text; got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
 		}
@@ -137,8 +137,8 @@ func TestTextOfTheLastOperation(t *testing.T) {
 
 func TestReadOfALostUpdateNamesTheTimestamps(t *testing.T) {
 	for _, id := range []string{"two-people-one-cart", "the-typo-comes-back"} {
-		for i, s := range lesson(id).Settings {
-			ops := playIn(t, lesson(id), stage.Request{Seed: 1, Setting: s.ID}).Operations
+		for i, s := range loadLesson(id).Settings {
+			ops := playIn(t, loadLesson(id), stage.Request{Seed: 1, Setting: s.ID}).Operations
 			if op := ops[len(ops)-1]; op.Lost != (i == 0) || op.Lost != (strings.Count(op.Why, " stamped ") == 2) {
 				t.Errorf("%s with %s ends with %+v", id, s.ID, op)
 			}
@@ -153,14 +153,14 @@ func TestClockJumpsHaveADirection(t *testing.T) {
 }
 
 func TestPowerCutTakesAValueAtOnce(t *testing.T) {
-	r := playIn(t, lesson("the-receipt"), stage.Request{Seed: 1})
+	r := playIn(t, loadLesson("the-receipt"), stage.Request{Seed: 1})
 	if h := holding(r, virginia, r.Faults[1].At); h.Value != "unpaid" || !strings.Contains(h.Why, "failed before “paid” was on the disk") {
 		t.Errorf("got %+v", h)
 	}
 }
 
 func TestOnlyTheDiskKeepsTheReceipt(t *testing.T) {
-	r := playIn(t, lesson("the-receipt"), stage.Request{Seed: 1, Setting: "region"})
+	r := playIn(t, loadLesson("the-receipt"), stage.Request{Seed: 1, Setting: "region"})
 	read := r.Operations[len(r.Operations)-1]
 	for node, want := range []string{"paid", "unpaid", "unpaid"} {
 		if h := holding(r, node, read.Returned); h.Value != want {
@@ -188,7 +188,7 @@ func TestBounds(t *testing.T) {
 		"needs a value":      {{Do: "put", Key: "k"}},
 		`"strong"`:           {{Do: "get", Key: "k", Model: "strong"}},
 	} {
-		if _, err := lesson("break-it").Play(stage.Request{Actions: actions}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := loadLesson("break-it").Play(stage.Request{Actions: actions}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}
@@ -208,7 +208,7 @@ func TestRandomLearners(t *testing.T) {
 	}
 }
 
-func randomActions(l *lessons.Lesson, seed uint64) (all []stage.Action) {
+func randomActions(l *lesson.Lesson, seed uint64) (all []stage.Action) {
 	kinds := strings.Fields("get get get put put put put delete list cut slow hold drop isolate freeze kill skew")
 	var at stage.Millis
 	for i := range uint64(30) {

@@ -1,6 +1,6 @@
 //go:build wasip1
 
-// Command wasm is package stage as a WebAssembly reactor. Its host is sim/page/src/engine/reactor.ts.
+// Command wasm is package stage as a WebAssembly reactor. Its host is sim/web/src/engine/reactor.ts.
 package main
 
 import (

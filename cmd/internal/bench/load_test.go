@@ -1,0 +1,154 @@
+package bench
+
+import (
+	"context"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// A fakeNode returns the status of its answer, and how long that takes in virtual time.
+type fakeNode func(*http.Request) (status int, takes time.Duration)
+
+func (f fakeNode) RoundTrip(r *http.Request) (*http.Response, error) {
+	status, takes := f(r)
+	if !SleepUntil(r.Context(), time.Now().Add(takes)) {
+		return nil, r.Context().Err()
+	}
+	return &http.Response{StatusCode: status, Status: fmt.Sprint(status), Header: http.Header{"Hearsay-Node": {"n"}}, Body: http.NoBody}, nil
+}
+
+func (f fakeNode) client() *Client { return &Client{http: http.Client{Transport: f}} }
+
+func hangs(*http.Request) (int, time.Duration) { return http.StatusOK, time.Hour }
+
+// thousandGets takes 10 s.
+func thousandGets() Config {
+	return Config{Nodes: []string{"http://a", "http://b"}, Rate: 100, For: 10 * time.Second, Keys: 1000, MaxPending: 1000, Timeout: time.Minute}
+}
+
+// A generator that waits for each answer would see one slow request here.
+func TestNoCoordinatedOmission(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		wakes := time.Now().Add(5 * time.Second)
+		node := fakeNode(func(*http.Request) (int, time.Duration) { return http.StatusOK, time.Until(wakes) })
+		var seconds []Second
+		r := run(t.Context(), thousandGets(), node.client(), func(s Second) { seconds = append(seconds, s) })
+		if got := r.Gets.Quantile(90).Round(100 * time.Millisecond); got != 4*time.Second || r.Gets.TotalCount() != 1000 {
+			t.Errorf("p90 of %d gets is %v, want 4s of 1000", r.Gets.TotalCount(), got)
+		}
+		if len(seconds) < 9 || seconds[2].Answered != 0 || seconds[7].Answered == 0 {
+			t.Errorf("the progress is %v, want answers only after 5 s", seconds)
+		}
+	})
+}
+
+func TestMix(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var mu sync.Mutex
+		seen := map[string]int{}
+		node := fakeNode(func(r *http.Request) (int, time.Duration) {
+			mu.Lock()
+			defer mu.Unlock()
+			seen[r.URL.Host]++
+			seen[r.URL.Path]++
+			seen[fmt.Sprint(r.Method, r.ContentLength, r.Header.Get("Hearsay-Write"))]++
+			return http.StatusNotFound, 0
+		})
+		c := thousandGets()
+		c.Puts, c.Skew, c.Size, c.Ack = 0.25, 2, 7, "all"
+		r := run(t.Context(), c, node.client(), nil)
+		for what, want := range map[string]int{"a": 500, "b": 500, "GET0": 750, "PUT7all": 250, "/key-0": 608, "/key-1": 152} {
+			if got := seen[what]; got < want-40 || got > want+40 {
+				t.Errorf("%d requests have %s, want about %d", got, what, want)
+			}
+		}
+		if r.Gets.Errors != 0 || int(r.Puts.Reasons["404"]) != seen["PUT7all"] {
+			t.Errorf("gets fail with %v and puts with %v, want 404 to fail puts alone", r.Gets.Reasons, r.Puts.Reasons)
+		}
+	})
+}
+
+func TestPendingRequestsAreBounded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := thousandGets()
+		c.MaxPending = 30
+		got := run(t.Context(), c, fakeNode(hangs).client(), nil).Gets.Reasons
+		if got[ErrTimeout.Error()] != 30 || got[errNotSent.Error()] != 970 {
+			t.Errorf("the errors are %v, want 30 sent requests and 970 others", got)
+		}
+	})
+}
+
+func TestReasonsAreBounded(t *testing.T) {
+	l := newLatencies()
+	for i := range maxReasons + 1 {
+		l.add(0, fmt.Errorf("reason %d", i))
+	}
+	if len(l.Reasons) != maxReasons || l.Errors != maxReasons+1 {
+		t.Errorf("%d errors have %d reasons, want %d and one more error", l.Errors, len(l.Reasons), maxReasons)
+	}
+}
+
+func TestInterruptionDoesNotWaitForAnswers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if r := run(ctx, thousandGets(), fakeNode(hangs).client(), nil); r.Took != time.Second || r.Gets.Errors != 0 {
+			t.Errorf("the run took %v with errors %v, want 1s and none", r.Took, r.Gets.Reasons)
+		}
+	})
+}
+
+// The checkers need to know whether a write may have reached its node.
+func TestClientErrors(t *testing.T) {
+	dies := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	defer dies.Close()
+	for node, want := range map[string]error{dies.URL: ErrBrokeOff, "http://127.0.0.1:0": ErrDown} {
+		_, err := NewClient("n", 1).Do(t.Context(), Request{Method: http.MethodPut, Node: node, Timeout: time.Hour}, io.Discard)
+		if !errors.Is(err, want) {
+			t.Errorf("a put at %s has error %v, want %v", node, err, want)
+		}
+	}
+}
+
+func TestRunRejects(t *testing.T) {
+	for want, change := range map[string]func(*Config){
+		"nodes": func(c *Config) { c.Nodes = nil },
+		"rate":  func(c *Config) { c.Rate = math.NaN() },
+		"lasts": func(c *Config) { c.For = 0 },
+		"puts":  func(c *Config) { c.Puts = 1.1 },
+		"keys":  func(c *Config) { c.Keys = 0 },
+		"skew":  func(c *Config) { c.Skew = 1 },
+		"bytes": func(c *Config) { c.Size = -1 },
+	} {
+		c := thousandGets()
+		change(&c)
+		if _, err := Run(t.Context(), c, nil); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("the error is %v, want one about %q", err, want)
+		}
+	}
+}
+
+func TestPicture(t *testing.T) {
+	r := Result{Gets: newLatencies(), Puts: newLatencies()}
+	for lines, next := range []*Latencies{r.Gets, r.Puts, r.Puts} {
+		var svg struct {
+			Lines []struct{} `xml:"polyline"`
+		}
+		text := r.Picture()
+		if err := xml.Unmarshal([]byte(text), &svg); err != nil || len(svg.Lines) != lines || strings.Contains(text, "NaN") {
+			t.Errorf("the picture has %d lines, want %d: %v\n%s", len(svg.Lines), lines, err, text)
+		}
+		next.add(time.Millisecond, nil)
+	}
+}

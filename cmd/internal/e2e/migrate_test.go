@@ -1,0 +1,31 @@
+package e2e
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// testMigration takes a file to wrangler's local state, from there to hearsay, and back to the same file.
+func testMigration(t *testing.T, p *project) {
+	var items []string
+	for i := range 20 { // several pages of SQLite
+		items = append(items, fmt.Sprintf(`{"key":"k/é%02d","value":"%d","expiration":2147483647,"metadata":{"m":"%s"}}`, i, i, strings.Repeat("<", 1000)))
+	}
+	want := "[\n" + strings.Join(items, ",\n") + ",\n" + `{"key":"plain","value":""}` + "\n]\n"
+	local := func(args ...string) string {
+		return (&wrangler{p}).run(t, append(args, "--local", "--namespace-id", "state")...)
+	}
+	local("bulk", "put", p.file(t, "pairs.json", want))
+	p.run(t, "hearsay", "kv", "import", ".wrangler/state")
+
+	keys := p.file(t, "keys.json", local("key", "list"))
+	p.run(t, "hearsay", "kv", "import", p.file(t, "values.json", local("bulk", "get", keys)), "--keys", keys)
+
+	for _, title := range []string{"state", "values"} {
+		p.run(t, "hearsay", "kv", "export", title, "--namespace", title)
+		if got := readFile(t, p.dir, title, title+".json"); got != want {
+			t.Errorf("after an import of wrangler's %s, the export is\n%s\nwant\n%s", title, got, want)
+		}
+	}
+}

@@ -1,0 +1,109 @@
+package e2e
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// A project is a user's folder: the files of testdata, installed clients, and an environment that
+// points them at one node.
+type project struct {
+	dir string
+	env []string
+}
+
+func newProject(t testing.TB, modules, api string) *project {
+	t.Helper()
+	dir := t.TempDir()
+	if err := errors.Join(build(), os.CopyFS(dir, os.DirFS("testdata")), os.Symlink(modules, filepath.Join(dir, "node_modules"))); err != nil {
+		t.Fatal(err)
+	}
+	p := &project{dir: dir, env: []string{
+		"PATH=" + strings.Join([]string{binDir, filepath.Join(modules, ".bin"), os.Getenv("PATH")}, ":"),
+		"HOME=" + dir,
+		"TMPDIR=" + os.TempDir(),
+		"NODE_COMPILE_CACHE=" + filepath.Join(modules, ".compiled"),
+		"HEARSAY_API=" + api,
+		"CLOUDFLARE_API_BASE_URL=" + api + "/client/v4",
+		"CLOUDFLARE_BASE_URL=" + api + "/client/v4",
+		"CLOUDFLARE_API_TOKEN=x",
+		"CLOUDFLARE_ACCOUNT_ID=local",
+		"CLOUDFLARE_CF_FETCH_ENABLED=false",
+		"WRANGLER_SEND_METRICS=false",
+		"WRANGLER_SEND_ERROR_REPORTS=false",
+		"WRANGLER_HIDE_BANNER=true",
+		"NO_COLOR=1",
+		"CI=1",
+	}}
+	p.file(t, "worker.mjs", readFile(t, "worker.mjs"))
+	return p
+}
+
+func (p *project) command(ctx context.Context, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, "env", args...) // env searches the project's PATH
+	cmd.Dir, cmd.Env, cmd.WaitDelay = p.dir, p.env, stopTime
+	return cmd
+}
+
+// try runs a command line and returns its standard output.
+func (p *project) try(t testing.TB, args ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(t.Context(), buildTime)
+	defer cancel()
+	cmd := p.command(ctx, args...)
+	var stdout, stderr bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	if err := cmd.Run(); err != nil {
+		return stdout.String(), fmt.Errorf("%s: %w\n%s%s", strings.Join(args, " "), err, &stdout, &stderr)
+	}
+	return stdout.String(), nil
+}
+
+func (p *project) run(t testing.TB, args ...string) string {
+	t.Helper()
+	out, err := p.try(t, args...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return out
+}
+
+var readyLine = regexp.MustCompile(`(?:^|Ready on )(http://127\.0\.0\.1:\d+)`)
+
+// serve runs a command line until the test ends, and returns the URL that it prints.
+func (p *project) serve(t testing.TB, args ...string) worker {
+	t.Helper()
+	cmd := p.command(context.Background(), args...)
+	lines, stdout := newPipe(t)
+	cmd.Stdout = stdout
+	start(t, cmd, stdout)
+	for {
+		if m := readyLine.FindSubmatch(nextLine(t, cmd, lines)); m != nil {
+			return worker(m[1])
+		}
+	}
+}
+
+func (p *project) file(t testing.TB, name, content string) string {
+	t.Helper()
+	if err := os.WriteFile(filepath.Join(p.dir, name), []byte(content), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return name
+}
+
+func readFile(t testing.TB, path ...string) string {
+	t.Helper()
+	b, err := os.ReadFile(filepath.Join(path...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(b)
+}

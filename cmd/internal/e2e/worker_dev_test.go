@@ -1,0 +1,216 @@
+package e2e
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+// in returns the project in one of its directories.
+func (p *project) in(t testing.TB, dir string) *project {
+	t.Helper()
+	sub := &project{filepath.Join(p.dir, dir), p.env}
+	if modules, err := os.Readlink(filepath.Join(p.dir, "node_modules")); err == nil {
+		if err := os.Symlink(modules, filepath.Join(sub.dir, "node_modules")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return sub
+}
+
+// app returns a copy of testdata/app.
+func (v versions) app(t testing.TB) *project {
+	t.Helper()
+	return newProject(t, v.install(t), "").in(t, "app")
+}
+
+// A devServer is a running 'hearsay worker dev'.
+type devServer struct {
+	Regions []struct{ URL string }
+	log     string // the path of its standard error
+}
+
+// The indexes of the regions.
+const (
+	virginia = iota
+	dublin
+	tokyo
+)
+
+// freePorts are the arguments with which several instances of wrangler can run at once.
+var freePorts = []string{"--ip", "127.0.0.1", "--port", "0", "--inspector-port", "0"}
+
+// dev runs 'hearsay worker dev' with three regions until the test ends.
+func (p *project) dev(t *testing.T, profile string, command ...string) devServer {
+	t.Helper()
+	s := devServer{log: filepath.Join(t.TempDir(), "log")}
+	cmd := p.command(context.Background(), slices.Concat([]string{"sh", "-c", `exec "$@" 2>"$0"`, s.log,
+		"hearsay", "worker", "dev", "-o=json", "--regions=3", "--port=0", "--listen=127.0.0.1:0", "--profile=" + profile, "--"}, command)...)
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("the log of worker dev:\n%s", readFile(t, s.log))
+		}
+	})
+	lines, stdout := newPipe(t)
+	cmd.Stdout = stdout
+	start(t, cmd, stdout)
+	if line := nextLine(t, cmd, lines); json.Unmarshal(line, &s) != nil {
+		t.Fatalf("worker dev printed %q", line)
+	}
+	return s
+}
+
+func (s devServer) get(region int, path string) string {
+	response, err := unpooled.Get(s.Regions[region].URL + path)
+	if err != nil {
+		return err.Error()
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err != nil {
+		return err.Error()
+	}
+	return string(body)
+}
+
+func (s devServer) want(t *testing.T, region int, path, want string) {
+	t.Helper()
+	if got := s.get(region, path); got != want {
+		t.Errorf("%s in region %d gives %q, want %q", path, region, got, want)
+	}
+}
+
+func (s devServer) wantLog(t *testing.T, want string) {
+	t.Helper()
+	if !strings.Contains(readFile(t, s.log), want) {
+		t.Errorf("the log lacks %q", want)
+	}
+}
+
+// testRegions needs the profile adversarial. It checks that the given routes read in the region of their request.
+func (s devServer) testRegions(t *testing.T, routes ...string) {
+	t.Helper()
+	s.want(t, tokyo, "/put/key/new", "new")
+	for _, route := range routes {
+		s.want(t, tokyo, "/"+route+"/key", "new")
+		s.want(t, virginia, "/"+route+"/key", "null")
+	}
+	s.wantLog(t, `in us-east: KV.get("key") returned null, although GET /put/key/new in ap-northeast had written "new".`)
+	s.want(t, dublin, "/cdn-cgi/hearsay/settle", "settled\n")
+	s.want(t, virginia, "/get/key", "new")
+}
+
+func TestWorkerDev(t *testing.T) {
+	t.Parallel()
+	for _, v := range []versions{oldest, current} {
+		t.Run(v.dir, func(t *testing.T) {
+			t.Parallel()
+			p := v.app(t)
+			if v == oldest {
+				p.run(t, "wrangler", "kv:key", "put", "--binding=KV", "--local", "local", "state")
+			} else {
+				p.run(t, "wrangler", "kv", "key", "put", "--binding=KV", "--local", "local", "state")
+			}
+			s := p.dev(t, "adversarial", append([]string{"wrangler", "dev"}, freePorts...)...)
+			s.want(t, dublin, "/get/local", "state")
+			s.want(t, dublin, "/where", "DUB,,")
+			if v == oldest {
+				s.testRegions(t, "get", "timer", "stream") // its service bindings need a registry that all tests would share
+			} else {
+				s.testRegions(t, "get", "timer", "stream", "service", "socket")
+			}
+			s.testOverlappingRequests(t)
+			s.testExplanations(t)
+
+			p.file(t, "routes.js", strings.Replace(readFile(t, p.dir, "routes.js"), "version 1", "version 2", 1))
+			for end := time.Now().Add(startTime); s.get(virginia, "/version") != "version 2"; time.Sleep(20 * time.Millisecond) {
+				if time.Now().After(end) {
+					t.Fatal("the Worker was not reloaded")
+				}
+			}
+			s.want(t, tokyo, "/get/key", "new")
+			s.want(t, tokyo, "/where", "NRT,,")
+		})
+	}
+}
+
+func (s devServer) testOverlappingRequests(t *testing.T) {
+	var requests sync.WaitGroup
+	for region := range s.Regions {
+		s.want(t, region, fmt.Sprintf("/put/only-%d/here", region), "here")
+	}
+	for i := range 45 {
+		requests.Go(func() {
+			region, owner, want := i%3, i/3%3, "null"
+			if region == owner {
+				want = "here"
+			}
+			s.want(t, region, fmt.Sprintf("/timer/only-%d", owner), want)
+		})
+	}
+	requests.Wait()
+}
+
+func (s devServer) testExplanations(t *testing.T) {
+	s.want(t, virginia, "/ensure/signing", "5")
+	s.wantLog(t, `KV.list({prefix: "signing"}) missed "signing0", which the same request had written.`)
+	s.wantLog(t, `KV.put("signing1") probably created a duplicate`)
+	s.want(t, virginia, "/append/letters/a", "appended")
+	s.want(t, dublin, "/append/letters/b", "appended")
+	s.wantLog(t, `KV.put("letters") lost an update: the request had read null, and replaced "a", which GET /append/letters/a in us-east had written, with "b".`)
+	s.want(t, tokyo, "/rpc/local", "state")
+	s.wantLog(t, `KV.get("local") was called outside any request that hearsay can follow`)
+}
+
+// TestWorkerDevServers runs the other kinds of development servers.
+func TestWorkerDevServers(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		dir     string
+		command []string
+	}{
+		"vite":             {"app", []string{"vite", "dev", "--configLoader=native"}},
+		"pages":            {"pages", append([]string{"wrangler", "pages", "dev"}, freePorts...)},
+		"getPlatformProxy": {"app", []string{"node", "platform-proxy.mjs"}},
+		"service-worker":   {"", append([]string{"wrangler", "dev", "app/service-worker.js"}, freePorts...)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := newProject(t, current.install(t), "")
+			if c.dir == "" {
+				p.file(t, "wrangler.json", plainConfig)
+			} else {
+				p = p.in(t, c.dir)
+			}
+			p.dev(t, "adversarial", c.command...).testRegions(t, "get", "timer")
+		})
+	}
+}
+
+const plainConfig = `{"name": "test", "main": "worker.mjs", "compatibility_date": "2026-04-20", "kv_namespaces": [{"binding": "KV", "id": "notes"}]}`
+
+// TestWorkerDevMakesEveryCall checks that the hook changes no result and no error of a KV binding.
+func TestWorkerDevMakesEveryCall(t *testing.T) {
+	t.Parallel()
+	p := newProject(t, pinned.install(t), "")
+	p.file(t, "wrangler.json", plainConfig)
+	s := p.dev(t, "fast", append([]string{"wrangler", "dev"}, freePorts...)...)
+	here, there := worker(s.Regions[virginia].URL), worker(s.Regions[tokyo].URL)
+	testWorkers(t, here, there)
+
+	longest := strings.Repeat("é", 256)
+	for _, value := range []string{"1", "2"} { // neither a 429 nor a lag
+		here.want(t, nil, "put", longest, value)
+		there.want(t, value, "get", longest)
+	}
+	here.wantError(t, "Error: KV GET failed: 414 UTF-8 encoded length of 513 exceeds key length limit of 512.", "get", longest+"x")
+	here.wantError(t, "TypeError: Key name cannot be empty.", "get", "")
+}

@@ -1,0 +1,256 @@
+package e2e
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"hearsay/cmd/internal/worker/suite"
+)
+
+// test runs 'hearsay worker test', and checks that its exit code agrees with its report.
+func (p *project) test(t *testing.T, args ...string) *suite.Report {
+	t.Helper()
+	out, err := p.try(t, append([]string{"hearsay", "worker", "test", "-o=json", "-v", "--budget=1h"}, args...)...)
+	report := new(suite.Report)
+	if json.Unmarshal([]byte(out), report) != nil || (err == nil) != (report.Err() == nil) {
+		t.Fatalf("worker test printed %q and ended with %v", out, err)
+	}
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("%v\n%v", report, err)
+		}
+	})
+	return report
+}
+
+// wantStale checks that exactly these tests of a file fail, and only because of stale reads.
+func wantStale(t *testing.T, r *suite.Report, file string, want ...string) {
+	t.Helper()
+	var got []string
+	for _, f := range r.Findings {
+		got = append(got, strings.TrimPrefix(f.Test, file+" > "))
+	}
+	if got = slices.Compact(slices.Sorted(slices.Values(got))); !slices.Equal(got, slices.Sorted(slices.Values(want))) {
+		t.Errorf("the findings are in %q, want %q", got, want)
+	}
+	if len(r.Unexplained) > 0 || r.Coverage == nil || r.Coverage.Covered != r.Coverage.Requests {
+		t.Errorf("unexplained failures: %v; coverage: %+v", r.Unexplained, r.Coverage)
+	}
+}
+
+func TestWorkerTestWithVitestInWorkerd(t *testing.T) {
+	t.Parallel()
+	for _, v := range []versions{oldest, current} { // the examples use the pinned versions
+		t.Run(v.dir, func(t *testing.T) {
+			t.Parallel()
+			r := v.app(t).test(t, "vitest", "--config=vitest.config.js")
+			wantStale(t, r, "workerd.test.js", "self > stale", "direct > stale", "hono > stale")
+			const second = "workerd.test.js > namesake (2)"
+			if r.Passed != 14 || len(r.Broken)+len(r.Warnings) > 0 || !slices.Equal(r.NotChecked, []string{second}) || len(r.Roaming) != 1 || r.Roaming[0].Test != second {
+				t.Errorf("want 14 tests that pass without warnings, of which only %q is not checked and fails when it roams", second)
+			}
+		})
+	}
+}
+
+func TestWorkerTestWithVitestInNode(t *testing.T) {
+	t.Parallel()
+	r := current.app(t).test(t, "vitest", "run", "--config=node.config.js")
+	wantStale(t, r, "node.test.mjs", "harness > stale", "stale with the bindings of getPlatformProxy")
+	if r.Passed != 3 {
+		t.Errorf("%d tests pass the control run, want 3", r.Passed)
+	}
+}
+
+func TestWorkerTestWithMiniflare(t *testing.T) {
+	t.Parallel()
+	for _, v := range []versions{oldest, current} {
+		t.Run(v.dir, func(t *testing.T) {
+			t.Parallel()
+			p := v.app(t)
+			r := p.test(t, "node", "--test", "miniflare.test.mjs")
+			if wantStale(t, r, "miniflare.test.mjs", "stale"); r.Passed != 2 || t.Failed() {
+				t.Fatalf("%d tests pass the control run, want 2", r.Passed)
+			}
+			out, err := p.try(t, "sh", "-c", r.Findings[0].Repeat)
+			if err == nil || !strings.Contains(out, r.Findings[0].Causes[0].Text) {
+				t.Errorf("%s does not repeat the finding: %v", r.Findings[0].Repeat, err)
+			}
+			if r := p.test(t, "--profile=fast", "node", "--test", "miniflare.test.mjs"); r.Err() != nil {
+				t.Errorf("under fast: %v", r.Err())
+			}
+		})
+	}
+}
+
+// TestWorkerReports checks the verdict and the advice for each of the faults that real Workers have had.
+func TestWorkerReports(t *testing.T) {
+	t.Parallel()
+	const file = "url.test.mjs"
+	r := current.app(t).test(t, "--max-operations=50", "--quota=deletes=2", "node", "--test", file)
+	findings := map[string]struct {
+		permanent bool
+		says      []string
+	}{
+		"new key":         {false, []string{`GET /get/token: KV.get("token") returned null, although GET /put/token/valid had written "valid".`, "Pass the value along"}},
+		"sliding session": {true, []string{`KV.put("session") revived a deleted key`, "undone permanently"}},
+		"lost update":     {true, []string{`the request had read null, and replaced "a", which GET /append/letters/a had written, with "b".`, "retrying does not bring"}},
+		"own list":        {false, []string{`in us-east: KV.list({prefix: "grant"}) missed "grant"`}},
+		"signing keys":    {true, []string{"probably created a duplicate", "duplicates are permanent"}},
+		"long cache":      {false, []string{"from a cache with a long cacheTtl"}},
+		"long values":     {false, []string{`"role":"admin"}`, `"role":"guest"}`}},
+	}
+	var names []string
+	for name, want := range findings {
+		names = append(names, name)
+		i := slices.IndexFunc(r.Findings, func(f suite.Finding) bool { return f.Test == file+" > "+name })
+		if i < 0 {
+			continue
+		}
+		text := (&suite.Report{Findings: r.Findings[i : i+1]}).String()
+		if r.Findings[i].Permanent != want.permanent || want.permanent && strings.Contains(text, "about a minute") ||
+			slices.ContainsFunc(want.says, func(s string) bool { return !strings.Contains(text, s) }) {
+			t.Errorf("got%s\nwant %+v", text, want)
+		}
+	}
+	wantStale(t, r, file, names...)
+
+	if len(r.Broken) != 1 || r.Broken[0].Test != file+" > too many operations" || !strings.Contains(fmt.Sprint(r.Broken[0].Causes), "may make only 50 KV operations") {
+		t.Errorf("the control run fails in %v, want only the test with too many operations", r.Broken)
+	}
+	var warnings []string
+	for _, w := range r.Warnings {
+		warnings = append(warnings, fmt.Sprint(strings.TrimPrefix(w.Test, file+" > "), ": ", w.Kind))
+	}
+	if !slices.Contains(warnings, "background writes: write-rate") || !slices.Contains(warnings, "quota: quota") || slices.Contains(warnings, "blind writes: lost-update") {
+		t.Errorf("the warnings are %q, want the 429 in the background and the quota, and no lost update for blind writes", warnings)
+	}
+}
+
+func TestWorkerTestInjectsFaults(t *testing.T) {
+	t.Parallel()
+	r := pinned.app(t).test(t, "--faults", "--profile=fast", "node", "--test", "faults.test.mjs")
+	for _, want := range []string{
+		`KV.put("a") failed with 500. The Worker repeated the call and responded with 200. The test passed.`,
+		`KV.put("a") took 2s. The Worker responded with 200. The test passed.`,
+		`KV.put("b") failed with 500. The Worker responded with 500. The test failed.`,
+		`KV.put("b") failed with 500 although it was applied. The Worker responded with 500. The test failed.`,
+	} {
+		if !strings.Contains(r.String(), want) || r.Err() != nil {
+			t.Errorf("want a report that passes, with: %s", want)
+		}
+	}
+}
+
+func TestWorkerFailsLoudly(t *testing.T) {
+	t.Parallel()
+	p := current.app(t)
+	if err := os.MkdirAll(filepath.Join(p.dir, "miniflare/dist/src"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	p.file(t, "miniflare/package.json", `{"version": "9.0.0"}`)
+	p.file(t, "miniflare/dist/src/index.js", "function renamed() {}\nmodule.exports = { Miniflare: class {} };")
+	const (
+		renamed = `try { require("./miniflare/dist/src/index.js") } catch {}`
+		server  = `const s = require("http").createServer((_, r) => r.end()).listen(0, () => console.log("Ready on http://localhost:" + s.address().port))`
+		idle    = `const { Miniflare, convertV4MiniflareOptions: convert } = require("miniflare");
+			const mf = new Miniflare(convert({ modules: true, script: "export default {}", cf: false, kvNamespaces: %s })); mf.ready.then(() => mf.dispose())`
+	)
+	for _, c := range []struct{ command, script, want string }{
+		{"test", renamed, "the hook cannot attach: Miniflare 9.0.0 lacks the function"},
+		{"dev", renamed, "the hook cannot attach: Miniflare 9.0.0 lacks the function"},
+		{"test", "0", "no KV call reached hearsay, so nothing was checked: the hook did not attach"},
+		{"dev", server, "the hook did not attach"},
+		{"dev", "process.exit(3)", "has ended: exit status 3"},
+		{"test", fmt.Sprintf(idle, "[]"), "the Worker under test has no KV namespace"},
+		{"test", fmt.Sprintf(idle, `["KV"]`), "the tests did not use their KV namespaces"},
+	} {
+		args := []string{"hearsay", "worker", c.command, "--regions=1"}
+		if c.command == "dev" {
+			args = append(args, "--port=0", "--listen=127.0.0.1:0")
+		}
+		out, err := p.try(t, append(args, "node", "--input-type=commonjs", "-e", c.script)...)
+		if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != 1 || out != "" || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("got %v\nwant exit code 1 and %q", err, c.want)
+		}
+	}
+}
+
+// TestWorkerExamples checks the table of docs/examples.
+func TestWorkerExamples(t *testing.T) {
+	t.Parallel()
+	p := newProject(t, examples.install(t), "")
+	p.run(t, "sh", "-c", `tar -C "$0" --exclude=node_modules -c . | tar -x`, absolute(t, examples.dir))
+	rows := regexp.MustCompile(`(?m)^\| \[(.+)\]\S+ \| (.+) \| (.+) \|$`).FindAllStringSubmatch(readFile(t, examples.dir, "README.md"), -1)
+	if configs, _ := filepath.Glob(examples.dir + "/*/wrangler.jsonc"); len(rows) != len(configs) || rows == nil {
+		t.Fatalf("the table has %d rows for %d examples", len(rows), len(configs))
+	}
+	// One search covers all examples, as 'npm test' does in their common directory.
+	r := p.test(t)
+	var want []string
+	for _, row := range rows {
+		if row[2] == "none" {
+			continue
+		}
+		test := row[1] + "/worker.test.js > " + row[2]
+		want = append(want, test)
+		cached, permanent := false, false
+		for _, f := range r.Findings {
+			cached, permanent = cached || f.Test == test && f.Profile == "workers-kv", permanent || f.Test == test && f.Permanent
+		}
+		if cached != strings.Contains(row[3], "cached") || permanent != strings.Contains(row[3], "permanent") {
+			t.Errorf("%s: the table says %q, but cached is %v and permanent is %v", row[1], row[3], cached, permanent)
+		}
+	}
+	if wantStale(t, r, "", want...); len(r.Broken)+len(r.NotChecked) > 0 {
+		t.Error("want every test to pass the control run, and to be checked")
+	}
+}
+
+func absolute(t *testing.T, path string) string {
+	t.Helper()
+	path, err := filepath.Abs(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// TestWorkerReadme runs the README's section in a directory without any packages, so hearsay installs wrangler.
+func TestWorkerReadme(t *testing.T) {
+	t.Parallel()
+	_, section, _ := strings.Cut(readFile(t, "../../../README.md"), "\n## Test your Worker\n")
+	blocks := regexp.MustCompile("(?s)```\\w+\n(.*?)```").FindAllStringSubmatch(section, 4)
+	if len(blocks) < 4 {
+		t.Fatal("the README's section lacks its four blocks")
+	}
+	create, curls, test, shown := blocks[0][1], blocks[1][1], blocks[2][1], blocks[3][1]
+	if err := build(); err != nil {
+		t.Fatal(err)
+	}
+	// npm needs the user's configuration, and the installed wrangler stays for later runs.
+	p := &project{t.TempDir(), append(os.Environ(), "PATH="+binDir+":"+os.Getenv("PATH"), "XDG_CACHE_HOME="+absolute(t, "../../../.cache/clients"),
+		"CLOUDFLARE_CF_FETCH_ENABLED=false", "WRANGLER_SEND_METRICS=false")}
+	if args := p.run(t, "bash", "-c", `hearsay() { echo "$@"; }; `+create); args != "worker dev\n" {
+		t.Fatalf("the README runs hearsay %s", args)
+	}
+	t.Run("dev", func(t *testing.T) {
+		s := p.dev(t, "workers-kv", append([]string{"npx", "wrangler", "dev"}, freePorts...)...)
+		s.wantLog(t, "The project has no wrangler, so hearsay")
+		got := p.run(t, "bash", "-c", strings.NewReplacer("curl ", "curl -sS ", "127.0.0.1:8801", s.Regions[virginia].URL, "127.0.0.1:8803", s.Regions[tokyo].URL).Replace(curls))
+		if want := regexp.MustCompile(`curl.*# `).ReplaceAllString(curls, ""); got != want {
+			t.Errorf("the requests print\n%swant\n%s", got, want)
+		}
+	})
+	if out, err := p.try(t, "bash", "-c", test); !strings.Contains(out, shown) {
+		t.Errorf("worker test prints\n%s%v\nwant\n%s", out, err, shown)
+	}
+}

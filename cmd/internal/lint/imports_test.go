@@ -1,0 +1,260 @@
+// Package lint checks rules that the compiler and golangci-lint do not know: the direction of
+// imports, the purity of state machines, and names in documents.
+package lint
+
+import (
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// An importRule is what a package may import.
+type importRule struct {
+	internal []string // packages of this module
+	external []string // other modules
+	// A pure package takes time, random numbers and messages as arguments, and returns values.
+	// So the simulator can run hundreds of nodes, and replay any run.
+	pure bool
+}
+
+const (
+	module     = "hearsay"
+	btree      = "github.com/tidwall/btree"
+	hdr        = "github.com/HdrHistogram/hdrhistogram-go"
+	cobra      = "github.com/spf13/cobra"
+	lru        = "github.com/hashicorp/golang-lru"
+	memberlist = "github.com/hashicorp/memberlist"
+	memlimit   = "github.com/KimMachineGun/automemlimit"
+	msgpack    = "github.com/vmihailenco/msgpack/v5"
+	pebble     = "github.com/cockroachdb/pebble/v2"
+	pflag      = "github.com/spf13/pflag"
+	prometheus = "github.com/prometheus/client_golang"
+	rapid      = "pgregory.net/rapid"
+	sockaddr   = "github.com/hashicorp/go-sockaddr"
+	yaml       = "github.com/goccy/go-yaml"
+	xsync      = "golang.org/x/sync"
+	zap        = "go.uber.org/zap"
+)
+
+// mayImport has the rule of each package, lowest first. Tests may import anything.
+var mayImport = map[string]importRule{
+	"clock":             {pure: true},
+	"store/msgpack":     {pure: true},
+	"store":             {pure: true, internal: []string{"clock", "store/msgpack"}},
+	"store/memstore":    {pure: true, internal: []string{"clock", "store"}, external: []string{btree}},
+	"store/storetest":   {internal: []string{"clock", "store"}, external: []string{rapid}},
+	"store/pebblestore": {internal: []string{"clock", "store", "store/msgpack"}, external: []string{pebble}},
+
+	"gossip/membership":          {pure: true, internal: []string{"clock", "store"}},
+	"gossip/progress":            {pure: true, internal: []string{"clock", "store", "gossip/membership"}},
+	"gossip/lease":               {pure: true, internal: []string{"clock", "store"}},
+	"gossip/internal/clockcheck": {pure: true, internal: []string{"clock", "store"}},
+	"gossip/bootcheck":           {pure: true, internal: []string{"clock", "store", "gossip/membership"}},
+	"gossip/internal/largevalue": {pure: true, internal: []string{"store"}},
+	"gossip/internal/snapshot":   {pure: true, internal: []string{"clock", "store", "gossip/progress"}},
+	"gossip/repair":              {pure: true, internal: []string{"clock", "store", "gossip/membership"}},
+	"gossip": {pure: true, internal: []string{"clock", "store", "gossip/progress", "gossip/membership", "gossip/lease",
+		"gossip/internal/clockcheck", "gossip/bootcheck", "gossip/internal/largevalue", "gossip/repair", "gossip/internal/snapshot"}},
+	"gossip/wire": {pure: true, internal: []string{"clock", "store", "store/msgpack", "gossip", "gossip/progress", "gossip/membership", "gossip/lease", "gossip/bootcheck", "gossip/repair"}},
+
+	"node":    {pure: true, internal: []string{"clock", "store", "gossip", "gossip/membership", "gossip/lease", "gossip/bootcheck"}},
+	"node/kv": {pure: true, internal: []string{"clock", "store", "node", "node/profile"}},
+
+	"node/profile":  {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "node"}},
+	"node/bookmark": {pure: true, internal: []string{"store", "store/msgpack"}},
+
+	// The HTTP front ends know neither gossip nor the server.
+	"node/server/api":         {internal: []string{"clock", "store", "node", "node/profile", "node/kv", "node/bookmark"}, external: []string{xsync}},
+	"node/server/api/apitest": {internal: []string{"clock", "store", "store/memstore", "node", "node/profile", "node/kv", "node/bookmark", "node/server/api"}},
+	"node/server/backup":      {internal: []string{"clock", "store", "node", "node/kv", "node/server/api"}},
+	"node/server/rest":        {internal: []string{"clock", "store", "node", "node/profile", "node/kv", "node/server/api"}},
+	"node/server/binding":     {internal: []string{"clock", "store", "node", "node/kv", "node/server/api"}},
+	"node/server/admin":       {internal: []string{"clock", "store", "node", "node/server/backup"}, external: []string{prometheus}},
+
+	// These use sockets, files and the clock.
+	"node/wan":           {},
+	"node/chaos":         {internal: []string{"clock", "node", "node/wan"}, external: []string{pebble, zap}},
+	"node/server/record": {internal: []string{"clock", "store", "store/memstore", "store/pebblestore", "gossip", "gossip/membership", "node"}},
+	"node/internal/transport": {
+		internal: []string{"clock", "store", "gossip", "gossip/bootcheck", "gossip/wire", "node/wan"},
+		external: []string{memberlist, msgpack, sockaddr, xsync, zap},
+	},
+	"node/server": {
+		internal: []string{"clock", "store", "store/pebblestore", "gossip", "gossip/membership", "gossip/bootcheck", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "node/server/record",
+			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/internal/transport", "node/wan"},
+		external: []string{lru, pebble, prometheus, zap},
+	},
+
+	"sim/consistency": {pure: true, internal: []string{"clock", "store"}, external: []string{hdr}},
+
+	"sim": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "node/profile", "sim/consistency"}},
+
+	// What runs the nodes and what judges the run know nothing of each other.
+	"sim/engine":    {pure: true, internal: []string{"clock", "store", "store/memstore", "gossip", "gossip/bootcheck", "gossip/membership", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "sim"}},
+	"sim/invariant": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "sim", "sim/consistency"}, external: []string{btree}},
+
+	"sim/web": {}, // files for the browser
+
+	"sim/internal/pbs": {pure: true, internal: []string{"clock", "store", "sim", "sim/consistency"}},
+
+	"sim/scenario": {
+		internal: []string{"clock", "store", "node", "node/profile", "node/wan", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/pbs"},
+		external: []string{yaml},
+	},
+
+	"sim/explain":    {internal: []string{"clock", "store", "gossip", "node", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/parallel", "sim/scenario", "sim/trace"}},
+	"sim/explore":    {internal: []string{"node/profile", "sim", "sim/internal/parallel", "sim/plan", "sim/scenario", "sim/shrink"}},
+	"sim/pebbledisk": {internal: []string{"sim", "store", "store/pebblestore"}, external: []string{pebble}},
+
+	"sim/internal/parallel": {},
+	"sim/plan":              {internal: []string{"node/profile", "sim", "sim/scenario"}, external: []string{yaml}},
+	"sim/report":            {pure: true, internal: []string{"sim", "sim/consistency", "sim/scenario", "sim/internal/pbs"}},
+	"sim/shrink":            {internal: []string{"sim", "sim/engine", "sim/invariant", "sim/internal/parallel"}},
+	"sim/trace":             {internal: []string{"store", "gossip", "sim", "sim/engine", "sim/invariant"}},
+
+	// The browser runs sim/stage, so it must not import a YAML parser.
+	"sim/stage":          {pure: true, internal: []string{"clock", "store", "node", "node/profile", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/trace"}},
+	"sim/stage/wasm":     {internal: []string{"sim", "sim/stage"}},
+	"sim/lesson":         {internal: []string{"sim/plan", "sim/scenario", "sim/stage"}, external: []string{yaml}},
+	"sim/lesson/compile": {internal: []string{"sim/lesson"}},
+
+	"sim/internal/mutants": {}, // tests alone
+
+	// Models of the protocol, without its code. They hash states with a random seed.
+	"sim/internal/spec": {},
+
+	"cmd/internal/worker/hook": {},
+	"cmd/internal/worker": {
+		internal: []string{"cmd/internal/migrate", "cmd/internal/worker/hook", "clock", "store", "node", "node/kv", "node/profile", "node/server/api", "node/server/binding"},
+		external: []string{lru},
+	},
+	"cmd/internal/worker/suite": {
+		internal: []string{"cmd/internal/worker", "cmd/internal/worker/hook", "clock", "store", "store/memstore", "node", "node/bookmark", "node/kv", "node/profile", "node/server/api", "node/server/binding"},
+		external: []string{"github.com/tidwall/btree"},
+	},
+
+	"cmd/internal/migrate/sqlite": {},
+	"cmd/internal/migrate":        {internal: []string{"cmd/internal/migrate/sqlite", "store", "node", "node/kv"}},
+
+	"cmd/internal/bench": {external: []string{hdr}},
+	"cmd/internal/live": {
+		internal: []string{"cmd/internal/bench", "clock", "store", "node", "node/profile", "node/bookmark", "node/chaos", "node/server/admin", "node/server/backup", "sim", "sim/scenario"},
+		external: []string{yaml},
+	},
+	"cmd/hearsay": {
+		internal: []string{"cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/kv", "node/server/record", "node/server/admin", "node/server/api", "node/server/backup", "node/server", "node/internal/transport", "node/wan", "sim", "sim/engine", "sim/invariant", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage"},
+		external: []string{cobra, memlimit, pflag, zap},
+	},
+	"cmd/internal/e2e": {}, // tests alone
+
+	"cmd/internal/lint": {}, // these tests
+}
+
+// TestImports checks each package against mayImport, and mayImport against the packages.
+func TestImports(t *testing.T) {
+	packages := sources(t)
+	for dir := range mayImport {
+		if _, ok := packages[dir]; !ok {
+			t.Errorf("mayImport places %s, which does not exist: take it out of the table in cmd/internal/lint/imports_test.go", dir)
+		}
+	}
+	for dir, files := range packages {
+		p, ok := mayImport[dir]
+		if !ok {
+			t.Errorf("package %s is missing in mayImport: add it in cmd/internal/lint/imports_test.go, as low as it can be", dir)
+			continue
+		}
+		for _, file := range files {
+			for _, problem := range forbiddenImports(dir, p, importsOf(t, file)) {
+				t.Errorf("%s: %s", file, problem)
+			}
+		}
+	}
+}
+
+// forbiddenImports returns a problem for each import that a file of package dir may not have.
+func forbiddenImports(dir string, p importRule, imports []string) (problems []string) {
+	for _, imp := range imports {
+		first, _, _ := strings.Cut(imp, "/")
+		switch {
+		case imp == module || strings.HasPrefix(imp, module+"/"):
+			if internal := strings.TrimPrefix(imp, module+"/"); !slices.Contains(p.internal, internal) {
+				problems = append(problems, dir+" imports "+internal+", which mayImport does not allow: "+
+					"move the code to the package it belongs to, or declare in "+dir+" the small interface it needs")
+			}
+		case strings.Contains(first, "."):
+			if !slices.ContainsFunc(p.external, func(m string) bool { return imp == m || strings.HasPrefix(imp, m+"/") }) {
+				problems = append(problems, dir+" imports "+imp+", which mayImport does not allow: "+
+					"use the package of ours that owns that library")
+			}
+		case p.pure && !slices.Contains(pureStdlib, imp):
+			problems = append(problems, dir+" is pure and imports "+imp+": take the result as an argument; "+
+				"if it only computes, add it to pureStdlib in cmd/internal/lint/imports_test.go")
+		}
+	}
+	return problems
+}
+
+// pureStdlib is the part of the standard library that only computes, apart from the functions
+// in impure.
+var pureStdlib = []string{
+	"bufio", "bytes", "cmp", "compress/flate", "container/heap", "container/list", "crypto/hmac", "crypto/sha256", "embed",
+	"encoding/base32", "encoding/base64", "encoding/binary", "encoding/csv", "encoding/gob", "encoding/hex", "encoding/json", "errors",
+	"fmt", "hash", "hash/crc32", "hash/fnv", "io", "iter", "maps", "math", "math/big", "math/bits",
+	"math/rand/v2", "path", "reflect", "regexp", "slices", "sort", "strconv", "strings", "text/tabwriter", "time",
+	"unicode", "unicode/utf16", "unicode/utf8",
+}
+
+// sources returns the Go files of the module by folder, without tests. A folder with tests alone
+// has no file.
+func sources(t *testing.T) map[string][]string {
+	t.Helper()
+	packages := make(map[string][]string)
+	err := filepath.WalkDir(".", func(file string, d fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		name := d.Name()
+		switch {
+		case d.IsDir() && file != "." && (strings.HasPrefix(name, ".") || strings.HasPrefix(name, "_")),
+			d.IsDir() && (name == "testdata" || name == "node_modules"),
+			file == "out" || file == "failures": // go.mod ignores them
+			return filepath.SkipDir
+		case d.IsDir() || path.Ext(name) != ".go":
+			return nil
+		}
+		dir := filepath.ToSlash(filepath.Dir(file))
+		files := packages[dir]
+		if !strings.HasSuffix(name, "_test.go") {
+			files = append(files, file)
+		}
+		packages[dir] = files
+		return nil
+	})
+	if err != nil {
+		t.Fatalf("walk the module: %v", err)
+	}
+	return packages
+}
+
+func importsOf(t *testing.T, file string) (imports []string) {
+	t.Helper()
+	f, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.ImportsOnly)
+	if err != nil {
+		t.Fatalf("parse %s: %v", file, err)
+	}
+	for _, spec := range f.Imports {
+		imp, err := strconv.Unquote(spec.Path.Value)
+		if err != nil {
+			t.Fatalf("parse %s: import %s: %v", file, spec.Path.Value, err)
+		}
+		imports = append(imports, imp)
+	}
+	return imports
+}

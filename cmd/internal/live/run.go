@@ -1,0 +1,339 @@
+package live
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"hearsay/cmd/internal/bench"
+	"hearsay/node/bookmark"
+	"hearsay/sim"
+	"hearsay/sim/scenario"
+	"hearsay/store"
+)
+
+// namespace is what the simulator calls the one of all keys.
+const namespace = "sim"
+
+// Run runs cfg on c as the simulator would: the same clients ask for the same
+// keys at the same times, and the same faults strike. It implements
+// scenario.Target.
+func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*scenario.Observation, error) {
+	cfg = cfg.Complete()
+	ctx, stop := context.WithCancelCause(context.Background())
+	defer stop(nil)
+	id, err := c.createNamespace(ctx, fmt.Sprintf("scenario-%d", time.Now().UnixNano()))
+	if err != nil {
+		return nil, err
+	}
+	c.lastNamespace = id
+	// Also for fast: the namespace would follow the cluster's profile.
+	if err := c.setProfile(ctx, id, cfg.Profile); err != nil {
+		return nil, err
+	}
+	sender := bench.NewClient(id, cfg.Sessions)
+	defer sender.Close()
+	r := &run{
+		cluster: c, cfg: cfg, namespaceID: id, nodes: make([]observedNode, len(c.Nodes)),
+		spread: make(map[store.Version]*spread), seen: make(map[content][]store.Version), written: make(map[store.Version]bool), events: make(map[string]uint64),
+		client: client{sender: sender, bookmarks: bookmark.NewKey(c.id, nil), start: time.Now()},
+	}
+	defer func() { _ = c.heal(context.WithoutCancel(ctx)) }() // each fault also ends by itself
+	var work, clients sync.WaitGroup
+	for machine := range c.Nodes {
+		work.Go(func() { r.observe(ctx, machine) })
+	}
+	for _, client := range cfg.Clients() {
+		clients.Go(func() { r.session(ctx, client) })
+	}
+	clients.Go(func() { r.script(ctx) })
+	for _, f := range slices.Concat(cfg.Faults, clockErrors(cfg)) {
+		work.Go(func() {
+			if !r.sleepUntil(ctx, f.At) {
+				return
+			}
+			if err := r.strike(ctx, f); err != nil {
+				stop(fmt.Errorf("%v: %w", f.Kind, err))
+			}
+		})
+	}
+	err = r.watch(ctx, onProgress)
+	if err == nil {
+		clients.Wait() // their last writes count too
+		err = r.settle(ctx, onProgress)
+	}
+	stop(err)
+	clients.Wait()
+	work.Wait()
+	if err != nil {
+		return nil, err
+	}
+	return r.observation()
+}
+
+// clockErrors set the clocks apart as the simulator does, because nodes on one
+// machine share a clock.
+func clockErrors(cfg sim.Config) (all []sim.Fault) {
+	for machine := range cfg.Nodes {
+		off := sim.Between(sim.Rand(cfg.Seed, "clock offset", uint64(machine)), -cfg.MaxSkew/5, cfg.MaxSkew/5)
+		all = append(all, sim.Fault{ID: 1<<63 | uint64(machine), Kind: sim.ClockStep, For: cfg.For, A: []int{machine}, Amount: off})
+	}
+	return all
+}
+
+// A run is one run of a scenario.
+type run struct {
+	cluster     *Cluster
+	cfg         sim.Config
+	client      client
+	namespaceID string
+	nodes       []observedNode // by machine
+	skipped     atomic.Uint64  // operations that were due while their client waited
+
+	mu        sync.Mutex // guards what follows, and calls of cfg.Record and cfg.Applied
+	result    sim.Result
+	spread    map[store.Version]*spread
+	seen      map[content][]store.Version // by reads, in replicas, and as tombstones arrive
+	written   map[store.Version]bool      // by a known operation
+	unknown   []sim.Record                // writes that were not answered
+	events    map[string]uint64           // of all nodes, by name
+	samples   []scenario.Sample
+	replicas  []sim.Replica
+	converged time.Duration
+	late      int    // operations
+	forgotten uint64 // arrivals that nodes had forgotten when they were asked
+}
+
+func (r *run) now() time.Duration { return time.Since(r.client.start) }
+
+// sleepUntil reports whether the run still lasts then.
+func (r *run) sleepUntil(ctx context.Context, at time.Duration) bool {
+	return bench.SleepUntil(ctx, r.client.start.Add(at))
+}
+
+const watchInterval = 100 * time.Millisecond
+
+// watch returns once all faults are over.
+func (r *run) watch(ctx context.Context, onProgress func(time.Duration) error) error {
+	step, next := r.cfg.For/scenario.MaxSamples, time.Duration(0)
+	for r.now() < r.cfg.For {
+		if r.now() >= next {
+			r.sample()
+			next = r.now() + step
+		}
+		if err := onProgress(r.now()); err != nil {
+			return err
+		}
+		if !r.sleepUntil(ctx, min(r.now()+watchInterval, r.cfg.For)) {
+			return context.Cause(ctx)
+		}
+	}
+	return r.cluster.heal(ctx)
+}
+
+// settle returns once the replicas are equal, or had the time to become so.
+func (r *run) settle(ctx context.Context, onProgress func(time.Duration) error) error {
+	healed := r.now()
+	for {
+		replicas, err := r.contents(ctx)
+		r.replicas, r.converged = replicas, r.now()-healed
+		late := r.converged > r.cfg.Settle
+		switch {
+		case err == nil && equal(replicas):
+			return nil
+		case late && err != nil:
+			return fmt.Errorf("%v after all faults: %w", r.cfg.Settle, err)
+		case late:
+			r.result.Violation = &sim.Violation{Invariant: string(sim.Convergence), At: r.now(), Message: fmt.Sprintf("the replicas differ %v after the last fault", r.cfg.Settle)}
+			return nil
+		}
+		if err := onProgress(r.now()); err != nil {
+			return err
+		}
+		r.sleepUntil(ctx, r.now()+watchInterval)
+	}
+}
+
+// lateOperation is how late a client may begin an operation before the report
+// tells of it.
+const lateOperation = 20 * time.Millisecond
+
+// session asks for one operation after another.
+func (r *run) session(ctx context.Context, c *sim.Client) {
+	var bookmark string
+	var free time.Duration // when it had its last answer
+	at, answered := c.Begin, false
+	for ordinal := uint64(0); ; ordinal++ {
+		due := free // an update follows its read immediately
+		if !c.IsUpdate(ordinal) {
+			if c.ClosedLoop {
+				at = max(at, free)
+			}
+			if at += c.Wait(ordinal); at >= r.cfg.For || c.Ended(at) {
+				return
+			}
+			due = at
+		} else if !answered {
+			continue // an update needs the read before it
+		}
+		if due < free { // it still waited
+			r.skipped.Add(1)
+			answered = false
+			continue
+		}
+		if !r.sleepUntil(ctx, due) {
+			return
+		}
+		ask, machine := c.Operation(ordinal), c.Machine(due, ordinal)
+		op := bench.Request{Node: r.cluster.Nodes[machine].API, Key: ask.Key, TTL: ask.TTL, Ack: c.Ack.String(), Timeout: cmp.Or(c.Failover, operationTimeout)}
+		if ask.Kind == sim.List {
+			ask.Kind = sim.Get
+		}
+		if ask.Kind == sim.Put {
+			op.Value = value(c, ordinal)
+		}
+		if c.Token {
+			op.Bookmark = bookmark
+		}
+		record, next := r.client.do(ctx, ask.Kind, op)
+		if ctx.Err() != nil {
+			return
+		}
+		bookmark, free, answered = next, record.Returned, record.Outcome == sim.Done
+		if !answered {
+			c.Unanswered()
+		}
+		record.Session, record.Ordinal, record.Machine = c.Number, ordinal, machine
+		if !c.Token {
+			record.In, record.Out = store.Bookmark{}, store.Bookmark{}
+		}
+		r.record(record, record.Invoked-due)
+	}
+}
+
+// value returns what an operation puts. No other operation puts the same.
+func value(c *sim.Client, ordinal uint64) []byte {
+	v := fmt.Appendf(nil, "%d of client %d ", ordinal, c.Number)
+	return append(v, bytes.Repeat([]byte("."), c.ValueSize(ordinal))...)
+}
+
+// A content is a value under a key. Hash is 0 for a deletion.
+type content struct {
+	key  store.Key
+	hash uint64
+}
+
+func (r *run) record(o sim.Record, late time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if late > lateOperation {
+		r.late++
+	}
+	s := &r.result.Stats
+	switch write := o.Operation != sim.Get; {
+	case o.Outcome == sim.Done && write:
+		s.Writes++
+		s.Acknowledged++
+		r.written[o.Version] = true
+		r.hold(o.Machine, o.Key, o.Version, o.Returned)
+	case o.Outcome == sim.Done:
+		s.Reads++
+		r.see(o.Key, o.Content, o.Version)
+	case write:
+		s.Writes++
+		s.Refused++
+	}
+	if o.Outcome == sim.Unknown {
+		r.unknown = append(r.unknown, o)
+		return
+	}
+	r.cfg.Record(o)
+}
+
+// see notes that a version exists, and with which content.
+func (r *run) see(key store.Key, hash uint64, v store.Version) {
+	c := content{key, hash}
+	if v != (store.Version{}) && !slices.Contains(r.seen[c], v) {
+		r.seen[c] = append(r.seen[c], v)
+	}
+}
+
+// recordUnknown records the writes that were not answered, with their versions if
+// somebody has seen them.
+func (r *run) recordUnknown() {
+	for _, o := range r.unknown {
+		begun := sim.RunStart + int64(o.Invoked-r.cfg.MaxSkew)
+		for _, v := range r.seen[content{o.Key, o.Content}] {
+			if v.Timestamp.Wall >= begun && !r.written[v] {
+				o.Version, r.written[v] = v, true
+				break
+			}
+		}
+		r.cfg.Record(o)
+	}
+}
+
+// A spread is how far a write has come.
+type spread struct {
+	first, last time.Duration // arrivals
+	machines    []int         // that have it
+}
+
+// hold notes that a machine holds a version. The caller holds mu.
+func (r *run) hold(machine int, key store.Key, v store.Version, at time.Duration) {
+	w := r.spread[v]
+	if w == nil {
+		w = &spread{first: at}
+		r.spread[v] = w
+	}
+	if slices.Contains(w.machines, machine) {
+		return
+	}
+	w.first, w.last, w.machines = min(w.first, at), max(w.last, at), append(w.machines, machine)
+	if len(w.machines) == r.cfg.Nodes {
+		r.result.Stats.ReachedAll.Add(w.last - w.first)
+	}
+	r.cfg.Applied(machine, key, v, at)
+}
+
+// observation ends the run.
+func (r *run) observation() (*scenario.Observation, error) {
+	ctx := context.Background()
+	for machine := range r.nodes {
+		r.poll(ctx, machine) // what came since the last time
+	}
+	backups, notes := r.backups()
+	notes = append(notes, Check(r.cfg).Differs...)
+	s := &r.result.Stats
+	var err error
+	if s.LostUpdates, err = r.lostUpdates(ctx); err != nil {
+		return nil, err
+	}
+	for _, held := range r.replicas {
+		for _, e := range held.Entries {
+			r.see(e.Key, e.Content, e.Version)
+		}
+	}
+	r.recordUnknown()
+	s.NodeEvents = r.events
+	if spare := len(r.cluster.all) - len(r.cluster.Nodes); spare > 0 {
+		notes = append(notes, fmt.Sprintf("the cluster has %d more nodes than the scenario: they may pass writes around a cut", spare))
+	}
+	if r.late > 0 {
+		notes = append(notes, fmt.Sprintf("%d operations began more than %v late: this machine is too busy for exact times", r.late, lateOperation))
+	}
+	if n := r.skipped.Load(); n > (s.Reads+s.Writes)/10 {
+		notes = append(notes, fmt.Sprintf("%d operations were left out because their clients still waited: more sessions would keep up the rate", n))
+	}
+	if r.forgotten > 0 {
+		notes = append(notes, fmt.Sprintf("propagation lacks %d arrivals that nodes had forgotten", r.forgotten))
+	}
+	r.result.Config, r.result.At = r.cfg, r.now()
+	r.result.Finished, r.result.Converged = r.result.Violation == nil, r.converged
+	return &scenario.Observation{Result: &r.result, Samples: r.samples, Replicas: r.replicas, Backups: backups, Live: true, Notes: notes}, nil
+}

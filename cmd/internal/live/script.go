@@ -1,0 +1,80 @@
+package live
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"hearsay/cmd/internal/bench"
+	"hearsay/sim"
+	"hearsay/store"
+)
+
+// A person is a session of a script.
+type person struct {
+	sync.Mutex // held during an action
+	bookmark   string
+}
+
+// script returns once all actions have ended.
+func (r *run) script(ctx context.Context) {
+	script, people := r.cfg.Script, make([]person, r.cfg.Sessions)
+	var chains sync.WaitGroup
+	for i, first := range script {
+		if first.Follows {
+			continue
+		}
+		chains.Go(func() {
+			for at := first.At; at < r.cfg.For && r.sleepUntil(ctx, at); at = r.now() + script[i].At {
+				r.act(ctx, &people[script[i].Session], i, r.now()-at)
+				if i++; i == len(script) || !script[i].Follows {
+					return
+				}
+			}
+		})
+	}
+	chains.Wait()
+}
+
+func (r *run) act(ctx context.Context, p *person, ordinal int, late time.Duration) {
+	p.Lock()
+	defer p.Unlock()
+	a, machine := &r.cfg.Script[ordinal], r.cfg.ActionMachine(ordinal)
+	op := bench.Request{Node: r.cluster.Nodes[machine].API, Ack: a.Ack().String(), MaxStaleness: a.MaxStaleness(), Timeout: operationTimeout}
+	kind, keys := a.Operation, []string{a.Key}
+	switch a.Operation {
+	case sim.Put: // no other action puts the same
+		op.Value = fmt.Appendf(nil, "%s (%d)", a.Value, ordinal)
+	case sim.List:
+		kind, keys = sim.Get, listedKeys(r.cfg.Script, a.Key)
+	}
+	for _, op.Key = range keys {
+		if a.SendsBookmark() {
+			op.Bookmark = p.bookmark
+		}
+		record, next := r.client.do(ctx, kind, op)
+		if ctx.Err() != nil {
+			return
+		}
+		if a.KeepsBookmark() || record.Lost {
+			p.bookmark = next
+		} else {
+			record.In, record.Out = store.Bookmark{}, store.Bookmark{}
+		}
+		record.Session, record.Ordinal, record.Machine = a.Session, uint64(ordinal), machine
+		r.record(record, late)
+	}
+}
+
+// listedKeys returns the keys that stand in for a list, because a real list shows no versions.
+func listedKeys(script []sim.Action, from string) (keys []string) {
+	for _, a := range script {
+		if a.Operation.IsWrite() && a.Key >= from && !slices.Contains(keys, a.Key) {
+			keys = append(keys, a.Key)
+		}
+	}
+	slices.Sort(keys)
+	return keys[:min(len(keys), sim.MaxListed)]
+}

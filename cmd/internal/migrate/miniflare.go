@@ -1,0 +1,142 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"hearsay/cmd/internal/migrate/sqlite"
+	"hearsay/node"
+)
+
+// Miniflare keeps the keys of a namespace in indexDir/HASH.sqlite, and each value in ID/blobs/BLOB.
+const indexDir = "miniflare-KVNamespaceObject"
+
+// findMiniflare returns the folder with indexDir at or below path, or "".
+func findMiniflare(path string) string {
+	for _, below := range []string{".", "kv", "v3/kv", "state/v3/kv", ".wrangler/state/v3/kv"} {
+		if _, err := os.Stat(filepath.Join(path, below, indexDir)); err == nil {
+			return filepath.Join(path, below)
+		}
+	}
+	return ""
+}
+
+// ReadMiniflare returns the keys in Miniflare's KV directory, by the id of their namespace. The keys of the writes
+// have no namespace. A directory that does not exist has no keys.
+func ReadMiniflare(ctx context.Context, dir string) (map[string][]node.Write, error) {
+	if dir == "" {
+		return nil, nil
+	}
+	sources, err := openMiniflare(dir)
+	if err != nil {
+		return nil, err
+	}
+	namespaces := make(map[string][]node.Write)
+	for _, s := range sources {
+		if err := s.read(ctx, "", func(p pair) error {
+			w, err := p.write()
+			namespaces[s.Title] = append(namespaces[s.Title], w)
+			return err
+		}); err != nil {
+			return nil, fmt.Errorf("namespace %q: %w", s.Title, err)
+		}
+	}
+	return namespaces, nil
+}
+
+// openMiniflare returns the namespaces that have keys. Their ids become their titles.
+func openMiniflare(dir string) (sources []Source, err error) {
+	indexes, err := fs.Glob(os.DirFS(dir), indexDir+"/*.sqlite")
+	if err != nil {
+		return nil, err
+	}
+	for _, index := range indexes {
+		index = filepath.Join(dir, index)
+		entries, err := readIndex(index)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", index, err)
+		}
+		if len(entries) == 0 {
+			continue
+		}
+		// Only the folder of the values shows the id.
+		found, err := fs.Glob(os.DirFS(dir), "*/blobs/"+entries[0].blob)
+		if err != nil || len(found) == 0 {
+			return nil, fmt.Errorf("%s: the value of key %q is missing", index, entries[0].Key)
+		}
+		id, _, _ := strings.Cut(found[0], "/")
+		if slices.ContainsFunc(sources, func(s Source) bool { return s.Title == id }) {
+			return nil, fmt.Errorf("two namespaces share the folder %s; read them with 'wrangler kv bulk get'", id)
+		}
+		sources = append(sources, blobSource(dir, id, entries))
+	}
+	return sources, nil
+}
+
+// An entry is a pair whose value is in a file.
+type entry struct {
+	pair
+	blob string
+}
+
+func readIndex(path string) (entries []entry, err error) {
+	rows, err := sqlite.ReadTable(path, "_mf_entries")
+	if err != nil {
+		return nil, err
+	}
+	for _, row := range rows {
+		e, ok := parseEntry(row)
+		if !ok {
+			return nil, errors.New("the table of keys is not that of Miniflare 3, 4 or 5")
+		}
+		entries = append(entries, e)
+	}
+	slices.SortFunc(entries, func(a, b entry) int { return cmp.Compare(a.Key, b.Key) })
+	return entries, nil
+}
+
+func parseEntry(row sqlite.Row) (e entry, ok bool) {
+	if len(row) != 4 {
+		return e, false
+	}
+	e.Key, _ = row[0].(string)
+	e.blob, _ = row[1].(string)
+	millis, isNumber := row[2].(int64)
+	e.Expiration = millis / 1000
+	text, _ := cmp.Or(row[3], "null").(string)
+	_, err := hex.DecodeString(e.blob) // so that it names no other file
+	return e, err == nil && (isNumber || row[2] == nil) && json.Unmarshal([]byte(text), &e.Metadata) == nil
+}
+
+func blobSource(dir, id string, entries []entry) Source {
+	return Source{Title: id, local: true, read: func(_ context.Context, after string, yield func(pair) error) error {
+		root, err := os.OpenRoot(dir) // a link must not bring in other files
+		if err != nil {
+			return err
+		}
+		defer root.Close()
+		for _, e := range entries {
+			if e.Key <= after {
+				continue
+			}
+			value, err := root.ReadFile(filepath.Join(id, "blobs", e.blob))
+			if err != nil {
+				return fmt.Errorf("key %q: %w; stop 'wrangler dev' if it runs", e.Key, err)
+			}
+			e.setValue(value)
+			if err := yield(e.pair); err != nil {
+				return err
+			}
+		}
+		return nil
+	}}
+}

@@ -1,0 +1,44 @@
+package migrate
+
+import (
+	"os"
+	"testing"
+	"testing/fstest"
+
+	"hearsay/cmd/internal/migrate/sqlite"
+)
+
+// The tests in cmd/internal/e2e import the state of real wranglers.
+
+func TestForeignRows(t *testing.T) {
+	for _, row := range []sqlite.Row{
+		{"k", "aa", nil},
+		{"k", "../../secret", nil, nil},
+		{"k", "aa", "tomorrow", nil},
+		{"k", "aa", nil, "{"},
+	} {
+		if _, ok := parseEntry(row); ok {
+			t.Errorf("%v was accepted", row)
+		}
+	}
+}
+
+func TestBlobs(t *testing.T) {
+	dir := t.TempDir()
+	must(0, os.CopyFS(dir, fstest.MapFS{"n/blobs/aa": {Data: []byte("v")}, "n/blobs/bb": {Data: []byte{0xff}}}))
+	entries := []entry{{pair{Key: "a"}, "aa"}, {pair{Key: "b"}, "bb"}, {pair{Key: "lost"}, "cc"}}
+	a := newAccount(t)
+	run(t, a, source(t, "n", "[]"))
+	wantError(t, new(Copy).Run(t.Context(), a, []Source{blobSource(dir, "n", entries)}), "nothing was written")
+	must(0, (&Copy{At: Position{"n", "a"}}).Run(t.Context(), a, []Source{blobSource(dir, "n", entries[:2])}))
+	wantFiles(t, export(t, a), array(`{"key":"b","value":"/w==","base64":true}`))
+}
+
+// The state may come with a stranger's repository.
+func TestBlobStaysInItsFolder(t *testing.T) {
+	dir := t.TempDir()
+	must(0, os.MkdirAll(dir+"/n/blobs", 0o700))
+	must(0, os.Symlink(file(t, "secret", "v"), dir+"/n/blobs/aa"))
+	from := blobSource(dir, "n", []entry{{pair{Key: "a"}, "aa"}})
+	wantError(t, new(Copy).Run(t.Context(), newFolder(t), []Source{from}), "escapes")
+}

@@ -1,0 +1,328 @@
+package worker
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"io"
+	"maps"
+	"net"
+	"net/http"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"hearsay/cmd/internal/migrate"
+	"hearsay/cmd/internal/worker/hook"
+	"hearsay/node/kv"
+	"hearsay/node/server/api"
+	"hearsay/store"
+)
+
+const (
+	// headerWait bounds the time in which a client must send the headers of a request.
+	headerWait = time.Minute
+	// closeWait is the time that calls in flight get when a gateway closes.
+	closeWait = 5 * time.Second
+	// maxStorages bounds the storage directories of one gateway. A test runner uses one for each file or test.
+	maxStorages = 100_000
+)
+
+// Options configure a Gateway.
+type Options struct {
+	Store  Store
+	Limits Limits
+	// Observe is called for every call, and returns the fault to inject into it. Calls outside requests get no
+	// fault. It may be nil.
+	Observe func(*Call) Fault
+	// Ended is called when a request has ended. It may be nil.
+	Ended func(*Request)
+	// Report is called for one anomaly at a time, before the Worker gets the result of its call.
+	Report func(Anomaly)
+}
+
+// A Gateway is the HTTP server that the KV bindings of a hooked command lead to.
+type Gateway struct {
+	opt     Options
+	addr    string
+	server  *http.Server
+	tickets *tickets
+	calls   atomic.Int64
+
+	// writing serializes the writes to a key, so that the gateway knows which entry each of them replaces.
+	writing [64]sync.Mutex
+	seed    maphash.Seed
+
+	opening  sync.Mutex
+	storages map[string]bool // those that were seeded
+
+	mu      sync.Mutex // also for the calls of Options.Report
+	history *history
+	limiter limiter
+}
+
+// NewGateway starts a Gateway on a free local port. The caller closes it.
+func NewGateway(opt Options) (*Gateway, error) {
+	g := &Gateway{opt: opt, tickets: newTickets("hearsay-" + rand.Text() + ":"), seed: maphash.MakeSeed(), storages: make(map[string]bool)}
+	g.history, g.limiter = newHistory(opt.Report), newLimiter(opt.Limits)
+	var err error
+	g.server, g.addr, err = listen(0, http.HandlerFunc(g.serveHTTP))
+	return g, err
+}
+
+func listen(port int, h http.Handler) (s *http.Server, addr string, err error) {
+	ln, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
+	if err != nil {
+		return nil, "", err
+	}
+	s = &http.Server{Handler: h, ReadHeaderTimeout: headerWait}
+	go func() { _ = s.Serve(ln) }() // it fails only after Close
+	return s, ln.Addr().String(), nil
+}
+
+// HookSettings returns the settings that lead a hook to g.
+func (g *Gateway) HookSettings() hook.Settings {
+	return hook.Settings{
+		Gateway: g.addr, Reserved: g.tickets.reserved, SettlePath: SettlePath, Locations: locations,
+		Outcomes: g.opt.Observe != nil || g.opt.Ended != nil,
+	}
+}
+
+// Calls returns the number of KV calls that have reached g.
+func (g *Gateway) Calls() int { return int(g.calls.Load()) }
+
+// Close stops g. No callback of its options is called afterwards, unless a call is stuck for several seconds.
+func (g *Gateway) Close() {
+	g.tickets.close()
+	ctx, cancel := context.WithTimeout(context.Background(), closeWait)
+	defer cancel()
+	if g.server.Shutdown(ctx) != nil {
+		g.server.Close()
+	}
+}
+
+func (g *Gateway) serveHTTP(w http.ResponseWriter, r *http.Request) {
+	var err error
+	if r.URL.Path == "/"+g.tickets.reserved {
+		err = g.serveMessage(r)
+	} else {
+		err = g.serveCall(w, r)
+	}
+	if err == nil {
+		return
+	}
+	refusal, ok := errors.AsType[*kv.Error](err)
+	if !ok {
+		refusal = &kv.Error{Status: http.StatusServiceUnavailable, Reason: "hearsay: " + err.Error()}
+	}
+	api.WriteError(w, api.PrepareError(w, r, nil, refusal))
+}
+
+// A message is sent by the hook. It has one of the fields Call, End and Action.
+type message struct {
+	Call *announcement
+	End  *struct {
+		Request *Request
+		Outcome string
+	}
+	Action Action
+	// Storages are the directories that the action is for, unless the message has come through a binding.
+	Storages []string
+}
+
+// maxMessage bounds a message, in bytes.
+const maxMessage = 16 << 20
+
+func (g *Gateway) serveMessage(r *http.Request) error {
+	var m message
+	if err := json.NewDecoder(io.LimitReader(r.Body, maxMessage)).Decode(&m); err != nil {
+		return fmt.Errorf("read a message of the hook: %w", err)
+	}
+	switch {
+	case m.Call != nil:
+		g.tickets.announce(m.Call)
+	case m.End != nil && m.End.Request != nil:
+		g.locked(func() { g.history.end(m.End.Request, m.End.Outcome) })
+		if g.opt.Ended != nil {
+			g.opt.Ended(m.End.Request)
+		}
+	default:
+		if storage := unescapeHeader(r, headerStorage); storage != "" {
+			m.Storages = []string{storage}
+		}
+		return g.apply(r.Context(), m.Action, m.Storages)
+	}
+	return nil
+}
+
+// Settle makes all data a minute older.
+func (g *Gateway) Settle(ctx context.Context) error { return g.apply(ctx, Settle, nil) }
+
+// apply performs an action on some storage directories, or on all of them if there are none.
+func (g *Gateway) apply(ctx context.Context, a Action, storages []string) error {
+	if len(storages) == 0 {
+		g.opening.Lock()
+		storages = slices.Collect(maps.Keys(g.storages))
+		g.opening.Unlock()
+	}
+	for _, storage := range storages {
+		if err := g.open(ctx, storage); err != nil {
+			return err
+		}
+		if err := g.opt.Store.Apply(ctx, a, storage); err != nil {
+			return err
+		}
+		if a == Settle {
+			g.locked(func() { g.limiter.settle(storage) })
+		}
+	}
+	return nil
+}
+
+// open copies the keys that Miniflare has in a directory to the store, once. The Worker therefore starts with
+// the data that it would have had without hearsay.
+func (g *Gateway) open(ctx context.Context, storage string) error {
+	g.opening.Lock()
+	defer g.opening.Unlock()
+	if g.storages[storage] {
+		return nil
+	}
+	if len(g.storages) == maxStorages {
+		return fmt.Errorf("the command has started Miniflare more than %d times; run fewer tests at once", maxStorages)
+	}
+	g.storages[storage] = true
+	ctx = context.WithoutCancel(ctx)
+	namespaces, err := migrate.ReadMiniflare(ctx, storage)
+	if err != nil {
+		g.locked(func() {
+			g.opt.Report(Anomaly{Kind: Gap, Text: fmt.Sprintf("The Worker starts without the keys of wrangler's local state, which cannot be read: %v", err)})
+		})
+	}
+	for id, ws := range namespaces {
+		if err := g.opt.Store.Seed(ctx, storage, id, ws); err != nil {
+			return fmt.Errorf("copy the namespace %s from %s: %w", id, storage, err)
+		}
+	}
+	return nil
+}
+
+func (g *Gateway) locked(f func()) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	f()
+}
+
+func (g *Gateway) serveCall(w http.ResponseWriter, r *http.Request) error {
+	c, a, err := g.tickets.redeem(r)
+	if err != nil {
+		return err
+	}
+	g.calls.Add(1)
+	if err := g.open(r.Context(), c.Storage); err != nil {
+		return err
+	}
+	fault := NoFault
+	if g.opt.Observe != nil {
+		if f := g.opt.Observe(c); c.Request != nil {
+			fault = f
+		}
+	}
+	g.locked(func() {
+		g.history.begin(c, a.Untraced)
+		if err = g.limiter.admit(c, g.history); err == nil && fault != NoFault {
+			g.history.inject(c, fault)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	if err := fault.before(r.Context()); err != nil {
+		return err
+	}
+	serve := g.read
+	if c.Op.Writes() {
+		serve = g.write
+	}
+	out := &response{header: w.Header()}
+	if err := cmp.Or(serve(out, r, c), out.err(c), fault.after()); err != nil {
+		clear(w.Header())
+		return err
+	}
+	w.WriteHeader(cmp.Or(out.status, http.StatusOK))
+	_, _ = out.body.WriteTo(w) // only the connection can fail
+	return nil
+}
+
+func (g *Gateway) read(out *response, r *http.Request, c *Call) error {
+	reads, err := g.opt.Store.Serve(out, r, c)
+	if err != nil || out.err(c) != nil {
+		return err
+	}
+	var page struct{ Keys []struct{} }
+	empty := c.Op == List && json.Unmarshal(out.body.Bytes(), &page) == nil && len(page.Keys) == 0
+	g.locked(func() { g.history.read(c, reads, empty) })
+	return nil
+}
+
+func (g *Gateway) write(out *response, r *http.Request, c *Call) error {
+	// The value may be a stream that waits for another call, so it is read before the lock is taken.
+	value, err := io.ReadAll(io.LimitReader(r.Body, kv.MaxValue+1))
+	if err != nil {
+		return fmt.Errorf("read the value: %w", err)
+	}
+	r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(value), r.Body))
+	key := c.Keys[0]
+	lock := &g.writing[maphash.String(g.seed, key)%uint64(len(g.writing))]
+	lock.Lock()
+	defer lock.Unlock()
+
+	replaced, err := g.opt.Store.Newest(c, key)
+	if err != nil {
+		return err
+	}
+	if g.locked(func() { err = g.limiter.admitWrite(c, replaced, g.history) }); err != nil {
+		return err
+	}
+	if _, err := g.opt.Store.Serve(out, r, c); err != nil || out.err(c) != nil {
+		return err
+	}
+	version, err := store.ParseVersion(out.header.Get(api.HeaderVersion))
+	if err != nil {
+		return fmt.Errorf("read the version of a write: %w", err)
+	}
+	written := &store.Entry{Version: version, Value: value, Tombstone: c.Op == Delete}
+	if metadata := r.Header.Get("CF-KV-Metadata"); metadata != "" {
+		written.Metadata = []byte(metadata)
+	}
+	g.locked(func() { g.history.write(c, replaced, written) })
+	return nil
+}
+
+// A response is a store's response in memory. The gateway examines it before the Worker gets it.
+type response struct {
+	header http.Header
+	status int
+	body   bytes.Buffer
+}
+
+func (r *response) Header() http.Header         { return r.header }
+func (r *response) WriteHeader(status int)      { r.status = status }
+func (r *response) Write(p []byte) (int, error) { return r.body.Write(p) }
+
+// err returns the error with which the store has refused c, or nil. A missing key is not an error.
+func (r *response) err(c *Call) error {
+	if r.status < http.StatusBadRequest || r.status == http.StatusNotFound && c.Op == Get {
+		return nil
+	}
+	var envelope api.Envelope
+	if json.Unmarshal(r.body.Bytes(), &envelope) != nil || len(envelope.Errors) == 0 {
+		return &kv.Error{Status: r.status, Reason: http.StatusText(r.status)}
+	}
+	return &kv.Error{Status: r.status, Code: envelope.Errors[0].Code, Reason: envelope.Errors[0].Message}
+}

@@ -1,0 +1,192 @@
+// Package hook routes the KV calls of an unchanged Node.js command to hearsay.
+//
+// wrangler, the Vite plugin and the Vitest integration all run workerd through Miniflare. Node.js loads
+// preload.cjs before any of them, and that script edits the configuration that Miniflare passes to workerd.
+// runtime.cjs runs inside workerd, and tells the gateway which request makes each KV call.
+package hook
+
+import (
+	"bufio"
+	"cmp"
+	"embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+//go:embed preload.cjs runtime.cjs reporter.mjs
+var scripts embed.FS
+
+// The hook relies on private names in these packages. The tests in cmd/internal/e2e run the oldest and the
+// newest version of each.
+const (
+	// Supported names the versions for users.
+	Supported = "wrangler 3.57 to 4.173, Miniflare 3 to 5, and Vitest 1.3 to 5.1"
+
+	oldestMiniflare, newestMiniflare = 3, 5 // major versions
+)
+
+// Settings configure the scripts.
+type Settings struct {
+	// Gateway is the host:port that KV bindings lead to.
+	Gateway string `json:"gateway"`
+	// Reserved is the key to which the scripts put their messages. Every ticket begins with it.
+	Reserved string `json:"reserved"`
+	// SettlePath is the path of a request that settles instead of reaching the Worker.
+	SettlePath string `json:"settlePath"`
+	// Locations has the fields of request.cf for each region.
+	Locations any `json:"locations"`
+	// Outcomes makes the scripts report how each request has ended.
+	Outcomes bool `json:"outcomes"`
+	// Tests makes the scripts follow Vitest and node:test.
+	Tests bool `json:"tests"`
+	// CopyState makes workerd use a copy of the project's .wrangler/state, which is removed with the hook.
+	CopyState bool `json:"copyState"`
+}
+
+// A Hook is a temporary directory with the scripts and their settings.
+type Hook struct{ dir string }
+
+// Install creates a Hook. The caller removes it.
+func Install(s Settings) (*Hook, error) {
+	settings, err := json.Marshal(s)
+	if err != nil {
+		return nil, fmt.Errorf("encode the settings of the hook: %w", err)
+	}
+	dir, err := os.MkdirTemp("", "hearsay-hook-")
+	if err != nil {
+		return nil, fmt.Errorf("install the hook: %w", err)
+	}
+	h := &Hook{dir}
+	if err := errors.Join(os.CopyFS(dir, scripts), os.WriteFile(filepath.Join(dir, "settings.json"), settings, 0o600)); err != nil {
+		h.Remove()
+		return nil, fmt.Errorf("install the hook: %w", err)
+	}
+	return h, nil
+}
+
+// Env returns the environment variable that makes Node.js load the hook. It keeps the user's own options.
+func (h *Hook) Env() string {
+	path := strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(filepath.Join(h.dir, "preload.cjs"))
+	return "NODE_OPTIONS=" + strings.TrimSpace(os.Getenv("NODE_OPTIONS")+` --require "`+path+`"`)
+}
+
+// Remove deletes the directory.
+func (h *Hook) Remove() { _ = os.RemoveAll(h.dir) } // it is temporary in any case
+
+// States of a Result.
+const (
+	Passed = "passed"
+	Failed = "failed"
+)
+
+// A Result is the outcome of one test.
+type Result struct {
+	// Test is the path of the file, the groups and the name of the test, joined by " > ".
+	Test string
+	// State is Passed, Failed, or another word for a test that did not run.
+	State string
+	Error string
+}
+
+// A Log is what the scripts have recorded in all processes of the command.
+type Log struct {
+	// Attached reports whether any Worker was started with the hook.
+	Attached bool
+	// Namespaces has the id of each KV namespace by the name of its binding.
+	Namespaces map[string]string
+	// Failure says why the hook could not attach. It is usually empty.
+	Failure string
+	// Gaps are the known limits of the hook that apply to this project.
+	Gaps    []string
+	Results []Result
+}
+
+// An event is one line of the scripts' log.
+type event struct {
+	Miniflare  string
+	Namespaces map[string]string
+	Failure    string
+	Gap        string
+	Result     *Result
+}
+
+// maxEvent bounds a line of the log, in bytes. Only the error of a test can be long.
+const maxEvent = 64 << 20
+
+// Log returns what the scripts have recorded so far.
+func (h *Hook) Log() (Log, error) {
+	log := Log{Namespaces: make(map[string]string)}
+	file, err := os.Open(filepath.Join(h.dir, "events.jsonl"))
+	if errors.Is(err, fs.ErrNotExist) {
+		return log, nil
+	}
+	if err != nil {
+		return log, fmt.Errorf("read the log of the hook: %w", err)
+	}
+	defer file.Close()
+	lines := bufio.NewScanner(file)
+	lines.Buffer(nil, maxEvent)
+	for lines.Scan() {
+		var e event
+		if json.Unmarshal(lines.Bytes(), &e) == nil { // the last line may be incomplete
+			log.add(e)
+		}
+	}
+	if err := lines.Err(); err != nil {
+		return log, fmt.Errorf("read the log of the hook: %w", err)
+	}
+	return log, nil
+}
+
+func (l *Log) add(e event) {
+	switch {
+	case e.Result != nil:
+		l.Results = append(l.Results, *e.Result)
+	case e.Failure != "":
+		l.Failure = e.Failure
+	case e.Gap != "":
+		l.addGap(e.Gap)
+	case e.Miniflare != "":
+		l.Attached = true
+		maps.Copy(l.Namespaces, e.Namespaces)
+		text, _, _ := strings.Cut(e.Miniflare, ".")
+		if major, err := strconv.Atoi(text); err != nil || major < oldestMiniflare || major > newestMiniflare {
+			l.addGap(fmt.Sprintf("Miniflare %s is untested. hearsay supports %s.", e.Miniflare, Supported))
+		}
+	}
+}
+
+func (l *Log) addGap(gap string) {
+	if !slices.Contains(l.Gaps, gap) {
+		l.Gaps = append(l.Gaps, gap)
+	}
+}
+
+// Merge adds the log of another hook, except for its results.
+func (l *Log) Merge(other Log) {
+	l.Attached, l.Failure = l.Attached || other.Attached, cmp.Or(l.Failure, other.Failure)
+	maps.Copy(l.Namespaces, other.Namespaces)
+	for _, gap := range other.Gaps {
+		l.addGap(gap)
+	}
+}
+
+// Err explains why no KV call can have reached hearsay. It returns nil if the hook is attached to a Worker.
+func (l Log) Err() error {
+	switch {
+	case l.Failure != "":
+		return fmt.Errorf("the hook cannot attach: %s; hearsay supports %s", l.Failure, Supported)
+	case !l.Attached:
+		return errors.New("the hook did not attach, because the command started no Worker through Miniflare in Node.js; hearsay supports " + Supported +
+			". The command must pass NODE_OPTIONS on to its children, and must not use Bun, Deno, Jest, --remote or cached test results")
+	}
+	return nil
+}

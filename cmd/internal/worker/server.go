@@ -1,0 +1,174 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"hearsay/cmd/internal/worker/hook"
+)
+
+const (
+	attachPoll = 20 * time.Millisecond
+	// attachWait is how long a server that has printed its URL may take to start a Worker. After that it gets
+	// a request, because some frameworks start their Worker only then, and probeWait to respond to it.
+	attachWait, probeWait = 3 * time.Second, time.Minute
+)
+
+// A Server is a development server of the project, such as 'wrangler dev', that runs under a hook.
+type Server struct {
+	command Command
+	hook    *hook.Hook
+	stop    context.CancelFunc
+
+	url   atomic.Pointer[url.URL]
+	found chan struct{} // closed when url is set
+	once  sync.Once
+
+	exited chan struct{}
+	err    error // why it has exited
+}
+
+// StartServer runs c with a hook. Its URL is address, or else the first local URL in its output, which is copied
+// to out and passed to line as in Command.Run. The caller closes the server.
+func StartServer(c Command, settings hook.Settings, address *url.URL, out io.Writer, line func(string)) (*Server, error) {
+	h, err := hook.Install(settings)
+	if err != nil {
+		return nil, err
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	s := &Server{command: c, hook: h, stop: stop, found: make(chan struct{}), exited: make(chan struct{})}
+	if address != nil {
+		s.setURL(address)
+	}
+	scan := func(text string) {
+		if line(text); address == nil {
+			s.scan(text)
+		}
+	}
+	c.Env = append([]string{h.Env()}, c.Env...)
+	go func() {
+		defer close(s.exited)
+		s.err = fmt.Errorf("'%v' has ended: %w", c, cmp.Or(c.Run(ctx, out, scan), errors.New("exit status 0")))
+	}()
+	return s, nil
+}
+
+var (
+	// announcedURL matches the lines with which wrangler, Vite and most other servers say where they listen.
+	// A line with only a URL counts too. The values of variables, which wrangler prints in quotes, do not.
+	announcedURL = regexp.MustCompile(`(?i)(?:^|\b(?:ready|local|listening|running|started|serving|server)\b[^"']*?)\s*(https?://(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\]):\d+)`)
+	otherService = regexp.MustCompile(`(?i)debug|inspect|explorer|devtools`)
+)
+
+func (s *Server) scan(line string) {
+	m := announcedURL.FindStringSubmatch(line)
+	if m == nil || otherService.MatchString(line) {
+		return
+	}
+	// If a script starts several servers, wrangler's is the one with the Worker.
+	if u, err := url.Parse(m[1]); err == nil && (s.url.Load() == nil || strings.Contains(line, "Ready on")) {
+		s.setURL(u)
+	}
+}
+
+func (s *Server) setURL(u *url.URL) {
+	s.url.Store(u)
+	s.once.Do(func() { close(s.found) })
+}
+
+// URL is an Upstream. It waits until the server has printed its URL.
+func (s *Server) URL(ctx context.Context) (*url.URL, error) {
+	select {
+	case <-s.found:
+		return s.url.Load(), nil
+	case <-s.exited:
+		return nil, s.Err()
+	case <-ctx.Done():
+		return nil, fmt.Errorf("'%v' has not printed its URL: %w", s.command, ctx.Err())
+	}
+}
+
+// AwaitReady returns the hook's log once the server listens and the hook has attached to a Worker. It fails if
+// the server runs without the hook, because its KV calls would then stay in Miniflare.
+func (s *Server) AwaitReady(ctx context.Context) (hook.Log, error) {
+	var listening time.Time
+	for tick := time.Tick(attachPoll); ; {
+		log, err := s.hook.Log()
+		if err != nil {
+			return log, err
+		}
+		switch u := s.url.Load(); {
+		case log.Failure != "":
+			return log, log.Err()
+		case u == nil || !accepts(ctx, u):
+		case log.Attached:
+			return log, nil
+		case listening.IsZero():
+			listening = time.Now()
+		case time.Since(listening) > attachWait:
+			probe(ctx, u)
+			if log, err = s.hook.Log(); err != nil {
+				return log, err
+			}
+			return log, cmp.Or(ctx.Err(), log.Err())
+		}
+		select {
+		case <-tick:
+		case <-s.exited:
+			return log, s.Err()
+		case <-ctx.Done():
+			return log, fmt.Errorf("'%v' is not ready: %w", s.command, ctx.Err())
+		}
+	}
+}
+
+func accepts(ctx context.Context, u *url.URL) bool {
+	conn, err := dialLeniently(ctx, "tcp", u.Host)
+	if err == nil {
+		conn.Close()
+	}
+	return err == nil
+}
+
+// probe sends a request, and ignores what comes of it.
+func probe(ctx context.Context, u *url.URL) {
+	ctx, cancel := context.WithTimeout(ctx, probeWait)
+	defer cancel()
+	r := &http.Request{Method: http.MethodGet, URL: u, Header: http.Header{"Accept": {"text/html"}}}
+	if response, err := toUpstream.RoundTrip(r.WithContext(ctx)); err == nil {
+		response.Body.Close()
+	}
+}
+
+// Exited returns a channel that is closed when the command has ended.
+func (s *Server) Exited() <-chan struct{} { return s.exited }
+
+// Err says why the command has ended. It returns nil while the command runs.
+func (s *Server) Err() error {
+	select {
+	case <-s.exited:
+	default:
+		return nil
+	}
+	if log, err := s.hook.Log(); err == nil && log.Failure != "" {
+		return log.Err()
+	}
+	return s.err
+}
+
+// Close ends the command and all its descendants.
+func (s *Server) Close() {
+	s.stop()
+	<-s.exited
+	s.hook.Remove()
+}

@@ -1,0 +1,106 @@
+package suite
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/clock"
+	"hearsay/cmd/internal/worker"
+	"hearsay/node"
+	"hearsay/node/bookmark"
+	"hearsay/node/kv"
+	"hearsay/node/profile"
+	"hearsay/node/server/api"
+	"hearsay/node/server/binding"
+	"hearsay/store"
+	"hearsay/store/memstore"
+)
+
+// serve responds to one call with the handler of a real node, so that a test meets the same protocol, limits and
+// error messages as on a cluster. It returns what the call has read.
+func serve(w http.ResponseWriter, r *http.Request, s *lagStore, c *worker.Call) []worker.Read {
+	b := &backend{store: s, call: c, staging: staging{memstore.New()}}
+	r.Header.Set(api.HeaderNamespace, namespaceID)
+	binding.New(b, api.Options{}).ServeHTTP(w, r)
+	return b.reads
+}
+
+var (
+	// namespaceID stands for the namespace of the call.
+	namespaceID = strings.Repeat("0", 32)
+	// noProfiles leaves all staleness to the lagStore.
+	noProfiles  = api.NewProfiles(profile.NewTable(profile.Config{}, node.Config{}, nil))
+	bookmarkKey = bookmark.NewKey("test", nil)
+)
+
+// A backend presents a lagStore to one call as a node with one namespace. It is also the snapshot of that node.
+type backend struct {
+	store   *lagStore
+	call    *worker.Call
+	staging staging
+	reads   []worker.Read
+}
+
+func (b *backend) View() *kv.View {
+	now := time.Now().UnixNano()
+	return &kv.View{Now: clock.Reading{Wall: now}, ReadView: &node.ReadView{Entries: b, Resolved: clock.Timestamp{Wall: now}}}
+}
+
+func (*backend) ViewChanged() <-chan struct{} { return nil }
+func (*backend) Identity() api.Identity       { return api.Identity{} }
+func (*backend) BookmarkKey() bookmark.Key    { return bookmarkKey }
+func (*backend) Profiles() *api.Profiles      { return noProfiles }
+func (b *backend) Staging() api.Staging       { return b.staging }
+func (*backend) Close() error                 { return nil }
+
+// staging keeps a large value until the call has written it.
+type staging struct{ *memstore.Store }
+
+func (staging) NewUpload() store.Upload { return store.Upload{Boot: 1, Number: 1} }
+
+// Write implements api.Backend. A call makes exactly one write.
+func (b *backend) Write(_ context.Context, ws []node.Write) ([]node.Reply, error) {
+	w := ws[0]
+	if w.Manifest != nil {
+		w.Value = make([]byte, w.Manifest.Size)
+		if err := b.staging.ReadStaged(w.Manifest.Upload, 0, w.Value); err != nil {
+			return nil, err
+		}
+	}
+	version, err := b.store.write(b.call, w)
+	return []node.Reply{{Version: version}}, err
+}
+
+// Get implements store.Reader.
+func (b *backend) Get(key store.Key) (*store.Entry, error) {
+	if key.Namespace != namespaceID {
+		return &store.Entry{Key: key}, nil // the record which says that the namespace exists
+	}
+	i := slices.IndexFunc(b.reads, func(r worker.Read) bool { return r.Key == key.Name })
+	if i < 0 {
+		i, b.reads = len(b.reads), append(b.reads, b.store.get(b.call, key.Name))
+	}
+	if b.reads[i].Shown == nil {
+		return nil, store.ErrNotFound
+	}
+	return b.reads[i].Shown, nil
+}
+
+// Scan implements store.Reader. It leaves out deleted and expired keys, so that pages are as full as Miniflare's.
+func (b *backend) Scan(start, end store.Key, limit int) (entries []*store.Entry, err error) {
+	now := time.Now().UnixNano()
+	b.store.scan(b.call, start.Name, end.Name, func(r worker.Read) bool {
+		if r.Stale(worker.List) {
+			b.reads = append(b.reads, r)
+		}
+		if r.Shown != nil && r.Shown.Live(now) {
+			r.Shown.Key.Namespace = namespaceID
+			entries = append(entries, r.Shown)
+		}
+		return len(entries) < limit
+	})
+	return entries, nil
+}

@@ -1,0 +1,347 @@
+package suite
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"hearsay/cmd/internal/worker"
+	"hearsay/cmd/internal/worker/hook"
+	"hearsay/node/profile"
+)
+
+const (
+	// A run keeps up to maxAnomalies, and up to maxOfKind of one kind for each test.
+	maxAnomalies, maxOfKind = 100_000, 20
+	// maxTail is the number of lines that are kept of a command's output.
+	maxTail = 60
+	// serverWait bounds the start of the development server, which may include a build.
+	serverWait = 5 * time.Minute
+	// progressInterval is the time between two lines of progress within a run.
+	progressInterval = 20 * time.Second
+)
+
+// A plan says how a run differs from the control run, whose plan is empty.
+type plan struct {
+	// lag has the requests whose writes lag.
+	lag map[Target]profile.Profile
+	// roam has the tests whose own calls each go to another region.
+	roam map[string]bool
+	// fault is injected into one call of each test in faultAt, which has the number of that call.
+	fault   worker.Fault
+	faultAt map[string]int
+}
+
+// A run is one execution of the test command.
+type run struct {
+	plan  plan
+	store *lagStore
+
+	passed   bool // the command has succeeded
+	timedOut bool
+	took     time.Duration
+	tail     tail
+	calls    int
+	log      hook.Log
+	// results has the tests in the order of the runner. It is empty if hearsay does not know the runner.
+	results []hook.Result
+
+	mu        sync.Mutex
+	tests     map[string]*activity
+	anomalies []worker.Anomaly
+}
+
+// An activity is what one test has done in a run.
+type activity struct {
+	requests bool // it has sent some
+	ownCalls bool // it has called KV itself
+	calls    int  // of its requests
+	writes   int  // among those calls
+	// concurrent says that the name is that of a group of concurrent tests.
+	concurrent bool
+	anomalies  map[worker.Kind]int
+}
+
+// tail keeps the last lines of an output.
+type tail []string
+
+func (t *tail) add(line string) { *t = append((*t)[max(0, len(*t)+1-maxTail):], line) }
+
+func (t tail) String() string { return "  " + strings.Join(t, "\n  ") }
+
+// activity returns that of a test, by its short name. The caller has locked r.mu, or the run is over.
+func (r *run) activity(test string) *activity {
+	if r.tests[test] == nil {
+		r.tests[test] = &activity{anomalies: make(map[worker.Kind]int)}
+	}
+	return r.tests[test]
+}
+
+// observe counts a call, and returns the fault that the plan has for it.
+func (r *run) observe(c *worker.Call) worker.Fault {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	test := r.store.testName(c.Test)
+	a := r.activity(test)
+	if c.Request == nil {
+		a.ownCalls = a.ownCalls || !c.Setup
+		return worker.NoFault
+	}
+	a.requests = true
+	a.calls++
+	if c.Op.Writes() {
+		a.writes++
+	}
+	if slices.Contains(worker.Faults(c.Op), r.plan.fault) && a.candidates(r.plan.fault) == r.plan.faultAt[test] {
+		return r.plan.fault
+	}
+	return worker.NoFault
+}
+
+// candidates returns the number of calls into which f could have been injected.
+func (a *activity) candidates(f worker.Fault) int {
+	if slices.Contains(worker.Faults(worker.Get), f) {
+		return a.calls
+	}
+	return a.writes
+}
+
+func (r *run) ended(request *worker.Request) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	a := r.activity(r.store.testName(request.Test))
+	a.requests, a.concurrent = true, a.concurrent || request.Concurrent
+}
+
+func (r *run) record(a worker.Anomaly) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	a.Test = r.store.testName(a.Test)
+	counts := r.activity(a.Test).anomalies
+	if counts[a.Kind]++; counts[a.Kind] <= maxOfKind && len(r.anomalies) < maxAnomalies {
+		r.anomalies = append(r.anomalies, a)
+	}
+}
+
+// execute runs the tests once, on empty storage. Failing tests are not an error. A timeout of 0 means none.
+func (s *Search) execute(ctx context.Context, p plan, timeout time.Duration) (*run, error) {
+	r := &run{plan: p, store: newLagStore(p, s.testName), tests: make(map[string]*activity)}
+	g, err := worker.NewGateway(worker.Options{Store: r.store, Limits: s.Limits, Observe: r.observe, Ended: r.ended, Report: r.record})
+	if err != nil {
+		return nil, err
+	}
+	err = s.executeOn(ctx, r, g, timeout)
+	g.Close()
+	r.calls = g.Calls()
+	if ctx.Err() != nil {
+		return nil, errors.New("the tests were interrupted")
+	}
+	return r, cmp.Or(err, r.store.err, r.checkReached())
+}
+
+func (s *Search) executeOn(ctx context.Context, r *run, g *worker.Gateway, timeout time.Duration) error {
+	settings := g.HookSettings()
+	settings.Tests = true
+	h, err := hook.Install(settings)
+	if err != nil {
+		return err
+	}
+	defer h.Remove()
+
+	server := s.newLazyServer(ctx, g)
+	defer server.close()
+	if s.needsServer {
+		if _, err := server.url(ctx); err != nil {
+			return err
+		}
+	}
+	fronts, err := worker.OpenFronts(append([]string{""}, s.Regions...), 0, server.url, g)
+	if err != nil {
+		return err
+	}
+	defer fronts.Close()
+	var urls []string
+	for _, e := range fronts.Endpoints {
+		urls = append(urls, e.URL)
+	}
+
+	command := s.Command
+	command.Env = append([]string{h.Env(), "WORKER_URL=" + urls[0], "WORKER_URLS=" + strings.Join(urls[1:], ",")}, command.Env...)
+	if err := s.runCommand(ctx, r, g, command, timeout); err != nil {
+		return err
+	}
+	if r.log, err = h.Log(); err != nil {
+		return err
+	}
+	r.takeResults()
+	log, started, err := server.finish()
+	s.needsServer = s.needsServer || started
+	r.log.Merge(log)
+	return err
+}
+
+func (s *Search) runCommand(ctx context.Context, r *run, g *worker.Gateway, command worker.Command, timeout time.Duration) error {
+	if timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, timeout)
+		defer cancel()
+	}
+	began, done := time.Now(), make(chan error)
+	go func() { done <- command.Run(ctx, s.Output, r.tail.add) }()
+	for tick := time.Tick(progressInterval); ; {
+		select {
+		case <-tick:
+			s.Progress(fmt.Sprintf("  %s so far, after %v", count(g.Calls(), "KV call"), time.Since(began).Round(time.Second)))
+		case err := <-done:
+			r.took, r.passed, r.timedOut = time.Since(began), err == nil, err != nil && ctx.Err() != nil
+			if worker.NotFound(err) && g.Calls() == 0 {
+				return fmt.Errorf("cannot run '%v'; install the project's packages, or name the test command after --\n%v", command, r.tail)
+			}
+			if _, failed := errors.AsType[*exec.ExitError](err); failed || r.timedOut {
+				return nil
+			}
+			return err
+		}
+	}
+}
+
+// takeResults copies the results from the hook's log. Tests of one name count as one, which fails if any of them does.
+func (r *run) takeResults() {
+	index := make(map[string]int)
+	for _, result := range r.log.Results {
+		result.Test = r.store.testName(result.Test)
+		i, known := index[result.Test]
+		switch {
+		case !known:
+			index[result.Test], r.results = len(r.results), append(r.results, result)
+		case r.results[i].State != hook.Failed && (result.State == hook.Failed || result.State == hook.Passed):
+			r.results[i] = result
+		}
+	}
+}
+
+// checkReached returns an error unless the run has used hearsay.
+func (r *run) checkReached() error {
+	if r.calls > 0 && r.log.Failure == "" {
+		return nil
+	}
+	reason := r.log.Err()
+	switch {
+	case reason != nil:
+	case len(r.log.Namespaces) == 0:
+		reason = errors.New("the Worker under test has no KV namespace; add kv_namespaces to the configuration that the tests use")
+	default:
+		reason = errors.New("the tests did not use their KV namespaces; a mock of KV hides them from hearsay")
+	}
+	if !r.passed {
+		return fmt.Errorf("no KV call reached hearsay, and the command failed. Its output ends with:\n\n%v\n\nIf the command works without hearsay: %w", r.tail, reason)
+	}
+	return fmt.Errorf("no KV call reached hearsay, so nothing was checked: %w", reason)
+}
+
+// A lazyServer is the development server behind WORKER_URL. Most tests run the Worker themselves, so the first
+// request starts it.
+type lazyServer struct {
+	start func() // runs once
+	ready chan struct{}
+	stop  context.CancelFunc
+
+	mu      sync.Mutex
+	started bool
+	// These are set when ready is closed.
+	server *worker.Server
+	log    hook.Log
+	err    error
+}
+
+func (s *Search) newLazyServer(ctx context.Context, g *worker.Gateway) *lazyServer {
+	ctx, stop := context.WithCancel(ctx)
+	l := &lazyServer{ready: make(chan struct{}), stop: stop}
+	l.start = func() {
+		defer close(l.ready)
+		if l.err = s.startServer(ctx, g, l); l.err != nil {
+			l.err = fmt.Errorf("start the Worker for WORKER_URL: %w", l.err)
+		}
+	}
+	return l
+}
+
+func (s *Search) startServer(ctx context.Context, g *worker.Gateway, l *lazyServer) (err error) {
+	if s.server.Args == nil {
+		if s.server, err = worker.NewServerCommand(ctx, s.Serve, s.Progress); err != nil {
+			return err
+		}
+		s.Progress(fmt.Sprintf("  The tests fetch WORKER_URL, so each run starts '%v'.", s.server))
+	}
+	settings := g.HookSettings()
+	settings.CopyState = true
+	var output tail
+	if l.server, err = worker.StartServer(s.server, settings, nil, s.Output, output.add); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, serverWait)
+	defer cancel()
+	if l.log, err = l.server.AwaitReady(ctx); err != nil {
+		l.server.Close()
+		return fmt.Errorf("%w\n\n%v\n\nName the right command with --serve", err, output)
+	}
+	return nil
+}
+
+// url is a worker.Upstream.
+func (l *lazyServer) url(ctx context.Context) (*url.URL, error) {
+	l.mu.Lock()
+	if !l.started {
+		l.started = true
+		go l.start()
+	}
+	l.mu.Unlock()
+	select {
+	case <-l.ready:
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	if l.err != nil {
+		return nil, l.err
+	}
+	return l.server.URL(ctx)
+}
+
+// seal prevents a later start. If the server was started, seal waits until it is ready, and returns true.
+func (l *lazyServer) seal() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.started {
+		l.started, l.err = true, errOver
+		close(l.ready)
+	}
+	<-l.ready
+	return !errors.Is(l.err, errOver)
+}
+
+var errOver = errors.New("the run is over")
+
+// finish reports whether the tests have used the server, and returns an error if it has failed them.
+func (l *lazyServer) finish() (log hook.Log, started bool, err error) {
+	if !l.seal() {
+		return log, false, nil
+	}
+	if l.err != nil {
+		return log, true, l.err
+	}
+	return l.log, true, l.server.Err()
+}
+
+func (l *lazyServer) close() {
+	l.stop()
+	if l.seal() && l.err == nil {
+		l.server.Close()
+	}
+}

@@ -1,0 +1,321 @@
+package suite
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/tidwall/btree"
+
+	"hearsay/clock"
+	"hearsay/cmd/internal/worker"
+	"hearsay/node"
+	"hearsay/node/profile"
+	"hearsay/store"
+)
+
+const (
+	// maxBytes bounds what one run may write, because every version stays in memory.
+	maxBytes = 2 << 30
+	// versionOverhead is about what a version takes besides its key and value, in bytes.
+	versionOverhead = 512
+	// maxCached bounds the cached reads of a storage directory.
+	maxCached = 1 << 20
+)
+
+// A lagStore is the worker.Store of one run. It is strongly consistent, except for the writes that its plan makes
+// lag. Time plays no part in that: only worker.Settle ends a lag.
+type lagStore struct {
+	plan plan
+	// testName shortens the name of a test as the hook reports it.
+	testName func(string) string
+
+	mu       sync.Mutex
+	storages map[string]*storage
+	lastSeq  int64
+	bytes    int
+	err      error // the first bound that the run has exceeded
+
+	writers map[string]*writer // by the id of the request
+	numbers map[attempt]int    // the writing requests so far
+	order   []*writer
+}
+
+type attempt struct {
+	test   string
+	number int
+}
+
+// A writer is a request that has written, or a single call of a test that roams.
+type writer struct {
+	Lagged
+	place string
+	// lag says how the writes lag. With profile.Fast they do not.
+	lag profile.Profile
+	// missed counts for each profile the reads that are stale if the writes lag under it.
+	missed map[profile.Profile]int
+}
+
+// A reader is the maker of a get or a list.
+type reader struct {
+	request string // its id, empty for a test that roams
+	place   string
+}
+
+// place returns where a request runs. Requests that name no region have the empty place: they all write in one
+// region, and read in another.
+func place(r *worker.Request) string {
+	if r.Object != "" {
+		return "object " + r.Object
+	}
+	return r.Region
+}
+
+// A version is one write of a key. It never changes, so that saved states can share it.
+type version struct {
+	entry  *store.Entry
+	writer *writer // nil for a seed
+	minute int     // of the state when it was written
+	// previous is what a reader sees while this version lags. It is nil if the key had no entry.
+	previous *version
+}
+
+// seq orders the versions of a run. It is 0 for nil.
+func (v *version) seq() int64 {
+	if v == nil {
+		return 0
+	}
+	return v.entry.Version.Timestamp.Wall
+}
+
+// A state is the content of a storage directory.
+type state struct {
+	keys   *btree.Map[string, *version] // by indexKey
+	cached map[cacheKey]cachedRead
+	minute int // the number of settles
+}
+
+func indexKey(namespace, key string) string { return namespace + "\x00" + key }
+
+type cacheKey struct{ place, index string }
+
+// A cachedRead is what the cache of a place has of a key.
+type cachedRead struct {
+	seq    int64 // of the version that was read
+	minute int
+	ttl    time.Duration
+}
+
+func newState() state {
+	return state{keys: new(btree.Map[string, *version]), cached: make(map[cacheKey]cachedRead)}
+}
+
+// A storage is a state, and those that the test runner has saved.
+type storage struct {
+	state
+	saved []state
+}
+
+func newLagStore(p plan, testName func(string) string) *lagStore {
+	return &lagStore{plan: p, testName: testName, storages: make(map[string]*storage), writers: make(map[string]*writer), numbers: make(map[attempt]int)}
+}
+
+func (s *lagStore) storage(dir string) *storage {
+	if s.storages[dir] == nil {
+		s.storages[dir] = &storage{state: newState()}
+	}
+	return s.storages[dir]
+}
+
+// Serve implements worker.Store.
+func (s *lagStore) Serve(w http.ResponseWriter, r *http.Request, c *worker.Call) ([]worker.Read, error) {
+	return serve(w, r, s, c), nil
+}
+
+// Newest implements worker.Store.
+func (s *lagStore) Newest(c *worker.Call, key string) (*store.Entry, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	st := s.storage(c.Storage)
+	newest, _ := st.keys.Get(indexKey(c.Namespace, key))
+	return st.entry(newest), nil
+}
+
+// Seed implements worker.Store.
+func (s *lagStore) Seed(_ context.Context, dir, namespace string, ws []node.Write) error {
+	for _, w := range ws {
+		if _, err := s.write(&worker.Call{Storage: dir, Namespace: namespace, Setup: true}, w); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Apply implements worker.Store.
+func (s *lagStore) Apply(_ context.Context, a worker.Action, dir string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	st := s.storage(dir)
+	switch last := len(st.saved) - 1; {
+	case a == worker.Settle:
+		st.minute++
+	case a == worker.Reset:
+		st.state = newState()
+	case a == worker.Push:
+		st.saved = append(st.saved, state{st.keys.Copy(), maps.Clone(st.cached), st.minute})
+	case a == worker.Pop && last >= 0:
+		st.state, st.saved = st.saved[last], st.saved[:last]
+	default:
+		return fmt.Errorf("cannot %s the storage", a)
+	}
+	return nil
+}
+
+// roams reports whether c is a test's own call that the plan moves to another region.
+func (s *lagStore) roams(c *worker.Call) bool {
+	return c.Request == nil && !c.Setup && s.plan.roam[s.testName(c.Test)]
+}
+
+// writerOf returns nil for a seed, which never lags.
+func (s *lagStore) writerOf(c *worker.Call) *writer {
+	if s.roams(c) {
+		return &writer{lag: profile.Adversarial}
+	}
+	if c.Request == nil {
+		return nil
+	}
+	w := s.writers[c.Request.ID]
+	if w == nil {
+		a := attempt{s.testName(c.Test), c.Request.Attempt}
+		s.numbers[a]++
+		target := Target{a.test, s.numbers[a]}
+		w = &writer{Lagged: Lagged{target, c.Request.Label}, place: place(c.Request), lag: s.plan.lag[target], missed: make(map[profile.Profile]int)}
+		s.writers[c.Request.ID], s.order = w, append(s.order, w)
+	}
+	return w
+}
+
+// readerOf returns nil for an assertion, which sees every write.
+func (s *lagStore) readerOf(c *worker.Call) *reader {
+	switch {
+	case s.roams(c):
+		return &reader{}
+	case c.Request == nil || s.plan.roam != nil:
+		return nil
+	}
+	return &reader{c.Request.ID, place(c.Request)}
+}
+
+func (s *lagStore) write(c *worker.Call, w node.Write) (store.Version, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.bytes += versionOverhead + len(w.Key.Name) + len(w.Value); s.bytes > maxBytes {
+		s.err = fmt.Errorf("the tests write more than %d GiB in one run; run fewer tests at once", maxBytes>>30)
+		return store.Version{}, s.err
+	}
+	s.lastSeq++
+	st, index := s.storage(c.Storage), indexKey(c.Namespace, w.Key.Name)
+	v := &version{writer: s.writerOf(c), minute: st.minute, entry: &store.Entry{
+		Key: store.Key{Name: w.Key.Name}, Value: w.Value, Metadata: w.Metadata, Expires: w.Expires, Tombstone: w.Delete,
+		Version: store.Version{Timestamp: clock.Timestamp{Wall: s.lastSeq}, Origin: store.Origin{Node: "test"}}, Seq: uint64(s.lastSeq),
+	}}
+	if v.writer != nil {
+		v.previous, _ = st.keys.Get(index)
+	}
+	st.keys.Set(index, v)
+	return v.entry.Version, nil
+}
+
+// entry returns the entry of v, which is older by a minute for each settle since it was written. It returns nil for nil.
+func (st *state) entry(v *version) *store.Entry {
+	if v == nil {
+		return nil
+	}
+	e := *v.entry
+	if e.Expires != 0 {
+		e.Expires = max(e.Expires-60*int64(st.minute-v.minute), 1)
+	}
+	return &e
+}
+
+// get returns what c reads of a key, and caches that in the reader's place.
+func (s *lagStore) get(c *worker.Call, key string) worker.Read {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	st, r := s.storage(c.Storage), s.readerOf(c)
+	index := indexKey(c.Namespace, key)
+	newest, _ := st.keys.Get(index)
+	if r == nil {
+		return worker.Read{Key: key, Shown: st.entry(newest), Newest: st.entry(newest)}
+	}
+	at := cacheKey{r.place, index}
+	cache, hit := st.cached[at]
+	cache.ttl = min(cache.ttl, c.CacheTTL) // a shorter cacheTtl also shortens the life of a cached read
+	hit = hit && time.Duration(st.minute-cache.minute)*time.Minute < cache.ttl
+	own := func(v *version) bool { return v != nil && v.writer != nil && v.writer == s.writers[r.request] }
+	shown, read := st.read(worker.Get, newest, func(v *version, lag profile.Profile) bool {
+		if own(v) || r.place != "" && v.writer.place == r.place {
+			return false
+		}
+		return hit && cache.seq < v.seq() || lag == profile.Adversarial && v.minute == st.minute
+	})
+	read.Key, read.LongCache = key, hit && cache.ttl > profile.DefaultCacheTTL
+	if !hit {
+		cache = cachedRead{shown.seq(), st.minute, c.CacheTTL}
+	}
+	switch {
+	case own(shown): // it was read in the region of the write
+	case len(st.cached) < maxCached:
+		st.cached[at] = cache
+	case s.err == nil:
+		s.err = errors.New("the tests read too many different keys in one run; run fewer tests at once")
+	}
+	return read
+}
+
+// scan calls visit with what a list of c shows of each key in [start, end), until visit returns false. Lists
+// lag everywhere, even for the request that wrote.
+func (s *lagStore) scan(c *worker.Call, start, end string, visit func(worker.Read) bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	st, consistent := s.storage(c.Storage), s.readerOf(c) == nil
+	st.keys.Ascend(indexKey(c.Namespace, start), func(index string, newest *version) bool {
+		if index >= indexKey(c.Namespace, end) {
+			return false
+		}
+		_, read := st.read(worker.List, newest, func(v *version, _ profile.Profile) bool { return !consistent && v.minute == st.minute })
+		read.Key = newest.entry.Key.Name
+		return visit(read)
+	})
+}
+
+// read returns the newest version that is not hidden. hides says whether the reader misses a version that lags
+// under a profile. read also notes whether it would make a difference if the newest version lagged, so that the
+// search can leave out the runs in which no read would be stale.
+func (st *state) read(op worker.Op, newest *version, hides func(*version, profile.Profile) bool) (*version, worker.Read) {
+	visible := func(lag func(*writer) profile.Profile) (*version, worker.Read) {
+		v := newest
+		for v != nil && v.writer != nil && lag(v.writer) != profile.Fast && hides(v, lag(v.writer)) {
+			v = v.previous
+		}
+		return v, worker.Read{Shown: st.entry(v), Newest: st.entry(newest)}
+	}
+	if newest != nil && newest.writer != nil && newest.writer.missed != nil {
+		for _, p := range []profile.Profile{profile.WorkersKV, profile.Adversarial} {
+			onlyNewest := func(w *writer) profile.Profile {
+				if w == newest.writer {
+					return p
+				}
+				return profile.Fast
+			}
+			if _, read := visible(onlyNewest); read.Stale(op) {
+				newest.writer.missed[p]++
+			}
+		}
+	}
+	return visible(func(w *writer) profile.Profile { return w.lag })
+}

@@ -1,0 +1,406 @@
+package suite
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hearsay/cmd/internal/worker"
+	"hearsay/cmd/internal/worker/hook"
+	"hearsay/node/profile"
+)
+
+// A client makes KV calls as the hook's runtime does. Without a request, they are the calls of a test.
+type client struct {
+	hook    hook.Settings
+	storage string
+	test    string
+	request *worker.Request
+	calls   int
+}
+
+var lastID int
+
+// at returns a client for a new request in a region, which may be empty.
+func (c *client) at(region string) *client {
+	lastID++
+	r := &worker.Request{ID: fmt.Sprint(lastID), Label: "GET /", Region: region, Test: c.test}
+	return &client{hook: c.hook, storage: c.storage, test: c.test, request: r}
+}
+
+// anywhere returns a client for a new request that names no region.
+func (c *client) anywhere() *client { return c.at("") }
+
+// send returns the body of the response, "null" for a missing key, or the status of an error.
+func (c *client) send(method, path, body string) string {
+	r, err := http.NewRequest(method, "http://"+c.hook.Gateway+path, strings.NewReader(body))
+	if err != nil {
+		return err.Error()
+	}
+	r.Header = http.Header{"X-Kv-Namespace": {"notes"}, "Hearsay-Storage": {cmp.Or(c.storage, "none")}}
+	response, err := http.DefaultClient.Do(r)
+	if err != nil {
+		return err.Error()
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	switch {
+	case err != nil:
+		return err.Error()
+	case response.StatusCode == http.StatusNotFound:
+		return "null"
+	case response.StatusCode != http.StatusOK:
+		return response.Status
+	}
+	return string(text)
+}
+
+func (c *client) tell(message map[string]any) string {
+	text, _ := json.Marshal(message)
+	return c.send(http.MethodPut, "/"+url.PathEscape(c.hook.Reserved), string(text))
+}
+
+func (c *client) apply(a worker.Action) string { return c.tell(map[string]any{"action": a}) }
+
+func (c *client) ticket(key string) string {
+	lastID++
+	c.calls++
+	ticket := fmt.Sprint(c.hook.Reserved, lastID)
+	c.tell(map[string]any{"call": map[string]any{"ticket": ticket, "key": key, "binding": "KV", "request": c.request, "number": c.calls, "test": c.test}})
+	return url.PathEscape(ticket)
+}
+
+func (c *client) get(key string, query ...string) string {
+	return c.send(http.MethodGet, "/"+c.ticket(key)+"?"+strings.Join(query, "&"), "")
+}
+
+func (c *client) put(key, value string, query ...string) string {
+	return c.send(http.MethodPut, "/"+c.ticket(key)+"?"+strings.Join(query, "&"), value)
+}
+
+func (c *client) remove(key string) string { return c.send(http.MethodDelete, "/"+c.ticket(key), "") }
+
+func (c *client) list(prefix string) string {
+	var page struct{ Keys []struct{ Name string } }
+	if text := c.send(http.MethodGet, "/?prefix="+c.ticket(prefix), ""); json.Unmarshal([]byte(text), &page) != nil {
+		return text
+	}
+	return fmt.Sprint(page.Keys)
+}
+
+// open starts a gateway on a store in which the first writing request lags under a profile.
+func open(t *testing.T, lag profile.Profile, limits worker.Limits) (*client, *run) {
+	t.Helper()
+	r := &run{tests: make(map[string]*activity)}
+	r.store = newLagStore(plan{lag: map[Target]profile.Profile{{Number: 1}: lag}}, func(name string) string { return name })
+	g, err := worker.NewGateway(worker.Options{Store: r.store, Limits: limits, Report: r.record})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(g.Close)
+	return &client{hook: g.HookSettings()}, r
+}
+
+func want(t *testing.T, what, got, want string) {
+	t.Helper()
+	if got != want {
+		t.Errorf("%s is %.200q, want %.200q", what, got, want)
+	}
+}
+
+func kinds(r *run) string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var all []string
+	for _, a := range r.anomalies {
+		if a.Kind != worker.WriteRate {
+			all = append(all, string(a.Kind))
+		}
+	}
+	return strings.Join(all, " ")
+}
+
+func TestWhoMissesALaggingWrite(t *testing.T) {
+	for lag, firstRead := range map[profile.Profile]string{profile.WorkersKV: "new", profile.Adversarial: "old"} {
+		t.Run(lag.String(), func(t *testing.T) {
+			test, _ := open(t, lag, worker.Limits{})
+			test.put("key", "old")
+			want(t, "a seed", test.at("cached").get("key"), "old")
+			writer := test.at("home")
+			writer.put("key", "new")
+			writer.put("added", "new")
+
+			want(t, "the writer's get", writer.get("key"), "new")
+			want(t, "a get in its region", test.at("home").get("key"), "new")
+			want(t, "an assertion", test.get("key")+test.list(""), "new[{added} {key}]")
+			want(t, "a cached get", test.at("cached").get("key"), "old")
+			want(t, "a first get", test.at("other").get("key"), firstRead)
+			want(t, "the writer's list", writer.list(""), "[{key}]")
+
+			test.apply(worker.Settle)
+			want(t, "after settle", test.at("cached").get("key")+test.at("other").get("key")+test.anywhere().list(""), "newnew[{added} {key}]")
+		})
+	}
+}
+
+func TestALaterWriteOvertakesALaggingOne(t *testing.T) {
+	test, r := open(t, profile.Adversarial, worker.Limits{})
+	test.anywhere().put("key", "first")
+	test.anywhere().put("key", "second")
+	want(t, "the value", test.anywhere().get("key"), "second")
+	want(t, "the anomalies of blind writes", kinds(r), "")
+}
+
+func TestSettleAgesByAMinute(t *testing.T) {
+	test, _ := open(t, profile.WorkersKV, worker.Limits{EnforceWriteRate: true})
+	const threeMinutes = "cache_ttl=180"
+	test.at("long").get("key", threeMinutes)
+	test.at("shortened").get("key", threeMinutes)
+	test.anywhere().put("key", "new")
+	test.put("brief", "here", "expiration_ttl=150")
+	for minute, state := range []string{"null here", "null here", "new null"} {
+		test.apply(worker.Settle)
+		want(t, fmt.Sprint("the state after minute ", minute+1), test.at("long").get("key", threeMinutes)+" "+test.get("brief"), state)
+		want(t, "a get with the default cacheTtl", test.at("shortened").get("key"), "new")
+	}
+	want(t, "an absolute expiration", test.put("later", "here", fmt.Sprint("expiration=", time.Now().Unix()+100))+test.get("later"), "here")
+	want(t, "a write after settle", test.anywhere().put("key", "newer"), "")
+}
+
+func TestIsolation(t *testing.T) {
+	test, _ := open(t, profile.Adversarial, worker.Limits{})
+	test.put("shared", "seed", "expiration_ttl=60")
+	test.apply(worker.Push)
+	test.anywhere().put("own", "x")
+	test.apply(worker.Settle)
+	test.apply(worker.Pop)
+	want(t, "the keys after pop", test.list(""), "[{shared}]")
+	want(t, "a pop too many", test.apply(worker.Pop), "503 hearsay: cannot pop the storage")
+	want(t, "another storage", (&client{hook: test.hook, storage: "other"}).list(""), "[]")
+	test.apply(worker.Reset)
+	want(t, "the keys after reset", test.list(""), "[]")
+}
+
+func TestPermanentDamage(t *testing.T) {
+	for name, c := range map[string]struct{ seed, first, second, want string }{
+		"lost update":             {"1", "2", "3", "stale-read lost-update"},
+		"counter":                 {"1", "2", "2", "stale-read lost-update"},
+		"new counter":             {"", "1", "1", "stale-read lost-update"},
+		"cache that fills twice":  {"", "page", "page", "stale-read"},
+		"revived key":             {"user", "", "user", "stale-read revived-key"},
+		"deletion":                {"1", "2", "", "stale-read"},
+		"first write without use": {"1", "1", "2", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			test, r := open(t, profile.Adversarial, worker.Limits{})
+			for i, value := range []string{c.seed, c.first, c.second} {
+				writer := test
+				if i > 0 {
+					writer = test.anywhere()
+					writer.get("key")
+				}
+				if value == "" {
+					writer.remove("key")
+				} else {
+					writer.put("key", value)
+				}
+			}
+			want(t, "the anomalies", kinds(r), c.want)
+		})
+	}
+}
+
+func TestLimitsSpareSeedsAndAssertions(t *testing.T) {
+	test, r := open(t, profile.Fast, worker.Limits{MaxOperations: 3, Quota: profile.Quota{profile.Lists: 1}, EnforceWriteRate: true})
+	for range 4 {
+		want(t, "a seed", test.put("key", "seed")+test.list(""), "[{key}]")
+	}
+	request := test.anywhere()
+	want(t, "a write after a seed", request.put("key", "1"), "")
+	want(t, "the first list", request.list(""), "[{key}]")
+	want(t, "the second list", request.list(""), "429 KV list() limit exceeded for the day.")
+	want(t, "the fourth call", request.get("key"), "429 Too many API requests by single worker invocation.")
+	want(t, "the next request", test.anywhere().get("key"), "1")
+	want(t, "the anomalies", kinds(r), "quota operation-limit")
+
+	// On a slow machine, two writes may be more than a second apart.
+	for refusal := ""; refusal != "429 Too Many Requests"; refusal = test.anywhere().put("key", "2") {
+		want(t, "a write", refusal, "")
+	}
+}
+
+func TestLargeValues(t *testing.T) {
+	test, r := open(t, profile.Adversarial, worker.Limits{})
+	large := strings.Repeat("large ", 1<<20)
+	test.put("key", large)
+	test.anywhere().put("key", "small")
+	want(t, "the old value", test.anywhere().get("key"), large)
+	want(t, "a value above the limit", test.put("key", strings.Repeat("x", 25<<20+5)), "413 Value length of 26214405 exceeds limit of 26214400.")
+
+	r.store.mu.Lock()
+	r.store.bytes = maxBytes - versionOverhead - len("keylast")
+	r.store.mu.Unlock()
+	want(t, "the last write", test.put("key", "last"), "")
+	if got := test.put("key", "x"); got == "" || r.store.err == nil || test.get("key") != "last" {
+		t.Errorf("a write beyond the bound gives %q and the error %v", got, r.store.err)
+	}
+}
+
+func TestRunBoundsItsAnomalies(t *testing.T) {
+	test, r := open(t, profile.Adversarial, worker.Limits{})
+	test.anywhere().put("key", "new")
+	for range maxOfKind + 1 {
+		test.anywhere().get("key")
+	}
+	test.anywhere().put("other", "new")
+	want(t, "the anomalies", kinds(r), strings.TrimSpace(strings.Repeat("stale-read ", maxOfKind)))
+}
+
+// fakeSuites are run by the test binary in place of a test runner. A test returns whether it has passed.
+var fakeSuites = map[string][]struct {
+	name string
+	run  func(*client) bool
+}{
+	"chain": {
+		{"three steps", func(c *client) bool {
+			return !slices.ContainsFunc([]string{"a", "b", "c"}, func(key string) bool {
+				c.anywhere().put(key, "new")
+				return c.anywhere().get(key) != "new"
+			})
+		}},
+		{"uses the last step", func(c *client) bool {
+			c.anywhere().get("unrelated")
+			return c.get("c") == "new" && c.anywhere().put("d", "new")+c.anywhere().get("d") == "new"
+		}},
+		{"writes only", func(c *client) bool { return c.anywhere().put("log", "x") == "" }},
+	},
+	"torn": {
+		// This passes if both keys lag, and fails if only the cached one does.
+		{"two keys", func(c *client) bool {
+			c.anywhere().get("a")
+			writer, reader := c.anywhere(), c.anywhere()
+			writer.put("a", "new")
+			writer.put("b", "new")
+			return reader.get("a") == reader.get("b")
+		}},
+	},
+	"flaky": {
+		{"passes once", func(c *client) bool {
+			c.anywhere().get("key")
+			return os.Mkdir("ran", 0o700) == nil
+		}},
+		{"tolerant", func(c *client) bool { return c.anywhere().put("key", "new")+c.anywhere().get("key") != "" }},
+	},
+}
+
+const fakeSuiteEnv = "FAKE_SUITE"
+
+func TestMain(m *testing.M) {
+	if name := os.Getenv(fakeSuiteEnv); name != "" {
+		if err := runFakeSuite(name); err != nil {
+			fmt.Println(err)
+			os.Exit(1)
+		}
+		return
+	}
+	m.Run()
+}
+
+func runFakeSuite(name string) (failure error) {
+	options := strings.Split(os.Getenv("NODE_OPTIONS"), `"`)
+	dir := filepath.Dir(options[len(options)-2])
+	var settings hook.Settings
+	text, err := os.ReadFile(filepath.Join(dir, "settings.json"))
+	if err := cmp.Or(err, json.Unmarshal(text, &settings)); err != nil {
+		return err
+	}
+	log := `{"miniflare": "4.0.0"}` + "\n"
+	for _, test := range fakeSuites[name] {
+		state := hook.Passed
+		if !test.run(&client{hook: settings, test: "file > " + test.name}) {
+			state, failure = hook.Failed, fmt.Errorf("%s has failed", test.name)
+		}
+		log += fmt.Sprintf(`{"result": {"test": "file > %s", "state": %q}}`+"\n", test.name, state)
+	}
+	return cmp.Or(os.WriteFile(filepath.Join(dir, "events.jsonl"), []byte(log), 0o600), failure)
+}
+
+func search(t *testing.T, suite string, change func(*Search)) (*Report, error) {
+	t.Helper()
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(t.TempDir())
+	s := Search{
+		Command:  worker.Command{Args: []string{self}, Env: []string{fakeSuiteEnv + "=" + suite}},
+		Profiles: []profile.Profile{profile.WorkersKV, profile.Adversarial}, Budget: time.Hour,
+		Repeat: func(flags ...string) string { return strings.Join(flags, " ") }, Progress: func(line string) { t.Log(line) }, Output: io.Discard,
+	}
+	change(&s)
+	return s.Run(t.Context())
+}
+
+func findings(t *testing.T, suite string, change func(*Search)) (*Report, string) {
+	t.Helper()
+	r, err := search(t, suite, change)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var all []string
+	for _, f := range r.Findings {
+		all = append(all, strings.ReplaceAll(fmt.Sprintf("%s (indirect: %v): %s\n", f.Test, f.Indirect, f.Repeat), "file > ", ""))
+	}
+	return r, strings.Join(all, "")
+}
+
+func TestSearchLagsEachRequest(t *testing.T) {
+	r, got := findings(t, "chain", func(*Search) {})
+	// The second test reaches its own request only in the third run.
+	const all = `three steps (indirect: false): --profile adversarial --lag three steps#1
+uses the last step (indirect: true): --profile adversarial --lag three steps#1
+three steps (indirect: false): --profile adversarial --lag three steps#2
+uses the last step (indirect: true): --profile adversarial --lag three steps#2
+three steps (indirect: false): --profile adversarial --lag three steps#3
+uses the last step (indirect: false): --profile adversarial --lag uses the last step#1
+`
+	if got != all || *r.Coverage != (Coverage{Requests: 5, Covered: 5, Unread: 1, Runs: 3}) || r.Err() == nil {
+		t.Errorf("got\n%s%+v\nwant\n%s", got, r.Coverage, all)
+	}
+}
+
+func TestSearchEndsWithItsBudget(t *testing.T) {
+	r, _ := findings(t, "chain", func(s *Search) { s.Budget = time.Nanosecond })
+	if *r.Coverage != (Coverage{Requests: 5, Covered: 2, Unread: 1, Runs: 1, OutOfTime: true}) || !strings.Contains(r.String(), "Covered 2 of 5 writing requests") {
+		t.Errorf("got %+v\n%v", r.Coverage, r)
+	}
+}
+
+func TestSearchCoversCachedReads(t *testing.T) {
+	_, got := findings(t, "torn", func(*Search) {})
+	want(t, "the finding", got, "two keys (indirect: false): --profile workers-kv --lag two keys#1\n")
+}
+
+func TestSearchRepeatsOneFinding(t *testing.T) {
+	_, got := findings(t, "chain", func(s *Search) { s.Only = []Target{{"file > three steps", 3}} })
+	want(t, "the finding", got, "three steps (indirect: false): --profile adversarial --lag three steps#3\n")
+	if _, err := search(t, "chain", func(s *Search) { s.Only = []Target{{"file > three steps", 4}} }); err == nil {
+		t.Error("a request that does not exist was accepted")
+	}
+}
+
+func TestSearchDoesNotBlameLagForAFlakyTest(t *testing.T) {
+	r, got := findings(t, "flaky", func(*Search) {})
+	if got != "" || len(r.Unexplained) != 1 || r.Unexplained[0].Test != "file > passes once" || r.Err() == nil {
+		t.Errorf("got %v", r)
+	}
+}

@@ -1,0 +1,168 @@
+package worker
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// pinnedWranglers are installed for projects that have no wrangler. The first one that runs on the user's
+// Node.js is taken. cmd/internal/e2e tests both.
+var pinnedWranglers = []struct {
+	version string
+	node    []int // the oldest major and minor version
+}{
+	{"4.173.1", []int{22, 19}},
+	{"4.86.0", []int{20, 3}},
+}
+
+const installWait = 10 * time.Minute
+
+var (
+	wranglerDev = regexp.MustCompile(`\bwrangler (pages )?dev\b`)
+	viteDev     = regexp.MustCompile(`\b(vite|react-router dev|astro dev)\b`)
+	remoteFlag  = regexp.MustCompile(`\s(--remote|-r)\b`)
+	pagesOutput = regexp.MustCompile(`(?m)^[^#/\n]*\bpages_build_output_dir\b`)
+)
+
+// DevArgs returns the command line that develops the project in the current directory: its own script "dev" or
+// "start" if that runs wrangler or Cloudflare's Vite plugin, and otherwise 'wrangler dev' or 'wrangler pages dev'.
+func DevArgs() []string {
+	var manifest struct{ Scripts, Dependencies, DevDependencies map[string]string }
+	if text, err := os.ReadFile("package.json"); err == nil {
+		_ = json.Unmarshal(text, &manifest) // wrangler works without it
+	}
+	const plugin = "@cloudflare/vite-plugin"
+	usesVite := manifest.Dependencies[plugin]+manifest.DevDependencies[plugin] != ""
+	for _, name := range []string{"dev", "start"} {
+		script := manifest.Scripts[name]
+		if wranglerDev.MatchString(script) && !remoteFlag.MatchString(script) || usesVite && viteDev.MatchString(script) {
+			return []string{"npm", "run", name}
+		}
+	}
+	if usesVite {
+		return []string{"vite", "dev"}
+	}
+	for _, name := range []string{"wrangler.json", "wrangler.jsonc", "wrangler.toml"} {
+		if text, err := os.ReadFile(name); err == nil && pagesOutput.Match(text) {
+			return []string{"wrangler", "pages", "dev"}
+		}
+	}
+	return []string{"wrangler", "dev"}
+}
+
+// NewCommand returns a command that finds the programs of the project's packages, as a script of npm does.
+func NewCommand(args []string) Command { return withPath(args, projectBins()) }
+
+func withPath(args, dirs []string) Command {
+	return Command{Args: args, Env: []string{"PATH=" + strings.Join(append(dirs, os.Getenv("PATH")), string(os.PathListSeparator))}}
+}
+
+// projectBins returns the directories node_modules/.bin at and above the current one.
+func projectBins() (bins []string) {
+	dir, err := os.Getwd()
+	for ; err == nil; dir = filepath.Dir(dir) {
+		if bin := filepath.Join(dir, "node_modules", ".bin"); exists(bin) {
+			bins = append(bins, bin)
+		}
+		if dir == filepath.Dir(dir) {
+			break
+		}
+	}
+	return bins
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// NewServerCommand is NewCommand for a command that may run wrangler. If neither the project nor the PATH has
+// one, it provides a pinned version from the user's cache directory, installs it there if needed, and says so.
+func NewServerCommand(ctx context.Context, args []string, say func(string)) (Command, error) {
+	bins := projectBins()
+	_, err := exec.LookPath("wrangler")
+	if err == nil || slices.ContainsFunc(bins, func(bin string) bool { return exists(filepath.Join(bin, "wrangler")) }) || !mayRunWrangler(args) {
+		return withPath(args, bins), nil
+	}
+	version, err := pinnedWrangler(ctx)
+	if err != nil {
+		return Command{}, err
+	}
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return Command{}, fmt.Errorf("find a directory for wrangler: %w", err)
+	}
+	dir := filepath.Join(cache, "hearsay", "wrangler-"+version)
+	if exists(dir) {
+		say(fmt.Sprintf("The project has no wrangler, so hearsay uses wrangler %s from %s.", version, dir))
+	} else {
+		say(fmt.Sprintf("The project has no wrangler, so hearsay installs wrangler %s into %s, once.", version, dir))
+		if err := installWrangler(ctx, version, dir); err != nil {
+			return Command{}, fmt.Errorf("install wrangler: %w", err)
+		}
+	}
+	if len(args) > 1 && args[0] == "npx" && args[1] == "wrangler" {
+		args = args[1:] // npx ignores the PATH, and would download the latest version
+	}
+	return withPath(args, append(bins, filepath.Join(dir, "node_modules", ".bin"))), nil
+}
+
+// mayRunWrangler reports whether a command line, or the script of package.json that it names, mentions wrangler.
+func mayRunWrangler(args []string) bool {
+	var manifest struct{ Scripts map[string]string }
+	if text, err := os.ReadFile("package.json"); err == nil {
+		_ = json.Unmarshal(text, &manifest) // npm will report a broken file
+	}
+	return slices.ContainsFunc(args, func(arg string) bool { return strings.Contains(arg+manifest.Scripts[arg], "wrangler") })
+}
+
+func pinnedWrangler(ctx context.Context) (string, error) {
+	out, err := exec.CommandContext(ctx, "node", "--version").Output()
+	if err != nil {
+		return "", fmt.Errorf("wrangler needs Node.js; install version 20 or later: %w", err)
+	}
+	node := make([]int, 2)
+	if _, err := fmt.Sscanf(string(out), "v%d.%d", &node[0], &node[1]); err == nil {
+		for _, w := range pinnedWranglers {
+			if slices.Compare(node, w.node) >= 0 {
+				return w.version, nil
+			}
+		}
+	}
+	return "", fmt.Errorf("the project has no wrangler, and Node.js %s is too old for those that hearsay installs; install Node.js 20.3 or later", strings.TrimSpace(string(out)))
+}
+
+// installWrangler makes dir appear only when it is complete.
+func installWrangler(ctx context.Context, version, dir string) error {
+	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
+		return err
+	}
+	part, err := os.MkdirTemp(filepath.Dir(dir), "part-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(part)
+	ctx, cancel := context.WithTimeout(ctx, installWait)
+	defer cancel()
+	out, err := exec.CommandContext(ctx, "npm", "install", "--prefix", part, "--ignore-scripts", "--no-audit", "--include=optional", "wrangler@"+version).CombinedOutput()
+	if errors.Is(err, exec.ErrNotFound) {
+		return errors.New("npm is missing; install it, or add wrangler to the project")
+	}
+	if err != nil {
+		return fmt.Errorf("npm: %w\n%s", err, out)
+	}
+	if err := os.Rename(part, dir); !errors.Is(err, fs.ErrExist) { // another process may have been faster
+		return err
+	}
+	return nil
+}

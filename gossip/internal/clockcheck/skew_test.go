@@ -1,0 +1,123 @@
+package clockcheck_test
+
+import (
+	"testing"
+	"time"
+
+	"hearsay/clock"
+	"hearsay/gossip/internal/clockcheck"
+	"hearsay/store"
+)
+
+const unknownRTT = 300 * time.Millisecond
+
+func noRTT(store.NodeID) time.Duration { return 0 }
+
+func at(mono time.Duration) clock.Reading {
+	return clock.Reading{Mono: mono, Wall: 1e18 + int64(mono)}
+}
+
+// tableOf returns a table in which each peer has shown a clock that is ahead by so much.
+func tableOf(now clock.Reading, ahead ...time.Duration) *clockcheck.Table {
+	t := clockcheck.NewTable(unknownRTT)
+	for range 2 {
+		for i, d := range ahead {
+			t.Add(now, store.NodeID('a'+rune(i)), now.Wall+int64(d))
+		}
+	}
+	return t
+}
+
+func TestSkewIsThatOfTheMedian(t *testing.T) {
+	const late = unknownRTT + 1250*time.Millisecond
+	tests := []struct {
+		name  string
+		ahead []time.Duration
+		want  time.Duration
+	}{
+		{"no peer", nil, 0},
+		{"one peer alone", []time.Duration{time.Minute}, 0},
+		{"two of three", []time.Duration{time.Minute, time.Hour}, time.Minute},
+		{"one of three", []time.Duration{0, time.Hour}, 0},
+		{"ahead and behind", []time.Duration{time.Minute, -time.Hour}, 0},
+		{"behind by more than a reading may be late", []time.Duration{-time.Minute, -time.Minute}, late - time.Minute},
+		{"behind by less", []time.Duration{-time.Second, -time.Second}, 0},
+	}
+	for _, tt := range tests {
+		now := at(time.Hour)
+		if got := tableOf(now, tt.ahead...).Skew(now, 0, noRTT); got != tt.want {
+			t.Errorf("%s: Skew = %v, want %v", tt.name, got, tt.want)
+		}
+	}
+}
+
+// An agreement spares work. It must not hide a skew that came after it.
+func TestAgreementEndsInTime(t *testing.T) {
+	now := at(time.Hour)
+	table := tableOf(now, 0, 0)
+	if got := table.Skew(now, time.Second, noRTT); got != 0 {
+		t.Fatalf("Skew of equal clocks = %v, want 0", got)
+	}
+	set := now
+	set.Wall -= int64(time.Minute)
+	if got := table.Skew(set, time.Second, noRTT); got != time.Minute {
+		t.Errorf("Skew after this machine's clock was set back = %v, want 1m", got)
+	}
+	for range 2 {
+		table.Add(now, "a", now.Wall+int64(time.Minute))
+		table.Add(now, "b", now.Wall+int64(time.Minute))
+	}
+	if got := table.Skew(now, time.Second, noRTT); got != time.Minute {
+		t.Errorf("Skew after the peers' clocks were set forward = %v, want 1m", got)
+	}
+}
+
+func TestReadingsExpire(t *testing.T) {
+	now := at(time.Hour)
+	table := tableOf(now, time.Minute, time.Minute)
+	for _, tt := range []struct{ after, want time.Duration }{{20 * time.Second, time.Minute}, {21 * time.Second, 0}} {
+		if got := table.Skew(at(time.Hour+tt.after), 0, noRTT); got != tt.want {
+			t.Errorf("Skew %v after the last reading = %v, want %v", tt.after, got, tt.want)
+		}
+	}
+}
+
+func TestRemovedPeerDoesNotCount(t *testing.T) {
+	now := at(time.Hour)
+	table := tableOf(now, time.Minute, time.Minute)
+	table.Remove("a")
+	if got := table.Skew(now, 0, noRTT); got != 0 || table.Len() != 1 || table.Has("a") {
+		t.Errorf("Skew without one of two peers = %v, of %d readings; want 0, of 1", got, table.Len())
+	}
+}
+
+// A clock that was ahead and was set right is not ahead for the window after that too.
+func TestRecentOffsetForgetsTheLastWindow(t *testing.T) {
+	table := tableOf(at(time.Hour), time.Minute)
+	now := at(time.Hour + 10*time.Second)
+	table.Add(now, "a", now.Wall)
+	if got, known := table.RecentOffset(now, "a", 0); got != 0 || !known {
+		t.Errorf("RecentOffset = %v, %v, want 0, true", got, known)
+	}
+	if _, known := table.RecentOffset(now, "b", 0); known {
+		t.Error("the clock of a peer without readings is known")
+	}
+}
+
+func TestRejections(t *testing.T) {
+	var r clockcheck.Rejections
+	for i, tt := range []struct {
+		id    store.NodeID
+		added bool
+	}{{"b", true}, {"a", true}, {"b", false}, {"c", false}} {
+		if got := r.Add(at(time.Duration(i)*time.Second), tt.id, time.Hour, 2); got != tt.added {
+			t.Errorf("Add(%s) = %v, want %v", tt.id, got, tt.added)
+		}
+	}
+	if all := r.All(); len(all) != 2 || all[0].Node != "a" || all[1].Node != "b" || all[1].Since != 0 {
+		t.Errorf("All() = %v, want a and b, b since 0s", all)
+	}
+	if expired := r.Expire(7 * time.Second); len(expired) != 1 || expired[0].Node != "a" {
+		t.Errorf("Expire() = %v, want a: its last timestamp came 6s ago, that of b 5s ago", expired)
+	}
+}

@@ -1,0 +1,144 @@
+package snapshot_test
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"testing"
+
+	"hearsay/clock"
+	"hearsay/gossip/internal/snapshot"
+	"hearsay/gossip/progress"
+	"hearsay/store"
+)
+
+// A replica has its entries in key order.
+type replica []*store.Entry
+
+func newReplica(entries int) (r replica) {
+	for i := range entries {
+		r = append(r, &store.Entry{Key: store.Key{Name: fmt.Sprintf("%04d", i)}, Value: make([]byte, 10), Version: store.Version{Timestamp: clock.Timestamp{Wall: int64(i)}}})
+	}
+	return r
+}
+
+func (r replica) VersionVector() store.VersionVector {
+	return store.VersionVector{{Origin: store.Origin{Node: "a"}, Seq: uint64(len(r))}}
+}
+
+func (r replica) Digest() ([]store.Bucket, error) {
+	digest := make([]store.Bucket, store.Buckets)
+	for _, e := range r {
+		digest[e.Key.Bucket()].Replace(nil, e)
+	}
+	return digest, nil
+}
+
+func (r replica) Scan(start, _ store.Key, limit int) ([]*store.Entry, error) {
+	i, _ := slices.BinarySearchFunc(r, start, func(e *store.Entry, k store.Key) int { return cmp.Compare(e.Key.Name, k.Name) })
+	return r[i:min(i+limit, len(r))], nil
+}
+
+// pagesOf returns all pages of a snapshot that pages asks for.
+func pagesOf(t *testing.T, r replica, facts progress.Facts, request *snapshot.Request) (all []*snapshot.Page) {
+	t.Helper()
+	var c snapshot.Cursor
+	c.Start(request)
+	for c.IsOpen() {
+		p, err := c.Next(r, facts, 10, 1<<20)
+		if err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, p)
+	}
+	return all
+}
+
+var facts = progress.Facts{Resolved: clock.Timestamp{Wall: 1000}, Stable: clock.Timestamp{Wall: 5}}
+
+// Whatever the order in which pages come, and however often, each entry is merged once.
+func TestPagesAreMergedInOrder(t *testing.T) {
+	const entries = 95
+	r := newReplica(entries)
+	deleted := *r[3] // at or below the stable timestamp: a node may have collected it
+	deleted.Value, deleted.Tombstone = nil, true
+	r[3] = &deleted
+	var pages snapshot.Pages
+	pages.Renew(7)
+	sent := pagesOf(t, r, facts, pages.Request(1))
+	if len(sent) != 10 || sent[0].Total != entries || sent[1].Vector != nil {
+		t.Fatalf("%d pages, the first of %d entries; want 10, of %d", len(sent), sent[0].Total, entries)
+	}
+	for _, i := range []int{0, 2, 4, 3, 1, 1, 2, 9, 8, 7, 6, 5} {
+		m := sent[i]
+		if !pages.IsDue(m) {
+			continue
+		}
+		for ; m != nil; m = pages.NextEarly() {
+			if !pages.Accept(m) {
+				t.Fatalf("page %d restarts the snapshot", i)
+			}
+		}
+	}
+	if !pages.Complete() || pages.HasEarly() || pages.Vector().At(store.Origin{Node: "a"}) != entries {
+		t.Fatalf("all pages came, complete: %v, early: %v, vector %v", pages.Complete(), pages.HasEarly(), pages.Vector())
+	}
+	var merged []string
+	for m := pages.First(); m != nil; m = pages.First() {
+		for _, e := range m.Entries {
+			merged = append(merged, e.Key.Name)
+		}
+		pages.Merged()
+	}
+	if !slices.IsSorted(merged) || len(slices.Compact(merged)) != entries-1 || slices.Contains(merged, "0003") {
+		t.Errorf("the merged keys are %v, want each but 0003 once, in order", merged)
+	}
+}
+
+// What the sender collects while it sends is not covered by the version vector of the first page.
+func TestCollectionRestartsSnapshot(t *testing.T) {
+	var pages snapshot.Pages
+	sent := pagesOf(t, newReplica(20), facts, &snapshot.Request{Number: 1})
+	pages.Renew(1)
+	if !pages.IsDue(sent[0]) || !pages.Accept(sent[0]) {
+		t.Fatal("the first page is not accepted")
+	}
+	sent[1].Facts.Stable = facts.Resolved.Next()
+	if pages.Accept(sent[1]) {
+		t.Error("a page is accepted whose sender has collected past the first page's resolved timestamp")
+	}
+	pages.Restart()
+	if pages.Begun() || pages.First() != nil || pages.IsDue(sent[0]) {
+		t.Error("pages of before the restart count")
+	}
+}
+
+func TestRewindAsksAgain(t *testing.T) {
+	var pages snapshot.Pages
+	pages.Renew(1)
+	sent := pagesOf(t, newReplica(30), facts, pages.Request(1))
+	for _, m := range sent {
+		pages.Accept(m)
+	}
+	pages.Merged()
+	pages.Rewind()
+	if got := pages.Request(1).From; got != sent[1].From || pages.Complete() {
+		t.Errorf("after a rewind the snapshot goes on at %v, want %v", got, sent[1].From)
+	}
+}
+
+// A second request with the same number brings credit alone.
+func TestCursorStartsOncePerNumber(t *testing.T) {
+	var c snapshot.Cursor
+	r := newReplica(30)
+	c.Start(&snapshot.Request{Number: 1})
+	first, _ := c.Next(r, facts, 10, 1<<20)
+	c.Start(&snapshot.Request{Number: 1})
+	if p, _ := c.Next(r, facts, 10, 1<<20); p.From != first.Next {
+		t.Errorf("the next page begins at %v, want %v", p.From, first.Next)
+	}
+	c.Start(&snapshot.Request{Number: 2, From: first.Next})
+	if p, _ := c.Next(r, facts, 10, 15); p.From != first.Next || len(p.Entries) != 1 {
+		t.Errorf("the first page of a new request begins at %v with %d entries, want %v, and one by its size", p.From, len(p.Entries), first.Next)
+	}
+}

@@ -1,0 +1,110 @@
+package transport_test
+
+import (
+	"context"
+	"net"
+	"testing"
+	"time"
+
+	"hearsay/node/internal/transport"
+)
+
+// A peer that sends heartbeats but reads nothing blocks its sender only for one
+// WriteTimeout.
+func TestStuckPeerBreaksItsStream(t *testing.T) {
+	cfg := config("a")
+	cfg.QueueBytes, cfg.WriteTimeout = 256<<20, 300*time.Millisecond
+	cfg.IdleTimeout = time.Hour
+	a := open(t, cfg)
+	in := newInbox()
+	in.gate = make(chan struct{})
+	l, err := transport.Open(config("b", a.Addr()), in)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	defer close(in.gate)
+	a.awaitUp(t, "b")
+	for range 64 { // more than the sockets between them hold
+		a.send("b", logBatch(1<<20))
+	}
+	a.await(t, "the stream to who reads nothing to break", func() bool { return a.downs > 0 })
+}
+
+// A node that left may return at once, with its id and address.
+func TestLeftNodeReturns(t *testing.T) {
+	a, b := pair(t, noChange)
+	c := open(t, config("c", a.Addr()))
+	c.awaitUp(t, "a", "b")
+	for range 3 {
+		cfg := config("b", a.Addr())
+		cfg.Bind = b.Addr()
+		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		if err := b.Leave(ctx); err != nil {
+			t.Fatal(err)
+		}
+		cancel()
+		awaitMembers(t, a, 1)
+		awaitMembers(t, c, 1)
+		b = open(t, cfg)
+		b.awaitUp(t, "a", "c")
+		for _, n := range []*node{a, c} {
+			awaitAt(t, n, "b", b.Addr())
+			n.send("b", pull(0))
+			b.awaitMessages(t, n.id, 1)
+		}
+	}
+}
+
+// The address of a dead node is tried again, that of a node that left is not.
+func TestLeftNodeIsNotDialed(t *testing.T) {
+	cfg := config("a")
+	cfg.ReconnectInterval = 50 * time.Millisecond
+	cfg.ProbeInterval, cfg.ProbeTimeout = 100*time.Millisecond, 50*time.Millisecond
+	a := open(t, cfg)
+	left, died := open(t, config("b", a.Addr())), open(t, config("c", a.Addr()))
+	for _, n := range []*node{left, died} {
+		a.awaitUp(t, n.id)
+		n.awaitUp(t, "a")
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	if err := left.Leave(ctx); err != nil {
+		t.Fatal(err)
+	}
+	if err := died.Close(); err != nil {
+		t.Fatal(err)
+	}
+	a.await(t, "both streams to break", func() bool { return len(a.up) == 0 })
+	awaitMembers(t, a, 0)
+	tried := func(addr string) chan struct{} {
+		l, err := net.Listen("tcp", addr)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { l.Close() })
+		dials := make(chan struct{}, 1000)
+		go func() {
+			for {
+				conn, err := l.Accept()
+				if err != nil {
+					return
+				}
+				conn.Close()
+				dials <- struct{}{}
+			}
+		}()
+		return dials
+	}
+	ofLeft, ofDied := tried(left.Addr()), tried(died.Addr())
+	for range 3 { // each round tries all missing addresses
+		select {
+		case <-ofDied:
+		case <-time.After(patience):
+			t.Fatal("no node tries the dead one")
+		}
+	}
+	if n := len(ofLeft); n > 0 {
+		t.Errorf("the node that left was tried %d times", n)
+	}
+}

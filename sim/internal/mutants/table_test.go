@@ -1,0 +1,128 @@
+package mutants_test
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+)
+
+const tablePath = "README.md"
+
+// page is the text of README.md, with ' in place of backquotes.
+const page = `# Planted bugs
+
+Planted bugs test the simulator (mutation testing). Each file in [bugs](bugs) describes a mistake and has a small diff.
+A seed finds a bug if 'hearsay sim explore' reports the violation that the file names, and the same seed passes without the bug.
+The first %[1]d seeds find %[2]d of the %[3]d bugs. Ordinary tests find the rest.
+
+That is not the probability that the seeds find a new bug, because the simulator was improved until it found most of these.
+In one trial with 14 new bugs, ten of them chosen to be hard, 200 seeds found 3, unit tests found 8 more, and nothing found the last 3.
+
+    go test ./sim/internal/mutants                                        # as in CI: the seeds and tests below
+    go test ./sim/internal/mutants -reseed -timeout 1h                    # search again after seeds have changed their meaning
+    go test ./sim/internal/mutants -update -timeout 2h                    # also shrink every failure, which is much slower
+    go test ./sim/internal/mutants -update -run /bugs/two-holder-sets     # a single bug
+
+The last three commands write this page. CI starts at the recorded seed, and tries the following seeds if that one no longer fails.
+
+The bugs are never in the source. 'go build -overlay' adds them to a test build ([overlay_test.go](overlay_test.go)).
+If you change a line that a bug changes, a test fails until you update the diff. To plant a bug, add a file and run the last command for it.
+A bug of a profile names that in a line such as "profile: adversarial".
+A line such as "test: gossip/lease TestLease" names an ordinary test that fails with the bug. It is required if no seed finds the bug.
+
+## Bugs that the seeds do not find
+
+CI checks that each of these tests fails with its bug and passes without it. Only '-reseed' and '-update' try the seeds again.
+
+| bug | mistake | violates | found by |
+|---|---|---|---|
+%[4]s
+## Bugs that the seeds find
+
+*Seed* is a seed that finds the bug. A search keeps it while it does, and otherwise takes the lowest one, so a high number means that few seeds find the bug.
+*Faults*, *operations* and *nodes* describe a shrunk failure, and *runs* and *seconds* (of one core) are the effort to shrink it.
+These five columns come from the last '-update' of the bug, which may have shrunk the failure of a different seed.
+
+Medians: faults %[5]d, operations %[6]d, nodes %[7]d, runs %[8]d, seconds %[9]d.
+
+| bug | mistake | violates | seed | faults | operations | nodes | runs | seconds |
+|---|---|---|--:|--:|--:|--:|--:|--:|
+%[10]s`
+
+// notShrunk fills the last five cells of a bug whose failure has never been shrunk.
+const notShrunk = "- | - | - | - | -"
+
+// formatTable returns the text of README.md. It leaves out the mutants that table lacks.
+func formatTable(mutants []*mutant, table map[string]detection) string {
+	var found, missed []string
+	for _, b := range mutants {
+		row := fmt.Sprintf("| [%s](bugs/%[1]s.diff) | %s | %s", b.name, b.message, b.violates)
+		switch f, listed := table[b.name]; {
+		case f.shrunk():
+			found = append(found, fmt.Sprintf("%s | %d | %d | %d | %d | %d | %d |\n", row, f.seed, f.faults, f.operations, f.machines, f.shrinkRuns, f.seconds))
+		case f.found():
+			found = append(found, fmt.Sprintf("%s | %d | %s |\n", row, f.seed, notShrunk))
+		case listed:
+			missed = append(missed, fmt.Sprintf("%s | `%s` in `%s` |\n", row, b.test.name, b.test.dir))
+		}
+	}
+	m := medians(mutants, table)
+	return fmt.Sprintf(strings.ReplaceAll(page, "'", "`"), maxSeeds, len(found), len(found)+len(missed), strings.Join(missed, ""),
+		m.faults, m.operations, m.machines, m.shrinkRuns, m.seconds, strings.Join(found, ""))
+}
+
+// medians returns the median of each figure, over the mutants whose failures have been shrunk.
+func medians(mutants []*mutant, table map[string]detection) detection {
+	of := func(figure func(detection) int) int {
+		var all []int
+		for _, b := range mutants {
+			if f := table[b.name]; f.shrunk() {
+				all = append(all, figure(f))
+			}
+		}
+		if len(all) == 0 {
+			return 0
+		}
+		slices.Sort(all)
+		return all[len(all)/2]
+	}
+	return detection{
+		faults:     of(func(f detection) int { return f.faults }),
+		operations: of(func(f detection) int { return f.operations }),
+		machines:   of(func(f detection) int { return f.machines }),
+		shrinkRuns: of(func(f detection) int { return f.shrinkRuns }),
+		seconds:    of(func(f detection) int { return f.seconds }),
+	}
+}
+
+// readTable returns the rows of both tables in README.md, by the name of the mutant.
+func readTable() (map[string]detection, error) {
+	table := map[string]detection{}
+	text, err := os.ReadFile(tablePath)
+	if errors.Is(err, fs.ErrNotExist) {
+		return table, nil
+	}
+	for line := range strings.Lines(string(text)) {
+		name, rest, ok := strings.Cut(strings.TrimPrefix(line, "| ["), "](")
+		if !ok || !strings.HasPrefix(line, "| [") {
+			continue
+		}
+		cells := strings.Split(rest, " | ")[3:]
+		var f detection
+		figures := []any{&f.seed, &f.faults, &f.operations, &f.machines, &f.shrinkRuns, &f.seconds}
+		switch {
+		case len(cells) == 1: // the name of a test
+			figures = nil
+		case strings.Contains(rest, notShrunk):
+			figures = figures[:1]
+		}
+		if _, err := fmt.Sscan(strings.Join(cells, " "), figures...); err != nil {
+			return nil, fmt.Errorf("%s: %s: %w", tablePath, name, err)
+		}
+		table[name] = f
+	}
+	return table, err
+}

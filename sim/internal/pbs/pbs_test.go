@@ -1,0 +1,142 @@
+package pbs_test
+
+import (
+	"math"
+	"testing"
+	"time"
+
+	"hearsay/sim"
+	"hearsay/sim/consistency"
+	"hearsay/sim/internal/pbs"
+	"hearsay/sim/scenario"
+)
+
+// The delays of production stores in nanoseconds, as quantiles of the fitted mixtures of Pareto and
+// exponential distributions (Bailis et al. 2012, table 3).
+var (
+	linkedInSSD = path([][2]int64{
+		{0, 0}, {256, 27416}, {1024, 118053}, {4096, 235896}, {8192, 237639}, {16384, 241611}, {24576, 246458}, {32768, 252643},
+		{40960, 261110}, {49152, 274300}, {53248, 284945}, {57344, 302972}, {59392, 319630}, {60416, 333367}, {61440, 356951},
+		{62464, 417090}, {63488, 623335}, {64512, 1039885}, {65024, 1457432}, {65280, 1874990}, {65472, 2710107}, {65536, 6050576},
+	})
+	linkedInDisk = path([][2]int64{
+		{0, 0}, {256, 34537}, {1024, 139479}, {4096, 580639}, {8192, 1076669}, {16384, 1335101}, {24576, 1753459}, {32768, 2462381},
+		{40960, 3659946}, {49152, 5658431}, {53248, 7179342}, {57344, 9394580}, {59392, 11001240}, {60416, 12032424}, {61440, 13308122},
+		{62464, 14976485}, {63488, 17381117}, {64512, 21694874}, {65024, 26448417}, {65280, 32121187}, {65472, 55430340}, {65536, 2144555671},
+	})
+	yammerWrite = path([][2]int64{
+		{0, 0}, {256, 3003246}, {1024, 3014565}, {4096, 3061778}, {8192, 3130086}, {16384, 3289647}, {24576, 3491969}, {32768, 3762704},
+		{40960, 4157582}, {49152, 4834838}, {53248, 5445677}, {57344, 6653728}, {59392, 8070421}, {60416, 9648883}, {61440, 15246693},
+		{62464, 94136957}, {63488, 238881196}, {64512, 486430016}, {65024, 733982159}, {65280, 981534619}, {65472, 1476639754}, {65536, 3457064813},
+	})
+	yammer = path([][2]int64{
+		{0, 0}, {256, 1501341}, {1024, 1506107}, {4096, 1525928}, {8192, 1554434}, {16384, 1620217}, {24576, 1701955}, {32768, 1808256},
+		{40960, 1956568}, {49152, 2190692}, {53248, 2378245}, {57344, 2681384}, {59392, 2932597}, {60416, 3112459}, {61440, 3361272},
+		{62464, 3747213}, {63488, 4513673}, {64512, 9360714}, {65024, 38488562}, {65280, 70410403}, {65472, 134291555}, {65536, 389835821},
+	})
+)
+
+// path returns links with these delays. The minimum is a microsecond, so the jitter in thousandths
+// is in nanoseconds.
+func path(delays [][2]int64) sim.Path {
+	p := sim.Path{Least: time.Microsecond}
+	for _, d := range delays {
+		p.Jitter = append(p.Jitter, sim.Quantile{Below: uint64(d[0]), Value: d[1] - int64(p.Least)})
+	}
+	return p
+}
+
+// The published delays must reproduce the published chance to read a write that was just
+// acknowledged (Bailis et al. 2012, sections 5.6 and 5.7).
+func TestPublishedStaleness(t *testing.T) {
+	disk := quorum{Replicas: 3, Read: 1, Write: 1, W: linkedInDisk, A: linkedInSSD, R: linkedInSSD, S: linkedInSSD}
+	two, ten, apart := disk, disk, disk
+	two.Replicas, ten.Replicas, apart.SiteDelay = 2, 10, 75*time.Millisecond
+	for _, tt := range []struct {
+		name      string
+		store     quorum
+		published float64 // percent
+	}{
+		{"LinkedIn, on SSDs", quorum{Replicas: 3, Read: 1, Write: 1, W: linkedInSSD, A: linkedInSSD, R: linkedInSSD, S: linkedInSSD}, 97.4},
+		{"LinkedIn, on disks", disk, 43.9},
+		{"Yammer", quorum{Replicas: 3, Read: 1, Write: 1, W: yammerWrite, A: yammer, R: yammer, S: yammer}, 89.3},
+		{"three sites", apart, 33},
+		{"two replicas", two, 57.5},
+		{"ten replicas", ten, 21.1},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			seen := fresh(tt.store)
+			t.Logf("%.1f %%, published %.1f %%", seen, tt.published)
+			if math.Abs(seen-tt.published) > 1.5 {
+				t.Errorf("%.1f %% of reads see the write, want the published %.1f %%", seen, tt.published)
+			}
+		})
+	}
+	strict := disk
+	strict.Read, strict.Write = 2, 2
+	if seen := fresh(strict); seen != 100 {
+		t.Errorf("%.1f %% of reads see the write, want all because quorums overlap", seen)
+	}
+}
+
+func fresh(q quorum) float64 {
+	report := consistency.Check(q.history(1, 50_000, 1), consistency.Options{})
+	first := report.Staleness.Pairs[0].Curve()[0]
+	return 100 * float64(first.Fresh) / float64(first.Reads)
+}
+
+// The visibility of writes in other regions follows from link and disk delays alone. Replication
+// adds no delay, and the simulator counts none twice.
+func TestPropagationMatchesLinkDelays(t *testing.T) {
+	for _, nodes := range []string{"1", "3"} {
+		t.Run(nodes+" in a region", func(t *testing.T) { checkAgreement(t, nodes, "300", 10_000) })
+	}
+	// Readers of hot keys often see an even newer write. A message that overtakes another one leaves
+	// a gap, which has to be pulled.
+	t.Run("hot keys", func(t *testing.T) { checkAgreement(t, "1", "20", 15_000) })
+}
+
+// The tolerance is in millionths.
+func checkAgreement(t *testing.T, nodes, keys string, tolerance int64) {
+	f, err := scenario.Parse([]byte(`scenario: v1
+name: agreement
+seeds: {from: 1, count: 1}
+time: {warmup: 5s, run: 60s, settle: 30s}
+topology:
+  regions:
+    - {id: use, at: [38.9, -77.5], nodes: ` + nodes + `}
+    - {id: euw, at: [53.3, -6.3], nodes: ` + nodes + `}
+    - {id: apn, at: [35.7, 139.7], nodes: ` + nodes + `}
+network: {preset: wan/aws-2013, intra_region: {p50: 0.4ms, p99: 4ms, p999: 15ms}, transport: datagram}
+workload:
+  sessions: 300
+  arrival: {model: poisson, rate: 2000/s}
+  keys: {count: ` + keys + `, popularity: uniform}
+  mix: {get: 95%, put: 5%}
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := f.Case(f.Variants[0], 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	run, err := c.Run(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cfg := c.Config.Complete()
+	off, reads := pbs.PredictionError(cfg, run.Report.Staleness.Pairs)
+	t.Logf("error %d millionths over %d reads", off, reads)
+	if off > tolerance || reads < 10_000 {
+		t.Errorf("the share of fresh reads differs from the prediction by %d millionths over %d reads", off, reads)
+	}
+	for _, paths := range cfg.Network.Paths {
+		for i := range paths {
+			paths[i].Least += paths[i].Least / 10
+		}
+	}
+	if slower, _ := pbs.PredictionError(cfg, run.Report.Staleness.Pairs); slower <= 10_000 {
+		t.Errorf("with links 10 %% slower the error is only %d millionths", slower)
+	}
+}

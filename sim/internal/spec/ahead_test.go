@@ -1,0 +1,69 @@
+//go:build !race
+
+package spec_test
+
+import (
+	"math/bits"
+	"testing"
+
+	"hearsay/sim/internal/spec"
+)
+
+func TestAheadHolds(t *testing.T) {
+	all := []spec.AheadBounds{
+		{Writes: 3, Ahead: 1, Ballots: 2, Removes: 1},
+		{Writes: 2, Ahead: 2, Ballots: 3, Removes: 2, Again: true},
+		{Writes: 2, Ahead: 3, Ballots: 2, Removes: 2},
+		{Writes: 2, Ahead: 1, Behind: 1, Ballots: 2, Removes: 1, Again: true},
+		{Writes: 2, Ahead: 1, Behind: 2, Ballots: 2, Removes: 1},
+	}
+	if *wide {
+		all = append(all,
+			spec.AheadBounds{Writes: 3, Ahead: 2, Ballots: 3, Removes: 2},
+			spec.AheadBounds{Writes: 3, Ahead: 3, Ballots: 2, Removes: 2},
+			spec.AheadBounds{Writes: 4, Ahead: 2, Ballots: 2, Removes: 2})
+	}
+	for _, b := range all {
+		holds(t, b, spec.Explore(spec.Ahead{On: spec.AllAheadClauses, Bounds: b}, limit))
+	}
+}
+
+func TestEveryAheadClauseIsNeeded(t *testing.T) {
+	one := spec.AheadBounds{Writes: 2, Ahead: 1, Ballots: 2, Removes: 1}
+	two := spec.AheadBounds{Writes: 2, Ahead: 2, Ballots: 2, Removes: 1}
+	all := spec.AheadBounds{Writes: 1, Ahead: 3, Ballots: 2, Removes: 1}
+	behind := spec.AheadBounds{Writes: 2, Ahead: 1, Behind: 1, Ballots: 2, Removes: 1}
+	again := spec.AheadBounds{Writes: 2, Ahead: 2, Ballots: 3, Removes: 2, Again: true}
+	tests := []struct {
+		name    string
+		off     spec.AheadClause
+		bounds  spec.AheadBounds
+		promise string
+		steps   int
+	}{
+		{"RejectAhead", spec.RejectAhead, one, "NoWait", 5},
+		{"StopAhead", spec.StopAhead, one, "LastWriterWins", 5},
+		{"QuietAhead", spec.QuietAhead, one, "LastWriterWins", 6},
+		{"StayStopped", spec.StayStopped, one, "LastWriterWins", 6},
+		{"AllGoOn", spec.AllGoOn, all, "Progress", 7},
+		{"MarkEnds", spec.MarkEnds, behind, "UnmarkedStay", 9},
+		{"AllTogether", spec.AllTogether, two, "NoWait", 10},
+		{"RemovedVote", spec.RemovedVote, two, "Progress", 6},
+		{"LeaveOne", spec.LeaveOne, all, "MemberLeft", 10},
+		{"SameClock", spec.SameClock, two, "NoWait", 9},
+		{"FetchValid", spec.FetchValid, one, "ValidKept", 7},
+		{"CleanDonor", spec.CleanDonor, again, "LastWriterWins", 15},
+		{"RejectAfterReport", spec.RejectAfterReport, one, "DiscardedHidden", 10},
+		{"RemovedKeepArchive", spec.RemovedKeepArchive, one, "Durability", 8},
+	}
+	left := spec.AllAheadClauses
+	for _, tt := range tests {
+		left &^= tt.off
+		t.Run(tt.name, func(t *testing.T) {
+			breaks(t, tt.bounds, spec.Explore(spec.Ahead{On: spec.AllAheadClauses &^ tt.off, Bounds: tt.bounds}, limit), tt.promise, tt.steps)
+		})
+	}
+	if left != 0 {
+		t.Errorf("%d clauses have no row", bits.OnesCount32(uint32(left)))
+	}
+}

@@ -1,0 +1,94 @@
+//go:build !386 && !wasm
+
+package lesson
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"os/exec"
+	"reflect"
+	"testing"
+
+	"github.com/evanw/esbuild/pkg/api"
+
+	"hearsay/sim/stage"
+)
+
+// maxDownload leaves 100 kB of 1.9 MB to the page. Each element type that slices.SortFunc sorts adds
+// about 3 kB, so code that seldom runs uses sort.SliceStable.
+const maxDownload = 1_800_000
+
+const driver = `
+import { readFileSync } from 'node:fs'
+import { gzipSync } from 'node:zlib'
+import { play } from './reactor'
+
+const wasm = readFileSync('engine.wasm'), lessons = readFileSync('lessons.json')
+const module = new WebAssembly.Module(wasm), results = []
+for (const { Lesson, Request } of JSON.parse(readFileSync(0))) {
+  results.push(await play(module, JSON.parse(lessons)[Lesson], Request))
+}
+console.log(JSON.stringify({ results, download: gzipSync(Buffer.concat([wasm, lessons]), { level: 9 }).length }))
+`
+
+// The files of 'make engine' run in the page's own host code. Whole recordings equal the native ones.
+func TestWebAssemblyEqualsNative(t *testing.T) {
+	t.Parallel()
+	type call struct {
+		Lesson  int
+		Request stage.Request
+	}
+	calls := []call{{0, stage.Request{Setting: "unknown"}}}
+	for i, l := range all(t) {
+		calls = append(calls, call{i, stage.Request{Seed: 1}}, call{i, stage.Request{Seed: uint64(i), Check: l.Check != nil, Actions: everyAction()}})
+	}
+	type result struct {
+		Recording *stage.Recording
+		Error     string
+	}
+	var got struct {
+		Results  []result
+		Download int
+	}
+	runDriver(t, calls, &got)
+	for i, c := range calls {
+		l := all(t)[c.Lesson]
+		r, err := l.Play(c.Request)
+		want := result{Recording: r}
+		if err != nil {
+			want.Error = err.Error()
+		}
+		if !reflect.DeepEqual(got.Results[i], want) {
+			t.Errorf("%s with seed %d:\n got %+v %s\nwant %+v %s", l.ID, c.Request.Seed, got.Results[i].Recording, got.Results[i].Error, r, want.Error)
+		}
+	}
+	if t.Logf("%d bytes with gzip", got.Download); got.Download > maxDownload {
+		t.Errorf("the engine and the lessons must have at most %d bytes", maxDownload)
+	}
+}
+
+func runDriver(t *testing.T, calls, result any) {
+	t.Helper()
+	dir := t.TempDir()
+	if out, err := exec.CommandContext(t.Context(), "make", "-C", "../..", "engine", "ENGINE="+dir).CombinedOutput(); err != nil {
+		t.Fatalf("make engine: %v\n%s", err, out)
+	}
+	built := api.Build(api.BuildOptions{
+		Stdin:  &api.StdinOptions{Contents: driver, ResolveDir: "../web/src/engine"},
+		Bundle: true, Platform: api.PlatformNode, Format: api.FormatESModule, Outfile: dir + "/driver.mjs", Write: true,
+	})
+	in, err := json.Marshal(calls)
+	if err != nil || len(built.Errors) > 0 {
+		t.Fatal(err, built.Errors)
+	}
+	node := exec.CommandContext(t.Context(), "node", "driver.mjs")
+	node.Dir, node.Stdin, node.Stderr = dir, bytes.NewReader(in), os.Stderr
+	out, err := node.Output()
+	if err != nil {
+		t.Fatalf("node: %v", err)
+	}
+	if err := json.Unmarshal(out, result); err != nil {
+		t.Fatal(err)
+	}
+}

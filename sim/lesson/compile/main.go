@@ -1,0 +1,90 @@
+// Command compile finishes the folder of 'make engine'. It writes lessons.json there, and makes
+// engine.wasm compress better.
+package main
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"hearsay/sim/lesson"
+)
+
+func main() {
+	if err := run(os.Args[1:]); err != nil {
+		fmt.Fprintln(os.Stderr, "compile:", err)
+		os.Exit(1)
+	}
+}
+
+func run(args []string) error {
+	if len(args) != 1 {
+		return errors.New("want one argument: the folder with engine.wasm")
+	}
+	all, err := lesson.All()
+	if err != nil {
+		return err
+	}
+	text, err := json.Marshal(all)
+	if err != nil {
+		return err
+	}
+	engine := filepath.Join(args[0], "engine.wasm")
+	module, err := os.ReadFile(engine)
+	if err != nil {
+		return err
+	}
+	return errors.Join(os.WriteFile(filepath.Join(args[0], "lessons.json"), text, 0o644), os.WriteFile(engine, joinSegments(module), 0o644))
+}
+
+// joinSegments returns a module of Go's linker with all data in one segment. The linker cuts out runs of
+// zeros, which leaves 100,000 segments. After gzip their addresses take 170 kB more than the zeros.
+func joinSegments(module reader) []byte {
+	const headerBytes, dataSection = 8, 11
+	out := append([]byte{}, module.bytes(headerBytes)...)
+	for len(module) > 0 {
+		id := module.bytes(1)[0]
+		section := module.bytes(module.number())
+		if id == dataSection {
+			section = oneSegment(section)
+		}
+		out = appendSized(append(out, id), section)
+	}
+	return out
+}
+
+func oneSegment(section reader) []byte {
+	// A segment is: memory 0, i32.const, its address, end, its data.
+	const i32Const, end = 0x41, 0x0b
+	var memory []byte
+	for range section.number() {
+		section.bytes(2)
+		address := section.number()
+		section.bytes(1)
+		data := section.bytes(section.number())
+		memory = append(memory, make([]byte, max(address+len(data)-len(memory), 0))...)
+		copy(memory[address:], data)
+	}
+	return appendSized([]byte{1, 0, i32Const, 0, end}, memory)
+}
+
+func appendSized(to, data []byte) []byte {
+	return append(binary.AppendUvarint(to, uint64(len(data))), data...)
+}
+
+// A reader is the unread rest of a valid module.
+type reader []byte
+
+func (r *reader) bytes(n int) (head []byte) {
+	head, *r = (*r)[:n], (*r)[n:]
+	return head
+}
+
+func (r *reader) number() int {
+	value, n := binary.Uvarint(*r)
+	r.bytes(n)
+	return int(value)
+}

@@ -1,0 +1,111 @@
+// Package lesson has the lessons, sandboxes and games of the page. Each is a scenario file with a
+// script and texts. All compiles them for package stage, which needs no YAML.
+package lesson
+
+import (
+	"embed"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/goccy/go-yaml"
+	"github.com/goccy/go-yaml/ast"
+
+	"hearsay/sim/plan"
+	"hearsay/sim/scenario"
+	"hearsay/sim/stage"
+)
+
+//go:embed *.yaml
+var files embed.FS
+
+// A Lesson is a compiled lesson with its source.
+type Lesson struct {
+	stage.Lesson
+	file *scenario.File
+}
+
+// All returns the lessons in the order of the course. An error is a mistake in a file.
+func All() ([]*Lesson, error) {
+	entries, err := files.ReadDir(".")
+	if err != nil {
+		return nil, err
+	}
+	all := make([]*Lesson, len(entries))
+	for i, e := range entries {
+		if all[i], err = compile(e.Name()); err != nil {
+			return nil, fmt.Errorf("%s: %w", e.Name(), err)
+		}
+	}
+	return all, nil
+}
+
+func compile(name string) (*Lesson, error) {
+	text, err := files.ReadFile(name)
+	if err != nil {
+		return nil, err
+	}
+	l := &Lesson{}
+	if l.file, err = scenario.Parse(text); err != nil {
+		return nil, err
+	}
+	var rest struct {
+		Topology struct{ Regions []stage.Region }
+		Lesson   ast.Node
+	}
+	if err := yaml.Unmarshal(text, &rest); err != nil {
+		return nil, err
+	}
+	if err := yaml.NodeToValue(rest.Lesson, &l.Lesson, yaml.Strict()); err != nil {
+		return nil, err
+	}
+	l.ID, l.Story, l.Regions = l.file.Name, l.file.Doc, rest.Topology.Regions
+	for i := range l.Settings {
+		if err := l.addScene(&l.Settings[i]); err != nil {
+			return nil, err
+		}
+	}
+	if l.Check != nil {
+		return l, l.addScene(&l.Check.Setting)
+	}
+	return l, nil
+}
+
+func (l *Lesson) addScene(s *stage.Setting) error {
+	c, err := l.file.CaseWith(s.Variant, 1)
+	if err != nil {
+		return err
+	}
+	cfg := c.Config
+	s.Scene = stage.Scene{Warmup: c.Config.Warmup, For: cfg.For, SyncInterval: cfg.SyncInterval, Profile: cfg.Profile, Model: c.Model, Script: cfg.Script, Faults: cfg.Faults}
+	l.People, l.Network, l.Nodes = c.People, cfg.Network, nil
+	for i, id := range cfg.NodeIDs() {
+		region := cfg.Topology.Home[i]
+		name := l.Regions[region].Name
+		if len(cfg.Topology.Machines(region)) > 1 {
+			name += " " + strings.TrimPrefix(id, l.Regions[region].ID+"-")
+		}
+		l.Nodes = append(l.Nodes, stage.Node{ID: id, Name: name, Region: region})
+	}
+	for _, a := range cfg.Script {
+		if a.Operation.IsWrite() && !slices.Contains(l.Keys, a.Key) {
+			l.Keys = append(l.Keys, a.Key)
+		}
+	}
+	return nil
+}
+
+// Plan returns the run of q for the tools that take plans. An error says what is wrong with q.
+func (l *Lesson) Plan(q stage.Request) (*plan.Plan, error) {
+	s, err := l.Setting(q)
+	if err != nil {
+		return nil, err
+	}
+	cfg, err := l.Config(s, q)
+	if err != nil {
+		return nil, err
+	}
+	p := plan.New(cfg, plan.Source{Scenario: l.file.Text})
+	p.Variant = s.Variant
+	return p, nil
+}

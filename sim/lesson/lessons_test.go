@@ -1,0 +1,244 @@
+package lesson
+
+import (
+	"flag"
+	"slices"
+	"sync"
+	"testing"
+
+	"hearsay/sim/plan"
+	"hearsay/sim/stage"
+)
+
+var seeds = flag.Uint64("seeds", 10, "how many seeds prove each lesson")
+
+var compiled = sync.OnceValues(All)
+
+func all(t *testing.T) []*Lesson {
+	t.Helper()
+	if *seeds == 0 {
+		t.Fatal("-seeds is 0, want at least 1")
+	}
+	all, err := compiled()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return all
+}
+
+func find(t *testing.T, id string) *Lesson {
+	t.Helper()
+	return all(t)[slices.IndexFunc(all(t), func(l *Lesson) bool { return l.ID == id })]
+}
+
+func play(t *testing.T, l *Lesson, q stage.Request) *stage.Recording {
+	t.Helper()
+	r, err := l.Play(q)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r.Violation != "" {
+		t.Fatalf("%s: %s", r.Commands.Native, r.Violation)
+	}
+	for _, b := range r.Badges {
+		if b.Guaranteed && b.Broken != nil {
+			t.Errorf("%s: %s is marked as guaranteed, but %s", r.Commands.Native, b.Term, b.Broken.Text)
+		}
+	}
+	return r
+}
+
+// requests returns one for each scene of l.
+func requests(l *Lesson, seed uint64) (all []stage.Request) {
+	for _, s := range l.Settings {
+		all = append(all, stage.Request{Seed: seed, Setting: s.ID})
+	}
+	if l.Check != nil {
+		all = append(all, stage.Request{Seed: seed, Check: true})
+	}
+	return all
+}
+
+// The anomaly comes without the knob and never with it. The knob has its price, and each text fits its run.
+func TestSeedsOfLessons(t *testing.T) {
+	for _, l := range all(t)[:10] {
+		t.Run(l.ID, func(t *testing.T) {
+			t.Parallel()
+			for seed := range *seeds {
+				var runs []*stage.Recording
+				for _, q := range requests(l, seed+1) {
+					r := play(t, l, q)
+					if s, _ := l.Setting(q); r.Answer != s.Answer {
+						t.Errorf("%s: the answer is %d, but the text explains %d", r.Commands.Native, r.Answer, s.Answer)
+					}
+					runs = append(runs, r)
+				}
+				without, with := runs[0], runs[1]
+				if without.Breach(l.Anomaly) == nil {
+					t.Errorf("%s: no anomaly", without.Commands.Native)
+				}
+				if b := with.Breach(l.Anomaly); b != nil {
+					t.Errorf("%s: %s", with.Commands.Native, b.Text)
+				}
+				i := slices.IndexFunc(with.Prices, func(p stage.Price) bool { return p.ID == l.Price.ID })
+				if with.Prices[i].Value <= without.Prices[i].Value {
+					t.Errorf("%s: the price is %v, and %v without the knob", with.Commands.Native, with.Prices[i], without.Prices[i])
+				}
+			}
+		})
+	}
+}
+
+func TestSeedsOfSandbox(t *testing.T) {
+	t.Parallel()
+	want := map[string][]string{
+		"eventual":          {"linearizable", "causal", "read_your_writes", "monotonic_reads", "bounded_staleness", "no_lost_update"},
+		"monotonic-reads":   {"linearizable", "causal", "read_your_writes", "bounded_staleness", "no_lost_update"},
+		"read-your-writes":  {"linearizable", "causal", "monotonic_reads", "bounded_staleness", "no_lost_update"},
+		"causal":            {"linearizable", "bounded_staleness", "no_lost_update"},
+		"bounded-staleness": {"linearizable", "causal", "read_your_writes", "monotonic_reads", "no_lost_update", "availability"},
+		"all":               {"linearizable", "causal", "monotonic_reads", "no_lost_update", "availability"},
+	}
+	wantGuaranteed := map[string][]string{
+		"eventual":          {"no_lost_acked_write"},
+		"monotonic-reads":   {"monotonic_reads", "no_lost_acked_write"},
+		"read-your-writes":  {"read_your_writes", "no_lost_acked_write"},
+		"causal":            {"causal", "read_your_writes", "monotonic_reads", "no_lost_acked_write"},
+		"bounded-staleness": {"bounded_staleness", "no_lost_acked_write"},
+		"all":               {"read_your_writes", "bounded_staleness", "no_lost_acked_write"},
+	}
+	l := find(t, "sandbox")
+	for seed := range *seeds {
+		for _, q := range requests(l, seed+1) {
+			r := play(t, l, q)
+			var broken, guaranteed []string
+			for _, b := range r.Badges {
+				if b.Broken != nil {
+					broken = append(broken, b.ID)
+				}
+				if b.Guaranteed {
+					guaranteed = append(guaranteed, b.ID)
+				}
+			}
+			if !slices.Equal(guaranteed, wantGuaranteed[q.Setting]) {
+				t.Errorf("%s guarantees %v, want %v", r.Commands.Native, guaranteed, wantGuaranteed[q.Setting])
+			}
+			if !slices.Equal(broken, want[q.Setting]) {
+				t.Errorf("%s breaks %v, want %v", r.Commands.Native, broken, want[q.Setting])
+			}
+		}
+	}
+}
+
+func TestSeedsOfBreakIt(t *testing.T) {
+	t.Parallel()
+	l := find(t, "break-it")
+	solution := l.Rules.Solution
+	losing := [][]stage.Action{nil, slices.Concat(solution, solution[:1]), {{Do: "isolate", Node: 2}}}
+	for from := range l.Nodes {
+		for to := range l.Nodes {
+			if from != to {
+				losing = append(losing, []stage.Action{{Do: "cut", Node: from, To: &to}})
+			}
+		}
+	}
+	for seed := range *seeds {
+		for i, actions := range append(losing, solution) {
+			if r := play(t, l, stage.Request{Seed: seed + 1, Actions: actions}); r.Verdict.Won != (i == len(losing)) {
+				t.Errorf("%s: %s", r.Commands.Native, r.Verdict.Text)
+			}
+		}
+	}
+}
+
+// The player sees only the values. They must be enough for the answer, and every answer must occur.
+func TestNameTheGuarantee(t *testing.T) {
+	l := find(t, "name-the-guarantee")
+	counts := make([]int, len(l.Question.Choices))
+	for seed := range uint64(40) {
+		r := play(t, l, stage.Request{Seed: seed + 1})
+		latest, seen := "", map[int]string{}
+		fresh, own, forward := true, true, true
+		for _, op := range r.Operations {
+			if op.Do.IsWrite() {
+				latest = op.Value
+				continue
+			}
+			fresh = fresh && op.Value == latest
+			own = own && (op.Person != 0 || op.Value == latest)
+			forward = forward && op.Value >= seen[op.Person]
+			seen[op.Person] = op.Value
+		}
+		if want := slices.Index([]bool{fresh, own && forward, own, forward, true}, true); r.Answer != want {
+			t.Fatalf("%s: the answer is %d, want %d", r.Commands.Native, r.Answer, want)
+		}
+		counts[r.Answer]++
+	}
+	if slices.Contains(counts, 0) {
+		t.Errorf("the answers came %v times, want each", counts)
+	}
+}
+
+// A scene has only some fields of its scenario. This fails if a file sets another one.
+func TestScenesEqualTheirScenarios(t *testing.T) {
+	for _, l := range all(t) {
+		for _, q := range requests(l, 7) {
+			s, _ := l.Setting(q)
+			c, err := l.file.CaseWith(s.Variant, q.Seed)
+			if err != nil {
+				t.Fatal(err)
+			}
+			r := play(t, l, q)
+			if got := c.Judge(c.Config).Digest; got != r.Digest {
+				t.Errorf("%s has digest %s, its scenario %s", r.Commands.Native, r.Digest, got)
+			}
+			if slices.ContainsFunc(r.Faults, func(f stage.Fault) bool { return f.Text == "" }) {
+				t.Errorf("%s has a fault that the page cannot show", r.Commands.Native)
+			}
+		}
+	}
+}
+
+// everyAction has one action of each kind, with texts that YAML and shells could misread.
+func everyAction() []stage.Action {
+	return []stage.Action{
+		{Do: "put", At: 100.5, Node: 1, Key: "it's: #1", Value: "null", Model: "causal"},
+		{Do: "put", At: 100.5, Node: 1, Key: "1e3", Value: " \"é\\\n\t"},
+		{Do: "put", At: 101, Node: 1, Key: "? x", Value: "a\tb\r"},
+		{Do: "get", At: 110, Node: 2, Key: "page", Model: "bounded-staleness"},
+		{Do: "delete", At: 120, Key: "page"},
+		{Do: "list", At: 130, Key: "a"},
+		{Do: "cut", At: 140, To: new(1), For: new(stage.Millis(500))},
+		{Do: "slow", At: 150, To: new(2), By: 50},
+		{Do: "hold", At: 160, To: new(2)},
+		{Do: "drop", At: 170, To: new(2)},
+		{Do: "skew", At: 180, By: -200},
+		{Do: "freeze", At: 190, Node: 1, For: new(stage.Millis(100))},
+		{Do: "isolate", At: 200, Node: 2},
+		{Do: "kill", At: 210, For: new(stage.Millis(300))},
+	}
+}
+
+func TestPlansReplayTheLearner(t *testing.T) {
+	for _, l := range all(t) {
+		q := stage.Request{Seed: 3, Check: l.Check != nil, Actions: everyAction()}
+		p, err := l.Plan(q)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text, err := p.Text()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if p, err = plan.Parse(text); err != nil {
+			t.Fatal(err)
+		}
+		c, err := p.Case()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, want := c.Judge(c.Config).Digest, play(t, l, q).Digest; got != want {
+			t.Errorf("%s: the plan has digest %s, want %s", l.ID, got, want)
+		}
+	}
+}
