@@ -19,7 +19,7 @@ import (
 )
 
 func newSim() *cobra.Command {
-	commands := []*cobra.Command{newSimInit(), newSimRun(), newSimExplore(), newSimExplain(), newSimReplay(), newSimDiff(), newSimJudge(), newSimCalibrate(), newSimLesson()}
+	commands := []*cobra.Command{newSimInit(), newSimRun(), newSimExplore(), newSimExplain(), newSimReplay(), newSimDiff(), newSimCheck(), newSimCalibrate(), newSimLesson()}
 	for _, c := range commands {
 		c.RunE = reportPanic(c.RunE)
 	}

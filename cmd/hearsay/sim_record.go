@@ -39,12 +39,12 @@ one: it goes to DIR/crashed-again.`,
 }
 
 type savedRecording struct {
-	Folder   string `json:"folder"`
+	Dir      string `json:"directory"`
 	Segments int    `json:"segments"`
 }
 
 func (s savedRecording) String() string {
-	return plural(s.Segments, "segment") + " saved; to replay: hearsay sim replay " + quoted(s.Folder)
+	return plural(s.Segments, "segment") + " saved; to replay: hearsay sim replay " + quoted(s.Dir)
 }
 
 // A recordedRun is the result of a replay that did not differ.

@@ -37,7 +37,7 @@ func readPlan(path string) (*plan.Plan, *scenario.Case, error) {
 
 func newSimReplay() *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "replay PLAN|FOLDER",
+		Use:   "replay PLAN|DIR",
 		Short: "Run a plan or a recorded node again, whole or step by step",
 		Long: `Run a plan again that 'hearsay sim explore' or 'hearsay sim run --report' has written.
 
@@ -45,8 +45,8 @@ func newSimReplay() *cobra.Command {
 stops at a time, or after the event with that number, and prints the last steps. To go on,
 use the next number. With --output json, each line is one step.
 
-With the FOLDER of 'hearsay node --record', run that node again from what it took in. After a restart,
-FOLDER/crashed has a start that crashed, and FOLDER/previous one that ended cleanly. --trace all
+With the DIR of 'hearsay node --record', run that node again from what it took in. After a restart,
+DIR/crashed has a start that crashed, and DIR/previous one that ended cleanly. --trace all
 prints all events and messages, and --trace key:NAME those about a key.
 
 ` + simExits,

@@ -184,7 +184,7 @@ func TestReportKeepsOthersFiles(t *testing.T) {
 	if r := hearsay(t, "sim", "replay", filepath.Join(dir, planName)); r.code != exitOK || strings.Contains(r.stderr, "has changed") {
 		t.Errorf("replay: exit code %d, %s%s; want the same run", r.code, r.stdout, r.stderr)
 	}
-	if r := hearsay(t, "sim", "judge", filepath.Join(dir, historyName)); r.code != exitOK || !strings.Contains(r.stdout, "convergence") {
+	if r := hearsay(t, "sim", "check", filepath.Join(dir, historyName)); r.code != exitOK || !strings.Contains(r.stdout, "convergence") {
 		t.Errorf("judge: exit code %d, %s%s; want what the history has", r.code, r.stdout, r.stderr)
 	}
 	silent := filepath.Join(t.TempDir(), historyName) // of clients alone, as from a live cluster
@@ -195,11 +195,11 @@ func TestReportKeepsOthersFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	judged := regexp.MustCompile(`(?m)^region_read_your_writes +yes +0 of 1 violated(?s:.*)^honest_staleness +yes +0 of 1 violated(?s:.*)^convergence +yes +not checked`)
-	if r := hearsay(t, "sim", "judge", silent); r.code != exitOK || !judged.MatchString(r.stdout) {
-		t.Errorf("judge of what clients saw: exit code %d, %s%s; want what is not checked too", r.code, r.stdout, r.stderr)
+	if r := hearsay(t, "sim", "check", silent); r.code != exitOK || !judged.MatchString(r.stdout) {
+		t.Errorf("check of what clients saw: exit code %d, %s%s; want what is not checked too", r.code, r.stdout, r.stderr)
 	}
-	if r := hearsay(t, "sim", "judge", filepath.Join(dir, planName)); r.code != int(scenario.InvalidScenario) || !strings.Contains(r.stderr, "not a history file") {
-		t.Errorf("judge of a plan: exit code %d, %s; want %d", r.code, r.stderr, scenario.InvalidScenario)
+	if r := hearsay(t, "sim", "check", filepath.Join(dir, planName)); r.code != int(scenario.InvalidScenario) || !strings.Contains(r.stderr, "not a history file") {
+		t.Errorf("check of a plan: exit code %d, %s; want %d", r.code, r.stderr, scenario.InvalidScenario)
 	}
 	for _, name := range []string{resultName, planName} {
 		if text, err := os.ReadFile(filepath.Join(dir, name)); err != nil || !strings.Contains(string(text), "pebble") {

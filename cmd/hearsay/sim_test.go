@@ -192,7 +192,7 @@ func TestSimNeverPassesFalsely(t *testing.T) {
 		{"replay late-data/plan.yaml", scenario.Coverage, "was not checked"},
 		{"run slow.yaml --report slow.html", scenario.Expectation, "FAILS"},
 		{"replay slow-data/plan.yaml", scenario.Expectation, "FAILS"},
-		{"judge slow-data/history.bin", scenario.Passed, "passed: no guaranteed property was violated"},
+		{"check slow-data/history.bin", scenario.Passed, "passed: no guaranteed property was violated"},
 		{"explore stale.yaml --runs 0", scenario.Safety, "seed 1 fails"},
 		{"replay failures/stale/read_your_writes-seed-1/plan.yaml --trace key:none", scenario.Safety, "read_your_writes"},
 	} {
@@ -303,7 +303,7 @@ func TestSimJSON(t *testing.T) {
 		"run --seed 7 --for 8s --report report.html",
 		"diff --without 2 " + passed,
 		"diff " + passed + " " + passed,
-		"judge report-data/history.bin",
+		"check report-data/history.bin",
 	}
 	results := map[string][]result{}
 	for _, format := range []string{"text", "json"} {

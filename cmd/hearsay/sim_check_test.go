@@ -14,7 +14,7 @@ import (
 	"hearsay/store"
 )
 
-func TestSimJudgeVerdict(t *testing.T) {
+func TestSimCheckVerdict(t *testing.T) {
 	// A session writes at one node, and then misses its write at another.
 	var missed consistency.History
 	key, version := missed.Key("k"), store.Version{Timestamp: clock.Timestamp{Wall: 1}}
@@ -39,7 +39,7 @@ func TestSimJudgeVerdict(t *testing.T) {
 		if err := errors.Join(tt.history.Write(&file, tt.options), os.WriteFile(path, file.Bytes(), 0o600)); err != nil {
 			t.Fatal(err)
 		}
-		if r := hearsay(t, "sim", "judge", path); r.code != int(tt.code) || !strings.Contains(r.stdout, "\n\n"+tt.verdict) {
+		if r := hearsay(t, "sim", "check", path); r.code != int(tt.code) || !strings.Contains(r.stdout, "\n\n"+tt.verdict) {
 			t.Errorf("%s: exit code %d, want %d and %q:\n%s%s", tt.name, r.code, tt.code, tt.verdict, r.stdout, r.stderr)
 		}
 	}

@@ -13,9 +13,9 @@ import (
 	"hearsay/sim/scenario"
 )
 
-func newSimJudge() *cobra.Command {
+func newSimCheck() *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "judge HISTORY",
+		Use:   "check HISTORY",
 		Short: "Check the guarantees in a recorded history",
 		Long: `Check what clients saw in a run: the history.bin that 'hearsay sim run --report' writes.
 Nothing runs again. So the current checks can judge runs of older code.
@@ -31,7 +31,7 @@ Exit codes:
   10   a guaranteed property was violated
   13   not checked: the history is empty, its run was aborted, or an "always" examined nothing
   16   the file is not a history`,
-		Example: "  hearsay sim judge out/report-data/history.bin\n  hearsay sim judge out/report-data/history.bin --edn out/history.edn",
+		Example: "  hearsay sim check out/report-data/history.bin\n  hearsay sim check out/report-data/history.bin --edn out/history.edn",
 	}
 	edn := cmd.Flags().String("edn", "", "also write the history to this `FILE`, for Elle's rw-register")
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
@@ -49,7 +49,7 @@ Exit codes:
 				return err
 			}
 		}
-		report, code := judgeHistory(h, o)
+		report, code := checkHistory(h, o)
 		if err := printResult(cmd, report); err != nil || code == scenario.Passed {
 			return err
 		}
@@ -81,7 +81,7 @@ type propertyReport struct {
 	Message    string `json:"message,omitempty"` // the first violation, or why nothing was checked
 }
 
-func judgeHistory(h *consistency.History, o consistency.Options) (r historyReport, code scenario.Code) {
+func checkHistory(h *consistency.History, o consistency.Options) (r historyReport, code scenario.Code) {
 	var violated, unchecked []string
 	var cases uint64
 	for _, f := range consistency.Check(h, o).Findings {
