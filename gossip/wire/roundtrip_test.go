@@ -473,9 +473,10 @@ func TestDecodeKeepsNothingOfTheFrame(t *testing.T) {
 	}
 }
 
-// The most expensive case is a batch with entries of several origins, after one that fills the
-// encoder's tables.
-func TestAppendAllocatesNothing(t *testing.T) {
+// The number of allocations does not depend on the size of a message. The most expensive case is a
+// batch with entries of several origins, after one that fills the encoder's tables.
+func TestAppendAllocatesOnlyItsCursor(t *testing.T) {
+	const maxAllocs = 3 // the buffer, the library's encoder and its scratch space
 	mixed := batchOf(100)
 	for i, e := range mixed.Entries {
 		if i%3 == 0 {
@@ -495,15 +496,15 @@ func TestAppendAllocatesNothing(t *testing.T) {
 			if _, err := enc.Append(dst, m); err != nil {
 				t.Fatal(err)
 			}
-		}); n != 0 {
-			t.Errorf("%s: Append allocates %v times, want 0", name, n)
+		}); n > maxAllocs {
+			t.Errorf("%s: Append allocates %v times, want at most %d", name, n, maxAllocs)
 		}
 	}
 	if n := testing.AllocsPerRun(20, func() {
 		if _, err := enc.AppendHello(dst, hello); err != nil {
 			t.Fatal(err)
 		}
-	}); n != 0 {
-		t.Errorf("AppendHello allocates %v times, want 0", n)
+	}); n > maxAllocs {
+		t.Errorf("AppendHello allocates %v times, want at most %d", n, maxAllocs)
 	}
 }

@@ -99,9 +99,9 @@ type Encoder struct{ c codec }
 // NewEncoder returns an Encoder for any number of messages.
 func NewEncoder() *Encoder { return &Encoder{} }
 
-// Append appends m to dst as a frame with its length prefix. If dst has room, only a Repair with
-// entries allocates. Append returns ErrMalformed or ErrTooLarge for a message that Decode would
-// reject. Then dst is unchanged, except for the space after it.
+// Append appends m to dst as a frame with its length prefix. It returns ErrMalformed or
+// ErrTooLarge for a message that Decode would reject. In that case dst is unchanged, although its
+// spare capacity may have been overwritten.
 func (e *Encoder) Append(dst []byte, m gossip.Message) ([]byte, error) {
 	e.c.start(dst)
 	if !e.c.message(&m) {

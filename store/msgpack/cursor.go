@@ -1,172 +1,268 @@
-// Package msgpack writes and reads MessagePack by one description for each type.
+// Package msgpack describes how a type is stored as MessagePack, with one function per type that
+// both encodes and decodes it. Wire messages, disk records and bookmarks all use it. It is not a
+// public API.
 //
-// It reads bytes that nobody vouches for. The usual library takes nil for zero, overflows lengths on
-// 32 bits, and recurses without a bound.
+// The Encoder and Decoder of github.com/vmihailenco/msgpack write and read the individual values.
+// Because the input may come from an untrusted peer, this package adds three protections:
+//
+//   - Every number and length has bounds, and a length is checked before memory is allocated for it.
+//   - The type of every value is checked. The library would read nil or a negative number as an
+//     unsigned number.
+//   - Unknown fields are skipped in a loop. Decoder.Skip recurses, so deeply nested input would
+//     overflow the stack.
 package msgpack
 
 import (
+	"bytes"
 	"fmt"
 	"math"
+
+	"github.com/vmihailenco/msgpack/v5"
 )
 
-// A Cursor writes values to a buffer, or reads them from one. Each type has one function for both
-// directions, with its fields in order and their bounds. The function must not change what it
-// writes, because other goroutines may read that.
+// A Cursor either encodes values into a buffer or decodes them from one. Each type has a single
+// function that lists its fields in order, with their bounds, and serves both directions. When
+// encoding, that function must not modify the value, because other goroutines may be reading it.
 //
-// After its first error, a Cursor reads zeros and empty lists. So the functions need not check Err.
-// The names that they pass say where the error is.
+// Errors are sticky. After the first one, a Cursor decodes zeros and empty lists, so callers need to
+// check Err only at the end. The name passed with each field appears in the error message.
 type Cursor struct {
-	reading bool
-	mode    Mode
-	buf     []byte
-	at      int // where reading goes on
-	fields  int // of the open array: how many are written, or left to read
-	err     error
+	mode Mode
+	buf  *bytes.Buffer // the output so far, or the unread input
+
+	// Exactly one of enc and dec is set. Errors from enc are ignored, because a write to buf cannot fail.
+	enc *msgpack.Encoder
+	dec *msgpack.Decoder
+
+	fields int // the number of fields of the open array that were written, or that remain to be read
+	err    error
 }
 
-// A Mode says what a Cursor checks.
+// A Mode selects the checks that a Cursor performs.
 type Mode bool
 
 const (
-	// Strict checks the same in both directions.
+	// Strict enforces all bounds in both directions, so whatever is encoded can also be decoded.
 	Strict Mode = false
-	// Lenient writes anything. It reads numbers, text and bytes beyond their bounds, and sets out of order.
+	// Lenient encodes any value. When decoding, it accepts numbers, strings and bytes that are out of
+	// bounds, and sets that are not sorted. It still checks types and the lengths of arrays.
 	Lenient Mode = true
 )
 
 // Writer returns a Cursor that appends to dst.
-func Writer(dst []byte, mode Mode) Cursor { return Cursor{mode: mode, buf: dst} }
-
-// Reader returns a Cursor that reads b. What it reads keeps nothing of b.
-func Reader(b []byte, mode Mode) Cursor {
-	return Cursor{reading: true, mode: mode, buf: b, fields: math.MaxInt}
+func Writer(dst []byte, mode Mode) Cursor {
+	buf := bytes.NewBuffer(dst)
+	return Cursor{mode: mode, buf: buf, enc: msgpack.NewEncoder(buf)}
 }
 
-// Reading reports whether c reads.
-func (c *Cursor) Reading() bool { return c.reading }
+// Reader returns a Cursor that decodes b. The decoded values share no memory with b.
+func Reader(b []byte, mode Mode) Cursor {
+	buf := bytes.NewBuffer(b)
+	return Cursor{mode: mode, buf: buf, dec: msgpack.NewDecoder(buf), fields: math.MaxInt}
+}
 
-// Lenient reports whether that is the mode of c.
+// Reading reports whether c decodes.
+func (c *Cursor) Reading() bool { return c.dec != nil }
+
+// Lenient reports whether c is in Lenient mode.
 func (c *Cursor) Lenient() bool { return c.mode == Lenient }
 
-// Written returns the buffer of a Writer.
-func (c *Cursor) Written() []byte { return c.buf }
+// Written returns the slice that was passed to Writer, with the encoded values appended.
+func (c *Cursor) Written() []byte { return c.buf.Bytes() }
 
 // Err returns the first error.
 func (c *Cursor) Err() error { return c.err }
 
-// Done returns the error of a Reader that has read all it wants.
+// Done finishes decoding and returns the first error. Unread input is an error too.
 func (c *Cursor) Done() error {
-	if c.remaining() > 0 {
-		c.Fail("", "%d bytes follow the body", c.remaining())
+	if c.buf.Len() > 0 {
+		c.Fail("", "%d bytes follow the body", c.buf.Len())
 	}
 	return c.err
 }
 
-// Fail sets the error of c, unless it has one.
-func (c *Cursor) Fail(what, format string, args ...any) {
-	if c.err == nil && (c.reading || c.mode == Strict) {
-		c.err = fmt.Errorf(format, args...)
-		c.locate(what)
-		c.at = len(c.buf)
+// Fail records an error in the named field. It does nothing if c already has an error, or if c
+// encodes in Lenient mode.
+func (c *Cursor) Fail(name, format string, args ...any) {
+	if c.err != nil || !c.Reading() && c.Lenient() {
+		return
+	}
+	c.err = fmt.Errorf(format, args...)
+	c.prefixError(name)
+	if c.Reading() {
+		c.buf.Reset() // so that all further reads fail and return zero
 	}
 }
 
-func (c *Cursor) locate(what string) {
-	if what != "" {
-		c.err = fmt.Errorf("%s: %w", what, c.err)
+func (c *Cursor) prefixError(name string) {
+	if name != "" {
+		c.err = fmt.Errorf("%s: %w", name, c.err)
 	}
 }
 
-func (c *Cursor) remaining() int { return len(c.buf) - c.at }
-
-// An Array is what End needs to know.
+// An Array is an open array. Begin returns it, and End closes it.
 type Array struct {
-	what  string
-	head  int // where it begins in the buffer
-	outer int // fields of the array around it
+	name        string
+	header      int // the offset of the array's header in the output
+	outerFields int // the saved field count of the enclosing array
 }
 
-// Begin opens an array of at most 15 fields. The caller defers End.
-func (c *Cursor) Begin(what string) Array {
-	head, n := len(c.buf), 0
-	if c.reading {
-		n = c.readLength(what, arrays)
+// Begin opens an array that holds the fields of a struct. There may be at most 15 fields, because
+// End stores their number in a one-byte header. Use it as follows:
+//
+//	defer c.End(c.Begin(name))
+func (c *Cursor) Begin(name string) Array {
+	header, n := c.buf.Len(), 0
+	if c.Reading() {
+		n = c.readLength(name, kindArray)
 	} else {
-		c.fields++
-		c.buf = append(c.buf, codeArray)
+		_ = c.nextField().EncodeArrayLen(0)
 	}
 	if c.err != nil {
 		return Array{}
 	}
-	a := Array{what, head, c.fields}
+	a := Array{name, header, c.fields}
 	c.fields = n
 	return a
 }
 
-// End skips fields that only a later release knows.
+// End closes an array. When decoding, it skips any remaining fields, which a later release may have
+// added.
 func (c *Cursor) End(a Array) {
-	if c.reading && c.fields > 0 {
-		c.skip()
+	if c.Reading() {
+		c.skipFields()
 	}
 	if c.err != nil {
-		c.locate(a.what)
+		c.prefixError(a.name)
 		return
 	}
-	if !c.reading {
-		c.buf[a.head] |= byte(c.fields)
+	if !c.Reading() {
+		c.buf.Bytes()[a.header] |= byte(c.fields)
 	}
-	c.fields = a.outer
+	c.fields = a.outerFields
 }
 
-// More reports whether optional fields follow: when writing if some, when reading if the array has
-// more fields.
-func (c *Cursor) More(some bool) bool {
-	if c.reading {
+// nextField counts one more field of the open array, and returns the encoder that writes it.
+func (c *Cursor) nextField() *msgpack.Encoder {
+	c.fields++
+	return c.enc
+}
+
+// More reports whether optional trailing fields follow. When encoding, it returns present. When
+// decoding, it reports whether the open array has unread fields.
+func (c *Cursor) More(present bool) bool {
+	if c.Reading() {
 		return c.fields > 0
 	}
-	return some
+	return present
 }
 
-// Null writes nil if absent, or reads nil if it is next. It reports whether it did.
+// Null handles an optional field, and reports whether the field is nil. When encoding, it writes nil
+// if absent is true. When decoding, it consumes the next value if that is nil.
 func (c *Cursor) Null(absent bool) bool {
-	if !c.reading {
+	if !c.Reading() {
 		if absent {
-			c.fields++
-			c.buf = append(c.buf, codeNil)
+			_ = c.nextField().EncodeNil()
 		}
 		return absent
 	}
-	if c.fields == 0 || c.at == len(c.buf) || c.buf[c.at] != codeNil {
+	if c.fields == 0 || c.peek() != kindNil {
 		return false
 	}
 	c.fields--
-	c.at++
+	c.checkRead("", c.dec.DecodeNil())
 	return true
 }
 
-// AtArray reports whether c reads an array next.
-func (c *Cursor) AtArray() bool { return c.reading && c.peek() == arrays }
+// AtArray reports whether c decodes and the next value is an array.
+func (c *Cursor) AtArray() bool { return c.Reading() && c.peek() == kindArray }
 
-// readLength reads the length of text or bytes, or of an array. As many bytes are left to read.
-func (c *Cursor) readLength(what string, f family) int {
-	n := c.read(what, f)
-	if n > uint64(c.remaining()) {
-		c.Fail(what, "length %d, only %d bytes are left", n, c.remaining())
-		return 0
+// Number encodes or decodes an unsigned number between lo and hi, inclusive.
+func Number[T ~int | ~int64 | ~uint8 | ~uint16 | ~uint32 | ~uint64](c *Cursor, name string, v *T, lo, hi T) {
+	if !c.Reading() {
+		_ = c.nextField().EncodeUint(uint64(*v))
+	} else if n := c.readUint(name); n <= uint64(hi) || c.Lenient() && uint64(T(n)) == n {
+		*v = T(n)
+	} else {
+		c.Fail(name, "%d exceeds the maximum of %d", n, hi)
 	}
-	return int(n)
+	if (*v < lo || *v > hi) && !c.Lenient() {
+		c.Fail(name, "%d, must be %d to %d", *v, lo, hi)
+	}
 }
 
-// length writes n, or reads a length.
-func (c *Cursor) length(what string, f family, n, least, most int) int {
-	if c.reading {
-		n = c.readLength(what, f)
+// Uint encodes or decodes an unsigned number that has no bounds.
+func (c *Cursor) Uint(name string, v *uint64) {
+	if c.Reading() {
+		*v = c.readUint(name)
 	} else {
-		c.fields++
-		c.buf = appendLength(c.buf, f, n)
+		_ = c.nextField().EncodeUint(*v)
 	}
-	if (n < least || n > most) && (c.mode == Strict || f == arrays) {
-		c.Fail(what, "length %d, must be %d to %d", n, least, most)
+}
+
+// Bool encodes or decodes a boolean.
+func (c *Cursor) Bool(name string, v *bool) {
+	if c.Reading() {
+		*v = c.readBool(name)
+	} else {
+		_ = c.nextField().EncodeBool(*v)
+	}
+}
+
+// Text encodes or decodes a string of lo to hi bytes.
+func (c *Cursor) Text(name string, s *string, lo, hi int) {
+	if c.Reading() {
+		n := c.checkLength(name, kindString, c.readLength(name, kindString), lo, hi)
+		*s = string(c.buf.Next(n))
+	} else {
+		c.checkLength(name, kindString, len(*s), lo, hi)
+		_ = c.nextField().EncodeString(*s)
+	}
+}
+
+// Bytes encodes or decodes a slice of lo to hi bytes. The decoded slice is a copy and is never nil.
+func (c *Cursor) Bytes(name string, b *[]byte, lo, hi int) {
+	n := c.BytesHead(name, len(*b), lo, hi)
+	if c.Reading() {
+		*b = make([]byte, n)
+	}
+	c.Raw(*b)
+}
+
+// BytesHead encodes n as the length of a byte string, or decodes such a length, and returns it. The
+// caller then passes exactly that many bytes to Raw, in as many pieces as it likes.
+func (c *Cursor) BytesHead(name string, n, lo, hi int) int {
+	if c.Reading() {
+		n = c.readLength(name, kindBytes)
+	} else {
+		_ = c.nextField().EncodeBytesLen(n)
+	}
+	return c.checkLength(name, kindBytes, n, lo, hi)
+}
+
+// Raw appends b to the output, or fills b from the input. It follows a call of BytesHead.
+func (c *Cursor) Raw(b []byte) {
+	if c.Reading() {
+		copy(b, c.buf.Next(len(b)))
+	} else {
+		c.buf.Write(b)
+	}
+}
+
+// arrayLength encodes n as the length of an array, or decodes such a length, and returns it.
+func (c *Cursor) arrayLength(name string, n, lo, hi int) int {
+	if c.Reading() {
+		n = c.readLength(name, kindArray)
+	} else {
+		_ = c.nextField().EncodeArrayLen(n)
+	}
+	return c.checkLength(name, kindArray, n, lo, hi)
+}
+
+// checkLength fails c if n is out of bounds. It returns n, or 0 if c has an error.
+func (c *Cursor) checkLength(name string, k kind, n, lo, hi int) int {
+	if (n < lo || n > hi) && (!c.Lenient() || k == kindArray) {
+		c.Fail(name, "length %d, must be %d to %d", n, lo, hi)
 	}
 	if c.err != nil {
 		return 0
@@ -174,90 +270,9 @@ func (c *Cursor) length(what string, f family, n, least, most int) int {
 	return n
 }
 
-// Number is an unsigned number within bounds.
-func Number[T ~int | ~int64 | ~uint8 | ~uint16 | ~uint32 | ~uint64](c *Cursor, what string, v *T, least, most T) {
-	if !c.reading {
-		c.fields++
-		c.buf = appendUint(c.buf, uint64(*v))
-	} else if n := c.read(what, uints); n <= uint64(most) || c.mode == Lenient && uint64(T(n)) == n {
-		*v = T(n)
-	} else {
-		c.Fail(what, "%d, the most is %d", n, most)
-	}
-	if (*v < least || *v > most) && c.mode == Strict {
-		c.Fail(what, "%d, must be %d to %d", *v, least, most)
-	}
-}
-
-// Uint is any unsigned number.
-func (c *Cursor) Uint(what string, v *uint64) {
-	if c.reading {
-		*v = c.read(what, uints)
-	} else {
-		c.fields++
-		c.buf = appendUint(c.buf, *v)
-	}
-}
-
-// Bool is true or false.
-func (c *Cursor) Bool(what string, v *bool) {
-	if c.reading {
-		*v = c.read(what, bools) == 1
-		return
-	}
-	code := byte(codeFalse)
-	if *v {
-		code++
-	}
-	c.fields++
-	c.buf = append(c.buf, code)
-}
-
-// Text is a string of least to most bytes.
-func (c *Cursor) Text(what string, s *string, least, most int) {
-	n := c.length(what, texts, len(*s), least, most)
-	if c.reading {
-		*s = string(c.take(n))
-	} else {
-		c.buf = append(c.buf, *s...)
-	}
-}
-
-// Bytes reads a copy, never nil.
-func (c *Cursor) Bytes(what string, b *[]byte, least, most int) {
-	n := c.length(what, bins, len(*b), least, most)
-	if c.reading {
-		in := c.take(n)
-		own := make([]byte, len(in))
-		copy(own, in)
-		*b = own
-	} else {
-		c.buf = append(c.buf, *b...)
-	}
-}
-
-// BytesHead is the length of bytes that are in several places. Calls of Raw follow, for as many.
-func (c *Cursor) BytesHead(what string, n, least, most int) int {
-	return c.length(what, bins, n, least, most)
-}
-
-// Raw writes b, or fills it.
-func (c *Cursor) Raw(b []byte) {
-	if c.reading {
-		c.at += copy(b, c.buf[c.at:])
-	} else {
-		c.buf = append(c.buf, b...)
-	}
-}
-
-func (c *Cursor) take(n int) []byte {
-	c.at += n
-	return c.buf[c.at-n : c.at]
-}
-
-// Repeat is an array of exactly n elements.
-func (c *Cursor) Repeat(what string, n int, element func(i int)) {
-	n = c.length(what, arrays, n, n, n)
+// Repeat encodes or decodes an array of exactly n elements, by calling element for each index.
+func (c *Cursor) Repeat(name string, n int, element func(i int)) {
+	n = c.arrayLength(name, n, n, n)
 	fields := c.fields
 	c.fields = n
 	for i := range n {
@@ -266,41 +281,43 @@ func (c *Cursor) Repeat(what string, n int, element func(i int)) {
 	c.fields = fields
 }
 
-// List is an array of elements. It reads nil for an empty one. Element is a method value, because a
-// Cursor that is passed to a function value would move to the heap.
-func List[T any](c *Cursor, what string, l *[]T, least, most int, element func(what string, v *T)) {
-	n := c.length(what, arrays, len(*l), least, most)
+// List encodes or decodes a slice of lo to hi elements. An empty array leaves *list unchanged.
+// Pass a method value as element. It takes no Cursor, because passing one to a function value would
+// move the Cursor to the heap.
+func List[T any](c *Cursor, name string, list *[]T, lo, hi int, element func(name string, v *T)) {
+	n := c.arrayLength(name, len(*list), lo, hi)
 	fields := c.fields
-	if c.reading && n > 0 {
-		*l = make([]T, 0, min(n, 1+c.remaining()/8)) // n may be a false claim
+	if c.Reading() && n > 0 {
+		// The sender may have lied about n, so the size of the input limits the allocation.
+		*list = make([]T, 0, min(n, 1+c.buf.Len()/8))
 		c.fields = n
 	}
 	for i := range n {
-		if c.reading {
-			*l = append(*l, *new(T))
+		if c.Reading() {
+			*list = append(*list, *new(T))
 		}
-		element("", &(*l)[i])
+		element("", &(*list)[i])
 		if c.err != nil {
-			c.locate(fmt.Sprint(what, " ", i))
+			c.prefixError(fmt.Sprint(name, " ", i))
 			return
 		}
 	}
 	c.fields = fields
 }
 
-// Set is a list in ascending order. So nothing is in it twice.
-func Set[T any](c *Cursor, what string, l *[]T, least, most int, element func(string, *T), compare func(a, b T) int) {
-	List(c, what, l, least, most, element)
-	for i := 1; i < len(*l) && c.mode == Strict && c.err == nil; i++ {
-		if compare((*l)[i-1], (*l)[i]) >= 0 {
-			c.Fail(fmt.Sprint(what, " ", i), "out of order")
+// Set is like List, but requires the elements to be strictly ascending, which rules out duplicates.
+func Set[T any](c *Cursor, name string, list *[]T, lo, hi int, element func(string, *T), compare func(a, b T) int) {
+	List(c, name, list, lo, hi, element)
+	for i := 1; i < len(*list) && !c.Lenient() && c.err == nil; i++ {
+		if compare((*list)[i-1], (*list)[i]) >= 0 {
+			c.Fail(fmt.Sprint(name, " ", i), "out of order")
 		}
 	}
 }
 
-// Allocated returns what p points to, which is new when reading.
+// Allocated returns *p. When decoding, it first sets *p to a new value.
 func Allocated[T any](c *Cursor, p **T) *T {
-	if c.reading {
+	if c.Reading() {
 		*p = new(T)
 	}
 	return *p

@@ -45,7 +45,7 @@ const (
 // mayImport has the rule of each package, lowest first. Tests may import anything.
 var mayImport = map[string]importRule{
 	"clock":             {pure: true},
-	"store/msgpack":     {pure: true},
+	"store/msgpack":     {pure: true, external: []string{msgpack}},
 	"store":             {pure: true, internal: []string{"clock", "store/msgpack"}},
 	"store/memstore":    {pure: true, internal: []string{"clock", "store"}, external: []string{btree}},
 	"store/storetest":   {internal: []string{"clock", "store"}, external: []string{rapid}},
