@@ -78,9 +78,9 @@ func TestObserve(t *testing.T) {
 	}
 }
 
-// A hybrid clock that is ahead must not accept timestamps still further ahead,
-// or each node would lift the next.
-func TestObserveJudgesByThePhysicalClock(t *testing.T) {
+// A hybrid clock that is already ahead must not accept timestamps that are further ahead still.
+// Otherwise nodes could push each other's clocks forward without limit.
+func TestObserveComparesWithThePhysicalClock(t *testing.T) {
 	c := clock.NewHLC(maxSkew)
 	c.Restore(at(int64(time.Hour), 0))
 	if err := c.Observe(at(int64(time.Hour)+1, 0), 0); !errors.Is(err, clock.ErrAhead) {
@@ -117,8 +117,8 @@ func TestRestoreAfterTheClockSteppedBack(t *testing.T) {
 	}
 }
 
-// The clock never goes back, never repeats a timestamp, and stays above all
-// that it accepted.
+// The clock never goes backwards, never repeats a timestamp, and stays above every timestamp that
+// it accepted.
 func TestClockNeverGoesBack(t *testing.T) {
 	walls := rapid.Int64Range(0, 1<<40)
 	stamps := rapid.Custom(func(t *rapid.T) clock.Timestamp {

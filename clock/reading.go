@@ -1,27 +1,26 @@
-// Package clock is time as data: readings of a machine's clocks, and a hybrid
-// logical clock.
+// Package clock represents time as plain values: readings of a machine's clocks, and the timestamps
+// of a hybrid logical clock.
 //
-// Nothing here reads a clock. Every input of a node carries a Reading, so a
-// recorded run replays exactly.
+// The package never reads the system clock. Instead, every input to a node carries a Reading, which
+// is why a simulated or recorded run can be replayed exactly.
 package clock
 
 import "time"
 
-// A Reading is one look at a machine's clocks.
+// A Reading is the state of a machine's clocks at one instant.
 type Reading struct {
-	// Wall is in nanoseconds since the Unix epoch. It may jump, drift, and
-	// disagree with other machines.
+	// Wall is the wall clock, in nanoseconds since the Unix epoch. It may jump, drift, and disagree
+	// with other machines.
 	Wall int64
-	// Mono is the time since the node started, for timeouts. It never goes
-	// back.
+	// Mono is the time since the node started. It never goes backwards, so timeouts use it.
 	Mono time.Duration
-	// Latest is the greatest Wall of any reading so far, possibly rounded down
-	// to a second. Zero if it is not tracked.
+	// Latest is the greatest Wall of any reading so far, possibly rounded down to a second. It is
+	// zero if the caller does not track it.
 	Latest int64
 }
 
-// Ahead returns how far t is beyond the physical clock, negative if behind. A
-// clock before 1970 counts as 1970, to avoid an overflow.
+// Ahead returns how far t is ahead of the wall clock. The result is negative if t is in the past. A
+// wall clock before 1970 is treated as 1970 to avoid an overflow.
 func (r Reading) Ahead(t Timestamp) time.Duration {
 	return time.Duration(t.Wall - max(r.Wall, 0))
 }

@@ -9,17 +9,17 @@ import (
 	"strings"
 )
 
-// A Timestamp is a hybrid logical time of 96 bits (Kulkarni et al., "Logical
-// Physical Clocks", 2014). The zero Timestamp is before all others.
+// A Timestamp is a 96-bit value of a hybrid logical clock (Kulkarni et al., "Logical Physical
+// Clocks", 2014). The zero Timestamp sorts before all others.
 type Timestamp struct {
-	// Wall is in nanoseconds since the Unix epoch, never negative.
+	// Wall is the physical part, in nanoseconds since the Unix epoch. It is never negative.
 	Wall int64
 	// Logical orders timestamps with the same Wall.
 	Logical uint32
 }
 
-// ErrTimestamp is returned by ParseTimestamp for text that String cannot have
-// written.
+// ErrTimestamp is returned by ParseTimestamp for text that is not in the format of
+// Timestamp.String.
 var ErrTimestamp = errors.New("clock: not a timestamp")
 
 const (
@@ -28,7 +28,7 @@ const (
 	textLen       = wallDigits + 1 + logicalDigits
 )
 
-// Compare returns -1, 0 or +1 as t is before, equal to or after u.
+// Compare returns -1 if t is before u, 0 if they are equal, and +1 if t is after u.
 func (t Timestamp) Compare(u Timestamp) int {
 	if c := cmp.Compare(t.Wall, u.Wall); c != 0 {
 		return c
@@ -52,8 +52,8 @@ func Earlier(t, u Timestamp) Timestamp {
 	return t
 }
 
-// Next returns the least timestamp after t. Logical carries into Wall, so a
-// physical clock that is stuck cannot stop a node.
+// Next returns the smallest timestamp after t. When Logical overflows it carries into Wall, so a
+// node can keep writing even if its physical clock is stuck.
 func (t Timestamp) Next() Timestamp {
 	if t.Logical < math.MaxUint32 {
 		return Timestamp{Wall: t.Wall, Logical: t.Logical + 1}
@@ -64,16 +64,17 @@ func (t Timestamp) Next() Timestamp {
 // IsZero reports whether t is the zero Timestamp.
 func (t Timestamp) IsZero() bool { return t == Timestamp{} }
 
-// String returns decimal text of fixed width that sorts like timestamps.
+// String formats t as two fixed-width decimal numbers, so that the strings sort in timestamp order.
 func (t Timestamp) String() string { return string(t.Append(make([]byte, 0, textLen))) }
 
-// Append appends the text of String to b.
+// Append appends t to b in the format of String.
 func (t Timestamp) Append(b []byte) []byte {
 	b = append(appendPadded(b, t.Wall, wallDigits), '.')
 	return appendPadded(b, int64(t.Logical), logicalDigits)
 }
 
-// appendPadded avoids package fmt where it can, because every answer to a read has two timestamps.
+// appendPadded appends n with leading zeros. It avoids package fmt for speed, because the response
+// to every read contains two timestamps.
 func appendPadded(b []byte, n int64, width int) []byte {
 	if n < 0 {
 		return fmt.Appendf(b, "%0*d", width, n)
@@ -85,8 +86,7 @@ func appendPadded(b []byte, n int64, width int) []byte {
 	return append(b, text...)
 }
 
-// ParseTimestamp is the inverse of String. It returns ErrTimestamp for other
-// text.
+// ParseTimestamp parses the format of Timestamp.String. It returns ErrTimestamp for any other text.
 func ParseTimestamp(s string) (Timestamp, error) {
 	wallText, logicalText, _ := strings.Cut(s, ".")
 	wall, wallErr := strconv.ParseUint(wallText, 10, 63)

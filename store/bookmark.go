@@ -6,34 +6,37 @@ import (
 	"hearsay/clock"
 )
 
-// MaxDots bounds Bookmark.Dots.
+// MaxDots is the maximum length of Bookmark.Dots. Beyond it, the oldest dots are summarized by
+// Bookmark.Through.
 const MaxDots = 32
 
-// A Bookmark says which writes a client has seen: its own, those it read, and
-// those their writers had seen. It is immutable.
+// A Bookmark records the writes that a client has seen: its own writes, the writes it has read, and
+// the writes that their authors had seen. The client sends it with each request, so that any node
+// can tell whether it is recent enough to respond. A Bookmark is immutable.
 type Bookmark struct {
-	// Through is the timestamp up to which every write counts as seen, zero if
-	// Dots is complete.
+	// Through summarizes the writes that did not fit into Dots: every write at or below this
+	// timestamp counts as seen. It is zero if Dots is complete.
 	Through clock.Timestamp
-	// Stable is the greatest timestamp that Above left out. Nodes with such a
-	// resolved timestamp have those writes.
+	// Stable is the greatest timestamp that Above has removed from the bookmark. A node has the
+	// removed writes if its resolved timestamp is at least Stable.
 	Stable clock.Timestamp
-	// Dots is sorted by origin. It has at most MaxDots, all above Through.
+	// Dots lists the newest seen write of each origin, sorted by origin. It has at most MaxDots
+	// elements, and their timestamps are all greater than Through.
 	Dots []SeenWrite
 }
 
-// A SeenWrite is a write that was seen, with all earlier ones of its origin.
+// A SeenWrite is a write that a client has seen. It implies all earlier writes of the same origin.
 type SeenWrite struct {
 	Dot
 	Timestamp clock.Timestamp
 }
 
-// WithEntry returns b after its holder read e.
+// WithEntry returns the bookmark of a client that had b and then read e.
 func (b Bookmark) WithEntry(e *Entry) Bookmark {
 	return b.Merge(e.Bookmark).WithWrite(e.Version, e.Seq)
 }
 
-// WithWrite returns b after its holder saw v, with number seq.
+// WithWrite returns b extended by the write with version v and sequence number seq.
 func (b Bookmark) WithWrite(v Version, seq uint64) Bookmark {
 	return b.addWrite(SeenWrite{Dot{v.Origin, seq}, v.Timestamp}).trim()
 }
@@ -47,14 +50,14 @@ func (b Bookmark) Merge(c Bookmark) Bookmark {
 	return b.trim()
 }
 
-// Above returns b without the writes at or below the stable timestamp that
-// every node holds. Counts is false for a write that not every node holds, such
-// as a rejected one.
-func (b Bookmark) Above(stable clock.Timestamp, counts func(SeenWrite) bool) Bookmark {
+// Above returns b without the writes that every node already has, which are those at or below the
+// stable timestamp. The replicated function reports false for exceptions that must stay in the
+// bookmark, such as a write that the cluster rejected.
+func (b Bookmark) Above(stable clock.Timestamp, replicated func(SeenWrite) bool) Bookmark {
 	if b.Through.Compare(stable) <= 0 {
 		b.Stable, b.Through = clock.Later(b.Stable, b.Through), clock.Timestamp{}
 	}
-	everywhere := func(s SeenWrite) bool { return s.Timestamp.Compare(stable) <= 0 && counts(s) }
+	everywhere := func(s SeenWrite) bool { return s.Timestamp.Compare(stable) <= 0 && replicated(s) }
 	for _, s := range b.Dots {
 		if everywhere(s) {
 			b.Stable = clock.Later(b.Stable, s.Timestamp)
@@ -63,14 +66,14 @@ func (b Bookmark) Above(stable clock.Timestamp, counts func(SeenWrite) bool) Boo
 	return b.without(everywhere)
 }
 
-// WithoutOrigin returns b without o, for an entry of o, which implies earlier
-// writes of o.
+// WithoutOrigin returns b without the dot of origin o. An entry written by o does not need that
+// dot, because the entry itself implies all earlier writes of o.
 func (b Bookmark) WithoutOrigin(o Origin) Bookmark {
 	return b.without(func(s SeenWrite) bool { return s.Origin == o })
 }
 
-// MaxTimestamp returns the greatest timestamp in b. The holder's next write
-// must be above it.
+// MaxTimestamp returns the greatest timestamp in Through and Dots. The client's next write must get
+// a greater one.
 func (b Bookmark) MaxTimestamp() clock.Timestamp {
 	t := b.Through
 	for _, s := range b.Dots {
@@ -79,7 +82,7 @@ func (b Bookmark) MaxTimestamp() clock.Timestamp {
 	return t
 }
 
-// IsZero reports whether nothing was seen.
+// IsZero reports whether b is empty.
 func (b Bookmark) IsZero() bool { return b.Through.IsZero() && b.Stable.IsZero() && len(b.Dots) == 0 }
 
 // Equal reports whether b and c are equal.
@@ -87,7 +90,7 @@ func (b Bookmark) Equal(c Bookmark) bool {
 	return b.Through == c.Through && b.Stable == c.Stable && slices.Equal(b.Dots, c.Dots)
 }
 
-// addWrite may exceed MaxDots; see trim.
+// addWrite adds s to the dots. The result may exceed MaxDots, so the caller must trim it.
 func (b Bookmark) addWrite(s SeenWrite) Bookmark {
 	i, ok := slices.BinarySearchFunc(b.Dots, s.Origin, func(s SeenWrite, o Origin) int { return s.Origin.Compare(o) })
 	if ok && b.Dots[i].Seq >= s.Seq {
@@ -102,8 +105,8 @@ func (b Bookmark) addWrite(s SeenWrite) Bookmark {
 	return b
 }
 
-// trim drops what Through covers. Above MaxDots it raises Through over the
-// oldest.
+// trim removes the dots that Through covers. If there are more than MaxDots, it first raises
+// Through to cover the oldest ones.
 func (b Bookmark) trim() Bookmark {
 	if n := len(b.Dots) - MaxDots; n > 0 {
 		byAge := slices.SortedFunc(slices.Values(b.Dots), func(s, t SeenWrite) int { return s.Timestamp.Compare(t.Timestamp) })
@@ -112,9 +115,9 @@ func (b Bookmark) trim() Bookmark {
 	return b.without(func(s SeenWrite) bool { return s.Timestamp.Compare(b.Through) <= 0 })
 }
 
-func (b Bookmark) without(out func(SeenWrite) bool) Bookmark {
-	if slices.ContainsFunc(b.Dots, out) {
-		b.Dots = slices.DeleteFunc(slices.Clone(b.Dots), out)
+func (b Bookmark) without(drop func(SeenWrite) bool) Bookmark {
+	if slices.ContainsFunc(b.Dots, drop) {
+		b.Dots = slices.DeleteFunc(slices.Clone(b.Dots), drop)
 	}
 	if len(b.Dots) == 0 {
 		b.Dots = nil

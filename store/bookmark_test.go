@@ -12,7 +12,7 @@ import (
 	"hearsay/store"
 )
 
-// write returns node's write number seq at wall, by a client with bookmark b.
+// write returns the entry that node wrote as number seq at time wall, for a client with bookmark b.
 func write(node string, seq uint64, wall int64, b store.Bookmark) *store.Entry {
 	return &store.Entry{Version: version(wall, 0, node, 1, 1), Seq: seq, Bookmark: b}
 }
@@ -29,7 +29,7 @@ func TestBookmarkIsBounded(t *testing.T) {
 	if len(more.Dots) != store.MaxDots || more.Through != wall(100) {
 		t.Errorf("bookmark of one origin more has %d dots and is through %v, want %d and %v", len(more.Dots), more.Through, store.MaxDots, wall(100))
 	}
-	// A dot with the timestamp of the oldest goes too.
+	// A dot that has the same timestamp as the oldest one is dropped too.
 	sameTime := b.WithEntry(write("a twin", 1, 100, store.Bookmark{}))
 	if len(sameTime.Dots) != store.MaxDots-1 || sameTime.Through != wall(100) {
 		t.Errorf("bookmark of two oldest has %d dots and is through %v, want %d and %v", len(sameTime.Dots), sameTime.Through, store.MaxDots-1, wall(100))
@@ -82,9 +82,9 @@ func TestBookmarkMaxTimestamp(t *testing.T) {
 	}
 }
 
-// Each client has a bookmark and the set of all writes that it saw. A vector
-// that covers the bookmark must cover the set, except for writes up to the
-// bookmark's timestamps.
+// Each client has both a bookmark and the exact set of writes that it has seen. A version vector
+// that covers the bookmark must also cover the set, except for the writes that the bookmark's
+// timestamps summarize.
 func TestBookmarkAgainstSets(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		type written struct {

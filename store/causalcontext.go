@@ -6,26 +6,30 @@ import (
 	"hearsay/clock"
 )
 
-// MaxContextVersions bounds CausalContext.Versions.
+// MaxContextVersions is the maximum length of CausalContext.Versions. Beyond it, the oldest
+// versions are summarized by CausalContext.MaybeThrough.
 const MaxContextVersions = 16
 
-// A CausalContext says which earlier versions of the key an entry's origin knew
-// at the write. It knew those that it had held or rejected, and those known to
-// their origins. Each origin knew its own earlier versions, so one for each is
-// enough. It is immutable.
+// A CausalContext records which earlier versions of a key the writing node knew when it accepted a
+// write. It distinguishes a deliberate overwrite from a lost update.
+//
+// A node knows the versions that it has stored or discarded as older, and transitively the versions
+// that their writers knew. Every origin knows its own earlier versions, so it is enough to list the
+// newest version of each origin. A CausalContext is immutable.
 type CausalContext struct {
-	// Through is the timestamp up to which all versions count as known. It is
-	// at least the origin's resolved timestamp.
+	// Through is the timestamp up to which all versions count as known. It is at least the writer's
+	// resolved timestamp.
 	Through clock.Timestamp
-	// MaybeThrough is the timestamp up to which unlisted versions may have been
-	// known. Zero if there are none.
+	// MaybeThrough is the greatest timestamp of a version that was dropped from Versions to save
+	// space. For an unlisted version at or below it, there is no way to tell whether the writer
+	// knew it. It is zero if nothing was dropped.
 	MaybeThrough clock.Timestamp
-	// Versions has the greatest known version of other origins, sorted by
-	// origin, at most MaxContextVersions, all above Through.
+	// Versions lists the newest known version of each other origin, sorted by origin. It has at
+	// most MaxContextVersions elements, and their timestamps are all greater than Through.
 	Versions []Version
 }
 
-// WithEntry returns c after e became known.
+// WithEntry returns c extended by e and by the versions that e's writer knew.
 func (c CausalContext) WithEntry(e *Entry) CausalContext {
 	return c.Merge(e.Context).Merge(CausalContext{Versions: []Version{e.Version}})
 }
@@ -37,8 +41,8 @@ func (c CausalContext) Merge(d CausalContext) CausalContext {
 	return c.trim()
 }
 
-// mergeVersions returns the greatest version of each origin. V, w and the
-// result are sorted by origin.
+// mergeVersions returns the greatest version of each origin in v or w. The arguments and the result
+// are sorted by origin.
 func mergeVersions(v, w []Version) []Version {
 	switch {
 	case len(v) == 0:
@@ -62,8 +66,8 @@ func mergeVersions(v, w []Version) []Version {
 	return append(append(all, v...), w...)
 }
 
-// ForOrigin returns the context for an entry that origin o writes, when o knows
-// c and has that resolved timestamp.
+// ForOrigin returns the context to store in a new entry written by origin o, given that o knows c
+// and has the given resolved timestamp.
 func (c CausalContext) ForOrigin(o Origin, resolved clock.Timestamp) CausalContext {
 	if i, ok := c.find(o); ok {
 		c.Versions = slices.Delete(slices.Clone(c.Versions), i, i+1)
@@ -72,7 +76,8 @@ func (c CausalContext) ForOrigin(o Origin, resolved clock.Timestamp) CausalConte
 	return c.trim()
 }
 
-// Summarized returns c without its list: those versions are only maybe known.
+// Summarized returns a context without a list of versions. Everything that c knows is covered by
+// MaybeThrough instead.
 func (c CausalContext) Summarized() CausalContext {
 	for _, v := range c.Versions {
 		c.MaybeThrough = clock.Later(c.MaybeThrough, v.Timestamp)
@@ -84,7 +89,8 @@ func (c CausalContext) find(o Origin) (int, bool) {
 	return slices.BinarySearchFunc(c.Versions, o, func(v Version, o Origin) int { return v.Origin.Compare(o) })
 }
 
-// trim drops what Through covers, and the oldest above MaxContextVersions.
+// trim removes the versions that Through covers. If more than MaxContextVersions remain, it also
+// removes the oldest and raises MaybeThrough to cover them.
 func (c CausalContext) trim() CausalContext {
 	if slices.ContainsFunc(c.Versions, c.below) {
 		c.Versions = slices.DeleteFunc(slices.Clone(c.Versions), c.below)
@@ -105,7 +111,7 @@ func (c CausalContext) trim() CausalContext {
 
 func (c CausalContext) below(v Version) bool { return v.Timestamp.Compare(c.Through) <= 0 }
 
-// IsZero reports whether nothing was known.
+// IsZero reports whether c is empty.
 func (c CausalContext) IsZero() bool {
 	return c.Through.IsZero() && c.MaybeThrough.IsZero() && len(c.Versions) == 0
 }
@@ -115,8 +121,8 @@ func (c CausalContext) Equal(d CausalContext) bool {
 	return c.Through == d.Through && c.MaybeThrough == d.MaybeThrough && slices.Equal(c.Versions, d.Versions)
 }
 
-// Saw reports whether e's origin knew v, a lesser version of the key, at the
-// write. If sure is false, saw says nothing.
+// Saw reports whether the writer of e knew v, an older version of the same key. If sure is false,
+// the context was truncated and the answer is unknown.
 func (e *Entry) Saw(v Version) (saw, sure bool) {
 	if v.Origin == e.Version.Origin || e.Context.below(v) {
 		return true, true

@@ -11,7 +11,7 @@ import (
 	"hearsay/store"
 )
 
-// wrote returns node's entry at wall, with context k.
+// wrote returns the entry that node wrote at time wall with context k.
 func wrote(node string, wall int64, k store.CausalContext) *store.Entry {
 	return &store.Entry{Version: version(wall, 0, node, 1, 1), Context: k}
 }

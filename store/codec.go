@@ -7,27 +7,28 @@ import (
 	"hearsay/store/msgpack"
 )
 
-// A Codec writes and reads timestamps, versions and entries. Messages, records on disk and
-// bookmarks all use it. So a change here needs a new format of each.
+// A Codec encodes and decodes timestamps, versions and entries. Wire messages, disk records and
+// bookmarks all use it, so changing an encoding here changes all three formats.
 type Codec struct {
 	msgpack.Cursor
-	// Origins is the table of OriginTable. Without a table, entries have their origins in full.
+	// Origins is the table set up by OriginTable. Without a table, each origin is encoded in full.
 	Origins []Origin
-	tabled  bool           // origins are indexes into the table
-	indexes map[Origin]int // into Origins, when writing
+	tabled  bool           // whether origins are encoded as indexes into Origins
+	indexes map[Origin]int // the index of each origin in Origins; used only when encoding
 }
 
-// Implied has the fields of an entry that its reader can tell. They are written as nil if they match.
+// Implied holds the fields of an entry that the decoder already knows from elsewhere, for example
+// from the Pebble key. A field that matches its implied value is encoded as nil.
 type Implied struct {
 	Key                   Key
 	HasNamespace, HasName bool
 	Version               Version
-	Seq                   uint64 // 0 if the version is unknown
+	Seq                   uint64 // 0 if the version is not implied
 }
 
-// Entry is an array of the fields of e.
-func (c *Codec) Entry(what string, e *Entry, implied *Implied) {
-	defer c.End(c.Begin(what))
+// Entry encodes or decodes e as an array of its fields.
+func (c *Codec) Entry(name string, e *Entry, implied *Implied) {
+	defer c.End(c.Begin(name))
 	if implied.Seq == 0 || !c.Null(e.Seq == implied.Seq && e.Version == implied.Version) {
 		c.write("version", &e.Version.Origin, &e.Seq, 1, &e.Version.Timestamp)
 	} else if c.Reading() {
@@ -51,23 +52,24 @@ func (c *Codec) Entry(what string, e *Entry, implied *Implied) {
 	}
 }
 
-// write is what names a write: its origin, number and timestamp.
-func (c *Codec) write(what string, o *Origin, seq *uint64, leastSeq uint64, t *clock.Timestamp) {
-	defer c.End(c.Begin(what))
+// write encodes or decodes the identity of a write: its origin, sequence number and timestamp.
+func (c *Codec) write(name string, o *Origin, seq *uint64, minSeq uint64, t *clock.Timestamp) {
+	defer c.End(c.Begin(name))
 	c.originAt("origin", o)
-	msgpack.Number(&c.Cursor, "seq", seq, leastSeq, math.MaxUint64)
+	msgpack.Number(&c.Cursor, "seq", seq, minSeq, math.MaxUint64)
 	c.Timestamp("timestamp", t)
 }
 
-func (c *Codec) keyPart(what string, s *string, isImplied bool, implied string, most int) {
+func (c *Codec) keyPart(name string, s *string, isImplied bool, implied string, maxLen int) {
 	if !isImplied || !c.Null(*s == implied) {
-		c.Text(what, s, 0, most)
+		c.Text(name, s, 0, maxLen)
 	} else if c.Reading() {
 		*s = implied
 	}
 }
 
-// content is nil for a tombstone, an array for a manifest, or else the value.
+// content encodes or decodes the value of e: nil for a tombstone, an array for a manifest, and
+// bytes otherwise.
 func (c *Codec) content(e *Entry) {
 	switch {
 	case c.Null(e.Tombstone):
@@ -80,47 +82,47 @@ func (c *Codec) content(e *Entry) {
 		c.Bytes("value", &e.Value, 0, MaxInline)
 	}
 	if e.Tombstone && e.Manifest != nil || (e.Tombstone || e.Manifest != nil) && len(e.Value) > 0 {
-		c.Fail("value", "more than one of a tombstone, a manifest and bytes")
+		c.Fail("value", "a tombstone, a manifest and an inline value are mutually exclusive")
 	}
 }
 
-func (c *Codec) causalContext(what string, k *CausalContext) {
-	defer c.End(c.Begin(what))
+func (c *Codec) causalContext(name string, k *CausalContext) {
+	defer c.End(c.Begin(name))
 	c.Timestamp("through", &k.Through)
 	c.Timestamp("maybe through", &k.MaybeThrough)
 	msgpack.Set(&c.Cursor, "version", &k.Versions, 0, MaxContextVersions, c.version,
 		func(v, w Version) int { return v.Origin.Compare(w.Origin) })
 }
 
-func (c *Codec) version(what string, v *Version) {
-	defer c.End(c.Begin(what))
+func (c *Codec) version(name string, v *Version) {
+	defer c.End(c.Begin(name))
 	c.originAt("origin", &v.Origin)
 	c.Timestamp("timestamp", &v.Timestamp)
 }
 
-// Bookmark is an array of the fields of b.
-func (c *Codec) Bookmark(what string, b *Bookmark) {
-	defer c.End(c.Begin(what))
+// Bookmark encodes or decodes b as an array of its fields.
+func (c *Codec) Bookmark(name string, b *Bookmark) {
+	defer c.End(c.Begin(name))
 	c.Timestamp("through", &b.Through)
 	c.Timestamp("stable", &b.Stable)
 	msgpack.Set(&c.Cursor, "dot", &b.Dots, 0, MaxDots, c.seenWrite,
 		func(s, t SeenWrite) int { return s.Origin.Compare(t.Origin) })
 }
 
-func (c *Codec) seenWrite(what string, s *SeenWrite) {
-	c.write(what, &s.Origin, &s.Seq, 0, &s.Timestamp)
+func (c *Codec) seenWrite(name string, s *SeenWrite) {
+	c.write(name, &s.Origin, &s.Seq, 0, &s.Timestamp)
 }
 
-// Manifest has all hashes in one field.
-func (c *Codec) Manifest(what string, m *Manifest) {
-	defer c.End(c.Begin(what))
+// Manifest encodes or decodes m as an array. The chunk hashes are concatenated into a single field.
+func (c *Codec) Manifest(name string, m *Manifest) {
+	defer c.End(c.Begin(name))
 	c.Upload("upload", &m.Upload)
 	msgpack.Number(&c.Cursor, "size", &m.Size, 1, MaxValue)
 	msgpack.Number(&c.Cursor, "chunk bytes", &m.ChunkBytes, 1, MaxChunk)
 	const each = len(Hash{})
 	n := c.BytesHead("hashes", len(m.Hashes)*each, 0, MaxChunks*each)
 	if n%each != 0 {
-		c.Fail("hashes", "%d bytes are no hashes of %d", n, each)
+		c.Fail("hashes", "length %d is not a multiple of %d", n, each)
 	}
 	if c.Reading() {
 		m.Hashes = make([]Hash, n/each)
@@ -133,36 +135,37 @@ func (c *Codec) Manifest(what string, m *Manifest) {
 	}
 }
 
-// Upload is an array of the fields of u.
-func (c *Codec) Upload(what string, u *Upload) {
-	defer c.End(c.Begin(what))
+// Upload encodes or decodes u as an array of its fields.
+func (c *Codec) Upload(name string, u *Upload) {
+	defer c.End(c.Begin(name))
 	c.Uint("boot", &u.Boot)
 	c.Uint("number", &u.Number)
 }
 
-// Timestamp is two fields.
-func (c *Codec) Timestamp(what string, t *clock.Timestamp) {
-	msgpack.Number(&c.Cursor, what, &t.Wall, 0, math.MaxInt64)
-	msgpack.Number(&c.Cursor, what, &t.Logical, 0, math.MaxUint32)
-	if t.Wall < 0 { // also for a lenient reader
-		c.Fail(what, "wall time %d is negative", t.Wall)
+// Timestamp encodes or decodes t as two fields of the open array.
+func (c *Codec) Timestamp(name string, t *clock.Timestamp) {
+	msgpack.Number(&c.Cursor, name, &t.Wall, 0, math.MaxInt64)
+	msgpack.Number(&c.Cursor, name, &t.Logical, 0, math.MaxUint32)
+	if t.Wall < 0 { // checked even when decoding leniently
+		c.Fail(name, "wall time %d is negative", t.Wall)
 	}
 }
 
-// Node is an id that is not empty.
-func (c *Codec) Node(what string, id *NodeID) { c.Text(what, (*string)(id), 1, MaxNodeID) }
+// Node encodes or decodes a node ID, which must not be empty.
+func (c *Codec) Node(name string, id *NodeID) { c.Text(name, (*string)(id), 1, MaxNodeID) }
 
-// Origin is an array of the fields of o.
-func (c *Codec) Origin(what string, o *Origin) {
-	defer c.End(c.Begin(what))
+// Origin encodes or decodes o as an array of its fields.
+func (c *Codec) Origin(name string, o *Origin) {
+	defer c.End(c.Begin(name))
 	c.Node("node", &o.Node)
 	c.Timestamp("start", &o.Incarnation.Start)
 	msgpack.Number(&c.Cursor, "nonce", &o.Incarnation.Nonce, 0, math.MaxUint32)
 }
 
-// OriginTable is a list of c.Origins and the other origins of the entries, at least so many. Until
-// ForgetOrigins, entries have indexes into it.
-func (c *Codec) OriginTable(what string, least, most int, entries []*Entry) {
+// OriginTable encodes or decodes a table of lo to hi origins. When encoding, the table consists of
+// c.Origins followed by any other origins that the entries mention. From then until ForgetOrigins,
+// each origin in an entry is encoded as an index into the table.
+func (c *Codec) OriginTable(name string, lo, hi int, entries []*Entry) {
 	for _, e := range entries {
 		c.originIndex(&e.Version.Origin)
 		for i := range e.Context.Versions {
@@ -172,13 +175,14 @@ func (c *Codec) OriginTable(what string, least, most int, entries []*Entry) {
 			c.originIndex(&e.Bookmark.Dots[i].Origin)
 		}
 	}
-	msgpack.List(&c.Cursor, what, &c.Origins, least, most, c.Origin)
+	msgpack.List(&c.Cursor, name, &c.Origins, lo, hi, c.Origin)
 	c.tabled = true
 }
 
-// ForgetOrigins empties the table, and keeps its memory.
+// ForgetOrigins empties the table of origins. It keeps the memory for reuse unless the table was
+// large.
 func (c *Codec) ForgetOrigins() {
-	if len(c.indexes) > 1024 { // clearing a large map takes time for its capacity
+	if len(c.indexes) > 1024 { // clearing a map takes time proportional to its capacity
 		c.Origins, c.indexes = nil, nil
 	}
 	clear(c.Origins)
@@ -186,10 +190,10 @@ func (c *Codec) ForgetOrigins() {
 	c.Origins, c.tabled = c.Origins[:0], false
 }
 
-// originIndex returns the index of o in the table. It adds o if need be.
+// originIndex returns the index of o in the table, adding o if it is missing.
 func (c *Codec) originIndex(o *Origin) int {
 	if len(c.Origins) > 0 && *o == c.Origins[0] {
-		return 0 // as in most entries
+		return 0 // the common case
 	}
 	i, ok := c.indexes[*o]
 	if !ok {
@@ -203,19 +207,19 @@ func (c *Codec) originIndex(o *Origin) int {
 	return i
 }
 
-// originAt is the index of o if there is a table, or else o.
-func (c *Codec) originAt(what string, o *Origin) {
+// originAt encodes or decodes o as an index if there is a table, and in full otherwise.
+func (c *Codec) originAt(name string, o *Origin) {
 	if !c.tabled {
-		c.Origin(what, o)
+		c.Origin(name, o)
 		return
 	}
 	i := 0
 	if !c.Reading() {
 		i = c.originIndex(o)
 	}
-	msgpack.Number(&c.Cursor, what, &i, 0, math.MaxInt32)
+	msgpack.Number(&c.Cursor, name, &i, 0, math.MaxInt32)
 	if i >= len(c.Origins) {
-		c.Fail(what, "%d of %d", i, len(c.Origins))
+		c.Fail(name, "index %d is outside the table of %d origins", i, len(c.Origins))
 	} else if c.Reading() {
 		*o = c.Origins[i]
 	}

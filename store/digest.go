@@ -12,23 +12,25 @@ const Buckets = 1 << bucketBits
 
 const bucketBits = 12
 
-// A Bucket is a digest of entries, to compare replicas without sending them.
+// A Bucket is a digest of all entries whose keys hash to it. Replicas compare buckets to find
+// differences without sending the entries themselves.
 type Bucket struct {
 	Count uint64
-	// Sum adds the entries' fingerprints, each half modulo 2⁶⁴, so that their
-	// order does not matter.
+	// Sum is the sum of the entries' fingerprints, with each half added modulo 2⁶⁴. A sum does not
+	// depend on the order of writes and can be updated incrementally.
 	Sum Fingerprint
-	// Newest is the greatest timestamp ever put, even if removed since.
+	// Newest is the greatest timestamp of any entry that was ever in the bucket, including entries
+	// that have since been removed.
 	Newest clock.Timestamp
 }
 
-// A Fingerprint is half of a SHA-256 of one entry, or a sum of such.
+// A Fingerprint is the first 128 bits of the SHA-256 hash of an entry, or a sum of such values.
 type Fingerprint [2]uint64
 
-// Equal compares the entries, not Newest.
+// Equal reports whether b and c digest the same entries. It ignores Newest.
 func (b Bucket) Equal(c Bucket) bool { return b.Count == c.Count && b.Sum == c.Sum }
 
-// Replace replaces old by new. Each may be nil.
+// Replace updates b to reflect that the entry old was replaced by new. Either may be nil.
 func (b *Bucket) Replace(old, new *Entry) {
 	if old != nil {
 		f := old.Fingerprint()
@@ -45,11 +47,12 @@ func (b *Bucket) Replace(old, new *Entry) {
 	}
 }
 
-// Hash orders keys for comparison. Its highest bits are the bucket.
+// Hash returns a 64-bit hash of k. Replicas compare their keys in hash order, and the highest bits
+// select the bucket.
 func (k Key) Hash() uint64 {
 	h := fold(fold(14695981039346656037, k.Namespace), "\xff")
 	h = fold(h, k.Name)
-	// FNV-1a mixes the highest bits badly; this is the finalizer of splitmix64.
+	// FNV-1a mixes the highest bits poorly, so apply the finalizer of splitmix64.
 	h = (h ^ h>>30) * 0xbf58476d1ce4e5b9
 	h = (h ^ h>>27) * 0x94d049bb133111eb
 	return h ^ h>>31
@@ -67,7 +70,7 @@ func (k Key) Bucket() int { return int(k.Hash() >> (64 - bucketBits)) }
 
 // Fingerprint returns the first half of the SHA-256 of all fields of e.
 func (e *Entry) Fingerprint() Fingerprint {
-	b := make([]byte, 0, 2<<10) // on the stack; enough for most entries
+	b := make([]byte, 0, 2<<10) // stays on the stack, and is large enough for most entries
 	b = appendField(b, e.Key.Namespace)
 	b = appendField(b, e.Key.Name)
 	b = appendVersion(b, e.Version)

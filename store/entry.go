@@ -12,22 +12,22 @@ import (
 	"hearsay/clock"
 )
 
-// A NodeID names a node for life: random text of at most MaxNodeID bytes in its
-// data directory. A node that lost its disk gets a new one.
+// A NodeID identifies a node permanently. It is a random string of at most MaxNodeID bytes that is
+// stored in the node's data directory, so a node that loses its disk gets a new ID.
 type NodeID string
 
-// MaxNodeID bounds a NodeID, in bytes.
+// MaxNodeID is the maximum length of a NodeID, in bytes.
 const MaxNodeID = 64
 
-// An Incarnation begins with a node's first write after a start. The nonce
-// tells apart processes that started at one time on copies of a disk. It also
-// separates a node's memberships (see membership.Nonce).
+// An Incarnation identifies one run of a node's process. It begins with the node's first write
+// after a start. The nonce distinguishes processes that started at the same time from copies of one
+// disk. It also distinguishes successive memberships of a node (see membership.Nonce).
 type Incarnation struct {
-	Start clock.Timestamp // of the first write
+	Start clock.Timestamp // the timestamp of the first write
 	Nonce uint32
 }
 
-// Compare orders incarnations by their start.
+// Compare orders incarnations by start time, then by nonce.
 func (i Incarnation) Compare(j Incarnation) int {
 	if c := i.Start.Compare(j.Start); c != 0 {
 		return c
@@ -35,9 +35,9 @@ func (i Incarnation) Compare(j Incarnation) int {
 	return cmp.Compare(i.Nonce, j.Nonce)
 }
 
-// An Origin is the incarnation of a node that accepted a write. Its writes are
-// numbered 1, 2, 3 … without gaps. Each restart begins a new origin, so no
-// crash, restored backup or copied disk can reuse a number.
+// An Origin is the source of a write: one incarnation of one node. An origin numbers its writes 1,
+// 2, 3 and so on, without gaps. Every restart begins a new origin, so a sequence number is never
+// reused, even after a crash, a restore from backup or a copy of the disk.
 type Origin struct {
 	Node        NodeID
 	Incarnation Incarnation
@@ -51,7 +51,7 @@ func (o Origin) Compare(p Origin) int {
 	return o.Incarnation.Compare(p.Incarnation)
 }
 
-// before is Compare(*p) < 0 without copies.
+// before reports whether o sorts before p. Unlike Compare, it does not copy its operands.
 func (o *Origin) before(p *Origin) bool {
 	if c := strings.Compare(string(o.Node), string(p.Node)); c != 0 {
 		return c < 0
@@ -67,14 +67,14 @@ func (o Origin) appendText(b []byte) []byte {
 	return hex.AppendEncode(b, binary.BigEndian.AppendUint32(make([]byte, 0, 4), o.Incarnation.Nonce))
 }
 
-// A Version orders all writes to a key: by timestamp, then by origin. No two
-// writes share one.
+// A Version identifies a write and determines which write to a key wins. Versions are totally
+// ordered by timestamp, then by origin, and no two writes have the same version.
 type Version struct {
 	Timestamp clock.Timestamp
 	Origin    Origin
 }
 
-// Compare returns -1, 0 or +1 if v loses to, is, or wins over w.
+// Compare returns -1 if v loses to w, 0 if they are equal, and +1 if v wins.
 func (v Version) Compare(w Version) int {
 	if c := v.Timestamp.Compare(w.Timestamp); c != 0 {
 		return c
@@ -87,7 +87,7 @@ func (v Version) String() string {
 	return string(v.Origin.appendText(b))
 }
 
-// ParseVersion is the inverse of String.
+// ParseVersion parses the format of Version.String.
 func ParseVersion(text string) (v Version, err error) {
 	written, origin, _ := strings.Cut(text, "@")
 	node, incarnation, _ := strings.Cut(origin, "/")
@@ -106,13 +106,13 @@ func ParseVersion(text string) (v Version, err error) {
 	return v, nil
 }
 
-// A Key names an entry: a namespace's id and a name in it.
+// A Key identifies an entry by the ID of its namespace and its name within that namespace.
 type Key struct {
 	Namespace string
 	Name      string
 }
 
-// Compare orders keys by the bytes of the namespace, then of the name.
+// Compare orders keys bytewise by namespace, then by name.
 func (k Key) Compare(l Key) int {
 	if c := strings.Compare(k.Namespace, l.Namespace); c != 0 {
 		return c
@@ -122,37 +122,38 @@ func (k Key) Compare(l Key) int {
 
 func (k Key) String() string { return k.Namespace + "/" + k.Name }
 
-// Bounds of a key, in bytes. Workers KV allows names of 512.
+// Maximum lengths of the parts of a key, in bytes. MaxName is the limit of Workers KV.
 const (
 	MaxNamespace = 64
 	MaxName      = 512
 )
 
-// Bounds of an entry's fields, in bytes.
+// Maximum lengths of Entry.Request and Entry.Metadata, in bytes.
 const (
 	MaxRequest  = 96
 	MaxMetadata = 1024 // the limit of Workers KV
 )
 
-// An Entry is the outcome of one write. Value, metadata, expiration and
-// deletion win or lose together. Entries are immutable and shared by pointer.
+// An Entry is the result of one put or delete. Conflicts are resolved for the entry as a whole, so
+// its value, metadata and expiration always come from the same write. Entries are immutable and are
+// shared by pointer.
 type Entry struct {
 	Key   Key
-	Value []byte // nil in a tombstone and beside a Manifest
-	// Manifest describes a value above MaxInline bytes, else nil.
+	Value []byte // nil if Tombstone or Manifest is set
+	// Manifest describes the value if it is longer than MaxInline bytes. Otherwise it is nil.
 	Manifest *Manifest
-	// Metadata is JSON, nil for none.
+	// Metadata is JSON, or nil if the key has none.
 	Metadata []byte
-	// Expires is in seconds since the Unix epoch, 0 for never. Reads check it:
-	// expiry is not a write.
+	// Expires is the expiration time in seconds since the Unix epoch, or 0 if the entry never
+	// expires. Expiring does not write anything; reads compare this field with their clock.
 	Expires   int64
 	Tombstone bool
 	Version   Version
-	Seq       uint64        // number of the write at Version.Origin, from 1
-	Request   string        // identifies the client's request for retries, may be empty
-	Context   CausalContext // versions of Key that the origin knew
-	// Bookmark is the client's. A client that reads the entry has seen those
-	// writes too.
+	Seq       uint64        // the write's sequence number at Version.Origin, starting at 1
+	Request   string        // identifies the client's request, to detect retries; may be empty
+	Context   CausalContext // the versions of Key that the writing node knew
+	// Bookmark is the bookmark of the client that wrote the entry. A client that reads the entry
+	// adds it to its own bookmark.
 	Bookmark Bookmark
 }
 
@@ -161,7 +162,7 @@ func (e *Entry) Supersedes(old *Entry) bool {
 	return old == nil || e.Version.Compare(old.Version) > 0
 }
 
-// Live reports whether e is neither deleted nor expired at wall, in nanoseconds
+// Live reports whether e is neither deleted nor expired at the time wall, given in nanoseconds
 // since the Unix epoch.
 func (e *Entry) Live(wall int64) bool {
 	if e.Tombstone {
@@ -170,7 +171,8 @@ func (e *Entry) Live(wall int64) bool {
 	return e.Expires == 0 || e.Expires > wall/int64(time.Second)
 }
 
-// ValueSize returns the length of the value, inline or not.
+// ValueSize returns the length of the value in bytes, whether it is inline or described by a
+// manifest.
 func (e *Entry) ValueSize() int64 {
 	if e.Manifest != nil {
 		return e.Manifest.Size
@@ -180,14 +182,14 @@ func (e *Entry) ValueSize() int64 {
 
 // Approximate sizes in memory, in bytes.
 const (
-	entryOverhead    = 64 // version, number and lengths
-	contextOverhead  = 32 // a known version, beside the node id
-	dotOverhead      = 40 // a seen write, beside the node id
-	manifestOverhead = 32 // a manifest, beside its hashes
+	entryOverhead    = 64 // the version, sequence number and lengths
+	contextOverhead  = 32 // a version in the causal context, excluding its node ID
+	dotOverhead      = 40 // a dot in the bookmark, excluding its node ID
+	manifestOverhead = 32 // a manifest, excluding its hashes
 )
 
-// Size returns the bytes that e counts for against a budget, without those of a
-// large value.
+// Size returns the approximate size of e in bytes, for limiting batches and queues. For a large
+// value, it counts only the manifest.
 func (e *Entry) Size() int {
 	n := entryOverhead + len(e.Key.Namespace) + len(e.Key.Name) + len(e.Value) + len(e.Metadata) + len(e.Version.Origin.Node) + len(e.Request)
 	for _, v := range e.Context.Versions {

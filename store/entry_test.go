@@ -19,7 +19,7 @@ func version(wall int64, logical uint32, node string, start int64, nonce uint32)
 	}
 }
 
-// versions are few, so that two drawn ones often tie in a part.
+// versions draws from a small set, so that two versions often have a field in common.
 var versions = rapid.Custom(func(t *rapid.T) store.Version {
 	return version(
 		rapid.Int64Range(0, 2).Draw(t, "wall"), rapid.Uint32Range(0, 2).Draw(t, "logical"),
@@ -27,7 +27,8 @@ var versions = rapid.Custom(func(t *rapid.T) store.Version {
 		rapid.Int64Range(0, 1).Draw(t, "start"), rapid.Uint32Range(0, 1).Draw(t, "nonce"))
 })
 
-// entries differ only in their version: two writes never share one.
+// entries draws entries that differ only in their versions, because two writes never have the same
+// version.
 var entries = rapid.Map(versions, func(v store.Version) *store.Entry {
 	return &store.Entry{Key: store.Key{Namespace: "ns", Name: "a"}, Value: []byte(v.String()), Version: v}
 })

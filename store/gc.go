@@ -8,13 +8,13 @@ import (
 	"hearsay/clock"
 )
 
-// SystemPrefix begins the namespaces of the cluster's own records. Their
-// tombstones stay for ever, because ids must not be reused.
+// SystemPrefix is the prefix of the namespaces that hold the cluster's own records. Their
+// tombstones are never garbage collected, because the IDs in them must not be reused.
 const SystemPrefix = "system/"
 
-// GCTimestamp returns the stable timestamp at which e may be collected: its own
-// timestamp, or its expiration if later. It reports false if e stays until it
-// is superseded.
+// GCTimestamp returns the stable timestamp from which e may be garbage collected. For a tombstone,
+// this is the timestamp of the delete. For an expiring entry, it is the later of the write and the
+// expiration. The boolean is false for any other entry, which stays until it is overwritten.
 func (e *Entry) GCTimestamp() (clock.Timestamp, bool) {
 	t := e.Version.Timestamp
 	switch {
@@ -28,8 +28,8 @@ func (e *Entry) GCTimestamp() (clock.Timestamp, bool) {
 	return clock.Later(t, clock.Timestamp{Wall: e.Expires * int64(time.Second)}), true
 }
 
-// CanCollect reports whether e may be collected at the stable timestamp.
+// CanCollect reports whether e may be garbage collected at the given stable timestamp.
 func (e *Entry) CanCollect(stable clock.Timestamp) bool {
-	t, ever := e.GCTimestamp()
-	return ever && t.Compare(stable) <= 0
+	t, ok := e.GCTimestamp()
+	return ok && t.Compare(stable) <= 0
 }

@@ -8,21 +8,21 @@ import (
 	"slices"
 )
 
-// Bounds of values, in bytes.
+// Size limits of values, in bytes.
 const (
 	MaxValue  = 25 << 20 // the limit of Workers KV
-	MaxInline = 64 << 10 // in the entry itself
-	MaxChunk  = 1 << 20
+	MaxInline = 64 << 10 // the longest value that is stored in the entry itself
+	MaxChunk  = 1 << 20  // the longest chunk of a large value
 )
 
-// MaxChunks bounds the chunks of one value.
+// MaxChunks is the maximum number of chunks in one value.
 const MaxChunks = 512
 
-// An Upload names the staged bytes of one large value, for ever and across
-// nodes.
+// An Upload identifies the staged bytes of one large value. It is the same on every node and is
+// never reused.
 type Upload struct {
-	Boot   uint64 // random at each start of the receiving node
-	Number uint64 // of that boot
+	Boot   uint64 // chosen at random when the node that accepted the value started
+	Number uint64 // counts the uploads since that start
 }
 
 // Compare orders uploads by boot, then by number.
@@ -38,23 +38,23 @@ func (u Upload) String() string { return fmt.Sprintf("%016x-%016x", u.Boot, u.Nu
 // A Hash is the SHA-256 of a chunk.
 type Hash [32]byte
 
-// A Manifest describes a large value, which is cut into chunks in the store's
-// staging. It is immutable.
+// A Manifest describes a value that is too large to be stored in its entry. The bytes are in the
+// store's Staging, and they are transferred and verified in chunks. A Manifest is immutable.
 type Manifest struct {
 	Upload Upload
-	Size   int64 // bytes
-	// ChunkBytes is the length of each chunk but the last.
+	Size   int64 // the length of the value in bytes
+	// ChunkBytes is the length of every chunk except the last, which may be shorter.
 	ChunkBytes int64
-	Hashes     []Hash // of the chunks, in order
+	Hashes     []Hash // the hashes of the chunks, in order
 }
 
-// Chunk returns where chunk i begins, and its length.
+// Chunk returns the offset and length of chunk i.
 func (m *Manifest) Chunk(i int) (offset, size int64) {
 	offset = int64(i) * m.ChunkBytes
 	return offset, min(m.ChunkBytes, m.Size-offset)
 }
 
-// Validate returns an error if no value can have this manifest.
+// Validate returns an error if m exceeds a limit or if its fields contradict each other.
 func (m *Manifest) Validate() error {
 	switch {
 	case m.Size < 1 || m.Size > MaxValue:
@@ -77,25 +77,28 @@ func (m *Manifest) Equal(n *Manifest) bool {
 	return m.Upload == n.Upload && m.Size == n.Size && m.ChunkBytes == n.ChunkBytes && slices.Equal(m.Hashes, n.Hashes)
 }
 
-// A Staging holds the bytes of large values. Batch.Put keeps the upload of an
-// entry.
+// A Staging stores the bytes of large values outside the entries. An upload starts out temporary.
+// Batch.Put retains the upload that an entry refers to, which protects it from Drop and Sweep until
+// Batch.Release.
 type Staging interface {
-	// Stage writes data at offset, in any order. A crash may lose any part that
-	// was not synced.
+	// Stage writes data to u at offset. The parts of an upload may be written in any order. A crash
+	// may lose any part that was not synced.
 	Stage(u Upload, offset int64, data []byte) error
 	// SyncStaged makes u durable.
 	SyncStaged(u Upload) error
-	// ReadStaged fills buf from offset. It returns ErrNotFound if u is missing
-	// or too short. Gaps may read as anything.
+	// ReadStaged fills buf with the bytes of u at offset. It returns ErrNotFound if u is missing or
+	// too short. The content of a range that was never written is undefined.
 	ReadStaged(u Upload, offset int64, buf []byte) error
-	// Drop deletes u unless it is kept.
+	// Drop deletes u unless it is retained.
 	Drop(u Upload) error
-	// Sweep deletes all uploads that are not kept. Call it at a start only.
+	// Sweep deletes all uploads that are not retained. Call it only at startup, because it would
+	// also delete uploads in progress.
 	Sweep() error
 }
 
-// ReadLarge passes the value of m to f in pieces, which f must not keep. The
-// last piece of each chunk waits for the check of its hash.
+// ReadLarge reads the value that m describes and passes it to f in pieces, which f must not retain.
+// It verifies the hash of each chunk before passing on the chunk's last piece, so f never receives
+// the whole of a corrupt value.
 func ReadLarge(s Staging, m *Manifest, f func(piece []byte) error) error {
 	buf := make([]byte, min(m.Size, 128<<10))
 	hash := sha256.New()

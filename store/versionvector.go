@@ -7,19 +7,20 @@ import (
 	"strings"
 )
 
-// A Dot is the number up to which the writes of one origin are known.
+// A Dot identifies one write by its origin and sequence number. In a VersionVector or a Bookmark,
+// it also stands for all earlier writes of that origin.
 type Dot struct {
 	Origin Origin
 	Seq    uint64
 }
 
-// A VersionVector says, per origin, up to which Seq a replica holds every write
-// or one that supersedes it. It is sorted by origin, so that its order is the
-// same everywhere.
+// A VersionVector summarizes the writes that a replica has. For each origin, it gives the sequence
+// number up to which the replica has every write, or a newer write to the same key. It is a slice
+// sorted by origin, so that iteration is deterministic.
 type VersionVector []Dot
 
-// find is slices.BinarySearchFunc without copies. It is the hottest function of
-// the store.
+// find is equivalent to slices.BinarySearchFunc, but it does not copy the elements. It is the most
+// frequently called function of the store.
 func (v VersionVector) find(o Origin) (int, bool) {
 	i, j := 0, len(v)
 	for i < j {
@@ -33,18 +34,18 @@ func (v VersionVector) find(o Origin) (int, bool) {
 	return i, i < len(v) && v[i].Origin == o
 }
 
-// At returns the Seq of origin, 0 if unknown.
+// At returns the sequence number of origin, or 0 if v does not list it.
 func (v VersionVector) At(origin Origin) uint64 {
 	seq, _ := v.Find(origin)
 	return seq
 }
 
-// Up to maxLinear origins, a linear search by incarnation beats a binary search
-// by node id.
+// maxLinear is the length up to which Find searches linearly. In short vectors, comparing
+// incarnations is faster than a binary search that compares node IDs.
 const maxLinear = 32
 
-// Find returns the Seq of origin, and whether v lists it.
-func (v VersionVector) Find(origin Origin) (seq uint64, named bool) {
+// Find returns the sequence number of origin and reports whether v lists it.
+func (v VersionVector) Find(origin Origin) (seq uint64, ok bool) {
 	if len(v) <= maxLinear {
 		for i := range v {
 			if o := &v[i].Origin; o.Incarnation == origin.Incarnation && o.Node == origin.Node {
@@ -59,7 +60,7 @@ func (v VersionVector) Find(origin Origin) (seq uint64, named bool) {
 	return 0, false
 }
 
-// Of returns the part of v with node's origins, in v's memory.
+// Of returns the dots of node's origins. The result shares memory with v.
 func (v VersionVector) Of(node NodeID) VersionVector {
 	i := sort.Search(len(v), func(i int) bool { return v[i].Origin.Node >= node })
 	j := i
@@ -69,7 +70,7 @@ func (v VersionVector) Of(node NodeID) VersionVector {
 	return v[i:j:j]
 }
 
-// Set makes seq the Seq of origin, which may be new.
+// Set sets the sequence number of origin, adding the origin if necessary.
 func (v *VersionVector) Set(origin Origin, seq uint64) {
 	i, ok := v.find(origin)
 	if !ok {
@@ -78,7 +79,7 @@ func (v *VersionVector) Set(origin Origin, seq uint64) {
 	(*v)[i].Seq = seq
 }
 
-// Reset is Set, but removes the origin if seq is 0.
+// Reset is like Set, but removes the origin if seq is 0.
 func (v *VersionVector) Reset(origin Origin, seq uint64) {
 	if seq > 0 {
 		v.Set(origin, seq)
@@ -87,7 +88,7 @@ func (v *VersionVector) Reset(origin Origin, seq uint64) {
 	}
 }
 
-// Raise sets the Seq of origin if it is greater, and reports that.
+// Raise is like Set, but only ever increases the sequence number. It reports whether v changed.
 func (v *VersionVector) Raise(origin Origin, seq uint64) bool {
 	if seq <= v.At(origin) {
 		return false
@@ -96,7 +97,7 @@ func (v *VersionVector) Raise(origin Origin, seq uint64) bool {
 	return true
 }
 
-// Covers reports whether v is at least as far as u with every origin of u.
+// Covers reports whether v includes every write that u includes.
 func (v VersionVector) Covers(u VersionVector) bool {
 	for _, d := range u {
 		if v.At(d.Origin) < d.Seq {

@@ -17,11 +17,11 @@ type batch struct {
 	store   *Store
 	crashes int
 	done    bool
-	entries map[store.Key]*store.Entry // as the batch leaves them; nil if removed
+	entries map[store.Key]*store.Entry // the entries written by the batch; nil means removed
 	changes []func(*Store)
 }
 
-// change makes f a part of the commit.
+// change schedules f to run when the batch commits.
 func (b *batch) change(f func(*Store)) error {
 	err := b.usable()
 	if err == nil {
@@ -137,7 +137,7 @@ func (b *batch) Commit(sync bool) error {
 	failure := s.failing.err
 	if failure != nil {
 		s.failing.done = true
-		if !s.failing.kept {
+		if !s.failing.durable {
 			return failure
 		}
 	}

@@ -11,9 +11,8 @@ import (
 // Unsynced reports whether a crash would lose a commit.
 func (s *Store) Unsynced() bool { return s.undo != nil }
 
-// Crash undoes all unsynced commits and staging. Then the store is like a
-// reopened one: older batches return store.ErrClosed, but older snapshots still
-// read.
+// Crash simulates a crash and restart by undoing all unsynced commits and staged data. Afterwards,
+// existing batches return store.ErrClosed, but existing snapshots remain readable.
 func (s *Store) Crash() {
 	s.crashes++
 	s.failing = failing{}
@@ -28,8 +27,7 @@ func (s *Store) Crash() {
 	})
 }
 
-// Copy returns an independent store with the state that a crash would leave
-// now.
+// Copy returns an independent store with the state that s would have after a crash.
 func (s *Store) Copy() store.Store {
 	c := &Store{
 		snapshot: snapshot{s.entries.IsoCopy()}, gcIndex: s.gcIndex.IsoCopy(), vector: s.vector.Clone(), trimmed: s.trimmed.Clone(),
@@ -47,23 +45,23 @@ func (s *Store) Copy() store.Store {
 	return c
 }
 
-// Fail makes the next commit fail with err, and all batches after it until
-// Crash. With kept, the failed commit is durable all the same. A nil err
-// cancels.
-func (s *Store) Fail(err error, kept bool) { s.failing = failing{err: err, kept: kept} }
+// Fail makes the next commit return err. All batches then fail until Crash is called. If durable is
+// true, the failed commit is stored nevertheless, as can happen on a real disk. Passing a nil err
+// cancels the failure.
+func (s *Store) Fail(err error, durable bool) { s.failing = failing{err: err, durable: durable} }
 
 type failing struct {
-	err  error
-	kept bool
-	done bool // a commit has failed
+	err     error
+	durable bool
+	done    bool // a commit has failed
 }
 
-// BitRot replaces the entry of key by e, which may be nil, without updating the
-// digest.
+// BitRot simulates silent corruption. It replaces the entry of key with e, or removes it if e is
+// nil, without updating the digest.
 func (s *Store) BitRot(key store.Key, e *store.Entry) { s.replace(key, e) }
 
-// The methods below change a committed state, and save what Crash restores. The
-// functions in undo may run on copies of s.
+// The methods below modify the committed state and record how Crash can undo each change. An undo
+// function takes the store as an argument, because Copy also runs it on copies of s.
 
 func (s *Store) startUndo() {
 	s.savedLogs = map[store.Origin]bool{}
@@ -84,37 +82,37 @@ func (s *Store) saveLog(o store.Origin) {
 		return
 	}
 	s.savedLogs[o] = true
-	former := s.log(o).copy()
-	s.save(func(s *Store) { s.logs[o] = former.copy() })
+	old := s.log(o).copy()
+	s.save(func(s *Store) { s.logs[o] = old.copy() })
 }
 
 func (s *Store) setSeq(o store.Origin, seq uint64) {
-	former := s.vector.At(o)
-	s.save(func(s *Store) { s.vector.Reset(o, former) })
+	old := s.vector.At(o)
+	s.save(func(s *Store) { s.vector.Reset(o, old) })
 	s.vector.Reset(o, seq)
 }
 
 func (s *Store) setTrimmed(o store.Origin, seq uint64) {
-	former := s.trimmed.At(o)
-	s.save(func(s *Store) { s.trimmed.Reset(o, former) })
+	old := s.trimmed.At(o)
+	s.save(func(s *Store) { s.trimmed.Reset(o, old) })
 	s.trimmed.Reset(o, seq)
 }
 
 func (s *Store) setBucket(i int, c store.Bucket) {
-	former := s.digest[i]
-	s.save(func(s *Store) { s.digest[i] = former })
+	old := s.digest[i]
+	s.save(func(s *Store) { s.digest[i] = old })
 	s.digest[i] = c
 }
 
 func (s *Store) setMeta(name string, value []byte) {
-	former := s.metas[name]
-	s.save(func(s *Store) { s.metas[name] = former })
+	old := s.metas[name]
+	s.save(func(s *Store) { s.metas[name] = old })
 	s.metas[name] = value
 }
 
 func (s *Store) keep(u store.Upload, kept bool) {
-	former := s.kept[u]
-	s.save(func(s *Store) { s.keep(u, former) })
+	old := s.kept[u]
+	s.save(func(s *Store) { s.keep(u, old) })
 	if kept {
 		s.kept[u] = true
 	} else {
@@ -122,7 +120,7 @@ func (s *Store) keep(u store.Upload, kept bool) {
 	}
 }
 
-// set makes e the entry of key; nil removes it.
+// set stores e under key, or removes the key if e is nil, and updates the digest.
 func (s *Store) set(key store.Key, e *store.Entry) {
 	i := key.Bucket()
 	c := s.digest[i]
@@ -141,7 +139,7 @@ func (s *Store) replace(key store.Key, e *store.Entry) (old *store.Entry) {
 		s.gcIndex.Delete(old)
 	}
 	if e != nil {
-		if _, ever := e.GCTimestamp(); ever {
+		if _, ok := e.GCTimestamp(); ok {
 			s.gcIndex.Set(e)
 		}
 	}

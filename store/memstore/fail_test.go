@@ -7,8 +7,8 @@ import (
 	"hearsay/store/memstore"
 )
 
-// After a failed commit every call fails until a crash. The failed commit is
-// then there or not, as Fail said.
+// After a failed commit, every call fails until a crash. The argument of Fail determines whether
+// the failed commit survives.
 func TestFail(t *testing.T) {
 	broken := errors.New("broken")
 	for _, kept := range []bool{false, true} {

@@ -8,15 +8,15 @@ import (
 	"hearsay/store"
 )
 
-// A log holds one origin's rows: consecutive ones in lines, those beyond a gap
+// A log holds the rows of one origin. Consecutive rows are in lines, and rows that follow a gap are
 // in ahead.
 type log struct {
-	base  uint64 // rows up to it were trimmed
+	base  uint64 // the rows up to this sequence number have been trimmed
 	lines []line
 	ahead map[uint64]line // nil when empty
 }
 
-// A line is a row without its number. It shares the text of the entry's key.
+// A line is a row without its sequence number. Its key shares memory with the key of the entry.
 type line struct {
 	key       store.Key
 	timestamp clock.Timestamp
@@ -40,7 +40,7 @@ func (l *log) add(r store.Row) {
 		return
 	case r.Seq < next:
 		if i := r.Seq - l.base - 1; l.lines[i] != at {
-			l.lines = slices.Clone(l.lines) // undo may share them
+			l.lines = slices.Clone(l.lines) // an undo function may share the slice
 			l.lines[i] = at
 		}
 		return
@@ -55,7 +55,7 @@ func (l *log) add(r store.Row) {
 	l.join()
 }
 
-// join moves rows to lines once the gap before them is closed.
+// join moves rows from ahead to lines once the gap before them has closed.
 func (l *log) join() {
 	for at, ok := l.ahead[l.end()+1]; ok; at, ok = l.ahead[l.end()+1] {
 		l.lines = append(l.lines, at)

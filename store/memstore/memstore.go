@@ -1,8 +1,8 @@
-// Package memstore is a replica in memory, for the simulator and tests. It can
-// lose its unsynced tail.
+// Package memstore implements store.Store in memory, for the simulator and for tests. It can
+// simulate crashes, failed commits and bit rot. It is not a public API.
 //
-// It takes no lock: a Store and its batches belong to one goroutine. Any
-// goroutine may read a snapshot.
+// The package uses no locks, so a Store and its batches must be used by a single goroutine.
+// Snapshots may be read from any goroutine.
 package memstore
 
 import (
@@ -15,10 +15,11 @@ import (
 	"hearsay/store"
 )
 
-// A Store keeps entries by pointer, so replicas of one process share them.
+// A Store is an in-memory replica. It stores entries by pointer, so the replicas in one simulation
+// share them.
 type Store struct {
-	snapshot       // the present entries
-	gcIndex  *tree // entries that can be collected
+	snapshot       // the current entries
+	gcIndex  *tree // the entries that have a GC timestamp, in that order
 	logs     map[store.Origin]*log
 	vector   store.VersionVector
 	trimmed  store.VersionVector
@@ -28,12 +29,12 @@ type Store struct {
 	staged   map[store.Upload]*staged
 	kept     map[store.Upload]bool
 
-	// undo restores the last synced commit, in reverse order. It is nil if all
-	// commits are synced.
+	// undo holds the functions that restore the state of the last synced commit when they are run
+	// in reverse order. It is nil if all commits are synced.
 	undo      []func(*Store)
-	savedLogs map[store.Origin]bool // in undo
+	savedLogs map[store.Origin]bool // the logs that undo already restores
 	failing   failing
-	crashes   int         // a batch is valid until the next crash
+	crashes   int         // counts crashes, each of which invalidates the open batches
 	seek      store.Entry // reused by get, to avoid an allocation
 }
 
@@ -124,8 +125,7 @@ func (s *Store) NewBatch() store.Batch {
 	return &batch{store: s, crashes: s.crashes, entries: map[store.Key]*store.Entry{}}
 }
 
-// Snapshot implements store.Store. It copies nothing; later writes copy the
-// tree nodes that they change.
+// Snapshot implements store.Store. It takes constant time, because the tree is copy-on-write.
 func (s *Store) Snapshot() (store.Snapshot, error) {
 	if err := s.usable(); err != nil {
 		return nil, err

@@ -9,7 +9,7 @@ import (
 
 type staged struct {
 	data   []byte
-	synced []byte // survives a crash; may share memory with data
+	synced []byte // the data that survives a crash; may share memory with data
 }
 
 // Stage implements store.Staging.
@@ -23,7 +23,7 @@ func (s *Store) Stage(u store.Upload, offset int64, data []byte) error {
 		s.staged[u] = at
 	}
 	if offset < int64(len(at.synced)) {
-		at.data = slices.Clone(at.data) // synced shares it
+		at.data = slices.Clone(at.data) // do not overwrite the synced data
 	}
 	if end := int(offset) + len(data); end > len(at.data) {
 		at.data = append(at.data, make([]byte, end-len(at.data))...)

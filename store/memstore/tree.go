@@ -8,7 +8,7 @@ import (
 	"hearsay/store"
 )
 
-// A tree holds entries in some order. It is copied on write, node by node.
+// A tree is a copy-on-write B-tree of entries.
 type tree = btree.BTreeG[*store.Entry]
 
 func newTree(compare func(a, b *store.Entry) int) *tree {

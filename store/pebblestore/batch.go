@@ -17,19 +17,19 @@ var (
 	errSeq  = errors.New("pebblestore: rows are numbered from 1")
 )
 
-// A batch reads through a map. An indexed batch of Pebble is slower: it sorts
-// and decodes.
+// A batch implements store.Batch. It reads its own writes from a map, because Pebble's indexed
+// batch has to sort keys and decode values, which is several times slower.
 type batch struct {
 	store *Store
 	done  bool
 
 	writes  *pebble.Batch
-	entries map[store.Key]*store.Entry // written or read by the batch; nil for none
-	buckets map[int]store.Bucket       // as the batch leaves them
-	trimmed store.VersionVector        // by the batch
-	vectors []func(*Store)             // changes of the store's version vector and trimmed
+	entries map[store.Key]*store.Entry // the entries written or read by the batch; nil means absent
+	buckets map[int]store.Bucket       // the new values of the buckets that changed
+	trimmed store.VersionVector        // how far the batch has trimmed each log
+	vectors []func(*Store)             // updates to apply to Store.vector and Store.trimmed on commit
 	newest  clock.Timestamp
-	buf     []byte // the last record; Pebble copies it
+	buf     []byte // scratch space for records, which Pebble copies
 }
 
 // NewBatch implements store.Store.
@@ -47,7 +47,7 @@ func (b *batch) usable() error {
 	return nil
 }
 
-// Only an indexed batch returns errors.
+// The following helpers ignore Pebble's errors, because only an indexed batch returns any.
 
 func (b *batch) set(key, value []byte) { _ = b.writes.Set(key, value, nil) }
 func (b *batch) delete(key []byte)     { _ = b.writes.Delete(key, nil) }
@@ -55,7 +55,7 @@ func (b *batch) deleteRange(first, last []byte) {
 	_ = b.writes.DeleteRange(first, append(last, 0), nil)
 }
 
-// setRecord keeps the memory of record for the next one.
+// setRecord writes a record and keeps its buffer for encoding the next one.
 func (b *batch) setRecord(key, record []byte) {
 	b.set(key, record)
 	b.buf = record
@@ -69,8 +69,8 @@ func (b *batch) Get(key store.Key) (*store.Entry, error) {
 	return e, err
 }
 
-// lookup returns nil for an absent key. It caches, because Put needs the former
-// entry again.
+// lookup returns the entry of key, or nil if there is none. It caches the result, because a node
+// reads a key before writing it and Put needs the old entry again.
 func (b *batch) lookup(key store.Key) (*store.Entry, error) {
 	if err := b.usable(); err != nil {
 		return nil, err
@@ -96,7 +96,7 @@ func (b *batch) Put(e *store.Entry) error {
 	if old == nil {
 		b.set(hashKey(b.buf, e.Key), nil)
 	}
-	if t, ever := e.GCTimestamp(); ever {
+	if t, ok := e.GCTimestamp(); ok {
 		b.set(gcKey(t, e.Key), nil)
 	}
 	if e.Manifest != nil {
@@ -120,12 +120,13 @@ func (b *batch) Remove(key store.Key) error {
 	return nil
 }
 
-// Collect reads the index of GC timestamps. Superseded entries stay there: a
-// look-up here is cheaper than one at every write.
+// Collect implements store.Batch by scanning the index of GC timestamps. The index also lists
+// entries that have been overwritten, because checking each entry here is cheaper than updating the
+// index on every write.
 func (b *batch) Collect(stable clock.Timestamp, limit int) (removed []*store.Entry, more bool, err error) {
 	var keys []store.Key
 	var last []byte
-	err = b.store.during(func() error {
+	err = b.store.whileOpen(func() error {
 		return each(b.store.db, []byte{kindGC}, gcKeyPrefix(stable.Next()), func(k, _ []byte) (bool, error) {
 			if more = len(keys) >= limit; more {
 				return false, nil
@@ -148,7 +149,8 @@ func (b *batch) Collect(stable clock.Timestamp, limit int) (removed []*store.Ent
 			return nil, false, err
 		}
 	}
-	// One range tombstone, so that no later iterator steps over single ones.
+	// Delete the scanned part of the index with one range tombstone, so that later scans do not
+	// have to step over many point tombstones.
 	b.deleteRange([]byte{kindGC}, last)
 	return removed, more, nil
 }
@@ -245,8 +247,8 @@ func (b *batch) Commit(sync bool) error {
 	return nil
 }
 
-// write turns a panic of Pebble into an error. Pebble panics, here or in its
-// logger, if a log cannot be written.
+// write commits the Pebble batch. If the WAL cannot be written, Pebble panics, either directly or
+// through its logger, and write converts that panic into an error.
 func (b *batch) write(sync bool) (err error) {
 	defer func() {
 		if r := recover(); r != nil {

@@ -146,9 +146,9 @@ func row(seq uint64) store.Row {
 	}
 }
 
-// numbered is write number seq of fra. A hundred fill more than one table. They
-// are no larger because Pebble searches a torn record for a flipped bit, in
-// quadratic time.
+// numbered returns write number seq of the origin fra. A hundred of these fill more than one
+// sstable. They are not larger because Pebble takes quadratic time to search a torn record for a
+// flipped bit.
 func numbered(seq uint64) *store.Entry {
 	r := row(seq)
 	value := make([]byte, 4<<10)

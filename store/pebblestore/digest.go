@@ -10,8 +10,8 @@ import (
 // Digest implements store.Store.
 func (s *Store) Digest() ([]store.Bucket, error) { return s.digest, s.usable() }
 
-// Bucket implements store.Store. It skips a key without an entry, which only
-// corruption can leave.
+// Bucket implements store.Store. It skips index records whose entry is missing, which can happen
+// only after corruption.
 func (s *Store) Bucket(i int) ([]*store.Entry, error) {
 	bound := func(i int) []byte { return binary.BigEndian.AppendUint64([]byte{kindHash}, uint64(i)<<52) }
 	upper := bound(i + 1)

@@ -140,7 +140,7 @@ func TestOpenRefusesAnEarlierFormat(t *testing.T) {
 	}
 }
 
-// Bytes that parse must encode to bytes that parse to the same.
+// Any record that parses must survive a round trip through encoding and parsing.
 func FuzzParse(f *testing.F) {
 	f.Add(entryRecord(nil, &store.Entry{Value: []byte("v"), Metadata: []byte("{}"), Expires: -1, Seq: 1}))
 	f.Add(entryRecord(nil, &store.Entry{Tombstone: true, Seq: 1 << 63}))

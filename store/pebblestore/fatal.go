@@ -9,12 +9,12 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// After some disk failures Pebble holds its locks half open. A return, a panic
-// or runtime.Goexit would then end the process without a message. So the
-// store's owner gets the error first, in that goroutine.
+// Some disk failures leave Pebble's mutexes in an inconsistent state. Returning, panicking or
+// calling runtime.Goexit would then crash the process with a message that hides the cause. The
+// store therefore passes the error to Options.Fatal first, on the goroutine that failed.
 
-// A fatalHandler reports such failures while the store is open, and makes Open
-// fail before that. It is Pebble's logger too.
+// A fatalHandler passes such failures to Options.Fatal while the store is open. While the store is
+// still opening, it makes Open return them instead. It also serves as Pebble's logger.
 type fatalHandler struct {
 	onFatal func(error) // may be nil
 	opened  atomic.Bool
@@ -25,21 +25,24 @@ func newFatalHandler(onFatal func(error)) *fatalHandler {
 	return &fatalHandler{onFatal: onFatal, openErr: make(chan error, 1)}
 }
 
-// report returns only if the owner set no handler.
-func (e *fatalHandler) report(err error) {
-	if e.opened.Load() && e.onFatal != nil {
-		e.onFatal(err)
+// report passes err to the handler, which does not return. It does nothing if there is no handler
+// or the store is not open.
+func (h *fatalHandler) report(err error) {
+	if h.opened.Load() && h.onFatal != nil {
+		h.onFatal(err)
 	}
 }
 
 func (*fatalHandler) Infof(string, ...any)  {}
 func (*fatalHandler) Errorf(string, ...any) {}
 
-// commitFailed is Pebble's message for a failed commit, which can be unwound.
+// commitFailed is the message that Pebble logs for a failed commit. It is safe to recover from a
+// panic at that point.
 const commitFailed = "pebble: fatal commit error: %v"
 
-// Fatalf must not return, or Pebble would go on as if nothing had happened.
-func (e *fatalHandler) Fatalf(format string, args ...any) {
+// Fatalf implements pebble.Logger. It must not return, because Pebble would continue as if nothing
+// had happened.
+func (h *fatalHandler) Fatalf(format string, args ...any) {
 	var cause error
 	for _, a := range args {
 		if err, ok := a.(error); ok {
@@ -50,17 +53,18 @@ func (e *fatalHandler) Fatalf(format string, args ...any) {
 		cause = fmt.Errorf(format, args...)
 	}
 	switch {
-	case !e.opened.Load():
-		e.failOpen(cause)
-		select {} // any goroutine of an abandoned database
+	case !h.opened.Load():
+		h.failOpen(cause)
+		select {} // the database is abandoned, so block this goroutine forever
 	case format != commitFailed:
-		e.report(cause)
+		h.report(cause)
 	}
 	panic(cause)
 }
 
-// openPebble may abandon a database, whose lock the process then keeps.
-func (e *fatalHandler) openPebble(dir string, po *pebble.Options) (db *pebble.DB, abandoned bool, err error) {
+// openPebble opens the database. If a fatal error occurs meanwhile, it abandons the database, and
+// the directory stays locked until the process exits.
+func (h *fatalHandler) openPebble(dir string, po *pebble.Options) (db *pebble.DB, abandoned bool, err error) {
 	type result struct {
 		db  *pebble.DB
 		err error
@@ -73,26 +77,26 @@ func (e *fatalHandler) openPebble(dir string, po *pebble.Options) (db *pebble.DB
 	select {
 	case r := <-opened:
 		return r.db, false, r.err
-	case err := <-e.openErr:
+	case err := <-h.openErr:
 		return nil, true, err
 	}
 }
 
-func (e *fatalHandler) failOpen(err error) {
+func (h *fatalHandler) failOpen(err error) {
 	select {
-	case e.openErr <- err:
+	case h.openErr <- err:
 	default:
 	}
 }
 
-// watchEvents reports logs that cannot be created. While Pebble opens, it also
-// reports background errors, which Pebble would retry for ever.
-func (e *fatalHandler) watchEvents(events *pebble.EventListener) {
+// watchEvents reports a failure to create a WAL file. While the database is opening, it also
+// reports background errors, which Pebble would otherwise retry forever.
+func (h *fatalHandler) watchEvents(events *pebble.EventListener) {
 	onBackgroundError := events.BackgroundError
 	events.BackgroundError = func(err error) {
 		onBackgroundError(err)
-		if !e.opened.Load() {
-			e.failOpen(err)
+		if !h.opened.Load() {
+			h.failOpen(err)
 		}
 	}
 	onWALCreated := events.WALCreated
@@ -101,12 +105,12 @@ func (e *fatalHandler) watchEvents(events *pebble.EventListener) {
 			onWALCreated(i)
 		}
 		if i.Err != nil {
-			e.report(fmt.Errorf("pebblestore: create log: %w", i.Err))
+			h.report(fmt.Errorf("pebblestore: create log: %w", i.Err))
 		}
 	}
 }
 
-// logFS reports logs that cannot be closed.
+// logFS wraps each WAL file in a logFile, to detect a WAL that cannot be closed.
 type logFS struct {
 	vfs.FS
 	fatal *fatalHandler
@@ -132,8 +136,8 @@ func (f logFS) watch(name string, file vfs.File, err error) (vfs.File, error) {
 // Unwrap implements vfs.FS.
 func (f logFS) Unwrap() vfs.FS { return f.FS }
 
-// A logFile remembers its first failure, which is an error of the commit. Only
-// the next call is fatal.
+// A logFile is a WAL file that remembers its first I/O error. Pebble returns that error from the
+// commit, so it is not fatal yet. It becomes fatal when Pebble next syncs or closes the file.
 type logFile struct {
 	vfs.File
 	fatal  *fatalHandler

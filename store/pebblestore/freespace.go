@@ -2,7 +2,7 @@ package pebblestore
 
 import "fmt"
 
-// FreeSpace returns the free bytes of the store's file system.
+// FreeSpace returns the number of bytes available on the store's file system.
 func (s *Store) FreeSpace() (uint64, error) {
 	usage, err := s.fs.GetDiskUsage(s.staging)
 	if err != nil {

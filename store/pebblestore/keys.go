@@ -9,26 +9,26 @@ import (
 	"hearsay/store"
 )
 
-// A key begins with a letter for its kind. A changed layout gets a new letter,
-// so that releases never misread each other.
+// Every Pebble key begins with a letter that gives its kind. If the layout of a kind changes, it
+// gets a new letter, so that one release never misreads the keys of another.
 //
-//	e text(namespace) name          entry
-//	l origin seq                    row of an origin's log
-//	w origin                        version vector: seq of origin
-//	t origin                        seq up to which the log was trimmed
-//	d wall logical text(namespace) name   entry with that GC timestamp, or a superseded one
-//	n                               newest timestamp
-//	m name                          meta value
-//	u boot number                   upload that an entry's manifest names
-//	b bucket                        digest of a bucket
-//	p hash text(namespace) name     entry, by Key.Hash
+//	e text(namespace) name                an entry
+//	l origin seq                          a row of an origin's log
+//	w origin                              the origin's seq in the version vector
+//	t origin                              the seq up to which the origin's log is trimmed
+//	d wall logical text(namespace) name   the index of entries by GC timestamp
+//	n                                     the newest timestamp
+//	m name                                a value stored by SetMeta
+//	u boot number                         a retained upload
+//	b bucket                              a bucket of the digest
+//	p hash text(namespace) name           the index of entries by Key.Hash
 //
-// Keys sort like what they name: entries by namespace and name, rows by origin
-// and seq. An origin is text(node), start, nonce. Numbers are big endian and of
-// fixed width.
+// The encoding preserves order: entries sort by namespace and name, and rows sort by origin and
+// seq. An origin is encoded as text(node), start and nonce. Numbers are big-endian and have a fixed
+// width.
 //
-// Text ends with 00 01, and a 00 in it is written 00 ff. So no text is a prefix
-// of another. A name ends its key and is written as it is.
+// text(s) escapes each 00 byte as 00 ff and appends 00 01, so no encoded text is a prefix of
+// another. A name needs no escaping, because it is always the last part of a key.
 const (
 	kindEntry   = 'e'
 	kindLog     = 'l'
@@ -42,13 +42,13 @@ const (
 	kindHash    = 'p'
 )
 
-var errCorrupt = errors.New("pebblestore: corrupt")
+var errCorrupt = errors.New("pebblestore: corrupt key")
 
 const (
 	textEnd  = "\x00\x01"
 	textZero = "\x00\xff"
 
-	// Bytes of what comes before the namespace in the key of an entry.
+	// The number of bytes that precede the namespace in each kind of key.
 	entryPrefix = 1
 	hashPrefix  = 1 + 8
 	gcPrefix    = 1 + 8 + 4
@@ -56,7 +56,7 @@ const (
 
 func entryKey(k store.Key) []byte { return appendKey(newKey(kindEntry, k), k) }
 
-// hashKey overwrites b.
+// hashKey returns the key of k in the hash index, reusing the memory of b.
 func hashKey(b []byte, k store.Key) []byte {
 	return appendKey(binary.BigEndian.AppendUint64(append(b[:0], kindHash), k.Hash()), k)
 }
@@ -84,7 +84,7 @@ func rowKey(o store.Origin, seq uint64) []byte {
 	return binary.BigEndian.AppendUint64(originKey(kindLog, o), seq)
 }
 
-// parseKey skips the bytes of prefix.
+// parseKey decodes the namespace and name that follow the first prefix bytes of b.
 func parseKey(prefix int, b []byte) (store.Key, error) {
 	namespace, name, err := cutText(string(b[min(prefix, len(b)):]))
 	return store.Key{Namespace: namespace, Name: name}, err
@@ -92,7 +92,7 @@ func parseKey(prefix int, b []byte) (store.Key, error) {
 
 const incarnationSize = 8 + 4 + 4
 
-// parseOriginKey returns what follows the origin.
+// parseOriginKey decodes the origin in a key, and also returns the bytes that follow it.
 func parseOriginKey(b []byte) (o store.Origin, rest []byte, err error) {
 	node, after, err := cutText(string(b[min(1, len(b)):]))
 	if err != nil || len(after) < incarnationSize {
@@ -123,7 +123,7 @@ func appendTime(b []byte, t clock.Timestamp) []byte {
 	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(b, uint64(t.Wall)), t.Logical)
 }
 
-// newKey returns the start of a key with room for all of it.
+// newKey returns the first byte of a key, with enough capacity for the rest.
 func newKey(kind byte, k store.Key) []byte {
 	return append(make([]byte, 0, gcPrefix+len(k.Namespace)+len(textEnd)+len(k.Name)), kind)
 }
@@ -136,7 +136,7 @@ func appendText(b []byte, s string) []byte {
 	return append(append(b, strings.ReplaceAll(s, "\x00", textZero)...), textEnd...)
 }
 
-// cutText splits s after its first text.
+// cutText decodes the text at the start of s, and also returns the remainder.
 func cutText(s string) (text, rest string, err error) {
 	text, rest, found := strings.Cut(s, textEnd)
 	zeros := strings.Count(text, "\x00")

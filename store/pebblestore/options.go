@@ -11,19 +11,22 @@ import (
 
 // Options tunes a Store. Start from DefaultOptions.
 type Options struct {
-	// CacheBytes bounds the block cache.
+	// CacheBytes is the size of Pebble's block cache. The default is 64 MiB.
 	CacheBytes int64
-	// MemTableBytes bounds one memtable. Four may wait before commits do, and a
-	// start replays as much.
+	// MemTableBytes is the size of one memtable. Commits stall when four memtables are waiting to
+	// be flushed, and a restart may have to replay that much of the WAL. It must be between 256 KiB
+	// and 1 GiB. The default is 16 MiB.
 	MemTableBytes int
-	// Compactions bounds concurrent compactions.
+	// Compactions is the maximum number of concurrent compactions, from 1 to 64. The default is the
+	// number of cores, but at most 4.
 	Compactions int
-	FS          vfs.FS // nil is the machine's
-	// Events may be nil. Pebble writes to no log.
+	// FS is the file system. If it is nil, the store uses the operating system's.
+	FS vfs.FS
+	// Events receives Pebble's events and may be nil. Pebble's own log output is discarded.
 	Events *pebble.EventListener
-	// Fatal receives a disk failure after which Pebble can neither continue nor
-	// return. It must not return while the process lives: pending calls never
-	// do. Synced writes are safe. If nil, the process ends at once.
+	// Fatal is called after a disk failure from which Pebble can neither continue nor return an
+	// error. It must end the process or block forever, and pending calls to the store never return.
+	// Synced writes are safe. If Fatal is nil, the process crashes.
 	Fatal func(error)
 }
 
@@ -54,40 +57,40 @@ func (o Options) Validate() error {
 	return nil
 }
 
-// format only moves forward, and an older release cannot open a directory that
-// moved. So it is pinned.
+// format is the version of Pebble's on-disk format. It is pinned because an upgrade cannot be
+// undone, and an older release cannot open an upgraded directory.
 const format = pebble.FormatValueSeparation
 
-func (o Options) pebble(e *fatalHandler) *pebble.Options {
+func (o Options) pebble(fatal *fatalHandler) *pebble.Options {
 	events := pebble.EventListener{}
 	if o.Events != nil {
 		events = *o.Events
 	}
-	// Otherwise Pebble would log, and end the process at a corrupt block. Here
-	// the read returns the error.
+	// By default, Pebble logs these events and exits when it finds a corrupt block. With empty
+	// handlers, the read returns an error instead.
 	if events.BackgroundError == nil {
 		events.BackgroundError = func(error) {}
 	}
 	if events.DataCorruption == nil {
 		events.DataCorruption = func(pebble.DataCorruptionInfo) {}
 	}
-	e.watchEvents(&events)
+	fatal.watchEvents(&events)
 	p := &pebble.Options{
 		FormatMajorVersion: format,
-		FS:                 logFS{o.FS, e},
+		FS:                 logFS{o.FS, fatal},
 		CacheSize:          o.CacheBytes,
 		MemTableSize:       uint64(o.MemTableBytes),
-		// for bursts during a slow flush
+		// Absorb bursts of writes during a slow flush.
 		MemTableStopWritesThreshold: 4,
 		CompactionConcurrencyRange:  func() (lower, upper int) { return 1, o.Compactions },
-		// Reads look into each sublevel, so compact early.
+		// Every read searches each L0 sublevel, so compact early.
 		L0CompactionThreshold: 2,
 		L0StopWritesThreshold: 20,
-		Logger:                e,
+		Logger:                fatal,
 		EventListener:         &events,
 	}
-	// Each write looks up its key, and new keys are on no level. Get ignores
-	// the last level's filters.
+	// Bloom filters speed up the lookup that precedes each write, especially for new keys. The last
+	// level has none, because Get does not use filters there.
 	for i := range p.Levels {
 		p.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
 	}

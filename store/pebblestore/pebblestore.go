@@ -1,6 +1,6 @@
-// Package pebblestore is a replica on disk, in Pebble.
+// Package pebblestore implements store.Store on disk, using Pebble. It is not a public API.
 //
-// keys.go and record.go define the format.
+// The on-disk format is described in keys.go and record.go.
 package pebblestore
 
 import (
@@ -21,19 +21,21 @@ import (
 // ErrLocked is returned by Open for a directory that is already open.
 var ErrLocked = errors.New("pebblestore: the data directory is in use by another node; stop that node, or choose another directory")
 
-// A Store is safe for concurrent use, a batch is not.
+// A Store is a replica on disk. It is safe for concurrent use, but its batches are not.
 type Store struct {
 	db      *pebble.DB
 	fatal   *fatalHandler
 	lock    *pebble.Lock
 	fs      vfs.FS
-	staging string // directory of uploads, one file each
+	staging string // the directory that has one file for each upload
 
-	closeMu sync.RWMutex // read-locked by every call that touches db, locked by Close
+	closeMu sync.RWMutex // held for reading by every call that uses db, and for writing by Close
 
-	mu        sync.Mutex // guards err and snapshots, and the rest between Commit and other goroutines
-	err       error      // of every call: the first failed commit, or store.ErrClosed
-	snapshots int        // open ones
+	// mu guards the fields below. The goroutine that commits may read vector, trimmed, newest and
+	// digest without it, because only Commit changes them.
+	mu        sync.Mutex
+	err       error // returned by every call once set: a failed commit's error, or store.ErrClosed
+	snapshots int   // the number of open snapshots
 	vector    store.VersionVector
 	trimmed   store.VersionVector
 	newest    clock.Timestamp
@@ -63,26 +65,26 @@ func open(dir string, opt Options) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := newFatalHandler(opt.Fatal)
-	po := opt.pebble(e)
+	fatal := newFatalHandler(opt.Fatal)
+	po := opt.pebble(fatal)
 	po.Lock = lock
-	db, abandoned, err := e.openPebble(dir, po)
+	db, abandoned, err := fatal.openPebble(dir, po)
 	if abandoned {
 		return nil, err
 	}
 	if err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
-	e.opened.Store(true)
-	s := &Store{db: db, fatal: e, lock: lock, digest: make([]store.Bucket, store.Buckets), fs: opt.FS, staging: opt.FS.PathJoin(dir, "staging")}
+	fatal.opened.Store(true)
+	s := &Store{db: db, fatal: fatal, lock: lock, digest: make([]store.Bucket, store.Buckets), fs: opt.FS, staging: opt.FS.PathJoin(dir, "staging")}
 	if err := errors.Join(s.fs.MkdirAll(s.staging, 0o750), s.syncDirectory(dir), s.loadDigest(), s.load()); err != nil {
 		return nil, errors.Join(err, db.Close(), lock.Close())
 	}
 	return s, nil
 }
 
-// lockDirectory returns ErrLocked for a lock that is held, and a path error if
-// it cannot be created.
+// lockDirectory locks dir. It returns ErrLocked if the lock is already held, and a path error if
+// the lock file cannot be created.
 func lockDirectory(dir string, fsys vfs.FS) (*pebble.Lock, error) {
 	lock, err := pebble.LockDirectory(dir, fsys)
 	if _, isPath := errors.AsType[*fs.PathError](err); err == nil || isPath {
@@ -118,8 +120,8 @@ func (s *Store) usable() error {
 	return s.err
 }
 
-// during calls f unless s is closed or a commit failed. Close waits for f.
-func (s *Store) during(f func() error) error {
+// whileOpen calls f unless s is closed or a commit has failed. Close waits for f to return.
+func (s *Store) whileOpen(f func() error) error {
 	s.closeMu.RLock()
 	defer s.closeMu.RUnlock()
 	if err := s.usable(); err != nil {
@@ -128,9 +130,9 @@ func (s *Store) during(f func() error) error {
 	return f()
 }
 
-// read is during with a result.
+// read is like whileOpen, for a function that returns a result.
 func read[T any](s *Store, f func() (T, error)) (found T, err error) {
-	err = s.during(func() (err error) {
+	err = s.whileOpen(func() (err error) {
 		found, err = f()
 		return err
 	})
@@ -173,29 +175,29 @@ func (s *Store) Meta(name string) ([]byte, error) {
 	})
 }
 
-// Checkpoint copies all commits to a new store in dir, without the staging. On the
-// same file system it links the tables.
+// Checkpoint copies all committed state, except for staged uploads, to a new store in dir. If dir
+// is on the same file system, the sstables are hard-linked instead of copied.
 func (s *Store) Checkpoint(dir string) error {
-	return s.during(func() error { return s.db.Checkpoint(dir, pebble.WithFlushedWAL()) })
+	return s.whileOpen(func() error { return s.db.Checkpoint(dir, pebble.WithFlushedWAL()) })
 }
 
-// Close waits for pending calls. While a snapshot is open it fails and changes
-// nothing. After a failed commit it abandons the database, which stays locked
-// until the process ends.
+// Close waits for pending calls and closes the store. If a snapshot is still open, it returns an
+// error and leaves the store open. After a failed commit, it abandons the database instead of
+// closing it, and the directory stays locked until the process exits.
 func (s *Store) Close() error {
 	s.closeMu.Lock()
 	defer s.closeMu.Unlock()
 	if err := s.endCalls(); err != nil {
 		return err
 	}
-	s.fatal.opened.Store(false) // later failures are errors of Close
+	s.fatal.opened.Store(false) // Close returns any further failures as errors
 	if err := errors.Join(s.db.Close(), s.lock.Close()); err != nil {
 		return fmt.Errorf("close: %w", err)
 	}
 	return nil
 }
 
-// endCalls makes later calls fail, or returns why db must not be closed.
+// endCalls makes all later calls fail. It returns an error if the database must not be closed.
 func (s *Store) endCalls() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

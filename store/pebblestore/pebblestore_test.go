@@ -133,8 +133,8 @@ func TestCloseRefusesWhileSnapshotsAreOpen(t *testing.T) {
 	}
 }
 
-// A node's calls at once: one writer, readers of its snapshots, calls on the
-// store, and at last Close.
+// The test makes the same concurrent calls as a node: one writer, readers of snapshots, reads of
+// the store itself, and finally Close.
 func TestReadersBesideOneWriter(t *testing.T) {
 	s := open(t, vfs.NewMem())
 	var readers sync.WaitGroup

@@ -50,8 +50,8 @@ func (s *Store) RowsAboveGaps(node store.NodeID, limit int) ([]store.LogRow, err
 	return read(s, func() ([]store.LogRow, error) { return rowsAboveGaps(s.db, node, vector, limit) })
 }
 
-// Snapshot implements store.Store. Close it soon, because Pebble keeps
-// overwritten data until then.
+// Snapshot implements store.Store. Close the snapshot promptly, because Pebble keeps overwritten
+// data on disk while it is open.
 func (s *Store) Snapshot() (store.Snapshot, error) {
 	return read(s, func() (store.Snapshot, error) {
 		s.mu.Lock()
@@ -63,7 +63,8 @@ func (s *Store) Snapshot() (store.Snapshot, error) {
 	})
 }
 
-// A snapshot reads without a lock, because the store cannot close before it.
+// A snapshot implements store.Snapshot. It needs no lock, because the store refuses to close while
+// a snapshot is open.
 type snapshot struct {
 	store *Store
 	db    atomic.Pointer[pebble.Snapshot] // nil once closed
@@ -85,7 +86,7 @@ func (s *snapshot) Scan(start, end store.Key, limit int) ([]*store.Entry, error)
 	return scan(db, start, end, limit)
 }
 
-// Close must not run beside reads of s.
+// Close must not be called concurrently with reads from s.
 func (s *snapshot) Close() error {
 	db := s.db.Swap(nil)
 	if db == nil {
@@ -110,8 +111,8 @@ func get(r pebble.Reader, key store.Key) (*store.Entry, error) {
 	return parseEntry(key, b)
 }
 
-// each calls f for the records from lower to before upper, until f returns
-// false. F must not keep its arguments.
+// each calls f for every record with a key in [lower, upper), until f returns false or an error.
+// The arguments of f are valid only during the call.
 func each(r pebble.Reader, lower, upper []byte, f func(key, value []byte) (more bool, err error)) error {
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: lower, UpperBound: upper})
 	if err != nil {
@@ -146,7 +147,8 @@ func scan(r pebble.Reader, start, end store.Key, limit int) (found []*store.Entr
 	return found, err
 }
 
-// rows ends before a gap. The rows up to held have none.
+// rows reads consecutive rows and stops at the first gap. The version vector's sequence number,
+// held, is used only to size the result.
 func rows(r pebble.Reader, origin store.Origin, after, held uint64, limit int) (found []store.Row, err error) {
 	if limit <= 0 {
 		return nil, nil

@@ -8,8 +8,8 @@ import (
 	"hearsay/store/msgpack"
 )
 
-// A record is the value of a key: a byte for its format, then fields as
-// store.Codec writes them. The key is not repeated.
+// A record is the value of a Pebble key. It consists of a format byte followed by fields in the
+// encoding of store.Codec, and it omits whatever the key already contains.
 //
 //	entry      format entry
 //	row        format timestamp namespace name
@@ -18,17 +18,17 @@ import (
 //	bucket     format count sum newest
 //	upload     format
 //
-// The codec is lenient, because a store holds whatever it is given.
+// The codec is lenient, because validating entries is the job of the layers above the store.
 type record struct{ store.Codec }
 
 const recordFormat = 2
 
-// create makes r overwrite b.
+// create prepares r to encode a record, reusing the memory of b.
 func (r *record) create(b []byte) {
 	r.Cursor = msgpack.Writer(append(b[:0], recordFormat), msgpack.Lenient)
 }
 
-// open makes r read b.
+// open prepares r to decode b, and checks the format byte.
 func (r *record) open(b []byte) {
 	r.Cursor = msgpack.Reader(b, msgpack.Lenient)
 	var format uint64
@@ -37,7 +37,7 @@ func (r *record) open(b []byte) {
 	}
 }
 
-// done returns the error of a record that was read.
+// done finishes decoding and returns the first error.
 func (r *record) done() error {
 	if err := r.Done(); err != nil {
 		return fmt.Errorf("pebblestore: unreadable record: %w", err)
@@ -65,8 +65,8 @@ func (r *record) bucket(c *store.Bucket) {
 	r.Timestamp("newest", &c.Newest)
 }
 
-// The functions that return a record overwrite b. Those that parse one keep
-// nothing of b.
+// The functions below that encode a record reuse the memory of b. Those that parse a record do not
+// retain b.
 
 func entryRecord(b []byte, e *store.Entry) []byte {
 	var r record
@@ -122,7 +122,8 @@ func newestRecord(b []byte, t clock.Timestamp) []byte {
 	return r.Written()
 }
 
-// parse is for the records that are read only at a start.
+// parse decodes a record by calling fields. It allocates more than the specialized functions, so it
+// is used only at startup.
 func parse(b []byte, fields func(*record)) error {
 	var r record
 	r.open(b)

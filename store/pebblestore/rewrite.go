@@ -8,15 +8,15 @@ import (
 	"hearsay/store"
 )
 
-// Rewrite copies all commits to a new store in dir, without the staging. It passes each entry to change,
-// which may alter its value and metadata. Unlike a checkpoint, the copy has no trace of older entries.
-// No batch may commit meanwhile.
+// Rewrite copies all committed state, except for staged uploads, to a new store in dir. It passes
+// each entry to change, which may alter the value and metadata. Unlike a checkpoint, the copy
+// contains no remnants of overwritten entries. No batch may be committed while Rewrite runs.
 func (s *Store) Rewrite(dir string, change func(*store.Entry)) error {
 	to, err := Open(dir, DefaultOptions())
 	if err != nil {
 		return err
 	}
-	return errors.Join(s.during(func() error { return s.rewrite(to, change) }), to.Close())
+	return errors.Join(s.whileOpen(func() error { return s.rewrite(to, change) }), to.Close())
 }
 
 func (s *Store) rewrite(to *Store, change func(*store.Entry)) error {
@@ -40,7 +40,7 @@ func (s *Store) rewrite(to *Store, change func(*store.Entry)) error {
 		return err
 	}
 	for i, bucket := range to.digest {
-		bucket.Newest = s.digest[i].Newest // removed entries count too
+		bucket.Newest = s.digest[i].Newest // includes entries that have been removed
 		if err := to.db.Set(bucketKey(i), bucketRecord(nil, bucket), pebble.NoSync); err != nil {
 			return err
 		}

@@ -13,8 +13,8 @@ import (
 	"hearsay/store"
 )
 
-// An upload is a file of its own. Through Pebble, a large value would be
-// written at least three times, and fill its memtables.
+// Each upload is stored in a separate file. If a large value went through Pebble, it would fill the
+// memtables and be written to disk at least three times.
 
 const stagingWrites vfs.DiskWriteCategory = "staging" // for disk statistics
 
@@ -42,7 +42,7 @@ func (s *Store) SyncStaged(u store.Upload) error {
 }
 
 func (s *Store) edit(u store.Upload, change func(vfs.File) error) error {
-	return s.during(func() error {
+	return s.whileOpen(func() error {
 		f, err := s.fs.OpenReadWrite(s.path(u), stagingWrites)
 		if err == nil {
 			err = errors.Join(change(f), f.Close())
@@ -56,7 +56,7 @@ func (s *Store) edit(u store.Upload, change func(vfs.File) error) error {
 
 // ReadStaged implements store.Staging.
 func (s *Store) ReadStaged(u store.Upload, offset int64, buf []byte) error {
-	return s.during(func() error {
+	return s.whileOpen(func() error {
 		f, err := s.fs.Open(s.path(u))
 		if errors.Is(err, fs.ErrNotExist) {
 			return store.ErrNotFound
@@ -78,7 +78,7 @@ func (s *Store) ReadStaged(u store.Upload, offset int64, buf []byte) error {
 
 // Drop implements store.Staging.
 func (s *Store) Drop(u store.Upload) error {
-	return s.during(func() error {
+	return s.whileOpen(func() error {
 		_, closer, err := s.db.Get(uploadKey(u))
 		if err == nil {
 			return closer.Close()
@@ -112,7 +112,7 @@ func (s *Store) Uploads() (staged []store.Upload, err error) {
 	names, err := read(s, func() ([]string, error) { return s.fs.List(s.staging) })
 	for _, name := range names {
 		var u store.Upload
-		if _, err := fmt.Sscanf(name, "%x-%x", &u.Boot, &u.Number); err == nil && name == u.String() { // else a foreign file
+		if _, err := fmt.Sscanf(name, "%x-%x", &u.Boot, &u.Number); err == nil && name == u.String() { // ignore other files
 			staged = append(staged, u)
 		}
 	}

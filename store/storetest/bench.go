@@ -11,8 +11,8 @@ import (
 
 const benchKeys = 100_000
 
-// Benchmark measures one writer and the reads beside it, on values of 256
-// bytes. It closes the stores that open returns.
+// Benchmark measures commits and reads with values of 256 bytes. It closes the stores that open
+// returns.
 func Benchmark(b *testing.B, open func(b *testing.B) store.Store) {
 	for _, c := range []struct {
 		name  string
@@ -76,8 +76,8 @@ func Benchmark(b *testing.B, open func(b *testing.B) store.Store) {
 	}
 }
 
-// fillStore commits the writes first to last as one batch. Like a node, it
-// looks up each key first.
+// fillStore commits the writes numbered first to last as one batch. Like a node, it looks up each
+// key before writing it.
 func fillStore(t tb, s store.Store, first, last uint64, sync bool) {
 	commit(t, s, sync, func(b store.Batch) error {
 		for seq := first; seq <= last; seq++ {

@@ -7,8 +7,8 @@ import (
 	"hearsay/store"
 )
 
-// A testCase is what random operations do not reach. Check returns the store,
-// which a crash replaces.
+// A testCase covers behavior that the random operations do not reach. Its check function returns
+// the store, because a crash replaces it.
 type testCase struct {
 	name  string
 	check func(t *testing.T, s store.Store, crash func() store.Store) store.Store
@@ -81,7 +81,7 @@ var cases = []testCase{
 		must(t, b.Close())
 		must(t, old.Put(put("a", "1", 1)))
 		s = crash()
-		_ = old.Commit(true) // fails, or changes the former store
+		_ = old.Commit(true) // either fails or changes only the store from before the crash
 		must(t, old.Close())
 		_, err := s.Get(key("a"))
 		wantError(t, "Get", err, store.ErrNotFound)
@@ -98,12 +98,12 @@ var cases = []testCase{
 		wantStaged(t, s, u, "abcdefghi")
 		wantError(t, "ReadStaged past the end", s.ReadStaged(u, 6, make([]byte, 4)), store.ErrNotFound)
 		must(t, s.Drop(u))
-		stage(t, s, u, "a") // begins again, empty
+		stage(t, s, u, "a") // starts a new, empty upload
 		wantError(t, "ReadStaged past the end", s.ReadStaged(u, 0, make([]byte, 2)), store.ErrNotFound)
 		return s
 	}},
 
-	{"an upload is kept while an entry names it", func(t *testing.T, s store.Store, crash func() store.Store) store.Store {
+	{"an upload is retained while an entry refers to it", func(t *testing.T, s store.Store, crash func() store.Store) store.Store {
 		kept, released, discarded, loose := upload(1), upload(2), upload(3), upload(4)
 		for _, u := range []store.Upload{kept, released, discarded} {
 			stage(t, s, u, "abc")
@@ -131,7 +131,7 @@ var cases = []testCase{
 		return s
 	}},
 
-	{"a crash undoes what a lost commit kept and released", func(t *testing.T, s store.Store, crash func() store.Store) store.Store {
+	{"a crash undoes the retention and release of uploads by a lost commit", func(t *testing.T, s store.Store, crash func() store.Store) store.Store {
 		old, next := upload(1), upload(2)
 		stage(t, s, old, "old")
 		stage(t, s, next, "new")
@@ -153,7 +153,7 @@ var cases = []testCase{
 		return s
 	}},
 
-	{"what is closed says so", func(t *testing.T, s store.Store, _ func() store.Store) store.Store {
+	{"calls after Close return ErrClosed", func(t *testing.T, s store.Store, _ func() store.Store) store.Store {
 		snap, err := s.Snapshot()
 		must(t, err)
 		must(t, snap.Close())

@@ -15,7 +15,8 @@ import (
 	"hearsay/store"
 )
 
-// A model is the content of a store in its simplest form.
+// A model is the simplest possible implementation of a store. The tests compare a real store with
+// it.
 type model struct {
 	entries map[store.Key]*store.Entry
 	touched map[int]clock.Timestamp // the newest timestamp per bucket
@@ -34,7 +35,7 @@ func (m *model) clone() *model {
 	return &model{maps.Clone(m.entries), maps.Clone(m.touched), maps.Clone(m.rows), m.vector.Clone(), m.trimmed.Clone(), m.newest, maps.Clone(m.metas)}
 }
 
-// write does one random operation in b and in m.
+// write applies the same random operation to b and to m.
 func (m *model) write(t *rapid.T, b store.Batch) {
 	o := someOrigins.Draw(t, "origin")
 	seq := rapid.Uint64Range(1, 6).Draw(t, "seq")
@@ -98,7 +99,7 @@ func (m *model) scan(start, end store.Key, limit int) (found []*store.Entry) {
 	return found
 }
 
-// rowsAfter ends before a gap.
+// rowsAfter returns consecutive rows and stops at the first gap.
 func (m *model) rowsAfter(o store.Origin, after uint64, limit int) (found []store.Row) {
 	for len(found) < limit {
 		after++
@@ -221,7 +222,7 @@ func (m *model) compareReads(t *rapid.T, r store.Reader) {
 	}
 }
 
-// A run is a store beside the model of what it must hold.
+// A run pairs a store with the model of its expected content.
 type run struct {
 	store    store.Store
 	model    *model
@@ -234,7 +235,7 @@ type view struct {
 	model *model
 }
 
-// commit fills a batch, which may be discarded.
+// commit fills a batch, and then randomly commits or discards it.
 func (r *run) commit(t *rapid.T, fill func(store.Batch, *model)) {
 	b, next := r.store.NewBatch(), r.model.clone()
 	defer b.Close()
@@ -262,7 +263,7 @@ func (r *run) closeViews(t *rapid.T) {
 	r.views = nil
 }
 
-// collect also covers entries that need several batches.
+// collect garbage collects with a small limit, so that it sometimes needs several batches.
 func (r *run) collect(t *rapid.T) {
 	stable, limit := someTimestamps.Draw(t, "stable"), rapid.IntRange(1, 3).Draw(t, "limit")
 	var got []*store.Entry
@@ -287,7 +288,7 @@ func (r *run) collect(t *rapid.T) {
 	r.unsynced = []*model{r.model}
 }
 
-// testRandom does random operations, and compares all answers with the model.
+// testRandom applies random operations and compares every result with the model.
 func testRandom(t *testing.T, open Opener) {
 	rapid.Check(t, func(rt *rapid.T) {
 		s, crash := open(t)

@@ -9,8 +9,8 @@ import (
 	"hearsay/store"
 )
 
-// Few, so that they collide. The texts have bytes that an encoding might
-// confuse.
+// The generators draw from small sets, so that operations often hit the same key or origin. The
+// strings contain the bytes that a key encoding is most likely to mishandle.
 var (
 	someNodes = []store.NodeID{"", "a", "a\x00", "a\xff"}
 	someMetas = []string{"", "m", "n"}

@@ -1,4 +1,4 @@
-// Package storetest is the test suite for any store.Store.
+// Package storetest is the conformance test suite for implementations of store.Store.
 package storetest
 
 import (
@@ -11,12 +11,13 @@ import (
 	"hearsay/store"
 )
 
-// An Opener returns an empty store, and a function that crashes it and returns
-// the restarted one. The test closes the store.
+// An Opener returns an empty store, and a function that crashes that store and returns it after the
+// restart. The suite closes the store.
 type Opener func(t *testing.T) (s store.Store, crash func() store.Store)
 
-// Run checks the contract. A crash must leave every commit up to the last
-// synced one, then a prefix of the others.
+// Run checks that the stores returned by open satisfy the contract of store.Store. In particular, a
+// crash must preserve every commit up to the last synced one, followed by some prefix of the later
+// commits.
 func Run(t *testing.T, open Opener) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
@@ -30,7 +31,7 @@ func Run(t *testing.T, open Opener) {
 	t.Run("random operations", func(t *testing.T) { testRandom(t, open) })
 }
 
-// tb is common to *testing.T and *rapid.T.
+// tb is the part of testing.TB that *rapid.T also implements.
 type tb interface {
 	Helper()
 	Errorf(format string, args ...any)
@@ -44,7 +45,7 @@ func must(t tb, err error) {
 	}
 }
 
-// commit commits a batch that fill filled.
+// commit creates a batch, passes it to fill, and commits it.
 func commit(t tb, s store.Store, sync bool, fill func(b store.Batch) error) {
 	t.Helper()
 	b := s.NewBatch()
@@ -66,7 +67,7 @@ func put(name, value string, wall int64) *store.Entry {
 	}
 }
 
-// equal compares entries; an empty value may be nil.
+// equal reports whether two entries are equal, treating a nil value like an empty one.
 func equal(a, b *store.Entry) bool {
 	return a.Key == b.Key && a.Expires == b.Expires && a.Tombstone == b.Tombstone &&
 		a.Version == b.Version && a.Seq == b.Seq && a.Request == b.Request && a.Context.Equal(b.Context) && a.Bookmark.Equal(b.Bookmark) &&

@@ -1,0 +1,22 @@
+// Package store defines the state of one replica and the interface through which a node reads and
+// changes it. Package memstore implements that interface in memory for the simulator, and package
+// pebblestore implements it on disk. Package storetest checks both against a model.
+//
+// A replica consists of:
+//
+//   - the entries, which map each key to its winning write or to a tombstone;
+//   - a log for each [Origin], which maps sequence numbers to the keys that they changed;
+//   - a [VersionVector], which says up to which sequence number each log is complete;
+//   - a digest of the entries, which replicas compare to detect differences;
+//   - a [Staging] for values that are too large to be stored in their entries; and
+//   - a few named values for the node's own state.
+//
+// The store makes no decisions. The layers above it choose which write wins and when the version
+// vector advances.
+//
+// Two timestamps from those layers appear in this package. A replica's resolved timestamp is the time
+// up to which it has every write. The stable timestamp is the time up to which all members have every
+// write, so older tombstones can be garbage collected.
+//
+// DESIGN.md describes the invariants and the reasons for the design.
+package store
