@@ -266,7 +266,7 @@ func TestDevLeadsToOtherPorts(t *testing.T) {
 	}
 }
 
-func TestDevRefuses(t *testing.T) {
+func TestDevNamesATakenPort(t *testing.T) {
 	var at netip.AddrPort
 	var before string
 	for before == "" || !free(before) {
@@ -286,13 +286,6 @@ func TestDevRefuses(t *testing.T) {
 	}{
 		{"the page's port is taken", []string{"--listen", taken.Addr().String()}, exitFailed, []string{"the page", taken.Addr().String(), "in use", "--listen"}},
 		{"a node's port is taken", []string{"--listen", before, "--regions", "1"}, exitFailed, []string{"us-east-1", taken.Addr().String(), "in use", "--listen"}},
-		{"no room for ports", []string{"--listen", "127.0.0.1:65534"}, exitUsage, []string{"leaves no room"}},
-		{"no address", []string{"--listen", "here"}, exitUsage, []string{"--listen", "127.0.0.1:8700"}},
-		{"an address that others reach", []string{"--listen", "0.0.0.0:0"}, exitUsage, []string{"--insecure", "127.0.0.1"}},
-		{"no bound", []string{"--propagation-bound", "999ms"}, exitUsage, []string{"--propagation-bound is 999ms", "at least 1s"}},
-		{"no regions", []string{"--regions", "0"}, exitUsage, []string{"want 1 to 12"}},
-		{"too many nodes", []string{"--nodes-per-region", "10"}, exitUsage, []string{"want 1 to 9"}},
-		{"a bad log level", []string{"--log-level", "loud"}, exitUsage, []string{"debug, info, warn or error"}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

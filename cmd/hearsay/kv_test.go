@@ -133,10 +133,3 @@ func testNamespace(t *testing.T, id string) {
 		t.Errorf("after the delete: %q, want none", out)
 	}
 }
-
-func TestKVWithoutNode(t *testing.T) {
-	r := hearsay(t, "kv", "namespace", "list", "--api", "http://127.0.0.1:1")
-	if r.code != exitNoAnswer || !strings.Contains(r.stderr, "hearsay dev") {
-		t.Errorf("exit code %d, %q; want %d and how to start one", r.code, r.stderr, exitNoAnswer)
-	}
-}

@@ -7,6 +7,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/rogpeppe/go-internal/testscript"
 )
 
 // asMain in the environment turns the test binary into the program. So tests can start, signal
@@ -17,13 +19,21 @@ func TestMain(m *testing.M) {
 	if os.Getenv(asMain) != "" {
 		main()
 	}
+	testscript.Main(withoutSettings{m}, map[string]func(){"hearsay": main})
+}
+
+// withoutSettings runs the tests without the HEARSAY_ variables of the environment. The program
+// that a script starts does not pass through Run, so it keeps the variables that the script sets.
+type withoutSettings struct{ *testing.M }
+
+func (m withoutSettings) Run() int {
 	for _, v := range os.Environ() {
 		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "HEARSAY_") {
 			os.Unsetenv(name) // the developer may use the program too
 		}
 	}
 	os.Setenv("HEARSAY_BALLAST", "0") // it would take 128 MiB for each node
-	os.Exit(m.Run())
+	return m.M.Run()
 }
 
 type result struct {

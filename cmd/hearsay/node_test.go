@@ -5,51 +5,10 @@ import (
 	"bytes"
 	"encoding/json"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
 )
-
-func TestNodeRefuses(t *testing.T) {
-	dir := t.TempDir()
-	short := filepath.Join(dir, "key")
-	if err := os.WriteFile(short, []byte("fifteen bytes..\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	tests := []struct {
-		name string
-		args string
-		want []string
-	}{
-		{"no region", "--cluster c --data " + dir, []string{"--region is required", "HEARSAY_REGION"}},
-		{"no cluster", "--region r --data " + dir, []string{"--cluster is required"}},
-		{"no data", "--region r --cluster c", []string{"--data is required"}},
-		{"a port that others reach", "--region r --cluster c --api 0.0.0.0:0 --data " + dir, []string{"0.0.0.0:0", "--insecure"}},
-		{"a bound that is too small", "--region r --cluster c --propagation-bound 1ms --data " + dir, []string{"--propagation-bound is 1ms, want at least 1s"}},
-		{"a cluster key that is not there", "--region r --cluster c --cluster-key " + dir + "/none --data " + dir, []string{"--cluster-key", "no such file"}},
-		{"a cluster key that is too short", "--region r --cluster c --cluster-key " + short + " --data " + dir, []string{"holds 15 bytes, want 16 to 1024", "openssl"}},
-		{"an address to ask for one to listen at", "--region r --cluster c --api http://127.0.0.1:8701 --data " + dir, []string{"--api", "must be host:port of this machine"}},
-		{"an address without a port", "--region r --cluster c --join nobody --data " + dir, []string{"--join", `"nobody": give host:port`}},
-		{"a URL to answer to", "--region r --cluster c --allow-host http://kv.example.com --data " + dir, []string{"--allow-host", "such as kv.example.com"}},
-		{"an argument", "us-east-1", []string{"takes no arguments"}},
-		{"a bad log format", "--log-format xml", []string{"console or json"}},
-	}
-	for _, tt := range tests {
-		t.Run(tt.name, func(t *testing.T) {
-			r := hearsay(t, append([]string{"node"}, strings.Fields(tt.args)...)...)
-			if r.code != exitUsage || r.stdout != "" {
-				t.Errorf("exit code %d, standard output %q; want %d and nothing", r.code, r.stdout, exitUsage)
-			}
-			for _, w := range tt.want {
-				if !strings.Contains(r.stderr, w) {
-					t.Errorf("standard error %q does not say %q", r.stderr, w)
-				}
-			}
-		})
-	}
-}
 
 // A real process with all flags from the environment.
 func TestNodeProcess(t *testing.T) {
