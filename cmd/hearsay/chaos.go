@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/node/chaos"
+	"hearsay/node/fault"
 	"hearsay/node/server/admin"
 )
 
@@ -21,92 +22,74 @@ func newChaos() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "chaos",
 		Short: "Inject faults into a running cluster",
-		Long: `Inject faults into a running cluster: that of 'hearsay dev', or nodes that were started with
---chaos. NAME, FROM and TO are names of nodes or regions. Each fault ends by itself after --for.
+		Long: `Inject faults into the cluster of 'hearsay dev', or into nodes that were started with --chaos.
+The faults have the same names and parameters as in scenario files, and the part after the dot
+works as a short name. Each fault ends by itself after --for.
 
-One port is enough for 'hearsay dev'. Otherwise --admin needs the admin ports of all nodes. They
-can also be set once, such as 'export HEARSAY_ADMIN=compose' for the containers of 'make cluster'.`,
-		Example: `  hearsay chaos isolate ap-northeast --for 30s
-  hearsay chaos kill eu-west-1
+For 'hearsay dev', --admin needs only one port. Otherwise it must list the admin ports of all nodes.
+For the containers of 'make cluster', use --admin compose or 'export HEARSAY_ADMIN=compose'.`,
+		Example: `  hearsay chaos net.isolate ap-northeast --for 30s
+  hearsay chaos net.loss us-east eu-west --p 20%
+  hearsay chaos proc.crash eu-west-1
   hearsay chaos list
   hearsay chaos heal`,
 	}
-	port := addAdmin(cmd)
+	ports := addAdmin(cmd)
 	var all []*cobra.Command
-	for _, v := range faultCommands {
-		all = append(all, v.command(port))
+	for _, spec := range fault.Specs() {
+		// member.leave only restarts a node after a drain, which is a cluster command.
+		if chaos.Supports(spec) == nil && !fault.Is[fault.MemberLeave](spec) {
+			all = append(all, newFaultCommand(spec, ports))
+		}
 	}
-	return group(cmd, append(all, newChaosHeal(port), newChaosList(port), newChaosRun())...)
+	return group(cmd, append(all, newChaosHeal(ports), newChaosList(ports), newChaosRun())...)
 }
 
-// A faultCommand begins a fault.
-type faultCommand struct {
-	do                  chaos.Kind // unless --fault says another
-	use, short, example string     // the example has only the arguments
-}
-
-var faultCommands = []faultCommand{
-	{chaos.Isolate, "isolate NAME", "Cut a region or a node off from all others, in both directions", "ap-northeast --for 30s"},
-	{chaos.Cut, "cut FROM TO", "Lose everything that one region or node sends to another", "us-east eu-west"},
-	{chaos.Delay, "delay FROM TO", "Delay everything that one region or node sends to another", "us-east eu-west --by 500ms --jitter 100ms"},
-	{chaos.Loss, "loss FROM TO", "Lose a share of the packets from one region or node to another", "us-east eu-west --share 0.2"},
-	{chaos.Bandwidth, "bandwidth FROM TO", "Limit the bandwidth from one region or node to another", "us-east eu-west --rate 125000"},
-	{chaos.Kill, "kill NAME", "Kill a node, or all nodes of a region, and start them again later", "eu-west-1 --for 5s"},
-	{chaos.Wipe, "wipe NAME", "Kill a node, and start it again later without its data", "eu-west-1 --for 5s"},
-	{chaos.Pause, "pause NAME", "Stop a node, or all nodes of a region, and resume them later", "eu-west-1 --for 20s"},
-	{chaos.Step, "clock NAME", "Set the clock of a node wrong", "eu-west-1 --by 1h"},
-	{chaos.Drift, "drift NAME", "Let the clock of a node run fast or slow", "eu-west-1 --ppm 500"},
-	{chaos.SlowDisk, "disk NAME", "Let the disk of a node be slow, hang, fail or be full", "eu-west-1 --fault slow --by 200ms"},
-}
-
-var diskFaults = map[string]chaos.Kind{"slow": chaos.SlowDisk, "stall": chaos.StalledDisk, "full": chaos.FullDisk, "fail": chaos.FailedSync}
-
-// addFaultFlags adds the flags that fit the kind of f.
-func addFaultFlags(cmd *cobra.Command, f *chaos.Fault) {
-	flags, by := cmd.Flags(), (*time.Duration)(&f.By)
-	flags.DurationVar((*time.Duration)(&f.For), "for", time.Minute, "when the fault ends")
-	switch f.Do {
-	case chaos.Delay:
-		flags.DurationVar(by, "by", 0, "additional delay (required)")
-		flags.DurationVar((*time.Duration)(&f.Jitter), "jitter", 0, "the delay varies by up to this")
-	case chaos.Loss:
-		flags.Float64Var(&f.Share, "share", 0, "share of lost packets, from 0 to 1 (required)")
-	case chaos.Bandwidth:
-		flags.Int64Var(&f.Rate, "rate", 0, "bytes a second for each sending node (required)")
-	case chaos.Step:
-		flags.DurationVar(by, "by", 0, "how far the clock is ahead; -1m is behind (required)")
-	case chaos.Drift:
-		flags.Int64Var(&f.PPM, "ppm", 0, "microseconds that the clock gains in each second; with a minus, it loses them (required)")
-	case chaos.SlowDisk:
-		flags.DurationVar(by, "by", 0, "how much longer each sync takes, with --fault slow")
-		kind := addChoice(cmd, "fault", "", "slow (each sync, by --by), stall (no sync ends), full, or fail (a sync fails, and the node stops)", "slow", "stall", "full", "fail")
-		cmd.PreRun = func(*cobra.Command, []string) { f.Do = diskFaults[*kind] }
+// newFaultCommand returns the command that injects faults of the same kind as spec.
+func newFaultCommand(spec fault.Spec, ports *string) *cobra.Command {
+	kind := spec.Kind()
+	_, shortName, _ := strings.Cut(kind.Name, ".")
+	cmd := &cobra.Command{
+		Use:     kind.Name + " NAME",
+		Aliases: []string{shortName},
+		Short:   kind.Summary,
+		Long:    kind.Summary + ".\n\nNAME is a node or a region.",
+		Example: "  hearsay chaos " + kind.Name + " eu-west-1",
 	}
-}
+	if kind.Target == fault.Links {
+		cmd.Use += " [TO]"
+		cmd.Long = kind.Summary + `.
 
-func (v faultCommand) command(ports *string) *cobra.Command {
-	cmd := &cobra.Command{Use: v.use, Short: v.short}
-	cmd.Example = "  hearsay chaos " + cmd.Name() + " " + v.example
-	f := chaos.Fault{Do: v.do}
-	addFaultFlags(cmd, &f)
-	names := len(strings.Fields(v.use)) - 1
-	cmd.ValidArgsFunction = firstArgs(names, completeWith(func(ctx context.Context, _ string) []string {
+NAME and TO are nodes or regions. With TO, the fault affects what NAME sends to TO. Without it,
+the fault affects the traffic between NAME and all other nodes, in both directions.`
+		cmd.Example = "  hearsay chaos " + kind.Name + " us-east eu-west"
+	}
+	if fault.Is[fault.ProcCrash](spec) {
+		cmd.Aliases = append(cmd.Aliases, "kill")
+	}
+	readSpec := addParamFlags(cmd, spec)
+	lasts := cmd.Flags().Duration("for", time.Minute, "how long the fault lasts")
+	cmd.Example += " --for 30s"
+	cmd.ValidArgsFunction = firstArgs(len(strings.Fields(cmd.Use))-1, completeWith(func(ctx context.Context, _ string) []string {
 		nodes, regions := listPlaces(ctx, *ports)
 		return slices.Concat(nodes, regions)
 	}))
-	cmd.RunE = func(cmd *cobra.Command, at []string) error {
-		f.ID = strings.ToLower(rand.Text()[:6])
-		if f.On = at; names == 2 {
-			f.On, f.From, f.To = nil, at[:1], at[1:]
+	cmd.RunE = func(cmd *cobra.Command, names []string) (err error) {
+		f := fault.Fault{ID: strings.ToLower(rand.Text()[:6]), For: *lasts, On: names}
+		if len(names) == 2 {
+			f.On, f.From, f.To = nil, names[:1], names[1:]
 		}
-		if err := f.Validate(); err != nil {
+		if f.Spec, err = readSpec(); err == nil {
+			err = chaos.Validate(f)
+		}
+		if err != nil {
 			return usageError("%w", err)
 		}
-		if err := checkPlaces(cmd, *ports, at); err != nil {
+		if err := checkPlaces(cmd, *ports, names); err != nil {
 			return err
 		}
 		if err := changeFaults(cmd.Context(), *ports, http.MethodPost, "", f); err != nil {
-			_ = changeFaults(cmd.Context(), *ports, http.MethodDelete, "?id="+f.ID, nil) // it also ends by itself
+			_ = changeFaults(cmd.Context(), *ports, http.MethodDelete, "?id="+f.ID, nil) // if this fails, the fault still ends by itself
 			return err
 		}
 		return printFaults(cmd, *ports)
@@ -114,10 +97,36 @@ func (v faultCommand) command(ports *string) *cobra.Command {
 	return cmd
 }
 
+// addParamFlags adds a flag for each parameter of spec, and adds the required ones to the command's
+// example. The returned function builds a spec from the flags.
+func addParamFlags(cmd *cobra.Command, spec fault.Spec) func() (fault.Spec, error) {
+	flags, params := cmd.Flags(), fault.Params(spec)
+	for _, p := range params {
+		switch usage := p.Help + "; a `value` from " + p.Range(); {
+		case p.Unit == fault.UnitBool:
+			flags.Bool(p.Name, false, p.Help)
+		case p.Required:
+			flags.String(p.Name, "", usage+" (required)")
+			cmd.Example += " --" + p.Name + " " + p.Unit.Example()
+		default:
+			flags.String(p.Name, p.Unit.Format(p.Default), usage)
+		}
+	}
+	return func() (fault.Spec, error) {
+		values := map[string]string{}
+		for _, p := range params {
+			if text := flags.Lookup(p.Name).Value.String(); text != "" {
+				values[p.Name] = text
+			}
+		}
+		return fault.New(spec.Kind().Name, values)
+	}
+}
+
 func newChaosHeal(ports *string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "heal [FAULT]",
-		Short:   "End a fault, or all",
+		Short:   "End one fault, or all of them",
 		Example: "  hearsay chaos heal\n  hearsay chaos heal k3vq7a",
 	}
 	cmd.ValidArgsFunction = firstArgs(1, completeWith(func(ctx context.Context, _ string) (ids []string) {
@@ -136,7 +145,7 @@ func newChaosHeal(ports *string) *cobra.Command {
 		incomplete := checkPorts(cmd.Context(), *ports, l, answered)
 		query := ""
 		if len(ids) > 0 {
-			if !slices.ContainsFunc(l.Faults, func(f chaos.Fault) bool { return f.ID == ids[0] }) {
+			if !slices.ContainsFunc(l.Faults, func(f fault.Fault) bool { return f.ID == ids[0] }) {
 				return notFound("there is no fault %s; 'hearsay chaos list' shows all", ids[0])
 			}
 			query = "?" + url.Values{"id": ids}.Encode()
@@ -156,14 +165,14 @@ func newChaosList(ports *string) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"rules"},
-		Short:   "Show the faults that last",
+		Short:   "List the active faults",
 		Example: "  hearsay chaos list\n  hearsay chaos list --output json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			l, answered, err := listFaults(cmd, *ports)
 			if err != nil {
 				return err
 			}
-			if len(l.Faults) == 0 { // "No faults." needs a response of every node
+			if len(l.Faults) == 0 { // "No faults." is only true if every node responded
 				if err := checkPorts(cmd.Context(), *ports, l, answered); err != nil {
 					return fmt.Errorf("only some nodes were checked, and they have no faults: %w", err)
 				}
@@ -173,7 +182,8 @@ func newChaosList(ports *string) *cobra.Command {
 	}
 }
 
-// changeFaults sends a change to all ports at once. Each node applies what concerns it.
+// changeFaults sends a request to all admin ports concurrently. Each node applies the part of the
+// change that concerns it.
 func changeFaults(ctx context.Context, ports, method, query string, body any) error {
 	errs := concurrently(strings.Split(ports, ","), func(_ int, port string) error {
 		return askAdmin(ctx, port, method, chaos.Path+query, body, &faultList{})
@@ -183,14 +193,14 @@ func changeFaults(ctx context.Context, ports, method, query string, body any) er
 
 type faultList chaos.List
 
-// listFaults merges the lists of all ports, and counts the ports that answered.
+// listFaults merges the fault lists of all admin ports, and counts the ports that responded.
 func listFaults(cmd *cobra.Command, ports string) (all faultList, answered int, err error) {
 	lists, _, err := askEach[faultList](cmd, ports, chaos.Path)
-	all.Faults = []chaos.Fault{}
+	all.Faults = []fault.Fault{}
 	for _, l := range lists {
 		all.Nodes, all.Regions = append(all.Nodes, l.Nodes...), append(all.Regions, l.Regions...)
 		for _, f := range l.Faults {
-			if !slices.ContainsFunc(all.Faults, func(other chaos.Fault) bool { return other.ID == f.ID }) {
+			if !slices.ContainsFunc(all.Faults, func(other fault.Fault) bool { return other.ID == f.ID }) {
 				all.Faults = append(all.Faults, f)
 			}
 		}
@@ -210,46 +220,15 @@ func (l faultList) String() string {
 	if len(l.Faults) == 0 {
 		return "No faults."
 	}
-	rows := []string{"FAULT\tKIND\tAT\tENDS IN"}
+	rows := []string{"FAULT\tKIND\tWHERE\tENDS IN"}
 	for _, f := range l.Faults {
-		at := strings.Join(f.On, ", ")
-		if len(f.On) == 0 {
-			at = others(f.From) + " → " + others(f.To)
-		}
-		rows = append(rows, row(f.ID, describe(f), at, time.Until(f.Ends.Time).Round(time.Second)))
+		rows = append(rows, row(f.ID, fault.Describe(f.Spec), f.Where(), f.EndsIn.Round(time.Second)))
 	}
 	return table(rows)
 }
 
-// describe returns the kind of a fault and how strong it is.
-func describe(f chaos.Fault) string {
-	text := string(f.Do)
-	if f.By != 0 {
-		text += " by " + f.By.String()
-	}
-	if f.Jitter != 0 {
-		text += " ± " + f.Jitter.String()
-	}
-	switch f.Do {
-	case chaos.Loss:
-		text += fmt.Sprintf(" of %.4g %%", 100*f.Share)
-	case chaos.Bandwidth:
-		text += fmt.Sprintf(" of %d bytes/s", f.Rate)
-	case chaos.Drift:
-		text += fmt.Sprintf(" by %+d ppm", f.PPM)
-	}
-	return text
-}
-
-func others(names []string) string {
-	if len(names) == 0 {
-		return "all others"
-	}
-	return strings.Join(names, ", ")
-}
-
-// listPlaces returns the names of all members and regions, as the first port knows them that
-// answers. A node that is down by a fault does not.
+// listPlaces returns the names of all members and regions, according to the first port that
+// responds. A node that a fault has stopped does not respond.
 func listPlaces(ctx context.Context, ports string) (nodes, regions []string) {
 	for port := range strings.SplitSeq(ports, ",") {
 		var s admin.Status
@@ -266,15 +245,15 @@ func listPlaces(ctx context.Context, ports string) (nodes, regions []string) {
 	return nil, nil
 }
 
-// checkPlaces returns an error if a name is unknown, or if ports lacks that of a member, which would
-// not learn of the fault.
+// checkPlaces returns an error if one of names is unknown, or if ports lacks the admin port of a
+// member, because that member would not learn of the fault.
 func checkPlaces(cmd *cobra.Command, ports string, names []string) error {
 	l, answered, err := listFaults(cmd, ports)
 	if err != nil {
 		return err
 	}
 	nodes, regions := listPlaces(cmd.Context(), ports)
-	if nodes == nil { // all are down by faults
+	if nodes == nil { // faults have stopped all nodes
 		nodes, regions = slices.Compact(slices.Sorted(slices.Values(l.Nodes))), slices.Compact(slices.Sorted(slices.Values(l.Regions)))
 	}
 	for _, name := range names {
@@ -285,8 +264,8 @@ func checkPlaces(cmd *cobra.Command, ports string, names []string) error {
 	return checkPorts(cmd.Context(), ports, l, answered)
 }
 
-// checkPorts returns an error unless every member contributed to l, which listFaults returned
-// together with answered.
+// checkPorts returns an error unless every member contributed to l. Both l and answered are results
+// of listFaults.
 func checkPorts(ctx context.Context, ports string, l faultList, answered int) error {
 	nodes, _ := listPlaces(ctx, ports)
 	missing := slices.DeleteFunc(nodes, func(name string) bool { return slices.Contains(l.Nodes, name) })

@@ -113,19 +113,19 @@ func TestChaosNodes(t *testing.T) {
 		t.Error("a wiped node did not start again without its data")
 	}
 
-	must(t, "chaos", "clock", "c", "--by", "-1h")
+	must(t, "chaos", "clock.step", "c", "--by", "-1h")
 	await(2, http.StatusServiceUnavailable, "clock")
 	must(t, "chaos", "heal")
 	await(2, http.StatusOK, "")
 
-	must(t, "chaos", "disk", "c", "--fault", "fail")
+	must(t, "chaos", "disk.fsync_fail", "c")
 	hearsay(t, "kv", "namespace", "create", "notes", "--api", nodes[2].API) // needs a sync
 	await(2, http.StatusServiceUnavailable, "down by a fault")
 	must(t, "chaos", "heal")
 	await(2, http.StatusOK, "")
 
 	must(t, "chaos", "pause", "b")
-	must(t, "chaos", "disk", "c", "--fault", "stall")
+	must(t, "chaos", "disk.stall", "c")
 	for i, p := range processes {
 		if err := p.Process.Signal(syscall.SIGTERM); err != nil {
 			t.Error(err)

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"hearsay/node/chaos"
+	"hearsay/node/fault"
 	"hearsay/node/kv"
 	"hearsay/node/server"
 	"hearsay/node/server/admin"
@@ -145,15 +146,15 @@ func (c *cluster) openNodes(configs []server.Config) error {
 }
 
 // supportedInDev rejects faults that need a process for each node.
-func supportedInDev(f chaos.Fault) error {
-	switch f.Do {
-	case chaos.Pause, chaos.Wipe, chaos.FailedSync, chaos.Leave:
-		return fmt.Errorf("%s: 'hearsay dev' runs all nodes in one process; use the containers of deploy/compose.yaml, or 'hearsay node --chaos'", f.Do)
+func supportedInDev(f fault.Fault) error {
+	switch f.Spec.(type) {
+	case fault.ProcPause, fault.ProcWipe, fault.DiskFsyncFail, fault.MemberLeave:
+		return fmt.Errorf("%s: 'hearsay dev' runs all nodes in one process; use the containers of deploy/compose.yaml, or 'hearsay node --chaos'", f.Spec.Kind().Name)
 	}
 	return nil
 }
 
-func (c *cluster) applyFaults(faults []chaos.Fault) {
+func (c *cluster) applyFaults(faults []fault.Fault) {
 	c.network.SetFaults(chaos.NetFaults(faults))
 	for _, m := range c.machines {
 		m.Apply(faults)

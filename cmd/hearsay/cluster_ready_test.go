@@ -22,7 +22,7 @@ func TestClusterReadySaysWhy(t *testing.T) {
 func TestClusterReadyNeedsWrites(t *testing.T) {
 	c := startDev(t, 1, 1)
 	port := c.page.url() + nodesPath + "us-east-1"
-	must(t, "chaos", "disk", "us-east-1", "--fault", "full", "--admin", c.page.url())
+	must(t, "chaos", "disk.full", "us-east-1", "--admin", c.page.url())
 	if !awaitTrue(func() bool { return c.nodes()[0].Ready() != nil }) {
 		t.Fatal("the node does not notice its full disk")
 	}

@@ -236,7 +236,7 @@ func TestChaosCommands(t *testing.T) {
 	}{
 		{"cut us-east mars", exitUsage, `no region or node "mars"; there are eu-west, us-east, eu-west-1, us-east-1`},
 		{"pause us-east-1", exitFailed, "in one process"},
-		{"delay us-east eu-west", exitUsage, "by is 0s"},
+		{"net.loss us-east eu-west", exitUsage, "needs the parameter p"},
 		{"heal nothing", exitNotFound, "no fault nothing"},
 		{"list --admin http://127.0.0.1:1", exitNoAnswer, "no answer"},
 	} {

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/node/chaos"
+	"hearsay/node/fault"
 	"hearsay/node/server"
 	"hearsay/node/wan"
 )
@@ -51,7 +52,7 @@ func (f *chaosFlags) run(cmd *cobra.Command, cfg server.Config) error {
 	cfg.Clock, cfg.Store.FS, cfg.Transport.WAN = machine.Clock(), machine.FS(), network
 	arrivals := &chaos.Arrivals{}
 	cfg.Chaos, cfg.Arrived = arrivals, arrivals.Add
-	if err := child.Follow(func(faults []chaos.Fault) {
+	if err := child.Follow(func(faults []fault.Fault) {
 		network.SetFaults(chaos.NetFaults(faults))
 		machine.Apply(faults)
 	}); err != nil {

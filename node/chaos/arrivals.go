@@ -10,12 +10,12 @@ import (
 	"hearsay/node"
 )
 
-// Arrivals are the last entries that a node received from its peers. They have
-// numbers in their order.
+// Arrivals records the most recent entries that a node received from its peers, so that an
+// experiment can measure propagation. The entries are numbered from 0 in order of arrival.
 type Arrivals struct {
 	mu    sync.Mutex
 	ring  []Arrival // grows up to maxArrivals
-	count uint64    // of all; the latest is ring[(count-1)%maxArrivals]
+	count uint64    // of all arrivals so far; the latest is ring[(count-1)%maxArrivals]
 }
 
 const (
@@ -23,16 +23,16 @@ const (
 	maxArrivalsPage = 1 << 11
 )
 
-// An Arrival is an entry that won its key.
+// An Arrival is an entry that became the current version of its key.
 type Arrival struct {
 	Namespace string    `json:"namespace"` // id
 	Key       string    `json:"key"`
 	Version   string    `json:"version"`
 	Tombstone bool      `json:"tombstone,omitempty"`
-	At        time.Time `json:"at"` // true time, also where the node's clock is wrong
+	At        time.Time `json:"at"` // real time, which clock faults do not affect
 }
 
-// Add adds an entry that arrives now.
+// Add records an entry that has just arrived.
 func (a *Arrivals) Add(n node.Arrival) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -43,24 +43,23 @@ func (a *Arrivals) Add(n node.Arrival) {
 	a.count++
 }
 
-// ArrivalsPath is where an admin port serves Arrivals: GET ?from= returns an
-// ArrivalsPage.
+// ArrivalsPath is where the admin API serves Arrivals. GET ?from=N returns an ArrivalsPage.
 const ArrivalsPath = "/admin/v1/chaos/arrivals"
 
-// An ArrivalsPage has arrivals in their order.
+// An ArrivalsPage is a sequence of consecutive arrivals.
 type ArrivalsPage struct {
-	// From is the number of the first. It is above the requested one if the node
-	// has forgotten some, and below it if the node has started again.
+	// From is the number of the first arrival. It is greater than the requested number if the node
+	// has discarded old arrivals, and smaller if the node has restarted.
 	From     uint64    `json:"from"`
-	Next     uint64    `json:"next"` // to ask for next
+	Next     uint64    `json:"next"` // the number to request next
 	Arrivals []Arrival `json:"arrivals"`
 }
 
-// ServeHTTP returns arrivals from a number on.
+// ServeHTTP serves ArrivalsPath.
 func (a *Arrivals) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	from, err := strconv.ParseUint(r.URL.Query().Get("from"), 10, 64)
 	if err != nil {
-		answer(w, http.StatusBadRequest, map[string]string{"error": fmt.Sprintf("from is %q, want the next of the last answer, or 0", r.URL.Query().Get("from"))})
+		respond(w, http.StatusBadRequest, map[string]string{"error": fmt.Sprintf("from is %q, want 0 or the field next of the previous response", r.URL.Query().Get("from"))})
 		return
 	}
 	a.mu.Lock()
@@ -73,5 +72,5 @@ func (a *Arrivals) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	for n := p.From; n < p.Next; n++ {
 		p.Arrivals = append(p.Arrivals, a.ring[n%maxArrivals])
 	}
-	answer(w, http.StatusOK, p)
+	respond(w, http.StatusOK, p)
 }

@@ -9,33 +9,39 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"hearsay/node/fault"
 )
 
-// MaxFaults is how many faults may last at once.
+// MaxFaults is how many faults may be active at once.
 const MaxFaults = 256
 
-// A Controller keeps the faults that last. Each ends by itself, whatever happens
-// to the client that began it.
+// A Controller stores the active faults of some nodes and ends each one when its time is up. It is
+// safe for concurrent use.
 type Controller struct {
 	nodes, regions []string
-	// apply gets all faults that last, one call at a time.
-	apply func([]Fault)
-	// supports returns why a fault is impossible here, or nil.
-	supports func(Fault) error
+	apply          func([]fault.Fault)
+	supports       func(fault.Fault) error
 
 	mu     sync.Mutex
-	faults []Fault
-	timers map[string]*time.Timer // by id
+	active []*activeFault // oldest first
 	closed bool
 }
 
-// NewController returns a Controller for these nodes and their regions. It calls apply
-// after each change, with all faults that last. An error of supports rejects a fault.
-func NewController(nodes, regions []string, supports func(Fault) error, apply func([]Fault)) *Controller {
-	return &Controller{nodes: nodes, regions: regions, apply: apply, supports: supports, timers: make(map[string]*time.Timer)}
+type activeFault struct {
+	fault.Fault
+	ends  time.Time
+	timer *time.Timer
 }
 
-// Close ends all faults, and rejects later ones.
+// NewController returns a Controller for the given nodes and regions. It rejects a fault if supports
+// returns an error for it. After each change it calls apply with all active faults; these calls do
+// not overlap.
+func NewController(nodes, regions []string, supports func(fault.Fault) error, apply func([]fault.Fault)) *Controller {
+	return &Controller{nodes: nodes, regions: regions, apply: apply, supports: supports}
+}
+
+// Close ends all faults and rejects new ones.
 func (c *Controller) Close() {
 	c.mu.Lock()
 	c.closed = true
@@ -43,10 +49,10 @@ func (c *Controller) Close() {
 	c.Heal()
 }
 
-// Begin begins a fault, and gives it an id unless it has one. It replaces a
-// fault with the same id.
-func (c *Controller) Begin(f Fault) (Fault, error) {
-	if err := f.Validate(); err != nil {
+// Begin injects f, replacing any active fault with the same ID. If f has no ID, Begin assigns one and
+// returns f with that ID.
+func (c *Controller) Begin(f fault.Fault) (fault.Fault, error) {
+	if err := Validate(f); err != nil {
 		return f, err
 	}
 	if err := c.supports(f); err != nil {
@@ -58,67 +64,69 @@ func (c *Controller) Begin(f Fault) (Fault, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
-		return f, errors.New("the node stops")
+		return f, errors.New("the node is shutting down")
 	}
-	c.remove(f.ID)
-	if len(c.faults) == MaxFaults {
-		return f, fmt.Errorf("%d faults last already, the maximum: heal some first", MaxFaults)
+	c.remove(func(old *activeFault) bool { return old.ID == f.ID })
+	if len(c.active) == MaxFaults {
+		return f, fmt.Errorf("%d faults are already active, which is the maximum; heal some first", MaxFaults)
 	}
-	f.Ends.Time = time.Now().Add(time.Duration(f.For))
-	c.faults = append(c.faults, f)
-	var timer *time.Timer
-	timer = time.AfterFunc(time.Duration(f.For), func() {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		if c.timers[f.ID] == timer { // else it was replaced
-			c.remove(f.ID)
-			c.apply(slices.Clone(c.faults))
-		}
-	})
-	c.timers[f.ID] = timer
-	c.apply(slices.Clone(c.faults))
+	added := &activeFault{Fault: f, ends: time.Now().Add(f.For)}
+	added.timer = time.AfterFunc(f.For, func() { c.end(func(a *activeFault) bool { return a == added }) })
+	c.active = append(c.active, added)
+	c.apply(c.list())
 	return f, nil
 }
 
-// Heal ends the faults with these ids, or all if none is given.
+// Heal ends the faults with the given IDs, or all faults if there are no IDs.
 func (c *Controller) Heal(ids ...string) {
+	c.end(func(a *activeFault) bool { return len(ids) == 0 || slices.Contains(ids, a.ID) })
+}
+
+func (c *Controller) end(matches func(*activeFault) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, f := range slices.Clone(c.faults) {
-		if len(ids) == 0 || slices.Contains(ids, f.ID) {
-			c.remove(f.ID)
+	c.remove(matches)
+	c.apply(c.list())
+}
+
+// remove drops the matching faults and stops their timers. The caller holds mu.
+func (c *Controller) remove(matches func(*activeFault) bool) {
+	for _, a := range c.active {
+		if matches(a) {
+			a.timer.Stop()
 		}
 	}
-	c.apply(slices.Clone(c.faults))
+	c.active = slices.DeleteFunc(c.active, matches)
 }
 
-// remove needs mu.
-func (c *Controller) remove(id string) {
-	if timer := c.timers[id]; timer != nil {
-		timer.Stop()
-		delete(c.timers, id)
-		c.faults = slices.DeleteFunc(c.faults, func(f Fault) bool { return f.ID == id })
-	}
-}
-
-// Faults returns those that last, the oldest first.
-func (c *Controller) Faults() []Fault {
+// Faults returns the active faults, oldest first, with their remaining time in EndsIn.
+func (c *Controller) Faults() []fault.Fault {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return slices.Clone(c.faults)
+	return c.list()
 }
 
-// Path is where an admin port serves a Controller: GET lists the faults that
-// last, POST begins one, and DELETE heals those of ?id=, or all.
+// list is Faults for a caller that holds mu.
+func (c *Controller) list() []fault.Fault {
+	faults := make([]fault.Fault, len(c.active))
+	for i, a := range c.active {
+		faults[i] = a.Fault
+		faults[i].EndsIn = time.Until(a.ends).Round(time.Millisecond)
+	}
+	return faults
+}
+
+// Path is where the admin API serves a Controller. GET lists the active faults, POST injects one, and
+// DELETE heals those named by ?id=, or all of them.
 const Path = "/admin/v1/chaos/faults"
 
 const maxBody = 64 << 10
 
-// A List answers each request at Path.
+// A List is the response to every successful request to Path.
 type List struct {
-	Nodes   []string `json:"nodes,omitempty"`   // that the port serves
-	Regions []string `json:"regions,omitempty"` // of Nodes; a paused node cannot name its own
-	Faults  []Fault  `json:"faults"`            // that last, the oldest first
+	Nodes   []string      `json:"nodes,omitempty"`   // the nodes that this endpoint controls
+	Regions []string      `json:"regions,omitempty"` // their regions, which a paused node could not report itself
+	Faults  []fault.Fault `json:"faults"`            // the active faults, oldest first
 }
 
 // ServeHTTP serves Path.
@@ -126,28 +134,26 @@ func (c *Controller) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch r.Method {
 	case http.MethodGet:
 	case http.MethodPost:
-		var f Fault
-		in := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBody))
-		in.DisallowUnknownFields()
-		err := in.Decode(&f)
+		var f fault.Fault
+		err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBody)).Decode(&f)
 		if err == nil {
 			_, err = c.Begin(f)
 		}
 		if err != nil {
-			answer(w, http.StatusBadRequest, map[string]string{"error": err.Error()})
+			respond(w, http.StatusBadRequest, map[string]string{"error": err.Error()})
 			return
 		}
 	case http.MethodDelete:
 		c.Heal(r.URL.Query()["id"]...)
 	default:
 		w.Header().Set("Allow", "GET, POST, DELETE")
-		answer(w, http.StatusMethodNotAllowed, map[string]string{"error": r.Method + " is not allowed"})
+		respond(w, http.StatusMethodNotAllowed, map[string]string{"error": r.Method + " is not allowed"})
 		return
 	}
-	answer(w, http.StatusOK, List{c.nodes, c.regions, append([]Fault{}, c.Faults()...)})
+	respond(w, http.StatusOK, List{c.nodes, c.regions, c.Faults()})
 }
 
-func answer(w http.ResponseWriter, status int, body any) {
+func respond(w http.ResponseWriter, status int, body any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
 	_ = json.NewEncoder(w).Encode(body) // too late to report an error

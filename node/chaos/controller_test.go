@@ -14,13 +14,14 @@ import (
 	"time"
 
 	"hearsay/node/chaos"
+	"hearsay/node/fault"
 	"hearsay/node/wan"
 )
 
-// A recorder is what a Controller controls.
+// A recorder stores the faults that a Controller applies.
 type recorder struct{ last atomic.Pointer[[]string] }
 
-func (r *recorder) apply(faults []chaos.Fault) {
+func (r *recorder) apply(faults []fault.Fault) {
 	var ids []string
 	for _, f := range faults {
 		ids = append(ids, f.ID)
@@ -32,16 +33,16 @@ func (r *recorder) apply(faults []chaos.Fault) {
 func (r *recorder) ids() []string { return *r.last.Load() }
 
 func newController(r *recorder) *chaos.Controller {
-	return chaos.NewController([]string{"a"}, nil, func(f chaos.Fault) error {
-		if f.Do == chaos.Pause {
+	return chaos.NewController([]string{"a"}, nil, func(f fault.Fault) error {
+		if fault.Is[fault.ProcPause](f.Spec) {
 			return errors.New("no pauses here")
 		}
 		return nil
 	}, r.apply)
 }
 
-func kill(id string, d time.Duration) chaos.Fault {
-	return chaos.Fault{ID: id, Do: chaos.Kill, On: []string{"a"}, For: chaos.Duration(d)}
+func kill(id string, d time.Duration) fault.Fault {
+	return fault.Fault{ID: id, Spec: fault.ProcCrash{}, On: []string{"a"}, For: d}
 }
 
 func TestFaultsEnd(t *testing.T) {
@@ -52,10 +53,10 @@ func TestFaultsEnd(t *testing.T) {
 			t.Helper()
 			synctest.Wait()
 			if !slices.Equal(r.ids(), ids) {
-				t.Errorf("after %v these last: %v, want %v", time.Since(time.Unix(946684800, 0)), r.ids(), ids)
+				t.Errorf("after %v the active faults are %v, want %v", time.Since(time.Unix(946684800, 0)), r.ids(), ids)
 			}
 		}
-		for _, f := range []chaos.Fault{kill("x", time.Second), kill("y", 2*time.Second), kill("x", 3*time.Second), kill("z", time.Hour)} {
+		for _, f := range []fault.Fault{kill("x", time.Second), kill("y", 2*time.Second), kill("x", 3*time.Second), kill("z", time.Hour)} {
 			if _, err := c.Begin(f); err != nil {
 				t.Fatal(err)
 			}
@@ -127,30 +128,20 @@ func TestValidate(t *testing.T) {
 	for _, tt := range []struct{ fault, want string }{
 		{`{"do":"net.cut"}`, ""},
 		{`{"do":"net.isolate","on":["a"]}`, ""},
-		{`{"do":"net.delay","by":"1m","jitter":"1m"}`, ""},
-		{`{"do":"clock.step","on":["a"],"by":"-24h"}`, ""},
-		{`{"do":"clock.drift","on":["a"],"ppm":-100000}`, ""},
-		{`{"do":"nothing"}`, `do is "nothing", want one of net.cut`},
+		{`{"do":"proc.crash"}`, "in on"},
 		{`{"do":"net.cut","for":"0s"}`, "for is 0s"},
 		{`{"do":"net.cut","for":"24h1ns"}`, "at most 24h"},
+		{`{"do":"net.cut","at":"1s"}`, "omit at"},
 		{`{"do":"net.cut","id":"` + strings.Repeat("x", 65) + `"}`, "at most 64 bytes"},
 		{`{"do":"net.cut","from":["a"` + strings.Repeat(`,"a"`, 1024) + `]}`, "at most 1024"},
-		{`{"do":"net.cut","on":["a"]}`, "in from and to"},
-		{`{"do":"proc.crash"}`, "in on"},
-		{`{"do":"proc.crash","on":["a"],"to":["b"]}`, "in on"},
-		{`{"do":"net.delay"}`, "by is 0s"},
-		{`{"do":"net.delay","by":"1s","jitter":"2s"}`, "jitter is 2s"},
-		{`{"do":"disk.slow","on":["a"],"by":"61s"}`, "at most 1m0s"},
-		{`{"do":"clock.step","on":["a"]}`, "by is 0s"},
-		{`{"do":"clock.drift","on":["a"],"ppm":100001}`, "ppm is 100001"},
-		{`{"do":"net.loss","share":1.1}`, "share is 1.1"},
-		{`{"do":"net.bandwidth","rate":999}`, "at least 1000"},
+		{`{"do":"net.dup","p":"5%"}`, "TCP"},
+		{`{"do":"proc.suspend","on":["a"]}`, "only the simulator"},
 	} {
-		f := chaos.Fault{For: chaos.Duration(time.Hour)}
-		if err := json.Unmarshal([]byte(tt.fault), &f); err != nil {
+		var f fault.Fault
+		if err := json.Unmarshal([]byte(`{"for":"1h",`+tt.fault[1:]), &f); err != nil {
 			t.Fatal(err)
 		}
-		if err := f.Validate(); fmt.Sprint(err) != "<nil>" && tt.want == "" || !strings.Contains(fmt.Sprint(err), tt.want) {
+		if err := chaos.Validate(f); fmt.Sprint(err) != "<nil>" && tt.want == "" || !strings.Contains(fmt.Sprint(err), tt.want) {
 			t.Errorf("%.80s: %v, want %q", tt.fault, err, tt.want)
 		}
 	}
@@ -159,7 +150,7 @@ func TestValidate(t *testing.T) {
 func TestIsolateCutsBothWays(t *testing.T) {
 	n := wan.New(wan.AWS(), func(string, uint64, uint64) uint64 { return 0 })
 	a, near, far := wan.Node{Region: "us", Name: "a"}, wan.Node{Region: "us", Name: "b"}, wan.Node{Region: "eu", Name: "c"}
-	n.SetFaults(chaos.NetFaults([]chaos.Fault{{Do: chaos.Isolate, On: []string{"us"}}, {Do: chaos.Kill, On: []string{"a"}}}))
+	n.SetFaults(chaos.NetFaults([]fault.Fault{{Spec: fault.NetIsolate{}, On: []string{"us"}}, {Spec: fault.ProcCrash{}, On: []string{"a"}}}))
 	if !n.IsCut(a, far) || !n.IsCut(far, a) || n.IsCut(a, near) {
 		t.Errorf("an isolated region: out %t, in %t, within %t, want true, true, false", n.IsCut(a, far), n.IsCut(far, a), n.IsCut(a, near))
 	}

@@ -10,19 +10,21 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"hearsay/clock"
+	"hearsay/node/fault"
 	"hearsay/node/wan"
 )
 
-// A Machine has the clocks and the disk of one node, and lets them fail.
+// A Machine provides the clocks and the file system of one node, and injects faults into them.
 type Machine struct {
-	Power *Power // for nodes without a Process
+	Power *Power // turned off by proc.crash; used for nodes that do not run under a Process
 
 	node  wan.Node
 	clock Clock
 	disk  disk
 }
 
-// NewMachine returns the machine of a node. Base reads its real clocks.
+// NewMachine returns a machine without faults for the given node. It reads the real clocks from
+// base.
 func NewMachine(node wan.Node, base interface{ Read() clock.Reading }) *Machine {
 	m := &Machine{Power: NewPower(), node: node}
 	m.clock.base = base
@@ -33,38 +35,41 @@ func NewMachine(node wan.Node, base interface{ Read() clock.Reading }) *Machine 
 // Clock returns the node's clocks.
 func (m *Machine) Clock() *Clock { return &m.clock }
 
-// FS returns the node's file system, on top of the real one.
+// FS returns the node's file system, which wraps the real one.
 func (m *Machine) FS() vfs.FS {
 	return &fileSystem{FS: errorfs.Wrap(vfs.Default, &m.disk), disk: &m.disk}
 }
 
-// SyncFailed reports whether a fault has let a sync fail. The node stops then.
+// SyncFailed reports whether a fault has made a sync fail, which stops the node.
 func (m *Machine) SyncFailed() bool { return m.disk.failed.Load() }
 
-// Apply makes those of the faults last that strike m. All others end.
-func (m *Machine) Apply(faults []Fault) {
+// maxPPM bounds the sum of overlapping drifts, so that the clocks keep running forwards.
+const maxPPM = 100_000
+
+// Apply replaces the faults of m by those in the list that affect it.
+func (m *Machine) Apply(faults []fault.Fault) {
 	on := true
 	var offset time.Duration
-	var ppm int64
+	var ppm fault.PPM
 	var d diskFaults
 	for _, f := range faults {
-		if !f.Strikes(m.node) {
+		if !affects(f, m.node) {
 			continue
 		}
-		switch f.Do {
-		case Step:
-			offset += time.Duration(f.By)
-		case Drift:
-			ppm += f.PPM
-		case SlowDisk:
-			d.slow += time.Duration(f.By)
-		case StalledDisk:
+		switch s := f.Spec.(type) {
+		case fault.ClockStep:
+			offset += s.By
+		case fault.ClockDrift:
+			ppm += s.Rate
+		case fault.DiskSlow:
+			d.slow += s.By
+		case fault.DiskStall:
 			d.stalled = true
-		case FailedSync:
+		case fault.DiskFsyncFail:
 			d.failing = true
-		case FullDisk:
+		case fault.DiskFull:
 			d.full = true
-		case Kill:
+		case fault.ProcCrash:
 			on = false
 		}
 	}
@@ -73,17 +78,18 @@ func (m *Machine) Apply(faults []Fault) {
 	m.Power.Set(on)
 }
 
-// A Clock reads the clocks of a machine, off by what faults add. The monotonic
-// clock never runs back. The wall clock is right again after a fault.
+// A Clock reads a machine's clocks, including the errors that faults add. The monotonic clock never
+// runs backwards, so it keeps what it gained during a drift. The wall clock is correct again after
+// a fault.
 type Clock struct {
 	base interface{ Read() clock.Reading }
 
 	mu     sync.Mutex
 	offset time.Duration
-	ppm    int64
-	since  time.Duration // base Mono of the last change of ppm
-	gained time.Duration // by the monotonic clock until then
-	ahead  time.Duration // of that, what the wall clock still shows
+	ppm    fault.PPM
+	since  time.Duration // the real monotonic time at which ppm last changed
+	gained time.Duration // what the monotonic clock had gained by then
+	ahead  time.Duration // the part of that gain that the wall clock still shows
 }
 
 // Read reads both clocks at one instant.
@@ -97,13 +103,13 @@ func (c *Clock) Read() clock.Reading {
 	return r
 }
 
-// drift returns what the clocks have gained since the last change of ppm. Whole
-// microseconds would let a slow clock run back.
+// drift returns what the clocks have gained since ppm last changed. It computes in nanoseconds,
+// because steps of whole microseconds would make a slow clock run backwards.
 func (c *Clock) drift(mono time.Duration) time.Duration {
 	return time.Duration(float64(mono-c.since) * float64(c.ppm) / 1e6)
 }
 
-func (c *Clock) set(offset time.Duration, ppm int64) {
+func (c *Clock) set(offset time.Duration, ppm fault.PPM) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.offset = offset
@@ -119,7 +125,7 @@ func (c *Clock) set(offset time.Duration, ppm int64) {
 }
 
 type diskFaults struct {
-	slow                   time.Duration // longer for each sync
+	slow                   time.Duration // extra time for each sync
 	stalled, failing, full bool
 }
 
@@ -128,7 +134,7 @@ type disk struct {
 	mu      sync.Mutex
 	faults  diskFaults
 	changed chan struct{} // closed at the next change
-	failed  atomic.Bool   // a sync
+	failed  atomic.Bool   // a sync has failed
 }
 
 func (d *disk) set(f diskFaults) {
@@ -148,7 +154,7 @@ func (d *disk) get() (diskFaults, <-chan struct{}) {
 // String implements errorfs.Injector.
 func (d *disk) String() string { return "chaos" }
 
-// MaybeError implements errorfs.Injector. It delays a sync, or lets it fail.
+// MaybeError implements errorfs.Injector. It delays syncs, and fails those of the write-ahead log.
 func (d *disk) MaybeError(op errorfs.Op) error {
 	switch op.Kind {
 	case errorfs.OpFileSync, errorfs.OpFileSyncData, errorfs.OpFileSyncTo:

@@ -14,6 +14,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/node/chaos"
+	"hearsay/node/fault"
 	"hearsay/node/wan"
 )
 
@@ -29,29 +30,26 @@ func newMachine() *chaos.Machine {
 	return chaos.NewMachine(wan.Node{Region: "eu", Name: "a"}, systemClock{time.Now()})
 }
 
-func at(do chaos.Kind, f chaos.Fault) chaos.Fault {
-	f.Do, f.On = do, []string{"eu"}
-	return f
-}
+func at(s fault.Spec) fault.Fault { return fault.Fault{Spec: s, On: []string{"eu"}} }
 
 func TestClock(t *testing.T) {
-	step := at(chaos.Step, chaos.Fault{By: chaos.Duration(-time.Hour)})
-	fast := at(chaos.Drift, chaos.Fault{PPM: 100_000})
-	slow := at(chaos.Drift, chaos.Fault{PPM: -100_000})
+	step := at(fault.ClockStep{By: -time.Hour})
+	fast := at(fault.ClockDrift{Rate: 100_000})
+	slow := at(fault.ClockDrift{Rate: -100_000})
 	other := fast
 	other.On = []string{"us"}
 	for _, tt := range []struct {
 		name       string
-		faults     []chaos.Fault
+		faults     []fault.Fault
 		wall, mono time.Duration // gained after 10 s
 	}{
 		{"none", nil, 0, 0},
-		{"at another node", []chaos.Fault{other}, 0, 0},
-		{"step", []chaos.Fault{step}, -time.Hour, 0},
-		{"two steps", []chaos.Fault{step, step}, -2 * time.Hour, 0},
-		{"fast", []chaos.Fault{fast}, time.Second, time.Second},
-		{"slow, and a step", []chaos.Fault{slow, step}, -time.Hour - time.Second, -time.Second},
-		{"more drift than the maximum", []chaos.Fault{slow, slow, slow}, -time.Second, -time.Second},
+		{"at another node", []fault.Fault{other}, 0, 0},
+		{"step", []fault.Fault{step}, -time.Hour, 0},
+		{"two steps", []fault.Fault{step, step}, -2 * time.Hour, 0},
+		{"fast", []fault.Fault{fast}, time.Second, time.Second},
+		{"slow, and a step", []fault.Fault{slow, step}, -time.Hour - time.Second, -time.Second},
+		{"more drift than the maximum", []fault.Fault{slow, slow, slow}, -time.Second, -time.Second},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -92,7 +90,7 @@ func TestMonotonicClockNeverRunsBack(t *testing.T) {
 		})
 	}
 	for i := range 2000 {
-		m.Apply([]chaos.Fault{at(chaos.Drift, chaos.Fault{PPM: []int64{-100_000, 100_000}[i%2]})})
+		m.Apply([]fault.Fault{at(fault.ClockDrift{Rate: []fault.PPM{-100_000, 100_000}[i%2]})})
 	}
 	readers.Wait()
 }
@@ -101,16 +99,16 @@ func TestDisk(t *testing.T) {
 	const wait = 10 * time.Second // until all faults end
 	for _, tt := range []struct {
 		name, file string
-		fault      chaos.Fault
+		spec       fault.Spec
 		took       time.Duration
 		err        error
 	}{
-		{"none", "1.log", chaos.Fault{Do: chaos.Kill}, 0, nil},
-		{"slow", "1.log", chaos.Fault{Do: chaos.SlowDisk, By: chaos.Duration(time.Second)}, time.Second, nil},
-		{"slow until the fault ends", "1.log", chaos.Fault{Do: chaos.SlowDisk, By: chaos.Duration(time.Minute)}, wait, nil},
-		{"stalled", "1.log", chaos.Fault{Do: chaos.StalledDisk}, wait, nil},
-		{"failing", "1.log", chaos.Fault{Do: chaos.FailedSync}, 0, errorfs.ErrInjected},
-		{"failing, but no log", "1.sst", chaos.Fault{Do: chaos.FailedSync}, 0, nil},
+		{"none", "1.log", fault.ProcCrash{}, 0, nil},
+		{"slow", "1.log", fault.DiskSlow{By: time.Second}, time.Second, nil},
+		{"slow until the fault ends", "1.log", fault.DiskSlow{By: time.Minute}, wait, nil},
+		{"stalled", "1.log", fault.DiskStall{}, wait, nil},
+		{"failing", "1.log", fault.DiskFsyncFail{}, 0, errorfs.ErrInjected},
+		{"failing, but no log", "1.sst", fault.DiskFsyncFail{}, 0, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -120,7 +118,7 @@ func TestDisk(t *testing.T) {
 					t.Fatal(err)
 				}
 				defer f.Close()
-				m.Apply([]chaos.Fault{at(tt.fault.Do, tt.fault)})
+				m.Apply([]fault.Fault{at(tt.spec)})
 				time.AfterFunc(wait, func() { m.Apply(nil) })
 				start := time.Now()
 				if err := f.Sync(); !errors.Is(err, tt.err) || time.Since(start) != tt.took {
@@ -144,7 +142,7 @@ func TestFullDisk(t *testing.T) {
 		}
 		return usage.AvailBytes
 	}
-	m.Apply([]chaos.Fault{at(chaos.FullDisk, chaos.Fault{})})
+	m.Apply([]fault.Fault{at(fault.DiskFull{})})
 	if got := free(); got != 0 {
 		t.Errorf("a full disk has %d free bytes", got)
 	}

@@ -5,10 +5,11 @@ import (
 	"sync"
 )
 
-// A Power switch keeps a node down while a fault kills it.
+// Power is a switch that keeps a node down during a crash. It remembers that the node was turned
+// off, however briefly. It is safe for concurrent use.
 type Power struct {
 	mu   sync.Mutex
-	life context.Context // ends when the node is killed
+	life context.Context // canceled when the node is turned off
 	kill context.CancelFunc
 	on   chan struct{} // closed when the node may start again
 }
@@ -35,8 +36,8 @@ func (p *Power) Set(on bool) {
 	}
 }
 
-// Await waits until the node may start. Life ends when it is killed, however
-// briefly. The error is that of ctx.
+// Await waits until the switch is on, and returns a context that is canceled the next time it is
+// turned off. It returns an error only if ctx is canceled.
 func (p *Power) Await(ctx context.Context) (life context.Context, err error) {
 	for ctx.Err() == nil {
 		p.mu.Lock()

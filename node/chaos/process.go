@@ -22,17 +22,19 @@ import (
 
 	"go.uber.org/zap"
 
+	"hearsay/node/fault"
 	"hearsay/node/wan"
 )
 
-// A node that is killed or paused cannot start again by itself. So it runs as a
-// child process, and its parent has the admin port: it serves the Controller,
-// and passes everything else on.
-
-// A Process runs one node as a child process.
+// A Process runs one node as a child process, because a node that is killed or paused cannot end
+// the fault itself. The parent owns the admin port, where it serves the Controller and forwards all
+// other requests to the child. The child reads the active faults from its standard input.
+//
+// If the node exits by itself, the parent exits with the same code, unless the cause was a fault.
+// The child exits when its parent dies; for a paused child this is only guaranteed on Linux.
 type Process struct {
 	Node  wan.Node
-	Dir   string // the node's data, for Wipe
+	Dir   string // the node's data directory, which proc.wipe empties
 	Args  []string
 	Admin string // address of the parent's admin port
 	Log   *zap.Logger
@@ -41,40 +43,40 @@ type Process struct {
 	power      *Power
 
 	mu      sync.Mutex
-	faults  []Fault
-	wipe    bool // before the next start
-	leaves  bool // Leave has struck the child; its drain may outlast the fault
-	endedBy Kind // the fault by which the last child ended itself, or ""
+	faults  []fault.Fault
+	wipe    bool       // the data must be removed before the next start
+	leaves  bool       // member.leave has affected this child; its drain may outlast the fault
+	endedBy fault.Spec // the fault that made the last child exit, or nil
 	child   *child
 }
 
 // A child is a running node.
 type child struct {
 	process *os.Process
-	admin   http.Handler // passes requests to its admin port
+	admin   http.Handler // forwards requests to the child's admin port
 	paused  bool
-	changed chan struct{} // one slot: other faults last
+	changed chan struct{} // signals that the active faults have changed; it has one slot
 }
 
 const (
 	envAdmin  = "HEARSAY_CHAOS_ADMIN" // address of the parent's admin port, for the child
 	adminFile = 3                     // the descriptor of the child's own admin port
 
-	// ExitSyncFailed is the exit code of a child after FailedSync.
+	// ExitSyncFailed is the exit code of a child that was stopped by disk.fsync_fail.
 	ExitSyncFailed = 75
-	// stopTimeout is longer than a node needs.
+	// stopTimeout is how long a child may take to shut down before it is killed.
 	stopTimeout = 30 * time.Second
 )
 
-// Run runs the node until it ends by itself, and returns its exit code. The end of
-// ctx stops the node. Serve serves the parent's admin port.
+// Run runs the node until it exits by itself or ctx is canceled, and returns its exit code. It
+// calls serve to start the parent's admin server with the given handler.
 func (p *Process) Run(ctx context.Context, serve func(http.Handler) io.Closer) (exit int, err error) {
 	p.power = NewPower()
-	p.controller = NewController([]string{p.Node.Name}, []string{p.Node.Region}, func(Fault) error { return nil }, p.apply)
+	p.controller = NewController([]string{p.Node.Name}, []string{p.Node.Region}, func(fault.Fault) error { return nil }, p.apply)
 	defer p.controller.Close()
 	mux := http.NewServeMux()
 	mux.Handle(Path, p.controller)
-	mux.HandleFunc("/", p.passOn)
+	mux.HandleFunc("/", p.forward)
 	defer serve(mux).Close()
 	for {
 		life, stopped := p.power.Await(ctx)
@@ -86,18 +88,19 @@ func (p *Process) Run(ctx context.Context, serve func(http.Handler) io.Closer) (
 		}
 		exit, err := p.runChild(ctx, life)
 		killed := life.Err() != nil
-		if err != nil || !killed && p.endedBy == "" {
+		if err != nil || !killed && p.endedBy == nil {
 			return exit, err
 		}
-		p.Log.Warn("a fault has stopped the node; it starts again when the fault ends")
+		p.Log.Warn("a fault has stopped the node; it restarts when the fault ends")
 	}
 }
 
-// runChild runs the node until it ends. It is killed when its life ends.
+// runChild runs the node once and waits for it to exit. It kills the node when life is canceled.
 func (p *Process) runChild(ctx, life context.Context) (exit int, err error) {
-	runtime.LockOSThread() // Linux ends the child with the thread that started it
+	runtime.LockOSThread() // Linux kills the child when the thread that started it exits
 	defer runtime.UnlockOSThread()
-	// Each child has a port of its own. Otherwise it would answer requests to the last one.
+	// Each child gets a new port, so that it cannot receive requests that were meant for its
+	// predecessor.
 	port, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return 0, fmt.Errorf("listen for the node: %w", err)
@@ -135,7 +138,7 @@ func (p *Process) runChild(ctx, life context.Context) (exit int, err error) {
 	defer context.AfterFunc(life, func() { _ = cmd.Process.Kill() })() // it may have ended
 	file.Close()
 	p.began(cmd.Process, port.Addr().String(), faults)
-	_ = cmd.Wait() // the exit code says all
+	_ = cmd.Wait() // only the exit code matters
 	exit = exitCode(cmd.ProcessState)
 	p.ended(exit)
 	return exit, nil
@@ -151,7 +154,7 @@ func exitCode(s *os.ProcessState) int {
 func (p *Process) began(process *os.Process, admin string, faults io.Writer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.endedBy, p.leaves = "", false
+	p.endedBy, p.leaves = nil, false
 	p.child = &child{process: process, admin: p.proxy(admin), changed: make(chan struct{}, 1)}
 	go p.inform(p.child.changed, faults)
 	p.update()
@@ -164,29 +167,29 @@ func (p *Process) ended(exit int) {
 	p.child = nil
 	switch {
 	case exit == ExitSyncFailed:
-		p.endedBy = FailedSync
+		p.endedBy = fault.DiskFsyncFail{}
 	case exit == 0 && p.leaves:
-		p.endedBy = Leave
+		p.endedBy = fault.MemberLeave{}
 	}
 	p.update()
 }
 
-func (p *Process) apply(faults []Fault) {
+func (p *Process) apply(faults []fault.Fault) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.faults = faults
-	p.wipe = p.wipe || p.strikes(Wipe)
+	p.wipe = p.wipe || p.isActive(fault.ProcWipe{})
 	p.update()
 }
 
-// update makes the faults strike the child. The caller holds mu.
+// update applies the active faults to the child. The caller holds mu.
 func (p *Process) update() {
-	p.leaves = p.leaves || p.strikes(Leave)
-	p.power.Set(!p.strikes(Kill, Wipe, p.endedBy))
+	p.leaves = p.leaves || p.isActive(fault.MemberLeave{})
+	p.power.Set(!p.isActive(fault.ProcCrash{}, fault.ProcWipe{}, p.endedBy))
 	if p.child == nil {
 		return
 	}
-	if pause := p.strikes(Pause); pause != p.child.paused {
+	if pause := p.isActive(fault.ProcPause{}); pause != p.child.paused {
 		p.child.paused = pause
 		signal := syscall.SIGCONT
 		if pause {
@@ -200,13 +203,16 @@ func (p *Process) update() {
 	}
 }
 
-// strikes needs mu.
-func (p *Process) strikes(kinds ...Kind) bool {
-	return slices.ContainsFunc(p.faults, func(f Fault) bool { return slices.Contains(kinds, f.Do) && f.Strikes(p.Node) })
+// isActive reports whether a fault of the same kind as one of specs affects the node. It ignores nil
+// specs. The caller holds mu.
+func (p *Process) isActive(specs ...fault.Spec) bool {
+	return slices.ContainsFunc(p.faults, func(f fault.Fault) bool {
+		return affects(f, p.Node) && slices.ContainsFunc(specs, func(s fault.Spec) bool { return s != nil && s.Kind() == f.Spec.Kind() })
+	})
 }
 
-// inform writes all faults to the child after each change. A child that reads
-// slowly misses some changes, and gets the last.
+// inform sends the active faults to the child after each change. A child that reads slowly skips
+// some changes, but always gets the latest list.
 func (p *Process) inform(changed <-chan struct{}, to io.Writer) {
 	for range changed {
 		p.mu.Lock()
@@ -242,20 +248,20 @@ func (p *Process) proxy(admin string) http.Handler {
 	to := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: admin})
 	to.ErrorLog = zap.NewStdLog(p.Log)
 	to.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, err error) {
-		answer(w, http.StatusServiceUnavailable, map[string]string{"error": "the node does not answer: " + err.Error()})
+		respond(w, http.StatusServiceUnavailable, map[string]string{"error": "the node is not responding: " + err.Error()})
 	}
 	return to
 }
 
-// passOn passes a request to the child's admin port, or says why there is none.
-func (p *Process) passOn(w http.ResponseWriter, r *http.Request) {
+// forward proxies a request to the child's admin port, or explains why the child is unavailable.
+func (p *Process) forward(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	child := p.child
 	down, paused := child == nil, child != nil && child.paused
 	p.mu.Unlock()
 	if down || paused {
 		state := map[bool]string{true: "down", false: "paused"}[down]
-		answer(w, http.StatusServiceUnavailable, map[string]any{
+		respond(w, http.StatusServiceUnavailable, map[string]any{
 			"error": "the node is " + state + " by a fault", "alive": paused, "ready": false, "chaos": true,
 		})
 		return
@@ -263,13 +269,14 @@ func (p *Process) passOn(w http.ResponseWriter, r *http.Request) {
 	child.admin.ServeHTTP(w, r)
 }
 
-// A Child is what a node learns from the Process that started it.
+// A Child is a node's connection to the Process that started it.
 type Child struct {
 	admin string
 	port  *os.File
 }
 
-// InChild returns nil in a process that no Process started.
+// InChild returns the connection to the parent, or nil if this process was not started by a
+// Process.
 func InChild() *Child {
 	admin := os.Getenv(envAdmin)
 	if admin == "" {
@@ -278,8 +285,8 @@ func InChild() *Child {
 	return &Child{admin, os.NewFile(adminFile, "admin port")}
 }
 
-// ListenAdmin returns the admin port that the parent has made. Its address is that
-// of the parent, which passes requests on. A node that starts again calls it again.
+// ListenAdmin returns the admin listener that the child inherited. The listener reports the
+// parent's address, because that is where clients connect. It may be called more than once.
 func (c *Child) ListenAdmin() (net.Listener, error) {
 	l, err := net.FileListener(c.port)
 	if err != nil {
@@ -288,7 +295,7 @@ func (c *Child) ListenAdmin() (net.Listener, error) {
 	return publicListener{l, c.admin}, nil
 }
 
-// A publicListener shows the parent's address.
+// A publicListener reports the parent's address as its own.
 type publicListener struct {
 	net.Listener
 	addr string
@@ -301,12 +308,12 @@ type publicAddr string
 func (publicAddr) Network() string  { return "tcp" }
 func (a publicAddr) String() string { return string(a) }
 
-// Follow applies the faults that last already, and then each change from another
-// goroutine. The process ends with its parent. Call it once.
-func (c *Child) Follow(apply func([]Fault)) error {
+// Follow calls apply with the currently active faults, and then from another goroutine after each
+// change. That goroutine exits the process when the parent dies. Follow may be called only once.
+func (c *Child) Follow(apply func([]fault.Fault)) error {
 	in := json.NewDecoder(os.Stdin)
 	next := func() error {
-		var faults []Fault
+		var faults []fault.Fault
 		if err := in.Decode(&faults); err != nil {
 			return fmt.Errorf("read the faults from the parent process: %w", err)
 		}

@@ -22,6 +22,7 @@ import (
 	"go.uber.org/zap"
 
 	"hearsay/node/chaos"
+	"hearsay/node/fault"
 	"hearsay/node/wan"
 )
 
@@ -48,7 +49,7 @@ func runNode(c *chaos.Child, dir string) {
 	var faults atomic.Int64
 	l, err := c.ListenAdmin()
 	if err == nil {
-		err = c.Follow(func(all []chaos.Fault) { faults.Store(int64(len(all))) })
+		err = c.Follow(func(all []fault.Fault) { faults.Store(int64(len(all))) })
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -119,9 +120,9 @@ func (p *parent) await(t *testing.T, path, want string) {
 	t.Fatalf("GET %s = %s, want %s", path, got, want)
 }
 
-func (p *parent) begin(t *testing.T, id string, do chaos.Kind, d time.Duration) {
+func (p *parent) begin(t *testing.T, id string, spec fault.Spec, d time.Duration) {
 	t.Helper()
-	body, err := json.Marshal(chaos.Fault{ID: id, Do: do, On: []string{"eu"}, For: chaos.Duration(d)})
+	body, err := json.Marshal(fault.Fault{ID: id, Spec: spec, On: []string{"eu"}, For: d})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,7 +132,7 @@ func (p *parent) begin(t *testing.T, id string, do chaos.Kind, d time.Duration) 
 	}
 	r.Body.Close()
 	if r.StatusCode != http.StatusOK {
-		t.Fatalf("begin %s: %s", do, r.Status)
+		t.Fatalf("begin %s: %s", fault.Describe(spec), r.Status)
 	}
 }
 
@@ -163,10 +164,10 @@ func (p *parent) wantExit(t *testing.T, want string) {
 // Faults that overlap: each of them keeps its effect until it ends.
 func TestProcessFaultsOverlap(t *testing.T) {
 	p := run(t)
-	p.begin(t, "pause", chaos.Pause, time.Hour)
+	p.begin(t, "pause", fault.ProcPause{}, time.Hour)
 	p.await(t, "/", "paused by a fault")
-	p.begin(t, "kill", chaos.Kill, time.Hour)
-	p.begin(t, "kill again", chaos.Kill, time.Hour)
+	p.begin(t, "kill", fault.ProcCrash{}, time.Hour)
+	p.begin(t, "kill again", fault.ProcCrash{}, time.Hour)
 	p.await(t, "/", "down by a fault")
 	p.heal(t, "kill")
 	p.await(t, "/", "down by a fault")
@@ -179,22 +180,22 @@ func TestProcessFaultsOverlap(t *testing.T) {
 // A wipe that begins while the node is down counts too, and one that is over at once.
 func TestProcessWipe(t *testing.T) {
 	p := run(t)
-	p.begin(t, "early", chaos.Wipe, time.Nanosecond) // before there are data
+	p.begin(t, "early", fault.ProcWipe{}, time.Nanosecond) // before there are data
 	p.await(t, "/data", "false")
 	p.await(t, "/data", "true")
-	p.begin(t, "kill", chaos.Kill, time.Hour)
-	p.begin(t, "wipe", chaos.Wipe, time.Nanosecond)
+	p.begin(t, "kill", fault.ProcCrash{}, time.Hour)
+	p.begin(t, "wipe", fault.ProcWipe{}, time.Nanosecond)
 	p.heal(t, "kill")
 	p.await(t, "/data", "false")
 	p.await(t, "/data", "true")
-	p.begin(t, "kill", chaos.Kill, time.Nanosecond)
+	p.begin(t, "kill", fault.ProcCrash{}, time.Nanosecond)
 	p.await(t, "/data", "true")
 }
 
 func TestProcessEndsByItself(t *testing.T) {
 	for _, code := range []string{"0", "1"} {
 		p := run(t)
-		p.begin(t, "sync", chaos.FailedSync, time.Hour) // this is not why it ends
+		p.begin(t, "sync", fault.DiskFsyncFail{}, time.Hour) // this is not why it ends
 		p.await(t, "/faults", "1")
 		_, _ = http.Get(p.url + "/exit?code=" + code)
 		p.wantExit(t, code+" <nil>")
@@ -203,7 +204,7 @@ func TestProcessEndsByItself(t *testing.T) {
 
 func TestProcessStartsAgainAfterFailedSync(t *testing.T) {
 	p := run(t)
-	p.begin(t, "sync", chaos.FailedSync, time.Hour)
+	p.begin(t, "sync", fault.DiskFsyncFail{}, time.Hour)
 	_, _ = http.Get(fmt.Sprint(p.url, "/exit?code=", chaos.ExitSyncFailed))
 	p.await(t, "/", "down by a fault")
 	p.heal(t, "sync")
@@ -214,12 +215,12 @@ func TestProcessStartsAgainAfterFailedSync(t *testing.T) {
 
 func TestProcessStartsAgainAfterLeave(t *testing.T) {
 	p := run(t)
-	p.begin(t, "leave", chaos.Leave, time.Hour)
+	p.begin(t, "leave", fault.MemberLeave{}, time.Hour)
 	_, _ = http.Post(p.url+"/exit?code=0", "", nil)
 	p.await(t, "/", "down by a fault")
 	p.heal(t, "leave")
 	p.await(t, "/faults", "0")
-	p.begin(t, "leave", chaos.Leave, time.Hour)
+	p.begin(t, "leave", fault.MemberLeave{}, time.Hour)
 	p.heal(t, "leave")
 	_, _ = http.Post(p.url+"/exit?code=0", "", nil) // the drain outlasts the fault
 	p.await(t, "/faults", "0")
@@ -228,7 +229,7 @@ func TestProcessStartsAgainAfterLeave(t *testing.T) {
 }
 
 func TestProcessStops(t *testing.T) {
-	for _, do := range []chaos.Kind{chaos.Pause, chaos.Kill, chaos.Wipe, chaos.FullDisk} {
+	for _, do := range []fault.Spec{fault.ProcPause{}, fault.ProcCrash{}, fault.ProcWipe{}, fault.DiskFull{}} {
 		p := run(t)
 		p.begin(t, "f", do, time.Hour)
 		p.stop()
@@ -240,9 +241,9 @@ func TestProcessStops(t *testing.T) {
 // gets the last list.
 func TestProcessGetsManyFaults(t *testing.T) {
 	p := run(t)
-	p.begin(t, "pause", chaos.Pause, time.Hour)
+	p.begin(t, "pause", fault.ProcPause{}, time.Hour)
 	for i := range chaos.MaxFaults - 1 {
-		p.begin(t, fmt.Sprint(strings.Repeat("x", 60), i), chaos.FullDisk, time.Hour)
+		p.begin(t, fmt.Sprint(strings.Repeat("x", 60), i), fault.DiskFull{}, time.Hour)
 	}
 	p.heal(t, "pause")
 	p.await(t, "/faults", fmt.Sprint(chaos.MaxFaults-1))
@@ -264,7 +265,7 @@ func TestProcessEndsWithParent(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.await(t, "/faults", "0")
-	p.begin(t, "pause", chaos.Pause, time.Hour)
+	p.begin(t, "pause", fault.ProcPause{}, time.Hour)
 	if err := cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}

@@ -66,6 +66,7 @@ var mayImport = map[string]importRule{
 	"node":    {pure: true, internal: []string{"clock", "store", "gossip", "gossip/membership", "gossip/lease", "gossip/bootcheck"}},
 	"node/kv": {pure: true, internal: []string{"clock", "store", "node", "node/profile"}},
 
+	"node/fault":    {pure: true},
 	"node/profile":  {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "node"}},
 	"node/bookmark": {pure: true, internal: []string{"store", "store/msgpack"}},
 
@@ -79,7 +80,7 @@ var mayImport = map[string]importRule{
 
 	// These use sockets, files and the clock.
 	"node/wan":           {},
-	"node/chaos":         {internal: []string{"clock", "node", "node/wan"}, external: []string{pebble, zap}},
+	"node/chaos":         {internal: []string{"clock", "node", "node/fault", "node/wan"}, external: []string{pebble, zap}},
 	"node/server/record": {internal: []string{"clock", "store", "store/memstore", "store/pebblestore", "gossip", "gossip/membership", "node"}},
 	"node/internal/transport": {
 		internal: []string{"clock", "store", "gossip", "gossip/bootcheck", "gossip/wire", "node/wan"},
@@ -144,11 +145,11 @@ var mayImport = map[string]importRule{
 
 	"cmd/internal/bench": {external: []string{hdr}},
 	"cmd/internal/live": {
-		internal: []string{"cmd/internal/bench", "clock", "store", "node", "node/profile", "node/bookmark", "node/chaos", "node/server/admin", "node/server/backup", "sim", "sim/scenario"},
+		internal: []string{"cmd/internal/bench", "clock", "store", "node", "node/profile", "node/bookmark", "node/chaos", "node/fault", "node/server/admin", "node/server/backup", "sim", "sim/scenario"},
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {
-		internal: []string{"cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/kv", "node/server/record", "node/server/admin", "node/server/api", "node/server/backup", "node/server", "node/internal/transport", "node/wan", "sim", "sim/engine", "sim/invariant", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage"},
+		internal: []string{"cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server/admin", "node/server/api", "node/server/backup", "node/server", "node/internal/transport", "node/wan", "sim", "sim/engine", "sim/invariant", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage"},
 		external: []string{cobra, memlimit, pflag, zap},
 	},
 	"cmd/internal/e2e": {}, // tests alone

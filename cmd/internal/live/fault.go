@@ -7,61 +7,38 @@ import (
 	"time"
 
 	"hearsay/node/chaos"
+	"hearsay/node/fault"
 	"hearsay/sim"
 )
 
-// plainFaults are the faults of nodes that have no amount.
-var plainFaults = map[sim.FaultKind]chaos.Kind{
-	sim.Crash: chaos.Kill, sim.Pause: chaos.Pause, sim.Wipe: chaos.Wipe, sim.InitAgain: chaos.Wipe, sim.Leave: chaos.Leave,
-	sim.StalledDisk: chaos.StalledDisk, sim.FailedSync: chaos.FailedSync, sim.FullDisk: chaos.FullDisk,
-}
-
 // emulated returns a fault of a scenario as real nodes emulate it, or why they
 // cannot. A and b are the names of its machines.
-func emulated(f sim.Fault, a, b []string) ([]chaos.Fault, error) {
-	one := chaos.Fault{ID: fmt.Sprintf("%x", f.ID), For: chaos.Duration(max(f.For, time.Millisecond)), On: a}
-	path := one
-	path.On, path.From, path.To = nil, a, b
-	switch f.Kind {
-	case sim.CutOneWay:
-		path.Do = chaos.Cut
-		return []chaos.Fault{path}, nil
-	case sim.CutRegion:
-		path.Do = chaos.Cut
-		return bothWays(path), nil
-	case sim.Clog, sim.HalfOpen: // TCP sends what is lost again, so each is a cut
-		path.Do = chaos.Cut
-		return acrossBorder(path), nil
-	case sim.Loss:
-		path.Do, path.Share = chaos.Loss, float64(f.Permille)/1000
-		return acrossBorder(path), nil
-	case sim.Delay:
-		path.Do, path.By = chaos.Delay, chaos.Duration(f.Amount)
-		path.Jitter = chaos.Duration(f.Amount / 1000 * time.Duration(f.Permille))
-		return acrossBorder(path), nil
-	case sim.ClockStep, sim.ClockJump:
-		one.Do, one.By = chaos.Step, chaos.Duration(f.Amount)
-	case sim.Drift:
-		one.Do, one.PPM = chaos.Drift, f.Amount.Microseconds()
-	case sim.SlowDisk:
-		one.Do, one.By = chaos.SlowDisk, chaos.Duration(f.Amount)
-	case sim.Duplicate, sim.Reorder, sim.Corrupt:
-		return nil, fmt.Errorf("%v: real nodes use TCP, which hides it", f.Kind)
-	default:
-		var known bool
-		if one.Do, known = plainFaults[f.Kind]; !known {
-			return nil, fmt.Errorf("%v: real nodes cannot emulate it", f.Kind)
-		}
+func emulated(f sim.Fault, a, b []string) (fault.Fault, error) {
+	p := fault.FromPermille(f.Permille)
+	spec, ok := map[sim.FaultKind]fault.Spec{
+		sim.Crash: fault.ProcCrash{}, sim.Pause: fault.ProcPause{}, sim.Wipe: fault.ProcWipe{}, sim.InitAgain: fault.ProcWipe{Init: true}, sim.Leave: fault.MemberLeave{},
+		sim.StalledDisk: fault.DiskStall{}, sim.FailedSync: fault.DiskFsyncFail{}, sim.FullDisk: fault.DiskFull{}, sim.SlowDisk: fault.DiskSlow{By: f.Amount},
+		sim.CutOneWay: fault.NetCut{}, sim.CutRegion: fault.NetIsolate{}, sim.Clog: fault.NetClog{}, sim.HalfOpen: fault.NetHalfOpen{},
+		sim.Loss: fault.NetLoss{Probability: p}, sim.Delay: fault.NetDelay{By: f.Amount, Jitter: p},
+		sim.Duplicate: fault.NetDup{}, sim.Reorder: fault.NetReorder{}, sim.Corrupt: fault.NetCorrupt{},
+		sim.ClockStep: fault.ClockStep{By: f.Amount}, sim.ClockJump: fault.ClockStep{By: f.Amount}, sim.Drift: fault.ClockDrift{Rate: fault.Gaining(f.Amount)},
+	}[f.Kind]
+	if !ok {
+		return fault.Fault{}, fmt.Errorf("%v: real nodes cannot emulate it", f.Kind)
 	}
-	return []chaos.Fault{one}, nil
+	named := fault.Fault{ID: fmt.Sprintf("%x", f.ID), For: max(f.For, time.Millisecond), On: a, Spec: spec}
+	if len(b) > 0 {
+		named.On, named.From, named.To = nil, a, b
+	}
+	return named, chaos.Supports(spec)
 }
 
 // CheckFaults returns the first error of supports about the faults of cfg, as real nodes emulate them.
-func CheckFaults(cfg sim.Config, supports func(chaos.Fault) error) error {
+func CheckFaults(cfg sim.Config, supports func(fault.Fault) error) error {
 	for _, f := range cfg.Faults {
-		faults, err := emulated(f, nil, nil)
+		named, err := emulated(f, nil, nil)
 		if err == nil {
-			err = supports(faults[0]) // all are of one kind
+			err = supports(named)
 		}
 		if err != nil {
 			return err
@@ -70,35 +47,14 @@ func CheckFaults(cfg sim.Config, supports func(chaos.Fault) error) error {
 	return nil
 }
 
-// bothWays adds the opposite direction.
-func bothWays(f chaos.Fault) []chaos.Fault {
-	back := f
-	back.ID, back.From, back.To = f.ID+"-back", f.To, f.From
-	return []chaos.Fault{f, back}
-}
-
-// acrossBorder is what sim.Fault.AffectsLink says: a fault that names one side
-// strikes both directions.
-func acrossBorder(f chaos.Fault) []chaos.Fault {
-	if len(f.From) > 0 && len(f.To) == 0 {
-		return bothWays(f)
-	}
-	return []chaos.Fault{f}
-}
-
 // begin begins a fault. All nodes learn of it, and each applies what concerns it.
 func (c *Cluster) begin(ctx context.Context, f sim.Fault) error {
-	faults, err := emulated(f, c.names(f.A), c.names(f.B))
+	named, err := emulated(f, c.names(f.A), c.names(f.B))
 	if err != nil {
 		return err
 	}
 	return forAll(c.all, func(_ int, n Node) error {
-		for _, f := range faults {
-			if err := call(ctx, http.MethodPost, n.Admin+chaos.Path, f, &struct{}{}); err != nil {
-				return err
-			}
-		}
-		return nil
+		return call(ctx, http.MethodPost, n.Admin+chaos.Path, named, &struct{}{})
 	})
 }
 
