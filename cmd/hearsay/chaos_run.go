@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"hearsay/cmd/internal/experiment"
 	"hearsay/cmd/internal/live"
 	"hearsay/sim"
 	"hearsay/sim/plan"
@@ -216,7 +217,7 @@ func (all faultPlans) check(path string) error {
 // readCases returns the case of a plan, or one for each chosen variant of a scenario.
 func readCases(path string, seed uint64, values map[string]string) ([]*scenario.Case, error) {
 	if isPlan(path) {
-		_, c, err := readPlan(path)
+		_, c, err := experiment.ReadPlan(path)
 		return []*scenario.Case{c}, err
 	}
 	f, err := readScenario(path, values)
@@ -227,7 +228,7 @@ func readCases(path string, seed uint64, values map[string]string) ([]*scenario.
 	for _, v := range f.Variants {
 		c, err := f.Case(v, seed)
 		if err != nil {
-			return nil, simError(scenario.InvalidScenario, "%s:%w", path, err)
+			return nil, experiment.Errorf(scenario.InvalidScenario, "%s:%w", path, err)
 		}
 		all = append(all, c)
 	}

@@ -11,6 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"hearsay/cmd/internal/experiment"
 )
 
 // Exit codes. The help of the root command documents them.
@@ -50,6 +52,9 @@ func exitCode(err error) int {
 	}
 	if e, ok := errors.AsType[*exitError](err); ok {
 		return e.code
+	}
+	if e, ok := errors.AsType[*experiment.Error](err); ok {
+		return int(e.Code)
 	}
 	return exitFailed
 }

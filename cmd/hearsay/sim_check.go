@@ -4,27 +4,26 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
+	"hearsay/cmd/internal/experiment"
 	"hearsay/sim/consistency"
-	"hearsay/sim/scenario"
 )
 
 func newSimCheck() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check HISTORY",
 		Short: "Check the guarantees in a recorded history",
-		Long: `Check what clients saw in a run: the history.bin that 'hearsay sim run --report' writes.
-Nothing runs again. So the current checks can judge runs of older code.
+		Long: `Check a history of client operations against the consistency guarantees. HISTORY is the
+history.bin that 'hearsay sim run --report' writes. The run is not repeated, so you can apply
+the current checks to a history that an older version recorded.
 
-The verdict depends on the properties that are marked as guaranteed: those that hearsay guarantees
-for the clients and faults of the run, and those that its scenario asserts with "always". The
-others are shown for information.
+Only the properties marked as guaranteed affect the verdict: those that hearsay guarantees
+for the run's clients and faults, and those that its scenario asserts with "always". The
+other properties are shown for information.
 
---edn writes the history as Elle and Knossos, the checkers of Jepsen, read it.
+Use --edn to export the history for Jepsen's checkers, Elle and Knossos.
 
 Exit codes:
   0    passed
@@ -35,25 +34,20 @@ Exit codes:
 	}
 	edn := cmd.Flags().String("edn", "", "also write the history to this `FILE`, for Elle's rw-register")
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
-		f, err := os.Open(files[0])
+		h, o, err := experiment.ReadHistory(files[0])
 		if err != nil {
-			return simError(scenario.InvalidScenario, "%w", err)
-		}
-		defer f.Close()
-		h, o, err := consistency.Read(f)
-		if err != nil {
-			return simError(scenario.InvalidScenario, "%s: %w", files[0], err)
+			return err
 		}
 		if *edn != "" {
 			if err := writeEDN(*edn, h); err != nil {
 				return err
 			}
 		}
-		report, code := checkHistory(h, o)
-		if err := printResult(cmd, report); err != nil || code == scenario.Passed {
+		result := experiment.CheckHistory(h, o)
+		if err := printResult(cmd, historyReport(result)); err != nil || result.Passed {
 			return err
 		}
-		return simError(code, "%s: %s", files[0], report.Verdict)
+		return experiment.Errorf(result.Code, "%s: %s", files[0], result.Verdict)
 	}
 	return cmd
 }
@@ -66,52 +60,7 @@ func writeEDN(path string, h *consistency.History) error {
 	return errors.Join(h.WriteEDN(f), f.Close())
 }
 
-// A historyReport is the result of checking a history.
-type historyReport struct {
-	Passed     bool             `json:"passed"`
-	Verdict    string           `json:"verdict"`
-	Properties []propertyReport `json:"properties"`
-}
-
-type propertyReport struct {
-	Name       string `json:"name"`
-	Guaranteed bool   `json:"guaranteed"`
-	Checked    uint64 `json:"checked"`
-	Violations uint64 `json:"violations"`
-	Message    string `json:"message,omitempty"` // the first violation, or why nothing was checked
-}
-
-func checkHistory(h *consistency.History, o consistency.Options) (r historyReport, code scenario.Code) {
-	var violated, unchecked []string
-	var cases uint64
-	for _, f := range consistency.Check(h, o).Findings {
-		p := propertyReport{string(f.Property), o.Demands(f.Property), f.Checked, f.Violations, f.Message}
-		if f.Checked == 0 {
-			p.Message = o.WhyUnchecked(f.Property)
-		}
-		r.Properties = append(r.Properties, p)
-		switch {
-		case !p.Guaranteed:
-		case !f.Holds():
-			violated = append(violated, p.Name)
-		case f.Checked == 0 && slices.Contains(o.Required, f.Property):
-			unchecked = append(unchecked, p.Name+": "+p.Message)
-		default:
-			cases += f.Checked
-		}
-	}
-	switch {
-	case violated != nil:
-		r.Verdict, code = "FAILED: violates "+strings.Join(violated, ", "), scenario.Safety
-	case unchecked != nil:
-		r.Verdict, code = "not checked: "+strings.Join(unchecked, "; "), scenario.Coverage
-	case cases == 0:
-		r.Verdict, code = "not checked: no guarantee applies to any operation of the history", scenario.Coverage
-	default:
-		r.Verdict, r.Passed = "passed: no guaranteed property was violated", true
-	}
-	return r, code
-}
+type historyReport experiment.HistoryResult
 
 func (r historyReport) String() string {
 	rows := []string{row("PROPERTY", "GUARANTEED", "RESULT", "")}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"hearsay/clock"
+	"hearsay/cmd/internal/experiment"
 	"hearsay/sim/consistency"
 	"hearsay/sim/scenario"
 	"hearsay/store"
@@ -34,7 +35,7 @@ func TestSimCheckVerdict(t *testing.T) {
 		{"the run was aborted", &missed, consistency.Options{Waived: sessions, Required: []consistency.Property{consistency.Convergence}}, scenario.Coverage, "not checked: convergence"},
 		{"the history is empty", &consistency.History{}, consistency.Options{}, scenario.Coverage, "not checked"},
 	} {
-		path := filepath.Join(t.TempDir(), historyName)
+		path := filepath.Join(t.TempDir(), experiment.HistoryFile)
 		var file bytes.Buffer
 		if err := errors.Join(tt.history.Write(&file, tt.options), os.WriteFile(path, file.Bytes(), 0o600)); err != nil {
 			t.Fatal(err)

@@ -1,21 +1,19 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"hearsay/cmd/internal/experiment"
 	"hearsay/node/profile"
 	"hearsay/sim/explore"
-	"hearsay/sim/scenario"
 	"hearsay/sim/shrink"
 )
 
@@ -23,16 +21,16 @@ func newSimExplore() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "explore [SCENARIO]",
 		Short: "Run many seeds until one fails, then shrink and explain the failure",
-		Long: `Run many seeds until one fails. They have random clients and faults, or those of a
-SCENARIO.
+		Long: `Run many seeds in parallel until one fails. Each seed generates random clients and faults,
+unless a SCENARIO defines them.
 
-The failure is shrunk: to the fewest faults, operations and nodes that still fail in the
-same way. A folder in --keep gets a plan for 'hearsay sim replay', a diagram, and a failing
-Go test.
+A failing run is shrunk to the fewest faults, operations and nodes that still fail in the same
+way. The result is saved under --keep as a plan for 'hearsay sim replay', a diagram, and a
+failing Go test.
 
-Each "sometimes" of the SCENARIO, and each --expect-event, must happen under at least one
-seed, and each "always" and "never" must examine something under at least one seed. Only
-'hearsay sim run' checks the metrics that a SCENARIO expects.
+To pass, every "sometimes" assertion and every --expect-event must happen in at least one run,
+and every "always" and "never" assertion must examine something in at least one run. The
+metrics that a SCENARIO expects are not checked; use 'hearsay sim run' for those.
 
 ` + simExits,
 		Example: `  hearsay sim explore --seeds 200
@@ -42,22 +40,22 @@ seed, and each "always" and "never" must examine something under at least one se
 	var o explore.Options
 	seeds := cmd.Flags().Uint64("seeds", 100, "number of seeds")
 	first := cmd.Flags().Uint64("first-seed", 1, "first seed")
-	nodes := cmd.Flags().Int("nodes", 0, "number of nodes, without a SCENARIO (default 6, and 36 for a few seeds)")
-	lasts := cmd.Flags().Duration("for", 20*time.Second, "length of the phase with faults, without a SCENARIO")
-	var shown profile.Profile
-	addSimProfile(cmd, &shown)
-	events := cmd.Flags().StringSlice("expect-event", nil, "`EVENT` of nodes that must happen under some seed, without a SCENARIO")
+	nodes := cmd.Flags().Int("nodes", 0, "number of nodes; only without a SCENARIO (default 6, or 36 for a few seeds)")
+	duration := cmd.Flags().Duration("for", 20*time.Second, "how long faults are injected, in virtual time; only without a SCENARIO")
+	var readProfile profile.Profile
+	addSimProfile(cmd, &readProfile)
+	events := cmd.Flags().StringSlice("expect-event", nil, "require a node to report this `EVENT` in at least one run; only without a SCENARIO")
 	cmd.Flags().IntVar(&o.Jobs, "jobs", runtime.NumCPU(), "number of parallel runs")
-	cmd.Flags().IntVar(&o.Shrink, "runs", 2000, "number of runs to shrink a failure, at most")
-	cmd.Flags().IntVar(&o.Failures, "failures", 1, "number of different failures to look for; seeds with the same failure count as one")
-	keep := cmd.Flags().String("keep", "failures", "folder for failures")
+	cmd.Flags().IntVar(&o.Shrink, "runs", 2000, "maximum number of runs to spend on shrinking a failure")
+	cmd.Flags().IntVar(&o.Failures, "failures", 1, "stop after this many distinct failures; seeds that fail in the same way count once")
+	keep := cmd.Flags().String("keep", "failures", "`DIR` in which failures are saved")
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
-		space := explore.Random(*first, *seeds, *nodes, *lasts, shown, *events...)
+		space := explore.Random(*first, *seeds, *nodes, *duration, readProfile, *events...)
 		if len(files) == 1 {
 			if err := rejectWithScenario(cmd, "expect-event", "profile", "nodes", "for"); err != nil {
 				return err
 			}
-			f, err := readScenario(files[0], nil)
+			f, err := experiment.ReadScenario(files[0])
 			if err != nil {
 				return err
 			}
@@ -68,15 +66,17 @@ seed, and each "always" and "never" must examine something under at least one se
 				f.Seeds.From = *first
 			}
 			space = explore.ScenarioSpace(f, f.Text)
-			warnOfExpectations(cmd, space)
-			// Two scenarios may have the same failure under the same seed.
+			if space.ExpectsMetrics() {
+				fmt.Fprintln(cmd.ErrOrStderr(), hints("not checked: the metrics that the scenario expects; 'hearsay sim run' checks them"))
+			}
+			// Each scenario gets its own directory, because two may fail in the same way with the same seed.
 			*keep = filepath.Join(*keep, strings.TrimSuffix(filepath.Base(files[0]), filepath.Ext(files[0])))
 		}
 		if _, err := space.Case(space.First, 0); err != nil {
 			return flagRangeError(err)
 		}
-		if *seeds < 1 || *lasts == 0 || o.Jobs < 1 || o.Failures < 1 || o.Shrink < 0 {
-			return usageError("--seeds, --for, --jobs and --failures must be above 0, --runs at least 0")
+		if *seeds < 1 || *duration == 0 || o.Jobs < 1 || o.Failures < 1 || o.Shrink < 0 {
+			return usageError("--seeds, --for, --jobs and --failures must be positive, and --runs must not be negative")
 		}
 		if space.Seeds > math.MaxUint32 {
 			return usageError("--seeds is %d, want at most %d", space.Seeds, uint32(math.MaxUint32))
@@ -86,17 +86,6 @@ seed, and each "always" and "never" must examine something under at least one se
 	return cmd
 }
 
-// warnOfExpectations says so if the scenario expects metrics, which an exploration does not measure.
-func warnOfExpectations(cmd *cobra.Command, space explore.Space) {
-	for n := range space.Cases {
-		c, err := space.Case(space.First, n) // the exploration reports an error
-		if err == nil && slices.ContainsFunc(c.Asserts, func(a scenario.Assertion) bool { return a.Verb == scenario.Expect }) {
-			fmt.Fprintln(cmd.ErrOrStderr(), hints("not checked: the metrics that the scenario expects; 'hearsay sim run' checks them"))
-			return
-		}
-	}
-}
-
 func exploreSpace(cmd *cobra.Command, space explore.Space, o explore.Options, keep string) error {
 	ctx, stop := untilStopped(cmd.Context())
 	defer stop()
@@ -104,7 +93,7 @@ func exploreSpace(cmd *cobra.Command, space explore.Space, o explore.Options, ke
 	o.Stop = func() bool { return ctx.Err() != nil }
 	o.Progress = func(p explore.Progress) {
 		if p.Shrinking {
-			tick("shrinking, after %d runs: %s", p.Shrunk, sizeText(p.Size))
+			tick("shrinking, after %d runs: %s", p.Shrunk, p.Size)
 			return
 		}
 		tick("%d of %d runs, %d failed in %s, %.0f events/s", p.Runs, space.Seeds*uint64(space.Cases), p.Failed, plural(p.Kinds, "way"),
@@ -119,7 +108,7 @@ func exploreSpace(cmd *cobra.Command, space explore.Space, o explore.Options, ke
 	}
 	found := exploration{out.Runs, out.Events, out.Missing, out.Unchecked, []failureReport{}}
 	for _, f := range out.Failures {
-		saved, err := saveFailure(f, keep)
+		saved, err := experiment.SaveFailure(f, keep)
 		if err != nil {
 			return err
 		}
@@ -128,18 +117,7 @@ func exploreSpace(cmd *cobra.Command, space explore.Space, o explore.Options, ke
 	if err := printResult(cmd, found); err != nil {
 		return err
 	}
-	if len(out.Failures) > 0 {
-		code := func(f *explore.Failure) scenario.Code { return scenario.FailureCode(f.Shrunk.Failure) }
-		worst := slices.MinFunc(out.Failures, func(a, b *explore.Failure) int { return cmp.Compare(code(a), code(b)) })
-		return simError(code(worst), "seed %d fails: %s", worst.Seed, worst.Shrunk.Failure)
-	}
-	if out.Unchecked != nil {
-		return simError(scenario.Coverage, "not checked in any run: %s; 'hearsay sim run' gives the reason", out.Unchecked[0])
-	}
-	if out.Missing != nil {
-		return simError(scenario.Coverage, "an expected event never happened; try more seeds")
-	}
-	return nil
+	return experiment.ExploreError(out)
 }
 
 type exploration struct {
@@ -161,7 +139,7 @@ func (e exploration) String() string {
 			text += "\nnot checked: " + unchecked
 		}
 		for _, missing := range e.Missing {
-			text += "\nin none of them: " + missing
+			text += "\nnever happened: " + missing
 		}
 		return text
 	}
@@ -187,17 +165,17 @@ type failureReport struct {
 	Replay            string      `json:"replay"` // command
 }
 
-func newFailureReport(f *explore.Failure, saved *savedFailure) failureReport {
-	least := f.Shrunk
+func newFailureReport(f *explore.Failure, saved *experiment.SavedFailure) failureReport {
+	shrunk := f.Shrunk
 	r := failureReport{
-		Seed: f.Seed, Like: f.Cases - 1, Invariant: least.Failure, Message: f.Plan.Message, From: least.From, To: least.To, Runs: least.Runs,
-		Faults: []string{}, Plan: saved.plan, Replay: saved.replay,
+		Seed: f.Seed, Like: f.Cases - 1, Invariant: shrunk.Failure, Message: f.Plan.Message, From: shrunk.From, To: shrunk.To, Runs: shrunk.Runs,
+		Faults: []string{}, Plan: saved.Plan, Replay: replayCommand(saved.Plan),
 	}
-	for i := range least.Config.Faults {
-		r.Faults = append(r.Faults, least.Config.Faults[i].Describe(least.Config.NodeIDs()))
+	for i := range shrunk.Config.Faults {
+		r.Faults = append(r.Faults, shrunk.Config.Faults[i].Describe(shrunk.Config.NodeIDs()))
 	}
-	if saved.story != nil {
-		r.explanationReport = newExplanationReport(saved.story, filepath.Dir(saved.plan))
+	if saved.Explanation != nil {
+		r.explanationReport = newExplanationReport(saved.Explanation, filepath.Dir(saved.Plan))
 	}
 	return r
 }
@@ -212,7 +190,7 @@ func (r failureReport) String() string {
 	if r.Explanation != "" {
 		fmt.Fprintln(&b, r.explanationReport)
 	}
-	fmt.Fprintf(&b, "shrunk from %s\n    to %s, in %d runs\n", sizeText(r.From), sizeText(r.To), r.Runs)
+	fmt.Fprintf(&b, "shrunk from %s\n    to %s, in %d runs\n", r.From, r.To, r.Runs)
 	for _, fault := range r.Faults {
 		fmt.Fprintf(&b, "  %s\n", fault)
 	}
@@ -221,8 +199,4 @@ func (r failureReport) String() string {
 		fmt.Fprintf(&b, "\nexplain: %s", hints("hearsay sim explain "+quoted(r.Plan)))
 	}
 	return b.String()
-}
-
-func sizeText(s shrink.Size) string {
-	return fmt.Sprintf("%s, %s and %s in %v", plural(s.Faults, "fault"), plural(s.Operations, "operation"), plural(s.Machines, "node"), s.For.Round(time.Millisecond))
 }

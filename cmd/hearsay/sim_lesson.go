@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"hearsay/cmd/internal/experiment"
 	"hearsay/sim/lesson"
 	"hearsay/sim/scenario"
 	"hearsay/sim/stage"
@@ -18,18 +19,21 @@ import (
 func newSimLesson() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "lesson [NAME]",
-		Short: "Play a lesson of the page, with what a learner did",
-		Long: `Play a lesson of the page. The run and its digest are the same as in the browser. The page shows
-this command for each run. Without NAME, list the lessons and their settings.
+		Short: "Run a lesson from the web UI on the command line",
+		Long: `Run one of the web UI's lessons, optionally with your own actions. The run and its digest are
+the same as in the browser, which shows the matching command for each run. Without a NAME, the
+command lists the lessons and their settings.
 
---do adds an operation or a fault, as JSON. Times are milliseconds. Nodes and people count from 0.
+--do adds an operation or a fault, written as JSON. Times are in milliseconds, and nodes and
+people are numbered from 0.
 
---plan writes the run for 'hearsay sim replay', and for real nodes with 'hearsay chaos run'.`,
+--plan saves the run, so that you can repeat it with 'hearsay sim replay' or run it on real
+nodes with 'hearsay chaos run'.`,
 		Example: `  hearsay sim lesson near-and-far
   hearsay sim lesson near-and-far --setting all --plan lesson.yaml
   hearsay sim lesson sandbox --do '{"do":"cut","at":0,"node":0,"to":2}'`,
 		ValidArgsFunction: func(*cobra.Command, []string, string) (names []string, _ cobra.ShellCompDirective) {
-			all, _ := lesson.All() // the command reports it
+			all, _ := lesson.All() // running the command reports the error
 			for _, l := range all {
 				names = append(names, l.ID+"\t"+l.Title)
 			}
@@ -37,9 +41,9 @@ this command for each run. Without NAME, list the lessons and their settings.
 		},
 	}
 	var q stage.Request
-	cmd.Flags().Uint64Var(&q.Seed, "seed", 1, "seed of the delays and clocks")
+	cmd.Flags().Uint64Var(&q.Seed, "seed", 1, "seed for the random delays and clock offsets")
 	cmd.Flags().StringVar(&q.Setting, "setting", "", "one of the lesson's settings (default the first)")
-	cmd.Flags().BoolVar(&q.Check, "check", false, "play the lesson's last question in place of a setting")
+	cmd.Flags().BoolVar(&q.Check, "check", false, "run the lesson's final question instead of a setting")
 	actions := cmd.Flags().StringArray("do", nil, "add this `ACTION`; may be repeated")
 	planFile := cmd.Flags().String("plan", "", "also write the plan to this `FILE`")
 	cmd.RunE = func(cmd *cobra.Command, names []string) error {
@@ -89,7 +93,7 @@ func playLesson(cmd *cobra.Command, l *lesson.Lesson, q stage.Request, planFile 
 	if err := printResult(cmd, playedLesson{r}); err != nil || r.Violation == "" {
 		return err
 	}
-	return simError(scenario.FailureCode(scenario.Contract), "%s", r.Violation)
+	return experiment.Errorf(scenario.FailureCode(scenario.Contract), "%s", r.Violation)
 }
 
 type course []*lesson.Lesson
@@ -131,7 +135,7 @@ func (p playedLesson) String() string {
 	var rows []string
 	for _, b := range p.Badges {
 		if b.Broken != nil {
-			rows = append(rows, row("Broken: "+b.Term, b.Broken.Text))
+			rows = append(rows, row("Violated: "+b.Term, b.Broken.Text))
 		}
 	}
 	for _, price := range p.Prices {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"hearsay/cmd/internal/experiment"
 	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/node/server/record"
@@ -18,16 +19,18 @@ import (
 func newClusterRecord() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "record DIR COPY",
-		Short: "Save the recording of a node, also without its values",
-		Long: `Save what 'hearsay node --record DIR' has recorded, before the node overwrites it. Run it on the
-node's machine. The node may keep running. 'hearsay sim replay COPY' runs it again.
+		Short: "Save a node's recording, optionally without its values",
+		Long: `Copy the recording that 'hearsay node --record DIR' keeps, before the node overwrites it. Run
+this command on the node's machine; the node can keep running. Replay the copy with
+'hearsay sim replay COPY'.
 
-DIR/previous has the last start that ended cleanly. After a panic, a failed step or a kill, the next
-start moves the recording to DIR/crashed. A crash within 2 minutes of a start does not replace that
-one: it goes to DIR/crashed-again.`,
+DIR/previous contains the recording of the last process that exited cleanly. After a panic, a
+failed step or a kill, the next start moves the recording to DIR/crashed. If the node crashes
+within 2 minutes of starting, that recording goes to DIR/crashed-again, so that a crash loop
+does not overwrite the original crash.`,
 		Example: "  hearsay cluster record /var/lib/hearsay/recording incident --without-values",
 	}
-	redact := cmd.Flags().Bool("without-values", false, "put zeros in place of values and metadata; keys and lengths stay")
+	redact := cmd.Flags().Bool("without-values", false, "replace values and metadata with zeros, keeping keys and lengths")
 	cmd.RunE = func(cmd *cobra.Command, dirs []string) error {
 		segments, err := record.Save(dirs[0], dirs[1], *redact)
 		if err != nil {
@@ -47,7 +50,7 @@ func (s savedRecording) String() string {
 	return plural(s.Segments, "segment") + " saved; to replay: hearsay sim replay " + quoted(s.Dir)
 }
 
-// A recordedRun is the result of a replay that did not differ.
+// A recordedRun is the result of a replay that matched its recording.
 type recordedRun struct {
 	Steps  uint64 `json:"steps"`
 	Unread int    `json:"unread_bytes,omitempty"`
@@ -56,15 +59,15 @@ type recordedRun struct {
 func (r recordedRun) String() string {
 	text := plural(r.Steps, "step") + " replayed: the same messages, replies and read views"
 	if r.Unread > 0 {
-		text += "\nnot replayed: " + plural(r.Unread, "byte") + " at the end, where a record is not whole"
+		text += "\nnot replayed: " + plural(r.Unread, "byte") + " of an incomplete record at the end"
 	}
 	return text
 }
 
-// replayRecording runs the node of a recording again. With about, it prints the steps.
-func replayRecording(cmd *cobra.Command, dir string, about []string) (err error) {
+// replayRecording replays the recording in dir and prints the steps that match the --trace filters.
+func replayRecording(cmd *cobra.Command, dir string, filters []string) (err error) {
 	var keys []string
-	for _, text := range about {
+	for _, text := range filters {
 		key, ok := strings.CutPrefix(text, "key:")
 		if !ok && text != "all" {
 			return usageError("--trace %s: want all or key:NAME for a recording", text)
@@ -84,25 +87,26 @@ func replayRecording(cmd *cobra.Command, dir string, about []string) (err error)
 			failed = errors.Join(failed, printResult(cmd, trace.Line{Number: m.Step, At: m.Now.Mono, Where: where, What: what}))
 		}
 	}
-	if about == nil {
+	if filters == nil {
 		see = nil
 		fmt.Fprintln(cmd.ErrOrStderr(), "To see the steps, add --trace all or --trace key:NAME.")
 	}
 	steps, unread, err := record.Replay(dir, work, see)
 	switch {
 	case errors.Is(err, record.ErrDiffers):
-		return simError(scenario.Nondeterministic, "%w; a change of the code can be the reason", err)
+		return experiment.Errorf(scenario.Nondeterministic, "%w; the code may have changed since the recording was made", err)
 	case err != nil, failed != nil:
 		return errors.Join(err, failed)
 	}
 	return printResult(cmd, recordedRun{steps, unread})
 }
 
-// describeMoment reports whether m is about one of the keys, or worth a line if there are none.
+// describeMoment formats m, and reports whether to print it. If keys is not empty, only moments that
+// involve one of them are printed.
 func describeMoment(m record.Moment, keys []string) (where, what string, selected bool) {
 	switch w := m.What.(type) {
 	case node.WriteRequest, node.DiskSpace:
-		return "", "", false // events say what came of them
+		return "", "", false // their effects appear as events
 	case node.Event:
 		what, selected = trace.Describe(w.EventName(), w, keys)
 	case node.Received:

@@ -5,49 +5,30 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"hearsay/cmd/internal/experiment"
 	"hearsay/sim"
-	"hearsay/sim/engine"
-	"hearsay/sim/invariant"
-	"hearsay/sim/plan"
 	"hearsay/sim/scenario"
 	"hearsay/sim/trace"
 )
 
-func readPlan(path string) (*plan.Plan, *scenario.Case, error) {
-	p, err := parseFile(path, plan.Parse)
-	if err != nil {
-		return nil, nil, err
-	}
-	c, err := p.Case()
-	if p.Disk != "" && !slices.Contains(disks, p.Disk) {
-		err = fmt.Errorf("disk is %s, want %s", p.Disk, strings.Join(disks, " or "))
-	}
-	if err != nil {
-		return nil, nil, simError(scenario.InvalidScenario, "%s: %w", path, err)
-	}
-	c.Config.Disk = diskOf(p.Disk)
-	return p, c, nil
-}
-
 func newSimReplay() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "replay PLAN|DIR",
-		Short: "Run a plan or a recorded node again, whole or step by step",
-		Long: `Run a plan again that 'hearsay sim explore' or 'hearsay sim run --report' has written.
+		Short: "Replay a plan or a recorded node, in full or step by step",
+		Long: `Replay a plan that 'hearsay sim explore' or 'hearsay sim run --report' saved.
 
---trace prints every step of a node or a key: event number, time, place and action. --until
-stops at a time, or after the event with that number, and prints the last steps. To go on,
-use the next number. With --output json, each line is one step.
+--trace prints every step that involves a node or a key, with its event number, time, node and
+action. --until stops at a time or after an event number, and prints the last 20 steps; pass a
+higher number to step forward. With --output json, each step is one line of JSON.
 
-With the DIR of 'hearsay node --record', run that node again from what it took in. After a restart,
-DIR/crashed has a start that crashed, and DIR/previous one that ended cleanly. --trace all
-prints all events and messages, and --trace key:NAME those about a key.
+Given the DIR of 'hearsay node --record', the command replays that node from its recorded
+inputs instead. After the node has restarted, DIR/crashed contains the recording of a process
+that crashed, and DIR/previous that of the last process that exited cleanly. For a recording,
+--trace all prints every event and message, and --trace key:NAME those that involve one key.
 
 ` + simExits,
 		Example: `  hearsay sim run --seed 7 --report out/report.html
@@ -57,28 +38,23 @@ prints all events and messages, and --trace key:NAME those about a key.
   hearsay sim replay out/report-data/plan.yaml --until 8802
   hearsay sim replay recording --trace key:s4`,
 	}
-	until := cmd.Flags().String("until", "", "stop at this time, like 4.12s, or after the event with this number")
-	about := cmd.Flags().StringArray("trace", nil, "print the steps of node:NAME or key:NAME; may be repeated")
+	until := cmd.Flags().String("until", "", "stop at this time, such as 4.12s, or after the event with this number")
+	filters := cmd.Flags().StringArray("trace", nil, "print the steps of node:NAME or key:NAME; may be repeated")
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		if info, err := os.Stat(files[0]); err == nil && info.IsDir() {
 			if *until != "" {
-				return usageError("--until needs a PLAN; for a recording use --trace all or --trace key:NAME, whose lines begin with step and time")
+				return usageError("--until needs a PLAN; for a recording, use --trace all or --trace key:NAME, which print the number and time of each step")
 			}
-			return replayRecording(cmd, files[0], *about)
+			return replayRecording(cmd, files[0], *filters)
 		}
-		p, c, err := readPlan(files[0])
+		p, c, err := experiment.ReadReplay(files[0])
 		if err != nil {
 			return err
 		}
-		if !p.All { // the operations that are left matter only to the plan's failure
-			c.Asserts = slices.DeleteFunc(c.Asserts, func(a scenario.Assertion) bool {
-				return a.Subject != scenario.Contract && !(a.Decides() && a.Subject == p.Failure)
-			})
-		}
-		stepwise := *until != "" || *about != nil
+		stepwise := *until != "" || *filters != nil
 		if stepwise {
 			// The assertions need the history of a whole run, so the plan runs once more for them.
-			if whole, err := replaySteps(cmd, c.Config, *until, *about); err != nil || !whole || len(c.Asserts) == 0 {
+			if whole, err := replaySteps(cmd, c.Config, *until, *filters); err != nil || !whole || len(c.Asserts) == 0 {
 				return err
 			}
 		}
@@ -92,94 +68,74 @@ prints all events and messages, and --trace key:NAME those about a key.
 			}
 		}
 		if digest := run.Result.Digest.String(); p.Digest != "" && p.Digest != digest {
-			fmt.Fprintf(cmd.ErrOrStderr(), "warning: this run differs from the original with digest %s, because the plan or the code has changed\n", p.Digest)
+			fmt.Fprintf(cmd.ErrOrStderr(), "warning: this run differs from the original (digest %s) because the plan or the code has changed\n", p.Digest)
 		}
-		if failure := failureKind(run); failure != "" {
-			return simError(scenario.FailureCode(failure), "%s", run.FailureMessage())
+		if failure := experiment.FailureName(run); failure != "" {
+			return experiment.Errorf(scenario.FailureCode(failure), "%s", run.FailureMessage())
 		}
 		if p.Failure != "" {
 			fmt.Fprintf(cmd.ErrOrStderr(), "The plan's failure, %s, did not happen again.\n", p.Failure)
 		}
-		return runError(run, files[0], cmd.CommandPath()+" "+quoted(files[0]))
+		return experiment.RunError(run, files[0], cmd.CommandPath()+" "+quoted(files[0]))
 	}
 	return cmd
 }
 
-// lastSteps is how many steps are printed before --until.
+// lastSteps is the number of steps that --until prints when there is no --trace.
 const lastSteps = 20
 
-// replaySteps prints the steps of about or, if it is empty, the last ones. It reports whether it
-// reached the end of the run.
-func replaySteps(cmd *cobra.Command, cfg sim.Config, until string, about []string) (whole bool, err error) {
-	end, number := sim.MaxFor+cfg.Complete().Settle, uint64(1<<63)
-	if until != "" {
-		if number, err = strconv.ParseUint(until, 10, 63); err != nil {
-			number = 1 << 63
-			if end, err = time.ParseDuration(until); err != nil {
-				return false, usageError("--until %s: want a time like 4.12s, or the number of an event", until)
-			}
-		}
+// replaySteps prints the steps that match the --trace filters or, without filters, the last steps
+// before --until. It reports whether it reached the end of the run.
+func replaySteps(cmd *cobra.Command, cfg sim.Config, until string, filters []string) (whole bool, err error) {
+	limit, err := trace.ParseLimit(until)
+	if err != nil {
+		return false, usageError("--until %s: %w", until, err)
 	}
-	tracer, err := trace.New(cfg, about...)
+	tracer, err := trace.New(cfg, filters...)
 	if err != nil {
 		return false, usageError("--trace %w", err)
 	}
 	ctx, stop := untilStopped(cmd.Context())
 	defer stop()
 	var last []trace.Line
-	var failed error
-	past := false // beyond the end
-	var reached time.Duration
-	cfg.Trace = func(s sim.Step) {
-		past = past || s.At > end || s.Number > number
-		if !past {
-			reached = s.At
-		}
-		line, asked := tracer.Line(s)
-		switch {
-		case past || !asked:
-		case about != nil:
-			failed = errors.Join(failed, printResult(cmd, line))
-		default:
-			last = append(last[max(len(last)-lastSteps+1, 0):], line)
-		}
+	show := func(line trace.Line) { err = errors.Join(err, printResult(cmd, line)) }
+	visit := show
+	if filters == nil {
+		visit = func(line trace.Line) { last = append(last[max(len(last)-lastSteps+1, 0):], line) }
 	}
-	w := engine.New(cfg, invariant.All())
-	for !past && failed == nil && ctx.Err() == nil && w.Step() {
-	}
+	whole, violation := tracer.Walk(cfg, limit, visit, func() bool { return err != nil || ctx.Err() != nil })
 	for _, line := range last {
-		failed = errors.Join(failed, printResult(cmd, line))
+		show(line)
 	}
-	if failed != nil {
-		return false, failed
+	switch {
+	case err != nil:
+		return false, err
+	case violation != nil:
+		return false, experiment.Errorf(scenario.FailureCode(violation.Invariant), "%w", violation)
 	}
-	w.Stop()
-	if v := w.Result().Violation; v != nil && (!past || v.At < reached) {
-		return false, simError(scenario.FailureCode(v.Invariant), "%w", v)
-	}
-	return !past, ctx.Err()
+	return whole, ctx.Err()
 }
 
 func newSimDiff() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "diff PLAN [PLAN]",
 		Short: "Show where two runs diverge",
-		Long: `Run two plans side by side until they differ, and show the steps before and after. The exit
-code is 1 if the runs diverge.
+		Long: `Run two plans side by side until they diverge, and show the steps before and after that point.
+The exit code is 1 if the runs diverge.
 
---without 2 compares the plan with itself without the second fault. That shows the first
-effect of the fault.`,
+With --without, a single plan is compared with a copy that lacks one fault. This shows the
+first effect of that fault.`,
 		Example: `  hearsay sim run --seed 7 --report out/report.html
   hearsay sim diff out/report-data/plan.yaml --without 2`,
 	}
-	without := cmd.Flags().Int("without", 0, "compare with the same plan without this fault, counted from 1")
+	without := cmd.Flags().Int("without", 0, "compare with the same plan without fault number `N`; the first fault is 1")
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		if (len(files) == 2) == cmd.Flags().Changed("without") {
 			return usageError("sim diff needs a second PLAN, or --without with the number of a fault")
 		}
 		var cfgs [2]sim.Config
 		for i, path := range files {
-			_, c, err := readPlan(path)
+			_, c, err := experiment.ReadPlan(path)
 			if err != nil {
 				return err
 			}
@@ -203,7 +159,7 @@ effect of the fault.`,
 	return cmd
 }
 
-// A comparison is where the runs of two plans diverge.
+// A comparison shows where the runs of two plans diverge.
 type comparison struct {
 	plans      []string
 	Difference *trace.Difference `json:"difference"` // null if the runs are equal

@@ -1,113 +1,184 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"hearsay/sim/plan"
+	"hearsay/cmd/internal/experiment"
+	"hearsay/sim"
+	"hearsay/sim/explore"
 	"hearsay/sim/report"
 	"hearsay/sim/scenario"
 )
 
-// Files in the report's folder. The history is of the run that the page opens with.
-const (
-	resultName  = "result.json"
-	historyName = "history.bin"
-)
-
-// A reporter runs cases and prints them. If it has a path, it also writes a report.
+// A reporter prints the runs of 'sim run' and 'chaos run', and writes their report if one was
+// requested.
 type reporter struct {
 	cmd    *cobra.Command
-	report string // path, or empty
-	disk   string // of simulated nodes
-	target string // --target of real nodes, or empty for the simulator
-	data   *report.Report
-	// plan and history are of the first run with the highest rank, which the page opens with.
-	plan    *plan.Plan
-	history bytes.Buffer
-	rank    rank
-	// explained has the explained kinds of failures.
-	explained []string
+	report string // the value of --report, or empty
+	disk   string // the storage engine of simulated nodes
+	target string // the --target of real nodes, or empty for the simulator
 }
 
 func addReporter(cmd *cobra.Command) *reporter {
-	t := &reporter{cmd: cmd, disk: "memory"}
+	r := &reporter{cmd: cmd, disk: experiment.Disks[0]}
 	addOutput(cmd, "text", "json", "markdown")
-	cmd.Flags().StringVar(&t.report, "report", "", "write a report for the browser to this `FILE`, and its data to a folder beside it")
-	return t
+	cmd.Flags().StringVar(&r.report, "report", "", "write an HTML report to this `FILE`, and its data to a directory next to it")
+	return r
 }
 
-// A rank is how much there is to see in a run.
-type rank int
-
-const (
-	rankPassed    rank = iota + 1
-	rankExplained      // an expected violation is explained
-	rankFailed
-)
-
-// dataDir returns the folder of the report's data, which no other report uses.
-func (t *reporter) dataDir() string {
-	return strings.TrimSuffix(t.report, filepath.Ext(t.report)) + "-data"
+// check validates --report, so that a bad path fails before anything runs.
+func (r *reporter) check() error {
+	if r.report == "" {
+		return nil
+	}
+	if err := experiment.PrepareReport(r.report); err != nil {
+		return usageError("--report: %w", err)
+	}
+	return nil
 }
 
-func (t *reporter) start(name, question, scenario string) {
-	t.data = &report.Report{Format: report.Format, Name: name, Question: question, Scenario: scenario, Program: buildVersion().Version}
+// runSeed runs one seed with random clients and faults.
+func (r *reporter) runSeed(cfg sim.Config) error {
+	cfg.Disk = experiment.Disk(r.disk)
+	cfg = cfg.Complete()
+	cfg.Faults = cfg.Plan()
+	runner := r.newRunner(fmt.Sprintf("seed %d", cfg.Seed), "Does every guarantee hold with the random clients and faults of this seed?", "")
+	c := &scenario.Case{Config: cfg, Asserts: []scenario.Assertion{scenario.AlwaysContract()}}
+	replay := hints((&sim.Result{Config: cfg}).Command())
+	run, err := r.runOnly(runner, c, replay)
+	if err != nil {
+		return err
+	}
+	if v := run.Result.Violation; v != nil {
+		return experiment.Errorf(scenario.FailureCode(v.Invariant), "a guarantee was violated: %w; replay it with '%s'", v, replay)
+	}
+	if why := run.Unchecked(); why != "" {
+		return experiment.Errorf(scenario.Coverage, "not checked: %s; set a longer --for", why)
+	}
+	return nil
+}
+
+// runPlan runs the plan at path.
+func (r *reporter) runPlan(path string) error {
+	p, c, err := experiment.ReadPlan(path)
+	if err != nil {
+		return err
+	}
+	replay := r.cmd.CommandPath() + " " + quoted(path) + targetFlags(r.cmd)
+	run, err := r.runOnly(r.newRunner(path, "Does every guarantee hold under these faults?", p.Scenario), c, replay)
+	if err != nil {
+		return err
+	}
+	return experiment.RunError(run, path, replay)
+}
+
+// runScenario runs the variants that match values, with all of the scenario's seeds or only with
+// --seed.
+func (r *reporter) runScenario(path string, seed uint64, values map[string]string) error {
+	f, err := readScenario(path, values)
+	if err != nil {
+		return err
+	}
+	for _, note := range f.Notes {
+		fmt.Fprintf(r.cmd.ErrOrStderr(), "%s:%v\n", path, note)
+	}
+	oneSeed := r.cmd.Flags().Changed("seed")
+	if oneSeed {
+		f.Seeds = scenario.Seeds{From: seed, Count: 1}
+	}
+	ctx, stop := untilStopped(r.cmd.Context())
+	defer stop()
+	runner := r.newRunner(f.Name, f.Doc, f.Text)
+	summary, err := runner.RunScenario(ctx, f, path, r.disk, func(c *scenario.Case) string { return rerunCommand(r.cmd, path, c) })
+	if err != nil {
+		return err
+	}
+	if err := r.finish(runner.Report); err != nil {
+		return err
+	}
+	if summary.Failure != nil || len(summary.Missing) == 0 {
+		return summary.Failure
+	}
+	if !oneSeed {
+		return experiment.Errorf(scenario.Coverage, "never happened in %d runs: %s", summary.Runs, summary.Missing[0])
+	}
+	for _, assertion := range summary.Missing {
+		fmt.Fprintf(r.cmd.ErrOrStderr(), "not checked: %s did not happen under this seed; run without --seed to check it\n", assertion)
+	}
+	return nil
 }
 
 // runOnly runs c as the only case of the report.
-func (t *reporter) runOnly(c *scenario.Case, replay string) (*scenario.Run, error) {
-	ctx, stop := untilStopped(t.cmd.Context())
+func (r *reporter) runOnly(runner *experiment.Runner, c *scenario.Case, replay string) (*scenario.Run, error) {
+	ctx, stop := untilStopped(r.cmd.Context())
 	defer stop()
-	run, err := t.run(ctx, c, replay)
+	run, err := runner.Run(ctx, c, replay)
 	if err != nil {
 		return nil, err
 	}
-	return run, t.finish()
+	return run, r.finish(runner.Report)
 }
 
-// run runs c and prints the result. replay is the command that repeats the run.
-func (t *reporter) run(ctx context.Context, c *scenario.Case, replay string) (*scenario.Run, error) {
-	asked, start, tick := *c, time.Now(), newTicker(t.cmd)
-	progress := func(now time.Duration) error {
+// newRunner returns a runner that prints progress and results. name and question become the heading
+// of the report, and source is the text of the scenario, if there is one.
+func (r *reporter) newRunner(name, question, source string) *experiment.Runner {
+	markdown := outputFormat(r.cmd) == "markdown"
+	runner := &experiment.Runner{Execute: r.execute}
+	runner.Finished = func(run *scenario.Run, took time.Duration, replay string) error {
+		if markdown { // finish prints all runs together
+			return nil
+		}
+		result := newRunReport(run, replay)
+		if source == "" { // without a scenario there are no assertions, so print statistics instead
+			result.text, result.Denied, result.Verdicts = strings.TrimSuffix(hints(run.Result.Report(took)), "\n"), nil, nil
+		}
+		return printResult(r.cmd, result)
+	}
+	if markdown || r.report != "" {
+		tick := newTicker(r.cmd)
+		runner.Report = &experiment.Report{
+			Data: report.Report{Format: report.Format, Name: name, Question: question, Scenario: source, Program: buildVersion().Version},
+			Path: r.report, Disk: r.disk, ReplayCommand: replayCommand,
+			Shrinking: func(seed uint64, p explore.Progress) {
+				tick("shrinking seed %d, after %d runs: %s", seed, p.Shrunk, p.Size)
+			},
+		}
+	}
+	return runner
+}
+
+// execute runs c and shows its progress.
+func (r *reporter) execute(ctx context.Context, c *scenario.Case) (*scenario.Run, error) {
+	tick := newTicker(r.cmd)
+	return runCase(ctx, r.cmd, r.target, c, func(now time.Duration) error {
 		faults := ""
-		if t.target != "" { // in the simulator a fault is over before anybody reads its name
+		if r.target != "" { // simulated faults end too quickly for anyone to read their names
 			faults = activeFaults(c, now)
 		}
 		tick("seed %d: %.0f s of %.0f s%s", c.Config.Seed, min(now, c.Config.For).Seconds(), c.Config.For.Seconds(), faults)
 		return context.Cause(ctx)
-	}
-	run, err := runCase(ctx, t.cmd, t.target, c, progress)
-	if ctx.Err() == nil && err != nil {
-		return nil, err
-	}
-	if err != nil {
-		return nil, fmt.Errorf("interrupted under seed %d: %w", c.Config.Seed, err)
-	}
-	took := time.Since(start)
-	result := newRunReport(run, replay)
-	if t.data.Scenario == "" { // a single seed has no assertions, and room for figures
-		result.text, result.Denied, result.Verdicts = strings.TrimSuffix(hints(run.Result.Report(took)), "\n"), nil, nil
-	}
-	if outputFormat(t.cmd) != "markdown" {
-		if err := printResult(t.cmd, result); err != nil || t.report == "" {
-			return run, err
-		}
-	}
-	return run, t.addRun(ctx, run, took, replay, asked)
+	})
 }
 
-// runCase runs c on the real nodes of target, or in the simulator if that is empty.
+// finish produces the output that covers all runs: the Markdown summary and the report's files.
+func (r *reporter) finish(all *experiment.Report) error {
+	if outputFormat(r.cmd) == "markdown" {
+		fmt.Fprint(r.cmd.OutOrStdout(), all.Data.Markdown())
+	}
+	if r.report == "" {
+		return nil
+	}
+	return all.Write()
+}
+
+// runCase runs c on the real nodes of target, or in the simulator if target is empty.
 func runCase(ctx context.Context, cmd *cobra.Command, target string, c *scenario.Case, progress func(time.Duration) error) (run *scenario.Run, err error) {
 	if target == "" {
 		return c.Run(progress)
@@ -120,106 +191,76 @@ func runCase(ctx context.Context, cmd *cobra.Command, target string, c *scenario
 	return c.RunOn(nodes, progress)
 }
 
-// addRun explains the first run of each kind of failure or expected violation. asked is its case
-// before it ran.
-func (t *reporter) addRun(ctx context.Context, run *scenario.Run, took time.Duration, replay string, asked scenario.Case) error {
-	failure, timeout := failureKind(run), failureTime
-	wanted := failure == ""
-	if wanted {
-		failure, timeout = expectedViolation(run), exampleTime
-		asked.Asserts = []scenario.Assertion{{Verb: scenario.Always, Subject: failure, Text: "always: " + failure}}
-	}
-	var explained *report.Failure
-	if t.report != "" && !run.Live && failure != "" && !slices.Contains(t.explained, failure) && len(t.explained) < maxExplained {
-		t.explained = append(t.explained, failure)
-		var err error
-		if explained, err = t.explain(ctx, &asked, timeout); err != nil {
-			return err
-		}
-	}
-	rank := rankPassed
-	if explained != nil {
-		explained.Violated, explained.Expected = failure, wanted
-		rank = rankExplained
-	}
-	if run.Code() != scenario.Passed {
-		rank = rankFailed
-	}
-	if rank > t.rank {
-		t.rank = rank
-		t.plan = plan.New(run.Case.Config, plan.Source{Scenario: t.data.Scenario, Variant: run.Case.Variant})
-		t.plan.Failure, t.plan.Message = failureKind(run), run.FailureMessage()
-		if !run.Live {
-			t.plan.Digest, t.plan.Disk = run.Result.Digest.String(), t.disk
-		}
-		t.history.Reset()
-		if err := run.WriteHistory(&t.history); err != nil {
-			return err
-		}
-	}
-	t.data.Add(run, took, replay, explained)
-	return nil
+type runReport struct {
+	Seed       uint64            `json:"seed"`
+	Variant    map[string]string `json:"variant,omitempty"`
+	Passed     bool              `json:"passed"`
+	Violation  string            `json:"violation,omitempty"`
+	Command    string            `json:"command,omitempty"`    // repeats the run
+	Digest     string            `json:"digest,omitempty"`     // only for a simulated run
+	Events     uint64            `json:"events,omitempty"`     // only for a simulated run
+	Denied     []string          `json:"denied,omitempty"`     // membership faults that the cluster rejected
+	Notes      []string          `json:"notes,omitempty"`      // why a run on real nodes is less precise
+	Transcript []string          `json:"transcript,omitempty"` // only for a scripted scenario
+	Verdicts   []verdictReport   `json:"verdicts,omitempty"`
+
+	text string
 }
 
-// expectedViolation returns the violated property that the scenario expects sometimes, or "".
-func expectedViolation(run *scenario.Run) string {
-	for _, v := range run.Verdicts {
-		if property, violated := strings.CutSuffix(v.Assertion.Subject, ".violated"); violated && v.Holds {
-			return property
+func (r runReport) String() string { return r.text }
+
+type verdictReport struct {
+	Assertion string `json:"assertion"`
+	Verb      string `json:"verb"`
+	Holds     bool   `json:"holds"`
+	Unchecked bool   `json:"not_checked,omitempty"`
+	Message   string `json:"says"`
+}
+
+func newRunReport(r *scenario.Run, replay string) runReport {
+	report := runReport{
+		Seed: r.Case.Config.Seed, Variant: map[string]string{}, Passed: r.Code() == scenario.Passed,
+		Command: replay, Denied: r.Denied(), Notes: r.Notes, text: strings.TrimSuffix(r.Summary(), "\n"),
+		Transcript: r.Transcript(),
+	}
+	if !r.Live {
+		report.Digest, report.Events = r.Result.Digest.String(), r.Result.Events
+	}
+	for _, line := range report.Transcript {
+		report.text += "\n  " + line
+	}
+	if v := r.Result.Violation; v != nil {
+		report.Violation = v.Error()
+	}
+	for _, s := range r.Case.Variant {
+		report.Variant[s.Name] = s.Value
+	}
+	for _, v := range r.Verdicts {
+		report.Verdicts = append(report.Verdicts, verdictReport{v.Assertion.Text, string(v.Assertion.Verb), v.Holds, v.Unchecked, v.Message})
+	}
+	return report
+}
+
+// replayCommand returns the command that replays the plan at path.
+func replayCommand(path string) string { return hints("hearsay sim replay " + quoted(path)) }
+
+// rerunCommand returns the command that repeats one case of the scenario at path.
+func rerunCommand(cmd *cobra.Command, path string, c *scenario.Case) string {
+	line := fmt.Sprintf("%s %s --seed %d", cmd.CommandPath(), quoted(path), c.Config.Seed)
+	for _, s := range c.Variant {
+		line += " --variant " + quoted(s.Name+"="+s.Value)
+	}
+	return line + targetFlags(cmd)
+}
+
+// targetFlags returns the flags that say where a run takes place.
+func targetFlags(cmd *cobra.Command) (line string) {
+	for _, name := range []string{"disk", "target", "admin"} {
+		if f := cmd.Flag(name); f != nil && f.Changed {
+			line += " --" + name + " " + quoted(f.Value.String())
 		}
 	}
-	return ""
-}
-
-// finish writes the output that needs all runs.
-func (t *reporter) finish() error {
-	if outputFormat(t.cmd) == "markdown" {
-		fmt.Fprint(t.cmd.OutOrStdout(), t.data.Markdown())
-	}
-	if t.report == "" {
-		return nil
-	}
-	return t.write()
-}
-
-// check fails before any run if the report cannot be written, or would overwrite another file.
-func (t *reporter) check() error {
-	if t.report == "" {
-		return nil
-	}
-	if info, err := os.Stat(t.report); err == nil && info.IsDir() {
-		return usageError("--report %s is a folder, want a file like %s", t.report, filepath.Join(t.report, "report.html"))
-	}
-	dir := t.dataDir()
-	old, noResult := os.ReadFile(filepath.Join(dir, resultName))
-	_, noPlan := os.Stat(filepath.Join(dir, planName))
-	if (noResult == nil || noPlan == nil) && !bytes.HasPrefix(old, []byte(`{"hearsay_report"`)) {
-		return usageError("%s has a file that belongs to no report; set --report to another name", dir)
-	}
-	return os.MkdirAll(dir, 0o755)
-}
-
-func (t *reporter) write() error {
-	html, htmlErr := t.data.HTML()
-	data, dataErr := t.data.JSON()
-	text, planErr := t.plan.Text()
-	dir, err := t.dataDir(), errors.Join(htmlErr, dataErr, planErr)
-	files := map[string][]byte{
-		t.report:                        html,
-		filepath.Join(dir, resultName):  data,
-		filepath.Join(dir, planName):    text,
-		filepath.Join(dir, historyName): t.history.Bytes(),
-	}
-	for _, table := range t.data.Tables() {
-		files[filepath.Join(dir, "result-"+table.Name+".csv")] = table.CSV()
-	}
-	for path, content := range files {
-		err = errors.Join(err, os.WriteFile(path, content, 0o644))
-	}
-	if err != nil {
-		return fmt.Errorf("write the report: %w", err)
-	}
-	return nil
+	return line
 }
 
 var plainWord = regexp.MustCompile(`^[\pL\p{Nd}_./:,=%+@-]+$`)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/cmd/internal/experiment"
 	"hearsay/sim/consistency"
 	"hearsay/sim/scenario"
 )
@@ -153,12 +154,12 @@ func TestReportKeepsOthersFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	args := []string{"sim", "run", "--seed", "3", "--nodes", "3", "--for", "2s", "--disk", "pebble", "--report", filepath.Join(out, "report.html")}
-	for name, mine := range map[string]string{resultName: `{"mine": 1}`, planName: "mine: 1"} {
+	for name, mine := range map[string]string{experiment.ResultFile: `{"mine": 1}`, experiment.PlanFile: "mine: 1"} {
 		path := filepath.Join(dir, name)
 		if err := os.WriteFile(path, []byte(mine), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if r := hearsay(t, args...); r.code != exitUsage || !strings.Contains(r.stderr, "belongs to no report") {
+		if r := hearsay(t, args...); r.code != exitUsage || !strings.Contains(r.stderr, "not from a report") {
 			t.Errorf("over another %s: exit code %d, %s; want %d", name, r.code, r.stderr, exitUsage)
 		}
 		if text, err := os.ReadFile(path); err != nil || string(text) != mine {
@@ -174,39 +175,39 @@ func TestReportKeepsOthersFiles(t *testing.T) {
 		}
 	}
 
-	// Another report in the same folder does not change its data.
+	// Another report in the same directory does not change its data.
 	other := []string{"sim", "run", "--seed", "4", "--nodes", "3", "--for", "2s", "--report", filepath.Join(out, "other.html")}
 	if r := hearsay(t, other...); r.code != exitOK {
 		t.Errorf("another report: exit code %d, want 0: %s%s", r.code, r.stdout, r.stderr)
 	}
 
 	// Its plan repeats the run on the same kind of disks.
-	if r := hearsay(t, "sim", "replay", filepath.Join(dir, planName)); r.code != exitOK || strings.Contains(r.stderr, "has changed") {
+	if r := hearsay(t, "sim", "replay", filepath.Join(dir, experiment.PlanFile)); r.code != exitOK || strings.Contains(r.stderr, "has changed") {
 		t.Errorf("replay: exit code %d, %s%s; want the same run", r.code, r.stdout, r.stderr)
 	}
-	if r := hearsay(t, "sim", "check", filepath.Join(dir, historyName)); r.code != exitOK || !strings.Contains(r.stdout, "convergence") {
-		t.Errorf("judge: exit code %d, %s%s; want what the history has", r.code, r.stdout, r.stderr)
+	if r := hearsay(t, "sim", "check", filepath.Join(dir, experiment.HistoryFile)); r.code != exitOK || !strings.Contains(r.stdout, "convergence") {
+		t.Errorf("check: exit code %d, %s%s; want what the history has", r.code, r.stdout, r.stderr)
 	}
-	silent := filepath.Join(t.TempDir(), historyName) // of clients alone, as from a live cluster
+	silent := filepath.Join(t.TempDir(), experiment.HistoryFile) // of clients alone, as from a live cluster
 	var recorded bytes.Buffer
 	var clients consistency.History
 	clients.Add(consistency.Op{Node: clients.Node("a-1", "a"), Key: clients.Key("k"), Kind: consistency.Get, Region: true, Staleness: 5})
 	if err := errors.Join(clients.Write(&recorded, consistency.Options{}), os.WriteFile(silent, recorded.Bytes(), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	judged := regexp.MustCompile(`(?m)^region_read_your_writes +yes +0 of 1 violated(?s:.*)^honest_staleness +yes +0 of 1 violated(?s:.*)^convergence +yes +not checked`)
-	if r := hearsay(t, "sim", "check", silent); r.code != exitOK || !judged.MatchString(r.stdout) {
+	checked := regexp.MustCompile(`(?m)^region_read_your_writes +yes +0 of 1 violated(?s:.*)^honest_staleness +yes +0 of 1 violated(?s:.*)^convergence +yes +not checked`)
+	if r := hearsay(t, "sim", "check", silent); r.code != exitOK || !checked.MatchString(r.stdout) {
 		t.Errorf("check of what clients saw: exit code %d, %s%s; want what is not checked too", r.code, r.stdout, r.stderr)
 	}
-	if r := hearsay(t, "sim", "check", filepath.Join(dir, planName)); r.code != int(scenario.InvalidScenario) || !strings.Contains(r.stderr, "not a history file") {
+	if r := hearsay(t, "sim", "check", filepath.Join(dir, experiment.PlanFile)); r.code != int(scenario.InvalidScenario) || !strings.Contains(r.stderr, "not a history file") {
 		t.Errorf("check of a plan: exit code %d, %s; want %d", r.code, r.stderr, scenario.InvalidScenario)
 	}
-	for _, name := range []string{resultName, planName} {
+	for _, name := range []string{experiment.ResultFile, experiment.PlanFile} {
 		if text, err := os.ReadFile(filepath.Join(dir, name)); err != nil || !strings.Contains(string(text), "pebble") {
 			t.Errorf("%s does not say that disks are Pebble: %v", name, err)
 		}
 	}
-	drawn := filepath.Join(dir, planName)
+	drawn := filepath.Join(dir, experiment.PlanFile)
 	text, err := os.ReadFile(drawn)
 	if err != nil {
 		t.Fatal(err)

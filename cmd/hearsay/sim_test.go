@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"hearsay/cmd/internal/experiment"
 	"hearsay/sim/scenario"
 )
 
@@ -47,11 +47,11 @@ func TestSimScenario(t *testing.T) {
 		says       string
 	}{
 		{"passes", head + "assert: [{always: causal}, {measure: propagation}]\n", exitOK, "holds       {always: causal}: 0 violations in"},
-		{"breaks a promise", head + "assert: [{never: convergence}]\n", int(scenario.Safety), "FAILS       {never: convergence}"},
+		{"violates an assertion", head + "assert: [{never: convergence}]\n", int(scenario.Safety), "FAILS       {never: convergence}"},
 		{"is not as expected", head + "assert: [{expect: propagation, le: 1ns}]\n", int(scenario.Expectation), "FAILS"},
 		{"lacks what should come", head + "assert: [{sometimes: event.replica_mismatch}]\n", int(scenario.Coverage), "not seen"},
 		{"checks nothing", head + "assert: [{always: causal, after: 1h}]\n", int(scenario.Coverage), "not checked {always: causal, after: 1h}: the assertion selects no operation"},
-		{"is none", head + "assert: [{always: causality}]\n", int(scenario.InvalidScenario), "there is no property causality"},
+		{"is invalid", head + "assert: [{always: causality}]\n", int(scenario.InvalidScenario), "there is no property causality"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "small.yaml")
@@ -84,9 +84,9 @@ func TestSimScenario(t *testing.T) {
 		t.Errorf("a variant of what does not vary: exit code %d, %q; want %d", r.code, r.stderr, exitUsage)
 	}
 	if r := hearsay(t, "sim", "run", "../../sim/scenarios/disk-is-replaced.yaml", "--report", t.TempDir()); r.code != exitUsage || r.stdout != "" {
-		t.Errorf("a report in place of a folder: exit code %d after %q; want %d before anything runs", r.code, r.stdout, exitUsage)
+		t.Errorf("a report in place of a directory: exit code %d after %q; want %d before anything runs", r.code, r.stdout, exitUsage)
 	}
-	if r := hearsay(t, "sim", "run", "x.yaml", "--nodes", "5"); r.code != exitUsage || !strings.Contains(r.stderr, "--nodes and SCENARIO exclude each other") {
+	if r := hearsay(t, "sim", "run", "x.yaml", "--nodes", "5"); r.code != exitUsage || !strings.Contains(r.stderr, "--nodes cannot be used with a SCENARIO") {
 		t.Errorf("--nodes with a scenario: exit code %d, %q", r.code, r.stderr)
 	}
 }
@@ -131,7 +131,7 @@ func TestSimExplore(t *testing.T) {
 		t.Errorf("two seeds that pass: exit code %d, %s%s", r.code, r.stdout, r.stderr)
 	}
 	if r := hearsay(t, "sim", "explore", "--seeds", "2", "--nodes", "3", "--for", "1s", "--expect-event", "batch_applied,replica_mismatch"); r.code != int(scenario.Coverage) ||
-		!strings.Contains(r.stdout, "in none of them: replica_mismatch") || strings.Contains(r.stdout, "batch_applied") {
+		!strings.Contains(r.stdout, "never happened: replica_mismatch") || strings.Contains(r.stdout, "batch_applied") {
 		t.Errorf("an event that never comes: exit code %d, %s%s; want %d and its name", r.code, r.stdout, r.stderr, scenario.Coverage)
 	}
 	if r := hearsay(t, "sim", "explore", "--nodes", "2"); r.code != exitUsage || !strings.Contains(r.stderr, "--nodes is 2") {
@@ -150,7 +150,7 @@ func TestSimExplore(t *testing.T) {
 
 // Stepping through a plan reports the same violation as the whole run.
 func TestReplayedStepsFail(t *testing.T) {
-	path := filepath.Join(t.TempDir(), planName)
+	path := filepath.Join(t.TempDir(), experiment.PlanFile)
 	rotten := "plan: v1\nseed: 6\nnodes: 3\nfor: 8s\nall_operations: true\nmax_value: 100\nfaults: [{id: 1, kind: bit rot, at: 4s, for: 2s, a: [0, 1, 2]}]\n"
 	if err := os.WriteFile(path, []byte(rotten), 0o600); err != nil {
 		t.Fatal(err)
@@ -186,7 +186,7 @@ func TestSimNeverPassesFalsely(t *testing.T) {
 		{"explore --seeds 1 --for 1ms", scenario.Coverage, "not checked: always: contract"},
 		{"explore late.yaml", scenario.Coverage, "not checked: {always: causal, after: 1h}"},
 		{"explore slow.yaml", scenario.Passed, "not checked: the metrics that the scenario expects"},
-		{"explore slow.yaml --nodes 20", exitUsage, "--nodes and SCENARIO exclude each other"},
+		{"explore slow.yaml --nodes 20", exitUsage, "--nodes cannot be used with a SCENARIO"},
 		{"explore varied.yaml --seeds 9223372036854775808", exitUsage, "--seeds is"},
 		{"run late.yaml --report late.html --output markdown", scenario.Coverage, "**0 of 1 runs passed.**"},
 		{"replay late-data/plan.yaml", scenario.Coverage, "was not checked"},
@@ -206,9 +206,8 @@ func TestSimReportsPanic(t *testing.T) {
 	var stderr strings.Builder
 	cmd := &cobra.Command{}
 	cmd.SetErr(&stderr)
-	var exit *exitError
 	err := reportPanic(func(*cobra.Command, []string) error { panic("a version vector would go back") })(cmd, nil)
-	if !errors.As(err, &exit) || exit.code != int(scenario.Crashed) || !strings.Contains(err.Error(), "would go back") || !strings.Contains(stderr.String(), "TestSimReportsPanic") {
+	if exitCode(err) != int(scenario.Crashed) || !strings.Contains(err.Error(), "would go back") || !strings.Contains(stderr.String(), "TestSimReportsPanic") {
 		t.Errorf("%v after %q; want exit code %d after the stack", err, stderr.String(), scenario.Crashed)
 	}
 }
@@ -216,7 +215,7 @@ func TestSimReportsPanic(t *testing.T) {
 func explainsPlan(t *testing.T, explored, dir string) {
 	t.Helper()
 	path := filepath.Join(dir, "plan.yaml")
-	if _, err := os.Stat(filepath.Join(dir, diagramName)); err != nil {
+	if _, err := os.Stat(filepath.Join(dir, experiment.DiagramFile)); err != nil {
 		t.Error(err)
 	}
 	output := must(t, "sim", "explain", path, "--runs", "2")
@@ -260,7 +259,7 @@ func explainsPlan(t *testing.T, explored, dir string) {
 func TestDiffWithoutFault(t *testing.T) {
 	out := filepath.Join(t.TempDir(), "report.html")
 	must(t, "sim", "run", "--seed", "7", "--for", "8s", "--report", out)
-	path := filepath.Join(strings.TrimSuffix(out, ".html")+"-data", planName)
+	path := filepath.Join(strings.TrimSuffix(out, ".html")+"-data", experiment.PlanFile)
 	r := hearsay(t, "sim", "diff", path, "--without", "2")
 	before, _, parted := strings.Cut(r.stdout, path+":\n")
 	if r.code != exitFailed || !parted || strings.Count(before, "\n") < 3 || !strings.Contains(r.stdout, path+" without fault 2:\n") || strings.Contains(r.stderr, "event 0") {
@@ -283,7 +282,7 @@ func TestSimInit(t *testing.T) {
 	if r.code != exitOK || strings.Count(r.stdout, "  holds ") != 4 || strings.Contains(r.stderr, "scenario.yaml") {
 		t.Errorf("the scenario that init writes: exit code %d, %s%s", r.code, r.stdout, r.stderr)
 	}
-	if r := hearsay(t, "sim", "init", "scenario.yaml"); r.code != exitUsage || !strings.Contains(r.stderr, "exists already") {
+	if r := hearsay(t, "sim", "init", "scenario.yaml"); r.code != exitUsage || !strings.Contains(r.stderr, "already exists") {
 		t.Errorf("init over a file: exit code %d, %s, want %d", r.code, r.stderr, exitUsage)
 	}
 }

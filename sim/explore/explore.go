@@ -29,6 +29,17 @@ type Space struct {
 	Scenario string
 }
 
+// ExpectsMetrics reports whether a case has an "expect" assertion, which Explore does not check.
+func (s Space) ExpectsMetrics() bool {
+	for n := range s.Cases {
+		c, err := s.Case(s.First, n) // Explore reports the error
+		if err == nil && slices.ContainsFunc(c.Asserts, func(a scenario.Assertion) bool { return a.Verb == scenario.Expect }) {
+			return true
+		}
+	}
+	return false
+}
+
 // Options limit the work.
 type Options struct {
 	Jobs int // concurrent runs

@@ -7,6 +7,7 @@ package shrink
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"time"
 
@@ -47,6 +48,17 @@ type KnownFailure struct {
 type Size struct {
 	For                          time.Duration
 	Faults, Operations, Machines int
+}
+
+// String describes s, for example as "1 fault, 2 operations and 3 nodes in 4.5s".
+func (s Size) String() string {
+	count := func(n int, noun string) string {
+		if n != 1 {
+			noun += "s"
+		}
+		return fmt.Sprint(n, " ", noun)
+	}
+	return fmt.Sprintf("%s, %s and %s in %v", count(s.Faults, "fault"), count(s.Operations, "operation"), count(s.Machines, "node"), s.For.Round(time.Millisecond))
 }
 
 // MarshalJSON writes the duration in seconds.

@@ -143,13 +143,16 @@ var mayImport = map[string]importRule{
 	"cmd/internal/migrate/sqlite": {},
 	"cmd/internal/migrate":        {internal: []string{"cmd/internal/migrate/sqlite", "store", "node", "node/kv"}},
 
+	"cmd/internal/experiment": {internal: []string{"sim", "sim/consistency", "sim/explain", "sim/explore", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario"}},
+	"cmd/internal/calibrate":  {internal: []string{"cmd/internal/experiment", "node/wan", "sim", "sim/scenario"}},
+
 	"cmd/internal/bench": {external: []string{hdr}},
 	"cmd/internal/live": {
 		internal: []string{"cmd/internal/bench", "clock", "store", "node", "node/profile", "node/bookmark", "node/chaos", "node/fault", "node/server/admin", "node/server/backup", "sim", "sim/scenario"},
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {
-		internal: []string{"cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server/admin", "node/server/api", "node/server/backup", "node/server", "node/internal/transport", "node/wan", "sim", "sim/engine", "sim/invariant", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage"},
+		internal: []string{"cmd/internal/calibrate", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server/admin", "node/server/api", "node/server/backup", "node/server", "node/internal/transport", "node/wan", "sim", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage"},
 		external: []string{cobra, memlimit, pflag, zap},
 	},
 	"cmd/internal/e2e": {}, // tests alone

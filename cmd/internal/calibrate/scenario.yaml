@@ -1,6 +1,6 @@
 scenario: v1
 name: calibrate
-# After a start, regions replace grantors. Until then writes wait for other regions.
+# The long warmup lets each region replace its initial lease grantors. Until it has, writes wait for other regions.
 time: {warmup: 30s, run: 20s}
 vary: {regions: [1, 2, 3]}
 topology: {generate: {regions: "${regions}", nodes: 6}}

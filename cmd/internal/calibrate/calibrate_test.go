@@ -1,7 +1,6 @@
-package main
+package calibrate
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -9,7 +8,7 @@ import (
 	"hearsay/sim/scenario"
 )
 
-func TestCalibrationAgrees(t *testing.T) {
+func TestAgrees(t *testing.T) {
 	for _, tt := range []struct {
 		name            string
 		real, simulated float64
@@ -27,21 +26,21 @@ func TestCalibrationAgrees(t *testing.T) {
 	}
 }
 
-func TestCalibrationComparesVerdicts(t *testing.T) {
+func TestComparesVerdicts(t *testing.T) {
 	always := scenario.Assertion{Verb: scenario.Always}
 	holds, fails := scenario.Verdict{Assertion: always, Holds: true}, scenario.Verdict{Assertion: always}
 	unchecked := scenario.Verdict{Assertion: always, Unchecked: true, SimulatorOnly: true}
-	var c calibration
+	var c Result
 	c.compareVerdicts([]scenario.Verdict{holds, fails, unchecked}, []scenario.Verdict{holds, holds, holds})
-	if c.Same != 1 || len(c.Different) != 1 || !c.differs() {
+	if c.Same != 1 || len(c.Different) != 1 || !c.Differs() {
 		t.Errorf("the comparison is %+v, want one same and one different verdict", c)
 	}
 }
 
-func TestCalibrationNeedsMeasurements(t *testing.T) {
-	c := calibration{Quantiles: []quantilePair{newQuantilePair("propagation p50", scenario.Measurement{}, scenario.Measurement{})}}
-	if text := (calibrations{Variants: []calibration{c}}).String(); !c.incomplete() || c.differs() || !strings.Contains(text, "not checked") {
-		t.Errorf("two runs without a write give %+v and\n%s\nwant not checked", c, text)
+func TestNeedsMeasurements(t *testing.T) {
+	c := Result{Quantiles: []Quantile{newQuantile("propagation p50", scenario.Measurement{}, scenario.Measurement{})}}
+	if !c.Incomplete() || c.Differs() {
+		t.Errorf("two runs without a write give %+v, want an incomplete result that does not differ", c)
 	}
 }
 

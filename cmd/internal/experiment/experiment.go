@@ -1,0 +1,100 @@
+// Package experiment is the logic behind `hearsay sim` and `hearsay chaos run`. It loads scenarios
+// and plans, runs their cases, turns the results into exit codes, and writes reports and failure
+// reproductions to disk. Flags and printing are left to the commands.
+//
+// Start at Runner, which runs cases, and at Report, which collects their results.
+package experiment
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"hearsay/sim"
+	"hearsay/sim/pebbledisk"
+	"hearsay/sim/plan"
+	"hearsay/sim/scenario"
+)
+
+// An Error is a failure with one of the simulator's documented exit codes.
+type Error struct {
+	Code scenario.Code
+	Err  error
+}
+
+func (e *Error) Error() string { return e.Err.Error() }
+func (e *Error) Unwrap() error { return e.Err }
+
+// Errorf returns an *Error with the given code and a message formatted as by fmt.Errorf.
+func Errorf(code scenario.Code, format string, args ...any) error {
+	return &Error{code, fmt.Errorf(format, args...)}
+}
+
+// RunError returns the error that describes the result of run, or nil if the run passed. name is
+// the name of its scenario or plan, and replay is the command that repeats it.
+func RunError(run *scenario.Run, name, replay string) error {
+	switch code := run.Code(); code {
+	case scenario.Passed:
+		return nil
+	case scenario.Coverage:
+		return Errorf(code, "%s was not checked: %s; replay it with '%s'", name, run.Unchecked(), replay)
+	default:
+		return Errorf(code, "%s fails; replay it with '%s'", name, replay)
+	}
+}
+
+// Disks names the storage engines that simulated nodes can use. The first is the default.
+var Disks = []string{"memory", "pebble"}
+
+// Disk returns the value of sim.Config.Disk for one of Disks.
+func Disk(name string) func() sim.Disk {
+	if name == "pebble" {
+		return pebbledisk.New
+	}
+	return nil
+}
+
+// ReadScenario reads a scenario file. A syntax error names the file, line and column.
+func ReadScenario(path string) (*scenario.File, error) { return parseFile(path, scenario.Parse) }
+
+// ReadPlan reads a plan file and returns the plan with the case that it describes.
+func ReadPlan(path string) (*plan.Plan, *scenario.Case, error) {
+	p, err := parseFile(path, plan.Parse)
+	if err != nil {
+		return nil, nil, err
+	}
+	c, err := p.Case()
+	if p.Disk != "" && !slices.Contains(Disks, p.Disk) {
+		err = fmt.Errorf("disk is %s, want %s", p.Disk, strings.Join(Disks, " or "))
+	}
+	if err != nil {
+		return nil, nil, Errorf(scenario.InvalidScenario, "%s: %w", path, err)
+	}
+	c.Config.Disk = Disk(p.Disk)
+	return p, c, nil
+}
+
+// ReadReplay is like ReadPlan, but for a shrunk plan it keeps only the contract and the assertion
+// that failed. Shrinking removed the operations that the other assertions would have examined.
+func ReadReplay(path string) (*plan.Plan, *scenario.Case, error) {
+	p, c, err := ReadPlan(path)
+	if err == nil && !p.All {
+		c.Asserts = slices.DeleteFunc(c.Asserts, func(a scenario.Assertion) bool {
+			return a.Subject != scenario.Contract && !(a.Decides() && a.Subject == p.Failure)
+		})
+	}
+	return p, c, err
+}
+
+func parseFile[T any](path string, parse func([]byte) (*T, error)) (*T, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, Errorf(scenario.InvalidScenario, "%w", err)
+	}
+	parsed, err := parse(text)
+	if err != nil {
+		return nil, Errorf(scenario.InvalidScenario, "%s:%w", path, err)
+	}
+	return parsed, nil
+}
