@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"hearsay/node"
+	"hearsay/node/client"
 	"hearsay/node/server/backup"
 )
 
@@ -98,7 +99,7 @@ func TestBackupAndRestore(t *testing.T) {
 	if err := json.Unmarshal([]byte(must(t, "cluster", "restore", file, "--admin", fresh.page.url(), "-o", "json")), &r); err != nil {
 		t.Fatal(err)
 	}
-	if want := (backup.Restored{Written: 3, Namespaces: 2}); r.Restored != want || !r.Foreign {
+	if want := (client.Restored{Written: 3, Namespaces: 2}); r.Restored != want || !r.Foreign {
 		t.Errorf("restore = %+v, want %+v from another cluster of the same name", r, want)
 	}
 	fresh.awaitVector(t, fresh.vector())

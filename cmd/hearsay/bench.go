@@ -32,7 +32,7 @@ fails if any request failed or if it was interrupted.`,
 		Example: `  hearsay bench --namespace notes --rate 2000 --for 30s
   hearsay bench --namespace notes --api 127.0.0.1:8701,127.0.0.1:8703 --puts 0.5 --skew 1.1 --picture latency.svg`,
 	}
-	nodes := &client{api: address{url: defaultAPI, several: true}, timeout: completionWait, stderr: cmd.ErrOrStderr}
+	nodes := &kvFlags{api: address{url: defaultAPI, several: true}, timeout: completionWait, stderr: cmd.ErrOrStderr}
 	cmd.Flags().Var(&nodes.api, "api", "client port of a node, several ones with commas")
 	cmd.Flags().StringVar(&c.Namespace, "namespace", "", "title or id of the namespace (required)")
 	completeFlag(cmd, "namespace", namespaceNames(nodes, title))

@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/node/chaos"
+	"hearsay/node/client"
 	"hearsay/node/fault"
-	"hearsay/node/server/admin"
 )
 
 func newChaos() *cobra.Command {
@@ -231,7 +231,7 @@ func (l faultList) String() string {
 // responds. A node that a fault has stopped does not respond.
 func listPlaces(ctx context.Context, ports string) (nodes, regions []string) {
 	for port := range strings.SplitSeq(ports, ",") {
-		var s admin.Status
+		var s client.Status
 		if askAdmin(ctx, port, http.MethodGet, statusPath, nil, &s) != nil {
 			continue
 		}

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 )
 
 // Three real processes, each with a child that faults strike.
@@ -59,7 +59,7 @@ func TestChaosNodes(t *testing.T) {
 	}
 	id := func(node int) string {
 		t.Helper()
-		var s admin.Status
+		var s client.Status
 		if _, text := get(t, nodes[node].Admin+statusPath); json.Unmarshal([]byte(text), &s) != nil || s.ID == "" {
 			t.Fatalf("%s has no status: %s", nodes[node].Name, text)
 		}

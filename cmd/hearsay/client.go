@@ -39,7 +39,7 @@ const writeLevelUsage = "level that a write waits for; prefer-region falls back 
 const findNodeAdvice = "start a cluster with 'hearsay dev', or set --api to a node's client port"
 
 // A client speaks the REST API with one node: the first in api.
-type client struct {
+type kvFlags struct {
 	api      address
 	bookmark bookmarkFile
 	timeout  time.Duration
@@ -50,8 +50,8 @@ type client struct {
 	notedHidden atomic.Bool
 }
 
-func addClient(cmd *cobra.Command) *client {
-	c := &client{api: address{url: defaultAPI}, stderr: cmd.ErrOrStderr}
+func addClient(cmd *cobra.Command) *kvFlags {
+	c := &kvFlags{api: address{url: defaultAPI}, stderr: cmd.ErrOrStderr}
 	cmd.PersistentFlags().Var(&c.api, "api", "client port of a node")
 	cmd.PersistentFlags().StringVar((*string)(&c.bookmark), "bookmark", "", "file that remembers what these commands have seen, so that the next one sees at least that, at any node")
 	cmd.PersistentFlags().DurationVar(&c.timeout, "timeout", time.Minute, "longest wait for a response; a write waits half as long for its level")
@@ -106,7 +106,7 @@ type request struct {
 }
 
 // call decodes the result into out, which may be nil. A *[]byte gets a value, which has no envelope.
-func (c *client) call(ctx context.Context, r request, out any) (*envelope, error) {
+func (c *kvFlags) call(ctx context.Context, r request, out any) (*envelope, error) {
 	resp, err := c.send(ctx, r)
 	if err != nil {
 		return nil, err
@@ -137,7 +137,7 @@ func (c *client) call(ctx context.Context, r request, out any) (*envelope, error
 }
 
 // send accepts any status. The caller closes the answer's body.
-func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
+func (c *kvFlags) send(ctx context.Context, r request) (*http.Response, error) {
 	first, _, _ := strings.Cut(c.api.url, ",")
 	u := first + accountPath + "/storage/kv/" + cmp.Or(r.root, "namespaces")
 	for _, s := range r.path {
@@ -168,7 +168,7 @@ func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
 	return c.do(req)
 }
 
-func (c *client) do(req *http.Request) (*http.Response, error) {
+func (c *kvFlags) do(req *http.Request) (*http.Response, error) {
 	if c.timeout <= 0 {
 		return nil, usageError("--timeout is %v, want more than 0", c.timeout)
 	}
@@ -203,18 +203,18 @@ func (c *client) do(req *http.Request) (*http.Response, error) {
 }
 
 // requestLevel adds --write to the headers of a write.
-func (c *client) requestLevel(h http.Header) {
+func (c *kvFlags) requestLevel(h http.Header) {
 	h.Set("Hearsay-Write", c.level.value)
 	if c.level.value == node.AckAll.String() { // the node must give up before this client does
 		h.Set("Hearsay-Wait", fmt.Sprintf("%.3f", min(c.timeout/2, maxHold).Seconds()))
 	}
 }
 
-func (c *client) notANode(status string) error {
+func (c *kvFlags) notANode(status string) error {
 	return fmt.Errorf("%s is no client port of a node (it answered %s); set --api to one", c.api.url, status)
 }
 
-func (c *client) noAnswer(err error) error {
+func (c *kvFlags) noAnswer(err error) error {
 	return noAnswer("no answer from %s: %w; %s", c.api.url, cause(err), findNodeAdvice)
 }
 
@@ -227,7 +227,7 @@ func cause(err error) error {
 }
 
 // decode returns the error that an answer reports.
-func (c *client) decode(status string, body []byte, env *envelope) error {
+func (c *kvFlags) decode(status string, body []byte, env *envelope) error {
 	switch {
 	case json.Unmarshal(body, env) != nil:
 		return c.notANode(status)

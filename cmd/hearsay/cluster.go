@@ -19,10 +19,10 @@ import (
 	"time"
 
 	"hearsay/node/chaos"
+	"hearsay/node/client"
 	"hearsay/node/fault"
 	"hearsay/node/kv"
 	"hearsay/node/server"
-	"hearsay/node/server/admin"
 	"hearsay/node/wan"
 )
 
@@ -293,7 +293,7 @@ func (c *cluster) ready() error {
 		if err := h.Ready(); err != nil {
 			return fmt.Errorf("%s: %w", h.Identity().Name, err)
 		}
-		connected := slices.DeleteFunc(h.Status().Peers, func(p admin.Peer) bool { return !p.Connected })
+		connected := slices.DeleteFunc(h.Status().Peers, func(p client.Peer) bool { return !p.Connected })
 		if len(connected) < len(all)-1 {
 			return fmt.Errorf("%s is connected to %d of %d other nodes", h.Identity().Name, len(connected), len(all)-1)
 		}

@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/cmd/internal/migrate"
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 	"hearsay/node/server/backup"
 )
 
@@ -97,7 +97,7 @@ func saveFile(cmd *cobra.Command, port, file string) (s backupReport, err error)
 
 // saveTo also verifies the backup.
 func saveTo(cmd *cobra.Command, port, file string, out io.Writer) (backupReport, error) {
-	in, err := sendAdmin(cmd.Context(), port, http.MethodGet, admin.BackupPath, nil)
+	in, err := sendAdmin(cmd.Context(), port, http.MethodGet, client.BackupPath, nil)
 	if err != nil {
 		return backupReport{}, err
 	}
@@ -128,7 +128,7 @@ type restoreReport struct {
 	File    string `json:"file"`
 	Cluster string `json:"cluster"` // of the backup
 	DryRun  bool   `json:"dry_run"`
-	admin.RestoreResponse
+	client.RestoreResponse
 }
 
 func newClusterRestore(port *string) *cobra.Command {
@@ -161,7 +161,7 @@ title now, the keys go there. An interrupted restore can be repeated.`,
 	}
 	overwrite := cmd.Flags().Bool("overwrite", false, "replace later writes and deletions too")
 	revive := cmd.Flags().Bool("revive", false, "also write absent keys that may have been deleted since the backup")
-	wait := cmd.Flags().Duration("wait", backup.DefaultWait, "longest wait for the writes of other nodes, before and after the restore")
+	wait := cmd.Flags().Duration("wait", client.DefaultRestoreWait, "longest wait for the writes of other nodes, before and after the restore")
 	other := cmd.Flags().Bool("other-cluster", false, "accept a backup of a cluster with another name")
 	dry := cmd.Flags().Bool("dry-run", false, "only show what would be written and replaced")
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
@@ -172,7 +172,7 @@ title now, the keys go there. An interrupted restore can be repeated.`,
 		if err != nil {
 			return err
 		}
-		path := fmt.Sprintf("%s?overwrite=%t&revive=%t&other-cluster=%t&wait=%s&dry-run=", admin.RestorePath, *overwrite, *revive, *other, url.QueryEscape(wait.String()))
+		path := fmt.Sprintf("%s?overwrite=%t&revive=%t&other-cluster=%t&wait=%s&dry-run=", client.RestorePath, *overwrite, *revive, *other, url.QueryEscape(wait.String()))
 		r, err := restore(cmd, *port, path+"true", files[0])
 		if err == nil && r.Error != "" {
 			return errors.New(r.Error)

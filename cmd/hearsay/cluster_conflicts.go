@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/node"
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 )
 
 func newClusterConflicts(port *string) *cobra.Command {
@@ -43,8 +43,8 @@ them do not respond, it lists what the others have, and exits with code 4.`,
 }
 
 type conflictsAt struct {
-	Node      string           `json:"name"`
-	Conflicts []admin.Conflict `json:"conflicts"`
+	Node      string            `json:"name"`
+	Conflicts []client.Conflict `json:"conflicts"`
 }
 
 type conflicts struct {
@@ -69,7 +69,7 @@ func (all conflicts) String() string {
 
 // A conflict has the names of the nodes that recorded it.
 type conflict struct {
-	admin.Conflict
+	client.Conflict
 	DetectedAt []string `json:"detected_at"`
 }
 
@@ -122,4 +122,4 @@ func mergeConflicts(all []conflictsAt) []conflict {
 	return unique
 }
 
-func writer(w admin.Write) string { return cmp.Or(w.Name, string(w.Node)) }
+func writer(w client.Write) string { return cmp.Or(w.Name, string(w.Node)) }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 )
 
 const (
@@ -68,7 +68,7 @@ from the nodes' data. The loss of all nodes' disks then does not create an empty
 }
 
 type initResult struct {
-	admin.InitResponse
+	client.InitResponse
 	Marker string `json:"marker,omitempty"` // set if the result comes from this file
 }
 
@@ -82,10 +82,10 @@ func (r initResult) String() string {
 	return fmt.Sprintf("Cluster %s (id %s) already exists. Nothing was changed.", r.Cluster, r.ClusterID)
 }
 
-func requestInit(ctx context.Context, port string, out *admin.InitResponse) error {
+func requestInit(ctx context.Context, port string, out *client.InitResponse) error {
 	ctx, stop := context.WithTimeout(ctx, initTimeout)
 	defer stop()
-	body, err := sendAdmin(ctx, port, http.MethodPost, admin.InitPath, nil)
+	body, err := sendAdmin(ctx, port, http.MethodPost, client.InitPath, nil)
 	if err != nil {
 		return err
 	}
@@ -116,7 +116,7 @@ func retry(ctx context.Context, wait time.Duration, progress func(string, ...any
 }
 
 // readMarker returns the cluster that the file at path records, or nil if there is no such file.
-func readMarker(path string) (*admin.InitResponse, error) {
+func readMarker(path string) (*client.InitResponse, error) {
 	text, err := os.ReadFile(path)
 	if path == "" || errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -124,7 +124,7 @@ func readMarker(path string) (*admin.InitResponse, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--marker: %w", err)
 	}
-	var recorded admin.InitResponse
+	var recorded client.InitResponse
 	if json.Unmarshal(text, &recorded) != nil || recorded.ClusterID == "" {
 		return nil, usageError("--marker: %s was not written by 'hearsay cluster init'; remove it, or choose another file", path)
 	}
@@ -132,7 +132,7 @@ func readMarker(path string) (*admin.InitResponse, error) {
 }
 
 // writeMarker records the cluster durably at path, unless path is empty.
-func writeMarker(path string, cluster admin.InitResponse) error {
+func writeMarker(path string, cluster client.InitResponse) error {
 	if path == "" {
 		return nil
 	}

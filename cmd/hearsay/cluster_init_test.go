@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 )
 
 func awaitGet(t *testing.T, v *nodeProcess, key string) {
@@ -69,7 +69,7 @@ func initProcesses(t *testing.T, nodes ...*nodeProcess) {
 	nodes[0].put(t, "first", "1")
 	for _, v := range nodes {
 		awaitGet(t, v, "first")
-		v.awaitStatus(t, "all members", func(s admin.Status) bool { return len(s.Freshness.Members) == len(nodes) })
+		v.awaitStatus(t, "all members", func(s client.Status) bool { return len(s.Freshness.Members) == len(nodes) })
 	}
 }
 
@@ -79,7 +79,7 @@ func launchAll(t *testing.T, nodes ...*nodeProcess) {
 		v.launch(t)
 	}
 	for _, v := range nodes {
-		v.awaitStatus(t, "a response", func(admin.Status) bool { return true })
+		v.awaitStatus(t, "a response", func(client.Status) bool { return true })
 	}
 }
 
@@ -104,11 +104,11 @@ func loseDisks(t *testing.T, nodes ...*nodeProcess) {
 }
 
 // awaitStatus returns the first status of the node for which ok is true.
-func (v *nodeProcess) awaitStatus(t *testing.T, what string, ok func(admin.Status) bool) (s admin.Status) {
+func (v *nodeProcess) awaitStatus(t *testing.T, what string, ok func(client.Status) bool) (s client.Status) {
 	t.Helper()
 	var err error
 	if !awaitTrue(func() bool {
-		s = admin.Status{}
+		s = client.Status{}
 		err = askAdmin(t.Context(), v.ready.Admin, http.MethodGet, statusPath, nil, &s)
 		return err == nil && ok(s)
 	}) {
@@ -119,13 +119,13 @@ func (v *nodeProcess) awaitStatus(t *testing.T, what string, ok func(admin.Statu
 
 func (v *nodeProcess) clusterID(t *testing.T) string {
 	t.Helper()
-	return v.awaitStatus(t, "a response", func(admin.Status) bool { return true }).ClusterID
+	return v.awaitStatus(t, "a response", func(client.Status) bool { return true }).ClusterID
 }
 
 // kv runs 'hearsay kv key' in the namespace load, once the node accepts writes.
 func (v *nodeProcess) kv(t *testing.T, args ...string) string {
 	t.Helper()
-	v.awaitStatus(t, "writes", func(s admin.Status) bool { return s.State == "active" })
+	v.awaitStatus(t, "writes", func(s client.Status) bool { return s.State == "active" })
 	return must(t, append(append([]string{"kv", "key"}, args...), "-n", "load", "--api", v.ready.API)...)
 }
 
@@ -250,7 +250,7 @@ func TestTwoClustersStayApart(t *testing.T) {
 	nodes[0].join = join
 	nodes[0].start(t)
 	for i, v := range nodes {
-		v.awaitStatus(t, "the other cluster", func(s admin.Status) bool { return slices.Contains(s.Network.Foreign, nodes[1-i].ready.Name) })
+		v.awaitStatus(t, "the other cluster", func(s client.Status) bool { return slices.Contains(s.Network.Foreign, nodes[1-i].ready.Name) })
 	}
 	if r := hearsay(t, "cluster", "ready", "--admin", nodes[0].ready.Admin+","+nodes[1].ready.Admin); r.code != exitFailed || !strings.Contains(r.stderr, "different clusters") {
 		t.Errorf("cluster ready: %+v, want a failure", r)

@@ -14,7 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 	"hearsay/store"
 )
 
@@ -53,8 +53,8 @@ cluster would never get the writes that they acknowledge.`,
 	off := cmd.Flags().Bool("switched-off", false, "confirm that the nodes are off for good, and not only cut off")
 	wait := cmd.Flags().Duration("wait", 30*time.Second, "longest wait for the removal")
 	cmd.RunE = func(cmd *cobra.Command, names []string) error {
-		var forgotten admin.ForgetResponse
-		in := admin.ForgetRequest{Nodes: names, Force: *force, SwitchedOff: *off}
+		var forgotten client.ForgetResponse
+		in := client.ForgetRequest{Nodes: names, Force: *force, SwitchedOff: *off}
 		if err := askAdmin(cmd.Context(), *port, http.MethodPost, "/admin/v1/forget", in, &forgotten); err != nil {
 			return err
 		}
@@ -121,10 +121,10 @@ func (c cancelledDrain) String() string { return "drain cancelled: " + c.name + 
 
 // requestDrain starts or cancels a drain, and returns an error unless the node confirms the result.
 // It does not poll, because a node that has left exits and then looks like one that has crashed.
-func requestDrain(ctx context.Context, at, method string, wait time.Duration) (result admin.DrainResponse, err error) {
+func requestDrain(ctx context.Context, at, method string, wait time.Duration) (result client.DrainResponse, err error) {
 	ctx, stop := context.WithTimeout(ctx, wait+adminTimeout)
 	defer stop()
-	body, err := sendAdmin(ctx, at, method, admin.DrainPath+"?wait="+url.QueryEscape(wait.String()), nil)
+	body, err := sendAdmin(ctx, at, method, client.DrainPath+"?wait="+url.QueryEscape(wait.String()), nil)
 	if exitCode(err) == exitNoAnswer {
 		return result, noAnswer("no response from %s", at)
 	}
@@ -145,13 +145,13 @@ func adminOf(ctx context.Context, port, name string) (at string, id store.NodeID
 	var others []string
 	var silent error
 	for _, at := range adminPorts(ctx, port) {
-		var s admin.Status
+		var s client.Status
 		if err := askAdmin(ctx, at, http.MethodGet, statusPath, nil, &s); err != nil {
 			silent = errors.Join(silent, err)
 			continue
 		}
 		if s.Name == name || string(s.ID) == name {
-			namesakes := slices.DeleteFunc(s.Freshness.Members, func(m admin.Member) bool { return m.Name != name })
+			namesakes := slices.DeleteFunc(s.Freshness.Members, func(m client.Member) bool { return m.Name != name })
 			if len(namesakes) > 1 {
 				return "", "", usageError("%d members have the name %q; give the id of one, as 'hearsay cluster status --output json' shows it", len(namesakes), name)
 			}
@@ -168,14 +168,14 @@ func adminOf(ctx context.Context, port, name string) (at string, id store.NodeID
 // awaitLeft waits until the node at an admin port has a later epoch without the forgotten members,
 // and returns that epoch. An earlier epoch proves nothing: the node may have restarted on an empty
 // directory, or its status may not show a recent join yet.
-func awaitLeft(ctx context.Context, at string, forgotten admin.ForgetResponse, wait time.Duration) (epoch uint64, err error) {
+func awaitLeft(ctx context.Context, at string, forgotten client.ForgetResponse, wait time.Duration) (epoch uint64, err error) {
 	end := time.Now().Add(wait)
 	for {
-		var s admin.Status
+		var s client.Status
 		if err := askAdmin(ctx, at, http.MethodGet, statusPath, nil, &s); err != nil {
 			return 0, err
 		}
-		remains := slices.ContainsFunc(s.Freshness.Members, func(m admin.Member) bool { return slices.Contains(forgotten.IDs, m.ID) })
+		remains := slices.ContainsFunc(s.Freshness.Members, func(m client.Member) bool { return slices.Contains(forgotten.IDs, m.ID) })
 		if s.Freshness.Epoch > forgotten.Epoch && !remains {
 			return s.Freshness.Epoch, nil
 		}

@@ -7,13 +7,13 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 )
 
 // A side is a group of nodes that cannot reach the same members, such as one side of a partition.
 type side struct {
 	nodes []string
-	view  admin.Freshness // of the first node
+	view  client.Freshness // of the first node
 }
 
 // sides groups the nodes that responded by the members that they cannot reach.
@@ -25,7 +25,7 @@ func (c clusterStatus) sides() []side {
 		}
 		view := n.Status.Freshness
 		i := slices.IndexFunc(sides, func(s side) bool {
-			return slices.EqualFunc(s.view.Unreachable(), view.Unreachable(), func(a, b admin.Member) bool { return a.ID == b.ID })
+			return slices.EqualFunc(s.view.Unreachable(), view.Unreachable(), func(a, b client.Member) bool { return a.ID == b.ID })
 		})
 		if i < 0 {
 			i, sides = len(sides), append(sides, side{view: view})
@@ -77,8 +77,8 @@ const usualDelay = 5 * time.Second
 // if every node that responded confirms it.
 func (c clusterStatus) describeBound() string {
 	var exceeded, unknown []string
-	var first *admin.Freshness // of the node that exceeded the bound first
-	var worst float64          // age of the oldest write that a node may lack
+	var first *client.Freshness // of the node that exceeded the bound first
+	var worst float64           // age of the oldest write that a node may lack
 	for _, n := range c.Nodes {
 		if n.Status == nil {
 			continue

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 )
 
 func newClusterRecover(port *string) *cobra.Command {
@@ -43,9 +43,9 @@ accepting writes until it meets the new cluster; it then stops serving and keeps
 	backup := cmd.Flags().String("backup", "", "file for the backup of the node at --admin (default before-recovery-TIME.backup)")
 	wait := cmd.Flags().Duration("wait", 5*time.Minute, "longest wait until the node at --admin has all data")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		request := admin.RecoverRequest{Lost: *lost}
+		request := client.RecoverRequest{Lost: *lost}
 		r := recovery{DryRun: *dryRun}
-		if err := askAdmin(cmd.Context(), *port, http.MethodPost, admin.RecoverPath, request, &r.RecoverResponse); err != nil {
+		if err := askAdmin(cmd.Context(), *port, http.MethodPost, client.RecoverPath, request, &r.RecoverResponse); err != nil {
 			return err
 		}
 		if *dryRun {
@@ -81,20 +81,20 @@ accepting writes until it meets the new cluster; it then stops serving and keeps
 
 // A recovery is the result of 'cluster recover'.
 type recovery struct {
-	admin.RecoverResponse
+	client.RecoverResponse
 	DryRun  bool   `json:"dry_run"`
 	Earlier bool   `json:"earlier"`          // an earlier command started it
 	Backup  string `json:"backup,omitempty"` // the file that this command saved
 
-	planned []admin.RecoveryMember // the lost members, as the operator has confirmed them
+	planned []client.RecoveryMember // the lost members, as the operator has confirmed them
 }
 
 // deviates reports whether the decided recovery is not the planned one.
 func (r *recovery) deviates() bool { return r.ClusterID != "" && !slices.Equal(r.Lost, r.planned) }
 
 // advance repeats the request, and returns nil once the recovery is complete or deviates from the plan.
-func (r *recovery) advance(ctx context.Context, port string, request admin.RecoverRequest) error {
-	switch err := askAdmin(ctx, port, http.MethodPost, admin.RecoverPath, request, &r.RecoverResponse); {
+func (r *recovery) advance(ctx context.Context, port string, request client.RecoverRequest) error {
+	switch err := askAdmin(ctx, port, http.MethodPost, client.RecoverPath, request, &r.RecoverResponse); {
 	case err != nil:
 		return err
 	case r.ClusterID == "":
@@ -107,7 +107,7 @@ func (r *recovery) advance(ctx context.Context, port string, request admin.Recov
 
 func (r recovery) plan() string {
 	var rows []string
-	for role, members := range map[string][]admin.RecoveryMember{"survives": r.Survivors, "lost": r.Lost} {
+	for role, members := range map[string][]client.RecoveryMember{"survives": r.Survivors, "lost": r.Lost} {
 		for _, m := range members {
 			rows = append(rows, row(m.Region, m.Name, m.ID, role))
 		}

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 )
 
 // recoverAt runs 'hearsay cluster recover' at v, and answers its question.
@@ -56,7 +56,7 @@ func TestRecoverOneOfTwoDisks(t *testing.T) {
 
 	loseDisks(t, nodes[1])
 	launchAll(t, nodes[1]) // the replacement waits, because one of two members cannot admit it
-	nodes[1].awaitStatus(t, "the old cluster", func(s admin.Status) bool { return s.ClusterID == old })
+	nodes[1].awaitStatus(t, "the old cluster", func(s client.Status) bool { return s.ClusterID == old })
 	awaitPlan(t, survivor, "a-2")
 	for _, tt := range []struct{ answer, lost, want string }{
 		{"y\n", "", "neither reachable nor named as lost: a-2"},
@@ -80,7 +80,7 @@ func TestRecoverOneOfTwoDisks(t *testing.T) {
 	must(t, "cluster", "backup", backup, "--check")
 	recovered := survivor.clusterID(t)
 	awaitGet(t, nodes[1], "first")
-	nodes[1].awaitStatus(t, "the new cluster", func(s admin.Status) bool { return s.ClusterID == recovered && s.Replaces == old && recovered != old })
+	nodes[1].awaitStatus(t, "the new cluster", func(s client.Status) bool { return s.ClusterID == recovered && s.Replaces == old && recovered != old })
 	for _, v := range nodes {
 		if status, _ := readWithBookmark(t, v, bookmark); status != http.StatusPreconditionFailed {
 			t.Errorf("%s responds to an old bookmark with %d, want 412", v.ready.Name, status)
@@ -171,7 +171,7 @@ func TestRecoverOneOfTwoRegions(t *testing.T) {
 		t.Fatalf("recover: %+v", r)
 	}
 	for _, v := range survivors {
-		v.awaitStatus(t, "a region lease", func(s admin.Status) bool { return s.Consistency == "region" && s.Replaces != "" })
+		v.awaitStatus(t, "a region lease", func(s client.Status) bool { return s.Consistency == "region" && s.Replaces != "" })
 	}
 
 	launchAll(t, returning, nodes[3])
@@ -184,7 +184,7 @@ func TestRecoverOneOfTwoRegions(t *testing.T) {
 	}
 	nodes[3].start(t)
 	for range 2 { // the node remembers that it was replaced
-		returning.awaitStatus(t, "its replacement", func(s admin.Status) bool { return s.State == "replaced" })
+		returning.awaitStatus(t, "its replacement", func(s client.Status) bool { return s.State == "replaced" })
 		returning.refusesReads(t)
 		killAll(t, returning)
 		if log := returning.stderr.String(); !strings.Contains(log, "restart the node on an empty directory") {

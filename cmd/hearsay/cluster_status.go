@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/node"
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 	"hearsay/store"
 )
 
@@ -53,11 +53,11 @@ or check that "problems" in the JSON output is empty.`,
   hearsay cluster status --admin http://127.0.0.1:8700/nodes/eu-west-1   # as another node of 'hearsay dev' sees them
   hearsay cluster status --admin http://10.0.0.1:8703,http://10.1.0.1:8703 --output json`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			all, silent, err := askEach[admin.Status](cmd, *port, statusPath)
+			all, silent, err := askEach[client.Status](cmd, *port, statusPath)
 			if err != nil {
 				return err
 			}
-			if slices.ContainsFunc(all, func(s admin.Status) bool { return s.ID == "" }) {
+			if slices.ContainsFunc(all, func(s client.Status) bool { return s.ID == "" }) {
 				return notAdminPort(*port)
 			}
 			c := mergeStatus(all)
@@ -93,11 +93,11 @@ type nodeStatus struct {
 	AckedAge  *float64     `json:"closed_seconds_ago"` // null if unknown
 	Staleness *float64     `json:"staleness_seconds"`  // null if unknown
 	// Status is that of the node itself, null unless it is in --admin.
-	Status *admin.Status `json:"status"`
+	Status *client.Status `json:"status"`
 }
 
 // mergeStatus returns the cluster as the first node sees it, with the own figures of all.
-func mergeStatus(statuses []admin.Status) clusterStatus {
+func mergeStatus(statuses []client.Status) clusterStatus {
 	s := statuses[0]
 	f := s.Freshness
 	c := clusterStatus{
@@ -155,26 +155,26 @@ func (c clusterStatus) findProblems() []string {
 }
 
 // missingWrites counts the writes in other that vector lacks.
-func missingWrites(vector, other []admin.Dot) (missing uint64) {
-	have := make(map[admin.Dot]uint64, len(vector)) // by origin
+func missingWrites(vector, other []client.Dot) (missing uint64) {
+	have := make(map[client.Dot]uint64, len(vector)) // by origin
 	for _, d := range vector {
-		have[admin.Dot{Node: d.Node, Incarnation: d.Incarnation}] = d.Seq
+		have[client.Dot{Node: d.Node, Incarnation: d.Incarnation}] = d.Seq
 	}
 	for _, d := range other {
-		missing += d.Seq - min(d.Seq, have[admin.Dot{Node: d.Node, Incarnation: d.Incarnation}])
+		missing += d.Seq - min(d.Seq, have[client.Dot{Node: d.Node, Incarnation: d.Incarnation}])
 	}
 	return missing
 }
 
 // missingGrantors returns the unreachable grantors, if the lack of a lease is due to them.
-func missingGrantors(s *admin.Status) []string {
+func missingGrantors(s *client.Status) []string {
 	var unreachable []string
 	for _, id := range s.Freshness.Grantors {
-		if id == s.ID || slices.ContainsFunc(s.Peers, func(p admin.Peer) bool { return p.ID == id && p.Connected }) {
+		if id == s.ID || slices.ContainsFunc(s.Peers, func(p client.Peer) bool { return p.ID == id && p.Connected }) {
 			continue
 		}
 		name := string(id) + " (just removed)"
-		if i := slices.IndexFunc(s.Freshness.Members, func(m admin.Member) bool { return m.ID == id }); i >= 0 {
+		if i := slices.IndexFunc(s.Freshness.Members, func(m client.Member) bool { return m.ID == id }); i >= 0 {
 			name = cmp.Or(s.Freshness.Members[i].Name, string(id))
 		}
 		unreachable = append(unreachable, name)

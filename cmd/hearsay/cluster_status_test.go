@@ -6,15 +6,15 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 	"hearsay/store"
 )
 
 func TestClusterStatusShowsClockRejected(t *testing.T) {
-	s := mergeStatus([]admin.Status{{
+	s := mergeStatus([]client.Status{{
 		Name: "us-east-1", NotReady: "not ready: its clock is off",
-		ClockRejected: []admin.ClockRejected{{ID: "f00d", Name: "eu-west-1", Ahead: 3600, For: 9}},
-		Peers:         []admin.Peer{{ID: "b", Name: "eu-west-2", DialError: "another version of the format"}},
+		ClockRejected: []client.ClockRejected{{ID: "f00d", Name: "eu-west-1", Ahead: 3600, For: 9}},
+		Peers:         []client.Peer{{ID: "b", Name: "eu-west-2", DialError: "another version of the format"}},
 	}})
 	out := s.String()
 	for _, want := range []string{
@@ -31,12 +31,12 @@ func TestClusterStatusShowsClockRejected(t *testing.T) {
 // A node's own figures replace those of the first node.
 func TestClusterStatusPrefersANodesOwnStatus(t *testing.T) {
 	old, own := 16.0, 0.7
-	s := mergeStatus([]admin.Status{
+	s := mergeStatus([]client.Status{
 		{
-			ID: "a", Name: "a", Vector: []admin.Dot{{Node: "a", Seq: 5}, {Node: "b", Seq: 3}},
-			Peers: []admin.Peer{{ID: "b", Name: "b", Staleness: &old}, {ID: "c", Name: "c", Staleness: &old}},
+			ID: "a", Name: "a", Vector: []client.Dot{{Node: "a", Seq: 5}, {Node: "b", Seq: 3}},
+			Peers: []client.Peer{{ID: "b", Name: "b", Staleness: &old}, {ID: "c", Name: "c", Staleness: &old}},
 		},
-		{ID: "b", Name: "b", Consistency: "stale", Vector: []admin.Dot{{Node: "a", Seq: 3}, {Node: "b", Seq: 4}}, Freshness: admin.Freshness{Staleness: &own}},
+		{ID: "b", Name: "b", Consistency: "stale", Vector: []client.Dot{{Node: "a", Seq: 3}, {Node: "b", Seq: 4}}, Freshness: client.Freshness{Staleness: &own}},
 	})
 	b, c := s.node("b"), s.node("c")
 	if b.Missing == nil || *b.Missing != 2 || *b.Staleness != own || b.Status.Consistency != "stale" || b.Self {
@@ -49,9 +49,9 @@ func TestClusterStatusPrefersANodesOwnStatus(t *testing.T) {
 
 // The status says what helps against stale reads.
 func TestClusterStatusShowsMissingGrantors(t *testing.T) {
-	s := admin.Status{
-		ID: "a", Name: "a", Region: "r", Consistency: "stale", Peers: []admin.Peer{{ID: "b", Connected: true}, {ID: "c"}},
-		Freshness: admin.Freshness{Members: []admin.Member{{ID: "a"}, {ID: "b"}, {ID: "c", Name: "us-east-3"}}},
+	s := client.Status{
+		ID: "a", Name: "a", Region: "r", Consistency: "stale", Peers: []client.Peer{{ID: "b", Connected: true}, {ID: "c"}},
+		Freshness: client.Freshness{Members: []client.Member{{ID: "a"}, {ID: "b"}, {ID: "c", Name: "us-east-3"}}},
 	}
 	for _, tt := range []struct {
 		grantors []store.NodeID
@@ -63,7 +63,7 @@ func TestClusterStatusShowsMissingGrantors(t *testing.T) {
 		{[]store.NodeID{"a", "b", "c", "d"}, "a serves stale reads, because it does not reach us-east-3 and d (just removed)."},
 	} {
 		s.Freshness.Grantors = tt.grantors
-		out := mergeStatus([]admin.Status{s}).String()
+		out := mergeStatus([]client.Status{s}).String()
 		if !strings.Contains(out, tt.want) || strings.Contains(out, "does not reach") != (tt.want != "") {
 			t.Errorf("with the grantors %v the status is\n%s\nwant it to say %q", tt.grantors, out, tt.want)
 		}
@@ -71,22 +71,22 @@ func TestClusterStatusShowsMissingGrantors(t *testing.T) {
 }
 
 func TestClusterStatusShowsNetworkProblems(t *testing.T) {
-	cutOff := admin.Status{
+	cutOff := client.Status{
 		ID: "a", Name: "a", Region: "r", Consistency: "stale",
-		Freshness: admin.Freshness{Members: []admin.Member{{ID: "a"}, {ID: "c", Name: "c"}}, Grantors: []store.NodeID{"a", "c"}},
+		Freshness: client.Freshness{Members: []client.Member{{ID: "a"}, {ID: "c", Name: "c"}}, Grantors: []store.NodeID{"a", "c"}},
 	}
 	for _, tt := range []struct {
-		network admin.Network
+		network client.Network
 		want    string
 	}{
-		{admin.Network{}, "a serves stale reads, because it does not reach c."},
-		{admin.Network{Isolated: 8}, "a has reached no other member for 8s: either its own network has failed"},
-		{admin.Network{Unreachable: "10.0.0.1:8702"}, "no node reaches it at 10.0.0.1:8702"},
-		{admin.Network{Lossy: []string{"c"}}, "a loses large messages to c, small ones arrive: check the MTU"},
-		{admin.Network{Foreign: []string{"x", "y"}}, "a sees x and y of another cluster with the same name"},
+		{client.Network{}, "a serves stale reads, because it does not reach c."},
+		{client.Network{Isolated: 8}, "a has reached no other member for 8s: either its own network has failed"},
+		{client.Network{Unreachable: "10.0.0.1:8702"}, "no node reaches it at 10.0.0.1:8702"},
+		{client.Network{Lossy: []string{"c"}}, "a loses large messages to c, small ones arrive: check the MTU"},
+		{client.Network{Foreign: []string{"x", "y"}}, "a sees x and y of another cluster with the same name"},
 	} {
 		cutOff.Network = tt.network
-		out := mergeStatus([]admin.Status{cutOff}).String()
+		out := mergeStatus([]client.Status{cutOff}).String()
 		if !strings.Contains(out, tt.want) {
 			t.Errorf("with %+v the status is\n%s\nwant %q", tt.network, out, tt.want)
 		}
@@ -95,23 +95,23 @@ func TestClusterStatusShowsNetworkProblems(t *testing.T) {
 
 // The summary claims that writes arrive in time only if every node confirms it.
 func TestClusterStatusBound(t *testing.T) {
-	fresh := admin.Freshness{Staleness: new(0.7), PropagationBound: 60, MaxSkew: 0.5, Members: []admin.Member{{ID: "a"}, {ID: "b"}}}
+	fresh := client.Freshness{Staleness: new(0.7), PropagationBound: 60, MaxSkew: 0.5, Members: []client.Member{{ID: "a"}, {ID: "b"}}}
 	for _, tt := range []struct {
-		change func(*admin.Freshness)
+		change func(*client.Freshness)
 		want   string
 	}{
-		{func(*admin.Freshness) {}, "writes arrive within the bound of 60 s."},
-		{func(f *admin.Freshness) { f.Staleness = new(10.5) }, "writes of the last 10 s may be missing"},
-		{func(f *admin.Freshness) { f.Staleness = nil }, "it is unknown whether writes reach b"},
-		{func(f *admin.Freshness) { f.Staleness = new(3600.5) }, "writes exceed the bound of 60 s, and those of the last 3600 s may be missing."},
-		{func(f *admin.Freshness) { f.ExceededSince = time.Unix(0, 0).UTC() }, "writes exceed the bound of 60 s since 1970-01-01T00:00:00Z at b."},
-		{func(f *admin.Freshness) {
-			f.Staleness, f.Members = new(21.5), []admin.Member{{ID: "a", Unreachable: new(9.0)}, {ID: "b"}}
+		{func(*client.Freshness) {}, "writes arrive within the bound of 60 s."},
+		{func(f *client.Freshness) { f.Staleness = new(10.5) }, "writes of the last 10 s may be missing"},
+		{func(f *client.Freshness) { f.Staleness = nil }, "it is unknown whether writes reach b"},
+		{func(f *client.Freshness) { f.Staleness = new(3600.5) }, "writes exceed the bound of 60 s, and those of the last 3600 s may be missing."},
+		{func(f *client.Freshness) { f.ExceededSince = time.Unix(0, 0).UTC() }, "writes exceed the bound of 60 s since 1970-01-01T00:00:00Z at b."},
+		{func(f *client.Freshness) {
+			f.Staleness, f.Members = new(21.5), []client.Member{{ID: "a", Unreachable: new(9.0)}, {ID: "b"}}
 		}, "writes of the last 21 s may be missing; the bound of 60 s is not exceeded so far."},
 	} {
-		second := admin.Status{ID: "b", Name: "b", Freshness: fresh}
+		second := client.Status{ID: "b", Name: "b", Freshness: fresh}
 		tt.change(&second.Freshness)
-		if out := mergeStatus([]admin.Status{{ID: "a", Name: "a", Freshness: fresh}, second}).String(); !strings.Contains(out, tt.want) {
+		if out := mergeStatus([]client.Status{{ID: "a", Name: "a", Freshness: fresh}, second}).String(); !strings.Contains(out, tt.want) {
 			t.Errorf("the status is\n%s\nwant it to say %q", out, tt.want)
 		}
 	}
@@ -120,22 +120,22 @@ func TestClusterStatusBound(t *testing.T) {
 // The command to run for lost members depends on whether a majority remains.
 func TestClusterStatusAdviceForLostMembers(t *testing.T) {
 	for lost, want := range map[int]string{2: "'hearsay cluster forget n5 n6'", 3: "'hearsay cluster recover --lost n4,n5,n6'"} {
-		s := admin.Status{ID: "n1", Name: "n1"}
+		s := client.Status{ID: "n1", Name: "n1"}
 		for i := 1; i <= 6; i++ {
-			m := admin.Member{ID: store.NodeID(fmt.Sprint("n", i)), Name: fmt.Sprint("n", i)}
+			m := client.Member{ID: store.NodeID(fmt.Sprint("n", i)), Name: fmt.Sprint("n", i)}
 			if i > 6-lost {
 				m.Unreachable = new(30.0)
 			}
 			s.Freshness.Members = append(s.Freshness.Members, m)
 		}
-		if out := mergeStatus([]admin.Status{s}).String(); !strings.Contains(out, want) || strings.Count(out, "'hearsay ") != 1 {
+		if out := mergeStatus([]client.Status{s}).String(); !strings.Contains(out, want) || strings.Count(out, "'hearsay ") != 1 {
 			t.Errorf("with %d of 6 members lost the status is\n%s\nwant %s as the only command", lost, out, want)
 		}
 	}
 }
 
 func TestClusterStatusShowsNodesThatTheFirstDoesNotKnow(t *testing.T) {
-	out := mergeStatus([]admin.Status{{ID: "a", Name: "a"}, {ID: "x", Name: "stranger"}}).String()
+	out := mergeStatus([]client.Status{{ID: "a", Name: "a"}, {ID: "x", Name: "stranger"}}).String()
 	if want := "stranger is ready, but a does not know it as a member"; !strings.Contains(out, want) {
 		t.Errorf("the status is\n%s\nwant it to say %q", out, want)
 	}

@@ -50,7 +50,7 @@ func completeFlag(cmd *cobra.Command, flag string, with cobra.CompletionFunc) {
 
 // The functions below ignore errors, because a shell cannot show them.
 
-func namespaceNames(c *client, name func(namespace) string) cobra.CompletionFunc {
+func namespaceNames(c *kvFlags, name func(namespace) string) cobra.CompletionFunc {
 	return completeWith(func(ctx context.Context, _ string) (names []string) {
 		all, _ := c.namespaces(ctx)
 		for _, ns := range all {

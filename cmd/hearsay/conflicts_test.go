@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 )
 
 // Two regions write one key while they are cut off. Later each node reports the same lost
@@ -57,12 +57,12 @@ func TestConflictsOfACut(t *testing.T) {
 }
 
 func TestMergeConflictsListsEachPairOnce(t *testing.T) {
-	pair := func(loser, winner string, doubtful bool) admin.Conflict {
-		return admin.Conflict{Key: "k", Loser: admin.Update{Write: admin.Write{Version: loser}}, Winner: admin.Update{Write: admin.Write{Version: winner}}, Doubtful: doubtful}
+	pair := func(loser, winner string, doubtful bool) client.Conflict {
+		return client.Conflict{Key: "k", Loser: client.Update{Write: client.Write{Version: loser}}, Winner: client.Update{Write: client.Write{Version: winner}}, Doubtful: doubtful}
 	}
 	got := mergeConflicts([]conflictsAt{
-		{"a", []admin.Conflict{pair("2", "3", true), pair("1", "3", true)}},
-		{"b", []admin.Conflict{pair("1", "2", false), pair("2", "3", false), pair("1", "3", true)}},
+		{"a", []client.Conflict{pair("2", "3", true), pair("1", "3", true)}},
+		{"b", []client.Conflict{pair("1", "2", false), pair("2", "3", false), pair("1", "3", true)}},
 	})
 	var nodes []string
 	for _, c := range got {

@@ -39,13 +39,13 @@ or --write all it fails instead, but may still take effect. Repeat it at any nod
 
 // A target is the namespace of a command.
 type target struct {
-	*client
+	*kvFlags
 	id, title string
 	writes    bool // suggest to create a missing namespace
 }
 
-func addTarget(cmd *cobra.Command, c *client) *target {
-	t := &target{client: c}
+func addTarget(cmd *cobra.Command, c *kvFlags) *target {
+	t := &target{kvFlags: c}
 	cmd.Flags().StringVar(&t.id, "namespace-id", "", "id of the namespace")
 	cmd.Flags().StringVarP(&t.title, "namespace", "n", "", "title of the namespace, instead of its id")
 	exclude(cmd, "namespace-id", "namespace")
@@ -94,7 +94,7 @@ func (all namespaces) String() string {
 
 const namespacePage = 100
 
-func (c *client) namespaces(ctx context.Context) (namespaces, error) {
+func (c *kvFlags) namespaces(ctx context.Context) (namespaces, error) {
 	all := namespaces{}
 	for page := 1; ; page++ {
 		var some namespaces
@@ -111,7 +111,7 @@ func (c *client) namespaces(ctx context.Context) (namespaces, error) {
 	}
 }
 
-func (c *client) namespaceByTitle(ctx context.Context, title string) (namespace, error) {
+func (c *kvFlags) namespaceByTitle(ctx context.Context, title string) (namespace, error) {
 	all, err := c.namespaces(ctx)
 	if err != nil {
 		return namespace{}, err
@@ -126,7 +126,7 @@ func (c *client) namespaceByTitle(ctx context.Context, title string) (namespace,
 	return namespace{}, notFound("%s has no namespace %q%s", c.api.url, title, didYouMean(similar(title, titles)))
 }
 
-func newNamespace(c *client) *cobra.Command {
+func newNamespace(c *kvFlags) *cobra.Command {
 	return group(&cobra.Command{
 		Use:     "namespace",
 		Short:   "Create, list, rename and delete namespaces, and set their profiles",
@@ -134,7 +134,7 @@ func newNamespace(c *client) *cobra.Command {
 	}, newNamespaceCreate(c), newNamespaceList(c), newNamespaceRename(c), newNamespaceDelete(c), newNamespaceProfile(c))
 }
 
-func newNamespaceCreate(c *client) *cobra.Command {
+func newNamespaceCreate(c *kvFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "create TITLE",
 		Short:   "Create a namespace and print its id",
@@ -149,7 +149,7 @@ func newNamespaceCreate(c *client) *cobra.Command {
 	}
 }
 
-func newNamespaceList(c *client) *cobra.Command {
+func newNamespaceList(c *kvFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List all namespaces, with their ids",
@@ -165,7 +165,7 @@ func newNamespaceList(c *client) *cobra.Command {
 }
 
 // addNamespace returns the namespace whose title is the argument, or that of --namespace-id.
-func addNamespace(cmd *cobra.Command, c *client) func(ctx context.Context, args []string) (namespace, error) {
+func addNamespace(cmd *cobra.Command, c *kvFlags) func(ctx context.Context, args []string) (namespace, error) {
 	cmd.ValidArgsFunction = firstArgs(1, namespaceNames(c, title))
 	id := cmd.Flags().String("namespace-id", "", "id of the namespace, instead of its title")
 	return func(ctx context.Context, args []string) (namespace, error) {
@@ -181,7 +181,7 @@ func addNamespace(cmd *cobra.Command, c *client) func(ctx context.Context, args 
 	}
 }
 
-func newNamespaceRename(c *client) *cobra.Command {
+func newNamespaceRename(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "rename [TITLE]",
 		Short:   "Change the title of a namespace; its id and keys stay",
@@ -206,7 +206,7 @@ func newNamespaceRename(c *client) *cobra.Command {
 	return cmd
 }
 
-func newNamespaceDelete(c *client) *cobra.Command {
+func newNamespaceDelete(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "delete [TITLE]",
 		Short:   "Delete a namespace with all its keys, and print its id",

@@ -20,7 +20,7 @@ const (
 	bulkPart = 1000
 )
 
-func newBulk(c *client) *cobra.Command {
+func newBulk(c *kvFlags) *cobra.Command {
 	return group(&cobra.Command{
 		Use:     "bulk",
 		Short:   "Put, get and delete many keys from a JSON file",
@@ -28,7 +28,7 @@ func newBulk(c *client) *cobra.Command {
 	}, newBulkPut(c), newBulkGet(c), newBulkDelete(c))
 }
 
-func newBulkPut(c *client) *cobra.Command {
+func newBulkPut(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "put FILE",
 		Short: "Write many keys from a JSON file",
@@ -68,7 +68,7 @@ func checkPair(pair json.RawMessage) error {
 	return nil
 }
 
-func newBulkDelete(c *client) *cobra.Command {
+func newBulkDelete(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "delete FILE",
 		Short:   "Delete the keys in a JSON file",
@@ -92,7 +92,7 @@ func newBulkDelete(c *client) *cobra.Command {
 	return cmd
 }
 
-func newBulkGet(c *client) *cobra.Command {
+func newBulkGet(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "get FILE",
 		Short: "Print the values of the keys in a JSON file",

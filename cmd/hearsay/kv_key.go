@@ -23,7 +23,7 @@ import (
 	"hearsay/node/kv"
 )
 
-func newKey(c *client) *cobra.Command {
+func newKey(c *kvFlags) *cobra.Command {
 	return group(&cobra.Command{
 		Use:     "key",
 		Short:   "Put, get, list and delete single keys",
@@ -31,7 +31,7 @@ func newKey(c *client) *cobra.Command {
 	}, newKeyPut(c), newKeyGet(c), newKeyList(c), newKeyDelete(c))
 }
 
-func newKeyPut(c *client) *cobra.Command {
+func newKeyPut(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:        "put KEY [VALUE]",
 		SuggestFor: []string{"set", "write"},
@@ -73,7 +73,7 @@ func newKeyPut(c *client) *cobra.Command {
 	return cmd
 }
 
-func newKeyDelete(c *client) *cobra.Command {
+func newKeyDelete(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:        "delete KEY",
 		SuggestFor: []string{"rm", "remove"},
@@ -182,7 +182,7 @@ func (all listedKeys) String() string {
 	return table(rows)
 }
 
-func newKeyList(c *client) *cobra.Command {
+func newKeyList(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:        "list",
 		SuggestFor: []string{"ls"},
@@ -234,7 +234,7 @@ type getFlags struct {
 	version        string // empty for any
 }
 
-func newKeyGet(c *client) *cobra.Command {
+func newKeyGet(c *kvFlags) *cobra.Command {
 	var f getFlags
 	cmd := &cobra.Command{
 		Use:        "get KEY",

@@ -23,7 +23,7 @@ cloudflare:ACCOUNT_ID needs CLOUDFLARE_API_TOKEN, and follows CLOUDFLARE_API_BAS
 Missing namespaces are created. Keys are overwritten, and none is deleted. An interrupted
 command prints the --resume that continues it.`
 
-func newImport(c *client) *cobra.Command {
+func newImport(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "import SOURCE",
 		Short: "Copy namespaces from wrangler's files, its local state or Cloudflare",
@@ -62,7 +62,7 @@ Files are checked before anything is written.` + copyHelp,
 	return cmd
 }
 
-func newExport(c *client) *cobra.Command {
+func newExport(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "export DESTINATION",
 		Short: "Copy namespaces to files for wrangler, or to Cloudflare",
@@ -116,7 +116,7 @@ func warnIfStale(stderr io.Writer, staleness string) (warned bool) {
 	return true
 }
 
-func (c *client) account() *migrate.Account {
+func (c *kvFlags) account() *migrate.Account {
 	return &migrate.Account{URL: c.api.url + accountPath, Do: c.do, Log: c.stderr()}
 }
 
@@ -125,7 +125,7 @@ func cloudflareURL() string {
 }
 
 // cloudflare returns nil if arg is a path.
-func (c *client) cloudflare(arg string) (*migrate.Account, error) {
+func (c *kvFlags) cloudflare(arg string) (*migrate.Account, error) {
 	id, ok := strings.CutPrefix(arg, "cloudflare:")
 	if !ok {
 		return nil, nil
@@ -145,7 +145,7 @@ func (c *client) cloudflare(arg string) (*migrate.Account, error) {
 }
 
 // addCopy adds the flags of both directions, and returns the function that copies.
-func addCopy(cmd *cobra.Command, node *client) func(to migrate.Destination, from []migrate.Source, ask bool) error {
+func addCopy(cmd *cobra.Command, node *kvFlags) func(to migrate.Destination, from []migrate.Source, ask bool) error {
 	var c copyReport
 	only := cmd.Flags().StringP("namespace", "n", "", "title of the one namespace to copy (default all)")
 	as := cmd.Flags().String("as", "", "another title for it at the destination")

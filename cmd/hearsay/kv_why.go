@@ -12,12 +12,12 @@ import (
 
 	"hearsay/clock"
 	"hearsay/node"
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 )
 
 const whyPath = "/admin/v1/why"
 
-func newWhy(c *client) *cobra.Command {
+func newWhy(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "why KEY",
 		Short: "Show what each node has for a key, and how it came there",
@@ -52,26 +52,26 @@ func (t *target) why(cmd *cobra.Command, port, key string) error {
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(all, func(p admin.Provenance) bool { return p.Namespace != "" }) {
+	if !slices.ContainsFunc(all, func(p client.Provenance) bool { return p.Namespace != "" }) {
 		if silent > 0 {
 			return noAnswer("no node that responded has a namespace %q, but %d of %d nodes did not respond", ns, silent, len(all)+silent)
 		}
 		return notFound("no node has a namespace %q; 'hearsay kv namespace list' shows all", ns)
 	}
-	slices.SortStableFunc(all, func(a, b admin.Provenance) int {
+	slices.SortStableFunc(all, func(a, b client.Provenance) int {
 		return cmp.Or(cmp.Compare(a.Region, b.Region), cmp.Compare(a.Name, b.Name))
 	})
 	asked := len(all)
-	all = slices.CompactFunc(all, func(a, b admin.Provenance) bool { return a.Node == b.Node }) // a node does not confirm itself
+	all = slices.CompactFunc(all, func(a, b client.Provenance) bool { return a.Node == b.Node }) // a node does not confirm itself
 	return cmp.Or(printResult(cmd, provenances{all, silent}), checkComplete(asked, silent))
 }
 
-func askWhy(cmd *cobra.Command, port, ns, key string) (all []admin.Provenance, silent int, err error) {
-	return askEach[admin.Provenance](cmd, port, whyPath+"?"+url.Values{"namespace": {ns}, "key": {key}}.Encode())
+func askWhy(cmd *cobra.Command, port, ns, key string) (all []client.Provenance, silent int, err error) {
+	return askEach[client.Provenance](cmd, port, whyPath+"?"+url.Values{"namespace": {ns}, "key": {key}}.Encode())
 }
 
 type provenances struct {
-	Nodes []admin.Provenance `json:"nodes"`
+	Nodes []client.Provenance `json:"nodes"`
 	// Silent is the number of nodes that were asked and did not respond.
 	Silent int `json:"silent_nodes"`
 }
@@ -112,7 +112,7 @@ func (p provenances) String() string {
 	return table(rows) + "\n\n" + verdict
 }
 
-func describeEntry(h *admin.HeldEntry) string {
+func describeEntry(h *client.HeldEntry) string {
 	text := excerpt(node.Excerpt{Bytes: h.Bytes, Prefix: h.Begins})
 	switch {
 	case h.State == "deleted":
@@ -125,7 +125,7 @@ func describeEntry(h *admin.HeldEntry) string {
 	return text
 }
 
-func describeReplaced(h *admin.HeldEntry) string {
+func describeReplaced(h *client.HeldEntry) string {
 	var which []string
 	if through, err := clock.ParseTimestamp(h.Through); err == nil {
 		which = append(which, fmt.Sprintf("any over %.1f s older", h.Write.At.Sub(time.Unix(0, through.Wall)).Seconds()))

@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"hearsay/node"
+	"hearsay/node/client"
 	"hearsay/node/kv"
 	"hearsay/node/profile"
 	"hearsay/node/server"
-	"hearsay/node/server/admin"
 	"hearsay/node/wan"
 	"hearsay/sim/web"
 	"hearsay/store"
@@ -122,14 +122,14 @@ func showPage(w http.ResponseWriter, what any) {
 // A pageCluster is the state of the cluster. The page's scripts derive what they show.
 type pageCluster struct {
 	endpoints
-	Statuses map[string]admin.Status `json:"statuses"` // by the node's name
-	Links    []wan.Link              `json:"links"`
-	Absent   []string                `json:"absent"`
-	Profile  string                  `json:"profile"`
+	Statuses map[string]client.Status `json:"statuses"` // by the node's name
+	Links    []wan.Link               `json:"links"`
+	Absent   []string                 `json:"absent"`
+	Profile  string                   `json:"profile"`
 }
 
 func (c *cluster) pageStatus() pageCluster {
-	p := pageCluster{c.endpoints(), make(map[string]admin.Status), c.network.Links(), c.absent(), c.nodes()[0].Profiles().Of(profile.Cluster).String()}
+	p := pageCluster{c.endpoints(), make(map[string]client.Status), c.network.Links(), c.absent(), c.nodes()[0].Profiles().Of(profile.Cluster).String()}
 	for _, h := range c.nodes() {
 		p.Statuses[h.Identity().Name] = h.Status()
 	}

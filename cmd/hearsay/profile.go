@@ -33,7 +33,7 @@ type profileSetting struct {
 
 func (s profileSetting) String() string { return s.Profile }
 
-func newNamespaceProfile(c *client) *cobra.Command {
+func newNamespaceProfile(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "profile [TITLE]",
 		Short: "Show or change how stale the reads of a namespace or of the cluster are",

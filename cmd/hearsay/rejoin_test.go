@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 	"hearsay/node/server/record"
 	"hearsay/store"
 )
@@ -21,9 +21,9 @@ func awaitRejoin(t *testing.T, port string, former store.NodeID) store.NodeID {
 	t.Helper()
 	ctx, stop := context.WithTimeout(t.Context(), patience)
 	defer stop()
-	var s admin.Status
+	var s client.Status
 	err := await(ctx, func() error {
-		s = admin.Status{}
+		s = client.Status{}
 		switch err := askAdmin(ctx, port, "GET", statusPath, nil, &s); {
 		case err != nil:
 			return err

@@ -7,17 +7,17 @@ import (
 	"time"
 
 	"hearsay/clock"
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 )
 
-func askProvenance(t *testing.T, c *cluster, key string) map[string]admin.Provenance {
+func askProvenance(t *testing.T, c *cluster, key string) map[string]client.Provenance {
 	t.Helper()
-	var answer struct{ Nodes []admin.Provenance }
+	var answer struct{ Nodes []client.Provenance }
 	out := must(t, "kv", "why", key, "-n", "notes", "--admin", c.page.url(), "-o", "json")
 	if err := json.Unmarshal([]byte(out), &answer); err != nil {
 		t.Fatalf("kv why: %v: %s", err, out)
 	}
-	nodes := map[string]admin.Provenance{}
+	nodes := map[string]client.Provenance{}
 	for _, n := range answer.Nodes {
 		nodes[n.Name] = n
 	}
@@ -44,7 +44,7 @@ func TestProvenance(t *testing.T) {
 		if h == nil || h.Write.Name != writer.ID || h.Begins != "world" || h.Bytes != 5 || h.State != "live" || h.Request != "r1" {
 			t.Fatalf("%s holds %+v, want world by %s", name, h, writer.ID)
 		}
-		if (name == writer.ID) != (h.Path == admin.WrittenHere) || h.Path == "" {
+		if (name == writer.ID) != (h.Path == client.WrittenHere) || h.Path == "" {
 			t.Errorf("at %s it came as %q", name, h.Path)
 		}
 		if name != writer.ID && (h.From == "" || h.Arrived.Before(h.Write.At)) {
@@ -89,16 +89,16 @@ func TestProvenance(t *testing.T) {
 }
 
 func TestDescribeReplaced(t *testing.T) {
-	h := admin.HeldEntry{Write: admin.Write{At: time.Unix(100, 5e8)}}
+	h := client.HeldEntry{Write: client.Write{At: time.Unix(100, 5e8)}}
 	for _, tt := range []struct {
 		through  string
 		doubtful bool
-		replaced []admin.Write
+		replaced []client.Write
 		want     string
 	}{
 		{want: ""},
 		{through: clock.Timestamp{Wall: 100e9}.String(), want: "any over 0.5 s older"},
-		{clock.Timestamp{Wall: 99e9}.String(), true, []admin.Write{{Name: "a"}, {Node: "b"}}, "any over 1.5 s older, a, b, perhaps others"},
+		{clock.Timestamp{Wall: 99e9}.String(), true, []client.Write{{Name: "a"}, {Node: "b"}}, "any over 1.5 s older, a, b, perhaps others"},
 	} {
 		h.Through, h.Doubtful, h.Replaced = tt.through, tt.doubtful, tt.replaced
 		if got := describeReplaced(&h); got != tt.want {
@@ -108,7 +108,7 @@ func TestDescribeReplaced(t *testing.T) {
 }
 
 func TestDescribeEntry(t *testing.T) {
-	for want, h := range map[string]admin.HeldEntry{
+	for want, h := range map[string]client.HeldEntry{
 		`"hello"`:          {Begins: "hello", Bytes: 5},
 		`"hel"… (5 bytes)`: {Begins: "hel", Bytes: 5},
 		`""`:               {},
@@ -123,10 +123,10 @@ func TestDescribeEntry(t *testing.T) {
 }
 
 func TestProvenanceColumnsStayAligned(t *testing.T) {
-	out := provenances{Nodes: []admin.Provenance{
+	out := provenances{Nodes: []client.Provenance{
 		{Region: "a", Name: "a-1"},
-		{Region: "b", Name: "b-1", Entry: &admin.HeldEntry{State: "deleted", Path: "fresh"}},
-		{Region: "c", Name: "c-1", Entry: &admin.HeldEntry{State: "deleted", Path: "relay", Doubtful: true}},
+		{Region: "b", Name: "b-1", Entry: &client.HeldEntry{State: "deleted", Path: "fresh"}},
+		{Region: "c", Name: "c-1", Entry: &client.HeldEntry{State: "deleted", Path: "relay", Doubtful: true}},
 	}}.String()
 	lines := strings.Split(out, "\n")
 	if strings.Index(lines[0], "PATH") != strings.Index(lines[2], "fresh") ||

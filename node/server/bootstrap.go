@@ -12,31 +12,31 @@ import (
 	"hearsay/gossip"
 	"hearsay/gossip/membership"
 	"hearsay/node"
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 	"hearsay/store"
 )
 
 // Init implements admin.Source. It creates a cluster with this node as its first member, unless this
 // node or a node that it reaches knows a cluster. It fails unless all seeds, and all other nodes that
 // this node is connected to, grant a claim; see node.InitRequest.
-func (s *Server) Init(ctx context.Context) (admin.InitResponse, error) {
+func (s *Server) Init(ctx context.Context) (client.InitResponse, error) {
 	s.initMu.Lock()
 	defer s.initMu.Unlock()
 	if err := errors.Join(s.Alive(), ctx.Err()); err != nil {
-		return admin.InitResponse{}, err
+		return client.InitResponse{}, err
 	}
 	epoch, state := s.membership()
 	if state == node.Replaced {
-		return admin.InitResponse{}, fmt.Errorf("%w on this node, because %w", membership.ErrInit, node.ErrReplaced)
+		return client.InitResponse{}, fmt.Errorf("%w on this node, because %w", membership.ErrInit, node.ErrReplaced)
 	}
 	cluster, created := epoch.Cluster, false
 	if cluster == 0 {
 		var err error
 		if cluster, created, err = s.createCluster(ctx); err != nil {
-			return admin.InitResponse{}, err
+			return client.InitResponse{}, err
 		}
 	}
-	return admin.InitResponse{Created: created, Cluster: s.identity.Cluster, ClusterID: formatCluster(cluster)}, nil
+	return client.InitResponse{Created: created, Cluster: s.identity.Cluster, ClusterID: formatCluster(cluster)}, nil
 }
 
 // createCluster returns the identity of the cluster that it created or found.

@@ -11,7 +11,7 @@ import (
 
 	"hearsay/gossip/membership"
 	"hearsay/node"
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 	"hearsay/node/server/api"
 	"hearsay/node/server/backup"
 	"hearsay/store"
@@ -63,12 +63,12 @@ func (s *Server) Backup(w io.Writer) error {
 }
 
 // Restore implements admin.Source.
-func (s *Server) Restore(ctx context.Context, r io.Reader, opt backup.Options) (backup.Report, error) {
+func (s *Server) Restore(ctx context.Context, r io.Reader, opt client.RestoreOptions) (client.RestoreReport, error) {
 	if err := s.Ready(); err != nil {
-		return backup.Report{}, err
+		return client.RestoreReport{}, err
 	}
 	if !s.backupMu.TryLock() {
-		return backup.Report{}, errBackupRunning
+		return client.RestoreReport{}, errBackupRunning
 	}
 	defer s.backupMu.Unlock()
 	done, err := backup.Restore(ctx, r, restoreTarget{s, s.store}, s.uploads, opt)
@@ -85,28 +85,28 @@ type restoreTarget struct {
 }
 
 // Forget implements admin.Source.
-func (s *Server) Forget(in admin.ForgetRequest) (admin.ForgetResponse, error) {
+func (s *Server) Forget(in client.ForgetRequest) (client.ForgetResponse, error) {
 	view := s.readViews.acquire()
 	if view == nil {
-		return admin.ForgetResponse{}, api.ErrStopped
+		return client.ForgetResponse{}, api.ErrStopped
 	}
 	defer view.release()
 	ids := make([]store.NodeID, len(in.Nodes))
 	for i, name := range in.Nodes {
 		id, err := view.Epoch.Find(name)
 		if err != nil {
-			return admin.ForgetResponse{}, fmt.Errorf("%w: %w", membership.ErrForget, err)
+			return client.ForgetResponse{}, fmt.Errorf("%w: %w", membership.ErrForget, err)
 		}
 		ids[i] = id
 	}
 	err := s.loop.ask(func(t node.Ticket) node.Input {
 		return node.ForgetRequest{Ticket: t, IDs: ids, Force: in.Force, SwitchedOff: in.SwitchedOff}
 	})
-	return admin.ForgetResponse{IDs: ids, Epoch: view.Epoch.Number}, err
+	return client.ForgetResponse{IDs: ids, Epoch: view.Epoch.Number}, err
 }
 
 // Drain implements admin.Source.
-func (s *Server) Drain(ctx context.Context, wait time.Duration) (left admin.DrainResponse, err error) {
+func (s *Server) Drain(ctx context.Context, wait time.Duration) (left client.DrainResponse, err error) {
 	if err := s.loop.ask(func(t node.Ticket) node.Input { return node.DrainRequest{Ticket: t} }); err != nil || wait == 0 {
 		return left, err
 	}
@@ -114,7 +114,7 @@ func (s *Server) Drain(ctx context.Context, wait time.Duration) (left admin.Drai
 	err = s.awaitView(ctx, wait, timeout, func(v *node.ReadView) (bool, error) {
 		done, err := node.DrainResult(v)
 		if done && err == nil {
-			left = admin.DrainResponse{Left: true, Epoch: v.Epoch.Number}
+			left = client.DrainResponse{Left: true, Epoch: v.Epoch.Number}
 		}
 		return done, err
 	})

@@ -7,7 +7,7 @@ import (
 	"go.uber.org/zap"
 
 	"hearsay/clock"
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 	"hearsay/store/pebblestore"
 )
 
@@ -57,9 +57,9 @@ func (s *diskSpace) check(now clock.Reading) (full bool) {
 	return free < enough
 }
 
-func (s *Server) diskStatus() admin.Disk {
+func (s *Server) diskStatus() client.Disk {
 	space := s.diskSpace
-	d := admin.Disk{Reserve: space.reserve, Full: space.full.Load(), SyncInterval: s.cfg.Node.SyncInterval.Seconds()}
+	d := client.Disk{Reserve: space.reserve, Full: space.full.Load(), SyncInterval: s.cfg.Node.SyncInterval.Seconds()}
 	if space.readFree != nil {
 		d.Free = new(space.free.Load())
 	}

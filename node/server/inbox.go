@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"hearsay/node"
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 )
 
 // limit bounds a queue. An input of any size fits an empty queue.
@@ -167,10 +167,10 @@ func (q *inbox) closeQueue(l *queueLimit, err error) {
 	}
 }
 
-func (q *inbox) status(name string, l *queueLimit) admin.Queue {
+func (q *inbox) status(name string, l *queueLimit) client.Queue {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return admin.Queue{Name: name, Count: l.count, Waiting: len(l.waiting), Bytes: l.bytes}
+	return client.Queue{Name: name, Count: l.count, Waiting: len(l.waiting), Bytes: l.bytes}
 }
 
 func (l *queueLimit) fits(size int64) bool {

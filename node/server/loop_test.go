@@ -14,7 +14,7 @@ import (
 	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/node"
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 	"hearsay/node/server/api"
 	"hearsay/store"
 )
@@ -118,7 +118,7 @@ func start(t *testing.T, l *loop) {
 		}
 		<-l.readViews.drained
 		for _, clients := range []*queueLimit{&l.inbox.clients, &l.inbox.peers} {
-			if left := l.inbox.status("", clients); left != (admin.Queue{}) {
+			if left := l.inbox.status("", clients); left != (client.Queue{}) {
 				t.Errorf("a queue ends with %+v, want it empty", left)
 			}
 		}
@@ -295,7 +295,7 @@ func TestLoopUnansweredWritesHoldNoBytes(t *testing.T) {
 			go func() { _, _ = l.write(t.Context(), []node.Write{w}, time.Second) }()
 		}
 		synctest.Wait()
-		if held := l.inbox.status("", &l.inbox.clients); held != (admin.Queue{Count: 3}) {
+		if held := l.inbox.status("", &l.inbox.clients); held != (client.Queue{Count: 3}) {
 			t.Errorf("three writes that are committed and not answered hold %+v, want a count of 3 alone", held)
 		}
 	})

@@ -9,8 +9,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"hearsay/node"
+	"hearsay/node/client"
 	"hearsay/node/internal/transport"
-	"hearsay/node/server/admin"
 	"hearsay/node/server/api"
 )
 
@@ -135,7 +135,7 @@ func (c statusCollector) Collect(metrics chan<- prometheus.Metric) {
 // A metricWriter takes the metrics of one scrape.
 type metricWriter chan<- prometheus.Metric
 
-func (w metricWriter) peers(peers []admin.Peer) {
+func (w metricWriter) peers(peers []client.Peer) {
 	connected := 0
 	for _, p := range peers {
 		if p.Connected {

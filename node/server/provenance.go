@@ -6,18 +6,18 @@ import (
 	"time"
 
 	"hearsay/node"
+	"hearsay/node/client"
 	"hearsay/node/kv"
 	"hearsay/node/profile"
-	"hearsay/node/server/admin"
 	"hearsay/store"
 )
 
 // Provenance returns the node's entry of key and how it arrived. Ns is an id or
 // a title.
-func (s *Server) Provenance(ns, key string) (admin.Provenance, error) {
+func (s *Server) Provenance(ns, key string) (client.Provenance, error) {
 	v := s.View()
 	defer v.Close()
-	result := admin.Provenance{Node: s.identity.Node, Name: s.identity.Name, Region: s.identity.Region, Key: key}
+	result := client.Provenance{Node: s.identity.Node, Name: s.identity.Name, Region: s.identity.Region, Key: key}
 	id, err := v.Resolve(ns)
 	if _, unknown := errors.AsType[*kv.Error](err); unknown {
 		return result, nil // an unknown namespace has no keys
@@ -40,15 +40,15 @@ func (s *Server) Provenance(ns, key string) (admin.Provenance, error) {
 	return result, nil
 }
 
-func (s *Server) describeEntry(v *kv.View, e *store.Entry) *admin.HeldEntry {
+func (s *Server) describeEntry(v *kv.View, e *store.Entry) *client.HeldEntry {
 	excerpt := node.ExcerptOf(e)
-	held := &admin.HeldEntry{
+	held := &client.HeldEntry{
 		Write:    s.describeWrite(e.Version),
 		State:    "live",
 		Bytes:    excerpt.Bytes,
 		Begins:   excerpt.Prefix,
 		Request:  e.Request,
-		Replaced: make([]admin.Write, len(e.Context.Versions)),
+		Replaced: make([]client.Write, len(e.Context.Versions)),
 		Through:  formatTimestamp(e.Context.Through),
 		Doubtful: !e.Context.MaybeThrough.IsZero(),
 	}
@@ -65,7 +65,7 @@ func (s *Server) describeEntry(v *kv.View, e *store.Entry) *admin.HeldEntry {
 		held.Replaced[i] = s.describeWrite(r)
 	}
 	if e.Version.Origin.Node == s.identity.Node {
-		held.Path, held.Arrived = admin.WrittenHere, held.Write.At
+		held.Path, held.Arrived = client.WrittenHere, held.Write.At
 		return held
 	}
 	if last, known := s.arrivals.Get(e.Key); known && last.(node.Arrival).Version == e.Version {
@@ -76,9 +76,9 @@ func (s *Server) describeEntry(v *kv.View, e *store.Entry) *admin.HeldEntry {
 	return held
 }
 
-func (s *Server) describeWrite(v store.Version) admin.Write {
+func (s *Server) describeWrite(v store.Version) client.Write {
 	writer := s.names.lookup(v.Origin.Node)
-	return admin.Write{
+	return client.Write{
 		Version: v.String(), Node: writer.ID, Name: writer.Name, Region: writer.Region,
 		At: time.Unix(0, v.Timestamp.Wall).UTC(),
 	}
@@ -86,11 +86,11 @@ func (s *Server) describeWrite(v store.Version) admin.Write {
 
 // Conflicts returns the lost updates that the node detected since its start,
 // oldest first, at most node.MaxLost.
-func (s *Server) Conflicts() []admin.Conflict {
+func (s *Server) Conflicts() []client.Conflict {
 	v := s.View()
 	defer v.Close()
 	titles := make(map[string]string) // by id
-	conflicts := make([]admin.Conflict, len(v.ReadView.LostUpdates))
+	conflicts := make([]client.Conflict, len(v.ReadView.LostUpdates))
 	for i, l := range v.ReadView.LostUpdates {
 		title, known := titles[l.Key.Namespace]
 		if !known {
@@ -98,10 +98,10 @@ func (s *Server) Conflicts() []admin.Conflict {
 			title = ns.Title
 			titles[l.Key.Namespace] = title
 		}
-		conflicts[i] = admin.Conflict{
+		conflicts[i] = client.Conflict{
 			Namespace: l.Key.Namespace, Title: title, Key: l.Key.Name,
-			Loser:    admin.Update{Write: s.describeWrite(l.Loser), Excerpt: l.LoserExcerpt},
-			Winner:   admin.Update{Write: s.describeWrite(l.Winner), Excerpt: l.WinnerExcerpt},
+			Loser:    client.Update{Write: s.describeWrite(l.Loser), Excerpt: l.LoserExcerpt},
+			Winner:   client.Update{Write: s.describeWrite(l.Winner), Excerpt: l.WinnerExcerpt},
 			Doubtful: l.Uncertain,
 		}
 	}

@@ -10,24 +10,24 @@ import (
 
 	"hearsay/gossip/membership"
 	"hearsay/node"
+	"hearsay/node/client"
 	"hearsay/node/internal/transport"
-	"hearsay/node/server/admin"
 	"hearsay/store"
 )
 
 // Recover implements admin.Source. If the requested recovery has already been decided, Recover changes
 // nothing and describes that recovery, so a client repeats its request until the response is Complete.
-func (s *Server) Recover(in admin.RecoverRequest) (admin.RecoverResponse, error) {
+func (s *Server) Recover(in client.RecoverRequest) (client.RecoverResponse, error) {
 	epoch, state := s.membership()
 	if in.Replace != "" && in.Replace == formatReplaced(&epoch) {
 		return s.lastRecovery(&epoch, state), nil
 	}
 	if id := formatCluster(epoch.Cluster); in.Replace != "" && in.Replace != id {
-		return admin.RecoverResponse{}, fmt.Errorf("%w: this node belongs to cluster %s, not to %s", membership.ErrRecover, id, in.Replace)
+		return client.RecoverResponse{}, fmt.Errorf("%w: this node belongs to cluster %s, not to %s", membership.ErrRecover, id, in.Replace)
 	}
 	lost, lostBefore, err := findLost(&epoch, in.Lost)
 	if err != nil {
-		return admin.RecoverResponse{}, err
+		return client.RecoverResponse{}, err
 	}
 	err = s.loop.ask(func(t node.Ticket) node.Input {
 		return node.RecoverRequest{Ticket: t, Lost: lost, DryRun: in.Replace == ""}
@@ -39,9 +39,9 @@ func (s *Server) Recover(in admin.RecoverRequest) (admin.RecoverResponse, error)
 	case errors.Is(err, membership.ErrHasMajority) && lostBefore && s.reachesAll(lost):
 		return s.lastRecovery(&epoch, state), nil
 	case err != nil:
-		return admin.RecoverResponse{}, err
+		return client.RecoverResponse{}, err
 	}
-	plan := admin.RecoverResponse{Cluster: s.identity.Cluster, Replaces: formatCluster(epoch.Cluster)}
+	plan := client.RecoverResponse{Cluster: s.identity.Cluster, Replaces: formatCluster(epoch.Cluster)}
 	for _, m := range epoch.Members {
 		if slices.Contains(lost, m.Node) {
 			plan.Lost = append(plan.Lost, recoveryMember(m.Node, m.Name, m.Region))
@@ -91,8 +91,8 @@ func findLost(e *membership.Epoch, names []string) (lost []store.NodeID, lostBef
 }
 
 // lastRecovery describes the recovery from which the cluster of e came.
-func (s *Server) lastRecovery(e *membership.Epoch, state node.State) admin.RecoverResponse {
-	done := admin.RecoverResponse{
+func (s *Server) lastRecovery(e *membership.Epoch, state node.State) client.RecoverResponse {
+	done := client.RecoverResponse{
 		Cluster: s.identity.Cluster, Replaces: formatReplaced(e), ClusterID: formatCluster(e.Cluster),
 		Complete: state.Serves() && state != node.Joining,
 	}
@@ -109,8 +109,8 @@ func (s *Server) lastRecovery(e *membership.Epoch, state node.State) admin.Recov
 	return done
 }
 
-func recoveryMember(id store.NodeID, name, region string) admin.RecoveryMember {
-	return admin.RecoveryMember{ID: id, Name: cmp.Or(name, string(id)), Region: region}
+func recoveryMember(id store.NodeID, name, region string) client.RecoveryMember {
+	return client.RecoveryMember{ID: id, Name: cmp.Or(name, string(id)), Region: region}
 }
 
 // formatCluster returns the identity of a cluster as text, which is empty for no cluster.

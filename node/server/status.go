@@ -11,8 +11,8 @@ import (
 	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/node"
+	"hearsay/node/client"
 	"hearsay/node/kv"
-	"hearsay/node/server/admin"
 	"hearsay/node/server/api"
 	"hearsay/store"
 )
@@ -109,7 +109,7 @@ func (s *Server) explainNotReady(view *node.ReadView) error {
 }
 
 // Status implements admin.Source.
-func (s *Server) Status() admin.Status {
+func (s *Server) Status() client.Status {
 	v := s.View()
 	defer v.Close()
 	vector := v.ReadView.Vector
@@ -120,7 +120,7 @@ func (s *Server) Status() admin.Status {
 	if s.Alive() != nil {
 		state = "stopped"
 	}
-	return admin.Status{
+	return client.Status{
 		ID:      s.identity.Node,
 		Name:    s.identity.Name,
 		Region:  s.identity.Region,
@@ -140,7 +140,7 @@ func (s *Server) Status() admin.Status {
 		Vector:        vectorStatus(vector),
 		LatestWrite:   s.latestWriteStatus(v),
 		Peers:         s.peerStatus(v),
-		Queues: []admin.Queue{
+		Queues: []client.Queue{
 			s.loop.inbox.status("clients", &s.loop.inbox.clients),
 			s.loop.inbox.status("peers", &s.loop.inbox.peers),
 		},
@@ -150,17 +150,17 @@ func (s *Server) Status() admin.Status {
 	}
 }
 
-func (s *Server) latestWriteStatus(v *kv.View) *admin.LatestWrite {
+func (s *Server) latestWriteStatus(v *kv.View) *client.LatestWrite {
 	latest := s.status.progress.Load().latest
 	ns, err := v.Namespace(latest.key.Namespace)
 	if err != nil {
 		return nil // there was no write, or its namespace is gone
 	}
-	return &admin.LatestWrite{Namespace: ns.Title, Key: latest.key.Name, Version: latest.version.String()}
+	return &client.LatestWrite{Namespace: ns.Title, Key: latest.key.Name, Version: latest.version.String()}
 }
 
-func (s *Server) freshnessStatus(v *kv.View) admin.Freshness {
-	f := admin.Freshness{
+func (s *Server) freshnessStatus(v *kv.View) client.Freshness {
+	f := client.Freshness{
 		Resolved:         formatTimestamp(v.ReadView.Resolved),
 		PropagationBound: s.cfg.Node.PropagationBound.Seconds(),
 		MaxSkew:          s.cfg.Node.MaxSkew.Seconds(),
@@ -178,9 +178,9 @@ func (s *Server) freshnessStatus(v *kv.View) admin.Freshness {
 		}
 	}
 	f.Snapshot = s.snapshotStatus(p.Snapshot)
-	f.Epoch, f.Members, f.Grantors = p.Epoch, make([]admin.Member, len(p.Members)), p.Grantors
+	f.Epoch, f.Members, f.Grantors = p.Epoch, make([]client.Member, len(p.Members)), p.Grantors
 	for i, m := range p.Members {
-		f.Members[i] = admin.Member{ID: m.Node, Name: m.Name, Region: m.Region, AckedThrough: formatTimestamp(m.AckedThrough)}
+		f.Members[i] = client.Member{ID: m.Node, Name: m.Name, Region: m.Region, AckedThrough: formatTimestamp(m.AckedThrough)}
 		if !m.AckedThrough.IsZero() {
 			f.Members[i].Age = new(seconds(time.Duration(v.Now.Wall - m.AckedThrough.Wall)))
 		}
@@ -191,20 +191,20 @@ func (s *Server) freshnessStatus(v *kv.View) admin.Freshness {
 	return f
 }
 
-func (s *Server) clockRejected(v *kv.View) []admin.ClockRejected {
+func (s *Server) clockRejected(v *kv.View) []client.ClockRejected {
 	p := s.status.progress.Load()
-	shown := make([]admin.ClockRejected, len(p.ClockRejections))
+	shown := make([]client.ClockRejected, len(p.ClockRejections))
 	for i, r := range p.ClockRejections {
-		shown[i] = admin.ClockRejected{ID: r.Node, Name: s.names.lookup(r.Node).Name, Ahead: seconds(r.Ahead), For: seconds(v.Now.Mono - r.Since)}
+		shown[i] = client.ClockRejected{ID: r.Node, Name: s.names.lookup(r.Node).Name, Ahead: seconds(r.Ahead), For: seconds(v.Now.Mono - r.Since)}
 	}
 	return shown
 }
 
-func (s *Server) snapshotStatus(c *gossip.SnapshotProgress) *admin.Snapshot {
+func (s *Server) snapshotStatus(c *gossip.SnapshotProgress) *client.Snapshot {
 	if c == nil {
 		return nil
 	}
-	return &admin.Snapshot{Required: c.Required, Donor: c.Donor, DonorName: s.names.lookup(c.Donor).Name, Entries: c.Entries, Total: c.Total, For: seconds(c.For)}
+	return &client.Snapshot{Required: c.Required, Donor: c.Donor, DonorName: s.names.lookup(c.Donor).Name, Entries: c.Entries, Total: c.Total, For: seconds(c.For)}
 }
 
 func formatTimestamp(t clock.Timestamp) string {
@@ -217,11 +217,11 @@ func formatTimestamp(t clock.Timestamp) string {
 // seconds rounds down to a millisecond.
 func seconds(d time.Duration) float64 { return float64(d.Milliseconds()) / 1e3 }
 
-func vectorStatus(vector store.VersionVector) []admin.Dot {
-	shown := make([]admin.Dot, len(vector))
+func vectorStatus(vector store.VersionVector) []client.Dot {
+	shown := make([]client.Dot, len(vector))
 	for i, d := range vector {
 		in := d.Origin.Incarnation
-		shown[i] = admin.Dot{
+		shown[i] = client.Dot{
 			Node:        d.Origin.Node,
 			Incarnation: fmt.Sprintf("%v/%08x", in.Start, in.Nonce),
 			Seq:         d.Seq,
@@ -230,11 +230,11 @@ func vectorStatus(vector store.VersionVector) []admin.Dot {
 	return shown
 }
 
-func (s *Server) peerStatus(v *kv.View) []admin.Peer {
+func (s *Server) peerStatus(v *kv.View) []client.Peer {
 	members, lags := s.transport.Members(), s.status.progress.Load().lags
-	shown := make([]admin.Peer, len(members))
+	shown := make([]client.Peer, len(members))
 	for i, m := range members {
-		p := admin.Peer{ID: m.ID, Name: m.Name, Region: m.Region, Peer: m.Addr, API: m.API, Connected: m.Connected, DialError: m.DialError}
+		p := client.Peer{ID: m.ID, Name: m.Name, Region: m.Region, Peer: m.Addr, API: m.API, Connected: m.Connected, DialError: m.DialError}
 		if lag := lags[m.ID]; lag.Known {
 			p.MissingHere, p.MissingThere = &lag.MissingHere, &lag.MissingThere
 			if !lag.AckedThrough.IsZero() {
@@ -249,8 +249,8 @@ func (s *Server) peerStatus(v *kv.View) []admin.Peer {
 // isolatedAfter allows others to restart.
 const isolatedAfter = 5 * time.Second
 
-func (s *Server) networkStatus(now time.Duration) admin.Network {
-	var n admin.Network
+func (s *Server) networkStatus(now time.Duration) client.Network {
+	var n client.Network
 	if isolated := s.status.progress.Load().isolatedFor(now); isolated >= isolatedAfter {
 		n.Isolated = seconds(isolated)
 	}

@@ -70,13 +70,15 @@ var mayImport = map[string]importRule{
 	"node/profile":  {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "node"}},
 	"node/bookmark": {pure: true, internal: []string{"store", "store/msgpack"}},
 
+	"node/client": {internal: []string{"store", "node", "node/kv"}},
+
 	// The HTTP front ends know neither gossip nor the server.
 	"node/server/api":         {internal: []string{"clock", "store", "node", "node/profile", "node/kv", "node/bookmark"}, external: []string{xsync}},
 	"node/server/api/apitest": {internal: []string{"clock", "store", "store/memstore", "node", "node/profile", "node/kv", "node/bookmark", "node/server/api"}},
-	"node/server/backup":      {internal: []string{"clock", "store", "node", "node/kv", "node/server/api"}},
+	"node/server/backup":      {internal: []string{"clock", "store", "node", "node/kv", "node/client", "node/server/api"}},
 	"node/server/rest":        {internal: []string{"clock", "store", "node", "node/profile", "node/kv", "node/server/api"}},
 	"node/server/binding":     {internal: []string{"clock", "store", "node", "node/kv", "node/server/api"}},
-	"node/server/admin":       {internal: []string{"clock", "store", "node", "node/server/backup"}, external: []string{prometheus}},
+	"node/server/admin":       {internal: []string{"node/client"}, external: []string{prometheus}},
 
 	// These use sockets, files and the clock.
 	"node/wan":           {},
@@ -88,7 +90,7 @@ var mayImport = map[string]importRule{
 	},
 	"node/server": {
 		internal: []string{"clock", "store", "store/pebblestore", "gossip", "gossip/membership", "gossip/bootcheck", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "node/server/record",
-			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/internal/transport", "node/wan"},
+			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/client", "node/internal/transport", "node/wan"},
 		external: []string{lru, pebble, prometheus, zap},
 	},
 
@@ -148,11 +150,11 @@ var mayImport = map[string]importRule{
 
 	"cmd/internal/bench": {external: []string{hdr}},
 	"cmd/internal/live": {
-		internal: []string{"cmd/internal/bench", "clock", "store", "node", "node/profile", "node/bookmark", "node/chaos", "node/fault", "node/server/admin", "node/server/backup", "sim", "sim/scenario"},
+		internal: []string{"cmd/internal/bench", "clock", "store", "node", "node/profile", "node/bookmark", "node/chaos", "node/fault", "node/server/backup", "sim", "sim/scenario", "node/client"},
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {
-		internal: []string{"cmd/internal/calibrate", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server/admin", "node/server/api", "node/server/backup", "node/server", "node/internal/transport", "node/wan", "sim", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage"},
+		internal: []string{"cmd/internal/calibrate", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server/api", "node/server/backup", "node/server", "node/internal/transport", "node/wan", "sim", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage", "node/client"},
 		external: []string{cobra, memlimit, pflag, zap},
 	},
 	"cmd/internal/e2e": {}, // tests alone
@@ -179,6 +181,26 @@ func TestImports(t *testing.T) {
 				t.Errorf("%s: %s", file, problem)
 			}
 		}
+	}
+}
+
+// TestLightPackages checks that a program can talk to a cluster without compiling a node's storage
+// engine and network stack. It follows mayImport, to which TestImports holds the packages.
+func TestLightPackages(t *testing.T) {
+	var visit func(chain ...string)
+	visit = func(chain ...string) {
+		rule := mayImport[chain[len(chain)-1]]
+		for _, heavy := range []string{pebble, memberlist} {
+			if slices.Contains(rule.external, heavy) {
+				t.Errorf("%s must not depend on %s", strings.Join(chain, " → "), heavy)
+			}
+		}
+		for _, next := range rule.internal {
+			visit(append(chain, next)...)
+		}
+	}
+	for _, dir := range []string{"node/client", "node/fault", "node/wan"} {
+		visit(dir)
 	}
 }
 

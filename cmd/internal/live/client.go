@@ -19,9 +19,9 @@ import (
 	"hearsay/store"
 )
 
-// A client does single operations over HTTP, and records them as the simulator
+// A recorder does single operations over HTTP, and records them as the simulator
 // does.
-type client struct {
+type recorder struct {
 	sender    *bench.Client
 	bookmarks bookmark.Key
 	start     time.Time
@@ -34,7 +34,7 @@ var methods = [...]string{sim.Get: http.MethodGet, sim.Put: http.MethodPut, sim.
 
 // do returns the record of op, and the session's next bookmark. The record
 // lacks Session, Ordinal and Machine.
-func (c *client) do(ctx context.Context, kind sim.Operation, op bench.Request) (sim.Record, string) {
+func (c *recorder) do(ctx context.Context, kind sim.Operation, op bench.Request) (sim.Record, string) {
 	op.Method = methods[kind]
 	r := sim.Record{Operation: kind, Key: store.Key{Namespace: namespace, Name: op.Key}, Expires: op.TTL > 0, Invoked: time.Since(c.start)}
 	if kind == sim.Put {
@@ -78,7 +78,7 @@ func reason(body []byte) error {
 }
 
 // read takes the answer into r. sent is the bookmark of the request.
-func (c *client) read(r *sim.Record, answer *http.Response, body []byte, sent string) (err error) {
+func (c *recorder) read(r *sim.Record, answer *http.Response, body []byte, sent string) (err error) {
 	h := answer.Header
 	if text := h.Get("Hearsay-Version"); text != "" {
 		if r.Version, err = store.ParseVersion(text); err != nil {
@@ -107,19 +107,19 @@ func (c *client) read(r *sim.Record, answer *http.Response, body []byte, sent st
 
 // Timestamps become those of a simulated run, so that reports show seconds since
 // the start.
-func (c *client) shift(t clock.Timestamp) clock.Timestamp {
+func (c *recorder) shift(t clock.Timestamp) clock.Timestamp {
 	if t.Wall > c.start.UnixNano()/2 {
 		t.Wall += sim.RunStart - c.start.UnixNano()
 	}
 	return t
 }
 
-func (c *client) since(v store.Version) store.Version {
+func (c *recorder) since(v store.Version) store.Version {
 	v.Timestamp = c.shift(v.Timestamp)
 	return v
 }
 
-func (c *client) open(text string) (store.Bookmark, error) {
+func (c *recorder) open(text string) (store.Bookmark, error) {
 	if text == "" {
 		return store.Bookmark{}, nil
 	}

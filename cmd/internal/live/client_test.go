@@ -14,7 +14,7 @@ import (
 func TestNotFoundIsNoAcknowledgement(t *testing.T) {
 	node := httptest.NewServer(http.NotFoundHandler())
 	defer node.Close()
-	c := client{sender: bench.NewClient(namespace, 1), start: time.Now()}
+	c := recorder{sender: bench.NewClient(namespace, 1), start: time.Now()}
 	defer c.sender.Close()
 	for kind, want := range map[sim.Operation]sim.Outcome{sim.Get: sim.Done, sim.Put: sim.Failed, sim.Delete: sim.Failed} {
 		if r, _ := c.do(t.Context(), kind, bench.Request{Node: node.URL, Key: "k", Timeout: time.Minute}); r.Outcome != want {

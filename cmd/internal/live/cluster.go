@@ -21,8 +21,8 @@ import (
 
 	"github.com/goccy/go-yaml"
 
+	"hearsay/node/client"
 	"hearsay/node/profile"
-	"hearsay/node/server/admin"
 	"hearsay/sim"
 )
 
@@ -193,7 +193,7 @@ const (
 	callTimeout   = time.Minute     // long, because a failed call ends the whole run
 )
 
-func status(ctx context.Context, port string) (s admin.Status, err error) {
+func status(ctx context.Context, port string) (s client.Status, err error) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	err = call(ctx, http.MethodGet, port+"/admin/v1/status", nil, &s)

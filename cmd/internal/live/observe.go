@@ -15,7 +15,7 @@ import (
 	"hearsay/clock"
 	"hearsay/node"
 	"hearsay/node/chaos"
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 	"hearsay/node/server/backup"
 	"hearsay/sim"
 	"hearsay/sim/scenario"
@@ -108,7 +108,7 @@ func (r *run) sample() {
 func (r *run) lostUpdates(ctx context.Context) (uint64, error) {
 	lost := map[[2]string]bool{} // versions of loser and winner
 	for _, n := range r.cluster.Nodes {
-		var all struct{ Conflicts []admin.Conflict }
+		var all struct{ Conflicts []client.Conflict }
 		if err := call(ctx, http.MethodGet, n.Admin+"/admin/v1/conflicts", nil, &all); err != nil {
 			return 0, err
 		}
@@ -129,7 +129,7 @@ func equal(replicas []sim.Replica) bool {
 func (r *run) contents(ctx context.Context) ([]sim.Replica, error) {
 	all := make([]sim.Replica, len(r.cluster.Nodes))
 	err := forAll(r.cluster.Nodes, func(i int, n Node) error {
-		err := fetch(ctx, http.MethodGet, n.Admin+admin.BackupPath, nil, func(answer io.Reader) (err error) {
+		err := fetch(ctx, http.MethodGet, n.Admin+client.BackupPath, nil, func(answer io.Reader) (err error) {
 			all[i] = sim.Replica{Machine: i, Stable: collectedThrough(r.now())}
 			all[i].Entries, err = r.entries(answer)
 			return err

@@ -41,7 +41,7 @@ func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*sc
 	r := &run{
 		cluster: c, cfg: cfg, namespaceID: id, nodes: make([]observedNode, len(c.Nodes)),
 		spread: make(map[store.Version]*spread), seen: make(map[content][]store.Version), written: make(map[store.Version]bool), events: make(map[string]uint64),
-		client: client{sender: sender, bookmarks: bookmark.NewKey(c.id, nil), start: time.Now()},
+		client: recorder{sender: sender, bookmarks: bookmark.NewKey(c.id, nil), start: time.Now()},
 	}
 	defer func() { _ = c.heal(context.WithoutCancel(ctx)) }() // each fault also ends by itself
 	var work, clients sync.WaitGroup
@@ -90,7 +90,7 @@ func clockErrors(cfg sim.Config) (all []sim.Fault) {
 type run struct {
 	cluster     *Cluster
 	cfg         sim.Config
-	client      client
+	client      recorder
 	namespaceID string
 	nodes       []observedNode // by machine
 	skipped     atomic.Uint64  // operations that were due while their client waited

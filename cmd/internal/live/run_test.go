@@ -15,7 +15,7 @@ func TestUnansweredDeleteGetsItsVersionFromAnArrival(t *testing.T) {
 	var got sim.Record
 	r := &run{
 		cfg:    sim.Config{Record: func(o sim.Record) { got = o }, Applied: func(int, store.Key, store.Version, time.Duration) {}},
-		client: client{start: time.Unix(0, sim.RunStart)}, spread: map[store.Version]*spread{},
+		client: recorder{start: time.Unix(0, sim.RunStart)}, spread: map[store.Version]*spread{},
 		seen: map[content][]store.Version{}, written: map[store.Version]bool{},
 	}
 	at := func(d time.Duration) store.Version {

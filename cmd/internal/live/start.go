@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"hearsay/node/server/admin"
+	"hearsay/node/client"
 	"hearsay/sim"
 )
 
@@ -73,7 +73,7 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 // create creates the cluster of nodes that have just been started, and waits until they are ready.
 func (c *Cluster) create(ctx context.Context) error {
 	err := c.await(ctx, readyTimeout, func(ctx context.Context, _ Node) error {
-		return call(ctx, http.MethodPost, c.Nodes[0].Admin+admin.InitPath, nil, &admin.InitResponse{})
+		return call(ctx, http.MethodPost, c.Nodes[0].Admin+client.InitPath, nil, &client.InitResponse{})
 	})
 	if err != nil {
 		return err

@@ -13,8 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"hearsay/node/server/backup"
-	"hearsay/store"
+	"hearsay/node/client"
 )
 
 // A Source is the node behind the handler. Its methods must not block, except
@@ -26,22 +25,22 @@ type Source interface {
 	ReadyForReads() error
 	// Ready is ReadyForReads, but also fails if the node does not accept writes.
 	Ready() error
-	Status() Status
+	Status() client.Status
 	// Conflicts returns the detected lost updates, oldest first.
-	Conflicts() []Conflict
+	Conflicts() []client.Conflict
 	// Provenance returns the node's entry of a key. Namespace is an id or a
 	// title.
-	Provenance(namespace, key string) (Provenance, error)
+	Provenance(namespace, key string) (client.Provenance, error)
 	// Init creates the cluster unless it exists. It may block for some seconds.
-	Init(context.Context) (InitResponse, error)
+	Init(context.Context) (client.InitResponse, error)
 	// Recover checks or starts a recovery.
-	Recover(RecoverRequest) (RecoverResponse, error)
+	Recover(client.RecoverRequest) (client.RecoverResponse, error)
 	// Forget starts to remove members by name or id. It is done when Status has
 	// a later epoch that does not list them.
-	Forget(ForgetRequest) (ForgetResponse, error)
+	Forget(client.ForgetRequest) (client.ForgetResponse, error)
 	// Drain makes the node leave the cluster, and fails unless it has left
 	// within wait. If wait is 0, Drain only starts that.
-	Drain(ctx context.Context, wait time.Duration) (DrainResponse, error)
+	Drain(ctx context.Context, wait time.Duration) (client.DrainResponse, error)
 	// CancelDrain makes a draining node stay, and fails unless that is certain
 	// within wait.
 	CancelDrain(ctx context.Context, wait time.Duration) error
@@ -49,7 +48,7 @@ type Source interface {
 	Backup(w io.Writer) error
 	// Restore writes a backup to the cluster. Its result is valid even with an
 	// error.
-	Restore(ctx context.Context, r io.Reader, opt backup.Options) (backup.Report, error)
+	Restore(ctx context.Context, r io.Reader, opt client.RestoreOptions) (client.RestoreReport, error)
 }
 
 // Options are the optional parts of the admin port.
@@ -64,11 +63,11 @@ type Options struct {
 // operators may reach it.
 func New(s Source, opt Options) http.Handler {
 	h, mux := handlers{s}, http.NewServeMux()
-	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
+	mux.HandleFunc("GET "+client.HealthPath, func(w http.ResponseWriter, _ *http.Request) {
 		status, body := healthBody("alive", s.Alive())
 		writeJSON(w, status, body)
 	})
-	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleFunc("GET "+client.ReadyPath, func(w http.ResponseWriter, r *http.Request) {
 		reason, readOnly := s.ReadyForReads(), s.Ready()
 		if r.URL.Query().Has("write") {
 			reason = readOnly
@@ -81,7 +80,7 @@ func New(s Source, opt Options) http.Handler {
 		if own.ClusterID != "" {
 			body["cluster_id"] = own.ClusterID
 		}
-		if problems := own.networkProblems(); len(problems) > 0 {
+		if problems := own.NetworkProblems(); len(problems) > 0 {
 			body["network"] = problems // the node may still be ready
 		}
 		if opt.Chaos != nil {
@@ -89,21 +88,21 @@ func New(s Source, opt Options) http.Handler {
 		}
 		writeJSON(w, status, body)
 	})
-	mux.HandleFunc("GET /admin/v1/status", func(w http.ResponseWriter, _ *http.Request) {
+	mux.HandleFunc("GET "+client.StatusPath, func(w http.ResponseWriter, _ *http.Request) {
 		writeJSON(w, http.StatusOK, s.Status())
 	})
-	mux.HandleFunc("GET /admin/v1/conflicts", func(w http.ResponseWriter, _ *http.Request) {
-		found := map[string]any{"name": s.Status().Name, "conflicts": s.Conflicts()}
+	mux.HandleFunc("GET "+client.ConflictsPath, func(w http.ResponseWriter, _ *http.Request) {
+		found := client.Conflicts{Node: s.Status().Name, Conflicts: s.Conflicts()}
 		writeResult(w, found, s.Alive(), http.StatusServiceUnavailable) // a stopped node lists none
 	})
-	mux.HandleFunc("GET /admin/v1/why", h.why)
-	mux.HandleFunc("POST "+InitPath, h.init)
-	mux.HandleFunc("POST "+RecoverPath, h.recover)
-	mux.HandleFunc("POST /admin/v1/forget", h.forget)
-	mux.HandleFunc("POST "+DrainPath, h.drain)
-	mux.HandleFunc("DELETE "+DrainPath, h.drain)
-	mux.HandleFunc("GET "+BackupPath, h.backup)
-	mux.HandleFunc("POST "+RestorePath, h.restore)
+	mux.HandleFunc("GET "+client.WhyPath, h.why)
+	mux.HandleFunc("POST "+client.InitPath, h.init)
+	mux.HandleFunc("POST "+client.RecoverPath, h.recover)
+	mux.HandleFunc("POST "+client.ForgetPath, h.forget)
+	mux.HandleFunc("POST "+client.DrainPath, h.drain)
+	mux.HandleFunc("DELETE "+client.DrainPath, h.drain)
+	mux.HandleFunc("GET "+client.BackupPath, h.backup)
+	mux.HandleFunc("POST "+client.RestorePath, h.restore)
 	if opt.Metrics != nil {
 		mux.Handle("GET /metrics", promhttp.HandlerFor(opt.Metrics, promhttp.HandlerOpts{}))
 	}
@@ -140,23 +139,10 @@ func (h handlers) why(w http.ResponseWriter, r *http.Request) {
 	writeResult(w, found, err, http.StatusServiceUnavailable)
 }
 
-// A ForgetRequest is the body of a POST to /admin/v1/forget.
-type ForgetRequest struct {
-	Nodes       []string `json:"nodes"`        // names or ids
-	Force       bool     `json:"force"`        // also running members
-	SwitchedOff bool     `json:"switched_off"` // off for good, not just partitioned
-}
-
-// A ForgetResponse has the ids of the members to be removed.
-type ForgetResponse struct {
-	IDs   []store.NodeID `json:"ids"`
-	Epoch uint64         `json:"epoch"` // in which they are members
-}
-
 const maxForget = 64 << 10 // bytes
 
 func (h handlers) forget(w http.ResponseWriter, r *http.Request) {
-	var in ForgetRequest
+	var in client.ForgetRequest
 	switch err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxForget)).Decode(&in); {
 	case err != nil:
 		writeError(w, http.StatusBadRequest, fmt.Sprintf(`body must be {"nodes": ["…"]}: %v`, err))
@@ -168,20 +154,6 @@ func (h handlers) forget(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// DrainPath starts a drain with POST, and cancels it with DELETE. The parameter
-// wait is a duration; see Source.Drain and Source.CancelDrain.
-const DrainPath = "/admin/v1/drain"
-
-// A DrainResponse is the result of a request to DrainPath.
-type DrainResponse struct {
-	// Left confirms that other nodes have all of the node's writes, and that it
-	// is no longer a member as of Epoch.
-	Left  bool   `json:"left,omitempty"`
-	Epoch uint64 `json:"epoch,omitempty"`
-	// Cancelled confirms that the node remains a member.
-	Cancelled bool `json:"cancelled,omitempty"`
-}
-
 func (h handlers) drain(w http.ResponseWriter, r *http.Request) {
 	wait, err := parseWait(r.URL.Query())
 	if err != nil {
@@ -190,7 +162,7 @@ func (h handlers) drain(w http.ResponseWriter, r *http.Request) {
 	}
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(wait + stallTimeout)) // some connections have no deadlines
 	if r.Method == http.MethodDelete {
-		writeResult(w, DrainResponse{Cancelled: true}, h.node.CancelDrain(r.Context(), wait), http.StatusConflict)
+		writeResult(w, client.DrainResponse{Cancelled: true}, h.node.CancelDrain(r.Context(), wait), http.StatusConflict)
 		return
 	}
 	left, err := h.node.Drain(r.Context(), wait)

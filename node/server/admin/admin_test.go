@@ -15,8 +15,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"hearsay/node/client"
 	"hearsay/node/server/admin"
-	"hearsay/node/server/backup"
 	"hearsay/store"
 )
 
@@ -24,41 +24,41 @@ import (
 type node struct {
 	alive, ready error
 	readOnly     error
-	status       admin.Status
-	conflicts    []admin.Conflict
-	held         *admin.HeldEntry
+	status       client.Status
+	conflicts    []client.Conflict
+	held         *client.HeldEntry
 	refusal      error // of Backup, Restore, Forget and Drain
 	fail         error // of a backup that has begun
 }
 
-func (n node) Alive() error         { return n.alive }
-func (n node) ReadyForReads() error { return n.ready }
-func (n node) Ready() error         { return errors.Join(n.ready, n.readOnly) }
-func (n node) Status() admin.Status { return n.status }
+func (n node) Alive() error          { return n.alive }
+func (n node) ReadyForReads() error  { return n.ready }
+func (n node) Ready() error          { return errors.Join(n.ready, n.readOnly) }
+func (n node) Status() client.Status { return n.status }
 
-func (n node) Conflicts() []admin.Conflict { return n.conflicts }
+func (n node) Conflicts() []client.Conflict { return n.conflicts }
 
-func (n node) Provenance(ns, key string) (admin.Provenance, error) {
+func (n node) Provenance(ns, key string) (client.Provenance, error) {
 	if n.alive != nil {
-		return admin.Provenance{}, n.alive
+		return client.Provenance{}, n.alive
 	}
-	return admin.Provenance{Node: "0011", Namespace: ns, Key: key, Entry: n.held}, nil
+	return client.Provenance{Node: "0011", Namespace: ns, Key: key, Entry: n.held}, nil
 }
 
-func (n node) Init(context.Context) (admin.InitResponse, error) {
-	return admin.InitResponse{Created: true}, n.refusal
+func (n node) Init(context.Context) (client.InitResponse, error) {
+	return client.InitResponse{Created: true}, n.refusal
 }
 
-func (n node) Recover(in admin.RecoverRequest) (admin.RecoverResponse, error) {
-	return admin.RecoverResponse{Replaces: in.Replace}, n.refusal
+func (n node) Recover(in client.RecoverRequest) (client.RecoverResponse, error) {
+	return client.RecoverResponse{Replaces: in.Replace}, n.refusal
 }
 
-func (n node) Forget(in admin.ForgetRequest) (admin.ForgetResponse, error) {
-	return admin.ForgetResponse{IDs: []store.NodeID{store.NodeID(fmt.Sprint(in.Nodes, in.Force, in.SwitchedOff))}}, n.refusal
+func (n node) Forget(in client.ForgetRequest) (client.ForgetResponse, error) {
+	return client.ForgetResponse{IDs: []store.NodeID{store.NodeID(fmt.Sprint(in.Nodes, in.Force, in.SwitchedOff))}}, n.refusal
 }
 
-func (n node) Drain(_ context.Context, wait time.Duration) (admin.DrainResponse, error) {
-	return admin.DrainResponse{Left: wait > 0}, n.refusal
+func (n node) Drain(_ context.Context, wait time.Duration) (client.DrainResponse, error) {
+	return client.DrainResponse{Left: wait > 0}, n.refusal
 }
 
 func (n node) CancelDrain(context.Context, time.Duration) error { return n.refusal }
@@ -71,12 +71,12 @@ func (n node) Backup(w io.Writer) error {
 	return errors.Join(err, n.fail)
 }
 
-func (n node) Restore(_ context.Context, r io.Reader, opt backup.Options) (backup.Report, error) {
+func (n node) Restore(_ context.Context, r io.Reader, opt client.RestoreOptions) (client.RestoreReport, error) {
 	b, err := io.ReadAll(r)
 	if opt.Overwrite {
-		return backup.Report{Restored: backup.Restored{Written: uint64(len(b))}}, err
+		return client.RestoreReport{Restored: client.Restored{Written: uint64(len(b))}}, err
 	}
-	return backup.Report{Restored: backup.Restored{Kept: uint64(len(b))}}, errors.Join(err, n.refusal)
+	return client.RestoreReport{Restored: client.Restored{Kept: uint64(len(b))}}, errors.Join(err, n.refusal)
 }
 
 func ask(h http.Handler, method, path, body string) (status int, text string) {
@@ -97,7 +97,7 @@ func TestHealth(t *testing.T) {
 		{"stopped", node{alive: errors.New("disk full")}, "/healthz", http.StatusServiceUnavailable, "disk full"},
 		{"ready", node{}, "/readyz", http.StatusOK, `"ready": true`},
 		{"not ready", node{ready: errors.New("no seed reached")}, "/readyz", http.StatusServiceUnavailable, "no seed reached"},
-		{"ready, but isolated", node{status: admin.Status{Network: admin.Network{Isolated: 20}}}, "/readyz", http.StatusOK, "has reached no other member for 20s: either its own network"},
+		{"ready, but isolated", node{status: client.Status{Network: client.Network{Isolated: 20}}}, "/readyz", http.StatusOK, "has reached no other member for 20s: either its own network"},
 		{"read-only", node{readOnly: errors.New("disk full")}, "/readyz", http.StatusOK, `"read_only": "disk full"`},
 		{"read-only, asked for writes", node{readOnly: errors.New("disk full")}, "/readyz?write", http.StatusServiceUnavailable, "disk full"},
 		{"writable", node{}, "/readyz?write", http.StatusOK, `"ready": true`},
@@ -125,18 +125,18 @@ func TestMetrics(t *testing.T) {
 }
 
 func TestStatus(t *testing.T) {
-	want := admin.Status{
+	want := client.Status{
 		ID:     "0011",
 		Region: "us-east-1",
-		Vector: []admin.Dot{{Node: "0011", Incarnation: "1.0/2", Seq: 7}},
-		Peers:  []admin.Peer{{ID: "0022", Connected: true, MissingHere: new(uint64(3))}},
+		Vector: []client.Dot{{Node: "0011", Incarnation: "1.0/2", Seq: 7}},
+		Peers:  []client.Peer{{ID: "0022", Connected: true, MissingHere: new(uint64(3))}},
 		Events: map[string]uint64{"peer_up": 1},
 	}
 	status, text := ask(admin.New(node{status: want}, admin.Options{}), "GET", "/admin/v1/status", "")
 	if status != http.StatusOK {
 		t.Fatalf("status = %d %q, want 200", status, text)
 	}
-	var got admin.Status
+	var got client.Status
 	if err := json.NewDecoder(strings.NewReader(text)).Decode(&got); err != nil {
 		t.Fatalf("decode %q: %v", text, err)
 	}
@@ -146,17 +146,17 @@ func TestStatus(t *testing.T) {
 }
 
 func TestConflicts(t *testing.T) {
-	want := admin.Conflict{
+	want := client.Conflict{
 		Namespace: "ns", Key: "k", Doubtful: true,
-		Loser:  admin.Update{Write: admin.Write{Version: "1.0@a", Node: "0011", Name: "a", Region: "eu", At: time.Unix(1, 0).UTC()}},
-		Winner: admin.Update{Write: admin.Write{Version: "2.0@b", Node: "0022", At: time.Unix(2, 0).UTC()}},
+		Loser:  client.Update{Write: client.Write{Version: "1.0@a", Node: "0011", Name: "a", Region: "eu", At: time.Unix(1, 0).UTC()}},
+		Winner: client.Update{Write: client.Write{Version: "2.0@b", Node: "0022", At: time.Unix(2, 0).UTC()}},
 	}
 	want.Loser.Bytes, want.Loser.Prefix, want.Winner.Deleted = 3, "one", true
-	for _, conflicts := range [][]admin.Conflict{{}, {want}} {
-		status, text := ask(admin.New(node{status: admin.Status{Name: "c"}, conflicts: conflicts}, admin.Options{}), "GET", "/admin/v1/conflicts", "")
+	for _, conflicts := range [][]client.Conflict{{}, {want}} {
+		status, text := ask(admin.New(node{status: client.Status{Name: "c"}, conflicts: conflicts}, admin.Options{}), "GET", "/admin/v1/conflicts", "")
 		var got struct {
 			Name      string
-			Conflicts []admin.Conflict
+			Conflicts []client.Conflict
 		}
 		if err := json.Unmarshal([]byte(text), &got); err != nil || status != http.StatusOK {
 			t.Fatalf("GET = %d %q (%v), want 200", status, text, err)
@@ -168,9 +168,9 @@ func TestConflicts(t *testing.T) {
 }
 
 func TestProvenance(t *testing.T) {
-	held := &admin.HeldEntry{Write: admin.Write{Version: "1.0@a"}, State: "live", Path: "relay", From: "b", Arrived: time.Unix(3, 0).UTC()}
+	held := &client.HeldEntry{Write: client.Write{Version: "1.0@a"}, State: "live", Path: "relay", From: "b", Arrived: time.Unix(3, 0).UTC()}
 	status, text := ask(admin.New(node{held: held}, admin.Options{}), "GET", "/admin/v1/why?namespace=n+s&key=k%2F1", "")
-	var got admin.Provenance
+	var got client.Provenance
 	if err := json.Unmarshal([]byte(text), &got); err != nil || status != http.StatusOK {
 		t.Fatalf("GET = %d %q (%v), want 200", status, text, err)
 	}

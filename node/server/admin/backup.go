@@ -8,27 +8,11 @@ import (
 	"strconv"
 	"time"
 
-	"hearsay/node/server/backup"
-)
-
-const (
-	// BackupPath answers a GET with a backup. If the response breaks off, it is
-	// invalid.
-	BackupPath = "/admin/v1/backup"
-	// RestorePath takes a backup by POST, with overwrite, revive, other-cluster,
-	// dry-run and wait as parameters (see backup.Options). It responds with a
-	// RestoreResponse.
-	RestorePath = "/admin/v1/restore"
+	"hearsay/node/client"
 )
 
 // stallTimeout is short, because the store keeps old data until a backup ends.
 const stallTimeout = time.Minute
-
-// A RestoreResponse is the result of a restore.
-type RestoreResponse struct {
-	backup.Report
-	Error string `json:"error,omitempty"` // empty after a complete restore
-}
 
 func (h handlers) backup(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/octet-stream")
@@ -53,8 +37,8 @@ func (h handlers) restore(w http.ResponseWriter, r *http.Request) {
 	// Some connections have no deadlines.
 	_ = conn.SetWriteDeadline(time.Time{})
 	defer func() { _ = conn.SetWriteDeadline(time.Now().Add(stallTimeout)) }()
-	var done RestoreResponse
-	done.Report, err = h.node.Restore(r.Context(), &stallReader{in: r.Body, conn: conn}, opt)
+	var done client.RestoreResponse
+	done.RestoreReport, err = h.node.Restore(r.Context(), &stallReader{in: r.Body, conn: conn}, opt)
 	if err != nil {
 		done.Error = err.Error()
 		writeJSON(w, http.StatusConflict, done)
@@ -64,7 +48,7 @@ func (h handlers) restore(w http.ResponseWriter, r *http.Request) {
 }
 
 // restoreOptions rejects what it does not understand, because a mistyped dry-run would write.
-func restoreOptions(query url.Values) (opt backup.Options, err error) {
+func restoreOptions(query url.Values) (opt client.RestoreOptions, err error) {
 	flags := map[string]*bool{"overwrite": &opt.Overwrite, "revive": &opt.Revive, "dry-run": &opt.DryRun, "other-cluster": &opt.OtherCluster}
 	for name := range query {
 		switch flag := flags[name]; {

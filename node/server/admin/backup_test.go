@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/node/client"
 	"hearsay/node/server/admin"
 )
 
@@ -28,7 +29,7 @@ func TestBackup(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			s := httptest.NewServer(admin.New(tt.node, admin.Options{}))
 			defer s.Close()
-			resp, err := http.Get(s.URL + admin.BackupPath)
+			resp, err := http.Get(s.URL + client.BackupPath)
 			if err != nil {
 				if tt.wantWhole {
 					t.Fatal(err)
@@ -64,7 +65,7 @@ func TestRestore(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			status, text := ask(admin.New(tt.node, admin.Options{}), "POST", admin.RestorePath+tt.query, "a backup")
+			status, text := ask(admin.New(tt.node, admin.Options{}), "POST", client.RestorePath+tt.query, "a backup")
 			if status != tt.wantStatus || !strings.Contains(text, tt.wantText) {
 				t.Errorf("POST = %d %q, want %d with %q", status, text, tt.wantStatus, tt.wantText)
 			}

@@ -12,6 +12,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/node"
+	"hearsay/node/client"
 	"hearsay/node/kv"
 	"hearsay/node/server/backup"
 	"hearsay/store"
@@ -103,8 +104,8 @@ func TestRestoreKeepsWritesThatRaceWithIt(t *testing.T) {
 				b.delete(t, ns, "deleted")
 				b.put(t, ns, "written", "new")
 			}
-			done, err := b.restoreThrough(t.Context(), to, old.saved(t), backup.Options{})
-			if want := (backup.Restored{Kept: 2}); err != nil || done.Restored != want {
+			done, err := b.restoreThrough(t.Context(), to, old.saved(t), client.RestoreOptions{})
+			if want := (client.Restored{Kept: 2}); err != nil || done.Restored != want {
 				t.Errorf("Restore = %+v, %v, want %+v", done, err, want)
 			}
 			if got, want := b.shows(t, ns), "\"written\" = \"new\"  0\n"; got != want {
@@ -123,10 +124,10 @@ func TestRestoreKeepsNamespaceThatIsDeletedMeanwhile(t *testing.T) {
 		to.beforeWrite = nil
 		b.deleteNamespace(t, b.create(t, "n"))
 	}
-	done, err := b.restoreThrough(t.Context(), to, whole, backup.Options{})
+	done, err := b.restoreThrough(t.Context(), to, whole, client.RestoreOptions{})
 	v := b.View()
 	defer v.Close()
-	if want := (backup.Restored{NoNamespace: 1}); err != nil || done.Restored != want || v.CheckNamespace(ns) == nil {
+	if want := (client.Restored{NoNamespace: 1}); err != nil || done.Restored != want || v.CheckNamespace(ns) == nil {
 		t.Errorf("Restore = %+v, %v, want %+v and the namespace still deleted", done, err, want)
 	}
 }
@@ -138,12 +139,12 @@ func TestRestoreKeepsCollectedDeletion(t *testing.T) {
 	whole := b.savedHere(t)
 	b.delete(t, ns, "session")
 	b.collect(t, ns, "session")
-	for _, opt := range []backup.Options{{DryRun: true}, {}, {Revive: true}, {OtherCluster: true}} {
-		if done, want := b.mustRestore(t, whole, opt), (backup.Restored{Kept: 1}); done != want || b.shows(t, ns) != "" {
+	for _, opt := range []client.RestoreOptions{{DryRun: true}, {}, {Revive: true}, {OtherCluster: true}} {
+		if done, want := b.mustRestore(t, whole, opt), (client.Restored{Kept: 1}); done != want || b.shows(t, ns) != "" {
 			t.Fatalf("Restore with %+v = %+v and shows %q, want %+v and nothing", opt, done, b.shows(t, ns), want)
 		}
 	}
-	if done, want := b.mustRestore(t, whole, backup.Options{Overwrite: true}), (backup.Restored{Written: 1}); done != want {
+	if done, want := b.mustRestore(t, whole, client.RestoreOptions{Overwrite: true}), (client.Restored{Written: 1}); done != want {
 		t.Errorf("Restore that overwrites = %+v, want %+v", done, want)
 	}
 }
@@ -167,7 +168,7 @@ func TestRestoreAfterRecoveryKeepsCollectedDeletion(t *testing.T) {
 	whole := b.savedHere(t)
 	b.delete(t, ns, "session")
 	b.collect(t, ns, "session")
-	done, err := b.restoreThrough(t.Context(), recovered{b}, whole, backup.Options{})
+	done, err := b.restoreThrough(t.Context(), recovered{b}, whole, client.RestoreOptions{})
 	if err != nil || done.Foreign || b.shows(t, ns) != "" {
 		t.Errorf("Restore = %+v, %v and shows %q, want the key to stay deleted", done, err, b.shows(t, ns))
 	}
@@ -178,7 +179,7 @@ func TestRestoreIntoClusterThatHasCollectedTombstones(t *testing.T) {
 	whole, b, ns := lostCluster(t, "old", "k")
 	b.delete(t, ns, "other")
 	b.collect(t, ns, "other")
-	done, err := b.restoreThrough(t.Context(), b, whole, backup.Options{})
+	done, err := b.restoreThrough(t.Context(), b, whole, client.RestoreOptions{})
 	if err != nil || !done.Foreign || b.shows(t, ns) != "\"k\" = \"old\"  0\n" {
 		t.Errorf("Restore = %+v, %v and shows %q, want the key from another cluster", done, err, b.shows(t, ns))
 	}
@@ -205,24 +206,24 @@ func voidBackup(t *testing.T, b target, ns string, keys int) []byte {
 }
 
 func TestRestoreOfVoidWritesNeedsRevive(t *testing.T) {
-	const keys = backup.MaxListed + 1
+	const keys = client.MaxListed + 1
 	b := newTarget(t)
 	ns := b.create(t, "n")
 	whole := voidBackup(t, b, ns, keys)
 	b.delete(t, ns, "k0")
-	if done, want := b.mustRestore(t, whole, backup.Options{DryRun: true}), (backup.Restored{Written: keys - 1, Kept: 1}); done != want {
+	if done, want := b.mustRestore(t, whole, client.RestoreOptions{DryRun: true}), (client.Restored{Written: keys - 1, Kept: 1}); done != want {
 		t.Errorf("while the tombstone exists, a dry run = %+v, want %+v", done, want)
 	}
 	b.collect(t, ns, "k0")
-	done, err := b.restoreThrough(t.Context(), b, whole, backup.Options{DryRun: true})
-	if listed := done.MaybeDeleted; err != nil || listed.Count != keys || len(listed.First) != backup.MaxListed || done.Written != 0 {
+	done, err := b.restoreThrough(t.Context(), b, whole, client.RestoreOptions{DryRun: true})
+	if listed := done.MaybeDeleted; err != nil || listed.Count != keys || len(listed.First) != client.MaxListed || done.Written != 0 {
 		t.Errorf("a dry run = %+v, %v, want %d keys that may be deleted", done, err, keys)
 	}
-	_, err = b.restore(t.Context(), whole, backup.Options{})
+	_, err = b.restore(t.Context(), whole, client.RestoreOptions{})
 	if err == nil || !strings.Contains(err.Error(), `"k0"`) || !strings.Contains(err.Error(), "and 1 more; add --revive") || b.shows(t, ns) != "" {
 		t.Errorf("Restore = %v and shows %.40q, want no key, and an error with the keys and the flag", err, b.shows(t, ns))
 	}
-	if done, want := b.mustRestore(t, whole, backup.Options{Revive: true}), (backup.Restored{Written: keys}); done != want {
+	if done, want := b.mustRestore(t, whole, client.RestoreOptions{Revive: true}), (client.Restored{Written: keys}); done != want {
 		t.Errorf("Restore that revives = %+v, want %+v", done, want)
 	}
 }
@@ -240,7 +241,7 @@ func TestRestoreFailsIfWriteInFlightLoses(t *testing.T) {
 			v.Vector.Set(store.Origin{Node: "far"}, 1)
 		}
 	}
-	done, err := b.restoreThrough(t.Context(), to, whole, backup.Options{})
+	done, err := b.restoreThrough(t.Context(), to, whole, client.RestoreOptions{})
 	if err == nil || !strings.Contains(err.Error(), `write these keys again: "k";`) || done.Lost.Count != 1 || done.Written != 2 {
 		t.Errorf("Restore = %+v, %v, want an error that lists the key", done, err)
 	}
@@ -260,11 +261,11 @@ func TestRestoreFailsWhileMemberIsSilent(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			whole, b, _ := lostCluster(t, "old", "k")
 			to := &hookedTarget{target: b, editView: tt.silence}
-			done, err := b.restoreThrough(t.Context(), to, whole, backup.Options{Wait: time.Millisecond})
+			done, err := b.restoreThrough(t.Context(), to, whole, client.RestoreOptions{Wait: time.Millisecond})
 			if err == nil || !strings.Contains(err.Error(), tt.want) || done.Written != tt.written {
 				t.Errorf("Restore = %+v, %v, want %d writes and an error with %q", done, err, tt.written, tt.want)
 			}
-			if _, err := b.restoreThrough(t.Context(), to, whole, backup.Options{Overwrite: true}); err != nil {
+			if _, err := b.restoreThrough(t.Context(), to, whole, client.RestoreOptions{Overwrite: true}); err != nil {
 				t.Errorf("Restore that overwrites = %v, want it not to wait", err)
 			}
 		})
@@ -286,7 +287,7 @@ func TestRestoreFailsIfNamespaceCannotBeRead(t *testing.T) {
 	b := newTarget(t)
 	ns := b.create(t, "n")
 	to := &hookedTarget{target: b, editView: func(v *node.ReadView) { v.Entries = brokenSnapshot{} }}
-	if done, err := b.restoreThrough(t.Context(), to, voidBackup(t, b, ns, 1), backup.Options{}); !errors.Is(err, store.ErrClosed) {
+	if done, err := b.restoreThrough(t.Context(), to, voidBackup(t, b, ns, 1), client.RestoreOptions{}); !errors.Is(err, store.ErrClosed) {
 		t.Errorf("Restore = %+v, %v, want %v", done, err, store.ErrClosed)
 	}
 }

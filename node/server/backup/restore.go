@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strconv"
 	"strings"
 	"time"
 
 	"hearsay/node"
+	"hearsay/node/client"
 	"hearsay/node/kv"
 	"hearsay/node/server/api"
 	"hearsay/store"
@@ -23,9 +23,6 @@ const (
 	maxRemapped = 1 << 12
 )
 
-// DefaultWait is the default of Options.Wait.
-const DefaultWait = 30 * time.Second
-
 // A Target is a node of the cluster to restore to. The methods are those of api.Backend.
 type Target interface {
 	node.Log
@@ -35,99 +32,26 @@ type Target interface {
 	Identity() api.Identity
 }
 
-// Options of a restore. By default it keeps later entries of the cluster.
-type Options struct {
-	// Overwrite replaces later entries and deletions. Such a restore does not wait for other nodes.
-	Overwrite bool
-	// Revive writes the keys that would otherwise be listed in Restored.MaybeDeleted.
-	Revive bool
-	// DryRun only counts.
-	DryRun bool
-	// OtherCluster accepts a backup of a cluster with another name.
-	OtherCluster bool
-	// Wait bounds each of the two waits for the writes of other nodes, before the first write and
-	// after the last. When it runs out, the restore fails. Zero means DefaultWait.
-	Wait time.Duration
-}
-
-// Restored counts the entries of a backup by outcome.
-type Restored struct {
-	Written     uint64 `json:"written"`
-	Deleted     uint64 `json:"deleted"`
-	Kept        uint64 `json:"kept"`         // the cluster has the same or a later write or deletion
-	Expired     uint64 `json:"expired"`      // since the backup
-	NoNamespace uint64 `json:"no_namespace"` // their namespace is deleted here
-	Namespaces  uint64 `json:"namespaces"`   // that were missing
-	// Merged counts namespaces merged into one with the same title.
-	Merged uint64 `json:"merged"`
-}
-
-// A Report is the result of a restore.
-type Report struct {
-	Restored
-	// Foreign says that the backup is of another cluster, whatever its name, so absent keys are written.
-	Foreign bool `json:"other_cluster"`
-	// Replaced lists the written or deleted keys that had a value.
-	Replaced Keys `json:"replaced"`
-	// MaybeDeleted lists the absent keys that were left out, because they may have been deleted.
-	MaybeDeleted Keys `json:"maybe_deleted"`
-	// Lost lists the key of each write that was in flight from another node and lost to the restore.
-	Lost Keys `json:"lost"`
-}
-
-// Keys counts keys, and has the first MaxListed of them.
-type Keys struct {
-	Count uint64 `json:"count"`
-	First []Key  `json:"first,omitempty"`
-}
-
-// A Key is a key in a Report.
-type Key struct {
-	Namespace string `json:"namespace"` // id
-	Name      string `json:"name"`
-}
-
-// MaxListed bounds Keys.First.
-const MaxListed = 100
-
-func (k *Keys) add(key store.Key) {
-	if k.Count++; len(k.First) < MaxListed {
-		k.First = append(k.First, Key(key))
-	}
-}
-
-// String returns the quoted names.
-func (k Keys) String() string {
-	var names []string
-	for _, key := range k.First {
-		names = append(names, strconv.Quote(key.Name))
-	}
-	if more := k.Count - uint64(len(names)); more > 0 {
-		names = append(names, fmt.Sprintf("and %d more", more))
-	}
-	return strings.Join(names, ", ")
-}
-
 // Restore writes each entry of a backup as a new write, so that old timestamps
 // cannot return. Expirations do not change.
 //
 // It succeeds only if all its writes are acknowledged, no write of a client lost
 // to them, and no key was left out in doubt. The report is valid even with an
 // error. Run Check on the backup first. After an error Restore may be repeated.
-func Restore(ctx context.Context, in io.Reader, to Target, uploads *api.Uploads, opt Options) (Report, error) {
+func Restore(ctx context.Context, in io.Reader, to Target, uploads *api.Uploads, opt client.RestoreOptions) (client.RestoreReport, error) {
 	r, err := NewReader(in)
 	if err != nil {
-		return Report{}, err
+		return client.RestoreReport{}, err
 	}
 	h, here := r.Header(), to.Identity().Cluster
 	if h.Cluster != here && !opt.OtherCluster {
-		return Report{}, fmt.Errorf("the backup is of cluster %q, this is %q: use --other-cluster to restore it here", h.Cluster, here)
+		return client.RestoreReport{}, fmt.Errorf("the backup is of cluster %q, this is %q: use --other-cluster to restore it here", h.Cluster, here)
 	}
-	opt.Wait = cmp.Or(opt.Wait, DefaultWait)
-	s := restorer{Options: opt, ctx: ctx, in: r, to: to, uploads: uploads, remapped: make(map[string]string)}
+	opt.Wait = cmp.Or(opt.Wait, client.DefaultRestoreWait)
+	s := restorer{RestoreOptions: opt, ctx: ctx, in: r, to: to, uploads: uploads, remapped: make(map[string]string)}
 	v := to.View()
 	s.done.Foreign = h.Cluster != here || h.Identity != 0 && !v.ReadView.Epoch.Continues(h.Identity)
-	s.restore = node.NewRestore(v.Now, node.RestorePolicy{Foreign: s.done.Foreign, Overwrite: opt.Overwrite, Revive: opt.Revive}, s.done.Lost.add)
+	s.restore = node.NewRestore(v.Now, node.RestorePolicy{Foreign: s.done.Foreign, Overwrite: opt.Overwrite, Revive: opt.Revive}, s.done.Lost.Add)
 	v.Close()
 	if opt.DryRun {
 		err = s.all()
@@ -143,7 +67,7 @@ func (s *restorer) run() error {
 	}
 	var errs []error
 	if err := s.all(); err != nil {
-		errs = append(errs, fmt.Errorf("after %d entries of the backup: %w", s.done.sum(), err))
+		errs = append(errs, fmt.Errorf("after %d entries of the backup: %w", sum(&s.done), err))
 	}
 	// The writes of an incomplete restore may have replaced others too.
 	if err := s.await(s.observe); err != nil {
@@ -190,35 +114,35 @@ func (s *restorer) withView(f func(*node.ReadView) bool) bool {
 
 func (s *restorer) observe(v *node.ReadView) (complete bool) { return s.restore.Observe(v, s.to) }
 
-func (r *Report) sum() uint64 {
+func sum(r *client.RestoreReport) uint64 {
 	return r.Written + r.Deleted + r.Kept + r.Expired + r.NoNamespace + r.MaybeDeleted.Count
 }
 
 // count notes the outcome of w. Replaces says that its key had a value.
-func (r *Report) count(w node.Write, skip node.Skip, replaces bool) {
+func count(r *client.RestoreReport, w node.Write, skip node.Skip, replaces bool) {
 	switch {
 	case skip == node.SkipSuperseded:
 		r.Kept++
 	case skip == node.SkipMaybeDeleted:
-		r.MaybeDeleted.add(w.Key)
+		r.MaybeDeleted.Add(w.Key)
 	case w.Delete:
 		r.Deleted++
 	default:
 		r.Written++
 	}
 	if replaces && skip == node.NotSkipped {
-		r.Replaced.add(w.Key)
+		r.Replaced.Add(w.Key)
 	}
 }
 
 type restorer struct {
-	Options
+	client.RestoreOptions
 	ctx     context.Context
 	in      *Reader
 	to      Target
 	uploads *api.Uploads
 	restore *node.Restore
-	done    Report
+	done    client.RestoreReport
 	// remapped maps missing namespaces to those that get their content.
 	remapped map[string]string
 	batch    []node.Write
@@ -295,7 +219,7 @@ func (s *restorer) classify(w node.Write) (send, replaces bool, err error) {
 	}
 	replaces = held != nil && held.Live(v.Wall())
 	if skip != node.NotSkipped || s.DryRun {
-		s.done.count(w, skip, replaces)
+		count(&s.done, w, skip, replaces)
 		return false, false, nil
 	}
 	return true, replaces, nil
@@ -366,7 +290,7 @@ func (s *restorer) flush() error {
 	replies, err := s.to.Write(s.ctx, s.batch)
 	for i, reply := range replies {
 		s.restore.Wrote(reply)
-		s.done.count(s.batch[i], reply.Skip, s.replaces[i])
+		count(&s.done, s.batch[i], reply.Skip, s.replaces[i])
 	}
 	s.batch, s.replaces, s.bytes = nil, nil, 0 // the node keeps the batch
 	return err

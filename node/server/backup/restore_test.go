@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"hearsay/node"
+	"hearsay/node/client"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
 	"hearsay/node/server/backup"
@@ -108,18 +109,18 @@ func (b target) savedHere(t *testing.T) []byte {
 	return out.Bytes()
 }
 
-func (b target) restore(ctx context.Context, whole []byte, opt backup.Options) (backup.Restored, error) {
+func (b target) restore(ctx context.Context, whole []byte, opt client.RestoreOptions) (client.Restored, error) {
 	report, err := b.restoreThrough(ctx, b, whole, opt)
 	return report.Restored, err
 }
 
-func (b target) restoreThrough(ctx context.Context, to backup.Target, whole []byte, opt backup.Options) (backup.Report, error) {
+func (b target) restoreThrough(ctx context.Context, to backup.Target, whole []byte, opt client.RestoreOptions) (client.RestoreReport, error) {
 	b.Advance(time.Second)
 	opt.Wait = cmp.Or(opt.Wait, time.Hour)
 	return backup.Restore(ctx, bytes.NewReader(whole), to, api.NewUploads(b.Staging(), 1<<20, time.Second), opt)
 }
 
-func (b target) mustRestore(t *testing.T, whole []byte, opt backup.Options) backup.Restored {
+func (b target) mustRestore(t *testing.T, whole []byte, opt client.RestoreOptions) client.Restored {
 	t.Helper()
 	done, err := b.restore(t.Context(), whole, opt)
 	if err != nil {
@@ -183,8 +184,8 @@ func TestEverythingComesBack(t *testing.T) {
 
 	fresh := newTarget(t)
 	fresh.Advance(time.Minute) // its clock runs with old's
-	done := fresh.mustRestore(t, whole, backup.Options{})
-	want := backup.Restored{Written: 2007, Kept: 1, Namespaces: 2}
+	done := fresh.mustRestore(t, whole, client.RestoreOptions{})
+	want := client.Restored{Written: 2007, Kept: 1, Namespaces: 2}
 	if done != want {
 		t.Errorf("Restore = %+v, want %+v", done, want)
 	}
@@ -193,8 +194,8 @@ func TestEverythingComesBack(t *testing.T) {
 			t.Errorf("namespace %s shows %d bytes, want %d that it showed:\n%.300s\n%.300s", ns, len(got), len(want), got, want)
 		}
 	}
-	again := fresh.mustRestore(t, whole, backup.Options{})
-	if want := (backup.Restored{Kept: 2008}); again != want {
+	again := fresh.mustRestore(t, whole, client.RestoreOptions{})
+	if want := (client.Restored{Kept: 2008}); again != want {
 		t.Errorf("Restore again = %+v, want %+v: all is there", again, want)
 	}
 }
@@ -213,8 +214,8 @@ func TestRestoreKeepsLaterWrites(t *testing.T) {
 	b.put(t, ns, "other", "new")
 	b.accept(t, node.Write{Key: store.Key{Namespace: ns, Name: "deleted"}, Delete: true})
 
-	done := b.mustRestore(t, whole, backup.Options{})
-	if want := (backup.Restored{Kept: 4}); done != want {
+	done := b.mustRestore(t, whole, client.RestoreOptions{})
+	if want := (client.Restored{Kept: 4}); done != want {
 		t.Errorf("Restore = %+v, want %+v", done, want)
 	}
 	const kept = `"changed" = "new"  0
@@ -226,8 +227,8 @@ func TestRestoreKeepsLaterWrites(t *testing.T) {
 		t.Errorf("after a restore that keeps later writes:\n%swant\n%s", got, kept)
 	}
 
-	done = b.mustRestore(t, whole, backup.Options{Overwrite: true})
-	if want := (backup.Restored{Written: 2, Deleted: 1, Kept: 1}); done != want {
+	done = b.mustRestore(t, whole, client.RestoreOptions{Overwrite: true})
+	if want := (client.Restored{Written: 2, Deleted: 1, Kept: 1}); done != want {
 		t.Errorf("Restore that overwrites = %+v, want %+v", done, want)
 	}
 	const back = `"changed" = "old"  0
@@ -247,7 +248,7 @@ func TestExpiredIsLeftOut(t *testing.T) {
 	whole := b.saved(t)
 	fresh := newTarget(t)
 	fresh.Advance(100 * time.Second)
-	if done, want := fresh.mustRestore(t, whole, backup.Options{Overwrite: true}), (backup.Restored{Expired: 1, Namespaces: 1}); done != want {
+	if done, want := fresh.mustRestore(t, whole, client.RestoreOptions{Overwrite: true}), (client.Restored{Expired: 1, Namespaces: 1}); done != want {
 		t.Errorf("Restore after the expiration = %+v, want %+v", done, want)
 	}
 }
@@ -258,10 +259,10 @@ func TestDeletedNamespaceComesBackOnlyOverwriting(t *testing.T) {
 	b.put(t, ns, "k", "v")
 	whole := b.savedHere(t)
 	b.deleteNamespace(t, ns)
-	if done, want := b.mustRestore(t, whole, backup.Options{}), (backup.Restored{NoNamespace: 1}); done != want {
+	if done, want := b.mustRestore(t, whole, client.RestoreOptions{}), (client.Restored{NoNamespace: 1}); done != want {
 		t.Errorf("Restore = %+v, want %+v", done, want)
 	}
-	if done, want := b.mustRestore(t, whole, backup.Options{Overwrite: true}), (backup.Restored{Kept: 1, Namespaces: 1}); done != want {
+	if done, want := b.mustRestore(t, whole, client.RestoreOptions{Overwrite: true}), (client.Restored{Kept: 1, Namespaces: 1}); done != want {
 		t.Errorf("Restore that overwrites = %+v, want %+v: its keys had stayed", done, want)
 	}
 	v := b.View()
@@ -309,11 +310,11 @@ func TestBackupOfAnotherCluster(t *testing.T) {
 	tests := []struct {
 		name   string
 		taken  bool // the title exists here
-		want   backup.Restored
+		want   client.Restored
 		wantAt func(own string) string
 	}{
-		{"its id is kept", false, backup.Restored{Written: 1, Namespaces: 1}, func(string) string { return id }},
-		{"its title is taken", true, backup.Restored{Written: 1, Merged: 1}, func(own string) string { return own }},
+		{"its id is kept", false, client.Restored{Written: 1, Namespaces: 1}, func(string) string { return id }},
+		{"its title is taken", true, client.Restored{Written: 1, Merged: 1}, func(own string) string { return own }},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -323,10 +324,10 @@ func TestBackupOfAnotherCluster(t *testing.T) {
 				own = b.create(t, "n")
 			}
 			whole := foreign(t, id, "n")
-			if done, err := b.restore(t.Context(), whole, backup.Options{}); err == nil || done != (backup.Restored{}) || !strings.Contains(err.Error(), `"c2"`) {
+			if done, err := b.restore(t.Context(), whole, client.RestoreOptions{}); err == nil || done != (client.Restored{}) || !strings.Contains(err.Error(), `"c2"`) {
 				t.Errorf("Restore = %+v, %v, want nothing done and an error that names the cluster", done, err)
 			}
-			if done := b.mustRestore(t, whole, backup.Options{OtherCluster: true}); done != tt.want {
+			if done := b.mustRestore(t, whole, client.RestoreOptions{OtherCluster: true}); done != tt.want {
 				t.Errorf("Restore with OtherCluster = %+v, want %+v", done, tt.want)
 			}
 			v := b.View()
@@ -396,12 +397,12 @@ func TestRestoreStopsAndGoesOn(t *testing.T) {
 	b.Advance(time.Hour)
 	full := errors.New("no space left")
 	b.FailAfter(2, full) // the namespace, and one batch
-	done, err := b.restore(t.Context(), whole, backup.Options{})
-	if want := (backup.Restored{Written: 512, Namespaces: 1}); !errors.Is(err, full) || done != want {
+	done, err := b.restore(t.Context(), whole, client.RestoreOptions{})
+	if want := (client.Restored{Written: 512, Namespaces: 1}); !errors.Is(err, full) || done != want {
 		t.Fatalf("Restore = %+v, %v, want %+v and the node's error", done, err, want)
 	}
 	b.FailAfter(1<<20, nil)
-	if done, want := b.mustRestore(t, whole, backup.Options{}), (backup.Restored{Written: 688, Kept: 512}); done != want {
+	if done, want := b.mustRestore(t, whole, client.RestoreOptions{}), (client.Restored{Written: 688, Kept: 512}); done != want {
 		t.Errorf("Restore again = %+v, want %+v", done, want)
 	}
 	if b.shows(t, ns) != old.shows(t, ns) {
@@ -439,7 +440,7 @@ func TestBackupIsOfOneMoment(t *testing.T) {
 		t.Fatalf("%d writes, want many while the backup was taken", wrote)
 	}
 	fresh := newTarget(t)
-	fresh.mustRestore(t, out.Bytes(), backup.Options{})
+	fresh.mustRestore(t, out.Bytes(), client.RestoreOptions{})
 	if got := fresh.shows(t, ns); got != before {
 		t.Errorf("the backup holds\n%.500s\nwant the content at its beginning:\n%.500s", got, before)
 	}
@@ -470,10 +471,10 @@ func TestDryRun(t *testing.T) {
 	b.create(t, "ns")
 	b.Advance(time.Minute)
 	b.put(t, ns, "k", "0")
-	opt := backup.Options{DryRun: true, Overwrite: true}
+	opt := client.RestoreOptions{DryRun: true, Overwrite: true}
 	before := b.shows(t, ns)
 	done, err := b.restoreThrough(t.Context(), b, whole, opt)
-	if err != nil || done.Written != 1 || !slices.Equal(done.Replaced.First, []backup.Key{{Namespace: ns, Name: "k"}}) {
+	if err != nil || done.Written != 1 || !slices.Equal(done.Replaced.First, []client.KeyRef{{Namespace: ns, Name: "k"}}) {
 		t.Errorf("a dry run reports %+v, %v, want 1 write that replaces the key", done, err)
 	}
 	if now := b.shows(t, ns); now != before {

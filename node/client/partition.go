@@ -1,4 +1,4 @@
-package admin
+package client
 
 import (
 	"cmp"
@@ -55,8 +55,8 @@ func (f Freshness) DescribeMinority() string {
 		len(f.Members)-len(f.Unreachable()), len(f.Members), f.Majority())
 }
 
-// networkProblems returns Network.Problems, preceded by the members that the node cannot reach.
-func (s Status) networkProblems() []string {
+// NetworkProblems returns Network.Problems, preceded by the members that the node cannot reach.
+func (s Status) NetworkProblems() []string {
 	var all []string
 	if f := s.Freshness; len(f.Unreachable()) > 0 {
 		all = append(all, "has not reached "+f.DescribeUnreachable())

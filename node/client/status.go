@@ -1,4 +1,4 @@
-package admin
+package client
 
 import (
 	"cmp"
@@ -9,7 +9,7 @@ import (
 	"hearsay/store"
 )
 
-// A Status describes a node. Durations are in seconds.
+// A Status describes a node and its view of the cluster. Durations here and in its parts are in seconds.
 type Status struct {
 	ID      store.NodeID `json:"id"`
 	Name    string       `json:"name"`
@@ -22,47 +22,48 @@ type Status struct {
 	Started   time.Time `json:"started"`
 	State     string    `json:"state"`               // see node.State, or "stopped"
 	NotReady  string    `json:"not_ready,omitempty"` // why /readyz?write fails, if it does
-	// Consistency is region while reads return all writes that the region
-	// acknowledged, else stale.
+	// Consistency is "region" while reads return every write that the region has acknowledged, and
+	// "stale" otherwise.
 	Consistency   string          `json:"consistency"`
 	Network       Network         `json:"network"`
 	Freshness     Freshness       `json:"freshness"`
 	ClockRejected []ClockRejected `json:"refused"`
 	Vector        []Dot           `json:"version_vector"`
-	LatestWrite   *LatestWrite    `json:"latest_write,omitempty"` // nil for none
+	LatestWrite   *LatestWrite    `json:"latest_write,omitempty"` // nil if there is none
 	Peers         []Peer          `json:"peers"`
 	Queues        []Queue         `json:"queues"`
 	Disk          Disk            `json:"disk"`
-	// RemovedBackups are files with the unshared writes of removed nodes of
-	// this data directory.
+	// RemovedBackups lists the backup files in the data directory. Each has the writes that only this
+	// node had when it was removed from the cluster.
 	RemovedBackups []string          `json:"removed,omitempty"`
-	Events         map[string]uint64 `json:"events"` // by name, since the start
+	Events         map[string]uint64 `json:"events"` // counts by name since the node started
 }
 
 // A LatestWrite is the newest write that the node has accepted or received since its start.
 type LatestWrite struct {
-	Namespace string `json:"namespace"` // the title
+	Namespace string `json:"namespace"` // the namespace's title
 	Key       string `json:"key"`
-	Version   string `json:"version"` // sorts by age as a string
+	Version   string `json:"version"` // later versions sort higher as strings
 }
 
-// Freshness says how much of others' writes the node may miss.
+// Freshness describes how far the node may be behind the other members.
 type Freshness struct {
-	Resolved         string    `json:"resolved"`          // empty if unknown
-	Staleness        *float64  `json:"staleness_seconds"` // reported by reads now; nil if unknown
+	// Resolved is the timestamp up to which the node has every acknowledged write, or empty if unknown.
+	Resolved         string    `json:"resolved"`
+	Staleness        *float64  `json:"staleness_seconds"` // as reads report it now; nil if unknown
 	PropagationBound float64   `json:"bound_seconds"`     // limit for Staleness minus MaxSkew
 	MaxSkew          float64   `json:"max_skew_seconds"`
 	ExceededSince    time.Time `json:"exceeded_since,omitzero"` // zero while Staleness is within the limit
-	Snapshot         *Snapshot `json:"snapshot,omitempty"`      // nil for none
+	Snapshot         *Snapshot `json:"snapshot,omitempty"`      // nil unless the node needs a snapshot
 	Epoch            uint64    `json:"epoch"`
 	Members          []Member  `json:"members"`
-	// Grantors grant the region's leases. Consistency region needs a majority
-	// of them.
+	// Grantors are the nodes that grant the region's leases. Reads are marked stale unless a majority of
+	// them has granted this node a lease.
 	Grantors []store.NodeID `json:"grantors"`
 }
 
-// A ClockRejected is a node whose writes are rejected: their timestamps are
-// ahead by more than twice the maximum skew.
+// A ClockRejected is a peer whose writes this node rejects, because their timestamps are ahead by more
+// than twice the maximum skew.
 type ClockRejected struct {
 	ID    store.NodeID `json:"id"`
 	Name  string       `json:"name"`
@@ -75,12 +76,13 @@ func (r ClockRejected) String() string {
 	return fmt.Sprintf("rejects writes of %s with timestamps %v ahead: check both clocks", cmp.Or(r.Name, string(r.ID)), ahead)
 }
 
-// A Snapshot is how a node catches up when logs are trimmed.
+// A Snapshot is the progress of a node that catches up from a copy of another node's entries, because the
+// logs that it would need have been trimmed.
 type Snapshot struct {
-	// Required: the node's entries may be deleted elsewhere, so it rejects
-	// writes.
+	// Required is true if the node may have entries that were deleted elsewhere. It rejects writes until
+	// the snapshot is complete.
 	Required  bool         `json:"required"`
-	Donor     store.NodeID `json:"donor"` // sender, empty for none yet
+	Donor     store.NodeID `json:"donor"` // the sender, or empty until one is chosen
 	DonorName string       `json:"donor_name,omitempty"`
 	Entries   uint64       `json:"entries"`
 	Total     uint64       `json:"total"` // estimate, 0 if unknown
@@ -98,13 +100,14 @@ func (s *Snapshot) String() string {
 	return fmt.Sprintf("catching up by snapshot from %s: %d entries of about %d", donor, s.Entries, s.Total)
 }
 
-// A Member says up to when no write of its region is missing. The oldest Age
-// determines the staleness.
+// A Member is a member of the cluster, as this node sees it.
 type Member struct {
 	ID     store.NodeID `json:"id"`
 	Name   string       `json:"name"`
 	Region string       `json:"region"`
-	// AckedThrough is empty and Age nil if unknown.
+	// AckedThrough is the timestamp up to which this node has every write that the member knows its region
+	// to have acknowledged, and Age is how long ago that is. The highest Age determines the node's
+	// staleness. Both are empty if unknown.
 	AckedThrough string   `json:"closed"`
 	Age          *float64 `json:"age_seconds"`
 	// Unreachable estimates how long the member has been unreachable. It is
@@ -112,7 +115,8 @@ type Member struct {
 	Unreachable *float64 `json:"unreachable_seconds,omitempty"`
 }
 
-// A Dot is an element of a version vector.
+// A Dot is an element of a version vector: the number of writes that the node has from one incarnation
+// of a member.
 type Dot struct {
 	Node        store.NodeID `json:"node"`
 	Incarnation string       `json:"incarnation"`
@@ -126,27 +130,27 @@ type Peer struct {
 	Region    string       `json:"region"`
 	Peer      string       `json:"peer"`              // address of the peer port
 	API       string       `json:"api"`               // address of the client port
-	Connected bool         `json:"connected"`         // by a stream from this node
-	DialError string       `json:"trouble,omitempty"` // of the last dial
+	Connected bool         `json:"connected"`         // whether this node has a stream to the peer
+	DialError string       `json:"trouble,omitempty"` // why the last dial failed
 	// MissingHere counts writes that the peer reported and this node lacks,
-	// MissingThere the reverse. Both are nil for a peer that reports to others.
+	// and MissingThere the reverse. Both are nil if the peer does not report to this node.
 	MissingHere  *uint64  `json:"ahead"`
 	MissingThere *uint64  `json:"behind"`
-	Staleness    *float64 `json:"staleness_seconds"` // of reads at the peer, by its last report; nil if unknown
+	Staleness    *float64 `json:"staleness_seconds"` // as the peer last reported it; nil if unknown
 }
 
-// A Disk is the space of the data directory.
+// A Disk describes the file system of the data directory.
 type Disk struct {
 	Free *uint64 `json:"free_bytes"` // nil if unknown
 	// Reserve is the free space below which the node accepts no data.
 	Reserve uint64 `json:"reserve_bytes"`
 	Full    bool   `json:"full"`
-	// SyncInterval is how long a write acknowledged `local` may be unsynced,
-	// and lost in a crash. 0 is never.
+	// SyncInterval is how long a write acknowledged `local` may remain unsynced, so that a crash would
+	// lose it. It is 0 if every write is synced before its acknowledgement.
 	SyncInterval float64 `json:"sync_interval_seconds"`
 }
 
-// A Queue holds inputs in progress.
+// A Queue describes one of the node's input queues.
 type Queue struct {
 	Name    string `json:"name"`
 	Count   int    `json:"count"`
@@ -167,8 +171,7 @@ type Network struct {
 	Foreign []string `json:"foreign,omitempty"`
 }
 
-// Problems returns problems with their remedies, as predicates of sentences
-// about the node.
+// Problems describes each problem and its remedy in a phrase that can follow the node's name.
 func (n Network) Problems() []string {
 	var all []string
 	if n.Isolated > 0 {

@@ -1,0 +1,98 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+)
+
+// maxResponse is the largest response body that is read into memory, in bytes.
+const maxResponse = 256 << 20
+
+// A request is one HTTP exchange with any of the APIs.
+type request struct {
+	base     string // URL of the server
+	endpoint Endpoint
+	method   string
+	path     string // escaped
+	query    url.Values
+	header   http.Header
+	write    bool // whether it writes to the store
+
+	// At most one of body and json is set.
+	body io.Reader
+	json any
+}
+
+// send returns the response, whatever its status. Errors in reading the body are NoResponseErrors too.
+// The caller closes the body.
+func (r *request) send(ctx context.Context, transport http.RoundTripper) (*http.Response, error) {
+	body := r.body
+	if r.json != nil {
+		var text bytes.Buffer
+		enc := json.NewEncoder(&text)
+		enc.SetEscapeHTML(false) // escapes would count against the size limit of metadata
+		if err := enc.Encode(r.json); err != nil {
+			return nil, err
+		}
+		body = &text
+		r.setHeader("Content-Type", "application/json")
+	}
+	target := r.base + r.path
+	if len(r.query) > 0 {
+		target += "?" + r.query.Encode()
+	}
+	req, err := http.NewRequestWithContext(ctx, r.method, target, body)
+	if err != nil {
+		return nil, err
+	}
+	if r.header != nil {
+		req.Header = r.header
+	}
+	// Following a redirect would turn a write into a GET, which would seem to succeed.
+	c := http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	resp, err := c.Do(req)
+	if err != nil {
+		return nil, r.noResponse(err)
+	}
+	resp.Body = responseBody{resp.Body, r}
+	return resp, nil
+}
+
+// setHeader sets a header unless value is empty.
+func (r *request) setHeader(name, value string) {
+	if value == "" {
+		return
+	}
+	if r.header == nil {
+		r.header = make(http.Header)
+	}
+	r.header.Set(name, value)
+}
+
+// readAll reads a response body of at most maxResponse bytes.
+func (r *request) readAll(resp *http.Response) ([]byte, error) {
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse+1))
+	if len(body) > maxResponse {
+		return nil, fmt.Errorf("the response from %s is longer than the limit of %d bytes", r.base, maxResponse)
+	}
+	return body, err
+}
+
+// A responseBody reports a broken connection as a NoResponseError.
+type responseBody struct {
+	io.ReadCloser
+	request *request
+}
+
+func (b responseBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	if err != nil && err != io.EOF {
+		err = b.request.noResponse(err)
+	}
+	return n, err
+}
