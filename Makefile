@@ -1,8 +1,10 @@
-# Every target runs on Debian with Go, Node.js, git and make. It installs what else it needs, and says
-# so. Tools are pinned here, and are not in go.mod.
+# 'make dev' and 'make test' need only Go. Targets that need other programs install them with apt-get
+# if they are missing, and say so. Tools written in Go are pinned here, and are not in go.mod.
 
-GOLANGCI_VERSION := v2.15.0
-GOLANGCI         := .cache/bin/golangci-lint-$(GOLANGCI_VERSION)
+GOLANGCI_VERSION  := v2.15.0
+GOLANGCI          := .cache/bin/golangci-lint-$(GOLANGCI_VERSION)
+GOTESTSUM_VERSION := v1.13.0
+GOTESTSUM         := .cache/bin/gotestsum-$(GOTESTSUM_VERSION)
 
 SEEDS    ?= 200
 # A count of inputs. Go 1.26 can report the end of a duration as a failure (go.dev/issue/75804).
@@ -10,19 +12,28 @@ FUZZTIME ?= 200000x
 # For each package, on a busy machine.
 TIMEOUT  ?= 30m
 ARGS     ?=
+# The directories in which test-long looks for tests.
+DIRS     ?= clock cmd gossip node sim store
 PREFIX   ?= /usr/local
 
-PURE := ./clock ./store ./store/memstore ./gossip/... ./node ./node/kv ./node/profile ./sim/...
-RACE := ./store/... ./node/...
+PURE := ./clock ./store ./store/memstore ./gossip/... ./node ./node/bookmark ./node/fault ./node/kv ./node/profile ./sim/...
+# The packages that run goroutines, or that goroutines share.
+RACE = ./store/pebblestore $(filter-out $(PURE:./%=hearsay/%),$(shell go list ./node/...))
+# The packages that encode or compute numbers, where the size of an int could matter.
+ENCODINGS := ./clock ./store ./store/msgpack ./gossip/wire ./node/bookmark ./node/kv
+
+# gotestsum runs 'go test', and ends with the skipped tests, the failures and a count. It does not vet,
+# because 'make lint' does. Four packages run at once, because many tests wait for real nodes.
+TEST = $(GOTESTSUM) --format pkgname --format-hide-empty-pkg -- -vet=off -count=1 -p 4 -timeout $(TIMEOUT)
 
 # Runs with pinned digests, which are the same on every platform.
-GOLDEN := go test ./sim -run '^TestGolden$$' -count=1
+GOLDEN := go test -vet=off ./sim -run '^TestGolden$$' -count=1
 
 # The binary is static. Only the race detector needs a C compiler.
 export CGO_ENABLED ?= 0
 
 .DEFAULT_GOAL := help
-.PHONY: help dev build install image cluster cluster-roll cluster-down cluster-test test race differential sim profiles scenarios live fuzz bench lint cross check clean
+.PHONY: help dev build install image cluster cluster-roll cluster-down cluster-test test test-all test-long test-programs race differential sim profiles scenarios live fuzz bench lint cross cross-all check clean
 
 # $(call need,command,package) installs a system package for a missing command.
 need = command -v $(1) >/dev/null || { \
@@ -32,7 +43,7 @@ need = command -v $(1) >/dev/null || { \
 	$$sudo apt-get update && $$sudo env DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends $(2); }
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 dev: build ## a whole cluster on this machine; ARGS="--regions 3"
 	bin/hearsay dev $(ARGS)
@@ -109,26 +120,34 @@ cluster-test: build ## such a cluster under faults; starts a container engine if
 	@$(call need,curl,curl)
 	@COMPOSE="$(COMPOSE)" deploy/cluster-test
 
-test: ## go vet and every test, real clients and a real browser included
+test: $(GOTESTSUM) ## the quick tests, which need only Go; ARGS="-run TestName"
+	$(TEST) -short ./... $(ARGS)
+
+test-all: test test-long page-test ## every test: adds the long forms, real clients, Chromium, mutants and models
+
+test-long: $(GOTESTSUM) test-programs ## only the Go tests that 'make test' skips or shortens; DIRS="gossip sim"
+	tests=$$(.ci/long-tests $(DIRS)) && $(TEST) $$tests $(ARGS)
+
+test-programs:
 	@$(call need,npm,npm)
 	@$(call need,chromium,chromium)
 	@$(call need,clojure,clojure default-jre-headless)
 	@$(call need,curl,curl)
-	go vet ./...
-	go test -timeout $(TIMEOUT) ./...
-	$(MAKE) page-test
 
-race: ## packages with goroutines, and the golden runs, under the race detector
+$(GOTESTSUM):
+	GOBIN=$(CURDIR)/.cache/bin go install gotest.tools/gotestsum@$(GOTESTSUM_VERSION)
+	mv .cache/bin/gotestsum $@
+
+race: $(GOTESTSUM) ## the packages with goroutines, under the race detector
 	@$(call need,gcc,gcc libc6-dev)
-	CGO_ENABLED=1 go test -race -timeout $(TIMEOUT) $(RACE)
-	CGO_ENABLED=1 $(GOLDEN) -race
+	CGO_ENABLED=1 $(TEST) -race $(RACE)
 
 differential: ## 20,000 random calls on hearsay and on Miniflare's KV; ARGS=-seed=2
 	@$(call need,npm,npm)
 	go test ./cmd/internal/e2e -run '^TestDifferential$$' -count=1 -timeout $(TIMEOUT) -v -operations=20000 $(ARGS)
 
 sim: ## SEEDS=200 random clusters, each twice; a failure prints its replay
-	go test ./sim -run '^Test(Profile)?Seeds$$' -count=1 -timeout 0 -seeds=$(SEEDS)
+	go test -vet=off ./sim -run '^Test(Profile)?Seeds$$' -count=1 -timeout 0 -seeds=$(SEEDS)
 
 profiles: build ## SEEDS=200 random clusters under each profile, and the README's ages of reads
 	bin/hearsay sim explore --seeds $(SEEDS) --profile workers-kv
@@ -157,19 +176,18 @@ live: build ## one seed of each scenario that real nodes can run, on this machin
 
 fuzz: ## each fuzz target on FUZZTIME=200000x inputs
 	@grep -rl --include='*_test.go' '^func Fuzz' . | xargs -r -n1 dirname | sort -u | while read -r dir; do \
-		names=$$(go test "$$dir" -list '^Fuzz' | grep '^Fuzz') || { echo "$$dir has no fuzz target that builds" >&2; exit 1; }; \
+		names=$$(go test -vet=off "$$dir" -list '^Fuzz' | grep '^Fuzz') || { echo "$$dir has no fuzz target that builds" >&2; exit 1; }; \
 		for name in $$names; do \
 			echo "$$dir $$name"; \
-			go test "$$dir" -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 100x || exit; \
+			go test -vet=off "$$dir" -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 100x || exit; \
 		done || exit; \
 	done
 
 bench: ## benchmarks, in the form that benchstat reads
 	go test ./... -run '^$$' -bench . -benchmem
 
-lint: $(GOLANGCI) ## go.mod, imports, purity, links, gofmt and golangci-lint
+lint: $(GOLANGCI) ## go.mod, and golangci-lint with gofmt and go vet
 	go mod tidy -diff
-	go test ./cmd/internal/lint
 	$(GOLANGCI) run ./...
 
 $(GOLANGCI):
@@ -177,23 +195,27 @@ $(GOLANGCI):
 	GOBIN=$(CURDIR)/.cache/bin go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(GOLANGCI_VERSION)
 	mv .cache/bin/golangci-lint $@
 
-cross: ## the golden runs on other platforms and settings of Go; pure packages on 386; arm64 built and vetted
-	@$(call need,node,nodejs)
+cross: ## the golden runs under other settings of Go, and on 386 together with the encodings
 	$(GOLDEN) -exec 'env GOMAXPROCS=1 GOGC=5'
 	$(GOLDEN) -exec 'env GOMAXPROCS=8 GOGC=off'
-	@if GOAMD64=v3 go test -run '^$$' ./clock >/dev/null; then \
+	@if GOAMD64=v3 go test -vet=off -run '^$$' ./clock >/dev/null; then \
 		set -x; GOAMD64=v3 $(GOLDEN); \
-	else echo "this processor runs no GOAMD64=v3"; fi
+	else echo "skipped GOAMD64=v3, which this processor does not support"; fi
+	@if GOARCH=386 go test -vet=off -run '^$$' ./clock >/dev/null; then \
+		set -x; GOARCH=386 $(GOLDEN) && GOARCH=386 go test -vet=off -short $(ENCODINGS); \
+	else echo "skipped GOARCH=386, which this kernel does not support"; fi
+
+cross-all: cross ## adds arm64, js/wasm, all pure packages on 386, and the golden runs with -race; not in CI
+	@$(call need,node,nodejs)
+	@$(call need,gcc,gcc libc6-dev)
 	GOARCH=arm64 go build -o /dev/null ./cmd/hearsay
 	GOARCH=arm64 go vet ./...
-	GOARCH=386 go vet $(PURE)
-	@if GOARCH=386 go test -run '^$$' ./clock >/dev/null; then \
-		set -x; GOARCH=386 go test -short -timeout $(TIMEOUT) $(PURE); \
-	else echo "this kernel runs no 386 programs: vetted only"; fi
+	GOARCH=386 go test -short -timeout $(TIMEOUT) $(PURE)
 	GOOS=js GOARCH=wasm go vet $(PURE)
 	GOOS=js GOARCH=wasm go test ./sim -run '^(TestGolden|TestSeeds)$$' -count=1 -exec "$$(go env GOROOT)/lib/wasm/go_js_wasm_exec" -args -seeds=2
+	CGO_ENABLED=1 $(GOLDEN) -race
 
-check: lint test race sim scenarios fuzz cross ## what CI runs, in this order
+check: lint test-all race sim scenarios fuzz cross ## what CI runs, except for cluster-test
 
 clean: ## remove what was built and downloaded here
 	rm -rf bin .cache out/site sim/web/node_modules sim/web/dist/engine.wasm sim/web/dist/lessons.json

@@ -36,7 +36,7 @@ func startBrowser(t *testing.T) *browser {
 		}
 	}
 	if path == "" {
-		t.Fatal("no chromium in PATH; make test installs it")
+		t.Fatal("no chromium in PATH; make test-all installs it")
 	}
 	in, to := pipe(t)
 	from, out := pipe(t)

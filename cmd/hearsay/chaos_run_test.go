@@ -34,6 +34,9 @@ assert:
 `
 
 func TestChaosRun(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs a scenario in real time")
+	}
 	path := filepath.Join(t.TempDir(), "live.yaml")
 	if err := os.WriteFile(path, []byte(liveScenario), 0o644); err != nil {
 		t.Fatal(err)

@@ -98,6 +98,9 @@ func TestRecoverOneOfTwoDisks(t *testing.T) {
 // Three of six disks are lost. The survivors differ by an overwrite, a deletion and an expiry, and one
 // of them alone has a write of a lost node. The first attempt to recover is interrupted.
 func TestRecoverThreeOfSixDisks(t *testing.T) {
+	if testing.Short() {
+		t.Skip("restarts six nodes several times")
+	}
 	t.Parallel() // it mostly waits for the expiry
 	nodes := newProcesses(t, "a-1", "b-1", "c-1", "a-2", "b-2", "c-2")
 	survivors, lost := nodes[:3], nodes[3:]

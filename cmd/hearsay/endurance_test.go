@@ -104,6 +104,9 @@ func (l *ackedWrites) differs(h *server.Server, ns string) error {
 // TestCut writes and deletes at every node while one region is cut off. After the healing,
 // every node must have exactly the greatest acknowledged writes.
 func TestCut(t *testing.T) {
+	if testing.Short() {
+		t.Skip("makes 10,000 writes on ten nodes")
+	}
 	c := startDev(t, 5, 2)
 	nodes := c.nodes()
 	ns, err := ensureNamespace(t.Context(), nodes[0], "load")
@@ -473,6 +476,9 @@ func (l *ackedVersions) lost(nodes []*nodeProcess, values string) error {
 // TestKill kills one of three processes under load again and again. No acknowledged write may
 // be lost.
 func TestKill(t *testing.T) {
+	if testing.Short() {
+		t.Skip("kills and restarts processes under load")
+	}
 	nodes, values := startProcesses(t)
 
 	acked := &ackedVersions{last: make(map[string]heldValue), more: make(chan struct{}, 1)}

@@ -40,6 +40,9 @@ func largeValue(i int) io.Reader {
 // TestLargeValues puts values of the largest size at once, while clients read small ones.
 // Memory must not grow with the values.
 func TestLargeValues(t *testing.T) {
+	if testing.Short() {
+		t.Skip("replicates values of 25 MiB")
+	}
 	c := startDev(t, 3, 1)
 	nodes := c.nodes()
 	if _, err := ensureNamespace(t.Context(), nodes[0], "load"); err != nil {

@@ -13,6 +13,9 @@ import (
 // TestReadmeCommands runs each console session of the README beside a cluster like that of
 // 'make dev'. Every command has to print the lines below it, but for the numbers.
 func TestReadmeCommands(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs bash and curl")
+	}
 	text, err := os.ReadFile("../../README.md")
 	if err != nil {
 		t.Fatal(err)

@@ -108,6 +108,9 @@ func send(ctx context.Context, web *http.Client, method, url, body string) (*htt
 // TestRegion has clients that change nodes within a region, while nodes are killed, paused and
 // cut off.
 func TestRegion(t *testing.T) {
+	if testing.Short() {
+		t.Skip("injects faults for many seconds")
+	}
 	nodes, values := startProcesses(t, startProxy(t), startProxy(t), startProxy(t))
 
 	l := &regionAcks{last: make(map[string]string)}

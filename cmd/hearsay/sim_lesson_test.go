@@ -46,6 +46,9 @@ func TestLessonMistakes(t *testing.T) {
 
 // The profile hides the write for 30 s or more, so the stale read is no race.
 func TestLessonOnRealNodes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs a lesson in real time")
+	}
 	plan := filepath.Join(t.TempDir(), "plan.yaml")
 	must(t, "sim", "lesson", "green-tests-red-production", "--plan", plan, "--do", `{"do":"get","at":1500,"node":2,"key":"account"}`)
 	out, err := process(t.Context(), t, "chaos", "run", plan).CombinedOutput()

@@ -30,6 +30,9 @@ assert: [{always: contract}, {always: read_your_writes}]
 `
 
 func TestReportInBrowser(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs Chromium")
+	}
 	dir := t.TempDir()
 	path, page := filepath.Join(dir, "reported.yaml"), filepath.Join(dir, "out", "report.html")
 	if err := os.WriteFile(path, []byte(reported), 0o600); err != nil {
@@ -107,6 +110,9 @@ func TestReportInBrowser(t *testing.T) {
 // An assertion that examined nothing has no tick, and the report of real nodes has no fields of the
 // simulator.
 func TestUncheckedReportInBrowser(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs Chromium")
+	}
 	t.Chdir(t.TempDir())
 	const text = `scenario: v1
 name: unchecked

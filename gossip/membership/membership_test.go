@@ -45,7 +45,11 @@ func TestManyNewcomersCauseNoCompetingBallots(t *testing.T) {
 }
 
 func TestOneEpochIsDecidedOnce(t *testing.T) {
-	for seed := range uint64(200) {
+	seeds := uint64(200)
+	if testing.Short() {
+		seeds = 20
+	}
+	for seed := range seeds {
 		w := newNet(seed, 3+int(seed%5), 1+int(seed%3))
 		w.loss = 0.3
 		for w.now < 20*time.Second {

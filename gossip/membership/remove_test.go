@@ -258,7 +258,11 @@ func TestRemovedNodeIsNoGrantor(t *testing.T) {
 // Many members check at the same time whether to start a ballot. A member that rejects a node's
 // writes must not compete with the ballot that removes the node.
 func TestManyMembersRemoveOne(t *testing.T) {
-	for seed := range uint64(10) {
+	seeds := uint64(10)
+	if testing.Short() {
+		seeds = 1
+	}
+	for seed := range seeds {
 		w := grownNet(t, seed, 20)
 		gone := w.sites[19]
 		if err := w.sites[3].membership.Forget(w.now, []store.NodeID{gone.id}, true); err != nil {

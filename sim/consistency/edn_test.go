@@ -29,6 +29,9 @@ func TestWriteEDN(t *testing.T) {
 
 // Jepsen's own reader takes a history with any key.
 func TestClojureReadsEDN(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs Clojure")
+	}
 	const key = "a\"\\\x01é"
 	r := parse(t, "0-5 s1 a put "+key+" 10@a\n5-8 s1 a get "+key+" 10@a")
 	var b bytes.Buffer
@@ -37,7 +40,7 @@ func TestClojureReadsEDN(t *testing.T) {
 	}
 	clojure, err := exec.LookPath("clojure")
 	if err != nil {
-		t.Fatal("no clojure in PATH; make test installs it")
+		t.Fatal("no clojure in PATH; make test-all installs it")
 	}
 	read := exec.Command(clojure, "-e", `(require 'clojure.edn)
 		(doseq [line (line-seq (java.io.BufferedReader. *in*))

@@ -52,6 +52,9 @@ var recoverySeeds = flag.Uint("recovery-seeds", 24, "number of seeds for TestRec
 // survivors differ and have writes above gaps, and a survivor crashes during the recovery. The
 // checker verifies that every write of a survivor is kept and that nothing deleted returns.
 func TestRecovery(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates many seeds")
+	}
 	gaps := 0
 	for seed := range uint64(*recoverySeeds) {
 		nodes := 3 + int(seed%4)

@@ -45,6 +45,9 @@ func TestSkewedClockRefusesWrites(t *testing.T) {
 // stamped like any write, and no node waits for it, even if the machine restarted with such a
 // clock.
 func TestCorrectedClockHasNoAftereffect(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates many seeds")
+	}
 	for _, amount := range []time.Duration{-time.Hour, time.Hour} {
 		for seed := range uint64(4) {
 			faults := []sim.Fault{{ID: 1, Kind: sim.ClockJump, At: 9 * time.Second, For: 5 * time.Second, A: []int{1}, Amount: amount}}
@@ -91,6 +94,9 @@ func TestExpiredStaysExpiredWhileADiskStalls(t *testing.T) {
 
 // A clock that was ahead is set right: what had expired stays so.
 func TestExpiredStaysExpired(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates many seeds")
+	}
 	jump := sim.Fault{ID: 1, Kind: sim.ClockJump, At: 2 * time.Second, For: 4 * time.Second, A: []int{0}, Amount: 4 * time.Second}
 	// The clock is set right while the machine is down. When it restarts, only its disk remembers
 	// the time.

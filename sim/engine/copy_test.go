@@ -15,6 +15,9 @@ import (
 // A disk is copied and started twice. One of the two ends, even if the original is down or cut off
 // while the copy starts. In the end each machine runs a node of its own.
 func TestCopiedDiskIsDetected(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates many seeds")
+	}
 	for _, tt := range []struct {
 		name   string
 		faults []sim.Fault

@@ -35,6 +35,9 @@ func TestLeave(t *testing.T) {
 // A machine is removed while it is cut off and writes, and asked to leave before that or when
 // it is back. What only its disk has goes into a backup.
 func TestForgottenNodeLeaves(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates many seeds")
+	}
 	const nodes = 5
 	cut := append(apart(nodes, 3*time.Second, 6*time.Second, 1),
 		sim.Fault{ID: 103, Kind: sim.Forget, At: 5 * time.Second, A: []int{1}, B: []int{0}})

@@ -39,6 +39,9 @@ func apart(n int, at, span time.Duration, some ...int) []sim.Fault {
 // node. Every write that it acknowledged is at the others or in its backup. That holds even if the
 // others have its writes in part, because the network loses most before the cut.
 func TestForgottenNodeReturns(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates many seeds")
+	}
 	var unshared uint64
 	for seed := range uint64(12) {
 		const nodes = 5
@@ -125,6 +128,9 @@ func TestDiscardedWriteIsNotTakenForCollected(t *testing.T) {
 
 // A node that is up and connected to all is removed by force while it writes.
 func TestForgottenWhileUp(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates many seeds")
+	}
 	var unshared uint64
 	for seed := range uint64(12) {
 		cfg := sim.Config{Seed: seed, Nodes: 5, For: 12 * time.Second, Pace: 15 * time.Millisecond, Collection: sim.Collect}

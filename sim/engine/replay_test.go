@@ -77,8 +77,8 @@ func TestRemovingAFaultChangesNoOtherDraw(t *testing.T) {
 
 // TestCanary plants a range over a map, and wants TestRunTwice to notice.
 func TestCanary(t *testing.T) {
-	if _, err := exec.LookPath("go"); err != nil {
-		t.Skip("needs the go command")
+	if testing.Short() {
+		t.Skip("builds the tests of this package again")
 	}
 	const (
 		inOrder = "for _, env := range envelopes {"

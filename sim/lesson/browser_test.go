@@ -35,6 +35,9 @@ console.log(JSON.stringify({ results, download: gzipSync(Buffer.concat([wasm, le
 
 // The files of 'make engine' run in the page's own host code. Whole recordings equal the native ones.
 func TestWebAssemblyEqualsNative(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds the WebAssembly engine, and needs Node.js")
+	}
 	t.Parallel()
 	type call struct {
 		Lesson  int

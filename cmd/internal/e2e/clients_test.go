@@ -109,6 +109,9 @@ func startNode(t testing.TB) string {
 // startCluster runs 'hearsay dev' until the test ends.
 func startCluster(t testing.TB, flags ...string) cluster {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("builds the program for the real clients")
+	}
 	if err := build(); err != nil {
 		t.Fatal(err)
 	}

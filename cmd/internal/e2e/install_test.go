@@ -36,6 +36,9 @@ var (
 // per lock file, into .cache at the module's root. The folder appears only when it is complete.
 func (v versions) install(t testing.TB) (modules string) {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("needs Node.js and the real clients from npm")
+	}
 	v.installing.Lock()
 	defer v.installing.Unlock()
 	lock := filepath.Join(v.dir, "package-lock.json")
@@ -70,7 +73,7 @@ func (v versions) install(t testing.TB) (modules string) {
 	cmd.Dir = part
 	switch out, err := cmd.CombinedOutput(); {
 	case errors.Is(err, exec.ErrNotFound):
-		t.Fatal("npm is missing: install Node.js 20 or later with npm, or run make test, which does")
+		t.Fatal("npm is missing: install Node.js 20 or later with npm, or run make test-all, which does")
 	case err != nil:
 		t.Fatalf("npm ci in %s: %v; is the registry reachable?\n%s", part, err, out)
 	}

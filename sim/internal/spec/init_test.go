@@ -10,11 +10,17 @@ import (
 )
 
 func TestInitHolds(t *testing.T) {
+	if testing.Short() {
+		t.Skip("explores every state of a model")
+	}
 	m := spec.Init{On: spec.AllInitClauses, Rounds: 4}
 	holds(t, m, spec.Explore(m, limit))
 }
 
 func TestEveryInitClauseIsNeeded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("explores every state of a model")
+	}
 	tests := []struct {
 		name  string
 		off   spec.InitClause

@@ -68,10 +68,11 @@ var (
 )
 
 func TestReplicationHolds(t *testing.T) {
-	all := []spec.Bounds{spreading, threeWay, fourTimes, stepwise, stableAdvancing, unsynced, admitting, restoring, removing, twice, crashing}
-	if !testing.Short() {
-		all = append(all, admitted, removingClosed, rejoining, together)
+	if testing.Short() {
+		t.Skip("explores every state of a model")
 	}
+	all := []spec.Bounds{spreading, threeWay, fourTimes, stepwise, stableAdvancing, unsynced, admitting, restoring, removing, twice, crashing,
+		admitted, removingClosed, rejoining, together}
 	if *wide {
 		all = append(all, returning,
 			spec.Bounds{Keys: 1, Writes: 2, Closes: 1, Members: 3, StepwiseClosed: true},
@@ -90,6 +91,9 @@ func TestReplicationHolds(t *testing.T) {
 }
 
 func TestEveryReplicationClauseIsNeeded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("explores every state of a model")
+	}
 	tests := []struct {
 		name    string
 		off     spec.Clause
@@ -145,21 +149,24 @@ func TestEveryReplicationClauseIsNeeded(t *testing.T) {
 // A restored node may have lost a write that another node holds above a gap. No node can fill the
 // gap, and no version vector covers the write. No clause prevents this yet.
 func TestOrphanOfRestoredBackupBreaksResolved(t *testing.T) {
+	if testing.Short() {
+		t.Skip("explores every state of a model")
+	}
 	bounds := spec.Bounds{Keys: 1, Writes: 2, Closes: 1, Members: 2, Restores: 1}
 	breaks(t, bounds, spec.Explore(spec.Replication{On: spec.AllClauses, Bounds: bounds}, limit), "HonestStaleness", 8)
 }
 
 func TestLeasesHold(t *testing.T) {
+	if testing.Short() {
+		t.Skip("explores every state of a model")
+	}
 	all := []spec.LeaseBounds{
 		{Writes: 1, HolderSets: 1, Crashes: 2},
 		{Writes: 1, HolderSets: 1, Suspends: 1, Slow: 1},
-	}
-	if !testing.Short() {
-		all = append(all,
-			spec.LeaseBounds{Writes: 2, HolderSets: 1, Crashes: 1},
-			spec.LeaseBounds{Writes: 1, HolderSets: 2, Crashes: 1},
-			spec.LeaseBounds{Writes: 1, HolderSets: 1, Changes: 1, Silent: 2},
-			spec.LeaseBounds{Writes: 1, HolderSets: 1, Changes: 1, Silent: 2, Grantors: 2})
+		{Writes: 2, HolderSets: 1, Crashes: 1},
+		{Writes: 1, HolderSets: 2, Crashes: 1},
+		{Writes: 1, HolderSets: 1, Changes: 1, Silent: 2},
+		{Writes: 1, HolderSets: 1, Changes: 1, Silent: 2, Grantors: 2},
 	}
 	if *wide {
 		all = append(all,
@@ -175,6 +182,9 @@ func TestLeasesHold(t *testing.T) {
 }
 
 func TestEveryLeaseClauseIsNeeded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("explores every state of a model")
+	}
 	oneMore := spec.LeaseBounds{Writes: 1, HolderSets: 1}
 	twoMore := spec.LeaseBounds{Writes: 1, HolderSets: 2}
 	crash := spec.LeaseBounds{Writes: 1, HolderSets: 1, Crashes: 1}
