@@ -76,7 +76,7 @@ page: $(PAGE_MODULES) ## sim/web/dist, after a change of the page's source
 
 page-test: $(PAGE_MODULES) build site ## the page in Chromium; SHOTS=/some/folder keeps screenshots
 	@$(call need,chromium,chromium)
-	cd sim/web && npm run build -- --outDir ../../.cache/page --emptyOutDir
+	rm -rf .cache/page && cd sim/web && DIST=../../.cache/page npm run build
 	@diff -rq -x engine.wasm -x lessons.json .cache/page sim/web/dist || { echo "sim/web/dist does not match its source: run make page" >&2; exit 1; }
 	SITE=$(SITE) node --test --test-concurrency=1 --test-reporter=spec sim/web/test/*.test.js
 

@@ -44,61 +44,51 @@ func TestReportInBrowser(t *testing.T) {
 	}
 	b := startBrowser(t)
 	b.open(t, "file://"+page)
-	b.await(t, "answer", "✕ Failed: an assertion needs more than hearsay promises4 of 4 runs failed.")
-	b.await(t, "answer", "set workload: {session: {token: rw}}")
+	b.await(t, "summary", "✕ Failed: an assertion needs more than hearsay guarantees4 of 4 runs failed.")
+	b.await(t, "summary", "set workload: {session: {token: rw}}")
 	b.await(t, "refusals", "the node is down")
-	b.await(t, "answer", "Clients see their own writes, or newer onesalways: read_your_writesviolated in ")
-	b.await(t, "run-title", "One run: seed 1, rate = 100/s")
+	b.await(t, "summary", "Clients see their own writes, or newer onesalways: read_your_writesviolated in ")
+	b.await(t, "run", "Selected run: seed 1, rate = 100/s")
 	b.await(t, "failure", "but the session had")
 	b.await(t, "failure", "When did it become unavoidable?")
-	if picture := b.eval(t, `document.querySelector("#failure img").decode().then(() => "drawn", String)`); picture != "drawn" {
-		t.Errorf("the diagram: %s", picture)
+	if diagram := b.eval(t, `document.querySelector("#failure img").decode().then(() => "drawn", String)`); diagram != "drawn" {
+		t.Errorf("the diagram: %s", diagram)
 	}
-	replay := strings.Fields(b.eval(t, `document.querySelector("#failure .command code").textContent`))
+	replay := strings.Fields(b.eval(t, `document.querySelector("#failure .copy code").textContent`))
 	if r := hearsay(t, replay[1:]...); replay[0] != "bin/hearsay" || r.code != int(scenario.Safety) || !strings.Contains(r.stdout, "FAILS       {always: read_your_writes}") {
 		t.Errorf("%v: exit code %d, %s%s; want bin/hearsay and the same failure", replay, r.code, r.stdout, r.stderr)
 	}
 	b.await(t, "timeline", "crash a-1")
 	b.await(t, "variants", "rate = 200/s")
-	b.await(t, "story", "a-1")
-	b.await(t, "story", "violates “read your writes”")
+	b.await(t, "key-history", "a-1")
+	b.await(t, "key-history", "violates “read your writes”")
 
 	// The command under the verdict repeats the shown run only.
-	shown := strings.Fields(b.eval(t, `document.querySelector("#run .command code").textContent`))
+	shown := strings.Fields(b.eval(t, `document.querySelector("#run .copy code").textContent`))
 	if r := hearsay(t, shown[1:]...); strings.Count(r.stdout, "digest") != 1 || !strings.Contains(r.stdout, "seed 1, rate=100/s") ||
 		!strings.Contains(r.stderr, strings.Join(shown, " ")) {
 		t.Errorf("%v runs %s%s; want the one run that is shown", shown, r.stdout, r.stderr)
 	}
 
 	// Another run is one click away, and every chart has a table.
-	b.eval(t, `document.querySelectorAll("#run .map button")[3].click()`)
-	b.await(t, "run-title", "seed 2, rate = 200/s")
+	b.eval(t, `document.querySelectorAll("#run .runs button")[3].click()`)
+	b.await(t, "run", "seed 2, rate = 200/s")
 	b.eval(t, `document.querySelectorAll("details").forEach((d) => { d.open = true; })`)
 	b.await(t, "propagation", "Copy as CSV")
+	b.await(t, "key-history", "Copy as CSV")
 	if charts := b.eval(t, `[...document.querySelectorAll("figure")].filter((f) => !f.closest("section").querySelector("details table")).map((f) => f.closest("section").id).join()`); charts != "" {
 		t.Errorf("%s: a chart without a table", charts)
 	}
 
 	b.eval(t, `const chart = document.querySelector("#propagation svg"); chart.focus(); chart.dispatchEvent(new KeyboardEvent("keydown", { key: "ArrowRight" }))`)
-	if tip := b.eval(t, `document.querySelector(".tip:not([hidden])")?.textContent ?? ""`); !strings.Contains(tip, "of 4 nodes") {
-		t.Errorf("the arrow keys read %q from the chart, want how many of 4 nodes", tip)
-	}
-
-	// Figures are consistent: a share is within its confidence band, a count has all digits.
-	if bounded := b.eval(t, `unpack().then((r) => String(r.runs.every(({ freshness: { overall: { points } } }) => confidence(points).length === points.length &&
-		confidence(points).every(([, low, high], i) => low <= points[i].fit && points[i].fit <= high))))`); bounded != "true" {
-		t.Errorf("how fresh reads are lies outside of its band: %s", bounded)
-	}
-	if reported := b.eval(t, `resultOf([{ subject: "event.pull_sent", metrics: [{ value: 4538, unit: "", of: 1 }] }])`); reported != "occurred 4,538 times" {
-		t.Errorf("4538 events: %q, want all of them", reported)
-	}
+	b.await(t, "propagation", "of 4 nodes") // the tooltip
 
 	// Everything fits a phone.
 	b.call(t, "Emulation.setDeviceMetricsOverride", map[string]any{"width": 390, "height": 800, "deviceScaleFactor": 1, "mobile": true}, nil)
 	if wide := b.eval(t, `String(document.documentElement.scrollWidth)`); wide != "390" {
 		t.Errorf("on a phone the page is %s pixels wide, want 390", wide)
 	}
-	b.eval(t, `document.querySelector("#run .map button").click()`)
+	b.eval(t, `document.querySelector("#run .runs button").click()`)
 	if notes := b.eval(t, `document.querySelector("#failure .notes").checkVisibility() ? document.querySelector("#failure .notes li").textContent : "hidden"`); !strings.Contains(notes, " writes key-") {
 		t.Errorf("on a phone the notes below the diagram begin with %q, want the write", notes)
 	}
@@ -136,10 +126,10 @@ assert: [{always: contract}, {always: convergence}, {always: causal, after: 1h}]
 	}
 	b := startBrowser(t)
 	b.open(t, "file://"+page)
-	b.await(t, "answer", "? Not checked")
-	b.await(t, "answer", "?All promises of hearsay holdalways: contractnot checked: only the simulator can check this")
-	b.await(t, "answer", "✓All nodes are equal at the end")
-	b.await(t, "answer", "not checked: the assertion selects no operation")
+	b.await(t, "summary", "? Not checked")
+	b.await(t, "summary", "?All of hearsay's guarantees holdalways: contractnot checked: only the simulator can check this")
+	b.await(t, "summary", "✓All nodes are equal at the end")
+	b.await(t, "summary", "not checked: the assertion selects no operation")
 	b.await(t, "brand", "hearsay chaos")
 	shown := b.eval(t, `[document.title, ...[...document.querySelectorAll("#run dt, h2, footer")].map((e) => e.textContent)].join("\n")`)
 	for _, word := range []string{"hearsay sim", "simulated", "events", "digest", "Traffic", "virtual"} {

@@ -1,8 +1,3 @@
-// Package report shows runs of the simulator: as an HTML page that works offline, as JSON, as CSV,
-// and as Markdown.
-//
-// Add extracts the data of a run. HTML, JSON, Tables and Markdown return it. The page's scripts
-// draw the same data that JSON returns.
 package report
 
 import (

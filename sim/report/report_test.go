@@ -17,6 +17,7 @@ import (
 	"hearsay/sim/consistency"
 	"hearsay/sim/report"
 	"hearsay/sim/scenario"
+	"hearsay/sim/web"
 )
 
 const small = `scenario: v1
@@ -190,7 +191,11 @@ func TestPage(t *testing.T) {
 	if text, want := made.Markdown(), "**1099 of 1100 runs passed.**"; !strings.Contains(text, want) {
 		t.Errorf("Markdown starts with %q, want %s", text[:80], want)
 	}
-	html, err := made.HTML()
+	want, err := made.JSON()
+	if err != nil {
+		t.Fatal(err)
+	}
+	html, err := web.Report(want)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -208,20 +213,20 @@ func TestPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want, err := made.JSON(); err != nil || !bytes.Equal(data, want) {
-		t.Errorf("the page has %d bytes of data that differ from the %d of the JSON: %v", len(data), len(want), err)
+	if !bytes.Equal(data, want) {
+		t.Errorf("the page has %d bytes of data that differ from the %d of the JSON", len(data), len(want))
 	}
 }
 
 // The page describes every property.
 func TestPropertiesAreDescribed(t *testing.T) {
-	text, err := os.ReadFile("page/answer.js")
+	text, err := os.ReadFile("../web/src/report/assertions.ts")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, f := range consistency.Check(&consistency.History{}, consistency.Options{}).Findings {
 		if !bytes.Contains(text, []byte("\n  "+f.Property+`: "`)) {
-			t.Errorf("page/answer.js does not describe %s", f.Property)
+			t.Errorf("assertions.ts does not describe %s", f.Property)
 		}
 	}
 }

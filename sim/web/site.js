@@ -1,4 +1,4 @@
-// Copies dist to the folder in the first argument, with a .gz and a .br beside each file.
+// Copies the lessons from dist to the directory named by the first argument, and adds a .gz and a .br for each file.
 
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -16,7 +16,7 @@ const encodings = {
 mkdirSync(site, { recursive: true });
 for (const [suffix, encode] of Object.entries(encodings)) {
   let total = 0;
-  for (const name of readdirSync(dist)) {
+  for (const name of readdirSync(dist).filter((file) => file !== "report.html")) {
     const data = encode(readFileSync(join(dist, name)));
     writeFileSync(join(site, name + suffix), data);
     total += data.length;

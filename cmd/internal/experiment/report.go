@@ -16,6 +16,7 @@ import (
 	"hearsay/sim/plan"
 	"hearsay/sim/report"
 	"hearsay/sim/scenario"
+	"hearsay/sim/web"
 )
 
 // The names of the files in a report's data directory and in the directory of a saved failure.
@@ -185,8 +186,8 @@ func (r *Report) explain(ctx context.Context, c *scenario.Case) (*report.Failure
 // Write writes the HTML file and the data directory. The report must have a Path and at least one
 // run.
 func (r *Report) Write() error {
-	html, htmlErr := r.Data.HTML()
 	data, dataErr := r.Data.JSON()
+	html, htmlErr := web.Report(data)
 	text, planErr := r.plan.Text()
 	dir, err := dataDir(r.Path), errors.Join(htmlErr, dataErr, planErr)
 	files := map[string][]byte{

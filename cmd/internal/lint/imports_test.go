@@ -145,7 +145,7 @@ var mayImport = map[string]importRule{
 	"cmd/internal/migrate/sqlite": {},
 	"cmd/internal/migrate":        {internal: []string{"cmd/internal/migrate/sqlite", "store", "node", "node/kv"}},
 
-	"cmd/internal/experiment": {internal: []string{"sim", "sim/consistency", "sim/explain", "sim/explore", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario"}},
+	"cmd/internal/experiment": {internal: []string{"sim", "sim/consistency", "sim/explain", "sim/explore", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/web"}},
 	"cmd/internal/calibrate":  {internal: []string{"cmd/internal/experiment", "node/wan", "sim", "sim/scenario"}},
 
 	"cmd/internal/bench": {external: []string{hdr}},

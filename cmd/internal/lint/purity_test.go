@@ -49,7 +49,6 @@ var allowedVars = map[string]string{
 	"sim.syncTime":           "a quantile table likewise",
 	"sim/engine.valueSizes":  "a quantile table likewise",
 	"sim/engine.readDelay":   "a quantile table likewise",
-	"sim/report.page":        "files that are part of the program",
 }
 
 // TestPurity checks that the pure packages are deterministic.

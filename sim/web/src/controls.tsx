@@ -3,11 +3,21 @@
 import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 
-export function Card({ title, class: more = "", children }: { title: string; class?: string; children: ComponentChildren }) {
-  const id = useId();
+interface CardProps {
+  title: string;
+  /** A short description to show under the title. */
+  about?: string;
+  id?: string;
+  class?: string;
+  children?: ComponentChildren;
+}
+
+export function Card({ title, about, id, class: more = "", children }: CardProps) {
+  const heading = useId();
   return (
-    <section class={`card ${more}`} aria-labelledby={id}>
-      <h2 id={id}>{title}</h2>
+    <section id={id} class={`card ${more}`} aria-labelledby={heading}>
+      <h2 id={heading}>{title}</h2>
+      {about && <p class="about">{about}</p>}
       {children}
     </section>
   );
@@ -48,7 +58,7 @@ export function Form({ submit, children }: { submit: () => void; children: Compo
   return <form class="row" onSubmit={onSubmit}>{children}</form>;
 }
 
-/** Holds a table that may be too wide, and then says so. Phones show no scroll bar. */
+/** Lets wide content scroll sideways, and shows a hint when it does, because phones have no scroll bars. */
 export function Scroll({ children }: { children: ComponentChildren }) {
   const frame = useRef<HTMLDivElement>(null);
   const [wide, setWide] = useState(false);
@@ -63,14 +73,19 @@ export function Scroll({ children }: { children: ComponentChildren }) {
 
 export const Problem = ({ text }: { text?: string }) => (text ? <p class="problem" role="alert">{text}</p> : null);
 
-/** Shows a text with a button that copies it. Plain HTTP has no clipboard, so a click also selects the text. */
-export function Copy({ label, text }: { label: string; text: string }) {
+/** A button that copies text. It is hidden where the browser offers no clipboard, as on plain HTTP. */
+export function CopyButton({ label = "Copy", text }: { label?: string; text: string }) {
   const [copied, setCopied] = useState("");
   const copy = () => navigator.clipboard.writeText(text).then(() => setCopied(text));
+  return navigator.clipboard ? <button class="small" onClick={copy}>{copied === text ? "Copied" : label}</button> : null;
+}
+
+/** Shows text with a button that copies it. Clicking the text selects it, which works without a clipboard. */
+export function Copy({ label, text }: { label: string; text: string }) {
   return (
     <div class="copy" role="group" aria-label={label}>
       <code tabIndex={0}>{text}</code>
-      {navigator.clipboard && <button class="small" onClick={copy}>{copied === text ? "Copied" : "Copy"}</button>}
+      <CopyButton text={text} />
     </div>
   );
 }

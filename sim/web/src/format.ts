@@ -1,4 +1,7 @@
-export const plural = (n: number, one: string) => `${n} ${one}${n === 1 ? "" : "s"}`;
+/** Formats a whole number with thousands separators. */
+export const count = (n: number) => Math.round(n).toLocaleString("en-US");
+
+export const plural = (n: number, one: string) => `${count(n)} ${one}${n === 1 ? "" : "s"}`;
 
 /** Formats milliseconds for people. */
 export function duration(ms: number): string {

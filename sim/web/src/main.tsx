@@ -3,6 +3,7 @@ import { useLayoutEffect, useState } from "preact/hooks";
 import { has } from "./features";
 import { Learn } from "./learn/Learn";
 import { Live } from "./live/Live";
+import "./base.css";
 import "./page.css";
 
 const tabs = [

@@ -27,7 +27,7 @@ after(() => browser.close());
 /** Opens url in a fresh profile. Errors in the console fail the test, unless they match `expected`. */
 export async function open(t, url, { expected, ...options } = {}) {
   const page = await browser.newPage({ viewport: { width: 1366, height: 820 }, reducedMotion: "reduce", ...options });
-  page.setDefaultTimeout(Number(process.env.PAGE_TIMEOUT_MS ?? 120_000));
+  page.setDefaultTimeout(Number(process.env.WEB_TIMEOUT_MS ?? 120_000));
   const errors = [];
   page.on("console", (m) => m.type() === "error" && !expected?.test(m.text()) && errors.push(`${m.text()} ${m.location().url}`));
   page.on("pageerror", (e) => errors.push(e.stack));

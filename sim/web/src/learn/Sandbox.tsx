@@ -41,7 +41,7 @@ export function Sandbox({ lesson, request, heading }: ViewProps) {
       more={isRecorded(run) && (
         <>
           <Badges run={run} />
-          <dl class="prices">{run.recording.prices.map((p) => <div><dt>{p.label}</dt><dd>{amount(p)}</dd></div>)}</dl>
+          <dl class="figures">{run.recording.prices.map((p) => <div><dt>{p.label}</dt><dd>{amount(p)}</dd></div>)}</dl>
           <details onToggle={(e) => compare(e.currentTarget.open)}><summary>Compare all models on this run</summary>{comparing && comparison}</details>
           <Share run={run} />
         </>

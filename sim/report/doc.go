@@ -1,0 +1,16 @@
+// Package report extracts the data for a report from the runs of a scenario.
+//
+// Report.Add analyzes a run. The collected data is available as JSON, as CSV tables and as a
+// Markdown summary. The HTML report is a view of the JSON: web.Report embeds it in the report entry
+// point of the web app, whose source is in sim/web/src/report.
+//
+// The package reads only the history of client operations and the summary of a run, never the
+// simulator's steps, so it also works for runs on real nodes.
+//
+// All times are in seconds since the start of the workload, and every fraction comes with its
+// denominator. A report keeps up to 1000 runs, and only the first of them have charts, so that the
+// HTML file stays below 2 MB.
+//
+// To add a section, add a type and a method of analyzedRun that computes it, a field in Details, and
+// a component in sim/web/src/report that draws it.
+package report

@@ -1,0 +1,214 @@
+// The timeline of a run: faults at the top and their effects on clients below, on a shared time axis.
+
+import { useId, useState } from "preact/hooks";
+import { Card } from "../controls";
+import { count, plural } from "../format";
+import { type Box, charWidth, EndLabels, Figure, formatLatency, Grid, Legend, Line, paint, Plot, type Reading, type Series, shortestTime, Ticks } from "./charts";
+import { linear, logarithmic, type Scale } from "./scales";
+import { sum } from "./statistics";
+import { type Column, DataTable } from "./tables";
+import type { Fault, Timeline as Data } from "./types";
+import { digits, time } from "./units";
+
+/** The names and colors of the outcomes of an operation, indexed by consistency.Outcome. */
+const outcomes: [name: string, color: string][] = [["succeeded", "ok"], ["failed", "failed"], ["outcome unknown (timeout)", "unknown"]];
+
+function faultColor(kind: string) {
+  if (/crash|pause|wipe|forget|suspicion|leave|join|copy|restore/.test(kind)) return "machine";
+  return /disk|sync|rot/.test(kind) ? "disk" : /clock/.test(kind) ? "clock" : "network";
+}
+
+/** One bar on the timeline, which stands for `count` faults of the same kind. */
+type Span = Fault & { count: number };
+
+const merge = (faults: Fault[]): Span => ({ ...faults[0], to: Math.max(...faults.map((f) => f.to)), what: faults.map((f) => f.what).join(", "), count: faults.length });
+
+/** Merges the faults that overlap in time. The input must be sorted by start. */
+function mergeOverlapping(faults: Fault[]): Span[] {
+  const groups: Fault[][] = [];
+  let end = -Infinity;
+  for (const f of faults) {
+    if (f.from <= end) groups.at(-1)!.push(f);
+    else groups.push([f]);
+    end = Math.max(end, f.to);
+  }
+  return groups.map(merge);
+}
+
+/** Distributes faults over as few lanes as possible without overlaps. Faults with the same start and end share a bar. */
+function pack(faults: Fault[]): Span[][] {
+  const lanes: Span[][] = [];
+  for (const span of [...Map.groupBy(faults, (f) => `${f.from} ${f.to}`).values()].map(merge)) {
+    const lane = lanes.find((l) => l.at(-1)!.to <= span.from);
+    if (lane) lane.push(span);
+    else lanes.push([span]);
+  }
+  return lanes;
+}
+
+const maxLanes = 14, laneHeight = 21;
+
+/** Returns the lanes for sorted faults. If packing needs too many, each kind of fault gets a single lane. */
+function lanesOf(faults: Fault[]): Span[][] {
+  const kinds = [...Map.groupBy(faults, (f) => f.kind).values()];
+  const lanes = kinds.flatMap(pack);
+  return lanes.length > maxLanes ? kinds.map(mergeOverlapping) : lanes;
+}
+
+/** Draws the bars of one lane. A label goes inside its bar if it fits, else after it, and as a last resort before the first bar. */
+function Lane({ spans, x, box, y }: { spans: Span[]; x: Scale; box: Box; y: number }) {
+  const visible = spans.filter((s) => x(s.to) > box.left && x(s.from) < box.right);
+  if (!visible.length) return null;
+  const [{ kind }] = visible, baseline = y + laneHeight / 2 + 4;
+  const bars = visible.map((s, i) => {
+    const left = x(s.from), width = Math.max(3, x(s.to) - left), next = visible[i + 1] ? x(visible[i + 1].from) : box.right;
+    const inside = [`${kind} ${s.what}`, s.count > 1 && `${s.count} × ${kind}`, kind].find((text) => text && text.length * charWidth < width - 8);
+    const label = inside ? <text class="ink" x={Math.max(left, box.left) + 5} y={baseline}>{inside}</text>
+      : left + width + kind.length * charWidth + 8 < next && <text x={left + width + 4} y={baseline}>{kind}</text>;
+    return { label, rect: <rect x={left} y={y + 2} width={width} height={laneHeight - 4} rx={3} fill={paint(faultColor(kind))}><title>{kind}, {time(s.to - s.from)}: {s.what}</title></rect> };
+  });
+  const start = x(visible[0].from);
+  return (
+    <>
+      {bars.map((bar) => <>{bar.rect}{bar.label}</>)}
+      {!bars.some((bar) => bar.label) && start - kind.length * charWidth > box.left && <text x={start - 5} y={baseline} text-anchor="end">{kind}</text>}
+    </>
+  );
+}
+
+interface Panel {
+  t: Data;
+  x: Scale;
+  box: Box;
+  /** The clip path that hides data outside the zoomed range. */
+  clip: string;
+}
+
+/** Draws a dot for each sampled operation: round for a read, square for a write. */
+function Operations({ t, x, box, clip }: Panel) {
+  const dots = t.dots ?? [];
+  const y = logarithmic(shortestTime, 1.3 * dots.reduce((max, [, latency]) => Math.max(max, latency), 1e-3), box.bottom, box.top);
+  function layer(outcome: number, write: boolean) {
+    const d = dots.filter(([, , kind, o]) => o === outcome && kind < 2 === write).map(([start, latency]) => `M${x(start).toFixed(1)} ${y(latency).toFixed(1)}h0`);
+    return <path d={d.join("")} stroke={paint(outcomes[outcome][1])} stroke-width={write ? 3.4 : 3.8} stroke-linecap={write ? "square" : "round"} opacity={outcome ? 0.9 : 0.55} />;
+  }
+  return (
+    <>
+      <Grid box={box} y={y} format={formatLatency} title="Latency of each operation, log scale" />
+      {/* Failures are drawn last, so that they stay visible. */}
+      <g clip-path={clip}>{[0, 2, 1].flatMap((outcome) => [layer(outcome, false), layer(outcome, true)])}</g>
+    </>
+  );
+}
+
+/** Draws one line for each element of a bucket's field. `names` lists them in order, and the lines get fainter. */
+function BucketLines({ t, x, box, clip, field, names, title, color }: Panel & { field: "writes" | "resolved_lag"; names: string[]; title: string; color: string }) {
+  const values = t.buckets.flatMap((b) => b[field]).filter((v): v is number => !!v);
+  const y = logarithmic(Math.max(shortestTime, Math.min(...values, 1) / 1.5), 1.3 * Math.max(...values, 1e-3), box.bottom, box.top);
+  const series = names.map((name, k): Series => {
+    const fade = k / (names.length - 1);
+    return { name, color, width: 2.4 - 1.2 * fade, opacity: 1 - 0.5 * fade, points: t.buckets.map((b, i) => [(i + 0.5) * t.width, b[field][k]]) };
+  }).reverse();
+  return (
+    <>
+      <Grid box={box} y={y} format={time} ticks={3} title={`${title}, log scale`} />
+      <g clip-path={clip}>{series.map((s) => <Line series={s} x={x} y={y} />)}</g>
+      <EndLabels {...{ box, series, x, y }} />
+    </>
+  );
+}
+
+const WriteLatency = (panel: Panel) => <BucketLines {...panel} field="writes" names={["p50", "p95", "p99", "max"]} title="Latency of writes" color="ok" />;
+
+/** Draws the replication lag of nodes, which bounds the staleness of their reads. */
+const Lag = (panel: Panel) => <BucketLines {...panel} field="resolved_lag" names={["p50", "max"]} title="Replication lag of nodes" color="s1" />;
+
+const rate = (t: Data, counts: number[]) => sum(counts, (n) => n) / t.width;
+
+function Throughput({ t, x, box, clip }: Panel) {
+  const y = linear(0, 1.05 * Math.max(1, ...t.buckets.map((b) => rate(t, b.outcomes))), box.bottom, box.top);
+  const bars = t.buckets.flatMap((b, i) => b.outcomes.map((n, outcome) => {
+    const left = x(i * t.width), bottom = y(rate(t, b.outcomes.slice(0, outcome))), top = y(rate(t, b.outcomes.slice(0, outcome + 1)));
+    return n > 0 && <rect x={left} y={top} width={Math.max(1, x((i + 1) * t.width) - left - 1)} height={bottom - top} fill={paint(outcomes[outcome][1])} />;
+  }));
+  return <><Grid box={box} y={y} format={digits} ticks={2} title="Operations per second" /><g clip-path={clip}>{bars}</g></>;
+}
+
+const panels = [[Operations, 190], [WriteLatency, 130], [Lag, 110], [Throughput, 90]] as const;
+const panelGap = 40;
+
+function readAt(t: Data, at: number): Reading {
+  const rows: Reading["rows"] = t.faults.filter((f) => f.from <= at && at < f.to).slice(0, 6).map((f) => [f.kind, f.what]);
+  const bucket = t.buckets[Math.floor(at / t.width)];
+  if (bucket) {
+    const [p50, , p99] = bucket.writes, [medianLag, maxLag] = bucket.resolved_lag;
+    rows.push(["operations per second", digits(rate(t, bucket.outcomes))]);
+    for (const outcome of [1, 2]) if (bucket.outcomes[outcome]) rows.push([outcomes[outcome][0], count(bucket.outcomes[outcome])]);
+    if (maxLag !== null) rows.push(["lag p50 / max", `${time(medianLag)} / ${time(maxLag)}`]);
+    if (p50 !== null) rows.push(["writes p50 / p99", `${time(p50)} / ${time(p99)}`]);
+  }
+  return { at, title: `${at.toFixed(1)} s`, rows };
+}
+
+function BucketTable({ t }: { t: Data }) {
+  const columns = (field: keyof Data["buckets"][number], names: string[]) => names.map((name, k): Column<number> => [name, (i) => t.buckets[i][field][k]]);
+  return (
+    <DataTable
+      rows={[...t.buckets.keys()]}
+      columns={[
+        ["from (s)", (i) => i * t.width, digits],
+        ...columns("outcomes", ["succeeded", "failed", "unknown"]),
+        ...columns("writes", ["writes p50 (s)", "p95", "p99", "max"]),
+        ...columns("resolved_lag", ["lag p50 (s)", "lag max (s)"]),
+      ]}
+    />
+  );
+}
+
+export function Timeline({ timeline: t, operations }: { timeline: Data; operations: number }) {
+  const [zoomed, setZoomed] = useState<[from: number, to: number]>();
+  const clipID = useId(), clip = `url(#${clipID})`;
+  const faults = t.faults.toSorted((a, b) => a.from - b.from), lanes = lanesOf(faults);
+  // Clients stop when the faults heal, so the default view ends shortly after that.
+  const [from, to] = zoomed ?? [Math.min(0, faults[0]?.from ?? 0), Math.min(t.to, 1.03 * t.healed)];
+  const top = 8, belowLanes = top + lanes.length * laneHeight;
+  const panelTop = (i: number) => belowLanes + 32 + sum(panels.slice(0, i), ([, h]) => h + panelGap);
+  const bottom = panelTop(panels.length) - panelGap, height = bottom + 26;
+  const sampled = t.dots?.length ?? 0;
+
+  function draw(width: number) {
+    const box = { left: 50, right: width - 38, top, bottom };
+    const x = linear(from, to, box.left, box.right);
+    const label = `Timeline: ${plural(faults.length, "fault")}, ${plural(operations, "operation")}`;
+    return (
+      <Plot {...{ label, width, height, box, x }} read={(at) => readAt(t, at)} stops={t.buckets.map((_, i) => i * t.width)} zoom={(a, b) => setZoomed([a, b])}>
+        <clipPath id={clipID}><rect x={box.left} width={box.right - box.left} height={height} /></clipPath>
+        <g clip-path={clip}>
+          {mergeOverlapping(faults).map((s) => <rect class="faulty" x={x(s.from)} width={x(s.to) - x(s.from)} y={belowLanes} height={bottom - belowLanes} />)}
+          {lanes.map((spans, i) => <Lane {...{ spans, x, box }} y={top + i * laneHeight} />)}
+          {t.healed < t.to && (
+            <>
+              <line class="cursor" x1={x(t.healed)} x2={x(t.healed)} y1={belowLanes} y2={bottom} />
+              <text x={x(t.healed) - 4} y={belowLanes + 12} text-anchor="end">{faults.length ? "all healed" : "clients stop"}</text>
+            </>
+          )}
+        </g>
+        {panels.map(([Content, h], i) => <Content {...{ t, x, clip }} box={{ ...box, top: panelTop(i), bottom: panelTop(i) + h }} />)}
+        <Ticks box={box} x={x} format={(v) => `${Number(v.toFixed(3))} s`} />
+      </Plot>
+    );
+  }
+
+  return (
+    <Card id="timeline" title="Timeline" about="Times are in seconds since the workload started. Faults are at the top, and their effects on clients are below. Drag to zoom in.">
+      <div class="spread">
+        <Legend entries={[...outcomes, ["read", "soft"], ["write", "soft", "square"]]} />
+        {zoomed && <button class="small" onClick={() => setZoomed(undefined)}>Reset zoom</button>}
+      </div>
+      <Figure>{draw}</Figure>
+      {sampled < operations && <p class="note">The chart shows {count(sampled)} of {count(operations)} operations: for each moment the fastest, the slowest and a few in between.</p>}
+      <BucketTable t={t} />
+      {faults.length > 0 && <DataTable title="Show the faults as a table" rows={faults} columns={[["fault", (f) => f.kind], ["from (s)", (f) => f.from], ["to (s)", (f) => f.to], ["details", (f) => f.what]]} />}
+    </Card>
+  );
+}

@@ -1,0 +1,148 @@
+// The JSON of a report. The Go types in package sim/report document each field. Times are in seconds.
+
+export interface Report {
+  name: string;
+  question?: string;
+  scenario?: string;
+  program: string;
+  live?: boolean;
+  missing?: string[];
+  runs: Run[];
+  omitted?: number;
+  omitted_failed?: number;
+}
+
+export type Outcome = "passed" | "safety" | "unpromised" | "liveness" | "expectation" | "unchecked";
+
+export interface Run {
+  seed: number;
+  variant?: { name: string; value: string }[];
+  outcome: Outcome;
+  message?: string;
+  replay: string;
+  digest?: string;
+  simulated?: number;
+  took: number;
+  events?: number;
+  operations: number;
+  nodes: number;
+  failure?: Failure;
+  verdicts: Verdict[];
+  properties: { name: string; checked: number; violations: number; message?: string }[];
+  level: string[] | null;
+  metrics: Measurement[] | null;
+  refusals?: { kind: string; region: string; reason: string; count: number }[];
+  denied?: string[];
+  notes?: string[];
+
+  timeline?: Timeline;
+  freshness?: { overall: Curve; pairs: (Curve & RegionPair)[] };
+  staleness?: { reads: number; ages: number[]; older: number[]; missed: [writes: number, reads: number][] };
+  propagation?: { writes: number; nodes: number; points: number[][]; pairs: (RegionPair & { cases: number; p50: number; p99: number; max: number })[] };
+  latencies?: Latency[];
+  traffic?: { writes: number; by_class: (Flow & { class: string })[]; by_regions: (Flow & RegionPair)[] };
+  clocks?: { max_skew: number; at: number[] | null; nodes: { node: string; errors: number[] }[] };
+  keys?: Key[];
+}
+
+export interface Failure {
+  violates: string;
+  expected?: boolean;
+  sentence: string;
+  size: string;
+  replay: string;
+  diagram?: string;
+  notes?: string[];
+  turning_point?: string;
+  chances?: { from: number; failed: number; runs: number }[];
+}
+
+export interface Verdict {
+  text: string;
+  verb: "always" | "never" | "sometimes" | "expect" | "measure";
+  subject: string;
+  holds: boolean;
+  not_checked?: boolean;
+  message: string;
+  note?: string;
+  checked?: number;
+  violations?: number;
+  first?: string;
+  metrics?: Measurement[];
+}
+
+export interface Measurement {
+  name: string;
+  value: number;
+  unit: "s" | "share" | "B" | "";
+  of?: number;
+  description?: string;
+}
+
+export interface Timeline {
+  to: number;
+  healed: number;
+  faults: Fault[];
+  dots: [start: number, latency: number, kind: number, outcome: number][] | null;
+  width: number;
+  buckets: { outcomes: number[]; writes: (number | null)[]; resolved_lag: (number | null)[] }[];
+}
+
+export interface Fault {
+  kind: string;
+  from: number;
+  to: number;
+  what: string;
+}
+
+export interface RegionPair {
+  from: string;
+  to: string;
+}
+
+export interface Curve {
+  reads: number;
+  points?: FreshnessPoint[];
+  p90: number | null;
+  p99: number | null;
+  p999: number | null;
+}
+
+export interface FreshnessPoint {
+  after: number;
+  reads: number;
+  fresh: number;
+  fit: number;
+  predicted?: number;
+}
+
+export interface Latency {
+  kind: "put" | "delete" | "get" | "list";
+  region?: string;
+  count: number;
+  times: number[];
+}
+
+interface Flow {
+  messages: number;
+  bytes: number;
+}
+
+export interface Key {
+  name: string;
+  versions: number;
+  violates?: string;
+  at: number;
+  span: number;
+  events: KeyEvent[];
+}
+
+export interface KeyEvent {
+  node: string;
+  kind: Latency["kind"] | "held";
+  at: number;
+  until: number;
+  version: number;
+  session: number;
+  in_witness?: boolean;
+}
