@@ -64,27 +64,27 @@ install: build ## the binary and its bash completion, below PREFIX=/usr/local
 	bin/hearsay completion bash > $(DESTDIR)$(PREFIX)/share/bash-completion/completions/hearsay
 
 SITE ?= out/site
-PAGE_MODULES := sim/web/node_modules/.package-lock.json
-.PHONY: site page page-test page-bench
+WEB_MODULES := sim/web/node_modules/.package-lock.json
+.PHONY: site web web-test web-bench
 
 site: engine ## the lessons for any static host, into SITE=out/site
 	@$(call need,node,nodejs)
 	node sim/web/site.js $(SITE)
 
-page: $(PAGE_MODULES) ## sim/web/dist, after a change of the page's source
+web: $(WEB_MODULES) ## rebuild sim/web/dist after a change to the web app
 	cd sim/web && npm run build
 
-page-test: $(PAGE_MODULES) build site ## the page in Chromium; SHOTS=/some/folder keeps screenshots
+web-test: $(WEB_MODULES) build site ## test the web app in Chromium; SHOTS=/some/directory keeps screenshots
 	@$(call need,chromium,chromium)
-	rm -rf .cache/page && cd sim/web && DIST=../../.cache/page npm run build
-	@diff -rq -x engine.wasm -x lessons.json .cache/page sim/web/dist || { echo "sim/web/dist does not match its source: run make page" >&2; exit 1; }
+	rm -rf .cache/web && cd sim/web && DIST=../../.cache/web npm run build
+	@diff -rq -x engine.wasm -x lessons.json .cache/web sim/web/dist || { echo "sim/web/dist does not match its source: run make web" >&2; exit 1; }
 	SITE=$(SITE) node --test --test-concurrency=1 --test-reporter=spec sim/web/test/*.test.js
 
-page-bench: $(PAGE_MODULES) build ## how fast the page loads and draws
+web-bench: $(WEB_MODULES) build ## measure how fast the web UI loads and draws
 	@$(call need,chromium,chromium)
 	node --test --test-reporter=spec sim/web/test/bench.js
 
-$(PAGE_MODULES): sim/web/package-lock.json
+$(WEB_MODULES): sim/web/package-lock.json
 	@$(call need,npm,npm)
 	cd sim/web && npm ci --ignore-scripts
 
@@ -123,7 +123,7 @@ cluster-test: build ## such a cluster under faults; starts a container engine if
 test: $(GOTESTSUM) ## the quick tests, which need only Go; ARGS="-run TestName"
 	$(TEST) -short ./... $(ARGS)
 
-test-all: test test-long page-test ## every test: adds the long forms, real clients, Chromium, mutants and models
+test-all: test test-long web-test ## every test: adds the long forms, real clients, Chromium, mutants and models
 
 test-long: $(GOTESTSUM) test-programs ## only the Go tests that 'make test' skips or shortens; DIRS="gossip sim"
 	tests=$$(.ci/long-tests $(DIRS)) && $(TEST) $$tests $(ARGS)
