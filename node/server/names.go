@@ -3,7 +3,7 @@ package server
 import (
 	"cmp"
 
-	lru "github.com/hashicorp/golang-lru"
+	lru "github.com/hashicorp/golang-lru/v2"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
@@ -13,13 +13,15 @@ import (
 
 // nodeNames maps the ids of nodes to their names and regions. It keeps nodes that are unreachable or
 // were removed, because logs and stored writes still refer to them. It is safe for concurrent use.
-type nodeNames struct{ cache *lru.Cache }
+type nodeNames struct {
+	cache *lru.Cache[store.NodeID, gossip.Peer]
+}
 
 // maxNames is several times the size of the largest cluster. The least recently used name is dropped.
 const maxNames = 8192
 
 func newNodeNames() nodeNames {
-	cache, err := lru.New(maxNames)
+	cache, err := lru.New[store.NodeID, gossip.Peer](maxNames)
 	if err != nil {
 		panic(err) // the size is positive
 	}
@@ -31,7 +33,7 @@ func (n nodeNames) add(p gossip.Peer) { n.cache.Add(p.ID, p) }
 // lookup returns the node with this id. The name and the region of an unknown node are empty.
 func (n nodeNames) lookup(id store.NodeID) gossip.Peer {
 	if p, known := n.cache.Get(id); known {
-		return p.(gossip.Peer)
+		return p
 	}
 	return gossip.Peer{ID: id}
 }

@@ -68,8 +68,7 @@ func (s *Server) describeEntry(v *kv.View, e *store.Entry) *client.HeldEntry {
 		held.Path, held.Arrived = client.WrittenHere, held.Write.At
 		return held
 	}
-	if last, known := s.arrivals.Get(e.Key); known && last.(node.Arrival).Version == e.Version {
-		a := last.(node.Arrival)
+	if a, known := s.arrivals.Get(e.Key); known && a.Version == e.Version {
 		held.Path, held.OutOfOrder, held.From = string(a.Via.Path), a.Via.OutOfOrder, s.names.label(a.Via.From)
 		held.Arrived = time.Unix(0, a.Wall).UTC()
 	}

@@ -18,7 +18,7 @@ import (
 	"sync"
 	"time"
 
-	lru "github.com/hashicorp/golang-lru"
+	lru "github.com/hashicorp/golang-lru/v2"
 	"go.uber.org/zap"
 
 	"hearsay/gossip"
@@ -31,6 +31,7 @@ import (
 	"hearsay/node/server/admin"
 	"hearsay/node/server/api"
 	"hearsay/node/server/record"
+	"hearsay/store"
 	"hearsay/store/pebblestore"
 )
 
@@ -53,7 +54,7 @@ type Server struct {
 	transport   *transport.Transport
 
 	names    nodeNames
-	arrivals *lru.Cache // the last node.Arrival of each key, for /admin/v1/why
+	arrivals *lru.Cache[store.Key, node.Arrival] // the last node.Arrival of each key, for /admin/v1/why
 	metrics  *metrics
 	log      *zap.Logger
 
@@ -105,7 +106,7 @@ func Open(cfg Config) (*Server, error) {
 	s.life.closeOnce = sync.OnceValue(s.close)
 	s.metrics = newMetrics(s)
 	var err error
-	if s.arrivals, err = lru.New(maxArrivals); err != nil {
+	if s.arrivals, err = lru.New[store.Key, node.Arrival](maxArrivals); err != nil {
 		return nil, fmt.Errorf("open node: %w", err)
 	}
 	opened := make(chan error, 1)

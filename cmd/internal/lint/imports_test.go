@@ -28,7 +28,7 @@ const (
 	btree      = "github.com/tidwall/btree"
 	hdr        = "github.com/HdrHistogram/hdrhistogram-go"
 	cobra      = "github.com/spf13/cobra"
-	lru        = "github.com/hashicorp/golang-lru"
+	lru        = "github.com/hashicorp/golang-lru/v2"
 	memberlist = "github.com/hashicorp/memberlist"
 	memlimit   = "github.com/KimMachineGun/automemlimit"
 	msgpack    = "github.com/vmihailenco/msgpack/v5"

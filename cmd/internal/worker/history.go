@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hashicorp/golang-lru/v2/simplelru"
+
 	"hearsay/store"
 )
 
@@ -22,8 +24,8 @@ const (
 // A history remembers what each request has read and who wrote each version, and finds anomalies in that. It is
 // not safe for concurrent use.
 type history struct {
-	requests *cache[string, *activity] // by Request.ID
-	writers  *cache[store.Version, writer]
+	requests *simplelru.LRU[string, *activity] // by Request.ID
+	writers  *simplelru.LRU[store.Version, writer]
 	gaps     map[string]bool // those that were reported
 	deliver  func(Anomaly)
 }
@@ -58,7 +60,7 @@ type injected struct {
 
 func newHistory(deliver func(Anomaly)) *history {
 	return &history{
-		requests: newCache[string, *activity](maxRequests), writers: newCache[store.Version, writer](maxWriters),
+		requests: newLRU[string, *activity](maxRequests), writers: newLRU[store.Version, writer](maxWriters),
 		gaps: make(map[string]bool), deliver: deliver,
 	}
 }
@@ -66,13 +68,13 @@ func newHistory(deliver func(Anomaly)) *history {
 // activity returns that of r. Calls outside requests have nothing in common, so each gets a new one.
 func (h *history) activity(r *Request) *activity {
 	if r != nil {
-		if a, ok := h.requests.get(r.ID); ok {
+		if a, ok := h.requests.Get(r.ID); ok {
 			return a
 		}
 	}
 	a := &activity{seen: make(map[namespacedKey]*store.Entry)}
 	if r != nil {
-		h.requests.add(r.ID, a)
+		h.requests.Add(r.ID, a)
 	}
 	return a
 }
@@ -170,7 +172,7 @@ func (h *history) describeList(c *Call, r Read) string {
 // write takes a write that has replaced an entry, which may be nil. Only a request that has read an older
 // version and then puts a value can lose an update, so a blind write is never reported.
 func (h *history) write(c *Call, replaced, written *store.Entry) {
-	h.writers.add(written.Version, writer{c.Request, c.Test, time.Now()})
+	h.writers.Add(written.Version, writer{c.Request, c.Test, time.Now()})
 	a, key := h.activity(c.Request), namespacedKey{c.Namespace, c.Keys[0]}
 	seen, wasRead := a.seen[key]
 	delete(a.seen, key)
@@ -216,13 +218,13 @@ func (h *history) checkDuplicate(c *Call, a *activity) {
 
 // request returns the request that wrote e, or nil.
 func (h *history) request(e *store.Entry) *Request {
-	w, _ := h.writers.get(versionOf(e))
+	w, _ := h.writers.Get(versionOf(e))
 	return w.request
 }
 
 // writer names the writer of e in a text about c.
 func (h *history) writer(c *Call, e *store.Entry) string {
-	w, known := h.writers.get(versionOf(e))
+	w, known := h.writers.Get(versionOf(e))
 	switch {
 	case !known || w.request == nil && w.test == "":
 		return "another client"

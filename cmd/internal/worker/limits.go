@@ -68,7 +68,7 @@ func (l *limiter) admit(c *Call, h *history) error {
 
 // admitWrite applies the limit of one write a second to a write that replaces an entry.
 func (l *limiter) admitWrite(c *Call, replaced *store.Entry, h *history) error {
-	w, ok := h.writers.get(versionOf(replaced))
+	w, ok := h.writers.Get(versionOf(replaced))
 	if c.Request == nil || !ok || w.request == nil || time.Since(w.at) >= time.Second || w.at.Before(l.settled[c.Storage]) {
 		return nil
 	}

@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hashicorp/golang-lru/simplelru"
+	"github.com/hashicorp/golang-lru/v2/simplelru"
 
 	"hearsay/node/profile"
 	"hearsay/node/server/api"
@@ -54,11 +54,11 @@ type tickets struct {
 	close    context.CancelFunc
 
 	mu      sync.Mutex
-	waiting *cache[string, chan *announcement]
+	waiting *simplelru.LRU[string, chan *announcement]
 }
 
 func newTickets(reserved string) *tickets {
-	t := &tickets{reserved: reserved, waiting: newCache[string, chan *announcement](maxTickets)}
+	t := &tickets{reserved: reserved, waiting: newLRU[string, chan *announcement](maxTickets)}
 	t.closed, t.close = context.WithCancel(context.Background())
 	return t
 }
@@ -67,13 +67,13 @@ func newTickets(reserved string) *tickets {
 func (t *tickets) channel(ticket string) chan *announcement {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	c, ok := t.waiting.get(ticket)
+	c, ok := t.waiting.Get(ticket)
 	if ok {
-		t.waiting.remove(ticket)
+		t.waiting.Remove(ticket)
 		return c
 	}
 	c = make(chan *announcement, 2) // two announcements with one ticket must not block
-	t.waiting.add(ticket, c)
+	t.waiting.Add(ticket, c)
 	return c
 }
 
@@ -175,22 +175,11 @@ func unescapeHeader(r *http.Request, name string) string {
 	return text
 }
 
-// A cache is a map that forgets its least recently used keys. It is not safe for concurrent use.
-type cache[K comparable, V any] struct{ lru *simplelru.LRU }
-
-func newCache[K comparable, V any](size int) *cache[K, V] {
-	lru, err := simplelru.NewLRU(size, nil)
+// newLRU returns a cache that evicts the least recently used key. It is not safe for concurrent use.
+func newLRU[K comparable, V any](size int) *simplelru.LRU[K, V] {
+	lru, err := simplelru.NewLRU[K, V](size, nil)
 	if err != nil {
-		panic("worker: " + err.Error())
+		panic(err) // the size is a positive constant
 	}
-	return &cache[K, V]{lru}
-}
-
-func (c *cache[K, V]) add(key K, value V) { c.lru.Add(key, value) }
-func (c *cache[K, V]) remove(key K)       { c.lru.Remove(key) }
-
-func (c *cache[K, V]) get(key K) (V, bool) {
-	found, _ := c.lru.Get(key)
-	value, ok := found.(V)
-	return value, ok
+	return lru
 }
