@@ -37,6 +37,7 @@ const (
 	prometheus = "github.com/prometheus/client_golang"
 	rapid      = "pgregory.net/rapid"
 	sockaddr   = "github.com/hashicorp/go-sockaddr"
+	sqlite     = "modernc.org/sqlite"
 	yaml       = "github.com/goccy/go-yaml"
 	xsync      = "golang.org/x/sync"
 	zap        = "go.uber.org/zap"
@@ -142,8 +143,7 @@ var mayImport = map[string]importRule{
 		external: []string{"github.com/tidwall/btree"},
 	},
 
-	"cmd/internal/migrate/sqlite": {},
-	"cmd/internal/migrate":        {internal: []string{"cmd/internal/migrate/sqlite", "store", "node", "node/kv"}},
+	"cmd/internal/migrate": {internal: []string{"store", "node", "node/kv"}, external: []string{sqlite}},
 
 	"cmd/internal/experiment": {internal: []string{"sim", "sim/consistency", "sim/explain", "sim/explore", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/web"}},
 	"cmd/internal/calibrate":  {internal: []string{"cmd/internal/experiment", "node/wan", "sim", "sim/scenario"}},

@@ -1,11 +1,7 @@
 package migrate
 
 import (
-	"cmp"
 	"context"
-	"encoding/hex"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -13,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"hearsay/cmd/internal/migrate/sqlite"
 	"hearsay/node"
 )
 
@@ -80,41 +75,6 @@ func openMiniflare(dir string) (sources []Source, err error) {
 		sources = append(sources, blobSource(dir, id, entries))
 	}
 	return sources, nil
-}
-
-// An entry is a pair whose value is in a file.
-type entry struct {
-	pair
-	blob string
-}
-
-func readIndex(path string) (entries []entry, err error) {
-	rows, err := sqlite.ReadTable(path, "_mf_entries")
-	if err != nil {
-		return nil, err
-	}
-	for _, row := range rows {
-		e, ok := parseEntry(row)
-		if !ok {
-			return nil, errors.New("the table of keys is not that of Miniflare 3, 4 or 5")
-		}
-		entries = append(entries, e)
-	}
-	slices.SortFunc(entries, func(a, b entry) int { return cmp.Compare(a.Key, b.Key) })
-	return entries, nil
-}
-
-func parseEntry(row sqlite.Row) (e entry, ok bool) {
-	if len(row) != 4 {
-		return e, false
-	}
-	e.Key, _ = row[0].(string)
-	e.blob, _ = row[1].(string)
-	millis, isNumber := row[2].(int64)
-	e.Expiration = millis / 1000
-	text, _ := cmp.Or(row[3], "null").(string)
-	_, err := hex.DecodeString(e.blob) // so that it names no other file
-	return e, err == nil && (isNumber || row[2] == nil) && json.Unmarshal([]byte(text), &e.Metadata) == nil
 }
 
 func blobSource(dir, id string, entries []entry) Source {

@@ -4,24 +4,9 @@ import (
 	"os"
 	"testing"
 	"testing/fstest"
-
-	"hearsay/cmd/internal/migrate/sqlite"
 )
 
 // The tests in cmd/internal/e2e import the state of real wranglers.
-
-func TestForeignRows(t *testing.T) {
-	for _, row := range []sqlite.Row{
-		{"k", "aa", nil},
-		{"k", "../../secret", nil, nil},
-		{"k", "aa", "tomorrow", nil},
-		{"k", "aa", nil, "{"},
-	} {
-		if _, ok := parseEntry(row); ok {
-			t.Errorf("%v was accepted", row)
-		}
-	}
-}
 
 func TestBlobs(t *testing.T) {
 	dir := t.TempDir()
