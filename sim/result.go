@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/node/profile"
 	"hearsay/sim/consistency"
 )
@@ -52,17 +53,17 @@ type Stats struct {
 	Corrupted                         uint64               // and refused by the receiver
 	LostAtFullInbox                   uint64               // inputs that found an inbox full
 	Duplicated, Received              uint64
-	Applied                           uint64 // entries that reached a node in batches and pages
-	Unsynced                          uint64 // steps after which something was not synced
-	RolledBack                        uint64 // writes that a crash took back
-	FailedSyncs                       uint64 // commits that failed and ended a node
-	StepsSurvived, StepsLost          uint64 // open steps that a crash left on the disk, or did not
-	LargeValues, Chunks               uint64 // values that were staged, and chunks of them that others fetched
-	BucketChecks                      uint64 // comparisons of all buckets of two machines
-	StableAdvances                    int    // how often the stable timestamp rose
-	Collected                         int    // entries, by all machines
-	LongestInbox                      int    // the longest that an inbox was
-	Faults                            [faultKinds]uint64
+	Applied                           uint64            // entries that reached a node in batches and pages
+	Unsynced                          uint64            // steps after which something was not synced
+	RolledBack                        uint64            // writes that a crash took back
+	FailedSyncs                       uint64            // commits that failed and ended a node
+	StepsSurvived, StepsLost          uint64            // open steps that a crash left on the disk, or did not
+	LargeValues, Chunks               uint64            // values that were staged, and chunks of them that others fetched
+	BucketChecks                      uint64            // comparisons of all buckets of two machines
+	StableAdvances                    int               // how often the stable timestamp rose
+	Collected                         int               // entries, by all machines
+	LongestInbox                      int               // the longest that an inbox was
+	Faults                            map[string]uint64 // by the name of the fault
 	ClustersCreated                   uint64            // the first one, and one for each recovery
 	Restored, Copied, StaleDisksFound uint64            // disks that were put back, and that were copied; and nodes that ended for either
 	NodeEvents                        map[string]uint64 // of all nodes, by name
@@ -207,9 +208,9 @@ func (r *Result) topology() string {
 
 func (s *Stats) faults() string {
 	var parts []string
-	for kind, n := range s.Faults {
-		if n > 0 {
-			parts = append(parts, fmt.Sprintf("%v %d", FaultKind(kind), n))
+	for _, name := range fault.Names() {
+		if n := s.Faults[name]; n > 0 {
+			parts = append(parts, fmt.Sprintf("%s %d", name, n))
 		}
 	}
 	if parts == nil {

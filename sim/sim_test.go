@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/node/profile"
 	"hearsay/sim"
 	"hearsay/sim/engine"
@@ -34,7 +35,7 @@ func seedConfig(seed uint64) sim.Config {
 }
 
 func TestSeeds(t *testing.T) {
-	var all sim.Stats
+	all := sim.Stats{Faults: map[string]uint64{}}
 	var failed, downgraded, unconfirmed uint64 // fetches
 	if *seeds < 1 {
 		t.Fatalf("-seeds is %d, want at least 1", *seeds)
@@ -47,8 +48,8 @@ func TestSeeds(t *testing.T) {
 		if r.Violation != nil {
 			t.Errorf("%v\nreplay: %s", r.Violation, r.Command())
 		}
-		for kind, n := range r.Stats.Faults {
-			all.Faults[kind] += n
+		for name, n := range r.Stats.Faults {
+			all.Faults[name] += n
 		}
 		all.RolledBack += r.Stats.RolledBack
 		all.FailedSyncs += r.Stats.FailedSyncs
@@ -76,9 +77,9 @@ func TestSeeds(t *testing.T) {
 		return // too few to expect everything
 	}
 	// What never happens proves nothing.
-	for kind, n := range all.Faults {
-		if n == 0 && sim.FaultKind(kind) < sim.BitRot {
-			t.Errorf("no seed had a fault of the kind %v", sim.FaultKind(kind))
+	for _, spec := range sim.RandomFaults() {
+		if name := spec.Kind().Name; all.Faults[name] == 0 {
+			t.Errorf("no seed had the fault %s", name)
 		}
 	}
 	for _, sometimes := range []struct {
@@ -179,11 +180,11 @@ func TestValidate(t *testing.T) {
 		{"more regions than nodes", sim.Config{Nodes: 3, Regions: 4}, "Regions"},
 		{"negative span", sim.Config{For: -1}, "For"},
 		{"too few keys", sim.Config{Keys: 1}, "Keys"},
-		{"a fault of no machine", sim.Config{Nodes: 3, Faults: []sim.Fault{{A: []int{3}}}}, "machine 3"},
-		{"a wipe of nobody", sim.Config{Faults: []sim.Fault{{Kind: sim.Wipe}}}, "a wipe of no machine"},
-		{"a loss of all messages", sim.Config{Faults: []sim.Fault{{Kind: sim.Loss}}}, ""},
-		{"a fault that ends before it begins", sim.Config{Faults: []sim.Fault{{ID: 5, For: -1}}}, "fault 5"},
-		{"a fault of no kind", sim.Config{Faults: []sim.Fault{{Kind: 200}}}, "kind"},
+		{"a fault of no machine", sim.Config{Nodes: 3, Faults: []sim.Fault{{Spec: fault.ProcCrash{}, On: []int{3}}}}, "machine 3"},
+		{"a wipe of nobody", sim.Config{Faults: []sim.Fault{{Spec: fault.ProcWipe{}}}}, "proc.wipe affects nodes"},
+		{"a loss of all messages", sim.Config{Faults: []sim.Fault{{Spec: fault.NetLoss{Probability: 0.1}}}}, ""},
+		{"a fault that ends before it begins", sim.Config{Faults: []sim.Fault{{ID: 5, Spec: fault.NetCut{}, For: -1}}}, "negative"},
+		{"a fault without a spec", sim.Config{Faults: []sim.Fault{{}}}, "Spec"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

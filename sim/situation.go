@@ -3,6 +3,8 @@ package sim
 import (
 	"slices"
 	"time"
+
+	"hearsay/node/fault"
 )
 
 // A situation is a set of faults that are timed to hit one rule of the protocol in an otherwise
@@ -41,9 +43,9 @@ func (cfg Config) lateJoin(newcomer int) []Fault {
 	cutAt := joinAt + Between(Rand(cfg.Seed, "late join cut"), cfg.For/5, cfg.For*2/5)
 	end := cutAt + cfg.For/6
 	return []Fault{
-		{ID: situationID, Kind: Join, For: joinAt, A: []int{newcomer}},
-		{ID: situationID + 1, Kind: EpochLoss, At: joinAt, For: end - joinAt, A: cfg.otherMachines(nil), B: cfg.otherMachines(informed), Permille: 1000},
-		{ID: situationID + 2, Kind: CutRegion, At: cutAt, For: end - cutAt, A: informed},
+		{ID: situationID, Spec: fault.MemberJoin{}, For: joinAt, On: []int{newcomer}},
+		{ID: situationID + 1, Spec: fault.NetEpochLoss{Probability: 1}, At: joinAt, For: end - joinAt, From: cfg.otherMachines(nil), To: cfg.otherMachines(informed)},
+		{ID: situationID + 2, Spec: fault.NetIsolate{}, At: cutAt, For: end - cutAt, On: informed},
 	}
 }
 
@@ -67,13 +69,13 @@ func (cfg Config) partitionedHolders() []Fault {
 		others := cfg.otherMachines(holder)
 		at := from + Between(rand("holder cut at"), 0, faultInterval/4)
 		plan = append(plan,
-			Fault{ID: id, Kind: CutRegion, At: at, For: holderPartition, A: holder},
-			Fault{ID: id + 1, Kind: Drift, At: at, For: holderPartition, A: holder, Amount: -holderDrift},
-			Fault{ID: id + 2, Kind: Drift, At: at, For: holderPartition, A: others, Amount: holderDrift},
+			Fault{ID: id, Spec: fault.NetIsolate{}, At: at, For: holderPartition, On: holder},
+			Fault{ID: id + 1, Spec: fault.ClockDrift{Rate: fault.Gaining(-holderDrift)}, At: at, For: holderPartition, On: holder},
+			Fault{ID: id + 2, Spec: fault.ClockDrift{Rate: fault.Gaining(holderDrift)}, At: at, For: holderPartition, On: others},
 		)
 		if Happens(rand("grantors restart"), 500) {
 			down := Between(rand("grantors down for"), time.Millisecond, 50*time.Millisecond)
-			plan = append(plan, Fault{ID: id + 3, Kind: Crash, At: at, For: down, A: cfg.possibleGrantors(holder[0]), Permille: Abrupt})
+			plan = append(plan, Fault{ID: id + 3, Spec: fault.ProcCrash{Abrupt: true}, At: at, For: down, On: cfg.possibleGrantors(holder[0])})
 		}
 	}
 	return plan

@@ -237,8 +237,8 @@ func readCases(path string, seed uint64, values map[string]string) ([]*scenario.
 
 func newFaultPlan(c *scenario.Case, target string) faultPlan {
 	can := live.Check(c.Config)
-	if target == "dev" && len(can.Refused) == 0 {
-		if err := live.CheckFaults(c.Config, supportedInDev); err != nil {
+	for _, f := range c.Config.Faults {
+		if err := supportedInDev(f.Named(nil)); target == "dev" && len(can.Refused) == 0 && err != nil {
 			can.Refused = []string{err.Error()}
 		}
 	}

@@ -144,7 +144,7 @@ func TestChaosDryRun(t *testing.T) {
 	}
 	for name, want := range map[string]string{
 		"deleted-keys-come-back":        "store.gc_min_age is 2s",
-		"false-suspicions":              "false suspicion",
+		"false-suspicions":              "member.suspect",
 		"packet-loss":                   "TCP",
 		"power-cut-before-sync":         "only a power cut does",
 		"random-faults-on-200-nodes":    "want at most 30",

@@ -68,7 +68,7 @@ same run.
 
 Given a SCENARIO, which is a YAML file, the command runs all of its variants and seeds.
 'hearsay sim init' writes a scenario to start from, sim/scenarios has more examples, and
-sim/scenario/REFERENCE.md describes the format.
+docs/scenarios.md describes the format.
 
 --report out/report.html writes an HTML report that works offline. If a run fails, the report
 explains its smallest reproduction, which takes up to a minute per failure. The raw data goes

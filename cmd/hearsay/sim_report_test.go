@@ -58,7 +58,7 @@ func TestReportInBrowser(t *testing.T) {
 	if r := hearsay(t, replay[1:]...); replay[0] != "bin/hearsay" || r.code != int(scenario.Safety) || !strings.Contains(r.stdout, "FAILS       {always: read_your_writes}") {
 		t.Errorf("%v: exit code %d, %s%s; want bin/hearsay and the same failure", replay, r.code, r.stdout, r.stderr)
 	}
-	b.await(t, "timeline", "crash a-1")
+	b.await(t, "timeline", "proc.crash on a-1")
 	b.await(t, "variants", "rate = 200/s")
 	b.await(t, "key-history", "a-1")
 	b.await(t, "key-history", "violates “read your writes”")

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/engine"
 	"hearsay/sim/invariant"
@@ -91,7 +92,9 @@ func BenchmarkPropagation(b *testing.B) {
 	for _, permille := range []int{0, 10} {
 		b.Run(fmt.Sprintf("loss=%d‰", permille), func(b *testing.B) {
 			cfg := sim.Config{Nodes: 10, Regions: 5, For: 60 * time.Second, Pace: 500 * time.Millisecond, Links: sim.Streams}
-			cfg.Faults = []sim.Fault{{ID: 1, Kind: sim.Loss, For: cfg.For, Permille: permille}}
+			if cfg.Faults = []sim.Fault{}; permille > 0 {
+				cfg.Faults = []sim.Fault{{ID: 1, Spec: fault.NetLoss{Probability: fault.FromPermille(permille)}, For: cfg.For}}
+			}
 			var r *sim.Result
 			for range b.N {
 				r = engine.Run(cfg, invariant.All())

@@ -7,6 +7,7 @@ import (
 	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/node"
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -43,17 +44,17 @@ func (w *World) bootstrapMachine() *machine {
 }
 
 func (w *World) isNewcomer(m *machine) bool {
-	return slices.ContainsFunc(w.faults.all, func(f sim.Fault) bool { return f.Kind == sim.Join && slices.Contains(f.A, m.index) })
+	return slices.ContainsFunc(w.faults.all, func(f sim.Fault) bool { return fault.Is[fault.MemberJoin](f.Spec) && slices.Contains(f.On, m.index) })
 }
 
 // holdBackJoining keeps those machines off that are to join later.
 func (w *World) holdBackJoining() {
 	for i, f := range w.faults.all {
-		if f.Kind != sim.Join {
+		if !fault.Is[fault.MemberJoin](f.Spec) {
 			continue
 		}
 		w.faults.active[i] = true
-		for _, m := range f.A {
+		for _, m := range f.On {
 			if w.machines[m] != w.bootstrapMachine() {
 				w.machines[m].faults.crashes++
 			}
@@ -84,7 +85,7 @@ const initInterval = time.Second
 
 // startsByInit reports whether operators create the cluster.
 func (w *World) startsByInit() bool {
-	return w.cfg.Start == sim.StartByJoining && slices.ContainsFunc(w.faults.all, func(f sim.Fault) bool { return f.Kind == sim.ConcurrentInit })
+	return w.cfg.Start == sim.StartByJoining && slices.ContainsFunc(w.faults.all, func(f sim.Fault) bool { return fault.Is[fault.ClusterInit](f.Spec) })
 }
 
 // scheduleInit has an operator run `cluster init` on m while the machines discover each other.

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 )
 
@@ -14,9 +15,9 @@ func TestConcurrentInitsCreateOneCluster(t *testing.T) {
 	for seed := range uint64(20) {
 		crashAt := time.Duration(seed) * 40 * time.Millisecond
 		r := run(sim.Config{Seed: seed, Nodes: 4, For: 4 * time.Second, Faults: []sim.Fault{
-			{ID: 1, Kind: sim.ConcurrentInit, A: []int{0, 1, 2, 3}},
-			{ID: 2, Kind: sim.Loss, For: 4 * time.Second, Permille: 300},
-			{ID: 3, Kind: sim.Crash, At: crashAt, For: 300 * time.Millisecond, A: []int{int(seed % 4)}},
+			{ID: 1, Spec: fault.ClusterInit{}, On: []int{0, 1, 2, 3}},
+			{ID: 2, Spec: fault.NetLoss{Probability: 0.3}, For: 4 * time.Second},
+			{ID: 3, Spec: fault.ProcCrash{}, At: crashAt, For: 300 * time.Millisecond, On: []int{int(seed % 4)}},
 		}})
 		if r.Violation != nil || r.Stats.ClustersCreated != 1 {
 			t.Errorf("seed %d: %d clusters, want 1: %v", seed, r.Stats.ClustersCreated, r.Violation)
@@ -31,7 +32,7 @@ func TestEmptyNodeWaitsDuringPartition(t *testing.T) {
 	refused := 0
 	r := run(sim.Config{
 		Seed: 1, Nodes: 3, For: 22 * time.Second,
-		Faults: append(apart(3, wipedAt, healedAt-wipedAt, 0), sim.Fault{ID: 1, Kind: sim.InitAgain, At: wipedAt, For: time.Second, A: []int{0}}),
+		Faults: append(apart(3, wipedAt, healedAt-wipedAt, 0), sim.Fault{ID: 1, Spec: fault.ProcWipe{Init: true}, At: wipedAt, For: time.Second, On: []int{0}}),
 		Record: func(op sim.Record) {
 			if op.Machine != 0 || op.Invoked < wipedAt+time.Second || op.Returned > healedAt {
 				return
@@ -41,8 +42,8 @@ func TestEmptyNodeWaitsDuringPartition(t *testing.T) {
 			}
 		},
 	})
-	if r.Violation != nil || r.Stats.Faults[sim.InitAgain] != 1 || r.Stats.ClustersCreated != 1 || refused == 0 {
-		t.Errorf("%d disks lost, %d clusters, %d requests refused; want 1, 1 and some: %v", r.Stats.Faults[sim.InitAgain], r.Stats.ClustersCreated, refused, r.Violation)
+	if r.Violation != nil || r.Stats.Faults["proc.wipe"] != 1 || r.Stats.ClustersCreated != 1 || refused == 0 {
+		t.Errorf("%d disks lost, %d clusters, %d requests refused; want 1, 1 and some: %v", r.Stats.Faults["proc.wipe"], r.Stats.ClustersCreated, refused, r.Violation)
 	}
 }
 
@@ -65,10 +66,10 @@ func TestRecovery(t *testing.T) {
 		slices.Sort(lost)
 		const lostAt = 10 * time.Second
 		w := newWorld(sim.Config{Seed: seed, Nodes: nodes, Start: sim.StartAsMembers, For: 20 * time.Second, Pace: 100 * time.Millisecond, Faults: []sim.Fault{
-			{ID: 1, Kind: sim.Loss, At: lostAt - time.Second, For: time.Second, Permille: 600},
-			{ID: 2, Kind: sim.LoseMajority, At: lostAt, For: time.Second, A: lost},
-			{ID: 3, Kind: sim.Loss, At: lostAt, For: 10 * time.Second, Permille: int(seed%3) * 150},
-			{ID: 4, Kind: sim.VoteCrash, At: lostAt + sim.Between(sim.Rand(seed, "crash"), 0, 8*time.Second), For: 2 * time.Second, A: othersOf(nodes, lost...)[:1]},
+			{ID: 1, Spec: fault.NetLoss{Probability: 0.6}, At: lostAt - time.Second, For: time.Second},
+			{ID: 2, Spec: fault.ClusterLoseMajority{}, At: lostAt, For: time.Second, On: lost},
+			{ID: 3, Spec: fault.NetLoss{Probability: fault.FromPermille(int(seed%3) * 150)}, At: lostAt, For: 10 * time.Second},
+			{ID: 4, Spec: fault.ProcCrashOnVote{}, At: lostAt + sim.Between(sim.Rand(seed, "crash"), 0, 8*time.Second), For: 2 * time.Second, On: othersOf(nodes, lost...)[:1]},
 		}})
 		for w.Step() {
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 )
 
@@ -40,11 +41,11 @@ func catchUp(home []int) sim.Config {
 			workload(2, catchUpBegin, 3*time.Millisecond, catchUpValue),
 			workload(0, catchUpEnd, 20*time.Millisecond, 16),
 		},
-		Faults: []sim.Fault{{ID: 1, Kind: sim.CutRegion, At: catchUpBegin, For: catchUpEnd - catchUpBegin}},
+		Faults: []sim.Fault{{ID: 1, Spec: fault.NetIsolate{}, At: catchUpBegin, For: catchUpEnd - catchUpBegin}},
 	}
 	for machine, region := range home {
 		if region == 1 {
-			cfg.Faults[0].A = append(cfg.Faults[0].A, machine)
+			cfg.Faults[0].On = append(cfg.Faults[0].On, machine)
 		}
 	}
 	for workload := range cfg.Workloads {
@@ -87,7 +88,7 @@ func TestNewWritesOvertakeCatchUp(t *testing.T) {
 			all.Set(m.Origin, m.Seq)
 		}
 		everywhere := func(there func(*machine) bool) bool {
-			for _, i := range cfg.Faults[0].A {
+			for _, i := range cfg.Faults[0].On {
 				if !there(w.machines[i]) {
 					return false
 				}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/engine"
 	"hearsay/sim/invariant"
@@ -18,7 +19,7 @@ func TestSkewedClockRefusesWrites(t *testing.T) {
 		var before, within, others, after int
 		runPassing(t, sim.Config{
 			Seed: 1, Nodes: 5, Regions: 3, For: 19 * time.Second,
-			Faults: []sim.Fault{{ID: 1, Kind: sim.ClockJump, At: from, For: until - from, A: []int{1}, Amount: amount}},
+			Faults: []sim.Fault{{ID: 1, Spec: fault.ClockStep{By: amount}, At: from, For: until - from, On: []int{1}}},
 			Trace: func(s sim.Step) {
 				switch {
 				case s.Kind != sim.NodeEvent || s.Detail != "write_accepted":
@@ -50,9 +51,9 @@ func TestCorrectedClockHasNoAftereffect(t *testing.T) {
 	}
 	for _, amount := range []time.Duration{-time.Hour, time.Hour} {
 		for seed := range uint64(4) {
-			faults := []sim.Fault{{ID: 1, Kind: sim.ClockJump, At: 9 * time.Second, For: 5 * time.Second, A: []int{1}, Amount: amount}}
+			faults := []sim.Fault{{ID: 1, Spec: fault.ClockStep{By: amount}, At: 9 * time.Second, For: 5 * time.Second, On: []int{1}}}
 			if seed%2 == 1 {
-				faults = append(faults, sim.Fault{ID: 2, Kind: sim.Crash, At: 10 * time.Second, For: time.Second, A: []int{1}})
+				faults = append(faults, sim.Fault{ID: 2, Spec: fault.ProcCrash{}, At: 10 * time.Second, For: time.Second, On: []int{1}})
 			}
 			runPassing(t, sim.Config{Seed: seed, Nodes: 5, Regions: 3, For: 19 * time.Second, Faults: faults})
 		}
@@ -67,9 +68,9 @@ func TestNodeWithClockFarAheadIsReplaced(t *testing.T) {
 		r := runPassing(t, sim.Config{
 			Seed: uint64(seed), Nodes: 5, Regions: 3, For: 18 * time.Second,
 			Faults: []sim.Fault{
-				{ID: 1, Kind: sim.CutRegion, At: 2 * time.Second, For: 9 * time.Second, A: []int{2}},
-				{ID: 2, Kind: sim.ClockJump, At: 2 * time.Second, For: 11 * time.Second, A: []int{2}, Amount: ahead},
-				{ID: 3, Kind: sim.Crash, At: 2500 * time.Millisecond, For: 500 * time.Millisecond, A: []int{2}},
+				{ID: 1, Spec: fault.NetIsolate{}, At: 2 * time.Second, For: 9 * time.Second, On: []int{2}},
+				{ID: 2, Spec: fault.ClockStep{By: ahead}, At: 2 * time.Second, For: 11 * time.Second, On: []int{2}},
+				{ID: 3, Spec: fault.ProcCrash{}, At: 2500 * time.Millisecond, For: 500 * time.Millisecond, On: []int{2}},
 			},
 		})
 		if r.Stats.DisksArchived == 0 || r.Stats.UnsharedWrites == 0 {
@@ -84,8 +85,8 @@ func TestExpiredStaysExpiredWhileADiskStalls(t *testing.T) {
 	cfg := sim.Config{Seed: 1, Nodes: 3, For: 12 * time.Second, Pace: 20 * time.Millisecond, Keys: 40}
 	for at, id := 2*time.Second, uint64(1); at < 10*time.Second; at, id = at+2*time.Second, id+2 {
 		cfg.Faults = append(cfg.Faults,
-			sim.Fault{ID: id, Kind: sim.StalledDisk, At: at, For: 1500 * time.Millisecond, A: []int{0, 1, 2}},
-			sim.Fault{ID: id + 1, Kind: sim.ClockJump, At: at + 500*time.Millisecond, For: 300 * time.Millisecond, A: []int{0}, Amount: 3 * time.Second})
+			sim.Fault{ID: id, Spec: fault.DiskStall{}, At: at, For: 1500 * time.Millisecond, On: []int{0, 1, 2}},
+			sim.Fault{ID: id + 1, Spec: fault.ClockStep{By: 3 * time.Second}, At: at + 500*time.Millisecond, For: 300 * time.Millisecond, On: []int{0}})
 	}
 	if v := engine.Run(cfg, invariant.All()).Violation; v != nil {
 		t.Error(v)
@@ -97,10 +98,10 @@ func TestExpiredStaysExpired(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates many seeds")
 	}
-	jump := sim.Fault{ID: 1, Kind: sim.ClockJump, At: 2 * time.Second, For: 4 * time.Second, A: []int{0}, Amount: 4 * time.Second}
+	jump := sim.Fault{ID: 1, Spec: fault.ClockStep{By: 4 * time.Second}, At: 2 * time.Second, For: 4 * time.Second, On: []int{0}}
 	// The clock is set right while the machine is down. When it restarts, only its disk remembers
 	// the time.
-	crash := sim.Fault{ID: 2, Kind: sim.Crash, At: 5 * time.Second, For: 1500 * time.Millisecond, A: []int{0}}
+	crash := sim.Fault{ID: 2, Spec: fault.ProcCrash{}, At: 5 * time.Second, For: 1500 * time.Millisecond, On: []int{0}}
 	for seed := range uint64(20) {
 		for _, faults := range [][]sim.Fault{{jump}, {jump, crash}} {
 			runPassing(t, sim.Config{Seed: seed, Nodes: 3, For: 10 * time.Second, Pace: 20 * time.Millisecond, Keys: 400, Faults: faults})
@@ -115,8 +116,8 @@ func TestStoppedMemberVotesAfterRestart(t *testing.T) {
 		Seed: 410400011, Nodes: 4, Absent: []int{2, 3}, For: 2812500 * time.Microsecond, MaxValue: 1,
 		Links: sim.Streams, Collection: sim.Collect, Only: []sim.OperationID{{Client: 1, Ordinal: 17}},
 		Faults: []sim.Fault{
-			{ID: 1, Kind: sim.ClockJump, At: 220 * time.Millisecond, For: time.Millisecond, A: []int{0}, Amount: 2103 * time.Millisecond},
-			{Kind: sim.Crash, At: 2456 * time.Millisecond, For: 194 * time.Millisecond, A: []int{1}},
+			{ID: 1, Spec: fault.ClockStep{By: 2103 * time.Millisecond}, At: 220 * time.Millisecond, For: time.Millisecond, On: []int{0}},
+			{Spec: fault.ProcCrash{}, At: 2456 * time.Millisecond, For: 194 * time.Millisecond, On: []int{1}},
 		},
 	})
 	if r.Stats.DisksArchived != 1 {
@@ -128,8 +129,8 @@ func TestStoppedMemberVotesAfterRestart(t *testing.T) {
 // it without them.
 func TestStoppedMemberThatNeedsASnapshotIsRemoved(t *testing.T) {
 	cfg := sim.Config{Seed: 510300056, Nodes: 3}
-	// The kinds of faults after PageLoss did not exist when this seed failed, and they prevent the stop.
-	cfg.Faults = slices.DeleteFunc(cfg.Plan(), func(f sim.Fault) bool { return f.Kind > sim.PageLoss })
+	// The later classes of faults did not exist when this seed failed, and they prevent the stop.
+	cfg.Faults = planUpTo(cfg, fault.NetSnapshotLoss{})
 	r := runPassing(t, cfg)
 	if r.Stats.Count("clock_ahead") == 0 || r.Stats.UnsharedWrites == 0 {
 		t.Errorf("%d members stopped, and backup files have %d writes, want some", r.Stats.Count("clock_ahead"), r.Stats.UnsharedWrites)
@@ -140,8 +141,8 @@ func TestStoppedMemberThatNeedsASnapshotIsRemoved(t *testing.T) {
 // it has to count as stopped.
 func TestStoppedGrantorLeaves(t *testing.T) {
 	cfg := sim.Config{Seed: 1225003483, Nodes: 6, For: 20 * time.Second}
-	// The kinds of faults after PageLoss did not exist when this seed failed.
-	cfg.Faults = slices.DeleteFunc(cfg.Plan(), func(f sim.Fault) bool { return f.Kind > sim.PageLoss })
+	// The later classes of faults did not exist when this seed failed.
+	cfg.Faults = planUpTo(cfg, fault.NetSnapshotLoss{})
 	runPassing(t, cfg)
 }
 
@@ -149,9 +150,18 @@ func TestStoppedGrantorLeaves(t *testing.T) {
 // its removal before the stopped member is gone, so a ballot for both must remove that member alone.
 func TestStoppedMemberGoesBeforeLeavingGrantor(t *testing.T) {
 	cfg := sim.Config{Seed: 2026122700065}
-	// The kinds of faults after ConcurrentInit did not exist when this seed failed.
-	cfg.Faults = slices.DeleteFunc(cfg.Plan(), func(f sim.Fault) bool { return f.Kind > sim.ConcurrentInit })
+	// The later classes of faults did not exist when this seed failed.
+	cfg.Faults = planUpTo(cfg, fault.ClusterInit{})
 	if r := runPassing(t, cfg); r.Stats.Count("clock_ahead") == 0 {
 		t.Error("no member stopped")
 	}
+}
+
+// planUpTo returns the plan of cfg without the classes of random faults that were added after last.
+func planUpTo(cfg sim.Config, last fault.Spec) []sim.Fault {
+	classes := sim.RandomFaults()
+	later := classes[slices.Index(classes, last)+1:]
+	return slices.DeleteFunc(cfg.Plan(), func(f sim.Fault) bool {
+		return slices.ContainsFunc(later, func(s fault.Spec) bool { return s.Kind() == f.Spec.Kind() })
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 )
 
@@ -14,8 +15,8 @@ func TestBlackout(t *testing.T) {
 	const nodes = 4
 	for id := range uint64(4) {
 		cfg := sim.Config{Seed: id, Nodes: nodes, For: 12 * time.Second, Faults: []sim.Fault{
-			{ID: 1, Kind: sim.Crash, At: 5 * time.Second, For: time.Second, A: []int{1, 2, 3}},
-			{ID: 2, Kind: []sim.FaultKind{sim.Crash, sim.Wipe}[id%2], At: 5 * time.Second, For: 4 * time.Second, A: []int{0}},
+			{ID: 1, Spec: fault.ProcCrash{}, At: 5 * time.Second, For: time.Second, On: []int{1, 2, 3}},
+			{ID: 2, Spec: []fault.Spec{fault.ProcCrash{}, fault.ProcWipe{}}[id%2], At: 5 * time.Second, For: 4 * time.Second, On: []int{0}},
 		}}
 		w := newWorld(cfg)
 		dark := false
@@ -32,7 +33,7 @@ func TestBlackout(t *testing.T) {
 func TestVoteCrash(t *testing.T) {
 	crashes := 0
 	for id := range uint64(8) {
-		w := newWorld(sim.Config{Seed: id, Nodes: 3, For: 8 * time.Second, Faults: []sim.Fault{{ID: id, Kind: sim.VoteCrash, For: 8 * time.Second, A: []int{1}}}})
+		w := newWorld(sim.Config{Seed: id, Nodes: 3, For: 8 * time.Second, Faults: []sim.Fault{{ID: id, Spec: fault.ProcCrashOnVote{}, For: 8 * time.Second, On: []int{1}}}})
 		times, off := 0, false
 		for w.Step() {
 			now := w.machines[1].node == nil

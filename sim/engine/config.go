@@ -37,12 +37,16 @@ func (cfg *config) remainingFaults(plan []sim.Fault) []sim.Fault {
 	}
 	var left []sim.Fault
 	for _, f := range plan {
-		a, b := slices.DeleteFunc(slices.Clone(f.A), cfg.isAbsent), slices.DeleteFunc(slices.Clone(f.B), cfg.isAbsent)
-		if len(f.A) > 0 && len(a) == 0 || len(f.B) > 0 && len(b) == 0 {
-			continue
+		remains := true
+		for _, machines := range f.Targets() {
+			if len(*machines) > 0 {
+				*machines = slices.DeleteFunc(slices.Clone(*machines), cfg.isAbsent)
+				remains = remains && len(*machines) > 0
+			}
 		}
-		f.A, f.B = a, b
-		left = append(left, f)
+		if remains {
+			left = append(left, f)
+		}
 	}
 	return left
 }

@@ -16,12 +16,12 @@ func (w *World) copyDisk(m *machine, f *sim.Fault) {
 		return other != m && w.cfg.regionOf(other.index) == w.cfg.regionOf(m.index)
 	})
 	if _, member := w.latest.epoch.Member(m.peer.ID); i < 0 || !member || len(w.latest.epoch.Members) < sim.MinNodesForCopy || m.faults.copy != nil {
-		w.deny(m, f.A, sim.ErrFaultSkipped)
+		w.deny(m, f.On, sim.ErrFaultSkipped)
 		return
 	}
 	duplicate := w.present[i]
 	if !w.survivesLossOf(m.index) || !w.survivesLossOf(duplicate.index) || !w.survivesLossOf(m.index, duplicate.index) { // the original may end too
-		w.deny(m, f.A, sim.ErrFaultSkipped)
+		w.deny(m, f.On, sim.ErrFaultSkipped)
 		return
 	}
 	w.stats.Copied++

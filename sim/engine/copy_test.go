@@ -8,6 +8,7 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/node"
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/invariant"
 )
@@ -23,15 +24,15 @@ func TestCopiedDiskIsDetected(t *testing.T) {
 		faults []sim.Fault
 	}{
 		{"beside the original", nil},
-		{"while the original is down", []sim.Fault{{ID: 2, Kind: sim.Crash, At: 2900 * time.Millisecond, For: 4 * time.Second, A: []int{1}}}},
-		{"while the original stands still", []sim.Fault{{ID: 2, Kind: sim.Suspend, At: 2900 * time.Millisecond, For: 3 * time.Second, A: []int{1}}}},
+		{"while the original is down", []sim.Fault{{ID: 2, Spec: fault.ProcCrash{}, At: 2900 * time.Millisecond, For: 4 * time.Second, On: []int{1}}}},
+		{"while the original stands still", []sim.Fault{{ID: 2, Spec: fault.ProcSuspend{}, At: 2900 * time.Millisecond, For: 3 * time.Second, On: []int{1}}}},
 		{"while the original is cut off from some", apart(5, 2900*time.Millisecond, 4*time.Second, 1, 2)},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			var copied, found uint64
 			for seed := range uint64(8) {
 				w := newWorld(sim.Config{Seed: seed, Nodes: 5, Regions: 1, For: 16 * time.Second, Faults: append([]sim.Fault{
-					{ID: 1, Kind: sim.CopyDisk, At: 3 * time.Second, For: 6 * time.Second, A: []int{1}},
+					{ID: 1, Spec: fault.ProcClone{}, At: 3 * time.Second, For: 6 * time.Second, On: []int{1}},
 				}, tt.faults...)})
 				for w.Step() {
 				}
@@ -53,9 +54,9 @@ func TestCopiedDiskIsDetected(t *testing.T) {
 func TestReconnectToOriginal(t *testing.T) {
 	for seed := range uint64(10) {
 		w := newWorld(sim.Config{Seed: seed, Nodes: 5, Regions: 1, For: 8 * time.Second, Faults: []sim.Fault{
-			{ID: 1, Kind: sim.CopyDisk, At: 3 * time.Second, For: 1500 * time.Millisecond, A: []int{1}},
-			{ID: 2, Kind: sim.FalseSuspicion, At: 2900 * time.Millisecond, For: 1500 * time.Millisecond, A: []int{1}, B: []int{4}},
-			{ID: 3, Kind: sim.SlowDisk, At: 2 * time.Second, For: 3 * time.Second, A: []int{0}, Amount: 1500 * time.Millisecond}, // so the copy is not found out
+			{ID: 1, Spec: fault.ProcClone{}, At: 3 * time.Second, For: 1500 * time.Millisecond, On: []int{1}},
+			{ID: 2, Spec: fault.MemberSuspect{}, At: 2900 * time.Millisecond, For: 1500 * time.Millisecond, On: []int{1}, By: []int{4}},
+			{ID: 3, Spec: fault.DiskSlow{By: 1500 * time.Millisecond}, At: 2 * time.Second, For: 3 * time.Second, On: []int{0}}, // so the copy is not found out
 		}})
 		for w.Step() {
 		}
@@ -80,10 +81,10 @@ func TestCopyDoesNotBlockCollection(t *testing.T) {
 	cfg := sim.Config{Seed: 7000000193, Nodes: 6, For: 16167453536, NoJitter: true, Links: sim.Streams, Collection: sim.Collect, MaxValue: 1, Absent: []int{1}}
 	cfg.Only = []sim.OperationID{{Client: 2, Ordinal: 95}, {Client: 5, Ordinal: 51}, {Client: 5, Ordinal: 63}}
 	cfg.Faults = []sim.Fault{
-		{ID: 51539607554, Kind: sim.FullDisk, At: 8674919152, For: 4857935907, A: []int{original}},
-		{ID: 8589934595, Kind: sim.CutOneWay, At: 13007966072, For: 1386273865, A: []int{3, 4, 5}, B: []int{original}},
-		{ID: 111669149699, Kind: sim.CopyDisk, At: 13595329718, For: 1286061909, A: []int{original}},
-		{ID: 3, Kind: sim.Crash, At: 13980370046, For: 1093541745, A: []int{original}},
+		{ID: 51539607554, Spec: fault.DiskFull{}, At: 8674919152, For: 4857935907, On: []int{original}},
+		{ID: 8589934595, Spec: fault.NetCut{}, At: 13007966072, For: 1386273865, From: []int{3, 4, 5}, To: []int{original}},
+		{ID: 111669149699, Spec: fault.ProcClone{}, At: 13595329718, For: 1286061909, On: []int{original}},
+		{ID: 3, Spec: fault.ProcCrash{}, At: 13980370046, For: 1093541745, On: []int{original}},
 	}
 	if v := run(cfg).Violation; v != nil {
 		t.Error(v)

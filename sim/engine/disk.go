@@ -78,15 +78,15 @@ func (w *World) keepUnsynced(m *machine, f *sim.Fault) {
 }
 
 // injectBitRot spoils one live entry of m.
-func (w *World) injectBitRot(m *machine, f *sim.Fault) {
+func (w *World) injectBitRot(m *machine, id uint64, alter bool) {
 	for i := range w.clients.keys {
-		key := w.clients.keys[(f.ID+uint64(i))%uint64(len(w.clients.keys))]
+		key := w.clients.keys[(id+uint64(i))%uint64(len(w.clients.keys))]
 		e, err := m.disk.Get(key)
 		if err != nil || e.Tombstone {
 			continue
 		}
 		w.faults.bitRot = true
-		if f.Permille == 0 {
+		if !alter {
 			m.disk.BitRot(key, nil)
 			return
 		}

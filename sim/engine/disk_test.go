@@ -4,20 +4,21 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 )
 
 // threeGrantors is a region of three grantors, one of which has the fault.
-func threeGrantors(kind sim.FaultKind, amount time.Duration) sim.Config {
+func threeGrantors(spec fault.Spec) sim.Config {
 	return sim.Config{
 		Seed: 1, Nodes: 3, Regions: 1, For: 40 * time.Second, Pace: 50 * time.Millisecond,
-		Faults: []sim.Fault{{ID: 1, Kind: kind, At: 16 * time.Second, For: 16 * time.Second, A: []int{1}, Amount: amount}},
+		Faults: []sim.Fault{{ID: 1, Spec: spec, At: 16 * time.Second, For: 16 * time.Second, On: []int{1}}},
 	}
 }
 
 // A full machine takes nothing; its region goes on without it, and it catches up.
 func TestFullDisk(t *testing.T) {
-	cfg := threeGrantors(sim.FullDisk, 0)
+	cfg := threeGrantors(fault.DiskFull{})
 	refused := 0
 	cfg.Trace = func(s sim.Step) {
 		if s.Kind == sim.Refused && s.Machine == 1 {
@@ -33,7 +34,7 @@ func TestFullDisk(t *testing.T) {
 
 // A machine whose commits are slow loses its lease, because it is late.
 func TestSlowDisk(t *testing.T) {
-	r := runPassing(t, threeGrantors(sim.SlowDisk, 2*time.Second))
+	r := runPassing(t, threeGrantors(fault.DiskSlow{By: 2 * time.Second}))
 	if s := &r.Stats; s.RegionWrites*20 < s.Acknowledged*17 {
 		t.Errorf("with one of three slow, %d of %d writes were acknowledged region, want 17 of 20 at least", s.RegionWrites, s.Acknowledged)
 	}
@@ -43,7 +44,7 @@ func TestSlowDisk(t *testing.T) {
 // there when it starts again.
 func TestFailedSync(t *testing.T) {
 	for seed := range uint64(3) {
-		cfg := threeGrantors(sim.FailedSync, 0)
+		cfg := threeGrantors(fault.DiskFsyncFail{})
 		cfg.Seed, cfg.For, cfg.Faults[0].For = seed, 24*time.Second, 3*time.Second
 		if r := runPassing(t, cfg); r.Stats.FailedSyncs != 1 {
 			t.Errorf("seed %d: %d nodes ended with a failed commit, want 1", seed, r.Stats.FailedSyncs)
@@ -65,9 +66,9 @@ func TestDeferredSyncs(t *testing.T) {
 		r := runPassing(t, sim.Config{
 			Seed: seed, Nodes: 6, For: 12 * time.Second, Pace: 20 * time.Millisecond, SyncInterval: 100 * time.Millisecond,
 			Faults: []sim.Fault{
-				{ID: 1, Kind: sim.Crash, At: 4 * time.Second, For: time.Second, A: []int{0, 1}},
-				{ID: 2, Kind: sim.Crash, At: 6 * time.Second, For: time.Second, A: []int{0, 1, 2, 3, 4, 5}},
-				{ID: 3, Kind: sim.FailedSync, At: 9 * time.Second, For: time.Second, A: []int{2, 3}},
+				{ID: 1, Spec: fault.ProcCrash{}, At: 4 * time.Second, For: time.Second, On: []int{0, 1}},
+				{ID: 2, Spec: fault.ProcCrash{}, At: 6 * time.Second, For: time.Second, On: []int{0, 1, 2, 3, 4, 5}},
+				{ID: 3, Spec: fault.DiskFsyncFail{}, At: 9 * time.Second, For: time.Second, On: []int{2, 3}},
 			},
 		})
 		unsynced += r.Stats.Unsynced
@@ -82,17 +83,17 @@ func TestDeferredSyncs(t *testing.T) {
 // an entry that is not written again.
 func TestBitRotIsRepaired(t *testing.T) {
 	tests := []struct {
-		name     string
-		permille int
+		name  string
+		alter bool
 	}{
-		{"lost", 0},
-		{"changed", 1},
+		{"lost", false},
+		{"changed", true},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			const span = 15 * time.Second
 			cfg := sim.Config{Nodes: 5, Regions: 5, For: span, Settle: 40 * time.Second, Links: sim.Streams}
-			cfg.Faults = []sim.Fault{{ID: 1, Kind: sim.BitRot, At: span - time.Millisecond, A: []int{2}, Permille: tt.permille}}
+			cfg.Faults = []sim.Fault{{ID: 1, Spec: fault.DiskBitRot{Alter: tt.alter}, At: span - time.Millisecond, On: []int{2}}}
 			s := runPassing(t, cfg).Stats
 			for _, event := range []string{"digest_mismatch", "replica_mismatch", "entry_repaired"} {
 				if s.Count(event) == 0 {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/node"
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/engine"
 	"hearsay/sim/invariant"
@@ -18,17 +19,17 @@ import (
 func TestClockFaults(t *testing.T) {
 	const from, until = 2 * time.Second, 6 * time.Second
 	for _, tt := range []struct {
-		kind                     sim.FaultKind
-		amount, halfway, forGood time.Duration
+		spec             fault.Spec
+		halfway, forGood time.Duration
 	}{
-		{sim.ClockStep, 50 * time.Millisecond, 50 * time.Millisecond, 50 * time.Millisecond},
-		{sim.ClockJump, -3 * time.Second, -3 * time.Second, 0},
-		{sim.Drift, 8 * time.Millisecond, 16 * time.Millisecond, 0},
+		{fault.ClockNudge{By: 50 * time.Millisecond}, 50 * time.Millisecond, 50 * time.Millisecond},
+		{fault.ClockStep{By: -3 * time.Second}, -3 * time.Second, 0},
+		{fault.ClockDrift{Rate: 8000}, 16 * time.Millisecond, 0},
 	} {
-		t.Run(tt.kind.String(), func(t *testing.T) {
+		t.Run(tt.spec.Kind().Name, func(t *testing.T) {
 			cfg := sim.Config{Seed: 2, Nodes: 3, For: 8 * time.Second, Faults: []sim.Fault{}}
 			baseline := clockErrors(cfg, from-time.Second, (from+until)/2, until+time.Second)
-			cfg.Faults = []sim.Fault{{ID: 1, Kind: tt.kind, At: from, For: until - from, A: []int{1}, Amount: tt.amount}}
+			cfg.Faults = []sim.Fault{{ID: 1, Spec: tt.spec, At: from, For: until - from, On: []int{1}}}
 			for i, ahead := range clockErrors(cfg, from-time.Second, (from+until)/2, until+time.Second) {
 				want := []time.Duration{0, tt.halfway, tt.forGood}[i]
 				if got := ahead[1] - baseline[i][1]; (got - want).Abs() > time.Millisecond {
@@ -79,7 +80,7 @@ func countStepsAndEvents(t *testing.T, cfg sim.Config, event string) (steps, eve
 // A paused machine does nothing, and goes on after that.
 func TestPause(t *testing.T) {
 	steps, _ := countStepsAndEvents(t, sim.Config{Seed: 1, Nodes: 3, For: 9 * time.Second, Faults: []sim.Fault{
-		{ID: 1, Kind: sim.Pause, At: 3 * time.Second, For: 3 * time.Second, A: []int{1}},
+		{ID: 1, Spec: fault.ProcPause{}, At: 3 * time.Second, For: 3 * time.Second, On: []int{1}},
 	}}, "")
 	if steps[0] == 0 || steps[1] > 1 || steps[2] == 0 {
 		t.Errorf("a machine had %d turns before its pause, %d in it and %d after it, want some, at most the one that was open, and some", steps[0], steps[1], steps[2])
@@ -89,7 +90,7 @@ func TestPause(t *testing.T) {
 // A node that wrongly suspects another believes it for a while, and the other goes on.
 func TestFalseSuspicion(t *testing.T) {
 	cfg := sim.Config{Seed: 1, Nodes: 3, For: 9 * time.Second, Faults: []sim.Fault{
-		{ID: 1, Kind: sim.FalseSuspicion, At: 3 * time.Second, For: 3 * time.Second, A: []int{1}, B: []int{0}},
+		{ID: 1, Spec: fault.MemberSuspect{}, At: 3 * time.Second, For: 3 * time.Second, On: []int{1}, By: []int{0}},
 	}}
 	steps, down := countStepsAndEvents(t, cfg, "peer_down")
 	_, up := countStepsAndEvents(t, cfg, "peer_up") // each of two runs
@@ -105,7 +106,7 @@ func TestSuspend(t *testing.T) {
 	for seed := range uint64(3) {
 		var faults []sim.Fault
 		for i := range 6 {
-			faults = append(faults, sim.Fault{ID: uint64(i), Kind: sim.Suspend, At: time.Duration(4+3*i) * time.Second, For: 2 * time.Second, A: []int{i % region}})
+			faults = append(faults, sim.Fault{ID: uint64(i), Spec: fault.ProcSuspend{}, At: time.Duration(4+3*i) * time.Second, For: 2 * time.Second, On: []int{i % region}})
 		}
 		runPassing(t, sim.Config{Seed: seed, Nodes: region, Regions: 1, For: 24 * time.Second, Pace: 20 * time.Millisecond, Faults: faults})
 	}
@@ -114,7 +115,7 @@ func TestSuspend(t *testing.T) {
 // A corrupted message is refused, and what it said comes again in another.
 func TestCorruptedMessages(t *testing.T) {
 	r := runPassing(t, sim.Config{Seed: 1, Nodes: 4, For: 10 * time.Second, Faults: []sim.Fault{
-		{ID: 1, Kind: sim.Corrupt, At: time.Second, For: 8 * time.Second, Permille: 100},
+		{ID: 1, Spec: fault.NetCorrupt{Probability: 0.1}, At: time.Second, For: 8 * time.Second},
 	}})
 	if s := &r.Stats; s.Corrupted < s.Sent/20 || s.Corrupted > s.Sent/5 {
 		t.Errorf("%d of %d messages came garbled, want about a tenth", s.Corrupted, s.Sent)
@@ -124,12 +125,9 @@ func TestCorruptedMessages(t *testing.T) {
 // A machine whose process crawls, or whose disk stalls, loses its region lease. The region goes on
 // without it.
 func TestGrayFailures(t *testing.T) {
-	for _, tt := range []struct {
-		kind   sim.FaultKind
-		amount time.Duration
-	}{{sim.SlowProcess, 200 * time.Millisecond}, {sim.StalledDisk, 0}} {
-		t.Run(tt.kind.String(), func(t *testing.T) {
-			cfg := threeGrantors(tt.kind, tt.amount)
+	for _, spec := range []fault.Spec{fault.ProcSlow{By: 200 * time.Millisecond}, fault.DiskStall{}} {
+		t.Run(spec.Kind().Name, func(t *testing.T) {
+			cfg := threeGrantors(spec)
 			var late time.Duration // the longest time between two replies of the machine
 			last := cfg.Faults[0].At
 			cfg.Trace = func(s sim.Step) {
@@ -148,7 +146,7 @@ func TestGrayFailures(t *testing.T) {
 // Machines that join later are no members before, and hold everything in the end.
 func TestJoin(t *testing.T) {
 	cfg := sim.Config{Seed: 1, Nodes: 5, Regions: 2, For: 12 * time.Second, Faults: []sim.Fault{
-		{ID: 1, Kind: sim.Join, For: 8 * time.Second, A: []int{0, 3}},
+		{ID: 1, Spec: fault.MemberJoin{}, For: 8 * time.Second, On: []int{0, 3}},
 	}}
 	first := map[int]time.Duration{}
 	cfg.Trace = func(s sim.Step) {
@@ -167,7 +165,7 @@ func TestJoin(t *testing.T) {
 // Where all are to join later, one of them bootstraps the cluster.
 func TestBootstrapWhereAllJoinLater(t *testing.T) {
 	runPassing(t, sim.Config{Seed: 1, Nodes: 3, For: 6 * time.Second, Faults: []sim.Fault{
-		{ID: 1, Kind: sim.Join, For: 4 * time.Second, A: []int{0, 1, 2}},
+		{ID: 1, Spec: fault.MemberJoin{}, For: 4 * time.Second, On: []int{0, 1, 2}},
 	}})
 }
 
@@ -175,11 +173,11 @@ func TestBootstrapWhereAllJoinLater(t *testing.T) {
 func TestCore(t *testing.T) {
 	const from, lasts = 5 * time.Second, time.Hour
 	cfg := sim.Config{Seed: 3, Nodes: 7, Regions: 2, For: 8 * time.Second, Core: []int{1, 4, 6}, Faults: []sim.Fault{
-		{ID: 1, Kind: sim.CutRegion, At: from, For: lasts, A: []int{1, 6}}, // within the core, too
-		{ID: 2, Kind: sim.Crash, At: from, For: lasts, A: []int{0, 4}},
-		{ID: 3, Kind: sim.Pause, At: from, For: lasts, A: []int{2}},
-		{ID: 4, Kind: sim.CutOneWay, At: from, For: lasts, A: []int{3}, B: []int{0, 1, 2, 4, 5, 6}},
-		{ID: 5, Kind: sim.HalfOpen, At: from, For: lasts, A: []int{0, 1, 2, 3, 4, 6}, B: []int{5}},
+		{ID: 1, Spec: fault.NetIsolate{}, At: from, For: lasts, On: []int{1, 6}}, // within the core, too
+		{ID: 2, Spec: fault.ProcCrash{}, At: from, For: lasts, On: []int{0, 4}},
+		{ID: 3, Spec: fault.ProcPause{}, At: from, For: lasts, On: []int{2}},
+		{ID: 4, Spec: fault.NetCut{}, At: from, For: lasts, From: []int{3}, To: []int{0, 1, 2, 4, 5, 6}},
+		{ID: 5, Spec: fault.NetHalfOpen{}, At: from, For: lasts, From: []int{0, 1, 2, 3, 4, 6}, To: []int{5}},
 	}}
 	after := map[int]int{}
 	cfg.Trace = func(s sim.Step) {
@@ -205,7 +203,7 @@ func TestCutOneWay(t *testing.T) {
 	var cutSent, cutLost, backLost, after int
 	runPassing(t, sim.Config{
 		Seed: 1, Nodes: 3, For: 5 * time.Second,
-		Faults: []sim.Fault{{ID: 1, Kind: sim.CutOneWay, At: from, For: until - from, A: []int{0}, B: []int{1, 2}}},
+		Faults: []sim.Fault{{ID: 1, Spec: fault.NetCut{}, At: from, For: until - from, From: []int{0}, To: []int{1, 2}}},
 		Trace: func(s sim.Step) {
 			within := s.At > from && s.At < until
 			switch {
@@ -232,7 +230,7 @@ func TestSilence(t *testing.T) {
 	for seed := range uint64(5) {
 		r := runPassing(t, sim.Config{
 			Seed: seed, Nodes: 3, For: 5 * time.Second,
-			Faults: []sim.Fault{{ID: 1, Kind: sim.Loss, At: 3 * time.Second, For: 2 * time.Second, Permille: 1000}},
+			Faults: []sim.Fault{{ID: 1, Spec: fault.NetLoss{Probability: 1}, At: 3 * time.Second, For: 2 * time.Second}},
 		})
 		if r.Converged < 50*time.Millisecond {
 			t.Errorf("seed %d: equal %v after the silence, before news could cross an ocean", seed, r.Converged)
@@ -245,7 +243,7 @@ func TestSilence(t *testing.T) {
 func TestRegionReturns(t *testing.T) {
 	r := runPassing(t, sim.Config{
 		Seed: 1, Nodes: 6, Regions: 3, For: 30 * time.Second,
-		Faults: []sim.Fault{{ID: 1, Kind: sim.CutRegion, At: time.Second, For: 29 * time.Second, A: []int{1, 4}}},
+		Faults: []sim.Fault{{ID: 1, Spec: fault.NetIsolate{}, At: time.Second, For: 29 * time.Second, On: []int{1, 4}}},
 	})
 	if r.Stats.LostInNetwork == 0 {
 		t.Error("the cut lost nothing")
@@ -257,8 +255,8 @@ func TestBlackout(t *testing.T) {
 	r := runPassing(t, sim.Config{
 		Seed: 1, Nodes: 6, For: 10 * time.Second, Pace: 5 * time.Millisecond,
 		Faults: []sim.Fault{
-			{ID: 1, Kind: sim.Crash, At: 2 * time.Second, For: time.Second, A: []int{0, 1, 2, 3, 4, 5}},
-			{ID: 2, Kind: sim.Crash, At: 5 * time.Second, For: time.Second, A: []int{0, 1, 2, 3, 4, 5}},
+			{ID: 1, Spec: fault.ProcCrash{}, At: 2 * time.Second, For: time.Second, On: []int{0, 1, 2, 3, 4, 5}},
+			{ID: 2, Spec: fault.ProcCrash{}, At: 5 * time.Second, For: time.Second, On: []int{0, 1, 2, 3, 4, 5}},
 		},
 	})
 	if s := &r.Stats; s.StepsSurvived == 0 || s.StepsLost == 0 {
@@ -280,7 +278,7 @@ func TestCutLosesUpdates(t *testing.T) {
 		cfg := sim.Config{Seed: seed, Nodes: 3, Regions: 2, For: 20 * time.Second, Keys: 4, Pace: 2 * time.Second}
 		cfg.Faults = []sim.Fault{}
 		whole += runPassing(t, cfg).Stats.LostUpdates
-		cfg.Faults = []sim.Fault{{ID: 1, Kind: sim.CutRegion, At: time.Second, For: 19 * time.Second, A: []int{1}}}
+		cfg.Faults = []sim.Fault{{ID: 1, Spec: fault.NetIsolate{}, At: time.Second, For: 19 * time.Second, On: []int{1}}}
 		lost := map[store.Version]bool{}
 		cfg.Trace = func(s sim.Step) {
 			if e, ok := s.Payload.(node.UpdateLost); ok {

@@ -3,6 +3,7 @@ package engine
 import (
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -45,80 +46,85 @@ type machineFaults struct {
 	archived   bool         // its disk is being archived because its node was removed
 }
 
-// An effect is how a fault begins or ends at one machine.
+// An effect begins or ends a fault at one machine.
 type effect func(*machine, *sim.Fault)
 
-// effects returns how faults of a kind begin and end at each of their machines, nil for faults of
-// messages.
-func (w *World) effects(kind sim.FaultKind) (begin, end effect) {
+// effects returns how a fault begins and ends at each of its machines. Network faults have no such
+// effects; see network.randomDelivery.
+func (w *World) effects(spec fault.Spec) (begin, end effect) {
 	nothing := func(*machine, *sim.Fault) {}
-	switch kind {
-	case sim.Crash:
+	switch s := spec.(type) {
+	case fault.ProcCrash:
 		return w.crash, w.endCrash
-	case sim.VoteCrash, sim.SnapshotCrash:
+	case fault.ProcCrashOnVote, fault.ProcCrashOnSnapshot:
 		return w.awaitSend, w.endCrash
-	case sim.Wipe:
-		return w.wipe, w.endCrash
-	case sim.ConcurrentInit:
-		return w.scheduleInit, nothing
-	case sim.InitAgain:
-		return w.wipe, w.restartAndInit
-	case sim.LoseMajority:
-		return w.wipe, w.restartAndRecover
-	case sim.Join:
-		return nothing, w.join // it is away from the start
-	case sim.Leave:
-		return w.drain, w.rejoin
-	case sim.InterruptDrain:
-		return w.drain, w.interruptDrain
-	case sim.RestoreBackup:
-		return w.takeBackup, w.restoreBackup
-	case sim.Forget:
-		return w.askToForget, nothing
-	case sim.Pause:
+	case fault.ProcPause:
 		return w.pause, w.resume
-	case sim.Suspend:
+	case fault.ProcSuspend:
 		return w.suspend, w.wake
-	case sim.FalseSuspicion:
-		return w.suspectFalsely, w.endFalseSuspicion
-	case sim.ClockStep:
-		return func(m *machine, f *sim.Fault) { m.clocks.step(f.Amount, w.cfg.MaxSkew/5) }, nothing
-	case sim.ClockJump:
-		return addAmount(func(m *machine) *time.Duration { return &m.clocks.jump })
-	case sim.Drift:
-		return func(m *machine, f *sim.Fault) { m.clocks.changeRate(w.now, f.Amount) },
-			func(m *machine, f *sim.Fault) { m.clocks.changeRate(w.now, -f.Amount) }
-	case sim.SlowProcess:
-		return addAmount(func(m *machine) *time.Duration { return &m.faults.inputDelay })
-	case sim.SlowDisk:
-		return addAmount(func(m *machine) *time.Duration { return &m.faults.commitDelay })
-	case sim.StalledDisk:
-		return w.stallDisk, nothing
-	case sim.FullDisk:
-		return func(m *machine, _ *sim.Fault) { m.faults.fullDisks++ }, func(m *machine, _ *sim.Fault) { m.faults.fullDisks-- }
-	case sim.FailedSync:
-		return w.failNextSync, w.repairDisk
-	case sim.Restore:
+	case fault.ProcSlow:
+		return addWhileActive(s.By, func(m *machine) *time.Duration { return &m.faults.inputDelay })
+	case fault.ProcWipe:
+		if s.Init {
+			return w.wipe, w.restartAndInit
+		}
+		return w.wipe, w.endCrash
+	case fault.ProcRestore:
 		return w.backUp, w.restore
-	case sim.CopyDisk:
+	case fault.ProcClone:
 		return w.copyDisk, func(_ *machine, f *sim.Fault) { w.endCopy(f) }
-	case sim.BitRot:
-		return w.injectBitRot, nothing
+
+	case fault.DiskSlow:
+		return addWhileActive(s.By, func(m *machine) *time.Duration { return &m.faults.commitDelay })
+	case fault.DiskStall:
+		return w.stallDisk, nothing
+	case fault.DiskFull:
+		return func(m *machine, _ *sim.Fault) { m.faults.fullDisks++ }, func(m *machine, _ *sim.Fault) { m.faults.fullDisks-- }
+	case fault.DiskFsyncFail:
+		return w.failNextSync, w.repairDisk
+	case fault.DiskBitRot:
+		return func(m *machine, f *sim.Fault) { w.injectBitRot(m, f.ID, s.Alter) }, nothing
+
+	case fault.ClockStep:
+		return addWhileActive(s.By, func(m *machine) *time.Duration { return &m.clocks.jump })
+	case fault.ClockNudge:
+		return func(m *machine, _ *sim.Fault) { m.clocks.step(s.By, w.cfg.MaxSkew/5) }, nothing
+	case fault.ClockDrift:
+		return func(m *machine, _ *sim.Fault) { m.clocks.changeRate(w.now, s.Rate.PerSecond()) },
+			func(m *machine, _ *sim.Fault) { m.clocks.changeRate(w.now, -s.Rate.PerSecond()) }
+
+	case fault.MemberJoin:
+		return nothing, w.join // holdBackJoining has kept the machine off since the start of the run
+	case fault.MemberLeave:
+		return w.drain, w.rejoin
+	case fault.MemberInterruptDrain:
+		return w.drain, w.interruptDrain
+	case fault.MemberForget:
+		return w.askToForget, nothing
+	case fault.MemberSuspect:
+		return w.suspectFalsely, w.endFalseSuspicion
+
+	case fault.ClusterInit:
+		return w.scheduleInit, nothing
+	case fault.ClusterLoseMajority:
+		return w.wipe, w.restartAndRecover
+	case fault.ClusterRestoreBackup:
+		return w.takeBackup, w.restoreBackup
 	}
-	return nil, nil
+	panic("sim: the engine does not implement the fault " + spec.Kind().Name)
 }
 
-// addAmount returns the effects of a fault that adds its amount to a field until it ends.
-func addAmount(field func(*machine) *time.Duration) (begin, end effect) {
-	return func(m *machine, f *sim.Fault) { *field(m) += f.Amount }, func(m *machine, f *sim.Fault) { *field(m) -= f.Amount }
+// addWhileActive returns the effects of a fault that adds d to a field of the machine until it ends.
+func addWhileActive(d time.Duration, field func(*machine) *time.Duration) (begin, end effect) {
+	return func(m *machine, _ *sim.Fault) { *field(m) += d }, func(m *machine, _ *sim.Fault) { *field(m) -= d }
 }
 
-// affected returns the machines at which f has its effects.
+// affected returns the machines at which the effects of f take place.
 func affected(f *sim.Fault) []int {
-	if f.Kind == sim.Forget || f.Kind == sim.FalseSuspicion {
-		return f.B
+	if f.Spec.Kind().Target == fault.NodesBy {
+		return f.By
 	}
-	return f.A
+	return f.On
 }
 
 func (w *World) inject(i int) {
@@ -126,19 +132,19 @@ func (w *World) inject(i int) {
 		return
 	}
 	f := &w.faults.all[i]
-	if (f.Kind == sim.Wipe || f.Kind == sim.InitAgain) && !w.survivesLossOf(f.A...) {
-		w.deny(w.machines[f.A[0]], f.A, sim.ErrFaultSkipped)
+	if fault.Is[fault.ProcWipe](f.Spec) && !w.survivesLossOf(f.On...) {
+		w.deny(w.machines[f.On[0]], f.On, sim.ErrFaultSkipped)
 		return
 	}
 	w.faults.active[i] = true
 	w.observer.FaultBegins()
-	w.stats.Faults[f.Kind]++
-	begin, _ := w.effects(f.Kind)
-	if begin == nil {
+	w.stats.Faults[f.Spec.Kind().Name]++
+	if f.Spec.Kind().IsNetwork() {
 		w.network.faults = append(w.network.faults, f)
 		w.eachCutPair(f, func(a, b int) { w.notifyDown(a, b, f.ID) })
 		return
 	}
+	begin, _ := w.effects(f.Spec)
 	for _, i := range affected(f) {
 		begin(w.machines[i], f)
 	}
@@ -154,12 +160,12 @@ func (w *World) endFault(i int) {
 
 // revert ends a fault at some of its machines.
 func (w *World) revert(f *sim.Fault, machines []int) {
-	_, end := w.effects(f.Kind)
-	if end == nil {
+	if f.Spec.Kind().IsNetwork() {
 		w.network.endFault(f)
 		w.eachCutPair(f, func(a, b int) { w.notifyUp(a, b, f.ID) })
 		return
 	}
+	_, end := w.effects(f.Spec)
 	for _, i := range machines {
 		end(w.machines[i], f)
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 )
 
@@ -13,7 +14,7 @@ import (
 func TestLeave(t *testing.T) {
 	for seed := range uint64(16) {
 		w := newWorld(sim.Config{Seed: seed, Nodes: 4, For: 14 * time.Second, Faults: []sim.Fault{
-			{ID: seed, Kind: sim.Leave, At: 3 * time.Second, For: time.Duration(seed) * time.Second / 2, A: []int{int(seed % 4)}},
+			{ID: seed, Spec: fault.MemberLeave{}, At: 3 * time.Second, For: time.Duration(seed) * time.Second / 2, On: []int{int(seed % 4)}},
 		}})
 		for w.Step() {
 		}
@@ -40,17 +41,17 @@ func TestForgottenNodeLeaves(t *testing.T) {
 	}
 	const nodes = 5
 	cut := append(apart(nodes, 3*time.Second, 6*time.Second, 1),
-		sim.Fault{ID: 103, Kind: sim.Forget, At: 5 * time.Second, A: []int{1}, B: []int{0}})
+		sim.Fault{ID: 103, Spec: fault.MemberForget{}, At: 5 * time.Second, On: []int{1}, By: []int{0}})
 	for _, tt := range []struct {
 		name   string
 		faults []sim.Fault
 	}{
 		{"asked before it is forgotten", []sim.Fault{
-			{ID: 104, Kind: sim.Leave, At: 4 * time.Second, For: time.Second, A: []int{1}},
+			{ID: 104, Spec: fault.MemberLeave{}, At: 4 * time.Second, For: time.Second, On: []int{1}},
 		}},
 		{"asked when it is back", []sim.Fault{
-			{ID: 104, Kind: sim.Leave, At: 11 * time.Second, For: time.Second, A: []int{1}},
-			{ID: 105, Kind: sim.ClockJump, At: 9 * time.Second, For: 5 * time.Second, A: []int{2}, Amount: -1500 * time.Millisecond},
+			{ID: 104, Spec: fault.MemberLeave{}, At: 11 * time.Second, For: time.Second, On: []int{1}},
+			{ID: 105, Spec: fault.ClockStep{By: -1500 * time.Millisecond}, At: 9 * time.Second, For: 5 * time.Second, On: []int{2}},
 		}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -86,7 +87,7 @@ func TestInterruptedDrain(t *testing.T) {
 	const seeds = 12
 	for seed := range uint64(seeds) {
 		w := newWorld(sim.Config{Seed: seed, Nodes: 4, For: 8 * time.Second, Faults: []sim.Fault{
-			{ID: seed, Kind: sim.InterruptDrain, At: 4 * time.Second, For: time.Duration(seed*seed) * 20 * time.Millisecond, A: []int{1}},
+			{ID: seed, Spec: fault.MemberInterruptDrain{}, At: 4 * time.Second, For: time.Duration(seed*seed) * 20 * time.Millisecond, On: []int{1}},
 		}})
 		for w.Step() {
 		}

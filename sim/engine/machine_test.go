@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/node"
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -42,7 +43,7 @@ func TestCrashInOpenTurn(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		m.faults.powerLoss = &sim.Fault{ID: id, Kind: sim.Crash, A: []int{0}}
+		m.faults.powerLoss = &sim.Fault{ID: id, Spec: fault.ProcCrash{}, On: []int{0}}
 		m.faults.crashes++
 		w.powerOff(m)
 		after, err := m.disk.VersionVector()

@@ -107,9 +107,9 @@ func (w *World) isLost(id store.NodeID) bool { return w.machines[w.byID[id]].pee
 // askToForget has an operator ask m to remove the machines of f.
 func (w *World) askToForget(m *machine, f *sim.Fault) {
 	if m.node == nil {
-		w.deny(m, f.A, errDown)
+		w.deny(m, f.On, errDown)
 	}
-	w.deliver(m, input{kind: sim.ForgetRequest, others: f.A})
+	w.deliver(m, input{kind: sim.ForgetRequest, others: f.On})
 }
 
 // forgetNodes has an operator ask m to remove other machines together, though they may be up. If

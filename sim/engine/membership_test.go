@@ -7,6 +7,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/gossip/membership"
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -30,8 +31,8 @@ func othersOf(n int, but ...int) []int {
 func apart(n int, at, span time.Duration, some ...int) []sim.Fault {
 	rest := othersOf(n, some...)
 	return []sim.Fault{
-		{ID: 101, Kind: sim.CutOneWay, At: at, For: span, A: some, B: rest},
-		{ID: 102, Kind: sim.CutOneWay, At: at, For: span, A: rest, B: some},
+		{ID: 101, Spec: fault.NetCut{}, At: at, For: span, From: some, To: rest},
+		{ID: 102, Spec: fault.NetCut{}, At: at, For: span, From: rest, To: some},
 	}
 }
 
@@ -47,8 +48,8 @@ func TestForgottenNodeReturns(t *testing.T) {
 		const nodes = 5
 		cfg := sim.Config{Seed: seed, Nodes: nodes, For: 16 * time.Second, Pace: 60 * time.Millisecond}
 		cfg.Faults = append(apart(nodes, 3*time.Second, 8*time.Second, 1),
-			sim.Fault{ID: 103, Kind: sim.Loss, At: 2 * time.Second, For: time.Second, Permille: 600},
-			sim.Fault{ID: 104, Kind: sim.Forget, At: 8500 * time.Millisecond, A: []int{1}, B: []int{0}})
+			sim.Fault{ID: 103, Spec: fault.NetLoss{Probability: 0.6}, At: 2 * time.Second, For: time.Second},
+			sim.Fault{ID: 104, Spec: fault.MemberForget{}, At: 8500 * time.Millisecond, On: []int{1}, By: []int{0}})
 		r := run(cfg)
 		if r.Violation != nil {
 			t.Fatalf("seed %d: %v", seed, r.Violation)
@@ -67,9 +68,9 @@ func TestNoResurrectionAfterRemoval(t *testing.T) {
 	for seed := range uint64(6) {
 		cfg := sim.Config{Seed: seed, Nodes: nodes, Regions: nodes, For: 14 * time.Second, Pace: 40 * time.Millisecond, Sessions: 1, Keys: 300}
 		cfg.Faults = append(apart(nodes, 4*time.Second, 9*time.Second, gone),
-			sim.Fault{ID: 103, Kind: sim.Loss, At: 3500 * time.Millisecond, For: time.Second / 2, Permille: 800},
-			sim.Fault{ID: 104, Kind: sim.Forget, At: 6 * time.Second, A: []int{gone}, B: []int{0}},
-			sim.Fault{ID: 105, Kind: sim.FullDisk, At: 5 * time.Second, For: 6 * time.Second, A: []int{full}})
+			sim.Fault{ID: 103, Spec: fault.NetLoss{Probability: 0.8}, At: 3500 * time.Millisecond, For: time.Second / 2},
+			sim.Fault{ID: 104, Spec: fault.MemberForget{}, At: 6 * time.Second, On: []int{gone}, By: []int{0}},
+			sim.Fault{ID: 105, Spec: fault.DiskFull{}, At: 5 * time.Second, For: 6 * time.Second, On: []int{full}})
 		w := newWorld(cfg)
 		removed := w.machines[gone].peer.ID
 		deleted := map[store.Key]sim.OperationID{} // the writes, which no other one equals
@@ -114,7 +115,7 @@ func TestDiscardedWriteIsNotTakenForCollected(t *testing.T) {
 		const nodes = 5
 		cfg := sim.Config{Seed: seed, Nodes: nodes, Regions: nodes, For: 24 * time.Second, Pace: 4 * time.Second, Sessions: 24, Collection: sim.Collect, SyncInterval: sim.SyncAlways}
 		cfg.Faults = append(apart(nodes, 1500*time.Millisecond, 16*time.Second, 1),
-			sim.Fault{ID: 103, Kind: sim.Forget, At: 5 * time.Second, A: []int{1}, B: []int{0}})
+			sim.Fault{ID: 103, Spec: fault.MemberForget{}, At: 5 * time.Second, On: []int{1}, By: []int{0}})
 		r := run(cfg)
 		if r.Violation != nil {
 			t.Fatalf("seed %d: %v", seed, r.Violation)
@@ -135,9 +136,9 @@ func TestForgottenWhileUp(t *testing.T) {
 	for seed := range uint64(12) {
 		cfg := sim.Config{Seed: seed, Nodes: 5, For: 12 * time.Second, Pace: 15 * time.Millisecond, Collection: sim.Collect}
 		cfg.Faults = []sim.Fault{
-			{ID: 1, Kind: sim.Reorder, At: 3 * time.Second, For: 4 * time.Second, Permille: 500, Amount: 400 * time.Millisecond},
-			{ID: 2, Kind: sim.Loss, At: 3 * time.Second, For: 3 * time.Second, Permille: 100},
-			{ID: 3, Kind: sim.Forget, At: 4 * time.Second, A: []int{3}, B: []int{2}},
+			{ID: 1, Spec: fault.NetReorder{Probability: 0.5, Window: 400 * time.Millisecond}, At: 3 * time.Second, For: 4 * time.Second},
+			{ID: 2, Spec: fault.NetLoss{Probability: 0.1}, At: 3 * time.Second, For: 3 * time.Second},
+			{ID: 3, Spec: fault.MemberForget{}, At: 4 * time.Second, On: []int{3}, By: []int{2}},
 		}
 		r := run(cfg)
 		if r.Violation != nil {
@@ -153,7 +154,7 @@ func TestForgottenWhileUp(t *testing.T) {
 func TestWipedMachineIsReplaced(t *testing.T) {
 	for seed := range uint64(8) {
 		w := newWorld(sim.Config{Seed: seed, Nodes: 4, For: 14 * time.Second, Faults: []sim.Fault{
-			{ID: 1, Kind: sim.Wipe, At: 3 * time.Second, For: 2 * time.Second, A: []int{int(seed % 4)}},
+			{ID: 1, Spec: fault.ProcWipe{}, At: 3 * time.Second, For: 2 * time.Second, On: []int{int(seed % 4)}},
 		}})
 		for w.Step() {
 		}
@@ -174,10 +175,10 @@ func TestMinorityChangesNoMembership(t *testing.T) {
 		const nodes = 5
 		faults := apart(nodes, 3*time.Second, 17*time.Second, 0, 1)
 		for i, a := range []int{2, 3, 4, 1} {
-			faults = append(faults, sim.Fault{ID: uint64(i), Kind: sim.Forget, At: time.Duration(4+3*i) * time.Second, A: []int{a}, B: []int{0}})
+			faults = append(faults, sim.Fault{ID: uint64(i), Spec: fault.MemberForget{}, At: time.Duration(4+3*i) * time.Second, On: []int{a}, By: []int{0}})
 		}
 		// The other half of the minority loses its disk, and is unknown to the half that is left.
-		faults = append(faults, sim.Fault{ID: 9, Kind: sim.Wipe, At: 5 * time.Second, For: 2 * time.Second, A: []int{1}})
+		faults = append(faults, sim.Fault{ID: 9, Spec: fault.ProcWipe{}, At: 5 * time.Second, For: 2 * time.Second, On: []int{1}})
 		w := newWorld(sim.Config{Seed: seed, Nodes: nodes, For: 20 * time.Second, Faults: faults})
 		var before uint64
 		for w.Now() < w.cfg.For && w.Step() {

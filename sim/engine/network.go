@@ -7,6 +7,7 @@ import (
 	"hearsay/gossip"
 	"hearsay/gossip/membership"
 	"hearsay/gossip/wire"
+	"hearsay/node/fault"
 	"hearsay/sim"
 )
 
@@ -16,20 +17,22 @@ type link struct{ from, to int }
 // A network loses, duplicates and delays messages.
 type network struct {
 	*sim.Network
-	seed        uint64
-	noJitter    bool
-	healAt      time.Duration   // when all faults end
-	regions     []int           // of each machine
-	faults      []*sim.Fault    // that last now, in the order in which they began
-	core        []int           // sorted: no fault lasts between two of these machines
-	lastArrival []time.Duration // by link, when its last message arrives; nil for datagrams
-	busyUntil   []time.Duration // by pair of regions, when its queue is empty; nil for no bound
-	encoder     *wire.Encoder
-	encoded     []byte // the last message
+	seed           uint64
+	noJitter       bool
+	healAt         time.Duration              // when all faults end
+	regions        []int                      // of each machine
+	faults         []*sim.Fault               // that last now, in the order in which they began
+	core           []int                      // sorted: no fault lasts between two of these machines
+	lastArrival    []time.Duration            // by link, when its last message arrives; nil for datagrams
+	busyUntil      []time.Duration            // by pair of regions, when its queue is empty; nil for no bound
+	throttledUntil map[throttle]time.Duration // when the queue of a net.bandwidth fault is empty
+	encoder        *wire.Encoder
+	encoded        []byte // the last message
 }
 
 func newNetwork(cfg config) network {
 	n := network{Network: cfg.Network, seed: cfg.NoiseSeed, noJitter: cfg.NoJitter, healAt: cfg.For, regions: cfg.Topology.Home, encoder: wire.NewEncoder()}
+	n.throttledUntil = map[throttle]time.Duration{}
 	if cfg.Links == sim.Streams {
 		n.lastArrival = make([]time.Duration, cfg.Nodes*cfg.Nodes)
 	}
@@ -49,39 +52,38 @@ type delivery struct {
 // randomDelivery draws what happens to message id, of size bytes, that enters l at now.
 func (n *network) randomDelivery(l link, id uint64, now time.Duration, size int) delivery {
 	a, b := uint64(l.from), uint64(l.to)
-	f := delivery{copies: 1}
+	d := delivery{copies: 1}
 	var held, clogged time.Duration
-	for _, x := range n.faults {
-		if !x.AffectsLink(l.from, l.to) || n.withinCore(l.from, l.to) {
+	for _, f := range n.faults {
+		if !f.AffectsLink(l.from, l.to) || n.withinCore(l.from, l.to) {
 			continue
 		}
-		switch x.Kind {
-		case sim.CutOneWay, sim.CutRegion:
-			if x.BlocksLink(l.from, l.to) {
-				return delivery{}
-			}
-		case sim.HalfOpen:
+		rand := func(purpose string) uint64 { return sim.Rand(n.seed, purpose, f.ID, a, b, id) }
+		switch s := f.Spec.(type) {
+		case fault.NetCut, fault.NetIsolate, fault.NetHalfOpen:
 			return delivery{}
-		case sim.Clog:
-			clogged = max(clogged, min(x.At+x.For, n.healAt)-now)
-		case sim.Delay:
-			jitter := x.Amount / 1000 * time.Duration(x.Permille)
-			held += sim.Between(sim.Rand(n.seed, "delayed", x.ID, a, b, id), x.Amount-jitter, x.Amount+jitter)
-		case sim.Corrupt:
-			if sim.Happens(sim.Rand(n.seed, "garbled", x.ID, a, b, id), x.Permille) {
-				f.corruptedBy = x
+		case fault.NetClog:
+			clogged = max(clogged, min(f.At+f.For, n.healAt)-now)
+		case fault.NetDelay:
+			jitter := s.By / 1000 * time.Duration(s.Jitter.Permille())
+			held += sim.Between(rand("delayed"), s.By-jitter, s.By+jitter)
+		case fault.NetBandwidth:
+			held += n.throttle(throttle{f, l.from}, s.Rate, now, size)
+		case fault.NetCorrupt:
+			if sim.Happens(rand("garbled"), s.Probability.Permille()) {
+				d.corruptedBy = f
 			}
-		case sim.Loss:
-			if sim.Happens(sim.Rand(n.seed, "lost", x.ID, a, b, id), x.Permille) {
+		case fault.NetLoss:
+			if sim.Happens(rand("lost"), s.Probability.Permille()) {
 				return delivery{}
 			}
-		case sim.Duplicate:
-			if sim.Happens(sim.Rand(n.seed, "repeated", x.ID, a, b, id), x.Permille) {
-				f.copies = 2
+		case fault.NetDup:
+			if sim.Happens(rand("repeated"), s.Probability.Permille()) {
+				d.copies = 2
 			}
-		case sim.Reorder:
-			if sim.Happens(sim.Rand(n.seed, "held back", x.ID, a, b, id), x.Permille) {
-				held += sim.Between(sim.Rand(n.seed, "held back for", x.ID, a, b, id), 0, x.Amount)
+		case fault.NetReorder:
+			if sim.Happens(rand("held back"), s.Probability.Permille()) {
+				held += sim.Between(rand("held back for"), 0, s.Window)
 			}
 		}
 	}
@@ -91,39 +93,61 @@ func (n *network) randomDelivery(l link, id uint64, now time.Duration, size int)
 		return delivery{}
 	}
 	held += again + queued + clogged
-	f.delays[0] = held + n.delay(l, sim.Rand(n.seed, "delay", a, b, id))
-	if f.copies < 2 {
-		return f
+	d.delays[0] = held + n.delay(l, sim.Rand(n.seed, "delay", a, b, id))
+	if d.copies < 2 {
+		return d
 	}
-	// The copy takes another route, up to a second longer.
-	f.delays[1] = clogged + n.delay(l, sim.Rand(n.seed, "delay of copy", a, b, id)) + sim.Between(sim.Rand(n.seed, "copy", a, b, id), 0, time.Second)
-	return f
+	// The copy takes another route, which is up to a second longer.
+	d.delays[1] = clogged + n.delay(l, sim.Rand(n.seed, "delay of copy", a, b, id)) + sim.Between(sim.Rand(n.seed, "copy", a, b, id), 0, time.Second)
+	return d
 }
 
-// filters reports whether l loses m for its kind. Other faults hit all kinds alike, so one part of
-// the protocol seldom falls behind the others.
-func (n *network) filters(l link, m gossip.Message, now time.Duration) bool {
-	var kind sim.FaultKind
-	var subject uint64
-	switch m := m.(type) {
-	case *gossip.LeaseMessage:
-		kind, subject = sim.LeaseLoss, uint64(now/leaseBurst)
-	case *gossip.SnapshotPage:
-		kind, subject = sim.PageLoss, messageID(m, now)
-	case *gossip.MembershipMessage:
-		if m.Step != membership.Accepted && m.Step != membership.Decided {
-			return false
-		}
-		kind, subject = sim.EpochLoss, messageID(m, now)
-	default:
-		return false
+// A throttle identifies the queue that a net.bandwidth fault puts behind one sender.
+type throttle struct {
+	fault  *sim.Fault
+	sender int
+}
+
+// throttle adds a message of size bytes to the queue t, and returns how long the message waits. The
+// queue empties at once when its fault ends, so no message waits longer than that.
+func (n *network) throttle(t throttle, rate fault.Bandwidth, now time.Duration, size int) time.Duration {
+	sent := max(n.throttledUntil[t], now) + time.Duration(size)*time.Second/time.Duration(rate)
+	n.throttledUntil[t] = min(sent, t.fault.At+t.fault.For)
+	if n.core == nil { // otherwise the fault outlasts the healing for the machines outside the core
+		sent = min(sent, n.healAt)
 	}
+	return max(min(sent, n.throttledUntil[t])-now, 0)
+}
+
+// filters reports whether a fault drops m because of its type. The other faults treat all messages
+// alike, so they rarely make one part of the protocol fall behind the rest.
+func (n *network) filters(l link, m gossip.Message, now time.Duration) bool {
 	return slices.ContainsFunc(n.faults, func(f *sim.Fault) bool {
-		if f.Kind != kind || !f.AffectsLink(l.from, l.to) || n.withinCore(l.from, l.to) {
+		p, subject := filterOf(f.Spec, m, now)
+		if p == 0 || !f.AffectsLink(l.from, l.to) || n.withinCore(l.from, l.to) {
 			return false
 		}
-		return sim.Happens(sim.Rand(n.seed, "filtered", f.ID, uint64(min(l.from, l.to)), uint64(max(l.from, l.to)), subject), f.Permille)
+		return sim.Happens(sim.Rand(n.seed, "filtered", f.ID, uint64(min(l.from, l.to)), uint64(max(l.from, l.to)), subject), p.Permille())
 	})
+}
+
+// filterOf returns the probability that spec drops m because of its type, and the key of that draw.
+func filterOf(spec fault.Spec, m gossip.Message, now time.Duration) (p fault.Fraction, subject uint64) {
+	switch s := spec.(type) {
+	case fault.NetLeaseLoss:
+		if _, ok := m.(*gossip.LeaseMessage); ok {
+			return s.Probability, uint64(now / leaseBurst)
+		}
+	case fault.NetSnapshotLoss:
+		if _, ok := m.(*gossip.SnapshotPage); ok {
+			return s.Probability, messageID(m, now)
+		}
+	case fault.NetEpochLoss:
+		if m, ok := m.(*gossip.MembershipMessage); ok && (m.Step == membership.Accepted || m.Step == membership.Decided) {
+			return s.Probability, messageID(m, now)
+		}
+	}
+	return 0, 0
 }
 
 // leaseBurst is how long both directions of a link lose the messages of leases, or do not.

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 )
 
@@ -35,19 +36,19 @@ func TestNetworkFaults(t *testing.T) {
 		link        link
 		least, most int // copies that arrive
 	}{
-		{"none", sim.Fault{Kind: sim.ClockStep}, there, messages, messages},
-		{"cut one way, that way", sim.Fault{Kind: sim.CutOneWay, A: []int{0}, B: []int{1}}, there, 0, 0},
-		{"cut one way, the other", sim.Fault{Kind: sim.CutOneWay, A: []int{0}, B: []int{1}}, back, messages, messages},
-		{"region cut, into it", sim.Fault{Kind: sim.CutRegion, A: []int{1, 3}}, there, 0, 0},
-		{"region cut, out of it", sim.Fault{Kind: sim.CutRegion, A: []int{1, 3}}, back, 0, 0},
-		{"region cut, inside", sim.Fault{Kind: sim.CutRegion, A: []int{1, 3}}, inside, messages, messages},
-		{"half open, that way", sim.Fault{Kind: sim.HalfOpen, A: []int{0}, B: []int{1}}, there, 0, 0},
-		{"half open, the other", sim.Fault{Kind: sim.HalfOpen, A: []int{0}, B: []int{1}}, back, messages, messages},
-		{"half open at a border, inside", sim.Fault{Kind: sim.HalfOpen, A: []int{1, 3}}, inside, messages, messages},
-		{"half open at a border, across", sim.Fault{Kind: sim.HalfOpen, A: []int{1, 3}}, back, 0, 0},
-		{"a tenth lost of some", sim.Fault{Kind: sim.Loss, Permille: 100, A: []int{1}, B: []int{0}}, there, messages, messages},
-		{"a tenth lost", sim.Fault{Kind: sim.Loss, Permille: 100}, there, messages * 88 / 100, messages * 92 / 100},
-		{"a tenth twice", sim.Fault{Kind: sim.Duplicate, Permille: 100}, there, messages * 108 / 100, messages * 112 / 100},
+		{"none", sim.Fault{Spec: fault.ClockNudge{}}, there, messages, messages},
+		{"cut one way, that way", sim.Fault{Spec: fault.NetCut{}, From: []int{0}, To: []int{1}}, there, 0, 0},
+		{"cut one way, the other", sim.Fault{Spec: fault.NetCut{}, From: []int{0}, To: []int{1}}, back, messages, messages},
+		{"region cut, into it", sim.Fault{Spec: fault.NetIsolate{}, On: []int{1, 3}}, there, 0, 0},
+		{"region cut, out of it", sim.Fault{Spec: fault.NetIsolate{}, On: []int{1, 3}}, back, 0, 0},
+		{"region cut, inside", sim.Fault{Spec: fault.NetIsolate{}, On: []int{1, 3}}, inside, messages, messages},
+		{"half open, that way", sim.Fault{Spec: fault.NetHalfOpen{}, From: []int{0}, To: []int{1}}, there, 0, 0},
+		{"half open, the other", sim.Fault{Spec: fault.NetHalfOpen{}, From: []int{0}, To: []int{1}}, back, messages, messages},
+		{"half open at a border, inside", sim.Fault{Spec: fault.NetHalfOpen{}, On: []int{1, 3}}, inside, messages, messages},
+		{"half open at a border, across", sim.Fault{Spec: fault.NetHalfOpen{}, On: []int{1, 3}}, back, 0, 0},
+		{"a tenth lost of some", sim.Fault{Spec: fault.NetLoss{Probability: 0.1}, From: []int{1}, To: []int{0}}, there, messages, messages},
+		{"a tenth lost", sim.Fault{Spec: fault.NetLoss{Probability: 0.1}}, there, messages * 88 / 100, messages * 92 / 100},
+		{"a tenth twice", sim.Fault{Spec: fault.NetDup{Probability: 0.1}}, there, messages * 108 / 100, messages * 112 / 100},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -68,9 +69,9 @@ func TestLateMessages(t *testing.T) {
 	l := link{0, 1}
 	n := &network{Network: newDefaultNetwork(3), seed: 1, regions: []int{0, 1}, healAt: time.Hour}
 	before := deliveries(n, l)
-	n.faults = []*sim.Fault{{Kind: sim.Clog, At: 0, For: 7 * time.Second, A: []int{0}}}
+	n.faults = []*sim.Fault{{Spec: fault.NetClog{}, At: 0, For: 7 * time.Second, On: []int{0}}}
 	clogged := deliveries(n, l)
-	n.faults = []*sim.Fault{{Kind: sim.Delay, Amount: time.Second, Permille: 100, A: []int{0}, B: []int{1}}}
+	n.faults = []*sim.Fault{{Spec: fault.NetDelay{By: time.Second, Jitter: 0.1}, From: []int{0}, To: []int{1}}}
 	delayed := deliveries(n, l)
 	for i, f := range before {
 		if got, want := clogged[i].delays[0], f.delays[0]+7*time.Second; got != want {
@@ -80,7 +81,7 @@ func TestLateMessages(t *testing.T) {
 			t.Fatalf("message %d is delayed by %v, want 1 s and a tenth", i, got)
 		}
 	}
-	n.faults = []*sim.Fault{{Kind: sim.Clog, At: 0, For: 2 * time.Hour}}
+	n.faults = []*sim.Fault{{Spec: fault.NetClog{}, At: 0, For: 2 * time.Hour}}
 	if got := n.randomDelivery(l, 1, 0, 0).delays[0]; got > time.Hour+time.Second {
 		t.Errorf("a clog holds a message for %v, want no longer than until the healing", got)
 	}
@@ -101,7 +102,7 @@ func TestReordering(t *testing.T) {
 	}
 	n := &network{Network: newDefaultNetwork(3), seed: 1, regions: []int{0, 1}}
 	baseline := overtaken(n)
-	n.faults = []*sim.Fault{{Kind: sim.Reorder, Permille: 200, Amount: time.Second}}
+	n.faults = []*sim.Fault{{Spec: fault.NetReorder{Probability: 0.2, Window: time.Second}}}
 	if got := overtaken(n); got < messages/2 || baseline > messages/10 {
 		t.Errorf("of %d messages %d are overtaken, %d without the fault", messages, got, baseline)
 	}
@@ -109,7 +110,7 @@ func TestReordering(t *testing.T) {
 
 func TestStreamsKeepOrder(t *testing.T) {
 	n := &network{Network: newDefaultNetwork(3), seed: 1, regions: []int{0, 1}, lastArrival: make([]time.Duration, 4)}
-	n.faults = []*sim.Fault{{Kind: sim.Reorder, Permille: 200, Amount: time.Second}}
+	n.faults = []*sim.Fault{{Spec: fault.NetReorder{Probability: 0.2, Window: time.Second}}}
 	var last time.Duration
 	for i, f := range deliveries(n, link{0, 1}) {
 		alone := time.Duration(i)*20*time.Millisecond + f.delays[0]
@@ -127,8 +128,8 @@ func TestStreamsKeepOrder(t *testing.T) {
 // Taking a fault away must not change what becomes of messages which it did not
 // touch.
 func TestFaultChangesOnlyItsMessages(t *testing.T) {
-	loss := &sim.Fault{ID: 1, Kind: sim.Loss, Permille: 300}
-	other := &sim.Fault{ID: 2, Kind: sim.Loss, Permille: 300}
+	loss := &sim.Fault{ID: 1, Spec: fault.NetLoss{Probability: 0.3}}
+	other := &sim.Fault{ID: 2, Spec: fault.NetLoss{Probability: 0.3}}
 	n := &network{Network: newDefaultNetwork(3), seed: 1, regions: []int{0, 1}, faults: []*sim.Fault{loss, other}}
 	both := deliveries(n, link{0, 1})
 	n.endFault(other)
@@ -157,6 +158,25 @@ func TestDelayFollowsTheRegions(t *testing.T) {
 		slices.Sort(all)
 		if all[0] < tt.want || all[messages/2] > tt.want*103/100 || all[messages-1] < tt.want*3/2 {
 			t.Errorf("delay on %v: least %v, median %v, most %v, want %v with a short jitter and a tail", tt.link, all[0], all[messages/2], all[messages-1], tt.want)
+		}
+	}
+}
+
+func TestBandwidthFaultQueuesEachSender(t *testing.T) {
+	cfg := sim.Config{Nodes: 3, Regions: 1, For: time.Minute, NoJitter: true}.Complete()
+	n := newNetwork(config{cfg})
+	n.faults = []*sim.Fault{{Spec: fault.NetBandwidth{Rate: 1000}, For: 2500 * time.Millisecond}}
+	for i, tt := range []struct {
+		link link
+		wait time.Duration
+	}{
+		{link{0, 1}, time.Second},
+		{link{0, 2}, 2 * time.Second},
+		{link{1, 0}, time.Second},
+		{link{0, 1}, 2500 * time.Millisecond}, // the fault ends
+	} {
+		if got := n.randomDelivery(tt.link, uint64(i), 0, 1000).delays[0] - cfg.Network.Paths[0][0].Least; got != tt.wait {
+			t.Errorf("message %d waits %v, want %v", i, got, tt.wait)
 		}
 	}
 }

@@ -76,7 +76,7 @@ func (w *World) suspect(m *machine, cause uint64) {
 
 // eachCutPair visits the ordered pairs of machines that f cuts in one direction at least.
 func (w *World) eachCutPair(f *sim.Fault, visit func(a, b int)) {
-	if f.Kind != sim.CutOneWay && f.Kind != sim.CutRegion {
+	if !f.IsPartition() {
 		return
 	}
 	for _, m := range w.present {
@@ -89,7 +89,7 @@ func (w *World) eachCutPair(f *sim.Fault, visit func(a, b int)) {
 }
 
 func (w *World) suspectFalsely(m *machine, f *sim.Fault) {
-	for _, subject := range f.A {
+	for _, subject := range f.On {
 		if subject != m.index {
 			w.deliver(m, input{kind: sim.PeerDown, other: subject})
 		}
@@ -97,7 +97,7 @@ func (w *World) suspectFalsely(m *machine, f *sim.Fault) {
 }
 
 func (w *World) endFalseSuspicion(m *machine, f *sim.Fault) {
-	for _, subject := range f.A {
+	for _, subject := range f.On {
 		if subject != m.index {
 			w.notifyUp(m.index, subject, f.ID)
 		}

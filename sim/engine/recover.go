@@ -12,7 +12,7 @@ import (
 // `cluster recover`.
 func (w *World) restartAndRecover(m *machine, f *sim.Fault) {
 	w.endCrash(m, f)
-	if m.index == f.A[0] {
+	if m.index == f.On[0] {
 		w.schedule(event{at: w.now, kind: sim.RecoverRequest, id: w.latest.epoch.Cluster})
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/clock"
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -44,7 +45,7 @@ func TestBadDiskIsRepaired(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			w := newWorld(sim.Config{
 				Nodes: 5, Regions: 1, For: 12 * time.Second, Settle: 60 * time.Second, Links: sim.Streams, Collection: sim.Collect, Keys: 200, SyncInterval: sim.SyncAlways,
-				Faults: []sim.Fault{{ID: 1, Kind: sim.Duplicate, At: 0, For: time.Millisecond, Permille: 1}}, // a run with faults compares disks often
+				Faults: []sim.Fault{{ID: 1, Spec: fault.NetDup{Probability: 0.001}, At: 0, For: time.Millisecond}}, // a run with faults compares disks often
 			})
 			for !w.healed && w.Step() {
 			}

@@ -33,12 +33,12 @@ func (w *World) backUp(m *machine, f *sim.Fault) {
 func (w *World) restore(m *machine, f *sim.Fault) {
 	b := m.faults.backup
 	if b.fault != f {
-		w.deny(m, f.A, sim.ErrFaultSkipped)
+		w.deny(m, f.On, sim.ErrFaultSkipped)
 		return
 	}
 	m.faults.backup = backup{}
 	if _, member := w.latest.epoch.Member(m.peer.ID); !member || b.node != m.peer.ID || !w.survivesLossOf(m.index) || !w.oldDiskIsDetectable(m, b.disk) {
-		w.deny(m, f.A, sim.ErrFaultSkipped)
+		w.deny(m, f.On, sim.ErrFaultSkipped)
 		return
 	}
 	w.stats.Restored++

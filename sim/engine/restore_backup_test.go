@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 )
 
@@ -12,7 +13,7 @@ func TestRestoreUnderLoad(t *testing.T) {
 	var restores, lost, collected uint64
 	for seed := range uint64(6) {
 		r := runPassing(t, sim.Config{Seed: seed, Nodes: 4, For: 12 * time.Second, Pace: 30 * time.Millisecond, Collection: sim.Collect, Faults: []sim.Fault{
-			{ID: seed, Kind: sim.RestoreBackup, At: 4 * time.Second, For: 4 * time.Second, A: []int{0}},
+			{ID: seed, Spec: fault.ClusterRestoreBackup{}, At: 4 * time.Second, For: 4 * time.Second, On: []int{0}},
 		}})
 		restores, lost, collected = restores+r.Stats.Restores, lost+r.Stats.LostToRestores, collected+r.Stats.Count("entries_collected")
 	}

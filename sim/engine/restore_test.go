@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 )
 
@@ -13,7 +14,7 @@ func TestRestoredDiskIsDetected(t *testing.T) {
 	var found int
 	for seed := range uint64(12) {
 		w := newWorld(sim.Config{Seed: seed, Nodes: 4, For: 16 * time.Second, Faults: []sim.Fault{
-			{ID: seed, Kind: sim.Restore, At: 3 * time.Second, For: 6 * time.Second, A: []int{int(seed % 4)}},
+			{ID: seed, Spec: fault.ProcRestore{}, At: 3 * time.Second, For: 6 * time.Second, On: []int{int(seed % 4)}},
 		}})
 		for w.Step() {
 		}

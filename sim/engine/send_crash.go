@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/gossip"
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -37,7 +38,7 @@ func (w *World) crashAfterSend(m *machine, sent []gossip.Envelope) bool {
 	}
 	rand := func(what string) uint64 { return w.rand(what, f.ID, uint64(m.index)) }
 	awaited, away := paged, 4*time.Second // long enough for others to be asked for the rest
-	if f.Kind == sim.VoteCrash {
+	if fault.Is[fault.ProcCrashOnVote](f.Spec) {
 		// There are many more grants than votes.
 		awaited, away = voted || granted && sim.Happens(rand("crash after a grant"), 500), time.Second
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -51,7 +52,7 @@ func TestSeedsRestartGrantorsOfPartitionedHolder(t *testing.T) {
 }
 
 func TestSeedsLetNewNodeWriteBeforeMembersKnowIt(t *testing.T) {
-	reachesState(t, func(f sim.Fault) bool { return f.Kind == sim.EpochLoss }, func(w *World) bool {
+	reachesState(t, func(f sim.Fault) bool { return fault.Is[fault.NetEpochLoss](f.Spec) }, func(w *World) bool {
 		return slices.ContainsFunc(w.machines, func(newcomer *machine) bool {
 			// Without the fault all members would know the new node long before this.
 			if newcomer.readView == nil || w.now-newcomer.BootedAt() < 3*time.Second {

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 )
 
@@ -16,8 +17,8 @@ func TestCrashedNodeKeepsOthersFresh(t *testing.T) {
 		w := newWorld(sim.Config{
 			Seed: 1, Nodes: nodes, Regions: 3, For: 20 * time.Second,
 			Faults: []sim.Fault{
-				{ID: 1, Kind: sim.Crash, At: gone, For: 20*time.Second - gone, A: []int{4}},
-				{ID: 2, Kind: sim.Crash, At: 11 * time.Second, For: 2 * time.Second, A: []int{1}},
+				{ID: 1, Spec: fault.ProcCrash{}, At: gone, For: 20*time.Second - gone, On: []int{4}},
+				{ID: 2, Spec: fault.ProcCrash{}, At: 11 * time.Second, For: 2 * time.Second, On: []int{1}},
 			},
 		})
 		until := func(end time.Duration) {

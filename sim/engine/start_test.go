@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 )
 
@@ -12,7 +13,7 @@ func TestStartAsMembers(t *testing.T) {
 	const late = 11
 	w := newWorld(sim.Config{
 		Seed: 1, Nodes: late + 1, Regions: 3, For: 3 * time.Second, Start: sim.StartAsMembers,
-		Faults: []sim.Fault{{ID: 1, Kind: sim.Join, For: time.Second, A: []int{late}}},
+		Faults: []sim.Fault{{ID: 1, Spec: fault.MemberJoin{}, For: time.Second, On: []int{late}}},
 	})
 	for w.Now() < 500*time.Millisecond && w.Step() {
 	}

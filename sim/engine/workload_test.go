@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/engine"
 	"hearsay/sim/invariant"
@@ -178,7 +179,7 @@ func TestSessionsFollowWhatTheyRead(t *testing.T) {
 	for seed := range uint64(4) {
 		r := runPassing(t, sim.Config{
 			Seed: seed, Nodes: 3, Regions: 3, For: 6 * time.Second, Pace: 30 * time.Millisecond, Sessions: 12,
-			Faults: []sim.Fault{{ID: 1, Kind: sim.CutOneWay, At: 500 * time.Millisecond, For: 5 * time.Second, A: []int{0}, B: []int{2}}},
+			Faults: []sim.Fault{{ID: 1, Spec: fault.NetCut{}, At: 500 * time.Millisecond, For: 5 * time.Second, From: []int{0}, To: []int{2}}},
 		})
 		waited += r.Stats.SessionsWaited
 	}

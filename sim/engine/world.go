@@ -65,7 +65,7 @@ func New(cfg sim.Config, observer sim.Observer) *World {
 	w.maxBatch = gossip.DefaultConfig()
 	w.batchConfig(&w.maxBatch)
 	w.cfg.limitConfig(&w.maxBatch)
-	w.stats = sim.Stats{ByRegions: make([]sim.Flow, cfg.Regions*cfg.Regions), NodeEvents: map[string]uint64{}}
+	w.stats = sim.Stats{ByRegions: make([]sim.Flow, cfg.Regions*cfg.Regions), Faults: map[string]uint64{}, NodeEvents: map[string]uint64{}}
 	w.network = newNetwork(w.cfg)
 	if w.faults.all = cfg.Faults; w.faults.all == nil {
 		w.faults.all = cfg.Plan()

@@ -99,7 +99,7 @@ func (p *picture) y(at time.Duration) int {
 func (p *picture) drawFaults() {
 	for _, f := range p.faults {
 		for _, m := range p.lanes {
-			if isLinkFault(f) || slices.Contains(f.A, m) {
+			if f.Spec.Kind().IsNetwork() || slices.Contains(f.On, m) {
 				y := p.y(f.At)
 				p.put(`<rect class="fault" x="%d" y="%d" width="%d" height="%d"/>`, p.x(m)-between/2, y, between, max(p.y(f.At+f.For)-y, 4))
 			}

@@ -81,7 +81,7 @@ assert: [{always: no_lost_acked_write}]
 	if err != nil {
 		t.Fatal(err)
 	}
-	sentence := regexp.MustCompile(`^At \S+ s (a-\d) still showed .* had written \S+ on (a-\d) at .*\. a-\d had the newer value from \S+ s on and lost it after \S+ m?s because of the fault "crash" \(5\.000 s to 5\.200 s\)\.$`)
+	sentence := regexp.MustCompile(`^At \S+ s (a-\d) still showed .* had written \S+ on (a-\d) at .*\. a-\d had the newer value from \S+ s on and lost it after \S+ m?s because of the fault "proc.crash" \(5\.000 s to 5\.200 s\)\.$`)
 	if m := sentence.FindStringSubmatch(s.Sentence); m == nil || m[1] != m[2] {
 		t.Errorf("sentence: %s", s.Sentence)
 	}
@@ -95,7 +95,7 @@ assert:`).Replace(roaming)), 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(s.Sentence, `, delayed by the fault "clog" (4.000 s to 5.000 s), and arrived `) || !strings.Contains(string(s.Diagram), "clog, 4.000 s to 5.000 s") {
+	if !strings.Contains(s.Sentence, `, delayed by the fault "net.clog" (4.000 s to 5.000 s), and arrived `) || !strings.Contains(string(s.Diagram), "clog, 4.000 s to 5.000 s") {
 		t.Errorf("sentence: %s\ndiagram:\n%s", s.Sentence, s.Diagram)
 	}
 }
@@ -111,7 +111,7 @@ topology: {regions: [{id: a, at: [50, 8], nodes: 3}, {id: b, at: [40, -74], node
 workload:
   {sessions: 60, weights: {a: 1}, arrival: {model: closed, think: uniform(30ms..40ms)}, keys: {count: 10},
    mix: {get: 70%, put: 30%}, roam: {every: 30ms, to: other_node}, write: local}
-faults: [{at: 500ms, for: 1s, do: member.forget, on: a-1, asks: b-1}]
+faults: [{at: 500ms, for: 1s, do: member.forget, on: a-1, by: b-1}]
 assert: [{always: read_your_writes, after: 500ms}]
 `)
 	rejected := regexp.MustCompile(` arrived from a-1 at \S+ s, but \S+ rejected it: log batch of a node that is being removed\.$`)

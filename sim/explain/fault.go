@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 )
 
@@ -13,23 +14,24 @@ func (t *story) because(how string, f *sim.Fault) string {
 	if f == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s the fault %q (%s to %s)", how, f.Kind, t.moment(f.At), t.moment(f.At+f.For))
+	return fmt.Sprintf("%s the fault %q (%s to %s)", how, f.Spec.Kind().Name, t.moment(f.At), t.moment(f.At+f.For))
 }
 
 // downFault returns the fault that stopped the machine that lacks the write at a moment, or nil.
 func (t *story) downFault(at time.Duration) *sim.Fault {
-	return t.faultOn(&delivery{from: t.machine, to: t.machine, sent: at}, sim.Crash, sim.Pause, sim.Wipe, sim.InitAgain, sim.FailedSync)
+	return t.faultOn(&delivery{from: t.machine, to: t.machine, sent: at}, fault.ProcCrash{}, fault.ProcPause{}, fault.ProcWipe{}, fault.DiskFsyncFail{})
 }
 
 // lossCause returns the fault that lost l, or nil for an ordinary loss.
 func (t *story) lossCause(l *delivery) *sim.Fault {
-	return t.faultOn(l, sim.CutOneWay, sim.CutRegion, sim.HalfOpen, sim.Loss, sim.PageLoss)
+	return t.faultOn(l, fault.NetCut{}, fault.NetIsolate{}, fault.NetHalfOpen{}, fault.NetLoss{}, fault.NetSnapshotLoss{})
 }
 
 // faultOn returns the first fault of these kinds that affected l or its receiver, or nil.
-func (t *story) faultOn(l *delivery, kinds ...sim.FaultKind) *sim.Fault {
+func (t *story) faultOn(l *delivery, kinds ...fault.Spec) *sim.Fault {
 	return find(t.faults, func(f *sim.Fault) bool {
-		return slices.Contains(kinds, f.Kind) && f.At <= l.sent && l.sent <= f.At+f.For && affects(f, l.from, l.to)
+		isKind := func(s fault.Spec) bool { return s.Kind() == f.Spec.Kind() }
+		return slices.ContainsFunc(kinds, isKind) && f.At <= l.sent && l.sent <= f.At+f.For && affects(f, l.from, l.to)
 	})
 }
 
@@ -49,13 +51,8 @@ func (t *story) faultsOf(from time.Duration, machines []int) []*sim.Fault {
 }
 
 func affects(f *sim.Fault, from, to int) bool {
-	if isLinkFault(f) {
+	if f.Spec.Kind().IsNetwork() {
 		return f.AffectsLink(from, to)
 	}
-	return slices.Contains(f.A, to)
-}
-
-func isLinkFault(f *sim.Fault) bool {
-	return slices.Contains([]sim.FaultKind{sim.Loss, sim.Duplicate, sim.Reorder, sim.CutOneWay, sim.CutRegion,
-		sim.Delay, sim.Clog, sim.HalfOpen, sim.Corrupt, sim.LeaseLoss, sim.PageLoss, sim.EpochLoss}, f.Kind)
+	return slices.Contains(f.On, to)
 }

@@ -204,7 +204,7 @@ func (t *story) chooseMoments(s *scene) {
 	faults := t.faultsOf(from, s.lanes)
 	s.faults = faults[:min(len(faults), maxFaults)]
 	for _, f := range s.faults {
-		s.note(max(f.At, from), all, plain, "%v, %s to %s", f.Kind, t.moment(f.At), t.moment(f.At+f.For))
+		s.note(max(f.At, from), all, plain, "%v, %s to %s", f.Spec.Kind().Name, t.moment(f.At), t.moment(f.At+f.For))
 		s.moments = append(s.moments, max(f.At, from), min(f.At+f.For, to))
 	}
 	for _, m := range s.lanes {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/scenario"
 	"hearsay/store"
@@ -157,7 +158,7 @@ func (t *story) whyLate(l *delivery) string {
 	for i := range t.deliveries { // to this machine, or to the one that forwarded it
 		hop := &t.deliveries[i]
 		if hop.sent <= t.at && t.at < hop.arrives && (hop.to == t.machine || hop.to == l.from) && cause == "" {
-			cause = t.because(", delayed by", t.faultOn(hop, sim.Clog, sim.Delay))
+			cause = t.because(", delayed by", t.faultOn(hop, fault.NetClog{}, fault.NetDelay{}))
 		}
 	}
 	return fmt.Sprintf("%s was still in transit %s %s%s, and arrived %s too late", t.newestText(), via, t.names[l.from], cause, formatDuration(l.arrives-t.at))

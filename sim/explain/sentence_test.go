@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/clock"
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -27,7 +28,7 @@ func newStory() *story {
 
 // The sentence names the cause.
 func TestWhy(t *testing.T) {
-	cut := sim.Fault{Kind: sim.CutOneWay, At: 5 * ms, For: 50 * ms, A: []int{0}, B: []int{1}}
+	cut := sim.Fault{Spec: fault.NetCut{}, At: 5 * ms, For: 50 * ms, From: []int{0}, To: []int{1}}
 	there := delivery{from: 0, to: 1, sent: 11 * ms, arrives: 40 * ms}
 	for _, tt := range []struct {
 		name   string
@@ -39,14 +40,14 @@ func TestWhy(t *testing.T) {
 		{"lost to a cut", func(t *story) {
 			t.faults = []sim.Fault{cut}
 			t.deliveries = []delivery{{from: 0, to: 1, sent: 11 * ms}}
-		}, `The message with the newer value was lost because of the fault "cut one way" (0.005 s to 0.055 s).`},
+		}, `The message with the newer value was lost because of the fault "net.cut" (0.005 s to 0.055 s).`},
 		{"lost, and repeated too late", func(t *story) {
 			t.deliveries = []delivery{{from: 0, to: 1, sent: 11 * ms}, {from: 0, to: 1, sent: 60 * ms}, {from: 0, to: 1, sent: 90 * ms, arrives: 110 * ms}}
 		}, "2 messages with the newer value were lost in the network, and the repetition arrived too late."},
 		{"down at the arrival", func(t *story) {
-			t.faults = []sim.Fault{{Kind: sim.Crash, At: 30 * ms, For: 20 * ms, A: []int{1}}}
+			t.faults = []sim.Fault{{Spec: fault.ProcCrash{}, At: 30 * ms, For: 20 * ms, On: []int{1}}}
 			t.deliveries = []delivery{there}
-		}, `The newer value arrived from a at 0.040 s, during the fault "crash" (0.030 s to 0.050 s).`},
+		}, `The newer value arrived from a at 0.040 s, during the fault "proc.crash" (0.030 s to 0.050 s).`},
 		{"large", func(t *story) {
 			named, chunk := there, there
 			named.large, chunk.chunk = true, true
@@ -59,9 +60,9 @@ func TestWhy(t *testing.T) {
 		{"lost again", func(t *story) { t.holds[1] = []period{{50 * ms, 70 * ms}} },
 			"b had the newer value from 0.050 s on and lost it after 20 ms."},
 		{"lost in a crash", func(t *story) {
-			t.faults = []sim.Fault{{Kind: sim.Crash, At: 70 * ms, For: 20 * ms, A: []int{1}}}
+			t.faults = []sim.Fault{{Spec: fault.ProcCrash{}, At: 70 * ms, For: 20 * ms, On: []int{1}}}
 			t.holds[1] = []period{{50 * ms, 70 * ms}}
-		}, `and lost it after 20 ms because of the fault "crash" (0.070 s to 0.090 s).`},
+		}, `and lost it after 20 ms because of the fault "proc.crash" (0.070 s to 0.090 s).`},
 		{"never sent", func(t *story) { t.holds[0] = []period{{12 * ms, never}} }, "Only a had the newer value, but it had not sent it to b."},
 		{"a deletion", func(t *story) { t.writes[0].deletes = true }, "but a client had deleted k on a at 0.010 s. No machine had the deletion by then."},
 		{"its own", func(t *story) {

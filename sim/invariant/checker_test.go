@@ -12,6 +12,7 @@ import (
 	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
 	"hearsay/node"
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/engine"
 	"hearsay/store"
@@ -633,7 +634,7 @@ func TestSessionMayMissWhatACrashTookBack(t *testing.T) {
 func TestEmptyReadIsMonotonic(t *testing.T) {
 	const nodes, removed = 5, 1
 	cfg := sim.Config{Seed: 1, Nodes: nodes, Regions: nodes, For: 30 * time.Second, Pace: 300 * time.Millisecond, Sessions: 1, Keys: 60, Collection: sim.Collect, SyncInterval: sim.SyncAlways}
-	cfg.Faults = append([]sim.Fault{{ID: 101, Kind: sim.CutRegion, At: 4 * time.Second, For: 24 * time.Second, A: []int{removed}}}, sim.Fault{ID: 103, Kind: sim.Forget, At: 6 * time.Second, A: []int{removed}, B: []int{0}})
+	cfg.Faults = append([]sim.Fault{{ID: 101, Spec: fault.NetIsolate{}, At: 4 * time.Second, For: 24 * time.Second, On: []int{removed}}}, sim.Fault{ID: 103, Spec: fault.MemberForget{}, At: 6 * time.Second, On: []int{removed}, By: []int{0}})
 	c := newChecker()
 	w := engine.New(cfg, c)
 	older := 0
@@ -671,7 +672,7 @@ func TestEmptyReadIsMonotonic(t *testing.T) {
 // reaches all machines for the first time once.
 func TestWipedMachineCountsOnce(t *testing.T) {
 	c := newChecker()
-	w := engine.New(sim.Config{Seed: 1, Nodes: 5, For: 10 * time.Second, Faults: []sim.Fault{{ID: 1, Kind: sim.Wipe, At: 5 * time.Second, For: time.Second, A: []int{0}}}}, c)
+	w := engine.New(sim.Config{Seed: 1, Nodes: 5, For: 10 * time.Second, Faults: []sim.Fault{{ID: 1, Spec: fault.ProcWipe{}, At: 5 * time.Second, For: time.Second, On: []int{0}}}}, c)
 	for w.Step() {
 	}
 	writes := uint64(0)
@@ -683,7 +684,7 @@ func TestWipedMachineCountsOnce(t *testing.T) {
 		}
 	}
 	r := w.Result()
-	if n := r.Stats.ReachedAll.Count(); r.Violation != nil || r.Stats.Faults[sim.Wipe] == 0 || n > writes {
-		t.Errorf("%d of %d writes were everywhere, after %d wipes: %v", n, writes, r.Stats.Faults[sim.Wipe], r.Violation)
+	if n := r.Stats.ReachedAll.Count(); r.Violation != nil || r.Stats.Faults["proc.wipe"] == 0 || n > writes {
+		t.Errorf("%d of %d writes were everywhere, after %d wipes: %v", n, writes, r.Stats.Faults["proc.wipe"], r.Violation)
 	}
 }

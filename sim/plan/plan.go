@@ -13,6 +13,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
+	"hearsay/node/fault"
 	"hearsay/node/profile"
 	"hearsay/sim"
 	"hearsay/sim/scenario"
@@ -53,16 +54,34 @@ type Plan struct {
 	Script       []sim.Action      `yaml:"script,omitempty"`
 }
 
-// A Fault is a sim.Fault with names for YAML.
-type Fault struct {
-	ID       uint64        `yaml:"id"`
-	Kind     sim.FaultKind `yaml:"kind"`
-	At       time.Duration `yaml:"at"`
-	For      time.Duration `yaml:"for"`
-	A        []int         `yaml:"a,flow,omitempty"`
-	B        []int         `yaml:"b,flow,omitempty"`
-	Permille int           `yaml:"permille,omitempty"`
-	Amount   time.Duration `yaml:"amount,omitempty"`
+// A Fault is a fault.Fault in a plan file.
+type Fault struct{ fault.Fault }
+
+// UnmarshalYAML reads a fault. The YAML library also offers hooks that receive bytes, but each call
+// of those reads the whole document, so a plan with thousands of faults would take minutes.
+func (f *Fault) UnmarshalYAML(decode func(any) error) (err error) {
+	var object map[string]any
+	if err := decode(&object); err != nil {
+		return err
+	}
+	f.Fault, err = fault.Decode(object)
+	return err
+}
+
+// faultText writes a fault on one line, as scenario files do.
+func faultText(f Fault) ([]byte, error) {
+	var fields []string
+	for _, field := range f.Fields() {
+		if field.Nodes != nil {
+			nodes, err := yaml.MarshalWithOptions(field.Nodes, yaml.Flow(true))
+			if err != nil {
+				return nil, err
+			}
+			field.Text = string(bytes.TrimSpace(nodes))
+		}
+		fields = append(fields, field.Name+": "+field.Text)
+	}
+	return []byte("{" + strings.Join(fields, ", ") + "}"), nil
 }
 
 const version = "v1"
@@ -103,8 +122,9 @@ func New(cfg sim.Config, of Source) *Plan {
 	for _, s := range of.Variant {
 		p.Variant[s.Name] = s.Value
 	}
+	names := cfg.NodeIDs()
 	for _, f := range cfg.Faults {
-		p.Faults = append(p.Faults, Fault(f))
+		p.Faults = append(p.Faults, Fault{f.Named(names)})
 	}
 	return p
 }
@@ -113,7 +133,7 @@ func New(cfg sim.Config, of Source) *Plan {
 func (p *Plan) Text() ([]byte, error) {
 	return yaml.MarshalWithOptions(p, yaml.UseLiteralStyleIfMultiline(true),
 		yaml.CustomMarshaler(actionText),
-		yaml.CustomMarshaler(func(k sim.FaultKind) ([]byte, error) { return []byte(k.String()), nil }),
+		yaml.CustomMarshaler(faultText),
 		yaml.CustomMarshaler(func(id sim.OperationID) ([]byte, error) { return fmt.Appendf(nil, "%d/%d", id.Client, id.Ordinal), nil }))
 }
 
@@ -165,14 +185,22 @@ func (p *Plan) Case() (*scenario.Case, error) {
 		cfg.Collection = sim.Collect
 	}
 	cfg.Faults = []sim.Fault{} // not nil, which stands for those of the seed
-	for _, f := range p.Faults {
-		cfg.Faults = append(cfg.Faults, sim.Fault(f))
-	}
 	if p.Script != nil {
 		cfg.Script = p.Script
 	}
 	if !p.All {
 		cfg.Only = append([]sim.OperationID{}, p.Operations...) // not nil, which stands for all
+	}
+	if err := cfg.Validate(); err != nil { // only a valid config has node names
+		return nil, err
+	}
+	names := cfg.NodeIDs()
+	for _, named := range p.Faults {
+		f, err := sim.ResolveFault(named.Fault, names)
+		if err != nil {
+			return nil, err
+		}
+		cfg.Faults = append(cfg.Faults, f)
 	}
 	return c, cfg.Validate()
 }

@@ -96,9 +96,9 @@ func TestErrors(t *testing.T) {
 		{"a scenario", "scenario: v1\n", "1: want plan: v1"},
 		{"nothing", "", "want plan: v1"},
 		{"an unknown field", head + "fault: []\n", `5: unknown field "fault"`},
-		{"an unknown kind", head + "faults: [{id: 1, kind: fire, at: 0s, for: 1s}]\n", `unknown kind of fault "fire"`},
-		{"an invalid time", head + "faults: [{id: 1, kind: crash, at: soon, for: 1s}]\n", `invalid duration "soon"`},
-		{"an unknown machine", head + "faults: [{id: 1, kind: crash, at: 0s, for: 1s, a: [7]}]\n", "machine 7 of 3"},
+		{"an unknown kind", head + "faults: [{id: 1, do: fire, at: 0s, for: 1s}]\n", `unknown fault "fire"`},
+		{"an invalid time", head + "faults: [{id: 1, do: proc.crash, at: soon, for: 1s}]\n", `at is "soon"`},
+		{"an unknown machine", head + "faults: [{id: 1, do: proc.crash, at: 0s, for: 1s, on: [mars-1]}]\n", `unknown node "mars-1"`},
 		{"an invalid operation", head + "faults: []\noperations: [3-4]\n", `operation "3-4": want client/ordinal`},
 		{"an unknown variant", head + "faults: []\nscenario: |\n  scenario: v1\n  name: x\n  topology: {regions: [{id: a, nodes: 3}]}\nvariant: {token: rw}\n", "no variant"},
 		{"too long", head + strings.Repeat("#", plan.MaxBytes), "16 MiB"},
@@ -128,7 +128,7 @@ func TestGeneratedTestIsGo(t *testing.T) {
 // Half an hour of random faults is a plan with thousands of them.
 func TestParseIsLinear(t *testing.T) {
 	bytesPerFault := func(faults int) uint64 {
-		text := "plan: v1\nfaults:\n" + strings.Repeat("- {kind: pause}\n", faults)
+		text := "plan: v1\nfaults:\n" + strings.Repeat("- {do: proc.pause}\n", faults)
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		if _, err := plan.Parse([]byte(text)); err != nil {

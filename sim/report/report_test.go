@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/sim/report"
@@ -123,8 +124,8 @@ func TestMeasurements(t *testing.T) {
 	if most < 1.8 || most > 4 {
 		t.Errorf("the largest lag is %v s, want about 2, the length of the cut", most)
 	}
-	if f := got.Timeline.Faults[0]; f.From != 1 || f.To != 3 || f.What != "a → b" {
-		t.Errorf("first fault %+v, want a → b from 1 to 3 s", f)
+	if f := got.Timeline.Faults[0]; f.From != 1 || f.To != 3 || f.What != "from a to b" {
+		t.Errorf("first fault %+v, want one from a to b, lasting from 1 to 3 s", f)
 	}
 
 	rows := made.Tables()[0].Rows
@@ -143,7 +144,7 @@ func TestAbortedRun(t *testing.T) {
 	result := *r.Result
 	r.Result = &result
 	result.At = 5500 * time.Millisecond
-	result.Config.Faults = append(slices.Clone(result.Config.Faults), sim.Fault{Kind: sim.SlowDisk, A: []int{0}, At: 4500 * time.Millisecond, For: time.Second, Amount: 51644057}, sim.Fault{Kind: sim.Crash, At: 6 * time.Second, For: time.Second})
+	result.Config.Faults = append(slices.Clone(result.Config.Faults), sim.Fault{Spec: fault.DiskSlow{By: 51644057}, On: []int{0}, At: 4500 * time.Millisecond, For: time.Second}, sim.Fault{Spec: fault.ProcCrash{}, At: 6 * time.Second, For: time.Second})
 	r.Verdicts[0].Message = "sim: SessionOrder violated at 5.5s on a-1: shows nothing for sim/k, whose version 1767225604500000000.0000000000@b-1/1767225604996900428.0000000000/80eced1a it had read"
 	made := &report.Report{Format: report.Format, Name: "small"}
 	made.Add(r, time.Second, "", nil)
@@ -152,7 +153,7 @@ func TestAbortedRun(t *testing.T) {
 	for _, f := range got.Timeline.Faults {
 		faults = append(faults, f.Kind+" "+f.What)
 	}
-	if want := []string{"cut one way a → b", "cut one way b → a", "slow disk a-1 by 52ms"}; !slices.Equal(faults, want) {
+	if want := []string{"net.cut from a to b", "net.cut from b to a", "disk.slow by=51.644057ms on a-1"}; !slices.Equal(faults, want) {
 		t.Errorf("faults %q, want %q", faults, want)
 	}
 	if got, want := got.Verdicts[0].Message, "SessionOrder violated at 1.5000s on a-1: shows nothing for sim/k, whose version 0.5000s@b-1 it had read"; got != want {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim/consistency"
 )
 
@@ -136,30 +137,18 @@ func (w *analyzedRun) faults() []Fault {
 		if f.At >= w.Result.At {
 			continue
 		}
-		what := w.describeNodes(f.A)
-		if len(f.B) > 0 {
-			what += " → " + w.describeNodes(f.B)
-		}
-		if f.Permille > 0 {
-			what += fmt.Sprintf(" %d.%d %%", f.Permille/10, f.Permille%10)
-		}
-		if f.Amount != 0 {
-			step := 10 * time.Microsecond
-			if f.Amount.Abs() >= 10*time.Millisecond {
-				step = time.Millisecond
-			}
-			what += fmt.Sprintf(" by %v", f.Amount.Round(step))
-		}
-		faults = append(faults, Fault{f.Kind.String(), w.since(int64(f.At)), w.since(int64(f.At + f.For)), strings.TrimSpace(what)})
+		named := fault.Fault{On: w.describeNodes(f.On), From: w.describeNodes(f.From), To: w.describeNodes(f.To), By: w.describeNodes(f.By)}
+		what := strings.Join(append(fault.Args(f.Spec), named.Where()), " ")
+		faults = append(faults, Fault{f.Spec.Kind().Name, w.since(int64(f.At)), w.since(int64(f.At + f.For)), what})
 	}
 	return faults
 }
 
 // describeNodes names machines, or whole regions.
-func (w *analyzedRun) describeNodes(machines []int) string {
+func (w *analyzedRun) describeNodes(machines []int) []string {
 	cfg := &w.Result.Config
 	if len(machines) == cfg.Nodes {
-		return "all nodes"
+		return []string{"all nodes"}
 	}
 	var names []string
 	for region, name := range cfg.Topology.Regions {
@@ -175,7 +164,7 @@ func (w *analyzedRun) describeNodes(machines []int) string {
 	}
 	const most = 4
 	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most-1], ", "), len(names)-most+1)
+		return append(names[:most-1], fmt.Sprintf("and %d more", len(names)-most+1))
 	}
-	return strings.Join(names, ", ")
+	return names
 }

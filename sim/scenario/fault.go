@@ -3,104 +3,92 @@ package scenario
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/goccy/go-yaml/ast"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 )
 
-// maxFaults limits a plan.
+// maxFaults limits the number of faults in a run.
 const maxFaults = 10_000
 
-// A planner turns the faults of a file into a plan.
+// A planner expands the faults of a file into the plan of one run.
 type planner struct {
 	*reader
 	topology *sim.Topology
 	names    []string // of the machines
 	run      time.Duration
-	plan     []sim.Fault // never nil, because for nil the seed would draw faults
-	faultIDs []string    // by fault in the file
+	plan     []sim.Fault // never nil, because a nil plan makes the seed draw random faults
+	faultIDs []string    // the id of each item of faults
 }
 
-// A faultAction is a value of do.
-type faultAction struct {
-	name   string
-	kind   sim.FaultKind
-	fields string // beside those of all faults
-}
-
-var faultActions = [...]faultAction{
-	{"net.cut", sim.CutOneWay, "link shape on"},
-	{"net.delay", sim.Delay, "by jitter link on"},
-	{"net.loss", sim.Loss, "p link on"},
-	{"net.dup", sim.Duplicate, "p link on"},
-	{"net.reorder", sim.Reorder, "p window link on"},
-	{"net.corrupt", sim.Corrupt, "p link on"},
-	{"net.clog", sim.Clog, "link on"},
-	{"net.swizzle", sim.Clog, "on"},
-	{"net.half_open", sim.HalfOpen, "link on"},
-	{"proc.crash", sim.Crash, "abrupt restart_after on"},
-	{"proc.pause", sim.Pause, "on"},
-	{"proc.suspend", sim.Suspend, "on"},
-	{"proc.slow", sim.SlowProcess, "by on"},
-	{"proc.wipe", sim.Wipe, "init restart_after on"},
-	{"proc.restore", sim.Restore, "on"},
-	{"proc.clone", sim.CopyDisk, "on"},
-	{"disk.slow", sim.SlowDisk, "by on"},
-	{"disk.stall", sim.StalledDisk, "on"},
-	{"disk.full", sim.FullDisk, "on"},
-	{"disk.fsync_fail", sim.FailedSync, "on"},
-	{"clock.step", sim.ClockJump, "by on"},
-	{"clock.drift", sim.Drift, "ppm on"},
-	{"member.join", sim.Join, "on"},
-	{"member.forget", sim.Forget, "asks on"},
-	{"member.leave", sim.Leave, "on"},
-	{"member.suspect", sim.FalseSuspicion, "by on"},
-}
-
-func (a faultAction) takes(name string) bool { return slices.Contains(strings.Fields(a.fields), name) }
-
-// A fault is an item of faults or of swarm.plan.
-type fault struct {
+// A faultItem is an item of faults or of swarm.plan.
+type faultItem struct {
 	faultSpec
 	node ast.Node
 }
 
-// action returns the row of s.Do. It reports a field that is neither in the row nor in common.
-func (p *planner) action(s *fault, common string) faultAction {
-	do := p.text(s.Do)
+// lookup returns the zero spec of the fault that item.Do names, or nil after an error. It reports any
+// field of the item that neither belongs to that fault nor is listed in common.
+func (p *planner) lookup(item *faultItem, common ...string) fault.Spec {
+	do := p.text(item.Do)
+	spec := fault.Lookup(do)
+	switch {
+	case do == "":
+		p.reject(item.node, "has no do%s", suggest(do, fault.Names()))
+	case spec == nil:
+		p.fail(item.Do, "%s has do: %q%s", pathOf(item.node), do, suggest(do, fault.Names()))
+	default:
+		p.only(item.node, slices.Concat(common, item.fields(spec))...)
+	}
+	return spec
+}
+
+// fields returns the names of the fields that item may have because its fault is spec.
+func (item *faultItem) fields(spec fault.Spec) []string {
 	var names []string
-	for _, a := range faultActions {
-		if names = append(names, a.name); a.name != do {
-			continue
-		}
-		if s.Link != nil && a.takes("link") || s.Shape != nil && a.takes("shape") { // each replaces on
-			a.fields = strings.TrimSuffix(a.fields, " on")
-		}
-		p.only(s.node, strings.Fields(common+" "+a.fields)...)
-		return a
+	for _, param := range fault.Params(spec) {
+		names = append(names, param.Name)
 	}
-	if do == "" {
-		p.reject(s.node, "has no do%s", suggest(do, names))
+	switch spec.Kind().Target {
+	case fault.Links:
+		names = append(names, "link")
+	case fault.NodesBy:
+		names = append(names, "by")
 	}
-	p.fail(s.Do, "%s has do: %q%s", pathOf(s.node), do, suggest(do, names))
-	return faultAction{}
+	switch {
+	case restarts(spec):
+		names = append(names, "restart_after")
+	case fault.Is[fault.NetCut](spec):
+		names = append(names, "shape")
+	case fault.Is[fault.NetClog](spec) && item.Link == nil:
+		names = append(names, "swizzle")
+	}
+	if item.Link != nil && slices.Contains(names, "link") || item.Shape != nil && slices.Contains(names, "shape") {
+		return names // link and shape replace on
+	}
+	return append(names, "on")
+}
+
+// restarts reports whether a file may give the duration of spec as restart_after.
+func restarts(spec fault.Spec) bool {
+	return fault.Is[fault.ProcCrash](spec) || fault.Is[fault.ProcWipe](spec)
 }
 
 func (p *planner) faults(faults list[faultSpec]) {
 	for i, n := range items(faults) {
-		s := &fault{decode[faultSpec](p.reader, n), n}
-		action, id := p.action(s, "do id at for every until when"), p.text(s.ID)
-		at, lasts := p.duration(s.At, 0), p.duration(s.For, time.Second)
-		every, until := p.duration(s.Every, 0), p.duration(s.Until, at)
+		item := &faultItem{decode[faultSpec](p.reader, n), n}
+		spec, id := p.lookup(item, "do", "id", "at", "for", "every", "until", "when"), p.text(item.ID)
+		at, lasts := p.duration(item.At, 0), p.duration(item.For, time.Second)
+		every, until := p.duration(item.Every, 0), p.duration(item.Until, at)
 		switch {
 		case id != "" && slices.Contains(p.faultIDs, id):
-			p.fail(s.ID, "duplicate fault id %s", id)
+			p.fail(item.ID, "duplicate fault id %s", id)
 		case at >= p.run && at > 0:
-			p.fail(s.At, "%s begins at %v, but the run ends after %v", pathOf(n), at, p.run)
-		case (s.Every == nil) != (s.Until == nil):
+			p.fail(item.At, "%s begins at %v, but the run ends after %v", pathOf(n), at, p.run)
+		case (item.Every == nil) != (item.Until == nil):
 			p.reject(n, "needs both every and until")
 		case every > 0 && (until-at)/every > maxFaults:
 			p.reject(n, "repeats %d times, want at most %d", (until-at)/every, maxFaults)
@@ -108,92 +96,109 @@ func (p *planner) faults(faults list[faultSpec]) {
 		p.faultIDs = append(p.faultIDs, id)
 		before := len(p.plan)
 		for round := uint64(0); p.err == nil; round++ {
-			p.strike(s, action, sim.Fault{ID: uint64(i+1)<<32 | round<<12, At: at, For: lasts})
+			p.addOccurrence(item, sim.Fault{ID: uint64(i+1)<<32 | round<<12, Spec: spec, At: at, For: lasts})
 			if at += every; every == 0 || at > until {
 				break
 			}
 		}
-		if !p.applies(s.When) {
+		if !p.applies(item.When) {
 			p.plan = p.plan[:before]
 		}
 	}
 }
 
-// strike adds one occurrence of s to the plan. f has its id and its time.
-func (p *planner) strike(s *fault, a faultAction, f sim.Fault) {
-	// The author of a fault without a duration may want it to be permanent.
-	if s.For == nil && s.RestartAfter == nil && a.kind != sim.Forget && a.kind != sim.Join {
+// addOccurrence adds one occurrence of item to the plan. f already has its ID, its time and the spec
+// that lookup returned.
+func (p *planner) addOccurrence(item *faultItem, f sim.Fault) {
+	if f.Spec == nil {
+		return // lookup has reported the error
+	}
+	// Someone who omits the duration may expect the fault to be permanent.
+	if item.For == nil && item.RestartAfter == nil && !fault.Is[fault.MemberForget](f.Spec) && !fault.Is[fault.MemberJoin](f.Spec) {
 		missing := "for"
-		if a.takes("restart_after") {
+		if restarts(f.Spec) {
 			missing = "restart_after"
 		}
-		p.note(s.node, "%s has no %s, so it lasts %v", pathOf(s.node), missing, f.For)
+		p.note(item.node, "%s has no %s, so it lasts %v", pathOf(item.node), missing, f.For)
 	}
-	f.Kind = a.kind
-	p.parameters(s, &f)
-	switch {
-	case a.name == "net.swizzle":
-		p.swizzle(s, f)
-	case a.takes("link"):
-		for i, d := range p.directions(s, a, f.ID) {
+	f.For, f.Spec = p.duration(item.RestartAfter, f.For), p.parameters(item.node, f.Spec)
+	if fault.Is[fault.MemberJoin](f.Spec) {
+		f.At, f.For = 0, f.At // the nodes are absent from the start of the run until at
+	}
+	switch target := f.Spec.Kind().Target; {
+	case p.flag(item.Swizzle, false):
+		p.swizzle(item, f)
+	case target == fault.Links:
+		for i, d := range p.directions(item, f.Spec, f.ID) {
 			part := f
-			part.ID, part.A, part.B = f.ID+uint64(i), d.from, d.to
+			part.ID, part.On, part.From, part.To = f.ID+uint64(i), d.on, d.from, d.to
 			p.add(part)
 		}
 	default:
-		f.A = p.machines(s.node, "on", f.ID)
-		if a.kind == sim.Wipe && 2*len(f.A) >= len(p.names) {
-			p.fail(cmp.Or(s.On, s.node), "%s wipes %d of %d nodes, want less than half: a cluster cannot recover from more", pathOf(s.node), len(f.A), len(p.names))
+		if target == fault.NodesBy {
+			f.By = p.machines(item.node, "by", f.ID)
 		}
+		f.On = p.machines(item.node, "on", f.ID)
+		p.checkTargets(item, f)
 		p.add(f)
 	}
 	if len(p.plan) > maxFaults {
-		p.reject(s.node, "brings the run to more than %d faults: use fewer", maxFaults)
+		p.reject(item.node, "brings the run to more than %d faults: use fewer", maxFaults)
 	}
 }
 
-// parameters reads all fields of s but its time and its targets.
-func (p *planner) parameters(s *fault, f *sim.Fault) {
-	f.For = p.duration(s.RestartAfter, f.For)
-	switch f.Kind {
-	case sim.Reorder:
-		f.Amount = p.duration(s.Window, 100*time.Millisecond)
-		fallthrough
-	case sim.Loss, sim.Duplicate, sim.Corrupt:
-		p.require(s.node, "p", "5%")
-		f.Permille = int(p.number(s.P, millionths, 0, 1000, 1_000_000) / 1000)
-	case sim.Delay:
-		f.Amount, f.Permille = p.duration(s.By, 100*time.Millisecond), int(p.share(s.Jitter, 0)/1000)
-	case sim.SlowProcess, sim.SlowDisk:
-		p.require(s.node, "by", "50ms")
-		f.Amount = p.durationIn(s.By, 0, 1, time.Hour)
-	case sim.ClockJump:
-		p.require(s.node, "by", "50ms")
-		f.Amount = p.durationIn(s.By, 0, -time.Hour, time.Hour)
-	case sim.Drift:
-		f.Amount = time.Duration(p.number(s.PPM, whole, 500, -100_000, 100_000)) * time.Microsecond
-	case sim.Join:
-		f.At, f.For = 0, f.At
-	case sim.Forget:
-		f.B = p.machines(s.node, "asks", f.ID)
-	case sim.FalseSuspicion:
-		f.B = p.machines(s.node, "by", f.ID)
-	}
-	if p.flag(s.Abrupt, false) {
-		f.Permille = sim.Abrupt
-	}
-	if p.flag(s.Init, false) {
-		f.Kind = sim.InitAgain
+// checkTargets reports a fault that makes no sense for the number of nodes that it affects.
+func (p *planner) checkTargets(item *faultItem, f sim.Fault) {
+	at, path, isMinority := cmp.Or(item.On, item.node), pathOf(item.node), 2*len(f.On) < len(p.names)
+	switch {
+	case fault.Is[fault.ProcWipe](f.Spec) && !isMinority:
+		p.fail(at, "%s wipes %d of %d nodes, want less than half: a cluster cannot recover from more", path, len(f.On), len(p.names))
+	case fault.Is[fault.ClusterLoseMajority](f.Spec) && (isMinority || len(f.On) == len(p.names)):
+		p.fail(at, "%s wipes %d of %d nodes, want at least half but not all", path, len(f.On), len(p.names))
+	case f.Spec.Kind().IsNetwork() && len(f.On) == len(p.names):
+		p.fail(at, "%s affects traffic with the other nodes, but on selects all nodes", path)
 	}
 }
 
-// swizzle clogs machines one by one and releases them in another order, like FoundationDB's
-// simulator.
-func (p *planner) swizzle(s *fault, f sim.Fault) {
+// parameters returns spec with the parameters that n gives, and with the defaults for the others.
+func (p *planner) parameters(n ast.Node, spec fault.Spec) fault.Spec {
+	for _, param := range fault.Params(spec) {
+		if param.Required {
+			p.require(n, param.Name, param.Unit.Example())
+		}
+		spec = param.With(spec, p.parameter(field(n, param.Name), param))
+	}
+	return spec
+}
+
+// parameter reads the integer value of param from n, which may be nil or a range to draw from.
+func (p *planner) parameter(n ast.Node, param fault.Param) int64 {
+	number := func(u unit, scale int64) int64 {
+		return scale * p.number(n, u, param.Default/scale, param.Min/scale, param.Max/scale)
+	}
+	switch param.Unit {
+	case fault.UnitDuration:
+		return number(nanoseconds, 1)
+	case fault.UnitFraction:
+		return number(millionths, 1)
+	case fault.UnitBandwidth:
+		return number(rate, 1)
+	case fault.UnitPPM:
+		return number(whole, 1000)
+	}
+	if p.flag(n, false) {
+		return 1
+	}
+	return 0
+}
+
+// swizzle clogs the selected machines one by one during the first half of f, and releases them in
+// another order during the second half, as FoundationDB's simulator does.
+func (p *planner) swizzle(item *faultItem, f sim.Fault) {
 	half := uint64(f.For/2) + 1
-	for i, m := range p.machines(s.node, "on", f.ID) {
+	for i, m := range p.machines(item.node, "on", f.ID) {
 		clog := f
-		clog.ID, clog.A = f.ID+uint64(i), []int{m}
+		clog.ID, clog.On = f.ID+uint64(i), []int{m}
 		clog.At += time.Duration(sim.Rand(p.seed, "scenario clogged", clog.ID) % half)
 		clog.For = f.At + f.For - clog.At - time.Duration(sim.Rand(p.seed, "scenario released", clog.ID)%half)
 		p.add(clog)
@@ -205,7 +210,7 @@ func (p *planner) add(f sim.Fault) { p.plan = append(p.plan, f) }
 // afterWarmup shifts the plan by the warmup. Nodes that join later are absent from the start.
 func (p *planner) afterWarmup(warmup time.Duration) []sim.Fault {
 	for i := range p.plan {
-		if f := &p.plan[i]; f.Kind == sim.Join {
+		if f := &p.plan[i]; fault.Is[fault.MemberJoin](f.Spec) {
 			f.For += warmup
 		} else {
 			f.At += warmup

@@ -2,7 +2,7 @@ package scenario
 
 import "github.com/goccy/go-yaml/ast"
 
-// The structs of this file are the format of scenario files. REFERENCE.md explains each field.
+// The structs of this file are the format of scenario files. docs/scenarios.md explains each field.
 // A field without a tag has its name in lower case.
 
 // Values stay nodes of the syntax tree, because each variant and each seed reads them again.
@@ -151,16 +151,16 @@ type stepSpec struct {
 }
 
 // The row of Do in faultActions decides which fields a faultSpec may have.
+// A faultSpec has the fields that schedule a fault and select its nodes. The parameters of each fault
+// come from package fault.
 type faultSpec struct {
-	ID, Do, Link, Shape           text
-	At, For, Every, Until, Window duration
-	RestartAfter                  duration `yaml:"restart_after"`
-	On, Asks                      selector
-	By                            duration // a selector for member.suspect
-	P, Jitter                     share
-	Count, PPM                    number
-	Abrupt, Init                  flag
-	When                          byName[list[text]]
+	ID, Do, Link, Shape   text
+	At, For, Every, Until duration
+	RestartAfter          duration `yaml:"restart_after"`
+	On                    selector
+	Count                 number
+	Swizzle               flag
+	When                  byName[list[text]]
 }
 
 type swarmSpec struct {

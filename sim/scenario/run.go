@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"hearsay/node"
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/sim/engine"
@@ -167,7 +168,7 @@ func (c *Case) options(converged time.Duration) consistency.Options {
 	}
 	for _, f := range c.faults() {
 		if SkewsClocks(f) {
-			for _, m := range f.A {
+			for _, m := range f.On {
 				o.SkewedNodes = append(o.SkewedNodes, uint32(m))
 			}
 		}
@@ -176,7 +177,9 @@ func (c *Case) options(converged time.Duration) consistency.Options {
 }
 
 // SkewsClocks reports whether f may take clocks beyond the maximum skew.
-func SkewsClocks(f sim.Fault) bool { return f.Kind == sim.ClockJump || f.Kind == sim.Drift }
+func SkewsClocks(f sim.Fault) bool {
+	return fault.Is[fault.ClockStep](f.Spec) || fault.Is[fault.ClockDrift](f.Spec)
+}
 
 func (c *Case) faults() []sim.Fault {
 	if c.Config.Faults == nil { // drawn by the seed
@@ -244,7 +247,7 @@ func (simulator) Run(cfg sim.Config, onProgress func(now time.Duration) error) (
 func initialMachines(w *engine.World) []sim.Machine {
 	faults := w.Config().Faults
 	return slices.DeleteFunc(slices.Clone(w.Machines()), func(m sim.Machine) bool {
-		return slices.ContainsFunc(faults, func(f sim.Fault) bool { return f.Kind == sim.Join && slices.Contains(f.A, m.Index()) })
+		return slices.ContainsFunc(faults, func(f sim.Fault) bool { return fault.Is[fault.MemberJoin](f.Spec) && slices.Contains(f.On, m.Index()) })
 	})
 }
 
@@ -308,7 +311,7 @@ func (r *Run) waived() (all []consistency.Property) {
 		all = append(all, consistency.ReadYourWrites, consistency.MonotonicReads, consistency.MonotonicWrites, consistency.WritesFollowReads, consistency.Causal)
 	}
 	losesDisk := func(f sim.Fault) bool {
-		return f.Kind == sim.Wipe || f.Kind == sim.InitAgain || f.Kind == sim.Restore || f.Kind == sim.CopyDisk
+		return fault.Is[fault.ProcWipe](f.Spec) || fault.Is[fault.ClusterLoseMajority](f.Spec) || fault.Is[fault.ProcRestore](f.Spec) || fault.Is[fault.ProcClone](f.Spec)
 	}
 	if slices.ContainsFunc(r.Case.faults(), losesDisk) || r.Result.Stats.DisksArchived > 0 || cfg.Core != nil {
 		all = append(all, consistency.NoLostAckedWrite, consistency.RegionReadYourWrites, consistency.HonestStaleness)

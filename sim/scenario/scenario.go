@@ -1,5 +1,5 @@
 // Package scenario reads and runs scenario files. A file describes the nodes, the network, the
-// clients, the faults and the expected results. Start at Parse. REFERENCE.md lists all fields.
+// clients, the faults and the expected results. Start at Parse. docs/scenarios.md lists all fields.
 package scenario
 
 import (

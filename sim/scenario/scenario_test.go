@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/sim/engine"
@@ -71,7 +72,7 @@ func TestErrors(t *testing.T) {
 		{"an unknown variable", small + "workload: {session: {token: \"${token}\"}}\n", "7:29: workload.session.token uses ${token}, which is not in vary"},
 		{"an unknown fault", small + "faults: [{do: net.cutt, link: \"a -> b\"}]\n", `7:15: faults[0] has do: "net.cutt", did you mean net.cut?`},
 		{"an unknown field of a fault", small + "faults: [{do: proc.pause, on: all, by: 5s}]\n", "7:36: faults[0] has no by"},
-		{"an unknown field in a swarm", small + "swarm: {plan: [{do: net.swizzle, count: 0, share: 0.5}]}\n", "7:44: swarm.plan[0] has no share"},
+		{"an unknown field in a swarm", small + "swarm: {plan: [{do: net.clog, count: 0, share: 0.5}]}\n", "7:41: swarm.plan[0] has no share"},
 		{"an unknown metric", small + "assert: [{measure: msgs}]\n", "there is no metric msgs"},
 		{"an unknown scope", small + "assert: [{always: no_lost_acked_write, scope: core}]\n", `7:47: assert[0].scope is "core", want all or region`},
 		{"a fault without a target", small + "faults: [{do: proc.pause}]\n", "faults[0] needs on, for example on: node:a-1"},
@@ -80,7 +81,7 @@ func TestErrors(t *testing.T) {
 		{"a shape and a link", small + "faults: [{do: net.cut, shape: halves, link: 'a -> b'}]\n", "7:31: faults[0] has both link and shape"},
 		{"a ring of three nodes", small + "faults: [{do: net.cut, shape: ring}]\n", "7:31: faults[0]: a ring needs at least 5 nodes"},
 		{"a range outside swarm", small + "faults: [{do: proc.pause, on: all, for: 1s..5s}]\n", `7:41: faults[0].for is "1s..5s", want a time like 200ms`},
-		{"an unknown fault in a swarm", small + "swarm: {plan: [{do: net.swizle, count: 0..2}]}\n", `7:21: swarm.plan[0] has do: "net.swizle", did you mean net.swizzle?`},
+		{"an unknown fault in a swarm", small + "swarm: {plan: [{do: net.clogg, count: 0..2}]}\n", `7:21: swarm.plan[0] has do: "net.clogg", did you mean net.clog?`},
 		{"too many faults", small + "faults: [{do: proc.pause, on: all, every: 1ms, until: 1h}]\n", "repeats 3600000 times"},
 		{"an unknown property", small + "assert: [{always: read_your_write}]\n", "7:19: there is no property read_your_write, did you mean read_your_writes?"},
 		{"another unknown property", small + "assert: [{always: ttl}]\n", "7:19: there is no property ttl"},
@@ -209,7 +210,7 @@ func FuzzParse(f *testing.F) {
 func TestPathsKeyDraws(t *testing.T) {
 	const wide = `"swarm(1..1000)"`
 	c := firstCase(t, small+"workload: [{sessions: "+wide+"}, {sessions: "+wide+"}]\nfaults: {do: clock.drift, on: all, ppm: "+wide+"}\n")
-	for path, got := range map[string]int{"workload.sessions": c.Config.Workloads[1].Sessions, "faults[0].ppm": int(c.Config.Faults[0].Amount.Microseconds())} {
+	for path, got := range map[string]int{"workload.sessions": c.Config.Workloads[1].Sessions, "faults[0].ppm": int(c.Config.Faults[0].Spec.(fault.ClockDrift).Rate)} {
 		if want := 1 + int(sim.Rand(1, "scenario "+path)%1000); got != want {
 			t.Errorf("%s is %d, want %d", path, got, want)
 		}
@@ -292,37 +293,39 @@ topology: {regions: [{id: a, at: [50, 8], nodes: 3}, {id: b, at: [40, -74], node
 faults:
   - {at: 5s, for: 2s, `
 	for _, tt := range []struct{ text, want string }{
-		{"do: net.cut, link: 'a -> b'}", "15s cut one way 0, 1, 2 → 3, 4 for 2s"},
-		{"do: net.cut, link: 'a-1 <-> region:b'}", "15s cut one way 0 → 3, 4 for 2s; 15s cut one way 3, 4 → 0 for 2s"},
-		{"do: net.cut, link: 'node:a-2 -> all'}", "15s cut one way 1 → 0, 2, 3, 4 for 2s"},
-		{"do: net.cut, link: 'all -> b'}", "15s cut one way 0, 1, 2 → 3, 4 for 2s"},
-		{"do: net.loss, p: 30%, link: 'a <-> region:a'}", "15s loss 0, 1, 2 → 0, 1, 2 30.0% for 2s"},
-		{"do: net.cut, on: 'region:b'}", "15s cut one way 3, 4 → 0, 1, 2 for 2s; 15s cut one way 0, 1, 2 → 3, 4 for 2s"},
-		{"do: net.loss, p: 30%}", "15s loss 30.0% for 2s"},
-		{"do: net.dup, p: 5%}", "15s duplicate 5.0% for 2s"},
-		{"do: net.reorder, p: 5%, window: 200ms}", "15s reorder 5.0% by 200ms for 2s"},
-		{"do: net.loss, p: 30%, link: 'a-1 -> b'}", "15s loss 0 → 3, 4 30.0% for 2s"},
-		{"do: net.corrupt, p: 1%, on: a-1}", "15s corrupt 0 1.0% for 2s"},
-		{"do: net.delay, by: 200ms, jitter: 10%, link: 'a <-> b-1'}", "15s delay 0, 1, 2 → 3 10.0% by 200ms for 2s; 15s delay 3 → 0, 1, 2 10.0% by 200ms for 2s"},
-		{"do: net.clog, link: 'a -> b'}", "15s clog 0, 1, 2 → 3, 4 for 2s"},
-		{"do: net.half_open, on: region:b}", "15s half open 3, 4 for 2s"},
-		{"do: proc.slow, on: a-1, by: 5ms}", "15s slow process 0 by 5ms for 2s"},
-		{"do: disk.stall, on: a-1}", "15s stalled disk 0 for 2s"},
-		{"do: clock.drift, on: a-1, ppm: -500}", "15s drift 0 by -500µs for 2s"},
-		{"do: member.join, on: b-2}", "0s join 4 for 15s"},
-		{"do: proc.crash, on: b-2, restart_after: 7s}", "15s crash 4 for 7s"},
-		{"do: proc.pause, on: 'all_but(region:a)'}", "15s pause 3, 4 for 2s"},
-		{"do: proc.suspend, on: a-1}", "15s suspend 0 for 2s"},
-		{"do: proc.wipe, on: 'node:b-1'}", "15s wipe 3 for 2s"},
-		{"do: proc.wipe, on: 'node:b-1', init: true}", "15s init again 3 for 2s"},
-		{"do: disk.slow, on: all, by: 50ms}", "15s slow disk 0, 1, 2, 3, 4 by 50ms for 2s"},
-		{"do: disk.full, on: a-1}", "15s full disk 0 for 2s"},
-		{"do: disk.fsync_fail, on: a-1}", "15s failed sync 0 for 2s"},
-		{"do: clock.step, on: a-1, by: -800ms}", "15s clock jump 0 by -800ms for 2s"},
-		{"do: member.forget, on: a-1, asks: b-1}", "15s forget 0 by 3 for 2s"},
-		{"do: member.leave, on: a-1}", "15s leave 0 for 2s"},
-		{"do: member.suspect, on: a-1, by: region:b}", "15s false suspicion 0 by 3, 4 for 2s"},
-		{"every: 10s, until: 20s, do: proc.pause, on: a-1}", "15s pause 0 for 2s; 25s pause 0 for 2s"},
+		{"do: net.cut, link: 'a -> b'}", "15s net.cut from 0, 1, 2 to 3, 4 for 2s"},
+		{"do: net.cut, link: 'a-1 <-> region:b'}", "15s net.cut from 0 to 3, 4 for 2s; 15s net.cut from 3, 4 to 0 for 2s"},
+		{"do: net.cut, link: 'node:a-2 -> all'}", "15s net.cut from 1 to 0, 2, 3, 4 for 2s"},
+		{"do: net.cut, link: 'all -> b'}", "15s net.cut from 0, 1, 2 to 3, 4 for 2s"},
+		{"do: net.loss, p: 30%, link: 'a <-> region:a'}", "15s net.loss p=30% from 0, 1, 2 to 0, 1, 2 for 2s"},
+		{"do: net.cut, on: 'region:b'}", "15s net.cut from 3, 4 to 0, 1, 2 for 2s; 15s net.cut from 0, 1, 2 to 3, 4 for 2s"},
+		{"do: net.loss, p: 30%}", "15s net.loss p=30% on all links for 2s"},
+		{"do: net.isolate, on: b}", "15s net.isolate on 3, 4 for 2s"},
+		{"do: net.bandwidth, rate: 2Mbit, on: b}", "15s net.bandwidth rate=2Mbit on 3, 4 for 2s"},
+		{"do: net.dup, p: 5%}", "15s net.dup p=5% on all links for 2s"},
+		{"do: net.reorder, p: 5%, window: 200ms}", "15s net.reorder p=5% window=200ms on all links for 2s"},
+		{"do: net.loss, p: 30%, link: 'a-1 -> b'}", "15s net.loss p=30% from 0 to 3, 4 for 2s"},
+		{"do: net.corrupt, p: 1%, on: a-1}", "15s net.corrupt p=1% on 0 for 2s"},
+		{"do: net.delay, by: 200ms, jitter: 10%, link: 'a <-> b-1'}", "15s net.delay by=200ms jitter=10% from 0, 1, 2 to 3 for 2s; 15s net.delay by=200ms jitter=10% from 3 to 0, 1, 2 for 2s"},
+		{"do: net.clog, link: 'a -> b'}", "15s net.clog from 0, 1, 2 to 3, 4 for 2s"},
+		{"do: net.half_open, on: region:b}", "15s net.half_open on 3, 4 for 2s"},
+		{"do: proc.slow, on: a-1, by: 5ms}", "15s proc.slow by=5ms on 0 for 2s"},
+		{"do: disk.stall, on: a-1}", "15s disk.stall on 0 for 2s"},
+		{"do: clock.drift, on: a-1, ppm: -500}", "15s clock.drift ppm=-500 on 0 for 2s"},
+		{"do: member.join, on: b-2}", "0s member.join on 4 for 15s"},
+		{"do: proc.crash, on: b-2, restart_after: 7s}", "15s proc.crash on 4 for 7s"},
+		{"do: proc.pause, on: 'all_but(region:a)'}", "15s proc.pause on 3, 4 for 2s"},
+		{"do: proc.suspend, on: a-1}", "15s proc.suspend on 0 for 2s"},
+		{"do: proc.wipe, on: 'node:b-1'}", "15s proc.wipe on 3 for 2s"},
+		{"do: proc.wipe, on: 'node:b-1', init: true}", "15s proc.wipe init=true on 3 for 2s"},
+		{"do: disk.slow, on: all, by: 50ms}", "15s disk.slow by=50ms on 0, 1, 2, 3, 4 for 2s"},
+		{"do: disk.full, on: a-1}", "15s disk.full on 0 for 2s"},
+		{"do: disk.fsync_fail, on: a-1}", "15s disk.fsync_fail on 0 for 2s"},
+		{"do: clock.step, on: a-1, by: -800ms}", "15s clock.step by=-800ms on 0 for 2s"},
+		{"do: member.forget, on: a-1, by: b-1}", "15s member.forget on 0 by 3 for 2s"},
+		{"do: member.leave, on: a-1}", "15s member.leave on 0 for 2s"},
+		{"do: member.suspect, on: a-1, by: region:b}", "15s member.suspect on 0 by 3, 4 for 2s"},
+		{"every: 10s, until: 20s, do: proc.pause, on: a-1}", "15s proc.pause on 0 for 2s; 25s proc.pause on 0 for 2s"},
 	} {
 		var got []string
 		for _, f := range firstCase(t, topology+tt.text+"\n").Config.Faults {
@@ -333,9 +336,9 @@ faults:
 		}
 	}
 	// A swizzle clogs all machines within the first half and releases them within the second.
-	swizzled := firstCase(t, topology+"do: net.swizzle, on: all}\n").Config.Faults
+	swizzled := firstCase(t, topology+"do: net.clog, swizzle: true, on: all}\n").Config.Faults
 	for i, f := range swizzled {
-		if begin, end := f.At-15*time.Second, f.At+f.For-15*time.Second; f.Kind != sim.Clog || f.A[0] != i || begin < 0 || begin > time.Second || end < time.Second || end > 2*time.Second {
+		if begin, end := f.At-15*time.Second, f.At+f.For-15*time.Second; !fault.Is[fault.NetClog](f.Spec) || f.On[0] != i || begin < 0 || begin > time.Second || end < time.Second || end > 2*time.Second {
 			t.Errorf("a swizzle has %v, want a clog of machine %d that begins in the first second and ends in the next one", &f, i)
 		}
 	}
@@ -350,10 +353,10 @@ faults:
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := len(c.Config.Faults[0].A); got != want {
+			if got := len(c.Config.Faults[0].On); got != want {
 				t.Errorf("%s of 5 nodes selects %d, want %d", selector, got, want)
 			}
-			differ[fmt.Sprint(c.Config.Faults[0].A)] = true
+			differ[fmt.Sprint(c.Config.Faults[0].On)] = true
 		}
 		if len(differ) < 3 {
 			t.Errorf("%s always selects the same nodes", selector)
@@ -390,7 +393,7 @@ func countSenders(cuts []sim.Fault, nodes int) []int {
 	senders := make([]int, nodes)
 	for to := range nodes {
 		for from := range nodes {
-			cut := slices.ContainsFunc(cuts, func(f sim.Fault) bool { return slices.Contains(f.A, from) && slices.Contains(f.B, to) })
+			cut := slices.ContainsFunc(cuts, func(f sim.Fault) bool { return f.BlocksLink(from, to) })
 			if from != to && !cut {
 				senders[to]++
 			}
@@ -413,22 +416,22 @@ swarm:
     - {do: clock.step, count: 0..5, by: -5s..5s}
   protect: {max_down: 40%}
 `)
-	with, plans := map[sim.FaultKind]int{}, map[string]bool{}
+	with, plans := map[string]int{}, map[string]bool{}
 	for seed := range uint64(60) {
 		c, err := f.Case(nil, seed)
 		if err != nil {
 			t.Fatal(err)
 		}
-		kinds := map[sim.FaultKind]bool{}
+		kinds := map[string]bool{}
 		for _, f := range c.Config.Faults {
-			kinds[f.Kind] = true
-			if f.At < 10*time.Second || f.At > 50*time.Second || f.Kind == sim.ClockJump && f.Amount.Abs() > 5*time.Second {
+			kinds[f.Spec.Kind().Name] = true
+			if f.At < 10*time.Second || f.At > 50*time.Second || fault.Is[fault.ClockStep](f.Spec) && f.Spec.(fault.ClockStep).By.Abs() > 5*time.Second {
 				t.Errorf("seed %d has %v, outside its ranges", seed, &f)
 			}
 			down := map[int]bool{}
 			for _, g := range c.Config.Faults {
-				if g.Kind == sim.Crash && g.At <= f.At && f.At < g.At+g.For {
-					down[g.A[0]] = true
+				if fault.Is[fault.ProcCrash](g.Spec) && g.At <= f.At && f.At < g.At+g.For {
+					down[g.On[0]] = true
 				}
 			}
 			if len(down) > 4 {
@@ -440,7 +443,7 @@ swarm:
 		}
 		plans[fmt.Sprint(c.Config.Faults)] = true
 	}
-	if cuts, crashes := with[sim.CutOneWay], with[sim.Crash]; cuts < 15 || cuts > 45 || crashes < 15 || crashes > 45 || len(plans) < 40 {
+	if cuts, crashes := with["net.cut"], with["proc.crash"]; cuts < 15 || cuts > 45 || crashes < 15 || crashes > 45 || len(plans) < 40 {
 		t.Errorf("of 60 seeds, %d have cuts, %d have crashes, and %d differ; want half, half, and most", cuts, crashes, len(plans))
 	}
 }
@@ -456,7 +459,7 @@ swarm: {then: {heal: {core: random(60%)}, demand: {within: 20s}}}
 	broken := map[int]bool{}
 	for _, f := range c.Config.Faults {
 		if f.At < c.Config.For && f.At+f.For > c.Config.For+c.Config.Settle {
-			for _, set := range [][]int{f.A, f.B} {
+			for _, set := range [][]int{f.On, f.From, f.To, f.By} {
 				if len(set) == 1 {
 					broken[set[0]] = true
 				}
@@ -820,8 +823,8 @@ faults:
 		t.Fatal(err)
 	}
 	for fault, want := range map[string]string{
-		`on: "region:c", asks: a-1`: "",
-		`on: "region:b", asks: c-1`: "  refused     after 15s, b-1, b-2, requested from c-1: cannot forget ",
+		`on: "region:c", by: a-1`: "",
+		`on: "region:b", by: c-1`: "  refused     after 15s, b-1, b-2, requested from c-1: cannot forget ",
 	} {
 		r, err := firstCase(t, islands+"  - {at: 15s, do: member.forget, "+fault+"}\n").Run(nil)
 		if err != nil || r.Result.Violation != nil {
@@ -937,7 +940,7 @@ assert:
 func TestFaultWithoutFor(t *testing.T) {
 	for fault, want := range map[string]string{
 		"do: net.loss, p: 5%": "7:11: faults[0] has no for, so it lasts 1s", "do: proc.crash, on: a-1": "7:11: faults[0] has no restart_after, so it lasts 1s",
-		"do: proc.crash, on: a-1, restart_after: 4s": "", "do: net.loss, p: 5%, for: 1s": "", "do: member.forget, on: a-1, asks: b-1": "", "at: 5s, do: member.join, on: a-2": "",
+		"do: proc.crash, on: a-1, restart_after: 4s": "", "do: net.loss, p: 5%, for: 1s": "", "do: member.forget, on: a-1, by: b-1": "", "at: 5s, do: member.join, on: a-2": "",
 	} {
 		var notes []string
 		for _, n := range parse(t, small+"faults: [{"+fault+"}]\n").Notes {
@@ -972,14 +975,14 @@ assert: [{measure: lost_increments}, {always: contract}]
 	}
 }
 
-// REFERENCE.md mentions every name.
+// docs/scenarios.md mentions every name.
 func TestReference(t *testing.T) {
-	text, err := os.ReadFile("REFERENCE.md")
+	text, err := os.ReadFile("../../docs/scenarios.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	// Errors list all valid names.
-	for _, wrong := range []string{"faults: [{do: xxxxxxxxxxxxxxxx}]", "assert: [{measure: xxxxxxxxxxxxxxxxxxxxx}]", "assert: [{always: xxxxxxxxxxxxxxxxxxxxx}]",
+	for _, wrong := range []string{"faults: [{do: net.cut, xxxxxxxxxxxxxxxx: 1}]", "assert: [{measure: xxxxxxxxxxxxxxxxxxxxx}]", "assert: [{always: xxxxxxxxxxxxxxxxxxxxx}]",
 		"xxxxxxxxxxxxxxxx: 1", "workload: {xxxxxxxxxxxxxxxx: 1}", "store: {xxxxxxxxxxxxxxxx: 1}", "network: {xxxxxxxxxxxxxxxx: 1}", "time: {xxxxxxxxxxxxxxxx: 1}"} {
 		_, err := scenario.Parse([]byte(small + wrong + "\n"))
 		if err == nil {
@@ -992,8 +995,41 @@ func TestReference(t *testing.T) {
 		}
 		for _, name := range names {
 			if !regexp.MustCompile("`[^`\n]*\\b" + regexp.QuoteMeta(name) + "\\b[^`\n]*`").Match(text) {
-				t.Errorf("REFERENCE.md lacks %s", name)
+				t.Errorf("docs/scenarios.md lacks %s", name)
 			}
 		}
+	}
+}
+
+// A scenario can use every fault of package fault, and the engine implements each of them.
+func TestEveryFaultRuns(t *testing.T) {
+	for _, spec := range fault.Specs() {
+		kind := spec.Kind()
+		t.Run(kind.Name, func(t *testing.T) {
+			fields := "on: a-2"
+			switch {
+			case kind.Target == fault.NodesBy:
+				fields += ", by: a-1"
+			case fault.Is[fault.ClusterLoseMajority](spec):
+				fields = "on: a"
+			}
+			for _, p := range fault.Params(spec) {
+				if p.Unit != fault.UnitBool {
+					fields += ", " + p.Name + ": " + p.Unit.Example()
+				}
+			}
+			c := firstCase(t, `scenario: v1
+name: x
+time: {warmup: 2s, run: 3s}
+topology: {regions: [{id: a, at: [50, 8], nodes: 3}, {id: b, at: [40, -74], nodes: 2}]}
+faults: [{at: 1s, for: 1s, do: `+kind.Name+", "+fields+"}]\n")
+			r := engine.Run(c.Config, invariant.All())
+			if r.Stats.Faults[kind.Name] == 0 {
+				t.Errorf("the run had the faults %v", r.Stats.Faults)
+			}
+			if r.Violation != nil && !fault.Is[fault.DiskBitRot](spec) {
+				t.Error(r.Violation)
+			}
+		})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 )
 
@@ -30,13 +31,14 @@ func (p *planner) expandEntry(n object[faultSpec], entry uint64, enabled bool) {
 	seed, before := p.seed, len(p.plan)
 	p.inSwarm = true
 	defer func() { p.seed, p.inSwarm = seed, false }()
-	s := &fault{decode[faultSpec](p.reader, n), n}
-	count := uint64(p.number(s.Count, whole, 1, 0, maxCount))
+	item := &faultItem{decode[faultSpec](p.reader, n), n}
+	count := uint64(p.number(item.Count, whole, 1, 0, maxCount))
 	for occurrence := uint64(0); occurrence < max(count, 1) && p.err == nil; occurrence++ {
 		p.seed = sim.Rand(seed, "scenario strike", entry, occurrence) // each fault has its own draws
-		lasts := min(p.duration(s.For, time.Second), p.run)
+		lasts := min(p.duration(item.For, time.Second), p.run)
 		at := time.Duration(p.rand(n.GetPath()+" at", uint64(p.run-lasts)+1))
-		p.strike(s, p.action(s, "do count for"), sim.Fault{ID: 1<<60 | (entry+1)<<32 | occurrence<<12, At: at, For: lasts})
+		spec := p.lookup(item, "do", "count", "for")
+		p.addOccurrence(item, sim.Fault{ID: 1<<60 | (entry+1)<<32 | occurrence<<12, Spec: spec, At: at, For: lasts})
 		if !enabled || count == 0 {
 			p.plan = p.plan[:before]
 			return
@@ -44,22 +46,28 @@ func (p *planner) expandEntry(n object[faultSpec], entry uint64, enabled bool) {
 	}
 }
 
-// down has the faults that stop a machine.
-var down = [...]sim.FaultKind{sim.Crash, sim.Pause, sim.Suspend, sim.Wipe, sim.InitAgain, sim.FailedSync, sim.Join}
+// stopsNodes reports whether the nodes of a fault count as down for swarm.protect.
+func stopsNodes(spec fault.Spec) bool {
+	switch spec.(type) {
+	case fault.ProcCrash, fault.ProcPause, fault.ProcSuspend, fault.ProcWipe, fault.DiskFsyncFail, fault.MemberJoin:
+		return true
+	}
+	return false
+}
 
 // protect removes drawn faults that would stop more than the given number of machines at once.
 func (p *planner) protect(fixed, most int) {
 	slices.SortStableFunc(p.plan[fixed:], func(f, g sim.Fault) int { return cmp.Compare(f.At, g.At) })
 	kept := slices.Clone(p.plan[:fixed])
 	for _, f := range p.plan[fixed:] {
-		if !slices.Contains(down[:], f.Kind) {
+		if !stopsNodes(f.Spec) {
 			kept = append(kept, f)
 			continue
 		}
-		downTogether := slices.Clone(f.A)
+		downTogether := slices.Clone(f.On)
 		for _, g := range kept {
-			if slices.Contains(down[:], g.Kind) && g.At < f.At+f.For && f.At < g.At+g.For {
-				downTogether = append(downTogether, g.A...)
+			if stopsNodes(g.Spec) && g.At < f.At+f.For && f.At < g.At+g.For {
+				downTogether = append(downTogether, g.On...)
 			}
 		}
 		slices.Sort(downTogether)
@@ -84,20 +92,20 @@ func (p *planner) finalFaults(n object[thenSpec], c *Case) {
 	c.Config.Core = p.machines(field(n, "heal"), "core", id)
 	c.Config.Settle = p.durationIn(s.Demand.Within, c.Config.Settle, time.Millisecond, sim.MaxFor)
 	for _, m := range without(p.all(), c.Config.Core) {
-		f := sim.Fault{ID: id + uint64(m) + 1, A: []int{m}, For: 2 * sim.MaxFor}
-		others := without(p.all(), f.A)
+		f := sim.Fault{ID: id + uint64(m) + 1, On: []int{m}, For: 2 * sim.MaxFor}
+		others := without(p.all(), f.On)
 		f.At = p.run - time.Duration(p.rand(fmt.Sprint("broken at ", m), uint64(p.run/4)+1))
 		switch p.rand(fmt.Sprint("broken how ", m), 5) {
 		case 0:
-			f.Kind = sim.Crash
+			f.Spec = fault.ProcCrash{}
 		case 1:
-			f.Kind = sim.Pause
+			f.Spec = fault.ProcPause{}
 		case 2:
-			f.Kind, f.B = sim.CutOneWay, others
+			f.Spec, f.On, f.From, f.To = fault.NetCut{}, nil, f.On, others
 		case 3:
-			f.Kind, f.A, f.B = sim.CutOneWay, others, f.A
+			f.Spec, f.On, f.From, f.To = fault.NetCut{}, nil, others, f.On
 		case 4:
-			f.Kind = sim.HalfOpen
+			f.Spec = fault.NetHalfOpen{}
 		}
 		p.add(f)
 	}

@@ -8,48 +8,54 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 )
 
-// A direction without to has the traffic of some machines with all others. One without from too has all traffic.
-type direction struct{ from, to []int }
+// A direction selects the links of one network fault, like the fields of the same names in sim.Fault.
+type direction struct{ on, from, to []int }
 
-func bothDirections(a, b []int) []direction { return []direction{{a, b}, {b, a}} }
+func oneDirection(from, to []int) []direction { return []direction{{from: from, to: to}} }
+
+func bothDirections(a, b []int) []direction { return append(oneDirection(a, b), oneDirection(b, a)...) }
 
 // directions reads the link, the shape or the machines of a network fault.
-func (p *planner) directions(s *fault, a faultAction, id uint64) []direction {
+func (p *planner) directions(item *faultItem, spec fault.Spec, id uint64) []direction {
+	isCut := fault.Is[fault.NetCut](spec)
+	// In a swarm, only the faults that affect a fraction of the messages default to all links.
+	isPartial := slices.ContainsFunc(fault.Params(spec), func(param fault.Param) bool { return param.Name == "p" })
 	switch {
-	case s.Link != nil && s.Shape != nil:
-		p.fail(s.Shape, "%s has both link and shape, want one", pathOf(s.node))
-	case s.Link != nil:
-		return p.link(s, id)
-	case s.Shape != nil:
-		return p.shape(s, id)
-	case s.On == nil && a.kind != sim.CutOneWay && (!p.inSwarm || a.takes("p")):
+	case item.Link != nil && item.Shape != nil:
+		p.fail(item.Shape, "%s has both link and shape, want one", pathOf(item.node))
+	case item.Link != nil:
+		return p.link(item, id)
+	case item.Shape != nil:
+		return p.shape(item, id)
+	case item.On == nil && !isCut && (!p.inSwarm || isPartial):
 		return []direction{{}}
 	}
-	on := p.machines(s.node, "on", id)
+	on := p.machines(item.node, "on", id)
 	if len(on) == len(p.names) {
-		p.fail(cmp.Or(s.On, s.node), "%s affects traffic with the other nodes, but on selects all nodes", pathOf(s.node))
+		p.fail(cmp.Or(item.On, item.node), "%s affects traffic with the other nodes, but on selects all nodes", pathOf(item.node))
 	}
-	if a.kind == sim.CutOneWay {
+	if isCut {
 		return bothDirections(on, without(p.all(), on))
 	}
-	return []direction{{from: on}}
+	return []direction{{on: on}}
 }
 
 // link reads "A -> B" or "A <-> B".
-func (p *planner) link(s *fault, id uint64) []direction {
-	text := p.text(s.Link)
+func (p *planner) link(item *faultItem, id uint64) []direction {
+	text := p.text(item.Link)
 	a, b, isBoth := strings.Cut(text, "<->")
 	if !isBoth {
 		var ok bool
 		if a, b, ok = strings.Cut(text, "->"); !ok {
-			p.fail(s.Link, `%s has link %q, want one like "region:euw -> all" or "use <-> aps"`, pathOf(s.node), text)
+			p.fail(item.Link, `%s has link %q, want one like "region:euw -> all" or "use <-> aps"`, pathOf(item.node), text)
 			return nil
 		}
 	}
-	from, to := p.pick(s.node, "link", strings.TrimSpace(a), id), p.pick(s.node, "link", strings.TrimSpace(b), id+1)
+	from, to := p.pick(item.node, "link", strings.TrimSpace(a), id), p.pick(item.node, "link", strings.TrimSpace(b), id+1)
 	// Machines on both sides count for the first, unless the second would be empty.
 	if rest := without(to, from); len(rest) > 0 {
 		to = rest
@@ -61,7 +67,7 @@ func (p *planner) link(s *fault, id uint64) []direction {
 	if isBoth {
 		return bothDirections(from, to)
 	}
-	return []direction{{from, to}}
+	return oneDirection(from, to)
 }
 
 func without(machines, others []int) []int {
@@ -69,10 +75,10 @@ func without(machines, others []int) []int {
 }
 
 // shape reads a partition with random sides.
-func (p *planner) shape(s *fault, id uint64) []direction {
+func (p *planner) shape(item *faultItem, id uint64) []direction {
 	all := p.shuffled(id)
 	half := len(all) / 2
-	switch p.choice(s.Shape, "halves", "isolate", "bridge", "ring", "one-way") {
+	switch p.choice(item.Shape, "halves", "isolate", "bridge", "ring", "one-way") {
 	case "halves":
 		return bothDirections(sorted(all[:half]), sorted(all[half:]))
 	case "isolate":
@@ -80,18 +86,18 @@ func (p *planner) shape(s *fault, id uint64) []direction {
 	case "bridge": // all[0] sees both halves
 		return bothDirections(sorted(all[1:1+half]), sorted(all[1+half:]))
 	case "one-way":
-		return []direction{{sorted(all[:half]), sorted(all[half:])}}
+		return oneDirection(sorted(all[:half]), sorted(all[half:]))
 	}
 	// In a ring each machine sees a majority, and each part a different one.
 	const parts = 5
 	if len(all) < parts {
-		p.fail(s.Shape, "%s: a ring needs at least %d nodes", pathOf(s.node), parts)
+		p.fail(item.Shape, "%s: a ring needs at least %d nodes", pathOf(item.node), parts)
 		return nil
 	}
 	part := func(i int) []int { return all[i%parts*len(all)/parts : (i%parts+1)*len(all)/parts] }
 	var directions []direction
 	for i := range parts {
-		directions = append(directions, direction{sorted(part(i)), sorted(slices.Concat(part(i+2), part(i+3)))})
+		directions = append(directions, direction{from: sorted(part(i)), to: sorted(slices.Concat(part(i+2), part(i+3)))})
 	}
 	return directions
 }

@@ -29,7 +29,7 @@ swarm:
   enable: {each_fault_p: 0.5}
   plan:
     - {do: net.cut, count: 0..3, for: 1s..10s, shape: [halves, isolate, bridge, ring, one-way]}
-    - {do: net.swizzle, count: 0..1, for: 5s..10s, on: random(50%)}
+    - {do: net.clog, swizzle: true, count: 0..1, for: 5s..10s, on: random(50%)}
     - {do: net.clog, count: 0..20, for: 50ms..5s}
     - {do: proc.crash, count: 0..40, restart_after: 1s..10s}
     - {do: proc.pause, count: 0..20, for: 50ms..5s}

@@ -279,8 +279,9 @@ func (s *shrinker) narrowFaults() {
 				break
 			}
 		}
-		minimize(s, s.best.Faults[i].A, 1, func(cfg *sim.Config, left []int) { ownFault(cfg, i).A = left })
-		minimize(s, s.best.Faults[i].B, 1, func(cfg *sim.Config, left []int) { ownFault(cfg, i).B = left })
+		for j := range s.best.Faults[i].Targets() {
+			minimize(s, *s.best.Faults[i].Targets()[j], 1, func(cfg *sim.Config, left []int) { *ownFault(cfg, i).Targets()[j] = left })
+		}
 	}
 }
 

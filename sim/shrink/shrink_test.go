@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/engine"
 	"hearsay/sim/invariant"
@@ -15,7 +16,7 @@ import (
 func cfg() sim.Config {
 	c := sim.Config{Seed: 1, Nodes: 8, Regions: 2, For: 20 * time.Second}
 	for i := range uint64(30) {
-		c.Faults = append(c.Faults, sim.Fault{ID: i, Kind: sim.Pause, At: time.Duration(i) * 500 * time.Millisecond, For: 4 * time.Second, A: []int{0, 1, 2, 3}})
+		c.Faults = append(c.Faults, sim.Fault{ID: i, Spec: fault.ProcPause{}, At: time.Duration(i) * 500 * time.Millisecond, For: 4 * time.Second, On: []int{0, 1, 2, 3}})
 	}
 	for client := range 8 {
 		for ordinal := range uint64(50) {
@@ -28,7 +29,7 @@ func cfg() sim.Config {
 // needs fails if a run has two faults, three operations of two clients, and a machine.
 func needs(c sim.Config) (string, time.Duration) {
 	fault := func(id uint64, machine int) bool {
-		return slices.ContainsFunc(c.Faults, func(f sim.Fault) bool { return f.ID == id && slices.Contains(f.A, machine) && f.For >= time.Second })
+		return slices.ContainsFunc(c.Faults, func(f sim.Fault) bool { return f.ID == id && slices.Contains(f.On, machine) && f.For >= time.Second })
 	}
 	asks := func(client int, ordinal uint64) bool {
 		return slices.Contains(c.Only, sim.OperationID{Client: client, Ordinal: ordinal})
@@ -46,7 +47,7 @@ func TestShrink(t *testing.T) {
 		t.Errorf("shrunk to %+v with failure %q, want %+v and C1", r.To, r.Failure, want)
 	}
 	for _, f := range r.Config.Faults {
-		if len(f.A) != 1 || f.For >= 2*time.Second {
+		if len(f.On) != 1 || f.For >= 2*time.Second {
 			t.Errorf("fault %v, want one machine and less than 2s", &f)
 		}
 	}
@@ -61,14 +62,14 @@ func TestShrink(t *testing.T) {
 // A fault without machines would affect all of them.
 func TestShrinkLeavesEachFaultItsMachines(t *testing.T) {
 	c := cfg()
-	c.Faults = []sim.Fault{{Kind: sim.Loss, At: time.Second, For: time.Second, A: []int{0, 1}, B: []int{2, 3}, Permille: 500}}
+	c.Faults = []sim.Fault{{Spec: fault.NetLoss{Probability: 0.5}, At: time.Second, For: time.Second, From: []int{0, 1}, To: []int{2, 3}}}
 	r := shrink.Shrink(c, func(c sim.Config) (string, time.Duration) {
 		if len(c.Faults) == 0 {
 			return "", 0
 		}
 		return "C1", 2 * time.Second
 	}, shrink.Options{Runs: 2000, Jobs: 1})
-	if f := r.Config.Faults[0]; len(f.A) != 1 || len(f.B) != 1 {
+	if f := r.Config.Faults[0]; len(f.From) != 1 || len(f.To) != 1 {
 		t.Errorf("fault %v, want a loss from one machine to another", &f)
 	}
 }
@@ -164,9 +165,9 @@ func TestShrinkKeepsTheFailure(t *testing.T) {
 // A real run: only the cut causes this failure.
 func TestShrinkARun(t *testing.T) {
 	c := sim.Config{Seed: 5, Nodes: 6, Regions: 2, For: 4 * time.Second, Faults: []sim.Fault{
-		{ID: 1, Kind: sim.Duplicate, At: time.Second, For: time.Second, Permille: 300},
-		{ID: 2, Kind: sim.CutOneWay, At: time.Second, For: 3 * time.Second, A: []int{0}, B: []int{1, 2, 3, 4, 5}},
-		{ID: 3, Kind: sim.Pause, At: 2 * time.Second, For: 500 * time.Millisecond, A: []int{3}},
+		{ID: 1, Spec: fault.NetDup{Probability: 0.3}, At: time.Second, For: time.Second},
+		{ID: 2, Spec: fault.NetCut{}, At: time.Second, For: 3 * time.Second, From: []int{0}, To: []int{1, 2, 3, 4, 5}},
+		{ID: 3, Spec: fault.ProcPause{}, At: 2 * time.Second, For: 500 * time.Millisecond, On: []int{3}},
 	}}
 	// The failure is that the cut lost a message about a client's write.
 	judge := func(c sim.Config) (failure string, at time.Duration) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"hearsay/node/fault"
 	"hearsay/node/profile"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
@@ -71,7 +72,7 @@ func isGuaranteed(p consistency.Property, cfg *sim.Config) bool {
 	case consistency.MonotonicReads:
 		return only(sim.Causal, sim.MonotonicReads)
 	case consistency.BoundedStaleness:
-		wrongClock := slices.ContainsFunc(cfg.Faults, func(f sim.Fault) bool { return f.Kind == sim.ClockJump })
+		wrongClock := slices.ContainsFunc(cfg.Faults, func(f sim.Fault) bool { return fault.Is[fault.ClockStep](f.Spec) })
 		return only(sim.BoundedStaleness) && !wrongClock || shownEverywhere
 	case consistency.NoLostAckedWrite:
 		return cfg.SyncInterval <= sim.SyncAlways || !slices.ContainsFunc(cfg.Script, func(a sim.Action) bool { return a.Model == sim.WriteLocal })

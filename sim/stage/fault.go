@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 )
 
@@ -18,28 +19,30 @@ type Fault struct {
 
 type faultKind struct {
 	do         string
-	kind       sim.FaultKind
+	spec       fault.Spec
 	link       bool
 	message    bool // it lasts only for the instant in which one message leaves
 	text, ends string
 }
 
-var faultKinds = [...]faultKind{
-	{"cut", sim.CutOneWay, true, false, "The link from $node to $to is cut.", "The link from $node to $to works again."},
-	{"slow", sim.Delay, true, false, "Messages from $node to $to take $by longer.", "Messages from $node to $to are fast again."},
-	{"hold", sim.Delay, true, true, "A message from $node to $to is held back. Later ones wait behind it.", ""},
-	{"drop", sim.HalfOpen, true, true, "A message from $node to $to is dropped.", ""},
-	{"isolate", sim.CutRegion, false, false, "$node is cut off from all others.", "$node can reach the others again."},
-	{"freeze", sim.Pause, false, false, "$node is frozen.", "$node runs again."},
-	{"kill", sim.Crash, false, false, "The power fails in $node.", "The power is back in $node."},
-	{"skew", sim.ClockJump, false, false, "The clock in $node jumps $by ahead.", "The clock in $node is corrected."},
+func faultKinds() []faultKind {
+	return []faultKind{
+		{"cut", fault.NetCut{}, true, false, "The link from $node to $to is cut.", "The link from $node to $to works again."},
+		{"slow", fault.NetDelay{}, true, false, "Messages from $node to $to take $by longer.", "Messages from $node to $to are fast again."},
+		{"hold", fault.NetDelay{}, true, true, "A message from $node to $to is held back. Later ones wait behind it.", ""},
+		{"drop", fault.NetHalfOpen{}, true, true, "A message from $node to $to is dropped.", ""},
+		{"isolate", fault.NetIsolate{}, false, false, "$node is cut off from all others.", "$node can reach the others again."},
+		{"freeze", fault.ProcPause{}, false, false, "$node is frozen.", "$node runs again."},
+		{"kill", fault.ProcCrash{Abrupt: true}, false, false, "The power fails in $node.", "The power is back in $node."},
+		{"skew", fault.ClockStep{}, false, false, "The clock in $node jumps $by ahead.", "The clock in $node is corrected."},
+	}
 }
 
 // instant reaches from just before a moment to just after it, because events of one moment have any order.
 const instant = 2 * time.Nanosecond
 
 func faultKindOf(do string) (faultKind, bool) {
-	for _, k := range faultKinds {
+	for _, k := range faultKinds() {
 		if k.do == do {
 			return k, true
 		}
@@ -50,18 +53,22 @@ func faultKindOf(do string) (faultKind, bool) {
 // fault returns a, which is valid, for a run that lasts until end.
 func (a Action) fault(id uint64, at, end time.Duration) sim.Fault {
 	k, _ := faultKindOf(a.Do)
-	f := sim.Fault{ID: id, Kind: k.kind, At: at, For: end - at, A: []int{a.Node}, Amount: a.By.duration()}
+	f := sim.Fault{ID: id, Spec: k.spec, At: at, For: end - at, On: []int{a.Node}}
 	if a.For != nil {
 		f.For = max(a.For.duration(), time.Microsecond) // it must not end before it begins
 	}
 	if k.link {
-		f.B = []int{*a.To}
+		f.On, f.From, f.To = nil, f.On, []int{*a.To}
 	}
+	by := a.By.duration()
 	if k.message {
-		f.At, f.For, f.Amount = at-instant/2, instant, f.For
+		f.At, f.For, by = at-instant/2, instant, f.For
 	}
-	if k.kind == sim.Crash {
-		f.Permille = sim.Abrupt
+	switch k.spec.(type) {
+	case fault.NetDelay:
+		f.Spec = fault.NetDelay{By: by}
+	case fault.ClockStep:
+		f.Spec = fault.ClockStep{By: by}
 	}
 	return f
 }
@@ -70,8 +77,8 @@ func (r *recorder) listFaults() {
 	for rest := r.cfg.Faults; len(rest) > 0; rest = rest[1:] {
 		f := rest[0]
 		// A scenario isolates a node by two cuts, one in each direction.
-		if f.Kind == sim.CutOneWay && len(f.B) == len(r.lesson.Nodes)-1 && len(rest) > 1 && rest[1].ID == f.ID+1 && slices.Equal(rest[1].A, f.B) {
-			f.Kind, f.B, rest = sim.CutRegion, nil, rest[1:]
+		if fault.Is[fault.NetCut](f.Spec) && len(f.To) == len(r.lesson.Nodes)-1 && len(rest) > 1 && rest[1].ID == f.ID+1 && slices.Equal(rest[1].From, f.To) {
+			f.Spec, f.On, f.From, f.To, rest = fault.NetIsolate{}, f.From, nil, nil, rest[1:]
 		}
 		r.out.Faults = append(r.out.Faults, r.describeFault(f)...)
 	}
@@ -81,12 +88,18 @@ func (r *recorder) listFaults() {
 // describeFault is the reverse of Action.fault.
 func (r *recorder) describeFault(f sim.Fault) (all []Fault) {
 	var k faultKind
-	for _, other := range faultKinds {
-		if other.kind == f.Kind && other.message == (f.For == instant) {
+	for _, other := range faultKinds() {
+		if other.spec.Kind() == f.Spec.Kind() && other.message == (f.For == instant) {
 			k = other
 		}
 	}
-	a := Action{Do: k.do, At: r.since(f.At), For: new(millis(f.For)), By: millis(f.Amount)}
+	a := Action{Do: k.do, At: r.since(f.At), For: new(millis(f.For))}
+	switch s := f.Spec.(type) {
+	case fault.NetDelay:
+		a.By = millis(s.By)
+	case fault.ClockStep:
+		a.By = millis(s.By)
+	}
 	if k.message {
 		a.At, a.For, a.By = r.since(f.At+instant/2), new(a.By), 0
 	}
@@ -105,11 +118,11 @@ func (r *recorder) describeFault(f sim.Fault) (all []Fault) {
 		}
 		return strings.ReplaceAll(strings.ReplaceAll(text, "$by", max(a.By, -a.By).String()), "$node", r.name(a.Node))
 	}
-	for _, a.Node = range f.A {
+	for _, a.Node = range slices.Concat(f.On, f.From) {
 		if !k.link {
 			all = append(all, Fault{a, fill(k.text), fill(k.ends)})
 		}
-		for _, to := range f.B {
+		for _, to := range f.To {
 			a.To = &to
 			all = append(all, Fault{a, fill(k.text), fill(k.ends)})
 		}

@@ -5,13 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/engine"
 	"hearsay/sim/invariant"
 	"hearsay/sim/trace"
 )
 
-var cfg = sim.Config{Seed: 2, Nodes: 3, Regions: 1, For: 2 * time.Second, Faults: []sim.Fault{{ID: 1, Kind: sim.Pause, At: time.Second, For: 100 * time.Millisecond, A: []int{1}}}}
+var cfg = sim.Config{Seed: 2, Nodes: 3, Regions: 1, For: 2 * time.Second, Faults: []sim.Fault{{ID: 1, Spec: fault.ProcPause{}, At: time.Second, For: 100 * time.Millisecond, On: []int{1}}}}
 
 func lines(t *testing.T, about ...string) []string {
 	t.Helper()
@@ -61,7 +62,7 @@ func TestTracer(t *testing.T) {
 // A selected node has the lines of its faults, but not of others.
 func TestTracerTellsFaults(t *testing.T) {
 	cfg := cfg
-	cfg.Faults = []sim.Fault{{ID: 1, Kind: sim.Pause, At: time.Second, For: time.Millisecond, A: []int{1}}, {ID: 2, Kind: sim.Pause, At: time.Second, For: time.Millisecond, A: []int{2}}}
+	cfg.Faults = []sim.Fault{{ID: 1, Spec: fault.ProcPause{}, At: time.Second, For: time.Millisecond, On: []int{1}}, {ID: 2, Spec: fault.ProcPause{}, At: time.Second, For: time.Millisecond, On: []int{2}}}
 	names := cfg.NodeIDs()
 	tracer, err := trace.New(cfg, "node:"+names[1])
 	if err != nil {
@@ -74,7 +75,7 @@ func TestTracerTellsFaults(t *testing.T) {
 		}
 	}
 	engine.Run(cfg, invariant.All())
-	if len(got) != 2 || !strings.HasSuffix(got[0], "fault begins: 1s pause "+names[1]+" for 1ms") || !strings.Contains(got[1], "fault ends") {
+	if len(got) != 2 || !strings.HasSuffix(got[0], "fault begins: 1s proc.pause on "+names[1]+" for 1ms") || !strings.Contains(got[1], "fault ends") {
 		t.Errorf("fault lines\n%s\nwant the start and the end of the fault of %s", strings.Join(got, "\n"), names[1])
 	}
 }
@@ -82,7 +83,7 @@ func TestTracerTellsFaults(t *testing.T) {
 // Without its only fault, a run is equal until the fault begins.
 func TestDiffOfOnlyFault(t *testing.T) {
 	one, none := cfg, cfg
-	one.Faults = []sim.Fault{{ID: 1, Kind: sim.Pause, At: time.Second, For: time.Millisecond, A: []int{1}}}
+	one.Faults = []sim.Fault{{ID: 1, Spec: fault.ProcPause{}, At: time.Second, For: time.Millisecond, On: []int{1}}}
 	none.Faults = []sim.Fault{}
 	if d := trace.Diff(one, none); d == nil || !strings.Contains(d.A[0].What, "fault begins") {
 		t.Errorf("the runs diverge at %+v, want the start of the fault", d)

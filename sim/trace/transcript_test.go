@@ -13,6 +13,7 @@ import (
 	"hearsay/gossip"
 	"hearsay/gossip/membership"
 	"hearsay/node"
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/engine"
 	"hearsay/sim/invariant"
@@ -58,10 +59,10 @@ func transcribe(t *testing.T, d *datadriven.TestData) string {
 		Workloads: []sim.Workload{{Sessions: 1, Weights: []int{1, 0}, Sticky: true, Interval: always(int64(put)), ClosedLoop: true, Keys: 1, Mix: [4]int{0, 1000, 0, 0}, Size: always(5)}},
 	}
 	if at := when("cut"); at > 0 {
-		cfg.Faults = append(cfg.Faults, sim.Fault{Kind: sim.CutRegion, At: at, For: when("for"), A: []int{1, 3}})
+		cfg.Faults = append(cfg.Faults, sim.Fault{Spec: fault.NetIsolate{}, At: at, For: when("for"), On: []int{1, 3}})
 	}
 	if at := when("leave"); at > 0 {
-		cfg.Faults = append(cfg.Faults, sim.Fault{Kind: sim.Leave, At: at, For: 8 * time.Second, A: []int{3}})
+		cfg.Faults = append(cfg.Faults, sim.Fault{Spec: fault.MemberLeave{}, At: at, For: 8 * time.Second, On: []int{3}})
 	}
 	if d.HasArg("join") {
 		cfg.Start = sim.StartByJoining

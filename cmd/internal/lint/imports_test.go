@@ -97,10 +97,10 @@ var mayImport = map[string]importRule{
 
 	"sim/consistency": {pure: true, internal: []string{"clock", "store"}, external: []string{hdr}},
 
-	"sim": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "node/profile", "sim/consistency"}},
+	"sim": {pure: true, internal: []string{"node/fault", "clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "node/profile", "sim/consistency"}},
 
 	// What runs the nodes and what judges the run know nothing of each other.
-	"sim/engine":    {pure: true, internal: []string{"clock", "store", "store/memstore", "gossip", "gossip/bootcheck", "gossip/membership", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "sim"}},
+	"sim/engine":    {pure: true, internal: []string{"node/fault", "clock", "store", "store/memstore", "gossip", "gossip/bootcheck", "gossip/membership", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "sim"}},
 	"sim/invariant": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "sim", "sim/consistency"}, external: []string{btree}},
 
 	"sim/web": {}, // files for the browser
@@ -108,22 +108,22 @@ var mayImport = map[string]importRule{
 	"sim/internal/pbs": {pure: true, internal: []string{"clock", "store", "sim", "sim/consistency"}},
 
 	"sim/scenario": {
-		internal: []string{"clock", "store", "node", "node/profile", "node/wan", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/pbs"},
+		internal: []string{"node/fault", "clock", "store", "node", "node/profile", "node/wan", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/pbs"},
 		external: []string{yaml},
 	},
 
-	"sim/explain":    {internal: []string{"clock", "store", "gossip", "node", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/parallel", "sim/scenario", "sim/trace"}},
+	"sim/explain":    {internal: []string{"node/fault", "clock", "store", "gossip", "node", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/parallel", "sim/scenario", "sim/trace"}},
 	"sim/explore":    {internal: []string{"node/profile", "sim", "sim/internal/parallel", "sim/plan", "sim/scenario", "sim/shrink"}},
 	"sim/pebbledisk": {internal: []string{"sim", "store", "store/pebblestore"}, external: []string{pebble}},
 
 	"sim/internal/parallel": {},
-	"sim/plan":              {internal: []string{"node/profile", "sim", "sim/scenario"}, external: []string{yaml}},
-	"sim/report":            {pure: true, internal: []string{"sim", "sim/consistency", "sim/scenario", "sim/internal/pbs"}},
+	"sim/plan":              {internal: []string{"node/fault", "node/profile", "sim", "sim/scenario"}, external: []string{yaml}},
+	"sim/report":            {pure: true, internal: []string{"node/fault", "sim", "sim/consistency", "sim/scenario", "sim/internal/pbs"}},
 	"sim/shrink":            {internal: []string{"sim", "sim/engine", "sim/invariant", "sim/internal/parallel"}},
 	"sim/trace":             {internal: []string{"store", "gossip", "sim", "sim/engine", "sim/invariant"}},
 
 	// The browser runs sim/stage, so it must not import a YAML parser.
-	"sim/stage":          {pure: true, internal: []string{"clock", "store", "node", "node/profile", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/trace"}},
+	"sim/stage":          {pure: true, internal: []string{"node/fault", "clock", "store", "node", "node/profile", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/trace"}},
 	"sim/stage/wasm":     {internal: []string{"sim", "sim/stage"}},
 	"sim/lesson":         {internal: []string{"sim/plan", "sim/scenario", "sim/stage"}, external: []string{yaml}},
 	"sim/lesson/compile": {internal: []string{"sim/lesson"}},

@@ -152,11 +152,11 @@ func shape[T any](regions [][]T) string {
 	return fmt.Sprintf("%d regions of %s nodes", len(sizes), strings.Join(sizes, ", "))
 }
 
-// names returns the names of all nodes, by machine.
-func (c *Cluster) names(machines []int) []string {
+// names returns the names of the nodes, indexed by machine.
+func (c *Cluster) names() []string {
 	var all []string
-	for _, m := range machines {
-		all = append(all, c.Nodes[m].Name)
+	for _, n := range c.Nodes {
+		all = append(all, n.Name)
 	}
 	return all
 }

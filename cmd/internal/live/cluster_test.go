@@ -18,7 +18,7 @@ func TestFit(t *testing.T) {
 		c := &Cluster{Nodes: nodes}
 		var got any = c.Fit(&sim.Topology{Regions: []string{"x", "y"}, Home: home})
 		if got == nil {
-			got = c.names([]int{0, 1, 2}[:len(home)])
+			got = c.names()
 		}
 		if fmt.Sprint(got) != want {
 			t.Errorf("Fit(%v) gives %v, want %s", home, got, want)

@@ -12,6 +12,7 @@ import (
 
 	"hearsay/cmd/internal/bench"
 	"hearsay/node/bookmark"
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/scenario"
 	"hearsay/store"
@@ -57,8 +58,8 @@ func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*sc
 			if !r.sleepUntil(ctx, f.At) {
 				return
 			}
-			if err := r.strike(ctx, f); err != nil {
-				stop(fmt.Errorf("%v: %w", f.Kind, err))
+			if err := r.inject(ctx, f); err != nil {
+				stop(fmt.Errorf("%s: %w", f.Spec.Kind().Name, err))
 			}
 		})
 	}
@@ -81,7 +82,7 @@ func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*sc
 func clockErrors(cfg sim.Config) (all []sim.Fault) {
 	for machine := range cfg.Nodes {
 		off := sim.Between(sim.Rand(cfg.Seed, "clock offset", uint64(machine)), -cfg.MaxSkew/5, cfg.MaxSkew/5)
-		all = append(all, sim.Fault{ID: 1<<63 | uint64(machine), Kind: sim.ClockStep, For: cfg.For, A: []int{machine}, Amount: off})
+		all = append(all, sim.Fault{ID: 1<<63 | uint64(machine), Spec: fault.ClockStep{By: off}, For: cfg.For, On: []int{machine}})
 	}
 	return all
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"hearsay/node"
+	"hearsay/node/chaos"
+	"hearsay/node/fault"
 	"hearsay/node/profile"
 	"hearsay/sim"
 )
@@ -33,16 +35,16 @@ func Check(cfg sim.Config) Support {
 		s.refuse("store.profile: workloads run on real nodes only under fast")
 	}
 	for _, f := range cfg.Faults {
-		if _, err := emulated(f, nil, nil); err != nil {
+		if err := chaos.Supports(f.Spec); err != nil {
 			s.refuse("%v", err)
 		}
-		if f.For < time.Microsecond && (f.Kind == sim.Delay || f.Kind == sim.HalfOpen) {
+		if f.For < time.Microsecond && (fault.Is[fault.NetDelay](f.Spec) || fault.Is[fault.NetHalfOpen](f.Spec)) {
 			s.differ("hold and drop: real nodes cannot single out a message, so it may pass")
 		}
-		if f.Kind == sim.InitAgain {
+		if f.Spec == (fault.ProcWipe{Init: true}) {
 			s.differ("proc.wipe with init: the real node joins its cluster, and 'cluster init' is not run on it")
 		}
-		if f.Kind == sim.Crash && cfg.SyncInterval > sim.SyncAlways {
+		if fault.Is[fault.ProcCrash](f.Spec) && cfg.SyncInterval > sim.SyncAlways {
 			s.refuse("store.sync_interval with proc.crash: a killed process loses nothing that waits for a sync, only a power cut does")
 		}
 	}
@@ -114,6 +116,5 @@ func add(list *[]string, reason string) {
 // Survives reports whether real nodes can emulate f, and the cluster survives many
 // such faults in a row. It does not if two disks are lost at once, or all nodes leave.
 func Survives(f sim.Fault) bool {
-	_, err := emulated(f, nil, nil)
-	return err == nil && f.Kind != sim.Wipe && f.Kind != sim.InitAgain && f.Kind != sim.Leave
+	return chaos.Supports(f.Spec) == nil && !fault.Is[fault.ProcWipe](f.Spec) && !fault.Is[fault.MemberLeave](f.Spec)
 }

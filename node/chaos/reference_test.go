@@ -1,0 +1,60 @@
+package chaos_test
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"hearsay/node/chaos"
+	"hearsay/node/fault"
+)
+
+var update = flag.Bool("update", false, "regenerate the table in docs/faults.md")
+
+// TestReference checks the table in docs/faults.md against package fault and against Supports.
+func TestReference(t *testing.T) {
+	const path = "../../docs/faults.md"
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	parts := regexp.MustCompile(`(?s)^(.*<!-- The table is generated.*?-->\n).*(<!-- End of the table -->.*)$`).FindStringSubmatch(string(text))
+	if parts == nil {
+		t.Fatalf("%s lacks the comments that enclose the table", path)
+	}
+	want := parts[1] + "\n" + referenceTable() + "\n" + parts[2]
+	if *update {
+		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	} else if string(text) != want {
+		t.Errorf("%s is out of date; run go test ./node/chaos -run TestReference -update", path)
+	}
+}
+
+func referenceTable() string {
+	targets := map[fault.Target]string{fault.Nodes: "nodes", fault.Links: "links", fault.NodesBy: "nodes, by"}
+	var table strings.Builder
+	table.WriteString("| Fault | Effect | Target | Parameters | Real nodes |\n|---|---|---|---|---|\n")
+	for _, spec := range fault.Specs() {
+		var params []string
+		for _, p := range fault.Params(spec) {
+			values := p.Range() + ", default " + p.Unit.Format(p.Default)
+			if p.Unit == fault.UnitBool {
+				values = "default false"
+			} else if p.Required {
+				values = p.Range() + ", required"
+			}
+			params = append(params, fmt.Sprintf("`%s`: %s (%s)", p.Name, p.Help, values))
+		}
+		kind, onRealNodes := spec.Kind(), "no"
+		if chaos.Supports(spec) == nil {
+			onRealNodes = "yes"
+		}
+		fmt.Fprintf(&table, "| `%s` | %s | %s | %s | %s |\n", kind.Name, kind.Summary, targets[kind.Target], strings.Join(params, "<br>"), onRealNodes)
+	}
+	return table.String()
+}

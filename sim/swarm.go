@@ -1,0 +1,298 @@
+package sim
+
+import (
+	"slices"
+	"sort"
+	"time"
+
+	"hearsay/node/fault"
+)
+
+// faultInterval is the period in which a seed draws at most one fault of each class.
+const faultInterval = 4 * time.Second
+
+// MinNodesForCopy is the smallest cluster that survives proc.clone. The machine that starts on the
+// copy loses its own disk, and the original may have to be removed too.
+const MinNodesForCopy = 5
+
+// minNodesForForget is the smallest cluster that survives a lost disk while it removes a running
+// node, because one of two remaining members is not a majority.
+const minNodesForForget = 4
+
+// RandomFaults returns the classes of faults from which [Config.Plan] draws, without their random
+// parameters. The index of a class is the key of its draws, so a new class must be added at the end.
+func RandomFaults() []fault.Spec {
+	return []fault.Spec{
+		fault.ProcCrash{}, fault.ProcPause{}, fault.NetCut{}, fault.NetIsolate{}, fault.NetLoss{}, fault.NetDup{},
+		fault.NetReorder{}, fault.ClockNudge{}, fault.ClockStep{}, fault.MemberSuspect{}, fault.ProcWipe{}, fault.MemberForget{},
+		fault.DiskFull{}, fault.DiskFsyncFail{}, fault.DiskSlow{}, fault.NetDelay{}, fault.NetClog{}, fault.NetHalfOpen{},
+		fault.NetCorrupt{}, fault.ProcSlow{}, fault.DiskStall{}, fault.ClockDrift{}, fault.MemberJoin{}, fault.MemberLeave{},
+		fault.ProcSuspend{}, fault.ProcRestore{}, fault.ProcClone{}, fault.ProcWipe{Init: true}, fault.ProcCrashOnVote{},
+		fault.ProcCrashOnSnapshot{}, fault.NetLeaseLoss{}, fault.NetSnapshotLoss{}, fault.ClusterRestoreBackup{},
+		fault.MemberInterruptDrain{}, fault.NetEpochLoss{}, fault.ClusterInit{},
+	}
+}
+
+// Plan draws the faults of cfg.Seed. All of them end within cfg.For.
+func (cfg Config) Plan() []Fault {
+	cfg = cfg.Complete()
+	if cfg.RemovesSilentMembers() {
+		return cfg.regionSplit()
+	}
+	if plan := cfg.situation(); plan != nil {
+		return plan
+	}
+	var plan []Fault
+	for class, spec := range RandomFaults() {
+		if cfg.omits(class, spec) {
+			continue
+		}
+		for i := range int(cfg.For / faultInterval) {
+			id := uint64(class)<<32 | uint64(i)
+			if i > 0 && (fault.Is[fault.MemberJoin](spec) || fault.Is[fault.ClusterInit](spec)) {
+				break // these happen once, at the start
+			}
+			if Happens(Rand(cfg.Seed, "fault strikes", id), 700) {
+				plan = append(plan, cfg.randomFault(spec, id, time.Duration(i)*faultInterval))
+			}
+		}
+	}
+	if cfg.isMild() {
+		plan = append(plan, cfg.mildFaults()...)
+	} else {
+		plan = append(plan, cfg.combinedFaults()...)
+	}
+	sort.SliceStable(plan, func(i, j int) bool { return plan[i].At < plan[j].At })
+	return plan
+}
+
+// omits reports whether the seed draws no independent faults of a class. Most seeds omit each class
+// with a probability of one half, because some bugs only show when certain faults are absent (Groce
+// et al., "Swarm Testing", ISSTA 2012).
+func (cfg Config) omits(class int, spec fault.Spec) bool {
+	var never bool
+	switch spec.(type) {
+	case fault.MemberForget:
+		never = cfg.Nodes < minNodesForForget
+	case fault.ProcClone:
+		never = cfg.Nodes < MinNodesForCopy
+	case fault.ClusterRestoreBackup, fault.MemberInterruptDrain:
+		never = cfg.Workloads != nil // a scenario has these only if it asks for them
+	case fault.MemberJoin:
+		never = cfg.isMild() // mildFaults draws it
+	case fault.NetLeaseLoss, fault.NetSnapshotLoss, fault.NetEpochLoss:
+		never = true // mildFaults and lateJoin draw them
+	}
+	permille := 500
+	if cfg.isMild() {
+		permille = 950
+	}
+	return never || Happens(Rand(cfg.Seed, "swarm", uint64(class)), permille)
+}
+
+// isMild reports whether the seed draws few faults. Other seeds draw about 50 in 20 s. Their nodes
+// seldom have leases or collect garbage for long, and some bugs need that.
+func (cfg Config) isMild() bool {
+	return cfg.Workloads == nil && Happens(Rand(cfg.Seed, "mild"), 200)
+}
+
+// mildFaults disturbs one part of a cluster that works: its leases, or the snapshots of new members.
+func (cfg Config) mildFaults() []Fault {
+	const id = 1 << 61
+	p := fault.FromPermille(300 + int(Below(Rand(cfg.Seed, "mild loss"), 400)))
+	loss := Fault{ID: id, Spec: fault.NetLeaseLoss{Probability: p}, At: cfg.For / 5, For: cfg.For * 4 / 5}
+	if cfg.Collection != Collect {
+		return []Fault{loss}
+	}
+	loss.Spec = fault.NetSnapshotLoss{Probability: p}
+	// The others hear from one member late, so their stable timestamps still rise after an admission.
+	late := []int{1}
+	delay := fault.NetDelay{By: Between(Rand(cfg.Seed, "mild delay"), 500*time.Millisecond, 1500*time.Millisecond)}
+	plan := []Fault{loss, {ID: id + 1, Spec: delay, At: loss.At, For: loss.For, From: late, To: cfg.otherMachines(late)}}
+	joinAt := Between(Rand(cfg.Seed, "mild join"), cfg.For/3, cfg.For*2/3)
+	for i := max(MinNodes, cfg.Nodes-3); i < cfg.Nodes; i++ {
+		plan = append(plan, Fault{ID: id + uint64(i), Spec: fault.MemberJoin{}, For: joinAt, On: []int{i}})
+	}
+	return plan
+}
+
+// randomFault draws the time, the machines and the parameters of a fault of the given class. The
+// fault begins in the faultInterval that starts at from.
+func (cfg Config) randomFault(class fault.Spec, id uint64, from time.Duration) Fault {
+	rand := func(what string) uint64 { return Rand(cfg.Seed, what, id) }
+	machines := func(what string, most int) []int { return cfg.someMachines(rand(what), most) }
+	f := Fault{ID: id, Spec: cfg.randomSpec(class, id)}
+	f.At = from + Between(rand("fault at"), 0, faultInterval/2)
+	// Short faults are the most likely, so that they begin and end while longer ones are active.
+	f.For = Between(rand("fault for"), 10*time.Millisecond, Between(rand("fault at most"), 20*time.Millisecond, 2*faultInterval))
+	f.For = min(f.For, cfg.For-f.At)
+	f.On = machines("fault machines", 1+cfg.Nodes/3)
+	switch class.(type) {
+	case fault.MemberJoin:
+		f.At, f.For = 0, Between(rand("fault for"), cfg.For/100, cfg.For*2/3)
+	case fault.ClusterInit:
+		f.At, f.For, f.On = 0, 0, machines("fault machines", cfg.Nodes)
+	case fault.MemberSuspect:
+		f.By = machines("fault observers", cfg.Nodes-1)
+	case fault.ProcCrashOnVote, fault.ProcCrashOnSnapshot: // it may take a while until a machine sends such a message
+		f.On, f.For = machines("fault machines", 1+cfg.Nodes/2), min(2*faultInterval, cfg.For-f.At)
+	case fault.ProcWipe, fault.ProcRestore, fault.ProcClone, fault.MemberLeave, fault.MemberInterruptDrain, fault.ClusterRestoreBackup:
+		f.On = machines("fault machines", 1)
+	case fault.MemberForget:
+		f.On, f.By = machines("fault machines", 1), machines("fault asked", 1)
+	case fault.NetIsolate:
+		f.On = cfg.Topology.Machines(int(Below(rand("fault region"), uint64(cfg.Regions))))
+	case fault.NetCut, fault.NetHalfOpen, fault.NetDelay:
+		f.On, f.From, f.To = nil, machines("fault from", cfg.Nodes-1), machines("fault to", cfg.Nodes-1)
+	case fault.NetLoss, fault.NetDup, fault.NetCorrupt, fault.NetReorder:
+		f.On = nil // all links
+	}
+	return f
+}
+
+// randomSpec draws the parameters of a fault of the given class.
+func (cfg Config) randomSpec(class fault.Spec, id uint64) fault.Spec {
+	rand := func(what string) uint64 { return Rand(cfg.Seed, what, id) }
+	between := func(least, most time.Duration) time.Duration { return Between(rand("fault amount"), least, most) }
+	// skewed draws its upper bound from low to high first, which makes small values more likely.
+	skewed := func(least, low, high time.Duration) time.Duration {
+		return between(least, Between(rand("fault amount at most"), low, high))
+	}
+	fraction := func(least int, choices uint64) fault.Fraction {
+		return fault.FromPermille(least + int(Below(rand("fault permille"), choices)))
+	}
+	switch class.(type) {
+	case fault.DiskSlow:
+		return fault.DiskSlow{By: skewed(10*time.Millisecond, 20*time.Millisecond, 2*time.Second)}
+	case fault.ProcSlow:
+		return fault.ProcSlow{By: skewed(100*time.Microsecond, time.Millisecond, 20*time.Millisecond)}
+	case fault.ClockNudge:
+		return fault.ClockNudge{By: between(-cfg.MaxSkew/4, cfg.MaxSkew/4)}
+	case fault.ClockStep:
+		return fault.ClockStep{By: between(-8*cfg.MaxSkew, 8*cfg.MaxSkew)}
+	case fault.ClockDrift:
+		return fault.ClockDrift{Rate: fault.Gaining(between(-maxFaultyDrift, maxFaultyDrift))}
+	case fault.NetDelay:
+		return fault.NetDelay{By: skewed(10*time.Millisecond, 20*time.Millisecond, 2*time.Second), Jitter: fraction(0, 1000)}
+	case fault.NetLoss: // usually light, but at worst 95%
+		return fault.NetLoss{Probability: fraction(1, 1+Below(rand("fault permille at most"), 950))}
+	case fault.NetDup:
+		return fault.NetDup{Probability: fraction(1, 400)}
+	case fault.NetCorrupt:
+		return fault.NetCorrupt{Probability: fraction(1, 400)}
+	case fault.NetReorder:
+		return fault.NetReorder{Probability: fraction(1, 500), Window: between(time.Millisecond, 2*time.Second)}
+	}
+	return class
+}
+
+// someMachines picks from one to most machines. Each set of one size is as likely.
+func (cfg Config) someMachines(random uint64, most int) []int {
+	all := make([]int, cfg.Nodes)
+	for i := range all {
+		all[i] = i
+	}
+	n := 1 + int(Below(random, uint64(most)))
+	for i := range n {
+		random = Mix(random)
+		j := i + int(Below(random, uint64(len(all)-i)))
+		all[i], all[j] = all[j], all[i]
+	}
+	slices.Sort(all[:n])
+	return all[:n]
+}
+
+// regionSplit is the only fault of a run that removes silent members. All machines of a region but
+// the first are cut off together, for half of the run.
+func (cfg Config) regionSplit() []Fault {
+	in := cfg.Topology.Machines(int(Below(Rand(cfg.Seed, "split region"), uint64(cfg.Regions))))
+	return []Fault{{ID: 1, Spec: fault.NetIsolate{}, At: cfg.For * 2 / 5, For: cfg.For / 2, On: in[min(1, len(in)-1):]}}
+}
+
+// combinedFaults draws faults that come together, as they do in the world. The keys of their draws
+// are their own.
+func (cfg Config) combinedFaults() []Fault {
+	var plan []Fault
+	for i, of := range [...]func(id uint64, from time.Duration) []Fault{cfg.blackout, cfg.forgetTogether, cfg.flapping} {
+		if Happens(Rand(cfg.Seed, "calamity", uint64(i)), 500) {
+			continue
+		}
+		id := uint64(1)<<62 | uint64(i)<<32
+		from := Between(Rand(cfg.Seed, "calamity at", id), 0, cfg.For/2)
+		plan = append(plan, of(id, from)...)
+	}
+	return plan
+}
+
+// forgetTogether cuts machines off together, and makes the others remove them together. Mostly
+// these are some of one region, or all.
+func (cfg Config) forgetTogether(id uint64, from time.Duration) []Fault {
+	most := (cfg.Nodes - 1) / 2
+	if cfg.Nodes < minNodesForForget || most < 2 {
+		return nil
+	}
+	rand := func(what string) uint64 { return Rand(cfg.Seed, what, id) }
+	lost := cfg.Topology.Machines(int(Below(rand("forsaken region"), uint64(cfg.Regions))))
+	if len(lost) < 2 {
+		lost = cfg.someMachines(rand("forsaken machines"), most)
+	}
+	lost = lost[:min(len(lost), 2+int(Below(rand("forsaken"), uint64(most-1))))]
+	from /= 2 // the region needs time to find other grantors
+	span := Between(rand("forsaken for"), (cfg.For-from)/2, cfg.For-from)
+	plan := []Fault{{ID: id, Spec: fault.NetIsolate{}, At: from, For: span, On: lost}}
+	// An operator asks again, in case other members are silent too.
+	for try := range 3 {
+		after := Between(rand("forsaken after"), 0, span/4) + time.Duration(try)*span/5
+		plan = append(plan, Fault{ID: id + 1 + uint64(try), Spec: fault.MemberForget{}, At: from + after, For: time.Millisecond, On: lost, By: cfg.otherMachines(lost)[:1]})
+	}
+	return plan
+}
+
+// flapping breaks and mends the links within a region all the time, each in one direction. So its
+// nodes disagree on which are there, and its leases change hands fast.
+func (cfg Config) flapping(id uint64, from time.Duration) []Fault {
+	region := cfg.Topology.Machines(int(Below(Rand(cfg.Seed, "flapping region", id), uint64(cfg.Regions))))
+	if len(region) < 3 {
+		return nil
+	}
+	var plan []Fault
+	for ; from < cfg.For; id++ {
+		rand := func(what string) uint64 { return Rand(cfg.Seed, what, id) }
+		i := int(Below(rand("flapping from"), uint64(len(region))))
+		j := i + 1 + int(Below(rand("flapping to"), uint64(len(region)-1)))
+		span := Between(rand("flapping for"), 300*time.Millisecond, 2*time.Second)
+		plan = append(plan, Fault{ID: id, Spec: fault.NetCut{}, At: from, For: min(span, cfg.For-from), From: region[i : i+1], To: []int{region[j%len(region)]}})
+		from += Between(rand("flapping again"), 100*time.Millisecond, 800*time.Millisecond)
+	}
+	return plan
+}
+
+// blackout cuts the power of all machines. The first one comes back last, perhaps without its disk.
+func (cfg Config) blackout(id uint64, from time.Duration) []Fault {
+	rand := func(what string) uint64 { return Rand(cfg.Seed, what, id) }
+	first, spec := []int{0}, fault.Spec(fault.ProcCrash{})
+	if Happens(rand("blackout takes a disk"), 500) {
+		spec = fault.ProcWipe{}
+	}
+	left := cfg.For - from
+	span := Between(rand("blackout for"), left/1000, left/5)
+	return []Fault{
+		{ID: id, Spec: fault.ProcCrash{}, At: from, For: span, On: cfg.otherMachines(first)},
+		{ID: id + 1, Spec: spec, At: from, For: Between(rand("first is gone for"), span, left), On: first},
+	}
+}
+
+// otherMachines returns all machines except some, which are sorted.
+func (cfg Config) otherMachines(some []int) []int {
+	var rest []int
+	for i := range cfg.Nodes {
+		if !slices.Contains(some, i) {
+			rest = append(rest, i)
+		}
+	}
+	return rest
+}
+
+// maxFaultyDrift is how much a clock gains or loses in each second because of a fault. Three such
+// faults may overlap, and leases allow for 24 ms on either side.
+const maxFaultyDrift = 8 * time.Millisecond
