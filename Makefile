@@ -84,6 +84,11 @@ web-bench: $(WEB_MODULES) build ## measure how fast the web UI loads and draws
 	@$(call need,chromium,chromium)
 	node --test --test-reporter=spec sim/web/test/bench.js
 
+.PHONY: screenshot
+screenshot: $(WEB_MODULES) build ## retake the README's screenshot of the web UI
+	@$(call need,chromium,chromium)
+	node --test --test-reporter=spec sim/web/test/screenshot.js
+
 $(WEB_MODULES): sim/web/package-lock.json
 	@$(call need,npm,npm)
 	cd sim/web && npm ci --ignore-scripts
@@ -149,7 +154,7 @@ differential: ## 20,000 random calls on hearsay and on Miniflare's KV; ARGS=-see
 sim: ## SEEDS=200 random clusters, each twice; a failure prints its replay
 	go test -vet=off ./sim -run '^Test(Profile)?Seeds$$' -count=1 -timeout 0 -seeds=$(SEEDS)
 
-profiles: build ## SEEDS=200 random clusters under each profile, and the README's ages of reads
+profiles: build ## SEEDS=200 random clusters under each profile, and the read ages of docs/guarantees.md
 	bin/hearsay sim explore --seeds $(SEEDS) --profile workers-kv
 	bin/hearsay sim explore --seeds $(SEEDS) --profile adversarial
 	go test ./cmd/hearsay -run '^$$' -bench ReadAges -v

@@ -86,7 +86,7 @@ func TestBenchReportsPartialSuccess(t *testing.T) {
 	}
 }
 
-// These benchmarks print figures of BENCHMARKS.md.
+// These benchmarks print figures of docs/benchmarks.md.
 
 func benchCluster(b *testing.B, m wan.Matrix, regions, nodesPerRegion int) *cluster {
 	b.Helper()

@@ -33,7 +33,7 @@ func TestNamespaceProfile(t *testing.T) {
 	}
 }
 
-// An ageCase is a row of the README's table of read ages. Requests are paths, with KEY for the key.
+// An ageCase is a row of the table of read ages in docs/guarantees.md. Requests are paths, with KEY for the key.
 type ageCase struct {
 	name, documented string
 	node             int           // that reads; node 0 writes

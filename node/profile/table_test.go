@@ -358,7 +358,7 @@ func TestFullTableEvictsTheOldest(t *testing.T) {
 	})
 }
 
-// The README describes this: each value stays for 30 to 60 s, and is then replaced by the newest one.
+// docs/guarantees.md describes this: each value stays for 30 to 60 s, and is then replaced by the newest one.
 func TestAdversarialShowsABusyKeyInJumps(t *testing.T) {
 	r := newReplica(t, profile.Config{Default: profile.Adversarial})
 	shown, since, jumps := "", 0, 0

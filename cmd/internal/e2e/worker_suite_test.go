@@ -224,15 +224,19 @@ func absolute(t *testing.T, path string) string {
 	return path
 }
 
-// TestWorkerReadme runs the README's section in a directory without any packages, so hearsay installs wrangler.
+// TestWorkerReadme runs the guide's first example, whose result the README quotes. The directory has no packages,
+// so hearsay installs wrangler.
 func TestWorkerReadme(t *testing.T) {
 	t.Parallel()
-	_, section, _ := strings.Cut(readFile(t, "../../../README.md"), "\n## Test your Worker\n")
+	_, section, _ := strings.Cut(readFile(t, "../../../docs/workers.md"), "\n## A first example\n")
 	blocks := regexp.MustCompile("(?s)```\\w+\n(.*?)```").FindAllStringSubmatch(section, 4)
 	if len(blocks) < 4 {
-		t.Fatal("the README's section lacks its four blocks")
+		t.Fatal("the guide's first example lacks its four blocks")
 	}
 	create, curls, test, shown := blocks[0][1], blocks[1][1], blocks[2][1], blocks[3][1]
+	if !strings.Contains(readFile(t, "../../../README.md"), shown) {
+		t.Errorf("the README does not quote the guide's result:\n%s", shown)
+	}
 	if err := build(); err != nil {
 		t.Fatal(err)
 	}
@@ -240,7 +244,7 @@ func TestWorkerReadme(t *testing.T) {
 	p := &project{t.TempDir(), append(os.Environ(), "PATH="+binDir+":"+os.Getenv("PATH"), "XDG_CACHE_HOME="+absolute(t, "../../../.cache/clients"),
 		"CLOUDFLARE_CF_FETCH_ENABLED=false", "WRANGLER_SEND_METRICS=false")}
 	if args := p.run(t, "bash", "-c", `hearsay() { echo "$@"; }; `+create); args != "worker dev\n" {
-		t.Fatalf("the README runs hearsay %s", args)
+		t.Fatalf("the guide runs hearsay %s", args)
 	}
 	t.Run("dev", func(t *testing.T) {
 		s := p.dev(t, "workers-kv", append([]string{"npx", "wrangler", "dev"}, freePorts...)...)

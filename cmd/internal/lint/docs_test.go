@@ -14,42 +14,43 @@ import (
 )
 
 var (
-	// mdLink matches a link to a file of this repository, and the Go name that may follow it.
-	mdLink = regexp.MustCompile("\\]\\(([\\w./-]+)\\)(?: `(\\w+)`)?")
-	// glossaryTerm matches the first cell of a row: a folder and an exported name.
-	glossaryTerm = regexp.MustCompile("(?m)^\\| `([a-z/]+)\\.([A-Z]\\w*)` \\|")
+	// mdLink matches a link within this repository: its file, its heading, and the Go name that may follow it.
+	mdLink    = regexp.MustCompile("\\]\\(([\\w./-]*)(?:#([\\w-]+))?\\)(?: `(\\w+)`)?")
+	mdHeading = regexp.MustCompile(`(?m)^#+ (.+)$`)
+	// notInAnchor matches the characters of a heading that GitHub omits from its anchor.
+	notInAnchor = regexp.MustCompile(`[^\w -]`)
 )
 
-// TestLinks checks that all documents name files and Go names that exist.
+// TestLinks checks that all documents link to files, headings and Go names that exist.
 func TestLinks(t *testing.T) {
 	for _, doc := range repositoryFiles(t) {
 		if filepath.Ext(doc) != ".md" {
 			continue
 		}
 		for _, link := range mdLink.FindAllStringSubmatch(readFile(t, doc), -1) {
-			file, name := filepath.Join(filepath.Dir(doc), link[1]), link[2]
-			if _, err := os.Stat(file); err != nil {
-				t.Errorf("%s: %v: a file that moves takes its links along", doc, err)
-			} else if strings.HasSuffix(file, ".go") && name != "" && !declared(t, file)[name] {
+			file, anchor, name := doc, link[2], link[3]
+			if link[1] != "" {
+				file = filepath.Join(filepath.Dir(doc), link[1])
+			}
+			switch _, err := os.Stat(file); {
+			case err != nil:
+				t.Errorf("%s: %v: update the links to a file when you move it", doc, err)
+			case strings.HasSuffix(file, ".md") && anchor != "" && !slices.Contains(anchors(t, file), anchor):
+				t.Errorf("%s: %s has no heading #%s", doc, file, anchor)
+			case strings.HasSuffix(file, ".go") && name != "" && !declared(t, file)[name]:
 				t.Errorf("%s: %s does not declare %s: name the file where it is now", doc, file, name)
 			}
 		}
 	}
 }
 
-// TestGlossary checks that each term is an exported name of its package.
-func TestGlossary(t *testing.T) {
-	text := readFile(t, "GLOSSARY.md")
-	terms := glossaryTerm.FindAllStringSubmatch(text, -1)
-	if rows := strings.Count(text, "\n| ") - 1; len(terms) != rows || rows == 0 {
-		t.Errorf("GLOSSARY.md has %d rows, of which %d begin with a term like `store.Dot`", rows, len(terms))
+// anchors returns the anchors of the headings in a Markdown file.
+func anchors(t *testing.T, file string) (all []string) {
+	t.Helper()
+	for _, heading := range mdHeading.FindAllStringSubmatch(readFile(t, file), -1) {
+		all = append(all, strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(heading[1]), ""), " ", "-"))
 	}
-	packages := sources(t)
-	for _, term := range terms {
-		if dir, name := term[1], term[2]; !declared(t, packages[dir]...)[name] {
-			t.Errorf("GLOSSARY.md: package %s does not declare %s", dir, name)
-		}
-	}
+	return all
 }
 
 // declared returns the names of the types, functions, methods, fields, variables and constants

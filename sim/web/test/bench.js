@@ -1,4 +1,4 @@
-// The page's figures in BENCHMARKS.md. They are printed and not asserted, because they depend on the machine.
+// The page's figures in docs/benchmarks.md. They are printed and not asserted, because they depend on the machine.
 
 import test from "node:test";
 import { button, onMap, open, press, sees, start } from "./harness.js";
