@@ -44,9 +44,10 @@ func newWorkerDev() *cobra.Command {
 to a cluster that behaves like production, and the log explains each stale read. The configuration,
 bundling, reloading and all other bindings remain the job of wrangler or Vite.
 
-Without a COMMAND, hearsay runs the project's script "dev" or "start" if that uses wrangler or
-Cloudflare's Vite plugin, and otherwise 'wrangler dev' or 'wrangler pages dev'. It installs a
-wrangler for itself if the project has none. The Worker starts with the keys of wrangler's local state.
+Without a COMMAND, hearsay runs the project's script "dev" or "start" if that uses wrangler or a
+framework with an adapter for Cloudflare, and otherwise 'wrangler dev' or 'wrangler pages dev'. It
+installs a wrangler for itself if the project has none. The Worker starts with the keys of
+wrangler's local state.
 
 A request to ` + worker.SettlePath + ` stands for waiting a minute.
 

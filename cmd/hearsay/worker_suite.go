@@ -47,7 +47,7 @@ Only 'settle' ends a lag. It stands for waiting a minute, and a test calls it in
 A request runs in a region of its own unless it has the header Hearsay-Region, or goes to one of the
 comma-separated $WORKER_URLS.
 
-The exit code is 1 if a test fails, or if no KV call reaches hearsay. Warnings do not affect it.
+The exit code is 1 if a test fails, or if no KV call reaches hearsay. Warnings affect it only with --strict.
 hearsay supports ` + hook.Supported + `.`,
 		Example: `  hearsay worker test
   hearsay worker test --budget 20m -- npx vitest run
@@ -60,6 +60,7 @@ hearsay supports ` + hook.Supported + `.`,
 	cmd.Flag("profile").DefValue = "workers-kv and adversarial"
 	completeFlag(cmd, "profile", profileNames())
 	cmd.Flags().StringArrayVar(&f.lag, "lag", nil, "instead of searching, lag only this `TEST#NUMBER`, as a report prints it")
+	cmd.Flags().BoolVar(&f.search.Strict, "strict", false, "also fail on permanent damage that no test notices, and on a search that is empty or incomplete")
 	f.limits = addLimitFlags(cmd)
 	cmd.Flags().BoolVar(&f.search.Faults, "faults", false, "add runs with errors, slow responses, and writes that throw although they were applied")
 	cmd.Flags().Uint64Var(&f.search.Seed, "seed", 0, "seed that decides which calls get faults")

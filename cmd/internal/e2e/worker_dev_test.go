@@ -125,8 +125,9 @@ func TestWorkerDev(t *testing.T) {
 			if v == oldest {
 				s.testRegions(t, "get", "timer", "stream") // its service bindings need a registry that all tests would share
 			} else {
-				s.testRegions(t, "get", "timer", "stream", "service", "socket")
+				s.testRegions(t, "get", "timer", "stream", "service", "socket", "socket-property")
 			}
+			s.want(t, tokyo, "/put-overlapping/ordered", "20")
 			s.testOverlappingRequests(t)
 			s.testExplanations(t)
 

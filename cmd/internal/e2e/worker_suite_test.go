@@ -52,10 +52,10 @@ func TestWorkerTestWithVitestInWorkerd(t *testing.T) {
 		t.Run(v.dir, func(t *testing.T) {
 			t.Parallel()
 			r := v.app(t).test(t, "vitest", "--config=vitest.config.js")
-			wantStale(t, r, "workerd.test.js", "self > stale", "direct > stale", "hono > stale")
+			wantStale(t, r, "workerd.test.js", "self > stale", "direct > stale", "hono > stale", "pages > stale")
 			const second = "workerd.test.js > namesake (2)"
-			if r.Passed != 14 || len(r.Broken)+len(r.Warnings) > 0 || !slices.Equal(r.NotChecked, []string{second}) || len(r.Roaming) != 1 || r.Roaming[0].Test != second {
-				t.Errorf("want 14 tests that pass without warnings, of which only %q is not checked and fails when it roams", second)
+			if r.Passed != 19 || len(r.Broken)+len(r.Warnings) > 0 || !slices.Equal(r.NotChecked, []string{second}) || len(r.Roaming) != 1 || r.Roaming[0].Test != second {
+				t.Errorf("want 19 tests that pass without warnings, of which only %q is not checked and fails when it roams", second)
 			}
 		})
 	}
@@ -65,8 +65,8 @@ func TestWorkerTestWithVitestInNode(t *testing.T) {
 	t.Parallel()
 	r := current.app(t).test(t, "vitest", "run", "--config=node.config.js")
 	wantStale(t, r, "node.test.mjs", "harness > stale", "stale with the bindings of getPlatformProxy")
-	if r.Passed != 3 {
-		t.Errorf("%d tests pass the control run, want 3", r.Passed)
+	if r.Passed != 4 {
+		t.Errorf("%d tests pass the control run, want 4", r.Passed)
 	}
 }
 
@@ -89,6 +89,14 @@ func TestWorkerTestWithMiniflare(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestWorkerTestWithOtherRunners(t *testing.T) {
+	t.Parallel()
+	const file = "runners.test.cjs"
+	p := current.app(t)
+	wantStale(t, p.test(t, "mocha", "--timeout=0", file), file, "group > stale")
+	wantStale(t, p.test(t, "jest", "--testTimeout=120000", "--transform={}", "--testMatch=**/"+file), file, "group stale")
 }
 
 // TestWorkerReports checks the verdict and the advice for each of the faults that real Workers have had.

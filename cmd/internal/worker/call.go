@@ -56,8 +56,8 @@ type Call struct {
 	Op Op
 	// Binding is the Worker's name for the namespace, and Namespace is its id in the project's configuration.
 	Binding, Namespace string
-	// Storage is the directory in which Miniflare would have kept the namespace. Calls with different
-	// directories would not have shared any data.
+	// Storage is the directory in which Miniflare would have kept the namespace, followed by "#" and a number
+	// that changes if the directory is deleted. Calls with different storages would not have shared any data.
 	Storage string
 	// Keys has the key, the keys of a bulk read, or the prefix of a list.
 	Keys []string

@@ -58,7 +58,8 @@ type Endpoint struct {
 	URL    string `json:"url"`
 }
 
-// Fronts are reverse proxies before the project's development server. Each adds its region to the requests.
+// Fronts are reverse proxies before the project's development server. Each adds its region to the requests that
+// name none.
 type Fronts struct {
 	Endpoints []Endpoint
 	servers   []*http.Server
@@ -132,7 +133,7 @@ func newFront(region string, upstream Upstream, g *Gateway) http.Handler {
 				for _, name := range []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"} {
 					r.Out.Header[name] = r.In.Header[name] // ReverseProxy has removed them
 				}
-				if region != "" {
+				if region != "" && r.In.Header.Get(headerRegion) == "" {
 					r.Out.Header.Set(headerRegion, region)
 				}
 			},

@@ -14,6 +14,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -198,7 +199,7 @@ func (g *Gateway) open(ctx context.Context, storage string) error {
 	}
 	g.storages[storage] = true
 	ctx = context.WithoutCancel(ctx)
-	namespaces, err := migrate.ReadMiniflare(ctx, storage)
+	namespaces, err := migrate.ReadMiniflare(ctx, storage[:max(strings.LastIndexByte(storage, '#'), 0)])
 	if err != nil {
 		g.locked(func() {
 			g.opt.Report(Anomaly{Kind: Gap, Text: fmt.Sprintf("The Worker starts without the keys of wrangler's local state, which cannot be read: %v", err)})

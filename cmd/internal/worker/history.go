@@ -1,7 +1,9 @@
 package worker
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -104,6 +106,10 @@ func (h *history) begin(c *Call, untraced bool) {
 		}
 		return
 	}
+	if _, known := locations[c.Request.Region]; !known && c.Request.Region != "" {
+		h.reportGap(c, "region", fmt.Sprintf("%q is not a region that hearsay knows, so request.cf does not follow it. The regions are %s.",
+			c.Request.Region, strings.Join(slices.Sorted(maps.Keys(locations)), ", ")))
+	}
 	if c.Request.Concurrent {
 		h.reportGap(c, "concurrent", "Vitest does not say which of several concurrent tests sends a request, so their requests count for their group.")
 	}
@@ -124,20 +130,31 @@ func (h *history) read(c *Call, reads []Read, empty bool) {
 	if len(stale) == 0 {
 		return
 	}
-	first := stale[0]
 	if empty && len(a.emptyLists) < maxNotes {
-		a.emptyLists = append(a.emptyLists, emptyList{c, first})
+		a.emptyLists = append(a.emptyLists, emptyList{c, stale[0]})
 	}
-	found := Anomaly{Kind: StaleRead, Missed: h.request(first.Newest)}
-	if c.Op == List {
-		found.Text, found.Advice = h.describeList(c, first), adviceList
-	} else {
-		found.Text, found.Advice = h.describeGet(c, first)
+	// A list or a bulk read gets an anomaly for each request whose writes it has missed.
+	var missed []*Request
+	byWriter := make(map[string][]Read)
+	for _, r := range stale {
+		w := cmp.Or(h.request(r.Newest), &Request{})
+		if byWriter[w.ID] = append(byWriter[w.ID], r); len(byWriter[w.ID]) == 1 {
+			missed = append(missed, w)
+		}
 	}
-	if more := len(stale) - 1; more > 0 {
-		found.Text += fmt.Sprintf(" The result is stale for %d more of the keys.", more)
+	for _, w := range missed {
+		first := byWriter[w.ID][0]
+		found := Anomaly{Kind: StaleRead, Key: first.Key, Missed: h.request(first.Newest)}
+		if c.Op == List {
+			found.Text, found.Advice = h.describeList(c, first), adviceList
+		} else {
+			found.Text, found.Advice = h.describeGet(c, first)
+		}
+		if more := len(byWriter[w.ID]) - 1; more > 0 {
+			found.Text += fmt.Sprintf(" The same goes for %d more of the keys.", more)
+		}
+		h.report(c, found)
 	}
-	h.report(c, found)
 }
 
 func (h *history) describeGet(c *Call, r Read) (text, advice string) {
@@ -184,11 +201,11 @@ func (h *history) write(c *Call, replaced, written *store.Entry) {
 	case c.Op == Delete || missed && filledTwice(seen, replaced, written):
 		// The key ends up as it would have after a fresh read.
 	case missed && live(replaced):
-		h.report(c, Anomaly{Kind: LostUpdate, Missed: h.request(replaced), Advice: adviceLost, Text: fmt.Sprintf(
+		h.report(c, Anomaly{Kind: LostUpdate, Key: key.key, Missed: h.request(replaced), Advice: adviceLost, Text: fmt.Sprintf(
 			"%v lost an update: the request had read %s, and replaced %s, which %s had written, with %s.",
 			c, quote(seen, replaced), quote(replaced, seen), h.writer(c, replaced), quote(written, replaced))})
 	case missed && replaced != nil && replaced.Tombstone:
-		h.report(c, Anomaly{Kind: RevivedKey, Missed: h.request(replaced), Advice: adviceRevived, Text: fmt.Sprintf(
+		h.report(c, Anomaly{Kind: RevivedKey, Key: key.key, Missed: h.request(replaced), Advice: adviceRevived, Text: fmt.Sprintf(
 			"%v revived a deleted key: the request had read %s, although %s had deleted the key.", c, quote(seen, nil), h.writer(c, replaced))})
 	case !live(replaced):
 		h.checkDuplicate(c, a)
@@ -212,7 +229,7 @@ func (h *history) checkDuplicate(c *Call, a *activity) {
 	}
 	l := a.emptyLists[i]
 	a.emptyLists = slices.Delete(a.emptyLists, i, i+1)
-	h.report(c, Anomaly{Kind: DuplicateKey, Missed: h.request(l.missed.Newest), Advice: adviceDuplicate, Text: fmt.Sprintf(
+	h.report(c, Anomaly{Kind: DuplicateKey, Key: l.missed.Key, Missed: h.request(l.missed.Newest), Advice: adviceDuplicate, Text: fmt.Sprintf(
 		"%v probably created a duplicate: %v had been empty, although %s had written %s.", c, l.call, h.writer(c, l.missed.Newest), quoteKey(l.missed.Key))})
 }
 

@@ -58,7 +58,7 @@ func (c Command) Run(ctx context.Context, out io.Writer, line func(string)) erro
 	cmd := exec.CommandContext(ctx, "env", c.Args...)
 	cmd.Env = append(os.Environ(), c.Env...)
 	// npm does not pass signals on to all its descendants, so they get a process group.
-	cmd.SysProcAttr, cmd.WaitDelay = childAttributes(), stopWait
+	cmd.SysProcAttr, cmd.WaitDelay = &syscall.SysProcAttr{Setpgid: true}, stopWait
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
 	output, theirs, err := os.Pipe()
 	if err != nil {
@@ -71,6 +71,7 @@ func (c Command) Run(ctx context.Context, out io.Writer, line func(string)) erro
 	if err != nil {
 		return fmt.Errorf("start '%v': %w", c, err)
 	}
+	defer guardGroup(cmd.Process.Pid)()
 	result := make(chan error, 1)
 	go func() {
 		err := cmd.Wait()
@@ -85,6 +86,20 @@ func (c Command) Run(ctx context.Context, out io.Writer, line func(string)) erro
 		}
 		fmt.Fprintf(out, "%s\n", text)
 		line(color.ReplaceAllString(string(text), ""))
+	}
+}
+
+// guardGroup starts a shell that ends a process group if this process is killed, which closes the shell's input.
+// It returns a function that ends the shell. Without a shell, the group is just not guarded.
+func guardGroup(id int) (stop func()) {
+	guard := exec.Command("sh", "-c", fmt.Sprintf("read line; kill -TERM -%d", id))
+	guard.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	if _, err := guard.StdinPipe(); err != nil || guard.Start() != nil {
+		return func() {}
+	}
+	return func() {
+		_ = guard.Process.Kill()
+		_ = guard.Wait() // it reports the kill
 	}
 }
 

@@ -20,8 +20,8 @@ import (
 const (
 	attachPoll = 20 * time.Millisecond
 	// attachWait is how long a server that has printed its URL may take to start a Worker. After that it gets
-	// a request, because some frameworks start their Worker only then, and probeWait to respond to it.
-	attachWait, probeWait = 3 * time.Second, time.Minute
+	// requests, because some frameworks start their Worker only then, and probeWait to respond without an error.
+	attachWait, probeWait = 3 * time.Second, 2 * time.Minute
 )
 
 // A Server is a development server of the project, such as 'wrangler dev', that runs under a hook.
@@ -101,7 +101,7 @@ func (s *Server) URL(ctx context.Context) (*url.URL, error) {
 // AwaitReady returns the hook's log once the server listens and the hook has attached to a Worker. It fails if
 // the server runs without the hook, because its KV calls would then stay in Miniflare.
 func (s *Server) AwaitReady(ctx context.Context) (hook.Log, error) {
-	var listening time.Time
+	var listening, probed time.Time
 	for tick := time.Tick(attachPoll); ; {
 		log, err := s.hook.Log()
 		if err != nil {
@@ -114,13 +114,15 @@ func (s *Server) AwaitReady(ctx context.Context) (hook.Log, error) {
 		case log.Attached:
 			return log, nil
 		case listening.IsZero():
-			listening = time.Now()
-		case time.Since(listening) > attachWait:
-			probe(ctx, u)
-			if log, err = s.hook.Log(); err != nil {
-				return log, err
+			listening, probed = time.Now(), time.Now()
+		case time.Since(probed) > attachWait:
+			if responds(ctx, u) || time.Since(listening) > probeWait {
+				if log, err = s.hook.Log(); err != nil {
+					return log, err
+				}
+				return log, cmp.Or(ctx.Err(), log.Err())
 			}
-			return log, cmp.Or(ctx.Err(), log.Err())
+			probed = time.Now()
 		}
 		select {
 		case <-tick:
@@ -140,14 +142,17 @@ func accepts(ctx context.Context, u *url.URL) bool {
 	return err == nil
 }
 
-// probe sends a request, and ignores what comes of it.
-func probe(ctx context.Context, u *url.URL) {
+// responds sends a request, and reports whether the server has got beyond its start. Nuxt responds with 503 until then.
+func responds(ctx context.Context, u *url.URL) bool {
 	ctx, cancel := context.WithTimeout(ctx, probeWait)
 	defer cancel()
 	r := &http.Request{Method: http.MethodGet, URL: u, Header: http.Header{"Accept": {"text/html"}}}
-	if response, err := toUpstream.RoundTrip(r.WithContext(ctx)); err == nil {
-		response.Body.Close()
+	response, err := toUpstream.RoundTrip(r.WithContext(ctx))
+	if err != nil {
+		return false
 	}
+	response.Body.Close()
+	return response.StatusCode < http.StatusInternalServerError
 }
 
 // Exited returns a channel that is closed when the command has ended.

@@ -28,6 +28,7 @@ func TestDevArgs(t *testing.T) {
 		{"package.json", `{"scripts": {"dev": "wrangler dev --remote"}}`, "wrangler dev"},
 		{"package.json", `{"scripts": {"dev": "vite"}}`, "wrangler dev"},
 		{"package.json", `{"scripts": {"dev": "react-router dev"}, ` + plugin + `}`, "npm run dev"},
+		{"package.json", `{"scripts": {"dev": "nuxt dev"}, "dependencies": {"nuxt": "4"}}`, "npm run dev"},
 		{"package.json", `{` + plugin + `}`, "vite dev"},
 		{"package.json", `broken`, "wrangler dev"},
 	} {
@@ -109,10 +110,10 @@ func TestFrontAddsOnlyItsRegion(t *testing.T) {
 	}))
 	defer server.Close()
 	upstream := func(context.Context) (*url.URL, error) { return url.Parse(server.URL) }
-	for region, want := range map[string]string{"eu-west": "eu-west", "": "named"} {
+	for named, want := range map[string]string{"": "eu-west", "sa-east": "sa-east"} {
 		r, w := httptest.NewRequest(http.MethodGet, "http://front:8801//a/../b%2F?x=;", nil), httptest.NewRecorder()
-		r.Header.Set(headerRegion, "named")
-		newFront(region, upstream, nil).ServeHTTP(w, r)
+		r.Header.Set(headerRegion, named)
+		newFront("eu-west", upstream, nil).ServeHTTP(w, r)
 		if want := "front:8801 //a/../b%2F?x=; " + want + " []"; w.Body.String() != want {
 			t.Errorf("got %q, want %q", w.Body, want)
 		}
@@ -126,7 +127,7 @@ func TestQuoteShowsWhereValuesDiffer(t *testing.T) {
 		{`{"a":1}`, "", "`{\"a\":1}`"},
 		{long + "admin" + long, long + "guest" + long, `"…éééééééé` + `admin` + `éééééééééééééé…"`},
 		{long, long + "!", `"…éééééééé"`},
-		{"\xff\xfe", "", "2 bytes"},
+		{"\xff\xfe", "", "2 bytes (CRC 88f83096)"},
 	} {
 		if got := quote(&store.Entry{Value: []byte(c.value)}, &store.Entry{Value: []byte(c.other)}); got != c.want {
 			t.Errorf("got %s, want %s", got, c.want)

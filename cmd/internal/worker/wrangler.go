@@ -28,28 +28,42 @@ var pinnedWranglers = []struct {
 const installWait = 10 * time.Minute
 
 var (
-	wranglerDev = regexp.MustCompile(`\bwrangler (pages )?dev\b`)
-	viteDev     = regexp.MustCompile(`\b(vite|react-router dev|astro dev)\b`)
-	remoteFlag  = regexp.MustCompile(`\s(--remote|-r)\b`)
-	pagesOutput = regexp.MustCompile(`(?m)^[^#/\n]*\bpages_build_output_dir\b`)
+	wranglerDev  = regexp.MustCompile(`\bwrangler (pages )?dev\b`)
+	frameworkDev = regexp.MustCompile(`\b(vite|(react-router|astro|nuxt|nuxi|next) dev)\b`)
+	remoteFlag   = regexp.MustCompile(`\s(--remote|-r)\b`)
+	pagesOutput  = regexp.MustCompile(`(?m)^[^#/\n]*\bpages_build_output_dir\b`)
 )
 
-// DevArgs returns the command line that develops the project in the current directory: its own script "dev" or
-// "start" if that runs wrangler or Cloudflare's Vite plugin, and otherwise 'wrangler dev' or 'wrangler pages dev'.
-func DevArgs() []string {
-	var manifest struct{ Scripts, Dependencies, DevDependencies map[string]string }
+const vitePlugin = "@cloudflare/vite-plugin"
+
+// adapters are the packages with which the development server of a framework gets the bindings of a Worker.
+var adapters = []string{vitePlugin, "@astrojs/cloudflare", "@sveltejs/adapter-cloudflare", "@opennextjs/cloudflare", "@cloudflare/next-on-pages", "nuxt"}
+
+// A manifest is the project's package.json.
+type manifest struct{ Scripts, Dependencies, DevDependencies map[string]string }
+
+// readManifest returns an empty manifest if the file is missing or broken. wrangler works without it.
+func readManifest() (m manifest) {
 	if text, err := os.ReadFile("package.json"); err == nil {
-		_ = json.Unmarshal(text, &manifest) // wrangler works without it
+		_ = json.Unmarshal(text, &m)
 	}
-	const plugin = "@cloudflare/vite-plugin"
-	usesVite := manifest.Dependencies[plugin]+manifest.DevDependencies[plugin] != ""
+	return m
+}
+
+func (m manifest) uses(name string) bool { return m.Dependencies[name]+m.DevDependencies[name] != "" }
+
+// DevArgs returns the command line that develops the project in the current directory: its own script "dev" or
+// "start" if that runs wrangler or a framework with an adapter for Cloudflare, and otherwise 'vite dev',
+// 'wrangler pages dev' or 'wrangler dev'.
+func DevArgs() []string {
+	m := readManifest()
 	for _, name := range []string{"dev", "start"} {
-		script := manifest.Scripts[name]
-		if wranglerDev.MatchString(script) && !remoteFlag.MatchString(script) || usesVite && viteDev.MatchString(script) {
+		script := m.Scripts[name]
+		if (wranglerDev.MatchString(script) || frameworkDev.MatchString(script) && slices.ContainsFunc(adapters, m.uses)) && !remoteFlag.MatchString(script) {
 			return []string{"npm", "run", name}
 		}
 	}
-	if usesVite {
+	if m.uses(vitePlugin) {
 		return []string{"vite", "dev"}
 	}
 	for _, name := range []string{"wrangler.json", "wrangler.jsonc", "wrangler.toml"} {
@@ -119,11 +133,8 @@ func NewServerCommand(ctx context.Context, args []string, say func(string)) (Com
 
 // mayRunWrangler reports whether a command line, or the script of package.json that it names, mentions wrangler.
 func mayRunWrangler(args []string) bool {
-	var manifest struct{ Scripts map[string]string }
-	if text, err := os.ReadFile("package.json"); err == nil {
-		_ = json.Unmarshal(text, &manifest) // npm will report a broken file
-	}
-	return slices.ContainsFunc(args, func(arg string) bool { return strings.Contains(arg+manifest.Scripts[arg], "wrangler") })
+	scripts := readManifest().Scripts
+	return slices.ContainsFunc(args, func(arg string) bool { return strings.Contains(arg+scripts[arg], "wrangler") })
 }
 
 func pinnedWrangler(ctx context.Context) (string, error) {

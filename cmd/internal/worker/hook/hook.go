@@ -2,7 +2,8 @@
 //
 // wrangler, the Vite plugin and the Vitest integration all run workerd through Miniflare. Node.js loads
 // preload.cjs before any of them, and that script edits the configuration that Miniflare passes to workerd.
-// runtime.cjs runs inside workerd, and tells the gateway which request makes each KV call.
+// runtime.cjs runs inside workerd, and tells the gateway which request makes each KV call. runners.cjs
+// and reporter.mjs find out which test is running, and how it ends.
 package hook
 
 import (
@@ -21,7 +22,7 @@ import (
 	"strings"
 )
 
-//go:embed preload.cjs runtime.cjs reporter.mjs
+//go:embed preload.cjs runtime.cjs runners.cjs reporter.mjs
 var scripts embed.FS
 
 // The hook relies on private names in these packages. The tests in cmd/internal/e2e run the oldest and the
@@ -45,10 +46,11 @@ type Settings struct {
 	Locations any `json:"locations"`
 	// Outcomes makes the scripts report how each request has ended.
 	Outcomes bool `json:"outcomes"`
-	// Tests makes the scripts follow Vitest and node:test.
+	// Tests makes the scripts follow Vitest, Jest, Mocha and node:test.
 	Tests bool `json:"tests"`
-	// CopyState makes workerd use a copy of the project's .wrangler/state, which is removed with the hook.
-	CopyState bool `json:"copyState"`
+	// Isolate makes workerd use a copy of the project's .wrangler/state, which is removed with the hook. It also
+	// makes a storage directory that is deleted and created again count as a new one.
+	Isolate bool `json:"isolate"`
 }
 
 // A Hook is a temporary directory with the scripts and their settings.
@@ -186,7 +188,7 @@ func (l Log) Err() error {
 		return fmt.Errorf("the hook cannot attach: %s; hearsay supports %s", l.Failure, Supported)
 	case !l.Attached:
 		return errors.New("the hook did not attach, because the command started no Worker through Miniflare in Node.js; hearsay supports " + Supported +
-			". The command must pass NODE_OPTIONS on to its children, and must not use Bun, Deno, Jest, --remote or cached test results")
+			". The command must pass NODE_OPTIONS on to its children, and must not use Bun, Deno, --remote or cached test results")
 	}
 	return nil
 }

@@ -1,20 +1,18 @@
 // Node.js loads this file before every script of the user's command. It edits the configuration that Miniflare
 // gives to workerd, so that KV bindings lead to hearsay's gateway and runtime.cjs runs before each Worker. Under a
-// test runner, it also adds the name of the running test to each request, and records the results of the tests.
-const { AsyncLocalStorage, createHook, executionAsyncResource } = require("node:async_hooks");
+// test runner, it also loads runners.cjs.
+const { AsyncLocalStorage } = require("node:async_hooks");
 const { createHash, randomBytes } = require("node:crypto");
 const diagnostics = require("node:diagnostics_channel");
 const fs = require("node:fs");
 const http = require("node:http");
 const Module = require("node:module");
 const path = require("node:path");
-const vm = require("node:vm");
-const { isMainThread } = require("node:worker_threads");
 
 const { attachToWorkerd, createRuntime, lastRequest, uniqueName, vitestTest } = require("./runtime.cjs");
 const settings = require("./settings.json");
 
-const { appendFileSync } = fs; // tests may mock the module later
+const { appendFileSync, readFileSync, writeFileSync } = fs; // tests may mock the module later
 const newInstance = () => randomBytes(6).toString("hex");
 
 // record appends a hook.Event to the file that hearsay reads.
@@ -56,7 +54,8 @@ function rewrite(config, version) {
   for (const binding of bound) namespaceNames.add(binding.name);
 
   // Two instances of Miniflare share their data exactly if they share this directory.
-  const storage = config.services.find((s) => s.name === "kv:storage")?.disk.path ?? "";
+  const disk = config.services.find((s) => s.name === "kv:storage")?.disk, directory = disk ? path.resolve(disk.path) : "";
+  const storage = `${directory}#${incarnation(directory)}`;
   if (bound.length > 0) storages.add(storage);
   const gateways = new Map();
   const redirect = (binding) => {
@@ -79,10 +78,23 @@ function rewrite(config, version) {
   return { ...config, services: [...services, ...gateways.values()] };
 }
 
+// incarnation returns a number that changes when a test deletes a directory to start afresh. Miniflare's temporary
+// directories are never used twice, and the old Vitest pool allows no foreign file in them.
+function incarnation(directory) {
+  if (!settings.isolate || !directory || /[/\\]miniflare-[0-9a-f]+[/\\]/.test(directory)) return "";
+  const marker = path.join(directory, ".hearsay");
+  try {
+    writeFileSync(marker, newInstance(), { flag: "wx" });
+  } catch (error) {
+    if (error.code !== "EEXIST") return ""; // for example, the directory is read-only
+  }
+  return readFileSync(marker, "utf8");
+}
+
 // isolate replaces a directory of the project's local state by a copy, so that every test run starts from the same data.
 function isolate(disk) {
-  if (!settings.copyState || !disk.writable || !disk.path?.includes("/.wrangler/state/")) return disk;
-  const copy = path.join(__dirname, createHash("sha256").update(disk.path).digest("hex"));
+  if (!settings.isolate || !disk.writable || !/(^|\/)\.wrangler\/state\//.test(disk.path)) return disk;
+  const copy = path.join(__dirname, createHash("sha256").update(path.resolve(disk.path) + incarnation(disk.path)).digest("hex"));
   if (!fs.existsSync(copy)) fs.cpSync(disk.path, copy, { recursive: true });
   return { ...disk, path: copy };
 }
@@ -106,7 +118,7 @@ function addRuntime(worker) {
     record({ gap: "A Worker uses the service-worker syntax, so a KV call counts for the request that arrived last. Send one request at a time." });
     // The prelude takes no line of its own, so that the lines of stack traces stay right.
     const prelude = `${setUp(`(${lastRequest})()`)}.wrapListeners();`.replace(/^\s*\/\/.*$|\s\/\/ .*$/gm, "").replaceAll("\n", " ");
-    const strict = /^\s*["']use strict["'];/.exec(worker.serviceWorkerScript)?.[0].trim() ?? "";
+    const strict = /^(\s|\/\/.*\n|\/\*[^]*?\*\/)*["']use strict["']/.test(worker.serviceWorkerScript.slice(0, 4096)) ? '"use strict";' : "";
     return { ...worker, serviceWorkerScript: strict + prelude + worker.serviceWorkerScript };
   }
   if (worker.modules?.[0]?.esModule === undefined) {
@@ -135,7 +147,7 @@ function addRuntime(worker) {
 // ---- KV calls that Node.js makes through Miniflare's proxies
 
 const current = new AsyncLocalStorage();
-let currentTest = () => vitestTest(uniqueName);
+let currentTest = () => undefined;
 const runtime = createRuntime({ settings: { ...settings, instance: newInstance() }, current, currentTest: () => currentTest(), runsTests: true });
 
 function wrapNamespace(name, namespace) {
@@ -170,90 +182,34 @@ diagnostics.subscribe("http.server.request.start", ({ request }) => {
 // ---- Loading Miniflare
 
 // attach runs at the end of Miniflare's main module, and returns the replacement of its function serializeConfig.
-function attach(file, serialize, Miniflare) {
-  const { version } = JSON.parse(fs.readFileSync(path.join(file, "../../../package.json"), "utf8"));
+process[Symbol.for("hearsay.attach")] = (file, serialize, Miniflare) => {
+  const { version } = JSON.parse(readFileSync(path.join(file, "../../../package.json"), "utf8"));
   if (!serialize || !Miniflare) fail(`Miniflare ${version} lacks the function that hearsay attaches to`);
   const { getBindings, getKVNamespace } = Miniflare.prototype;
   Miniflare.prototype.getBindings = async function (...args) {
-    return Object.fromEntries(Object.entries(await getBindings.apply(this, args)).map(([name, value]) => [name, wrapNamespace(name, value)]));
+    const bindings = await getBindings.apply(this, args);
+    for (const name of Object.keys(bindings)) bindings[name] = wrapNamespace(name, bindings[name]);
+    return bindings;
   };
   Miniflare.prototype.getKVNamespace = async function (name, ...rest) {
     return wrapNamespace(name, await getKVNamespace.call(this, name, ...rest));
   };
   return (config) => serialize(rewrite(config, version));
-}
-
-const MINIFLARE = path.join("miniflare", "dist", "src", "index.js");
-process[Symbol.for("hearsay.attach")] = attach;
-const compile = Module.prototype._compile;
-Module.prototype._compile = function (code, file, ...rest) {
-  if (file.endsWith(MINIFLARE)) {
-    code += `\n;serializeConfig = process[Symbol.for("hearsay.attach")](__filename,
-      typeof serializeConfig === "function" && serializeConfig, module.exports.Miniflare);`;
-  }
-  return compile.call(this, code, file, ...rest);
 };
 
-// ---- Test runners
+const MINIFLARE = path.join("miniflare", "dist", "src", "index.js");
+const ATTACH = `\n;serializeConfig = process[Symbol.for("hearsay.attach")](__filename,
+  typeof serializeConfig === "function" && serializeConfig, module.exports.Miniflare);`;
 
-// nameRequests adds the running test to every local request of fetch, and of the copies of undici in wrangler and Miniflare.
-function nameRequests() {
-  diagnostics.subscribe("undici:request:create", ({ request }) => {
-    const running = currentTest();
-    if (!running || !/^https?:\/\/(localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\]):/.test(request.origin)) return;
-    if (/hearsay-test/i.test(request.headers)) return;
-    request.addHeader("Hearsay-Test", encodeURIComponent(Buffer.from(running.test).toString()));
-    if (running.attempt) request.addHeader("Hearsay-Attempt", String(running.attempt));
-  });
+// withAttach takes the content of any file, as a string or a buffer.
+function withAttach(file, code) {
+  if (!String(file).endsWith(MINIFLARE) || String(code).endsWith(ATTACH)) return code;
+  return typeof code === "string" ? code + ATTACH : Buffer.from(code + ATTACH);
 }
 
-// addVitestReporter makes Vitest run once, in the same order every time, and report to hearsay.
-function addVitestReporter() {
-  const args = process.argv.slice(2), end = process.argv.includes("--") ? process.argv.indexOf("--") : process.argv.length;
-  if (["list", "bench", "init"].includes(args[0])) return;
-  const added = [`--reporter=${path.join(__dirname, "reporter.mjs")}`];
-  if (!args.some((arg) => arg.startsWith("--reporter"))) added.push("--reporter=default");
-  if (!args.some((arg) => /^--(no-)?cache/.test(arg))) added.push("--no-cache");
-  if (!args.includes("run") && !args.includes("--run")) added.push("--run");
-  process.argv.splice(end, 0, ...added);
-  process[Symbol.for("hearsay.reporter")] = { record, uniqueName };
-}
+const compile = Module.prototype._compile;
+Module.prototype._compile = function (code, file, ...rest) {
+  return compile.call(this, withAttach(file, code), file, ...rest);
+};
 
-// followNodeTest finds the tests of node:test. That module does not export the running test, but each test is an async resource.
-function followNodeTest() {
-  const tests = [], running = new WeakMap();
-  createHook({
-    init(id, type, trigger, resource) {
-      if (type === "Test") tests.push(resource);
-      const test = type === "Test" ? resource : running.get(executionAsyncResource());
-      if (test) running.set(resource, test);
-    },
-  }).enable();
-  const isHook = (test) => test.constructor.name === "TestHook";
-  const nameOf = (test) => {
-    if (test && isHook(test)) return nameOf(test.parent ?? test.parentTest);
-    return test?.parent ? `${nameOf(test.parent)} > ${uniqueName(test, test.parent.subtests)}` : process.argv[1];
-  };
-  const isTest = (test) => test.parent && test.constructor.name === "Test"; // and not a hook, a group or a file
-  currentTest = () => {
-    const test = running.get(executionAsyncResource());
-    return test && { test: nameOf(test), setup: !isTest(test) };
-  };
-  process.on("exit", () => {
-    for (const test of tests.filter(isTest)) {
-      const idle = test.skipped || test.isTodo || test.filtered || /subtestsFailed|cancelledByParent/.test(test.error?.failureType);
-      const error = test.error?.cause ?? test.error;
-      record({ result: { test: nameOf(test), state: idle ? "skipped" : test.passed ? "passed" : "failed", error: error && String(error.message ?? error) } });
-    }
-  });
-}
-
-if (settings.tests) {
-  const script = process.argv[1] ?? "";
-  nameRequests();
-  const evaluate = vm.runInThisContext;
-  vm.runInThisContext = (code, ...rest) => (globalThis.__vitest_worker__ ? runtime.wrapModule(code, evaluate(code, ...rest)) : evaluate(code, ...rest));
-  if (isMainThread && /[/\\]vitest(\.mjs)?$/.test(script)) addVitestReporter();
-  // An async hook slows promises down, so it stays out of npm, wrangler and other tools.
-  else if (isMainThread && /\.[cm]?[jt]sx?$/.test(script) && !script.includes("node_modules")) followNodeTest();
-}
+if (settings.tests) currentTest = require("./runners.cjs").follow({ record, runtime, withAttach });

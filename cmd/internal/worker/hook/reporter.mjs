@@ -1,4 +1,6 @@
-// A reporter for Vitest that passes the result of each test to hearsay. preload.cjs adds it to the command line.
+// A reporter for Vitest and Jest that passes the result of each test to hearsay. runners.cjs adds it to the command line.
+import { stripVTControlCharacters } from "node:util";
+
 const { record, uniqueName } = process[Symbol.for("hearsay.reporter")];
 
 // visit takes a file, a group or a test, and functions that return the children and the result of one.
@@ -14,6 +16,13 @@ export default class {
     this.reported = true;
     const resultOf = (test) => ({ state: test.result().state, error: test.result().errors?.[0]?.message });
     for (const module of modules) visit(module, module.moduleId, (task) => task.children?.array(), resultOf);
+  }
+
+  // Jest calls this one. The name of a test is that of expect.getState().
+  onTestResult(_, { testFilePath, testResults }) {
+    for (const { fullName, status, failureMessages } of testResults ?? []) {
+      record({ result: { test: `${testFilePath} > ${fullName}`, state: status, error: stripVTControlCharacters(failureMessages[0] ?? "").split("\n    at ")[0] } });
+    }
   }
 
   // Vitest 1 and 2 call this one.

@@ -9,7 +9,7 @@
 //   currentTest    returns {test, attempt, setup, concurrent}, or undefined if no test is known
 //   runsTests      whether test code shares this runtime with the Worker
 function createRuntime({ settings, current, currentTest, runsTests }) {
-  const wrappers = new WeakSet();
+  const wrappers = new WeakSet(), testQueues = new Map();
   let lastID = 0, inFlight = 0, lastTest, send;
   const newID = () => `${settings.instance}.${++lastID}`;
 
@@ -35,15 +35,30 @@ function createRuntime({ settings, current, currentTest, runsTests }) {
     const call = invocation
       ? { request: invocation.request, number: ++invocation.calls }
       : { ...currentTest(), untraced: !runsTests || inFlight > 0 };
-    const announced = native("put", [settings.reserved, JSON.stringify({ call: { ticket, binding, key, ...call } })]);
-    const result = Promise.all([native(op, args), announced]).then(([value]) => value, (error) => {
+    const perform = async () => {
+      const announced = native("put", [settings.reserved, JSON.stringify({ call: { ticket, binding, key, ...call } })]);
+      return (await Promise.all([native(op, args), announced]))[0];
+    };
+    // Miniflare's own KV performs overlapping calls for one key in their order, and completes a write that the
+    // Worker does not wait for. A value that is a stream might itself wait for a later call.
+    const queues = invocation ? (invocation.queues ??= new Map()) : runsTests && inFlight === 0 ? testQueues : undefined;
+    const id = key !== undefined && op !== "list" && !args[1]?.getReader && `${binding} ${key}`;
+    const result = queues?.has(id) ? queues.get(id).then(perform) : perform();
+    const done = result.catch(() => {}).then(() => queues?.get(id) === done && queues.delete(id));
+    if (id) queues?.set(id, done);
+    if (op === "put" || op === "delete") invocation?.waitUntil(done);
+    return rethrow(result);
+  }
+
+  // rethrow creates the error again, so that its stack leads to the Worker's code.
+  async function rethrow(result) {
+    try {
+      return await result;
+    } catch (error) {
       // In production, the runtime raises the errors of limits itself, and they have no status.
       const limit = /^KV \w+ failed: 429 (KV \w+\(\) limit exceeded.*|Too many API requests.*)/.exec(error?.message);
-      throw limit ? new Error(limit[1]) : error;
-    });
-    // Miniflare's own KV completes a write that the Worker does not wait for.
-    if (op === "put" || op === "delete") invocation?.waitUntil(result.catch(() => {}));
-    return result;
+      throw /^KV \w+ failed: /.test(error?.message) ? new Error(limit?.[1] ?? error.message) : error;
+    }
   }
 
   // connect provides the native methods of some KV binding, through which the other messages travel.
@@ -100,7 +115,8 @@ function createRuntime({ settings, current, currentTest, runsTests }) {
   // wrapHandler makes each call of target[method] an invocation, unless it is made from within one.
   function wrapHandler(target, method, { objectClass, onEvent }) {
     const handler = target[method];
-    if (typeof handler !== "function" || wrappers.has(handler)) return;
+    // A proxy that binds its methods anew on each access would call the wrapper from within the handler.
+    if (typeof handler !== "function" || wrappers.has(handler) || target[method] !== handler) return;
     const wrapper = new Proxy(handler, {
       apply(handler, self, args) {
         const http = method === "fetch" ? args[0] : undefined;
@@ -109,7 +125,7 @@ function createRuntime({ settings, current, currentTest, runsTests }) {
         const path = http && new URL(http.url).pathname;
         if (path === settings.settlePath) return control("settle").then(() => new Response("settled\n"));
 
-        const event = http ? `${http.method} ${path}` : `${method}()`;
+        const event = http ? `${http.method} ${path.length > 100 ? `${path.slice(0, 100)}…` : path}` : `${method}()`;
         const invocation = objectClass
           ? begin(`${event} in ${objectClass}`, http?.headers.get.bind(http.headers), `${objectClass} ${(self.ctx ?? self.state)?.id}`)
           : begin(event, http?.headers.get.bind(http.headers));
@@ -133,13 +149,27 @@ function createRuntime({ settings, current, currentTest, runsTests }) {
   function wrapExport(value, options = {}) {
     const target = typeof value === "function" ? value.prototype : value;
     if (typeof target !== "object" || !target) return;
-    for (const method of ["fetch", "scheduled", "queue", "email", "alarm", "webSocketMessage", "webSocketClose"]) {
+    for (const method of ["fetch", "scheduled", "queue", "email", "tail", "alarm", "webSocketMessage", "webSocketClose"]) {
       if (method in target) wrapHandler(target, method, options);
     }
   }
 
+  // isWorker tells the default export of a Worker from other objects that happen to have a method such as `queue`.
+  function isWorker(value) {
+    const target = typeof value === "function" ? value.prototype : value;
+    return "fetch" in target || "scheduled" in target || (Object.keys(target).length > 0 && Object.keys(target).every((name) => /^(queue|email|tail)$/.test(name)));
+  }
+
+  // wrapPagesFunction returns a replacement for a handler such as onRequestGet, which gets its request in a context.
+  function wrapPagesFunction(handler) {
+    const adapter = { fetch: (request, context) => handler(request === context.request ? context : { ...context, request }) };
+    wrapExport(adapter);
+    return new Proxy(handler, { apply: (_, self, args) => (args[0]?.request ? adapter.fetch(args[0].request, args[0]) : Reflect.apply(handler, self, args)) });
+  }
+
   // wrapModule takes the function that Vitest has compiled from a module. Tests call `worker.fetch` and
-  // `app.request` directly, so the default export and any exported router are wrapped once the module has run.
+  // `app.request` directly, so the default export, any exported router and any Pages Function are wrapped once the
+  // module has run.
   function wrapModule(code, body) {
     if (typeof body !== "function" || !String(code).includes("__vite_ssr_exports__")) return body;
     return async (...args) => {
@@ -148,7 +178,8 @@ function createRuntime({ settings, current, currentTest, runsTests }) {
       for (const name of Object.keys(exports)) {
         try {
           // hasOwn, because reading a property of an RPC stub is a remote call.
-          if (name === "default" || Object.hasOwn(exports[name], "routes")) wrapExport(exports[name]);
+          if (name === "default" ? isWorker(exports[name]) : Object.hasOwn(exports[name], "routes")) wrapExport(exports[name]);
+          if (name.startsWith("onRequest") && typeof exports[name] === "function") Object.defineProperty(exports, name, { value: wrapPagesFunction(exports[name]) });
         } catch {
           // The export is null, or not initialized yet in a cycle of imports.
         }
@@ -188,12 +219,15 @@ function attachToWorkerd({ runtime, current, worker, unsafe }) {
   const bindings = new WeakMap(), services = new WeakSet(), patched = new WeakSet();
   let loopback;
 
-  function patchClassOf(instance, patch) {
-    const prototype = instance && Object.getPrototypeOf(instance);
-    if (prototype && !patched.has(prototype)) {
+  // patchClassOf reports whether a binding has the given native class. Tests and Workers replace bindings by their own objects.
+  function patchClassOf(binding, className, patch) {
+    const prototype = binding && Object.getPrototypeOf(binding);
+    if (!prototype || prototype.constructor?.name !== className || !String(prototype.constructor).includes("[native code]")) return false;
+    if (!patched.has(prototype)) {
       patched.add(prototype);
-      patch(prototype, instance);
+      patch(prototype, binding);
     }
+    return true;
   }
 
   // The methods of the class are replaced, not the bindings. env.KV stays the native object, whether the Worker
@@ -216,9 +250,11 @@ function attachToWorkerd({ runtime, current, worker, unsafe }) {
         const invocation = current.getStore();
         if (invocation && services.has(self)) {
           // A call over a service binding stays in the caller's region.
-          const request = new Request(...args);
-          request.headers.set("Hearsay-Parent", encodeURIComponent(JSON.stringify(invocation.request)));
-          return fetch.call(self, request);
+          return (async () => {
+            const request = new Request(...args);
+            request.headers.set("Hearsay-Parent", encodeURIComponent(JSON.stringify(invocation.request)));
+            return fetch.call(self, request);
+          })();
         }
         if (self === loopback && args[0] === "http://placeholder/storage") {
           // The isolatedStorage of vitest-pool-workers saves and restores Miniflare's storage around each test.
@@ -231,19 +267,13 @@ function attachToWorkerd({ runtime, current, worker, unsafe }) {
 
   // attach is called with every `env` that the Worker gets, because older versions of workerd cannot import it.
   function attach(env) {
-    for (const name of worker.namespaces) {
-      if (!env?.[name]) return;
-      bindings.set(env[name], name);
-      patchClassOf(env[name], patchKV);
-    }
-    for (const name of worker.services) {
-      if (env?.[name]) services.add(env[name]);
-      patchClassOf(env?.[name], patchFetcher);
-    }
-    if (!unsafe || !env) return;
+    if (typeof env !== "object" || !env) return;
+    for (const name of worker.namespaces) if (patchClassOf(env[name], "KvNamespace", patchKV) && !bindings.has(env[name])) bindings.set(env[name], name);
+    for (const name of worker.services) if (patchClassOf(env[name], "Fetcher", patchFetcher)) services.add(env[name]);
+    if (!unsafe) return;
     loopback ??= env.__VITEST_POOL_WORKERS_LOOPBACK_SERVICE;
-    patchClassOf(loopback, patchFetcher);
-    patchClassOf(env.__VITEST_POOL_WORKERS_UNSAFE_EVAL, (prototype) => {
+    patchClassOf(loopback, "Fetcher", patchFetcher);
+    patchClassOf(env.__VITEST_POOL_WORKERS_UNSAFE_EVAL, "UnsafeEval", (prototype) => {
       prototype.eval = new Proxy(prototype.eval, { apply: (evaluate, self, args) => runtime.wrapModule(args[0], Reflect.apply(evaluate, self, args)) });
     });
   }
@@ -269,18 +299,32 @@ function attachToWorkerd({ runtime, current, worker, unsafe }) {
   });
   Object.defineProperty(ReadableStream.prototype, "constructor", { value: globalThis.ReadableStream });
   const { addEventListener, removeEventListener } = EventTarget.prototype, listeners = new WeakMap();
-  WebSocket.prototype.addEventListener = function (type, listener, ...rest) {
+  function keepContext(socket, type, listener) {
     const invocation = current.getStore();
-    if (!listeners.has(this)) listeners.set(this, new Map());
-    const kept = listeners.get(this);
+    if (!listeners.has(socket)) listeners.set(socket, new Map());
+    const kept = listeners.get(socket);
     if (invocation && typeof listener === "function" && !kept.has(listener)) {
       // Each message is a request of its own, in the region of the connection.
       let messages = 0;
-      const message = () => ({ ...invocation, calls: 0, waitUntil() {}, request: { ...invocation.request, id: `${invocation.request.id}.${type}${++messages}` } });
+      const message = () => ({ calls: 0, waitUntil() {}, request: { ...invocation.request, id: `${invocation.request.id}.${type}${++messages}` } });
       kept.set(listener, within(message, listener));
     }
-    return addEventListener.call(this, type, kept.get(listener) ?? listener, ...rest);
+    return kept.get(listener) ?? listener;
+  }
+  WebSocket.prototype.addEventListener = function (type, listener, ...rest) {
+    return addEventListener.call(this, type, keepContext(this, type, listener), ...rest);
   };
+  for (const type of ["message", "close"]) {
+    const native = Object.getOwnPropertyDescriptor(WebSocket.prototype, `on${type}`), handlers = new WeakMap();
+    Object.defineProperty(WebSocket.prototype, `on${type}`, {
+      configurable: true,
+      get() { return native?.get ? native.get.call(this) : handlers.get(this); },
+      set(listener) {
+        const kept = keepContext(this, type, listener);
+        native?.set ? native.set.call(this, kept) : handlers.set(this, kept);
+      },
+    });
+  }
   WebSocket.prototype.removeEventListener = function (type, listener, ...rest) {
     return removeEventListener.call(this, type, listeners.get(this)?.get(listener) ?? listener, ...rest);
   };

@@ -28,18 +28,20 @@ type Report struct {
 	CallingKV  int       `json:"callingKV"`
 	Roaming    []Failure `json:"roaming"`
 	// Warnings are the limits, lost updates and gaps that failed no test.
-	Warnings []worker.Anomaly `json:"warnings"`
-	Faults   []FaultResult    `json:"faults"`
+	Warnings []Warning     `json:"warnings"`
+	Faults   []FaultResult `json:"faults"`
 	// Coverage is nil if there was no search.
 	Coverage *Coverage `json:"coverage"`
-
-	output tail // of the control run, if it has failed and names no failing test
+	// Strict makes Err also report permanent damage that no test notices, and a search that is empty or incomplete.
+	Strict bool `json:"strict"`
 }
 
 // A Failure is a test that has failed in one run.
 type Failure struct {
 	Test  string `json:"test"`
 	Error string `json:"error,omitempty"`
+	// Output is the end of the command's output. It is set only if the failure names no test.
+	Output string `json:"output,omitempty"`
 	// Causes are the anomalies that the test has met, in their order.
 	Causes []worker.Anomaly `json:"causes"`
 	// Indirect says that the test has met no anomaly itself. Causes are then those of an earlier test in its file.
@@ -62,6 +64,13 @@ type Finding struct {
 type Lagged struct {
 	Target
 	Request string `json:"request"`
+}
+
+// A Warning is an anomaly that has failed no test.
+type Warning struct {
+	worker.Anomaly
+	// Repeat is the command line that repeats the anomaly, if a lag has caused it.
+	Repeat string `json:"repeat,omitempty"`
 }
 
 // A FaultResult is what came of an injected fault.
@@ -115,10 +124,19 @@ func (r *Report) Err() error {
 	if len(r.Unexplained) > 0 {
 		reasons = append(reasons, countTests(r.Unexplained)+" failed for an unknown reason")
 	}
-	if reasons == nil {
-		return nil
+	if reasons != nil {
+		return errors.New(strings.Join(reasons, ", and ") + "; --verbose shows the output of the tests")
 	}
-	return errors.New(strings.Join(reasons, ", and ") + "; --verbose shows the output of the tests")
+	switch c := r.Coverage; {
+	case !r.Strict:
+	case slices.ContainsFunc(r.Warnings, func(w Warning) bool { return w.Kind.Permanent() }):
+		return errors.New("--strict: a lag has done permanent damage")
+	case c == nil || c.Requests == 0:
+		return errors.New("--strict: no request was checked")
+	case c.Covered < c.Requests:
+		return errors.New("--strict: the search is incomplete")
+	}
+	return nil
 }
 
 func countTests(failures []Failure) string {
@@ -133,7 +151,7 @@ func countTests(failures []Failure) string {
 }
 
 func newReport(control *run) *Report {
-	r := &Report{Broken: []Failure{}, Findings: []Finding{}, Unexplained: []Failure{}, NotChecked: []string{}, Roaming: []Failure{}, Warnings: []worker.Anomaly{}, Faults: []FaultResult{}}
+	r := &Report{Broken: []Failure{}, Findings: []Finding{}, Unexplained: []Failure{}, NotChecked: []string{}, Roaming: []Failure{}, Warnings: []Warning{}, Faults: []FaultResult{}}
 	refusal := func(a worker.Anomaly) bool { return a.Kind.Refusal() }
 	for _, result := range control.results {
 		switch result.State {
@@ -143,22 +161,20 @@ func newReport(control *run) *Report {
 				r.NotChecked = append(r.NotChecked, result.Test)
 			}
 		case hook.Failed:
-			if !control.passed {
-				r.Broken = append(r.Broken, Failure{Test: result.Test, Error: result.Error, Causes: control.anomaliesOf(result.Test, refusal)})
-			}
+			r.Broken = append(r.Broken, Failure{Test: result.Test, Error: result.Error, Causes: control.anomaliesOf(result.Test, refusal)})
 		}
 	}
 	if !control.passed && len(r.Broken) == 0 {
-		r.Broken, r.output = append(r.Broken, Failure{Causes: control.anomaliesOf("", refusal)}), control.tail
+		r.Broken = append(r.Broken, Failure{Output: control.tail.String(), Causes: control.anomaliesOf("", refusal)})
 	} else if len(control.results) == 0 && !control.sentRequests("") {
 		r.NotChecked = append(r.NotChecked, "")
 	}
 	for _, gap := range control.log.Gaps {
-		r.warn(worker.Anomaly{Kind: worker.Gap, Text: gap})
+		r.warn(Warning{Anomaly: worker.Anomaly{Kind: worker.Gap, Text: gap}})
 	}
 	for _, a := range control.anomalies {
 		if !a.Kind.Refusal() || !anyConcerned(r.Broken, a) {
-			r.warn(a)
+			r.warn(Warning{Anomaly: a})
 		}
 	}
 	return r
@@ -168,8 +184,8 @@ func newReport(control *run) *Report {
 const maxWarnings = 1000
 
 // warn adds a warning, unless the same request of the same test has one of that kind.
-func (r *Report) warn(a worker.Anomaly) {
-	same := func(b worker.Anomaly) bool {
+func (r *Report) warn(a Warning) {
+	same := func(b Warning) bool {
 		return a.Kind == b.Kind && a.Test == b.Test && a.Request == b.Request && (a.Kind != worker.Gap || a.Text == b.Text)
 	}
 	if len(r.Warnings) < maxWarnings && !slices.ContainsFunc(r.Warnings, same) {
@@ -213,9 +229,6 @@ func causedByLag(a worker.Anomaly) bool { return a.Kind == worker.StaleRead || a
 
 // failuresSince returns the tests that fail in r and have passed in the control run.
 func (r *run) failuresSince(control *run) []Failure {
-	if r.passed {
-		return nil
-	}
 	results := make(map[string]hook.Result)
 	for _, result := range r.results {
 		results[result.Test] = result
@@ -227,7 +240,7 @@ func (r *run) failuresSince(control *run) []Failure {
 			continue
 		}
 		f := Failure{Test: before.Test, Error: result.Error, Causes: r.anomaliesOf(before.Test, causedByLag)}
-		if result.State != hook.Failed && (len(f.Causes) == 0 || len(r.results) == 0) {
+		if result.State != hook.Failed && (r.passed || len(f.Causes) == 0 || len(r.results) == 0) {
 			continue // the runner did not get to this test, or hearsay does not know
 		}
 		if len(f.Causes) == 0 {
@@ -236,8 +249,8 @@ func (r *run) failuresSince(control *run) []Failure {
 		}
 		failures = append(failures, f)
 	}
-	if failures == nil && (control.passed || r.timedOut) {
-		f := Failure{Causes: r.anomaliesOf("", causedByLag)}
+	if failures == nil && !r.passed && (control.passed || r.timedOut) {
+		f := Failure{Output: r.tail.String(), Causes: r.anomaliesOf("", causedByLag)}
 		if r.timedOut {
 			f.Error = "It did not end in time. A test that waits for a write must call settle, because nothing else ends a lag."
 		}
@@ -262,30 +275,40 @@ func permanent(causes []worker.Anomaly) bool {
 	return slices.ContainsFunc(causes, func(a worker.Anomaly) bool { return a.Kind.Permanent() })
 }
 
-// addLagRun takes a run in which requests have lagged.
-func (r *Report) addLagRun(control, lagged *run, repeat func(flags ...string) string) {
+// examineLagRun takes a run in which requests have lagged. It adds the warnings and the unexplained failures to r,
+// and returns the findings.
+func (r *Report) examineLagRun(control, lagged *run, repeat func(flags ...string) string) (findings []Finding) {
 	failures := lagged.failuresSince(control)
 	for _, failure := range failures {
-		f := lagged.explain(failure, repeat)
-		if len(f.Lagged) == 0 {
-			if !slices.ContainsFunc(r.Unexplained, func(u Failure) bool { return u.Test == f.Test }) {
-				r.Unexplained = append(r.Unexplained, failure)
-			}
-			continue
-		}
-		i := slices.IndexFunc(r.Findings, func(g Finding) bool {
-			return g.Test == f.Test && slices.EqualFunc(g.Lagged, f.Lagged, func(a, b Lagged) bool { return a.Target == b.Target })
-		})
-		if i < 0 {
-			r.Findings = append(r.Findings, f)
-		} else if f.Profile == profile.WorkersKV.String() {
-			r.Findings[i] = f // it happens more often
+		if f := lagged.explain(failure, repeat); len(f.Lagged) > 0 {
+			findings = append(findings, f)
+		} else if !slices.ContainsFunc(r.Unexplained, func(u Failure) bool { return u.Test == f.Test }) {
+			r.Unexplained = append(r.Unexplained, failure)
 		}
 	}
 	for _, a := range lagged.anomalies {
-		if !anyConcerned(failures, a) && !anyConcerned(r.Broken, a) && (a.Kind.Permanent() || a.Kind.Refusal()) {
-			r.warn(a)
+		switch {
+		case anyConcerned(failures, a) || anyConcerned(r.Broken, a):
+		case a.Kind == worker.DuplicateKey && lagged.activity(a.Test).anomalies[a.Kind] == 1:
+			// The test is content, so the key is probably an item of its own.
+		case a.Kind.Permanent():
+			r.warn(Warning{a, lagged.explain(Failure{Causes: []worker.Anomaly{a}}, repeat).Repeat})
+		case a.Kind.Refusal():
+			r.warn(Warning{Anomaly: a})
 		}
+	}
+	return findings
+}
+
+// addFinding adds f, unless the test is known to fail in that way.
+func (r *Report) addFinding(f Finding) {
+	i := slices.IndexFunc(r.Findings, func(g Finding) bool {
+		return g.Test == f.Test && slices.EqualFunc(g.Lagged, f.Lagged, func(a, b Lagged) bool { return a.Target == b.Target })
+	})
+	if i < 0 {
+		r.Findings = append(r.Findings, f)
+	} else if f.Profile == profile.WorkersKV.String() {
+		r.Findings[i] = f // it happens more often
 	}
 }
 
@@ -297,7 +320,7 @@ func (r *run) explain(failure Failure, repeat func(flags ...string) string) Find
 		if a.Missed == nil {
 			continue
 		}
-		if w := r.store.writers[a.Missed.ID]; w != nil && w.lag != profile.Fast && !slices.Contains(f.Lagged, w.Lagged) {
+		if w := r.store.writers[a.Missed.ID]; w != nil && w.lag != profile.Fast && !slices.ContainsFunc(f.Lagged, func(l Lagged) bool { return l.Target == w.Target }) {
 			f.Lagged, lag, flags = append(f.Lagged, w.Lagged), max(lag, w.lag), append(flags, "--lag", w.String())
 		}
 	}

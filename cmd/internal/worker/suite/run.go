@@ -21,7 +21,7 @@ const (
 	// A run keeps up to maxAnomalies, and up to maxOfKind of one kind for each test.
 	maxAnomalies, maxOfKind = 100_000, 20
 	// maxTail is the number of lines that are kept of a command's output.
-	maxTail = 60
+	maxTail = 30
 	// serverWait bounds the start of the development server, which may include a build.
 	serverWait = 5 * time.Minute
 	// progressInterval is the time between two lines of progress within a run.
@@ -72,9 +72,13 @@ type activity struct {
 // tail keeps the last lines of an output.
 type tail []string
 
-func (t *tail) add(line string) { *t = append((*t)[max(0, len(*t)+1-maxTail):], line) }
+func (t *tail) add(line string) {
+	if strings.TrimSpace(line) != "" && !strings.HasPrefix(line, "workerd/") { // workerd logs its own warnings
+		*t = append((*t)[max(0, len(*t)+1-maxTail):], line)
+	}
+}
 
-func (t tail) String() string { return "  " + strings.Join(t, "\n  ") }
+func (t tail) String() string { return "    | " + strings.Join(t, "\n    | ") }
 
 // activity returns that of a test, by its short name. The caller has locked r.mu, or the run is over.
 func (r *run) activity(test string) *activity {
@@ -148,7 +152,7 @@ func (s *Search) execute(ctx context.Context, p plan, timeout time.Duration) (*r
 
 func (s *Search) executeOn(ctx context.Context, r *run, g *worker.Gateway, timeout time.Duration) error {
 	settings := g.HookSettings()
-	settings.Tests = true
+	settings.Tests, settings.Isolate = true, true
 	h, err := hook.Install(settings)
 	if err != nil {
 		return err
@@ -240,8 +244,8 @@ func (r *run) checkReached() error {
 	default:
 		reason = errors.New("the tests did not use their KV namespaces; a mock of KV hides them from hearsay")
 	}
-	if !r.passed {
-		return fmt.Errorf("no KV call reached hearsay, and the command failed. Its output ends with:\n\n%v\n\nIf the command works without hearsay: %w", r.tail, reason)
+	if !r.passed && r.log.Failure == "" {
+		return fmt.Errorf("no KV call reached hearsay, because the command failed before it made one. Its output ends with:\n\n%v", r.tail)
 	}
 	return fmt.Errorf("no KV call reached hearsay, so nothing was checked: %w", reason)
 }
@@ -281,7 +285,7 @@ func (s *Search) startServer(ctx context.Context, g *worker.Gateway, l *lazyServ
 		s.Progress(fmt.Sprintf("  The tests fetch WORKER_URL, so each run starts '%v'.", s.server))
 	}
 	settings := g.HookSettings()
-	settings.CopyState = true
+	settings.Isolate = true
 	var output tail
 	if l.server, err = worker.StartServer(s.server, settings, nil, s.Output, output.add); err != nil {
 		return err

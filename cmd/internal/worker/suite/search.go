@@ -62,6 +62,8 @@ type Search struct {
 	Only []Target
 	// Budget bounds the time of the runs with lag. There is always at least one, if any request needs it.
 	Budget time.Duration
+	// Strict is copied to the report.
+	Strict bool
 	// Faults adds a run for each worker.Fault, and Seed chooses the calls that get them.
 	Faults bool
 	Seed   uint64
@@ -97,6 +99,7 @@ func (s *Search) Run(ctx context.Context) (*Report, error) {
 		return nil, err
 	}
 	s.report = newReport(s.control)
+	s.report.Strict = s.Strict
 	if !s.control.passed && !slices.ContainsFunc(s.control.results, func(r hook.Result) bool { return r.State == hook.Passed }) {
 		return s.report, nil // there is nothing to compare with
 	}
@@ -169,42 +172,99 @@ func (s *Search) trials() []trial {
 	})
 }
 
-// lagRequests makes all trials, or as many as the budget allows. Each run has the next trial of every test.
+// A schedule has the trials that are still to be made. Several of them share a run if no test notices more than
+// one: two lags could cancel each other, and a failure could not be traced to either.
+type schedule struct {
+	pending []trial
+	// reaches has the tests that the lag of each request is known to reach.
+	reaches map[Target]map[string]bool
+}
+
+// learn takes the control run or a later one. It returns the requests whose lags have met in a test.
+func (s *schedule) learn(r *run) (met map[Target]bool) {
+	met = make(map[Target]bool)
+	first := make(map[string]Target) // by test
+	for _, w := range r.store.order {
+		if s.reaches[w.Target] == nil {
+			s.reaches[w.Target] = make(map[string]bool)
+		}
+		maps.Copy(s.reaches[w.Target], w.reaches)
+		if w.lag == profile.Fast {
+			continue
+		}
+		for test := range w.reaches {
+			if other, ok := first[test]; !ok {
+				first[test] = w.Target
+			} else if other != w.Target {
+				met[other], met[w.Target] = true, true
+			}
+		}
+	}
+	return met
+}
+
+// next returns the plan of the next run, and an estimate of the runs that are left.
+func (s *schedule) next() (p plan, runs int) {
+	p.lag = make(map[Target]profile.Profile)
+	taken, counts := make(map[string]bool), make(map[string]int)
+	for _, t := range s.pending {
+		free := true
+		for test := range s.reaches[t.target] {
+			counts[test]++
+			free, runs = free && !taken[test], max(runs, counts[test])
+		}
+		if free {
+			p.lag[t.target] = t.profile
+			maps.Copy(taken, s.reaches[t.target])
+		}
+	}
+	return p, runs
+}
+
+// lagRequests makes all trials, or as many as the budget allows.
 func (s *Search) lagRequests(ctx context.Context) error {
 	if len(s.Profiles) == 0 {
 		return nil
 	}
 	all := s.trials()
-	pending, began, coverage := slices.Clone(all), time.Now(), &Coverage{}
+	todo, began, coverage := schedule{slices.Clone(all), make(map[Target]map[string]bool)}, time.Now(), &Coverage{}
+	todo.learn(s.control)
 	var unreached []trial
-	for len(pending) > 0 {
+	var ambiguous []Finding
+	for len(todo.pending) > 0 {
 		if coverage.Runs > 0 && time.Since(began)+time.Since(began)/time.Duration(coverage.Runs) > s.Budget {
 			coverage.OutOfTime = true
 			break
 		}
-		p, tests := plan{lag: make(map[Target]profile.Profile)}, make(map[string]int)
-		for _, t := range pending {
-			if tests[t.target.Test]++; tests[t.target.Test] == 1 {
-				p.lag[t.target] = t.profile
-			}
-		}
+		p, left := todo.next()
 		coverage.Runs++
-		r, err := s.compare(ctx, p, fmt.Sprintf("Run %d of about %d lags %s.",
-			coverage.Runs, coverage.Runs-1+slices.Max(slices.Collect(maps.Values(tests))), count(len(p.lag), "request")))
+		r, err := s.compare(ctx, p, fmt.Sprintf("Run %d of about %d lags %s.", coverage.Runs, coverage.Runs-1+left, count(len(p.lag), "request")))
 		if err != nil {
 			return err
 		}
-		s.report.addLagRun(s.control, r, s.Repeat)
-		// A test may end before its request, because of the lag in another test. The trial then stays for the next run.
-		made := r.lagged()
+		// A trial stays for a later run if it has met another one, or if its test has ended before the request.
+		made, met := r.lagged(), todo.learn(r)
 		if len(made) == 0 {
 			for target, lag := range p.lag {
 				made[trial{target, lag}], unreached = true, append(unreached, trial{target, lag})
 			}
 		}
-		pending = slices.DeleteFunc(pending, func(t trial) bool { return made[t] })
+		todo.pending = slices.DeleteFunc(todo.pending, func(t trial) bool { return made[t] && !met[t.target] })
+		for _, f := range s.report.examineLagRun(s.control, r, s.Repeat) {
+			if slices.ContainsFunc(f.Lagged, func(l Lagged) bool { return met[l.Target] }) {
+				ambiguous = append(ambiguous, f)
+			} else {
+				s.report.addFinding(f)
+			}
+		}
 	}
-	coverage.count(s.control, all, append(pending, unreached...))
+	// These need several lags at once, or the budget has left no time to tell which one.
+	for _, f := range ambiguous {
+		if !slices.ContainsFunc(s.report.Findings, func(g Finding) bool { return g.Test == f.Test }) {
+			s.report.addFinding(f)
+		}
+	}
+	coverage.count(s.control, all, append(todo.pending, unreached...))
 	s.report.Coverage = coverage
 	return nil
 }
@@ -230,10 +290,13 @@ func (s *Search) repeat(ctx context.Context) error {
 		p.lag[target] = s.Profiles[len(s.Profiles)-1]
 	}
 	r, err := s.compare(ctx, p, fmt.Sprintf("The next run lags %s.", count(len(p.lag), "request")))
-	if err == nil {
-		s.report.addLagRun(s.control, r, s.Repeat)
+	if err != nil {
+		return err
 	}
-	return err
+	for _, f := range s.report.examineLagRun(s.control, r, s.Repeat) {
+		s.report.addFinding(f)
+	}
+	return nil
 }
 
 // roam checks the tests that call KV themselves and send no request.

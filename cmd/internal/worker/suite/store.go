@@ -58,6 +58,8 @@ type writer struct {
 	lag profile.Profile
 	// missed counts for each profile the reads that are stale if the writes lag under it.
 	missed map[profile.Profile]int
+	// reaches has the writer's own test, and the tests with a read that its lag changes or would change.
+	reaches map[string]bool
 }
 
 // A reader is the maker of a get or a list.
@@ -183,7 +185,7 @@ func (s *lagStore) roams(c *worker.Call) bool {
 // writerOf returns nil for a seed, which never lags.
 func (s *lagStore) writerOf(c *worker.Call) *writer {
 	if s.roams(c) {
-		return &writer{lag: profile.Adversarial}
+		return &writer{lag: profile.Adversarial, missed: make(map[profile.Profile]int), reaches: make(map[string]bool)}
 	}
 	if c.Request == nil {
 		return nil
@@ -193,7 +195,8 @@ func (s *lagStore) writerOf(c *worker.Call) *writer {
 		a := attempt{s.testName(c.Test), c.Request.Attempt}
 		s.numbers[a]++
 		target := Target{a.test, s.numbers[a]}
-		w = &writer{Lagged: Lagged{target, c.Request.Label}, place: place(c.Request), lag: s.plan.lag[target], missed: make(map[profile.Profile]int)}
+		w = &writer{Lagged: Lagged{target, c.Request.Label}, place: place(c.Request), lag: s.plan.lag[target]}
+		w.missed, w.reaches = make(map[profile.Profile]int), map[string]bool{a.test: true}
 		s.writers[c.Request.ID], s.order = w, append(s.order, w)
 	}
 	return w
@@ -257,7 +260,7 @@ func (s *lagStore) get(c *worker.Call, key string) worker.Read {
 	cache.ttl = min(cache.ttl, c.CacheTTL) // a shorter cacheTtl also shortens the life of a cached read
 	hit = hit && time.Duration(st.minute-cache.minute)*time.Minute < cache.ttl
 	own := func(v *version) bool { return v != nil && v.writer != nil && v.writer == s.writers[r.request] }
-	shown, read := st.read(worker.Get, newest, func(v *version, lag profile.Profile) bool {
+	shown, read := st.read(worker.Get, s.testName(c.Test), newest, func(v *version, lag profile.Profile) bool {
 		if own(v) || r.place != "" && v.writer.place == r.place {
 			return false
 		}
@@ -287,35 +290,30 @@ func (s *lagStore) scan(c *worker.Call, start, end string, visit func(worker.Rea
 		if index >= indexKey(c.Namespace, end) {
 			return false
 		}
-		_, read := st.read(worker.List, newest, func(v *version, _ profile.Profile) bool { return !consistent && v.minute == st.minute })
+		_, read := st.read(worker.List, s.testName(c.Test), newest, func(v *version, _ profile.Profile) bool { return !consistent && v.minute == st.minute })
 		read.Key = newest.entry.Key.Name
 		return visit(read)
 	})
 }
 
-// read returns the newest version that is not hidden. hides says whether the reader misses a version that lags
-// under a profile. read also notes whether it would make a difference if the newest version lagged, so that the
-// search can leave out the runs in which no read would be stale.
-func (st *state) read(op worker.Op, newest *version, hides func(*version, profile.Profile) bool) (*version, worker.Read) {
-	visible := func(lag func(*writer) profile.Profile) (*version, worker.Read) {
+// read returns the newest version that is not hidden from a test. hides says whether the reader misses a version
+// that lags under a profile. read also notes whether it would make a difference if the newest version lagged, so
+// that the search can leave out the runs in which no read would be stale.
+func (st *state) read(op worker.Op, test string, newest *version, hides func(*version, profile.Profile) bool) (*version, worker.Read) {
+	result := func(v *version) worker.Read { return worker.Read{Shown: st.entry(v), Newest: st.entry(newest)} }
+	for _, p := range []profile.Profile{profile.WorkersKV, profile.Adversarial} {
 		v := newest
-		for v != nil && v.writer != nil && lag(v.writer) != profile.Fast && hides(v, lag(v.writer)) {
+		for v != nil && v.writer != nil && v.writer == newest.writer && hides(v, p) {
 			v = v.previous
 		}
-		return v, worker.Read{Shown: st.entry(v), Newest: st.entry(newest)}
-	}
-	if newest != nil && newest.writer != nil && newest.writer.missed != nil {
-		for _, p := range []profile.Profile{profile.WorkersKV, profile.Adversarial} {
-			onlyNewest := func(w *writer) profile.Profile {
-				if w == newest.writer {
-					return p
-				}
-				return profile.Fast
-			}
-			if _, read := visible(onlyNewest); read.Stale(op) {
-				newest.writer.missed[p]++
-			}
+		if v != newest && result(v).Stale(op) {
+			newest.writer.missed[p]++
+			newest.writer.reaches[test] = true
 		}
 	}
-	return visible(func(w *writer) profile.Profile { return w.lag })
+	v := newest
+	for ; v != nil && v.writer != nil && v.writer.lag != profile.Fast && hides(v, v.writer.lag); v = v.previous {
+		v.writer.reaches[test] = true
+	}
+	return v, result(v)
 }

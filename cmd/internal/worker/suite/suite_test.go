@@ -293,6 +293,24 @@ var fakeSuites = map[string][]struct {
 			return reader.get("a") == reader.get("b")
 		}},
 	},
+	"shared": {
+		{"first", func(c *client) bool { return c.anywhere().put("a", "x") == "" }},
+		// The list misses both keys if both tests lag, but only one of them matters.
+		{"second", func(c *client) bool { return strings.Contains(c.anywhere().put("b", "x")+c.anywhere().list(""), "{b}") }},
+	},
+	"cancelling": {
+		{"signs in", func(c *client) bool { return c.anywhere().put("session", "user")+c.anywhere().get("session") != "" }},
+		// If both tests lag, the get misses both writes, and so seems to be right.
+		{"signs out", func(c *client) bool { return c.anywhere().remove("session")+c.anywhere().get("session") == "null" }},
+	},
+	"unnoticed": {
+		{"counts", func(c *client) bool {
+			for _, writer := range []*client{c.anywhere(), c.anywhere()} {
+				writer.put("letters", writer.get("letters")+writer.request.ID)
+			}
+			return true
+		}},
+	},
 	"flaky": {
 		{"passes once", func(c *client) bool {
 			c.anywhere().get("key")
@@ -402,5 +420,35 @@ func TestSearchDoesNotBlameLagForAFlakyTest(t *testing.T) {
 	r, got := findings(t, "flaky", func(*Search) {})
 	if got != "" || len(r.Unexplained) != 1 || r.Unexplained[0].Test != "file > passes once" || r.Err() == nil {
 		t.Errorf("got %v", r)
+	}
+}
+
+func TestSearchSeparatesTestsThatShareData(t *testing.T) {
+	r, got := findings(t, "shared", func(*Search) {})
+	want(t, "the finding", got, "second (indirect: false): --profile workers-kv --lag second#1\n")
+	if r.Coverage.Covered != 2 {
+		t.Errorf("the coverage is %+v", r.Coverage)
+	}
+}
+
+func TestSearchSeparatesLagsThatCancel(t *testing.T) {
+	_, got := findings(t, "cancelling", func(*Search) {})
+	want(t, "the finding", got, "signs out (indirect: false): --profile workers-kv --lag signs out#1\n")
+}
+
+func TestSearchTrustsTheResultsOverTheExitCode(t *testing.T) {
+	_, got := findings(t, "torn", func(s *Search) { s.Command.Args = append([]string{"sh", "-c", `"$0"; true`}, s.Command.Args...) })
+	want(t, "the finding", got, "two keys (indirect: false): --profile workers-kv --lag two keys#1\n")
+}
+
+func TestStrictFailsOnUnnoticedDamage(t *testing.T) {
+	r, _ := findings(t, "unnoticed", func(*Search) {})
+	if r.Err() != nil || !strings.Contains(r.String(), "updates can be lost") || !strings.Contains(r.String(), "--lag file > counts#1") {
+		t.Errorf("got %v\n%v", r.Err(), r)
+	}
+	for _, strict := range []Report{*r, {Coverage: &Coverage{}}, {Coverage: &Coverage{Requests: 2, Covered: 1}}} {
+		if strict.Strict = true; strict.Err() == nil {
+			t.Errorf("--strict accepts %+v", strict)
+		}
 	}
 }

@@ -42,9 +42,6 @@ func (p *printer) heading(format string, args ...any) { p.line(0, "\n"+format, a
 // String returns the report as text, with the verdict at its end.
 func (r *Report) String() string {
 	var p printer
-	if r.output != nil {
-		p.heading("The tests fail without any stale read. Their output ends with:\n\n%v", r.output)
-	}
 	for _, f := range r.Broken {
 		p.heading("✗ %s", cmp.Or(f.Test, wholeCommand))
 		p.line(1, "It fails in the control run.")
@@ -64,15 +61,19 @@ func (r *Report) String() string {
 	p.warnings(r.Warnings)
 	p.faults(r.Faults)
 	p.notChecked(r)
+	p.suggestSettle(r.Findings)
 	p.verdict(r)
 	return strings.TrimRight(p.String(), "\n")
 }
 
+// findings prints the findings by test, and the tests with permanent damage first.
 func (p *printer) findings(all []Finding) {
 	var tests []string
-	for _, f := range all {
-		if !slices.Contains(tests, f.Test) {
-			tests = append(tests, f.Test)
+	for _, permanent := range []bool{true, false} {
+		for _, f := range all {
+			if f.Permanent == permanent && !slices.Contains(tests, f.Test) {
+				tests = append(tests, f.Test)
+			}
 		}
 	}
 	for _, test := range tests {
@@ -95,12 +96,14 @@ func (p *printer) finding(f Finding) {
 		}
 	}
 	harm := "The staleness is temporary"
-	if f.Permanent {
+	if f.Permanent && slices.ContainsFunc(f.Causes, f.temporary) {
+		harm = "Some staleness is temporary and some damage is permanent"
+	} else if f.Permanent {
 		harm = "The damage is permanent"
 	}
 	when := "a first read in another region comes too early"
 	if f.Profile == profile.WorkersKV.String() {
-		when = "a read is cached, which is common"
+		when = "a read is cached"
 	}
 	p.line(1, "It fails when the writes of %s lag. %s, and it happens when %s.", strings.Join(requests, " and "), harm, when)
 	p.failure(f.Failure)
@@ -111,7 +114,12 @@ func (p *printer) failure(f Failure) {
 	if f.Indirect {
 		p.line(2, "It met no stale read itself, but depends on an earlier test that did:")
 	}
-	causes := f.Causes
+	times := make(map[string]int)
+	distinct := slices.DeleteFunc(slices.Clone(f.Causes), func(a worker.Anomaly) bool {
+		times[a.String()]++
+		return times[a.String()] > 1
+	})
+	causes := distinct
 	if hidden := len(causes) - maxCauses; hidden > 0 {
 		// The first anomaly is where things went wrong, and a permanent one matters most.
 		keep := slices.IndexFunc(causes[1:], func(a worker.Anomaly) bool { return a.Kind.Permanent() }) + 1
@@ -121,9 +129,13 @@ func (p *printer) failure(f Failure) {
 		causes = slices.Concat(causes[:1], causes[keep:keep+1], causes[hidden+2:])
 	}
 	for _, a := range causes {
-		p.line(2, "%v", a)
+		if n := times[a.String()]; n > 1 {
+			p.line(2, "%v (%d times)", a, n)
+		} else {
+			p.line(2, "%v", a)
+		}
 	}
-	if hidden := len(f.Causes) - len(causes); hidden > 0 {
+	if hidden := len(distinct) - len(causes); hidden > 0 {
 		p.line(2, "(%d more are left out.)", hidden)
 	}
 	if text := []rune(strings.Join(strings.Fields(f.Error), " ")); len(text) > maxError {
@@ -131,12 +143,19 @@ func (p *printer) failure(f Failure) {
 	} else if len(text) > 0 {
 		p.line(2, "Error: %s", string(text))
 	}
-	// Advice for temporary staleness would be wrong if the damage is permanent.
+	if f.Output != "" {
+		p.line(2, "hearsay cannot tell which test has failed. The output ends with:\n\n%s\n", f.Output)
+	}
 	for _, a := range causes {
-		if a.Kind != worker.StaleRead || !permanent(f.Causes) {
+		if a.Kind != worker.StaleRead || f.temporary(a) {
 			p.advise(2, a.Advice)
 		}
 	}
+}
+
+// temporary reports whether a cause is a stale read that has led to no permanent damage.
+func (f Failure) temporary(a worker.Anomaly) bool {
+	return a.Kind == worker.StaleRead && !slices.ContainsFunc(f.Causes, func(b worker.Anomaly) bool { return b.Kind.Permanent() && b.Key == a.Key })
 }
 
 func (p *printer) advise(indent int, advice string) {
@@ -160,9 +179,9 @@ var warningTitles = []struct {
 	{worker.Gap, "hearsay cannot see everything in this project"},
 }
 
-func (p *printer) warnings(all []worker.Anomaly) {
+func (p *printer) warnings(all []Warning) {
 	for _, w := range warningTitles {
-		found := slices.DeleteFunc(slices.Clone(all), func(a worker.Anomaly) bool { return a.Kind != w.kind })
+		found := slices.DeleteFunc(slices.Clone(all), func(a Warning) bool { return a.Kind != w.kind })
 		if len(found) == 0 {
 			continue
 		}
@@ -172,6 +191,9 @@ func (p *printer) warnings(all []worker.Anomaly) {
 				p.test(a.Test)
 			}
 			p.line(2, "%v", a)
+			if a.Repeat != "" {
+				p.line(2, "Repeat: %s", a.Repeat)
+			}
 		}
 		p.more(len(found))
 		p.advise(1, found[0].Advice)
@@ -222,21 +244,43 @@ func (p *printer) notChecked(r *Report) {
 	}
 }
 
+// suggestSettle names the request that causes the most temporary findings, because it often belongs to a shared
+// helper such as a login.
+func (p *printer) suggestSettle(all []Finding) {
+	var commonest string
+	counts := make(map[string]int)
+	for _, f := range all {
+		if !f.Permanent {
+			request := f.Lagged[0].Request
+			if counts[request]++; counts[request] > counts[commonest] {
+				commonest = request
+			}
+		}
+	}
+	if len(counts) == 0 {
+		return
+	}
+	p.heading("Where a delay is acceptable, let the test wait a minute with: await globalThis.hearsay?.settle()")
+	if counts[commonest] > 2 {
+		p.line(0, "%d of the findings come from %s.", counts[commonest], commonest)
+	}
+}
+
 func (p *printer) verdict(r *Report) {
 	c := r.Coverage
 	switch {
 	case c == nil:
 		if r.Err() == nil {
-			p.heading("The tests pass. There was no search for stale reads.")
+			p.heading("The control run passes. There was no search for stale reads.")
 		}
 		return
 	case c.Requests == 0:
-		p.heading("No request wrote to KV, so there was nothing to lag.")
+		p.heading("hearsay saw no request write to KV, so there was nothing to lag.")
 		return
 	}
 	p.heading("Covered %d of %s, in %s with lag.", c.Covered, count(c.Requests, "writing request"), count(c.Runs, "run"))
 	if c.Unread > 0 {
-		p.line(0, "%d of them needed no run, because no request reads their writes while they could be stale.", c.Unread)
+		p.line(0, "%d of them needed no run, because no request reads their writes before a settle.", c.Unread)
 	}
 	switch {
 	case c.OutOfTime:
@@ -247,7 +291,7 @@ func (p *printer) verdict(r *Report) {
 	switch {
 	case r.Err() != nil:
 	case c.Runs == 0:
-		p.line(0, "No test met a stale read. To check for them, let one request write and a later one read.")
+		p.line(0, "No read can be stale in these tests.")
 	default:
 		p.line(0, "No test failed because of a stale read.")
 	}

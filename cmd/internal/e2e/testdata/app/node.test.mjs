@@ -1,4 +1,5 @@
 // Tests for Vitest in Node.js. Those whose names begin with "stale" must fail with lag, and no others.
+import { rmSync } from "node:fs";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { createTestHarness, getPlatformProxy } from "wrangler";
 import { app } from "./hono.js";
@@ -21,6 +22,16 @@ describe("harness", () => {
     await globalThis.hearsay.settle();
     expect(await ask("/get/key")).toBe("new");
   });
+});
+
+test("local state is empty after it is deleted", async () => {
+  for (let i = 0; i < 2; i++) {
+    rmSync(".wrangler/state", { recursive: true, force: true });
+    const { env, dispose } = await getPlatformProxy();
+    const before = await env.KV.get("key");
+    await env.KV.put("key", "new").finally(dispose);
+    expect(before).toBe(null);
+  }
 });
 
 test("stale with the bindings of getPlatformProxy", async ({ onTestFinished }) => {

@@ -13,6 +13,10 @@ const handlers = {
   "put-briefly": ({ KV, key }) => KV.put(key, "brief", { expirationTtl: 60 }).then(() => "stored"),
   "put-later": ({ KV, key, value, ctx }) => (ctx.waitUntil(KV.put(key, value).catch(() => {})), "accepted"),
   "put-profile": ({ KV, key, value }) => KV.put(key, JSON.stringify({ biography: "long ".repeat(30), role: value })).then(() => "stored"),
+  async "put-overlapping"({ KV, key }) {
+    await Promise.all(Array.from({ length: 20 }, (_, i) => KV.put(key, String(i + 1))));
+    return KV.get(key);
+  },
   delete: ({ KV, key }) => KV.delete(key).then(() => "deleted"),
 
   append: async ({ KV, key, value }) => KV.put(key, ((await KV.get(key)) ?? "") + value).then(() => "appended"),
@@ -43,18 +47,20 @@ const handlers = {
       controller.close();
     },
   }, { highWaterMark: 0 })),
-  async socket({ env, key }) {
-    const { webSocket } = await env.INNER.fetch(`http://inner/socket-server/${key}`, { headers: { Upgrade: "websocket" } });
+  "socket-property": (context) => handlers.socket({ ...context, value: "property" }),
+  async socket({ env, key, value: style }) {
+    const { webSocket } = await env.INNER.fetch(`http://inner/socket-server/${key}/${style}`, { headers: { Upgrade: "websocket" } });
     webSocket.accept();
     webSocket.send("get");
     const value = await new Promise((resolve) => webSocket.addEventListener("message", (event) => resolve(event.data)));
     webSocket.close(1000);
     return value;
   },
-  "socket-server"({ KV, key }) {
+  "socket-server"({ KV, key, value }) {
     const [client, server] = Object.values(new WebSocketPair());
     server.accept();
-    server.addEventListener("message", async () => server.send(String(await KV.get(key))));
+    const respond = async () => server.send(String(await KV.get(key)));
+    value === "property" ? (server.onmessage = respond) : server.addEventListener("message", respond);
     server.addEventListener("close", () => server.close(1000));
     return new Response(null, { status: 101, webSocket: client });
   },

@@ -2,7 +2,7 @@
 // when they are retried, and no others.
 import * as runner from "cloudflare:test";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { app } from "./hono.js";
+import { app, onRequest } from "./hono.js";
 import worker from "./index.js";
 
 const { env, SELF } = runner;
@@ -10,6 +10,7 @@ const ways = {
   self: (request) => SELF.fetch(request),
   direct: (request) => worker.fetch(request, env, runner.createExecutionContext()),
   hono: (request) => app.request(request, undefined, env),
+  pages: (request) => onRequest({ request, env }),
 };
 
 // The old pool undoes the writes of each test by itself.
@@ -50,4 +51,11 @@ test("namesake", () => ask("/get/seed"));
 test("namesake", async () => {
   await env.KV.put("key", "new");
   expect(await env.KV.get("key")).toBe("new");
+});
+
+test("a replaced binding", async () => {
+  const { KV } = env;
+  env.KV = { get: async () => "mocked" };
+  await ask("/ping").finally(() => (env.KV = KV));
+  expect(await ask("/get/seed")).toBe("sown");
 });
