@@ -10,11 +10,13 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"hearsay/cmd/internal/live"
+	"hearsay/node/client"
 )
 
 const (
@@ -122,13 +124,13 @@ func adminPorts(ctx context.Context, admin string) []string {
 
 // devNodes returns the ports of the nodes behind the page of 'hearsay dev'.
 func devNodes(ctx context.Context, page string) (nodes []live.Node, err error) {
-	var all endpoints
-	if err := askAdmin(ctx, page, http.MethodGet, clusterPath, nil, &all); err != nil {
+	var all client.Endpoints
+	if err := askAdmin(ctx, page, http.MethodGet, client.EndpointsPath, nil, &all); err != nil {
 		return nil, err
 	}
 	for _, r := range all.Regions {
 		for _, n := range r.Nodes {
-			nodes = append(nodes, live.Node{API: n.API, Admin: page + nodesPath + n.ID})
+			nodes = append(nodes, live.Node{API: n.API, Admin: page + client.NodesPath + n.ID})
 		}
 	}
 	return nodes, nil
@@ -168,4 +170,30 @@ func checkComplete(responded, silent int) error {
 // notAdminPort is the error for a response that is valid JSON, but not that of a node.
 func notAdminPort(admin string) error {
 	return fmt.Errorf("%s is not the admin port of a node; check --admin", admin)
+}
+
+// await calls done until it returns nil, or until ctx ends.
+func await(ctx context.Context, done func() error) error {
+	for tick := time.Tick(5 * time.Millisecond); ; {
+		err := done()
+		if err == nil {
+			return nil
+		}
+		select {
+		case <-tick:
+		case <-ctx.Done():
+			return fmt.Errorf("%w: %w", err, ctx.Err())
+		}
+	}
+}
+
+// concurrently calls f for all items at once, and returns the error of each.
+func concurrently[T any](items []T, f func(i int, item T) error) []error {
+	errs := make([]error, len(items))
+	var calls sync.WaitGroup
+	for i, item := range items {
+		calls.Go(func() { errs[i] = f(i, item) })
+	}
+	calls.Wait()
+	return errs
 }

@@ -15,30 +15,31 @@ import (
 
 	"hearsay/node"
 	"hearsay/node/client"
+	"hearsay/node/nodetest"
 	"hearsay/node/server/backup"
 )
 
 func TestBackupAndRestore(t *testing.T) {
 	c := startDev(t, 2, 1)
-	first, page := c.endpoints().Regions[0].Nodes[0].API, c.page.url()
+	first, page := c.Endpoints().Regions[0].Nodes[0].API, c.URL()
 	dir := t.TempDir()
 	file := filepath.Join(dir, "all.backup")
 	must(t, "kv", "namespace", "create", "notes", "--api", first)
 	must(t, "kv", "key", "put", "k", "v", "-n", "notes", "--metadata", `{"a":1}`, "--api", first)
 	must(t, "kv", "key", "put", "a/ü?#", "odd", "-n", "notes", "--api", first)
-	if _, err := ensureNamespace(t.Context(), c.nodes()[0], "load"); err != nil {
+	if _, err := nodetest.EnsureNamespace(t.Context(), c.Nodes()[0], "load"); err != nil {
 		t.Fatal(err)
 	}
-	if err := putBody(t.Context(), c.nodes()[0], "large", largeValue(1), node.MaxValue); err != nil {
+	if err := putBody(t.Context(), c.Nodes()[0], "large", largeValue(1), node.MaxValue); err != nil {
 		t.Fatal(err)
 	}
 	c.awaitVector(t, c.vector())
 
 	var s backupReport
-	if err := json.Unmarshal([]byte(must(t, "cluster", "backup", file, "--admin", page+"/nodes/"+c.nodes()[1].Identity().Name, "-o", "json")), &s); err != nil {
+	if err := json.Unmarshal([]byte(must(t, "cluster", "backup", file, "--admin", page+"/nodes/"+c.Nodes()[1].Identity().Name, "-o", "json")), &s); err != nil {
 		t.Fatal(err)
 	}
-	if s.Name != c.nodes()[1].Identity().Name || s.Cluster != "dev" || s.Bytes < node.MaxValue || s.Resolved.IsZero() {
+	if s.Name != c.Nodes()[1].Identity().Name || s.Cluster != "dev" || s.Bytes < node.MaxValue || s.Resolved.IsZero() {
 		t.Errorf("backup = %+v", s)
 	}
 	whole, err := os.ReadFile(file)
@@ -96,14 +97,14 @@ func TestBackupAndRestore(t *testing.T) {
 
 	fresh := startDev(t, 2, 1)
 	var r restoreReport
-	if err := json.Unmarshal([]byte(must(t, "cluster", "restore", file, "--admin", fresh.page.url(), "-o", "json")), &r); err != nil {
+	if err := json.Unmarshal([]byte(must(t, "cluster", "restore", file, "--admin", fresh.URL(), "-o", "json")), &r); err != nil {
 		t.Fatal(err)
 	}
 	if want := (client.Restored{Written: 3, Namespaces: 2}); r.Restored != want || !r.Foreign {
 		t.Errorf("restore = %+v, want %+v from another cluster of the same name", r, want)
 	}
 	fresh.awaitVector(t, fresh.vector())
-	second := fresh.endpoints().Regions[1].Nodes[0].API
+	second := fresh.Endpoints().Regions[1].Nodes[0].API
 	for key, want := range map[string]string{"k": "v", "a/ü?#": "odd"} {
 		if got := must(t, "kv", "key", "get", key, "-n", "notes", "--api", second); got != want {
 			t.Errorf("%s = %q in the other region, want %q", key, got, want)
@@ -113,7 +114,7 @@ func TestBackupAndRestore(t *testing.T) {
 	if _, err := want.ReadFrom(largeValue(1)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := getBody(t.Context(), fresh.nodes()[1], "large", &got); err != nil || !bytes.Equal(got.Bytes(), want.Bytes()) {
+	if _, err := getBody(t.Context(), fresh.Nodes()[1], "large", &got); err != nil || !bytes.Equal(got.Bytes(), want.Bytes()) {
 		t.Errorf("the large value has %d bytes (%v), want the %d that were put", got.Len(), err, want.Len())
 	}
 }
@@ -172,7 +173,7 @@ func (fullDisk) Write([]byte) (int, error) { return 0, errors.New("no space left
 func TestBackupToAFullDisk(t *testing.T) {
 	c := startDev(t, 1, 1)
 	var stderr bytes.Buffer
-	code := run(t.Context(), []string{"cluster", "backup", "-", "--admin", c.page.url()}, strings.NewReader(""), fullDisk{}, &stderr)
+	code := run(t.Context(), []string{"cluster", "backup", "-", "--admin", c.URL()}, strings.NewReader(""), fullDisk{}, &stderr)
 	if code != exitFailed || !strings.Contains(stderr.String(), "no space left") {
 		t.Errorf("exit code %d, %q, want %d and the disk's error", code, stderr.String(), exitFailed)
 	}

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"hearsay/node"
+	"hearsay/node/nodetest"
 	"hearsay/node/server"
 	"hearsay/node/wan"
 	"hearsay/store"
@@ -92,20 +93,13 @@ func benchCluster(b *testing.B, m wan.Matrix, regions, nodesPerRegion int) *clus
 	b.Helper()
 	procs := runtime.GOMAXPROCS(0)
 	b.Cleanup(func() { runtime.GOMAXPROCS(procs) }) // a whole process takes more
-	cfg := clusterConfig{
-		node:    server.DefaultConfig(),
-		listen:  "127.0.0.1:0",
-		dir:     b.TempDir(),
-		network: newNetwork(m),
-	}
-	for _, name := range wan.AWS().Regions()[:regions] {
-		cfg.regions = append(cfg.regions, region{name, nodesPerRegion})
-	}
+	cfg := nodetest.DefaultConfig(nodetest.Regions(regions), nodetest.NodesPerRegion(nodesPerRegion), nodetest.Latency(m))
+	cfg.Dir = b.TempDir()
 	c, err := startCluster(b.Context(), cfg)
 	if err != nil {
 		b.Fatal(err)
 	}
-	if _, err := ensureNamespace(b.Context(), c.nodes()[0], "bench"); err != nil {
+	if _, err := nodetest.EnsureNamespace(b.Context(), c.Nodes()[0], "bench"); err != nil {
 		b.Fatal(err)
 	}
 	return c
@@ -113,7 +107,7 @@ func benchCluster(b *testing.B, m wan.Matrix, regions, nodesPerRegion int) *clus
 
 func stopCluster(b *testing.B, c *cluster) {
 	b.Helper()
-	if err := c.close(); err != nil {
+	if err := c.Close(); err != nil {
 		b.Fatal(err)
 	}
 }
@@ -133,7 +127,7 @@ func BenchmarkReady(b *testing.B) {
 func BenchmarkVisibleAtAllNodes(b *testing.B) {
 	c := benchCluster(b, wan.Matrix{}, 1, 6)
 	defer stopCluster(b, c)
-	nodes := c.nodes()
+	nodes := c.Nodes()
 	ns := benchNamespace(b, nodes[0])
 	var acked, allNodes []time.Duration
 	value := make([]byte, 256)
@@ -148,7 +142,7 @@ func BenchmarkVisibleAtAllNodes(b *testing.B) {
 			done <- err
 		}()
 		for _, h := range nodes {
-			for !shows(h, key, store.Version{}) {
+			for !nodetest.Stores(h, key, store.Version{}) {
 				<-time.After(20 * time.Microsecond) // a busy loop would take a core from the nodes
 			}
 		}
@@ -187,7 +181,7 @@ func percentiles(b *testing.B, what string, ds []time.Duration) {
 func BenchmarkReadHTTP(b *testing.B) {
 	c := benchCluster(b, wan.Matrix{}, 1, 1)
 	defer stopCluster(b, c)
-	h := c.nodes()[0]
+	h := c.Nodes()[0]
 	ns := benchNamespace(b, h)
 	const keys = 10_000
 	value := bytes.Repeat([]byte("v"), 256)

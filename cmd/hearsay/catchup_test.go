@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"hearsay/node"
+	"hearsay/node/client"
+	"hearsay/node/nodetest"
 	"hearsay/node/server"
 	"hearsay/store"
 )
@@ -54,12 +56,12 @@ func TestCatchUp(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() {
-		if err := c.close(); err != nil {
+		if err := c.Close(); err != nil {
 			t.Error(err)
 		}
 	}()
-	writer, off, other := c.nodes()[0], c.nodes()[1], c.nodes()[2]
-	ns, err := ensureNamespace(t.Context(), writer, "load")
+	writer, off, other := c.Nodes()[0], c.Nodes()[1], c.Nodes()[2]
+	ns, err := nodetest.EnsureNamespace(t.Context(), writer, "load")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,7 +85,7 @@ func TestCatchUp(t *testing.T) {
 	ctx, stop := context.WithTimeout(t.Context(), catchUpWithin)
 	defer stop()
 	healed := time.Now()
-	c.network.SetFaults(nil)
+	c.Network().SetFaults(nil)
 	var begun, whole time.Duration
 	var watching sync.WaitGroup
 	watching.Go(func() {
@@ -173,7 +175,7 @@ func measureFresh(ctx context.Context, t *testing.T, at, seen *server.Server, ns
 		}
 		written := time.Now()
 		shown.Go(func() {
-			for !shows(seen, key, replies[0].Version) {
+			for !nodetest.Stores(seen, key, replies[0].Version) {
 				select {
 				case <-time.After(freshPoll):
 				case <-t.Context().Done():
@@ -191,7 +193,7 @@ var receivedMetric = regexp.MustCompile(`(?m)^hearsay_transport_received_bytes_t
 
 func receivedBytes(t *testing.T, c *cluster, h *server.Server) float64 {
 	t.Helper()
-	_, text := get(t, c.page.url()+nodesPath+h.Identity().Name+"/metrics")
+	_, text := get(t, c.URL()+client.NodesPath+h.Identity().Name+"/metrics")
 	m := receivedMetric.FindStringSubmatch(text)
 	if m == nil {
 		t.Fatal("no count of received bytes")

@@ -16,6 +16,7 @@ import (
 
 	"hearsay/cmd/internal/experiment"
 	"hearsay/cmd/internal/live"
+	"hearsay/node/nodetest"
 	"hearsay/sim"
 	"hearsay/sim/plan"
 	"hearsay/sim/scenario"
@@ -238,7 +239,7 @@ func readCases(path string, seed uint64, values map[string]string) ([]*scenario.
 func newFaultPlan(c *scenario.Case, target string) faultPlan {
 	can := live.Check(c.Config)
 	for _, f := range c.Config.Faults {
-		if err := supportedInDev(f.Named(nil)); target == "dev" && len(can.Refused) == 0 && err != nil {
+		if err := nodetest.Supported(f.Named(nil)); target == "dev" && len(can.Refused) == 0 && err != nil {
 			can.Refused = []string{err.Error()}
 		}
 	}

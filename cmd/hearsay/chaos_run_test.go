@@ -64,7 +64,7 @@ func TestChaosRun(t *testing.T) {
 }
 
 func TestChaosRunOnDev(t *testing.T) {
-	page := startDev(t, 2, 2).page.url()
+	page := startDev(t, 2, 2).URL()
 	path := filepath.Join(t.TempDir(), "live.yaml")
 	if err := os.WriteFile(path, []byte(liveScenario), 0o644); err != nil {
 		t.Fatal(err)
@@ -85,7 +85,7 @@ func TestChaosRunOnDev(t *testing.T) {
 // The namespace of a run has the scenario's profile, and stays only after a failure.
 func TestNamespaceOfChaosRun(t *testing.T) {
 	dev := startDev(t, 1, 3)
-	t.Setenv("HEARSAY_API", dev.endpoints().Regions[0].Nodes[0].API)
+	t.Setenv("HEARSAY_API", dev.Endpoints().Regions[0].Nodes[0].API)
 	must(t, "kv", "namespace", "profile", "--set", "adversarial")
 	f, err := scenario.Parse([]byte(`scenario: v1
 name: short
@@ -102,7 +102,7 @@ assert: [{always: convergence}]
 		t.Fatal(err)
 	}
 	cmd := &cobra.Command{}
-	*addAdmin(cmd) = dev.page.url()
+	*addAdmin(cmd) = dev.URL()
 	nodes, end, err := openTarget(t.Context(), cmd, "dev", c)
 	if err != nil {
 		t.Fatal(err)

@@ -137,7 +137,7 @@ func TestChaosNodes(t *testing.T) {
 }
 
 func TestChaosRulesIsList(t *testing.T) {
-	if out := must(t, "chaos", "rules", "--admin", startDev(t, 1, 1).page.url()); out != "No faults.\n" {
+	if out := must(t, "chaos", "rules", "--admin", startDev(t, 1, 1).URL()); out != "No faults.\n" {
 		t.Errorf("chaos rules prints %q", out)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/node/client"
 	"hearsay/node/server"
 )
 
@@ -38,7 +39,7 @@ func rejectText(t *testing.T, out string, wrong ...string) {
 
 func TestClusterStatusNamesAPartition(t *testing.T) {
 	c := startDev(t, 3, 1)
-	page := c.page.url()
+	page := c.URL()
 	must(t, "chaos", "isolate", "ap-northeast", "--admin", page)
 
 	out := awaitStatus(t, page,
@@ -47,7 +48,7 @@ func TestClusterStatusNamesAPartition(t *testing.T) {
 		"the network is partitioned", "writes exceed the bound of 2 s")
 	rejectText(t, out, "within the bound", "start", "cluster forget", "cluster recover")
 
-	out = awaitStatus(t, page+nodesPath+"ap-northeast-1", "has not reached region eu-west (eu-west-1) for about ", "not a majority")
+	out = awaitStatus(t, page+client.NodesPath+"ap-northeast-1", "has not reached region eu-west (eu-west-1) for about ", "not a majority")
 	rejectText(t, out, "within the bound", "start", "cluster forget")
 
 	must(t, "chaos", "heal", "--admin", page)
@@ -57,8 +58,8 @@ func TestClusterStatusNamesAPartition(t *testing.T) {
 // One of two members loses its disk, and starts again under its name.
 func TestClusterStatusNamesALostMajority(t *testing.T) {
 	c := startDev(t, 1, 2)
-	survivor := c.nodes()[0]
-	must(t, "chaos", "kill", "us-east-2", "--admin", c.page.url())
+	survivor := c.Nodes()[0]
+	must(t, "chaos", "kill", "us-east-2", "--admin", c.URL())
 	cfg := server.DefaultConfig()
 	cfg.Dir, cfg.Cluster, cfg.Region, cfg.Name = t.TempDir(), "dev", "us-east", "us-east-2"
 	cfg.Transport.Seeds = []string{survivor.PeerAddr()}
@@ -70,7 +71,7 @@ func TestClusterStatusNamesALostMajority(t *testing.T) {
 	port := httptest.NewServer(replacement.AdminHandler())
 	defer port.Close()
 
-	old := c.page.url() + nodesPath + "us-east-1"
+	old := c.URL() + client.NodesPath + "us-east-1"
 	for _, ports := range []string{old + "," + port.URL, port.URL} {
 		out := awaitStatus(t, ports, "1 of 2 members, which is not a majority", "no node can join or be removed",
 			"'hearsay cluster recover --lost us-east-2'", "us-east-2 (new) is not ready: it cannot join, because no majority")
@@ -80,10 +81,10 @@ func TestClusterStatusNamesALostMajority(t *testing.T) {
 
 func TestReportsSayWhenNodesDidNotRespond(t *testing.T) {
 	c := startDev(t, 1, 3)
-	page := c.page.url()
+	page := c.URL()
 	must(t, "kv", "namespace", "create", "notes", "--api", page)
 	must(t, "cluster", "ready", "--admin", page, "--wait", "2m")
-	killed := c.nodes()[2]
+	killed := c.Nodes()[2]
 	must(t, "chaos", "kill", "us-east-3", "--admin", page)
 	<-killed.Done()
 

@@ -4,12 +4,14 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"hearsay/node/client"
 )
 
 // The health check of a container shows why its node is not ready.
 func TestClusterReadySaysWhy(t *testing.T) {
 	c := startDev(t, 2, 1)
-	port, h := c.page.url()+nodesPath+"eu-west-1", c.nodes()[1]
+	port, h := c.URL()+client.NodesPath+"eu-west-1", c.Nodes()[1]
 	must(t, "cluster", "ready", "--admin", port, "--wait", "1m")
 	if err := h.Close(); err != nil {
 		t.Fatal(err)
@@ -21,9 +23,9 @@ func TestClusterReadySaysWhy(t *testing.T) {
 
 func TestClusterReadyNeedsWrites(t *testing.T) {
 	c := startDev(t, 1, 1)
-	port := c.page.url() + nodesPath + "us-east-1"
-	must(t, "chaos", "disk.full", "us-east-1", "--admin", c.page.url())
-	if !awaitTrue(func() bool { return c.nodes()[0].Ready() != nil }) {
+	port := c.URL() + client.NodesPath + "us-east-1"
+	must(t, "chaos", "disk.full", "us-east-1", "--admin", c.URL())
+	if !awaitTrue(func() bool { return c.Nodes()[0].Ready() != nil }) {
 		t.Fatal("the node does not notice its full disk")
 	}
 	if r := hearsay(t, "cluster", "ready", "--admin", port); r.code == exitOK || !strings.Contains(r.stderr, "disk is full") {

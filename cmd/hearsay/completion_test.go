@@ -7,8 +7,8 @@ import (
 
 func TestCompletionAsksTheCluster(t *testing.T) {
 	c := startDev(t, 2, 1)
-	t.Setenv("HEARSAY_API", c.endpoints().Regions[0].Nodes[0].API)
-	t.Setenv("HEARSAY_ADMIN", c.page.url())
+	t.Setenv("HEARSAY_API", c.Endpoints().Regions[0].Nodes[0].API)
+	t.Setenv("HEARSAY_ADMIN", c.URL())
 	id := strings.TrimSpace(must(t, "kv", "namespace", "create", "notes"))
 	must(t, "kv", "key", "put", "hello", "world", "-n", "notes")
 	must(t, "kv", "key", "put", "other", "world", "-n", "notes")

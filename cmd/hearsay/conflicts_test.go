@@ -16,25 +16,25 @@ import (
 // update.
 func TestConflictsOfACut(t *testing.T) {
 	c := startDev(t, 2, 1)
-	e := c.endpoints()
+	e := c.Endpoints()
 	a, b := e.Regions[0], e.Regions[1]
 	must(t, "kv", "namespace", "create", "notes", "--api", a.Nodes[0].API)
 	must(t, "kv", "key", "put", "k", "base", "-n", "notes", "--api", a.Nodes[0].API)
 	must(t, "kv", "key", "get", "k", "-n", "notes", "--api", b.Nodes[0].API, "--wait", patience.String())
-	if out := must(t, "cluster", "conflicts", "--admin", c.page.url()); !strings.HasPrefix(out, "No lost updates") {
+	if out := must(t, "cluster", "conflicts", "--admin", c.URL()); !strings.HasPrefix(out, "No lost updates") {
 		t.Errorf("cluster conflicts before there are any = %s, want it to say so", out)
 	}
-	must(t, "chaos", "cut", a.Name, b.Name, "--admin", c.page.url())
-	must(t, "chaos", "cut", b.Name, a.Name, "--admin", c.page.url())
+	must(t, "chaos", "cut", a.Name, b.Name, "--admin", c.URL())
+	must(t, "chaos", "cut", b.Name, a.Name, "--admin", c.URL())
 	must(t, "kv", "key", "put", "k", "one", "-n", "notes", "--api", a.Nodes[0].API)
 	must(t, "kv", "key", "put", "k", "two", "-n", "notes", "--api", b.Nodes[0].API)
-	must(t, "chaos", "heal", "--admin", c.page.url())
+	must(t, "chaos", "heal", "--admin", c.URL())
 
 	var seen struct{ Conflicts []conflict }
 	for _, at := range []string{"/nodes/" + a.Nodes[0].ID, "/nodes/" + b.Nodes[0].ID, ""} {
 		seen.Conflicts = nil
 		for end := time.Now().Add(patience); len(seen.Conflicts) == 0 && time.Now().Before(end); {
-			if err := json.Unmarshal([]byte(must(t, "cluster", "conflicts", "--admin", c.page.url()+at, "-o", "json")), &seen); err != nil {
+			if err := json.Unmarshal([]byte(must(t, "cluster", "conflicts", "--admin", c.URL()+at, "-o", "json")), &seen); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -49,7 +49,7 @@ func TestConflictsOfACut(t *testing.T) {
 	if met := seen.Conflicts[0].DetectedAt; !slices.Equal(met, []string{a.Nodes[0].ID, b.Nodes[0].ID}) {
 		t.Errorf("the two met at %v, want at both nodes", met)
 	}
-	out := must(t, "cluster", "conflicts", "--admin", c.page.url())
+	out := must(t, "cluster", "conflicts", "--admin", c.URL())
 	want := regexp.MustCompile(`^notes "k": "one", written by us-east-1 at \S+, was overwritten by "two", written by eu-west-1 \d+\.\d{3} s later without having seen it\.\n`)
 	if !want.MatchString(out) {
 		t.Errorf("cluster conflicts = %s, want both values", out)

@@ -5,43 +5,49 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"math/rand/v2"
+	"math"
+	"net"
+	"net/netip"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"hearsay/node/client"
+	"hearsay/node/nodetest"
 	"hearsay/node/profile"
-	"hearsay/node/server"
 	"hearsay/node/wan"
+	"hearsay/sim/web"
 )
 
 type devFlags struct {
-	cluster                 clusterConfig
-	regions, nodesPerRegion int
-	wan                     string
+	cluster nodetest.Config // config adds the regions and the network
+	regions int
+	wan     string
 }
 
 func newDev() *cobra.Command {
-	f := devFlags{cluster: clusterConfig{node: server.DefaultConfig()}}
+	f := devFlags{cluster: nodetest.DefaultConfig()}
 	cmd := &cobra.Command{
 		Use:   "dev",
-		Short: "Run a whole cluster on this machine, with emulated delays between regions",
-		Long: `Run a whole cluster in one process: real nodes with real disks, and measured delays between
-regions. The page at --listen shows how a write spreads, and can cut regions off.
+		Short: "Run a multi-region cluster on this machine, with emulated latency",
+		Long: `Run a multi-region cluster in one process. The nodes are real and store their data on disk.
+The latency between regions is emulated from measurements. The web UI at --listen shows how a
+write spreads, and lets you partition regions.
 
-The page's port also answers clients, through the first node. With --output json, the first
-line has all addresses, once every node is ready. Ctrl-C stops the cluster, a second one at
-once.`,
+The port of the web UI also accepts KV requests, and forwards them to the first node. Once every
+node is ready, the command prints all addresses; with --output json they are on the first line.
+Ctrl-C stops the cluster, and a second Ctrl-C exits immediately.`,
 		Example: `  hearsay dev
   hearsay dev --regions 3 --nodes-per-region 1 --data ./data`,
 	}
-	cmd.Flags().IntVar(&f.regions, "regions", 5, "number of regions; --wan has their names and order")
-	cmd.Flags().IntVar(&f.nodesPerRegion, "nodes-per-region", 2, "number of nodes in each region")
-	cmd.Flags().StringVar(&f.wan, "wan", "aws", "delays between regions: aws (measured medians), none, or a CSV file with from,to,rtt_ms and optionally mbit_s")
-	cmd.Flags().StringVar(&f.cluster.listen, "listen", "127.0.0.1:8700", "address of the page; the nodes' client ports follow it (port 0: free ports)")
-	cmd.Flags().StringVar(&f.cluster.dir, "data", "", "folder for the data (default a temporary one, removed at the end)")
-	check := addNodeFlags(cmd, &f.cluster.node, "error")
+	cmd.Flags().IntVar(&f.regions, "regions", 5, "number of regions, whose names are taken from --wan in order")
+	cmd.Flags().IntVar(&f.cluster.NodesPerRegion, "nodes-per-region", 2, "number of nodes in each region")
+	cmd.Flags().StringVar(&f.wan, "wan", "aws", "latency between regions: aws (measured medians), none, or a CSV file with the columns from,to,rtt_ms and optionally mbit_s")
+	cmd.Flags().StringVar(&f.cluster.Listen, "listen", "127.0.0.1:8700", "address of the web UI; the nodes' client ports follow it, and port 0 picks free ports")
+	cmd.Flags().StringVar(&f.cluster.Dir, "data", "", "directory for the data (default a temporary directory that is removed on exit)")
+	check := addNodeFlags(cmd, &f.cluster.Node, "error")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := check(cmd); err != nil {
 			return err
@@ -55,8 +61,8 @@ once.`,
 	return cmd
 }
 
-// config adds the regions and their network.
-func (f devFlags) config() (clusterConfig, error) {
+// config validates the flags and returns the cluster that they describe.
+func (f devFlags) config() (nodetest.Config, error) {
 	cfg := f.cluster
 	delays, err := readDelays(f.wan)
 	if err != nil {
@@ -69,24 +75,34 @@ func (f devFlags) config() (clusterConfig, error) {
 	if f.regions < 1 || f.regions > len(known) {
 		return cfg, usageError("--regions is %d, want 1 to %d", f.regions, len(known))
 	}
-	if f.nodesPerRegion < 1 || f.nodesPerRegion > maxNodesPerRegion {
-		return cfg, usageError("--nodes-per-region is %d, want 1 to %d", f.nodesPerRegion, maxNodesPerRegion)
+	if cfg.NodesPerRegion < 1 || cfg.NodesPerRegion > maxNodesPerRegion {
+		return cfg, usageError("--nodes-per-region is %d, want 1 to %d", cfg.NodesPerRegion, maxNodesPerRegion)
 	}
-	for _, name := range known[:f.regions] {
+	cfg.Regions, cfg.Network, cfg.UI = known[:f.regions], nodetest.NewNetwork(delays), web.Handler(web.Cluster)
+	for _, name := range cfg.Regions {
 		if !regionName.MatchString(name) {
-			return cfg, fmt.Errorf("--wan: region name is %q, want up to 32 of a-z, 0-9 and -, a letter first", name)
+			return cfg, fmt.Errorf("--wan: invalid region name %q; use up to 32 characters from a-z, 0-9 and -, starting with a letter", name)
 		}
-		cfg.regions = append(cfg.regions, region{name, f.nodesPerRegion})
 	}
-	cfg.network = newNetwork(delays)
-	return cfg, nil
+	return cfg, checkListen(cfg)
 }
 
-func newNetwork(delays wan.Matrix) *wan.Network {
-	return wan.New(delays, func(string, uint64, uint64) uint64 { return rand.Uint64() })
+func checkListen(cfg nodetest.Config) error {
+	host, text, err := net.SplitHostPort(cfg.Listen)
+	port, portErr := strconv.ParseUint(text, 10, 16)
+	switch ip, _ := netip.ParseAddr(host); {
+	case err != nil || portErr != nil:
+		return usageError("--listen is %q, want an address like 127.0.0.1:8700", cfg.Listen)
+	case host != "localhost" && !ip.IsLoopback() && !cfg.Node.Insecure:
+		return usageError("--listen %s is open to other machines, without encryption or access control; "+
+			"use 127.0.0.1, or add --insecure on a trusted network", cfg.Listen)
+	case int(port)+len(cfg.Regions)*cfg.NodesPerRegion > math.MaxUint16:
+		return usageError("--listen %s leaves no room for the nodes' ports after it; use a lower port", cfg.Listen)
+	}
+	return nil
 }
 
-// readDelays returns the delays of --wan.
+// readDelays returns the latency matrix that a value of --wan names.
 func readDelays(name string) (wan.Matrix, error) {
 	switch name {
 	case "aws":
@@ -108,68 +124,50 @@ const maxNodesPerRegion = 9
 
 var regionName = regexp.MustCompile(`^[a-z][a-z0-9-]{0,31}$`)
 
-func runDev(cmd *cobra.Command, cfg clusterConfig) error {
+// startDevCluster starts a cluster, and shows why it is not ready while that takes long.
+func startDevCluster(ctx context.Context, cmd *cobra.Command, cfg nodetest.Config) (*nodetest.Cluster, error) {
+	tick := newTicker(cmd)
+	cfg.Progress = func(reason error) { tick("not ready yet: %v", reason) }
+	c, err := nodetest.Start(ctx, cfg)
+	return c, explainPortInUse(err, "--listen")
+}
+
+func runDev(cmd *cobra.Command, cfg nodetest.Config) error {
 	ctx, stop := untilStopped(cmd.Context())
 	defer stop()
-	cfg.progress = newTicker(cmd)
-	c, err := startCluster(ctx, cfg)
+	c, err := startDevCluster(ctx, cmd, cfg)
 	if ctx.Err() != nil && c == nil {
-		return nil // interrupted before it was ready
+		return nil // interrupted before the cluster was ready
 	}
 	if err != nil {
 		return err
 	}
-	if names := c.absent(); names != nil {
+	if names := c.Absent(); names != nil {
 		fmt.Fprintln(cmd.ErrOrStderr(), hints(explainAbsent(names)))
 	}
-	if p := c.nodes()[0].Profiles().Of(profile.Cluster); p != profile.Fast {
-		fmt.Fprintf(cmd.ErrOrStderr(), "The profile is %v, so reads may be old on purpose; see %s.\n", p, hints("'hearsay kv namespace profile --help'"))
+	if p := c.Nodes()[0].Profiles().Of(profile.Cluster); p != profile.Fast {
+		fmt.Fprintf(cmd.ErrOrStderr(), "The profile is %v, so reads may be stale on purpose; see %s.\n", p, hints("'hearsay kv namespace profile --help'"))
 	}
-	if err = printResult(cmd, c.endpoints()); err == nil {
+	if err = printResult(cmd, endpoints(c.Endpoints())); err == nil {
 		select {
 		case <-ctx.Done():
-		case <-c.ctx.Done():
-			err = context.Cause(c.ctx)
+		case <-c.Done():
+			err = c.Err()
 		}
 	}
 	stop()
-	return errors.Join(err, c.close())
+	return errors.Join(err, c.Close())
 }
 
 func explainAbsent(names []string) string {
-	return fmt.Sprintf("The data folder has %d more nodes, and reads get staler without them. Use the flags of the last start, or remove the nodes with 'hearsay cluster forget %s'.",
-		len(names), strings.Join(names, " "))
+	return fmt.Sprintf("The data directory has %s that this start leaves out, so reads report growing staleness. Use the same flags as last time, or run 'hearsay cluster forget %s'.",
+		plural(len(names), "node"), strings.Join(names, " "))
 }
 
-// endpoints are the first line of standard output.
-type endpoints struct {
-	Page    string           `json:"page"`
-	Regions []regionEndpoint `json:"regions"`
-}
+// endpoints is the output of 'hearsay dev'.
+type endpoints client.Endpoints
 
-type regionEndpoint struct {
-	Name  string         `json:"name"`
-	Nodes []nodeEndpoint `json:"nodes"`
-}
-
-type nodeEndpoint struct {
-	ID  string `json:"id"`
-	API string `json:"api"`
-}
-
-func (c *cluster) endpoints() endpoints {
-	e := endpoints{Page: c.page.url()}
-	for _, r := range c.regions {
-		re := regionEndpoint{Name: r.name}
-		for _, h := range c.nodesOf(r.name) {
-			re.Nodes = append(re.Nodes, nodeEndpoint{ID: h.Identity().Name, API: "http://" + h.APIAddr()})
-		}
-		e.Regions = append(e.Regions, re)
-	}
-	return e
-}
-
-// String also suggests two commands.
+// String returns a table of the nodes, and suggests two commands to try.
 func (e endpoints) String() string {
 	rows := []string{"REGION\tNODE\tCLIENT PORT"}
 	for _, r := range e.Regions {
@@ -178,15 +176,15 @@ func (e endpoints) String() string {
 		}
 	}
 	first, last := e.Regions[0].Nodes[0], e.Regions[len(e.Regions)-1].Nodes[0]
-	export := "" // the default addresses lead elsewhere
-	if e.Page != defaultPage {
-		export = fmt.Sprintf("  export HEARSAY_API=%s HEARSAY_ADMIN=%s\n", first.API, e.Page)
+	export := "" // needed if the other commands would not find this cluster by default
+	if e.Gateway != defaultPage {
+		export = fmt.Sprintf("  export HEARSAY_API=%s HEARSAY_ADMIN=%s\n", first.API, e.Gateway)
 	}
 	return hints(fmt.Sprintf(`%s
 
-The page is at %s. Try, in another terminal:
+The web UI is at %s. Try, in another terminal:
 %s  curl -X PUT -H 'X-KV-Namespace: notes' %s/hello -d world
   hearsay kv key get hello --namespace notes --api %s --wait 10s --text
 
-Ctrl-C stops the cluster.`, table(rows), e.Page, export, first.API, last.API))
+Ctrl-C stops the cluster.`, table(rows), e.Gateway, export, first.API, last.API))
 }

@@ -3,24 +3,22 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"encoding/json"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/netip"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
-	"go.uber.org/zap"
-
 	"hearsay/node/chaos"
-	"hearsay/node/server"
+	"hearsay/node/client"
+	"hearsay/node/nodetest"
 	"hearsay/node/wan"
 )
 
@@ -28,11 +26,18 @@ import (
 const devTestPropagationBound = 2 * time.Second
 
 func devTestFlags(regions, nodesPerRegion int, wan, data string) devFlags {
-	f := devFlags{regions: regions, nodesPerRegion: nodesPerRegion, wan: wan}
-	f.cluster = clusterConfig{node: server.DefaultConfig(), listen: "127.0.0.1:0", dir: data}
-	f.cluster.node.Node.PropagationBound = devTestPropagationBound
-	f.cluster.node.Log = zap.NewNop()
+	f := devFlags{cluster: nodetest.DefaultConfig(nodetest.NodesPerRegion(nodesPerRegion)), regions: regions, wan: wan}
+	f.cluster.Dir = data
+	f.cluster.Node.Node.PropagationBound = devTestPropagationBound
 	return f
+}
+
+// A cluster adds the helpers of these tests to a nodetest.Cluster.
+type cluster struct{ *nodetest.Cluster }
+
+func startCluster(ctx context.Context, cfg nodetest.Config) (*cluster, error) {
+	c, err := nodetest.Start(ctx, cfg)
+	return &cluster{c}, err
 }
 
 func startDev(t *testing.T, regions, nodesPerRegion int) *cluster {
@@ -52,7 +57,7 @@ func startDevOn(t *testing.T, data string, regions, nodesPerRegion int) *cluster
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := c.close(); err != nil {
+		if err := c.Close(); err != nil {
 			t.Errorf("close: %v", err)
 		}
 	})
@@ -62,7 +67,7 @@ func startDevOn(t *testing.T, data string, regions, nodesPerRegion int) *cluster
 
 func TestDevReplicatesToEveryNode(t *testing.T) {
 	c := startDev(t, 5, 2)
-	e := c.endpoints()
+	e := c.Endpoints()
 	first := e.Regions[0].Nodes[0]
 	must(t, "kv", "namespace", "create", "notes", "--api", first.API)
 	must(t, "kv", "key", "put", "hello", "wor\x00ld", "-n", "notes", "--api", first.API)
@@ -77,15 +82,11 @@ func TestDevReplicatesToEveryNode(t *testing.T) {
 			}
 		}
 	}
-	tell := func(e putEvent) { t.Logf("%-12s %-15s %7.1f ms", e.Event, e.Node, e.MS) }
-	if err := c.follow(t.Context(), c.nodes()[0], "followed", []byte("v"), tell); err != nil {
-		t.Error(err)
-	}
 }
 
 func TestPage(t *testing.T) {
 	c := startDev(t, 2, 2)
-	page := c.page.url()
+	page := c.URL()
 
 	for path, want := range map[string]string{
 		"/":                                `data-features="live cluster chaos`,
@@ -102,7 +103,11 @@ func TestPage(t *testing.T) {
 		}
 	}
 
-	var look pageCluster
+	var look struct {
+		client.Endpoints
+		Statuses map[string]client.Status
+		Links    []wan.Link
+	}
 	_, body := get(t, page+"/v1/cluster")
 	if err := json.Unmarshal([]byte(body), &look); err != nil {
 		t.Fatal(err)
@@ -120,7 +125,7 @@ func TestPage(t *testing.T) {
 
 func TestPagePut(t *testing.T) {
 	c := startDev(t, 2, 2)
-	resp, err := http.Post(c.page.url()+"/v1/put", "application/json", strings.NewReader(`{"region":"eu-west","key":"k","value":"v"}`))
+	resp, err := http.Post(c.URL()+"/v1/put", "application/json", strings.NewReader(`{"region":"eu-west","key":"k","value":"v"}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,7 +133,7 @@ func TestPagePut(t *testing.T) {
 	var events []string
 	shown := make(map[string]bool)
 	for dec := json.NewDecoder(resp.Body); ; {
-		var e putEvent
+		var e struct{ Event, Node string }
 		if err := dec.Decode(&e); err == io.EOF {
 			break
 		} else if err != nil {
@@ -140,12 +145,12 @@ func TestPagePut(t *testing.T) {
 	if got, want := strings.Join(events, " "), "asked acknowledged shown shown shown end"; got != want {
 		t.Errorf("events = %s, want %s", got, want)
 	}
-	for _, h := range c.nodes() {
+	for _, h := range c.Nodes() {
 		if !shown[h.Identity().Name] {
 			t.Errorf("no event of %s", h.Identity().Name)
 		}
 	}
-	resp, err = http.Post(c.page.url()+"/v1/put", "application/json", strings.NewReader(`{"region":"mars","key":"k"}`))
+	resp, err = http.Post(c.URL()+"/v1/put", "application/json", strings.NewReader(`{"region":"mars","key":"k"}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -159,7 +164,7 @@ func TestPagePut(t *testing.T) {
 func TestPageRefusesOtherSites(t *testing.T) {
 	c := startDev(t, 1, 1)
 	for _, path := range []string{"/v1/put", chaos.Path} {
-		req, err := http.NewRequest(http.MethodPost, c.page.url()+path, strings.NewReader(`{}`))
+		req, err := http.NewRequest(http.MethodPost, c.URL()+path, strings.NewReader(`{}`))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -174,8 +179,8 @@ func TestPageRefusesOtherSites(t *testing.T) {
 		}
 	}
 	// A site may also point its own name here (DNS rebinding).
-	for _, path := range []string{"/", clusterPath, nodesPath + "us-east-1/admin/v1/backup", "/admin/v1/status", "/client/v4/accounts"} {
-		req, err := http.NewRequest(http.MethodGet, c.page.url()+path, nil)
+	for _, path := range []string{"/", client.EndpointsPath, client.NodesPath + "us-east-1/admin/v1/backup", "/admin/v1/status", "/client/v4/accounts"} {
+		req, err := http.NewRequest(http.MethodGet, c.URL()+path, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -194,28 +199,28 @@ func TestPageRefusesOtherSites(t *testing.T) {
 
 func TestChaosCommands(t *testing.T) {
 	c := startDev(t, 2, 1)
-	t.Setenv("HEARSAY_ADMIN", c.page.url())
+	t.Setenv("HEARSAY_ADMIN", c.URL())
 	us, eu := wan.Node{Region: "us-east"}, wan.Node{Region: "eu-west"}
 	var list faultList
 	if err := json.Unmarshal([]byte(must(t, "chaos", "cut", "us-east", "eu-west", "-o", "json")), &list); err != nil {
 		t.Fatal(err)
 	}
-	if len(list.Faults) != 1 || !c.network.IsCut(us, eu) || c.network.IsCut(eu, us) {
-		t.Errorf("after cut us-east eu-west: cut %t, the other way %t, faults %v; want true, false and one", c.network.IsCut(us, eu), c.network.IsCut(eu, us), list.Faults)
+	if len(list.Faults) != 1 || !c.Network().IsCut(us, eu) || c.Network().IsCut(eu, us) {
+		t.Errorf("after cut us-east eu-west: cut %t, the other way %t, faults %v; want true, false and one", c.Network().IsCut(us, eu), c.Network().IsCut(eu, us), list.Faults)
 	}
-	if must(t, "chaos", "isolate", "eu-west"); !c.network.IsCut(eu, us) {
+	if must(t, "chaos", "isolate", "eu-west"); !c.Network().IsCut(eu, us) {
 		t.Error("after isolate eu-west it can still send")
 	}
-	if must(t, "chaos", "heal", list.Faults[0].ID); !c.network.IsCut(us, eu) {
+	if must(t, "chaos", "heal", list.Faults[0].ID); !c.Network().IsCut(us, eu) {
 		t.Error("healing one fault has ended another")
 	}
-	if out := must(t, "chaos", "heal"); out != "No faults.\n" || c.network.IsCut(us, eu) || c.network.IsCut(eu, us) {
+	if out := must(t, "chaos", "heal"); out != "No faults.\n" || c.Network().IsCut(us, eu) || c.Network().IsCut(eu, us) {
 		t.Errorf("after heal: %q, want no faults and no cut", out)
 	}
-	if must(t, "chaos", "cut", "us-east", "eu-west", "--for", "50ms"); !awaitTrue(func() bool { return !c.network.IsCut(us, eu) }) {
+	if must(t, "chaos", "cut", "us-east", "eu-west", "--for", "50ms"); !awaitTrue(func() bool { return !c.Network().IsCut(us, eu) }) {
 		t.Error("a cut for 50 ms did not end")
 	}
-	before := c.nodes()[0]
+	before := c.Nodes()[0]
 	if must(t, "chaos", "kill", "us-east-1"); !awaitTrue(func() bool { return before.Alive() != nil }) {
 		t.Error("a killed node is alive")
 	}
@@ -223,10 +228,10 @@ func TestChaosCommands(t *testing.T) {
 		t.Errorf("cluster status takes the word of a killed node:\n%s%s", r.stderr, r.stdout)
 	}
 	must(t, "chaos", "heal") // the page works without its first node
-	if !awaitTrue(func() bool { return c.nodes()[0] != before && c.ready() == nil }) {
-		t.Errorf("a killed node did not start again: %v", c.ready())
+	if !awaitTrue(func() bool { return c.Nodes()[0] != before && c.Ready() == nil }) {
+		t.Errorf("a killed node did not start again: %v", c.Ready())
 	}
-	if after := c.nodes()[0]; after.APIAddr() != before.APIAddr() || after.Identity() != before.Identity() {
+	if after := c.Nodes()[0]; after.APIAddr() != before.APIAddr() || after.Identity() != before.Identity() {
 		t.Errorf("a killed node started again as %v at %s, want %v at %s", after.Identity(), after.APIAddr(), before.Identity(), before.APIAddr())
 	}
 	for _, tt := range []struct {
@@ -259,7 +264,7 @@ func awaitTrue(done func() bool) bool {
 // The suggested commands must lead to this cluster.
 func TestDevLeadsToOtherPorts(t *testing.T) {
 	for page, leads := range map[string]bool{defaultPage: false, "http://127.0.0.1:8800": true} {
-		e := endpoints{Page: page, Regions: []regionEndpoint{{Name: "us-east", Nodes: []nodeEndpoint{{ID: "us-east-1", API: "http://127.0.0.1:8801"}}}}}
+		e := endpoints{Gateway: page, Regions: []client.RegionEndpoints{{Name: "us-east", Nodes: []client.NodeEndpoint{{ID: "us-east-1", API: "http://127.0.0.1:8801"}}}}}
 		if got := strings.Contains(e.String(), "export HEARSAY_API=http://127.0.0.1:8801 HEARSAY_ADMIN="+page); got != leads {
 			t.Errorf("with the page at %s it says\n%s, want the variables to export: %v", page, e, leads)
 		}
@@ -284,7 +289,7 @@ func TestDevNamesATakenPort(t *testing.T) {
 		code int
 		want []string
 	}{
-		{"the page's port is taken", []string{"--listen", taken.Addr().String()}, exitFailed, []string{"the page", taken.Addr().String(), "in use", "--listen"}},
+		{"the page's port is taken", []string{"--listen", taken.Addr().String()}, exitFailed, []string{"the web UI", taken.Addr().String(), "in use", "--listen"}},
 		{"a node's port is taken", []string{"--listen", before, "--regions", "1"}, exitFailed, []string{"us-east-1", taken.Addr().String(), "in use", "--listen"}},
 	}
 	for _, tt := range tests {
@@ -307,20 +312,20 @@ func TestDevShowsWhyItIsNotReady(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg.network.SetFaults([]wan.Fault{{From: []string{"us-east"}, Cut: true}})
+	cfg.Network.SetFaults([]wan.Fault{{From: []string{"us-east"}, Cut: true}})
 	var output string
-	cfg.progress = func(format string, args ...any) {
-		output = fmt.Sprintf(format, args...)
-		cfg.network.SetFaults(nil)
+	cfg.Progress = func(reason error) {
+		output = reason.Error()
+		cfg.Network.SetFaults(nil)
 	}
 	c, err := startCluster(t.Context(), cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.HasPrefix(output, "not ready yet: ") {
-		t.Errorf("progress is %q, want why it is not ready", output)
+	if !strings.Contains(output, "-1") {
+		t.Errorf("progress is %q, want the node that is not ready", output)
 	}
-	if err := c.close(); err != nil {
+	if err := c.Close(); err != nil {
 		t.Error(err)
 	}
 }
@@ -335,7 +340,7 @@ func TestDevNamesAbsentMembers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		cfg.progress = func(format string, args ...any) { progress = fmt.Sprintf(format, args...) }
+		cfg.Progress = func(reason error) { progress = reason.Error() }
 		c, err := startCluster(t.Context(), cfg)
 		if err != nil {
 			t.Fatal(err)
@@ -343,10 +348,10 @@ func TestDevNamesAbsentMembers(t *testing.T) {
 		return c
 	}
 	c := start(3)
-	if absent := c.absent(); absent != nil {
+	if absent := c.Absent(); absent != nil {
 		t.Errorf("first start: absent %q, want none", absent)
 	}
-	if err := c.close(); err != nil {
+	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
 	progress = ""
@@ -355,13 +360,13 @@ func TestDevNamesAbsentMembers(t *testing.T) {
 	if progress != "" && !strings.Contains(progress, "ap-northeast-1") {
 		t.Errorf("the start reports %q while it waits, want the absent node", progress)
 	}
-	if got := c.pageStatus().Absent; !slices.Equal(got, []string{"ap-northeast-1"}) {
+	if _, got := get(t, c.URL()+client.EndpointsPath); !strings.Contains(got, `"absent":["ap-northeast-1"]`) {
 		t.Errorf("the page shows %q as absent, want ap-northeast-1", got)
 	}
-	if err := c.close(); err != nil {
+	if err := c.Close(); err != nil {
 		t.Error(err)
 	}
-	if got, want := explainAbsent(c.absent()), "'hearsay cluster forget ap-northeast-1'"; !strings.Contains(got, want) {
+	if got, want := explainAbsent(c.Absent()), "'hearsay cluster forget ap-northeast-1'"; !strings.Contains(got, want) {
 		t.Errorf("advice %q, want %s in it", got, want)
 	}
 }
@@ -378,9 +383,9 @@ func TestDevNamesAStoppedNode(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		return c.close()
+		return c.Close()
 	}
-	data, old := filepath.Join(f.cluster.dir, "us-east-1"), filepath.Join(t.TempDir(), "old")
+	data, old := filepath.Join(f.cluster.Dir, "us-east-1"), filepath.Join(t.TempDir(), "old")
 	for _, step := range []func() error{
 		start,
 		func() error { return os.CopyFS(old, os.DirFS(data)) },
@@ -436,7 +441,7 @@ func TestDevProcess(t *testing.T) {
 	if dirs, _ := filepath.Glob(temporary); len(dirs) != 0 {
 		t.Errorf("left behind: %v", dirs)
 	}
-	for _, addr := range []string{e.Page, e.Regions[0].Nodes[0].API} {
+	for _, addr := range []string{e.Gateway, e.Regions[0].Nodes[0].API} {
 		if conn, err := net.Dial("tcp", strings.TrimPrefix(addr, "http://")); err == nil {
 			conn.Close()
 			t.Errorf("%s is still listened at", addr)

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"hearsay/node"
+	"hearsay/node/nodetest"
 	"hearsay/node/server"
 	"hearsay/node/server/api"
 	"hearsay/node/wan"
@@ -108,8 +109,8 @@ func TestCut(t *testing.T) {
 		t.Skip("makes 10,000 writes on ten nodes")
 	}
 	c := startDev(t, 5, 2)
-	nodes := c.nodes()
-	ns, err := ensureNamespace(t.Context(), nodes[0], "load")
+	nodes := c.Nodes()
+	ns, err := nodetest.EnsureNamespace(t.Context(), nodes[0], "load")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -147,13 +148,13 @@ func TestCut(t *testing.T) {
 		})
 	}
 
-	off := c.regions[3].name
+	off := c.Regions()[3]
 	<-time.After(beforeCut)
 	c.isolate(off)
 	<-time.After(*cutFor)
 	missing := c.missing(off)
 	healed := time.Now()
-	c.network.SetFaults(nil)
+	c.Network().SetFaults(nil)
 	whole := c.awaitVector(t, c.vector())
 	writers.Wait()
 	written := time.Now()
@@ -167,9 +168,9 @@ func TestCut(t *testing.T) {
 	ctx, stop := context.WithTimeout(t.Context(), patience)
 	defer stop()
 	err = await(ctx, func() error {
-		for _, r := range c.regions { // a cheap check before a full scan
-			if n := c.missing(r.name); n > 0 {
-				return fmt.Errorf("%s lacks %d writes", r.name, n)
+		for _, r := range c.Regions() { // a cheap check before a full scan
+			if n := c.missing(r); n > 0 {
+				return fmt.Errorf("%s lacks %d writes", r, n)
 			}
 		}
 		for _, h := range nodes {
@@ -191,7 +192,7 @@ func TestCut(t *testing.T) {
 // vector returns the union of all nodes' version vectors.
 func (c *cluster) vector() store.VersionVector {
 	var all store.VersionVector
-	for _, h := range c.nodes() {
+	for _, h := range c.Nodes() {
 		for _, m := range vectorOf(h) {
 			all.Raise(m.Origin, m.Seq)
 		}
@@ -210,7 +211,7 @@ func (c *cluster) awaitVector(t *testing.T, vector store.VersionVector) time.Tim
 	ctx, stop := context.WithTimeout(t.Context(), patience)
 	defer stop()
 	err := await(ctx, func() error {
-		for _, h := range c.nodes() {
+		for _, h := range c.Nodes() {
 			if !vectorOf(h).Covers(vector) {
 				return fmt.Errorf("%s does not hold what was written before the healing", h.Identity().Name)
 			}
@@ -225,13 +226,13 @@ func (c *cluster) awaitVector(t *testing.T, vector store.VersionVector) time.Tim
 
 func (c *cluster) isolate(region string) {
 	at := []string{region}
-	c.network.SetFaults([]wan.Fault{{From: at, Cut: true}, {To: at, Cut: true}})
+	c.Network().SetFaults([]wan.Fault{{From: at, Cut: true}, {To: at, Cut: true}})
 }
 
 // missing returns the most writes that a node of the region lacks.
 func (c *cluster) missing(name string) (missing uint64) {
-	for _, h := range c.nodesOf(name) {
-		for _, other := range c.nodes() {
+	for _, h := range c.NodesOf(name) {
+		for _, other := range c.Nodes() {
 			missing = max(missing, missingWrites(h.Status().Vector, other.Status().Vector))
 		}
 	}
@@ -344,7 +345,7 @@ func (v *nodeProcess) awaitReady(t *testing.T) {
 func startProcesses(t *testing.T, proxies ...*proxy) (nodes []*nodeProcess, values string) {
 	t.Helper()
 	for i := range 3 {
-		v := &nodeProcess{args: []string{"node", "--cluster", "victims", "--region", "here", "--name", nodeName("here", i+1), "--data", t.TempDir(), "--output", "json", "--log-level", "error"}}
+		v := &nodeProcess{args: []string{"node", "--cluster", "victims", "--region", "here", "--name", fmt.Sprint("here-", i+1), "--data", t.TempDir(), "--output", "json", "--log-level", "error"}}
 		if i > 0 {
 			v.join = nodes[0].ready.Peer
 		}

@@ -10,15 +10,16 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"hearsay/node/client"
 	"hearsay/node/server"
 )
 
 // A region that is cut off has an old value, and --wait waits for the new one.
 func TestGetWaitsForANewValue(t *testing.T) {
 	c := startDev(t, 2, 1)
-	t.Setenv("HEARSAY_ADMIN", c.page.url())
+	t.Setenv("HEARSAY_ADMIN", c.URL())
 	t.Setenv("HEARSAY_NAMESPACE", "notes")
-	near, far := c.endpoints().Regions[0].Nodes[0], c.endpoints().Regions[1].Nodes[0]
+	near, far := c.Endpoints().Regions[0].Nodes[0], c.Endpoints().Regions[1].Nodes[0]
 	must(t, "kv", "namespace", "create", "notes", "--api", near.API)
 	put := func(value string) (written writeReport) {
 		t.Helper()
@@ -35,7 +36,7 @@ func TestGetWaitsForANewValue(t *testing.T) {
 	if r := await("10s", "--text"); r.stdout != "old\n" {
 		t.Fatalf("get --wait = %+v, want old", r)
 	}
-	must(t, "chaos", "cut", near.region(), far.region())
+	must(t, "chaos", "cut", regionOf(near), regionOf(far))
 	version := put("new").Version
 	for _, news := range [][]string{{"--until", "new"}, {"--until-version", version}} {
 		r := await("50ms", news...)
@@ -66,7 +67,7 @@ func TestGetWaitsForANewValue(t *testing.T) {
 	}
 }
 
-func (n nodeEndpoint) region() string { return n.ID[:strings.LastIndexByte(n.ID, '-')] }
+func regionOf(n client.NodeEndpoint) string { return n.ID[:strings.LastIndexByte(n.ID, '-')] }
 
 // If a node answers no reads yet, --wait reports its reason.
 func TestGetWaitShowsWhyNodeIsNotReady(t *testing.T) {
@@ -77,9 +78,9 @@ func TestGetWaitShowsWhyNodeIsNotReady(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer h.Close()
-	client := httptest.NewServer(h.ClientHandler())
-	defer client.Close()
-	r := hearsay(t, "kv", "key", "get", "hello", "--namespace-id", strings.Repeat("0", 32), "--api", client.URL, "--wait", "50ms")
+	port := httptest.NewServer(h.ClientHandler())
+	defer port.Close()
+	r := hearsay(t, "kv", "key", "get", "hello", "--namespace-id", strings.Repeat("0", 32), "--api", port.URL, "--wait", "50ms")
 	if r.code != exitFailed || !strings.Contains(r.stderr, "still failing after 50ms: The node does not have the data of its cluster yet") {
 		t.Errorf("get --wait from a node that was never admitted = %+v, want exit code %d and the reason", r, exitFailed)
 	}
@@ -88,16 +89,16 @@ func TestGetWaitShowsWhyNodeIsNotReady(t *testing.T) {
 // A node holds a read back while it lacks the writes of a bookmark. That time counts for --wait.
 func TestGetWaitBoundsAHeldRead(t *testing.T) {
 	c := startDev(t, 2, 1)
-	near, far := c.endpoints().Regions[0].Nodes[0], c.endpoints().Regions[1].Nodes[0]
+	near, far := c.Endpoints().Regions[0].Nodes[0], c.Endpoints().Regions[1].Nodes[0]
 	id := strings.TrimSpace(must(t, "kv", "namespace", "create", "notes", "--api", near.API))
 	bookmark := filepath.Join(t.TempDir(), "seen")
-	must(t, "chaos", "cut", near.region(), far.region(), "--admin", c.page.url())
+	must(t, "chaos", "cut", regionOf(near), regionOf(far), "--admin", c.URL())
 	must(t, "kv", "key", "put", "hello", "world", "--namespace-id", id, "--api", near.API, "--bookmark", bookmark)
 
 	var reads atomic.Int32
 	counted := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		reads.Add(1)
-		c.nodesOf(far.region())[0].ClientHandler().ServeHTTP(w, r)
+		c.NodesOf(regionOf(far))[0].ClientHandler().ServeHTTP(w, r)
 	}))
 	defer counted.Close()
 	get := []string{"kv", "key", "get", "hello", "--namespace-id", id, "--api", counted.URL, "--bookmark", bookmark}
@@ -108,7 +109,7 @@ func TestGetWaitBoundsAHeldRead(t *testing.T) {
 	if text := byTitle.stderr; !strings.Contains(text, "leave out --bookmark") || strings.Contains(text, "list namespaces") || strings.Contains(text, "Hearsay-") {
 		t.Errorf("get --wait behind its bookmark says %q, want advice about flags, and no request or header", text)
 	}
-	must(t, "chaos", "heal", "--admin", c.page.url())
+	must(t, "chaos", "heal", "--admin", c.URL())
 	if r := hearsay(t, append(get, "--wait", "1h", "--timeout", "1h")...); r.stdout != "world" {
 		t.Errorf("get --wait 1h = %+v, want world", r)
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 func TestExportIgnoresProfile(t *testing.T) {
-	nodes := startDev(t, 2, 1).nodes()
+	nodes := startDev(t, 2, 1).Nodes()
 	t.Chdir(t.TempDir())
 	at := func(node int, args string) string {
 		return must(t, append(strings.Fields(args), "--api", nodes[node].APIAddr())...)
@@ -32,8 +32,8 @@ func TestExportIgnoresProfile(t *testing.T) {
 }
 
 func TestCopyToCloudflareAndBack(t *testing.T) {
-	t.Setenv("HEARSAY_API", startDev(t, 1, 1).nodes()[0].APIAddr())
-	other := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: startDev(t, 1, 1).nodes()[0].APIAddr()})
+	t.Setenv("HEARSAY_API", startDev(t, 1, 1).Nodes()[0].APIAddr())
+	other := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: startDev(t, 1, 1).Nodes()[0].APIAddr()})
 	var refused atomic.Bool
 	cloudflare := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "Bearer secret" || r.Method == http.MethodPut && !refused.Swap(true) {
@@ -75,7 +75,7 @@ func TestCopyToCloudflareAndBack(t *testing.T) {
 }
 
 func TestCopyOntoItselfIsRefused(t *testing.T) {
-	node := "http://" + startDev(t, 1, 1).nodes()[0].APIAddr()
+	node := "http://" + startDev(t, 1, 1).Nodes()[0].APIAddr()
 	t.Setenv("HEARSAY_API", node)
 	t.Setenv("CLOUDFLARE_API_BASE_URL", node+"/client/v4/")
 	t.Setenv("CLOUDFLARE_API_TOKEN", "x")

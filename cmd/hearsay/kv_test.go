@@ -12,7 +12,7 @@ import (
 
 func TestKVCommands(t *testing.T) {
 	c := startDev(t, 1, 1)
-	t.Setenv("HEARSAY_API", c.endpoints().Regions[0].Nodes[0].API)
+	t.Setenv("HEARSAY_API", c.Endpoints().Regions[0].Nodes[0].API)
 
 	id := strings.TrimSpace(must(t, "kv", "namespace", "create", "notes"))
 	if len(id) != 32 {

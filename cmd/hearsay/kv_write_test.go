@@ -5,23 +5,25 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"hearsay/node/client"
 )
 
 func TestWriteLevelsAtAnIsolatedNode(t *testing.T) {
 	c := startDev(t, 1, 3)
-	t.Setenv("HEARSAY_ADMIN", c.page.url())
-	nodes := c.endpoints().Regions[0].Nodes
+	t.Setenv("HEARSAY_ADMIN", c.URL())
+	nodes := c.Endpoints().Regions[0].Nodes
 	isolated, other := nodes[2], nodes[0]
 	id := strings.TrimSpace(must(t, "kv", "namespace", "create", "notes", "--api", isolated.API, "--write", "all"))
 	if !awaitTrue(func() bool {
-		v := c.nodes()[2].View()
+		v := c.Nodes()[2].View()
 		defer v.Close()
-		return len(v.ReadView.Epoch.GrantorSet(isolated.region()).Grantors) == 3
+		return len(v.ReadView.Epoch.GrantorSet(regionOf(isolated)).Grantors) == 3
 	}) {
 		t.Fatal("the region does not get three grantors")
 	}
 	must(t, "chaos", "isolate", isolated.ID)
-	kv := func(at nodeEndpoint, args string) result {
+	kv := func(at client.NodeEndpoint, args string) result {
 		return hearsay(t, append(strings.Fields("kv "+args), "--api", at.API, "--namespace-id", id)...)
 	}
 
@@ -35,7 +37,7 @@ func TestWriteLevelsAtAnIsolatedNode(t *testing.T) {
 	if r := kv(isolated, put); r.code != exitFailed || !strings.Contains(r.stderr, "may still take effect") {
 		t.Errorf("a put that requires its region = %+v, want a failure that may still take effect", r)
 	}
-	_, metrics := get(t, c.page.url()+"/nodes/"+isolated.ID+"/metrics")
+	_, metrics := get(t, c.URL()+"/nodes/"+isolated.ID+"/metrics")
 	for _, event := range []string{"write_downgraded", "write_unconfirmed"} {
 		if want := `hearsay_events_total{event="` + event + `"} 1` + "\n"; !strings.Contains(metrics, want) {
 			t.Errorf("the metrics lack %q", want)
@@ -55,7 +57,7 @@ func TestWriteLevelsAtAnIsolatedNode(t *testing.T) {
 }
 
 func TestKVDoesNotSucceedFalsely(t *testing.T) {
-	t.Setenv("HEARSAY_API", startDev(t, 1, 1).nodes()[0].APIAddr())
+	t.Setenv("HEARSAY_API", startDev(t, 1, 1).Nodes()[0].APIAddr())
 	if r := hearsay(t, "kv", "namespace", "create", "notes"); r.code != exitOK || r.stderr != "" {
 		t.Fatalf("the first write to a cluster of one node = %+v, want success without a warning", r)
 	}

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"hearsay/node"
+	"hearsay/node/nodetest"
 	"hearsay/node/server"
 )
 
@@ -44,8 +45,8 @@ func TestLargeValues(t *testing.T) {
 		t.Skip("replicates values of 25 MiB")
 	}
 	c := startDev(t, 3, 1)
-	nodes := c.nodes()
-	if _, err := ensureNamespace(t.Context(), nodes[0], "load"); err != nil {
+	nodes := c.Nodes()
+	if _, err := nodetest.EnsureNamespace(t.Context(), nodes[0], "load"); err != nil {
 		t.Fatal(err)
 	}
 	for i := range smallKeys {
@@ -95,7 +96,7 @@ func (c *cluster) putLarge(t *testing.T, most *atomic.Int64) {
 		over()
 		<-watched
 	}()
-	nodes := c.nodes()
+	nodes := c.Nodes()
 	start := time.Now()
 	var puts sync.WaitGroup
 	for i := range *largePuts {

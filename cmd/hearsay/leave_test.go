@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"hearsay/node/client"
 )
 
 func members(t *testing.T, at string) []string {
@@ -28,10 +30,10 @@ func members(t *testing.T, at string) []string {
 
 func TestNodesLeave(t *testing.T) {
 	c := startDev(t, 3, 1)
-	e := c.endpoints()
-	page := c.page.url()
+	e := c.Endpoints()
+	page := c.URL()
 	name := func(i int) string { return e.Regions[i].Nodes[0].ID }
-	ports := page + nodesPath + name(0) + "," + page + nodesPath + name(2) // as for nodes without a page
+	ports := page + client.NodesPath + name(0) + "," + page + client.NodesPath + name(2) // as for nodes without a page
 	for _, tt := range []struct {
 		args []string
 		want string
@@ -124,10 +126,10 @@ func TestForgetNeedsLaterEpoch(t *testing.T) {
 // A partitioned node has a write that it cannot hand over.
 func TestDrainCanBeCancelled(t *testing.T) {
 	c := startDev(t, 2, 1)
-	page, region := c.page.url(), c.endpoints().Regions[1]
+	page, region := c.URL(), c.Endpoints().Regions[1]
 	name, api := region.Nodes[0].ID, region.Nodes[0].API
 	must(t, "kv", "namespace", "create", "notes", "--api", api)
-	must(t, "chaos", "isolate", c.nodes()[1].Identity().Region, "--admin", page)
+	must(t, "chaos", "isolate", c.Nodes()[1].Identity().Region, "--admin", page)
 	must(t, "kv", "key", "put", "k", "only here", "-n", "notes", "--api", api)
 	if out := hearsay(t, "cluster", "drain", name, "--wait", "100ms", "--admin", page); out.code != exitFailed || !strings.Contains(out.stderr, "--cancel") {
 		t.Fatalf("drain = %+v, want a failure that names --cancel", out)
@@ -139,18 +141,18 @@ func TestDrainCanBeCancelled(t *testing.T) {
 
 	interrupted := make(chan error)
 	go func() {
-		_, err := c.nodes()[1].Drain(t.Context(), time.Hour)
+		_, err := c.Nodes()[1].Drain(t.Context(), time.Hour)
 		interrupted <- err
 	}()
 	if err := await(t.Context(), func() error {
-		if c.nodes()[1].Status().State != "draining" {
+		if c.Nodes()[1].Status().State != "draining" {
 			return errors.New("not draining")
 		}
 		return nil
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if err := c.nodes()[1].Close(); err != nil {
+	if err := c.Nodes()[1].Close(); err != nil {
 		t.Fatal(err)
 	}
 	if err := <-interrupted; err == nil || !strings.Contains(err.Error(), "stopped before it had left") {

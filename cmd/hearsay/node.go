@@ -7,13 +7,14 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
+	"syscall"
 	"time"
 
-	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/spf13/cobra"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
+	"hearsay/cmd/internal/daemon"
 	"hearsay/node"
 	"hearsay/node/server"
 	"hearsay/sim/web"
@@ -28,28 +29,28 @@ func newNode() *cobra.Command {
 at --join. It never creates a cluster by itself: for a new cluster, start the nodes and then
 run 'hearsay cluster init' once. Give every node the same --join list.
 
-The log goes to standard error. One line on standard output says that the node is ready.
-SIGTERM or Ctrl-C stops the node cleanly, a second one at once.`,
+The node logs to standard error, and prints one line to standard output when it is ready.
+SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately.`,
 		Example: `  hearsay node --cluster demo --region us-east --name us-east-1 --data ./us-east-1 \
     --join 127.0.0.1:8702,127.0.0.1:8712
   hearsay node --cluster demo --region eu-west --name eu-west-1 --data ./eu-west-1 \
     --api 127.0.0.1:8711 --peer 127.0.0.1:8712 --admin 127.0.0.1:8713 --join 127.0.0.1:8702,127.0.0.1:8712
   hearsay cluster init --admin 127.0.0.1:8703`,
 	}
-	cmd.Flags().StringVar(&cfg.Name, "name", "", "label of the node, whose id is in the data folder (default the start of the id)")
+	cmd.Flags().StringVar(&cfg.Name, "name", "", "name of the node in output and commands (default the first characters of its id)")
 	cmd.Flags().StringVar(&cfg.Region, "region", "", "region of the node (required)")
-	cmd.Flags().StringVar(&cfg.Cluster, "cluster", "", "id of the cluster; nodes of other clusters are rejected (required)")
-	cmd.Flags().StringVar(&cfg.Dir, "data", "", "folder for the data (required)")
+	cmd.Flags().StringVar(&cfg.Cluster, "cluster", "", "name of the cluster; nodes of other clusters are rejected (required)")
+	cmd.Flags().StringVar(&cfg.Dir, "data", "", "directory for the data (required)")
 	cmd.Flags().StringVar(&cfg.API, "api", "127.0.0.1:8701", "address of the client port")
 	cmd.Flags().StringVar(&cfg.Transport.Bind, "peer", "127.0.0.1:8702", "address of the peer port, UDP and TCP")
 	cmd.Flags().StringVar(&cfg.Admin, "admin", "127.0.0.1:8703", "address of the admin port")
 	cmd.Flags().StringSliceVar(&cfg.Transport.Seeds, "join", nil, "peer ports of other nodes, separated by commas; the list may include this node")
-	cmd.Flags().StringVar(&cfg.Transport.Advertise, "advertise", "", "address of the peer port for other nodes, if it differs from --peer; a host name is resolved repeatedly")
-	clusterKey := cmd.Flags().String("cluster-key", "", "file with the secret that signs bookmarks, the same for all nodes (default none: any client can forge a bookmark)")
-	reserve := cmd.Flags().Int64("disk-reserve", cfg.DiskReserve>>20, "MiB of disk space to keep free, or 0; with less, the node takes no writes")
-	ballast := cmd.Flags().Int64("ballast", 128, "MiB of a file in --data that the node deletes if it has to start on a full disk, or 0")
-	cmd.Flags().StringVar(&cfg.Record, "record", "", "record the last minutes of the node in this folder, for 'hearsay sim replay'; it must be on the file system of --data")
-	cmd.Flags().DurationVar(&cfg.ShutdownDelay, "shutdown-delay", 0, "how long a stopping node still serves clients, while /readyz turns load balancers away")
+	cmd.Flags().StringVar(&cfg.Transport.Advertise, "advertise", "", "address at which other nodes reach the peer port, if it differs from --peer; a host name is resolved again periodically")
+	clusterKey := cmd.Flags().String("cluster-key", "", "file with the secret that signs bookmarks, which must be the same on all nodes; without it, any client can forge a bookmark")
+	reserve := cmd.Flags().Int64("disk-reserve", cfg.DiskReserve>>20, "the node rejects writes while fewer than this many MiB of disk space are free; 0 disables the check")
+	ballast := cmd.Flags().Int64("ballast", 128, "size in MiB of a spare file in --data, which the node deletes if it has to start on a full disk; 0 disables it")
+	cmd.Flags().StringVar(&cfg.Record, "record", "", "directory in which the node records its last minutes for 'hearsay sim replay'; it must be on the same file system as --data")
+	cmd.Flags().DurationVar(&cfg.ShutdownDelay, "shutdown-delay", 0, "how long a stopping node keeps serving clients while /readyz fails, so that load balancers can react")
 	var faults chaosFlags
 	faults.add(cmd)
 	check := addNodeFlags(cmd, &cfg, "info")
@@ -78,8 +79,7 @@ SIGTERM or Ctrl-C stops the node cleanly, a second one at once.`,
 	return cmd
 }
 
-const leaveWait = 10 * time.Second
-
+// nodeReady is the line that a node prints when it is ready.
 type nodeReady struct {
 	Name   string `json:"name"`
 	ID     string `json:"id"`
@@ -93,79 +93,34 @@ func (r nodeReady) String() string {
 	return fmt.Sprintf("%s is ready: clients %s, peers %s, admin %s", r.Name, r.API, r.Peer, r.Admin)
 }
 
-// runNode restarts a node that has to rejoin its cluster.
 func runNode(cmd *cobra.Command, cfg server.Config) error {
-	limitMemory(cfg.Log, memlimit.FromCgroup)
-	for {
-		err := runOnce(cmd, cfg)
-		if !server.MustRejoin(err) {
-			return err
-		}
-		if err := prepareRejoin(&cfg, err); err != nil {
-			return err
-		}
-	}
-}
-
-// prepareRejoin prepares the next start of a node that ended with cause, for which server.MustRejoin
-// is true. It archives the data of a removed node, and makes cfg that of a new member.
-func prepareRejoin(cfg *server.Config, cause error) error {
-	if !errors.Is(cause, node.ErrRemoved) {
-		return nil
-	}
-	archive, err := server.ArchiveData(cfg.Dir)
-	if err != nil {
-		return err
-	}
-	cfg.Node.Bootstrap, cfg.Node.InitialMembers = false, nil
-	cfg.Log.Warn("the node starts again as a new member; its old data are archived", zap.String("dir", archive.Folder))
-	if archive.Backup != "" {
-		cfg.Log.Warn(hints("writes that no other node had are in a backup file; inspect it with 'hearsay cluster restore FILE --dry-run'"),
-			zap.String("file", archive.Backup), zap.Int("keys", archive.Keys))
-	}
-	return nil
-}
-
-func runOnce(cmd *cobra.Command, cfg server.Config) error {
 	ctx, stop := untilStopped(cmd.Context())
 	defer stop()
+	context.AfterFunc(ctx, stop) // a second signal ends the process immediately
 	cfg.Page = web.Handler(web.Node)
 	if cfg.Chaos != nil {
 		cfg.Page = web.Handler(web.ChaosNode)
 	}
-	h, err := server.Open(cfg)
-	if err != nil {
-		return explainOpen(err, cfg, "api, --peer or --admin")
+	err := daemon.Run(ctx, cfg, daemon.Hooks{
+		Uninitialized: func(n *server.Server) {
+			cfg.Log.Warn("this node knows no cluster yet, and waits for a member; if the cluster is new, create it with this command, once",
+				zap.String("command", hints("hearsay cluster init --admin "+dialAddress(n.AdminAddr()))))
+		},
+		Ready: func(n *server.Server) error {
+			id := n.Identity()
+			return printResult(cmd, nodeReady{id.Name, string(id.Node), id.Region, "http://" + n.APIAddr(), n.PeerAddr(), "http://" + n.AdminAddr()})
+		},
+	})
+	return explainPortInUse(err, "--api, --peer or --admin")
+}
+
+// explainPortInUse adds advice to err if it reports a port that is in use. flags names the flags that
+// choose the port.
+func explainPortInUse(err error, flags string) error {
+	if errors.Is(err, syscall.EADDRINUSE) {
+		return fmt.Errorf("%w; stop the program that uses the port, or choose another port with %s", err, flags)
 	}
-	if h.Status().ClusterID == "" {
-		cfg.Log.Warn("this node knows no cluster yet, and waits for a member; if the cluster is new, create it with this command, once",
-			zap.String("command", hints("hearsay cluster init --admin "+dialAddress(h.AdminAddr()))))
-	}
-	served := make(chan error, 1)
-	go func() {
-		served <- h.Serve(ctx)
-		stop() // do not wait for a failed node
-	}()
-	go func() {
-		select {
-		case <-h.Drained():
-			stop()
-		case <-ctx.Done():
-		}
-	}()
-	var printErr error
-	if err := await(ctx, h.Ready); err == nil {
-		id := h.Identity()
-		ready := nodeReady{id.Name, string(id.Node), id.Region, "http://" + h.APIAddr(), h.PeerAddr(), "http://" + h.AdminAddr()}
-		if printErr = printResult(cmd, ready); printErr != nil {
-			stop()
-		}
-	}
-	err = <-served
-	stop() // from here on, a signal ends the process at once
-	leaving, cancel := context.WithTimeout(context.Background(), leaveWait)
-	defer cancel()
-	return errors.Join(printErr, err, h.Leave(leaving))
+	return err
 }
 
 // dialAddress returns the address under which this machine reaches a listener.
@@ -177,16 +132,16 @@ func dialAddress(listener string) string {
 }
 
 // addNodeFlags adds the flags that 'hearsay node' and 'hearsay dev' share. The returned function
-// checks them, and completes cfg.
+// validates them and completes cfg.
 func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(*cobra.Command) error {
-	cmd.Flags().DurationVar(&cfg.Node.PropagationBound, "propagation-bound", time.Minute, "longest time for a write to reach all nodes; nodes report when it is exceeded")
+	cmd.Flags().DurationVar(&cfg.Node.PropagationBound, "propagation-bound", time.Minute, "time within which a write must reach all nodes; a node reports when it is exceeded")
 	cmd.Flags().StringSliceVar(&cfg.AllowHosts, "allow-host", nil, "host name that clients may use, such as kv.example.com; may be repeated. IP addresses, names without a dot, .local and .internal are always allowed")
 	cmd.Flags().BoolVar(&cfg.Insecure, "insecure", false, "allow other machines to reach the ports, without encryption or access control")
 	addProfileFlags(cmd, &cfg.Profile)
 	sync := addChoice(cmd, "sync", "", "when to sync writes to disk: always (before the acknowledgement) or interval. With interval, a crash may lose writes acknowledged local", "always", "interval")
-	interval := cmd.Flags().Duration("sync-interval", 100*time.Millisecond, "longest delay of a sync, with --sync=interval")
+	interval := cmd.Flags().Duration("sync-interval", 100*time.Millisecond, "maximum time between a write and its sync, with --sync interval")
 	format := addChoice(cmd, "log-format", "", "format of the log on standard error", "console", "json")
-	level := cmd.Flags().String("log-level", logLevel, "lowest level in the log: debug, info, warn or error")
+	level := cmd.Flags().String("log-level", logLevel, "lowest level to log: debug, info, warn or error")
 	return func(cmd *cobra.Command) error {
 		if bound := cfg.Node.PropagationBound; bound < node.MinPropagationBound {
 			return usageError("--propagation-bound is %v, want at least %v", bound, node.MinPropagationBound)
@@ -217,7 +172,7 @@ const (
 	maxClusterKey = 1 << 10
 )
 
-// readClusterKey ignores white space at the end. An empty path means no secret.
+// readClusterKey returns the secret in a file, without trailing white space. An empty path means no secret.
 func readClusterKey(path string) ([]byte, error) {
 	if path == "" {
 		return nil, nil
@@ -228,7 +183,7 @@ func readClusterKey(path string) ([]byte, error) {
 	}
 	key = bytes.TrimRight(key, " \t\r\n")
 	if len(key) < minClusterKey || len(key) > maxClusterKey {
-		return nil, usageError("--cluster-key: %s holds %d bytes, want %d to %d; 'openssl rand -base64 32' creates a secret", path, len(key), minClusterKey, maxClusterKey)
+		return nil, usageError("--cluster-key: %s has %d bytes, want %d to %d; 'openssl rand -base64 32' creates a secret", path, len(key), minClusterKey, maxClusterKey)
 	}
 	return key, nil
 }

@@ -13,29 +13,30 @@ import (
 
 	"hearsay/node/chaos"
 	"hearsay/node/fault"
+	"hearsay/node/nodetest"
 	"hearsay/node/server"
 	"hearsay/node/wan"
 )
 
-// chaosFlags let a node emulate faults and delays.
+// chaosFlags are the flags of 'hearsay node' for emulated faults and latency.
 type chaosFlags struct {
 	enabled bool
 	wan     string
 }
 
 func (f *chaosFlags) add(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&f.enabled, "chaos", false, "let 'hearsay chaos' inject faults into this node; never with real data")
-	cmd.Flags().StringVar(&f.wan, "wan", "none", "with --chaos, delays between regions: aws (measured medians), none, or a CSV file with from,to,rtt_ms and optionally mbit_s")
+	cmd.Flags().BoolVar(&f.enabled, "chaos", false, "let 'hearsay chaos' inject faults into this node; never use it with real data")
+	cmd.Flags().StringVar(&f.wan, "wan", "none", "with --chaos, latency between regions: aws (measured medians), none, or a CSV file with the columns from,to,rtt_ms and optionally mbit_s")
 }
 
-// run runs the node with emulated faults: first as the parent, which then starts the same command
-// again as its child.
+// run runs the node with emulated faults. The command runs twice: a parent process serves the fault API,
+// and starts the same command line as a child process that it can pause and kill.
 func (f *chaosFlags) run(cmd *cobra.Command, cfg server.Config) error {
 	switch {
 	case cfg.Name == "" || cfg.Admin == "":
-		return usageError("--chaos needs --name and --admin, by which faults find the node")
+		return usageError("--chaos needs --name and --admin, because faults select a node by its name and arrive at its admin port")
 	case cfg.DiskReserve == 0:
-		return usageError("--chaos needs a --disk-reserve above 0, by which the node notices a full disk")
+		return usageError("--chaos needs a --disk-reserve above 0, because otherwise the node would not notice a full disk")
 	}
 	matrix, err := readDelays(f.wan)
 	if err != nil {
@@ -47,7 +48,7 @@ func (f *chaosFlags) run(cmd *cobra.Command, cfg server.Config) error {
 		return runChaosParent(cmd, cfg, at)
 	}
 	machine := chaos.NewMachine(at, server.NewSystemClock())
-	network := newNetwork(matrix)
+	network := nodetest.NewNetwork(matrix)
 	cfg.ListenAdmin = child.ListenAdmin
 	cfg.Clock, cfg.Store.FS, cfg.Transport.WAN = machine.Clock(), machine.FS(), network
 	arrivals := &chaos.Arrivals{}
@@ -71,7 +72,7 @@ func runChaosParent(cmd *cobra.Command, cfg server.Config, at wan.Node) error {
 	context.AfterFunc(ctx, stop) // a second signal ends the process at once
 	admin, err := net.Listen("tcp", cfg.Admin)
 	if err != nil {
-		return explainOpen(fmt.Errorf("admin port: %w", err), cfg, "admin")
+		return explainPortInUse(fmt.Errorf("node %s: admin port: %w", cfg.Name, err), "--admin")
 	}
 	defer admin.Close()
 	p := chaos.Process{Node: at, Dir: cfg.Dir, Args: os.Args[1:], Admin: admin.Addr().String(), Log: cfg.Log}

@@ -14,7 +14,7 @@ import (
 )
 
 func TestNamespaceProfile(t *testing.T) {
-	t.Setenv("HEARSAY_API", startDev(t, 1, 1).nodes()[0].APIAddr())
+	t.Setenv("HEARSAY_API", startDev(t, 1, 1).Nodes()[0].APIAddr())
 	must(t, "kv", "namespace", "create", "notes")
 	for _, step := range [][2]string{
 		{"notes", "fast"},
@@ -45,8 +45,8 @@ type ageCase struct {
 // BenchmarkReadAges prints for how long HTTP clients get old answers under workers-kv. It takes two minutes.
 func BenchmarkReadAges(b *testing.B) {
 	flags := devTestFlags(3, 2, "aws", b.TempDir())
-	flags.cluster.node.Profile.Default = profile.WorkersKV
-	flags.cluster.node.Node.PropagationBound = time.Minute // the default
+	flags.cluster.Node.Profile.Default = profile.WorkersKV
+	flags.cluster.Node.Node.PropagationBound = time.Minute // the default
 	cfg, err := flags.config()
 	if err != nil {
 		b.Fatal(err)
@@ -55,7 +55,7 @@ func BenchmarkReadAges(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	defer c.close()
+	defer c.Close()
 
 	const virginia, tokyo, keys = 1, 4, 21
 	cases := []ageCase{
@@ -68,7 +68,7 @@ func BenchmarkReadAges(b *testing.B) {
 		{"Virginia lists a new key, at its other node", "up to 60 s", virginia, true, "/?prefix=KEY", "/?prefix=KEY", time.Minute},
 		{"Virginia had read the key, at its other node", "usually at once", virginia, false, "/KEY", "/KEY", time.Minute},
 	}
-	askBinding(b, "PUT", c.nodes()[0].APIAddr()+"/creates-the-namespace", "", "all")
+	askBinding(b, "PUT", c.Nodes()[0].APIAddr()+"/creates-the-namespace", "", "all")
 	ages := make([][keys]float64, len(cases))
 	var clients sync.WaitGroup
 	for i, row := range cases {
@@ -89,9 +89,9 @@ func BenchmarkReadAges(b *testing.B) {
 
 // measure reads key, writes it after delay, and returns how long after that write the last old read began.
 func (a ageCase) measure(b *testing.B, c *cluster, key string, delay time.Duration) (age time.Duration) {
-	writer := c.nodes()[0].APIAddr() + "/" + key
+	writer := c.Nodes()[0].APIAddr() + "/" + key
 	read := func(path string) string {
-		return askBinding(b, "GET", c.nodes()[a.node].APIAddr()+strings.Replace(path, "KEY", key, 1), "", "")
+		return askBinding(b, "GET", c.Nodes()[a.node].APIAddr()+strings.Replace(path, "KEY", key, 1), "", "")
 	}
 	if !a.absent {
 		askBinding(b, "PUT", writer, "old", "all")

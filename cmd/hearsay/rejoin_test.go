@@ -97,7 +97,7 @@ func TestRemovedProcessReturns(t *testing.T) {
 func TestRemovedNodeKeepsItsWrites(t *testing.T) {
 	data := t.TempDir()
 	c := startDevOn(t, data, 3, 1)
-	page, off := c.page.url(), c.nodes()[1]
+	page, off := c.URL(), c.Nodes()[1]
 	name, api, dir := off.Identity().Name, "http://"+off.APIAddr(), filepath.Join(data, off.Identity().Name)
 	must(t, "kv", "namespace", "create", "notes", "--api", page)
 	must(t, "kv", "key", "put", "shared", "old", "-n", "notes", "--api", page)
@@ -109,8 +109,8 @@ func TestRemovedNodeKeepsItsWrites(t *testing.T) {
 		key := fmt.Sprint("mine-", i)
 		must(t, "kv", "key", "put", key, "v", "-n", "notes", "--api", api)
 		must(t, "cluster", "forget", name, "--force", "--admin", page)
-		c.network.SetFaults(nil)
-		id = awaitRejoin(t, page+nodesPath+name, id)
+		c.Network().SetFaults(nil)
+		id = awaitRejoin(t, page+client.NodesPath+name, id)
 
 		folders, backups := archivedFolders(t, dir)
 		if len(folders) != 1 || len(backups) != i+1 {
@@ -121,7 +121,7 @@ func TestRemovedNodeKeepsItsWrites(t *testing.T) {
 		if out := must(t, "cluster", "status", "--admin", page); !strings.Contains(out, "cluster restore "+file+" --dry-run") {
 			t.Errorf("status = %q, want that it names %s", out, file)
 		}
-		if _, metrics := get(t, page+nodesPath+name+"/metrics"); !strings.Contains(metrics, fmt.Sprintf("hearsay_removed_node_backups %d\n", i+1)) {
+		if _, metrics := get(t, page+client.NodesPath+name+"/metrics"); !strings.Contains(metrics, fmt.Sprintf("hearsay_removed_node_backups %d\n", i+1)) {
 			t.Errorf("the metrics do not count %d backups", i+1)
 		}
 		var r restoreReport
@@ -146,22 +146,22 @@ func TestRemovedNodeKeepsItsWrites(t *testing.T) {
 func TestRemovedNodesReturnWithTheCluster(t *testing.T) {
 	data := t.TempDir()
 	c := startDevOn(t, data, 4, 1)
-	drained, forgotten := c.nodes()[1].Identity(), c.nodes()[3].Identity()
-	must(t, "cluster", "drain", drained.Name, "--admin", c.page.url())
-	if err := c.close(); err != nil {
+	drained, forgotten := c.Nodes()[1].Identity(), c.Nodes()[3].Identity()
+	must(t, "cluster", "drain", drained.Name, "--admin", c.URL())
+	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
 	c = startDevOn(t, data, 3, 1)
-	if now := c.nodes()[1].Identity(); now.Node == drained.Node || now.Name != drained.Name {
+	if now := c.Nodes()[1].Identity(); now.Node == drained.Node || now.Name != drained.Name {
 		t.Errorf("after the drain of %+v and a restart there is %+v, want a new node of that name", drained, now)
 	}
-	must(t, "cluster", "forget", forgotten.Name, "--force", "--admin", c.page.url())
-	if err := c.close(); err != nil {
+	must(t, "cluster", "forget", forgotten.Name, "--force", "--admin", c.URL())
+	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
 	c = startDevOn(t, data, 4, 1)
-	awaitRejoin(t, c.page.url()+nodesPath+forgotten.Name, forgotten.Node)
-	if got := members(t, c.page.url()); len(got) != 4 {
+	awaitRejoin(t, c.URL()+client.NodesPath+forgotten.Name, forgotten.Node)
+	if got := members(t, c.URL()); len(got) != 4 {
 		t.Errorf("members are %v, want 4", got)
 	}
 }

@@ -44,10 +44,10 @@ func (r *sessionClient) ask(t *testing.T, method, api, body, wait string) (statu
 func TestSessionRoamsOverACut(t *testing.T) {
 	c := startDev(t, 3, 1)
 	apis := map[string]string{}
-	for _, r := range c.endpoints().Regions {
+	for _, r := range c.Endpoints().Regions {
 		apis[r.Name] = r.Nodes[0].API
 	}
-	first, isolated := c.endpoints().Regions[0].Name, "eu-west"
+	first, isolated := c.Endpoints().Regions[0].Name, "eu-west"
 	must(t, "kv", "namespace", "create", "notes", "--api", apis[first])
 	var client sessionClient
 	if status, _ := client.ask(t, "PUT", apis[first], "0", "60"); status != "200 OK" {
@@ -60,7 +60,7 @@ func TestSessionRoamsOverACut(t *testing.T) {
 	}
 	for name := range apis {
 		if name != isolated {
-			must(t, "chaos", "cut", name, isolated, "--admin", c.page.url())
+			must(t, "chaos", "cut", name, isolated, "--admin", c.URL())
 		}
 	}
 	last := ""
@@ -98,7 +98,7 @@ func TestSessionRoamsOverACut(t *testing.T) {
 		behind <- hearsay(t, "kv", "key", "get", "news", "-n", "notes", "--bookmark", seen, "--wait", patience.String(), "--api", apis[isolated])
 	}()
 	client.ask(t, "GET", apis[isolated], "", "2.5") // nodes give up after 2 s by default
-	must(t, "chaos", "heal", "--admin", c.page.url())
+	must(t, "chaos", "heal", "--admin", c.URL())
 	if r := <-behind; r.stdout != "1" {
 		t.Errorf("kv key get --wait --bookmark at %s = %q, exit code %d, %s; want it to wait for the heal", isolated, r.stdout, r.code, r.stderr)
 	}

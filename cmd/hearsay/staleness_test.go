@@ -35,7 +35,7 @@ func readAt(t *testing.T, api string, header ...string) (status string, stale fl
 func clusterSeenBy(t *testing.T, c *cluster, name string) clusterStatus {
 	t.Helper()
 	var s clusterStatus
-	out := must(t, "cluster", "status", "--admin", c.page.url()+"/nodes/"+name, "-o", "json")
+	out := must(t, "cluster", "status", "--admin", c.URL()+"/nodes/"+name, "-o", "json")
 	if err := json.Unmarshal([]byte(out), &s); err != nil {
 		t.Fatalf("cluster status: %v: %s", err, out)
 	}
@@ -54,7 +54,7 @@ func (c clusterStatus) node(name string) nodeStatus {
 // eu-west receives nothing, but the others hear it.
 func TestStalenessOfARegionCutOff(t *testing.T) {
 	c := startDev(t, 3, 1)
-	e := c.endpoints()
+	e := c.Endpoints()
 	here, isolated := e.Regions[0].Nodes[0].API, ""
 	for _, r := range e.Regions {
 		if r.Name == "eu-west" {
@@ -70,7 +70,7 @@ func TestStalenessOfARegionCutOff(t *testing.T) {
 
 	for _, r := range e.Regions {
 		if r.Name != "eu-west" {
-			must(t, "chaos", "cut", r.Name, "eu-west", "--admin", c.page.url())
+			must(t, "chaos", "cut", r.Name, "eu-west", "--admin", c.URL())
 		}
 	}
 	cut := time.Now()
@@ -96,15 +96,15 @@ func TestStalenessOfARegionCutOff(t *testing.T) {
 	if s := clusterSeenBy(t, c, "us-east-1"); !s.ExceededSince.IsZero() || *s.node("eu-west-1").Staleness < 2 || len(s.Nodes) != 3 {
 		t.Errorf("the others see %+v, want the bound kept, and eu-west-1 stale", s)
 	}
-	if out := must(t, "cluster", "status", "--admin", c.page.url()+"/nodes/eu-west-1"); !strings.Contains(out, "writes exceed the bound of 2 s since 20") {
+	if out := must(t, "cluster", "status", "--admin", c.URL()+"/nodes/eu-west-1"); !strings.Contains(out, "writes exceed the bound of 2 s since 20") {
 		t.Errorf("cluster status = %s, want it to say that the bound is exceeded", out)
 	}
-	if _, metrics := get(t, c.page.url()+"/nodes/eu-west-1/metrics"); !strings.Contains(metrics, "\nhearsay_propagation_bound_exceeded 1\n") ||
+	if _, metrics := get(t, c.URL()+"/nodes/eu-west-1/metrics"); !strings.Contains(metrics, "\nhearsay_propagation_bound_exceeded 1\n") ||
 		!strings.Contains(metrics, "\nhearsay_staleness_seconds ") || !strings.Contains(metrics, `hearsay_events_total{event="propagation_bound_exceeded"} 1`) {
 		t.Errorf("metrics of the node cut off do not say that its bound is exceeded")
 	}
 
-	must(t, "chaos", "heal", "--admin", c.page.url())
+	must(t, "chaos", "heal", "--admin", c.URL())
 	if status, stale := readAt(t, isolated, "Hearsay-Max-Staleness", "2", "Hearsay-Wait", "60"); status != "200 OK" || stale > 2 {
 		t.Errorf("after heal: %s, %v s stale, want 200 OK and at most 2", status, stale)
 	}
@@ -115,10 +115,10 @@ func TestStalenessOfARegionCutOff(t *testing.T) {
 
 func TestClusterStatusAsksAnAdminPort(t *testing.T) {
 	c := startDev(t, 1, 1)
-	if out := must(t, "cluster", "status", "--admin", c.page.url()); !strings.Contains(out, "us-east-1  active  itself") || !strings.Contains(out, "within the bound of 2 s") {
+	if out := must(t, "cluster", "status", "--admin", c.URL()); !strings.Contains(out, "us-east-1  active  itself") || !strings.Contains(out, "within the bound of 2 s") {
 		t.Errorf("cluster status = %s, want us-east-1  active  itself, and the bound kept", out)
 	}
-	api := c.endpoints().Regions[0].Nodes[0].API
+	api := c.Endpoints().Regions[0].Nodes[0].API
 	if r := hearsay(t, "cluster", "status", "--admin", api); r.code != exitFailed || !strings.Contains(r.stderr, "set --admin to one") {
 		t.Errorf("cluster status at a client port: exit code %d, %q; want %d and advice", r.code, r.stderr, exitFailed)
 	}

@@ -13,7 +13,7 @@ import (
 func askProvenance(t *testing.T, c *cluster, key string) map[string]client.Provenance {
 	t.Helper()
 	var answer struct{ Nodes []client.Provenance }
-	out := must(t, "kv", "why", key, "-n", "notes", "--admin", c.page.url(), "-o", "json")
+	out := must(t, "kv", "why", key, "-n", "notes", "--admin", c.URL(), "-o", "json")
 	if err := json.Unmarshal([]byte(out), &answer); err != nil {
 		t.Fatalf("kv why: %v: %s", err, out)
 	}
@@ -26,7 +26,7 @@ func askProvenance(t *testing.T, c *cluster, key string) map[string]client.Prove
 
 func TestProvenance(t *testing.T) {
 	c := startDev(t, 2, 2)
-	e := c.endpoints()
+	e := c.Endpoints()
 	writer := e.Regions[0].Nodes[0]
 	must(t, "kv", "namespace", "create", "notes", "--api", writer.API)
 	must(t, "kv", "key", "put", "hello", "world", "-n", "notes", "--api", writer.API, "--request-id", "r1")
@@ -60,19 +60,19 @@ func TestProvenance(t *testing.T) {
 			t.Errorf("after a delete %s holds %+v, want that it replaced the write of %s", last.ID, n.Entry, writer.ID)
 		}
 	}
-	if out := must(t, "kv", "why", "hello", "-n", "notes", "--admin", c.page.url()); !strings.Contains(out, "REPLACED") || !strings.Contains(out, "4 nodes") {
+	if out := must(t, "kv", "why", "hello", "-n", "notes", "--admin", c.URL()); !strings.Contains(out, "REPLACED") || !strings.Contains(out, "4 nodes") {
 		t.Errorf("kv why = %s, want a table and a verdict", out)
 	}
 	must(t, "kv", "namespace", "profile", "notes", "--set", "adversarial", "--api", writer.API)
 	if !awaitTrue(func() bool {
-		return strings.Contains(must(t, "kv", "why", "hello", "-n", "notes", "--admin", c.page.url()), "the profile is adversarial")
+		return strings.Contains(must(t, "kv", "why", "hello", "-n", "notes", "--admin", c.URL()), "the profile is adversarial")
 	}) {
 		t.Error("kv why does not name the profile")
 	}
-	if out := must(t, "kv", "key", "get", "never", "-n", "notes", "--all-nodes", "--admin", c.page.url()); strings.Count(out, "nothing") != 4 || !strings.Contains(out, "All 4 nodes agree.") {
+	if out := must(t, "kv", "key", "get", "never", "-n", "notes", "--all-nodes", "--admin", c.URL()); strings.Count(out, "nothing") != 4 || !strings.Contains(out, "All 4 nodes agree.") {
 		t.Errorf("kv key get --all-nodes of no key = %s, want nothing at 4 nodes", out)
 	}
-	two := c.page.url() + "/nodes/" + writer.ID + "," + c.page.url() + "/nodes/nobody"
+	two := c.URL() + "/nodes/" + writer.ID + "," + c.URL() + "/nodes/nobody"
 	r := hearsay(t, "kv", "why", "hello", "-n", "notes", "--admin", two)
 	if r.code != exitNoAnswer || !strings.Contains(r.stdout, "Only 1 of 2 nodes responded") || !strings.Contains(r.stderr, "skipped: ") {
 		t.Errorf("kv why of two ports, one of them closed: exit code %d, %q and %q, want one node and the closed port", r.code, r.stdout, r.stderr)
@@ -80,7 +80,7 @@ func TestProvenance(t *testing.T) {
 	if r := hearsay(t, "kv", "why", "hello", "-n", "notes", "--admin", "http://127.0.0.1:1"); r.code != exitNoAnswer {
 		t.Errorf("kv why where nothing listens: exit code %d, want %d", r.code, exitNoAnswer)
 	}
-	if r := hearsay(t, "kv", "why", "hello", "-n", "nodes", "--admin", c.page.url()); r.code != exitNotFound || !strings.Contains(r.stderr, `"nodes"`) {
+	if r := hearsay(t, "kv", "why", "hello", "-n", "nodes", "--admin", c.URL()); r.code != exitNotFound || !strings.Contains(r.stderr, `"nodes"`) {
 		t.Errorf("kv why in a namespace that is not there: exit code %d, %q, want %d and its name", r.code, r.stderr, exitNotFound)
 	}
 	if r := hearsay(t, "kv", "why", "hello"); r.code != exitUsage {

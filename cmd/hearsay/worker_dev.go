@@ -19,9 +19,8 @@ import (
 
 	"hearsay/cmd/internal/worker"
 	"hearsay/cmd/internal/worker/hook"
+	"hearsay/node/nodetest"
 	"hearsay/node/profile"
-	"hearsay/node/server"
-	"hearsay/node/server/api"
 )
 
 // urlHintAfter is how long a command may run without a URL before the user is told about --upstream.
@@ -56,15 +55,15 @@ hearsay supports ` + hook.Supported + `.`,
   hearsay worker dev --profile adversarial -- npx wrangler dev --env staging
   hearsay worker dev --faults -- npx vite dev`,
 	}
-	f := workerDevFlags{devFlags: devFlags{nodesPerRegion: 1, cluster: clusterConfig{node: server.DefaultConfig()}}}
-	profiles := &f.cluster.node.Profile
+	f := workerDevFlags{devFlags: devFlags{cluster: nodetest.DefaultConfig()}}
+	profiles := &f.cluster.Node.Profile
 	profiles.Default = profile.WorkersKV
 	cmd.Flags().SetInterspersed(false) // later flags belong to the command
 	cmd.Flags().IntVar(&f.regions, "regions", 5, "number of regions")
 	cmd.Flags().IntVar(&f.port, "port", 8801, "port of the Worker in the first region; the others follow it (0: free ports)")
 	cmd.Flags().StringVar(&f.upstream, "upstream", "", "URL of the server that COMMAND starts (default the one that it prints)")
-	cmd.Flags().StringVar(&f.cluster.listen, "listen", "", "address of the web UI; the nodes' client ports follow it (default 127.0.0.1:8700, if that is free)")
-	cmd.Flags().StringVar(&f.cluster.dir, "data", "", "directory for the KV data (default a temporary one, removed at the end)")
+	cmd.Flags().StringVar(&f.cluster.Listen, "listen", "", "address of the web UI; the nodes' client ports follow it (default 127.0.0.1:8700, if that is free)")
+	cmd.Flags().StringVar(&f.cluster.Dir, "data", "", "directory for the KV data (default a temporary one, removed at the end)")
 	cmd.Flags().Var(&profiles.Default, "profile", "how stale reads are: fast, workers-kv or adversarial; 'hearsay kv namespace profile' explains and overrules it")
 	completeFlag(cmd, "profile", profileNames())
 	cmd.Flags().Var(&profiles.OwnWrites, "own-writes", "whether a region reads its own writes at once under workers-kv: promised or unpromised")
@@ -106,14 +105,14 @@ func (f *workerDevFlags) check() (*url.URL, error) {
 }
 
 func (f *workerDevFlags) run(ctx context.Context, cmd *cobra.Command, args []string) (err error) {
-	profiles := f.cluster.node.Profile
+	profiles := f.cluster.Node.Profile
 	if f.wan = "aws"; profiles.Default == profile.Fast {
 		f.wan = "none" // its writes wait for all regions
 	}
 	stderr := zapcore.Lock(zapcore.AddSync(cmd.ErrOrStderr()))
 	say := func(text string) { fmt.Fprintln(stderr, "[hearsay] "+hints(text)) }
-	f.cluster.listen, f.cluster.progress = cmp.Or(f.cluster.listen, freePageAddress()), newTicker(cmd)
-	f.cluster.node.Log = zap.New(zapcore.NewCore(zapcore.NewConsoleEncoder(zapcore.EncoderConfig{MessageKey: "message"}), stderr, zap.ErrorLevel))
+	f.cluster.Listen = cmp.Or(f.cluster.Listen, freePageAddress())
+	f.cluster.Node.Log = zap.New(zapcore.NewCore(zapcore.NewConsoleEncoder(zapcore.EncoderConfig{MessageKey: "message"}), stderr, zap.ErrorLevel))
 	cfg, configErr := f.config()
 	upstream, flagErr := f.check()
 	limits, limitErr := f.limits.get(cmd, profiles.Default)
@@ -128,15 +127,15 @@ func (f *workerDevFlags) run(ctx context.Context, cmd *cobra.Command, args []str
 		command.Env = append(command.Env, "FORCE_COLOR=1")
 	}
 
-	c, err := startCluster(ctx, cfg)
+	c, err := startDevCluster(ctx, cmd, cfg)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, context.Cause(c.ctx), c.close()) }()
-	if names := c.absent(); names != nil {
+	defer func() { err = errors.Join(err, c.Err(), c.Close()) }()
+	if names := c.Absent(); names != nil {
 		return usageError("--data also has the nodes %s; use the --regions of the last start, or another directory", strings.Join(names, ", "))
 	}
-	opt := worker.Options{Store: c.workerNodes(), Limits: limits, Report: worker.NewLog(say)}
+	opt := worker.Options{Store: worker.Nodes{Cluster: c}, Limits: limits, Report: worker.NewLog(say)}
 	if f.faults {
 		opt.Observe = worker.RandomFaults(f.faultRate, profiles.Seed)
 	}
@@ -156,11 +155,8 @@ func (f *workerDevFlags) run(ctx context.Context, cmd *cobra.Command, args []str
 }
 
 // serve prints the URLs once the server is ready, and returns when it, the cluster or ctx ends.
-func (f *workerDevFlags) serve(ctx context.Context, cmd *cobra.Command, c *cluster, g *worker.Gateway, s *worker.Server, say func(string)) error {
-	var regions []string
-	for _, r := range c.regions {
-		regions = append(regions, r.name)
-	}
+func (f *workerDevFlags) serve(ctx context.Context, cmd *cobra.Command, c *nodetest.Cluster, g *worker.Gateway, s *worker.Server, say func(string)) error {
+	regions := c.Regions()
 	fronts, err := worker.OpenFronts(regions, f.port, s.URL, g)
 	if errors.Is(err, worker.ErrPortInUse) && !cmd.Flags().Changed("port") {
 		fronts, err = worker.OpenFronts(regions, 0, s.URL, g)
@@ -173,7 +169,7 @@ func (f *workerDevFlags) serve(ctx context.Context, cmd *cobra.Command, c *clust
 	hint := time.AfterFunc(urlHintAfter, func() { say("The command is not ready yet. If it runs but prints no URL, name that with --upstream.") })
 	log, err := s.AwaitReady(ctx)
 	hint.Stop()
-	if err := cmp.Or(err, c.workerNodes().AwaitProfiles(ctx)); err != nil {
+	if err := cmp.Or(err, c.AwaitProfiles(ctx)); err != nil {
 		return err
 	}
 	if len(log.Namespaces) == 0 {
@@ -182,25 +178,16 @@ func (f *workerDevFlags) serve(ctx context.Context, cmd *cobra.Command, c *clust
 	for _, gap := range log.Gaps {
 		say(gap)
 	}
-	if err := printResult(cmd, workerEndpoints{fronts.Endpoints, c.nodes()[0].Profiles().Of(profile.Cluster).String(), log.Namespaces, c.page.url()}); err != nil {
+	if err := printResult(cmd, workerEndpoints{fronts.Endpoints, c.Nodes()[0].Profiles().Of(profile.Cluster).String(), log.Namespaces, c.URL()}); err != nil {
 		return err
 	}
 	select {
 	case <-ctx.Done():
-	case <-c.ctx.Done():
+	case <-c.Done():
 	case <-s.Exited():
 		return s.Err()
 	}
 	return nil
-}
-
-func (c *cluster) workerNodes() worker.Nodes {
-	return func() (all []api.Backend) {
-		for _, h := range c.nodes() {
-			all = append(all, h)
-		}
-		return all
-	}
 }
 
 // freePageAddress prefers the default of the other commands. 'hearsay dev' may have taken it.

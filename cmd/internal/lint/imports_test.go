@@ -95,6 +95,11 @@ var mayImport = map[string]importRule{
 		external: []string{lru, pebble, prometheus, zap},
 	},
 
+	"node/nodetest": {
+		internal: []string{"store", "node", "node/chaos", "node/client", "node/fault", "node/kv", "node/profile", "node/server", "node/server/api", "node/wan"},
+		external: []string{xsync},
+	},
+
 	"sim/consistency": {pure: true, internal: []string{"clock", "store"}, external: []string{hdr}},
 
 	"sim": {pure: true, internal: []string{"node/fault", "clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "node/profile", "sim/consistency"}},
@@ -135,7 +140,7 @@ var mayImport = map[string]importRule{
 
 	"cmd/internal/worker/hook": {},
 	"cmd/internal/worker": {
-		internal: []string{"cmd/internal/migrate", "cmd/internal/worker/hook", "clock", "store", "node", "node/kv", "node/profile", "node/server/api", "node/server/binding"},
+		internal: []string{"cmd/internal/migrate", "cmd/internal/worker/hook", "clock", "store", "node", "node/kv", "node/profile", "node/server/api", "node/server/binding", "node/nodetest", "node/server"},
 		external: []string{lru},
 	},
 	"cmd/internal/worker/suite": {
@@ -148,14 +153,15 @@ var mayImport = map[string]importRule{
 	"cmd/internal/experiment": {internal: []string{"sim", "sim/consistency", "sim/explain", "sim/explore", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/web"}},
 	"cmd/internal/calibrate":  {internal: []string{"cmd/internal/experiment", "node/wan", "sim", "sim/scenario"}},
 
-	"cmd/internal/bench": {external: []string{hdr}},
+	"cmd/internal/daemon": {internal: []string{"node/server"}, external: []string{memlimit, zap}},
+	"cmd/internal/bench":  {external: []string{hdr}},
 	"cmd/internal/live": {
 		internal: []string{"cmd/internal/bench", "clock", "store", "node", "node/profile", "node/bookmark", "node/chaos", "node/fault", "node/server/backup", "sim", "sim/scenario", "node/client"},
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {
-		internal: []string{"cmd/internal/calibrate", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server/api", "node/server/backup", "node/server", "node/internal/transport", "node/wan", "sim", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage", "node/client"},
-		external: []string{cobra, memlimit, pflag, zap},
+		internal: []string{"cmd/internal/calibrate", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server/backup", "node/server", "node/wan", "sim", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage", "node/client", "node/nodetest", "cmd/internal/daemon"},
+		external: []string{cobra, pflag, zap},
 	},
 	"cmd/internal/e2e": {}, // tests alone
 

@@ -3,7 +3,6 @@ package worker
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -11,7 +10,9 @@ import (
 
 	"hearsay/node"
 	"hearsay/node/kv"
+	"hearsay/node/nodetest"
 	"hearsay/node/profile"
+	"hearsay/node/server"
 	"hearsay/node/server/api"
 	"hearsay/node/server/binding"
 	"hearsay/store"
@@ -22,21 +23,18 @@ const (
 	settleWait = 10 * time.Second
 	// fastWait bounds the wait of a write for all regions under the profile fast. It runs out in a partition.
 	fastWait = time.Second
-	// A node hides no writes until it has heard from all regions. AwaitProfiles waits up to startWait for each
-	// node to be no staler than startStaleness.
-	startStaleness, startWait = 10 * time.Second, time.Minute
 	// seedBatch bounds the keys of one write of Seed.
 	seedBatch = 1000
 )
 
-// Nodes is a Store on a cluster that runs in this process. The function returns one node of each region, and the
-// first of them also serves the calls that have no region. All storage directories share the cluster's namespaces,
-// whose titles are the ids in the project's configuration.
-type Nodes func() []api.Backend
+// Nodes is a Store on a cluster that runs in this process and has one node in each region. The first node also
+// serves the calls that have no region. All storage directories share the cluster's namespaces, whose titles are the
+// ids in the project's configuration.
+type Nodes struct{ Cluster *nodetest.Cluster }
 
-func (n Nodes) of(r *Request) api.Backend {
-	all := n()
-	i := slices.IndexFunc(all, func(b api.Backend) bool { return r != nil && b.Identity().Region == r.Region })
+func (n Nodes) of(r *Request) *server.Server {
+	all := n.Cluster.Nodes()
+	i := slices.IndexFunc(all, func(s *server.Server) bool { return r != nil && s.Identity().Region == r.Region })
 	return all[max(i, 0)]
 }
 
@@ -65,7 +63,7 @@ func (n Nodes) Serve(w http.ResponseWriter, r *http.Request, c *Call) ([]Read, e
 			reads = append(reads, Read{Key: s.Key.Name, Shown: s.Shown, Newest: s.Held})
 		}
 	}
-	binding.New(unlimited{b, n}, api.Options{CreateNamespaces: true, StaleRead: hidden}).ServeHTTP(w, r)
+	binding.New(unlimited{b, n.Cluster}, api.Options{CreateNamespaces: true, StaleRead: hidden}).ServeHTTP(w, r)
 	if shown, err := store.ParseVersion(w.Header().Get(api.HeaderVersion)); err == nil && c.Op == Get && shown != versionOf(reads[0].Shown) {
 		// A write has arrived during the call.
 		arrived, err := entryAt(b, c.Namespace, c.Keys[0])
@@ -85,26 +83,26 @@ func (n Nodes) Serve(w http.ResponseWriter, r *http.Request, c *Call) ([]Read, e
 // unlimited is a node that leaves the limit of one write a second to the gateway. Under the profile fast, its
 // writes wait for all regions, so that no read is stale.
 type unlimited struct {
-	api.Backend
-	cluster Nodes
+	*server.Server
+	cluster *nodetest.Cluster
 }
 
 func (u unlimited) Write(ctx context.Context, ws []node.Write) ([]node.Reply, error) {
 	for i := range ws {
 		ws[i].MinInterval = 0
 	}
-	replies, err := u.Backend.Write(ctx, ws)
+	replies, err := u.Server.Write(ctx, ws)
 	if err == nil && u.Profiles().Of(ws[0].Key.Namespace) == profile.Fast && !strings.HasPrefix(ws[0].Key.Namespace, store.SystemPrefix) {
 		ctx, cancel := context.WithTimeout(ctx, fastWait)
 		defer cancel()
-		_ = u.cluster.awaitWritesOf(ctx, u.Backend) // in a partition, the write has still succeeded
+		_ = u.cluster.AwaitWritesOf(ctx, u.Server) // in a partition, the write has still succeeded
 	}
 	return replies, err
 }
 
 // Newest implements Store.
 func (n Nodes) Newest(c *Call, key string) (newest *store.Entry, err error) {
-	for _, b := range n() {
+	for _, b := range n.Cluster.Nodes() {
 		e, err := entryAt(b, c.Namespace, key)
 		if err != nil {
 			return nil, err
@@ -136,7 +134,7 @@ func entryAt(b api.Backend, namespace, key string) (*store.Entry, error) {
 
 // Seed implements Store.
 func (n Nodes) Seed(ctx context.Context, _, namespace string, ws []node.Write) error {
-	b := n()[0]
+	b := n.Cluster.Nodes()[0]
 	v := b.View()
 	ns, create, err := v.CreateNamespace(namespace)
 	v.Close()
@@ -165,56 +163,5 @@ func (n Nodes) Apply(ctx context.Context, a Action, _ string) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, settleWait)
 	defer cancel()
-	for _, b := range n() {
-		if err := n.awaitWritesOf(ctx, b); err != nil {
-			return err
-		}
-	}
-	for _, b := range n() {
-		if err := b.Profiles().Age(time.Minute); err != nil {
-			return fmt.Errorf("%s: %w", b.Identity().Name, err)
-		}
-	}
-	return nil
-}
-
-// awaitWritesOf returns when every node has all writes that b has now.
-func (n Nodes) awaitWritesOf(ctx context.Context, b api.Backend) error {
-	v := b.View()
-	held, now := v.ReadView.Vector, v.Now.Wall
-	v.Close()
-	return n.await(ctx, "lacks writes of "+b.Identity().Name, func(v *kv.View) bool {
-		// The vector answers sooner, but it drops the origins of earlier starts.
-		return v.ReadView.Vector.Covers(held) || v.ReadView.Resolved.Wall > now
-	})
-}
-
-// AwaitProfiles returns when the profiles of all nodes have taken effect.
-func (n Nodes) AwaitProfiles(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, startWait)
-	defer cancel()
-	return n.await(ctx, "has not heard from all regions", func(v *kv.View) bool {
-		stale, known := v.ReadView.Staleness(v.Now)
-		return v.ReadView.CaughtUp() && known && stale <= startStaleness
-	})
-}
-
-// await returns when each node has had a good view. Otherwise its error has the complaint about a node.
-func (n Nodes) await(ctx context.Context, complaint string, good func(*kv.View) bool) error {
-	for _, b := range n() {
-		for {
-			changed, v := b.ViewChanged(), b.View()
-			done := good(v)
-			v.Close()
-			if done {
-				break
-			}
-			select {
-			case <-changed:
-			case <-ctx.Done():
-				return fmt.Errorf("%s %s (see 'hearsay cluster status'): %w", b.Identity().Name, complaint, ctx.Err())
-			}
-		}
-	}
-	return nil
+	return n.Cluster.Settle(ctx)
 }

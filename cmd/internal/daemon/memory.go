@@ -1,4 +1,4 @@
-package main
+package daemon
 
 import (
 	"errors"
@@ -8,15 +8,15 @@ import (
 	"go.uber.org/zap"
 )
 
-// memoryShare is the part of a cgroup's memory limit that the Go runtime may use. The rest is for
+// memoryRatio is the fraction of a cgroup's memory limit that the Go runtime may use. The rest is for
 // socket buffers and the page cache.
-const memoryShare = 0.8
+const memoryRatio = 0.8
 
 // limitMemory makes the garbage collector work harder as the process nears the limit that provider
 // reports, instead of letting the heap double until the kernel kills the process. GOMEMLIMIT takes
 // precedence.
 func limitMemory(log *zap.Logger, provider memlimit.Provider) {
-	limit, err := memlimit.Set(memlimit.WithProvider(provider), memlimit.WithRatio(memoryShare))
+	limit, err := memlimit.Set(memlimit.WithProvider(provider), memlimit.WithRatio(memoryRatio))
 	switch {
 	case errors.Is(err, memlimit.ErrNoCgroup), errors.Is(err, memlimit.ErrCgroupsNotSupported):
 	case err != nil:

@@ -1,0 +1,91 @@
+// Package daemon runs one node as a long-lived process, for 'hearsay node'.
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
+
+	"hearsay/node/server"
+)
+
+const (
+	// leaveWait bounds the time that a stopping node spends on saying goodbye to its peers.
+	leaveWait = 10 * time.Second
+	readyPoll = 5 * time.Millisecond
+)
+
+// Hooks tell the caller how the start of a node goes. They are called again after each restart.
+type Hooks struct {
+	// Uninitialized is called if the node starts without knowing a cluster.
+	Uninitialized func(*server.Server)
+	// Ready is called once the node accepts writes. An error stops the node.
+	Ready func(*server.Server) error
+}
+
+// Run runs a node until ctx ends, the node is drained, or it fails. It restarts a node that has to rejoin
+// its cluster.
+func Run(ctx context.Context, cfg server.Config, hooks Hooks) error {
+	limitMemory(cfg.Log, memlimit.FromCgroup)
+	for {
+		err := runOnce(ctx, cfg, hooks)
+		if !server.MustRejoin(err) {
+			return err
+		}
+		if err := cfg.PrepareRejoin(err); err != nil {
+			return err
+		}
+	}
+}
+
+func runOnce(ctx context.Context, cfg server.Config, hooks Hooks) error {
+	n, err := server.Open(cfg)
+	if err != nil && cfg.Name != "" {
+		err = fmt.Errorf("node %s: %w", cfg.Name, err)
+	}
+	if err != nil {
+		return err
+	}
+	if n.Status().ClusterID == "" {
+		hooks.Uninitialized(n)
+	}
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	served := make(chan error, 1)
+	go func() {
+		served <- n.Serve(ctx)
+		stop() // a failed node will not become ready
+	}()
+	go func() {
+		select {
+		case <-n.Drained():
+			stop()
+		case <-ctx.Done():
+		}
+	}()
+	var hookErr error
+	if awaitReady(ctx, n) {
+		if hookErr = hooks.Ready(n); hookErr != nil {
+			stop()
+		}
+	}
+	err = <-served
+	leaving, cancel := context.WithTimeout(context.Background(), leaveWait)
+	defer cancel()
+	return errors.Join(hookErr, err, n.Leave(leaving))
+}
+
+// awaitReady reports whether n became ready before ctx ended.
+func awaitReady(ctx context.Context, n *server.Server) bool {
+	for tick := time.Tick(readyPoll); n.Ready() != nil; {
+		select {
+		case <-tick:
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return true
+}

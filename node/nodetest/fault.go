@@ -1,0 +1,67 @@
+package nodetest
+
+import (
+	"fmt"
+	"net/http"
+
+	"hearsay/node/chaos"
+	"hearsay/node/fault"
+	"hearsay/node/server"
+	"hearsay/node/wan"
+)
+
+// Isolate partitions a region or a node from all others, in both directions, until Heal. Clients can still
+// reach it. Isolate panics if there is no such node or region.
+func (c *Cluster) Isolate(name string) {
+	c.node(name)
+	if err := c.Inject(fault.Fault{ID: "isolate-" + name, Spec: fault.NetIsolate{}, On: []string{name}, For: chaos.MaxFor}); err != nil {
+		panic("nodetest: " + err.Error())
+	}
+}
+
+// Inject starts a fault, which lasts for its duration or until Heal. It returns an error if the fault is
+// invalid or not Supported.
+func (c *Cluster) Inject(f fault.Fault) error {
+	_, err := c.faults.Begin(f)
+	return err
+}
+
+// Heal ends all faults. Replication then resumes in the background; call Settle to wait for it.
+func (c *Cluster) Heal() { c.faults.Heal() }
+
+// Network returns the emulated network between the nodes.
+func (c *Cluster) Network() *wan.Network { return c.network }
+
+// Supported returns an error if f needs a separate process for each node.
+func Supported(f fault.Fault) error {
+	switch f.Spec.(type) {
+	case fault.ProcPause, fault.ProcWipe, fault.DiskFsyncFail, fault.MemberLeave:
+		return fmt.Errorf("%s: this cluster runs all nodes in one process; use the containers of deploy/compose.yaml, or 'hearsay node --chaos'", f.Spec.Kind().Name)
+	}
+	return nil
+}
+
+// enableFaults gives each node an emulated clock and disk, and adds the fault API to its admin port.
+func (c *Cluster) enableFaults(configs []server.Config) {
+	var names, regions []string
+	for _, cfg := range configs {
+		names, regions = append(names, cfg.Name), append(regions, cfg.Region)
+	}
+	c.faults = chaos.NewController(names, regions, Supported, c.applyFaults)
+	for i := range configs {
+		cfg := &configs[i]
+		m := chaos.NewMachine(wan.Node{Region: cfg.Region, Name: cfg.Name}, server.NewSystemClock())
+		c.machines = append(c.machines, m)
+		arrivals, port := &chaos.Arrivals{}, http.NewServeMux()
+		port.Handle(chaos.Path, c.faults)
+		port.Handle(chaos.ArrivalsPath, arrivals)
+		cfg.Clock, cfg.Store.FS, cfg.Chaos, cfg.Arrived = m.Clock(), m.FS(), port, arrivals.Add
+	}
+}
+
+func (c *Cluster) applyFaults(faults []fault.Fault) {
+	c.network.SetFaults(chaos.NetFaults(faults))
+	for _, m := range c.machines {
+		m.Apply(faults)
+	}
+}

@@ -1,0 +1,129 @@
+package nodetest
+
+import (
+	"fmt"
+	"net"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"hearsay/node/client"
+	"hearsay/node/profile"
+	"hearsay/node/server"
+	"hearsay/node/server/api"
+	"hearsay/node/wan"
+)
+
+const (
+	headerTimeout  = 10 * time.Second
+	maxHeaderBytes = 64 << 10
+	// maxShownConflicts is the number of lost updates that the web UI shows.
+	maxShownConflicts = 10
+)
+
+// A gateway is the one port through which a browser or an operator reaches the whole cluster.
+type gateway struct {
+	cluster  *Cluster
+	ui       http.Handler // nil for none
+	listener net.Listener
+	server   *http.Server
+
+	mu      sync.Mutex
+	nodes   []*server.Server // the incarnations that handler was built for
+	handler http.Handler
+}
+
+// openGateway reserves the port. Connections wait until serve is called.
+func openGateway(c *Cluster, addr string, ui http.Handler) (*gateway, error) {
+	listener, err := net.Listen("tcp", addr)
+	if err != nil {
+		return nil, fmt.Errorf("the web UI: %w", err)
+	}
+	g := &gateway{cluster: c, ui: ui, listener: listener}
+	g.server = &http.Server{Handler: g, ReadHeaderTimeout: headerTimeout, MaxHeaderBytes: maxHeaderBytes}
+	return g, nil
+}
+
+func (g *gateway) serve() {
+	go func() { _ = g.server.Serve(g.listener) }() // it returns only after close
+}
+
+// close does not wait for pending requests.
+func (g *gateway) close() {
+	_ = g.server.Close()
+	_ = g.listener.Close() // in case serve was not called
+}
+
+func (g *gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	g.mu.Lock()
+	if nodes := g.cluster.Nodes(); !slices.Equal(nodes, g.nodes) { // a node has restarted
+		g.nodes, g.handler = nodes, g.routes(nodes)
+	}
+	handler := g.handler
+	g.mu.Unlock()
+	handler.ServeHTTP(w, r)
+}
+
+func (g *gateway) routes(nodes []*server.Server) http.Handler {
+	c, mux := g.cluster, http.NewServeMux()
+	if g.ui != nil {
+		mux.Handle("/", g.ui)
+	}
+	mux.HandleFunc("GET "+client.EndpointsPath, c.serveState)
+	mux.HandleFunc("GET /v1/lost", c.serveConflicts)
+	mux.HandleFunc("POST /v1/put", c.servePut)
+	for _, n := range nodes {
+		prefix := client.NodesPath + n.Identity().Name
+		mux.Handle(prefix+"/", http.StripPrefix(prefix, adminPort(n)))
+	}
+	mux.Handle("/admin/v1/", nodes[0].AdminHandler())
+	// Other sites in the same browser must not read or change anything here.
+	return nodes[0].Gateway(http.NewCrossOriginProtection().Handler(mux))
+}
+
+// adminPort returns the admin port of n. A crashed node reports no status, because the status would be
+// from before the crash.
+func adminPort(n *server.Server) http.Handler {
+	port := n.AdminHandler()
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == client.StatusPath && n.Alive() != nil {
+			writeJSON(w, http.StatusServiceUnavailable, map[string]string{"error": n.Identity().Name + " is down because of an injected fault"})
+			return
+		}
+		port.ServeHTTP(w, r)
+	})
+}
+
+func writeJSON(w http.ResponseWriter, status int, body any) {
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	api.WriteJSON(w, status, body)
+}
+
+// A state is everything that the web UI needs to draw the cluster.
+type state struct {
+	client.Endpoints
+	Statuses map[string]client.Status `json:"statuses"` // by node name
+	Links    []wan.Link               `json:"links"`
+	Absent   []string                 `json:"absent"`
+	Profile  string                   `json:"profile"`
+}
+
+func (c *Cluster) serveState(w http.ResponseWriter, _ *http.Request) {
+	nodes := c.Nodes()
+	s := state{c.Endpoints(), make(map[string]client.Status), c.network.Links(), c.Absent(), nodes[0].Profiles().Of(profile.Cluster).String()}
+	for _, n := range nodes {
+		s.Statuses[n.Identity().Name] = n.Status()
+	}
+	writeJSON(w, http.StatusOK, s)
+}
+
+// serveConflicts responds with the latest lost updates, oldest first.
+func (c *Cluster) serveConflicts(w http.ResponseWriter, _ *http.Request) {
+	var lists []client.Conflicts
+	for _, n := range c.Nodes() {
+		lists = append(lists, client.Conflicts{Node: n.Identity().Name, Conflicts: n.Conflicts()})
+	}
+	all := client.MergeConflicts(lists)
+	writeJSON(w, http.StatusOK, map[string]any{"conflicts": all[max(0, len(all)-maxShownConflicts):]})
+}

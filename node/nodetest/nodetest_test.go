@@ -1,0 +1,68 @@
+package nodetest
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"hearsay/node/client"
+	"hearsay/node/fault"
+	"hearsay/node/profile"
+)
+
+func TestSettleNamesTheNodeThatIsBehind(t *testing.T) {
+	c := NewCluster(t)
+	c.Isolate("eu-west")
+	if _, err := c.Client("us-east").Put(t.Context(), "notes", "k", nil); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	defer cancel()
+	if err := c.Settle(ctx); err == nil || !strings.Contains(err.Error(), "eu-west-1 lacks writes of us-east-1") {
+		t.Errorf("Settle in a partition: %v, want an error that names both nodes", err)
+	}
+}
+
+func TestSettleExpiresCachedReads(t *testing.T) {
+	c, ctx := NewCluster(t, Profile(profile.WorkersKV)), t.Context()
+	us, eu := c.Client("us-east"), c.Client("eu-west")
+	if _, err := eu.Get(ctx, "notes", "k"); !errors.Is(err, client.ErrNotFound) {
+		t.Fatalf("first Get: %v, want ErrNotFound", err)
+	}
+	us.Level = client.All
+	if _, err := us.Put(ctx, "notes", "k", []byte("v")); err != nil {
+		t.Fatal(err)
+	}
+	if e, err := eu.Get(ctx, "notes", "k"); !errors.Is(err, client.ErrNotFound) || !e.Hidden {
+		t.Errorf("Get before Settle = %+v, %v; want the cached ErrNotFound", e, err)
+	}
+	if err := c.Settle(ctx); err != nil {
+		t.Fatal(err)
+	}
+	if e, err := eu.Get(ctx, "notes", "k"); string(e.Value) != "v" {
+		t.Errorf("Get after Settle = %q, %v; want v", e.Value, err)
+	}
+}
+
+func TestSettleWaitsForACrashedNode(t *testing.T) {
+	c, ctx := NewCluster(t), t.Context()
+	crashed := c.Nodes()[1]
+	if err := c.Inject(fault.Fault{Spec: fault.ProcCrash{}, On: []string{"eu-west"}, For: time.Hour}); err != nil {
+		t.Fatal(err)
+	}
+	for tick := time.Tick(pollInterval); crashed.Alive() == nil; {
+		<-tick
+	}
+	if _, err := c.Client("us-east").Put(ctx, "notes", "k", []byte("v")); err != nil {
+		t.Fatal(err)
+	}
+	c.Heal()
+	if err := c.Settle(ctx); err != nil {
+		t.Fatal(err)
+	}
+	if e, err := c.Client("eu-west").Get(ctx, "notes", "k"); string(e.Value) != "v" {
+		t.Errorf("Get at the restarted node = %q, %v; want v", e.Value, err)
+	}
+}

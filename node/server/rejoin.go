@@ -1,0 +1,29 @@
+package server
+
+import (
+	"errors"
+
+	"go.uber.org/zap"
+
+	"hearsay/node"
+)
+
+// PrepareRejoin prepares the next start of a node that stopped with cause, for which MustRejoin is true.
+// If the node was removed from its cluster, PrepareRejoin archives its data and changes c so that the
+// node joins as a new member.
+func (c *Config) PrepareRejoin(cause error) error {
+	if !errors.Is(cause, node.ErrRemoved) {
+		return nil
+	}
+	archive, err := ArchiveData(c.Dir)
+	if err != nil {
+		return err
+	}
+	c.Node.Bootstrap, c.Node.InitialMembers = false, nil
+	c.Log.Warn("the node restarts as a new member; its old data has been archived", zap.String("dir", archive.Folder))
+	if archive.Backup != "" {
+		c.Log.Warn("writes that no other node had are in a backup file; inspect it with 'hearsay cluster restore FILE --dry-run'",
+			zap.String("file", archive.Backup), zap.Int("keys", archive.Keys))
+	}
+	return nil
+}
