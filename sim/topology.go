@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"hearsay/node/wan/latency"
 	"hearsay/store"
 )
 
@@ -45,16 +46,9 @@ type Losses struct {
 // regionNames are the default regions: of AWS, and far apart.
 var regionNames = [...]string{"us-east", "eu-central", "ap-northeast", "us-west", "sa-east"}
 
-// oneWayDelay is half the median round trip between two regions over the year to May 2025, in
-// microseconds (cloudping.co). The diagonal is half that between two zones of one region (IBM's
-// published matrix).
-var oneWayDelay = [len(regionNames)][len(regionNames)]int64{
-	{380, 46535, 74690, 32135, 57605},
-	{46305, 380, 113540, 71165, 101975},
-	{74575, 113815, 380, 49230, 128685},
-	{31985, 71300, 49025, 380, 87215},
-	{57695, 102430, 129025, 87525, 380},
-}
+// zoneDelay is half the round trip between two zones of one region, according to IBM's published
+// matrix.
+const zoneDelay = 380 * time.Microsecond
 
 // cloudJitter is the jitter of cloud networks. Up to the 99th percentile it is that of the worst
 // tenth of Azure's pairs of regions in 2026, beyond that of AWS in 2013.
@@ -75,7 +69,10 @@ func defaultNetwork(regions int) *Network {
 	n := &Network{Paths: make([][]Path, regions)}
 	for from := range n.Paths {
 		for to := range regions {
-			least := time.Duration(oneWayDelay[from][to]) * time.Microsecond
+			least := zoneDelay
+			if rtt, ok := latency.RTT(regionNames[from], regionNames[to]); ok {
+				least = rtt / 2
+			}
 			n.Paths[from] = append(n.Paths[from], Path{least, cloudJitter})
 		}
 	}

@@ -5,17 +5,17 @@ import (
 	"time"
 )
 
-// A Fault changes what the nodes From send to the nodes To. Both have names of
-// regions and nodes. An empty side stands for all nodes that the other side
-// does not name.
+// A Fault is a rule for the traffic that the nodes in From send to the nodes in To. Both contain
+// names of regions and nodes. An empty side stands for all nodes that the other side does not name.
+// Package chaos builds these rules from the faults of package fault.
 type Fault struct {
-	ID       string // for Link.CutBy
+	ID       string // reported in Link.CutBy
 	From, To []string
 	Cut      bool          // nothing arrives
-	Delay    time.Duration // longer, give or take Jitter
+	Delay    time.Duration // extra delay, which varies by up to Jitter in each direction
 	Jitter   time.Duration
-	Loss     float64 // share of packets from 0 to 1; a stream sends them again
-	Rate     int64   // bytes a second for all of it together, 0 for no limit
+	Loss     float64 // probability that a packet is lost; a stream retransmits it
+	Rate     int64   // bytes per second for all affected traffic together, or 0 for no limit
 }
 
 func (f *Fault) affects(from, to Node) bool {
@@ -34,11 +34,11 @@ func names(list []string, n Node) bool {
 	return slices.Contains(list, n.Region) || n.Name != "" && slices.Contains(list, n.Name)
 }
 
-// faults is immutable, but for its queues.
+// faults is one version of the list of rules. Only its queues change.
 type faults struct {
 	list     []Fault
 	queues   []queue       // one for each fault
-	replaced chan struct{} // closed when other faults apply
+	replaced chan struct{} // closed when SetFaults replaces this version
 }
 
 // SetFaults replaces all faults.
@@ -56,7 +56,7 @@ func (f *faults) cut(from, to Node) bool {
 	return slices.ContainsFunc(f.list, func(x Fault) bool { return x.Cut && x.affects(from, to) })
 }
 
-// remaining returns how long a message still travels, unless the path is cut.
+// remaining returns how much longer a message is in flight, and whether its path is cut.
 func (f *faults) remaining(from, to Node, a Arrival) (d time.Duration, cut bool) {
 	d = a.Path
 	if slices.ContainsFunc(f.list, func(x Fault) bool { return x.affects(from, to) }) {
@@ -68,19 +68,18 @@ func (f *faults) remaining(from, to Node, a Arrival) (d time.Duration, cut bool)
 // IsCut reports whether a fault cuts the path.
 func (n *Network) IsCut(from, to Node) bool { return n.faults.Load().cut(from, to) }
 
-// A stream sends a lost packet again after minResend, and waits twice as long
-// each time (RFC 6298, with the minimum of Linux).
+// A stream retransmits a lost packet after minResend, and doubles the wait after each further loss
+// (RFC 6298, with Linux's minimum).
 const (
 	minResend = 200 * time.Millisecond
 	maxResend = 3 * time.Second
 	maxTries  = 8
 )
 
-// maxPacketDelay is that of a single packet. A longer queue drops it.
+// maxPacketDelay is the longest delay of a datagram. One that would take longer is dropped.
 const maxPacketDelay = 5 * time.Second
 
-// PacketDelay returns how long a single packet travels that is sent now, or false
-// if it is lost.
+// PacketDelay returns how long a datagram takes if it is sent now, or false if it is lost.
 func (n *Network) PacketDelay(from, to Node, bytes int) (d time.Duration, arrives bool) {
 	f := n.faults.Load()
 	for _, x := range f.list {
@@ -102,7 +101,7 @@ func (n *Network) faultDelay(f *faults, from, to Node, bytes int) (d time.Durati
 	return max(d, 0)
 }
 
-// resendDelay returns how long a stream takes to send lost packets again.
+// resendDelay returns how long a stream takes to retransmit the packets that faults drop.
 func (n *Network) resendDelay(f *faults, from, to Node) (d time.Duration) {
 	for _, x := range f.list {
 		for try := 0; try < maxTries && x.affects(from, to) && n.draw() < x.Loss; try++ {
@@ -112,7 +111,7 @@ func (n *Network) resendDelay(f *faults, from, to Node) (d time.Duration) {
 	return d
 }
 
-// draw returns a number from 0 to 1, without 1.
+// draw returns a random number in [0, 1).
 func (n *Network) draw() float64 {
 	return float64(n.rand("wan fault", 0, n.draws.Add(1))>>11) / (1 << 53)
 }

@@ -1,12 +1,11 @@
-// Package wan emulates the wide-area network between regions for nodes of one
-// process: delays, bandwidth, and cuts.
+// Package wan emulates a wide-area network for real nodes: the delay and the bandwidth between regions,
+// and network faults. It is not a public API.
 //
-// It moves no bytes. Package transport asks it how long each packet travels.
+// The package carries no traffic. The transport asks a [Network] how long each message takes, and holds
+// the message back for that long.
 package wan
 
 import (
-	"bytes"
-	_ "embed" // aws.csv
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -15,21 +14,20 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"hearsay/node/wan/latency"
 )
 
-// Bounds of a matrix.
+// The limits of a Matrix.
 const (
 	MaxRegions = 64
 	MaxRTT     = time.Minute
-	MaxMbit    = 100_000 // a second
+	MaxMbit    = 100_000 // per second
 	maxName    = 64      // bytes
 )
 
-//go:embed aws.csv
-var aws []byte
-
-// A Matrix holds the round trip and bandwidth of each direction between two
-// regions. It is immutable.
+// A Matrix has the round-trip time and the bandwidth of each direction between two regions. It is
+// immutable. The zero Matrix has no regions, so it adds no delays.
 type Matrix struct {
 	regions []string
 	rows    map[pair]row
@@ -37,27 +35,29 @@ type Matrix struct {
 
 type row struct {
 	rtt  time.Duration
-	rate int64 // bytes a second, 0 for no limit
+	rate int64 // bytes per second, or 0 for no limit
 }
 
 // A pair is a direction between two regions.
 type pair struct{ from, to string }
 
-// AWS returns measured medians between twelve regions; see README.md.
+// AWS returns the round trips of package latency, without limits on bandwidth.
 func AWS() Matrix {
-	m, err := parseMatrix("aws.csv", bytes.NewReader(aws))
-	if err != nil {
-		panic(err)
+	m := Matrix{regions: latency.Regions(), rows: make(map[pair]row)}
+	for _, from := range m.regions {
+		for _, to := range m.regions {
+			if rtt, ok := latency.RTT(from, to); ok {
+				m.rows[pair{from, to}] = row{rtt: rtt}
+			}
+		}
 	}
 	return m
 }
 
-// Load reads a matrix from a CSV file. Its header is from,to,rtt_ms or
-// from,to,rtt_ms,mbit_s.
+// Load reads a matrix from a CSV file with the header from,to,rtt_ms or from,to,rtt_ms,mbit_s.
 //
-// Each ordered pair of regions has a row. One row is enough for a pair that is
-// equal both ways. An empty mbit_s is no limit. Lines that begin with # are
-// ignored.
+// Every pair of regions needs a row. If only one direction has a row, it applies to both. An empty
+// mbit_s means no limit, and lines that begin with # are ignored.
 func Load(path string) (Matrix, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -67,18 +67,18 @@ func Load(path string) (Matrix, error) {
 	return parseMatrix(path, f)
 }
 
-// Regions returns the regions in the order of their first rows. A cluster of n
-// regions takes the first n.
+// Regions returns the regions in the order in which they first appear. A cluster of n regions uses
+// the first n.
 func (m Matrix) Regions() []string { return slices.Clone(m.regions) }
 
-// RTT returns the measured round trip.
+// RTT returns the round-trip time, or false if the matrix has no such pair.
 func (m Matrix) RTT(from, to string) (time.Duration, bool) {
 	r, ok := m.rows[pair{from, to}]
 	return r.rtt, ok
 }
 
 func parseMatrix(name string, r io.Reader) (Matrix, error) {
-	rows := csv.NewReader(r) // it wants as many fields in each row as the header has
+	rows := csv.NewReader(r) // it requires each row to have as many fields as the header
 	rows.Comment = '#'
 	m := Matrix{rows: make(map[pair]row)}
 	for header := true; ; header = false {
@@ -109,7 +109,7 @@ func parseMatrix(name string, r io.Reader) (Matrix, error) {
 func (m *Matrix) add(fields []string) error {
 	p := pair{fields[0], fields[1]}
 	if p.from == p.to {
-		return fmt.Errorf("from %q to itself: remove the row, delays are between regions", p.from)
+		return fmt.Errorf("from %q to itself: remove this row, because delays only apply between regions", p.from)
 	}
 	if _, ok := m.rows[p]; ok {
 		return fmt.Errorf("duplicate row from %q to %q", p.from, p.to)
@@ -122,13 +122,13 @@ func (m *Matrix) add(fields []string) error {
 	if len(fields) > 3 && fields[3] != "" {
 		mbit, err := strconv.ParseFloat(fields[3], 64)
 		if err != nil || !(mbit >= 0.01 && mbit <= MaxMbit) {
-			return fmt.Errorf("mbit_s is %q: give megabits a second from 0.01 to %d, or nothing for no limit", fields[3], MaxMbit)
+			return fmt.Errorf("mbit_s is %q: give megabits per second from 0.01 to %d, or leave it empty for no limit", fields[3], MaxMbit)
 		}
 		r.rate = int64(mbit * 1e6 / 8)
 	}
 	for _, region := range []string{p.from, p.to} {
 		if region == "" || len(region) > maxName {
-			return fmt.Errorf("a region's name has 1 to %d bytes, not %d", maxName, len(region))
+			return fmt.Errorf("a region's name must have 1 to %d bytes, not %d", maxName, len(region))
 		}
 		if slices.Contains(m.regions, region) {
 			continue

@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// A Network emulates the paths between nodes: their delays by region, and
+// A Network emulates the paths between nodes, with the delays between their regions and the active
 // faults. It is safe for concurrent use.
 type Network struct {
 	rand   func(purpose string, a, b uint64) uint64
-	paths  map[pair]*path // fixed at New
+	paths  map[pair]*path // never changes after New
 	faults atomic.Pointer[faults]
-	draws  atomic.Uint64 // made for faults
+	draws  atomic.Uint64 // counts the random draws for faults
 
 	mu    sync.Mutex
 	nodes map[string]Node // by address
@@ -30,15 +30,15 @@ type path struct {
 	packets atomic.Uint64
 }
 
-// A queue sends packets one after the other.
+// A queue transmits one packet at a time at a fixed rate.
 type queue struct {
-	rate int64 // bytes a second, 0 for no limit
+	rate int64 // bytes per second, or 0 for no limit
 
 	mu        sync.Mutex
 	busyUntil time.Time
 }
 
-// add returns when the packet has left.
+// add queues a packet and returns the time until it has been transmitted.
 func (q *queue) add(now time.Time, bytes int) time.Duration {
 	if q.rate == 0 {
 		return 0
@@ -52,8 +52,8 @@ func (q *queue) add(now time.Time, bytes int) time.Duration {
 	return q.busyUntil.Sub(now)
 }
 
-// New returns a network without faults. The jitter of a direction's n-th packet
-// is rand("wan jitter", direction, n).
+// New returns a network without faults. The jitter of the nth packet in a direction is drawn by
+// rand("wan jitter", direction, n).
 func New(m Matrix, rand func(purpose string, a, b uint64) uint64) *Network {
 	n := &Network{rand: rand, paths: make(map[pair]*path, len(m.rows)), nodes: make(map[string]Node)}
 	n.SetFaults(nil)
@@ -64,15 +64,15 @@ func New(m Matrix, rand func(purpose string, a, b uint64) uint64) *Network {
 	return n
 }
 
-// Add says which node listens at addr, an IP address with a port, as the other
-// nodes write it.
+// Add registers the node that listens at addr, which is the IP address and port that other nodes
+// dial.
 func (n *Network) Add(addr string, node Node) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.nodes[addr] = node
 }
 
-// NodeAt returns the node that Add named for addr.
+// NodeAt returns the node that was registered for addr.
 func (n *Network) NodeAt(addr string) (Node, bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -80,7 +80,7 @@ func (n *Network) NodeAt(addr string) (Node, bool) {
 	return node, ok
 }
 
-// regions returns those of all addresses, sorted.
+// regions returns the sorted regions of all registered nodes.
 func (n *Network) regions() []string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -92,16 +92,17 @@ func (n *Network) regions() []string {
 	return slices.Compact(regions)
 }
 
-// An Arrival is when a message arrives. It counts the delay of faults while one
-// strikes the path, so that it does not outlast them.
+// An Arrival says when a message arrives: Path after Sent, plus Faults for as long as a fault
+// affects the path. The two delays are separate so that the delay of a fault does not outlast the
+// fault.
 type Arrival struct {
 	Sent         time.Time
 	Path, Faults time.Duration
 }
 
-// Send returns when a message arrives that enters a stream now. Its path takes half
-// the round trip, jitter and the queue: nothing within a region, and from or to an
-// unknown one. Faults also take the time to send lost packets again.
+// Send returns the arrival of a message that is written to a stream now. The path adds half the
+// round trip, jitter and queueing, but only between two different regions of the matrix. Faults add
+// their own delay and the time for retransmissions.
 func (n *Network) Send(from, to Node, bytes int) Arrival {
 	f := n.faults.Load()
 	return Arrival{time.Now(), n.pathDelay(from, to, bytes), n.faultDelay(f, from, to, bytes) + n.resendDelay(f, from, to)}
@@ -119,10 +120,10 @@ func (n *Network) pathDelay(from, to Node, bytes int) time.Duration {
 type Link struct {
 	From, To string
 	Delay    time.Duration // one way, without jitter and faults
-	CutBy    []string      // ids of the faults that cut it for all nodes of both regions
+	CutBy    []string      // IDs of the faults that cut the link for all nodes of both regions
 }
 
-// Links returns all directions between regions with an address, sorted.
+// Links returns all directions between the regions of the registered nodes, sorted.
 func (n *Network) Links() []Link {
 	regions := n.regions()
 	var links []Link
@@ -146,13 +147,14 @@ func (n *Network) Links() []Link {
 	return links
 }
 
-// Arrived reports whether Await would not wait.
+// Arrived reports whether Await would return immediately.
 func (n *Network) Arrived(from, to Node, a Arrival) bool {
 	d, cut := n.faults.Load().remaining(from, to, a)
 	return d <= 0 && !cut
 }
 
-// Await returns nil at a, or the cause of ctx's end. A cut holds the message up.
+// Await waits until the message has arrived and its path is not cut. If ctx ends first, it returns
+// the cause.
 func (n *Network) Await(ctx context.Context, from, to Node, a Arrival) error {
 	for {
 		f := n.faults.Load()

@@ -8,7 +8,7 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
-	"hearsay/node/wan"
+	"hearsay/node/wan/latency"
 	"hearsay/sim"
 )
 
@@ -154,16 +154,15 @@ func (r *reader) between(s *networkSpec, regions []region) func(from, to region)
 		inflation:      float64(r.number(s.Geo.Inflation, thousandths, 0, 0, 10_000)) / 1000,
 		minDelay:       r.duration(s.Geo.Floor, 0), jitter: r.jitter(s.Jitter), factors: inflationFactors(),
 	}
-	aws := wan.AWS()
 	return func(from, to region) sim.Path {
 		if p, ok := matrix[[2]string{from.code, to.code}]; ok {
 			return p.path()
 		}
 		switch {
 		case preset == "wan/aws":
-			rtt, known := aws.RTT(from.code, to.code)
+			rtt, known := latency.RTT(from.code, to.code)
 			if !known {
-				r.fail(from.node, "wan/aws has no delay between %s and %s; its regions are %s", from.code, to.code, strings.Join(aws.Regions(), ", "))
+				r.fail(from.node, "wan/aws has no delay between %s and %s; its regions are %s", from.code, to.code, strings.Join(latency.Regions(), ", "))
 			}
 			return sim.Path{Least: rtt / 2, Jitter: g.jitter}
 		case preset == "wan/aws-2013":

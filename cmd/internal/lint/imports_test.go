@@ -67,9 +67,10 @@ var mayImport = map[string]importRule{
 	"node":    {pure: true, internal: []string{"clock", "store", "gossip", "gossip/membership", "gossip/lease", "gossip/bootcheck"}},
 	"node/kv": {pure: true, internal: []string{"clock", "store", "node", "node/profile"}},
 
-	"node/fault":    {pure: true},
-	"node/profile":  {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "node"}},
-	"node/bookmark": {pure: true, internal: []string{"store", "store/msgpack"}},
+	"node/fault":       {pure: true},
+	"node/wan/latency": {pure: true},
+	"node/profile":     {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "node"}},
+	"node/bookmark":    {pure: true, internal: []string{"store", "store/msgpack"}},
 
 	"node/client": {internal: []string{"store", "node", "node/kv"}},
 
@@ -82,7 +83,7 @@ var mayImport = map[string]importRule{
 	"node/server/admin":       {internal: []string{"node/client"}, external: []string{prometheus}},
 
 	// These use sockets, files and the clock.
-	"node/wan":           {},
+	"node/wan":           {internal: []string{"node/wan/latency"}},
 	"node/chaos":         {internal: []string{"clock", "node", "node/fault", "node/wan"}, external: []string{pebble, zap}},
 	"node/server/record": {internal: []string{"clock", "store", "store/memstore", "store/pebblestore", "gossip", "gossip/membership", "node"}},
 	"node/internal/transport": {
@@ -102,7 +103,7 @@ var mayImport = map[string]importRule{
 
 	"sim/consistency": {pure: true, internal: []string{"clock", "store"}, external: []string{hdr}},
 
-	"sim": {pure: true, internal: []string{"node/fault", "clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "node/profile", "sim/consistency"}},
+	"sim": {pure: true, internal: []string{"node/fault", "node/wan/latency", "clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "node/profile", "sim/consistency"}},
 
 	// What runs the nodes and what judges the run know nothing of each other.
 	"sim/engine":    {pure: true, internal: []string{"node/fault", "clock", "store", "store/memstore", "gossip", "gossip/bootcheck", "gossip/membership", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "sim"}},
@@ -113,7 +114,7 @@ var mayImport = map[string]importRule{
 	"sim/internal/pbs": {pure: true, internal: []string{"clock", "store", "sim", "sim/consistency"}},
 
 	"sim/scenario": {
-		internal: []string{"node/fault", "clock", "store", "node", "node/profile", "node/wan", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/pbs"},
+		internal: []string{"node/fault", "clock", "store", "node", "node/profile", "node/wan/latency", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/pbs"},
 		external: []string{yaml},
 	},
 
