@@ -1,4 +1,6 @@
-# The whole build, for machines that have only Docker: docker build --file deploy/Dockerfile --tag hearsay .
+# Builds hearsay from source, for machines that have only Docker:
+#
+#   docker build --file deploy/Dockerfile --tag hearsay .
 ARG GO_IMAGE=golang:1.26
 FROM ${GO_IMAGE} AS build
 WORKDIR /src
@@ -8,7 +10,7 @@ RUN ["go", "build", "-trimpath", "-o", "/hearsay", "./cmd/hearsay"]
 
 FROM scratch
 COPY --from=build /hearsay /hearsay
-# This fails for a binary that needs libraries.
+# Fail the build if the binary is not statically linked, because this image has no libraries.
 RUN ["/hearsay", "version"]
 VOLUME /data
 EXPOSE 8701/tcp 8702/tcp 8702/udp 8703/tcp

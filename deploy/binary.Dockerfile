@@ -1,7 +1,7 @@
-# The binary of 'make build' alone. The build context is bin/.
+# An image that contains only the binary from 'make build'. The build context is bin/.
 FROM scratch
 COPY hearsay /hearsay
-# This fails for a binary that needs libraries.
+# Fail the build if the binary is not statically linked, because this image has no libraries.
 RUN ["/hearsay", "version"]
 VOLUME /data
 EXPOSE 8701/tcp 8702/tcp 8702/udp 8703/tcp

@@ -1,10 +1,12 @@
-# Three regions of two nodes, with the delays of the real world and with emulated faults.
-# 'make cluster' builds the image and starts them. Nothing is encrypted: this is for experiments.
+# Three regions of two nodes, with the network delays between AWS regions. 'make cluster' builds the image
+# and starts them. Use this only for experiments, because fault injection is enabled and nothing is encrypted.
 #
-#   clients       127.0.0.1:8711 to 8716 for each node; 8701 to 8703 for each region (load balancer)
-#   admin ports   127.0.0.1:8721 to 8726
+#   client ports    127.0.0.1:8711 to 8716, one for each node
+#   admin ports     127.0.0.1:8721 to 8726
+#   load balancer   127.0.0.1:8701 to 8703, one for each region
 #
-# With --profile large there are five regions of three nodes. The other nine have 8731 to 8739, and 8741 to 8749.
+# With --profile large there are five regions of three nodes. The nine additional nodes have the client
+# ports 8731 to 8739 and the admin ports 8741 to 8749.
 x-node: &node
   image: hearsay
   environment:
@@ -13,12 +15,13 @@ x-node: &node
     HEARSAY_API: 0.0.0.0:8701
     HEARSAY_PEER: 0.0.0.0:8702
     HEARSAY_ADMIN: 0.0.0.0:8703
-    # 'cluster init' creates a cluster only if all six respond and none knows one. The nodes of the large profile only join.
+    # 'cluster init' creates a cluster only if these six nodes respond and none of them belongs to a cluster.
+    # The additional nodes of the large profile join it afterwards.
     HEARSAY_JOIN: us-east-1:8702,us-east-2:8702,eu-west-1:8702,eu-west-2:8702,ap-northeast-1:8702,ap-northeast-2:8702
     HEARSAY_INSECURE: "true"
     HEARSAY_CHAOS: "true"
     HEARSAY_WAN: aws
-    HEARSAY_SHUTDOWN_DELAY: 5s # the proxy needs up to 2 s to notice
+    HEARSAY_SHUTDOWN_DELAY: 5s # the load balancer needs up to 2 s to notice that a node is stopping
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
@@ -38,8 +41,8 @@ x-large: &large
   profiles: [large]
 
 services:
-  # This service creates the cluster and exits. It records that on its own volume, so a later start does
-  # nothing, whichever of the nodes' volumes have been lost.
+  # This service creates the cluster and exits. It leaves a marker on its own volume, so it never creates
+  # a second cluster, even if the volumes of all nodes have been lost.
   init:
     image: hearsay
     command: [cluster, init, "--admin=us-east-1:8703", --wait=2m, --marker=/data/initialized]
@@ -80,7 +83,7 @@ services:
     ports: ["127.0.0.1:8716:8701", "127.0.0.1:8726:8703"]
     volumes: ["ap-northeast-2:/data"]
 
-  # With --profile large.
+  # These nodes start only with --profile large.
   us-east-3:
     <<: *large
     command: [node, --region=us-east, --name=us-east-3]
@@ -127,7 +130,7 @@ services:
     ports: ["127.0.0.1:8739:8701", "127.0.0.1:8749:8703"]
     volumes: ["ap-south-3:/data"]
 
-  # It passes requests to the nodes of a region that are ready.
+  # The load balancer sends each request to a ready node of the port's region.
   proxy:
     image: ${PROXY_IMAGE:-haproxy:3.2}
     profiles: [proxy]
