@@ -25,6 +25,8 @@ type File struct {
 	// Notes are warnings.
 	Notes []*Error
 	spec  fileSpec
+	// declared has all variants of the file, even if a caller has narrowed Variants to those it wants to run.
+	declared []Variant
 }
 
 // Seeds are Count consecutive seeds.
@@ -118,6 +120,7 @@ func (r *reader) file(body ast.Node, source string) *File {
 	r.choice(field(body, "scenario"), "v1")
 	s := decode[fileSpec](r, body, strict)
 	f := &File{Name: r.text(s.Name), Doc: strings.TrimSpace(r.text(s.Doc)), Text: source, Variants: r.combinations(s.Vary), spec: s}
+	f.declared = slices.Clone(f.Variants)
 	f.Seeds = Seeds{uint64(r.number(s.Seeds.From, whole, 1, 0, 1<<62)), uint64(r.number(s.Seeds.Count, whole, 1, 1, maxSeeds))}
 	if f.Name == "" {
 		r.fail(body, "a scenario needs a name")
@@ -166,7 +169,7 @@ func (f *File) CaseWith(values map[string]string, seed uint64) (*Case, error) {
 }
 
 func (f *File) read(v Variant, seed uint64) (*Case, []*Error, error) {
-	r := &reader{seed: seed, variant: v, variants: f.Variants}
+	r := &reader{seed: seed, variant: v, variants: f.declared}
 	c := r.compile(&f.spec)
 	if r.err != nil {
 		return nil, nil, r.err

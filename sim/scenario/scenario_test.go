@@ -46,6 +46,15 @@ func firstCase(t *testing.T, text string) *scenario.Case {
 	return c
 }
 
+// The flag --variant narrows Variants. Conditions on the other variants must remain valid.
+func TestNarrowedVariants(t *testing.T) {
+	f := parse(t, small+"vary: {token: [none, rw]}\nworkload: {session: {token: \"${token}\"}}\nassert: [{always: causal, when: {token: rw}}]\n")
+	f.Variants = f.Variants[:1]
+	if _, err := f.Case(f.Variants[0], 1); err != nil {
+		t.Error(err)
+	}
+}
+
 // An error has its line and column, and a suggestion if possible.
 func TestErrors(t *testing.T) {
 	for _, tt := range []struct{ name, text, want string }{
