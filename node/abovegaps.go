@@ -8,8 +8,10 @@ import (
 	"hearsay/store"
 )
 
-// A node logs the writes that it holds above a gap in their origin's log. If their writer is removed, the
-// node reports them, so that they count.
+// A node can receive a write before earlier writes of the same origin, which
+// leaves a gap in its copy of that origin's log. It still logs a row for the
+// write. If the writer is later removed from the cluster, the node reports
+// these rows, so that the removal keeps the writes instead of discarding them.
 
 // Log implements gossip.Replica.
 func (r replica) Log(origin store.Origin, row store.Row) {
@@ -19,7 +21,9 @@ func (r replica) Log(origin store.Origin, row store.Row) {
 	r.n.step.logged = append(r.n.step.logged, store.LogRow{Origin: origin, Row: row})
 }
 
-// logEntry logs e under its own number. It came with the row of another write, or in a snapshot.
+// logEntry logs a row for e in the log of e's own origin, if the engine needs
+// one. It is for entries that arrived without such a row, either in a snapshot
+// or with the row of an older write to the same key.
 func (r replica) logEntry(e *store.Entry, result outcome) {
 	if result != mergeIncomplete && r.n.engine.NeedsOwnRow(e) {
 		r.Log(e.Version.Origin, store.Row{Seq: e.Seq, Key: e.Key, Timestamp: e.Version.Timestamp})

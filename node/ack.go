@@ -7,28 +7,32 @@ import (
 	"time"
 )
 
-// An Ack is a write level: it says which nodes must have synced a write before it is acknowledged. A write
-// asks for a level, and its Reply has the level that it reached, which is AckLocal, AckRegion or AckAll.
-// These three are ordered from the weakest to the strongest.
+// An Ack is a write level, which specifies the nodes that must have synced a
+// write before it is acknowledged. A Write requests a level, and its Reply
+// reports the level that was reached: AckLocal, AckRegion or AckAll. These
+// three are ordered from the weakest to the strongest.
 type Ack uint8
 
 const (
-	// AckPreferRegion is the default level. The write waits for its region like AckRegion, but if the
-	// region does not confirm it, it is acknowledged AckLocal instead of failing.
+	// AckPreferRegion is the default level. The write waits for its region as
+	// with AckRegion, but if the region does not confirm it in time, it is
+	// acknowledged at AckLocal instead of failing.
 	AckPreferRegion Ack = iota
-	// AckLocal requires only this node. With Config.SyncInterval the write may not be synced yet.
+	// AckLocal requires only this node. If Config.SyncInterval is set, the write
+	// may be acknowledged before it is synced.
 	AckLocal
-	// AckRegion requires each node of the writer's region that holds a lease, and a majority of the
-	// region's grantors (see gossip/lease).
+	// AckRegion requires every node in the writer's region that holds a lease,
+	// and a majority of the region's grantors (see gossip/lease).
 	AckRegion
 	// AckAll requires every member of the cluster.
 	AckAll
 )
 
-// AckNames returns the names of all levels, in their order. The first one is the default.
+// AckNames returns the names of all levels, indexed by Ack. The first is the
+// default.
 func AckNames() []string { return []string{"prefer-region", "local", "region", "all"} }
 
-// ParseAck returns the level with that name, and whether there is one.
+// ParseAck returns the level with the given name, and false if there is none.
 func ParseAck(name string) (Ack, bool) {
 	i := slices.Index(AckNames(), name)
 	return Ack(max(i, 0)), i >= 0
@@ -36,27 +40,31 @@ func ParseAck(name string) (Ack, bool) {
 
 func (a Ack) String() string { return AckNames()[a] }
 
-// An UnconfirmedError is the error of a write that did not reach the level that it required. Unlike a
-// refused write it is stored and replicated, so it may still take effect everywhere.
+// An UnconfirmedError reports that a write did not reach its required level.
+// Unlike a rejected write, the write is stored and replicated, so it may still
+// take effect everywhere.
 type UnconfirmedError struct{ Required, Reached Ack }
 
 func (e *UnconfirmedError) Error() string {
-	return fmt.Sprintf("node: the write reached the level %v instead of %v, and may still take effect", e.Reached, e.Required)
+	return fmt.Sprintf("node: the write reached level %v instead of %v, and may still take effect", e.Reached, e.Required)
 }
 
-// A pendingReply waits for other nodes.
+// A pendingReply is the reply to a write that is waiting for confirmation from
+// other nodes.
 type pendingReply struct {
 	reply Reply
 	want  Ack
-	due   time.Duration // Reading.Mono at which it stops waiting
+	due   time.Duration // deadline, as a Reading.Mono
 }
 
-// pendingReplies wait for the region, or for all members.
+// pendingReplies has the replies that wait for the region, and those that wait
+// for all members.
 type pendingReplies struct{ region, all []pendingReply }
 
-// nextDue returns when the first reply is due, or limit if that is earlier.
-func (w *pendingReplies) nextDue(limit time.Duration) time.Duration {
-	for _, list := range [...][]pendingReply{w.region, w.all} {
+// nextDue returns the earliest deadline of any reply, or limit if that is
+// earlier.
+func (p *pendingReplies) nextDue(limit time.Duration) time.Duration {
+	for _, list := range [...][]pendingReply{p.region, p.all} {
 		for i := range list {
 			limit = min(limit, list[i].due)
 		}
@@ -64,10 +72,11 @@ func (w *pendingReplies) nextDue(limit time.Duration) time.Duration {
 	return limit
 }
 
-// scheduleReply replies to a write in this step, or once enough nodes have it.
+// scheduleReply sends r in this step if the write's level is AckLocal.
+// Otherwise it queues r until enough nodes have confirmed the write.
 func (n *Node) scheduleReply(r Reply, of Write) {
 	if of.Ack == AckLocal {
-		n.step.mustSync = n.step.mustSync || n.cfg.SyncInterval == 0 && n.unsynced.any // a retry may have found a peer's entry
+		n.step.mustSync = n.step.mustSync || n.cfg.SyncInterval == 0 && n.unsynced.any // a retry may have matched an unsynced entry from a peer
 		r.Ack = AckLocal
 		n.reply(r)
 		return
@@ -82,9 +91,9 @@ func (n *Node) scheduleReply(r Reply, of Write) {
 	}
 }
 
-// ackTimeout returns how long w waits for other nodes.
+// ackTimeout returns how long w waits for confirmation from other nodes.
 func (n *Node) ackTimeout(w Write) time.Duration {
-	forRegion := 2 * n.cfg.Gossip.Lease.Lease // a new set of lease holders usually confirms a write by then
+	forRegion := 2 * n.cfg.Gossip.Lease.Lease // long enough for the lease of a failed node to expire
 	switch {
 	case w.Ack == AckAll:
 		return min(cmp.Or(w.AckTimeout, n.cfg.PropagationBound), n.cfg.PropagationBound)
@@ -93,11 +102,13 @@ func (n *Node) ackTimeout(w Write) time.Duration {
 	case n.engine.Lease().Valid(n.step.now):
 		return forRegion
 	}
-	// A node without a lease is probably partitioned, and its clients should not wait in vain.
+	// A node without a lease is probably partitioned, so waiting would only delay
+	// the client.
 	return 0
 }
 
-// acknowledge sends the replies that have waited long enough.
+// acknowledge sends the pending replies whose writes are confirmed or have
+// timed out.
 func (n *Node) acknowledge() {
 	if len(n.pendingReplies.region) > 0 {
 		n.pendingReplies.region = n.sendReplies(n.pendingReplies.region, n.heldByRegion(), AckRegion)
@@ -107,40 +118,43 @@ func (n *Node) acknowledge() {
 	}
 }
 
-// sendReplies acknowledges the writes up to number through as ack, and ends the wait of those that are
-// due. It returns the others.
+// sendReplies acknowledges, at level ack, the writes in list whose sequence
+// numbers are at most through. Writes that have timed out are finished at the
+// level they have reached. It returns the replies that are still pending.
 func (n *Node) sendReplies(list []pendingReply, through uint64, ack Ack) []pendingReply {
-	return slices.DeleteFunc(list, func(w pendingReply) bool {
+	return slices.DeleteFunc(list, func(p pendingReply) bool {
 		switch {
-		case w.reply.Version.Origin != n.own.origin: // peers confirm only the writes of this node's present log
-			n.finishWrite(w, AckLocal)
-		case w.reply.Seq <= through:
-			n.finishWrite(w, ack)
-		case w.due > n.step.now.Mono:
+		case p.reply.Version.Origin != n.own.origin: // peers confirm only the current incarnation's writes
+			n.finishWrite(p, AckLocal)
+		case p.reply.Seq <= through:
+			n.finishWrite(p, ack)
+		case p.due > n.step.now.Mono:
 			return false
-		case w.reply.Seq <= n.heldByRegion():
-			n.finishWrite(w, AckRegion)
+		case p.reply.Seq <= n.heldByRegion():
+			n.finishWrite(p, AckRegion)
 		default:
-			n.finishWrite(w, AckLocal)
+			n.finishWrite(p, AckLocal)
 		}
 		return true
 	})
 }
 
-// finishWrite replies to a write that has reached a level, which may be weaker than the one it asked for.
-func (n *Node) finishWrite(w pendingReply, reached Ack) {
-	w.reply.Ack = reached
+// finishWrite replies to a write with the level that it reached, which may be
+// weaker than the requested one.
+func (n *Node) finishWrite(p pendingReply, reached Ack) {
+	p.reply.Ack = reached
 	switch {
-	case reached < w.want:
-		w.reply.Err = &UnconfirmedError{Required: w.want, Reached: reached}
-		n.observe(WriteUnconfirmed{Ticket: w.reply.Ticket, Version: w.reply.Version, Required: w.want})
+	case reached < p.want:
+		p.reply.Err = &UnconfirmedError{Required: p.want, Reached: reached}
+		n.observe(WriteUnconfirmed{Ticket: p.reply.Ticket, Version: p.reply.Version, Required: p.want})
 	case reached == AckLocal:
-		n.observe(WriteDowngraded{Ticket: w.reply.Ticket, Version: w.reply.Version})
+		n.observe(WriteDowngraded{Ticket: p.reply.Ticket, Version: p.reply.Version})
 	}
-	n.reply(w.reply)
+	n.reply(p.reply)
 }
 
-// heldByRegion returns up to which number the region has synced this node's writes.
+// heldByRegion returns the sequence number up to which the region has synced
+// this node's writes.
 func (n *Node) heldByRegion() uint64 {
 	if c := n.engine.Confirmed(); c.Origin == n.own.origin {
 		return c.Seq

@@ -11,44 +11,56 @@ import (
 	"hearsay/store"
 )
 
-// Config is what makes one node differ from another. Start from DefaultConfig.
+// Config is the configuration of a node. Start from DefaultConfig, and set ID,
+// Region and Rand.
 type Config struct {
 	ID     store.NodeID
 	Region string
-	// Name is a label for people. A node that joins under the name of a silent member of its region
-	// replaces it. A node without a name replaces none.
+	// Name is an optional human-readable label. A node that joins with the name
+	// of an unresponsive member of its region replaces that member. A node
+	// without a name never replaces a member.
 	Name string
-	// MaxSkew bounds how far apart any two machines' clocks are. An entry with a timestamp further ahead
-	// waits.
+	// MaxSkew is the maximum difference between the clocks of any two machines.
+	// An entry whose timestamp is further ahead of the local clock is not applied
+	// until the clock catches up. It must be positive. The default is 500ms.
 	MaxSkew time.Duration
-	// PropagationBound is how long after its acknowledgement anywhere a write should be readable here.
-	// The node reports when it cannot promise that.
+	// PropagationBound is the time within which a write that was acknowledged
+	// anywhere should be readable on this node. The node emits
+	// PropagationBoundExceeded when it cannot guarantee that. It must be at least
+	// MinPropagationBound. The default is one minute.
 	PropagationBound time.Duration
-	// KeepSuperseded is how long the chunks of a superseded large value stay, for replicas that still
-	// fetch them. Reads of a view that shows the value end sooner.
+	// KeepSuperseded is how long the chunks of an overwritten large value are
+	// kept for peers that are still fetching them. Reads of the old value must
+	// finish within this time. It must be positive. The default is 10 minutes.
 	KeepSuperseded time.Duration
-	// SyncInterval is how long a commit may stay unsynced while no client waits for it, 0 for not at
-	// all, at most MaxSyncInterval. A crash then takes back the last writes that were acknowledged
-	// `local`, and nothing else.
+	// SyncInterval is how long a commit may remain unsynced if no client is
+	// waiting for the sync. A crash then loses the most recent writes that were
+	// acknowledged at AckLocal, and nothing else. It must not exceed
+	// MaxSyncInterval. The default is 0, which syncs every write before its
+	// reply.
 	SyncInterval time.Duration
 	Gossip       gossip.Config
-	// Bootstrap makes the node create a cluster in its first step, unless its store knows one. It asks no
-	// other node first, so it is only for clusters whose nodes are all started by one program, such as
-	// tests and 'hearsay dev'. Operators create a cluster with an InitRequest.
+	// Bootstrap makes the node create a cluster in its first step, unless its
+	// store already belongs to one. The node does not consult its peers first, so
+	// this is safe only if a single program starts all nodes, as in tests and
+	// 'hearsay dev'. Operators create a cluster with an InitRequest.
 	Bootstrap bool
-	// InitialMembers are the nodes that bootstrap together, this node among them, sorted. Each of them has
-	// the same list. Nil is this node alone.
+	// InitialMembers lists the nodes that bootstrap together, including this one,
+	// sorted by ID. All of them must be given the same list. If it is nil, the
+	// node bootstraps alone.
 	InitialMembers []membership.Member
-	// Rand is the only source of chance; see gossip.Rand.
+	// Rand is the node's only source of randomness; see gossip.Rand.
 	Rand gossip.Rand
-	// Observe receives the node's events in order. It must not block; nil is allowed.
+	// Observe, if not nil, is called with each of the node's events, in order. It
+	// must not block.
 	Observe func(Event)
-	// Arrived receives each entry that came from a peer and won its key, in order. It must not block;
-	// nil is allowed.
+	// Arrived, if not nil, is called in order for each entry from a peer that
+	// becomes the current version of its key. It must not block.
 	Arrived func(Arrival)
 }
 
-// NewInitialMembers returns peers as InitialMembers. They give no timestamps at or below since.
+// NewInitialMembers converts peers into a value for Config.InitialMembers. The
+// members will issue only timestamps above since.
 func NewInitialMembers(peers []gossip.Peer, since clock.Timestamp) []membership.Member {
 	members := make([]membership.Member, len(peers))
 	for i, p := range peers {
@@ -58,12 +70,13 @@ func NewInitialMembers(peers []gossip.Peer, since clock.Timestamp) []membership.
 	return members
 }
 
-// DefaultConfig returns a config that lacks only ID, Region and Rand.
+// DefaultConfig returns the default configuration. The caller must set ID,
+// Region and Rand.
 func DefaultConfig() Config {
 	return Config{MaxSkew: 500 * time.Millisecond, PropagationBound: time.Minute, KeepSuperseded: 10 * time.Minute, Gossip: gossip.DefaultConfig()}
 }
 
-// Validate returns an error that names the first bound out of its range.
+// Validate returns an error that names the first setting that is out of range.
 func (c Config) Validate() error {
 	switch {
 	case c.MaxSkew <= 0:

@@ -6,92 +6,97 @@ import (
 	"hearsay/store"
 )
 
-// MaxLostUpdates bounds the lost updates that a node lists.
+// MaxLostUpdates is the number of recent lost updates that a node remembers.
 const MaxLostUpdates = 1024
 
-// conflicts are the updates that a node has seen lose. Its next writes to these keys say that they
-// know of them.
+// conflicts records the lost updates that this node has seen. The losing
+// versions go into the causal context of the node's later writes to the same
+// keys, so that they are not reported as lost a second time.
 type conflicts struct {
-	list     []UpdateLost // oldest first; its elements never change
+	list     []UpdateLost // oldest first; read views share it, so elements are immutable
 	pairs    map[versionPair]struct{}
-	contexts map[store.Key]keyConflicts // of the keys in list
-	// forgotten has the updates that may have lost here before the last start, or before the list
-	// dropped them.
+	contexts map[store.Key]keyConflicts // for the keys in list
+	// forgotten covers the losing versions that are no longer in list, because
+	// they were evicted or were seen before the last restart.
 	forgotten store.CausalContext
 }
 
 type versionPair struct{ loser, winner store.Version }
 
-// keyConflicts are the losers of one key.
+// keyConflicts summarizes the lost updates of one key.
 type keyConflicts struct {
 	context store.CausalContext
-	pairs   int // in the list
+	pairs   int // number of the key's elements in conflicts.list
 }
 
-// record notes that loser lost to winner here. It returns the event if the winner's client had not seen
-// the loser, and it was not reported before.
-func (l *conflicts) record(loser, winner *store.Entry) (UpdateLost, bool) {
+// record notes that winner superseded loser on this node. It returns an event
+// and true if this is a new lost update, that is, if the winner's writer had
+// not seen the loser and the pair has not been reported yet.
+func (c *conflicts) record(loser, winner *store.Entry) (UpdateLost, bool) {
 	saw, sure := winner.Saw(loser.Version)
-	if _, old := l.pairs[versionPair{loser.Version, winner.Version}]; saw || old {
+	if _, old := c.pairs[versionPair{loser.Version, winner.Version}]; saw || old {
 		return UpdateLost{}, false
 	}
-	return l.add(loser, winner, sure), true
+	return c.add(loser, winner, sure), true
 }
 
-// add lists a lost update that is not listed yet.
-func (l *conflicts) add(loser, winner *store.Entry, sure bool) UpdateLost {
-	if len(l.list) == MaxLostUpdates {
-		l.drop(l.list[0])
-		l.list = l.list[1:]
+// add appends a new lost update to the list, evicting the oldest if it is full.
+func (c *conflicts) add(loser, winner *store.Entry, sure bool) UpdateLost {
+	if len(c.list) == MaxLostUpdates {
+		c.drop(c.list[0])
+		c.list = c.list[1:]
 	}
 	e := UpdateLost{Key: loser.Key, Loser: loser.Version, Winner: winner.Version, Uncertain: !sure,
 		LoserExcerpt: ExcerptOf(loser), WinnerExcerpt: ExcerptOf(winner)}
-	l.list = append(l.list, e)
-	l.pairs[versionPair{e.Loser, e.Winner}] = struct{}{}
-	k := l.contexts[e.Key]
-	l.contexts[e.Key] = keyConflicts{k.context.WithEntry(loser), k.pairs + 1}
+	c.list = append(c.list, e)
+	c.pairs[versionPair{e.Loser, e.Winner}] = struct{}{}
+	k := c.contexts[e.Key]
+	c.contexts[e.Key] = keyConflicts{k.context.WithEntry(loser), k.pairs + 1}
 	return e
 }
 
-func (l *conflicts) drop(e UpdateLost) {
-	delete(l.pairs, versionPair{e.Loser, e.Winner})
-	k := l.contexts[e.Key]
+func (c *conflicts) drop(e UpdateLost) {
+	delete(c.pairs, versionPair{e.Loser, e.Winner})
+	k := c.contexts[e.Key]
 	if k.pairs--; k.pairs > 0 {
-		l.contexts[e.Key] = k
+		c.contexts[e.Key] = k
 		return
 	}
-	delete(l.contexts, e.Key)
-	l.forgotten = l.forgotten.Merge(k.context.Summarized())
+	delete(c.contexts, e.Key)
+	c.forgotten = c.forgotten.Merge(k.context.Summarized())
 }
 
-// lostUpdates returns the list, which the receiver may keep.
-func (l *conflicts) lostUpdates() []UpdateLost { return l.list[:len(l.list):len(l.list)] }
+// lostUpdates returns the list. The caller may keep it but must not modify it.
+func (c *conflicts) lostUpdates() []UpdateLost { return c.list[:len(c.list):len(c.list)] }
 
-// contextOf returns the versions of key that the node has seen. The key holds old, nil for nothing.
-func (l *conflicts) contextOf(key store.Key, old *store.Entry) store.CausalContext {
-	context := l.contexts[key].context
+// contextOf returns the versions of key that the node has seen. old is the
+// key's current entry, or nil if it has none.
+func (c *conflicts) contextOf(key store.Key, old *store.Entry) store.CausalContext {
+	context := c.contexts[key].context
 	if old == nil {
 		return context
 	}
-	return l.forgotten.Merge(context).WithEntry(old)
+	return c.forgotten.Merge(context).WithEntry(old)
 }
 
-// maxExcerpt bounds what an Excerpt keeps of a value, in bytes.
+// maxExcerpt is the maximum length of Excerpt.Prefix, in bytes.
 const maxExcerpt = 64
 
-// An Excerpt is the part of an overwritten entry that operators can still see.
+// An Excerpt summarizes an entry's value, so that operators can identify a lost
+// update after the entry has been overwritten.
 type Excerpt struct {
 	Deleted bool   `json:"deleted"` // the write deleted the key
 	Bytes   int64  `json:"bytes"`   // length of the whole value
-	Prefix  string `json:"begins"`  // first bytes of the value, empty for a large one
+	Prefix  string `json:"begins"`  // first bytes of the value; empty for a large value
 }
 
-// ExcerptOf returns the excerpt of e, which shares no memory with it.
+// ExcerptOf returns an excerpt of e that shares no memory with e.
 func ExcerptOf(e *store.Entry) Excerpt {
 	return Excerpt{Deleted: e.Tombstone, Bytes: e.ValueSize(), Prefix: textPrefix(e.Value)}
 }
 
-// textPrefix returns the first bytes of a value, cut between characters if it is text.
+// textPrefix returns at most maxExcerpt bytes from the start of value, without
+// splitting a UTF-8 character.
 func textPrefix(value []byte) string {
 	n := min(len(value), maxExcerpt)
 	for n < len(value) && n > maxExcerpt-utf8.UTFMax && !utf8.RuneStart(value[n]) {

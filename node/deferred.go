@@ -7,18 +7,20 @@ import (
 	"hearsay/gossip"
 )
 
-// A step costs the same whatever it takes in. In a large cluster most messages only renew what was
-// said before: timestamps and leases, from each peer several times a second. Such messages wait for
-// the next step.
+// Every step has a fixed cost, however few inputs it has. In a large cluster
+// most messages only refresh timestamps and leases, and each peer sends several
+// per second. The node defers such messages to its next step instead of running
+// a step for each.
 
 const (
-	// maxDeferral bounds how long a message waits.
+	// maxDeferral is the longest that a message is deferred.
 	maxDeferral = 50 * time.Millisecond
-	// maxDeferred bounds how many messages wait.
+	// maxDeferred is the maximum number of deferred messages.
 	maxDeferred = 64
 )
 
-// deferMessage keeps r for the next step if it may wait, and reports whether it does.
+// deferMessage queues r for the next step if it can be deferred, and reports
+// whether it did.
 func (n *Node) deferMessage(now clock.Reading, r Received) bool {
 	if n.step.dirty || len(n.deferred) == maxDeferred || !gossip.Deferrable(r.Message) {
 		return false
@@ -28,7 +30,7 @@ func (n *Node) deferMessage(now clock.Reading, r Received) bool {
 	return true
 }
 
-// receiveDeferred receives the messages that waited.
+// receiveDeferred delivers the deferred messages to the engine.
 func (n *Node) receiveDeferred(now clock.Reading) {
 	for _, r := range n.deferred {
 		n.receive(now, r)

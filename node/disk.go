@@ -7,18 +7,21 @@ import (
 	"hearsay/clock"
 )
 
-// ErrDiskFull is wrapped beside ErrNotReady by a node whose disk has no room to spare.
+// ErrDiskFull accompanies ErrNotReady when the node's disk is low on free
+// space.
 var ErrDiskFull = errors.New("its disk is full")
 
-// diskState is whether the disk has room.
+// diskState records whether the disk is full, and since when.
 type diskState struct {
 	full      bool
 	fullSince time.Duration // Reading.Mono
 }
 
-// apply makes the node read-only while the disk is full: it takes no writes and no entries from
-// peers. The room that is left is for the node's own state and the store's compactions. The node
-// gives up its lease, serves reads that state their staleness, and catches up once there is room.
+// apply makes the node read-only while the disk is full: it accepts neither
+// writes from clients nor entries from peers. The remaining space is reserved
+// for the node's metadata and the store's compactions. The node gives up its
+// lease, keeps serving reads with their staleness, and catches up once space is
+// available.
 func (d DiskSpace) apply(n *Node, now clock.Reading) {
 	if d.Full == n.disk.full {
 		return
@@ -35,9 +38,11 @@ func (d DiskSpace) apply(n *Node, now clock.Reading) {
 }
 
 type (
-	// DiskFull says that the disk has no room to spare, and that the node is read-only.
+	// DiskFull is emitted when the node becomes read-only because its disk is low
+	// on free space.
 	DiskFull struct{}
-	// DiskSpaceRecovered says that there is room again, after so long.
+	// DiskSpaceRecovered is emitted when the disk has free space again. After is
+	// how long it was full.
 	DiskSpaceRecovered struct{ After time.Duration }
 )
 

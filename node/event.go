@@ -8,11 +8,11 @@ import (
 	"hearsay/store"
 )
 
-// An Event is worth a log line, a counter or a line of a trace.
+// An Event is something that a node reports for logs, metrics and traces.
 type Event = gossip.Event
 
-// Events returns an event of each kind. The simulator numbers them by their places, so a new
-// one goes to the end.
+// Events returns the zero value of every event type. The simulator identifies
+// event types by their index in this list, so add new ones at the end.
 func Events() []Event {
 	return []Event{
 		gossip.PeerUp{},
@@ -63,60 +63,68 @@ func Events() []Event {
 }
 
 type (
-	// WriteAccepted says that a client's write got its version. It is durable once its Reply is out.
+	// WriteAccepted is emitted when a client's write is assigned its version. The
+	// write is not durable until its Reply has been released.
 	WriteAccepted struct {
 		Ticket  Ticket
 		Key     store.Key
 		Version store.Version
 		Delete  bool
 	}
-	// WriteDeduplicated says that the key holds a first try of this write, by its Request.
+	// WriteDeduplicated is emitted when a write is recognized by its Request as a
+	// retry of the key's current entry, so that nothing is written.
 	WriteDeduplicated struct {
 		Ticket  Ticket
 		Key     store.Key
 		Version store.Version
 	}
-	// WriteDowngraded says that a write of the level AckPreferRegion was acknowledged AckLocal, because its
-	// region did not confirm it.
+	// WriteDowngraded is emitted when a write with AckPreferRegion is
+	// acknowledged at AckLocal, because its region did not confirm it.
 	WriteDowngraded struct {
 		Ticket  Ticket
 		Version store.Version
 	}
-	// WriteUnconfirmed says that a write failed with an UnconfirmedError.
+	// WriteUnconfirmed is emitted when a write fails with an UnconfirmedError.
 	WriteUnconfirmed struct {
 		Ticket   Ticket
 		Version  store.Version
 		Required Ack
 	}
-	// EntriesMerged says how many entries of a log batch won their keys.
+	// EntriesMerged is emitted for each log batch that is applied. Offered counts
+	// its entries, and Won counts those that were newer than the local version.
 	EntriesMerged struct{ Offered, Won int }
-	// EntriesCollected says that these deleted or expired entries are gone, because every member has them.
+	// EntriesCollected is emitted when tombstones and expired entries are garbage
+	// collected, which happens once every member has them.
 	EntriesCollected struct{ Entries []*store.Entry }
-	// LateEntryDropped says that an entry came too late: every member had it, and it may have been
-	// deleted since.
+	// LateEntryDropped is emitted when an entry at or below the stable timestamp
+	// arrives and is ignored. Every member has already seen it, and applying it
+	// again could resurrect a deleted key.
 	LateEntryDropped struct {
 		Key     store.Key
 		Version store.Version
 	}
-	// PropagationBoundExceeded says that writes may be missing here that were acknowledged longer ago than
-	// the bound.
+	// PropagationBoundExceeded is emitted when this node may be missing writes
+	// that were acknowledged more than Bound ago.
 	PropagationBoundExceeded struct {
 		Bound        time.Duration
-		AckedThrough clock.Timestamp // as in ReadView
-		// Laggard is the member whose writes are the latest, "" for none.
+		AckedThrough clock.Timestamp // see ReadView.AckedThrough
+		// Laggard is the member whose writes are furthest behind on this node, or
+		// empty if there is none.
 		Laggard store.NodeID
 	}
-	// PropagationBoundMet says that none are missing any more, after so long.
+	// PropagationBoundMet is emitted when the node is within the propagation
+	// bound again. After is how long the bound was exceeded.
 	PropagationBoundMet struct{ After time.Duration }
-	// UpdateLost says that a write lost to another, whose client had not seen it. It comes once for each
-	// pair.
+	// UpdateLost is emitted when a write is overwritten by another whose client
+	// had not seen it. It is emitted once for each pair of versions.
 	UpdateLost struct {
 		Key           store.Key
 		Loser, Winner store.Version
-		// LoserExcerpt and WinnerExcerpt have the beginnings of both values.
+		// LoserExcerpt and WinnerExcerpt summarize the two values.
 		LoserExcerpt, WinnerExcerpt Excerpt
-		// Uncertain says that the winner's node may have known the loser: it had restarted, or knew more
-		// than an entry can say.
+		// Uncertain is set if the winner's node may have seen the loser after all.
+		// The winning entry cannot tell if its node had restarted, or had seen more
+		// versions than a causal context can list.
 		Uncertain bool
 	}
 )
@@ -132,12 +140,13 @@ func (PropagationBoundExceeded) EventName() string { return "propagation_bound_e
 func (PropagationBoundMet) EventName() string      { return "propagation_bound_met" }
 func (UpdateLost) EventName() string               { return "update_lost" }
 
-// An Arrival is an entry that came from a peer and won its key.
+// An Arrival describes an entry from a peer that became the current version of
+// its key.
 type Arrival struct {
 	Key       store.Key
 	Version   store.Version
 	Tombstone bool
-	// Wall is this machine's clock then, in nanoseconds since the Unix epoch.
+	// Wall is the local time of arrival, in nanoseconds since the Unix epoch.
 	Wall int64
 	Via  gossip.Via
 }

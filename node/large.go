@@ -8,26 +8,30 @@ import (
 	"hearsay/store"
 )
 
-// A large value travels as chunks, beside the entry that has its manifest. The region fetches the
-// chunks before the write gets its timestamp. Chunks that no entry names any more are dropped.
+// A large value is replicated as chunks, separately from its entry, which has
+// only a manifest. The nodes of the writer's region fetch the chunks before the
+// write is timestamped. Chunks are dropped once no entry refers to them.
 
-// largeWrites are the large values that wait for something.
+// largeWrites tracks the large values that are waiting to be written or
+// dropped.
 type largeWrites struct {
-	offered    []offered          // in the order in which they came
-	superseded []supersededUpload // likewise
-	drops      []store.Upload     // beside the engine's
+	offered    []offered          // in order of arrival
+	superseded []supersededUpload // oldest first
+	drops      []store.Upload     // for Output.Drop, in addition to the engine's unused uploads
 }
 
-// maxSuperseded bounds the superseded uploads that are kept for a while.
+// maxSuperseded is the maximum number of superseded uploads that are kept.
+// Beyond it, the oldest is dropped early.
 const maxSuperseded = 1 << 14
 
-// An offered write is one whose upload the region is fetching.
+// An offered is a write that is waiting for the region to fetch its chunks.
 type offered struct {
 	ticket Ticket
 	write  Write
 }
 
-// A supersededUpload stays for a while, because open read views may show it.
+// A supersededUpload is an overwritten large value. It is kept for
+// Config.KeepSuperseded, because open read views may still refer to it.
 type supersededUpload struct {
 	upload store.Upload
 	until  time.Duration // Reading.Mono
@@ -38,8 +42,9 @@ func (n *Node) offerLarge(now clock.Reading, t Ticket, w Write) {
 	n.large.offered = append(n.large.offered, offered{t, w})
 }
 
-// acceptOffered accepts the writes whose chunks the region holds. While the node may give no
-// timestamps it refuses them all: with a later timestamp they would win over newer writes.
+// acceptOffered accepts the offered writes whose chunks the region has fetched.
+// If the node cannot issue timestamps now, it rejects all offered writes,
+// because timestamping them later would let them win over newer writes.
 func (n *Node) acceptOffered(now clock.Reading) {
 	if len(n.large.offered) == 0 {
 		return
@@ -56,7 +61,7 @@ func (n *Node) acceptOffered(now clock.Reading) {
 		if !n.engine.Offered(o.write.Manifest.Upload) {
 			return false
 		}
-		if n.reusesRequest(o.write) { // the key has changed during the wait
+		if n.reusesRequest(o.write) { // the key changed while the write was waiting
 			n.refuseWrites(o.ticket, []Write{o.write}, ErrRequestReused)
 		} else {
 			n.accept(now, o.ticket, o.write)
@@ -65,7 +70,7 @@ func (n *Node) acceptOffered(now clock.Reading) {
 	})
 }
 
-// put replaces old, nil for nothing, by e.
+// put stores e in place of old, which is nil if the key had no entry.
 func (n *Node) put(old, e *store.Entry) {
 	if err := n.openBatch().Put(e); err != nil {
 		n.failf("put %v: %w", e.Key, err)
@@ -76,7 +81,7 @@ func (n *Node) put(old, e *store.Entry) {
 	}
 }
 
-// remove removes old from its key, and leaves no tombstone.
+// remove deletes old from the store without leaving a tombstone.
 func (n *Node) remove(old *store.Entry) {
 	if err := n.openBatch().Remove(old.Key); err != nil {
 		n.failf("remove %v: %w", old.Key, err)
@@ -84,7 +89,8 @@ func (n *Node) remove(old *store.Entry) {
 	n.releaseUpload(old)
 }
 
-// releaseUpload releases the large value of old, which its key no longer holds.
+// releaseUpload schedules the large value of old, if any, to be dropped. It is
+// called when old stops being the entry of its key.
 func (n *Node) releaseUpload(old *store.Entry) {
 	if old.Manifest == nil {
 		return
@@ -107,7 +113,8 @@ func sameUpload(old, e *store.Entry) bool {
 	return old != nil && old.Manifest != nil && e.Manifest != nil && old.Manifest.Upload == e.Manifest.Upload
 }
 
-// uploadsToDrop returns the uploads that nobody needs any more, as of the last commit.
+// uploadsToDrop returns the uploads that are no longer needed as of the last
+// commit.
 func (n *Node) uploadsToDrop() []store.Upload {
 	for len(n.large.superseded) > 0 && n.large.superseded[0].until <= n.step.now.Mono {
 		n.large.dropOldest()

@@ -8,10 +8,11 @@ import (
 	"hearsay/gossip/membership"
 )
 
-// ErrDrain refuses a DrainRequest.
+// ErrDrain is wrapped by the error of a rejected DrainRequest.
 var ErrDrain = errors.New("cannot drain")
 
-// Epoch returns the members of the cluster as far as the node knows. The caller does not change it.
+// Epoch returns the latest membership epoch that the node knows. The caller
+// must not modify it.
 func (n *Node) Epoch() *membership.Epoch { return n.engine.Membership().Epoch() }
 
 func (r ForgetRequest) apply(n *Node, now clock.Reading) {
@@ -38,9 +39,9 @@ func (n *Node) drain() error {
 	case n.engine.Recovering():
 		return fmt.Errorf("%w: the recovery of its cluster is not complete", ErrDrain)
 	case !n.membership.member && !n.membership.draining:
-		return fmt.Errorf("%w: it is no member of the cluster", ErrDrain)
+		return fmt.Errorf("%w: the node is not a member of the cluster", ErrDrain)
 	case len(n.Epoch().Members) == 1 && n.membership.member:
-		return fmt.Errorf("%w: it is the only member of the cluster, and all data would be gone", ErrDrain)
+		return fmt.Errorf("%w: the node is the only member of the cluster, so all data would be lost", ErrDrain)
 	}
 	n.membership.draining = true
 	return nil
@@ -64,25 +65,28 @@ func (n *Node) cancelDrain(now clock.Reading) error {
 	return nil
 }
 
-// Drained reports whether the node has left since a DrainRequest. A node that others removed before
-// it had handed over its writes has not.
+// Drained reports whether the node has left the cluster as the result of a
+// DrainRequest. It is false if the node was removed before it had handed over
+// its writes.
 func (n *Node) Drained() bool { return n.membership.drained }
 
-// DrainResult interprets a read view that follows the Reply to a DrainRequest. It returns done and a
-// nil error only if the node has confirmed that it has left. A nil view stands for a node that has stopped.
-func DrainResult(f *ReadView) (done bool, err error) {
+// DrainResult reports the outcome of a drain, given a read view published after
+// the Reply to the DrainRequest. It returns true and a nil error only if the
+// node has confirmed that it has left. Pass a nil view if the node has stopped.
+func DrainResult(view *ReadView) (done bool, err error) {
 	switch {
-	case f == nil:
+	case view == nil:
 		return true, errors.New("the node stopped before it had left the cluster")
-	case f.Drained:
+	case view.Drained:
 		return true, nil
-	case f.State != Draining && f.State != Removed:
+	case view.State != Draining && view.State != Removed:
 		return true, errors.New("the drain was cancelled")
 	}
 	return false, nil
 }
 
-// leave asks for the removal of a draining node once others hold all that it wrote.
+// leave requests the removal of a draining node once other members have all of
+// its writes.
 func (n *Node) leave(now clock.Reading) {
 	if !n.membership.draining || n.membership.drained {
 		return

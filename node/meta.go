@@ -13,25 +13,27 @@ import (
 	"hearsay/store"
 )
 
-// These are the names under which the store keeps the node's own state, as JSON except for the
-// clock bound.
+// Names under which the node persists its own state in the store. All values
+// are JSON, except for the clock bound.
 const (
 	metaMembership  = "membership"   // a membership.HardState
-	metaClockBound  = "clock bound"  // the text of a timestamp
-	metaWall        = "wall time"    // in nanoseconds
+	metaClockBound  = "clock bound"  // a clock.Timestamp as text
+	metaWall        = "wall time"    // nanoseconds since the Unix epoch
 	metaProgress    = "progress"     // a gossip.SavedProgress
 	metaLeases      = "leases"       // []gossip.LeaseState
 	metaBootHistory = "boot history" // a bootcheck.History
 	metaKnownBoots  = "known boots"  // []bootcheck.KnownBoot
-	metaStopped     = "stopped"      // a stop
+	metaStopped     = "stopped"      // a *stop
 )
 
-// clockBoundLead is how far the clock bound is ahead of the closed timestamps. A restart may have to
-// wait as long. The bound moves once half of the lead is left, so it is also above every reading
-// that judged an expiration.
+// clockBoundLead is how far ahead of the closed timestamp the clock bound is
+// set, and thus the longest that a restarted node waits for its clock. The
+// bound is advanced when half of the lead remains, so it also stays above every
+// clock reading that was used to expire a key.
 const clockBoundLead = time.Second
 
-// ReadSavedState returns the state that a node saved in st, zero if there is none.
+// ReadSavedState returns the state that a node persisted in st, or the zero
+// value if there is none.
 func ReadSavedState(st store.Store) (saved gossip.SavedState, err error) {
 	err = errors.Join(readMeta(st, metaMembership, &saved.Membership), readMeta(st, metaProgress, &saved.Progress),
 		readMeta(st, metaLeases, &saved.Leases), readMeta(st, metaKnownBoots, &saved.Boots))
@@ -45,8 +47,8 @@ func ReadSavedState(st store.Store) (saved gossip.SavedState, err error) {
 	return saved, errors.Join(err, boundErr)
 }
 
-// loadState reads the state that the node saved before its restart. Newest is the greatest timestamp
-// that the store has held.
+// loadState restores the state that the node persisted before it restarted.
+// newest is the greatest timestamp that the store has ever contained.
 func (n *Node) loadState(newest clock.Timestamp) (gossip.SavedState, error) {
 	past, err := ReadSavedState(n.store)
 	err = errors.Join(err, readMeta(n.store, metaBootHistory, &n.bootHistory), readMeta(n.store, metaStopped, &n.stopped), readMeta(n.store, metaWall, &n.clocks.savedWall))
@@ -58,8 +60,9 @@ func (n *Node) loadState(newest clock.Timestamp) (gossip.SavedState, error) {
 	return past, errors.Join(err, n.membership.removed)
 }
 
-// saveWall makes sure that a restart brings no expired key back. The clock bound does not, if the
-// clock was wrong or not compared yet, and so moved no bound.
+// saveWall persists an upper bound on the wall time, so that expired keys stay
+// expired after a restart. The clock bound usually serves this purpose, but it
+// does not advance while the clock is skewed or not yet compared with peers.
 func (n *Node) saveWall() {
 	if n.clocks.wall+int64(clockBoundLead/4) > max(n.clocks.bound.Wall, n.clocks.savedWall) {
 		n.clocks.savedWall = n.clocks.wall + int64(clockBoundLead)
@@ -67,7 +70,8 @@ func (n *Node) saveWall() {
 	}
 }
 
-// readMeta reads the state of that name in st into v. Without one v stays as it is.
+// readMeta decodes the named state from st into v. It leaves v unchanged if
+// there is no such state.
 func readMeta(st store.Store, name string, v any) error {
 	text, err := st.Meta(name)
 	if err == nil && text != nil {
@@ -79,7 +83,7 @@ func readMeta(st store.Store, name string, v any) error {
 	return nil
 }
 
-// saveMeta writes v under that name in this step.
+// saveMeta adds v, encoded as JSON, to the current step's batch.
 func (n *Node) saveMeta(name string, v any) { n.putMeta(name, n.encodeMeta(name, v)) }
 
 func (n *Node) encodeMeta(name string, v any) []byte {
@@ -90,8 +94,8 @@ func (n *Node) encodeMeta(name string, v any) []byte {
 	return text
 }
 
-// putMeta writes text under that name in this step. The commit is synced: a crash must not take back a
-// promise or a ballot.
+// putMeta adds text to the current step's batch. It forces the commit to sync,
+// because promises and ballots must survive a crash.
 func (n *Node) putMeta(name string, text []byte) {
 	n.step.mustSync = true
 	if err := n.openBatch().SetMeta(name, text); err != nil {
@@ -99,7 +103,7 @@ func (n *Node) putMeta(name string, text []byte) {
 	}
 }
 
-// saveState writes the state that has changed in this step.
+// saveState adds the state that changed in this step to the step's batch.
 func (n *Node) saveState() {
 	n.saveWall()
 	if leaseGroups, changed := n.engine.SaveLeases(); changed {
@@ -114,28 +118,30 @@ func (n *Node) saveState() {
 	}
 }
 
-// An epochText is the beginning of a saved membership.HardState: its JSON up to the end of the epoch.
+// An epochText caches the start of an encoded membership.HardState, up to the
+// end of its Epoch field.
 type epochText struct {
 	cluster, number uint64
 	text            string
 }
 
-// saveHardState is saveMeta, but encodes each epoch once. Every vote and every answer to a quorum
-// check saves the state again, and nearly all of it is the list of members.
+// saveHardState is like saveMeta, but encodes each epoch only once. The state
+// is saved for every vote and every response to a quorum check, and nearly all
+// of it is the epoch's list of members.
 func (n *Node) saveHardState(h membership.HardState) {
 	if n.savedEpoch.text == "" || n.savedEpoch.cluster != h.Epoch.Cluster || n.savedEpoch.number != h.Epoch.Number {
 		n.savedEpoch = epochText{h.Epoch.Cluster, h.Epoch.Number, `{"Epoch":` + string(n.encodeMeta(metaMembership, h.Epoch)) + ","}
 	}
 	rest := n.encodeMeta(metaMembership, struct {
 		membership.HardState
-		Epoch any `json:",omitempty"` // hides that of HardState
+		Epoch any `json:",omitempty"` // shadows HardState.Epoch, to omit it
 	}{HardState: h})
 	text := append(make([]byte, 0, len(n.savedEpoch.text)+len(rest)), n.savedEpoch.text...)
 	n.putMeta(metaMembership, append(text, bytes.TrimPrefix(rest, []byte("{"))...))
 }
 
-// adoptEpoch takes over whether the node is a member of e. Its timestamps are above the one that it
-// was admitted with.
+// adoptEpoch updates the node's membership state from e. It also advances the
+// hybrid clock past the timestamp at which the node was admitted.
 func (n *Node) adoptEpoch(e *membership.Epoch) {
 	var m membership.Member
 	if was := n.bootHistory.Cluster; n.engine != nil && was != 0 && was != e.Cluster && !n.membership.member {
@@ -146,12 +152,13 @@ func (n *Node) adoptEpoch(e *membership.Epoch) {
 	n.hlc.Restore(m.Since)
 	left := n.engine != nil && n.engine.Membership().Left()
 	if _, removed := e.WasRemoved(n.cfg.ID); removed && !left {
-		n.membership.removed = fmt.Errorf("%w: epoch %d is without it", ErrRemoved, e.Number)
+		n.membership.removed = fmt.Errorf("%w: epoch %d does not include this node", ErrRemoved, e.Number)
 	}
 }
 
-// Unreplicated returns a function that reports whether an entry of st counts at no other node. St is the
-// store of a removed node.
+// Unreplicated takes the store of a removed node and returns a function that
+// reports whether an entry in it was discarded by the removal, which means that
+// no other node has the write.
 func Unreplicated(st store.Store) (func(*store.Entry) bool, error) {
 	saved, err := ReadSavedState(st)
 	if err != nil {

@@ -1,11 +1,15 @@
-// Package node is one replica as a deterministic state machine.
+// Package node implements one replica as a deterministic state machine.
 //
-// Step takes the time and all that happened since the last step: requests of clients and operators,
-// messages of peers. It commits what follows to the store and returns what goes out: messages,
-// replies, and the view that reads use from now on. A node reads no clock, opens no file and starts no
-// goroutine. node/server runs one on a real machine, and the simulator hundreds in one goroutine.
+// The caller drives a Node by calling Step with the current time and everything
+// that has happened since the last step: requests from clients and operators,
+// and messages from peers. Step commits the resulting changes to the store and
+// returns the messages and replies to send, along with the view that reads
+// should use from then on. A node never reads a clock, opens a file or starts a
+// goroutine, so node/server can run one on a real machine and the simulator can
+// run hundreds in a single goroutine.
 //
-// Read step.go first, then write.go and read.go.
+// Read step.go first, then write.go and read.go. DESIGN.md describes the
+// invariants and the reasons for the design.
 package node
 
 import (
@@ -20,77 +24,83 @@ import (
 )
 
 var (
-	// ErrWrite refuses a write that no replica could hold.
+	// ErrWrite is wrapped by the error of a malformed write, such as one whose
+	// key is too long.
 	ErrWrite = errors.New("node: bad write")
-	// ErrTooSoon refuses a write because of its MinInterval.
-	ErrTooSoon = errors.New("node: the key was written a moment ago")
-	// ErrRequestReused refuses a write whose key holds a different write with the same Request.
+	// ErrTooSoon rejects a write to a key that was last written less than
+	// Write.MinInterval ago.
+	ErrTooSoon = errors.New("node: the key was written too recently")
+	// ErrRequestReused rejects a write whose Request matches that of the key's
+	// current entry, but which asks for a different change.
 	ErrRequestReused = errors.New("node: the request id was used for a different write")
-	// ErrNotReady refuses a write because of the node's State. The error that wraps it has the reason.
+	// ErrNotReady rejects a write because the node is not Active. It is always
+	// wrapped in an error that gives the reason.
 	ErrNotReady = errors.New("node: not ready")
-	// ErrNeedsSnapshot is wrapped beside ErrNotReady while the node catches up by snapshot: what it
-	// holds may have been deleted long ago.
-	ErrNeedsSnapshot = errors.New("it catches up by snapshot")
-	// ErrRemoved is returned by New and Commit once the cluster has removed the node. The node never
-	// returns under its id: its owner archives the store and starts another node. See Unreplicated.
+	// ErrNeedsSnapshot accompanies ErrNotReady while the node is catching up from
+	// a snapshot. Its data may include keys that were deleted long ago.
+	ErrNeedsSnapshot = errors.New("it is catching up by snapshot")
+	// ErrRemoved is returned by New and Commit once the cluster has removed the
+	// node. A removed ID can never rejoin, so the caller must archive the store
+	// and start a new node. See also Unreplicated.
 	ErrRemoved = errors.New("node: removed from the cluster")
-	// ErrLeft is wrapped beside ErrNotReady by a node that was drained.
+	// ErrLeft accompanies ErrNotReady after the node has been drained.
 	ErrLeft = errors.New("it has left the cluster")
-	// ErrReplaced is wrapped beside ErrNotReady in the state Replaced.
+	// ErrReplaced accompanies ErrNotReady in the Replaced state.
 	ErrReplaced = errors.New("its cluster was replaced by 'hearsay cluster recover', which declared this node lost. " +
 		"Its data is unchanged: save it with 'hearsay cluster backup', then restart the node on an empty directory to join the new cluster")
 )
 
-// Node is one replica. Its methods must be called from one goroutine.
+// A Node is one replica. It is not safe for concurrent use.
 type Node struct {
 	cfg    Config
 	store  store.Store
 	engine *gossip.Engine
 	hlc    *clock.HLC
-	err    error // see failf
+	err    error // first fatal error; see failf
 
 	step        openStep
-	deferred    []Received    // messages that wait for a step; see deferMessage
+	deferred    []Received    // messages for the next step; see deferMessage
 	due         time.Duration // Reading.Mono at which the next step is due
 	unsynced    unsynced
-	bootHistory bootcheck.History // this start included
+	bootHistory bootcheck.History // includes the current start
 	savedEpoch  epochText
 
 	own        ownLog
-	vector     store.VersionVector // the open step included
-	viewVector store.VersionVector // a copy of it for read views, nil once it has moved
-	trimmed    store.VersionVector // the open step included
+	vector     store.VersionVector // includes the current step
+	viewVector store.VersionVector // copy of vector shared by read views; nil if out of date
+	trimmed    store.VersionVector // includes the current step
 
 	clocks         clocks
 	membership     memberState
-	stopped        *stop // nil while its timestamps are near its clock
+	stopped        *stop // nil unless timestamps ran ahead of the clock; see stop.go
 	disk           diskState
 	propagation    propagation
 	large          largeWrites
 	conflicts      conflicts
 	pendingReplies pendingReplies
-	published      *viewStatus // of the last read view, nil before the first
+	published      *viewStatus // status in the latest read view; nil before the first
 }
 
-// An openStep is what the present step has done so far.
+// An openStep accumulates the effects of the current step until Commit.
 type openStep struct {
 	now      clock.Reading
 	dirty    bool           // there is something to commit or to send
 	batch    store.Batch    // nil if nothing was written
-	mustSync bool           // it has something that a crash must not take back
-	logged   []store.LogRow // rows above gaps that the batch has
+	mustSync bool           // the batch has changes that must survive a crash
+	logged   []store.LogRow // rows that replica.Log has added to the batch
 	replies  []Reply
 }
 
-// An ownLog is the node's own log in this life.
+// An ownLog tracks the log of the writes that this incarnation has accepted.
 type ownLog struct {
 	origin  store.Origin // zero until the first write
-	seq     uint64       // of the last write
-	durable uint64       // up to which number it is synced
+	seq     uint64       // sequence number of the last write
+	durable uint64       // sequence number of the last synced write
 }
 
-// New returns a node on what st holds. The staging of st was swept. The node owns st's batches but
-// not st. The first Step returns a read view.
+// New returns a node that resumes from the state in st. The caller must have
+// swept st's staging area, and remains responsible for closing st. The first
+// call to Step returns the initial read view.
 func New(cfg Config, st store.Store) (*Node, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -128,14 +138,15 @@ func New(cfg Config, st store.Store) (*Node, error) {
 	return n, nil
 }
 
-// BootHistory returns the starts of the node on its disk, this one included. The disk has it after
-// the first step.
+// BootHistory returns the record of the node's starts on this disk, including
+// the current start, which the first step persists.
 func (n *Node) BootHistory() bootcheck.History { return n.bootHistory }
 
-// VersionVector returns how far the node is, the open step included. The caller may keep it.
+// VersionVector returns a copy of the node's version vector, including the
+// changes of the current step.
 func (n *Node) VersionVector() store.VersionVector { return n.vector.Clone() }
 
-// openBatch returns the batch of the open step.
+// openBatch returns the current step's batch, creating it if necessary.
 func (n *Node) openBatch() store.Batch {
 	if n.step.batch == nil {
 		n.step.batch = n.store.NewBatch()
@@ -143,7 +154,8 @@ func (n *Node) openBatch() store.Batch {
 	return n.step.batch
 }
 
-// current returns the entry of key as the open step leaves it, nil if there is none.
+// current returns the entry of key, including the changes of the current step,
+// or nil if there is none.
 func (n *Node) current(key store.Key) *store.Entry {
 	e, err := n.openBatch().Get(key)
 	if err == nil {
@@ -155,8 +167,9 @@ func (n *Node) current(key store.Key) *store.Entry {
 	return nil
 }
 
-// failf ends the node, unless an earlier failure has. The step may go on in memory, but Commit
-// writes nothing of it and returns the error. So a function that changes the open step returns none.
+// failf records a fatal error, unless one is already recorded. The step may
+// continue in memory, but Commit discards it and returns the error. This is why
+// the functions that modify the current step do not return errors.
 func (n *Node) failf(format string, args ...any) {
 	if n.err == nil {
 		n.err = fmt.Errorf(format, args...)

@@ -69,9 +69,9 @@ func write(t *testing.T, n *node.Node, now clock.Reading, w node.Write) node.Out
 }
 
 // value returns what f shows of name at now, "-" for nothing.
-func value(t *testing.T, now clock.Reading, f *node.ReadView, name string) string {
+func value(t *testing.T, now clock.Reading, view *node.ReadView, name string) string {
 	t.Helper()
-	e, err := node.Read(now, f, key(name))
+	e, err := node.Read(now, view, key(name))
 	if errors.Is(err, store.ErrNotFound) {
 		return "-"
 	}
@@ -397,17 +397,17 @@ func TestTimestampAheadOfSkewIsPaused(t *testing.T) {
 
 func TestScanPagesSkipDeletedKeys(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
-	var f *node.ReadView
+	var view *node.ReadView
 	for _, name := range []string{"a", "b", "c", "d", "e"} {
-		f = write(t, n, at(1), put(name, name)).ReadView
+		view = write(t, n, at(1), put(name, name)).ReadView
 	}
 	for _, name := range []string{"a", "b", "d"} {
-		f = write(t, n, at(2), node.Write{Key: key(name), Delete: true}).ReadView
+		view = write(t, n, at(2), node.Write{Key: key(name), Delete: true}).ReadView
 	}
 	var pages []string
 	start, end := key(""), store.Key{Namespace: "n\x00"}
 	for start != (store.Key{}) {
-		live, next, err := node.Scan(at(3), f, start, end, 2)
+		live, next, err := node.Scan(at(3), view, start, end, 2)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,30 +9,35 @@ import (
 	"hearsay/store"
 )
 
-// MinPropagationBound is the least Config.PropagationBound. Statuses come a few times a second, from
-// half the globe away.
+// MinPropagationBound is the smallest valid Config.PropagationBound. A node
+// cannot verify a tighter bound, because peers send their status only a few
+// times per second and may be on another continent.
 const MinPropagationBound = time.Second
 
-// Progress is how far a node is, for operators.
+// Progress describes a node's replication progress, for operators.
 type Progress struct {
-	Resolved clock.Timestamp // as in ReadView
-	Epoch    uint64          // of the membership
-	// Members are sorted by node.
+	Resolved clock.Timestamp // see ReadView.Resolved
+	Epoch    uint64          // number of the membership epoch
+	// Members has the progress of each member, sorted by node ID.
 	Members []gossip.MemberProgress
-	// Grantors are those of the node's region, sorted.
+	// Grantors lists the lease grantors of the node's region, sorted.
 	Grantors []store.NodeID
-	// LateSince is since when the propagation bound is exceeded, in nanoseconds since the Unix
-	// epoch; 0 while it is met.
+	// LateSince is the time at which the propagation bound was exceeded, in
+	// nanoseconds since the Unix epoch, or 0 while the bound is met.
 	LateSince int64
-	// Snapshot is how far the present snapshot is, nil for none.
+	// Snapshot is the progress of the snapshot being installed, or nil if there
+	// is none.
 	Snapshot *gossip.SnapshotProgress
-	// ClockRejections are the nodes whose timestamps this one rejects, sorted by node.
+	// ClockRejections lists the nodes whose timestamps this node rejects, sorted
+	// by node ID.
 	ClockRejections []gossip.ClockRejection
-	// Foreign are the connected nodes of other clusters of the same name, sorted.
+	// Foreign lists the connected nodes that belong to a different cluster with
+	// the same name, sorted.
 	Foreign []gossip.Peer
 }
 
-// Progress returns how far the node was at its last Commit. The caller owns it.
+// Progress returns the node's progress as of the last Commit. The caller owns
+// the result.
 func (n *Node) Progress() Progress {
 	var snapshot *gossip.SnapshotProgress
 	if c, ok := n.engine.SnapshotProgress(); ok {
@@ -50,32 +55,34 @@ func (n *Node) Progress() Progress {
 	}
 }
 
-// PeerLags returns how the node compared with each connected peer at its last Commit, sorted by id.
-// The caller owns the result.
+// PeerLags returns the replication lag between the node and each connected peer
+// as of the last Commit, sorted by node ID. The caller owns the result.
 func (n *Node) PeerLags() []gossip.PeerLag { return n.engine.PeerLags() }
 
-// TakingSnapshot reports whether the node installs a snapshot.
+// TakingSnapshot reports whether the node is installing a snapshot.
 func (n *Node) TakingSnapshot() bool {
 	_, taking := n.engine.SnapshotProgress()
 	return taking
 }
 
-// ExceedsBound reports whether the node may lack a write that is older than Config.PropagationBound.
+// ExceedsBound reports whether the node may be missing a write that is older
+// than Config.PropagationBound.
 func (n *Node) ExceedsBound() bool { return n.propagation.lateSince != 0 }
 
-// propagation is whether this node shows each write within Config.PropagationBound of its
-// acknowledgement.
+// propagation tracks whether writes become readable on this node within
+// Config.PropagationBound of their acknowledgement.
 type propagation struct {
-	startWall int64 // of the first commit, or the least since
-	lateSince int64 // see Progress
+	startWall int64 // wall time of the first commit; lowered if the clock steps back
+	lateSince int64 // see Progress.LateSince
 }
 
-// watchPropagationBound reports when the bound begins to be exceeded, and when it is met again. A
-// node that has just started has as long to catch up.
+// watchPropagationBound emits an event when the propagation bound is exceeded
+// and when it is met again. A node that has just started is given the length of
+// the bound to catch up.
 func (n *Node) watchPropagationBound() {
 	wall := n.step.now.Wall
 	if n.clocks.skewReported {
-		wall = n.clocks.wall // a clock that was set back must not end the report
+		wall = n.clocks.wall // setting the clock back must not make the bound appear met
 	}
 	if n.published == nil || wall < n.propagation.startWall {
 		n.propagation.startWall = wall
@@ -92,7 +99,8 @@ func (n *Node) watchPropagationBound() {
 	}
 }
 
-// laggard returns the member whose writes are the latest here, "" for none.
+// laggard returns the member whose writes are furthest behind on this node, or
+// "" if members is empty.
 func laggard(members []gossip.MemberProgress) store.NodeID {
 	if len(members) == 0 {
 		return ""

@@ -10,50 +10,62 @@ import (
 	"hearsay/store"
 )
 
-// A ReadView is what reads show after one step: the replica at one moment. It never changes, so any
-// number of reads may use it beside the node's steps, without a lock. Its owner closes Entries after
-// the last read.
+// A ReadView is an immutable snapshot of the replica after a step. Any number
+// of reads may use it without a lock, concurrently with later steps. The
+// receiver of the view must close Entries after the last read.
 type ReadView struct {
 	Entries store.Snapshot
 	Vector  store.VersionVector
-	// Resolved is the resolved timestamp: nothing stamped at or below it is missing, whichever member
-	// wrote it. Zero if none is known.
+	// Resolved is the resolved timestamp: the view includes every write of every
+	// member at or below it. It is zero if unknown.
 	Resolved clock.Timestamp
-	// AckedThrough is a time: nothing is missing that any member acknowledged `region` before it. It is
-	// never before Resolved, and later while a region goes on without one of its nodes. Zero if none is known.
+	// AckedThrough is the time before which the view includes every write that
+	// any member acknowledged at AckRegion. It is at least Resolved, and is ahead
+	// of Resolved while a region keeps accepting writes without one of its nodes.
+	// It is zero if unknown.
 	AckedThrough clock.Timestamp
-	// Stable is the stable timestamp: every member has everything at or below it. Never above
-	// Resolved, zero if none is known.
+	// Stable is the stable timestamp: every member has every write at or below
+	// it. It is at most Resolved, and is zero if unknown.
 	Stable clock.Timestamp
-	// Epoch has the members over which these count, and the writes of removed members that do not.
+	// Epoch lists the members to which the timestamps above refer, and the writes
+	// of removed members that were discarded.
 	Epoch membership.Epoch
-	// Lease is how long the node may answer `region`; see LeaseValid.
+	// Lease determines until when the view is known to include all acknowledged
+	// writes of the node's region; see LeaseValid.
 	Lease lease.Lease
-	// State is the node's state, and NotReady the reason if it takes no writes; see ErrNotReady.
+	// State is the node's state. Unless it is Active, NotReady wraps ErrNotReady
+	// and explains why the node rejects writes.
 	State    State
 	NotReady error
-	// NeedsSnapshot says that the entries may have been deleted long ago. Their staleness is unknown.
+	// NeedsSnapshot is set if the node is so far behind that Entries may include
+	// keys that were deleted long ago. The view's staleness is then unknown.
 	NeedsSnapshot bool
-	// Stopped says that the node has stopped; see stop.go.
+	// Stopped is set if the node has stopped accepting writes because its
+	// timestamps ran ahead of its clock; see ClockAhead.
 	Stopped bool
-	// Drained says that the node has left the cluster after a DrainRequest; see DrainResult.
+	// Drained is set once the node has left the cluster after a DrainRequest; see
+	// DrainResult.
 	Drained bool
-	// AwaitingStatus says that the node has just started, and no member has sent a status yet. The cluster
-	// may have removed the node meanwhile.
+	// AwaitingStatus is set if the node has just started and has not yet received
+	// a status from any member. The cluster may have removed the node while it
+	// was down.
 	AwaitingStatus bool
-	// MaxSkew bounds how far apart the cluster's clocks are.
+	// MaxSkew is a copy of Config.MaxSkew.
 	MaxSkew time.Duration
 	// Wall is the greatest wall time that the node has seen, in nanoseconds since the Unix epoch. It
 	// keeps expired keys expired when the clock steps back.
 	Wall int64
-	// Clock is the reading of the step, and ClockSkewed whether the clock was known to be wrong then.
+	// Clock is the clock reading of the step that produced the view. ClockSkewed
+	// is set if the clock was known to be wrong at that time.
 	Clock       clock.Reading
 	ClockSkewed bool
-	// LostUpdates are the last MaxLostUpdates that the node has seen since its start, oldest first.
+	// LostUpdates lists the most recent lost updates since the node started,
+	// oldest first. It has at most MaxLostUpdates elements.
 	LostUpdates []UpdateLost
 }
 
-// viewStatus is the part of a read view that may change without a write.
+// viewStatus is the part of a read view that can change without a write to the
+// store.
 type viewStatus struct {
 	resolved, ackedThrough, stable clock.Timestamp
 	lease                          lease.Lease
@@ -62,8 +74,8 @@ type viewStatus struct {
 	awaitingStatus, drained        bool
 }
 
-// nextReadView returns the view of what the step has committed, nil if nothing changed. Wrote says that
-// the store did.
+// nextReadView returns a view of the committed state, or nil if the previous
+// view is still current. wrote reports whether the step wrote to the store.
 func (n *Node) nextReadView(wrote bool) (*ReadView, error) {
 	now := n.step.now
 	state, notReady := n.State(now)
@@ -80,7 +92,7 @@ func (n *Node) nextReadView(wrote bool) (*ReadView, error) {
 		return nil, fmt.Errorf("take snapshot: %w", err)
 	}
 	if n.published == nil {
-		n.published = new(viewStatus) // &status would be allocated in every step
+		n.published = new(viewStatus) // taking &status would allocate in every step
 	}
 	*n.published = status
 	if n.viewVector == nil {
@@ -108,51 +120,59 @@ func (n *Node) nextReadView(wrote bool) (*ReadView, error) {
 	}, nil
 }
 
-// Staleness returns how long before now the latest write that f misses may have been acknowledged
-// `region`. It returns false if that is unknown, as with a clock that is wrong or was set since f. The
-// figure is never too small while all clocks are within the maximum skew. It grows while a
-// member cannot be reached, unless that member's region goes on without it.
-func (f *ReadView) Staleness(now clock.Reading) (time.Duration, bool) {
-	set := time.Duration(now.Wall-f.Clock.Wall) - (now.Mono - f.Clock.Mono)
-	if f.AckedThrough.IsZero() || f.NeedsSnapshot || f.Stopped || f.ClockSkewed || set.Abs() > f.MaxSkew/2 {
+// Staleness returns an upper bound on how stale the view is at now: every write
+// that was acknowledged at AckRegion longer ago than that is included. It
+// returns false if no bound is known, for example because the clock is skewed
+// or has been stepped since the view was created.
+//
+// The bound holds as long as all clocks are within MaxSkew. It grows while a
+// member is unreachable, unless that member's region continues without it.
+func (view *ReadView) Staleness(now clock.Reading) (time.Duration, bool) {
+	set := time.Duration(now.Wall-view.Clock.Wall) - (now.Mono - view.Clock.Mono)
+	if view.AckedThrough.IsZero() || view.NeedsSnapshot || view.Stopped || view.ClockSkewed || set.Abs() > view.MaxSkew/2 {
 		return 0, false
 	}
-	// The greatest wall time would keep the error of a clock that was ahead once.
-	return time.Duration(max(now.Wall, f.Clock.Wall)-f.AckedThrough.Wall) + f.MaxSkew, true
+	// Wall is not used here, because it would preserve the error of a clock that
+	// was briefly ahead.
+	return time.Duration(max(now.Wall, view.Clock.Wall)-view.AckedThrough.Wall) + view.MaxSkew, true
 }
 
-// CaughtUp reports whether reads without any condition may be answered from f. Before that a missing
-// key may exist, and a value may have been deleted long ago.
-func (f *ReadView) CaughtUp() bool {
-	return !f.NeedsSnapshot && !f.Stopped && !f.AwaitingStatus && !f.Resolved.IsZero()
+// CaughtUp reports whether the view may serve reads that have no freshness
+// requirement. Until then, a key that is missing from the view may exist, and a
+// key that is present may have been deleted long ago.
+func (view *ReadView) CaughtUp() bool {
+	return !view.NeedsSnapshot && !view.Stopped && !view.AwaitingStatus && !view.Resolved.IsZero()
 }
 
-// LeaseValid reports whether f shows every write that the region had acknowledged before now, or a
-// later one of its key. The reader takes now first, and f second.
-func (f *ReadView) LeaseValid(now clock.Reading) bool { return f.Lease.Valid(now) }
+// LeaseValid reports whether the view reflects every write that the node's
+// region acknowledged before now. The caller must read the clock before it
+// obtains the view.
+func (view *ReadView) LeaseValid(now clock.Reading) bool { return view.Lease.Valid(now) }
 
-// Read returns the live entry of key in f at now, or store.ErrNotFound. The reader takes now first, and
-// f second.
-func Read(now clock.Reading, f *ReadView, key store.Key) (*store.Entry, error) {
-	e, err := f.Entries.Get(key)
+// Read returns the entry of key in view, or store.ErrNotFound if the key is
+// absent, deleted or expired at now. The caller must read the clock before it
+// obtains the view.
+func Read(now clock.Reading, view *ReadView, key store.Key) (*store.Entry, error) {
+	e, err := view.Entries.Get(key)
 	if err != nil {
 		return nil, fmt.Errorf("read %v: %w", key, err)
 	}
-	if !e.Live(f.wallAt(now)) {
+	if !e.Live(view.wallAt(now)) {
 		return nil, store.ErrNotFound
 	}
 	return e, nil
 }
 
-// Scan visits up to limit entries of f from key start on and before end. It returns those that are
-// live at now, in the order of their keys. Next is where the next scan begins, the zero key at the end.
-// A page may be empty and not the last, because deleted and expired keys count against limit.
-func Scan(now clock.Reading, f *ReadView, start, end store.Key, limit int) (live []*store.Entry, next store.Key, err error) {
-	visited, err := f.Entries.Scan(start, end, limit)
+// Scan visits up to limit entries of view in the range [start, end), and
+// returns those that are live at now, in key order. next is the start of the
+// next page, or the zero key if the range is exhausted. A page before the last
+// may be empty, because deleted and expired keys count toward limit.
+func Scan(now clock.Reading, view *ReadView, start, end store.Key, limit int) (live []*store.Entry, next store.Key, err error) {
+	visited, err := view.Entries.Scan(start, end, limit)
 	if err != nil {
 		return nil, store.Key{}, fmt.Errorf("scan from %v: %w", start, err)
 	}
-	wall := f.wallAt(now)
+	wall := view.wallAt(now)
 	for _, e := range visited {
 		if e.Live(wall) {
 			live = append(live, e)
@@ -165,4 +185,4 @@ func Scan(now clock.Reading, f *ReadView, start, end store.Key, limit int) (live
 	return live, next, nil
 }
 
-func (f *ReadView) wallAt(now clock.Reading) int64 { return max(now.Wall, now.Latest, f.Wall) }
+func (view *ReadView) wallAt(now clock.Reading) int64 { return max(now.Wall, now.Latest, view.Wall) }

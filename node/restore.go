@@ -10,63 +10,70 @@ import (
 	"hearsay/store"
 )
 
-// A restore writes the entries of a backup as new writes. A new write wins over every earlier one, so
-// an unconditional restore would undo whatever happened since the backup. Two mechanisms prevent that:
-//
-//   - The node evaluates a Condition in the step that would accept the write, so the restore never
-//     replaces a later write that the node has received.
-//   - A write that is still in flight from another node can lose. A Restore finds these writes as
-//     they arrive, and reports their keys.
+// A restore writes the entries of a backup as new writes. A new write wins over
+// every earlier one, so an unconditional restore would undo whatever happened
+// since the backup. Two mechanisms guard against that:
+//   - The node evaluates a Condition in the step that would accept the write,
+//     so the restore never replaces a later write that the node has received.
+//   - A write that is still in flight from another node can lose to the
+//     restore. A Restore detects such writes as they arrive and reports their
+//     keys.
 
-// A RestorePolicy says what a restore may replace. The zero value keeps all later writes and deletions.
+// A RestorePolicy specifies what a restore may replace. The zero value
+// preserves all writes and deletions that are newer than the backup.
 type RestorePolicy struct {
-	// Foreign says that the backup is of another cluster. This cluster never had its writes, so an
-	// absent key does not count as deleted.
+	// Foreign is set if the backup comes from another cluster. This cluster never
+	// had the backup's writes, so an absent key is not treated as deleted.
 	Foreign bool
-	// Overwrite replaces later writes and deletions too.
+	// Overwrite makes the restore replace newer writes and deletions too.
 	Overwrite bool
-	// Revive writes the keys that would otherwise be skipped with SkipMaybeDeleted.
+	// Revive makes the restore write the keys that it would otherwise skip with
+	// SkipMaybeDeleted.
 	Revive bool
 }
 
-// A Condition marks a write as the copy of an entry in a backup. If the cluster has something better
-// for the key, the node writes nothing and gives the reason in Reply.Skip.
+// A Condition marks a write as a copy of an entry in a backup. If the cluster
+// has a newer write or deletion of the key, the node writes nothing and gives
+// the reason in Reply.Skip.
 type Condition struct {
 	RestorePolicy
-	// Version and Seq identify the write that the backup has.
+	// Version and Seq identify the original write in the backup.
 	Version store.Version
 	Seq     uint64
-	// Began is when the restore began. Writes after that are kept even if Version is greater, as it
-	// may be when the backup's node had a clock that was ahead.
+	// Began is the time at which the restore began. Writes after that time are
+	// kept even if Version is greater, which can happen if the backup was taken
+	// on a node whose clock was ahead.
 	Began clock.Timestamp
 }
 
-// A Skip is the reason why a write with a Condition was not made.
+// A Skip is the reason why a write with a Condition was skipped.
 type Skip uint8
 
 const (
-	// NotSkipped means that the write was made.
+	// NotSkipped means that the write was applied.
 	NotSkipped Skip = iota
-	// SkipSuperseded means that the key has the same write or a later one. That includes a deletion
-	// whose tombstone has been collected.
+	// SkipSuperseded means that the key already has the same write or a later
+	// one. This includes a deletion whose tombstone has been garbage collected.
 	SkipSuperseded
-	// SkipMaybeDeleted means that the key is absent and the node cannot tell why. The cluster may never
-	// have had the write, and tombstones of that age have been collected.
+	// SkipMaybeDeleted means that the key is absent and the node cannot tell why.
+	// Either the cluster never had the write, or the key was deleted and its
+	// tombstone has been garbage collected.
 	SkipMaybeDeleted
 )
 
-// Skips returns what the node would decide about w if the replica were still as in f, and the entry
-// that the key has there, which may be nil. The write must have a Condition.
-func (f *ReadView) Skips(w Write) (Skip, *store.Entry, error) {
-	held, err := f.Entries.Get(w.Key)
+// Skips predicts whether the node would skip w, assuming that the replica has
+// not changed since the view was created. It also returns the key's entry in
+// the view, or nil if there is none. w must have a Condition.
+func (view *ReadView) Skips(w Write) (Skip, *store.Entry, error) {
+	held, err := view.Entries.Get(w.Key)
 	if err != nil && !errors.Is(err, store.ErrNotFound) {
 		return NotSkipped, nil, fmt.Errorf("read %v: %w", w.Key, err)
 	}
-	return w.skip(held, f.Stable, f.Vector, &f.Epoch), held, nil
+	return w.skip(held, view.Stable, view.Vector, &view.Epoch), held, nil
 }
 
-// skipRestored replies to w without writing if its Condition says so, and reports whether it did. The
-// key has old, or nothing if that is nil.
+// skipRestored reports whether w has a Condition that requires skipping it, and
+// if so sends the reply. old is the key's current entry, or nil.
 func (n *Node) skipRestored(t Ticket, w Write, old *store.Entry) bool {
 	if w.Condition == nil {
 		return false
@@ -84,7 +91,9 @@ func (n *Node) skipRestored(t Ticket, w Write, old *store.Entry) bool {
 
 func (w Write) skip(held *store.Entry, stable clock.Timestamp, vector store.VersionVector, epoch *membership.Epoch) Skip {
 	c := w.Condition
-	// Any deletion since the backup is later than this one, so it cannot have been collected earlier.
+	// A deletion after the backup would be newer than this imaginary tombstone.
+	// If this one cannot be collected yet, a real one would still be in the
+	// store.
 	deletion := store.Entry{Key: w.Key, Version: c.Version, Tombstone: true}
 	switch {
 	case w.Delete && (held == nil || held.Tombstone), held != nil && held.Version == c.Version:
@@ -103,37 +112,37 @@ func (w Write) skip(held *store.Entry, stable clock.Timestamp, vector store.Vers
 	return SkipMaybeDeleted
 }
 
-// wasReplicated reports whether the cluster certainly had the backup's write, which is at or below the
-// stable timestamp. An epoch remembers only the most recently removed nodes.
+// wasReplicated reports whether the cluster is known to have had the backup's
+// write, which must be at or below the stable timestamp. It returns false for a
+// node that was removed long ago, because an epoch lists only recent removals.
 func (c *Condition) wasReplicated(vector store.VersionVector, epoch *membership.Epoch) bool {
 	origin := c.Version.Origin
 	_, member := epoch.Member(origin.Node)
 	_, removed := epoch.WasRemoved(origin.Node)
-	covered := vector.At(origin) // 0 once the origin has been collected
+	covered := vector.At(origin) // 0 once the origin has been garbage collected
 	return (member || removed) && !epoch.IsDiscarded(origin, c.Seq) && (covered == 0 || covered >= c.Seq)
 }
 
-// A Log reads the logs of a node's store.
+// A Log gives read access to the replication logs in a node's store.
 type Log interface {
-	// Rows is store.Store.Rows.
+	// Rows behaves like store.Store.Rows.
 	Rows(origin store.Origin, after uint64, limit int) ([]store.Row, error)
 }
 
-// A Restore follows one restore from outside the node, through its read views. The server and the
-// simulator use it in the same way:
-//
-//  1. Wait for a view for which MayBegin is true.
-//  2. Send a batch of writes, each with a Condition, and pass the replies to Wrote. Call Observe
-//     before each batch.
-//  3. After the last batch, call Observe with each new view until it returns true.
+// A Restore tracks one restore from outside the node, using only read views and
+// replies. The server and the simulator both use it as follows. First wait for
+// a view for which MayBegin returns true. Then send the writes in batches, each
+// write with a Condition, calling Observe before each batch and Wrote for each
+// reply. Finally call Observe with each new view until it returns true.
 type Restore struct {
 	onLost func(store.Key)
 	policy RestorePolicy
 	began  clock.Timestamp
-	// unresolved are the restore's writes against which another write may still lose, oldest first.
+	// unresolved lists the restore's writes that are above the resolved
+	// timestamp, oldest first. A write still in flight may lose to these.
 	unresolved []restoredRange
-	vector     store.VersionVector // of the last observed view
-	resolved   clock.Timestamp     // of the last observed view
+	vector     store.VersionVector // from the last view passed to Observe
+	resolved   clock.Timestamp     // from the last view passed to Observe
 	err        error
 }
 
@@ -146,24 +155,26 @@ type restoredRange struct {
 // ErrRestoreUnverified means that a restore could not examine all the writes that were concurrent with it.
 var ErrRestoreUnverified = errors.New("cannot tell whether the restore replaced writes that were in flight")
 
-// NewRestore returns a restore that begins at now. Observe calls onLost for each write of another node
-// that lost to a write of the restore.
+// NewRestore returns a restore that begins at now. Observe calls onLost for
+// each write from another node that lost to a write of the restore.
 func NewRestore(now clock.Reading, policy RestorePolicy, onLost func(store.Key)) *Restore {
 	return &Restore{onLost: onLost, policy: policy, began: clock.Timestamp{Wall: now.Wall}}
 }
 
-// MayBegin reports whether f has every write that was acknowledged `region` before the restore began.
-// Without this wait, a restore at a partitioned node would replace all writes since the partition.
-func (r *Restore) MayBegin(f *ReadView) bool {
-	return r.policy.Overwrite || f.AckedThrough.Compare(r.began) >= 0
+// MayBegin reports whether view includes every write that was acknowledged at
+// AckRegion before the restore began. Without this check, a restore on a
+// partitioned node would replace all writes made elsewhere since the partition.
+func (r *Restore) MayBegin(view *ReadView) bool {
+	return r.policy.Overwrite || view.AckedThrough.Compare(r.began) >= 0
 }
 
-// Condition returns the condition for the copy of the backup's write with that version and number.
+// Condition returns the condition for restoring the backup entry with the given
+// version and sequence number.
 func (r *Restore) Condition(version store.Version, seq uint64) *Condition {
 	return &Condition{RestorePolicy: r.policy, Version: version, Seq: seq, Began: r.began}
 }
 
-// Wrote notes the reply to a write of the restore.
+// Wrote records the reply to one of the restore's writes.
 func (r *Restore) Wrote(reply Reply) {
 	if reply.Skip != NotSkipped || r.policy.Overwrite {
 		return
@@ -176,33 +187,36 @@ func (r *Restore) Wrote(reply Reply) {
 	r.unresolved = append(r.unresolved, restoredRange{membership.SeqRange{Origin: origin, From: reply.Seq - 1, Through: reply.Seq}, at})
 }
 
-// Observe examines the writes that the node has received since the last call. It reports whether no
-// further write can lose to those of the restore. No write of the restore may be waiting for its reply.
+// Observe examines the writes that the node has received since the last call.
+// It returns true once no further write can lose to the restore's writes. It
+// must not be called while any of those writes is waiting for its reply.
 //
-// It reads the logs instead of the node's lost updates, because a write that loses on its way is only
-// reported by the node where that happens. Its row reaches every node.
-func (r *Restore) Observe(f *ReadView, log Log) (complete bool) {
+// Observe reads the logs rather than the node's lost updates, because a write
+// that is superseded in transit is reported only by the node where that
+// happens, whereas its log row reaches every node.
+func (r *Restore) Observe(view *ReadView, log Log) (complete bool) {
 	if len(r.unresolved) > 0 && r.err == nil {
-		if err := r.findLost(f, log); err != nil {
+		if err := r.findLost(view, log); err != nil {
 			r.err = fmt.Errorf("%w: %w", ErrRestoreUnverified, err)
 		}
 	}
-	r.vector, r.resolved = f.Vector, f.Resolved
-	r.unresolved = slices.DeleteFunc(r.unresolved, func(w restoredRange) bool { return w.last.Compare(f.Resolved) <= 0 })
+	r.vector, r.resolved = view.Vector, view.Resolved
+	r.unresolved = slices.DeleteFunc(r.unresolved, func(w restoredRange) bool { return w.last.Compare(view.Resolved) <= 0 })
 	return len(r.unresolved) == 0
 }
 
-// Err returns ErrRestoreUnverified if Observe may have missed a write that lost.
+// Err returns an error that wraps ErrRestoreUnverified if Observe may have
+// missed a write that lost to the restore.
 func (r *Restore) Err() error { return r.err }
 
-// rowsPerRead bounds the rows that a Restore has in memory.
+// rowsPerRead is the maximum number of log rows that a Restore reads at a time.
 const rowsPerRead = 1024
 
-func (r *Restore) findLost(f *ReadView, log Log) error {
-	if f.Stable.Compare(r.resolved) > 0 {
-		return errors.New("the node has already collected some of them")
+func (r *Restore) findLost(view *ReadView, log Log) error {
+	if view.Stable.Compare(r.resolved) > 0 {
+		return errors.New("the node has already garbage collected some of them")
 	}
-	for _, dot := range f.Vector {
+	for _, dot := range view.Vector {
 		if dot.Origin == r.unresolved[0].Origin {
 			continue // the Condition protects the node's own writes
 		}
@@ -215,7 +229,7 @@ func (r *Restore) findLost(f *ReadView, log Log) error {
 				return fmt.Errorf("the log of %v ends at %d instead of %d", dot.Origin, after, dot.Seq)
 			}
 			for _, row := range rows {
-				if err := r.checkRow(f, dot.Origin, row); err != nil {
+				if err := r.checkRow(view, dot.Origin, row); err != nil {
 					return err
 				}
 			}
@@ -225,9 +239,10 @@ func (r *Restore) findLost(f *ReadView, log Log) error {
 	return nil
 }
 
-// checkRow reports the key of row if it now has a write of the restore that wins over the row's write.
-func (r *Restore) checkRow(f *ReadView, origin store.Origin, row store.Row) error {
-	e, err := f.Entries.Get(row.Key)
+// checkRow calls onLost if the key of row now has a write of the restore that
+// is newer than the row's write.
+func (r *Restore) checkRow(view *ReadView, origin store.Origin, row store.Row) error {
+	e, err := view.Entries.Get(row.Key)
 	if errors.Is(err, store.ErrNotFound) {
 		return nil
 	}

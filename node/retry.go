@@ -9,15 +9,17 @@ import (
 	"hearsay/store"
 )
 
-// A client may give a write an id, Write.Request, which is stored in the entry. A later write with the same
-// id is a retry as long as the key holds that entry. It must ask for the same change as the first try, and
-// it normally writes nothing.
+// A client may give a write an ID, Write.Request, which is stored in the entry.
+// A later write with the same ID is treated as a retry as long as that entry is
+// the key's current version. A retry must ask for the same change as the first
+// attempt, and it normally writes nothing.
 
-// MaxRequestID bounds Write.Request, in bytes.
+// MaxRequestID is the maximum length of Write.Request, in bytes.
 const MaxRequestID = 64
 
-// storedRequest returns the value of store.Entry.Request for w: its id, followed by its TTL if it has one.
-// The entry's Expires alone cannot tell a retry from a write with another TTL.
+// storedRequest returns the value of store.Entry.Request for w: its ID,
+// followed by its TTL if it has one. The TTL is stored because the entry's
+// Expires alone cannot distinguish a retry from a write with a different TTL.
 func (w Write) storedRequest() string {
 	if w.Request == "" || w.TTL == 0 {
 		return w.Request
@@ -25,13 +27,14 @@ func (w Write) storedRequest() string {
 	return w.Request + " ttl=" + strconv.FormatInt(w.TTL, 10)
 }
 
-// retries reports whether old was written with the id of w.
+// retries reports whether old was written with the same request ID as w.
 func (w Write) retries(old *store.Entry) bool {
 	id, _, _ := strings.Cut(old.Request, " ")
 	return w.Request != "" && w.Request == id
 }
 
-// reusesRequest reports whether the key of w holds a different write with the same id.
+// reusesRequest reports whether the current entry of w's key has the same
+// request ID as w but different content.
 func (n *Node) reusesRequest(w Write) bool {
 	if w.Request == "" || n.err != nil {
 		return false
@@ -40,7 +43,7 @@ func (n *Node) reusesRequest(w Write) bool {
 	return old != nil && w.retries(old) && !w.repeats(old)
 }
 
-// repeats reports whether w asks for the change that old made.
+// repeats reports whether w asks for the same change that old made.
 func (w Write) repeats(old *store.Entry) bool {
 	if w.Delete || old.Tombstone {
 		return w.Delete == old.Tombstone
@@ -56,14 +59,16 @@ func (w Write) hasValueOf(e *store.Entry) bool {
 	return w.Manifest == nil && e.Manifest == nil && bytes.Equal(w.Value, e.Value)
 }
 
-// satisfies reports whether the entry of a first try can be acknowledged at the level of its retry. Peers
-// confirm only the writes of this node's present log. So if the first try went to another node, or to this
-// one before a restart, a retry that requires AckRegion or AckAll has to write the entry again.
+// satisfies reports whether a retry can be acknowledged at level using the
+// entry of its first attempt. Peers confirm only the writes of this node's
+// current incarnation. So if the first attempt went to another node, or to this
+// node before a restart, a retry that requires AckRegion or AckAll has to write
+// the entry again.
 func (n *Node) satisfies(first *store.Entry, level Ack) bool {
 	return level < AckRegion || first.Version.Origin == n.own.origin
 }
 
-// deduplicate responds to the retry w with the entry of its first try.
+// deduplicate responds to the retry w with the version of its first attempt.
 func (n *Node) deduplicate(t Ticket, w Write, first *store.Entry) {
 	if w.Manifest != nil {
 		n.large.drops = append(n.large.drops, w.Manifest.Upload)

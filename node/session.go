@@ -10,71 +10,80 @@ import (
 	"hearsay/store"
 )
 
-// A client that passes its bookmark along sees its own writes and never goes back in time, whichever
-// node it asks (SessionOrder).
+// This file implements SessionOrder: a client that passes its bookmark with
+// each request reads its own writes and never reads backwards, whichever node
+// it uses.
 
 var (
-	// ErrBookmarkBehind refuses a bookmark that names writes which have not arrived yet.
+	// ErrBookmarkBehind means that the node has not yet received all the writes
+	// that a bookmark covers.
 	ErrBookmarkBehind = errors.New("node: behind the bookmark")
-	// ErrBookmarkAhead refuses a bookmark that is too far ahead of this machine's clock: one of two clocks
-	// is wrong.
+	// ErrBookmarkAhead means that a bookmark is too far ahead of this machine's
+	// clock, so either this clock or the issuer's is wrong.
 	ErrBookmarkAhead = errors.New("node: bookmark is ahead of this machine's clock by more than the maximum skew")
-	// ErrBookmarkLost refuses a bookmark that may name a write which only a removed node had, or that
-	// was issued before a recovery. The client has to go on without a bookmark.
+	// ErrBookmarkLost means that a bookmark can never be served, because it may
+	// cover a write that only a removed node had, or was issued before a
+	// recovery. The client must continue without a bookmark.
 	ErrBookmarkLost = errors.New("node: bookmark lost")
 )
 
-// CheckBookmark returns nil if reads of f at now show all that the client with the bookmark b has
-// seen. Otherwise it returns ErrBookmarkBehind, ErrBookmarkAhead or ErrBookmarkLost.
-func (f *ReadView) CheckBookmark(now clock.Reading, b store.Bookmark) error {
-	if err := checkAhead(now, b, f.MaxSkew); err != nil {
+// CheckBookmark returns nil if the view includes everything that the client
+// with bookmark b has seen. Otherwise the error wraps ErrBookmarkBehind,
+// ErrBookmarkAhead or ErrBookmarkLost.
+func (view *ReadView) CheckBookmark(now clock.Reading, b store.Bookmark) error {
+	if err := checkAhead(now, b, view.MaxSkew); err != nil {
 		return err
 	}
 	if b.IsZero() {
 		return nil
 	}
-	if b.Stable.Compare(f.Epoch.Recovery.Timestamp) < 0 {
+	if b.Stable.Compare(view.Epoch.Recovery.Timestamp) < 0 {
 		return fmt.Errorf("%w: it was issued before the cluster was recovered", ErrBookmarkLost)
 	}
 	for _, through := range [...]clock.Timestamp{b.Through, b.Stable} {
-		if f.Resolved.IsZero() || f.Resolved.Compare(through) < 0 {
+		if view.Resolved.IsZero() || view.Resolved.Compare(through) < 0 {
 			return fmt.Errorf("%w: writes up to %v may still be missing here", ErrBookmarkBehind, through)
 		}
 	}
 	var behind error
 	for _, s := range b.Dots {
-		switch held := f.Vector.At(s.Origin); {
-		case f.Epoch.DiscardsAny(s.Origin, s.Seq):
-			return fmt.Errorf("%w: it names write %d of %v, whose node was removed before others held all of that", ErrBookmarkLost, s.Seq, s.Origin)
+		switch held := view.Vector.At(s.Origin); {
+		case view.Epoch.DiscardsAny(s.Origin, s.Seq):
+			return fmt.Errorf("%w: it covers write %d of %v, whose node was removed before its writes were fully replicated", ErrBookmarkLost, s.Seq, s.Origin)
 		case held >= s.Seq:
-		case s.Timestamp.Compare(f.Resolved) > 0:
-			behind = fmt.Errorf("%w: of %v it holds %d of %d writes", ErrBookmarkBehind, s.Origin, held, s.Seq)
-		case held == 0 && s.Timestamp.Compare(f.Stable) <= 0:
-			// The origin was removed, because every member has all of its writes.
+		case s.Timestamp.Compare(view.Resolved) > 0:
+			behind = fmt.Errorf("%w: the log of %v has %d of the %d writes needed", ErrBookmarkBehind, s.Origin, held, s.Seq)
+		case held == 0 && s.Timestamp.Compare(view.Stable) <= 0:
+			// The origin was dropped from the version vector, because every member
+			// has all of its writes.
 		default:
-			// Nothing up to the resolved timestamp is missing here, so there is no such write.
+			// The view is complete up to the resolved timestamp, so the write will
+			// never arrive.
 			return fmt.Errorf("%w: %v ended with write %d, before %d", ErrBookmarkLost, s.Origin, held, s.Seq)
 		}
 	}
 	return behind
 }
 
-// ShortenBookmark returns b, which f serves, without the writes at or below f's stable timestamp. Every node
-// that has resolved that timestamp serves them.
-func (f *ReadView) ShortenBookmark(b store.Bookmark) store.Bookmark {
-	return f.markRecovered(b.Above(f.Stable, counting(f.Vector, &f.Epoch)))
+// ShortenBookmark returns b without the writes at or below the view's stable
+// timestamp, which any node that has resolved that timestamp already has. b
+// must have passed CheckBookmark.
+func (view *ReadView) ShortenBookmark(b store.Bookmark) store.Bookmark {
+	return view.markRecovered(b.Above(view.Stable, counting(view.Vector, &view.Epoch)))
 }
 
-// markRecovered marks b as issued after the cluster's last recovery. The old cluster's bookmarks lack
-// the mark, because its stable timestamp had not reached that of the recovery.
-func (f *ReadView) markRecovered(b store.Bookmark) store.Bookmark {
-	b.Stable = clock.Later(b.Stable, f.Epoch.Recovery.Timestamp)
+// markRecovered marks b as issued after the cluster's last recovery, by raising
+// its stable timestamp to the time of the recovery. The old cluster's stable
+// timestamp never reached that time, so its bookmarks lack the mark.
+func (view *ReadView) markRecovered(b store.Bookmark) store.Bookmark {
+	b.Stable = clock.Later(b.Stable, view.Epoch.Recovery.Timestamp)
 	return b
 }
 
-// counting returns a function that reports whether a write at or below the stable timestamp counts: it
-// is held here, or its origin was removed. A client may have seen one that does not count at a
-// removed node.
+// counting returns a function that reports whether a write at or below the
+// stable timestamp is part of the cluster's history: either the version vector
+// covers it, or its origin has been dropped from the vector. A client may have
+// seen a write on a removed node that the cluster then discarded.
 func counting(vector store.VersionVector, e *membership.Epoch) func(store.SeenWrite) bool {
 	return func(s store.SeenWrite) bool {
 		held := vector.At(s.Origin)
@@ -89,39 +98,43 @@ func checkAhead(now clock.Reading, b store.Bookmark, maxSkew time.Duration) erro
 	return nil
 }
 
-// TrackReads returns f for a client with this bookmark, and the tracker of its reads. A key without an
-// entry may have had a tombstone that was collected. So the reader has seen everything up to the
-// stable timestamp, and a node that has not resolved that does not serve the new bookmark.
-func (f *ReadView) TrackReads(bookmark store.Bookmark) (*ReadView, *ReadTracker) {
-	bookmark.Stable = clock.Later(bookmark.Stable, f.Stable)
-	tracker := &ReadTracker{Snapshot: f.Entries, Bookmark: f.markRecovered(bookmark)}
-	tracked := *f
+// TrackReads returns a copy of the view whose reads are added to bookmark, and
+// the tracker that accumulates them.
+//
+// The bookmark is first raised to the view's stable timestamp, because a key
+// that appears absent may have had a tombstone that was garbage collected. A
+// node must have resolved that timestamp to serve the new bookmark.
+func (view *ReadView) TrackReads(bookmark store.Bookmark) (*ReadView, *ReadTracker) {
+	bookmark.Stable = clock.Later(bookmark.Stable, view.Stable)
+	tracker := &ReadTracker{Snapshot: view.Entries, Bookmark: view.markRecovered(bookmark)}
+	tracked := *view
 	tracked.Entries = tracker
 	return &tracked, tracker
 }
 
-// A ReadTracker is a snapshot that adds each read to the bookmark of its client.
+// A ReadTracker is a store.Snapshot that adds every entry it returns to a
+// bookmark.
 type ReadTracker struct {
 	store.Snapshot
-	// Bookmark begins as the client's.
+	// Bookmark is the client's bookmark plus the entries read so far.
 	Bookmark store.Bookmark
 }
 
-// Get implements store.Reader. A tombstone counts as read too.
-func (w *ReadTracker) Get(key store.Key) (*store.Entry, error) {
-	e, err := w.Snapshot.Get(key)
+// Get implements store.Reader. Tombstones are added to the bookmark too.
+func (t *ReadTracker) Get(key store.Key) (*store.Entry, error) {
+	e, err := t.Snapshot.Get(key)
 	if err == nil {
-		w.Bookmark = w.Bookmark.WithEntry(e)
+		t.Bookmark = t.Bookmark.WithEntry(e)
 	}
 	return e, err
 }
 
 // Scan implements store.Reader.
-func (w *ReadTracker) Scan(start, end store.Key, limit int) ([]*store.Entry, error) {
-	entries, err := w.Snapshot.Scan(start, end, limit)
+func (t *ReadTracker) Scan(start, end store.Key, limit int) ([]*store.Entry, error) {
+	entries, err := t.Snapshot.Scan(start, end, limit)
 	for _, e := range entries {
-		if e.Seq > 0 { // else it stands for a key that a profile hides
-			w.Bookmark = w.Bookmark.WithEntry(e)
+		if e.Seq > 0 { // Seq is 0 in the placeholder for a key that a profile hides
+			t.Bookmark = t.Bookmark.WithEntry(e)
 		}
 	}
 	return entries, err

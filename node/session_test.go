@@ -38,7 +38,7 @@ func epochWithRemovals() membership.Epoch {
 // A bookmark keeps discarded writes below the stable timestamp. A removed node that does not know of its removal
 // still shows them, and other nodes would show its readers less.
 func TestShortenBookmark(t *testing.T) {
-	f := &node.ReadView{
+	view := &node.ReadView{
 		Vector:   store.VersionVector{{Origin: origin("a"), Seq: 5}, {Origin: origin("e"), Seq: 6}},
 		Resolved: timestamp(10), Stable: timestamp(7), Epoch: epochWithRemovals(),
 	}
@@ -59,7 +59,7 @@ func TestShortenBookmark(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			if got := f.ShortenBookmark(tt.b); len(got.Dots) != tt.kept || got.Stable.IsZero() != (tt.kept > 0) {
+			if got := view.ShortenBookmark(tt.b); len(got.Dots) != tt.kept || got.Stable.IsZero() != (tt.kept > 0) {
 				t.Errorf("Shorten = %+v, want %d marks, and a stable timestamp where one is left out", got, tt.kept)
 			}
 		})
@@ -67,7 +67,7 @@ func TestShortenBookmark(t *testing.T) {
 }
 
 func TestCheckBookmark(t *testing.T) {
-	f := &node.ReadView{
+	view := &node.ReadView{
 		Vector:   store.VersionVector{{Origin: origin("a"), Seq: 5}, {Origin: origin("b"), Seq: 3}, {Origin: origin("e"), Seq: 6}},
 		Resolved: timestamp(10),
 		Stable:   timestamp(7),
@@ -109,7 +109,7 @@ func TestCheckBookmark(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			if err := f.CheckBookmark(at(20), tt.b); !errors.Is(err, tt.want) || (err == nil) != (tt.want == nil) {
+			if err := view.CheckBookmark(at(20), tt.b); !errors.Is(err, tt.want) || (err == nil) != (tt.want == nil) {
 				t.Errorf("Serve = %v, want %v", err, tt.want)
 			}
 		})
@@ -118,11 +118,11 @@ func TestCheckBookmark(t *testing.T) {
 
 // A node without a resolved timestamp does not know which of the writes it lacks that bookmarks leave out.
 func TestNewMemberServesNoBookmark(t *testing.T) {
-	f := &node.ReadView{Vector: store.VersionVector{{Origin: origin("a"), Seq: 5}}, MaxSkew: time.Second}
-	if err := f.CheckBookmark(at(20), bookmarkOf("a", 5, 12)); !errors.Is(err, node.ErrBookmarkBehind) {
+	view := &node.ReadView{Vector: store.VersionVector{{Origin: origin("a"), Seq: 5}}, MaxSkew: time.Second}
+	if err := view.CheckBookmark(at(20), bookmarkOf("a", 5, 12)); !errors.Is(err, node.ErrBookmarkBehind) {
 		t.Errorf("Serve without W = %v, want %v", err, node.ErrBookmarkBehind)
 	}
-	if err := f.CheckBookmark(at(20), store.Bookmark{}); err != nil {
+	if err := view.CheckBookmark(at(20), store.Bookmark{}); err != nil {
 		t.Errorf("Serve of nothing seen = %v", err)
 	}
 }
@@ -177,10 +177,10 @@ func TestTrackReads(t *testing.T) {
 	second := out.Replies[0]
 
 	read := func(name string) store.Bookmark {
-		f := *out.ReadView
-		witness := &node.ReadTracker{Snapshot: f.Entries}
-		f.Entries = witness
-		value(t, at(4), &f, name)
+		view := *out.ReadView
+		witness := &node.ReadTracker{Snapshot: view.Entries}
+		view.Entries = witness
+		value(t, at(4), &view, name)
 		return witness.Bookmark
 	}
 	if got, want := read("k"), w.Bookmark.WithWrite(first.Version, first.Seq); !got.Equal(want) {
@@ -192,10 +192,10 @@ func TestTrackReads(t *testing.T) {
 	if got := read("never"); !got.IsZero() {
 		t.Errorf("who reads a key that never was has seen %+v, want nothing", got)
 	}
-	f := *out.ReadView
-	witness := &node.ReadTracker{Snapshot: f.Entries, Bookmark: bookmarkOf("c", 1, 1)}
-	f.Entries = witness
-	if _, _, err := node.Scan(at(4), &f, store.Key{}, store.Key{}, 10); err != nil {
+	view := *out.ReadView
+	witness := &node.ReadTracker{Snapshot: view.Entries, Bookmark: bookmarkOf("c", 1, 1)}
+	view.Entries = witness
+	if _, _, err := node.Scan(at(4), &view, store.Key{}, store.Key{}, 10); err != nil {
 		t.Fatal(err)
 	}
 	if got, want := witness.Bookmark, w.Bookmark.WithWrite(second.Version, second.Seq).Merge(bookmarkOf("c", 1, 1)); !got.Equal(want) {

@@ -8,27 +8,32 @@ import (
 	"hearsay/gossip/membership"
 )
 
-// A State is what a node may do. Only an Active one takes writes.
+// A State describes a node's role in the cluster and which requests it serves.
+// Only an Active node accepts writes.
 type State uint8
 
 const (
-	// Joining is until the cluster has admitted the node.
+	// Joining means that the cluster has not admitted the node yet.
 	Joining State = iota
-	// CatchingUp is while the node installs a snapshot, because its data may have been deleted elsewhere.
+	// CatchingUp means that the node is installing a snapshot, because it may
+	// still have keys whose tombstones the other members have garbage collected.
 	CatchingUp
-	// ReadOnly is a member whose disk or clock does not allow writes now.
+	// ReadOnly means that the node is a member, but its disk is full or its clock
+	// cannot be trusted.
 	ReadOnly
-	// Active is a member that serves reads and writes.
+	// Active means that the node is a member and serves reads and writes.
 	Active
-	// Draining is a member that hands over its writes to leave the cluster.
+	// Draining means that the node is handing over its writes in order to leave
+	// the cluster.
 	Draining
-	// Removed is a node that has left.
+	// Removed means that the node has left the cluster.
 	Removed
-	// Recovering is a member of a recovered cluster until it has every write that a survivor had. It
-	// serves neither reads nor writes.
+	// Recovering means that the node is a member of a recovered cluster and does
+	// not yet have the writes of all survivors. It serves neither reads nor
+	// writes.
 	Recovering
-	// Replaced is a member of a cluster that a recovery has replaced. It keeps its data, and never
-	// serves reads or writes again.
+	// Replaced means that the node's cluster was recovered without it. The node
+	// keeps its data, but never serves reads or writes again.
 	Replaced
 )
 
@@ -36,29 +41,30 @@ func (s State) String() string {
 	return [...]string{"joining", "catching up", "read-only", "active", "draining", "removed", "recovering", "replaced"}[s]
 }
 
-// Serves reports whether a node in state s may respond to clients at all, even to those that accept
-// stale data.
+// Serves reports whether a node in state s may serve any client requests,
+// including reads that accept stale data.
 func (s State) Serves() bool { return s != Recovering && s != Replaced }
 
-// memberState is how the node stands to the cluster, by what its disk has.
+// memberState tracks the node's membership in the cluster.
 type memberState struct {
 	member          bool
-	removed         error   // ErrRemoved, once the disk has the epoch that removes the node
+	removed         error   // wraps ErrRemoved once an epoch that removes the node is saved
 	restart         bool    // see ErrRestart
-	init            *Ticket // of the pending InitRequest
+	init            *Ticket // ticket of the pending InitRequest, if any
 	draining        bool
-	drained         bool // it has left, and a majority of the remaining members know that
+	drained         bool // the node has left, and a majority of the remaining members know it
 	heardFromMember bool // see awaitingStatus
 }
 
-// Ready returns why the node takes no writes at now, nil if it does.
+// Ready returns nil if the node accepts writes at now, and otherwise the reason
+// why it does not.
 func (n *Node) Ready(now clock.Reading) error {
 	_, reason := n.State(now)
 	return reason
 }
 
-// State returns the node's state at now, and unless that is Active the reason. The reason
-// wraps ErrNotReady.
+// State returns the node's state at now. Unless the state is Active, it also
+// returns an error that wraps ErrNotReady and gives the reason.
 func (n *Node) State(now clock.Reading) (State, error) {
 	switch {
 	case n.engine.Membership().Replaced():
@@ -72,47 +78,50 @@ func (n *Node) State(now clock.Reading) (State, error) {
 	case n.engine.Membership().LeavePending():
 		return Draining, fmt.Errorf("%w: its drain was interrupted, and a majority of the members has yet to confirm that it stays", ErrNotReady)
 	case n.disk.full:
-		return ReadOnly, fmt.Errorf("%w: %w, and it takes no writes until there is room", ErrNotReady, ErrDiskFull)
+		return ReadOnly, fmt.Errorf("%w: %w, so it rejects writes until space is freed", ErrNotReady, ErrDiskFull)
 	}
 	return n.mayTimestamp(now)
 }
 
-// mayTimestamp returns Active if the node may give a write a timestamp at now.
+// mayTimestamp returns Active if the node may timestamp a write at now.
+// Otherwise it returns the state that prevents this, and the reason.
 func (n *Node) mayTimestamp(now clock.Reading) (State, error) {
 	refuse := func(s State, format string, args ...any) (State, error) {
 		return s, fmt.Errorf("%w: "+format, append([]any{ErrNotReady}, args...)...)
 	}
 	switch {
 	case n.Epoch().Number == 0:
-		return refuse(Joining, "it knows no cluster yet: it waits for a member at --join, or for 'hearsay cluster init' if the cluster is new")
+		return refuse(Joining, "it is not part of a cluster yet: it is waiting for a member at --join, or for 'hearsay cluster init' if the cluster is new")
 	case !n.membership.member:
 		if other, taken := n.Epoch().Namesake(membership.Member{Node: n.cfg.ID, Region: n.cfg.Region, Name: n.cfg.Name}); taken {
-			return refuse(Joining, "the cluster has a member of its name, %s, in its region: it takes that place once node %s is silent, or give it another --name", n.cfg.Name, other.Node)
+			return refuse(Joining, "its region already has a member named %s; stop node %s to let this node replace it, or choose another --name", n.cfg.Name, other.Node)
 		}
 		return refuse(Joining, "the cluster has not admitted it yet")
 	case n.engine.NeedsSnapshot():
 		return refuse(CatchingUp, "%w", ErrNeedsSnapshot)
 	case now.Wall < n.clocks.restartBound.Wall:
-		return refuse(ReadOnly, "its clock has to pass the timestamps that it closed before its restart, in %v", time.Duration(n.clocks.restartBound.Wall-now.Wall))
+		return refuse(ReadOnly, "it is waiting %v for its clock to pass the timestamps that it issued before it restarted", time.Duration(n.clocks.restartBound.Wall-now.Wall))
 	case n.awaitingClocks(now):
-		return refuse(ReadOnly, "no clock comparison with another member since the start")
+		return refuse(ReadOnly, "it has not yet compared its clock with those of other members")
 	case n.clockSkewed(now):
-		return refuse(ReadOnly, "its clock is off from those of its peers by %v at least; set it right", n.engine.ClockSkew(now, 0).Abs().Round(time.Millisecond))
+		return refuse(ReadOnly, "its clock differs from its peers' clocks by at least %v; correct the clock", n.engine.ClockSkew(now, 0).Abs().Round(time.Millisecond))
 	case n.stopped != nil:
-		return refuse(ReadOnly, "its timestamps ran %v ahead of its clock, which was wrong; the members whose clocks were right remove it, and it starts as another node", n.stopped.Lead.Round(time.Millisecond))
+		return refuse(ReadOnly, "a wrong clock left its timestamps %v ahead; the other members will remove it, and it will rejoin as a new node", n.stopped.Lead.Round(time.Millisecond))
 	case n.lead(now) > n.maxAhead():
-		return refuse(ReadOnly, "its timestamps are %v ahead of its clock, and others reject them until that has passed", n.lead(now).Round(time.Millisecond))
+		return refuse(ReadOnly, "its timestamps are %v ahead of its clock, and peers reject them until the clock catches up", n.lead(now).Round(time.Millisecond))
 	}
 	return Active, nil
 }
 
-// statusWait is how long after its start a node keeps plain reads waiting for a member's status. It
-// is less than a read waits by default, so a node that is cut off serves its first reads late
-// instead of refusing them.
+// statusWait is the longest that a starting node delays reads while it waits
+// for a status from another member. It is shorter than the default read
+// timeout, so a partitioned node serves its first reads late instead of
+// rejecting them.
 const statusWait = 1500 * time.Millisecond
 
-// awaitingStatus reports whether no member has sent a status since the start. The cluster may have
-// removed the node while it was off, and deleted what the node still holds.
+// awaitingStatus reports whether the node is still waiting for its first status
+// from another member. Until then it cannot know whether the cluster removed it
+// while it was down, in which case it may have keys that were since deleted.
 func (n *Node) awaitingStatus(now clock.Reading) bool {
 	m := &n.membership
 	m.heardFromMember = m.heardFromMember || n.engine.StatusReceived() || now.Mono-n.clocks.waitsSince > statusWait

@@ -11,84 +11,100 @@ import (
 	"hearsay/store"
 )
 
-// An Input is one thing that happens to a node. The types below, InitRequest and RecoverRequest are all there are. Those with a
-// Ticket are requests: each gets one Reply.
+// An Input is a request or notification that is passed to Step. The set of
+// inputs is closed: it consists of the types below, InitRequest and
+// RecoverRequest. An input with a Ticket is a request, and gets a Reply with
+// that ticket.
 type Input interface {
 	apply(n *Node, now clock.Reading)
 }
 
 type (
-	// WriteRequest has a client's writes. Write i gets a Reply under Ticket + i. If the node refuses
-	// one, it refuses those after it too. The node keeps the writes and what they point to.
+	// WriteRequest submits a client's writes. Writes[i] gets a Reply with the
+	// ticket Ticket+i. If the node rejects a write, it also rejects all that
+	// follow. The node retains the writes, so the caller must not modify them or
+	// the memory they refer to.
 	WriteRequest struct {
 		Ticket Ticket
 		Writes []Write
 	}
-	// Received is a message from a peer. One that makes no sense is dropped and observed.
+	// Received delivers a message from a peer. An invalid message is dropped and
+	// reported as an event.
 	Received struct {
 		From    store.NodeID
 		Message gossip.Message
 	}
-	// PeerUp says that a stream to the peer is open. A second one says that it broke, and is open again.
+	// PeerUp reports that a stream to a peer has opened. A repeated PeerUp means
+	// that the stream broke and was reopened.
 	PeerUp struct{ Peer gossip.Peer }
-	// PeerDown says that the stream to a peer is gone.
+	// PeerDown reports that the stream to a peer has closed.
 	PeerDown struct{ ID store.NodeID }
-	// VerifyDisk asks whether a peer is on the disk that the cluster knows under its id, before a
-	// stream to it is used. If not, the Reply has bootcheck.ErrOtherDisk.
+	// VerifyDisk asks whether a connecting peer runs on the disk that the cluster
+	// has on record for its ID. The caller sends it before using a stream to that
+	// peer. On a mismatch, the Reply's error wraps bootcheck.ErrOtherDisk.
 	VerifyDisk struct {
 		Ticket  Ticket
 		ID      store.NodeID
-		History bootcheck.History // of the peer's disk
+		History bootcheck.History // boot history of the peer's disk
 	}
-	// RejectedAsCopy says that a peer knows another disk under this node's id. That ends the node.
+	// RejectedAsCopy reports that a peer has a different disk on record for this
+	// node's ID. It is fatal to the node.
 	RejectedAsCopy struct {
 		By     store.NodeID
 		Reason string
 	}
-	// Deferred says that a peer refuses this node for now, because another process of the same id is
-	// connected. If that one runs on, this one is on a copy of its disk, and ends.
+	// Deferred reports that a peer has refused this node for now, because another
+	// process with the same ID is connected to it. If that process keeps running,
+	// this node is on a copy of its disk and will fail.
 	Deferred struct{}
-	// DiskSpace says whether the disk has less room than the node is to keep free. Saying the same
-	// twice does no harm.
+	// DiskSpace reports whether the disk's free space is below the required
+	// reserve. Repeating the same value has no effect.
 	DiskSpace struct{ Full bool }
-	// ForgetRequest has the cluster remove these members, which are silent unless Force is set.
-	// SwitchedOff says that they are off. Epoch says when it is done. The Reply's error,
-	// membership.ErrForget, says what stands against it.
+	// ForgetRequest asks the cluster to remove the members in IDs. They must be
+	// unresponsive unless Force is set. SwitchedOff is the operator's assurance
+	// that they are not running. The Reply is sent immediately, and on failure
+	// its error wraps membership.ErrForget. The removal is complete when Epoch no
+	// longer lists the members.
 	ForgetRequest struct {
 		Ticket             Ticket
 		IDs                []store.NodeID
 		Force, SwitchedOff bool
 	}
-	// DrainRequest has the node leave the cluster. It takes no more writes. Once others hold all of its
-	// own, the cluster removes it, and DrainResult says so. Until then it is a member. The Reply's
-	// error is ErrDrain.
+	// DrainRequest asks the node to leave the cluster. The node stops accepting
+	// writes, and remains a member until other members have all of its writes and
+	// the cluster removes it. Use DrainResult to learn the outcome. If the drain
+	// cannot start, the Reply's error wraps ErrDrain.
 	DrainRequest struct{ Ticket Ticket }
-	// CancelDrainRequest has a draining node stay. If the node has already asked for its removal, its
-	// State remains Draining until the cluster has decided, and it may still be removed.
+	// CancelDrainRequest cancels a drain. If the node has already asked for its
+	// removal, its State remains Draining until the cluster has decided, and it
+	// may still be removed.
 	CancelDrainRequest struct{ Ticket Ticket }
 )
 
-// Output is what a step sends to the outside world.
+// Output is the result of a step, which the caller must deliver.
 type Output struct {
 	Messages []gossip.Envelope
 	Replies  []Reply
-	// Drop names uploads that nobody needs any more; see store.Staging.
+	// Drop lists the uploads that the caller should delete from store.Staging.
 	Drop []store.Upload
-	// ReadView is what reads show from now on, nil if that has not changed. The receiver owns it.
+	// ReadView is the view that reads should use from now on, or nil if the
+	// previous view is still current. The caller owns it.
 	ReadView *ReadView
 }
 
-// Step applies inputs in their order, does what is due at now, commits, and returns what goes out.
-// Without inputs it does only what is due: that is never wrong. After an error nothing goes out and
-// the node must stop; every later call repeats the error.
+// Step applies inputs in order, does the work that is due at now, commits, and
+// returns the output. It is always safe to call Step without inputs. An error
+// is fatal: there is no output, the caller must stop the node, and every later
+// call returns the same error.
 func (n *Node) Step(now clock.Reading, inputs []Input) (Output, error) {
 	n.Prepare(now, inputs)
 	return n.Commit()
 }
 
-// Prepare is the first half of Step: all but the commit. It reports whether there is anything to
-// commit. The simulator takes the halves one by one, since a commit takes virtual time there, and
-// the machine may lose its power meanwhile.
+// Prepare is the first half of Step, which does everything except commit. It
+// reports whether there is anything to commit. The simulator calls the two
+// halves separately, because a commit takes virtual time, during which the
+// machine may lose power.
 func (n *Node) Prepare(now clock.Reading, inputs []Input) (pending bool) {
 	for _, in := range inputs {
 		in.apply(n, now)
@@ -103,8 +119,8 @@ func (n *Node) Prepare(now clock.Reading, inputs []Input) (pending bool) {
 	return true
 }
 
-// doDue does what is due at now. It comes after the inputs, because the resolved timestamp counts
-// what they brought.
+// doDue does the work that is due at now. It runs after the inputs, so that the
+// resolved timestamp takes them into account.
 func (n *Node) doDue(now clock.Reading) {
 	n.bootstrap()
 	n.acceptOffered(now)
@@ -116,8 +132,9 @@ func (n *Node) doDue(now clock.Reading) {
 	n.replyToInit()
 }
 
-// Commit is the second half of Step. It commits all that the step wrote, and only then releases what
-// the step caused. Messages wait until everything is synced, which may take another step; see sync.go.
+// Commit is the second half of Step. It commits the step's batch, and only then
+// returns the step's output. Messages are held back until everything is synced,
+// which may take another step; see sync.go.
 func (n *Node) Commit() (Output, error) {
 	if n.err != nil || !n.step.dirty {
 		return Output{}, n.err
@@ -162,18 +179,19 @@ func (n *Node) commit() (out Output, err error) {
 	return out, nil
 }
 
-// NextStep returns the Reading.Mono at which the next step is due without any input. One that has
-// passed means at once.
+// NextStep returns the Reading.Mono at which the caller must call Step, even if
+// there is no input. A time in the past means immediately.
 func (n *Node) NextStep() time.Duration { return n.due }
 
 func (n *Node) nextDue() time.Duration {
 	if n.unsynced.any {
-		return n.pendingReplies.nextDue(n.syncDue()) // until then the engine sends nothing
+		return n.pendingReplies.nextDue(n.syncDue()) // the engine sends nothing before the sync
 	}
 	return n.pendingReplies.nextDue(n.engine.NextTick())
 }
 
-// advanceTo notes the time of an input. Messages that were deferred come before it.
+// advanceTo sets the time of the current step. If this opens the step, it first
+// delivers the deferred messages, so that inputs stay in order.
 func (n *Node) advanceTo(now clock.Reading) {
 	if n.step.now == (clock.Reading{}) {
 		n.clocks.waitsSince = now.Mono

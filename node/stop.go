@@ -6,13 +6,15 @@ import (
 	"hearsay/clock"
 )
 
-// A node stops when its timestamps have run far ahead of the cluster's clocks: its clock was wrong, and
-// there was no other to compare it with. A stopped node takes no writes, and serves only reads that
-// accept stale data. The members that did not stop remove it, and it starts as another node (see
-// gossip/DESIGN.md). If all have stopped, they go on once the lead has passed.
+// A node stops when its timestamps have run far ahead of the cluster's clocks.
+// This happens if its clock was wrong while it had no peer to compare it with.
+// A stopped node rejects writes, and serves only reads that accept stale data.
+// The members that have not stopped remove it, and it rejoins as a new node
+// (see gossip/DESIGN.md). If a majority has stopped, the nodes instead resume
+// once their clocks have caught up with their timestamps.
 
-// maxAhead bounds how far a timestamp may be ahead of this machine's clock. Two right clocks are never
-// further apart.
+// maxAhead returns the furthest that a valid timestamp can be ahead of this
+// machine's clock. Two correct clocks are never further apart than this.
 func (n *Node) maxAhead() time.Duration { return 2 * n.cfg.MaxSkew }
 
 // alone reports whether the node is the only member of its cluster.
@@ -21,8 +23,9 @@ func (n *Node) alone() bool {
 	return len(members) == 1 && members[0].Node == n.cfg.ID
 }
 
-// lead returns how far the node's timestamps are ahead of its clock, 0 if there is no member to reject
-// them. It is meaningful only while the clock is known to be right.
+// lead returns how far the node's timestamps are ahead of its clock, or 0 if
+// there is no other member that could reject them. The result is meaningful
+// only while the clock is known to be correct.
 func (n *Node) lead(now clock.Reading) time.Duration {
 	if n.alone() {
 		return 0
@@ -30,14 +33,15 @@ func (n *Node) lead(now clock.Reading) time.Duration {
 	return max(0, now.Ahead(n.hlc.Last()))
 }
 
-// A stop says how far the timestamps were ahead when the node stopped.
+// A stop records how far the node's timestamps were ahead when it stopped.
 type stop struct {
 	Lead time.Duration
-	at   clock.Reading // in this life, since Reading.Mono begins again with each
+	at   clock.Reading // time of the stop, or of the restart if that is later
 }
 
-// watchLead stops the node if its timestamps run ahead. A restart alone sets them ahead by
-// clockBoundLead.
+// watchLead stops the node if its timestamps are too far ahead, and resumes it
+// when that is safe. The threshold allows for clockBoundLead, because a restart
+// alone puts the timestamps ahead by that much.
 func (n *Node) watchLead(now clock.Reading) {
 	if n.awaitingClocks(now) || n.clockSkewed(now) {
 		return
@@ -52,14 +56,15 @@ func (n *Node) watchLead(now clock.Reading) {
 	}
 }
 
-// wasBehind reports whether the node stopped because its clock was behind: the clock has been set
-// forward by the lead since.
+// wasBehind reports whether the clock has been stepped forward by about the
+// lead since the node stopped. In that case the clock was behind, and the
+// timestamps were correct.
 func (n *Node) wasBehind(now clock.Reading) bool {
 	set := time.Duration(now.Wall-n.stopped.at.Wall) - (now.Mono - n.stopped.at.Mono)
 	return n.stopped.Lead-set <= n.maxAhead()
 }
 
-// setStopped stops the node, or makes it go on if s is nil.
+// setStopped stops the node, or resumes it if s is nil.
 func (n *Node) setStopped(s *stop) {
 	n.stopped = s
 	n.engine.SetStopped(s != nil)
@@ -67,8 +72,8 @@ func (n *Node) setStopped(s *stop) {
 	n.saveMeta(metaStopped, s)
 }
 
-// ClockAhead says that the node's timestamps are so far ahead of the cluster's clocks that
-// it has stopped.
+// ClockAhead is emitted when the node stops accepting writes because its
+// timestamps are too far ahead of the cluster's clocks. By is the difference.
 type ClockAhead struct{ By time.Duration }
 
 func (ClockAhead) EventName() string { return "clock_ahead" }

@@ -5,23 +5,27 @@ import (
 	"time"
 )
 
-// A node sends nothing before all that it holds is synced: a peer that hears of a write, a timestamp
-// or a grant may rely on it for good. With Config.SyncInterval several steps share a sync. Their
-// messages wait for it, so to the peers they are one step.
+// A node sends no messages until all of its data is synced, because a peer that
+// learns of a write, a timestamp or a grant may rely on it permanently. With
+// Config.SyncInterval, several steps share a sync. Their messages are held
+// until that sync, so peers see them as a single step.
 //
-// Readers see the entries of others before this node has synced them, because their origins have.
+// Entries from peers become readable before this node has synced them. That is
+// safe because their origins have already synced them.
 
-// MaxSyncInterval bounds how long a sync may wait. Peers hear of a node that much later, twice in
-// a round trip, and may not take it for silent meanwhile.
+// MaxSyncInterval is the largest valid Config.SyncInterval. The interval delays
+// messages at both ends of a round trip, so a longer one could make peers
+// consider the node unresponsive.
 const MaxSyncInterval = 200 * time.Millisecond
 
-// unsynced is what a crash may take back.
+// unsynced tracks the commits that a crash could still lose.
 type unsynced struct {
 	any   bool
-	since time.Duration // Reading.Mono of the oldest commit
+	since time.Duration // Reading.Mono of the oldest unsynced commit
 }
 
-// commitBatch commits the batch of the step, and reports whether everything is synced.
+// commitBatch commits the step's batch, and reports whether all commits so far
+// are synced.
 func (n *Node) commitBatch() (synced bool, err error) {
 	sync := n.WillSync()
 	if n.step.batch == nil && (!n.unsynced.any || !sync) {
@@ -40,8 +44,9 @@ func (n *Node) commitBatch() (synced bool, err error) {
 	return sync, err
 }
 
-// WillSync reports whether Commit is going to sync: the step has something that the node must not
-// forget, a client waits for its region, or an earlier commit has waited long enough.
+// WillSync reports whether the next Commit will sync. It does if the step has
+// changes that must survive a crash, if a client is waiting for confirmation
+// from other nodes, or if the sync of an earlier commit is due.
 func (n *Node) WillSync() bool {
 	return n.step.mustSync || n.unsynced.any && n.step.now.Mono >= n.syncDue()
 }

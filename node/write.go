@@ -13,52 +13,63 @@ import (
 type Write struct {
 	Key   store.Key
 	Value []byte
-	// Manifest stands for a value of more than store.MaxInline bytes, all of which is staged and
-	// synced; nil for none. The upload is the node's from now on, and Output.Drop names it if the
-	// write is refused.
+	// Manifest describes a value of more than store.MaxInline bytes, and is nil
+	// for smaller values. All of its chunks must already be staged and synced.
+	// The node takes ownership of the upload, and lists it in Output.Drop if the
+	// write is rejected.
 	Manifest *store.Manifest
-	Metadata []byte // JSON text, nil for none
-	Expires  int64  // seconds since the Unix epoch, 0 for never
-	// TTL is the number of seconds from which Expires was computed, 0 if the client gave the time itself.
-	// A retry has the same TTL as its first try, but a later Expires.
+	Metadata []byte // JSON text, or nil
+	Expires  int64  // seconds since the Unix epoch; 0 means never
+	// TTL is the number of seconds from which Expires was computed, or 0 if the
+	// client gave an absolute time. A retry has the same TTL as its first
+	// attempt, but a later Expires.
 	TTL    int64
-	Delete bool // leaves a tombstone; Value, Metadata and Expires are ignored
-	// Request is the client's id for the write, empty for none. It has no spaces. See retry.go.
+	Delete bool // writes a tombstone; Value, Metadata and Expires are ignored
+	// Request is an optional ID with which the node recognizes retries of the
+	// write. It must have at most MaxRequestID bytes and no spaces.
 	Request string
-	// Bookmark is what the client has seen. The write gets a timestamp above it, and a client that
-	// reads the write has seen it too. The caller made sure that the node serves it; see ReadView.Serve.
+	// Bookmark covers the writes that the client has seen. The write is
+	// timestamped after all of them, and a client that later reads the write
+	// inherits the bookmark. The caller must first verify it with
+	// ReadView.CheckBookmark.
 	Bookmark store.Bookmark
 	Ack      Ack // the level that the write waits for
-	// AckTimeout bounds the wait for AckRegion and AckAll, and is itself limited to Config.PropagationBound.
-	// With 0, AckRegion waits for two leases and AckAll for Config.PropagationBound.
+	// AckTimeout is the longest that a write waits for AckRegion or AckAll. It is
+	// capped at Config.PropagationBound. If it is 0, AckRegion waits for twice
+	// the lease duration and AckAll for Config.PropagationBound.
 	AckTimeout time.Duration
-	// MinInterval refuses the write with ErrTooSoon if the key's version is younger, 0 for never.
+	// MinInterval, if not 0, rejects the write with ErrTooSoon if the key was
+	// last written less than this long ago.
 	MinInterval time.Duration
-	// Hidden is a version that a profile hid from the client, zero for none. If the write replaces it,
-	// the node reports a lost update.
+	// Hidden, if not zero, is a version of the key that a profile hid from the
+	// client. If the write replaces that version, the node reports a lost update.
 	Hidden store.Version
 	// Condition is set for the writes of a restore, and nil otherwise.
 	Condition *Condition
 }
 
-// A Ticket names a request until its Reply, perhaps many steps later. The caller chooses it, and
-// never one twice.
+// A Ticket matches a request with its Reply, which may come many steps later.
+// The caller chooses tickets, and must not reuse them.
 type Ticket uint64
 
-// A Reply says that a request is done, or why it was refused.
+// A Reply is the result of a request.
 type Reply struct {
 	Ticket Ticket
-	// Err is nil if the request is done. Any error but an *UnconfirmedError means that nothing changed.
+	// Err is nil if the request succeeded. Any error other than an
+	// *UnconfirmedError means that nothing was changed.
 	Err error
-	// The rest is for writes: the version, its number in the log of its origin, and the level that it reached.
+	// Version, Seq and Ack are set for writes. They are the write's version, its
+	// sequence number in its origin's log, and the level that it reached.
 	Version store.Version
 	Seq     uint64
 	Ack     Ack
-	// Skip says why a write with a Condition was not made. Such a write has no version.
+	// Skip is the reason why a write with a Condition was skipped. A skipped
+	// write has no version.
 	Skip Skip
 }
 
-// apply accepts the writes up to the first that it has to refuse.
+// apply accepts the writes in order, and stops at the first that it must
+// reject.
 func (r WriteRequest) apply(n *Node, now clock.Reading) {
 	n.advanceTo(now)
 	for i, w := range r.Writes {
@@ -86,7 +97,7 @@ func (n *Node) refuseWrites(first Ticket, writes []Write, reason error) {
 	}
 }
 
-// checkWrite returns why the node refuses w, nil if it accepts it.
+// checkWrite returns the reason to reject w, or nil if there is none.
 func (n *Node) checkWrite(now clock.Reading, w Write) error {
 	if err := w.validate(); err != nil {
 		return err
@@ -103,7 +114,9 @@ func (n *Node) checkWrite(now clock.Reading, w Write) error {
 	return checkAhead(now, w.Bookmark, n.cfg.MaxSkew)
 }
 
-// isTooSoon belongs to the step, because concurrent writes would all pass a check of the read view.
+// isTooSoon reports whether w violates its MinInterval. The check has to run
+// inside the step, because concurrent writes would all pass a check against a
+// read view.
 func (n *Node) isTooSoon(now clock.Reading, w Write) bool {
 	if w.MinInterval == 0 || n.err != nil {
 		return false
@@ -112,7 +125,9 @@ func (n *Node) isTooSoon(now clock.Reading, w Write) bool {
 	return old != nil && !w.retries(old) && -now.Ahead(old.Version.Timestamp) < w.MinInterval
 }
 
-// accept turns w into an entry, unless it is a retry that its first try satisfies, and schedules the reply.
+// accept stores w as a new entry and schedules its reply. It writes nothing for
+// a restored write that is skipped, or for a retry that can be answered from
+// its first attempt.
 func (n *Node) accept(now clock.Reading, t Ticket, w Write) {
 	old := n.current(w.Key)
 	if n.skipRestored(t, w, old) {
@@ -123,7 +138,8 @@ func (n *Node) accept(now clock.Reading, t Ticket, w Write) {
 			n.deduplicate(t, w, old)
 			return
 		}
-		// The new entry repeats the first try, so it expires at the same time and loses no update.
+		// The new entry is a copy of the first attempt, so it keeps that expiration
+		// and does not count as a lost update.
 		w.Expires, w.Hidden = old.Expires, store.Version{}
 	}
 	e := n.newEntry(now, w, old)
@@ -135,8 +151,8 @@ func (n *Node) accept(now clock.Reading, t Ticket, w Write) {
 	}
 }
 
-// newEntry returns the entry for w, whose key holds old, nil for nothing. Its timestamp is above the
-// clock, above old, and above what the client has seen.
+// newEntry returns the entry for w. old is the key's current entry, or nil. The
+// new timestamp is above the clock, old's timestamp and the client's bookmark.
 func (n *Node) newEntry(now clock.Reading, w Write, old *store.Entry) *store.Entry {
 	above := w.Bookmark.MaxTimestamp()
 	if old != nil {
@@ -154,7 +170,8 @@ func (n *Node) newEntry(now clock.Reading, w Write, old *store.Entry) *store.Ent
 		Request:  w.storedRequest(),
 		Bookmark: w.Bookmark.Above(n.engine.Stable(), counting(n.vector, n.Epoch())).WithoutOrigin(n.own.origin),
 	}
-	// The key's former entry may have been collected here and not everywhere.
+	// Even if the key is absent here, the entry may need a context: an earlier
+	// entry may have been garbage collected on this node but not yet on others.
 	if context := n.conflicts.contextOf(w.Key, old); old != nil || !context.IsZero() || !n.engine.Stable().IsZero() {
 		e.Context = context.ForOrigin(n.own.origin, n.engine.Resolved())
 	}
@@ -166,7 +183,8 @@ func (n *Node) newEntry(now clock.Reading, w Write, old *store.Entry) *store.Ent
 	return e
 }
 
-// append puts e in the place of old and at the end of the own log.
+// append stores e in place of old and appends a row for it to the node's own
+// log.
 func (n *Node) append(now clock.Reading, e, old *store.Entry) {
 	n.put(old, e)
 	row := store.Row{Seq: e.Seq, Key: e.Key, Timestamp: e.Version.Timestamp}
@@ -179,7 +197,7 @@ func (n *Node) append(now clock.Reading, e, old *store.Entry) {
 	n.engine.Wrote(now, n.own.origin, n.own.seq)
 }
 
-// The longest parts of a write, in bytes, as in Workers KV.
+// Size limits of a write, in bytes. They match those of Workers KV.
 const (
 	MaxValue    = store.MaxValue
 	MaxMetadata = store.MaxMetadata
@@ -192,15 +210,15 @@ func (w Write) validate() error {
 	case w.Key.Name == "" || len(w.Key.Name) > store.MaxName:
 		return fmt.Errorf("%w: key has %d bytes, must have 1 to %d", ErrWrite, len(w.Key.Name), store.MaxName)
 	case len(w.Value) > store.MaxInline:
-		return fmt.Errorf("%w: value has %d bytes, must have a manifest above %d", ErrWrite, len(w.Value), store.MaxInline)
+		return fmt.Errorf("%w: value has %d bytes, but values above %d need a manifest", ErrWrite, len(w.Value), store.MaxInline)
 	case w.Manifest != nil && (w.Delete || w.Value != nil):
-		return fmt.Errorf("%w: a manifest beside a value or in a delete", ErrWrite)
+		return fmt.Errorf("%w: a manifest cannot be combined with a value or a delete", ErrWrite)
 	case len(w.Metadata) > MaxMetadata:
 		return fmt.Errorf("%w: metadata has %d bytes, must have at most %d", ErrWrite, len(w.Metadata), MaxMetadata)
 	case len(w.Request) > MaxRequestID || strings.Contains(w.Request, " "):
 		return fmt.Errorf("%w: request id %.80q must have at most %d bytes and no spaces", ErrWrite, w.Request, MaxRequestID)
 	case w.Ack > AckAll:
-		return fmt.Errorf("%w: acknowledgement %d is unknown", ErrWrite, w.Ack)
+		return fmt.Errorf("%w: unknown write level %d", ErrWrite, w.Ack)
 	case w.Expires < 0:
 		return fmt.Errorf("%w: expiration %d is negative", ErrWrite, w.Expires)
 	}

@@ -1,6 +1,6 @@
-// Package bookmark encodes bookmarks as text for URLs and headers. They are
-// signed, so that no client can make others wait for writes that never
-// happened.
+// Package bookmark encodes bookmarks as text for URLs and headers. The text is
+// signed, because a forged bookmark could make other clients wait for writes
+// that never happened.
 package bookmark
 
 import (
@@ -14,46 +14,49 @@ import (
 	"hearsay/store/msgpack"
 )
 
-// ErrInvalid is returned for text that no node of the cluster issued.
+// ErrInvalid is returned for text that was not issued by a node of this
+// cluster.
 var ErrInvalid = errors.New("not a bookmark of this cluster")
 
-// The format, in base64: version, the bookmark as store.Codec writes it, signature.
+// The text is the base64 encoding of a version byte, the bookmark as encoded by
+// store.Codec, and a signature.
 const (
 	version   = 3
-	signature = 16 // bytes; half of a SHA-256
+	signature = 16 // length in bytes: an HMAC-SHA256 truncated to half
 )
 
-// maxText is at least the length of the longest bookmark, in bytes.
+// maxText is an upper bound on the length of an encoded bookmark, in bytes.
 const maxText = (1 + 4*10 + store.MaxDots*(1+store.MaxNodeID+6*10) + signature) * 4 / 3
 
 // A Key signs the bookmarks of a cluster.
 type Key struct{ mac []byte }
 
-// NewKey returns the key of a cluster. With an empty secret anybody can forge a
-// bookmark.
+// NewKey derives the signing key of a cluster. If secret is empty, anyone can
+// forge a bookmark.
 func NewKey(cluster string, secret []byte) Key {
 	h := hmac.New(sha256.New, secret)
 	h.Write([]byte("hearsay bookmark\x00" + cluster))
 	return Key{h.Sum(nil)}
 }
 
-// Seal returns the text of b.
+// Seal encodes and signs b.
 func (k Key) Seal(b store.Bookmark) string {
 	out := append(make([]byte, 0, 32+80*len(b.Dots)+sha256.Size), version) // typical sizes
 	c := store.Codec{Cursor: msgpack.Writer(out, msgpack.Lenient)}
 	c.Bookmark("", &b)
 	out = c.Written()
-	return string(base64.RawURLEncoding.AppendEncode(make([]byte, 0, 1<<10), k.sign(out, out))) // on the stack
+	return string(base64.RawURLEncoding.AppendEncode(make([]byte, 0, 1<<10), k.sign(out, out))) // a constant size keeps the buffer on the stack
 }
 
-// Open is the inverse of Seal. It returns ErrInvalid for other text.
+// Open verifies and decodes text from Seal. For any other text it returns an
+// error that wraps ErrInvalid.
 func (k Key) Open(text string) (store.Bookmark, error) {
 	if len(text) > maxText {
 		return store.Bookmark{}, fmt.Errorf("%w: %d bytes, the maximum is %d", ErrInvalid, len(text), maxText)
 	}
 	in, err := base64.RawURLEncoding.Strict().DecodeString(text)
-	// Even a strict decoder skips line breaks, and a bookmark has only one
-	// text.
+	// Even a strict decoder skips line breaks, so compare the lengths to ensure
+	// that each bookmark has only one valid encoding.
 	if err != nil || len(in) <= signature || base64.RawURLEncoding.EncodedLen(len(in)) != len(text) {
 		return store.Bookmark{}, fmt.Errorf("%w: damaged or truncated", ErrInvalid)
 	}
@@ -70,10 +73,11 @@ func (k Key) sign(dst, body []byte) []byte {
 	return h.Sum(dst)[:len(dst)+signature]
 }
 
-// parse validates body although it was signed, because the secret may be empty.
+// parse decodes and validates body. A valid signature does not make body
+// trustworthy, because the secret may be empty.
 func parse(body []byte) (b store.Bookmark, err error) {
 	if body[0] != version {
-		return b, fmt.Errorf("%w: format %d, this node reads %d", ErrInvalid, body[0], version)
+		return b, fmt.Errorf("%w: format version is %d, but this node supports %d", ErrInvalid, body[0], version)
 	}
 	c := store.Codec{Cursor: msgpack.Reader(body[1:], msgpack.Strict)}
 	c.Bookmark("", &b)

@@ -78,7 +78,7 @@ func TestOpenRefuses(t *testing.T) {
 		{"one of another cluster", bookmark.NewKey("c2", []byte("secret")).Seal(store.Bookmark{}), "signed by another"},
 		{"one under another secret", bookmark.NewKey("c1", nil).Seal(store.Bookmark{}), "signed by another"},
 		{"more than the longest", strings.Repeat("A", 8<<10), "the maximum is"},
-		{"one of an earlier format", "AgAAAAAADRIeClVjsCXsaL7bnSBZ4g", "format 2, this node reads 3"},
+		{"one of an earlier format", "AgAAAAAADRIeClVjsCXsaL7bnSBZ4g", "format version is 2, but this node supports 3"},
 		{"too many dots", key.Seal(many), "malformed"},
 		{"dots out of order", key.Seal(store.Bookmark{Dots: []store.SeenWrite{longest().Dots[1], longest().Dots[0]}}), "malformed"},
 		{"a dot twice", key.Seal(store.Bookmark{Dots: []store.SeenWrite{longest().Dots[1], longest().Dots[1]}}), "malformed"},

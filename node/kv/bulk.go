@@ -7,20 +7,22 @@ import (
 	"hearsay/store"
 )
 
-// A BulkGet is a request for several keys.
+// A BulkGet is a request to read several keys.
 type BulkGet struct {
 	Keys     []string
-	Type     string // "text" or "json"; empty is text
-	CacheTTL string // seconds as the client wrote them, empty for none
+	Type     string // "text" or "json"; empty means "text"
+	CacheTTL string // seconds, unparsed; empty for the default
 }
 
-// Found is one result of a bulk read.
+// Found is the result for one key of a bulk read.
 type Found struct {
 	Key   string
 	Entry *store.Entry // nil if absent
 }
 
-// BulkGet returns the distinct keys of q in order, or an *Error.
+// BulkGet returns a result for each distinct key of q, in request order. It
+// returns an *Error if the request is invalid or the values exceed
+// MaxBulkBytes.
 func (v *View) BulkGet(ns string, q BulkGet) ([]Found, error) {
 	switch {
 	case q.Type != "" && q.Type != "text" && q.Type != "json":
@@ -46,7 +48,7 @@ func (v *View) BulkGet(ns string, q BulkGet) ([]Found, error) {
 			total += e.ValueSize()
 		}
 		if total > MaxBulkBytes {
-			e = nil // the rest is only checked, so its bytes are not kept
+			e = nil // the request will fail, so only validate the remaining keys
 		}
 		if e, err = v.whole(e, q); err != nil {
 			return nil, err

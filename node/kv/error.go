@@ -2,7 +2,8 @@ package kv
 
 import "fmt"
 
-// Codes of the REST API. CodeInvalid stands for the codes that the service does not publish.
+// Error codes of the Workers KV REST API. CodeInvalid is used wherever
+// Cloudflare does not document the code.
 const (
 	CodeKeyNotFound       = 10009
 	CodeInvalid           = 10012
@@ -14,11 +15,12 @@ const (
 	CodeQuota             = 10048
 )
 
-// An Error rejects a request in the words of Workers KV. Nothing was changed.
+// An Error is a rejection of a request, worded as Workers KV words it. A
+// rejected request changes nothing.
 type Error struct {
-	Status int    // of HTTP
-	Code   int    // of the REST API
-	Reason string // may quote the request, so escape it in a header
+	Status int    // HTTP status code
+	Code   int    // REST API error code
+	Reason string // may quote the request, so escape it before use in a header
 }
 
 func (e *Error) Error() string { return e.Reason }

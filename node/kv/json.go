@@ -7,8 +7,9 @@ import (
 	"unicode/utf8"
 )
 
-// A JSONKey is the name of a key in JSON. Decoding fails if the name is not valid Unicode. Package json
-// would replace the invalid parts with U+FFFD, so that a request could change a key that it does not name.
+// A JSONKey is a key name that fails to decode from JSON unless it is valid
+// Unicode. With a plain string, encoding/json would replace the invalid parts
+// with U+FFFD, so a request could modify a different key than it named.
 type JSONKey string
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -24,9 +25,10 @@ func (k *JSONKey) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// hasLoneSurrogate reports whether a valid JSON string has an escape for half of a UTF-16 surrogate pair.
+// hasLoneSurrogate reports whether a valid JSON string contains an escape for
+// one half of a UTF-16 surrogate pair without the other half.
 func hasLoneSurrogate(text []byte) bool {
-	inPair := false // the previous character was the first half
+	inPair := false // the previous character was a high surrogate
 	for i := 0; i < len(text); i++ {
 		var r uint64
 		if text[i] == '\\' {
@@ -40,5 +42,5 @@ func hasLoneSurrogate(text []byte) bool {
 		}
 		inPair = r >= 0xd800 && r < 0xdc00
 	}
-	return false // the closing quote has ended any pair
+	return false // an unfinished pair was caught at the closing quote
 }

@@ -1,7 +1,8 @@
-// Package kv has the rules of Workers KV: limits, error texts, expiration, listings, bulk reads
-// and namespaces.
+// Package kv implements the semantics of Workers KV: limits, error messages,
+// expiration, listing, bulk reads and namespaces.
 //
-// It is pure: it answers reads from a View, and returns writes for the caller to execute.
+// The package performs no I/O of its own. It serves reads from a View, and
+// returns writes for the caller to submit to a node.
 package kv
 
 import (
@@ -18,44 +19,50 @@ const (
 	MaxKey      = store.MaxName
 	MaxMetadata = node.MaxMetadata
 	MaxValue    = node.MaxValue
-	// MinTTL is in seconds.
+	// MinTTL is the shortest expiration TTL, in seconds.
 	MinTTL = 60
-	// MinCacheTTL is in seconds.
+	// MinCacheTTL is the shortest cache TTL, in seconds.
 	MinCacheTTL = 30
-	// MaxList bounds a page of a listing, and is the default.
+	// MaxList is the maximum and default number of keys in a page of a listing.
 	MaxList = 1000
-	// MaxBulkKeys and MaxBulkBytes bound a bulk read.
+	// MaxBulkKeys and MaxBulkBytes limit the number of keys and the total size of
+	// the values in a bulk read.
 	MaxBulkKeys  = 100
 	MaxBulkBytes = 25 << 20
 )
 
-// A View is a replica at one moment, safe for concurrent use until Close. Read the clock before
-// you take the read view.
+// A View provides the Workers KV operations on a snapshot of a replica. It is
+// safe for concurrent use until Close, unless Watch has been called. When
+// creating a View, read the clock for Now before obtaining ReadView.
 type View struct {
 	Now      clock.Reading
 	ReadView *node.ReadView
-	// Cluster is an id. Namespace ids depend on it.
+	// Cluster identifies the cluster. Namespace IDs are derived from it.
 	Cluster string
 	Staging store.Staging
-	// Request is the client's id for the write that is planned on this view, empty for none. It lets a retry
-	// create or delete a namespace that its first try has already created or deleted.
+	// Request is the client's optional ID for the write being prepared on this
+	// view. It lets the retry of a namespace creation or deletion succeed if the
+	// first attempt has already taken effect.
 	Request string
-	// Release may be nil.
+	// Release, if not nil, is called by Close.
 	Release func()
 
 	tracker *node.ReadTracker
-	reader  *profile.Reader // nil shows what the replica holds
+	reader  *profile.Reader // nil if reads return the newest entries
 }
 
-// Watch makes v track the reads of a client whose bookmark is seen.
+// Watch makes v add all further reads to the client's bookmark, seen. Use Seen
+// to get the result.
 func (v *View) Watch(seen store.Bookmark) {
 	v.ReadView, v.tracker = v.ReadView.TrackReads(seen)
 }
 
-// Through makes all further reads go through r. Call it after Watch, and read only r's namespace.
+// Through routes all further reads through the profile reader r. It must be
+// called after Watch, and afterwards only r's namespace may be read.
 func (v *View) Through(r *profile.Reader) { v.reader, v.tracker.Snapshot = r, r }
 
-// Seen returns what the client of Watch has seen, except what every member has.
+// Seen returns the client's updated bookmark, omitting the writes that every
+// member already has. Watch must have been called.
 func (v *View) Seen() store.Bookmark {
 	seen := v.ReadView.ShortenBookmark(v.tracker.Bookmark)
 	if v.reader != nil {
@@ -64,14 +71,15 @@ func (v *View) Seen() store.Bookmark {
 	return seen
 }
 
-// Close must be called once.
+// Close releases the view. It must be called exactly once.
 func (v *View) Close() {
 	if v.Release != nil {
 		v.Release()
 	}
 }
 
-// Get returns a live entry, store.ErrNotFound, or an *Error for an invalid key.
+// Get returns the entry of key. It returns store.ErrNotFound if the key is
+// absent, deleted or expired, and an *Error if the key is invalid.
 func (v *View) Get(ns, key string) (*store.Entry, error) {
 	if err := checkKey(key); err != nil {
 		return nil, err
@@ -79,8 +87,8 @@ func (v *View) Get(ns, key string) (*store.Entry, error) {
 	return node.Read(v.Now, v.ReadView, store.Key{Namespace: ns, Name: key})
 }
 
-// Version returns the version of a key, also of a deleted or expired one, and the zero Version for
-// an absent key.
+// Version returns the version of key, even if it is deleted or expired. It
+// returns the zero Version if the key has no entry.
 func (v *View) Version(ns, key string) (store.Version, error) {
 	e, err := v.entry(store.Key{Namespace: ns, Name: key})
 	if e == nil {
@@ -89,7 +97,8 @@ func (v *View) Version(ns, key string) (store.Version, error) {
 	return e.Version, nil
 }
 
-// GetCached is Get with a cache TTL as the client wrote it. Only profile.WorkersKV uses the TTL.
+// GetCached is like Get, but also takes the client's unparsed cache TTL. The
+// TTL is always validated, but has an effect only under profile.WorkersKV.
 func (v *View) GetCached(ns, key, cacheTTL string) (*store.Entry, error) {
 	if err := checkKey(key); err != nil {
 		return nil, err
@@ -104,7 +113,8 @@ func (v *View) GetCached(ns, key, cacheTTL string) (*store.Entry, error) {
 	return v.Get(ns, key)
 }
 
-// Wall is the time for expirations, in Unix nanoseconds. It never runs back.
+// Wall returns the time used for expiration, in nanoseconds since the Unix
+// epoch. It does not decrease when the clock steps back.
 func (v *View) Wall() int64 { return max(v.Now.Wall, v.Now.Latest, v.ReadView.Wall) }
 
 func checkKey(key string) error {

@@ -9,30 +9,31 @@ import (
 )
 
 const (
-	// maxVisits bounds the entries that one List visits, because a namespace may hold millions
-	// of tombstones.
+	// maxVisits is the maximum number of entries that a call to List visits. The
+	// limit is needed because a namespace may have millions of tombstones.
 	maxVisits = 4096
-	// scanStep bounds the entries in memory at a time, with their values.
+	// scanStep is the maximum number of entries, with their values, that a scan
+	// loads at a time.
 	scanStep = 64
 )
 
-// A Page is part of a listing. It may be empty before the last one.
+// A Page is one page of a listing. A page before the last may be empty.
 type Page struct {
 	Keys []Listed
-	// Cursor leads to the next page and is empty on the last one. It works with any prefix and
-	// limit.
+	// Cursor continues the listing, and is empty on the last page. It may be used
+	// with a different prefix or limit.
 	Cursor string
 }
 
 // A Listed is a key in a listing.
 type Listed struct {
 	Name     string
-	Expires  int64  // seconds since the Unix epoch, 0 for never
-	Metadata []byte // JSON text, nil for none
+	Expires  int64  // seconds since the Unix epoch; 0 means never
+	Metadata []byte // JSON text, or nil
 }
 
-// List returns up to limit live keys with the prefix, after the key that cursor names, ordered
-// by bytes. Limit must be from 1 to MaxList: see ParseLimit.
+// List returns up to limit live keys that have the given prefix, in byte order,
+// starting after cursor. limit must be between 1 and MaxList; see ParseLimit.
 func (v *View) List(ns, prefix string, limit int, cursor string) (Page, error) {
 	prefix = string(DecodeText([]byte(prefix)))
 	if err := checkKeyLength(prefix); err != nil {
@@ -46,12 +47,13 @@ func (v *View) List(ns, prefix string, limit int, cursor string) (Page, error) {
 		}
 		start.Name = max(prefix, after+"\x00")
 	}
-	// UTF-8 text never has the byte 0xff.
+	// The byte 0xff never occurs in UTF-8, so this sorts after every key with the
+	// prefix.
 	end := store.Key{Namespace: ns, Name: prefix + "\xff"}
 
 	var page Page
 	for visits := 0; start.Compare(end) < 0; {
-		// One more key shows whether there is another page.
+		// Read one extra key to find out whether there is another page.
 		step := min(scanStep, limit+1-len(page.Keys), maxVisits-visits)
 		live, next, err := node.Scan(v.Now, v.ReadView, start, end, step)
 		if err != nil {
@@ -77,7 +79,8 @@ func (v *View) List(ns, prefix string, limit int, cursor string) (Page, error) {
 	return page, nil
 }
 
-// ParseLimit parses the client's limit in param. The default is MaxList.
+// ParseLimit parses the page size of a listing, which defaults to MaxList.
+// param is the name of the request parameter, for use in errors.
 func ParseLimit(param, text string) (int, error) {
 	if text == "" {
 		return MaxList, nil
@@ -97,13 +100,13 @@ func formatCursor(key string) string { return base64.RawURLEncoding.EncodeToStri
 func parseCursor(cursor string) (key string, err error) {
 	b, err := base64.RawURLEncoding.DecodeString(cursor)
 	if err != nil || len(b) > MaxKey || !utf8.Valid(b) {
-		return "", refuse(400, CodeInvalid, "Invalid cursor. Please use the cursor of the page before, or none to start again.")
+		return "", refuse(400, CodeInvalid, "Invalid cursor. Please use the cursor from the previous page, or omit it to start from the beginning.")
 	}
 	return string(b), nil
 }
 
-// DecodeText decodes b like a browser or a Worker. An incomplete character becomes one U+FFFD,
-// as does every other invalid byte.
+// DecodeText converts b to valid UTF-8 as a browser or a Worker would. Each
+// truncated character and each other invalid byte becomes one U+FFFD.
 func DecodeText(b []byte) []byte {
 	if utf8.Valid(b) {
 		return b

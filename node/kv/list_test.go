@@ -143,7 +143,7 @@ func TestListVisitsABoundedNumber(t *testing.T) {
 
 func TestListRefuses(t *testing.T) {
 	encode := base64.RawURLEncoding.EncodeToString
-	cursor := kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "Invalid cursor. Please use the cursor of the page before, or none to start again."}
+	cursor := kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "Invalid cursor. Please use the cursor from the previous page, or omit it to start from the beginning."}
 	tests := []struct {
 		name, prefix, cursor string
 		want                 kv.Error

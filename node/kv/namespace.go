@@ -16,36 +16,39 @@ import (
 	"hearsay/store"
 )
 
-// Namespaces are ordinary entries, in store namespaces that no client can name.
+// Namespaces are stored as ordinary entries in system namespaces, which clients
+// cannot access.
 const (
-	// systemNamespaces has the record of each namespace by id.
+	// systemNamespaces maps the ID of each namespace to its record.
 	systemNamespaces = store.SystemPrefix + "namespaces"
-	// systemRenamed has the hash of each title that was ever the target of a rename. For other
-	// titles, the id follows from the title, and needs no scan.
+	// systemRenamed contains the hash of every title that a namespace was ever
+	// renamed to. Any other title can be looked up without a scan, because the ID
+	// is derived from it.
 	systemRenamed = store.SystemPrefix + "renamed"
 )
 
 const (
-	// MaxTitle is the longest title, in characters.
+	// MaxTitle is the maximum length of a title, in characters.
 	MaxTitle = 512
-	// idLen is in hexadecimal digits: 128 bits.
+	// idLen is the length of a namespace ID in hexadecimal digits (128 bits).
 	idLen     = 32
 	maxNumber = 1 << 16
 )
 
 // A Namespace is a set of keys with a title.
 type Namespace struct {
-	// ID is derived from the cluster, the title, and the lowest number whose id the creating
-	// node has never seen. So a title that two regions create at once is one namespace.
+	// ID is a hash of the cluster, the title, and the lowest number that yields
+	// an ID unknown to the creating node. Two regions that concurrently create
+	// the same title therefore create the same namespace.
 	ID string
-	// Title is what clients see. If two namespaces get one title, the older keeps it. The other
-	// is shown as `title (id)`.
+	// Title is the name that clients see. If two namespaces end up with the same
+	// title, the older keeps it and the other is shown as "title (id)".
 	Title string
-	// Created is in Unix nanoseconds.
+	// Created is the creation time, in nanoseconds since the Unix epoch.
 	Created int64
 }
 
-// older reports whether n keeps a title that m has too.
+// older reports whether n was created before m, breaking ties by ID.
 func (n Namespace) older(m Namespace) bool {
 	return cmp.Or(cmp.Compare(n.Created, m.Created), cmp.Compare(n.ID, m.ID)) < 0
 }
@@ -55,7 +58,8 @@ type record struct {
 	Created int64  `json:"created,string"`
 }
 
-// Namespaces returns all live namespaces, ordered by id. It visits deleted ones too.
+// Namespaces returns all live namespaces, ordered by ID. Its cost also grows
+// with the number of deleted namespaces.
 func (v *View) Namespaces() ([]Namespace, error) {
 	var all []Namespace
 	next := store.Key{Namespace: systemNamespaces}
@@ -88,7 +92,8 @@ func (v *View) Namespaces() ([]Namespace, error) {
 	return all, nil
 }
 
-// Namespace returns the live namespace with the id, or an *Error.
+// Namespace returns the live namespace with the given ID, or an *Error if there
+// is none.
 func (v *View) Namespace(id string) (Namespace, error) {
 	n, err := v.live(id)
 	if err != nil {
@@ -104,8 +109,9 @@ func (v *View) Namespace(id string) (Namespace, error) {
 	return n, nil
 }
 
-// ByTitle returns the live namespace with the title, or an *Error. It scans all if one was
-// renamed to the title, or if none has it.
+// ByTitle returns the live namespace with the given title, or an *Error if
+// there is none. It has to scan all namespaces if one was ever renamed to that
+// title, or if none has it.
 func (v *View) ByTitle(title string) (Namespace, error) {
 	mark, err := v.entry(renamedKey(title))
 	if err != nil {
@@ -140,13 +146,15 @@ func (v *View) ByTitle(title string) (Namespace, error) {
 	return keeper, nil
 }
 
-// CheckNamespace returns an *Error if no live namespace has the id.
+// CheckNamespace returns an *Error if there is no live namespace with the given
+// ID.
 func (v *View) CheckNamespace(id string) error {
 	_, err := v.liveEntry(id)
 	return err
 }
 
-// Resolve returns the id of the live namespace with the id or title ref, or an *Error.
+// Resolve returns the ID of the live namespace whose ID or title is ref, or an
+// *Error if there is none.
 func (v *View) Resolve(ref string) (id string, err error) {
 	err = v.CheckNamespace(ref)
 	if !isCode(err, CodeNamespaceNotFound) {
@@ -174,11 +182,12 @@ func (v *View) CreateNamespace(title string) (Namespace, []node.Write, error) {
 			return n, []node.Write{n.write()}, nil
 		}
 	}
-	return Namespace{}, nil, refuse(400, CodeInvalid, "This title was created too often. Please use a different title.")
+	return Namespace{}, nil, refuse(400, CodeInvalid, "Too many namespaces have been created with this title. Please use a different title.")
 }
 
-// retryCreate returns the namespace with the title and its write if v.Request has created it. Otherwise it
-// returns the error taken.
+// retryCreate handles the creation of a title that is taken. If v.Request
+// created that namespace, it returns the namespace and repeats the write.
+// Otherwise it returns the error taken.
 func (v *View) retryCreate(title string, taken error) (Namespace, []node.Write, error) {
 	n, err := v.ByTitle(title)
 	if err != nil {
@@ -209,7 +218,8 @@ func (v *View) RenameNamespace(id, title string) (Namespace, []node.Write, error
 		return Namespace{}, nil, err
 	}
 	n.Title = title
-	// The entry in systemRenamed goes first, so that no replica shows the new title without it.
+	// The entry in systemRenamed is written first, so that no replica has the new
+	// title without it.
 	return n, []node.Write{{Key: renamedKey(title)}, n.write()}, nil
 }
 
@@ -229,7 +239,8 @@ func (v *View) DeleteNamespace(id string) ([]node.Write, error) {
 	return ws, err
 }
 
-// checkTitle also rejects the title of a namespace other than self.
+// checkTitle returns an *Error if title is invalid, or belongs to a namespace
+// whose ID is not self.
 func (v *View) checkTitle(title, self string) error {
 	switch {
 	case title == "":
@@ -261,7 +272,8 @@ func (v *View) scanFor(title string) (Namespace, error) {
 	return all[i], nil
 }
 
-// live returns a namespace under the title of its record, which may not be the shown one.
+// live returns a live namespace with its stored title, which differs from the
+// displayed title if there is a conflict.
 func (v *View) live(id string) (Namespace, error) {
 	e, err := v.liveEntry(id)
 	if err != nil {
@@ -284,7 +296,8 @@ func (v *View) liveEntry(id string) (*store.Entry, error) {
 	return e, nil
 }
 
-// entry also returns tombstones, and nil for an absent key.
+// entry returns the entry of key, even if it is a tombstone, or nil if there is
+// none.
 func (v *View) entry(key store.Key) (*store.Entry, error) {
 	e, err := v.ReadView.Entries.Get(key)
 	if errors.Is(err, store.ErrNotFound) {
@@ -305,7 +318,8 @@ func renamedKey(title string) store.Key {
 	return store.Key{Namespace: systemRenamed, Name: digest(title)}
 }
 
-// digest includes the lengths, so that different lists of parts have different digests.
+// digest hashes parts. Each part is prefixed with its length, so that different
+// lists cannot produce the same input to the hash.
 func digest(parts ...string) string {
 	var b []byte
 	for _, p := range parts {

@@ -14,23 +14,26 @@ import (
 	"hearsay/store"
 )
 
-// A Put stores a value.
+// A Put is a request to store a value.
 type Put struct {
-	Namespace string // id
+	Namespace string // namespace ID
 	Key       string
 	Value     []byte // retained by the write
-	// Manifest replaces Value above store.MaxInline bytes.
+	// Manifest is set instead of Value if the value exceeds store.MaxInline
+	// bytes.
 	Manifest *store.Manifest
-	// Excess is the number of dropped bytes of a value that is too long.
+	// Excess is the number of bytes that the caller discarded from an oversized
+	// value. It lets the error report the full length.
 	Excess   int64
 	Metadata []byte // JSON text; nil and "null" mean none
-	// TTL is in seconds from now, Expiration in Unix seconds, both as the client wrote them.
-	// TTL overrules Expiration.
+	// TTL is in seconds from now, and Expiration is in seconds since the Unix
+	// epoch. Both are unparsed and optional. TTL takes precedence.
 	TTL        string
 	Expiration string
 }
 
-// Put returns the write for p, or an *Error. A TTL counts from v.Wall.
+// Put returns the write for p, or an *Error if p is invalid. A TTL is relative
+// to v.Wall.
 func (v *View) Put(p Put) (node.Write, error) {
 	if err := checkKey(p.Key); err != nil {
 		return node.Write{}, err
@@ -90,7 +93,8 @@ func (v *View) expires(ttl, expiration string) (int64, error) {
 	return n, nil
 }
 
-// checkMetadata returns the JSON text on one line, because it travels in a header.
+// checkMetadata validates metadata and compacts it to a single line, because it
+// is sent in an HTTP header.
 func checkMetadata(text []byte) ([]byte, error) {
 	none := text == nil
 	text = bytes.TrimSpace(text)
@@ -118,10 +122,12 @@ func parseCacheTTL(text string) (time.Duration, error) {
 	return time.Duration(min(n, math.MaxInt32)) * time.Second, nil
 }
 
-// maxDigits rules out overflow, and keeps numbers exact in JavaScript.
+// maxDigits is the maximum number of digits in an integer parameter. It
+// prevents overflow, and keeps numbers exact in JavaScript.
 const maxDigits = 15
 
-// leadingInt parses like JavaScript's parseInt: clients send 60.9 and mean 60.
+// leadingInt parses the integer at the start of text and ignores the rest, like
+// JavaScript's parseInt. For example, a TTL of 60.9 means 60.
 func leadingInt(text string) (n int64, ok bool) {
 	digits := text
 	if strings.HasPrefix(text, "-") || strings.HasPrefix(text, "+") {

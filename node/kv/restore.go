@@ -5,16 +5,18 @@ import (
 	"hearsay/store"
 )
 
-// IsNamespace reports whether key holds the record of a namespace.
+// IsNamespace reports whether key is the key of a namespace record.
 func IsNamespace(key store.Key) bool { return key.Namespace == systemNamespaces }
 
-// RestoreNamespace restores a namespace from a backup, where it had the id and the record text.
-// It returns the id under which the keys belong here, and the writes that this takes:
-//
-//   - a live namespace with the id: that id, no writes
-//   - a deleted one: no id, unless undelete is set
-//   - another namespace with the title: the id of that one
-//   - otherwise: the same id, and the writes that create the namespace
+// RestoreNamespace prepares the restore of a namespace, given its ID and its
+// record text from a backup. It returns the ID under which to restore the
+// namespace's keys, and the writes to make first:
+//   - If a live namespace has the same ID, it returns that ID and no writes.
+//   - If the namespace was deleted and undelete is false, it returns an empty
+//     ID.
+//   - If another namespace has the same title, it returns that namespace's ID.
+//   - Otherwise it returns the same ID and the writes that create the
+//     namespace.
 func (v *View) RestoreNamespace(id string, text []byte, undelete bool) (here string, ws []node.Write, err error) {
 	key := namespaceKey(id)
 	if len(id) != idLen {
@@ -40,7 +42,7 @@ func (v *View) RestoreNamespace(id string, text []byte, undelete bool) (here str
 	if err := v.checkTitle(n.Title, id); err != nil {
 		return "", nil, err
 	}
-	// An id of another cluster does not follow from the title. ByTitle finds it only through
-	// the entry in systemRenamed.
+	// An ID from another cluster cannot be derived from the title, so ByTitle
+	// needs an entry in systemRenamed to find it.
 	return id, []node.Write{{Key: renamedKey(n.Title)}, n.write()}, nil
 }

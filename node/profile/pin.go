@@ -9,24 +9,27 @@ import (
 )
 
 const (
-	// MaxBytes bounds each of the three sets of pins in a Table.
+	// MaxBytes is the size limit of each of a Table's three sets of pins.
 	MaxBytes = 32 << 20
-	// pinOverhead is about what a pin takes with its places in a map and a list, in bytes.
+	// pinOverhead is the approximate size of a pin in bytes, including its map
+	// and list entries.
 	pinOverhead = 320
-	// sweepInterval is long, because a sweep visits every pin while the node waits.
+	// sweepInterval is how often expired pins are removed. It is long because a
+	// sweep visits every pin and blocks the node meanwhile.
 	sweepInterval = 5 * time.Second
 )
 
-// A pin keeps a key as an earlier read view had it.
+// A pin preserves a key's entry from an earlier read view, so that reads can
+// return it in place of the newest entry.
 type pin struct {
-	entry        *store.Entry    // nil for none
-	ackedThrough clock.Timestamp // of that view, zero if its staleness was unknown
+	entry        *store.Entry    // nil if the key was absent
+	ackedThrough clock.Timestamp // AckedThrough of that view; zero if its staleness was unknown
 	since        clock.Reading
 	ttl          time.Duration
 }
 
-// elapsed returns the age of p. It asks both clocks, because the wall clock may step back and the
-// monotonic clock stops in a suspended machine.
+// elapsed returns the age of p. It consults both clocks, because the wall clock
+// may step back and the monotonic clock stops while a machine is suspended.
 func (p *pin) elapsed(now clock.Reading) time.Duration {
 	return max(now.Mono-p.since.Mono, time.Duration(now.Wall-p.since.Wall))
 }
@@ -41,11 +44,11 @@ func (p *pin) size(key store.Key) int {
 	return n
 }
 
-// pins has at most one pin for each key, and at most MaxBytes of them. The zero value is empty. It must
-// not be copied after its first use.
+// pins is a set with at most one pin per key and a total size of at most
+// MaxBytes. The zero value is empty. It must not be copied after first use.
 type pins struct {
 	byKey     map[store.Key]*list.Element
-	byAge     list.List // of keyedPin, the oldest first
+	byAge     list.List // elements are keyedPin, oldest first
 	bytes     int
 	evictions uint64        // pins that were removed early to make room
 	nextSweep time.Duration // Reading.Mono
@@ -56,71 +59,72 @@ type keyedPin struct {
 	*pin
 }
 
-// find returns nil if key has no pin at now. It removes one that is over, so that no read with an
-// earlier clock finds it again.
-func (s *pins) find(now clock.Reading, key store.Key) *pin {
-	e := s.byKey[key]
+// find returns the pin of key, or nil if it has none at now. An expired pin is
+// removed, so that a read with an earlier clock reading cannot find it again.
+func (ps *pins) find(now clock.Reading, key store.Key) *pin {
+	e := ps.byKey[key]
 	if e == nil {
 		return nil
 	}
 	p := e.Value.(keyedPin).pin
 	if p.over(now) {
-		s.remove(key)
+		ps.remove(key)
 		return nil
 	}
 	return p
 }
 
-// add pins a key that has no pin. If s is full, it evicts the oldest pins.
-func (s *pins) add(key store.Key, p *pin) {
+// add adds a pin for key, which must not have one yet. If s is full, it evicts
+// the oldest pins.
+func (ps *pins) add(key store.Key, p *pin) {
 	if p.ttl <= 0 {
 		return
 	}
-	if s.byKey == nil {
-		s.byKey = make(map[store.Key]*list.Element)
+	if ps.byKey == nil {
+		ps.byKey = make(map[store.Key]*list.Element)
 	}
-	s.byKey[key] = s.byAge.PushBack(keyedPin{key, p})
-	s.bytes += p.size(key)
-	for s.bytes > MaxBytes {
-		oldest := s.byAge.Front().Value.(keyedPin)
+	ps.byKey[key] = ps.byAge.PushBack(keyedPin{key, p})
+	ps.bytes += p.size(key)
+	for ps.bytes > MaxBytes {
+		oldest := ps.byAge.Front().Value.(keyedPin)
 		if !oldest.over(p.since) {
-			s.evictions++
+			ps.evictions++
 		}
-		s.remove(oldest.key)
+		ps.remove(oldest.key)
 	}
 }
 
-func (s *pins) remove(key store.Key) {
-	if e := s.byKey[key]; e != nil {
-		s.bytes -= s.byAge.Remove(e).(keyedPin).size(key)
-		delete(s.byKey, key)
+func (ps *pins) remove(key store.Key) {
+	if e := ps.byKey[key]; e != nil {
+		ps.bytes -= ps.byAge.Remove(e).(keyedPin).size(key)
+		delete(ps.byKey, key)
 	}
 }
 
-func (s *pins) removeIf(drop func(store.Key, *pin) bool) {
-	for e := s.byAge.Front(); e != nil; {
+func (ps *pins) removeIf(drop func(store.Key, *pin) bool) {
+	for e := ps.byAge.Front(); e != nil; {
 		p := e.Value.(keyedPin)
 		e = e.Next()
 		if drop(p.key, p.pin) {
-			s.remove(p.key)
+			ps.remove(p.key)
 		}
 	}
 }
 
-// age moves the start of every pin back by d.
-func (s *pins) age(d time.Duration) {
-	for e := s.byAge.Front(); e != nil; e = e.Next() {
+// age makes every pin older by d.
+func (ps *pins) age(d time.Duration) {
+	for e := ps.byAge.Front(); e != nil; e = e.Next() {
 		p := e.Value.(keyedPin)
 		p.since.Wall -= int64(d)
 		p.since.Mono -= d
 	}
 }
 
-func (s *pins) removeAll() { *s = pins{evictions: s.evictions} }
+func (ps *pins) removeAll() { *ps = pins{evictions: ps.evictions} }
 
-func (s *pins) sweep(now clock.Reading) {
-	if now.Mono >= s.nextSweep {
-		s.removeIf(func(_ store.Key, p *pin) bool { return p.over(now) })
-		s.nextSweep = now.Mono + sweepInterval
+func (ps *pins) sweep(now clock.Reading) {
+	if now.Mono >= ps.nextSweep {
+		ps.removeIf(func(_ store.Key, p *pin) bool { return p.over(now) })
+		ps.nextSweep = now.Mono + sweepInterval
 	}
 }

@@ -1,7 +1,8 @@
-// Package profile makes a node show older values than it holds, as Workers KV does.
+// Package profile makes a node return stale values on purpose, as Workers KV
+// does.
 //
-// A profile changes answers, never what the node stores or sends. Read table.go first, then
-// reader.go.
+// A profile affects only responses, never what the node stores or replicates.
+// DESIGN.md describes the rules. Read table.go first, then reader.go.
 package profile
 
 import (
@@ -10,23 +11,26 @@ import (
 	"time"
 )
 
-// A Profile says how soon a node shows a write that it holds. *Profile is a command-line flag.
+// A Profile determines how soon reads return a write that the node has
+// received. *Profile implements pflag.Value.
 type Profile uint8
 
-// The profiles. DESIGN.md has their rules.
+// The available profiles. DESIGN.md describes their rules.
 const (
-	Fast        Profile = iota // shows a write at once
-	WorkersKV                  // caches reads, delays lists and limits writes, as the service documents
-	Adversarial                // freezes a key for most of the propagation bound when it is written
+	Fast        Profile = iota // makes writes visible immediately
+	WorkersKV                  // caches reads, delays lists and limits writes, as Cloudflare documents
+	Adversarial                // hides remote writes for most of the propagation bound
 )
 
-// DefaultCacheTTL is how long WorkersKV caches a read that names no cacheTtl.
+// DefaultCacheTTL is how long WorkersKV caches a read that specifies no
+// cacheTtl.
 const DefaultCacheTTL = time.Minute
 
-// Names returns the names of all profiles, in their order.
+// Names returns the names of all profiles, indexed by Profile.
 func Names() []string { return []string{"fast", "workers-kv", "adversarial"} }
 
-// Parse returns the profile with that name. The error lists the names.
+// Parse returns the profile with the given name, or an error that lists the
+// valid names.
 func Parse(name string) (Profile, error) {
 	i := slices.Index(Names(), name)
 	if i < 0 {
@@ -46,7 +50,8 @@ func (p *Profile) Set(name string) (err error) {
 // Type implements pflag.Value.
 func (*Profile) Type() string { return "profile" }
 
-// WriteInterval returns the least time between two writes to a key, 0 for none.
+// WriteInterval returns the minimum time between two writes to a key, or 0 if
+// there is no limit.
 func (p Profile) WriteInterval() time.Duration {
 	if p == WorkersKV {
 		return time.Second
@@ -54,11 +59,13 @@ func (p Profile) WriteInterval() time.Duration {
 	return 0
 }
 
-// OwnWrites says whether WorkersKV shows the writes of a node's own region at once. *OwnWrites is a
-// command-line flag.
+// OwnWrites specifies whether, under WorkersKV, a write immediately invalidates
+// cached reads in its own region. *OwnWrites implements pflag.Value.
 type OwnWrites bool
 
-// Workers KV usually behaves like Promised, but documents only Unpromised.
+// With Promised, a region reads its own writes immediately. With Unpromised,
+// cached reads stay until they expire. Workers KV usually behaves like
+// Promised, but guarantees only Unpromised.
 const (
 	Promised   OwnWrites = false
 	Unpromised OwnWrites = true
@@ -82,12 +89,14 @@ func (o *OwnWrites) Set(name string) error {
 // Type implements pflag.Value.
 func (*OwnWrites) Type() string { return "string" }
 
-// Config configures the profiles of one node. The zero value is Fast.
+// Config configures the profiles of a node. The zero value selects Fast.
 type Config struct {
-	// Default holds where neither the namespace nor the cluster has a profile; see Settings.
+	// Default applies if neither the namespace nor the cluster has a profile set;
+	// see Settings.
 	Default   Profile
 	OwnWrites OwnWrites
 	Quota     Quota
-	// Seed decides for how long each region hides each key.
+	// Seed determines the pseudo-random time for which each region hides each
+	// key.
 	Seed uint64
 }

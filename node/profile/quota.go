@@ -11,7 +11,7 @@ import (
 	"hearsay/clock"
 )
 
-// A QuotaError refuses an operation that would exceed a Quota.
+// A QuotaError is returned for an operation that would exceed a Quota.
 type QuotaError struct {
 	Kind int // Reads, Writes, Deletes or Lists
 }
@@ -25,11 +25,11 @@ func QuotaMessage(kind int) string {
 	return "KV " + method + "() limit exceeded for the day."
 }
 
-// A Quota bounds the operations of one node under WorkersKV, from 00:00 UTC to the next. A limit of 0
-// is none. *Quota is a command-line flag.
+// A Quota limits how many operations of each kind a node serves per UTC day
+// under WorkersKV. A limit of 0 means unlimited. *Quota implements pflag.Value.
 type Quota [4]uint64
 
-// The indexes of a Quota.
+// The kinds of operations, which are the indexes of a Quota.
 const (
 	Reads = iota
 	Writes
@@ -49,8 +49,8 @@ func (q *Quota) String() string {
 	return strings.Join(parts, ",")
 }
 
-// Set implements pflag.Value. It takes "free" for the service's free plan, or limits such as
-// "reads=100,writes=10".
+// Set implements pflag.Value. It accepts "free" for the limits of Cloudflare's
+// free plan, or a list such as "reads=100,writes=10".
 func (q *Quota) Set(text string) error {
 	if text == "free" {
 		*q = Quota{Reads: 100_000, Writes: 1000, Deletes: 1000, Lists: 1000}
@@ -71,9 +71,9 @@ func (q *Quota) Set(text string) error {
 // Type implements pflag.Value.
 func (*Quota) Type() string { return "limits" }
 
-// A Usage counts the operations of one day, which begins at 00:00 UTC. The zero value has counted none.
+// A Usage counts the operations of one UTC day. The zero value is ready to use.
 type Usage struct {
-	day  int64 // since the Unix epoch
+	day  int64 // days since the Unix epoch
 	used Quota
 }
 

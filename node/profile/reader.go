@@ -10,54 +10,62 @@ import (
 	"hearsay/store"
 )
 
-// MaxStaleReads bounds Reader.Stale.
+// MaxStaleReads is the maximum length of Reader.Stale.
 const MaxStaleReads = 16
 
-// A StaleRead is a key that a profile showed older than the node held it.
+// A StaleRead records that a profile returned an older entry for a key than the
+// node had.
 type StaleRead struct {
 	Key store.Key
-	// Shown and Held may be deleted or expired. They are nil for no entry.
+	// Shown is the entry that was returned, and Held is the node's newest entry.
+	// Either may be deleted or expired, and is nil if the key was absent.
 	Shown, Held *store.Entry
 	Profile     Profile
-	List        bool // else a get or a bulk get
+	List        bool // true for a list, false for a get or a bulk get
 }
 
-// A Request is a client's read of one namespace.
+// A Request describes a client's read from one namespace.
 type Request struct {
-	Namespace string // id
+	Namespace string // namespace ID
 	Now       clock.Reading
-	// The client's conditions: it has passed a bookmark, set a maximum staleness, or refuses `stale`.
+	// These report whether the client passed a bookmark, set a maximum staleness,
+	// or required a response that includes all of its region's writes.
 	Bookmark, MaxStaleness, Region bool
 }
 
-// An Access calls f while nothing else uses the table, and returns its error.
+// An Access calls f with exclusive access to the table, and returns f's error.
 type Access func(f func(*Table) error) error
 
-// A Reader is a store.Snapshot that shows what a profile allows, for one request in one goroutine.
+// A Reader is a store.Snapshot that applies a profile to the reads of one
+// request. It is not safe for concurrent use.
 //
-// It reads the table's view, which may be newer than the request's. Otherwise a slow request could cache
-// a value after the write that should have ended its caching.
+// It reads from the table's view, which may be newer than the request's.
+// Otherwise a slow request could cache an old value after the write that should
+// have invalidated it.
 type Reader struct {
 	Profile Profile
-	// CacheTTL is for the next gets. It begins as DefaultCacheTTL.
+	// CacheTTL is the cache TTL for subsequent gets. It is initially
+	// DefaultCacheTTL.
 	CacheTTL time.Duration
-	// CacheStatus is HIT or MISS for the last get under WorkersKV, else empty.
+	// CacheStatus is "HIT" or "MISS" for the last get under WorkersKV, and empty
+	// under other profiles.
 	CacheStatus string
-	// Stale has the first keys that were shown older than the node held them.
+	// Stale lists the first MaxStaleReads keys for which an outdated entry was
+	// returned.
 	Stale []StaleRead
 
 	access    Access
 	now       clock.Reading
 	region    bool            // the client refuses a response that is marked stale
-	markStale bool            // the response may lack writes of the node's own region
-	oldest    *pin            // of those shown
-	stable    clock.Timestamp // of the newest view that was read
+	markStale bool            // the response may be missing writes from the node's own region
+	oldest    *pin            // the stalest pin returned so far
+	stable    clock.Timestamp // stable timestamp of the newest view that was read
 	listed    bool
-	lastKey   store.Key // a request that gets a key twice is one read
+	lastKey   store.Key // repeated gets of a key count as one read
 	last      *store.Entry
 }
 
-// NewReader returns the reader for q, or nil if q is shown what the node holds.
+// NewReader returns a reader for q, or nil if q should see the newest entries.
 func (s *Settings) NewReader(access Access, q Request) *Reader {
 	p := s.Of(q.Namespace)
 	unpromised := p == WorkersKV && s.OwnWrites == Unpromised
@@ -81,7 +89,7 @@ func (r *Reader) Get(key store.Key) (*store.Entry, error) {
 }
 
 func (r *Reader) get(t *Table, key store.Key) error {
-	key = store.Key{Namespace: strings.Clone(key.Namespace), Name: strings.Clone(key.Name)} // a pin must not keep the whole request
+	key = store.Key{Namespace: strings.Clone(key.Namespace), Name: strings.Clone(key.Name)} // so that a pin does not retain the request's buffer
 	held, err := entry(t.view, key)
 	if err != nil {
 		return err
@@ -97,8 +105,10 @@ func (r *Reader) get(t *Table, key store.Key) error {
 	return nil
 }
 
-// cache pins what an uncached get of key shows, unless key has a cached pin that is younger than the
-// cache TTL. That is held, except while a write of another region is hidden.
+// cache looks key up in the cache, and returns "HIT" if it has a cached pin
+// younger than the cache TTL. On a miss it caches the entry that an uncached
+// get would return, which is held unless a write from another region is being
+// hidden.
 func (r *Reader) cache(t *Table, key store.Key, held *store.Entry) (status string) {
 	if p := t.cached.find(r.now, key); p != nil {
 		p.ttl = min(p.ttl, r.CacheTTL)
@@ -114,9 +124,9 @@ func (r *Reader) cache(t *Table, key store.Key, held *store.Entry) (status strin
 	return "MISS"
 }
 
-// Scan implements store.Reader. Lists lag behind the writes of the node's own region too, so a list that
-// lags is marked stale, and a client that refuses that gets the newest entries. Scan may return a
-// QuotaError.
+// Scan implements store.Reader. Lists lag even behind the writes of the node's
+// own region, so a lagging list is marked stale, and a client that refuses
+// stale responses gets the newest entries. Scan may return a QuotaError.
 func (r *Reader) Scan(start, end store.Key, limit int) (shown []*store.Entry, err error) {
 	err = r.access(func(t *Table) error {
 		shown, err = r.scan(t, start, end, limit)
@@ -140,14 +150,16 @@ func (r *Reader) scan(t *Table, start, end store.Key, limit int) ([]*store.Entry
 		p := t.hiding(&t.unlisted, r.now, held.Key)
 		r.markStale = r.markStale || p != nil
 		if entries[i] = r.show(held.Key, held, p); entries[i] == nil {
-			// The key keeps its place, because a short page would end the list.
+			// Return a tombstone as a placeholder, because the caller would take a
+			// short page for the end of the list.
 			entries[i] = &store.Entry{Key: held.Key, Tombstone: true}
 		}
 	}
 	return entries, err
 }
 
-// show returns the entry of p, or held if p is nil.
+// show returns the entry that the client sees, which is p's entry, or held if p
+// is nil. It records the staleness of the result.
 func (r *Reader) show(key store.Key, held *store.Entry, p *pin) *store.Entry {
 	if p == nil {
 		return held
@@ -165,8 +177,9 @@ func (r *Reader) show(key store.Key, held *store.Entry, p *pin) *store.Entry {
 // Close implements store.Snapshot. A Reader holds no resources.
 func (*Reader) Close() error { return nil }
 
-// Amend makes the request's own copy of its view true for the reads so far. Afterwards Staleness and
-// LeaseValid of view say what the answer may claim.
+// Amend adjusts view, which must be the request's private copy, to account for
+// the stale entries returned so far. Afterwards view.Staleness and
+// view.LeaseValid are accurate for the response.
 func (r *Reader) Amend(view *node.ReadView) {
 	if r.oldest != nil && r.oldest.ackedThrough.Compare(view.AckedThrough) < 0 {
 		view.AckedThrough = r.oldest.ackedThrough

@@ -8,14 +8,16 @@ import (
 	"hearsay/store"
 )
 
-// systemProfiles has the name of a profile for each scope. Settings are ordinary entries, so they
-// reach every node and survive restarts.
+// systemProfiles is the system namespace that maps each scope to the name of
+// its profile. The settings are ordinary entries, so they are replicated and
+// survive restarts.
 const systemProfiles = store.SystemPrefix + "profiles"
 
-// Cluster is the scope of all namespaces without a setting. Any other scope is a namespace's id.
+// Cluster is the scope that applies to all namespaces without their own
+// setting. Every other scope is a namespace ID.
 const Cluster = "cluster"
 
-// Set returns the write that gives scope the profile p.
+// Set returns the write that sets the profile of scope to p.
 func Set(scope string, p Profile) node.Write {
 	return node.Write{Key: store.Key{Namespace: systemProfiles, Name: scope}, Value: []byte(p.String())}
 }
@@ -25,14 +27,15 @@ func Unset(scope string) node.Write {
 	return node.Write{Key: store.Key{Namespace: systemProfiles, Name: scope}, Delete: true}
 }
 
-// Settings say which profile each namespace has. They never change, so any goroutine may use them.
+// Settings maps namespaces to their profiles. It is immutable, and therefore
+// safe for concurrent use.
 type Settings struct {
 	Config
 	scopes map[string]Profile
 }
 
-// Of returns the profile of scope: its own, else the cluster's, else the default. The cluster's own
-// records are always Fast.
+// Of returns the profile of scope, falling back to the cluster's profile and
+// then to the default. System namespaces always use Fast.
 func (s *Settings) Of(scope string) Profile {
 	if strings.HasPrefix(scope, store.SystemPrefix) {
 		return Fast
@@ -55,7 +58,8 @@ func loadSettings(cfg Config, view *node.ReadView) (*Settings, error) {
 			return nil, fmt.Errorf("load profiles: %w", err)
 		}
 		for _, e := range live {
-			// A later release may know more profiles. They must not stop this node.
+			// Ignore unknown profiles, which a node with a later release may have
+			// set.
 			if p, err := Parse(string(e.Value)); err == nil {
 				s.scopes[e.Key.Name] = p
 			}

@@ -15,51 +15,55 @@ import (
 )
 
 const (
-	// pageSize bounds the entries or log rows of one call to the store.
+	// pageSize is the maximum number of entries or log rows read from the store
+	// at a time.
 	pageSize = 256
-	// maxListLag is how far lists of Workers KV may be behind.
+	// maxListLag is the furthest that a list may lag under WorkersKV.
 	maxListLag = time.Minute
 	// replicationHalfLife shapes the distribution of replicationDelay.
 	replicationHalfLife = 650 * time.Millisecond
-	// MaxReplicationDelay bounds for how long an uncached get under WorkersKV misses a write of another
-	// region, counted from the write's timestamp.
+	// MaxReplicationDelay is the longest that an uncached get under WorkersKV
+	// misses a write from another region, measured from the write's timestamp.
 	MaxReplicationDelay = 9 * replicationHalfLife
 )
 
-// A Table has the entries that one node shows in place of those that it holds. It lasts for one life
-// of the node. Calls must not overlap, but Arrived and Observe may run beside reads and Admit.
+// A Table stores the old entries that a node returns in place of its newest
+// ones. It is kept in memory for one incarnation of the node. The caller must
+// serialize calls, except that Arrived and Observe may run concurrently with
+// reads and Admit.
 type Table struct {
 	node     node.Config
 	store    store.Store
-	view     *node.ReadView // the latest
+	view     *node.ReadView // the latest view
 	settings *Settings
 
-	cached   pins // for gets, made by a get under WorkersKV
-	hidden   pins // for gets, made by a write of another region
-	unlisted pins // for lists, made by any write
+	cached   pins // serves gets; filled by gets under WorkersKV
+	hidden   pins // serves gets; filled by writes from other regions
+	unlisted pins // serves lists; filled by all writes
 	usage    Usage
 
-	// The node's steps since the latest view have brought these.
+	// Changes since the latest view, which the next Advance processes.
 	arrivals    []node.Arrival // including the node's own writes
 	newSettings bool
 }
 
-// NewTable returns an empty table for the node with the config n on st. The owner passes it the node's
-// arrivals, events and read views. Reads may begin after the first view.
+// NewTable returns an empty table for the node with configuration n and store
+// st. The caller must pass the node's arrivals, events and read views to
+// Arrived, Observe and Advance. Reads may begin after the first Advance.
 func NewTable(cfg Config, n node.Config, st store.Store) *Table {
 	return &Table{node: n, store: st, view: &node.ReadView{}, settings: &Settings{Config: cfg}, newSettings: true}
 }
 
-// Settings returns those of the latest view.
+// Settings returns the profile settings as of the latest view.
 func (t *Table) Settings() *Settings { return t.settings }
 
-// Arrived takes the calls of node.Config.Arrived.
+// Arrived must be called from node.Config.Arrived.
 func (t *Table) Arrived(a node.Arrival) {
 	t.arrivals = append(t.arrivals, a)
 	t.newSettings = t.newSettings || a.Key.Namespace == systemProfiles
 }
 
-// Observe takes the calls of node.Config.Observe.
+// Observe must be called from node.Config.Observe.
 func (t *Table) Observe(e node.Event) {
 	switch e := e.(type) {
 	case node.WriteAccepted:
@@ -69,8 +73,10 @@ func (t *Table) Observe(e node.Event) {
 	}
 }
 
-// Advance takes each read view, before any other output of its step leaves the node. A view must stay
-// open until the next call has returned. An error is the store's, and ends the node.
+// Advance moves the table to a new read view. It must be called with every
+// view, before any other output of the same step is delivered. The view must
+// stay open until the next call has returned. An error comes from the store,
+// and is fatal to the node.
 func (t *Table) Advance(view *node.ReadView) error {
 	before, arrivals := t.view, t.arrivals
 	t.view, t.arrivals = view, t.arrivals[:0]
@@ -78,7 +84,7 @@ func (t *Table) Advance(view *node.ReadView) error {
 		return err
 	}
 	if !before.CaughtUp() || !view.CaughtUp() {
-		t.reveal() // such a view may have values that were deleted long ago
+		t.reveal() // pins from such a view could resurrect deleted keys
 		return nil
 	}
 	t.cached.sweep(view.Clock)
@@ -92,9 +98,10 @@ func (t *Table) Advance(view *node.ReadView) error {
 	return t.revealOwnWrites(before.Vector)
 }
 
-// Age makes every cached read older by d, so a read that was cached for longer than d stays and the
-// others end. It also shows all writes that are hidden from gets or lists. No clock moves, so no entry
-// expires.
+// Age simulates the passing of d. Every cached read becomes older by d, so only
+// those with more than d of their TTL left remain cached. All writes that are
+// hidden from gets or lists become visible. The clock is not changed, so no
+// entry expires.
 func (t *Table) Age(d time.Duration) {
 	t.cached.age(d)
 	t.hidden.removeAll()
@@ -130,7 +137,8 @@ func (t *Table) updateSettings() error {
 	return nil
 }
 
-// hide keeps the write a out of lists and, if another region made it, out of gets.
+// hide hides the write a from lists, and also from gets if it came from another
+// region. before is the view that preceded the write.
 func (t *Table) hide(before *node.ReadView, a node.Arrival) error {
 	if t.settings.Of(a.Key.Namespace) == Fast {
 		return nil
@@ -153,9 +161,10 @@ func (t *Table) hide(before *node.ReadView, a node.Arrival) error {
 	return nil
 }
 
-// hiding returns the pin of key in set, which is t.hidden or t.unlisted, or nil if there is none. A pin
-// also hides older writes that arrived later, or never, so it ends early if its staleness may be
-// beyond the bound.
+// hiding returns the pin of key in set, which is t.hidden or t.unlisted, or nil
+// if there is none. A pin also hides older writes that arrived after it was
+// created or have yet to arrive, so it is removed early if its staleness may
+// exceed the bound.
 func (t *Table) hiding(set *pins, now clock.Reading, key store.Key) *pin {
 	p := set.find(now, key)
 	if p == nil {
@@ -177,9 +186,9 @@ func (t *Table) bound(key store.Key) time.Duration {
 	return t.node.PropagationBound
 }
 
-// delays returns for how long after its timestamp a write to key is hidden from gets and from lists.
-// They depend only on the seed, the region and the key's name, because namespace ids and versions
-// differ between two runs of a test.
+// delays returns how long after its timestamp a write to key stays hidden from
+// gets and from lists. The delays depend only on the seed, the region and the
+// key's name, because namespace IDs and versions differ between runs of a test.
 func (t *Table) delays(key store.Key) (get, list time.Duration) {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%d %q %q", t.settings.Seed, t.node.Region, key.Name))
 	half := t.bound(key) / 2
@@ -204,8 +213,9 @@ func (t *Table) isRemote(o store.Origin) bool {
 	return ok && m.Region != t.node.Region
 }
 
-// revealOwnWrites lets gets show the keys that the node's region has written since the vector before.
-// It reads the logs, because a write that loses does not arrive as an entry.
+// revealOwnWrites unpins, for gets, the keys that the node's region has written
+// since the version vector before. It reads the logs, because a write that
+// loses to a newer version is not reported as an arrival.
 func (t *Table) revealOwnWrites(before store.VersionVector) error {
 	if t.cached.bytes+t.hidden.bytes == 0 {
 		return nil
@@ -226,7 +236,7 @@ func (t *Table) revealLog(after uint64, last store.Dot) error {
 		return err
 	}
 	if trimmed.At(last.Origin) > after {
-		// Any key may have been written.
+		// The rows have been trimmed, so assume that every key was written.
 		t.cached.removeAll()
 		t.hidden.removeAll()
 		return nil
@@ -246,7 +256,7 @@ func (t *Table) revealLog(after uint64, last store.Dot) error {
 	return nil
 }
 
-// newPin returns a pin of e, which is in view.
+// newPin returns a pin for e, which was read from view.
 func (t *Table) newPin(now clock.Reading, view *node.ReadView, e *store.Entry, ttl time.Duration) *pin {
 	p := &pin{entry: e, since: now, ttl: ttl}
 	if _, known := view.Staleness(now); known {
@@ -256,22 +266,25 @@ func (t *Table) newPin(now clock.Reading, view *node.ReadView, e *store.Entry, t
 	return p
 }
 
-// extend returns a pin that shows the same as p from now on, for ttl.
+// extend returns a new pin for the same entry as p, which lasts for ttl from
+// now.
 func (t *Table) extend(now clock.Reading, p *pin, ttl time.Duration) *pin {
 	next := &pin{entry: p.entry, ackedThrough: p.ackedThrough, since: now, ttl: ttl}
 	t.limitLarge(next, p.elapsed(now))
 	return next
 }
 
-// limitLarge shortens the pin of a large value so that a download can end before the node drops the
-// chunks. The value has already been superseded for the given time.
+// limitLarge shortens the pin of a large value, so that a download can finish
+// before the node drops the chunks. superseded is how long ago the value was
+// overwritten.
 func (t *Table) limitLarge(p *pin, superseded time.Duration) {
 	if p.entry != nil && p.entry.Manifest != nil {
 		p.ttl = min(p.ttl, t.node.KeepSuperseded/2-superseded)
 	}
 }
 
-// pinned returns the pin that a get of key would show, nil for none.
+// pinned returns the pin that would serve a get of key, or nil if there is
+// none.
 func (t *Table) pinned(now clock.Reading, key store.Key) *pin {
 	if p := t.cached.find(now, key); p != nil {
 		return p
@@ -279,8 +292,9 @@ func (t *Table) pinned(now clock.Reading, key store.Key) *pin {
 	return t.hiding(&t.hidden, now, key)
 }
 
-// Admit counts ws against the quota, or returns a QuotaError for all of them. It sets Hidden in each
-// write that replaces a version which reads do not show yet.
+// Admit charges ws to the quota, or returns a QuotaError that rejects all of
+// them. It sets Hidden in each write that replaces a version which reads do not
+// return yet.
 func (t *Table) Admit(now clock.Reading, ws []node.Write) error {
 	var cost Quota
 	for i, w := range ws {
@@ -290,7 +304,7 @@ func (t *Table) Admit(now clock.Reading, ws []node.Write) error {
 		}
 		switch {
 		case t.settings.Of(w.Key.Namespace) != WorkersKV:
-		case w.MinInterval > 0 && held != nil && -now.Ahead(held.Version.Timestamp) < w.MinInterval: // the node will refuse it
+		case w.MinInterval > 0 && held != nil && -now.Ahead(held.Version.Timestamp) < w.MinInterval: // the node will reject the write, so it is not charged
 		case w.Delete:
 			cost[Deletes]++
 		default:
@@ -307,7 +321,8 @@ func (t *Table) Admit(now clock.Reading, ws []node.Write) error {
 	return t.usage.Charge(now, t.settings.Quota, cost)
 }
 
-// entry returns what view holds under key, live or not, nil for nothing.
+// entry returns the entry of key in view, even if it is deleted or expired, or
+// nil if there is none.
 func entry(view *node.ReadView, key store.Key) (*store.Entry, error) {
 	e, err := view.Entries.Get(key)
 	if err != nil && !errors.Is(err, store.ErrNotFound) {

@@ -805,7 +805,7 @@ assert:
 		t.Fatal(err)
 	}
 	for i, want := range []string{
-		`^[\d.]+ %, of \d+; \d+ times: not ready: its disk is full, and it takes no writes until there is room$`,
+		`^[\d.]+ %, of \d+; \d+ times: not ready: its disk is full, so it rejects writes until space is freed$`,
 		`^0 of \d+ answered; \d+ times: not ready: its disk is full`,
 		`^no such operation$`,
 		`^nothing to measure`,

@@ -198,7 +198,7 @@ func TestRefusals(t *testing.T) {
 		{"400 Invalid expiration of 1800000059. Expiration times must be at least 60 seconds in the future.", "PUT", "/k?expiration=1800000059", "v"},
 		{"400 Invalid key_count_limit of 0. Please specify an integer greater than 0.", "GET", "/?key_count_limit=0", ""},
 		{"400 Invalid key_count_limit of 1001. Please specify an integer less than 1000.", "GET", "/?key_count_limit=1001", ""},
-		{"400 Invalid cursor. Please use the cursor of the page before, or none to start again.", "GET", "/?cursor=!", ""},
+		{"400 Invalid cursor. Please use the cursor from the previous page, or omit it to start from the beginning.", "GET", "/?cursor=!", ""},
 		{"400 You can request a maximum of 100 keys", "POST", "/bulk/get", `{"keys":` + keys + `}`},
 		{"400 You must request a minimum of 1 key", "POST", "/bulk/get", `{"keys":[]}`},
 		{`400 "arrayBuffer" is not a valid type. Use "json" or "text"`, "POST", "/bulk/get", `{"keys":["k"],"type":"arrayBuffer"}`},

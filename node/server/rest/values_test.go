@@ -106,7 +106,7 @@ func TestListKeys(t *testing.T) {
 	}
 	r.want(fmt.Sprintf(`[{"name":"b","expiration":%d,"metadata":{"m":[1]}}]`, apitest.Epoch+60), "GET", ns+"/keys?prefix=b", "")
 	r.refused(400, 10012, "list keys: 'Invalid limit of 1001. Please specify an integer less than 1000.'", "GET", ns+"/keys?limit=1001", "")
-	r.refused(400, 10012, "list keys: 'Invalid cursor. Please use the cursor of the page before, or none to start again.'", "GET", ns+"/keys?cursor=!", "")
+	r.refused(400, 10012, "list keys: 'Invalid cursor. Please use the cursor from the previous page, or omit it to start from the beginning.'", "GET", ns+"/keys?cursor=!", "")
 }
 
 const formType = "multipart/form-data; boundary=x"
