@@ -63,7 +63,7 @@ func TestNodesLeave(t *testing.T) {
 		t.Errorf("drain = %+v, and members are %v, want one gone and two", removed, got)
 	}
 	out := hearsay(t, "kv", "key", "put", "k", "late", "-n", "notes", "--api", e.Regions[2].Nodes[0].API)
-	if out.code == exitOK || !strings.Contains(out.stderr, "The node is not ready: it has left the cluster. Please ask another one.") {
+	if out.code == exitOK || !strings.Contains(out.stderr, "The node is not ready: it has left the cluster. Please ask another node.") {
 		t.Errorf("a put after the drain = %d %q, want why", out.code, out.stderr)
 	}
 	if got := must(t, "kv", "key", "get", "k", "-n", "notes", "--api", e.Regions[0].Nodes[0].API); got != "mine" {

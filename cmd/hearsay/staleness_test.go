@@ -79,7 +79,7 @@ func TestStalenessOfARegionCutOff(t *testing.T) {
 	for strings.HasPrefix(status, "200") && time.Since(cut) < patience {
 		status, last = readAt(t, isolated, "Hearsay-Max-Staleness", "2", "Hearsay-Wait", "0")
 	}
-	if want := "503 The node may lack writes of the last 2"; !strings.HasPrefix(status, want) || !strings.Contains(status, "Hearsay-Max-Staleness allows 2s") {
+	if want := "503 The node may be missing writes from the last 2"; !strings.HasPrefix(status, want) || !strings.Contains(status, "Hearsay-Max-Staleness allows 2s") {
 		t.Errorf("read at the region cut off: %q, want %s… because only 2s are allowed", status, want)
 	}
 	if status, stale := readAt(t, isolated, "Hearsay-Max-Staleness", "2", "Hearsay-Wait", "0.5"); stale < last+0.5 {

@@ -29,16 +29,16 @@ func TestAddressesAreRecalled(t *testing.T) {
 		n.Prepare(clock.Reading{Wall: 2}, nil)
 		return n
 	}
-	h := &Server{dir: &directory{path: t.TempDir(), id: "own"}, log: zap.NewNop()}
-	if got := h.knownMembers(start(false)); len(got) > 0 {
+	s := &Server{dir: &directory{path: t.TempDir(), id: "own"}, log: zap.NewNop()}
+	if got := s.knownMembers(start(false)); len(got) > 0 {
 		t.Errorf("a new node recalls %v, want no node", got)
 	}
 	a, b := transport.Member{ID: "a", Addr: "10.0.0.1:8702"}, transport.Member{ID: "b", Addr: "[::1]:8702"}
-	h.writeAddresses([]transport.Member{a, {ID: "own", Addr: "10.0.0.3:8702"}, b, {ID: "broken", Addr: "8702"}, {}})
-	if got := h.knownMembers(start(true)); !slices.Equal(got, []transport.Member{b}) {
+	s.writeAddresses([]transport.Member{a, {ID: "own", Addr: "10.0.0.3:8702"}, b, {ID: "broken", Addr: "8702"}, {}})
+	if got := s.knownMembers(start(true)); !slices.Equal(got, []transport.Member{b}) {
 		t.Errorf("a member recalls %v, want %v", got, b)
 	}
-	if got := h.knownMembers(start(false)); !slices.Equal(got, []transport.Member{a, b}) {
+	if got := s.knownMembers(start(false)); !slices.Equal(got, []transport.Member{a, b}) {
 		t.Errorf("a node without a cluster recalls %v, want %v and %v", got, a, b)
 	}
 }

@@ -18,31 +18,35 @@ import (
 	"hearsay/store/pebblestore"
 )
 
-// A removed node starts again as a new member. Writes that no other node had go
-// to a backup file, which only an operator restores or deletes.
+// A node that the cluster has removed archives its data and restarts as a new
+// member. Its unreplicated writes are saved to a backup file, which is left for
+// an operator to restore or delete.
 
 const (
-	// archiveFolder holds the data of the last archived node only.
+	// archiveFolder is the subdirectory for archived data. Only the most recent
+	// archive is kept.
 	archiveFolder = "set-aside"
-	// removedBackupGlob matches the backup files, which are all kept.
+	// removedBackupGlob matches the backup files of removed nodes, which are
+	// never deleted automatically.
 	removedBackupGlob = "removed-*.backup"
 )
 
-// MustRejoin reports whether err asks for a new start of the node. If err is
-// node.ErrRemoved, the caller runs ArchiveData first.
+// MustRejoin reports whether err means that the node should be opened again. If
+// err is node.ErrRemoved, the caller must call ArchiveData first.
 func MustRejoin(err error) bool {
 	return errors.Is(err, node.ErrRemoved) || errors.Is(err, node.ErrRestart)
 }
 
 // An Archive is the result of ArchiveData.
 type Archive struct {
-	Folder string // old store and id
-	Backup string // writes that no other node had, empty for none
-	Keys   int    // in Backup
+	Folder string // directory with the old store and node ID
+	Backup string // path of the backup of unreplicated writes; empty if there were none
+	Keys   int    // number of keys in Backup
 }
 
 // ArchiveData archives the data directory at path, which must not be in use.
-// The next node there gets a new id, and knows the addresses of peers.
+// The next node that opens the directory gets a new ID, but keeps the saved
+// addresses of peers.
 func ArchiveData(path string) (Archive, error) {
 	d, err := openDirectory(path)
 	if err != nil {
@@ -61,7 +65,7 @@ func (d *directory) archive() (archive Archive, err error) {
 	}
 	archive.Folder = filepath.Join(d.path, archiveFolder)
 	err = errors.Join(os.RemoveAll(archive.Folder), os.Mkdir(archive.Folder, 0o700))
-	for _, name := range []string{storePath, idFile} { // a store without an id is useless
+	for _, name := range []string{storePath, idFile} { // store first, because a store without an ID cannot be opened
 		if err == nil {
 			err = os.Rename(filepath.Join(d.path, name), filepath.Join(archive.Folder, name))
 		}
@@ -69,8 +73,8 @@ func (d *directory) archive() (archive Archive, err error) {
 	return archive, err
 }
 
-// backupUnshared backs up the entries that only this store has. Path is empty
-// if there are none.
+// backupUnshared backs up the entries that no other node has. It returns an
+// empty path if there are none.
 func (d *directory) backupUnshared() (path string, keys int, err error) {
 	cluster, _, err := d.read(clusterFile)
 	if err != nil {

@@ -12,9 +12,10 @@ import (
 	"go.uber.org/zap"
 )
 
-// A ballast is a file that only takes up space, as in CockroachDB. A store cannot open on a full
-// disk, because it first has to write the contents of its log to a table. So a node that finds its
-// disk full at its start deletes the ballast, and creates it again once there is room.
+// A ballast is a file that only takes up space, as in CockroachDB. Pebble
+// cannot open on a full disk, because it first has to flush its write-ahead log
+// to a table. A node that starts on a full disk therefore deletes the ballast,
+// and recreates it once there is enough space.
 type ballast struct {
 	fs      vfs.FS
 	dir     string
@@ -40,8 +41,8 @@ func (s *Server) newBallast() ballast {
 
 func (b ballast) path() string { return b.fs.PathJoin(b.dir, ballastFile) }
 
-// releaseIfNeeded deletes the ballast if the disk has less free space than the ballast's size, or if
-// the file does not have that size.
+// releaseIfNeeded deletes the ballast if the disk has less free space than the
+// ballast's size, or if the file does not have the configured size.
 func (b ballast) releaseIfNeeded() error {
 	info, err := b.fs.Stat(b.path())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -51,7 +52,7 @@ func (b ballast) releaseIfNeeded() error {
 		return err
 	}
 	if info.Size() == b.size {
-		// If the free space is unknown, the store may well open.
+		// If the free space is unknown, assume that there is enough.
 		if usage, err := b.fs.GetDiskUsage(b.dir); err != nil || usage.AvailBytes >= uint64(b.size) {
 			return nil
 		}
@@ -60,7 +61,8 @@ func (b ballast) releaseIfNeeded() error {
 	return b.fs.Remove(b.path())
 }
 
-// keep returns once the ballast exists, or when ctx ends.
+// keep creates the ballast if it is missing, retrying until it succeeds or ctx
+// is done.
 func (b ballast) keep(ctx context.Context, retry time.Duration) {
 	if _, err := b.fs.Stat(b.path()); err == nil || b.size == 0 {
 		return
@@ -81,15 +83,16 @@ func (b ballast) keep(ctx context.Context, retry time.Duration) {
 	}
 }
 
-// create writes random bytes, because a sparse or compressed file would not take up the space. It
-// leaves enough room that the ballast does not make the node read-only.
+// create writes the ballast file. The content is random, because a sparse or
+// compressed file would not take up the space. It fails if the file would leave
+// so little space that the node could become read-only.
 func (b ballast) create(ctx context.Context) error {
 	usage, err := b.fs.GetDiskUsage(b.dir)
 	if err != nil {
 		return fmt.Errorf("read the free space: %w", err)
 	}
 	if need := uint64(b.reserve + 2*b.size); usage.AvailBytes < need {
-		return fmt.Errorf("%d MiB are free, and it needs %d", usage.AvailBytes>>20, need>>20)
+		return fmt.Errorf("%d MiB are free, but %d MiB are needed", usage.AvailBytes>>20, need>>20)
 	}
 	f, err := b.fs.Create(b.path(), vfs.WriteCategoryUnspecified)
 	if err != nil {
@@ -99,7 +102,7 @@ func (b ballast) create(ctx context.Context) error {
 	for left := b.size; left > 0 && err == nil; left -= ballastChunk {
 		_, _ = random.Read(chunk) // never fails
 		_, err = f.Write(chunk[:min(left, ballastChunk)])
-		err = errors.Join(err, f.SyncData(), ctx.Err()) // one large sync would delay the store's
+		err = errors.Join(err, f.SyncData(), ctx.Err()) // one large sync at the end would delay the store's syncs
 	}
 	if err := errors.Join(err, f.Close()); err != nil {
 		return errors.Join(err, b.fs.Remove(b.path()))

@@ -16,9 +16,10 @@ import (
 	"hearsay/store"
 )
 
-// Init implements admin.Source. It creates a cluster with this node as its first member, unless this
-// node or a node that it reaches knows a cluster. It fails unless all seeds, and all other nodes that
-// this node is connected to, grant a claim; see node.InitRequest.
+// Init implements admin.Source. It creates a cluster with this node as its
+// first member, unless this node or a reachable node already belongs to one. It
+// fails unless every seed and every connected node grants its claim; see
+// node.InitRequest.
 func (s *Server) Init(ctx context.Context) (client.InitResponse, error) {
 	s.initMu.Lock()
 	defer s.initMu.Unlock()
@@ -69,11 +70,12 @@ func (s *Server) createCluster(ctx context.Context) (cluster uint64, created boo
 	return epoch.Cluster, err == nil, nil
 }
 
-// BootstrapTogether makes new nodes bootstrap a cluster at once, because each
-// admission takes round trips between regions. If one of them has run before,
-// they join its cluster instead. It creates the data directories.
+// BootstrapTogether configures new nodes to create a cluster with all of them
+// as members, which is faster than admitting them one by one across regions. If
+// any of the nodes has run before, it leaves the configurations unchanged, so
+// that the others join that node's cluster. It creates the data directories.
 func BootstrapTogether(nodes []Config) error {
-	since := clock.Timestamp{Wall: time.Now().UnixNano()} // before all their timestamps
+	since := clock.Timestamp{Wall: time.Now().UnixNano()} // earlier than any of their timestamps
 	peers := make([]gossip.Peer, len(nodes))
 	for i, cfg := range nodes {
 		d, err := openDirectory(cfg.Dir)

@@ -7,29 +7,31 @@ import (
 	"hearsay/clock"
 )
 
-// A Clock reads a machine's clocks.
+// A Clock reads a machine's wall clock and monotonic clock.
 type Clock interface {
 	Read() clock.Reading
 }
 
-// SystemClock reads the clocks of the machine. On Linux its Mono stops while
-// the machine is suspended; the node notices that by Wall.
+// SystemClock is the Clock of the operating system. On Linux its Mono stops
+// while the machine is suspended, which the node detects by comparing it with
+// Wall.
 type SystemClock struct{ start time.Time }
 
 // NewSystemClock returns a clock whose Mono counts from now.
 func NewSystemClock() SystemClock { return SystemClock{start: time.Now()} }
 
-// Read reads both clocks at one instant.
+// Read implements Clock.
 func (s SystemClock) Read() clock.Reading {
 	now := time.Now()
 	return clock.Reading{Wall: now.UnixNano(), Mono: now.Sub(s.start)}
 }
 
-// A latestClock sets Reading.Latest. Concurrent reads share it, so that an
-// expired entry stays expired.
+// A latestClock wraps a Clock and sets Reading.Latest to the greatest wall time
+// read so far. All reads share it, so that an entry that one read saw as
+// expired stays expired if the clock steps back.
 type latestClock struct {
 	Clock
-	latest atomic.Int64 // in whole seconds, so that it seldom changes
+	latest atomic.Int64 // rounded down to a second, so that it rarely changes
 }
 
 // Read implements Clock.

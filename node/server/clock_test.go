@@ -18,15 +18,15 @@ func (s *set) Read() clock.Reading { return s.at }
 func TestExpiredStaysExpiredBetweenSteps(t *testing.T) {
 	const start = int64(1_800_000_000)
 	e := &store.Entry{Key: store.Key{Namespace: "n", Name: "k"}, Value: []byte("v"), Expires: start + 2}
-	f := &node.ReadView{Entries: single{e}, Wall: start * int64(time.Second)}
+	view := &node.ReadView{Entries: single{e}, Wall: start * int64(time.Second)}
 	machine := &set{}
 	c := &latestClock{Clock: machine}
 	for _, read := range []struct {
 		wall    time.Duration
 		expired bool
 	}{{1900 * time.Millisecond, false}, {2100 * time.Millisecond, true}, {1900 * time.Millisecond, true}} {
-		machine.at = clock.Reading{Wall: f.Wall + int64(read.wall), Mono: machine.at.Mono + time.Millisecond}
-		if _, err := node.Read(c.Read(), f, e.Key); (err != nil) != read.expired {
+		machine.at = clock.Reading{Wall: view.Wall + int64(read.wall), Mono: machine.at.Mono + time.Millisecond}
+		if _, err := node.Read(c.Read(), view, e.Key); (err != nil) != read.expired {
 			t.Errorf("read at %v = %v, want it expired: %v", read.wall, err, read.expired)
 		}
 	}

@@ -17,8 +17,8 @@ import (
 	"hearsay/store"
 )
 
-// errBackupRunning: a second backup or restore would keep more old data, or
-// overload the queue.
+// errBackupRunning limits a node to one backup or restore at a time, because
+// each retains old data or loads the write queue.
 var errBackupRunning = errors.New("a backup or restore is already running on this node: wait for it, or use another node")
 
 var errNoData = errors.New("the node does not have the data of its cluster yet: back up another node, or retry later")
@@ -27,8 +27,8 @@ var errNoData = errors.New("the node does not have the data of its cluster yet: 
 // started first waits up to 1.5 s for the status of another member.
 const backupWait = 5 * time.Second
 
-// Backup implements admin.Source. Superseded large values are kept until it
-// ends.
+// Backup implements admin.Source. Overwritten large values are not dropped
+// while the backup runs.
 func (s *Server) Backup(w io.Writer) error {
 	if err := s.Alive(); err != nil {
 		return err
@@ -78,7 +78,8 @@ func (s *Server) Restore(ctx context.Context, r io.Reader, opt client.RestoreOpt
 	return done, err
 }
 
-// A restoreTarget is a server with the logs of its store. The store stays open while a view is.
+// A restoreTarget adds access to the store's logs to a Server. The logs are
+// safe to read while a view is open, because that keeps the store open.
 type restoreTarget struct {
 	*Server
 	node.Log
@@ -110,7 +111,7 @@ func (s *Server) Drain(ctx context.Context, wait time.Duration) (left client.Dra
 	if err := s.loop.ask(func(t node.Ticket) node.Input { return node.DrainRequest{Ticket: t} }); err != nil || wait == 0 {
 		return left, err
 	}
-	timeout := fmt.Errorf("it has not left after %v, and keeps trying without accepting writes; a node can leave only while all other members are reachable", wait)
+	timeout := fmt.Errorf("the node has not left after %v, and keeps trying without accepting writes; a node can leave only while all other members are reachable", wait)
 	err = s.awaitView(ctx, wait, timeout, func(v *node.ReadView) (bool, error) {
 		done, err := node.DrainResult(v)
 		if done && err == nil {
@@ -126,7 +127,7 @@ func (s *Server) CancelDrain(ctx context.Context, wait time.Duration) error {
 	if err := s.loop.ask(func(t node.Ticket) node.Input { return node.CancelDrainRequest{Ticket: t} }); err != nil {
 		return err
 	}
-	timeout := fmt.Errorf("it had already asked for its removal, and no majority has confirmed within %v that it stays; it keeps trying without accepting writes", wait)
+	timeout := fmt.Errorf("the node had already asked for its removal, and no majority has confirmed within %v that it stays; it keeps trying without accepting writes", wait)
 	return s.awaitView(ctx, wait, timeout, func(v *node.ReadView) (bool, error) {
 		if v == nil || v.State == node.Removed {
 			return true, errors.New("the node stopped or was removed before its drain was cancelled")
@@ -135,8 +136,9 @@ func (s *Server) CancelDrain(ctx context.Context, wait time.Duration) error {
 	})
 }
 
-// awaitView calls result with each new view until it is done, and returns its error. After the node
-// has stopped the view is nil, and result must be done. If wait runs out, awaitView returns timeout.
+// awaitView calls result with each new view until result reports done, and
+// returns its error. Once the node has stopped, result is called one last time
+// with a nil view. If wait elapses first, awaitView returns timeout.
 func (s *Server) awaitView(ctx context.Context, wait time.Duration, timeout error, result func(*node.ReadView) (done bool, err error)) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, wait, timeout)
 	defer cancel()
@@ -160,5 +162,6 @@ func (s *Server) awaitView(ctx context.Context, wait time.Duration, timeout erro
 	}
 }
 
-// Drained is closed once the node has left the cluster after Drain.
+// Drained returns a channel that is closed once the node has left the cluster
+// after Drain.
 func (s *Server) Drained() <-chan struct{} { return s.life.drained.Done() }

@@ -18,79 +18,89 @@ import (
 
 // Config configures a Server. Start from DefaultConfig.
 type Config struct {
-	// Dir is the data directory, created if needed and locked until Close.
+	// Dir is the data directory. Open creates it if necessary, and locks it until
+	// Close. It is required.
 	Dir string
-	// Cluster is the cluster's id, 1 to 64 bytes.
+	// Cluster is the cluster's name, which must be the same on every node and
+	// have 1 to 64 bytes.
 	Cluster string
-	// ClusterKey is the cluster's secret for bookmarks, at most 1 KiB, the same
-	// on every node. Without it anybody can forge a bookmark that makes clients
-	// wait.
+	// ClusterKey is the secret with which bookmarks are signed. It must be the
+	// same on every node and have at most 1 KiB. Without it, anyone can forge a
+	// bookmark that makes clients wait.
 	ClusterKey []byte
-	// Region has 1 to 64 bytes.
+	// Region is the name of the node's region, which must have 1 to 64 bytes.
 	Region string
-	// Name is a label of at most 64 bytes. The default is the start of the
-	// node's id.
+	// Name is a human-readable label of at most 64 bytes. The default is a prefix
+	// of the node's ID.
 	Name string
 
-	// API and Admin are host:port of the client port and the admin port. Port 0
-	// picks a free one. Admin may be empty.
+	// API and Admin are the host:port addresses of the client port and the admin
+	// port. Port 0 selects a free port. If Admin is empty, there is no admin
+	// port.
 	API, Admin string
-	// AllowHosts are host names under which the node accepts requests, beside
-	// those in this config and private ones.
+	// AllowHosts lists additional host names that the node accepts in the Host
+	// header. IP addresses, private names such as localhost, and the hosts in
+	// this configuration are always accepted.
 	AllowHosts []string
-	// Insecure allows ports that other machines can reach. There is no
-	// encryption or authentication.
+	// Insecure allows listening on addresses other than loopback. The ports have
+	// no encryption or authentication, so set it only on a trusted network.
 	Insecure bool
-	// CreateNamespaces creates a binding's namespace on first use, for
-	// development.
+	// CreateNamespaces makes the server create a binding's namespace on first
+	// use. It is meant for development.
 	CreateNamespaces bool
-	// Profile makes reads on the client port staler than they need to be, for tests.
+	// Profile makes reads on the client port deliberately stale, for testing.
 	Profile profile.Config
 
-	// DiskReserve is the free space, in bytes, below which the node accepts no
-	// data. 0 disables the check.
+	// DiskReserve is the free disk space, in bytes, below which the node rejects
+	// writes and replicated data. 0 disables the check. The default is 256 MiB.
 	DiskReserve int64
 	// Ballast is the size, in bytes, of a file that the node deletes if it has to
 	// start on a full disk. It should exceed four times Store.MemTableBytes. The
 	// default is 0, for no file.
 	Ballast int64
 
-	// StartWait is how long a member that has started stays not ready while it
-	// makes no progress in catching up, for example because it is partitioned.
+	// StartWait is how long a starting member reports that it is not ready while
+	// it makes no progress in catching up, for example because it is partitioned.
+	// After that it reports ready with the data that it has. The default is 10s.
 	StartWait time.Duration
-	// ShutdownDelay is how long a stopping node still serves clients. It is not
-	// ready then, so load balancers turn to others.
+	// ShutdownDelay is how long a stopping node keeps serving clients while it
+	// reports that it is not ready, which gives load balancers time to move
+	// traffic away. The default is 0.
 	ShutdownDelay time.Duration
-	// StopWait bounds the wait for the last requests, then for the last views.
+	// StopWait is the longest that a stopping node waits for requests in flight
+	// before it aborts them. It then waits as long again for open views. The
+	// default is 5s.
 	StopWait time.Duration
 
-	// Transport: Open sets Cluster, ID, Name, Region, API and Log.
+	// Transport configures the peer port. Open sets its Cluster, ID, Name,
+	// Region, API and Log.
 	Transport transport.Config
-	// Node: Open sets ID, Region, Name, Rand, Observe and Arrived.
+	// Node configures the replica. Open sets its ID, Region, Name, Rand, Observe
+	// and Arrived.
 	Node  node.Config
 	Store pebblestore.Options // Open sets Events and Fatal
 
-	// ListenAdmin opens the admin port; nil listens at Admin.
+	// ListenAdmin, if not nil, opens the admin port instead of net.Listen.
 	ListenAdmin func() (net.Listener, error)
-	// Page serves the page for the browser at the root of the admin port; nil for none.
+	// Page, if not nil, serves the web UI at the root of the admin port.
 	Page http.Handler
-	// Chaos serves emulated faults below /admin/v1/chaos/; nil for none. Arrived gets
-	// each entry that came from a peer and won its key; it may be nil.
+	// Chaos, if not nil, serves the fault injection API under /admin/v1/chaos/.
+	// Arrived, if not nil, is called like node.Config.Arrived.
 	Chaos   http.Handler
 	Arrived func(node.Arrival)
 
-	// Record is the folder for a recording of the last minutes, "" for none; see
-	// package record.
+	// Record, if not empty, is the directory in which the node records its last
+	// few minutes of input; see package record.
 	Record string
 
 	Clock Clock
 	Log   *zap.Logger
 }
 
-const maxLabel = 64 // bytes of cluster, region and name
+const maxLabel = 64 // maximum length of Cluster, Region and Name, in bytes
 
-// DefaultConfig returns a config with free loopback ports. Dir, Cluster and
-// Region are missing.
+// DefaultConfig returns a configuration that listens on free loopback ports.
+// The caller must set Dir, Cluster and Region.
 func DefaultConfig() Config {
 	return Config{
 		API:         "127.0.0.1:0",
@@ -106,8 +116,8 @@ func DefaultConfig() Config {
 	}
 }
 
-// Validate returns an error that names the first field out of range. Open
-// validates Transport.
+// Validate returns an error that names the first invalid field. Most of
+// Transport is validated only by Open.
 func (c Config) Validate() error {
 	for _, l := range []struct {
 		name, value string

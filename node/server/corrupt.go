@@ -9,8 +9,9 @@ import (
 	"hearsay/node/server/api"
 )
 
-// storeCorrupt stops a running node. Otherwise a node whose reads or compactions fail would go on
-// looking healthy. Before the node runs, the failed read makes Open fail.
+// storeCorrupt stops the node when Pebble reports corruption. Otherwise a node
+// whose reads or compactions fail would continue to look healthy. During Open
+// it does nothing, because the failed read makes Open fail.
 func (s *Server) storeCorrupt(info pebble.DataCorruptionInfo) {
 	if !s.life.opened.Load() || s.Alive() != nil {
 		return
@@ -20,8 +21,8 @@ func (s *Server) storeCorrupt(info pebble.DataCorruptionInfo) {
 	s.life.stop(fmt.Errorf("%w: %w", api.ErrStopped, err))
 }
 
-// explainCorruption adds what to do if err says that the store is corrupt, and returns other errors
-// unchanged.
+// explainCorruption adds recovery instructions to err if it reports corruption,
+// and returns other errors unchanged.
 func (s *Server) explainCorruption(err error) error {
 	if info := pebble.ExtractDataCorruptionInfo(err); info != nil {
 		return s.corruptionError(info.Path, info.Details)

@@ -16,8 +16,8 @@ import (
 	"hearsay/store"
 )
 
-// A directory is a locked data directory. The node's id is beside the store, so
-// that both are copied and lost together.
+// A directory is a locked data directory. The node's ID is stored next to the
+// store, so that the two are always copied or lost together.
 type directory struct {
 	path  string
 	id    store.NodeID
@@ -34,12 +34,12 @@ const (
 	idBytes     = 16
 )
 
-// dataFormat is the format of the whole data directory. Raise it when two
-// releases would misread each other's directories.
+// dataFormat is the format version of the data directory. Increment it whenever
+// two releases would misread each other's directories.
 const dataFormat = "4"
 
-// openDirectory opens and locks the directory at path, and creates it if
-// needed. A directory with a store never gets a new id.
+// openDirectory opens and locks the directory at path, creating it if
+// necessary. It generates a node ID only if the directory has no store yet.
 func openDirectory(path string) (*directory, error) {
 	if err := os.MkdirAll(path, 0o700); err != nil {
 		return nil, fmt.Errorf("data directory: %w", err)
@@ -59,7 +59,8 @@ func (d *directory) store() string { return filepath.Join(d.path, storePath) }
 
 func (d *directory) close() error { return d.lock.Close() }
 
-// read returns the line of a file in the directory.
+// read returns the content of a file in the directory, without the final
+// newline.
 func (d *directory) read(name string) (line string, exists bool, err error) {
 	text, err := os.ReadFile(filepath.Join(d.path, name))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -83,7 +84,7 @@ func (d *directory) loadID() error {
 	case err != nil:
 		return fmt.Errorf("read node id: %w", err)
 	case !exists && !d.isNew:
-		return fmt.Errorf("store without %s: restore that file, or delete the directory to start as a new node", idFile)
+		return fmt.Errorf("the store exists but %s is missing: restore that file, or delete the directory to start as a new node", idFile)
 	case !exists:
 		raw := make([]byte, idBytes)
 		rand.Read(raw) // never fails
@@ -99,8 +100,8 @@ func (d *directory) loadID() error {
 	return d.checkFormat()
 }
 
-// checkFormat rejects directories of another format. Without the file it is
-// format 1.
+// checkFormat rejects a directory with a different format version. A directory
+// without the format file has version 1.
 func (d *directory) checkFormat() error {
 	if d.isNew {
 		return d.write(formatFile, dataFormat)
@@ -118,8 +119,8 @@ func (d *directory) checkFormat() error {
 	return nil
 }
 
-// checkCluster records the cluster. It rejects another cluster for a member,
-// because the data of both would mix.
+// checkCluster records the name of the cluster. It rejects a change of name
+// once the node is a member, because that would mix the data of two clusters.
 func (d *directory) checkCluster(id string, member bool) error {
 	found, exists, err := d.read(clusterFile)
 	switch {

@@ -54,7 +54,7 @@ func TestDirectoryRejectsUnreadableFiles(t *testing.T) {
 		{"short", "0123", "must have 32 hex digits"},
 		{"long", strings.Repeat("0", 34), "must have 32 hex digits"},
 		{"not hex", strings.Repeat("x", 32) + "\n", "must have 32 hex digits"},
-		{"no file but a store", "-", "store without node-id"},
+		{"no file but a store", "-", "the store exists but node-id is missing"},
 		{"no file", "/", "is a directory"},
 	}
 	for _, tt := range tests {

@@ -11,34 +11,37 @@ import (
 	"hearsay/store/pebblestore"
 )
 
-// The store needs space for its log, compactions and the node's state. So the
-// node rejects data before the disk is full.
+// The store needs space for its write-ahead log, its compactions and the node's
+// metadata, so the node starts rejecting data before the disk is completely
+// full.
 
-// A diskSpace is measured by the loop and read by any goroutine.
+// A diskSpace tracks the free disk space. The loop updates it, and any
+// goroutine may read free and full.
 type diskSpace struct {
 	reserve  uint64
 	readFree func() (uint64, error)
-	due      time.Duration // Reading.Mono; loop only
+	due      time.Duration // Reading.Mono of the next check; used only by the loop
 
 	free atomic.Uint64
 	full atomic.Bool
 }
 
-// diskCheckInterval is short, so that little data arrive in that time.
+// diskCheckInterval is how often the free space is measured. It is short so
+// that little data can be written between two checks.
 const diskCheckInterval = 100 * time.Millisecond
 
 func newDiskSpace(s *pebblestore.Store, reserve int64, log *zap.Logger) *diskSpace {
 	sp := &diskSpace{reserve: uint64(reserve), readFree: s.FreeSpace}
 	if _, err := sp.readFree(); err != nil {
-		log.Warn("cannot read the free disk space: no reserve is kept", zap.Error(err))
+		log.Warn("cannot read the free disk space, so the disk reserve is not enforced", zap.Error(err))
 		sp.readFree = nil
 	}
 	return sp
 }
 
-// check measures the free space if that is due, and reports whether the disk is
-// full. It recovers only with an eighth more than the reserve, to avoid
-// alternating.
+// check measures the free space if a check is due, and reports whether the disk
+// is full. To avoid flapping, a full disk counts as recovered only when the
+// free space exceeds the reserve by an eighth.
 func (s *diskSpace) check(now clock.Reading) (full bool) {
 	if s.readFree == nil || now.Mono < s.due {
 		return s.full.Load()

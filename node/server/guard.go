@@ -14,9 +14,9 @@ import (
 	"hearsay/node/server/api"
 )
 
-// requireAllowedHost rejects requests under foreign host names. Otherwise a web
-// page whose owner points its name here could read and write everything (DNS
-// rebinding).
+// requireAllowedHost rejects requests whose Host header is not allowed. This
+// prevents DNS rebinding, in which an attacker points a web page's domain at
+// this node in order to read and write its data.
 func (c Config) requireAllowedHost(handler http.Handler, refuse func(w http.ResponseWriter, r *http.Request, reason string)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name := hostname(r.Host)
@@ -28,8 +28,8 @@ func (c Config) requireAllowedHost(handler http.Handler, refuse func(w http.Resp
 	})
 }
 
-// localNames matches names that cannot exist in the public DNS. Containers use
-// them, and workerd calls every node fake-host.
+// localNames matches host names that cannot exist in the public DNS. Containers
+// use such names, and workerd sends every request to "fake-host".
 var localNames = regexp.MustCompile(`^[^.]*$|\.(localhost|local|internal)$`)
 
 func (c Config) isAllowedHost(name string) bool {
@@ -49,7 +49,8 @@ func hostname(host string) string {
 	return strings.ToLower(strings.TrimSuffix(name, "."))
 }
 
-// rejectClient also sets the reason phrase, which is all that a Worker sees.
+// rejectClient responds with 403. It puts the reason in the status line too,
+// because a Worker sees nothing else.
 func rejectClient(w http.ResponseWriter, r *http.Request, reason string) {
 	api.WriteError(w, api.PrepareError(w, r, nil, &kv.Error{Status: http.StatusForbidden, Code: kv.CodeInvalid, Reason: reason}))
 }
@@ -58,8 +59,8 @@ func rejectOperator(w http.ResponseWriter, _ *http.Request, reason string) {
 	api.WriteJSON(w, http.StatusForbidden, map[string]string{"error": reason})
 }
 
-// rejectOtherSites rejects changes from web pages of other sites, because a
-// browser can reach private ports.
+// rejectOtherSites rejects cross-origin requests that modify data, because any
+// web page can make a browser send requests to a private port.
 func rejectOtherSites(handler http.Handler) http.Handler {
 	guard := http.NewCrossOriginProtection()
 	guard.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

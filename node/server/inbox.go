@@ -10,7 +10,8 @@ import (
 	"hearsay/node/client"
 )
 
-// limit bounds a queue. An input of any size fits an empty queue.
+// limit is the capacity of a queue. An empty queue accepts an input of any
+// size.
 type limit struct {
 	count int
 	bytes int64
@@ -21,10 +22,10 @@ var (
 	peerLimit   = limit{1 << 14, 64 << 20}
 )
 
-// An inbox queues inputs in order of arrival. Clients and peers have separate
-// limits, so neither can block the other.
+// An inbox queues the node's inputs in order of arrival. Clients and peers have
+// separate limits, so that neither can starve the other.
 type inbox struct {
-	wake chan struct{} // one slot: there may be inputs
+	wake chan struct{} // buffered; signals that the queue may be non-empty
 
 	mu      sync.Mutex
 	queue   []item
@@ -32,29 +33,30 @@ type inbox struct {
 	peers   queueLimit
 }
 
-// A queueLimit counts calls until they are answered, other inputs and all bytes
-// until their step is over.
+// A queueLimit accounts for the inputs of either clients or peers. A call
+// counts toward count until it has its replies. Other inputs, and the bytes of
+// all inputs, count until the end of their step.
 type queueLimit struct {
 	limit   limit
 	count   int
 	bytes   int64
 	waiting []*waiter
-	closed  error // why it is closed; nil while open
+	closed  error // error for new inputs once closed; nil while open
 	drained chan struct{}
 }
 
-// An item is an input of the node: either news, or a call that waits for
-// replies.
+// An item is a queued input: either a notification, which needs no reply, or a
+// call.
 type item struct {
-	news       node.Input
-	call       *call
-	size       int64
-	queueLimit *queueLimit
+	notification node.Input
+	call         *call
+	size         int64
+	queueLimit   *queueLimit
 }
 
 type waiter struct {
 	item
-	done chan error // gets one value, nil once accepted
+	done chan error // receives one value, which is nil if the item was queued
 }
 
 func newInbox(clients, peers limit) *inbox {
@@ -65,17 +67,17 @@ func newInbox(clients, peers limit) *inbox {
 	}
 }
 
-// put queues an item, and waits for room if needed. It gives up when ctx ends,
-// or after patience with timeoutErr. Patience 0 is endless. After an error the
-// item is not queued.
-func (q *inbox) put(ctx context.Context, it item, patience time.Duration, timeoutErr error) error {
+// put queues an item, waiting for space if necessary. It gives up when ctx is
+// done, or with timeoutErr after timeout, unless timeout is 0. If it returns an
+// error, the item was not queued.
+func (q *inbox) put(ctx context.Context, it item, timeout time.Duration, timeoutErr error) error {
 	w, err := q.tryPut(it)
 	if w == nil {
 		return err
 	}
-	if patience > 0 {
+	if timeout > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, patience, timeoutErr)
+		ctx, cancel = context.WithTimeoutCause(ctx, timeout, timeoutErr)
 		defer cancel()
 	}
 	select {
@@ -86,10 +88,11 @@ func (q *inbox) put(ctx context.Context, it item, patience time.Duration, timeou
 	if q.withdraw(w) {
 		return context.Cause(ctx)
 	}
-	return <-w.done // accepted at that very moment
+	return <-w.done // the wait ended just before withdraw
 }
 
-// tryPut queues an item, or returns a waiter or an error.
+// tryPut queues an item if there is space. Otherwise it returns a waiter, or an
+// error if the queue is closed.
 func (q *inbox) tryPut(it item) (*waiter, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -106,7 +109,7 @@ func (q *inbox) tryPut(it item) (*waiter, error) {
 	return w, nil
 }
 
-// withdraw removes w, and reports whether it still waited.
+// withdraw cancels w, and reports whether it was still waiting.
 func (q *inbox) withdraw(w *waiter) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -120,7 +123,8 @@ func (q *inbox) withdraw(w *waiter) bool {
 	return true
 }
 
-// take moves the inputs of one step to buf: at least one, up to maxBytes.
+// take appends the inputs for one step to buf. It takes up to maxBytes, but at
+// least one input unless the queue is empty.
 func (q *inbox) take(buf []item, maxBytes int64) []item {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -137,7 +141,7 @@ func (q *inbox) take(buf []item, maxBytes int64) []item {
 	return buf
 }
 
-// release makes room for count inputs and for bytes.
+// release returns capacity to l, and admits the waiters that now fit.
 func (q *inbox) release(l *queueLimit, count int, bytes int64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -149,8 +153,8 @@ func (q *inbox) release(l *queueLimit, count int, bytes int64) {
 	q.enqueueWaiters(l)
 }
 
-// closeQueue rejects new inputs and waiters with err. l.drained is closed when
-// all accepted inputs are done.
+// closeQueue rejects waiting and future inputs with err. l.drained is closed
+// once all queued inputs have completed.
 func (q *inbox) closeQueue(l *queueLimit, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -17,11 +17,11 @@ var errTimeout, errClosed = errors.New("late"), errors.New("shut")
 func named(name string) node.Input { return node.PeerDown{ID: store.NodeID(name)} }
 
 func (q *inbox) client(name string, size int64) item {
-	return item{news: named(name), size: size, queueLimit: &q.clients}
+	return item{notification: named(name), size: size, queueLimit: &q.clients}
 }
 
 func (q *inbox) peer(name string, size int64) item {
-	return item{news: named(name), size: size, queueLimit: &q.peers}
+	return item{notification: named(name), size: size, queueLimit: &q.peers}
 }
 
 func smallInbox() *inbox {
@@ -34,7 +34,7 @@ func mustPut(t *testing.T, q *inbox, items ...item) {
 	for _, it := range items {
 		w, err := q.tryPut(it)
 		if w != nil || err != nil {
-			t.Fatalf("%v of %d bytes was not accepted at once (%v)", it.news, it.size, err)
+			t.Fatalf("%v of %d bytes was not accepted at once (%v)", it.notification, it.size, err)
 		}
 	}
 }
@@ -42,7 +42,7 @@ func mustPut(t *testing.T, q *inbox, items ...item) {
 func names(items []item) string {
 	var s string
 	for _, it := range items {
-		s += string(it.news.(node.PeerDown).ID)
+		s += string(it.notification.(node.PeerDown).ID)
 	}
 	return s
 }
@@ -123,7 +123,7 @@ func TestInboxWaitsInOrder(t *testing.T) {
 		for _, late := range []item{q.client("c", 80), q.client("d", 10)} {
 			go func() {
 				if err := q.put(t.Context(), late, time.Minute, errTimeout); err != nil {
-					t.Errorf("put %v: %v", late.news, err)
+					t.Errorf("put %v: %v", late.notification, err)
 				}
 			}()
 			synctest.Wait()

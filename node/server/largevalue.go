@@ -17,31 +17,32 @@ import (
 	"hearsay/store"
 )
 
-// largeValues stages large values outside the loop: those of clients, and
-// chunks for and from peers.
+// largeValues reads and writes the chunks of large values outside the loop,
+// both for clients and for peers.
 type largeValues struct {
 	store.Staging
 	log        *zap.Logger
 	names      nodeNames
-	full       func() bool // no space for staging
+	full       func() bool // reports whether the disk is too full for staging
 	boot       uint64
 	lastUpload atomic.Uint64
 
 	mu           sync.Mutex
-	expected     []gossip.Piece // oldest first
+	expected     []gossip.Piece // chunks requested from peers, oldest first
 	dropQueue    []store.Upload
 	dropping     bool
-	dropPauses   int // callers that need the queued uploads
+	dropPauses   int // number of pauseDrops calls not yet resumed
 	beingDropped store.Upload
-	dropDone     *sync.Cond // beingDropped or dropping changed
+	dropDone     *sync.Cond // signaled when beingDropped or dropping changes
 }
 
-// diskSlots bounds concurrent disk calls for staging in the process. A system
-// call blocks its processor for up to 10 ms, so one processor stays free for
-// small reads.
+// diskSlots limits the concurrent staging I/O of the whole process. A blocking
+// system call occupies a Go processor for up to 10 ms, so the limit leaves one
+// processor free for small reads.
 var diskSlots = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1))
 
-// maxExpected bounds the expected chunks. Forgotten ones are requested again.
+// maxExpected is the maximum length of largeValues.expected. A chunk that is
+// evicted from it is ignored on arrival, and requested again.
 const maxExpected = 1 << 12
 
 func newLargeValues(s store.Staging, log *zap.Logger, names nodeNames) (*largeValues, error) {
@@ -99,7 +100,8 @@ func (l *largeValues) expectFetched(envelopes []gossip.Envelope) {
 	}
 }
 
-// cancelDrop keeps u, because it is requested again. The caller holds mu.
+// cancelDrop removes u from the drop queue because it is being fetched again,
+// and waits for a drop of u that is already running. l.mu must be held.
 func (l *largeValues) cancelDrop(u store.Upload) {
 	l.dropQueue = slices.DeleteFunc(l.dropQueue, func(v store.Upload) bool { return v == u })
 	for l.beingDropped == u {
@@ -122,8 +124,8 @@ func (l *largeValues) readChunk(c *gossip.Chunk) *gossip.Chunk {
 	return &gossip.Chunk{Piece: c.Piece, Data: data}
 }
 
-// stageChunk stages a received chunk and returns the message for the node, if
-// any.
+// stageChunk stages a received chunk. It returns the message to pass to the
+// node, without the data, or nil if there is none.
 func (l *largeValues) stageChunk(from store.NodeID, c *gossip.Chunk) *gossip.Chunk {
 	if !l.takeExpected(c.Piece) {
 		return nil
@@ -163,12 +165,14 @@ func (l *largeValues) drop(us []store.Upload) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.dropQueue = append(l.dropQueue, us...)
-	// A late chunk would never be dropped.
+	// Stop expecting their chunks, because one that arrived after the drop would
+	// leak.
 	l.expected = slices.DeleteFunc(l.expected, func(p gossip.Piece) bool { return slices.Contains(us, p.Upload) })
 	l.startDropping()
 }
 
-// The caller holds mu.
+// startDropping starts the goroutine that drains the drop queue, unless it is
+// running. l.mu must be held.
 func (l *largeValues) startDropping() {
 	if !l.dropping {
 		l.dropping = true
@@ -176,7 +180,8 @@ func (l *largeValues) startDropping() {
 	}
 }
 
-// pauseDrops keeps the uploads of all later views until resumeDrops.
+// pauseDrops suspends drops until resumeDrops, so that the large values of any
+// view taken in between stay readable.
 func (l *largeValues) pauseDrops() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -14,103 +14,105 @@ import (
 	"hearsay/node/internal/transport"
 )
 
-// A limitListener bounds its open connections. A further one replaces the
-// longest idle one, or waits.
+// A limitListener limits the number of open connections. At the limit, a new
+// connection evicts the one that has been idle longest, or waits if none is
+// idle.
 type limitListener struct {
 	net.Listener
 	limit int
 	log   *zap.Logger
 
 	mu      sync.Mutex
-	changed sync.Cond                  // a connection is idle or closed, or the port is closed
-	open    map[net.Conn]*list.Element // element of idle, nil during a request
-	idle    list.List                  // of net.Conn, longest idle first
+	changed sync.Cond                  // signaled when a connection changes state or the listener closes
+	open    map[net.Conn]*list.Element // the connection's element in idle; nil during a request
+	idle    list.List                  // elements are net.Conn, longest idle first
 	dropped uint64
 	closed  bool
 }
 
-func newLimitListener(l net.Listener, limit int, log *zap.Logger) *limitListener {
-	p := &limitListener{Listener: l, limit: limit, log: transport.Sampled(log, 1), open: make(map[net.Conn]*list.Element)}
-	p.changed.L = &p.mu
-	return p
+func newLimitListener(inner net.Listener, limit int, log *zap.Logger) *limitListener {
+	l := &limitListener{Listener: inner, limit: limit, log: transport.Sampled(log, 1), open: make(map[net.Conn]*list.Element)}
+	l.changed.L = &l.mu
+	return l
 }
 
 // Accept implements net.Listener.
-func (p *limitListener) Accept() (net.Conn, error) {
-	accepted, err := p.Listener.Accept()
+func (l *limitListener) Accept() (net.Conn, error) {
+	accepted, err := l.Listener.Accept()
 	if err != nil {
 		return nil, err
 	}
 	conn := &headerConn{Conn: accepted}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for len(p.open) >= p.limit && !p.closed {
-		p.closeIdle()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for len(l.open) >= l.limit && !l.closed {
+		l.closeIdle()
 	}
-	if p.closed {
+	if l.closed {
 		conn.Close()
 		return nil, net.ErrClosed
 	}
-	p.open[conn] = p.idle.PushBack(conn)
+	l.open[conn] = l.idle.PushBack(conn)
 	return conn, nil
 }
 
-// The caller holds mu.
-func (p *limitListener) closeIdle() {
-	longest := p.idle.Front()
+// closeIdle closes the connection that has been idle longest, or waits for a
+// change if none is idle. l.mu must be held.
+func (l *limitListener) closeIdle() {
+	longest := l.idle.Front()
 	if longest == nil {
-		p.log.Warn("connection limit reached, none is idle: new connections wait",
-			zap.Stringer("addr", p.Addr()), zap.Int("connections", p.limit))
-		p.changed.Wait()
+		l.log.Warn("connection limit reached and no connection is idle; new connections must wait",
+			zap.Stringer("addr", l.Addr()), zap.Int("connections", l.limit))
+		l.changed.Wait()
 		return
 	}
-	p.dropped++
-	p.log.Warn("connection limit reached: closing the longest idle connections",
-		zap.Stringer("addr", p.Addr()), zap.Int("connections", p.limit), zap.Uint64("closed_since_start", p.dropped))
-	conn := p.idle.Remove(longest).(net.Conn)
-	delete(p.open, conn)
+	l.dropped++
+	l.log.Warn("connection limit reached: closing the longest idle connections",
+		zap.Stringer("addr", l.Addr()), zap.Int("connections", l.limit), zap.Uint64("closed_since_start", l.dropped))
+	conn := l.idle.Remove(longest).(net.Conn)
+	delete(l.open, conn)
 	conn.Close()
 }
 
-// trackState is the http.Server's ConnState.
-func (p *limitListener) trackState(conn net.Conn, state http.ConnState) {
+// trackState is the callback for http.Server.ConnState.
+func (l *limitListener) trackState(conn net.Conn, state http.ConnState) {
 	conn.(*headerConn).setState(state)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	e, ours := p.open[conn]
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	e, ours := l.open[conn]
 	if !ours {
 		return // closed by closeIdle
 	}
 	if e != nil {
-		p.idle.Remove(e)
+		l.idle.Remove(e)
 	}
 	switch state {
 	case http.StateNew, http.StateIdle:
-		p.open[conn] = p.idle.PushBack(conn)
+		l.open[conn] = l.idle.PushBack(conn)
 	case http.StateActive:
-		p.open[conn] = nil
-	case http.StateClosed, http.StateHijacked: // the handler closes it at once
-		delete(p.open, conn)
+		l.open[conn] = nil
+	case http.StateClosed, http.StateHijacked: // handlers close hijacked connections immediately
+		delete(l.open, conn)
 	}
-	p.changed.Signal()
+	l.changed.Signal()
 }
 
 // Close implements net.Listener.
-func (p *limitListener) Close() error {
-	p.mu.Lock()
-	p.closed = true
-	p.mu.Unlock()
-	p.changed.Broadcast()
-	return p.Listener.Close()
+func (l *limitListener) Close() error {
+	l.mu.Lock()
+	l.closed = true
+	l.mu.Unlock()
+	l.changed.Broadcast()
+	return l.Listener.Close()
 }
 
-// A headerConn fails a request whose header goes on after maxHeaderLines. net/http
-// bounds only the bytes of a header, but a short line takes many times its size in
-// memory.
+// A headerConn rejects a request whose header has more than maxHeaderLines
+// lines. net/http limits only the size of a header in bytes, but once parsed, a
+// short line takes many times its size in memory.
 type headerConn struct {
 	net.Conn
-	active atomic.Bool  // the header of the present request has been read
-	lines  atomic.Int64 // read since the connection became idle
+	active atomic.Bool  // the header of the current request has been read
+	lines  atomic.Int64 // lines read since the connection became idle
 }
 
 var errHeaderLines = errors.New("the request header has too many lines")

@@ -11,11 +11,12 @@ import (
 	"hearsay/node/internal/transport"
 )
 
-// An eventLog logs events. Warnings and errors are for operators.
+// An eventLog writes the node's events to a logger. It uses warnings and errors
+// for events that need an operator's attention.
 type eventLog struct {
 	log *zap.Logger
-	// sampled is for events that a peer can cause at will. The counters have
-	// all of them.
+	// sampled is a rate-limited logger for events that a peer can trigger
+	// arbitrarily often. The metrics still count every event.
 	sampled *zap.Logger
 	names   nodeNames
 }
@@ -28,7 +29,7 @@ func newEventLog(log *zap.Logger, names nodeNames) eventLog {
 
 // profileEvicted logs at the error level, because 'hearsay dev' shows no warnings by default.
 func (l eventLog) profileEvicted(total uint64) {
-	l.sampled.Error("the profile is out of memory for old values and evicts the oldest: some reads are fresher than the profile says; use less data under it",
+	l.sampled.Error("the profile's cache of old values is full, so some reads are fresher than the profile specifies; use less data with this profile",
 		zap.Uint64("evictions", total))
 }
 
@@ -42,7 +43,7 @@ func (l eventLog) write(e node.Event) {
 	case gossip.EpochAdopted:
 		l.log.Info("membership adopted", zap.Uint64("epoch", e.Number), zap.Int("members", e.Members))
 	case gossip.ForeignClusterDetected:
-		l.log.Warn("detected a node of another cluster with the same name, no data is exchanged", peerField(e.Peer.ID), zap.String("name", e.Peer.Name))
+		l.log.Warn("detected a node of another cluster with the same name; no data is exchanged with it", peerField(e.Peer.ID), zap.String("name", e.Peer.Name))
 	case gossip.SnapshotNeeded:
 		l.log.Info("peers have trimmed the logs that this node needs: requesting a snapshot", zap.Bool("ready_meanwhile", !e.Required))
 	case gossip.SnapshotRestarted:
@@ -60,17 +61,17 @@ func (l eventLog) write(e node.Event) {
 	case gossip.DigestMismatch:
 		l.sampled.Error("the store's content does not match its digest", zap.Int("bucket", e.Bucket))
 	case gossip.ReplicaMismatch:
-		l.sampled.Error("this node and a peer hold different entries, although neither misses a write",
+		l.sampled.Error("this node and a peer have different entries, although both have received the same writes",
 			peerField(e.Peer), zap.Int("bucket", e.Bucket), zap.Int("here", e.Here), zap.Int("there", e.There))
 	case gossip.EntryRepaired:
-		l.sampled.Warn("entry repaired from a peer that differed", peerField(e.Peer), zap.Stringer("key", e.Key))
+		l.sampled.Warn("repaired a divergent entry from a peer", peerField(e.Peer), zap.Stringer("key", e.Key))
 	case node.PropagationBoundExceeded:
 		l.log.Warn("writes older than the propagation bound may be missing here",
 			zap.Duration("bound", e.Bound), zap.Stringer("acked", e.AckedThrough), zap.String("laggard", l.names.label(e.Laggard)))
 	case node.PropagationBoundMet:
-		l.log.Info("no write older than the propagation bound is missing", zap.Duration("after", e.After))
+		l.log.Info("the propagation bound is met again", zap.Duration("after", e.After))
 	case gossip.OriginPaused:
-		l.sampled.Warn("paused an origin: its clock is ahead of this machine's by more than the maximum skew",
+		l.sampled.Warn("delaying a node's writes: its clock is ahead of this machine's by more than the maximum skew",
 			originField(e.Origin), zap.Duration("for", e.For))
 	case gossip.TimestampsRejected:
 		l.log.Error("rejecting a node's writes: their timestamps are ahead of this machine's clock by more than twice the maximum skew; check both clocks",
@@ -78,24 +79,25 @@ func (l eventLog) write(e node.Event) {
 	case gossip.TimestampsAccepted:
 		l.log.Info("a node's timestamps are accepted again", peerField(e.Node), zap.Duration("after", e.After))
 	case node.ClockAhead:
-		l.log.Error("node stopped: its clock was wrong and its timestamps are ahead of the other members' clocks; they will remove it, and it starts again as a new node",
+		l.log.Error("node stopped: its clock was wrong and its timestamps are ahead of the other members' clocks; they will remove it, and it will rejoin as a new node",
 			zap.Duration("ahead", e.By))
 	case gossip.FetchFailed:
 		l.sampled.Info("a peer did not send a large value", peerField(e.From), zap.Stringer("upload", e.Upload))
 	case gossip.MessageRefused:
 		transport.LogByKind(l.sampled, zap.WarnLevel, "message rejected: ", e.Why, peerField(e.From))
 	case gossip.GapFound:
-		l.sampled.Info("rows are missing from a stream", originField(e.Origin), zap.Uint64("applied", e.Applied), zap.Uint64("from", e.From))
+		l.sampled.Info("found a gap in a replication stream", originField(e.Origin), zap.Uint64("applied", e.Applied), zap.Uint64("from", e.From))
 	case gossip.RelayTimedOut:
 		l.sampled.Info("relay timed out", peerField(e.Peer), zap.String("region", e.Region))
 	case gossip.PullTimedOut:
 		l.sampled.Info("pull timed out", peerField(e.To), originField(e.Origin))
 	case node.EntriesCollected:
 		l.log.Debug("entries collected", zap.Int("count", len(e.Entries)))
-	case node.UpdateLost: // without the values
+	case node.UpdateLost: // omits the values, which may be sensitive
 		l.log.Debug("update lost", zap.Stringer("key", e.Key), zap.Stringer("loser", e.Loser), zap.Stringer("winner", e.Winner))
 	default:
-		// These are frequent: build the text only if it is logged.
+		// The remaining events are frequent, so format them only if they will be
+		// logged.
 		if l.log.Core().Enabled(zap.DebugLevel) {
 			l.log.Debug(e.EventName(), zap.String("event", fmt.Sprintf("%+v", e)))
 		}
@@ -103,7 +105,7 @@ func (l eventLog) write(e node.Event) {
 }
 
 func storeEvents(log *zap.Logger, corrupt func(pebble.DataCorruptionInfo)) *pebble.EventListener {
-	sampled := transport.Sampled(log, sampleFirst) // Pebble retries at once
+	sampled := transport.Sampled(log, sampleFirst) // Pebble retries failed work without a delay
 	return &pebble.EventListener{
 		BackgroundError: func(err error) { sampled.Warn("store error", zap.String("error", err.Error())) },
 		DataCorruption:  corrupt,

@@ -16,56 +16,63 @@ import (
 	"hearsay/store"
 )
 
-// maxStepBytes bounds a step's inputs. A larger input has its own step. The bound
-// is small, because others wait for the commit of a step.
+// maxStepBytes limits the total size of a step's inputs. A larger input gets a
+// step of its own. The limit is small because all queued inputs have to wait
+// for the step's commit.
 const maxStepBytes = 1 << 20
 
-// A replica is a node.Node.
+// A replica is the part of node.Node that the loop uses. A record.Recorder
+// implements it too.
 type replica interface {
 	Step(now clock.Reading, inputs []node.Input) (node.Output, error)
 	NextStep() time.Duration
 }
 
-// A loop owns a node and runs its steps in one goroutine. Inputs that arrive
-// during a step share the next one, and its commit.
+// A loop owns a node and runs its steps in a single goroutine. Inputs that
+// arrive during a step are batched into the next step, so they share one
+// commit.
 type loop struct {
 	node      replica
 	clock     Clock
 	readViews *readViews
-	// send must not block.
+	// send delivers a step's messages. It must not block.
 	send func([]gossip.Envelope)
-	// drop must not block. Any goroutine may call it.
+	// drop deletes uploads. It must not block, and may be called from any
+	// goroutine.
 	drop      func([]store.Upload)
 	diskFull  func(now clock.Reading) bool
 	afterStep func(inputs int, took time.Duration)
-	// beforePublish and beforeEnd run while the last read view is still open.
+	// beforePublish is called before a new read view is published, and beforeEnd
+	// before the loop exits. The previous view is still open during both calls.
 	beforePublish func(*node.ReadView) error
 	beforeEnd     func()
 
 	inbox *inbox
-	stop  chan struct{} // ends the loop
-	done  chan struct{} // the loop has ended
-	err   error         // why it ended by itself; valid after done
-	// stepStart is when the running step began, by the machine's own clock. It is nil between steps.
+	stop  chan struct{} // closed to stop the loop
+	done  chan struct{} // closed when the loop has exited
+	err   error         // the error of the failed step, if any; valid after done is closed
+	// stepStart is when the current step began, or nil between steps. It comes
+	// from the system clock rather than from the clock field.
 	stepStart atomic.Pointer[time.Time]
 
-	items      []item       // of the present step
-	inputs     []node.Input // of items
+	items      []item       // items of the current step
+	inputs     []node.Input // the node's inputs for those items
 	lastTicket node.Ticket
 	pending    map[node.Ticket]replySlot
 }
 
-// A call waits for the replies to a request. Its fields belong to the loop
+// A call is a request that is waiting for its replies. The loop owns its fields
 // until done is closed.
 type call struct {
 	item
-	// request returns the input whose replies have the tickets from first on.
+	// request builds the node's input, given the first of the consecutive tickets
+	// for its replies.
 	request func(first node.Ticket) node.Input
-	// replies are in the order of their tickets. After an error only the first
-	// ones are there.
+	// replies has the replies in ticket order. If err is set, it has only those
+	// that precede the failure.
 	replies []node.Reply
-	left    int   // pending replies
-	err     error // the rest was rejected, or its outcome is unknown
+	left    int   // number of replies outstanding
+	err     error // why the remaining requests failed, or have an unknown outcome
 	done    chan struct{}
 }
 
@@ -74,11 +81,11 @@ type replySlot struct {
 	index int
 }
 
-func newLoop(n replica, c Clock, f *readViews, clients, peers limit) *loop {
+func newLoop(n replica, c Clock, views *readViews, clients, peers limit) *loop {
 	return &loop{
 		node:      n,
 		clock:     c,
-		readViews: f,
+		readViews: views,
 		send:      func([]gossip.Envelope) {},
 		drop:      func([]store.Upload) {},
 		diskFull:  func(clock.Reading) bool { return false },
@@ -114,7 +121,8 @@ func (l *loop) run() {
 	}
 }
 
-// halt ends the loop after the present step, even if run was never called.
+// halt stops the loop after the current step and waits for it to exit. If run
+// was never called, running must be false, and halt does the cleanup itself.
 func (l *loop) halt(running bool) {
 	if !running {
 		l.end(api.ErrStopped)
@@ -127,8 +135,8 @@ func (l *loop) halt(running bool) {
 
 func (l *loop) untilStep() time.Duration { return l.node.NextStep() - l.clock.Read().Mono }
 
-// stepDuration returns how long the present step has been running, or 0 between steps. Any goroutine
-// may call it.
+// stepDuration returns how long the current step has been running, or 0 between
+// steps. It may be called from any goroutine.
 func (l *loop) stepDuration() time.Duration {
 	if start := l.stepStart.Load(); start != nil {
 		return time.Since(*start)
@@ -136,8 +144,8 @@ func (l *loop) stepDuration() time.Duration {
 	return 0
 }
 
-// step runs one step. After an error it has released no output, and the node
-// must stop.
+// step runs one step of the node and delivers its output. If it returns an
+// error, nothing was delivered and the node must stop.
 func (l *loop) step() error {
 	l.stepStart.Store(new(time.Now()))
 	defer l.stepStart.Store(nil)
@@ -152,7 +160,8 @@ func (l *loop) step() error {
 	if err != nil {
 		return fmt.Errorf("step: %w", err)
 	}
-	// Readers first: a client that learns of a write must find it here.
+	// Publish the view before the replies, so that a client can read a write as
+	// soon as it is acknowledged.
 	if out.ReadView != nil {
 		if err := l.beforePublish(out.ReadView); err != nil {
 			return errors.Join(fmt.Errorf("publish: %w", err), out.ReadView.Entries.Close())
@@ -169,7 +178,8 @@ func (l *loop) step() error {
 	return nil
 }
 
-// reply answers the calls whose replies are complete.
+// reply records replies, and completes each call that has received all of its
+// replies.
 func (l *loop) reply(replies []node.Reply) {
 	for _, r := range replies {
 		p, ok := l.pending[r.Ticket]
@@ -185,17 +195,18 @@ func (l *loop) reply(replies []node.Reply) {
 		if i := slices.IndexFunc(c.replies, func(r node.Reply) bool { return r.Err != nil }); i >= 0 {
 			c.replies, c.err = c.replies[:i], c.replies[i].Err
 		}
-		l.answer(c)
+		l.complete(c)
 	}
 }
 
-// releaseInputs frees room. Writes count until they are answered, but not their
-// bytes. So large writes that wait for a dead member do not block others.
+// releaseInputs returns the step's capacity to the inbox. A call keeps its slot
+// until it completes, but its bytes are released now, so that large writes
+// waiting for an unreachable member do not block other writes.
 func (l *loop) releaseInputs() {
 	for _, it := range l.items {
 		count := 1
 		if it.call != nil {
-			count = 0 // see answer
+			count = 0 // released by complete
 		}
 		l.inbox.release(it.queueLimit, count, it.size)
 	}
@@ -203,12 +214,13 @@ func (l *loop) releaseInputs() {
 	l.items = l.items[:0]
 }
 
-func (l *loop) answer(c *call) {
+func (l *loop) complete(c *call) {
 	close(c.done)
 	l.inbox.release(c.queueLimit, 1, 0)
 }
 
-// end answers all pending calls with err, because their outcome is unknown.
+// end shuts the loop down. It fails all queued and pending calls with err, and
+// their outcome is unknown.
 func (l *loop) end(err error) {
 	l.beforeEnd()
 	l.readViews.close()
@@ -226,23 +238,23 @@ func (l *loop) end(err error) {
 	}
 	for c := range open {
 		c.replies, c.err = nil, err
-		l.answer(c)
+		l.complete(c)
 	}
 	l.pending = nil
 	l.releaseInputs()
 }
 
-// write runs ws in steps of at most maxStepBytes; see Server.Write. It drops
-// the uploads of rejected writes.
-func (l *loop) write(ctx context.Context, ws []node.Write, patience time.Duration) ([]node.Reply, error) {
-	defer func() { l.dropUploads(ws) }() // those that the node never got
+// write submits ws in batches of at most maxStepBytes; see Server.Write. It
+// drops the uploads of the writes that it could not submit.
+func (l *loop) write(ctx context.Context, ws []node.Write, timeout time.Duration) ([]node.Reply, error) {
+	defer func() { l.dropUploads(ws) }() // ws shrinks to the writes not yet submitted
 	replies := make([]node.Reply, 0, len(ws))
 	for len(ws) > 0 {
 		n, size := nextBatch(ws)
 		batch := ws[:n]
 		c := newCall(n, func(first node.Ticket) node.Input { return node.WriteRequest{Ticket: first, Writes: batch} })
 		c.size, c.queueLimit = size, &l.inbox.clients
-		if err := l.inbox.put(ctx, c.item, patience, api.ErrOverloaded); err != nil {
+		if err := l.inbox.put(ctx, c.item, timeout, api.ErrOverloaded); err != nil {
 			return replies, err
 		}
 		ws = ws[n:]
@@ -279,7 +291,8 @@ func nextBatch(ws []node.Write) (n int, size int64) {
 	return n, size
 }
 
-// writeOverhead is the approximate size of a write without its parts.
+// writeOverhead is the approximate size of a write in bytes, excluding its key,
+// value and metadata.
 const writeOverhead = 128
 
 func writeSize(w node.Write) int64 {
@@ -296,11 +309,11 @@ func newCall(replies int, request func(first node.Ticket) node.Input) *call {
 	return c
 }
 
-// input returns the input of the node. It assigns tickets to the replies of a
-// call.
+// input returns the node's input for the item. For a call, it first assigns
+// tickets.
 func (it item) input(l *loop) node.Input {
 	if it.call == nil {
-		return it.news
+		return it.notification
 	}
 	first := l.lastTicket + 1
 	for i := range it.call.replies {
@@ -310,8 +323,8 @@ func (it item) input(l *loop) node.Input {
 	return it.call.request(first)
 }
 
-// ask sends a request of a peer or an operator to the node, and returns the
-// error of its reply.
+// ask submits a request from a peer or an operator, waits for the reply, and
+// returns the reply's error.
 func (l *loop) ask(request func(t node.Ticket) node.Input) error {
 	c := newCall(1, request)
 	c.queueLimit = &l.inbox.peers
@@ -322,8 +335,9 @@ func (l *loop) ask(request func(t node.Ticket) node.Input) error {
 	return c.err
 }
 
-// enqueue waits for room. After the end of the loop it does nothing.
+// enqueue queues an input that needs no reply, waiting for space if necessary.
+// It does nothing once the loop has exited.
 func (l *loop) enqueue(in node.Input, size int) {
-	it := item{news: in, size: int64(size), queueLimit: &l.inbox.peers}
+	it := item{notification: in, size: int64(size), queueLimit: &l.inbox.peers}
 	_ = l.inbox.put(context.Background(), it, 0, nil)
 }

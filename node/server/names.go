@@ -17,7 +17,8 @@ type nodeNames struct {
 	cache *lru.Cache[store.NodeID, gossip.Peer]
 }
 
-// maxNames is several times the size of the largest cluster. The least recently used name is dropped.
+// maxNames is the capacity of nodeNames, several times the size of the largest
+// cluster. Beyond it, the least recently used name is evicted.
 const maxNames = 8192
 
 func newNodeNames() nodeNames {
@@ -30,7 +31,8 @@ func newNodeNames() nodeNames {
 
 func (n nodeNames) add(p gossip.Peer) { n.cache.Add(p.ID, p) }
 
-// lookup returns the node with this id. The name and the region of an unknown node are empty.
+// lookup returns the node with the given ID. If the node is unknown, its name
+// and region are empty.
 func (n nodeNames) lookup(id store.NodeID) gossip.Peer {
 	if p, known := n.cache.Get(id); known {
 		return p
@@ -41,12 +43,13 @@ func (n nodeNames) lookup(id store.NodeID) gossip.Peer {
 // label returns the name of a node, or its id if the name is unknown.
 func (n nodeNames) label(id store.NodeID) string { return cmp.Or(n.lookup(id).Name, string(id)) }
 
-// peerField logs both the name and the id of a node, because a replacement has the same name.
+// peerField returns a log field with both the name and the ID of a node. The
+// name alone is ambiguous, because a replacement node reuses it.
 func (n nodeNames) peerField(id store.NodeID) zap.Field {
 	return inlineFields(zap.String("peer", n.label(id)), zap.String("peer_id", string(id)))
 }
 
-// originField logs an origin together with the name of its node.
+// originField returns a log field with an origin and the name of its node.
 func (n nodeNames) originField(o store.Origin) zap.Field {
 	return inlineFields(zap.String("writer", n.label(o.Node)), zap.Stringer("origin", o))
 }

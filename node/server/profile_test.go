@@ -18,23 +18,23 @@ import (
 )
 
 // rest sends a request below …/storage/kv. A write waits for all nodes.
-func rest(t *testing.T, h *server.Server, wantStatus int, wantProfile, method, path, body string) *httptest.ResponseRecorder {
+func rest(t *testing.T, s *server.Server, wantStatus int, wantProfile, method, path, body string) *httptest.ResponseRecorder {
 	t.Helper()
 	r := httptest.NewRequest(method, "http://localhost/client/v4/accounts/a/storage/kv"+path, strings.NewReader(body))
 	r.Header.Set("Hearsay-Write", "all")
 	r.Header.Set("Hearsay-Wait", "60")
 	w := httptest.NewRecorder()
-	h.ClientHandler().ServeHTTP(w, r)
+	s.ClientHandler().ServeHTTP(w, r)
 	if got := w.Header().Get("Hearsay-Profile"); w.Code != wantStatus || got != wantProfile {
 		t.Fatalf("%s %s: %d under %q, %s; want %d under %s", method, path, w.Code, got, w.Body, wantStatus, wantProfile)
 	}
 	return w
 }
 
-func createNamespace(t *testing.T, h *server.Server) (path string) {
+func createNamespace(t *testing.T, s *server.Server) (path string) {
 	t.Helper()
 	var created struct{ Result struct{ ID string } }
-	if err := json.NewDecoder(rest(t, h, 200, "fast", "POST", "/namespaces", `{"title":"t"}`).Body).Decode(&created); err != nil {
+	if err := json.NewDecoder(rest(t, s, 200, "fast", "POST", "/namespaces", `{"title":"t"}`).Body).Decode(&created); err != nil {
 		t.Fatal(err)
 	}
 	return "/namespaces/" + created.Result.ID
@@ -82,12 +82,12 @@ func TestListLagsInTheOnlyRegion(t *testing.T) {
 		t.Fatal(err)
 	}
 	ns := "/namespaces/" + created.Result.ID
-	wantLag := func(h *server.Server, key string) {
+	wantLag := func(s *server.Server, key string) {
 		t.Helper()
-		rest(t, h, 200, "adversarial", "GET", ns+"/values/"+key, "")
-		got := rest(t, h, 200, "adversarial", "GET", ns+"/keys?prefix="+key, "")
+		rest(t, s, 200, "adversarial", "GET", ns+"/values/"+key, "")
+		got := rest(t, s, 200, "adversarial", "GET", ns+"/keys?prefix="+key, "")
 		if mark := got.Header().Get("Hearsay-Consistency"); !strings.Contains(got.Body.String(), `"result":[]`) || mark != "stale" {
-			t.Errorf("%s lists %s as %q, want no key and stale", h.Identity().Name, got.Body, mark)
+			t.Errorf("%s lists %s as %q, want no key and stale", s.Identity().Name, got.Body, mark)
 		}
 	}
 	rest(t, first, 200, "adversarial", "PUT", ns+"/values/alone", "v")
@@ -155,7 +155,7 @@ func TestProfileEvictionsAreLoggedAndCounted(t *testing.T) {
 	if want := fmt.Sprintf("\nhearsay_profile_evictions_total %d\n", n); n == 0 || !strings.Contains(metrics.Body.String(), want) {
 		t.Errorf("there are %d evictions, want some, and %q in the metrics", n, want)
 	}
-	if logs.FilterMessageSnippet("evicts the oldest").Len() == 0 {
+	if logs.FilterMessageSnippet("cache of old values is full").Len() == 0 {
 		t.Errorf("the log has %v, want a line about the evictions", logs.All())
 	}
 }

@@ -10,27 +10,30 @@ import (
 	"hearsay/store"
 )
 
-// progress is the loop's latest copy of the node's state, for /readyz and the admin port. A copy
-// never changes, so any goroutine may read it.
+// progress is a copy of the node's state that the loop publishes for /readyz
+// and the admin port. It is immutable, so any goroutine may read it.
 type progress struct {
 	node.Progress
 	member bool
-	// lags has an entry for each peer to which there is a stream.
+	// lags has an entry for each connected peer.
 	lags map[store.NodeID]gossip.PeerLag
-	// unreachable has the other members to which there is no stream, and since when (Reading.Mono).
+	// unreachable maps each disconnected member to the Reading.Mono at which it
+	// became unreachable.
 	unreachable map[store.NodeID]time.Duration
 	catchUp     catchUp
 	latest      latestWrite
 }
 
-// progressInterval is the time between two copies. A copy takes time for each member, which is too
-// much for every step.
+// progressInterval is how often the copy is refreshed. Its cost grows with the
+// number of members, so refreshing it after every step would be too slow.
 const progressInterval = 100 * time.Millisecond
 
-// maxDetection is about the longest time that the transport needs to notice a silent peer.
+// maxDetection is roughly the longest that the transport takes to detect an
+// unresponsive peer.
 const maxDetection = 20 * time.Second
 
-// refreshProgress replaces the copy if that is due. Only the loop may call it.
+// refreshProgress publishes a new copy if one is due. Only the loop may call
+// it.
 func (s *Server) refreshProgress(n *node.Node) {
 	reading := s.cfg.Clock.Read()
 	now := reading.Mono
@@ -66,7 +69,8 @@ func (s *Server) refreshProgress(n *node.Node) {
 		case known:
 			p.unreachable[m.Node] = since
 		case wasConnected:
-			// A stream breaks some time after a partition begins, but the member's progress stops at once.
+			// A stream breaks only some time after a partition begins, but the
+			// member's progress stops immediately, so use that to estimate the start.
 			silence := time.Duration(reading.Wall - m.AckedThrough.Wall)
 			p.unreachable[m.Node] = now - min(max(silence, 0), maxDetection)
 		default:
@@ -81,12 +85,14 @@ func (s *Server) refreshProgress(n *node.Node) {
 	s.status.progress.Store(p)
 }
 
-// cannotJoin reports whether the node waits to be admitted to a cluster of which it reaches no majority.
+// cannotJoin reports whether the node is waiting for admission but cannot reach
+// a majority of the members.
 func (p *progress) cannotJoin() bool {
 	return !p.member && len(p.Members) > 0 && 2*len(p.unreachable) >= len(p.Members)
 }
 
-// isolatedFor returns how long no other member has been reachable, or 0 if one is.
+// isolatedFor returns how long all other members have been unreachable, or 0 if
+// any is reachable.
 func (p *progress) isolatedFor(now time.Duration) time.Duration {
 	others := len(p.Members)
 	if p.member {
@@ -102,7 +108,8 @@ func (p *progress) isolatedFor(now time.Duration) time.Duration {
 	return now - last
 }
 
-// catchUp tracks whether a node that has started is still receiving the writes that it missed.
+// catchUp tracks whether a starting node is still making progress in receiving
+// the writes that it missed.
 type catchUp struct {
 	// advancedAt is the Reading.Mono at which the node became a member, or at which its backlog last
 	// reached a new minimum above zero. Config.StartWait counts from there.
@@ -126,8 +133,9 @@ func (c *catchUp) observe(now time.Duration, lags []gossip.PeerLag) {
 	}
 }
 
-// A latestWrite is the newest write of a client that the node has accepted or received since its
-// start. The web UI follows it.
+// A latestWrite identifies the newest client write that the node has accepted
+// or received since it started. The web UI uses it to show how a write
+// propagates.
 type latestWrite struct {
 	key     store.Key
 	version store.Version

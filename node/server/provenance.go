@@ -12,8 +12,8 @@ import (
 	"hearsay/store"
 )
 
-// Provenance returns the node's entry of key and how it arrived. Ns is an id or
-// a title.
+// Provenance describes the node's entry for key and how it arrived. ns is the
+// ID or the title of a namespace.
 func (s *Server) Provenance(ns, key string) (client.Provenance, error) {
 	v := s.View()
 	defer v.Close()
@@ -83,17 +83,17 @@ func (s *Server) describeWrite(v store.Version) client.Write {
 	}
 }
 
-// Conflicts returns the lost updates that the node detected since its start,
-// oldest first, at most node.MaxLost.
+// Conflicts returns the most recent lost updates that the node has detected
+// since it started, oldest first. There are at most node.MaxLostUpdates.
 func (s *Server) Conflicts() []client.Conflict {
 	v := s.View()
 	defer v.Close()
-	titles := make(map[string]string) // by id
+	titles := make(map[string]string) // by namespace ID
 	conflicts := make([]client.Conflict, len(v.ReadView.LostUpdates))
 	for i, l := range v.ReadView.LostUpdates {
 		title, known := titles[l.Key.Namespace]
 		if !known {
-			ns, _ := v.Namespace(l.Key.Namespace) // empty if it does not exist
+			ns, _ := v.Namespace(l.Key.Namespace) // the title is empty if the namespace was deleted
 			title = ns.Title
 			titles[l.Key.Namespace] = title
 		}

@@ -7,14 +7,15 @@ import (
 	"hearsay/store"
 )
 
-// readViews publishes the latest read view. It closes the snapshot of a view
-// that is neither the latest nor in use.
+// readViews publishes the latest read view, and closes the snapshots of older
+// views once they are no longer in use.
 //
-// Readers count references without a lock. A count never rises from zero: that
-// view is closed, and a newer one is published.
+// Views are reference counted without a lock. A count that has reached zero is
+// never incremented again: the view is closed, and the reader retries with the
+// newer one.
 type readViews struct {
 	latest atomic.Pointer[readView]
-	// open counts open snapshots, plus 1 until close.
+	// open is the number of open snapshots, plus one until close is called.
 	open         atomic.Int64
 	drained      chan struct{} // closed when open reaches 0
 	onCloseError func(error)
@@ -23,9 +24,9 @@ type readViews struct {
 type readView struct {
 	node.ReadView
 	refs atomic.Int64
-	// replaced is closed when there is a newer view, and at the end.
+	// replaced is closed when a newer view is published or readViews is closed.
 	replaced chan struct{}
-	// release drops one reference. The last one closes the snapshot.
+	// release drops one reference. Dropping the last one closes the snapshot.
 	release func()
 }
 
@@ -35,40 +36,42 @@ func newReadViews(closing func(error)) *readViews {
 	return v
 }
 
-// publish takes ownership of v. Calls of publish and close must not overlap.
-func (s *readViews) publish(v *node.ReadView) {
+// publish makes v the latest view and takes ownership of it. Calls to publish
+// and close must not be concurrent.
+func (vs *readViews) publish(v *node.ReadView) {
 	next := &readView{ReadView: *v, replaced: make(chan struct{})}
 	next.Entries = &systemCache{Snapshot: v.Entries}
-	next.release = func() { s.release(next) }
-	next.refs.Store(1) // held by latest
-	s.open.Add(1)
-	if old := s.latest.Swap(next); old != nil {
+	next.release = func() { vs.release(next) }
+	next.refs.Store(1) // the reference held by latest
+	vs.open.Add(1)
+	if old := vs.latest.Swap(next); old != nil {
 		close(old.replaced)
 		old.release()
 	}
 }
 
-// viewChanged returns a channel that is closed when there is a newer view, and
-// at the end. It is nil if there will be no other. Call it before acquire.
-func (s *readViews) viewChanged() <-chan struct{} {
-	if v := s.latest.Load(); v != nil {
+// viewChanged returns a channel that is closed when the latest view is replaced
+// or withdrawn, or nil if there is no view. Call it before acquire, so that no
+// change is missed.
+func (vs *readViews) viewChanged() <-chan struct{} {
+	if v := vs.latest.Load(); v != nil {
 		return v.replaced
 	}
 	return nil
 }
 
-// acquire returns the latest view, to be released once. It returns nil before
-// the first view and after close.
-func (s *readViews) acquire() *readView {
+// acquire returns the latest view, which the caller must release exactly once.
+// It returns nil before the first publish and after close.
+func (vs *readViews) acquire() *readView {
 	for {
-		v := s.latest.Load()
+		v := vs.latest.Load()
 		if v == nil || v.retain() {
 			return v
 		}
 	}
 }
 
-func (s *readViews) release(v *readView) {
+func (vs *readViews) release(v *readView) {
 	switch n := v.refs.Add(-1); {
 	case n > 0:
 		return
@@ -76,26 +79,26 @@ func (s *readViews) release(v *readView) {
 		panic("server: read view released more often than acquired")
 	}
 	if err := v.Entries.Close(); err != nil {
-		s.onCloseError(err)
+		vs.onCloseError(err)
 	}
-	s.closeOne()
+	vs.closeOne()
 }
 
 // close withdraws the latest view. Once drained is closed, the store may be
 // closed.
-func (s *readViews) close() {
-	if v := s.latest.Swap(nil); v != nil {
+func (vs *readViews) close() {
+	if v := vs.latest.Swap(nil); v != nil {
 		close(v.replaced)
 		v.release()
 	}
-	s.closeOne()
+	vs.closeOne()
 }
 
-func (s *readViews) count() int64 { return max(s.open.Load()-1, 0) }
+func (vs *readViews) count() int64 { return max(vs.open.Load()-1, 0) }
 
-func (s *readViews) closeOne() {
-	if s.open.Add(-1) == 0 {
-		close(s.drained)
+func (vs *readViews) closeOne() {
+	if vs.open.Add(-1) == 0 {
+		close(vs.drained)
 	}
 }
 
@@ -111,7 +114,8 @@ func (v *readView) retain() bool {
 	}
 }
 
-// closedSnapshot stands for a missing read view.
+// closedSnapshot is a snapshot whose reads all fail. It is used when there is
+// no read view.
 type closedSnapshot struct{ err error }
 
 func (n closedSnapshot) Get(store.Key) (*store.Entry, error) { return nil, n.err }

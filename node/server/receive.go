@@ -10,12 +10,12 @@ import (
 	"hearsay/store"
 )
 
-// VerifyDisk implements transport.Inbox. It returns once the step that records
-// the peer is on disk.
+// VerifyDisk implements transport.Inbox. It returns once the peer's boot
+// history has been checked and persisted.
 func (s *Server) VerifyDisk(id store.NodeID, history bootcheck.History) error {
 	err := s.loop.ask(func(t node.Ticket) node.Input { return node.VerifyDisk{Ticket: t, ID: id, History: history} })
 	if errors.Is(err, api.ErrStopped) {
-		return api.ErrStopped // its cause may be this node's own disk, and would end the peer
+		return api.ErrStopped // omit the cause, which the peer could mistake for a verdict on its own disk
 	}
 	return err
 }
@@ -39,7 +39,7 @@ func (s *Server) PeerDown(id store.NodeID) {
 	s.loop.enqueue(node.PeerDown{ID: id}, 0)
 }
 
-// Receive implements transport.Inbox. It waits for room in the inbox.
+// Receive implements transport.Inbox. It blocks while the inbox is full.
 func (s *Server) Receive(from store.NodeID, m gossip.Message, size int) {
 	if c, ok := m.(*gossip.Chunk); ok {
 		if c = s.largeValues.stageChunk(from, c); c == nil {

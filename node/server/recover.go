@@ -15,8 +15,9 @@ import (
 	"hearsay/store"
 )
 
-// Recover implements admin.Source. If the requested recovery has already been decided, Recover changes
-// nothing and describes that recovery, so a client repeats its request until the response is Complete.
+// Recover implements admin.Source. If the requested recovery has already been
+// decided, Recover changes nothing and describes that recovery, so a client can
+// poll by repeating its request until the response is Complete.
 func (s *Server) Recover(in client.RecoverRequest) (client.RecoverResponse, error) {
 	epoch, state := s.membership()
 	if in.Replace != "" && in.Replace == formatReplaced(&epoch) {
@@ -52,7 +53,8 @@ func (s *Server) Recover(in client.RecoverRequest) (client.RecoverResponse, erro
 	return plan, nil
 }
 
-// reachesAll reports whether this node is, or has a stream to, each of ids.
+// reachesAll reports whether every node in ids is either this node or connected
+// to it.
 func (s *Server) reachesAll(ids []store.NodeID) bool {
 	peers := s.transport.Members()
 	return !slices.ContainsFunc(ids, func(id store.NodeID) bool {
@@ -67,9 +69,11 @@ func (s *Server) membership() (membership.Epoch, node.State) {
 	return v.ReadView.Epoch, v.ReadView.State
 }
 
-// findLost returns the members with these names or ids, and skips the names of former members.
-// LostBefore reports that the names repeat the last recovery: each is that of a former member, whose
-// place a new member may have taken since, and the last recovery left some of them behind.
+// findLost resolves names or IDs to current members, skipping those that refer
+// only to former members. lostBefore reports that the request appears to repeat
+// the last recovery: every name belonged to a former member (although a new
+// member may have reused it since), and the last recovery declared at least one
+// of them lost.
 func findLost(e *membership.Epoch, names []string) (lost []store.NodeID, lostBefore bool, err error) {
 	allBefore := true
 	for _, name := range names {
@@ -83,14 +87,14 @@ func findLost(e *membership.Epoch, names []string) (lost []store.NodeID, lostBef
 		switch id, err := e.Find(name); {
 		case err == nil:
 			lost = append(lost, id)
-		case !before && e.Number > 0: // without a cluster, the node gives the better reason
+		case !before && e.Number > 0: // without a cluster, the node itself returns a clearer error
 			return nil, false, fmt.Errorf("%w: %w", membership.ErrRecover, err)
 		}
 	}
 	return lost, lostBefore && allBefore, nil
 }
 
-// lastRecovery describes the recovery from which the cluster of e came.
+// lastRecovery describes the recovery that created the cluster of e.
 func (s *Server) lastRecovery(e *membership.Epoch, state node.State) client.RecoverResponse {
 	done := client.RecoverResponse{
 		Cluster: s.identity.Cluster, Replaces: formatReplaced(e), ClusterID: formatCluster(e.Cluster),
@@ -113,7 +117,8 @@ func recoveryMember(id store.NodeID, name, region string) client.RecoveryMember 
 	return client.RecoveryMember{ID: id, Name: cmp.Or(name, string(id)), Region: region}
 }
 
-// formatCluster returns the identity of a cluster as text, which is empty for no cluster.
+// formatCluster formats the identity of a cluster. It returns "" for 0, which
+// means no cluster.
 func formatCluster(nonce uint64) string {
 	if nonce == 0 {
 		return ""

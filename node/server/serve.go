@@ -18,16 +18,18 @@ import (
 	"hearsay/node/server/rest"
 )
 
-// workerd closes connections after 5.0 s of idleness. If the server were first,
-// requests would fail. So idleTimeout is longer.
+// Timeouts and limits of the HTTP ports. idleTimeout must be longer than the 5s
+// after which workerd closes an idle connection, because a request can fail if
+// the server closes the connection first.
 const (
 	headerTimeout = 10 * time.Second
-	// requestTimeout bounds reading a request, and answering it. 25 MiB need
-	// 0.7 Mbit/s.
+	// requestTimeout limits the time to read a request and the time to write its
+	// response. It allows a 25 MiB value at 0.7 Mbit/s.
 	requestTimeout = 5 * time.Minute
 	idleTimeout    = 2 * time.Minute
-	// maxHeader and maxHeaderLines bound the header of a request, so that those of
-	// all connections fit into memory. The longest bookmark has under 6 KiB.
+	// maxHeader and maxHeaderLines limit the header of a request, so that the
+	// headers of all connections together fit in memory. The longest bookmark is
+	// under 6 KiB.
 	maxHeader      = 32 << 10 // bytes
 	maxHeaderLines = 128
 	maxClientConns = 4096
@@ -37,7 +39,7 @@ const (
 // APIAddr returns the address of the client port.
 func (s *Server) APIAddr() string { return s.api.Addr().String() }
 
-// AdminAddr returns the address of the admin port, "" if there is none.
+// AdminAddr returns the address of the admin port, or "" if there is none.
 func (s *Server) AdminAddr() string {
 	if s.admin == nil {
 		return ""
@@ -45,16 +47,18 @@ func (s *Server) AdminAddr() string {
 	return s.admin.Addr().String()
 }
 
-// PeerAddr returns the address under which peers reach the node.
+// PeerAddr returns the address at which peers reach the node.
 func (s *Server) PeerAddr() string { return s.transport.Addr() }
 
-// Join adds the peer port of another node as a seed.
+// Join adds seed, the address of another node's peer port, to the seeds that
+// this node contacts.
 func (s *Server) Join(seed string) error { return s.transport.Join(seed) }
 
 // ClientHandler returns the handler of the client port.
 func (s *Server) ClientHandler() http.Handler { return s.clients }
 
-// newClientHandler serves all ports of a node, so that they share the bounds on memory.
+// newClientHandler creates the handler for client requests. All ports of a node
+// use the same handler, so that they share its memory limits.
 func (s *Server) newClientHandler() http.Handler {
 	sampled := transport.Sampled(s.log, sampleFirst) // the metrics count all failures
 	report := func(r *http.Request, err error) {
@@ -71,7 +75,8 @@ func (s *Server) newClientHandler() http.Handler {
 	return api.Measure(port, s.metrics.addRequest)
 }
 
-// Gateway serves the requests of the client port, and passes the rest to other.
+// Gateway returns a handler that serves the client APIs and passes all other
+// requests to other.
 func (s *Server) Gateway(other http.Handler) http.Handler {
 	other = s.cfg.requireAllowedHost(other, rejectOperator)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -83,15 +88,17 @@ func (s *Server) Gateway(other http.Handler) http.Handler {
 	})
 }
 
-// ProtectAdmin keeps web pages of other sites away from an admin port.
+// ProtectAdmin wraps the handler of an admin port with protection against
+// cross-origin requests and DNS rebinding.
 func (c Config) ProtectAdmin(handler http.Handler) http.Handler {
 	return rejectOtherSites(c.requireAllowedHost(handler, rejectOperator))
 }
 
-// ServeAdmin serves handler as an admin port at l until it is closed.
+// ServeAdmin serves handler on l in the background, with the protections and
+// limits of an admin port, until the result is closed.
 func (c Config) ServeAdmin(l net.Listener, handler http.Handler) io.Closer {
 	server := httpServer(c.ProtectAdmin(handler), c.Log)
-	server.ReadTimeout, server.WriteTimeout = 0, 0 // backups and restores may take long
+	server.ReadTimeout, server.WriteTimeout = 0, 0 // backups and restores can take a long time
 	serveHTTP(server, newLimitListener(l, maxAdminConns, c.Log), "admin port", make(chan error, 1))
 	return server
 }
@@ -105,14 +112,14 @@ func (s *Server) AdminHandler() http.Handler {
 	})
 }
 
-// Serve serves the client port and the admin port until ctx ends, the node
-// stops, or a port fails. The latter two are errors. Pending requests have
-// StopWait to finish. Call it once, then Leave or Close.
+// Serve serves the client port and the admin port. It returns nil when ctx is
+// done, and an error if the node or a port fails. Requests in flight are given
+// Config.StopWait to finish. Call Serve once, followed by Leave or Close.
 func (s *Server) Serve(ctx context.Context) error {
 	failed := make(chan error, 2)
-	if s.admin != nil { // It closes last, to report the reason.
+	if s.admin != nil { // shut down last, so that it can report why the node is stopping
 		operators := httpServer(s.AdminHandler(), s.log)
-		operators.ReadTimeout = headerTimeout // also for bodies that no handler reads; see api.RequireBodyRate
+		operators.ReadTimeout = headerTimeout // also covers bodies that no handler reads; see api.RequireBodyRate
 		ended := serveHTTP(operators, newLimitListener(s.admin, maxAdminConns, s.log), "admin port", failed)
 		defer s.shutdown(operators, ended)
 	}
@@ -147,31 +154,33 @@ func httpServer(handler http.Handler, log *zap.Logger) *http.Server {
 		WriteTimeout:      requestTimeout,
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    maxHeader,
-		ErrorLog:          errorLog, // caused by clients
+		ErrorLog:          errorLog, // debug level, because clients cause these errors
 	}
 }
 
-// serveHTTP serves p until s is shut down. Then it closes the channel.
-func serveHTTP(s *http.Server, p *limitListener, what string, failed chan<- error) <-chan struct{} {
-	s.ConnState = p.trackState
+// serveHTTP runs s on l in the background, and returns a channel that is closed
+// when s has stopped.
+func serveHTTP(s *http.Server, l *limitListener, what string, failed chan<- error) <-chan struct{} {
+	s.ConnState = l.trackState
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		if err := s.Serve(p); !errors.Is(err, http.ErrServerClosed) {
+		if err := s.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 			failed <- fmt.Errorf("%s: %w", what, err)
 		}
 	}()
 	return ended
 }
 
-// shutdown makes the node unready, and waits for the requests of server and for its end.
+// shutdown marks the node as not ready, and stops server after waiting up to
+// Config.StopWait for its requests.
 func (s *Server) shutdown(server *http.Server, ended <-chan struct{}) {
 	s.life.leaving.Store(true)
 	ctx, cancel := context.WithTimeout(context.Background(), s.cfg.StopWait)
 	defer cancel()
 	if server.Shutdown(ctx) != nil {
 		s.log.Warn("aborted pending requests", zap.Duration("after", s.cfg.StopWait))
-		_ = server.Close() // the listener is closed
+		_ = server.Close() // Shutdown has already closed the listener
 	}
 	<-ended
 }

@@ -1,7 +1,3 @@
-// Package server runs one node on a real machine.
-//
-// Start at Open here and at loop.step in loop.go. All input goes through the
-// inbox to the loop. Only reads bypass it: they use the latest read view.
 package server
 
 import (
@@ -35,13 +31,12 @@ import (
 	"hearsay/store/pebblestore"
 )
 
-// A Server is one node on a real machine. Its methods may be called from any
-// goroutine.
+// A Server runs one node on a real machine. It is safe for concurrent use.
 type Server struct {
 	cfg         Config
 	dir         *directory
 	store       *pebblestore.Store
-	recorder    *record.Recorder // nil for none
+	recorder    *record.Recorder // nil unless Config.Record is set
 	readViews   *readViews
 	profiles    *api.Profiles
 	loop        *loop
@@ -49,12 +44,12 @@ type Server struct {
 	largeValues *largeValues
 	uploads     *api.Uploads
 	clients     http.Handler
-	initMu      sync.Mutex // for one Init
-	backupMu    sync.Mutex // for one backup or restore
+	initMu      sync.Mutex // allows one Init at a time
+	backupMu    sync.Mutex // allows one backup or restore at a time
 	transport   *transport.Transport
 
 	names    nodeNames
-	arrivals *lru.Cache[store.Key, node.Arrival] // the last node.Arrival of each key, for /admin/v1/why
+	arrivals *lru.Cache[store.Key, node.Arrival] // latest arrival of recently written keys, for Provenance
 	metrics  *metrics
 	log      *zap.Logger
 
@@ -62,7 +57,7 @@ type Server struct {
 
 	identity    api.Identity
 	bootHistory bootcheck.History
-	knownPeers  []transport.Member // from before this start
+	knownPeers  []transport.Member // peers saved before this start
 	bookmarkKey bookmark.Key
 
 	status status
@@ -76,14 +71,16 @@ var (
 )
 
 const (
-	maxArrivals = 4096 // at about 300 bytes each
-	// writeWait is how long a write waits for room in the inbox.
+	maxArrivals = 4096 // each takes about 300 bytes
+	// writeWait is how long a write waits for space in the inbox before it fails
+	// with api.ErrOverloaded.
 	writeWait = 2 * time.Second
 )
 
-// maxProcs is two more than the number of cores, unless GOMAXPROCS is set. A
-// sync blocks its processor for up to 10 ms: on two cores, two nodes that sync
-// would block everything.
+// maxProcs is the value that Open sets for GOMAXPROCS: two more than the number
+// of cores, unless the environment specifies it. A sync occupies a Go processor
+// for up to 10 ms, so without the spare processors, two nodes syncing on two
+// cores would stall every other goroutine.
 var maxProcs = func() int {
 	n := runtime.GOMAXPROCS(0)
 	if os.Getenv("GOMAXPROCS") == "" {
@@ -92,8 +89,9 @@ var maxProcs = func() int {
 	return n
 }()
 
-// Open starts a node on the data in cfg.Dir. When it returns, reads, writes and
-// the peer port work. Serve serves the HTTP ports. End it with Leave or Close.
+// Open starts a node on the data in cfg.Dir. When it returns, the peer port is
+// running and View and Write can be called. Call Serve to serve the HTTP ports,
+// and Leave or Close to stop the node.
 func Open(cfg Config) (*Server, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -118,7 +116,7 @@ func Open(cfg Config) (*Server, error) {
 		}
 		s.life.opened.Store(true)
 		return s, nil
-	case <-s.Done(): // open may never return
+	case <-s.Done(): // after a fatal store error, open may never return
 		return nil, fmt.Errorf("open node: %w", s.Alive())
 	}
 }
@@ -164,7 +162,7 @@ func (s *Server) setIdentity() {
 	s.bookmarkKey = bookmark.NewKey(s.cfg.Cluster, s.cfg.ClusterKey)
 	s.log = s.log.With(zap.String("node", name))
 	if every := s.cfg.Node.SyncInterval; every > 0 {
-		s.log.Warn("syncs are delayed: a crash may lose the last writes that were acknowledged local", zap.Duration("every", every))
+		s.log.Warn("syncs are delayed: a crash may lose the most recent writes that were acknowledged at level local", zap.Duration("every", every))
 	}
 	s.log.Info("data directory opened", zap.String("dir", s.dir.path), zap.String("id", string(id)), zap.Bool("new", s.dir.isNew))
 }
@@ -203,7 +201,8 @@ func (s *Server) openStore() error {
 	return nil
 }
 
-// startNode runs the node's first step, which publishes the first read view.
+// startNode creates the node and its loop, and runs the first step, which
+// publishes the first read view.
 func (s *Server) startNode() error {
 	cfg := s.cfg.Node
 	cfg.ID, cfg.Region, cfg.Name = s.identity.Node, s.identity.Region, s.identity.Name
@@ -233,8 +232,8 @@ func (s *Server) startNode() error {
 	if err != nil {
 		return err
 	}
-	// Only members are bound to a cluster: others may have been started with a
-	// mistyped id.
+	// Only a member is tied to its cluster's name, so that a mistyped name can be
+	// corrected before the node has joined.
 	if err := s.dir.checkCluster(s.cfg.Cluster, n.Progress().Epoch > 0); err != nil {
 		return err
 	}
@@ -242,16 +241,17 @@ func (s *Server) startNode() error {
 	s.knownPeers = s.knownMembers(n)
 	var steps replica = n
 	if s.cfg.Record != "" {
-		failed := func(err error) { s.log.Warn("the recording pauses", zap.Error(err)) }
+		failed := func(err error) { s.log.Warn("recording paused after an error", zap.Error(err)) }
 		if s.recorder, err = record.New(s.cfg.Record, filepath.Join(s.dir.path, idFile), seed, n, s.store, failed); err != nil {
 			return err
 		}
 		if dir := s.recorder.Crash; dir != "" {
-			s.log.Warn("the start before did not end cleanly: its recording is kept", zap.String("dir", dir))
+			s.log.Warn("the previous run did not shut down cleanly; keeping its recording", zap.String("dir", dir))
 		}
 		steps = s.recorder
 	}
-	// Only the loop closes the views, so no error may return between the two.
+	// Only the loop closes the views, so do not return between creating the views
+	// and creating the loop.
 	s.readViews = newReadViews(func(err error) { s.log.Warn("cannot close a snapshot", zap.Error(err)) })
 	s.loop = newLoop(steps, s.cfg.Clock, s.readViews, clientLimit, peerLimit)
 	s.loop.beforePublish = func(v *node.ReadView) error {
@@ -283,8 +283,8 @@ func (s *Server) transportConfig() transport.Config {
 	return cfg
 }
 
-// updateBootHistory sets the history for new streams, once it is on disk. Only
-// the loop calls it.
+// updateBootHistory passes the boot history to the transport for use in new
+// handshakes, after a step has persisted it. Only the loop calls it.
 func (s *Server) updateBootHistory(history bootcheck.History) {
 	if history == s.bootHistory || s.transport == nil {
 		return
@@ -305,9 +305,9 @@ func (s *Server) runLoop() {
 // Identity implements api.Backend.
 func (s *Server) Identity() api.Identity { return s.identity }
 
-// View returns the latest read view at the present time. Close it once, and
-// soon: the store keeps its data until then. After the node has stopped, reads
-// return api.ErrStopped.
+// View returns the latest read view with the current time. The caller must
+// close it promptly, because the store retains old data while it is open. Once
+// the node has stopped, reads from the view return api.ErrStopped.
 func (s *Server) View() *kv.View {
 	v := &kv.View{Now: s.cfg.Clock.Read(), Cluster: s.identity.Cluster}
 	f := s.readViews.acquire()
@@ -331,14 +331,16 @@ func (s *Server) ViewChanged() <-chan struct{} { return s.readViews.viewChanged(
 // BookmarkKey implements api.Backend.
 func (s *Server) BookmarkKey() bookmark.Key { return s.bookmarkKey }
 
-// Write writes ws and waits until all are acknowledged. Writes of up to 1 MiB
-// in total share one step; more take several. The node keeps ws and its
+// Write submits ws and waits until all of them are acknowledged. Up to 1 MiB of
+// writes are committed in one step, and larger requests are split across
+// several. The node retains ws, so the caller must not modify it or its
 // contents.
 //
-// With an error come the replies of the first writes, which are done. After
-// api.ErrOverloaded or a rejection by the node, the rest is not done.
-// Exception: writes behind a rejected large value may be. After the end of ctx
-// or api.ErrStopped, the outcome of the rest is unknown.
+// On error, Write also returns the replies of the leading writes that
+// succeeded. After api.ErrOverloaded or a rejection by the node, the remaining
+// writes were not applied, except that those following a rejected large value
+// may have been. After api.ErrStopped or the end of ctx, their outcome is
+// unknown.
 func (s *Server) Write(ctx context.Context, ws []node.Write) ([]node.Reply, error) {
 	ws, err := api.StageLarge(s.largeValues, ws)
 	if err != nil {

@@ -70,23 +70,23 @@ func open(t *testing.T, cfg server.Config) *server.Server {
 
 func key(name string) store.Key { return store.Key{Namespace: "ns", Name: name} }
 
-func awaitReady(t *testing.T, h *server.Server) {
+func awaitReady(t *testing.T, s *server.Server) {
 	t.Helper()
-	await(t, h.Identity().Name+" to be ready", func() bool { return h.Ready() == nil })
+	await(t, s.Identity().Name+" to be ready", func() bool { return s.Ready() == nil })
 }
 
-func write(t *testing.T, h *server.Server, name, value string) {
+func write(t *testing.T, s *server.Server, name, value string) {
 	t.Helper()
-	awaitReady(t, h)
-	replies, err := h.Write(t.Context(), []node.Write{{Key: key(name), Value: []byte(value)}})
+	awaitReady(t, s)
+	replies, err := s.Write(t.Context(), []node.Write{{Key: key(name), Value: []byte(value)}})
 	if err != nil || len(replies) != 1 {
 		t.Fatalf("write %s: %d replies, %v, want 1", name, len(replies), err)
 	}
 }
 
 // read returns the value of name at h, or the error as text.
-func read(h *server.Server, name string) string {
-	v := h.View()
+func read(s *server.Server, name string) string {
+	v := s.View()
 	defer v.Close()
 	e, err := v.Get("ns", name)
 	if err != nil {
@@ -95,9 +95,9 @@ func read(h *server.Server, name string) string {
 	return string(e.Value)
 }
 
-func awaitValue(t *testing.T, h *server.Server, name, want string) {
+func awaitValue(t *testing.T, s *server.Server, name, want string) {
 	t.Helper()
-	await(t, fmt.Sprintf("%s=%s at %s", name, want, h.Identity().Name), func() bool { return read(h, name) == want })
+	await(t, fmt.Sprintf("%s=%s at %s", name, want, s.Identity().Name), func() bool { return read(s, name) == want })
 }
 
 func TestThreeServers(t *testing.T) {

@@ -17,16 +17,17 @@ import (
 	"hearsay/store"
 )
 
-// status is the state that only /readyz and the admin port read.
+// status is the state that exists only for /readyz and the admin port.
 type status struct {
 	started  time.Time
-	ready    atomic.Bool // the node has caught up since its start
+	ready    atomic.Bool // the node has caught up since it started
 	progress atomic.Pointer[progress]
 	counts   counts
-	// stallLimit is how long a step may take before the node counts as not accepting writes.
+	// stallLimit is how long a step may run before Ready reports that the disk
+	// may be stalled.
 	stallLimit time.Duration
 
-	// Only the loop uses these.
+	// The remaining fields are used only by the loop.
 	progressDue time.Duration // Reading.Mono
 	latest      latestWrite
 	logged      node.State // the last state that logRecovery saw
@@ -53,12 +54,15 @@ func (s *Server) Ready() error {
 	return nil
 }
 
-// ReadyForReads returns nil if clients should read from this node, and otherwise the reason.
+// ReadyForReads returns nil if clients should read from this node, and
+// otherwise the reason.
 //
-// After its start a node is ready once it misses no write older than readyStaleness, or once it has
-// made no progress towards that for Config.StartWait. It stays ready during a later partition and
-// with a full disk, because those usually affect all replicas that a client could use instead. It is
-// not ready with a wrong clock, because the clock decides which values have expired.
+// A starting node becomes ready once its staleness is at most readyStaleness,
+// or once it has made no progress in catching up for Config.StartWait. It stays
+// ready during a later partition and with a full disk, because those usually
+// affect all the replicas that a client could use instead. It is not ready
+// while its clock is wrong, because the clock determines which values have
+// expired.
 func (s *Server) ReadyForReads() error {
 	v := s.View()
 	defer v.Close()
@@ -76,7 +80,8 @@ func (s *Server) readyForReads(v *kv.View) error {
 	if snapshot := s.snapshotStatus(p.Snapshot); snapshot != nil && !p.cannotJoin() && (view.NeedsSnapshot || !s.status.ready.Load()) {
 		return errors.New(snapshot.String())
 	}
-	// A full disk hides the node's other reasons for rejecting writes.
+	// A full disk masks the node's other reasons for rejecting writes, so check
+	// for those separately.
 	onlyDiskFull := errors.Is(view.NotReady, node.ErrDiskFull) && p.member && !view.ClockSkewed && view.CaughtUp()
 	switch {
 	case view.NotReady != nil && !onlyDiskFull:
@@ -97,7 +102,8 @@ func (s *Server) readyForReads(v *kv.View) error {
 	return fmt.Errorf("catching up: missing writes may be %v old", stale.Round(time.Millisecond))
 }
 
-// explainNotReady returns view.NotReady, with what the server knows about its cause.
+// explainNotReady returns view.NotReady, adding what the server knows about the
+// cause.
 func (s *Server) explainNotReady(view *node.ReadView) error {
 	switch {
 	case s.transport.Unreachable():
@@ -154,7 +160,7 @@ func (s *Server) latestWriteStatus(v *kv.View) *client.LatestWrite {
 	latest := s.status.progress.Load().latest
 	ns, err := v.Namespace(latest.key.Namespace)
 	if err != nil {
-		return nil // there was no write, or its namespace is gone
+		return nil // there has been no write, or its namespace was deleted
 	}
 	return &client.LatestWrite{Namespace: ns.Title, Key: latest.key.Name, Version: latest.version.String()}
 }
@@ -171,7 +177,8 @@ func (s *Server) freshnessStatus(v *kv.View) client.Freshness {
 	}
 	if stale, known := v.ReadView.Staleness(v.Now); known {
 		f.Staleness = new(seconds(stale))
-		// A node whose step is stalled cannot notice that it exceeds the bound.
+		// A node that is stuck in a step cannot detect that it has exceeded the
+		// bound, so detect it here.
 		due := time.Unix(0, v.ReadView.AckedThrough.Wall).Add(s.cfg.Node.PropagationBound)
 		if p.LateSince == 0 && s.loop.stepDuration() >= s.status.stallLimit && v.Now.Wall > due.UnixNano() {
 			f.ExceededSince = due
@@ -200,11 +207,11 @@ func (s *Server) clockRejected(v *kv.View) []client.ClockRejected {
 	return shown
 }
 
-func (s *Server) snapshotStatus(c *gossip.SnapshotProgress) *client.Snapshot {
-	if c == nil {
+func (s *Server) snapshotStatus(p *gossip.SnapshotProgress) *client.Snapshot {
+	if p == nil {
 		return nil
 	}
-	return &client.Snapshot{Required: c.Required, Donor: c.Donor, DonorName: s.names.lookup(c.Donor).Name, Entries: c.Entries, Total: c.Total, For: seconds(c.For)}
+	return &client.Snapshot{Required: p.Required, Donor: p.Donor, DonorName: s.names.lookup(p.Donor).Name, Entries: p.Entries, Total: p.Total, For: seconds(p.For)}
 }
 
 func formatTimestamp(t clock.Timestamp) string {
@@ -214,7 +221,7 @@ func formatTimestamp(t clock.Timestamp) string {
 	return t.String()
 }
 
-// seconds rounds down to a millisecond.
+// seconds converts d to seconds, truncated to whole milliseconds.
 func seconds(d time.Duration) float64 { return float64(d.Milliseconds()) / 1e3 }
 
 func vectorStatus(vector store.VersionVector) []client.Dot {
@@ -246,7 +253,8 @@ func (s *Server) peerStatus(v *kv.View) []client.Peer {
 	return shown
 }
 
-// isolatedAfter allows others to restart.
+// isolatedAfter is how long all other members must be unreachable before the
+// node reports itself isolated. The delay gives them time to restart.
 const isolatedAfter = 5 * time.Second
 
 func (s *Server) networkStatus(now time.Duration) client.Network {

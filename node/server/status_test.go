@@ -15,13 +15,13 @@ import (
 )
 
 // getAdmin returns the status code and the body of a response of the admin port, in one string.
-func getAdmin(h *server.Server, path string) string {
+func getAdmin(s *server.Server, path string) string {
 	w := httptest.NewRecorder()
-	h.AdminHandler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://localhost"+path, nil))
+	s.AdminHandler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://localhost"+path, nil))
 	return fmt.Sprintf("%d %s", w.Code, w.Body)
 }
 
-func awaitAdmin(t *testing.T, h *server.Server, path string, code int, text string) {
+func awaitAdmin(t *testing.T, s *server.Server, path string, code int, text string) {
 	t.Helper()
 	var got string
 	defer func() {
@@ -30,7 +30,7 @@ func awaitAdmin(t *testing.T, h *server.Server, path string, code int, text stri
 		}
 	}()
 	await(t, fmt.Sprintf("%d with %q at %s", code, text, path), func() bool {
-		got = getAdmin(h, path)
+		got = getAdmin(s, path)
 		return strings.HasPrefix(got, fmt.Sprint(code)) && strings.Contains(got, text)
 	})
 }
@@ -103,9 +103,9 @@ func TestStoppedPeerKeepsItsName(t *testing.T) {
 	}
 	await(t, "n2 to be declared dead", func() bool { return len(n1.Status().Peers) == 0 })
 
-	wantName := func(h *server.Server) {
+	wantName := func(s *server.Server) {
 		t.Helper()
-		p, err := h.Provenance("notes", "hello")
+		p, err := s.Provenance("notes", "hello")
 		if err != nil || p.Entry.Write.Name != "n2" || p.Entry.Write.Region != "here" || p.Entry.From != "" && p.Entry.From != "n2" {
 			t.Errorf("Provenance = %+v, %v, want the name and the region of n2", p.Entry, err)
 		}

@@ -14,21 +14,22 @@ import (
 	"hearsay/node/server/api"
 )
 
-// A lifecycle says how far a server is on its way from running to closed.
+// A lifecycle tracks a server's progress from opening to closed.
 type lifecycle struct {
 	running     bool           // the loop was started
 	opened      atomic.Bool    // Open has succeeded
-	background  sync.WaitGroup // goroutines that end with stopped
+	background  sync.WaitGroup // goroutines that exit when stopped is done
 	leaving     atomic.Bool
-	drained     context.Context // ends once the node has left the cluster
+	drained     context.Context // done once the node has left the cluster
 	setDrained  context.CancelFunc
-	stopped     context.Context // ends with the cause; api.ErrStopped if it did not stop by itself
+	stopped     context.Context // its cause is the failure, or api.ErrStopped after a normal stop
 	stop        context.CancelCauseFunc
-	storeFailed atomic.Bool // its calls may never return
+	storeFailed atomic.Bool // calls to the store may block forever
 	closeOnce   func() error
 }
 
-// fatal never returns, because then Pebble would end the process at once.
+// fatal handles a fatal error from Pebble by stopping the node. It never
+// returns, because Pebble would then exit the process immediately.
 func (s *Server) fatal(err error) {
 	s.life.storeFailed.Store(true)
 	err = s.explainCorruption(err)
@@ -37,22 +38,25 @@ func (s *Server) fatal(err error) {
 	select {}
 }
 
-// Done is closed when the node has stopped.
+// Done returns a channel that is closed when the node has stopped.
 func (s *Server) Done() <-chan struct{} { return s.life.stopped.Done() }
 
-// Alive returns why the node has stopped, or nil while it runs.
+// Alive returns nil while the node is running, and afterwards the reason why it
+// stopped.
 func (s *Server) Alive() error { return context.Cause(s.life.stopped) }
 
-// Err returns why the node stopped by itself, else nil.
+// Err returns the failure that stopped the node, or nil if the node is running
+// or was stopped normally.
 func (s *Server) Err() error {
-	if err := s.Alive(); err != api.ErrStopped { //nolint:errorlint // others wrap it
+	if err := s.Alive(); err != api.ErrStopped { //nolint:errorlint // failures wrap ErrStopped, so errors.Is would match them too
 		return err
 	}
 	return nil
 }
 
-// Leave rejects new writes, answers the pending ones, informs the peers, and
-// closes. If ctx ends, it closes at once.
+// Leave shuts the node down gracefully: it rejects new writes, completes the
+// pending ones, notifies the peers, and calls Close. If ctx is done first, it
+// stops waiting. The node remains a member of the cluster; see Drain.
 func (s *Server) Leave(ctx context.Context) error {
 	s.life.leaving.Store(true)
 	if s.life.storeFailed.Load() {
@@ -67,12 +71,12 @@ func (s *Server) Leave(ctx context.Context) error {
 	return errors.Join(s.transport.Leave(ctx), s.Close())
 }
 
-// Close stops the node at once. Pending writes return api.ErrStopped. It waits
-// up to StopWait for open views. If some stay open, so does the store, and
-// Close returns an error.
+// Close stops the node immediately, and fails pending writes with
+// api.ErrStopped. It waits up to Config.StopWait for open views to be closed.
+// If any remain, it leaves the store open and returns an error.
 func (s *Server) Close() error { return s.life.closeOnce() }
 
-// close undoes open, which may have failed halfway.
+// close releases what open acquired, even if open failed partway.
 func (s *Server) close() error {
 	var errs []error
 	note := func(what string, err error) {
@@ -81,7 +85,7 @@ func (s *Server) close() error {
 		}
 	}
 	if s.life.storeFailed.Load() {
-		return nil // every wait could be endless
+		return nil // any of the waits below could block forever
 	}
 	if s.loop != nil {
 		s.loop.halt(s.life.running)
@@ -98,7 +102,7 @@ func (s *Server) close() error {
 	}
 	if s.readViews != nil {
 		select {
-		case <-s.readViews.drained: // reads of a closed store would fail
+		case <-s.readViews.drained: // closing the store earlier would break reads in flight
 		case <-time.After(s.cfg.StopWait):
 			note("store", fmt.Errorf("left open, because views were still in use after %v", s.cfg.StopWait))
 			return errors.Join(errs...)

@@ -9,14 +9,16 @@ import (
 	"hearsay/store"
 )
 
-// maxSystemKeys bounds a systemCache, because clients choose the titles.
+// maxSystemKeys is the capacity of a systemCache. It needs a limit because
+// clients can look up arbitrary titles.
 const maxSystemKeys = 1024
 
-// A systemCache is a snapshot that reads each system key once. Every request looks up its
-// namespace, which takes three reads for a title. A snapshot never changes, so nothing expires.
+// A systemCache wraps a snapshot and caches its reads of system keys. Every
+// request looks up its namespace, which takes three reads if it is given by
+// title. The snapshot is immutable, so the cache needs no invalidation.
 type systemCache struct {
 	store.Snapshot
-	results sync.Map // of getResult by store.Key
+	results sync.Map // store.Key to getResult
 	misses  atomic.Int64
 }
 
@@ -34,7 +36,7 @@ func (c *systemCache) Get(key store.Key) (*store.Entry, error) {
 	}
 	e, err := c.Snapshot.Get(key)
 	if (err == nil || errors.Is(err, store.ErrNotFound)) && c.misses.Add(1) <= maxSystemKeys {
-		key.Name = strings.Clone(key.Name) // it may be part of a long request
+		key.Name = strings.Clone(key.Name) // so that the cache does not retain the request's buffer
 		c.results.Store(key, getResult{e, err})
 	}
 	return e, err

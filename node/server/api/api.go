@@ -1,4 +1,6 @@
-// Package api has what the HTTP front ends of a node share.
+// Package api contains the code that the HTTP front ends of a node share:
+// request headers, bookmarks, waiting for a suitable read view, memory budgets
+// and error responses.
 package api
 
 import (
@@ -12,34 +14,38 @@ import (
 )
 
 var (
-	// ErrOverloaded means that nothing was changed, because there was no memory in time.
+	// ErrOverloaded means that a request was rejected because no memory or queue
+	// space became available in time. Nothing was changed.
 	ErrOverloaded = errors.New("api: the node is overloaded")
-	// ErrStopped means that the node is stopping. A write may have been accepted.
+	// ErrStopped means that the node is stopping or has stopped. A write that
+	// fails with it may still have been accepted.
 	ErrStopped = errors.New("api: the node is stopping")
 )
 
-// A Backend is a node. It is safe for concurrent use.
+// A Backend is the node behind a front end. It must be safe for concurrent use.
 type Backend interface {
-	// View returns the latest view. The caller closes it.
+	// View returns the latest view, which the caller must close.
 	View() *kv.View
-	// ViewChanged returns a channel that is closed when there is a newer view, or nil after a
-	// stop. Take it before the view.
+	// ViewChanged returns a channel that is closed when there is a newer view, or
+	// nil if the node has stopped. Call it before View, so that no change is
+	// missed.
 	ViewChanged() <-chan struct{}
-	// Write executes ws and waits for their acknowledgement. The replies have the same order.
-	// Beside an error, they are those of the first writes that are done. The node retains the
-	// data of ws, and always takes over their uploads.
+	// Write submits ws and waits for their acknowledgements, which it returns in
+	// the same order. On error it returns the replies of the leading writes that
+	// succeeded. The node retains the data of ws, and takes ownership of their
+	// uploads even on error.
 	Write(ctx context.Context, ws []node.Write) ([]node.Reply, error)
 	Identity() Identity
-	// BookmarkKey signs the cluster's bookmarks.
+	// BookmarkKey returns the key that signs the cluster's bookmarks.
 	BookmarkKey() bookmark.Key
 	Staging() Staging
 	Profiles() *Profiles
 }
 
-// Identity names a node.
+// Identity identifies a node.
 type Identity struct {
-	Cluster string // id
+	Cluster string // name of the cluster
 	Node    store.NodeID
-	Name    string // a label, not unique
+	Name    string // human-readable label; not necessarily unique
 	Region  string
 }

@@ -15,7 +15,8 @@ import (
 	"hearsay/node/kv"
 )
 
-// Defaults of NewMemoryBudget. Two of the largest bulk writes fit at once.
+// Default arguments for NewMemoryBudget. The budget fits two bulk writes of the
+// maximum size.
 const (
 	DefaultBodyBytes = 200 << 20
 	DefaultBodyWait  = 10 * time.Second
@@ -23,37 +24,41 @@ const (
 
 const maxWaiting = 1024
 
-// maxDiscard bounds the bytes that are read and dropped. A client may lose an answer that comes
-// before the end of its body.
+// maxDiscard is the most that the server reads and discards of an unwanted
+// body, in bytes. It reads the body at all because a client may miss a response
+// that arrives before it has finished sending.
 const maxDiscard = 256 << 20
 
-// MemoryBudget bounds the memory of request bodies, or that of answers, over all front ends of
-// a node. Requests wait for memory in order.
+// A MemoryBudget limits the total memory that a node's front ends use for
+// request bodies, or for responses. Requests that have to wait for memory are
+// served in order of arrival.
 type MemoryBudget struct {
 	limit   int64
 	wait    time.Duration
 	free    *semaphore.Weighted
-	waiting atomic.Int64 // requests
+	waiting atomic.Int64 // number of waiting requests
 }
 
-// NewMemoryBudget returns a budget of limit bytes. Requests wait for memory for up to wait.
+// NewMemoryBudget returns a budget of limit bytes. A request that gets no
+// memory within wait fails with ErrOverloaded.
 func NewMemoryBudget(limit int64, wait time.Duration) *MemoryBudget {
 	return &MemoryBudget{limit: limit, wait: wait, free: semaphore.NewWeighted(limit)}
 }
 
-// Reserve waits for memory for the body of r, at most keep bytes, or returns ErrOverloaded.
-// Decoding may take as much again, which is not counted. Call release once, when the body is no
-// longer needed.
+// Reserve reserves memory for the body of r, up to keep bytes, or returns
+// ErrOverloaded. Decoding the body may take as much memory again, which is not
+// counted. The caller must call release once, when it no longer needs the body.
 func (b *MemoryBudget) Reserve(r *http.Request, keep int64) (release func(), err error) {
 	n := keep
 	if r.ContentLength >= 0 {
 		n = min(n, r.ContentLength)
 	}
-	n = min(n, b.limit) // a body above the limit gets all of it
+	n = min(n, b.limit) // a body larger than the budget takes the whole budget
 	return b.acquire(r.Context(), n)
 }
 
-// BulkGet is v.BulkGet within the budget. Call release once, when found is no longer needed.
+// BulkGet calls v.BulkGet and charges the values to the budget. The caller must
+// call release once, when it no longer needs found.
 func (b *MemoryBudget) BulkGet(ctx context.Context, v *kv.View, ns string, q kv.BulkGet) (found []kv.Found, release func(), err error) {
 	if _, err := b.acquire(ctx, kv.MaxBulkBytes); err != nil {
 		return nil, nil, err
@@ -86,11 +91,12 @@ func (b *MemoryBudget) acquire(ctx context.Context, n int64) (release func(), er
 	return release, nil
 }
 
-// initialSize is for bodies of unknown length.
+// initialSize is the size of the first buffer for a body of unknown length.
 const initialSize = 64 << 10
 
-// ReadAll reads body to its end, keeps the first keep bytes and counts the excess. Size is an
-// upper bound, or negative. A read error is an *kv.Error.
+// ReadAll reads body to the end. It returns the first keep bytes and the number
+// of bytes that followed them. size is an upper bound on the body's length, or
+// negative if that is unknown. A read error is returned as a *kv.Error.
 func ReadAll(body io.Reader, size, keep int64) (data []byte, excess int64, err error) {
 	room := min(keep, initialSize)
 	if size >= 0 {
@@ -99,7 +105,8 @@ func ReadAll(body io.Reader, size, keep int64) (data []byte, excess int64, err e
 	}
 	data, more, err := readFull(body, make([]byte, 0, room))
 	if more && room < keep {
-		// Grown once: doubling would hold two copies of a large body.
+		// Grow the buffer to its final size at once, because doubling would briefly
+		// need two copies of a large body.
 		data, more, err = readFull(body, append(make([]byte, 0, keep), data...))
 	}
 	if more {
@@ -114,8 +121,9 @@ func ReadAll(body io.Reader, size, keep int64) (data []byte, excess int64, err e
 	return data, excess, nil
 }
 
-// readFull fills buf to its capacity, or to the end of body. More is false after that end, and
-// with an error. Unlike io.ReadFull, it tells the end of body from a broken connection.
+// readFull reads from body until buf is at capacity or the body ends. more is
+// false at the end of the body and on error. Unlike io.ReadFull, it
+// distinguishes a short body from a broken connection.
 func readFull(body io.Reader, buf []byte) (data []byte, more bool, err error) {
 	for len(buf) < cap(buf) && err == nil {
 		var n int
@@ -125,7 +133,7 @@ func readFull(body io.Reader, buf []byte) (data []byte, more bool, err error) {
 	return buf, err == nil, bodyError(err)
 }
 
-// discardRest returns the number of bytes that were left.
+// discardRest reads and discards the rest of body, and returns its length.
 func discardRest(body io.Reader) (int64, error) {
 	n, err := io.CopyN(io.Discard, body, maxDiscard)
 	if err == nil {
@@ -134,7 +142,8 @@ func discardRest(body io.Reader) (int64, error) {
 	return n, bodyError(err)
 }
 
-// bodyError returns the client's error for that of a read. The end of the body is none.
+// bodyError converts an error from reading a body into an error for the client.
+// It returns nil for io.EOF.
 func bodyError(err error) error {
 	if err == nil || errors.Is(err, io.EOF) {
 		return nil

@@ -12,16 +12,17 @@ import (
 	"hearsay/store"
 )
 
-// BulkFormat is the form of bulk reads.
+// BulkFormat specifies the JSON format of the response to a bulk read.
 type BulkFormat struct {
-	JSON       bool // values are embedded as JSON, not as strings
-	Metadata   bool // each value has its metadata
-	Expiration bool // and its expiration
+	JSON       bool // embed values as JSON instead of as strings
+	Metadata   bool // include each value's metadata
+	Expiration bool // include each value's expiration; requires Metadata
 }
 
-// Write writes found as a JSON object between before and after. A Worker gets a Map in the same
-// order. Write streams, because JSON may be six times as long as the values.
-func (s BulkFormat) Write(w http.ResponseWriter, before string, found []kv.Found, after string) {
+// Write writes before, then found as a JSON object, then after. A Worker
+// receives the object as a Map in the same order. The output is streamed,
+// because escaping can make it six times as long as the values.
+func (format BulkFormat) Write(w http.ResponseWriter, before string, found []kv.Found, after string) {
 	w.Header().Set("Content-Type", "application/json")
 	b := bufio.NewWriter(w)
 	defer b.Flush() // only the connection can fail
@@ -37,23 +38,23 @@ func (s BulkFormat) Write(w http.ResponseWriter, before string, found []kv.Found
 			b.WriteString("null")
 			continue
 		}
-		s.writeValue(b, f.Entry)
+		format.writeValue(b, f.Entry)
 	}
 	b.WriteByte('}')
 	b.WriteString(after)
 }
 
-func (s BulkFormat) writeValue(b *bufio.Writer, e *store.Entry) {
-	if s.Metadata {
+func (format BulkFormat) writeValue(b *bufio.Writer, e *store.Entry) {
+	if format.Metadata {
 		b.WriteString(`{"value":`)
 		defer b.WriteByte('}')
 	}
-	if s.JSON {
+	if format.JSON {
 		b.Write(e.Value)
 	} else {
 		writeString(b, e.Value)
 	}
-	if !s.Metadata {
+	if !format.Metadata {
 		return
 	}
 	b.WriteString(`,"metadata":`)
@@ -62,7 +63,7 @@ func (s BulkFormat) writeValue(b *bufio.Writer, e *store.Entry) {
 	} else {
 		b.Write(e.Metadata)
 	}
-	if s.Expiration && e.Expires != 0 {
+	if format.Expiration && e.Expires != 0 {
 		fmt.Fprintf(b, `,"expiration":%d`, e.Expires)
 	}
 }
@@ -78,13 +79,14 @@ func writeString(b *bufio.Writer, s []byte) {
 		if err := enc.Encode(string(kv.DecodeText(s[:n]))); err != nil {
 			panic("api: encode a string as JSON: " + err.Error())
 		}
-		b.Write(piece.Bytes()[1 : piece.Len()-2]) // without the quotes and the line end
+		b.Write(piece.Bytes()[1 : piece.Len()-2]) // strip the quotes and the newline
 		s = s[n:]
 	}
 	b.WriteByte('"')
 }
 
-// wholeRunes returns the longest length within limit that cuts no character of s.
+// wholeRunes returns the length of the longest prefix of s that has at most
+// limit bytes and does not split a character.
 func wholeRunes(s []byte, limit int) int {
 	if len(s) <= limit {
 		return len(s)

@@ -125,9 +125,9 @@ func (l changedView) View() *kv.View {
 // A removed node used to answer with deleted values until it had a snapshot.
 func TestOnlyACaughtUpReplicaAnswers(t *testing.T) {
 	for name, change := range map[string]func(*node.ReadView){
-		"needs a snapshot":    func(f *node.ReadView) { f.NeedsSnapshot = true },
-		"has just started":    func(f *node.ReadView) { f.AwaitingStatus = true },
-		"is new to a cluster": func(f *node.ReadView) { f.Resolved = clock.Timestamp{} },
+		"needs a snapshot":    func(view *node.ReadView) { view.NeedsSnapshot = true },
+		"has just started":    func(view *node.ReadView) { view.AwaitingStatus = true },
+		"is new to a cluster": func(view *node.ReadView) { view.Resolved = clock.Timestamp{} },
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := changedView{apitest.New(t), change}

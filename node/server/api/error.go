@@ -15,7 +15,8 @@ import (
 	"hearsay/node/profile"
 )
 
-// An Envelope is any answer of the REST API except a value.
+// An Envelope is the JSON body of every REST API response other than a raw
+// value.
 type Envelope struct {
 	Success    bool            `json:"success"`
 	Errors     []EnvelopeError `json:"errors"`
@@ -30,28 +31,29 @@ type EnvelopeError struct {
 	Message string `json:"message"`
 }
 
-// ErrorEnvelope returns a failed answer.
+// ErrorEnvelope returns the envelope for a failed request.
 func ErrorEnvelope(code int, message string) Envelope {
 	return Envelope{Errors: []EnvelopeError{{Code: code, Message: message}}, Messages: []struct{}{}}
 }
 
-// WriteJSON answers with v.
+// WriteJSON responds with status and with v encoded as JSON.
 func WriteJSON(w http.ResponseWriter, status int, v any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	// Only the connection can fail, and a lost client needs no error.
+	// Only the connection can fail, and then there is no client to tell.
 	_ = json.NewEncoder(w).Encode(v)
 }
 
-// codeInternal is for errors that are not the request's fault. It is ours: the service
-// publishes none.
+// codeInternal is the code for errors that are not the client's fault. It is
+// specific to hearsay, because Cloudflare documents no such code.
 const codeInternal = 10001
 
-// PrepareError returns the client's error for err. It first reads the rest of the body, because
-// many clients read no answer before they have sent everything. Internal errors go to report,
-// which may be nil.
+// PrepareError converts err into the error to send to the client, and sets
+// Retry-After where appropriate. It first drains the request body, because many
+// clients do not read the response until they have sent everything. Internal
+// errors are passed to report, unless that is nil.
 func PrepareError(w http.ResponseWriter, r *http.Request, report func(*http.Request, error), err error) *kv.Error {
-	// If this fails, the client reads no answer anyway.
+	// If this fails, the client will not read the response anyway.
 	_, _ = discardRest(r.Body)
 	e := toKVError(err)
 	if e.Status == http.StatusServiceUnavailable || errors.Is(err, node.ErrTooSoon) {
@@ -84,13 +86,13 @@ func toKVError(err error) *kv.Error {
 	case errors.Is(err, node.ErrBookmarkAhead):
 		return bookmarkError(err, 0)
 	case errors.Is(err, node.ErrLeft):
-		return unavailable("The node is %s. Please ask another one.", strings.TrimPrefix(err.Error(), "node: "))
+		return unavailable("The node is %s. Please ask another node.", strings.TrimPrefix(err.Error(), "node: "))
 	case errors.Is(err, node.ErrNotReady):
-		return unavailable("The node is %s. Please try again, or another one.", strings.TrimPrefix(err.Error(), "node: "))
+		return unavailable("The node is %s. Please try again, or ask another node.", strings.TrimPrefix(err.Error(), "node: "))
 	case errors.Is(err, ErrStopped):
 		return unavailable("The node is stopping. Please try again.")
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
-		return unavailable("The request was not answered in time. Please try again.")
+		return unavailable("The request did not complete in time. Please try again.")
 	}
 	return &kv.Error{Status: 500, Code: codeInternal, Reason: http.StatusText(500)}
 }
@@ -104,7 +106,7 @@ func ForWorker(err error) error {
 	return err
 }
 
-// Invalid returns the error for a malformed request.
+// Invalid returns a 400 error for a malformed request.
 func Invalid(format string, args ...any) error {
 	return &kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: fmt.Sprintf(format, args...)}
 }
@@ -113,8 +115,10 @@ func unavailable(format string, args ...any) *kv.Error {
 	return &kv.Error{Status: 503, Code: codeInternal, Reason: fmt.Sprintf(format, args...)}
 }
 
-// WriteError puts the reason of e into the status line, because a Worker sees no other part.
-// Because net/http only sends standard phrases, WriteError hijacks and closes the connection.
+// WriteError responds with e, and puts its reason in the status line, because a
+// Worker sees no other part of an error response. net/http sends only the
+// standard reason phrases, so for any other reason WriteError hijacks the
+// connection and then closes it.
 func WriteError(w http.ResponseWriter, e *kv.Error) {
 	reason := reasonPhrase(e.Reason)
 	body, err := json.Marshal(ErrorEnvelope(e.Code, e.Reason))
@@ -124,7 +128,7 @@ func WriteError(w http.ResponseWriter, e *kv.Error) {
 	w.Header().Set("Content-Type", "application/json")
 	var conn net.Conn
 	if reason != http.StatusText(e.Status) {
-		conn, _, err = http.NewResponseController(w).Hijack() // fails for HTTP/2, which has no phrases
+		conn, _, err = http.NewResponseController(w).Hijack() // fails for HTTP/2, which has no reason phrases
 	}
 	if conn == nil || err != nil {
 		w.WriteHeader(e.Status)
@@ -147,11 +151,13 @@ func WriteError(w http.ResponseWriter, e *kv.Error) {
 
 const (
 	errorTimeout = 5 * time.Second
-	// maxPhrase is in bytes. A phrase may quote the request.
+	// maxPhrase is the maximum length of a reason phrase, in bytes. The limit is
+	// needed because a phrase may quote the request.
 	maxPhrase = 1024
 )
 
-// reasonPhrase returns printable ASCII on one line: workerd drops other phrases.
+// reasonPhrase converts reason to a single line of printable ASCII, because
+// workerd drops any other phrase.
 func reasonPhrase(reason string) string {
 	safe := strings.Map(func(r rune) rune {
 		if r < ' ' || r > '~' {

@@ -145,15 +145,15 @@ func TestClientPortRefusesEndlessBodies(t *testing.T) {
 			t.Fatalf("PUT %s of 1 TB: %v, want an answer at once", path, err)
 		}
 		body, err := io.ReadAll(answer.Body)
-		if want := `{"code":10012,"message":"A body of 1000000000000 bytes is too long. A value may have 26214400."}`; answer.StatusCode != 413 || !strings.Contains(string(body), want) {
+		if want := `{"code":10012,"message":"A body of 1000000000000 bytes is too long. A value may have at most 26214400 bytes."}`; answer.StatusCode != 413 || !strings.Contains(string(body), want) {
 			t.Errorf("PUT %s of 1 TB = %s %s, %v, want 413 and %s", path, answer.Status, body, err, want)
 		}
 	}
 }
 
-func writeBulk(s api.BulkFormat, found []kv.Found) string {
+func writeBulk(format api.BulkFormat, found []kv.Found) string {
 	w := httptest.NewRecorder()
-	s.Write(w, "", found, "")
+	format.Write(w, "", found, "")
 	return w.Body.String()
 }
 

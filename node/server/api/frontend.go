@@ -14,31 +14,35 @@ import (
 	"hearsay/store"
 )
 
-// Options configure the front ends. The zero value works.
+// Options configure the front ends. The zero value is valid.
 type Options struct {
-	// BodyBudget bounds the request bodies in memory. Nil creates one.
+	// BodyBudget limits the memory for request bodies. If it is nil, the front
+	// end creates its own with the default size.
 	BodyBudget *MemoryBudget
-	// Uploads reads values. Nil creates one.
+	// Uploads reads values from request bodies. If it is nil, the front end
+	// creates its own with the default size.
 	Uploads *Uploads
-	// Report is called for each request that failed through no fault of its own, from any
-	// goroutine. It may be nil.
+	// Report, if not nil, is called for each request that fails with an internal
+	// error. It may be called concurrently.
 	Report func(r *http.Request, err error)
-	// CreateNamespaces creates a namespace on the first use of its title by a binding, instead
-	// of a 404.
+	// CreateNamespaces makes a binding create a namespace on first use of its
+	// title, instead of responding with 404.
 	CreateNamespaces bool
-	// StaleRead is called for each key in profile.Reader.Stale, before the answer, from any
-	// goroutine. It may be nil.
+	// StaleRead, if not nil, is called for each element of profile.Reader.Stale
+	// before the response is sent. It may be called concurrently.
 	StaleRead func(profile.StaleRead)
 }
 
-// A Frontend has what the protocols of Workers KV share.
+// A Frontend implements the operations that the binding protocol and the REST
+// API have in common.
 type Frontend struct {
 	Backend Backend
 	Options
-	bulkGetBudget *MemoryBudget // for values of bulk gets
+	bulkGetBudget *MemoryBudget // limits the memory for the values of bulk gets
 }
 
-// NewFrontend returns a Frontend with the defaults of opt.
+// NewFrontend returns a Frontend for b, using defaults for the unset fields of
+// opt.
 func NewFrontend(b Backend, opt Options) *Frontend {
 	if opt.Uploads == nil {
 		opt.Uploads = NewUploads(b.Staging(), DefaultUploadBytes, DefaultUploadWait)
@@ -49,10 +53,12 @@ func NewFrontend(b Backend, opt Options) *Frontend {
 	return &Frontend{b, opt, NewMemoryBudget(DefaultBodyBytes, DefaultBodyWait)}
 }
 
-// A Namespace returns the id of the namespace that a request names, if it is live.
+// A Namespace resolves a request's namespace to its ID. It returns an error if
+// there is no such live namespace.
 type Namespace func(*kv.View) (id string, err error)
 
-// Find is Read with the id of the namespace, and under its profile.
+// Find is like Read, but also resolves the namespace, passes its ID to find,
+// and applies its profile to the view.
 func Find[T any](f *Frontend, w http.ResponseWriter, r *http.Request, ns Namespace, find func(v *kv.View, id string) (T, error)) (T, error) {
 	return Read(w, r, f.Backend, func(v *kv.View) (found T, err error) {
 		id, err := ns(v)
@@ -67,8 +73,8 @@ func Find[T any](f *Frontend, w http.ResponseWriter, r *http.Request, ns Namespa
 	})
 }
 
-// List returns the page of keys that the query q asks for. Each protocol has its own name for
-// the limit.
+// List returns the page of keys that the query q asks for. limitName is the
+// name of the page size parameter, which differs between the protocols.
 func (f *Frontend) List(w http.ResponseWriter, r *http.Request, ns Namespace, q url.Values, limitName string) (kv.Page, error) {
 	limit, err := kv.ParseLimit(limitName, q.Get(limitName))
 	if err != nil {
@@ -79,8 +85,8 @@ func (f *Frontend) List(w http.ResponseWriter, r *http.Request, ns Namespace, q 
 	})
 }
 
-// ReadBody reads a body of at most limit bytes. Call release once, when data is no longer
-// needed.
+// ReadBody reads the body of r, and fails if it exceeds limit bytes. The caller
+// must call release once, when it no longer needs data.
 func (f *Frontend) ReadBody(r *http.Request, limit int64) (data []byte, release func(), err error) {
 	release, err = f.BodyBudget.Reserve(r, limit)
 	if err != nil {
@@ -97,7 +103,8 @@ func (f *Frontend) ReadBody(r *http.Request, limit int64) (data []byte, release 
 	return data, release, nil
 }
 
-// BulkGet answers with the result of q between before and after.
+// BulkGet runs q and writes the response, with the result enclosed in before
+// and after.
 func (f *Frontend) BulkGet(w http.ResponseWriter, r *http.Request, ns Namespace, q kv.BulkGet, format BulkFormat, before, after string) error {
 	var release func()
 	found, err := Find(f, w, r, ns, func(v *kv.View, id string) (found []kv.Found, err error) {
@@ -115,7 +122,8 @@ func (f *Frontend) BulkGet(w http.ResponseWriter, r *http.Request, ns Namespace,
 	return nil
 }
 
-// Put writes value with the rest of p. It discards a staged value that is rejected.
+// Put stores value, taking the key and the options from p. If the request is
+// rejected, it discards the staged value.
 func (f *Frontend) Put(w http.ResponseWriter, r *http.Request, ns Namespace, value Value, p kv.Put) error {
 	p.Value, p.Manifest, p.Excess = value.Value, value.Manifest, value.Excess
 	accepted := false
@@ -146,12 +154,13 @@ func (f *Frontend) Delete(w http.ResponseWriter, r *http.Request, ns Namespace, 
 	})
 }
 
-// Write executes the writes that plan returns for r, and adds the version of the last one, the
-// acknowledgement level and the client's bookmark to the answer.
+// Write submits the writes that plan returns for r. It then sets the response
+// headers for the version of the last write, the level that was reached and the
+// client's bookmark.
 func (f *Frontend) Write(w http.ResponseWriter, r *http.Request, plan func(*kv.View) ([]node.Write, error)) error {
 	ws, bookmark, err := f.Plan(r, func(v *kv.View) ([]node.Write, error) {
 		ws, err := plan(v)
-		for i := range ws { // before the quota counts them
+		for i := range ws { // set this before the quota is charged, which depends on it
 			ws[i].MinInterval = f.Backend.Profiles().Of(ws[i].Key.Namespace).WriteInterval()
 		}
 		return ws, err
@@ -169,14 +178,16 @@ func (f *Frontend) Write(w http.ResponseWriter, r *http.Request, plan func(*kv.V
 	return nil
 }
 
-// Plan returns the writes of plan with the options of r, and the client's bookmark. The view has
-// all writes of that bookmark.
+// Plan calls plan with a view that satisfies the client's bookmark, applies the
+// write options in the headers of r to the resulting writes, and charges them
+// to the quota. It returns the writes and the bookmark, but does not submit
+// anything.
 func (f *Frontend) Plan(r *http.Request, plan func(*kv.View) ([]node.Write, error)) (ws []node.Write, bookmark store.Bookmark, err error) {
 	id, err := RequestID(r.Header)
 	if err != nil {
 		return nil, bookmark, err
 	}
-	ack, wait, err := ParseAck(r.Header) // before plan gives away an upload
+	ack, wait, err := ParseAck(r.Header) // fail before plan takes ownership of an upload
 	if err != nil {
 		return nil, bookmark, err
 	}
@@ -201,8 +212,9 @@ func (f *Frontend) Plan(r *http.Request, plan func(*kv.View) ([]node.Write, erro
 	return ws, bookmark, nil
 }
 
-// WriteValue answers r with the version and the value of e, and streams large values. If their
-// bytes are unreadable or corrupt, it reports that and aborts the connection.
+// WriteValue responds with the version and the value of e, streaming the value
+// if it is large. If a large value turns out to be unreadable or corrupt,
+// WriteValue reports the error and aborts the connection.
 func (f *Frontend) WriteValue(w http.ResponseWriter, r *http.Request, e *store.Entry) {
 	SetVersion(w.Header(), e.Version)
 	w.Header().Set("Content-Type", "application/octet-stream")
@@ -211,7 +223,7 @@ func (f *Frontend) WriteValue(w http.ResponseWriter, r *http.Request, e *store.E
 		_, _ = w.Write(e.Value) // only the connection can fail
 		return
 	}
-	var gone error // of a client
+	var gone error // set if the client has disconnected
 	err := store.ReadLarge(f.Backend.Staging(), e.Manifest, func(piece []byte) error {
 		_, gone = w.Write(piece)
 		return gone
@@ -224,11 +236,13 @@ func (f *Frontend) WriteValue(w http.ResponseWriter, r *http.Request, e *store.E
 	}
 }
 
-// escapes matches a percent sign with its digits, if any.
+// escapes matches a percent sign and the two hexadecimal digits after it, if
+// present.
 var escapes = regexp.MustCompile(`%([0-9A-Fa-f]{2})?`)
 
-// Query returns the parameters of r. It keeps those with a bare semicolon or percent sign,
-// which net/http drops: a listing would lose its prefix.
+// Query returns the query parameters of r. Unlike net/http, it keeps parameters
+// that contain an unescaped semicolon or percent sign, because dropping one
+// could make a listing ignore its prefix.
 func Query(r *http.Request) (url.Values, error) {
 	form := strings.ReplaceAll(r.URL.RawQuery, ";", "%3B")
 	form = escapes.ReplaceAllStringFunc(form, func(escape string) string {

@@ -12,34 +12,38 @@ import (
 	"hearsay/store"
 )
 
-// HeaderNamespace has a binding's namespace, by id or title.
+// HeaderNamespace is the request header that selects a binding's namespace, by
+// ID or title.
 const HeaderNamespace = "X-KV-Namespace"
 
-// HeaderVersion has the version that a response has read or written.
+// HeaderVersion is the response header with the version that was read or
+// written.
 const HeaderVersion = "Hearsay-Version"
 
 const (
-	// headerBookmark goes from each answer to the client's next request, at any node.
+	// headerBookmark appears in both directions: a client copies it from each
+	// response into its next request, to any node.
 	headerBookmark = "Hearsay-Bookmark"
 
-	// Of requests:
+	// Request headers.
 	headerMaxStaleness = "Hearsay-Max-Staleness"
 	headerOnStale      = "Hearsay-On-Stale" // flag or refuse
 	headerRequest      = "Hearsay-Request"
 	headerWait         = "Hearsay-Wait"
 	headerWrite        = "Hearsay-Write" // the name of a node.Ack
 
-	// Of answers:
+	// Response headers.
 	headerCacheStatus = "CF-Cache-Status"
 	headerConsistency = "Hearsay-Consistency" // region, local or all for a write; region or stale for a read
-	headerHidden      = "Hearsay-Hidden"      // one for each stale key, as a URL query: key, shown, held
+	headerHidden      = "Hearsay-Hidden"      // one per stale key: a URL query with key, shown and held
 	headerNode        = "Hearsay-Node"
 	headerProfile     = "Hearsay-Profile"
 	headerRegion      = "Hearsay-Region"
 	headerStaleness   = "Hearsay-Staleness"
 )
 
-// ParseAck returns the acknowledgement level and timeout of a write from its headers.
+// ParseAck returns the write level and the timeout that the request headers h
+// specify.
 func ParseAck(h http.Header) (ack node.Ack, timeout time.Duration, err error) {
 	if v := strings.Join(h.Values(headerWrite), ", "); v != "" {
 		var known bool
@@ -54,7 +58,8 @@ func ParseAck(h http.Header) (ack node.Ack, timeout time.Duration, err error) {
 	return ack, timeout, err
 }
 
-// SetAckLevel adds the weakest level that the replies have reached. Without replies it adds nothing.
+// SetAckLevel sets the consistency header to the weakest level among replies.
+// It does nothing if there are no replies.
 func SetAckLevel(h http.Header, replies ...node.Reply) {
 	if len(replies) == 0 {
 		return
@@ -66,8 +71,8 @@ func SetAckLevel(h http.Header, replies ...node.Reply) {
 	h.Set(headerConsistency, least.String())
 }
 
-// Consistency returns region if v shows all writes that its region has acknowledged, else
-// stale.
+// Consistency returns "region" if v includes all writes that its region has
+// acknowledged, and "stale" otherwise.
 func Consistency(v *kv.View) string {
 	if v.ReadView.LeaseValid(v.Now) {
 		return "region"
@@ -75,11 +80,12 @@ func Consistency(v *kv.View) string {
 	return "stale"
 }
 
-// parseOnStale returns how a read treats stale answers:
-//
-//   - refuse: it wants region
-//   - flag: it takes any answer, even from a replica that lacks the cluster's data
-//   - default: it takes stale answers, except from such a replica
+// parseOnStale parses the Hearsay-On-Stale header, which specifies the stale
+// responses that a read accepts:
+//   - "refuse" accepts none, and requires "region" consistency.
+//   - "flag" accepts all, even from a replica that has not caught up with its
+//     cluster.
+//   - By default, a read accepts stale responses except from such a replica.
 func parseOnStale(h http.Header) (wantRegion, takeAny bool, err error) {
 	switch v := strings.Join(h.Values(headerOnStale), ", "); v {
 	case "":
@@ -102,10 +108,11 @@ func setStaleness(h http.Header, v *kv.View) {
 	}
 }
 
-// SetVersion adds a version to an answer.
+// SetVersion sets the version header of a response.
 func SetVersion(h http.Header, v store.Version) { h.Set(HeaderVersion, v.String()) }
 
-// SetWriteBookmark adds the client's bookmark after writes with these replies.
+// SetWriteBookmark sets the bookmark header of a response to bookmark plus the
+// writes in replies.
 func SetWriteBookmark(h http.Header, b Backend, bookmark store.Bookmark, replies ...node.Reply) {
 	for _, r := range replies {
 		bookmark = bookmark.WithWrite(r.Version, r.Seq)
@@ -131,7 +138,8 @@ func parseBookmark(h http.Header, key bookmark.Key) (store.Bookmark, error) {
 	return b, nil
 }
 
-// RequestID returns the client's id for a write, or "". See node.Write.Request.
+// RequestID returns the client's ID for a write, or "" if there is none. See
+// node.Write.Request.
 func RequestID(h http.Header) (string, error) {
 	values := h.Values(headerRequest)
 	if len(values) == 0 {
@@ -144,7 +152,8 @@ func RequestID(h http.Header) (string, error) {
 	return id, nil
 }
 
-// NoRequestID rejects an id for a bulk write.
+// NoRequestID returns an error if h has a request ID, which bulk writes do not
+// support.
 func NoRequestID(h http.Header) error {
 	if len(h.Values(headerRequest)) > 0 {
 		return Invalid("%s is for a single write. Leave it out here: a bulk write can be repeated safely.", headerRequest)

@@ -11,12 +11,14 @@ import (
 	"hearsay/node/profile"
 )
 
-// ClientPort routes requests to the front ends. It aborts slow bodies and rejects those that
-// are too long. http.ServeMux would redirect keys with // or .. in them.
+// ClientPort returns a handler that routes requests to the two front ends. It
+// aborts requests whose bodies arrive too slowly, and rejects those that are
+// too long. It does not use http.ServeMux, which would redirect keys that
+// contain "//" or "..".
 func ClientPort(rest, binding http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.ContentLength > maxDiscard { // before r.Body is replaced, so that net/http leaves it unread
-			reason := fmt.Sprintf("A body of %d bytes is too long. A value may have %d.", r.ContentLength, kv.MaxValue)
+		if r.ContentLength > maxDiscard { // check before r.Body is wrapped, so that net/http does not drain it
+			reason := fmt.Sprintf("A body of %d bytes is too long. A value may have at most %d bytes.", r.ContentLength, kv.MaxValue)
 			WriteJSON(w, http.StatusRequestEntityTooLarge, ErrorEnvelope(kv.CodeInvalid, reason))
 			return
 		}
@@ -32,7 +34,8 @@ func ClientPort(rest, binding http.Handler) http.Handler {
 	})
 }
 
-// ForClientPort reports whether r belongs to a client port.
+// ForClientPort reports whether r is a request for the binding protocol or the
+// REST API.
 func ForClientPort(r *http.Request) bool { return forBinding(r) || forREST(r) }
 
 func forBinding(r *http.Request) bool {
@@ -41,7 +44,8 @@ func forBinding(r *http.Request) bool {
 
 func forREST(r *http.Request) bool { return strings.HasPrefix(r.URL.EscapedPath(), "/client/v4/") }
 
-// Identify adds the node's name and region and the cluster's profile to the answers of h.
+// Identify wraps h to add the node's name, its region and the cluster's profile
+// to every response.
 func Identify(b Backend, h http.Handler) http.Handler {
 	region, name := []string{b.Identity().Region}, []string{b.Identity().Name}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -51,14 +55,15 @@ func Identify(b Backend, h http.Handler) http.Handler {
 	})
 }
 
-// An Answered is a request of a client. Its fields have few values, so that they can label metrics.
+// An Answered describes a completed client request. Each field has only a few
+// possible values, so that it can be used as a metric label.
 type Answered struct {
 	API    string // binding, rest or other
 	Method string // GET, PUT, POST, DELETE or other
 	Status int
 }
 
-// Measure calls done after each request to a client port.
+// Measure wraps the handler of a client port to call done after each request.
 func Measure(port http.Handler, done func(a Answered, took time.Duration)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		start, answer := time.Now(), &statusWriter{w, http.StatusOK}
@@ -88,20 +93,21 @@ func (w *statusWriter) WriteHeader(status int) {
 	w.ResponseWriter.WriteHeader(status)
 }
 
-// Unwrap serves http.ResponseController.
+// Unwrap lets http.ResponseController reach the underlying writer.
 func (w *statusWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
-// A body needs minRate bytes a second on average, beside bodyGrace, and may take maxBody. A
-// slower client would hold memory that others wait for. Only time that the node waits for the
-// client counts.
+// A client must send a body at an average of minRate bytes per second after an
+// initial bodyGrace, and must finish within maxBody. A slower client would tie
+// up memory that other requests are waiting for. Only the time that the node
+// spends waiting for the client counts.
 const (
 	minRate   = 64 << 10
 	bodyGrace = 10 * time.Second
 	maxBody   = 5 * time.Minute
 )
 
-// RequireBodyRate aborts the connection of r if its body is too slow. It replaces
-// http.Server.ReadTimeout.
+// RequireBodyRate makes reads of r's body fail if the client sends it too
+// slowly. It overrides http.Server.ReadTimeout.
 func RequireBodyRate(w http.ResponseWriter, r *http.Request) {
 	conn := http.NewResponseController(w)
 	if r.Body == nil || r.Body == http.NoBody {
@@ -121,7 +127,7 @@ type ratedBody struct {
 func (b *ratedBody) Read(p []byte) (int, error) {
 	allowed := bodyGrace + time.Duration(b.read)*time.Second/minRate
 	start := time.Now()
-	// Some connections have no deadlines.
+	// Ignore the error, because some connections do not support deadlines.
 	_ = b.conn.SetReadDeadline(start.Add(min(allowed, maxBody) - b.waited))
 	n, err := b.ReadCloser.Read(p)
 	b.waited += time.Since(start)

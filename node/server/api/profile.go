@@ -13,12 +13,13 @@ import (
 	"hearsay/store"
 )
 
-// maxHidden bounds the values of headerHidden together, in bytes. The longest key fits. Node.js refuses
-// more than 16 KiB of headers, and nginx more than 4 KiB.
+// maxHidden is the maximum total size of the values of headerHidden, in bytes.
+// It fits the longest key, and stays below the header limits of nginx (4 KiB)
+// and Node.js (16 KiB).
 const maxHidden = 2 << 10
 
-// Profiles shares a profile.Table between a node's steps and its requests. Requests under profile.Fast
-// take no lock.
+// Profiles synchronizes access to a profile.Table between a node's steps and
+// its requests. Requests under profile.Fast take no lock.
 type Profiles struct {
 	// Evicted is called after the table has evicted pins, with the total so far. It may be nil. It must be
 	// set before the first use, and must not call the methods of Profiles.
@@ -31,14 +32,15 @@ type Profiles struct {
 	table *profile.Table // nil after Close
 }
 
-// NewProfiles shares t. The caller still passes arrivals and events to t.
+// NewProfiles wraps t. The caller must still pass arrivals and events directly
+// to t.
 func NewProfiles(t *profile.Table) *Profiles {
 	p := &Profiles{table: t}
 	p.settings.Store(t.Settings())
 	return p
 }
 
-// Advance is profile.Table.Advance. An error closes p.
+// Advance calls profile.Table.Advance. An error closes p.
 func (p *Profiles) Advance(view *node.ReadView) error {
 	return p.access(func(t *profile.Table) error {
 		if err := t.Advance(view); err != nil {
@@ -58,26 +60,28 @@ func (p *Profiles) Age(d time.Duration) error {
 	})
 }
 
-// Evictions is profile.Table.Evictions. It also works after Close.
+// Evictions returns the value of profile.Table.Evictions. It may also be called
+// after Close.
 func (p *Profiles) Evictions() uint64 { return p.evictions.Load() }
 
-// Close ends the use of the last view. Later reads of the table return ErrStopped.
+// Close stops using the table, so that its view can be closed. Later operations
+// on the table return ErrStopped.
 func (p *Profiles) Close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.table = nil
 }
 
-// Of returns the profile of a namespace's id, or of profile.Cluster.
+// Of returns the profile of scope, which is a namespace ID or profile.Cluster.
 func (p *Profiles) Of(scope string) profile.Profile { return p.settings.Load().Of(scope) }
 
-// SetHeader adds the profile of scope to an answer.
+// SetHeader sets the profile header of a response to the profile of scope.
 func (p *Profiles) SetHeader(h http.Header, scope string) {
 	i := p.Of(scope)
 	h[headerProfile] = profileNames[i : i+1 : i+1]
 }
 
-// profileNames saves an allocation in each answer.
+// profileNames lets SetHeader avoid an allocation for each response.
 var profileNames = profile.Names()
 
 func (p *Profiles) access(f func(*profile.Table) error) error {
@@ -94,7 +98,8 @@ func (p *Profiles) access(f func(*profile.Table) error) error {
 	return err
 }
 
-// reader returns nil if r is shown what v holds. AwaitView has checked the headers.
+// reader returns the profile reader for r, or nil if r should see the newest
+// entries. AwaitView must already have validated the headers.
 func (p *Profiles) reader(r *http.Request, v *kv.View, ns string) *profile.Reader {
 	if p.Of(ns) == profile.Fast {
 		return nil
@@ -107,7 +112,7 @@ func (p *Profiles) reader(r *http.Request, v *kv.View, ns string) *profile.Reade
 	})
 }
 
-// admit is profile.Table.Admit for writes to one namespace.
+// admit calls profile.Table.Admit. All of ws must be in the same namespace.
 func (p *Profiles) admit(v *kv.View, ws []node.Write) error {
 	if len(ws) == 0 || p.Of(ws[0].Key.Namespace) == profile.Fast {
 		return nil
@@ -115,7 +120,8 @@ func (p *Profiles) admit(v *kv.View, ws []node.Write) error {
 	return p.access(func(t *profile.Table) error { return t.Admit(v.Now, ws) })
 }
 
-// describeReads adds to an answer what reader has shown in place of v.
+// describeReads updates the response headers to account for the stale entries
+// that reader returned.
 func (f *Frontend) describeReads(h http.Header, v *kv.View, reader *profile.Reader) {
 	reader.Amend(v.ReadView)
 	setStaleness(h, v)

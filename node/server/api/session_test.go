@@ -25,11 +25,11 @@ type sessionBackend struct {
 
 var elsewhere = store.Origin{Node: "n2", Incarnation: store.Incarnation{Start: clock.Timestamp{Wall: apitest.Epoch * int64(time.Second)}}}
 
-func (h *sessionBackend) View() *kv.View {
-	v := h.Backend.View()
+func (b *sessionBackend) View() *kv.View {
+	v := b.Backend.View()
 	readView := *v.ReadView
 	readView.Vector = readView.Vector.Clone()
-	readView.Vector.Set(elsewhere, h.writes.Load())
+	readView.Vector.Set(elsewhere, b.writes.Load())
 	v.ReadView = &readView
 	return v
 }
@@ -42,9 +42,9 @@ func seen(b api.Backend, seq uint64, after time.Duration) string {
 }
 
 func newSessionBackend(t *testing.T, writes uint64) *sessionBackend {
-	h := &sessionBackend{Backend: apitest.New(t)}
-	h.writes.Store(writes)
-	return h
+	b := &sessionBackend{Backend: apitest.New(t)}
+	b.writes.Store(writes)
+	return b
 }
 
 func TestAwaitViewWaitsForTheBookmark(t *testing.T) {
@@ -72,9 +72,9 @@ func TestAwaitViewWaitsForTheBookmark(t *testing.T) {
 }
 
 // put makes the node publish a read view.
-func (h *sessionBackend) put(t *testing.T) {
+func (b *sessionBackend) put(t *testing.T) {
 	t.Helper()
-	if _, err := h.Write(t.Context(), []node.Write{{Key: store.Key{Namespace: "ns", Name: "k"}}}); err != nil {
+	if _, err := b.Write(t.Context(), []node.Write{{Key: store.Key{Namespace: "ns", Name: "k"}}}); err != nil {
 		t.Error(err)
 	}
 }
@@ -88,11 +88,11 @@ func TestBookmarkIsRefused(t *testing.T) {
 		status int
 		want   string
 	}{
-		{"behind", nil, func(h *sessionBackend) string { return seen(h, 2, time.Second) }, 2 * time.Second, 503,
+		{"behind", nil, func(b *sessionBackend) string { return seen(b, 2, time.Second) }, 2 * time.Second, 503,
 			"The node does not have all writes of the bookmark yet (waited 2s). Please try again, ask another node, or allow a longer Hearsay-Wait."},
-		{"behind, without patience", []string{"Hearsay-Wait", "0"}, func(h *sessionBackend) string { return seen(h, 2, time.Second) }, 0, 503, "(waited 0s)."},
-		{"lost, at once", nil, func(h *sessionBackend) string { return seen(h, 2, -time.Second) }, 0, 412, "The bookmark may name a write that was lost with its node. Please start a new session"},
-		{"ahead, at once", nil, func(h *sessionBackend) string { return seen(h, 1, 1501*time.Millisecond) }, 0, 503, "ahead of this node's clock by more than the maximum skew"},
+		{"behind, without patience", []string{"Hearsay-Wait", "0"}, func(b *sessionBackend) string { return seen(b, 2, time.Second) }, 0, 503, "(waited 0s)."},
+		{"lost, at once", nil, func(b *sessionBackend) string { return seen(b, 2, -time.Second) }, 0, 412, "The bookmark may name a write that was lost with its node. Please start a new session"},
+		{"ahead, at once", nil, func(b *sessionBackend) string { return seen(b, 1, 1501*time.Millisecond) }, 0, 503, "ahead of this node's clock by more than the maximum skew"},
 		{"not one of this cluster", nil, func(*sessionBackend) string { return "aGVsbG8" }, 0, 400, "Invalid Hearsay-Bookmark: not a bookmark of this cluster"},
 	}
 	for _, tt := range tests {

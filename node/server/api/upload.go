@@ -13,54 +13,60 @@ import (
 	"hearsay/store"
 )
 
-// A Staging holds the large values of a node.
+// A Staging stores the chunks of a node's large values.
 type Staging interface {
 	store.Staging
-	// NewUpload returns a name that was never used.
+	// NewUpload returns a new, unique upload ID.
 	NewUpload() store.Upload
 }
 
-// Defaults of NewUploads. Five hundred uploads fit at once.
+// Default arguments for NewUploads. The budget fits about 500 concurrent
+// uploads.
 const (
 	DefaultUploadBytes = 64 << 20
 	DefaultUploadWait  = 10 * time.Second
 )
 
 const (
-	// ChunkBytes is the chunk length of staged values.
+	// ChunkBytes is the size of the chunks of a staged value.
 	ChunkBytes = store.MaxChunk
-	// pieceBytes is the part of a body in memory. Every inline value fits.
+	// pieceBytes is how much of a body an upload buffers at a time. It is larger
+	// than any inline value.
 	pieceBytes = 2 * store.MaxInline
 )
 
-// Uploads reads values from request bodies, and streams large ones to the node's staging.
+// Uploads reads values from request bodies, and streams large ones to the
+// node's staging area.
 type Uploads struct {
 	staging Staging
 	budget  *MemoryBudget
-	// workSlots bounds the goroutines that hash and write. A hundred of them would delay every
-	// read.
+	// workSlots limits how many uploads hash and write concurrently, so that they
+	// leave CPU time for reads.
 	workSlots chan struct{}
 }
 
 const maxWorkers = 2
 
-// NewUploads returns an Uploads with at most limit bytes in memory. Uploads wait for memory for
-// up to wait.
+// NewUploads returns an Uploads that buffers at most limit bytes. An upload
+// that gets no memory within wait fails with ErrOverloaded.
 func NewUploads(s Staging, limit int64, wait time.Duration) *Uploads {
 	return &Uploads{staging: s, budget: NewMemoryBudget(limit, wait), workSlots: make(chan struct{}, maxWorkers)}
 }
 
-// A Value is the content of a body. It has a Manifest above store.MaxInline bytes.
+// A Value is a value read from a request body. Above store.MaxInline bytes, it
+// has a Manifest instead of a Value.
 type Value struct {
 	Value    []byte
 	Manifest *store.Manifest
-	// Excess is the length of a value above node.MaxValue, which was dropped.
+	// Excess is the number of bytes that were discarded because the body was too
+	// long.
 	Excess int64
 }
 
-// Read reads body to its end. Size is an upper bound, or negative. The caller discards a value
-// that it does not write. The error is ErrOverloaded, an *kv.Error for an unreadable body, or
-// that of the store.
+// Read reads a value from body. size is an upper bound on its length, or
+// negative if that is unknown. The caller must either write the value or call
+// Discard. The error is ErrOverloaded, a *kv.Error if the body is unreadable,
+// or an error from the store.
 func (u *Uploads) Read(ctx context.Context, body io.Reader, size int64) (Value, error) {
 	need := int64(pieceBytes)
 	if size >= 0 {
@@ -85,7 +91,8 @@ func (u *Uploads) Read(ctx context.Context, body io.Reader, size int64) (Value, 
 	return u.stage(body, first)
 }
 
-// stage reads a body that begins with first, and reuses its buffer.
+// stage stages a large value, whose first piece has already been read into
+// first. It reuses that buffer for the rest of body.
 func (u *Uploads) stage(body io.Reader, first []byte) (Value, error) {
 	c := newChunker(u.staging)
 	var err error
@@ -105,16 +112,17 @@ func (u *Uploads) stage(body io.Reader, first []byte) (Value, error) {
 	return Value{Manifest: m}, err
 }
 
-// Discard drops a staged value. m may be nil.
+// Discard deletes a staged value. It does nothing if m is nil.
 func (u *Uploads) Discard(m *store.Manifest) {
 	if m != nil {
-		// The next start sweeps leftovers.
+		// If this fails, the node sweeps the upload when it next starts.
 		_ = u.staging.Drop(m.Upload)
 	}
 }
 
-// StageLarge returns ws with staged values above store.MaxInline bytes. After an error nothing
-// stays staged.
+// StageLarge stages the values in ws that exceed store.MaxInline bytes, and
+// returns the writes with manifests in their place. It does not modify ws. On
+// error nothing remains staged.
 func StageLarge(s Staging, ws []node.Write) ([]node.Write, error) {
 	if !slices.ContainsFunc(ws, isLarge) {
 		return ws, nil
@@ -152,7 +160,7 @@ type chunker struct {
 	staging store.Staging
 	upload  store.Upload
 	size    int64
-	hash    hash.Hash // of the incomplete chunk
+	hash    hash.Hash // hash of the current, incomplete chunk
 	hashes  []store.Hash
 }
 
@@ -181,8 +189,8 @@ func (c *chunker) endChunk() {
 	c.hash.Reset()
 }
 
-// finish makes the upload durable, unless err interrupted it. After any error it discards the
-// upload.
+// finish syncs the upload and returns its manifest. If err is not nil or the
+// sync fails, it discards the upload and returns the error.
 func (c *chunker) finish(err error) (*store.Manifest, error) {
 	if err == nil {
 		err = c.staging.SyncStaged(c.upload)

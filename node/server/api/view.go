@@ -16,9 +16,10 @@ const (
 	maxWait     = 60 * time.Second
 )
 
-// AwaitView returns a view for the read r, and adds its staleness and consistency to the
-// answer. It waits until a view meets the conditions in the headers of r. The view tracks reads
-// for the client's bookmark. The caller closes it.
+// AwaitView waits for a view that meets the conditions in the headers of the
+// read request r, and sets the staleness and consistency headers of the
+// response. The view adds its reads to the client's bookmark. The caller must
+// close it.
 func AwaitView(w http.ResponseWriter, r *http.Request, b Backend) (*kv.View, error) {
 	d, err := parseReadOptions(r, b)
 	if err != nil {
@@ -38,8 +39,9 @@ func AwaitView(w http.ResponseWriter, r *http.Request, b Backend) (*kv.View, err
 	return v, nil
 }
 
-// Read calls find with the view that AwaitView returns for r, and adds the client's bookmark to
-// the answer. It closes the view first, because clients may read slowly.
+// Read calls find with the view that AwaitView returns for r, and sets the
+// bookmark header of the response. It closes the view before it returns, so
+// that a slow client cannot keep the view open.
 func Read[T any](w http.ResponseWriter, r *http.Request, b Backend, find func(*kv.View) (T, error)) (found T, err error) {
 	v, err := AwaitView(w, r, b)
 	if err != nil {
@@ -47,12 +49,13 @@ func Read[T any](w http.ResponseWriter, r *http.Request, b Backend, find func(*k
 	}
 	defer v.Close()
 	found, err = find(v)
-	setBookmark(w.Header(), b, v.Seen()) // absent keys count too
+	setBookmark(w.Header(), b, v.Seen()) // also on error, because observing an absent key is a read
 	return found, err
 }
 
-// AwaitWriteView returns a view for the write r with all writes of the client's bookmark, and
-// that bookmark, shortened. The caller closes the view.
+// AwaitWriteView waits for a view that satisfies the bookmark of the write
+// request r. It returns the view, which the caller must close, and the
+// shortened bookmark.
 func AwaitWriteView(r *http.Request, b Backend) (*kv.View, store.Bookmark, error) {
 	d, err := parseReadOptions(r, b)
 	if err != nil {
@@ -65,62 +68,64 @@ func AwaitWriteView(r *http.Request, b Backend) (*kv.View, store.Bookmark, error
 	return v, v.ReadView.ShortenBookmark(d.bookmark), nil
 }
 
-// readOptions are the conditions of a request on its view.
+// readOptions are the conditions that a view must meet to serve a request.
 type readOptions struct {
 	bookmark         store.Bookmark
 	hasMaxStaleness  bool
-	maxStaleness     time.Duration // if hasMaxStaleness
-	leaseRequired    bool          // the view shows all writes that its region has acknowledged
-	allowNotCaughtUp bool          // the replica may lack the cluster's data
+	maxStaleness     time.Duration // valid only if hasMaxStaleness
+	leaseRequired    bool          // the view must include all writes that its region has acknowledged
+	allowNotCaughtUp bool          // accept a replica that has not caught up with its cluster
 	wait             time.Duration
 }
 
-// parseReadOptions returns the options that writes have too.
-func parseReadOptions(r *http.Request, b Backend) (d readOptions, err error) {
-	if d.bookmark, err = parseBookmark(r.Header, b.BookmarkKey()); err != nil {
-		return d, err
+// parseReadOptions parses the options that apply to both reads and writes.
+func parseReadOptions(r *http.Request, b Backend) (opts readOptions, err error) {
+	if opts.bookmark, err = parseBookmark(r.Header, b.BookmarkKey()); err != nil {
+		return opts, err
 	}
 	wait, given, err := parseSeconds(r.Header, headerWait)
 	if wait > maxWait {
-		return d, Invalid("Invalid %s of %s. It must be at most %.0f seconds.", headerWait, r.Header.Get(headerWait), maxWait.Seconds())
+		return opts, Invalid("Invalid %s of %s. It must be at most %.0f seconds.", headerWait, r.Header.Get(headerWait), maxWait.Seconds())
 	}
-	d.wait = defaultWait
+	opts.wait = defaultWait
 	if given {
-		d.wait = wait
+		opts.wait = wait
 	}
-	return d, err
+	return opts, err
 }
 
-// check returns why v does not meet the conditions. Final means that no later view can.
-func (d *readOptions) check(v *kv.View) (final bool, err error) {
+// check returns an error if v does not meet the conditions. final is true if no
+// later view can meet them either.
+func (opts *readOptions) check(v *kv.View) (final bool, err error) {
 	if state := v.ReadView.State; !state.Serves() {
 		return state == node.Replaced, unavailable("The node serves no requests, because it is %v after a recovery of its cluster. Please try again later, or ask another node.", state)
 	}
-	if !d.allowNotCaughtUp && !v.ReadView.CaughtUp() {
-		return false, unavailable("The node does not have the data of its cluster yet (waited %v). Please try again, or ask another node.", d.wait)
+	if !opts.allowNotCaughtUp && !v.ReadView.CaughtUp() {
+		return false, unavailable("The node does not have the data of its cluster yet (waited %v). Please try again, or ask another node.", opts.wait)
 	}
-	if err := v.ReadView.CheckBookmark(v.Now, d.bookmark); err != nil {
-		return !errors.Is(err, node.ErrBookmarkBehind), bookmarkError(err, d.wait)
+	if err := v.ReadView.CheckBookmark(v.Now, opts.bookmark); err != nil {
+		return !errors.Is(err, node.ErrBookmarkBehind), bookmarkError(err, opts.wait)
 	}
 	stale, known := v.ReadView.Staleness(v.Now)
-	if d.hasMaxStaleness && (!known || stale > d.maxStaleness) {
-		return false, tooStale(stale, known, d.maxStaleness, d.wait)
+	if opts.hasMaxStaleness && (!known || stale > opts.maxStaleness) {
+		return false, tooStale(stale, known, opts.maxStaleness, opts.wait)
 	}
-	if d.leaseRequired && !v.ReadView.LeaseValid(v.Now) {
+	if opts.leaseRequired && !v.ReadView.LeaseValid(v.Now) {
 		return false, unavailable("The node may lack writes that its region has acknowledged, but %s is refuse (waited %v). "+
-			"Please try again, ask another node of the region, or allow stale answers.", headerOnStale, d.wait)
+			"Please try again, ask another node of the region, or allow stale responses.", headerOnStale, opts.wait)
 	}
 	return false, nil
 }
 
-// awaitView passes each candidate to report.
-func (d *readOptions) awaitView(r *http.Request, b Backend, report func(*kv.View)) (*kv.View, error) {
-	var timeout <-chan time.Time // only for requests that wait
+// awaitView waits for a view that meets the conditions. It calls report with
+// every view that it considers.
+func (opts *readOptions) awaitView(r *http.Request, b Backend, report func(*kv.View)) (*kv.View, error) {
+	var timeout <-chan time.Time // created only if the request has to wait
 	for timedOut := false; ; {
 		wake := b.ViewChanged()
 		v := b.View()
 		report(v)
-		final, reason := d.check(v)
+		final, reason := opts.check(v)
 		if reason == nil {
 			return v, nil
 		}
@@ -131,12 +136,12 @@ func (d *readOptions) awaitView(r *http.Request, b Backend, report func(*kv.View
 		case timedOut, final:
 			return nil, reason
 		case timeout == nil:
-			timeout = time.After(d.wait)
+			timeout = time.After(opts.wait)
 		}
 		select {
 		case <-wake:
 		case <-timeout:
-			timedOut = true // one last look, for an up-to-date error
+			timedOut = true // check once more, so that the error is up to date
 		case <-r.Context().Done():
 			return nil, r.Context().Err()
 		}
@@ -146,13 +151,14 @@ func (d *readOptions) awaitView(r *http.Request, b Backend, report func(*kv.View
 func tooStale(stale time.Duration, known bool, limit, wait time.Duration) error {
 	found := "does not know how stale it is"
 	if known {
-		found = fmt.Sprintf("may lack writes of the last %v", stale.Round(time.Millisecond))
+		found = fmt.Sprintf("may be missing writes from the last %v", stale.Round(time.Millisecond))
 	}
-	return unavailable("The node %s, but %s allows %v (waited %v). Please try again, ask another node, or allow more.",
+	return unavailable("The node %s, but %s allows %v (waited %v). Please try again, ask another node, or allow more staleness.",
 		found, headerMaxStaleness, limit, wait)
 }
 
-// bookmarkError translates an error of node.ReadView.CheckBookmark.
+// bookmarkError converts an error from node.ReadView.CheckBookmark into an
+// error for the client.
 func bookmarkError(err error, wait time.Duration) *kv.Error {
 	switch {
 	case errors.Is(err, node.ErrBookmarkLost):

@@ -76,9 +76,9 @@ func TestAwaitViewWaitsForAFreshView(t *testing.T) {
 // racingBackend becomes fresh between ViewChanged and View.
 type racingBackend struct{ *apitest.Backend }
 
-func (h racingBackend) View() *kv.View {
-	defer h.Step()
-	return h.Backend.View()
+func (b racingBackend) View() *kv.View {
+	defer b.Step()
+	return b.Backend.View()
 }
 
 func TestAwaitViewMissesNoFreshView(t *testing.T) {
@@ -91,7 +91,7 @@ func TestAwaitViewMissesNoFreshView(t *testing.T) {
 }
 
 func TestAwaitViewTimesOut(t *testing.T) {
-	const more = " Please try again, ask another node, or allow more."
+	const more = " Please try again, ask another node, or allow more staleness."
 	tests := []struct {
 		name   string
 		header []string
@@ -99,13 +99,13 @@ func TestAwaitViewTimesOut(t *testing.T) {
 		want   string
 	}{
 		{"after 2 s", []string{"Hearsay-Max-Staleness", "5"}, 2 * time.Second,
-			"The node may lack writes of the last 1m0.5s, but Hearsay-Max-Staleness allows 5s (waited 2s)." + more},
+			"The node may be missing writes from the last 1m0.5s, but Hearsay-Max-Staleness allows 5s (waited 2s)." + more},
 		{"after what is asked", []string{"Hearsay-Max-Staleness", "60.499", "Hearsay-Wait", ".25"}, 250 * time.Millisecond,
-			"The node may lack writes of the last 1m0.5s, but Hearsay-Max-Staleness allows 1m0.499s (waited 250ms)." + more},
+			"The node may be missing writes from the last 1m0.5s, but Hearsay-Max-Staleness allows 1m0.499s (waited 250ms)." + more},
 		{"at once", []string{"Hearsay-Max-Staleness", "0", "Hearsay-Wait", "0"}, 0,
-			"The node may lack writes of the last 1m0.5s, but Hearsay-Max-Staleness allows 0s (waited 0s)." + more},
+			"The node may be missing writes from the last 1m0.5s, but Hearsay-Max-Staleness allows 0s (waited 0s)." + more},
 		{"after the most there is", []string{"Hearsay-Max-Staleness", "1", "Hearsay-Wait", "60"}, time.Minute,
-			"The node may lack writes of the last 1m0.5s, but Hearsay-Max-Staleness allows 1s (waited 1m0s)." + more},
+			"The node may be missing writes from the last 1m0.5s, but Hearsay-Max-Staleness allows 1s (waited 1m0s)." + more},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

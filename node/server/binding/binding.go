@@ -1,8 +1,8 @@
-// Package binding serves the protocol between workerd and a KV binding, and Miniflare's form of
-// it.
+// Package binding implements the HTTP protocol that workerd uses for a KV
+// binding, and Miniflare's variant of it.
 //
-// The namespace is an id or a title. It comes from the path /mf/{namespace}, or from the header
-// X-KV-Namespace, because the runtime never names one.
+// The runtime's requests do not identify a namespace, so its ID or title is
+// taken from the path prefix /mf/{namespace} or from the X-KV-Namespace header.
 package binding
 
 import (
@@ -17,7 +17,7 @@ import (
 	"hearsay/store"
 )
 
-// New returns the binding protocol of b.
+// New returns a handler that serves the binding protocol for b.
 func New(b api.Backend, opt api.Options) http.Handler {
 	return api.Identify(b, &handler{api.NewFrontend(b, opt)})
 }
@@ -26,7 +26,8 @@ type handler struct{ *api.Frontend }
 
 const (
 	headerMetadata = "CF-KV-Metadata"
-	// maxBulkBody allows for a hundred escaped keys.
+	// maxBulkBody is the maximum size of a bulk get's body. It fits 100 fully
+	// escaped keys.
 	maxBulkBody = 1 << 20
 )
 
@@ -40,9 +41,9 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// serve takes the namespace as ref, an id or a title.
+// serve handles a request for the namespace whose ID or title is ref.
 func (h *handler) serve(w http.ResponseWriter, r *http.Request, ref string) error {
-	// The escaped path, because /%2F is the key "/" and / is the listing.
+	// Use the escaped path, because /%2F is the key "/" whereas / is the listing.
 	path := strings.TrimPrefix(r.URL.EscapedPath(), "/")
 	q, err := api.Query(r)
 	if err != nil {
@@ -113,7 +114,8 @@ func (h *handler) put(w http.ResponseWriter, r *http.Request, ns api.Namespace, 
 	return h.Put(w, r, ns, value, p)
 }
 
-// A listed is a key in the runtime's form. Its metadata is a string of JSON.
+// A listed is a key in a listing, in the format that the runtime expects. Its
+// metadata is JSON encoded as a string.
 type listed struct {
 	Name       string `json:"name"`
 	Expiration int64  `json:"expiration,omitempty"`
@@ -149,7 +151,7 @@ func (h *handler) bulkGet(w http.ResponseWriter, r *http.Request, ns api.Namespa
 		Keys         []string `json:"keys"`
 		Type         string   `json:"type"`
 		WithMetadata bool     `json:"withMetadata"`
-		// CacheTTL comes as a string.
+		// The runtime sends CacheTTL as a string.
 		CacheTTL json.RawMessage `json:"cacheTtl"`
 	}
 	if json.Unmarshal(data, &body) != nil {
@@ -159,7 +161,8 @@ func (h *handler) bulkGet(w http.ResponseWriter, r *http.Request, ns api.Namespa
 	return h.BulkGet(w, r, ns, q, api.BulkFormat{Metadata: body.WithMetadata}, "", "\n")
 }
 
-// resolve may create the namespace.
+// resolve returns the ID of the namespace ref. If there is none and
+// CreateNamespaces is set, it creates the namespace.
 func (h *handler) resolve(r *http.Request, v *kv.View, ref string) (ns string, err error) {
 	ns, err = v.Resolve(ref)
 	if e, ok := errors.AsType[*kv.Error](err); !ok || e.Code != kv.CodeNamespaceNotFound || !h.CreateNamespaces {
@@ -173,7 +176,7 @@ func (h *handler) resolve(r *http.Request, v *kv.View, ref string) (ns string, e
 	return n.ID, err
 }
 
-// statusError has the standard phrase as its reason.
+// statusError returns an error whose reason is the standard phrase for status.
 func statusError(status, code int) error {
 	return &kv.Error{Status: status, Code: code, Reason: http.StatusText(status)}
 }

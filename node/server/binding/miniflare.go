@@ -11,14 +11,15 @@ import (
 
 const (
 	mfURL    = "MF-URL"
-	mfHeader = "Mf-Header-" // in the form of net/http
+	mfHeader = "Mf-Header-" // in the canonical form that net/http uses
 )
 
-// unwrap returns the runtime's request, and the id or title of its namespace. If there is
-// none, it returns r and an error.
+// unwrap returns the runtime's original request and the ID or title of its
+// namespace. On error it returns r, so that the caller can still respond.
 //
-// Miniflare's proxy client wraps that request: its path, query and headers are in headers of r.
-// The client first tries a websocket, and does without after a 404.
+// Miniflare's proxy client wraps the original request by moving its URL and
+// headers into headers of r. That client first tries to open a WebSocket, and
+// falls back to plain HTTP after a 404.
 func unwrap(r *http.Request) (inner *http.Request, ref string, err error) {
 	ref = r.Header.Get(api.HeaderNamespace)
 	title, wrapped := strings.CutPrefix(r.URL.EscapedPath(), "/mf/")

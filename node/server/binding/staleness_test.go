@@ -9,7 +9,7 @@ func TestReadsRespectMaxStaleness(t *testing.T) {
 	r := dev(t)
 	r.want("200 OK", "", "PUT", "/k", "v")
 	r.backend.Advance(10 * time.Second)
-	const refusal = "503 The node may lack writes of the last 10.5s, but Hearsay-Max-Staleness allows 10s (waited 0s). Please try again, ask another node, or allow more."
+	const refusal = "503 The node may be missing writes from the last 10.5s, but Hearsay-Max-Staleness allows 10s (waited 0s). Please try again, ask another node, or allow more staleness."
 	reads := []struct{ method, path, body string }{
 		{"GET", "/k", ""},
 		{"GET", "/", ""},

@@ -19,7 +19,8 @@ const (
 	maxBulkWrites = 10_000
 	maxBulkBody   = 100_000_000
 	maxGetBody    = 1 << 20
-	// A bulk write goes to the node in slices, so that it does not delay others.
+	// A bulk write is submitted to the node in slices of at most this size, so
+	// that it does not delay other writes.
 	maxSliceWrites = 1000
 	maxSliceBytes  = 1 << 20
 )
@@ -50,12 +51,12 @@ func (i item) write(v *kv.View, ns string) (node.Write, error) {
 	})
 }
 
-func (c request) bulkPut() (any, error) {
-	return bulkWrite(c, "key/value pairs", func(v *kv.View, i item) (node.Write, error) { return i.write(v, c.namespace) })
+func (req request) bulkPut() (any, error) {
+	return bulkWrite(req, "key/value pairs", func(v *kv.View, i item) (node.Write, error) { return i.write(v, req.namespace) })
 }
 
-func (c request) bulkDelete() (any, error) {
-	return bulkWrite(c, "keys", func(v *kv.View, key kv.JSONKey) (node.Write, error) { return v.Delete(c.namespace, string(key)) })
+func (req request) bulkDelete() (any, error) {
+	return bulkWrite(req, "keys", func(v *kv.View, key kv.JSONKey) (node.Write, error) { return v.Delete(req.namespace, string(key)) })
 }
 
 type outcome struct {
@@ -63,12 +64,13 @@ type outcome struct {
 	Unsuccessful []string `json:"unsuccessful_keys"`
 }
 
-// bulkWrite writes what check returns for each item. One invalid item rejects them all.
-func bulkWrite[T any](c request, what string, check func(*kv.View, T) (node.Write, error)) (any, error) {
-	if err := api.NoRequestID(c.r.Header); err != nil {
+// bulkWrite parses the body as a list of items, and submits the write that
+// check returns for each. If any item is invalid, nothing is written.
+func bulkWrite[T any](req request, what string, check func(*kv.View, T) (node.Write, error)) (any, error) {
+	if err := api.NoRequestID(req.r.Header); err != nil {
 		return nil, err
 	}
-	data, release, err := c.ReadBody(c.r, maxBulkBody)
+	data, release, err := req.ReadBody(req.r, maxBulkBody)
 	if err != nil {
 		return nil, err
 	}
@@ -76,16 +78,16 @@ func bulkWrite[T any](c request, what string, check func(*kv.View, T) (node.Writ
 	items, n, err := parseList[T](data)
 	switch {
 	case err != nil:
-		c.fail("could not parse array of "+what+" from request body", api.Invalid("%v", err))
-		return answered{}, nil
+		req.fail("could not parse array of "+what+" from request body", api.Invalid("%v", err))
+		return responded{}, nil
 	case n > maxBulkWrites:
 		return nil, api.Invalid("received %d %s, but max allowed per request is: %d", n, what, maxBulkWrites)
 	}
-	ws, bookmark, err := c.Plan(c.r, func(v *kv.View) ([]node.Write, error) { return checkList(v, c.route, items, check) })
+	ws, bookmark, err := req.Plan(req.r, func(v *kv.View) ([]node.Write, error) { return checkList(v, req.route, items, check) })
 	if err != nil {
 		return nil, err
 	}
-	replies, err := c.writeSlices(ws)
+	replies, err := req.writeSlices(ws)
 	if err != nil && len(replies) == 0 {
 		return nil, err
 	}
@@ -93,24 +95,26 @@ func bulkWrite[T any](c request, what string, check func(*kv.View, T) (node.Writ
 	for _, rest := range ws[len(replies):] {
 		out.Unsuccessful = append(out.Unsuccessful, rest.Key.Name)
 	}
-	api.SetWriteBookmark(c.w.Header(), c.Backend, bookmark, replies...)
-	// The response is sent before release, because it may list many keys.
+	api.SetWriteBookmark(req.w.Header(), req.Backend, bookmark, replies...)
+	// Send the response before releasing the memory budget, because it may list
+	// many keys.
 	if err != nil {
-		c.failPartly(out, err)
+		req.failPartly(out, err)
 	} else {
-		api.SetAckLevel(c.w.Header(), replies...)
-		c.succeed(out, nil)
+		api.SetAckLevel(req.w.Header(), replies...)
+		req.succeed(out, nil)
 	}
-	return answered{}, nil
+	return responded{}, nil
 }
 
-// failPartly responds to a bulk write that failed after its first keys. It sends the status of the error, because
-// a client that does not look at unsuccessful_keys would take 200 for success.
-func (c request) failPartly(out outcome, err error) {
-	e := api.PrepareError(c.w, c.r, c.Report, err)
+// failPartly responds to a bulk write that failed after some keys were written.
+// It uses the error's status, because a client that ignores unsuccessful_keys
+// would take 200 for complete success.
+func (req request) failPartly(out outcome, err error) {
+	e := api.PrepareError(req.w, req.r, req.Report, err)
 	env := api.ErrorEnvelope(e.Code, fmt.Sprintf("Only the first %d of %d keys succeeded. %s", out.Successful, out.Successful+len(out.Unsuccessful), e.Reason))
 	env.Result = out
-	api.WriteJSON(c.w, e.Status, env)
+	api.WriteJSON(req.w, e.Status, env)
 }
 
 func checkList[T any](v *kv.View, rt route, items []T, check func(*kv.View, T) (node.Write, error)) (ws []node.Write, err error) {
@@ -131,8 +135,9 @@ func checkList[T any](v *kv.View, rt route, items []T, check func(*kv.View, T) (
 	return ws, nil
 }
 
-// writeSlices returns the replies of the acknowledged writes, which are the first of ws.
-func (c request) writeSlices(ws []node.Write) (replies []node.Reply, err error) {
+// writeSlices submits ws slice by slice. On error it returns the replies of the
+// leading writes that were acknowledged.
+func (req request) writeSlices(ws []node.Write) (replies []node.Reply, err error) {
 	for len(replies) < len(ws) {
 		n, size := 0, 0
 		rest := ws[len(replies):]
@@ -143,7 +148,7 @@ func (c request) writeSlices(ws []node.Write) (replies []node.Reply, err error) 
 			}
 			n++
 		}
-		done, err := c.Backend.Write(c.r.Context(), rest[:n])
+		done, err := req.Backend.Write(req.r.Context(), rest[:n])
 		replies = append(replies, done...)
 		if err != nil {
 			return replies, err
@@ -152,10 +157,11 @@ func (c request) writeSlices(ws []node.Write) (replies []node.Reply, err error) 
 	return replies, nil
 }
 
-// parseList returns the first maxBulkWrites items of a JSON list, and the number of all. It
-// takes the whole text, because a json.Decoder on a stream scans white space repeatedly.
+// parseList decodes a JSON array. It returns the first maxBulkWrites items and
+// the total number of items. It takes the complete text, because a json.Decoder
+// that reads from a stream can rescan long runs of whitespace many times.
 func parseList[T any](data []byte) (items []T, n int, err error) {
-	if !utf8.Valid(data) { // package json would replace those bytes of a value
+	if !utf8.Valid(data) { // encoding/json would silently replace the invalid bytes
 		return nil, 0, errors.New("not UTF-8; send binary values with base64")
 	}
 	d := json.NewDecoder(bytes.NewReader(data))
@@ -185,8 +191,8 @@ func parseList[T any](data []byte) (items []T, n int, err error) {
 	return items, n, nil
 }
 
-func (c request) bulkGet() (any, error) {
-	data, release, err := c.ReadBody(c.r, maxGetBody)
+func (req request) bulkGet() (any, error) {
+	data, release, err := req.ReadBody(req.r, maxGetBody)
 	if err != nil {
 		return nil, err
 	}
@@ -199,7 +205,7 @@ func (c request) bulkGet() (any, error) {
 	if err := json.Unmarshal(data, &body); err != nil {
 		return nil, api.Invalid("could not parse the body: %v", err)
 	}
-	return answered{}, c.BulkGet(c.w, c.r, c.live, kv.BulkGet{Keys: body.Keys, Type: body.Type},
+	return responded{}, req.BulkGet(req.w, req.r, req.live, kv.BulkGet{Keys: body.Keys, Type: body.Type},
 		api.BulkFormat{Metadata: body.WithMetadata, Expiration: body.WithMetadata},
 		`{"success":true,"errors":[],"messages":[],"result":{"values":`, "}}\n")
 }

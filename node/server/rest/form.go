@@ -11,25 +11,29 @@ import (
 )
 
 const (
-	// maxMetadataPart is above the limit of metadata, so that the error can state the length.
+	// maxMetadataPart is how much of the metadata part is kept. It exceeds the
+	// limit on metadata, so that the error can report the actual length.
 	maxMetadataPart = 64 << 10
 	maxParts        = 1000
 )
 
-// parsePut reads a value, or a form with the parts value and metadata. It ignores other parts,
-// as the service does. It may return a staged value beside an error.
-func (c request) parsePut() (value api.Value, metadata []byte, err error) {
-	r := c.r
-	// A form with invalid parameters has no boundary, and fails below instead of being stored as a value.
+// parsePut reads the body of a put, which is either a raw value or a multipart
+// form with the parts "value" and "metadata". Like Workers KV, it ignores other
+// parts. It may return a staged value along with an error, and the caller must
+// then discard the value.
+func (req request) parsePut() (value api.Value, metadata []byte, err error) {
+	r := req.r
+	// Ignore the error: a form with invalid parameters has no boundary, so it
+	// fails below instead of being stored as a raw value.
 	kind, params, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	if kind != "multipart/form-data" {
-		value, err = c.Uploads.Read(r.Context(), r.Body, r.ContentLength)
+		value, err = req.Uploads.Read(r.Context(), r.Body, r.ContentLength)
 		return value, nil, err
 	}
 	hasValue := false
 	form := multipart.NewReader(endWithError(r.Body), params["boundary"])
 	for range maxParts {
-		// Raw, because a value is never decoded.
+		// Read the raw part, because a value must never be transfer-decoded.
 		part, err := form.NextRawPart()
 		switch {
 		case errors.Is(err, io.EOF) && !hasValue:
@@ -44,7 +48,7 @@ func (c request) parsePut() (value api.Value, metadata []byte, err error) {
 			return value, nil, api.Invalid("the form has two parts named value")
 		case name == "value":
 			hasValue = true
-			value, err = c.Uploads.Read(r.Context(), part, r.ContentLength)
+			value, err = req.Uploads.Read(r.Context(), part, r.ContentLength)
 		case name == "metadata":
 			metadata, _, err = api.ReadAll(part, -1, maxMetadataPart)
 		}
@@ -55,8 +59,10 @@ func (c request) parsePut() (value api.Value, metadata []byte, err error) {
 	return value, nil, api.Invalid("the form has more than %d parts", maxParts)
 }
 
-// endWithError adds a line end, which some clients omit after the last boundary, and then an
-// error. Otherwise multipart would accept a body that ends within a part's headers.
+// endWithError appends a line break to body, because some clients omit it after
+// the last boundary. It then fails with io.ErrUnexpectedEOF, because package
+// multipart would otherwise accept a body that is truncated within a part's
+// headers.
 func endWithError(body io.Reader) io.Reader {
 	return io.MultiReader(body, strings.NewReader("\r\n"), unexpectedEOF{})
 }

@@ -11,13 +11,15 @@ import (
 	"hearsay/node/server/api"
 )
 
-// maxTitleBody allows for a title with every character escaped.
+// maxTitleBody is the maximum size of a body with a title. It fits the longest
+// title, fully escaped.
 const maxTitleBody = 64 << 10
 
 type namespace struct {
 	ID    string `json:"id"`
 	Title string `json:"title"`
-	// SupportsURLEncoding is always true: keys are unescaped.
+	// SupportsURLEncoding is always true, because keys in paths are always
+	// URL-decoded.
 	SupportsURLEncoding bool `json:"supports_url_encoding"`
 }
 
@@ -25,7 +27,7 @@ func toNamespace(n kv.Namespace) namespace {
 	return namespace{ID: n.ID, Title: n.Title, SupportsURLEncoding: true}
 }
 
-// pages is the result_info of a list in pages.
+// pages is the result_info of a paginated list.
 type pages struct {
 	Page       int `json:"page"`
 	PerPage    int `json:"per_page"`
@@ -34,12 +36,12 @@ type pages struct {
 	TotalPages int `json:"total_pages"`
 }
 
-func (c request) listNamespaces() (any, error) {
-	q, err := api.Query(c.r)
+func (req request) listNamespaces() (any, error) {
+	q, err := api.Query(req.r)
 	if err != nil {
 		return nil, err
 	}
-	found, err := api.Read(c.w, c.r, c.Backend, (*kv.View).Namespaces)
+	found, err := api.Read(req.w, req.r, req.Backend, (*kv.View).Namespaces)
 	if err != nil {
 		return nil, err
 	}
@@ -48,14 +50,14 @@ func (c request) listNamespaces() (any, error) {
 		all[i] = toNamespace(n)
 	}
 	switch q.Get("order") {
-	case "", "id": // as they are
+	case "", "id": // already ordered by ID
 	case "title":
 		slices.SortStableFunc(all, func(a, b namespace) int { return cmp.Compare(a.Title, b.Title) })
 	default:
 		return nil, api.Invalid("order must be id or title")
 	}
 	switch q.Get("direction") {
-	case "", "asc": // as they are
+	case "", "asc": // already ascending
 	case "desc":
 		slices.Reverse(all)
 	default:
@@ -64,7 +66,8 @@ func (c request) listNamespaces() (any, error) {
 	return paginate(q, all)
 }
 
-// paginate returns an empty page after the last one, because clients stop there.
+// paginate returns the page of all that q asks for. Pages past the end are
+// empty, which is how clients detect the end.
 func paginate[T any](q url.Values, all []T) (paged, error) {
 	page, err := count(q, "page", 1, 1<<30)
 	if err != nil {
@@ -82,7 +85,8 @@ func paginate[T any](q url.Values, all []T) (paged, error) {
 	}}, nil
 }
 
-// count returns a parameter from 1 to most.
+// count parses the parameter name as a number from 1 to most. It returns
+// otherwise if the parameter is absent.
 func count(q url.Values, name string, otherwise, most int) (int, error) {
 	text := q.Get(name)
 	if text == "" {
@@ -95,41 +99,42 @@ func count(q url.Values, name string, otherwise, most int) (int, error) {
 	return n, nil
 }
 
-func (c request) getNamespace() (any, error) {
-	n, err := api.Read(c.w, c.r, c.Backend, func(v *kv.View) (kv.Namespace, error) { return v.Namespace(c.namespace) })
+func (req request) getNamespace() (any, error) {
+	n, err := api.Read(req.w, req.r, req.Backend, func(v *kv.View) (kv.Namespace, error) { return v.Namespace(req.namespace) })
 	return toNamespace(n), err
 }
 
-func (c request) createNamespace() (any, error) { return c.writeTitle((*kv.View).CreateNamespace) }
+func (req request) createNamespace() (any, error) { return req.writeTitle((*kv.View).CreateNamespace) }
 
-func (c request) renameNamespace() (any, error) {
-	return c.writeTitle(func(v *kv.View, title string) (kv.Namespace, []node.Write, error) {
-		return v.RenameNamespace(c.namespace, title)
+func (req request) renameNamespace() (any, error) {
+	return req.writeTitle(func(v *kv.View, title string) (kv.Namespace, []node.Write, error) {
+		return v.RenameNamespace(req.namespace, title)
 	})
 }
 
-func (c request) deleteNamespace() (any, error) {
-	return nil, c.Write(c.w, c.r, func(v *kv.View) ([]node.Write, error) { return v.DeleteNamespace(c.namespace) })
+func (req request) deleteNamespace() (any, error) {
+	return nil, req.Write(req.w, req.r, func(v *kv.View) ([]node.Write, error) { return v.DeleteNamespace(req.namespace) })
 }
 
-// writeTitle writes what plan returns for the title in the body.
-func (c request) writeTitle(plan func(v *kv.View, title string) (kv.Namespace, []node.Write, error)) (any, error) {
+// writeTitle reads a title from the body, and submits the writes that plan
+// returns for it.
+func (req request) writeTitle(plan func(v *kv.View, title string) (kv.Namespace, []node.Write, error)) (any, error) {
 	var body struct {
 		Title        string `json:"title"`
 		Jurisdiction string `json:"jurisdiction"`
 		Mode         string `json:"mode"` // omitted for a classic namespace; the API has no name for that mode
 	}
-	if err := c.readJSON(maxTitleBody, &body, `{"title": "..."}`); err != nil {
+	if err := req.readJSON(maxTitleBody, &body, `{"title": "..."}`); err != nil {
 		return nil, err
 	}
 	if body.Jurisdiction != "" {
-		return nil, api.Invalid("jurisdictions are not supported: every node holds every namespace")
+		return nil, api.Invalid("jurisdictions are not supported: every node stores every namespace")
 	}
 	if body.Mode != "" {
 		return nil, api.Invalid("the mode %q is not supported: omit the mode to create a classic namespace", body.Mode)
 	}
 	var n kv.Namespace
-	err := c.Write(c.w, c.r, func(v *kv.View) (ws []node.Write, err error) {
+	err := req.Write(req.w, req.r, func(v *kv.View) (ws []node.Write, err error) {
 		n, ws, err = plan(v, body.Title)
 		return ws, err
 	})

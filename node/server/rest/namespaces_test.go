@@ -47,7 +47,7 @@ func TestTitleBodies(t *testing.T) {
 		{``, 10012, `the body must be JSON: {"title": "..."}`},
 		{`{"title":1}`, 10012, `the body must be JSON: {"title": "..."}`},
 		{`[`, 10012, `the body must be JSON: {"title": "..."}`},
-		{`{"title":"t","jurisdiction":"eu"}`, 10012, "jurisdictions are not supported: every node holds every namespace"},
+		{`{"title":"t","jurisdiction":"eu"}`, 10012, "jurisdictions are not supported: every node stores every namespace"},
 		{`{"title":"t","mode":"instant"}`, 10012, `the mode "instant" is not supported: omit the mode to create a classic namespace`},
 		{`{"title":"t","mode":"other"}`, 10012, `the mode "other" is not supported: omit the mode to create a classic namespace`},
 	}

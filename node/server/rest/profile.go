@@ -7,7 +7,7 @@ import (
 	"hearsay/node/server/api"
 )
 
-// These endpoints are ours: the service has no profiles.
+// profileEndpoints are an extension of hearsay. Workers KV has no profiles.
 var profileEndpoints = map[string]endpoint{
 	"GET":    {"", request.getProfile},
 	"PUT":    {"", request.putProfile},
@@ -20,7 +20,8 @@ type profileBody struct {
 	Profile string `json:"profile"`
 }
 
-// scope returns the route's namespace if it is live, or the cluster for a route without one.
+// scope returns the route's namespace ID, or profile.Cluster if the route has
+// no namespace. It fails if the namespace does not exist.
 func (rt route) scope(v *kv.View) (string, error) {
 	if rt.namespace == "" {
 		return profile.Cluster, nil
@@ -28,41 +29,41 @@ func (rt route) scope(v *kv.View) (string, error) {
 	return rt.live(v)
 }
 
-func (c request) getProfile() (any, error) {
-	scope, err := api.Read(c.w, c.r, c.Backend, c.scope)
+func (req request) getProfile() (any, error) {
+	scope, err := api.Read(req.w, req.r, req.Backend, req.scope)
 	if err != nil {
 		return nil, err
 	}
-	return c.showProfile(scope), nil
+	return req.showProfile(scope), nil
 }
 
-func (c request) putProfile() (any, error) {
+func (req request) putProfile() (any, error) {
 	var body profileBody
-	if err := c.readJSON(maxProfileBody, &body, `{"profile": "..."}`); err != nil {
+	if err := req.readJSON(maxProfileBody, &body, `{"profile": "..."}`); err != nil {
 		return nil, err
 	}
 	p, err := profile.Parse(body.Profile)
 	if err != nil {
 		return nil, api.Invalid("profile is %q, %v", body.Profile, err)
 	}
-	return c.writeProfile(func(scope string) node.Write { return profile.Set(scope, p) })
+	return req.writeProfile(func(scope string) node.Write { return profile.Set(scope, p) })
 }
 
-func (c request) deleteProfile() (any, error) { return c.writeProfile(profile.Unset) }
+func (req request) deleteProfile() (any, error) { return req.writeProfile(profile.Unset) }
 
-func (c request) writeProfile(write func(scope string) node.Write) (any, error) {
+func (req request) writeProfile(write func(scope string) node.Write) (any, error) {
 	var scope string
-	err := c.Write(c.w, c.r, func(v *kv.View) (ws []node.Write, err error) {
-		scope, err = c.scope(v)
+	err := req.Write(req.w, req.r, func(v *kv.View) (ws []node.Write, err error) {
+		scope, err = req.scope(v)
 		return []node.Write{write(scope)}, err
 	})
 	if err != nil {
 		return nil, err
 	}
-	return c.showProfile(scope), nil
+	return req.showProfile(scope), nil
 }
 
-func (c request) showProfile(scope string) profileBody {
-	c.Backend.Profiles().SetHeader(c.w.Header(), scope)
-	return profileBody{c.Backend.Profiles().Of(scope).String()}
+func (req request) showProfile(scope string) profileBody {
+	req.Backend.Profiles().SetHeader(req.w.Header(), scope)
+	return profileBody{req.Backend.Profiles().Of(scope).String()}
 }

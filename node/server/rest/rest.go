@@ -1,5 +1,6 @@
-// Package rest serves the REST API v4 of Workers KV under /client/v4/, for wrangler and the
-// official client libraries. The cluster is one account with any id.
+// Package rest implements the Workers KV part of Cloudflare's REST API under
+// /client/v4/, for wrangler and the official client libraries. The cluster
+// appears as a single account, and accepts any account ID.
 package rest
 
 import (
@@ -13,7 +14,7 @@ import (
 	"hearsay/node/server/api"
 )
 
-// New returns the REST API of b.
+// New returns a handler that serves the REST API for b.
 func New(b api.Backend, opt api.Options) http.Handler {
 	return api.Identify(b, &handler{api.NewFrontend(b, opt)})
 }
@@ -22,16 +23,18 @@ type handler struct{ *api.Frontend }
 
 type route struct {
 	pattern   string // key in endpoints
-	namespace string // id
+	namespace string // namespace ID
 	key       string
 }
 
-// live implements api.Namespace.
+// live is an api.Namespace. It returns the route's namespace ID, or an error if
+// there is no such live namespace.
 func (rt route) live(v *kv.View) (id string, err error) {
 	return rt.namespace, v.CheckNamespace(rt.namespace)
 }
 
-// A request is what an endpoint works on.
+// A request bundles an HTTP request with its parsed route and its response
+// writer.
 type request struct {
 	*api.Frontend
 	route
@@ -39,26 +42,28 @@ type request struct {
 	r *http.Request
 }
 
-// An endpoint returns the result for the envelope, or an error. Errors begin with op, if the
-// service does so.
+// An endpoint handles one method on one path. serve returns the result to put
+// in the envelope, or an error. op is the prefix that Cloudflare puts on the
+// endpoint's error messages, if any.
 type endpoint struct {
 	op    string
 	serve func(request) (result any, err error)
 }
 
-// A paged result is a part of a list, with its result_info.
+// A paged result is one page of a list, with its result_info.
 type paged struct{ items, info any }
 
-// answered is the result of an endpoint that has written its own answer.
-type answered struct{}
+// responded is the result of an endpoint that has already written its response.
+type responded struct{}
 
 const (
 	namespaces     = "/accounts/{account}/storage/kv/namespaces"
 	clusterProfile = "/accounts/{account}/storage/kv/profile"
 )
 
-// The cluster is one account, which clients look for before its namespaces. Every token is
-// valid: a node has no access control.
+// Fixed responses for the account endpoints, which clients call before they
+// access namespaces. Every token is valid, because a node has no access
+// control.
 const (
 	account    = `{"id":"local","name":"local"}`
 	membership = `{"id":"local","status":"accepted","account":` + account + `,"roles":[]}`
@@ -66,15 +71,15 @@ const (
 	token      = `{"id":"local","status":"active"}`
 )
 
-// always answers with a fixed result.
+// always returns an endpoint function with a fixed result.
 func always(result string) func(request) (any, error) {
 	return func(request) (any, error) { return json.RawMessage(result), nil }
 }
 
-// listOf answers with a list of one fixed item.
+// listOf returns an endpoint function whose result is a list of one fixed item.
 func listOf(item string) func(request) (any, error) {
-	return func(c request) (any, error) {
-		q, err := api.Query(c.r)
+	return func(req request) (any, error) {
+		q, err := api.Query(req.r)
 		if err != nil {
 			return nil, err
 		}
@@ -82,7 +87,8 @@ func listOf(item string) func(request) (any, error) {
 	}
 }
 
-// endpoints has them by path below /client/v4 and by method.
+// endpoints is the routing table, indexed by the path below /client/v4 and then
+// by method.
 var endpoints = map[string]map[string]endpoint{
 	"/memberships":        {"GET": {"", listOf(membership)}},
 	"/accounts":           {"GET": {"", listOf(account)}},
@@ -135,7 +141,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	switch result := result.(type) {
-	case answered:
+	case responded:
 	case paged:
 		c.succeed(result.items, result.info)
 	default:
@@ -143,31 +149,33 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// findEndpoint also sets the route of c.
-func (c *request) findEndpoint() (e endpoint, err error) {
-	if c.route, err = parseRoute(c.r.URL.EscapedPath()); err != nil {
+// findEndpoint parses the request's path into its route, and returns the
+// matching endpoint.
+func (req *request) findEndpoint() (e endpoint, err error) {
+	if req.route, err = parseRoute(req.r.URL.EscapedPath()); err != nil {
 		return e, err
 	}
-	c.Backend.Profiles().SetHeader(c.w.Header(), c.namespace)
-	methods := endpoints[c.pattern]
+	req.Backend.Profiles().SetHeader(req.w.Header(), req.namespace)
+	methods := endpoints[req.pattern]
 	if methods == nil {
 		return e, &kv.Error{Status: 404, Code: codeNoRoute, Reason: "No route for that URI"}
 	}
-	e, ok := methods[c.r.Method]
+	e, ok := methods[req.r.Method]
 	if !ok {
 		return e, &kv.Error{Status: 405, Code: codeMethod, Reason: "Method not allowed for this URI"}
 	}
 	return e, nil
 }
 
-// Codes of the REST API that do not belong to KV.
+// Error codes of the REST API that are not specific to KV.
 const (
 	codeNoRoute   = 7000
 	codeMisrouted = 7003
 	codeMethod    = 10405
 )
 
-// parseRoute parses an escaped path. cloudflare-go does not escape slashes in keys.
+// parseRoute parses an escaped path. The key extends to the end of the path,
+// because cloudflare-go does not escape slashes in keys.
 func parseRoute(path string) (route, error) {
 	below, ok := strings.CutPrefix(path, "/client/v4/accounts/")
 	if !ok {
@@ -206,29 +214,31 @@ func parseRoute(path string) (route, error) {
 	return route{pattern: namespaces + "/{id}/" + kind + "/{key}", namespace: ns, key: key}, nil
 }
 
-// misrouted is for a path without the id of an account or a namespace.
+// misrouted returns the error for a path whose account ID or namespace ID is
+// empty.
 func misrouted(path string) error {
 	return &kv.Error{Status: 400, Code: codeMisrouted, Reason: "Could not route to " + path + ", perhaps your object identifier is invalid?"}
 }
 
-func (c request) succeed(result, info any) {
-	api.WriteJSON(c.w, http.StatusOK, api.Envelope{
+func (req request) succeed(result, info any) {
+	api.WriteJSON(req.w, http.StatusOK, api.Envelope{
 		Success: true, Errors: []api.EnvelopeError{}, Messages: []struct{}{}, Result: result, ResultInfo: info,
 	})
 }
 
-func (c request) fail(op string, err error) {
-	e := api.PrepareError(c.w, c.r, c.Report, err)
+func (req request) fail(op string, err error) {
+	e := api.PrepareError(req.w, req.r, req.Report, err)
 	message := e.Reason
 	if op != "" {
 		message = fmt.Sprintf("%s: '%s'", op, message)
 	}
-	api.WriteJSON(c.w, e.Status, api.ErrorEnvelope(e.Code, message))
+	api.WriteJSON(req.w, e.Status, api.ErrorEnvelope(e.Code, message))
 }
 
-// readJSON decodes a body of at most limit bytes. Its error shows shape to the client.
-func (c request) readJSON(limit int64, body any, shape string) error {
-	data, release, err := c.ReadBody(c.r, limit)
+// readJSON decodes a JSON body of at most limit bytes into body. shape
+// describes the expected JSON in the error message.
+func (req request) readJSON(limit int64, body any, shape string) error {
+	data, release, err := req.ReadBody(req.r, limit)
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ func TestReadsRespectMaxStaleness(t *testing.T) {
 	}
 	for _, read := range reads {
 		got := r.do(read.method, read.path, read.body, "Hearsay-Max-Staleness", "10", "Hearsay-Wait", "0")
-		if got.code != 503 || !strings.Contains(got.body, "may lack writes of the last 10.5s") || got.header.Get("Retry-After") == "" {
+		if got.code != 503 || !strings.Contains(got.body, "may be missing writes from the last 10.5s") || got.header.Get("Retry-After") == "" {
 			t.Errorf("%s %s 10.5 s stale: %d %s, want a 503 that says so, and when to try again", read.method, read.path, got.code, got.body)
 		}
 		got = r.do(read.method, read.path, read.body, "Hearsay-Max-Staleness", "10.5", "Hearsay-Wait", "0")

@@ -11,8 +11,9 @@ import (
 	"hearsay/store"
 )
 
-// headerMetadata in the request for a value adds the metadata of the same write to the response, as
-// JSON in base64. A separate request for the metadata could see another write.
+// headerMetadata, when present in a request for a value, makes the response
+// include the value's metadata as base64-encoded JSON. Fetching the metadata
+// with a separate request could return that of a different write.
 const headerMetadata = "Hearsay-Metadata"
 
 type listed struct {
@@ -21,8 +22,8 @@ type listed struct {
 	Metadata   json.RawMessage `json:"metadata,omitempty"`
 }
 
-// cursors is the result_info of a key listing. Most clients follow Cursor, cloudflare-go v6.6
-// follows Cursors.After.
+// cursors is the result_info of a key listing. Most clients read Cursor, but
+// cloudflare-go v6.6 reads Cursors.After.
 type cursors struct {
 	Count   int    `json:"count"`
 	Cursor  string `json:"cursor"`
@@ -31,12 +32,12 @@ type cursors struct {
 	} `json:"cursors"`
 }
 
-func (c request) listKeys() (any, error) {
-	q, err := api.Query(c.r)
+func (req request) listKeys() (any, error) {
+	q, err := api.Query(req.r)
 	if err != nil {
 		return nil, err
 	}
-	page, err := c.List(c.w, c.r, c.live, q, "limit")
+	page, err := req.List(req.w, req.r, req.live, q, "limit")
 	if err != nil {
 		return nil, err
 	}
@@ -49,54 +50,56 @@ func (c request) listKeys() (any, error) {
 	return paged{keys, info}, nil
 }
 
-func (c request) entry() (*store.Entry, error) {
-	e, err := api.Find(c.Frontend, c.w, c.r, c.live, func(v *kv.View, id string) (*store.Entry, error) { return v.Get(id, c.key) })
+func (req request) entry() (*store.Entry, error) {
+	e, err := api.Find(req.Frontend, req.w, req.r, req.live, func(v *kv.View, id string) (*store.Entry, error) { return v.Get(id, req.key) })
 	if errors.Is(err, store.ErrNotFound) {
 		return nil, &kv.Error{Status: 404, Code: kv.CodeKeyNotFound, Reason: "key not found"}
 	}
 	return e, err
 }
 
-func (c request) getValue() (any, error) {
-	e, err := c.entry()
+func (req request) getValue() (any, error) {
+	e, err := req.entry()
 	if err != nil {
 		return nil, err
 	}
 	if e.Expires != 0 {
-		c.w.Header().Set("Expiration", strconv.FormatInt(e.Expires, 10))
+		req.w.Header().Set("Expiration", strconv.FormatInt(e.Expires, 10))
 	}
-	if c.r.Header.Get(headerMetadata) != "" {
+	if req.r.Header.Get(headerMetadata) != "" {
 		text := e.Metadata
 		if len(text) == 0 {
 			text = []byte("null")
 		}
-		c.w.Header().Set(headerMetadata, base64.StdEncoding.EncodeToString(text))
+		req.w.Header().Set(headerMetadata, base64.StdEncoding.EncodeToString(text))
 	}
-	c.WriteValue(c.w, c.r, e)
-	return answered{}, nil
+	req.WriteValue(req.w, req.r, e)
+	return responded{}, nil
 }
 
-func (c request) getMetadata() (any, error) {
-	e, err := c.entry()
+func (req request) getMetadata() (any, error) {
+	e, err := req.entry()
 	if err != nil {
 		return nil, err
 	}
-	api.SetVersion(c.w.Header(), e.Version)
+	api.SetVersion(req.w.Header(), e.Version)
 	return json.RawMessage(e.Metadata), nil
 }
 
-func (c request) putValue() (any, error) {
-	q, err := api.Query(c.r)
+func (req request) putValue() (any, error) {
+	q, err := api.Query(req.r)
 	if err != nil {
 		return nil, err
 	}
-	value, metadata, err := c.parsePut()
+	value, metadata, err := req.parsePut()
 	if err != nil {
-		c.Uploads.Discard(value.Manifest)
+		req.Uploads.Discard(value.Manifest)
 		return nil, err
 	}
-	p := kv.Put{Key: c.key, Metadata: metadata, TTL: q.Get("expiration_ttl"), Expiration: q.Get("expiration")}
-	return nil, c.Put(c.w, c.r, c.live, value, p)
+	p := kv.Put{Key: req.key, Metadata: metadata, TTL: q.Get("expiration_ttl"), Expiration: q.Get("expiration")}
+	return nil, req.Put(req.w, req.r, req.live, value, p)
 }
 
-func (c request) deleteValue() (any, error) { return nil, c.Delete(c.w, c.r, c.live, c.key) }
+func (req request) deleteValue() (any, error) {
+	return nil, req.Delete(req.w, req.r, req.live, req.key)
+}

@@ -1,4 +1,5 @@
-// Package apitest runs a real node on a store in memory for tests.
+// Package apitest provides an api.Backend for tests, which runs a real node on
+// an in-memory store.
 package apitest
 
 import (
@@ -20,10 +21,12 @@ import (
 	"hearsay/store/memstore"
 )
 
-// Epoch is when a Backend starts, in seconds since the Unix epoch.
+// Epoch is the time at which a Backend's clock starts, in seconds since the
+// Unix epoch.
 const Epoch = 1_800_000_000
 
-// A Backend is one node without peers. Its clock moves only in Advance, and while a write waits for its level.
+// A Backend is a single node without peers. Its clock advances only when the
+// test asks for it, and while a write waits to reach its level.
 type Backend struct {
 	t testing.TB
 
@@ -33,21 +36,22 @@ type Backend struct {
 	profiles       *api.Profiles
 	lastUpload     uint64
 	readView       *node.ReadView
-	viewChanged    chan struct{} // closed with each read view
+	viewChanged    chan struct{} // closed and replaced for each new read view
 	now            clock.Reading
-	sizes          []int // number of writes in each call
+	sizes          []int // number of writes in each call to Write
 	fail           error
-	callsUntilFail int // calls until fail
+	callsUntilFail int // calls to Write that succeed before fail is returned
 	openViews      int
 }
 
-// New returns a Backend for t, which fails if views are open at its end.
+// New returns a Backend for t. The test fails if any view is still open when it
+// ends.
 func New(t testing.TB) *Backend {
 	t.Helper()
 	return NewWithProfile(t, profile.Config{})
 }
 
-// NewWithProfile is New for a node with these profiles.
+// NewWithProfile is like New, but uses the given profile configuration.
 func NewWithProfile(t testing.TB, profiles profile.Config) *Backend {
 	t.Helper()
 	cfg := node.DefaultConfig()
@@ -72,10 +76,11 @@ func NewWithProfile(t testing.TB, profiles profile.Config) *Backend {
 	return b
 }
 
-// Step runs the node once.
+// Step runs one step of the node.
 func (b *Backend) Step() { b.StepLate(0) }
 
-// StepLate is Step, but the new view appears only after d.
+// StepLate runs one step and then advances the clock by d, as if the step had
+// taken that long.
 func (b *Backend) StepLate(d time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -83,7 +88,7 @@ func (b *Backend) StepLate(d time.Duration) {
 	b.advance(d)
 }
 
-// Stop makes the node behave as stopped.
+// Stop makes the backend behave as if the node had stopped.
 func (b *Backend) Stop() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -92,7 +97,7 @@ func (b *Backend) Stop() {
 	b.viewChanged = nil
 }
 
-// Advance moves the clock.
+// Advance moves the clock forward by d.
 func (b *Backend) Advance(d time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -104,14 +109,14 @@ func (b *Backend) advance(d time.Duration) {
 	b.now.Mono += d
 }
 
-// FailAfter makes Write return err after n more calls.
+// FailAfter makes Write return err after n more successful calls.
 func (b *Backend) FailAfter(n int, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.callsUntilFail, b.fail = n, err
 }
 
-// Writes returns the number of writes in each call of Write.
+// Writes returns the number of writes in each call to Write so far.
 func (b *Backend) Writes() []int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -130,7 +135,8 @@ func (b *Backend) View() *kv.View {
 	}}
 }
 
-// A Recorder stands for a slow client: no view may be open while it is written.
+// A Recorder is a response writer that fails the test if it is written to while
+// a view is open, because a slow client would then keep that view open.
 type Recorder struct {
 	*httptest.ResponseRecorder
 	backend *Backend
@@ -139,13 +145,13 @@ type Recorder struct {
 // NewRecorder returns an empty Recorder.
 func (b *Backend) NewRecorder() Recorder { return Recorder{httptest.NewRecorder(), b} }
 
-func (a Recorder) Write(p []byte) (int, error) {
-	a.backend.mu.Lock()
-	defer a.backend.mu.Unlock()
-	if a.backend.openViews != 0 {
-		a.backend.t.Errorf("%d views are open while %.40q is written", a.backend.openViews, p)
+func (r Recorder) Write(p []byte) (int, error) {
+	r.backend.mu.Lock()
+	defer r.backend.mu.Unlock()
+	if r.backend.openViews != 0 {
+		r.backend.t.Errorf("%d views are open while %.40q is written", r.backend.openViews, p)
 	}
-	return a.ResponseRecorder.Write(p)
+	return r.ResponseRecorder.Write(p)
 }
 
 // Profiles implements api.Backend.
@@ -175,7 +181,7 @@ func (b *Backend) Write(_ context.Context, ws []node.Write) ([]node.Reply, error
 	b.callsUntilFail--
 	b.sizes = append(b.sizes, len(ws))
 	replies := b.step(node.WriteRequest{Writes: ws})
-	for len(replies) < len(ws) { // the node waits for its region
+	for len(replies) < len(ws) { // the write is waiting for its region
 		b.advance(max(b.node.NextStep()-b.now.Mono, 0))
 		replies = append(replies, b.step()...)
 	}
@@ -259,7 +265,7 @@ func (b *Backend) step(inputs ...node.Input) []node.Reply {
 	return out.Replies
 }
 
-// AwaitLease advances the clock until the node answers `region`.
+// AwaitLease advances the clock until the node holds its region's lease.
 func (b *Backend) AwaitLease() {
 	b.t.Helper()
 	for range 20 {

@@ -1,0 +1,37 @@
+// Package server runs one node on a real machine, by giving a [node.Node] a
+// clock, a disk and network ports.
+//
+// A single goroutine, the loop, owns the node. Writes and messages from peers
+// reach the loop through a queue, the inbox. Reads bypass the loop and use the
+// latest read view.
+//
+//	clients ─▶ rest, binding ─▶ api ─ writes ─▶ inbox ─▶ loop ─ node.Step ─▶ Pebble
+//	                             │                ▲        ├─▶ 1. read view
+//	                             └─ reads ─▶ read view     ├─▶ 2. messages ─▶ transport ─▶ peers
+//	peers ───▶ transport ─────────────────────────┘        └─▶ 3. replies
+//
+// Start reading at [Open] in server.go and at loop.step in loop.go. Shutdown is
+// in stop.go.
+//
+// # Related packages
+//
+//   - binding and rest implement the two protocols of Workers KV.
+//   - api has what they share: headers, bookmarks, waits and memory budgets.
+//   - admin serves status, metrics and commands for operators.
+//   - backup reads and writes backup files.
+//   - record records a node's inputs so that they can be replayed.
+//   - node/internal/transport runs memberlist and the streams to peers.
+//
+// # Invariants
+//
+//   - Only the loop calls the running node. Inputs that arrive during a step are
+//     batched into the next step, so they share one commit.
+//   - A step publishes its read view before its replies, so a client can read a
+//     write from this node as soon as it is acknowledged.
+//   - Reads never wait for the loop's queue.
+//   - The inbox has separate limits for clients and peers. A write is rejected if
+//     there is no space for it within two seconds.
+//   - A failed step delivers no output and stops the node. The outcome of the
+//     pending writes is then unknown.
+//   - The store is closed only after the last read view.
+package server
