@@ -61,6 +61,9 @@ func TestFailedSyncLeavesARowToTrim(t *testing.T) {
 // Machines that put syncs off lose what was acknowledged local since the last sync, and nothing
 // else.
 func TestDeferredSyncs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates many writes under several seeds")
+	}
 	var unsynced, takenBack uint64
 	for seed := range uint64(6) {
 		r := runPassing(t, sim.Config{

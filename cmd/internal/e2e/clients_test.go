@@ -41,7 +41,18 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-var build = sync.OnceValue(func() error {
+// build builds the program into binDir. Every test of a real client needs it, so -short skips them here.
+func build(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("needs Node.js and the real clients from npm")
+	}
+	if err := buildOnce(); err != nil {
+		t.Fatal(err)
+	}
+}
+
+var buildOnce = sync.OnceValue(func() error {
 	ctx, cancel := context.WithTimeout(context.Background(), buildTime)
 	defer cancel()
 	if out, err := exec.CommandContext(ctx, "go", "build", "-o", binDir, "hearsay/cmd/hearsay").CombinedOutput(); err != nil {
@@ -109,12 +120,7 @@ func startNode(t testing.TB) string {
 // startCluster runs 'hearsay dev' until the test ends.
 func startCluster(t testing.TB, flags ...string) cluster {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("builds the program for the real clients")
-	}
-	if err := build(); err != nil {
-		t.Fatal(err)
-	}
+	build(t)
 	cmd := exec.Command(filepath.Join(binDir, "hearsay"), append([]string{"dev", "--output", "json", "--listen", "127.0.0.1:0"}, flags...)...)
 	lines, stdout := newPipe(t)
 	cmd.Stdout = stdout

@@ -22,8 +22,9 @@ type project struct {
 
 func newProject(t testing.TB, modules, api string) *project {
 	t.Helper()
+	build(t)
 	dir := t.TempDir()
-	if err := errors.Join(build(), os.CopyFS(dir, os.DirFS("testdata")), os.Symlink(modules, filepath.Join(dir, "node_modules"))); err != nil {
+	if err := errors.Join(os.CopyFS(dir, os.DirFS("testdata")), os.Symlink(modules, filepath.Join(dir, "node_modules"))); err != nil {
 		t.Fatal(err)
 	}
 	p := &project{dir: dir, env: []string{

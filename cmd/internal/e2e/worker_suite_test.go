@@ -245,9 +245,7 @@ func TestWorkerReadme(t *testing.T) {
 	if !strings.Contains(readFile(t, "../../../README.md"), shown) {
 		t.Errorf("the README does not quote the guide's result:\n%s", shown)
 	}
-	if err := build(); err != nil {
-		t.Fatal(err)
-	}
+	build(t)
 	// npm needs the user's configuration, and the installed wrangler stays for later runs.
 	p := &project{t.TempDir(), append(os.Environ(), "PATH="+binDir+":"+os.Getenv("PATH"), "XDG_CACHE_HOME="+absolute(t, "../../../.cache/clients"),
 		"CLOUDFLARE_CF_FETCH_ENABLED=false", "WRANGLER_SEND_METRICS=false")}
