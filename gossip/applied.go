@@ -3,29 +3,31 @@ package gossip
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 
-	"hearsay/clock"
 	"hearsay/store"
 )
 
-// appliedRows are rows that this node has applied, and that its version vector may not cover yet:
-//
-//   - a row before them is missing;
-//   - or the large value of an entry is incomplete. That delays neither the rows behind it nor what
-//     is sent to others.
+// appliedRows tracks the rows that this node has applied but that its version vector does not cover
+// yet, and advances the vector when it can. A row is not covered if an earlier row is missing, or if
+// it or an earlier row is waiting for a large value. A wait for a large value delays only the version
+// vector: later rows are still applied and sent to peers.
 type appliedRows struct {
-	vector     store.VersionVector   // up to where all rows are applied, where that is past the version vector
-	outOfOrder map[store.Origin]span // applied above a gap
-	waits      []valueWait           // sorted by origin and number
-	visible    []*store.Entry        // since the last settleVisible
+	cfg     *Config
+	replica BatchApplier
+
+	vector     store.VersionVector   // see PastVector
+	outOfOrder map[store.Origin]span // rows that were applied above a gap
+	waits      []valueWait           // sorted by origin and sequence number
+	visible    []*store.Entry        // see NoteVisible
 }
 
-// A span is a run of rows: from, exclusive, up to through.
+// A span is the range of sequence numbers (from, through].
 type span struct{ from, through uint64 }
 
-// A valueWait is a row that counts once its key shows version or a later one. The zero origin
-// stands for the snapshot that this node takes.
+// A valueWait is a row that the version vector cannot cover until key has the given version or a later
+// one. The waits of a snapshot are stored under the zero origin.
 type valueWait struct {
 	origin  store.Origin
 	seq     uint64
@@ -33,82 +35,52 @@ type valueWait struct {
 	version store.Version
 }
 
-func (a *appliedRows) find(origin store.Origin, seq uint64) (int, bool) {
-	return slices.BinarySearchFunc(a.waits, seq, func(w valueWait, seq uint64) int {
-		return cmp.Or(w.origin.Compare(origin), cmp.Compare(w.seq, seq))
-	})
+func newAppliedRows(cfg *Config, replica BatchApplier) *appliedRows {
+	return &appliedRows{cfg: cfg, replica: replica, outOfOrder: map[store.Origin]span{}}
 }
 
-// awaitValue makes row seq of origin wait for en's value.
-func (a *appliedRows) awaitValue(origin store.Origin, seq uint64, en *store.Entry) {
-	if i, known := a.find(origin, seq); !known {
-		a.waits = slices.Insert(a.waits, i, valueWait{origin, seq, en.Key, en.Version})
+// Through returns the sequence number up to which every row of origin is applied.
+func (a *appliedRows) Through(origin store.Origin) uint64 {
+	return max(a.replica.VersionVector().At(origin), a.vector.At(origin))
+}
+
+// PastVector returns Through for the origins where it exceeds the version vector. The caller must not
+// modify the result.
+func (a *appliedRows) PastVector() store.VersionVector { return a.vector }
+
+// Mark records that every row of origin up to through is applied.
+func (a *appliedRows) Mark(origin store.Origin, through uint64) {
+	if through > a.Through(origin) {
+		a.vector.Set(origin, through)
 	}
 }
 
-// awaitSnapshotValue makes the snapshot wait for en's value.
-func (a *appliedRows) awaitSnapshotValue(en *store.Entry) {
-	seq := uint64(1)
-	for _, w := range a.waits {
-		if w.origin != (store.Origin{}) {
-			break
-		}
-		seq = w.seq + 1
+// AdvanceVector advances the version vector of origin over the applied rows, and stops before the
+// first row that waits for a large value. The vector has moved if seq is greater than old.
+func (a *appliedRows) AdvanceVector(origin store.Origin) (old, seq uint64) {
+	old, seq = a.replica.VersionVector().At(origin), a.Through(origin)
+	if first, waits := a.firstWait(origin); waits {
+		seq = min(seq, first-1)
 	}
-	a.awaitValue(store.Origin{}, seq, en)
-}
-
-// firstWait returns the first row of origin that waits, false if there is none.
-func (a *appliedRows) firstWait(origin store.Origin) (seq uint64, waits bool) {
-	if i, _ := a.find(origin, 0); i < len(a.waits) && a.waits[i].origin == origin {
-		return a.waits[i].seq, true
+	if seq >= a.vector.At(origin) {
+		a.vector.Reset(origin, 0)
 	}
-	return 0, false
-}
-
-// endWaits ends the waits of origin up to row through.
-func (a *appliedRows) endWaits(origin store.Origin, through uint64) {
-	a.waits = slices.DeleteFunc(a.waits, func(w valueWait) bool { return w.origin == origin && w.seq <= through })
-}
-
-// countWaits returns how many rows wait for large values.
-func (a *appliedRows) countWaits() int { return len(a.waits) }
-
-// isVisible reports whether en became visible since the last settleVisible.
-func (a *appliedRows) isVisible(en *store.Entry) bool { return slices.Contains(a.visible, en) }
-
-// forget drops what was applied past the version vector, of the origins that match.
-func (a *appliedRows) forget(match func(store.Origin) bool) {
-	maps.DeleteFunc(a.outOfOrder, func(o store.Origin, _ span) bool { return match(o) })
-	a.vector = slices.DeleteFunc(a.vector, func(m store.Dot) bool { return match(m.Origin) })
-}
-
-// forgetOutOfOrder drops the rows of origin that were applied above a gap.
-func (a *appliedRows) forgetOutOfOrder(origin store.Origin) { delete(a.outOfOrder, origin) }
-
-// pastVector returns up to where rows are applied, for the origins where that is past the version
-// vector. The caller does not change it.
-func (a *appliedRows) pastVector() store.VersionVector { return a.vector }
-
-// join returns up to where the rows of origin are applied, once they are applied up to through:
-// those above a gap may join on.
-func (a *appliedRows) join(origin store.Origin, through uint64) uint64 {
-	if s, known := a.outOfOrder[origin]; known && s.from <= through {
-		delete(a.outOfOrder, origin)
-		return max(through, s.through)
+	if seq > old {
+		a.replica.Advance(origin, seq)
 	}
-	return through
+	return old, seq
 }
 
-// addOutOfOrder remembers one run of rows for each of up to limit origins: the run that will join
-// first. To forget a run does no harm, because its rows come again in order.
-func (a *appliedRows) addOutOfOrder(origin store.Origin, s span, limit int) {
+// AddOutOfOrder records rows that were applied above a gap. It keeps only the lowest span of each
+// origin, for at most Config.MaxOrigins origins. Forgetting a span is harmless, because its rows are
+// then pulled again in order.
+func (a *appliedRows) AddOutOfOrder(origin store.Origin, s span) {
 	if s.through <= s.from {
 		return
 	}
 	old, known := a.outOfOrder[origin]
 	switch {
-	case !known && len(a.outOfOrder) >= limit:
+	case !known && len(a.outOfOrder) >= a.cfg.MaxOrigins:
 		return
 	case known && s.from <= old.through && old.from <= s.through:
 		s = span{from: min(old.from, s.from), through: max(old.through, s.through)}
@@ -118,117 +90,125 @@ func (a *appliedRows) addOutOfOrder(origin store.Origin, s span, limit int) {
 	a.outOfOrder[origin] = s
 }
 
-// appliedThrough returns up to which number every row of origin is applied.
-func (e *Engine) appliedThrough(origin store.Origin) uint64 {
-	return max(e.replica.VersionVector().At(origin), e.applied.vector.At(origin))
+// Join extends through, the last row of origin that was applied in order, over the out-of-order span
+// if the gap between them has closed. It removes that span and returns the new last row.
+func (a *appliedRows) Join(origin store.Origin, through uint64) uint64 {
+	if s, known := a.outOfOrder[origin]; known && s.from <= through {
+		delete(a.outOfOrder, origin)
+		return max(through, s.through)
+	}
+	return through
 }
 
-// advanceApplied notes that the rows of origin are applied up to through, and joins those above a
-// gap.
-func (e *Engine) advanceApplied(origin store.Origin, through uint64) {
-	e.markApplied(origin, e.applied.join(origin, through))
+// RemoveOrigin drops the out-of-order span of an origin that has been garbage collected.
+func (a *appliedRows) RemoveOrigin(origin store.Origin) { delete(a.outOfOrder, origin) }
+
+// ForgetOrigins drops the rows beyond the version vector for the origins that match.
+func (a *appliedRows) ForgetOrigins(match func(store.Origin) bool) {
+	maps.DeleteFunc(a.outOfOrder, func(origin store.Origin, _ span) bool { return match(origin) })
+	a.vector = slices.DeleteFunc(a.vector, func(dot store.Dot) bool { return match(dot.Origin) })
 }
 
-// markApplied notes that every row of origin up to through is applied, and advances the version
-// vector.
-func (e *Engine) markApplied(origin store.Origin, through uint64) {
-	e.followEpoch() // a new epoch drops rows that were applied before
-	if through > e.appliedThrough(origin) {
-		e.applied.vector.Set(origin, through)
-	}
-	e.advanceOrigin(origin)
+// Reset drops all rows beyond the version vector and all waits. It returns the former PastVector.
+func (a *appliedRows) Reset() store.VersionVector {
+	dropped := a.vector
+	a.vector, a.waits = nil, nil
+	clear(a.outOfOrder)
+	return dropped
 }
 
-// advanceOrigin advances the version vector of origin up to the first row that waits. If this node
-// has reported how far it holds the origin of a member that is being removed, the vector stays.
-func (e *Engine) advanceOrigin(origin store.Origin) {
-	e.followEpoch() // a new epoch may discard what is applied
-	if e.membership.RejectsWrites(origin.Node) {
-		return
-	}
-	through := e.appliedThrough(origin)
-	if first, waits := e.applied.firstWait(origin); waits {
-		through = min(through, first-1)
-	}
-	if through >= e.applied.vector.At(origin) {
-		e.applied.vector.Reset(origin, 0)
-	}
-	if old := e.replica.VersionVector().At(origin); through > old {
-		e.replica.Advance(origin, through)
-		e.noteMoved(origin, old, through)
-	}
-}
-
-// advanceOrigins advances the version vectors that stood still while a member was being removed.
-func (e *Engine) advanceOrigins() {
-	for _, m := range e.applied.vector.Clone() {
-		e.advanceOrigin(m.Origin)
-	}
-}
-
-// awaitValues fetches the large values of f that are incomplete here, and makes the rows wait that
-// need them.
-func (e *Engine) awaitValues(now clock.Reading, f *LogBatch, a ApplyResult, via Via) {
-	covered := e.replica.VersionVector().At(f.Origin)
-	for i, row := range f.Rows {
-		seq := f.From + 1 + uint64(i)
-		if seq > a.Through {
+// AwaitValues makes the applied rows of batch wait for their large values, where those are incomplete.
+func (a *appliedRows) AwaitValues(batch *LogBatch, result ApplyResult) {
+	covered := a.replica.VersionVector().At(batch.Origin)
+	for i, row := range batch.Rows {
+		seq := batch.From + 1 + uint64(i)
+		if seq > result.Through {
 			break
 		}
-		if seq <= covered || !a.Incomplete[row.Entry] {
+		if seq <= covered || !result.Incomplete[row.Entry] {
 			continue
 		}
-		e.applied.awaitValue(f.Origin, seq, f.Entries[row.Entry])
-	}
-	for i, en := range f.Entries {
-		if a.Incomplete[i] {
-			e.startDownload(now, en, via)
-		}
+		a.addWait(batch.Origin, seq, batch.Entries[row.Entry])
 	}
 }
 
-// discardIncomplete forgets the entries that wait for large values, and all that depends on them: a
-// row without an entry can be sent to nobody. What was applied past the version vector comes again.
-// A snapshot restarts.
-func (e *Engine) discardIncomplete() {
-	e.downloads.discardEntries()
-	e.restartSnapshot()
-	applied := e.applied.vector
-	e.applied.vector, e.applied.waits = nil, nil
-	clear(e.applied.outOfOrder)
-	for _, m := range applied {
-		e.stopSending(m.Origin)
-		if most := e.mostHeld(m.Origin); most > e.appliedThrough(m.Origin) {
-			e.noteGap(e.now, m.Origin, most, true)
+// AwaitSnapshotValue makes the snapshot wait for the large value of entry.
+func (a *appliedRows) AwaitSnapshotValue(entry *store.Entry) {
+	seq := uint64(1)
+	for _, wait := range a.waits {
+		if wait.origin != (store.Origin{}) {
+			break
 		}
+		seq = wait.seq + 1
+	}
+	a.addWait(store.Origin{}, seq, entry)
+}
+
+// SnapshotIsWaiting reports whether the snapshot is waiting for any large value.
+func (a *appliedRows) SnapshotIsWaiting() bool {
+	_, waits := a.firstWait(store.Origin{})
+	return waits
+}
+
+// EndSnapshotWaits ends all waits of the snapshot.
+func (a *appliedRows) EndSnapshotWaits() { a.EndWaits(store.Origin{}, math.MaxUint64) }
+
+// EndWaits ends the waits of origin's rows up to through.
+func (a *appliedRows) EndWaits(origin store.Origin, through uint64) {
+	a.waits = slices.DeleteFunc(a.waits, func(wait valueWait) bool { return wait.origin == origin && wait.seq <= through })
+}
+
+// EndWaitsFor ends the waits that a newly visible entry satisfies, and returns their origins.
+func (a *appliedRows) EndWaitsFor(visible *store.Entry) (origins []store.Origin) {
+	a.waits = slices.DeleteFunc(a.waits, func(wait valueWait) bool {
+		satisfied := wait.key == visible.Key && wait.version.Compare(visible.Version) <= 0
+		if satisfied && !slices.Contains(origins, wait.origin) {
+			origins = append(origins, wait.origin)
+		}
+		return satisfied
+	})
+	return origins
+}
+
+// WaitCount returns how many rows are waiting for large values.
+func (a *appliedRows) WaitCount() int { return len(a.waits) }
+
+// NoteVisible queues an entry that has become the current entry of its key. The replica reports such
+// entries in the middle of a merge, so the waits are ended later, when the Engine drains the queue.
+func (a *appliedRows) NoteVisible(entry *store.Entry) { a.visible = append(a.visible, entry) }
+
+// JustBecameVisible reports whether entry is in the queue of NoteVisible.
+func (a *appliedRows) JustBecameVisible(entry *store.Entry) bool {
+	return slices.Contains(a.visible, entry)
+}
+
+// NextVisible removes and returns the first entry in the queue of NoteVisible, or nil if it is empty.
+func (a *appliedRows) NextVisible() *store.Entry {
+	if len(a.visible) == 0 {
+		a.visible = nil
+		return nil
+	}
+	entry := a.visible[0]
+	a.visible = a.visible[1:]
+	return entry
+}
+
+func (a *appliedRows) addWait(origin store.Origin, seq uint64, entry *store.Entry) {
+	if i, found := a.findWait(origin, seq); !found {
+		a.waits = slices.Insert(a.waits, i, valueWait{origin, seq, entry.Key, entry.Version})
 	}
 }
 
-// BecameVisible tells the engine that the open step makes en what its key shows.
-func (e *Engine) BecameVisible(en *store.Entry) {
-	if e.applied.countWaits() > 0 || !e.downloads.isEmpty() {
-		e.applied.visible = append(e.applied.visible, en)
+// firstWait returns the first row of origin that is waiting, if there is one.
+func (a *appliedRows) firstWait(origin store.Origin) (seq uint64, waits bool) {
+	if i, _ := a.findWait(origin, 0); i < len(a.waits) && a.waits[i].origin == origin {
+		return a.waits[i].seq, true
 	}
+	return 0, false
 }
 
-// settleVisible ends the waits for entries that became visible.
-func (e *Engine) settleVisible() {
-	a := &e.applied
-	for len(a.visible) > 0 {
-		shown := a.visible[0]
-		a.visible = a.visible[1:]
-		var origins []store.Origin
-		a.waits = slices.DeleteFunc(a.waits, func(w valueWait) bool {
-			over := w.key == shown.Key && w.version.Compare(shown.Version) <= 0
-			if over && !slices.Contains(origins, w.origin) {
-				origins = append(origins, w.origin)
-			}
-			return over
-		})
-		for _, o := range origins {
-			e.advanceOrigin(o)
-		}
-		e.endDownloads(shown)
-	}
-	a.visible = nil
+func (a *appliedRows) findWait(origin store.Origin, seq uint64) (int, bool) {
+	return slices.BinarySearchFunc(a.waits, seq, func(wait valueWait, seq uint64) int {
+		return cmp.Or(wait.origin.Compare(origin), cmp.Compare(wait.seq, seq))
+	})
 }

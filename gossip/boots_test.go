@@ -246,7 +246,7 @@ func (w *duplicates) deliver() bool {
 			w.t.Fatal(err)
 		}
 		s.replica.save(s.peer.ID, s.Engine)
-		out, err := s.Collect()
+		out, err := s.TakeMessages()
 		if err != nil {
 			w.t.Fatal(err)
 		}

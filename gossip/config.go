@@ -3,12 +3,20 @@ package gossip
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"reflect"
 	"time"
 
 	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
 )
+
+// A Rand is a keyed source of random numbers: the same purpose and arguments always give the same
+// number. A draw therefore does not depend on which other draws were made before it.
+type Rand func(purpose string, a, b uint64) uint64
+
+// never is the deadline of a part that has no work scheduled.
+const never = time.Duration(math.MaxInt64)
 
 // Config tunes how entries spread. Start from DefaultConfig.
 type Config struct {
@@ -38,7 +46,7 @@ type Config struct {
 	// FreshWindow is how many bytes of fresh log batches, own and forwarded ones, may be under way
 	// to a peer unconfirmed. Past it the peer has to pull.
 	FreshWindow int
-	// StepBytes bounds what one Collect sends on open streams, so that a step stays short. It may
+	// StepBytes bounds what one TakeMessages sends on open streams, so that a step stays short. It may
 	// send one log batch more.
 	StepBytes int
 	// GCMinAge is the least age of the stable timestamp. Deletions are kept for so long even if

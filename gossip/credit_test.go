@@ -27,12 +27,11 @@ func TestCreditFollowsTheRate(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			cfg := DefaultConfig()
 			now := clock.Reading{Mono: time.Minute}
-			var p peer
-			m := &p.pull.meter
+			var m meter
 			m.begin(cfg.Credit)
 			for _, after := range []time.Duration{2 * tt.minRTT, tt.minRTT, 3 * tt.minRTT} {
-				p.pull.sentAt = now.Mono - after
-				p.measurePull(now)
+				m.sentAt = now.Mono - after
+				m.respond(now)
 			}
 			for range 20 {
 				now.Mono += tt.every

@@ -122,7 +122,7 @@ func (n *net) reported(s, gone *site) (held []membership.SeqRange, ok bool) {
 	if err := s.Receive(n.now, "a1", &gossip.MembershipMessage{Message: m}); err != nil {
 		n.t.Fatal(err)
 	}
-	out, err := s.Collect()
+	out, err := s.TakeMessages()
 	if err != nil {
 		n.t.Fatal(err)
 	}

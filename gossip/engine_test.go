@@ -412,7 +412,7 @@ func TestTickTwiceDoesNoHarm(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	envs, err := a.Collect()
+	envs, err := a.TakeMessages()
 	if err != nil {
 		t.Fatal(err)
 	}

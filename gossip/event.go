@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"hearsay/clock"
+	"hearsay/gossip/repair"
 	"hearsay/store"
 )
 
@@ -159,3 +160,17 @@ func (SnapshotNeeded) EventName() string         { return "snapshot_needed" }
 func (SnapshotRestarted) EventName() string      { return "snapshot_restarted" }
 func (SnapshotInstalled) EventName() string      { return "snapshot_installed" }
 func (MessageRefused) EventName() string         { return "message_refused" }
+
+func newWANBatch(to store.NodeID, batch *LogBatch) WANBatch {
+	return WANBatch{To: to, Origin: batch.Origin, Rows: len(batch.Rows)}
+}
+
+// These events are described in package repair.
+type (
+	// DigestMismatch is repair.DigestMismatch.
+	DigestMismatch = repair.DigestMismatch
+	// ReplicaMismatch is repair.ReplicaMismatch.
+	ReplicaMismatch = repair.ReplicaMismatch
+	// EntryRepaired is repair.EntryRepaired.
+	EntryRepaired = repair.EntryRepaired
+)

@@ -404,9 +404,9 @@ func (n *net) settle() {
 				n.t.Fatalf("Tick at %s: %v", s.peer.ID, err)
 			}
 			s.replica.save(s.peer.ID, s.Engine)
-			envs, err := s.Collect()
+			envs, err := s.TakeMessages()
 			if err != nil {
-				n.t.Fatalf("Collect at %s: %v", s.peer.ID, err)
+				n.t.Fatalf("TakeMessages at %s: %v", s.peer.ID, err)
 			}
 			for _, env := range envs {
 				out = append(out, sent{s.peer.ID, env.To, env.Message})

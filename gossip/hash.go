@@ -56,3 +56,13 @@ func mix(x uint64) uint64 {
 	x = (x ^ x>>27) * 0x94d049bb133111eb
 	return x ^ x>>31
 }
+
+// ringPosition returns the position of a node or a region on its hash ring.
+func ringPosition(name string) uint64 { return mix(hashText(name)) }
+
+// relayRank ranks a node as a relay for writer, which prefers the highest rank in each region. This is
+// rendezvous hashing: all nodes compute the same ranks, each writer has its own order so that the load
+// is shared, and a node that joins or leaves does not affect the order of the others.
+func relayRank(writer, relay store.NodeID) uint64 {
+	return mix(hashText(string(writer)) + mix(hashText(string(relay))))
+}

@@ -1,16 +1,15 @@
-// Package gossip spreads entries: a deterministic engine takes in peers, messages and time, and
-// returns the messages to send.
-//
-// Start at Engine in engine.go; DESIGN.md states the protocol.
 package gossip
 
 import (
+	"slices"
+
 	"hearsay/clock"
 	"hearsay/gossip/internal/largevalue"
 	"hearsay/gossip/internal/snapshot"
 	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
 	"hearsay/gossip/progress"
+	"hearsay/gossip/repair"
 	"hearsay/store"
 )
 
@@ -68,15 +67,23 @@ type BatchRow struct {
 }
 
 // Through returns the number of the last row.
-func (f *LogBatch) Through() uint64 { return f.From + uint64(len(f.Rows)) }
+func (b *LogBatch) Through() uint64 { return b.From + uint64(len(b.Rows)) }
 
 // Size returns the bytes that f counts for against a budget.
-func (f *LogBatch) Size() int {
-	n := len(f.Rows) * rowOverhead
-	for _, e := range f.Entries {
+func (b *LogBatch) Size() int {
+	n := len(b.Rows) * rowOverhead
+	for _, e := range b.Entries {
 		n += e.Size()
 	}
 	return n
+}
+
+// hasOldEntry reports whether an entry is older than a row that refers to it. The receiver of such a
+// batch would cover a write that it does not have, and could not send that row to others.
+func (b *LogBatch) hasOldEntry() bool {
+	return slices.ContainsFunc(b.Rows, func(row BatchRow) bool {
+		return b.Entries[row.Entry].Version.Compare(store.Version{Timestamp: row.Timestamp, Origin: b.Origin}) < 0
+	})
 }
 
 // rowOverhead is about what a row takes in a message.
@@ -118,6 +125,12 @@ type Status struct {
 
 // isAnswer reports whether s only says up to where the sender holds some origins.
 func (s *Status) isAnswer() bool { return s.Hash == 0 }
+
+// AckedThrough returns a lower bound on the sender's Engine.AckedThrough, in an epoch with the given
+// number of members.
+func (s *Status) AckedThrough(members int) clock.Timestamp {
+	return clock.Later(s.Facts.Resolved, s.Progress.AckedThrough(members))
+}
 
 // A Pull opens streams and grants the credit to send on them.
 type Pull struct {
@@ -203,4 +216,6 @@ type (
 	SnapshotRequest = snapshot.Request
 	// SnapshotPage is a page of a snapshot.
 	SnapshotPage = snapshot.Page
+	// Repair is one step in the comparison of two replicas.
+	Repair = repair.Message
 )

@@ -4,81 +4,135 @@ import (
 	"time"
 
 	"hearsay/clock"
+	"hearsay/gossip/repair"
 	"hearsay/store"
 )
 
-// A Replica is what the engine needs of the node that it works for. An error of its methods means
-// that the store failed.
+// A Replica is the node that an Engine works for. Only NewEngine sees the whole interface; each part
+// of the engine receives the subset that it uses.
 //
-// Methods that change the open step return no error. If one fails, the node ends: it commits
-// nothing of the step, and sends nothing.
+// The "open step" is the step in progress, whose changes are not committed yet. An error from a
+// method means that the store has failed. Methods that change the open step return no error: if one
+// fails, the node shuts down without committing the step or sending its messages.
 type Replica interface {
-	// VersionVector returns up to where the replica holds all writes, Trimmed up to where its logs
-	// are trimmed. Both include the open step, and the engine does not change them.
+	BatchApplier
+	LogReader
+	ValueAdopter
+	SnapshotSource
+	SnapshotLoader
+	GarbageCollector
+	RemovalLog
+	repair.Replica
+	Clock
+	ProgressSaver
+	Observer
+}
+
+// A VectorReader reports which writes the replica has.
+type VectorReader interface {
+	// VersionVector returns, for each origin, the sequence number up to which the replica has every
+	// write. It includes the open step. The engine does not modify the result.
 	VersionVector() store.VersionVector
+}
+
+// A BatchApplier applies the log batches that peers send.
+type BatchApplier interface {
+	VectorReader
+	// Apply merges the entries of batch that are above the stable timestamp, and logs the rows beyond
+	// the version vector without advancing the vector. It stops before the first row that is ahead of
+	// the local clock by more than the maximum skew. It does not merge an entry whose large value is
+	// incomplete.
+	Apply(now clock.Reading, batch *LogBatch, via Via) ApplyResult
+	// Advance raises the version vector of origin to seq. All rows up to seq are already logged.
+	Advance(origin store.Origin, seq uint64)
+}
+
+// An ApplyResult is the outcome of applying a log batch.
+type ApplyResult struct {
+	Through    uint64        // sequence number of the last row that was applied
+	Pause      time.Duration // how long the next row must wait, or 0 if all rows were applied
+	Incomplete []bool        // for each entry, whether chunks of its large value are missing
+}
+
+// A LogReader reads the logs, from which the engine builds log batches.
+type LogReader interface {
+	// Trimmed returns, for each origin, the sequence number up to which its log has been trimmed. It
+	// includes the open step. The engine does not modify the result.
 	Trimmed() store.VersionVector
-	// Rows, Get, Scan, Digest and Bucket read what is committed; see store.Store.
+	// Rows and Get read committed data; see store.Store.
 	Rows(origin store.Origin, after uint64, limit int) ([]store.Row, error)
 	Get(key store.Key) (*store.Entry, error)
-	Scan(start, end store.Key, limit int) ([]*store.Entry, error)
+}
+
+// A ValueAdopter receives the entries whose large values have been downloaded.
+type ValueAdopter interface {
+	// Adopt merges an entry whose large value is now complete.
+	Adopt(now clock.Reading, entry *store.Entry, via Via)
+	// Repair is described in repair.Replica.
+	Repair(now clock.Reading, key store.Key, entry *store.Entry, replace bool) (repaired, incomplete bool)
+	// RecordConflict records that two entries of the same key met on this node.
+	RecordConflict(loser, winner *store.Entry)
+}
+
+// A SnapshotSource supplies the snapshots that peers take from this node.
+type SnapshotSource interface {
+	VectorReader
+	// Digest and Scan read committed data; see store.Store.
 	Digest() ([]store.Bucket, error)
-	Bucket(i int) ([]*store.Entry, error)
-	// RowsAboveGaps returns up to limit rows of the logs of node that are above the version vector,
-	// by origin and number, the open step included. The replica holds each of these writes, or what
-	// superseded it. If it returns limit rows there may be more. After a failed read, nothing of the
-	// step may leave the node.
-	RowsAboveGaps(node store.NodeID, limit int) []store.LogRow
+	Scan(start, end store.Key, limit int) ([]*store.Entry, error)
+}
 
-	// Apply merges the entries of f that are above the stable timestamp. It logs the rows past the
-	// version vector, which stays. It stops before the first row that is ahead of this machine's
-	// clock by more than the maximum skew. It does not merge an entry whose large value is
-	// incomplete.
-	Apply(now clock.Reading, f *LogBatch, via Via) ApplyResult
-	// Adopt merges an entry whose large value is complete now.
-	Adopt(now clock.Reading, e *store.Entry, via Via)
-	// Load merges entries of a snapshot, in key order, as Apply does. If one is too far ahead of
-	// this machine's clock, nothing changes and pause is how long they have to wait.
+// A SnapshotLoader merges the pages of a snapshot into the replica.
+type SnapshotLoader interface {
+	// Load merges entries, which are in key order, by the same rules as Apply. If any of them is too
+	// far ahead of the local clock, Load changes nothing and returns how long to wait.
 	Load(now clock.Reading, entries []*store.Entry, via Via) (incomplete []bool, pause time.Duration)
-	// Clear removes the keys from start on and before p.Next that p does not have and that are at
-	// or below resolved: the sender of p lacks nothing up to there. It checks up to limit keys and
-	// returns where to go on.
-	Clear(start store.Key, p *SnapshotPage, resolved clock.Timestamp, limit int) (next store.Key)
+	// Clear removes the keys in [start, page.Next) that page does not contain and whose timestamps are
+	// at or below resolved. The donor has every write up to resolved, so such keys were deleted. Clear
+	// checks at most limit keys and returns the key at which to continue.
+	Clear(start store.Key, page *SnapshotPage, resolved clock.Timestamp, limit int) (next store.Key)
+}
 
-	// Advance moves the version vector of origin up to seq. All rows up to there are logged.
-	Advance(origin store.Origin, seq uint64)
-	// Log adds a row to the log of origin.
-	Log(origin store.Origin, row store.Row)
-	// Trim, RemoveOrigin and Collect remove what no node needs; see store.Batch.
+// A GarbageCollector removes the data that no node needs any more. store.Batch describes its methods.
+type GarbageCollector interface {
+	VectorReader
+	LogReader
 	Trim(origin store.Origin, seq uint64)
 	RemoveOrigin(origin store.Origin)
 	Collect(stable clock.Timestamp, limit int) (more bool)
-
-	// Recount makes the digest of bucket i say what its entries are, and reports whether it did
-	// not. It is not done if the open step has written something.
-	Recount(i int) (bad, done bool)
-	// Repair merges e, the entry of key, which came in no stream. With replace, e takes the place of
-	// whatever key holds, unless that is a greater version above the stable timestamp; nil removes
-	// it. An entry that Apply would delay is left, because the difference comes up again.
-	Repair(now clock.Reading, key store.Key, e *store.Entry, replace bool) (repaired, incomplete bool)
-
-	// NextTimestamp returns a timestamp above all that the node gave or received.
-	NextTimestamp() clock.Timestamp
-	// Close returns a timestamp at or below which the node writes nothing more, not after a restart
-	// either, once the step is committed.
-	Close() clock.Timestamp
-	// IsTooFarAhead reports whether t is ahead of this machine's clock by more than twice the
-	// maximum skew.
-	IsTooFarAhead(t clock.Timestamp) bool
-	// RecordConflict notes that two entries of one key met here.
-	RecordConflict(loser, winner *store.Entry)
-	// SaveProgress makes p survive a restart, once the step is committed.
-	SaveProgress(p SavedProgress)
-	Observe(e Event)
 }
 
-// ApplyResult is what became of a log batch.
-type ApplyResult struct {
-	Through    uint64        // the last row that was applied
-	Pause      time.Duration // how long the next row has to wait, 0 if there is none
-	Incomplete []bool        // for each entry: its large value is missing
+// A RemovalLog gives access to the logs of members that are being removed or have been removed.
+type RemovalLog interface {
+	VectorReader
+	LogReader
+	// RowsAboveGaps returns up to limit rows of node's logs that are beyond the version vector, sorted
+	// by origin and sequence number and including the open step. The replica has each of these writes,
+	// or one that superseded it. If the result has limit rows, there may be more. If the read fails,
+	// the node must send nothing in this step.
+	RowsAboveGaps(node store.NodeID, limit int) []store.LogRow
+	// Log adds a row to the log of origin.
+	Log(origin store.Origin, row store.Row)
+}
+
+// A Clock is the node's hybrid logical clock.
+type Clock interface {
+	// NextTimestamp returns a timestamp above all that the node has assigned or received.
+	NextTimestamp() clock.Timestamp
+	// Close returns a closed timestamp. Once the step is committed, the node never writes at or below
+	// it, even after a restart.
+	Close() clock.Timestamp
+	// IsTooFarAhead reports whether t is ahead of the local clock by more than twice the maximum skew.
+	IsTooFarAhead(t clock.Timestamp) bool
+}
+
+// A ProgressSaver persists the node's resolved and stable timestamps.
+type ProgressSaver interface {
+	// SaveProgress writes progress as part of the open step.
+	SaveProgress(progress SavedProgress)
+}
+
+// An Observer receives the engine's events.
+type Observer interface {
+	Observe(event Event)
 }

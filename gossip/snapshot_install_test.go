@@ -359,7 +359,7 @@ func TestNodeNeedingSnapshotSleeps(t *testing.T) {
 		if err := a.Tick(n.now); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := a.Collect(); err != nil {
+		if _, err := a.TakeMessages(); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -27,9 +27,9 @@ func TestTiebreakerIsKept(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			a := &peer{Peer: Peer{ID: "a"}, far: true, rtt: tt.a}
 			b := &peer{Peer: Peer{ID: "b"}, far: true, rtt: tt.b}
-			e := &Engine{leases: leases{tiebreaker: tt.tiebreaker}, peers: peers{all: []*peer{a, b}, byID: map[store.NodeID]*peer{"a": a, "b": b}}}
-			if got := (owner{e}).Tiebreaker(); got != tt.want {
-				t.Errorf("Tiebreaker = %q, want %q", got, tt.want)
+			leases := &leases{tiebreaker: tt.tiebreaker, peers: &peerSet{all: []*peer{a, b}, byID: map[store.NodeID]*peer{"a": a, "b": b}}}
+			if got := leases.PreferredTiebreaker(); got != tt.want {
+				t.Errorf("PreferredTiebreaker = %q, want %q", got, tt.want)
 			}
 		})
 	}

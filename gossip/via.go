@@ -2,35 +2,34 @@ package gossip
 
 import "hearsay/store"
 
-// A Path says why an entry came.
+// A Path is the mechanism by which an entry reached a node.
 type Path string
 
-// The paths of entries.
+// These are all paths.
 const (
-	PathFresh Path = "fresh" // its writer sent it at once
-	PathRelay Path = "relay" // another node forwarded it
-	PathPull  Path = "pull"  // this node had asked for it
-
-	PathSnapshot Path = "snapshot"
-	PathRepair   Path = "repair" // two replicas were compared
+	PathFresh    Path = "fresh"    // its writer pushed it
+	PathRelay    Path = "relay"    // a relay forwarded it
+	PathPull     Path = "pull"     // this node pulled it
+	PathSnapshot Path = "snapshot" // it was part of a snapshot
+	PathRepair   Path = "repair"   // a comparison of two replicas found it
 )
 
-// A Via says how an entry came.
+// A Via describes how an entry reached a node.
 type Via struct {
 	From store.NodeID
 	Path Path
-	// OutOfOrder says that it overtook rows of its origin that are still missing.
+	// OutOfOrder is set if earlier rows of the entry's origin are still missing.
 	OutOfOrder bool
 }
 
-// via returns how f came from a node, when rows were applied up to applied.
-func (e *Engine) via(from store.NodeID, f *LogBatch, applied uint64) Via {
-	v := Via{From: from, Path: PathRelay, OutOfOrder: f.From > applied}
-	switch l := e.gapOf(f.Origin); {
-	case l != nil && l.source == from:
-		v.Path = PathPull
-	case f.Origin.Node == from:
-		v.Path = PathFresh
+// pathOf returns the path of a log batch of origin that the node from has sent. pullSource is the node
+// that the origin is being pulled from, if any.
+func pathOf(from store.NodeID, origin store.Origin, pullSource store.NodeID) Path {
+	switch from {
+	case pullSource:
+		return PathPull
+	case origin.Node:
+		return PathFresh
 	}
-	return v
+	return PathRelay
 }

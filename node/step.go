@@ -164,7 +164,7 @@ func (n *Node) commit() (out Output, err error) {
 		return Output{}, ErrRestart
 	}
 	if synced {
-		if out.Messages, err = n.engine.Collect(); err != nil {
+		if out.Messages, err = n.engine.TakeMessages(); err != nil {
 			return Output{}, fmt.Errorf("collect messages: %w", err)
 		}
 		out.Drop = n.uploadsToDrop()

@@ -137,5 +137,5 @@ func (g *Group) suspended(then clock.Reading) bool {
 	return (clockOffset(g.now) - clockOffset(then)).Abs() > g.drift()
 }
 
-// Lease returns this node's lease, as of the last Collect.
+// Lease returns this node's lease, as of the last TakeMessages.
 func (g *Group) Lease() Lease { return g.lease }

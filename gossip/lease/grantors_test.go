@@ -161,7 +161,7 @@ func TestGrantorRejectsStaleGrantorEpoch(t *testing.T) {
 		g.Configure(7, []store.NodeID{"a", "b"}, []store.NodeID{"b", "g"})
 		request := lease.Message{Step: lease.Request, Holders: lease.HolderSet{ID: lease.ID{Number: 1, Proposer: "a"}, Nodes: []store.NodeID{"a"}}, GrantorEpoch: tt.grantorEpoch}
 		g.Receive(clock.Reading{}, "a", &request)
-		if out := g.Collect(nil, coversNothing); len(out) != 1 || out[0].Message.Granted != tt.want {
+		if out := g.TakeMessages(nil, coversNothing); len(out) != 1 || out[0].Message.Granted != tt.want {
 			t.Errorf("g knows grantor epoch 7 and a knows %d: reply %+v, want granted = %v", tt.grantorEpoch, out, tt.want)
 		}
 	}
@@ -171,17 +171,17 @@ func TestGrantorRejectsStaleGrantorEpoch(t *testing.T) {
 func TestNewGrantorsSendTheirVectors(t *testing.T) {
 	g := pair(lease.HardState{Holders: firstHolders}, 2)
 	g.Tick(clock.Reading{})
-	request := g.Collect(nil, coversNothing)[0].Message
+	request := g.TakeMessages(nil, coversNothing)[0].Message
 	reply := request
 	reply.Step, reply.Granted = lease.Reply, true
 	g.Receive(clock.Reading{}, "b", &reply)
-	g.Collect(nil, coversNothing)
+	g.TakeMessages(nil, coversNothing)
 	if !g.Lease().Valid(clock.Reading{}) {
 		t.Fatal("a has no lease, though b granted it")
 	}
 	g.Configure(2, []store.NodeID{"a", "b"}, []store.NodeID{"b", "g"})
 	g.Tick(clock.Reading{})
-	out := g.Collect(nil, coversNothing)
+	out := g.TakeMessages(nil, coversNothing)
 	if g.Lease().Valid(clock.Reading{}) {
 		t.Error("a has a lease by a grant of former grantors")
 	}

@@ -30,7 +30,7 @@ type Group struct {
 
 	now         clock.Reading // of the last input
 	grantsFrom  time.Duration // Reading.Mono: nothing is granted before, because forgotten leases may last
-	lease       Lease         // as of the last Collect
+	lease       Lease         // as of the last TakeMessages
 	nextRequest time.Duration // Reading.Mono
 	out         []Envelope
 
@@ -204,10 +204,10 @@ func (g *Group) NextTick() time.Duration {
 	return min(g.nextRequest, g.nextCheck)
 }
 
-// Collect returns the messages to send once HardState and vector are durable, valid until the next
-// call. The function covers reports whether this node holds all of another vector. Collect updates
+// TakeMessages returns the messages to send once HardState and vector are durable, valid until the next
+// call. The function covers reports whether this node holds all of another vector. TakeMessages updates
 // Lease and Confirmed.
-func (g *Group) Collect(vector store.VersionVector, covers func(store.VersionVector) bool) []Envelope {
+func (g *Group) TakeMessages(vector store.VersionVector, covers func(store.VersionVector) bool) []Envelope {
 	g.updateLease(covers)
 	g.updateConfirmed()
 	out := g.out

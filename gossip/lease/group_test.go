@@ -214,7 +214,7 @@ func TestGroupIsBounded(t *testing.T) {
 			g.Receive(at(d), id, &lease.Message{Step: lease.Request})
 		}
 		g.Tick(at(d))
-		g.Collect(nil, coversNothing)
+		g.TakeMessages(nil, coversNothing)
 	}
 	if got := g.Holders().Nodes; !slices.Equal(got, []store.NodeID{"a", "b"}) {
 		t.Errorf("with three nodes, the holders are %v, want the first MaxNodes, [a b]", got)
@@ -231,7 +231,7 @@ func TestFullHolderSetIsAskedSeldom(t *testing.T) {
 	asked := 0
 	for d := time.Duration(0); d < 3*time.Second; d += 10 * time.Millisecond {
 		g.Tick(clock.Reading{Wall: int64(d), Mono: d})
-		asked += len(g.Collect(nil, coversNothing))
+		asked += len(g.TakeMessages(nil, coversNothing))
 	}
 	if most := int(3*time.Second/cfg.Renew) + 1; asked == 0 || asked > most {
 		t.Errorf("the node asked %d times in 3 s, want 1 to %d", asked, most)
@@ -246,7 +246,7 @@ func TestLease(t *testing.T) {
 	}
 	for d := time.Duration(0); d <= 2*time.Second; d += 10 * time.Millisecond {
 		g.Tick(at(d, 0))
-		g.Collect(nil, coversNothing)
+		g.TakeMessages(nil, coversNothing)
 	}
 	tests := []struct {
 		name string
@@ -279,7 +279,7 @@ func TestGrantorOutlastsHolder(t *testing.T) {
 	request := func(at time.Duration, from store.NodeID, number uint64) bool {
 		v := lease.HolderSet{ID: lease.ID{Number: number, Proposer: from}, Nodes: []store.NodeID{from}}
 		g.Receive(clock.Reading{Mono: at}, from, &lease.Message{Step: lease.Request, Holders: v})
-		out := g.Collect(nil, coversNothing)
+		out := g.TakeMessages(nil, coversNothing)
 		return len(out) == 1 && out[0].To == from && out[0].Message.Granted
 	}
 	const answered = 100 * time.Millisecond
@@ -314,10 +314,10 @@ func leasedPair(t *testing.T) (*lease.Group, clock.Reading) {
 	now := clock.Reading{Wall: int64(time.Hour), Mono: time.Hour}
 	g := pair(lease.HardState{Holders: firstHolders}, 2)
 	g.Tick(now)
-	reply := g.Collect(nil, coversNothing)[0].Message
+	reply := g.TakeMessages(nil, coversNothing)[0].Message
 	reply.Step, reply.Granted = lease.Reply, true
 	g.Receive(now, "b", &reply)
-	if g.Collect(nil, coversNothing); !g.Lease().Valid(now) {
+	if g.TakeMessages(nil, coversNothing); !g.Lease().Valid(now) {
 		t.Fatal("a has no lease, though b granted it")
 	}
 	return g, now
@@ -330,7 +330,7 @@ func TestReplyToAFormerBootIsIgnored(t *testing.T) {
 	at := clock.Reading{Wall: int64(time.Hour), Mono: time.Hour}
 	g := pair(lease.HardState{Holders: firstHolders}, 2)
 	g.Tick(at)
-	requests := g.Collect(nil, coversNothing)
+	requests := g.TakeMessages(nil, coversNothing)
 	if len(requests) != 1 {
 		t.Fatalf("%d messages, want one request", len(requests))
 	}
@@ -348,7 +348,7 @@ func TestReplyToAFormerBootIsIgnored(t *testing.T) {
 		now := clock.Reading{Wall: int64(time.Hour), Mono: time.Hour}
 		g.Tick(now)
 		g.Receive(now, "b", &reply)
-		g.Collect(nil, coversNothing)
+		g.TakeMessages(nil, coversNothing)
 		if got := g.Lease().Valid(now); got != tt.want {
 			t.Errorf("%s: lease by the reply = %v, want %v", tt.name, got, tt.want)
 		}
@@ -359,14 +359,14 @@ func TestGrantCountsOnceItsVectorIsCovered(t *testing.T) {
 	now := clock.Reading{Wall: int64(time.Hour), Mono: time.Hour}
 	g := pair(lease.HardState{Holders: firstHolders}, 2)
 	g.Tick(now)
-	reply := g.Collect(nil, coversNothing)[0].Message
+	reply := g.TakeMessages(nil, coversNothing)[0].Message
 	vector := store.VersionVector{{Origin: store.Origin{Node: "b"}, Seq: 1}}
 	reply.Step, reply.Granted, reply.Vector = lease.Reply, true, vector
 	g.Receive(now, "b", &reply)
-	if g.Collect(nil, coversNothing); g.Lease().Valid(now) {
+	if g.TakeMessages(nil, coversNothing); g.Lease().Valid(now) {
 		t.Error("a has a lease, though it lacks a write that its grantor has")
 	}
-	if g.Collect(vector, vector.Covers); !g.Lease().Valid(now) {
+	if g.TakeMessages(vector, vector.Covers); !g.Lease().Valid(now) {
 		t.Error("a has no lease, though it has all writes of its grantor")
 	}
 }
@@ -386,7 +386,7 @@ func TestLateAckConfirmsNothing(t *testing.T) {
 	}
 	for _, tt := range reports {
 		g.RecordAck(now, "b", store.Dot{Origin: own, Seq: tt.seq}, lease.Tag{Granted: tt.tag})
-		g.Collect(nil, coversNothing)
+		g.TakeMessages(nil, coversNothing)
 		if got := g.Confirmed().Seq; got != tt.want {
 			t.Errorf("%s: confirmed %d, want %d", tt.name, got, tt.want)
 		}
@@ -396,7 +396,7 @@ func TestLateAckConfirmsNothing(t *testing.T) {
 	for i, from := range []store.NodeID{"b", "b"} {
 		dot := store.Dot{Origin: store.Origin{Node: []store.NodeID{"x", "a"}[i]}, Seq: 4}
 		g.RecordAck(now, from, dot, lease.Tag{Granted: firstHolders.ID})
-		g.Collect(nil, coversNothing)
+		g.TakeMessages(nil, coversNothing)
 		if got, want := g.Confirmed().Seq, uint64(4*i); got != want {
 			t.Errorf("b holds %v: confirmed %d, want %d", dot, got, want)
 		}
@@ -488,7 +488,7 @@ func BenchmarkWriteWithFiveHolders(b *testing.B) {
 			s.group.RecordAck(now, peer.id, s.own, tag)
 		}
 		s.group.Tick(now)
-		s.group.Collect(s.synced, s.synced.Covers)
+		s.group.TakeMessages(s.synced, s.synced.Covers)
 		if s.group.Confirmed() != s.own {
 			b.Fatalf("confirmed %v, want %v", s.group.Confirmed(), s.own)
 		}

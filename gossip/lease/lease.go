@@ -3,7 +3,7 @@
 // without Paxos.
 //
 // Group is a state machine without I/O. Its owner makes HardState durable before it sends what
-// Collect returns. DESIGN.md has the rules.
+// TakeMessages returns. DESIGN.md has the rules.
 package lease
 
 import (

@@ -154,7 +154,7 @@ func (s *site) write(now clock.Reading) {
 	s.waiting = append(s.waiting, x)
 }
 
-// step reads inputs, then calls Tick and Collect, then sends.
+// step reads inputs, then calls Tick and TakeMessages, then sends.
 func (s *site) step(writes bool) {
 	w, now := s.net, s.reading()
 	in := s.inbox
@@ -193,7 +193,7 @@ func (s *site) step(writes bool) {
 	if w.breach == reportUnsynced {
 		vector = s.vector.Clone()
 	}
-	envelopes := s.group.Collect(vector, vector.Covers)
+	envelopes := s.group.TakeMessages(vector, vector.Covers)
 	s.publish()
 	s.acknowledge()
 	for _, env := range envelopes {

@@ -97,7 +97,7 @@ func (g *Group) ackedBy(id store.NodeID) uint64 {
 	return 0
 }
 
-// Confirmed returns how far this node's log is acknowledged `region`, as of the last Collect.
+// Confirmed returns how far this node's log is acknowledged `region`, as of the last TakeMessages.
 func (g *Group) Confirmed() store.Dot {
 	return store.Dot{Origin: g.lastWrite.Origin, Seq: g.confirmed}
 }

@@ -227,7 +227,7 @@ func TestCheckQuorumIsUnansweredAfterAccept(t *testing.T) {
 		r := membership.New(nodeA, membership.DefaultConfig(), tt.hardState, stubOwner(func() clock.Timestamp { return clock.Timestamp{Wall: 1} }), func(string, uint64, uint64) uint64 { return 0 })
 		r.Receive(time.Hour, "b", &membership.Message{Step: membership.CheckQuorum, Number: tt.number})
 		var got membership.Step
-		for _, env := range r.Collect() {
+		for _, env := range r.TakeMessages() {
 			got = env.Message.Step
 		}
 		if got != tt.want {

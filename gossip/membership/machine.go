@@ -101,8 +101,8 @@ func (r *Membership) Save() (HardState, bool) {
 	return r.hardState, dirty
 }
 
-// Collect returns the messages to send once the HardState is durable.
-func (r *Membership) Collect() []Envelope {
+// TakeMessages returns the messages to send once the HardState is durable.
+func (r *Membership) TakeMessages() []Envelope {
 	out := r.out
 	r.out = nil
 	return out

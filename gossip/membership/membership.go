@@ -4,7 +4,7 @@
 // (Lamport, "Paxos Made Simple", 2001). So a minority can neither admit nor remove a node.
 //
 // Membership is a state machine without I/O. Its owner makes HardState durable before it sends what
-// Collect returns. DESIGN.md describes the protocol.
+// TakeMessages returns. DESIGN.md describes the protocol.
 package membership
 
 import (

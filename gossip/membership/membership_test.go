@@ -209,7 +209,7 @@ func TestMinTimestampOutlivesCompetingProposals(t *testing.T) {
 		a.Receive(0, id, &membership.Message{Step: membership.Promise, Number: 2, Ballot: mine})
 	}
 	var proposed membership.Epoch
-	for _, env := range a.Collect() {
+	for _, env := range a.TakeMessages() {
 		if slices.Contains(env.To, "b") && env.Message.Step == membership.Accept {
 			proposed = env.Message.Value
 		}
@@ -233,7 +233,7 @@ func TestMinTimestampOutlivesCompetingProposals(t *testing.T) {
 		a.Receive(0, id, &membership.Message{Step: membership.Promise, Number: 2, Ballot: membership.Ballot{Round: 2, Node: "a"}})
 	}
 	again := 0
-	for _, env := range a.Collect() {
+	for _, env := range a.TakeMessages() {
 		if env.Message.Step != membership.Accept {
 			continue
 		}
@@ -265,7 +265,7 @@ func TestAcceptedBeforeAProposalCountsNothing(t *testing.T) {
 	r := membership.New(nodeA, membership.DefaultConfig(), hardState, stubOwner(func() clock.Timestamp { return clock.Timestamp{Wall: 1} }), func(string, uint64, uint64) uint64 { return 0 })
 	r.Receive(0, "d", &membership.Message{Step: membership.JoinRequest})
 	r.Tick(time.Second, noPeers)
-	ballot := r.Collect()[0].Message.Ballot
+	ballot := r.TakeMessages()[0].Message.Ballot
 	for _, from := range []store.NodeID{"b", "c"} {
 		r.Receive(time.Second, from, &membership.Message{Step: membership.Accepted, Number: 3, Ballot: ballot})
 	}
@@ -302,7 +302,7 @@ func TestEpochOfOthersLeavesNoRoom(t *testing.T) {
 	r.Receive(0, "b", &membership.Message{Step: membership.Decided, Value: next})
 	r.Tick(time.Second, noPeers)
 	r.Receive(time.Second, "b", &membership.Message{Step: membership.Promise, Number: 3, Ballot: membership.Ballot{Round: 1, Node: "a"}})
-	for _, env := range r.Collect() {
+	for _, env := range r.TakeMessages() {
 		if got := len(env.Message.Value.Members); got > cfg.MaxMembers {
 			t.Errorf("%d members proposed, want at most %d", got, cfg.MaxMembers)
 		}
@@ -341,7 +341,7 @@ func TestGrantsExpireBeforeTheNextChange(t *testing.T) {
 		r.Tick(now, func() []store.NodeID { return []store.NodeID{"b"} })
 		m := &membership.Message{Step: membership.Prepare, Number: r.Epoch().Number + 1, Ballot: membership.Ballot{Round: round, Node: "b"}}
 		r.Receive(now, "b", m)
-		for _, env := range r.Collect() {
+		for _, env := range r.TakeMessages() {
 			if env.Message.Step == membership.Promise {
 				return !env.Message.GrantsExpired.IsZero()
 			}

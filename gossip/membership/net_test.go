@@ -95,7 +95,7 @@ func (w *net) flush(s *site) {
 		}
 		w.decided[e.Number] = text
 	}
-	for _, env := range s.membership.Collect() {
+	for _, env := range s.membership.TakeMessages() {
 		for _, to := range env.To {
 			for range 1 + w.rng.IntN(2) {
 				if w.rng.Float64() >= w.loss {

@@ -174,7 +174,7 @@ func TestForeignEpoch(t *testing.T) {
 			if adopts := r.Epoch().Cluster == 9; adopts != tt.adopts || r.Replaced() != tt.replaced {
 				t.Errorf("adopts: %v, replaced: %v; want %v and %v", adopts, r.Replaced(), tt.adopts, tt.replaced)
 			}
-			if r.AnnounceEpoch("f"); (len(r.Collect()) == 0) != tt.replaced {
+			if r.AnnounceEpoch("f"); (len(r.TakeMessages()) == 0) != tt.replaced {
 				t.Error("a node must announce its cluster exactly if that was not replaced")
 			}
 		})

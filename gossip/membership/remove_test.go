@@ -56,7 +56,7 @@ func TestLeavingNodeWaitsForItsOwnerInEachEpoch(t *testing.T) {
 	up := func() []store.NodeID { return []store.NodeID{"b", "c"} }
 	asksToLeave := func(now time.Duration) bool {
 		r.Tick(now, up)
-		return slices.ContainsFunc(r.Collect(), func(env membership.Envelope) bool { return env.Message.Step == membership.LeaveRequest })
+		return slices.ContainsFunc(r.TakeMessages(), func(env membership.Envelope) bool { return env.Message.Step == membership.LeaveRequest })
 	}
 	r.Leave(0)
 	if !asksToLeave(0) {
@@ -87,7 +87,7 @@ func TestRemovalWaitsUntilFormerGrantsExpire(t *testing.T) {
 	}
 	for now := adopted; now < adopted+cfg.GrantExpiry+cfg.RetryTimeout; now += 10 * time.Millisecond {
 		r.Tick(now, func() []store.NodeID { return []store.NodeID{"b"} })
-		removes := slices.ContainsFunc(r.Collect(), func(env membership.Envelope) bool { return len(env.Message.Removals) > 0 })
+		removes := slices.ContainsFunc(r.TakeMessages(), func(env membership.Envelope) bool { return len(env.Message.Removals) > 0 })
 		if removes && now < adopted+cfg.GrantExpiry {
 			t.Fatalf("the ballot starts %v after the epoch, want at least %v", now-adopted, cfg.GrantExpiry)
 		}

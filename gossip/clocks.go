@@ -1,0 +1,95 @@
+package gossip
+
+import (
+	"time"
+
+	"hearsay/clock"
+	"hearsay/gossip/internal/clockcheck"
+	"hearsay/store"
+)
+
+// A ClockRejection records that this node rejects the writes of another node because their timestamps
+// are too far in the future.
+type ClockRejection = clockcheck.Rejection
+
+// clocks compares the wall clocks of the peers with the local clock.
+type clocks struct {
+	cfg   *Config
+	out   *outbox
+	local Clock
+	peers *peerSet
+
+	table      *clockcheck.Table
+	rejections clockcheck.Rejections
+}
+
+func newClocks(cfg *Config, out *outbox, local Clock, peers *peerSet) *clocks {
+	return &clocks{cfg: cfg, out: out, local: local, peers: peers, table: clockcheck.NewTable(cfg.UnknownRTT)}
+}
+
+// Record records the Status.Wall that the node id has sent, unless it is unset.
+func (c *clocks) Record(now clock.Reading, id store.NodeID, wall int64) {
+	if wall > 0 {
+		c.table.Add(now, id, wall)
+	}
+}
+
+// RemovePeer forgets the clock of a peer that has disconnected.
+func (c *clocks) RemovePeer(p *peer) { c.table.Remove(p.ID) }
+
+// Knows reports whether the node id has reported its clock.
+func (c *clocks) Knows(id store.NodeID) bool { return c.table.Has(id) }
+
+// Count implements Engine.ClocksCompared.
+func (c *clocks) Count() int { return c.table.Len() }
+
+// Skew implements Engine.ClockSkew.
+func (c *clocks) Skew(now clock.Reading, within time.Duration) time.Duration {
+	return c.table.Skew(now, within, c.peers.MeasuredRTT)
+}
+
+// Agree reports whether the clock of the node id, if it is known, and this node's closed timestamp are
+// both plausible by the local clock.
+func (c *clocks) Agree(now clock.Reading, id store.NodeID, closed clock.Timestamp) bool {
+	if c.local.IsTooFarAhead(closed) {
+		return false
+	}
+	offset, known := c.table.RecentOffset(now, id, c.peers.MeasuredRTT(id))
+	return !known || !c.local.IsTooFarAhead(clock.Timestamp{Wall: now.Wall + int64(offset.Abs())})
+}
+
+// WithoutFutureClaims returns status, or a copy without its progress if that has a timestamp from a
+// wrong clock.
+func (c *clocks) WithoutFutureClaims(status *Status) *Status {
+	latest := clock.Later(status.Facts.Resolved, status.Facts.Stable)
+	if status.Progress != nil {
+		latest = clock.Later(latest, status.Progress.Closed)
+	}
+	if status.StableVotes != nil {
+		latest = clock.Later(latest, status.StableVotes.At)
+	}
+	if !c.local.IsTooFarAhead(latest) {
+		return status
+	}
+	stripped := *status
+	stripped.Facts.Resolved, stripped.Facts.Stable = clock.Timestamp{}, clock.Timestamp{}
+	stripped.Progress, stripped.StableVotes = nil, nil
+	return &stripped
+}
+
+// Reject implements Engine.RejectClock.
+func (c *clocks) Reject(now clock.Reading, id store.NodeID, ahead time.Duration) {
+	if c.rejections.Add(now, id, ahead, c.cfg.Membership.MaxMembers) {
+		c.out.Observe(TimestampsRejected{Node: id, Ahead: ahead})
+	}
+}
+
+// Rejections implements Engine.ClockRejections.
+func (c *clocks) Rejections() []ClockRejection { return c.rejections.All() }
+
+// ExpireRejections ends the rejections that have not recurred recently.
+func (c *clocks) ExpireRejections(now clock.Reading) {
+	for _, rejection := range c.rejections.Expire(now.Mono) {
+		c.out.Observe(TimestampsAccepted{Node: rejection.Node, After: now.Mono - rejection.Since})
+	}
+}

@@ -1,0 +1,133 @@
+package gossip
+
+import (
+	"slices"
+
+	"hearsay/gossip/membership"
+	"hearsay/store"
+)
+
+// confirmations finds out whether peers have this node's writes. It asks a peer for a full status if
+// its confirmation was lost, or if the peer had no reason to send one.
+type confirmations struct {
+	self     store.NodeID
+	peers    *peerSet
+	own      *ownWrites
+	statuses statusRequester
+
+	awaitLocal uint64 // the last write before the previous round; the region and its tiebreaker must confirm it
+	awaitAll   uint64 // the last write for which a client is waiting for all members
+	settled    bool   // all connected peers have confirmed, so there is no need to check them
+	backoffs   perPeer[backoff]
+}
+
+// BeginOrigin forgets the awaited writes of the previous origin.
+func (c *confirmations) BeginOrigin() { c.awaitLocal, c.awaitAll, c.settled = 0, 0, false }
+
+// Recheck makes the next RequestMissing check all peers, after a write or a change of peers or grantors.
+func (c *confirmations) Recheck() { c.settled = false }
+
+// AwaitAll implements Engine.AwaitAll.
+func (c *confirmations) AwaitAll(seq uint64) { c.awaitAll, c.settled = max(c.awaitAll, seq), false }
+
+// RemovePeer drops the state of a peer whose connection broke.
+func (c *confirmations) RemovePeer(p *peer) { delete(c.backoffs, p) }
+
+// RequestMissing asks the peers that have not confirmed the awaited writes for a full status. It is
+// called once per round.
+func (c *confirmations) RequestMissing(tiebreaker store.NodeID) {
+	if !c.settled {
+		c.settled = c.awaitLocal == c.own.Last()
+		for _, p := range c.peers.All() {
+			want := c.awaitAll
+			if !p.far || p.ID == tiebreaker {
+				want = c.awaitLocal
+			}
+			if have := p.held.vector.At(c.own.Origin()); have < want {
+				c.settled = false
+				if c.backoffs.of(p).shouldRequest(have) {
+					c.statuses.RequestFull(p)
+				}
+			}
+		}
+	}
+	c.awaitLocal = c.own.Last()
+}
+
+// HeldByAll implements Engine.HeldByAll.
+func (c *confirmations) HeldByAll(members []membership.Member) uint64 {
+	least := c.own.Last()
+	for _, member := range members {
+		if member.Node == c.self {
+			continue
+		}
+		p := c.peers.Get(member.Node)
+		if p == nil {
+			return 0
+		}
+		least = min(least, p.held.vector.At(c.own.Origin()))
+	}
+	return least
+}
+
+// HandedOver implements Engine.HandedOver for a node with the given version vector, in a cluster with
+// the given number of members.
+func (c *confirmations) HandedOver(vector store.VersionVector, members int) bool {
+	need := min(2, members-1)
+	if need < 1 {
+		return false // this node is the only member
+	}
+	atRisk := slices.DeleteFunc(vector.Clone(), func(dot store.Dot) bool {
+		writer := c.peers.Get(dot.Origin.Node)
+		return writer != nil && writer.memberIndex >= 0
+	})
+	for _, p := range c.peers.All() {
+		switch {
+		case p.memberIndex < 0:
+		case p.HoldsAll(atRisk):
+			need--
+		default:
+			c.statuses.RequestFull(p)
+		}
+	}
+	return need <= 0
+}
+
+// MajorityKnows reports whether a majority of the members of epoch have reported that they follow it.
+// It asks the other connected members for a status.
+func (c *confirmations) MajorityKnows(epoch *membership.Epoch) bool {
+	know := 0
+	for _, member := range epoch.Members {
+		switch p := c.peers.Get(member.Node); {
+		case p == nil:
+		case p.epoch >= epoch.Number:
+			know++
+		default:
+			c.statuses.RequestFull(p)
+		}
+	}
+	return know > len(epoch.Members)/2
+}
+
+// A peer that makes no progress is asked in each of the first eagerRounds rounds, in case a response
+// was lost. After that it is asked only once in backoffRounds, because its disk may be full for hours
+// while every writer in the cluster is waiting for it.
+const (
+	eagerRounds   = 8
+	backoffRounds = 64
+)
+
+// A backoff counts the rounds in which a peer has made no progress with this node's writes.
+type backoff struct {
+	have   uint64
+	rounds int
+}
+
+// shouldRequest reports whether to ask a peer that has this node's writes up to have in this round.
+func (b *backoff) shouldRequest(have uint64) bool {
+	if have != b.have {
+		*b = backoff{have: have}
+	}
+	b.rounds++
+	return b.rounds <= eagerRounds || b.rounds%backoffRounds == 0
+}

@@ -1,0 +1,457 @@
+package gossip
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/clock"
+	"hearsay/gossip/internal/largevalue"
+	"hearsay/store"
+)
+
+// downloads fetches large values, of which a log batch carries only the manifest. Each value is
+// requested in chunks from one peer that has all of it. The data does not pass through the engine: the
+// node's driver stages each requested chunk on disk and then reports it.
+type downloads struct {
+	cfg     *Config
+	out     *outbox
+	replica ValueAdopter
+	peers   *peerSet
+	routes  *routes
+	applied *appliedRows
+	cutoffs *cutoffs
+
+	list     []*download    // in the order in which they started
+	awake    bool           // the next Tick has work to do, regardless of deadlines
+	lastTick time.Duration  // when Tick last did any work
+	unused   []store.Upload // see TakeUnused
+}
+
+// A download lasts until its entry is visible or superseded. If the value was offered and its entry
+// never arrives, the download lasts for Config.KeepOffered. All times are values of Reading.Mono.
+type download struct {
+	largevalue.Transfer
+	entry     *store.Entry // nil if the value has only been offered so far
+	via       Via          // how entry arrived
+	replace   bool         // entry repairs a corrupt entry, which it replaces regardless of versions
+	startedAt time.Duration
+
+	offeredBy store.NodeID // the peer that is waiting for a Has, if any
+	announced bool         // the Has was sent
+	holder    store.NodeID // the last peer that said that it has the whole value
+
+	source      store.NodeID  // the peer that chunks are requested from, if any
+	failed      store.NodeID  // the last source that failed to deliver
+	idleSince   time.Duration // when the source last delivered or, without a source, when to look for one
+	lastChunkAt time.Duration
+}
+
+// downloadsFullPause is how long a log batch or a snapshot page waits if there is no room for its
+// downloads.
+const downloadsFullPause = time.Second
+
+// maxPiecesInFlight limits the outstanding requests for chunks to one peer.
+const maxPiecesInFlight = 16
+
+// isFor reports whether d downloads the value of entry. A correct node never writes two keys with the
+// same upload. If that happens anyway, each key gets its own download, because a row without an entry
+// would be fatal to the node that forwards it.
+func (d *download) isFor(entry *store.Entry) bool {
+	return entry.Manifest != nil && entry.Manifest.Upload == d.Upload() && (d.entry == nil || d.entry.Key == entry.Key)
+}
+
+func (d *download) isFetching() bool {
+	pieces, _ := d.Requested()
+	return pieces > 0
+}
+
+// dropSource cancels the outstanding requests. A new source is chosen at retryAt.
+func (d *download) dropSource(retryAt time.Duration) {
+	d.source, d.idleSince = "", retryAt
+	d.Cancel()
+}
+
+// IsEmpty reports whether there are no downloads.
+func (ds *downloads) IsEmpty() bool { return len(ds.list) == 0 }
+
+// Has reports whether there is a download for upload.
+func (ds *downloads) Has(upload store.Upload) bool { return ds.find(upload) != nil }
+
+// IsComplete reports whether there is a download for upload and all of its chunks are staged.
+func (ds *downloads) IsComplete(upload store.Upload) bool {
+	d := ds.find(upload)
+	return d != nil && d.IsComplete()
+}
+
+// IsFull reports whether the downloads, or the rows that wait for them, have reached Config.MaxDownloads.
+func (ds *downloads) IsFull() bool {
+	return len(ds.list) >= ds.cfg.MaxDownloads || ds.applied.WaitCount() >= ds.cfg.MaxDownloads
+}
+
+// HasRoomFor reports whether entries can be merged now. That is always so if none has a large value.
+func (ds *downloads) HasRoomFor(entries []*store.Entry) bool {
+	return !ds.IsFull() || !slices.ContainsFunc(entries, func(entry *store.Entry) bool { return entry.Manifest != nil })
+}
+
+// Stalled reports whether no chunk has arrived for so long that the values have probably been
+// superseded and deleted on all other nodes.
+func (ds *downloads) Stalled(now clock.Reading) bool {
+	return !slices.ContainsFunc(ds.list, func(d *download) bool { return now.Mono < d.lastChunkAt+ds.cfg.FetchPatience+2*ds.cfg.FetchTimeout })
+}
+
+// HasRejectedEntry reports whether the entry of any download must be rejected; see Engine.RejectsEntry.
+func (ds *downloads) HasRejectedEntry() bool {
+	return slices.ContainsFunc(ds.list, func(d *download) bool { return d.entry != nil && ds.cutoffs.RejectsEntry(d.entry) })
+}
+
+// Newest returns the newest entry of key that is waiting for its value, or nil if there is none.
+func (ds *downloads) Newest(key store.Key) *store.Entry {
+	var newest *store.Entry
+	for _, d := range ds.list {
+		if d.entry != nil && d.entry.Key == key && d.entry.Supersedes(newest) {
+			newest = d.entry
+		}
+	}
+	return newest
+}
+
+// TakeUnused implements Engine.UnusedUploads.
+func (ds *downloads) TakeUnused() []store.Upload {
+	unused := ds.unused
+	ds.unused = nil
+	return unused
+}
+
+// Wake makes the next Tick examine all downloads.
+func (ds *downloads) Wake() { ds.awake = true }
+
+// Start downloads the value of entry. A key has at most two downloads: the newest one, and an older one
+// that has already started. The older one is finished first, because otherwise a key that is written
+// faster than it can be downloaded would never show a new value.
+func (ds *downloads) Start(now clock.Reading, entry *store.Entry, via Via) {
+	ds.Wake()
+	for _, d := range ds.list {
+		switch {
+		case d.isFor(entry) && entry.Supersedes(d.entry):
+			d.entry, d.via = entry, via
+			return
+		case d.entry == nil || d.entry.Key != entry.Key:
+			continue
+		case d.entry.Version.Compare(entry.Version) >= 0:
+			ds.replica.RecordConflict(entry, d.entry)
+			return
+		case !d.HasStarted():
+			ds.replica.RecordConflict(d.entry, entry)
+			ds.discard(d) // an earlier attempt may have staged some chunks
+			ds.Start(now, entry, via)
+			return
+		}
+	}
+	d := ds.add(now, entry.Manifest)
+	d.entry, d.via = entry, via
+}
+
+// StartFromSender is like Start, for a value that via.From is known to have in full. If replace is set,
+// entry replaces the stored entry of its key regardless of versions.
+func (ds *downloads) StartFromSender(now clock.Reading, entry *store.Entry, via Via, replace bool) {
+	ds.Start(now, entry, via)
+	if d := ds.find(entry.Manifest.Upload); d != nil {
+		d.holder, d.replace = via.From, d.replace || replace
+	}
+}
+
+// EndSuperseded ends the download of a newly visible entry, and those of older entries of its key.
+func (ds *downloads) EndSuperseded(visible *store.Entry) {
+	for _, d := range slices.Clone(ds.list) {
+		switch {
+		case d.isFor(visible):
+			ds.remove(d)
+		case d.entry != nil && d.entry.Key == visible.Key && d.entry.Version.Compare(visible.Version) <= 0:
+			ds.replica.RecordConflict(d.entry, visible)
+			ds.discard(d)
+		}
+	}
+}
+
+// DiscardEntries discards all downloads except those that have only been offered.
+func (ds *downloads) DiscardEntries() {
+	for _, d := range slices.Clone(ds.list) {
+		if d.entry != nil {
+			ds.discard(d)
+		}
+	}
+}
+
+// RemovePeer looks for new sources for the downloads from a peer whose connection broke.
+func (ds *downloads) RemovePeer(now clock.Reading, p *peer) {
+	ds.Wake()
+	for _, d := range ds.list {
+		if d.source == p.ID {
+			d.dropSource(now.Mono)
+		}
+	}
+}
+
+// ReceiveOffer starts downloading a value that a node of this region is about to write.
+func (ds *downloads) ReceiveOffer(now clock.Reading, mode mode, p *peer, offer *Offer) {
+	if p.far {
+		return
+	}
+	ds.Wake()
+	d := ds.find(offer.Manifest.Upload)
+	if d == nil {
+		if ds.IsFull() || mode.readOnly {
+			return // the offer will be repeated
+		}
+		d = ds.add(now, offer.Manifest)
+	}
+	d.offeredBy, d.announced = p.ID, false
+}
+
+// ReceiveHas records that p has a whole value. If p is in this region, it replaces a remote source.
+func (ds *downloads) ReceiveHas(now clock.Reading, p *peer, has *Has) {
+	d := ds.find(has.Upload)
+	if d == nil {
+		return
+	}
+	if source := ds.peers.Get(d.source); source == nil || source.far && !p.far {
+		d.holder = p.ID
+		d.dropSource(now.Mono)
+		ds.Wake()
+	}
+}
+
+// ReceiveChunk records that a chunk has been staged, or that p does not have it.
+func (ds *downloads) ReceiveChunk(now clock.Reading, p *peer, chunk *Chunk) {
+	d := ds.find(chunk.Upload)
+	if d == nil {
+		if !chunk.Missing {
+			ds.unused = append(ds.unused, chunk.Upload)
+		}
+		return
+	}
+	ds.Wake()
+	if chunk.Missing {
+		if d.source == p.ID {
+			ds.failSource(now, d)
+			ds.abandonIfOutdated(d)
+		}
+		return
+	}
+	valid, added := d.Receive(chunk.Piece)
+	if !valid {
+		ds.out.Observe(MessageRefused{From: p.ID, Why: "chunk that is none of its value's"})
+	}
+	if added {
+		d.idleSince, d.lastChunkAt = now.Mono, now.Mono
+	}
+}
+
+// Tick merges the entries whose values are complete, handles timeouts, and requests missing chunks.
+func (ds *downloads) Tick(now clock.Reading, mode mode) {
+	if now.Mono < ds.NextTick() {
+		return
+	}
+	ds.awake, ds.lastTick = false, now.Mono
+	for _, d := range slices.Clone(ds.list) {
+		switch {
+		case d.IsComplete() && d.entry != nil:
+			ds.finish(now, d)
+		case d.entry == nil && now.Mono >= d.startedAt+ds.cfg.KeepOffered:
+			ds.discard(d)
+		case d.IsComplete() && !d.announced:
+			d.announced = true
+			if p := ds.peers.Get(d.offeredBy); p != nil {
+				ds.out.Send(p.ID, &Has{Upload: d.Upload()})
+			}
+		case d.HasStarted() && now.Mono >= d.lastChunkAt+2*ds.cfg.FetchTimeout && ds.abandonIfOutdated(d):
+		case d.isFetching() && now.Mono >= ds.deadline(d):
+			ds.failSource(now, d)
+		}
+	}
+	if !mode.readOnly && !ds.IsEmpty() {
+		ds.requestChunks(now)
+	}
+}
+
+// NextTick returns when Tick next has work to do.
+func (ds *downloads) NextTick() time.Duration {
+	if ds.awake {
+		return 0
+	}
+	next := never
+	for _, d := range ds.list {
+		next = min(next, ds.deadline(d))
+	}
+	return next
+}
+
+// deadline returns when d needs attention if no chunk arrives.
+func (ds *downloads) deadline(d *download) time.Duration {
+	source := ds.peers.Get(d.source)
+	switch {
+	case d.IsComplete() && d.entry != nil:
+		return never // the entry is rejected until the next epoch
+	case d.IsComplete():
+		return d.startedAt + ds.cfg.KeepOffered
+	case source == nil, !d.isFetching(): // poll for a source, or for room in its window
+		return max(d.idleSince, ds.lastTick+ds.cfg.StatusInterval)
+	}
+	return d.idleSince + ds.peers.RTT(source)*3/2 + ds.cfg.FetchTimeout
+}
+
+// finish merges the entry of a complete download. A rejected entry waits for the next epoch instead.
+func (ds *downloads) finish(now clock.Reading, d *download) {
+	if ds.cutoffs.RejectsEntry(d.entry) {
+		return
+	}
+	if !d.replace {
+		ds.replica.Adopt(now, d.entry, d.via)
+	} else if repaired, _ := ds.replica.Repair(now, d.entry.Key, d.entry, true); repaired {
+		ds.out.Observe(EntryRepaired{Peer: d.via.From, Key: d.entry.Key})
+	}
+	if ds.applied.JustBecameVisible(d.entry) {
+		ds.remove(d)
+	} else {
+		ds.discard(d) // a newer value of the key was completed in the same step
+	}
+	// If the value crossed the WAN, the rest of this region is probably waiting to fetch it from here.
+	if source := ds.peers.Get(d.source); source != nil && source.far {
+		for _, p := range ds.peers.Local() {
+			ds.out.Send(p.ID, &Has{Upload: d.Upload()})
+		}
+	}
+}
+
+// abandonIfOutdated discards a stuck download if its key has a newer one, because the other nodes have
+// probably deleted the older value.
+func (ds *downloads) abandonIfOutdated(d *download) (abandoned bool) {
+	if d.entry == nil || ds.Newest(d.entry.Key) == d.entry {
+		return false
+	}
+	ds.replica.RecordConflict(d.entry, ds.Newest(d.entry.Key))
+	ds.discard(d)
+	return true
+}
+
+func (ds *downloads) failSource(now clock.Reading, d *download) {
+	ds.out.Observe(FetchFailed{From: d.source, Upload: d.Upload()})
+	d.failed = d.source
+	d.dropSource(now.Mono + ds.cfg.StatusInterval)
+}
+
+// A fetchWindow counts the chunks requested from one peer, including those about to be requested.
+type fetchWindow struct {
+	pieces  int
+	bytes   int64
+	request []Piece // the pieces for the next Fetch
+}
+
+// requestChunks sends at most one Fetch to each peer. Offered values go first, because a writer is
+// waiting for them.
+func (ds *downloads) requestChunks(now clock.Reading) {
+	var windows perPeer[fetchWindow]
+	for _, d := range ds.list {
+		if d.isFetching() {
+			window := windows.of(ds.peers.Get(d.source))
+			pieces, bytes := d.Requested()
+			window.pieces, window.bytes = window.pieces+pieces, window.bytes+bytes
+		}
+	}
+	for _, offered := range []bool{true, false} {
+		for _, d := range ds.list {
+			if (d.entry == nil) == offered {
+				ds.fillWindow(now, d, &windows)
+			}
+		}
+	}
+	for _, p := range ds.peers.All() {
+		if window := windows[p]; window != nil && len(window.request) > 0 {
+			ds.out.Send(p.ID, &Fetch{Pieces: window.request})
+		}
+	}
+}
+
+// fillWindow adds missing chunks of d to the window of its source, choosing a source if necessary.
+func (ds *downloads) fillWindow(now clock.Reading, d *download, windows *perPeer[fetchWindow]) {
+	piece, missing := d.Missing()
+	if !missing {
+		return
+	}
+	source := ds.peers.Get(d.source)
+	if source == nil {
+		if now.Mono < d.idleSince {
+			return
+		}
+		if source = ds.nearestHolder(now, d); source == nil {
+			d.idleSince = now.Mono + ds.cfg.StatusInterval
+			return
+		}
+	}
+	for window := windows.of(source); missing; piece, missing = d.Missing() {
+		if window.pieces >= maxPiecesInFlight || window.pieces > 0 && window.bytes+piece.Size > ds.cfg.FetchWindow {
+			return
+		}
+		if d.source == "" {
+			if ds.waitsForOlder(d) {
+				return
+			}
+			d.source, d.idleSince = source.ID, now.Mono
+		}
+		d.Request(piece)
+		window.request = append(window.request, piece)
+		window.pieces, window.bytes = window.pieces+1, window.bytes+piece.Size
+	}
+}
+
+// waitsForOlder reports whether d must wait for another download of its key that has already started.
+func (ds *downloads) waitsForOlder(d *download) bool {
+	return d.entry != nil && !d.HasStarted() && slices.ContainsFunc(ds.list, func(other *download) bool {
+		return other != d && other.entry != nil && other.entry.Key == d.entry.Key && other.HasStarted()
+	})
+}
+
+// nearestHolder returns the nearest peer that has the whole value, or nil if there is none. For
+// Config.FetchPatience it also returns nil instead of a remote peer if this region's relay is expected
+// to fetch the value, so that the value crosses the WAN only once.
+func (ds *downloads) nearestHolder(now clock.Reading, d *download) *peer {
+	if d.entry == nil {
+		return ds.peers.Get(d.offeredBy)
+	}
+	origin := d.entry.Version.Origin
+	best := ds.peers.Nearest(origin, d.failed, func(p *peer) bool {
+		return p.Holds(origin, d.entry.Seq) || p.ID == origin.Node || p.ID == d.holder
+	})
+	relayed := slices.ContainsFunc(ds.peers.Local(), func(p *peer) bool { return p.AppliedThrough(origin) >= d.entry.Seq })
+	if best != nil && best.far && relayed && ds.routes.RelayedByOther(origin) && now.Mono < d.startedAt+ds.cfg.FetchPatience {
+		return nil
+	}
+	return best
+}
+
+func (ds *downloads) find(upload store.Upload) *download {
+	for _, d := range ds.list {
+		if d.Upload() == upload {
+			return d
+		}
+	}
+	return nil
+}
+
+func (ds *downloads) add(now clock.Reading, manifest *store.Manifest) *download {
+	d := &download{Transfer: largevalue.NewTransfer(manifest), startedAt: now.Mono, idleSince: now.Mono, lastChunkAt: now.Mono}
+	ds.list = append(ds.list, d)
+	return d
+}
+
+// remove ends a download and keeps its chunks.
+func (ds *downloads) remove(d *download) {
+	ds.list = slices.DeleteFunc(ds.list, func(other *download) bool { return other == d })
+	ds.Wake()
+}
+
+// discard ends a download and marks its chunks as garbage.
+func (ds *downloads) discard(d *download) {
+	ds.remove(d)
+	ds.unused = append(ds.unused, d.Upload())
+}

@@ -1,0 +1,225 @@
+package gossip
+
+import (
+	"time"
+
+	"hearsay/clock"
+	"hearsay/gossip/bootcheck"
+	"hearsay/gossip/lease"
+	"hearsay/gossip/membership"
+	"hearsay/store"
+)
+
+// This file has the owner's queries and settings. Each is routed to the part that it concerns.
+
+// SetReadOnly tells the engine whether the disk is full. A read-only node requests no entries or
+// chunks and drops those that arrive. It still closes timestamps, votes and serves the data that it
+// has. Afterwards it catches up like a node that was partitioned.
+func (e *Engine) SetReadOnly(readOnly bool) {
+	e.readOnly = readOnly
+	e.downloads.Wake()
+	e.leases.SetReadOnly(readOnly)
+}
+
+// SetStopped tells the engine whether the node has stopped because its timestamps ran far ahead of the
+// cluster's clocks. A stopped node still votes and serves the data that it has, but it closes no
+// timestamps, and the other members remove it.
+func (e *Engine) SetStopped(stopped bool) { e.stopped = stopped }
+
+// MajorityStopped reports whether a majority of the members has stopped and all others are
+// disconnected. In that case no member can be removed, and the stopped members resume once the clocks
+// have caught up with their timestamps.
+func (e *Engine) MajorityStopped() bool { return e.stops.IsMajority(e.mode(), e.progress.Members()) }
+
+// Resolved returns the resolved timestamp as of the last Tick: this node has every write at or below
+// it. It is zero if unknown.
+func (e *Engine) Resolved() clock.Timestamp { return e.progress.Resolved() }
+
+// AckedThrough returns a timestamp such that, as of the last Tick, this node has every write that any
+// member acknowledged `region` before it. It is never below Resolved.
+func (e *Engine) AckedThrough() clock.Timestamp { return e.progress.AckedThrough() }
+
+// Stable returns the stable timestamp: every member has every write at or below it. It is zero if
+// unknown.
+func (e *Engine) Stable() clock.Timestamp { return e.progress.Stable() }
+
+// Progress returns how current this node is with each member's writes as of the last Tick, sorted by
+// node ID. The member that is furthest behind limits the resolved timestamp. The caller owns the
+// result.
+func (e *Engine) Progress() []MemberProgress { return e.progress.ByMember() }
+
+// StatusReceived reports whether, since this node started, a member has sent it a status of a known
+// epoch.
+func (e *Engine) StatusReceived() bool { return e.progress.HeardFromMember() }
+
+// PeerLags returns the lag of each peer, sorted by node ID. The caller owns the result.
+func (e *Engine) PeerLags() []PeerLag { return peerLags(e.now.Mono, e.peers.All(), e.coverage) }
+
+// Holds reports whether the replica has the writes of origin up to seq, or writes that superseded
+// them. That is always true of a removed origin.
+func (e *Engine) Holds(origin store.Origin, seq uint64) bool { return e.coverage.Holds(origin, seq) }
+
+// OriginRemoved reports whether origin has been garbage collected: it began at or below the stable
+// timestamp and is not in the version vector.
+func (e *Engine) OriginRemoved(origin store.Origin) bool { return e.coverage.OriginRemoved(origin) }
+
+// BelowStable reports whether a write with timestamp t may have been garbage collected on this node.
+func (e *Engine) BelowStable(t clock.Timestamp) bool { return e.coverage.BelowStable(t) }
+
+// RejectsEntry reports whether entry must be rejected, however it arrives. Either it is a discarded
+// write of a removed member, or its writer is being removed and this node has already reported which
+// of that member's writes it has.
+func (e *Engine) RejectsEntry(entry *store.Entry) bool { return e.cutoffs.RejectsEntry(entry) }
+
+// NeedsOwnRow reports whether entry must be logged under its own sequence number. That is the case if
+// it arrived with the row of another write or in a snapshot, and neither the version vector nor a
+// required snapshot in progress covers it.
+func (e *Engine) NeedsOwnRow(entry *store.Entry) bool {
+	origin := entry.Version.Origin
+	return !e.coverage.BelowStable(entry.Version.Timestamp) && !e.coverage.Holds(origin, entry.Seq) && !e.snapshots.WillCover(origin, entry.Seq)
+}
+
+// BecameVisible tells the engine that the open step has made entry the current entry of its key.
+func (e *Engine) BecameVisible(entry *store.Entry) {
+	if e.applied.WaitCount() > 0 || !e.downloads.IsEmpty() {
+		e.applied.NoteVisible(entry)
+	}
+}
+
+// NeedsSnapshot reports whether the cluster has collected tombstones that this node has not seen. Such
+// a node must not serve reads until it has installed a snapshot.
+func (e *Engine) NeedsSnapshot() bool { return e.snapshots.Required() }
+
+// SnapshotProgress returns the progress of the snapshot that this node takes, or false if there is none.
+func (e *Engine) SnapshotProgress() (SnapshotProgress, bool) { return e.snapshots.Progress(e.now.Mono) }
+
+// IsStaged reports whether all chunks of a large value have been downloaded and synced.
+func (e *Engine) IsStaged(manifest *store.Manifest) bool {
+	return e.downloads.IsComplete(manifest.Upload)
+}
+
+// Downloading reports whether upload is being downloaded, in which case its chunks must stay staged.
+func (e *Engine) Downloading(upload store.Upload) bool { return e.downloads.Has(upload) }
+
+// UnusedUploads returns the uploads whose chunks have become garbage since the last call.
+func (e *Engine) UnusedUploads() []store.Upload { return e.downloads.TakeUnused() }
+
+// Offer asks the other nodes of this region to download a large value that is complete on this node.
+// Offered reports when they have finished.
+func (e *Engine) Offer(now clock.Reading, manifest *store.Manifest) { e.offers.Add(now, manifest) }
+
+// Offered reports whether the offer of upload has finished. Every other node of the region then has
+// the value, has disconnected, or has requested no chunk for Config.OfferPatience.
+func (e *Engine) Offered(upload store.Upload) bool { return e.offers.Finish(upload) }
+
+// WithdrawOffers cancels all offers.
+func (e *Engine) WithdrawOffers() { e.offers.Clear() }
+
+// Lease returns this node's lease as of the last TakeMessages. While the lease is valid, the node has
+// every write that its region acknowledged `region`. A non-member whose boot check is pending has no
+// lease, because it may have restarted on an old disk and would never be told so.
+func (e *Engine) Lease() lease.Lease {
+	if mode := e.mode(); mode.needsSnapshot || mode.joining && e.boots.Pending() {
+		return lease.Lease{}
+	}
+	return e.leases.Lease()
+}
+
+// Confirmed returns the last write of this node's current origin that is acknowledged `region`, as of
+// the last TakeMessages. All earlier writes of the origin are acknowledged too.
+func (e *Engine) Confirmed() store.Dot { return e.leases.Confirmed() }
+
+// SaveLeases returns the lease state if it has changed since the last call. The state must be durable
+// before TakeMessages is called. The caller owns the result.
+func (e *Engine) SaveLeases() ([]LeaseState, bool) { return e.leases.Save() }
+
+// Deferred tells the engine that a peer is refusing this node's connection for now, because another
+// process uses the same node ID. This node may be running on a copy of that process's disk and does
+// not know which writes it acknowledges, so this node grants no leases for a while.
+func (e *Engine) Deferred(now clock.Reading) { e.leases.Defer(now) }
+
+// AwaitAll makes the engine find out when all members have this node's write number seq; see HeldByAll.
+func (e *Engine) AwaitAll(seq uint64) { e.confirmations.AwaitAll(seq) }
+
+// HeldByAll returns the sequence number up to which all members are known to have the writes of this
+// node's current origin.
+func (e *Engine) HeldByAll() uint64 { return e.confirmations.HeldByAll(e.membership.Epoch().Members) }
+
+// ClocksCompared returns how many connected peers have reported their wall clocks.
+func (e *Engine) ClocksCompared() int { return e.clocks.Count() }
+
+// ClockSkew returns a lower bound on how far the median of the cluster's wall clocks is ahead of the
+// local clock. It is negative if the median is behind, and 0 if the difference is at most within.
+func (e *Engine) ClockSkew(now clock.Reading, within time.Duration) time.Duration {
+	return e.clocks.Skew(now, within)
+}
+
+// RejectClock records that a timestamp of the node id was rejected because it is ahead of the local
+// clock by more than twice the maximum skew. One of the two clocks must be wrong.
+func (e *Engine) RejectClock(now clock.Reading, id store.NodeID, ahead time.Duration) {
+	e.clocks.Reject(now, id, ahead)
+}
+
+// ClockRejections returns the nodes whose timestamps this node rejects, sorted by node ID. The caller
+// owns the result.
+func (e *Engine) ClockRejections() []ClockRejection { return e.clocks.Rejections() }
+
+// VerifyDisk checks the boot history of a peer's disk, and must be called before PeerUp. If it returns
+// an error, which wraps bootcheck.ErrOtherDisk, the connection must be refused. Otherwise the result
+// of SaveBoots must be durable before the connection is used.
+func (e *Engine) VerifyDisk(id store.NodeID, history bootcheck.History) error {
+	return e.boots.VerifyDisk(id, history)
+}
+
+// SaveBoots returns the last known boot of each member, and whether any has changed since the last call.
+func (e *Engine) SaveBoots() ([]bootcheck.KnownBoot, bool) { return e.boots.Save() }
+
+// Membership returns the state machine that decides which nodes are members.
+func (e *Engine) Membership() *membership.Membership { return e.membership }
+
+// Foreign returns the connected nodes that belong to another cluster with the same name, sorted by
+// node ID. The caller must not modify the result.
+func (e *Engine) Foreign() []Peer { return e.foreign.All() }
+
+// Forget calls membership.Membership.Forget. It first tells the membership which peers are connected,
+// because the membership otherwise checks that only when it has work to do.
+func (e *Engine) Forget(now clock.Reading, ids []store.NodeID, force bool) error {
+	for _, p := range e.peers.All() {
+		e.membership.ObservePeer(now.Mono, p.ID, p.epoch)
+	}
+	return e.membership.Forget(now.Mono, ids, force)
+}
+
+// HandedOver reports whether this node can leave without losing data. Two other members, or the only
+// other member, must have all of this node's writes and all that it has of disconnected or former
+// members. HandedOver asks the members that have not confirmed this for a status.
+func (e *Engine) HandedOver() bool {
+	e.followEpoch()
+	return e.confirmations.HandedOver(e.coverage.Vector(), len(e.progress.Members()))
+}
+
+// Left reports whether this node was removed at its own request and a majority of the remaining
+// members know the new epoch. Until then they may depend on this node to learn the decision, and they
+// can decide nothing else. Left asks the members that have not confirmed the epoch for a status.
+func (e *Engine) Left() bool {
+	return e.membership.Left() && e.confirmations.MajorityKnows(e.membership.Epoch())
+}
+
+// CheckRecovery calls membership.Membership.CheckRecovery with the connected peers. It also fails
+// while this node is installing a snapshot, and if a survivor has stopped, because the recovered
+// cluster would have to wait for its clocks to reach that survivor's timestamps.
+func (e *Engine) CheckRecovery(lost []store.NodeID) error {
+	if err := e.membership.CheckRecovery(lost, e.peers.IDs()); err != nil {
+		return err
+	}
+	if err := e.snapshots.CheckRecovery(); err != nil {
+		return err
+	}
+	return e.stops.CheckRecovery(e.mode(), e.membership.Epoch().Members)
+}
+
+// Recovering reports whether the cluster is being recovered and this node may still lack writes that a
+// survivor had.
+func (e *Engine) Recovering() bool {
+	return e.membership.Recovering() || e.membership.IsMember() && e.Resolved().Compare(e.membership.Epoch().Recovery.Timestamp) < 0
+}

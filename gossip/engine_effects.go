@@ -1,0 +1,244 @@
+package gossip
+
+import (
+	"slices"
+
+	"hearsay/clock"
+	"hearsay/store"
+)
+
+// This file has the changes that affect several parts. Each function tells those parts, in order.
+
+// removePeer forgets a peer whose connection is gone.
+func (e *Engine) removePeer(now clock.Reading, p *peer) {
+	e.peers.Remove(p)
+	e.connectionLost(now, p)
+	e.clocks.RemovePeer(p)
+	e.progress.RemovePeer(p)
+	e.out.Observe(PeerDown{Peer: p.Peer})
+}
+
+// connectionLost drops the state that belongs to one connection, and redirects the transfers that
+// were in flight on it.
+func (e *Engine) connectionLost(now clock.Reading, p *peer) {
+	e.statuses.RemovePeer(p)
+	e.confirmations.RemovePeer(p)
+	e.relays.RemovePeer(p)
+	e.windows.RemovePeer(p)
+	e.streams.RemovePeer(p)
+	e.credits.RemovePeer(p)
+	e.gaps.RemovePeer(now, p)
+	e.downloads.RemovePeer(now, p)
+}
+
+// enterCluster sorts out the peers when this node learns which cluster it belongs to. Peers of other
+// clusters become foreign, and the remaining non-members are sent the epoch.
+func (e *Engine) enterCluster(now clock.Reading) {
+	if changed := e.foreign.FollowCluster(); !changed {
+		return
+	}
+	for _, p := range slices.Clone(e.peers.All()) {
+		switch _, member := e.membership.Epoch().Member(p.ID); {
+		case member:
+		case e.foreign.IsForeign(p.ID):
+			e.removePeer(now, p)
+			e.foreign.Add(p.Peer)
+		default:
+			e.membership.AnnounceEpoch(p.ID)
+		}
+	}
+}
+
+// followEpoch moves the parts to the membership's epoch if that has changed. It is called before any
+// work that depends on the set of members.
+func (e *Engine) followEpoch() {
+	epoch := e.membership.Epoch()
+	if epoch.Number == e.progress.EpochNumber() {
+		return
+	}
+	e.progress.SetEpoch(epoch)
+	e.downloads.Wake()
+	e.peers.SetMemberIndexes(e.progress.Index)
+	if len(epoch.Removed) > 0 {
+		e.applyCutoffs()
+	}
+	e.boots.SetEpoch(epoch)
+	e.out.Observe(EpochAdopted{Number: epoch.Number, Members: len(epoch.Members)})
+}
+
+// applyCutoffs clamps each peer's version vector to the new epoch's cutoffs, and pulls the surviving
+// writes of removed members that are missing here.
+func (e *Engine) applyCutoffs() {
+	e.peers.ClampVectors(e.cutoffs.Clamp)
+	e.applied.ForgetOrigins(e.cutoffs.Limits) // coverRemoved advances these origins instead
+	e.gaps.RemoveOrigins(e.cutoffs.Limits)
+	for _, removed := range e.membership.Epoch().Removed {
+		for _, seqs := range removed.Ranges {
+			if most := e.peers.MaxApplied(seqs.Origin); !e.coverage.Holds(seqs.Origin, most) {
+				e.gaps.NoteLost(e.now, seqs.Origin, most)
+			}
+		}
+	}
+	if e.downloads.HasRejectedEntry() {
+		e.discardIncomplete()
+	}
+}
+
+// coverRemoved advances the version vector of removed members across their discarded writes. Each
+// call does a bounded amount of work.
+func (e *Engine) coverRemoved() error {
+	if e.progress.CutoffsReached() || e.snapshots.Required() {
+		return nil
+	}
+	e.removeOrigins() // an origin may already have been stable when its node was removed
+	reached := true
+	for _, removed := range e.membership.Epoch().Removed {
+		for _, seqs := range removed.Ranges {
+			if e.coverage.Holds(seqs.Origin, seqs.Through) {
+				continue
+			}
+			reached = false
+			through, err := e.cutoffs.FillLog(seqs)
+			if err != nil {
+				return err
+			}
+			if through > 0 {
+				e.markApplied(seqs.Origin, through)
+			}
+		}
+	}
+	e.progress.SetCutoffsReached(reached)
+	return nil
+}
+
+// markApplied records that every row of origin up to through is applied, and advances the version
+// vector.
+func (e *Engine) markApplied(origin store.Origin, through uint64) {
+	e.followEpoch() // first, because a new epoch forgets rows that were applied before it
+	e.applied.Mark(origin, through)
+	e.advanceVector(origin)
+}
+
+// advanceVector advances the version vector of origin as far as the applied rows allow. The vector is
+// frozen if this node has reported it in a ballot that removes the origin's node.
+func (e *Engine) advanceVector(origin store.Origin) {
+	e.followEpoch() // a new epoch may discard applied rows
+	if e.membership.RejectsWrites(origin.Node) {
+		return
+	}
+	if old, seq := e.applied.AdvanceVector(origin); seq > old {
+		e.vectorMoved(origin, old, seq)
+	}
+}
+
+// vectorMoved tells the parts that the version vector of origin has advanced from old to seq.
+func (e *Engine) vectorMoved(origin store.Origin, old, seq uint64) {
+	e.statuses.NoteVectorMoved(origin, old, seq)
+	e.progress.NoteVectorMoved()
+	e.gc.CountRows(origin, old, seq)
+	// If this node is in the lease group of the writer's region, the write may be waiting for it.
+	if p := e.peers.Get(origin.Node); p != nil && e.leases.InGroup(p.Region) {
+		e.statuses.Acknowledge(p, store.Dot{Origin: origin, Seq: seq})
+	}
+}
+
+// settleVisible releases the rows and ends the downloads that were waiting for entries which have
+// since become visible.
+func (e *Engine) settleVisible() {
+	for entry := e.applied.NextVisible(); entry != nil; entry = e.applied.NextVisible() {
+		for _, origin := range e.applied.EndWaitsFor(entry) {
+			e.advanceVector(origin)
+		}
+		e.downloads.EndSuperseded(entry)
+	}
+}
+
+// discardIncomplete drops the entries that are waiting for large values. A row cannot be sent without
+// its entry, so the rows beyond the version vector are dropped too and pulled again, and a snapshot in
+// progress restarts.
+func (e *Engine) discardIncomplete() {
+	e.downloads.DiscardEntries()
+	e.snapshots.Restart()
+	for _, dot := range e.applied.Reset() {
+		e.forwarder.RemoveOrigin(dot.Origin)
+		e.streams.RemoveOrigin(dot.Origin)
+		if most := e.peers.MaxApplied(dot.Origin); most > e.applied.Through(dot.Origin) {
+			e.gaps.NoteLost(e.now, dot.Origin, most)
+		}
+	}
+}
+
+// adoptStable adopts a stable timestamp that another node has computed.
+func (e *Engine) adoptStable(stable clock.Timestamp) {
+	e.progress.SetStable(stable)
+	e.stableRaised()
+}
+
+// stableRaised tells the parts that the stable timestamp has advanced.
+func (e *Engine) stableRaised() {
+	e.statuses.NoteStableRaised()
+	e.progress.NoteVectorMoved() // an origin that is removed counts as complete
+	e.removeOrigins()
+	e.out.Observe(StableAdvanced{Stable: e.progress.Stable()})
+	e.progress.Save(e.mode())
+}
+
+// removeOrigins forgets the origins that have ended and that every member has in full.
+func (e *Engine) removeOrigins() {
+	for _, dot := range e.gc.RemovableOrigins(e.membership.Epoch()) {
+		e.gc.RemoveOrigin(dot)
+		e.statuses.RemoveOrigin(dot)
+		e.applied.RemoveOrigin(dot.Origin)
+		e.gaps.RemoveOrigin(dot.Origin)
+		e.forwarder.RemoveOrigin(dot.Origin)
+		e.streams.RemoveOrigin(dot.Origin)
+		e.out.Observe(OriginRemoved{Origin: dot.Origin})
+	}
+}
+
+// requireSnapshot enters the needsSnapshot mode, in which this node exchanges no entries until it has
+// installed a snapshot.
+func (e *Engine) requireSnapshot() {
+	e.snapshots.Require(e.now.Mono)
+	e.discardIncomplete()
+	e.gaps.Clear()
+	e.forwarder.Clear()
+	e.streams.CloseLogStreams()
+	e.progress.DropVotes()
+	e.out.Observe(SnapshotNeeded{Required: true})
+	e.progress.Save(e.mode())
+}
+
+// installSnapshot adopts the donor's version vector and timestamps, after all pages have been merged.
+func (e *Engine) installSnapshot(now clock.Reading) {
+	for _, dot := range e.snapshots.Vector() {
+		if dot.Origin == e.own.Origin() || e.coverage.OriginRemoved(dot.Origin) {
+			continue
+		}
+		if e.snapshots.Required() || !e.coverage.Holds(dot.Origin, dot.Seq) {
+			// The log lacks some of these rows, or they refer to keys that the snapshot has cleared.
+			e.gc.Trim(dot.Origin, dot.Seq)
+		}
+		e.applied.EndWaits(dot.Origin, dot.Seq)
+		e.markApplied(dot.Origin, e.applied.Join(dot.Origin, dot.Seq))
+	}
+	resolved, stable := e.snapshots.Timestamps()
+	e.progress.Install(resolved)
+	e.out.Observe(e.snapshots.InstalledEvent(now))
+	if stable.Compare(e.progress.Stable()) > 0 {
+		e.adoptStable(stable)
+	}
+	e.endSnapshot(now)
+	e.progress.Save(e.mode())
+}
+
+// endSnapshot returns to replication by logs, and looks for the rows that are still missing.
+func (e *Engine) endSnapshot(now clock.Reading) {
+	e.snapshots.End()
+	for _, p := range e.peers.All() {
+		p.ForgetTruncated() // otherwise p would never be asked for the remaining rows
+		for _, dot := range p.held.vector {
+			e.gaps.NotePeerHas(now, p, dot)
+		}
+	}
+}

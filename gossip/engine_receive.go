@@ -1,0 +1,229 @@
+package gossip
+
+import (
+	"slices"
+
+	"hearsay/clock"
+	"hearsay/gossip/lease"
+	"hearsay/gossip/membership"
+	"hearsay/store"
+)
+
+// This file routes the messages that concern several parts.
+
+// receiveLogBatch applies a batch of writes, unless this node must reject it or already has it.
+func (e *Engine) receiveLogBatch(now clock.Reading, from store.NodeID, batch *LogBatch) {
+	mode := e.mode()
+	if mode.readOnly {
+		return
+	}
+	if reason := e.cutoffs.RejectReason(batch); reason != "" {
+		e.out.Observe(MessageRefused{From: from, Why: reason})
+		return
+	}
+	if mode.needsSnapshot {
+		return // the rows are pulled after the snapshot
+	}
+	applied := e.applied.Through(batch.Origin)
+	if p := e.peers.Get(from); p != nil && batch.Kind != OutOfOrderBatch {
+		if !e.peers.NoteApplied(p, store.Dot{Origin: batch.Origin, Seq: batch.Through()}) {
+			e.out.Observe(MessageRefused{From: from, Why: "log batch of one origin more than the bound"})
+			return
+		}
+		e.batchArrived(now, p, batch, applied)
+	}
+	switch {
+	case batch.Origin == e.own.Origin() && batch.Through() > applied:
+		e.out.Observe(MessageRefused{From: from, Why: "log batch of this node's own stream past its last write"})
+	case e.coverage.OriginRemoved(batch.Origin):
+		e.out.Observe(LateStreamDropped{From: from, Origin: batch.Origin})
+	case batch.Through() <= applied:
+		e.out.Observe(BatchRepeated{From: from, Origin: batch.Origin})
+	case !e.downloads.HasRoomFor(batch.Entries):
+		if e.downloads.Stalled(now) {
+			e.discardIncomplete() // the batch may contain the writes that superseded the stalled values
+		}
+		e.gaps.Pause(now, batch, downloadsFullPause, false)
+	case batch.From > applied && e.coverage.RowsBelowStable(batch) > 0:
+		// These rows would have to be trimmed, which is impossible above a gap. Pull them in order.
+		e.gaps.NoteLost(now, batch.Origin, batch.From)
+	default:
+		e.applyLogBatch(now, from, batch, applied)
+	}
+}
+
+// batchArrived does the accounting for a batch from p, whether or not the batch will be applied. This
+// node has applied the origin's rows up to applied.
+func (e *Engine) batchArrived(now clock.Reading, p *peer, batch *LogBatch, applied uint64) {
+	e.statuses.NoteBatch(p, batch)
+	if batch.Kind == PulledBatch {
+		e.credits.Renew(now, p, batch.Size())
+	}
+	e.gaps.NoteBatch(now, p, batch, batch.From <= applied)
+	e.forwarder.NoteBatch(p, batch, applied)
+}
+
+// applyLogBatch merges a batch into the replica. A batch above a gap is merged too, but the version
+// vector does not cover it until the gap is filled.
+func (e *Engine) applyLogBatch(now clock.Reading, from store.NodeID, batch *LogBatch, applied uint64) {
+	origin := batch.Origin
+	via := Via{From: from, Path: pathOf(from, origin, e.gaps.Source(origin)), OutOfOrder: batch.From > applied}
+	result := e.applier.Apply(now, batch, via)
+	e.gc.TrimBelowStable(batch)
+	e.applied.AwaitValues(batch, result)
+	for i, entry := range batch.Entries {
+		if result.Incomplete[i] {
+			e.downloads.Start(now, entry, via)
+		}
+	}
+	if result.Through > batch.From {
+		e.out.Observe(BatchApplied{From: from, Origin: origin, Rows: int(result.Through - batch.From), OutOfOrder: via.OutOfOrder})
+	}
+	if result.Pause > 0 {
+		e.out.Observe(OriginPaused{Origin: origin, For: result.Pause})
+		next := batch.Entries[batch.Rows[result.Through-batch.From].Entry]
+		e.gaps.Pause(now, batch, result.Pause, e.clock.IsTooFarAhead(next.Version.Timestamp))
+	}
+	if via.OutOfOrder {
+		e.applied.AddOutOfOrder(origin, span{from: batch.From, through: result.Through})
+		if result.Through == batch.Through() {
+			e.forwarder.SendOutOfOrder(e.now.Mono, from, batch)
+		}
+		e.out.Observe(GapFound{Origin: origin, Applied: applied, From: batch.From})
+		e.gaps.NoteRowsBefore(now, batch)
+		return
+	}
+	if result.Pause == 0 {
+		e.gaps.Postpone(now, origin)
+	}
+	e.markApplied(origin, e.applied.Join(origin, result.Through))
+}
+
+// receiveLogTruncated starts a snapshot, because p has trimmed rows that this node asked for. The
+// node keeps asking other peers in the meantime, because their logs may reach further back.
+func (e *Engine) receiveLogTruncated(now clock.Reading, p *peer, m *LogTruncated) {
+	if e.mode().needsSnapshot {
+		return
+	}
+	for _, dot := range m.Vector {
+		if e.gaps.Has(dot.Origin) && dot.Seq > e.applied.Through(dot.Origin) {
+			p.NoteTruncated(dot)
+			e.snapshots.Begin(now, dot)
+			e.gaps.CancelPull(now, dot.Origin, p.ID)
+		}
+	}
+}
+
+// receiveStatus processes a peer's report of its writes and its progress.
+func (e *Engine) receiveStatus(now clock.Reading, p *peer, status *Status) error {
+	status = e.clocks.WithoutFutureClaims(status)
+	if err := e.boots.CheckClosed(p, status); err != nil {
+		return err
+	}
+	e.clocks.Record(now, p.ID, status.Wall)
+	if status.Facts.Epoch < e.progress.EpochNumber() || e.mode().joining {
+		e.membership.ObservePeer(now.Mono, p.ID, status.Facts.Epoch)
+	}
+	e.receiveFacts(now, p, status)
+	if !e.receiveVectors(now, p, status) {
+		e.out.Observe(MessageRefused{From: p.ID, Why: "status names more origins than the bound"})
+		return nil
+	}
+	measured := e.relays.NoteConfirmed(now, p, status.isAnswer())
+	e.statuses.Receive(now, p, status, measured)
+	if !status.isAnswer() {
+		e.receiveReport(now, p, status)
+	}
+	return nil
+}
+
+// receiveFacts processes what p says about itself and the cluster. This node adopts p's stable
+// timestamp once it knows the epoch for which that timestamp was computed.
+func (e *Engine) receiveFacts(now clock.Reading, p *peer, status *Status) {
+	e.followEpoch()
+	facts := status.Facts
+	justStopped, justInstalled := facts.Stopped && !p.stopped, p.needsSnapshot && !facts.NeedsSnapshot
+	e.peers.NoteFacts(p, facts)
+	if justStopped && e.snapshots.IsDonor(p.ID) {
+		e.discardIncomplete() // the donor's writes with timestamps from the future will be discarded
+	}
+	e.progress.NoteStatus(p, status)
+	switch stable := p.held.stable; {
+	case facts.Epoch > e.membership.Epoch().Number || stable.Compare(e.progress.Stable()) <= 0 || e.snapshots.Required():
+	case e.progress.Resolved().Compare(stable) >= 0:
+		e.adoptStable(stable)
+	case e.gc.Enabled():
+		e.requireSnapshot()
+	}
+	if justInstalled { // p can serve its rows again
+		for _, dot := range slices.Concat(p.held.vector, p.held.applied) {
+			e.gaps.NotePeerHas(now, p, dot)
+		}
+	}
+}
+
+// receiveVectors records which writes p has. It reports false if p names too many origins.
+func (e *Engine) receiveVectors(now clock.Reading, p *peer, status *Status) bool {
+	for _, dot := range e.cutoffs.Clamp(status.Vector) {
+		if !e.peers.NoteHeld(p, dot) {
+			return false
+		}
+		e.gaps.NotePeerHas(now, p, dot)
+	}
+	for _, dot := range e.cutoffs.Clamp(status.Applied) {
+		if !e.peers.NoteApplied(p, dot) {
+			return false
+		}
+		e.gaps.NotePeerHas(now, p, dot)
+	}
+	if _, acks := status.Vector.Find(e.own.Origin()); acks || status.Tag != (lease.Tag{}) {
+		e.leases.RecordAck(now, p, status.Tag)
+	}
+	if e.gc.Enabled() {
+		p.PruneRemovedOrigins(e.membership.Epoch())
+	}
+	return true
+}
+
+// receiveReport merges p's progress report if the hash in the status shows that this node knows p's
+// whole version vector. If not, an earlier status was lost, and this node asks for a full one.
+func (e *Engine) receiveReport(now clock.Reading, p *peer, status *Status) {
+	if !p.MatchesHash(status.Hash) {
+		e.statuses.RequestFullNow(now, p)
+		return
+	}
+	// In an epoch that is unknown here, p may have removed this node and its origins.
+	knownEpoch := status.Facts.Epoch <= e.progress.EpochNumber()
+	p.NoteVectorKnown(now, knownEpoch, status.AckedThrough(len(e.progress.Members())))
+	e.boots.Confirm(p, status)
+	if knownEpoch && !e.snapshots.Required() {
+		var missing store.VersionVector
+		if status.Hash != e.statuses.Hash() {
+			missing = e.coverage.Missing(p.held.vector)
+		}
+		e.progress.MergeReport(p, status, missing)
+	}
+	if !e.clocks.Knows(p.ID) {
+		// The first status, which carries the clock, was lost: p's side of the connection may have been
+		// up before this one.
+		e.statuses.RequestFullNow(now, p)
+	}
+}
+
+// receiveMembership passes m to the membership. From a node of another cluster, only the announcement
+// of an epoch is accepted.
+func (e *Engine) receiveMembership(now clock.Reading, from store.NodeID, m *MembershipMessage) {
+	if m.Step == membership.Decided {
+		if err := e.boots.NoteCluster(from, m.Value.Cluster); err != nil {
+			e.out.Observe(MessageRefused{From: from, Why: err.Error()})
+			return
+		}
+	}
+	if m.Step == membership.Decided || !e.foreign.IsForeign(from) {
+		e.membership.Receive(now.Mono, from, &m.Message)
+	}
+	if p := e.peers.Get(from); p != nil && e.foreign.IsForeign(from) {
+		e.removePeer(now, p)
+		e.foreign.Add(p.Peer)
+	}
+}

@@ -1,0 +1,272 @@
+package gossip
+
+import (
+	"time"
+
+	"hearsay/clock"
+	"hearsay/gossip/membership"
+	"hearsay/store"
+)
+
+// This file has the calls that make up a step, in the order in which the owner makes them: first the
+// inputs, then Tick, and after the commit TakeMessages.
+
+// PeerUp tells the engine that there is a connection to a peer. A second call for the same peer means
+// that the connection broke and was reestablished, so the messages that were in flight are lost.
+func (e *Engine) PeerUp(now clock.Reading, info Peer) {
+	if e.foreign.IsForeign(info.ID) {
+		e.foreign.Add(info)
+		return
+	}
+	if _, member := e.membership.Epoch().Member(info.ID); !member {
+		e.membership.AnnounceEpoch(info.ID)
+	}
+	if old := e.peers.Get(info.ID); old != nil {
+		e.peers.Retire(old)
+		e.connectionLost(now, old)
+	}
+	p := e.peers.Add(info, e.progress.Index(info.ID))
+	e.relays.AddPeer(p)
+	e.confirmations.Recheck()
+	e.downloads.Wake()
+	e.out.Observe(PeerUp{Peer: info})
+}
+
+// PeerDown tells the engine that the connection to a peer is gone.
+func (e *Engine) PeerDown(now clock.Reading, id store.NodeID) {
+	if p := e.peers.Get(id); p != nil {
+		e.removePeer(now, p)
+	} else {
+		e.foreign.Remove(id)
+	}
+}
+
+// Wrote tells the engine that this node has made write number seq of origin. The replica's version
+// vector must already cover the write.
+func (e *Engine) Wrote(now clock.Reading, origin store.Origin, seq uint64) {
+	if newOrigin := e.own.Record(origin, seq); newOrigin {
+		e.relays.BeginOrigin(seq - 1)
+		e.confirmations.BeginOrigin()
+	}
+	e.confirmations.Recheck()
+	e.leases.RecordWrite(now)
+	e.vectorMoved(origin, seq-1, seq)
+}
+
+// Receive processes a message from another node. The message must be well formed, which package wire
+// guarantees, but its content is not trusted. The error is a store failure or bootcheck.ErrOtherDisk.
+func (e *Engine) Receive(now clock.Reading, from store.NodeID, m Message) error {
+	if !e.boots.MayHandle(from, m) {
+		return nil
+	}
+	if m, ok := m.(*MembershipMessage); ok {
+		// If a stopped node started a ballot for a leaving member, the ballot would fail and delay the
+		// stopped node's own removal.
+		if m.Step != membership.LeaveRequest || !e.stopped {
+			e.receiveMembership(now, from, m)
+		}
+		return nil
+	}
+	if e.foreign.IsForeign(from) {
+		return nil
+	}
+	switch m := m.(type) {
+	case *LeaseMessage:
+		e.leases.Receive(now, e.mode(), from, m)
+		return nil
+	case *LogBatch:
+		e.receiveLogBatch(now, from, m)
+		return nil
+	}
+	p := e.peers.Get(from)
+	if p == nil {
+		e.out.Observe(MessageBeforeStream{From: from})
+		return nil
+	}
+	switch m := m.(type) {
+	case *Status:
+		return e.receiveStatus(now, p, m)
+	case *Pull:
+		e.streams.ReceivePull(e.mode(), p, m)
+	case *SnapshotRequest:
+		e.streams.ReceiveSnapshotRequest(e.mode(), p, m)
+	case *SnapshotPage:
+		if tooFarBehind := e.snapshots.ReceivePage(now, e.facts(), p, m); tooFarBehind {
+			e.requireSnapshot()
+		}
+	case *LogTruncated:
+		e.receiveLogTruncated(now, p, m)
+	case *Repair:
+		if e.canCompare() {
+			return e.repairs.Receive(now, e.facts(), p, m)
+		}
+	case *Fetch:
+		e.offers.ReceiveFetch(e.now.Mono, p, m)
+	case *Chunk:
+		e.downloads.ReceiveChunk(now, p, m)
+	case *Offer:
+		e.downloads.ReceiveOffer(now, e.mode(), p, m)
+	case *Has:
+		e.downloads.ReceiveHas(now, p, m)
+		e.offers.ReceiveHas(p, m)
+	}
+	return nil
+}
+
+// Tick does the work that is due at now. Calling it early or twice is harmless. It must follow the
+// other inputs of the step, because the resolved timestamp depends on the rows that they delivered.
+// The error is a store failure.
+func (e *Engine) Tick(now clock.Reading) error {
+	e.now = clock.Reading{Mono: now.Mono, Wall: max(now.Wall, 0)}
+	e.enterCluster(now)
+	if now.Mono >= e.repairs.NextTick() {
+		if err := e.repairs.Tick(now, e.facts(), e.canCompare()); err != nil {
+			return err
+		}
+	}
+	e.settleVisible()
+	e.downloads.Tick(now, e.mode())
+	e.offers.Tick(now)
+	e.settleVisible()
+
+	// Periodic work is done once per round of statuses.
+	newRound := e.statuses.Tick(now)
+	if newRound {
+		e.foreign.Remind(e.statuses.Round())
+		for _, dot := range e.applied.PastVector().Clone() {
+			e.advanceVector(dot.Origin) // it may have been frozen during the removal of a member
+		}
+		if err := e.coverRemoved(); err != nil {
+			return err
+		}
+		e.closeTimestamp()
+	}
+	e.gaps.Tick(now, e.mode())
+	e.tickSnapshot(now)
+	e.relays.Tick(now)
+	if newRound {
+		for _, p := range e.statuses.SilentRelays(now) {
+			e.relays.GiveUp(p)
+		}
+		e.clocks.ExpireRejections(now)
+	}
+	e.membership.Tick(now.Mono, e.peers.IDs)
+	if reconfigured := e.leases.Tick(now, e.mode()); reconfigured {
+		e.confirmations.Recheck()
+	}
+
+	e.followEpoch()
+	if newRound {
+		e.vouchForRegion(now)
+	}
+	e.progress.AdvanceResolved(e.mode(), e.coverage)
+	if newRound && e.progress.AdvanceStable(now, e.mode()) {
+		e.stableRaised()
+	}
+	if err := e.gc.Tick(); err != nil {
+		return err
+	}
+	e.progress.Save(e.mode())
+	return nil
+}
+
+// tickSnapshot advances the snapshot that this node takes, if there is one.
+func (e *Engine) tickSnapshot(now clock.Reading) {
+	switch e.snapshots.Tick(now, e.mode()) {
+	case snapshotNeedsDonor:
+		e.followEpoch() // only members can be donors
+		e.snapshots.ChooseDonor(now)
+	case snapshotStalled:
+		e.discardIncomplete()
+	case snapshotLoaded:
+		e.installSnapshot(now)
+	case snapshotUnnecessary:
+		e.endSnapshot(now)
+	}
+}
+
+// closeTimestamp closes a new timestamp if this node is allowed to. The writes of this step are below
+// that timestamp, and all later writes are above it.
+func (e *Engine) closeTimestamp() {
+	e.followEpoch()
+	if e.mode().joining {
+		return
+	}
+	// A stopped member also runs the boot check, because it cannot vote until the check has passed.
+	unconfirmed := e.boots.Unconfirmed()
+	for _, id := range unconfirmed {
+		if p := e.peers.Get(id); p != nil {
+			e.statuses.RequestFull(p)
+		}
+	}
+	if !e.stopped {
+		e.progress.CloseNext(e.clock, len(unconfirmed) == 0)
+	}
+}
+
+// vouchForRegion reports progress on behalf of the silent members of this region, if this node has
+// the region's lease. After a restart the disk could be an old copy that lacks acknowledged writes,
+// so a majority must have accepted the disk first.
+func (e *Engine) vouchForRegion(now clock.Reading) {
+	if e.Lease().Valid(now) && e.boots.AcceptedByMajority(len(e.progress.Members())) {
+		e.progress.Vouch(e.self.Region)
+	}
+}
+
+// canCompare reports whether the replica should be identical to any other replica that has the same
+// epoch and stable timestamp. That is only the case once garbage collection has finished.
+func (e *Engine) canCompare() bool { return e.mode().comparesReplicas() && !e.gc.HasWork() }
+
+// NextTick returns the Reading.Mono at which Tick next has work to do.
+func (e *Engine) NextTick() time.Duration {
+	if e.streams.HasBacklog() || e.gc.HasWork() {
+		return 0
+	}
+	mode := e.mode()
+	return min(e.statuses.NextTick(), e.repairs.NextTick(), e.membership.NextTick(), e.relays.NextTick(mode),
+		e.downloads.NextTick(), e.offers.NextTick(), e.gaps.NextTick(mode), e.leases.NextTick(mode), e.snapshots.NextTick(mode))
+}
+
+// HasUrgent reports whether a peer is waiting for a message that the next TakeMessages would return.
+func (e *Engine) HasUrgent() bool { return e.statuses.HasQueued() || e.streams.HasBacklog() }
+
+// TakeMessages returns the messages to send. It reads committed data and its messages promise
+// durability, so the owner must commit and sync the step first, and must not call it in a step that
+// is not synced. The error is a store failure.
+func (e *Engine) TakeMessages() ([]Envelope, error) {
+	mode, facts := e.mode(), e.facts()
+	e.sendMembership()
+	for _, region := range e.leases.Send(e.coverage) {
+		e.statuses.AnnounceLeaseTag(region)
+	}
+	// Log batches go before statuses. Otherwise a peer would learn of the rows first and pull them.
+	if mode.servesEntries() {
+		if err := e.relays.SendOwnWrites(e.now.Mono); err != nil {
+			return nil, err
+		}
+		if err := e.forwarder.Send(e.now.Mono); err != nil {
+			return nil, err
+		}
+	}
+	if e.statuses.RoundDue() {
+		e.confirmations.RequestMissing(e.leases.Tiebreaker())
+	}
+	e.statuses.Send(e.now, facts)
+	if err := e.streams.Send(mode, facts); err != nil {
+		return nil, err
+	}
+	return e.out.Take(), nil
+}
+
+// sendMembership queues the membership's messages ahead of all others, because the receiver may need
+// a new epoch to understand the rest.
+func (e *Engine) sendMembership() {
+	var envelopes []Envelope
+	for _, env := range e.membership.TakeMessages() {
+		m := &MembershipMessage{env.Message}
+		for _, to := range env.To {
+			envelopes = append(envelopes, Envelope{To: to, Message: m})
+		}
+	}
+	e.out.SendFirst(envelopes)
+}

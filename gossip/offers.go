@@ -1,0 +1,56 @@
+package gossip
+
+import (
+	"time"
+
+	"hearsay/clock"
+	"hearsay/gossip/internal/largevalue"
+	"hearsay/store"
+)
+
+// offers is the sending side of large values. It offers a value to the other nodes of the region before
+// the value is written, and it serves the chunks that peers fetch.
+type offers struct {
+	cfg   *Config
+	out   *outbox
+	peers *peerSet
+
+	open largevalue.Offers
+}
+
+// Add implements Engine.Offer.
+func (o *offers) Add(now clock.Reading, manifest *store.Manifest) {
+	var ids []store.NodeID
+	for _, p := range o.peers.Local() {
+		ids = append(ids, p.ID)
+	}
+	o.open.Add(now.Mono, manifest, ids)
+}
+
+// Finish implements Engine.Offered.
+func (o *offers) Finish(upload store.Upload) bool { return o.open.Finish(upload) }
+
+// Clear cancels all offers.
+func (o *offers) Clear() { o.open.Clear() }
+
+// Tick sends or repeats the offers that are due.
+func (o *offers) Tick(now clock.Reading) {
+	connected := func(id store.NodeID) bool { return o.peers.Get(id) != nil }
+	for _, due := range o.open.Tick(now.Mono, o.cfg.OfferPatience, o.cfg.StatusInterval, connected) {
+		o.out.Send(due.To, &Offer{Manifest: due.Manifest})
+	}
+}
+
+// NextTick returns when Tick next has work to do.
+func (o *offers) NextTick() time.Duration { return o.open.NextTick(never) }
+
+// ReceiveHas records that p has finished downloading a value.
+func (o *offers) ReceiveHas(p *peer, has *Has) { o.open.Holds(p.ID, has.Upload) }
+
+// ReceiveFetch sends the chunks that p asks for. The node's driver fills in their data.
+func (o *offers) ReceiveFetch(now time.Duration, p *peer, fetch *Fetch) {
+	for _, piece := range fetch.Pieces {
+		o.out.Send(p.ID, &Chunk{Piece: piece})
+		o.open.Fetches(now, p.ID, piece.Upload)
+	}
+}

@@ -1,0 +1,29 @@
+package gossip
+
+import (
+	"slices"
+
+	"hearsay/store"
+)
+
+// An outbox takes the output of the parts. It queues messages until the end of the step, and passes
+// events to the observer immediately.
+type outbox struct {
+	Observer
+	queue []Envelope
+}
+
+// Send queues m for the node to.
+func (o *outbox) Send(to store.NodeID, m Message) {
+	o.queue = append(o.queue, Envelope{To: to, Message: m})
+}
+
+// SendFirst queues envelopes ahead of all other messages.
+func (o *outbox) SendFirst(envelopes []Envelope) { o.queue = slices.Insert(o.queue, 0, envelopes...) }
+
+// Take returns the queued messages and empties the queue.
+func (o *outbox) Take() []Envelope {
+	queue := o.queue
+	o.queue = nil
+	return queue
+}

@@ -1,0 +1,239 @@
+package gossip
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"hearsay/store"
+)
+
+// A peerSet is the set of connected peers, indexed by node ID and by region.
+type peerSet struct {
+	self Peer
+	cfg  *Config
+	rand Rand
+
+	all        []*peer // sorted by ID
+	byID       map[store.NodeID]*peer
+	regions    []*region // sorted by name
+	generation uint64    // see Generation
+}
+
+// A region lists the connected peers of one region. It exists only while it has at least one.
+type region struct {
+	name    string
+	ringPos uint64  // its position on the ring of regions; see chooseNeighbors
+	peers   []*peer // sorted by rank, so that this node's preferred relay is first
+}
+
+func newPeerSet(self Peer, cfg *Config, rand Rand) *peerSet {
+	return &peerSet{self: self, cfg: cfg, rand: rand, byID: map[store.NodeID]*peer{}}
+}
+
+// Get returns the peer with the given ID, or nil if it is not connected.
+func (s *peerSet) Get(id store.NodeID) *peer { return s.byID[id] }
+
+// All returns the peers, sorted by ID. The caller must not modify the slice.
+func (s *peerSet) All() []*peer { return s.all }
+
+// IDs returns the IDs of the peers, sorted.
+func (s *peerSet) IDs() []store.NodeID {
+	ids := make([]store.NodeID, len(s.all))
+	for i, p := range s.all {
+		ids[i] = p.ID
+	}
+	return ids
+}
+
+// Regions returns the regions that have peers, sorted by name. The caller must not modify the slice.
+func (s *peerSet) Regions() []*region { return s.regions }
+
+// InRegion returns the peers of a region, sorted by rank. The caller must not modify the slice.
+func (s *peerSet) InRegion(name string) []*peer {
+	if i, found := s.findRegion(name); found {
+		return s.regions[i].peers
+	}
+	return nil
+}
+
+// Local returns the peers of this node's region.
+func (s *peerSet) Local() []*peer { return s.InRegion(s.self.Region) }
+
+// Generation returns a counter that increases when a peer connects or disconnects, or when a change
+// may affect whether it can relay.
+func (s *peerSet) Generation() uint64 { return s.generation }
+
+// Add adds a peer. If a retired peer has the same ID, the new one replaces it and inherits its
+// round-trip time.
+func (s *peerSet) Add(info Peer, memberIndex int) *peer {
+	p := &peer{
+		Peer: info, far: info.Region != s.self.Region, memberIndex: memberIndex, held: holdings{hash: HashVector(nil)},
+		ringPos: ringPosition(string(info.ID)), rank: relayRank(s.self.ID, info.ID),
+	}
+	if i, found := s.find(p.ID); found {
+		p.rtt = s.all[i].rtt
+		s.all[i] = p
+	} else {
+		s.all = slices.Insert(s.all, i, p)
+	}
+	s.byID[p.ID] = p
+
+	i, found := s.findRegion(p.Region)
+	if !found {
+		s.regions = slices.Insert(s.regions, i, &region{name: p.Region, ringPos: ringPosition(p.Region)})
+	}
+	r := s.regions[i]
+	i, _ = slices.BinarySearchFunc(r.peers, p, func(q, p *peer) int { return cmp.Compare(p.rank, q.rank) })
+	r.peers = slices.Insert(r.peers, i, p)
+	s.generation++
+	return p
+}
+
+// Retire takes a peer that has reconnected out of its region. Get returns it until Add replaces it.
+func (s *peerSet) Retire(p *peer) {
+	i, _ := s.findRegion(p.Region)
+	r := s.regions[i]
+	if r.peers = withoutPeer(r.peers, p); len(r.peers) == 0 {
+		s.regions = slices.Delete(s.regions, i, i+1)
+	}
+	s.generation++
+}
+
+// Remove removes a peer that has disconnected.
+func (s *peerSet) Remove(p *peer) {
+	s.Retire(p)
+	s.all = withoutPeer(s.all, p)
+	delete(s.byID, p.ID)
+}
+
+func withoutPeer(peers []*peer, p *peer) []*peer {
+	return slices.DeleteFunc(peers, func(q *peer) bool { return q == p })
+}
+
+func (s *peerSet) find(id store.NodeID) (int, bool) {
+	return slices.BinarySearchFunc(s.all, id, func(p *peer, id store.NodeID) int { return cmp.Compare(p.ID, id) })
+}
+
+func (s *peerSet) findRegion(name string) (int, bool) {
+	return slices.BinarySearchFunc(s.regions, name, func(r *region, name string) int { return cmp.Compare(r.name, name) })
+}
+
+// SetMemberIndexes updates each peer's index after a change of epoch.
+func (s *peerSet) SetMemberIndexes(indexOf func(store.NodeID) int) {
+	for _, p := range s.all {
+		p.memberIndex = indexOf(p.ID)
+	}
+}
+
+// SetLate marks p as a relay that has timed out, or clears the mark.
+func (s *peerSet) SetLate(p *peer, late bool) {
+	p.late = late
+	s.generation++
+}
+
+// NoteFacts records the epoch, the stable timestamp and the mode that p has reported.
+func (s *peerSet) NoteFacts(p *peer, facts Facts) {
+	p.epoch, p.stopped = max(p.epoch, facts.Epoch), facts.Stopped
+	if facts.Stable.Compare(p.held.stable) > 0 {
+		p.held.stable, p.held.prunable = facts.Stable, true
+	}
+	if p.needsSnapshot != facts.NeedsSnapshot {
+		p.needsSnapshot = facts.NeedsSnapshot
+		s.generation++
+	}
+}
+
+// NoteHeld records that p's version vector covers dot. It reports false if p would then have more than
+// Config.MaxOrigins origins.
+func (s *peerSet) NoteHeld(p *peer, dot store.Dot) bool {
+	old := p.held.vector.At(dot.Origin)
+	if dot.Seq <= old {
+		return true
+	}
+	if old == 0 && len(p.held.vector) >= s.cfg.MaxOrigins {
+		return false
+	}
+	p.held.prunable = p.held.prunable || old == 0
+	p.held.vector.Set(dot.Origin, dot.Seq)
+	p.held.hash += HashDot(dot.Origin, dot.Seq) - HashDot(dot.Origin, old)
+	if dot.Seq >= p.held.applied.At(dot.Origin) {
+		p.held.applied.Reset(dot.Origin, 0)
+	}
+	return true
+}
+
+// NoteApplied records that p has applied all rows up to dot, although its version vector may not cover
+// them yet. It reports false if p would then have more than Config.MaxOrigins origins.
+func (s *peerSet) NoteApplied(p *peer, dot store.Dot) bool {
+	old := p.AppliedThrough(dot.Origin)
+	if dot.Seq <= old {
+		return true
+	}
+	if old == 0 && len(p.held.vector)+len(p.held.applied) >= s.cfg.MaxOrigins {
+		return false
+	}
+	p.held.applied.Set(dot.Origin, dot.Seq)
+	return true
+}
+
+// ClampVectors replaces the recorded vectors of every peer with the result of clamp.
+func (s *peerSet) ClampVectors(clamp func(store.VersionVector) store.VersionVector) {
+	for _, p := range s.all {
+		p.held.vector, p.held.applied = clamp(p.held.vector), clamp(p.held.applied)
+		p.held.hash = HashVector(p.held.vector)
+	}
+}
+
+// MaxApplied returns the last row of origin that any peer can send.
+func (s *peerSet) MaxApplied(origin store.Origin) uint64 {
+	var most uint64
+	for _, p := range s.all {
+		most = max(most, p.AppliedThrough(origin))
+	}
+	return most
+}
+
+// RTT returns the round-trip time to p. Until one is measured, it assumes 0 within the region and
+// Config.UnknownRTT between regions.
+func (s *peerSet) RTT(p *peer) time.Duration {
+	switch {
+	case p.rtt > 0:
+		return p.rtt
+	case !p.far:
+		return 0
+	}
+	return s.cfg.UnknownRTT
+}
+
+// MeasuredRTT returns the measured round-trip time to the node id, or 0 if there is none.
+func (s *peerSet) MeasuredRTT(id store.NodeID) time.Duration {
+	if p := s.Get(id); p != nil {
+		return p.rtt
+	}
+	return 0
+}
+
+// Nearest returns the eligible peer with the shortest round-trip time, or nil if none is eligible. It
+// returns the peer failed only if there is no alternative. Ties are broken differently for each
+// origin, so that equally near peers share the load.
+func (s *peerSet) Nearest(origin store.Origin, failed store.NodeID, eligible func(*peer) bool) *peer {
+	var best *peer
+	for _, p := range s.all {
+		if eligible(p) && (best == nil || s.isNearer(p, best, origin, failed)) {
+			best = p
+		}
+	}
+	return best
+}
+
+func (s *peerSet) isNearer(p, q *peer, origin store.Origin, failed store.NodeID) bool {
+	if (p.ID == failed) != (q.ID == failed) {
+		return q.ID == failed
+	}
+	if a, b := s.RTT(p), s.RTT(q); a != b {
+		return a < b
+	}
+	hash := hashOrigin(origin)
+	return s.rand("source", hashText(string(p.ID)), hash) < s.rand("source", hashText(string(q.ID)), hash)
+}

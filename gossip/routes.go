@@ -1,0 +1,67 @@
+package gossip
+
+import (
+	"hearsay/gossip/membership"
+	"hearsay/store"
+)
+
+// An epochSource returns the latest epoch that the membership has adopted.
+type epochSource interface {
+	Epoch() *membership.Epoch
+}
+
+// routes computes the path on which a writer's rows are expected to reach this node. It has no state
+// of its own.
+type routes struct {
+	self       Peer
+	membership epochSource
+	peers      *peerSet
+}
+
+// RelayedByOther reports whether another node of this region is the relay for origin. That relay, and
+// not this node, pulls the rows that only other regions have.
+func (r *routes) RelayedByOther(origin store.Origin) bool { return r.relayOf(origin.Node) != r.self.ID }
+
+// IsUpstream reports whether p is the peer that sends this node the new rows of writer.
+func (r *routes) IsUpstream(p *peer, writer store.NodeID) bool {
+	w := r.peers.Get(writer)
+	if w == nil {
+		return false
+	}
+	if w.far {
+		if relay := r.relayOf(writer); relay != r.self.ID {
+			return p.ID == relay
+		}
+	}
+	return p == w
+}
+
+// relayOf returns writer's preferred relay in this region, which may be this node.
+func (r *routes) relayOf(writer store.NodeID) store.NodeID {
+	if tiebreaker := r.localTiebreakerOf(writer); tiebreaker != "" {
+		return tiebreaker
+	}
+	best := r.self.ID
+	for _, p := range r.peers.Local() {
+		if relayRank(writer, p.ID) > relayRank(writer, best) {
+			best = p.ID
+		}
+	}
+	return best
+}
+
+// localTiebreakerOf returns the tiebreaker of writer's region if that is this node or a connected node
+// of this region. Otherwise it returns the empty ID.
+func (r *routes) localTiebreakerOf(writer store.NodeID) store.NodeID {
+	epoch := r.membership.Epoch()
+	w, member := epoch.Member(writer)
+	if !member || w.Region == r.self.Region {
+		return ""
+	}
+	for _, id := range epoch.GrantorSet(w.Region).Grantors {
+		if p := r.peers.Get(id); id == r.self.ID || p != nil && !p.far {
+			return id
+		}
+	}
+	return ""
+}

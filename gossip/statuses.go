@@ -1,0 +1,371 @@
+package gossip
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/clock"
+	"hearsay/gossip/lease"
+	"hearsay/gossip/progress"
+	"hearsay/store"
+)
+
+// Some information is sent only once in a number of rounds. stableEvery and wallEvery are odd, so that
+// neighbors which get every second status still receive that information.
+const (
+	// stableEvery is the period of the stable timestamp and of the votes for the next one.
+	stableEvery = 15
+	// wallEvery is the period of the sender's wall clock.
+	wallEvery = 15
+	// answerEvery is the longest period of a relay's answers to the statuses of a writer.
+	answerEvery = 5
+	// silentAfter is the number of unanswered rounds after which a relay counts as silent.
+	silentAfter = 10
+)
+
+// progressReporter supplies the progress that statuses carry.
+type progressReporter interface {
+	timestamps
+	Report() *progress.Report
+	Votes() *progress.Votes
+	ClosedBy(id store.NodeID) clock.Timestamp
+}
+
+// A tagSource returns the lease tag to include in a status for a node of region.
+type tagSource interface {
+	Tag(region string) lease.Tag
+}
+
+// A statusRequester asks peers for their whole version vectors.
+type statusRequester interface {
+	RequestFull(p *peer)
+}
+
+// statuses schedules and builds outgoing Status messages. There are three kinds:
+//
+//   - A regular status goes to the neighbors once per round, which is every Config.StatusInterval. It
+//     has the recent changes to the version vector.
+//   - A full status has the whole version vector. It goes to new neighbors and to peers that ask.
+//   - An answer only confirms the log batches that its receiver sent.
+type statuses struct {
+	self     Peer
+	cfg      *Config
+	out      *outbox
+	replica  VectorReader
+	peers    *peerSet
+	applied  *appliedRows
+	progress progressReporter
+	leases   tagSource
+
+	nextRound   time.Duration // the Reading.Mono at which the next round is due
+	roundDue    bool          // the next Send sends a round
+	round       uint64        // the number of rounds sent
+	stableRound uint64        // the round in which the stable timestamp last advanced
+
+	vectorHash  uint64              // HashVector of the version vector
+	moved       store.VersionVector // the dots that moved since the last round
+	movedBefore store.VersionVector // the dots that moved between the last two rounds
+
+	neighbors  []*peer // see chooseNeighbors
+	generation uint64  // the generation of the peerSet from which the neighbors were chosen
+	queue      []*peer // the peers that get a status in this step
+	othersDue  bool    // peers other than the neighbors may need a status in the next round
+	byPeer     perPeer[statusExchange]
+}
+
+// A statusExchange is the state of the exchange of statuses with one peer.
+type statusExchange struct {
+	next         nextStatus
+	fullSentAt   time.Duration // when the oldest unanswered full status was sent, or 0
+	answeredAt   time.Duration // when the peer last answered or became a neighbor
+	answerDue    time.Duration // when its statuses next need an answer, or 0 if none was sent yet
+	requestAfter time.Duration // the earliest time at which RequestFullNow asks it again
+}
+
+// nextStatus describes the next status for a peer. Unless regular or full is set, it is an answer.
+type nextStatus struct {
+	queued      bool // the peer is in statuses.queue
+	regular     bool
+	full        bool
+	requestFull bool                // ask for a full status in return
+	leaseNews   bool                // the lease tag has changed
+	unconfirmed int                 // bytes of log batches that the peer sent since the last status
+	received    store.VersionVector // the origins that an answer reports
+}
+
+func newStatuses(self Peer, cfg *Config, rand Rand, out *outbox, replica VectorReader, peers *peerSet, applied *appliedRows, progress progressReporter, leases tagSource) *statuses {
+	phase := rand("status phase", hashText(string(self.ID)), 0) % uint64(cfg.StatusInterval)
+	return &statuses{
+		self: self, cfg: cfg, out: out, replica: replica, peers: peers, applied: applied, progress: progress, leases: leases,
+		nextRound: time.Duration(phase), vectorHash: HashVector(replica.VersionVector()),
+	}
+}
+
+// Tick starts a round if one is due, and reports whether it did.
+func (s *statuses) Tick(now clock.Reading) bool {
+	if now.Mono < s.nextRound {
+		return false
+	}
+	s.roundDue, s.nextRound = true, now.Mono+s.cfg.StatusInterval
+	return true
+}
+
+// NextTick returns when the next round is due.
+func (s *statuses) NextTick() time.Duration { return s.nextRound }
+
+// Round returns the number of rounds sent so far.
+func (s *statuses) Round() uint64 { return s.round }
+
+// RoundDue reports whether the next Send sends a round.
+func (s *statuses) RoundDue() bool { return s.roundDue }
+
+// HasQueued reports whether a peer is waiting for a status from the next Send.
+func (s *statuses) HasQueued() bool { return len(s.queue) > 0 }
+
+// Hash returns this node's Status.Hash.
+func (s *statuses) Hash() uint64 { return s.vectorHash + HashStable(s.progress.Stable()) }
+
+// NoteVectorMoved records that the version vector of origin has advanced from old to seq.
+func (s *statuses) NoteVectorMoved(origin store.Origin, old, seq uint64) {
+	s.vectorHash += HashDot(origin, seq) - HashDot(origin, old)
+	s.moved.Set(origin, seq)
+}
+
+// NoteStableRaised makes the next few statuses carry the stable timestamp.
+func (s *statuses) NoteStableRaised() { s.stableRound = s.round }
+
+// RemoveOrigin records that dot has been removed from the version vector.
+func (s *statuses) RemoveOrigin(dot store.Dot) {
+	s.vectorHash -= HashDot(dot.Origin, dot.Seq)
+	s.moved.Reset(dot.Origin, 0)
+	for _, p := range s.peers.All() {
+		s.byPeer.of(p).next.received.Reset(dot.Origin, 0)
+	}
+}
+
+// RemovePeer drops the state of a peer whose connection broke.
+func (s *statuses) RemovePeer(p *peer) {
+	s.queue, s.neighbors = withoutPeer(s.queue, p), withoutPeer(s.neighbors, p)
+	delete(s.byPeer, p)
+}
+
+// NoteBatch arranges to confirm a log batch from p. The confirmation normally waits for the next round.
+// It is sent in this step if p's window is half full, or if p is a remote writer, which would otherwise
+// hedge.
+func (s *statuses) NoteBatch(p *peer, batch *LogBatch) {
+	next := &s.byPeer.of(p).next
+	next.unconfirmed += batch.Size()
+	next.received.Set(batch.Origin, batch.Through())
+	s.othersDue = true
+	if next.unconfirmed >= s.cfg.FreshWindow/2 || p.far && p.ID == batch.Origin.Node {
+		s.schedule(p)
+	}
+}
+
+// Acknowledge tells p in this step that this node has reached dot.
+func (s *statuses) Acknowledge(p *peer, dot store.Dot) {
+	s.schedule(p).received.Set(dot.Origin, dot.Seq)
+}
+
+// AnnounceLeaseTag sends the new lease tag to all peers of region in this step, because their writes
+// may be waiting for it.
+func (s *statuses) AnnounceLeaseTag(region string) {
+	for _, p := range s.peers.InRegion(region) {
+		s.schedule(p).leaseNews = true
+	}
+}
+
+// RequestFull asks p for a full status in the next round.
+func (s *statuses) RequestFull(p *peer) { s.byPeer.of(p).next.requestFull, s.othersDue = true, true }
+
+// RequestFullNow asks p for a full status in this step, unless a recent request may still be in flight.
+func (s *statuses) RequestFullNow(now clock.Reading, p *peer) {
+	if exchange := s.byPeer.of(p); now.Mono >= exchange.requestAfter {
+		s.schedule(p).requestFull = true
+		exchange.requestAfter = now.Mono + 2*s.cfg.StatusInterval + s.peers.RTT(p)
+	}
+}
+
+// Receive schedules the response that a status from p calls for, if any. measured says whether the
+// status has already been used to measure the round-trip time.
+func (s *statuses) Receive(now clock.Reading, p *peer, status *Status, measured bool) {
+	exchange := s.byPeer.of(p)
+	if status.RequestFull {
+		s.schedule(p).full = true
+	}
+	switch {
+	case status.isAnswer():
+		// A full status is answered immediately, which yields a first round-trip time.
+		took := now.Mono - exchange.fullSentAt
+		if p.far && !measured && p.rtt == 0 && exchange.fullSentAt > 0 && took < answerEvery*s.cfg.StatusInterval {
+			p.SampleRTT(took)
+		}
+		exchange.fullSentAt, exchange.answeredAt = 0, now.Mono
+	case p.far && (status.Full || now.Mono >= exchange.answerDue):
+		// p uses this node as a relay. An occasional answer tells it that the connection works and which
+		// of its writes have arrived.
+		next := s.schedule(p)
+		for _, dot := range p.held.vector.Of(p.ID) {
+			next.received.Set(dot.Origin, dot.Seq)
+		}
+	}
+}
+
+// SilentRelays returns the remote neighbors that have stopped answering and are not yet marked as late.
+func (s *statuses) SilentRelays(now clock.Reading) (silent []*peer) {
+	for _, p := range s.neighbors {
+		if p.far && !p.late && now.Mono-s.byPeer.of(p).answeredAt > silentAfter*s.cfg.StatusInterval+s.peers.RTT(p) {
+			silent = append(silent, p)
+		}
+	}
+	return silent
+}
+
+// schedule queues a status for p in this step, and returns its description for the caller to fill in.
+func (s *statuses) schedule(p *peer) *nextStatus {
+	next := &s.byPeer.of(p).next
+	if !next.queued {
+		next.queued = true
+		s.queue = append(s.queue, p)
+	}
+	return next
+}
+
+// Send sends the statuses of this step. Consecutive statuses with the same content share one message.
+func (s *statuses) Send(now clock.Reading, facts Facts) {
+	if s.generation != s.peers.Generation() {
+		s.updateNeighbors(now)
+	}
+	if s.roundDue {
+		s.scheduleRound(now)
+	}
+	var lastVariant statusVariant
+	var last *Status
+	for _, p := range s.queue {
+		exchange := s.byPeer.of(p)
+		if exchange.next.full || exchange.next.regular {
+			if variant := s.variantFor(p, &exchange.next); last == nil || variant != lastVariant {
+				lastVariant, last = variant, s.build(now, facts, variant)
+			}
+			if exchange.next.full && exchange.fullSentAt == 0 {
+				exchange.fullSentAt = now.Mono
+			}
+			s.out.Send(p.ID, last)
+		} else {
+			s.out.Send(p.ID, s.buildAnswer(now, facts, p, exchange))
+			exchange.answerDue = now.Mono + (answerEvery-1)*s.cfg.StatusInterval
+		}
+		exchange.next = nextStatus{}
+	}
+	s.queue = s.queue[:0]
+	if s.roundDue {
+		s.roundDue, s.moved, s.movedBefore = false, nil, s.moved
+	}
+}
+
+// updateNeighbors chooses the neighbors again, and schedules a full status for each new one.
+func (s *statuses) updateNeighbors(now clock.Reading) {
+	chosen := chooseNeighbors(s.self, s.peers)
+	for _, p := range chosen {
+		if !slices.Contains(s.neighbors, p) {
+			s.schedule(p).full = true
+			s.byPeer.of(p).answeredAt = now.Mono
+		}
+	}
+	s.neighbors, s.generation = chosen, s.peers.Generation()
+}
+
+// scheduleRound queues the statuses of a round.
+func (s *statuses) scheduleRound(now clock.Reading) {
+	// Remote writers that use this node as a relay hear of its progress again, because an earlier answer
+	// may have been lost or the rows may have come from another node.
+	for _, dot := range s.moved {
+		if p := s.peers.Get(dot.Origin.Node); p != nil && p.far && now.Mono < s.byPeer.of(p).answerDue {
+			s.Acknowledge(p, dot)
+		}
+	}
+	// In a large region an update has many paths, so each round goes to only half of the neighbors.
+	s.round++
+	everyRound := len(s.peers.Local()) <= maxLocalNeighbors
+	for i, p := range s.neighbors {
+		next := &s.byPeer.of(p).next
+		if next.regular = everyRound || uint64(i)%2 == s.round%2; next.regular {
+			s.schedule(p)
+		}
+	}
+	if !s.othersDue {
+		return
+	}
+	s.othersDue = false
+	for _, p := range s.peers.All() {
+		if exchange := s.byPeer[p]; exchange != nil && (exchange.next.requestFull || exchange.next.unconfirmed > 0) {
+			s.schedule(p)
+		}
+	}
+}
+
+// A statusVariant has the fields in which the regular and full statuses of one step can differ.
+type statusVariant struct {
+	requestFull, full bool
+	tag               lease.Tag
+	receiverClosed    clock.Timestamp
+}
+
+func (s *statuses) variantFor(p *peer, next *nextStatus) statusVariant {
+	variant := statusVariant{requestFull: next.requestFull, full: next.full}
+	// A version vector acknowledges writes only together with the lease tag, and the status that first
+	// carried the tag may have been lost.
+	if next.leaseNews || next.full || len(s.moved)+len(s.movedBefore) > 0 {
+		variant.tag = s.leases.Tag(p.Region)
+	}
+	if next.full {
+		variant.receiverClosed = s.progress.ClosedBy(p.ID)
+	}
+	return variant
+}
+
+// build returns a regular or full status.
+func (s *statuses) build(now clock.Reading, facts Facts, variant statusVariant) *Status {
+	status := &Status{
+		Full: variant.full, RequestFull: variant.requestFull, Tag: variant.tag, ReceiverClosed: variant.receiverClosed,
+		Applied: s.applied.PastVector().Clone(), Hash: s.Hash(), Facts: facts,
+		Progress: s.progress.Report(), StableVotes: s.progress.Votes(), Wall: now.Wall,
+	}
+	if variant.full {
+		status.Vector = s.replica.VersionVector().Clone()
+		return status
+	}
+	// The changes of the previous round are repeated, because some neighbors skipped or lost it.
+	status.Vector = s.moved.Clone()
+	for _, dot := range s.movedBefore {
+		status.Vector.Reset(dot.Origin, s.replica.VersionVector().At(dot.Origin))
+	}
+	if s.round%stableEvery != 0 {
+		status.StableVotes = nil
+		if s.round > s.stableRound+2 {
+			status.Facts.Stable = clock.Timestamp{}
+		}
+	}
+	if s.round%wallEvery != 0 {
+		status.Wall = 0
+	}
+	return status
+}
+
+// buildAnswer returns a status that confirms the rows that p sent. The first answer includes the wall
+// clock, because p may be waiting to compare clocks and may get no other status from this node.
+func (s *statuses) buildAnswer(now clock.Reading, facts Facts, p *peer, exchange *statusExchange) *Status {
+	status := &Status{RequestFull: exchange.next.requestFull, Facts: facts, Tag: s.leases.Tag(p.Region)}
+	if exchange.answerDue == 0 {
+		status.Wall = now.Wall
+	}
+	for _, dot := range exchange.next.received {
+		if seq := s.replica.VersionVector().At(dot.Origin); seq > 0 {
+			status.Vector.Set(dot.Origin, seq)
+		}
+		if seq := s.applied.PastVector().At(dot.Origin); seq > 0 {
+			status.Applied.Set(dot.Origin, seq)
+		}
+	}
+	return status
+}

@@ -1,0 +1,125 @@
+package gossip
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"hearsay/clock"
+	"hearsay/gossip/membership"
+	"hearsay/store"
+)
+
+// A clockComparer checks another node's clock; see clocks.Agree.
+type clockComparer interface {
+	Agree(now clock.Reading, id store.NodeID, closed clock.Timestamp) bool
+}
+
+// blockedOrigins says which origins are held up by a wrong clock; see gaps.BlockedByClock.
+type blockedOrigins interface {
+	BlockedByClock(origin store.Origin) bool
+}
+
+// closedProgress gives the members of the followed epoch and this node's closed timestamp.
+type closedProgress interface {
+	Members() []membership.Member
+	Closed() clock.Timestamp
+}
+
+// stops decides when to remove the members that have stopped because their timestamps ran far ahead of
+// the cluster's clocks.
+type stops struct {
+	self     store.NodeID
+	cfg      *Config
+	peers    *peerSet
+	coverage *coverage
+	clocks   clockComparer
+	gaps     blockedOrigins
+	statuses statusRequester
+
+	since time.Duration // the Reading.Mono since which stopped members have been removable, or 0
+}
+
+// IsMajority implements Engine.MajorityStopped.
+func (s *stops) IsMajority(mode mode, members []membership.Member) bool {
+	stopped := 0
+	for _, member := range members {
+		switch {
+		case s.hasStopped(mode, member.Node):
+			stopped++
+		case member.Node == s.self, s.peers.Get(member.Node) != nil:
+			return false
+		}
+	}
+	return stopped > len(members)/2
+}
+
+func (s *stops) hasStopped(mode mode, id store.NodeID) bool {
+	p := s.peers.Get(id)
+	return id == s.self && mode.stopped || p != nil && p.stopped
+}
+
+// DueForRemoval returns the stopped members that should be removed now. It returns none until all
+// members have been connected with agreeing clocks for membership.Config.Silence, because a member
+// that stopped only because its clock was behind resumes by itself. The members in removable are exempt
+// from that condition.
+func (s *stops) DueForRemoval(now clock.Reading, mode mode, progress closedProgress, removable []store.NodeID) []store.NodeID {
+	stopped := s.candidates(now, mode, progress, removable)
+	if len(stopped) == 0 {
+		s.since = 0
+		return nil
+	}
+	if s.since == 0 {
+		s.since = now.Mono
+	}
+	for _, p := range s.peers.All() {
+		s.statuses.RequestFull(p) // other members may have stopped too, and only their neighbors would know
+	}
+	if now.Mono-s.since < s.cfg.Membership.Silence {
+		return nil
+	}
+	return stopped
+}
+
+// candidates returns the stopped members, provided that every member outside removable is connected and
+// has a correct clock.
+func (s *stops) candidates(now clock.Reading, mode mode, progress closedProgress, removable []store.NodeID) []store.NodeID {
+	if !slices.ContainsFunc(s.peers.All(), func(p *peer) bool { return p.stopped }) {
+		return nil // the common case needs no comparison of clocks
+	}
+	var stopped []store.NodeID
+	for _, member := range progress.Members() {
+		switch p := s.peers.Get(member.Node); {
+		case member.Node == s.self:
+		case mode.stopped || p == nil || !s.clocks.Agree(now, member.Node, progress.Closed()):
+			if !slices.Contains(removable, member.Node) {
+				return nil
+			}
+		case p.stopped: // even if it is in removable, because a stopped grantor cannot consent to its removal
+			stopped = append(stopped, member.Node)
+		}
+	}
+	return stopped
+}
+
+// FetchedAllFrom reports whether this node has every write that it can still get from the node id, if
+// that node has stopped. Each origin counts only up to its first write from a wrong clock. A node that
+// needs a snapshot sends nothing, so nobody waits for it, and its writes go into its backup file.
+func (s *stops) FetchedAllFrom(id store.NodeID) bool {
+	p := s.peers.Get(id)
+	return p == nil || !p.stopped || p.needsSnapshot || !slices.ContainsFunc(p.held.vector, func(dot store.Dot) bool {
+		return !s.coverage.Holds(dot.Origin, dot.Seq) && !s.gaps.BlockedByClock(dot.Origin)
+	})
+}
+
+// CheckRecovery returns an error if one of members has stopped, which rules it out as a survivor.
+func (s *stops) CheckRecovery(mode mode, members []membership.Member) error {
+	for _, member := range members {
+		if s.hasStopped(mode, member.Node) {
+			return fmt.Errorf("%w: the timestamps of %s ran ahead of the other clocks: back it up, switch it off and add it to --lost",
+				membership.ErrRecover, cmp.Or(member.Name, string(member.Node)))
+		}
+	}
+	return nil
+}
