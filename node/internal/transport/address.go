@@ -14,11 +14,13 @@ import (
 	"hearsay/store"
 )
 
-// Addresses may change while nodes run. Those of peers survive a restart.
+// A node's address may change while it runs. The addresses of its peers are
+// saved, so that it can find them again after a restart.
 
 var errReaddressed = errors.New("this node's address changed")
 
-// checkAddress follows a change of the advertised address.
+// checkAddress recomputes the advertised address, and switches to it if it has
+// changed.
 func (t *Transport) checkAddress() {
 	now := *t.addr.Load()
 	to, err := t.advertisedAddr(now)
@@ -30,7 +32,8 @@ func (t *Transport) checkAddress() {
 	}
 }
 
-// advertisedAddr returns now as long as peers can reach this node there.
+// advertisedAddr returns the address to advertise. It keeps the current
+// address, now, as long as that is still valid.
 func (t *Transport) advertisedAddr(now netip.AddrPort) (netip.AddrPort, error) {
 	switch {
 	case t.cfg.Advertise != "":
@@ -51,7 +54,8 @@ func (t *Transport) advertisedAddr(now netip.AddrPort) (netip.AddrPort, error) {
 	return netip.AddrPortFrom(ip, t.port.bound.Port()), nil
 }
 
-// resolveAdvertise prefers now among several addresses.
+// resolveAdvertise resolves Config.Advertise. If there are several addresses,
+// it prefers the current one, now, and then IPv4.
 func (t *Transport) resolveAdvertise(now netip.AddrPort) (netip.AddrPort, error) {
 	addrs, err := resolve(t.ctx, t.cfg.Advertise)
 	if err != nil || len(addrs) == 0 || addrs[0].Addr().IsUnspecified() {
@@ -77,8 +81,9 @@ func isOwn(ip netip.Addr) bool {
 	})
 }
 
-// changeAddress starts a new memberlist, which cannot change its address. The
-// old one leaves first, because peers take no new address for a live node.
+// changeAddress replaces the memberlist instance, because a running instance
+// cannot change its address. The old instance leaves the cluster first, because
+// peers reject a new address for a node that they consider alive.
 func (t *Transport) changeAddress(to netip.AddrPort) error {
 	t.closeMu.Lock()
 	defer t.closeMu.Unlock()
@@ -121,15 +126,15 @@ func (t *Transport) closeStreams() {
 	}
 }
 
-// A knownPeer is a peer that this node or an earlier life of it has met.
+// A knownPeer is a peer that this node has seen, possibly before a restart.
 type knownPeer struct {
 	id   store.NodeID
 	addr string
-	left bool // it said goodbye, so it is not dialed
+	left bool // it sent a goodbye, so rejoin skips it
 }
 
-// recordPeer remembers that m, and no other peer, is at m.Addr. The caller holds
-// mu.
+// recordPeer records that m is at m.Addr, replacing older records of that ID or
+// that address. t.mu must be held.
 func (t *Transport) recordPeer(m Member) {
 	at := knownPeer{id: m.ID, addr: m.Addr}
 	if slices.Contains(t.knownPeers, at) {
@@ -140,7 +145,9 @@ func (t *Transport) recordPeer(m Member) {
 	signal(t.peersChanged)
 }
 
-// savePeers saves each change at once, because the node may be killed next.
+// savePeers calls Config.SavePeers after each change until the transport
+// closes. It does not batch changes, because the node may be killed at any
+// time.
 func (t *Transport) savePeers() {
 	for {
 		select {
@@ -158,7 +165,7 @@ func (t *Transport) savePeers() {
 	}
 }
 
-// signal fills the one slot of c.
+// signal does a non-blocking send on c, which must have a buffer of one.
 func signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:

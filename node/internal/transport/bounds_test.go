@@ -12,40 +12,40 @@ import (
 )
 
 func TestKnownPeersAreBounded(t *testing.T) {
-	l := &Transport{cfg: Config{ID: "self", MaxPeers: 2}}
+	tr := &Transport{cfg: Config{ID: "self", MaxPeers: 2}}
 	for _, step := range []struct {
 		what string
 		do   func()
 		want []knownPeer
 	}{
-		{"a and b came", func() { l.recordPeer(Member{ID: "a", Addr: "1"}); l.recordPeer(Member{ID: "b", Addr: "2"}) }, []knownPeer{{"a", "1", false}, {"b", "2", false}}},
-		{"a came again", func() { l.recordPeer(Member{ID: "a", Addr: "1"}) }, []knownPeer{{"a", "1", false}, {"b", "2", false}}},
-		{"c came", func() { l.recordPeer(Member{ID: "c", Addr: "3"}) }, []knownPeer{{"b", "2", false}, {"c", "3", false}}},
-		{"b moved", func() { l.recordPeer(Member{ID: "b", Addr: "4"}) }, []knownPeer{{"c", "3", false}, {"b", "4", false}}},
-		{"d came where c had been", func() { l.recordPeer(Member{ID: "d", Addr: "3"}) }, []knownPeer{{"b", "4", false}, {"d", "3", false}}},
-		{"b left", func() { l.peerLeft("b") }, []knownPeer{{"b", "4", true}, {"d", "3", false}}},
-		{"b returned", func() { l.recordPeer(Member{ID: "b", Addr: "4"}) }, []knownPeer{{"d", "3", false}, {"b", "4", false}}},
+		{"a and b came", func() { tr.recordPeer(Member{ID: "a", Addr: "1"}); tr.recordPeer(Member{ID: "b", Addr: "2"}) }, []knownPeer{{"a", "1", false}, {"b", "2", false}}},
+		{"a came again", func() { tr.recordPeer(Member{ID: "a", Addr: "1"}) }, []knownPeer{{"a", "1", false}, {"b", "2", false}}},
+		{"c came", func() { tr.recordPeer(Member{ID: "c", Addr: "3"}) }, []knownPeer{{"b", "2", false}, {"c", "3", false}}},
+		{"b moved", func() { tr.recordPeer(Member{ID: "b", Addr: "4"}) }, []knownPeer{{"c", "3", false}, {"b", "4", false}}},
+		{"d came where c had been", func() { tr.recordPeer(Member{ID: "d", Addr: "3"}) }, []knownPeer{{"b", "4", false}, {"d", "3", false}}},
+		{"b left", func() { tr.peerLeft("b") }, []knownPeer{{"b", "4", true}, {"d", "3", false}}},
+		{"b returned", func() { tr.recordPeer(Member{ID: "b", Addr: "4"}) }, []knownPeer{{"d", "3", false}, {"b", "4", false}}},
 	} {
 		step.do()
-		if !slices.Equal(l.knownPeers, step.want) {
-			t.Errorf("after %s remembered %v, want %v", step.what, l.knownPeers, step.want)
+		if !slices.Equal(tr.knownPeers, step.want) {
+			t.Errorf("after %s remembered %v, want %v", step.what, tr.knownPeers, step.want)
 		}
 	}
 }
 
 func TestIntroductionsBound(t *testing.T) {
-	l := &Transport{peers: make(map[store.NodeID]*peer), inbound: make(map[inboundKey]*inbound)}
+	tr := &Transport{peers: make(map[store.NodeID]*peer), inbound: make(map[inboundKey]*inbound)}
 	up := &stream{ctx: t.Context()}
-	l.peers["aware"] = &peer{member: Member{Addr: "aware"}, alive: true, outbound: up}
-	l.inbound[inboundKey{node: "aware"}] = new(inbound)
-	l.peers["away"] = &peer{member: Member{Addr: "away"}, alive: true}
-	l.peers["dead"] = &peer{member: Member{Addr: "dead"}, outbound: up}
+	tr.peers["aware"] = &peer{member: Member{Addr: "aware"}, alive: true, outbound: up}
+	tr.inbound[inboundKey{node: "aware"}] = new(inbound)
+	tr.peers["away"] = &peer{member: Member{Addr: "away"}, alive: true}
+	tr.peers["dead"] = &peer{member: Member{Addr: "dead"}, outbound: up}
 	for n := range maxIntroductions + 2 {
-		if got, want := l.oneWayPeers(), min(n, maxIntroductions); len(got) != want || slices.ContainsFunc(got, func(addr string) bool { return addr[0] != 'u' }) {
+		if got, want := tr.oneWayPeers(), min(n, maxIntroductions); len(got) != want || slices.ContainsFunc(got, func(addr string) bool { return addr[0] != 'u' }) {
 			t.Errorf("of %d unaware peers %q are to be joined, want %d of them", n, got, want)
 		}
 		addr := fmt.Sprint("u", n)
-		l.peers[store.NodeID(addr)] = &peer{member: Member{Addr: addr}, alive: true, outbound: up}
+		tr.peers[store.NodeID(addr)] = &peer{member: Member{Addr: addr}, alive: true, outbound: up}
 	}
 }
 
@@ -112,19 +112,19 @@ func TestMetaRoundTrip(t *testing.T) {
 }
 
 func TestSeedsBound(t *testing.T) {
-	l := &Transport{joining: make(chan struct{}, 1)}
+	tr := &Transport{joining: make(chan struct{}, 1)}
 	for i := range maxSeeds {
-		if err := l.Join(fmt.Sprintf("10.0.0.1:%d", i+1)); err != nil {
+		if err := tr.Join(fmt.Sprintf("10.0.0.1:%d", i+1)); err != nil {
 			t.Fatalf("seed %d of %d: %v", i+1, maxSeeds, err)
 		}
 	}
-	if err := l.Join("10.0.0.1:1"); err != nil {
+	if err := tr.Join("10.0.0.1:1"); err != nil {
 		t.Errorf("Join of a seed that is known = %v, want nil", err)
 	}
-	if err := l.Join("10.0.0.2:1"); err == nil {
+	if err := tr.Join("10.0.0.2:1"); err == nil {
 		t.Error("Join of one seed more = nil, want an error")
 	}
-	if err := l.Join("nowhere"); err == nil {
+	if err := tr.Join("nowhere"); err == nil {
 		t.Error("Join(nowhere) = nil, want an error")
 	}
 }

@@ -12,21 +12,23 @@ import (
 	"hearsay/node/wan"
 )
 
-// Chunks of large values have their own connection, so that small messages do
-// not queue behind them. It is closed when idle. A chunk is read from disk just
-// before it is sent. The receiver requests lost chunks again.
+// Chunks of large values use a separate connection, the bulk stream, so that
+// small messages do not queue behind them. The bulk stream is closed when it is
+// idle. Each chunk is read from disk just before it is sent. Delivery is best
+// effort, because the receiver requests missing chunks again.
 
 const (
-	maxBulk  = 256 // chunks that wait for one peer
+	maxBulk  = 256 // maximum number of chunks queued for one peer
 	bulkIdle = 3 * time.Second
 )
 
 type chunkItem struct {
 	chunk   *gossip.Chunk
-	arrival wan.Arrival // earliest, by the emulated network
+	arrival wan.Arrival // earliest arrival allowed by the emulated network
 }
 
-// sendChunk drops chunks above maxBulk.
+// sendChunk queues c for its peer. It drops c if the peer is not connected or
+// its queue is full.
 func (t *Transport) sendChunk(e gossip.Envelope, c *gossip.Chunk) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -42,7 +44,7 @@ func (t *Transport) sendChunk(e gossip.Envelope, c *gossip.Chunk) {
 	}
 }
 
-// runBulk sends the chunks for p until ctx ends.
+// runBulk sends the chunks that are queued for p until ctx is done.
 func (t *Transport) runBulk(ctx context.Context, p *peer) {
 	for {
 		select {
@@ -62,7 +64,8 @@ func (t *Transport) runBulk(ctx context.Context, p *peer) {
 	}
 }
 
-// sendBulk opens a connection, and sends item and the chunks after it.
+// sendBulk opens a bulk stream to p, and sends item and further chunks until
+// the queue has been empty for bulkIdle.
 func (t *Transport) sendBulk(ctx context.Context, p *peer, item chunkItem) error {
 	t.mu.Lock()
 	m := p.member

@@ -14,55 +14,67 @@ import (
 	"hearsay/store"
 )
 
-// Config describes a node and its peer port. A zero bound is its default. The
-// owner validates the rest.
+// Config describes a node and its peer port. Limits and timeouts that are zero
+// take their defaults. The caller is responsible for validating the other
+// fields.
 type Config struct {
-	Cluster     string // id
+	Cluster     string // name of the cluster
 	ID          store.NodeID
-	Name        string // a label for people
+	Name        string // human-readable label
 	Region      string
-	BootHistory bootcheck.History // the boots of its disk, this one included
+	BootHistory bootcheck.History // starts of the node on its disk, including this one
 
-	// Bind is host:port of the peer port, UDP and TCP. Port 0 picks a free one.
+	// Bind is the host:port of the peer port, for both UDP and TCP. Port 0
+	// selects a free port.
 	Bind string
-	// Advertise is the host:port for peers. The default is Bind, or a private
-	// address of the machine if Bind has no host. Port 0 is Bind's.
+	// Advertise is the host:port at which peers should reach this node. The
+	// default is Bind, or a private address of the machine if Bind has no host.
+	// Port 0 stands for the bound port.
 	Advertise string
 	API       string // host:port of the client port
-	// Seeds are host:port of peer ports. Names are resolved at each attempt.
+	// Seeds lists the peer ports, as host:port, through which to join the
+	// cluster. Host names are resolved on every attempt.
 	Seeds []string
-	// KnownPeers are peers of an earlier run, with ID and Addr, to rejoin.
-	// SavePeers, if not nil, receives changes from one goroutine.
+	// KnownPeers lists the peers from an earlier run, which the transport tries
+	// to rejoin. Only their ID and Addr are used. SavePeers, if not nil, is
+	// called from a single goroutine whenever that list changes.
 	KnownPeers []Member
 	SavePeers  func(peers []Member)
-	// WAN is the emulated network, nil for none. The node stays in it after
-	// Close.
+	// WAN, if not nil, is the emulated network that delays this node's traffic.
+	// Close does not remove the node from it.
 	WAN *wan.Network
 	Log *zap.Logger
-	// LoadChunk returns the chunk to send for one without data. It must be safe
-	// for concurrent use.
+	// LoadChunk reads the data of a chunk just before it is sent, and returns the
+	// message to send. It must be safe for concurrent use.
 	LoadChunk func(*gossip.Chunk) *gossip.Chunk
 
-	// QueueBytes bounds the queue of one peer, 8 MiB. A larger message fits an
-	// empty queue.
+	// QueueBytes limits the size of each peer's send queue; see Send for what
+	// happens when it is full. An empty queue accepts a message of any size. The
+	// default is 8 MiB.
 	QueueBytes int
-	// MaxPeers bounds live peers, and also dead ones to rejoin, 1024.
+	// MaxPeers limits the number of live peers, and separately the number of
+	// addresses that are remembered for rejoining. The default is 1024.
 	MaxPeers int
-	// DialTimeout includes the handshake, 5 s.
+	// DialTimeout limits the time to connect to a peer, and the time for the
+	// handshake. The default is 5s.
 	DialTimeout time.Duration
-	// WriteTimeout is for each 256 KiB, 10 s.
+	// WriteTimeout limits the time to write each 256 KiB to a stream. The default
+	// is 10s.
 	WriteTimeout time.Duration
-	// IdleTimeout breaks a silent stream, 15 s. Heartbeats come three times as
-	// often.
+	// IdleTimeout is how long a stream may receive nothing before it is closed.
+	// Heartbeats are sent at a third of this interval. The default is 15s.
 	IdleTimeout time.Duration
-	// BackoffMin and BackoffMax bound the pause between dials, 50 ms and 4 s.
-	// Pauses are random, from half to all of their length.
+	// BackoffMin and BackoffMax are the limits of the exponential backoff between
+	// dials. Each delay is randomly shortened by up to half. The defaults are
+	// 50ms and 4s.
 	BackoffMin, BackoffMax time.Duration
-	// ReconnectInterval is the random pause before missing addresses are joined
-	// again, 5 s. Without any peer it is a tenth.
+	// ReconnectInterval is the time between attempts to join the seeds and known
+	// peers that are missing. It is randomly shortened by up to half, and divided
+	// by ten while the node has no peers. The default is 5s.
 	ReconnectInterval time.Duration
-	// ProbeInterval, ProbeTimeout and GossipInterval are memberlist's: 1 s, 700 ms
-	// and 100 ms. ProbeTimeout must exceed the worst round trip, 409 ms in wan.AWS.
+	// ProbeInterval, ProbeTimeout and GossipInterval are passed to memberlist.
+	// ProbeTimeout must exceed the longest round-trip time, which is 409ms in
+	// wan.AWS. The defaults are 1s, 700ms and 100ms.
 	ProbeInterval, ProbeTimeout, GossipInterval time.Duration
 }
 
@@ -83,7 +95,7 @@ func (c Config) withDefaults() Config {
 
 const maxSeeds = 1024
 
-// CheckSeed returns an error unless seed is host:port.
+// CheckSeed returns an error unless seed has the form host:port.
 func CheckSeed(seed string) error {
 	host, port, err := net.SplitHostPort(seed)
 	if err == nil {

@@ -10,13 +10,14 @@ import (
 	"hearsay/store"
 )
 
-// Only one process may run for each node id. A restarted node and a copy of its
-// disk both arrive with a new boot. The difference is whether the earlier
-// process still runs.
+// A duplicateError rejects a second process that has the ID of a connected
+// node.
 //
-// While its stream is up, the later process is rejected for now. If the stream
-// outlasts IdleTimeout, it is no leftover of a crash. Then the later process is
-// rejected for good.
+// A restarted node and a copy of its disk look alike, because both present a
+// new boot. They differ only in whether the earlier process is still running.
+// The later process is therefore rejected temporarily while the earlier one's
+// stream is up. If that stream outlasts IdleTimeout, it cannot be left over
+// from a crash, and the rejection becomes final.
 
 type duplicateError struct {
 	node  store.NodeID
@@ -30,14 +31,15 @@ func (e *duplicateError) Error() string {
 	return fmt.Sprintf("an earlier process of node %s is still connected: if it keeps running, the data directory was copied", e.node)
 }
 
-// isFatal reports whether err must end the rejected node.
+// isFatal reports whether err is a final rejection, which must stop the
+// rejected node.
 func isFatal(err error) bool {
 	var duplicate *duplicateError
 	return errors.As(err, &duplicate) && duplicate.final || errors.Is(err, bootcheck.ErrOtherDisk)
 }
 
-// checkDuplicate returns an error if another process of the same node has a
-// stream. The caller holds mu.
+// checkDuplicate returns a *duplicateError if another process with the same
+// node ID is connected. t.mu must be held.
 func (t *Transport) checkDuplicate(hello wire.Hello) error {
 	boot := hello.BootHistory.Last()
 	for _, bulk := range []bool{false, true} {

@@ -16,28 +16,32 @@ import (
 	"hearsay/store"
 )
 
-// The dialer sends magic and its hello. The acceptor answers one byte:
-//   - accept, followed by its own hello
+// The dialer opens a stream by sending magic and its hello. The acceptor
+// responds with one of these bytes:
+//   - accept, followed by the acceptor's hello
 //   - reject, followed by a length byte and the reason
-//   - rejectFatal, the same, and the dialer's node must end
+//   - rejectFatal, which is like reject but also tells the dialer's node to
+//     stop
 //
-// Then messages go one way. Both sides send a heartbeat after a third of
-// IdleTimeout. The dialer does so if it was silent, the acceptor if it received
-// something. So each side notices a dead peer, even if the connection does not
-// break.
+// After that, messages flow only from the dialer to the acceptor. The dialer
+// sends a heartbeat when it has been idle for a third of IdleTimeout, and the
+// acceptor sends one at the same interval as long as it receives data. Each
+// side can therefore detect a dead peer even if the connection stays open.
 const (
-	// magic tells a stream from memberlist's, whose first byte is 244 or below 16.
+	// magic distinguishes a stream from a memberlist connection, whose first byte
+	// is either 244 or less than 16.
 	magic       = "hearsay\n"
 	accept      = 1
 	reject      = 0
 	rejectFatal = 2
 
 	maxReason = 255
-	maxHello  = 1024 // bytes read from an unknown peer
+	maxHello  = 1024 // maximum number of bytes read before a peer is identified
 )
 
-// heartbeat and goodbye are hellos with reserved node ids, so that every
-// release can decode them. A leaving node ends with goodbye.
+// heartbeat and goodbye are encoded as hellos with reserved node IDs, so that
+// every release can decode them. A node that shuts down gracefully ends its
+// streams with goodbye.
 var (
 	heartbeat = encodeHello(wire.Hello{Node: "beat"})
 	goodbye   = encodeHello(wire.Hello{Node: goodbyeID})
@@ -48,15 +52,16 @@ const goodbyeID store.NodeID = "parting"
 func encodeHello(h wire.Hello) []byte {
 	frame, err := wire.NewEncoder().AppendHello(nil, h)
 	if err != nil {
-		panic(err) // the config has labels that fit
+		panic(err) // the caller of Open has validated the lengths
 	}
 	return frame
 }
 
-// SetBootHistory is for new streams.
+// SetBootHistory sets the boot history that future handshakes send.
 func (t *Transport) SetBootHistory(history bootcheck.History) { t.bootHistory.Store(&history) }
 
-// hello returns this node's hello. Bulk is for a stream of chunks.
+// hello returns this node's encoded hello. bulk marks the stream as one for
+// chunks.
 func (t *Transport) hello(bulk bool) []byte {
 	return encodeHello(wire.Hello{
 		Cluster: t.cfg.Cluster, Node: t.cfg.ID, Name: t.cfg.Name, Region: t.cfg.Region,
@@ -67,8 +72,8 @@ func (t *Transport) hello(bulk bool) []byte {
 type limitedConn struct {
 	net.Conn
 	count *atomic.Uint64
-	left  int64         // bytes that may be read
-	idle  time.Duration // timeout of each Read; 0 keeps the deadline
+	left  int64         // number of bytes that may still be read
+	idle  time.Duration // timeout of each Read; 0 leaves the deadline unchanged
 }
 
 var errHelloTooLong = errors.New("peer sent too much before the handshake was over")
@@ -88,7 +93,8 @@ func (c *limitedConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// limitHello is for peers that are not known yet, liftLimit for the others.
+// limitHello wraps conn so that at most maxHello bytes can be read from it.
+// liftLimit removes the limit once the peer is identified.
 func (t *Transport) limitHello(conn net.Conn) *limitedConn {
 	return &limitedConn{Conn: conn, count: &t.count.BytesIn, left: maxHello}
 }
@@ -98,7 +104,8 @@ func (t *Transport) liftLimit(c *limitedConn) error {
 	return c.SetDeadline(time.Time{})
 }
 
-// handshake is the dialer's half, with the hello own. It records the peer in s.
+// handshake performs the dialer's side of the handshake with the node want,
+// sending the hello own. It records the peer's identity in s.
 func (t *Transport) handshake(s *stream, want store.NodeID, own []byte) error {
 	ctx, cancel := context.WithTimeout(s.ctx, t.cfg.DialTimeout)
 	defer cancel()
@@ -130,11 +137,12 @@ func (t *Transport) handshake(s *stream, want store.NodeID, own []byte) error {
 	return t.liftLimit(in)
 }
 
-// readVerdict returns nil if the peer accepts. The inbox learns of a rejection.
+// readVerdict reads the acceptor's response, and returns nil if it accepts the
+// stream. It reports a rejection to the inbox.
 func (t *Transport) readVerdict(r io.Reader, from store.NodeID) error {
 	var verdict [1]byte
 	if _, err := io.ReadFull(r, verdict[:]); err != nil {
-		return fmt.Errorf("read answer: %w", err)
+		return fmt.Errorf("read handshake response: %w", err)
 	}
 	if verdict[0] == accept {
 		return nil

@@ -235,17 +235,17 @@ func pull(n int) gossip.Message { return &gossip.Pull{Credit: n} }
 
 // logBatch has values of size bytes in total.
 func logBatch(size int) *gossip.LogBatch {
-	f := &gossip.LogBatch{Origin: store.Origin{Node: "origin"}}
-	for size > 0 || len(f.Rows) == 0 {
+	batch := &gossip.LogBatch{Origin: store.Origin{Node: "origin"}}
+	for size > 0 || len(batch.Rows) == 0 {
 		n := min(size, store.MaxInline)
 		size -= n
-		f.Rows = append(f.Rows, gossip.BatchRow{Entry: len(f.Entries)})
-		f.Entries = append(f.Entries, &store.Entry{
-			Key: store.Key{Namespace: "ns", Name: fmt.Sprint("key", len(f.Entries))}, Value: make([]byte, n),
-			Version: store.Version{Origin: f.Origin}, Seq: uint64(len(f.Rows)),
+		batch.Rows = append(batch.Rows, gossip.BatchRow{Entry: len(batch.Entries)})
+		batch.Entries = append(batch.Entries, &store.Entry{
+			Key: store.Key{Namespace: "ns", Name: fmt.Sprint("key", len(batch.Entries))}, Value: make([]byte, n),
+			Version: store.Version{Origin: batch.Origin}, Seq: uint64(len(batch.Rows)),
 		})
 	}
-	return f
+	return batch
 }
 
 func (n *node) send(to store.NodeID, messages ...gossip.Message) {

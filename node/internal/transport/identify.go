@@ -14,8 +14,9 @@ import (
 	"hearsay/gossip/wire"
 )
 
-// identifyMagic starts a connection that only asks which node listens at an address. The acceptor
-// responds with its hello and closes the connection. It has the length and first byte of magic.
+// identifyMagic starts a connection that only asks which node listens at an
+// address. The acceptor responds with its hello and closes the connection. It
+// must have the same length and first byte as magic.
 const identifyMagic = "hearsay?"
 
 func (t *Transport) serveIdentify(conn net.Conn) {
@@ -23,11 +24,13 @@ func (t *Transport) serveIdentify(conn net.Conn) {
 	conn.Write(t.hello(false)) //nolint:errcheck // the dialer reports a missing response
 }
 
-// IdentifySeeds asks every seed which node listens there, and returns the hellos of those that
-// responded within DialTimeout, this node's own included. The error names the other seeds.
+// IdentifySeeds asks every seed which node listens there. It returns the hellos
+// of those that respond within DialTimeout, which may include this node, and an
+// error that names the others.
 //
-// A seed may resolve to several addresses, as a headless service in Kubernetes does. All addresses of
-// one IP version must then respond, because a node need not listen on both versions.
+// A seed may resolve to several addresses, as a headless service in Kubernetes
+// does. It is then enough that all of its IPv4 or all of its IPv6 addresses
+// respond, because a node need not listen on both.
 func (t *Transport) IdentifySeeds(ctx context.Context) ([]wire.Hello, error) {
 	signal(t.joining) // the caller is about to need streams to the seeds
 	ctx, cancel := context.WithTimeout(ctx, t.cfg.DialTimeout)
@@ -60,7 +63,7 @@ func (t *Transport) identifySeed(ctx context.Context, seed string) ([]wire.Hello
 	}
 	calls.Wait()
 	hellos = slices.DeleteFunc(hellos, func(h wire.Hello) bool { return h.Node == "" })
-	failures := map[bool]error{} // by IP version
+	failures := map[bool]error{} // keyed by whether the address is IPv4
 	for i, addr := range addrs {
 		failures[addr.Addr().Is4()] = cmp.Or(failures[addr.Addr().Is4()], errs[i])
 	}

@@ -17,10 +17,10 @@ import (
 // An inbound is a stream that a peer dialed.
 type inbound struct {
 	conn net.Conn
-	boot bootcheck.Boot // of the peer
-	done chan struct{}  // closed after the last call of the inbox
-	// challenged is when another process first tried to replace this one;
-	// guarded by Transport.mu.
+	boot bootcheck.Boot // the peer's current boot
+	done chan struct{}  // closed after the stream's last call to the inbox
+	// challenged is when another process with the same node ID first tried to
+	// connect. It is guarded by Transport.mu.
 	challenged time.Time
 }
 
@@ -29,7 +29,8 @@ type inboundKey struct {
 	bulk bool
 }
 
-// serve runs a stream whose magic was read.
+// serve performs the acceptor's side of the handshake, and then reads messages
+// until the stream ends. The magic has already been read.
 func (t *Transport) serve(conn net.Conn) {
 	defer conn.Close()
 	m := t.limitHello(conn)
@@ -93,7 +94,8 @@ func (t *Transport) reject(conn net.Conn, hello wire.Hello, reason error) {
 	conn.Write(encodeReject(reason)) //nolint:errcheck // best effort
 }
 
-// acceptConn returns the stream that s replaces, if any.
+// acceptConn registers s, and returns the older stream that it replaces, if
+// any.
 func (t *Transport) acceptConn(key inboundKey, s *inbound, hello wire.Hello) (older *inbound, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -108,7 +110,8 @@ func (t *Transport) acceptConn(key inboundKey, s *inbound, hello wire.Hello) (ol
 	return older, nil
 }
 
-// The caller holds mu.
+// countInbound returns the number of inbound streams of one kind. t.mu must be
+// held.
 func (t *Transport) countInbound(bulk bool) int {
 	n := 0
 	for key := range t.inbound {
@@ -127,7 +130,8 @@ func (t *Transport) removeInbound(key inboundKey, s *inbound) {
 	}
 }
 
-// readStream returns why the stream ended.
+// readStream delivers the messages of a stream to the inbox, and returns the
+// error that ended the stream.
 func (t *Transport) readStream(conn net.Conn, frames *wire.Reader, from store.NodeID, back *path) error {
 	var lastHeartbeat time.Time
 	for {
@@ -166,7 +170,8 @@ func (t *Transport) receive(from store.NodeID, frame []byte) error {
 	return nil
 }
 
-// sendHeartbeat skips the emulated delay: only a missing heartbeat matters.
+// sendHeartbeat writes a heartbeat to an inbound stream. It skips the emulated
+// delay, because the peer cares only whether heartbeats arrive.
 func (t *Transport) sendHeartbeat(conn net.Conn) error {
 	if err := conn.SetWriteDeadline(time.Now().Add(t.cfg.WriteTimeout)); err != nil {
 		return err

@@ -17,14 +17,14 @@ import (
 )
 
 const (
-	maxSniffs = 256     // connections of unknown protocol
+	maxSniffs = 256     // maximum number of connections whose protocol is not yet known
 	portTries = 16      // attempts to find a port that is free on TCP and UDP
-	udpBuffer = 2 << 20 // for bursts; the system may give less
+	udpBuffer = 2 << 20 // absorbs bursts; the kernel may grant less
 )
 
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interval: 5 * time.Second, Count: 3}
 
-// A port is the same port number on TCP and UDP.
+// A port is a TCP listener and a UDP socket with the same port number.
 type port struct {
 	tcp   net.Listener
 	udp   *net.UDPConn
@@ -79,14 +79,15 @@ func (t *Transport) accept() {
 		}
 		t.log.Warn("cannot accept connections, retrying", zap.Error(err))
 		select {
-		case <-time.After(100 * time.Millisecond): // most likely out of descriptors
+		case <-time.After(100 * time.Millisecond): // most likely out of file descriptors
 		case <-t.ctx.Done():
 			return
 		}
 	}
 }
 
-// sniff passes conn on by its first bytes.
+// sniff reads the first bytes of conn in the background, and dispatches it to
+// the handler for its protocol.
 func (t *Transport) sniff(conn net.Conn) {
 	reject := func(reason string) {
 		t.limitedLog.Warn("rejected a connection", zap.Stringer("addr", conn.RemoteAddr()), zap.String("reason", reason),
@@ -131,7 +132,8 @@ func (t *Transport) sniff(conn net.Conn) {
 	}
 }
 
-// connect waits while a direction is cut. Ctx ends only the dialing.
+// connect dials addr, first waiting until the emulated network is open in both
+// directions. ctx applies only to the dial, not to the connection.
 func connect(ctx context.Context, addr string, p *path, timeout time.Duration) (net.Conn, error) {
 	if ctx.Err() != nil { // memberlist may probe after its shutdown
 		return nil, fmt.Errorf("dial %s: %w", addr, context.Cause(ctx))

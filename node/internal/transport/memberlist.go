@@ -13,12 +13,13 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-const maxInFlight = 4096 // packets in the emulated network; further ones are lost
+const maxInFlight = 4096 // packets delayed in the emulated network; any more are dropped
 
-// A memberlistTransport connects memberlist to the peer port.
+// A memberlistTransport implements memberlist.Transport on the shared peer
+// port.
 type memberlistTransport struct {
 	owner    *Transport
-	ctx      context.Context // ends with the memberlist
+	ctx      context.Context // done when this memberlist instance shuts down
 	cancel   context.CancelFunc
 	packets  chan *memberlist.Packet
 	streams  chan net.Conn
@@ -55,11 +56,11 @@ func (t *memberlistTransport) WriteTo(b []byte, addr string) (time.Time, error) 
 		t.inFlight.Add(-1)
 		return time.Now(), nil
 	}
-	b = slices.Clone(b) // memberlist reuses it
+	b = slices.Clone(b) // memberlist reuses the buffer
 	time.AfterFunc(delay, func() {
 		defer t.inFlight.Add(-1)
 		if !p.cut() {
-			t.owner.port.udp.WriteToUDPAddrPort(b, to) //nolint:errcheck // a packet may be lost
+			t.owner.port.udp.WriteToUDPAddrPort(b, to) //nolint:errcheck // UDP is best effort
 		}
 	})
 	return time.Now(), nil
@@ -69,9 +70,10 @@ func (t *memberlistTransport) PacketCh() <-chan *memberlist.Packet { return t.pa
 
 func (t *memberlistTransport) StreamCh() <-chan net.Conn { return t.streams }
 
-// DialTimeout waits a round trip of the emulated network, like the exchange that
-// follows. It also sets a deadline, because memberlist writes its label before
-// it does.
+// DialTimeout connects to addr, and then waits for one round trip of the
+// emulated network to account for the exchange that follows. It also sets a
+// deadline on the connection, because memberlist writes its label before it
+// sets one.
 func (t *memberlistTransport) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
 	deadline := time.Now().Add(timeout)
 	p := t.owner.pathToAddr(addr)
@@ -91,7 +93,8 @@ func (t *memberlistTransport) DialTimeout(addr string, timeout time.Duration) (n
 	return conn, conn.SetDeadline(deadline)
 }
 
-// accept passes conn to memberlist; head was already read.
+// accept hands conn to memberlist. head has the bytes that were already read
+// from it.
 func (t *memberlistTransport) accept(conn net.Conn, head []byte) {
 	conn = t.owner.wrapForMemberlist(conn, head)
 	select {
@@ -101,10 +104,11 @@ func (t *memberlistTransport) accept(conn net.Conn, head []byte) {
 	}
 }
 
-// A memberlistConn is closed with the Transport at the latest.
+// A memberlistConn is a connection for memberlist, which is closed
+// automatically when the Transport closes.
 type memberlistConn struct {
 	net.Conn
-	head    []byte // already read
+	head    []byte // bytes that sniff consumed, which Read returns first
 	unwatch func() bool
 }
 
@@ -139,7 +143,7 @@ func (t *Transport) receivePackets() {
 			return
 		}
 		if err != nil || n == 0 {
-			continue // the ICMP error of an earlier packet, or empty
+			continue // an ICMP error for an earlier packet, or an empty packet
 		}
 		p := &memberlist.Packet{
 			Buf:       slices.Clone(buf[:n]),

@@ -12,10 +12,11 @@ import (
 	"hearsay/store"
 )
 
-// metaVersion: nodes with another one are ignored.
+// metaVersion is the format version of meta. Nodes with a different version are
+// ignored.
 const metaVersion = 1
 
-// meta is spread by memberlist.
+// meta is the node metadata that memberlist gossips.
 type meta struct {
 	_msgpack struct{} `msgpack:",as_array"` //nolint:unused // read by the library
 	Version  int
@@ -42,7 +43,7 @@ func decodeMeta(b []byte) (meta, error) {
 		return meta{}, fmt.Errorf("decode metadata: %w", err)
 	}
 	if m.Version != metaVersion {
-		return meta{}, fmt.Errorf("metadata has version %d, this node reads %d", m.Version, metaVersion)
+		return meta{}, fmt.Errorf("metadata has version %d, but this node supports %d", m.Version, metaVersion)
 	}
 	return m, nil
 }
@@ -87,26 +88,26 @@ func (t *Transport) memberlistConfig(transport *memberlistTransport) *memberlist
 	c.TCPTimeout = t.cfg.DialTimeout
 	c.ProbeInterval, c.ProbeTimeout = t.cfg.ProbeInterval, t.cfg.ProbeTimeout
 	c.GossipInterval = t.cfg.GossipInterval
-	// A silent node is dead after three probe intervals if others confirm it,
-	// else after six.
+	// An unresponsive node is declared dead after three probe intervals if other
+	// nodes confirm the suspicion, and otherwise after six.
 	c.SuspicionMult, c.SuspicionMaxTimeoutMult = 3, 2
-	// Gossip about a new node reaches only a few. Two groups merge by
-	// exchanging whole states.
+	// Gossip about a new node reaches only a few others, so two groups of nodes
+	// rely on full state exchanges to merge.
 	c.PushPullInterval = 10 * t.cfg.ProbeInterval
-	// rejoin handles the dead.
+	// Keep this short, because rejoin reconnects to dead nodes.
 	c.GossipToTheDeadTime = 3 * t.cfg.ProbeInterval
-	// A dead node may return at another address at once.
+	// Let a dead node return at a different address immediately.
 	c.DeadNodeReclaimTime = time.Nanosecond
 	d := delegate{t, transport.ctx}
 	c.Delegate, c.Events, c.Alive = d, d, d
 	return c
 }
 
-// A delegate gets calls under memberlist's locks: never block or call
-// memberlist here.
+// A delegate receives memberlist's callbacks. They run under memberlist's
+// locks, so they must not block or call memberlist.
 type delegate struct {
 	owner *Transport
-	ctx   context.Context // ends with the memberlist
+	ctx   context.Context // done when this memberlist instance shuts down
 }
 
 func (d delegate) NodeMeta(int) []byte             { return d.owner.meta }
@@ -115,8 +116,8 @@ func (d delegate) GetBroadcasts(int, int) [][]byte { return nil }
 func (d delegate) LocalState(bool) []byte          { return nil }
 func (d delegate) MergeRemoteState([]byte, bool)   {}
 
-// NotifyAlive rejects nodes that this one cannot talk to. memberlist logs the
-// reason.
+// NotifyAlive rejects nodes whose ID or metadata is invalid. memberlist logs
+// the reason.
 func (d delegate) NotifyAlive(n *memberlist.Node) error {
 	_, err := parseMember(n)
 	return err
@@ -130,8 +131,9 @@ func (d delegate) NotifyLeave(n *memberlist.Node) {
 	d.notify(func() { d.owner.memberDead(store.NodeID(n.Name)) })
 }
 
-// notify calls f under Transport.mu, unless the memberlist was shut down. Its
-// suspicion timers still fire then, and its successor would never correct them.
+// notify calls f with Transport.mu held, unless this memberlist instance has
+// been shut down. A stopped instance's suspicion timers still fire, and the
+// instance that replaced it would never correct their verdicts.
 func (d delegate) notify(f func()) {
 	d.owner.mu.Lock()
 	defer d.owner.mu.Unlock()
@@ -164,8 +166,9 @@ func (t *Transport) memberAlive(n *memberlist.Node) {
 	}
 }
 
-// memberDead keeps a working stream. Unless the peer left, rejoin keeps trying
-// its address: after a partition, memberlist alone never reconnects.
+// memberDead records that memberlist considers id dead, but leaves a working
+// stream open. Unless the peer said goodbye, rejoin keeps trying its address,
+// because memberlist by itself never reconnects after a partition.
 func (t *Transport) memberDead(id store.NodeID) {
 	if p := t.peers[id]; p != nil {
 		p.alive = false
@@ -173,8 +176,9 @@ func (t *Transport) memberDead(id store.NodeID) {
 	}
 }
 
-// peerLeft records a goodbye, because memberlist does not tell leaving from
-// dying. It may come before or after memberDead.
+// peerLeft records that id said goodbye, because memberlist's events do not
+// distinguish leaving from failing. It may be called before or after
+// memberDead.
 func (t *Transport) peerLeft(id store.NodeID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -29,14 +29,14 @@ func TestStreamOutlivesAFalseDeath(t *testing.T) {
 		id: "b", wake: make(chan struct{}, 1), member: Member{ID: "b", Addr: "1"}, alive: true,
 		outbound: &stream{ctx: ctx, fail: fail}, cancel: fail,
 	}
-	l := &Transport{cfg: Config{ID: "a", MaxPeers: 2}, peers: map[store.NodeID]*peer{"b": p}}
-	l.addr.Store(new(netip.AddrPort))
-	l.recordPeer(p.member)
-	l.memberDead("b")
-	if l.peers["b"] != p || !p.connected() {
+	tr := &Transport{cfg: Config{ID: "a", MaxPeers: 2}, peers: map[store.NodeID]*peer{"b": p}}
+	tr.addr.Store(new(netip.AddrPort))
+	tr.recordPeer(p.member)
+	tr.memberDead("b")
+	if tr.peers["b"] != p || !p.connected() {
 		t.Errorf("the stream to a peer that is called dead ended: %v", context.Cause(ctx))
 	}
-	if got, _ := l.missingAddrs(); len(got) != 1 || got[0] != "1" {
+	if got, _ := tr.missingAddrs(); len(got) != 1 || got[0] != "1" {
 		t.Errorf("to rejoin: %q, want the address of the peer that is called dead", got)
 	}
 }
@@ -47,19 +47,19 @@ func TestLeavingNodeIsNotRejoined(t *testing.T) {
 	b := Member{ID: "b", Addr: "1"}
 	for _, tt := range []struct {
 		name string
-		do   func(l *Transport)
+		do   func(tr *Transport)
 		want int
 	}{
-		{"said before", func(l *Transport) { l.peerLeft("b"); l.memberDead("b") }, 0},
-		{"said after", func(l *Transport) { l.memberDead("b"); l.peerLeft("b") }, 0},
-		{"back, and dead", func(l *Transport) { l.peerLeft("b"); l.memberDead("b"); l.recordPeer(b); l.memberDead("b") }, 1},
-		{"dead", func(l *Transport) { l.memberDead("b") }, 1},
+		{"said before", func(tr *Transport) { tr.peerLeft("b"); tr.memberDead("b") }, 0},
+		{"said after", func(tr *Transport) { tr.memberDead("b"); tr.peerLeft("b") }, 0},
+		{"back, and dead", func(tr *Transport) { tr.peerLeft("b"); tr.memberDead("b"); tr.recordPeer(b); tr.memberDead("b") }, 1},
+		{"dead", func(tr *Transport) { tr.memberDead("b") }, 1},
 	} {
-		l := &Transport{cfg: Config{ID: "a", MaxPeers: 2}, peers: map[store.NodeID]*peer{"b": {id: "b", member: b, alive: true, wake: make(chan struct{}, 1)}}}
-		l.addr.Store(new(netip.AddrPort))
-		l.recordPeer(b)
-		tt.do(l)
-		missing, _ := l.missingAddrs()
+		tr := &Transport{cfg: Config{ID: "a", MaxPeers: 2}, peers: map[store.NodeID]*peer{"b": {id: "b", member: b, alive: true, wake: make(chan struct{}, 1)}}}
+		tr.addr.Store(new(netip.AddrPort))
+		tr.recordPeer(b)
+		tt.do(tr)
+		missing, _ := tr.missingAddrs()
 		if got := len(missing); got != tt.want {
 			t.Errorf("%s: %d addresses to rejoin, want %d", tt.name, got, tt.want)
 		}

@@ -13,26 +13,28 @@ import (
 	"hearsay/store"
 )
 
-// A peer exists while memberlist shows the member or the stream is up.
+// A peer is the outbound state for another node. It exists as long as
+// memberlist lists the node or the stream to it is up.
 type peer struct {
 	id     store.NodeID
-	wake   chan struct{}  // one slot; ends the pause before a dial
-	chunks chan chunkItem // to send
+	wake   chan struct{}  // buffered; cuts the backoff before the next dial short
+	chunks chan chunkItem // chunks waiting to be sent
 
-	// Guarded by Transport.mu:
+	// The remaining fields are guarded by Transport.mu.
 	member    Member
-	alive     bool                    // shown by memberlist
-	outbound  *stream                 // nil if down
-	dialError string                  // of the last dial, empty after a success
-	cancel    context.CancelCauseFunc // ends the stream, or the dialing
+	alive     bool                    // memberlist lists the node as alive or suspect
+	outbound  *stream                 // nil while the stream is down
+	dialError string                  // error of the last dial; empty after a success
+	cancel    context.CancelCauseFunc // cancels the current dial or stream
 }
 
-// The caller holds Transport.mu.
+// connected reports whether the stream to p is up. Transport.mu must be held.
 func (p *peer) connected() bool { return p.outbound != nil && p.outbound.ctx.Err() == nil }
 
 func (p *peer) nudge() { signal(p.wake) }
 
-// nudge dials id at once, because it was just heard.
+// nudge skips the backoff before the next dial to id. It is called when that
+// peer has just shown that it is alive.
 func (t *Transport) nudge(id store.NodeID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -41,13 +43,14 @@ func (t *Transport) nudge(id store.NodeID) {
 	}
 }
 
-// maintain keeps a stream to p up while memberlist shows p.
+// maintain keeps a stream to p open, redialing with backoff, for as long as
+// memberlist lists p.
 func (t *Transport) maintain(p *peer) {
 	bulk, stop := context.WithCancel(t.ctx)
 	defer stop()
 	t.work.Go(func() { t.runBulk(bulk, p) })
 	wait := t.cfg.BackoffMin
-	lostLarge := 0 // consecutive streams that fell silent after a large message
+	lostLarge := 0 // consecutive streams that stalled after a large write
 	for {
 		ctx, cancel := context.WithCancelCause(t.ctx)
 		m, ok := t.target(p, cancel)
@@ -63,8 +66,9 @@ func (t *Transport) maintain(p *peer) {
 		if err == nil {
 			t.setDialError(p, "")
 			log.Info("stream to peer is up", zap.String("region", s.peer.Region), zap.String("addr", m.Addr))
-			// A partition breaks only one stream. A peer that hangs accepts no
-			// second one.
+			// Two streams in a row that stalled after a large write suggest an MTU
+			// problem. A partition would break only one, and a hung peer would not
+			// accept a second.
 			s.lossy.Store(lostBefore > 1)
 			if lostBefore == 2 {
 				log.Warn("large messages to a peer are lost, small ones arrive: check the MTU of the path", zap.String("addr", m.Addr))
@@ -74,11 +78,11 @@ func (t *Transport) maintain(p *peer) {
 				lostLarge = lostBefore + 1
 			}
 		} else if ctx.Err() == nil && t.setDialError(p, err.Error()) {
-			// Once, not at each attempt.
+			// Log each distinct error once, rather than on every attempt.
 			log.Warn("cannot connect to peer, retrying", zap.String("addr", m.Addr), zap.Error(err))
 		}
 		cancel(nil)
-		// A long attempt or stream was pause enough.
+		// Reset the backoff if the attempt or the stream lasted long enough.
 		if time.Since(begun) > t.cfg.BackoffMax {
 			wait = t.cfg.BackoffMin
 		}
@@ -87,7 +91,8 @@ func (t *Transport) maintain(p *peer) {
 	}
 }
 
-// setDialError reports whether the error changed.
+// setDialError records the result of a dial, and reports whether it differs
+// from the previous one.
 func (t *Transport) setDialError(p *peer, dialError string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -96,8 +101,9 @@ func (t *Transport) setDialError(p *peer, dialError string) bool {
 	return changed
 }
 
-// target returns the address of p, or removes p if memberlist no longer shows
-// it. Cancel is called if p moves.
+// target returns the member to dial for p, and registers cancel to be called if
+// its address changes. If memberlist no longer lists p or the transport is
+// closing, it removes p and returns false.
 func (t *Transport) target(p *peer, cancel context.CancelCauseFunc) (Member, bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -109,7 +115,7 @@ func (t *Transport) target(p *peer, cancel context.CancelCauseFunc) (Member, boo
 	return p.member, true
 }
 
-// pause ends early if p is nudged.
+// pause waits for d with jitter, or until p is nudged.
 func (t *Transport) pause(p *peer, d time.Duration) {
 	select {
 	case <-time.After(addJitter(d)):
@@ -120,7 +126,8 @@ func (t *Transport) pause(p *peer, d time.Duration) {
 
 func addJitter(d time.Duration) time.Duration { return d/2 + rand.N(d/2) }
 
-// dial opens a stream to m, with bulk one for chunks. It ends with ctx.
+// dial opens a stream to m, which is a bulk stream if bulk is set. The stream
+// is closed when ctx is done.
 func (t *Transport) dial(ctx context.Context, m Member, bulk bool) (*stream, error) {
 	if m.Addr == t.Addr() {
 		return nil, errors.New("the peer's last address is now this node's")

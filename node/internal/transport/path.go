@@ -6,8 +6,8 @@ import (
 	"hearsay/node/wan"
 )
 
-// A path is one direction of the emulated network. A nil path is open and has
-// no delay.
+// A path is one direction of a link in the emulated network. A nil path is
+// always open and has no delay.
 type path struct {
 	net      *wan.Network
 	from, to wan.Node
@@ -22,8 +22,9 @@ func (t *Transport) pathTo(region, name string) *path {
 	return &path{t.cfg.WAN, t.self(), wan.Node{Region: region, Name: name}}
 }
 
-// pathToAddr finds the node in the network or, if that runs in another process,
-// among the peers.
+// pathToAddr returns the path to the node at addr. It looks the node up in the
+// emulated network, and then among the peers in case the node runs in another
+// process.
 func (t *Transport) pathToAddr(addr string) *path {
 	if t.cfg.WAN == nil {
 		return nil
@@ -48,7 +49,8 @@ func (p *path) back() *path {
 	return &path{p.net, p.to, p.from}
 }
 
-// send returns when a message arrives that is sent now.
+// send returns the arrival time of a message of the given size that is sent
+// now.
 func (p *path) send(bytes int) (a wan.Arrival) {
 	if p == nil {
 		return a
@@ -61,7 +63,7 @@ func (p *path) cut() bool { return p != nil && p.net.IsCut(p.from, p.to) }
 // blocks reports whether await would wait.
 func (p *path) blocks(a wan.Arrival) bool { return p != nil && !p.net.Arrived(p.from, p.to, a) }
 
-// await waits for a message to arrive.
+// await waits until a message with arrival time a has arrived.
 func (p *path) await(ctx context.Context, a wan.Arrival) error {
 	if p == nil {
 		return nil

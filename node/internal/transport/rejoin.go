@@ -15,14 +15,16 @@ import (
 )
 
 const (
-	// maxJoins bounds concurrent joins. A failing one takes DialTimeout.
+	// maxJoins is the maximum number of concurrent joins. They run concurrently
+	// because a failing join can take as long as DialTimeout.
 	maxJoins = 16
-	// maxIntroductions bounds the joins of introduce, in each ProbeInterval. One
-	// success spreads by gossip.
+	// maxIntroductions is the maximum number of joins per call to introduce. A
+	// few are enough, because gossip spreads the result of one success.
 	maxIntroductions = 4
 )
 
-// rejoin joins the seeds and dead members that memberlist does not show alive.
+// rejoin periodically joins the seeds and known peers that memberlist does not
+// list as alive.
 func (t *Transport) rejoin() {
 	warned := false
 	for {
@@ -33,7 +35,7 @@ func (t *Transport) rejoin() {
 		if alone := len(t.Members()) == 0; alone {
 			wait /= 10
 			if err != nil && !warned && t.ctx.Err() == nil {
-				t.log.Warn("no peer of this cluster answers, retrying: check --join and --cluster (a node of another cluster closes the connection: EOF)", zap.String("cluster", t.cfg.Cluster), zap.Error(err))
+				t.log.Warn("no peer of this cluster responds, retrying: check --join and --cluster (EOF usually means that the node there belongs to another cluster)", zap.String("cluster", t.cfg.Cluster), zap.Error(err))
 				warned = true
 			}
 		} else {
@@ -48,17 +50,16 @@ func (t *Transport) rejoin() {
 	}
 }
 
-// introduce joins peers to which this node has a stream, but which have none to
-// it. They do not know its address.
+// introduce joins the peers to which this node has a stream but which have none
+// to it, presumably because they do not know its address.
 //
-// This happens after a crash and a return at another address. Peers hold the
-// node alive at the old address, and take no other one before they notice its
-// death. Then no node would send them the new address.
-//
-// The peers cannot correct it themselves. A hello names no address, and an
-// address from gossip may be the old one.
+// This happens when a node crashes and returns at a different address. Its
+// peers still consider it alive at the old address, and ignore the new one
+// until they have declared it dead. By then nothing would send them the new
+// address again. They cannot find it themselves, because a hello contains no
+// address and gossip may still carry the old one.
 func (t *Transport) introduce() {
-	_ = t.joinAll(t.oneWayPeers()) // again at the next tick
+	_ = t.joinAll(t.oneWayPeers()) // retried at the next tick
 }
 
 func (t *Transport) countUnreachable() {
@@ -74,8 +75,8 @@ func (t *Transport) countUnreachable() {
 	t.unreachableTicks.Store(0)
 }
 
-// Unreachable reports whether this node has reached others for ten
-// ProbeIntervals, but none has reached it.
+// Unreachable reports whether this node has been connected to others for ten
+// probe intervals without any of them connecting to it.
 func (t *Transport) Unreachable() bool { return t.unreachableTicks.Load() >= 10 }
 
 // oneWayPeers returns up to maxIntroductions random addresses for introduce.
@@ -96,14 +97,14 @@ func shuffle(addrs []string) {
 	rand.Shuffle(len(addrs), func(i, j int) { addrs[i], addrs[j] = addrs[j], addrs[i] })
 }
 
-// joinAll returns the first error.
+// joinAll joins addrs concurrently, and returns the first error.
 func (t *Transport) joinAll(addrs []string) error {
 	var joins errgroup.Group
 	joins.SetLimit(maxJoins)
 	for _, addr := range addrs {
 		joins.Go(func() error {
 			if _, err := t.list.Load().Join([]string{addr}); err != nil {
-				return cmp.Or(errors.Unwrap(err), err) // it is a list of one
+				return cmp.Or(errors.Unwrap(err), err) // unwrap memberlist's list of one error
 			}
 			t.log.Debug("joined", zap.String("addr", addr))
 			return nil
@@ -112,8 +113,9 @@ func (t *Transport) joinAll(addrs []string) error {
 	return joins.Wait()
 }
 
-// missingAddrs returns the addresses for rejoin in random order. The error is
-// about a seed that could not be resolved.
+// missingAddrs returns the addresses that rejoin should try, in random order.
+// If a seed cannot be resolved, it returns an error along with the other
+// addresses.
 func (t *Transport) missingAddrs() (missing []string, err error) {
 	t.mu.Lock()
 	seeds := t.seeds
@@ -151,7 +153,8 @@ func (t *Transport) missingAddrs() (missing []string, err error) {
 	return missing, err
 }
 
-// resolve looks a name up each time, because its addresses may change.
+// resolve returns the addresses of seed. It does not cache them, because they
+// may change.
 func resolve(ctx context.Context, seed string) ([]netip.AddrPort, error) {
 	host, service, err := net.SplitHostPort(seed)
 	if err != nil {

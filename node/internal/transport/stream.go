@@ -17,49 +17,50 @@ import (
 )
 
 const (
-	maxWrite     = 256 << 10   // one write, with one deadline
-	writeBuffer  = 16 << 10    // for small messages
-	maxKeptItems = 1024        // longest queue whose memory is reused
-	closeTimeout = time.Second // for the peer to read a drained stream
-	smallWrite   = 1200        // fits in a packet on every path
+	maxWrite     = 256 << 10   // maximum number of bytes written under one deadline
+	writeBuffer  = 16 << 10    // coalesces small messages
+	maxKeptItems = 1024        // largest queue whose memory is reused
+	closeTimeout = time.Second // time for the peer to read the rest of a closing stream
+	smallWrite   = 1200        // fits in a single packet on any network path
 )
 
-// A stream is an outbound connection with its queue. A new one starts empty,
-// because the engine starts over after PeerDown.
+// A stream is an outbound connection and its send queue. The queue is not
+// carried over to the next stream, because the engine resynchronizes after
+// PeerDown.
 type stream struct {
 	peer              gossip.Peer
-	boot              bootcheck.Boot // of the peer
+	boot              bootcheck.Boot // the peer's current boot
 	conn              net.Conn
-	heartbeats        *wire.Reader // of conn
+	heartbeats        *wire.Reader // reads from conn
 	path              *path
-	ctx               context.Context // ends with the cause, and closes conn
+	ctx               context.Context // canceled with the cause of the failure, which closes conn
 	fail              context.CancelCauseFunc
-	limit             int           // of queued
-	timeout           time.Duration // of a write
-	heartbeatInterval time.Duration // after which to send one
-	wake              chan struct{} // one slot
+	limit             int           // limit on queued
+	timeout           time.Duration // timeout of each write
+	heartbeatInterval time.Duration // idle time after which a heartbeat is sent
+	wake              chan struct{} // buffered; signals new items
 	sent              *atomic.Uint64
 
 	opened    time.Time
-	lastHeard time.Time // last answer of the peer; readHeartbeats only
-	lastLarge time.Time // last write above smallWrite; write only
-	// lossy: earlier streams lost large messages. It is reset once this one has
-	// lasted longer than they could.
+	lastHeard time.Time // time of the peer's last heartbeat; set only by readHeartbeats
+	lastLarge time.Time // time of the last write above smallWrite; set only by Write
+	// lossy is set if earlier streams to this peer lost large messages. It is
+	// cleared once this stream has lasted longer than a lossy one could.
 	lossy atomic.Bool
 
 	mu        sync.Mutex
 	items     []item
 	queued    int  // bytes not yet written
-	finishing bool // close when all is written
+	finishing bool // close the stream once the queue is empty
 }
 
 // An item is an encoded message, which several streams may share.
 type item struct {
 	frame   []byte
-	arrival wan.Arrival // earliest, by the emulated network
+	arrival wan.Arrival // earliest arrival allowed by the emulated network
 }
 
-// run returns why the stream broke.
+// run sends queued messages until the stream breaks, and returns the cause.
 func (s *stream) run() error {
 	ended := s.readHeartbeats()
 	s.fail(s.write())
@@ -84,15 +85,16 @@ func (s *stream) readHeartbeats() (ended <-chan struct{}) {
 	return over
 }
 
-// lostLargeWrite reports whether the peer has been silent since a large write.
-// Call it after run.
+// lostLargeWrite reports whether the peer stopped responding after a large
+// write. It must be called after run has returned.
 func (s *stream) lostLargeWrite() bool {
-	// An answer to earlier messages may arrive after the write.
+	// Allow for a heartbeat that responded to earlier messages but arrived after
+	// the large write.
 	return time.Since(s.lastHeard) > s.heartbeatInterval*3/2 && s.lastLarge.After(s.lastHeard.Add(-s.heartbeatInterval))
 }
 
-// push reports false if the queue is full. A frame of any size fits an empty
-// queue.
+// push queues frame, or returns false if the queue is full. An empty queue
+// accepts a frame of any size.
 func (s *stream) push(frame []byte) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -112,7 +114,8 @@ func (s *stream) finish() {
 	signal(s.wake)
 }
 
-// take returns all items and reuses buf.
+// take removes and returns all queued items. The memory of buf is reused for
+// the new queue.
 func (s *stream) take(buf []item) (items []item, finishing bool) {
 	if cap(buf) > maxKeptItems {
 		buf = nil
@@ -162,7 +165,8 @@ func (s *stream) write() error {
 	}
 }
 
-// Write implements io.Writer. Each piece has its own deadline.
+// Write implements io.Writer. It writes in pieces of at most maxWrite bytes,
+// each with its own deadline.
 func (s *stream) Write(frames []byte) (written int, err error) {
 	for piece := range slices.Chunk(frames, maxWrite) {
 		if err := s.conn.SetWriteDeadline(time.Now().Add(s.timeout)); err != nil {
@@ -184,8 +188,9 @@ func (s *stream) Write(frames []byte) (written int, err error) {
 	return written, nil
 }
 
-// closeGracefully waits until the peer closes too. An immediate close could
-// lose unread data.
+// closeGracefully closes the write side, and waits up to closeTimeout for the
+// peer to close too. Closing immediately could discard data that the peer has
+// not read.
 func (s *stream) closeGracefully() error {
 	if err := s.conn.(*net.TCPConn).CloseWrite(); err != nil {
 		return err

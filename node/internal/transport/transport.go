@@ -1,12 +1,3 @@
-// Package transport owns a node's peer port: memberlist, which finds other
-// nodes, and the streams that carry messages.
-//
-// memberlist gossips on UDP. On TCP the first byte tells a stream from
-// memberlist's connections. Each node dials one stream to every peer and only
-// sends on it; it receives on the streams that its peers dialed.
-//
-// memberlist gives names and addresses only. A peer is up while the stream to
-// it is up.
 package transport
 
 import (
@@ -29,36 +20,38 @@ import (
 	"hearsay/store"
 )
 
-// An Inbox receives events from several goroutines. For one peer, PeerUp and
-// PeerDown come in order, and so do the messages of one stream. Close waits for
-// pending calls, so an inbox must release them when its owner stops.
+// An Inbox receives the transport's events. Its methods are called
+// concurrently, but PeerUp and PeerDown for one peer arrive in order, as do the
+// messages of one stream. Close waits for calls in progress, so an Inbox must
+// not block them once its owner has stopped.
 type Inbox interface {
-	// PeerUp reports that the stream to p is up, or up again.
+	// PeerUp reports that a stream to p has been opened.
 	PeerUp(p gossip.Peer)
-	// PeerDown reports that the stream to id broke.
+	// PeerDown reports that the stream to id has closed.
 	PeerDown(id store.NodeID)
-	// VerifyDisk comes before any other call about id. An error forbids streams
-	// with it; bootcheck.ErrOtherDisk also ends that node.
+	// VerifyDisk is called before any other method for the peer id. An error
+	// rejects the stream, and bootcheck.ErrOtherDisk also makes that peer stop.
 	VerifyDisk(id store.NodeID, history bootcheck.History) error
-	// RejectedAsCopy reports that peer by rejected this node for good: its data
-	// are a copy, or an old backup.
+	// RejectedAsCopy reports that the peer by has permanently rejected this node,
+	// because its data directory is a copy or an old backup.
 	RejectedAsCopy(by store.NodeID, reason string)
-	// Deferred reports that a peer rejected this node for now.
+	// Deferred reports that a peer has temporarily rejected this node.
 	Deferred()
-	// Receive takes a message of size bytes. It blocks its stream.
+	// Receive delivers a message whose encoding had size bytes. The stream is not
+	// read while it blocks.
 	Receive(from store.NodeID, m gossip.Message, size int)
 }
 
-// A Member is a peer that memberlist shows alive or suspect.
+// A Member is a peer that memberlist lists as alive or suspect.
 type Member struct {
 	ID        store.NodeID
 	Name      string
 	Region    string
-	Addr      string // of its peer port
-	API       string // of its client port
-	Connected bool   // by a stream from this node
-	DialError string // of the last dial, empty after a success
-	Lossy     bool   // large messages to it are lost, small ones arrive
+	Addr      string // address of its peer port
+	API       string // address of its client port
+	Connected bool   // this node's stream to it is up
+	DialError string // error of the last dial; empty after a success
+	Lossy     bool   // large messages to it are lost, although small ones arrive
 }
 
 // A Transport is the open peer port of one node.
@@ -66,39 +59,40 @@ type Transport struct {
 	cfg   Config
 	inbox Inbox
 	log   *zap.Logger
-	// limitedLog is for events that anybody can cause: one line a minute of
-	// each kind.
+	// limitedLog logs each message at most once a minute. It is for events that
+	// anyone on the network can trigger.
 	limitedLog  *zap.Logger
-	ctx         context.Context // ends with Close
+	ctx         context.Context // canceled by Close
 	cancel      context.CancelFunc
 	port        port
-	addr        atomic.Pointer[netip.AddrPort] // where peers reach the port
+	addr        atomic.Pointer[netip.AddrPort] // advertised address
 	bootHistory atomic.Pointer[bootcheck.History]
-	meta        []byte // encoded, for memberlist
+	meta        []byte // encoded node metadata for memberlist
 	list        atomic.Pointer[localMemberlist]
 	count       Stats
-	// unreachableTicks counts ticks in which this node reached others, but none
-	// reached it.
+	// unreachableTicks counts the consecutive probe intervals in which this node
+	// had outbound streams but no inbound ones.
 	unreachableTicks atomic.Int64
 	work             sync.WaitGroup
 
-	sniffs chan struct{} // one slot for each unidentified connection
+	sniffs chan struct{} // semaphore for unidentified connections
 
-	encoder *wire.Encoder // for Send
+	encoder *wire.Encoder // used only by Send
 
-	closeMu sync.Mutex // for Leave and Close
+	closeMu sync.Mutex // serializes Leave, Close and changeAddress
 
-	// mu is locked under memberlist's locks: hold it briefly, and never call
-	// memberlist under it.
+	// mu guards the fields below. memberlist's callbacks take it while holding
+	// memberlist's locks, so hold it only briefly and never call memberlist with
+	// it held.
 	mu           sync.Mutex
-	closing      bool // no new work
+	closing      bool // no new goroutines may start
 	peers        map[store.NodeID]*peer
 	inbound      map[inboundKey]*inbound
-	knownPeers   []knownPeer   // latest last
-	peersChanged chan struct{} // one slot: savePeers has work
+	knownPeers   []knownPeer   // oldest first
+	peersChanged chan struct{} // buffered; wakes savePeers
 	seeds        []string
 
-	joining chan struct{} // one slot: new seeds
+	joining chan struct{} // buffered; wakes rejoin
 }
 
 // Open binds the peer port and joins the seeds in the background.
@@ -122,7 +116,7 @@ func Open(cfg Config, in Inbox) (*Transport, error) {
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	if err := t.open(); err != nil {
-		t.shut() // open starts goroutines only after its last error
+		t.shut() // no need to wait: open starts its goroutines only once it cannot fail
 		return nil, fmt.Errorf("open transport: %w", err)
 	}
 	return t, nil
@@ -157,7 +151,7 @@ func (t *Transport) open() error {
 	return nil
 }
 
-// every runs f after each interval until Close.
+// every calls f at the given interval in the background until Close.
 func (t *Transport) every(interval time.Duration, f func()) {
 	t.work.Go(func() {
 		tick := time.Tick(interval)
@@ -172,10 +166,10 @@ func (t *Transport) every(interval time.Duration, f func()) {
 	})
 }
 
-// Addr returns the host:port for peers.
+// Addr returns the advertised host:port.
 func (t *Transport) Addr() string { return t.addr.Load().String() }
 
-// Join adds a seed and joins it at once.
+// Join adds a seed, and immediately starts joining it in the background.
 func (t *Transport) Join(seed string) error {
 	if err := CheckSeed(seed); err != nil {
 		return fmt.Errorf("join: %w", err)
@@ -209,15 +203,15 @@ func (t *Transport) Members() []Member {
 	return members
 }
 
-// Send queues each message for its peer and never blocks. Call it from one
-// goroutine.
+// Send queues each message for its peer without blocking. It must not be called
+// concurrently.
 //
-// Messages to a peer without a stream are dropped. If a queue is full, a Status
-// is dropped; any other message breaks the stream. The inbox learns of both by
-// PeerDown or PeerUp.
+// Messages to a peer without a stream are dropped. If a peer's queue is full, a
+// Status is dropped, and any other message breaks the stream. The inbox can
+// tell that messages may have been lost from PeerDown and PeerUp.
 //
-// Chunks travel separately, with the data of Config.LoadChunk. The receiver
-// requests lost ones again.
+// Chunks are sent on a separate stream, with the data from Config.LoadChunk.
+// The receiver requests lost chunks again.
 func (t *Transport) Send(envelopes []gossip.Envelope) {
 	var last gossip.Message
 	var frame []byte
@@ -260,7 +254,8 @@ func (t *Transport) streamTo(id store.NodeID) *stream {
 	return p.outbound
 }
 
-// encode returns nil if m cannot be encoded.
+// encode returns the frame for m. If m cannot be encoded, it logs the error and
+// returns nil.
 func (t *Transport) encode(m gossip.Message) []byte {
 	room := 256
 	if f, ok := m.(*gossip.LogBatch); ok {
@@ -274,28 +269,30 @@ func (t *Transport) encode(m gossip.Message) []byte {
 	return frame
 }
 
-// Leave tells the peers that this node leaves for good, sends what is queued,
-// and closes. If ctx ends first, the rest is lost and Leave returns the cause.
+// Leave tells the peers that this node is shutting down, flushes the send
+// queues, and closes the transport. If ctx is done first, the remaining
+// messages are lost and Leave returns the cause.
 func (t *Transport) Leave(ctx context.Context) error {
 	t.closeMu.Lock()
 	defer t.closeMu.Unlock()
 	if t.ctx.Err() != nil {
 		return net.ErrClosed
 	}
-	patience := leaveRounds * t.cfg.GossipInterval
+	timeout := leaveRounds * t.cfg.GossipInterval
 	if at, ok := ctx.Deadline(); ok {
-		patience = min(patience, max(time.Until(at), time.Millisecond))
+		timeout = min(timeout, max(time.Until(at), time.Millisecond))
 	}
-	if err := t.list.Load().Leave(patience); err != nil {
-		// Peers that leave too stop answering. Others will notice the node's
-		// absence.
+	if err := t.list.Load().Leave(timeout); err != nil {
+		// This is normal if the peers are leaving too. Any others will detect that
+		// the node is gone.
 		t.log.Debug("left before all peers knew", zap.Error(err))
 	}
 	return errors.Join(t.drain(ctx), t.close())
 }
 
-// leaveRounds is for more than a thousand nodes, which take six. The news is sent
-// four times for each factor of ten in nodes, to three nodes a round.
+// leaveRounds is how many gossip rounds Leave waits for its announcement to be
+// sent. memberlist sends it four times per factor of ten in cluster size, to
+// three nodes per round, so even a thousand nodes need only six rounds.
 const leaveRounds = 10
 
 func (t *Transport) drain(ctx context.Context) error {
@@ -322,8 +319,8 @@ func (t *Transport) drain(ctx context.Context) error {
 	return nil
 }
 
-// Close frees the port and waits for all goroutines. Queued messages are lost.
-// It may be called twice.
+// Close releases the port and waits for all goroutines to exit. Queued messages
+// are lost. It is safe to call Close more than once.
 func (t *Transport) Close() error {
 	t.closeMu.Lock()
 	defer t.closeMu.Unlock()
@@ -348,8 +345,8 @@ func (t *Transport) shut() {
 	}
 }
 
-// start runs f and makes Close wait for it. It returns false if the transport
-// is closing. The caller holds mu.
+// start runs f in a goroutine that Close waits for. It returns false without
+// running f if the transport is closing. t.mu must be held.
 func (t *Transport) start(f func()) bool {
 	if t.closing {
 		return false
@@ -360,15 +357,15 @@ func (t *Transport) start(f func()) bool {
 
 // Stats counts events since Open.
 type Stats struct {
-	Dropped     atomic.Uint64 // statuses, because a queue was full
-	Undelivered atomic.Uint64 // messages without a stream, or too large
-	Resets      atomic.Uint64 // streams, because a queue was full
+	Dropped     atomic.Uint64 // Status messages dropped because a queue was full
+	Undelivered atomic.Uint64 // messages dropped because they had no stream or could not be encoded
+	Resets      atomic.Uint64 // streams closed because a queue was full
 	Streams     atomic.Uint64 // outbound streams opened
 	Refused     atomic.Uint64 // inbound connections rejected
-	Malformed   atomic.Uint64 // inbound streams with a malformed message
-	BytesIn     atomic.Uint64 // on streams
+	Malformed   atomic.Uint64 // inbound streams closed because of a malformed message
+	BytesIn     atomic.Uint64 // bytes received on streams
 	BytesOut    atomic.Uint64
 }
 
-// Stats returns the running counts.
+// Stats returns the transport's counters, which continue to be updated.
 func (t *Transport) Stats() *Stats { return &t.count }

@@ -1,0 +1,61 @@
+// Package transport implements a node's peer port, which uses the same port
+// number for UDP and TCP. It runs hashicorp/memberlist to discover the other
+// nodes, and TCP streams to carry the messages of the gossip engine.
+//
+//	Send ─▶ peer's queue ──────▶ stream ────────▶ ┐            ┌─▶ serve ─▶ Inbox.Receive
+//	Send ─▶ peer's chunks ─────▶ bulk stream ───▶ ├─ TCP port ─┤
+//	memberlist ── state exchange ───────────────▶ ┘  (sniff)   └─▶ memberlist
+//	memberlist ── probes and gossip ────────────▶ ── UDP port ───▶ memberlist
+//
+// Streams are unidirectional: each node dials one stream to every peer and
+// sends on it, and receives on the streams that its peers have dialed. The
+// first byte of a TCP connection distinguishes a stream from memberlist's own
+// connections.
+//
+// This timeline from a test shows two nodes that are 40 ms apart, where b knows
+// the address of a:
+//
+//	  0 ms  a and b open their ports
+//	 58 ms  b exchanges state with a, so each knows the other's address
+//	101 ms  both streams are up, after a hello in each direction
+//	126 ms  a message from a arrives at b
+//	531 ms  b has said goodbye and closed its stream, and a closes the other one
+//
+// # Invariants
+//
+//   - A peer is up exactly while the stream to it is up. memberlist supplies only
+//     names and addresses, so it is harmless if it wrongly declares a peer dead.
+//   - The messages of a stream arrive in order, or the stream breaks. A new stream
+//     starts with an empty queue, and the engine resynchronizes after PeerDown.
+//   - Send never blocks. If a peer's queue is full, a Status is dropped, and any
+//     other message breaks the stream.
+//   - Both ends of a stream send heartbeats, so each detects a dead peer even if
+//     the connection stays open.
+//   - If two processes have the same node ID, the later one is rejected while the
+//     earlier one is connected (duplicate.go). The hello contains the boot history
+//     of the disk, which lets a node distinguish a restart from a copy.
+//   - Every queue, table and message has a size limit. Warnings that peers can
+//     trigger are logged only a few times per minute.
+//
+// # Finding peers
+//
+// memberlist by itself does not reconnect the two sides of a healed partition.
+// Each node therefore keeps dialing missing seeds and dead peers indefinitely,
+// except for peers that said goodbye (rejoin.go). The addresses of all peers
+// are saved, so a cluster can reassemble after all of its nodes were down.
+//
+// A node may restart at a new address while its peers still consider it alive
+// at the old one. It can then reach them, but they cannot reach it, so it keeps
+// exchanging state with them until they connect (see introduce).
+//
+// 'hearsay cluster init' needs to know which node is behind each seed,
+// regardless of the address that the node advertises. For that purpose a
+// connection may ask only for the acceptor's hello (identify.go).
+//
+// # Emulated network
+//
+// 'hearsay dev' runs all regions on one machine. Package node/wan determines how
+// long each message takes and which links are partitioned, and the sender waits
+// accordingly before it writes. A memberlist connection is delayed only once, by
+// one round trip.
+package transport
