@@ -1,5 +1,23 @@
-// Package admin serves a node's admin port: health, metrics, status, backups,
-// and emulated faults.
+// Package admin implements the HTTP API of a node's admin port: health checks,
+// metrics, status, cluster operations, backups and fault injection.
+//
+// The handlers only translate requests into calls to a Source, which
+// node/server implements. Package node/client defines the paths and the JSON
+// types. Scripts depend on the JSON field names, so those must not change even
+// where they differ from the Go names. An error response has the form {"error":
+// "..."}.
+//
+// The port has no authentication, so only operators must be able to reach it.
+// The server additionally rejects cross-origin requests and unknown host names.
+//
+// Most requests return immediately. For example, forget only starts a removal,
+// and the status shows when it is complete. A drain can instead wait for its
+// result, because a drained node exits, so only a request that is already
+// waiting can confirm that it has left.
+//
+// Backup and restore have no overall timeout, but each read or write must
+// complete within a minute. A backup that fails after its first byte can only
+// abort the connection, so the client must verify the footer.
 package admin
 
 import (
@@ -16,51 +34,53 @@ import (
 	"hearsay/node/client"
 )
 
-// A Source is the node behind the handler. Its methods must not block, except
-// Init, Drain, CancelDrain, Backup and Restore.
+// A Source is the node that the admin port operates on. Only Init, Drain,
+// CancelDrain, Backup and Restore may block for long.
 type Source interface {
-	// Alive returns why the node has stopped, or nil while it runs.
+	// Alive returns nil while the node is running, and afterwards the reason why
+	// it stopped.
 	Alive() error
-	// ReadyForReads returns why clients should not read from the node, or nil.
+	// ReadyForReads returns nil if clients should read from the node, and
+	// otherwise the reason.
 	ReadyForReads() error
-	// Ready is ReadyForReads, but also fails if the node does not accept writes.
+	// Ready is like ReadyForReads, but also requires that the node accepts
+	// writes.
 	Ready() error
 	Status() client.Status
 	// Conflicts returns the detected lost updates, oldest first.
 	Conflicts() []client.Conflict
-	// Provenance returns the node's entry of a key. Namespace is an id or a
-	// title.
+	// Provenance describes the node's entry for a key and how it arrived.
+	// namespace is an ID or a title.
 	Provenance(namespace, key string) (client.Provenance, error)
-	// Init creates the cluster unless it exists. It may block for some seconds.
+	// Init creates the cluster unless it already exists. It may block for several
+	// seconds.
 	Init(context.Context) (client.InitResponse, error)
-	// Recover checks or starts a recovery.
+	// Recover validates a recovery, starts it, or reports its progress.
 	Recover(client.RecoverRequest) (client.RecoverResponse, error)
-	// Forget starts to remove members by name or id. It is done when Status has
-	// a later epoch that does not list them.
+	// Forget starts the removal of members, given by name or ID. The removal is
+	// complete when Status reports a later epoch that does not list them.
 	Forget(client.ForgetRequest) (client.ForgetResponse, error)
-	// Drain makes the node leave the cluster, and fails unless it has left
-	// within wait. If wait is 0, Drain only starts that.
+	// Drain makes the node leave the cluster, and fails unless it has left within
+	// wait. If wait is 0, Drain returns as soon as the drain has started.
 	Drain(ctx context.Context, wait time.Duration) (client.DrainResponse, error)
-	// CancelDrain makes a draining node stay, and fails unless that is certain
-	// within wait.
+	// CancelDrain cancels a drain, and fails unless it is certain within wait
+	// that the node remains a member.
 	CancelDrain(ctx context.Context, wait time.Duration) error
-	// Backup writes a backup to w, which is invalid after an error.
+	// Backup writes a backup to w. On error the output is invalid.
 	Backup(w io.Writer) error
-	// Restore writes a backup to the cluster. Its result is valid even with an
-	// error.
+	// Restore writes a backup to the cluster. The report is valid even on error.
 	Restore(ctx context.Context, r io.Reader, opt client.RestoreOptions) (client.RestoreReport, error)
 }
 
-// Options are the optional parts of the admin port.
+// Options are the optional parts of the admin port. Any of them may be nil.
 type Options struct {
-	Metrics prometheus.Gatherer // nil for none
-	Chaos   http.Handler        // of emulated faults; nil for none
-	Page    http.Handler        // of the page and its files; nil for none
-	Client  http.Handler        // of the client port, which the page cannot reach by itself; nil for none
+	Metrics prometheus.Gatherer // source of /metrics
+	Chaos   http.Handler        // the fault injection API
+	Page    http.Handler        // the web UI and its files
+	Client  http.Handler        // the client APIs, for the web UI, which cannot reach the client port
 }
 
-// New returns the handler of the admin port. It has no authentication: only
-// operators may reach it.
+// New returns the handler of the admin port. It performs no authentication.
 func New(s Source, opt Options) http.Handler {
 	h, mux := handlers{s}, http.NewServeMux()
 	mux.HandleFunc("GET "+client.HealthPath, func(w http.ResponseWriter, _ *http.Request) {
@@ -81,10 +101,10 @@ func New(s Source, opt Options) http.Handler {
 			body["cluster_id"] = own.ClusterID
 		}
 		if problems := own.NetworkProblems(); len(problems) > 0 {
-			body["network"] = problems // the node may still be ready
+			body["network"] = problems // informational; the node may still be ready
 		}
 		if opt.Chaos != nil {
-			body["chaos"] = true // this is no node for real data
+			body["chaos"] = true // warns that the node must not store real data
 		}
 		writeJSON(w, status, body)
 	})
@@ -93,7 +113,7 @@ func New(s Source, opt Options) http.Handler {
 	})
 	mux.HandleFunc("GET "+client.ConflictsPath, func(w http.ResponseWriter, _ *http.Request) {
 		found := client.Conflicts{Node: s.Status().Name, Conflicts: s.Conflicts()}
-		writeResult(w, found, s.Alive(), http.StatusServiceUnavailable) // a stopped node lists none
+		writeResult(w, found, s.Alive(), http.StatusServiceUnavailable) // a stopped node's empty list would mislead
 	})
 	mux.HandleFunc("GET "+client.WhyPath, h.why)
 	mux.HandleFunc("POST "+client.InitPath, h.init)
@@ -112,21 +132,21 @@ func New(s Source, opt Options) http.Handler {
 	}
 	if opt.Client != nil {
 		mux.HandleFunc("/admin/v1/client/v4/", func(w http.ResponseWriter, r *http.Request) {
-			w.Header().Set("X-Content-Type-Options", "nosniff") // a stored value is no script of the page
+			w.Header().Set("X-Content-Type-Options", "nosniff") // a browser must not run a stored value as a script
 			http.StripPrefix("/admin/v1", opt.Client).ServeHTTP(w, r)
 		})
 	}
 	faults := opt.Chaos
 	if faults == nil {
 		faults = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			writeError(w, http.StatusNotFound, "no faults here: start the nodes with hearsay dev, or with hearsay node --chaos")
+			writeError(w, http.StatusNotFound, "fault injection is disabled: start the nodes with hearsay dev, or with hearsay node --chaos")
 		})
 	}
 	mux.Handle("/admin/v1/chaos/", faults)
 	return mux
 }
 
-// handlers serve the commands of operators.
+// handlers implements the endpoints for operators' commands.
 type handlers struct{ node Source }
 
 func (h handlers) why(w http.ResponseWriter, r *http.Request) {
@@ -139,7 +159,7 @@ func (h handlers) why(w http.ResponseWriter, r *http.Request) {
 	writeResult(w, found, err, http.StatusServiceUnavailable)
 }
 
-const maxForget = 64 << 10 // bytes
+const maxForget = 64 << 10 // maximum body size of a forget or recover request
 
 func (h handlers) forget(w http.ResponseWriter, r *http.Request) {
 	var in client.ForgetRequest
@@ -160,7 +180,7 @@ func (h handlers) drain(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(wait + stallTimeout)) // some connections have no deadlines
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(wait + stallTimeout)) // some connections do not support deadlines
 	if r.Method == http.MethodDelete {
 		writeResult(w, client.DrainResponse{Cancelled: true}, h.node.CancelDrain(r.Context(), wait), http.StatusConflict)
 		return
@@ -188,7 +208,8 @@ func writeError(w http.ResponseWriter, status int, reason string) {
 	writeJSON(w, status, map[string]string{"error": reason})
 }
 
-// writeResult answers with result, or with err under errStatus.
+// writeResult responds with result, or with errStatus and err if err is not
+// nil.
 func writeResult(w http.ResponseWriter, result any, err error, errStatus int) {
 	if err != nil {
 		writeError(w, errStatus, err.Error())

@@ -11,7 +11,8 @@ import (
 	"hearsay/node/client"
 )
 
-// stallTimeout is short, because the store keeps old data until a backup ends.
+// stallTimeout limits each read or write of a backup or restore. It is short
+// because the store retains old data until a backup ends.
 const stallTimeout = time.Minute
 
 func (h handlers) backup(w http.ResponseWriter, _ *http.Request) {
@@ -21,7 +22,7 @@ func (h handlers) backup(w http.ResponseWriter, _ *http.Request) {
 	switch {
 	case err == nil:
 	case out.started:
-		panic(http.ErrAbortHandler) // only a broken connection can show the failure now
+		panic(http.ErrAbortHandler) // the status is already sent, so abort the connection
 	default:
 		writeError(w, http.StatusConflict, err.Error())
 	}
@@ -34,7 +35,7 @@ func (h handlers) restore(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	conn := http.NewResponseController(w)
-	// Some connections have no deadlines.
+	// Ignore errors, because some connections do not support deadlines.
 	_ = conn.SetWriteDeadline(time.Time{})
 	defer func() { _ = conn.SetWriteDeadline(time.Now().Add(stallTimeout)) }()
 	var done client.RestoreResponse
@@ -47,7 +48,8 @@ func (h handlers) restore(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, http.StatusOK, done)
 }
 
-// restoreOptions rejects what it does not understand, because a mistyped dry-run would write.
+// restoreOptions parses the options of a restore. It rejects unknown
+// parameters, because a misspelled dry-run would otherwise write data.
 func restoreOptions(query url.Values) (opt client.RestoreOptions, err error) {
 	flags := map[string]*bool{"overwrite": &opt.Overwrite, "revive": &opt.Revive, "dry-run": &opt.DryRun, "other-cluster": &opt.OtherCluster}
 	for name := range query {
@@ -68,7 +70,7 @@ func restoreOptions(query url.Values) (opt client.RestoreOptions, err error) {
 	return opt, nil
 }
 
-// parseWait returns the parameter wait, or 0 without it.
+// parseWait returns the value of the wait parameter, or 0 if it is absent.
 func parseWait(query url.Values) (time.Duration, error) {
 	if !query.Has("wait") {
 		return 0, nil
@@ -100,7 +102,7 @@ type stallReader struct {
 func (s *stallReader) Read(p []byte) (int, error) {
 	_ = s.conn.SetReadDeadline(time.Now().Add(stallTimeout))
 	n, err := s.in.Read(p)
-	if err != nil { // a deadline would cancel the request while the restore waits for other nodes
+	if err != nil { // clear the deadline, which would cancel the request while the restore waits for other nodes
 		_ = s.conn.SetReadDeadline(time.Time{})
 	}
 	return n, err

@@ -1,15 +1,3 @@
-// Package backup writes a node's content to a stream, and restores such a
-// stream to a cluster as new writes.
-//
-// Writer and Reader implement the format. They work like those of archive/tar:
-// an entry, then its value.
-//
-//	backup  magic header {entry {value}} footer
-//	piece   kind, length of payload, payload, CRC-32C of the three
-//
-// Header, entry, value and footer are pieces. A long value has several. Header,
-// entry and footer are JSON. The footer ends the stream with the SHA-256 of all
-// before it, so that a truncated backup is detected.
 package backup
 
 import (
@@ -22,11 +10,12 @@ import (
 	"hearsay/store"
 )
 
-// ErrDamaged is returned for a stream that is not a complete backup.
+// ErrDamaged is wrapped by the error for a stream that is not a complete, valid
+// backup.
 var ErrDamaged = errors.New("backup is damaged or incomplete")
 
 const (
-	// magic is a line, so that `head -1` shows the format.
+	// magic is a line of text, so that "head -1" shows the format version.
 	magic       = magicPrefix + "1\n"
 	magicPrefix = "hearsay backup "
 
@@ -38,7 +27,8 @@ const (
 	prefixBytes = 1 + 4 // kind and length
 	sumBytes    = 4
 
-	// maxJSON bounds a header, entry or footer, maxValue a piece of a value.
+	// maxJSON is the maximum payload of a header, entry or footer, and maxValue
+	// is that of a value piece.
 	maxJSON  = 4 << 20
 	maxValue = 256 << 10
 )
@@ -48,25 +38,27 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // A Header describes a backup.
 type Header struct {
 	Cluster string `json:"cluster"` // the value of --cluster
-	// Identity tells apart clusters of the same name; see membership.Epoch.Cluster. It is 0 if unknown.
+	// Identity distinguishes clusters with the same name; see
+	// membership.Epoch.Cluster. It is 0 if unknown.
 	Identity uint64              `json:"identity,string,omitempty"`
-	Node     store.NodeID        `json:"node"` // that took it
+	Node     store.NodeID        `json:"node"` // the node that took the backup
 	Name     string              `json:"name"`
-	Taken    time.Time           `json:"taken"` // by the node's clock
+	Taken    time.Time           `json:"taken"` // according to that node's clock
 	Resolved clock.Timestamp     `json:"w"`     // zero if unknown
 	Vector   store.VersionVector `json:"marks"`
 }
 
-// An Entry is the last write of a key. The value follows it.
+// An Entry describes the latest write of a key. In the stream it is followed by
+// its value.
 type Entry struct {
-	Namespace string        `json:"namespace"` // id
-	Name      []byte        `json:"name"`      // any bytes
+	Namespace string        `json:"namespace"` // namespace ID
+	Name      []byte        `json:"name"`      // arbitrary bytes
 	Metadata  []byte        `json:"metadata,omitempty"`
-	Expires   int64         `json:"expires,omitempty"` // seconds since the Unix epoch, 0 for never
+	Expires   int64         `json:"expires,omitempty"` // seconds since the Unix epoch; 0 means never
 	Tombstone bool          `json:"tombstone,omitempty"`
 	Version   store.Version `json:"version"`
-	Seq       uint64        `json:"seq"`  // the write's number at its origin
-	Size      int64         `json:"size"` // of the value
+	Seq       uint64        `json:"seq"`  // sequence number in the origin's log
+	Size      int64         `json:"size"` // length of the value
 }
 
 // Key returns the key of e.
@@ -90,9 +82,9 @@ func (e *Entry) validate() error {
 
 // Totals counts the content of a backup.
 type Totals struct {
-	Entries    uint64 `json:"entries"` // with a value
+	Entries    uint64 `json:"entries"` // entries other than tombstones
 	Tombstones uint64 `json:"tombstones"`
-	Bytes      int64  `json:"bytes"` // of values
+	Bytes      int64  `json:"bytes"` // total length of the values
 }
 
 func (t *Totals) add(e *Entry) {
@@ -106,5 +98,5 @@ func (t *Totals) add(e *Entry) {
 
 type footer struct {
 	Totals
-	SHA256 []byte `json:"sha256"` // of all before it
+	SHA256 []byte `json:"sha256"` // hash of the stream up to the footer
 }

@@ -18,21 +18,22 @@ import (
 
 const readBytes = 64 << 10
 
-// A Reader reads a backup: Next for each entry, then Read for as much of its
-// value as needed. Errors are ErrDamaged, or those of the underlying reader.
+// A Reader reads a backup. Call Next to advance to each entry, and then Read
+// for as much of its value as is needed. Errors either wrap ErrDamaged or come
+// from the underlying reader.
 type Reader struct {
 	in     *bufio.Reader
-	sum    hash.Hash // of the pieces before the present one
+	sum    hash.Hash // hash of the stream before the current piece
 	header Header
 	totals Totals
-	at     int64  // bytes read
-	left   int64  // of the present value, not yet in buf
+	at     int64  // offset in the stream
+	left   int64  // bytes of the current value not yet read into buf
 	value  []byte // unread part of buf
-	buf    []byte // present piece
-	err    error  // sticky
+	buf    []byte // the current piece
+	err    error  // first error, which Next keeps returning
 }
 
-// NewReader reads the header of a backup.
+// NewReader reads the header from in, and returns a Reader for the rest.
 func NewReader(in io.Reader) (*Reader, error) {
 	r := &Reader{in: bufio.NewReaderSize(in, readBytes), sum: sha256.New()}
 	first := make([]byte, len(magic))
@@ -61,7 +62,8 @@ func NewReader(in io.Reader) (*Reader, error) {
 	return r, nil
 }
 
-// Check reads a whole backup, or returns ErrDamaged.
+// Check reads a whole backup to verify it, and returns its header and totals.
+// If the backup is invalid, the error wraps ErrDamaged.
 func Check(in io.Reader) (Header, Totals, error) {
 	r, err := NewReader(in)
 	for err == nil {
@@ -76,11 +78,11 @@ func Check(in io.Reader) (Header, Totals, error) {
 // Header returns the header of the backup.
 func (r *Reader) Header() Header { return r.header }
 
-// Totals counts what was read so far.
+// Totals returns the totals of the entries read so far.
 func (r *Reader) Totals() Totals { return r.totals }
 
-// Next skips the rest of the value and returns the next entry. After a complete
-// backup it returns io.EOF.
+// Next skips the rest of the current value and returns the next entry. At the
+// end of a complete backup it returns io.EOF.
 func (r *Reader) Next() (e Entry, err error) {
 	if r.err == nil {
 		e, r.err = r.next()
@@ -110,7 +112,7 @@ func (r *Reader) next() (Entry, error) {
 	return e, nil
 }
 
-// Read reads the value of the present entry.
+// Read reads from the value of the current entry.
 func (r *Reader) Read(p []byte) (int, error) {
 	if len(r.value) == 0 {
 		if r.left == 0 {
@@ -131,7 +133,7 @@ func (r *Reader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// end returns io.EOF if the backup is complete.
+// end verifies the footer, and returns io.EOF if the backup is complete.
 func (r *Reader) end(payload []byte) error {
 	var f footer
 	if err := json.Unmarshal(payload, &f); err != nil {
@@ -152,7 +154,8 @@ func (r *Reader) end(payload []byte) error {
 	return io.EOF
 }
 
-// piece returns the next piece, valid until the next call.
+// piece reads and verifies the next piece. The payload is valid until the next
+// call.
 func (r *Reader) piece() (kind byte, payload []byte, err error) {
 	r.sum.Write(r.buf) // never fails
 	r.buf = slices.Grow(r.buf[:0], prefixBytes)[:prefixBytes]
@@ -175,7 +178,8 @@ func (r *Reader) piece() (kind byte, payload []byte, err error) {
 	return kind, r.buf[prefixBytes:body], nil
 }
 
-// maxPayload has the bound of each kind of piece. An unknown kind may have no payload.
+// maxPayload is the maximum payload for each kind of piece. It is 0 for an
+// unknown kind.
 var maxPayload = map[byte]int64{kindHeader: maxJSON, kindEntry: maxJSON, kindFooter: maxJSON, kindValue: maxValue}
 
 func (r *Reader) fill(p []byte) error {

@@ -19,11 +19,13 @@ import (
 const (
 	batchBytes  = 512 << 10
 	batchWrites = 512
-	// maxRemapped bounds the namespaces merged into others.
+	// maxRemapped is the maximum number of namespaces that a restore merges into
+	// existing ones with the same title.
 	maxRemapped = 1 << 12
 )
 
-// A Target is a node of the cluster to restore to. The methods are those of api.Backend.
+// A Target is the node through which a restore writes. Apart from node.Log, its
+// methods are those of api.Backend.
 type Target interface {
 	node.Log
 	View() *kv.View
@@ -32,12 +34,13 @@ type Target interface {
 	Identity() api.Identity
 }
 
-// Restore writes each entry of a backup as a new write, so that old timestamps
-// cannot return. Expirations do not change.
+// Restore writes each entry of a backup as a new write, so that no old
+// timestamp reenters the cluster. Expiration times are preserved.
 //
-// It succeeds only if all its writes are acknowledged, no write of a client lost
-// to them, and no key was left out in doubt. The report is valid even with an
-// error. Run Check on the backup first. After an error Restore may be repeated.
+// It succeeds only if all of its writes are acknowledged, none of them replaced
+// a client's concurrent write, and no key was skipped as possibly deleted. The
+// report is valid even on error, and it is safe to repeat a failed restore.
+// Restore writes while it reads, so verify the backup with Check first.
 func Restore(ctx context.Context, in io.Reader, to Target, uploads *api.Uploads, opt client.RestoreOptions) (client.RestoreReport, error) {
 	r, err := NewReader(in)
 	if err != nil {
@@ -61,64 +64,66 @@ func Restore(ctx context.Context, in io.Reader, to Target, uploads *api.Uploads,
 	return s.done, err
 }
 
-func (s *restorer) run() error {
-	if err := s.await(s.restore.MayBegin); err != nil {
+func (r *restorer) run() error {
+	if err := r.await(r.restore.MayBegin); err != nil {
 		return fmt.Errorf("nothing was restored, because this node may lack recent writes that the backup would replace: %w", err)
 	}
 	var errs []error
-	if err := s.all(); err != nil {
-		errs = append(errs, fmt.Errorf("after %d entries of the backup: %w", sum(&s.done), err))
+	if err := r.all(); err != nil {
+		errs = append(errs, fmt.Errorf("after %d entries of the backup: %w", sum(&r.done), err))
 	}
-	// The writes of an incomplete restore may have replaced others too.
-	if err := s.await(s.observe); err != nil {
+	// Check even after an error, because an incomplete restore may also have
+	// replaced concurrent writes.
+	if err := r.await(r.observe); err != nil {
 		errs = append(errs, fmt.Errorf("%w: %w; 'hearsay cluster conflicts' lists such writes once they arrive", node.ErrRestoreUnverified, err))
 	} else {
-		errs = append(errs, s.restore.Err())
+		errs = append(errs, r.restore.Err())
 	}
-	if lost := s.done.Lost; lost.Count > 0 {
+	if lost := r.done.Lost; lost.Count > 0 {
 		errs = append(errs, fmt.Errorf("the backup replaced writes that were in flight from other nodes, so write these keys again: %v; 'hearsay cluster conflicts' shows the lost values", lost))
 	}
-	if left := s.done.MaybeDeleted; left.Count > 0 {
+	if left := r.done.MaybeDeleted; left.Count > 0 {
 		errs = append(errs, fmt.Errorf("these keys were left out, because they may have been deleted since the backup: %v; add --revive to write them", left))
 	}
 	return errors.Join(errs...)
 }
 
-// await waits until done is true of the node's view.
-func (s *restorer) await(done func(*node.ReadView) bool) error {
-	timeout := time.NewTimer(s.Wait)
+// await waits until done returns true for the node's latest view.
+func (r *restorer) await(done func(*node.ReadView) bool) error {
+	timeout := time.NewTimer(r.Wait)
 	defer timeout.Stop()
 	for {
-		changed := s.to.ViewChanged()
+		changed := r.to.ViewChanged()
 		if changed == nil {
 			return api.ErrStopped
 		}
-		if s.withView(done) {
+		if r.withView(done) {
 			return nil
 		}
 		select {
 		case <-changed:
 		case <-timeout.C:
-			return fmt.Errorf("not all members have responded within %v, see 'hearsay cluster status'", s.Wait)
-		case <-s.ctx.Done():
-			return s.ctx.Err()
+			return fmt.Errorf("not all members have responded within %v, see 'hearsay cluster status'", r.Wait)
+		case <-r.ctx.Done():
+			return r.ctx.Err()
 		}
 	}
 }
 
-func (s *restorer) withView(f func(*node.ReadView) bool) bool {
-	v := s.to.View()
+func (r *restorer) withView(f func(*node.ReadView) bool) bool {
+	v := r.to.View()
 	defer v.Close()
 	return f(v.ReadView)
 }
 
-func (s *restorer) observe(v *node.ReadView) (complete bool) { return s.restore.Observe(v, s.to) }
+func (r *restorer) observe(v *node.ReadView) (complete bool) { return r.restore.Observe(v, r.to) }
 
 func sum(r *client.RestoreReport) uint64 {
 	return r.Written + r.Deleted + r.Kept + r.Expired + r.NoNamespace + r.MaybeDeleted.Count
 }
 
-// count notes the outcome of w. Replaces says that its key had a value.
+// count adds the outcome of w to the report. replaces is true if the key had a
+// value.
 func count(r *client.RestoreReport, w node.Write, skip node.Skip, replaces bool) {
 	switch {
 	case skip == node.SkipSuperseded:
@@ -143,74 +148,75 @@ type restorer struct {
 	uploads *api.Uploads
 	restore *node.Restore
 	done    client.RestoreReport
-	// remapped maps missing namespaces to those that get their content.
+	// remapped maps the IDs of namespaces in the backup that do not exist here to
+	// the namespaces that receive their keys.
 	remapped map[string]string
 	batch    []node.Write
 	replaces []bool // for each write of batch, whether its key had a value
 	bytes    int
 }
 
-func (s *restorer) all() error {
+func (r *restorer) all() error {
 	for {
-		e, err := s.in.Next()
+		e, err := r.in.Next()
 		if errors.Is(err, io.EOF) {
-			return s.flush()
+			return r.flush()
 		}
 		if err != nil {
 			return err
 		}
-		if err := s.entry(e); err != nil {
+		if err := r.entry(e); err != nil {
 			return fmt.Errorf("%v: %w", e.Key(), err)
 		}
 	}
 }
 
-func (s *restorer) entry(e Entry) error {
+func (r *restorer) entry(e Entry) error {
 	key := e.Key()
 	if kv.IsNamespace(key) {
-		return s.namespace(e)
+		return r.namespace(e)
 	}
 	if strings.HasPrefix(key.Namespace, store.SystemPrefix) {
-		return nil // follows from the namespaces
+		return nil // the restore of the namespaces recreates the system entries it needs
 	}
-	if to, ok := s.remapped[key.Namespace]; ok {
+	if to, ok := r.remapped[key.Namespace]; ok {
 		key.Namespace = to
 	}
-	w := node.Write{Key: key, Delete: e.Tombstone, Metadata: e.Metadata, Expires: e.Expires, Condition: s.restore.Condition(e.Version, e.Seq)}
-	send, replaces, err := s.classify(w)
+	w := node.Write{Key: key, Delete: e.Tombstone, Metadata: e.Metadata, Expires: e.Expires, Condition: r.restore.Condition(e.Version, e.Seq)}
+	send, replaces, err := r.classify(w)
 	switch {
 	case !send:
 		return err
 	case e.Size > store.MaxInline:
 		var value api.Value
-		value, err = s.uploads.Read(s.ctx, s.in, e.Size)
+		value, err = r.uploads.Read(r.ctx, r.in, e.Size)
 		w.Value, w.Manifest = value.Value, value.Manifest
 	case !e.Tombstone:
 		w.Value = make([]byte, e.Size)
-		_, err = io.ReadFull(s.in, w.Value)
+		_, err = io.ReadFull(r.in, w.Value)
 	}
 	if err != nil {
 		return err
 	}
-	return s.add(w, replaces)
+	return r.add(w, replaces)
 }
 
-// classify counts w unless it has to be sent to the node. That saves staging the
-// values of most skipped writes. The node decides again, because a client may
-// write the key in the meantime.
-func (s *restorer) classify(w node.Write) (send, replaces bool, err error) {
-	v := s.to.View()
+// classify reports whether w has to be sent to the node, and otherwise adds it
+// to the report. This check avoids staging the values of most skipped writes.
+// The node checks again, because a client may write the key in the meantime.
+func (r *restorer) classify(w node.Write) (send, replaces bool, err error) {
+	v := r.to.View()
 	defer v.Close()
 	living, err := isLiving(v, w.Key.Namespace)
 	if err != nil {
 		return false, false, err
 	}
-	if !living && s.remapped[w.Key.Namespace] == "" {
-		s.done.NoNamespace++
+	if !living && r.remapped[w.Key.Namespace] == "" {
+		r.done.NoNamespace++
 		return false, false, nil
 	}
 	if w.Expires != 0 && w.Expires <= v.Wall()/int64(time.Second) {
-		s.done.Expired++
+		r.done.Expired++
 		return false, false, nil
 	}
 	skip, held, err := v.ReadView.Skips(w)
@@ -218,80 +224,82 @@ func (s *restorer) classify(w node.Write) (send, replaces bool, err error) {
 		return false, false, err
 	}
 	replaces = held != nil && held.Live(v.Wall())
-	if skip != node.NotSkipped || s.DryRun {
-		count(&s.done, w, skip, replaces)
+	if skip != node.NotSkipped || r.DryRun {
+		count(&r.done, w, skip, replaces)
 		return false, false, nil
 	}
 	return true, replaces, nil
 }
 
-// namespace restores a namespace, or chooses another one for its content. A
-// namespace deleted here returns only with Overwrite.
-func (s *restorer) namespace(e Entry) error {
+// namespace restores a namespace, or maps it to an existing one with the same
+// title. A namespace that this cluster has deleted is restored only with
+// Overwrite.
+func (r *restorer) namespace(e Entry) error {
 	if e.Tombstone {
 		return nil
 	}
-	text, err := io.ReadAll(io.LimitReader(s.in, store.MaxInline))
+	text, err := io.ReadAll(io.LimitReader(r.in, store.MaxInline))
 	if err != nil {
 		return err
 	}
 	id := string(e.Name)
-	v := s.to.View()
-	here, ws, err := v.RestoreNamespace(id, text, s.Overwrite)
+	v := r.to.View()
+	here, ws, err := v.RestoreNamespace(id, text, r.Overwrite)
 	v.Close()
 	if err != nil {
 		return err
 	}
 	if here != "" && here != id {
-		if len(s.remapped) == maxRemapped {
+		if len(r.remapped) == maxRemapped {
 			return fmt.Errorf("more than %d namespaces have the title of another one here: rename some", maxRemapped)
 		}
-		s.remapped[id] = here
-		s.done.Merged++
+		r.remapped[id] = here
+		r.done.Merged++
 	}
 	if len(ws) == 0 {
 		return nil
 	}
-	if s.DryRun {
-		s.done.Namespaces++
-		s.remapped[id] = id // as if it were here
+	if r.DryRun {
+		r.done.Namespaces++
+		r.remapped[id] = id // pretend that it was created
 		return nil
 	}
-	// The last write is the namespace's record, which a client may write in the meantime.
+	// The last write is the namespace's record. Make it conditional, because a
+	// client may change the namespace in the meantime.
 	record := len(ws) - 1
-	ws[record].Condition = s.restore.Condition(e.Version, e.Seq)
-	s.withView(s.observe)
-	replies, err := s.to.Write(s.ctx, ws)
+	ws[record].Condition = r.restore.Condition(e.Version, e.Seq)
+	r.withView(r.observe)
+	replies, err := r.to.Write(r.ctx, ws)
 	if err != nil {
 		return err
 	}
-	if s.restore.Wrote(replies[record]); replies[record].Skip == node.NotSkipped {
-		s.done.Namespaces++
+	if r.restore.Wrote(replies[record]); replies[record].Skip == node.NotSkipped {
+		r.done.Namespaces++
 	}
 	return nil
 }
 
-// add sends full batches. A large value is staged already, so it is sent at
-// once.
-func (s *restorer) add(w node.Write, replaces bool) error {
-	s.batch, s.replaces = append(s.batch, w), append(s.replaces, replaces)
-	s.bytes += len(w.Value)
-	if len(s.batch) < batchWrites && s.bytes < batchBytes && w.Manifest == nil {
+// add appends w to the batch, and flushes the batch if it is full. A large
+// value is flushed immediately, because it is already staged.
+func (r *restorer) add(w node.Write, replaces bool) error {
+	r.batch, r.replaces = append(r.batch, w), append(r.replaces, replaces)
+	r.bytes += len(w.Value)
+	if len(r.batch) < batchWrites && r.bytes < batchBytes && w.Manifest == nil {
 		return nil
 	}
-	return s.flush()
+	return r.flush()
 }
 
-func (s *restorer) flush() error {
-	if len(s.batch) == 0 {
+func (r *restorer) flush() error {
+	if len(r.batch) == 0 {
 		return nil
 	}
-	s.withView(s.observe)
-	replies, err := s.to.Write(s.ctx, s.batch)
+	r.withView(r.observe)
+	replies, err := r.to.Write(r.ctx, r.batch)
 	for i, reply := range replies {
-		s.restore.Wrote(reply)
-		count(&s.done, s.batch[i], reply.Skip, s.replaces[i])
+		r.restore.Wrote(reply)
+		count(&r.done, r.batch[i], reply.Skip, r.replaces[i])
 	}
-	s.batch, s.replaces, s.bytes = nil, nil, 0 // the node keeps the batch
+	r.batch, r.replaces, r.bytes = nil, nil, 0 // the node retains the batch, so do not reuse it
 	return err
 }

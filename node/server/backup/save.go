@@ -12,19 +12,20 @@ import (
 	"hearsay/store"
 )
 
-const scanStep = 64 // entries in memory at a time
+const scanStep = 64 // number of entries read at a time
 
-// Save writes a backup of v: namespaces, then live entries and tombstones that
-// cannot be collected yet.
+// Save writes a backup of v to out. The namespaces come first, followed by the
+// live entries and the tombstones that cannot be garbage collected yet.
 //
-// It holds every write that v's version vector and resolved timestamp cover,
-// and perhaps later ones of other origins. The caller must keep v's large
-// values from being dropped. After an error the output is invalid.
+// The backup includes every write that v's version vector and resolved
+// timestamp cover, and possibly some later ones. The caller must prevent v's
+// large values from being dropped meanwhile. On error the output is invalid.
 func Save(out io.Writer, v *kv.View, id api.Identity) (Totals, error) {
 	return SaveOnly(out, v, id, func(*store.Entry) bool { return true })
 }
 
-// SaveOnly is Save with all namespaces, but only the entries that only selects.
+// SaveOnly is like Save, but includes only the entries for which only returns
+// true. Namespaces are always included.
 func SaveOnly(out io.Writer, v *kv.View, id api.Identity, only func(*store.Entry) bool) (Totals, error) {
 	w, err := NewWriter(out, Header{
 		Cluster: id.Cluster, Identity: v.ReadView.Epoch.Cluster, Node: id.Node, Name: id.Name,
@@ -47,8 +48,8 @@ type saver struct {
 	v         *kv.View
 	out       *Writer
 	only      func(*store.Entry) bool
-	namespace string // of the last entry
-	living    bool   // else its entries are skipped
+	namespace string // namespace of the previous entry
+	living    bool   // that namespace exists; otherwise its entries are skipped
 }
 
 func (s *saver) scan(next, end store.Key) error {
@@ -81,7 +82,8 @@ func (s *saver) add(e *store.Entry) error {
 			return err
 		}
 	}
-	// A restore always needs the namespaces.
+	// The filter does not apply to system entries, because a restore always needs
+	// the namespaces.
 	if !s.living || !strings.HasPrefix(e.Key.Namespace, store.SystemPrefix) && !s.only(e) {
 		return nil
 	}
@@ -102,7 +104,8 @@ func (s *saver) add(e *store.Entry) error {
 	return err
 }
 
-// isLiving reports whether the keys of a namespace are reachable in v.
+// isLiving reports whether namespace exists in v. System namespaces always
+// exist.
 func isLiving(v *kv.View, namespace string) (bool, error) {
 	if strings.HasPrefix(namespace, store.SystemPrefix) {
 		return true, nil

@@ -11,17 +11,18 @@ import (
 	"slices"
 )
 
-// A Writer writes a backup: Add for each entry, then Write for its value. After
-// an error the output is invalid.
+// A Writer writes a backup. Call Add for each entry, and then Write for its
+// value. After an error the output is invalid.
 type Writer struct {
 	out    io.Writer
-	sum    hash.Hash // of all output
+	sum    hash.Hash // hash of all output so far
 	totals Totals
-	left   int64  // of the present value
-	buf    []byte // a piece
+	left   int64  // bytes of the current value not yet written
+	buf    []byte // reused for each piece
 }
 
-// NewWriter writes the header of a backup.
+// NewWriter writes the header h to out, and returns a Writer for the rest of
+// the backup.
 func NewWriter(out io.Writer, h Header) (*Writer, error) {
 	w := &Writer{sum: sha256.New()}
 	w.out = io.MultiWriter(out, w.sum)
@@ -31,7 +32,7 @@ func NewWriter(out io.Writer, h Header) (*Writer, error) {
 	return w, w.json(kindHeader, h)
 }
 
-// Add writes e. Its value must follow.
+// Add writes e. The caller must then Write exactly e.Size bytes.
 func (w *Writer) Add(e Entry) error {
 	if w.left > 0 {
 		return w.short()
@@ -44,7 +45,7 @@ func (w *Writer) Add(e Entry) error {
 	return w.json(kindEntry, e)
 }
 
-// Write writes a part of the present value.
+// Write writes part of the current entry's value.
 func (w *Writer) Write(p []byte) (n int, err error) {
 	if int64(len(p)) > w.left {
 		return 0, fmt.Errorf("value is %d bytes longer than its size", int64(len(p))-w.left)
@@ -59,7 +60,7 @@ func (w *Writer) Write(p []byte) (n int, err error) {
 	return n, nil
 }
 
-// Close completes the backup. The underlying writer stays open.
+// Close writes the footer. It does not close the underlying writer.
 func (w *Writer) Close() error {
 	if w.left > 0 {
 		return w.short()

@@ -18,16 +18,19 @@ import (
 	"hearsay/store/memstore"
 )
 
-// A node is plain data, except for its functions and its store. These stay outside: the encoding
-// says where they belong, and the decoder puts back those of the new owner.
+// A node consists of plain data, except for its functions and its store. These
+// are not encoded. The encoding only marks their places, and the decoder fills
+// in the ones that its caller provides.
 
 var (
 	errorType = reflect.TypeFor[error]()
-	// outsideTypes are the interfaces that stay outside, as all functions do.
+	// outsideTypes lists the interface types that, like functions, are not
+	// encoded.
 	outsideTypes = []reflect.Type{reflect.TypeFor[store.Store](), reflect.TypeFor[store.Snapshot]()}
 )
 
-// dynamicTypes returns what other interfaces may hold, by name.
+// dynamicTypes returns the concrete types that can be encoded in other
+// interfaces, by name.
 var dynamicTypes = sync.OnceValue(func() map[string]reflect.Type {
 	types := make(map[string]reflect.Type)
 	for _, v := range []any{
@@ -40,7 +43,7 @@ var dynamicTypes = sync.OnceValue(func() map[string]reflect.Type {
 	} {
 		types[reflect.TypeOf(v).String()] = reflect.TypeOf(v)
 	}
-	// Two types are private. Any node has them.
+	// Two of the types are unexported, so get them from a throwaway node.
 	cfg := node.DefaultConfig()
 	cfg.Rand = NewRand(0)
 	n, err := node.New(cfg, memstore.New())
@@ -54,8 +57,8 @@ var dynamicTypes = sync.OnceValue(func() map[string]reflect.Type {
 	return types
 })
 
-// layout is a checksum of the names and types of all that is recorded. Builds with the same layout read
-// each other's recordings.
+// layout returns a checksum of the field names and types of everything that is
+// recorded. Builds with the same layout can read each other's recordings.
 var layout = sync.OnceValue(func() uint32 {
 	text := crc32.New(castagnoli)
 	for _, t := range recordedTypes() {
@@ -101,17 +104,20 @@ type pointer struct {
 	of reflect.Type
 }
 
-// An encoder encodes plain data, private fields included. Equal data have equal encodings.
+// An encoder encodes plain data by reflection, including unexported fields.
+// Equal data always has the same encoding.
 type encoder struct {
 	buf  []byte
-	seen map[pointer]uint64 // the pointers in buf, numbered from 1
-	// values gets the valueFields, which are then blank in buf. With nil they stay in buf.
+	seen map[pointer]uint64 // pointers already encoded, numbered from 1
+	// values, if not nil, receives the fields listed by valueFields, which are
+	// then blanked in buf.
 	values *encoder
 }
 
 func newRedactor() *encoder { return &encoder{values: &encoder{}} }
 
-// encode encodes what v points to. The result is valid until the next call.
+// encode encodes the value that v points to. The result is valid until the next
+// call.
 func (e *encoder) encode(v any) (encoded []byte, err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -188,7 +194,7 @@ func (e *encoder) value(v reflect.Value) {
 	case reflect.Func:
 		e.bool(!v.IsNil())
 	default:
-		panic(fmt.Sprintf("%v is no plain data", v.Type()))
+		panic(fmt.Sprintf("%v is not plain data", v.Type()))
 	}
 }
 
@@ -214,7 +220,7 @@ func (e *encoder) sorted(v reflect.Value) {
 	}
 	pairs := make([]pair, 0, v.Len())
 	for i := v.MapRange(); i.Next(); {
-		var key encoder // a key has no pointers
+		var key encoder // map keys contain no pointers
 		key.value(i.Key())
 		pairs = append(pairs, pair{key.buf, i.Value()})
 	}
@@ -247,7 +253,7 @@ func (e *encoder) dynamic(v reflect.Value) {
 	switch name := v.Elem().Type().String(); {
 	case slices.Contains(outsideTypes, v.Type()):
 	case v.Type() == errorType:
-		e.text(v.Interface().(error).Error()) // panics for private ones: a node that has any is at its end
+		e.text(v.Interface().(error).Error()) // panics for an unexported field, which only a failed node has set
 	case dynamicTypes()[name] == nil:
 		panic("unknown type " + name)
 	default:
@@ -260,12 +266,12 @@ func (e *encoder) dynamic(v reflect.Value) {
 type decoder struct {
 	buf     []byte
 	seen    []reflect.Value
-	outside []any // the functions and stores to put back, by their types
+	outside []any // functions and stores to fill in, matched by type
 }
 
-var errShort = errors.New("its end is missing")
+var errShort = errors.New("the data is truncated")
 
-// decode decodes to what v points to.
+// decode decodes encoded into the value that v points to.
 func (d *decoder) decode(encoded []byte, v any) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -286,7 +292,8 @@ func (d *decoder) uint() uint64 {
 	return n
 }
 
-// length reads the number of elements, each of which takes a byte at least.
+// length reads a number of elements. Each element takes at least one byte, so a
+// number above the remaining length is invalid.
 func (d *decoder) length() int {
 	n := d.uint()
 	if n > uint64(len(d.buf)) {
@@ -302,9 +309,9 @@ func (d *decoder) text() string {
 	return s
 }
 
-// value reads v, which is addressable.
+// value decodes into v, which must be addressable.
 func (d *decoder) value(v reflect.Value) {
-	v = reflect.NewAt(v.Type(), v.Addr().UnsafePointer()).Elem() // private fields can be set too
+	v = reflect.NewAt(v.Type(), v.Addr().UnsafePointer()).Elem() // makes unexported fields settable
 	switch v.Kind() {
 	case reflect.Bool:
 		v.SetBool(d.uint() == 1)
@@ -336,7 +343,7 @@ func (d *decoder) value(v reflect.Value) {
 	}
 }
 
-// present reads v, which is not nil.
+// present decodes a non-nil slice, map, function or interface into v.
 func (d *decoder) present(v reflect.Value) {
 	t := v.Type()
 	switch {

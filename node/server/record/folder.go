@@ -10,11 +10,12 @@ import (
 	"strings"
 )
 
-// checkFolder fails unless rotate would remove only recordings, and dir can have links to file.
+// checkFolder verifies that rotate would remove nothing but recordings from
+// dir, and that dir is on the same file system as file.
 func checkFolder(dir, file string) error {
 	for _, name := range []string{Latest, Previous, Crashed, CrashedAgain} {
 		if err := checkRecording(filepath.Join(dir, name)); err != nil {
-			return fmt.Errorf("%w; move it away, or record in another folder", err)
+			return fmt.Errorf("%w; move it away, or record in another directory", err)
 		}
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -25,13 +26,14 @@ func checkFolder(dir, file string) error {
 		return err
 	}
 	if err = os.Link(file, filepath.Join(probe, "link")); err != nil {
-		err = fmt.Errorf("%s must be on the file system of the data: %w", dir, err)
+		err = fmt.Errorf("%s must be on the same file system as the data directory: %w", dir, err)
 	}
 	return errors.Join(err, os.RemoveAll(probe))
 }
 
-// checkDestination fails if a copy at path would be in a directory that a recorder manages. The node
-// would refuse to start because of it, or remove it.
+// checkDestination returns an error if path is inside a directory that a
+// recorder manages. A copy there would be removed, or would prevent the node
+// from starting.
 func checkDestination(path string) error {
 	path, err := filepath.Abs(path)
 	if err != nil {
@@ -52,7 +54,8 @@ func checkDestination(path string) error {
 	return nil
 }
 
-// checkRecording fails if dir has something that no recorder wrote.
+// checkRecording returns an error if dir contains anything that a recorder did
+// not write.
 func checkRecording(dir string) error {
 	return filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		inSegment := path != dir && filepath.Dir(path) != dir
@@ -67,19 +70,21 @@ func checkRecording(dir string) error {
 			path == filepath.Join(dir, runningName):
 			return nil
 		}
-		return fmt.Errorf("%s is no part of a recording", path)
+		return fmt.Errorf("%s is not part of a recording", path)
 	})
 }
 
 func isSegment(name string) bool { return len(name) >= 6 && strings.Trim(name, "0123456789") == "" }
 
-// rotate makes room for the recording of a new start. It returns the folder of the start before, if that
-// one crashed.
+// rotate moves the previous run's recording aside and creates an empty Latest.
+// If the previous run crashed, it returns the directory to which that recording
+// was moved.
 func rotate(dir string) (crash string, err error) {
 	latest, to := filepath.Join(dir, Latest), filepath.Join(dir, Previous)
 	if exists(filepath.Join(latest, runningName)) {
 		to = filepath.Join(dir, Crashed)
-		// A node that crashes at each start must not replace the first crash, which has the cause.
+		// In a crash loop, keep the first crash, because its recording has the
+		// cause.
 		if short := exists(segmentDir(latest, 1)) && !exists(segmentDir(latest, 2)); short && exists(to) {
 			to = filepath.Join(dir, CrashedAgain)
 		}

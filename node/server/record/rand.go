@@ -7,8 +7,8 @@ import (
 	"hearsay/gossip"
 )
 
-// NewRand returns a random function for a node. The same seed gives the same numbers, in another
-// process too.
+// NewRand returns a source of randomness for a node. The same seed gives the
+// same numbers in any process.
 func NewRand(seed uint64) gossip.Rand {
 	return func(purpose string, a, b uint64) uint64 {
 		var buf [64]byte

@@ -1,6 +1,9 @@
-// Package record keeps the last minutes of a real node, and runs that node again from them.
+// Package record records the last few minutes of a real node's inputs, and
+// replays them deterministically.
 //
-// A Recorder stands between a node and its owner. Replay is in replay.go. DESIGN.md has the format.
+// A Recorder wraps a node and records each step. Replay runs the node again
+// from a recording and verifies that it behaves identically. DESIGN.md
+// describes the format and the limitations.
 package record
 
 import (
@@ -20,53 +23,58 @@ import (
 	"hearsay/store"
 )
 
-// A segment ends after segmentTime, or once its steps take segmentBytes. The last keptSegments stay.
+// A segment ends after segmentTime, or once its steps exceed segmentBytes. Only
+// the last keptSegments are kept.
 const (
 	segmentTime  = 2 * time.Minute
 	segmentBytes = 128 << 20
 	keptSegments = 3
 )
 
-// The folders of a recording.
+// The subdirectories of a recorder's directory, each of which has the recording
+// of one run.
 const (
-	Latest       = "latest"        // since the last start
-	Previous     = "previous"      // of the last start before that ended cleanly
-	Crashed      = "crashed"       // of a start that did not
-	CrashedAgain = "crashed-again" // of one that crashed in its first segment, while Crashed was taken
-	runningName  = "running"       // in a recording: a file that stays unless the node ends cleanly
-	storeName    = "store"         // in a segment: a store
-	stepsName    = "steps"         // in a segment: a start, then steps
+	Latest       = "latest"        // the current or most recent run
+	Previous     = "previous"      // the last earlier run that shut down cleanly
+	Crashed      = "crashed"       // an earlier run that crashed
+	CrashedAgain = "crashed-again" // a run that crashed in its first segment while Crashed existed
+	runningName  = "running"       // file in a recording, removed by a clean shutdown
+	storeName    = "store"         // directory in a segment with a checkpoint of the store
+	stepsName    = "steps"         // file in a segment with a start followed by steps
 )
 
-// A start is the state of a node between two steps.
+// A start is the first record of a segment. It has the node's state between two
+// steps.
 type start struct {
-	Layout uint32 // see layout; the first field
-	Seed   uint64 // of the node's random numbers
-	Steps  uint64 // before it
+	Layout uint32 // see layout; must be the first field
+	Seed   uint64 // argument of NewRand
+	Steps  uint64 // number of earlier steps
 	Store  uint32 // digest of the store's content
 	Node   *node.Node
-	// Redacted says that the segment has no values.
+	// Redacted is set if the clients' values have been removed from the segment.
 	Redacted bool
 }
 
-// A step is what a node took in.
+// A step is the record of one call to node.Node.Step.
 type step struct {
-	Output outputDigest // of the step before
+	Output outputDigest // digest of the previous step's output
 	Now    clock.Reading
 	Inputs []node.Input
 }
 
-// A Store can be copied while it is open.
+// A Store is a store that can be copied while it is open.
 type Store interface {
 	store.Store
-	// Checkpoint copies all that is committed to a new store in dir.
+	// Checkpoint copies all committed data to a new store in dir.
 	Checkpoint(dir string) error
 }
 
-// A Recorder runs the steps of a node and records them. It is used like the node.
+// A Recorder wraps a node and records its steps. Call the Recorder's Step
+// instead of the node's.
 type Recorder struct {
 	*node.Node
-	// Crash is the folder that has the start before, if that one did not end cleanly.
+	// Crash is the directory with the recording of the previous run if that run
+	// crashed, and is otherwise empty.
 	Crash string
 
 	store  Store
@@ -75,18 +83,22 @@ type Recorder struct {
 	failed func(error)
 
 	encoder  encoder
-	redactor *encoder // for digests
-	file     *os.File // nil while nothing is recorded
+	redactor *encoder // computes output digests
+	file     *os.File // nil while recording is paused or has not begun
 	buf      *bufio.Writer
 	bytes    int
 	segment  int
-	due      time.Duration // Reading.Mono of the next segment
-	output   outputDigest  // of the last step
+	due      time.Duration // Reading.Mono at which the next segment begins
+	output   outputDigest  // digest of the last step's output
 }
 
-// New returns a recorder that writes to dir. The recording of the start before stays beside it. The
-// node draws from NewRand(seed). File is one beside st's: segments link the files of st, so dir must be
-// on the same file system. After a failure the recorder reports it, and waits for the next segment.
+// New returns a recorder for n that writes to dir, moving the recording of the
+// previous run aside. The node must have been configured with NewRand(seed).
+//
+// Segments contain hard links to the files of st, so dir must be on the same
+// file system. New checks that by linking file, which can be any file on the
+// store's file system. If recording fails later, the recorder calls failed and
+// pauses until the next segment.
 func New(dir, file string, seed uint64, n *node.Node, st Store, failed func(error)) (*Recorder, error) {
 	if err := checkFolder(dir, file); err != nil {
 		return nil, fmt.Errorf("record: %w", err)
@@ -98,7 +110,8 @@ func New(dir, file string, seed uint64, n *node.Node, st Store, failed func(erro
 	return &Recorder{Node: n, Crash: crash, store: st, dir: filepath.Join(dir, Latest), start: start{Layout: layout(), Seed: seed, Node: n}, failed: failed, redactor: newRedactor()}, nil
 }
 
-// Step records the inputs before the node takes them. So the recording of a crash has its cause.
+// Step records the inputs and then runs the node's step, so that the recording
+// of a crash includes the inputs that caused it.
 func (r *Recorder) Step(now clock.Reading, inputs []node.Input) (node.Output, error) {
 	r.write(&r.encoder, &step{r.output, now, inputs})
 	out, err := r.Node.Step(now, inputs)
@@ -117,7 +130,8 @@ func (r *Recorder) Step(now clock.Reading, inputs []node.Input) (node.Output, er
 	return out, nil
 }
 
-// Close ends the recording. Unless the node ended cleanly, the next start keeps it as Crashed.
+// Close ends the recording. If clean is false, the next run keeps it as
+// Crashed.
 func (r *Recorder) Close(clean bool) error {
 	if running := filepath.Join(r.dir, runningName); clean && exists(running) {
 		return errors.Join(r.closeFile(), os.Remove(running))
@@ -140,7 +154,8 @@ func (r *Recorder) check(err error) {
 	}
 }
 
-// begin begins a segment. It comes after a step, when the node has no open batch.
+// begin starts a new segment. It must be called between steps, when the node
+// has no open batch.
 func (r *Recorder) begin() error {
 	err := r.closeFile()
 	r.segment++
@@ -164,13 +179,15 @@ func segmentDir(dir string, number int) string {
 	return filepath.Join(dir, fmt.Sprintf("%06d", number))
 }
 
-// removeSegment removes the steps first: a store alone is no segment.
+// removeSegment deletes a segment. It deletes the steps first, because readers
+// ignore a segment without them.
 func removeSegment(dir string) {
 	_ = os.Remove(filepath.Join(dir, stepsName))
-	_ = os.RemoveAll(dir) // a rest goes with the whole recording
+	_ = os.RemoveAll(dir) // any leftovers are deleted with the whole recording
 }
 
-// write hands v to the operating system. So a crash of the process loses nothing.
+// write encodes v and flushes it to the operating system, so that it survives a
+// crash of the process.
 func (r *Recorder) write(e *encoder, v any) {
 	if r.file == nil {
 		return
@@ -184,18 +201,20 @@ func writeRecord(out *bufio.Writer, e *encoder, v any) error {
 	if err != nil {
 		return err
 	}
-	_, _ = out.Write(binary.LittleEndian.AppendUint32(nil, uint32(len(encoded)))) // Flush returns the errors
+	_, _ = out.Write(binary.LittleEndian.AppendUint32(nil, uint32(len(encoded)))) // Flush reports any write error
 	_, _ = out.Write(encoded)
 	return out.Flush()
 }
 
-// An outputDigest has two parts, so that a redacted recording can still check one.
+// An outputDigest is a checksum of a step's output. It has two parts, so that
+// the replay of a redacted recording can still verify Rest.
 type outputDigest struct {
-	Values uint32 // and repair messages, which depend on them
+	Values uint32 // covers the values, and the repair messages that depend on them
 	Rest   uint32
 }
 
-// digestOutput leaves out parts of the read view that are long and seldom change.
+// digestOutput computes the digest of out. It omits the parts of the read view
+// that are large and rarely change.
 func digestOutput(redactor *encoder, out node.Output) (outputDigest, error) {
 	if out.ReadView != nil {
 		view := *out.ReadView

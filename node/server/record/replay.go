@@ -16,21 +16,26 @@ import (
 	"hearsay/store/pebblestore"
 )
 
-// ErrDiffers is returned by Replay if the node does something else than it did.
+// ErrDiffers is wrapped by the error of Replay if the node behaves differently
+// than in the recording.
 var ErrDiffers = errors.New("the replay differs")
 
-// A Moment is a part of a step: a node.Input, a node.Event, a gossip.Envelope that goes out, or a
-// node.Reply.
+// A Moment is one input or output of a step. What is a node.Input, a
+// node.Event, an outgoing gossip.Envelope or a node.Reply.
 type Moment struct {
-	Step uint64 // since the node's start
+	Step uint64 // counted from the start of the node
 	Now  clock.Reading
 	What any
 }
 
-// Replay runs the node of a recording again, and returns after how many steps it ended. Dir is that of
-// New, for the latest start, or one of the folders there. Replay copies the store of each segment to work,
-// where the last one stays. It calls see, which may be nil, for each Moment in order. If the node ended by
-// an error or a panic, so does the replay. Unread are the bytes of a last record that is not whole.
+// Replay runs a recorded node again. dir is either the directory that was
+// passed to New, which selects the latest run, or one of its subdirectories.
+// Replay copies the store of each segment to work, and leaves the last one
+// there. If see is not nil, it is called for each Moment in order.
+//
+// Replay returns the number of the last step, and the number of bytes in an
+// incomplete final record, if any. If the recorded node failed with an error or
+// a panic, so does the replay.
 func Replay(dir, work string, see func(Moment)) (steps uint64, unread int, err error) {
 	segments, err := findSegments(dir)
 	if err != nil {
@@ -47,12 +52,12 @@ func Replay(dir, work string, see func(Moment)) (steps uint64, unread int, err e
 		return nil
 	})
 	if err == nil && !r.stepped {
-		err = fmt.Errorf("%s has no whole step: it is damaged, or the node ended at its start", dir)
+		err = fmt.Errorf("%s has no complete step: it is damaged, or the node stopped while it was starting", dir)
 	}
 	return r.at.Steps, unread, err
 }
 
-// findSegments returns their folders, the oldest first.
+// findSegments returns the segment directories of a recording, oldest first.
 func findSegments(dir string) (all []string, err error) {
 	if exists(filepath.Join(dir, Latest)) {
 		dir = filepath.Join(dir, Latest)
@@ -72,14 +77,15 @@ func findSegments(dir string) (all []string, err error) {
 	return all, nil
 }
 
-// A tornError says that a file ends within a record.
+// A tornError reports that a file ends in the middle of a record.
 type tornError struct{ unread int }
 
 func (e tornError) Error() string {
-	return fmt.Sprintf("the file ends within a record, after %d bytes of it; without this segment the others replay", e.unread)
+	return fmt.Sprintf("the file ends within a record, after %d bytes of it; remove this segment to replay the others", e.unread)
 }
 
-// eachSegment lets only the last segment be torn: the node may have been killed while it wrote.
+// eachSegment calls f for each segment. It tolerates a tornError only in the
+// last one, because the node may have been killed while writing it.
 func eachSegment(segments []string, f func(segment string) error) (unread int, err error) {
 	for i, segment := range segments {
 		err := f(segment)
@@ -93,7 +99,8 @@ func eachSegment(segments []string, f func(segment string) error) (unread int, e
 	return 0, nil
 }
 
-// readSegment passes the parts of a segment to use. The store is a copy in work.
+// readSegment calls use with the parts of the segment in dir. The store is a
+// copy in the directory work.
 func readSegment(dir, work string, use func(st *pebblestore.Store, state []byte, steps io.Reader) error) (err error) {
 	f, err := os.Open(filepath.Join(dir, stepsName))
 	if err != nil {
@@ -120,7 +127,7 @@ func readSegment(dir, work string, use func(st *pebblestore.Store, state []byte,
 
 func decodeStart(encoded []byte, st *pebblestore.Store, observe func(node.Event)) (s start, err error) {
 	if written, _ := binary.Uvarint(encoded); written != uint64(layout()) {
-		return s, errors.New("another build of this program has recorded it: use that one")
+		return s, errors.New("the recording was made by an incompatible build of hearsay; replay it with that build")
 	}
 	rand := func(purpose string, a, b uint64) uint64 { return NewRand(s.Seed)(purpose, a, b) }
 	d := decoder{outside: []any{st, rand, observe, func(node.Arrival) {}}}
@@ -138,7 +145,7 @@ func eachStep(in io.Reader, f func(*step) error) error {
 		var d decoder
 		decodeErr := d.decode(encoded, &s)
 		switch {
-		case decodeErr == nil && (err != nil || len(d.buf) > 0): // the beginning of a step never decodes
+		case decodeErr == nil && (err != nil || len(d.buf) > 0): // a truncated step would not have decoded
 			return errLength
 		case err != nil, decodeErr != nil:
 			return cmp.Or(err, decodeErr)
@@ -179,7 +186,9 @@ func (r *replay) segment(st *pebblestore.Store, state []byte, steps io.Reader) e
 	return err
 }
 
-// restore makes the node what encoded says. If that follows the segment before, the node was the same.
+// restore loads the node from the start record of a segment. If the segment
+// directly follows the one that was just replayed, it verifies that the replay
+// ended in the same state.
 func (r *replay) restore(encoded []byte, st *pebblestore.Store) error {
 	now, err := decodeStart(encoded, st, func(e node.Event) { r.see(Moment{r.at.Steps, r.now, e}) })
 	if err != nil {
@@ -227,7 +236,8 @@ func (r *replay) step(s *step) (output outputDigest, err error) {
 
 var errLength = errors.New("the file is damaged: a record has a wrong length")
 
-// next reads what writeRecord wrote, or returns io.EOF. With a tornError comes what there is of the record.
+// next reads one record that writeRecord wrote, or returns io.EOF. With a
+// tornError it also returns the partial record.
 func next(in io.Reader) ([]byte, error) {
 	var size [4]byte
 	if n, err := io.ReadFull(in, size[:]); errors.Is(err, io.ErrUnexpectedEOF) {
@@ -236,7 +246,7 @@ func next(in io.Reader) ([]byte, error) {
 		return nil, err
 	}
 	n := int64(binary.LittleEndian.Uint32(size[:]))
-	if n == 0 { // a power cut can leave zeros at the end
+	if n == 0 { // a power failure can leave zeros at the end of the file
 		rest, err := io.ReadAll(in)
 		if err != nil || len(bytes.Trim(rest, "\x00")) > 0 {
 			return nil, cmp.Or(err, errLength)

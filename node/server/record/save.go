@@ -14,8 +14,10 @@ import (
 	"hearsay/store/pebblestore"
 )
 
-// Save copies the recording in dir, as Replay finds it, to the new folder to. The node may still run.
-// With redact, the copy has zeros in place of values and metadata. After an error there is no copy.
+// Save copies the recording that Replay would find in dir to the new directory
+// to, and returns the number of segments. The node may still be running. If
+// redact is set, values and metadata are replaced with zeros. On error the copy
+// is removed.
 func Save(dir, to string, redact bool) (segments int, err error) {
 	all, err := findSegments(dir)
 	if err != nil {
@@ -39,8 +41,8 @@ func Save(dir, to string, redact bool) (segments int, err error) {
 
 func copyFolder(from, to string) error { return os.CopyFS(to, os.DirFS(from)) }
 
-// valueFields returns the names of the fields of t that have values of clients, or hashes that would
-// confirm a guess.
+// valueFields returns the names of the fields of t that contain clients'
+// values, or hashes that could confirm a guess at a value.
 func valueFields(t reflect.Type) []string {
 	switch t {
 	case reflect.TypeFor[store.Entry](), reflect.TypeFor[node.Write]():
@@ -50,12 +52,13 @@ func valueFields(t reflect.Type) []string {
 	case reflect.TypeFor[gossip.Chunk]():
 		return []string{"Data"}
 	case reflect.TypeFor[gossip.Repair]():
-		return []string{"Step", "Sums", "Items"} // a node ignores it without a step
+		return []string{"Step", "Sums", "Items"} // a node ignores a Repair without a Step
 	}
 	return nil
 }
 
-// blank returns a field without its content. Bytes keep their length, which decides about batches.
+// blank returns a redacted replacement for v. Byte slices keep their length,
+// because it affects how writes are batched.
 func blank(v reflect.Value) reflect.Value {
 	if v.Type() == reflect.TypeFor[[]byte]() && !v.IsNil() {
 		return reflect.ValueOf(make([]byte, v.Len()))
@@ -86,7 +89,8 @@ func redactSegment(from, to string) (err error) {
 	})
 }
 
-// redactStore returns the digest of the copy.
+// redactStore writes a redacted copy of st to the directory to, and returns the
+// copy's digest.
 func redactStore(st *pebblestore.Store, to string) (uint32, error) {
 	err := st.Rewrite(to, func(e *store.Entry) {
 		clear(e.Value)

@@ -1,0 +1,75 @@
+// Package backup writes a node's content to a stream, and restores such a stream
+// to a cluster as new writes.
+//
+// A backup is the content of one read view of one node. It has the namespaces
+// first, followed by the live entries and the tombstones that cannot be garbage
+// collected yet. Entries of deleted namespaces are omitted.
+//
+// # Format
+//
+// [Writer] and [Reader] implement the format. Like their counterparts in
+// archive/tar, they handle an entry followed by its value.
+//
+//	backup = magic header {entry {value}} footer
+//	piece  = kind, payload length, payload, CRC-32C of those three
+//
+// The magic is a line of text, and everything after it is a piece. The payloads
+// of the header, the entries and the footer are JSON. A value is split into
+// pieces of at most 256 KiB, so that neither side has to buffer all of it. The
+// footer has the SHA-256 of everything before it, so truncation is detected.
+//
+// # What a restore does
+//
+// [Restore] creates new writes, because an entry with its original version could
+// land below the stable timestamp, where replication no longer delivers it. By
+// default, the outcome for each key depends on what the node has:
+//
+//	The node has                                          The restore
+//	an earlier write                                      writes the key
+//	the same write                                        skips it
+//	a later write or deletion                             skips it
+//	nothing, and the backup is from another cluster       writes it
+//	nothing, and the write is above the stable timestamp  writes it
+//	nothing, and the cluster once had the write           leaves it deleted
+//	nothing, and the cluster may never have had it        reports it and fails
+//	a deleted namespace                                   skips it
+//
+// The Revive option writes the keys that the cluster may never have had. This
+// case arises with the backup of a removed node, whose writes were discarded: a
+// later deletion of the key may already have been garbage collected. The
+// Overwrite option writes every key unless the node has the same write, and also
+// restores deleted namespaces.
+//
+// The header records the cluster's identity, so a new cluster with the same name
+// counts as another cluster. A recovered cluster does not, because it continues
+// the history of the cluster that it replaces.
+//
+// The node makes the decision in the step that would accept the write (see
+// node.Condition), but a write that is in flight from another node can still
+// lose to the restore. To keep that window small, the restore first waits until
+// its node has every write that was acknowledged at level region before it
+// began. At the end it waits until the resolved timestamp has passed its own
+// writes. It fails if either wait times out or if any write lost, and reports
+// the affected keys. Overwrite skips both waits.
+//
+// A namespace that the cluster never had is created with its original ID, unless
+// another namespace has the same title and receives the keys instead. Entries
+// that have expired since the backup are skipped.
+//
+// A piece is used only after its checksum has been verified, so a restore never
+// writes a damaged value. However, Restore writes while it reads, so use [Check]
+// first to detect a truncated stream. It is safe to repeat an interrupted
+// restore.
+//
+// # Caveats
+//
+//   - Restoring into another cluster writes all absent keys. That includes a key
+//     that a client deleted there, once its tombstone has been garbage collected
+//     after about ten minutes, even if the restore is still running.
+//   - The store retains old data until the backup's read view is closed, so the
+//     admin port aborts a backup that stalls for a minute.
+//   - [Save] reads each large value only when it gets to it, so the caller must
+//     prevent large values from being dropped meanwhile.
+//   - A copy of a data directory is not a backup, because a node that starts on
+//     it has the same identity as the original.
+package backup
