@@ -212,12 +212,12 @@ func TestLogBatchMustMatchItsRows(t *testing.T) {
 	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
 	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "far", Region: "s"}})
 	flush(t, n)
-	f := &gossip.LogBatch{
+	batch := &gossip.LogBatch{
 		Origin: origin("far"), Rows: []gossip.BatchRow{{Timestamp: timestamp(2)}},
 		Entries: []*store.Entry{{Key: key("k"), Version: store.Version{Timestamp: timestamp(1), Origin: origin("c")}, Seq: 1}},
 	}
-	n.Apply(at(3), node.Received{From: "far", Message: f})
-	if got := flush(t, n).ReadView; got != nil && got.Vector.At(f.Origin) != 0 {
+	n.Apply(at(3), node.Received{From: "far", Message: batch})
+	if got := flush(t, n).ReadView; got != nil && got.Vector.At(batch.Origin) != 0 {
 		t.Errorf("the row is covered by an older entry")
 	}
 }

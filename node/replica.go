@@ -9,9 +9,10 @@ import (
 	"hearsay/store"
 )
 
-// replica implements gossip.Replica for the engine of n.
+// replica adapts a Node to the interfaces through which the gossip engine reads
+// and modifies it.
 type replica struct {
-	store.Store // what is committed
+	store.Store // reads see only committed data
 	n           *Node
 }
 
@@ -30,8 +31,10 @@ func (r replica) Advance(origin store.Origin, seq uint64) {
 	}
 }
 
-// NextTimestamp returns a timestamp above all that this node has given or received. A clock that may be
-// wrong does not count: its timestamps would last long after it is right again.
+// NextTimestamp returns a timestamp above all that this node has issued or
+// received. It ignores the wall clock while that may be wrong, because a
+// timestamp from a wrong clock would have an effect long after the clock is
+// corrected.
 func (r replica) NextTimestamp() clock.Timestamp {
 	wall := r.n.step.now.Wall
 	if r.n.awaitingClocks(r.n.step.now) || r.n.clockSkewed(r.n.step.now) {
@@ -40,7 +43,9 @@ func (r replica) NextTimestamp() clock.Timestamp {
 	return r.n.hlc.Now(wall, clock.Timestamp{})
 }
 
-// Close returns a timestamp like NextTimestamp. The disk makes sure that a restart begins above it.
+// Close returns a timestamp like NextTimestamp, and advances the persisted
+// clock bound if necessary, so that the node's timestamps stay above it after a
+// restart.
 func (r replica) Close() clock.Timestamp {
 	c := r.NextTimestamp()
 	if c.Wall+int64(clockBoundLead/2) <= r.n.clocks.bound.Wall {
@@ -51,17 +56,18 @@ func (r replica) Close() clock.Timestamp {
 	return c
 }
 
-func (r replica) SaveProgress(k gossip.SavedProgress) { r.n.saveMeta(metaProgress, k) }
+func (r replica) SaveProgress(p gossip.SavedProgress) { r.n.saveMeta(metaProgress, p) }
 
-// Apply takes in f row by row. A timestamp too far ahead stops it between two rows.
-func (r replica) Apply(now clock.Reading, f *gossip.LogBatch, via gossip.Via) gossip.ApplyResult {
-	done := gossip.ApplyResult{Through: f.Through(), Incomplete: make([]bool, len(f.Entries))}
-	held := r.n.vector.At(f.Origin)
-	merged := make([]bool, len(f.Entries))
+// Apply merges batch row by row. It stops before the first row whose entry is
+// too far ahead of the clock.
+func (r replica) Apply(now clock.Reading, batch *gossip.LogBatch, via gossip.Via) gossip.ApplyResult {
+	done := gossip.ApplyResult{Through: batch.Through(), Incomplete: make([]bool, len(batch.Entries))}
+	held := r.n.vector.At(batch.Origin)
+	merged := make([]bool, len(batch.Entries))
 	superseded := 0
-	for i, row := range f.Rows {
-		seq := f.From + 1 + uint64(i)
-		e := f.Entries[row.Entry]
+	for i, row := range batch.Rows {
+		seq := batch.From + 1 + uint64(i)
+		e := batch.Entries[row.Entry]
 		if pause := r.skewDelay(now, e); pause > 0 {
 			done.Through, done.Pause = seq-1, pause
 			return done
@@ -71,7 +77,7 @@ func (r replica) Apply(now clock.Reading, f *gossip.LogBatch, via gossip.Via) go
 			r.observeTimestamp(now, e)
 			outcome := r.merge(e)
 			done.Incomplete[row.Entry] = outcome == mergeIncomplete
-			if e.Version.Origin != f.Origin || e.Seq > f.Through() {
+			if e.Version.Origin != batch.Origin || e.Seq > batch.Through() {
 				r.logEntry(e, outcome)
 			}
 			switch outcome {
@@ -82,16 +88,16 @@ func (r replica) Apply(now clock.Reading, f *gossip.LogBatch, via gossip.Via) go
 			}
 		}
 		if seq > held {
-			r.Log(f.Origin, store.Row{Seq: seq, Key: e.Key, Timestamp: row.Timestamp})
+			r.Log(batch.Origin, store.Row{Seq: seq, Key: e.Key, Timestamp: row.Timestamp})
 		}
 	}
-	r.n.observe(EntriesMerged{Offered: len(f.Entries), Won: len(f.Entries) - superseded})
+	r.n.observe(EntriesMerged{Offered: len(batch.Entries), Won: len(batch.Entries) - superseded})
 	return done
 }
 
 func (r replica) Adopt(now clock.Reading, e *store.Entry, via gossip.Via) { r.adopt(now, e, via) }
 
-// adopt merges e, which came without a row of its own.
+// adopt merges an entry that arrived without its own log row.
 func (r replica) adopt(now clock.Reading, e *store.Entry, via gossip.Via) outcome {
 	result := r.merge(e)
 	r.logEntry(e, result)
@@ -101,8 +107,9 @@ func (r replica) adopt(now clock.Reading, e *store.Entry, via gossip.Via) outcom
 	return result
 }
 
-// skewDelay returns how long e has to wait, until its timestamp is not ahead of this machine's clock by
-// more than the maximum skew.
+// skewDelay returns how long to wait before applying e, so that its timestamp
+// is within the maximum skew of this machine's clock. It tells the engine if
+// the timestamp is too far ahead to come from a correct clock.
 func (r replica) skewDelay(now clock.Reading, e *store.Entry) time.Duration {
 	ahead := now.Ahead(e.Version.Timestamp)
 	if ahead > r.n.maxAhead() {
@@ -113,27 +120,29 @@ func (r replica) skewDelay(now clock.Reading, e *store.Entry) time.Duration {
 
 func (r replica) IsTooFarAhead(t clock.Timestamp) bool { return r.n.step.now.Ahead(t) > r.n.maxAhead() }
 
-// An outcome is what became of an entry that was merged.
+// An outcome is the result of merging an entry.
 type outcome uint8
 
 const (
 	mergeWon outcome = iota
 	mergeLost
-	mergeIncomplete // its large value is incomplete here
+	mergeIncomplete // the entry would win, but its large value has not been fetched yet
 )
 
-// observeTimestamp makes the node's later timestamps greater than that of e.
+// observeTimestamp advances the hybrid clock past the timestamp of e.
 func (r replica) observeTimestamp(now clock.Reading, e *store.Entry) {
 	if err := r.n.hlc.Observe(e.Version.Timestamp, now.Wall); err != nil {
 		r.n.failf("observe %v: %w", e.Version, err)
 	}
 }
 
-// merge makes e the entry of its key, unless the key holds the same or a later version, or the large value
-// of e is incomplete. The hybrid clock has seen its timestamp.
+// merge makes e the entry of its key, unless the key has the same or a later
+// version, or e's large value has not been fetched yet. The caller must first
+// call observeTimestamp.
 func (r replica) merge(e *store.Entry) outcome {
 	if r.n.engine.BelowStable(e.Version.Timestamp) {
-		// Every member had e or a later version, which may have been collected since.
+		// Every member already had e or a later version, which may since have been
+		// garbage collected. Applying e could resurrect a deleted key.
 		r.n.observe(LateEntryDropped{Key: e.Key, Version: e.Version})
 		return mergeLost
 	}
@@ -152,12 +161,14 @@ func (r replica) merge(e *store.Entry) outcome {
 	return mergeWon
 }
 
-// lacksValue reports whether e, which is to replace old, has a large value that is incomplete here.
+// lacksValue reports whether e, which would replace old, has a large value that
+// is not fully staged on this node.
 func (r replica) lacksValue(old, e *store.Entry) bool {
 	return e.Manifest != nil && !sameUpload(old, e) && !r.n.engine.IsStaged(e.Manifest)
 }
 
-// RecordConflict notes that two entries of one key met here. They may be the same.
+// RecordConflict reports a lost update if winner overwrote loser without having
+// seen it. The two may be the same entry.
 func (r replica) RecordConflict(loser, winner *store.Entry) {
 	if e, lost := r.n.conflicts.record(loser, winner); lost {
 		r.n.observe(e)
@@ -203,7 +214,7 @@ func (r replica) Repair(now clock.Reading, key store.Key, e *store.Entry, replac
 	case old == nil && e == nil, old != nil && e != nil && old.Fingerprint() == e.Fingerprint():
 		return false, false
 	case old != nil && !r.n.engine.BelowStable(old.Version.Timestamp) && (e == nil || e.Version.Compare(old.Version) < 0):
-		return false, false // it was written since
+		return false, false // the key has been written since the comparison
 	case e == nil:
 		r.n.remove(old)
 	case r.lacksValue(old, e):

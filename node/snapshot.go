@@ -34,7 +34,7 @@ func (r replica) Clear(start store.Key, p *gossip.SnapshotPage, resolved clock.T
 	for _, old := range held {
 		_, given := slices.BinarySearchFunc(p.Entries, old.Key, func(e *store.Entry, k store.Key) int { return e.Key.Compare(k) })
 		if given || old.Version.Timestamp.Compare(resolved) > 0 {
-			r.logEntry(old, mergeWon) // another donor may have sent it, whose version vector reached it
+			r.logEntry(old, mergeWon) // it may have come from an earlier donor, whose version vector covered it
 		} else {
 			r.n.remove(old)
 		}
