@@ -64,7 +64,7 @@ func TestCopyToCloudflareAndBack(t *testing.T) {
 		{"key get k -n back", exitOK, "hello"},
 		{"export dump --as one", exitUsage, "--as needs one namespace"},
 		{"export dump/", exitOK, "copied 2 keys of back, notes"},
-		{"export dump", exitFailed, "name a new folder"},
+		{"export dump", exitFailed, "does not exist yet"},
 		{"import dump --api 127.0.0.1:1", exitNoAnswer, "hearsay dev"},
 	} {
 		r := hearsay(t, strings.Fields("kv "+step.args)...)

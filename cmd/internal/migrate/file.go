@@ -19,12 +19,15 @@ import (
 	"unicode/utf8"
 )
 
-// maxItem is in bytes. It allows for the longest value with every byte escaped.
+// maxItem is the maximum size in bytes of one JSON item. It is enough for the largest value even if
+// every byte is escaped.
 const maxItem = 160 << 20
 
-// Open returns the namespaces at path: a JSON file, a folder of such files, or Miniflare's state.
-// A file's name is its title. The file listing, unless empty, has the output of 'wrangler kv key
-// list'. It adds metadata and expirations to the output of 'wrangler kv bulk get'.
+// Open returns the namespaces at path, which is a JSON file, a directory of such files, or
+// Miniflare's state. The name of a file becomes the title of its namespace.
+//
+// If listing is not empty, it names a file with the output of 'wrangler kv key list'. That file
+// supplies the metadata and expirations that are missing from the output of 'wrangler kv bulk get'.
 func Open(path, listing string) (sources []Source, err error) {
 	info, err := os.Stat(path)
 	switch {
@@ -34,9 +37,9 @@ func Open(path, listing string) (sources []Source, err error) {
 		keys, err := readListing(listing)
 		return []Source{fileSource(path, keys)}, err
 	case !info.IsDir():
-		return nil, fmt.Errorf("%s cannot be read twice; save it to a file", path)
+		return nil, fmt.Errorf("%s is not a regular file, and an import has to read it twice; save it to a file first", path)
 	case listing != "":
-		return nil, fmt.Errorf("%s is a folder, but a list of keys belongs to one file", path)
+		return nil, fmt.Errorf("%s is a directory, but --keys applies only to a single file", path)
 	case filepath.Ext(filepath.Clean(path)) == partial:
 		return nil, fmt.Errorf("%s is an incomplete export; resume it first", path)
 	}
@@ -59,7 +62,7 @@ func readListing(path string) (map[string]listed, error) {
 		var k listed
 		var raw struct{ Name json.RawMessage }
 		if json.Unmarshal(item, &k) != nil || k.Name == "" || json.Unmarshal(item, &raw) != nil {
-			return fmt.Errorf("%s: want the output of 'wrangler kv key list'", path)
+			return fmt.Errorf("%s: expected the output of 'wrangler kv key list'", path)
 		}
 		keys[k.Name] = k
 		return checkEscapes(fmt.Sprintf("%s: the name %s", path, raw.Name), raw.Name)
@@ -72,8 +75,8 @@ func fileSource(path string, keys map[string]listed) Source {
 		title = plain
 	}
 	return Source{Title: title, local: true, read: func(_ context.Context, after string, yield func(pair) error) error {
-		begun := after == ""
-		var names []string // the first three
+		started := after == ""
+		var names []string // the first three names, to recognize a single pair without an array
 		record := 0
 		err := readItems(path, func(name *string, item []byte) error {
 			record++
@@ -86,24 +89,25 @@ func fileSource(path string, keys map[string]listed) Source {
 				return fmt.Errorf("%s: record %d: %w", path, record, err)
 			case name != nil && p.Value == nil: // the bulk read did not find it
 				return nil
-			case begun:
+			case started:
 				return yield(p)
 			}
-			begun = p.Key == after
+			started = p.Key == after
 			return nil
 		})
 		if slices.Sort(names); err == nil && len(keys) == 0 && slices.Equal(names, []string{"key", "value"}) {
-			return fmt.Errorf("%s has one pair; put [ and ] around it, or add --keys if 'wrangler kv bulk get' printed it", path)
+			return fmt.Errorf("%s contains a single pair instead of an array; put [ and ] around it, or add --keys if 'wrangler kv bulk get' printed it", path)
 		}
-		if err == nil && !begun {
+		if err == nil && !started {
 			return fmt.Errorf("%w: %s has no key %q", ErrNoResume, path, after)
 		}
 		return err
 	}}
 }
 
-// parsePair parses an item of 'wrangler kv bulk put', or a named one of 'wrangler kv bulk get'. Keys
-// is nil without a listing.
+// parsePair parses one item. If name is nil, the item is an array element in the input format of
+// 'wrangler kv bulk put'. Otherwise it is an object member in the output format of 'wrangler kv
+// bulk get'. The keys map is nil if there is no listing.
 func parsePair(name *string, item []byte, keys map[string]listed) (p pair, err error) {
 	if name == nil {
 		var fields map[string]json.RawMessage
@@ -120,7 +124,7 @@ func parsePair(name *string, item []byte, keys map[string]listed) (p pair, err e
 	}
 	k, isListed := keys[*name]
 	p = k.pair()
-	var wrapped map[string]json.RawMessage // with --local
+	var wrapped map[string]json.RawMessage // the format that wrangler prints with --local
 	switch {
 	case json.Unmarshal(item, &wrapped) == nil && wrapped["value"] != nil:
 		err = p.setFields(wrapped)
@@ -139,8 +143,8 @@ func parsePair(name *string, item []byte, keys map[string]listed) (p pair, err e
 	return p, nil
 }
 
-// setFields decodes the fields of a record. It rejects unknown ones, because ignoring a misspelled
-// expiration would keep the key for ever.
+// setFields decodes the fields of a record. It rejects unknown fields, because ignoring a
+// misspelled expiration would keep the key forever.
 func (p *pair) setFields(fields map[string]json.RawMessage) error {
 	targets := map[string]any{"key": &p.Key, "value": &p.Value, "base64": &p.Base64, "expiration": &p.Expiration, "expiration_ttl": &p.TTL, "metadata": &p.Metadata}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
@@ -152,7 +156,7 @@ func (p *pair) setFields(fields map[string]json.RawMessage) error {
 			return fmt.Errorf("field %q has the wrong type: %.80s", name, fields[name])
 		}
 		if name == "metadata" {
-			continue // it stays JSON text, with its escapes
+			continue // metadata remains JSON text, so its escapes are preserved
 		}
 		if err := checkEscapes(fmt.Sprintf("field %q", name), fields[name]); err != nil {
 			return err
@@ -161,8 +165,9 @@ func (p *pair) setFields(fields map[string]json.RawMessage) error {
 	return nil
 }
 
-// checkEscapes fails if valid JSON text has half of a UTF-16 surrogate pair. UTF-8 cannot represent
-// that, and the decoder would silently replace it, so that different strings become equal.
+// checkEscapes returns an error if text, which must be valid JSON, contains half of a UTF-16
+// surrogate pair. UTF-8 cannot represent that, and encoding/json would silently replace it, which
+// could make different keys equal.
 func checkEscapes(what string, text []byte) error {
 	const length = len(`\u0000`)
 	escaped := func(text []byte) rune {
@@ -186,7 +191,8 @@ func checkEscapes(what string, text []byte) error {
 	return nil
 }
 
-// readItems yields the elements of a JSON array without names, or the members of an object.
+// readItems streams the JSON file at path. It yields each element of an array with a nil name, or
+// each member of an object with its name.
 func readItems(path string, yield func(name *string, item []byte) error) error {
 	f, err := os.Open(path)
 	if err != nil {
@@ -207,7 +213,8 @@ func readItems(path string, yield func(name *string, item []byte) error) error {
 		if open == json.Delim('{') {
 			start := d.InputOffset()
 			token, err := d.Token()
-			// The decoder silently replaces what is not UTF-8, so the name is read again.
+			// The decoder silently replaces invalid UTF-8, so read the name's raw bytes to check
+			// them.
 			raw := make([]byte, d.InputOffset()-start)
 			if _, readErr := f.ReadAt(raw, start); err != nil || readErr != nil || !utf8.Valid(raw) {
 				return invalid()

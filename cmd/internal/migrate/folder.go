@@ -13,21 +13,23 @@ import (
 	"unicode/utf8"
 )
 
-// A Folder is the path of a new folder. It gets a file for 'wrangler kv bulk put' for each
-// namespace. Its name ends with .partial until the copy is complete.
+// A Folder is the path of a new directory to export to. Each namespace becomes one file in the
+// input format of 'wrangler kv bulk put'. The directory's name ends in .partial until the copy is
+// complete.
 type Folder string
 
 const (
 	partial  = ".partial"
 	arrayEnd = "\n]\n"
-	maxName  = 255 // bytes, in most file systems
+	maxName  = 255 // the longest file name that most file systems allow, in bytes
 )
 
 func (f Folder) partial() string { return filepath.Clean(string(f)) + partial }
 
 func (f Folder) file(title string) string { return filepath.Join(f.partial(), fileName(title)) }
 
-// fileName escapes what some file system refuses, and the escape character itself.
+// fileName returns the name of a namespace's file. It percent-encodes the characters that some file
+// systems reject, and the percent sign itself.
 func fileName(title string) string {
 	var name []byte
 	for _, b := range []byte(title) {
@@ -47,7 +49,7 @@ func (f Folder) begin(from []Source, at *Position) error {
 		}
 	}
 	if _, err := os.Lstat(string(f)); err == nil {
-		return fmt.Errorf("%s exists; name a new folder", f)
+		return fmt.Errorf("%s exists; choose a directory that does not exist yet", f)
 	}
 	if *at == (Position{}) {
 		if err := os.Mkdir(f.partial(), 0o700); !errors.Is(err, fs.ErrExist) {
@@ -65,7 +67,7 @@ func (f Folder) begin(from []Source, at *Position) error {
 	return nil
 }
 
-// position returns where the files of an incomplete export end.
+// position returns the last namespace and key in an incomplete export.
 func (f Folder) position(from []Source) (at Position, err error) {
 	for _, s := range from {
 		if _, err := os.Stat(f.file(s.Title)); err != nil {
@@ -92,8 +94,8 @@ func (f Folder) end() error {
 	return Sync(filepath.Dir(final))
 }
 
-// Sync makes a file, or the names in a directory, durable. Otherwise a crash could take back what a
-// command has reported as written.
+// Sync flushes a file, or the entries of a directory, to disk. Otherwise a crash could lose data
+// that a command has already reported as written.
 func Sync(path string) error {
 	f, err := os.Open(path)
 	if err != nil {
@@ -106,7 +108,7 @@ func (f Folder) open(_ context.Context, title string, resume bool) (writer, erro
 	path := f.file(title)
 	_, err := os.Stat(path)
 	switch {
-	case !resume && err == nil: // also where two titles differ only in case, and file names do not
+	case !resume && err == nil: // also happens if titles differ only in case and the file system ignores case
 		err = fmt.Errorf("%w: %s exists", ErrNoResume, path)
 	case !resume:
 		if err = os.WriteFile(path, []byte("["+arrayEnd), 0o600); err == nil {
@@ -116,7 +118,8 @@ func (f Folder) open(_ context.Context, title string, resume bool) (writer, erro
 	return func(batch []pair) (int, error) { return len(batch), appendPairs(path, batch) }, err
 }
 
-// appendPairs leaves a valid array in the file, also if the disk is full.
+// appendPairs appends a batch to the JSON array in a file. If the write fails, for example because
+// the disk is full, it restores the previous valid array.
 func appendPairs(path string, batch []pair) error {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
@@ -125,7 +128,7 @@ func appendPairs(path string, batch []pair) error {
 	defer f.Close()
 	at, seekErr := f.Seek(-int64(len(arrayEnd)), io.SeekEnd)
 	if end, err := io.ReadAll(f); seekErr != nil || err != nil || string(end) != arrayEnd {
-		return fmt.Errorf("%w: %s ends within a batch", ErrNoResume, path)
+		return fmt.Errorf("%w: %s is truncated", ErrNoResume, path)
 	}
 	var text []byte
 	for _, p := range batch {

@@ -1,4 +1,5 @@
-// Package migrate copies namespaces between accounts, JSON files and Miniflare's state.
+// Package migrate implements 'hearsay kv import' and 'hearsay kv export'. It copies namespaces from
+// an account, JSON files or Miniflare's state to an account or a directory. See DESIGN.md.
 package migrate
 
 import (
@@ -10,7 +11,7 @@ import (
 	"strings"
 )
 
-// A batch ends with the pair that reaches one of these bounds.
+// A batch is written as soon as it reaches one of these limits.
 const (
 	batchKeys  = 1000
 	batchBytes = 4 << 20
@@ -19,9 +20,11 @@ const (
 // A Source is a namespace to copy.
 type Source struct {
 	Title string
-	// read yields the pairs that follow the key after, or all for "". Their order is always the same.
+	// read yields the pairs that follow the key after, or all pairs if after is empty. It yields
+	// them in the same order every time.
 	read func(ctx context.Context, after string, yield func(pair) error) error
-	// local is set if the source may hold anything, and can be read twice at little cost.
+	// local is true for a source on the local disk. Its content has not been validated by a server,
+	// and it is cheap to read twice, so Run validates it before writing anything.
 	local bool
 }
 
@@ -29,19 +32,21 @@ func (s Source) String() string { return s.Title }
 
 // A Destination is an *Account or a Folder.
 type Destination interface {
-	// begin and end enclose a copy. Only a complete copy ends. If the destination knows that at
-	// is wrong, begin corrects it and fails.
+	// begin is called before a copy, and end after it has succeeded. If the destination can tell
+	// that at is the wrong place to resume, begin corrects at and returns an error.
 	begin(from []Source, at *Position) error
 	end() error
-	// open creates a missing namespace, unless the copy resumes within it.
+	// open returns a writer for a namespace. It creates the namespace if necessary, unless the copy
+	// is resuming within it.
 	open(ctx context.Context, title string, resume bool) (writer, error)
 }
 
-// A writer stores a batch durably. It returns the number of pairs that had not expired.
+// A writer stores a batch durably. It skips pairs that are about to expire, and returns the number
+// of pairs that it stored.
 type writer func([]pair) (int, error)
 
-// A Position is the last key that a copy has written. The zero Position is the start. It is a
-// flag value, whose text needs no quotes in a shell.
+// A Position is the last key that a copy has written. The zero Position is the start of the copy.
+// It implements pflag.Value, and its text needs no quoting in a shell.
 type Position struct{ title, key string }
 
 func (p *Position) String() string {
@@ -51,7 +56,7 @@ func (p *Position) String() string {
 	return url.QueryEscape(p.title) + "/" + url.QueryEscape(p.key)
 }
 
-// Type names the value in the help.
+// Type returns the name of the flag's type for help texts.
 func (*Position) Type() string { return "position" }
 
 // Set parses the result of String.
@@ -66,21 +71,23 @@ func (p *Position) Set(text string) error {
 	return nil
 }
 
-// A Copy is one run from sources to a destination.
+// A Copy copies sources to a destination and records its progress.
 type Copy struct {
-	// At is where Run begins. It advances with each batch, so another Run continues after an error.
+	// At is the position after which Run starts. It advances after each batch, so calling Run again
+	// after an error resumes the copy.
 	At Position `json:"-"`
-	// Progress is called after each batch, unless it is nil.
+	// Progress, if not nil, is called after each batch.
 	Progress func() `json:"-"`
 
-	Namespaces []string `json:"namespaces"` // titles of the complete ones
+	Namespaces []string `json:"namespaces"` // the titles of the namespaces that were copied completely
 	Keys       int      `json:"keys"`
-	// Expired counts keys that were left out, because Workers KV refuses so early an expiration.
+	// Expired counts the keys that were skipped because they expire sooner than Workers KV allows
+	// for a write.
 	Expired int `json:"expired"`
 }
 
-// Run copies the sources in order. It overwrites keys, and deletes none. It writes nothing if a
-// file has an invalid pair.
+// Run copies the sources in order. It overwrites existing keys but never deletes any. If a local
+// source contains an invalid pair, Run writes nothing.
 func (c *Copy) Run(ctx context.Context, to Destination, from []Source) error {
 	all, resume := from, c.At != Position{}
 	if resume {
@@ -110,7 +117,7 @@ func (c *Copy) Run(ctx context.Context, to Destination, from []Source) error {
 	return to.end()
 }
 
-// ErrNoResume means that Copy.At does not fit the source or the destination.
+// ErrNoResume is returned by Run if Copy.At does not match the source or the destination.
 var ErrNoResume = errors.New("cannot resume")
 
 func (c *Copy) namespace(ctx context.Context, to Destination, from Source, resume bool) error {

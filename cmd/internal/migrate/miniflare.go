@@ -12,10 +12,12 @@ import (
 	"hearsay/node"
 )
 
-// Miniflare keeps the keys of a namespace in indexDir/HASH.sqlite, and each value in ID/blobs/BLOB.
+// indexDir is the directory in which Miniflare stores the keys of each namespace, as HASH.sqlite.
+// The values are next to it, in NAMESPACE_ID/blobs/BLOB_ID.
 const indexDir = "miniflare-KVNamespaceObject"
 
-// findMiniflare returns the folder with indexDir at or below path, or "".
+// findMiniflare returns the directory at or below path that contains indexDir, or "" if there is
+// none.
 func findMiniflare(path string) string {
 	for _, below := range []string{".", "kv", "v3/kv", "state/v3/kv", ".wrangler/state/v3/kv"} {
 		if _, err := os.Stat(filepath.Join(path, below, indexDir)); err == nil {
@@ -25,8 +27,9 @@ func findMiniflare(path string) string {
 	return ""
 }
 
-// ReadMiniflare returns the keys in Miniflare's KV directory, by the id of their namespace. The keys of the writes
-// have no namespace. A directory that does not exist has no keys.
+// ReadMiniflare reads Miniflare's KV directory and returns its content as writes, grouped by
+// namespace ID. The keys of the writes have no namespace set. A missing directory is treated as
+// empty.
 func ReadMiniflare(ctx context.Context, dir string) (map[string][]node.Write, error) {
 	if dir == "" {
 		return nil, nil
@@ -48,7 +51,7 @@ func ReadMiniflare(ctx context.Context, dir string) (map[string][]node.Write, er
 	return namespaces, nil
 }
 
-// openMiniflare returns the namespaces that have keys. Their ids become their titles.
+// openMiniflare returns the non-empty namespaces in dir, using their IDs as titles.
 func openMiniflare(dir string) (sources []Source, err error) {
 	indexes, err := fs.Glob(os.DirFS(dir), indexDir+"/*.sqlite")
 	if err != nil {
@@ -63,14 +66,15 @@ func openMiniflare(dir string) (sources []Source, err error) {
 		if len(entries) == 0 {
 			continue
 		}
-		// Only the folder of the values shows the id.
+		// The database does not record the namespace's ID, so find the directory that has its first
+		// value.
 		found, err := fs.Glob(os.DirFS(dir), "*/blobs/"+entries[0].blob)
 		if err != nil || len(found) == 0 {
 			return nil, fmt.Errorf("%s: the value of key %q is missing", index, entries[0].Key)
 		}
 		id, _, _ := strings.Cut(found[0], "/")
 		if slices.ContainsFunc(sources, func(s Source) bool { return s.Title == id }) {
-			return nil, fmt.Errorf("two namespaces share the folder %s; read them with 'wrangler kv bulk get'", id)
+			return nil, fmt.Errorf("two namespaces share the directory %s; read them with 'wrangler kv bulk get'", id)
 		}
 		sources = append(sources, blobSource(dir, id, entries))
 	}
@@ -79,7 +83,7 @@ func openMiniflare(dir string) (sources []Source, err error) {
 
 func blobSource(dir, id string, entries []entry) Source {
 	return Source{Title: id, local: true, read: func(_ context.Context, after string, yield func(pair) error) error {
-		root, err := os.OpenRoot(dir) // a link must not bring in other files
+		root, err := os.OpenRoot(dir) // prevents a symbolic link from exposing files outside dir
 		if err != nil {
 			return err
 		}
@@ -90,7 +94,7 @@ func blobSource(dir, id string, entries []entry) Source {
 			}
 			value, err := root.ReadFile(filepath.Join(id, "blobs", e.blob))
 			if err != nil {
-				return fmt.Errorf("key %q: %w; stop 'wrangler dev' if it runs", e.Key, err)
+				return fmt.Errorf("key %q: %w; stop 'wrangler dev' if it is running", e.Key, err)
 			}
 			e.setValue(value)
 			if err := yield(e.pair); err != nil {

@@ -19,8 +19,8 @@ func TestBlobs(t *testing.T) {
 	wantFiles(t, export(t, a), array(`{"key":"b","value":"/w==","base64":true}`))
 }
 
-// The state may come with a stranger's repository.
-func TestBlobStaysInItsFolder(t *testing.T) {
+// The state may come from an untrusted repository, so a symbolic link must not expose other files.
+func TestBlobStaysInItsDirectory(t *testing.T) {
 	dir := t.TempDir()
 	must(0, os.MkdirAll(dir+"/n/blobs", 0o700))
 	must(0, os.Symlink(file(t, "secret", "v"), dir+"/n/blobs/aa"))

@@ -13,7 +13,8 @@ import (
 	"hearsay/store"
 )
 
-// maxText is in bytes. JSON may make a text six times as long, and a request holds 100 MB.
+// maxText is the size in bytes above which a value is base64-encoded even if it is valid UTF-8.
+// JSON escapes can make text six times as long, and a request is limited to 100 MB.
 const maxText = 4 << 20
 
 // maxSeconds is the greatest expiration or TTL that a node accepts.
@@ -36,7 +37,7 @@ func (p *pair) setValue(b []byte) {
 	p.Value = new(string(b))
 }
 
-// write returns p as a write without a namespace. It ignores a TTL.
+// write converts p to a write whose key has no namespace. It ignores p.TTL.
 func (p pair) write() (w node.Write, err error) {
 	w = node.Write{Key: store.Key{Name: p.Key}, Value: []byte(*p.Value), Expires: p.Expiration}
 	if p.Metadata != "" {
@@ -48,7 +49,7 @@ func (p pair) write() (w node.Write, err error) {
 	return w, err
 }
 
-// check applies the limits of Workers KV.
+// check returns an error if p exceeds a limit of Workers KV.
 func (p pair) check() error {
 	size := len(*p.Value)
 	if p.Base64 {
@@ -77,7 +78,7 @@ func (p pair) check() error {
 	return nil
 }
 
-// A listed is a key as the API and 'wrangler kv key list' list it.
+// A listed is one key in a listing from the REST API or from 'wrangler kv key list'.
 type listed struct {
 	Name       string
 	Expiration int64
@@ -86,7 +87,7 @@ type listed struct {
 
 func (k listed) pair() pair { return pair{Key: k.Name, Expiration: k.Expiration, Metadata: k.Metadata} }
 
-// metadata is compact JSON text, or empty for none.
+// metadata is a key's metadata as compact JSON, or empty if it has none.
 type metadata string
 
 func (m metadata) MarshalJSON() ([]byte, error) { return []byte(m), nil }
@@ -101,10 +102,11 @@ func (m *metadata) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// unescape undoes the escapes of servers in Go, which could push metadata over its limit.
+// unescape reverses the HTML escaping that Go's JSON encoder applies by default. That escaping
+// could push metadata over its size limit.
 var unescape = strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&", `\u2028`, "\u2028", `\u2029`, "\u2029")
 
-// marshal adds none of those escapes.
+// marshal encodes v as JSON without HTML escaping.
 func marshal(v any) ([]byte, error) {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
