@@ -172,8 +172,8 @@ func (b *brute) staleness(r bruteOp) (stale int64, missed uint64) {
 	return stale, missed
 }
 
-// past returns the causal order as pairs of ids. An unanswered write may never have happened, so
-// only its readers depend on it.
+// past returns the causal order as pairs of IDs. A write with an unknown outcome may never have
+// happened, so only the operations that read it depend on it.
 func (b *brute) past() map[[2]int]bool {
 	past := map[[2]int]bool{}
 	for _, x := range b.ops {
@@ -231,7 +231,8 @@ func (b *brute) explained(key uint32) bool {
 	return from(state{})
 }
 
-// inProgram is the order of sessions. Later operations may precede a write that was never answered.
+// inProgram is the program order within a session. A write with an unknown outcome may take effect
+// after later operations of its session.
 func inProgram(x, y bruteOp) bool { return inSession(x, y) && (!x.write || acked(x)) }
 
 func (b *brute) keys() (keys []uint32) {

@@ -6,54 +6,55 @@ import (
 	"sort"
 )
 
-// A causality visits the operations of all sessions, each read after the write that it read. It
-// follows a bounded number of writing sessions, one column each.
+// A causality checks the properties that involve more than one session. It visits the operations of
+// all sessions, and visits each read only after the write that it returned.
 //
-// The operations of a session have consecutive positions in ops. So one position for each column
-// describes what a session knows.
+// The operations of a session have consecutive positions in ops, so a session's causal past is a
+// vector clock with one position for each writing session. To bound memory, only Options.Writers
+// sessions are followed, and each of them has one column in the vectors.
 type causality struct {
 	*guarantees
-	ops    []uint32 // of all sessions
-	start  []uint32 // by session: its first position; one extra element
+	ops    []uint32 // the operations of all sessions, one session after another
+	start  []uint32 // the first position of each session, followed by len(ops)
 	width  int
-	column []uint32 // by session; none if not followed
+	column []uint32 // the column of each session, or none if it is not followed
 
-	// The operations of followed sessions, by key.
+	// The operations of the followed sessions, grouped by key.
 	sessionKeys []sessionKey
-	first       []uint32 // by key: its first index in sessionKeys; one extra element
+	first       []uint32 // the first index in sessionKeys of each key, followed by the total
 	steps       []step
 
-	row      []uint32 // by session: its row in past and lastRead, or none
-	past     []uint32 // the positions below these are known
-	lastRead []uint32 // the last position of which a write was read
+	row      []uint32 // the row of each session in past and lastRead, or none
+	past     []uint32 // for each column, the session depends on all positions below this one
+	lastRead []uint32 // for each column, the position of the latest write that the session read
 
-	wanted     []bool   // by slot: some session reads it
-	position   []uint32 // by slot: the position of its write, none until visited
-	writerPast []uint32 // by slot: the index in pasts of the past of its writer
+	wanted     []bool   // by slot: whether any session reads it
+	position   []uint32 // by slot: the position of its write, or none until that is visited
+	writerPast []uint32 // by slot: the row in pasts that holds its writer's causal past
 	pasts      []uint32
-	newest     []uint32 // by key: the newest slot visited
+	newest     []uint32 // by key: the newest slot visited so far
 
-	next, reached []uint32 // by session: positions
+	next, reached []uint32 // by session: the next position to visit, and the end of those invoked so far
 	waiting       []bool   // by session
 	waiters       map[uint32][]uint32
 	ready         []uint32 // sessions that can continue
 }
 
-// A sessionKey is a range of steps: the operations of one session on one key. It also keeps the
-// progress through them.
+// A sessionKey describes the operations of one session on one key, as a range of steps. It also
+// records how many of them have been visited.
 type sessionKey struct {
 	column, from, reached uint32
-	newest                [2]uint32 // at the last step visited
+	newest                [2]uint32 // the newest field of the last step visited
 }
 
-// A step is one operation, with the newest slots that its session had read and written up to then.
-// Only acknowledged writes count.
+// A step is one operation, together with the newest slots that its session had written and read up
+// to that point. Only acknowledged writes count.
 type step struct {
 	position uint32
 	newest   [2]uint32
 }
 
-// Indices of newest.
+// Indexes into the newest arrays.
 const (
 	byWriting = iota
 	byReading
@@ -93,7 +94,7 @@ func newCausality(g *guarantees) *causality {
 	return c
 }
 
-// follow chooses the sessions to follow, evenly among those that write.
+// follow chooses the sessions to follow, spread evenly over those that write.
 func (c *causality) follow() {
 	x := c.x
 	c.column = slices.Repeat([]uint32{none}, len(c.row))
@@ -150,14 +151,16 @@ func (c *causality) advanceKey(key, column uint32) {
 	r.reached++
 }
 
-// firstAbove returns the first step of r whose newest slot of this kind is above slot. It exists.
+// firstAbove returns the first step of r whose newest slot of the given kind is greater than slot.
+// The caller ensures that there is one.
 func (c *causality) firstAbove(r *sessionKey, kind int, slot uint32) step {
 	steps := c.steps[r.from:r.reached]
 	return steps[sort.Search(len(steps), func(i int) bool { return steps[i].newest[kind] > slot })]
 }
 
-// run visits the operations in the order of invocation. A session that reads an unvisited write
-// waits for it. Sessions that still wait at the end are in a cycle, or behind one.
+// run visits the operations in order of invocation. If a session reads a write that has not been
+// visited yet, it waits for that write. A session that is still waiting at the end is part of a
+// causal cycle, or depends on one.
 func (c *causality) run() {
 	for _, op := range c.x.byInvoked {
 		s := c.x.h.ops[op].Session
@@ -166,7 +169,7 @@ func (c *causality) run() {
 		}
 		c.reached[s]++
 		if at := c.reached[s]; at < c.start[s+1] && c.x.h.ops[c.ops[at]].Invoked == c.x.h.ops[op].Invoked {
-			continue // the step's other operations follow
+			continue // more operations were invoked at the same instant
 		}
 		c.ready = append(c.ready, s)
 		for len(c.ready) > 0 {
@@ -180,12 +183,12 @@ func (c *causality) run() {
 			continue
 		}
 		if op := c.ops[c.next[s]]; c.x.inScope(op) {
-			c.addViolation(causal, op, none, "causally, that write comes after this operation", nil)
+			c.addViolation(causal, op, none, "that write causally depends on this operation", nil)
 		}
 	}
 }
 
-// advance visits the steps of a session up to those invoked.
+// advance visits the operations of session s that have been invoked so far, until it has to wait.
 func (c *causality) advance(s uint32) {
 	for !c.waiting[s] && c.next[s] < c.reached[s] {
 		from := c.next[s]
@@ -204,7 +207,7 @@ func (c *causality) advance(s uint32) {
 	}
 }
 
-// mayRead reports whether all writes that ops read were visited. Otherwise s waits.
+// mayRead reports whether all writes that ops read have been visited. If not, it makes s wait.
 func (c *causality) mayRead(s uint32, ops []uint32) bool {
 	for _, op := range ops {
 		slot := c.x.slot[op]
@@ -237,7 +240,7 @@ func (c *causality) check(s, op uint32) {
 	row := int(c.row[s]) * c.width
 	past, lastRead := c.past[row:row+c.width], c.lastRead[row:row+c.width]
 	var inPast requirement
-	var direct [2]requirement // by what the writers that s has read had written, and read
+	var direct [2]requirement // from the earlier writes, and the earlier reads, of the writers that s has read from
 	sessionKeys := c.sessionKeys[c.first[key]:c.first[key+1]]
 	for i := range sessionKeys {
 		r := &sessionKeys[i]
@@ -263,25 +266,27 @@ func (c *causality) check(s, op uint32) {
 	}
 }
 
-// A requirement is the newest slot that a session must see because of a write that it may have
-// read. The operation at position had written or read that slot.
+// A requirement is a slot that a session must see, because the slot is in the causal past of a
+// write that the session depends on. The operation at position wrote or read the slot.
 type requirement struct{ slot, position, write uint32 }
 
-// raise applies a step that comes before the given position.
-func (c *requirement) raise(s step, kind int, before uint32) {
-	if s.position < before && s.newest[kind] > c.slot {
-		*c = requirement{s.newest[kind], s.position, before}
+// raise raises the requirement to the newest slot of s, if s comes before the given position.
+func (r *requirement) raise(s step, kind int, before uint32) {
+	if s.position < before && s.newest[kind] > r.slot {
+		*r = requirement{s.newest[kind], s.position, before}
 	}
 }
 
-// reading returns the operation that caused r, the later write of its session, and the read of that by s.
+// reading returns the witness for r: the operation that caused it, a later write in the same
+// session, and the operation in which s read that write.
 func (c *causality) reading(s uint32, r requirement) []uint32 {
 	x, w := c.x, c.ops[r.write]
 	read := slices.IndexFunc(x.sessions[s], func(op uint32) bool { return x.slot[op] == x.slot[w] && !x.h.ops[op].Kind.isWrite() })
 	return []uint32{c.ops[r.position], w, x.sessions[s][read]}
 }
 
-// chain returns the operations that connect the one at a position to s, beginning with that one.
+// chain returns the chain of operations through which session s depends on the operation at
+// position, starting with that operation.
 func (c *causality) chain(s, position uint32) (ops []uint32) {
 	from := c.x.h.ops[c.ops[position]].Session
 	for s != from {
@@ -294,8 +299,8 @@ func (c *causality) chain(s, position uint32) (ops []uint32) {
 	return ops
 }
 
-// source returns the first read of s that revealed the given position of session from, and its
-// write.
+// source returns the first read through which session s came to depend on the given position of
+// session from, and the write that this read returned.
 func (c *causality) source(s, from, position uint32) (read, written uint32) {
 	x := c.x
 	for _, op := range x.sessions[s] {
@@ -320,7 +325,8 @@ func (c *causality) learn(s, op, position uint32) {
 		c.advanceKey(key, column)
 	}
 	if !x.h.ops[op].Kind.isWrite() {
-		// A collected tombstone shows nothing of what its writer had seen.
+		// A read that finds nothing because a tombstone was garbage collected does not inherit the
+		// causal past of the delete.
 		if w := x.writer[slot]; w != none && x.h.ops[w].Session != NoSession && x.h.ops[op].found() {
 			c.learnRead(s, slot, w)
 		}
@@ -339,7 +345,7 @@ func (c *causality) learn(s, op, position uint32) {
 	delete(c.waiters, slot)
 }
 
-// learnRead adds to the past of s that it read write w, which has this slot.
+// learnRead adds the write w, which has the given slot, to the causal past of session s.
 func (c *causality) learnRead(s, slot, w uint32) {
 	column := c.column[c.x.h.ops[w].Session]
 	if len(c.x.sessions[s]) == 1 || column == none && c.writerPast[slot] == none {

@@ -9,23 +9,23 @@ type Report struct {
 	PropagationLatencies []PropagationLatency
 	Availability         []RegionAvailability
 	Refusals             []Refusal        // the most frequent first
-	OperationLatencies   [kinds]Histogram // until the answer, in nanoseconds, by kind
-	Readiness            Histogram        // until a node first answered, in nanoseconds
+	OperationLatencies   [kinds]Histogram // the time until the response, in nanoseconds, by Kind
+	Readiness            Histogram        // the time until each node first responded, in nanoseconds
 }
 
-// Check runs every check.
+// Check checks every property on h and measures staleness, latency and availability.
 func Check(h *History, o Options) *Report {
 	x := h.Index(o)
 	r := &Report{PropagationLatencies: x.PropagationLatencies(), OperationLatencies: x.OperationLatencies(), Readiness: x.Readiness()}
 	var bounded, available Finding
 	r.Staleness, bounded = x.Staleness()
 	r.Availability, r.Refusals, available = x.Availability()
-	r.Findings = slices.Concat([]Finding{x.ThinAir()}, x.Sessions(), x.AnswerClaims(), []Finding{bounded},
+	r.Findings = slices.Concat([]Finding{x.ThinAir()}, x.Sessions(), x.ResponseClaims(), []Finding{bounded},
 		x.Order(), x.Replicas(), []Finding{x.Resurrection()}, x.Clock(), []Finding{available})
 	return r
 }
 
-// Finding returns the finding for p, or nil.
+// Finding returns the finding for p, or nil if p is not a known property.
 func (r *Report) Finding(p Property) *Finding {
 	if i := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Property == p }); i >= 0 {
 		return &r.Findings[i]
@@ -33,8 +33,8 @@ func (r *Report) Finding(p Property) *Finding {
 	return nil
 }
 
-// Demands reports whether a history with these options must have p: hearsay guarantees p and it is
-// not waived, or p is required.
+// Demands reports whether a violation of p should fail the run. This is the case if p is one of
+// hearsay's guarantees and is not in o.Waived, or if p is in o.Required.
 func (o *Options) Demands(p Property) bool {
 	switch p {
 	case NoThinAirReads, ReadYourWrites, MonotonicReads, MonotonicWrites, WritesFollowReads, Causal, SessionTokens,
@@ -46,7 +46,8 @@ func (o *Options) Demands(p Property) bool {
 	return slices.Contains(o.Required, p)
 }
 
-// WhyUnchecked returns what a history lacks if the check of p examined nothing.
+// WhyUnchecked explains why the check of p found nothing to examine. Use it for a Finding whose
+// Checked is 0.
 func (o *Options) WhyUnchecked(p Property) string {
 	switch p {
 	case Convergence:
@@ -75,8 +76,8 @@ func (o *Options) WhyUnchecked(p Property) string {
 	return "no operation was examined"
 }
 
-// Implies returns the properties that p implies, after Viotti and Vukolić, "Consistency in
-// Non-Transactional Distributed Storage Systems", 2016.
+// Implies returns the properties that p directly implies, following Viotti and Vukolić,
+// "Consistency in Non-Transactional Distributed Storage Systems", 2016.
 func (p Property) Implies() []Property {
 	switch p {
 	case Linearizable:
@@ -87,8 +88,8 @@ func (p Property) Implies() []Property {
 	return nil
 }
 
-// Level returns the strongest client-side properties that were checked and hold, without those
-// that others imply.
+// Level returns the strongest client-side properties that were checked and hold. It omits any
+// property that another one in the result implies.
 func (r *Report) Level() []Property {
 	var level []Property
 	implied := map[Property]bool{}

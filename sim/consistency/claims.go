@@ -2,14 +2,15 @@ package consistency
 
 import "time"
 
-// AnswerClaims checks the promises RegionReadYourWrites and HonestStaleness. A read that claims
-// regional consistency shows everything that its region had acknowledged before. A read is never
-// staler than it claims. Writes acknowledged by only one node do not count.
-func (x *Index) AnswerClaims() []Finding {
+// ResponseClaims checks the two guarantees that a response can claim. RegionReadYourWrites requires
+// a read that claims it to see every write that its region acknowledged before the read began.
+// HonestStaleness requires a read to be no staler than it says. Neither guarantee covers writes
+// that only one node had when they were acknowledged.
+func (x *Index) ResponseClaims() []Finding {
 	h := x.h
 	region, honest := Finding{Property: RegionReadYourWrites}, Finding{Property: HonestStaleness}
 	supersededBy := x.successors(func(w *operation) bool { return !w.Local })
-	newest := make([]uint32, len(h.regions.values)) // by region: the newest slot acknowledged
+	newest := make([]uint32, len(h.regions.values)) // the newest acknowledged slot in each region
 	for key := range uint32(len(h.keys.values)) {
 		for r := range newest {
 			newest[r] = x.base[key]
@@ -35,12 +36,12 @@ func (x *Index) AnswerClaims() []Finding {
 					x.addViolation(&region, op, expected, ackedInRegion, nil)
 				}
 			}
-			// The promise does not cover clocks beyond the maximum skew.
+			// The guarantee does not hold if clocks exceed the maximum skew.
 			if h.ops[op].Staleness > 0 && len(x.o.SkewedNodes) == 0 {
 				honest.Checked++
 				by, claimed := supersededBy[slot], h.ops[op].Staleness
 				if stale := began - x.ackedAt(by); stale > claimed && x.addViolation(&honest, op, by, ackedBefore, nil) {
-					honest.Message += "; the answer claims a staleness of at most " + formatDuration(claimed) + " and has " + formatDuration(stale)
+					honest.Message += "; the response claims a staleness of at most " + formatDuration(claimed) + " but is " + formatDuration(stale) + " stale"
 				}
 			}
 		}
@@ -48,8 +49,8 @@ func (x *Index) AnswerClaims() []Finding {
 	return []Finding{region, honest}
 }
 
-// isReplicated reports whether op is an acknowledged write on more than one node. Writes in backup
-// files do not count.
+// isReplicated reports whether op is a write that was on more than one node when it was
+// acknowledged. It is false for a write that ended up in the backup file of a removed node.
 func (x *Index) isReplicated(op uint32) bool {
 	return x.h.ops[op].Kind.isWrite() && !x.h.ops[op].Local && x.acked[x.slot[op]] < never
 }

@@ -1,4 +1,5 @@
-// The lessons in the browser use no history files, and would have to download package gob for them.
+// The browser's lessons do not use history files, so this file is excluded to keep encoding/gob out
+// of their download.
 
 //go:build !wasip1
 
@@ -15,7 +16,8 @@ import (
 	"hearsay/store"
 )
 
-// A history file begins with a line that names the format. The rest is a deflated gob of file.
+// A history file starts with a line that names the format and its version. The rest is a file
+// struct, encoded with gob and compressed with DEFLATE.
 
 const (
 	magic  = "hearsay history v"
@@ -33,7 +35,7 @@ type file struct {
 	FinalNodes                      []finalNode
 }
 
-// Write writes h and the options to judge it with.
+// Write writes h to a history file, together with the options for checking it.
 func (h *History) Write(to io.Writer, o Options) error {
 	if _, err := io.WriteString(to, magic+format); err != nil {
 		return err
@@ -49,7 +51,7 @@ func (h *History) Write(to io.Writer, o Options) error {
 	return errors.Join(gob.NewEncoder(packed).Encode(f), packed.Close())
 }
 
-// Read reads a file by Write.
+// Read reads a history file that Write produced, and validates it.
 func Read(from io.Reader) (*History, Options, error) {
 	line := make([]byte, len(magic+format))
 	switch _, err := io.ReadFull(from, line); {
@@ -78,13 +80,13 @@ func Read(from io.Reader) (*History, Options, error) {
 	return h, f.Options, h.validate()
 }
 
-// Limits for values in a file.
+// The largest session number and time that a history file may contain.
 const (
 	maxSession = 1 << 20
 	maxMoment  = 1 << 61
 )
 
-// validate checks all numbers, because the checks use them as indices.
+// validate checks that all numbers are in range, because the checks use them as indexes.
 func (h *History) validate() error {
 	exist := func(node, key uint32, v version) bool {
 		return int(node) < len(h.nodes.values) && int(key) < len(h.keys.values) && int(v.Origin) < len(h.origins.values)
@@ -103,7 +105,7 @@ func (h *History) validate() error {
 	}
 	for _, end := range h.finalNodes {
 		if int(end.Node) >= len(h.nodes.values) {
-			return fmt.Errorf("read a history file: there is no node %d", end.Node)
+			return fmt.Errorf("read a history file: node %d is out of range", end.Node)
 		}
 	}
 	return nil

@@ -45,7 +45,7 @@ func written(t testing.TB, h *consistency.History, o consistency.Options) []byte
 	return b.Bytes()
 }
 
-// Any file is either rejected or judged, without a panic.
+// Any file is either rejected or checked, and never causes a panic.
 func FuzzRead(f *testing.F) {
 	r := parse(&testing.T{}, "0-5 s1 a put x 10@a\n6-8 s1 b get x 10@a\napplied a x 10@a at=7\nfinal-node a\nfinal-version a x 10@a")
 	form, packed, _ := bytes.Cut(written(f, &r.h, r.options), []byte("\n"))

@@ -7,10 +7,10 @@ import (
 	"hearsay/store"
 )
 
-// A Property is a consistency property, by its name in scenarios.
+// A Property is a consistency property. Its value is the name that scenario files use.
 type Property string
 
-// DESIGN.md defines the properties.
+// The properties that Check examines. DESIGN.md defines them.
 const (
 	NoThinAirReads       Property = "no_thin_air_reads"
 	ReadYourWrites       Property = "read_your_writes"
@@ -32,7 +32,8 @@ const (
 	Availability         Property = "availability"
 )
 
-// Reasons for a violation. %s stands for the version that the operation should have seen.
+// The reasons for a violation. In each, %s stands for the version that the operation should have
+// seen.
 const (
 	ownWrite        = "its session had already written %s"
 	ownRead         = "its session had already read %s"
@@ -47,29 +48,32 @@ const (
 	sharedVersion   = "%s is another write with this version"
 )
 
-// A Finding is the result for one property.
+// A Finding is the result of checking one property.
 type Finding struct {
 	Property Property
-	// Checked counts the cases that the property applies to: operations, or keys for Convergence and
-	// NoLostAckedWrite. Violations counts those that violate it.
+	// Checked is the number of cases to which the property applies, and Violations is the number
+	// that violate it. A case is an operation, except for Convergence and NoLostAckedWrite, where
+	// it is a key.
 	Checked, Violations uint64
-	// Witness is the first violation: the operations that prove it. The violating one comes last.
+	// Witness lists the numbers of the operations that prove the earliest violation. The violating
+	// operation comes last.
 	Witness []uint32
-	// Message describes the witness. Reason explains the violation without names and times, so it
-	// identifies equal violations.
+	// Message describes the earliest violation. Reason is its cause without any names or times, so
+	// it can be used to group similar violations.
 	Message, Reason string
-	// Expected is the version that the violating operation should have seen or exceeded, zero for none.
-	// It stands for %s in Reason.
+	// Expected is the version that the violating operation should have seen or exceeded, or zero if
+	// there is none. It corresponds to the %s in Reason.
 	Expected store.Version
 }
 
-// Holds reports whether there is no violation.
+// Holds reports whether no violation was found. This is also true if nothing was checked.
 func (f *Finding) Holds() bool { return f.Violations == 0 }
 
-// addViolation counts a violation by op, which is older than the expected slot. %s in reason stands
-// for that version. If nothing is expected, expected is none. via returns the operations in
-// between; it may be nil. The result reports whether f describes op now, because op began before all
-// others.
+// addViolation counts a violation by op. If op began before every other violating operation so far,
+// it becomes the witness of f, and addViolation returns true.
+//
+// expected is the slot that op should have seen, which replaces the %s in reason, or none. If via
+// is not nil, it returns the operations that link the expected write to op.
 func (x *Index) addViolation(f *Finding, op, expected uint32, reason string, via func() []uint32) bool {
 	f.Violations++
 	if len(f.Witness) > 0 && x.h.ops[op].Invoked >= x.h.ops[f.Witness[len(f.Witness)-1]].Invoked {
@@ -93,7 +97,7 @@ func (x *Index) addViolation(f *Finding, op, expected uint32, reason string, via
 	return true
 }
 
-// addWitness moves ops to the end of the witness.
+// addWitness appends ops to the witness, removing any earlier occurrences of them.
 func (f *Finding) addWitness(ops ...uint32) {
 	for _, op := range ops {
 		if op == none {

@@ -1,13 +1,3 @@
-// Package consistency checks what clients of a key-value store observed. It takes a history of
-// operations, as Jepsen's checkers do. It reports which consistency properties hold, how stale
-// reads were, and how soon writes became visible.
-//
-// Each operation carries the version that it wrote or read. So the checker knows which write a read
-// returned, and which of two writes wins. Nearly every property then takes one sweep over sorted
-// operations: exact, and some two seconds for a million.
-//
-// Record operations with Add, and replicas with AddApplied, AddFinalNode and AddFinalVersion. Then
-// call Check. DESIGN.md defines the properties.
 package consistency
 
 import (
@@ -18,10 +8,10 @@ import (
 	"hearsay/store"
 )
 
-// A Kind is a kind of operation.
+// A Kind is the type of an operation.
 type Kind uint8
 
-// A List counts as one operation for each key.
+// The kinds of operations. A list is recorded as one operation for each key.
 const (
 	Put Kind = iota
 	Delete
@@ -34,11 +24,11 @@ func (k Kind) String() string { return [...]string{"put", "delete", "get", "list
 
 func (k Kind) isWrite() bool { return k <= Delete }
 
-// An Outcome is what the client knows about the result.
+// An Outcome is what the client knows about the result of an operation. The names follow Jepsen.
 type Outcome uint8
 
 const (
-	// OK means that the client got an answer.
+	// OK means that the operation succeeded.
 	OK Outcome = iota
 	// Fail means that the operation certainly had no effect.
 	Fail
@@ -46,58 +36,64 @@ const (
 	Info
 )
 
-// NoSession is the session of independent operations.
+// NoSession is the Session of an operation that does not belong to a session.
 const NoSession = math.MaxUint32
 
 // An Op is one operation on one key.
 type Op struct {
-	// Session numbers the client's session from 0, without large gaps, or is NoSession. Sessions
-	// are sequential. Operations invoked at the same moment, such as the keys of a list, are one
-	// step without an order.
+	// Session is the number of the client's session, or NoSession. Number sessions from 0 without
+	// large gaps, because the numbers are used as indexes. The operations of a session must not
+	// overlap, except that operations invoked at the same instant, such as the keys of a list, form
+	// one unordered step.
 	Session uint32
-	Node    uint32 // from History.Node: the node that answered
-	Key     uint32 // from History.Key
+	Node    uint32 // the node that responded, as numbered by History.Node
+	Key     uint32 // as numbered by History.Key
 	Kind    Kind
 	Outcome Outcome
-	// Invoked and Returned are nanoseconds of one clock. Returned counts only if Outcome is OK.
-	// Operations that touch are concurrent. If clocks differ by up to d, extend each operation by d
-	// on both sides.
+	// Invoked and Returned are the start and end of the operation, in nanoseconds on a clock shared
+	// by all clients. Returned matters only if Outcome is OK. If one operation returns at the
+	// instant when another is invoked, they count as concurrent. If the clients' clocks differ by
+	// up to d, widen each operation by d at both ends.
 	Invoked, Returned int64
-	// Version is the version written or read, zero for nothing. A write with an unknown outcome may
-	// have one too. It counts once a client read it or a replica held it.
+	// Version is the version that was written or read. It is zero if a read found nothing. A write
+	// with an unknown outcome may have a version too, and it counts as having happened once a
+	// client reads it or a replica stores it.
 	Version store.Version
-	// Tombstone: the read found a deleted or expired value.
+	// Tombstone is true if a read found a deleted or expired value.
 	Tombstone bool
-	// Expires: the put has an expiration, so it may be collected later.
+	// Expires is true if a put has an expiration time, so that its value may later be garbage
+	// collected.
 	Expires bool
-	// Local: only one node had acknowledged the write.
+	// Local is true if a write was acknowledged when only one node had it.
 	Local bool
-	// Region: the answer claimed consistency within the node's region.
+	// Region is true if the response to a read claimed RegionReadYourWrites.
 	Region bool
-	// Bookmark compares the client's bookmark with the answer's.
+	// Bookmark says whether the bookmark in the response covers the one in the request. See
+	// CompareBookmarks.
 	Bookmark Coverage
-	// Staleness is the largest staleness that the answer admits, in nanoseconds, rounded up. 0
-	// means that it stated none.
+	// Staleness is the upper bound on staleness that the response stated, in nanoseconds and
+	// rounded up. It is 0 if the response stated none.
 	Staleness int64
-	// Refusal is the reason for a missing answer. It has no names and numbers, so that equal
-	// reasons can be counted.
+	// Refusal is the reason why the operation did not succeed. It should not contain names or
+	// numbers, because operations are grouped by this string.
 	Refusal string
-	// Hash identifies the content written or read. It is ignored for tombstones.
+	// Hash is a hash of the value that was written or read. It is ignored for tombstones.
 	Hash uint64
-	// CollectedThrough is the node's stable timestamp if a read found nothing. Tombstones up to
-	// there may be collected.
+	// CollectedThrough is the node's stable timestamp, for a read that found nothing. The node may
+	// have garbage collected tombstones up to that timestamp.
 	CollectedThrough clock.Timestamp
 }
 
-// An operation is an Op in half the memory. Origins and refusals are numbers.
+// An operation is the stored form of an Op. It takes half the memory, because origins and refusals
+// are replaced by numbers.
 type operation struct {
 	Session, Node, Key, Refusal       uint32
 	Kind                              Kind
 	Outcome                           Outcome
 	Bookmark                          Coverage
 	Tombstone, Expires, Local, Region bool
-	// MaybeCollected: garbage collection may explain why the read found nothing. Version is the
-	// node's stable timestamp then.
+	// MaybeCollected is true if garbage collection may explain why a read found nothing. In that
+	// case, Version holds the node's stable timestamp.
 	MaybeCollected               bool
 	Invoked, Returned, Staleness int64
 	Hash                         uint64
@@ -107,7 +103,7 @@ type operation struct {
 // found reports whether the operation wrote or read a version.
 func (op *operation) found() bool { return !op.MaybeCollected && op.Version != (version{}) }
 
-// A version is a store.Version with a number for its origin.
+// A version is a store.Version whose origin is replaced by a number.
 type version struct {
 	Wall            int64
 	Logical, Origin uint32
@@ -117,17 +113,18 @@ func (v version) timestamp() clock.Timestamp {
 	return clock.Timestamp{Wall: v.Wall, Logical: v.Logical}
 }
 
-// A Coverage tells whether an answer's bookmark covers the client's.
+// A Coverage says whether the bookmark in a response covers the bookmark in the request.
 type Coverage uint8
 
-// NoBookmark means that the client had none.
+// The values of Coverage. NoBookmark means that the request had no bookmark.
 const (
 	NoBookmark Coverage = iota
 	Covered
 	NotCovered
 )
 
-// CompareBookmarks compares the client's bookmark with the answer's.
+// CompareBookmarks reports whether out, the bookmark in a response, covers in, the bookmark in the
+// request.
 func CompareBookmarks(in, out store.Bookmark) Coverage {
 	if in.IsZero() {
 		return NoBookmark
@@ -142,10 +139,11 @@ func CompareBookmarks(in, out store.Bookmark) Coverage {
 	return Covered
 }
 
-// A History is the record of one run. The zero value is empty. It is not safe for concurrent use.
+// A History records the operations of one run and, optionally, the state of its replicas. The zero
+// value is an empty history. A History is not safe for concurrent use.
 type History struct {
 	keys, nodes, regions, refusals numbering[string]
-	origins                        numbering[store.Origin] // the first is empty
+	origins                        numbering[store.Origin] // number 0 is the zero Origin
 	regionOf                       []uint32                // by node
 
 	ops                             []operation
@@ -153,12 +151,12 @@ type History struct {
 	finalNodes                      []finalNode
 }
 
-// A heldVersion is a version of a key at a node.
+// A heldVersion records that a node stores a version of a key.
 type heldVersion struct {
 	Node, Key uint32
 	Version   version
-	At        int64  // for applied versions: since when
-	Hash      uint64 // for final versions; 0 for a tombstone
+	At        int64  // for applied versions, the time at which the node applied it
+	Hash      uint64 // for final versions, the hash of the value, or 0 for a tombstone
 }
 
 type finalNode struct {
@@ -166,7 +164,7 @@ type finalNode struct {
 	Stable clock.Timestamp
 }
 
-// A numbering numbers values from 0.
+// A numbering assigns consecutive numbers, starting at 0, to distinct values.
 type numbering[T comparable] struct {
 	values  []T
 	numbers map[T]uint32
@@ -201,16 +199,18 @@ func (h *History) compare(a, b version) int {
 	return h.origins.values[a.Origin].Compare(h.origins.values[b.Origin])
 }
 
-// Key returns the number of a key.
+// Key returns the number that identifies the named key in this history. It assigns one on first
+// use.
 func (h *History) Key(name string) uint32 { return h.keys.number(name) }
 
-// KeyName returns the name of a key.
+// KeyName returns the name of the key with the given number.
 func (h *History) KeyName(key uint32) string { return h.keys.values[key] }
 
-// Keys returns how many keys there are.
+// Keys returns the number of distinct keys.
 func (h *History) Keys() int { return len(h.keys.values) }
 
-// Node returns the number of a node.
+// Node returns the number that identifies the named node in this history. On first use, it assigns
+// one and records the node's region.
 func (h *History) Node(name, region string) uint32 {
 	i := h.nodes.number(name)
 	if int(i) == len(h.regionOf) {
@@ -219,13 +219,14 @@ func (h *History) Node(name, region string) uint32 {
 	return i
 }
 
-// Nodes returns the names of all nodes, by number. The caller must not change it.
+// Nodes returns the names of all nodes, indexed by number. The caller must not modify the slice.
 func (h *History) Nodes() []string { return h.nodes.values }
 
 // Region returns the region of a node.
 func (h *History) Region(node uint32) string { return h.regions.values[h.regionOf[node]] }
 
-// Add records an operation. Findings refer to it by its number, which counts from 0.
+// Add records an operation. Operations are numbered from 0 in the order in which they are added,
+// and findings refer to them by that number.
 func (h *History) Add(op Op) {
 	o := operation{
 		Session: op.Session, Node: op.Node, Key: op.Key, Kind: op.Kind, Outcome: op.Outcome,
@@ -242,7 +243,8 @@ func (h *History) Add(op Op) {
 // Len returns the number of operations.
 func (h *History) Len() int { return len(h.ops) }
 
-// Op returns an operation by its number. Of the claims of its answer it has only Staleness.
+// Op returns the operation with the given number. The fields Local, Region, Bookmark, Refusal and
+// CollectedThrough are not filled in.
 func (h *History) Op(number uint32) Op {
 	o := &h.ops[number]
 	op := Op{
@@ -255,25 +257,25 @@ func (h *History) Op(number uint32) Op {
 	return op
 }
 
-// AddApplied records that node holds version v of key from the moment at on. Call it only once the
-// version survives a crash.
+// AddApplied records that node applied version v of key at the given time. Call it only once that
+// version would survive a crash of the node.
 func (h *History) AddApplied(node, key uint32, v store.Version, at int64) {
 	h.applied = append(h.applied, heldVersion{Node: node, Key: key, Version: h.version(v), At: at})
 }
 
-// AddFinalNode records that node exists at the end, with its stable timestamp. AddFinalVersion adds
-// the keys that it holds.
+// AddFinalNode records that node exists at the end of the run, with the given stable timestamp.
+// Call AddFinalVersion for each key that the node stores.
 func (h *History) AddFinalNode(node uint32, stable clock.Timestamp) {
 	h.finalNodes = append(h.finalNodes, finalNode{node, stable})
 }
 
-// AddFinalVersion records the version v of key that node holds at the end. hash is ignored for a
-// tombstone.
+// AddFinalVersion records that node stores version v of key at the end of the run. The hash of the
+// value is ignored for a tombstone.
 func (h *History) AddFinalVersion(node, key uint32, v store.Version, tombstone bool, hash uint64) {
 	h.finalVersions = append(h.finalVersions, heldVersion{Node: node, Key: key, Version: h.version(v), Hash: contentHash(tombstone, hash)})
 }
 
-// contentHash returns 0 only for a tombstone.
+// contentHash returns a hash that is 0 if and only if the entry is a tombstone.
 func contentHash(tombstone bool, hash uint64) uint64 {
 	if tombstone {
 		return 0
@@ -281,8 +283,8 @@ func contentHash(tombstone bool, hash uint64) uint64 {
 	return hash | 1
 }
 
-// AddBackup records that the backup file of a removed node contains version v of key. The write then
-// counts neither as acknowledged nor as lost.
+// AddBackup records that the backup file of a removed node contains version v of key. The checks
+// then treat that write as neither acknowledged nor lost.
 func (h *History) AddBackup(node, key uint32, v store.Version) {
 	h.backups = append(h.backups, heldVersion{Node: node, Key: key, Version: h.version(v)})
 }

@@ -180,7 +180,7 @@ func TestAvailability(t *testing.T) {
 	}
 }
 
-// Unanswered operations are counted by reason.
+// Operations that got no response are counted by reason.
 func TestRefusals(t *testing.T) {
 	h := &consistency.History{}
 	a, key := h.Node("a", "east"), h.Key("k")
@@ -193,9 +193,9 @@ func TestRefusals(t *testing.T) {
 	}
 	want := []consistency.Refusal{
 		{Region: "east", Reason: "disk full", Count: 2},
-		{Region: "east", Reason: "answered after more than 5ns", Count: 1},
-		{Region: "east", Reason: "no answer", Count: 1},
+		{Region: "east", Reason: "no response", Count: 1},
 		{Region: "east", Reason: "refused", Count: 1},
+		{Region: "east", Reason: "responded after more than 5ns", Count: 1},
 	}
 	if r := consistency.Check(h, consistency.Options{Deadline: 5}); !slices.Equal(r.Refusals, want) {
 		t.Errorf("Refusals = %+v, want %+v", r.Refusals, want)
@@ -203,7 +203,7 @@ func TestRefusals(t *testing.T) {
 }
 
 // Checked counts only the reads after a delete that must stay visible.
-func TestResurrectionCountsWhatItJudges(t *testing.T) {
+func TestResurrectionCountsOnlyCheckedReads(t *testing.T) {
 	h := &consistency.History{}
 	a, kept, deleted := h.Node("a", "a"), h.Key("kept"), h.Key("deleted")
 	h.Add(consistency.Op{Node: a, Key: deleted, Kind: consistency.Delete, Tombstone: true, Invoked: 1, Returned: 2, Version: store.Version{Timestamp: clock.Timestamp{Wall: 1}, Origin: store.Origin{Node: "a"}}})

@@ -10,72 +10,83 @@ import (
 	"hearsay/clock"
 )
 
-// Options are the limits to judge by. A zero limit is not checked.
+// Options configures the checks. A limit that is zero is not checked.
 type Options struct {
-	// MaxStaleness is the greatest age of a read, for bounded staleness.
+	// MaxStaleness is the limit for BoundedStaleness: the longest time that a read may lag behind
+	// an acknowledged write.
 	MaxStaleness time.Duration
-	// Grace is how long a delete may stay invisible after its acknowledgement.
+	// Grace is a limit for NoResurrection: how long after a delete is acknowledged reads may still
+	// return the deleted value.
 	Grace time.Duration
-	// ConvergedAt is the moment from which all replicas are equal.
+	// ConvergedAt is the time from which all replicas are known to be equal. After it, no read may
+	// return a value that was deleted before it.
 	ConvergedAt int64
-	// ClockStart is the wall-clock time at moment 0. MaxOffset is how far a version may be ahead of
-	// the true time. SkewedNodes are exempt.
+	// ClockStart is the wall clock at time 0 of the history, in nanoseconds since the Unix epoch.
+	// MaxOffset is the limit for HLCBounded: how far a version's timestamp may be ahead of the true
+	// time. SkewedNodes lists the nodes whose clocks were wrong on purpose. They are exempt from
+	// HLCBounded, and if there are any, HonestStaleness is not checked.
 	ClockStart  int64
 	MaxOffset   time.Duration
 	SkewedNodes []uint32
-	// Deadline is the longest time to answer for an available node.
+	// Deadline is the limit for Availability: the longest time that an operation may take.
 	Deadline time.Duration
-	// Writers is the number of writing sessions that the causal properties follow, 64 if zero. The
-	// result is exact for these.
+	// Writers is the maximum number of writing sessions whose causal dependencies are tracked. With
+	// more writers than this, some violations may be missed, but none is reported falsely. The
+	// default is 64.
 	Writers int
 	Scope   Scope
-	// Waived are guarantees of hearsay that did not apply to the run, for example those of sessions if
-	// clients had no bookmarks. Required are properties that the run had to have in any case. They
-	// change no finding; see Demands.
+	// Waived lists the guarantees of hearsay that do not apply to the run, such as the session
+	// guarantees if clients sent no bookmarks. Required lists further properties that the run must
+	// have. Both affect only Demands, not the findings.
 	Waived, Required []Property
 }
 
-// A Scope selects the operations to judge. The others still count as what these should have seen.
-// The zero value selects all. Convergence and NoLostAckedWrite judge whole keys, so they only use
+// A Scope selects the operations to check. Operations outside the scope still determine what the
+// selected ones should have seen. The zero value selects all operations. Convergence and
+// NoLostAckedWrite apply to keys rather than operations, so they ignore every field except
 // ReplicatedOnly.
 type Scope struct {
-	Nodes []uint32 // nodes that answered; nil means all
-	// From (inclusive) and To (exclusive) bound the invocation; 0 means no bound.
+	Nodes []uint32 // the nodes whose operations are selected; nil means all
+	// From and To select the operations invoked in [From, To). Zero means unbounded.
 	From, To int64
-	Except   []Window // no invocation within these
-	// ReplicatedOnly ignores writes with Op.Local in NoLostAckedWrite.
+	Except   []Window // excludes operations invoked within these windows
+	// ReplicatedOnly makes NoLostAckedWrite ignore writes with Op.Local set.
 	ReplicatedOnly bool
 }
 
-// A Window is a half-open interval, such as that of a fault.
+// A Window is the time interval [From, To), for example the duration of a fault.
 type Window struct{ From, To int64 }
 
-// An Index is a sorted history. The versions of a key have consecutive slots, from the oldest to
-// the newest. The first slot of a key means nothing. So the greater slot is the newer version.
+// An Index is a history that has been sorted in the ways that the checks need. Its methods run
+// individual checks, and Check runs all of them.
+//
+// The index assigns a number, called a slot, to every version. The versions of a key have
+// consecutive slots from oldest to newest, so comparing two slots of a key compares their versions.
+// The first slot of each key stands for the absence of a value.
 type Index struct {
 	h *History
 	o Options
 
-	base []uint32 // by key: its first slot; one extra element
-	// By slot.
+	base []uint32 // the first slot of each key, followed by the total number of slots
+	// Indexed by slot.
 	versions     []version
 	writer       []uint32
-	began        []int64  // of the write; never if it may not have happened
-	acked        []int64  // never if not acknowledged, or if in a backup file
-	supersededBy []uint32 // the newer version of the key that was acknowledged first, or none
-	deletedBy    []uint32 // the newer delete of the key that was acknowledged first, or none
+	began        []int64  // when the write was invoked; never if it may not have happened
+	acked        []int64  // when it was acknowledged; never if it was not, or if it is in a backup file
+	supersededBy []uint32 // the earliest acknowledged of the key's newer versions, or none
+	deletedBy    []uint32 // the earliest acknowledged of the key's newer deletes, or none
 
-	slot       []uint32 // by operation; none if it does not count
-	applied    []uint32 // by AddApplied
-	finalSlots []uint32 // by AddFinalVersion
-	backups    []uint32 // by AddBackup; none if never written
+	slot       []uint32 // the slot of each operation; none if the checks ignore it
+	applied    []uint32 // the slot of each call of AddApplied
+	finalSlots []uint32 // the slot of each call of AddFinalVersion
+	backups    []uint32 // the slot of each call of AddBackup; none if it was never written
 	duplicates [][2]uint32
 
-	// Numbers of operations, in the order of invocation or return.
+	// Operation numbers, sorted by the time of invocation or return.
 	byInvoked, byReturned []uint32
 	sessions              [][]uint32 // by session
 	invoked, returned     [][]uint32 // by key
-	// Numbers of applied versions, in the order of time.
+	// Indexes into History.applied, sorted by time.
 	byApplied  []uint32
 	appliedKey [][]uint32 // by key
 }
@@ -108,7 +119,7 @@ func (x *Index) inScope(op uint32) bool {
 		!slices.ContainsFunc(s.Except, func(w Window) bool { return w.From <= began && began < w.To })
 }
 
-// A write is a version and the operation that wrote it, or none.
+// A write is a version of a key together with the operation that wrote it, which may be none.
 type write struct {
 	version version
 	key     uint32
@@ -116,7 +127,8 @@ type write struct {
 }
 
 // assignSlots assigns a slot to every version and every operation. It returns the versions that
-// were observed but never written. A second Index takes these as others.
+// were observed but never written. These need slots too, so the caller then builds a new Index and
+// passes them as others.
 func (x *Index) assignSlots(others []write) (unwritten []write) {
 	h, writes := x.h, others
 	for i := range h.ops {
@@ -185,7 +197,7 @@ func (x *Index) addSlot(v version, writer uint32, began, acked int64) {
 	x.acked = append(x.acked, acked)
 }
 
-// addWrite appends a slot for w. A retried write shares the slot of the first attempt.
+// addWrite appends a slot for w. A retry shares the slot of its first attempt.
 func (x *Index) addWrite(w write) {
 	last := len(x.writer) - 1
 	known := x.versions[last] == w.version
@@ -211,7 +223,7 @@ func (x *Index) addWrite(w write) {
 	x.slot[w.op] = uint32(last)
 }
 
-// write returns the operation that wrote a slot, an empty one if there is none.
+// write returns the operation that wrote a slot, or a zero operation if there is none.
 func (x *Index) write(slot uint32) *operation {
 	if w := x.writer[slot]; w != none {
 		return &x.h.ops[w]
@@ -219,8 +231,8 @@ func (x *Index) write(slot uint32) *operation {
 	return &operation{}
 }
 
-// successors returns for each slot which newer version of its key was acknowledged first, or none.
-// Only the writes that counts accepts count.
+// successors returns, for each slot, the newer slot of the same key that was acknowledged earliest,
+// or none. It considers only writes for which counts returns true.
 func (x *Index) successors(counts func(w *operation) bool) []uint32 {
 	successors := make([]uint32, len(x.writer))
 	for key := range x.h.keys.values {
@@ -235,7 +247,7 @@ func (x *Index) successors(counts func(w *operation) bool) []uint32 {
 	return successors
 }
 
-// ackedAt returns when a slot was acknowledged, or never for none.
+// ackedAt returns the time at which a slot was acknowledged. It returns never if slot is none.
 func (x *Index) ackedAt(slot uint32) int64 {
 	if slot == none {
 		return never
@@ -243,7 +255,8 @@ func (x *Index) ackedAt(slot uint32) int64 {
 	return x.acked[slot]
 }
 
-// find returns the slot of a version, or none. With slices.BinarySearchFunc it takes twice as long.
+// find returns the slot of a version, or none. It uses sort.Search because slices.BinarySearchFunc
+// takes twice as long here.
 func (x *Index) find(key uint32, v version) uint32 {
 	versions := x.versions[x.base[key]:x.base[key+1]]
 	i := sort.Search(len(versions), func(i int) bool {
@@ -255,8 +268,8 @@ func (x *Index) find(key uint32, v version) uint32 {
 	return x.base[key] + uint32(i)
 }
 
-// collectedAt returns the newest slot of key that may be collected at this stable timestamp, or its
-// first slot.
+// collectedAt returns the newest slot of key that may have been garbage collected at the stable
+// timestamp. If there is none, it returns the key's first slot.
 func (x *Index) collectedAt(key uint32, stable clock.Timestamp) uint32 {
 	from, to := x.base[key], x.base[key+1]
 	above, _ := slices.BinarySearchFunc(x.versions[from:to], stable, func(v version, stable clock.Timestamp) int {
@@ -269,8 +282,8 @@ func (x *Index) collectedAt(key uint32, stable clock.Timestamp) uint32 {
 	return slot
 }
 
-// dropUnseen drops writes with an unknown outcome that were never observed. They still explain a
-// collected key.
+// dropUnseen makes the checks ignore writes whose outcome is unknown and that nobody observed.
+// Their slots remain, because they can still explain why a key was garbage collected.
 func (x *Index) dropUnseen() {
 	seen := make([]bool, len(x.writer))
 	for op, slot := range x.slot {
@@ -319,10 +332,10 @@ func indices(n int) []uint32 {
 	return numbers
 }
 
-// byTime sorts numbers, which ascend, by their time. It is stable.
+// byTime sorts numbers, which must be in ascending order, by their times. The sort is stable.
 func byTime(numbers []uint32, at func(uint32) int64) {
 	type moment struct {
-		at     int64 // beside its number, because operations are far apart in memory
+		at     int64 // copied here, because looking it up would miss the CPU cache
 		number uint32
 	}
 	if slices.IsSortedFunc(numbers, func(i, j uint32) int { return cmp.Compare(at(i), at(j)) }) {
@@ -343,7 +356,8 @@ func byTime(numbers []uint32, at func(uint32) int64) {
 	}
 }
 
-// groupBy returns at least n groups of numbers. It drops those whose group is none.
+// groupBy partitions numbers by the result of group, preserving their order. It returns at least n
+// groups, and omits the numbers whose group is none.
 func groupBy(numbers []uint32, n int, group func(uint32) uint32) [][]uint32 {
 	sizes, total := make([]uint32, n), 0
 	for _, i := range numbers {
@@ -368,14 +382,14 @@ func groupBy(numbers []uint32, n int, group func(uint32) uint32) [][]uint32 {
 	return groups
 }
 
-// A KeyHistory is the history of one key. Ops are ordered by invocation.
+// A KeyHistory is the part of a history that concerns one key. Ops is sorted by time of invocation.
 type KeyHistory struct {
 	Ops     []uint32
-	Ranks   []int // by index in Ops: the version written or read; 1 is the oldest, 0 is nothing
+	Ranks   []int // the rank of the version that Ops[i] wrote or read: 1 is the oldest, and 0 is no value
 	Applied []AppliedVersion
 }
 
-// An AppliedVersion records that a node holds a version of a key from the moment At on.
+// An AppliedVersion records that a node applied the version with the given rank at time At.
 type AppliedVersion struct {
 	Node uint32
 	Rank int

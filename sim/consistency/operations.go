@@ -2,8 +2,8 @@ package consistency
 
 import "slices"
 
-// ThinAir checks NoThinAirReads. Every value that was read had been written, with that content, by
-// a write that had begun.
+// ThinAir checks NoThinAirReads: every read must return the version and content of a write that had
+// already been invoked.
 func (x *Index) ThinAir() Finding {
 	f, h := Finding{Property: NoThinAirReads}, x.h
 	for op, slot := range x.slot {
@@ -40,13 +40,14 @@ func (x *Index) isThinAir(op uint32) bool {
 	return x.writer[slot] == none && x.versions[slot] != (version{})
 }
 
-// Clock checks HLCMonotone and HLCBounded. The first: the timestamp of a write is above all that
-// its node had issued or applied. The second: no version is further ahead of the true time than
-// MaxOffset.
+// Clock checks two properties of hybrid clocks. HLCMonotone requires the timestamp of a write to
+// exceed every timestamp that its node has issued or applied. HLCBounded requires that no timestamp
+// is more than Options.MaxOffset ahead of the true time.
 func (x *Index) Clock() []Finding {
 	monotone, ahead := Finding{Property: HLCMonotone}, Finding{Property: HLCBounded}
 	h := x.h
-	// One pass over all nodes reads the history in its order. A pass for each node misses the cache.
+	// Process all nodes in a single pass, because a separate pass for each node would miss the CPU
+	// cache.
 	seen := slices.Repeat([]newestSeen{{slot: none}}, len(h.nodes.values))
 	raise := func(node, slot uint32, v version) {
 		if seen[node].slot == none || h.compare(v, seen[node].version) > 0 {

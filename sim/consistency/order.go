@@ -1,13 +1,14 @@
 package consistency
 
-// Order checks LWWInversion and Linearizable. The first: no acknowledged write loses to one that had
-// ended before it began. The second: the operations are linearizable in the order of versions.
+// Order checks two properties of real-time order. LWWInversion requires that no acknowledged write
+// loses to a write that completed before it began. Linearizable requires the operations on each key
+// to be linearizable in version order.
 func (x *Index) Order() []Finding {
 	inversion, linear := Finding{Property: LWWInversion}, Finding{Property: Linearizable}
 	h := x.h
 	for key := range uint32(len(h.keys.values)) {
 		newest, ended := x.base[key], x.returned[key]
-		by := uint32(none) // the first operation to return with newest
+		by := uint32(none) // the first completed operation that saw newest
 		via := func() []uint32 { return []uint32{by} }
 		for _, op := range x.invoked[key] {
 			for ; len(ended) > 0 && h.ops[ended[0]].Returned < h.ops[op].Invoked; ended = ended[1:] {

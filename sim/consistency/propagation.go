@@ -1,9 +1,10 @@
 package consistency
 
-// arrivals calls visit when a node first holds an acknowledged write or a newer one, by key and
-// time. after is the time since the acknowledgement in nanoseconds.
+// arrivals calls visit for each acknowledged write and each node, at the point when the node first
+// has that write or a newer one. The calls are ordered by key, then by time. The argument after is
+// the time since the acknowledgement, in nanoseconds.
 func (x *Index) arrivals(visit func(slot, node uint32, after int64)) {
-	holds := make([]uint32, len(x.h.nodes.values)) // by node: its newest slot of the key
+	holds := make([]uint32, len(x.h.nodes.values)) // the newest slot of the key at each node
 	for key, applied := range x.appliedKey {
 		for node := range holds {
 			holds[node] = x.base[key]
@@ -19,14 +20,16 @@ func (x *Index) arrivals(visit func(slot, node uint32, after int64)) {
 	}
 }
 
-// A PropagationLatency tells how soon writes made in From were visible in To. It has one value for
-// each write and each node of To, except the writer's node. A newer version counts too.
+// A PropagationLatency is the distribution of the time that writes made in region From took to
+// become visible in region To. It has one value for each write and each node in To, except the node
+// that accepted the write. A write also counts as visible when a newer version is.
 type PropagationLatency struct {
 	From, To string
 	Time     Histogram // nanoseconds
 }
 
-// PropagationLatencies returns the latencies for all pairs of regions, in order.
+// PropagationLatencies returns the latencies for every pair of regions that has any, in the order
+// in which the regions were added to the history.
 func (x *Index) PropagationLatencies() []PropagationLatency {
 	h, regions := x.h, x.h.regions.values
 	times := make([]Histogram, len(regions)*len(regions))
@@ -44,22 +47,24 @@ func (x *Index) PropagationLatencies() []PropagationLatency {
 	return latencies
 }
 
-// A Propagation tells how many nodes hold a write over time, over all acknowledged writes.
+// A Propagation describes how the number of nodes that have a write grows over time, aggregated
+// over all acknowledged writes.
 type Propagation struct {
 	Writes uint64
 	Nodes  int
-	Points []PropagationPoint // ascending; nothing changes after the last
+	Points []PropagationPoint // in order of time; nothing changes after the last point
 }
 
-// A PropagationPoint describes the moment After, in nanoseconds since the acknowledgement.
+// A PropagationPoint describes how far writes had spread at the time After, in nanoseconds since
+// their acknowledgement.
 type PropagationPoint struct {
 	After int64
-	// By is the minimum number of nodes that hold the write or a newer one: for 50, 90, 99 and 100
-	// % of the writes.
+	// By is the number of nodes that had been reached by at least 50, 90, 99 and 100 % of the
+	// writes. A node also counts if it has a newer version.
 	By [4]int
 }
 
-// Propagation measures how writes spread. It includes the node that took the write.
+// Propagation measures how writes spread. The counts include the node that accepted the write.
 func (x *Index) Propagation() Propagation {
 	result := Propagation{Nodes: len(x.h.nodes.values)}
 	for slot, acked := range x.acked {
@@ -67,8 +72,8 @@ func (x *Index) Propagation() Propagation {
 			result.Writes++
 		}
 	}
-	held := make([]int, len(x.writer))                         // by slot: the nodes so far
-	reached := make([][visibilityCells]uint64, result.Nodes+1) // by number of nodes: the writes that reached it, by time
+	held := make([]int, len(x.writer))                         // by slot: the number of nodes reached so far
+	reached := make([][visibilityCells]uint64, result.Nodes+1) // reached[n][cell] counts the writes that reached their nth node in that cell
 	last := -1
 	x.arrivals(func(slot, _ uint32, after int64) {
 		held[slot]++
@@ -76,7 +81,7 @@ func (x *Index) Propagation() Propagation {
 		reached[held[slot]][cell]++
 		last = max(last, cell)
 	})
-	writes := make([]uint64, result.Nodes+1) // that have reached this number of nodes
+	writes := make([]uint64, result.Nodes+1) // writes[n] counts the writes that have reached n nodes so far
 	for cell := range last + 1 {
 		p := PropagationPoint{After: cellStart(cell + 1)}
 		for number := range writes {

@@ -148,7 +148,8 @@ func (b *brute) checkOperations(report *consistency.Report, tally func(consisten
 	}
 }
 
-// checkOrders compares Linearizable, which an order of all operations decides.
+// checkOrders compares the finding for Linearizable with a search for a valid order of all
+// operations.
 func (b *brute) checkOrders(report *consistency.Report, tally func(consistency.Property, bool), fail func(string, ...any)) {
 	linearizable := true
 	for _, key := range b.keys() {
@@ -262,7 +263,7 @@ func implications() (pairs [][2]consistency.Property) {
 	return pairs
 }
 
-// TestLongHistories covers what needs more operations than the search for an order can handle.
+// TestLongHistories covers histories that are too long for the brute-force search for an order.
 func TestLongHistories(t *testing.T) {
 	for seed := range uint64(60) {
 		rng := rand.New(rand.NewPCG(seed, 4))

@@ -7,16 +7,16 @@ import (
 	"slices"
 )
 
-// Replicas checks the final state. Convergence: all nodes show the same. NoLostAckedWrite: for each
-// acknowledged write, a node or a backup file holds it or a newer one. The same content under
-// another version counts too.
+// Replicas checks the final state of the replicas. Convergence requires all nodes to show the same
+// data. NoLostAckedWrite requires every acknowledged write, or a newer one, to be on some node or
+// in a backup file. A write also counts as present if its content is stored under another version.
 func (x *Index) Replicas() []Finding {
 	h := x.h
 	converged, kept := Finding{Property: Convergence}, Finding{Property: NoLostAckedWrite}
 	if len(h.finalNodes) == 0 {
 		return []Finding{converged, kept}
 	}
-	newest := slices.Clone(x.base) // by key: the newest slot that is held
+	newest := slices.Clone(x.base) // by key: the newest slot that is stored anywhere
 	for i, slot := range x.backups {
 		if key := h.backups[i].Key; slot != none {
 			newest[key] = max(newest[key], slot)
@@ -24,7 +24,7 @@ func (x *Index) Replicas() []Finding {
 	}
 	byKey := groupBy(indices(len(h.finalVersions)), len(h.keys.values), func(i uint32) uint32 { return h.finalVersions[i].Key })
 	for key, finals := range byKey {
-		held := slices.Repeat([]uint32{none}, len(h.nodes.values)) // by node: the number of its final version
+		held := slices.Repeat([]uint32{none}, len(h.nodes.values)) // by node: its index in h.finalVersions
 		for _, i := range finals {
 			held[h.finalVersions[i].Node] = i
 		}
@@ -52,7 +52,8 @@ func (x *Index) Replicas() []Finding {
 	return []Finding{converged, kept}
 }
 
-// A shownVersion is what a client sees of a key. Slot 0 means nothing.
+// A shownVersion is what a client sees when it reads a key. The zero value means that the key has
+// no value.
 type shownVersion struct {
 	slot uint32
 	hash uint64
@@ -65,8 +66,8 @@ func (x *Index) shown(final uint32) shownVersion {
 	return shownVersion{x.finalSlots[final], x.h.finalVersions[final].Hash}
 }
 
-// newestKept returns the newest slot of the key with the content of this final version. A write
-// may have got another version.
+// newestKept returns the newest slot of the key whose content equals that of the given final
+// version. The two can differ if a write was stored again under another version.
 func (x *Index) newestKept(final uint32) uint32 {
 	held, own := &x.h.finalVersions[final], x.finalSlots[final]
 	for slot := x.base[held.Key+1] - 1; slot > x.base[held.Key]; slot-- {
@@ -77,7 +78,7 @@ func (x *Index) newestKept(final uint32) uint32 {
 	return own
 }
 
-// addKey counts a key as a violation.
+// addKey counts a key as a violation. The first one becomes the witness.
 func (f *Finding) addKey(message string, witness ...uint32) {
 	f.Violations++
 	if f.Message == "" {
@@ -86,9 +87,10 @@ func (f *Finding) addKey(message string, witness ...uint32) {
 	}
 }
 
-// checkLost compares the acknowledged writes of a key with the newest version held at the end.
+// checkLost checks that no acknowledged write to key is newer than newest, the newest version that
+// is stored at the end.
 func (x *Index) checkLost(f *Finding, key, newest uint32) {
-	lost := uint32(none) // the first one acknowledged
+	lost := uint32(none) // the lost write that was acknowledged earliest
 	acked := false
 	for s := x.base[key] + 1; s < x.base[key+1]; s++ {
 		if x.acked[s] == never || x.o.Scope.ReplicatedOnly && x.write(s).Local {
@@ -111,8 +113,9 @@ func (x *Index) checkLost(f *Finding, key, newest uint32) {
 	}
 }
 
-// Resurrection checks NoResurrection. A delete stays visible if it was acknowledged by ConvergedAt,
-// or by Grace before the read.
+// Resurrection checks NoResurrection: a read must not return a deleted value once the delete is
+// known to have spread. That is the case after Options.ConvergedAt, or when Options.Grace has
+// passed since the delete was acknowledged.
 func (x *Index) Resurrection() Finding {
 	f, h := Finding{Property: NoResurrection}, x.h
 	if x.o.Grace == 0 && x.o.ConvergedAt == 0 {
@@ -131,20 +134,23 @@ func (x *Index) Resurrection() Finding {
 	return f
 }
 
-// isDeleted reports whether a newer delete must be visible to a read that began at this moment.
+// isDeleted reports whether a read that began at the given time must see a delete that is newer
+// than slot.
 func (x *Index) isDeleted(slot uint32, began int64) bool {
 	deleted := x.ackedAt(x.deletedBy[slot])
 	return x.o.Grace > 0 && deleted+int64(x.o.Grace) < began || deleted <= x.o.ConvergedAt && x.o.ConvergedAt < began
 }
 
-// A RegionAvailability counts the operations of one kind in a region, and those answered in time.
+// A RegionAvailability counts the operations of one kind in one region. Asked is their total, and
+// Answered is the number that succeeded within the deadline.
 type RegionAvailability struct {
 	Region          string
 	Kind            Kind
 	Asked, Answered uint64
 }
 
-// A Refusal counts operations that were not answered in time for the same reason.
+// A Refusal counts the operations of one kind in one region that failed or missed the deadline for
+// the same reason.
 type Refusal struct {
 	Region string
 	Kind   Kind
@@ -152,9 +158,9 @@ type Refusal struct {
 	Count  uint64
 }
 
-// Availability counts answers within the deadline by region and kind, and the reasons of the
-// others, most frequent first. A node that was down is not asked. The finding holds if every
-// operation was answered in time.
+// Availability counts the operations that succeeded within Options.Deadline, by region and kind. It
+// groups the others by reason, with the most frequent first. The finding holds if every operation
+// succeeded in time.
 func (x *Index) Availability() ([]RegionAvailability, []Refusal, Finding) {
 	h, f := x.h, Finding{Property: Availability}
 	var shares []RegionAvailability
@@ -176,7 +182,7 @@ func (x *Index) Availability() ([]RegionAvailability, []Refusal, Finding) {
 			share.Answered++
 		} else {
 			counts[Refusal{Region: share.Region, Kind: op.Kind, Reason: reason}]++
-			x.addViolation(&f, uint32(i), none, "got no answer in time: "+reason, nil)
+			x.addViolation(&f, uint32(i), none, "did not succeed in time: "+reason, nil)
 		}
 	}
 	refusals := slices.SortedFunc(maps.Keys(counts), func(a, b Refusal) int {
@@ -188,7 +194,7 @@ func (x *Index) Availability() ([]RegionAvailability, []Refusal, Finding) {
 	return slices.DeleteFunc(shares, func(s RegionAvailability) bool { return s.Asked == 0 }), refusals, f
 }
 
-// refusal returns why op was not answered in time, or "".
+// refusal returns the reason why op did not succeed in time, or "" if it did.
 func (x *Index) refusal(op *operation) string {
 	switch {
 	case op.Outcome == OK && (x.o.Deadline == 0 || op.Returned-op.Invoked <= int64(x.o.Deadline)):
@@ -196,14 +202,14 @@ func (x *Index) refusal(op *operation) string {
 	case x.h.refusals.values[op.Refusal] != "":
 		return x.h.refusals.values[op.Refusal]
 	case op.Outcome == OK:
-		return "answered after more than " + formatDuration(int64(x.o.Deadline))
+		return "responded after more than " + formatDuration(int64(x.o.Deadline))
 	case op.Outcome == Info:
-		return "no answer"
+		return "no response"
 	}
 	return "refused"
 }
 
-// OperationLatencies measures answered operations, by kind.
+// OperationLatencies returns the latencies of successful operations, by kind.
 func (x *Index) OperationLatencies() (took [kinds]Histogram) {
 	for i := range x.h.ops {
 		if op := &x.h.ops[i]; op.Outcome == OK && x.inScope(uint32(i)) {
@@ -213,8 +219,9 @@ func (x *Index) OperationLatencies() (took [kinds]Histogram) {
 	return took
 }
 
-// Readiness measures for each node that was asked the time from the first operation until it answered
-// one. A node that never did counts until the end of the history.
+// Readiness measures, for each node that received a request, the time from its first request to its
+// first successful response. For a node that never responded, it measures until the end of the
+// history.
 func (x *Index) Readiness() (took Histogram) {
 	var end int64
 	until := slices.Repeat([]Window{{never, never}}, len(x.h.regionOf)) // by node

@@ -1,6 +1,7 @@
 package consistency
 
-// Sessions checks all session guarantees, from ReadYourWrites to SessionTokens.
+// Sessions checks ReadYourWrites, MonotonicReads, MonotonicWrites, WritesFollowReads, Causal and
+// SessionTokens.
 func (x *Index) Sessions() []Finding {
 	g := &guarantees{x: x, violated: make([]bool, x.h.Len())}
 	for i, p := range [...]Property{ReadYourWrites, MonotonicReads, MonotonicWrites, WritesFollowReads, Causal, SessionTokens} {
@@ -11,14 +12,14 @@ func (x *Index) Sessions() []Finding {
 	return g.findings[:]
 }
 
-// A guarantees holds the findings of these checks.
+// A guarantees collects the findings for the session guarantees.
 type guarantees struct {
 	x        *Index
 	findings [tokens + 1]Finding
 	violated []bool // by operation: whether it violates Causal
 }
 
-// Indices of guarantees.findings.
+// Indexes into guarantees.findings.
 const (
 	ryw = iota
 	mr
@@ -28,7 +29,8 @@ const (
 	tokens
 )
 
-// addViolation counts op against a guarantee, and once against Causal, which includes the others.
+// addViolation counts op as a violation of the given guarantee. Causal includes the session
+// guarantees, so op also counts as a violation of Causal, but only once.
 func (g *guarantees) addViolation(guarantee int, op, expected uint32, reason string, via func() []uint32) {
 	if guarantee != causal {
 		g.x.addViolation(&g.findings[guarantee], op, expected, reason, via)
@@ -39,10 +41,10 @@ func (g *guarantees) addViolation(guarantee int, op, expected uint32, reason str
 	}
 }
 
-// A lastSeen is what a session knows of one key. Slot 0 means nothing.
+// A lastSeen records the newest versions of one key that a session has written and read.
 type lastSeen struct {
-	session     uint32 // plus one
-	wrote, read uint32 // newest slots
+	session     uint32 // the session's number plus one, so that zero means unused
+	wrote, read uint32 // slots, or 0 if there was no such operation
 }
 
 func (g *guarantees) checkOwnOperations() {
@@ -72,7 +74,7 @@ func (g *guarantees) checkOwnOperations() {
 	}
 }
 
-// step returns how many of ops were invoked at the same moment as the first.
+// step returns the number of leading ops that were invoked at the same instant.
 func (x *Index) step(ops []uint32) int {
 	n := 1
 	for n < len(ops) && x.h.ops[ops[n]].Invoked == x.h.ops[ops[0]].Invoked {

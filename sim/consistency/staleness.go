@@ -7,27 +7,30 @@ import (
 	"slices"
 )
 
-// Staleness tells how old reads were.
+// Staleness summarizes how out of date the reads of a history were.
 type Staleness struct {
-	// Stale counts reads that missed a write acknowledged before they began.
+	// Reads counts all reads. Stale counts those that missed a write which was acknowledged before
+	// they began.
 	Reads, Stale uint64
-	// Time is how long a stale read's version had been superseded, in nanoseconds. Missed is the
-	// number of acknowledged writes that it missed.
+	// For each stale read, Time records how long its version had been superseded, in nanoseconds,
+	// and Missed records how many acknowledged writes it missed.
 	Time, Missed Histogram
-	// Pairs has a curve for each pair of regions, in order.
+	// Pairs has the visibility for each pair of regions that has any reads.
 	Pairs []Visibility
 }
 
-// A Visibility tells how likely reads in To saw the latest write, if that was made in From.
+// A Visibility gives the probability that a read in region To sees the latest write, made in region
+// From, as a function of the time since that write was acknowledged.
 type Visibility struct {
 	From, To string
 	cells    [visibilityCells]cell
 }
 
-// A cell counts reads of a similar age since the acknowledgement.
+// A cell counts the reads that began a similar time after the acknowledgement.
 type cell struct{ reads, fresh, newer uint64 }
 
-// Each power of two from 2^15 ns on has four cells. The first cell also has everything below.
+// Time is divided into four cells for each power of two, starting at 2^15 ns. The first cell also
+// includes all shorter times.
 const (
 	firstPower      = 15
 	visibilityCells = 104
@@ -42,19 +45,20 @@ func visibilityCell(after int64) int {
 	return min(4*(power-firstPower)+quarter, visibilityCells-1)
 }
 
-// cellStart returns the least age in a cell after the first.
+// cellStart returns the lower bound of a cell other than the first, in nanoseconds.
 func cellStart(cell int) int64 { return int64(4+cell%4) << (firstPower + cell/4 - 2) }
 
-// A Point covers the reads that began at least After nanoseconds after the acknowledgement, and
-// before the next point. Fresh ones saw the write or a Newer one. Low and High bound the fresh
-// share in millionths, at 95 % confidence (Wilson, 1927).
+// A Point covers the reads that began at least After nanoseconds after the acknowledgement, but
+// before the next point. Fresh counts the reads that saw the write or a newer one, and Newer counts
+// those that saw a newer one. Low and High are the 95 % confidence interval for the fraction of
+// fresh reads, in millionths (Wilson, 1927).
 type Point struct {
 	After               int64
 	Reads, Fresh, Newer uint64
 	Low, High           uint64
 }
 
-// Curve returns the points with reads, ascending.
+// Curve returns the points that have any reads, in order of time.
 func (v *Visibility) Curve() []Point {
 	var points []Point
 	for i, c := range v.cells {
@@ -71,8 +75,8 @@ func (v *Visibility) Curve() []Point {
 	return points
 }
 
-// Seen counts the reads that began about this many nanoseconds after the acknowledgement, and the
-// fresh ones. later includes all later reads.
+// Seen returns the number of reads that began about after nanoseconds after the acknowledgement,
+// and how many of them were fresh. If later is true, it includes all later reads too.
 func (v *Visibility) Seen(after int64, later bool) (reads, fresh uint64) {
 	from := visibilityCell(after)
 	to := from + 1
@@ -85,7 +89,7 @@ func (v *Visibility) Seen(after int64, later bool) (reads, fresh uint64) {
 	return reads, fresh
 }
 
-// Overall combines all pairs of regions.
+// Overall returns the visibility over all pairs of regions.
 func (s *Staleness) Overall() *Visibility {
 	all := &Visibility{}
 	for i := range s.Pairs {
@@ -98,8 +102,9 @@ func (s *Staleness) Overall() *Visibility {
 	return all
 }
 
-// wilson returns the confidence interval for k of n, in millionths, at 95 %. The conversions of
-// products keep it equal on all platforms.
+// wilson returns the 95 % confidence interval for k successes in n trials, in millionths. The
+// explicit float64 conversions prevent fused multiply-add, so the result is identical on all
+// platforms.
 func wilson(k, n uint64) (low, high uint64) {
 	const z2 = 1.96 * 1.96
 	part, all := float64(k), float64(n)
@@ -117,7 +122,7 @@ func (x *Index) Staleness() (Staleness, Finding) {
 	pairs := make([]*Visibility, regions*regions)
 	for key := range uint32(len(h.keys.values)) {
 		ended := x.returned[key]
-		acked, latest := []uint32{}, uint32(none) // slots, ascending; the last one acknowledged
+		acked, latest := []uint32{}, uint32(none) // the acknowledged slots in ascending order, and the one acknowledged last
 		for _, op := range x.invoked[key] {
 			began, slot := h.ops[op].Invoked, x.slot[op]
 			if h.ops[op].Kind.isWrite() {

@@ -8,27 +8,29 @@ import (
 	"hearsay/store"
 )
 
-// BoundedResources (I6): batches, steps and staged values keep to their bounds.
+// BoundedResources (I6): batch sizes, the rate of steps and staged uploads stay within their
+// limits.
 
-// maxIdleSteps bounds the steps without input that a machine takes within idleWindow. A node that
-// always has something due, and does nothing about it, would keep a processor busy.
+// maxIdleSteps is the maximum number of steps without input that a machine may take within
+// idleWindow. It detects busy loops, in which a node always has a timer due but never handles it.
 const (
 	maxIdleSteps = 1000
 	idleWindow   = 100 * time.Millisecond
 )
 
-// checkIdle counts a step of m without input.
+// checkIdle counts a step that m took without any input.
 func (c *checker) checkIdle(m sim.Machine) {
 	idle := &c.state[m.Index()].idle
 	if c.cluster.Now()-idle.since > idleWindow {
 		idle.since, idle.steps = c.cluster.Now(), 0
 	}
 	if idle.steps++; idle.steps > maxIdleSteps {
-		c.violated(sim.BoundedResources, m, "takes more than %d steps in %v though no input came", maxIdleSteps, idleWindow)
+		c.violated(sim.BoundedResources, m, "takes more than %d steps in %v without receiving any input", maxIdleSteps, idleWindow)
 	}
 }
 
-// checkBatchSize checks a batch that reached m. A single entry may be larger than the bound.
+// checkBatchSize checks the size of a batch that m received. A batch with a single entry may exceed
+// the byte limit.
 func (c *checker) checkBatchSize(m sim.Machine, b *gossip.LogBatch) {
 	bytes := 0
 	for _, e := range b.Entries {
@@ -40,39 +42,42 @@ func (c *checker) checkBatchSize(m sim.Machine, b *gossip.LogBatch) {
 	}
 }
 
-// checkTakesNothingWhenFull checks that a node takes nothing in once it learned that its disk is full.
+// checkTakesNothingWhenFull checks that a node applies no batches once it knows that its disk is
+// full.
 func (c *checker) checkTakesNothingWhenFull(m sim.Machine, e gossip.BatchApplied) {
 	if m.DiskFull() {
-		c.violated(sim.Durability, m, "takes in %d rows of %v, though its disk is full", e.Rows, e.Origin)
+		c.violated(sim.Durability, m, "applies %d rows of %v although its disk is full", e.Rows, e.Origin)
 	}
 }
 
-// leftover returns a machine that has staged what none of its entries names, nil if there is none.
+// leftover describes an upload that some machine has staged but no entry refers to. It returns nil
+// if there is none.
 func (c *checker) leftover() *difference {
 	for _, m := range c.cluster.Machines() {
-		if d := c.unnamedUpload(m); d != nil {
+		if d := c.unreferencedUpload(m); d != nil {
 			return d
 		}
 	}
 	return nil
 }
 
-func (c *checker) unnamedUpload(m sim.Machine) *difference {
-	named := map[store.Upload]bool{}
+func (c *checker) unreferencedUpload(m sim.Machine) *difference {
+	referenced := map[store.Upload]bool{}
 	for _, e := range c.entries(m.Disk()) {
 		if e.Manifest != nil {
-			named[e.Manifest.Upload] = true
+			referenced[e.Manifest.Upload] = true
 		}
 	}
 	for _, u := range m.Disk().Uploads() {
-		if !named[u] {
-			return differs(m, "has staged %v, which no entry names", u)
+		if !referenced[u] {
+			return differs(m, "has staged upload %v, which no entry refers to", u)
 		}
 	}
 	return nil
 }
 
-// checkSweep checks at the end that the sweep of a starting node takes only what no entry names.
+// checkSweep checks, at the end of a run, that the sweep at a node's startup deletes exactly the
+// uploads that no entry refers to.
 func (c *checker) checkSweep() {
 	for _, m := range c.cluster.Machines() {
 		if err := m.Disk().Sweep(); err != nil {
@@ -82,7 +87,7 @@ func (c *checker) checkSweep() {
 		for _, e := range c.entries(m.Disk()) {
 			c.checkValue(m, e)
 		}
-		if d := c.unnamedUpload(m); d != nil {
+		if d := c.unreferencedUpload(m); d != nil {
 			c.violated(sim.BoundedResources, m, "%s after a sweep", d.message)
 		}
 	}

@@ -1,8 +1,14 @@
-// Package invariant checks the promises of a simulated run while package engine runs it. Each promise
-// has a file of its name. They share what was ever written (history.go), and what a client is shown
-// (read.go). Package consistency judges what needs no look inside the machines (clients.go).
+// Package invariant checks hearsay's guarantees and internal invariants while package engine runs a
+// simulation. Unlike package consistency, it can look inside every machine.
 //
-// Start at checker.go: it says what is checked when.
+// Each invariant has a file named after it. Start with checker.go, which shows when each check
+// runs. history.go records every write of the run, read.go and profile.go check responses, and
+// clients.go passes the clients' history to package consistency.
+//
+// The checks distinguish three ways in which a machine can have a write. It covers the write if its
+// version vector includes it, it holds the write if its disk stores that write or a newer one to
+// the same key, and it shows the write if a client that reads the key gets it. A write is discarded
+// if it lies beyond the cutoff of a removed node.
 package invariant
 
 import (
@@ -20,13 +26,13 @@ import (
 	"hearsay/store"
 )
 
-// A checker checks all promises. It sees all machines at once, and looks only at what has changed, so
-// that every step can be checked.
+// A checker checks all invariants. It sees all machines at once. It examines only the state that
+// has changed, which makes it fast enough to run after every step.
 type checker struct {
 	cluster   sim.Cluster
 	cfg       sim.Config
 	stats     *sim.Stats
-	violation *sim.Violation // the first
+	violation *sim.Violation // the first violation found
 
 	originLogs map[store.Origin]*originLog
 	keys       map[store.Key]*keyHistory
@@ -35,29 +41,29 @@ type checker struct {
 	writes     map[store.Version]*clientWrite
 	issued     map[sim.OperationID]*node.Write
 	timeline   writeTimeline
-	converged  bool             // all replicas were equal once
-	epoch      membership.Epoch // the latest that any node has
+	converged  bool             // whether all replicas have been equal at some point since the healing
+	epoch      membership.Epoch // the latest epoch that any node has adopted
 	state      []machineState   // by machine
 
 	clients    clientHistory
 	sessions   []session
-	rolledBack map[store.Origin]uint64 // how much of an origin a crash left
+	rolledBack map[store.Origin]uint64 // the last sequence number of each origin that survived a crash
 
 	contexts      map[store.Version]writeContext
-	origins       []store.Origin          // of writes …
-	originNumbers map[store.Origin]uint32 // … and their places there
+	origins       []store.Origin          // the origins of all writes
+	originNumbers map[store.Origin]uint32 // the index of each origin in origins
 
-	regionAcks    []regionAck                       // of regions, as clients got them
-	regionRemoved map[store.NodeID]bool             // removed with their whole regions: others may stand there now
-	maxClockLead  time.Duration                     // by how much a wall clock was ahead of the truth at most
-	gcTimestamps  map[store.Version]clock.Timestamp // the stable timestamp at which a version may be collected, if ever
+	regionAcks    []regionAck                       // writes acknowledged by a region, in order of acknowledgement
+	regionRemoved map[store.NodeID]bool             // nodes that were removed along with their whole region, which may have new members now
+	maxClockLead  time.Duration                     // the most that any wall clock or timestamp has been ahead of the true time
+	gcTimestamps  map[store.Version]clock.Timestamp // the stable timestamp from which each deleted or expiring version may be collected
 	restoredAt    map[store.Version]clock.Timestamp // the stable timestamp when a restored write was accepted
-	expiries      []expiry                          // of versions that are above the stable timestamp
+	expiries      []expiry                          // the versions that will become collectable, in that order
 }
 
-// A machineState is what the checker keeps of one machine.
+// A machineState is the checker's state for one machine.
 type machineState struct {
-	// Of the last read view:
+	// Copied from the machine's last read view.
 	resolved      clock.Timestamp // zero after a crash
 	stable        clock.Timestamp
 	needsSnapshot bool
@@ -65,29 +71,29 @@ type machineState struct {
 	vector        store.VersionVector
 
 	leased       bool                // see noteLeases
-	syncedVector store.VersionVector // of the last step after which all was synced
+	syncedVector store.VersionVector // the version vector after the last step that left nothing unsynced
 	idle         struct {
 		since time.Duration
-		steps int // without an input, since then
+		steps int // the number of steps without input since that time
 	}
-	leasedIn    lease.ID // the latest holder set in which it had a lease
+	leasedIn    lease.ID // the latest holder set in which the machine had a lease
 	conflicts   conflictLog
-	collected   []*store.Entry        // since the last read view
-	gets        map[store.Key]lastGet // under a profile, since the start
+	collected   []*store.Entry        // the entries garbage collected since the last read view
+	gets        map[store.Key]lastGet // the last get of each key under a profile, since the node started
 	acked       []ackedWrite
-	coveredAcks int           // how many of the checker's regionAcks a read view has said it covers since the start …
-	shownAcks   int           // … and how many it was seen to show
-	snapshotAt  time.Duration // when it was last seen to take a snapshot
-	stepWall    int64         // the wall clock at the start of the last step …
-	firstWall   int64         // … and what the first read view since the start stated, 0 for none
-	maxWall     int64         // the greatest that a read view stated: for expiry the clock never runs back, restarts included
+	coveredAcks int           // how many of checker.regionAcks its read views have claimed to cover since it started
+	shownAcks   int           // how many of checker.regionAcks it has been seen to show since it started
+	snapshotAt  time.Duration // when it was last seen receiving a snapshot or catching up
+	stepWall    int64         // its wall clock at the start of the last step
+	firstWall   int64         // the wall clock of its first read view since it started, or 0
+	maxWall     int64         // the greatest wall clock of any of its read views, even across restarts
 }
 
 func newMachineState() machineState {
 	return machineState{conflicts: conflictLog{lost: map[store.Version]bool{}}, gets: map[store.Key]lastGet{}}
 }
 
-// All returns an observer that checks every promise, for one run.
+// All returns an observer that checks every invariant. Use a new observer for each run.
 func All() sim.Observer { return newChecker() }
 
 func newChecker() *checker {
@@ -112,31 +118,34 @@ func (c *checker) Start(cluster sim.Cluster, stats *sim.Stats) {
 
 func (c *checker) Violation() *sim.Violation { return c.violation }
 
-func (c *checker) Stopped() { c.judgeClients() }
+func (c *checker) Stopped() { c.checkClients() }
 
-// violated notes the first promise that did not hold. So a check may go on after a violation.
+// violated records a violation on m. Only the first violation is kept, so a check may simply
+// continue after calling it.
 func (c *checker) violated(invariant string, m sim.Machine, format string, args ...any) {
 	c.violatedMissing(invariant, m, nil, format, args...)
 }
 
-// violatedMissing is violated where m misses a write, nil for one unknown.
+// violatedMissing is like violated, for a violation in which m lacks a write. The argument missed
+// is nil if that write is unknown.
 func (c *checker) violatedMissing(invariant string, m sim.Machine, missed *sim.MissingWrite, format string, args ...any) {
 	if c.violation == nil {
 		c.violation = &sim.Violation{Invariant: invariant, At: c.cluster.Now(), Machine: m.ID(), Message: fmt.Sprintf(format, args...), Format: format, Missing: missed}
-		c.judgeClients()
+		c.checkClients()
 	}
 }
 
-// savedState returns the state of its node that the disk of m has. It may be ahead of the last read
-// view, if a commit failed and is there all the same.
+// savedState returns the node's state as stored on the disk of m. It may be ahead of the last read
+// view, if a commit reported an error but reached the disk.
 func savedState(m sim.Machine) gossip.SavedState { return sim.Must(node.ReadSavedState(m.Disk())) }
 
-// entries returns all that a store or a snapshot holds. The caller owns the slice.
+// entries returns all entries of a store or snapshot. The caller may modify the slice.
 func (c *checker) entries(of store.Reader) []*store.Entry {
 	return sim.Must(of.Scan(store.Key{}, store.Key{}, len(c.histories)+1))
 }
 
-// StepEnded checks what the new read view of m claims beyond the one before it.
+// StepEnded runs the checks that follow each step. If the step published a read view, it checks
+// whatever that view claims beyond the previous one.
 func (c *checker) StepEnded(m sim.Machine, published bool) {
 	c.learn(m, allTickets)
 	if published {
@@ -148,14 +157,14 @@ func (c *checker) StepEnded(m sim.Machine, published bool) {
 }
 
 func (c *checker) published(m sim.Machine) {
-	l, view := &c.state[m.Index()], m.ReadView()
-	l.maxWall = max(l.maxWall, view.Wall)
+	state, view := &c.state[m.Index()], m.ReadView()
+	state.maxWall = max(state.maxWall, view.Wall)
 	c.checkEpoch(m)
 	c.checkStable(m)
 	c.checkCollected(m)
-	if !sameVector(l.vector, view.Vector) {
-		c.checkVector(m, l.vector, view.Vector)
-		l.vector = view.Vector
+	if !sameVector(state.vector, view.Vector) {
+		c.checkVector(m, state.vector, view.Vector)
+		state.vector = view.Vector
 	}
 	c.Synced(m)
 	c.checkResolved(m)
@@ -163,7 +172,7 @@ func (c *checker) published(m sim.Machine) {
 	c.checkStableEverywhere(m)
 	c.checkLostUpdates(m)
 	c.checkOneHolderSet(m)
-	l.epoch = view.Epoch
+	state.epoch = view.Epoch
 }
 
 func (c *checker) StepBegan(m sim.Machine, wall int64, idle bool) {
@@ -190,8 +199,8 @@ func (c *checker) NodeEvent(m sim.Machine, e node.Event) {
 	case gossip.BatchApplied:
 		c.checkTakesNothingWhenFull(m, e)
 	case node.EntriesCollected:
-		l := &c.state[m.Index()]
-		l.collected = append(l.collected, e.Entries...)
+		state := &c.state[m.Index()]
+		state.collected = append(state.collected, e.Entries...)
 	case node.UpdateLost:
 		c.updateLost(m, e)
 	}
@@ -208,7 +217,7 @@ func (c *checker) WriteRequested(m sim.Machine, w *sim.ClientWrite) {
 func (c *checker) WriteAccepted(m sim.Machine, w *sim.ClientWrite, covered store.VersionVector) {
 	if w.Retry {
 		if first := c.writes[w.Version]; first == nil || first.id != w.ID {
-			c.violated("reply", m, "takes %v for the first try of a write to %v, which it is not", w.Version, w.Key)
+			c.violated("reply", m, "treats %v as the first attempt of a retried write to %v, but it is a different write", w.Version, w.Key)
 		}
 		return
 	}
@@ -226,15 +235,16 @@ func (c *checker) WriteAccepted(m sim.Machine, w *sim.ClientWrite, covered store
 	c.noteExpiry(w.Key, w.Version, c.issued[w.ID])
 }
 
-// Replied checks an acknowledgement: the write is durable, and wins over what its node had shown.
+// Replied checks an acknowledgement. The write must be as durable as the client required, and it
+// must win over the version that its node showed when the request arrived.
 func (c *checker) Replied(m sim.Machine, w *sim.ClientWrite, r node.Reply) {
 	switch seq := c.keyHistory(w.Key).id(r.Version).seq; {
 	case seq == 0:
 		c.violated(sim.Durability, m, "acknowledges a write to %v as %v, which is not durable", w.Key, r.Version)
 	case r.Seq != seq:
-		c.violated("reply", m, "acknowledges write %d of %v, which is its write %d", r.Seq, r.Version, seq)
+		c.violated("reply", m, "acknowledges sequence number %d for %v, but that write has sequence number %d", r.Seq, r.Version, seq)
 	case r.Version != w.Version:
-		c.violated("reply", m, "acknowledges a write to %v as %v, but had given it %v", w.Key, r.Version, w.Version)
+		c.violated("reply", m, "acknowledges a write to %v as %v, but had assigned it version %v", w.Key, r.Version, w.Version)
 	case r.Ack < max(w.Ack, node.AckLocal):
 		c.violated(sim.Durability, m, "acknowledges a write to %v as %v, but its client required %v", w.Key, r.Ack, w.Ack)
 	default:
@@ -252,18 +262,18 @@ func (c *checker) ReadEnded(m sim.Machine, r *sim.ClientRead, shown *store.Entry
 
 func (c *checker) Crashed(m sim.Machine) {
 	c.learn(m, allTickets)
-	l := &c.state[m.Index()]
-	l.conflicts.fresh, l.collected = nil, nil
-	l.resolved = clock.Timestamp{}
-	l.coveredAcks, l.shownAcks, l.firstWall = 0, 0, 0
-	clear(l.gets)
+	state := &c.state[m.Index()]
+	state.conflicts.fresh, state.collected = nil, nil
+	state.resolved = clock.Timestamp{}
+	state.coveredAcks, state.shownAcks, state.firstWall = 0, 0, 0
+	clear(state.gets)
 	c.rollBack(m)
 	c.checkKeepsVotes(m)
 	c.checkKeepsLeases(m)
 	c.checkKeepsNeedsSnapshot(m)
 }
 
-// Booted checks that m came back with all it had promised.
+// Booted checks that m restarted with every write that it had covered or acknowledged.
 func (c *checker) Booted(m sim.Machine) {
 	if c.checkKeepsVector(m) {
 		c.checkKeepsAcked(m)

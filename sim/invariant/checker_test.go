@@ -19,7 +19,7 @@ import (
 	"hearsay/store/memstore"
 )
 
-// healthyRun returns a checker that has seen a run without faults for a while.
+// healthyRun returns a checker that has observed a fault-free run of the given length.
 func healthyRun(t *testing.T, span time.Duration) *checker {
 	t.Helper()
 	c := newChecker()
@@ -32,7 +32,7 @@ func healthyRun(t *testing.T, span time.Duration) *checker {
 	return c
 }
 
-// A harmedMachine has another disk, or another node, than the run has given it.
+// A harmedMachine is a machine whose disk or node a test has replaced.
 type harmedMachine struct {
 	sim.Machine
 	disk sim.Disk
@@ -42,7 +42,7 @@ type harmedMachine struct {
 func (m *harmedMachine) Disk() sim.Disk   { return m.disk }
 func (m *harmedMachine) Node() *node.Node { return m.node }
 
-// A laterCluster is ahead of its machines.
+// A laterCluster is a cluster whose clock has been advanced without running its machines.
 type laterCluster struct {
 	sim.Cluster
 	by time.Duration
@@ -90,7 +90,7 @@ func twoVersions(t *testing.T, c *checker) (older, newer store.Version) {
 	return older, newer
 }
 
-// oneEntry is a snapshot in which one entry is another.
+// oneEntry is a snapshot in which one entry has been replaced.
 type oneEntry struct {
 	store.Snapshot
 	entry *store.Entry
@@ -103,7 +103,7 @@ func (s oneEntry) Get(key store.Key) (*store.Entry, error) {
 	return s.Snapshot.Get(key)
 }
 
-// noEntry shows nothing under a key.
+// noEntry is a snapshot from which one key has been removed.
 type noEntry struct {
 	store.Snapshot
 	key store.Key
@@ -125,7 +125,8 @@ func twoEntries(t *testing.T, m sim.Machine) (older, newer *store.Entry) {
 	return older, &e
 }
 
-// wait lets a moment pass, so that two operations are in order.
+// wait advances the clock slightly, so that the next operation is not concurrent with the previous
+// one.
 func wait(c *checker) { c.cluster = laterCluster{c.cluster, time.Microsecond} }
 
 func justAfter(key store.Key) store.Key {
@@ -180,12 +181,12 @@ type duplicateMachine struct{ sim.Machine }
 
 func (duplicateMachine) IsDuplicate() bool { return true }
 
-// unknownWrite returns one that m neither covers nor can have collected.
+// unknownWrite returns a write that m neither covers nor can have garbage collected.
 func unknownWrite(m sim.Machine) writeID {
 	return writeID{store.Version{Origin: store.Origin{Node: "x", Incarnation: store.Incarnation{Start: m.ReadView().Resolved}}}, 1}
 }
 
-// hideAcked makes m show nothing that a region had acknowledged.
+// hideAcked makes m lose the writes that a region has acknowledged.
 func hideAcked(t *testing.T, c *checker, m *harmedMachine) {
 	t.Helper()
 	if len(c.regionAcks) == 0 {
@@ -196,8 +197,8 @@ func hideAcked(t *testing.T, c *checker, m *harmedMachine) {
 	c.state[m.Index()].shownAcks = 0
 }
 
-// A machine that needs a snapshot holds what its donor does. The donor may have collected a
-// deletion, and a crash may come before the machine knows the stable timestamp of the donor.
+// A machine that is installing a snapshot has its donor's entries. The donor may have garbage
+// collected a tombstone, and the machine may crash before it learns the donor's stable timestamp.
 func TestCollectedWhileSnapshotIsNeeded(t *testing.T) {
 	c := healthyRun(t, 3*time.Second)
 	c.cfg.Collection = sim.Collect
@@ -229,7 +230,7 @@ func TestCollectedWhileSnapshotIsNeeded(t *testing.T) {
 	}
 }
 
-// Each of these is an error that the checker must notice.
+// Each case plants an error that the checker must detect.
 func TestCheckerNotices(t *testing.T) {
 	tests := []struct {
 		name  string
@@ -291,12 +292,12 @@ func TestCheckerNotices(t *testing.T) {
 			hideAcked(t, c, m)
 			c.cluster = laterCluster{c.cluster, 2 * c.cfg.PropagationBound}
 			c.state[m.Index()].stepWall += int64(2 * c.cfg.PropagationBound)
-			c.state[m.Index()].snapshotAt = c.cluster.Now() // it may miss something, but has to tell
+			c.state[m.Index()].snapshotAt = c.cluster.Now() // it may lack writes, but must report that
 			c.checkPropagation(m)
 		}, "PropagationBound"},
 		{"a write that does not show though nothing was wrong", func(t *testing.T, c *checker, m *harmedMachine) {
 			hideAcked(t, c, m)
-			c.state[m.Index()].stepWall = 0 // by its own clock there is time left
+			c.state[m.Index()].stepWall = 0 // according to its own clock, the bound has not passed
 			c.cluster = laterCluster{c.cluster, 2 * c.cfg.PropagationBound}
 			c.checkPropagation(m)
 		}, "PropagationBound"},
@@ -379,7 +380,7 @@ func TestCheckerNotices(t *testing.T) {
 			reported, h := &c.state[m.Index()].conflicts, c.keyHistory(e.Key)
 			reported.lost = map[store.Version]bool{}
 			reported.context(h).held = held
-			c.timeline.stable = clock.Timestamp{} // below it no machine has to tell
+			c.timeline.stable = clock.Timestamp{} // lost updates below it need not be reported
 			reported.touched = []*keyHistory{h}
 			m.ReadView().Entries = oneEntry{m.ReadView().Entries, &e}
 			c.checkLostUpdates(m)
@@ -596,7 +597,7 @@ func TestCheckerNotices(t *testing.T) {
 			m := c.cluster.Machines()[0]
 			tt.harm(t, c, &harmedMachine{m, m.Disk(), m.Node()})
 			if c.violation == nil {
-				c.judgeClients()
+				c.checkClients()
 			}
 			if c.violation == nil || c.violation.Invariant != tt.wants {
 				t.Errorf("violation is %v, want one of %s", c.violation, tt.wants)
@@ -605,7 +606,7 @@ func TestCheckerNotices(t *testing.T) {
 	}
 }
 
-func TestStoppedRunIsJudged(t *testing.T) {
+func TestStoppedRunIsChecked(t *testing.T) {
 	c := newChecker()
 	w := engine.New(sim.Config{Seed: 1, Nodes: 3, For: 5 * time.Second, Faults: []sim.Fault{}}, c)
 	for w.Now() < 3*time.Second && w.Step() {
@@ -624,13 +625,14 @@ func TestSessionMayMissWhatACrashTookBack(t *testing.T) {
 	c := healthyRun(t, 3*time.Second)
 	m := c.cluster.Machines()[0]
 	sessionReads(c, m, 0, readRolledBack(c, m, 0), nil)
-	if c.judgeClients(); c.violation != nil {
+	if c.checkClients(); c.violation != nil {
 		t.Error(c.violation)
 	}
 }
 
-// A session read nothing where a deletion had been collected, and its bookmark did not say so. A
-// node that had been removed meanwhile then showed it the old value.
+// This is a regression test. A session found no value because a tombstone had been garbage
+// collected, and its bookmark did not record that. A node that had been removed in the meantime
+// then showed it the deleted value.
 func TestEmptyReadIsMonotonic(t *testing.T) {
 	const nodes, removed = 5, 1
 	cfg := sim.Config{Seed: 1, Nodes: nodes, Regions: nodes, For: 30 * time.Second, Pace: 300 * time.Millisecond, Sessions: 1, Keys: 60, Collection: sim.Collect, SyncInterval: sim.SyncAlways}
@@ -668,8 +670,8 @@ func TestEmptyReadIsMonotonic(t *testing.T) {
 	}
 }
 
-// A machine with a new disk counts as a holder of a write only once it has that again. A write
-// reaches all machines for the first time once.
+// A machine with a new disk counts as a holder of a write only after it has received that write
+// again, and each write is counted as reaching all machines only once.
 func TestWipedMachineCountsOnce(t *testing.T) {
 	c := newChecker()
 	w := engine.New(sim.Config{Seed: 1, Nodes: 5, For: 10 * time.Second, Faults: []sim.Fault{{ID: 1, Spec: fault.ProcWipe{}, At: 5 * time.Second, For: time.Second, On: []int{0}}}}, c)

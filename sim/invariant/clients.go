@@ -14,29 +14,34 @@ import (
 	"hearsay/store"
 )
 
-// This file is what clients were shown. Package consistency judges that once, when the run ends.
+// This file records the history that clients observed. Package consistency checks it once, when the
+// run ends.
 
-// A clientHistory numbers nodes as their machines, and keys as their histories.
+// A clientHistory is the history of all client operations. A node's number in it is the index of
+// its machine, and a key's number is that of its keyHistory.
 type clientHistory struct {
 	consistency.History
 	asked  map[sim.OperationID]sessionWrite
-	writes []*clientWrite // they enter the history last, when their outcomes are known
+	writes []*clientWrite // added to the history at the end, when their outcomes are known
 }
 
-// A clientWrite is a write with a version. Its outcome is unknown until its node replies.
+// A clientWrite is a write that has been assigned a version. Its outcome is unknown until its node
+// replies.
 type clientWrite struct {
 	consistency.Op
 	id          sim.OperationID
-	bookmark    store.Bookmark            // that came with it
-	heard       bool                      // its session still waited for the reply
-	farAhead    bool                      // it was stamped beyond the skew ahead of the truth
+	bookmark    store.Bookmark            // the bookmark in the request
+	heard       bool                      // the session received the reply before giving up
+	farAhead    bool                      // its timestamp is ahead of the true time by more than the maximum skew
 	grantsAhead map[store.NodeID]lease.ID // by grantor; see noteGrantsAhead
 }
 
-// followedSessions bounds the memory of the causal pass. BookmarkGiven follows all sessions.
+// followedSessions limits the memory of the causal check. BookmarkGiven checks all sessions
+// regardless.
 const followedSessions = 512
 
-// readOp returns a read at m without a session that was shown e, nil for nothing.
+// readOp returns a read at m, outside any session, that returned e. The entry is nil if the read
+// found nothing.
 func (c *checker) readOp(m sim.Machine, h *keyHistory, e *store.Entry) consistency.Op {
 	return consistency.Op{
 		Session: consistency.NoSession, Node: uint32(m.Index()), Key: uint32(h.number), Kind: consistency.Get,
@@ -44,9 +49,12 @@ func (c *checker) readOp(m sim.Machine, h *keyHistory, e *store.Entry) consisten
 	}
 }
 
-// noteClaims records what the answer to a read claims: the consistency of its region, and a staleness
-// unless that is 0. The history knows of no excuses, so it gets a claim only if the answer misses a
-// write that has none. Most answers miss nothing.
+// noteClaims adds a read to the history together with the claims of its response: regional
+// consistency if region is true, and a maximum staleness if stale is not 0.
+//
+// Package consistency does not know about excuses such as a lost disk. A claim is therefore
+// recorded only if the response misses a write for which there is no excuse. Most responses miss
+// nothing and are not recorded at all.
 func (c *checker) noteClaims(m sim.Machine, key store.Key, e *store.Entry, began time.Duration, region bool, stale time.Duration) {
 	h, shown := c.keyHistory(key), versionOf(e)
 	if e == nil {
@@ -60,7 +68,8 @@ func (c *checker) noteClaims(m sim.Machine, key store.Key, e *store.Entry, began
 		}
 		owed := !c.isExcused(&a)
 		if region && a.region == c.cfg.Topology.Home[m.Index()] && a.at < began {
-			// Only the greatest counts: what it had replaced went with it.
+			// Only the region's newest write matters. If that write was lost, the older ones that
+			// it replaced were lost with it.
 			op.Region, region = owed && !a.gone && c.answersForRegion(m), false
 		}
 		if owed && !a.duplicate && a.at < began-stale {
@@ -72,8 +81,9 @@ func (c *checker) noteClaims(m sim.Machine, key store.Key, e *store.Entry, began
 	}
 }
 
-// collectable returns the greatest version that may be collected at a stable timestamp, zero for none.
-// A cache may show nothing for it, whatever was written since.
+// collectable returns the newest version of a key that may have been garbage collected at the
+// stable timestamp, or zero if there is none. A cache may report the key as missing because of that
+// version, even if the key was written again since.
 func (c *checker) collectable(h *keyHistory, stable clock.Timestamp) store.Version {
 	for _, w := range slices.Backward(h.versions) {
 		if due, ever := c.gcTimestamps[w.Version]; ever && due.Compare(stable) <= 0 && c.cfg.Collection == sim.Collect {
@@ -83,7 +93,7 @@ func (c *checker) collectable(h *keyHistory, stable clock.Timestamp) store.Versi
 	return store.Version{}
 }
 
-// noteWrite records that m has given w a version.
+// noteWrite records that m has assigned a version to w.
 func (c *checker) noteWrite(m sim.Machine, w *sim.ClientWrite) {
 	op := consistency.Op{
 		Session: consistency.NoSession, Node: uint32(m.Index()), Key: uint32(c.keyHistory(w.Key).number), Outcome: consistency.Info,
@@ -100,8 +110,10 @@ func (c *checker) noteWrite(m sim.Machine, w *sim.ClientWrite) {
 	c.clients.writes = append(c.clients.writes, c.writes[w.Version])
 }
 
-// addWrites completes the history. A session that gave up cannot count on its write, but the region
-// that acknowledged the write must show it.
+// addWrites adds the writes to the history. If a session gave up before the reply arrived, the
+// session cannot rely on its write, but the region that acknowledged it must still show it. Such a
+// write is added twice: with an unknown outcome in the session, and with its real outcome outside
+// any session.
 func (h *clientHistory) addWrites() {
 	for _, w := range h.writes {
 		op := w.Op
@@ -113,12 +125,12 @@ func (h *clientHistory) addWrites() {
 		}
 		h.Add(op)
 	}
-	h.writes = nil // a step may stop the run, and then break a promise
+	h.writes = nil // checkClients can run twice, if a step stops the run and then violates an invariant
 }
 
-// judgeClients judges the history at the end of the run. The first violation there replaces any other,
-// because it happened earlier.
-func (c *checker) judgeClients() {
+// checkClients checks the clients' history at the end of the run. The earliest violation in that
+// history replaces any other violation, because it happened first.
+func (c *checker) checkClients() {
 	h, topology := &c.clients, c.cfg.Topology
 	for machine, region := range topology.Home {
 		h.Node(string(topology.NodeID(machine)), topology.Regions[region])
@@ -128,13 +140,13 @@ func (c *checker) judgeClients() {
 	}
 	h.addWrites()
 	x := h.Index(consistency.Options{Writers: followedSessions})
-	promises := map[consistency.Property]string{
+	guarantees := map[consistency.Property]string{
 		consistency.Causal: sim.SessionOrder, consistency.RegionReadYourWrites: sim.RegionReadYourWrites, consistency.HonestStaleness: sim.HonestStaleness,
 	}
 	var found []*sim.Violation
-	for _, f := range slices.Concat(x.Sessions(), x.AnswerClaims()) {
-		if promise := promises[f.Property]; promise != "" && !f.Holds() {
-			found = append(found, c.violationOf(promise, &f))
+	for _, f := range slices.Concat(x.Sessions(), x.ResponseClaims()) {
+		if guarantee := guarantees[f.Property]; guarantee != "" && !f.Holds() {
+			found = append(found, c.violationOf(guarantee, &f))
 		}
 	}
 	if found != nil {
@@ -142,26 +154,26 @@ func (c *checker) judgeClients() {
 	}
 }
 
-// violationOf describes the operation that f blames.
-func (c *checker) violationOf(promise string, f *consistency.Finding) *sim.Violation {
+// violationOf converts a finding to a violation that describes the offending operation.
+func (c *checker) violationOf(guarantee string, f *consistency.Finding) *sim.Violation {
 	op := c.clients.Op(f.Witness[len(f.Witness)-1])
 	missing := &sim.MissingWrite{Machine: int(op.Node), Key: c.histories[op.Key].key, Version: f.Expected, Found: op.Version, Session: sim.NoSession}
-	client, answer := "a client", "nothing"
+	client, result := "a client", "nothing"
 	if op.Session != consistency.NoSession {
 		missing.Session = int(op.Session) % c.cfg.Sessions
 		client = fmt.Sprint("session ", missing.Session)
 	}
 	if op.Version != (store.Version{}) {
-		answer = op.Version.String()
+		result = op.Version.String()
 	}
 	if op.Kind != consistency.Get { // a write that lost
 		missing.Version, missing.Found = op.Version, f.Expected
 	}
-	message := fmt.Sprintf("answers the %v of %v by %s with %s, but %s", op.Kind, missing.Key, client, answer, strings.Replace(f.Reason, "%s", f.Expected.String(), 1))
-	if promise == sim.HonestStaleness {
-		message += fmt.Sprintf(", by more than the %v that the answer allows", time.Duration(op.Staleness))
+	message := fmt.Sprintf("responds to the %v of %v by %s with %s, but %s", op.Kind, missing.Key, client, result, strings.Replace(f.Reason, "%s", f.Expected.String(), 1))
+	if guarantee == sim.HonestStaleness {
+		message += fmt.Sprintf(", by more than the %v that the response allows", time.Duration(op.Staleness))
 	}
 	return &sim.Violation{
-		Invariant: promise, At: time.Duration(op.Returned), Machine: c.cfg.Topology.NodeID(missing.Machine), Message: message, Format: f.Reason, Missing: missing,
+		Invariant: guarantee, At: time.Duration(op.Returned), Machine: c.cfg.Topology.NodeID(missing.Machine), Message: message, Format: f.Reason, Missing: missing,
 	}
 }

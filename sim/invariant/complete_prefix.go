@@ -5,15 +5,16 @@ import (
 	"hearsay/store"
 )
 
-// CompletePrefix (I1): a node holds every write that its version vector covers, or what supersedes it.
+// CompletePrefix (I1): a node stores every write that its version vector covers, or a newer write
+// to the same key.
 
-// checkVector checks what the new version vector of m claims beyond the old one.
+// checkVector checks the difference between the old and the new version vector of m.
 func (c *checker) checkVector(m sim.Machine, old, vector store.VersionVector) {
 	rest := vector
 	for len(old) > 0 || len(rest) > 0 {
 		var from, to store.Dot
 		switch {
-		case len(old) > 0 && len(rest) > 0 && old[0].Origin == rest[0].Origin: // mostly
+		case len(old) > 0 && len(rest) > 0 && old[0].Origin == rest[0].Origin: // the common case
 			from, to, old, rest = old[0], rest[0], old[1:], rest[1:]
 		case len(rest) == 0 || len(old) > 0 && old[0].Origin.Compare(rest[0].Origin) < 0:
 			from, to, old = old[0], store.Dot{Origin: old[0].Origin}, old[1:]
@@ -24,14 +25,15 @@ func (c *checker) checkVector(m sim.Machine, old, vector store.VersionVector) {
 		case from.Seq < to.Seq:
 			c.checkCovered(m, to.Origin, from.Seq, to.Seq)
 		case to.Seq < from.Seq && (to.Seq > 0 || !c.originCollected(from.Origin, vector, m.ReadView().Stable)):
-			c.violated(sim.UniqueWrites, m, "covered %v up to %d, and now up to %d", from.Origin, from.Seq, to.Seq)
+			c.violated(sim.UniqueWrites, m, "moves its version vector for %v back from %d to %d", from.Origin, from.Seq, to.Seq)
 		}
 	}
 }
 
-// checkCovered checks the writes of origin past from and up to through, which m has come to cover.
+// checkCovered checks the writes of origin with sequence numbers in (from, through], which m has
+// newly covered.
 func (c *checker) checkCovered(m sim.Machine, origin store.Origin, from, through uint64) {
-	// After a snapshot, m covers writes without their rows.
+	// After installing a snapshot, m covers writes whose log rows it does not have.
 	for trimmed := sim.Must(m.Disk().Trimmed()).At(origin); from < min(through, trimmed); from++ {
 		if !m.Node().Epoch().IsDiscarded(origin, from+1) {
 			c.checkHolds(m, origin, from+1)
@@ -50,21 +52,21 @@ func (c *checker) checkCovered(m sim.Machine, origin store.Origin, from, through
 	}
 	for _, row := range rows {
 		if m.Node().Epoch().IsDiscarded(origin, row.Seq) {
-			continue // the number has the row of another write
+			continue // the row for a discarded number describes another write
 		}
 		known := c.findWrite(origin, row.Seq)
 		if known != nil && (known.key.key != row.Key || known.timestamp != row.Timestamp) {
-			c.violated(sim.UniqueWrites, m, "write %d of %v is %v at %v, elsewhere %v at %v", row.Seq, origin, row.Key, row.Timestamp, known.key.key, known.timestamp)
+			c.violated(sim.UniqueWrites, m, "logs write %d of %v as %v at %v, but its origin logged it as %v at %v", row.Seq, origin, row.Key, row.Timestamp, known.key.key, known.timestamp)
 		}
 		c.checkHolds(m, origin, row.Seq)
 	}
 }
 
-// checkHolds checks that m, which has come to cover write seq of origin, holds it.
+// checkHolds checks that m holds write seq of origin, which it has newly covered.
 func (c *checker) checkHolds(m sim.Machine, origin store.Origin, seq uint64) {
 	known := c.findWrite(origin, seq)
 	if known == nil {
-		c.violated(sim.CompletePrefix, m, "covers write %d of %v, which its origin does not hold durable", seq, origin)
+		c.violated(sim.CompletePrefix, m, "covers write %d of %v, which is not durable at its origin", seq, origin)
 		return
 	}
 	key, v := known.key.key, store.Version{Timestamp: known.timestamp, Origin: origin}
@@ -80,7 +82,7 @@ func (c *checker) checkHolds(m sim.Machine, origin store.Origin, seq uint64) {
 	}
 }
 
-// countHolder notes that one more machine covers w.
+// countHolder records that one more machine covers w.
 func (c *checker) countHolder(w *write) {
 	after := c.cluster.Now() - w.at
 	if w.holders++; w.holders > 1 {
@@ -92,7 +94,8 @@ func (c *checker) countHolder(w *write) {
 	}
 }
 
-// checkShowsNewest checks that what m shows under key, nil for nothing, is no older than what it covers.
+// checkShowsNewest checks that the entry that m shows for key, which may be nil, is at least as new
+// as every write to that key that m covers.
 func (c *checker) checkShowsNewest(m sim.Machine, key store.Key, held *store.Entry) {
 	newest := c.newest(m, key)
 	if versionOf(held).Compare(newest) < 0 && (held != nil || !c.isCollected(key, newest, m.ReadView().Stable)) {
@@ -100,12 +103,12 @@ func (c *checker) checkShowsNewest(m sim.Machine, key store.Key, held *store.Ent
 	}
 }
 
-// checkValue checks that a large value that m shows is whole.
+// checkValue checks that m can read the whole value of e, if it is a large value.
 func (c *checker) checkValue(m sim.Machine, e *store.Entry) {
 	if e == nil || e.Manifest == nil {
 		return
 	}
 	if _, err := m.Value(e); err != nil {
-		c.violated(sim.CompletePrefix, m, "shows %s, which is not whole: %v", describe(e), err)
+		c.violated(sim.CompletePrefix, m, "shows %s, whose value is incomplete: %v", describe(e), err)
 	}
 }

@@ -11,46 +11,47 @@ import (
 	"hearsay/store"
 )
 
-// Convergence (C2): when the network heals, all replicas become equal.
+// Convergence (C2): after the network heals, all replicas become equal.
 
-// Probe checks the replicas once all is healed.
+// Probe compares the replicas after all faults have been healed. If late is true, the time for
+// converging is up, and any difference is a violation.
 func (c *checker) Probe(late bool) sim.Agreement {
 	c.checkBuckets()
 	c.noteLeases()
-	whole := c.cfg.Core == nil
+	allMachines := c.cfg.Core == nil
 	d, agreement := c.difference(), sim.Different
 	if d == nil {
 		agreement = sim.Equal
-		if !c.converged && whole {
+		if !c.converged && allMachines {
 			c.checkDurability()
 		}
 		c.converged = true
-		if whole {
+		if allMachines {
 			d = c.leftover()
 		}
 	}
 	if d == nil {
 		agreement = sim.Settled
-		if whole {
+		if allMachines {
 			c.checkSweep()
 		}
 		if c.violation == nil {
-			c.judgeClients()
+			c.checkClients()
 		}
 	} else if late {
-		promise := sim.Convergence
+		invariant := sim.Convergence
 		if c.converged {
-			promise = sim.BoundedResources
+			invariant = sim.BoundedResources
 		}
 		_, missing := c.missingAcked(append([]sim.Machine{d.machine}, c.cluster.Machines()...))
-		c.violatedMissing(promise, d.machine, missing, "%v after all was healed, %s", c.cluster.Now()-c.cfg.For, d.message)
+		c.violatedMissing(invariant, d.machine, missing, "%v after all faults were healed, %s", c.cluster.Now()-c.cfg.For, d.message)
 	}
 	return agreement
 }
 
-// noteLeases records which machines have their region lease. A network that loses messages by
-// itself never heals, so some lease of a large cluster is always being renewed late. There it is
-// enough that each machine has had its lease at some time since the healing.
+// noteLeases records which machines have their region lease. On a network with constant packet
+// loss, some lease in a large cluster is always being renewed late. In that case it is enough that
+// each machine has had its lease at some point since the healing.
 func (c *checker) noteLeases() {
 	lossy := c.cfg.Network.Losses.PerMillion > 0 || c.cfg.Network.Losses.Bad > 0
 	for _, m := range c.cluster.Machines() {
@@ -59,7 +60,7 @@ func (c *checker) noteLeases() {
 	}
 }
 
-// A difference says why the replicas are not equal yet.
+// A difference describes why the replicas have not converged yet.
 type difference struct {
 	machine sim.Machine
 	message string
@@ -69,9 +70,9 @@ func differs(m sim.Machine, format string, args ...any) *difference {
 	return &difference{m, string(m.ID()) + " " + fmt.Sprintf(format, args...)}
 }
 
-// difference returns nil if all machines have answered their clients, hold equal version vectors
-// and live entries, and know that they miss nothing of the time before the healing. With a core only
-// that has to be equal.
+// difference returns nil if the cluster has converged: all machines have replied to their clients,
+// have equal version vectors and live entries, and know that they have every write from before the
+// healing. If Config.Core is set, only those machines are compared.
 func (c *checker) difference() *difference {
 	machines := c.cluster.Machines()
 	if c.cfg.Core != nil {
@@ -96,31 +97,32 @@ func (c *checker) difference() *difference {
 	return nil
 }
 
-// notReady returns what m cannot do yet, nil if it does all that a healthy machine does.
+// notReady returns nil if m is fully healthy, and otherwise describes what it cannot do yet.
 func (c *checker) notReady(m sim.Machine) *difference {
 	view := m.ReadView()
 	if m.Node() == nil || view == nil {
 		return differs(m, "is not up")
 	}
 	if c.cfg.Core != nil {
-		return nil // it may need the machines that stay broken for a resolved timestamp, and for a lease
+		return nil // without the broken machines, it may never resolve a timestamp or get a lease
 	}
 	if view.NotReady != nil {
-		return differs(m, "takes no writes: %v", view.NotReady)
+		return differs(m, "does not accept writes: %v", view.NotReady)
 	}
 	if end := sim.RunStart + int64(c.cfg.For); view.Resolved.Wall < end {
-		return differs(m, "cannot tell that it misses nothing of the last %v before the healing", time.Duration(end-view.Resolved.Wall))
+		return differs(m, "has a resolved timestamp that is still %v before the healing", time.Duration(end-view.Resolved.Wall))
 	}
 	if !c.state[m.Index()].leased {
-		return differs(m, "does not answer region")
+		return differs(m, "has no region lease")
 	}
 	if n := m.Pending(); n > 0 {
-		return differs(m, "owes %d replies", n)
+		return differs(m, "has %d requests without a reply", n)
 	}
 	return c.unserved(m)
 }
 
-// discardedEntry returns a discarded write that m holds, live or not, nil if there is none.
+// discardedEntry describes a discarded write that m still stores, even if it is a tombstone or has
+// expired. It returns nil if there is none.
 func (c *checker) discardedEntry(m sim.Machine) *difference {
 	for _, e := range c.entries(m.ReadView().Entries) {
 		if c.isDiscarded(idOf(e)) {
@@ -130,22 +132,24 @@ func (c *checker) discardedEntry(m sim.Machine) *difference {
 	return nil
 }
 
-// vectorDifference returns how one of a and b is behind the other, nil if neither is.
+// vectorDifference describes a write that only one of a and b covers. It returns nil if there is
+// none.
 func (c *checker) vectorDifference(a, b sim.Machine) *difference {
 	for _, pair := range [][2]sim.Machine{{a, b}, {b, a}} {
 		m, other := pair[0], pair[1]
 		for _, dot := range other.ReadView().Vector {
 			if !c.coveredBy(m, dot.Origin, dot.Seq) {
-				return differs(m, "holds %v up to %d, %s up to %d", dot.Origin, m.ReadView().Vector.At(dot.Origin), other.ID(), dot.Seq)
+				return differs(m, "covers %v up to %d, but %s covers it up to %d", dot.Origin, m.ReadView().Vector.At(dot.Origin), other.ID(), dot.Seq)
 			}
 		}
 	}
 	return nil
 }
 
-// entryDifference returns the first key under which m and other do not show the same.
+// entryDifference describes the first key for which m and other show different entries. It returns
+// nil if there is none.
 func (c *checker) entryDifference(m, other sim.Machine) *difference {
-	// A nil stands for the end of each list.
+	// A nil marks the end of each list.
 	a, b := append(c.live(m), nil), append(c.live(other), nil)
 	for i := 0; a[i] != nil || b[i] != nil; i++ {
 		if x, y := a[i], b[i]; x == nil || y == nil || !sameEntry(x, y) {
@@ -155,13 +159,14 @@ func (c *checker) entryDifference(m, other sim.Machine) *difference {
 	return nil
 }
 
-// live returns the entries of m that are live now by the true time.
+// live returns the entries of m that are neither deleted nor expired according to the true time.
 func (c *checker) live(m sim.Machine) []*store.Entry {
 	wall := sim.RunStart + int64(c.cluster.Now())
 	return slices.DeleteFunc(c.entries(m.ReadView().Entries), func(e *store.Entry) bool { return !e.Live(wall) })
 }
 
-// unserved returns whose bookmark m does not serve, nil if it serves all.
+// unserved describes a session whose bookmark m handles incorrectly or cannot serve yet. It returns
+// nil if there is none.
 func (c *checker) unserved(m sim.Machine) *difference {
 	for session := range c.sessions {
 		bookmark, err := c.cluster.Bookmark(session)
@@ -170,7 +175,7 @@ func (c *checker) unserved(m sim.Machine) *difference {
 		}
 		switch {
 		case c.namesDiscarded(bookmark) && !errors.Is(err, node.ErrBookmarkLost):
-			return differs(m, "does not tell session %d that its bookmark is lost, but %v", session, err)
+			return differs(m, "should tell session %d that its bookmark is lost, but returns %v", session, err)
 		case err != nil && !(errors.Is(err, node.ErrBookmarkLost) && (c.namesDiscarded(bookmark) || c.isRolledBack(bookmark))):
 			return differs(m, "does not serve session %d: %v", session, err)
 		}

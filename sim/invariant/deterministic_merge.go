@@ -5,9 +5,11 @@ import (
 	"hearsay/store"
 )
 
-// DeterministicMerge (I4): which entry wins does not depend on the order, so complete replicas are equal.
+// DeterministicMerge (I4): the winning entry does not depend on the order in which entries arrive,
+// so replicas that have the same writes are equal.
 
-// checkMergeOrder merges a new entry with the last few of its key in every order.
+// checkMergeOrder checks that merging a new entry with the last few entries of its key gives the
+// same winner in either order.
 func (c *checker) checkMergeOrder(m sim.Machine, h *keyHistory, e *store.Entry) {
 	for _, x := range h.recent {
 		if e.Supersedes(x) == x.Supersedes(e) {
@@ -15,7 +17,7 @@ func (c *checker) checkMergeOrder(m sim.Machine, h *keyHistory, e *store.Entry) 
 		}
 		for _, y := range h.recent {
 			if a, b := winner(e, x, y), winner(y, x, e); a != b {
-				c.violated(sim.DeterministicMerge, m, "%s or %s wins as the order is", describe(a), describe(b))
+				c.violated(sim.DeterministicMerge, m, "either %s or %s wins, depending on the order of merging", describe(a), describe(b))
 			}
 		}
 	}
@@ -35,9 +37,10 @@ func winner(entries ...*store.Entry) *store.Entry {
 	return best
 }
 
-// checkBuckets compares the digests of machines that have equal stable timestamps. A bucket is equal
-// on both if neither has anything in it that is newer than the resolved timestamps. Entries that may be
-// collected do not count: one machine may have done so sooner.
+// checkBuckets compares the digests of machines that have equal stable timestamps. A bucket must be
+// equal on two machines if neither has an entry in it that is newer than the lesser of their
+// resolved timestamps. Collectable entries are ignored, because one machine may already have
+// collected them.
 func (c *checker) checkBuckets() {
 	if c.cluster.BitRot() {
 		return
@@ -67,14 +70,15 @@ func (c *checker) compareBuckets(a, b sim.Machine) {
 		m, ok := c.uncollected(a, i, x[i])
 		n, also := c.uncollected(b, i, y[i])
 		if ok && also && !m.Equal(n) {
-			c.violated(sim.DeterministicMerge, a, "counts %+v in bucket %d, where %s counts %+v, and neither misses anything up to %v", m, i, b.ID(), n, through)
+			c.violated(sim.DeterministicMerge, a, "has digest %+v for bucket %d, but %s has %+v, although both have resolved %v", m, i, b.ID(), n, through)
 		}
 	}
 	c.stats.BucketChecks++
 }
 
-// uncollected returns all, which m counts in bucket i, without what may be collected. It reports
-// false if some of it was discarded: m was removed, and does not know it yet.
+// uncollected returns all, the digest of bucket i on m, with the collectable entries subtracted. It
+// returns false if the bucket contains a discarded write, which means that m was removed and does
+// not know it yet.
 func (c *checker) uncollected(m sim.Machine, i int, all store.Bucket) (store.Bucket, bool) {
 	for _, e := range sim.Must(m.Disk().Bucket(i)) {
 		if c.isDiscarded(idOf(e)) {

@@ -11,21 +11,22 @@ import (
 	"hearsay/store"
 )
 
-// This file is what was ever written, and which of it a machine has to hold.
+// This file records every write of the run, and determines which writes a machine must hold.
 
-// An originLog is all that one origin has made durable; its write number s is at s-1.
+// An originLog lists the writes that one origin has made durable. The write with sequence number s
+// is at index s-1.
 type originLog struct {
 	writes []write
-	synced uint64 // up to here they are on the disk for good
+	synced uint64 // the sequence number up to which the writes are synced at the origin
 }
 
 type write struct {
 	key        *keyHistory
 	timestamp  clock.Timestamp
 	at         time.Duration     // when it became durable
-	holders    int               // machines that cover it
-	reachedAll bool              // all of them did at some time
-	content    store.Fingerprint // of its entry, zero until one was seen
+	holders    int               // the number of machines that cover it
+	reachedAll bool              // whether all machines have covered it at some point
+	content    store.Fingerprint // the fingerprint of its entry; zero until the checker has seen the entry
 }
 
 func (c *checker) originLog(origin store.Origin) *originLog {
@@ -35,16 +36,17 @@ func (c *checker) originLog(origin store.Origin) *originLog {
 	return c.originLogs[origin]
 }
 
-// findWrite returns write number seq of origin, nil if no such write ever became durable there.
+// findWrite returns write seq of origin, or nil if the origin never made such a write durable.
 func (c *checker) findWrite(origin store.Origin, seq uint64) *write {
-	s := c.originLogs[origin]
-	if s == nil || seq == 0 || seq > uint64(len(s.writes)) {
+	log := c.originLogs[origin]
+	if log == nil || seq == 0 || seq > uint64(len(log.writes)) {
 		return nil
 	}
-	return &s.writes[seq-1]
+	return &log.writes[seq-1]
 }
 
-// countHolders notes that so many more machines cover all that vector does.
+// countHolders adds machines, which may be negative, to the holder count of every write that vector
+// covers.
 func (c *checker) countHolders(vector store.VersionVector, machines int) {
 	for _, dot := range vector {
 		for seq := range dot.Seq {
@@ -55,21 +57,21 @@ func (c *checker) countHolders(vector store.VersionVector, machines int) {
 	}
 }
 
-// A keyHistory is all that was ever written to one key.
+// A keyHistory records all writes to one key.
 type keyHistory struct {
 	key        store.Key
-	number     int             // among all
-	origins    []uint32        // that wrote it, by originNumber, ascending
-	versions   []writeID       // ascending
-	acks       []store.Version // that were acknowledged …
-	maxAcked   store.Version   // … the greatest of them …
-	regionAcks []regionAck     // … and those of regions, ascending
-	recent     []*store.Entry  // the last few
-	expired    store.Version   // the greatest that may be collected …
-	expiredAt  clock.Timestamp // … and the first known stable timestamp at which it may
+	number     int             // its index in checker.histories
+	origins    []uint32        // the originNumber of each origin that wrote the key, in ascending order
+	versions   []writeID       // all durable versions, in ascending order
+	acks       []store.Version // the acknowledged versions
+	maxAcked   store.Version   // the greatest of acks
+	regionAcks []regionAck     // the versions that a region acknowledged, in ascending order
+	recent     []*store.Entry  // the last few entries, for checkMergeOrder
+	expired    store.Version   // the greatest version that may have been garbage collected
+	expiredAt  clock.Timestamp // the first stable timestamp at which expired was seen to be collectable
 }
 
-// A writeID names a write: by its version, and by its number at its origin.
+// A writeID identifies a write by both its version and its sequence number.
 type writeID struct {
 	store.Version
 	seq uint64
@@ -97,7 +99,7 @@ func (h *keyHistory) insert(w writeID) {
 	h.versions = slices.Insert(h.versions, i, w)
 }
 
-// id returns v with its number, which is 0 if v is not among h.
+// id returns the writeID of v. Its sequence number is 0 if v is not a durable version of this key.
 func (h *keyHistory) id(v store.Version) writeID {
 	if i, ok := h.find(v); ok {
 		return h.versions[i]
@@ -105,7 +107,8 @@ func (h *keyHistory) id(v store.Version) writeID {
 	return writeID{Version: v}
 }
 
-// dropAcks forgets the acknowledgements that gone picks: no machine owes these writes any more.
+// dropAcks forgets the acknowledgements for which gone returns true, so that no machine is required
+// to hold those writes any longer.
 func (h *keyHistory) dropAcks(gone func(store.Version) bool) {
 	h.acks = slices.DeleteFunc(h.acks, gone)
 	h.maxAcked = store.Version{}
@@ -124,61 +127,65 @@ func later(a, b store.Version) store.Version {
 // A writeTimeline holds all durable writes in the order of their timestamps.
 type writeTimeline struct {
 	writes      []writeID
-	maxResolved clock.Timestamp // the greatest of any read view
-	stable      clock.Timestamp // likewise
+	maxResolved clock.Timestamp // the greatest resolved timestamp of any read view
+	stable      clock.Timestamp // the greatest stable timestamp of any read view
 }
 
-// after returns the index of the first write past t.
-func (c *writeTimeline) after(t clock.Timestamp) int {
-	return sort.Search(len(c.writes), func(i int) bool { return c.writes[i].Timestamp.Compare(t) > 0 })
+// after returns the index of the first write with a timestamp greater than t.
+func (tl *writeTimeline) after(t clock.Timestamp) int {
+	return sort.Search(len(tl.writes), func(i int) bool { return tl.writes[i].Timestamp.Compare(t) > 0 })
 }
 
-// sameVector reports whether a and b share their memory, as read views do until a vector changes.
+// sameVector reports whether a and b are the same slice. Successive read views share their version
+// vector until it changes, so this is a cheap test for no change.
 func sameVector(a, b store.VersionVector) bool {
 	return len(a) > 0 && len(a) == len(b) && &a[0] == &b[0]
 }
 
-// covers reports whether a replica with that version vector and stable timestamp holds write seq
-// of origin, or what superseded it. An origin that is not in the vector, and that began at or
-// below the stable timestamp, was garbage-collected.
+// covers reports whether a replica with the given version vector and stable timestamp covers write
+// seq of origin. An origin that is missing from the vector counts as covered if it began at or
+// below the stable timestamp, because it has been garbage collected.
 func (c *checker) covers(vector store.VersionVector, stable clock.Timestamp, origin store.Origin, seq uint64) bool {
 	at := vector.At(origin)
 	return at >= seq || c.cfg.Collection == sim.Collect && at == 0 && origin.Incarnation.Start.Compare(stable) <= 0
 }
 
-// coveredBy is covers for what m shows.
+// coveredBy reports whether the current read view of m covers write seq of origin.
 func (c *checker) coveredBy(m sim.Machine, origin store.Origin, seq uint64) bool {
 	view := m.ReadView()
 	return c.covers(view.Vector, view.Stable, origin, seq)
 }
 
-// hasShown is covers for what m showed last, also if it is down.
+// hasShown is like coveredBy, but uses the last read view that m published, so it also works while
+// m is down.
 func (c *checker) hasShown(m sim.Machine, origin store.Origin, seq uint64) bool {
-	l := &c.state[m.Index()]
-	return c.covers(l.vector, l.stable, origin, seq)
+	state := &c.state[m.Index()]
+	return c.covers(state.vector, state.stable, origin, seq)
 }
 
-// holds reports whether m, which covers v, holds under key what it has to: v, what supersedes it,
-// or nothing where that was collected, be it by the donor of a snapshot. It returns the entry, nil for none.
+// holds reports whether m holds version v of key. That is the case if it stores v or a newer
+// version. It is also the case if it stores nothing and the key may have been garbage collected,
+// either by m or by the donor of its snapshot. The returned entry is nil if m stores nothing.
 func (c *checker) holds(m sim.Machine, key store.Key, v store.Version) (*store.Entry, bool) {
 	if e, ok := holdsOnDisk(m, key, v); e != nil {
 		return e, ok
 	}
-	l := &c.state[m.Index()]
-	return nil, c.isCollected(key, v, l.stable) || l.needsSnapshot && c.isCollected(key, v, c.timeline.stable)
+	state := &c.state[m.Index()]
+	return nil, c.isCollected(key, v, state.stable) || state.needsSnapshot && c.isCollected(key, v, c.timeline.stable)
 }
 
-// holdsOnDisk returns the entry that m holds under key, nil for none, and whether it is v or
-// supersedes it.
+// holdsOnDisk returns the entry that m stores for key, or nil, and reports whether its version is
+// at least v.
 func holdsOnDisk(m sim.Machine, key store.Key, v store.Version) (*store.Entry, bool) {
 	e := entryOf(m.Disk(), key)
 	return e, e != nil && e.Version.Compare(v) >= 0
 }
 
-// shows returns the entry that clients of m are shown under key, live or not, nil for none.
+// shows returns the entry for key in the read view of m, or nil. It may be a tombstone or have
+// expired.
 func shows(m sim.Machine, key store.Key) *store.Entry { return entryOf(m.ReadView().Entries, key) }
 
-// entryOf returns what a store or a snapshot holds under key, nil for nothing.
+// entryOf returns the entry for key in a store or snapshot, or nil.
 func entryOf(r store.Reader, key store.Key) *store.Entry {
 	e, err := r.Get(key)
 	if err != nil {
@@ -187,29 +194,31 @@ func entryOf(r store.Reader, key store.Key) *store.Entry {
 	return e
 }
 
-// isGone reports whether no machine holds v, nor what supersedes it.
+// isGone reports whether no machine stores v or a newer version of its key.
 func (c *checker) isGone(h *keyHistory, v store.Version) bool {
 	return !slices.ContainsFunc(c.cluster.Machines(), func(m sim.Machine) bool { _, ok := holdsOnDisk(m, h.key, v); return ok })
 }
 
-// isLost reports whether the disk of a node is no more.
+// isLost reports whether a node's disk has been destroyed.
 func (c *checker) isLost(id store.NodeID) bool { return c.cluster.Machine(id).ID() != id }
 
-// isCollected reports whether a replica with that stable timestamp may hold nothing in place of v.
+// isCollected reports whether garbage collection can explain why a replica with the given stable
+// timestamp stores nothing instead of v.
 func (c *checker) isCollected(key store.Key, v store.Version, stable clock.Timestamp) bool {
 	return v.Timestamp.Compare(stable) <= 0 && c.collected(c.keyHistory(key), stable) != (store.Version{})
 }
 
-// collected returns the greatest version up to a stable timestamp, which every member holds, if that
-// may be collected. Otherwise it returns zero.
+// collected returns the newest version of a key at or below the stable timestamp, if that version
+// may have been garbage collected. Otherwise it returns zero.
 func (c *checker) collected(h *keyHistory, stable clock.Timestamp) store.Version {
 	if c.cfg.Collection != sim.Collect {
 		return store.Version{}
 	}
 	for _, w := range slices.Backward(h.versions) {
-		// A version that was collected, or hidden by one that was, before its node was removed still counts.
+		// A discarded version still counts if it, or a newer version, became collectable before its
+		// node was removed.
 		if w.Timestamp.Compare(stable) <= 0 && (w.Compare(h.expired) <= 0 || !c.isDiscarded(w)) {
-			if due, ever := c.gcTimestamps[w.Version]; ever && due.Compare(stable) <= 0 {
+			if due, ok := c.gcTimestamps[w.Version]; ok && due.Compare(stable) <= 0 {
 				return w.Version
 			}
 			break
@@ -218,11 +227,12 @@ func (c *checker) collected(h *keyHistory, stable clock.Timestamp) store.Version
 	return store.Version{}
 }
 
-// isDiscarded reports whether w is past the cutoff of a removed node.
+// isDiscarded reports whether w lies beyond the cutoff of a removed node.
 func (c *checker) isDiscarded(w writeID) bool { return c.epoch.IsDiscarded(w.Origin, w.seq) }
 
-// newest returns the greatest version of key that the read view of m covers, zero for none. It leaves out
-// writes that a wrong clock stamped far ahead: a later write may have a lower timestamp.
+// newest returns the greatest version of key that the read view of m covers, or zero. It ignores
+// writes with timestamps far in the future, because a later write may legitimately have a lower
+// timestamp.
 func (c *checker) newest(m sim.Machine, key store.Key) store.Version {
 	for _, w := range slices.Backward(c.keyHistory(key).versions) {
 		if !c.isDiscarded(w) && !c.writes[w.Version].farAhead && c.coveredBy(m, w.Origin, w.seq) {
@@ -232,15 +242,15 @@ func (c *checker) newest(m sim.Machine, key store.Key) store.Version {
 	return store.Version{}
 }
 
-// writesDurable takes in what m has made durable of its own writes.
+// writesDurable records the writes that m has accepted and made durable.
 func (c *checker) writesDurable(m sim.Machine, origin store.Origin, rows []store.Row) {
-	s := c.originLog(origin)
+	log := c.originLog(origin)
 	for _, row := range rows {
-		if row.Seq <= uint64(len(s.writes)) {
-			continue // m holds again what its disk had lost
+		if row.Seq <= uint64(len(log.writes)) {
+			continue // m has recovered a write that its disk had lost
 		}
-		if row.Seq != uint64(len(s.writes))+1 {
-			c.violated(sim.UniqueWrites, m, "number %d of %v comes after number %d", row.Seq, origin, len(s.writes))
+		if row.Seq != uint64(len(log.writes))+1 {
+			c.violated(sim.UniqueWrites, m, "logs write %d of %v directly after write %d", row.Seq, origin, len(log.writes))
 			return
 		}
 		h := c.keyHistory(row.Key)
@@ -248,34 +258,34 @@ func (c *checker) writesDurable(m sim.Machine, origin store.Origin, rows []store
 		if !c.checkRequested(m, row.Key, version) {
 			return
 		}
-		s.writes = append(s.writes, write{key: h, timestamp: row.Timestamp, at: c.cluster.Now()})
+		log.writes = append(log.writes, write{key: h, timestamp: row.Timestamp, at: c.cluster.Now()})
 		h.insert(writeID{version, row.Seq})
 		c.addToTimeline(m, writeID{version, row.Seq})
 		if e, err := m.Disk().Get(row.Key); err == nil && e.Version == version {
-			s.writes[row.Seq-1].content = e.Fingerprint()
+			log.writes[row.Seq-1].content = e.Fingerprint()
 			c.checkMergeOrder(m, h, e)
 		}
 	}
 }
 
-// DiskReplaced expects of m what its disk holds now. An acknowledged write that no machine holds
-// any more is lost with the old disk.
+// DiskReplaced resets the expectations for m to the content of its new disk. An acknowledged write
+// that no machine holds any longer was lost with the old disk, and is no longer required.
 func (c *checker) DiskReplaced(m sim.Machine) {
 	vector, err := m.Disk().VersionVector()
 	if err != nil {
 		c.violated("store", m, "read the version vector of %s: %v", m.ID(), err)
 		return
 	}
-	l := &c.state[m.Index()]
-	c.countHolders(l.vector, -1)
-	*l = newMachineState()
+	state := &c.state[m.Index()]
+	c.countHolders(state.vector, -1)
+	*state = newMachineState()
 	for _, h := range c.histories {
 		for i := len(h.regionAcks) - 1; i >= 0 && c.isGone(h, h.regionAcks[i].Version); i-- {
 			h.regionAcks[i].gone = true
 		}
 		h.dropAcks(func(v store.Version) bool { return c.isGone(h, v) })
 	}
-	l.vector, l.syncedVector = vector, vector
+	state.vector, state.syncedVector = vector, vector
 	c.countHolders(vector, 1)
 	for _, h := range c.histories {
 		if e, err := m.Disk().Get(h.key); err == nil {
@@ -285,65 +295,67 @@ func (c *checker) DiskReplaced(m sim.Machine) {
 	c.learn(m, allTickets)
 }
 
-// rollBack forgets what was not synced when m crashed.
+// rollBack forgets the writes that were not synced when m crashed.
 func (c *checker) rollBack(m sim.Machine) {
-	l := &c.state[m.Index()]
+	state := &c.state[m.Index()]
 	left, err := m.Disk().VersionVector()
 	if err != nil {
 		c.violated("store", m, "read the version vector of %s: %v", m.ID(), err)
 		return
 	}
-	was := l.vector
-	l.vector = nil
+	was := state.vector
+	state.vector = nil
 	for _, dot := range was {
-		seq := min(dot.Seq, max(left.At(dot.Origin), l.syncedVector.At(dot.Origin)))
+		seq := min(dot.Seq, max(left.At(dot.Origin), state.syncedVector.At(dot.Origin)))
 		if seq > 0 {
-			l.vector.Set(dot.Origin, seq)
+			state.vector.Set(dot.Origin, seq)
 		}
 		if seq == dot.Seq {
 			continue
 		}
-		s := c.originLogs[dot.Origin]
+		log := c.originLogs[dot.Origin]
 		for i := seq; i < dot.Seq; i++ {
-			s.writes[i].holders--
+			log.writes[i].holders--
 		}
 		if dot.Origin.Node == m.ID() {
-			c.truncate(dot.Origin, max(seq, s.synced)) // a machine that runs as the same node may have synced more
+			c.truncate(dot.Origin, max(seq, log.synced)) // another machine running as the same node may have synced more
 		}
 	}
-	l.syncedVector = l.vector
-	l.acked = slices.DeleteFunc(l.acked, func(a ackedWrite) bool {
+	state.syncedVector = state.vector
+	state.acked = slices.DeleteFunc(state.acked, func(a ackedWrite) bool {
 		_, held := c.holds(m, a.key, a.version)
 		return a.local && !held
 	})
 	c.resetContexts(m)
 	for _, h := range c.histories {
-		// The disk of its writer may have gone a moment before, and m had not synced what it was sent.
+		// A write is legitimately lost if its writer's disk was destroyed just before m crashed
+		// without syncing its copy.
 		h.dropAcks(func(v store.Version) bool { return c.isLost(v.Origin.Node) && c.isGone(h, v) })
 	}
 }
 
-// truncate forgets the writes of origin past seq, which no other machine ever had.
+// truncate forgets the writes of origin after seq. No other machine may have received them.
 func (c *checker) truncate(origin store.Origin, seq uint64) {
-	s := c.originLogs[origin]
+	log := c.originLogs[origin]
 	var lost []writeID
-	for i := seq; i < uint64(len(s.writes)); i++ {
+	for i := seq; i < uint64(len(log.writes)); i++ {
 		c.stats.RolledBack++
-		h := s.writes[i].key
-		v := store.Version{Timestamp: s.writes[i].timestamp, Origin: origin}
+		h := log.writes[i].key
+		v := store.Version{Timestamp: log.writes[i].timestamp, Origin: origin}
 		h.versions = slices.DeleteFunc(h.versions, func(w writeID) bool { return w.Version == v })
 		h.dropAcks(func(a store.Version) bool { return a == v })
 		h.recent = slices.DeleteFunc(h.recent, func(e *store.Entry) bool { return e.Version == v })
 		lost = append(lost, writeID{v, i + 1})
 	}
-	s.writes = s.writes[:seq]
+	log.writes = log.writes[:seq]
 	c.rolledBack[origin] = seq
 	c.releaseSessions(lost)
 	c.timeline.writes = slices.DeleteFunc(c.timeline.writes, func(w writeID) bool { return w.Origin == origin && w.seq > seq })
 }
 
-// CopyEnded forgets what the copy wrote and no other machine has heard of. No cutoff says so,
-// because the node goes on elsewhere.
+// CopyEnded handles the end of a machine that ran as a duplicate of another node. It forgets the
+// duplicate's writes that no other machine has received. No cutoff discards them, because the node
+// is still a member.
 func (c *checker) CopyEnded(duplicate sim.Machine) {
 	for _, dot := range c.state[duplicate.Index()].vector.Of(duplicate.ID()) {
 		heard := slices.ContainsFunc(c.cluster.Machines(), func(m sim.Machine) bool {
@@ -351,9 +363,9 @@ func (c *checker) CopyEnded(duplicate sim.Machine) {
 				return m != duplicate
 			}
 			if m.Node() != nil && m.Node().VersionVector().At(dot.Origin) > 0 {
-				return true // its step is open
+				return true // it received them in a step that has not ended yet
 			}
-			rows, err := m.Disk().Rows(dot.Origin, 0, 1) // whose large values may not be whole there
+			rows, err := m.Disk().Rows(dot.Origin, 0, 1) // it may have rows that it does not cover yet, because large values are incomplete
 			return err != nil || len(rows) > 0
 		})
 		if !heard {
@@ -373,5 +385,6 @@ func describe(e *store.Entry) string {
 	return fmt.Sprintf("%s in %v (write %d of %v)", what, e.Key, e.Seq, e.Version)
 }
 
-// sameEntry reports whether a and b are one entry, whole. In memory they are one pointer.
+// sameEntry reports whether all fields of a and b are equal. With in-memory disks, equal entries
+// are usually the same pointer.
 func sameEntry(a, b *store.Entry) bool { return a == b || a.Fingerprint() == b.Fingerprint() }

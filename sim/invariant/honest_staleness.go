@@ -8,64 +8,69 @@ import (
 	"hearsay/store"
 )
 
-// HonestStaleness (C4): a read view misses nothing that any region had acknowledged by the moment
-// that it states, nor does a read of it.
+// HonestStaleness (C4): a read view, and every read from it, includes all writes that any region
+// had acknowledged by the time that it states.
 
-// checkAckedThrough checks what the new read view of m claims.
+// checkAckedThrough checks the AckedThrough timestamp of the new read view of m.
 //
-// The claim is by wall clocks, one of which may have been ahead of the true time. While none is by
-// more than half the maximum skew, this is stricter than what a reader gets: that has the skew
-// added.
+// That timestamp is based on wall clocks, so the check allows for the largest amount by which any
+// clock has been ahead. As long as that is at most half the maximum skew, this check is stricter
+// than the staleness reported to clients, which has the maximum skew added.
 func (c *checker) checkAckedThrough(m sim.Machine) {
 	view := m.ReadView()
 	if view.AckedThrough.Compare(view.Resolved) < 0 {
-		c.violated(sim.HonestStaleness, m, "says that it misses nothing up to %v, but nothing acknowledged only up to %v", view.Resolved, view.AckedThrough)
+		c.violated(sim.HonestStaleness, m, "has resolved %v, but claims to have all acknowledged writes only up to %v", view.Resolved, view.AckedThrough)
 	}
 	c.checkCoversAcked(m, time.Duration(view.AckedThrough.Wall-sim.RunStart)-c.maxClockLead)
 }
 
-// checkStaleness checks how stale a read at m says that it may be.
+// checkStaleness checks the staleness that m reports for a read.
 func (c *checker) checkStaleness(m sim.Machine, r *sim.ClientRead) {
 	stale, known := m.ReadView().Staleness(r.Now)
 	if !known {
 		return
 	}
 	c.checkCoversAcked(m, c.claimedBefore(r.At, r.Now, stale))
-	// Too large a figure is honest, but it fails reads that have a maximum.
-	if age, ok := c.ageByRightClock(m, r.At, r.Now.Wall); ok && stale > age+2*c.cfg.MaxSkew {
-		c.violated(sim.HonestStaleness, m, "says that it is %v stale, though its clock is right and it misses nothing older than %v", stale, age)
+	// Overstating the staleness is safe, but it needlessly fails reads that set a maximum
+	// staleness.
+	if age, ok := c.trueStaleness(m, r.At, r.Now.Wall); ok && stale > age+2*c.cfg.MaxSkew {
+		c.violated(sim.HonestStaleness, m, "reports a staleness of %v, although its clock is correct and it is only %v behind", stale, age)
 	}
 }
 
-// ageByRightClock returns the true age of what the read view of m may miss now. It reports false if
-// the clock of m, which showed wall at the true time at, was wrong or is taken for wrong.
-func (c *checker) ageByRightClock(m sim.Machine, at time.Duration, wall int64) (time.Duration, bool) {
+// trueStaleness returns how far the read view of m is behind the true time. It returns false if the
+// clock of m, which showed wall at the true time at, is wrong or if the node believes that it is.
+func (c *checker) trueStaleness(m sim.Machine, at time.Duration, wall int64) (time.Duration, bool) {
 	view, off := m.ReadView(), time.Duration(wall-sim.RunStart)-at
 	return c.cluster.Now() - time.Duration(view.AckedThrough.Wall-sim.RunStart), off.Abs() <= c.cfg.MaxSkew/2 && !view.ClockSkewed
 }
 
-// claimedBefore returns the true time before which a read claims to miss nothing. If a clock is off by
-// more than half the maximum skew, stale may be too little by the rest.
+// claimedBefore returns the true time before which a read with the given staleness claims to
+// include every write. If a clock is off by more than half the maximum skew, the staleness is
+// allowed to be too small by the excess.
 func (c *checker) claimedBefore(at time.Duration, now clock.Reading, stale time.Duration) time.Duration {
 	off := c.cfg.MaxSkew / 2
 	asked := min(at, time.Duration(now.Wall-sim.RunStart)+off)
 	return asked - stale - max(0, c.maxClockLead-off)
 }
 
-// checkCoversAcked checks that the read view of m misses nothing that was acknowledged before.
+// checkCoversAcked checks that the read view of m covers every write that a region acknowledged
+// before the given time.
 func (c *checker) checkCoversAcked(m sim.Machine, before time.Duration) {
-	l := &c.state[m.Index()]
-	for ; l.coveredAcks < len(c.regionAcks) && c.regionAcks[l.coveredAcks].at < before; l.coveredAcks++ {
-		a := &c.regionAcks[l.coveredAcks]
-		// Of two machines that run as one node, the other one closes timestamps, and knows nothing of this write.
+	state := &c.state[m.Index()]
+	for ; state.coveredAcks < len(c.regionAcks) && c.regionAcks[state.coveredAcks].at < before; state.coveredAcks++ {
+		a := &c.regionAcks[state.coveredAcks]
+		// If two machines run as the same node, one of them closes timestamps without knowing about
+		// the other's writes.
 		if !a.duplicate && !c.coveredBy(m, a.Origin, a.seq) && !c.isExcused(a) {
-			c.violatedMissing(sim.HonestStaleness, m, a.missingAt(m), "says that it misses nothing acknowledged before %v, but does not cover write %d of %v, acknowledged at %v", before, a.seq, a.Origin, a.at)
+			c.violatedMissing(sim.HonestStaleness, m, a.missingAt(m), "claims to have every write acknowledged before %v, but does not cover write %d of %v, acknowledged at %v", before, a.seq, a.Origin, a.at)
 		}
 	}
 }
 
-// timestamped notes how far v is ahead of the true time. A new member stamps above the minimum of
-// its epoch, and claims are by timestamps too.
+// timestamped records how far the timestamp of v is ahead of the true time. A timestamp can be
+// ahead even if all clocks are correct, because a new member's timestamps must exceed the minimum
+// set by its epoch.
 func (c *checker) timestamped(v store.Version) {
 	ahead := time.Duration(v.Timestamp.Wall-sim.RunStart) - c.cluster.Now()
 	c.maxClockLead = max(c.maxClockLead, ahead)

@@ -10,35 +10,37 @@ import (
 	"hearsay/store"
 )
 
-// LostUpdatesReported (C9): a write that a concurrent one overwrote is reported, and no other.
+// LostUpdatesReported (C9): a write is reported as lost if and only if a concurrent write overwrote
+// it.
 
-// A causalHistory is the writes of one key that a node knows: the last of each origin, and all before
-// that. It is never changed, so that machines that know the same share one; nil is none.
+// A causalHistory is the set of writes to one key that a node knows, represented by the latest
+// write of each origin. It is immutable, so machines with the same knowledge can share one. A nil
+// pointer is the empty set.
 type causalHistory struct{ latest []originSeq }
 
-// An originSeq is a write of an origin, by originNumber.
+// An originSeq identifies a write by the originNumber of its origin and its sequence number.
 type originSeq struct{ origin, seq uint32 }
 
-// at returns the last write of an origin in l, 0 if there is none.
-func (l *causalHistory) at(origin uint32) uint32 {
-	if l == nil {
+// at returns the sequence number of the latest write of an origin, or 0 if there is none.
+func (h *causalHistory) at(origin uint32) uint32 {
+	if h == nil {
 		return 0
 	}
-	if i, ok := slices.BinarySearchFunc(l.latest, origin, func(w originSeq, o uint32) int { return cmp.Compare(w.origin, o) }); ok {
-		return l.latest[i].seq
+	if i, ok := slices.BinarySearchFunc(h.latest, origin, func(w originSeq, o uint32) int { return cmp.Compare(w.origin, o) }); ok {
+		return h.latest[i].seq
 	}
 	return 0
 }
 
-// merge returns what l and m are together.
-func (l *causalHistory) merge(m *causalHistory) *causalHistory {
+// merge returns the union of h and other.
+func (h *causalHistory) merge(other *causalHistory) *causalHistory {
 	switch {
-	case l == m || l.covers(m):
-		return l
-	case m.covers(l):
-		return m
+	case h == other || h.covers(other):
+		return h
+	case other.covers(h):
+		return other
 	}
-	a, b := l.latest, m.latest
+	a, b := h.latest, other.latest
 	both := make([]originSeq, 0, len(a)+len(b))
 	for len(a) > 0 && len(b) > 0 {
 		switch {
@@ -53,16 +55,16 @@ func (l *causalHistory) merge(m *causalHistory) *causalHistory {
 	return &causalHistory{slices.Clip(append(append(both, a...), b...))}
 }
 
-// covers reports whether l has all that is in m.
-func (l *causalHistory) covers(m *causalHistory) bool {
-	if m == nil {
+// covers reports whether h includes every write in other.
+func (h *causalHistory) covers(other *causalHistory) bool {
+	if other == nil {
 		return true
 	}
-	if l == nil || len(l.latest) < len(m.latest) {
+	if h == nil || len(h.latest) < len(other.latest) {
 		return false
 	}
-	a := l.latest
-	for _, b := range m.latest {
+	a := h.latest
+	for _, b := range other.latest {
 		for len(a) > 0 && a[0].origin < b.origin {
 			a = a[1:]
 		}
@@ -73,42 +75,45 @@ func (l *causalHistory) covers(m *causalHistory) bool {
 	return true
 }
 
-// A conflictLog is what a machine has reported lost updates, and what it knows of keys.
+// A conflictLog tracks what one machine knows about each key, and which lost updates it has
+// reported.
 type conflictLog struct {
-	keys    []keyContext           // by the number of a key's history; the last may be missing
-	touched []*keyHistory          // since the last read view
-	lost    map[store.Version]bool // by loser, since the disk is there
+	keys    []keyContext           // indexed by keyHistory.number, and grown on demand
+	touched []*keyHistory          // the keys that may have changed since the last read view
+	lost    map[store.Version]bool // the versions reported as lost since the machine got its disk
 	fresh   []node.UpdateLost      // reported since the last read view
 
-	received   []receivedEntry // in the open step, in their order
-	lastTicket node.Ticket     // of a write
+	received   []receivedEntry // the entries received during the current step, in order
+	lastTicket node.Ticket     // the ticket of the latest write request
 }
 
-// A keyContext is what a machine knows of one key.
+// A keyContext is what a machine knows about one key. The checker cannot always tell exactly, so it
+// keeps a lower and an upper bound.
 type keyContext struct {
-	held     *store.Entry   // shown by the last read view, nil for none
-	certain  *causalHistory // shown by the machine, reported by it as lost, or known to the writer of such a write
-	possible *causalHistory // reached the machine, or covered
+	held     *store.Entry   // the entry in the last read view, or nil
+	certain  *causalHistory // writes that it has shown or reported as lost, and those that their writers knew
+	possible *causalHistory // writes that it has received or covers
 }
 
-func (t *conflictLog) context(h *keyHistory) *keyContext {
-	for h.number >= len(t.keys) {
-		t.keys = append(t.keys, keyContext{})
+func (conflicts *conflictLog) context(h *keyHistory) *keyContext {
+	for h.number >= len(conflicts.keys) {
+		conflicts.keys = append(conflicts.keys, keyContext{})
 	}
-	return &t.keys[h.number]
+	return &conflicts.keys[h.number]
 }
 
-// A writeContext is write seq of an origin, and what the origin knew of its key by then.
+// A writeContext records what the origin of a write knew about the key when it accepted the write.
+// The fields certain and possible are as in keyContext.
 type writeContext struct {
 	seq      uint64
 	certain  *causalHistory
-	possible *causalHistory // with the write itself
-	shown    *causalHistory // surely with the write itself
-	hidden   store.Version  // known to the origin, but a profile hid it from the client
-	lost     bool           // a machine reported that it is
+	possible *causalHistory // includes the write itself
+	shown    *causalHistory // certain, plus the write itself
+	hidden   store.Version  // a version that the origin knew but that a profile hid from the client
+	lost     bool           // whether any machine has reported the write as lost
 }
 
-// originNumber returns a short name for an origin.
+// originNumber returns a small number that identifies an origin.
 func (c *checker) originNumber(o store.Origin) uint32 {
 	n, known := c.originNumbers[o]
 	if !known {
@@ -119,7 +124,8 @@ func (c *checker) originNumber(o store.Origin) uint32 {
 	return n
 }
 
-// A receivedEntry reached a machine in the open step, after the write with that ticket.
+// A receivedEntry is an entry that a machine received during the current step, after the write
+// request with the given ticket.
 type receivedEntry struct {
 	after node.Ticket
 	entry *store.Entry
@@ -127,13 +133,15 @@ type receivedEntry struct {
 
 const allTickets = node.Ticket(math.MaxUint64)
 
-// entryReceived notes that e reached m. Its node takes all inputs of a step at once, in their order.
+// entryReceived records that m received e. A node processes all inputs of a step in order, so the
+// entry is known only to the writes that follow it.
 func (c *checker) entryReceived(m sim.Machine, e *store.Entry) {
-	t := &c.state[m.Index()].conflicts
-	t.received = append(t.received, receivedEntry{t.lastTicket, e})
+	conflicts := &c.state[m.Index()].conflicts
+	conflicts.received = append(conflicts.received, receivedEntry{conflicts.lastTicket, e})
 }
 
-// learnBefore makes m know the entries that its node had taken when it gave w a version.
+// learnBefore adds to the knowledge of m the entries that its node had processed when it assigned a
+// version to w.
 func (c *checker) learnBefore(m sim.Machine, w *sim.ClientWrite) {
 	if w.Large {
 		c.learn(m, allTickets)
@@ -142,23 +150,25 @@ func (c *checker) learnBefore(m sim.Machine, w *sim.ClientWrite) {
 	}
 }
 
-// learn makes m know the entries that came before the write with that ticket.
+// learn adds to the knowledge of m the entries that it received before the write request with the
+// given ticket.
 func (c *checker) learn(m sim.Machine, before node.Ticket) {
-	t := &c.state[m.Index()].conflicts
-	for len(t.received) > 0 && t.received[0].after < before {
-		e := t.received[0].entry
-		t.received = t.received[1:]
+	conflicts := &c.state[m.Index()].conflicts
+	for len(conflicts.received) > 0 && conflicts.received[0].after < before {
+		e := conflicts.received[0].entry
+		conflicts.received = conflicts.received[1:]
 		h := c.keyHistory(e.Key)
-		l := t.context(h)
-		l.possible = l.possible.merge(c.contexts[e.Version].possible)
-		t.touched = append(t.touched, h)
+		known := conflicts.context(h)
+		known.possible = known.possible.merge(c.contexts[e.Version].possible)
+		conflicts.touched = append(conflicts.touched, h)
 	}
 }
 
-// noteContext notes what m knew of key when it made v. Vector is what it covered, v included.
+// noteContext records what m knew about key when it created version v. The vector is its version
+// vector at that point, including v.
 func (c *checker) noteContext(m sim.Machine, key store.Key, v, hidden store.Version, vector store.VersionVector) {
-	t, h := &c.state[m.Index()].conflicts, c.keyHistory(key)
-	l, origin, seq := t.context(h), c.originNumber(v.Origin), vector.At(v.Origin)
+	conflicts, h := &c.state[m.Index()].conflicts, c.keyHistory(key)
+	known, origin, seq := conflicts.context(h), c.originNumber(v.Origin), vector.At(v.Origin)
 	if i, wrote := slices.BinarySearch(h.origins, origin); !wrote {
 		h.origins = slices.Insert(h.origins, i, origin)
 	}
@@ -168,58 +178,60 @@ func (c *checker) noteContext(m sim.Machine, key store.Key, v, hidden store.Vers
 			covered.latest = append(covered.latest, originSeq{o, uint32(seq)})
 		}
 	}
-	l.possible = l.possible.merge(covered)
-	c.contexts[v] = writeContext{seq: seq, hidden: hidden, certain: l.certain, possible: l.possible, shown: l.certain.merge(&causalHistory{[]originSeq{{origin, uint32(seq)}}})}
-	t.touched = append(t.touched, h)
+	known.possible = known.possible.merge(covered)
+	c.contexts[v] = writeContext{seq: seq, hidden: hidden, certain: known.certain, possible: known.possible, shown: known.certain.merge(&causalHistory{[]originSeq{{origin, uint32(seq)}}})}
+	conflicts.touched = append(conflicts.touched, h)
 }
 
-// updateLost checks that an update that m tells of was lost.
+// updateLost checks that a write which m reports as lost was really overwritten by a concurrent
+// write.
 func (c *checker) updateLost(m sim.Machine, e node.UpdateLost) {
-	t := &c.state[m.Index()].conflicts
+	conflicts := &c.state[m.Index()].conflicts
 	if k := c.contexts[e.Loser]; !k.lost {
 		k.lost = true
 		c.contexts[e.Loser] = k
 		c.stats.LostUpdates++
 	}
-	t.lost[e.Loser] = true
-	t.fresh = append(t.fresh, e)
+	conflicts.lost[e.Loser] = true
+	conflicts.fresh = append(conflicts.fresh, e)
 	if e.Loser.Compare(e.Winner) >= 0 {
-		c.violated(sim.LostUpdatesReported, m, "tells that %v lost to %v, which is not above it", e.Loser, e.Winner)
+		c.violated(sim.LostUpdatesReported, m, "reports that %v lost to %v, which is not newer", e.Loser, e.Winner)
 	}
 	if !e.Uncertain && e.Loser != c.contexts[e.Winner].hidden && uint64(c.contexts[e.Winner].certain.at(c.originNumber(e.Loser.Origin))) >= c.contexts[e.Loser].seq {
-		c.violated(sim.LostUpdatesReported, m, "tells that %v of %v was lost to %v, whose origin had known it", e.Loser, e.Key, e.Winner)
+		c.violated(sim.LostUpdatesReported, m, "reports that %v of %v lost to %v, although the winner's origin knew it", e.Loser, e.Key, e.Winner)
 	}
 }
 
-// checkLostUpdates looks at the keys that the new read view of m may show otherwise than the last.
+// checkLostUpdates checks, for each key that may have changed in the new read view of m, that m
+// reported any lost update.
 func (c *checker) checkLostUpdates(m sim.Machine) {
-	t := &c.state[m.Index()].conflicts
-	for _, e := range t.fresh {
-		l := t.context(c.keyHistory(e.Key))
-		l.certain = l.certain.merge(c.contexts[e.Loser].shown)
+	conflicts := &c.state[m.Index()].conflicts
+	for _, e := range conflicts.fresh {
+		known := conflicts.context(c.keyHistory(e.Key))
+		known.certain = known.certain.merge(c.contexts[e.Loser].shown)
 	}
-	t.fresh = nil
-	for _, h := range t.touched {
+	conflicts.fresh = nil
+	for _, h := range conflicts.touched {
 		now := shows(m, h.key)
 		if now == nil {
-			continue // the batch waits
+			continue // the batch that has the entry has not been applied yet
 		}
 		c.checkResurrection(m, now)
-		l := t.context(h)
-		old := l.held
-		l.held, l.certain = now, l.certain.merge(c.contexts[now.Version].shown)
-		if old != nil && old.Version != now.Version && !t.lost[old.Version] && c.isLostUpdate(m, old, now) && !c.unawareOfRemoval(m, old) {
-			c.violated(sim.LostUpdatesReported, m, "gave up %s for %s, whose origin had not known it, and did not tell", describe(old), describe(now))
+		known := conflicts.context(h)
+		old := known.held
+		known.held, known.certain = now, known.certain.merge(c.contexts[now.Version].shown)
+		if old != nil && old.Version != now.Version && !conflicts.lost[old.Version] && c.isLostUpdate(m, old, now) && !c.unawareOfRemoval(m, old) {
+			c.violated(sim.LostUpdatesReported, m, "replaces %s with the concurrent write %s, but does not report a lost update", describe(old), describe(now))
 		}
 	}
-	t.touched = t.touched[:0]
+	conflicts.touched = conflicts.touched[:0]
 }
 
-// isLostUpdate reports whether neither the origin of now nor that of any write between the two can
-// have known old.
+// isLostUpdate reports whether old was certainly overwritten without being seen: neither the writer
+// of now nor the writer of any version between the two can have known it.
 func (c *checker) isLostUpdate(m sim.Machine, old, now *store.Entry) bool {
 	if old.Version.Timestamp.Compare(c.timeline.stable) <= 0 {
-		return false // every member had it, and may have forgotten it
+		return false // every member had it, so causal contexts need not list it
 	}
 	origin := c.originNumber(old.Version.Origin)
 	for _, n := range c.keyHistory(old.Key).versions {
@@ -231,24 +243,25 @@ func (c *checker) isLostUpdate(m sim.Machine, old, now *store.Entry) bool {
 	return true
 }
 
-// unawareOfRemoval reports whether e was discarded, and m, whose node was removed, did not know that
-// in its last step.
+// unawareOfRemoval reports whether e was discarded by a removal that m did not yet know about in
+// its last step.
 func (c *checker) unawareOfRemoval(m sim.Machine, e *store.Entry) bool {
 	return c.isDiscarded(idOf(e)) && !c.state[m.Index()].epoch.IsDiscarded(e.Version.Origin, e.Seq)
 }
 
-// resetContexts makes m know of each key what its disk holds, where that is not what it had shown.
+// resetContexts resets the knowledge of m after a crash, for each key whose entry on disk differs
+// from the one that m last showed.
 func (c *checker) resetContexts(m sim.Machine) {
-	t := &c.state[m.Index()].conflicts
+	conflicts := &c.state[m.Index()].conflicts
 	for _, h := range c.histories {
-		l := t.context(h)
+		known := conflicts.context(h)
 		now := entryOf(m.Disk(), h.key)
-		if l.held == nil || now != nil && sameEntry(now, l.held) {
+		if known.held == nil || now != nil && sameEntry(now, known.held) {
 			continue
 		}
-		l.held, l.certain = now, nil
+		known.held, known.certain = now, nil
 		if now != nil {
-			l.certain = c.contexts[now.Version].shown
+			known.certain = c.contexts[now.Version].shown
 		}
 	}
 }

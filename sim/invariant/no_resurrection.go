@@ -9,60 +9,63 @@ import (
 	"hearsay/store"
 )
 
-// NoResurrection (C7): a deleted or expired key never comes back, once any node may have collected
-// the deletion.
+// NoResurrection (C7): a deleted or expired key never reappears, even after nodes have garbage
+// collected its tombstone.
 
-// An expiry is a version that may be collected at a stable timestamp: a deletion, or what expires.
+// An expiry is a delete or an expiring write, with the stable timestamp from which it may be
+// garbage collected.
 type expiry struct {
 	at      clock.Timestamp
 	key     store.Key
 	version store.Version
 }
 
-// noteExpiry notes from which stable timestamp on a write may be collected.
+// noteExpiry records the stable timestamp from which a write may be garbage collected, if there is
+// one.
 func (c *checker) noteExpiry(key store.Key, v store.Version, w *node.Write) {
 	e := store.Entry{Key: key, Version: v, Tombstone: w.Delete, Expires: w.Expires}
-	at, ever := e.GCTimestamp()
-	if !ever {
+	at, ok := e.GCTimestamp()
+	if !ok {
 		return
 	}
 	c.gcTimestamps[v] = at
-	i, _ := slices.BinarySearchFunc(c.expiries, at, func(g expiry, at clock.Timestamp) int { return g.at.Compare(at) })
+	i, _ := slices.BinarySearchFunc(c.expiries, at, func(x expiry, at clock.Timestamp) int { return x.at.Compare(at) })
 	c.expiries = slices.Insert(c.expiries, i, expiry{at, key, v})
 }
 
-// expire notes what may be collected at a new stable timestamp.
+// expire records the versions that have become collectable at a new stable timestamp.
 func (c *checker) expire(stable clock.Timestamp) {
 	for len(c.expiries) > 0 && c.expiries[0].at.Compare(stable) <= 0 {
-		g := c.expiries[0]
+		x := c.expiries[0]
 		c.expiries = c.expiries[1:]
-		h := c.keyHistory(g.key)
-		if w := h.id(g.version); w.seq > 0 && !c.isDiscarded(w) && g.version.Compare(h.expired) > 0 {
-			h.expired, h.expiredAt = g.version, stable
+		h := c.keyHistory(x.key)
+		if w := h.id(x.version); w.seq > 0 && !c.isDiscarded(w) && x.version.Compare(h.expired) > 0 {
+			h.expired, h.expiredAt = x.version, stable
 		}
 	}
 }
 
-// checkResurrection checks that e, which m has come to show, was not hidden by a deletion or an
-// expiration that may be collected.
+// checkResurrection checks that e, which m has begun to show, is not older than a delete or an
+// expired write that may already have been garbage collected.
 func (c *checker) checkResurrection(m sim.Machine, e *store.Entry) {
 	h, view := c.keyHistory(e.Key), m.ReadView()
 	if e.Version.Compare(h.expired) < 0 && view.Resolved.Compare(h.expiredAt) >= 0 && !view.NeedsSnapshot {
-		c.violated(sim.NoResurrection, m, "shows %s again, which %v had hidden until that could be collected", describe(e), h.expired)
+		c.violated(sim.NoResurrection, m, "shows %s again, although it was superseded by %v, which may have been garbage collected", describe(e), h.expired)
 	}
 }
 
-// checkAfterSnapshot checks all that m shows, which needs a snapshot no more.
+// checkAfterSnapshot checks every entry of m when it has finished installing a snapshot.
 func (c *checker) checkAfterSnapshot(m sim.Machine) {
 	for _, e := range c.entries(m.ReadView().Entries) {
 		c.checkResurrection(m, e)
 	}
 }
 
-// checkKeepsNeedsSnapshot checks that the disk of m, which has crashed, knows that others have
-// collected what m has not seen. A step that was never published may have ended that.
+// checkKeepsNeedsSnapshot checks that a crash did not make m forget that it needs a snapshot. If
+// the crash interrupted a step, that step may have completed the snapshot, so forgetting is
+// allowed.
 func (c *checker) checkKeepsNeedsSnapshot(m sim.Machine) {
 	if c.state[m.Index()].needsSnapshot && !savedState(m).Progress.NeedsSnapshot && !m.Interrupted() {
-		c.violated(sim.NoResurrection, m, "forgets in a crash that what it shows may be deleted long since")
+		c.violated(sim.NoResurrection, m, "forgets in a crash that it needs a snapshot, so it may show deleted keys")
 	}
 }

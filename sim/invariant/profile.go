@@ -8,28 +8,30 @@ import (
 	"hearsay/store"
 )
 
-// This file is profiles: an answer may be older than what its machine holds, but keeps every promise.
+// This file checks responses under a profile. Such a response may be older than the entry that its
+// machine stores, but it must still satisfy the guarantees.
 
-// profileRule names the violation of a rule that only a profile has.
+// profileRule is the invariant name for a violation of a rule that is specific to a profile.
 const profileRule = "profile"
 
-// A lastGet is what the last get of a key showed at a machine, and how long a cache may show it.
+// A lastGet records the version that the last cache miss for a key returned on a machine, and how
+// long the cache may keep returning it.
 type lastGet struct {
-	version store.Version // zero for nothing
+	version store.Version // zero if the key was not found
 	filled  clock.Reading
 	ttl     time.Duration
 }
 
-// Answered checks what a profile shows under one key.
+// Answered checks the response that a profile gives for one key.
 func (c *checker) Answered(m sim.Machine, a *sim.Answer) {
 	dead := a.Entry == nil || a.Entry.Tombstone || c.hasExpired(m, a.Now, a.Entry)
 	switch {
 	case a.Live && dead:
-		c.violated(sim.Expiration, m, "shows %s as a value, which is deleted or has expired", describe(a.Entry))
+		c.violated(sim.Expiration, m, "shows %s as a live value, although it is deleted or has expired", describe(a.Entry))
 	case a.Live:
 		c.checkWritten(m, a.Key, a.Entry)
 	case !dead:
-		c.violated(profileRule, m, "shows no value for %s", describe(a.Entry))
+		c.violated(profileRule, m, "shows no value although the key has %s", describe(a.Entry))
 	}
 	if !a.List {
 		c.checkCache(m, a)
@@ -39,7 +41,8 @@ func (c *checker) Answered(m sim.Machine, a *sim.Answer) {
 	}
 }
 
-// checkCache checks that a hit repeats the last miss, within the shortest cache TTL since.
+// checkCache checks that a cache hit returns the same version as the last miss, and that it comes
+// within the shortest cache TTL requested since that miss.
 func (c *checker) checkCache(m sim.Machine, a *sim.Answer) {
 	gets := c.state[m.Index()].gets
 	last := gets[a.Key]
@@ -51,16 +54,17 @@ func (c *checker) checkCache(m sim.Machine, a *sim.Answer) {
 	gets[a.Key] = last
 	switch age := max(a.Now.Mono-last.filled.Mono, time.Duration(a.Now.Wall-last.filled.Wall)); {
 	case versionOf(a.Entry) != last.version:
-		c.violated(profileRule, m, "shows %s from its cache, which had %v", describe(a.Entry), last.version)
+		c.violated(profileRule, m, "shows %s from its cache, but the cached version was %v", describe(a.Entry), last.version)
 	case age >= last.ttl:
 		c.violated(sim.PropagationBound, m, "shows %v from its cache after %v, but the cache TTL is %v", a.Key, age, last.ttl)
 	}
 }
 
-// checkStaleAnswer checks an answer that differs from what m holds, and records its claims.
+// checkStaleAnswer checks a response that differs from the entry in the read view of m, and records
+// its claims.
 func (c *checker) checkStaleAnswer(m sim.Machine, a *sim.Answer) {
 	if held := shows(m, a.Key); a.CacheStatus == "MISS" && held != nil && -a.Now.Ahead(held.Version.Timestamp) >= sim.MaxReplicationDelay {
-		c.violated(profileRule, m, "answers a cache miss with %s, but holds %s, which is older than any replication delay", describe(a.Entry), describe(held))
+		c.violated(profileRule, m, "responds to a cache miss with %s, but holds %s, which is older than any replication delay", describe(a.Entry), describe(held))
 	}
 	stale, known := a.Claims.Staleness(a.Now)
 	now, allowed := c.cluster.Now(), time.Duration(0)
@@ -69,22 +73,24 @@ func (c *checker) checkStaleAnswer(m sim.Machine, a *sim.Answer) {
 	}
 	c.noteClaims(m, a.Key, a.Entry, now, a.Claims.LeaseValid(a.Now), allowed)
 	if known && a.CacheStatus != "HIT" && stale > c.cfg.PropagationBound {
-		c.violated(sim.PropagationBound, m, "hides a write to %v, though that makes it stale by %v, beyond the bound of %v", a.Key, stale, c.cfg.PropagationBound)
+		c.violated(sim.PropagationBound, m, "hides a write to %v, although the resulting staleness of %v exceeds the bound of %v", a.Key, stale, c.cfg.PropagationBound)
 	}
 }
 
-// checkHidden checks that the version which w takes for hidden is not the one that m showed last.
+// checkHidden checks that the version which w marks as hidden from its client is not the one that m
+// last returned.
 func (c *checker) checkHidden(m sim.Machine, w *sim.ClientWrite) {
 	if w.Hidden != (store.Version{}) && w.Hidden == c.state[m.Index()].gets[w.Key].version {
-		c.violated(sim.LostUpdatesReported, m, "takes %v of %v for hidden, but has shown it", w.Hidden, w.Key)
+		c.violated(sim.LostUpdatesReported, m, "treats %v of %v as hidden from clients, but has shown it", w.Hidden, w.Key)
 	}
 }
 
-// checkWriteInterval checks that m did not have to refuse w, which it has accepted. A large value is
-// admitted in an earlier step, and a collected entry holds no write back.
+// checkWriteInterval checks that accepting w did not violate the profile's limit on the rate of
+// writes to one key. Large values are exempt, because they are admitted in an earlier step. So are
+// writes that replace a collectable entry, which may already be gone.
 func (c *checker) checkWriteInterval(m sim.Machine, w *sim.ClientWrite) {
 	if first := c.writes[w.Shown]; first != nil && first.id == w.ID {
-		return // a retry is not limited by its own first try
+		return // a retry is not limited by its own first attempt
 	}
 	least, age := c.cfg.Profile.WriteInterval(), time.Duration(c.state[m.Index()].stepWall-w.Shown.Timestamp.Wall)
 	if _, collectable := c.gcTimestamps[w.Shown]; least > 0 && age < least && !w.Large && !collectable {

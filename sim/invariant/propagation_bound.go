@@ -7,53 +7,55 @@ import (
 	"hearsay/sim"
 )
 
-// PropagationBound (C3): what a region had acknowledged is readable at every node that is up,
-// within the bound, or the node has reported that it may not be. If nothing was wrong since, it is
-// readable for certain.
+// PropagationBound (C3): a write that a region has acknowledged is readable on every running node
+// within the bound, unless that node reports that it exceeds the bound. If no fault has been active
+// since the write, it must be readable regardless.
 
-// checkPropagation checks what m shows at the end of a step. It looks at each acknowledged write
-// once the bound has passed, and then for as long as m does not show it.
+// checkPropagation checks the read view of m at the end of a step. It examines each acknowledged
+// write once the bound has passed, and keeps examining it until m shows it.
 //
-// A node judges by its own clock and by what others reported, whose clocks may be ahead. A node that has
-// just started has as long to catch up, and so has one that took a snapshot.
+// A node detects a delay using its own clock and the timestamps of other nodes, which may be ahead,
+// so the check allows for that. For a node that has just started or installed a snapshot, the bound
+// runs from that moment.
 func (c *checker) checkPropagation(m sim.Machine) {
-	l, now, bound := &c.state[m.Index()], c.cluster.Now(), c.cfg.PropagationBound
-	if l.firstWall == 0 {
-		l.firstWall = m.ReadView().Wall
+	state, now, bound := &c.state[m.Index()], c.cluster.Now(), c.cfg.PropagationBound
+	if state.firstWall == 0 {
+		state.firstWall = m.ReadView().Wall
 	}
 	if m.Node().TakingSnapshot() || m.ReadView() == nil || !m.ReadView().CaughtUp() {
-		l.snapshotAt = now
+		state.snapshotAt = now
 	}
 	if m.ReadView() != nil && m.Node().ExceedsBound() {
-		if age, ok := c.ageByRightClock(m, now, l.stepWall); ok && age+c.cfg.MaxSkew < bound {
-			c.violated(sim.PropagationBound, m, "reports that the bound of %v is exceeded, though its clock is right and it misses nothing older than %v", bound, age)
+		if age, ok := c.trueStaleness(m, now, state.stepWall); ok && age+c.cfg.MaxSkew < bound {
+			c.violated(sim.PropagationBound, m, "reports that the bound of %v is exceeded, although its clock is correct and it is only %v behind", bound, age)
 		}
 	}
 	before := now - bound
-	for l.shownAcks < len(c.regionAcks) && c.regionAcks[l.shownAcks].at < before && c.showsAck(m, &c.regionAcks[l.shownAcks]) {
-		l.shownAcks++
+	for state.shownAcks < len(c.regionAcks) && c.regionAcks[state.shownAcks].at < before && c.showsAck(m, &c.regionAcks[state.shownAcks]) {
+		state.shownAcks++
 	}
-	if l.shownAcks == len(c.regionAcks) || c.regionAcks[l.shownAcks].at >= before {
+	if state.shownAcks == len(c.regionAcks) || c.regionAcks[state.shownAcks].at >= before {
 		return
 	}
-	a := c.regionAcks[l.shownAcks]
-	if due := max(sim.RunStart+int64(a.at+c.maxClockLead), l.firstWall) + int64(bound); l.stepWall > due && !m.Node().ExceedsBound() {
+	a := c.regionAcks[state.shownAcks]
+	if due := max(sim.RunStart+int64(a.at+c.maxClockLead), state.firstWall) + int64(bound); state.stepWall > due && !m.Node().ExceedsBound() {
 		c.violatedMissing(sim.PropagationBound, m, a.missingAt(m), "does not show write %d of %v, acknowledged at %v, and has not reported that the bound of %v is exceeded", a.seq, a.Origin, a.at, bound)
 	}
-	since, soon := max(a.at, m.BootedAt(), l.snapshotAt), bound
+	since, soon := max(a.at, m.BootedAt(), state.snapshotAt), bound
 	if rows, _ := c.cluster.MaxBatch(); rows < gossip.DefaultConfig().MaxBatchRows {
-		// A new node takes all logs, a few rows in each round trip.
+		// With small batches, a new node needs many round trips to fetch all logs.
 		soon += time.Duration(int(c.stats.Writes)/rows) * longRoundTrip
 	}
 	if now > since+soon && c.cluster.HealthySince(since) {
-		c.violatedMissing(sim.PropagationBound, m, a.missingAt(m), "does not show write %d of %v, acknowledged at %v, though nothing was wrong for the bound of %v", a.seq, a.Origin, a.at, bound)
+		c.violatedMissing(sim.PropagationBound, m, a.missingAt(m), "does not show write %d of %v, acknowledged at %v, although no fault was active for the bound of %v", a.seq, a.Origin, a.at, bound)
 	}
 }
 
-// longRoundTrip is that between the farthest regions, with some jitter.
+// longRoundTrip is the round-trip time between the most distant regions, including some jitter.
 const longRoundTrip = 400 * time.Millisecond
 
-// showsAck reports whether m shows the write of a, or what supersedes it.
+// showsAck reports whether m has the acknowledged write a or a newer one, or is excused from having
+// it.
 func (c *checker) showsAck(m sim.Machine, a *regionAck) bool {
 	if c.coveredBy(m, a.Origin, a.seq) || c.isExcused(a) {
 		return true
@@ -62,12 +64,12 @@ func (c *checker) showsAck(m sim.Machine, a *regionAck) bool {
 	return ok
 }
 
-// missingAt says what m shows in place of the write of a.
+// missingAt describes what m shows instead of the acknowledged write a.
 func (a *regionAck) missingAt(m sim.Machine) *sim.MissingWrite {
 	return missingWrite(m, a.key.key, a.Version, shows(m, a.key.key))
 }
 
-// clockRead notes what the wall clock of m shows, and how far that is ahead of the true time.
+// clockRead records the wall clock of m, and how far it is ahead of the true time.
 func (c *checker) clockRead(m sim.Machine, wall int64) {
 	c.state[m.Index()].stepWall = wall
 	c.maxClockLead = max(c.maxClockLead, time.Duration(wall-sim.RunStart)-c.cluster.Now())

@@ -8,9 +8,10 @@ import (
 	"hearsay/store"
 )
 
-// This file is reads: several promises meet in what a client is shown.
+// This file checks the results of reads, each of which can violate several guarantees.
 
-// checkRead checks what a client read at m, nil for nothing, against what m shows and covers.
+// checkRead checks the entry that a client read at m, or nil if it found nothing, against the read
+// view and the version vector of m.
 func (c *checker) checkRead(m sim.Machine, now clock.Reading, key store.Key, e *store.Entry) {
 	held := shows(m, key)
 	c.checkShowsNewest(m, key, held)
@@ -22,17 +23,18 @@ func (c *checker) checkRead(m sim.Machine, now clock.Reading, key store.Key, e *
 	case e.Tombstone || held == nil || !sameEntry(e, held):
 		c.violated(sim.NoResurrection, m, "reads %s for %v, but holds %s", describe(e), key, describe(held))
 	case expired:
-		c.violated(sim.Expiration, m, "reads %s, which expired at %d s; its clock had shown that time before", describe(e), e.Expires)
+		c.violated(sim.Expiration, m, "reads %s, which expired at %d s, a time that its clock has already reached", describe(e), e.Expires)
 	default:
 		c.checkWritten(m, key, e)
 	}
 }
 
-// BulkRead checks one key of a bulk get as a read. The entry of a large value comes with its bytes.
+// BulkRead checks the result for one key of a bulk get. In a bulk get, the entry of a large value
+// also contains the value's bytes.
 func (c *checker) BulkRead(m sim.Machine, now clock.Reading, key store.Key, shown *store.Entry) {
 	if shown != nil && shown.Manifest != nil {
 		if value, err := m.Value(shown); err == nil && !bytes.Equal(value, shown.Value) {
-			c.violated(sim.UniqueWrites, m, "a bulk get shows other bytes than those of %s", describe(shown))
+			c.violated(sim.UniqueWrites, m, "returns the wrong bytes in a bulk get of %s", describe(shown))
 		}
 		shown = new(*shown)
 		shown.Value = nil
@@ -40,7 +42,7 @@ func (c *checker) BulkRead(m sim.Machine, now clock.Reading, key store.Key, show
 	c.checkRead(m, now, key, shown)
 }
 
-// Listed checks a list as a read of each key that it visited.
+// Listed checks a list by treating it as a read of each key that it visited.
 func (c *checker) Listed(m sim.Machine, now clock.Reading, live, held []*store.Entry) {
 	for _, e := range held {
 		var shown *store.Entry
@@ -51,6 +53,6 @@ func (c *checker) Listed(m sim.Machine, now clock.Reading, live, held []*store.E
 		c.noteRegionRead(m, c.cluster.Now(), now, e.Key)
 	}
 	if len(live) > 0 {
-		c.violated(sim.NoResurrection, m, "lists %s, which is not there", describe(live[0]))
+		c.violated(sim.NoResurrection, m, "lists %s, which it does not store", describe(live[0]))
 	}
 }

@@ -12,21 +12,22 @@ import (
 	"hearsay/store"
 )
 
-// RegionReadYourWrites (C1): a read that says `region` shows every write that its region had
-// acknowledged before the read began. The history says whether it did (clients.go). This file says which
-// reads and writes count, and checks the leases on which the promise rests.
+// RegionReadYourWrites (C1): a read marked `region` sees every write that its region acknowledged
+// before the read began. The reads themselves are checked on the clients' history (see clients.go).
+// This file determines which reads and writes the guarantee covers, and checks the leases that
+// implement it.
 
-// A regionAck says that a client learned that a region holds a write.
+// A regionAck records that a write was acknowledged to a client at the level region or above.
 type regionAck struct {
 	at time.Duration
 	writeID
 	key       *keyHistory
 	region    int
-	duplicate bool // by one of two machines that ran as one node
-	gone      bool // with the last disk that held it; only its key's history knows
+	duplicate bool // acknowledged by one of two machines that ran as the same node
+	gone      bool // the last disk that held it was destroyed; set only in keyHistory.regionAcks
 }
 
-// regionAcknowledged notes that a client learned that the region of m holds a write.
+// regionAcknowledged records that m has acknowledged a write on behalf of its region.
 func (c *checker) regionAcknowledged(m sim.Machine, h *keyHistory, r node.Reply) {
 	c.stats.RegionWrites++
 	a := regionAck{at: c.cluster.Now(), writeID: writeID{r.Version, r.Seq}, key: h, region: c.cfg.Topology.Home[m.Index()], duplicate: m.IsDuplicate()}
@@ -35,10 +36,11 @@ func (c *checker) regionAcknowledged(m sim.Machine, h *keyHistory, r node.Reply)
 	h.regionAcks = slices.Insert(h.regionAcks, i, a)
 }
 
-// isExcused reports whether the write of a, or an earlier one of its origin, was discarded.
+// isExcused reports whether the write a, or an earlier write of its origin, was discarded.
 func (c *checker) isExcused(a *regionAck) bool { return c.epoch.DiscardsAny(a.Origin, a.seq) }
 
-// noteRegionRead records a read at m that took the clock at began, if the read view of m says `region`.
+// noteRegionRead records a read that began at the given time, if m had a valid lease and therefore
+// marked it `region`.
 func (c *checker) noteRegionRead(m sim.Machine, began time.Duration, now clock.Reading, key store.Key) {
 	if m.ReadView().LeaseValid(now) {
 		c.stats.RegionReads++
@@ -46,8 +48,9 @@ func (c *checker) noteRegionRead(m sim.Machine, began time.Duration, now clock.R
 	}
 }
 
-// answersForRegion reports whether the promise holds for m. An old disk does not know what the region
-// has acknowledged since, until its node meets a peer.
+// answersForRegion reports whether the guarantee applies to reads at m. It does not apply to a node
+// that was restored from an old disk and has not contacted a peer yet, or to one whose whole region
+// was removed.
 func (c *checker) answersForRegion(m sim.Machine) bool {
 	return !m.AwaitsOperator() && !c.regionRemoved[m.ID()]
 }
@@ -66,7 +69,8 @@ func (c *checker) checkOneHolderSet(m sim.Machine) {
 		return
 	}
 	state.leasedIn = holders
-	// A node on an old or copied disk does not know all that it has granted or given up.
+	// A node with an old or copied disk does not know about all the leases that it has granted or
+	// released.
 	if !c.answersForRegion(m) || slices.ContainsFunc(c.cluster.Machines(), sim.Machine.DiskInDoubt) {
 		return
 	}
@@ -81,18 +85,19 @@ func (c *checker) checkOneHolderSet(m sim.Machine) {
 	}
 }
 
-// checkKeepsLeases checks that the disk of m, which has crashed, has all its grants. A node that
-// forgets one may give another: then two sets of nodes answer for one region.
+// checkKeepsLeases checks that every lease grant that m sent survived its crash. A node that
+// forgets a grant may issue a conflicting one, and then two sets of nodes would serve region reads
+// independently.
 func (c *checker) checkKeepsLeases(m sim.Machine) {
 	for _, sent := range m.Votes().Leases {
 		kept := savedLease(m, sent.Region)
 		if kept.Granted.Compare(sent.HardState.Granted) < 0 || kept.Holders.Compare(sent.HardState.Holders.ID) < 0 {
-			c.violated(sim.RegionReadYourWrites, m, "forgets in a crash that it named holders %v of %s and granted %v: others may be granted beside these", sent.HardState.Holders.ID, sent.Region, sent.HardState.Granted)
+			c.violated(sim.RegionReadYourWrites, m, "forgets in a crash that it announced holder set %v of %s and granted %v, so it may grant conflicting leases", sent.HardState.Holders.ID, sent.Region, sent.HardState.Granted)
 		}
 	}
 }
 
-// savedLease returns the leases of a region on the disk of m, zero if it has none.
+// savedLease returns the lease state for a region on the disk of m, or zero if there is none.
 func savedLease(m sim.Machine, region string) lease.HardState {
 	for _, s := range savedState(m).Leases {
 		if s.Region == region {
@@ -107,7 +112,8 @@ func grantorsOf(m sim.Machine) membership.GrantorSet {
 	return m.Node().Epoch().GrantorSet(self.Region)
 }
 
-// noteGrantsAhead notes the grants of grantors that know a later holder set than m, as m writes v.
+// noteGrantsAhead is called when m writes v. It records the current grant of each grantor that
+// knows a later holder set than m does, for checkGrantorsHold.
 func (c *checker) noteGrantsAhead(m sim.Machine, v store.Version) {
 	w, set := c.writes[v], grantorsOf(m)
 	for _, id := range set.Grantors {
@@ -120,8 +126,9 @@ func (c *checker) noteGrantsAhead(m sim.Machine, v store.Version) {
 	}
 }
 
-// checkGrantorsHold checks rule 5 of gossip/lease/DESIGN.md: a majority of grantors held an acknowledged
-// write before they granted a later holder set. A read shows a breach only after several more faults.
+// checkGrantorsHold checks rule 5 of gossip/lease/DESIGN.md: a majority of the grantors must have
+// an acknowledged write before they grant leases to a later holder set. A client's read would
+// reveal a violation only after several more faults.
 func (c *checker) checkGrantorsHold(m sim.Machine, v store.Version, seq uint64) {
 	ahead := c.writes[v].grantsAhead
 	if ahead == nil {
@@ -134,7 +141,7 @@ func (c *checker) checkGrantorsHold(m sim.Machine, v store.Version, seq uint64) 
 		grantor := c.cluster.Machine(id)
 		switch {
 		case grantor.ID() != id || grantor.DiskInDoubt():
-			inTime++ // its disk does not tell
+			inTime++ // its disk is unreliable, so assume that it had the write
 		case ahead[id].Compare(holders) > 0:
 			late++
 		case c.hasShown(grantor, v.Origin, seq):
@@ -142,6 +149,6 @@ func (c *checker) checkGrantorsHold(m sim.Machine, v store.Version, seq uint64) 
 		}
 	}
 	if late > 0 && inTime <= len(set.Grantors)/2 {
-		c.violated(sim.RegionReadYourWrites, m, "acknowledges %v for the holders %v, though only %d of %d grantors held it before they granted later ones", v, holders, inTime, len(set.Grantors))
+		c.violated(sim.RegionReadYourWrites, m, "acknowledges %v for holder set %v, although only %d of %d grantors had it before they granted a later set", v, holders, inTime, len(set.Grantors))
 	}
 }

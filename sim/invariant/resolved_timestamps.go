@@ -10,48 +10,49 @@ import (
 	"hearsay/store"
 )
 
-// ResolvedTimestamps (I2): no write appears at or below a resolved timestamp that did not cover it. So
-// nodes must agree on who is a member: one number is one epoch.
+// ResolvedTimestamps (I2): a node covers every write at or below its resolved timestamp, and no
+// such write appears later. This requires all nodes to agree on the membership, so each epoch
+// number must be decided only once.
 
 // checkResolved checks that the new read view of m covers all writes up to its resolved timestamp.
 func (c *checker) checkResolved(m sim.Machine) {
-	l, resolved := &c.state[m.Index()], m.ReadView().Resolved
-	if resolved.Compare(l.resolved) < 0 {
-		c.violated(sim.UniqueWrites, m, "resolved timestamp went back from %v to %v", l.resolved, resolved)
+	state, resolved := &c.state[m.Index()], m.ReadView().Resolved
+	if resolved.Compare(state.resolved) < 0 {
+		c.violated(sim.UniqueWrites, m, "resolved timestamp went back from %v to %v", state.resolved, resolved)
 		return
 	}
-	for _, t := range c.timeline.writes[c.timeline.after(l.resolved):c.timeline.after(resolved)] {
-		if !c.coveredBy(m, t.Origin, t.seq) {
-			c.violated(sim.ResolvedTimestamps, m, "says that it misses nothing up to %v, but does not cover write %d of %v at %v", resolved, t.seq, t.Origin, t.Timestamp)
+	for _, w := range c.timeline.writes[c.timeline.after(state.resolved):c.timeline.after(resolved)] {
+		if !c.coveredBy(m, w.Origin, w.seq) {
+			c.violated(sim.ResolvedTimestamps, m, "has resolved %v, but does not cover write %d of %v at %v", resolved, w.seq, w.Origin, w.Timestamp)
 		}
 	}
-	if resolved != l.resolved && !l.resolved.IsZero() {
-		c.stats.ResolvedLag.Add(max(c.cluster.Now()-time.Duration(l.resolved.Wall-sim.RunStart), 0))
+	if resolved != state.resolved && !state.resolved.IsZero() {
+		c.stats.ResolvedLag.Add(max(c.cluster.Now()-time.Duration(state.resolved.Wall-sim.RunStart), 0))
 	}
-	l.resolved = resolved
+	state.resolved = resolved
 	c.timeline.maxResolved = clock.Later(c.timeline.maxResolved, resolved)
 }
 
-// addToTimeline notes a write that m has made durable: no node has resolved its timestamp before. Of
-// two machines that run as one node, each cut off with others, one may close timestamps below which
-// the other writes.
-func (c *checker) addToTimeline(m sim.Machine, t writeID) {
-	if c.isDiscarded(t) || m.IsDuplicate() {
+// addToTimeline records a write that m has made durable, and checks that no node has already
+// resolved its timestamp. Duplicates are exempt: if two machines run as the same node on different
+// sides of a partition, one may close timestamps at which the other still writes.
+func (c *checker) addToTimeline(m sim.Machine, w writeID) {
+	if c.isDiscarded(w) || m.IsDuplicate() {
 		return
 	}
-	if t.Timestamp.Compare(c.timeline.maxResolved) <= 0 {
-		c.violated(sim.ResolvedTimestamps, m, "makes write %d of %v durable at %v, where a node had said that it misses nothing up to %v", t.seq, t.Origin, t.Timestamp, c.timeline.maxResolved)
+	if w.Timestamp.Compare(c.timeline.maxResolved) <= 0 {
+		c.violated(sim.ResolvedTimestamps, m, "makes write %d of %v durable at %v, although a node had already resolved %v", w.seq, w.Origin, w.Timestamp, c.timeline.maxResolved)
 	}
-	i := c.timeline.after(t.Timestamp)
-	c.timeline.writes = slices.Insert(c.timeline.writes, i, t)
+	i := c.timeline.after(w.Timestamp)
+	c.timeline.writes = slices.Insert(c.timeline.writes, i, w)
 }
 
-// checkEpoch takes in the epoch of m if it is the latest, and checks that a majority of the members
-// before it can have decided it.
+// checkEpoch checks that the epoch of m agrees with any other epoch of the same number. If it is
+// the latest so far, checkEpoch records it and checks its majority and its cutoffs.
 func (c *checker) checkEpoch(m sim.Machine) {
 	e := m.Node().Epoch()
 	if e.Number == c.epoch.Number && !sameProposal(e, &c.epoch) {
-		c.violated(sim.ResolvedTimestamps, m, "takes epoch %d of %s for decided, where others take that of %s", e.Number, e.Proposer, c.epoch.Proposer)
+		c.violated(sim.ResolvedTimestamps, m, "adopts epoch %d as proposed by %s, but other nodes adopted the proposal of %s", e.Number, e.Proposer, c.epoch.Proposer)
 	}
 	if e.Number <= c.epoch.Number {
 		return
@@ -71,14 +72,14 @@ func (c *checker) checkEpoch(m sim.Machine) {
 	c.timeline.writes = slices.DeleteFunc(c.timeline.writes, c.isDiscarded)
 }
 
-// sameProposal reports whether a and b are one proposal.
+// sameProposal reports whether a and b come from the same proposal.
 func sameProposal(a, b *membership.Epoch) bool {
 	return a.Number == b.Number && a.Proposer == b.Proposer && a.MinTimestamp == b.MinTimestamp
 }
 
-// checkMajority checks that a majority of the members of before have accepted the present epoch, if
-// that is the next one. Otherwise another epoch of that number may be decided. A node whose disk is
-// lost or old may have accepted it.
+// checkMajority checks that a majority of the previous epoch's members accepted the current epoch.
+// Otherwise a different epoch with the same number could be decided. A member whose disk was
+// destroyed or replaced by an old copy is assumed to have accepted it.
 func (c *checker) checkMajority(m sim.Machine, before *membership.Epoch) {
 	if before.Number == 0 || before.Number+1 != c.epoch.Number {
 		return
@@ -91,19 +92,19 @@ func (c *checker) checkMajority(m sim.Machine, before *membership.Epoch) {
 			votes++
 		}
 		if 2*votes > len(before.Members) {
-			return // each further disk would take long to decode
+			return // stop early, because decoding each disk's state is slow
 		}
 	}
-	c.violated(sim.ResolvedTimestamps, m, "takes epoch %d for decided, which %d of %d members have accepted", c.epoch.Number, votes, len(before.Members))
+	c.violated(sim.ResolvedTimestamps, m, "adopts epoch %d, which only %d of %d members have accepted", c.epoch.Number, votes, len(before.Members))
 }
 
-// checkKeepsVotes checks that the disk of m, which has crashed, has all its votes on epochs. A node that
-// forgets one may give another: then two epochs have one number.
+// checkKeepsVotes checks that every vote on an epoch that m sent survived its crash. A node that
+// forgets a vote may cast a conflicting one, and then two epochs could have the same number.
 func (c *checker) checkKeepsVotes(m sim.Machine) {
 	sent := m.Votes()
 	saved := savedState(m).Membership
 	forgot := saved.Promised.Compare(sent.Promised) < 0 || saved.Accepted.Compare(sent.Accepted) < 0
 	if forgot && saved.Epoch.Number < sent.Epoch {
-		c.violated(sim.ResolvedTimestamps, m, "forgets its vote on epoch %d in a crash: another epoch of that number may be decided, with other members", sent.Epoch)
+		c.violated(sim.ResolvedTimestamps, m, "forgets its vote on epoch %d in a crash, so a different epoch with that number could be decided", sent.Epoch)
 	}
 }

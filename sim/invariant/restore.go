@@ -9,10 +9,13 @@ import (
 	"hearsay/store"
 )
 
-// A restore must keep LastWriterWins and NoResurrection, although its writes get new timestamps.
+// A restore from a backup must satisfy LastWriterWins and NoResurrection, even though its writes
+// get new timestamps.
 
-// protects reports whether a restored write must not replace v. Stable is the stable timestamp when it
-// was accepted. Only the cluster of the backup can know of a deletion that has been collected.
+// protects reports whether a restored write with the given condition must leave version v in place.
+// The argument stable is the stable timestamp when the restored write was accepted. Versions at or
+// below it may have been garbage collected, so they are protected only if the backup comes from the
+// same cluster.
 func protects(cond *node.Condition, v store.Version, stable clock.Timestamp) bool {
 	later := v.Compare(cond.Version) >= 0
 	if v.Timestamp.Compare(stable) <= 0 {
@@ -21,7 +24,8 @@ func protects(cond *node.Condition, v store.Version, stable clock.Timestamp) boo
 	return later || v.Timestamp.Compare(cond.Began) > 0
 }
 
-// checkRestored checks that m, which covers that vector, has no later write than the one that w restores.
+// checkRestored checks that the restored write w does not replace a protected version that m had
+// received. The argument covered is the version vector of m.
 func (c *checker) checkRestored(m sim.Machine, w *sim.ClientWrite, covered store.VersionVector) {
 	h, stable := c.keyHistory(w.Key), c.timeline.stable
 	c.restoredAt[w.Version] = stable
@@ -29,25 +33,26 @@ func (c *checker) checkRestored(m sim.Machine, w *sim.ClientWrite, covered store
 		if !protects(w.Condition, v, stable) {
 			return
 		}
-		promise := sim.LastWriterWins
+		guarantee := sim.LastWriterWins
 		if shows(m, w.Key) == nil {
-			promise = sim.NoResurrection
+			guarantee = sim.NoResurrection
 		}
-		c.violated(promise, m, "restores %v of %v from a backup, although it had received %v", w.Condition.Version, w.Key, v)
+		c.violated(guarantee, m, "restores %v of %v from a backup, although it had received %v", w.Condition.Version, w.Key, v)
 	}
 	for _, v := range h.versions {
 		if !c.isDiscarded(v) && c.covers(covered, c.state[m.Index()].stable, v.Origin, v.seq) {
 			check(v.Version)
 		}
 	}
-	for _, own := range c.clients.writes { // those of the open step are not in the history yet
+	for _, own := range c.clients.writes { // writes of the current step are not in h.versions yet
 		if own.Version.Origin == w.Version.Origin && own.Key == uint32(h.number) {
 			check(own.Version)
 		}
 	}
 }
 
-// RestoreEnded checks that the restore has waited for all writes in flight, and lists each that lost to it.
+// RestoreEnded checks that a restore waited for all writes in flight, and that it listed each key
+// on which it overwrote such a write.
 func (c *checker) RestoreEnded(m sim.Machine, written []*sim.ClientWrite, lost []store.Key) {
 	for _, w := range written {
 		if m.ReadView().Resolved.Compare(w.Version.Timestamp) < 0 {

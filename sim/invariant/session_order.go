@@ -11,38 +11,42 @@ import (
 	"hearsay/store"
 )
 
-// SessionOrder (C8): a client with a bookmark reads its own writes, and never reads backwards. Nor is
-// it shown less than what the writer of anything that it read had seen. The history says whether it
-// was (clients.go). This file records sessions there, and checks their bookmarks.
+// SessionOrder (C8): a client that passes its bookmark reads its own writes and never reads
+// backwards. It also sees every write that the authors of the values it read had seen. The reads
+// themselves are checked on the clients' history (see clients.go). This file adds the sessions to
+// that history and checks their bookmarks.
 
-// A session is a client with a bookmark.
+// A session is a client that passes its bookmark with each request.
 type session struct {
-	number uint32           // in the history; see restartSession
-	given  store.Bookmark   // the last one
-	shown  []store.Bookmark // what the present answer adds to that
+	number uint32           // its number in the history; see restartSession
+	given  store.Bookmark   // the last bookmark that it received
+	shown  []store.Bookmark // the writes that the current response adds to that bookmark
 }
 
-// A sessionWrite is a write that has no version yet.
+// A sessionWrite is a session's write request that has not been assigned a version yet.
 type sessionWrite struct {
-	session uint32 // in the history
+	session uint32 // the session's number in the history
 	at      time.Duration
 }
 
-// restartSession frees s of its past. The history takes it for a new session, whose number leaves the
-// same remainder.
+// restartSession makes the history treat s as a new session with no causal past. The new number is
+// congruent to the old one modulo the number of sessions, so that a violation can still name the
+// client.
 func (c *checker) restartSession(s *session) { s.number += uint32(c.cfg.Sessions) }
 
-// SessionServed checks that b names no discarded write that m does not hold.
+// SessionServed checks that m does not serve a bookmark which refers to a discarded write that m
+// does not cover.
 func (c *checker) SessionServed(m sim.Machine, session int, b store.Bookmark) {
 	for _, dot := range b.Dots {
 		if c.epoch.DiscardsAny(dot.Origin, dot.Seq) && m.ReadView().Vector.At(dot.Origin) < dot.Seq {
-			c.violated(sim.SessionOrder, m, "serves session %d, whose bookmark names write %d of %v, which is lost", session, dot.Seq, dot.Origin)
+			c.violated(sim.SessionOrder, m, "serves session %d, whose bookmark refers to write %d of %v, which is lost", session, dot.Seq, dot.Origin)
 		}
 	}
 }
 
-// SessionRead records what m shows a session of key. If that is nothing because m has collected a
-// deletion, no other machine may show the session what the deletion had hidden.
+// SessionRead records that m returned held, which may be nil, when a session read key. If the key
+// is missing because m garbage collected a tombstone, no other machine may later show this session
+// the value that was deleted.
 func (c *checker) SessionRead(m sim.Machine, session int, key store.Key, held *store.Entry) {
 	s, h := &c.sessions[session], c.keyHistory(key)
 	op := c.readOp(m, h, held)
@@ -56,7 +60,8 @@ func (c *checker) SessionRead(m sim.Machine, session int, key store.Key, held *s
 	c.clients.Add(op)
 }
 
-// SessionListed records a list as a read of each key from start on and before end, shown or not.
+// SessionListed records a list as a read of every key in [start, end), including the keys that it
+// did not return.
 func (c *checker) SessionListed(m sim.Machine, session int, start, end store.Key, held []*store.Entry) {
 	c.sortedKeys.Ascend(&keyHistory{key: start}, func(h *keyHistory) bool {
 		switch {
@@ -72,27 +77,30 @@ func (c *checker) SessionListed(m sim.Machine, session int, start, end store.Key
 	})
 }
 
-// SessionWrites notes when a session asks for a write. It may have given up when that gets a version.
+// SessionWrites records the time at which a session requests a write. The session may already have
+// given up when the write is assigned a version.
 func (c *checker) SessionWrites(id sim.OperationID) {
 	c.clients.asked[id] = sessionWrite{c.sessions[id.Client-c.cfg.Nodes].number, c.cluster.Now()}
 }
 
-// SessionWrote takes in that a session knows of its write.
+// SessionWrote records that a session received the acknowledgement of its write.
 func (c *checker) SessionWrote(session int, key store.Key, v store.Version) {
 	s := &c.sessions[session]
 	s.shown = append(s.shown, c.keyHistory(key).id(v).bookmark())
-	if w := c.writes[v]; w != nil { // else Replied has objected
+	if w := c.writes[v]; w != nil { // otherwise Replied has already reported a violation
 		w.heard = true
 	}
 }
 
-// bookmark returns one that names only w, without the help of the code under test.
+// bookmark returns a bookmark that contains only w. It avoids the methods of store.Bookmark,
+// because they are under test.
 func (w writeID) bookmark() store.Bookmark {
 	return store.Bookmark{Dots: []store.SeenWrite{{Dot: store.Dot{Origin: w.Origin, Seq: w.seq}, Timestamp: w.Timestamp}}}
 }
 
-// BookmarkGiven checks that b covers the last bookmark, the answer, and the bookmarks of its writers.
-// Otherwise a machine that lacks some of that could not tell.
+// BookmarkGiven checks that the new bookmark b covers the session's previous bookmark, the writes
+// in the response, and the bookmarks of their authors. Otherwise a machine that lacks one of those
+// writes could not detect that it is behind.
 func (c *checker) BookmarkGiven(m sim.Machine, session int, b store.Bookmark) {
 	s := &c.sessions[session]
 	for _, seen := range append(s.shown, s.given) {
@@ -103,8 +111,9 @@ func (c *checker) BookmarkGiven(m sim.Machine, session int, b store.Bookmark) {
 	s.given, s.shown = b, s.shown[:0]
 }
 
-// releaseSessions frees the sessions that may have seen one of lost, which a crash took back, of those
-// writes. Each is restarted, and reads again every version that it had seen and that is left.
+// releaseSessions handles writes that a crash rolled back. Every session that may have seen one of
+// them is restarted in the history. The restarted session then rereads each surviving version that
+// it had seen, so that the guarantee still applies to those.
 func (c *checker) releaseSessions(lost []writeID) {
 	restarted := map[uint32]uint32{}
 	for i := range c.sessions {
@@ -136,17 +145,18 @@ func (c *checker) releaseSessions(lost []writeID) {
 	}
 }
 
-// BookmarkLost checks that b names a write that was lost. Every other acknowledged write survives.
+// BookmarkLost checks that a bookmark which m rejects as lost really refers to a write that was
+// discarded or rolled back.
 func (c *checker) BookmarkLost(m sim.Machine, session int, b store.Bookmark, why error) {
 	if !errors.Is(why, node.ErrBookmarkLost) || !c.namesDiscarded(b) && !c.isRolledBack(b) {
-		c.violated(sim.SessionOrder, m, "tells session %d that its bookmark is lost: %v", session, why)
+		c.violated(sim.SessionOrder, m, "wrongly tells session %d that its bookmark is lost: %v", session, why)
 	}
 	c.restartSession(&c.sessions[session])
 	c.sessions[session].given = store.Bookmark{}
 }
 
-// namesDiscarded reports whether b names a discarded write. Every bookmark from before a recovery
-// counts as one that does.
+// namesDiscarded reports whether b refers to a discarded write. Any bookmark from before a cluster
+// recovery is treated as if it did.
 func (c *checker) namesDiscarded(b store.Bookmark) bool {
 	if !b.IsZero() && b.Stable.Compare(c.epoch.Recovery.Timestamp) < 0 {
 		return true
@@ -154,7 +164,7 @@ func (c *checker) namesDiscarded(b store.Bookmark) bool {
 	return slices.ContainsFunc(b.Dots, func(s store.SeenWrite) bool { return c.epoch.DiscardsAny(s.Origin, s.Seq) })
 }
 
-// isRolledBack reports whether b names a write that a crash took back.
+// isRolledBack reports whether b refers to a write that a crash rolled back.
 func (c *checker) isRolledBack(b store.Bookmark) bool {
 	return slices.ContainsFunc(b.Dots, func(s store.SeenWrite) bool {
 		left, cut := c.rolledBack[s.Origin]

@@ -8,22 +8,24 @@ import (
 	"hearsay/store"
 )
 
-// UniqueWrites (I3): an origin and a number name one write everywhere, and no version vector goes back.
+// UniqueWrites (I3): an origin and a sequence number identify the same write on every node, and no
+// version vector goes backwards.
 
-// checkKeepsVector checks that m has come back with all that it covered.
+// checkKeepsVector checks that m still covers every write that it covered before it crashed, and
+// reports whether it does.
 func (c *checker) checkKeepsVector(m sim.Machine) bool {
 	vector, stable := m.Node().VersionVector(), savedState(m).Progress.Stable
 	for _, old := range c.state[m.Index()].vector {
 		if now := vector.At(old.Origin); now < old.Seq && (now > 0 || !c.originCollected(old.Origin, vector, stable)) {
-			c.violated(sim.UniqueWrites, m, "covers %v up to %d after a crash, and up to %d before", old.Origin, now, old.Seq)
+			c.violated(sim.UniqueWrites, m, "covers %v only up to %d after a crash, but up to %d before", old.Origin, now, old.Seq)
 			return false
 		}
 	}
 	return true
 }
 
-// recordSurvived takes in the writes of m that are on its disk though their commit had failed. The
-// first step may trim their rows.
+// recordSurvived records the writes of m that reached its disk even though their commit reported an
+// error. It must run before the first step, which may trim their log rows.
 func (c *checker) recordSurvived(m sim.Machine) {
 	for _, own := range m.Node().VersionVector().Of(m.ID()) {
 		if known := uint64(len(c.originLog(own.Origin).writes)); known < own.Seq {
@@ -32,8 +34,8 @@ func (c *checker) recordSurvived(m sim.Machine) {
 	}
 }
 
-// batchReceived checks the entries and rows of a batch that reached m: they are durable at their
-// origin, and the same as everywhere.
+// batchReceived checks that the entries and rows of a batch that m received are durable at their
+// origin and match what the origin wrote.
 func (c *checker) batchReceived(m sim.Machine, b *gossip.LogBatch) {
 	c.checkBatchSize(m, b)
 	c.entriesReceived(m, b.Entries)
@@ -44,20 +46,20 @@ func (c *checker) batchReceived(m sim.Machine, b *gossip.LogBatch) {
 		}
 		known := c.findWrite(b.Origin, seq)
 		if known == nil || !c.isSynced(b.Origin, seq) || known.key.key != e.Key || known.timestamp != row.Timestamp {
-			c.violated(sim.UniqueWrites, m, "receives a row for write %d of %v to %v at %v, which is another", seq, b.Origin, e.Key, row.Timestamp)
+			c.violated(sim.UniqueWrites, m, "receives a row for write %d of %v to %v at %v, which does not match a write that its origin has synced", seq, b.Origin, e.Key, row.Timestamp)
 		}
 		if e.Version.Compare(store.Version{Timestamp: row.Timestamp, Origin: b.Origin}) < 0 {
-			c.violated(sim.CompletePrefix, m, "receives %s for write %d of %v at %v, which it does not supersede", describe(e), seq, b.Origin, row.Timestamp)
+			c.violated(sim.CompletePrefix, m, "receives %s for write %d of %v at %v, but that entry is older than the write", describe(e), seq, b.Origin, row.Timestamp)
 		}
 	}
 }
 
-// entriesReceived checks the entries of a batch or a page that reached m.
+// entriesReceived checks the entries of a batch or a snapshot page that m received.
 func (c *checker) entriesReceived(m sim.Machine, entries []*store.Entry) {
 	for _, e := range entries {
 		known := c.findWrite(e.Version.Origin, e.Seq)
 		if known == nil || !c.isSynced(e.Version.Origin, e.Seq) {
-			c.violated(sim.Durability, m, "receives %s, which its origin does not hold durable", describe(e))
+			c.violated(sim.Durability, m, "receives %s, which is not durable at its origin", describe(e))
 			return
 		}
 		content := e.Fingerprint()
@@ -65,13 +67,14 @@ func (c *checker) entriesReceived(m sim.Machine, entries []*store.Entry) {
 			known.content = content
 		}
 		if known.key.key != e.Key || known.timestamp != e.Version.Timestamp || known.content != content {
-			c.violated(sim.UniqueWrites, m, "receives %s as write %d of its origin, which is another", describe(e), e.Seq)
+			c.violated(sim.UniqueWrites, m, "receives %s as write %d of its origin, but the origin wrote something else", describe(e), e.Seq)
 		}
 		c.entryReceived(m, e)
 	}
 }
 
-// repairReceived notes the entries that a machine is offered beside all streams.
+// repairReceived records the entries that m received through content repair rather than through a
+// log.
 func (c *checker) repairReceived(m sim.Machine, r *gossip.Repair) {
 	for _, e := range r.Entries {
 		if c.findWrite(e.Version.Origin, e.Seq) != nil {
@@ -80,11 +83,12 @@ func (c *checker) repairReceived(m sim.Machine, r *gossip.Repair) {
 	}
 }
 
-// checkWritten checks that a client had asked for the value that was read, whole and under this key.
+// checkWritten checks that a value which was read is complete, and that a client wrote it to this
+// key with this metadata and expiration.
 func (c *checker) checkWritten(m sim.Machine, key store.Key, e *store.Entry) {
 	value, err := m.Value(e)
 	if err != nil {
-		c.violated(sim.CompletePrefix, m, "reads %s, which is not whole: %v", describe(e), err)
+		c.violated(sim.CompletePrefix, m, "reads %s, whose value is incomplete: %v", describe(e), err)
 		return
 	}
 	id, ok := c.cluster.Author(value)
@@ -94,6 +98,6 @@ func (c *checker) checkWritten(m sim.Machine, key store.Key, e *store.Entry) {
 	}
 	w := c.issued[id]
 	if w == nil || w.Delete || w.Key != key || w.Expires != e.Expires || !bytes.Equal(w.Metadata, e.Metadata) {
-		c.violated(sim.UniqueWrites, m, "reads %s, not what operation %d of client %d wrote", describe(e), id.Ordinal, id.Client)
+		c.violated(sim.UniqueWrites, m, "reads %s, which differs from what operation %d of client %d wrote", describe(e), id.Ordinal, id.Client)
 	}
 }
