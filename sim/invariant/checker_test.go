@@ -295,7 +295,7 @@ func TestCheckerNotices(t *testing.T) {
 			c.state[m.Index()].snapshotAt = c.cluster.Now() // it may lack writes, but must report that
 			c.checkPropagation(m)
 		}, "PropagationBound"},
-		{"a write that does not show though nothing was wrong", func(t *testing.T, c *checker, m *harmedMachine) {
+		{"a write that does not show although no fault was active", func(t *testing.T, c *checker, m *harmedMachine) {
 			hideAcked(t, c, m)
 			c.state[m.Index()].stepWall = 0 // according to its own clock, the bound has not passed
 			c.cluster = laterCluster{c.cluster, 2 * c.cfg.PropagationBound}

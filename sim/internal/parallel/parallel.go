@@ -1,4 +1,5 @@
-// Package parallel runs many simulations at once. Start at Do.
+// Package parallel runs numbered jobs, such as simulations with different seeds, on a fixed number
+// of goroutines.
 package parallel
 
 import (
@@ -6,8 +7,9 @@ import (
 	"sync/atomic"
 )
 
-// Do calls f with 0 to n-1, in this order, from up to jobs goroutines. When f returns false, its
-// goroutine ends.
+// Do calls f(0) to f(n-1) on up to jobs goroutines, and waits for the calls to return. The numbers
+// are handed out in ascending order. If f returns false, the goroutine that called it stops, but
+// the others continue.
 func Do(jobs int, n uint64, f func(i uint64) bool) {
 	var next atomic.Uint64
 	var wg sync.WaitGroup

@@ -1,10 +1,3 @@
-// Package pbs predicts how fresh reads are from the delays of links and disks alone. Curve has the
-// prediction beside what was measured.
-//
-// The tests calibrate the measurements. The published delays of real stores go through the
-// simulator's links and the checks of package consistency. The result must match the published
-// staleness (Bailis et al., "Probabilistically Bounded Staleness for Practical Partial Quorums",
-// VLDB 2012).
 package pbs
 
 import (
@@ -18,19 +11,19 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// A CurvePoint compares measured and predicted freshness for reads of a similar age. The prediction
-// uses only the delays of links and disks.
+// A CurvePoint compares the measured and the predicted fraction of fresh reads, for the reads that
+// began a similar time after a write was acknowledged.
 type CurvePoint struct {
-	After        int64 // the minimum, in nanoseconds
+	After        int64 // the shortest such time, in nanoseconds
 	Reads, Fresh uint64
-	Predicted    int64 // millionths of the reads
+	Predicted    int64 // the predicted fraction of fresh reads, in millionths
 }
 
-// Curve returns the combined curve for pairs of regions. cfg must be complete. The prediction
-// ignores faults, but counts reads of newer writes as fresh. Within a region every acknowledged
-// write is visible.
+// Curve returns the measured and predicted freshness, combined over the given pairs of regions. The
+// Topology and Network of cfg must be filled in. The prediction ignores faults. It counts a read as
+// fresh if the read returned a newer write, or if it was in the writer's own region.
 func Curve(cfg sim.Config, pairs []consistency.Visibility) []CurvePoint {
-	trials := max(min(mostTrials, allTrials/max(len(pairs), 1)), leastTrials)
+	trials := max(min(maxTrials, allTrials/max(len(pairs), 1)), minTrials)
 	curve := map[int64]*CurvePoint{}
 	for i := range pairs {
 		from, to := slices.Index(cfg.Topology.Regions, pairs[i].From), slices.Index(cfg.Topology.Regions, pairs[i].To)
@@ -62,32 +55,33 @@ func Curve(cfg sim.Config, pairs []consistency.Visibility) []CurvePoint {
 	return points
 }
 
-// PredictionError returns the difference between the measured and the predicted share of fresh
-// reads, and the number of reads. It is the root mean square in millionths, weighted by reads. Only
-// reads of another region's write count. cfg must be complete and without faults.
-func PredictionError(cfg sim.Config, pairs []consistency.Visibility) (millionths int64, of uint64) {
+// PredictionError returns the difference between the measured and the predicted fraction of fresh
+// reads, and the number of reads on which it is based. The difference is the root mean square over
+// the curve, weighted by reads, in millionths. Only reads of a write from another region count. The
+// requirements for cfg are those of Curve, and it must have no faults.
+func PredictionError(cfg sim.Config, pairs []consistency.Visibility) (millionths int64, reads uint64) {
 	away := slices.DeleteFunc(slices.Clone(pairs), func(v consistency.Visibility) bool { return v.From == v.To })
 	var squares int64
 	for _, m := range Curve(cfg, away) {
 		off := int64(m.Fresh)*million/int64(m.Reads) - m.Predicted
 		squares += off * off / million * int64(m.Reads)
-		of += m.Reads
+		reads += m.Reads
 	}
-	if of == 0 {
+	if reads == 0 {
 		return 0, 0
 	}
-	return int64(math.Sqrt(float64(squares / int64(of) * million))), of
+	return int64(math.Sqrt(float64(squares / int64(reads) * million))), reads
 }
 
 const (
 	million = 1_000_000
 
-	leastTrials, mostTrials = 500, 10_000 // for each pair of regions
-	allTrials               = 500_000     // for all pairs, unless leastTrials needs more
+	minTrials, maxTrials = 500, 10_000 // for each pair of regions
+	allTrials            = 500_000     // for all pairs together, unless minTrials requires more
 )
 
-// predicted returns the share of lags that have passed, in millionths, for the part of a curve
-// from after. The width of a part is a quarter of its power of two.
+// predicted returns the fraction of lags that have elapsed, in millionths, averaged over the
+// interval of the curve that starts at after. Each interval is a quarter of its power of two wide.
 func predicted(lags []time.Duration, after int64) int64 {
 	const parts = 16
 	width := int64(1) << bits.Len64(uint64(after)) / 8
@@ -99,10 +93,10 @@ func predicted(lags []time.Duration, after int64) int64 {
 	return passed * million / int64(parts*len(lags))
 }
 
-// propagationLags returns how long after its acknowledgement a write of one region appears at machines of
-// another, sorted. It uses only the delays of links and disks. The write is durable at its origin,
-// then in its region, which acknowledges it. It reaches one machine of the other region, which
-// forwards it. cfg must be complete, with Topology and Network, and without faults.
+// propagationLags samples how long after its acknowledgement a write from one region becomes
+// visible on a machine in another, and returns the sorted samples. It models only the delays of
+// links and disks. The write is acknowledged once the other machines in its region have confirmed
+// it. Meanwhile it travels to one machine in the other region, which forwards it to its neighbors.
 func propagationLags(cfg sim.Config, from, to, trials int) []time.Duration {
 	s := writeTrial{cfg: cfg, sizes: make([]int, len(cfg.Topology.Regions))}
 	for _, region := range cfg.Topology.Home {
@@ -117,10 +111,11 @@ func propagationLags(cfg sim.Config, from, to, trials int) []time.Duration {
 	return lags
 }
 
-// A writeTrial draws the delays of one write, from its durability at the origin.
+// A writeTrial draws the random delays of one write, measured from when it is durable at its
+// origin.
 type writeTrial struct {
 	cfg              sim.Config
-	sizes            []int // machines in each region
+	sizes            []int // the number of machines in each region
 	trial, randCount uint64
 }
 
@@ -129,7 +124,7 @@ func (s *writeTrial) rand() uint64 {
 	return sim.Rand(s.cfg.Seed, "spread", s.trial, s.randCount)
 }
 
-// hop returns the delay to a machine, including its disk.
+// hop returns the time to send a message to a machine and commit it there.
 func (s *writeTrial) hop(from, to int) time.Duration {
 	return s.cfg.Network.Paths[from][to].Delay(s.rand()) + s.cfg.CommitTime(s.rand())
 }

@@ -11,8 +11,8 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// The delays of production stores in nanoseconds, as quantiles of the fitted mixtures of Pareto and
-// exponential distributions (Bailis et al. 2012, table 3).
+// These are the delays of production stores in nanoseconds, given as quantiles of the fitted
+// mixtures of Pareto and exponential distributions (Bailis et al. 2012, table 3).
 var (
 	linkedInSSD = path([][2]int64{
 		{0, 0}, {256, 27416}, {1024, 118053}, {4096, 235896}, {8192, 237639}, {16384, 241611}, {24576, 246458}, {32768, 252643},
@@ -36,8 +36,8 @@ var (
 	})
 )
 
-// path returns links with these delays. The minimum is a microsecond, so the jitter in thousandths
-// is in nanoseconds.
+// path returns a path with the given distribution of delays. Jitter is expressed in thousandths of
+// the minimum delay, so a minimum of one microsecond makes its unit a nanosecond.
 func path(delays [][2]int64) sim.Path {
 	p := sim.Path{Least: time.Microsecond}
 	for _, d := range delays {
@@ -96,7 +96,7 @@ func TestPropagationMatchesLinkDelays(t *testing.T) {
 	t.Run("hot keys", func(t *testing.T) { checkAgreement(t, "1", "20", 15_000) })
 }
 
-// The tolerance is in millionths.
+// checkAgreement checks that the prediction error is within tolerance, which is in millionths.
 func checkAgreement(t *testing.T, nodes, keys string, tolerance int64) {
 	f, err := scenario.Parse([]byte(`scenario: v1
 name: agreement

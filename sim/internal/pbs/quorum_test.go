@@ -11,9 +11,10 @@ import (
 	"hearsay/store"
 )
 
-// A quorum is a store with the given number of Replicas. A write waits for Write acknowledgements.
-// A read takes the newest of the first Read answers. W and A are the delays of a write and its
-// acknowledgement, R and S those of a read and its answer (Bailis et al. 2012, section 4.1).
+// A quorum models a store with partial quorums. A write waits for Write acknowledgements, and a
+// read returns the newest of the first Read responses. W and A are the delays of a write and its
+// acknowledgement, and R and S are those of a read and its response (Bailis et al. 2012, section
+// 4.1).
 type quorum struct {
 	Replicas, Read, Write int
 	W, A, R, S            sim.Path

@@ -5,28 +5,28 @@ import (
 	"math/bits"
 )
 
-// An AheadClause is one rule for members whose clocks ran far ahead.
+// An AheadClause is one rule for handling members whose clocks ran far ahead.
 type AheadClause uint32
 
-// The clauses.
+// The clauses of Ahead. A future timestamp is one that comes from a clock that was far ahead.
 const (
-	RejectAhead        AheadClause = 1 << iota // a node rejects timestamps that are further ahead of its clock than the limit
-	StopAhead                                  // a node that holds such a timestamp stops: it takes no writes and serves no reads …
-	QuietAhead                                 // … sends no such timestamp …
-	StayStopped                                // … and does not resume just because the time has passed …
-	AllGoOn                                    // … unless all members have stopped
-	MarkEnds                                   // a node that stopped because its own clock was behind resumes when the clock is right
-	AllTogether                                // one ballot removes all stopped members
-	RemovedVote                                // the members to be removed vote too
-	LeaveOne                                   // one member stays
-	SameClock                                  // a ballot needs the clocks of all members to agree
-	FetchValid                                 // the remaining members first fetch all valid writes of those to be removed
+	RejectAhead        AheadClause = 1 << iota // a node rejects timestamps that are too far ahead of its own clock
+	StopAhead                                  // a node that stores a future timestamp stops serving reads and writes
+	QuietAhead                                 // a stopped node does not send future timestamps to peers
+	StayStopped                                // a stopped node does not resume merely because real time has caught up
+	AllGoOn                                    // if all members have stopped, they resume once real time has caught up
+	MarkEnds                                   // a node that stopped because its own clock was behind resumes when the clock is corrected
+	AllTogether                                // a single ballot removes all stopped members
+	RemovedVote                                // the members that are being removed vote too
+	LeaveOne                                   // at least one member remains
+	SameClock                                  // a ballot requires the clocks of all members to agree
+	FetchValid                                 // the remaining members first fetch the valid writes of those being removed
 	CleanDonor                                 // a new member's snapshot comes from a member that has not stopped
-	RejectAfterReport                          // after its report, a member rejects writes of those to be removed
+	RejectAfterReport                          // after reporting what it has, a member rejects writes from those being removed
 	RemovedKeepArchive                         // a removed member's data is archived
 )
 
-// AllAheadClauses is the protocol.
+// AllAheadClauses is the complete protocol.
 const AllAheadClauses = RemovedKeepArchive<<1 - 1
 
 const (
@@ -40,19 +40,19 @@ const (
 	aheadWrites = 4
 )
 
-// AheadBounds limit a run of Ahead.
+// AheadBounds limits the state space of Ahead.
 type AheadBounds struct {
 	Writes  int // at most 4
-	Ahead   int // clocks that run ahead for a while
-	Behind  int // clocks that run behind
+	Ahead   int // how many clocks may run ahead for a while
+	Behind  int // how many clocks may run behind
 	Ballots int
-	Removes int  // epochs that remove members, at most 2
-	Again   bool // a clock may fail after another was corrected
+	Removes int  // how many epochs may remove members; at most 2
+	Again   bool // whether a clock may go wrong after another has been corrected
 }
 
-// Ahead models three members, one key, and clocks that are an hour off for a while. A timestamp is
-// either about right or from ahead. Within each kind the order is that of real time, because
-// Replication covers small differences.
+// Ahead models three members and one key, with clocks that are temporarily off by an hour. A
+// timestamp is either roughly correct or an hour ahead. Within each of these two groups, timestamps
+// follow real time, because Replication already covers small skews.
 type Ahead struct {
 	On     AheadClause
 	Bounds AheadBounds
@@ -60,17 +60,17 @@ type Ahead struct {
 
 type aheadWrite struct {
 	node, epoch uint8
-	fromAhead   bool // its timestamp is from ahead, or the hour has passed
-	clocksRight bool // all clocks were right when it was made
+	fromAhead   bool // its timestamp is an hour ahead, or the hour has already passed
+	clocksRight bool // all clocks were correct when it was written
 }
 
 type aheadNode struct {
 	clock         uint8
-	marked        bool  // it holds a timestamp from ahead that it issued or accepted while its clock was wrong
-	stopCause     uint8 // 0: running; 1: stopped by a clock that was right; 2: by one that was behind
+	marked        bool  // it stores a future timestamp that it issued or accepted while its clock was wrong
+	stopCause     uint8 // 0 if running, 1 if it stopped with a correct clock, 2 if with a clock that was behind
 	has           uint8
-	archive       uint8 // data kept from before a removal
-	shows         uint8 // the visible write, counted from 1
+	archive       uint8 // the writes that it archived when it was removed
+	shows         uint8 // the write that it shows, numbered from 1
 	epoch         uint8
 	needsSnapshot bool
 	rejects       uint8
@@ -78,12 +78,12 @@ type aheadNode struct {
 
 type aheadEpoch struct{ removed, cutoff uint8 }
 
-// An AheadState is a state of an Ahead.
+// An AheadState is a state of Ahead.
 type AheadState struct {
 	nodes   [aheadNodes]aheadNode
 	writes  [aheadWrites]aheadWrite
 	count   uint8
-	passed  bool // the hour by which clocks were ahead
+	passed  bool // whether real time has caught up with the future timestamps
 	epochs  [3]aheadEpoch
 	epoch   uint8
 	members uint8
@@ -92,9 +92,9 @@ type AheadState struct {
 	clock, removing, reported, vote uint8
 	cutoff                          uint8
 	jumps, lags, ballots            uint8
-	wrongRemoval                    bool // an unmarked member was removed
+	wrongRemoval                    bool // a member without a future timestamp was removed
 	clockCorrected                  bool
-	lostValid                       bool // a write with a right timestamp was discarded
+	lostValid                       bool // a write with a correct timestamp was discarded
 }
 
 // Start implements System.
@@ -102,7 +102,8 @@ func (m Ahead) Start() AheadState { return AheadState{members: 1<<aheadNodes - 1
 
 func (m Ahead) has(c AheadClause) bool { return m.On&c != 0 }
 
-// above reports whether write a has a greater timestamp than b. Both count from 1.
+// above reports whether write a has a greater timestamp than write b. Writes are numbered from 1,
+// and 0 means none.
 func (s *AheadState) above(a, b uint8) bool {
 	if a == 0 || b == 0 {
 		return b == 0 && a != 0
@@ -113,7 +114,8 @@ func (s *AheadState) above(a, b uint8) bool {
 	return a > b
 }
 
-// writerRemoved reports whether an epoch up to the given one removed the writer after it wrote.
+// writerRemoved reports whether the writer of w was removed after the write, by the given epoch or
+// an earlier one.
 func (s *AheadState) writerRemoved(w, epoch uint8) bool {
 	x := &s.writes[w-1]
 	for e := x.epoch + 1; e <= epoch; e++ {
@@ -137,7 +139,8 @@ func (s *AheadState) clocksRight() bool {
 	return true
 }
 
-// validWrite returns the write that n shows as a set, if its timestamp is not from ahead.
+// validWrite returns the write that node n shows, as a set. The set is empty if that write has a
+// future timestamp.
 func (s *AheadState) validWrite(n uint8) uint8 {
 	if w := s.nodes[n].shows; w != 0 && !s.writes[w-1].fromAhead {
 		return bit(w)
@@ -239,7 +242,7 @@ func (m Ahead) clockSteps(s *AheadState, n uint8, yield func(*AheadState, Step))
 		next := *s
 		next.nodes[n].clock = clockRight
 		next.clockCorrected = !m.Bounds.Again
-		yield(&next, Step{Text: "the clock of {node} is right again", Node: n})
+		yield(&next, Step{Text: "the clock of {node} is corrected", Node: n})
 		return
 	}
 	if s.clockCorrected {
@@ -284,7 +287,7 @@ func (m Ahead) writeSteps(s *AheadState, n uint8, yield func(*AheadState, Step))
 		next.writes[s.count] = aheadWrite{n, node.epoch, node.marked || s.passed, s.clocksRight()}
 		next.nodes[n].has |= bit(next.count)
 		next.updateShown(n)
-		yield(&next, Step{Text: "{node} takes write {arg}", Node: n, Arg: next.count, External: true})
+		yield(&next, Step{Text: "{node} accepts write {arg}", Node: n, Arg: next.count, External: true})
 	}
 	for w := uint8(1); w <= s.count; w++ {
 		if node.has&bit(w) != 0 || m.stopped(s, n) {
@@ -311,7 +314,8 @@ func (m Ahead) writeSteps(s *AheadState, n uint8, yield func(*AheadState, Step))
 	}
 }
 
-// ballotSteps yields how n helps to remove the stopped members, and how it returns.
+// ballotSteps yields the steps in which node n takes part in removing the stopped members, or
+// rejoins after its own removal.
 func (m Ahead) ballotSteps(s *AheadState, n uint8, yield func(*AheadState, Step)) {
 	node := &s.nodes[n]
 	if node.epoch < s.epoch {
@@ -404,7 +408,7 @@ func (m Ahead) ballotSteps(s *AheadState, n uint8, yield func(*AheadState, Step)
 }
 
 // Violation implements System.
-func (m Ahead) Violation(s *AheadState) (promise, how string) {
+func (m Ahead) Violation(s *AheadState) (invariant, how string) {
 	held := uint8(0)
 	marked, clean := false, false
 	for n := range uint8(aheadNodes) {
@@ -420,7 +424,7 @@ func (m Ahead) Violation(s *AheadState) (promise, how string) {
 		}
 		for w := node.shows + 1; w <= s.count && node.shows != 0; w++ {
 			if node.has&bit(w) != 0 && s.writes[w-1].clocksRight {
-				return "LastWriterWins", fmt.Sprintf("%s shows write %d although it received write %d, which was made later while all clocks were right", name(n), node.shows, w)
+				return "LastWriterWins", fmt.Sprintf("%s shows write %d although it received write %d, which was made later while all clocks were correct", name(n), node.shows, w)
 			}
 		}
 	}
@@ -431,7 +435,7 @@ func (m Ahead) Violation(s *AheadState) (promise, how string) {
 		return "MemberLeft", "no member is left"
 	}
 	if !s.passed && s.epochs[s.epoch].cutoff&s.writesFromAhead() != 0 {
-		return "NoWait", "a cutoff includes a write that nodes with right clocks reject until the hour has passed"
+		return "NoWait", "a cutoff includes a write that nodes with correct clocks reject until the hour has passed"
 	}
 	if !s.passed && int(s.jumps) < aheadNodes && s.lags == 0 {
 		all := true
@@ -439,14 +443,14 @@ func (m Ahead) Violation(s *AheadState) (promise, how string) {
 			all = all && (s.members>>n&1 == 0 || s.nodes[n].stopCause != 0)
 		}
 		if all {
-			return "NoWait", "all members have stopped although one clock was always right"
+			return "NoWait", "all members have stopped although one clock was always correct"
 		}
 	}
 	if s.lostValid {
-		return "ValidKept", "a write with a right timestamp was discarded although a member held it"
+		return "ValidKept", "a write with a correct timestamp was discarded although a member held it"
 	}
 	if s.wrongRemoval {
-		return "UnmarkedStay", "a member was removed that held no timestamp from ahead"
+		return "UnmarkedStay", "a member without a future timestamp was removed"
 	}
 	if s.clocksRight() && marked && (clean || s.passed) && int(s.ballots) < m.Bounds.Ballots && int(s.epoch) < m.Bounds.Removes {
 		stuck := true

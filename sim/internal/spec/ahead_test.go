@@ -41,11 +41,11 @@ func TestEveryAheadClauseIsNeeded(t *testing.T) {
 	behind := spec.AheadBounds{Writes: 2, Ahead: 1, Behind: 1, Ballots: 2, Removes: 1}
 	again := spec.AheadBounds{Writes: 2, Ahead: 2, Ballots: 3, Removes: 2, Again: true}
 	tests := []struct {
-		name    string
-		off     spec.AheadClause
-		bounds  spec.AheadBounds
-		promise string
-		steps   int
+		name      string
+		off       spec.AheadClause
+		bounds    spec.AheadBounds
+		invariant string
+		steps     int
 	}{
 		{"RejectAhead", spec.RejectAhead, one, "NoWait", 5},
 		{"StopAhead", spec.StopAhead, one, "LastWriterWins", 5},
@@ -66,7 +66,7 @@ func TestEveryAheadClauseIsNeeded(t *testing.T) {
 	for _, tt := range tests {
 		left &^= tt.off
 		t.Run(tt.name, func(t *testing.T) {
-			breaks(t, tt.bounds, spec.Explore(spec.Ahead{On: spec.AllAheadClauses &^ tt.off, Bounds: tt.bounds}, limit), tt.promise, tt.steps)
+			breaks(t, tt.bounds, spec.Explore(spec.Ahead{On: spec.AllAheadClauses &^ tt.off, Bounds: tt.bounds}, limit), tt.invariant, tt.steps)
 		})
 	}
 	if left != 0 {

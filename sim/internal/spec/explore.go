@@ -1,9 +1,12 @@
-// Package spec explores small models of the replication protocol completely: every state that any
-// order of steps reaches, within bounds. Each clause of the protocol is a switch. With all clauses
-// on, no state breaks a promise. With one off, some state does.
+// Package spec model-checks small models of hearsay's protocols. It explores every state that any
+// order of steps can reach within given bounds.
 //
-// Replication models version vectors, closed timestamps, epochs and garbage collection. Leases
-// models region reads. DESIGN.md lists what they leave out.
+// Each rule of a protocol is a clause that can be switched off. The tests show that no state
+// violates an invariant when all clauses are on, and they find a counterexample for each clause
+// that safety depends on.
+//
+// The models are Replication, Leases, Ahead and Init. DESIGN.md describes what they cover and what
+// they leave out.
 package spec
 
 import (
@@ -13,28 +16,32 @@ import (
 	"strings"
 )
 
-// A System is a transition system of a few nodes.
+// A System is a model of a few nodes, given as a transition system with states of type S.
 type System[S comparable] interface {
-	// Start is the first state.
+	// Start returns the initial state.
 	Start() S
-	// Steps calls yield for every state that is one step away. next is valid only during the call.
+	// Steps calls yield for every successor of s. The state next is valid only during that call.
 	Steps(s *S, yield func(next *S, step Step))
-	// Violation names the promise that s breaks, and explains how. Both are empty if s breaks none.
-	Violation(s *S) (promise, how string)
-	// Interchangeable is how many nodes, from A on, can swap their names.
+	// Violation returns the name of an invariant that s violates, and an explanation. Both are
+	// empty if there is no violation.
+	Violation(s *S) (invariant, how string)
+	// Interchangeable returns the number of nodes, starting with A, that are symmetric. States that
+	// differ only by a permutation of those nodes are explored once.
 	Interchangeable() int
-	// Rename returns s with other names for its nodes.
+	// Rename returns s with its nodes permuted.
 	Rename(s *S, to renaming) S
 	// Describe returns a sentence for the step from s to next.
 	Describe(s, next *S, step Step) string
 }
 
-// A Step says what happens. In Text {node} and {peer} are names of nodes, {nodes}, {peers} and
-// {set} are sets of them, and {arg} is a number.
+// A Step describes a transition. Text is a template: {node} and {peer} stand for Node and Peer as
+// names, {nodes}, {peers} and {set} stand for Node, Peer and Arg as sets of names, and {arg} stands
+// for Arg as a number.
 type Step struct {
 	Text            string
 	Node, Peer, Arg uint8
-	// External steps come from clients, faults and time. The cluster cannot count on them.
+	// External is true for a step that is caused by a client, a fault or the passing of time. The
+	// cluster cannot rely on such steps to make progress.
 	External bool
 }
 
@@ -46,33 +53,33 @@ func (s Step) String() string {
 // A Result is the outcome of an exploration.
 type Result struct {
 	States int
-	Steps  int // including those to known states
-	Depth  int // steps from the first state to the farthest
-	// Complete reports that every reachable state was seen. It is false after a violation or at the
-	// limit.
+	Steps  int // the transitions taken, including those to known states
+	Depth  int // the distance from the initial state to the farthest state
+	// Complete is true if every reachable state was visited. It is false if the search stopped at a
+	// violation or at the limit.
 	Complete bool
-	// Promise is the first broken promise, or empty. Detail explains how it broke. Trace is a
-	// shortest way there, one line a step.
-	Promise string
-	Detail  string
-	Trace   []string
+	// Invariant is the name of the first violated invariant, or empty if there is none. Detail
+	// explains the violation, and Trace is a shortest path to it, with one line for each step.
+	Invariant string
+	Detail    string
+	Trace     []string
 }
 
-// Explore visits the states of sys breadth first, at most limit of them. It stops at the first that
-// breaks a promise.
+// Explore visits the states of sys in breadth-first order. It stops at the first state that
+// violates an invariant, or when it has found more than limit states.
 func Explore[S comparable](sys System[S], limit int) Result {
 	x := explorer[S]{sys: sys, renamings: renamings(sys.Interchangeable()), seed: maphash.MakeSeed(), known: map[uint64]struct{}{}}
 	start := sys.Start()
 	x.add(&start, -1)
 	var res Result
-	level := 1 // the first state of the next depth
-	for at := 0; at < len(x.states) && len(x.states) <= limit && res.Promise == ""; at++ {
+	level := 1 // the index of the first state at the next depth
+	for at := 0; at < len(x.states) && len(x.states) <= limit && res.Invariant == ""; at++ {
 		if at == level {
 			res.Depth++
 			level = len(x.states)
 		}
 		s := x.states[at]
-		if res.Promise, res.Detail = sys.Violation(&s); res.Promise != "" {
+		if res.Invariant, res.Detail = sys.Violation(&s); res.Invariant != "" {
 			res.Trace = x.trace(at)
 			break
 		}
@@ -82,12 +89,12 @@ func Explore[S comparable](sys System[S], limit int) Result {
 		})
 	}
 	res.States = len(x.states)
-	res.Complete = res.Promise == "" && len(x.states) <= limit
+	res.Complete = res.Invariant == "" && len(x.states) <= limit
 	return res
 }
 
-// An explorer holds one of all states that differ only in the nodes' names, in the order of
-// discovery. It knows them by a fingerprint of 64 bits, as TLC does.
+// An explorer stores the states in order of discovery, keeping one representative of each set of
+// symmetric states. Like TLC, it recognizes known states by a 64-bit fingerprint.
 type explorer[S comparable] struct {
 	sys       System[S]
 	renamings []renaming
@@ -109,7 +116,7 @@ func (x *explorer[S]) add(s *S, parent int) {
 	}
 }
 
-// trace describes the way to the state at index at.
+// trace describes the steps that lead to the state at the given index.
 func (x *explorer[S]) trace(at int) []string {
 	var lines []string
 	for ; x.parents[at] >= 0; at = int(x.parents[at]) {
@@ -125,10 +132,10 @@ func (x *explorer[S]) trace(at int) []string {
 	return lines
 }
 
-// A renaming gives each node the name of another.
+// A renaming is a permutation of the nodes.
 type renaming [4]uint8
 
-// renamings returns the ways to swap the names of the first n nodes, without the one that changes none.
+// renamings returns all permutations of the first n nodes, except for the identity.
 func renamings(n int) []renaming {
 	all := []renaming{{0, 1, 2, 3}}
 	for last := 1; last < n; last++ {

@@ -1,9 +1,10 @@
 package spec
 
-// An InitClause is one rule of the claims by which `cluster init` creates at most one cluster.
+// An InitClause is one rule of the protocol that makes `cluster init` create at most one cluster.
+// Before creating a cluster, a node must claim the other nodes that it knows.
 type InitClause uint32
 
-// The clauses.
+// The clauses of Init.
 const (
 	AwaitGrant        InitClause = 1 << iota // a node creates a cluster only after the other node has granted its claim
 	OneClaim                                 // a node grants one claim at a time
@@ -13,32 +14,33 @@ const (
 	ReleaseNamesRound                        // a release frees only the claim of the round that has ended
 )
 
-// AllInitClauses is the protocol.
+// AllInitClauses is the complete protocol.
 const AllInitClauses = ReleaseNamesRound<<1 - 1
 
-// claimants is the number of nodes that run init. They are A and B, and both claim C.
+// claimants is the number of nodes that run init. They are called A and B, and both try to claim
+// node C.
 const claimants = 2
 
-// Init models two nodes that run `cluster init` and have a single node in common, which is the least
-// that the protocol requires. A message that was sent may arrive at any later time, any number of
-// times, or never.
+// Init models two nodes that run `cluster init` concurrently and have only one peer in common,
+// which is the minimum that the protocol requires. A message may arrive at any time after it was
+// sent, any number of times, or never.
 type Init struct {
 	On     InitClause
-	Rounds int // of claims by each node, at most 7
+	Rounds int // the number of rounds of claims that each node may start; at most 7
 }
 
 type claimant struct {
-	round   uint8 // the last one, from 1
-	running bool  // that round has not ended
+	round   uint8 // the latest round, starting at 1
+	running bool  // whether that round is still in progress
 	created bool
-	// These are the rounds, as sets, for which such a message was sent.
+	// The sets of rounds for which a grant or a release has been sent.
 	granted, released uint8
 }
 
 // An InitState is a state of Init.
 type InitState struct {
 	nodes [claimants]claimant
-	// holder and round are the claim that C has granted. Round is 0 for none.
+	// holder and round identify the claim that C has granted. If there is none, round is 0.
 	holder, round uint8
 }
 
@@ -88,7 +90,7 @@ func (m Init) Steps(s *InitState, yield func(*InitState, Step)) {
 }
 
 // Violation implements System.
-func (m Init) Violation(s *InitState) (promise, how string) {
+func (m Init) Violation(s *InitState) (invariant, how string) {
 	if s.nodes[0].created && s.nodes[1].created {
 		return "OneCluster", "A and B have each created a cluster"
 	}

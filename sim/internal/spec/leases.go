@@ -2,66 +2,67 @@ package spec
 
 import "math/bits"
 
-// A LeaseClause is one rule of region reads.
+// A LeaseClause is one rule of the lease protocol that implements region reads.
 type LeaseClause uint32
 
-// The clauses.
+// The clauses of Leases. gossip/lease/DESIGN.md explains the terms.
 const (
-	HolderExpiresFirst LeaseClause = 1 << iota // a lease ends at its holder before it ends at its grantor
+	HolderExpiresFirst LeaseClause = 1 << iota // a lease expires at its holder before it expires at its grantor
 	OneHolderSet                               // a grantor supports one holder set at a time
-	PersistHighest                             // a grantor keeps the highest holder set that it granted on disk
+	PersistHighest                             // a grantor persists the highest holder set that it has granted
 	WaitAtStart                                // a grantor grants nothing in the first second after a restart
-	VoidOnResume                               // a machine that resumes discards the grants that it held
-	GrantVector                                // a grant counts once the holder has the writes that the grantor had
-	AckAllHolders                              // a write is acknowledged when every holder has it …
-	AckMajority                                // … and a majority of the grantors …
-	AckSynced                                  // … synced …
-	AckTagged                                  // … each reporting so while its latest grant is this holder set
-	ClockFirst                                 // a read takes the clock before it reads the store
-	OneGrantor                                 // one grantor is added or removed at a time …
-	Consent                                    // … a majority of the present grantors consents …
-	ConsentKnown                               // … each of them has adopted the present set …
-	ConsentFree                                // … has no earlier grant in force …
-	ConsentHeld                                // … and has every write that any of them has
-	HalfHorizon                                // grantors that are silent for the horizon count as consenting; they grant nothing after half of it …
-	SilentReport                               // … report no writes either …
-	RelearnGrantors                            // … and first learn the present grantors when they reconnect
-	UnionFirst                                 // the grantors that replace silent ones hold every write that a reachable member holds
+	VoidOnResume                               // a machine that resumes from suspension discards the grants that it held
+	GrantVector                                // a grant is valid only once the holder has the writes that the grantor had
+	AckAllHolders                              // a write is acknowledged only when every holder has it
+	AckMajority                                // a write is acknowledged only when a majority of the grantors has it
+	AckSynced                                  // a node reports that it has a write only after syncing it
+	AckTagged                                  // a report counts only if the node's latest grant is for the writer's holder set
+	ClockFirst                                 // a read checks the clock before it reads the store
+	OneGrantor                                 // a change of grantors adds or removes only one
+	Consent                                    // a majority of the current grantors must consent to a change
+	ConsentKnown                               // a grantor consents only after adopting the current grantor set
+	ConsentFree                                // a grantor consents only when its grants under earlier grantor sets have expired
+	ConsentHeld                                // each consenting grantor has every write that any of them has
+	HalfHorizon                                // a grantor that is silent for the horizon counts as consenting, so it stops granting after half of that time
+	SilentReport                               // a silent grantor does not report writes either
+	RelearnGrantors                            // a silent grantor first learns the current grantor set when it reconnects
+	UnionFirst                                 // the grantors that replace silent ones have every write that a reachable member has
 	RejectBehind                               // a grantor rejects a holder that knows an older grantor set
-	ReportBehind                               // a writer ignores reports of nodes that know a newer grantor set
+	ReportBehind                               // a writer ignores reports from nodes that know a newer grantor set
 	RegrantOnChange                            // a node that learns of new grantors needs new grants
 )
 
-// AllLeaseClauses is the protocol.
+// AllLeaseClauses is the complete protocol.
 const AllLeaseClauses = RegrantOnChange<<1 - 1
 
 const (
 	leaseNodes     = 3
-	maxHolderSets  = 4 // including the first one and index 0, which means none
+	maxHolderSets  = 4 // including the initial set, and index 0, which means none
 	maxWrites      = 3
-	maxGrantorSets = 3 // including the first one
+	maxGrantorSets = 3 // including the initial set
 )
 
-// LeaseBounds limit a run of Leases.
+// LeaseBounds limits the state space of Leases.
 type LeaseBounds struct {
-	Writes     int // to the one key; at most 3
-	HolderSets int // besides the first; at most 2
+	Writes     int // writes to the single key; at most 3
+	HolderSets int // holder sets after the initial one; at most 2
 	Crashes    int
-	Suspends   int // of whole machines, including their clocks
-	Slow       int // reads that pause between their two steps
-	Changes    int // of the grantors; at most 2
-	Grantors   int // at the start; all three if 0
+	Suspends   int // suspensions of a whole machine, which also stop its clock
+	Slow       int // reads that pause between checking the clock and reading the store
+	Changes    int // changes of the grantor set; at most 2
+	Grantors   int // the initial number of grantors; 0 means all three nodes
 	Silent     int // nodes that may be silent for the horizon
 }
 
-// Leases models one region of three nodes and one key.
+// Leases models one region with three nodes and one key.
 //
-// A lease has no length. It has one end at the holder and one at the grantor, and the clauses
-// decide which comes first.
+// The model has no time, so a lease has no duration. Instead, its expiry at the holder and its
+// expiry at the grantor are separate events, and the clauses determine which comes first.
 //
-// Steps that only make a violation easier happen at once. A grant reaches all holders. Leases last
-// until their grantor grants another holder set. The writer learns at once that a node holds its
-// write, and acknowledges it. Received data is synced at once or, before a crash, never.
+// To keep the state space small, steps that can only make a violation more likely happen
+// immediately. A grant reaches all holders at once, and leases last until their grantor grants to
+// another holder set. A writer learns immediately that a node has its write, and acknowledges as
+// soon as it may. Received data is either synced immediately or, if a crash follows, not at all.
 type Leases struct {
 	On     LeaseClause
 	Bounds LeaseBounds
@@ -73,46 +74,48 @@ type grant struct {
 	missing   uint8 // writes that the grantor had and the holder still lacks
 }
 
-// A leaseNode is one node. Bit i of a set of writes is the i-th write by timestamp.
+// A leaseNode is the state of one node. In a set of writes, bit i is the write with the i-th
+// smallest timestamp.
 type leaseNode struct {
 	has, synced  uint8
 	granted      uint8 // the highest holder set granted
-	forgot       bool  // it crashed and no longer knows of leases that may be running
+	forgot       bool  // it crashed, and no longer knows which of its grants may still be valid
 	suspended    bool
-	silent       bool  // it was out of touch with the majority for half the horizon
+	silent       bool  // it has had no contact with the majority for half the horizon
 	grantorEpoch uint8 // the latest grantor set that it has adopted
 	grants       [leaseNodes]grant
 }
 
-// A slowRead has done its first step: it took the clock, or read the store.
+// A slowRead is a read that has paused after its first step, which is either checking the clock or
+// reading the store.
 type slowRead struct {
 	running  bool
 	node     uint8
-	top      uint8 // the newest write seen, counted from 1
+	top      uint8 // the newest write that it has seen, numbered from 1
 	expected uint8 // the newest write acknowledged when the read began
 }
 
 // A LeaseState is a state of Leases.
 type LeaseState struct {
 	nodes        [leaseNodes]leaseNode
-	holderSets   [maxHolderSets]uint8 // the nodes that may serve region reads, by number
+	holderSets   [maxHolderSets]uint8 // for each holder set, the nodes that may serve region reads
 	writers      [maxWrites]uint8
-	ackedBy      [maxWrites]uint8 // nodes that reported the write to its writer; 0 if no writer waits
-	written      uint8            // number of writes
-	acked        uint8            // a set
-	proposed     uint8            // number of holder sets, including the first
+	ackedBy      [maxWrites]uint8 // the nodes that have reported each write to its writer; 0 if the writer is not waiting
+	written      uint8            // the number of writes
+	acked        uint8            // the set of acknowledged writes
+	proposed     uint8            // the number of holder sets, including the initial one
 	crashes      uint8
 	suspends     uint8
 	reads        uint8
 	read         slowRead
-	stale        uint8 // the slow read returned this write, counted from 1, although expected was due
+	stale        uint8 // if not 0, a slow read returned write stale-1 instead of write expected
 	expected     uint8
 	grantorSets  [maxGrantorSets]uint8 // the grantors after each change
 	grantorEpoch uint8
 }
 
-// Start implements System. Every node has granted the first holder set, which is all nodes, and all
-// leases have expired.
+// Start implements System. Initially, every node has granted the first holder set, which contains
+// all nodes, and all leases have expired.
 func (m Leases) Start() LeaseState {
 	var s LeaseState
 	s.holderSets[1] = 1<<leaseNodes - 1
@@ -129,7 +132,7 @@ func (m Leases) Start() LeaseState {
 
 func (m Leases) has(c LeaseClause) bool { return m.On&c != 0 }
 
-// top returns the newest write of a set, counted from 1.
+// top returns the newest write in a set, numbered from 1. It returns 0 for the empty set.
 func top(set uint8) uint8 { return uint8(bits.Len8(set)) }
 
 // holdsLease reports whether node n may serve region reads.

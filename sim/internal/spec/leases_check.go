@@ -7,7 +7,7 @@ import (
 )
 
 // Violation implements System.
-func (m Leases) Violation(s *LeaseState) (promise, how string) {
+func (m Leases) Violation(s *LeaseState) (invariant, how string) {
 	if s.stale != 0 {
 		return "RegionReadYourWrites", fmt.Sprintf("a read returns w%d although w%d was acknowledged before it began", s.stale-1, s.expected)
 	}
@@ -50,8 +50,8 @@ func (m Leases) Rename(s *LeaseState, to renaming) LeaseState {
 	return t
 }
 
-// Describe implements System. It names writes by their present place in the order of timestamps,
-// which rises when an earlier write is inserted.
+// Describe implements System. It numbers writes by their current position in timestamp order, so
+// the number of a write increases when an earlier one is inserted.
 func (m Leases) Describe(s, next *LeaseState, step Step) string {
 	line := step.String()
 	if strings.Contains(line, "{holders}") { //nolint:staticcheck // other steps have another Arg

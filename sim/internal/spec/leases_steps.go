@@ -25,7 +25,7 @@ func (m Leases) Steps(s *LeaseState, yield func(*LeaseState, Step)) {
 	}
 }
 
-// data yields writes at n, and copies to n.
+// data yields the steps in which node n accepts a write or receives one from a peer.
 func (m Leases) data(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 	node := &s.nodes[n]
 	if int(s.written) < m.Bounds.Writes {
@@ -42,7 +42,7 @@ func (m Leases) data(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 			if node.has&bit != 0 || s.nodes[peer].has&bit == 0 || s.nodes[peer].suspended {
 				continue
 			}
-			if int(s.crashes) < m.Bounds.Crashes { // else a sync does not matter
+			if int(s.crashes) < m.Bounds.Crashes { // without a crash, it does not matter whether the write is synced
 				next := *s
 				next.apply(n, bit, false)
 				m.acknowledge(&next)
@@ -57,7 +57,7 @@ func (m Leases) data(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 	}
 }
 
-// write inserts a write of node n after the first at writes.
+// write inserts a write by node n at position at in timestamp order, counted from 0.
 func (s *LeaseState) write(n, at uint8) {
 	low := uint8(1)<<at - 1
 	shift := func(set uint8) uint8 { return set&low | set&^low<<1 }
@@ -94,7 +94,8 @@ func (s *LeaseState) apply(n, set uint8, sync bool) {
 	}
 }
 
-// acknowledge updates the writers' reports and acknowledges what it can.
+// acknowledge delivers the nodes' reports to the writers, and acknowledges every write for which
+// the clauses allow it.
 func (m Leases) acknowledge(s *LeaseState) {
 	for w := range s.written {
 		if s.ackedBy[w] == 0 {
@@ -150,8 +151,9 @@ func (m Leases) leases(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 	}
 }
 
-// propose yields the first grant of every further holder set, by node n. It makes no difference
-// whether n belongs to it, or how n chose the number.
+// propose yields the steps in which node n makes the first grant to a new holder set. It tries
+// every set and every position in the order, because it does not matter whether n belongs to the
+// set or how n chose its number.
 func (m Leases) propose(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 	for members := uint8(1); members < 1<<leaseNodes; members++ {
 		for v := s.nodes[n].granted + 1; v <= s.proposed+1; v++ {
@@ -162,7 +164,7 @@ func (m Leases) propose(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 	}
 }
 
-// insert adds a holder set below those from v on.
+// insert adds a holder set with number v, and renumbers the sets from v onwards.
 func (s *LeaseState) insert(v, members uint8) {
 	copy(s.holderSets[v+1:], s.holderSets[v:])
 	s.holderSets[v] = members
@@ -205,8 +207,8 @@ func (m Leases) grants(s *LeaseState, n, v uint8, yield func(*LeaseState, Step))
 	}
 }
 
-// keptLeases returns the nodes whose leases from this grantor survive a grant to another holder
-// set.
+// keptLeases returns the nodes whose leases from this grantor remain valid when it grants to
+// another holder set.
 func (m Leases) keptLeases(node *leaseNode) uint8 {
 	if node.forgot || !m.has(OneHolderSet) {
 		return 1<<leaseNodes - 1
@@ -214,8 +216,8 @@ func (m Leases) keptLeases(node *leaseNode) uint8 {
 	return 0
 }
 
-// expire ends the grantor's leases for other holder sets than v. It spares those in keep, and those
-// of suspended nodes, whose clocks stand still.
+// expire ends the grantor's leases for all holder sets except v. It spares the nodes in keep, and
+// suspended nodes, whose clocks are stopped.
 func (s *LeaseState) expire(grantor, v, keep uint8) {
 	for holder := range s.nodes {
 		node := &s.nodes[holder]
@@ -240,7 +242,7 @@ func (m Leases) grant(s *LeaseState, grantor, v uint8) {
 	for holder := range s.nodes {
 		node := &s.nodes[holder]
 		if s.holderSets[v]>>holder&1 == 0 || node.suspended || node.grants[grantor].holderSet == v {
-			continue // a renewal changes nothing: only the first grant lists writes
+			continue // a renewal changes nothing, because only the first grant lists writes
 		}
 		if m.has(RejectBehind) && node.grantorEpoch < g.grantorEpoch {
 			continue
@@ -313,7 +315,7 @@ func (m Leases) readSteps(s *LeaseState, n uint8, yield func(*LeaseState, Step))
 	}
 }
 
-// grantorChanges yields the next change of grantors.
+// grantorChanges yields every possible next change of the grantor set.
 func (m Leases) grantorChanges(s *LeaseState, yield func(*LeaseState, Step)) {
 	now := s.grantorSets[s.grantorEpoch]
 	for set := uint8(1); set < 1<<leaseNodes; set++ {
@@ -324,7 +326,7 @@ func (m Leases) grantorChanges(s *LeaseState, yield func(*LeaseState, Step)) {
 			if (!m.has(OneGrantor) || bits.OnesCount8(set^now) == 1) && (!m.has(Consent) || isMajority(consent, now)) {
 				m.changeGrantors(s, set, consent, 0, yield)
 			}
-			// Or all others are silent and leave together.
+			// Alternatively, all grantors that do not consent are silent and are removed together.
 			if silent := now &^ consent; silent != 0 && set&silent == 0 && (set == consent || consent == 0) {
 				m.changeGrantors(s, set, consent, silent, yield)
 			}
@@ -332,8 +334,8 @@ func (m Leases) grantorChanges(s *LeaseState, yield func(*LeaseState, Step)) {
 	}
 }
 
-// changeGrantors yields the change to the given grantors, if the rules allow it with these nodes
-// consenting and these silent.
+// changeGrantors yields the change to the given grantor set, if the clauses allow it when the nodes
+// in consent have consented and those in silent are silent.
 func (m Leases) changeGrantors(s *LeaseState, set, consent, silent uint8, yield func(*LeaseState, Step)) {
 	quiet := silent
 	for n, node := range s.nodes {
@@ -373,7 +375,8 @@ func (m Leases) changeGrantors(s *LeaseState, set, consent, silent uint8, yield 
 		}
 	}
 	if silent != 0 {
-		// Writes that only silent nodes hold are lost: the promise needs a majority.
+		// Writes that only silent nodes have are lost. This is allowed, because the guarantee
+		// assumes a reachable majority.
 		next.acked &= reachable
 	}
 	next.grantorEpoch++
@@ -386,7 +389,7 @@ func (m Leases) changeGrantors(s *LeaseState, set, consent, silent uint8, yield 
 	yield(&next, step)
 }
 
-// expireBehind ends the grantor's leases of nodes with an older grantor set.
+// expireBehind ends the leases that the grantor gave to nodes which know only an older grantor set.
 func (s *LeaseState) expireBehind(grantor, grantorEpoch uint8) {
 	for n := range s.nodes {
 		if node := &s.nodes[n]; node.grantorEpoch < grantorEpoch {
@@ -395,7 +398,8 @@ func (s *LeaseState) expireBehind(grantor, grantorEpoch uint8) {
 	}
 }
 
-// learnSteps yields how node n learns of new grantors, and how it reconnects.
+// learnSteps yields the steps in which node n learns of a new grantor set or reconnects after being
+// silent.
 func (m Leases) learnSteps(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 	node := &s.nodes[n]
 	if node.grantorEpoch < s.grantorEpoch && !node.silent {

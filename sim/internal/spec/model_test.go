@@ -21,32 +21,34 @@ const limit = 20_000_000
 func report(t *testing.T, bounds any, r spec.Result) {
 	t.Helper()
 	t.Logf("%+v: %d states, %d steps, depth %d", bounds, r.States, r.Steps, r.Depth)
-	if r.Promise != "" {
-		t.Logf("%s after %d steps: %s\n  %s", r.Promise, len(r.Trace), r.Detail, strings.Join(r.Trace, "\n  "))
+	if r.Invariant != "" {
+		t.Logf("%s after %d steps: %s\n  %s", r.Invariant, len(r.Trace), r.Detail, strings.Join(r.Trace, "\n  "))
 	}
 }
 
-// holds fails unless r is complete and without a violation.
+// holds fails the test unless the search was complete and found no violation.
 func holds(t *testing.T, bounds any, r spec.Result) {
 	t.Helper()
 	report(t, bounds, r)
-	if r.Promise != "" {
-		t.Errorf("violated %s: %s", r.Promise, r.Detail)
+	if r.Invariant != "" {
+		t.Errorf("violated %s: %s", r.Invariant, r.Detail)
 	} else if !r.Complete {
 		t.Errorf("more than %d states", limit)
 	}
 }
 
-// breaks fails unless r violates the promise after the given number of steps.
-func breaks(t *testing.T, bounds any, r spec.Result, promise string, steps int) {
+// breaks fails the test unless the search found a violation of the invariant after the given number
+// of steps.
+func breaks(t *testing.T, bounds any, r spec.Result, invariant string, steps int) {
 	t.Helper()
 	report(t, bounds, r)
-	if r.Promise != promise || len(r.Trace) != steps {
-		t.Errorf("violated %q after %d steps, want %q after %d", r.Promise, len(r.Trace), promise, steps)
+	if r.Invariant != invariant || len(r.Trace) != steps {
+		t.Errorf("violated %q after %d steps, want %q after %d", r.Invariant, len(r.Trace), invariant, steps)
 	}
 }
 
-// Bounds for Replication. Each has what some clauses need, and little else.
+// These are bounds for Replication. Each is just large enough to produce the counterexamples for
+// some clauses.
 var (
 	spreading       = spec.Bounds{Keys: 1, Writes: 3, Closes: 1, Members: 2, Restarts: 1}
 	threeWay        = spec.Bounds{Keys: 2, Writes: 2, Closes: 1, Members: 3, Restarts: 1}
@@ -95,11 +97,11 @@ func TestEveryReplicationClauseIsNeeded(t *testing.T) {
 		t.Skip("explores every state of a model")
 	}
 	tests := []struct {
-		name    string
-		off     spec.Clause
-		bounds  spec.Bounds
-		promise string
-		steps   int
+		name      string
+		off       spec.Clause
+		bounds    spec.Bounds
+		invariant string
+		steps     int
 	}{
 		{"StampAbove", spec.StampAbove, spreading, "LastWriterWins", 3},
 		{"SendLatest", spec.SendLatest, spreading, "CompletePrefix", 3},
@@ -138,7 +140,7 @@ func TestEveryReplicationClauseIsNeeded(t *testing.T) {
 		left &^= tt.off
 		t.Run(tt.name, func(t *testing.T) {
 			r := spec.Explore(spec.Replication{On: spec.AllClauses &^ tt.off, Bounds: tt.bounds}, limit)
-			breaks(t, tt.bounds, r, tt.promise, tt.steps)
+			breaks(t, tt.bounds, r, tt.invariant, tt.steps)
 		})
 	}
 	if left != 0 {

@@ -2,10 +2,10 @@ package spec
 
 import "math/bits"
 
-// A Clause is one rule of replication.
+// A Clause is one rule of the replication protocol.
 type Clause uint64
 
-// The clauses.
+// The clauses of Replication.
 const (
 	StampAbove               Clause = 1 << iota // a write's timestamp is above that of the version it replaces
 	SendLatest                                  // a stream sends the latest version of each row's key
@@ -14,72 +14,76 @@ const (
 	StampAboveClosed                            // after a restart, timestamps are above all that was closed before
 	ResolvedIfCovered                           // a node adopts a peer's resolved timestamp only if it covers the peer's version vector
 	ClosedNeedsEpoch                            // a closed timestamp counts only after its epoch was adopted
-	CloseBelowMin                               // a proposer closes nothing above its minTimestamp before it adopts the epoch …
-	KeepMin                                     // … even if another proposal overtakes its own
-	StampAboveMin                               // an admitted node stamps above minTimestamp
-	RejectBelowStable                           // at or below the stable timestamp only a snapshot is a source
-	SnapshotIfBehind                            // a node whose resolved timestamp is below a peer's stable timestamp is no source until it has a snapshot
-	StableSynced                                // the stable timestamp is the least synced resolved timestamp …
-	StableAllMembers                            // … of all members
-	VectorBeforeScan                            // a snapshot carries the donor's version vector of before the scan …
-	StableAfterScan                             // … and its stable timestamp of after the scan
-	ScanCurrent                                 // the scan starts again if that is above the donor's resolved timestamp of before it
-	ClearBelowStable                            // before the merge, the new member deletes its own entries at or below it
-	ReportOutOfOrder                            // remaining members report the removed member's writes above gaps too …
-	LogCarried                                  // … including those that came with another row or in a snapshot …
-	ReportSynced                                // … after a sync …
-	RejectRemoved                               // … and reject its writes until they adopt the next epoch …
-	RejectCarried                               // … even those that come with other rows …
-	RejectRemovedBefore                         // … and those of members removed earlier
-	CutoffIsUnion                               // the cutoff is the union of all reports …
-	CutoffKeepsEarlier                          // … and covers members removed earlier: their last holder may be leaving now
-	FetchToCutoff                               // a removed member stops counting for the resolved timestamp once all writes up to the cutoff are here
-	StartEmpty                                  // a removed node returns as a new, empty member …
-	NoReissue                                   // … its discarded writes get no new timestamp …
-	NewIdentity                                 // … and what it closes does not cover its former writes
-	StartupCheck                                // after a start, a node closes nothing before it holds all of its own writes that any member has
+	CloseBelowMin                               // a proposer closes nothing above its minTimestamp until it adopts the epoch
+	KeepMin                                     // a proposer keeps its minTimestamp even if another proposal overtakes its own
+	StampAboveMin                               // the timestamps of an admitted node are above the epoch's minTimestamp
+	RejectBelowStable                           // writes at or below the stable timestamp are accepted only from a snapshot
+	SnapshotIfBehind                            // a node whose resolved timestamp is below a peer's stable timestamp sends nothing until it has installed a snapshot
+	StableSynced                                // the stable timestamp is based only on resolved timestamps that are synced
+	StableAllMembers                            // the stable timestamp is the minimum over all members
+	VectorBeforeScan                            // a snapshot carries the donor's version vector from before the scan
+	StableAfterScan                             // a snapshot carries the donor's stable timestamp from after the scan
+	ScanCurrent                                 // the scan restarts if the donor's stable timestamp has passed its resolved timestamp from before the scan
+	ClearBelowStable                            // before merging a snapshot, a node deletes its own entries at or below the snapshot's stable timestamp
+	ReportOutOfOrder                            // remaining members also report the removed member's writes that arrived out of order
+	LogCarried                                  // reports include writes that arrived with another row or in a snapshot
+	ReportSynced                                // a member syncs before it reports
+	RejectRemoved                               // after reporting, a member rejects the removed member's writes until it adopts the next epoch
+	RejectCarried                               // it also rejects such writes when they arrive with other rows
+	RejectRemovedBefore                         // it also rejects the writes of members that were removed earlier
+	CutoffIsUnion                               // the cutoff is the union of all reports
+	CutoffKeepsEarlier                          // the cutoff is recomputed for members removed earlier, because the last holder of their writes may be leaving now
+	FetchToCutoff                               // a removed member holds back a node's resolved timestamp until that node has all writes up to the cutoff
+	StartEmpty                                  // a removed node rejoins as a new, empty member
+	NoReissue                                   // a rejoining node does not reissue its discarded writes with new timestamps
+	NewIdentity                                 // the closed timestamps of a rejoined node say nothing about its writes from before the removal
+	StartupCheck                                // after starting, a node closes nothing until it has all of its own writes that any member has
 )
 
-// AllClauses is the protocol.
+// AllClauses is the complete protocol.
 const AllClauses = StartupCheck<<1 - 1
 
 const (
-	nodes     = 4 // the last one takes part if Bounds.Members is 4
+	nodes     = 4 // the fourth node takes part only if Bounds.Members is 4
 	maxKeys   = 2
-	maxEvents = 8 // so a set of events is a byte
+	maxEvents = 8 // so that a set of events fits in a byte
 	maxEpochs = 3
 )
 
-// Bounds limit a run of Replication.
+// Bounds limits the state space of Replication.
 type Bounds struct {
 	Keys           int // at most 2
 	Writes         int // including deletes
 	Deletes        int
-	Closes         int // by each node
+	Closes         int // closed timestamps issued by each node
 	Restarts       int
-	Members        int  // of the first epoch; with 2, node C is outside; with 4, node D takes part
+	Members        int  // members of the first epoch; with 2, node C is a non-member; with 4, node D takes part
 	Admissions     int  // at most 1
 	Removals       int  // epochs that remove members
-	RemovedAtOnce  int  // members that one epoch may remove, 1 if 0
-	StableAdvances bool // the stable timestamp advances
-	Unsynced       bool // a restart may lose what came from other nodes
-	// StepwiseClosed sends closed and resolved timestamps step by step. Otherwise every node gets a
-	// closed timestamp at once, so each resolved timestamp is the greatest possible.
+	RemovedAtOnce  int  // how many members one epoch may remove; 0 means 1
+	StableAdvances bool // whether the stable timestamp advances
+	Unsynced       bool // whether a restart may lose data received from other nodes
+	// StepwiseClosed makes the delivery of closed and resolved timestamps a separate step.
+	// Otherwise every node receives a closed timestamp immediately, so each resolved timestamp is
+	// as high as it can be.
 	StepwiseClosed bool
-	// Admitted starts after A's proposal to admit C was decided, and before any node adopts it.
+	// Admitted starts the model just after A's proposal to admit C was decided, before any node has
+	// adopted the new epoch.
 	Admitted bool
-	// Returning starts like Admitted. C was away, and all nodes hold one put of A.
+	// Returning is like Admitted, but C is a former member, and all nodes already have one put by
+	// A.
 	Returning bool
-	Restores  int // of a node's disk from a backup
+	Restores  int // restores of a node's disk from a backup
 }
 
 // Replication models a cluster of three or four nodes.
 //
-// A log batch holds one row. Messages are never lost for good: a copy of any write may arrive at
-// any node at any time, repeatedly.
+// Each log batch contains one row. The model has no network state: a copy of any write may arrive
+// at any node at any time, any number of times.
 //
-// Timestamps are ranks. Everything that has one (a write, a closed timestamp, a minTimestamp) is an
-// event. A new event may take any rank that its node may use, so every order of clocks is explored.
+// Anything that has a timestamp (a write, a closed timestamp or a minTimestamp) is an event, and
+// its timestamp is represented by its rank among all events. A new event may take any rank that the
+// clauses allow, so the search covers every possible clock skew.
 type Replication struct {
 	On     Clause
 	Bounds Bounds
@@ -100,24 +104,24 @@ type event struct {
 	node        uint8
 	key         uint8
 	incarnation uint8
-	epoch       uint8 // of its node at that time
-	need        uint8 // of a closed timestamp: the writes that a node must hold to use it, a set
-	lost        bool  // a write that no node held when its node was restored
+	epoch       uint8 // the epoch of its node at that time
+	need        uint8 // for a closed timestamp, the set of writes that a node must cover to use it
+	lost        bool  // for a write, whether no node had it when its writer was restored from a backup
 	reissueOf   uint8 // the client's write that this one reissues, or 0
 }
 
 func (e *event) write() bool { return e.kind == put || e.kind == deletion }
 
-// A replica is the data of a node. Ranks count from 1; 0 is before all. Bit r-1 of a set of events
-// is the event of rank r.
+// A replica is the data of one node. Ranks start at 1, and 0 is before all events. In a set of
+// events, bit r-1 is the event with rank r.
 type replica struct {
 	store        [maxKeys]uint8 // the rank of each key's version
-	covered      uint8          // by the version vector, a set
-	rows         uint8          // of the log, a set; those not covered came out of order
-	closedSeen   uint8          // closed timestamps, a set
+	covered      uint8          // the set of writes that the version vector covers
+	rows         uint8          // the set of writes in the log; those not covered arrived out of order
+	closedSeen   uint8          // the set of closed timestamps received
 	peerResolved uint8          // a resolved timestamp adopted from a peer
 	stable       uint8
-	newestShown  [maxKeys]uint8 // the latest client's write that each key has shown; used if members are removed
+	newestShown  [maxKeys]uint8 // the newest client write that each key has shown; tracked only if members can be removed
 }
 
 type nodeStatus uint8
@@ -133,9 +137,9 @@ type replicaNode struct {
 	epoch        uint8
 	last         uint8 // the greatest timestamp issued
 	incarnation  uint8
-	minTimestamp uint8 // proposed, not adopted yet
-	startupCheck uint8 // members that have not yet reported which of the node's writes they hold, a set
-	rejects      uint8 // members whose writes it rejects until the next epoch, a set
+	minTimestamp uint8 // the minTimestamp of an epoch that it has proposed but not adopted yet
+	startupCheck uint8 // the set of members that have not yet reported which of this node's writes they have
+	rejects      uint8 // the set of members whose writes it rejects until the next epoch
 	orphan       uint8 // a write that only this node had when it was removed
 	status       nodeStatus
 }
@@ -143,16 +147,16 @@ type replicaNode struct {
 type epoch struct {
 	members      uint8 // a set of nodes
 	admitted     uint8 // the admitted node
-	minTimestamp uint8 // a rank, if the epoch admits
+	minTimestamp uint8 // a rank; set only if the epoch admits a node
 	removed      uint8 // a set of nodes
-	cutoff       uint8 // the writes that count of all members removed so far, a set
+	cutoff       uint8 // the set of writes that are kept, of all members removed so far
 }
 
-// A proposal is the next epoch before its decision.
+// A proposal is the next epoch, before it has been decided.
 type proposal struct {
 	running  bool
 	epoch    epoch
-	reported uint8 // of a removal: the members that have reported
+	reported uint8 // for a removal, the set of members that have reported
 }
 
 type scan struct {
@@ -176,7 +180,7 @@ type ReplicationState struct {
 	events   [maxEvents]event
 	count    uint8
 	epochs   [maxEpochs]epoch
-	epoch    uint8 // the latest
+	epoch    uint8 // the index of the latest epoch
 	proposal proposal
 	scan     scan
 	restarts uint8
@@ -222,7 +226,7 @@ func (s *ReplicationState) member(e, n uint8) bool { return s.epochs[e].members>
 
 func (m Replication) size() uint8 { return uint8(max(3, m.Bounds.Members)) }
 
-// removed reports whether an epoch after the given one, up to e, removed node n.
+// removed reports whether node n was removed by an epoch in (after, e].
 func (s *ReplicationState) removed(n, after, e uint8) bool {
 	for i := after + 1; i <= e; i++ {
 		if s.epochs[i].removed>>n&1 != 0 {
@@ -232,7 +236,8 @@ func (s *ReplicationState) removed(n, after, e uint8) bool {
 	return false
 }
 
-// writerRemoved reports whether an epoch up to e removed the writer after it wrote.
+// writerRemoved reports whether the node that created the event was removed afterwards, by epoch e
+// or an earlier one.
 func (s *ReplicationState) writerRemoved(rank, e uint8) bool {
 	return s.removed(s.at(rank).node, s.at(rank).epoch, e)
 }
@@ -274,7 +279,8 @@ func (m Replication) resolved(s *ReplicationState, n uint8, r *replica) uint8 {
 	return max(least, r.peerResolved)
 }
 
-// unfetched reports whether r lacks a write of k up to the cutoff. An epoch up to e removed k.
+// unfetched reports whether r lacks a write of the removed node k that is within the cutoff as of
+// epoch e.
 func (s *ReplicationState) unfetched(e, k uint8, r *replica) bool {
 	missing := s.epochs[s.lastRemoval(e)].cutoff &^ r.covered
 	for rank := uint8(1); missing>>(rank-1) != 0; rank++ {
@@ -285,8 +291,8 @@ func (s *ReplicationState) unfetched(e, k uint8, r *replica) bool {
 	return false
 }
 
-// closed returns the greatest timestamp that node n may regard as closed by k. removed selects k's
-// time before its removal.
+// closed returns the greatest timestamp that node n may regard as closed by node k. If removed is
+// true, it considers the membership of k before its removal.
 func (m Replication) closed(s *ReplicationState, n, k uint8, r *replica, removed bool) uint8 {
 	var best uint8
 	e := s.nodes[n].epoch
@@ -359,7 +365,8 @@ func (s *ReplicationState) insert(rank uint8, e event) {
 	s.count++
 }
 
-// countEvents counts the events of two kinds by node n, or by all if n is nodes.
+// countEvents counts the events of kind a or b that node n created. If n equals nodes, it counts
+// those of all nodes.
 func (s *ReplicationState) countEvents(n uint8, a, b kind) int {
 	count := 0
 	for i := range s.count {
@@ -370,7 +377,8 @@ func (s *ReplicationState) countEvents(n uint8, a, b kind) int {
 	return count
 }
 
-// ownWrites returns the writes of node n below a rank. alone selects its present incarnation.
+// ownWrites returns the set of writes by node n below the given rank. If alone is true, it includes
+// only those of the node's current incarnation.
 func (s *ReplicationState) ownWrites(n, below uint8, alone bool) uint8 {
 	var set uint8
 	for rank := uint8(1); rank < below; rank++ {
@@ -390,7 +398,7 @@ func (m Replication) merge(s *ReplicationState, r *replica, rank uint8) {
 	r.store[key] = max(r.store[key], rank)
 }
 
-// logOutOfOrder logs a write that came above a gap, or without its own row.
+// logOutOfOrder logs a write that arrived above a gap or with the row of another write.
 func (m Replication) logOutOfOrder(r *replica, rank uint8) {
 	if m.Bounds.Removals > 0 && rank > r.stable {
 		r.rows |= bit(rank)
@@ -414,8 +422,8 @@ func (s *ReplicationState) collect(r *replica, stable uint8) {
 	r.rows &^= uint8(1<<stable - 1)
 }
 
-// nextMissing returns the first write that r lacks from the origin of the given event, or 0. It
-// skips writes that epoch e discards.
+// nextMissing returns the first write that r lacks from the same origin as the given event, or 0.
+// It skips writes that epoch e discards.
 func (s *ReplicationState) nextMissing(r *replica, rank, e uint8) uint8 {
 	of := s.at(rank)
 	for i := uint8(1); i <= s.count; i++ {
@@ -428,7 +436,8 @@ func (s *ReplicationState) nextMissing(r *replica, rank, e uint8) uint8 {
 
 func newest(set uint8) uint8 { return uint8(bits.Len8(set)) }
 
-// clientWrite returns the client's write behind a possibly reissued one.
+// clientWrite returns the original write if the given one is a reissue, and otherwise the write
+// itself.
 func (s *ReplicationState) clientWrite(rank uint8) uint8 {
 	if rank != 0 && s.at(rank).reissueOf != 0 {
 		return s.at(rank).reissueOf

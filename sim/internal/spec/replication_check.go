@@ -1,7 +1,7 @@
 package spec
 
 // Violation implements System.
-func (m Replication) Violation(s *ReplicationState) (promise, how string) {
+func (m Replication) Violation(s *ReplicationState) (invariant, how string) {
 	if s.lost {
 		return "LastWriterWins", "a write lost to a version that its node had shown"
 	}
@@ -13,8 +13,8 @@ func (m Replication) Violation(s *ReplicationState) (promise, how string) {
 		if s.nodes[n].status != ready {
 			continue
 		}
-		if promise, how = m.violationAt(s, n, stable); promise != "" {
-			return promise, how
+		if invariant, how = m.violationAt(s, n, stable); invariant != "" {
+			return invariant, how
 		}
 	}
 	if how := s.unavailable(); how != "" {
@@ -30,8 +30,9 @@ func (m Replication) Violation(s *ReplicationState) (promise, how string) {
 	return "", ""
 }
 
-// violationAt is Violation for one node. stable is the greatest stable timestamp of any node.
-func (m Replication) violationAt(s *ReplicationState, n, stable uint8) (promise, how string) {
+// violationAt checks the invariants of a single node. The argument stable is the greatest stable
+// timestamp of any node.
+func (m Replication) violationAt(s *ReplicationState, n, stable uint8) (invariant, how string) {
 	r := &s.nodes[n].memory
 	w := m.resolved(s, n, r)
 	if r.stable > w {
@@ -82,8 +83,8 @@ func (s *ReplicationState) endsDeleted(rank, stable, e uint8) bool {
 	return false
 }
 
-// differ describes a key that differs between two nodes with equal stable timestamps, though both
-// have resolved it.
+// differ describes a key that differs between two nodes although they have equal stable timestamps
+// and both have resolved its versions. It returns "" if there is none.
 func (m Replication) differ(s *ReplicationState, a, b uint8) string {
 	x, y := &s.nodes[a], &s.nodes[b]
 	if x.status != ready || y.status != ready || x.memory.stable != y.memory.stable ||
@@ -99,8 +100,8 @@ func (m Replication) differ(s *ReplicationState, a, b uint8) string {
 	return ""
 }
 
-// unavailable describes a write up to the cutoff that a member lacks and no member has. All would
-// wait for it forever.
+// unavailable describes a write within the cutoff that no member has, and for which the members
+// would therefore wait forever. It returns "" if there is none.
 func (s *ReplicationState) unavailable() string {
 	e := &s.epochs[s.lastRemoval(s.epoch)]
 	has, all := uint8(0), uint8(1<<maxEvents-1)

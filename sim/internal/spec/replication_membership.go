@@ -2,7 +2,8 @@ package spec
 
 import "math/bits"
 
-// membership yields how n proposes, reports and adopts epochs.
+// membership yields the steps in which node n proposes an epoch, reports its writes for a removal,
+// or adopts an epoch.
 func (x *replicationSteps) membership(n uint8) {
 	s, node := x.s, &x.s.nodes[n]
 	p := &s.proposal
@@ -51,7 +52,7 @@ func (x *replicationSteps) membership(n uint8) {
 	}
 }
 
-// report makes n report the writes that it holds of removed members, and reject further ones.
+// report makes node n report which writes of removed members it has, and reject any further ones.
 func (x *replicationSteps) report(s *ReplicationState, n uint8) {
 	node, p := &s.nodes[n], &s.proposal
 	if x.has(ReportSynced) {
@@ -109,7 +110,7 @@ func (x *replicationSteps) adoptEpoch(s *ReplicationState, n uint8) {
 	}
 }
 
-// leave turns a removed node into a new one.
+// leave resets a removed node so that it can rejoin as a new member.
 func (x *replicationSteps) leave(s *ReplicationState, n uint8) {
 	node := &s.nodes[n]
 	if !x.has(NoReissue) {
@@ -175,7 +176,8 @@ func (x *replicationSteps) advanceScan() {
 	x.emit(&next, step)
 }
 
-// rejectsCarried reports whether n rejects a row because of the write that comes with it.
+// rejectsCarried reports whether node n rejects a row because of the newer write that is sent with
+// it.
 func (x *replicationSteps) rejectsCarried(n, rank uint8) bool {
 	return x.has(RejectCarried) && rank != 0 && x.rejects(x.s, n, rank)
 }

@@ -40,8 +40,8 @@ func (m Replication) Rename(s *ReplicationState, to renaming) ReplicationState {
 	return t
 }
 
-// Describe implements System. It names events by their present rank, which rises when an earlier
-// event is inserted.
+// Describe implements System. It numbers events by their current rank, so the number of an event
+// increases when an earlier one is inserted.
 func (m Replication) Describe(s, next *ReplicationState, step Step) string {
 	line := step.String()
 	if strings.Contains(line, "{event}") { //nolint:staticcheck // other steps have another Arg

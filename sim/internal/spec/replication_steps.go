@@ -33,7 +33,7 @@ func (m Replication) Steps(s *ReplicationState, yield func(*ReplicationState, St
 	x.advanceScan()
 }
 
-// emit yields next. Without Bounds.Unsynced every step is synced at once.
+// emit yields the state next. Unless Bounds.Unsynced is set, it first syncs every node.
 func (x *replicationSteps) emit(next *ReplicationState, step Step) {
 	if x.Bounds.Removals > 0 {
 		for n := range next.nodes {
@@ -53,7 +53,8 @@ func (x *replicationSteps) emit(next *ReplicationState, step Step) {
 
 func (x *replicationSteps) hasRoom() bool { return x.s.count < maxEvents }
 
-// writeAndClose yields what n writes and closes. Both sync everything before them.
+// writeAndClose yields the steps in which node n accepts a write or closes a timestamp. Both sync
+// all earlier changes.
 func (x *replicationSteps) writeAndClose(n uint8) {
 	s, node := x.s, &x.s.nodes[n]
 	if !x.hasRoom() || !s.member(node.epoch, n) {
@@ -134,7 +135,7 @@ func (x *replicationSteps) restart(n uint8) {
 	x.emit(&next, Step{Text: "{node} restarts", Node: n})
 }
 
-// restore yields a backup of the disk of n, or its restoration.
+// restore yields the step in which the disk of node n is backed up, or restored from that backup.
 func (x *replicationSteps) restore(n uint8) {
 	next := *x.s
 	b := &next.backup
@@ -155,8 +156,8 @@ func (x *replicationSteps) restore(n uint8) {
 	}
 }
 
-// markLost marks the writes that no node holds. Messages in flight do not outlive the restoration
-// of a backup.
+// markLost marks the writes that no node has as lost. The model assumes that no message in flight
+// outlives the restore of a backup.
 func (s *ReplicationState) markLost() {
 	for rank := uint8(1); rank <= s.count; rank++ {
 		e := s.at(rank)
@@ -169,7 +170,8 @@ func (s *ReplicationState) markLost() {
 	}
 }
 
-// receiveCopy yields the arrival of a copy of a write at n, however late.
+// receiveCopy yields the step in which node n receives a copy of a write, which may be arbitrarily
+// late.
 func (x *replicationSteps) receiveCopy(n, rank uint8) {
 	s, node := x.s, &x.s.nodes[n]
 	e := s.at(rank)
@@ -223,7 +225,7 @@ func (x *replicationSteps) exchange(n, peer uint8) {
 		x.emit(&next, Step{Text: "{node} adopts the stable timestamp of {peer}, {event}", Node: n, Peer: peer, Arg: other.memory.stable})
 	}
 	if x.has(SnapshotIfBehind) && node.memory.stable > x.resolved(s, peer, &other.memory) {
-		return // the peer is no source
+		return // the peer needs a snapshot, so it sends nothing
 	}
 	if missing := other.memory.covered & s.ownWrites(n, s.count+1, false) &^ node.memory.covered; node.startupCheck>>peer&1 != 0 && node.epoch == other.epoch && missing == 0 {
 		next := *s
@@ -243,7 +245,7 @@ func (x *replicationSteps) exchange(n, peer uint8) {
 	}
 }
 
-// pull yields a log batch of one row from peer to n.
+// pull yields the step in which node n receives a log batch with one row from peer.
 func (x *replicationSteps) pull(n, peer, rank uint8) {
 	s, node, other := x.s, &x.s.nodes[n], &x.s.nodes[peer]
 	e := s.at(rank)
@@ -270,7 +272,8 @@ func (x *replicationSteps) pull(n, peer, rank uint8) {
 	x.emit(&next, Step{Text: "{node} pulls from {peer} the row of {event}", Node: n, Peer: peer, Arg: rank})
 }
 
-// advanceStable yields the stable timestamps that n may set, given the members' progress.
+// advanceStable yields a step for each stable timestamp that node n may set, given the members'
+// progress.
 func (x *replicationSteps) advanceStable(n uint8) {
 	s, node := x.s, &x.s.nodes[n]
 	if node.status != ready || !s.member(node.epoch, n) {
