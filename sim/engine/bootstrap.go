@@ -1,13 +1,11 @@
 package engine
 
 import (
-	"slices"
 	"time"
 
 	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/node"
-	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -43,21 +41,14 @@ func (w *World) bootstrapMachine() *machine {
 	return w.present[0]
 }
 
-func (w *World) isNewcomer(m *machine) bool {
-	return slices.ContainsFunc(w.faults.all, func(f sim.Fault) bool { return fault.Is[fault.MemberJoin](f.Spec) && slices.Contains(f.On, m.index) })
-}
+func (w *World) isNewcomer(m *machine) bool { return w.faults.joins(m.index) > 0 }
 
-// holdBackJoining keeps those machines off that are to join later.
+// holdBackJoining keeps each machine off until all member.join faults that name it have ended.
 func (w *World) holdBackJoining() {
-	for i, f := range w.faults.all {
-		if !fault.Is[fault.MemberJoin](f.Spec) {
-			continue
-		}
-		w.faults.active[i] = true
-		for _, m := range f.On {
-			if w.machines[m] != w.bootstrapMachine() {
-				w.machines[m].faults.crashes++
-			}
+	first := w.bootstrapMachine()
+	for _, m := range w.present {
+		if m != first {
+			m.faults.crashes += w.faults.joins(m.index)
 		}
 	}
 }
@@ -85,7 +76,7 @@ const initInterval = time.Second
 
 // startsByInit reports whether operators create the cluster.
 func (w *World) startsByInit() bool {
-	return w.cfg.Start == sim.StartByJoining && slices.ContainsFunc(w.faults.all, func(f sim.Fault) bool { return fault.Is[fault.ClusterInit](f.Spec) })
+	return w.cfg.Start == sim.StartByJoining && w.faults.hasClusterInit()
 }
 
 // scheduleInit has an operator run `cluster init` on m while the machines discover each other.

@@ -16,18 +16,66 @@ import (
 type clients struct {
 	sessions  []*session
 	bookmarks bookmark.Key
-	keys      []store.Key // that they have written, in order …
+	keys      []store.Key // all keys that were written, in the order of their first write
 	written   map[store.Key]bool
-	issued    map[sim.OperationID]node.Write    // that a client may ask for again
-	accepted  map[sim.OperationID]store.Version // of writes whose sessions may never hear of them
-	unknown   []sim.Record                      // of writes whose clients never heard how they ended
+	retryable map[sim.OperationID]node.Write    // writes that have a request ID
+	accepted  map[sim.OperationID]store.Version // the versions of the sessions' writes
+	unknown   []unknownWrite
+}
+
+// An unknownWrite is a write whose session never learned the outcome.
+type unknownWrite struct {
+	id     sim.OperationID
+	record sim.Record
 }
 
 func newClients() clients {
 	return clients{
 		bookmarks: bookmark.NewKey("sim", nil), written: map[store.Key]bool{},
-		issued: map[sim.OperationID]node.Write{}, accepted: map[sim.OperationID]store.Version{},
+		retryable: map[sim.OperationID]node.Write{}, accepted: map[sim.OperationID]store.Version{},
 	}
+}
+
+func (c *clients) addSession() *session {
+	s := &session{number: len(c.sessions)}
+	c.sessions = append(c.sessions, s)
+	return s
+}
+
+// noteWrite records that op has been passed to a node as write.
+func (c *clients) noteWrite(op *operation, write node.Write) {
+	if op.request != "" {
+		c.retryable[op.id()] = write
+	}
+	if !c.written[op.key] {
+		c.written[op.key] = true
+		c.keys = append(c.keys, op.key)
+	}
+}
+
+// firstAttempt returns the write that a retry of the operation must repeat, if it has been sent before.
+func (c *clients) firstAttempt(id sim.OperationID) (node.Write, bool) {
+	write, ok := c.retryable[id]
+	return write, ok
+}
+
+// noteAccepted records the version of a write, in case its session never gets the reply.
+func (c *clients) noteAccepted(id sim.OperationID, v store.Version) { c.accepted[id] = v }
+
+// deferUnknown keeps the record of a write with an unknown outcome until takeUnknown.
+func (c *clients) deferUnknown(id sim.OperationID, r sim.Record) {
+	c.unknown = append(c.unknown, unknownWrite{id, r})
+}
+
+// takeUnknown removes and returns the deferred records, each with its version if a node accepted it.
+func (c *clients) takeUnknown() []sim.Record {
+	var records []sim.Record
+	for _, u := range c.unknown {
+		u.record.Version = c.accepted[u.id]
+		records = append(records, u.record)
+	}
+	c.unknown = nil
+	return records
 }
 
 // An operation is what one client asks of one machine. It follows from the seed, the machine and

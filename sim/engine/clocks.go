@@ -127,6 +127,9 @@ func (c *clocks) accumulate(now time.Duration) {
 }
 
 // step makes the wall clock jump, to at most limit off the true time.
-func (c *clocks) step(by, limit time.Duration) {
+func (c *clocks) nudge(by, limit time.Duration) {
 	c.offset = max(-limit, min(limit, c.offset+by))
 }
+
+// shift moves the wall clock without a limit.
+func (c *clocks) shift(by time.Duration) { c.jump += by }

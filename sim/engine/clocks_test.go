@@ -61,7 +61,7 @@ func TestClockStepsStayInBounds(t *testing.T) {
 		a := randomClocks(1, machine, skew)
 		for _, by := range []time.Duration{skew / 4, -skew / 4} {
 			for range 10 {
-				a.step(by, skew/5)
+				a.nudge(by, skew/5)
 			}
 			for now := time.Duration(0); now < time.Hour; now += time.Minute {
 				if off := time.Duration(a.read(now).Wall-sim.RunStart) - now; off.Abs() > skew/4 {

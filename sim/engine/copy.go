@@ -15,7 +15,7 @@ func (w *World) copyDisk(m *machine, f *sim.Fault) {
 	i := slices.IndexFunc(w.present, func(other *machine) bool {
 		return other != m && w.cfg.regionOf(other.index) == w.cfg.regionOf(m.index)
 	})
-	if _, member := w.latest.epoch.Member(m.peer.ID); i < 0 || !member || len(w.latest.epoch.Members) < sim.MinNodesForCopy || m.faults.copy != nil {
+	if i < 0 || !w.latest.isMember(m.peer.ID) || len(w.latest.epoch.Members) < sim.MinNodesForCopy || m.faults.copy != nil {
 		w.deny(m, f.On, sim.ErrFaultSkipped)
 		return
 	}

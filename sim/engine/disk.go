@@ -5,55 +5,87 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/node"
 	"hearsay/sim"
 )
 
 var errSyncFailed = errors.New("sim: the disk did not sync")
 
-// failNextSync makes the next commit of m fail. A draw decides whether the disk has it all the
-// same.
+// diskFaults is the current effect of faults on the speed, the space and the errors of one disk.
+type diskFaults struct {
+	slowBy       time.Duration // added to each sync
+	stalledUntil time.Duration // no sync completes before this time
+	full         int           // active disk.full faults
+	reportedFull bool          // what the node was told in its latest step
+	failing      []*sim.Fault  // active disk.fsync_fail faults, oldest first
+}
+
+func (d *diskFaults) slowDown(by time.Duration) { d.slowBy += by }
+
+func (d *diskFaults) stall(until time.Duration) { d.stalledUntil = max(d.stalledUntil, until) }
+
+// delay returns how much longer a sync takes if it begins at the time now.
+func (d *diskFaults) delay(now time.Duration) time.Duration {
+	return max(d.stalledUntil-now, 0) + d.slowBy
+}
+
+func (d *diskFaults) fill() { d.full++ }
+
+func (d *diskFaults) free() { d.full-- }
+
+// reportFull returns whether the disk is full, and remembers that the node has been told so.
+func (d *diskFaults) reportFull() bool {
+	d.reportedFull = d.full > 0
+	return d.reportedFull
+}
+
+func (d *diskFaults) beginFailing(f *sim.Fault) { d.failing = append(d.failing, f) }
+
+func (d *diskFaults) endFailing(f *sim.Fault) {
+	d.failing = slices.DeleteFunc(d.failing, func(g *sim.Fault) bool { return g == f })
+}
+
+// failedBy returns the oldest fault that makes syncs fail, or nil.
+func (d *diskFaults) failedBy() *sim.Fault {
+	if len(d.failing) == 0 {
+		return nil
+	}
+	return d.failing[0]
+}
+
+// failNextSync makes the next commit of m fail. A draw decides whether the disk stores it anyway.
 func (w *World) failNextSync(m *machine, f *sim.Fault) {
-	m.faults.failedSyncs = append(m.faults.failedSyncs, f)
+	m.diskFaults.beginFailing(f)
 	m.disk.Fail(errSyncFailed, sim.Happens(w.rand("failed sync kept", f.ID, uint64(m.index)), 500))
 }
 
-// stopForFailedSync stops m if err, of its Flush, is a failed sync of f.
+// stopForFailedSync reports whether err, from a commit of m, was injected by a fault, and stops m if so.
 func (w *World) stopForFailedSync(m *machine, err error) bool {
-	if len(m.faults.failedSyncs) == 0 || !errors.Is(err, errSyncFailed) {
+	f := m.diskFaults.failedBy()
+	if f == nil || !errors.Is(err, errSyncFailed) {
 		return false
 	}
 	w.stats.FailedSyncs++
 	m.faults.crashes++
-	m.faults.stoppedBy = m.faults.failedSyncs[0]
-	w.stop(m, m.faults.stoppedBy)
+	m.faults.stoppedBy = f
+	w.stop(m, f)
 	return true
 }
 
-// stallDisk makes no commit that m begins end before the fault does.
-func (w *World) stallDisk(m *machine, f *sim.Fault) {
-	m.faults.stalledUntil = max(m.faults.stalledUntil, min(w.now+f.For, w.cfg.For))
-}
-
-// repairDisk ends a FailedSync, and starts the node again that it stopped.
+// repairDisk ends a disk.fsync_fail fault, and restarts the node if the fault stopped it.
 func (w *World) repairDisk(m *machine, f *sim.Fault) {
-	m.faults.failedSyncs = slices.DeleteFunc(m.faults.failedSyncs, func(g *sim.Fault) bool { return g == f })
-	if len(m.faults.failedSyncs) == 0 {
+	if m.diskFaults.endFailing(f); m.diskFaults.failedBy() == nil {
 		m.disk.Fail(nil, false)
 	}
 	w.rejoin(m, f)
 }
 
-// reportDiskSpace tells the node of m whether its disk is full, as a server does.
-func (m *machine) reportDiskSpace() {
-	m.faults.knowsFull = m.faults.fullDisks > 0
-	m.feed(node.DiskSpace{Full: m.faults.knowsFull})
-}
+// stallDisk blocks the syncs that m begins from now on until the fault ends.
+func (w *World) stallDisk(m *machine, f *sim.Fault) { m.diskFaults.stall(min(w.now+f.For, w.cfg.For)) }
 
-// applyTime is how long a step takes that is not synced.
+// applyTime is how long a step takes if it does not sync.
 const applyTime = 50 * time.Microsecond
 
-// commitTime returns how long the step of m takes on its disk.
+// commitTime returns how long the disk of m takes for the open step.
 func (w *World) commitTime(m *machine) time.Duration {
 	if !m.node.WillSync() {
 		return applyTime
@@ -62,7 +94,7 @@ func (w *World) commitTime(m *machine) time.Duration {
 	if !w.cfg.NoJitter {
 		took = w.cfg.CommitTime(w.noise("sync", uint64(m.index), uint64(w.now/time.Millisecond)))
 	}
-	return max(m.faults.stalledUntil-w.now, 0) + took + m.faults.commitDelay
+	return took + m.diskFaults.delay(w.now)
 }
 
 // keepUnsynced decides by a draw whether the disk of m keeps in a crash what was not synced.
@@ -85,14 +117,14 @@ func (w *World) injectBitRot(m *machine, id uint64, alter bool) {
 		if err != nil || e.Tombstone {
 			continue
 		}
-		w.faults.bitRot = true
+		w.bitRot = true
 		if !alter {
 			m.disk.BitRot(key, nil)
 			return
 		}
-		spoilt := *e
-		spoilt.Value = append([]byte("rotten "), e.Value...)
-		m.disk.BitRot(key, &spoilt)
+		damaged := *e
+		damaged.Value = append([]byte("rotten "), e.Value...)
+		m.disk.BitRot(key, &damaged)
 		return
 	}
 }

@@ -12,8 +12,8 @@ func (w *World) heal() {
 	for i := range w.faults.all {
 		if w.cfg.Core == nil {
 			w.endFault(i)
-		} else if w.faults.active[i] {
-			w.healCore(&w.faults.all[i])
+		} else if w.faults.isActive(i) {
+			w.healCore(w.faults.get(i))
 		}
 	}
 	w.healed = true
@@ -22,11 +22,11 @@ func (w *World) heal() {
 
 // healCore ends f for the core, and between its machines.
 func (w *World) healCore(f *sim.Fault) {
-	if !slices.Contains(w.network.faults, f) {
+	if !w.network.hasFault(f) {
 		w.revert(f, slices.DeleteFunc(slices.Clone(affected(f)), func(m int) bool { return !w.cfg.inCore(m) }))
 		return
 	}
-	w.network.core = w.cfg.Core
+	w.network.healCore(w.cfg.Core)
 	w.eachCutPair(f, func(a, b int) {
 		if w.cfg.inCore(a) && w.cfg.inCore(b) {
 			w.notifyUp(a, b, f.ID)

@@ -34,54 +34,82 @@ func (in *input) size() int {
 	return len(in.packet.data)
 }
 
-// The bounds of a machine, as a server has them. There is one more input for each peer at most, a
-// PeerUp or PeerDown.
+// The limits of a machine, which are those of a real server. An inbox may also have one PeerUp or
+// PeerDown for each peer in addition to maxInbox.
 const (
 	maxInbox      = 1024
 	maxInboxBytes = 8 << 20
-	maxStepInputs = 64      // of one step
-	maxStepBytes  = 1 << 20 // likewise, of messages
+	maxStepInputs = 64      // inputs in one step
+	maxStepBytes  = 1 << 20 // bytes of messages in one step
 )
 
-// deliver hands an input to m. An input that finds the inbox full is lost. News of a peer is not:
-// it replaces older news of the same peer.
+// add appends an input, or reports false if the inbox is full. News about a peer always fits, because
+// it replaces any older news about the same peer.
+func (b *inbox) add(in input) bool {
+	if in.isPeerNews() {
+		if i := b.peerNews(in.other); i >= 0 {
+			b.inputs = slices.Delete(b.inputs, i, i+1)
+		}
+	} else if len(b.inputs) >= maxInbox || b.bytes+in.size() > maxInboxBytes {
+		return false
+	}
+	b.inputs = append(b.inputs, in)
+	b.bytes += in.size()
+	return true
+}
+
+// addVerified puts a PeerUp whose disk the node has verified at the front, ahead of the messages that
+// the peer has sent. It reports false if there is newer news about the peer, which means that the
+// stream has broken in the meantime.
+func (b *inbox) addVerified(in input) bool {
+	if b.peerNews(in.other) >= 0 {
+		return false
+	}
+	in.verified = true
+	b.inputs = slices.Insert(b.inputs, 0, in)
+	return true
+}
+
+// take calls apply for the inputs of one step, removes them, and returns their number.
+func (b *inbox) take(apply func(*input)) (taken int) {
+	bytes := 0
+	for ; taken < len(b.inputs) && taken < maxStepInputs && bytes < maxStepBytes; taken++ {
+		bytes += b.inputs[taken].size()
+		apply(&b.inputs[taken])
+	}
+	b.inputs = slices.Delete(b.inputs, 0, taken)
+	b.bytes -= bytes
+	return taken
+}
+
+func (b *inbox) len() int { return len(b.inputs) }
+
+// peerNews returns the index of the news about a peer, or -1 if there is none.
+func (b *inbox) peerNews(other int) int {
+	return slices.IndexFunc(b.inputs, func(in input) bool { return in.isPeerNews() && in.other == other })
+}
+
+func (in *input) isPeerNews() bool { return in.kind == sim.PeerUp || in.kind == sim.PeerDown }
+
+// deliver gives an input to m. The input is lost if the machine is off or its inbox is full.
 func (w *World) deliver(m *machine, in input) {
-	if m.node == nil {
+	switch {
+	case m.node == nil:
 		if in.kind == sim.Arrived {
 			w.stats.LostAtDownNode++
 		}
-		return
-	}
-	switch in.kind {
-	case sim.PeerUp, sim.PeerDown:
-		m.inbox.dropPeerNews(in.other)
+	case !m.inbox.add(in):
+		w.stats.LostAtFullInbox++
 	default:
-		if len(m.inbox.inputs) >= maxInbox || m.inbox.bytes+in.size() > maxInboxBytes {
-			w.stats.LostAtFullInbox++
-			return
-		}
+		w.checkInbox(m)
+		w.startStep(m)
 	}
-	m.inbox.inputs = append(m.inbox.inputs, in)
-	m.inbox.bytes += in.size()
-	w.checkInbox(m)
-	w.startStep(m)
 }
 
-// checkInbox checks that the inbox of m keeps to its bounds, with one PeerUp or PeerDown for each peer.
+// checkInbox reports a violation if the inbox of m exceeds its limits.
 func (w *World) checkInbox(m *machine) {
-	w.stats.LongestInbox = max(w.stats.LongestInbox, len(m.inbox.inputs))
-	if len(m.inbox.inputs) > maxInbox+w.cfg.Nodes || m.inbox.bytes > maxInboxBytes {
-		w.violated(sim.BoundedResources, m, "holds %d inputs of %d bytes in its inbox", len(m.inbox.inputs), m.inbox.bytes)
+	w.stats.LongestInbox = max(w.stats.LongestInbox, m.inbox.len())
+	if m.inbox.len() > maxInbox+w.cfg.Nodes || m.inbox.bytes > maxInboxBytes {
+		w.violated(sim.BoundedResources, m, "has %d inputs with %d bytes in its inbox", m.inbox.len(), m.inbox.bytes)
 	}
-}
-
-func (b *inbox) dropPeerNews(other int) {
-	if i := b.peerNews(other); i >= 0 {
-		b.inputs = slices.Delete(b.inputs, i, i+1)
-	}
-}
-
-// peerNews returns the place of news of a peer, -1 if there is none.
-func (b *inbox) peerNews(other int) int {
-	return slices.IndexFunc(b.inputs, func(in input) bool { return (in.kind == sim.PeerUp || in.kind == sim.PeerDown) && in.other == other })
 }

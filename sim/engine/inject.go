@@ -8,42 +8,28 @@ import (
 	"hearsay/store"
 )
 
-// runFaults are the faults of a run.
-type runFaults struct {
-	all         []sim.Fault
-	active      []bool // by fault: it has begun and not ended
-	denials     []sim.Denial
-	saved       map[*sim.Fault]savedBackup // by RestoreBackup faults that have not ended
-	voidEntries []*store.Entry             // that only the last removed node had
-	bitRot      bool                       // an entry was spoilt
-}
-
-// machineFaults are the present effects of faults on one machine.
+// machineFaults is the current effect of faults on one machine, apart from its clocks and the speed
+// and the errors of its disk.
 type machineFaults struct {
-	crashes, pauses int           // that last now
-	powerLoss       *sim.Fault    // cuts the power in the next step that has a write …
-	crashOnSend     *sim.Fault    // … and after the next one that sends what others continue from
-	stoppedBy       *sim.Fault    // ended the node, by a failed commit or because it left, and keeps it down
-	inputDelay      time.Duration // added to each input and each read
+	crashes     int           // reasons to keep the machine off
+	pauses      int           // reasons to keep it paused
+	powerLoss   *sim.Fault    // cuts the power during the next step that has a write
+	crashOnSend *sim.Fault    // cuts the power after the next step that sends a vote, a grant or a page
+	stoppedBy   *sim.Fault    // stopped the node, by a failed sync or a drain, and keeps it down
+	inputDelay  time.Duration // added to each input and each read
 
-	fullDisks    int           // that last now …
-	knowsFull    bool          // … and whether the node knows
-	commitDelay  time.Duration // added to each commit
-	stalledUntil time.Duration // until when no commit ends
-	failedSyncs  []*sim.Fault  // make a commit fail
+	disksLost    int        // how often the disk has been replaced
+	image        diskImage  // the latest one that proc.restore took
+	copy         *sim.Fault // another machine got a copy of the disk, or the disk was found to be outdated
+	oldDisk      *sim.Fault // the disk is outdated or a copy, and no peer has noticed yet
+	withOperator *sim.Fault // a peer has noticed, and the operator has not finished dealing with it
 
-	disksLost    int        // so far
-	backup       backup     // the last
-	copy         *sim.Fault // the disk was copied, or found to be old
-	oldDisk      *sim.Fault // the disk was put back or is a copy, and was not found out …
-	withOperator *sim.Fault // … or was, and the operator is not done with it
+	restore *restoreRun // the restore of a backup that is in progress
 
-	restore *restoreRun // in progress
-
-	leave      *sim.Fault   // makes the node leave the cluster
-	leaveEpoch uint64       // the latest epoch when the node stopped while it was to leave
-	forgetID   store.NodeID // that an operator wants removed
-	archived   bool         // its disk is being archived because its node was removed
+	leave      *sim.Fault   // is draining the node
+	leaveEpoch uint64       // the latest epoch at the time when a drain was interrupted
+	forgetID   store.NodeID // the node that an operator has asked the cluster to remove
+	archived   bool         // the disk is being archived because its node was removed
 }
 
 // An effect begins or ends a fault at one machine.
@@ -63,35 +49,34 @@ func (w *World) effects(spec fault.Spec) (begin, end effect) {
 	case fault.ProcSuspend:
 		return w.suspend, w.wake
 	case fault.ProcSlow:
-		return addWhileActive(s.By, func(m *machine) *time.Duration { return &m.faults.inputDelay })
+		return adding(s.By, func(m *machine, d time.Duration) { m.faults.inputDelay += d })
 	case fault.ProcWipe:
 		if s.Init {
 			return w.wipe, w.restartAndInit
 		}
 		return w.wipe, w.endCrash
 	case fault.ProcRestore:
-		return w.backUp, w.restore
+		return w.takeImage, w.restoreImage
 	case fault.ProcClone:
 		return w.copyDisk, func(_ *machine, f *sim.Fault) { w.endCopy(f) }
 
 	case fault.DiskSlow:
-		return addWhileActive(s.By, func(m *machine) *time.Duration { return &m.faults.commitDelay })
+		return adding(s.By, func(m *machine, d time.Duration) { m.diskFaults.slowDown(d) })
 	case fault.DiskStall:
 		return w.stallDisk, nothing
 	case fault.DiskFull:
-		return func(m *machine, _ *sim.Fault) { m.faults.fullDisks++ }, func(m *machine, _ *sim.Fault) { m.faults.fullDisks-- }
+		return func(m *machine, _ *sim.Fault) { m.diskFaults.fill() }, func(m *machine, _ *sim.Fault) { m.diskFaults.free() }
 	case fault.DiskFsyncFail:
 		return w.failNextSync, w.repairDisk
 	case fault.DiskBitRot:
 		return func(m *machine, f *sim.Fault) { w.injectBitRot(m, f.ID, s.Alter) }, nothing
 
 	case fault.ClockStep:
-		return addWhileActive(s.By, func(m *machine) *time.Duration { return &m.clocks.jump })
+		return adding(s.By, func(m *machine, d time.Duration) { m.clocks.shift(d) })
 	case fault.ClockNudge:
-		return func(m *machine, _ *sim.Fault) { m.clocks.step(s.By, w.cfg.MaxSkew/5) }, nothing
+		return func(m *machine, _ *sim.Fault) { m.clocks.nudge(s.By, w.cfg.MaxSkew/5) }, nothing
 	case fault.ClockDrift:
-		return func(m *machine, _ *sim.Fault) { m.clocks.changeRate(w.now, s.Rate.PerSecond()) },
-			func(m *machine, _ *sim.Fault) { m.clocks.changeRate(w.now, -s.Rate.PerSecond()) }
+		return adding(s.Rate.PerSecond(), func(m *machine, d time.Duration) { m.clocks.changeRate(w.now, d) })
 
 	case fault.MemberJoin:
 		return nothing, w.join // holdBackJoining has kept the machine off since the start of the run
@@ -114,9 +99,9 @@ func (w *World) effects(spec fault.Spec) (begin, end effect) {
 	panic("sim: the engine does not implement the fault " + spec.Kind().Name)
 }
 
-// addWhileActive returns the effects of a fault that adds d to a field of the machine until it ends.
-func addWhileActive(d time.Duration, field func(*machine) *time.Duration) (begin, end effect) {
-	return func(m *machine, _ *sim.Fault) { *field(m) += d }, func(m *machine, _ *sim.Fault) { *field(m) -= d }
+// adding returns the effects of a fault that calls add with d when it begins, and with -d when it ends.
+func adding(d time.Duration, add func(*machine, time.Duration)) (begin, end effect) {
+	return func(m *machine, _ *sim.Fault) { add(m, d) }, func(m *machine, _ *sim.Fault) { add(m, -d) }
 }
 
 // affected returns the machines at which the effects of f take place.
@@ -131,16 +116,16 @@ func (w *World) inject(i int) {
 	if w.healed {
 		return
 	}
-	f := &w.faults.all[i]
+	f := w.faults.get(i)
 	if fault.Is[fault.ProcWipe](f.Spec) && !w.survivesLossOf(f.On...) {
 		w.deny(w.machines[f.On[0]], f.On, sim.ErrFaultSkipped)
 		return
 	}
-	w.faults.active[i] = true
+	w.faults.begin(i)
 	w.observer.FaultBegins()
 	w.stats.Faults[f.Spec.Kind().Name]++
 	if f.Spec.Kind().IsNetwork() {
-		w.network.faults = append(w.network.faults, f)
+		w.network.beginFault(f)
 		w.eachCutPair(f, func(a, b int) { w.notifyDown(a, b, f.ID) })
 		return
 	}
@@ -152,9 +137,9 @@ func (w *World) inject(i int) {
 
 // endFault ends a fault, unless healing has ended it or it lasts for good.
 func (w *World) endFault(i int) {
-	if w.faults.active[i] && !w.healed {
-		w.faults.active[i] = false
-		w.revert(&w.faults.all[i], affected(&w.faults.all[i]))
+	if f := w.faults.get(i); w.faults.isActive(i) && !w.healed {
+		w.faults.end(i)
+		w.revert(f, affected(f))
 	}
 }
 
@@ -176,7 +161,7 @@ const maxDenials = 100
 
 // deny notes that m does not do to others what it was asked for.
 func (w *World) deny(m *machine, others []int, why error) {
-	if len(w.faults.denials) < maxDenials {
-		w.faults.denials = append(w.faults.denials, sim.Denial{At: w.now, Machines: others, By: m.index, Reason: why})
+	if len(w.denials) < maxDenials {
+		w.denials = append(w.denials, sim.Denial{At: w.now, Machines: others, By: m.index, Reason: why})
 	}
 }

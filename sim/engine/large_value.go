@@ -12,10 +12,36 @@ import (
 	"hearsay/store"
 )
 
-// uploads are the large values that a machine stages during one start.
+// uploads tracks the large values that a machine stages between one start and the next.
 type uploads struct {
-	boot, count uint64                // name an upload
-	expected    map[gossip.Piece]bool // chunks that the node has asked for
+	boot, count uint64                // together they identify the latest upload
+	expected    map[gossip.Piece]bool // chunks that the node has requested from peers
+}
+
+func newUploads(boot uint64) uploads { return uploads{boot: boot, expected: map[gossip.Piece]bool{}} }
+
+// next returns the ID for a new upload.
+func (u *uploads) next() store.Upload {
+	u.count++
+	return store.Upload{Boot: u.boot, Number: u.count}
+}
+
+func (u *uploads) expect(pieces []gossip.Piece) {
+	for _, p := range pieces {
+		u.expected[p] = true
+	}
+}
+
+// receive reports whether p was expected. After that, p is no longer expected.
+func (u *uploads) receive(p gossip.Piece) bool {
+	expected := u.expected[p]
+	delete(u.expected, p)
+	return expected
+}
+
+// drop stops expecting the chunks of an upload.
+func (u *uploads) drop(upload store.Upload) {
+	maps.DeleteFunc(u.expected, func(p gossip.Piece, _ bool) bool { return p.Upload == upload })
 }
 
 // stage puts a large value on the disk of m in chunks, as a server does, and a manifest in its
@@ -24,10 +50,7 @@ func (w *World) stage(m *machine, write node.Write) node.Write {
 	if len(write.Value) <= largeValue {
 		return write
 	}
-	m.uploads.count++
-	up := &store.Manifest{
-		Upload: store.Upload{Boot: m.uploads.boot, Number: m.uploads.count}, Size: int64(len(write.Value)), ChunkBytes: chunkBytes,
-	}
+	up := &store.Manifest{Upload: m.uploads.next(), Size: int64(len(write.Value)), ChunkBytes: chunkBytes}
 	for i := 0; int64(i)*chunkBytes < up.Size; i++ {
 		offset, size := up.Chunk(i)
 		up.Hashes = append(up.Hashes, sha256.Sum256(write.Value[offset:offset+size]))
@@ -45,7 +68,7 @@ func (w *World) dropUploads(m *machine, drops ...store.Upload) {
 		if err := m.disk.Drop(u); err != nil {
 			w.violated("store", m, "drop %v: %v", u, err)
 		}
-		maps.DeleteFunc(m.uploads.expected, func(p gossip.Piece, _ bool) bool { return p.Upload == u })
+		m.uploads.drop(u)
 	}
 }
 
@@ -53,9 +76,7 @@ func (w *World) dropUploads(m *machine, drops ...store.Upload) {
 func (w *World) loadChunk(m *machine, msg gossip.Message) gossip.Message {
 	switch msg := msg.(type) {
 	case *gossip.Fetch:
-		for _, p := range msg.Pieces {
-			m.uploads.expected[p] = true
-		}
+		m.uploads.expect(msg.Pieces)
 	case *gossip.Chunk:
 		data := make([]byte, msg.Size)
 		err := m.disk.ReadStaged(msg.Upload, msg.Offset, data)
@@ -69,18 +90,17 @@ func (w *World) loadChunk(m *machine, msg gossip.Message) gossip.Message {
 
 // stageChunk stages a chunk that reached m, and reports whether the node has to hear of it.
 func (w *World) stageChunk(m *machine, c *gossip.Chunk) bool {
-	if !m.uploads.expected[c.Piece] {
+	if !m.uploads.receive(c.Piece) {
 		return false
 	}
 	if !c.Missing && sha256.Sum256(c.Data) != c.Hash {
 		w.violated(sim.UniqueWrites, m, "receives other bytes than it asked for as %v", c.Upload)
 		return false
 	}
-	delete(m.uploads.expected, c.Piece)
 	if c.Missing {
 		return true
 	}
-	if m.faults.knowsFull {
+	if m.diskFaults.reportedFull {
 		return false
 	}
 	if err := errors.Join(m.disk.Stage(c.Upload, c.Offset, c.Data), m.disk.SyncStaged(c.Upload)); err != nil {

@@ -1,13 +1,11 @@
 package engine
 
 import (
-	"slices"
 	"time"
 
 	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/gossip/bootcheck"
-	"hearsay/gossip/membership"
 	"hearsay/node"
 	"hearsay/node/profile"
 	"hearsay/sim"
@@ -17,13 +15,14 @@ import (
 // A machine is one computer with a disk that outlives crashes. It takes its inputs in steps. A step
 // is open until the disk has it. Only then others hear of it.
 type machine struct {
-	world  *World
-	index  int
-	peer   gossip.Peer
-	clocks clocks
-	disk   sim.Disk
-	faults machineFaults
-	boots  uint64 // tells a Synced or Wake from before a crash
+	world      *World
+	index      int
+	peer       gossip.Peer
+	clocks     clocks
+	disk       sim.Disk
+	faults     machineFaults
+	diskFaults diskFaults
+	boots      uint64 // tells a Synced or Wake from before a crash
 
 	node        *node.Node // nil while the power is off
 	nodeConfig  node.Config
@@ -36,10 +35,8 @@ type machine struct {
 	timer   timer
 	uploads uploads
 
-	lastTicket node.Ticket                   // of all its starts
-	pending    map[node.Ticket]*pendingWrite // by clients
-	requests   map[node.Ticket]*input        // other requests to the node
-	reads      map[uint64]*pendingRead       // under way, by operation.readID
+	tickets tickets
+	reads   map[uint64]*pendingRead // reads in flight, by operation.readID
 
 	readView   *node.ReadView      // of the last step that the disk has
 	vector     store.VersionVector // of the last read view …
@@ -52,13 +49,6 @@ type step struct {
 	inputs            []node.Input
 	open              bool // the disk does not have it yet
 	syncedWhilePaused bool // the disk had it while the machine was paused
-}
-
-// A timer wakes a machine.
-type timer struct {
-	at  time.Duration
-	set bool
-	id  uint64 // tells the Wake that counts
 }
 
 func (m *machine) running() bool { return m.node != nil && m.faults.pauses == 0 }
@@ -77,21 +67,14 @@ func (w *World) startStep(m *machine) {
 	}
 	m.step.open = true
 	now := m.clocks.readByNode(w.now)
-	w.observer.StepBegan(m, now.Wall, len(m.inbox.inputs) == 0)
+	w.observer.StepBegan(m, now.Wall, m.inbox.len() == 0)
 	m.step.inputs = m.step.inputs[:0]
-	m.reportDiskSpace()
-	taken, bytes, writes := 0, 0, 0
-	for taken < len(m.inbox.inputs) && taken < maxStepInputs && bytes < maxStepBytes {
-		in := &m.inbox.inputs[taken]
-		taken++
-		bytes += in.size()
-		if in.kind == sim.ClientRequest {
-			writes++
-		}
+	m.feed(node.DiskSpace{Full: m.diskFaults.reportFull()})
+	hasWrite := false
+	taken := m.inbox.take(func(in *input) {
+		hasWrite = hasWrite || in.kind == sim.ClientRequest
 		w.applyInput(m, now, in)
-	}
-	m.inbox.inputs = slices.Delete(m.inbox.inputs, 0, taken)
-	m.inbox.bytes -= bytes
+	})
 	if !m.node.Prepare(now, m.step.inputs) {
 		m.step.open = false
 		w.setTimer(m)
@@ -99,7 +82,7 @@ func (w *World) startStep(m *machine) {
 	}
 	sync := w.commitTime(m) + time.Duration(1+taken)*m.faults.inputDelay
 	w.schedule(event{at: w.now + sync, kind: sim.Synced, machine: m.index, id: m.boots})
-	if m.faults.powerLoss != nil && writes > 0 {
+	if m.faults.powerLoss != nil && hasWrite {
 		after := time.Duration(sim.Below(w.rand("doom", m.faults.powerLoss.ID, uint64(m.index)), uint64(sync)))
 		w.schedule(event{at: w.now + after, kind: sim.PowerLoss, machine: m.index, id: m.boots})
 	}
@@ -108,25 +91,15 @@ func (w *World) startStep(m *machine) {
 // feed adds an input to the open step.
 func (m *machine) feed(in node.Input) { m.step.inputs = append(m.step.inputs, in) }
 
-// request returns the ticket under which the node of m replies to in.
-func (m *machine) request(in *input) node.Ticket {
-	m.lastTicket++
-	m.requests[m.lastTicket] = new(*in)
-	return m.lastTicket
-}
-
 // requestDone takes the reply to a request that is no client's.
 func (w *World) requestDone(m *machine, in *input, err error) {
 	switch {
 	case err != nil:
 		w.refused(m, in, err)
 	case in.kind == sim.PeerUp:
-		if m.inbox.peerNews(in.other) >= 0 {
-			return // the stream has broken meanwhile
+		if m.inbox.addVerified(*in) {
+			w.checkInbox(m)
 		}
-		in.verified = true
-		m.inbox.inputs = slices.Insert(m.inbox.inputs, 0, *in) // before what the peer has sent
-		w.checkInbox(m)
 	case in.kind == sim.CancelDrain:
 		m.faults.leave, m.faults.leaveEpoch = nil, w.latest.epoch.Number
 	case in.kind == sim.ForgetRequest:
@@ -173,13 +146,13 @@ func (w *World) applyInput(m *machine, now clock.Reading, in *input) {
 	case sim.ForgetRequest:
 		w.forgetNodes(m, in)
 	case sim.DrainRequest:
-		m.feed(node.DrainRequest{Ticket: m.request(in)})
+		m.feed(node.DrainRequest{Ticket: m.tickets.openRequest(in)})
 	case sim.CancelDrain:
-		m.feed(node.CancelDrainRequest{Ticket: m.request(in)})
+		m.feed(node.CancelDrainRequest{Ticket: m.tickets.openRequest(in)})
 	case sim.InitRequest:
-		m.feed(node.InitRequest{Ticket: m.request(in), Nodes: w.joinList()})
+		m.feed(node.InitRequest{Ticket: m.tickets.openRequest(in), Nodes: w.joinList()})
 	case sim.RecoverRequest:
-		m.feed(node.RecoverRequest{Ticket: m.request(in), Lost: w.lostMembers(m)})
+		m.feed(node.RecoverRequest{Ticket: m.tickets.openRequest(in), Lost: w.lostMembers(m)})
 	case sim.RejectedAsCopy:
 		m.feed(node.RejectedAsCopy{By: in.from, Reason: "its disk is old"})
 	case sim.ClientRequest:
@@ -200,8 +173,7 @@ func (w *World) finishStep(m *machine) {
 	m.step.open = false
 	for _, r := range out.Replies {
 		w.recordStep(sim.Step{Kind: sim.Replied, Machine: m.index, ID: uint64(r.Ticket)})
-		if in := m.requests[r.Ticket]; in != nil {
-			delete(m.requests, r.Ticket)
+		if in := m.tickets.closeRequest(r.Ticket); in != nil {
 			w.requestDone(m, in, r.Err)
 			continue
 		}
@@ -217,7 +189,7 @@ func (w *World) finishStep(m *machine) {
 		return
 	}
 	w.setTimer(m)
-	if len(m.inbox.inputs) > 0 {
+	if m.inbox.len() > 0 {
 		w.startStep(m)
 	}
 	w.continueRestore(m)
@@ -251,13 +223,7 @@ func (w *World) flush(m *machine) (node.Output, bool) {
 
 // published takes in what the new read view of m says.
 func (w *World) published(m *machine) {
-	if e := m.node.Epoch(); e.Number > w.latest.epoch.Number {
-		if slices.ContainsFunc(e.Removed, func(r membership.Removed) bool { return r.Epoch > w.latest.epoch.Number }) {
-			w.latest.removedAt = w.now
-		}
-		w.latest.epoch = *e
-	}
-	w.latest.stable = clock.Later(w.latest.stable, m.readView.Stable)
+	w.latest.advance(m.node.Epoch(), m.readView.Stable, w.now)
 	if v := m.readView.Vector; len(v) == 0 || len(v) != len(m.vector) || &v[0] != &m.vector[0] { // it shares its memory until it changes
 		m.vector, m.vectorHash = v, gossip.HashVector(v)
 	}
@@ -272,28 +238,4 @@ func (w *World) closeReadView(m *machine) {
 		w.violated("store", m, "close a snapshot at %s: %v", m.peer.ID, err)
 	}
 	m.readView = nil
-}
-
-// setTimer wakes m when its node asks for that. A timer that is set for an earlier time stays, and
-// is set again when it fires.
-func (w *World) setTimer(m *machine) {
-	at := max(w.now, m.clocks.timeAt(m.node.NextStep()))
-	if m.timer.set && m.timer.at <= at {
-		return
-	}
-	m.timer.at, m.timer.set = at, true
-	m.timer.id++
-	w.schedule(event{at: at, kind: sim.Wake, machine: m.index, id: m.timer.id})
-}
-
-func (w *World) fireTimer(m *machine) {
-	m.timer.set = false
-	if !m.running() || m.step.open {
-		return // the end of the step, or of the pause, sets it again
-	}
-	if m.clocks.read(w.now).Mono < m.node.NextStep() {
-		w.setTimer(m)
-		return
-	}
-	w.startStep(m)
 }

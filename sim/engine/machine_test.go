@@ -21,7 +21,7 @@ func untilWritten(t *testing.T, w *World) store.Key {
 	m := w.machines[0]
 	for w.Step() {
 		if m.step.open {
-			for _, p := range m.pending {
+			for _, p := range m.tickets.writes {
 				return p.Key // the only one: this is the machine's first write
 			}
 		}
@@ -38,7 +38,7 @@ func TestCrashInOpenTurn(t *testing.T) {
 		w.cfg.Trace = func(s sim.Step) { replied[s.ID] = replied[s.ID] || s.Kind == sim.Replied && s.Machine == 0 }
 		untilWritten(t, w)
 		m := w.machines[0]
-		ticket := m.lastTicket
+		ticket := m.tickets.last
 		before, err := m.disk.VersionVector()
 		if err != nil {
 			t.Fatal(err)

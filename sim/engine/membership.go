@@ -31,7 +31,7 @@ func (w *World) survivesLossOf(lost ...int) bool {
 			return false
 		}
 		hardState := sim.Must(node.ReadSavedState(other.disk)).Membership
-		_, member := w.latest.epoch.Member(other.peer.ID)
+		member := w.latest.isMember(other.peer.ID)
 		_, knows := hardState.Epoch.Member(other.peer.ID)
 		return !member || !knows || w.losesMajority(&hardState.Value, lost) ||
 			other.peer.ID == other.faults.forgetID || other.faults.leave != nil || other.faults.leaveEpoch == w.latest.epoch.Number || w.waitsForOperator(other)
@@ -58,16 +58,14 @@ func (w *World) archiveRemoved(m *machine, err error) bool {
 	}
 	w.stats.DisksArchived++
 	unshared := sim.Must(node.Unreplicated(m.disk))
-	backup := sim.Replica{Machine: m.index}
-	w.faults.voidEntries = nil
+	var unique []*store.Entry
 	for _, key := range w.clients.keys {
 		if e, err := m.disk.Get(key); err == nil && unshared(e) {
-			backup.Entries = append(backup.Entries, sim.Holding{Key: key, Version: e.Version})
-			w.faults.voidEntries = append(w.faults.voidEntries, e)
+			unique = append(unique, e)
 		}
 	}
-	w.backups = append(w.backups, backup)
-	w.stats.UnsharedWrites += uint64(len(backup.Entries))
+	w.backups.archive(m.index, unique)
+	w.stats.UnsharedWrites += uint64(len(unique))
 	cause := sim.Mix(sim.HashText(0, string(m.peer.ID)))
 	if m.node != nil {
 		m.faults.archived = true
@@ -131,5 +129,5 @@ func (w *World) forgetNodes(m *machine, in *input) {
 	}
 	// No other node is on a disk for which the operator has stopped a machine.
 	off := !slices.ContainsFunc(in.others, func(other int) bool { return w.machines[other].faults.withOperator == nil })
-	m.feed(node.ForgetRequest{Ticket: m.request(in), IDs: ids, Force: true, SwitchedOff: off})
+	m.feed(node.ForgetRequest{Ticket: m.tickets.openRequest(in), IDs: ids, Force: true, SwitchedOff: off})
 }

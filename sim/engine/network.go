@@ -258,6 +258,24 @@ func (n *network) isBlocked(from, to int) bool {
 	return false
 }
 
+// reseed replaces the seed of all further draws, and turns jitter on.
+func (n *network) reseed(seed uint64) { n.seed, n.noJitter = seed, false }
+
+// encode returns m as a packet.
+func (n *network) encode(m gossip.Message) (_ *packet, err error) {
+	if n.encoded, err = n.encoder.Append(n.encoded[:0], m); err != nil {
+		return nil, err
+	}
+	return &packet{data: slices.Clone(n.encoded)}, nil
+}
+
+// healCore exempts the links between the given machines, which are sorted, from all faults.
+func (n *network) healCore(core []int) { n.core = core }
+
+func (n *network) beginFault(f *sim.Fault) { n.faults = append(n.faults, f) }
+
+func (n *network) hasFault(f *sim.Fault) bool { return slices.Contains(n.faults, f) }
+
 func (n *network) endFault(f *sim.Fault) {
 	n.faults = slices.DeleteFunc(n.faults, func(g *sim.Fault) bool { return g == f })
 }

@@ -25,11 +25,11 @@ func (m *machine) Clock() clock.Reading { return m.clocks.read(m.world.now) }
 
 func (m *machine) BootedAt() time.Duration { return m.clocks.booted }
 
-func (m *machine) Pending() int { return len(m.pending) }
+func (m *machine) Pending() int { return m.tickets.pendingWrites() }
 
 func (m *machine) Votes() *sim.Votes { return &m.votes }
 
-func (m *machine) DiskFull() bool { return m.faults.knowsFull }
+func (m *machine) DiskFull() bool { return m.diskFaults.reportedFull }
 
 func (m *machine) AwaitsOperator() bool { return m.world.waitsForOperator(m) }
 
@@ -51,7 +51,7 @@ func (w *World) Now() time.Duration { return w.now }
 func (w *World) Machines() []sim.Machine { return w.observed }
 
 // BitRot implements sim.Cluster.
-func (w *World) BitRot() bool { return w.faults.bitRot }
+func (w *World) BitRot() bool { return w.bitRot }
 
 // Machine implements sim.Cluster.
 func (w *World) Machine(id store.NodeID) sim.Machine { return w.machines[w.byID[id]] }
@@ -66,23 +66,20 @@ func (w *World) Author(value []byte) (sim.OperationID, bool) { return w.cfg.auth
 
 // Bookmark implements sim.Cluster.
 func (w *World) Bookmark(session int) (store.Bookmark, error) {
-	return w.openBookmark(w.clients.sessions[session])
+	return w.clients.sessions[session].openBookmark(w.clients.bookmarks)
 }
 
 // HealthySince reports whether no fault has lasted since then, and no member is about to be
 // removed. A member that has stopped or lost its disk is: until then other nodes take no write of
 // it.
 func (w *World) HealthySince(since time.Duration) bool {
-	for i, f := range w.faults.all {
-		if w.faults.active[i] || f.At <= w.now && f.At+f.For >= since {
-			return false
-		}
+	if !w.faults.quietSince(since, w.now) {
+		return false
 	}
 	if slices.ContainsFunc(w.latest.epoch.Members, func(m membership.Member) bool { return w.isLost(m.Node) }) {
 		return false
 	}
 	return w.latest.removedAt <= since && !slices.ContainsFunc(w.machines, func(m *machine) bool {
-		_, member := w.latest.epoch.Member(m.peer.ID)
-		return member && (m.faults.forgetID == m.peer.ID || m.readView != nil && m.readView.Stopped) || w.waitsForOperator(m)
+		return w.latest.isMember(m.peer.ID) && (m.faults.forgetID == m.peer.ID || m.readView != nil && m.readView.Stopped) || w.waitsForOperator(m)
 	})
 }

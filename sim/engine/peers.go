@@ -35,16 +35,16 @@ func (w *World) notifyDown(observer, subject int, cause uint64) {
 }
 
 // deliverPeerNews delivers news of a peer, unless it is no longer true.
-func (w *World) deliverPeerNews(h *event) {
-	here := w.reachable(h.machine, h.other)
-	if here && h.kind == sim.PeerUp && (!w.machines[h.machine].hasStarted() || !w.machines[h.other].hasStarted()) {
-		later := *h // a node meets no peer before its start is on its disk
+func (w *World) deliverPeerNews(e *event) {
+	here := w.reachable(e.machine, e.other)
+	if here && e.kind == sim.PeerUp && (!w.machines[e.machine].hasStarted() || !w.machines[e.other].hasStarted()) {
+		later := *e // a node meets no peer before its start is on its disk
 		later.at = w.now + discoveryMin
 		w.schedule(later)
 		return
 	}
-	if here == (h.kind == sim.PeerUp) {
-		w.deliver(w.machines[h.machine], input{kind: h.kind, other: h.other})
+	if here == (e.kind == sim.PeerUp) {
+		w.deliver(w.machines[e.machine], input{kind: e.kind, other: e.other})
 	}
 }
 
@@ -120,7 +120,7 @@ func (w *World) connectPeer(m, other *machine) {
 	if m.peerIDs[other.index] != other.peer.ID {
 		w.disconnectPeer(m, other.index)
 	}
-	ticket := m.request(&input{kind: sim.PeerUp, other: other.index, from: other.peer.ID})
+	ticket := m.tickets.openRequest(&input{kind: sim.PeerUp, other: other.index, from: other.peer.ID})
 	m.feed(node.VerifyDisk{Ticket: ticket, ID: other.peer.ID, History: other.bootHistory})
 }
 

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/sim"
 	"hearsay/store"
@@ -41,16 +40,16 @@ func (w *World) stop(m *machine, f *sim.Fault) {
 	w.reportDrain(m)
 	w.keepUnsynced(m, f)
 	m.disk.Crash()
-	m.node, m.inbox, m.step, m.timer.set = nil, inbox{}, step{}, false
+	m.node, m.inbox, m.step, m.uploads = nil, inbox{}, step{}, uploads{}
+	m.timer.cancel()
 	if m.faults.leave != nil {
 		m.faults.leaveEpoch = w.latest.epoch.Number
 	}
-	m.uploads.expected, m.faults.leave, m.faults.restore = nil, nil, nil
+	m.faults.leave, m.faults.restore = nil, nil
 	m.boots++
 	clear(m.reads)
-	clear(m.requests)
 	w.recordUnanswered(m)
-	clear(m.pending)
+	m.tickets.abandon()
 	w.observer.Crashed(m)
 	w.suspect(m, f.ID)
 }
@@ -104,7 +103,7 @@ func (w *World) boot(m *machine, cause uint64) {
 	}
 	cfg.Observe = func(e node.Event) { w.nodeEvent(m, e) }
 	cfg.Arrived = m.arrived
-	m.uploads = uploads{boot: w.rand("life", uint64(m.index), cause), expected: map[gossip.Piece]bool{}}
+	m.uploads = newUploads(w.rand("life", uint64(m.index), cause))
 	if err := m.disk.Sweep(); err != nil {
 		w.violated("restart", m, "sweep of %s: %v", m.peer.ID, err)
 		return

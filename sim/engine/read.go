@@ -26,17 +26,17 @@ var readDelay = sim.Distribution{{Below: 0, Value: 0}, {Below: 49152, Value: 0},
 
 // read lets a client begin to read at m, beside any open step.
 func (w *World) read(m *machine, op operation) {
-	l := w.startRead(m, op)
+	r := w.startRead(m, op)
 	after := m.faults.inputDelay
 	if op.action == nil { // a script reads at exact times
 		after += time.Duration(readDelay.Sample(w.noise("look", uint64(op.author), op.ordinal)))
 	}
 	if after == 0 {
-		w.finishRead(m, l)
+		w.finishRead(m, r)
 		return
 	}
 	id := op.readID()
-	m.reads[id] = l
+	m.reads[id] = r
 	w.schedule(event{at: w.now + after, kind: sim.ReadSnapshot, machine: m.index, id: id})
 }
 
@@ -49,58 +49,58 @@ func (op *operation) readID() uint64 {
 }
 
 // takeReadView ends a read, once its machine runs.
-func (w *World) takeReadView(m *machine, name uint64) {
-	l, under := m.reads[name]
-	if !under {
+func (w *World) takeReadView(m *machine, id uint64) {
+	r, pending := m.reads[id]
+	if !pending {
 		return // its machine crashed
 	}
 	if m.faults.pauses > 0 {
-		w.schedule(event{at: w.now + 20*time.Millisecond, kind: sim.ReadSnapshot, machine: m.index, id: name})
+		w.schedule(event{at: w.now + 20*time.Millisecond, kind: sim.ReadSnapshot, machine: m.index, id: id})
 		return
 	}
-	delete(m.reads, name)
-	w.finishRead(m, l)
+	delete(m.reads, id)
+	w.finishRead(m, r)
 }
 
-func (w *World) finishRead(m *machine, l *pendingRead) {
+func (w *World) finishRead(m *machine, r *pendingRead) {
 	if !m.canAnswer() {
 		w.stats.AtDownNode++
-		w.finish(l.op, sim.Record{Outcome: sim.Failed, Refusal: errDown})
+		w.finish(r.op, sim.Record{Outcome: sim.Failed, Refusal: errDown})
 		return
 	}
 	w.stats.Reads++
 	if m.step.open {
 		w.stats.ReadsDuringCommit++
 	}
-	e, err := node.Read(l.Now, m.readView, l.op.key)
-	w.readDone(m, l, e, err)
-	w.bulkGet(m, l)
-	got := w.throughProfile(m, l.op, l.Now, m.held(l.op.key))
-	if s := l.op.session; s == nil {
-		w.record(l.op, m.readRecord(got.now, got.claims, got.entries[0]))
+	e, err := node.Read(r.Now, m.readView, r.op.key)
+	w.readDone(m, r, e, err)
+	w.bulkGet(m, r)
+	got := w.throughProfile(m, r.op, r.Now, m.held(r.op.key))
+	if s := r.op.session; s == nil {
+		w.record(r.op, m.readRecord(got.now, got.claims, got.entries[0]))
 		// Random sessions list with bookmarks, which bypass a profile.
-		w.throughProfile(m, operation{kind: sim.List, key: l.op.key}, l.Now)
-	} else if s.op.ordinal == l.op.ordinal {
+		w.throughProfile(m, operation{kind: sim.List, key: r.op.key}, r.Now)
+	} else if s.op.ordinal == r.op.ordinal {
 		w.sessionReadDone(m, s, store.Bookmark{}, store.Bookmark{}, got)
 	}
 }
 
-// bulkGet repeats the read l as a bulk get, with a second key. Only the observer sees the result, so
+// bulkGet repeats the read r as a bulk get, with a second key. Only the observer sees the result, so
 // the run and its digest do not depend on it.
-func (w *World) bulkGet(m *machine, l *pendingRead) {
-	random := w.rand("bulk get", uint64(l.op.author), l.op.ordinal)
+func (w *World) bulkGet(m *machine, r *pendingRead) {
+	random := w.rand("bulk get", uint64(r.op.author), r.op.ordinal)
 	if !sim.Happens(random, 250) {
 		return
 	}
-	view := kv.View{Now: l.Now, ReadView: m.readView, Staging: m.disk}
-	keys := []string{l.Key.Name, w.cfg.pickKey(sim.Mix(random)).Name}
+	view := kv.View{Now: r.Now, ReadView: m.readView, Staging: m.disk}
+	keys := []string{r.Key.Name, w.cfg.pickKey(sim.Mix(random)).Name}
 	found, err := view.BulkGet(namespace, kv.BulkGet{Keys: keys})
 	if keys = slices.Compact(keys); err != nil || len(found) != len(keys) {
 		w.violated("read", m, "bulk get of %q at %s has %d results: %v", keys, m.peer.ID, len(found), err)
 		return
 	}
 	for i, f := range found {
-		w.observer.BulkRead(m, l.Now, store.Key{Namespace: namespace, Name: keys[i]}, f.Entry)
+		w.observer.BulkRead(m, r.Now, store.Key{Namespace: namespace, Name: keys[i]}, f.Entry)
 	}
 }
 
@@ -117,15 +117,15 @@ func (m *machine) held(key store.Key) *store.Entry {
 }
 
 // readDone takes in what m showed a client, or why it showed nothing.
-func (w *World) readDone(m *machine, l *pendingRead, e *store.Entry, err error) {
+func (w *World) readDone(m *machine, r *pendingRead, e *store.Entry, err error) {
 	id := uint64(0)
 	switch {
 	case err == nil:
 		id = sim.Mix(uint64(e.Version.Timestamp.Wall) ^ sim.HashOrigin(e.Version.Origin))
 	case !errors.Is(err, store.ErrNotFound):
-		w.violated("read", m, "read of %v at %s: %v", l.op.key, m.peer.ID, err)
+		w.violated("read", m, "read of %v at %s: %v", r.op.key, m.peer.ID, err)
 		return
 	}
-	w.recordStep(sim.Step{Kind: sim.Read, Machine: m.index, ID: id, Key: l.op.key, Payload: e})
-	w.observer.ReadEnded(m, &l.ClientRead, e)
+	w.recordStep(sim.Step{Kind: sim.Read, Machine: m.index, ID: id, Key: r.op.key, Payload: e})
+	w.observer.ReadEnded(m, &r.ClientRead, e)
 }

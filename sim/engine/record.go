@@ -2,8 +2,6 @@ package engine
 
 import (
 	"errors"
-	"maps"
-	"slices"
 	"time"
 
 	"hearsay/clock"
@@ -55,7 +53,7 @@ func (w *World) record(op operation, r sim.Record) {
 	if op.session != nil {
 		r.Session = op.session.number
 		if r.Outcome == sim.Unknown {
-			w.clients.unknown = append(w.clients.unknown, r) // the node may still accept it
+			w.clients.deferUnknown(op.id(), r) // the node may still accept it
 			return
 		}
 	}
@@ -65,8 +63,8 @@ func (w *World) record(op operation, r sim.Record) {
 // recordUnanswered reports the writes of m's own clients that have a version and will never be
 // answered.
 func (w *World) recordUnanswered(m *machine) {
-	for _, t := range slices.Sorted(maps.Keys(m.pending)) {
-		if p := m.pending[t]; p.op.session == nil && !p.Version.Timestamp.IsZero() {
+	for _, p := range m.tickets.writesInOrder() {
+		if p.op.session == nil && !p.Version.Timestamp.IsZero() {
 			w.record(p.op, sim.Record{Outcome: sim.Unknown, Version: p.Version})
 		}
 	}
@@ -85,11 +83,9 @@ func (w *World) recordUnknown() {
 			w.record(s.op, sim.Record{Outcome: sim.Unknown})
 		}
 	}
-	for _, r := range w.clients.unknown {
-		r.Version = w.clients.accepted[sim.OperationID{Client: w.cfg.Nodes + r.Session, Ordinal: r.Ordinal}]
+	for _, r := range w.clients.takeUnknown() {
 		w.cfg.Record(r)
 	}
-	w.clients.unknown = nil
 }
 
 // Replicas returns what all machines of the core hold, or all machines, if they are up.
@@ -104,8 +100,8 @@ func (w *World) Replicas() []sim.Replica {
 		r := sim.Replica{Machine: m.index, Stable: m.readView.Stable}
 		for _, key := range w.clients.keys {
 			if e := m.held(key); e != nil {
-				f := m.readRecord(now, m.readView, e)
-				r.Entries = append(r.Entries, sim.Holding{Key: key, Version: e.Version, Live: f.Live, Content: f.Content})
+				read := m.readRecord(now, m.readView, e)
+				r.Entries = append(r.Entries, sim.Holding{Key: key, Version: e.Version, Live: read.Live, Content: read.Content})
 			}
 		}
 		all = append(all, r)
@@ -114,7 +110,7 @@ func (w *World) Replicas() []sim.Replica {
 }
 
 // Backups returns what the backup of each removed node holds.
-func (w *World) Backups() []sim.Replica { return w.backups }
+func (w *World) Backups() []sim.Replica { return w.backups.archived }
 
 // SampleAgreement asks all machines that are up for some random keys. It returns for how many keys,
 // and for how many of these all answered the same.

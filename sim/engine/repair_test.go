@@ -60,7 +60,7 @@ func TestBadDiskIsRepaired(t *testing.T) {
 			}
 			for m.step.open && w.Step() {
 			}
-			w.faults.bitRot = true
+			w.bitRot = true
 			digest, err := m.disk.Digest()
 			if err != nil {
 				t.Fatal(err)

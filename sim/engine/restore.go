@@ -14,30 +14,30 @@ import (
 )
 
 // A backup is the disk of a machine as it was.
-type backup struct {
+type diskImage struct {
 	fault       *sim.Fault
 	node        store.NodeID
 	disk        sim.Disk
 	bootHistory bootcheck.History
 }
 
-func (w *World) backUp(m *machine, f *sim.Fault) {
-	if _, member := w.latest.epoch.Member(m.peer.ID); m.node != nil && member {
-		m.faults.backup = backup{f, m.peer.ID, m.disk.Copy().(sim.Disk), m.bootHistory}
+func (w *World) takeImage(m *machine, f *sim.Fault) {
+	if m.node != nil && w.latest.isMember(m.peer.ID) {
+		m.faults.image = diskImage{f, m.peer.ID, m.disk.Copy().(sim.Disk), m.bootHistory}
 	}
 }
 
 // restore puts the disk of m back to its backup, if the cluster survives that: it is as bad as
 // losing the disk. The node does not know what it has voted, granted and closed since. Its first
 // peer does, and rejects it. The operator then has the cluster remove the node.
-func (w *World) restore(m *machine, f *sim.Fault) {
-	b := m.faults.backup
-	if b.fault != f {
+func (w *World) restoreImage(m *machine, f *sim.Fault) {
+	image := m.faults.image
+	if image.fault != f {
 		w.deny(m, f.On, sim.ErrFaultSkipped)
 		return
 	}
-	m.faults.backup = backup{}
-	if _, member := w.latest.epoch.Member(m.peer.ID); !member || b.node != m.peer.ID || !w.survivesLossOf(m.index) || !w.oldDiskIsDetectable(m, b.disk) {
+	m.faults.image = diskImage{}
+	if !w.latest.isMember(m.peer.ID) || image.node != m.peer.ID || !w.survivesLossOf(m.index) || !w.oldDiskIsDetectable(m, image.disk) {
 		w.deny(m, f.On, sim.ErrFaultSkipped)
 		return
 	}
@@ -47,7 +47,7 @@ func (w *World) restore(m *machine, f *sim.Fault) {
 		m.faults.powerLoss = f
 		w.powerOff(m)
 	}
-	m.disk, m.bootHistory = b.disk, b.bootHistory
+	m.disk, m.bootHistory = image.disk, image.bootHistory
 	m.faults.disksLost++
 	m.faults.oldDisk = f
 	m.votes = sim.Votes{}
@@ -109,14 +109,14 @@ const operatorInterval = 3 * time.Second
 // operatorCheck starts m again once its node is no member. Until then it asks a member to remove
 // that.
 func (w *World) operatorCheck(m *machine) {
-	if _, member := w.latest.epoch.Member(m.peer.ID); !member {
+	if !w.latest.isMember(m.peer.ID) {
 		cause := sim.Mix(m.faults.withOperator.ID)
 		m.faults.withOperator = nil
 		w.restart(m, cause)
 		return
 	}
 	for _, other := range w.present {
-		if _, member := w.latest.epoch.Member(other.peer.ID); member && other != m && other.running() {
+		if w.latest.isMember(other.peer.ID) && other != m && other.running() {
 			w.deliver(other, input{kind: sim.ForgetRequest, others: []int{m.index}})
 			break
 		}
@@ -127,7 +127,7 @@ func (w *World) operatorCheck(m *machine) {
 // waitsForOperator reports whether the disk of m was put back, and either the cluster or m does not
 // know yet that its node is to go.
 func (w *World) waitsForOperator(m *machine) bool {
-	_, member := w.latest.epoch.Member(m.peer.ID)
+	member := w.latest.isMember(m.peer.ID)
 	if m.faults.copy != nil && !member && m.readView != nil {
 		_, unaware := m.readView.Epoch.Member(m.peer.ID)
 		return unaware

@@ -14,6 +14,35 @@ import (
 // The file format is not simulated. A restored put gets a value of its own, so that the checks can
 // tell it from the original.
 
+// backups stores the backup files of a run.
+type backups struct {
+	saved      map[*sim.Fault]savedBackup // by cluster.restore_backup faults that have not ended
+	archived   []sim.Replica              // for each removed node, the writes that only it had
+	lastUnique []*store.Entry             // those entries of the node that was removed last
+}
+
+func (b *backups) save(f *sim.Fault, backup savedBackup) {
+	if b.saved == nil {
+		b.saved = map[*sim.Fault]savedBackup{}
+	}
+	b.saved[f] = backup
+}
+
+// take removes and returns the backup that f has saved.
+func (b *backups) take(f *sim.Fault) savedBackup {
+	defer delete(b.saved, f)
+	return b.saved[f]
+}
+
+// archive stores the entries that only the removed node of a machine had.
+func (b *backups) archive(machine int, unique []*store.Entry) {
+	replica := sim.Replica{Machine: machine}
+	for _, e := range unique {
+		replica.Entries = append(replica.Entries, sim.Holding{Key: e.Key, Version: e.Version})
+	}
+	b.archived, b.lastUnique = append(b.archived, replica), unique
+}
+
 // A savedBackup is what a RestoreBackup fault has saved at its start.
 type savedBackup struct {
 	entries []*store.Entry
@@ -50,15 +79,14 @@ func (w *World) takeBackup(m *machine, f *sim.Fault) {
 			b.entries = append(b.entries, &store.Entry{Key: store.Key{Namespace: namespace, Name: fmt.Sprintf("k%d", i)}, Version: version, Seq: uint64(i) + 1})
 		}
 	} else if m.canAnswer() {
-		b.entries = slices.Concat(sim.Must(m.readView.Entries.Scan(store.Key{}, store.Key{}, len(w.clients.keys)+1)), w.faults.voidEntries)
+		b.entries = slices.Concat(sim.Must(m.readView.Entries.Scan(store.Key{}, store.Key{}, len(w.clients.keys)+1)), w.backups.lastUnique)
 	}
-	w.faults.saved[f] = b
+	w.backups.save(f, b)
 }
 
 // restoreBackup begins to restore the backup of f, unless m is down or busy with another restore.
 func (w *World) restoreBackup(m *machine, f *sim.Fault) {
-	b := w.faults.saved[f]
-	delete(w.faults.saved, f)
+	b := w.backups.take(f)
 	if !m.running() || m.faults.restore != nil {
 		return
 	}

@@ -15,8 +15,8 @@ const scriptRetryInterval = time.Millisecond
 const operationGap = time.Microsecond
 
 func (w *World) startScript() {
-	for i := range w.cfg.Sessions {
-		w.clients.sessions = append(w.clients.sessions, &session{number: i})
+	for range w.cfg.Sessions {
+		w.clients.addSession()
 	}
 	for i, a := range w.cfg.Script {
 		if !a.Follows {

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"slices"
 	"time"
 
 	"hearsay/gossip"
@@ -46,7 +45,7 @@ func (w *World) crashAfterSend(m *machine, sent []gossip.Envelope) bool {
 		return false
 	}
 	m.faults.crashOnSend, m.faults.powerLoss = nil, f
-	i := slices.IndexFunc(w.faults.all, func(g sim.Fault) bool { return g.ID == f.ID })
+	i := w.faults.indexOf(f.ID)
 	w.schedule(event{at: w.now + sim.Between(rand("crash amid for"), time.Millisecond, away), kind: sim.FaultEnded, id: uint64(i)})
 	if sim.Happens(rand("crash amid now"), 500) {
 		w.powerOff(m)

@@ -7,6 +7,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/node"
+	"hearsay/node/bookmark"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -163,7 +164,7 @@ func (w *World) trySession(s *session) {
 		w.serve(m, s, m.clocks.readByNode(w.now), store.Bookmark{})
 		return
 	}
-	bookmark, err := w.openBookmark(s)
+	bookmark, err := s.openBookmark(w.clients.bookmarks)
 	if err != nil {
 		w.violated(sim.SessionOrder, m, "takes %q, the bookmark of session %d, for none: %v", s.token, s.number, err)
 		return
@@ -212,16 +213,17 @@ func (w *World) retrySession(s *session, ordinal uint64) {
 	}
 }
 
-func (w *World) openBookmark(s *session) (store.Bookmark, error) {
+// openBookmark decodes the bookmark that s currently has.
+func (s *session) openBookmark(key bookmark.Key) (store.Bookmark, error) {
 	if s.token == "" {
 		return store.Bookmark{}, nil
 	}
 	if s.bookmark.token != s.token {
-		bookmark, err := w.clients.bookmarks.Open(s.token)
+		opened, err := key.Open(s.token)
 		if err != nil {
-			return bookmark, err
+			return opened, err
 		}
-		s.bookmark = openedBookmark{s.token, bookmark}
+		s.bookmark = openedBookmark{s.token, opened}
 	}
 	return s.bookmark.bookmark, nil
 }
@@ -303,10 +305,10 @@ func (w *World) sessionWriteDone(s *session, op operation, r node.Reply) {
 // sessionRead reads at m the key that s asks for. It returns what the key holds, live or not, nil for
 // nothing. The view notes what it shows in the bookmark.
 func (w *World) sessionRead(m *machine, s *session, view *node.ReadView) *store.Entry {
-	l := w.startRead(m, s.op)
-	e, err := node.Read(l.Now, view, s.op.key)
+	r := w.startRead(m, s.op)
+	e, err := node.Read(r.Now, view, s.op.key)
 	w.stats.Reads++
-	w.readDone(m, l, e, err)
+	w.readDone(m, r, e, err)
 	return m.held(s.op.key)
 }
 

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"bytes"
 	"encoding/binary"
 	"slices"
 	"time"
@@ -29,11 +28,10 @@ func (w *World) send(m *machine, envelopes []gossip.Envelope) {
 		}
 		if env.Message != last {
 			var err error
-			if w.network.encoded, err = w.network.encoder.Append(w.network.encoded[:0], w.loadChunk(m, env.Message)); err != nil {
+			if sent, err = w.network.encode(w.loadChunk(m, env.Message)); err != nil {
 				w.violated("wire", m, "encode a message of %s: %v", m.peer.ID, err)
 				return
 			}
-			sent = &packet{data: bytes.Clone(w.network.encoded)}
 			last, content = env.Message, sim.HashBytes(0, sent.data)
 		}
 		l := link{m.index, to}

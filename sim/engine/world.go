@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/gossip/membership"
 	"hearsay/node"
@@ -12,44 +11,40 @@ import (
 	"hearsay/store"
 )
 
-// A config is a sim.Config with what the engine makes of it.
+// A config is a complete sim.Config, with methods for the values that the engine derives from it.
 type config struct{ sim.Config }
 
-// A World is one run. It belongs to one goroutine.
+// A World is one run of the simulator. It takes events from its queue and routes each one to the
+// machine, the client or the fault that it concerns. It is not safe for concurrent use.
 type World struct {
 	cfg       config
-	noiseSeed uint64        // Config.NoiseSeed, later that of Config.Reseed
-	now       time.Duration // virtual
+	noiseSeed uint64        // Config.NoiseSeed, until Config.Reseed replaces it
+	now       time.Duration // virtual time since the start
 	queue     queue
 	digest    digestLog
 	network   network
 	clients   clients
-	faults    runFaults
+	faults    faultSchedule
+	backups   backups
+	latest    frontier
 	observer  sim.Observer
 
-	machines       []*machine
-	present        []*machine    // those that are part of the run …
-	observed       []sim.Machine // … and the same for the observer
+	machines       []*machine    // by index
+	present        []*machine    // all except Config.Absent
+	observed       []sim.Machine // present, as the observer sees it
 	byID           map[store.NodeID]int
-	copies         []*machine          // that run on a copy of another's disk
-	initialMembers []membership.Member // nil for a single one
-	maxBatch       gossip.Config       // the bounds that all nodes have
-	latest         latest
+	copies         []*machine          // machines that run on a copy of another machine's disk
+	initialMembers []membership.Member // nil unless the run starts with all machines as members
+	maxBatch       gossip.Config       // has the batch limits that all nodes use
 
 	stats     sim.Stats
-	backups   []sim.Replica
+	denials   []sim.Denial
+	bitRot    bool // a fault has damaged an entry
 	healed    bool
-	converged time.Duration // since the healing
+	converged time.Duration // time from the healing until the replicas were equal
 	violation *sim.Violation
 	done      bool
-	settled   bool // it is done because all replicas are equal
-}
-
-// latest is how far the most advanced node has come.
-type latest struct {
-	epoch     membership.Epoch
-	removedAt time.Duration // when an epoch last removed a member
-	stable    clock.Timestamp
+	settled   bool // the run is done because all replicas are equal
 }
 
 // New returns a run at its start. The config is valid. An observer sees one run only.
@@ -67,12 +62,11 @@ func New(cfg sim.Config, observer sim.Observer) *World {
 	w.cfg.limitConfig(&w.maxBatch)
 	w.stats = sim.Stats{ByRegions: make([]sim.Flow, cfg.Regions*cfg.Regions), Faults: map[string]uint64{}, NodeEvents: map[string]uint64{}}
 	w.network = newNetwork(w.cfg)
-	if w.faults.all = cfg.Faults; w.faults.all == nil {
-		w.faults.all = cfg.Plan()
+	faults := cfg.Faults
+	if faults == nil {
+		faults = cfg.Plan()
 	}
-	w.faults.all = w.cfg.remainingFaults(w.faults.all)
-	w.faults.saved = map[*sim.Fault]savedBackup{}
-	w.faults.active = make([]bool, len(w.faults.all))
+	w.faults = newFaultSchedule(w.cfg.remainingFaults(faults))
 	for i := range cfg.Nodes {
 		m := w.newMachine(i)
 		w.machines = append(w.machines, m)
@@ -96,14 +90,13 @@ func New(cfg sim.Config, observer sim.Observer) *World {
 func (w *World) newMachine(i int) *machine {
 	id := w.cfg.Topology.NodeID(i)
 	return &machine{
-		world:    w,
-		index:    i,
-		peer:     gossip.Peer{ID: id, Region: w.cfg.Topology.Regions[w.cfg.regionOf(i)], Name: string(id)},
-		clocks:   randomClocks(w.cfg.Seed, i, w.cfg.MaxSkew),
-		disk:     w.cfg.newDisk(),
-		reads:    map[uint64]*pendingRead{},
-		pending:  map[node.Ticket]*pendingWrite{},
-		requests: map[node.Ticket]*input{},
+		world:   w,
+		index:   i,
+		peer:    gossip.Peer{ID: id, Region: w.cfg.Topology.Regions[w.cfg.regionOf(i)], Name: string(id)},
+		clocks:  randomClocks(w.cfg.Seed, i, w.cfg.MaxSkew),
+		disk:    w.cfg.newDisk(),
+		reads:   map[uint64]*pendingRead{},
+		tickets: newTickets(),
 	}
 }
 
@@ -135,11 +128,10 @@ func (w *World) startSessions() {
 	}
 	clients := w.cfg.Clients()
 	for i := range w.cfg.Sessions {
-		s := &session{number: i}
+		s := w.clients.addSession()
 		if i < len(clients) {
 			s.workload, s.nextAt = clients[i], clients[i].Begin
 		}
-		w.clients.sessions = append(w.clients.sessions, s)
 		w.scheduleSession(s, 0)
 	}
 }
@@ -157,24 +149,24 @@ func (w *World) noise(purpose string, ids ...uint64) uint64 {
 }
 
 func (w *World) reseed() {
-	w.noiseSeed, w.network.seed = w.cfg.Reseed.Seed, w.cfg.Reseed.Seed
-	w.cfg.NoJitter, w.network.noJitter = false, false
+	w.noiseSeed, w.cfg.NoJitter = w.cfg.Reseed.Seed, false
+	w.network.reseed(w.noiseSeed)
 }
 
-func (w *World) schedule(h event) {
-	h.tiebreak = w.noise("tie", uint64(h.kind), uint64(h.machine), uint64(h.other), w.eventID(&h))
-	w.queue.push(h)
+func (w *World) schedule(e event) {
+	e.tiebreak = w.noise("tie", uint64(e.kind), uint64(e.machine), uint64(e.other), w.eventID(&e))
+	w.queue.push(e)
 }
 
-// eventID tells h from other events of its kind on its machine. It does not count earlier events.
-func (w *World) eventID(h *event) uint64 {
-	switch h.kind {
+// eventID tells e from other events of its kind on its machine. It does not count earlier events.
+func (w *World) eventID(e *event) uint64 {
+	switch e.kind {
 	case sim.Wake, sim.Synced, sim.PowerLoss, sim.Preconnected:
 		return 0
 	case sim.FaultBegan, sim.FaultEnded:
-		return w.faults.all[h.id].ID
+		return w.faults.get(int(e.id)).ID
 	}
-	return h.id
+	return e.id
 }
 
 // Digest returns the digest of all that has happened so far.
@@ -185,14 +177,14 @@ func (w *World) Step() bool {
 	if w.done {
 		return false
 	}
-	h := w.queue.pop()
-	w.now = h.at
+	e := w.queue.pop()
+	w.now = e.at
 	if w.cfg.Reseed != nil && w.now > w.cfg.Reseed.From && w.noiseSeed != w.cfg.Reseed.Seed {
 		w.reseed()
 	}
-	w.recordStep(sim.Step{Kind: h.kind, Machine: h.machine, Other: h.other, ID: w.eventID(&h)})
-	w.dispatch(&h)
-	w.judge()
+	w.recordStep(sim.Step{Kind: e.kind, Machine: e.machine, Other: e.other, ID: w.eventID(&e)})
+	w.dispatch(&e)
+	w.checkObserver()
 	w.digest.step()
 	if w.done {
 		w.recordUnknown()
@@ -200,49 +192,47 @@ func (w *World) Step() bool {
 	return !w.done
 }
 
-func (w *World) dispatch(h *event) {
-	m := w.machines[h.machine]
-	switch h.kind {
+func (w *World) dispatch(e *event) {
+	m := w.machines[e.machine]
+	switch e.kind {
 	case sim.Wake:
-		if m.timer.set && h.id == m.timer.id {
-			w.fireTimer(m)
-		}
+		w.fireTimer(m, e.id)
 	case sim.Synced:
-		if h.id == m.boots && m.node != nil {
+		if e.id == m.boots && m.node != nil {
 			w.finishStep(m)
 		}
 	case sim.PowerLoss:
-		if h.id == m.boots && m.faults.powerLoss != nil {
+		if e.id == m.boots && m.faults.powerLoss != nil {
 			w.powerOff(m)
 		}
 	case sim.Arrived:
-		if h.disks == w.diskPair(h.other, h.machine) {
-			w.deliver(m, input{kind: sim.Arrived, other: h.other, from: w.machines[h.other].peer.ID, packet: h.packet, corrupted: h.corrupted})
+		if e.disks == w.diskPair(e.other, e.machine) {
+			w.deliver(m, input{kind: sim.Arrived, other: e.other, from: w.machines[e.other].peer.ID, packet: e.packet, corrupted: e.corrupted})
 		}
 	case sim.PeerUp, sim.PeerDown:
-		w.deliverPeerNews(h)
+		w.deliverPeerNews(e)
 	case sim.Preconnected:
 		w.deliver(m, input{kind: sim.Preconnected})
 	case sim.ReadSnapshot:
-		w.takeReadView(m, h.id)
+		w.takeReadView(m, e.id)
 	case sim.ClientRequest:
-		w.clientRequest(m, h.id)
+		w.clientRequest(m, e.id)
 	case sim.SessionRequest:
-		w.sessionRequest(w.clients.sessions[h.other], h.id)
+		w.sessionRequest(w.clients.sessions[e.other], e.id)
 	case sim.SessionRetry:
-		w.retrySession(w.clients.sessions[h.other], h.id)
+		w.retrySession(w.clients.sessions[e.other], e.id)
 	case sim.SessionTimeout:
-		w.actionTimedOut(w.clients.sessions[h.other], h.id)
+		w.actionTimedOut(w.clients.sessions[e.other], e.id)
 	case sim.FaultBegan:
-		w.inject(int(h.id))
+		w.inject(int(e.id))
 	case sim.FaultEnded:
-		w.endFault(int(h.id))
+		w.endFault(int(e.id))
 	case sim.OperatorCheck:
 		w.operatorCheck(m)
 	case sim.InitRequest:
 		w.runInit(m)
 	case sim.RecoverRequest:
-		w.runRecover(m, h.id)
+		w.runRecover(m, e.id)
 	case sim.Healed:
 		w.heal()
 	case sim.Probed:
@@ -279,7 +269,7 @@ func (w *World) nodeEvent(m *machine, e node.Event) {
 }
 
 // judge ends the run if the observer has seen a violation.
-func (w *World) judge() {
+func (w *World) checkObserver() {
 	if v := w.observer.Violation(); v != nil && w.violation == nil {
 		w.violation, w.done = v, true
 	}
@@ -287,9 +277,9 @@ func (w *World) judge() {
 
 // Stop ends the run now. Result then has the violations too that show only at the end of a run.
 func (w *World) Stop() {
-	if w.judge(); !w.done {
+	if w.checkObserver(); !w.done {
 		w.observer.Stopped()
-		w.judge()
+		w.checkObserver()
 		w.done = true
 	}
 }
@@ -314,7 +304,7 @@ func (w *World) Result() *sim.Result {
 		Finished:    w.settled && w.violation == nil,
 		Converged:   w.converged,
 		Stats:       w.stats,
-		Denials:     w.faults.denials,
+		Denials:     w.denials,
 	}
 }
 

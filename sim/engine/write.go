@@ -26,14 +26,19 @@ func (w *World) write(m *machine, now clock.Reading, op operation) {
 		write.Condition, write.Ack = op.condition, node.AckPreferRegion
 	}
 	staged := w.stage(m, write)
-	m.lastTicket++
-	w.writeRequested(m, m.lastTicket, op, write, staged.Manifest != nil)
-	m.feed(node.WriteRequest{Ticket: m.lastTicket, Writes: []node.Write{staged}})
+	p := &pendingWrite{sim.ClientWrite{Write: write, ID: op.id(), Large: staged.Manifest != nil}, op}
+	if e := m.held(op.key); e != nil {
+		p.Shown = e.Version
+	}
+	m.tickets.openWrite(p)
+	w.clients.noteWrite(&op, write)
+	w.observer.WriteRequested(m, &p.ClientWrite)
+	m.feed(node.WriteRequest{Ticket: p.Ticket, Writes: []node.Write{staged}})
 }
 
 // writeOf returns what op asks for. A retry asks for exactly the same again.
 func (w *World) writeOf(now clock.Reading, op operation) node.Write {
-	if first, ok := w.clients.issued[op.id()]; ok {
+	if first, ok := w.clients.firstAttempt(op.id()); ok {
 		return first
 	}
 	write := node.Write{Key: op.key, Delete: op.kind == sim.Delete, Request: op.request, Bookmark: op.bookmark, Ack: w.ackOf(op)}
@@ -49,27 +54,10 @@ func (w *World) writeOf(now clock.Reading, op operation) node.Write {
 	return write
 }
 
-// writeRequested notes a write that the node of m is asked for.
-func (w *World) writeRequested(m *machine, t node.Ticket, op operation, write node.Write, large bool) {
-	p := &pendingWrite{sim.ClientWrite{Write: write, ID: op.id(), Ticket: t, Large: large}, op}
-	if e := m.held(op.key); e != nil {
-		p.Shown = e.Version
-	}
-	m.pending[t] = p
-	if op.request != "" {
-		w.clients.issued[p.ID] = write
-	}
-	if !w.clients.written[op.key] {
-		w.clients.written[op.key] = true
-		w.clients.keys = append(w.clients.keys, op.key)
-	}
-	w.observer.WriteRequested(m, &p.ClientWrite)
-}
-
 // writeVersioned notes the version that the node of m has given a write. For a retry that is the one
 // of an earlier try.
 func (w *World) writeVersioned(m *machine, t node.Ticket, v store.Version, retry bool) {
-	p := m.pending[t]
+	p := m.tickets.write(t)
 	if p == nil || !p.Version.Timestamp.IsZero() {
 		w.violated("reply", m, "gives a version to ticket %d, which does not wait for one", t)
 		return
@@ -79,19 +67,18 @@ func (w *World) writeVersioned(m *machine, t node.Ticket, v store.Version, retry
 	if retry {
 		w.stats.Deduplicated++
 	} else if w.cfg.Record != nil && p.op.session != nil {
-		w.clients.accepted[p.ID] = v
+		w.clients.noteAccepted(p.ID, v)
 	}
 	w.observer.WriteAccepted(m, &p.ClientWrite, m.node.VersionVector())
 }
 
 // reply tells a client how its write ended.
 func (w *World) reply(m *machine, r node.Reply) {
-	p := m.pending[r.Ticket]
+	p := m.tickets.closeWrite(r.Ticket)
 	if p == nil {
 		w.violated("reply", m, "replies to ticket %d, which is not open", r.Ticket)
 		return
 	}
-	delete(m.pending, r.Ticket)
 	if p.Condition != nil {
 		if w.restoreReplied(m, p, r); r.Skip != node.NotSkipped {
 			return
