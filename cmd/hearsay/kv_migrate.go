@@ -97,7 +97,7 @@ func newExport(c *kvFlags) *cobra.Command {
 		if account != nil {
 			return run(account, from, !*force)
 		}
-		return run(migrate.Folder(args[0]), from, false)
+		return run(migrate.Directory(args[0]), from, false)
 	}
 	return cmd
 }

@@ -30,7 +30,7 @@ type Source struct {
 
 func (s Source) String() string { return s.Title }
 
-// A Destination is an *Account or a Folder.
+// A Destination is an *Account or a Directory.
 type Destination interface {
 	// begin is called before a copy, and end after it has succeeded. If the destination can tell
 	// that at is the wrong place to resume, begin corrects at and returns an error.

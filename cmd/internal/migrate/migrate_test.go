@@ -78,16 +78,16 @@ func run(t *testing.T, to Destination, from []Source) (c Copy) {
 	return c
 }
 
-func newFolder(t *testing.T) Folder { return Folder(filepath.Join(t.TempDir(), "export")) }
+func newDirectory(t *testing.T) Directory { return Directory(filepath.Join(t.TempDir(), "export")) }
 
-func export(t *testing.T, a *Account) Folder {
-	f := newFolder(t)
+func export(t *testing.T, a *Account) Directory {
+	f := newDirectory(t)
 	run(t, f, must(a.Sources(t.Context())))
 	return f
 }
 
 // wantFiles compares the files of f, joined in the order of their names.
-func wantFiles(t *testing.T, f Folder, want string) {
+func wantFiles(t *testing.T, f Directory, want string) {
 	t.Helper()
 	var got string
 	for _, e := range must(os.ReadDir(string(f))) {
@@ -122,13 +122,13 @@ func TestRoundTrip(t *testing.T) {
 func TestFileNames(t *testing.T) {
 	from := source(t, "n", "[]")
 	for _, title := range []string{strings.Repeat("用户会话", 8), strings.Repeat("n", 250), "%41+/\\:\n\x00\xff"} {
-		f := newFolder(t)
+		f := newDirectory(t)
 		from[0].Title = title
 		if run(t, f, from); must(Open(string(f), ""))[0].Title != title {
 			t.Errorf("the title %q comes back as %q", title, must(Open(string(f), "")))
 		}
 	}
-	f := newFolder(t)
+	f := newDirectory(t)
 	wantError(t, new(Copy).Run(t.Context(), f, append(from, Source{Title: strings.Repeat("n", 251)})), "--as")
 	if _, err := os.Stat(f.partial()); err == nil {
 		t.Error("the export began despite a title that is too long")
@@ -152,7 +152,7 @@ func TestLongestValue(t *testing.T) {
 func TestBulkGetOutput(t *testing.T) {
 	listing := file(t, "keys.json", `[{"name": "a", "expiration": 4000000000, "metadata": {"n": 1}}]`)
 	for _, values := range []string{`{"a": "v", "absent": null}` + "\nSuccess!\n", `{"a": {"value": "v"}, "absent": {"value": null}}`} {
-		f := newFolder(t)
+		f := newDirectory(t)
 		run(t, f, must(Open(file(t, "values.json", values), listing)))
 		wantFiles(t, f, array(`{"key":"a","value":"v","expiration":4000000000,"metadata":{"n":1}}`))
 	}
@@ -168,7 +168,7 @@ func TestListingMustFitValues(t *testing.T) {
 	} {
 		from, err := Open(file(t, "values.json", tt[1]), file(t, "keys.json", tt[0]))
 		if err == nil {
-			err = new(Copy).Run(t.Context(), newFolder(t), from)
+			err = new(Copy).Run(t.Context(), newDirectory(t), from)
 		}
 		wantError(t, err, tt[2])
 	}
@@ -216,7 +216,7 @@ func TestExportGivesUpOnKeyThatKeepsChanging(t *testing.T) {
 		write()
 		return a.Do(r)
 	}
-	wantError(t, new(Copy).Run(t.Context(), newFolder(t), must(racing.Sources(t.Context()))), "changed during each of 10 reads")
+	wantError(t, new(Copy).Run(t.Context(), newDirectory(t), must(racing.Sources(t.Context()))), "changed during each of 10 reads")
 }
 
 func TestBadFileWritesNothing(t *testing.T) {
@@ -268,7 +268,7 @@ func resumed(t *testing.T, to Destination, from []Source, keys int) bool {
 	if first.Run(t.Context(), to, from) == nil {
 		return false
 	}
-	if f, ok := to.(Folder); ok {
+	if f, ok := to.(Directory); ok {
 		_, err := Open(string(f), "")
 		wantError(t, err, "no such file")
 		_, err = Open(f.partial(), "")
@@ -294,7 +294,7 @@ func TestResumeAfterEachRequest(t *testing.T) {
 		wantFiles(t, export(t, a), one+many)
 		imports++
 	}
-	for f := newFolder(t); resumed(t, f, must(failing(*a, exports+2).Sources(t.Context())), keys); f = newFolder(t) {
+	for f := newDirectory(t); resumed(t, f, must(failing(*a, exports+2).Sources(t.Context())), keys); f = newDirectory(t) {
 		wantFiles(t, f, one+many)
 		exports++
 	}
@@ -304,7 +304,7 @@ func TestResumeAfterEachRequest(t *testing.T) {
 }
 
 func TestPositionMustFit(t *testing.T) {
-	from, filled, torn := source(t, "n", `{"a":"1","b":"2"}`), newAccount(t), newFolder(t)
+	from, filled, torn := source(t, "n", `{"a":"1","b":"2"}`), newAccount(t), newDirectory(t)
 	run(t, filled, from)
 	must(0, os.Rename(filepath.Dir(file(t, "n.json", `[{"key":"a"`)), torn.partial()))
 	for name, tt := range map[string]struct {
@@ -314,7 +314,7 @@ func TestPositionMustFit(t *testing.T) {
 		"another source": {filled, Position{"other", "a"}},
 		"another file":   {filled, Position{"n", "other"}},
 		"a new cluster":  {newAccount(t), Position{"n", "a"}},
-		"a new folder":   {newFolder(t), Position{"n", "a"}},
+		"a new directory":   {newDirectory(t), Position{"n", "a"}},
 		"a torn file":    {torn, Position{"n", "a"}},
 	} {
 		if err := (&Copy{At: tt.at}).Run(t.Context(), tt.to, from); !errors.Is(err, ErrNoResume) {
@@ -326,8 +326,8 @@ func TestPositionMustFit(t *testing.T) {
 func TestExportKnowsItsPosition(t *testing.T) {
 	from := slices.Concat(source(t, "m", `{"a":"1"}`), source(t, "n", `{"a":"1","b":"2","c":"3"}`), source(t, "o", `{"a":"1"}`))
 	for _, at := range []Position{{}, {"m", "a"}, {"n", ""}, {"n", "a"}, {"n", "c"}, {"o", ""}} {
-		f := newFolder(t)
-		run(t, Folder(f.partial()), slices.Concat(from[:1], source(t, "n", `{"a":"1","b":"2"}`)))
+		f := newDirectory(t)
+		run(t, Directory(f.partial()), slices.Concat(from[:1], source(t, "n", `{"a":"1","b":"2"}`)))
 		c := Copy{At: at}
 		if err := c.Run(t.Context(), f, from); err == nil || errors.Is(err, ErrNoResume) || c.At != (Position{"n", "b"}) {
 			t.Errorf("from %s: got %v and the position %s, want an error and n/b", &at, err, &c.At)

@@ -25,5 +25,5 @@ func TestBlobStaysInItsDirectory(t *testing.T) {
 	must(0, os.MkdirAll(dir+"/n/blobs", 0o700))
 	must(0, os.Symlink(file(t, "secret", "v"), dir+"/n/blobs/aa"))
 	from := blobSource(dir, "n", []entry{{pair{Key: "a"}, "aa"}})
-	wantError(t, new(Copy).Run(t.Context(), newFolder(t), []Source{from}), "escapes")
+	wantError(t, new(Copy).Run(t.Context(), newDirectory(t), []Source{from}), "escapes")
 }

@@ -13,10 +13,10 @@ import (
 	"unicode/utf8"
 )
 
-// A Folder is the path of a new directory to export to. Each namespace becomes one file in the
+// A Directory is the path of a new directory to export to. Each namespace becomes one file in the
 // input format of 'wrangler kv bulk put'. The directory's name ends in .partial until the copy is
 // complete.
-type Folder string
+type Directory string
 
 const (
 	partial  = ".partial"
@@ -24,9 +24,9 @@ const (
 	maxName  = 255 // the longest file name that most file systems allow, in bytes
 )
 
-func (f Folder) partial() string { return filepath.Clean(string(f)) + partial }
+func (d Directory) partial() string { return filepath.Clean(string(d)) + partial }
 
-func (f Folder) file(title string) string { return filepath.Join(f.partial(), fileName(title)) }
+func (d Directory) file(title string) string { return filepath.Join(d.partial(), fileName(title)) }
 
 // fileName returns the name of a namespace's file. It percent-encodes the characters that some file
 // systems reject, and the percent sign itself.
@@ -42,35 +42,35 @@ func fileName(title string) string {
 	return string(name) + ".json"
 }
 
-func (f Folder) begin(from []Source, at *Position) error {
+func (d Directory) begin(from []Source, at *Position) error {
 	for _, s := range from {
 		if len(fileName(s.Title)) > maxName {
 			return fmt.Errorf("the title %q is too long for a file name; export each namespace with --namespace, and shorten this one with --as", s.Title)
 		}
 	}
-	if _, err := os.Lstat(string(f)); err == nil {
-		return fmt.Errorf("%s exists; choose a directory that does not exist yet", f)
+	if _, err := os.Lstat(string(d)); err == nil {
+		return fmt.Errorf("%s exists; choose a directory that does not exist yet", d)
 	}
 	if *at == (Position{}) {
-		if err := os.Mkdir(f.partial(), 0o700); !errors.Is(err, fs.ErrExist) {
+		if err := os.Mkdir(d.partial(), 0o700); !errors.Is(err, fs.ErrExist) {
 			return err
 		}
 	}
-	reached, err := f.position(from)
+	reached, err := d.position(from)
 	switch {
 	case err != nil || reached == Position{}:
-		return fmt.Errorf("%w: %s has no intact export of these namespaces; remove it if it exists", ErrNoResume, f.partial())
+		return fmt.Errorf("%w: %s has no intact export of these namespaces; remove it if it exists", ErrNoResume, d.partial())
 	case reached != *at:
 		*at = reached
-		return fmt.Errorf("%s is an incomplete export that ends at %s", f.partial(), at)
+		return fmt.Errorf("%s is an incomplete export that ends at %s", d.partial(), at)
 	}
 	return nil
 }
 
 // position returns the last namespace and key in an incomplete export.
-func (f Folder) position(from []Source) (at Position, err error) {
+func (d Directory) position(from []Source) (at Position, err error) {
 	for _, s := range from {
-		if _, err := os.Stat(f.file(s.Title)); err != nil {
+		if _, err := os.Stat(d.file(s.Title)); err != nil {
 			break
 		}
 		at.title = s.Title
@@ -79,16 +79,16 @@ func (f Folder) position(from []Source) (at Position, err error) {
 		return at, nil
 	}
 	var last struct{ Key string }
-	err = readItems(f.file(at.title), func(_ *string, item []byte) error { return json.Unmarshal(item, &last) })
+	err = readItems(d.file(at.title), func(_ *string, item []byte) error { return json.Unmarshal(item, &last) })
 	return Position{at.title, last.Key}, err
 }
 
-func (f Folder) end() error {
-	final := filepath.Clean(string(f))
-	if err := Sync(f.partial()); err != nil {
+func (d Directory) end() error {
+	final := filepath.Clean(string(d))
+	if err := Sync(d.partial()); err != nil {
 		return err
 	}
-	if err := os.Rename(f.partial(), final); err != nil {
+	if err := os.Rename(d.partial(), final); err != nil {
 		return err
 	}
 	return Sync(filepath.Dir(final))
@@ -104,8 +104,8 @@ func Sync(path string) error {
 	return errors.Join(f.Sync(), f.Close())
 }
 
-func (f Folder) open(_ context.Context, title string, resume bool) (writer, error) {
-	path := f.file(title)
+func (d Directory) open(_ context.Context, title string, resume bool) (writer, error) {
+	path := d.file(title)
 	_, err := os.Stat(path)
 	switch {
 	case !resume && err == nil: // also happens if titles differ only in case and the file system ignores case
