@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"testing"
 
@@ -11,11 +12,20 @@ import (
 
 // TestScripts runs the files in testdata/script, which test commands that need no cluster. The
 // testscript package documents their syntax. To run a single file, use -run TestScripts/NAME.
+// In a script, $SCENARIOS is the directory of the shipped scenarios.
 func TestScripts(t *testing.T) {
+	scenarios, err := filepath.Abs("../../sim/scenarios")
+	if err != nil {
+		t.Fatal(err)
+	}
 	testscript.Run(t, testscript.Params{
 		Dir:                 "testdata/script",
 		Cmds:                map[string]func(*testscript.TestScript, bool, []string){"exits": exits},
 		RequireExplicitExec: true,
+		Setup: func(env *testscript.Env) error {
+			env.Setenv("SCENARIOS", scenarios)
+			return nil
+		},
 	})
 }
 

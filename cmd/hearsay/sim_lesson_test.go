@@ -31,19 +31,6 @@ func TestLessonCommandReplays(t *testing.T) {
 	}
 }
 
-func TestLessonMistakes(t *testing.T) {
-	for args, want := range map[string]string{
-		"nope":                     "lists them",
-		"near-and-far --setting x": "only eventual, all",
-		"sandbox --check":          "no last question",
-		`sandbox --do {"od":1}`:    `unknown field "od"`,
-	} {
-		if r := hearsay(t, strings.Fields("sim lesson "+args)...); r.code != exitUsage || !strings.Contains(r.stderr, want) {
-			t.Errorf("%s has exit code %d and %q, want %q", args, r.code, r.stderr, want)
-		}
-	}
-}
-
 // The profile hides the write for 30 s or more, so the stale read is no race.
 func TestLessonOnRealNodes(t *testing.T) {
 	if testing.Short() {

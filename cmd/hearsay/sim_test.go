@@ -33,9 +33,6 @@ func TestSimRun(t *testing.T) {
 	if r := must(t, "sim", "run", "--seed", "3", "--nodes", "3", "--for", "2s", "--disk", "pebble"); !strings.Contains(r, report.Digest) {
 		t.Errorf("the same seed with Pebble is another run than %s: %s", report.Digest, r)
 	}
-	if r := hearsay(t, "sim", "run", "--nodes", "1"); r.code != exitUsage || !strings.Contains(r.stderr, "--nodes is 1") {
-		t.Errorf("--nodes 1: exit code %d, %q; want %d and the limit", r.code, r.stderr, exitUsage)
-	}
 }
 
 // A scenario from a file reports each verdict, and has the right exit code.
@@ -76,18 +73,6 @@ func TestSimScenario(t *testing.T) {
 				t.Errorf("as JSON %+v, want the run of %s", report, r.stdout)
 			}
 		})
-	}
-	if r := hearsay(t, "sim", "run", "../../sim/scenarios/disk-hangs.yaml", "--variant", "what=net.cut"); r.code != exitUsage || !strings.Contains(r.stderr, `["what=proc.crash" "what=disk.stall"]`) {
-		t.Errorf("a variant that is none: exit code %d, %q; want %d and those that there are", r.code, r.stderr, exitUsage)
-	}
-	if r := hearsay(t, "sim", "run", "../../sim/scenarios/disk-is-replaced.yaml", "--variant", "token=rw"); r.code != exitUsage || !strings.Contains(r.stderr, "has no variants") {
-		t.Errorf("a variant of what does not vary: exit code %d, %q; want %d", r.code, r.stderr, exitUsage)
-	}
-	if r := hearsay(t, "sim", "run", "../../sim/scenarios/disk-is-replaced.yaml", "--report", t.TempDir()); r.code != exitUsage || r.stdout != "" {
-		t.Errorf("a report in place of a directory: exit code %d after %q; want %d before anything runs", r.code, r.stdout, exitUsage)
-	}
-	if r := hearsay(t, "sim", "run", "x.yaml", "--nodes", "5"); r.code != exitUsage || !strings.Contains(r.stderr, "--nodes cannot be used with a SCENARIO") {
-		t.Errorf("--nodes with a scenario: exit code %d, %q", r.code, r.stderr)
 	}
 }
 
@@ -133,72 +118,6 @@ func TestSimExplore(t *testing.T) {
 	if r := hearsay(t, "sim", "explore", "--seeds", "2", "--nodes", "3", "--for", "1s", "--expect-event", "batch_applied,replica_mismatch"); r.code != int(scenario.Coverage) ||
 		!strings.Contains(r.stdout, "never happened: replica_mismatch") || strings.Contains(r.stdout, "batch_applied") {
 		t.Errorf("an event that never comes: exit code %d, %s%s; want %d and its name", r.code, r.stdout, r.stderr, scenario.Coverage)
-	}
-	if r := hearsay(t, "sim", "explore", "--nodes", "2"); r.code != exitUsage || !strings.Contains(r.stderr, "--nodes is 2") {
-		t.Errorf("--nodes 2: exit code %d, %s%s; want %d and the limit", r.code, r.stdout, r.stderr, exitUsage)
-	}
-	if r := hearsay(t, "sim", "run", "--for", "-1s"); r.code != exitUsage || !strings.Contains(r.stderr, "--for is -1s, must be from 1ms") {
-		t.Errorf("--for -1s: exit code %d, %s%s; want %d and the limit as a time", r.code, r.stdout, r.stderr, exitUsage)
-	}
-	if r := hearsay(t, "sim", "run", "--nodes", "0"); r.code != exitUsage {
-		t.Errorf("--nodes 0: exit code %d, %s; want %d", r.code, r.stdout, exitUsage)
-	}
-	if r := hearsay(t, "sim", "replay", path); r.code != int(scenario.InvalidScenario) || !strings.Contains(r.stderr, "want plan: v1") {
-		t.Errorf("replay of a scenario: exit code %d, %s", r.code, r.stderr)
-	}
-}
-
-// Stepping through a plan reports the same violation as the whole run.
-func TestReplayedStepsFail(t *testing.T) {
-	path := filepath.Join(t.TempDir(), experiment.PlanFile)
-	rotten := "plan: v1\nseed: 6\nnodes: 3\nfor: 8s\nall_operations: true\nmax_value: 100\nfaults: [{id: 1, kind: bit rot, at: 4s, for: 2s, a: [0, 1, 2]}]\n"
-	if err := os.WriteFile(path, []byte(rotten), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for _, flags := range [][]string{nil, {"--until", "1m"}, {"--trace", "node:us-east-1"}} {
-		if r := hearsay(t, append([]string{"sim", "replay", path}, flags...)...); r.code != int(scenario.Safety) || !strings.Contains(r.stderr, "violated at") {
-			t.Errorf("%v: exit code %d, %s; want %d and what was broken", flags, r.code, r.stderr, scenario.Safety)
-		}
-	}
-	must(t, "sim", "replay", path, "--until", "3s")
-}
-
-// No command exits with 0 if it examined nothing, or if what it examined fails.
-func TestSimNeverPassesFalsely(t *testing.T) {
-	t.Chdir(t.TempDir())
-	const head = "scenario: v1\nname: small\ntime: {run: 2s}\ntopology: {regions: [{id: a, at: [50, 8], nodes: 3}]}\n"
-	for name, text := range map[string]string{
-		"late.yaml":   head + "assert: [{always: causal, after: 1h}]\n",
-		"slow.yaml":   head + "assert: [{expect: propagation, le: 1ns}]\n",
-		"stale.yaml":  stale,
-		"varied.yaml": head + "vary: {n: [1, 2]}\nworkload: {sessions: \"${n}\"}\n",
-	} {
-		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for _, tt := range []struct {
-		command string
-		code    scenario.Code
-		says    string
-	}{
-		{"run --seed 1 --for 1ms", scenario.Coverage, "not checked: no operation of a client succeeded"},
-		{"explore --seeds 1 --for 1ms", scenario.Coverage, "not checked: always: contract"},
-		{"explore late.yaml", scenario.Coverage, "not checked: {always: causal, after: 1h}"},
-		{"explore slow.yaml", scenario.Passed, "not checked: the metrics that the scenario expects"},
-		{"explore slow.yaml --nodes 20", exitUsage, "--nodes cannot be used with a SCENARIO"},
-		{"explore varied.yaml --seeds 9223372036854775808", exitUsage, "--seeds is"},
-		{"run late.yaml --report late.html --output markdown", scenario.Coverage, "**0 of 1 runs passed.**"},
-		{"replay late-data/plan.yaml", scenario.Coverage, "was not checked"},
-		{"run slow.yaml --report slow.html", scenario.Expectation, "FAILS"},
-		{"replay slow-data/plan.yaml", scenario.Expectation, "FAILS"},
-		{"check slow-data/history.bin", scenario.Passed, "passed: no guaranteed property was violated"},
-		{"explore stale.yaml --runs 0", scenario.Safety, "seed 1 fails"},
-		{"replay failures/stale/read_your_writes-seed-1/plan.yaml --trace key:none", scenario.Safety, "read_your_writes"},
-	} {
-		if r := hearsay(t, strings.Fields("sim "+tt.command)...); r.code != int(tt.code) || !strings.Contains(r.stdout+r.stderr, tt.says) {
-			t.Errorf("sim %s: exit code %d, want %d and %q:\n%s%s", tt.command, r.code, tt.code, tt.says, r.stdout, r.stderr)
-		}
 	}
 }
 
@@ -269,21 +188,6 @@ func TestDiffWithoutFault(t *testing.T) {
 		if r := hearsay(t, append([]string{"sim", "diff"}, wrong...)...); r.code != exitUsage {
 			t.Errorf("sim diff %v: exit code %d, %s, want %d", wrong, r.code, r.stderr, exitUsage)
 		}
-	}
-}
-
-// The scenario of 'sim init' runs without warnings, and init never overwrites a file.
-func TestSimInit(t *testing.T) {
-	t.Chdir(t.TempDir())
-	if output := must(t, "sim", "init"); !strings.Contains(output, "hearsay sim run scenario.yaml") {
-		t.Errorf("init says %q, want how to go on", output)
-	}
-	r := hearsay(t, "sim", "run", "scenario.yaml")
-	if r.code != exitOK || strings.Count(r.stdout, "  holds ") != 4 || strings.Contains(r.stderr, "scenario.yaml") {
-		t.Errorf("the scenario that init writes: exit code %d, %s%s", r.code, r.stdout, r.stderr)
-	}
-	if r := hearsay(t, "sim", "init", "scenario.yaml"); r.code != exitUsage || !strings.Contains(r.stderr, "already exists") {
-		t.Errorf("init over a file: exit code %d, %s, want %d", r.code, r.stderr, exitUsage)
 	}
 }
 
