@@ -10,20 +10,20 @@ import (
 	"hearsay/store"
 )
 
-// A Workload is sessions of one kind, as a scenario describes them.
+// A Workload is a group of sessions that behave alike, as a scenario describes them.
 type Workload struct {
 	Sessions   int
-	Begin, End time.Duration // when the first and the last operations may come; End 0 is the end of the run
-	// Weights has a weight for each region. Sessions begin in the regions in these proportions, and
-	// move to them with these probabilities.
+	Begin, End time.Duration // the period in which operations start; an End of 0 means the end of the run
+	// Weights has a weight for each region. Sessions start in the regions in these proportions, and
+	// move to them with these relative probabilities.
 	Weights []int
-	// Interval is the time between two operations of one session, in nanoseconds. In a closed loop
-	// it begins with the answer.
+	// Interval is the time between two operations of one session, in nanoseconds. With ClosedLoop
+	// it starts at the response to the previous operation.
 	Interval   Distribution
 	ClosedLoop bool
-	// Keys is how many keys these sessions ask for: the first ones of those that all workloads
-	// share. Key i has the chance of Popularity[i]-Popularity[i-1] in Popularity[Keys-1]. Nil makes
-	// all equally likely.
+	// Keys is the number of keys that these sessions use, counted from the start of the key space
+	// that all workloads share. Popularity has the cumulative weight of each key, or is nil if all
+	// keys are equally likely.
 	Keys       int
 	Popularity []uint64
 	// Mix is how many operations in a thousand are gets, puts, deletes and lists.
@@ -32,40 +32,40 @@ type Workload struct {
 	// response. Interval is then the time between two increments.
 	Counter bool
 	Size    Distribution // of values, in bytes
-	// TTL is how long a value lasts, in nanoseconds. Nil is for ever.
+	// TTL is the lifetime of a value, in nanoseconds. If it is nil, values never expire.
 	TTL Distribution
 	// Token says that a session passes its bookmark along.
 	Token bool
-	// Sticky makes a session stay at one node of a region. Otherwise it asks any.
+	// Sticky keeps a session at one node of its region. Otherwise each operation goes to a random
+	// node there.
 	Sticky bool
-	// Roam is the time until a session moves, in nanoseconds. Nil is never. It moves to another
-	// region or, with Near, to another node of its region.
+	// Roam is the time between two moves of a session, in nanoseconds, or nil if it never moves. It
+	// moves to another region or, with Near, to another node of its region.
 	Roam Distribution
 	Near bool
-	// Failover is how long a session waits for an answer, up to 2 s. Then it turns to another node of
-	// its region. 0 is never.
+	// Failover is how long a session waits for a response before it switches to another node of its
+	// region. It is at most 2s, and 0 disables failover.
 	Failover time.Duration
-	// Ack is how far a write has to be before it is acknowledged.
+	// Ack is the acknowledgement level of writes.
 	Ack node.Ack
 }
 
-// A Client is one session of a workload. It draws what the session asks, of
-// which machine and when. The draws are keyed by the ordinal of the operation, so
-// answers do not change them.
+// A Client is one session of a workload. It draws the session's operations, their times and their
+// machines. The draws are keyed by the ordinal of the operation, so responses do not affect them.
 type Client struct {
 	*Workload
 	Number int // of the session
 
 	seed    uint64
-	regions [][]int // the machines of each
-	region  int     // where it is for now
+	regions [][]int // the machines of each region
+	region  int     // the current region
 	home    uint64  // selects its machine there, if it is sticky
-	steps   uint64  // to other machines of its region, by roaming near or without an answer
+	steps   uint64  // how far it has moved from home, by roaming within the region or by failover
 	moves   uint64
-	until   time.Duration // the next move
+	until   time.Duration // the time of the next move
 }
 
-// An Ask is what a client asks for.
+// An Ask is an operation that a client is about to send.
 type Ask struct {
 	Kind Operation
 	Key  string
@@ -111,18 +111,18 @@ func (c *Client) rand(purpose string, ordinal uint64) uint64 {
 	return Rand(c.seed, purpose, uint64(c.Number), ordinal)
 }
 
-// Wait returns the time before an operation: since the last one was due or,
-// in a closed loop, was answered.
+// Wait returns the time before an operation, counted from when the previous one was due or, in a
+// closed loop, from its response.
 func (c *Client) Wait(ordinal uint64) time.Duration {
 	return max(time.Duration(c.Interval.Sample(c.rand("given gap", ordinal))), time.Microsecond)
 }
 
-// IsUpdate reports whether a counting client writes in that operation, after it
-// has read the key in the one before.
+// IsUpdate reports whether an operation is the write of an increment, which follows the read of the
+// same key.
 func (c *Client) IsUpdate(ordinal uint64) bool { return c.Counter && ordinal%2 == 1 }
 
-// Next returns the first operation after this one that comes after a Wait. An update does not,
-// because it follows its read immediately.
+// Next returns the ordinal of the next operation that is preceded by a Wait. It skips the write of
+// an increment, which follows its read immediately.
 func (c *Client) Next(ordinal uint64) uint64 {
 	if c.IsUpdate(ordinal + 1) {
 		return ordinal + 2
@@ -130,10 +130,10 @@ func (c *Client) Next(ordinal uint64) uint64 {
 	return ordinal + 1
 }
 
-// Operation returns what the client asks for.
+// Operation returns the operation with the given ordinal.
 func (c *Client) Operation(ordinal uint64) Ask {
 	ask := Ask{Kind: c.kind(ordinal)}
-	of := ordinal // that draws the key
+	of := ordinal // the operation whose draw selects the key
 	if c.IsUpdate(ordinal) {
 		of--
 	}
@@ -163,8 +163,8 @@ func (c *Client) key(random uint64) int {
 	return i
 }
 
-// Machine returns the machine that the client asks at a time, which never runs
-// back.
+// Machine returns the machine to which the client sends an operation at the time now. now must not
+// decrease between calls.
 func (c *Client) Machine(now time.Duration, ordinal uint64) int {
 	for ; c.Roam != nil && now >= c.until; c.moves++ {
 		c.move()
@@ -178,18 +178,18 @@ func (c *Client) Machine(now time.Duration, ordinal uint64) int {
 	return in[(Below(c.rand("given node", ordinal), n)+c.steps)%n]
 }
 
-// Unanswered notes that an operation had no answer.
+// Unanswered records that an operation did not succeed, which triggers a failover.
 func (c *Client) Unanswered() {
 	if c.Failover > 0 {
 		c.steps++
 	}
 }
 
-// Ended reports whether the client asks nothing more at that time.
+// Ended reports whether the client has stopped sending operations at that time.
 func (c *Client) Ended(at time.Duration) bool { return c.End > 0 && at >= c.End }
 
-// move brings the client to another region or, if it stays near, to another
-// machine. The first call only begins its first stay.
+// move takes the client to another region or, with Near, to another machine. The first call does
+// not move it, because it only marks the beginning of its first stay.
 func (c *Client) move() {
 	switch others := uint64(len(c.regions[c.region]) - 1); {
 	case c.moves == 0 || c.Near && others == 0:
@@ -201,7 +201,7 @@ func (c *Client) move() {
 	}
 }
 
-// chooseRegion draws the next region. It is not from if there are others.
+// chooseRegion draws the next region. It returns from only if no other region has a weight.
 func (c *Client) chooseRegion(from int) int {
 	weights := slices.Clone(c.Weights)
 	weights[from] = 0
@@ -219,28 +219,28 @@ func (c *Client) ValueSize(ordinal uint64) int {
 // An Outcome is how an operation ended.
 type Outcome uint8
 
-// How an operation ends.
+// The outcomes.
 const (
 	Done    Outcome = iota
-	Failed          // surely not applied
-	Unknown         // a write whose client never heard of its end
+	Failed          // definitely not applied
+	Unknown         // a write whose client never learned the outcome
 )
 
-// An Operation is what a session asks for.
+// An Operation is a type of request.
 type Operation uint8
 
-// What a session asks for, in the order of Workload.Mix.
+// The operations, in the order of Workload.Mix.
 const (
 	Get Operation = iota
 	Put
 	Delete
-	List // one record for each key that it shows
+	List // produces one Record for each key that it returns
 )
 
 // MaxListed bounds the keys that a list visits.
 const MaxListed = 8
 
-// NoSession is the session of a machine's own clients, which remember nothing.
+// NoSession is the Record.Session of a machine's own client, which has no bookmark.
 const NoSession = -1
 
 // A Record is one operation of a client.
@@ -251,42 +251,43 @@ type Record struct {
 	Operation Operation
 	Key       store.Key
 	Invoked   time.Duration
-	Returned  time.Duration // when the client had the answer, or gave up
+	Returned  time.Duration // when the client got the response or gave up
 	Outcome   Outcome
 	// Version is the version that was written or found, zero for none.
 	Version store.Version
 	// Live says that a read found a value.
 	Live bool
-	// Expires says that the value of a put does.
+	// Expires says that a put set an expiration.
 	Expires bool
 	// Content is a hash of the value that was written or found, 0 for none.
 	Content uint64
-	// Stable is the stable timestamp of a machine whose read found nothing: the entry may have been
-	// collected.
+	// Stable is the machine's stable timestamp if a read found nothing, because an older tombstone
+	// may have been collected.
 	Stable clock.Timestamp
-	// Region says that the answer was consistent within its region.
+	// Region says that the response claimed consistency within its region.
 	Region bool
-	// Staleness is how stale the answer to a read said that it may be, 0 for unknown.
+	// Staleness is the upper bound on staleness that the response to a read stated, or 0 if it
+	// stated none.
 	Staleness time.Duration
-	// Refusal is why the operation was not answered, nil for no reason given.
+	// Refusal is the error that the operation returned, if any.
 	Refusal error
-	// Lost says that the session learned that its bookmark is lost. It begins again without one.
+	// Lost says that the session was told that its bookmark is lost. It continues without one.
 	Lost bool
-	// In is the bookmark that the session passed, Out the one it was given.
+	// In is the bookmark of the request, and Out is the bookmark of the response.
 	In, Out store.Bookmark
 }
 
-// A Replica is what one machine holds at the end of a run.
+// A Replica is the content of one machine at the end of a run.
 type Replica struct {
 	Machine int
-	Stable  clock.Timestamp // the stable timestamp
-	Entries []Holding       // by the order in which their keys were first written
+	Stable  clock.Timestamp
+	Entries []Holding       // in the order in which their keys were first written
 }
 
-// A Holding is what a machine holds under one key.
+// A Holding is the entry that a machine stores for one key.
 type Holding struct {
 	Key     store.Key
 	Version store.Version
-	Live    bool // by the true time
+	Live    bool // neither deleted nor expired, according to the true time
 	Content uint64
 }

@@ -12,122 +12,134 @@ import (
 	"hearsay/store"
 )
 
-// An Observer judges a run. The engine calls it for all that happens to a machine, in order, and
-// ends the run with its first Violation. An observer changes nothing that it is shown.
+// An Observer checks a run. The engine calls it, in order, for everything that happens to a
+// machine, and ends the run at its first Violation. An observer must not modify its arguments.
 type Observer interface {
-	// Start comes first. The observer counts in stats what it measures, and calls Config.Applied.
+	// Start is the first call. The observer adds its measurements to stats, and is responsible for
+	// calling Config.Applied.
 	Start(c Cluster, stats *Stats)
-	// Violation returns the first one so far, nil for none. Some show only at the end of the run.
+	// Violation returns the first violation so far, or nil. Some can only be found at the end of
+	// the run.
 	Violation() *Violation
-	// Stopped says that the run ends early, and that the observer has no violation yet. It comes last.
+	// Stopped is the last call if the run ends early without a violation.
 	Stopped()
 
-	// Booted says that m has a node again, on what its disk holds.
+	// Booted is called when m has started a node from its disk.
 	Booted(m Machine)
-	// Crashed says that m has none any more, whether its power failed or it was stopped.
+	// Crashed is called when the node of m has stopped, for any reason.
 	Crashed(m Machine)
-	// Left says that the operator who drains m is told that its node has left the cluster.
+	// Left is called when the operator who drains m is told that its node has left the cluster.
 	Left(m Machine)
-	// DiskReplaced says that the disk of m is another one, and so perhaps its node.
+	// DiskReplaced is called when m has got another disk, and possibly another node ID with it.
 	DiskReplaced(m Machine)
-	// CopyEnded says that m, which runs on a copy of another machine's disk, is about to lose it.
+	// CopyEnded is called just before m, which runs on a copy of another machine's disk, loses that
+	// disk.
 	CopyEnded(m Machine)
 
-	// StepBegan says that m begins a step, and what its wall clock shows. An idle step has no input.
+	// StepBegan is called with the wall clock of m when it begins a step. An idle step has no
+	// inputs.
 	StepBegan(m Machine, wall int64, idle bool)
-	// StepEnded says that the step is on the disk of m, and whether it has published a read view.
+	// StepEnded is called when m has committed a step. published says whether it has a new read
+	// view.
 	StepEnded(m Machine, published bool)
-	// Synced says that a crash took nothing from m, though the last steps were not synced.
+	// Synced is called when the unsynced steps of m survive a crash.
 	Synced(m Machine)
-	// Received says that m gets a message.
+	// Received is called when m receives a message.
 	Received(m Machine, message gossip.Message)
-	// NodeEvent says that the node of m tells of an event.
+	// NodeEvent is called for each event that the node of m reports.
 	NodeEvent(m Machine, e node.Event)
 
-	// WriteRequested says that the node of m is asked for a write, which it may refuse.
+	// WriteRequested is called when a write is passed to the node of m, which may still refuse it.
 	WriteRequested(m Machine, w *ClientWrite)
-	// WriteAccepted says that the write has a version. Covered is what the node covered then.
+	// WriteAccepted is called when a write has got its version. covered is the node's version
+	// vector at that moment.
 	WriteAccepted(m Machine, w *ClientWrite, covered store.VersionVector)
-	// Replied says that the write is acknowledged.
+	// Replied is called when a write is acknowledged.
 	Replied(m Machine, w *ClientWrite, r node.Reply)
-	// RestoreEnded says that a restore at m has made these writes, and reports that writes of other
-	// nodes lost to them only under these keys.
+	// RestoreEnded is called when a restore at m has finished. written lists its writes, and lost
+	// lists the keys for which it reported that it overwrote concurrent writes of other nodes.
 	RestoreEnded(m Machine, written []*ClientWrite, lost []store.Key)
-	// ReadEnded says what a client that reads a key is shown, nil for nothing.
+	// ReadEnded is called with the result of a get, which is nil if the key was not found.
 	ReadEnded(m Machine, r *ClientRead, shown *store.Entry)
-	// BulkRead says what a bulk get shows under one of its keys, nil for nothing.
+	// BulkRead is called with the result for each key of a bulk get, which is nil if the key was
+	// not found.
 	BulkRead(m Machine, now clock.Reading, key store.Key, shown *store.Entry)
-	// Listed says that a client is shown the live entries of the keys whose entries are held.
+	// Listed is called with the entries that a list returned, and with all stored entries in the
+	// same range.
 	Listed(m Machine, now clock.Reading, live, held []*store.Entry)
-	// Answered says what a profile shows in place of that, for a read or one key of a list.
+	// Answered is called with what a profile shows in place of the stored entry, for a get or for
+	// one key of a list.
 	Answered(m Machine, a *Answer)
 
 	SessionObserver
 
-	// FaultBegins says that a fault is about to begin.
+	// FaultBegins is called just before a fault begins.
 	FaultBegins()
-	// Probe asks again and again, once all is healed, how far the replicas are. Late says that
-	// their time is over.
+	// Probe is called periodically after the healing, and returns how far the replicas agree. late
+	// says that their time to converge is over.
 	Probe(late bool) Agreement
 }
 
-// A SessionObserver judges what sessions that pass a bookmark along are shown. They have numbers.
+// A SessionObserver checks the sessions that pass a bookmark along. They are identified by their
+// numbers.
 type SessionObserver interface {
-	// SessionServed says that m serves a session that passes b.
+	// SessionServed is called when m serves a request that has the bookmark b.
 	SessionServed(m Machine, session int, b store.Bookmark)
-	// SessionRead says what m holds under a key when a session reads that, live or not, nil for nothing.
+	// SessionRead is called with the entry that m stores for the key that a session reads. The
+	// entry may be deleted or expired, or nil.
 	SessionRead(m Machine, session int, key store.Key, held *store.Entry)
-	// SessionListed says the same of all keys from start on and before end.
+	// SessionListed is like SessionRead, for the keys in [start, end).
 	SessionListed(m Machine, session int, start, end store.Key, held []*store.Entry)
-	// SessionWrites says that a session asks for a write.
+	// SessionWrites is called when a session sends a write.
 	SessionWrites(id OperationID)
-	// SessionWrote says that a session hears that its write is done.
+	// SessionWrote is called when a session's write is acknowledged.
 	SessionWrote(session int, key store.Key, v store.Version)
-	// BookmarkGiven says that m gives a session b.
+	// BookmarkGiven is called when m returns the bookmark b to a session.
 	BookmarkGiven(m Machine, session int, b store.Bookmark)
-	// BookmarkLost says that m tells a session that b is lost. The session begins again without one.
+	// BookmarkLost is called when m tells a session that b is lost. The session continues without a
+	// bookmark.
 	BookmarkLost(m Machine, session int, b store.Bookmark, why error)
 }
 
-// An Agreement is how far replicas are on their way to be equal.
+// An Agreement says how far the replicas have converged.
 type Agreement uint8
 
-// How far replicas are.
+// The stages of convergence.
 const (
 	Different Agreement = iota
-	Equal               // and something is left to clean up
+	Equal               // equal, but some cleanup is still pending
 	Settled
 )
 
-// A ClientWrite is what a client has asked of a machine.
+// A ClientWrite is a write that a client has sent to a machine.
 type ClientWrite struct {
-	node.Write // as the client asked for it, with its value
+	node.Write // as the client sent it, including its value
 	ID         OperationID
-	Ticket     node.Ticket // on that machine, ascending
+	Ticket     node.Ticket // increases with each request to that machine
 	Large      bool        // its value is staged, so it gets its version after all inputs of a step
-	// Shown is the version that the machine showed under the key when it was asked.
+	// Shown is the version that the machine had for the key when the write arrived.
 	Shown store.Version
-	// Version is zero until the node has accepted the write. Retry says that it is the one of
-	// an earlier try.
+	// Version is zero until the node has accepted the write. Retry says that the node recognized a
+	// retry, so that Version belongs to an earlier attempt.
 	Version store.Version
 	Retry   bool
 }
 
-// A ClientRead is under way from the moment at which it takes the clock until it takes a read view.
+// A ClientRead is a read in flight. It first reads the clock, and later takes a read view.
 type ClientRead struct {
 	Key store.Key
-	At  time.Duration // when it took the clock, in true time …
-	Now clock.Reading // … and by that
+	At  time.Duration // the true time at which it read the clock
+	Now clock.Reading // what the machine's clock showed
 }
 
-// An Answer is what a profile shows a client under one key.
+// An Answer is what a profile shows a client for one key.
 type Answer struct {
 	Key store.Key
 	Now clock.Reading
 	// Entry may be deleted or expired, and is nil for none. Live says that the client gets its value.
 	Entry *store.Entry
 	Live  bool
-	// Claims has the staleness and the consistency that the answer states.
+	// Claims has the staleness and the consistency that the response states.
 	Claims *node.ReadView
 	// CacheStatus is HIT or MISS for a get under profile.WorkersKV with that CacheTTL, else empty.
 	CacheStatus string
@@ -135,50 +147,53 @@ type Answer struct {
 	List        bool
 }
 
-// A Cluster is all machines of a run, as an observer sees them.
+// A Cluster is an observer's view of all machines of a run.
 type Cluster interface {
-	// Config returns what is run, with the defaults filled in.
+	// Config returns the configuration of the run, with the defaults filled in.
 	Config() Config
 	Now() time.Duration
-	// Machines returns those that are part of the run. Their indices may have gaps.
+	// Machines returns the machines that are not absent, so their indices may have gaps.
 	Machines() []Machine
-	// Machine returns the one on which a node runs or ran.
+	// Machine returns the machine on which a node runs or used to run.
 	Machine(id store.NodeID) Machine
-	// MaxBatch returns the bounds that all nodes have for one batch or page.
+	// MaxBatch returns the limits of a batch or a snapshot page, which are the same for all nodes.
 	MaxBatch() (rows, bytes int)
-	// Author returns which operation writes a value, if one does.
+	// Author returns the operation that writes a value, or false if none does.
 	Author(value []byte) (OperationID, bool)
-	// Bookmark opens the one that a session has now.
+	// Bookmark decodes the current bookmark of a session.
 	Bookmark(session int) (store.Bookmark, error)
-	// HealthySince reports whether no fault has lasted since then, nor the removal of a member:
-	// until that is decided, others take no write of it.
+	// HealthySince reports whether no fault has been active since that time, and no removal of a
+	// member has been in progress. Other nodes accept no writes from such a member until its
+	// removal is decided.
 	HealthySince(since time.Duration) bool
-	// BitRot reports whether a fault has spoilt a disk.
+	// BitRot reports whether a disk.bit_rot fault has damaged an entry.
 	BitRot() bool
 }
 
-// A Machine is one computer with a disk that outlives crashes, as an observer sees it.
+// A Machine is an observer's view of one computer, whose disk survives crashes.
 type Machine interface {
 	Index() int
-	ID() store.NodeID // of its node: another one on each new disk
+	ID() store.NodeID // of its node; it changes with each new disk
 	Disk() Disk
 	Node() *node.Node         // nil while it is off
-	ReadView() *node.ReadView // what clients are shown, nil for nothing
+	ReadView() *node.ReadView // what clients read from, or nil
 	Clock() clock.Reading
 	BootedAt() time.Duration
-	// Value returns the value of an entry that the machine holds, or what is wrong with it.
+	// Value returns the value of an entry that the machine stores, or an error if a chunk is
+	// missing or damaged.
 	Value(e *store.Entry) ([]byte, error)
-	// Pending is how many writes wait for a reply.
+	// Pending returns the number of writes that are waiting for a reply.
 	Pending() int
-	// Votes are what its nodes have sent since the disk is there.
+	// Votes returns the votes and grants that have been sent from the current disk.
 	Votes() *Votes
 
-	// DiskFull reports whether its node knows that.
+	// DiskFull reports whether the node has been told that its disk is full.
 	DiskFull() bool
-	// DiskInDoubt reports whether the disk was copied or put back, and the cluster is not done with that.
+	// DiskInDoubt reports whether the disk was copied or rolled back, and the cluster has not
+	// finished dealing with that.
 	DiskInDoubt() bool
-	// AwaitsOperator reports whether the disk was put back, and either the cluster or the node
-	// does not know yet that the node is to go.
+	// AwaitsOperator reports whether the disk was rolled back, and either the cluster or the node
+	// does not know yet that the node must be removed.
 	AwaitsOperator() bool
 	// IsDuplicate reports whether another machine runs as the same node.
 	IsDuplicate() bool
@@ -194,7 +209,7 @@ type Votes struct {
 	Leases             []gossip.LeaseState // the latest that it named, and that it granted
 }
 
-// Note takes in a message that was sent, and reports whether it says something new.
+// Note records a message that was sent, and reports whether it is a new vote or grant.
 func (v *Votes) Note(m gossip.Message) bool {
 	switch m := m.(type) {
 	case *gossip.MembershipMessage:
@@ -231,7 +246,7 @@ func (v *Votes) Note(m gossip.Message) bool {
 // Holders returns the latest holder set that the node has named for a region.
 func (v *Votes) Holders(region string) lease.ID { return v.lease(region).HardState.Holders.ID }
 
-// lease returns what was said of a region.
+// lease returns the state for a region, and adds it if necessary.
 func (v *Votes) lease(region string) *gossip.LeaseState {
 	i := slices.IndexFunc(v.Leases, func(s gossip.LeaseState) bool { return s.Region == region })
 	if i < 0 {
@@ -241,8 +256,7 @@ func (v *Votes) lease(region string) *gossip.LeaseState {
 	return &v.Leases[i]
 }
 
-// Must returns v, which was read from a disk that has not failed. An error there ends the run with a
-// panic.
+// Must returns v, and panics if err is not nil. It is for reads from a disk that has not failed.
 func Must[T any](v T, err error) T {
 	if err != nil {
 		panic(err)
@@ -250,23 +264,24 @@ func Must[T any](v T, err error) T {
 	return v
 }
 
-// A Disk is a machine's store, which outlives its crashes. memstore.Store is one, and
-// package pebbledisk has one.
+// A Disk is a machine's store, which survives its crashes. It is implemented by memstore.Store and
+// by package pebbledisk.
 type Disk interface {
 	store.Store
-	// Uploads returns what is staged, sorted.
+	// Uploads returns the staged uploads in sorted order.
 	Uploads() []store.Upload
-	// Unsynced reports whether a crash would take back a commit.
+	// Unsynced reports whether a crash would lose a commit.
 	Unsynced() bool
-	// Crash leaves what is synced, as a reopened store. Batches from before it are of no
-	// use any more, snapshots only to be closed.
+	// Crash discards everything that is not synced, and reopens the store. Earlier batches must not
+	// be used afterwards, and earlier snapshots may only be closed.
 	Crash()
-	// Copy returns another Disk that holds what is synced.
+	// Copy returns a new Disk with the synced data of this one.
 	Copy() store.Store
-	// Fail has the next commit fail with err, and so everything after it until Crash. Kept
-	// says that what it wrote is durable all the same. A nil err takes that back, if no
-	// commit has failed yet.
+	// Fail makes the next commit fail with err, and every operation after it until Crash. kept says
+	// that the failed commit is durable anyway. A nil err cancels the failure if no commit has
+	// failed yet.
 	Fail(err error, kept bool)
-	// BitRot makes e, nil for none, the entry of key, and the digest does not know of it.
+	// BitRot replaces the entry of key by e, or removes it if e is nil, without updating the
+	// store's digest.
 	BitRot(key store.Key, e *store.Entry)
 }

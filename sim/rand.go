@@ -8,10 +8,9 @@ import (
 	"hearsay/store"
 )
 
-// Rand returns 64 bits of chance for one purpose and for the ids of what it is
-// for: a link, a message, a fault. It depends on nothing else, above all not on
-// what was drawn before, so that a run with one fault less draws all the rest
-// as it did.
+// Rand returns 64 random bits for a purpose and for the IDs of its subject, such as a link, a
+// message or a fault. The result depends only on the arguments and not on earlier draws, so
+// removing a fault from a run leaves all other draws unchanged.
 func Rand(seed uint64, purpose string, ids ...uint64) uint64 {
 	h := HashText(Mix(seed), purpose)
 	for _, id := range ids {
@@ -53,7 +52,8 @@ func HashText(h uint64, s string) uint64 {
 	return Mix(h)
 }
 
-// Pick turns a draw into an index, each as likely as its weight. It returns -1 if all are 0.
+// Pick converts a draw to an index, with a probability proportional to its weight. It returns -1 if
+// all weights are 0.
 func Pick(weights []int, random uint64) int {
 	sum := 0
 	for _, weight := range weights {
@@ -69,32 +69,32 @@ func Pick(weights []int, random uint64) int {
 	return -1
 }
 
-// Below turns a draw into a number from 0 to n-1, each as likely.
+// Below converts a draw to a uniform number in [0, n).
 func Below(random, n uint64) uint64 {
 	hi, _ := bits.Mul64(random, n)
 	return hi
 }
 
-// Happens turns a draw into an outcome that comes true permille times in 1000.
+// Happens converts a draw to a result that is true with a probability of permille/1000.
 func Happens(random uint64, permille int) bool { return Below(random, 1000) < uint64(permille) }
 
-// Between turns a draw into a time from least up to most, each as likely.
+// Between converts a draw to a uniform duration in [least, most].
 func Between(random uint64, least, most time.Duration) time.Duration {
 	return least + time.Duration(Below(random, uint64(most-least)+1))
 }
 
-// A Distribution is a distribution as quantiles, in integers because the last bit of a
-// floating-point result differs between processors.
+// A Distribution is a table of quantiles. It uses integers because the last bit of a floating-point
+// result can differ between processors.
 type Distribution []Quantile
 
-// A Quantile says that a share of Below/65536 of all outcomes is less than Value. The
-// first of a table is the least outcome, at 0, and the last the greatest, at 65536.
+// A Quantile says that the fraction Below/65536 of all outcomes is less than Value. A table starts
+// with the minimum at 0, and ends with the maximum at 65536.
 type Quantile struct {
 	Below uint64
 	Value int64
 }
 
-// Sample turns a draw into an outcome, linear between neighbouring quantiles.
+// Sample converts a draw to an outcome, interpolating linearly between quantiles.
 func (t Distribution) Sample(random uint64) int64 {
 	u := random >> 48
 	for i := 1; i < len(t); i++ {
@@ -106,7 +106,7 @@ func (t Distribution) Sample(random uint64) int64 {
 	return t[len(t)-1].Value
 }
 
-// HashOrigin returns what tells o from other origins.
+// HashOrigin returns a hash of o.
 func HashOrigin(o store.Origin) uint64 {
 	h := HashText(0, string(o.Node))
 	h = Mix(h ^ uint64(o.Incarnation.Start.Wall))

@@ -13,59 +13,59 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// A Result is what came out of a run.
+// A Result is the outcome of a run.
 type Result struct {
 	Config      Config // with the defaults filled in
 	Violation   *Violation
 	Digest      Digest
 	Checkpoints []Digest // the digest after every CheckpointInterval events
 	Events      uint64
-	At          time.Duration // virtual time by then
-	// Finished says that the run went to its end. All replicas were equal for the first time
-	// Converged after the healing.
+	At          time.Duration // the virtual time at the end
+	// Finished says that the run reached its end without a violation. Converged is then the time
+	// from the healing until all replicas were first equal.
 	Finished  bool
 	Converged time.Duration
 	Stats     Stats
-	Denials   []Denial // the first ones
+	Denials   []Denial // at most the first 100
 }
 
-// Stats counts what happened.
+// Stats counts what happened in a run.
 type Stats struct {
 	Writes, Acknowledged, Refused     uint64
-	Reads, ReadsDuringCommit          uint64 // the latter between an apply and its sync
+	Reads, ReadsDuringCommit          uint64 // the latter fell between an apply and its sync
 	Lists                             uint64 // of sessions
-	StaleReads                        uint64 // keys that a profile showed older than they were held
-	SessionsServed                    uint64 // operations of sessions that were done,
-	SessionsWaited                    uint64 // that were asked again where a machine was behind,
-	SessionsRefused                   uint64 // that were given up as behind, or as ahead of a clock,
-	SessionsTimedOut                  uint64 // and that the session never heard the end of
+	StaleReads                        uint64 // keys for which a profile showed an older version than the stored one
+	SessionsServed                    uint64 // operations of sessions that succeeded
+	SessionsWaited                    uint64 // retries at a machine that was behind the bookmark
+	SessionsRefused                   uint64 // operations that failed because a machine was behind, or a bookmark ahead of its clock
+	SessionsTimedOut                  uint64 // operations that got no response
 	RegionWrites, RegionReads         uint64 // that said `region`
 	Deduplicated                      uint64 // writes that were found to be retries
 	LostUpdates                       uint64 // updates that nodes reported as lost, each once
-	Restores, LostToRestores          uint64 // restores that ended with a verdict, and the writes in flight that they listed
+	Restores, LostToRestores          uint64 // restores that finished, and the concurrent writes that they reported as overwritten
 	DisksArchived, UnsharedWrites     uint64 // disks of removed nodes, and writes that only these had
 	BookmarksLost                     uint64 // of sessions
 	AtDownNode                        uint64 // operations on a machine that was down
 	Sent, SentBytes                   uint64
-	ByClass                           [TrafficClasses]Flow // those since Config.Warmup, by purpose
-	ByRegions                         []Flow               // and from region a to region b, at a*Config.Regions + b
-	LostInNetwork, LostAtDownNode     uint64               // by the network; at a machine without power
-	Corrupted                         uint64               // and refused by the receiver
+	ByClass                           [TrafficClasses]Flow // traffic after Config.Warmup, by purpose
+	ByRegions                         []Flow               // the same from region a to region b, at a*Config.Regions + b
+	LostInNetwork, LostAtDownNode     uint64               // messages that the network dropped, or that reached a machine that was off
+	Corrupted                         uint64               // corrupted messages that reached their receiver
 	LostAtFullInbox                   uint64               // inputs that found an inbox full
 	Duplicated, Received              uint64
 	Applied                           uint64            // entries that reached a node in batches and pages
 	Unsynced                          uint64            // steps after which something was not synced
-	RolledBack                        uint64            // writes that a crash took back
-	FailedSyncs                       uint64            // commits that failed and ended a node
-	StepsSurvived, StepsLost          uint64            // open steps that a crash left on the disk, or did not
+	RolledBack                        uint64            // writes that a crash undid
+	FailedSyncs                       uint64            // commits that failed and stopped a node
+	StepsSurvived, StepsLost          uint64            // open steps that a crash left on the disk, or lost
 	LargeValues, Chunks               uint64            // values that were staged, and chunks of them that others fetched
 	BucketChecks                      uint64            // comparisons of all buckets of two machines
 	StableAdvances                    int               // how often the stable timestamp rose
 	Collected                         int               // entries, by all machines
-	LongestInbox                      int               // the longest that an inbox was
+	LongestInbox                      int               // the most inputs that one inbox had
 	Faults                            map[string]uint64 // by the name of the fault
 	ClustersCreated                   uint64            // the first one, and one for each recovery
-	Restored, Copied, StaleDisksFound uint64            // disks that were put back, and that were copied; and nodes that ended for either
+	Restored, Copied, StaleDisksFound uint64            // disks that were rolled back or copied, and nodes that stopped because of that
 	NodeEvents                        map[string]uint64 // of all nodes, by name
 	// ReachedOne is the time from when a write was durable until a second machine covered it,
 	// ReachedAll until the last one did.
@@ -77,7 +77,7 @@ type Stats struct {
 // Count returns how often the nodes reported the event of that name.
 func (s *Stats) Count(event string) uint64 { return s.NodeEvents[event] }
 
-// Traffic returns all that the nodes sent after Config.Warmup.
+// Traffic returns the total that the nodes sent after Config.Warmup.
 func (s *Stats) Traffic() (total Flow) {
 	for _, f := range s.ByClass {
 		total.Messages += f.Messages
@@ -86,21 +86,21 @@ func (s *Stats) Traffic() (total Flow) {
 	return total
 }
 
-// Latencies counts times in steps of a tenth of a millisecond, to three significant digits.
+// Latencies is a histogram of durations, with a resolution of 100µs and three significant digits.
 type Latencies struct{ steps consistency.Histogram }
 
 const latencyStep = 100 * time.Microsecond
 
-// Add notes a time.
+// Add records a duration.
 func (l *Latencies) Add(d time.Duration) {
 	l.steps.Digits = 3
 	l.steps.Add(int64(d / latencyStep))
 }
 
-// Count returns how many times were noted.
+// Count returns the number of recorded durations.
 func (l *Latencies) Count() uint64 { return l.steps.Count() }
 
-// Quantile returns a time that permille of all do not exceed, 0 if there are none.
+// Quantile returns the given quantile in thousandths, or 0 if the histogram is empty.
 func (l *Latencies) Quantile(permille int) time.Duration {
 	if l.Count() == 0 {
 		return 0
@@ -108,8 +108,8 @@ func (l *Latencies) Quantile(permille int) time.Duration {
 	return time.Duration(l.steps.Quantile(uint64(permille))+1) * latencyStep
 }
 
-// Command returns the command that replays the run. It is right if the config has defaults in all
-// fields but Seed, Nodes, For, Profile and Disk, which then is that of package pebbledisk.
+// Command returns the command that replays the run. It is only accurate if the configuration sets
+// nothing but Seed, Nodes, For, Profile and a Disk from package pebbledisk.
 func (r *Result) Command() string {
 	line := fmt.Sprintf("hearsay sim run --seed %d --nodes %d --for %v", r.Config.Seed, r.Config.Nodes, r.Config.For)
 	if r.Config.Profile != profile.Fast {
@@ -121,7 +121,7 @@ func (r *Result) Command() string {
 	return line
 }
 
-// Report describes the run on one page. Took is how long it ran by the caller's watch, 0 if
+// Report describes the run on one page. took is the real time that the run took, or 0 if it is
 // unknown.
 func (r *Result) Report(took time.Duration) string {
 	var b strings.Builder
@@ -165,7 +165,7 @@ func (r *Result) Report(took time.Duration) string {
 	return b.String()
 }
 
-// perWrite returns how often an event came for each write, to two digits.
+// perWrite formats the number of events per write with two decimal places.
 func (s *Stats) perWrite(event string) string {
 	hundredths := 100 * s.Count(event) / max(s.Count("write_accepted"), 1)
 	return fmt.Sprintf("%d.%02d", hundredths/100, hundredths%100)
@@ -227,8 +227,8 @@ func (s *Stats) nodeEvents() string {
 	return strings.Join(parts, ", ")
 }
 
-// A Divergence says where two runs that should be one differ first: at or after event From and,
-// unless both ended before, before Until.
+// A Divergence says where two runs that should be identical first differ: at or after the event
+// From, and before the event Until unless both ended earlier.
 type Divergence struct {
 	From, Until uint64
 	A, B        Digest
@@ -238,7 +238,7 @@ func (d *Divergence) Error() string {
 	return fmt.Sprintf("sim: not deterministic: two runs of one seed differ between events %d and %d: %v and %v", d.From, d.Until, d.A, d.B)
 }
 
-// Compare returns nil if r and s are the same run, else where they first differ.
+// Compare returns nil if r and s are the same run, and otherwise where they first differ.
 func (r *Result) Compare(s *Result) *Divergence {
 	for i := range min(len(r.Checkpoints), len(s.Checkpoints)) {
 		if a, b := r.Checkpoints[i], s.Checkpoints[i]; a != b {
@@ -252,18 +252,18 @@ func (r *Result) Compare(s *Result) *Divergence {
 	return &Divergence{From: from, Until: max(r.Events, s.Events), A: r.Digest, B: s.Digest}
 }
 
-// A Denial is what a fault, or an operator, wanted to do to some machines, and why it was not done.
+// A Denial is a fault or an operator's request that was not carried out.
 type Denial struct {
 	At       time.Duration
-	Machines []int // machines
+	Machines []int // the machines that it concerned
 	By       int   // the machine that refused
 	Reason   error
 }
 
-// ErrFaultSkipped is the Reason of a Denial if the simulator left a fault out.
+// ErrFaultSkipped is the Reason of a Denial if the simulator skipped a fault.
 var ErrFaultSkipped = errors.New("fault skipped: the cluster could not recover from it")
 
-// A Flow is how much was sent.
+// A Flow is an amount of traffic.
 type Flow struct{ Messages, Bytes uint64 }
 
 // Add counts one message.
@@ -272,15 +272,15 @@ func (f *Flow) Add(bytes int) {
 	f.Bytes += uint64(bytes)
 }
 
-// A TrafficClass is what messages are for.
+// A TrafficClass is the purpose of a message.
 type TrafficClass uint8
 
 // The purposes of messages.
 const (
-	EntryTraffic      TrafficClass = iota // writes that spread
-	StatusTraffic                         // how far nodes are, and who belongs to the cluster
-	CatchUpTraffic                        // what was missed, and asked for
-	LargeValueTraffic                     // their chunks, and who has which
+	EntryTraffic      TrafficClass = iota // batches of new writes
+	StatusTraffic                         // progress, leases and membership
+	CatchUpTraffic                        // pulls and snapshots
+	LargeValueTraffic                     // chunks, and messages about who has them
 	RepairTraffic                         // comparisons of content
 	TrafficClasses
 )

@@ -10,8 +10,8 @@ import (
 	"hearsay/node"
 )
 
-// An Action is one operation of a script. Its ordinal is its index there. A session that still waits
-// for an answer does its next action afterwards.
+// An Action is one operation of a script, and its index in the script is its ordinal. If its
+// session is still waiting for a response at that time, the action starts afterwards.
 type Action struct {
 	At time.Duration
 	// Follows makes At count from the end of the action before it in the script.
@@ -19,7 +19,7 @@ type Action struct {
 	Session   int
 	Machine   int // or AnyMachine
 	Operation Operation
-	Key       string // of a list: the first one
+	Key       string // for a list, the first key
 	Value     string
 	Model     Model
 }
@@ -27,13 +27,13 @@ type Action struct {
 // AnyMachine lets the seed choose the machine of an action, like a load balancer.
 const AnyMachine = -1
 
-// The bounds of a script.
+// The limits of a script.
 const (
 	MaxActions    = 1000
 	MaxActionText = 100 // bytes of a key or a value
 )
 
-// ActionMachine returns the machine that an action of the script asks. Cfg is complete.
+// ActionMachine returns the machine to which an action of the script is sent. cfg must be complete.
 func (cfg *Config) ActionMachine(ordinal int) int {
 	if m := cfg.Script[ordinal].Machine; m != AnyMachine {
 		return m
@@ -41,7 +41,7 @@ func (cfg *Config) ActionMachine(ordinal int) int {
 	return int(Below(Rand(cfg.Seed, "action machine", uint64(ordinal)), uint64(cfg.Nodes)))
 }
 
-// A Model is the consistency that a client asks for, by the headers of its requests.
+// A Model is the consistency that a client requests through its HTTP headers.
 type Model string
 
 // The models.
@@ -52,13 +52,13 @@ const (
 	Causal           Model = "causal"            // all requests pass a bookmark along
 	BoundedStaleness Model = "bounded-staleness" // reads allow ModelStaleness
 	WriteAll         Model = "all"               // writes wait for every node
-	WriteLocal       Model = "local"             // writes wait for no other node, nor for a sync that is put off
+	WriteLocal       Model = "local"             // writes wait neither for another node nor for a delayed sync
 )
 
 // ModelStaleness is the maximum staleness of BoundedStaleness.
 const ModelStaleness = 2 * time.Second
 
-// ErrTooStale is the Refusal of a read with a maximum staleness.
+// ErrTooStale is the Record.Refusal of a read whose maximum staleness the node could not guarantee.
 var ErrTooStale = errors.New("the node may be staler than the read allows")
 
 // Models returns the names of all models, Eventual first.
@@ -69,7 +69,7 @@ func Models() []string {
 // SendsBookmark reports whether the request has the session's bookmark.
 func (a *Action) SendsBookmark() bool { return a.KeepsBookmark() || a.Model == ReadYourWrites }
 
-// KeepsBookmark reports whether the answer's bookmark replaces the session's.
+// KeepsBookmark reports whether the bookmark of the response replaces that of the session.
 func (a *Action) KeepsBookmark() bool {
 	if a.Operation.IsWrite() {
 		return a.Model == Causal || a.Model == ReadYourWrites
@@ -77,7 +77,7 @@ func (a *Action) KeepsBookmark() bool {
 	return a.Model == Causal || a.Model == MonotonicReads
 }
 
-// MaxStaleness returns that of the request, 0 for none.
+// MaxStaleness returns the maximum staleness that the request allows, or 0 for no limit.
 func (a *Action) MaxStaleness() time.Duration {
 	if a.Model == BoundedStaleness && !a.Operation.IsWrite() {
 		return ModelStaleness
@@ -85,7 +85,7 @@ func (a *Action) MaxStaleness() time.Duration {
 	return 0
 }
 
-// Ack returns what a write waits for.
+// Ack returns the acknowledgement level of a write.
 func (a *Action) Ack() node.Ack {
 	switch a.Model {
 	case WriteAll:

@@ -1,14 +1,13 @@
-// Package sim says what a simulated run is, and what came out of it. A run is a whole cluster in one
-// goroutine under virtual time. The nodes are the real code. Machines, disks, clocks, networks, clients
-// and faults are drawn from a seed.
+// Package sim defines the configuration and result types of the deterministic simulator.
 //
-// A seed gives the same run, to the last bit, on every platform. So a failure that was seen once can be
-// seen again.
+// A run is a whole cluster in one goroutine, under virtual time. The nodes are the real code, and their
+// machines, disks, clocks, network, clients and faults are simulated from a seed. A seed gives exactly
+// the same run on every platform, so any failure can be reproduced:
 //
 //	result := engine.Run(sim.Config{Seed: 7}, invariant.All())
 //
-// Package engine runs a Config, and package invariant judges the run: neither knows the other. They
-// meet in Observer. engine/DESIGN.md says how faithful the simulation is.
+// Package engine runs a [Config], and package invariant checks the run. They do not import each other,
+// and communicate through [Observer]. engine/DESIGN.md says how faithful the simulation is.
 package sim
 
 import (
@@ -23,93 +22,98 @@ import (
 	"hearsay/store"
 )
 
-// Config says what to simulate. The zero value of a field other than Seed stands for its default.
-// Seed, Nodes, For and Profile make up the command that replays a run, so tests vary nothing else
-// between seeds.
+// Config describes a run. For every field except Seed, the zero value selects the default. The
+// command that replays a run only passes Seed, Nodes, For and Profile, so tests that loop over
+// seeds should set nothing else.
 type Config struct {
 	Seed    uint64
 	Nodes   int // default 6
-	Regions int // default by the seed, 1 to 5, no more than Nodes
-	// Topology and Network replace the default machines and what is between them, unless nil. Nodes
-	// and Regions are then those of Topology.
+	Regions int // by default drawn from 1 to 5, but at most Nodes
+	// Topology and Network replace the default machines and the links between them. Set both or
+	// neither. Topology overrides Nodes and Regions.
 	Topology *Topology
 	Network  *Network
-	For      time.Duration // how long faults last and clients ask, default 20 s
-	// Warmup is the first part of For, in which the cluster forms. Times in reports count from its
-	// end, and so do Stats.ByClass and Stats.ByRegions. The default is 0.
+	For      time.Duration // how long faults and clients are active; default 20s
+	// Warmup is the first part of For, during which the cluster forms. Times in reports,
+	// Stats.ByClass and Stats.ByRegions count from its end. The default is 0.
 	Warmup time.Duration
-	// Settle bounds how long the replicas may take to become equal once all is healed. Default 30
-	// s, and 2 s for each machine above 12: members are replaced one after the other. A node that
-	// starts on a new disk within that time has at least 5 s.
+	// Settle is how long the replicas may take to converge after all faults have ended. A node that
+	// starts on a new disk during that time gets at least 5s. The default is 30s, plus 2s for each
+	// machine beyond 12, because members are replaced one at a time.
 	Settle time.Duration
-	// Pace is the mean time between two operations on one machine. Default 150 ms.
+	// Pace is the mean time between two operations of a random client. The default is 150ms.
 	Pace time.Duration
-	// MaxValue bounds the values, in bytes after the head that names the write. Default 64 KiB.
-	// Values above 4 KiB are large, and travel in chunks.
+	// MaxValue limits the size of values in bytes, not counting the prefix that identifies the
+	// write. Values above 4 KiB travel in chunks. The default is 64 KiB.
 	MaxValue int
-	// Keys is how many keys the clients use. Half of all operations touch the first HotKeys.
-	// Default 64.
+	// Keys is how many keys the random clients use. Half of all operations go to the first HotKeys.
+	// The default is 64.
 	Keys int
-	// Sessions is how many clients roam, each with a bookmark. Default 6.
+	// Sessions is the number of random clients that move between machines with a bookmark. The
+	// default is 6.
 	Sessions int
-	// Workloads replace the clients of all machines and the sessions, unless nil. Pace and Keys
-	// then mean nothing, and Sessions is the sum of theirs.
+	// Workloads, if not nil, replaces all random clients. Pace and Keys are then ignored, and
+	// Sessions is the total of the workloads.
 	Workloads []Workload
-	// Script replaces Workloads by single operations at exact times, unless nil.
+	// Script, if not nil, replaces Workloads by single operations at exact times.
 	Script []Action
-	// MaxSkew is that of the nodes. The clocks of the machines keep to it. Default 500 ms.
+	// MaxSkew is the nodes' setting for the maximum clock skew. The simulated clocks stay within it
+	// unless a fault moves them. The default is 500ms.
 	MaxSkew time.Duration
-	// PropagationBound is that of the nodes. Default 4 s, short for runs as short as these.
+	// PropagationBound is the nodes' setting of that name. The default is only 4s, because runs are
+	// short.
 	PropagationBound time.Duration
-	// Profile is that of the cluster. Default profile.Fast.
+	// Profile is the consistency profile of the cluster. The default is profile.Fast.
 	Profile profile.Profile
-	// Links is how messages travel. Default by the seed.
+	// Links says whether messages keep their order. By default the seed chooses.
 	Links Links
-	// Start is what the machines are to each other at first. Default StartByJoining, or
-	// StartAsMembers for more than 128 machines.
+	// Start says how the cluster forms. The default is StartByJoining, or StartAsMembers for more
+	// than 128 machines.
 	Start StartMode
-	// Collection says whether nodes collect what is below the stable timestamp. Default by the
-	// seed.
+	// Collection says whether nodes collect garbage. By default the seed chooses.
 	Collection Collection
-	// SyncInterval is how long machines put syncs off, SyncAlways for not at all. Default by the
-	// seed.
+	// SyncInterval is how long nodes may delay a sync, or SyncAlways. By default the seed chooses.
 	SyncInterval time.Duration
-	// MaxLogRows and MaxBatchRows bound the rows of a log, and those of a batch or a page. Default
-	// by the seed.
+	// MaxLogRows limits the rows of a log, and MaxBatchRows those of a batch or a snapshot page. By
+	// default the seed chooses.
 	MaxLogRows, MaxBatchRows int
-	// CommitTimes is how long machines take to commit a step, in nanoseconds. Default those of an
-	// SSD, with its tail.
+	// CommitTimes is how long a disk takes to sync a step, in nanoseconds. The default is that of
+	// an SSD, including its tail.
 	CommitTimes Distribution
-	// NoJitter leaves out what varies: links take their median delays, and every commit takes half
-	// a millisecond.
+	// NoJitter gives every message the base delay of its path, and makes every sync take half a
+	// millisecond.
 	NoJitter bool
-	// Faults replaces those that Plan draws, unless nil.
+	// Faults lists the faults of the run. If it is nil, Plan draws them; an empty slice means no
+	// faults.
 	Faults []Fault
-	// RareRepair makes nodes compare what they hold as rarely as real ones do. It does not follow
-	// from Faults, because taking out the last fault must change nothing else.
+	// RareRepair makes nodes run repair as rarely as real ones do. It is not derived from Faults,
+	// because removing the last fault must change nothing else.
 	RareRepair bool
-	// Absent are machines, sorted, that are taken out of the run, with all their faults. Only,
-	// unless nil, are the operations, sorted, that are left in it.
+	// Absent and Only reduce a run, in order to shrink a failure. Absent lists machines that are
+	// removed together with their faults. Only, if not nil, lists the operations that remain. Both
+	// must be sorted.
 	Absent []int
 	Only   []OperationID
-	// Disk returns an empty disk. Nil stands for disks in memory, as memstore.Store.
+	// Disk returns a new, empty disk. If it is nil, machines use memstore.Store.
 	Disk func() Disk
-	// NoiseSeed is the seed for what neither clients nor faults decide: delays, losses, disks, the
-	// order at one moment, what nodes choose. Default Seed.
+	// NoiseSeed is the seed for everything other than clients and faults: delays, losses, disk
+	// times, the order of simultaneous events, and the nodes' own random choices. The default is
+	// Seed.
 	NoiseSeed uint64
-	// Reseed, unless nil, changes NoiseSeed during the run: what else could have come of the same
-	// beginning.
+	// Reseed, if not nil, changes NoiseSeed during the run, to explore other continuations of the
+	// same beginning.
 	Reseed *Reseed
-	// Core, unless nil, are the machines, sorted, that are healed in the end and must become equal.
-	// The faults of others then last for good.
+	// Core, if not nil, lists in sorted order the only machines that are healed at the end and must
+	// converge. The faults of the other machines are then permanent.
 	Core []int
-	// Tune, unless nil, changes what each node is started with, except its identity.
+	// Tune, if not nil, modifies the configuration of each node before it starts. It must not
+	// change the node's identity.
 	Tune func(*node.Config)
-	// Record, unless nil, is called for every operation that has ended.
+	// Record, if not nil, is called for every operation that has ended.
 	Record func(Record)
-	// Applied, unless nil, is called when a machine has come to cover a write.
+	// Applied, if not nil, is called when a machine's version vector first covers a write.
 	Applied func(machine int, key store.Key, v store.Version, at time.Duration)
-	// Trace, unless nil, is called for every event and effect, in order.
+	// Trace, if not nil, is called for every event and effect, in order.
 	Trace func(Step)
 }
 
@@ -117,24 +121,25 @@ type Config struct {
 type Links uint8
 
 const (
-	// Datagrams travel each by itself: harsher than any real link.
+	// Datagrams are delayed independently, which is harsher than any real link.
 	Datagrams Links = 1 + iota
-	// Streams keep the order in which messages left, as TCP connections do. A message that a fault
-	// loses is lost all the same.
+	// Streams keep the order of messages, as TCP connections do. Unlike TCP, they do not retransmit
+	// a message that a fault drops.
 	Streams
 )
 
-// Collection says whether nodes collect.
+// Collection says whether nodes collect garbage.
 type Collection uint8
 
 const (
-	// KeepAll is not at all: a node that is far behind, or new, catches up by logs.
+	// KeepAll never collects, so a node that is new or far behind catches up from logs.
 	KeepAll Collection = 1 + iota
-	// Collect is up to the stable timestamp. In some seeds logs are short, too.
+	// Collect collects up to the stable timestamp. Some seeds also keep logs short, so that nodes
+	// need snapshots.
 	Collect
 )
 
-// The bounds of a run.
+// The limits of a run.
 const (
 	MinNodes    = 3
 	MaxNodes    = 1000
@@ -187,7 +192,7 @@ func (cfg Config) Complete() Config {
 	return cfg
 }
 
-// SyncAlways is a Config.SyncInterval by which every step is synced.
+// SyncAlways is the Config.SyncInterval that syncs every step.
 const SyncAlways time.Duration = 1
 
 func (cfg Config) randomSyncInterval() time.Duration {
@@ -234,7 +239,7 @@ func (cfg Config) Validate() error {
 		return err
 	}
 	if cfg.Topology == nil || cfg.Network == nil {
-		return errors.New("sim: one of Topology and Network is given, give both or none")
+		return errors.New("sim: set both Topology and Network, or neither")
 	}
 	if err := cfg.Network.validate(); err != nil {
 		return err
@@ -270,8 +275,8 @@ func checkRange[T cmp.Ordered](name string, value, least, most T) error {
 	return nil
 }
 
-// ProfileConfig returns the profiles of all nodes. Own writes are unpromised in a quarter of the seeds
-// with random clients.
+// ProfileConfig returns the profile settings of all nodes. With random clients, a quarter of the
+// seeds use profile.Unpromised.
 func (cfg *Config) ProfileConfig() profile.Config {
 	c := profile.Config{Default: cfg.Profile, Seed: cfg.Seed}
 	if cfg.Workloads == nil && Happens(Rand(cfg.Seed, "own writes"), 250) {
@@ -280,8 +285,8 @@ func (cfg *Config) ProfileConfig() profile.Config {
 	return c
 }
 
-// CacheTTL turns a draw into the cache TTL of a get. Random clients take short ones, so that runs of
-// seconds see them end. Cfg is complete.
+// CacheTTL converts a draw to the cache TTL of a get. Random clients use short TTLs, so that they
+// expire during a short run. cfg must be complete.
 func (cfg *Config) CacheTTL(random uint64) time.Duration {
 	if cfg.Workloads != nil {
 		return profile.DefaultCacheTTL
@@ -289,11 +294,12 @@ func (cfg *Config) CacheTTL(random uint64) time.Duration {
 	return Between(random, cfg.PropagationBound/4, 2*cfg.PropagationBound)
 }
 
-// MaxReplicationDelay is the longest time for which a cache miss under profile.WorkersKV may lack a write
-// that its machine holds.
+// MaxReplicationDelay is how long, under profile.WorkersKV, a cache miss may fail to show a write
+// that its machine already stores.
 const MaxReplicationDelay = profile.MaxReplicationDelay
 
-// ReadBound returns how soon every read shows a write while nothing is wrong. Cfg is complete.
+// ReadBound returns the time within which every read must show a write if there are no faults. cfg
+// must be complete.
 func (cfg *Config) ReadBound() time.Duration {
 	if cfg.Profile == profile.WorkersKV {
 		return cfg.PropagationBound + profile.DefaultCacheTTL
@@ -301,8 +307,8 @@ func (cfg *Config) ReadBound() time.Duration {
 	return cfg.PropagationBound
 }
 
-// An OperationID names one operation of one client. Machines are the first clients, sessions the
-// next.
+// An OperationID identifies one operation of one client. The machines' own clients are numbered
+// first, followed by the sessions.
 type OperationID struct {
 	Client  int
 	Ordinal uint64
@@ -313,7 +319,7 @@ func (id OperationID) Compare(other OperationID) int {
 	return cmp.Or(cmp.Compare(id.Client, other.Client), cmp.Compare(id.Ordinal, other.Ordinal))
 }
 
-// UnmarshalYAML reads client/ordinal.
+// UnmarshalYAML reads the form client/ordinal.
 func (id *OperationID) UnmarshalYAML(decode func(any) error) error {
 	var text string
 	if err := decode(&text); err != nil {
@@ -328,31 +334,32 @@ func (id *OperationID) UnmarshalYAML(decode func(any) error) error {
 // RunStart is the true wall time at which every run begins, in nanoseconds: 2026-01-01 UTC.
 const RunStart = 1767225600 * int64(time.Second)
 
-// StartMode is what the machines are to each other at first.
+// StartMode says how the cluster forms.
 type StartMode uint8
 
 const (
 	// StartByJoining makes the first machine bootstrap a cluster, which the others join.
 	StartByJoining StartMode = 1 + iota
-	// StartAsMembers makes all machines initial members, with streams to all others at once. A
-	// thousand machines that join one by one take a minute of work.
+	// StartAsMembers makes all machines initial members that are already connected. It saves about
+	// a minute of CPU time for a thousand machines.
 	StartAsMembers
 )
 
-// maxStartByJoining is how many machines start by joining by default.
+// maxStartByJoining is the largest cluster that uses StartByJoining by default.
 const maxStartByJoining = 128
 
-// A Reseed replaces NoiseSeed after From, and ends NoJitter. What clients ask for and which faults
-// strike stays.
+// A Reseed replaces Config.NoiseSeed after the time From, and turns NoJitter off. The operations
+// and the faults stay the same.
 type Reseed struct {
 	From time.Duration
 	Seed uint64
 }
 
-// HotKeys is how many keys half of all operations touch, so that concurrent writes meet.
+// HotKeys is the number of keys that get half of all operations, so that concurrent writes
+// conflict.
 const HotKeys = 4
 
-// NodeIDs returns the ids with which the nodes of all machines begin.
+// NodeIDs returns the name of each machine, which is also the ID of its first node.
 func (cfg Config) NodeIDs() []string {
 	cfg = cfg.Complete()
 	ids := make([]string, cfg.Nodes)
@@ -365,15 +372,15 @@ func (cfg Config) NodeIDs() []string {
 // syncTime is how long the commit of a step takes by default, in nanoseconds.
 var syncTime = Distribution{{0, 100_000}, {32768, 500_000}, {64881, 5_000_000}, {65470, 20_000_000}, {65536, 80_000_000}}
 
-// CommitTime turns a draw into the time that a machine takes to commit a step. It is never 0, which
-// keeps virtual time moving. Cfg is complete.
+// CommitTime converts a draw to the time that a machine takes to sync a step. It is never 0, so
+// that virtual time advances. cfg must be complete.
 func (cfg *Config) CommitTime(random uint64) time.Duration {
 	return max(time.Duration(cfg.CommitTimes.Sample(random)), time.Microsecond)
 }
 
-// RemovesSilentMembers reports whether members that are silent for seconds are removed in this run,
-// from a region that goes on. Its only fault is a split of a region.
+// RemovesSilentMembers reports whether this seed tests the automatic removal of silent members.
+// Such a run removes a member after a few seconds of silence, and its only fault splits a region.
 func (cfg Config) RemovesSilentMembers() bool {
-	// Most of a region has to be less than half of the cluster.
+	// The machines that are split off must be fewer than half of the cluster.
 	return cfg.Tune == nil && cfg.Regions > 1 && cfg.Nodes >= 3*cfg.Regions && Happens(Rand(cfg.Seed, "short horizon"), 300)
 }

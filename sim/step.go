@@ -7,17 +7,18 @@ import (
 	"hearsay/store"
 )
 
-// A Step is one line of a trace: an event, or an effect of the last one.
+// A Step is one line of a trace: an event, or an effect of the preceding event.
 type Step struct {
 	At      time.Duration
 	Number  uint64 // of the event, from 0
 	Kind    Kind
-	Machine int // on which it happens, or which sends
+	Machine int // where it happens; for a message that leaves, the sender
 	Other   int // the peer, or the session
-	// ID depends on Kind. It names a message for its draws or, when it arrived, is a hash of its
-	// bytes. Otherwise it is a fault's ID, the ordinal of an operation, or a ticket.
+	// ID depends on Kind. For a message that leaves it is the key of its draws, and for one that
+	// arrives it is a hash of its bytes. Otherwise it is a fault's ID, the ordinal of an operation,
+	// or a ticket.
 	ID     uint64
-	Delay  time.Duration // how long the first copy of a message is on its way
+	Delay  time.Duration // the travel time of the first copy of a message
 	Detail string        // the name of a node's event, or an error
 	Key    store.Key     // of a read
 	// Payload is the gossip.Message that is sent or lost, the node.Event, or the *store.Entry that
@@ -25,23 +26,23 @@ type Step struct {
 	Payload any
 }
 
-// A Kind is what an event or an effect is.
+// A Kind is the type of an event or an effect.
 type Kind uint8
 
-// The kinds. Those up to Probed wait in the queue, and so do OperatorCheck, Preconnected, SessionTimeout,
-// InitRequest and RecoverRequest. The others
-// only leave traces.
+// The kinds. Those up to Probed are events in the queue, and so are OperatorCheck, Preconnected,
+// SessionTimeout, InitRequest and RecoverRequest. The others are effects or inputs of a machine.
+// The values are part of the digest, so new kinds must be added at the end.
 const (
-	Wake           Kind = iota // a machine's node has asked for a Tick
-	Synced                     // a machine's disk has the open step
+	Wake           Kind = iota // a node's timer fires
+	Synced                     // a disk has committed the open step
 	PowerLoss                  // a machine's power fails in an open step
 	Arrived                    // a message reaches a machine
-	PeerUp                     // a machine learns that another is there
+	PeerUp                     // a machine learns that another is up
 	PeerDown                   // a machine learns, perhaps wrongly, that another is gone
-	ReadSnapshot               // a read takes a read view, after it took the clock
+	ReadSnapshot               // a read takes a read view, after it has read the clock
 	ClientRequest              // a client asks a machine for a read or a write
-	SessionRequest             // a session asks a machine, for the first time …
-	SessionRetry               // … or again where it was behind
+	SessionRequest             // a session sends an operation
+	SessionRetry               // a session retries at a machine that was behind
 	FaultBegan                 // a fault begins
 	FaultEnded                 // a fault ends
 	Healed                     // the safety phase is over
@@ -51,11 +52,11 @@ const (
 	Refused                    // a node refuses a write
 	Replied                    // a client hears that its write is durable
 	Read                       // a client reads
-	NodeEvent                  // a node tells its observer of an event
+	NodeEvent                  // a node reports an event
 	ForgetRequest              // a machine is asked to remove another from the cluster
 	DrainRequest               // a machine is asked to leave the cluster
 	RejectedAsCopy             // a machine hears from another that its disk is old or a copy
-	OperatorCheck              // an operator looks after a machine whose disk is old
+	OperatorCheck              // an operator checks on a machine whose disk is outdated
 	Preconnected               // an initial member gets streams to all others
 	SessionTimeout             // a session of a script stops waiting
 	CancelDrain                // a machine is asked to stay in the cluster after all
@@ -68,7 +69,7 @@ var kindNames = [...]string{"wake", "synced", "power loss", "arrived", "peer up"
 
 func (k Kind) String() string { return kindNames[k] }
 
-// A Digest stands for everything that happened in a run, in its order.
+// A Digest is a hash of everything that happened in a run, in order.
 type Digest uint64
 
 func (d Digest) String() string { return fmt.Sprintf("%016x", uint64(d)) }

@@ -90,13 +90,14 @@ func (cfg Config) omits(class int, spec fault.Spec) bool {
 	return never || Happens(Rand(cfg.Seed, "swarm", uint64(class)), permille)
 }
 
-// isMild reports whether the seed draws few faults. Other seeds draw about 50 in 20 s. Their nodes
-// seldom have leases or collect garbage for long, and some bugs need that.
+// isMild reports whether the seed draws only a few faults. Other seeds draw about 50 in 20s, so
+// their nodes rarely hold leases or collect garbage for long, which some bugs require.
 func (cfg Config) isMild() bool {
 	return cfg.Workloads == nil && Happens(Rand(cfg.Seed, "mild"), 200)
 }
 
-// mildFaults disturbs one part of a cluster that works: its leases, or the snapshots of new members.
+// mildFaults disturbs one part of an otherwise healthy cluster: either its leases or the snapshots
+// of new members.
 func (cfg Config) mildFaults() []Fault {
 	const id = 1 << 61
 	p := fault.FromPermille(300 + int(Below(Rand(cfg.Seed, "mild loss"), 400)))
@@ -186,7 +187,8 @@ func (cfg Config) randomSpec(class fault.Spec, id uint64) fault.Spec {
 	return class
 }
 
-// someMachines picks from one to most machines. Each set of one size is as likely.
+// someMachines draws a sorted set of 1 to most machines. All sets of the same size are equally
+// likely.
 func (cfg Config) someMachines(random uint64, most int) []int {
 	all := make([]int, cfg.Nodes)
 	for i := range all {
@@ -202,15 +204,14 @@ func (cfg Config) someMachines(random uint64, most int) []int {
 	return all[:n]
 }
 
-// regionSplit is the only fault of a run that removes silent members. All machines of a region but
-// the first are cut off together, for half of the run.
+// regionSplit returns the only fault of a run that removes silent members. It isolates all machines
+// of a region except the first for half of the run.
 func (cfg Config) regionSplit() []Fault {
 	in := cfg.Topology.Machines(int(Below(Rand(cfg.Seed, "split region"), uint64(cfg.Regions))))
 	return []Fault{{ID: 1, Spec: fault.NetIsolate{}, At: cfg.For * 2 / 5, For: cfg.For / 2, On: in[min(1, len(in)-1):]}}
 }
 
-// combinedFaults draws faults that come together, as they do in the world. The keys of their draws
-// are their own.
+// combinedFaults draws groups of faults that occur together in practice.
 func (cfg Config) combinedFaults() []Fault {
 	var plan []Fault
 	for i, of := range [...]func(id uint64, from time.Duration) []Fault{cfg.blackout, cfg.forgetTogether, cfg.flapping} {
@@ -224,8 +225,8 @@ func (cfg Config) combinedFaults() []Fault {
 	return plan
 }
 
-// forgetTogether cuts machines off together, and makes the others remove them together. Mostly
-// these are some of one region, or all.
+// forgetTogether isolates several machines, usually from one region, and has the others remove them
+// in one request.
 func (cfg Config) forgetTogether(id uint64, from time.Duration) []Fault {
 	most := (cfg.Nodes - 1) / 2
 	if cfg.Nodes < minNodesForForget || most < 2 {
@@ -240,7 +241,7 @@ func (cfg Config) forgetTogether(id uint64, from time.Duration) []Fault {
 	from /= 2 // the region needs time to find other grantors
 	span := Between(rand("forsaken for"), (cfg.For-from)/2, cfg.For-from)
 	plan := []Fault{{ID: id, Spec: fault.NetIsolate{}, At: from, For: span, On: lost}}
-	// An operator asks again, in case other members are silent too.
+	// The operator repeats the request, because it fails while other members are silent too.
 	for try := range 3 {
 		after := Between(rand("forsaken after"), 0, span/4) + time.Duration(try)*span/5
 		plan = append(plan, Fault{ID: id + 1 + uint64(try), Spec: fault.MemberForget{}, At: from + after, For: time.Millisecond, On: lost, By: cfg.otherMachines(lost)[:1]})
@@ -248,8 +249,8 @@ func (cfg Config) forgetTogether(id uint64, from time.Duration) []Fault {
 	return plan
 }
 
-// flapping breaks and mends the links within a region all the time, each in one direction. So its
-// nodes disagree on which are there, and its leases change hands fast.
+// flapping keeps cutting and restoring single directions of the links within a region, so that its
+// nodes disagree about who is up and its leases change hands quickly.
 func (cfg Config) flapping(id uint64, from time.Duration) []Fault {
 	region := cfg.Topology.Machines(int(Below(Rand(cfg.Seed, "flapping region", id), uint64(cfg.Regions))))
 	if len(region) < 3 {
@@ -267,7 +268,7 @@ func (cfg Config) flapping(id uint64, from time.Duration) []Fault {
 	return plan
 }
 
-// blackout cuts the power of all machines. The first one comes back last, perhaps without its disk.
+// blackout crashes all machines. The first one restarts last, possibly on an empty disk.
 func (cfg Config) blackout(id uint64, from time.Duration) []Fault {
 	rand := func(what string) uint64 { return Rand(cfg.Seed, what, id) }
 	first, spec := []int{0}, fault.Spec(fault.ProcCrash{})
@@ -282,7 +283,7 @@ func (cfg Config) blackout(id uint64, from time.Duration) []Fault {
 	}
 }
 
-// otherMachines returns all machines except some, which are sorted.
+// otherMachines returns all machines that are not in some.
 func (cfg Config) otherMachines(some []int) []int {
 	var rest []int
 	for i := range cfg.Nodes {
@@ -293,6 +294,6 @@ func (cfg Config) otherMachines(some []int) []int {
 	return rest
 }
 
-// maxFaultyDrift is how much a clock gains or loses in each second because of a fault. Three such
-// faults may overlap, and leases allow for 24 ms on either side.
+// maxFaultyDrift is the most that a clock gains or loses per second because of one random fault.
+// Three such faults may overlap, and leases tolerate 24ms in each direction.
 const maxFaultyDrift = 8 * time.Millisecond

@@ -8,53 +8,56 @@ import (
 	"hearsay/store"
 )
 
-// A Topology says where machines stand.
+// A Topology assigns machines to regions.
 type Topology struct {
-	Regions []string // by name, no two alike
+	Regions []string // unique names
 	Home    []int    // the region of each machine, by number
 }
 
-// A Network says how messages travel while no fault affects them.
+// A Network describes how messages travel when no fault affects them.
 type Network struct {
-	// Paths are from region to region, and on the diagonal within one.
+	// Paths is indexed by source and destination region. The diagonal applies within a region.
 	Paths [][]Path
-	// Offset bounds by how much a link between two machines is slower than others, for good.
+	// Offset is the upper bound of a constant extra delay that is drawn for each link between two
+	// machines.
 	Offset time.Duration
-	// Losses are of single messages. A stream sends a lost message again, which holds up the next
-	// ones.
+	// Losses drops single messages. A stream retransmits them, which delays the following messages
+	// too.
 	Losses Losses
-	// Rate is the bandwidth from one region to another in bytes a second, or 0 for no limit. All
-	// machines of the two regions share it, and each direction has its own. Queue is how many bytes
-	// may wait in one direction. A message that finds the queue full is lost.
+	// Rate is the bandwidth from one region to another in bytes per second, or 0 for no limit. It
+	// is shared by all machines of the two regions, separately for each direction. Queue is how
+	// many bytes may wait in one direction, or 0 for no limit. A message that finds the queue full
+	// is lost.
 	Rate, Queue int64
 }
 
-// A Path is how long messages are on their way from one region to another.
+// A Path is the travel time of messages from one region to another.
 type Path struct {
 	Least  time.Duration
-	Jitter Distribution // on top of it, in permille of it
+	Jitter Distribution // extra delay, in thousandths of Least
 }
 
-// Losses come alone or, with Bad, in bursts: a link is bad for a share of its 100 ms intervals.
-// Gilbert (1960) and Elliott (1963) have a state that changes with each message instead.
+// Losses describes random packet loss. With Bad, losses come in bursts, because each 100ms interval
+// of a link is either good or bad. This simplifies the model of Gilbert (1960) and Elliott (1963),
+// whose state can change with each message.
 type Losses struct {
-	PerMillion    int // of all messages, while a link is good
-	Bad           int // of all intervals, per million
-	BadPerMillion int // of all messages, while a link is bad
+	PerMillion    int // messages lost per million while a link is good
+	Bad           int // bad intervals per million
+	BadPerMillion int // messages lost per million while a link is bad
 }
 
-// regionNames are the default regions: of AWS, and far apart.
+// regionNames lists the default regions, which are AWS regions that are far apart.
 var regionNames = [...]string{"us-east", "eu-central", "ap-northeast", "us-west", "sa-east"}
 
 // zoneDelay is half the round trip between two zones of one region, according to IBM's published
 // matrix.
 const zoneDelay = 380 * time.Microsecond
 
-// cloudJitter is the jitter of cloud networks. Up to the 99th percentile it is that of the worst
-// tenth of Azure's pairs of regions in 2026, beyond that of AWS in 2013.
+// cloudJitter is the jitter of cloud networks. Up to the 99th percentile it follows the worst tenth
+// of Azure's pairs of regions in 2026, and above that it follows AWS in 2013.
 var cloudJitter = Distribution{{0, 0}, {32768, 20}, {58982, 190}, {62259, 250}, {64881, 400}, {65470, 1500}, {65536, 4000}}
 
-// defaultTopology spreads the machines over the default regions in turn.
+// defaultTopology assigns the machines to the default regions round-robin.
 func defaultTopology(nodes, regions int) *Topology {
 	names := regionNames
 	t := &Topology{Regions: names[:regions], Home: make([]int, nodes)}
@@ -82,8 +85,8 @@ func defaultNetwork(regions int) *Network {
 // MaxDelay is the longest that a message may take without faults and jitter.
 const MaxDelay = time.Minute
 
-// validate checks that no message takes for ever. Package scenario checks all else, because it knows
-// the line of the file.
+// validate checks that no path exceeds MaxDelay. Package scenario checks the other fields, because
+// it can report the line in the file.
 func (n *Network) validate() error {
 	for from, paths := range n.Paths {
 		for to, p := range paths {
@@ -95,7 +98,7 @@ func (n *Network) validate() error {
 	return nil
 }
 
-// Machines returns the machines that stand in a region.
+// Machines returns the machines of a region.
 func (t *Topology) Machines(region int) []int {
 	var in []int
 	for machine, home := range t.Home {
@@ -106,7 +109,7 @@ func (t *Topology) Machines(region int) []int {
 	return in
 }
 
-// NodeID returns the id of a machine's first node: the region, and the machine's number there.
+// NodeID returns the ID of a machine's first node, such as eu-west-2.
 func (t *Topology) NodeID(machine int) store.NodeID {
 	region := t.Home[machine]
 	n := 0
@@ -118,7 +121,7 @@ func (t *Topology) NodeID(machine int) store.NodeID {
 	return store.NodeID(fmt.Sprintf("%s-%d", t.Regions[region], n))
 }
 
-// Delay turns a draw into the time that a message takes.
+// Delay converts a draw to the travel time of a message.
 func (p *Path) Delay(random uint64) time.Duration {
 	return p.Least + p.Least*time.Duration(p.Jitter.Sample(random))/1000
 }

@@ -10,12 +10,13 @@ import (
 	"hearsay/store"
 )
 
-// setInitialMembers names the machines that bootstrap the cluster together, if they do.
+// setInitialMembers lists the machines that create the cluster together, if the run starts that
+// way.
 func (w *World) setInitialMembers() {
 	if w.cfg.Start != sim.StartAsMembers {
 		return
 	}
-	since := clock.Timestamp{Wall: sim.RunStart - int64(w.cfg.MaxSkew)} // before whatever a clock shows
+	since := clock.Timestamp{Wall: sim.RunStart - int64(w.cfg.MaxSkew)} // earlier than any machine's clock
 	var peers []gossip.Peer
 	for _, m := range w.present {
 		if w.bootstraps(m) {
@@ -25,13 +26,13 @@ func (w *World) setInitialMembers() {
 	w.initialMembers = node.NewInitialMembers(peers, since)
 }
 
-// bootstraps reports whether the node of m bootstraps the cluster, alone or with others.
+// bootstraps reports whether the node of m creates the cluster, alone or with others.
 func (w *World) bootstraps(m *machine) bool {
 	return m == w.bootstrapMachine() || w.cfg.Start == sim.StartAsMembers && !w.isNewcomer(m)
 }
 
-// bootstrapMachine returns the machine that bootstraps the cluster: the first that is there from
-// the start. If all are to join later, the first of all does.
+// bootstrapMachine returns the machine that creates the cluster, which is the first one that is
+// present from the start. If faults make all machines join later, it is the first of them.
 func (w *World) bootstrapMachine() *machine {
 	for _, m := range w.present {
 		if !w.isNewcomer(m) {
@@ -60,7 +61,7 @@ func (w *World) join(m *machine, f *sim.Fault) {
 	}
 }
 
-// bootstrapConfig says whether the node of m bootstraps the cluster in its first step. A node on a
+// bootstrapConfig sets whether the node of m creates the cluster in its first step. A node on a
 // replaced disk never does.
 func (w *World) bootstrapConfig(m *machine, cfg *node.Config) {
 	if m.faults.disksLost == 0 && !w.startsByInit() {
@@ -68,13 +69,14 @@ func (w *World) bootstrapConfig(m *machine, cfg *node.Config) {
 	}
 }
 
-// hasStarted reports whether the first step since the last start of m is on its disk.
+// hasStarted reports whether m has committed its first step since it last started.
 func (m *machine) hasStarted() bool { return m.readView != nil }
 
 // initInterval is how often an operator repeats `cluster init` or `cluster recover`.
 const initInterval = time.Second
 
-// startsByInit reports whether operators create the cluster.
+// startsByInit reports whether the cluster is created by `cluster init` instead of by a node's
+// configuration.
 func (w *World) startsByInit() bool {
 	return w.cfg.Start == sim.StartByJoining && w.faults.hasClusterInit()
 }
@@ -85,7 +87,7 @@ func (w *World) scheduleInit(m *machine, f *sim.Fault) {
 	w.schedule(event{at: w.now + after, kind: sim.InitRequest, machine: m.index})
 }
 
-// runInit runs `cluster init --wait` on m, which ends when the node of m knows a cluster.
+// runInit emulates `cluster init --wait` on m, which repeats until the node belongs to a cluster.
 func (w *World) runInit(m *machine) {
 	if m.readView != nil && m.readView.Epoch.Number > 0 {
 		return
@@ -112,8 +114,8 @@ func (w *World) restartAndInit(m *machine, f *sim.Fault) {
 	w.runInit(m)
 }
 
-// checkOneCluster reports whether the node of m knows no other cluster than the latest one, or one
-// that a recovery links to it.
+// checkOneCluster reports a violation and returns false if the node of m belongs to a cluster that
+// is neither the latest one nor linked to it by a recovery.
 func (w *World) checkOneCluster(m *machine) bool {
 	latest, own := &w.latest.epoch, m.node.Epoch()
 	switch {

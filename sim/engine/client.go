@@ -78,18 +78,18 @@ func (c *clients) takeUnknown() []sim.Record {
 	return records
 }
 
-// An operation is what one client asks of one machine. It follows from the seed, the machine and
-// the ordinal alone.
+// An operation is one request of a client to a machine. It is determined by the seed, the client
+// and the ordinal alone.
 type operation struct {
 	kind    sim.Operation
 	machine int
 	ordinal uint64
 	key     store.Key
 	ttl     time.Duration // 0 for none
-	request string        // the client's own name for it, empty for none
+	request string        // the request ID, or empty
 	askedAt time.Duration
 
-	author    int             // the machine, or the session counted after all machines
+	author    int             // the client: machines are numbered first, then sessions
 	session   *session        // nil for a machine's own client
 	bookmark  store.Bookmark  // of a session's write
 	action    *sim.Action     // nil without a script
@@ -102,7 +102,8 @@ func (op *operation) id() sim.OperationID {
 
 const namespace = "sim"
 
-// opAt returns when a machine's operation comes: at a random moment in each Pace.
+// opAt returns the time of an operation of a machine's own client, which is a random moment in each
+// Pace.
 func (cfg *config) opAt(machine int, ordinal uint64) time.Duration {
 	random := sim.Rand(cfg.Seed, "operation at", uint64(machine), ordinal)
 	return time.Duration(ordinal)*cfg.Pace + time.Duration(sim.Below(random, uint64(cfg.Pace)))
@@ -128,8 +129,8 @@ func (cfg *config) operation(machine int, ordinal uint64) operation {
 	return op
 }
 
-// retries returns op, or an earlier write that is retried in its place. One retry in three is of a write
-// that went to the next machine first.
+// retries returns op, or a retry of an earlier write that takes its place. One retry in three
+// repeats a write that was first sent to the next machine.
 func (cfg *config) retries(op operation) operation {
 	random := sim.Rand(cfg.Seed, "retry", uint64(op.machine), op.ordinal)
 	if op.ordinal == 0 || !sim.Happens(random, 300) {
@@ -154,13 +155,13 @@ func (cfg *config) pickKey(random uint64) store.Key {
 	return store.Key{Namespace: namespace, Name: fmt.Sprintf("k%d", sim.Below(sim.Mix(random), n))}
 }
 
-// valueHead is how many bytes at the head of every value name its write.
+// valueHead is the length of the prefix of every value that identifies the operation that wrote it.
 const valueHead = 12
 
-// valueSizes is the size of values, in bytes after the head.
+// valueSizes is the distribution of the sizes of values, in bytes after the prefix.
 var valueSizes = sim.Distribution{{Below: 0, Value: 0}, {Below: 32768, Value: 64}, {Below: 58982, Value: 512}, {Below: 64881, Value: 8 << 10}, {Below: 65536, Value: 64 << 10}}
 
-// value returns what an operation puts. No other operation puts the same.
+// value returns the value that an operation puts, which is unique to that operation.
 func (cfg *config) value(author int, ordinal uint64) []byte {
 	if ordinal < uint64(len(cfg.Script)) {
 		head := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(nil, uint32(author)), ordinal)
@@ -180,7 +181,7 @@ func (cfg *config) value(author int, ordinal uint64) []byte {
 	return v
 }
 
-// authorOf returns which operation puts v, if one does.
+// authorOf returns the operation that puts v, or false if no operation does.
 func (cfg *config) authorOf(v []byte) (id sim.OperationID, ok bool) {
 	if len(v) < valueHead || binary.BigEndian.Uint32(v) > uint32(cfg.operator()) {
 		return id, false
@@ -189,8 +190,8 @@ func (cfg *config) authorOf(v []byte) (id sim.OperationID, ok bool) {
 	return id, bytes.Equal(v, cfg.value(id.Client, id.Ordinal))
 }
 
-// ackOf returns the level that the client of op asks for. That is mostly the default level, or local
-// where syncs are delayed.
+// ackOf returns the acknowledgement level that op requests. For random clients it is usually the
+// default level, or local in runs that delay syncs.
 func (w *World) ackOf(op operation) node.Ack {
 	if op.action != nil {
 		return op.action.Ack()
@@ -215,7 +216,7 @@ func (w *World) scheduleRequest(m *machine, ordinal uint64) {
 	}
 }
 
-// clientRequest lets a client do its operation, if the machine is up.
+// clientRequest starts an operation of a machine's own client, and schedules the next one.
 func (w *World) clientRequest(m *machine, ordinal uint64) {
 	w.scheduleRequest(m, ordinal+1)
 	if !w.cfg.includes(m.index, ordinal) {

@@ -7,31 +7,33 @@ import (
 	"hearsay/sim"
 )
 
-// clocks are those of one machine. The wall clock is off and may jump. Both run a little fast or
-// slow.
+// clocks simulates the wall clock and the monotonic clock of one machine. Both run slightly fast or
+// slow, and the wall clock also has an offset that faults can change.
 type clocks struct {
-	offset time.Duration // of the wall clock, within the skew
-	jump   time.Duration // on top of it, perhaps beyond
+	offset time.Duration // of the wall clock; stays within the maximum skew
+	jump   time.Duration // added by clock.step; may exceed the maximum skew
 	drift  int64         // ppm; positive is fast
 	wander time.Duration // how far drift takes the wall clock before it is slewed back
 	booted time.Duration // virtual time at which the monotonic clock started
 
-	// Faults make both clocks gain rate in each second, from since on. What the clocks had gained
-	// by then is monoError and wallError.
+	// Because of clock.drift faults, both clocks have been gaining rate in each second since the
+	// time since. monoError and wallError are what they had gained before that.
 	rate, since, monoError, wallError time.Duration
 
-	latest int64 // greatest wall time that was read since the boot
+	latest int64 // the highest wall time that has been read since the boot
 
-	// So many suspensions last. The monotonic clock stands still at sleptAt meanwhile.
+	// suspended counts the active proc.suspend faults. While there are any, the monotonic clock
+	// stands still at sleptAt.
 	suspended int
 	sleptAt   time.Duration
 }
 
-// maxDrift is that of an ordinary quartz, in ppm.
+// maxDrift is the rate error of an ordinary quartz, in ppm.
 const maxDrift = 100
 
-// randomClocks draws the clocks of a machine. Offset and drift keep the wall clock within a quarter
-// of maxSkew of the true time, and so do steps. So two machines differ by half of maxSkew at most.
+// randomClocks draws the clocks of a machine. The offset, the drift and any nudges keep the wall
+// clock within a quarter of maxSkew of the true time, so two machines differ by at most half of
+// maxSkew.
 func randomClocks(seed uint64, machine int, maxSkew time.Duration) clocks {
 	return clocks{
 		offset: sim.Between(sim.Rand(seed, "clock offset", uint64(machine)), -maxSkew/5, maxSkew/5),
@@ -47,7 +49,8 @@ func (c *clocks) read(now time.Duration) clock.Reading {
 	}
 }
 
-// readByNode returns what the clocks show a node, or a client beside it.
+// readByNode reads the clocks for a node or for a client on its machine, and records the highest
+// wall time.
 func (c *clocks) readByNode(now time.Duration) clock.Reading {
 	r := c.read(now)
 	c.latest = max(c.latest, r.Wall)
@@ -55,8 +58,8 @@ func (c *clocks) readByNode(now time.Duration) clock.Reading {
 	return r
 }
 
-// driftGain is how much longer than true a span seems, in nanoseconds. It changes by at most one in
-// a nanosecond, so no clock runs backwards.
+// driftGain returns how many nanoseconds the clocks gain during span. It changes by at most one per
+// nanosecond, so no clock runs backwards.
 func (c *clocks) driftGain(span time.Duration) int64 {
 	return span.Microseconds() * c.drift / 1000
 }
@@ -84,14 +87,14 @@ func (c *clocks) timeAt(mono time.Duration) time.Duration {
 	}
 }
 
-// faultGain returns how much both clocks gained by a fault since their rate changed.
+// faultGain returns how much both clocks have gained from faults since their rate last changed.
 func (c *clocks) faultGain(now time.Duration) time.Duration {
 	const million = 1_000_000
-	return (now - c.since) * (c.rate / time.Microsecond) / million // fits for a day and 10 %
+	return (now - c.since) * (c.rate / time.Microsecond) / million // does not overflow for a day at 10%
 }
 
-// changeRate makes both clocks gain by more in each second. Once the rate is 0 again, the wall
-// clock is set right.
+// changeRate adds by to what both clocks gain in each second. When the total returns to 0, the wall
+// clock is corrected.
 func (c *clocks) changeRate(now, by time.Duration) {
 	c.accumulate(now)
 	if c.rate += by; c.rate == 0 {
@@ -115,7 +118,7 @@ func (c *clocks) sleep(now time.Duration) {
 
 func (c *clocks) wake(now time.Duration) {
 	if c.suspended == 0 {
-		return // it was booted since
+		return // the machine has rebooted in the meantime
 	}
 	if c.suspended--; c.suspended == 0 {
 		c.monoError -= c.read(now).Mono - c.sleptAt
@@ -126,7 +129,7 @@ func (c *clocks) accumulate(now time.Duration) {
 	c.monoError, c.wallError, c.since = c.monoError+c.faultGain(now), c.wallError+c.faultGain(now), now
 }
 
-// step makes the wall clock jump, to at most limit off the true time.
+// nudge moves the wall clock, but keeps its offset within limit.
 func (c *clocks) nudge(by, limit time.Duration) {
 	c.offset = max(-limit, min(limit, c.offset+by))
 }

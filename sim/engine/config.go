@@ -30,7 +30,8 @@ func (cfg *config) includes(client int, ordinal uint64) bool {
 	return found
 }
 
-// remainingFaults returns the faults of machines that are part of the run, in the order of plan.
+// remainingFaults removes the absent machines from plan, and drops the faults that then lack a
+// target.
 func (cfg *config) remainingFaults(plan []sim.Fault) []sim.Fault {
 	if len(cfg.Absent) == 0 {
 		return plan
@@ -58,8 +59,8 @@ func (cfg *config) newDisk() sim.Disk {
 	return memstore.New()
 }
 
-// batchConfig makes batches and pages small in every other seed, so that a node that is behind
-// needs several. A single large one is seldom lost halfway.
+// batchConfig makes batches and pages small in half of the seeds, so that a node that is behind
+// needs several of them. With a single large one, a catch-up would rarely be interrupted.
 func (w *World) batchConfig(c *gossip.Config) {
 	if !w.cfg.RareRepair && w.cfg.Workloads == nil && sim.Happens(w.rand("small frames"), 500) {
 		c.MaxBatchBytes, c.MaxBatchRows = 4<<10, 8
@@ -69,8 +70,8 @@ func (w *World) batchConfig(c *gossip.Config) {
 	}
 }
 
-// limitConfig sets the bounds that the config names. The smaller a log and a batch, the fewer
-// operations a failure needs that depends on them.
+// limitConfig applies Config.MaxLogRows and Config.MaxBatchRows. Smaller limits let a failure that
+// depends on them shrink to fewer operations.
 func (cfg *config) limitConfig(c *gossip.Config) {
 	if cfg.MaxLogRows > 0 {
 		c.MaxRows = cfg.MaxLogRows
@@ -80,15 +81,14 @@ func (cfg *config) limitConfig(c *gossip.Config) {
 	}
 }
 
-// The stable timestamp moves every second here, so that a run of some seconds sees it pass most
-// writes.
+// The stable timestamp advances every second, so that it passes most writes even in a short run.
 const (
 	stableAge  = 500 * time.Millisecond
 	stableStep = time.Second
 )
 
-// gcConfig sets how a node collects. In every other seed logs are so short that a node that was
-// away for some seconds needs a snapshot.
+// gcConfig configures garbage collection. In half of the seeds that collect, logs are so short that
+// a node needs a snapshot after a few seconds of absence.
 func (cfg *config) gcConfig(c *gossip.Config) {
 	c.GCMinAge, c.GCStep = stableAge, stableStep
 	c.Sweep = 0
@@ -101,19 +101,20 @@ func (cfg *config) gcConfig(c *gossip.Config) {
 	}
 }
 
-// Nodes compare their content and scrub their disks far more often than real ones, so that runs of
-// seconds see it. Runs with RareRepair do not, because their traffic is measured.
+// Simulated nodes run repair and scrub their disks far more often than real ones, so that short
+// runs exercise both. Runs with RareRepair keep the real settings, because their traffic is
+// measured.
 const (
 	repairInterval = time.Second
 	scrub          = 8
 )
 
 const (
-	// largeValue is the longest value that its entry holds itself.
+	// largeValue is the size of the largest value that is stored inside its entry.
 	largeValue = 4 << 10
 	chunkBytes = 3 << 10
-	// fetchWindow lets some 100 KB a second through over the longest links. With a quarter of that,
-	// large values that had waited for a fault took longer than the propagation bound.
+	// fetchWindow allows about 100 KB per second over the longest links. With a quarter of that,
+	// large values that a fault had held up missed the propagation bound.
 	fetchWindow = 8 * chunkBytes
 )
 
@@ -126,8 +127,9 @@ func largeConfig(cfg *node.Config) {
 	cfg.Gossip.KeepOffered = 2 * time.Second
 }
 
-// shortHorizon is after how long silent members are removed, in runs that do so.
+// shortHorizon is how long a member must be silent to be removed, in runs that remove silent
+// members.
 const shortHorizon = 4 * time.Second
 
-// replaceAfterSilence is how long a machine has to be silent until another takes its place.
+// replaceAfterSilence is how long a member must be silent before another node may take its name.
 const replaceAfterSilence = time.Second

@@ -7,10 +7,11 @@ import (
 	"hearsay/sim"
 )
 
-// copyDisk starts another machine of m's region on a copy of m's disk, if the cluster survives
-// that. Both then run as one node. A peer that has a stream to one takes none to the other, and a
-// peer that has met one rejects the other. So at least one ends. The operator then empties the disk
-// of the copy, and has the cluster remove the node if it was the original that ended.
+// copyDisk starts another machine of m's region on a copy of m's disk, unless the cluster could not
+// survive that. Both machines then run as the same node. A peer that is connected to one of them
+// refuses the other, and so does a peer that has met one earlier, so at least one of them stops.
+// The operator then empties the disk of the copy, and has the cluster remove the node if it was the
+// original that stopped.
 func (w *World) copyDisk(m *machine, f *sim.Fault) {
 	i := slices.IndexFunc(w.present, func(other *machine) bool {
 		return other != m && w.cfg.regionOf(other.index) == w.cfg.regionOf(m.index)
@@ -20,7 +21,7 @@ func (w *World) copyDisk(m *machine, f *sim.Fault) {
 		return
 	}
 	duplicate := w.present[i]
-	if !w.survivesLossOf(m.index) || !w.survivesLossOf(duplicate.index) || !w.survivesLossOf(m.index, duplicate.index) { // the original may end too
+	if !w.survivesLossOf(m.index) || !w.survivesLossOf(duplicate.index) || !w.survivesLossOf(m.index, duplicate.index) { // the original may stop too
 		w.deny(m, f.On, sim.ErrFaultSkipped)
 		return
 	}
@@ -34,8 +35,8 @@ func (w *World) copyDisk(m *machine, f *sim.Fault) {
 	w.restart(duplicate, f.ID)
 }
 
-// endCopy stops the machine that runs on a copy made for f, unless it has ended, and empties its
-// disk.
+// endCopy stops the machine that runs on the copy that f made, if there still is one, and empties
+// its disk.
 func (w *World) endCopy(f *sim.Fault) {
 	i := slices.IndexFunc(w.copies, func(m *machine) bool { return m.faults.oldDisk == f })
 	if i < 0 {
@@ -44,7 +45,7 @@ func (w *World) endCopy(f *sim.Fault) {
 	duplicate := w.copies[i]
 	for _, m := range w.present {
 		if m.faults.copy == f && m.node == nil {
-			m.faults.oldDisk = f // the copy was the node meanwhile, and m does not know what it granted
+			m.faults.oldDisk = f // the copy acted as the node meanwhile, and m does not know what it granted
 		}
 	}
 	duplicate.faults.crashes++
@@ -60,8 +61,8 @@ func (w *World) isDuplicate(m *machine) bool {
 	return slices.ContainsFunc(w.copies, func(duplicate *machine) bool { return duplicate.peer.ID == m.peer.ID })
 }
 
-// otherDuplicate returns the machine to which m has a stream in place of other, which runs as the
-// same node, nil if there is none.
+// otherDuplicate returns a machine to which m is connected and which runs as the same node as
+// other, or nil.
 func (w *World) otherDuplicate(m, other *machine) *machine {
 	if !w.isDuplicate(other) {
 		return nil

@@ -10,7 +10,8 @@ import (
 	"hearsay/store"
 )
 
-// A digestLog is the digest of a run as it grew. It shows where two runs first differ.
+// A digestLog computes the digest of a run, and keeps checkpoints that show where two runs first
+// differ.
 type digestLog struct {
 	digest      sim.Digest
 	checkpoints []sim.Digest
@@ -18,7 +19,7 @@ type digestLog struct {
 	eventCodes  map[string]uint64
 }
 
-// add takes in an event or an effect.
+// add mixes an event or an effect into the digest.
 func (l *digestLog) add(words ...uint64) {
 	h := uint64(l.digest)
 	for _, x := range words {
@@ -27,7 +28,7 @@ func (l *digestLog) add(words ...uint64) {
 	l.digest = sim.Digest(h)
 }
 
-// step ends an event and its effects.
+// step marks the end of an event and its effects.
 func (l *digestLog) step() {
 	l.events++
 	if l.events%sim.CheckpointInterval == 0 {
@@ -35,7 +36,7 @@ func (l *digestLog) step() {
 	}
 }
 
-// eventCodes returns the number that stands for each event of nodes in a digest, by name.
+// eventCodes maps the name of each node event to the number that represents it in a digest.
 func eventCodes() map[string]uint64 {
 	codes := map[string]uint64{}
 	for i, e := range node.Events() {
@@ -44,7 +45,8 @@ func eventCodes() map[string]uint64 {
 	return codes
 }
 
-// errorCode returns the number that stands for err in a digest. Append new errors to the list.
+// errorCode returns the number that represents err in a digest. Add new errors at the end of the
+// list.
 func errorCode(err error) uint64 {
 	for i, known := range [...]error{
 		node.ErrRemoved, node.ErrLeft, node.ErrNeedsSnapshot, node.ErrDiskFull, node.ErrNotReady, node.ErrWrite, node.ErrBookmarkBehind, node.ErrBookmarkAhead,

@@ -97,19 +97,19 @@ func (w *World) commitTime(m *machine) time.Duration {
 	return took + m.diskFaults.delay(w.now)
 }
 
-// keepUnsynced decides by a draw whether the disk of m keeps in a crash what was not synced.
+// keepUnsynced draws whether the unsynced writes of m survive a crash, and syncs them if they do.
 func (w *World) keepUnsynced(m *machine, f *sim.Fault) {
 	if !m.disk.Unsynced() || f.IsAbrupt() || !sim.Happens(w.rand("tail survives", f.ID, uint64(m.index)), 300) {
 		return
 	}
 	b := m.disk.NewBatch()
-	// A disk that fails keeps nothing.
+	// The commit fails if the disk is failing, and then nothing survives.
 	if err := errors.Join(b.Commit(true), b.Close()); err == nil {
 		w.observer.Synced(m)
 	}
 }
 
-// injectBitRot spoils one live entry of m.
+// injectBitRot removes one live entry of m or, with alter, changes its value.
 func (w *World) injectBitRot(m *machine, id uint64, alter bool) {
 	for i := range w.clients.keys {
 		key := w.clients.keys[(id+uint64(i))%uint64(len(w.clients.keys))]

@@ -1,8 +1,10 @@
-// Package engine runs a simulated cluster: machines with disks and clocks, a network between them,
-// clients, and the faults of a seed. It judges nothing. For that it calls a sim.Observer.
+// Package engine runs a simulated cluster: machines with disks and clocks, the network between them,
+// clients and faults. It does not check the guarantees itself, but reports everything that happens to
+// a sim.Observer.
 //
-// Start at World.Step. A machine takes its inputs in steps (machine.go), and what a step sends goes
-// through the network (transmit.go).
+// To read the code, start at [World.Step]. A machine processes its inputs in steps (machine.go), the
+// messages of a step go through the network (transmit.go), and inject.go maps each fault to its
+// effects. DESIGN.md says how faithful the simulation is.
 package engine
 
 import (
@@ -12,11 +14,13 @@ import (
 	"hearsay/sim"
 )
 
-// Run simulates cfg, which is valid, to its end or to the first violation. An observer sees one run
-// only. If a node panics, Run panics with the command that replays the run.
+// Run simulates cfg until the run ends or the observer reports a violation. It panics if cfg is
+// invalid. Each run needs a new observer. If a node panics, Run adds the command that replays the
+// run to the panic.
 func Run(cfg sim.Config, observer sim.Observer) *sim.Result { return RunUntil(cfg, observer, nil) }
 
-// RunUntil is Run, but returns nil once stop reports true. A nil stop never does.
+// RunUntil is like Run, but calls stop periodically, and returns nil as soon as it reports true.
+// stop may be nil.
 func RunUntil(cfg sim.Config, observer sim.Observer, stop func() bool) *sim.Result {
 	w := New(cfg, observer)
 	defer func() {
@@ -32,8 +36,8 @@ func RunUntil(cfg sim.Config, observer sim.Observer, stop func() bool) *sim.Resu
 	return w.Result()
 }
 
-// ListOperations runs cfg, up to a panic if there is one, and returns all operations that clients
-// came for, in order.
+// ListOperations runs cfg and returns the sorted IDs of all operations that became due. If the run
+// panics, it returns those up to that point.
 func ListOperations(cfg sim.Config, observer sim.Observer) []sim.OperationID {
 	var all []sim.OperationID
 	nodes := cfg.Complete().Nodes

@@ -23,7 +23,7 @@ func TestForgottenHalfOfRegionStopsServing(t *testing.T) {
 			next += time.Second / 2
 			forget := node.ForgetRequest{IDs: []store.NodeID{w.machines[2].peer.ID, w.machines[4].peer.ID}}
 			m.node.Prepare(m.clocks.read(w.now), []node.Input{forget})
-			out, _ := w.flush(m)
+			out, _ := w.commit(m)
 			for _, r := range out.Replies {
 				if r.Ticket != forget.Ticket {
 					w.reply(m, r) // a client's write that ends in this step

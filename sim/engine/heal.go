@@ -7,7 +7,7 @@ import (
 	"hearsay/sim"
 )
 
-// heal ends all faults, and clients stop.
+// heal ends the faults and starts the phase in which the replicas must converge.
 func (w *World) heal() {
 	for i := range w.faults.all {
 		if w.cfg.Core == nil {
@@ -20,7 +20,7 @@ func (w *World) heal() {
 	w.schedule(event{at: w.now, kind: sim.Probed})
 }
 
-// healCore ends f for the core, and between its machines.
+// healCore ends f on the machines of Config.Core and on the links between them.
 func (w *World) healCore(f *sim.Fault) {
 	if !w.network.hasFault(f) {
 		w.revert(f, slices.DeleteFunc(slices.Clone(affected(f)), func(m int) bool { return !w.cfg.inCore(m) }))
@@ -37,11 +37,11 @@ func (w *World) healCore(f *sim.Fault) {
 // probeInterval is the resolution of Result.Converged.
 const probeInterval = 20 * time.Millisecond
 
-// joinTime is how long a node on a new disk may take to become an equal member.
+// joinTime is how long a node on a new disk may take to join and catch up.
 const joinTime = 5 * time.Second
 
-// deadline returns when the replicas must be equal. A node that replaces a member just before Settle
-// is over still has its time to join.
+// deadline returns the time by which the replicas must be equal. A node that replaces a member
+// shortly before Config.Settle is over still gets joinTime.
 func (w *World) deadline() time.Duration {
 	settled := w.cfg.For + w.cfg.Settle
 	deadline := settled
@@ -53,7 +53,7 @@ func (w *World) deadline() time.Duration {
 	return deadline
 }
 
-// probe ends the run when all replicas are equal, or have had time enough.
+// probe asks the observer whether the replicas have converged, and ends the run if so.
 func (w *World) probe() {
 	agreement := w.observer.Probe(w.now >= w.deadline())
 	if agreement != sim.Different && w.converged == 0 {

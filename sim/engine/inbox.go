@@ -7,24 +7,24 @@ import (
 	"hearsay/store"
 )
 
-// An inbox has the inputs for the next steps of a machine.
+// An inbox queues the inputs for the next steps of a machine.
 type inbox struct {
 	inputs []input
-	bytes  int // of the messages among them
+	bytes  int // total size of the messages among the inputs
 }
 
 // An input is one thing that a node receives in a step.
 type input struct {
-	kind   sim.Kind // Arrived, PeerUp, PeerDown, ClientRequest, or what an operator wants
+	kind   sim.Kind // Arrived, PeerUp, PeerDown, ClientRequest, or a request of an operator
 	other  int
-	others []int        // that an operator wants removed together
+	others []int        // the machines that a ForgetRequest names
 	from   store.NodeID // the sender of the message
 	op     operation
 
-	verified bool // of a PeerUp: the node knows the peer's disk
+	verified bool // for a PeerUp: the node has verified the peer's disk
 
-	packet    *packet // a message
-	corrupted bool    // it is not what was sent
+	packet    *packet // the encoded message
+	corrupted bool    // a fault has flipped bits in it
 }
 
 func (in *input) size() int {

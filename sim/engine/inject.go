@@ -135,7 +135,8 @@ func (w *World) inject(i int) {
 	}
 }
 
-// endFault ends a fault, unless healing has ended it or it lasts for good.
+// endFault ends a fault, unless it has already ended. After the healing, the remaining faults are
+// permanent.
 func (w *World) endFault(i int) {
 	if f := w.faults.get(i); w.faults.isActive(i) && !w.healed {
 		w.faults.end(i)
@@ -156,10 +157,11 @@ func (w *World) revert(f *sim.Fault, machines []int) {
 	}
 }
 
-// maxDenials bounds how many a run keeps. An operator asks again and again.
+// maxDenials limits how many denials a run keeps, because an operator may repeat a request many
+// times.
 const maxDenials = 100
 
-// deny notes that m does not do to others what it was asked for.
+// deny records that m did not carry out a fault or a request that concerns the machines in others.
 func (w *World) deny(m *machine, others []int, why error) {
 	if len(w.denials) < maxDenials {
 		w.denials = append(w.denials, sim.Denial{At: w.now, Machines: others, By: m.index, Reason: why})

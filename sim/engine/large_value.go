@@ -44,8 +44,8 @@ func (u *uploads) drop(upload store.Upload) {
 	maps.DeleteFunc(u.expected, func(p gossip.Piece, _ bool) bool { return p.Upload == upload })
 }
 
-// stage puts a large value on the disk of m in chunks, as a server does, and a manifest in its
-// place.
+// stage writes a large value to the disk of m in chunks, as a server does, and returns the write
+// with a manifest in place of the value. It returns other writes unchanged.
 func (w *World) stage(m *machine, write node.Write) node.Write {
 	if len(write.Value) <= largeValue {
 		return write
@@ -72,7 +72,8 @@ func (w *World) dropUploads(m *machine, drops ...store.Upload) {
 	}
 }
 
-// loadChunk returns what m sends in place of msg, which names a chunk without its data.
+// loadChunk returns the message that m really sends for msg. A node names a chunk without its data,
+// so the data is read from the disk here. For a Fetch, it records which chunks to expect.
 func (w *World) loadChunk(m *machine, msg gossip.Message) gossip.Message {
 	switch msg := msg.(type) {
 	case *gossip.Fetch:
@@ -88,13 +89,14 @@ func (w *World) loadChunk(m *machine, msg gossip.Message) gossip.Message {
 	return msg
 }
 
-// stageChunk stages a chunk that reached m, and reports whether the node has to hear of it.
+// stageChunk writes a received chunk to the disk of m, and reports whether the node must be told
+// about it.
 func (w *World) stageChunk(m *machine, c *gossip.Chunk) bool {
 	if !m.uploads.receive(c.Piece) {
 		return false
 	}
 	if !c.Missing && sha256.Sum256(c.Data) != c.Hash {
-		w.violated(sim.UniqueWrites, m, "receives other bytes than it asked for as %v", c.Upload)
+		w.violated(sim.UniqueWrites, m, "received a chunk of %v that differs from the one it requested", c.Upload)
 		return false
 	}
 	if c.Missing {
@@ -110,7 +112,7 @@ func (w *World) stageChunk(m *machine, c *gossip.Chunk) bool {
 	return true
 }
 
-// Value returns the value of an entry that m holds.
+// Value implements sim.Machine.
 func (m *machine) Value(e *store.Entry) ([]byte, error) {
 	if e.Manifest == nil {
 		return e.Value, nil

@@ -5,7 +5,7 @@ import (
 	"hearsay/sim"
 )
 
-// drain has an operator tell the node of m to leave.
+// drain has an operator ask the node of m to leave the cluster.
 func (w *World) drain(m *machine, f *sim.Fault) {
 	if m.node == nil {
 		w.deny(m, []int{m.index}, errDown)
@@ -17,8 +17,8 @@ func (w *World) drain(m *machine, f *sim.Fault) {
 	w.deliver(m, input{kind: sim.DrainRequest})
 }
 
-// reportDrain tells the operator who drains m what a server would, and reports whether that is a success.
-// It is called after each step, and when the node stops.
+// reportDrain reports whether a server would now tell the operator that the drain of m has
+// succeeded. It is called after each step and when the node stops.
 func (w *World) reportDrain(m *machine) (left bool) {
 	if m.faults.leave == nil {
 		return false
@@ -30,7 +30,8 @@ func (w *World) reportDrain(m *machine) (left bool) {
 	return left
 }
 
-// interruptDrain restarts m or cancels its drain, by a draw, unless the drain of f is over.
+// interruptDrain either restarts m or cancels its drain, at random, unless the drain that f began
+// has finished.
 func (w *World) interruptDrain(m *machine, f *sim.Fault) {
 	switch {
 	case m.faults.leave != f:
@@ -45,8 +46,8 @@ func (w *World) interruptDrain(m *machine, f *sim.Fault) {
 	}
 }
 
-// finishLeave stops m, whose node has left. Another node takes its place: on an empty disk, or on
-// the old one, which it archives.
+// finishLeave stops m after its node has left. A new node takes its place when the fault ends,
+// either on an empty disk or on the old disk, which it archives.
 func (w *World) finishLeave(m *machine) {
 	f := m.faults.leave
 	w.stop(m, f)
@@ -60,7 +61,7 @@ func (w *World) finishLeave(m *machine) {
 	}
 }
 
-// rejoin starts m again if f, which is over, had stopped its node.
+// rejoin restarts m if its node was stopped by f, which has ended.
 func (w *World) rejoin(m *machine, f *sim.Fault) {
 	if m.faults.stoppedBy == f {
 		m.faults.stoppedBy = nil

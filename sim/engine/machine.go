@@ -12,8 +12,8 @@ import (
 	"hearsay/store"
 )
 
-// A machine is one computer with a disk that outlives crashes. It takes its inputs in steps. A step
-// is open until the disk has it. Only then others hear of it.
+// A machine is one computer, with a disk that survives crashes. It processes its inputs in steps. A
+// step stays open until the disk has committed it, and only then are its messages and replies sent.
 type machine struct {
 	world      *World
 	index      int
@@ -22,12 +22,12 @@ type machine struct {
 	disk       sim.Disk
 	faults     machineFaults
 	diskFaults diskFaults
-	boots      uint64 // tells a Synced or Wake from before a crash
+	boots      uint64 // counts restarts, to recognize events from before a crash
 
 	node        *node.Node // nil while the power is off
 	nodeConfig  node.Config
-	peerIDs     []store.NodeID    // of the node to which it has a stream on each other machine
-	bootHistory bootcheck.History // of its last start that the disk has
+	peerIDs     []store.NodeID    // by machine: the node to which this one has a stream, or empty
+	bootHistory bootcheck.History // as of the latest committed step
 	votes       sim.Votes
 
 	inbox   inbox
@@ -38,29 +38,29 @@ type machine struct {
 	tickets tickets
 	reads   map[uint64]*pendingRead // reads in flight, by operation.readID
 
-	readView   *node.ReadView      // of the last step that the disk has
-	vector     store.VersionVector // of the last read view …
-	vectorHash uint64              // … and its hash
+	readView   *node.ReadView      // of the latest committed step
+	vector     store.VersionVector // of the latest read view
+	vectorHash uint64              // of vector
 	profiles   *profile.Table      // nil under profile.Fast
 }
 
-// A step is the inputs that a node takes together.
+// A step is a batch of inputs that a node processes together.
 type step struct {
 	inputs            []node.Input
-	open              bool // the disk does not have it yet
-	syncedWhilePaused bool // the disk had it while the machine was paused
+	open              bool // the disk has not committed it yet
+	syncedWhilePaused bool // the disk finished while the machine was paused
 }
 
 func (m *machine) running() bool { return m.node != nil && m.faults.pauses == 0 }
 
-// canAnswer reports whether clients are answered from m. No client here takes answers of a replica
-// that still needs its first snapshot.
+// canAnswer reports whether m serves clients. Simulated clients never read from a replica that
+// still needs its first snapshot.
 func (m *machine) canAnswer() bool {
 	return m.readView != nil && m.readView.CaughtUp() && m.readView.State.Serves()
 }
 
-// startStep begins a step of m: inputs and Tick now, Flush when the disk has had its time. It does
-// nothing while a step is open or the machine is paused.
+// startStep begins a step of m. It calls Node.Prepare now, and schedules Node.Commit for when the
+// disk has finished. It does nothing while a step is open or the machine is paused.
 func (w *World) startStep(m *machine) {
 	if !m.running() || m.step.open {
 		return
@@ -91,7 +91,7 @@ func (w *World) startStep(m *machine) {
 // feed adds an input to the open step.
 func (m *machine) feed(in node.Input) { m.step.inputs = append(m.step.inputs, in) }
 
-// requestDone takes the reply to a request that is no client's.
+// requestDone handles the reply to a request that did not come from a client.
 func (w *World) requestDone(m *machine, in *input, err error) {
 	switch {
 	case err != nil:
@@ -109,10 +109,10 @@ func (w *World) requestDone(m *machine, in *input, err error) {
 	}
 }
 
-// refused takes the refusal of a request that is no client's.
+// refused handles the refusal of a request that did not come from a client.
 func (w *World) refused(m *machine, in *input, reason error) {
 	if in.kind == sim.PeerUp {
-		if other := w.machines[in.other]; other.peer.ID == in.from { // else another node runs there by now
+		if other := w.machines[in.other]; other.peer.ID == in.from { // otherwise another node runs there by now
 			w.rejectPeer(m, other, reason)
 		}
 		return
@@ -160,13 +160,13 @@ func (w *World) applyInput(m *machine, now clock.Reading, in *input) {
 	}
 }
 
-// finishStep ends the open step of m: now others hear of it.
+// finishStep commits the open step of m, and sends its replies and messages.
 func (w *World) finishStep(m *machine) {
 	if m.faults.pauses > 0 {
 		m.step.syncedWhilePaused = true
 		return
 	}
-	out, ok := w.flush(m)
+	out, ok := w.commit(m)
 	if !ok {
 		return
 	}
@@ -195,14 +195,15 @@ func (w *World) finishStep(m *machine) {
 	w.continueRestore(m)
 }
 
-// flush commits the open step of m and publishes its read view.
-func (w *World) flush(m *machine) (node.Output, bool) {
+// commit commits the open step of m and publishes its read view. It reports false if the node
+// stopped or the run failed.
+func (w *World) commit(m *machine) (node.Output, bool) {
 	out, err := m.node.Commit()
 	if err != nil && (w.stopForFailedSync(m, err) || w.stopForStaleDisk(m, err) || w.restartToRejoin(m, err) || w.archiveRemoved(m, err)) {
 		return out, false
 	}
 	if err != nil {
-		w.violated("flush", m, "Flush at %s: %v", m.peer.ID, err)
+		w.violated("flush", m, "commit at %s: %v", m.peer.ID, err)
 		return out, false
 	}
 	m.bootHistory = m.node.BootHistory()
@@ -221,10 +222,10 @@ func (w *World) flush(m *machine) (node.Output, bool) {
 	return out, true
 }
 
-// published takes in what the new read view of m says.
+// published updates the frontier and the digest from the new read view of m.
 func (w *World) published(m *machine) {
 	w.latest.advance(m.node.Epoch(), m.readView.Stable, w.now)
-	if v := m.readView.Vector; len(v) == 0 || len(v) != len(m.vector) || &v[0] != &m.vector[0] { // it shares its memory until it changes
+	if v := m.readView.Vector; len(v) == 0 || len(v) != len(m.vector) || &v[0] != &m.vector[0] { // a vector keeps its memory until it changes
 		m.vector, m.vectorHash = v, gossip.HashVector(v)
 	}
 	w.digest.add(m.vectorHash)

@@ -12,16 +12,17 @@ import (
 	"hearsay/store"
 )
 
-// A diskPair names the disks between which a message travels. The message outlives neither.
+// A diskPair identifies the disks of a message's sender and receiver. The message is dropped if
+// either disk is replaced while it is in flight.
 type diskPair struct{ from, to int }
 
 func (w *World) diskPair(from, to int) diskPair {
 	return diskPair{w.machines[from].faults.disksLost, w.machines[to].faults.disksLost}
 }
 
-// survivesLossOf reports whether the cluster survives the loss of these machines' disks. All others
-// must be members, know that, and stay: none may be about to leave or be removed. One of them must
-// hold all that is stable.
+// survivesLossOf reports whether the cluster can survive the loss of these machines' disks. That
+// requires that one other machine has all stable data, and that every other machine is a member,
+// knows so, and is not about to leave or be removed.
 func (w *World) survivesLossOf(lost ...int) bool {
 	return slices.ContainsFunc(w.present, func(other *machine) bool {
 		saved := sim.Must(node.ReadSavedState(other.disk)).Progress
@@ -38,7 +39,8 @@ func (w *World) survivesLossOf(lost ...int) bool {
 	})
 }
 
-// losesMajority reports whether an accepted epoch, which may be decided already, needs these disks.
+// losesMajority reports whether an accepted epoch, which may already be decided, would have no
+// majority without these disks.
 func (w *World) losesMajority(accepted *membership.Epoch, lost []int) bool {
 	left := 0
 	for _, m := range accepted.Members {
@@ -49,9 +51,9 @@ func (w *World) losesMajority(accepted *membership.Epoch, lost []int) bool {
 	return accepted.Number > 0 && left <= len(accepted.Members)/2
 }
 
-// archiveRemoved reports whether err says that the node of m was removed. If so, m starts as
-// another node on an empty disk, as a server does. A backup has the writes that only the old disk
-// had.
+// archiveRemoved reports whether err says that the node of m was removed from the cluster. If so,
+// it does what a server does: it saves the writes that only this disk has, and starts a new node on
+// an empty disk.
 func (w *World) archiveRemoved(m *machine, err error) bool {
 	if !errors.Is(err, node.ErrRemoved) {
 		return false
@@ -78,7 +80,7 @@ func (w *World) archiveRemoved(m *machine, err error) bool {
 	return true
 }
 
-// wipe takes the disk of m. Another node of the same name comes back.
+// wipe crashes m and replaces its disk. A new node with the same name starts when the fault ends.
 func (w *World) wipe(m *machine, f *sim.Fault) {
 	m.faults.crashes++
 	if m.node != nil {
@@ -88,7 +90,7 @@ func (w *World) wipe(m *machine, f *sim.Fault) {
 	w.newDisk(m)
 }
 
-// newDisk gives m, which is off, an empty disk, and so a node with another id.
+// newDisk gives m an empty disk, and therefore a new node ID. The machine must be off.
 func (w *World) newDisk(m *machine) {
 	m.disk, m.bootHistory, m.faults.oldDisk, m.faults.copy = w.cfg.newDisk(), bootcheck.History{}, nil, nil
 	m.faults.disksLost++
@@ -110,8 +112,9 @@ func (w *World) askToForget(m *machine, f *sim.Fault) {
 	w.deliver(m, input{kind: sim.ForgetRequest, others: f.On})
 }
 
-// forgetNodes has an operator ask m to remove other machines together, though they may be up. If
-// the operator waits for that, nodes whose disks are lost are removed too.
+// forgetNodes passes an operator's request to remove other machines to the node of m, even if those
+// machines are running. If the operator is waiting for the removal because of an outdated disk, the
+// request also names the members whose disks are lost.
 func (w *World) forgetNodes(m *machine, in *input) {
 	var ids []store.NodeID
 	for _, other := range in.others {
@@ -127,7 +130,7 @@ func (w *World) forgetNodes(m *machine, in *input) {
 			}
 		}
 	}
-	// No other node is on a disk for which the operator has stopped a machine.
+	// The operator can vouch that a node is switched off only after stopping its machine.
 	off := !slices.ContainsFunc(in.others, func(other int) bool { return w.machines[other].faults.withOperator == nil })
 	m.feed(node.ForgetRequest{Ticket: m.tickets.openRequest(in), IDs: ids, Force: true, SwitchedOff: off})
 }

@@ -14,20 +14,20 @@ import (
 // A link leads from one machine to another.
 type link struct{ from, to int }
 
-// A network loses, duplicates and delays messages.
+// A network decides whether and when each message arrives.
 type network struct {
 	*sim.Network
 	seed           uint64
 	noJitter       bool
 	healAt         time.Duration              // when all faults end
 	regions        []int                      // of each machine
-	faults         []*sim.Fault               // that last now, in the order in which they began
-	core           []int                      // sorted: no fault lasts between two of these machines
+	faults         []*sim.Fault               // active, in the order in which they began
+	core           []int                      // sorted; faults do not affect links between two of these machines
 	lastArrival    []time.Duration            // by link, when its last message arrives; nil for datagrams
-	busyUntil      []time.Duration            // by pair of regions, when its queue is empty; nil for no bound
+	busyUntil      []time.Duration            // by pair of regions, when its queue is empty; nil for unlimited bandwidth
 	throttledUntil map[throttle]time.Duration // when the queue of a net.bandwidth fault is empty
 	encoder        *wire.Encoder
-	encoded        []byte // the last message
+	encoded        []byte // buffer for encode
 }
 
 func newNetwork(cfg config) network {
@@ -42,14 +42,15 @@ func newNetwork(cfg config) network {
 	return n
 }
 
-// A delivery says when the copies of one message arrive, if any does.
+// A delivery says how many copies of a message arrive, and when.
 type delivery struct {
 	copies      int
 	delays      [2]time.Duration
-	corruptedBy *sim.Fault // flips bits in them
+	corruptedBy *sim.Fault // the fault that flips bits in them, or nil
 }
 
-// randomDelivery draws what happens to message id, of size bytes, that enters l at now.
+// randomDelivery draws the fate of a message with the given ID and size that is sent over l at the
+// time now.
 func (n *network) randomDelivery(l link, id uint64, now time.Duration, size int) delivery {
 	a, b := uint64(l.from), uint64(l.to)
 	d := delivery{copies: 1}
@@ -150,22 +151,23 @@ func filterOf(spec fault.Spec, m gossip.Message, now time.Duration) (p fault.Fra
 	return 0, 0
 }
 
-// leaseBurst is how long both directions of a link lose the messages of leases, or do not.
+// leaseBurst is the period during which net.lease_loss either drops all lease messages on a link,
+// in both directions, or none.
 const leaseBurst = 600 * time.Millisecond
 
-// randomLoss draws whether message id is lost on l. A stream sends it again, and again says how
-// long that takes.
+// randomLoss draws whether a message is lost on l without any fault. A stream retransmits it
+// instead, and again is the time that this takes.
 func (n *network) randomLoss(l link, id uint64, now time.Duration) (again time.Duration, lost bool) {
-	share := n.Losses.PerMillion
+	perMillion := n.Losses.PerMillion
 	a, b := uint64(l.from), uint64(l.to)
 	if n.Losses.Bad > 0 && sim.Below(sim.Rand(n.seed, "bad", a, b, uint64(now/lossPeriod)), 1_000_000) < uint64(n.Losses.Bad) {
-		share = n.Losses.BadPerMillion
+		perMillion = n.Losses.BadPerMillion
 	}
-	if share == 0 {
+	if perMillion == 0 {
 		return 0, false
 	}
 	for try := range uint64(maxTries) {
-		if sim.Below(sim.Rand(n.seed, "dropped", a, b, id, try), 1_000_000) >= uint64(share) {
+		if sim.Below(sim.Rand(n.seed, "dropped", a, b, id, try), 1_000_000) >= uint64(perMillion) {
 			return again, false
 		}
 		if n.lastArrival == nil {
@@ -176,24 +178,23 @@ func (n *network) randomLoss(l link, id uint64, now time.Duration) (again time.D
 	return 0, true
 }
 
-// A stream sends a segment again that was not confirmed in time. Each try waits twice as long (RFC
-// 6298), and the stream breaks after maxTries.
+// A stream retransmits a segment that is not acknowledged in time. The timeout doubles with each
+// attempt (RFC 6298), and the message is lost after maxTries attempts.
 const (
-	minTimeout = 200 * time.Millisecond // as Linux has it
+	minTimeout = 200 * time.Millisecond // as in Linux
 	maxTimeout = 3 * time.Second
 	maxTries   = 8
 )
 
-// timeout is how long a stream over l waits at first: the 99th percentile of the round trip. That
-// stands for four deviations above the mean.
+// timeout returns the initial retransmission timeout of a stream over l. It uses the 99th
+// percentile of the round trip in place of the mean plus four deviations.
 func (n *network) timeout(l link) time.Duration {
 	there, back := &n.Paths[n.regions[l.from]][n.regions[l.to]], &n.Paths[n.regions[l.to]][n.regions[l.from]]
 	const percentile99 = 64881 << 48
 	return max(minTimeout, there.Delay(percentile99)+back.Delay(percentile99))
 }
 
-// queue puts a message of size bytes in the queue from the region of l.from to that of l.to, and
-// returns how long it waits.
+// queue adds a message to the queue between the regions of l, and returns how long it waits there.
 func (n *network) queue(l link, now time.Duration, size int) (queued time.Duration, full bool) {
 	from, to := n.regions[l.from], n.regions[l.to]
 	if n.busyUntil == nil || from == to {
@@ -214,8 +215,8 @@ func (n *network) bytesIn(d time.Duration) int64 {
 
 func (n *network) index(l link) int { return l.from*len(n.regions) + l.to }
 
-// arrival returns when a message arrives on l that would arrive at at if it were alone. On a stream
-// it arrives after the one before it.
+// arrival returns when a message arrives that would arrive at the time at if it were alone on l. On
+// a stream it cannot overtake the previous message.
 func (n *network) arrival(l link, at time.Duration) time.Duration {
 	if n.lastArrival == nil {
 		return at
@@ -225,7 +226,7 @@ func (n *network) arrival(l link, at time.Duration) time.Duration {
 	return *last
 }
 
-// delay turns a draw into the time that a message travels.
+// delay converts a draw to the travel time of a message.
 func (n *network) delay(l link, random uint64) time.Duration {
 	path := &n.Paths[n.regions[l.from]][n.regions[l.to]]
 	if n.noJitter {
@@ -238,7 +239,7 @@ func (n *network) delay(l link, random uint64) time.Duration {
 	return d
 }
 
-// withinCore reports whether both machines belong to the core, and that is healed.
+// withinCore reports whether the core has been healed and both machines belong to it.
 func (n *network) withinCore(from, to int) bool {
 	if n.core == nil {
 		return false
@@ -248,7 +249,7 @@ func (n *network) withinCore(from, to int) bool {
 	return a && b
 }
 
-// isBlocked reports whether what machine from sends to machine to is lost now.
+// isBlocked reports whether a partition currently blocks the link from one machine to another.
 func (n *network) isBlocked(from, to int) bool {
 	for _, f := range n.faults {
 		if f.BlocksLink(from, to) && !n.withinCore(from, to) {

@@ -69,9 +69,8 @@ func (w *World) Bookmark(session int) (store.Bookmark, error) {
 	return w.clients.sessions[session].openBookmark(w.clients.bookmarks)
 }
 
-// HealthySince reports whether no fault has lasted since then, and no member is about to be
-// removed. A member that has stopped or lost its disk is: until then other nodes take no write of
-// it.
+// HealthySince implements sim.Cluster. A member that has stopped or lost its disk counts as about
+// to be removed, because other nodes accept none of its writes until then.
 func (w *World) HealthySince(since time.Duration) bool {
 	if !w.faults.quietSince(since, w.now) {
 		return false

@@ -9,16 +9,17 @@ import (
 	"hearsay/store"
 )
 
-// How long it takes until a node hears that a peer is gone, or there. This stands for a membership
-// service: news comes late, in no common order, and is sometimes wrong.
+// These delays replace memberlist. A node learns late that a peer has come or gone, each node
+// learns it at another time, and sometimes the news is wrong.
 const (
 	suspicionMin, suspicionMax = 300 * time.Millisecond, 4 * time.Second
 	discoveryMin, discoveryMax = 5 * time.Millisecond, 1500 * time.Millisecond
-	// firstDiscoveryMax is for the start of a run, because figures should not be about that.
+	// firstDiscoveryMax applies at the start of a run. It is short so that startup does not
+	// dominate the statistics.
 	firstDiscoveryMax = 100 * time.Millisecond
 )
 
-// notifyUp tells observer after a while that subject is there. Cause names the reason in draws.
+// notifyUp tells observer after a random delay that subject is up. cause is the key of the draw.
 func (w *World) notifyUp(observer, subject int, cause uint64) {
 	most := discoveryMax
 	if cause == bootCause {
@@ -28,22 +29,22 @@ func (w *World) notifyUp(observer, subject int, cause uint64) {
 	w.schedule(event{at: w.now + after, kind: sim.PeerUp, machine: observer, other: subject, id: cause})
 }
 
-// notifyDown tells observer after a while that subject is gone.
+// notifyDown tells observer after a random delay that subject is down.
 func (w *World) notifyDown(observer, subject int, cause uint64) {
 	after := sim.Between(w.noise("suspicion", cause, uint64(observer), uint64(subject)), suspicionMin, suspicionMax)
 	w.schedule(event{at: w.now + after, kind: sim.PeerDown, machine: observer, other: subject, id: cause})
 }
 
-// deliverPeerNews delivers news of a peer, unless it is no longer true.
+// deliverPeerNews delivers a PeerUp or a PeerDown, unless it is no longer true.
 func (w *World) deliverPeerNews(e *event) {
-	here := w.reachable(e.machine, e.other)
-	if here && e.kind == sim.PeerUp && (!w.machines[e.machine].hasStarted() || !w.machines[e.other].hasStarted()) {
-		later := *e // a node meets no peer before its start is on its disk
+	reachable := w.reachable(e.machine, e.other)
+	if reachable && e.kind == sim.PeerUp && (!w.machines[e.machine].hasStarted() || !w.machines[e.other].hasStarted()) {
+		later := *e // a node connects to peers only after it has committed its first step
 		later.at = w.now + discoveryMin
 		w.schedule(later)
 		return
 	}
-	if here == (e.kind == sim.PeerUp) {
+	if reachable == (e.kind == sim.PeerUp) {
 		w.deliver(w.machines[e.machine], input{kind: e.kind, other: e.other})
 	}
 }
@@ -53,7 +54,7 @@ func (w *World) reachable(a, b int) bool {
 	return w.machines[a].node != nil && w.machines[b].running() && !w.network.isBlocked(a, b) && !w.network.isBlocked(b, a)
 }
 
-// announce introduces m to all others and, if mutual, all others to m.
+// announce tells m that all other machines are up and, if mutual, tells them that m is up.
 func (w *World) announce(m *machine, cause uint64, mutual bool) {
 	for _, other := range w.present {
 		if other == m {
@@ -74,7 +75,8 @@ func (w *World) suspect(m *machine, cause uint64) {
 	}
 }
 
-// eachCutPair visits the ordered pairs of machines that f cuts in one direction at least.
+// eachCutPair calls visit for each ordered pair of machines that f partitions in at least one
+// direction.
 func (w *World) eachCutPair(f *sim.Fault, visit func(a, b int)) {
 	if !f.IsPartition() {
 		return
@@ -104,8 +106,8 @@ func (w *World) endFalseSuspicion(m *machine, f *sim.Fault) {
 	}
 }
 
-// connectPeer tells the node of m of a stream to other. It does not if m has one to a machine that
-// runs as the same node, or rejects the disk of other.
+// connectPeer begins to open a stream from m to other, by asking the node of m to verify the peer's
+// disk. It rejects other if m is connected to another machine that runs as the same node.
 func (w *World) connectPeer(m, other *machine) {
 	if other.peer.ID == m.peer.ID {
 		return
@@ -124,8 +126,8 @@ func (w *World) connectPeer(m, other *machine) {
 	m.feed(node.VerifyDisk{Ticket: ticket, ID: other.peer.ID, History: other.bootHistory})
 }
 
-// openStream tells the node of m of a stream to the machine whose disk it has verified, if that
-// still runs as the same node.
+// openStream tells the node of m that a peer whose disk it has verified is up, unless that machine
+// has become another node in the meantime.
 func (w *World) openStream(m *machine, in *input) {
 	other := w.machines[in.other]
 	if other.peer.ID == in.from {
@@ -142,8 +144,8 @@ func (w *World) connectAll(m *machine) {
 	}
 }
 
-// disconnectPeer tells the node of m that a stream is gone. It does not if m has one to another
-// machine that runs as the same node.
+// disconnectPeer closes the stream from m to other. It tells the node unless m is still connected
+// to another machine that runs as the same node.
 func (w *World) disconnectPeer(m *machine, other int) {
 	id := m.peerIDs[other]
 	m.peerIDs[other] = ""
@@ -152,7 +154,7 @@ func (w *World) disconnectPeer(m *machine, other int) {
 	}
 }
 
-// recipient returns the machine to which m has a stream under id.
+// recipient returns the machine that receives what m sends to the node id.
 func (w *World) recipient(m *machine, id store.NodeID) (int, bool) {
 	for _, duplicate := range w.copies {
 		if m.peerIDs[duplicate.index] == id {

@@ -6,7 +6,7 @@ import (
 	"hearsay/store"
 )
 
-// crash cuts the power of m, now or, by a draw, between the apply and the sync of its next write.
+// crash cuts the power of m, either now or between the apply and the sync of its next write.
 func (w *World) crash(m *machine, f *sim.Fault) {
 	m.faults.crashes++
 	if m.node == nil {
@@ -18,14 +18,14 @@ func (w *World) crash(m *machine, f *sim.Fault) {
 	}
 }
 
-// powerOff stops m. A draw decides whether the disk has the open step. If so, the step is durable
-// though no other machine has heard of it.
+// powerOff stops m. A draw decides whether the disk has stored the open step, in which case the
+// step is durable although no other machine has heard of it.
 func (w *World) powerOff(m *machine) {
 	f := m.faults.powerLoss
 	m.faults.powerLoss = nil
 	if m.step.open && !f.IsAbrupt() && sim.Happens(w.rand("open turn survives", f.ID, uint64(m.index)), 500) {
 		w.stats.StepsSurvived++
-		if _, ok := w.flush(m); !ok {
+		if _, ok := w.commit(m); !ok {
 			return // the disk failed, or the run has ended
 		}
 	} else if m.step.open {
@@ -34,7 +34,7 @@ func (w *World) powerOff(m *machine) {
 	w.stop(m, f)
 }
 
-// stop leaves of m what its disk has.
+// stop discards all state of m that is not on its disk.
 func (w *World) stop(m *machine, f *sim.Fault) {
 	w.closeReadView(m)
 	w.reportDrain(m)
@@ -54,7 +54,7 @@ func (w *World) stop(m *machine, f *sim.Fault) {
 	w.suspect(m, f.ID)
 }
 
-// endCrash ends a fault that had cut the power of m, or was about to.
+// endCrash ends a fault that has cut the power of m or was waiting to do so.
 func (w *World) endCrash(m *machine, f *sim.Fault) {
 	if m.faults.crashOnSend == f {
 		m.faults.crashOnSend = nil
@@ -62,7 +62,8 @@ func (w *World) endCrash(m *machine, f *sim.Fault) {
 	w.restart(m, f.ID)
 }
 
-// restart starts m again, unless another fault keeps it down. Cause names the start in draws.
+// restart starts m again, unless another fault keeps it down. cause is the key of the draws for
+// this start.
 func (w *World) restart(m *machine, cause uint64) {
 	m.faults.crashes--
 	if m.faults.crashes > 0 {
@@ -79,7 +80,7 @@ func (w *World) restart(m *machine, cause uint64) {
 	w.announce(m, cause, true)
 }
 
-// boot starts m on what its disk holds. Cause names the start in draws.
+// boot starts a node from the disk of m. cause is the key of the draws for this start.
 func (w *World) boot(m *machine, cause uint64) {
 	cfg := node.DefaultConfig()
 	cfg.ID, cfg.Region, cfg.Name, cfg.MaxSkew = m.peer.ID, m.peer.Region, m.peer.Name, w.cfg.MaxSkew
@@ -145,7 +146,7 @@ func (w *World) resume(m *machine, f *sim.Fault) {
 	w.announce(m, f.ID, true)
 }
 
-// suspend makes m sleep, while its monotonic clock stands still.
+// suspend pauses m and stops its monotonic clock.
 func (w *World) suspend(m *machine, f *sim.Fault) {
 	m.clocks.sleep(w.now)
 	w.pause(m, f)

@@ -11,10 +11,11 @@ import (
 	"hearsay/store"
 )
 
-// Under a profile a read has two parts. The observer first judges what the machine holds, as in any run.
-// Then the client gets what the machine's table shows, and the observer judges that too.
+// Under a profile, a read is checked twice. The observer first checks what the machine stores, as
+// in any run. Then the client gets what the machine's profile.Table shows, and the observer checks
+// that too.
 
-// advanceProfile passes the next read view of m to its table, while the last one is open.
+// advanceProfile passes the next read view of m to its table. The previous view must still be open.
 func (w *World) advanceProfile(m *machine, next *node.ReadView) {
 	if w.cfg.Profile == profile.Fast {
 		return
@@ -33,7 +34,7 @@ func (m *machine) arrived(a node.Arrival) {
 	}
 }
 
-// admit returns write as a server passes it to the node.
+// admit applies the profile to a write, as a server does before it passes the write to the node.
 func (w *World) admit(m *machine, now clock.Reading, write node.Write) node.Write {
 	write.MinInterval, write.Hidden = w.cfg.Profile.WriteInterval(), store.Version{}
 	if m.profiles == nil || m.readView == nil {
@@ -50,10 +51,11 @@ func (w *World) admit(m *machine, now clock.Reading, write node.Write) node.Writ
 type shown struct {
 	now     clock.Reading
 	claims  *node.ReadView
-	entries []*store.Entry // live or not; a get has one, nil for nothing
+	entries []*store.Entry // including deleted and expired ones; a get has exactly one, which may be nil
 }
 
-// throughProfile returns what the client of op is shown in place of held.
+// throughProfile returns what the profile shows the client of op, given that the machine stores the
+// entries in held.
 func (w *World) throughProfile(m *machine, op operation, now clock.Reading, held ...*store.Entry) shown {
 	s := shown{now, m.readView, held}
 	if m.profiles == nil {
@@ -87,7 +89,7 @@ func (w *World) throughProfile(m *machine, op operation, now clock.Reading, held
 	return s
 }
 
-// answer does the get or the list op on view.
+// answer runs op, which is a get or a list, against view.
 func answer(now clock.Reading, view *node.ReadView, op operation) (answers []sim.Answer, err error) {
 	if op.kind == sim.Get {
 		value, err := node.Read(now, view, op.key)

@@ -10,13 +10,14 @@ import (
 // An event is one thing that happens at one moment.
 type event struct {
 	at time.Duration
-	// tiebreak orders what happens at one moment. It is a draw keyed by what the event is. So seeds
-	// explore the orders, and an order outlives the removal of a fault.
+	// tiebreak orders events that have the same time. It is a draw keyed by the identity of the
+	// event, so different seeds explore different orders, and removing a fault does not change the
+	// order.
 	tiebreak uint64
-	// order is the order of insertion, for two events that are equal otherwise.
+	// order is the order of insertion, which breaks any remaining tie.
 	order     uint64
 	kind      sim.Kind
-	corrupted bool // the message is not what was sent
+	corrupted bool // a fault has flipped bits in the message
 	machine   int
 	other     int      // the peer, the sender, or the session
 	disks     diskPair // of a message
@@ -24,11 +25,11 @@ type event struct {
 	packet    *packet  // a message
 }
 
-// A queue has the events that are to come.
+// A queue stores the future events.
 type queue struct {
 	events eventHeap
 	pushed uint64
-	spare  []*event // reused, because events would be a tenth of all allocations
+	spare  []*event // reused, because events would otherwise be a tenth of all allocations
 }
 
 func (q *queue) push(e event) {

@@ -11,7 +11,7 @@ import (
 	"hearsay/store"
 )
 
-// A pendingRead has taken the clock, and will take a read view.
+// A pendingRead is a read that has read the clock but has not taken a read view yet.
 type pendingRead struct {
 	sim.ClientRead
 	op operation
@@ -21,10 +21,11 @@ func (w *World) startRead(m *machine, op operation) *pendingRead {
 	return &pendingRead{sim.ClientRead{Key: op.key, At: w.now, Now: m.clocks.readByNode(w.now)}, op}
 }
 
-// readDelay is how long a read takes between the clock and the read view: mostly nothing.
+// readDelay is the time between reading the clock and taking the read view, in nanoseconds. It is
+// usually 0.
 var readDelay = sim.Distribution{{Below: 0, Value: 0}, {Below: 49152, Value: 0}, {Below: 62259, Value: 2_000_000}, {Below: 65536, Value: 40_000_000}}
 
-// read lets a client begin to read at m, beside any open step.
+// read begins a read at m. It runs concurrently with any open step.
 func (w *World) read(m *machine, op operation) {
 	r := w.startRead(m, op)
 	after := m.faults.inputDelay
@@ -40,7 +41,7 @@ func (w *World) read(m *machine, op operation) {
 	w.schedule(event{at: w.now + after, kind: sim.ReadSnapshot, machine: m.index, id: id})
 }
 
-// readID tells op from all other reads of its machine.
+// readID returns an ID that is unique among the reads of op's machine.
 func (op *operation) readID() uint64 {
 	if op.session == nil {
 		return op.ordinal
@@ -48,7 +49,7 @@ func (op *operation) readID() uint64 {
 	return uint64(op.session.number+1)<<40 | op.ordinal
 }
 
-// takeReadView ends a read, once its machine runs.
+// takeReadView finishes a pending read, or postpones it while its machine is paused.
 func (w *World) takeReadView(m *machine, id uint64) {
 	r, pending := m.reads[id]
 	if !pending {
@@ -78,7 +79,8 @@ func (w *World) finishRead(m *machine, r *pendingRead) {
 	got := w.throughProfile(m, r.op, r.Now, m.held(r.op.key))
 	if s := r.op.session; s == nil {
 		w.record(r.op, m.readRecord(got.now, got.claims, got.entries[0]))
-		// Random sessions list with bookmarks, which bypass a profile.
+		// The lists of random sessions carry bookmarks, which bypass the profile, so exercise a
+		// list here.
 		w.throughProfile(m, operation{kind: sim.List, key: r.op.key}, r.Now)
 	} else if s.op.ordinal == r.op.ordinal {
 		w.sessionReadDone(m, s, store.Bookmark{}, store.Bookmark{}, got)
@@ -104,7 +106,8 @@ func (w *World) bulkGet(m *machine, r *pendingRead) {
 	}
 }
 
-// held returns what m shows under key, live or not, nil for nothing.
+// held returns the entry that the read view of m has for key, even if it is deleted or expired, or
+// nil.
 func (m *machine) held(key store.Key) *store.Entry {
 	if m.readView == nil {
 		return nil
@@ -116,7 +119,7 @@ func (m *machine) held(key store.Key) *store.Entry {
 	return e
 }
 
-// readDone takes in what m showed a client, or why it showed nothing.
+// readDone records the result of a read and passes it to the observer.
 func (w *World) readDone(m *machine, r *pendingRead, e *store.Entry, err error) {
 	id := uint64(0)
 	switch {

@@ -10,7 +10,7 @@ import (
 	"hearsay/store"
 )
 
-// readRecord returns the record of a read at m that found e, nil for nothing.
+// readRecord returns the record of a read at m that found e, which may be nil.
 func (m *machine) readRecord(now clock.Reading, claims *node.ReadView, e *store.Entry) sim.Record {
 	r := sim.Record{Region: claims.LeaseValid(now)}
 	r.Staleness, _ = claims.Staleness(now)
@@ -37,7 +37,7 @@ func (w *World) finish(op operation, r sim.Record) {
 	}
 }
 
-// record reports an operation that has ended.
+// record passes a finished operation to Config.Record.
 func (w *World) record(op operation, r sim.Record) {
 	if w.cfg.Record == nil {
 		return
@@ -60,8 +60,8 @@ func (w *World) record(op operation, r sim.Record) {
 	w.cfg.Record(r)
 }
 
-// recordUnanswered reports the writes of m's own clients that have a version and will never be
-// answered.
+// recordUnanswered records the writes of m's own clients that were accepted but will never get a
+// reply.
 func (w *World) recordUnanswered(m *machine) {
 	for _, p := range m.tickets.writesInOrder() {
 		if p.op.session == nil && !p.Version.Timestamp.IsZero() {
@@ -70,7 +70,7 @@ func (w *World) recordUnanswered(m *machine) {
 	}
 }
 
-// recordUnknown reports at the end the writes whose clients never heard how they ended.
+// recordUnknown records, at the end of the run, all writes whose clients never learned the outcome.
 func (w *World) recordUnknown() {
 	if w.cfg.Record == nil {
 		return
@@ -88,7 +88,7 @@ func (w *World) recordUnknown() {
 	}
 }
 
-// Replicas returns what all machines of the core hold, or all machines, if they are up.
+// Replicas returns the contents of all running machines or, with Config.Core, of those in the core.
 func (w *World) Replicas() []sim.Replica {
 	var all []sim.Replica
 	for _, m := range w.machines {
@@ -96,7 +96,7 @@ func (w *World) Replicas() []sim.Replica {
 			continue
 		}
 		now := m.clocks.read(w.now)
-		now.Wall = sim.RunStart + int64(w.now) // or equal replicas would differ by a value that is just expiring
+		now.Wall = sim.RunStart + int64(w.now) // otherwise equal replicas could disagree about a value that is just expiring
 		r := sim.Replica{Machine: m.index, Stable: m.readView.Stable}
 		for _, key := range w.clients.keys {
 			if e := m.held(key); e != nil {
@@ -109,11 +109,11 @@ func (w *World) Replicas() []sim.Replica {
 	return all
 }
 
-// Backups returns what the backup of each removed node holds.
+// Backups returns, for each removed node, the writes that only its backup file has.
 func (w *World) Backups() []sim.Replica { return w.backups.archived }
 
-// SampleAgreement asks all machines that are up for some random keys. It returns for how many keys,
-// and for how many of these all answered the same.
+// SampleAgreement reads up to the given number of random keys at all machines that serve clients.
+// It returns how many keys it read, and for how many of them all machines agreed.
 func (w *World) SampleAgreement(keys int) (asked, alike int) {
 	for i := range min(keys, len(w.clients.keys)) {
 		key := w.clients.keys[sim.Below(w.rand("alike", uint64(w.now), uint64(i)), uint64(len(w.clients.keys)))]
@@ -122,7 +122,7 @@ func (w *World) SampleAgreement(keys int) (asked, alike int) {
 			if !m.canAnswer() {
 				continue
 			}
-			shown := store.Version{} // for nothing
+			shown := store.Version{} // zero if the key has no live value
 			if e := m.held(key); e != nil && e.Live(m.clocks.read(w.now).Wall) {
 				shown = e.Version
 			}

@@ -38,7 +38,7 @@ func (w *World) lostMembers(m *machine) []store.NodeID {
 	return lost
 }
 
-// restartToRejoin reports whether err asks for a restart on the same disk, and restarts m if so.
+// restartToRejoin reports whether err is node.ErrRestart, and restarts m on the same disk if so.
 func (w *World) restartToRejoin(m *machine, err error) bool {
 	if !errors.Is(err, node.ErrRestart) {
 		return false

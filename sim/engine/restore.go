@@ -13,7 +13,7 @@ import (
 	"hearsay/store"
 )
 
-// A backup is the disk of a machine as it was.
+// A diskImage is a copy of a machine's disk from an earlier time.
 type diskImage struct {
 	fault       *sim.Fault
 	node        store.NodeID
@@ -27,9 +27,10 @@ func (w *World) takeImage(m *machine, f *sim.Fault) {
 	}
 }
 
-// restore puts the disk of m back to its backup, if the cluster survives that: it is as bad as
-// losing the disk. The node does not know what it has voted, granted and closed since. Its first
-// peer does, and rejects it. The operator then has the cluster remove the node.
+// restoreImage rolls the disk of m back to its image, unless the cluster could not survive losing
+// that disk. The node then does not know which votes, grants and closed timestamps it has sent
+// since. The first peer that it meets does know and rejects it, and the operator then has the
+// cluster remove the node.
 func (w *World) restoreImage(m *machine, f *sim.Fault) {
 	image := m.faults.image
 	if image.fault != f {
@@ -55,9 +56,9 @@ func (w *World) restoreImage(m *machine, f *sim.Fault) {
 	w.restart(m, f.ID)
 }
 
-// oldDiskIsDetectable reports whether all others know, over a restart too, that m has closed more
-// timestamps than disk says. Otherwise no peer could tell m what it had voted and granted since.
-// Nor does any peer tell it if, by that disk, m is the only member.
+// oldDiskIsDetectable reports whether every other machine durably knows that m has closed a later
+// timestamp than disk records. Otherwise no peer could tell that the disk is outdated. It also
+// reports false if the disk says that m is the only member, because m would then consult no peer.
 func (w *World) oldDiskIsDetectable(m *machine, disk sim.Disk) bool {
 	saved := sim.Must(node.ReadSavedState(disk))
 	if len(saved.Membership.Epoch.Members) < 2 {
@@ -70,16 +71,17 @@ func (w *World) oldDiskIsDetectable(m *machine, disk sim.Disk) bool {
 	})
 }
 
-// rejectPeer tells other that m refuses it for its disk.
+// rejectPeer tells other that m rejects its disk. It is a violation if that disk is in order.
 func (w *World) rejectPeer(m, other *machine, why error) {
 	if other.faults.oldDisk == nil && other.faults.copy == nil {
-		w.violated("admit", m, "%s turns %s away: %v", m.peer.ID, other.peer.ID, why)
+		w.violated("admit", m, "%s rejected %s, whose disk is in order: %v", m.peer.ID, other.peer.ID, why)
 		return
 	}
 	w.deliver(other, input{kind: sim.RejectedAsCopy, from: m.peer.ID})
 }
 
-// stopForStaleDisk stops m if err, of its Flush, says that its disk is old or a copy.
+// stopForStaleDisk reports whether err, from a commit of m, says that its disk is outdated or a
+// copy, and stops m if so.
 func (w *World) stopForStaleDisk(m *machine, err error) bool {
 	if m.faults.oldDisk == nil && m.faults.copy == nil || !errors.Is(err, bootcheck.ErrOtherDisk) {
 		return false
@@ -103,11 +105,11 @@ func (w *World) stopForStaleDisk(m *machine, err error) bool {
 	return true
 }
 
-// operatorInterval is how often an operator looks after a machine.
+// operatorInterval is how often an operator checks on a stopped machine.
 const operatorInterval = 3 * time.Second
 
-// operatorCheck starts m again once its node is no member. Until then it asks a member to remove
-// that.
+// operatorCheck restarts m once its node is no longer a member. Until then it keeps asking a member
+// to remove the node.
 func (w *World) operatorCheck(m *machine) {
 	if !w.latest.isMember(m.peer.ID) {
 		cause := sim.Mix(m.faults.withOperator.ID)
@@ -124,8 +126,7 @@ func (w *World) operatorCheck(m *machine) {
 	w.schedule(event{at: w.now + operatorInterval, kind: sim.OperatorCheck, machine: m.index, id: m.faults.withOperator.ID})
 }
 
-// waitsForOperator reports whether the disk of m was put back, and either the cluster or m does not
-// know yet that its node is to go.
+// waitsForOperator implements sim.Machine.AwaitsOperator.
 func (w *World) waitsForOperator(m *machine) bool {
 	member := w.latest.isMember(m.peer.ID)
 	if m.faults.copy != nil && !member && m.readView != nil {

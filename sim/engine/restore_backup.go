@@ -43,17 +43,17 @@ func (b *backups) archive(machine int, unique []*store.Entry) {
 	b.archived, b.lastUnique = append(b.archived, replica), unique
 }
 
-// A savedBackup is what a RestoreBackup fault has saved at its start.
+// A savedBackup is the backup that a cluster.restore_backup fault takes when it begins.
 type savedBackup struct {
 	entries []*store.Entry
-	foreign bool // it stands for the backup of another cluster
+	foreign bool // it represents a backup of another cluster
 }
 
 // A restoreRun is a restore in progress at one machine.
 type restoreRun struct {
 	*node.Restore
 	fault   *sim.Fault
-	left    []*store.Entry // of the backup, not sent yet
+	left    []*store.Entry // entries that have not been sent yet
 	begun   bool
 	pending int // writes without a reply
 	written []*sim.ClientWrite
@@ -66,11 +66,13 @@ const (
 	maxForeignKeys = 64
 )
 
-// operator returns the number of the client that restores. It follows those of machines and sessions.
+// operator returns the client number of the operator who restores backups, which follows those of
+// the machines and the sessions.
 func (cfg *config) operator() int { return cfg.Nodes + cfg.Sessions }
 
-// takeBackup saves the entries of m, and those that only the last removed node had. By a draw it makes
-// up the backup of another cluster instead, which has every key and therefore writes the most.
+// takeBackup saves the entries of m, together with those that only the last removed node had. Half
+// of the time it invents a backup of another cluster instead, which has every key and therefore
+// causes the most writes.
 func (w *World) takeBackup(m *machine, f *sim.Fault) {
 	var b savedBackup
 	if b.foreign = sim.Happens(w.rand("backup of another cluster", f.ID), 500); b.foreign {
@@ -130,7 +132,7 @@ func (w *World) continueRestore(m *machine) {
 	}
 }
 
-// restoreReplied takes the reply to a write of the restore at m. A refusal ends the restore early.
+// restoreReplied handles the reply to a write of the restore at m. An error ends the restore early.
 func (w *World) restoreReplied(m *machine, p *pendingWrite, reply node.Reply) {
 	r := m.faults.restore
 	r.pending--

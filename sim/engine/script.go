@@ -7,7 +7,8 @@ import (
 	"hearsay/store"
 )
 
-// scriptRetryInterval is short, because a script shows how long each request has waited.
+// scriptRetryInterval replaces sessionRetryInterval in scripts. It is short because lessons show
+// how long each request waited.
 const scriptRetryInterval = time.Millisecond
 
 // operationGap separates an operation from the next one of its session, because operations that
@@ -31,7 +32,7 @@ func (w *World) scheduleAction(i int, at time.Duration) {
 	}
 }
 
-// actionDue lets s begin action i, now or after those before it.
+// actionDue begins action i of s, or queues it if s is still waiting for a response.
 func (w *World) actionDue(s *session, i int) {
 	a, ordinal, author := &w.cfg.Script[i], uint64(i), w.cfg.Nodes+s.number
 	switch {
@@ -56,7 +57,7 @@ func (w *World) actionTimedOut(s *session, ordinal uint64) {
 	}
 }
 
-// actionEnded schedules the actions that have waited for action i.
+// actionEnded schedules the actions that were waiting for action i.
 func (w *World) actionEnded(s *session, i int) {
 	if next := i + 1; next < len(w.cfg.Script) && w.cfg.Script[next].Follows {
 		w.scheduleAction(next, w.now+max(w.cfg.Script[next].At, operationGap))

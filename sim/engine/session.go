@@ -12,23 +12,23 @@ import (
 	"hearsay/store"
 )
 
-// A session is one client that roams. It asks any machine, one operation after another, and passes
-// its bookmark along. What it asks follows from the seed, its number and the ordinal.
+// A session is a client that moves between machines, sends one operation at a time, and passes its
+// bookmark along. Its operations are determined by the seed, its number and their ordinals.
 type session struct {
 	number   int
-	token    string         // its bookmark, empty at first …
-	bookmark openedBookmark // … and as it was last opened
-	// op is what it asked last. It asks the next thing once it has an answer, or has given up.
+	token    string         // its encoded bookmark, which is empty at first
+	bookmark openedBookmark // caches the decoded token
+	// op is the latest operation. The next one begins after a response or a timeout.
 	op       operation
-	waiting  bool // for an answer
-	answered bool // the last operation was done
+	waiting  bool // op has no response yet
+	answered bool // op succeeded
 
-	workload *sim.Client   // nil for the default
+	workload *sim.Client   // nil for a random session
 	nextAt   time.Duration // when its next operation was due
 	due      []int         // actions of a script that wait for op
 }
 
-// hasBookmark reports whether s passes one along.
+// hasBookmark reports whether s sends its bookmark and replaces it by the one in the response.
 func (s *session) hasBookmark() bool {
 	if s.op.action != nil {
 		return s.op.action.KeepsBookmark()
@@ -36,12 +36,12 @@ func (s *session) hasBookmark() bool {
 	return s.workload == nil || s.workload.Token
 }
 
-// sendsBookmark is also true if s ignores the bookmark of the answer.
+// sendsBookmark reports whether s sends its bookmark, even if it ignores the one in the response.
 func (s *session) sendsBookmark() bool {
 	return s.hasBookmark() || s.op.action != nil && s.op.action.SendsBookmark()
 }
 
-// timeout is how long s waits for an answer.
+// timeout returns how long s waits for a response.
 func (s *session) timeout() time.Duration {
 	if s.workload != nil && s.workload.Failover > 0 {
 		return s.workload.Failover
@@ -50,14 +50,14 @@ func (s *session) timeout() time.Duration {
 }
 
 const (
-	// sessionTimeout is how long a session waits for an answer by default.
+	// sessionTimeout is how long a session waits for a response by default.
 	sessionTimeout = 2 * time.Second
-	// sessionRetryInterval is how often a session asks a machine again that is behind its bookmark.
+	// sessionRetryInterval is how often a session retries at a machine that is behind its bookmark.
 	sessionRetryInterval = 20 * time.Millisecond
-	// opsPerMachine is how many operations in a row a session asks of one machine.
+	// opsPerMachine is how many consecutive operations a random session sends to one machine.
 	opsPerMachine = 3
-	// sessionKeys is how many keys only sessions use. Others would overwrite what one session sees
-	// before another can miss it.
+	// sessionKeys is the number of keys that only sessions use. On the other keys, the machines'
+	// own clients would overwrite a value before a session could miss it.
 	sessionKeys = 16
 )
 
@@ -76,7 +76,8 @@ func (cfg *config) sessionOp(session int, ordinal uint64) operation {
 	return op
 }
 
-// scheduleSession schedules an operation of s, one in each Pace, if it comes before the end.
+// scheduleSession schedules an operation of s, unless it would fall after Config.For. A random
+// session has one operation in each Pace.
 func (w *World) scheduleSession(s *session, ordinal uint64) {
 	if s.workload != nil {
 		w.scheduleWorkload(s, ordinal)
@@ -89,7 +90,7 @@ func (w *World) scheduleSession(s *session, ordinal uint64) {
 	}
 }
 
-// sessionRequest lets a session ask for its next operation, unless it waits for an answer.
+// sessionRequest begins the next operation of s, unless s is still waiting for a response.
 func (w *World) sessionRequest(s *session, ordinal uint64) {
 	if w.cfg.Script != nil {
 		w.actionDue(s, int(ordinal))
@@ -107,7 +108,7 @@ func (w *World) sessionRequest(s *session, ordinal uint64) {
 		w.finishSession(s, sim.Record{Outcome: sim.Unknown})
 	}
 	if closed && w.now != s.nextAt {
-		return // it thinks first
+		return // its think time has not passed yet
 	}
 	if !w.cfg.includes(w.cfg.Nodes+s.number, ordinal) || !s.readBeforeUpdate(ordinal) {
 		if closed {
@@ -127,7 +128,7 @@ func (w *World) sessionRequest(s *session, ordinal uint64) {
 	w.trySession(s)
 }
 
-// finishSession ends the last operation of s.
+// finishSession ends the current operation of s.
 func (w *World) finishSession(s *session, r sim.Record) {
 	if !s.waiting {
 		return
@@ -148,7 +149,7 @@ func (w *World) finishSession(s *session, r sim.Record) {
 	}
 }
 
-// trySession asks the machine of the last operation, for the first time or again.
+// trySession sends the current operation of s to its machine, for the first time or as a retry.
 func (w *World) trySession(s *session) {
 	m := w.machines[s.op.machine]
 	if !m.running() || !m.canAnswer() {
@@ -166,7 +167,7 @@ func (w *World) trySession(s *session) {
 	}
 	bookmark, err := s.openBookmark(w.clients.bookmarks)
 	if err != nil {
-		w.violated(sim.SessionOrder, m, "takes %q, the bookmark of session %d, for none: %v", s.token, s.number, err)
+		w.violated(sim.SessionOrder, m, "cannot decode %q, the bookmark of session %d: %v", s.token, s.number, err)
 		return
 	}
 	now := m.clocks.readByNode(w.now)
@@ -187,7 +188,8 @@ func (w *World) trySession(s *session) {
 	}
 }
 
-// retryOrRefuse lets s ask m again soon, if it has the time.
+// retryOrRefuse schedules a retry of the operation, or fails it if the retry would come after the
+// timeout.
 func (w *World) retryOrRefuse(m *machine, s *session, why error) {
 	at := w.now + sessionRetryInterval
 	if s.op.action != nil {
@@ -228,13 +230,13 @@ func (s *session) openBookmark(key bookmark.Key) (store.Bookmark, error) {
 	return s.bookmark.bookmark, nil
 }
 
-// An openedBookmark saves opening a bookmark at every retry.
+// An openedBookmark avoids decoding the same token at every retry.
 type openedBookmark struct {
 	token    string
 	bookmark store.Bookmark
 }
 
-// serve lets m, which holds all that the session had seen, do its operation.
+// serve runs the operation of s at m, which has everything that the bookmark covers.
 func (w *World) serve(m *machine, s *session, now clock.Reading, bookmark store.Bookmark) {
 	op := s.op
 	switch {
@@ -260,8 +262,8 @@ func (w *World) serve(m *machine, s *session, now clock.Reading, bookmark store.
 	w.sessionReadDone(m, s, bookmark, tracker.Bookmark, got)
 }
 
-// sessionReadDone tells a session which entries its read or list found, nil for nothing. It had
-// passed bookmark in, and has now seen out.
+// sessionReadDone finishes a get or a list of s. The session sent the bookmark in, and out also
+// covers what it has just read.
 func (w *World) sessionReadDone(m *machine, s *session, in, out store.Bookmark, got shown) {
 	w.stats.SessionsServed++
 	if s.hasBookmark() {
@@ -302,8 +304,8 @@ func (w *World) sessionWriteDone(s *session, op operation, r node.Reply) {
 	w.finishSession(s, ended)
 }
 
-// sessionRead reads at m the key that s asks for. It returns what the key holds, live or not, nil for
-// nothing. The view notes what it shows in the bookmark.
+// sessionRead reads the key of s from view, which tracks the read in the bookmark. It returns the
+// stored entry, even if it is deleted or expired, or nil.
 func (w *World) sessionRead(m *machine, s *session, view *node.ReadView) *store.Entry {
 	r := w.startRead(m, s.op)
 	e, err := node.Read(r.Now, view, s.op.key)
@@ -312,7 +314,7 @@ func (w *World) sessionRead(m *machine, s *session, view *node.ReadView) *store.
 	return m.held(s.op.key)
 }
 
-// sessionList is sessionRead for some keys from the one that s asks for.
+// sessionList is like sessionRead, for up to sim.MaxListed keys that start at the key of s.
 func (w *World) sessionList(m *machine, s *session, view *node.ReadView, now clock.Reading) []*store.Entry {
 	from, end := s.op.key, store.Key{Namespace: namespace, Name: "\xff"}
 	live, next, err := node.Scan(now, view, from, end, sim.MaxListed)
@@ -320,7 +322,7 @@ func (w *World) sessionList(m *machine, s *session, view *node.ReadView, now clo
 	if next != (store.Key{}) {
 		end = next
 	}
-	// A list that skips some keys must not hide that behind a limit.
+	// Scan without the limit, so that the observer notices a list that skips keys.
 	held, heldErr := m.readView.Entries.Scan(from, end, len(w.clients.keys)+1)
 	if err := errors.Join(err, heldErr); err != nil {
 		w.violated("read", m, "list from %v at %s: %v", from, m.peer.ID, err)

@@ -40,11 +40,11 @@ func (w *World) send(m *machine, envelopes []gossip.Envelope) {
 	}
 }
 
-// A packet is a message on its way, perhaps to several machines.
+// A packet is an encoded message in flight, possibly to several machines.
 type packet struct {
 	data []byte // encoded
-	// message is what the first receiver has decoded. The others share it, so no node may change
-	// what it receives.
+	// message caches what the first receiver decoded. The other receivers share it, so a node must
+	// not modify a message that it receives.
 	message gossip.Message
 }
 
@@ -57,7 +57,8 @@ func (w *World) transmit(l link, message gossip.Message, content uint64, sent *p
 		kind, delivery.copies = sim.Lost, 0
 		w.stats.LostInNetwork++
 	} else {
-		// A duplicate may still come before an earlier message.
+		// Only the first copy keeps its order on a stream; a duplicate may overtake earlier
+		// messages.
 		delivery.delays[0] = w.network.arrival(l, w.now+delivery.delays[0]) - w.now
 	}
 	w.stats.Sent++
@@ -104,11 +105,11 @@ func (w *World) receive(m *machine, in *input) {
 	m.feed(node.Received{From: in.from, Message: message})
 }
 
-// prefixLen is the length prefix of an encoded message.
+// prefixLen is the size of the length prefix of an encoded message.
 const prefixLen = 4
 
-// corrupt returns data with a burst of up to 32 bits flipped. The length at its head stays, because
-// a stream needs it to find the next message.
+// corrupt returns a copy of data with a burst of up to 32 flipped bits. It spares the length
+// prefix, because a stream needs that to find the next message.
 func corrupt(data []byte, random uint64) []byte {
 	const burst = 4
 	data = slices.Clone(data)
@@ -118,12 +119,11 @@ func corrupt(data []byte, random uint64) []byte {
 	return data
 }
 
-// checkRefusesCorrupted checks that m has noticed that a message was corrupted. A server closes the
-// stream as well.
+// checkRefusesCorrupted reports a violation if m has decoded a corrupted message without an error.
 func (w *World) checkRefusesCorrupted(m *machine, in *input, err error) {
 	w.stats.Corrupted++
 	if err == nil {
-		w.violated("wire", m, "believes a message of %s that was corrupted on the way", in.from)
+		w.violated("wire", m, "accepted a message from %s that was corrupted in flight", in.from)
 	}
 }
 
@@ -149,15 +149,15 @@ func (w *World) countTraffic(l link, m gossip.Message, bytes int) {
 	w.stats.ByRegions[w.cfg.regionOf(l.from)*w.cfg.Regions+w.cfg.regionOf(l.to)].Add(bytes)
 }
 
-// Draws for a message are keyed by its content and by when it leaves, in these steps. Without the
-// time, a message that is sent again would be lost again for ever. With a finer time, a microsecond
-// would change the fate of all that follows.
+// The draws for a message are keyed by its content and by its send time, rounded down to one of
+// these steps. Without the time, a lost message would be lost again every time it is resent. With
+// the exact time, a shift of a microsecond would change the fate of all later messages.
 const (
 	statusStep = 10 * time.Millisecond
 	streamStep = 100 * time.Millisecond
 )
 
-// messageID names a message that leaves at now for the draws made for it.
+// messageID returns the key of the draws for a message that is sent at the time now.
 func messageID(m gossip.Message, now time.Duration) uint64 {
 	switch m := m.(type) {
 	case *gossip.LogBatch:

@@ -16,7 +16,7 @@ func (cfg *config) workloadOf(session int) *sim.Workload {
 	return nil
 }
 
-// workloadOp returns what session s asks as its operation of that ordinal.
+// workloadOp returns the operation of s with the given ordinal.
 func (w *World) workloadOp(s *session, ordinal uint64) operation {
 	ask := s.workload.Operation(ordinal)
 	return operation{
@@ -25,7 +25,8 @@ func (w *World) workloadOp(s *session, ordinal uint64) operation {
 	}
 }
 
-// readBeforeUpdate reports whether s may do its next operation: an update needs the read before it.
+// readBeforeUpdate reports whether s may begin an operation. The write of an increment requires
+// that the preceding read succeeded.
 func (s *session) readBeforeUpdate(ordinal uint64) bool {
 	return !s.isUpdate(ordinal) || s.answered && s.op.ordinal == ordinal-1
 }
@@ -34,7 +35,7 @@ func (s *session) isUpdate(ordinal uint64) bool {
 	return s.workload != nil && s.workload.IsUpdate(ordinal)
 }
 
-// next is sim.Client.Next for any session.
+// next is like sim.Client.Next, but also works for a random session.
 func (s *session) next(ordinal uint64) uint64 {
 	if s.workload == nil {
 		return ordinal + 1
@@ -53,7 +54,8 @@ func (w *World) scheduleUpdate(s *session) {
 	}
 }
 
-// scheduleWorkload schedules the next operation of s, if it comes before the end.
+// scheduleWorkload schedules the next operation of s, unless the run or the workload ends before
+// it.
 func (w *World) scheduleWorkload(s *session, ordinal uint64) {
 	if s.workload.ClosedLoop && ordinal > 0 {
 		s.nextAt = w.now

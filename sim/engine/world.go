@@ -47,7 +47,8 @@ type World struct {
 	settled   bool // the run is done because all replicas are equal
 }
 
-// New returns a run at its start. The config is valid. An observer sees one run only.
+// New returns a run that is ready for its first Step. It panics if cfg is invalid. Each run needs a
+// new observer.
 func New(cfg sim.Config, observer sim.Observer) *World {
 	if err := cfg.Validate(); err != nil {
 		panic(err)
@@ -100,7 +101,8 @@ func (w *World) newMachine(i int) *machine {
 	}
 }
 
-// startMachines boots all machines that do not join later, and lets them and their clients begin.
+// startMachines boots the machines that are present from the start, and schedules their discovery
+// and their clients.
 func (w *World) startMachines() {
 	w.holdBackJoining()
 	w.setInitialMembers()
@@ -136,14 +138,16 @@ func (w *World) startSessions() {
 	}
 }
 
-// bootCause names the first start of a machine in draws. Later ones are named by the ID of a fault.
+// bootCause is the key of the draws for a machine's first start. Later starts use the ID of a
+// fault.
 const bootCause = 1 << 63
 
 func (w *World) rand(purpose string, ids ...uint64) uint64 {
 	return sim.Rand(w.cfg.Seed, purpose, ids...)
 }
 
-// noise is rand for what neither a client nor a fault decides.
+// noise is like rand, for the draws that belong to neither a client nor a fault. See
+// Config.NoiseSeed.
 func (w *World) noise(purpose string, ids ...uint64) uint64 {
 	return sim.Rand(w.noiseSeed, purpose, ids...)
 }
@@ -158,7 +162,8 @@ func (w *World) schedule(e event) {
 	w.queue.push(e)
 }
 
-// eventID tells e from other events of its kind on its machine. It does not count earlier events.
+// eventID distinguishes e from other events of the same kind on the same machine. It does not
+// depend on how many events came before.
 func (w *World) eventID(e *event) uint64 {
 	switch e.kind {
 	case sim.Wake, sim.Synced, sim.PowerLoss, sim.Preconnected:
@@ -169,10 +174,10 @@ func (w *World) eventID(e *event) uint64 {
 	return e.id
 }
 
-// Digest returns the digest of all that has happened so far.
+// Digest returns the digest of everything that has happened so far.
 func (w *World) Digest() sim.Digest { return w.digest.digest }
 
-// Step lets the next event happen. It reports false when the run is over.
+// Step processes the next event. It reports false when the run is over.
 func (w *World) Step() bool {
 	if w.done {
 		return false
@@ -240,8 +245,8 @@ func (w *World) dispatch(e *event) {
 	}
 }
 
-// recordStep adds a step to the digest and the trace. Code stands for Detail in the digest, which
-// outlives a renaming.
+// recordStep adds a step to the digest and the trace. The digest uses code in place of s.Detail, so
+// that rewording a text does not change it.
 func (w *World) recordStep(s sim.Step, code ...uint64) {
 	s.At, s.Number = w.now, w.digest.events
 	w.digest.add(uint64(s.At), uint64(s.Kind)<<56^uint64(s.Machine)<<28^uint64(s.Other), s.ID)
@@ -251,7 +256,7 @@ func (w *World) recordStep(s sim.Step, code ...uint64) {
 	}
 }
 
-// nodeEvent takes in an event that the node of m reports.
+// nodeEvent records an event that the node of m reports.
 func (w *World) nodeEvent(m *machine, e node.Event) {
 	name := e.EventName()
 	w.recordStep(sim.Step{Kind: sim.NodeEvent, Machine: m.index, Detail: name, Payload: e}, w.digest.eventCodes[name])
@@ -268,14 +273,15 @@ func (w *World) nodeEvent(m *machine, e node.Event) {
 	w.observer.NodeEvent(m, e)
 }
 
-// judge ends the run if the observer has seen a violation.
+// checkObserver ends the run if the observer has found a violation.
 func (w *World) checkObserver() {
 	if v := w.observer.Violation(); v != nil && w.violation == nil {
 		w.violation, w.done = v, true
 	}
 }
 
-// Stop ends the run now. Result then has the violations too that show only at the end of a run.
+// Stop ends the run early. The observer then runs its final checks, so Result includes their
+// violations.
 func (w *World) Stop() {
 	if w.checkObserver(); !w.done {
 		w.observer.Stopped()
@@ -284,7 +290,7 @@ func (w *World) Stop() {
 	}
 }
 
-// violated ends the run because the engine itself has found something wrong.
+// violated ends the run with a violation that the engine itself has found.
 func (w *World) violated(invariant string, m *machine, format string, args ...any) {
 	if w.Stop(); w.violation != nil {
 		return
@@ -292,7 +298,7 @@ func (w *World) violated(invariant string, m *machine, format string, args ...an
 	w.violation = &sim.Violation{Invariant: invariant, At: w.now, Machine: m.peer.ID, Message: fmt.Sprintf(format, args...), Format: format}
 }
 
-// Result returns what came out so far.
+// Result returns the result of the run so far.
 func (w *World) Result() *sim.Result {
 	return &sim.Result{
 		Config:      w.cfg.Config,
@@ -308,8 +314,8 @@ func (w *World) Result() *sim.Result {
 	}
 }
 
-// ShownVersion returns the version that a machine shows under key now, zero for nothing or a
-// machine that is down.
+// ShownVersion returns the version that a machine currently has for key. It is zero if there is
+// none or if the machine is down.
 func (w *World) ShownVersion(machine int, key store.Key) store.Version {
 	if e := w.machines[machine].held(key); e != nil {
 		return e.Version
@@ -326,8 +332,8 @@ func (w *World) ClockErrors() []time.Duration {
 	return all
 }
 
-// ResolvedLag returns how far the resolved timestamp of each machine is behind true time now. It is
-// 0 for a machine that has none: it is down, or new and not ready.
+// ResolvedLag returns how far the resolved timestamp of each machine is behind the true time. It is
+// 0 for a machine that has none, because it is down or not ready yet.
 func (w *World) ResolvedLag() []time.Duration {
 	all := make([]time.Duration, len(w.machines))
 	for i, m := range w.machines {

@@ -17,7 +17,7 @@ type pendingWrite struct {
 	op operation
 }
 
-// write gives a write to the node of m within a step.
+// write adds a client's write to the open step of m.
 func (w *World) write(m *machine, now clock.Reading, op operation) {
 	write := w.writeOf(now, op)
 	if op.condition == nil {
@@ -36,7 +36,7 @@ func (w *World) write(m *machine, now clock.Reading, op operation) {
 	m.feed(node.WriteRequest{Ticket: p.Ticket, Writes: []node.Write{staged}})
 }
 
-// writeOf returns what op asks for. A retry asks for exactly the same again.
+// writeOf returns the write that op requests. A retry is identical to the first attempt.
 func (w *World) writeOf(now clock.Reading, op operation) node.Write {
 	if first, ok := w.clients.firstAttempt(op.id()); ok {
 		return first
@@ -54,12 +54,12 @@ func (w *World) writeOf(now clock.Reading, op operation) node.Write {
 	return write
 }
 
-// writeVersioned notes the version that the node of m has given a write. For a retry that is the one
-// of an earlier try.
+// writeVersioned records the version that the node of m has assigned to a write. For a retry, this
+// is the version of an earlier attempt.
 func (w *World) writeVersioned(m *machine, t node.Ticket, v store.Version, retry bool) {
 	p := m.tickets.write(t)
 	if p == nil || !p.Version.Timestamp.IsZero() {
-		w.violated("reply", m, "gives a version to ticket %d, which does not wait for one", t)
+		w.violated("reply", m, "assigned a version to ticket %d, which was not waiting for one", t)
 		return
 	}
 	p.Version, p.Retry = v, retry
@@ -72,11 +72,11 @@ func (w *World) writeVersioned(m *machine, t node.Ticket, v store.Version, retry
 	w.observer.WriteAccepted(m, &p.ClientWrite, m.node.VersionVector())
 }
 
-// reply tells a client how its write ended.
+// reply delivers the outcome of a write to its client.
 func (w *World) reply(m *machine, r node.Reply) {
 	p := m.tickets.closeWrite(r.Ticket)
 	if p == nil {
-		w.violated("reply", m, "replies to ticket %d, which is not open", r.Ticket)
+		w.violated("reply", m, "replied to ticket %d, which is not open", r.Ticket)
 		return
 	}
 	if p.Condition != nil {
@@ -86,14 +86,14 @@ func (w *World) reply(m *machine, r node.Reply) {
 	}
 	if _, unconfirmed := errors.AsType[*node.UnconfirmedError](r.Err); unconfirmed {
 		if p.Ack < node.AckRegion || r.Version != p.Version {
-			w.violated("reply", m, "reports write %v of the level %v as unconfirmed write %v", p.Version, p.Ack, r.Version)
+			w.violated("reply", m, "reported write %v, which requested the level %v, as the unconfirmed write %v", p.Version, p.Ack, r.Version)
 		}
 		w.finish(p.op, sim.Record{Outcome: sim.Unknown, Version: r.Version, Refusal: r.Err})
 		return
 	}
 	if r.Err != nil {
 		if !p.Version.Timestamp.IsZero() {
-			w.violated("reply", m, "refuses a write to %v that it had given %v", p.Key, p.Version)
+			w.violated("reply", m, "refused a write to %v after assigning it the version %v", p.Key, p.Version)
 		}
 		w.refuse(m, p.op, r.Err)
 		return

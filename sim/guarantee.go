@@ -7,48 +7,48 @@ import (
 	"hearsay/store"
 )
 
-// What every run must keep. The first ten are promised to clients, the others hold among replicas.
-// invariant/DESIGN.md says when each is checked.
+// The properties that every run must have. The first ten are the guarantees to clients, and the
+// others are invariants among replicas. invariant/DESIGN.md says when each is checked.
 const (
 	RegionReadYourWrites = "RegionReadYourWrites" // a read that says `region` shows every write that its region had acknowledged
 	Convergence          = "Convergence"          // when the network heals, all replicas become equal
 	PropagationBound     = "PropagationBound"     // a write is readable everywhere within the bound, or the node says so
 	HonestStaleness      = "HonestStaleness"      // no read is more stale than it says
-	LastWriterWins       = "LastWriterWins"       // a write wins over all that its node had seen
+	LastWriterWins       = "LastWriterWins"       // a write wins over every version that its node had seen
 	Durability           = "Durability"           // an acknowledged write survives crashes
 	NoResurrection       = "NoResurrection"       // a deleted or expired key never comes back
 	SessionOrder         = "SessionOrder"         // a client with a bookmark never reads backwards
 	LostUpdatesReported  = "LostUpdatesReported"  // a write that a concurrent one overwrote is reported
 	Expiration           = "Expiration"           // an expired value is never returned
 
-	CompletePrefix     = "CompletePrefix"     // a node holds every write that its version vector covers
+	CompletePrefix     = "CompletePrefix"     // a node has every write that its version vector covers
 	ResolvedTimestamps = "ResolvedTimestamps" // no write appears below a resolved timestamp that did not cover it
-	UniqueWrites       = "UniqueWrites"       // a number names one write everywhere
+	UniqueWrites       = "UniqueWrites"       // a sequence number identifies the same write everywhere
 	DeterministicMerge = "DeterministicMerge" // which entry wins does not depend on the order
-	SafeCollection     = "SafeCollection"     // what is collected is at every member, and hides nothing
+	SafeCollection     = "SafeCollection"     // collected data has reached every member, and collecting it reveals nothing older
 	OneCluster         = "OneCluster"         // no node creates a second cluster
-	BoundedResources   = "BoundedResources"   // batches, steps and staged values keep to their bounds
+	BoundedResources   = "BoundedResources"   // batches, steps and staged values stay within their limits
 )
 
-// A Violation is a promise that did not hold.
+// A Violation is a failure of a guarantee or an invariant.
 type Violation struct {
-	Invariant string // one of the promises above, a plain word for anything else
+	Invariant string // one of the names above, or a plain word for any other failure
 	At        time.Duration
 	Machine   store.NodeID
 	Message   string
-	Format    string        // the sentence without names, numbers and times: the same wherever the same is wrong
-	Missing   *MissingWrite // nil where something else is wrong
+	Format    string        // Message without names, numbers and times, so that equal causes have equal texts
+	Missing   *MissingWrite // nil unless the violation is about a missing write
 }
 
 func (v *Violation) Error() string {
 	return fmt.Sprintf("sim: %s violated at %v on %s: %s", v.Invariant, v.At, v.Machine, v.Message)
 }
 
-// A MissingWrite is a write that a machine does not hold or show, though it should.
+// A MissingWrite is a write that a machine should store or show, but does not.
 type MissingWrite struct {
 	Machine int
 	Key     store.Key
 	Version store.Version
-	Found   store.Version // what is there, or wins over it; zero for nothing
-	Session int           // to whom it was owed, NoSession for nobody in particular
+	Found   store.Version // the version that the machine has instead, or zero
+	Session int           // the session that should have seen it, or NoSession
 }
