@@ -1,6 +1,7 @@
-// Package plan stores runs as files: the seed, the scenario, every fault, and the remaining
-// operations. `hearsay sim replay` runs a plan. It lists all faults explicitly, so changes to
-// random draws do not affect it. Start at New and Parse.
+// Package plan stores a run as a file that `hearsay sim replay` can repeat. A plan has the seed,
+// the scenario, every fault, and the operations that remain after shrinking. Because it lists the
+// faults explicitly, it is not affected by changes to the way seeds draw them. See [New] and
+// [Parse].
 package plan
 
 import (
@@ -22,21 +23,22 @@ import (
 // A Plan describes one run.
 type Plan struct {
 	Version string `yaml:"plan"`
-	// Failure is the violated promise or property, or empty. Message explains it.
+	// Failure is the name of the violated guarantee or property, or empty. Message explains it.
 	Failure string `yaml:"failure,omitempty"`
 	Message string `yaml:"says,omitempty"`
 	Digest  string `yaml:"digest,omitempty"`
 
-	// The original run: of a scenario, or with random clients.
+	// The original run, which either follows a scenario or has random clients.
 	Seed     uint64            `yaml:"seed"`
 	Scenario string            `yaml:"scenario,omitempty"` // the text of the file
 	Variant  map[string]string `yaml:"variant,omitempty"`
 	Nodes    int               `yaml:"nodes,omitempty"`
 	Profile  string            `yaml:"profile,omitempty"` // empty for fast
-	// Disk is the --disk of 'hearsay sim run', or empty for memory. The caller must provide it.
+	// Disk is the --disk flag of 'hearsay sim run', or empty for memory. Case does not set
+	// Config.Disk, so the caller must.
 	Disk string `yaml:"disk,omitempty"`
 
-	// The remaining part of the run.
+	// What remains of the run after shrinking.
 	For          time.Duration     `yaml:"for"`
 	NoiseSeed    uint64            `yaml:"noise_seed,omitempty"` // 0 for the seed
 	NoJitter     bool              `yaml:"no_jitter,omitempty"`
@@ -137,7 +139,8 @@ func (p *Plan) Text() ([]byte, error) {
 		yaml.CustomMarshaler(func(id sim.OperationID) ([]byte, error) { return fmt.Appendf(nil, "%d/%d", id.Client, id.Ordinal), nil }))
 }
 
-// actionText quotes keys and values itself, because the library misreads some of its own plain strings.
+// actionText quotes keys and values itself, because the YAML library writes some strings without
+// quotes that it cannot read back.
 func actionText(a sim.Action) ([]byte, error) {
 	return fmt.Appendf(nil, "{at: %v, follows: %v, session: %d, machine: %d, operation: %s, key: %q, value: %q, model: %s}",
 		a.At, a.Follows, a.Session, a.Machine, sim.Operations()[a.Operation], a.Key, a.Value, a.Model), nil
@@ -184,12 +187,12 @@ func (p *Plan) Case() (*scenario.Case, error) {
 	if p.Collect {
 		cfg.Collection = sim.Collect
 	}
-	cfg.Faults = []sim.Fault{} // not nil, which stands for those of the seed
+	cfg.Faults = []sim.Fault{} // nil would mean the seed's random faults
 	if p.Script != nil {
 		cfg.Script = p.Script
 	}
 	if !p.All {
-		cfg.Only = append([]sim.OperationID{}, p.Operations...) // not nil, which stands for all
+		cfg.Only = append([]sim.OperationID{}, p.Operations...) // nil would mean all operations
 	}
 	if err := cfg.Validate(); err != nil { // only a valid config has node names
 		return nil, err
@@ -214,7 +217,8 @@ func (p *Plan) scenarioCase() (*scenario.Case, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A plan for a wanted violation (sometimes) must fail with it.
+	// If the plan reproduces a violation that the scenario expects sometimes, replaying it must
+	// fail.
 	for i := range c.Asserts {
 		if a := &c.Asserts[i]; a.Subject == p.Failure+".violated" {
 			a.Verb, a.Subject, a.Text = scenario.Always, p.Failure, fmt.Sprintf("{always: %s}", p.Failure)
@@ -223,7 +227,8 @@ func (p *Plan) scenarioCase() (*scenario.Case, error) {
 	return c, nil
 }
 
-// Test returns a Go test for package sim/plan_test that fails while p does.
+// Test returns the source of a Go test for package plan_test, which fails for as long as the run of
+// p fails.
 func (p *Plan) Test(name string) ([]byte, error) {
 	text, err := p.Text()
 	if err != nil {

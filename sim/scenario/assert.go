@@ -16,20 +16,20 @@ type Assertion struct {
 	Verb Verb
 	// Subject is a property or a metric. For Sometimes it may be an event.
 	Subject string
-	// At, Permille and Kind select what a metric measures. It is measured once for each At. Least
-	// and Most bound it, in its unit.
+	// At, Permille and Kind select what a metric measures, and it is measured once for each element
+	// of At. Least and Most are the limits of an Expect, in the unit of the metric.
 	At          []time.Duration
 	Permille    int
 	Kind        string
 	Least, Most int64
-	// Scope selects the operations; nil means all. From is the region that wrote what was read, or
-	// empty for any.
+	// Scope selects the operations, or is nil for all of them. From restricts reads to values that
+	// were written in that region, unless it is empty.
 	Scope *consistency.Scope
 	From  string
 	// Within limits how long Convergence may take after the healing; 0 means no limit.
 	Within time.Duration
-	// Parts has one assertion for each node or region if the file has by. All must hold. Part is
-	// its name.
+	// Parts has one assertion for each node or region if the file uses by, and all of them must
+	// hold. In each of those, Part is the name of the node or region.
 	Parts []Assertion
 	Part  string
 	Text  string // as in the file, on one line
@@ -38,8 +38,8 @@ type Assertion struct {
 // A Verb is the kind of an assertion.
 type Verb string
 
-// Always, Never and Expect decide whether a run passes. Expect is for metrics. Sometimes must hold
-// in one of all runs. Measure never fails.
+// Always and Never check a property, and Expect checks a metric; these three decide whether a run
+// passes. Sometimes must hold in at least one run. Measure never fails.
 const (
 	Always    Verb = "always"
 	Never     Verb = "never"
@@ -51,7 +51,7 @@ const (
 // Contract is the property that no built-in check of the simulator fails.
 const Contract = "contract"
 
-// AlwaysContract returns the assertion of a run without a scenario.
+// AlwaysContract returns the only assertion of a run that has no scenario.
 func AlwaysContract() Assertion {
 	return Assertion{Verb: Always, Subject: Contract, Text: "always: contract"}
 }
@@ -183,7 +183,7 @@ func (r *reader) metricFields(n text, a Assertion) string {
 	return ""
 }
 
-// metric reads what a measures, and its limits.
+// metric reads the fields that select what the assertion measures, and its limits.
 func (r *reader) metric(s *assertionSpec, a *Assertion) {
 	m := metricOf(a.Subject)
 	for _, n := range r.nonEmpty(s.At) {
@@ -201,7 +201,7 @@ func (r *reader) metric(s *assertionSpec, a *Assertion) {
 			r.fail(s.Expect, "expect: %s needs ge or le", m.name)
 		}
 		most := int64(unbounded)
-		if m.unit == "share" { // else "le: 5" would mean 500 %, and always hold
+		if m.unit == "share" { // otherwise "le: 5" would mean 500% and always hold
 			most = int64(m.parts)
 		}
 		a.Least, a.Most = r.number(s.Ge, m.read, 0, 0, most), r.number(s.Le, m.read, unbounded, 0, most)

@@ -20,9 +20,9 @@ func (c *Case) workload(session uint32) *sim.Workload {
 	return nil
 }
 
-// lostIncrements returns the share of acknowledged increments that the final counters lack. Each
-// update writes one more than it read. So the chain of updates behind a key's last version has all
-// increments that survived.
+// lostIncrements returns the fraction of acknowledged increments that are missing from the final
+// counters. Each update writes one more than it read, so the surviving increments are the chain of
+// updates that leads to a key's last version.
 func (r *Run) lostIncrements(*Assertion) (int64, uint64) {
 	h := r.History
 	order := make([]uint32, h.Len())

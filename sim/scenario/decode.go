@@ -34,7 +34,7 @@ func errorAt(n ast.Node, format string, args ...any) *Error {
 	return e
 }
 
-// malformed converts an error of the library.
+// malformed converts an error of the YAML library to an Error.
 func malformed(err error) *Error {
 	e, ok := errors.AsType[yaml.Error](err)
 	if !ok || e.GetToken() == nil {
@@ -64,8 +64,8 @@ func syntaxError(err error, source string) *Error {
 	return e
 }
 
-// numbered has the lists whose items have their index in their path. Paths are the keys of draws,
-// so a change here changes runs.
+// numbered lists the sequences whose items have their index in their path. Paths are the keys of
+// random draws, so changing this list changes runs.
 var numbered = []string{"topology.regions", "script.steps", "faults", "swarm.plan", "assert"}
 
 // prepare returns n ready for decoding, and gives each node its path, such as faults[0].on.
@@ -82,7 +82,7 @@ func (r *reader) prepare(n ast.Node, path string) ast.Node {
 		r.fail(n, "a scenario cannot have YAML anchors, aliases or tags: write the value out, or put it in quotes")
 	case *ast.MappingNode:
 		for _, pair := range n.Values {
-			pair.Key = ast.String(pair.Key.GetToken()) // the library skips a mapping with another kind of key
+			pair.Key = ast.String(pair.Key.GetToken()) // the library would skip a mapping whose key is not a string
 			pair.Value = r.prepare(pair.Value, strings.TrimPrefix(path+"."+nameOf(pair), "."))
 		}
 	case *ast.SequenceNode:
@@ -97,11 +97,11 @@ func (r *reader) prepare(n ast.Node, path string) ast.Node {
 	return n
 }
 
-// strict makes decode refuse unknown fields. A caller omits it if one field decides on the others,
-// and calls only instead.
+// strict makes decode reject unknown fields. If the valid fields depend on the value of one of
+// them, the caller omits strict and calls reader.only instead.
 var strict = yaml.Strict()
 
-// decode returns the fields of n, which may be nil.
+// decode decodes n, which may be nil, into a struct of type T.
 func decode[T any](r *reader, n ast.Node, options ...yaml.DecodeOption) (spec T) {
 	if n == nil {
 		return spec
@@ -113,7 +113,8 @@ func decode[T any](r *reader, n ast.Node, options ...yaml.DecodeOption) (spec T)
 	return spec
 }
 
-// explain reports why n does not fit the struct t. The library's error lacks the valid names.
+// explain reports why n does not fit the struct t. The library's own error does not list the valid
+// names.
 func (r *reader) explain(n ast.Node, t reflect.Type) {
 	if t.Kind() != reflect.Struct {
 		return
@@ -130,7 +131,7 @@ func (r *reader) explain(n ast.Node, t reflect.Type) {
 	}
 }
 
-// only reports the first field of n that has none of these names.
+// only reports an error for the first field of n whose name is not in names.
 func (r *reader) only(n ast.Node, names ...string) {
 	for _, pair := range r.mapping(n, "fields: "+oneOf(names)) {
 		if name := nameOf(pair); !slices.Contains(names, name) {
@@ -140,14 +141,14 @@ func (r *reader) only(n ast.Node, names ...string) {
 	}
 }
 
-// require reports a missing field. example is a value.
+// require reports an error if n lacks the named field, and suggests example as its value.
 func (r *reader) require(n ast.Node, name, example string) {
 	if field(n, name) == nil {
 		r.reject(n, "needs %s, for example %s: %s", name, name, example)
 	}
 }
 
-// mapping is pairs, but it reports a node of another kind.
+// mapping is like pairs, but reports an error if n is not a mapping.
 func (r *reader) mapping(n ast.Node, want string) []*ast.MappingValueNode {
 	if n != nil && n.Type() != ast.MappingType {
 		r.reject(n, "is %s, want %s", n, want)

@@ -6,8 +6,8 @@ import (
 	"hearsay/sim"
 )
 
-// table returns the quantiles of a distribution: even steps, then ever smaller ones near the end.
-// value maps a share u to its quantile.
+// table samples a quantile function, which maps a probability u to a value. The steps are even at
+// first, and get smaller towards the tail.
 func table(value func(u float64) float64) sim.Distribution {
 	const step = 1024
 	var t sim.Distribution
@@ -31,20 +31,21 @@ func constant(v int64) sim.Distribution {
 	return sim.Distribution{{Below: 0, Value: v}, {Below: 65536, Value: v}}
 }
 
-// exponential is the distribution of the time between independent events.
+// exponential returns the distribution of the time between independent events.
 func exponential(mean int64) sim.Distribution {
 	return table(func(u float64) float64 { return -float64(float64(mean) * ln(1-u)) })
 }
 
-// lognormal has the given median. sigma is the standard deviation of the logarithm, in thousandths.
+// lognormal returns a log-normal distribution with the given median. sigma is the standard
+// deviation of the logarithm, in thousandths.
 func lognormal(median, sigma int64) sim.Distribution {
 	return table(func(u float64) float64 {
 		return float64(float64(median) * exp(float64(float64(sigma)/1000*normalQuantile(u))))
 	})
 }
 
-// maxSigma is the largest sigma of a log-normal distribution, in thousandths. With it, the largest
-// values are already a billion times the median.
+// maxSigma is the largest sigma of a log-normal distribution, in thousandths. At this limit, the
+// largest values are already a billion times the median.
 const maxSigma = 5000
 
 // distribution reads a field like 5ms, uniform(1ms..5ms), exp(50ms) or lognormal(200, 1.0). most

@@ -16,7 +16,7 @@ type Code int
 // The codes. If several apply, the most severe one wins.
 const (
 	Passed           Code = 0
-	Safety           Code = 10 // a promise, always or never was violated
+	Safety           Code = 10 // a guarantee, an always or a never was violated
 	Liveness         Code = 11 // the replicas did not converge in time
 	Expectation      Code = 12 // an expect failed
 	Coverage         Code = 13 // an assertion examined nothing, or a sometimes held in no run
@@ -25,7 +25,7 @@ const (
 	InvalidScenario  Code = 16 // the scenario file is invalid
 )
 
-// Failures that violate no promise.
+// Failures other than the violation of a guarantee.
 const (
 	Crash          = "crash"          // a panic
 	Nondeterminism = "nondeterminism" // a repetition of the failed run had another result
@@ -65,9 +65,10 @@ func (r *Run) Code() Code {
 	return code
 }
 
-// Unchecked returns why the run cannot pass even if nothing failed, or "". That is so if an
-// assertion examined nothing, or if a fault that the file lists was skipped. Real nodes can pass
-// without the assertions that need the simulator, unless there are no others.
+// Unchecked returns the reason why the run cannot pass although nothing failed, or "" if there is
+// none. That happens if an assertion had nothing to check, or if a fault that the file lists was
+// skipped. A run on real nodes can pass without the assertions that need the simulator, as long as
+// it has others.
 func (r *Run) Unchecked() string {
 	checked, simulatorOnly := false, ""
 	for _, v := range r.Verdicts {

@@ -5,8 +5,8 @@ import "github.com/goccy/go-yaml/ast"
 // The structs of this file are the format of scenario files. docs/scenarios.md explains each field.
 // A field without a tag has its name in lower case.
 
-// Values stay nodes of the syntax tree, because each variant and each seed reads them again.
-// A missing value is nil. These names say what a reader makes of the node.
+// Values remain nodes of the syntax tree, because they are read again for each variant and each
+// seed. A missing value is nil. These aliases document how a reader interprets each node.
 type (
 	text          = ast.Node
 	flag          = ast.Node // true or false
@@ -33,7 +33,7 @@ type fileSpec struct {
 	Faults              list[faultSpec]
 	Swarm               swarmSpec
 	Assert              list[assertionSpec]
-	Lesson              ast.Node // package lessons reads it
+	Lesson              ast.Node // read by package lesson
 }
 
 type topologySpec struct {
@@ -150,7 +150,6 @@ type stepSpec struct {
 	When                             byName[list[text]]
 }
 
-// The row of Do in faultActions decides which fields a faultSpec may have.
 // A faultSpec has the fields that schedule a fault and select its nodes. The parameters of each fault
 // come from package fault.
 type faultSpec struct {

@@ -10,13 +10,14 @@ import (
 	"hearsay/sim"
 )
 
-// cities lists 339 cities with a point of presence of an edge network. The first N are as far apart
-// as possible, for every N. CITIES.md names the sources.
+// cities lists 339 cities that have a point of presence of an edge network. For every N, the first
+// N are as far apart as possible. DESIGN.md names the sources.
 //
 //go:embed cities.csv
 var cities string
 
-// inflation has the factors by which round trips between continents exceed light in fibre.
+// inflation has, for each pair of continents, the factor by which real round trips exceed those of
+// light in fiber.
 //
 //go:embed inflation.csv
 var inflation string
@@ -60,7 +61,7 @@ func kilometres(a, b place) float64 {
 }
 
 type geo struct {
-	perMillisecond float64 // kilometres in a millisecond, one way, in fibre
+	perMillisecond float64 // kilometers in a millisecond, one way, in fiber
 	inflation      float64 // factor for detours; 0 selects the factor of the continents
 	minDelay       time.Duration
 	jitter         sim.Distribution
@@ -76,8 +77,8 @@ func inflationFactors() map[[2]string]float64 {
 	return factors
 }
 
-// path returns the delays between two places. Each pair has a fixed random factor, because cables
-// differ.
+// path returns the delays between two places. Each pair gets a fixed random factor, because real
+// cables take different detours.
 func (g *geo) path(a, b place) sim.Path {
 	light := kilometres(a, b) / g.perMillisecond // one way, in milliseconds
 	k := g.inflation
@@ -86,19 +87,19 @@ func (g *geo) path(a, b place) sim.Path {
 	}
 	first, second := min(a.code, b.code), max(a.code, b.code)
 	u := (float64(sim.Rand(0, "pair of "+first+" and "+second)>>48) + 0.5) / 65536
-	// Half of 5 ms is for the access networks.
+	// The access networks add 5 ms to a round trip.
 	delay := max(float64((2.5+float64(k*light))*exp(float64(0.15*normalQuantile(u)))), light)
 	least := time.Duration(delay*1000) * time.Microsecond
 	return sim.Path{Least: max(least, g.minDelay), Jitter: g.jitter}
 }
 
-// backbone is the extra delay in permille. It follows the median pair of Azure's regions of 2026 up
-// to the 95th percentile, and AWS of 2013 beyond.
+// backbone returns the default jitter, in thousandths of the delay. Up to the 95th percentile it
+// follows the median pair of Azure's regions in 2026, and above that it follows AWS in 2013.
 func backbone() sim.Distribution {
 	return sim.Distribution{{Below: 0, Value: 0}, {Below: 32768, Value: 10}, {Below: 62259, Value: 60}, {Below: 64881, Value: 250}, {Below: 65470, Value: 1000}, {Below: 65536, Value: 3000}}
 }
 
-// percentiles are those of round trips.
+// percentiles describes a distribution of round-trip times.
 type percentiles struct{ p50, p99, p999, most time.Duration }
 
 func (p percentiles) path() sim.Path {
@@ -139,7 +140,8 @@ var sites2013 = []place{
 	{code: "sydney", latitude: -33.9, longitude: 151.2}, {code: "sao paulo", latitude: -23.5, longitude: -46.6},
 }
 
-// closest returns the closest place within the given number of kilometres, or one without a code.
+// closest returns the closest place within the given number of kilometers, or the zero place if
+// there is none.
 func closest(p place, places []place, within float64) (best place) {
 	for _, q := range places {
 		if d := kilometres(p, q); d < within {

@@ -10,15 +10,15 @@ import (
 // A Verdict is the result of an assertion in one run.
 type Verdict struct {
 	Assertion Assertion
-	// Holds says that the assertion was checked and is true. Unchecked says that there was nothing to
-	// examine. If neither is set, the assertion fails.
+	// Holds says that the assertion was checked and is true. Unchecked says that there was nothing
+	// to check. If neither is set, the assertion has failed.
 	Holds, Unchecked bool
 	// SimulatorOnly says that the assertion is Unchecked because real nodes do not expose its subject.
 	SimulatorOnly bool
 	// Message describes the result, including denominators and Note.
 	Message string
-	// Note explains the result if possible: why operations were refused, or which setting a
-	// guarantee needs.
+	// Note explains the result where that is possible, for example why operations were refused or
+	// which setting a guarantee needs.
 	Note string
 	// Finding is set for a property, Measurements for a metric.
 	Finding      *consistency.Finding
@@ -39,7 +39,7 @@ type Measurement struct {
 	Name  string // empty if there is only one
 	Value float64
 	Unit  string // s, share, or empty for a count
-	Of    uint64 // number of cases
+	Of    uint64 // the number of observations
 }
 
 type judge struct {
@@ -72,7 +72,7 @@ func (j *judge) verdict(a Assertion) Verdict {
 			f.Name = strings.TrimSpace(part.Part + " " + f.Name)
 			all.Measurements = append(all.Measurements, f)
 		}
-		if !v.Holds && !all.Fails() { // the first failure outweighs parts that were not checked
+		if !v.Holds && !all.Fails() { // the first failure takes precedence over parts that were not checked
 			all.Holds, all.Unchecked, all.Finding = false, v.Unchecked, v.Finding
 		}
 		all.Parts = append(all.Parts, v)
@@ -141,7 +141,7 @@ func (r *Run) whyUnchecked(a Assertion, p consistency.Property) string {
 	return o.WhyUnchecked(p)
 }
 
-// observable reports whether clients and replicas of real nodes show what a is about.
+// observable reports whether the subject of a can be observed on real nodes.
 func (a Assertion) observable() bool {
 	switch a.Subject {
 	case Contract, "replicas_alike", "messages_per_write", "messages_per_second", "bytes_per_write", "pbs_error":
@@ -211,8 +211,8 @@ func (r *Run) unmeasured(m metric, kind string) string {
 	return fmt.Sprintf("0 of %d answered", asked)
 }
 
-// refusal returns the most frequent reason for operations of a kind, or of all kinds, without an
-// answer in time.
+// refusal returns the most frequent reason why operations got no response in time. If kind is not
+// empty, it considers only operations of that kind.
 func (r *Run) refusal(kind string) string {
 	times := map[string]uint64{}
 	most := ""

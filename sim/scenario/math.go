@@ -1,7 +1,7 @@
 package scenario
 
-// These functions return the same bits on every processor. The standard library's do not. The
-// conversions of products to float64 keep the compiler from fusing a multiplication with an
+// Unlike those of the standard library, these functions return the same bits on every processor.
+// Converting each product to float64 prevents the compiler from fusing a multiplication with an
 // addition.
 
 const (
@@ -47,7 +47,7 @@ func ln(x float64) float64 {
 	return float64(2*sum) + float64(ln2*float64(doublings))
 }
 
-// cosine takes x from -2 pi to 2 pi.
+// cosine returns the cosine of x, which must be between -2π and 2π.
 func cosine(x float64) float64 {
 	square := float64(x * x)
 	sum, term := 1.0, 1.0
@@ -74,7 +74,7 @@ func arccosine(x float64) float64 {
 	return low
 }
 
-// normalQuantile returns the quantile u of the standard normal distribution.
+// normalQuantile is the quantile function of the standard normal distribution.
 func normalQuantile(u float64) float64 {
 	low, high := -6.0, 6.0
 	for range bisections {

@@ -12,13 +12,13 @@ import (
 type metric struct {
 	name string
 	scale
-	// measure returns the value and the number of cases.
+	// measure returns the value, and the number of observations on which it is based.
 	measure func(*Run, *Assertion) (value int64, of uint64)
-	fields  string // that an assertion about it may have
+	fields  string // the fields that an assertion about this metric may have
 }
 
-// A scale converts values. parts is the number of its steps in one unit, which is s, share, B, or
-// empty for a count.
+// A scale converts the integer value of a metric to its unit, which is "s", "share", "B", or empty
+// for a count. parts is the integer value of one unit.
 type scale struct {
 	read  unit
 	show  func(int64) string
@@ -28,7 +28,7 @@ type scale struct {
 
 func roundedTime(v int64) string { return time.Duration(v).Round(10 * time.Microsecond).String() }
 
-// percent rounds to two digits. Only exact values become 0.00 % or 100.00 %.
+// percent formats millionths with two decimal places. It never rounds to 0.00 % or 100.00 %.
 func percent(v int64) string {
 	if near := (v + 50) / 100; v%1_000_000 == 0 || near > 0 && near < 10_000 {
 		return fmt.Sprintf("%d.%02d %%", near/100, near%100)
@@ -67,14 +67,14 @@ func metrics() []metric {
 	}
 }
 
-// metricOf takes a valid name.
+// metricOf returns the metric with the given name, which must exist.
 func metricOf(name string) metric {
 	all := metrics()
 	return all[slices.IndexFunc(all, func(m metric) bool { return m.name == name })]
 }
 
-// Metric returns a metric of all operations. permille selects the quantile, for metrics with one.
-// Its Of is 0 if there was nothing to measure.
+// Metric measures a metric over all operations. permille selects the quantile, if the metric has
+// one. The result's Of is 0 if there was nothing to measure.
 func (r *Run) Metric(name string, permille int) Measurement {
 	m := metricOf(name)
 	if r.Live && !(Assertion{Subject: name}).observable() {
@@ -84,8 +84,8 @@ func (r *Run) Metric(name string, permille int) Measurement {
 	return Measurement{Name: name, Value: float64(value) / m.parts, Unit: m.unit, Of: of}
 }
 
-// visibility is the share of reads that saw the latest acknowledged write, At after its
-// acknowledgement. Expect includes later reads.
+// visibility returns the fraction of reads that saw the latest acknowledged write, among those that
+// started the time At after its acknowledgement. For an Expect, later reads count too.
 func (r *Run) visibility(a *Assertion) (int64, uint64) {
 	var reads, fresh uint64
 	for i := range r.Report.Staleness.Pairs {
@@ -106,7 +106,8 @@ func (r *Run) availability(a *Assertion) (int64, uint64) {
 	return int64(answered * 1_000_000 / max(asked, 1)), asked
 }
 
-// answered counts the operations of a kind, or of all kinds, and those answered in time.
+// answered counts the operations of one kind, or of all kinds if kind is empty, and how many of
+// them got a response in time.
 func (r *Run) answered(kind string) (answered, asked uint64) {
 	for _, s := range r.Report.Availability {
 		if kind == "" || s.Kind.String() == kind {
@@ -126,7 +127,7 @@ func (r *Run) latency(a *Assertion) (int64, uint64) {
 	return all.Quantile(uint64(a.Permille)), all.Count()
 }
 
-// ready returns how long the slowest node took until it answered.
+// ready returns how long the slowest node took to serve its first operation.
 func (r *Run) ready(*Assertion) (int64, uint64) {
 	took := &r.Report.Readiness
 	return took.Quantile(1000), took.Count()
@@ -160,8 +161,8 @@ func (r *Run) staleReads(*Assertion) (int64, uint64) {
 	return int64(s.Stale * 1_000_000 / max(s.Reads, 1)), s.Reads
 }
 
-// ReplicaAgreement returns how often all machines gave the same answer for a key after the warmup,
-// in millionths. It is φ of Lu et al. (2015).
+// ReplicaAgreement returns how often all machines agreed on a key after the warmup, in millionths,
+// and the number of samples. This is the φ-consistency of Lu et al. (2015).
 func (r *Run) ReplicaAgreement() (int64, uint64) {
 	compared, equal := 0, 0
 	for _, sample := range r.Samples {

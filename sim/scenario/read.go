@@ -13,8 +13,8 @@ import (
 	"hearsay/sim"
 )
 
-// A reader reads the values of a file for one variant and one seed. It keeps the first error; later
-// results are undefined.
+// A reader reads the values of a file for one variant and one seed. It stores the first error,
+// after which its results are undefined.
 type reader struct {
 	seed     uint64
 	variant  Variant
@@ -29,7 +29,7 @@ func (r *reader) fail(n ast.Node, format string, args ...any) {
 	r.err = cmp.Or(r.err, errorAt(n, format, args...))
 }
 
-// reject is fail for a sentence whose subject is the path of n.
+// reject is like fail, but begins the message with the path of n.
 func (r *reader) reject(n ast.Node, format string, args ...any) {
 	r.fail(n, "%s %s", pathOf(n), fmt.Sprintf(format, args...))
 }
@@ -46,7 +46,7 @@ func (r *reader) rand(path string, n uint64) uint64 {
 	return sim.Rand(r.seed, "scenario "+path) % max(n, 1)
 }
 
-// nonEmpty is items for a list that needs an item if it is present.
+// nonEmpty is like items, but reports an error if the list is present and empty.
 func (r *reader) nonEmpty(n ast.Node) []ast.Node {
 	if n != nil && len(items(n)) == 0 {
 		r.reject(n, "is empty, want at least one value")
@@ -54,7 +54,8 @@ func (r *reader) nonEmpty(n ast.Node) []ast.Node {
 	return items(n)
 }
 
-// text returns "" for a missing value. It replaces ${name}, and draws a word for "swarm(a|b)".
+// text returns the value of n, or "" if it is missing. It substitutes ${name}, and draws one of the
+// words of "swarm(a|b)".
 func (r *reader) text(n text) string {
 	if n == nil {
 		return ""
@@ -117,7 +118,7 @@ func (r *reader) flag(n flag, otherwise bool) bool {
 	return r.choice(n, "false", "true") == "true"
 }
 
-// number returns a value between least and most.
+// number reads a value between least and most, or returns otherwise if n is missing.
 func (r *reader) number(n number, u unit, otherwise, least, most int64) int64 {
 	if n == nil {
 		return otherwise
@@ -125,7 +126,8 @@ func (r *reader) number(n number, u unit, otherwise, least, most int64) int64 {
 	return r.parse(n, r.text(n), u, least, most)
 }
 
-// parse returns the number in s, which is a part of n. It draws one for "swarm(a..b)".
+// parse returns the number in s, which is part of n. For "swarm(a..b)" it draws a number from that
+// range.
 func (r *reader) parse(n ast.Node, s string, u unit, least, most int64) int64 {
 	from, to := s, s
 	if rest, ok := strings.CutPrefix(s, "swarm("); ok {
@@ -158,7 +160,7 @@ func (r *reader) durationIn(n duration, otherwise, least, most time.Duration) ti
 	return time.Duration(r.number(n, nanoseconds, int64(otherwise), int64(least), int64(most)))
 }
 
-// share returns millionths.
+// share reads a fraction and returns it in millionths.
 func (r *reader) share(n share, otherwise int64) int64 {
 	return r.number(n, millionths, otherwise, 0, 1_000_000)
 }
@@ -185,7 +187,7 @@ func (r *reader) applies(when byName[list[text]]) bool {
 	return all
 }
 
-// call returns the argument of name(…).
+// call returns the argument if s has the form name(argument).
 func call(s, name string) (string, bool) {
 	rest, ok := strings.CutPrefix(s, name+"(")
 	if !ok {

@@ -10,8 +10,8 @@ import (
 	"hearsay/sim"
 )
 
-// ReadableTimes rewrites a text: timestamps and the time of a Violation become seconds since a moment
-// of the run, and origins their nodes.
+// ReadableTimes makes a message easier to read. It replaces timestamps and the time of a violation
+// by seconds after since, and origins by the names of their nodes.
 func ReadableTimes(text string, since time.Duration) string {
 	stamp := regexp.MustCompile(`/\d{19}\.\d+/[0-9a-f]+|\b\d{19}\.\d+\b|\bviolated at \S+`)
 	return stamp.ReplaceAllStringFunc(text, func(found string) string {

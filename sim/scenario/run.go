@@ -26,15 +26,15 @@ type Run struct {
 	// History may be set to nil to save memory.
 	History   *consistency.History
 	Samples   []Sample
-	Live      bool // real nodes ran it
+	Live      bool // it ran on real nodes
 	Notes     []string
 	faultFree *Run // the same run without faults, if a metric needs it; only Result is set
 	scripted  []sim.Record
 }
 
-// A Sample is the state at a moment: for each machine how far its clock was ahead of true time, and
-// how far its resolved timestamp was behind. KeysCompared keys were read at all machines; KeysEqual
-// had equal answers.
+// A Sample is the state of the cluster at one moment. For each machine it has how far its clock was
+// ahead of the true time, and how far its resolved timestamp was behind. KeysCompared random keys
+// were read at all machines, and all machines agreed on KeysEqual of them.
 type Sample struct {
 	At                       time.Duration
 	ClockErrors, ResolvedLag []time.Duration
@@ -46,15 +46,15 @@ const MaxSamples = 200
 
 const sampledKeys = 10
 
-// deadline is the longest time for an answer that counts as available.
+// deadline is the longest response time that counts as available.
 const deadline = 2 * time.Second
 
 type recorder struct {
 	consistency.History
 	keys  map[store.Key]uint32
 	nodes []uint32
-	// sessions has new session numbers for clients that lost their bookmark, because earlier
-	// guarantees no longer apply.
+	// sessions assigns a new session number to a client that has lost its bookmark, because the
+	// session guarantees do not extend across that loss.
 	sessions map[int]uint32
 	next     uint32
 	scripted []sim.Record // all operations, if they are those of a script
@@ -117,7 +117,8 @@ func (r *recorder) operation(o sim.Record) {
 	})
 }
 
-// refusal returns the reason without names and numbers, so that equal reasons have equal texts.
+// refusal returns the text of reason without names and numbers, so that equal causes have equal
+// texts.
 func refusal(reason error) string {
 	if reason == nil {
 		return ""
@@ -154,13 +155,13 @@ func (r *recorder) recordFinalState(o *Observation) {
 
 func (c *Case) options(converged time.Duration) consistency.Options {
 	o := consistency.Options{
-		// A node accepts timestamps up to MaxSkew ahead of its clock. The clock may be a quarter of
-		// MaxSkew ahead.
+		// A node accepts timestamps up to MaxSkew ahead of its own clock, which may itself be a
+		// quarter of MaxSkew ahead.
 		MaxStaleness: c.Config.ReadBound(), Deadline: deadline, ClockStart: sim.RunStart, MaxOffset: c.Config.MaxSkew * 5 / 4,
 		ConvergedAt: int64(c.Config.For + converged),
 	}
-	// A region that was cut off may show deleted values for long. Only scenarios that assert
-	// no_resurrection forbid that.
+	// A partitioned region can show deleted values for a long time, so only scenarios that assert
+	// no_resurrection limit that time.
 	if slices.ContainsFunc(c.Asserts, func(a Assertion) bool {
 		return strings.TrimSuffix(a.Subject, ".violated") == string(consistency.NoResurrection)
 	}) {
@@ -188,21 +189,22 @@ func (c *Case) faults() []sim.Fault {
 	return c.Config.Faults
 }
 
-// A Target runs the clients and the faults of a scenario: the simulator, or real nodes. It reports
-// through Config.Record and Config.Applied.
+// A Target runs the clients and the faults of a scenario. It is either the simulator or a cluster
+// of real nodes, and it reports operations through Config.Record and Config.Applied.
 type Target interface {
 	Run(cfg sim.Config, onProgress func(now time.Duration) error) (*Observation, error)
 }
 
-// An Observation is what a Target saw of a run, beside the operations of its clients.
+// An Observation is everything that a Target observed during a run, apart from the clients'
+// operations.
 type Observation struct {
 	Result   *sim.Result
 	Samples  []Sample
 	Replicas []sim.Replica // at the end; nil if the run did not finish
 	Backups  []sim.Replica // of removed nodes
-	// Live says that real nodes ran it. They have no built-in checks.
+	// Live says that the run used real nodes, which lack the simulator's internal checks.
 	Live bool
-	// Notes say what makes the result less exact.
+	// Notes lists the circumstances that make the result less accurate.
 	Notes []string
 }
 
@@ -262,8 +264,8 @@ func (c *Case) Run(onProgress func(now time.Duration) error) (*Run, error) {
 	return c.RunOn(simulator{}, onProgress)
 }
 
-// RunOn runs c and evaluates its assertions. It sometimes calls onProgress, which may be nil, with
-// the time since the start. An error from there ends the run.
+// RunOn runs c on target and evaluates its assertions. If onProgress is not nil, it is called
+// periodically with the time since the start, and an error from it ends the run.
 func (c *Case) RunOn(target Target, onProgress func(now time.Duration) error) (*Run, error) {
 	faultFree := c.Config
 	r := c.record()
@@ -303,7 +305,8 @@ func (r *Run) WriteHistory(to io.Writer) error {
 	return r.History.Write(to, o)
 }
 
-// waived returns the guarantees that a history of r need not have. consistency/DESIGN.md lists them.
+// waived returns the guarantees that the history of r is not required to have.
+// consistency/DESIGN.md explains them.
 func (r *Run) waived() (all []consistency.Property) {
 	cfg := &r.Result.Config
 	if slices.ContainsFunc(cfg.Workloads, func(w sim.Workload) bool { return !w.Token }) ||
@@ -324,17 +327,18 @@ func (r *Run) waived() (all []consistency.Property) {
 
 // An Outcome describes the failure of a run, if any.
 type Outcome struct {
-	// Failure is the violated promise, invariant or property, or empty.
+	// Failure is the name of the violated guarantee, invariant or property, or empty.
 	Failure string
-	// Message describes the failure. Kind has no names, numbers and times, so it is equal for equal
-	// causes.
+	// Message describes the failure. Kind is the same text without names, numbers and times, so it
+	// is equal for equal causes.
 	Message, Kind string
 	At            time.Duration // of the failure, or the end of the run
 	Digest        string        // empty after a panic
 	Events        uint64
 	Held          []string // the assertions that were checked and held, as in the file
 	SkippedFault  bool     // the simulator left out a fault that the file lists
-	// Witness has the sorted operations that prove the failure, if it concerns operations.
+	// Witness lists, in sorted order, the operations that prove the failure, if it is about
+	// operations.
 	Witness []sim.OperationID
 }
 
@@ -348,7 +352,8 @@ func (c *Case) checkStop(time.Duration) error {
 	return nil
 }
 
-// Judge runs c with a reduced config.
+// Judge runs c with cfg in place of its own configuration, usually a reduced one, and returns its
+// first failure. It ignores metrics, and reports a panic as a failure.
 func (c *Case) Judge(cfg sim.Config) (o Outcome) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -361,7 +366,7 @@ func (c *Case) Judge(cfg sim.Config) (o Outcome) {
 	part.Config = cfg
 	part.Asserts = slices.DeleteFunc(slices.Clone(c.Asserts), func(a Assertion) bool { return a.Verb == Expect || a.Verb == Measure })
 	run := &Run{Case: &part}
-	var asked []sim.OperationID // by number in the history
+	var asked []sim.OperationID // indexed like the history
 	if slices.ContainsFunc(c.Asserts, Assertion.needsHistory) {
 		nodes := len(cfg.NodeIDs())
 		part.Config.Record = func(r sim.Record) {
@@ -415,7 +420,7 @@ func dropDigits(r rune) rune {
 	return r
 }
 
-// Fails returns only Judge's failure and its time. It is faster.
+// Fails is a faster form of Judge that returns only the failure and its time.
 func (c *Case) Fails(cfg sim.Config) (failure string, at time.Duration) {
 	part := *c
 	part.Asserts = slices.DeleteFunc(slices.Clone(c.Asserts), func(a Assertion) bool { return !a.Decides() })
@@ -444,7 +449,8 @@ func (r *Run) FailureMessage() string {
 	return ""
 }
 
-// Decides reports whether a failure of a fails the run because of its history.
+// Decides reports whether a is an always or a never about the history, so that its failure fails
+// the run.
 func (a Assertion) Decides() bool {
 	return (a.Verb == Always || a.Verb == Never) && a.Subject != Contract
 }

@@ -1,5 +1,7 @@
-// Package scenario reads and runs scenario files. A file describes the nodes, the network, the
-// clients, the faults and the expected results. Start at Parse. docs/scenarios.md lists all fields.
+// Package scenario reads and runs scenario files, which describe the nodes, the network, the
+// clients, the faults and the expected results of an experiment. [Parse] returns a [File],
+// [File.Case] selects a variant and a seed, and [Case.Run] runs it. docs/scenarios.md describes the
+// format.
 package scenario
 
 import (
@@ -15,7 +17,7 @@ import (
 	"hearsay/sim"
 )
 
-// A File is a parsed scenario. Each seed and each variant is a run.
+// A File is a parsed scenario. It has one run for each combination of a seed and a variant.
 type File struct {
 	Name, Doc string
 	Text      string // the source
@@ -29,7 +31,7 @@ type File struct {
 	declared []Variant
 }
 
-// Seeds are Count consecutive seeds.
+// Seeds is a range of Count consecutive seeds.
 type Seeds struct{ From, Count uint64 }
 
 // A Variant is one combination of the values in vary.
@@ -46,7 +48,7 @@ func (v Variant) String() string {
 	return strings.Join(parts, " ")
 }
 
-// Has reports whether v has these values, by name.
+// Has reports whether v has all of the given values, which are indexed by name.
 func (v Variant) Has(values map[string]string) bool {
 	for name, want := range values {
 		if value, ok := v.value(name); !ok || value != want {
@@ -68,12 +70,14 @@ type Case struct {
 	Config  sim.Config
 	Variant Variant
 	Asserts []Assertion
-	// People names the sessions of a script, and Model is the default of its steps.
+	// People has the names of a script's sessions, and Model is the default model of its steps.
 	People []string
 	Model  sim.Model
-	// Stop may be nil. If it returns true, Judge ends early and its result is undefined.
+	// Stop, if not nil, is called periodically. If it returns true, Judge ends early and its result
+	// is undefined.
 	Stop func() bool
-	// needsFaults says that the file lists every fault, so the run is pointless if one is skipped.
+	// needsFaults says that the file lists its faults explicitly, so that a run in which one of
+	// them is skipped does not answer the file's question.
 	needsFaults bool
 }
 
@@ -109,9 +113,10 @@ func Parse(text []byte) (*File, error) {
 	return f, nil
 }
 
-// file reads the fields that are equal for all runs.
+// file reads the fields that are the same for all runs.
 func (r *reader) file(body ast.Node, source string) *File {
-	// The version comes first, because a file of another kind has other fields.
+	// Check the version first, because a file of another type would only produce errors about
+	// unknown fields.
 	if field(body, "plan") != nil {
 		r.fail(body, "this file is a plan: run it with 'hearsay sim replay'")
 	} else if field(body, "scenario") == nil {
@@ -159,7 +164,7 @@ func (f *File) Case(v Variant, seed uint64) (*Case, error) {
 	return c, err
 }
 
-// CaseWith is Case for the first variant that has these values.
+// CaseWith is like Case, for the first variant that has the given values.
 func (f *File) CaseWith(values map[string]string, seed uint64) (*Case, error) {
 	i := slices.IndexFunc(f.Variants, func(v Variant) bool { return v.Has(values) })
 	if i < 0 {

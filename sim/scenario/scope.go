@@ -9,7 +9,7 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// narrow reads the fields that limit an assertion.
+// narrow reads the fields that restrict what an assertion checks.
 func (p *planner) narrow(n ast.Node, s *assertionSpec, a *Assertion, c *Case) {
 	switch property := consistency.Property(strings.TrimSuffix(a.Subject, ".violated")); property {
 	case consistency.Convergence:
@@ -26,7 +26,7 @@ func (p *planner) narrow(n ast.Node, s *assertionSpec, a *Assertion, c *Case) {
 	}
 }
 
-// scope reads which operations a covers.
+// scope reads the fields that select the operations of an assertion.
 func (p *planner) scope(n ast.Node, spec *assertionSpec, a *Assertion, c *Case) {
 	var s consistency.Scope
 	nodes := p.all()

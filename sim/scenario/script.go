@@ -73,7 +73,7 @@ func (r *Run) Transcript() (lines []string) {
 	}
 	for _, o := range slices.SortedStableFunc(slices.Values(r.scripted), func(a, b sim.Record) int { return cmp.Compare(a.Invoked, b.Invoked) }) {
 		who, result := fmt.Sprint("session ", o.Session), "nothing"
-		if o.Session < len(c.People) { // a plan may have more
+		if o.Session < len(c.People) { // a plan may have more sessions than the scenario
 			who = c.People[o.Session]
 		}
 		switch {

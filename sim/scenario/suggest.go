@@ -2,7 +2,8 @@ package scenario
 
 import "strings"
 
-// suggest returns the end of an error about an unknown name: a similar one, or all known ones.
+// suggest returns the end of an error message about an unknown name. It suggests a similar name, or
+// lists all known names if none is similar.
 func suggest(name string, known []string) string {
 	if text := didYouMean(name, known); text != "" || len(known) == 0 {
 		return text
@@ -14,7 +15,8 @@ func suggest(name string, known []string) string {
 func didYouMean(name string, known []string) string {
 	best, least := "", min(len(name)/3+1, 3)
 	for _, word := range known {
-		// Two edits and another first letter make another word, such as session and lesson.
+		// With two edits and a different first letter it is probably another word, such as session
+		// and lesson.
 		if d := distance(name, word); d < least && (d < 2 || name[0] == word[0]) {
 			best, least = word, d
 		}
@@ -28,7 +30,7 @@ func didYouMean(name string, known []string) string {
 	return ""
 }
 
-// distance returns the Levenshtein distance, where a swap of neighbours is one edit.
+// distance returns the edit distance, in which swapping two adjacent letters counts as one edit.
 func distance(a, b string) int {
 	older, last, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
 	for j := range row {

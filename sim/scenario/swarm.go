@@ -12,8 +12,8 @@ import (
 
 const maxCount = 1000
 
-// swarm reads the faults that a seed may draw. The seed draws whether an entry applies, how often
-// and how long. The default target is one random node.
+// swarm reads the faults that a seed may draw. For each entry, the seed decides whether it applies,
+// how often, and for how long. The default target is one random node.
 func (p *planner) swarm(s *swarmSpec, c *Case) {
 	off, fixed := uint64(p.share(s.Enable.EachFaultP, 500_000)), len(p.plan)
 	for i, n := range items(s.Plan) {
@@ -25,8 +25,8 @@ func (p *planner) swarm(s *swarmSpec, c *Case) {
 	p.finalFaults(s.Then, c)
 }
 
-// expandEntry adds the faults that this seed draws for an entry. It reads one even if the entry is
-// off, to find errors.
+// expandEntry adds the faults that this seed draws for an entry. Even if the entry is disabled, it
+// is read once in order to find errors.
 func (p *planner) expandEntry(n object[faultSpec], entry uint64, enabled bool) {
 	seed, before := p.seed, len(p.plan)
 	p.inSwarm = true
@@ -78,8 +78,8 @@ func (p *planner) protect(fixed, most int) {
 	p.plan = kept
 }
 
-// finalFaults reads swarm.then. The core is healed and must converge. Every other node fails
-// permanently in the last quarter of the run.
+// finalFaults reads swarm.then. The core is healed and must converge, and every other node fails
+// permanently during the last quarter of the run.
 func (p *planner) finalFaults(n object[thenSpec], c *Case) {
 	s := decode[thenSpec](p.reader, n, strict)
 	if len(pairs(n)) == 0 {

@@ -19,7 +19,7 @@ func oneDirection(from, to []int) []direction { return []direction{{from: from, 
 
 func bothDirections(a, b []int) []direction { return append(oneDirection(a, b), oneDirection(b, a)...) }
 
-// directions reads the link, the shape or the machines of a network fault.
+// directions reads the links of a network fault from its link, shape or on.
 func (p *planner) directions(item *faultItem, spec fault.Spec, id uint64) []direction {
 	isCut := fault.Is[fault.NetCut](spec)
 	// In a swarm, only the faults that affect a fraction of the messages default to all links.
@@ -56,7 +56,8 @@ func (p *planner) link(item *faultItem, id uint64) []direction {
 		}
 	}
 	from, to := p.pick(item.node, "link", strings.TrimSpace(a), id), p.pick(item.node, "link", strings.TrimSpace(b), id+1)
-	// Machines on both sides count for the first, unless the second would be empty.
+	// A machine that is on both sides belongs to the first, unless that would leave the second side
+	// empty.
 	if rest := without(to, from); len(rest) > 0 {
 		to = rest
 	} else if len(from) > len(to) {
@@ -88,7 +89,7 @@ func (p *planner) shape(item *faultItem, id uint64) []direction {
 	case "one-way":
 		return oneDirection(sorted(all[:half]), sorted(all[half:]))
 	}
-	// In a ring each machine sees a majority, and each part a different one.
+	// In a ring, the machines form five groups, and each group can reach a different majority.
 	const parts = 5
 	if len(all) < parts {
 		p.fail(item.Shape, "%s: a ring needs at least %d nodes", pathOf(item.node), parts)
@@ -102,7 +103,7 @@ func (p *planner) shape(item *faultItem, id uint64) []direction {
 	return directions
 }
 
-// machines reads the selector in a field of n.
+// machines returns the machines that the selector in the named field of n selects.
 func (p *planner) machines(n ast.Node, name string, id uint64) []int {
 	text := p.text(field(n, name))
 	if text == "" && p.inSwarm {
@@ -136,7 +137,7 @@ func (p *planner) shuffled(id uint64) []int {
 	return all
 }
 
-// pick returns the machines of a selector, which is a part of a field of n.
+// pick returns the machines that selector selects. Errors point to the named field of n.
 func (p *planner) pick(n ast.Node, name, selector string, id uint64) []int {
 	all := p.all()
 	some := func(count int) []int { return sorted(p.shuffled(id)[:min(max(count, 1), len(all))]) }

@@ -16,7 +16,7 @@ import (
 type region struct {
 	place
 	node  ast.Node
-	known bool // the file has its place
+	known bool // the file gives its coordinates
 	nodes int
 }
 
@@ -57,7 +57,7 @@ func (r *reader) regions(n object[topologySpec]) []region {
 
 func (r *reader) region(n object[regionSpec]) region {
 	s := decode[regionSpec](r, n, strict)
-	r.text(s.Name) // for people
+	r.text(s.Name) // the name is only a label, but it must be valid
 	p := place{code: r.text(s.ID)}
 	if p.code == "" {
 		r.fail(n, "a region needs an id")
@@ -70,14 +70,15 @@ func (r *reader) region(n object[regionSpec]) region {
 	return region{place: p, node: n, known: s.At != nil, nodes: int(r.number(s.Nodes, whole, 1, 1, sim.MaxNodes))}
 }
 
-// degrees reads a coordinate. Its name replaces its path in errors and draws.
+// degrees reads a coordinate. Errors and draws identify it by name instead of by its path.
 func (r *reader) degrees(n number, name string, most int64) float64 {
 	named := ast.String(n.GetToken())
 	named.SetPath(name)
 	return float64(r.number(named, thousandths, 0, -1000*most, 1000*most)) / 1000
 }
 
-// generated reads generated regions: cities of the world. With zipf the first have the most nodes.
+// generated returns regions in cities around the world. With zipf, the first cities get the most
+// nodes.
 func (r *reader) generated(n object[generateSpec]) []region {
 	s, cities := decode[generateSpec](r, n, strict), allCities()
 	regions := int(r.number(s.Regions, whole, 5, 1, int64(len(cities))))
@@ -113,7 +114,8 @@ func build(regions []region) *sim.Topology {
 	return t
 }
 
-// within has the default round trips within a region, between zones of AWS in 2013.
+// within is the default distribution of round trips within a region, as measured between zones of
+// AWS in 2013.
 var within = percentiles{400 * time.Microsecond, 4 * time.Millisecond, 15 * time.Millisecond, 60 * time.Millisecond}
 
 func (r *reader) network(s *networkSpec, regions []region) (*sim.Network, sim.Links) {
@@ -175,7 +177,8 @@ func (r *reader) between(s *networkSpec, regions []region) func(from, to region)
 	}
 }
 
-// findZones gives regions the zone of their closest city. That is slow, and only delays by distance need it.
+// findZones assigns each region to the zone of its closest city. It is slow, so it is only called
+// if delays are derived from distances.
 func findZones(regions []region) {
 	cities := allCities()
 	for i, r := range regions {
@@ -250,8 +253,8 @@ func (r *reader) matrix(n byName[list[number]], regions []region) map[[2]string]
 	return m
 }
 
-// jitter reads the extra delay: log-normal, with an optional tail. The result is in permille of the
-// delay.
+// jitter reads the distribution of extra delay, which is log-normal with an optional tail. The
+// result is in thousandths of the base delay.
 func (r *reader) jitter(n object[jitterSpec]) sim.Distribution {
 	if n == nil {
 		return backbone()
@@ -265,12 +268,13 @@ func (r *reader) jitter(n object[jitterSpec]) sim.Distribution {
 	p, upTo := r.share(tail.P, 1000), r.duration(tail.UpTo, 400*time.Millisecond)
 	from := uint64(65536 - 65536*p/1_000_000)
 	t = slices.DeleteFunc(t, func(q sim.Quantile) bool { return q.Below > from })
-	// The tail is given as a time, but stored in permille: it is exact for a delay of 100 ms.
+	// The tail is given as a duration but stored relative to the base delay, so it is only exact
+	// for a delay of 100 ms.
 	return append(t, sim.Quantile{Below: 65536, Value: int64(upTo / (100 * time.Microsecond))})
 }
 
-// losses reads independent losses, or bursts after Gilbert and Elliott. Their model has
-// probabilities for each message; the result has the share of bad time.
+// losses reads either independent losses, or bursts according to the Gilbert-Elliott model. It
+// converts that model's transition probabilities to the fraction of time in the bad state.
 func (r *reader) losses(n object[lossSpec]) sim.Losses {
 	s := decode[lossSpec](r, n)
 	if r.choice(s.Model, "iid", "gilbert-elliott") == "iid" {

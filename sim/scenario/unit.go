@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// A unit parses a text to an integer, and formats it.
+// A unit converts between text and an integer.
 type unit struct {
-	want  string // for errors
+	want  string // describes the format in error messages
 	read  func(text string) (int64, error)
 	write func(int64) string
 }
 
-// unbounded is a limit that errors do not mention.
+// unbounded is an upper limit that is so high that error messages omit it.
 const unbounded = 1 << 50
 
 func (u unit) bounds(least, most int64) string {
@@ -25,8 +25,8 @@ func (u unit) bounds(least, most int64) string {
 	return u.write(least) + " to " + u.write(most)
 }
 
-// The units, in this order: integers, times, numbers with three decimal places, shares, sizes, bytes
-// a second, and events a second.
+// The units, in this order: integers, durations, numbers with three decimal places, fractions,
+// sizes in bytes, bytes per second, and thousandths of events per second.
 var (
 	whole = unit{"a whole number", func(text string) (int64, error) { return strconv.ParseInt(text, 10, 64) },
 		func(v int64) string { return strconv.FormatInt(v, 10) }}
@@ -35,7 +35,7 @@ var (
 		return int64(d), err
 	}, func(v int64) string { return time.Duration(v).String() }}
 	thousandths = scaled("a number", suffix{"", 1e3})
-	millionths  = scaled("a share like 0.5%", suffix{"%", 1e4}, suffix{"", 1e6})
+	millionths  = scaled("a fraction like 0.5%", suffix{"%", 1e4}, suffix{"", 1e6})
 	size        = scaled("a size like 256KiB or 4kB", suffix{"KiB", 1 << 10}, suffix{"MiB", 1 << 20}, suffix{"GiB", 1 << 30}, suffix{"kB", 1e3}, suffix{"MB", 1e6}, suffix{"B", 1}, suffix{"", 1})
 	rate        = scaled("a bandwidth like 100Mbit", suffix{"Mbit", 1e6 / 8}, suffix{"Kbit", 1e3 / 8}, suffix{"Gbit", 1e9 / 8})
 	perSecond   = scaled("a rate like 100/s", suffix{"/s", 1e3}, suffix{"", 1e3})
@@ -46,7 +46,8 @@ type suffix struct {
 	factor float64
 }
 
-// scaled returns a unit of decimal numbers with one of these suffixes. It formats with the first.
+// scaled returns a unit for decimal numbers that end in one of the suffixes. It formats numbers
+// with the first suffix.
 func scaled(want string, suffixes ...suffix) unit {
 	read := func(text string) (int64, error) {
 		for _, s := range suffixes {

@@ -33,7 +33,7 @@ func (r *reader) workloads(n list[workloadSpec], regions []region, warmup time.D
 }
 
 func (r *reader) workload(s workloadSpec, regions []region, warmup time.Duration) sim.Workload {
-	r.text(s.Name) // for people
+	r.text(s.Name) // the name is only a label, but it must be valid
 	ack, _ := node.ParseAck(r.choice(s.Write, node.AckNames()...))
 	l := sim.Workload{
 		Sessions: int(r.number(s.Sessions, whole, 20, 1, maxSessions)), Weights: r.weights(&s, regions), Begin: warmup + r.duration(s.From, 0),
@@ -84,7 +84,8 @@ func (r *reader) weights(s *workloadSpec, regions []region) (all []int) {
 	return all
 }
 
-// arrival reads when operations start: after a pause, or at a rate for all sessions.
+// arrival reads when operations start: either after a think time, or at a total rate for all
+// sessions.
 func (r *reader) arrival(n object[arrivalSpec], sessions int) (closedLoop bool, interval sim.Distribution) {
 	s := decode[arrivalSpec](r, n)
 	if r.choice(s.Model, "poisson", "closed") == "closed" {

@@ -2,7 +2,7 @@ scenario: v1
 name: random-faults-on-200-nodes
 doc: >
   Two hundred nodes in twelve regions, with random faults for twenty seconds. Then 60 % of the nodes
-  are healed, and the others stay broken. Is any promise violated?
+  are healed, and the others stay broken. Is any guarantee violated?
 seeds: {from: 1, count: 1}
 time: {warmup: 10s, run: 20s}
 
