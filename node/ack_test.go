@@ -16,16 +16,16 @@ import (
 	"hearsay/store/memstore"
 )
 
-// A pair is two nodes of one region under a common clock.
+// A pair is two nodes in one region that share a clock.
 type pair struct {
 	t           *testing.T
 	now         clock.Reading
 	nodes       map[store.NodeID]*node.Node
 	disks       map[store.NodeID]*memstore.Store
-	partitioned bool // no message arrives
+	partitioned bool // drops all messages
 	last        map[store.NodeID]node.Output
 	replies     map[node.Ticket]node.Reply
-	events      map[node.Ticket]string // that report a level which was not reached
+	events      map[node.Ticket]string // events about writes that did not reach their level
 	lastTicket  node.Ticket
 }
 
@@ -66,7 +66,7 @@ func (p *pair) start(id store.NodeID) {
 	p.nodes[id] = n
 }
 
-// run lets d pass in steps of 10 ms, and delivers messages.
+// run advances the clock by d in steps of 10ms, delivering messages.
 func (p *pair) run(d time.Duration) {
 	p.t.Helper()
 	for end := p.now.Mono + d; p.now.Mono < end; {
@@ -122,7 +122,7 @@ func formedPair(t *testing.T) *pair {
 	p := newPair(t)
 	p.run(8 * time.Second) // b is admitted, and becomes a grantor
 	for _, id := range []store.NodeID{"a", "b"} {
-		if f := p.last[id].ReadView; f == nil || !f.LeaseValid(p.now) {
+		if view := p.last[id].ReadView; view == nil || !view.LeaseValid(p.now) {
 			t.Fatalf("%s has no lease after 8 s", id)
 		}
 	}
@@ -136,7 +136,7 @@ func TestWriteLevels(t *testing.T) {
 		state          string
 		level          node.Ack
 		timeout        time.Duration
-		waits, replied time.Duration // it has no reply after the first, and has one after the second
+		waits, replied time.Duration // no reply after waits, and a reply after replied
 		want           string
 	}{
 		{healthy, node.AckPreferRegion, 0, 0, 50 * ms, "region"},
@@ -222,7 +222,8 @@ func TestRetryOfUnconfirmedWriteSucceedsAtAnyNode(t *testing.T) {
 	}
 }
 
-// A node that is its whole region confirms a write as soon as it accepts writes at all.
+// A node that is alone in its region confirms writes as soon as it accepts
+// them.
 func TestLoneNodeNeverDowngrades(t *testing.T) {
 	p := newPair(t)
 	p.partitioned = true // b is never admitted
@@ -280,7 +281,8 @@ func TestRequestIDIsNotReused(t *testing.T) {
 			first.Request, second.Request = "id", "id"
 			tt.first(&first)
 			tt.second(&second)
-			// Both are in one step, so a large value meets the other one only after it was offered.
+			// Both writes are in one step, so a large value conflicts with the other
+			// write only after it has been offered.
 			out, err := n.Step(at(10), []node.Input{node.WriteRequest{Ticket: 1, Writes: []node.Write{first}}, node.WriteRequest{Ticket: 2, Writes: []node.Write{second}}})
 			if err != nil || len(out.Replies) != 2 {
 				t.Fatalf("Step = %+v, %v, want two replies", out.Replies, err)

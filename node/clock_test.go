@@ -44,8 +44,9 @@ func TestStalenessNeedsAClock(t *testing.T) {
 	}
 }
 
-// A node that reaches no peer after its start takes writes after a while. A peer that defers it counts as
-// reached: another process of this node may be connected there.
+// A node that reaches no peer after starting accepts writes after a timeout. If
+// a peer defers it, the timeout restarts, because another process of this node
+// may be connected to that peer.
 func TestDeferredNodeTakesNoWrites(t *testing.T) {
 	p := newPair(t)
 	p.run(8 * time.Second) // b is admitted
@@ -64,7 +65,8 @@ func TestDeferredNodeTakesNoWrites(t *testing.T) {
 	}
 }
 
-// The cluster may have removed a node while it was off. So it waits for a member before it answers.
+// The cluster may have removed a node while it was down, so the node waits to
+// hear from a member before it serves reads.
 func TestReadsAwaitStatusAfterStart(t *testing.T) {
 	p := newPair(t)
 	p.run(8 * time.Second) // b is admitted

@@ -11,7 +11,8 @@ import (
 	"hearsay/store"
 )
 
-// A testNode keeps the log batches that it has sent, by their values, and its lost updates.
+// A testNode records the log batches that it sends, indexed by value, and the
+// lost updates that it reports.
 type testNode struct {
 	*node.Node
 	sent   map[string]*gossip.LogBatch
@@ -27,9 +28,9 @@ func newTestNodes(t *testing.T, ids ...store.NodeID) map[store.NodeID]*testNode 
 	sent, names := map[string]*gossip.LogBatch{}, map[store.Version]string{}
 	all := map[store.NodeID]*testNode{}
 	for _, id := range ids {
-		p := &testNode{sent: sent, names: names}
-		p.start(t, id, bootstrapped(t, id))
-		all[id] = p
+		n := &testNode{sent: sent, names: names}
+		n.start(t, id, bootstrapped(t, id))
+		all[id] = n
 	}
 	return all
 }
@@ -53,46 +54,46 @@ func (p *testNode) start(t *testing.T, id store.NodeID, st store.Store) {
 	p.Node = n
 }
 
-// describe names l by the values of its writes.
-func (p *testNode) describe(l node.UpdateLost) string {
-	text := fmt.Sprintf("%s<%s", p.names[l.Loser], p.names[l.Winner])
+// describe formats l using the values of its two writes.
+func (n *testNode) describe(l node.UpdateLost) string {
+	text := fmt.Sprintf("%s<%s", n.names[l.Loser], n.names[l.Winner])
 	if l.Uncertain {
 		text += "?"
 	}
 	return text
 }
 
-// put writes value to k at p, or deletes k if value is in capitals.
-func (p *testNode) put(t *testing.T, now clock.Reading, value string) {
+// put writes value to k at n, or deletes k if value is in capitals.
+func (n *testNode) put(t *testing.T, now clock.Reading, value string) {
 	t.Helper()
 	w := put("k", value)
 	w.Delete = strings.ToUpper(value) == value
-	out := write(t, p.Node, now, w)
-	p.names[out.Replies[0].Version] = value
-	p.sent[value] = logBatches(out)[0]
-	p.listed = out.ReadView.LostUpdates
+	out := write(t, n.Node, now, w)
+	n.names[out.Replies[0].Version] = value
+	n.sent[value] = logBatches(out)[0]
+	n.listed = out.ReadView.LostUpdates
 }
 
-// receive delivers the batches of values to p, each in its own step.
-func (p *testNode) receive(t *testing.T, now clock.Reading, values ...string) {
+// receive delivers the batches of values to n, each in its own step.
+func (n *testNode) receive(t *testing.T, now clock.Reading, values ...string) {
 	t.Helper()
 	for _, v := range values {
-		p.Apply(now, node.Received{From: "all", Message: p.sent[v]})
-		if out := flush(t, p.Node); out.ReadView != nil {
-			p.listed = out.ReadView.LostUpdates
+		n.Apply(now, node.Received{From: "all", Message: n.sent[v]})
+		if out := flush(t, n.Node); out.ReadView != nil {
+			n.listed = out.ReadView.LostUpdates
 		}
 	}
 }
 
-// wantLostUpdates checks the lost updates that p has reported, and those that it lists.
-func (p *testNode) wantLostUpdates(t *testing.T, want string) {
+// wantLostUpdates checks the lost updates that n has reported, and those that it lists.
+func (n *testNode) wantLostUpdates(t *testing.T, want string) {
 	t.Helper()
-	if got := strings.Join(p.lost, " "); got != want {
+	if got := strings.Join(n.lost, " "); got != want {
 		t.Errorf("lost updates = %q, want %q", got, want)
 	}
 	var shown []string
-	for _, l := range p.listed {
-		shown = append(shown, p.describe(l))
+	for _, l := range n.listed {
+		shown = append(shown, n.describe(l))
 	}
 	if got := strings.Join(shown, " "); got != want {
 		t.Errorf("lost updates shown = %q, want %q", got, want)
@@ -100,32 +101,33 @@ func (p *testNode) wantLostUpdates(t *testing.T, want string) {
 }
 
 func TestConcurrentWriteIsReportedLost(t *testing.T) {
-	p := newTestNodes(t, "a", "b", "c", "d")
-	p["a"].put(t, at(10), "older")
-	p["b"].put(t, at(11), "newer")
-	p["a"].receive(t, at(12), "newer", "newer")
-	p["b"].receive(t, at(12), "older", "older")
-	p["c"].receive(t, at(12), "older", "newer", "older")
-	p["d"].receive(t, at(12), "newer")
-	// A row of a third origin makes the same two meet again.
-	third := p["a"].sent["older"]
+	nodes := newTestNodes(t, "a", "b", "c", "d")
+	nodes["a"].put(t, at(10), "older")
+	nodes["b"].put(t, at(11), "newer")
+	nodes["a"].receive(t, at(12), "newer", "newer")
+	nodes["b"].receive(t, at(12), "older", "older")
+	nodes["c"].receive(t, at(12), "older", "newer", "older")
+	nodes["d"].receive(t, at(12), "newer")
+	// A row from a third origin merges the same two entries again.
+	third := nodes["a"].sent["older"]
 	third = &gossip.LogBatch{Origin: third.Origin, Rows: []gossip.BatchRow{{Timestamp: clock.Timestamp{Wall: 9 * second}}}, Entries: third.Entries}
 	third.Origin.Node = "third"
-	p["c"].Apply(at(13), node.Received{From: "all", Message: third})
-	flush(t, p["c"].Node)
+	nodes["c"].Apply(at(13), node.Received{From: "all", Message: third})
+	flush(t, nodes["c"].Node)
 	for _, id := range []store.NodeID{"a", "b", "c"} {
-		p[id].wantLostUpdates(t, "older<newer")
+		nodes[id].wantLostUpdates(t, "older<newer")
 	}
-	p["d"].wantLostUpdates(t, "")
+	nodes["d"].wantLostUpdates(t, "")
 }
 
-// The values themselves are gone, so the record keeps the beginnings of both.
+// An overwritten value is gone, so a lost update includes the first bytes of
+// both values.
 func TestLostUpdateKeepsBothValues(t *testing.T) {
-	p := newTestNodes(t, "a", "b")
-	p["a"].put(t, at(10), strings.Repeat("é", 40))
-	p["b"].put(t, at(11), "B")
-	p["a"].receive(t, at(12), "B")
-	got := p["a"].listed[0]
+	nodes := newTestNodes(t, "a", "b")
+	nodes["a"].put(t, at(10), strings.Repeat("é", 40))
+	nodes["b"].put(t, at(11), "B")
+	nodes["a"].receive(t, at(12), "B")
+	got := nodes["a"].listed[0]
 	if want := (node.Excerpt{Bytes: 80, Prefix: strings.Repeat("é", 32)}); got.LoserExcerpt != want {
 		t.Errorf("overwritten: %+v, want %+v", got.LoserExcerpt, want)
 	}
@@ -135,144 +137,145 @@ func TestLostUpdateKeepsBothValues(t *testing.T) {
 }
 
 func TestDeletesAreUpdates(t *testing.T) {
-	p := newTestNodes(t, "a", "b")
-	p["a"].put(t, at(10), "DELETE")
-	p["b"].put(t, at(11), "put")
-	p["a"].receive(t, at(12), "put")
-	p["a"].wantLostUpdates(t, "DELETE<put")
-	p["a"].put(t, at(13), "DELETE AGAIN")
-	p["b"].put(t, at(12), "meanwhile")
-	p["b"].receive(t, at(13), "DELETE AGAIN")
-	p["b"].wantLostUpdates(t, "meanwhile<DELETE AGAIN")
+	nodes := newTestNodes(t, "a", "b")
+	nodes["a"].put(t, at(10), "DELETE")
+	nodes["b"].put(t, at(11), "put")
+	nodes["a"].receive(t, at(12), "put")
+	nodes["a"].wantLostUpdates(t, "DELETE<put")
+	nodes["a"].put(t, at(13), "DELETE AGAIN")
+	nodes["b"].put(t, at(12), "meanwhile")
+	nodes["b"].receive(t, at(13), "DELETE AGAIN")
+	nodes["b"].wantLostUpdates(t, "meanwhile<DELETE AGAIN")
 }
 
 // An update is not lost if the winner's origin had seen it, in whatever order the two arrive.
 func TestOverwriteOfSeenWriteIsNotLost(t *testing.T) {
 	tests := []struct {
 		name  string
-		story func(t *testing.T, p map[store.NodeID]*testNode)
-		// lost are the lost updates of d at the end.
+		story func(t *testing.T, nodes map[store.NodeID]*testNode)
+		// lost describes the lost updates that d has at the end.
 		lost string
 	}{
-		{"replaced", func(t *testing.T, p map[store.NodeID]*testNode) {
-			p["a"].put(t, at(10), "one")
-			p["b"].receive(t, at(11), "one")
-			p["b"].put(t, at(12), "two")
-			p["d"].receive(t, at(13), "one", "two", "one")
+		{"replaced", func(t *testing.T, nodes map[store.NodeID]*testNode) {
+			nodes["a"].put(t, at(10), "one")
+			nodes["b"].receive(t, at(11), "one")
+			nodes["b"].put(t, at(12), "two")
+			nodes["d"].receive(t, at(13), "one", "two", "one")
 		}, ""},
-		{"of the same origin", func(t *testing.T, p map[store.NodeID]*testNode) {
-			p["a"].put(t, at(10), "one")
-			p["a"].put(t, at(11), "two")
-			p["d"].receive(t, at(13), "two", "one", "two")
+		{"of the same origin", func(t *testing.T, nodes map[store.NodeID]*testNode) {
+			nodes["a"].put(t, at(10), "one")
+			nodes["a"].put(t, at(11), "two")
+			nodes["d"].receive(t, at(13), "two", "one", "two")
 		}, ""},
-		{"replaced by one who was replaced", func(t *testing.T, p map[store.NodeID]*testNode) {
-			p["a"].put(t, at(10), "one")
-			p["b"].receive(t, at(11), "one")
-			p["b"].put(t, at(12), "two")
-			p["c"].receive(t, at(13), "two")
-			p["c"].put(t, at(14), "three")
-			p["d"].receive(t, at(15), "one", "three", "two", "one")
+		{"replaced by one who was replaced", func(t *testing.T, nodes map[store.NodeID]*testNode) {
+			nodes["a"].put(t, at(10), "one")
+			nodes["b"].receive(t, at(11), "one")
+			nodes["b"].put(t, at(12), "two")
+			nodes["c"].receive(t, at(13), "two")
+			nodes["c"].put(t, at(14), "three")
+			nodes["d"].receive(t, at(15), "one", "three", "two", "one")
 		}, ""},
-		{"turned away", func(t *testing.T, p map[store.NodeID]*testNode) {
-			p["a"].put(t, at(10), "one")
-			p["b"].put(t, at(11), "two")
-			p["b"].receive(t, at(12), "one")
-			p["b"].put(t, at(13), "three")
-			p["d"].receive(t, at(14), "one", "three")
+		{"turned away", func(t *testing.T, nodes map[store.NodeID]*testNode) {
+			nodes["a"].put(t, at(10), "one")
+			nodes["b"].put(t, at(11), "two")
+			nodes["b"].receive(t, at(12), "one")
+			nodes["b"].put(t, at(13), "three")
+			nodes["d"].receive(t, at(14), "one", "three")
 		}, ""},
-		{"replaced by one that had not known it", func(t *testing.T, p map[store.NodeID]*testNode) {
-			p["a"].put(t, at(10), "one")
-			p["b"].put(t, at(11), "two")
-			p["c"].receive(t, at(12), "one", "two")
-			p["c"].put(t, at(13), "three")
-			p["d"].receive(t, at(14), "one", "three")
+		{"replaced by one that had not known it", func(t *testing.T, nodes map[store.NodeID]*testNode) {
+			nodes["a"].put(t, at(10), "one")
+			nodes["b"].put(t, at(11), "two")
+			nodes["c"].receive(t, at(12), "one", "two")
+			nodes["c"].put(t, at(13), "three")
+			nodes["d"].receive(t, at(14), "one", "three")
 		}, ""},
-		{"known to what was turned away", func(t *testing.T, p map[store.NodeID]*testNode) {
-			p["a"].put(t, at(10), "one")
-			p["b"].receive(t, at(11), "one")
-			p["b"].put(t, at(12), "two")
-			p["c"].put(t, at(13), "three")
-			p["c"].receive(t, at(14), "two")
-			p["c"].put(t, at(15), "four")
-			p["d"].receive(t, at(16), "one", "four")
+		{"known to what was turned away", func(t *testing.T, nodes map[store.NodeID]*testNode) {
+			nodes["a"].put(t, at(10), "one")
+			nodes["b"].receive(t, at(11), "one")
+			nodes["b"].put(t, at(12), "two")
+			nodes["c"].put(t, at(13), "three")
+			nodes["c"].receive(t, at(14), "two")
+			nodes["c"].put(t, at(15), "four")
+			nodes["d"].receive(t, at(16), "one", "four")
 		}, ""},
-		{"replaced before its value was whole", func(t *testing.T, p map[store.NodeID]*testNode) {
+		{"replaced before its value was whole", func(t *testing.T, nodes map[store.NodeID]*testNode) {
 			for i, id := range []store.NodeID{"a", "b"} {
 				value := string(id)
-				p[id].put(t, at(10+int64(i)), value)
-				large := *p[id].sent[value].Entries[0]
+				nodes[id].put(t, at(10+int64(i)), value)
+				large := *nodes[id].sent[value].Entries[0]
 				large.Value, large.Manifest = nil, manifest(1)
 				large.Manifest.Upload.Number = uint64(i)
-				p[id].sent[value] = &gossip.LogBatch{Origin: large.Version.Origin, Rows: p[id].sent[value].Rows, Entries: []*store.Entry{&large}}
+				nodes[id].sent[value] = &gossip.LogBatch{Origin: large.Version.Origin, Rows: nodes[id].sent[value].Rows, Entries: []*store.Entry{&large}}
 			}
-			p["c"].receive(t, at(12), "a", "b")
-			p["c"].put(t, at(13), "three")
-			p["d"].receive(t, at(14), "a", "three")
-			p["d"].Prepare(at(15), nil)
-			p["d"].listed = flush(t, p["d"].Node).ReadView.LostUpdates
+			nodes["c"].receive(t, at(12), "a", "b")
+			nodes["c"].put(t, at(13), "three")
+			nodes["d"].receive(t, at(14), "a", "three")
+			nodes["d"].Prepare(at(15), nil)
+			nodes["d"].listed = flush(t, nodes["d"].Node).ReadView.LostUpdates
 		}, ""},
-		{"another of an origin known for an older one", func(t *testing.T, p map[store.NodeID]*testNode) {
-			p["a"].put(t, at(10), "one")
-			p["b"].receive(t, at(11), "one")
-			p["a"].put(t, at(12), "two")
-			p["b"].put(t, at(13), "three")
-			p["d"].receive(t, at(14), "one", "three", "two")
+		{"another of an origin known for an older one", func(t *testing.T, nodes map[store.NodeID]*testNode) {
+			nodes["a"].put(t, at(10), "one")
+			nodes["b"].receive(t, at(11), "one")
+			nodes["a"].put(t, at(12), "two")
+			nodes["b"].put(t, at(13), "three")
+			nodes["d"].receive(t, at(14), "one", "three", "two")
 		}, "two<three"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			p := newTestNodes(t, "a", "b", "c", "d")
-			tt.story(t, p)
-			p["d"].wantLostUpdates(t, tt.lost)
+			group := newTestNodes(t, "a", "b", "c", "d")
+			tt.story(t, group)
+			group["d"].wantLostUpdates(t, tt.lost)
 		})
 	}
 }
 
-// A restart forgets the lost updates, and the next writes say that the node is uncertain.
+// A restart forgets the lost updates, so conflicts with the node's next writes
+// are reported as uncertain.
 func TestRestartMakesLostUpdatesUncertain(t *testing.T) {
-	p := newTestNodes(t, "a", "c", "d")
+	nodes := newTestNodes(t, "a", "c", "d")
 	st := bootstrapped(t, "b")
-	b := &testNode{sent: p["a"].sent, names: p["a"].names}
+	b := &testNode{sent: nodes["a"].sent, names: nodes["a"].names}
 	b.start(t, "b", st)
-	p["a"].put(t, at(10), "one")
-	p["c"].put(t, at(12), "unseen")
+	nodes["a"].put(t, at(10), "one")
+	nodes["c"].put(t, at(12), "unseen")
 	b.put(t, at(11), "two")
 	b.receive(t, at(12), "one")
 	b.start(t, "b", st)
 	b.put(t, at(13), "three")
-	p["d"].receive(t, at(14), "one", "three")
-	p["d"].wantLostUpdates(t, "one<three?")
-	p["c"].receive(t, at(14), "three")
-	p["c"].wantLostUpdates(t, "unseen<three")
+	nodes["d"].receive(t, at(14), "one", "three")
+	nodes["d"].wantLostUpdates(t, "one<three?")
+	nodes["c"].receive(t, at(14), "three")
+	nodes["c"].wantLostUpdates(t, "unseen<three")
 }
 
 func TestLostUpdatesAreBounded(t *testing.T) {
-	p := newTestNodes(t, "a", "b", "d")
-	p["b"].put(t, at(10), "newer")
-	p["a"].put(t, at(9), "first")
-	p["b"].receive(t, at(11), "first")
+	nodes := newTestNodes(t, "a", "b", "d")
+	nodes["b"].put(t, at(10), "newer")
+	nodes["a"].put(t, at(9), "first")
+	nodes["b"].receive(t, at(11), "first")
 	for i := range node.MaxLostUpdates {
-		o := p["a"].sent["first"].Origin
+		o := nodes["a"].sent["first"].Origin
 		name := key(fmt.Sprint(i))
 		for _, writer := range []store.NodeID{"x", "y"} {
 			v := store.Version{Timestamp: clock.Timestamp{Wall: 12*second + int64(i)}, Origin: o}
 			v.Origin.Node = writer
-			p["b"].Apply(at(12), node.Received{From: "all", Message: &gossip.LogBatch{
+			nodes["b"].Apply(at(12), node.Received{From: "all", Message: &gossip.LogBatch{
 				Origin: v.Origin, From: uint64(i), Rows: []gossip.BatchRow{{Timestamp: v.Timestamp}},
 				Entries: []*store.Entry{{Key: name, Version: v, Seq: uint64(i) + 1}},
 			}})
 		}
 	}
-	p["b"].put(t, at(13), "last")
-	if n := len(p["b"].lost); n != node.MaxLostUpdates+1 {
+	nodes["b"].put(t, at(13), "last")
+	if n := len(nodes["b"].lost); n != node.MaxLostUpdates+1 {
 		t.Fatalf("%d updates were lost, want %d", n, node.MaxLostUpdates+1)
 	}
-	shown := p["b"].listed
+	shown := nodes["b"].listed
 	if n := len(shown); n != node.MaxLostUpdates || shown[0].Key != key("0") {
 		t.Errorf("%d lost updates are shown from %v on, want the last %d from %v on", n, shown[0].Key, node.MaxLostUpdates, key("0"))
 	}
-	p["d"].receive(t, at(14), "first", "last")
-	p["d"].wantLostUpdates(t, "first<last?")
+	nodes["d"].receive(t, at(14), "first", "last")
+	nodes["d"].wantLostUpdates(t, "first<last?")
 }
 
 func TestCausalContextCoversResolved(t *testing.T) {
@@ -312,12 +315,12 @@ func TestRetry(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			p := newTestNodes(t, "a", "b")
-			first := write(t, p["a"].Node, at(10), tt.first)
-			p["b"].Apply(at(11), node.Received{From: "all", Message: logBatches(first)[0]})
-			flush(t, p["b"].Node)
+			nodes := newTestNodes(t, "a", "b")
+			first := write(t, nodes["a"].Node, at(10), tt.first)
+			nodes["b"].Apply(at(11), node.Received{From: "all", Message: logBatches(first)[0]})
+			flush(t, nodes["b"].Node)
 			for _, id := range []store.NodeID{"a", "b"} {
-				out := write(t, p[id].Node, at(12), tt.second)
+				out := write(t, nodes[id].Node, at(12), tt.second)
 				if same := out.Replies[0].Version == first.Replies[0].Version; same != tt.same {
 					t.Errorf("retry at %s has the first one's version: %v, want %v", id, same, tt.same)
 				}
@@ -329,7 +332,8 @@ func TestRetry(t *testing.T) {
 	}
 }
 
-// A retry counts as a new write if another one has replaced the first try.
+// A retry counts as a new write if another write has replaced its first
+// attempt.
 func TestRetryAfterOverwrite(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
 	w := put("k", "v")

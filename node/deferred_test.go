@@ -9,14 +9,15 @@ import (
 	"hearsay/node"
 )
 
-// later is at(s), and d more.
+// later returns the reading d after at(s).
 func later(s int64, d time.Duration) clock.Reading {
 	now := at(s)
 	now.Wall, now.Mono = now.Wall+int64(d), now.Mono+d
 	return now
 }
 
-// A status without news causes no step of its own, and does not wait for long either.
+// A status with no new information does not cause a step of its own, but is
+// still delivered soon.
 func TestRenewalsAreDeferred(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
 	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b"}})

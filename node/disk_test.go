@@ -11,7 +11,8 @@ import (
 	"hearsay/store/memstore"
 )
 
-// A node with a full disk takes no writes of clients or peers, and still answers reads.
+// A node with a full disk accepts no writes from clients or peers, but still
+// serves reads.
 func TestFullDiskTakesNothing(t *testing.T) {
 	a := open(t, "a", bootstrapped(t, "a"))
 	a.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b"}})
@@ -45,8 +46,9 @@ func TestFullDiskTakesNothing(t *testing.T) {
 	}
 }
 
-// With SyncInterval a write with AckLocal is shown and acknowledged at once. Nothing of it leaves before the
-// sync, which comes when it is due, or when a client waits for it.
+// With SyncInterval, a write with AckLocal is readable and acknowledged
+// immediately. It is not replicated before the sync, which happens when it is
+// due or when a client waits for it.
 func TestSyncInterval(t *testing.T) {
 	start := func() (*node.Node, *memstore.Store) {
 		st := bootstrapped(t, "a")
@@ -122,18 +124,19 @@ func TestSyncInterval(t *testing.T) {
 	})
 }
 
-// An entry of a peer is shown before its sync here, because the peer has synced it. This node reports it
-// after the sync, which follows at once.
+// An entry from a peer is readable before this node syncs it, because the peer
+// has already synced it. This node confirms the entry only after its own sync,
+// which follows immediately.
 func TestRemoteEntriesAreVisibleBeforeSync(t *testing.T) {
 	a, st := open(t, "a", bootstrapped(t, "a")), bootstrapped(t, "b")
 	a.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
-	f := logBatches(write(t, a, at(10), put("k", "v")))[0]
+	batch := logBatches(write(t, a, at(10), put("k", "v")))[0]
 	b := open(t, "b", st)
 	b.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "a", Region: "r"}})
 	b.Prepare(at(10), nil)
-	flush(t, b) // with its memos
+	flush(t, b) // commits its metadata
 
-	b.Apply(at(10), node.Received{From: "a", Message: f})
+	b.Apply(at(10), node.Received{From: "a", Message: batch})
 	out := flush(t, b)
 	if out.ReadView == nil || value(t, at(10), out.ReadView, "k") != "v" || !st.Unsynced() {
 		t.Fatalf("the step that takes the entry in gives the view %+v with unsynced = %v; want one that shows it, and true", out.ReadView, st.Unsynced())

@@ -4,7 +4,8 @@ import (
 	"hearsay/clock"
 )
 
-// Apply applies inputs within the open step, so that tests see the node between two of them.
+// Apply applies inputs without committing, so that tests can inspect the node
+// in the middle of a step.
 func (n *Node) Apply(now clock.Reading, inputs ...Input) {
 	for _, in := range inputs {
 		in.apply(n, now)
@@ -14,7 +15,8 @@ func (n *Node) Apply(now clock.Reading, inputs ...Input) {
 // Pending reports whether the open step has anything to commit.
 func (n *Node) Pending() bool { return n.step.dirty }
 
-// Write applies a single write within the open step. It returns the refusal that its Reply would have.
+// Write applies a single write without committing. If the node rejects the
+// write, it returns the error that the Reply would have.
 func (n *Node) Write(now clock.Reading, t Ticket, w Write) error {
 	n.Apply(now, WriteRequest{Ticket: t, Writes: []Write{w}})
 	if last := len(n.step.replies) - 1; last >= 0 && n.step.replies[last].Ticket == t && n.step.replies[last].Err != nil {

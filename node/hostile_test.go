@@ -22,8 +22,8 @@ import (
 	"hearsay/store/memstore"
 )
 
-// These generate messages of few nodes, keys and times, so that many meet. The numbers include the ends of every
-// range.
+// These generators draw from only a few nodes, keys and times, so that messages
+// often collide. The numbers include the extremes of every range.
 var (
 	someIDs        = rapid.SampledFrom([]store.NodeID{"a", "b", "c", "d"})
 	someNumbers    = rapid.OneOf(rapid.Uint64Range(0, 9), rapid.Just(uint64(math.MaxUint64)), rapid.Just(uint64(math.MaxUint64-1)), rapid.Just(uint64(1)<<63), rapid.Just(uint64(1)<<32))
@@ -93,7 +93,7 @@ var (
 			f.Entries = append(f.Entries, e)
 			f.Rows = append(f.Rows, gossip.BatchRow{Entry: i, Timestamp: e.Version.Timestamp})
 		}
-		if len(f.Rows) == 1 && rapid.Bool().Draw(t, "own") { // what its own origin wrote
+		if len(f.Rows) == 1 && rapid.Bool().Draw(t, "own") { // an entry of the batch's own origin
 			e := f.Entries[0]
 			e.Version.Origin, e.Seq = f.Origin, f.From+1
 		}
@@ -122,7 +122,7 @@ var (
 			return r
 		}
 		e := someEntries.Draw(t, "entry")
-		hash := e.Key.Hash() // so that it meets what is there
+		hash := e.Key.Hash() // a hash that matches a stored key
 		r.Prefix, r.Depth = uint16(hash>>48), 4
 		if r.Step != repair.Differences && rapid.Bool().Draw(t, "items") {
 			r.Items = []repair.Item{{Place: hash, Fingerprint: someNumbers.Draw(t, "print")}}
@@ -159,7 +159,7 @@ var (
 		e.Members = rapid.SliceOfNDistinct(someMembers, 1, 3, func(m membership.Member) store.NodeID { return m.Node }).Draw(t, "members")
 		slices.SortFunc(e.Members, func(m, n membership.Member) int { return cmp.Compare(m.Node, n.Node) })
 		if rapid.Bool().Draw(t, "removes") {
-			r := membership.Removed{ // not a: a node ends that is removed
+			r := membership.Removed{ // never a, because a removed node stops
 				Node: rapid.SampledFrom([]store.NodeID{"b", "c", "d"}).Draw(t, "removed"), Epoch: someNumbers.Draw(t, "removed by"),
 				Resolved: someTimestamps.Draw(t, "removed through"), MaxTimestamp: someTimestamps.Draw(t, "last"), Ranges: someRanges.Draw(t, "counts"),
 			}
@@ -206,7 +206,8 @@ var (
 	})
 )
 
-// A batch is rejected if an entry is older than its row. Otherwise the node would cover a write that it lacks.
+// A batch is rejected if an entry is older than its row. Otherwise the version
+// vector would cover a write that the node does not have.
 func TestLogBatchMustMatchItsRows(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
 	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
@@ -222,12 +223,13 @@ func TestLogBatchMustMatchItsRows(t *testing.T) {
 	}
 }
 
-// No message that can be decoded may stop a node: passed on, it would stop all of them.
+// No well-formed message may stop a node, because a relayed message could then
+// stop every node.
 func TestNoMessageStopsANode(t *testing.T) {
 	messages := rapid.OneOf(someLogBatches, someStatuses, someRepairs, someMembershipMessages, someAsks, someOthers)
-	// The messages are the same in each run, unless a flag asks for others.
+	// Use the same messages in every run, unless a flag sets the seed.
 	if seed := flag.Lookup("rapid.seed"); seed.Value.String() == "0" {
-		defer seed.Value.Set("0") //nolint:errcheck // it was that
+		defer seed.Value.Set("0") //nolint:errcheck // restores a valid value
 		if err := seed.Value.Set("1"); err != nil {
 			t.Fatal(err)
 		}
@@ -245,7 +247,7 @@ func TestNoMessageStopsANode(t *testing.T) {
 			t.Fatal(err)
 		}
 		now := at(3)
-		var scan uint64 // that the node has asked for, so that pages are of it
+		var scan uint64 // the snapshot scan that the node requested, so that pages match it
 		turn := func() {
 			n.Prepare(now, nil)
 			out, err := n.Commit()
@@ -276,13 +278,13 @@ func TestNoMessageStopsANode(t *testing.T) {
 					p.Number = scan
 				}
 				if r, ok := m.(*gossip.MembershipMessage); ok && n.Epoch().Number > 0 && r.Value.Number > 0 {
-					r.Value.Cluster = n.Epoch().Cluster // a founder ends where it meets another one
+					r.Value.Cluster = n.Epoch().Cluster // a founding node would stop on meeting another cluster
 				}
 				n.Apply(now, node.Received{From: from, Message: m})
 				taken++
 			}
 			if rapid.Bool().Draw(t, "write") {
-				_ = n.Write(now, 1, put("k", "own")) // it may well be refused
+				_ = n.Write(now, 1, put("k", "own")) // a rejection is fine
 			}
 			turn()
 		}

@@ -46,7 +46,8 @@ func TestInit(t *testing.T) {
 	}
 }
 
-// The first member's writes begin now and not in 1970, although it has no clock to compare its own with.
+// The first member timestamps its writes with the current time rather than
+// 1970, although it has no peer to compare its clock with.
 func TestInitRightAfterTheStart(t *testing.T) {
 	cfg := node.DefaultConfig()
 	cfg.ID, cfg.Region = "a", "r"

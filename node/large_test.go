@@ -24,7 +24,7 @@ func large(name string) node.Write {
 func TestOfferedWriteIsRefused(t *testing.T) {
 	st := bootstrapped(t, "a")
 	before := open(t, "a", st)
-	before.Prepare(at(100), nil) // closes what a later life may not stamp
+	before.Prepare(at(100), nil) // closes timestamps that a later incarnation must not use
 	flush(t, before)
 	n := open(t, "a", st)
 	n.Apply(at(200), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
@@ -64,8 +64,9 @@ func TestOfferedWriteIsRefused(t *testing.T) {
 	}
 }
 
-// TestDrainAcceptsWhatWasOffered drains a node while its region fetches a large value. The node answers the write,
-// and stays until others hold it.
+// TestDrainAcceptsWhatWasOffered drains a node while its region fetches a large
+// value. The node completes the write, and remains a member until others have
+// it.
 func TestDrainAcceptsWhatWasOffered(t *testing.T) {
 	n := newBoundWatcher(t, true)
 	n.step(t, 9, 0, "")

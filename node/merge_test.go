@@ -36,8 +36,8 @@ func TestOlderWriteNeverShowsThrough(t *testing.T) {
 				c := open(t, "c", bootstrapped(t, "c"))
 				c.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "x"}})
 				flush(t, c)
-				for _, f := range late {
-					c.Apply(at(100), node.Received{From: f.Origin.Node, Message: f})
+				for _, batch := range late {
+					c.Apply(at(100), node.Received{From: batch.Origin.Node, Message: batch})
 				}
 				f := flush(t, c).ReadView
 				if got := value(t, at(100), f, "k"); got != tt.want {
@@ -47,7 +47,7 @@ func TestOlderWriteNeverShowsThrough(t *testing.T) {
 				if err != nil || e.Version != second.Entries[0].Version || e.Metadata != nil || e.Expires != newer.Expires {
 					t.Errorf("c holds %+v (%v), want the newer write whole", e, err)
 				}
-				// An expiration is no write: nothing is logged or sent.
+				// An expiration is not a write, so nothing is logged or sent.
 				before := c.VersionVector()
 				c.Prepare(at(400), nil)
 				if fs := logBatches(flush(t, c)); len(fs) > 0 || !before.Covers(c.VersionVector()) {
@@ -82,8 +82,9 @@ func TestRestartWaitsForClockBound(t *testing.T) {
 	}
 }
 
-// Every member had the entries at or below the stable timestamp, and may have collected them. So a late copy is
-// dropped, and its row counts.
+// Every member had the entries at or below the stable timestamp, and may have
+// garbage collected them. A late copy is therefore dropped, but its row still
+// advances the version vector.
 func TestLateEntryBelowStableIsDropped(t *testing.T) {
 	var dropped int
 	cfg := node.DefaultConfig()

@@ -17,7 +17,7 @@ import (
 
 const second = int64(time.Second)
 
-// at returns a reading s seconds after the epoch and after the start.
+// at returns a reading whose wall and monotonic clocks both show s seconds.
 func at(s int64) clock.Reading {
 	return clock.Reading{Wall: s * second, Mono: time.Duration(s) * time.Second}
 }
@@ -68,7 +68,7 @@ func write(t *testing.T, n *node.Node, now clock.Reading, w node.Write) node.Out
 	return flush(t, n)
 }
 
-// value returns what f shows of name at now, "-" for nothing.
+// value returns the value of name in view at now, or "-" if there is none.
 func value(t *testing.T, now clock.Reading, view *node.ReadView, name string) string {
 	t.Helper()
 	e, err := node.Read(now, view, key(name))
@@ -85,8 +85,8 @@ func value(t *testing.T, now clock.Reading, view *node.ReadView, name string) st
 func logBatches(out node.Output) []*gossip.LogBatch {
 	var fs []*gossip.LogBatch
 	for _, env := range out.Messages {
-		if f, ok := env.Message.(*gossip.LogBatch); ok {
-			fs = append(fs, f)
+		if batch, ok := env.Message.(*gossip.LogBatch); ok {
+			fs = append(fs, batch)
 		}
 	}
 	return fs
@@ -232,13 +232,14 @@ func TestStepWithAFailedCallIsNotCommitted(t *testing.T) {
 				if !errors.Is(err, errDisk) || st.commits > 0 || len(out.Messages) > 0 || len(out.Replies) > 0 || out.ReadView != nil {
 					t.Errorf("%s, %s fails: Step = %+v, %v after %d commits, want %v alone", name, method, out, err, st.commits, errDisk)
 				}
-				st.method = "" // the node has ended all the same
+				st.method = "" // the failure is fatal even though the store has recovered
 			}
 		}
 	}
 }
 
-// order is a store that notes when it commits and when it is read for messages.
+// order is a store that records the order of its commits and of the reads that
+// build messages.
 type order struct {
 	store.Store
 	calls *[]string
@@ -297,16 +298,16 @@ func TestRestartBeginsANewOrigin(t *testing.T) {
 	if second.Compare(first) <= 0 {
 		t.Errorf("write after the restart has %v, want above %v", second, first)
 	}
-	if f := logBatches(b)[0]; f.From != 0 || f.Through() != 1 {
-		t.Errorf("first batch of the new origin is %d to %d, want 0 to 1", f.From, f.Through())
+	if batch := logBatches(b)[0]; batch.From != 0 || batch.Through() != 1 {
+		t.Errorf("first batch of the new origin is %d to %d, want 0 to 1", batch.From, batch.Through())
 	}
 	if got := b.ReadView.Vector.At(first.Origin); got != 1 {
 		t.Errorf("applied of the former origin = %d, want 1", got)
 	}
 }
 
-// If a member crashes before it has closed anything, only the epoch on its disk has the timestamp that it
-// was admitted with.
+// If a member crashes before it has closed any timestamp, only its saved epoch
+// records the timestamp at which it was admitted.
 func TestRestartedMemberStampsAboveItsAdmission(t *testing.T) {
 	st := memstore.New()
 	since := clock.Timestamp{Wall: 100 * second}
@@ -328,11 +329,11 @@ func TestLastWriterWinsWhateverTheOrder(t *testing.T) {
 	newer := logBatches(write(t, a, at(11), node.Write{Key: key("k"), Delete: true}))[0]
 	last := logBatches(write(t, a, at(12), put("other", "last")))[0]
 
-	// Each batch alone, in order, and the first one late.
+	// Deliver the batches in several orders, including with the first one late.
 	for _, arrival := range [][]*gossip.LogBatch{{older, newer, last}, {newer, last, older}, {last, newer, older}} {
 		b := open(t, "b", bootstrapped(t, "b"))
-		for _, f := range arrival {
-			b.Apply(at(20), node.Received{From: "a", Message: f})
+		for _, batch := range arrival {
+			b.Apply(at(20), node.Received{From: "a", Message: batch})
 		}
 		out := flush(t, b)
 		if got := value(t, at(20), out.ReadView, "k"); got != "-" {
@@ -360,18 +361,18 @@ func TestExpirationIsJudgedAtRead(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
 	w := put("k", "v")
 	w.Expires = 100
-	f := write(t, n, at(10), w).ReadView
+	view := write(t, n, at(10), w).ReadView
 	for _, tt := range []struct {
 		now  int64
 		want string
 	}{{99, "v"}, {100, "-"}, {101, "-"}} {
-		if got := value(t, at(tt.now), f, "k"); got != tt.want {
+		if got := value(t, at(tt.now), view, "k"); got != tt.want {
 			t.Errorf("k = %q at %d s with expiration 100, want %q", got, tt.now, tt.want)
 		}
 	}
 	n.Prepare(at(200), nil)
-	f = write(t, n, at(201), put("other", "")).ReadView
-	if got := value(t, at(50), f, "k"); got != "-" {
+	view = write(t, n, at(201), put("other", "")).ReadView
+	if got := value(t, at(50), view, "k"); got != "-" {
 		t.Errorf("k = %q after the clock stepped back from 201 to 50 s, want it gone for good", got)
 	}
 }
@@ -379,17 +380,17 @@ func TestExpirationIsJudgedAtRead(t *testing.T) {
 func TestTimestampAheadOfSkewIsPaused(t *testing.T) {
 	a := open(t, "a", bootstrapped(t, "a"))
 	a.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b"}})
-	f := logBatches(write(t, a, at(10), put("k", "v")))[0]
+	batch := logBatches(write(t, a, at(10), put("k", "v")))[0]
 	b := open(t, "b", bootstrapped(t, "b"))
-	b.Apply(at(9), node.Received{From: "a", Message: f})
+	b.Apply(at(9), node.Received{From: "a", Message: batch})
 	out := flush(t, b)
 	if got := value(t, at(9), out.ReadView, "k"); got != "-" {
 		t.Errorf("k = %q with a timestamp 1 s ahead, want it held", got)
 	}
-	if got := out.ReadView.Vector.At(f.Origin); got != 0 {
+	if got := out.ReadView.Vector.At(batch.Origin); got != 0 {
 		t.Errorf("applied = %d, want 0: a held row is not covered", got)
 	}
-	b.Apply(at(10), node.Received{From: "a", Message: f})
+	b.Apply(at(10), node.Received{From: "a", Message: batch})
 	if got := value(t, at(10), flush(t, b).ReadView, "k"); got != "v" {
 		t.Errorf("k = %q once the clock is there, want v", got)
 	}
@@ -423,7 +424,7 @@ func TestScanPagesSkipDeletedKeys(t *testing.T) {
 	}
 }
 
-// manifest returns the manifest of an upload of so many bytes.
+// manifest returns the manifest of an upload of size bytes.
 func manifest(size int64) *store.Manifest {
 	return &store.Manifest{Size: size, ChunkBytes: store.MaxChunk, Hashes: make([]store.Hash, (size+store.MaxChunk-1)/store.MaxChunk)}
 }

@@ -14,7 +14,7 @@ import (
 	"hearsay/store/memstore"
 )
 
-// A boundWatcher keeps a node's events about its propagation bound.
+// A boundWatcher records a node's events about its propagation bound.
 type boundWatcher struct {
 	*node.Node
 	events []string
@@ -46,7 +46,8 @@ func newBoundWatcherOn(t *testing.T, found bool, st *memstore.Store) *boundWatch
 	return w
 }
 
-// step runs a step at s seconds after the epoch, and checks all events so far, and since when the bound is exceeded.
+// step runs a step at s seconds after the epoch. It checks the events so far,
+// and the time since which the bound has been exceeded.
 func (w *boundWatcher) step(t *testing.T, s, late int64, events string) {
 	t.Helper()
 	w.Prepare(at(s), nil)
@@ -59,7 +60,8 @@ func (w *boundWatcher) step(t *testing.T, s, late int64, events string) {
 	}
 }
 
-// admitMember makes b a member beside a, and returns the number of the epoch.
+// admitMember adds b to the cluster of a, and returns the number of the new
+// epoch.
 func (w *boundWatcher) admitMember(t *testing.T, s int64) uint64 {
 	t.Helper()
 	w.Apply(at(s), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})

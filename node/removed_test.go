@@ -26,7 +26,7 @@ func installEpoch(n *node.Node, now clock.Reading, removed []membership.Removed,
 	n.Apply(now, node.Received{From: members[0], Message: &gossip.MembershipMessage{Message: membership.Message{Step: membership.Decided, Value: next}}})
 }
 
-// A removed node ends, and does so at each start after that.
+// A removed node stops, and stops again whenever it is restarted.
 func TestRemovedNodeEnds(t *testing.T) {
 	disk := bootstrapped(t, "b")
 	n := open(t, "b", disk)
@@ -48,7 +48,8 @@ func TestRemovedNodeEnds(t *testing.T) {
 	}
 }
 
-// A drained node is removed at its own request. It still answers until its process ends.
+// A drained node is removed at its own request, and keeps responding until its
+// process exits.
 func TestDrainedNodeGoesOn(t *testing.T) {
 	p := newPair(t)
 	p.run(8 * time.Second) // b is admitted
@@ -70,7 +71,8 @@ func TestDrainedNodeGoesOn(t *testing.T) {
 	}
 }
 
-// A node under the name of a member that is up would wait for its admission for ever.
+// A node with the name of a live member would wait forever to be admitted, so
+// it has to report why.
 func TestNodeSaysThatItsNameIsTaken(t *testing.T) {
 	cfg := node.DefaultConfig()
 	cfg.ID, cfg.Region, cfg.Name = "c", "r", "one"
@@ -87,7 +89,8 @@ func TestNodeSaysThatItsNameIsTaken(t *testing.T) {
 	}
 }
 
-// The backup of a removed node's disk has only the entries that count nowhere else.
+// The backup of a removed node's disk has only the entries that the removal
+// discarded.
 func TestUnreplicated(t *testing.T) {
 	late := store.Origin{Node: "d", Incarnation: store.Incarnation{Start: timestamp(6)}}
 	collected := store.Origin{Node: "d", Incarnation: store.Incarnation{Start: timestamp(5)}}
@@ -105,8 +108,8 @@ func TestUnreplicated(t *testing.T) {
 		{"of an origin that is collected", collected, 1, false},
 		{"of a member", origin("a"), 9, false},
 	}
-	of := func(l membership.HardState) func(*store.Entry) bool {
-		text, err := json.Marshal(l)
+	of := func(state membership.HardState) func(*store.Entry) bool {
+		text, err := json.Marshal(state)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -130,8 +133,9 @@ func TestUnreplicated(t *testing.T) {
 	}
 }
 
-// A node reports the writes of a member above a gap, those of the same step included. It does not report a write
-// with an incomplete large value, which no node may ever complete.
+// A node reports the writes of a member that it has above a gap, including
+// those from the current step. It omits a write whose large value is
+// incomplete, because possibly no node can ever complete it.
 func TestPromiseReportsRowsAboveGaps(t *testing.T) {
 	from := origin("x")
 	row := func(seq uint64, name string) *gossip.LogBatch {
@@ -166,7 +170,8 @@ func TestPromiseReportsRowsAboveGaps(t *testing.T) {
 	}
 }
 
-// A node that cannot read its writes of a member ends. Otherwise it would block the removal in silence.
+// A node that cannot read its log of a member's writes stops. Otherwise it
+// would silently block that member's removal.
 func TestFailedReadForAPromiseEndsTheNode(t *testing.T) {
 	st := &faulty{Store: memstore.New()}
 	n := open(t, "a", st)
@@ -190,7 +195,8 @@ func TestFailedReadForAPromiseEndsTheNode(t *testing.T) {
 	}
 }
 
-// A node encodes each epoch once. Its disk has the plain JSON of the whole state all the same.
+// Although a node caches the encoding of each epoch, the saved state is the
+// ordinary JSON of the whole HardState.
 func TestSavedMembershipIsPlainJSON(t *testing.T) {
 	disk := bootstrapped(t, "b")
 	n := open(t, "b", disk)

@@ -201,7 +201,7 @@ func (r *Restore) Observe(view *ReadView, log Log) (complete bool) {
 		}
 	}
 	r.vector, r.resolved = view.Vector, view.Resolved
-	r.unresolved = slices.DeleteFunc(r.unresolved, func(w restoredRange) bool { return w.last.Compare(view.Resolved) <= 0 })
+	r.unresolved = slices.DeleteFunc(r.unresolved, func(written restoredRange) bool { return written.last.Compare(view.Resolved) <= 0 })
 	return len(r.unresolved) == 0
 }
 
@@ -249,8 +249,8 @@ func (r *Restore) checkRow(view *ReadView, origin store.Origin, row store.Row) e
 	if err != nil {
 		return fmt.Errorf("read %v: %w", row.Key, err)
 	}
-	restored := slices.ContainsFunc(r.unresolved, func(w restoredRange) bool {
-		return w.Origin == e.Version.Origin && w.From < e.Seq && e.Seq <= w.Through
+	restored := slices.ContainsFunc(r.unresolved, func(written restoredRange) bool {
+		return written.Origin == e.Version.Origin && written.From < e.Seq && e.Seq <= written.Through
 	})
 	if restored && e.Version.Compare(store.Version{Timestamp: row.Timestamp, Origin: origin}) > 0 {
 		r.onLost(row.Key)

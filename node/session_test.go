@@ -28,15 +28,16 @@ func bookmarkOfFirst(id store.NodeID, s int64) store.Bookmark {
 	return store.Bookmark{}.WithWrite(store.Version{Timestamp: timestamp(s), Origin: o}, 1)
 }
 
-// epochWithRemovals returns an epoch that removed d and e. Of d all origins up to second 5 were collected, and of e the
-// writes 1, 2, 5 and 6 count.
+// epochWithRemovals returns an epoch that removed d and e. All origins of d up
+// to second 5 were garbage collected, and writes 1, 2, 5 and 6 of e were kept.
 func epochWithRemovals() membership.Epoch {
 	counts := []membership.SeqRange{{Origin: origin("e"), Through: 2}, {Origin: origin("e"), From: 4, Through: 6}}
 	return membership.Epoch{Number: 2, Removed: []membership.Removed{{Node: "d", Epoch: 2, Resolved: timestamp(5)}, {Node: "e", Epoch: 2, Ranges: counts}}}
 }
 
-// A bookmark keeps discarded writes below the stable timestamp. A removed node that does not know of its removal
-// still shows them, and other nodes would show its readers less.
+// A bookmark keeps discarded writes even below the stable timestamp. A node
+// that does not know that it was removed still serves those writes, so its
+// clients would read backwards on other nodes.
 func TestShortenBookmark(t *testing.T) {
 	view := &node.ReadView{
 		Vector:   store.VersionVector{{Origin: origin("a"), Seq: 5}, {Origin: origin("e"), Seq: 6}},
@@ -116,7 +117,8 @@ func TestCheckBookmark(t *testing.T) {
 	}
 }
 
-// A node without a resolved timestamp does not know which of the writes it lacks that bookmarks leave out.
+// A node without a resolved timestamp cannot tell whether it has the older
+// writes that bookmarks omit.
 func TestNewMemberServesNoBookmark(t *testing.T) {
 	view := &node.ReadView{Vector: store.VersionVector{{Origin: origin("a"), Seq: 5}}, MaxSkew: time.Second}
 	if err := view.CheckBookmark(at(20), bookmarkOf("a", 5, 12)); !errors.Is(err, node.ErrBookmarkBehind) {

@@ -11,7 +11,8 @@ import (
 	"hearsay/store/memstore"
 )
 
-// An entry with a timestamp up to twice the maximum skew ahead waits. With a later one it is rejected and reported.
+// An entry whose timestamp is up to twice the maximum skew ahead is delayed.
+// One that is further ahead is rejected and reported.
 func TestFarFutureWriteIsRejected(t *testing.T) {
 	tests := []struct {
 		ahead   time.Duration
@@ -26,9 +27,9 @@ func TestFarFutureWriteIsRejected(t *testing.T) {
 		a.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b"}})
 		then := at(10)
 		then.Wall += int64(tt.ahead)
-		f := logBatches(write(t, a, then, put("k", "v")))[0]
+		batch := logBatches(write(t, a, then, put("k", "v")))[0]
 		b := open(t, "b", bootstrapped(t, "b"))
-		b.Apply(at(10), node.Received{From: "a", Message: f})
+		b.Apply(at(10), node.Received{From: "a", Message: batch})
 		out := flush(t, b)
 		if got := value(t, at(10), out.ReadView, "k"); got != "-" {
 			t.Errorf("k = %q, stamped %v ahead, want it held", got, tt.ahead)
@@ -57,9 +58,9 @@ type clockedNode struct {
 	t       *testing.T
 	disk    *memstore.Store
 	now     clock.Reading
-	b       bool // the other member is up, with a clock that shows the same
-	stopped bool // by what b was sent last
-	reports int  // how often it was said that timestamps run ahead
+	b       bool // the other member is up, and its clock shows the same time
+	stopped bool // according to the last message sent to b
+	reports int  // number of ClockAhead events
 }
 
 func newClockedNode(t *testing.T) *clockedNode {
@@ -111,8 +112,9 @@ func (c *clockedNode) run(d time.Duration) {
 	}
 }
 
-// A node stops if its timestamps are far ahead of a right clock. It stays stopped after the lead has passed, over
-// restarts too, because the others are to remove it.
+// A node stops if its timestamps are far ahead of a correct clock. It stays
+// stopped after the clock has caught up, even across restarts, because the
+// other members are going to remove it.
 func TestNodeWithTimestampsAheadStops(t *testing.T) {
 	c := newClockedNode(t)
 	c.b, c.now.Wall = true, 10*second
@@ -131,7 +133,8 @@ func TestNodeWithTimestampsAheadStops(t *testing.T) {
 	}
 }
 
-// A node that is cut off cannot detect that its clock is behind. It goes on once the clock is right.
+// A partitioned node cannot detect that its clock is behind. It resumes once
+// the clock is corrected.
 func TestNodeWhoseClockWasBehindGoesOn(t *testing.T) {
 	c := newClockedNode(t)
 	c.now.Wall = 10 * second

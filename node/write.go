@@ -126,7 +126,7 @@ func (n *Node) isTooSoon(now clock.Reading, w Write) bool {
 }
 
 // accept stores w as a new entry and schedules its reply. It writes nothing for
-// a restored write that is skipped, or for a retry that can be answered from
+// a restored write that is skipped, or for a retry that can be served from
 // its first attempt.
 func (n *Node) accept(now clock.Reading, t Ticket, w Write) {
 	old := n.current(w.Key)

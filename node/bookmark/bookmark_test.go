@@ -115,7 +115,8 @@ func FuzzOpen(f *testing.F) {
 	})
 }
 
-// The bookmark of a client that has seen writes of five nodes.
+// BenchmarkSeal seals the bookmark of a client that has seen writes of five
+// nodes.
 func BenchmarkSeal(b *testing.B) {
 	of := longest()
 	of.Dots = of.Dots[:5]

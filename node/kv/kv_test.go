@@ -18,7 +18,7 @@ const (
 	epoch = apitest.Epoch
 )
 
-// look returns a view of b until the test ends.
+// look returns a view of b, which is closed when the test ends.
 func look(t testing.TB, b *apitest.Backend) *kv.View {
 	t.Helper()
 	v := b.View()

@@ -14,7 +14,7 @@ import (
 	"hearsay/store"
 )
 
-// names lists all pages of up to limit keys.
+// names lists all keys with the prefix, in pages of up to limit keys.
 func names(t *testing.T, v *kv.View, prefix string, limit int) (all []string, pages int) {
 	t.Helper()
 	cursor := ""

@@ -46,7 +46,8 @@ func remove(t *testing.T, b *apitest.Backend, id string) {
 	accept(t, b, ws...)
 }
 
-// wantAll checks every lookup of namespaces against id → title.
+// wantAll checks every way of looking up namespaces against want, which maps
+// IDs to titles.
 func wantAll(t *testing.T, b *apitest.Backend, want map[string]string) {
 	t.Helper()
 	v := look(t, b)
@@ -164,7 +165,8 @@ func TestOneTitleCreatedTwiceIsOneNamespace(t *testing.T) {
 func TestTwoUnderOneTitle(t *testing.T) {
 	tests := []struct {
 		name string
-		// here and there run on a backend each. The one of there is a second ahead.
+		// here and there each run on their own backend. The clock of there is a
+		// second ahead.
 		here, there func(t *testing.T, b *apitest.Backend, made func(...node.Write))
 		want        map[string]string // in the order of creation: first, second
 	}{

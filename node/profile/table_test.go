@@ -18,14 +18,14 @@ import (
 // The writers are the table's own node, another node of its region, and a node of another region.
 const self, near, far store.NodeID = "self", "near", "far"
 
-// A replica stands for the node that owns a table.
+// A replica simulates the node that owns a table.
 type replica struct {
 	t     *testing.T
 	table *profile.Table
 	disk  *memstore.Store
 	view  node.ReadView
 	now   clock.Reading
-	lag   time.Duration // of the next views
+	lag   time.Duration // staleness of subsequent views
 }
 
 func newReplica(t *testing.T, cfg profile.Config) *replica {
@@ -323,7 +323,7 @@ func TestFirstReadThatMissesAWriteIsCached(t *testing.T) {
 
 func TestFullTableEvictsTheOldest(t *testing.T) {
 	eachProfile(t, func(t *testing.T, r *replica) {
-		const room = 31 // values of this size, with their overhead
+		const room = 31 // number of values of this size that fit, with their overhead
 		old := strings.Repeat("x", profile.MaxBytes/(room+1))
 		for round := range 2 {
 			before := r.table.Evictions()

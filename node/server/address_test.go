@@ -14,8 +14,8 @@ import (
 	"hearsay/store/memstore"
 )
 
-// A member joins the other members, and a node without a cluster all peers that
-// it knows.
+// A member rejoins only the other members, whereas a node without a cluster
+// rejoins all saved peers.
 func TestAddressesAreRecalled(t *testing.T) {
 	start := func(found bool) *node.Node {
 		cfg := node.DefaultConfig()

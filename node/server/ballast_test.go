@@ -61,32 +61,32 @@ func TestNodeStartsOnAFullDisk(t *testing.T) {
 	cfg := loneConfig(t)
 	disk := newFillableDisk(cfg.Dir)
 	cfg.Store.FS, cfg.Ballast = disk, testBallast
-	h, err := Open(cfg)
+	s, err := Open(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "a ready node with a ballast", func() bool { return h.Ready() == nil && disk.ballastSize() == testBallast })
-	if _, err := h.Write(t.Context(), []node.Write{{Key: store.Key{Namespace: "ns", Name: "k"}, Value: []byte("kept")}}); err != nil {
+	eventually(t, "a ready node with a ballast", func() bool { return s.Ready() == nil && disk.ballastSize() == testBallast })
+	if _, err := s.Write(t.Context(), []node.Write{{Key: store.Key{Namespace: "ns", Name: "k"}, Value: []byte("kept")}}); err != nil {
 		t.Fatal(err)
 	}
-	h.life.background.Wait()
-	if err := h.Close(); err != nil {
+	s.life.background.Wait()
+	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
 
 	disk.filled.Store(true)
-	if h, err = Open(cfg); err != nil {
+	if s, err = Open(cfg); err != nil {
 		t.Fatalf("on a full disk: %v", err)
 	}
-	defer h.Close()
-	eventually(t, "a node that is ready for reads", func() bool { return h.ReadyForReads() == nil })
-	v := h.View()
+	defer s.Close()
+	eventually(t, "a node that is ready for reads", func() bool { return s.ReadyForReads() == nil })
+	v := s.View()
 	defer v.Close()
 	if e, err := v.Get("ns", "k"); err != nil || string(e.Value) != "kept" {
 		t.Errorf("Get = %v, %v, want the value from before the restart", e, err)
 	}
-	if h.Ready() == nil || disk.ballastSize() != 0 {
-		t.Errorf("Ready = %v with a ballast of %d bytes, want a read-only node without one", h.Ready(), disk.ballastSize())
+	if s.Ready() == nil || disk.ballastSize() != 0 {
+		t.Errorf("Ready = %v with a ballast of %d bytes, want a read-only node without one", s.Ready(), disk.ballastSize())
 	}
 }
 

@@ -27,15 +27,15 @@ func storeInTables(t *testing.T) Config {
 		rand.Read(writes[i].Value)
 	}
 	for _, writes := range [][]node.Write{writes, nil} { // the second start moves the log into a table
-		h, err := Open(cfg)
+		s, err := Open(cfg)
 		if err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "a ready node", func() bool { return h.Ready() == nil })
-		if _, err := h.Write(t.Context(), writes); err != nil {
+		eventually(t, "a ready node", func() bool { return s.Ready() == nil })
+		if _, err := s.Write(t.Context(), writes); err != nil {
 			t.Fatal(err)
 		}
-		if err := h.Close(); err != nil {
+		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -88,19 +88,19 @@ func TestCorruptStoreAtTheStart(t *testing.T) {
 func TestCorruptStoreStopsARunningNode(t *testing.T) {
 	cfg := storeInTables(t)
 	cfg.Store.CacheBytes = 1
-	h, err := Open(cfg)
+	s, err := Open(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer h.Close()
+	defer s.Close()
 	eventually(t, "the node to stop", func() bool {
 		corruptTables(t, cfg.Dir) // again, in case a compaction has replaced the tables
-		v := h.View()
+		v := s.View()
 		defer v.Close()
 		for i := range corruptKeys {
 			_, _ = v.Get("ns", fmt.Sprint(i)) // the node reports the failure
 		}
-		return h.Alive() != nil
+		return s.Alive() != nil
 	})
-	wantReplacementAdvice(t, h.Err(), cfg.Dir)
+	wantReplacementAdvice(t, s.Err(), cfg.Dir)
 }

@@ -154,7 +154,7 @@ func TestArchiveData(t *testing.T) {
 	}
 }
 
-// The path of a data directory is no pattern.
+// The path of a data directory must not be interpreted as a glob pattern.
 func TestRemovedBackupsUnderAnyPath(t *testing.T) {
 	for _, name := range []string{"data", "data[1]", "data["} {
 		d, err := openDirectory(filepath.Join(t.TempDir(), name))

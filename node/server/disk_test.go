@@ -31,7 +31,7 @@ func TestDiskSpaceAtItsBounds(t *testing.T) {
 	}{
 		{800, false},
 		{799, true},
-		{800, true}, // an eighth more, to avoid alternating
+		{800, true}, // recovery takes an eighth more, to avoid flapping
 		{899, true},
 		{900, false},
 		{800, false},
@@ -61,12 +61,12 @@ func TestServerOnAFullDisk(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.Dir, cfg.Cluster, cfg.Region, cfg.Node.Bootstrap, cfg.CreateNamespaces = t.TempDir(), "test", "here", true, true
 	cfg.Store.FS = disk
-	h, err := Open(cfg)
+	s, err := Open(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer h.Close()
-	client, admin := httptest.NewServer(h.ClientHandler()), httptest.NewServer(h.AdminHandler())
+	defer s.Close()
+	client, admin := httptest.NewServer(s.ClientHandler()), httptest.NewServer(s.AdminHandler())
 	defer client.Close()
 	defer admin.Close()
 	ask := func(method, url, body string) (int, string, http.Header) {
@@ -96,13 +96,13 @@ func TestServerOnAFullDisk(t *testing.T) {
 			<-time.After(2 * time.Millisecond)
 		}
 	}
-	until("a ready node", func() bool { return h.Ready() == nil })
+	until("a ready node", func() bool { return s.Ready() == nil })
 	if code, text, _ := ask("PUT", client.URL+"/k", "kept"); code != 200 {
 		t.Fatalf("put with free space: %s", text)
 	}
 
 	setFree(1 << 20)
-	until("an unready node", func() bool { return h.Ready() != nil })
+	until("an unready node", func() bool { return s.Ready() != nil })
 	for _, size := range []int{10, 1 << 20} {
 		code, text, header := ask("PUT", client.URL+"/k", strings.Repeat("x", size))
 		if code != 503 || header.Get("Retry-After") == "" || !strings.Contains(text, "disk is full") {
@@ -134,7 +134,7 @@ func TestServerOnAFullDisk(t *testing.T) {
 	}
 
 	setFree(1 << 30)
-	until("a ready node", func() bool { return h.Ready() == nil })
+	until("a ready node", func() bool { return s.Ready() == nil })
 	if code, text, _ := ask("PUT", client.URL+"/k", "more"); code != 200 {
 		t.Errorf("put with free space again: %s", text)
 	}
@@ -153,20 +153,20 @@ func TestServerOnAFailedDisk(t *testing.T) {
 		}
 		return nil
 	}))
-	h, err := Open(cfg)
+	s, err := Open(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for h.Ready() != nil {
+	for s.Ready() != nil {
 		<-time.After(time.Millisecond)
 	}
 	served := make(chan error, 1)
-	go func() { served <- h.Serve(t.Context()) }()
+	go func() { served <- s.Serve(t.Context()) }()
 	broken.Store(true)
 	go func() {
 		for i := 0; ; i++ {
 			w := node.Write{Key: store.Key{Namespace: "ns", Name: fmt.Sprint(i)}, Value: make([]byte, 32<<10), Ack: node.AckLocal}
-			if _, err := h.Write(t.Context(), []node.Write{w}); err != nil {
+			if _, err := s.Write(t.Context(), []node.Write{w}); err != nil {
 				return
 			}
 		}
@@ -179,10 +179,10 @@ func TestServerOnAFailedDisk(t *testing.T) {
 	case <-time.After(time.Minute):
 		t.Fatal("Serve goes on after a minute")
 	}
-	if err := h.Alive(); !errors.Is(err, syscall.ENOSPC) {
+	if err := s.Alive(); !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("Alive = %v, want what failed", err)
 	}
-	if err := h.Leave(t.Context()); err != nil {
+	if err := s.Leave(t.Context()); err != nil {
 		t.Errorf("Leave = %v", err)
 	}
 }
@@ -207,34 +207,34 @@ func BenchmarkRecordedWrites(b *testing.B) {
 // writers, on two nodes in alternating slices.
 func compareWrites(b *testing.B, first string, setFirst func(*Config), second string, setSecond func(*Config)) {
 	b.Helper()
-	var hosts [2]*Server
+	var servers [2]*Server
 	for i, set := range []func(*Config){setFirst, setSecond} {
 		cfg := DefaultConfig()
 		cfg.Dir, cfg.Cluster, cfg.Region, cfg.Node.Bootstrap = b.TempDir(), "bench", "here", true
 		set(&cfg)
-		h, err := Open(cfg)
+		s, err := Open(cfg)
 		if err != nil {
 			b.Fatal(err)
 		}
-		defer h.Close()
-		for h.Ready() != nil {
+		defer s.Close()
+		for s.Ready() != nil {
 			<-time.After(time.Millisecond)
 		}
-		hosts[i] = h
+		servers[i] = s
 	}
 	const writers, slice = 64, 2048
 	var took [2]time.Duration
 	value := make([]byte, 256)
 	b.ResetTimer()
 	for n := range b.N {
-		for side, h := range hosts {
+		for side, s := range servers {
 			start := time.Now()
 			var all sync.WaitGroup
 			for i := range writers {
 				all.Go(func() {
 					for j := range slice / writers {
 						key := store.Key{Namespace: "ns", Name: fmt.Sprintf("%d/%d/%d", n, i, j)}
-						if _, err := h.Write(b.Context(), []node.Write{{Key: key, Value: value, Ack: node.AckLocal}}); err != nil {
+						if _, err := s.Write(b.Context(), []node.Write{{Key: key, Value: value, Ack: node.AckLocal}}); err != nil {
 							b.Error(err)
 						}
 					}

@@ -51,7 +51,7 @@ func TestInboxTake(t *testing.T) {
 	tests := []struct {
 		name  string
 		sizes []int64
-		want  []string // a step each, of at most 50 bytes
+		want  []string // one element per step of at most 50 bytes
 	}{
 		{"nothing", nil, []string{""}},
 		{"everything that waits", []int64{10, 10, 10}, []string{"abc", ""}},

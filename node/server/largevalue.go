@@ -84,15 +84,15 @@ func (l *largeValues) NewUpload() store.Upload {
 
 func (l *largeValues) expectFetched(envelopes []gossip.Envelope) {
 	for _, e := range envelopes {
-		f, ok := e.Message.(*gossip.Fetch)
+		fetch, ok := e.Message.(*gossip.Fetch)
 		if !ok {
 			continue
 		}
 		l.mu.Lock()
-		for _, p := range f.Pieces {
+		for _, p := range fetch.Pieces {
 			l.cancelDrop(p.Upload)
 		}
-		l.expected = append(l.expected, f.Pieces...)
+		l.expected = append(l.expected, fetch.Pieces...)
 		if n := len(l.expected) - maxExpected; n > 0 {
 			l.expected = slices.Delete(l.expected, 0, n)
 		}

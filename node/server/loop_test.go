@@ -283,7 +283,8 @@ func TestLoopUnansweredWritesAreBounded(t *testing.T) {
 	})
 }
 
-// A committed write that waits for its reply holds no bytes of the queue.
+// A committed write that is waiting for its reply does not count toward the
+// queue's size in bytes.
 func TestLoopUnansweredWritesHoldNoBytes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fake{hold: 1 << 20}
@@ -315,7 +316,7 @@ func TestLoopWriterGoesAway(t *testing.T) {
 		if held := l.inbox.status("", &l.inbox.clients); held.Count != 1 {
 			t.Errorf("%d writes hold room, want the abandoned one to until the node replies", held.Count)
 		}
-		time.Sleep(2 * time.Minute) // within the bubble: the reply comes
+		time.Sleep(2 * time.Minute) // virtual time: the reply comes
 		synctest.Wait()
 		if held := l.inbox.status("", &l.inbox.clients); held.Count != 0 {
 			t.Errorf("%d writes hold room after the reply, want 0", held.Count)
@@ -323,7 +324,8 @@ func TestLoopWriterGoesAway(t *testing.T) {
 	})
 }
 
-// A step rejects a large value whose client waits, or is gone.
+// The upload of a rejected large value is dropped, whether or not its client is
+// still waiting.
 func TestLoopDropsRejectedUploads(t *testing.T) {
 	for _, patience := range []time.Duration{time.Hour, time.Second} {
 		synctest.Test(t, func(t *testing.T) {
@@ -333,7 +335,7 @@ func TestLoopDropsRejectedUploads(t *testing.T) {
 				}
 				return nil
 			}, commit: func() error {
-				time.Sleep(time.Minute) // within the bubble
+				time.Sleep(time.Minute) // virtual time
 				return nil
 			}}
 			l := newTestLoop(t, f)
@@ -354,7 +356,7 @@ func TestLoopDropsRejectedUploads(t *testing.T) {
 			if _, err := l.write(ctx, []node.Write{large, later}, time.Second); err == nil {
 				t.Error("the write is done, want it refused or given up")
 			}
-			time.Sleep(time.Hour) // within the bubble
+			time.Sleep(time.Hour) // virtual time
 			synctest.Wait()
 			slices.SortFunc(dropped, func(a, b store.Upload) int { return cmp.Compare(a.Number, b.Number) })
 			if want := []store.Upload{large.Manifest.Upload, later.Manifest.Upload}; !slices.Equal(dropped, want) {
@@ -403,7 +405,7 @@ func TestLoopFlushFails(t *testing.T) {
 		if l.readViews.acquire() != nil {
 			t.Error("a stopped node serves a read view")
 		}
-		l.enqueue(node.PeerDown{ID: "p"}, 0) // returns
+		l.enqueue(node.PeerDown{ID: "p"}, 0) // must not block
 	})
 }
 
@@ -437,7 +439,7 @@ func TestLoopTicks(t *testing.T) {
 		f := &fake{every: 10 * time.Millisecond}
 		l := newTestLoop(t, f)
 		start(t, l)
-		time.Sleep(time.Second) // within the bubble
+		time.Sleep(time.Second) // virtual time
 		synctest.Wait()
 		if got := len(f.ticks); got != 101 {
 			t.Errorf("%d ticks in a second at one in 10ms, want 101", got)

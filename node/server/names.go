@@ -11,7 +11,7 @@ import (
 	"hearsay/store"
 )
 
-// nodeNames maps the ids of nodes to their names and regions. It keeps nodes that are unreachable or
+// nodeNames maps the IDs of nodes to their names and regions. It keeps nodes that are unreachable or
 // were removed, because logs and stored writes still refer to them. It is safe for concurrent use.
 type nodeNames struct {
 	cache *lru.Cache[store.NodeID, gossip.Peer]
@@ -40,7 +40,7 @@ func (n nodeNames) lookup(id store.NodeID) gossip.Peer {
 	return gossip.Peer{ID: id}
 }
 
-// label returns the name of a node, or its id if the name is unknown.
+// label returns the name of a node, or its ID if the name is unknown.
 func (n nodeNames) label(id store.NodeID) string { return cmp.Or(n.lookup(id).Name, string(id)) }
 
 // peerField returns a log field with both the name and the ID of a node. The

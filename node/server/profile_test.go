@@ -72,9 +72,9 @@ func TestListLagsInTheOnlyRegion(t *testing.T) {
 	start := func(seeds ...string) *server.Server {
 		cfg := config(t.TempDir(), seeds...)
 		cfg.Profile.Default, cfg.Node.PropagationBound = profile.Adversarial, time.Hour
-		h := open(t, cfg)
-		awaitReady(t, h)
-		return h
+		srv := open(t, cfg)
+		awaitReady(t, srv)
+		return srv
 	}
 	first := start()
 	var created struct{ Result struct{ ID string } }
@@ -106,52 +106,52 @@ func TestListLagsInTheOnlyRegion(t *testing.T) {
 
 func TestProfileSettings(t *testing.T) {
 	cfg := config(t.TempDir())
-	h := open(t, cfg)
-	awaitReady(t, h)
-	ns := createNamespace(t, h)
-	rest(t, h, 400, "fast", "PUT", ns+"/profile", `{"profile":"slow"}`)
-	rest(t, h, 404, "fast", "PUT", "/namespaces/cluster/profile", `{"profile":"adversarial"}`)
-	rest(t, h, 200, "workers-kv", "PUT", "/profile", `{"profile":"workers-kv"}`)
-	rest(t, h, 200, "workers-kv", "PUT", ns+"/bulk", `[{"key":"k","value":"1"},{"key":"k","value":"2"}]`)
-	rest(t, h, 200, "fast", "PUT", ns+"/profile", `{"profile":"fast"}`)
-	if err := h.Close(); err != nil {
+	s := open(t, cfg)
+	awaitReady(t, s)
+	ns := createNamespace(t, s)
+	rest(t, s, 400, "fast", "PUT", ns+"/profile", `{"profile":"slow"}`)
+	rest(t, s, 404, "fast", "PUT", "/namespaces/cluster/profile", `{"profile":"adversarial"}`)
+	rest(t, s, 200, "workers-kv", "PUT", "/profile", `{"profile":"workers-kv"}`)
+	rest(t, s, 200, "workers-kv", "PUT", ns+"/bulk", `[{"key":"k","value":"1"},{"key":"k","value":"2"}]`)
+	rest(t, s, 200, "fast", "PUT", ns+"/profile", `{"profile":"fast"}`)
+	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
 
 	cfg.Profile.Default = profile.Adversarial
-	h = open(t, cfg)
-	awaitReady(t, h)
-	rest(t, h, 200, "fast", "GET", ns+"/profile", "")
-	rest(t, h, 200, "workers-kv", "DELETE", ns+"/profile", "")
-	rest(t, h, 200, "adversarial", "DELETE", "/profile", "")
+	s = open(t, cfg)
+	awaitReady(t, s)
+	rest(t, s, 200, "fast", "GET", ns+"/profile", "")
+	rest(t, s, 200, "workers-kv", "DELETE", ns+"/profile", "")
+	rest(t, s, 200, "adversarial", "DELETE", "/profile", "")
 
-	rest(t, h, 200, "fast", "PUT", ns+"/profile", `{"profile":"fast"}`)
-	rest(t, h, 200, "fast", "DELETE", ns, "")
-	rest(t, h, 404, "adversarial", "GET", ns+"/profile", "")
+	rest(t, s, 200, "fast", "PUT", ns+"/profile", `{"profile":"fast"}`)
+	rest(t, s, 200, "fast", "DELETE", ns, "")
+	rest(t, s, 404, "adversarial", "GET", ns+"/profile", "")
 }
 
 func TestProfileEvictionsAreLoggedAndCounted(t *testing.T) {
 	core, logs := observer.New(zap.ErrorLevel)
 	cfg := config(t.TempDir())
 	cfg.Log = zap.New(core)
-	h := open(t, cfg)
-	awaitReady(t, h)
-	ns := createNamespace(t, h)
-	const keys = profile.MaxBytes / store.MaxInline // with their overhead they do not fit
+	s := open(t, cfg)
+	awaitReady(t, s)
+	ns := createNamespace(t, s)
+	const keys = profile.MaxBytes / store.MaxInline // with their overhead, these exceed the limit
 	var pairs []string
 	for i := range keys {
 		pairs = append(pairs, fmt.Sprintf(`{"key":"%d","value":"%s"}`, i, strings.Repeat("x", store.MaxInline)))
 	}
-	rest(t, h, 200, "fast", "PUT", ns+"/bulk", "["+strings.Join(pairs, ",")+"]")
-	rest(t, h, 200, "workers-kv", "PUT", ns+"/profile", `{"profile":"workers-kv"}`)
+	rest(t, s, 200, "fast", "PUT", ns+"/bulk", "["+strings.Join(pairs, ",")+"]")
+	rest(t, s, 200, "workers-kv", "PUT", ns+"/profile", `{"profile":"workers-kv"}`)
 	for i := range keys {
 		r := httptest.NewRequest("GET", fmt.Sprintf("http://localhost/%d?cache_ttl=86400", i), nil)
 		r.Header.Set("X-KV-Namespace", "t")
-		h.ClientHandler().ServeHTTP(httptest.NewRecorder(), r)
+		s.ClientHandler().ServeHTTP(httptest.NewRecorder(), r)
 	}
 	metrics := httptest.NewRecorder()
-	h.AdminHandler().ServeHTTP(metrics, httptest.NewRequest("GET", "http://localhost/metrics", nil))
-	n := h.Profiles().Evictions()
+	s.AdminHandler().ServeHTTP(metrics, httptest.NewRequest("GET", "http://localhost/metrics", nil))
+	n := s.Profiles().Evictions()
 	if want := fmt.Sprintf("\nhearsay_profile_evictions_total %d\n", n); n == 0 || !strings.Contains(metrics.Body.String(), want) {
 		t.Errorf("there are %d evictions, want some, and %q in the metrics", n, want)
 	}

@@ -61,28 +61,28 @@ func TestStalledDiskAcceptsNoWrites(t *testing.T) {
 		}
 		return nil
 	}))
-	h, err := Open(cfg)
+	s, err := Open(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "a ready node", func() bool { return h.Ready() == nil })
-	h.status.stallLimit = 200 * time.Millisecond
+	eventually(t, "a ready node", func() bool { return s.Ready() == nil })
+	s.status.stallLimit = 200 * time.Millisecond
 	stall.Store(true)
 	written := make(chan error, 1)
 	go func() {
-		_, err := h.Write(t.Context(), []node.Write{{Key: store.Key{Namespace: "ns", Name: "k"}}})
+		_, err := s.Write(t.Context(), []node.Write{{Key: store.Key{Namespace: "ns", Name: "k"}}})
 		written <- err
 	}()
-	eventually(t, "the status to name the stall", func() bool { return strings.Contains(h.Status().NotReady, "its disk may be stalled") })
-	if err := h.ReadyForReads(); err != nil {
+	eventually(t, "the status to name the stall", func() bool { return strings.Contains(s.Status().NotReady, "its disk may be stalled") })
+	if err := s.ReadyForReads(); err != nil {
 		t.Errorf("ReadyForReads = %v, want nil, because reads do not wait for the disk", err)
 	}
 	close(release)
 	if err := <-written; err != nil {
 		t.Error(err)
 	}
-	eventually(t, "a ready node", func() bool { return h.Ready() == nil })
-	if err := h.Close(); err != nil {
+	eventually(t, "a ready node", func() bool { return s.Ready() == nil })
+	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
 }

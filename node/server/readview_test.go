@@ -41,14 +41,14 @@ func noClosingError(t *testing.T) *readViews {
 }
 
 func TestReadViewsOneReader(t *testing.T) {
-	f := noClosingError(t)
-	if got := f.acquire(); got != nil {
+	views := noClosingError(t)
+	if got := views.acquire(); got != nil {
 		t.Errorf("acquire before the first view = %v, want nil", got)
 	}
 	first, second := &testSnapshot{t: t}, &testSnapshot{t: t}
-	f.publish(&node.ReadView{Entries: first})
-	reader := f.acquire()
-	f.publish(&node.ReadView{Entries: second})
+	views.publish(&node.ReadView{Entries: first})
+	reader := views.acquire()
+	views.publish(&node.ReadView{Entries: second})
 	if first.closed.Load() {
 		t.Error("a view was closed while a reader used it")
 	}
@@ -63,18 +63,18 @@ func TestReadViewsOneReader(t *testing.T) {
 		t.Error("the latest view was closed")
 	}
 
-	reader = f.acquire()
-	f.close()
-	if got := f.acquire(); got != nil {
+	reader = views.acquire()
+	views.close()
+	if got := views.acquire(); got != nil {
 		t.Errorf("acquire after close = %v, want nil", got)
 	}
 	select {
-	case <-f.drained:
+	case <-views.drained:
 		t.Error("drained while a reader used the last view")
 	default:
 	}
 	reader.release()
-	<-f.drained
+	<-views.drained
 	if !second.closed.Load() {
 		t.Error("drained with the last view open")
 	}
@@ -82,18 +82,18 @@ func TestReadViewsOneReader(t *testing.T) {
 
 func TestReadViewsManyReaders(t *testing.T) {
 	const readers, published = 8, 2000
-	f := noClosingError(t)
+	views := noClosingError(t)
 	all := make([]*testSnapshot, published)
 	for i := range all {
 		all[i] = &testSnapshot{t: t}
 	}
-	f.publish(&node.ReadView{Entries: all[0]})
+	views.publish(&node.ReadView{Entries: all[0]})
 	var wg sync.WaitGroup
 	var reads atomic.Uint64
 	for range readers {
 		wg.Go(func() {
 			for {
-				r := f.acquire()
+				r := views.acquire()
 				if r == nil {
 					return
 				}
@@ -106,13 +106,13 @@ func TestReadViewsManyReaders(t *testing.T) {
 		})
 	}
 	for _, s := range all[1:] {
-		f.publish(&node.ReadView{Entries: s})
+		views.publish(&node.ReadView{Entries: s})
 	}
 	for reads.Load() == 0 { // at least one read has to overlap
 	}
-	f.close()
+	views.close()
 	wg.Wait()
-	<-f.drained
+	<-views.drained
 	for i, s := range all {
 		if !s.closed.Load() {
 			t.Errorf("view %d of %d was never closed", i, published)
@@ -123,19 +123,19 @@ func TestReadViewsManyReaders(t *testing.T) {
 func TestReadViewsReportCloseErrors(t *testing.T) {
 	broken := errors.New("broken")
 	var reported error
-	f := newReadViews(func(err error) { reported = err })
-	f.publish(&node.ReadView{Entries: &testSnapshot{t: t, err: broken}})
-	f.close()
+	views := newReadViews(func(err error) { reported = err })
+	views.publish(&node.ReadView{Entries: &testSnapshot{t: t, err: broken}})
+	views.close()
 	if !errors.Is(reported, broken) {
 		t.Errorf("reported %v, want %v", reported, broken)
 	}
 }
 
 func TestReadViewReleasedTooOften(t *testing.T) {
-	f := noClosingError(t)
-	f.publish(&node.ReadView{Entries: &testSnapshot{t: t}})
-	r := f.acquire()
-	f.close()
+	views := noClosingError(t)
+	views.publish(&node.ReadView{Entries: &testSnapshot{t: t}})
+	r := views.acquire()
+	views.close()
 	r.release()
 	defer func() {
 		if recover() == nil {
@@ -146,34 +146,34 @@ func TestReadViewReleasedTooOften(t *testing.T) {
 }
 
 func BenchmarkReadViews(b *testing.B) {
-	f := newReadViews(func(error) {})
-	f.publish(&node.ReadView{Entries: closedSnapshot{store.ErrNotFound}})
+	views := newReadViews(func(error) {})
+	views.publish(&node.ReadView{Entries: closedSnapshot{store.ErrNotFound}})
 	b.ReportAllocs()
 	b.RunParallel(func(pb *testing.PB) {
 		for pb.Next() {
-			f.acquire().release()
+			views.acquire().release()
 		}
 	})
 }
 
 func TestReadViewsSignalEachNewOne(t *testing.T) {
-	f := noClosingError(t)
-	f.publish(&node.ReadView{Entries: &testSnapshot{t: t}})
-	first := f.viewChanged()
-	f.publish(&node.ReadView{Entries: &testSnapshot{t: t}})
+	views := noClosingError(t)
+	views.publish(&node.ReadView{Entries: &testSnapshot{t: t}})
+	first := views.viewChanged()
+	views.publish(&node.ReadView{Entries: &testSnapshot{t: t}})
 	select {
 	case <-first:
 	default:
 		t.Error("not signal for a view with equal freshness")
 	}
-	second := f.viewChanged()
-	f.close()
+	second := views.viewChanged()
+	views.close()
 	select {
 	case <-second:
 	default:
 		t.Error("no signal at the end")
 	}
-	if f.viewChanged() != nil {
+	if views.viewChanged() != nil {
 		t.Error("after close there is another channel")
 	}
 }

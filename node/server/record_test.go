@@ -20,9 +20,9 @@ func TestRecordKeepsForeignFiles(t *testing.T) {
 		if err := os.WriteFile(path, nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		h, err := server.Open(cfg)
+		s, err := server.Open(cfg)
 		if err == nil {
-			err = h.Close()
+			err = s.Close()
 		}
 		if (err != nil) != refused || refused && strings.Contains(err.Error(), "left open") {
 			t.Errorf("with %s: %v; want refused %t, and a closed store", name, err, refused)
@@ -39,7 +39,7 @@ func TestRecordingOfKillSurvivesRestarts(t *testing.T) {
 	write(t, open(t, running), "before the kill", "v")
 	cfg := config(t.TempDir())
 	cfg.Record = t.TempDir()
-	if err := os.CopyFS(cfg.Record, os.DirFS(running.Record)); err != nil { // what a kill leaves
+	if err := os.CopyFS(cfg.Record, os.DirFS(running.Record)); err != nil { // the state that a killed process leaves behind
 		t.Fatal(err)
 	}
 	for range 3 {

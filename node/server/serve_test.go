@@ -17,8 +17,8 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 )
 
-// pipes is a listener with connections in memory, so that time in a bubble
-// passes while they wait.
+// pipes is a listener with in-memory connections, so that time in a synctest
+// bubble advances while they block.
 type pipes struct {
 	conns  chan net.Conn
 	closed chan struct{}
@@ -41,15 +41,15 @@ func (p *pipes) Close() error {
 
 func (p *pipes) Addr() net.Addr { return &net.TCPAddr{} }
 
-// withConnection calls client in a bubble, with a connection to a port that
-// reads requests and answers reply bytes.
+// withConnection calls client in a synctest bubble, with a connection to a port
+// that responds to each request with reply bytes.
 func withConnection(t *testing.T, reply int, client func(t *testing.T, conn net.Conn)) {
 	t.Helper()
 	withConnections(t, reply, 1, zap.NewNop(), func(t *testing.T, connect func() net.Conn) { client(t, connect()) })
 }
 
-// withConnections is withConnection for a port with a limit of connections,
-// which connect opens.
+// withConnections is like withConnection, but the port has a connection limit,
+// and the client opens connections with connect.
 func withConnections(t *testing.T, reply, limit int, log *zap.Logger, clients func(t *testing.T, connect func() net.Conn)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -86,7 +86,7 @@ func send(t *testing.T, conn net.Conn, text string) {
 	}
 }
 
-// awaitAnswer reads an answer with status 200.
+// awaitAnswer reads a response, which must have status 200.
 func awaitAnswer(t *testing.T, r *bufio.Reader) {
 	t.Helper()
 	res, err := http.ReadResponse(r, nil)
@@ -98,7 +98,7 @@ func awaitAnswer(t *testing.T, r *bufio.Reader) {
 	}
 }
 
-// wantClosed wants conn to be closed at begun plus limit.
+// wantClosed checks that conn is closed at begun plus limit.
 func wantClosed(t *testing.T, conn net.Conn, begun time.Time, limit time.Duration) {
 	t.Helper()
 	if _, err := io.Copy(io.Discard, conn); err != nil && !errors.Is(err, io.ErrClosedPipe) {
@@ -218,7 +218,7 @@ func TestBusyConnectionKeepsItsPlace(t *testing.T) {
 	})
 }
 
-// A client that does not read its answer is cut off.
+// A client that does not read its response is cut off.
 func TestUnreadAnswerIsCutOff(t *testing.T) {
 	withConnection(t, 1<<20, func(t *testing.T, conn net.Conn) {
 		send(t, conn, fmt.Sprintf(post, 0))

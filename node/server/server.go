@@ -310,12 +310,12 @@ func (s *Server) Identity() api.Identity { return s.identity }
 // the node has stopped, reads from the view return api.ErrStopped.
 func (s *Server) View() *kv.View {
 	v := &kv.View{Now: s.cfg.Clock.Read(), Cluster: s.identity.Cluster}
-	f := s.readViews.acquire()
-	if f == nil {
+	view := s.readViews.acquire()
+	if view == nil {
 		v.ReadView = &node.ReadView{Entries: closedSnapshot{api.ErrStopped}}
 		return v
 	}
-	v.ReadView, v.Release, v.Staging = &f.ReadView, f.release, s.largeValues
+	v.ReadView, v.Release, v.Staging = &view.ReadView, view.release, s.largeValues
 	return v
 }
 

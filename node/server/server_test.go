@@ -56,16 +56,16 @@ func config(dir string, seeds ...string) server.Config {
 
 func open(t *testing.T, cfg server.Config) *server.Server {
 	t.Helper()
-	h, err := server.Open(cfg)
+	s, err := server.Open(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := h.Close(); err != nil {
+		if err := s.Close(); err != nil {
 			t.Error(err)
 		}
 	})
-	return h
+	return s
 }
 
 func key(name string) store.Key { return store.Key{Namespace: "ns", Name: name} }
@@ -84,7 +84,7 @@ func write(t *testing.T, s *server.Server, name, value string) {
 	}
 }
 
-// read returns the value of name at h, or the error as text.
+// read returns the value of name on s, or the text of the error.
 func read(s *server.Server, name string) string {
 	v := s.View()
 	defer v.Close()
@@ -110,8 +110,8 @@ func TestThreeServers(t *testing.T) {
 	if got := read(first, "a"); got != "1" {
 		t.Errorf("read at its writer = %q, want %q at once", got, "1")
 	}
-	for _, h := range []*server.Server{second, third} {
-		awaitValue(t, h, "a", "1")
+	for _, srv := range []*server.Server{second, third} {
+		awaitValue(t, srv, "a", "1")
 	}
 
 	// Without third, second is needed for a majority.
@@ -133,8 +133,8 @@ func TestThreeServers(t *testing.T) {
 	}
 	awaitValue(t, third, "b", "2")
 	write(t, third, "c", "3")
-	for _, h := range []*server.Server{first, second} {
-		awaitValue(t, h, "c", "3")
+	for _, srv := range []*server.Server{first, second} {
+		awaitValue(t, srv, "c", "3")
 	}
 
 	await(t, "statuses that show no lag", func() bool {
@@ -177,15 +177,15 @@ func TestCloseLeavesNothingBehind(t *testing.T) {
 }
 
 func TestStoppedServer(t *testing.T) {
-	h := open(t, config(t.TempDir()))
-	write(t, h, "a", "1")
-	if err := h.Leave(t.Context()); err != nil {
+	s := open(t, config(t.TempDir()))
+	write(t, s, "a", "1")
+	if err := s.Leave(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := h.Write(t.Context(), []node.Write{{Key: key("a")}}); !errors.Is(err, api.ErrStopped) {
+	if _, err := s.Write(t.Context(), []node.Write{{Key: key("a")}}); !errors.Is(err, api.ErrStopped) {
 		t.Errorf("Write = %v, want %v", err, api.ErrStopped)
 	}
-	v := h.View()
+	v := s.View()
 	defer v.Close()
 	if _, err := v.Get("ns", "a"); !errors.Is(err, api.ErrStopped) {
 		t.Errorf("Get = %v, want %v", err, api.ErrStopped)
@@ -193,7 +193,7 @@ func TestStoppedServer(t *testing.T) {
 	if _, err := v.List("ns", "", 10, ""); !errors.Is(err, api.ErrStopped) {
 		t.Errorf("List = %v, want %v", err, api.ErrStopped)
 	}
-	for what, got := range map[string]error{"Alive": h.Alive(), "Ready": h.Ready()} {
+	for what, got := range map[string]error{"Alive": s.Alive(), "Ready": s.Ready()} {
 		if !errors.Is(got, api.ErrStopped) {
 			t.Errorf("%s = %v, want %v", what, got, api.ErrStopped)
 		}
@@ -201,12 +201,12 @@ func TestStoppedServer(t *testing.T) {
 }
 
 func TestCloseWaitsForViews(t *testing.T) {
-	h := open(t, config(t.TempDir()))
-	write(t, h, "a", "1")
-	v := h.View()
+	s := open(t, config(t.TempDir()))
+	write(t, s, "a", "1")
+	v := s.View()
 	closed := make(chan error)
-	go func() { closed <- h.Close() }()
-	<-h.Done()
+	go func() { closed <- s.Close() }()
+	<-s.Done()
 	if e, err := v.Get("ns", "a"); err != nil || string(e.Value) != "1" {
 		t.Errorf("a view read %v, %v while its server closes, want the value", e, err)
 	}
@@ -219,12 +219,12 @@ func TestCloseWaitsForViews(t *testing.T) {
 func TestCloseDoesNotWaitForEver(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.StopWait = 10 * time.Millisecond
-	h, err := server.Open(cfg)
+	s, err := server.Open(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
-	v := h.View()
-	if err := h.Close(); err == nil || !strings.Contains(err.Error(), "views were still in use") {
+	v := s.View()
+	if err := s.Close(); err == nil || !strings.Contains(err.Error(), "views were still in use") {
 		t.Errorf("Close with an open view = %v, want an error that says so", err)
 	}
 	if _, err := v.Get("ns", "a"); !errors.Is(err, store.ErrNotFound) {
@@ -241,18 +241,18 @@ func TestDirectoryIsLocked(t *testing.T) {
 	}
 }
 
-// A member does not start for another cluster. A node that was never admitted
-// does.
+// A member refuses to start with a different cluster name, but a node that was
+// never admitted accepts one.
 func TestDirectoryKeepsItsCluster(t *testing.T) {
 	dir := t.TempDir()
 	start := func(cluster string, found bool) error {
 		cfg := config(dir)
 		cfg.Cluster, cfg.Node.Bootstrap = cluster, found
-		h, err := server.Open(cfg)
+		s, err := server.Open(cfg)
 		if err != nil {
 			return err
 		}
-		return h.Close()
+		return s.Close()
 	}
 	if err := errors.Join(start("shpo", false), start("shop", true), start("shop", false)); err != nil {
 		t.Fatal(err)
@@ -327,8 +327,8 @@ func (c *fastClock) Read() clock.Reading {
 
 func TestReady(t *testing.T) {
 	t.Run("without seeds", func(t *testing.T) {
-		h := open(t, config(t.TempDir()))
-		if err := h.Ready(); err != nil {
+		s := open(t, config(t.TempDir()))
+		if err := s.Ready(); err != nil {
 			t.Errorf("Ready = %v, want nil at once", err)
 		}
 	})
@@ -336,13 +336,13 @@ func TestReady(t *testing.T) {
 		first := open(t, config(t.TempDir()))
 		cfg := config(t.TempDir(), first.PeerAddr())
 		cfg.StartWait = time.Hour
-		h := open(t, cfg)
-		await(t, "a peer", func() bool { return h.Ready() == nil })
+		s := open(t, cfg)
+		await(t, "a peer", func() bool { return s.Ready() == nil })
 		if err := first.Close(); err != nil {
 			t.Fatal(err)
 		}
-		await(t, "the peer to be down", func() bool { return h.Status().Events["peer_down"] > 0 })
-		if err := h.Ready(); err != nil {
+		await(t, "the peer to be down", func() bool { return s.Status().Events["peer_down"] > 0 })
+		if err := s.Ready(); err != nil {
 			t.Errorf("Ready = %v after the peer went, want nil still", err)
 		}
 	})
@@ -350,10 +350,10 @@ func TestReady(t *testing.T) {
 		fast := &fastClock{SystemClock: server.NewSystemClock()}
 		cfg := config(t.TempDir(), "127.0.0.1:1") // no listener
 		cfg.Clock = fast
-		h := open(t, cfg)
+		s := open(t, cfg)
 		for _, wait := range []time.Duration{0, time.Hour} {
 			fast.by.Store(int64(wait))
-			if err := h.Ready(); !errors.Is(err, node.ErrNotReady) {
+			if err := s.Ready(); !errors.Is(err, node.ErrNotReady) {
 				t.Errorf("Ready = %v after %v, want ErrNotReady", err, wait)
 			}
 		}
@@ -363,26 +363,26 @@ func TestReady(t *testing.T) {
 		dir := t.TempDir()
 		second := open(t, config(dir, first.PeerAddr()))
 		await(t, "both to be members", func() bool { return second.Ready() == nil })
-		for _, h := range []*server.Server{first, second} {
-			if err := h.Close(); err != nil {
+		for _, s := range []*server.Server{first, second} {
+			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
 		}
 		fast := &fastClock{SystemClock: server.NewSystemClock()}
 		cfg := config(dir, first.PeerAddr())
 		cfg.StartWait, cfg.Clock = time.Hour, fast
-		fast.by.Store(int64(time.Minute)) // its knowledge is old
-		h := open(t, cfg)
+		fast.by.Store(int64(time.Minute)) // makes its view stale
+		s := open(t, cfg)
 		await(t, "the start to be over", func() bool {
-			v := h.View()
+			v := s.View()
 			defer v.Close()
 			return v.ReadView.NotReady == nil
 		})
-		if err := h.Ready(); err == nil || !strings.Contains(err.Error(), "catching up") {
+		if err := s.Ready(); err == nil || !strings.Contains(err.Error(), "catching up") {
 			t.Errorf("Ready = %v, want it catching up", err)
 		}
 		fast.by.Store(int64(2 * time.Hour))
-		if err := h.Ready(); err != nil {
+		if err := s.Ready(); err != nil {
 			t.Errorf("Ready = %v when the wait is over, want nil", err)
 		}
 	})
@@ -394,9 +394,9 @@ func TestIsolatedMemberSaysSo(t *testing.T) {
 	fast := &fastClock{SystemClock: server.NewSystemClock()}
 	cfg := config(t.TempDir(), first.PeerAddr())
 	cfg.Clock = fast
-	h := open(t, cfg)
-	awaitReady(t, h)
-	operators := httptest.NewServer(h.AdminHandler())
+	s := open(t, cfg)
+	awaitReady(t, s)
+	operators := httptest.NewServer(s.AdminHandler())
 	defer operators.Close()
 	says := func(path, what string) func() bool {
 		return func() bool {
@@ -413,10 +413,10 @@ func TestIsolatedMemberSaysSo(t *testing.T) {
 	if err := first.Close(); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "the other member to be away", func() bool { return h.Status().Events["peer_down"] > 0 })
+	await(t, "the other member to be away", func() bool { return s.Status().Events["peer_down"] > 0 })
 	isolated := says("/metrics", "\nhearsay_isolated 1\n")
 	await(t, "the metric", func() bool {
-		fast.by.Add(int64(time.Second)) // the other one may restart for a while
+		fast.by.Add(int64(time.Second)) // the node allows its peer some time to restart
 		return isolated()
 	})
 	await(t, "a word at /readyz", says("/readyz", "has reached no other member for "))
@@ -425,10 +425,10 @@ func TestIsolatedMemberSaysSo(t *testing.T) {
 func TestServe(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.CreateNamespaces = true
-	h := open(t, cfg)
+	s := open(t, cfg)
 	ctx, cancel := context.WithCancel(t.Context())
 	served := make(chan error)
-	go func() { served <- h.Serve(ctx) }()
+	go func() { served <- s.Serve(ctx) }()
 
 	client := &http.Client{Transport: &http.Transport{}}
 	defer client.CloseIdleConnections()
@@ -450,7 +450,7 @@ func TestServe(t *testing.T) {
 		}
 		return fmt.Sprintf("%d %s", res.StatusCode, text)
 	}
-	clients, operators := "http://"+h.APIAddr(), "http://"+h.AdminAddr()
+	clients, operators := "http://"+s.APIAddr(), "http://"+s.AdminAddr()
 	if got := ask("PUT", clients+"/k?urlencoded=true", "v"); !strings.HasPrefix(got, "2") {
 		t.Errorf("PUT = %q, want it to succeed", got)
 	}
@@ -460,7 +460,7 @@ func TestServe(t *testing.T) {
 	for _, tt := range []struct{ path, want string }{
 		{"/readyz", "200 "},
 		{"/healthz", "200 "},
-		{"/admin/v1/status", string(h.Identity().Node)},
+		{"/admin/v1/status", string(s.Identity().Node)},
 		{"/admin/v1/chaos/rules", "404 "},
 		{"/metrics", `hearsay_events_total{event="message_refused"} 0`},
 		{"/metrics", "hearsay_step_seconds_count"},
@@ -480,18 +480,18 @@ func TestServe(t *testing.T) {
 	if err := <-served; err != nil {
 		t.Errorf("Serve = %v, want nil", err)
 	}
-	if conn, err := net.Dial("tcp", h.APIAddr()); err == nil {
+	if conn, err := net.Dial("tcp", s.APIAddr()); err == nil {
 		conn.Close()
 		t.Error("the client port is open after Serve")
 	}
-	if err := h.Ready(); err == nil {
+	if err := s.Ready(); err == nil {
 		t.Error("Ready = nil after Serve, want that the node is leaving")
 	}
 }
 
 // A web page of another site must not change data through a browser.
 func TestOtherSitesChangeNothing(t *testing.T) {
-	h := open(t, config(t.TempDir()))
+	s := open(t, config(t.TempDir()))
 	const namespaces = "/client/v4/accounts/a/storage/kv/namespaces"
 	for _, tt := range []struct {
 		handler      http.Handler
@@ -499,14 +499,14 @@ func TestOtherSitesChangeNothing(t *testing.T) {
 		site         string
 		refused      bool
 	}{
-		{h.AdminHandler(), "POST", "/admin/v1/drain", "cross-site", true},
-		{h.AdminHandler(), "POST", "/admin/v1/drain", "same-origin", false},
-		{h.AdminHandler(), "POST", "/admin/v1/drain", "", false}, // no browser
-		{h.AdminHandler(), "GET", "/healthz", "cross-site", false},
-		{h.ClientHandler(), "POST", namespaces, "cross-site", true},
-		{h.ClientHandler(), "POST", namespaces, "", false},
-		{h.Gateway(http.NotFoundHandler()), "POST", namespaces, "same-site", true},
-		{h.Gateway(http.NotFoundHandler()), "POST", namespaces, "same-origin", false},
+		{s.AdminHandler(), "POST", "/admin/v1/drain", "cross-site", true},
+		{s.AdminHandler(), "POST", "/admin/v1/drain", "same-origin", false},
+		{s.AdminHandler(), "POST", "/admin/v1/drain", "", false}, // not from a browser
+		{s.AdminHandler(), "GET", "/healthz", "cross-site", false},
+		{s.ClientHandler(), "POST", namespaces, "cross-site", true},
+		{s.ClientHandler(), "POST", namespaces, "", false},
+		{s.Gateway(http.NotFoundHandler()), "POST", namespaces, "same-site", true},
+		{s.Gateway(http.NotFoundHandler()), "POST", namespaces, "same-origin", false},
 	} {
 		r := httptest.NewRequest(tt.method, tt.path, strings.NewReader("{}"))
 		r.Host = "localhost"
@@ -522,9 +522,10 @@ func TestOtherSitesChangeNothing(t *testing.T) {
 }
 
 func TestPortsShareMemoryForBodies(t *testing.T) {
-	h := open(t, config(t.TempDir()))
+	s := open(t, config(t.TempDir()))
 	bulk := "/client/v4/accounts/a/storage/kv/namespaces/" + strings.Repeat("0", 32) + "/bulk"
-	// A body of unknown length reserves as much as the largest.
+	// A body of unknown length reserves as much memory as the largest possible
+	// body.
 	put := func(ctx context.Context, port http.Handler, path string, body io.Reader) int {
 		w := httptest.NewRecorder()
 		port.ServeHTTP(w, httptest.NewRequestWithContext(ctx, "PUT", "http://localhost"+path, io.NopCloser(body)))
@@ -532,7 +533,7 @@ func TestPortsShareMemoryForBodies(t *testing.T) {
 	}
 	var clients sync.WaitGroup
 	t.Cleanup(clients.Wait)
-	port := h.ClientHandler()
+	port := s.ClientHandler()
 	for range 2 {
 		body, sender := io.Pipe()
 		t.Cleanup(func() { sender.Close() })
@@ -543,7 +544,7 @@ func TestPortsShareMemoryForBodies(t *testing.T) {
 	}
 	soon, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
-	if code := put(soon, h.AdminHandler(), "/admin/v1"+bulk, strings.NewReader("[]")); code < 500 {
+	if code := put(soon, s.AdminHandler(), "/admin/v1"+bulk, strings.NewReader("[]")); code < 500 {
 		t.Errorf("the admin port answers %d while the client port holds all memory for bodies, want it to wait", code)
 	}
 }
@@ -552,16 +553,16 @@ func TestPortsShareMemoryForBodies(t *testing.T) {
 func TestUnknownHostNamesAreRejected(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.AllowHosts = []string{"kv.example.com"}
-	h := open(t, cfg)
+	s := open(t, cfg)
 	const namespaces = "/client/v4/accounts/a/storage/kv/namespaces"
 	ports := []struct {
 		name, path string
 		handler    http.Handler
 	}{
-		{"admin port", "/admin/v1/status", h.AdminHandler()},
-		{"client port", namespaces, h.ClientHandler()},
-		{"gateway", namespaces, h.Gateway(http.NotFoundHandler())},
-		{"page", "/healthz", h.Gateway(h.AdminHandler())},
+		{"admin port", "/admin/v1/status", s.AdminHandler()},
+		{"client port", namespaces, s.ClientHandler()},
+		{"gateway", namespaces, s.Gateway(http.NotFoundHandler())},
+		{"page", "/healthz", s.Gateway(s.AdminHandler())},
 	}
 	for name, allowed := range map[string]bool{"127.0.0.1:8703": true, "us-east-1": true, "kv.example.com": true, "evil.example:8703": false} {
 		for _, port := range ports {
@@ -583,21 +584,21 @@ func TestUnknownHostNamesAreRejected(t *testing.T) {
 // More idle clients than the admin port's limit must not block health checks.
 // An orchestrator would end the healthy node.
 func TestIdleConnectionsLeaveRoom(t *testing.T) {
-	h := open(t, config(t.TempDir()))
+	s := open(t, config(t.TempDir()))
 	ctx, cancel := context.WithCancel(t.Context())
 	served := make(chan error)
-	go func() { served <- h.Serve(ctx) }()
+	go func() { served <- s.Serve(ctx) }()
 	idle := make([]net.Conn, 70)
 	for i := range idle {
 		var err error
-		if idle[i], err = net.Dial("tcp", h.AdminAddr()); err != nil {
+		if idle[i], err = net.Dial("tcp", s.AdminAddr()); err != nil {
 			t.Fatal(err)
 		}
 	}
 	client := &http.Client{Transport: &http.Transport{}, Timeout: 5 * time.Second}
 	defer client.CloseIdleConnections()
 	for _, path := range []string{"/healthz", "/metrics"} {
-		res, err := client.Get("http://" + h.AdminAddr() + path)
+		res, err := client.Get("http://" + s.AdminAddr() + path)
 		if err != nil {
 			t.Fatalf("beside 70 idle connections: %v", err)
 		}
@@ -615,12 +616,12 @@ func TestIdleConnectionsLeaveRoom(t *testing.T) {
 // Endless requests on all connections of the admin port must not block health
 // checks.
 func TestUnfinishedRequestsLeaveRoom(t *testing.T) {
-	h := open(t, config(t.TempDir()))
+	s := open(t, config(t.TempDir()))
 	ctx, cancel := context.WithCancel(t.Context())
 	served := make(chan error)
-	go func() { served <- h.Serve(ctx) }()
+	go func() { served <- s.Serve(ctx) }()
 	for range 64 { // the limit
-		conn, err := net.Dial("tcp", h.AdminAddr())
+		conn, err := net.Dial("tcp", s.AdminAddr())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -632,7 +633,7 @@ func TestUnfinishedRequestsLeaveRoom(t *testing.T) {
 	}
 	client := &http.Client{Transport: &http.Transport{}, Timeout: 40 * time.Second}
 	defer client.CloseIdleConnections()
-	res, err := client.Get("http://" + h.AdminAddr() + "/healthz")
+	res, err := client.Get("http://" + s.AdminAddr() + "/healthz")
 	if err != nil {
 		t.Fatalf("beside 64 unfinished requests: %v", err)
 	}
@@ -645,17 +646,17 @@ func TestUnfinishedRequestsLeaveRoom(t *testing.T) {
 
 func TestManyWriters(t *testing.T) {
 	const writers, each = 16, 20
-	h := open(t, config(t.TempDir()))
+	s := open(t, config(t.TempDir()))
 	errs := make(chan error)
 	for w := range writers {
 		go func() {
 			for i := range each {
 				name := fmt.Sprintf("%d/%d", w, i)
-				if _, err := h.Write(t.Context(), []node.Write{{Key: key(name), Value: []byte(name)}}); err != nil {
+				if _, err := s.Write(t.Context(), []node.Write{{Key: key(name), Value: []byte(name)}}); err != nil {
 					errs <- err
 					return
 				}
-				if got := read(h, name); got != name {
+				if got := read(s, name); got != name {
 					errs <- fmt.Errorf("read after an acknowledged write = %q, want %q", got, name)
 					return
 				}
@@ -668,14 +669,14 @@ func TestManyWriters(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if got := h.Status(); got.Events["write_accepted"] != writers*each || got.Vector[0].Seq != writers*each {
+	if got := s.Status(); got.Events["write_accepted"] != writers*each || got.Vector[0].Seq != writers*each {
 		t.Errorf("accepted %d, seq %d, want %d", got.Events["write_accepted"], got.Vector[0].Seq, writers*each)
 	}
 }
 
 func TestRefusedWrite(t *testing.T) {
-	h := open(t, config(t.TempDir()))
-	replies, err := h.Write(t.Context(), []node.Write{
+	s := open(t, config(t.TempDir()))
+	replies, err := s.Write(t.Context(), []node.Write{
 		{Key: key("a")},
 		{Key: key(strings.Repeat("x", kv.MaxKey+1))},
 		{Key: key("c")},
@@ -683,18 +684,19 @@ func TestRefusedWrite(t *testing.T) {
 	if !errors.Is(err, node.ErrWrite) || len(replies) != 1 {
 		t.Errorf("Write = %d replies, %v, want that of the first and %v", len(replies), err, node.ErrWrite)
 	}
-	if got := read(h, "c"); !strings.Contains(got, store.ErrNotFound.Error()) {
+	if got := read(s, "c"); !strings.Contains(got, store.ErrNotFound.Error()) {
 		t.Errorf("a write behind a rejected one = %q, want it not done", got)
 	}
 }
 
-// A node on an old disk stops while a healthy peer connects. Its own reason must not reach that peer as
-// a verdict, which would end the peer too.
+// A node on an old copy of its disk stops while a healthy peer is connecting.
+// Its error must not reach that peer as a verdict on the peer's disk, because
+// that would stop the peer too.
 func TestStoppedNodeBlamesNoDisk(t *testing.T) {
-	h := open(t, config(t.TempDir()))
-	h.RejectedAsCopy("peer", "an old backup")
-	<-h.Done()
-	if err := h.VerifyDisk("peer", bootcheck.History{}); !errors.Is(err, api.ErrStopped) || errors.Is(err, bootcheck.ErrOtherDisk) {
+	s := open(t, config(t.TempDir()))
+	s.RejectedAsCopy("peer", "an old backup")
+	<-s.Done()
+	if err := s.VerifyDisk("peer", bootcheck.History{}); !errors.Is(err, api.ErrStopped) || errors.Is(err, bootcheck.ErrOtherDisk) {
 		t.Errorf("VerifyDisk = %v, want only that the node has stopped", err)
 	}
 }

@@ -62,7 +62,8 @@ func TestReadinessWithoutAMajority(t *testing.T) {
 	awaitAdmin(t, n1, "/metrics", 200, "\nhearsay_unreachable_members 1\n")
 }
 
-// A full disk is no reason to turn reads away, but it must not hide that a node has no data.
+// A full disk does not make a node unready for reads, but it must not mask the
+// fact that the node has no data.
 func TestEmptyNodeWithAFullDiskIsNotReady(t *testing.T) {
 	disk := vfs.NewMem()
 	disk.TestingSetDiskUsage(vfs.DiskUsage{TotalBytes: 1 << 40})
@@ -72,14 +73,14 @@ func TestEmptyNodeWithAFullDiskIsNotReady(t *testing.T) {
 }
 
 func TestStoppedNodeDoesNotLookHealthy(t *testing.T) {
-	h := open(t, config(t.TempDir()))
-	if err := h.Close(); err != nil {
+	srv := open(t, config(t.TempDir()))
+	if err := srv.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if got := getAdmin(h, "/admin/v1/conflicts"); !strings.HasPrefix(got, "503") {
+	if got := getAdmin(srv, "/admin/v1/conflicts"); !strings.HasPrefix(got, "503") {
 		t.Errorf("the conflicts of a stopped node are %s, want 503 instead of an empty list", got)
 	}
-	if s := h.Status(); s.State != "stopped" || s.NotReady == "" {
+	if s := srv.Status(); s.State != "stopped" || s.NotReady == "" {
 		t.Errorf("a stopped node has the state %q and the reason %q, want stopped and a reason", s.State, s.NotReady)
 	}
 }

@@ -47,8 +47,8 @@ func TestAddressChanges(t *testing.T) {
 	}
 }
 
-// The timers of a memberlist outlive it. A peer that was suspected at the old
-// address stays a member at the new one.
+// The timers of a memberlist instance outlive it. A peer that the old instance
+// suspected must remain a member after the address change.
 func TestSuspicionEndsWithTheAddress(t *testing.T) {
 	log, logs := observed()
 	a, b, network := delayedPair(t, 2*time.Millisecond, func(cfg *transport.Config) {
@@ -142,9 +142,9 @@ func awaitDelivery(t *testing.T, from, to *node) {
 	}
 }
 
-// serveNames answers all DNS look-ups until the test ends. The first letter of
-// a name selects the last byte of an address 127.0.0.x. Call it before any
-// look-up.
+// serveNames responds to all DNS lookups until the test ends. The first letter
+// of a name selects the last byte of an address 127.0.0.x. Call it before any
+// lookup.
 func serveNames(t *testing.T) *atomic.Pointer[map[byte]byte] {
 	t.Helper()
 	var names atomic.Pointer[map[byte]byte]
@@ -159,15 +159,15 @@ func serveNames(t *testing.T) *atomic.Pointer[map[byte]byte] {
 			if err != nil {
 				return
 			}
-			end := bytes.IndexByte(question[14:n], 0) + 14 + 5 // of name, type and class
+			end := bytes.IndexByte(question[14:n], 0) + 14 + 5 // end of the question's name, type and class
 			answer := append([]byte{0, 0}, question[2:end]...)
 			copy(answer[4:], []byte{0x81, 0x80, 0, 1, 0, 0, 0, 0, 0, 0})
-			if question[end-3] == 1 { // for an IPv4 address
+			if question[end-3] == 1 { // a query for an IPv4 address
 				answer[9] = 1
 				answer = append(answer, 0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4, 127, 0, 0, (*names.Load())[question[15]])
 			}
 			answer[1] = byte(len(answer) - 2)
-			far.Write(answer) //nolint:errcheck // the look-up fails
+			far.Write(answer) //nolint:errcheck // a failure shows up in the lookup
 		}()
 		return near, nil
 	}}
@@ -203,7 +203,7 @@ func TestAddressesAreRemembered(t *testing.T) {
 	open(t, cfg).awaitUp(t, "a", "b")
 }
 
-// The oldest peers are forgotten above MaxPeers.
+// Beyond MaxPeers, the oldest peers are forgotten.
 func TestRememberedAddressesAreBounded(t *testing.T) {
 	saved := make(chan []transport.Member, 16)
 	cfg := config("a")

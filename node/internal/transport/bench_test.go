@@ -16,7 +16,7 @@ func BenchmarkSend(b *testing.B) {
 			b.SetBytes(int64(size))
 			b.ReportAllocs()
 			b.ResetTimer()
-			const window = 32 // in flight, below the queue's bound
+			const window = 32 // messages in flight, few enough to fit in the queue
 			received := 0
 			through := func(n int) func() bool {
 				return func() bool {

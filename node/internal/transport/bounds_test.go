@@ -53,8 +53,8 @@ func TestPacketsUnderWayBound(t *testing.T) {
 	network := eastWest(t, 9000)
 	const addr = "127.0.0.1:1"
 	network.Add(addr, wan.Node{Region: "west"})
-	l := &Transport{cfg: Config{Region: "east", WAN: network}, ctx: t.Context()}
-	tr := newMemberlistTransport(l)
+	owner := &Transport{cfg: Config{Region: "east", WAN: network}, ctx: t.Context()}
+	tr := newMemberlistTransport(owner)
 	for range maxInFlight + 100 {
 		if _, err := tr.WriteTo([]byte("packet"), addr); err != nil {
 			t.Fatal(err)
@@ -83,7 +83,7 @@ func eastWest(t *testing.T, rtt int) *wan.Network {
 	return n
 }
 
-// Metadata up to memberlist's limit pass; more are rejected.
+// Metadata is accepted up to memberlist's size limit, and rejected beyond it.
 func TestMetaRoundTrip(t *testing.T) {
 	tests := []struct {
 		api int

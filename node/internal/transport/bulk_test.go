@@ -14,7 +14,8 @@ func piece(i int) gossip.Piece {
 	return gossip.Piece{Upload: store.Upload{Boot: 1, Number: 2}, Offset: int64(i) << 20, Size: 1 << 20, Hash: sha256.Sum256([]byte{byte(i)})}
 }
 
-// loaded fills chunks with data, and answers the fourth as gone.
+// loaded sets a LoadChunk that fills chunks with data, and reports the fourth
+// as missing.
 func loaded(cfg *transport.Config) {
 	cfg.LoadChunk = func(c *gossip.Chunk) *gossip.Chunk {
 		if c.Offset == 3<<20 {
@@ -53,7 +54,7 @@ func TestChunksDoNotHoldUpMessages(t *testing.T) {
 	b.await(t, "the chunks", func() bool { return len(b.got["a"]) == 9 })
 }
 
-// Chunks above the bound are dropped, and the stream stays.
+// Chunks that do not fit in the queue are dropped, and the stream stays up.
 func TestChunksAreBounded(t *testing.T) {
 	a, b := pair(t, loaded)
 	held := make(chan struct{})

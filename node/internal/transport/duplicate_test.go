@@ -84,7 +84,7 @@ func TestLaterProcessWaitsForTheEarlier(t *testing.T) {
 	awaitVerdict(t, a, first.Next(2), 1, func() {})
 }
 
-// A stream that outlasts IdleTimeout is no leftover of a crash.
+// A stream that outlasts IdleTimeout cannot be left over from a crash.
 func TestEarlierProcessThatRunsWins(t *testing.T) {
 	cfg := config("a")
 	cfg.IdleTimeout, cfg.DialTimeout = time.Second, 500*time.Millisecond
@@ -105,7 +105,7 @@ func TestEarlierProcessThatRunsWins(t *testing.T) {
 	}
 }
 
-// A node that is rejected for now is not called a copy.
+// A temporary rejection is not reported as a copied disk.
 func TestDeferred(t *testing.T) {
 	a := open(t, config("a"))
 	cfg := config("x", a.Addr())
@@ -121,19 +121,19 @@ func TestDeferred(t *testing.T) {
 	}
 }
 
-// The inbox judges a peer's disk, and the peer gets the reason.
+// The inbox verifies a peer's disk, and a rejected peer is told the reason.
 func TestOtherDiskIsRejectedForGood(t *testing.T) {
 	cfg := config("a")
 	in := newInbox()
 	in.verifyDisk = func(id store.NodeID, _ bootcheck.History) error {
 		return fmt.Errorf("%w: node %s", bootcheck.ErrOtherDisk, id)
 	}
-	l, err := transport.Open(cfg, in)
+	tr, err := transport.Open(cfg, in)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { l.Close() })
-	b := open(t, config("b", l.Addr()))
+	t.Cleanup(func() { tr.Close() })
+	b := open(t, config("b", tr.Addr()))
 	b.await(t, "a refusal for good", func() bool { return len(b.rejectedAsCopy) > 0 })
 	if got := b.rejectedAsCopy[0]; !strings.Contains(got, "not the disk") {
 		t.Errorf("b got %q, want the reason", got)

@@ -1,4 +1,4 @@
 package transport
 
-// Move changes l's address as checkAddress does.
+// Move changes a transport's address, as checkAddress does.
 var Move = (*Transport).changeAddress

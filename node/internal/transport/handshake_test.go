@@ -18,7 +18,7 @@ import (
 
 const magic = "hearsay\n"
 
-// hello is the magic and hello of node id.
+// hello returns the magic followed by the hello of node id.
 func hello(t *testing.T, cluster string, id store.NodeID) []byte {
 	t.Helper()
 	b, err := wire.NewEncoder().AppendHello([]byte(magic), wire.Hello{Cluster: cluster, Node: id, Region: "here"})
@@ -67,7 +67,7 @@ func TestRefusals(t *testing.T) {
 	tests := []struct {
 		name    string
 		opening []byte
-		answer  string // part of the answer to the dialer
+		answer  string // substring of the response to the dialer
 		logged  string
 	}{
 		{"other cluster", hello(t, "d", "x"), `the peer belongs to cluster "d", this node to "c"`, `the peer belongs to cluster "d"`},
@@ -103,7 +103,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// Repeated rejections of strangers leave one log line.
+// Repeated rejections of unknown dialers produce only one log line.
 func TestRefusalsFillNoDisk(t *testing.T) {
 	log, logs := observed()
 	cfg := config("a")
@@ -288,7 +288,8 @@ func TestMembersShowDialErrors(t *testing.T) {
 	}
 }
 
-// Silent connections block only further unidentified ones, and not for long.
+// Connections that send nothing block only other unidentified connections, and
+// only until they time out.
 func TestSilentConnectionsBound(t *testing.T) {
 	cfg := config("a")
 	cfg.DialTimeout = time.Second

@@ -32,12 +32,12 @@ type inbox struct {
 	downs   int
 	got     map[store.NodeID][]gossip.Message
 	bytes   int
-	// verifyDisk is the answer of VerifyDisk.
+	// verifyDisk implements VerifyDisk.
 	verifyDisk     func(store.NodeID, bootcheck.History) error
 	rejectedAsCopy []string
 	deferred       int
-	gate           chan struct{} // Receive blocks on it, if not nil …
-	hold           chan struct{} // … and for this one, if the message is a chunk
+	gate           chan struct{} // if not nil, Receive blocks on it
+	hold           chan struct{} // like gate, but for chunks
 }
 
 func newInbox() *inbox {
@@ -131,7 +131,7 @@ func (in *inbox) awaitMessages(t testing.TB, from store.NodeID, n int) []gossip.
 	return in.messages(from)
 }
 
-// wantDowns wants n broken streams so far.
+// wantDowns checks that n streams have broken so far.
 func (in *inbox) wantDowns(t testing.TB, n int) {
 	t.Helper()
 	in.mu.Lock()
@@ -171,12 +171,12 @@ func config(id store.NodeID, seeds ...string) transport.Config {
 func open(t testing.TB, cfg transport.Config) *node {
 	t.Helper()
 	in := newInbox()
-	l, err := transport.Open(cfg, in)
+	tr, err := transport.Open(cfg, in)
 	if err != nil {
 		t.Fatalf("Open(%s): %v", cfg.ID, err)
 	}
-	t.Cleanup(func() { l.Close() })
-	return &node{Transport: l, inbox: in, id: cfg.ID}
+	t.Cleanup(func() { tr.Close() })
+	return &node{Transport: tr, inbox: in, id: cfg.ID}
 }
 
 // pair opens nodes a and b, applies change to both configs, and waits until
@@ -230,10 +230,10 @@ func cut(n *wan.Network, from, to string) {
 	n.SetFaults([]wan.Fault{{From: []string{from}, To: []string{to}, Cut: true}})
 }
 
-// pull is a small numbered message.
+// pull returns a small message that carries the number n.
 func pull(n int) gossip.Message { return &gossip.Pull{Credit: n} }
 
-// logBatch has values of size bytes in total.
+// logBatch returns a batch whose values total size bytes.
 func logBatch(size int) *gossip.LogBatch {
 	batch := &gossip.LogBatch{Origin: store.Origin{Node: "origin"}}
 	for size > 0 || len(batch.Rows) == 0 {
@@ -256,7 +256,7 @@ func (n *node) send(to store.NodeID, messages ...gossip.Message) {
 	n.Send(envelopes)
 }
 
-// wantOrder wants pull(0), pull(1), …
+// wantOrder checks that messages are pull(0), pull(1) and so on.
 func wantOrder(t *testing.T, messages []gossip.Message) {
 	t.Helper()
 	for i, m := range messages {

@@ -33,8 +33,8 @@ type inboundKey struct {
 // until the stream ends. The magic has already been read.
 func (t *Transport) serve(conn net.Conn) {
 	defer conn.Close()
-	m := t.limitHello(conn)
-	frames := wire.NewReader(m)
+	limited := t.limitHello(conn)
+	frames := wire.NewReader(limited)
 	hello, err := t.readHello(frames)
 	if err != nil {
 		t.reject(conn, hello, err)
@@ -61,7 +61,7 @@ func (t *Transport) serve(conn net.Conn) {
 	if err := t.sendAccept(conn, back); err != nil {
 		return
 	}
-	if err := t.liftLimit(m); err != nil {
+	if err := t.liftLimit(limited); err != nil {
 		return
 	}
 	t.nudge(hello.Node)

@@ -18,14 +18,14 @@ func TestStuckPeerBreaksItsStream(t *testing.T) {
 	a := open(t, cfg)
 	in := newInbox()
 	in.gate = make(chan struct{})
-	l, err := transport.Open(config("b", a.Addr()), in)
+	tr, err := transport.Open(config("b", a.Addr()), in)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
+	defer tr.Close()
 	defer close(in.gate)
 	a.awaitUp(t, "b")
-	for range 64 { // more than the sockets between them hold
+	for range 64 { // more than the socket buffers can take
 		a.send("b", logBatch(1<<20))
 	}
 	a.await(t, "the stream to who reads nothing to break", func() bool { return a.downs > 0 })
@@ -56,7 +56,7 @@ func TestLeftNodeReturns(t *testing.T) {
 	}
 }
 
-// The address of a dead node is tried again, that of a node that left is not.
+// The address of a dead node is redialed, but that of a node that left is not.
 func TestLeftNodeIsNotDialed(t *testing.T) {
 	cfg := config("a")
 	cfg.ReconnectInterval = 50 * time.Millisecond

@@ -8,8 +8,8 @@ import (
 	"hearsay/store"
 )
 
-// memberlist carries no payload. It may silently drop, reorder or keep
-// messages.
+// memberlist must not carry any payload, because it may silently drop, reorder
+// or delay messages.
 func TestMemberlistCarriesNothing(t *testing.T) {
 	d := delegate{owner: &Transport{}}
 	if got := d.GetBroadcasts(0, 1400); len(got) != 0 {

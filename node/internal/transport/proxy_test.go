@@ -45,7 +45,7 @@ func startLossyProxy(t *testing.T, addr string) *lossyProxy {
 			}
 			work.Go(func() { p.forward(far, near) })
 			work.Go(func() {
-				io.Copy(near, far) //nolint:errcheck // ends with either end
+				io.Copy(near, far) //nolint:errcheck // returns when either side closes
 				near.Close()
 			})
 		}

@@ -14,12 +14,12 @@ import (
 	"hearsay/store"
 )
 
-// A crashed node that returns under another address is accepted once its death
-// is noticed. The old address may answer nothing.
+// A crashed node that returns at another address is accepted once its failure
+// is detected, even if the old address does not respond at all.
 func TestRestartElsewhere(t *testing.T) {
 	for _, tt := range []struct {
 		name string
-		left func(t *testing.T, addr string) // now at the old address
+		left func(t *testing.T, addr string) // sets up what is left at the old address
 	}{
 		{"nothing left behind", func(*testing.T, string) {}},
 		{"a black hole left behind", blackHole},
@@ -30,7 +30,7 @@ func TestRestartElsewhere(t *testing.T) {
 			quick := func(id store.NodeID, seeds ...string) transport.Config {
 				cfg := config(id, seeds...)
 				cfg.ProbeInterval, cfg.ProbeTimeout = probe, probe/2
-				// No other mechanism may help.
+				// Disable the other mechanisms that could reconnect the nodes.
 				cfg.ReconnectInterval, cfg.DialTimeout = time.Hour, time.Hour
 				return cfg
 			}
@@ -63,7 +63,7 @@ func TestRestartElsewhere(t *testing.T) {
 	}
 }
 
-// A replaced machine keeps the address of its former node, and must not take
+// A replacement node has the address of its predecessor, and must not mistake
 // itself for a copy of it.
 func TestSuccessorAtTheSameAddress(t *testing.T) {
 	a := open(t, config("a"))
@@ -83,7 +83,7 @@ func TestSuccessorAtTheSameAddress(t *testing.T) {
 	}
 }
 
-// blackHole accepts connections at addr and answers nothing.
+// blackHole accepts connections at addr and never responds.
 func blackHole(t *testing.T, addr string) {
 	t.Helper()
 	tcp, err := net.Listen("tcp", addr)
@@ -103,7 +103,7 @@ func blackHole(t *testing.T, addr string) {
 			}
 			taken.Go(func() {
 				defer conn.Close()
-				io.Copy(io.Discard, conn) //nolint:errcheck // ends with the far end
+				io.Copy(io.Discard, conn) //nolint:errcheck // returns when the other side closes
 			})
 		}
 	})
@@ -113,7 +113,7 @@ func blackHole(t *testing.T, addr string) {
 	})
 }
 
-// awaitAt waits until n shows id at addr with a stream to it.
+// awaitAt waits until n lists id at addr and has a stream to it.
 func awaitAt(t *testing.T, n *node, id store.NodeID, addr string) {
 	t.Helper()
 	tick := time.NewTicker(5 * time.Millisecond)

@@ -258,8 +258,8 @@ func (t *Transport) streamTo(id store.NodeID) *stream {
 // returns nil.
 func (t *Transport) encode(m gossip.Message) []byte {
 	room := 256
-	if f, ok := m.(*gossip.LogBatch); ok {
-		room += f.Size()
+	if batch, ok := m.(*gossip.LogBatch); ok {
+		room += batch.Size()
 	}
 	frame, err := t.encoder.Append(make([]byte, 0, room), m)
 	if err != nil {

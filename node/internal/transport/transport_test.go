@@ -55,7 +55,8 @@ func TestAllKindsArrive(t *testing.T) {
 	if p, ok := got[2].(*gossip.Pull); !ok || p.Credit != 2 {
 		t.Errorf("message 2 is %+v, want the pull", got[2])
 	}
-	// The receiver may read before the sender counts.
+	// The receiver may get the message before the sender has updated its
+	// counters.
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
 	for late := time.After(patience); a.Stats().BytesOut.Load() == 0; {
@@ -85,11 +86,11 @@ func TestBackPressure(t *testing.T) {
 	cfg := config("b", a.Addr())
 	in := newInbox()
 	in.gate = make(chan struct{})
-	l, err := transport.Open(cfg, in)
+	tr, err := transport.Open(cfg, in)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
+	defer tr.Close()
 	a.awaitUp(t, "b")
 	const n = 1000
 	for i := range n {
@@ -138,8 +139,8 @@ func TestLeave(t *testing.T) {
 	}
 }
 
-// Nodes that leave together soon have no peers to inform. That is no error, and
-// none waits for its context to end.
+// Nodes that leave together soon have no peers left to inform. That is not an
+// error, and none of them waits for its context to expire.
 func TestLeaveTogether(t *testing.T) {
 	a, b := pair(t, noChange)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -158,7 +159,7 @@ func TestLeaveTogether(t *testing.T) {
 	}
 }
 
-// Leave ends with its context if it cannot finish.
+// If Leave cannot finish, it returns when its context is done.
 func TestLeaveWhileCut(t *testing.T) {
 	a, _, network := delayedPair(t, 2*time.Millisecond, noChange)
 	cut(network, "east", "west")
@@ -171,7 +172,7 @@ func TestLeaveWhileCut(t *testing.T) {
 }
 
 func TestCloseEndsAllWork(t *testing.T) {
-	// No timeout may help.
+	// Disable the timeouts that could end the wait.
 	a, b, network := delayedPair(t, 2*time.Millisecond, func(cfg *transport.Config) {
 		cfg.DialTimeout, cfg.IdleTimeout, cfg.WriteTimeout = time.Hour, time.Hour, time.Hour
 	})
@@ -235,9 +236,9 @@ func TestOpenRefuses(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			cfg := config("a")
 			tt.change(&cfg)
-			l, err := transport.Open(cfg, newInbox())
+			tr, err := transport.Open(cfg, newInbox())
 			if err == nil {
-				l.Close()
+				tr.Close()
 				t.Fatalf("Open succeeded, want an error with %q", tt.want)
 			}
 			if !strings.Contains(err.Error(), tt.want) {
@@ -276,8 +277,8 @@ func TestPortInUse(t *testing.T) {
 	a := open(t, config("a"))
 	cfg := config("b")
 	cfg.Bind = a.Addr()
-	if l, err := transport.Open(cfg, newInbox()); err == nil {
-		l.Close()
+	if tr, err := transport.Open(cfg, newInbox()); err == nil {
+		tr.Close()
 		t.Error("two nodes bound one port")
 	}
 }

@@ -25,8 +25,8 @@ func TestDelay(t *testing.T) {
 	}
 }
 
-// Jitter does not reorder a stream, and messages travel in parallel: one after
-// the other, they would outlast the test.
+// Jitter does not reorder a stream. The delays of messages overlap: if they
+// were added up, the test would time out.
 func TestOrderUnderDelay(t *testing.T) {
 	a, b, _ := delayedPair(t, 60*time.Millisecond, noChange)
 	const n = 1000
@@ -40,7 +40,7 @@ func TestCutOfOneDirection(t *testing.T) {
 	a, b, network := delayedPair(t, 10*time.Millisecond, noChange)
 	cut(network, "east", "west")
 	a.send("b", pull(0), pull(1))
-	for i := range 3 { // each travels as long as those of a would
+	for i := range 3 { // each takes as long as a message from a would
 		b.send("a", pull(i))
 		wantOrder(t, a.awaitMessages(t, "b", i+1))
 	}
@@ -138,8 +138,8 @@ func TestOversized(t *testing.T) {
 	}
 }
 
-// After a partition both sides hold each other dead, and memberlist alone would
-// stay divided. No seed is on the other side.
+// After a partition each side considers the other dead, and memberlist by
+// itself would stay divided. No node has a seed on the other side.
 func TestHealedPartition(t *testing.T) {
 	network := twoRegions(t, 2*time.Millisecond)
 	openIn := func(id store.NodeID, region string, seeds ...string) *node {
@@ -178,9 +178,9 @@ func TestHealedPartition(t *testing.T) {
 		awaitMembers(t, n, 2)
 		n.await(t, "the far streams to break", func() bool { return len(n.up) == 2 })
 	}
-	// While memberlist still gossips to the dead, it may heal a partition
-	// itself. From its two peers e1 gets four heartbeats in each third of the
-	// idle timeout.
+	// Wait until memberlist stops gossiping to dead nodes, because until then it
+	// may heal the partition itself. e1 gets four heartbeats from its two peers
+	// in each third of the idle timeout.
 	awaitHeartbeats(t, e1, 4*4)
 	network.SetFaults(nil)
 	awaitConnected()

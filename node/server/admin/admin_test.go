@@ -20,15 +20,15 @@ import (
 	"hearsay/store"
 )
 
-// node is a Source with given answers.
+// node is a Source with canned results.
 type node struct {
 	alive, ready error
 	readOnly     error
 	status       client.Status
 	conflicts    []client.Conflict
 	held         *client.HeldEntry
-	refusal      error // of Backup, Restore, Forget and Drain
-	fail         error // of a backup that has begun
+	refusal      error // returned by Backup, Restore, Forget and Drain
+	fail         error // returned by a backup after it has begun writing
 }
 
 func (n node) Alive() error          { return n.alive }

@@ -34,7 +34,7 @@ func TestBackup(t *testing.T) {
 				if tt.wantWhole {
 					t.Fatal(err)
 				}
-				return // broken off before the status was sent
+				return // aborted before the status was sent
 			}
 			defer resp.Body.Close()
 			text, err := io.ReadAll(resp.Body)

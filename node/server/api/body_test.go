@@ -45,8 +45,8 @@ func wantWait(t *testing.T, b *api.MemoryBudget, length int64) {
 	}
 }
 
-// TestBulkGetsAreBounded holds the result of a bulk get while there is memory for another one,
-// or a byte less.
+// TestBulkGetsAreBounded keeps the result of one bulk get, and then runs
+// another with exactly enough memory, or with one byte too little.
 func TestBulkGetsAreBounded(t *testing.T) {
 	b := apitest.New(t)
 	for _, name := range []string{"four", "fives"} {
@@ -80,7 +80,7 @@ func TestBulkGetsAreBounded(t *testing.T) {
 		if _, err := get("."); err == nil {
 			t.Error("an illegal key is read")
 		}
-		reserve(t, bodies, kv.MaxBulkBytes+4, kv.MaxBulkBytes+4)() // all is given back
+		reserve(t, bodies, kv.MaxBulkBytes+4, kv.MaxBulkBytes+4)() // all memory has been released
 	})
 }
 
@@ -88,9 +88,9 @@ func TestMemoryBudgetIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := api.NewMemoryBudget(100, time.Second)
 		r60 := reserve(t, b, 60, 1000)
-		r40 := reserve(t, b, -1, 40) // unknown length reserves all it may keep
+		r40 := reserve(t, b, -1, 40) // an unknown length reserves the maximum
 		wantWait(t, b, 1)
-		reserve(t, b, 0, 1000)() // no body needs no memory
+		reserve(t, b, 0, 1000)() // an empty body needs no memory
 		r40()
 		wantWait(t, b, 41)
 		reserve(t, b, 40, 1000)()
@@ -122,7 +122,7 @@ func TestMemoryBudgetWaitsInOrder(t *testing.T) {
 		ask(90)
 		ask(20)
 		first()
-		ask(10) // would fit beside 90, but 20 came before it
+		ask(10) // would fit next to 90, but 20 is ahead in the queue
 		if len(grants) != 1 {
 			t.Errorf("%d got room, want 90 alone", len(grants))
 		}
@@ -223,7 +223,7 @@ func TestReadAllRejectsTruncatedBody(t *testing.T) {
 	}
 }
 
-// endless never ends.
+// endless is a reader that never ends.
 type endless struct{}
 
 func (endless) Read(p []byte) (int, error) { return len(p), nil }

@@ -13,7 +13,8 @@ import (
 	"hearsay/node/server/api"
 )
 
-// A sender is a connection whose body comes a byte at a time, at an interval.
+// A sender is a connection that delivers its body one byte at a time, at a
+// fixed interval.
 type sender struct {
 	*httptest.ResponseRecorder
 	every    time.Duration
@@ -33,15 +34,16 @@ func (s *sender) Read(p []byte) (int, error) {
 		return 0, io.EOF
 	}
 	if left := time.Until(s.deadline); s.every > left {
-		time.Sleep(left) // within the bubble
+		time.Sleep(left) // virtual time
 		return 0, os.ErrDeadlineExceeded
 	}
-	time.Sleep(s.every) // within the bubble
+	time.Sleep(s.every) // virtual time
 	s.left--
 	return 1, nil
 }
 
-// TestOnlyTheSendersTimeCounts has slow bodies and a slow node.
+// TestOnlyTheSendersTimeCounts checks that a slow client is cut off, but that a
+// slow node is not held against the client.
 func TestOnlyTheSendersTimeCounts(t *testing.T) {
 	for _, tt := range []struct {
 		every, work time.Duration
@@ -58,7 +60,7 @@ func TestOnlyTheSendersTimeCounts(t *testing.T) {
 			api.ClientPort(nil, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 				var err error
 				for err == nil {
-					time.Sleep(tt.work) // within the bubble
+					time.Sleep(tt.work) // virtual time
 					_, err = r.Body.Read(make([]byte, 1))
 				}
 				if err == io.EOF {

@@ -108,21 +108,22 @@ func TestAwaitViewSetsConsistency(t *testing.T) {
 	})
 }
 
-// A changedView backend has a read view that change has changed.
+// A changedView is a backend whose read views are modified by change.
 type changedView struct {
 	*apitest.Backend
 	change func(*node.ReadView)
 }
 
-func (l changedView) View() *kv.View {
-	v := l.Backend.View()
+func (b changedView) View() *kv.View {
+	v := b.Backend.View()
 	readView := *v.ReadView
-	l.change(&readView)
+	b.change(&readView)
 	v.ReadView = &readView
 	return v
 }
 
-// A removed node used to answer with deleted values until it had a snapshot.
+// A replica that has not caught up may have deleted values, so it must not
+// serve them by default.
 func TestOnlyACaughtUpReplicaAnswers(t *testing.T) {
 	for name, change := range map[string]func(*node.ReadView){
 		"needs a snapshot":    func(view *node.ReadView) { view.NeedsSnapshot = true },

@@ -157,7 +157,7 @@ func writeBulk(format api.BulkFormat, found []kv.Found) string {
 	return w.Body.String()
 }
 
-// A pieces is an answer that records its longest piece.
+// A pieces is a response writer that records the size of its largest write.
 type pieces struct {
 	*httptest.ResponseRecorder
 	longest int
@@ -168,8 +168,8 @@ func (p *pieces) Write(b []byte) (int, error) {
 	return p.ResponseRecorder.Write(b)
 }
 
-// TestBulkFormatIsWrittenInPieces has characters across the ends of pieces, and a value that is
-// no text.
+// TestBulkFormatIsWrittenInPieces uses characters that straddle the boundaries
+// of pieces, and a value that is not valid UTF-8.
 func TestBulkFormatIsWrittenInPieces(t *testing.T) {
 	for _, value := range []string{
 		strings.Repeat("abc", 1<<17), strings.Repeat("é", 1<<17), "a" + strings.Repeat("é", 1<<17), strings.Repeat("語", 1<<17),

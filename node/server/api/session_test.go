@@ -17,7 +17,8 @@ import (
 	"hearsay/store"
 )
 
-// sessionBackend holds so many writes of another node.
+// sessionBackend is a backend that has a given number of writes from another
+// node.
 type sessionBackend struct {
 	*apitest.Backend
 	writes atomic.Uint64
@@ -34,8 +35,8 @@ func (b *sessionBackend) View() *kv.View {
 	return v
 }
 
-// seen returns the bookmark of a client that has seen a write of the other node. That was made
-// so long after the epoch.
+// seen returns the bookmark of a client that has seen write seq of the other
+// node, which was made at the given time after the epoch.
 func seen(b api.Backend, seq uint64, after time.Duration) string {
 	v := store.Version{Origin: elsewhere, Timestamp: clock.Timestamp{Wall: apitest.Epoch*int64(time.Second) + int64(after)}}
 	return b.BookmarkKey().Seal(store.Bookmark{}.WithWrite(v, seq))
@@ -49,22 +50,22 @@ func newSessionBackend(t *testing.T, writes uint64) *sessionBackend {
 
 func TestAwaitViewWaitsForTheBookmark(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h := newSessionBackend(t, 1)
-		h.Advance(time.Second)
-		token := seen(h, 2, 1400*time.Millisecond) // above the resolved timestamp
+		b := newSessionBackend(t, 1)
+		b.Advance(time.Second)
+		token := seen(b, 2, 1400*time.Millisecond) // above the resolved timestamp
 		found := make(chan error)
 		go func() {
-			_, _, took, err := awaitView(t.Context(), h, "Hearsay-Bookmark", token)
+			_, _, took, err := awaitView(t.Context(), b, "Hearsay-Bookmark", token)
 			if took != 30*time.Millisecond {
 				t.Errorf("AwaitView took %v, want the 30ms until the write came", took)
 			}
 			found <- err
 		}()
 		<-time.After(10 * time.Millisecond)
-		h.put(t) // a new read view without the write
+		b.put(t) // a new read view without the write
 		<-time.After(20 * time.Millisecond)
-		h.writes.Store(2)
-		h.put(t)
+		b.writes.Store(2)
+		b.put(t)
 		if err := <-found; err != nil {
 			t.Errorf("AwaitView = %v, want the view that holds the write", err)
 		}
@@ -98,10 +99,10 @@ func TestBookmarkIsRefused(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				h := newSessionBackend(t, 1)
-				h.Advance(time.Second)
-				header := append([]string{"Hearsay-Bookmark", tt.token(h)}, tt.header...)
-				_, _, took, err := awaitView(t.Context(), h, header...)
+				backend := newSessionBackend(t, 1)
+				backend.Advance(time.Second)
+				header := append([]string{"Hearsay-Bookmark", tt.token(backend)}, tt.header...)
+				_, _, took, err := awaitView(t.Context(), backend, header...)
 				check := func(what string, took time.Duration, err error) {
 					t.Helper()
 					var e *kv.Error
@@ -116,7 +117,7 @@ func TestBookmarkIsRefused(t *testing.T) {
 					r.Header.Set(header[i], header[i+1])
 				}
 				start := time.Now()
-				_, _, err = api.AwaitWriteView(r, h)
+				_, _, err = api.AwaitWriteView(r, backend)
 				check("AwaitWriteView", time.Since(start), err)
 			})
 		})
@@ -124,15 +125,15 @@ func TestBookmarkIsRefused(t *testing.T) {
 }
 
 func TestAwaitWriteViewReturnsTheBookmark(t *testing.T) {
-	h := newSessionBackend(t, 3)
+	b := newSessionBackend(t, 3)
 	r := httptest.NewRequest("PUT", "/", nil)
-	r.Header.Set("Hearsay-Bookmark", seen(h, 3, 0))
-	v, got, err := api.AwaitWriteView(r, h)
+	r.Header.Set("Hearsay-Bookmark", seen(b, 3, 0))
+	v, got, err := api.AwaitWriteView(r, b)
 	if err != nil {
 		t.Fatal(err)
 	}
 	v.Close()
-	if h.BookmarkKey().Seal(got) != seen(h, 3, 0) {
+	if b.BookmarkKey().Seal(got) != seen(b, 3, 0) {
 		t.Errorf("AwaitWriteView = %+v, want the bookmark that came", got)
 	}
 }

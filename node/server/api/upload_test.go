@@ -24,7 +24,8 @@ func uploads(t *testing.T) (*apitest.Backend, *api.Uploads) {
 	return b, api.NewUploads(b.Staging(), 1<<20, time.Second)
 }
 
-// The value comes back whole, and its length decides where it is kept.
+// A value of any length is read back intact, and its length determines where it
+// is stored.
 func TestUploadOfEveryLength(t *testing.T) {
 	b, u := uploads(t)
 	for _, n := range []int{0, 1, store.MaxInline, store.MaxInline + 1, 128 << 10, 128<<10 + 1, api.ChunkBytes, api.ChunkBytes + 1, 3*api.ChunkBytes + 7, node.MaxValue} {
@@ -50,7 +51,7 @@ func TestUploadOfEveryLength(t *testing.T) {
 	}
 }
 
-// A rejected upload leaves nothing.
+// A rejected upload leaves no staged data behind.
 func TestUploadsThatFailLeaveNothing(t *testing.T) {
 	b, u := uploads(t)
 	if v, err := u.Read(t.Context(), io.LimitReader(endless{}, node.MaxValue+5), -1); err != nil || v.Excess != node.MaxValue+5 || v.Value != nil || v.Manifest != nil {
@@ -137,7 +138,7 @@ func TestCorruptValueIsBrokenOff(t *testing.T) {
 	}
 }
 
-// A failingWriter is the answer to a client that has gone away.
+// A failingWriter is the response writer of a client that has disconnected.
 type failingWriter struct{ *httptest.ResponseRecorder }
 
 func (failingWriter) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }

@@ -21,21 +21,21 @@ const (
 // response. The view adds its reads to the client's bookmark. The caller must
 // close it.
 func AwaitView(w http.ResponseWriter, r *http.Request, b Backend) (*kv.View, error) {
-	d, err := parseReadOptions(r, b)
+	opts, err := parseReadOptions(r, b)
 	if err != nil {
 		return nil, err
 	}
-	if d.maxStaleness, d.hasMaxStaleness, err = parseSeconds(r.Header, headerMaxStaleness); err != nil {
+	if opts.maxStaleness, opts.hasMaxStaleness, err = parseSeconds(r.Header, headerMaxStaleness); err != nil {
 		return nil, err
 	}
-	if d.leaseRequired, d.allowNotCaughtUp, err = parseOnStale(r.Header); err != nil {
+	if opts.leaseRequired, opts.allowNotCaughtUp, err = parseOnStale(r.Header); err != nil {
 		return nil, err
 	}
-	v, err := d.awaitView(r, b, func(v *kv.View) { setStaleness(w.Header(), v) })
+	v, err := opts.awaitView(r, b, func(v *kv.View) { setStaleness(w.Header(), v) })
 	if err != nil {
 		return nil, err
 	}
-	v.Watch(d.bookmark)
+	v.Watch(opts.bookmark)
 	return v, nil
 }
 
@@ -57,15 +57,15 @@ func Read[T any](w http.ResponseWriter, r *http.Request, b Backend, find func(*k
 // request r. It returns the view, which the caller must close, and the
 // shortened bookmark.
 func AwaitWriteView(r *http.Request, b Backend) (*kv.View, store.Bookmark, error) {
-	d, err := parseReadOptions(r, b)
+	opts, err := parseReadOptions(r, b)
 	if err != nil {
 		return nil, store.Bookmark{}, err
 	}
-	v, err := d.awaitView(r, b, func(*kv.View) {})
+	v, err := opts.awaitView(r, b, func(*kv.View) {})
 	if err != nil {
 		return nil, store.Bookmark{}, err
 	}
-	return v, v.ReadView.ShortenBookmark(d.bookmark), nil
+	return v, v.ReadView.ShortenBookmark(opts.bookmark), nil
 }
 
 // readOptions are the conditions that a view must meet to serve a request.

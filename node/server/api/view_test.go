@@ -15,8 +15,8 @@ import (
 	"hearsay/node/server/api/apitest"
 )
 
-// awaitView reads from b with the given headers. It returns the staleness of the view, the one
-// in the answer's header, and the time it took.
+// awaitView reads from b with the given headers. It returns the staleness of
+// the view, the staleness in the response header, and the time it took.
 func awaitView(ctx context.Context, b api.Backend, header ...string) (stale time.Duration, staleness string, took time.Duration, err error) {
 	r := httptest.NewRequest("GET", "/", nil).WithContext(ctx)
 	for i := 0; i < len(header); i += 2 {
@@ -33,7 +33,7 @@ func awaitView(ctx context.Context, b api.Backend, header ...string) (stale time
 	return stale, w.Header().Get("Hearsay-Staleness"), took, err
 }
 
-// newStale returns a backend whose data is so old.
+// newStale returns a backend whose data is d old.
 func newStale(t *testing.T, d time.Duration) *apitest.Backend {
 	b := apitest.New(t)
 	b.Step()

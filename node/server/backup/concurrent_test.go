@@ -23,7 +23,7 @@ type hookedTarget struct {
 	target
 	beforeWrite func()
 	editView    func(*node.ReadView)
-	rows        []store.Row // of any origin
+	rows        []store.Row // returned for every origin
 }
 
 func (h *hookedTarget) Write(ctx context.Context, ws []node.Write) ([]node.Reply, error) {
@@ -84,7 +84,7 @@ func (b target) delete(t *testing.T, ns, key string) {
 func TestRestoreKeepsWritesThatRaceWithIt(t *testing.T) {
 	for name, tt := range map[string]struct {
 		value string
-		clock time.Duration // of the new cluster
+		clock time.Duration // the new cluster's clock
 	}{
 		"small values":             {"old", time.Hour},
 		"large values":             {strings.Repeat("a", store.MaxInline+1), time.Hour},
@@ -185,7 +185,8 @@ func TestRestoreIntoClusterThatHasCollectedTombstones(t *testing.T) {
 	}
 }
 
-// voidBackup returns a backup of b's cluster with keys that a node wrote which the cluster does not know.
+// voidBackup returns a backup of b's cluster whose keys were written by a node
+// that the cluster does not know.
 func voidBackup(t *testing.T, b target, ns string, keys int) []byte {
 	t.Helper()
 	v := b.View()

@@ -42,26 +42,26 @@ type Target interface {
 // report is valid even on error, and it is safe to repeat a failed restore.
 // Restore writes while it reads, so verify the backup with Check first.
 func Restore(ctx context.Context, in io.Reader, to Target, uploads *api.Uploads, opt client.RestoreOptions) (client.RestoreReport, error) {
-	r, err := NewReader(in)
+	reader, err := NewReader(in)
 	if err != nil {
 		return client.RestoreReport{}, err
 	}
-	h, here := r.Header(), to.Identity().Cluster
+	h, here := reader.Header(), to.Identity().Cluster
 	if h.Cluster != here && !opt.OtherCluster {
 		return client.RestoreReport{}, fmt.Errorf("the backup is of cluster %q, this is %q: use --other-cluster to restore it here", h.Cluster, here)
 	}
 	opt.Wait = cmp.Or(opt.Wait, client.DefaultRestoreWait)
-	s := restorer{RestoreOptions: opt, ctx: ctx, in: r, to: to, uploads: uploads, remapped: make(map[string]string)}
+	r := restorer{RestoreOptions: opt, ctx: ctx, in: reader, to: to, uploads: uploads, remapped: make(map[string]string)}
 	v := to.View()
-	s.done.Foreign = h.Cluster != here || h.Identity != 0 && !v.ReadView.Epoch.Continues(h.Identity)
-	s.restore = node.NewRestore(v.Now, node.RestorePolicy{Foreign: s.done.Foreign, Overwrite: opt.Overwrite, Revive: opt.Revive}, s.done.Lost.Add)
+	r.done.Foreign = h.Cluster != here || h.Identity != 0 && !v.ReadView.Epoch.Continues(h.Identity)
+	r.restore = node.NewRestore(v.Now, node.RestorePolicy{Foreign: r.done.Foreign, Overwrite: opt.Overwrite, Revive: opt.Revive}, r.done.Lost.Add)
 	v.Close()
 	if opt.DryRun {
-		err = s.all()
+		err = r.all()
 	} else {
-		err = s.run()
+		err = r.run()
 	}
-	return s.done, err
+	return r.done, err
 }
 
 func (r *restorer) run() error {

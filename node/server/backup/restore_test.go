@@ -24,8 +24,9 @@ import (
 // A target is a node to back up and restore.
 type target struct{ *apitest.Backend }
 
-// newTarget returns a new cluster. Its identity depends on the time of its creation, which is always
-// the same, so the backups of a target name another identity unless they are taken by savedHere.
+// newTarget returns a new cluster. All targets are created at the same virtual
+// time and therefore have the same identity, so their backups are given a
+// different identity unless they are taken with savedHere.
 func newTarget(t *testing.T) target { return target{apitest.New(t)} }
 
 // ViewChanged lets time pass while a restore waits.
@@ -129,8 +130,8 @@ func (b target) mustRestore(t *testing.T, whole []byte, opt client.RestoreOption
 	return done
 }
 
-// shows returns all that a reader of ns sees. Large values are shown by their
-// size.
+// shows returns everything that a reader of ns sees. Large values are
+// represented by their size.
 func (b target) shows(t *testing.T, ns string) string {
 	t.Helper()
 	v := b.View()
@@ -171,7 +172,7 @@ func TestEverythingComesBack(t *testing.T) {
 		node.Write{Key: store.Key{Namespace: b, Name: long}, Value: []byte(long)},
 		node.Write{Key: store.Key{Namespace: b, Name: "gone"}, Value: []byte("v")},
 	)
-	var many []node.Write // more than one batch, and than one step of a scan
+	var many []node.Write // more than one batch, and more than one page of a scan
 	for i := range 2000 {
 		many = append(many, node.Write{Key: store.Key{Namespace: b, Name: fmt.Sprintf("many/%04d", i)}, Value: large[:i]})
 	}
@@ -183,7 +184,7 @@ func TestEverythingComesBack(t *testing.T) {
 	whole := old.saved(t)
 
 	fresh := newTarget(t)
-	fresh.Advance(time.Minute) // its clock runs with old's
+	fresh.Advance(time.Minute) // keep its clock in step with old's
 	done := fresh.mustRestore(t, whole, client.RestoreOptions{})
 	want := client.Restored{Written: 2007, Kept: 1, Namespaces: 2}
 	if done != want {
@@ -426,7 +427,7 @@ func TestBackupIsOfOneMoment(t *testing.T) {
 	ns := b.create(t, "n")
 	wrote := 0
 	put := func() {
-		// In mixed order of keys, and each key repeatedly.
+		// Write the keys out of order, and each of them repeatedly.
 		b.put(t, ns, fmt.Sprintf("%03d", wrote*7919%997), fmt.Sprint(wrote))
 		wrote++
 	}

@@ -46,11 +46,11 @@ type answer struct {
 
 // do sends a request, in the namespace demo unless its path names one. The header lists names
 // and values.
-func (r testClient) do(method, path, body string, header ...string) answer {
-	r.t.Helper()
-	req, err := http.NewRequest(method, r.url+path, strings.NewReader(body))
+func (c testClient) do(method, path, body string, header ...string) answer {
+	c.t.Helper()
+	req, err := http.NewRequest(method, c.url+path, strings.NewReader(body))
 	if err != nil {
-		r.t.Fatalf("%s %s: %v", method, path, err)
+		c.t.Fatalf("%s %s: %v", method, path, err)
 	}
 	if !strings.HasPrefix(path, "/mf/") {
 		req.Header.Set("X-KV-Namespace", "demo")
@@ -60,54 +60,54 @@ func (r testClient) do(method, path, body string, header ...string) answer {
 	}
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
-		r.t.Fatalf("%s %s: %v", method, path, err)
+		c.t.Fatalf("%s %s: %v", method, path, err)
 	}
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
 	if err != nil {
-		r.t.Fatalf("%s %s: %v", method, path, err)
+		c.t.Fatalf("%s %s: %v", method, path, err)
 	}
 	return answer{status: resp.Status, body: string(text), header: resp.Header}
 }
 
-func (r testClient) want(status, wantBody, method, path, body string, header ...string) answer {
-	r.t.Helper()
-	got := r.do(method, path, body, header...)
+func (c testClient) want(status, wantBody, method, path, body string, header ...string) answer {
+	c.t.Helper()
+	got := c.do(method, path, body, header...)
 	if got.status != status || !strings.HasPrefix(status, "4") && got.body != wantBody {
-		r.t.Errorf("%s %s: %q with body %q, want %q, %q", method, path, got.status, got.body, status, wantBody)
+		c.t.Errorf("%s %s: %q with body %q, want %q, %q", method, path, got.status, got.body, status, wantBody)
 	}
 	return got
 }
 
 // Exchanges that were recorded between workerd and a server.
 func TestRecordedExchanges(t *testing.T) {
-	r := dev(t)
-	r.want("200 OK", "", "PUT", "/k%2F1%20%C3%A9?urlencoded=true&expiration_ttl=60", "v1",
+	c := dev(t)
+	c.want("200 OK", "", "PUT", "/k%2F1%20%C3%A9?urlencoded=true&expiration_ttl=60", "v1",
 		"Content-Type", "text/plain;charset=UTF-8", "CF-KV-Metadata", `{"e":"é"}`,
 		"CF-KV-FLPROD-405", "https://fake-host/k%2F1%20%C3%A9?urlencoded=true&expiration_ttl=60")
-	got := r.want("200 OK", "v1", "GET", "/k%2F1%20%C3%A9?urlencoded=true", "")
+	got := c.want("200 OK", "v1", "GET", "/k%2F1%20%C3%A9?urlencoded=true", "")
 	if m := got.header.Get("CF-KV-Metadata"); m != `{"e":"é"}` {
 		t.Errorf("metadata is %q, want the bytes that were put", m)
 	}
-	r.want("404 Not Found", "", "GET", "/absent?urlencoded=true", "")
-	r.want("200 OK", "", "DELETE", "/p1?urlencoded=true", "")
+	c.want("404 Not Found", "", "GET", "/absent?urlencoded=true", "")
+	c.want("200 OK", "", "DELETE", "/p1?urlencoded=true", "")
 
 	for _, k := range []string{"a%3A1", "a%3A2", "a%3A3", "b"} {
-		r.want("200 OK", "", "PUT", "/"+k+"?urlencoded=true", "v")
+		c.want("200 OK", "", "PUT", "/"+k+"?urlencoded=true", "v")
 	}
-	r.want("200 OK", `{"keys":[{"name":"a:1"},{"name":"a:2"}],"list_complete":false,"cursor":"YToy"}`+"\n",
+	c.want("200 OK", `{"keys":[{"name":"a:1"},{"name":"a:2"}],"list_complete":false,"cursor":"YToy"}`+"\n",
 		"GET", "/?key_count_limit=2&prefix=a%3A", "")
-	r.want("200 OK", `{"keys":[{"name":"a:3"}],"list_complete":true}`+"\n",
+	c.want("200 OK", `{"keys":[{"name":"a:3"}],"list_complete":true}`+"\n",
 		"GET", "/?key_count_limit=2&prefix=a%3A&cursor=YToy", "")
 
-	r.want("200 OK", "", "PUT", "/j1?urlencoded=true", `{"a":[1,2]}`)
-	r.want("200 OK", `{"j1":{"value":{"a":[1,2]},"metadata":null},"absent":null}`+"\n",
+	c.want("200 OK", "", "PUT", "/j1?urlencoded=true", `{"a":[1,2]}`)
+	c.want("200 OK", `{"j1":{"value":{"a":[1,2]},"metadata":null},"absent":null}`+"\n",
 		"POST", "/bulk/get", `{"keys":["j1","absent"],"type":"json","withMetadata":true,"cacheTtl":"90"}`,
 		"Content-Type", "application/json")
 }
 
 func TestKeysOfEveryKind(t *testing.T) {
-	r := dev(t)
+	c := dev(t)
 	// The key as GET and PUT escape it, as DELETE does, and unescaped.
 	tests := []struct{ get, del, key string }{
 		{"%2F", "%2F", "/"},
@@ -127,10 +127,10 @@ func TestKeysOfEveryKind(t *testing.T) {
 	}
 	for _, tt := range tests {
 		value := "value of " + tt.get
-		r.want("200 OK", "", "PUT", "/"+tt.get+"?urlencoded=true", value)
-		r.want("200 OK", value, "GET", "/"+tt.get+"?urlencoded=true", "")
-		r.want("200 OK", value, "GET", "/"+tt.del+"?urlencoded=true", "")
-		v := r.backend.View()
+		c.want("200 OK", "", "PUT", "/"+tt.get+"?urlencoded=true", value)
+		c.want("200 OK", value, "GET", "/"+tt.get+"?urlencoded=true", "")
+		c.want("200 OK", value, "GET", "/"+tt.del+"?urlencoded=true", "")
+		v := c.backend.View()
 		ns, err := v.Resolve("demo")
 		if err != nil {
 			t.Fatalf("Resolve: %v", err)
@@ -139,46 +139,46 @@ func TestKeysOfEveryKind(t *testing.T) {
 			t.Errorf("Get(%q) after PUT /%s: %v, want its value", tt.key, tt.get, err)
 		}
 		v.Close()
-		r.want("200 OK", "", "DELETE", "/"+tt.del+"?urlencoded=true", "")
-		r.want("404 Not Found", "", "GET", "/"+tt.get+"?urlencoded=true", "")
+		c.want("200 OK", "", "DELETE", "/"+tt.del+"?urlencoded=true", "")
+		c.want("404 Not Found", "", "GET", "/"+tt.get+"?urlencoded=true", "")
 	}
 }
 
 func TestValuesAndMetadata(t *testing.T) {
-	r := dev(t)
+	c := dev(t)
 	var binary strings.Builder
 	for i := range 256 {
 		binary.WriteByte(byte(i))
 	}
 	for _, value := range []string{"", "v", binary.String(), "\ufeffwith a mark"} {
-		r.want("200 OK", "", "PUT", "/k", value)
-		r.want("200 OK", value, "GET", "/k", "")
+		c.want("200 OK", "", "PUT", "/k", value)
+		c.want("200 OK", value, "GET", "/k", "")
 	}
 	for _, m := range []string{`{"e":"é🤓"}`, `0`, `false`, `"s"`, `[]`} {
-		r.want("200 OK", "", "PUT", "/k", "v", "CF-KV-Metadata", m)
-		if got := r.want("200 OK", "v", "GET", "/k", "").header.Get("CF-KV-Metadata"); got != m {
+		c.want("200 OK", "", "PUT", "/k", "v", "CF-KV-Metadata", m)
+		if got := c.want("200 OK", "v", "GET", "/k", "").header.Get("CF-KV-Metadata"); got != m {
 			t.Errorf("metadata is %q, want %q", got, m)
 		}
-		r.want("200 OK", fmt.Sprintf(`{"keys":[{"name":"k","metadata":%q}],"list_complete":true}`+"\n", m), "GET", "/", "")
+		c.want("200 OK", fmt.Sprintf(`{"keys":[{"name":"k","metadata":%q}],"list_complete":true}`+"\n", m), "GET", "/", "")
 	}
-	r.want("200 OK", "", "PUT", "/k", "v", "CF-KV-Metadata", "null")
-	if got, ok := r.want("200 OK", "v", "GET", "/k", "").header["Cf-Kv-Metadata"]; ok {
+	c.want("200 OK", "", "PUT", "/k", "v", "CF-KV-Metadata", "null")
+	if got, ok := c.want("200 OK", "v", "GET", "/k", "").header["Cf-Kv-Metadata"]; ok {
 		t.Errorf("metadata is %q after a put with null, want none", got)
 	}
 	// A put replaces value, metadata and expiration together.
-	r.want("200 OK", "", "PUT", "/k?expiration_ttl=60", "v", "CF-KV-Metadata", "1")
-	r.want("200 OK", fmt.Sprintf(`{"keys":[{"name":"k","expiration":%d,"metadata":"1"}],"list_complete":true}`+"\n", apitest.Epoch+60), "GET", "/?prefix=&cursor=", "")
-	r.want("200 OK", "", "PUT", "/k", "v")
-	r.want("200 OK", `{"keys":[{"name":"k"}],"list_complete":true}`+"\n", "GET", "/", "")
-	r.want("200 OK", "", "PUT", "/k?expiration_ttl=60", "v")
-	r.backend.Advance(time.Minute)
-	r.want("404 Not Found", "", "GET", "/k", "")
+	c.want("200 OK", "", "PUT", "/k?expiration_ttl=60", "v", "CF-KV-Metadata", "1")
+	c.want("200 OK", fmt.Sprintf(`{"keys":[{"name":"k","expiration":%d,"metadata":"1"}],"list_complete":true}`+"\n", apitest.Epoch+60), "GET", "/?prefix=&cursor=", "")
+	c.want("200 OK", "", "PUT", "/k", "v")
+	c.want("200 OK", `{"keys":[{"name":"k"}],"list_complete":true}`+"\n", "GET", "/", "")
+	c.want("200 OK", "", "PUT", "/k?expiration_ttl=60", "v")
+	c.backend.Advance(time.Minute)
+	c.want("404 Not Found", "", "GET", "/k", "")
 }
 
 // Every error text that a Worker may see, as the reason phrase.
 func TestRefusals(t *testing.T) {
-	r := dev(t)
-	r.want("200 OK", "", "PUT", "/text", "not json")
+	c := dev(t)
+	c.want("200 OK", "", "PUT", "/text", "not json")
 	long := strings.Repeat("k", 513)
 	keys := `["k"` + strings.Repeat(`,"k"`, 100) + `]`
 	tests := []struct{ status, method, path, body string }{
@@ -213,38 +213,38 @@ func TestRefusals(t *testing.T) {
 		{"405 Method Not Allowed", "PATCH", "/", ""},
 	}
 	for _, tt := range tests {
-		r.want(tt.status, "", tt.method, tt.path, tt.body)
+		c.want(tt.status, "", tt.method, tt.path, tt.body)
 	}
-	r.want("413 Metadata length of 1025 exceeds limit of 1024.", "", "PUT", "/k", "v", "CF-KV-Metadata", `"`+strings.Repeat("m", 1023)+`"`)
-	r.want("400 metadata must be valid json", "", "PUT", "/k", "v", "CF-KV-Metadata", `{}`, "CF-KV-Metadata", `{}`)
-	r.want("400 metadata must be valid json", "", "PUT", "/k", "v", "CF-KV-Metadata", "")
-	r.want("404 Not Found", "", "GET", "/k", "")
+	c.want("413 Metadata length of 1025 exceeds limit of 1024.", "", "PUT", "/k", "v", "CF-KV-Metadata", `"`+strings.Repeat("m", 1023)+`"`)
+	c.want("400 metadata must be valid json", "", "PUT", "/k", "v", "CF-KV-Metadata", `{}`, "CF-KV-Metadata", `{}`)
+	c.want("400 metadata must be valid json", "", "PUT", "/k", "v", "CF-KV-Metadata", "")
+	c.want("404 Not Found", "", "GET", "/k", "")
 }
 
 // TestRefusedUploadIsDropped sends invalid requests with large values.
 func TestRefusedUploadIsDropped(t *testing.T) {
-	r := dev(t)
+	c := dev(t)
 	for _, header := range [][2]string{{"Hearsay-Write", "bogus"}, {"Hearsay-Wait", "bogus"}, {"Hearsay-Bookmark", "bogus"}, {"Hearsay-Request", "a b"}, {"CF-KV-Metadata", "{"}} {
-		if got := r.do("PUT", "/k", strings.Repeat("v", store.MaxInline+1), header[0], header[1]); !strings.HasPrefix(got.status, "400") {
+		if got := c.do("PUT", "/k", strings.Repeat("v", store.MaxInline+1), header[0], header[1]); !strings.HasPrefix(got.status, "400") {
 			t.Errorf("PUT with %v = %s, want 400", header, got.status)
 		}
-		if left := r.backend.Uploads(); len(left) > 0 {
+		if left := c.backend.Uploads(); len(left) > 0 {
 			t.Fatalf("%d uploads are left after a PUT with %v, want none", len(left), header)
 		}
 	}
 }
 
 func TestReadersHoldNoView(t *testing.T) {
-	r := dev(t)
-	r.want("200 OK", "", "PUT", "/k", "v")
-	h := binding.New(r.backend, api.Options{})
+	c := dev(t)
+	c.want("200 OK", "", "PUT", "/k", "v")
+	h := binding.New(c.backend, api.Options{})
 	for path, body := range map[string]string{"/": "", "/k": "", "/bulk/get": `{"keys":["k"]}`} {
 		req := httptest.NewRequest("GET", path, strings.NewReader(body))
 		if body != "" {
 			req.Method = "POST"
 		}
 		req.Header.Set(api.HeaderNamespace, "demo")
-		w := r.backend.NewRecorder()
+		w := c.backend.NewRecorder()
 		h.ServeHTTP(w, req)
 		if w.Code != 200 || w.Body.Len() == 0 {
 			t.Errorf("%s %s = %d %s, want an answer", req.Method, path, w.Code, w.Body)
@@ -253,29 +253,30 @@ func TestReadersHoldNoView(t *testing.T) {
 }
 
 func TestBulkGetIsAlwaysText(t *testing.T) {
-	r := dev(t)
-	r.want("200 OK", "", "PUT", "/empty", "", "CF-KV-Metadata", `{"a":1}`)
-	r.want("200 OK", "", "PUT", "/0", "0")
-	r.want("200 OK", `{"0":"0","empty":"","absent":null}`+"\n", "POST", "/bulk/get", `{"keys":["0","empty","absent","0"]}`)
-	r.want("200 OK", `{"empty":{"value":"","metadata":{"a":1}},"0":{"value":"0","metadata":null}}`+"\n",
+	c := dev(t)
+	c.want("200 OK", "", "PUT", "/empty", "", "CF-KV-Metadata", `{"a":1}`)
+	c.want("200 OK", "", "PUT", "/0", "0")
+	c.want("200 OK", `{"0":"0","empty":"","absent":null}`+"\n", "POST", "/bulk/get", `{"keys":["0","empty","absent","0"]}`)
+	c.want("200 OK", `{"empty":{"value":"","metadata":{"a":1}},"0":{"value":"0","metadata":null}}`+"\n",
 		"POST", "/bulk/get", `{"keys":["empty","0"],"type":"text","withMetadata":true,"cacheTtl":30}`)
 }
 
-// TestValuesThatAreNoText wants the same text from a bulk get as a Worker makes of a single
-// get.
+// TestValuesThatAreNoText checks that a bulk get decodes invalid UTF-8 in the
+// same way as a Worker decodes a single get.
 func TestValuesThatAreNoText(t *testing.T) {
-	r := dev(t)
-	r.want("200 OK", "", "PUT", "/cut", "\xf0\x9f\xa4")
-	r.want("200 OK", "", "PUT", "/mixed", "a\xe2\x82b\xf0\x9fc")
-	r.want("200 OK", "", "PUT", "/surrogate", "\xed\xa0\x80")
-	r.want("200 OK", `{"cut":"�","mixed":"a�b�c","surrogate":"���"}`+"\n", "POST", "/bulk/get", `{"keys":["cut","mixed","surrogate"]}`)
+	c := dev(t)
+	c.want("200 OK", "", "PUT", "/cut", "\xf0\x9f\xa4")
+	c.want("200 OK", "", "PUT", "/mixed", "a\xe2\x82b\xf0\x9fc")
+	c.want("200 OK", "", "PUT", "/surrogate", "\xed\xa0\x80")
+	c.want("200 OK", `{"cut":"�","mixed":"a�b�c","surrogate":"���"}`+"\n", "POST", "/bulk/get", `{"keys":["cut","mixed","surrogate"]}`)
 }
 
-// TestQueriesAreForms wants queries decoded like forms, however malformed.
+// TestQueriesAreForms checks that queries are decoded like forms, however
+// malformed they are.
 func TestQueriesAreForms(t *testing.T) {
-	r := dev(t)
+	c := dev(t)
 	for _, key := range []string{"€", "50%25", "50x", "a;b", "a", "%EF%BF%BD"} {
-		r.want("200 OK", "", "PUT", "/"+key, "v")
+		c.want("200 OK", "", "PUT", "/"+key, "v")
 	}
 	for query, want := range map[string]string{
 		"%ED%A0%BE": "",               // half a surrogate pair
@@ -285,21 +286,21 @@ func TestQueriesAreForms(t *testing.T) {
 		"a;b":       `{"name":"a;b"}`, //
 		"a%3Bb":     `{"name":"a;b"}`, //
 	} {
-		r.want("200 OK", `{"keys":[`+want+`],"list_complete":true}`+"\n", "GET", "/?prefix="+query, "")
+		c.want("200 OK", `{"keys":[`+want+`],"list_complete":true}`+"\n", "GET", "/?prefix="+query, "")
 	}
-	r.want("400 The query could not be read: number of URL query parameters exceeded limit.", "", "GET", "/?prefix=a"+strings.Repeat("&", 10_000), "")
+	c.want("400 The query could not be read: number of URL query parameters exceeded limit.", "", "GET", "/?prefix=a"+strings.Repeat("&", 10_000), "")
 }
 
 func TestNamespaces(t *testing.T) {
-	r := dev(t)
-	r.want("200 OK", "", "PUT", "/k", "in demo")
-	v := r.backend.View()
+	c := dev(t)
+	c.want("200 OK", "", "PUT", "/k", "in demo")
+	v := c.backend.View()
 	all, err := v.Namespaces()
 	v.Close()
 	if err != nil || len(all) != 1 || all[0].Title != "demo" {
 		t.Fatalf("Namespaces = %v, %v, want demo", all, err)
 	}
-	strict := httptest.NewServer(binding.New(r.backend, api.Options{}))
+	strict := httptest.NewServer(binding.New(c.backend, api.Options{}))
 	defer strict.Close()
 	for ref, want := range map[string]string{
 		"demo":              "200 OK",
@@ -329,19 +330,19 @@ func TestNamespaces(t *testing.T) {
 }
 
 func TestResponsesNameNodeAndVersion(t *testing.T) {
-	r := dev(t)
-	put := r.want("200 OK", "", "PUT", "/k", "v").header
-	get := r.want("200 OK", "v", "GET", "/k", "").header
+	c := dev(t)
+	put := c.want("200 OK", "", "PUT", "/k", "v").header
+	get := c.want("200 OK", "v", "GET", "/k", "").header
 	if v := put.Get("Hearsay-Version"); v == "" || get.Get("Hearsay-Version") != v {
 		t.Errorf("version is %q when written and %q when read", v, get.Get("Hearsay-Version"))
 	}
-	deleted := r.want("200 OK", "", "DELETE", "/k", "").header.Get("Hearsay-Version")
-	missing := r.do("GET", "/k", "")
+	deleted := c.want("200 OK", "", "DELETE", "/k", "").header.Get("Hearsay-Version")
+	missing := c.do("GET", "/k", "")
 	if v := missing.header.Get("Hearsay-Version"); !strings.HasPrefix(missing.status, "404") || deleted == "" || v != deleted {
 		t.Errorf("a read after the deletion %q is %s with version %q", deleted, missing.status, v)
 	}
-	refused := r.want("405 Method Not Allowed", "", "POST", "/k", "").header
-	hijacked := r.want("400 Invalid cache_ttl of 1. Cache TTL must be at least 30.", "", "GET", "/k?cache_ttl=1", "").header
+	refused := c.want("405 Method Not Allowed", "", "POST", "/k", "").header
+	hijacked := c.want("400 Invalid cache_ttl of 1. Cache TTL must be at least 30.", "", "GET", "/k?cache_ttl=1", "").header
 	for _, h := range []http.Header{put, get, refused, hijacked} {
 		if h.Get("Hearsay-Region") != "fra" || h.Get("Hearsay-Node") != "fra-1" {
 			t.Errorf("an answer came from %q in %q, want fra-1 in fra", h.Get("Hearsay-Node"), h.Get("Hearsay-Region"))
@@ -350,42 +351,42 @@ func TestResponsesNameNodeAndVersion(t *testing.T) {
 }
 
 func TestRegionWritesAndReads(t *testing.T) {
-	r := dev(t)
-	put := r.want("200 OK", "", "PUT", "/k", "v").header
-	get := r.want("200 OK", "v", "GET", "/k", "").header
+	c := dev(t)
+	put := c.want("200 OK", "", "PUT", "/k", "v").header
+	get := c.want("200 OK", "v", "GET", "/k", "").header
 	if put.Get("Hearsay-Consistency") != "region" || get.Get("Hearsay-Consistency") != "region" {
 		t.Errorf("consistency is %q when written and %q when read, want region", put.Get("Hearsay-Consistency"), get.Get("Hearsay-Consistency"))
 	}
 }
 
 func TestUnconfirmedWriteFails(t *testing.T) {
-	r := dev(t)
-	r.want("200 OK", "", "PUT", "/k", "v")
-	r.backend.FailAfter(0, &node.UnconfirmedError{Required: node.AckRegion, Reached: node.AckLocal})
+	c := dev(t)
+	c.want("200 OK", "", "PUT", "/k", "v")
+	c.backend.FailAfter(0, &node.UnconfirmedError{Required: node.AckRegion, Reached: node.AckLocal})
 	for _, method := range []string{"PUT", "DELETE"} {
 		// A Worker sees only the status line.
-		if got := r.do(method, "/k", "", "Hearsay-Write", "region").status; !strings.HasPrefix(got, "504") || !strings.Contains(got, "may still take effect") {
+		if got := c.do(method, "/k", "", "Hearsay-Write", "region").status; !strings.HasPrefix(got, "504") || !strings.Contains(got, "may still take effect") {
 			t.Errorf("%s = %q, want 504 and that the write may still take effect", method, got)
 		}
 	}
 }
 
 func TestOverload(t *testing.T) {
-	r := dev(t)
-	r.want("200 OK", "", "PUT", "/k", "v")
-	r.backend.FailAfter(0, fmt.Errorf("inbox: %w", api.ErrOverloaded))
-	got := r.do("PUT", "/k", "w")
+	c := dev(t)
+	c.want("200 OK", "", "PUT", "/k", "v")
+	c.backend.FailAfter(0, fmt.Errorf("inbox: %w", api.ErrOverloaded))
+	got := c.do("PUT", "/k", "w")
 	if got.status != "503 The node is overloaded. Please try again." || got.header.Get("Retry-After") == "" {
 		t.Errorf("put on an overloaded node: %s with Retry-After %q", got.status, got.header.Get("Retry-After"))
 	}
-	r.want("200 OK", "v", "GET", "/k", "")
+	c.want("200 OK", "v", "GET", "/k", "")
 }
 
 func TestNoRoomForABody(t *testing.T) {
 	b := apitest.New(t)
 	uploads := api.NewUploads(b.Staging(), 10, time.Millisecond)
-	r := startOn(t, b, api.Options{CreateNamespaces: true, Uploads: uploads})
-	r.want("200 OK", "", "PUT", "/k", "v")
+	c := startOn(t, b, api.Options{CreateNamespaces: true, Uploads: uploads})
+	c.want("200 OK", "", "PUT", "/k", "v")
 	sending, send := io.Pipe()
 	held := make(chan error)
 	go func() {
@@ -395,25 +396,26 @@ func TestNoRoomForABody(t *testing.T) {
 	if _, err := send.Write([]byte("0")); err != nil {
 		t.Fatalf("send: %v", err)
 	}
-	// The body is read anyway, or the client would lose the answer.
-	got := r.do("PUT", "/k", strings.Repeat("x", 8<<20))
+	// The server must read the body anyway, or the client would miss the
+	// response.
+	got := c.do("PUT", "/k", strings.Repeat("x", 8<<20))
 	if got.status != "503 The node is overloaded. Please try again." {
 		t.Errorf("put without room: %s, want 503", got.status)
 	}
-	r.want("200 OK", "v", "GET", "/k", "")
+	c.want("200 OK", "v", "GET", "/k", "")
 	send.Close()
 	if err := <-held; err != nil {
 		t.Fatalf("the body that held the room: %v", err)
 	}
-	r.want("200 OK", "", "PUT", "/k", "w")
+	c.want("200 OK", "", "PUT", "/k", "w")
 }
 
 func TestInternalErrorsAreLoggedNotSent(t *testing.T) {
 	reported := make(chan error, 1)
-	r := start(t, api.Options{CreateNamespaces: true, Report: func(_ *http.Request, err error) { reported <- err }})
+	c := start(t, api.Options{CreateNamespaces: true, Report: func(_ *http.Request, err error) { reported <- err }})
 	broken := errors.New("disk on fire")
-	r.backend.FailAfter(0, broken)
-	got := r.do("PUT", "/k", "v")
+	c.backend.FailAfter(0, broken)
+	got := c.do("PUT", "/k", "v")
 	if got.status != "500 Internal Server Error" || strings.Contains(got.body, "fire") {
 		t.Errorf("put on a broken node: %s %s, want a bare 500", got.status, got.body)
 	}
@@ -423,16 +425,16 @@ func TestInternalErrorsAreLoggedNotSent(t *testing.T) {
 }
 
 func TestRetriedWrite(t *testing.T) {
-	r := dev(t)
-	first := r.want("200 OK", "", "PUT", "/k", "v", "Hearsay-Request", "id-1").header.Get("Hearsay-Version")
-	if again := r.want("200 OK", "", "PUT", "/k", "v", "Hearsay-Request", "id-1").header.Get("Hearsay-Version"); again != first {
+	c := dev(t)
+	first := c.want("200 OK", "", "PUT", "/k", "v", "Hearsay-Request", "id-1").header.Get("Hearsay-Version")
+	if again := c.want("200 OK", "", "PUT", "/k", "v", "Hearsay-Request", "id-1").header.Get("Hearsay-Version"); again != first {
 		t.Errorf("retry of the put has version %s, want the first one's, %s", again, first)
 	}
-	deleted := r.want("200 OK", "", "DELETE", "/k", "", "Hearsay-Request", "id-2").header.Get("Hearsay-Version")
-	if again := r.want("200 OK", "", "DELETE", "/k", "", "Hearsay-Request", "id-2").header.Get("Hearsay-Version"); again != deleted || deleted == first {
+	deleted := c.want("200 OK", "", "DELETE", "/k", "", "Hearsay-Request", "id-2").header.Get("Hearsay-Version")
+	if again := c.want("200 OK", "", "DELETE", "/k", "", "Hearsay-Request", "id-2").header.Get("Hearsay-Version"); again != deleted || deleted == first {
 		t.Errorf("retry of the delete has version %s, want the first one's, %s, and not the put's, %s", again, deleted, first)
 	}
-	if got := r.do("PUT", "/k", "v", "Hearsay-Request", "a b"); !strings.HasPrefix(got.status, "400") {
+	if got := c.do("PUT", "/k", "v", "Hearsay-Request", "a b"); !strings.HasPrefix(got.status, "400") {
 		t.Errorf("put with a bad request id = %s, want 400", got.status)
 	}
 }

@@ -7,8 +7,8 @@ import (
 )
 
 func TestEveryAnswerHasABookmark(t *testing.T) {
-	r := dev(t)
-	key := r.backend.BookmarkKey()
+	c := dev(t)
+	key := c.backend.BookmarkKey()
 	token := ""
 	var had store.Bookmark
 	for _, step := range []struct {
@@ -23,9 +23,9 @@ func TestEveryAnswerHasABookmark(t *testing.T) {
 		{"DELETE", "/k", "", true, "200 OK"},
 		{"GET", "/k", "", false, "404 Not Found"},
 	} {
-		got := r.do(step.method, step.path, step.body, "Hearsay-Bookmark", token)
+		got := c.do(step.method, step.path, step.body, "Hearsay-Bookmark", token)
 		if token == "" {
-			got = r.do(step.method, step.path, step.body)
+			got = c.do(step.method, step.path, step.body)
 		}
 		token = got.header.Get("Hearsay-Bookmark")
 		b, err := key.Open(token)
@@ -37,6 +37,6 @@ func TestEveryAnswerHasABookmark(t *testing.T) {
 		}
 		had = b
 	}
-	r.want("400 Invalid Hearsay-Bookmark: not a bookmark of this cluster: damaged or truncated. Leave it out to start a new session.",
+	c.want("400 Invalid Hearsay-Bookmark: not a bookmark of this cluster: damaged or truncated. Leave it out to start a new session.",
 		"", "GET", "/k", "", "Hearsay-Bookmark", "x")
 }

@@ -8,11 +8,11 @@ import (
 )
 
 func TestMiniflare(t *testing.T) {
-	r := dev(t)
+	c := dev(t)
 	const path = "/mf/ns%201?tok=1"
 	send := func(status, want, method, url, body string, header ...string) answer {
 		t.Helper()
-		return r.want(status, want, method, path, body, append(header, "MF-Binding", "MY_KV", "MF-URL", url)...)
+		return c.want(status, want, method, path, body, append(header, "MF-Binding", "MY_KV", "MF-URL", url)...)
 	}
 	send("200 OK", "", "PUT", "https://fake-host/k%2F1%20%C3%A9?urlencoded=true&expiration_ttl=60", "v1",
 		"MF-Header-cf-kv-metadata", `{"e":"é🤓"}`, "MF-Header-content-type", "text/plain;charset=UTF-8",
@@ -26,10 +26,10 @@ func TestMiniflare(t *testing.T) {
 	send("400 Invalid expiration_ttl of 1. Expiration TTL must be at least 60.", "", "PUT", "https://fake-host/k?expiration_ttl=1", "v")
 	send("404 Not Found", "", "GET", "https://fake-host/absent", "")
 	send("200 OK", "", "DELETE", "https://fake-host/absent", "")
-	r.want("404 Not Found", "", "GET", path+"&MF-Binding=MY_KV", "", "Upgrade", "websocket", "Connection", "Upgrade")
-	r.want("400 The header MF-URL must hold the URL of the wrapped request", "", "GET", path, "")
+	c.want("404 Not Found", "", "GET", path+"&MF-Binding=MY_KV", "", "Upgrade", "websocket", "Connection", "Upgrade")
+	c.want("400 The header MF-URL must hold the URL of the wrapped request", "", "GET", path, "")
 
-	v := r.backend.View()
+	v := c.backend.View()
 	defer v.Close()
 	if _, err := v.ByTitle("ns 1"); err != nil {
 		t.Errorf("ByTitle(ns 1): %v, want the namespace of the path", err)
@@ -37,8 +37,8 @@ func TestMiniflare(t *testing.T) {
 }
 
 func TestMiniflareUnknownNamespace(t *testing.T) {
-	r := start(t, api.Options{})
-	got := r.want("404 namespace not found", "", http.MethodGet, "/mf/unknown", "", "MF-URL", "https://fake-host/k")
+	c := start(t, api.Options{})
+	got := c.want("404 namespace not found", "", http.MethodGet, "/mf/unknown", "", "MF-URL", "https://fake-host/k")
 	if got.body == "" {
 		t.Error("the refusal has no body, want the error of the REST API")
 	}

@@ -30,29 +30,29 @@ func (a answer) wantHeader(t *testing.T, name, value string) answer {
 // A node without peers has stale gets only if its own writes are unpromised.
 func TestCache(t *testing.T) {
 	const status = "CF-Cache-Status"
-	r := workersKV(t, profile.Config{OwnWrites: profile.Unpromised})
-	r.want("404 Not Found", "", "GET", "/k", "").wantHeader(t, status, "MISS").wantHeader(t, "Hearsay-Profile", "workers-kv")
-	put := r.want("200 OK", "", "PUT", "/k", "1")
-	r.backend.Advance(59 * time.Second)
-	r.backend.Step()
-	r.want("404 Not Found", "", "GET", "/k", "").wantHeader(t, status, "HIT").
+	c := workersKV(t, profile.Config{OwnWrites: profile.Unpromised})
+	c.want("404 Not Found", "", "GET", "/k", "").wantHeader(t, status, "MISS").wantHeader(t, "Hearsay-Profile", "workers-kv")
+	put := c.want("200 OK", "", "PUT", "/k", "1")
+	c.backend.Advance(59 * time.Second)
+	c.backend.Step()
+	c.want("404 Not Found", "", "GET", "/k", "").wantHeader(t, status, "HIT").
 		wantHeader(t, "Hearsay-Consistency", "stale").wantHeader(t, "Hearsay-Staleness", "59.500").wantHeader(t, "Hearsay-Version", "")
-	r.want("404 Not Found", "", "GET", "/mf/demo", "", "MF-URL", "https://fake-host/k").wantHeader(t, status, "HIT")
-	r.want("200 OK", `{"k":null}`+"\n", "POST", "/bulk/get", `{"keys":["k"]}`)
+	c.want("404 Not Found", "", "GET", "/mf/demo", "", "MF-URL", "https://fake-host/k").wantHeader(t, status, "HIT")
+	c.want("200 OK", `{"k":null}`+"\n", "POST", "/bulk/get", `{"keys":["k"]}`)
 
-	r.want("200 OK", "1", "GET", "/k", "", "Hearsay-Bookmark", put.header.Get("Hearsay-Bookmark"))
-	r.want("200 OK", "1", "GET", "/k", "", "Hearsay-Max-Staleness", "5")
-	r.want("200 OK", "1", "GET", "/k", "", "Hearsay-On-Stale", "refuse")
+	c.want("200 OK", "1", "GET", "/k", "", "Hearsay-Bookmark", put.header.Get("Hearsay-Bookmark"))
+	c.want("200 OK", "1", "GET", "/k", "", "Hearsay-Max-Staleness", "5")
+	c.want("200 OK", "1", "GET", "/k", "", "Hearsay-On-Stale", "refuse")
 
-	r.backend.Advance(time.Second)
-	r.want("200 OK", "1", "GET", "/k?cache_ttl=999999999999999", "").wantHeader(t, status, "MISS")
-	r.want("200 OK", "", "PUT", "/k?expiration_ttl=200", "2")
-	r.backend.Advance(100 * time.Second)
-	r.want("200 OK", "1", "GET", "/k?cache_ttl=101", "")
-	r.backend.Advance(time.Second)
-	r.want("200 OK", "2", "GET", "/k?cache_ttl=3600", "")
-	r.backend.Advance(99 * time.Second)
-	r.want("404 Not Found", "", "GET", "/k?cache_ttl=3600", "").wantHeader(t, status, "HIT")
+	c.backend.Advance(time.Second)
+	c.want("200 OK", "1", "GET", "/k?cache_ttl=999999999999999", "").wantHeader(t, status, "MISS")
+	c.want("200 OK", "", "PUT", "/k?expiration_ttl=200", "2")
+	c.backend.Advance(100 * time.Second)
+	c.want("200 OK", "1", "GET", "/k?cache_ttl=101", "")
+	c.backend.Advance(time.Second)
+	c.want("200 OK", "2", "GET", "/k?cache_ttl=3600", "")
+	c.backend.Advance(99 * time.Second)
+	c.want("404 Not Found", "", "GET", "/k?cache_ttl=3600", "").wantHeader(t, status, "HIT")
 }
 
 func TestListLagsBehindOwnWrite(t *testing.T) {
@@ -64,17 +64,17 @@ func TestListLagsBehindOwnWrite(t *testing.T) {
 	for _, p := range []profile.Profile{profile.WorkersKV, profile.Adversarial} {
 		t.Run(p.String(), func(t *testing.T) {
 			var stale []profile.StaleRead
-			r := startOn(t, apitest.NewWithProfile(t, profile.Config{Default: p}), api.Options{
+			c := startOn(t, apitest.NewWithProfile(t, profile.Config{Default: p}), api.Options{
 				CreateNamespaces: true, StaleRead: func(s profile.StaleRead) { stale = append(stale, s) },
 			})
-			put := r.want("200 OK", "", "PUT", "/k", "1")
-			r.backend.Advance(20 * time.Second)
-			r.backend.AwaitLease()
-			r.want("200 OK", "1", "GET", "/k", "").wantHeader(t, consistency, "region")
-			r.want("200 OK", empty, "GET", "/?prefix=other", "").wantHeader(t, consistency, "region")
+			put := c.want("200 OK", "", "PUT", "/k", "1")
+			c.backend.Advance(20 * time.Second)
+			c.backend.AwaitLease()
+			c.want("200 OK", "1", "GET", "/k", "").wantHeader(t, consistency, "region")
+			c.want("200 OK", empty, "GET", "/?prefix=other", "").wantHeader(t, consistency, "region")
 
 			hidden := url.Values{"key": {"k"}, "shown": {""}, "held": {put.header.Get("Hearsay-Version")}}.Encode()
-			got := r.want("200 OK", empty, "GET", "/", "").wantHeader(t, consistency, "stale").wantHeader(t, "Hearsay-Hidden", hidden)
+			got := c.want("200 OK", empty, "GET", "/", "").wantHeader(t, consistency, "stale").wantHeader(t, "Hearsay-Hidden", hidden)
 			if seconds, err := strconv.ParseFloat(got.header.Get("Hearsay-Staleness"), 64); err != nil || seconds < 20 {
 				t.Errorf("Hearsay-Staleness is %v, %v; want at least the 20 s since the write", seconds, err)
 			}
@@ -85,31 +85,31 @@ func TestListLagsBehindOwnWrite(t *testing.T) {
 			for _, condition := range [][]string{
 				{"Hearsay-On-Stale", "refuse"}, {"Hearsay-Max-Staleness", "50"}, {"Hearsay-Bookmark", put.header.Get("Hearsay-Bookmark")},
 			} {
-				r.want("200 OK", listed, "GET", "/", "", condition...).wantHeader(t, consistency, "region")
+				c.want("200 OK", listed, "GET", "/", "", condition...).wantHeader(t, consistency, "region")
 			}
 
-			r.backend.Advance(40 * time.Second)
-			r.backend.AwaitLease()
-			r.want("200 OK", listed, "GET", "/", "").wantHeader(t, consistency, "region")
+			c.backend.Advance(40 * time.Second)
+			c.backend.AwaitLease()
+			c.want("200 OK", listed, "GET", "/", "").wantHeader(t, consistency, "region")
 		})
 	}
 }
 
 func TestOneWriteASecond(t *testing.T) {
-	r := workersKV(t, profile.Config{})
-	r.want("200 OK", "", "PUT", "/k", "1", "Hearsay-Request", "first")
-	r.backend.Advance(time.Second - 1)
-	r.want("200 OK", "", "PUT", "/k", "1", "Hearsay-Request", "first")
-	r.want("429 Too Many Requests", "", "PUT", "/k", "2").wantHeader(t, "Retry-After", "1")
-	r.want("429 Too Many Requests", "", "DELETE", "/k", "")
-	r.want("200 OK", "1", "GET", "/k", "")
+	c := workersKV(t, profile.Config{})
+	c.want("200 OK", "", "PUT", "/k", "1", "Hearsay-Request", "first")
+	c.backend.Advance(time.Second - 1)
+	c.want("200 OK", "", "PUT", "/k", "1", "Hearsay-Request", "first")
+	c.want("429 Too Many Requests", "", "PUT", "/k", "2").wantHeader(t, "Retry-After", "1")
+	c.want("429 Too Many Requests", "", "DELETE", "/k", "")
+	c.want("200 OK", "1", "GET", "/k", "")
 
-	r.backend.Advance(1)
+	c.backend.Advance(1)
 	var accepted atomic.Int32
 	var writers sync.WaitGroup
 	for range 8 {
 		writers.Go(func() {
-			if r.do("PUT", "/k", "3").status == "200 OK" {
+			if c.do("PUT", "/k", "3").status == "200 OK" {
 				accepted.Add(1)
 			}
 		})
@@ -117,48 +117,49 @@ func TestOneWriteASecond(t *testing.T) {
 	if writers.Wait(); accepted.Load() != 1 {
 		t.Errorf("%d concurrent writes were accepted, want 1", accepted.Load())
 	}
-	r.want("200 OK", "3", "GET", "/k", "")
+	c.want("200 OK", "3", "GET", "/k", "")
 }
 
 func TestQuota(t *testing.T) {
-	r := workersKV(t, profile.Config{Quota: profile.Quota{1, 1, 1, 1}})
-	r.backend.Advance((86400 - apitest.Epoch%86400) * time.Second)
+	c := workersKV(t, profile.Config{Quota: profile.Quota{1, 1, 1, 1}})
+	c.backend.Advance((86400 - apitest.Epoch%86400) * time.Second)
 	requests := [][3]string{{"GET", "/absent", "get"}, {"PUT", "/a", "put"}, {"DELETE", "/b", "delete"}, {"GET", "/", "list"}}
 	for day := range 2 {
 		for _, q := range requests {
-			if got := r.do(q[0], q[1], ""); got.status != "200 OK" && got.status != "404 Not Found" {
+			if got := c.do(q[0], q[1], ""); got.status != "200 OK" && got.status != "404 Not Found" {
 				t.Errorf("day %d: the first %v got %s", day, q, got.status)
 			}
 		}
-		r.backend.Advance(24*time.Hour - 1)
+		c.backend.Advance(24*time.Hour - 1)
 		for _, q := range requests {
-			if got := r.want("429 KV "+q[2]+"() limit exceeded for the day.", "", q[0], q[1], ""); !strings.Contains(got.body, "10048") {
+			if got := c.want("429 KV "+q[2]+"() limit exceeded for the day.", "", q[0], q[1], ""); !strings.Contains(got.body, "10048") {
 				t.Errorf("day %d: the second %v got %s, want code 10048", day, q, got.body)
 			}
 		}
-		r.backend.Advance(1)
+		c.backend.Advance(1)
 	}
 }
 
 func TestTooSoonIsFree(t *testing.T) {
-	r := workersKV(t, profile.Config{Quota: profile.Quota{profile.Writes: 2}})
-	r.want("200 OK", "", "PUT", "/k", "1")
-	r.want("429 Too Many Requests", "", "PUT", "/k", "2")
-	r.backend.Advance(time.Second)
-	r.want("200 OK", "", "PUT", "/k", "3")
+	c := workersKV(t, profile.Config{Quota: profile.Quota{profile.Writes: 2}})
+	c.want("200 OK", "", "PUT", "/k", "1")
+	c.want("429 Too Many Requests", "", "PUT", "/k", "2")
+	c.backend.Advance(time.Second)
+	c.want("200 OK", "", "PUT", "/k", "3")
 }
 
-// Node.js, and so wrangler, refuses an answer with more than 16 KiB of headers.
+// Node.js, and therefore wrangler, rejects a response with more than 16 KiB of
+// headers.
 func TestLongHiddenKeysFitTheHeaders(t *testing.T) {
-	r := workersKV(t, profile.Config{OwnWrites: profile.Unpromised})
+	c := workersKV(t, profile.Config{OwnWrites: profile.Unpromised})
 	var keys []string
 	for i := range profile.MaxStaleReads {
 		key := strings.Repeat("é", 255) + string(rune('a'+i))
-		r.want("404 Not Found", "", "GET", "/"+key, "")
-		r.want("200 OK", "", "PUT", "/"+key, "v")
+		c.want("404 Not Found", "", "GET", "/"+key, "")
+		c.want("200 OK", "", "PUT", "/"+key, "v")
 		keys = append(keys, key)
 	}
-	hidden := r.do("POST", "/bulk/get", `{"keys":["`+strings.Join(keys, `","`)+`"]}`).header["Hearsay-Hidden"]
+	hidden := c.do("POST", "/bulk/get", `{"keys":["`+strings.Join(keys, `","`)+`"]}`).header["Hearsay-Hidden"]
 	if size := len(strings.Join(hidden, "")); size == 0 || size > 2<<10 {
 		t.Errorf("Hearsay-Hidden has %d bytes, want some and at most 2 KiB", size)
 	}

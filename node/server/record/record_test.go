@@ -118,7 +118,8 @@ func (p *pair) write(id store.NodeID) {
 	p.inputs[id] = append(p.inputs[id], node.WriteRequest{Ticket: p.tickets, Writes: []node.Write{w}})
 }
 
-// A node that ended without a word replays to the same store, over several segments.
+// The recording of a node that was killed replays to the same store, across
+// several segments.
 func TestReplay(t *testing.T) {
 	p := newPair(t, NewRand(7))
 	p.run(segmentTime + 10*time.Second)
@@ -164,7 +165,7 @@ func TestGettersOfDrainingNodeChangeNothing(t *testing.T) {
 		}
 		return sum
 	}
-	silent := 8 // rounds after the removal in which the node does not hear that its peer knows of it
+	silent := 8 // rounds after the removal before the node learns that its peer knows of it
 	for range 120 {
 		if len(p.nodes[other].(*node.Node).Epoch().Members) == 1 && silent > 0 {
 			silent--
@@ -189,7 +190,7 @@ func TestGettersOfDrainingNodeChangeNothing(t *testing.T) {
 	}
 }
 
-// The recording of a panic has its cause.
+// The recording of a panic includes the input that caused it.
 func TestRecordingOfPanic(t *testing.T) {
 	p := newPair(t, NewRand(7))
 	p.run(time.Second)
@@ -213,7 +214,7 @@ func TestRecordingOfPanic(t *testing.T) {
 	}
 }
 
-// A node that depends on something beside its inputs differs.
+// The replay diverges if the node depends on anything other than its inputs.
 func TestReplayDiffers(t *testing.T) {
 	p := newPair(t, NewRand(6))
 	p.run(10 * time.Second)
@@ -352,7 +353,7 @@ func TestDamagedRecording(t *testing.T) {
 		{"length beyond the end", 2, func(b []byte) []byte { firstStep(b)[3] = 0x7f; return b }, false},
 		{"no length", 2, func(b []byte) []byte { clear(firstStep(b)[:4]); return b }, false},
 	} {
-		dir := filepath.Join(t.TempDir(), "c[2]") // no pattern
+		dir := filepath.Join(t.TempDir(), "c[2]") // must not be treated as a glob pattern
 		if _, err := Save(filepath.Join(p.dir, "recording"), dir, false); err != nil {
 			t.Fatal(err)
 		}

@@ -9,15 +9,16 @@ import (
 	"hearsay/store"
 )
 
-// Every answer has a bookmark with what the client has seen, including absent and deleted keys.
+// Every response has a bookmark that covers what the client has seen, including
+// absent and deleted keys.
 func TestEveryAnswerHasABookmark(t *testing.T) {
-	r := start(t, api.Options{})
-	key := r.backend.BookmarkKey()
-	ns := r.create("notes")
+	c := start(t, api.Options{})
+	key := c.backend.BookmarkKey()
+	ns := c.create("notes")
 	var last uint64 // number of the node's last write
 	bookmark := func(method, path, body string, code int, header ...string) store.Bookmark {
 		t.Helper()
-		got := r.do(method, path, body, header...)
+		got := c.do(method, path, body, header...)
 		if got.code != code {
 			t.Errorf("%s %s: %d %s, want %d", method, path, got.code, got.body, code)
 		}
@@ -64,12 +65,12 @@ func TestEveryAnswerHasABookmark(t *testing.T) {
 	}
 }
 
-// A write carries what its client had seen to its readers.
+// Readers of a write inherit the bookmark of its writer.
 func TestWritesCarryTheirBookmark(t *testing.T) {
-	r := start(t, api.Options{})
-	key := r.backend.BookmarkKey()
-	ns := r.create("notes")
-	first := r.do("PUT", ns+"/values/first", "v")
+	c := start(t, api.Options{})
+	key := c.backend.BookmarkKey()
+	ns := c.create("notes")
+	first := c.do("PUT", ns+"/values/first", "v")
 	had, err := key.Open(first.header.Get("Hearsay-Bookmark"))
 	if err != nil {
 		t.Fatal(err)
@@ -77,25 +78,25 @@ func TestWritesCarryTheirBookmark(t *testing.T) {
 	// The node has every write up to the resolved timestamp.
 	had.Through = had.MaxTimestamp()
 	had.Dots = nil
-	r.backend.Advance(time.Second)
-	r.backend.Step()
+	c.backend.Advance(time.Second)
+	c.backend.Step()
 	for _, write := range []struct{ method, path, body string }{
 		{"PUT", ns + "/values/k", "v"},
 		{"PUT", ns + "/bulk", `[{"key":"k","value":"1"}]`},
 		{"POST", ns + "/bulk/delete", `["k"]`},
 		{"DELETE", ns + "/values/k", ""},
 	} {
-		if got := r.do(write.method, write.path, write.body, "Hearsay-Bookmark", key.Seal(had)); got.code != 200 {
+		if got := c.do(write.method, write.path, write.body, "Hearsay-Bookmark", key.Seal(had)); got.code != 200 {
 			t.Fatalf("%s %s: %d %s", write.method, write.path, got.code, got.body)
 		}
-		v := r.backend.View()
+		v := c.backend.View()
 		e, err := v.ReadView.Entries.Get(store.Key{Namespace: strings.TrimPrefix(ns, "/"), Name: "k"})
 		v.Close()
 		if err != nil || !e.Bookmark.Equal(had) {
 			t.Errorf("%s %s: the entry says that its writer had seen %+v (%v), want %+v", write.method, write.path, e, err, had)
 		}
 	}
-	if got := r.do("PUT", ns+"/values/k", "v", "Hearsay-Bookmark", "x"); got.code != 400 {
+	if got := c.do("PUT", ns+"/values/k", "v", "Hearsay-Bookmark", "x"); got.code != 400 {
 		t.Errorf("put with a bad bookmark: %d %s, want 400", got.code, got.body)
 	}
 }

@@ -16,37 +16,37 @@ import (
 )
 
 func TestBulk(t *testing.T) {
-	r := start(t, api.Options{})
-	ns := r.create("n")
-	r.want(`{"successful_key_count":5,"unsuccessful_keys":[]}`, "PUT", ns+"/bulk", `[
+	c := start(t, api.Options{})
+	ns := c.create("n")
+	c.want(`{"successful_key_count":5,"unsuccessful_keys":[]}`, "PUT", ns+"/bulk", `[
 		{"key":"a","value":"text","metadata":{"m": 1},"expiration_ttl":60},
 		{"key":"b","value":"AP8=","base64":true,"expiration":1900000000.5},
 		{"key":"c","value":"1","metadata":null,"expiration":null,"unknown":[]},
 		{"key":"d","value":""},
 		{"key":"d","value":"the last one wins"}]`)
-	if got := r.do("GET", ns+"/values/b", ""); got.body != "\x00\xff" || got.header.Get("Expiration") != "1900000000" {
+	if got := c.do("GET", ns+"/values/b", ""); got.body != "\x00\xff" || got.header.Get("Expiration") != "1900000000" {
 		t.Errorf("b is %q and expires %s, want what base64 said and 1900000000", got.body, got.header.Get("Expiration"))
 	}
-	r.want(`{"values":{"d":"the last one wins","absent":null,"a":"text"}}`,
+	c.want(`{"values":{"d":"the last one wins","absent":null,"a":"text"}}`,
 		"POST", ns+"/bulk/get", `{"keys":["d","absent","a","d"]}`)
-	r.want(fmt.Sprintf(`{"values":{"a":{"value":"text","metadata":{"m":1},"expiration":%d},"c":{"value":"1","metadata":null}}}`, apitest.Epoch+60),
+	c.want(fmt.Sprintf(`{"values":{"a":{"value":"text","metadata":{"m":1},"expiration":%d},"c":{"value":"1","metadata":null}}}`, apitest.Epoch+60),
 		"POST", ns+"/bulk/get", `{"keys":["a","c"],"withMetadata":true}`)
-	r.want("null", "PUT", ns+"/values/cut", "a\xe2\x82b\xf0\x9fc")
-	r.want(`{"values":{"cut":"a�b�c"}}`, "POST", ns+"/bulk/get", `{"keys":["cut"]}`)
-	r.want("null", "DELETE", ns+"/values/cut", "")
-	r.want(`{"values":{"c":1}}`, "POST", ns+"/bulk/get", `{"keys":["c"],"type":"json"}`)
+	c.want("null", "PUT", ns+"/values/cut", "a\xe2\x82b\xf0\x9fc")
+	c.want(`{"values":{"cut":"a�b�c"}}`, "POST", ns+"/bulk/get", `{"keys":["cut"]}`)
+	c.want("null", "DELETE", ns+"/values/cut", "")
+	c.want(`{"values":{"c":1}}`, "POST", ns+"/bulk/get", `{"keys":["c"],"type":"json"}`)
 
-	r.want(`{"successful_key_count":2,"unsuccessful_keys":[]}`, "DELETE", ns+"/bulk", `["a","absent"]`)
-	r.want(`{"successful_key_count":1,"unsuccessful_keys":[]}`, "POST", ns+"/bulk/delete", `["b"]`)
-	r.want(`{"successful_key_count":0,"unsuccessful_keys":[]}`, "PUT", ns+"/bulk", `[]`)
-	if got := r.keys(ns, ""); !slices.Equal(got, []string{"c", "d"}) {
+	c.want(`{"successful_key_count":2,"unsuccessful_keys":[]}`, "DELETE", ns+"/bulk", `["a","absent"]`)
+	c.want(`{"successful_key_count":1,"unsuccessful_keys":[]}`, "POST", ns+"/bulk/delete", `["b"]`)
+	c.want(`{"successful_key_count":0,"unsuccessful_keys":[]}`, "PUT", ns+"/bulk", `[]`)
+	if got := c.keys(ns, ""); !slices.Equal(got, []string{"c", "d"}) {
 		t.Errorf("keys are %q, want c and d", got)
 	}
 }
 
 func TestBulkRefuses(t *testing.T) {
-	r := start(t, api.Options{})
-	ns := r.create("n")
+	c := start(t, api.Options{})
+	ns := c.create("n")
 	tests := []struct {
 		name, message, method, path, body string
 		status, code                      int
@@ -73,21 +73,21 @@ func TestBulkRefuses(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			r := testClient{t: t, backend: r.backend, url: r.url}
-			r.refused(tt.status, tt.code, tt.message, tt.method, ns+tt.path, tt.body)
+			c := testClient{t: t, backend: c.backend, url: c.url}
+			c.refused(tt.status, tt.code, tt.message, tt.method, ns+tt.path, tt.body)
 		})
 	}
 	for _, body := range []string{`["k",1]`, `[null,{}]`, `["k",]`, `[["k"]]`, `["k"}`} {
-		if got := r.do("DELETE", ns+"/bulk", body); got.code != 400 {
+		if got := c.do("DELETE", ns+"/bulk", body); got.code != 400 {
 			t.Errorf("bulk delete of %s: %d %s, want 400", body, got.code, got.body)
 		}
 	}
 	for _, body := range []string{`[1]`, `[{"key":1,"value":"v"}]`, `[{"key":"k","value":1}]`, `[{"key":"k","value":"v","expiration_ttl":"soon"}]`} {
-		if got := r.do("PUT", ns+"/bulk", body); got.code != 400 {
+		if got := c.do("PUT", ns+"/bulk", body); got.code != 400 {
 			t.Errorf("bulk put of %s: %d %s, want 400", body, got.code, got.body)
 		}
 	}
-	if got := r.keys(ns, ""); len(got) != 0 {
+	if got := c.keys(ns, ""); len(got) != 0 {
 		t.Errorf("refused writes left %q", got)
 	}
 }
@@ -96,63 +96,63 @@ func TestBulkBodyIsBounded(t *testing.T) {
 	if testing.Short() {
 		t.Skip("sends 200 MB")
 	}
-	r := start(t, api.Options{BodyBudget: api.NewMemoryBudget(1<<30, 0)})
-	ns := r.create("n")
+	c := start(t, api.Options{BodyBudget: api.NewMemoryBudget(1<<30, 0)})
+	ns := c.create("n")
 	const limit = 100_000_000
 	list := `["k"` + strings.Repeat(" ", limit-5) + `]`
-	r.want(`{"successful_key_count":1,"unsuccessful_keys":[]}`, "DELETE", ns+"/bulk", list)
-	r.refused(413, 10012, "bulk delete: 'the body must be at most 100000000 bytes'", "DELETE", ns+"/bulk", " "+list)
+	c.want(`{"successful_key_count":1,"unsuccessful_keys":[]}`, "DELETE", ns+"/bulk", list)
+	c.refused(413, 10012, "bulk delete: 'the body must be at most 100000000 bytes'", "DELETE", ns+"/bulk", " "+list)
 }
 
 func TestBulkGoesInSlices(t *testing.T) {
-	r := start(t, api.Options{})
-	ns := r.create("n")
-	before := len(r.backend.Writes())
+	c := start(t, api.Options{})
+	ns := c.create("n")
+	before := len(c.backend.Writes())
 	many := "[" + strings.Repeat(`"k",`, 2499) + `"k"]`
-	r.want(`{"successful_key_count":2500,"unsuccessful_keys":[]}`, "DELETE", ns+"/bulk", many)
-	if got := r.backend.Writes()[before:]; !slices.Equal(got, []int{1000, 1000, 500}) {
+	c.want(`{"successful_key_count":2500,"unsuccessful_keys":[]}`, "DELETE", ns+"/bulk", many)
+	if got := c.backend.Writes()[before:]; !slices.Equal(got, []int{1000, 1000, 500}) {
 		t.Errorf("2500 deletes went in slices of %v, want 1000, 1000, 500", got)
 	}
 
-	before = len(r.backend.Writes())
+	before = len(c.backend.Writes())
 	item := func(key string, bytes int) string {
 		return fmt.Sprintf(`{"key":%q,"value":%q}`, key, strings.Repeat("v", bytes))
 	}
 	large := "[" + strings.Join([]string{item("a", 1<<20-1), item("b", 1), item("c", 2<<20), item("d", 1)}, ",") + "]"
-	r.want(`{"successful_key_count":4,"unsuccessful_keys":[]}`, "PUT", ns+"/bulk", large)
-	if got := r.backend.Writes()[before:]; !slices.Equal(got, []int{1, 1, 1, 1}) {
+	c.want(`{"successful_key_count":4,"unsuccessful_keys":[]}`, "PUT", ns+"/bulk", large)
+	if got := c.backend.Writes()[before:]; !slices.Equal(got, []int{1, 1, 1, 1}) {
 		t.Errorf("large values went in slices of %v, want each alone", got)
 	}
 }
 
 func TestBulkListsFailedKeys(t *testing.T) {
-	r := start(t, api.Options{})
-	ns := r.create("n")
+	c := start(t, api.Options{})
+	ns := c.create("n")
 	keys := make([]string, 1002)
 	for i := range keys {
 		keys[i] = fmt.Sprintf(`"k%04d"`, i)
 	}
 	list := "[" + strings.Join(keys, ",") + "]"
-	r.backend.FailAfter(1, api.ErrOverloaded)
-	r.do("DELETE", ns+"/bulk", list).wantFailure(t, 503, `"result":{"successful_key_count":1000,"unsuccessful_keys":["k1000","k1001"]}`)
-	r.refused(503, 10001, "bulk delete: 'The node is overloaded. Please try again.'", "DELETE", ns+"/bulk", list)
+	c.backend.FailAfter(1, api.ErrOverloaded)
+	c.do("DELETE", ns+"/bulk", list).wantFailure(t, 503, `"result":{"successful_key_count":1000,"unsuccessful_keys":["k1000","k1001"]}`)
+	c.refused(503, 10001, "bulk delete: 'The node is overloaded. Please try again.'", "DELETE", ns+"/bulk", list)
 }
 
 // A failingBackend is overloaded after the first write of each call.
 type failingBackend struct{ *apitest.Backend }
 
-func (h failingBackend) Write(ctx context.Context, ws []node.Write) ([]node.Reply, error) {
-	replies, err := h.Backend.Write(ctx, ws[:1])
+func (b failingBackend) Write(ctx context.Context, ws []node.Write) ([]node.Reply, error) {
+	replies, err := b.Backend.Write(ctx, ws[:1])
 	return replies, errors.Join(err, api.ErrOverloaded)
 }
 
 func TestBulkListsKeysWrittenBeforeAFailure(t *testing.T) {
-	r := start(t, api.Options{})
-	ns := r.create("n")
-	srv := httptest.NewServer(rest.New(failingBackend{r.backend}, api.Options{}))
+	c := start(t, api.Options{})
+	ns := c.create("n")
+	srv := httptest.NewServer(rest.New(failingBackend{c.backend}, api.Options{}))
 	defer srv.Close()
-	r.url = srv.URL
-	got := r.do("DELETE", ns+"/bulk", `["a","b","c"]`)
+	c.url = srv.URL
+	got := c.do("DELETE", ns+"/bulk", `["a","b","c"]`)
 	got.wantFailure(t, 503, `"result":{"successful_key_count":1,"unsuccessful_keys":["b","c"]}`)
 	if got.header.Get("Hearsay-Bookmark") == "" {
 		t.Error("the answer has no bookmark, want one that names the write")
@@ -160,13 +160,13 @@ func TestBulkListsKeysWrittenBeforeAFailure(t *testing.T) {
 }
 
 func TestBulkDoesNotAlterText(t *testing.T) {
-	r := start(t, api.Options{})
-	ns := r.create("n")
-	r.want(`{"successful_key_count":3,"unsuccessful_keys":[]}`, "PUT", ns+"/bulk",
+	c := start(t, api.Options{})
+	ns := c.create("n")
+	c.want(`{"successful_key_count":3,"unsuccessful_keys":[]}`, "PUT", ns+"/bulk",
 		`[{"key":"a\ufffd","value":"v"},{"key":"\ud83d\ude00","value":"v"},{"key":"\\ud800","value":"v"}]`)
 	for _, key := range []string{`a\ud800`, `a\udc00`, `\ud800a`, `\ud800\ud800\udc00`} {
-		r.do("PUT", ns+"/bulk", `[{"key":"`+key+`","value":"w"}]`).wantFailure(t, 400, "not valid Unicode")
-		r.do("DELETE", ns+"/bulk", `["`+key+`"]`).wantFailure(t, 400, "not valid Unicode")
+		c.do("PUT", ns+"/bulk", `[{"key":"`+key+`","value":"w"}]`).wantFailure(t, 400, "not valid Unicode")
+		c.do("DELETE", ns+"/bulk", `["`+key+`"]`).wantFailure(t, 400, "not valid Unicode")
 	}
-	r.do("PUT", ns+"/bulk", "[{\"key\":\"k\",\"value\":\"\xff\"}]").wantFailure(t, 400, "not UTF-8")
+	c.do("PUT", ns+"/bulk", "[{\"key\":\"k\",\"value\":\"\xff\"}]").wantFailure(t, 400, "not UTF-8")
 }

@@ -18,8 +18,8 @@ func (a answer) wantFailure(t *testing.T, status int, part string) {
 }
 
 func TestUnconfirmedWriteFails(t *testing.T) {
-	r := start(t, api.Options{})
-	ns := r.create("n")
+	c := start(t, api.Options{})
+	ns := c.create("n")
 	for _, q := range []struct {
 		method, path, body string
 		confirmed          int // slices of a bulk write
@@ -33,42 +33,42 @@ func TestUnconfirmedWriteFails(t *testing.T) {
 		{"DELETE", ns, "", 0},
 		{"PUT", ns + "/profile", `{"profile":"fast"}`, 0},
 	} {
-		r.backend.FailAfter(q.confirmed, &node.UnconfirmedError{Required: node.AckAll, Reached: node.AckRegion})
-		r.do(q.method, q.path, q.body, "Hearsay-Write", "all").wantFailure(t, 504, "did not reach the level all in time, but it may still take effect")
+		c.backend.FailAfter(q.confirmed, &node.UnconfirmedError{Required: node.AckAll, Reached: node.AckRegion})
+		c.do(q.method, q.path, q.body, "Hearsay-Write", "all").wantFailure(t, 504, "did not reach the level all in time, but it may still take effect")
 	}
 }
 
 func TestRequestIDIsNotReused(t *testing.T) {
-	r := start(t, api.Options{})
-	key := r.create("n") + "/values/k"
+	c := start(t, api.Options{})
+	key := c.create("n") + "/values/k"
 	id := []string{"Hearsay-Request", strings.Repeat("x", node.MaxRequestID)}
-	r.want("null", "PUT", key+"?expiration_ttl=999999999999999", "v", id...)
-	r.backend.Advance(5 * time.Second)
-	r.want("null", "PUT", key+"?expiration_ttl=999999999999999", "v", id...)
-	r.do("PUT", key+"?expiration_ttl=60", "v", id...).wantFailure(t, 422, "a different write")
-	r.do("PUT", key+"?expiration_ttl=999999999999999", "w", id...).wantFailure(t, 422, "a different write")
-	r.do("DELETE", key, "", id...).wantFailure(t, 422, "a different write")
-	if got := r.do("GET", key, ""); got.body != "v" {
+	c.want("null", "PUT", key+"?expiration_ttl=999999999999999", "v", id...)
+	c.backend.Advance(5 * time.Second)
+	c.want("null", "PUT", key+"?expiration_ttl=999999999999999", "v", id...)
+	c.do("PUT", key+"?expiration_ttl=60", "v", id...).wantFailure(t, 422, "a different write")
+	c.do("PUT", key+"?expiration_ttl=999999999999999", "w", id...).wantFailure(t, 422, "a different write")
+	c.do("DELETE", key, "", id...).wantFailure(t, 422, "a different write")
+	if got := c.do("GET", key, ""); got.body != "v" {
 		t.Errorf("the key has %q, want the first value", got.body)
 	}
 }
 
 func TestNamespaceOperationsCanBeRetried(t *testing.T) {
-	r := start(t, api.Options{})
+	c := start(t, api.Options{})
 	twice := func(id, method, path, body string) {
 		t.Helper()
-		first := r.do(method, path, body, "Hearsay-Request", id, "Hearsay-Write", "region")
-		r.backend.Advance(time.Second)
-		retry := r.do(method, path, body, "Hearsay-Request", id, "Hearsay-Write", "region")
+		first := c.do(method, path, body, "Hearsay-Request", id, "Hearsay-Write", "region")
+		c.backend.Advance(time.Second)
+		retry := c.do(method, path, body, "Hearsay-Request", id, "Hearsay-Write", "region")
 		if first.code != 200 || retry.code != 200 || retry.body != first.body {
 			t.Errorf("%s %s is %d %s, and its retry %d %s; want the same success", method, path, first.code, first.body, retry.code, retry.body)
 		}
 	}
 	twice("create", "POST", "", `{"title":"new"}`)
-	r.do("POST", "", `{"title":"new"}`, "Hearsay-Request", "other").wantFailure(t, 400, "already exists")
-	ns := r.create("n")
+	c.do("POST", "", `{"title":"new"}`, "Hearsay-Request", "other").wantFailure(t, 400, "already exists")
+	ns := c.create("n")
 	twice("rename", "PUT", ns, `{"title":"m"}`)
-	r.do("DELETE", ns, "", "Hearsay-Request", "rename").wantFailure(t, 422, "a different write")
+	c.do("DELETE", ns, "", "Hearsay-Request", "rename").wantFailure(t, 422, "a different write")
 	twice("delete", "DELETE", ns, "")
-	r.do("DELETE", ns, "", "Hearsay-Request", "other").wantFailure(t, 404, "not found")
+	c.do("DELETE", ns, "", "Hearsay-Request", "other").wantFailure(t, 404, "not found")
 }

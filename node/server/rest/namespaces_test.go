@@ -11,31 +11,31 @@ import (
 )
 
 func TestNamespaceLives(t *testing.T) {
-	r := start(t, api.Options{})
-	ns := r.create("a <title>")
-	r.refused(400, 10014, "a namespace with this account ID and title already exists", "POST", "", `{"title":"a <title>"}`)
-	r.want("null", "PUT", ns+"/values/k", "v")
+	c := start(t, api.Options{})
+	ns := c.create("a <title>")
+	c.refused(400, 10014, "a namespace with this account ID and title already exists", "POST", "", `{"title":"a <title>"}`)
+	c.want("null", "PUT", ns+"/values/k", "v")
 
 	renamed := fmt.Sprintf(`{"id":"%s","title":"b","supports_url_encoding":true}`, ns[1:])
-	r.want(renamed, "PUT", ns, `{"title":"b"}`)
-	r.want(renamed, "GET", ns, "")
-	if got := r.do("GET", ns+"/values/k", ""); got.body != "v" {
+	c.want(renamed, "PUT", ns, `{"title":"b"}`)
+	c.want(renamed, "GET", ns, "")
+	if got := c.do("GET", ns+"/values/k", ""); got.body != "v" {
 		t.Errorf("value after a rename is %q, want v", got.body)
 	}
-	other := r.create("c")
-	r.refused(400, 10014, "a namespace with this account ID and title already exists", "PUT", other, `{"title":"b"}`)
+	other := c.create("c")
+	c.refused(400, 10014, "a namespace with this account ID and title already exists", "PUT", other, `{"title":"b"}`)
 
-	r.want("null", "DELETE", ns, "")
-	r.refused(404, 10013, "namespace not found", "DELETE", ns, "")
-	r.refused(404, 10013, "get: 'namespace not found'", "GET", ns+"/values/k", "")
-	if again := r.create("b"); again == ns {
+	c.want("null", "DELETE", ns, "")
+	c.refused(404, 10013, "namespace not found", "DELETE", ns, "")
+	c.refused(404, 10013, "get: 'namespace not found'", "GET", ns+"/values/k", "")
+	if again := c.create("b"); again == ns {
 		t.Errorf("id %s was used again", ns)
 	}
 }
 
 func TestTitleBodies(t *testing.T) {
-	r := start(t, api.Options{})
-	ns := r.create("n")
+	c := start(t, api.Options{})
+	ns := c.create("n")
 	tests := []struct {
 		body    string
 		code    int
@@ -52,21 +52,21 @@ func TestTitleBodies(t *testing.T) {
 		{`{"title":"t","mode":"other"}`, 10012, `the mode "other" is not supported: omit the mode to create a classic namespace`},
 	}
 	for _, tt := range tests {
-		r.refused(400, tt.code, tt.message, "POST", "", tt.body)
-		r.refused(400, tt.code, tt.message, "PUT", ns, tt.body)
+		c.refused(400, tt.code, tt.message, "POST", "", tt.body)
+		c.refused(400, tt.code, tt.message, "PUT", ns, tt.body)
 	}
-	r.refused(413, 10012, "the body must be at most 65536 bytes", "POST", "", `{"title":"`+strings.Repeat("t", 64<<10)+`"}`)
+	c.refused(413, 10012, "the body must be at most 65536 bytes", "POST", "", `{"title":"`+strings.Repeat("t", 64<<10)+`"}`)
 	longest := strings.Repeat(`\u00e9`, 512)
-	if got := r.do("POST", "", `{"title":"`+longest+`"}`); got.code != 200 {
+	if got := c.do("POST", "", `{"title":"`+longest+`"}`); got.code != 200 {
 		t.Errorf("create with 512 escaped characters: %d %s", got.code, got.body)
 	}
 }
 
 // titles lists pages until an empty one, as clients do.
-func (r testClient) titles(query string) (all []string) {
-	r.t.Helper()
+func (c testClient) titles(query string) (all []string) {
+	c.t.Helper()
 	for page := 1; page < 100; page++ {
-		got := r.do("GET", fmt.Sprintf("?%s&page=%d", query, page), "")
+		got := c.do("GET", fmt.Sprintf("?%s&page=%d", query, page), "")
 		var env struct {
 			Result []struct{ Title string }
 			Info   struct {
@@ -78,11 +78,11 @@ func (r testClient) titles(query string) (all []string) {
 			} `json:"result_info"`
 		}
 		if err := json.Unmarshal([]byte(got.body), &env); err != nil || got.code != 200 || env.Result == nil {
-			r.t.Fatalf("page %d: %d %s", page, got.code, got.body)
+			c.t.Fatalf("page %d: %d %s", page, got.code, got.body)
 		}
 		i := env.Info
 		if i.Page != page || i.Count != len(env.Result) || i.TotalCount != 5 || i.TotalPages != (5+i.PerPage-1)/i.PerPage {
-			r.t.Errorf("page %d of %q has the info %+v with %d results", page, query, i, len(env.Result))
+			c.t.Errorf("page %d of %q has the info %+v with %d results", page, query, i, len(env.Result))
 		}
 		if len(env.Result) == 0 {
 			return all
@@ -91,18 +91,18 @@ func (r testClient) titles(query string) (all []string) {
 			all = append(all, n.Title)
 		}
 	}
-	r.t.Fatalf("listing by %q has no end", query)
+	c.t.Fatalf("listing by %q has no end", query)
 	return nil
 }
 
 func TestListNamespaces(t *testing.T) {
-	r := start(t, api.Options{})
-	if got, want := r.do("GET", "", "").body, `{"success":true,"errors":[],"messages":[],"result":[],"result_info":{"page":1,"per_page":20,"count":0,"total_count":0,"total_pages":0}}`+"\n"; got != want {
+	c := start(t, api.Options{})
+	if got, want := c.do("GET", "", "").body, `{"success":true,"errors":[],"messages":[],"result":[],"result_info":{"page":1,"per_page":20,"count":0,"total_count":0,"total_pages":0}}`+"\n"; got != want {
 		t.Errorf("empty list is %s, want %s", got, want)
 	}
 	byID := make(map[string]string)
 	for _, title := range []string{"e", "b", "a", "d", "c"} {
-		byID[r.create(title)] = title
+		byID[c.create(title)] = title
 	}
 	var ids, inOrder []string
 	for id := range byID {
@@ -126,7 +126,7 @@ func TestListNamespaces(t *testing.T) {
 		{"per_page=2&order=title&direction=desc", []string{"e", "d", "c", "b", "a"}},
 	}
 	for _, tt := range tests {
-		if got := r.titles(tt.query); !slices.Equal(got, tt.want) {
+		if got := c.titles(tt.query); !slices.Equal(got, tt.want) {
 			t.Errorf("list by %q = %q, want %q", tt.query, got, tt.want)
 		}
 	}
@@ -139,7 +139,7 @@ func TestListNamespaces(t *testing.T) {
 		"order=size":      "order must be id or title",
 		"direction=up":    "direction must be asc or desc",
 	} {
-		r.refused(400, 10012, "list namespaces: '"+message+"'", "GET", "?"+query, "")
+		c.refused(400, 10012, "list namespaces: '"+message+"'", "GET", "?"+query, "")
 	}
-	r.want("[]", "GET", "?page=1073741824&per_page=1000", "")
+	c.want("[]", "GET", "?page=1073741824&per_page=1000", "")
 }

@@ -129,23 +129,23 @@ var endpoints = map[string]map[string]endpoint{
 }
 
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	c := request{Frontend: h.Frontend, w: w, r: r}
-	e, err := c.findEndpoint()
+	req := request{Frontend: h.Frontend, w: w, r: r}
+	e, err := req.findEndpoint()
 	if err != nil {
-		c.fail("", err)
+		req.fail("", err)
 		return
 	}
-	result, err := e.serve(c)
+	result, err := e.serve(req)
 	if err != nil {
-		c.fail(e.op, err)
+		req.fail(e.op, err)
 		return
 	}
 	switch result := result.(type) {
 	case responded:
 	case paged:
-		c.succeed(result.items, result.info)
+		req.succeed(result.items, result.info)
 	default:
-		c.succeed(result, nil)
+		req.succeed(result, nil)
 	}
 }
 

@@ -38,14 +38,14 @@ type answer struct {
 }
 
 // do sends a request to path. A relative path is below the account's namespaces.
-func (r testClient) do(method, path, body string, header ...string) answer {
-	r.t.Helper()
+func (c testClient) do(method, path, body string, header ...string) answer {
+	c.t.Helper()
 	if !strings.HasPrefix(path, "/client/") {
 		path = base + path
 	}
-	req, err := http.NewRequest(method, r.url+path, strings.NewReader(body))
+	req, err := http.NewRequest(method, c.url+path, strings.NewReader(body))
 	if err != nil {
-		r.t.Fatalf("%s %s: %v", method, path, err)
+		c.t.Fatalf("%s %s: %v", method, path, err)
 	}
 	req.Header.Set("Authorization", "Bearer any")
 	for i := 0; i < len(header); i += 2 {
@@ -53,19 +53,19 @@ func (r testClient) do(method, path, body string, header ...string) answer {
 	}
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
-		r.t.Fatalf("%s %s: %v", method, path, err)
+		c.t.Fatalf("%s %s: %v", method, path, err)
 	}
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
 	if err != nil {
-		r.t.Fatalf("%s %s: %v", method, path, err)
+		c.t.Fatalf("%s %s: %v", method, path, err)
 	}
 	return answer{code: resp.StatusCode, body: string(text), header: resp.Header}
 }
 
-func (r testClient) want(result, method, path, body string, header ...string) answer {
-	r.t.Helper()
-	got := r.do(method, path, body, header...)
+func (c testClient) want(result, method, path, body string, header ...string) answer {
+	c.t.Helper()
+	got := c.do(method, path, body, header...)
 	var env struct {
 		Success  bool
 		Errors   []any
@@ -74,57 +74,58 @@ func (r testClient) want(result, method, path, body string, header ...string) an
 	}
 	err := json.Unmarshal([]byte(got.body), &env)
 	if got.code != 200 || err != nil || !env.Success || env.Errors == nil || env.Messages == nil || string(env.Result) != result {
-		r.t.Errorf("%s %s: %d %s, want the result %s", method, path, got.code, got.body, result)
+		c.t.Errorf("%s %s: %d %s, want the result %s", method, path, got.code, got.body, result)
 	}
 	return got
 }
 
-func (r testClient) refused(status, code int, message, method, path, body string, header ...string) {
-	r.t.Helper()
-	got := r.do(method, path, body, header...)
+func (c testClient) refused(status, code int, message, method, path, body string, header ...string) {
+	c.t.Helper()
+	got := c.do(method, path, body, header...)
 	quoted, err := json.Marshal(message)
 	if err != nil {
-		r.t.Fatal(err)
+		c.t.Fatal(err)
 	}
 	want := fmt.Sprintf(`{"success":false,"errors":[{"code":%d,"message":%s}],"messages":[],"result":null}`+"\n", code, quoted)
 	if got.code != status || got.body != want {
-		r.t.Errorf("%s %s: %d %s, want %d %s", method, path, got.code, got.body, status, want)
+		c.t.Errorf("%s %s: %d %s, want %d %s", method, path, got.code, got.body, status, want)
 	}
 }
 
-func (r testClient) create(title string) string {
-	r.t.Helper()
-	got := r.do("POST", "", fmt.Sprintf(`{"title":%q}`, title))
+func (c testClient) create(title string) string {
+	c.t.Helper()
+	got := c.do("POST", "", fmt.Sprintf(`{"title":%q}`, title))
 	var env struct {
 		Result struct{ ID string }
 	}
 	if err := json.Unmarshal([]byte(got.body), &env); err != nil || got.code != 200 || env.Result.ID == "" {
-		r.t.Fatalf("create %q: %d %s, want a namespace", title, got.code, got.body)
+		c.t.Fatalf("create %q: %d %s, want a namespace", title, got.code, got.body)
 	}
 	return "/" + env.Result.ID
 }
 
 func TestRoutes(t *testing.T) {
-	r := start(t, api.Options{})
-	ns := r.create("n")
+	c := start(t, api.Options{})
+	ns := c.create("n")
 	for _, path := range []string{
 		"/client/v4", "/client/v4/", "/client/v4/users", "/client/v4/accounts/acct1", "/client/v4/accounts/{account}/storage/kv", "/client/v4/accounts/acct1/storage/kv/namespacesX",
 		ns + "/", ns + "/id", ns + "/{key}", ns + "/keys/more", ns + "/bulk/put", ns + "/bulk/",
 	} {
 		for _, method := range []string{"GET", "DELETE"} {
-			r.refused(404, 7000, "No route for that URI", method, path, "")
+			c.refused(404, 7000, "No route for that URI", method, path, "")
 		}
 	}
-	r.refused(405, 10405, "Method not allowed for this URI", "PATCH", "", "")
-	r.refused(405, 10405, "Method not allowed for this URI", "POST", ns+"/values/k", "v")
-	r.refused(405, 10405, "Method not allowed for this URI", "PUT", ns+"/bulk/get", "[]")
-	r.want(fmt.Sprintf(`{"id":"%s","title":"n","supports_url_encoding":true}`, ns[1:]), "GET", ns, "")
+	c.refused(405, 10405, "Method not allowed for this URI", "PATCH", "", "")
+	c.refused(405, 10405, "Method not allowed for this URI", "POST", ns+"/values/k", "v")
+	c.refused(405, 10405, "Method not allowed for this URI", "PUT", ns+"/bulk/get", "[]")
+	c.want(fmt.Sprintf(`{"id":"%s","title":"n","supports_url_encoding":true}`, ns[1:]), "GET", ns, "")
 }
 
-// TestEmptyIdentifiers sends requests of a client that lacks an id.
+// TestEmptyIdentifiers sends requests whose account ID or namespace ID is
+// empty.
 func TestEmptyIdentifiers(t *testing.T) {
-	r := start(t, api.Options{})
-	ns := r.create("n")
+	c := start(t, api.Options{})
+	ns := c.create("n")
 	const none, some = "/client/v4/accounts//storage/kv/namespaces", base + "/"
 	for _, request := range []struct{ method, path, body string }{
 		{"GET", none, ""},
@@ -143,32 +144,32 @@ func TestEmptyIdentifiers(t *testing.T) {
 		{"PUT", some + "/values/k", "v"},
 		{"POST", some + "/bulk/delete", `["k"]`},
 	} {
-		r.refused(400, 7003, "Could not route to "+request.path+", perhaps your object identifier is invalid?", request.method, request.path, request.body)
+		c.refused(400, 7003, "Could not route to "+request.path+", perhaps your object identifier is invalid?", request.method, request.path, request.body)
 	}
-	if got := r.keys(ns, ""); len(got) != 0 {
+	if got := c.keys(ns, ""); len(got) != 0 {
 		t.Errorf("requests without an account wrote %q", got)
 	}
-	r.want(fmt.Sprintf(`[{"id":"%s","title":"n","supports_url_encoding":true}]`, ns[1:]), "GET", "", "")
+	c.want(fmt.Sprintf(`[{"id":"%s","title":"n","supports_url_encoding":true}]`, ns[1:]), "GET", "", "")
 }
 
 // TestAccount sends the requests by which wrangler finds its user and accounts.
 func TestAccount(t *testing.T) {
-	r := start(t, api.Options{})
+	c := start(t, api.Options{})
 	const api = "/client/v4"
-	r.want(`[{"id":"local","status":"accepted","account":{"id":"local","name":"local"},"roles":[]}]`, "GET", api+"/memberships?page=1", "")
-	r.want(`[{"id":"local","name":"local"}]`, "GET", api+"/accounts?page=1", "")
-	r.want(`[]`, "GET", api+"/memberships?page=2", "")
-	r.want(`[]`, "GET", api+"/accounts?page=2", "")
-	r.want(`{"id":"local","email":"local@localhost"}`, "GET", api+"/user", "")
-	r.want(`{"id":"local","status":"active"}`, "GET", api+"/user/tokens/verify", "")
-	r.refused(405, 10405, "Method not allowed for this URI", "POST", api+"/accounts", "{}")
-	if got := r.do("GET", api+"/accounts", "").body; !strings.Contains(got, `"result_info":{"page":1,"per_page":20,"count":1,"total_count":1,"total_pages":1}`) {
+	c.want(`[{"id":"local","status":"accepted","account":{"id":"local","name":"local"},"roles":[]}]`, "GET", api+"/memberships?page=1", "")
+	c.want(`[{"id":"local","name":"local"}]`, "GET", api+"/accounts?page=1", "")
+	c.want(`[]`, "GET", api+"/memberships?page=2", "")
+	c.want(`[]`, "GET", api+"/accounts?page=2", "")
+	c.want(`{"id":"local","email":"local@localhost"}`, "GET", api+"/user", "")
+	c.want(`{"id":"local","status":"active"}`, "GET", api+"/user/tokens/verify", "")
+	c.refused(405, 10405, "Method not allowed for this URI", "POST", api+"/accounts", "{}")
+	if got := c.do("GET", api+"/accounts", "").body; !strings.Contains(got, `"result_info":{"page":1,"per_page":20,"count":1,"total_count":1,"total_pages":1}`) {
 		t.Errorf("accounts = %s, want the count of one page", got)
 	}
 }
 
 func TestUnknownNamespace(t *testing.T) {
-	r := start(t, api.Options{})
+	c := start(t, api.Options{})
 	const ns = "/0123456789abcdef0123456789abcdef"
 	tests := []struct{ op, method, path, body string }{
 		{"get namespace", "GET", ns, ""},
@@ -191,16 +192,16 @@ func TestUnknownNamespace(t *testing.T) {
 		if tt.op != "" {
 			message = tt.op + ": 'namespace not found'"
 		}
-		r.refused(404, 10013, message, tt.method, tt.path, tt.body)
+		c.refused(404, 10013, message, tt.method, tt.path, tt.body)
 	}
 }
 
 func TestResponsesNameNodeAndVersion(t *testing.T) {
-	r := start(t, api.Options{})
-	ns := r.create("n")
-	put := r.want("null", "PUT", ns+"/values/k", "v").header
-	get := r.do("GET", ns+"/values/k", "").header
-	metadata := r.want("null", "GET", ns+"/metadata/k", "").header
+	c := start(t, api.Options{})
+	ns := c.create("n")
+	put := c.want("null", "PUT", ns+"/values/k", "v").header
+	get := c.do("GET", ns+"/values/k", "").header
+	metadata := c.want("null", "GET", ns+"/metadata/k", "").header
 	version := put.Get("Hearsay-Version")
 	if version == "" || get.Get("Hearsay-Version") != version || metadata.Get("Hearsay-Version") != version {
 		t.Errorf("version is %q when written, %q and %q when read", version, get.Get("Hearsay-Version"), metadata.Get("Hearsay-Version"))

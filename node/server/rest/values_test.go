@@ -16,8 +16,8 @@ import (
 )
 
 func TestKeysOfEveryKind(t *testing.T) {
-	r := start(t, api.Options{})
-	ns := r.create("n")
+	c := start(t, api.Options{})
+	ns := c.create("n")
 	var want []string
 	for path, key := range map[string]string{
 		"k":                    "k",
@@ -37,25 +37,25 @@ func TestKeysOfEveryKind(t *testing.T) {
 		"q%3Fexpiration_ttl=1": "q?expiration_ttl=1",
 	} {
 		value := "value of " + key
-		r.want("null", "PUT", ns+"/values/"+path, value)
-		if got := r.do("GET", ns+"/values/"+path, ""); got.body != value {
+		c.want("null", "PUT", ns+"/values/"+path, value)
+		if got := c.do("GET", ns+"/values/"+path, ""); got.body != value {
 			t.Errorf("GET %s = %q, want %q", path, got.body, value)
 		}
 		want = append(want, key)
 	}
 	slices.Sort(want)
-	if got := r.keys(ns, ""); !slices.Equal(got, want) {
+	if got := c.keys(ns, ""); !slices.Equal(got, want) {
 		t.Errorf("keys are %q, want %q", got, want)
 	}
-	r.want("null", "DELETE", ns+"/values/k%2F2", "")
-	r.refused(404, 10009, "get: 'key not found'", "GET", ns+"/values/k/2", "")
-	r.want("null", "DELETE", ns+"/values/k%2F2", "") // absent
+	c.want("null", "DELETE", ns+"/values/k%2F2", "")
+	c.refused(404, 10009, "get: 'key not found'", "GET", ns+"/values/k/2", "")
+	c.want("null", "DELETE", ns+"/values/k%2F2", "") // absent
 }
 
-func (r testClient) keys(ns, query string) (all []string) {
-	r.t.Helper()
+func (c testClient) keys(ns, query string) (all []string) {
+	c.t.Helper()
 	for cursor, pages := "", 0; pages < 100; pages++ {
-		got := r.do("GET", ns+"/keys?"+query+"&cursor="+cursor, "")
+		got := c.do("GET", ns+"/keys?"+query+"&cursor="+cursor, "")
 		var env struct {
 			Result []struct{ Name string }
 			Info   struct {
@@ -65,10 +65,10 @@ func (r testClient) keys(ns, query string) (all []string) {
 			} `json:"result_info"`
 		}
 		if err := json.Unmarshal([]byte(got.body), &env); err != nil || got.code != 200 || env.Result == nil {
-			r.t.Fatalf("list keys: %d %s", got.code, got.body)
+			c.t.Fatalf("list keys: %d %s", got.code, got.body)
 		}
 		if i := env.Info; i.Count != len(env.Result) || i.Cursor == nil || i.Cursors.After == nil || *i.Cursor != *i.Cursors.After {
-			r.t.Fatalf("list keys: %s, want a count and one cursor twice", got.body)
+			c.t.Fatalf("list keys: %s, want a count and one cursor twice", got.body)
 		}
 		for _, k := range env.Result {
 			all = append(all, k.Name)
@@ -77,41 +77,41 @@ func (r testClient) keys(ns, query string) (all []string) {
 			return all
 		}
 	}
-	r.t.Fatal("the listing has no end")
+	c.t.Fatal("the listing has no end")
 	return nil
 }
 
 func TestListKeys(t *testing.T) {
-	r := start(t, api.Options{})
-	ns := r.create("n")
-	if got, want := r.do("GET", ns+"/keys?prefix=", "").body, `{"success":true,"errors":[],"messages":[],"result":[],"result_info":{"count":0,"cursor":"","cursors":{"after":""}}}`+"\n"; got != want {
+	c := start(t, api.Options{})
+	ns := c.create("n")
+	if got, want := c.do("GET", ns+"/keys?prefix=", "").body, `{"success":true,"errors":[],"messages":[],"result":[],"result_info":{"count":0,"cursor":"","cursors":{"after":""}}}`+"\n"; got != want {
 		t.Errorf("empty list is %s, want %s", got, want)
 	}
 	var want []string
 	for i := range 25 {
 		key := fmt.Sprintf("a:%02d", i)
-		r.want("null", "PUT", ns+"/values/"+key, "v")
+		c.want("null", "PUT", ns+"/values/"+key, "v")
 		want = append(want, key)
 	}
-	r.want("null", "PUT", ns+"/values/b?expiration_ttl=60", form("value", "v", "metadata", `{"m": [1]}`), "Content-Type", formType)
+	c.want("null", "PUT", ns+"/values/b?expiration_ttl=60", form("value", "v", "metadata", `{"m": [1]}`), "Content-Type", formType)
 	for _, query := range []string{"prefix=a%3A&limit=1", "prefix=a%3A&limit=10", "prefix=a%3A"} {
-		if got := r.keys(ns, query); !slices.Equal(got, want) {
+		if got := c.keys(ns, query); !slices.Equal(got, want) {
 			t.Errorf("keys by %q are %q, want %q", query, got, want)
 		}
 	}
 	for _, prefix := range []string{"%ED%A0%BE", "a%", "a;"} {
-		if got := r.keys(ns, "prefix="+prefix); len(got) != 0 {
+		if got := c.keys(ns, "prefix="+prefix); len(got) != 0 {
 			t.Errorf("keys by the prefix %s are %q, want none", prefix, got)
 		}
 	}
-	r.want(fmt.Sprintf(`[{"name":"b","expiration":%d,"metadata":{"m":[1]}}]`, apitest.Epoch+60), "GET", ns+"/keys?prefix=b", "")
-	r.refused(400, 10012, "list keys: 'Invalid limit of 1001. Please specify an integer less than 1000.'", "GET", ns+"/keys?limit=1001", "")
-	r.refused(400, 10012, "list keys: 'Invalid cursor. Please use the cursor from the previous page, or omit it to start from the beginning.'", "GET", ns+"/keys?cursor=!", "")
+	c.want(fmt.Sprintf(`[{"name":"b","expiration":%d,"metadata":{"m":[1]}}]`, apitest.Epoch+60), "GET", ns+"/keys?prefix=b", "")
+	c.refused(400, 10012, "list keys: 'Invalid limit of 1001. Please specify an integer less than 1000.'", "GET", ns+"/keys?limit=1001", "")
+	c.refused(400, 10012, "list keys: 'Invalid cursor. Please use the cursor from the previous page, or omit it to start from the beginning.'", "GET", ns+"/keys?cursor=!", "")
 }
 
 const formType = "multipart/form-data; boundary=x"
 
-// form returns a form with the parts name, content, name, content.
+// form returns a multipart form, given alternating names and contents.
 func form(parts ...string) string {
 	var b strings.Builder
 	for i := 0; i < len(parts); i += 2 {
@@ -121,16 +121,16 @@ func form(parts ...string) string {
 }
 
 func TestReadersHoldNoView(t *testing.T) {
-	r := start(t, api.Options{})
-	ns := r.create("n")
-	r.want("null", "PUT", ns+"/values/k", "v")
-	h := rest.New(r.backend, api.Options{})
+	c := start(t, api.Options{})
+	ns := c.create("n")
+	c.want("null", "PUT", ns+"/values/k", "v")
+	h := rest.New(c.backend, api.Options{})
 	for _, path := range []string{"", ns, ns + "/keys", ns + "/values/k", ns + "/metadata/k", ns + "/bulk/get"} {
 		method, body := "GET", ""
 		if strings.HasSuffix(path, "/get") {
 			method, body = "POST", `{"keys":["k"]}`
 		}
-		w := r.backend.NewRecorder()
+		w := c.backend.NewRecorder()
 		h.ServeHTTP(w, httptest.NewRequest(method, base+path, strings.NewReader(body)))
 		if w.Code != 200 || w.Body.Len() == 0 {
 			t.Errorf("%s %s = %d %s, want an answer", method, path, w.Code, w.Body)
@@ -139,8 +139,8 @@ func TestReadersHoldNoView(t *testing.T) {
 }
 
 func TestPutAndGet(t *testing.T) {
-	r := start(t, api.Options{})
-	ns := r.create("n")
+	c := start(t, api.Options{})
+	ns := c.create("n")
 	file := "--x\r\nContent-Disposition: form-data; name=\"value\"; filename=\"blob\"\r\nContent-Type: application/octet-stream\r\n" +
 		"Content-Transfer-Encoding: quoted-printable\r\n\r\nfile\x00\xff=41\r\n--x--\r\n"
 	tests := []struct {
@@ -162,39 +162,39 @@ func TestPutAndGet(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			r.want("null", "PUT", ns+"/values/k", tt.body, "Content-Type", tt.kind)
-			got := r.do("GET", ns+"/values/k", "")
+			c.want("null", "PUT", ns+"/values/k", tt.body, "Content-Type", tt.kind)
+			got := c.do("GET", ns+"/values/k", "")
 			if got.code != 200 || got.body != tt.value || got.header.Get("Content-Type") != "application/octet-stream" {
 				t.Errorf("value is %d %q of type %q, want %q", got.code, got.body, got.header.Get("Content-Type"), tt.value)
 			}
-			r.want(tt.metadata, "GET", ns+"/metadata/k", "")
+			c.want(tt.metadata, "GET", ns+"/metadata/k", "")
 		})
 	}
 }
 
 func TestExpiration(t *testing.T) {
-	r := start(t, api.Options{})
-	ns := r.create("n")
+	c := start(t, api.Options{})
+	ns := c.create("n")
 	for query, want := range map[string]string{
 		"":                                  "",
 		"expiration_ttl=60":                 fmt.Sprint(apitest.Epoch + 60),
 		"expiration=1900000000":             "1900000000",
 		"expiration=1&expiration_ttl=86400": fmt.Sprint(apitest.Epoch + 86400),
 	} {
-		r.want("null", "PUT", ns+"/values/k?"+query, "v")
-		if got := r.do("GET", ns+"/values/k", "").header.Get("Expiration"); got != want {
+		c.want("null", "PUT", ns+"/values/k?"+query, "v")
+		if got := c.do("GET", ns+"/values/k", "").header.Get("Expiration"); got != want {
 			t.Errorf("expiration after a put with %q is %q, want %q", query, got, want)
 		}
 	}
-	r.want("null", "PUT", ns+"/values/k?expiration_ttl=60", "v")
-	r.backend.Advance(time.Minute)
-	r.refused(404, 10009, "get: 'key not found'", "GET", ns+"/values/k", "")
-	r.refused(404, 10009, "get: 'key not found'", "GET", ns+"/metadata/k", "")
+	c.want("null", "PUT", ns+"/values/k?expiration_ttl=60", "v")
+	c.backend.Advance(time.Minute)
+	c.refused(404, 10009, "get: 'key not found'", "GET", ns+"/values/k", "")
+	c.refused(404, 10009, "get: 'key not found'", "GET", ns+"/metadata/k", "")
 }
 
 func TestPutRefuses(t *testing.T) {
-	r := start(t, api.Options{})
-	ns := r.create("n")
+	c := start(t, api.Options{})
+	ns := c.create("n")
 	huge := strings.Repeat("v", kv.MaxValue+5<<20)
 	tests := []struct {
 		name         string
@@ -223,33 +223,33 @@ func TestPutRefuses(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			r := testClient{t: t, backend: r.backend, url: r.url}
-			r.refused(tt.status, tt.code, tt.message, "PUT", ns+"/values/"+tt.path, tt.body, "Content-Type", tt.kind)
+			c := testClient{t: t, backend: c.backend, url: c.url}
+			c.refused(tt.status, tt.code, tt.message, "PUT", ns+"/values/"+tt.path, tt.body, "Content-Type", tt.kind)
 		})
 	}
-	r.refused(404, 10009, "get: 'key not found'", "GET", ns+"/values/k", "")
+	c.refused(404, 10009, "get: 'key not found'", "GET", ns+"/values/k", "")
 }
 
 func TestRetriedWrite(t *testing.T) {
-	r := start(t, api.Options{})
-	ns := r.create("n")
+	c := start(t, api.Options{})
+	ns := c.create("n")
 	for _, method := range []string{"PUT", "DELETE"} {
-		first := r.want("null", method, ns+"/values/k", "v", "Hearsay-Request", method).header.Get("Hearsay-Version")
-		again := r.want("null", method, ns+"/values/k", "v", "Hearsay-Request", method).header.Get("Hearsay-Version")
-		other := r.want("null", method, ns+"/values/k", "v", "Hearsay-Request", method+"-2").header.Get("Hearsay-Version")
+		first := c.want("null", method, ns+"/values/k", "v", "Hearsay-Request", method).header.Get("Hearsay-Version")
+		again := c.want("null", method, ns+"/values/k", "v", "Hearsay-Request", method).header.Get("Hearsay-Version")
+		other := c.want("null", method, ns+"/values/k", "v", "Hearsay-Request", method+"-2").header.Get("Hearsay-Version")
 		if again != first || other == first {
 			t.Errorf("%s has version %s, its retry %s, another %s; want the first two alike", method, first, again, other)
 		}
 	}
-	if got := r.do("PUT", ns+"/values/k", "v", "Hearsay-Request", "a b"); got.code != 400 || !strings.Contains(got.body, "Hearsay-Request") {
+	if got := c.do("PUT", ns+"/values/k", "v", "Hearsay-Request", "a b"); got.code != 400 || !strings.Contains(got.body, "Hearsay-Request") {
 		t.Errorf("put with a bad request id = %d %s, want 400 that names the header", got.code, got.body)
 	}
-	if got := r.do("PUT", ns+"/bulk", `[{"key":"k","value":"v"}]`, "Hearsay-Request", "1"); got.code != 400 {
+	if got := c.do("PUT", ns+"/bulk", `[{"key":"k","value":"v"}]`, "Hearsay-Request", "1"); got.code != 400 {
 		t.Errorf("bulk put with a request id = %d %s, want 400", got.code, got.body)
 	}
 }
 
 func TestFormWithInvalidParametersIsNotStored(t *testing.T) {
-	r := start(t, api.Options{})
-	r.do("PUT", r.create("n")+"/values/k", "--b--", "Content-Type", "multipart/form-data; boundary").wantFailure(t, 400, "form")
+	c := start(t, api.Options{})
+	c.do("PUT", c.create("n")+"/values/k", "--b--", "Content-Type", "multipart/form-data; boundary").wantFailure(t, 400, "form")
 }
