@@ -24,6 +24,9 @@ import (
 
 var (
 	errorType = reflect.TypeFor[error]()
+	// batchType is the type of a step's open batch. A new node has one, but a
+	// node is recorded only between steps, when it has none.
+	batchType = reflect.TypeFor[store.Batch]()
 	// outsideTypes lists the interface types that, like functions, are not
 	// encoded.
 	outsideTypes = []reflect.Type{reflect.TypeFor[store.Store](), reflect.TypeFor[store.Snapshot]()}
@@ -43,19 +46,38 @@ var dynamicTypes = sync.OnceValue(func() map[string]reflect.Type {
 	} {
 		types[reflect.TypeOf(v).String()] = reflect.TypeOf(v)
 	}
-	// Two of the types are unexported, so get them from a throwaway node.
+	// The parts of a node refer to each other through interfaces whose concrete
+	// types are unexported, so find those in a throwaway node.
 	cfg := node.DefaultConfig()
 	cfg.Rand = NewRand(0)
 	n, err := node.New(cfg, memstore.New())
 	if err != nil {
 		panic(err)
 	}
-	engine := reflect.ValueOf(n).Elem().FieldByName("engine").Elem()
-	for _, v := range []reflect.Value{engine.FieldByName("replica"), engine.FieldByName("membership").Elem().FieldByName("owner")} {
-		types[v.Elem().Type().String()] = v.Elem().Type()
-	}
+	addDynamicTypes(types, reflect.ValueOf(n), make(map[pointer]bool))
 	return types
 })
+
+// addDynamicTypes adds to types the concrete type of every interface that is
+// reachable from v through pointers and struct fields.
+func addDynamicTypes(types map[string]reflect.Type, v reflect.Value, seen map[pointer]bool) {
+	switch v.Kind() {
+	case reflect.Struct:
+		for i := range v.NumField() {
+			addDynamicTypes(types, v.Field(i), seen)
+		}
+	case reflect.Pointer:
+		if p := (pointer{v.UnsafePointer(), v.Type()}); !v.IsNil() && !seen[p] {
+			seen[p] = true
+			addDynamicTypes(types, v.Elem(), seen)
+		}
+	case reflect.Interface:
+		if !v.IsNil() && !slices.Contains(outsideTypes, v.Type()) && v.Type() != batchType {
+			types[v.Elem().Type().String()] = v.Elem().Type()
+			addDynamicTypes(types, v.Elem(), seen)
+		}
+	}
+}
 
 // layout returns a checksum of the field names and types of everything that is
 // recorded. Builds with the same layout can read each other's recordings.
@@ -213,21 +235,25 @@ func (e *encoder) fields(v reflect.Value) {
 	}
 }
 
+// sorted encodes a map in a deterministic order. Keys are ordered by their own
+// encoding, which for a pointer is the content that it points to.
 func (e *encoder) sorted(v reflect.Value) {
 	type pair struct {
-		key   []byte
-		value reflect.Value
+		order      []byte
+		key, value reflect.Value
 	}
 	pairs := make([]pair, 0, v.Len())
-	for i := v.MapRange(); i.Next(); {
-		var key encoder // map keys contain no pointers
-		key.value(i.Key())
-		pairs = append(pairs, pair{key.buf, i.Value()})
+	seen := make(map[pointer]uint64)
+	for key, value := range v.Seq2() {
+		clear(seen)
+		alone := encoder{seen: seen}
+		alone.value(key)
+		pairs = append(pairs, pair{alone.buf, key, value})
 	}
-	slices.SortFunc(pairs, func(a, b pair) int { return bytes.Compare(a.key, b.key) })
+	slices.SortFunc(pairs, func(a, b pair) int { return bytes.Compare(a.order, b.order) })
 	e.uint(uint64(len(pairs)))
 	for _, p := range pairs {
-		e.buf = append(e.buf, p.key...)
+		e.value(p.key)
 		e.value(p.value)
 	}
 }
