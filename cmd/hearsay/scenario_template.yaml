@@ -1,15 +1,15 @@
-# An example scenario. Run it with 'hearsay sim run THIS-FILE'. Add --report out/report.html for a
-# page with the results.
+# An example scenario. Run it with 'hearsay sim run THIS-FILE'. Add --report out/report.html to get an
+# HTML report of the results.
 scenario: v1
 name: my-scenario
 doc: >
-  Two regions are cut off from each other for ten seconds, while clients use both. Do all writes
+  Two regions are partitioned from each other for ten seconds, while clients use both. Do all writes
   survive, and how stale are the reads?
 
-# The duration of the workload, and the time limit for the nodes to become equal afterwards.
+# The duration of the workload, and the time limit for the nodes to converge afterwards.
 time: {run: 30s, settle: 30s}
 
-# Delays follow from the places of the regions: [latitude, longitude].
+# Network delays are derived from the location of each region: [latitude, longitude].
 topology:
   regions:
     - {id: fra, at: [50.1, 8.7], nodes: 2}
@@ -23,7 +23,7 @@ workload:
   session: {token: rw} # clients pass their bookmark along; with none, they may miss their own writes
 
 faults:
-  - {id: cut, at: 10s, for: 10s, do: net.cut, link: "fra <-> nyc"}
+  - {id: partition, at: 10s, for: 10s, do: net.cut, link: "fra <-> nyc"}
 
 assert:
   - {always: contract}

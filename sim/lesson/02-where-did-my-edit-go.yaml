@@ -34,7 +34,7 @@ lesson:
       answer: 0
       explanation: >-
         Ann got to Frankfurt before her own edit did. Frankfurt cannot know that it is missing something, so
-        it answers with its old copy. To Ann, the edit looks lost.
+        it responds with its old copy. To Ann, the edit looks lost.
     - id: bookmark
       label: Carry a bookmark
       code: Hearsay-Bookmark
@@ -42,7 +42,7 @@ lesson:
       answer: 1
       explanation: >-
         With “saved”, Ann gets a bookmark: a short note that names her edit. Her app shows it to Frankfurt,
-        and Frankfurt waits for that edit before it answers. This guarantee is called read-your-writes.
+        and Frankfurt waits for that edit before it responds. This guarantee is called read-your-writes.
   price:
     id: read
     text: Saving stays fast. A read waits, but only if its server is behind the bookmark.

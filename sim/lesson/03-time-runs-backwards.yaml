@@ -2,7 +2,7 @@ scenario: v1
 name: time-runs-backwards
 doc: >-
   Goal! A reporter in São Paulo changes the score from 1–1 to 2–1. Ben refreshes, and Virginia shows him 2–1.
-  He refreshes again, and this time Frankfurt answers.
+  He refreshes again, and this time Frankfurt responds.
 time: {run: 1s}
 topology:
   regions:
@@ -57,8 +57,8 @@ lesson:
     variant: {model: monotonic-reads, scene: check}
     answer: 0
     explanation: >-
-      Ben has not seen the goal, so his bookmark does not ask for it. “Never older than before” is a smaller
-      promise than “always the newest”.
+      Ben has not seen the goal, so his bookmark does not ask for it. “Never older than before” is a weaker
+      guarantee than “always the newest”.
   elsewhere:
     - system: MongoDB
       setting: causally consistent sessions

@@ -36,7 +36,7 @@ lesson:
       answer: 0
       explanation: >-
         The later timestamp wins, and each server stamps by its own clock. Virginia’s fast clock made the typo
-        look newer than its correction. Now all servers agree on the wrong title, for good.
+        look newer than its correction. Now all servers permanently agree on the wrong title.
     - id: bookmark
       label: Save with a bookmark
       code: Hearsay-Bookmark

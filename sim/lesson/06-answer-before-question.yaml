@@ -37,7 +37,7 @@ lesson:
       label: Just ask
       answer: 1
       explanation: >-
-        The two saves took different ways, and the answer overtook the question. To Tokyo they are two
+        The two saves took different routes, and the answer overtook the question. To Tokyo they are two
         unrelated keys. It cannot know that one caused the other.
     - id: bookmark
       label: Give everybody a bookmark
@@ -53,7 +53,7 @@ lesson:
     text: Ken waits for the slow link. And every app in the chain must pass its bookmark along.
   check:
     text: >-
-      Everybody has a bookmark. Now the link from Virginia to Tokyo is cut altogether. What does Ken get when
+      Everybody has a bookmark. Now the link from Virginia to Tokyo is down altogether. What does Ken get when
       he looks for the question?
     choices:
       - {text: "The question, after a wait", if: ["Lunch?"]}

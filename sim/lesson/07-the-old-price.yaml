@@ -32,13 +32,13 @@ lesson:
       - {text: An error, if: [error]}
   settings:
     - id: eventual
-      label: Always answer
+      label: Always respond
       answer: 0
       explanation: >-
-        Frankfurt answers from its own copy, as always. The shop stays open, but its price is wrong until the
-        cable is mended. That could take hours. Such a split is called a partition.
+        Frankfurt responds from its own copy, as always. The shop stays open, but its price is wrong until the
+        cable is repaired. That could take hours. Such a split is called a partition.
     - id: max-staleness
-      label: Refuse answers over 2 seconds old
+      label: Refuse data over 2 seconds old
       code: "Hearsay-Max-Staleness: 2"
       variant: {model: bounded-staleness}
       answer: 1
@@ -48,7 +48,7 @@ lesson:
   price:
     id: failed
     text: >-
-      Ben waits, and then gets only an error. A server that is cut off can always answer or always be right,
+      Ben waits, and then gets only an error. A server that is cut off can always respond or always be right,
       never both. No database escapes this choice. The proof of that is called the CAP theorem.
   check:
     text: Ben keeps the limit of 2 seconds, but asks Tokyo. Tokyo has the new price. What does he get?

@@ -1,7 +1,7 @@
 scenario: v1
 name: the-missing-photo
 doc: >-
-  These servers have a cache: they remember each answer for a minute. So does Workers KV, a database that the
+  These servers have a cache: they remember each response for a minute. So does Workers KV, a database that the
   company Cloudflare runs. Ken looks for a photo in Tokyo, a moment before Ann uploads it. A second later it
   has reached every server, and he looks again.
 time: {run: "${run}"}
@@ -31,11 +31,11 @@ lesson:
       - {text: “Not found”, if: [nothing]}
   settings:
     - id: cache
-      label: Remember answers
+      label: Remember responses
       code: --profile workers-kv
       answer: 1
       explanation: >-
-        “Not found” is an answer too, and Tokyo remembered it. By looking too early, Ken hid the photo from
+        “Not found” is a response too, and Tokyo remembered it. By looking too early, Ken hid the photo from
         everybody in Tokyo for a minute. This is called negative caching.
     - id: no-cache
       label: Turn the cache off
@@ -58,7 +58,7 @@ lesson:
     variant: {run: 7s}
     answer: 0
     explanation: >-
-      Each server has its own cache, and Frankfurt had no answer to remember. So there is a second cure: do
+      Each server has its own cache, and Frankfurt had no response to remember. So there is a second cure: do
       not ask for a key until a few seconds after it was saved.
   elsewhere:
     - system: Workers KV

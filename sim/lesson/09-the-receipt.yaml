@@ -69,7 +69,7 @@ lesson:
     answer: 1
     explanation: >-
       The payment is safe on Virginia’s disk, but no other server has it. It spreads once Virginia is back.
-      Safe and visible are two different promises.
+      Safe and visible are two different guarantees.
   elsewhere:
     - system: PostgreSQL
       setting: synchronous_commit

@@ -35,7 +35,7 @@ lesson:
       code: --profile adversarial
       answer: 0
       explanation: >-
-        The code relied on what usually happens, not on what is promised. In production, a bad day finds such
+        The code relied on what usually happens, not on what is guaranteed. In production, a bad day finds such
         a bug. Here Frankfurt already had the account. The test mode hid it, so that a test finds the bug
         first. A server runs in that mode with “--profile adversarial”.
     - id: bookmark

@@ -2,7 +2,7 @@ scenario: v1
 name: sandbox
 doc: >-
   Ann, Ben and Ken run into the troubles of the lessons. Switch the model to see which ones remain, and at
-  what price. No model here promises “Everybody sees the latest save”. Add your own saves, reads and faults.
+  what price. No model here guarantees “Everybody sees the latest save”. Add your own saves, reads and faults.
 time: {run: 12s}
 topology:
   regions:
@@ -40,7 +40,7 @@ lesson:
     - id: eventual
       label: Eventual
       variant: {model: eventual}
-      explanation: Every server answers at once, from its own copy. The copies agree in the end.
+      explanation: Every server responds at once, from its own copy. The copies agree in the end.
     - id: monotonic-reads
       label: Monotonic reads
       code: Hearsay-Bookmark, from reads
@@ -62,7 +62,7 @@ lesson:
       label: Bounded staleness
       code: "Hearsay-Max-Staleness: 2"
       variant: {model: bounded-staleness}
-      explanation: No answer is more than 2 seconds out of date. Within these seconds, anything goes.
+      explanation: No response is more than 2 seconds out of date. Within these seconds, anything goes.
     - id: all
       label: Acknowledged by all
       code: "Hearsay-Write: all"

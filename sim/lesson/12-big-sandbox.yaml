@@ -84,7 +84,7 @@ lesson:
     - id: eventual
       label: Eventual
       variant: {model: eventual}
-      explanation: Every server answers at once, from its own copy. The copies agree in the end.
+      explanation: Every server responds at once, from its own copy. The copies agree in the end.
     - id: causal
       label: Causal session
       code: Hearsay-Bookmark

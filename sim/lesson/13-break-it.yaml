@@ -2,7 +2,7 @@ scenario: v1
 name: break-it
 doc: >-
   Ann saves a new page in Virginia. Ken opens it in Tokyo three seconds later, which is plenty of time. Make
-  him see the old page. You may spoil two links or messages.
+  him see the old page. You may disrupt two links or messages.
 time: {run: 4s}
 topology:
   regions:
@@ -29,7 +29,7 @@ lesson:
   rules:
     faults: 2
     allowed: [cut, slow, hold, drop]
-    hint: Cut the direct link before Ann saves, and watch how the page still gets to Tokyo.
+    hint: Partition the direct link before Ann saves, and watch how the page still gets to Tokyo.
     solution:
       - {do: cut, at: 0, node: 0, to: 2}
       - {do: cut, at: 0, node: 1, to: 2}

@@ -25,7 +25,7 @@ lesson:
   kind: guess
   title: Name the guarantee
   question:
-    text: Which is the strongest guarantee that these answers keep?
+    text: Which is the strongest guarantee that these responses satisfy?
     choices:
       - {text: "Linearizable: every read shows the latest save", if: [linearizable]}
       - {text: "Causal: if you see an effect, you can see its cause", if: [causal]}
@@ -36,5 +36,5 @@ lesson:
     - id: eventual
       label: Eventual
       explanation: >-
-        These servers promised only eventual consistency, and anything more was luck. One run can disprove a
+        These servers guaranteed only eventual consistency, and anything more was luck. One run can disprove a
         guarantee, but never prove it.

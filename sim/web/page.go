@@ -1,4 +1,7 @@
-// Package web serves the page for the browser: the lessons, and a live cluster.
+// Package web embeds the web app. Handler serves the web UI, which has the lessons and a view of a
+// live cluster, and Report produces the HTML report of an experiment.
+//
+// The package supports hearsay's own commands and is not a public API.
 package web
 
 import (
@@ -16,23 +19,24 @@ var (
 	index string
 )
 
-// A Host is the kind of server around the page. It decides which requests the page makes.
+// A Host is the kind of server that serves the web UI. It determines which views the UI offers and
+// which requests it makes.
 type Host string
 
-// The hosts. Their values are the features that src/features.ts reads.
+// The kinds of host. Each value is the list of features that src/features.ts reads.
 const (
 	Cluster   Host = "live cluster chaos" // hearsay dev
 	Node      Host = "live"               // the admin port of a node
-	ChaosNode Host = "live chaos"         // the same, with emulated faults
+	ChaosNode Host = "live chaos" // the admin port of a node that was started with --chaos
 )
 
 const (
-	siteFeatures = "lessons offline" // in index.html
+	siteFeatures = "lessons offline" // the feature list in index.html, which Handler replaces
 	policy       = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'; img-src data:; frame-ancestors 'none'"
 )
 
-// Handler serves the page at "/", and its files beside it. The page has lessons only if
-// dist/engine.wasm was built before this package.
+// Handler serves the web UI at "/", with its assets next to it. The UI includes the lessons only if
+// dist/engine.wasm existed when this package was compiled, which `make build` ensures.
 func Handler(host Host) http.Handler {
 	features := string(host)
 	if _, err := fs.Stat(files, "dist/engine.wasm"); err == nil {
@@ -48,6 +52,6 @@ func Handler(host Host) http.Handler {
 			return
 		}
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
-		_, _ = io.WriteString(w, html) // the browser may have gone away
+		_, _ = io.WriteString(w, html) // an error only means that the browser has disconnected
 	})
 }

@@ -3,7 +3,7 @@ export const count = (n: number) => Math.round(n).toLocaleString("en-US");
 
 export const plural = (n: number, one: string) => `${count(n)} ${one}${n === 1 ? "" : "s"}`;
 
-/** Formats milliseconds for people. */
+/** Formats a duration given in milliseconds. */
 export function duration(ms: number): string {
   if (ms < 9.95) return `${Number(ms.toFixed(1))}\u00a0ms`;
   if (ms < 999.5) return `${ms.toFixed(0)}\u00a0ms`;

@@ -2,12 +2,12 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { messageOf } from "./format";
 
 export interface Loaded<T> {
-  /** The last result. It stays while the next one loads, and after an error. */
+  /** The most recent result. It is kept while the next one loads, and after an error. */
   value?: T;
   error?: string;
 }
 
-/** Calls load when an input changes. With `every`, it calls again that many ms after each answer, while the tab is visible. */
+/** Calls load whenever an input changes. If `every` is set, it also polls that many ms after each result, while the tab is visible. */
 export function useLoad<T>(load: () => Promise<T>, inputs: unknown[], every?: number): Loaded<T> {
   const [state, setState] = useState<Loaded<T>>({});
   useEffect(() => {
@@ -30,7 +30,7 @@ export function useLoad<T>(load: () => Promise<T>, inputs: unknown[], every?: nu
   return state;
 }
 
-/** Calls draw before each frame while active, with the ms since the last frame. */
+/** Calls draw before each animation frame while active is true, passing the ms since the previous frame. */
 export function useFrames(active: boolean, draw: (elapsed: number) => void) {
   const latest = useRef(draw);
   latest.current = draw;

@@ -12,7 +12,7 @@ const tabs = [
 ];
 
 function App() {
-  // Views keep their run in the address. Only a followed link starts a view again.
+  // Views store their run in the URL without triggering hashchange, so a view restarts only when the user follows a link.
   const [visit, setVisit] = useState(0);
   useLayoutEffect(() => addEventListener("hashchange", () => setVisit((n) => n + 1)), []);
   const id = location.hash.slice(1).split("?")[0] || tabs[0].ids[0];
@@ -25,8 +25,8 @@ function App() {
       </header>
       <main>{current === "Live" ? <Live /> : <Learn key={visit} followed={visit > 0} />}</main>
       <footer class="note">
-        hearsay is a key-value store for many regions. This page shows its real code at work.
-        {!has("lessons") && <> A binary from <code>make build</code> also has lessons.</>} <a href="licences.txt">Licences</a>
+        hearsay is a key-value store for many regions. What you see here is its real code at work.
+        {!has("lessons") && <> Build it with <code>make build</code> to include the lessons.</>} <a href="licences.txt">Licences</a>
       </footer>
     </>
   );

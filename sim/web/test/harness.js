@@ -1,4 +1,4 @@
-// Real Chromium and the real binary. Tests wait for states; the timeout only ends a test that hangs.
+// Helpers that drive real Chromium against the real binary. Tests wait for conditions, and the timeout only ends a test that hangs.
 
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
@@ -41,7 +41,7 @@ export async function open(t, url, { expected, ...options } = {}) {
 
 const cleanUps = new WeakMap();
 
-/** Like t.after, but in reverse order and also after a failure. So a page closes before its server. */
+/** Is like t.after, but runs the steps in reverse order and continues after a failure, so that a page closes before its server. */
 export function cleanUp(t, step) {
   const earlier = cleanUps.get(t);
   if (!earlier) t.after(() => cleanUps.get(t)());
@@ -79,7 +79,7 @@ export const select = (scope, label, option) => field(scope, label).selectOption
 export const sees = (scope, text) => scope.getByText(text).filter({ visible: true }).first().waitFor();
 export const onMap = (page, city) => page.getByRole("listitem", { name: city, exact: true });
 
-/** Checks that the page fits the width of its window. With SHOTS=folder, it also takes a screenshot. */
+/** Checks that the page fits the width of its window. With SHOTS=directory, it also takes a screenshot. */
 export async function look(page, name) {
   if (process.env.SHOTS) await page.screenshot({ path: join(process.env.SHOTS, `${name}.png`), fullPage: true });
   assert.equal(await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth), 0, `${name} is too wide`);

@@ -1,4 +1,4 @@
-// The static site, behind a server that knows nothing but files.
+// Tests the static site, served by a plain file server.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -14,23 +14,23 @@ const lessons = JSON.parse(await readFile(join(site, "lessons.json"))).filter((l
 const types = { ".html": "text/html", ".js": "text/javascript", ".css": "text/css" };
 
 async function visit(t, hash = "", options = {}) {
-  const folder = "/some/folder/";
+  const directory = "/some/directory/";
   const server = createServer(async (request, response) => {
-    const name = request.url.slice(folder.length) || "index.html";
+    const name = request.url.slice(directory.length) || "index.html";
     const body = await readFile(join(site, name));
     response.writeHead(200, { "Content-Type": types[extname(name)] ?? "application/octet-stream", "Cache-Control": "no-store" }).end(body);
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const stopServer = () => server.close().closeAllConnections();
   cleanUp(t, stopServer);
-  return Object.assign(await open(t, `http://127.0.0.1:${server.address().port}${folder}${hash}`, options), { stopServer });
+  return Object.assign(await open(t, `http://127.0.0.1:${server.address().port}${directory}${hash}`, options), { stopServer });
 }
 
 const clock = (page) => page.locator(".clock").textContent();
 const digest = (page) => page.locator("#digest").textContent();
 const log = (page) => page.getByRole("log");
 
-/** Presses a button, and waits for the run that it asks for. */
+/** Clicks a button, and waits for the run that it triggers. */
 async function act(page, name) {
   await press(page, name);
   await page.locator("[aria-busy=false]").waitFor();
@@ -55,21 +55,21 @@ test("the site is small", async () => {
 for (const [name, options] of Object.entries({ wide: {}, phone: { ...phone, colorScheme: "dark" } })) {
   test(`every lesson, from the first click to the last: ${name}`, async (t) => {
     const page = await visit(t, "", options);
-    // The wide learner is always right, the other one never.
+    // On the wide screen the learner always guesses right, and on the phone always wrong.
     async function guess({ choices }, answer) {
       await press(page, choices[name === "wide" ? answer : (answer + 1) % choices.length].text);
       await sees(page, name === "wide" ? "You were right." : "Not this time.");
     }
     assert.equal(lessons.length, 10);
-    for (const [i, { title, question, settings: [plain, knob], price, check }] of lessons.entries()) {
+    for (const [i, { title, question, settings: [plain, fix], price, check }] of lessons.entries()) {
       await sees(page.getByRole("heading"), title);
       await guess(question, plain.answer);
       await sees(page, plain.explanation);
       await look(page, `${name}-${i + 1}-anomaly`);
-      await press(page, `Fix it: ${knob.label}`);
+      await press(page, `Fix it: ${fix.label}`);
       await sees(page, price.text);
       await sees(page.getByRole("figure"), /before\d/);
-      assert((await page.locator(".knob").boundingBox()).y >= 0, `the setting of lesson ${i + 1} is out of view`);
+      assert((await page.locator(".fix").boundingBox()).y >= 0, `the setting of lesson ${i + 1} is out of view`);
       await look(page, `${name}-${i + 1}-price`);
       await act(page, "One last question");
       await guess(check, check.answer);
@@ -104,7 +104,7 @@ test("the keyboard alone finishes a lesson", async (t) => {
 
 test("time plays, steps back and scrubs", async (t) => {
   const page = await visit(t, "", { reducedMotion: "no-preference" });
-  const tokyo = (value) => button(page, `Why does Tokyo hold ${value} for page?`);
+  const tokyo = (value) => button(page, `Why does Tokyo have ${value} for page?`);
   await tokyo("old").waitFor();
   await look(page, "first");
   await press(page, "The old page");
@@ -129,7 +129,7 @@ test("time plays, steps back and scrubs", async (t) => {
 
   await page.getByText("Which guarantees held?").click();
   assert.equal(await page.locator(".broken").count(), 0);
-  // Both presses come before the next frame, so the run cannot end between them.
+  // Both clicks happen before the next frame, so the run cannot end between them.
   const between = await button(page, "Play").evaluate(async (toggle) => {
     await toggle.click();
     const name = toggle.ariaLabel;
@@ -195,9 +195,9 @@ test("the sandbox compares models, forks, and shares its run", async (t) => {
   await act(page, "Delete");
   await act(page, "List");
   await sees(onMap(page, "Tokyo"), "Ken found nothing");
-  for (const [fault, sign] of [["Cut off", "cut off"], ["Freeze", "frozen"], ["Power off", "no power"], ["Clock ahead", "wrong clock"]]) {
+  for (const [fault, sign] of [["Isolate", "isolated"], ["Freeze", "frozen"], ["Power off", "no power"], ["Clock ahead", "wrong clock"]]) {
     await select(page, "Fault", fault);
-    await act(page, "Break");
+    await act(page, "Inject");
     await sees(onMap(page, "Virginia"), sign);
     await act(page, "Heal");
     await onMap(page, "Virginia").getByText(sign).waitFor({ state: "detached" });
@@ -206,7 +206,7 @@ test("the sandbox compares models, forks, and shares its run", async (t) => {
   const shared = await digest(page);
   await press(page, "To the start");
   await select(page, "Fault", "Slow one way");
-  await act(page, "Break");
+  await act(page, "Inject");
   assert.notEqual(await digest(page), shared);
   await act(page, "Switch to it");
   assert.equal(await digest(page), shared);
@@ -227,12 +227,12 @@ test("the sandbox compares models, forks, and shares its run", async (t) => {
 test("both games can be lost and won", async (t) => {
   const page = await visit(t, "#break-it");
   await select(page, "To", "Tokyo");
-  await act(page, "Break");
+  await act(page, "Inject");
   await act(page, "Run the scene");
   await sees(page, "Not yet.");
   await look(page, "break-it-lost");
   await select(page, "From", "Frankfurt");
-  await act(page, "Break");
+  await act(page, "Inject");
   assert.match(await clock(page), /^0\sms$/);
   await act(page, "Run the scene");
   await sees(page, "You won.");

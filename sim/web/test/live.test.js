@@ -18,13 +18,13 @@ async function put(page, city, value) {
 test("a partition shows two values, and then a lost update", async (t) => {
   const cluster = await dev(t, 3);
   const page = await open(t, cluster.page, { reducedMotion: "no-preference" });
-  await sees(page, "3 of 3 nodes ready, nothing cut");
+  await sees(page, "3 of 3 nodes ready, no partitions");
   await put(page, "Virginia", "world");
   await sees(page, "All 3 nodes had it");
   await sees(onMap(page, "Tokyo"), "world");
 
-  await press(page, "Cut off Ireland");
-  await sees(page, "4 directions cut");
+  await press(page, "Isolate Ireland");
+  await sees(page, "4 links partitioned");
   await put(page, "Virginia", "book");
   await sees(page, "2 of 3 nodes have it, waiting for eu-west-1");
   await sees(card(page, "Regions and nodes"), /1 behind, ≤\s[\d.]+\ss stale, lacks \d writes? made at us-east-1/);
@@ -49,7 +49,7 @@ test("a partition shows two values, and then a lost update", async (t) => {
   await button(page, /^Why does/).first().waitFor();
 });
 
-test("the page follows the latest write, and names its namespace", async (t) => {
+test("the web UI follows the latest write, and names its namespace", async (t) => {
   const cluster = await dev(t, 2);
   const write = (namespace, key, body) => fetch(`${cluster.regions[0].nodes[0].api}/${key}`, { method: "PUT", body, headers: { "X-KV-Namespace": namespace } });
   await write("notes", "hello", "world");
@@ -71,10 +71,10 @@ test("the page follows the latest write, and names its namespace", async (t) => 
 test("a partition is named, and is not green", async (t) => {
   const cluster = await start(t, "dev", "--listen", anyPort, "--regions", 3, "--nodes-per-region", 1, "--propagation-bound", "5s");
   const page = await open(t, cluster.page);
-  const healthy = () => sees(page.locator("#state:not(.bad)"), "3 of 3 nodes ready, nothing cut");
+  const healthy = () => sees(page.locator("#state:not(.bad)"), "3 of 3 nodes ready, no partitions");
   await healthy();
   await hearsay("chaos", "isolate", "ap-northeast", "--for", "1h", "--admin", cluster.page);
-  await sees(page.locator("#state.bad"), "4 directions cut");
+  await sees(page.locator("#state.bad"), "4 links partitioned");
   await sees(page, /eu-west-1 and us-east-1 have not reached region ap-northeast for about \d+\ss\./);
   await sees(page, /^ap-northeast-1 has not reached region eu-west .* not a majority/);
   await sees(page, /The propagation bound of 5\ss is exceeded/);
@@ -87,16 +87,16 @@ test("faults and the profile can be changed", async (t) => {
   const cluster = await dev(t, 3);
   const page = await open(t, cluster.page);
 
-  // A click heals a cut of the command line, and no other one.
+  // Clicking a link heals the command line's whole partition, but leaves other faults alone.
   await hearsay("chaos", "isolate", "eu-west", "--for", "1h", "--admin", cluster.page);
-  await press(page, /^Cut from Virginia to Tokyo/);
-  await sees(page, "5 directions cut");
-  await press(page, /^Cut from Ireland to Virginia/);
-  await sees(page, "1 direction cut");
+  await press(page, /^Partition from Virginia to Tokyo/);
+  await sees(page, "5 links partitioned");
+  await press(page, /^Partition from Ireland to Virginia/);
+  await sees(page, "1 link partitioned");
   await press(page, "Heal all");
-  await sees(page, "nothing cut");
+  await sees(page, "no partitions");
 
-  await press(page, "Begin");
+  await press(page, "Inject");
   await press(page, "Heal us-east-1-disk-slow");
   await page.getByText("disk.slow on us-east-1").waitFor({ state: "detached" });
 
@@ -104,15 +104,15 @@ test("faults and the profile can be changed", async (t) => {
   await sees(page, "caches each read");
 });
 
-test("the page outlives nodes and the cluster", async (t) => {
+test("the web UI outlives nodes and the cluster", async (t) => {
   const cluster = await dev(t, 3);
   const page = await open(t, cluster.page, { expected: /Failed to load resource/ });
   await put(page, "Ireland", "first");
   await sees(page, "All 3 nodes had it");
 
-  // A node that has left is no problem.
+  // A node that has left is not reported as a problem.
   await fetch(`${cluster.page}/nodes/ap-northeast-1/admin/v1/drain`, { method: "POST" });
-  await sees(page.locator("#state:not(.bad)"), "2 of 2 nodes ready, 1 left, nothing cut");
+  await sees(page.locator("#state:not(.bad)"), "2 of 2 nodes ready, 1 left, no partitions");
   await sees(page, "it has left the cluster");
 
   await hearsay("chaos", "kill", "us-east-1", "--for", "1h", "--admin", cluster.page);
@@ -121,7 +121,7 @@ test("the page outlives nodes and the cluster", async (t) => {
   await sees(page, "waiting for us-east-1");
 
   await cluster.stop();
-  await sees(page, "No answer since");
+  await sees(page, "No response since");
 });
 
 test("a node's admin port edits namespaces and keys", async (t) => {
@@ -134,7 +134,7 @@ test("a node's admin port edits namespaces and keys", async (t) => {
   await run("b", "cellar", "--join", node.peer);
   const page = await open(t, node.admin, { expected: /status of 40[04]/ }); // a title twice; a list that meets the deletion
   await sees(page, "ready, connected to 1 of 1 peer");
-  assert.equal(await card(page, "Break and heal").count(), 0);
+  assert.equal(await card(page, "Inject and heal faults").count(), 0);
   async function answer(name, text) {
     page.once("dialog", (dialog) => dialog.accept(text));
     await press(page, name);
@@ -164,7 +164,7 @@ test("a node's admin port edits namespaces and keys", async (t) => {
   assert.deepEqual((await result(`${notes}/keys`))[0], { name: "a/<b>?", ...extras });
 
   await press(page, "binary");
-  await sees(page, "no plain text");
+  await sees(page, "not plain text");
   assert(await button(page, "Save").isDisabled());
   await answer("Delete key");
   await button(page, "k38").waitFor(); // it moves up to the first page

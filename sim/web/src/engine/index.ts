@@ -14,7 +14,7 @@ export async function loadLessons(url: string | URL): Promise<Lesson[]> {
   return (await download(url)).json()
 }
 
-/** The simulator in a Web Worker. It begins to load at once. */
+/** The simulator, running in a Web Worker. The download starts as soon as an Engine is created. */
 export class Engine {
   private readonly worker = new Worker(new URL('./worker.ts', import.meta.url), { type: 'module' })
   private readonly failed = new Promise<Result>((resolve) => {
@@ -23,18 +23,18 @@ export class Engine {
   private readonly module: Promise<WebAssembly.Module>
 
   constructor(wasm: string | URL) {
-    // Streaming would need a content type that not every static host sends.
+    // compileStreaming is not used, because it needs a content type that some static hosts do not send.
     this.module = download(wasm).then(async (response) => WebAssembly.compile(await response.arrayBuffer()))
-    this.module.catch(() => {}) // play reports it
+    this.module.catch(() => {}) // play reports the error
   }
 
-  /** Rejects with a sentence if the request is wrong, or the simulator is missing. */
+  /** Runs a request. It rejects with a message for the user if the request is invalid or the simulator failed to load. */
   async play(lesson: Lesson, request: Request): Promise<Recording> {
     const call: Call = { module: await this.module, lesson, request }
     const { port1, port2 } = new MessageChannel()
-    const answered = new Promise<Result>((resolve) => (port1.onmessage = ({ data }) => resolve(data)))
+    const responded = new Promise<Result>((resolve) => (port1.onmessage = ({ data }) => resolve(data)))
     this.worker.postMessage(call, [port2])
-    const result = await Promise.race([answered, this.failed])
+    const result = await Promise.race([responded, this.failed])
     port1.close()
     if ('error' in result) throw new Error(result.error)
     return result.recording

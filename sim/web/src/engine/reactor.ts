@@ -11,12 +11,12 @@ interface Exports {
   play(): number
 }
 
-/** Each run has an instance of its own. So its memory is freed, and a panic harms no later run. */
+/** Runs a request in a new instance of the module, so that its memory is freed afterwards and a panic cannot affect later runs. */
 export async function play(module: WebAssembly.Module, lesson: Lesson, request: Request): Promise<Result> {
   const imports = { wasi_snapshot_preview1: wasi(() => new DataView(go.memory.buffer)) }
   const go: Exports = (await WebAssembly.instantiate(module, imports)).exports as unknown as Exports
   const buffer = (length: number) => {
-    const address = go.address() >>> 0 // first, because a call may replace the memory's buffer
+    const address = go.address() >>> 0 // must come first, because a call into Go can replace memory.buffer
     return new Uint8Array(go.memory.buffer, address, length)
   }
   const call = new TextEncoder().encode(JSON.stringify({ lesson, request }))
@@ -29,7 +29,7 @@ export async function play(module: WebAssembly.Module, lesson: Lesson, request: 
 const OK = 0
 const BAD_FILE = 8
 
-/** The system calls that Go's runtime needs. No result of a run depends on them. */
+/** Implements the few system calls that Go's runtime needs. The result of a run never depends on them. */
 function wasi(memory: () => DataView): WebAssembly.ModuleImports {
   let printed = ''
   const none = (count: number, bytes: number) => {

@@ -1,5 +1,5 @@
 // The JSON of the Go packages sim/lesson and sim/stage. Times are virtual milliseconds since the scene began.
-// Nodes, people, operations and messages are indices into their lists.
+// Nodes, people, operations and messages are referred to by their index in the corresponding list.
 
 export type Model = 'eventual' | 'monotonic-reads' | 'read-your-writes' | 'causal' | 'bounded-staleness' | 'all' | 'local'
 
@@ -12,15 +12,15 @@ export interface Lesson {
   nodes: { id: string; name: string; region: number }[]
   people: string[]
   keys: string[]
-  /** The prediction. A run with the first setting answers it. */
+  /** The question that the learner answers before watching the run with the first setting. */
   question?: Question
-  /** The id of the badge that the first setting breaks, or that the player must break. */
+  /** The id of the badge that the first setting violates, or that the player of a game must violate. */
   anomaly?: string
-  /** A lesson has two: without the knob, and with it. The sandbox has one for each model. */
+  /** A lesson has two settings: without the fix and with it. A sandbox has one for each consistency model. */
   settings: Setting[]
-  /** What the knob costs, and the id of the price that shows it. */
+  /** A description of what the fix costs, and the id of the price that measures it. */
   price?: { id: string; text: string }
-  /** The last question. A run with `check: true` answers it. */
+  /** The final question, which is decided by a run with `check: true`. */
   check?: Question & { explanation: string }
   elsewhere?: { system: string; setting: string; url: string }[]
   /** The rules of a game of kind `break`. */
@@ -35,27 +35,27 @@ export interface Question {
 export interface Setting {
   id: string
   label: string
-  /** The header or flag of hearsay. */
+  /** The header or flag that selects this setting in hearsay. */
   code?: string
-  /** To be shown after the run. */
+  /** The text to show after the run. */
   explanation: string
 }
 
-/** A request names a run completely. */
+/** Everything that determines a run. */
 export interface Request {
   lesson: string
   seed: number
-  /** The default is the first. */
+  /** The id of the setting. The default is the first one. */
   setting?: string
-  /** Plays the scene of the last question in place of a setting. */
+  /** Plays the scene of the final question instead of a setting. */
   check?: boolean
-  /** At most 200. Append new ones: all that happened before their time then stays. */
+  /** At most 200 actions. Appending one does not change anything that happened before its time. */
   actions?: Action[]
 }
 
 export type Action = Ask | Fault
 
-/** A person asks one thing at a time, and waits 2 s at most. A list shows up to 8 keys from `key` on. */
+/** A client operation. Each person performs one at a time and waits at most 2 s. A list returns up to 8 keys, starting at `key`. */
 export interface Ask {
   do: 'get' | 'put' | 'delete' | 'list'
   at: number
@@ -63,7 +63,7 @@ export interface Ask {
   node: number
   key: string
   value?: string
-  /** The default is that of the setting. `causal` is with a bookmark, `eventual` without. */
+  /** The default is the model of the setting. `causal` passes a bookmark, and `eventual` does not. */
   model?: Model
 }
 
@@ -76,28 +76,28 @@ export interface Fault {
   at: number
   node: number
   to?: number
-  /** The default is until the end. Set it to mend a fault. A held message arrives this much later. */
+  /** The duration of the fault, by default until the end of the run. For `hold`, it is how much later the message arrives. */
   for?: number
   /** Of `skew` and `slow`. */
   by?: number
 }
 
-/** A whole run. Lists with times are sorted by them. Times below 0 set the scene. */
+/** A complete run. Lists are sorted by time. Events with negative times set the scene before the run begins. */
 export interface Recording {
   digest: string
   duration: number
   operations: Operation[]
   messages: Message[]
   holdings: Holding[]
-  /** The lesson's and the learner's. `ends` tells of the heal, if the run has one. */
+  /** The faults of both the lesson and the learner. `ends` describes the healing, if that happens during the run. */
   faults: (Fault & { for: number; text: string; ends?: string })[]
   badges: Badge[]
   prices: Price[]
-  /** The right choice of the question, or -1 if the run fits none. */
+  /** The index of the correct choice, or -1 if the run matches none. */
   answer: number
-  /** Of games. `won` is for kind `break`. In kind `guess`, the text names the `operations`. */
+  /** The result of a game. `won` applies to kind `break`. For kind `guess`, `operations` lists the operations that the text mentions. */
   verdict?: { won: boolean; text: string; operations?: number[] }
-  /** A broken promise of hearsay: a bug. */
+  /** A violation of one of hearsay's own guarantees, which indicates a bug. */
   violation?: string
   commands: { native: string; live: string }
 }
@@ -110,21 +110,21 @@ export interface Operation {
   invoked: number
   returned: number
   outcome: 'ok' | 'failed' | 'unknown'
-  /** Written or read, empty for nothing. A list joins its values with commas. */
+  /** The value written or read, or empty if there is none. The values of a list are joined with commas. */
   value: string
   /** The read missed a write that was saved or read before it began. */
   stale: boolean
-  /** The read shows the winner of a lost update. */
+  /** The read returned a write that overwrote a concurrent one. */
   lost: boolean
-  /** Ken reads page in Tokyo and gets “old”. */
+  /** A sentence such as: Ken reads the page in Tokyo and gets “old”. */
   text: string
   why: string
-  /** A long wait in two sentences, for `invoked` and `returned`. */
+  /** For an operation that waits a long time, the sentences to show at `invoked` and at `returned`. */
   begins?: string
   ends?: string
 }
 
-/** Only messages that carry writes are recorded. */
+/** A message between nodes. Only messages that carry writes are recorded. */
 export interface Message {
   from: number
   to: number
@@ -132,32 +132,32 @@ export interface Message {
   /** For a lost message: when it would have arrived. */
   arrives: number
   lost: boolean
-  /** Operations. */
+  /** The operations whose writes the message carries. */
   writes: number[]
 }
 
-/** What a node holds under a key, from `at` until the next holding of both. Before the first it holds nothing. */
+/** The value that a node has for a key, from `at` until the next holding for the same node and key. Before the first one it has no value. */
 export interface Holding {
   at: number
   node: number
   key: string
-  /** Empty for nothing. */
+  /** Empty if the key has no value. */
   value: string
-  /** The operation, or -1. */
+  /** The operation that wrote the value, or -1. */
   write: number
-  /** Another node holds a write that will replace it. */
+  /** Another node has a newer write that will replace this value. */
   stale: boolean
   why: string
-  /** The messages that brought it, from the writer's node on. */
+  /** The messages that carried the value here, starting at the writer's node. */
   path: number[]
 }
 
 export interface Badge {
   id: string
-  /** In plain words, and as the literature has it. */
+  /** `label` states the guarantee in plain words, and `term` is its technical name. */
   label: string
   term: string
-  /** The run's model rules a violation out. Otherwise an unbroken badge only happened to hold. */
+  /** Whether the run's consistency model rules out a violation. If not, a badge that was not violated only happened to hold. */
   guaranteed: boolean
   broken?: { at: number; text: string; operations: number[] }
 }

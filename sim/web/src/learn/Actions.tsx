@@ -1,4 +1,4 @@
-// The learner's own actions. Each happens at the time of the cursor.
+// The learner's own actions. Each one takes place at the current position of the time cursor.
 
 import { useState } from "preact/hooks";
 import { Form, Input, Select } from "../controls";
@@ -9,7 +9,7 @@ import { inFlight } from "./scene";
 
 const verbs: Record<Action["do"], string> = {
   put: "Save", get: "Read", list: "List", delete: "Delete",
-  isolate: "Cut off", cut: "Cut one way", slow: "Slow one way", freeze: "Freeze", kill: "Power off", skew: "Clock ahead",
+  isolate: "Isolate", cut: "Partition one way", slow: "Slow one way", freeze: "Freeze", kill: "Power off", skew: "Clock ahead",
   hold: "Hold", drop: "Drop",
 };
 const nodeFaults: Fault["do"][] = ["isolate", "cut", "slow", "freeze", "kill", "skew"];
@@ -30,10 +30,11 @@ export function Actions({ run }: { run: Recorded }) {
   const actions = run.request.actions ?? [];
   const [branches, setBranches] = useState<Action[][]>([]);
   const allowed = (kind: Fault["do"]) => rules?.allowed.includes(kind) ?? true;
-  // A fault at the end of a game could change nothing, so the game rewinds.
+  // A fault added after the end of a game would have no effect, so adding one rewinds the game.
   const over = rules && time >= recording.duration;
 
-  // An action in the past forks the run. A game has one plan, which the player edits in any order.
+  // Acting in the past forks the run and sets later actions aside. In a game, all actions are kept, so the player can add them in any
+  // order.
   async function add(action: Action) {
     const kept = actions.filter((a) => rules || a.at <= time);
     const done = await run.load({ actions: [...kept, over ? { ...action, at: 0 } : action] }, rules ? "pause" : "play", over ? 0 : time);
@@ -55,7 +56,7 @@ export function Actions({ run }: { run: Recorded }) {
       {actions.length < (rules?.faults ?? Infinity) && (
         <>
           <FaultForm run={run} add={add} kinds={nodeFaults.filter(allowed)} />
-          <p class="note">{over ? "The run is over. A new fault rewinds it, and begins at 0 ms." : "You act at the time on the map."}{onMessages.length > 0 && " Pause while a message flies to catch it."}</p>
+          <p class="note">{over ? "The run is over. A new fault rewinds it and starts at 0 ms." : "Your action takes place at the time shown on the map."}{onMessages.length > 0 && " To catch a message, pause while it is in flight."}</p>
           {flying.slice(0, maxMessages).map((m) => {
             const name = `${lesson.nodes[m.from].name} → ${lesson.nodes[m.to].name}`;
             return (
@@ -120,7 +121,7 @@ function FaultForm({ run: { lesson, time }, add, kinds }: FormProps & { kinds: F
       <Select label="Fault" options={kinds} name={(k) => verbs[k]} value={kind} set={setKind} />
       <Select label={to === undefined ? "Server" : "From"} {...nodeOptions(lesson)} value={node} set={setNode} />
       {to !== undefined && <Select label="To" {...nodeOptions(lesson)} options={others} value={to} set={setTo} />}
-      <button>Break</button>
+      <button>Inject</button>
     </Form>
   );
 }

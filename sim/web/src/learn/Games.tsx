@@ -36,7 +36,7 @@ export function BreakIt({ lesson, request, heading }: ViewProps) {
   );
 }
 
-/** The player sees only what people saw, and names the strongest guarantee that allows it. */
+/** The player sees only the clients' operations, and names the strongest guarantee that is consistent with them. */
 export function Guess({ lesson, request, heading }: ViewProps) {
   const run = useRun(lesson, request, "pause");
   const [answers, setAnswers] = useState<{ seed: number; guess: number; right: boolean }[]>([]);
@@ -55,7 +55,7 @@ export function Guess({ lesson, request, heading }: ViewProps) {
       stage={
         <Card title={`History ${seed}`}>
           <table>
-            <thead><tr><th>Asked</th><th>Answered</th><th>Event</th></tr></thead>
+            <thead><tr><th>Request</th><th>Response</th><th>Event</th></tr></thead>
             <tbody>
               {run.recording?.operations.map((o, i) => (
                 <tr class={revealed && run.recording.verdict?.operations?.includes(i) ? "bad" : ""}>

@@ -13,7 +13,7 @@ const families = { lesson: "Lessons", sandbox: "Sandboxes", break: "Games", gues
 
 let catalogue: Lesson[] | undefined;
 
-/** `followed` says that a link on the page led here, so the focus needs a new place. */
+/** Shows the lesson that the URL names. `followed` is set if the user got here through a link, in which case the heading takes the focus. */
 export function Learn({ followed }: { followed: boolean }) {
   const { value: all = catalogue, error } = useLoad(async () => (catalogue ??= await loadLessons("lessons.json")), []);
   const request = fromHash(location.hash);
@@ -29,7 +29,7 @@ export function Learn({ followed }: { followed: boolean }) {
   }, [lesson]);
 
   if (!all) return <p class="loading" role="status">{error ? `The lessons did not load: ${error}` : "Loading …"}</p>;
-  if (!lesson || !request) return <p class="loading" role="alert">This link is damaged, or of another version. <a href="#lessons">Begin with the first lesson.</a></p>;
+  if (!lesson || !request) return <p class="loading" role="alert">This link is damaged, or comes from a different version. <a href="#lessons">Start with the first lesson.</a></p>;
   const family = all.filter((l) => families[l.kind] === families[lesson.kind]);
   const View = views[lesson.kind];
   const heading = (

@@ -1,4 +1,4 @@
-// A lesson: predict, see it break, mend it and pay, then answer a last question.
+// A lesson has three parts: predict an anomaly and watch it, apply a fix and see its cost, and answer a final question.
 
 import { useState } from "preact/hooks";
 import type { Recording } from "../engine";
@@ -9,15 +9,15 @@ import { isRecorded, record, useRun, type Recorded } from "./run";
 import { Log, Stage } from "./Stage";
 
 export function LessonView({ lesson, request, heading, next }: ViewProps) {
-  const [plain, knob] = lesson.settings;
-  // A link to a question does not give its answer away.
-  const run = useRun(lesson, request, request.setting === knob.id || request.actions?.length ? "play" : "wait");
-  const part = run.request.check ? "check" : run.request.setting === knob.id ? "mend" : "predict";
+  const [plain, fix] = lesson.settings;
+  // A link to a question waits for the learner's guess, so that it does not give the answer away.
+  const run = useRun(lesson, request, request.setting === fix.id || request.actions?.length ? "play" : "wait");
+  const part = run.request.check ? "check" : run.request.setting === fix.id ? "fix" : "predict";
   const [guesses, setGuesses] = useState<Record<string, number | undefined>>({});
   const guess = guesses[part];
-  // A link may lead past the part that tells the story.
+  // A link can lead straight to a later part, in which case the story has to be shown there.
   const [skipped, setSkipped] = useState(part !== "predict");
-  // The texts describe the lesson's own scene.
+  // The lesson's texts no longer apply once the learner has added actions.
   const changed = Boolean(run.request.actions?.length);
 
   function choose(i: number) {
@@ -27,12 +27,12 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
   function go(to: typeof part) {
     setGuesses({ ...guesses, [to]: undefined });
     if (to !== part) setSkipped(false);
-    run.load({ setting: to === "mend" ? knob.id : undefined, check: to === "check", actions: [] }, to === "mend" ? "play" : "wait");
+    run.load({ setting: to === "fix" ? fix.id : undefined, check: to === "check", actions: [] }, to === "fix" ? "play" : "wait");
   }
   const choices = <Choices question={part === "check" ? lesson.check! : lesson.question!} guess={guess} answer={run.watched && !changed ? run.recording?.answer : undefined} choose={choose} />;
   const intros = {
     predict: choices,
-    mend: <Next key="mend"><p class="story">{skipped ? "This run adds a fix to that scene:" : "The same scene again, with a fix:"}</p><p class="knob"><b>{knob.label}</b> <span><small>A programmer uses</small> <code>{knob.code}</code></span></p></Next>,
+    fix: <Next key="fix"><p class="story">{skipped ? "This run adds a fix to that scene:" : "The same scene again, with a fix:"}</p><p class="fix"><b>{fix.label}</b> <span><small>A programmer uses</small> <code>{fix.code}</code></span></p></Next>,
     check: <Next key="check"><p class="eyebrow">Last question</p>{choices}</Next>,
   };
 
@@ -41,9 +41,9 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
     if (changed) return <><p>You have changed the scene.</p><button onClick={() => go(part)}>Back to the lesson</button></>;
     switch (part) {
       case "predict":
-        return <><p>{verdict}{plain.explanation}</p><button class="primary" onClick={() => go("mend")}>Fix it: {knob.label}</button></>;
-      case "mend":
-        return <><p>{knob.explanation}</p><Cost run={run} /><button class="primary" onClick={() => go("check")}>One last question</button></>;
+        return <><p>{verdict}{plain.explanation}</p><button class="primary" onClick={() => go("fix")}>Fix it: {fix.label}</button></>;
+      case "fix":
+        return <><p>{fix.explanation}</p><Cost run={run} /><button class="primary" onClick={() => go("check")}>One last question</button></>;
       case "check":
         return (
           <>
@@ -65,7 +65,7 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
       result={
         <>
           {!shown && <p class="note">Take a guess. A real database then plays the scene in your browser, over a simulated network.</p>}
-          <div aria-live="polite">{shown && run.watched && (changed ? <div class="stack conclusion">{conclusion(run)}</div> : <Next key={part} class="conclusion" peek={part === "mend"}>{conclusion(run)}</Next>)}</div>
+          <div aria-live="polite">{shown && run.watched && (changed ? <div class="stack conclusion">{conclusion(run)}</div> : <Next key={part} class="conclusion" peek={part === "fix"}>{conclusion(run)}</Next>)}</div>
           {shown && <Log run={run} />}
         </>
       }
@@ -80,7 +80,7 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
   );
 }
 
-/** Compares the price of this run with that of the same run without the knob. */
+/** Compares the price of this run with that of the same run without the fix. */
 function Cost({ run }: { run: Recorded }) {
   const { id, text } = run.lesson.price!;
   const { value: without } = useLoad(() => record(run.lesson, { ...run.request, setting: undefined }), [run.request]);

@@ -1,4 +1,4 @@
-// The sandbox: one run under each consistency model.
+// The sandbox, in which the learner can repeat the same run under each consistency model.
 
 import { useMemo, useState } from "preact/hooks";
 import { Problem, Scroll } from "../controls";
@@ -12,7 +12,7 @@ import { Log, Stage } from "./Stage";
 export function Sandbox({ lesson, request, heading }: ViewProps) {
   const run = useRun(lesson, request, "play");
   const setting = lesson.settings.find((s) => s.id === run.request.setting) ?? lesson.settings[0];
-  // The comparison costs a run for each model, so it waits until it is wanted.
+  // The comparison needs one run per model, so it is computed only while it is open.
   const [comparing, compare] = useState(false);
   const comparison = useMemo(() => <Comparison lesson={lesson} request={run.request} />, [run.request]);
   return (

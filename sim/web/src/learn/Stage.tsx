@@ -1,4 +1,4 @@
-// A run at the time of its cursor.
+// Draws the state of a run at the position of its time cursor.
 
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Operation } from "../engine";
@@ -8,7 +8,7 @@ import { isRecorded, type Recorded, type Run } from "./run";
 import { coloursOf, conditions, faultsAt, holdingAt, inFlight, isOdd, keysOf, maxDetailed, regionOf } from "./scene";
 import { TimeBar } from "./TimeBar";
 
-/** More keys do not fit on the map. */
+/** The number of keys that fit on the map. */
 const maxKeys = 3;
 
 export function Stage({ run }: { run: Run }) {
@@ -48,15 +48,15 @@ function Scene({ run }: { run: Recorded }) {
   function copy(node: number, key: string) {
     const held = holdingAt(recording, time, node, key);
     const text = held?.value || "nothing";
-    const pressed = asked?.node === node && asked.key === key;
+    const selected = asked?.node === node && asked.key === key;
     const down = faults.some((f) => f.node === node && (f.do === "kill" || f.do === "freeze"));
     return (
-      <button class={down ? "down" : ""} aria-pressed={pressed} aria-label={`Why does ${lesson.nodes[node].name} hold ${text} for ${key}?`} onClick={() => ask(pressed ? undefined : { node, key })}>
+      <button class={down ? "down" : ""} aria-pressed={selected} aria-label={`Why does ${lesson.nodes[node].name} have ${text} for ${key}?`} onClick={() => ask(selected ? undefined : { node, key })}>
         <Value text={text} colour={held?.value ? colours[held.write] : undefined} />
       </button>
     );
   }
-  // People wait at the place of their first operation.
+  // Each person is shown at their latest operation or, before they have acted, at their first one.
   const latest = lesson.people.flatMap((_, person) => {
     const own = recording.operations.filter((o) => o.person === person && o.invoked >= 0);
     return own.findLast((o) => o.invoked <= time) ?? own[0] ?? [];
@@ -79,7 +79,7 @@ function Scene({ run }: { run: Recorded }) {
         {run.started && <p class="clock">{duration(time)}</p>}
         <p class={asked ? "legend why" : "legend"} role="status">
           {asked ? (why?.why ?? `No write of ${asked.key} has reached ${lesson.nodes[asked.node].name}.`)
-            : run.started ? `${run.playing || time >= recording.duration ? "" : "Paused. "}Press a value to see why it is there.`
+            : run.started ? `${run.playing || time >= recording.duration ? "" : "Paused. "}Click a value to see why it is there.`
             : "Each box is a server with its own copy of the data."}
         </p>
       </WorldMap>
@@ -93,10 +93,10 @@ function Person({ name, operation: o, time }: { name: string; operation: Operati
   const [during, after] = { get: ["reading", `got “${o.value || "not found"}”`], list: ["reading", `found ${seen}`], put: ["saving", `saved ${seen}`], delete: ["deleting", "deleted"] }[o.do];
   if (time < o.invoked) return <p class="person"><b>{name}</b> is here</p>;
   if (time < o.returned) return <p class="person"><b>{name}</b> {during}&nbsp;…</p>;
-  return <p class={isOdd(o) ? "person odd" : "person"}><b>{name}</b> {{ ok: after, failed: "got an error", unknown: "got no answer" }[o.outcome]}</p>;
+  return <p class={isOdd(o) ? "person odd" : "person"}><b>{name}</b> {{ ok: after, failed: "got an error", unknown: "got no response" }[o.outcome]}</p>;
 }
 
-/** Tells the run up to the cursor. A press on a line goes back to it. */
+/** Narrates the run up to the cursor. Clicking a line moves the cursor to it. */
 export function Log({ run }: { run: Recorded }) {
   const { recording } = run;
   const line = (at: number, text?: string, why?: string) => ({

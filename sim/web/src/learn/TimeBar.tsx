@@ -1,4 +1,4 @@
-// The controls of time, and a chart of what each node held when.
+// The playback controls, and a chart of each node's values over time.
 
 import { useMemo } from "preact/hooks";
 import { duration } from "../format";
@@ -7,7 +7,7 @@ import type { Recorded } from "./run";
 import { conditions, isOdd, maxDetailed } from "./scene";
 
 const speeds = [1, 0.25, 4];
-const notches = 500; // of the slider
+const notches = 500; // positions of the slider
 
 const icons = {
   "To the start": "M3 3h2v10H3zM14 3v10L6 8z",
@@ -18,8 +18,8 @@ const icons = {
   "To the end": "M11 3h2v10h-2zM2 3v10l8-5z",
 };
 
-const button = (name: keyof typeof icons, press: () => void) => (
-  <button aria-label={name} title={name} onClick={press}><svg viewBox="0 0 16 16" aria-hidden="true"><path d={icons[name]} /></svg></button>
+const button = (name: keyof typeof icons, onClick: () => void) => (
+  <button aria-label={name} title={name} onClick={onClick}><svg viewBox="0 0 16 16" aria-hidden="true"><path d={icons[name]} /></svg></button>
 );
 
 interface Props { run: Recorded; keys: string[]; colours: string[] }
@@ -48,7 +48,7 @@ export function TimeBar(props: Props) {
             {chart}
             <i class={watched ? "watched" : ""} style={{ left: `${100 * share}%` }} />
           </div>
-          <small class="key" aria-hidden="true">Bars: what a server holds. Slanted lines: messages. Rings: answers, red if something went wrong.</small>
+          <small class="key" aria-hidden="true">Bars: the value on each server. Slanted lines: messages. Rings: responses, red if something went wrong.</small>
         </>
       )}
     </div>
@@ -72,7 +72,7 @@ function Chart({ run: { lesson, recording, pace }, keys, colours }: Props) {
         </g>
       ))}
       {lesson.nodes.map((_, n) => <line {...line(0, Infinity, y(n))} stroke="var(--line)" stroke-width={band} />)}
-      {/* A later holding covers the one before. */}
+      {/* Each value is drawn to the end of the run, and later values paint over it. */}
       {holdings.filter((h) => keys.includes(h.key)).map((h) => (
         <line {...line(h.at, Infinity, y(h.node) - band / 2 + stripe * (keys.indexOf(h.key) + 0.5))} stroke={h.value ? colours[h.write] : "var(--line)"} stroke-width={stripe} />
       ))}

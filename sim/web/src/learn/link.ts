@@ -1,4 +1,4 @@
-// A run in the address: #LESSON?seed=1&setting=ID&actions=BASE64. The engine checks the values.
+// Encodes a run in the URL, as #LESSON?seed=1&setting=ID&actions=BASE64. The engine validates the values.
 
 import type { Action, Request } from "../engine";
 
@@ -10,7 +10,7 @@ export function toHash({ lesson, seed, setting, check, actions }: Request): stri
   return `#${lesson}?${query}`;
 }
 
-/** Returns undefined for a damaged link. */
+/** Decodes a run from a URL fragment. It returns undefined if the link is damaged. */
 export function fromHash(hash: string): Request | undefined {
   const [lesson, rest] = hash.slice(1).split("?");
   const query = new URLSearchParams(rest);

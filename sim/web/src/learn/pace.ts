@@ -1,9 +1,10 @@
-// A run has microseconds that matter and minutes that do not. Its pace gives each part the time to be followed.
+// Maps virtual time to playback time, called the film. In a run, some microseconds matter and some minutes do not,
+// so the film stretches the former and shortens the latter.
 
 import type { Recording } from "../engine";
 import { clamp } from "../map/layout";
 
-// In ms on the screen.
+// These are in ms of playback time.
 const perFlightMs = 40;
 const longestFlight = 2000;
 const longestIdle = 700;

@@ -1,4 +1,4 @@
-// The parts that lessons, sandbox and games share.
+// Components that the lessons, the sandbox and the games share.
 
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
@@ -10,7 +10,7 @@ import type { Recorded, Run } from "./run";
 
 export interface ViewProps { lesson: Lesson; request: Request; heading: ComponentChildren; next?: Lesson }
 
-/** A wide screen has the text beside the stage. A phone has intro, stage, result and more in this order. */
+/** Places the text next to the stage on a wide screen. On a phone the order is intro, stage, result, more. */
 export function Layout({ run, intro, stage, result, more }: { run: Run } & Record<"intro" | "stage" | "result" | "more", ComponentChildren>) {
   return (
     <div class="learn" aria-busy={run.busy}>
@@ -26,7 +26,7 @@ export function Layout({ run, intro, stage, result, more }: { run: Run } & Recor
   );
 }
 
-/** A block that takes the focus when it appears, if the last control has gone. With `peek`, only its first lines scroll into view. */
+/** A block that scrolls into view when it appears, and takes the focus if the focused control was removed. With `peek`, only its first lines scroll into view. */
 export function Next({ children, class: more = "", peek }: { children: ComponentChildren; class?: string; peek?: boolean }) {
   const block = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
@@ -39,7 +39,7 @@ export function Next({ children, class: more = "", peek }: { children: Component
   return <div ref={block} tabIndex={-1} class={`stack ${more}`}>{children}</div>;
 }
 
-/** Marks the right choice once `answer` is given. */
+/** A multiple-choice question. Once `answer` is set, it marks the correct choice. */
 export function Choices({ question, guess, answer, choose }: { question: Question; guess?: number; answer?: number; choose: (i: number) => void }) {
   const open = guess === undefined && answer === undefined;
   const mark = (i: number) => (answer === undefined ? "" : i === answer ? "right" : i === guess ? "wrong" : "");
@@ -64,7 +64,7 @@ export function Fold({ title, open, children }: { title: string; open?: boolean;
   return <details open={open}><summary>{title}</summary><div class="stack">{children}</div></details>;
 }
 
-/** Each badge turns red when the cursor reaches the operation that broke it. */
+/** Lists the guarantees. Each badge turns red when the cursor reaches the operation that violated it. */
 export function Badges({ run }: { run: Recorded }) {
   return (
     <>
@@ -93,7 +93,7 @@ const marks = {
 
 type State = keyof typeof marks;
 
-/** Returns the state of a badge at a time of its run, by default at the end. */
+/** Returns the state of a badge at the given time, by default at the end of the run. */
 export function stateOf({ guaranteed, broken }: Badge, time = Infinity): State {
   if (broken && broken.at <= time) return "broken";
   return guaranteed ? "guaranteed" : "held";
@@ -109,9 +109,9 @@ export function Share({ run }: { run: Recorded }) {
     <Fold title="Share this run, or run it on your machine">
       <p class="note">This link gives everyone the same run, with the fingerprint <code id="digest">{digest}</code>.</p>
       <Copy label="Link" text={new URL(toHash(run.request), location.href).href} />
-      <p class="note">The simulator repeats it in a terminal:</p>
+      <p class="note">To repeat it in a terminal:</p>
       <Copy label="Command for the simulator" text={commands.native} />
-      {commands.live && <><p class="note">Real nodes run it too:</p><Copy label="Command for real nodes" text={commands.live} /></>}
+      {commands.live && <><p class="note">To run it on real nodes:</p><Copy label="Command for real nodes" text={commands.live} /></>}
     </Fold>
   );
 }

@@ -1,4 +1,4 @@
-// A run and a cursor in it. The engine records the whole run, so moving in time needs no engine.
+// A recorded run with a time cursor. The engine records the whole run up front, so moving the cursor does not call it.
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Engine, type Lesson, type Recording, type Request } from "../engine";
@@ -13,22 +13,22 @@ let offline: Promise<unknown> | undefined;
 
 export async function record(lesson: Lesson, request: Request): Promise<Recording> {
   const recording = await (engine ??= new Engine("engine.wasm")).play(lesson, request);
-  // The offline copy comes second, so that it does not compete with the first download.
-  if (has("offline")) offline ??= navigator.serviceWorker?.register("offline.js").catch((e) => console.warn("The page will not work offline:", e));
+  // The offline copy is stored only after the first run, so that it does not compete with the engine's download.
+  if (has("offline")) offline ??= navigator.serviceWorker?.register("offline.js").catch((e) => console.warn("The lessons will not work offline:", e));
   return recording;
 }
 
 interface State {
-  /** The request of the recording. A refused request changes neither. */
+  /** The request that produced the recording. If the engine rejects a new request, both stay as they were. */
   request: Request;
   recording?: Recording;
   pace?: Pace;
-  /** Virtual ms. */
+  /** The position of the cursor, in virtual ms. */
   time: number;
   playing: boolean;
   /** False while the scene waits for a prediction. */
   started: boolean;
-  /** The first playing stops here. */
+  /** The time at which playback stops the first time through. */
   climax: number;
   /** The cursor has reached the climax. */
   watched: boolean;
@@ -41,7 +41,7 @@ export type Run = ReturnType<typeof useRun>;
 export type Recorded = Run & { recording: Recording; pace: Pace };
 export const isRecorded = (run: Run): run is Recorded => run.recording !== undefined;
 
-/** Says how a new recording begins: waiting for a prediction, paused, or playing. */
+/** The state in which a new recording starts: waiting for a prediction, paused, or playing. */
 export type Begin = "wait" | "pause" | "play";
 
 function moved(s: State, time: number, playing: boolean): State {
@@ -49,7 +49,7 @@ function moved(s: State, time: number, playing: boolean): State {
   return { ...s, error: undefined, time: Math.min(time, end), playing: playing && time < end, watched: s.watched || time >= s.climax };
 }
 
-// A lesson stops at its last answer, while the map still shows the reason for it.
+// A lesson stops at its last response, while the map still shows the reason for that response.
 const climaxOf = (lesson: Lesson, request: Request, { operations, duration }: Recording) =>
   lesson.kind === "lesson" && !request.actions?.length ? Math.min(duration, Math.max(...operations.map((o) => o.returned))) : duration;
 
@@ -58,7 +58,7 @@ export function useRun(lesson: Lesson, first: Request, begin: Begin) {
   const [speed, setSpeed] = useState(1);
   const ticket = useRef(0);
 
-  /** Records the run with some changes, and shows it from a time on. It reports whether that worked. */
+  /** Records the run again with the given changes, and shows it from the given time. It reports whether that succeeded. */
   async function load(changes: Partial<Request>, begin: Begin, from = 0): Promise<boolean> {
     const request = { ...state.request, ...changes };
     const mine = ++ticket.current;
@@ -81,7 +81,7 @@ export function useRun(lesson: Lesson, first: Request, begin: Begin) {
     return () => void ticket.current++;
   }, []);
 
-  // A tab that was hidden goes on where it was.
+  // Limiting the length of a frame lets a tab that was hidden resume where it left off.
   const longestFrame = 250;
   useFrames(state.playing, (elapsed) =>
     set((s) => (s.playing ? moved(s, s.pace!.toTime(s.pace!.toFilm(s.time) + speed * Math.min(elapsed, longestFrame)), true) : s)));

@@ -1,9 +1,9 @@
-// Questions to a recording.
+// Helpers that query a recording.
 
 import type { Fault, Lesson, Message, Operation, Recording } from "../engine";
 import { colour, grey } from "../map/WorldMap";
 
-/** More nodes are drawn without texts and chart. */
+/** A run with more nodes than this is drawn without labels and without the chart. */
 export const maxDetailed = 10;
 
 export const regionOf = (lesson: Lesson, node: number) => lesson.regions[lesson.nodes[node].region].id;
@@ -17,7 +17,7 @@ export function coloursOf({ operations }: Recording): string[] {
 export const holdingAt = ({ holdings }: Recording, time: number, node: number, key: string) =>
   holdings.findLast((h) => h.at <= time && h.node === node && h.key === key);
 
-/** A fault that lasts to the end is still shown there. */
+/** Returns the faults that are active at a time. A fault that lasts until the end of the run is still active at the end. */
 export const faultsAt = ({ faults, duration }: Recording, time: number) => faults.filter((f) => f.at <= time && (time < f.at + f.for || f.at + f.for >= duration));
 
 export const inFlight = (m: Message, time: number) => m.sent <= time && time < m.arrives;
@@ -26,5 +26,5 @@ export const isOdd = (o: Operation) => o.stale || o.lost || o.outcome !== "ok";
 
 export const keysOf = ({ holdings }: Recording) => [...new Set(holdings.map((h) => h.key))];
 
-/** The words for a node under a fault. */
-export const conditions: Partial<Record<Fault["do"], string>> = { isolate: "cut off", freeze: "frozen", kill: "no power", skew: "wrong clock" };
+/** The label of a node that is affected by a fault. */
+export const conditions: Partial<Record<Fault["do"], string>> = { isolate: "isolated", freeze: "frozen", kill: "no power", skew: "wrong clock" };

@@ -1,4 +1,4 @@
-// Namespaces and keys, through the REST API of one node.
+// An editor for namespaces and keys, which uses the REST API of one node.
 
 import { useState } from "preact/hooks";
 import { Card, Form, Input, Problem, Select } from "../controls";
@@ -23,7 +23,7 @@ export function Data({ cluster, ...props }: Props & { cluster: Cluster }) {
   const [name, setName] = useState("");
   const node = nodes.find((n) => n.name === name) ?? nodes.at(0);
   const path = `${node?.admin}${kv}/namespaces`;
-  // Keys are listed after the namespaces, because a change may have deleted theirs.
+  // After a change, keys are listed only once the namespaces have been reloaded, because the change may have deleted their namespace.
   const { value: { all, changes } = { all: [], changes: 0 }, error } = useLoad(async () => ({
     all: node ? (await get<{ result: Namespace[] }>(`${path}?order=title&per_page=1000`)).result : [],
     changes: props.changes,
@@ -68,19 +68,19 @@ const isRounded = (json: unknown): boolean =>
   json instanceof Object ? Object.values(json).some(isRounded) : typeof json === "number" && Math.abs(json) > Number.MAX_SAFE_INTEGER;
 
 function Keys({ path, title, changes, change, watch }: Props & { path: string; title: string }) {
-  // Lists count against a quota, so the page does not poll them.
+  // Lists count against a quota, so they are not polled.
   const [query, setQuery] = useState({ prefix: "", cursor: "" });
   const { value: page, error } = useLoad(() => get<{ result: Listed[]; result_info: { cursor: string } }>(`${path}/keys?limit=${keysPerPage}&${new URLSearchParams(query)}`), [path, query, changes]);
   const [draft, setDraft] = useState<Draft>();
 
   async function open(key: string) {
     watch({ namespace: title, key });
-    const answer = await send("GET", `${path}/values/${encodeURIComponent(key)}`);
-    const text = asText(await answer.arrayBuffer());
+    const response = await send("GET", `${path}/values/${encodeURIComponent(key)}`);
+    const text = asText(await response.arrayBuffer());
     const metadata = (await get<{ result: unknown }>(`${path}/metadata/${encodeURIComponent(key)}`)).result ?? undefined;
-    setDraft({ key, value: isRounded(metadata) ? undefined : text, metadata, expiration: Number(answer.headers.get("Expiration")) || undefined });
+    setDraft({ key, value: isRounded(metadata) ? undefined : text, metadata, expiration: Number(response.headers.get("Expiration")) || undefined });
   }
-  // The bulk form keeps metadata and expiration in one request.
+  // The bulk endpoint is used because it takes the value, the metadata and the expiration in a single request.
   async function write(method: string, key: string, item: unknown) {
     const { result } = await (await send(method, `${path}/bulk`, [item])).json();
     if (result.successful_key_count !== 1) throw new Error(`“${key}” was not written. Try again.`);
@@ -105,10 +105,10 @@ function Keys({ path, title, changes, change, watch }: Props & { path: string; t
         <Form submit={() => change(() => write("PUT", draft.key, draft))}>
           <Input label="Name" value={draft.key} set={(key) => setDraft({ ...draft, key })} max={512} required />
           {draft.value === undefined
-            ? <p class="note full">The value is large or no plain text, or its metadata has huge numbers. Change it with <code>hearsay kv key put</code>.</p>
+            ? <p class="note full">This key cannot be edited here, because its value is too large or not plain text, or its metadata has huge numbers. Use <code>hearsay kv key put</code>.</p>
             : <label class="field full">Content<textarea rows={3} value={draft.value} onInput={(e) => setDraft({ ...draft, value: e.currentTarget.value })} /></label>}
-          {draft.metadata !== undefined && <p class="note full">It keeps its metadata: <code>{JSON.stringify(draft.metadata)}</code></p>}
-          {draft.expiration && <p class="note full">It expires on {new Date(1000 * draft.expiration).toLocaleString()}.</p>}
+          {draft.metadata !== undefined && <p class="note full">The metadata is kept: <code>{JSON.stringify(draft.metadata)}</code></p>}
+          {draft.expiration && <p class="note full">The key expires on {new Date(1000 * draft.expiration).toLocaleString()}.</p>}
           <button class="primary" disabled={draft.value === undefined}>Save</button>
           <button type="button" onClick={() => confirm(`Delete “${draft.key}” in every region?`) && change(() => write("DELETE", draft.key, draft.key))}>Delete key</button>
           <button type="button" onClick={() => setDraft(undefined)}>Cancel</button>

@@ -19,11 +19,11 @@ const poll = 500; // ms
 
 const profiles: Record<string, string> = {
   "fast": "A node shows a write as soon as it arrives.",
-  "workers-kv": "A node caches each read for 60 s. So a read may be older than the map.",
-  "adversarial": "Other regions hide a write for up to the propagation bound. So a read may be older than the map.",
+  "workers-kv": "A node caches each read for 60 s, so a read may return an older value than the map shows.",
+  "adversarial": "Other regions hide a write for up to the propagation bound, so a read may return an older value than the map shows.",
 };
 
-/** A key that the user chose. It is shown while `latest` is the version of the latest write, or permanently if it is pinned. */
+/** A key that the user selected. A pinned key is shown permanently; any other only until a write newer than `latest` appears. */
 interface Choice { key: Key; pinned: boolean; latest?: string }
 
 /** Returns the key to show: the user's choice, or else the key of the latest write. */
@@ -49,9 +49,9 @@ export function Live() {
     reload();
   };
 
-  if (!value) return <p class="loading" role="status">{error ? `No answer from the cluster: ${error}` : "Connecting to the cluster …"}</p>;
+  if (!value) return <p class="loading" role="status">{error ? `No response from the cluster: ${error}` : "Connecting to the cluster …"}</p>;
   const { cluster, copies, subject } = value;
-  const silent = error && `No answer since ${cluster.seen.toLocaleTimeString()}. The page shows the state of that time. Check that hearsay is running.`;
+  const silent = error && `No response since ${cluster.seen.toLocaleTimeString()}. This is the state at that time. Check that hearsay is running.`;
   const troubled = silent || cluster.nodes.some(isDown) || cluster.missing.length > 0 || cluster.links.some(isCut) || cluster.problems.length > 0;
   const watch = (pinned: boolean) => (key: Key) => choose({ key, pinned, latest: cluster.latest?.version });
   return (
@@ -87,7 +87,7 @@ function summary({ nodes, links, missing }: Cluster): string {
   const count = (state: string) => nodes.filter((n) => n.state === state).length;
   const cut = links.filter(isCut).length;
   const parts = has("cluster")
-    ? [`${count("ready")} of ${plural(nodes.length - count("left"), "node")} ready`, count("left") && `${count("left")} left`, cut ? `${plural(cut, "direction")} cut` : "nothing cut"]
+    ? [`${count("ready")} of ${plural(nodes.length - count("left"), "node")} ready`, count("left") && `${count("left")} left`, cut ? `${plural(cut, "link")} partitioned` : "no partitions"]
     : [nodes[0].state, `connected to ${count("connected")} of ${plural(nodes.length - 1, "peer")}`];
   return [...parts, missing.length && `${missing.length} missing`].filter(Boolean).join(", ");
 }

@@ -1,4 +1,4 @@
-// The map of a live cluster. It repeats each arrival of the watched key slowly, on the way that it took.
+// The map of a live cluster. When a write of the watched key arrives at a node, the map replays its route in slow motion.
 
 import { useRef, useState } from "preact/hooks";
 import { reducedMotion } from "../features";
@@ -9,7 +9,7 @@ import type { Key } from "./api";
 import { isCut, isDown, linkOf, nodesOf, staleness, type Cluster, type Node } from "./cluster";
 import { colourOf, Held, type CopiesByNode } from "./Copies";
 
-const slower = 15; // times
+const slower = 15; // the slow-motion factor
 
 interface Arrival extends Way { colour: string; start: number; ms: number; before: CopiesByNode }
 

@@ -17,7 +17,7 @@ export function Lost({ cluster }: { cluster: Cluster }) {
   const latest = (value?.conflicts ?? []).slice(-shown).reverse();
   return (
     <Card title="Lost updates">
-      <p class="note">Two regions can write one key without knowing of each other. The later write wins everywhere.</p>
+      <p class="note">Two regions can write the same key without seeing each other’s write. The later write wins everywhere, and the other is lost.</p>
       <Problem text={error} />
       <ul class="lines" aria-live="polite">
         {latest.map(({ title, namespace, key, loser, winner, doubtful }) => (
@@ -30,7 +30,7 @@ export function Lost({ cluster }: { cluster: Cluster }) {
           </li>
         ))}
       </ul>
-      {value && latest.length === 0 && <p class="empty">None was noticed.{has("cluster") && " Cut a region off, put a key there and elsewhere, and heal."}</p>}
+      {value && latest.length === 0 && <p class="empty">No lost updates so far.{has("cluster") && " To cause one, isolate a region, put the same key there and in another region, and heal the partition."}</p>}
     </Card>
   );
 }

@@ -7,8 +7,8 @@ import { isDown, nodesOf, staleness, type Cluster, type Node } from "./cluster";
 export function Nodes({ cluster }: { cluster: Cluster }) {
   return (
     <Card title="Regions and nodes" class="full">
-      <p class="note"><i>Stale</i>: the node may lack writes that are younger than this. <i>Behind</i> counts the writes that it is known to lack. A node may need 15 s to notice that a connection is cut.</p>
-      {cluster.missing.length > 0 && <Problem text={`Missing: ${cluster.missing.join(", ")}. Reads get staler without these members.`} />}
+      <p class="note"><i>Stale</i> means that the node may be missing the writes of the last few seconds, up to the time shown. <i>Behind</i> counts the writes that it is known to be missing. A node can take 15 s to notice a partition.</p>
+      {cluster.missing.length > 0 && <Problem text={`Missing: ${cluster.missing.join(", ")}. Reads become staler until these members return.`} />}
       <div class="regions">
         {cluster.regions.map((region) => <div key={region}><h3>{city(region)} {city(region) !== region && <small>{region}</small>}</h3><ul class="lines">{nodesOf(cluster, region).map(item)}</ul></div>)}
       </div>

@@ -1,4 +1,4 @@
-// A put, and when it arrives at each node.
+// Writes a key, and shows how long the write takes to reach each node.
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Card, Copy, Form, Input, Problem, Select } from "../controls";
@@ -7,7 +7,7 @@ import { city } from "../map/places";
 import { lines, send, type Key } from "./api";
 import { isCut, linkOf, nodesOf, type Cluster } from "./cluster";
 
-// It mirrors putEvent of cmd/hearsay.
+// This mirrors putEvent in cmd/hearsay.
 interface PutEvent { event: "asked" | "acknowledged" | "shown" | "end" | "error"; nodes?: string[]; node?: string; ms: number; message?: string }
 
 export function Put({ cluster, watch, written }: { cluster: Cluster; watch: (key: Key) => void; written: () => void }) {
@@ -18,7 +18,7 @@ export function Put({ cluster, watch, written }: { cluster: Cluster; watch: (key
   const following = useRef(new AbortController());
   useEffect(() => () => following.current.abort(), []);
 
-  // The map needs the old copies of a key to show its change.
+  // Watch the key as soon as it is typed, because the map needs its old copies to animate the change.
   function type(key: string) {
     setKey(key);
     if (key) watch({ namespace: "page", key });
@@ -57,7 +57,7 @@ export function Put({ cluster, watch, written }: { cluster: Cluster; watch: (key
     const last = Math.max(0, ...times);
     return (
       <li key={to}>
-        <span>{city(to)} <small>{!link ? "put here" : isCut(link) ? "direct way cut" : `${duration(link.ms)} away`}</small></span>
+        <span>{city(to)} <small>{!link ? "put here" : isCut(link) ? "direct link down" : `${duration(link.ms)} away`}</small></span>
         <span class="lane"><i style={{ width: percent(last) }} />{link && !isCut(link) && <u style={{ left: percent(link.ms) }} />}</span>
         <span>{arrived.size > 0 && (times.length === nodes.length ? duration(last) : `${times.length} of ${nodes.length}`)}</span>
       </li>

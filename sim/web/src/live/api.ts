@@ -1,25 +1,25 @@
-// Requests to the admin port and the REST API. Paths are relative, so the page also works below a prefix.
+// Requests to the admin port and the REST API. Paths are relative, so the UI also works under a path prefix.
 
 export const kv = "admin/v1/client/v4/accounts/local/storage/kv";
 export const faults = "admin/v1/chaos/faults";
 
 const timeout = 30_000; // ms
 
-/** Sends body as JSON. It throws the server's own sentence if the request fails. */
+/** Sends a request with body as JSON. If the request fails, it throws the server's error message. */
 export async function send(method: string, path: string, body?: unknown, signal = AbortSignal.timeout(timeout)): Promise<Response> {
   const json = body !== undefined && { body: JSON.stringify(body), headers: { "Content-Type": "application/json" } };
-  const answer = await fetch(path, { method, signal, cache: "no-store", ...json });
-  if (answer.ok) return answer;
-  if (!answer.headers.get("Content-Type")?.includes("json")) throw new Error(await answer.text());
-  const { error, errors } = await answer.json();
+  const response = await fetch(path, { method, signal, cache: "no-store", ...json });
+  if (response.ok) return response;
+  if (!response.headers.get("Content-Type")?.includes("json")) throw new Error(await response.text());
+  const { error, errors } = await response.json();
   throw new Error(error ?? errors[0].message);
 }
 
 export const get = async <T>(path: string): Promise<T> => (await send("GET", path)).json();
 
-/** Yields the JSON value in each line of an answer. */
-export async function* lines<T>(answer: Response): AsyncGenerator<T> {
-  const reader = answer.body!.pipeThrough(new TextDecoderStream()).getReader();
+/** Yields the JSON value on each line of a response. */
+export async function* lines<T>(response: Response): AsyncGenerator<T> {
+  const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
   let rest = "";
   for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
     const parts = (rest + chunk.value).split("\n");
@@ -28,10 +28,10 @@ export async function* lines<T>(answer: Response): AsyncGenerator<T> {
   }
 }
 
-/** A key. The namespace is a title. */
+/** A key. `namespace` is the title of its namespace, not the id. */
 export interface Key { namespace: string; key: string }
 
-/** Runs a change, shows its error, and loads the cluster again. */
+/** Runs a request that changes something, shows its error if it fails, and reloads the cluster. */
 export type Change = (request: () => Promise<unknown>) => void;
 
 // These mirror node/server/admin and node/chaos.
@@ -51,7 +51,7 @@ export interface Status {
 
 export interface Member { id: string; name: string; region: string; unreachable_seconds?: number }
 
-/** Versions sort by age as strings. */
+/** Comparing two versions as strings orders them by age. */
 export interface LatestWrite extends Key { version: string }
 
 export interface Peer {

@@ -8,14 +8,14 @@ import { findProblems } from "./problems";
 export interface Node {
   name: string;
   region: string;
-  /** The prefix of its admin port, if the page can reach it. */
+  /** The path prefix of the node's admin API, if the UI can reach it. */
   admin?: string;
-  /** The URL of its client port. */
+  /** The URL of the node's client API. */
   api?: string;
   state: "ready" | "not ready" | "left" | "connected" | "not connected";
-  /** Reads may lack writes of the last so many seconds. Null is unknown. */
+  /** Reads may miss writes from up to this many seconds ago. It is null if unknown. */
   staleness: number | null;
-  /** The number of writes that it is known to lack. */
+  /** The number of writes that the node is known to be missing. */
   behind: number;
   details: string[];
 }
@@ -26,13 +26,13 @@ export interface Cluster {
   regions: string[];
   nodes: Node[];
   links: Link[];
-  /** Members that do not run, or that the node has not heard of. */
+  /** Members that are not running, or that the node has not heard from. */
   missing: string[];
   /** Sentences about partitions and the propagation bound. */
   problems: string[];
   latest?: LatestWrite;
   faults: Fault[];
-  /** Grows with each lost update. */
+  /** A counter that increases with each lost update. */
   lost: number;
   profile?: string;
   seen: Date;
@@ -46,7 +46,7 @@ export async function fetchCluster(): Promise<Cluster> {
   return { ...view, faults: chaos.faults, regions: [...new Set(view.nodes.map((n) => n.region))], seen: new Date() };
 }
 
-// It mirrors pageCluster of cmd/hearsay.
+// This mirrors pageCluster in cmd/hearsay.
 interface DevCluster {
   regions: { nodes: { id: string; api: string }[] | null }[];
   statuses: Record<string, Status>;
@@ -107,10 +107,10 @@ const fromPeer = (peer: Peer): Node => ({
   state: peer.connected ? "connected" : "not connected",
   staleness: peer.connected ? peer.staleness_seconds : null,
   behind: peer.behind ?? 0,
-  details: [peer.trouble ?? "by its last report"],
+  details: [peer.trouble ?? "according to its last report"],
 });
 
-/** Counts the writes that some node has and this one lacks, by their writers. */
+/** Counts the writes that another node has and this node is missing, grouped by the node that wrote them. */
 function lacking(status: Status, all: Status[]) {
   const origin = (dot: { node: string; incarnation: string }) => `${dot.node} ${dot.incarnation}`;
   const have = new Map(status.version_vector?.map((dot) => [origin(dot), dot.seq]));
@@ -130,7 +130,7 @@ export const nodesOf = (cluster: Cluster, region: string) => cluster.nodes.filte
 export const reachable = (cluster: Cluster) => cluster.nodes.filter((n) => n.admin !== undefined && n.state === "ready");
 export const linkOf = (cluster: Cluster, from: string, to: string) => cluster.links.find((l) => l.from === from && l.to === to);
 
-/** Describes the worst of some figures in seconds. It rounds up, because a figure must never be too small. */
+/** Describes the largest of the given staleness values. It rounds up, because staleness must never be understated. */
 export function staleness(...seconds: (number | null)[]): string {
   const worst = Math.max(...seconds.map((s) => s ?? NaN));
   return Number.isNaN(worst) ? "staleness unknown" : `≤\u00a0${(Math.ceil(10 * worst) / 10).toFixed(1)}\u00a0s stale`;

@@ -1,8 +1,8 @@
-// Problems of the whole cluster, in the words of `hearsay cluster status`.
+// Detects problems that affect the whole cluster, as `hearsay cluster status` does.
 
 import type { Member, Status } from "./api";
 
-/** More than writes take in a healthy cluster, in seconds. A longer delay is the first sign of a partition. */
+/** An upper bound, in seconds, on how long writes take in a healthy cluster. A longer delay is the first sign of a partition. */
 const usualDelay = 5;
 
 const list = (names: string[]) => new Intl.ListFormat("en-GB").format(names);
@@ -12,7 +12,7 @@ const isUnreachable = (member: Member) => member.unreachable_seconds !== undefin
 /** Returns sentences that name unreachable members and a lost majority, and say whether the propagation bound is exceeded. */
 export function findProblems(statuses: Status[]): string[] {
   const running = statuses.filter((s) => s.state !== "removed" && s.state !== "stopped");
-  const sides = new Map<string, Status[]>(); // by the members that they cannot reach
+  const sides = new Map<string, Status[]>(); // nodes grouped by the members that they cannot reach
   for (const status of running) {
     const ids = membersOf(status).filter(isUnreachable).map((m) => m.id).join();
     if (ids) sides.set(ids, [...(sides.get(ids) ?? []), status]);
@@ -39,5 +39,5 @@ function describeBound(running: Status[], partitioned: boolean): string[] {
   const exceeded = running.some(({ freshness: f }) => f.exceeded_since !== undefined || worst > f.bound_seconds);
   if (!exceeded && !partitioned && worst <= usualDelay) return [];
   const bound = `The propagation bound of ${running[0].freshness.bound_seconds}\u00a0s is ${exceeded ? "exceeded" : "not exceeded so far"}`;
-  return [`${bound}: reads may lack writes of the last ${Math.ceil(worst)}\u00a0s.`];
+  return [`${bound}: reads may miss writes from the last ${Math.ceil(worst)}\u00a0s.`];
 }

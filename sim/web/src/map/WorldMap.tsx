@@ -1,4 +1,4 @@
-// The map. Land is SVG, messages are on a canvas, and everything with text is HTML.
+// The world map. Land is drawn as SVG, messages on a canvas, and labels as HTML.
 
 import { geoEquirectangular, geoPath } from "d3-geo";
 import type { ComponentChildren } from "preact";
@@ -8,10 +8,10 @@ import atlas from "world-atlas/land-110m.json?raw";
 import { along, fit, placeLabels, type Box, type Point, type Size } from "./layout";
 import { city, isKnown } from "./places";
 
-/** A direction between two regions. */
+/** A link from one region to another. */
 export interface Way { from: string; to: string }
 
-/** A message that has gone a share of its way, from 0 to 1. */
+/** A message in flight. `share` is the fraction of the way that it has travelled, from 0 to 1. */
 export interface Flight extends Way { share: number; colour: string; text?: string; lost?: boolean }
 
 /** The colours of values. White text is readable on each. */
@@ -102,7 +102,7 @@ function draw(pen: CanvasRenderingContext2D, pins: Map<string, Point>, labels: B
     trail(cut, 1, [3, 5]);
     cross(at(cut, 0.5));
   }
-  // Messages on the same way share one trail.
+  // Only the leading message on each link gets a trail.
   const foremost = new Map(flights.toSorted((a, b) => a.share - b.share).map((f) => [`${f.from} ${f.to}`, f]));
   for (const flight of foremost.values()) {
     pen.strokeStyle = flight.colour;
@@ -127,7 +127,7 @@ function draw(pen: CanvasRenderingContext2D, pins: Map<string, Point>, labels: B
   }
 }
 
-/** A value in its colour. Without a colour it stands for the lack of a value. */
+/** Shows a value in its colour. Without a colour, it is a placeholder for a missing value. */
 export const Value = ({ text, colour }: { text: string; colour?: string }) => (
   <span key={text} class={colour ? "value" : "value none"} style={{ background: colour }}>{text}</span>
 );

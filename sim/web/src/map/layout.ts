@@ -9,7 +9,7 @@ export type Box = Point & Size;
 /** Degrees of latitude are drawn longer, so that the middle latitudes keep their shape. */
 const stretch = 1.3;
 
-/** Zooms to the regions. It returns their pins, and the SVG transform from degrees. */
+/** Zooms the map to fit the regions. It returns the position of each region's pin, and the SVG transform from degrees to pixels. */
 export function fit(regions: string[], { width, height }: Size) {
   const places = locate(regions);
   const extent = (values: number[]) => [Math.min(...values), Math.max(...values)];
@@ -56,7 +56,7 @@ export function placeLabels(pins: Point[], labels: Size[], map: Size): Box[] {
   return placed;
 }
 
-/** Returns the point at a share of the way. The two directions take different arcs, and a way within a region is a loop. */
+/** Returns the point at a fraction of the way between two pins. The two directions follow different arcs, and a link within a region is a loop. */
 export function along(from: Point, to: Point, share: number): Point {
   if (from === to) return { x: from.x + 18 * Math.sin(2 * Math.PI * share), y: from.y - 18 + 18 * Math.cos(2 * Math.PI * share) };
   const [dx, dy] = [to.x - from.x, to.y - from.y];
