@@ -25,7 +25,7 @@ type browser struct {
 	complaints []string // console output and exceptions
 }
 
-// startBrowser skips the test without a browser.
+// startBrowser starts a headless Chromium, and fails the test if there is none.
 func startBrowser(t *testing.T) *browser {
 	t.Helper()
 	var path string
@@ -91,7 +91,7 @@ func (b *browser) open(t *testing.T, url string) {
 	b.call(t, "Page.navigate", map[string]any{"url": url}, nil)
 }
 
-// call decodes the browser's answer into result, which may be nil.
+// call decodes the browser's response into result, which may be nil.
 func (b *browser) call(t *testing.T, method string, params, result any) {
 	t.Helper()
 	b.calls++
@@ -146,17 +146,17 @@ func (b *browser) call(t *testing.T, method string, params, result any) {
 // eval returns the script's value, or that of its promise, if it is a string.
 func (b *browser) eval(t *testing.T, script string) string {
 	t.Helper()
-	var answer struct {
+	var response struct {
 		Result struct {
 			Value any `json:"value"`
 		} `json:"result"`
 		Thrown json.RawMessage `json:"exceptionDetails"`
 	}
-	b.call(t, "Runtime.evaluate", map[string]any{"expression": script, "awaitPromise": true, "returnByValue": true}, &answer)
-	if answer.Thrown != nil {
-		t.Fatalf("%s: %s", script, answer.Thrown)
+	b.call(t, "Runtime.evaluate", map[string]any{"expression": script, "awaitPromise": true, "returnByValue": true}, &response)
+	if response.Thrown != nil {
+		t.Fatalf("%s: %s", script, response.Thrown)
 	}
-	text, _ := answer.Result.Value.(string)
+	text, _ := response.Result.Value.(string)
 	return text
 }
 

@@ -31,7 +31,7 @@ func TestLessonCommandReplays(t *testing.T) {
 	}
 }
 
-// The profile hides the write for 30 s or more, so the stale read is no race.
+// The profile hides the write for 30 s or more, so the stale read does not depend on a race.
 func TestLessonOnRealNodes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs a lesson in real time")

@@ -13,8 +13,9 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// A FailureChance tells how often a case fails in the same way with new random delays after From.
-// The delays are those of the network, disks and nodes. The workload and the faults stay the same.
+// A FailureChance says how often a case still fails in the same way when its random delays are
+// redrawn from the time From on. Network, disk and processing delays are redrawn; the workload and
+// the faults stay the same.
 type FailureChance struct {
 	From         time.Duration
 	Failed, Runs int
@@ -27,25 +28,27 @@ func (c FailureChance) MarshalJSON() ([]byte, error) {
 
 func (c FailureChance) percent() int { return 100 * c.Failed / c.Runs }
 
-// Options limit the work of FailureChances.
+// Options control how much work FailureChances does.
 type Options struct {
-	Runs    int // for each moment
-	Moments int // at least 2
-	Jobs    int // concurrent runs
-	// Progress may be nil. It receives the number of finished moments.
+	Runs    int // the number of runs for each moment
+	Moments int // the maximum number of moments to examine, at least 2
+	Jobs    int // the number of concurrent runs
+	// Progress, if set, is called with the number of moments examined so far.
 	Progress func(moments int)
-	// Stop may be nil. If it returns true, the work ends early, without the current moment.
+	// Stop, if set, is polled during the search. Once it returns true, the search ends and discards
+	// the unfinished moment.
 	Stop func() bool
 }
 
 func (o *Options) stopped() bool { return o.Stop != nil && o.Stop() }
 
-// FailureChances returns the chances of the failure, in order of time. The first is for the start
-// of the run, the last for the failure itself. It examines the steepest rise most closely, because
-// the cause is there. If stopped too early, it returns nil. From counts from the start of the
-// workload.
+// FailureChances estimates the probability of the failure at several moments, and returns the
+// estimates in order of time. The first is for the start of the run and the last for the failure
+// itself. The others bisect the steepest rise, because that is where the cause lies. Times are
+// relative to the start of the workload. The result is nil if the search is stopped before it has
+// the first two estimates.
 //
-// Antithesis had the idea to go back in time and measure the chance of a failure.
+// The idea of rewinding a run to measure the probability of a failure comes from Antithesis.
 func FailureChances(c *scenario.Case, s *Explanation, o Options) []FailureChance {
 	chances := []FailureChance{s.estimate(c, 0, o), s.estimate(c, s.At, o)}
 	if o.stopped() {
@@ -72,13 +75,13 @@ func FailureChances(c *scenario.Case, s *Explanation, o Options) []FailureChance
 	return chances
 }
 
-// noise is the share of runs that a rise must exceed. It is about two standard deviations for 50
-// tosses of a coin.
+// noise sets the threshold for a significant rise, which must exceed Runs/noise. That is about two
+// standard deviations for 50 coin tosses.
 const noise = 8
 
 func rise(chances []FailureChance, i int) int { return chances[i].Failed - chances[i-1].Failed }
 
-// steepest returns the end of the largest rise.
+// steepest returns the index of the estimate that rises most over its predecessor.
 func steepest(chances []FailureChance) int {
 	most := 1
 	for i := 2; i < len(chances); i++ {
@@ -89,7 +92,8 @@ func steepest(chances []FailureChance) int {
 	return most
 }
 
-// momentBetween returns a moment between two, if possible one of the story.
+// momentBetween returns a time between from and to, preferring one that appears in the diagram. It
+// reports false if the interval is too short to split.
 func (s *Explanation) momentBetween(from, to time.Duration) (time.Duration, bool) {
 	var inside []time.Duration
 	for _, at := range s.moments {
@@ -103,7 +107,7 @@ func (s *Explanation) momentBetween(from, to time.Duration) (time.Duration, bool
 	return from + (to-from)/2, to-from > time.Millisecond
 }
 
-// estimate runs c o.Runs times with different delays after from.
+// estimate runs c o.Runs times, each time with different random delays after from.
 func (s *Explanation) estimate(c *scenario.Case, from time.Duration, o Options) FailureChance {
 	part := *c
 	part.Stop = o.Stop
@@ -119,28 +123,28 @@ func (s *Explanation) estimate(c *scenario.Case, from time.Duration, o Options) 
 	return FailureChance{From: from, Failed: int(failed.Load()), Runs: o.Runs}
 }
 
-// TurningPoint describes the moment after which the failure was unavoidable.
+// TurningPoint returns a sentence that says when the failure became unavoidable.
 func TurningPoint(chances []FailureChance) string {
 	first, last := chances[0], chances[len(chances)-1]
 	if last.Failed-first.Failed <= first.Runs/noise {
-		return fmt.Sprintf("The failure was unavoidable from the start: with other random delays, %d of %d runs fail too. So the cause is the workload, the faults or the code.", first.Failed, first.Runs)
+		return fmt.Sprintf("The failure was unavoidable from the start: with other random delays, %d of %d runs fail too, so the cause is the workload, the faults or the code.", first.Failed, first.Runs)
 	}
 	i := steepest(chances)
 	if 4*rise(chances, i) < first.Runs {
-		return fmt.Sprintf("No single moment made the failure unavoidable: with other random delays from the start, %d %% of the runs fail. The share rises slowly with time.", first.percent())
+		return fmt.Sprintf("No single moment made the failure unavoidable: with other random delays from the start, %d %% of the runs fail. That probability rises slowly over time.", first.percent())
 	}
 	from, to := chances[i-1], chances[i]
 	when := fmt.Sprintf("between %s and %s", seconds(from.From), seconds(to.From))
 	switch {
 	case seconds(from.From) == seconds(to.From):
 		when = "at " + seconds(to.From)
-	case i == 1: // from the start of the run, which may precede the workload
+	case i == 1: // the first estimate is for the start of the run, which may precede the workload
 		when = "before " + seconds(to.From)
 	}
 	return fmt.Sprintf("The failure became unavoidable %s. With other random delays before that, %d %% of the runs fail; after that, %d %%.", when, from.percent(), to.percent())
 }
 
-// PlotChances draws chances as text.
+// PlotChances draws the estimates as a bar chart for a terminal.
 func PlotChances(chances []FailureChance) string {
 	var b strings.Builder
 	const width = 25

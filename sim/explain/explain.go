@@ -1,9 +1,13 @@
-// Package explain explains a failed run: with a sentence, a diagram of messages, and the moment
-// when the failure became unavoidable.
+// Package explain explains why a simulated run failed. It produces a sentence, a diagram of the
+// relevant messages, and the moment at which the failure became unavoidable.
 //
-// It runs the case again and follows one write. The path leads from the client that made the write
-// to the machine that lacks it. Shrink the case first (package shrink). Start at Explain, then
-// FailureChances.
+// Most failures come down to a write that a machine should have had. The package repeats the run and
+// follows that write from the client that made it to the machine that lacks it. Explanations are
+// clearest for a case that package shrink has reduced. Start at Explain, then see FailureChances.
+//
+// The package keeps its own model of a run instead of sharing one with trace and report, because the
+// three read different things: trace streams every step and keeps none, report reads only the
+// clients' history, and explain keeps the path of a single write.
 package explain
 
 import (
@@ -20,22 +24,23 @@ import (
 
 // An Explanation describes how a case failed.
 type Explanation struct {
-	// Failure is the violated promise, invariant or property, as in scenario.Outcome.
+	// Failure is the name of the violated invariant or property, as in scenario.Outcome.
 	Failure  string
 	At       time.Duration
 	Sentence string
-	// Diagram is an SVG. Notes are its texts, in the order of their numbers there.
+	// Diagram is an SVG image. Notes repeats the diagram's numbered annotations as plain text.
 	Diagram []byte
 	Notes   []string
 
-	moments       []time.Duration // of the diagram, sorted
+	moments       []time.Duration // the times that the diagram shows, sorted
 	workloadStart time.Duration
 }
 
-// ErrPassed means that the case does not fail.
+// ErrPassed is returned by Explain if the case does not fail.
 var ErrPassed = errors.New("explain: the run does not fail, so there is nothing to explain")
 
-// Explain explains the failure of c. It runs c twice. Times in texts count from workloadStart.
+// Explain explains the failure of c, running it twice. Times in the explanation are relative to
+// workloadStart.
 func Explain(c *scenario.Case, workloadStart time.Duration) (*Explanation, error) {
 	f, err := findFailure(c)
 	if err != nil {
@@ -50,19 +55,19 @@ func Explain(c *scenario.Case, workloadStart time.Duration) (*Explanation, error
 	return e, nil
 }
 
-// A failure is the evidence of a failed run.
+// A failure is what the checkers reported about a failed run.
 type failure struct {
 	violated string
 	message  string // from the checker
 	at       time.Duration
 	machine  int
 	session  int // or sim.NoSession
-	// missing is the write that machine lacks, or nil for another kind of failure.
+	// missing is the write that machine lacks, or nil if the failure is of another kind.
 	missing *sim.MissingWrite
-	// read means that a client asked machine for the key, at since.
+	// read is set if the failure is a client's read of the key on machine, which began at since.
 	read    bool
 	since   time.Duration
-	records []sim.Record // of the run
+	records []sim.Record // all client operations of the run
 }
 
 func findFailure(c *scenario.Case) (*failure, error) {
@@ -90,11 +95,11 @@ func findFailure(c *scenario.Case) (*failure, error) {
 	return f, nil
 }
 
-// fromViolation takes over a violation. ids are the nodes of the machines.
+// fromViolation fills in f from a violated invariant. ids lists the node ID of each machine.
 func (f *failure) fromViolation(v *sim.Violation, ids []string) {
 	f.violated, f.message, f.at, f.since, f.missing = v.Invariant, v.Message, v.At, v.At, v.Missing
 	for i, id := range ids {
-		// A machine that lost its disk has node ids like name.1.
+		// A machine that has lost its disk gets a new node ID, such as name.1.
 		if node := string(v.Machine); node == id || strings.HasPrefix(node, id+".") {
 			f.machine = i
 		}
@@ -105,25 +110,26 @@ func (f *failure) fromViolation(v *sim.Violation, ids []string) {
 	}
 }
 
-// fromFinding takes the missing write from the witness. The violating operation comes last.
+// fromFinding fills in f from the witness of a violated consistency property. The last operation of
+// the witness is the one that violated it.
 func (f *failure) fromFinding(found *consistency.Finding) {
 	witness := found.Witness
 	last, before := &f.records[witness[len(witness)-1]], witness[:len(witness)-1]
 	f.machine = last.Machine
-	newest := store.Version{} // before last
+	newest := store.Version{} // the newest version of the key in the earlier operations
 	for _, op := range before {
 		if r := &f.records[op]; r.Key == last.Key && r.Version.Compare(newest) > 0 {
 			newest = r.Version
 		}
 	}
 	missing := &sim.MissingWrite{Machine: last.Machine, Key: last.Key, Version: last.Version, Found: newest, Session: sim.NoSession}
-	if found.Property == consistency.NoLostAckedWrite { // the machine lacks the last operation
+	if found.Property == consistency.NoLostAckedWrite { // the last operation is itself the missing write
 		f.missing = missing
 		return
 	}
 	f.at, f.since, f.session, f.read = last.Returned, last.Invoked, last.Session, !last.Operation.IsWrite()
 	if newest.Compare(last.Version) <= 0 {
-		return // another kind of failure
+		return // the failure does not involve a missing write
 	}
 	if missing.Session = last.Session; f.read {
 		missing.Version, missing.Found = newest, last.Version
@@ -135,7 +141,8 @@ func (f *failure) losesToOlder() bool {
 	return f.missing != nil && f.missing.Found.Compare(f.missing.Version) > 0
 }
 
-// newest returns the version that machine lacks, or the older one that won.
+// newest returns the highest version involved in the failure: either the version that machine lacks,
+// or that of an earlier write that wrongly won.
 func (f *failure) newest() store.Version {
 	if f.losesToOlder() {
 		return f.missing.Found

@@ -9,7 +9,7 @@ import (
 	"hearsay/sim"
 )
 
-// because names a fault, or returns nothing for nil.
+// because returns a clause that starts with how and names the fault f, or "" if f is nil.
 func (t *story) because(how string, f *sim.Fault) string {
 	if f == nil {
 		return ""
@@ -17,12 +17,13 @@ func (t *story) because(how string, f *sim.Fault) string {
 	return fmt.Sprintf("%s the fault %q (%s to %s)", how, f.Spec.Kind().Name, t.moment(f.At), t.moment(f.At+f.For))
 }
 
-// downFault returns the fault that stopped the machine that lacks the write at a moment, or nil.
+// downFault returns the fault that had stopped the failing machine at the given time, or nil.
 func (t *story) downFault(at time.Duration) *sim.Fault {
 	return t.faultOn(&delivery{from: t.machine, to: t.machine, sent: at}, fault.ProcCrash{}, fault.ProcPause{}, fault.ProcWipe{}, fault.DiskFsyncFail{})
 }
 
-// lossCause returns the fault that lost l, or nil for an ordinary loss.
+// lossCause returns the fault that caused the message to be lost, or nil if it was an ordinary
+// network loss.
 func (t *story) lossCause(l *delivery) *sim.Fault {
 	return t.faultOn(l, fault.NetCut{}, fault.NetIsolate{}, fault.NetHalfOpen{}, fault.NetLoss{}, fault.NetSnapshotLoss{})
 }
@@ -35,8 +36,8 @@ func (t *story) faultOn(l *delivery, kinds ...fault.Spec) *sim.Fault {
 	})
 }
 
-// faultsOf returns the faults from a moment until the failure that affected one of these machines,
-// or a link between them.
+// faultsOf returns the faults that affected one of the machines, or a link between them, at any time
+// between from and the failure.
 func (t *story) faultsOf(from time.Duration, machines []int) []*sim.Fault {
 	var all []*sim.Fault
 	for i := range t.faults {

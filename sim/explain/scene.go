@@ -10,21 +10,21 @@ import (
 	"hearsay/store"
 )
 
-// This file selects the fewest machines and messages that explain the failure.
-
-// Limits of a diagram.
+// Limits that keep a diagram readable.
 const (
 	maxLanes  = 5
 	maxArrows = 30
 	maxFaults = 4
 )
 
+// A scene is the content of a diagram: the few machines, messages and faults that explain the
+// failure.
 type scene struct {
-	lanes   []int // in the order in which they got the write
+	lanes   []int // machines, in the order in which they received the write
 	arrows  []delivery
 	notes   []note // in order of time
 	faults  []*sim.Fault
-	moments []time.Duration // of all these, sorted
+	moments []time.Duration // the times of all of the above, sorted
 }
 
 type note struct {
@@ -73,7 +73,8 @@ func (s *scene) note(at time.Duration, lane int, kind noteKind, format string, a
 	}
 }
 
-// noteWrite adds the write, and how the session knew of it.
+// noteWrite adds notes for the missing write, and for the operations through which the session
+// learned of it.
 func (t *story) noteWrite(s *scene) {
 	if w := t.writeOf(t.newest()); w != nil {
 		does := "writes"
@@ -114,7 +115,7 @@ func (t *story) noteFailure(s *scene) {
 	}
 }
 
-// choosePath adds the machines on the path of the write to the machine that lacks it.
+// choosePath adds a lane for each machine on the write's path to the failing machine.
 func (t *story) choosePath(s *scene) {
 	w := t.writeOf(t.newest())
 	first := t.firstDelivery(t.machine)
@@ -129,14 +130,14 @@ func (t *story) choosePath(s *scene) {
 			s.add(l.from)
 		}
 	}
-	for m := range t.names { // if no machine sent it: those that could have
+	for m := range t.names { // if no machine sent the write, show those that could have
 		if first == nil && len(s.lanes) < 3 && t.holdsAt(m, t.at) {
 			s.add(m)
 		}
 	}
 }
 
-// firstDelivery returns the message that brought the write to m, or nil.
+// firstDelivery returns the first message that brought the write to machine m, or nil.
 func (t *story) firstDelivery(m int) *delivery {
 	var first *delivery
 	for i := range t.deliveries {
@@ -148,8 +149,8 @@ func (t *story) firstDelivery(m int) *delivery {
 	return first
 }
 
-// chooseArrows selects the first message with the write to each machine. To the machine that lacks
-// it, lost messages and chunks count too.
+// chooseArrows adds an arrow for the first message that brought the write to each machine. For the
+// failing machine, it also adds lost messages and chunks.
 func (t *story) chooseArrows(s *scene) {
 	lost := false
 	for i := range t.deliveries {
@@ -174,11 +175,11 @@ func (t *story) chooseArrows(s *scene) {
 		}
 	}
 	if had, last := t.chunks(); 0 < had && had < t.chunkCount {
-		s.note(last, t.machine, plain, "the last of %d chunks to arrive, of %d", had, t.chunkCount)
+		s.note(last, t.machine, plain, "only %d of %d chunks have arrived", had, t.chunkCount)
 	}
 }
 
-// orderLanes sorts the lanes by when they got the write. The machine that lacks it comes last.
+// orderLanes sorts the machines by when they received the write. The failing machine comes last.
 func (t *story) orderLanes(s *scene) {
 	since := func(m int) time.Duration {
 		switch {
@@ -192,7 +193,8 @@ func (t *story) orderLanes(s *scene) {
 	slices.SortStableFunc(s.lanes, func(a, b int) int { return cmp.Compare(since(a), since(b)) })
 }
 
-// chooseMoments collects the moments of the notes and messages, and adds the faults of that time.
+// chooseMoments collects the times of all notes and messages, and adds the faults that were active
+// during that period.
 func (t *story) chooseMoments(s *scene) {
 	for _, n := range s.notes {
 		s.moments = append(s.moments, n.at)

@@ -13,7 +13,7 @@ import (
 	"hearsay/store"
 )
 
-// sentence describes the failure: the result, the expected result, and the cause.
+// sentence describes the failure in three parts: what happened, what should have happened, and why.
 func (t *story) sentence() string {
 	at, here := t.moment(t.at), t.names[t.machine]
 	if t.missing == nil {
@@ -57,7 +57,7 @@ func (t *story) foundText() string {
 	return "the value of " + t.moment(old.at)
 }
 
-// newestText describes the expected result.
+// newestText returns a phrase for the version that the machine should have shown.
 func (t *story) newestText() string {
 	switch w := t.writeOf(t.newest()); {
 	case t.losesToOlder():
@@ -106,11 +106,12 @@ func (t *story) whyExpected() string {
 	return fmt.Sprintf("the session had seen %s on %s at %s", t.newestText(), t.names[known[0].Machine], t.moment(known[0].Returned))
 }
 
-// why names the cause: the machine lost the write or did not show it, or did not get it in time.
+// why names the cause of the failure: the machine had the write but did not show it, had it and lost
+// it, or did not receive it in time.
 func (t *story) why() string {
 	here, newest := t.names[t.machine], t.newestText()
 	if p := t.held(t.machine, t.at); p != nil && t.at < p.until {
-		return fmt.Sprintf("%s had %s since %s but answered without it", here, newest, t.moment(p.from))
+		return fmt.Sprintf("%s had %s since %s but responded without it", here, newest, t.moment(p.from))
 	} else if p != nil {
 		return fmt.Sprintf("%s had %s from %s on and lost it after %s", here, newest, t.moment(p.from), formatDuration(p.until-p.from)) +
 			t.because(" because of", t.downFault(p.until))
@@ -145,7 +146,7 @@ func (t *story) whyMissing(lost []delivery, late bool) string {
 	}
 	text += cmp.Or(t.because(" because of", t.lossCause(&lost[0])), " in the network")
 	if late {
-		text += ", and the repetition arrived too late"
+		text += ", and the retransmission arrived too late"
 	}
 	return text
 }
@@ -155,7 +156,7 @@ func (t *story) whyLate(l *delivery) string {
 	if l.sent <= t.at {
 		via = "from"
 	}
-	for i := range t.deliveries { // to this machine, or to the one that forwarded it
+	for i := range t.deliveries { // look for a delayed hop, to this machine or to the one that forwarded the write
 		hop := &t.deliveries[i]
 		if hop.sent <= t.at && t.at < hop.arrives && (hop.to == t.machine || hop.to == l.from) && cause == "" {
 			cause = t.because(", delayed by", t.faultOn(hop, fault.NetClog{}, fault.NetDelay{}))
@@ -184,7 +185,8 @@ func (t *story) whyNotApplied(l *delivery) string {
 	return fmt.Sprintf("%s, but %s did not apply it", came, here)
 }
 
-// chunks returns the chunks of the missing value that arrived in time, and the last arrival.
+// chunks returns how many chunks of the missing value arrived before the failure, and when the last
+// of them arrived.
 func (t *story) chunks() (had int, last time.Duration) {
 	for _, c := range t.deliveries {
 		if c.chunk && c.to == t.machine && !c.lost() && c.arrives <= t.at {
@@ -208,7 +210,7 @@ func (t *story) whyNotSent() string {
 	case 1:
 		had = fmt.Sprintf("only %s had %s, but it", holders[0], t.newestText())
 	}
-	var apart *sim.Fault // the last fault between the writer and this machine
+	var apart *sim.Fault // the last fault that separated the writer from this machine
 	if w := t.writeOf(t.newest()); w != nil {
 		for _, f := range t.faultsOf(w.at, []int{w.machine, t.machine}) {
 			apart = f

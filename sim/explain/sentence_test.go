@@ -43,7 +43,7 @@ func TestWhy(t *testing.T) {
 		}, `The message with the newer value was lost because of the fault "net.cut" (0.005 s to 0.055 s).`},
 		{"lost, and repeated too late", func(t *story) {
 			t.deliveries = []delivery{{from: 0, to: 1, sent: 11 * ms}, {from: 0, to: 1, sent: 60 * ms}, {from: 0, to: 1, sent: 90 * ms, arrives: 110 * ms}}
-		}, "2 messages with the newer value were lost in the network, and the repetition arrived too late."},
+		}, "2 messages with the newer value were lost in the network, and the retransmission arrived too late."},
 		{"down at the arrival", func(t *story) {
 			t.faults = []sim.Fault{{Spec: fault.ProcCrash{}, At: 30 * ms, For: 20 * ms, On: []int{1}}}
 			t.deliveries = []delivery{there}
@@ -56,7 +56,7 @@ func TestWhy(t *testing.T) {
 		}, "but only 1 of 3 chunks of this large value had arrived."},
 		{"not synced", func(t *story) { t.deliveries = []delivery{there} }, "a at 0.040 s, only 60 ms before the failure, and was not synced yet."},
 		{"not applied", func(t *story) { t.synced, t.deliveries = 50*ms, []delivery{there} }, "but b did not apply it."},
-		{"not shown", func(t *story) { t.holds[1] = []period{{50 * ms, never}} }, "b had the newer value since 0.050 s but answered without it."},
+		{"not shown", func(t *story) { t.holds[1] = []period{{50 * ms, never}} }, "b had the newer value since 0.050 s but responded without it."},
 		{"lost again", func(t *story) { t.holds[1] = []period{{50 * ms, 70 * ms}} },
 			"b had the newer value from 0.050 s on and lost it after 20 ms."},
 		{"lost in a crash", func(t *story) {

@@ -13,22 +13,22 @@ import (
 	"hearsay/store"
 )
 
-// A story is what a run shows about the missing write.
+// A story is everything that a run reveals about the missing write.
 type story struct {
 	*failure
-	names         []string // of machines
+	names         []string // the name of each machine
 	faults        []sim.Fault
-	workloadStart time.Duration // times in texts count from here
+	workloadStart time.Duration // times in texts are relative to this
 
-	writes     []write    // to the key
-	deliveries []delivery // of the write or a newer one
-	holds      [][]period // by machine: when it shows the write or a newer one
-	chunkCount int        // of the largest value
+	writes     []write    // all writes to the key
+	deliveries []delivery // the messages that carried the write or a newer one
+	holds      [][]period // for each machine, when it showed the write or a newer one
+	chunkCount int        // the number of chunks in the largest value
 
-	// What the machine that lacks the write did until the failure.
-	rejections   map[arrival]string // the reasons
+	// These fields describe what the failing machine, which lacks the write, did before the failure.
+	rejections   map[arrival]string // why it rejected each message
 	pausedOrigin bool
-	applied      time.Duration // when it last applied a batch of the origin
+	applied      time.Duration // when it last applied a batch from the write's origin
 	synced       time.Duration // when it last synced
 }
 
@@ -39,7 +39,7 @@ type write struct {
 	deletes bool
 }
 
-// A delivery is a message with the write, a newer version, or a chunk of it.
+// A delivery is a message that carries the write, a newer version, or a chunk of either.
 type delivery struct {
 	from, to int
 	sent     time.Duration
@@ -59,13 +59,13 @@ type period struct{ from, until time.Duration }
 
 const (
 	never = 1<<63 - 1
-	all   = -1 // machines
+	all   = -1 // stands for all machines
 )
 
 // after is how long the run continues after the failure, to see whether the write arrives late.
 const after = 3 * time.Second
 
-// watch runs cfg until shortly after the failure and records the missing write.
+// watch runs cfg until shortly after the failure, and records what happens to the missing write.
 func watch(cfg sim.Config, f *failure, workloadStart time.Duration) *story {
 	t := &story{failure: f, workloadStart: workloadStart, names: cfg.NodeIDs(), faults: cfg.Faults, rejections: map[arrival]string{}}
 	t.holds = make([][]period, len(t.names))
@@ -136,7 +136,8 @@ func (t *story) recordEvent(s *sim.Step) {
 	}
 }
 
-// recordDelivery records a message that carries the write. uploads has its large values.
+// recordDelivery records the message of s if it carries the write. uploads is the set of large
+// values whose chunks belong to the write; recordDelivery adds to it when it sees a manifest.
 func (t *story) recordDelivery(s *sim.Step, uploads map[store.Upload]bool) {
 	l := delivery{from: s.Machine, to: s.Other, sent: s.At}
 	if s.Kind == sim.Sent {
@@ -175,7 +176,8 @@ func (t *story) writeOf(v store.Version) *write {
 	return find(t.writes, func(w *write) bool { return w.version == v })
 }
 
-// held returns the last period until a moment in which a machine showed the write, or nil.
+// held returns the latest period in which machine m showed the write, among those that began no
+// later than at. It returns nil if there is none.
 func (t *story) held(m int, at time.Duration) *period {
 	for i, p := range slices.Backward(t.holds[m]) {
 		if p.from <= at {
@@ -190,16 +192,17 @@ func (t *story) holdsAt(m int, at time.Duration) bool {
 	return p != nil && at < p.until
 }
 
-// firstSeen returns the first operation by which a session knew the missing write before a moment,
-// or nil.
+// firstSeen returns the first operation in which a session saw or wrote the missing write or a newer
+// one, among those that returned by the given time. It returns nil if there is none.
 func (t *story) firstSeen(session int, before time.Duration) *sim.Record {
 	return find(t.records, func(r *sim.Record) bool {
 		return r.Session == session && r.Key == t.missing.Key && r.Returned <= before && r.Version.Compare(t.newest()) >= 0
 	})
 }
 
-// evidence returns the operations by which the session knew of the missing write. It saw or wrote it
-// itself. Or another session did, and then made another write, which this session has read.
+// evidence returns the operations that prove that the session knew of the missing write. If the
+// session saw or wrote it directly, that is a single operation. Otherwise it is a chain of three:
+// another session saw the write, that session made a write of its own, and this session read it.
 func (t *story) evidence() []*sim.Record {
 	if t.session == sim.NoSession {
 		return nil

@@ -1,5 +1,3 @@
-// Package explore runs many seeds on all cores until some fail, and shrinks one failure of each
-// kind. Start at Explore.
 package explore
 
 import (
@@ -18,14 +16,15 @@ import (
 	"hearsay/sim/shrink"
 )
 
-// A Space is a range of seeds, with one or more cases for each.
+// A Space is the set of runs to explore: a range of seeds, with one or more cases for each seed.
 type Space struct {
 	First, Seeds uint64
-	// Cases is the number of cases for a seed. Case returns one of them; several goroutines call
-	// it.
+	// Cases is the number of cases per seed. Case returns case n of a seed, and must be safe for
+	// concurrent use.
 	Cases int
 	Case  func(seed uint64, n int) (*scenario.Case, error)
-	// Scenario is the text of the scenario file, or empty.
+	// Scenario is the text of the scenario file, or empty for random runs. It is copied into the
+	// plans of failures.
 	Scenario string
 }
 
@@ -40,53 +39,56 @@ func (s Space) ExpectsMetrics() bool {
 	return false
 }
 
-// Options limit the work.
+// Options control how much work Explore does.
 type Options struct {
-	Jobs int // concurrent runs
-	// Failures is the number of kinds of failures to find, 1 if 0. Two failures are of one kind if
-	// they violate the same for the same reason.
+	Jobs int // the number of concurrent runs
+	// Failures is the number of distinct failures after which the exploration stops. Two failures
+	// count as the same if they violate the same invariant for the same reason. The default is 1.
 	Failures int
-	// Shrink limits the runs to shrink a failure; 0 means no shrinking.
+	// Shrink is the maximum number of runs to spend on shrinking each failure. Zero disables
+	// shrinking.
 	Shrink int
-	// Progress may be nil. It is called after every run, never concurrently.
+	// Progress, if set, is called after every run, never concurrently.
 	Progress func(Progress)
-	// Stop may be nil. If it returns true, the work ends early.
+	// Stop, if set, is polled during the exploration, which ends early once it returns true.
 	Stop func() bool
 }
 
-// A Progress describes the work so far.
+// A Progress describes the work that Explore has done so far.
 type Progress struct {
 	Runs, Failed uint64
-	Kinds        int    // of failures
-	Events       uint64 // of all runs
-	Shrinking    bool
-	Shrunk       int // runs to shrink the failure
+	Kinds        int    // distinct failures found
+	Events       uint64 // simulator events, summed over all runs
+	Shrinking    bool   // whether the search is over and a failure is being shrunk
+	Shrunk       int    // runs spent on shrinking the current failure
 	Size         shrink.Size
 }
 
-// A Failure is a case that failed.
+// A Failure is one distinct failure, with its smallest known reproduction.
 type Failure struct {
 	Seed   uint64         // the lowest seed with this failure
-	Cases  int            // failed cases of this kind, among those needed to find all kinds
-	Case   *scenario.Case // not shrunk
+	Cases  int            // the cases that failed in this way before the search stopped
+	Case   *scenario.Case // the original case, before shrinking
 	Shrunk shrink.Result
-	Plan   *plan.Plan // of the shrunk run
+	Plan   *plan.Plan // the plan of the shrunk run
 }
 
 // An Outcome is the result of Explore.
 type Outcome struct {
 	Runs     uint64
 	Events   uint64
-	Failures []*Failure // one of each kind, by seed
-	// Missing has the sometimes assertions that held in no run. It is nil after a failure.
+	Failures []*Failure // the distinct failures, ordered by seed
+	// Missing lists the "sometimes" assertions that held in no run. It is nil if a run failed.
 	Missing []string
-	// Unchecked has the always and never assertions that examined nothing in any run, and says so if
-	// every run skipped a fault of the scenario. It is nil after a failure.
+	// Unchecked lists the "always" and "never" assertions that examined nothing in any run. It has
+	// an additional entry if every run skipped one of the scenario's faults. It is nil if a run
+	// failed.
 	Unchecked []string
 }
 
-// Explore runs the cases in the order of seeds, until it has found enough kinds of failures. It
-// shrinks the first failure of each kind. The result does not depend on the machine or on Jobs.
+// Explore runs the cases of s in the order of their seeds until it has found o.Failures distinct
+// failures, and then shrinks the first occurrence of each. Unless it is stopped early, its failures
+// depend neither on the machine nor on o.Jobs.
 func Explore(s Space, o Options) (*Outcome, error) {
 	o.Failures = max(o.Failures, 1)
 	e := &explorer{Space: s, Options: o, end: s.Seeds * uint64(s.Cases), asserts: map[string]scenario.Verb{}, held: map[string]bool{}}
@@ -121,10 +123,10 @@ type explorer struct {
 	Options
 
 	mu       sync.Mutex
-	end      uint64 // cases from here on are not needed
+	end      uint64 // the number of the first case that is no longer needed
 	failed   []failedCase
-	asserts  map[string]scenario.Verb // of all runs, by text
-	held     map[string]bool          // in at least one run
+	asserts  map[string]scenario.Verb // the assertions of all runs, keyed by their text
+	held     map[string]bool          // the assertions that held in at least one run
 	skipped  uint64                   // runs that skipped a fault
 	progress Progress
 	err      error
@@ -136,7 +138,7 @@ type failedCase struct {
 	*scenario.Case
 }
 
-// run runs a case, and reports whether more are needed.
+// run runs case number n, and reports whether the exploration should continue.
 func (e *explorer) run(n uint64) bool {
 	e.mu.Lock()
 	done := n >= e.end || e.err != nil
@@ -179,8 +181,9 @@ func (e *explorer) run(n uint64) bool {
 
 func (e *explorer) stopped() bool { return e.Stop != nil && e.Stop() }
 
-// kinds groups the failures that violate the same for the same reason, in the order of cases. It
-// ends at the first failure of the last kind that is needed.
+// kinds groups the failed cases by invariant and reason, in the order of their case numbers. Once it
+// has found enough groups, it ignores all later cases and lowers e.end, so that the result does not
+// depend on which concurrent runs happened to finish.
 func (e *explorer) kinds() [][]failedCase {
 	slices.SortFunc(e.failed, func(a, b failedCase) int { return cmp.Compare(a.number, b.number) })
 	var kinds [][]failedCase
@@ -201,7 +204,7 @@ func (e *explorer) kinds() [][]failedCase {
 func (e *explorer) shrink(kind []failedCase) *Failure {
 	first := kind[0]
 	c := first.Case
-	c.Stop = nil // a stopped run would look like one that passed
+	c.Stop = nil // a run that is stopped early would look as if it had passed
 	cfg := c.Config.Complete()
 	f := &Failure{Seed: cfg.Seed, Case: c, Cases: len(kind)}
 	f.Shrunk = shrink.Shrink(cfg, c.Fails, shrink.Options{
@@ -216,15 +219,16 @@ func (e *explorer) shrink(kind []failedCase) *Failure {
 	if f.Shrunk.Failure != first.Failure {
 		f.Shrunk.Failure = scenario.Nondeterminism
 	}
-	least := c.Judge(f.Shrunk.Config)
+	shrunk := c.Judge(f.Shrunk.Config)
 	f.Plan = plan.New(f.Shrunk.Config, plan.Source{Scenario: e.Scenario, Variant: c.Variant})
-	f.Plan.Failure, f.Plan.Digest, f.Plan.Message = f.Shrunk.Failure, least.Digest, least.Message
+	f.Plan.Failure, f.Plan.Digest, f.Plan.Message = f.Shrunk.Failure, shrunk.Digest, shrunk.Message
 	return f
 }
 
-// Random returns the space of random runs: the seed draws clients, faults and settings. If nodes is
-// 0, it draws their number too. Each of events must occur in at least one run.
-func Random(first, seeds uint64, nodes int, lasts time.Duration, p profile.Profile, events ...string) Space {
+// Random returns a space of runs in which the seed determines the clients, the faults and the
+// settings. If nodes is 0, the seed also determines the number of nodes. Each of the named node
+// events must occur in at least one run.
+func Random(first, seeds uint64, nodes int, duration time.Duration, p profile.Profile, events ...string) Space {
 	asserts := []scenario.Assertion{scenario.AlwaysContract()}
 	var wrong error
 	for _, event := range events {
@@ -232,19 +236,20 @@ func Random(first, seeds uint64, nodes int, lasts time.Duration, p profile.Profi
 		asserts = append(asserts, scenario.Assertion{Verb: scenario.Sometimes, Subject: "event." + event, Text: event})
 	}
 	return Space{First: first, Seeds: seeds, Cases: 1, Case: func(seed uint64, _ int) (*scenario.Case, error) {
-		c := &scenario.Case{Config: sim.Config{Seed: seed, Nodes: cmp.Or(nodes, nodeCount(seed)), For: lasts, Profile: p}, Asserts: asserts}
+		c := &scenario.Case{Config: sim.Config{Seed: seed, Nodes: cmp.Or(nodes, nodeCount(seed)), For: duration, Profile: p}, Asserts: asserts}
 		return c, errors.Join(wrong, c.Config.Validate())
 	}}
 }
 
-// ScenarioSpace returns all variants and seeds of a scenario.
+// ScenarioSpace returns the space of all variants and seeds of a scenario.
 func ScenarioSpace(f *scenario.File, text string) Space {
 	return Space{First: f.Seeds.From, Seeds: f.Seeds.Count, Cases: len(f.Variants), Scenario: text, Case: func(seed uint64, n int) (*scenario.Case, error) {
 		return f.Case(f.Variants[n], seed)
 	}}
 }
 
-// nodeCount draws the number of nodes. A few seeds have more nodes than a bookmark can list.
+// nodeCount returns the number of nodes for a seed. One seed in 25 gets a cluster with more nodes
+// than a bookmark can list, so that this case is covered too.
 func nodeCount(seed uint64) int {
 	if sim.Rand(seed, "crowd")%25 == 0 {
 		return 36

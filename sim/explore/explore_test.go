@@ -19,7 +19,7 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// stale expects more than hearsay promises: sessions without bookmarks read their own writes in
+// stale expects more than hearsay guarantees: sessions without bookmarks read their own writes in
 // other regions.
 const stale = `scenario: v1
 name: stale

@@ -33,7 +33,7 @@ for (const { Lesson, Request } of JSON.parse(readFileSync(0))) {
 console.log(JSON.stringify({ results, download: gzipSync(Buffer.concat([wasm, lessons]), { level: 9 }).length }))
 `
 
-// The files of 'make engine' run in the page's own host code. Whole recordings equal the native ones.
+// The output of 'make engine', run by the web UI's own host code, produces the same recordings as native code.
 func TestWebAssemblyEqualsNative(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds the WebAssembly engine, and needs Node.js")

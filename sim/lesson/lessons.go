@@ -1,5 +1,6 @@
-// Package lesson has the lessons, sandboxes and games of the page. Each is a scenario file with a
-// script and texts. All compiles them for package stage, which needs no YAML.
+// Package lesson contains the lessons, sandboxes and games of the web UI. Each is a scenario file
+// with a script and explanatory texts. All compiles them into the types of package stage, so that
+// the browser does not need a YAML parser.
 package lesson
 
 import (
@@ -19,13 +20,14 @@ import (
 //go:embed *.yaml
 var files embed.FS
 
-// A Lesson is a compiled lesson with its source.
+// A Lesson is a compiled lesson, together with the scenario that it was compiled from.
 type Lesson struct {
 	stage.Lesson
 	file *scenario.File
 }
 
-// All returns the lessons in the order of the course. An error is a mistake in a file.
+// All returns the lessons in the order of the course. An error means that an embedded file is
+// invalid.
 func All() ([]*Lesson, error) {
 	entries, err := files.ReadDir(".")
 	if err != nil {
@@ -95,7 +97,8 @@ func (l *Lesson) addScene(s *stage.Setting) error {
 	return nil
 }
 
-// Plan returns the run of q for the tools that take plans. An error says what is wrong with q.
+// Plan returns the run of q as a plan, which `hearsay sim replay` and `hearsay chaos run` accept. It
+// returns an error if q is invalid.
 func (l *Lesson) Plan(q stage.Request) (*plan.Plan, error) {
 	s, err := l.Setting(q)
 	if err != nil {

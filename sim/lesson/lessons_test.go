@@ -48,7 +48,7 @@ func play(t *testing.T, l *Lesson, q stage.Request) *stage.Recording {
 	return r
 }
 
-// requests returns one for each scene of l.
+// requests returns a request for each scene of l.
 func requests(l *Lesson, seed uint64) (all []stage.Request) {
 	for _, s := range l.Settings {
 		all = append(all, stage.Request{Seed: seed, Setting: s.ID})
@@ -59,7 +59,7 @@ func requests(l *Lesson, seed uint64) (all []stage.Request) {
 	return all
 }
 
-// The anomaly comes without the knob and never with it. The knob has its price, and each text fits its run.
+// The anomaly occurs without the fix and never with it. The fix has a cost, and each explanation matches its run.
 func TestSeedsOfLessons(t *testing.T) {
 	for _, l := range all(t)[:10] {
 		t.Run(l.ID, func(t *testing.T) {
@@ -82,7 +82,7 @@ func TestSeedsOfLessons(t *testing.T) {
 				}
 				i := slices.IndexFunc(with.Prices, func(p stage.Price) bool { return p.ID == l.Price.ID })
 				if with.Prices[i].Value <= without.Prices[i].Value {
-					t.Errorf("%s: the price is %v, and %v without the knob", with.Commands.Native, with.Prices[i], without.Prices[i])
+					t.Errorf("%s: the price is %v, and %v without the fix", with.Commands.Native, with.Prices[i], without.Prices[i])
 				}
 			}
 		})

@@ -7,45 +7,46 @@ import (
 	"hearsay/sim/internal/pbs"
 )
 
-// Freshness is the share of reads that saw the latest acknowledged write, by the time since its
-// acknowledgement. It is the t-visibility of Bailis and others, "Probabilistically Bounded
-// Staleness", 2012.
+// Freshness is the fraction of reads that saw the latest acknowledged write, as a function of the
+// time since that write was acknowledged. This is the t-visibility of Bailis et al.,
+// "Probabilistically Bounded Staleness", 2012.
 type Freshness struct {
 	Overall Curve `json:"overall"`
 	// Pairs has one curve for each pair of regions, or none if there are too many.
 	Pairs []Curve `json:"pairs"`
 }
 
-// A Curve is the freshness of all reads, or for one pair of regions.
+// A Curve is the freshness of all reads, or of the reads in region To of writes made in region From.
 type Curve struct {
 	From   string           `json:"from,omitempty"`
 	To     string           `json:"to,omitempty"`
 	Reads  uint64           `json:"reads"`
 	Points []FreshnessPoint `json:"points,omitempty"` // omitted for pairs if there are many
-	// P90, P99 and P999 are the times after which that share of reads sees the write, by Fit. They
-	// are null if there are too few reads.
+	// P90, P99 and P999 are the times after which, according to Fit, 90, 99 and 99.9 % of reads see
+	// the write. A value is nil if it is never reached or if there are too few reads to tell.
 	P90  *float64 `json:"p90"`
 	P99  *float64 `json:"p99"`
 	P999 *float64 `json:"p999"`
 }
 
-// A FreshnessPoint covers the reads from After until the next point.
+// A FreshnessPoint covers the reads that began between After and the next point's After, measured
+// from the acknowledgement.
 type FreshnessPoint struct {
 	After float64 `json:"after"`
 	Reads uint64  `json:"reads"`
 	Fresh uint64  `json:"fresh"`
-	Low   float64 `json:"low"` // of the share, at 95 % confidence
+	Low   float64 `json:"low"` // Low and High bound the 95 % confidence interval of Fresh/Reads
 	High  float64 `json:"high"`
-	// Fit is the share on the most likely curve that never falls.
+	// Fit is the fraction of fresh reads according to the most likely curve that never decreases.
 	Fit float64 `json:"fit"`
-	// Predicted is the share that link and disk delays alone would cause (package pbs). Only the
-	// overall curve has it.
+	// Predicted is the fraction that network and disk delays alone would produce (see package pbs).
+	// It is set only on the overall curve.
 	Predicted float64 `json:"predicted,omitempty"`
 }
 
 const (
 	maxPairs  = 900 // thirty regions
-	maxCurves = 36  // pairs with points
+	maxCurves = 36  // with more pairs than this, the points of each pair are omitted
 )
 
 func (w *analyzedRun) freshness() *Freshness {
@@ -73,8 +74,8 @@ func curve(v *consistency.Visibility) Curve {
 		c.Points = append(c.Points, FreshnessPoint{After: seconds(time.Duration(p.After)), Reads: p.Reads, Fresh: p.Fresh,
 			Low: float64(p.Low) / 1e6, High: float64(p.High) / 1e6})
 	}
-	for i, share := range isotonic(fresh, reads) {
-		c.Points[i].Fit = share
+	for i, fraction := range isotonic(fresh, reads) {
+		c.Points[i].Fit = fraction
 	}
 	c.P90, c.P99, c.P999 = c.timeToFresh(900), c.timeToFresh(990), c.timeToFresh(999)
 	return c
@@ -85,13 +86,14 @@ func (c *Curve) predict(moments []pbs.CurvePoint) {
 	for _, m := range moments {
 		fresh, reads = append(fresh, float64(m.Predicted)/1e6*float64(m.Reads)), append(reads, float64(m.Reads))
 	}
-	for i, share := range isotonic(fresh, reads) {
-		c.Points[i].Predicted = share
+	for i, fraction := range isotonic(fresh, reads) {
+		c.Points[i].Predicted = fraction
 	}
 }
 
-// isotonic returns the most likely shares that never fall. It merges neighbors that would (Ayer and
-// others, "An empirical distribution function for sampling with incomplete information", 1955).
+// isotonic returns the most likely nondecreasing sequence for the fractions parts[i]/all[i]. It
+// pools adjacent fractions wherever they would decrease (Ayer et al., "An empirical distribution
+// function for sampling with incomplete information", 1955).
 func isotonic(parts, all []float64) []float64 {
 	type pool struct {
 		part, all float64
@@ -110,13 +112,13 @@ func isotonic(parts, all []float64) []float64 {
 		}
 		pools = append(pools, last)
 	}
-	shares := make([]float64, 0, len(parts))
+	fractions := make([]float64, 0, len(parts))
 	for _, p := range pools {
 		for range p.points {
-			shares = append(shares, p.part/p.all)
+			fractions = append(fractions, p.part/p.all)
 		}
 	}
-	return shares
+	return fractions
 }
 
 // timeToFresh returns the time after which permille of the reads are fresh. It returns nil if that

@@ -8,25 +8,25 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// A Key is the history of one key, for a part of the run.
+// A Key is the history of one key during part of the run.
 type Key struct {
 	Name     string `json:"name"`
 	Versions int    `json:"versions"`
-	// Violates is the property that the key violates first, if any.
+	// Violates is the property whose first violation involves this key, if there is one.
 	Violates string `json:"violates,omitempty"`
-	// At is the middle of the most interesting period, Span its length.
+	// At and Span are the midpoint and the length of the period that the report shows first.
 	At     float64    `json:"at"`
 	Span   float64    `json:"span"`
 	Events []KeyEvent `json:"events"`
 }
 
-// A KeyEvent is an operation on a key, or the moment when a node got a version.
+// A KeyEvent is either an operation on a key or the arrival of one of its versions at a node.
 type KeyEvent struct {
 	Node string `json:"node"`
-	// Kind is put, delete, get, list or held.
+	// Kind is put, delete, get or list for an operation, and held for an arrival.
 	Kind      string  `json:"kind"`
 	At        float64 `json:"at"`
-	Until     float64 `json:"until"` // the time of the answer
+	Until     float64 `json:"until"` // the time of the response
 	Version   int     `json:"version"`
 	Session   int     `json:"session"` // -1 for none
 	Deleted   bool    `json:"deleted,omitempty"`
@@ -35,10 +35,11 @@ type KeyEvent struct {
 
 const (
 	maxKeys   = 8
-	maxEvents = 1200 // of one key
+	maxEvents = 1200 // per key
 )
 
-// keys selects the keys of violations, then those with most writes.
+// keys returns the histories of the keys that are involved in violations, followed by those of the
+// keys with the most writes.
 func (w *analyzedRun) keys() []Key {
 	h := w.History
 	var picked []uint32
@@ -78,7 +79,7 @@ func (w *analyzedRun) keys() []Key {
 			k.Violates = string(f.Property)
 			k.showWitness()
 		}
-		// The events around At.
+		// Keep only the events around At.
 		middle, _ := slices.BinarySearchFunc(k.Events, k.At, func(e KeyEvent, at float64) int { return cmp.Compare(e.At, at) })
 		from := max(min(middle-maxEvents/2, len(k.Events)-maxEvents), 0)
 		k.Events = k.Events[from:min(from+maxEvents, len(k.Events))]
@@ -87,7 +88,7 @@ func (w *analyzedRun) keys() []Key {
 	return keys
 }
 
-// showWitness sets the period to that of the violation.
+// showWitness sets At and Span so that they cover the operations of the violation.
 func (k *Key) showWitness() {
 	from, to := math.Inf(1), math.Inf(-1)
 	for _, e := range k.Events {

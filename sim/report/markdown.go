@@ -67,14 +67,14 @@ func (r *Run) markdown(b *strings.Builder) {
 		fmt.Fprintf(b, "| %s | %s |\n", f.Description, f.text())
 	}
 	if len(r.Refusals) > 0 {
-		b.WriteString("\n| unanswered operations | |\n|---|--:|\n")
+		b.WriteString("\n| failed operations | |\n|---|--:|\n")
 	}
 	for _, refusal := range r.Refusals {
 		fmt.Fprintf(b, "| %s in %s: %s | %d |\n", refusal.Kind, refusal.Region, cell(refusal.Reason), refusal.Count)
 	}
 	if r.Timeline != nil {
 		fmt.Fprintf(b, "\n    operations %s\n", r.Timeline.sparkline(consistency.OK))
-		fmt.Fprintf(b, "    refused    %s\n", r.Timeline.sparkline(consistency.Fail))
+		fmt.Fprintf(b, "    failed     %s\n", r.Timeline.sparkline(consistency.Fail))
 	}
 }
 
@@ -103,7 +103,8 @@ func (f *Measurement) text() string {
 	return strings.TrimSpace(fmt.Sprintf("%.4g %s", f.Value, f.Unit))
 }
 
-// sparkline draws the operations with an outcome, a block for every two buckets. A dot means none.
+// sparkline plots the number of operations with the given outcome, using one character for every two
+// buckets. A dot stands for zero.
 func (t *Timeline) sparkline(outcome consistency.Outcome) string {
 	sums := make([]int, len(t.Buckets)/2)
 	for i := range sums {

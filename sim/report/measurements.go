@@ -18,16 +18,16 @@ func measurements(run *scenario.Run) []Measurement {
 		permille     int
 		description  string
 	}{
-		{"availability", "availability", 0, "operations answered within 2 s"},
+		{"availability", "availability", 0, "operations that succeeded within 2 s"},
 		{"stale_reads", "stale_reads", 0, "reads that missed an acknowledged write"},
 		{"staleness_p99", "staleness", 990, "99 % of reads were at most this stale"},
-		{"replicas_alike", "replicas_alike", 0, "how often all nodes gave the same answer for a key"},
+		{"replicas_alike", "replicas_alike", 0, "how often all nodes returned the same value for a key"},
 		{"everywhere_p50", "propagation", 500, "50 % of writes reached every node within"},
 		{"everywhere_p99", "propagation", 990, "99 % of writes reached every node within"},
-		{"messages_per_write", "messages_per_write", 0, "messages sent for each write"},
-		{"bytes_per_write", "bytes_per_write", 0, "bytes sent for each write"},
+		{"messages_per_write", "messages_per_write", 0, "messages sent per write"},
+		{"bytes_per_write", "bytes_per_write", 0, "bytes sent per write"},
 		{"lost_updates", "lost_updates", 0, "lost updates: acknowledged writes overwritten by a concurrent one"},
-		{"converged", "converged", 0, "from the healing until all nodes were equal"},
+		{"converged", "converged", 0, "time to converge after the last fault healed"},
 	} {
 		if f := run.Metric(m.metric, m.permille); f.Of > 0 {
 			all = append(all, Measurement{m.name, f.Value, f.Unit, f.Of, m.description})

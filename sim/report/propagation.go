@@ -7,18 +7,19 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// Propagation tells how many nodes hold a write over time.
+// Propagation describes how quickly writes spread to the nodes.
 type Propagation struct {
 	Writes uint64 `json:"writes"`
 	Nodes  int    `json:"nodes"`
-	// Points has times since the acknowledgement, and the minimum number of nodes by then for 50,
-	// 90, 99 and 100 % of the writes.
+	// Each element of Points is a time since the acknowledgement, followed by the number of nodes
+	// that 50, 90, 99 and 100 % of the writes had reached by then.
 	Points [][5]float64 `json:"points"`
-	// Pairs has the latencies by region of the write and region of the other node.
+	// Pairs has the propagation latency for each pair of regions, or is empty if there are too many.
 	Pairs []PropagationLatency `json:"pairs"`
 }
 
-// A PropagationLatency tells how soon nodes in To got writes from From.
+// A PropagationLatency is the time that writes made in region From took to reach the nodes in region
+// To.
 type PropagationLatency struct {
 	From  string  `json:"from"`
 	To    string  `json:"to"`
@@ -47,24 +48,25 @@ func (w *analyzedRun) propagation() *Propagation {
 	return s
 }
 
-// A Latency describes the answered operations of one kind in a region, or in all regions if Region
-// is empty.
+// A Latency describes the successful operations of one kind in one region, or in all regions if
+// Region is empty.
 type Latency struct {
 	Kind   string `json:"kind"`
 	Region string `json:"region,omitempty"`
 	Count  int    `json:"count"`
-	// Times has the quantiles of latencyQuantiles.
+	// Times has the latency at each of latencyQuantiles, in seconds.
 	Times []float64 `json:"times"`
 }
 
-// latencyQuantiles are in hundred-thousandths.
+// latencyQuantiles returns the quantiles that a Latency reports, in hundred-thousandths.
 func latencyQuantiles() []int {
 	return []int{0, 25_000, 50_000, 75_000, 90_000, 95_000, 98_000, 99_000, 99_500, 99_800, 99_900, 99_950, 99_980, 99_990, 100_000}
 }
 
-// quantile returns one of sorted nanoseconds, in seconds. The share is in hundred-thousandths.
-func quantile(sorted []int64, share int) float64 {
-	rank := (int64(len(sorted))*int64(share) + 99_999) / 100_000
+// quantile returns quantile q of sorted nanoseconds, converted to seconds. q is in
+// hundred-thousandths.
+func quantile(sorted []int64, q int) float64 {
+	rank := (int64(len(sorted))*int64(q) + 99_999) / 100_000
 	return seconds(time.Duration(sorted[max(rank, 1)-1]))
 }
 

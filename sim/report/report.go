@@ -10,38 +10,40 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// A Report describes runs of a scenario.
+// A Report contains the results of the runs of one scenario.
 type Report struct {
-	Format   string `json:"hearsay_report"` // version of the format
+	Format   string `json:"hearsay_report"` // the version of the JSON format
 	Name     string `json:"name"`
 	Question string `json:"question,omitempty"` // the scenario's doc
 	Scenario string `json:"scenario,omitempty"` // the scenario's text
 	Program  string `json:"program"`
-	// Live says that real nodes ran the scenario. Its runs then have no digest, events, virtual time or
-	// traffic.
+	// Live is set if the scenario ran on real nodes. Such runs have no digest, event count, virtual
+	// time or traffic.
 	Live bool `json:"live,omitempty"`
-	// Missing has the sometimes assertions that held in no run.
+	// Missing lists the "sometimes" assertions that held in no run.
 	Missing []string `json:"missing,omitempty"`
 	Runs    []*Run   `json:"runs"`
-	// Omitted counts further runs, and OmittedFailed those of them that did not pass.
+	// Omitted counts the runs that did not fit into Runs, and OmittedFailed counts how many of those
+	// did not pass.
 	Omitted       int `json:"omitted,omitempty"`
 	OmittedFailed int `json:"omitted_failed,omitempty"`
-	size          int // JSON bytes of all details
+	size          int // the size as JSON of all runs that have details, in bytes
 }
 
 // Format is the version of the JSON format.
 const Format = "v1"
 
-// A Run is one run. Times are in seconds from the start of the workload.
+// A Run is the result of one seed and variant. Times are in seconds since the start of the workload.
 type Run struct {
 	Seed    uint64    `json:"seed"`
 	Variant []Setting `json:"variant,omitempty"`
-	// Outcome is passed, safety, unpromised, liveness, expectation or unchecked. Unpromised means
-	// that only guarantees failed that hearsay does not promise without bookmarks. Unchecked means
-	// that nothing failed, but an assertion examined nothing or a fault was skipped.
+	// Outcome is one of passed, safety, unpromised, liveness, expectation and unchecked. It is
+	// unpromised if the only failed assertions need a guarantee that hearsay gives only to clients
+	// with bookmarks. It is unchecked if nothing failed, but an assertion examined nothing or a
+	// fault was skipped.
 	Outcome    string  `json:"outcome"`
 	Message    string  `json:"message,omitempty"`
-	Replay     string  `json:"replay"` // the command
+	Replay     string  `json:"replay"` // the command that repeats the run
 	Digest     string  `json:"digest,omitempty"`
 	Simulated  float64 `json:"simulated,omitempty"` // virtual time
 	Took       float64 `json:"took"`                // real time
@@ -52,20 +54,21 @@ type Run struct {
 	Failure    *Failure   `json:"failure,omitempty"`
 	Verdicts   []Verdict  `json:"verdicts"`
 	Properties []Property `json:"properties"`
-	// Level has the strongest guarantees that held, without those that they imply.
+	// Level lists the strongest guarantees that held, omitting the weaker ones that they imply.
 	Level        []string      `json:"level"`
 	Measurements []Measurement `json:"metrics"`
-	// Refusals has the reasons of unanswered operations, most frequent first.
+	// Refusals lists the reasons why operations failed, most frequent first.
 	Refusals []Refusal `json:"refusals,omitempty"`
-	// Denied has the refused faults with their reasons.
+	// Denied lists the faults that were refused, each with its reason.
 	Denied []string `json:"denied,omitempty"`
-	// Notes say what makes a run on real nodes less exact.
+	// Notes lists the reasons why a run on real nodes is less precise.
 	Notes []string `json:"notes,omitempty"`
 
 	Details
 }
 
-// Details are the charts of a run. They are missing if there are too many runs.
+// Details contains the data for the charts of a run. It is left empty once the report has reached
+// its size limit.
 type Details struct {
 	Timeline    *Timeline    `json:"timeline,omitempty"`
 	Freshness   *Freshness   `json:"freshness,omitempty"`
@@ -77,30 +80,31 @@ type Details struct {
 	Keys        []Key        `json:"keys,omitempty"`
 }
 
-// A Setting is the value of one variable.
+// A Setting is the value of one of the scenario's variables.
 type Setting struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`
 }
 
-// A Failure explains a failed run with its smallest reproduction.
+// A Failure explains a failed run by means of its smallest reproduction.
 type Failure struct {
-	// Violated is the violated promise or property. Expected means that a sometimes assertion wants
-	// the violation.
+	// Violated is the name of the violated invariant or property. Expected is set if a "sometimes"
+	// assertion asks for that violation.
 	Violated string `json:"violates"`
 	Expected bool   `json:"expected,omitempty"`
 	Sentence string `json:"sentence"`
 	Size     string `json:"size"`   // the size of the reproduction
-	Replay   string `json:"replay"` // the command that shows it again
-	// Diagram is an SVG. Notes are its texts, in the order of their numbers there.
+	Replay   string `json:"replay"` // the command that replays the reproduction
+	// Diagram is an SVG image. Notes repeats the diagram's numbered annotations as plain text.
 	Diagram string   `json:"diagram,omitempty"`
 	Notes   []string `json:"notes,omitempty"`
-	// TurningPoint describes when the failure became unavoidable. Chances has the data.
+	// TurningPoint says when the failure became unavoidable, based on the estimates in Chances.
 	TurningPoint string          `json:"turning_point,omitempty"`
 	Chances      []FailureChance `json:"chances,omitempty"`
 }
 
-// A FailureChance is the number of failed runs with new random delays after From.
+// A FailureChance says how many runs still failed when their random delays were redrawn from the
+// time From on.
 type FailureChance struct {
 	From   float64 `json:"from"`
 	Failed int     `json:"failed"`
@@ -113,19 +117,19 @@ type Verdict struct {
 	Verb    string `json:"verb"`
 	Subject string `json:"subject"`
 	Holds   bool   `json:"holds"`
-	// Unchecked says that there was nothing to examine. Message has the reason.
+	// Unchecked is set if the assertion had nothing to examine. Message gives the reason.
 	Unchecked bool   `json:"not_checked,omitempty"`
 	Message   string `json:"message"`
 	Note      string `json:"note,omitempty"` // an explanation, also part of Message
-	// For a property: the cases, the violations and the first violation. For a metric: the
-	// measurements.
+	// For a property, Checked counts the cases examined, Broken counts the violations, and First
+	// describes the first of them. For a metric, Measurements has the values.
 	Checked      uint64        `json:"checked,omitempty"`
 	Broken       uint64        `json:"violations,omitempty"`
 	First        string        `json:"first,omitempty"`
 	Measurements []Measurement `json:"metrics,omitempty"`
 }
 
-// A Refusal counts unanswered operations with the same reason.
+// A Refusal counts the operations of one kind that failed in one region for the same reason.
 type Refusal struct {
 	Kind   string `json:"kind"`
 	Region string `json:"region"`
@@ -140,11 +144,11 @@ type Property struct {
 	Name       string `json:"name"`
 	Checked    uint64 `json:"checked"`
 	Violations uint64 `json:"violations"`
-	Message    string `json:"message,omitempty"` // of the first violation
+	Message    string `json:"message,omitempty"` // describes the first violation
 }
 
-// Add adds a run that took this much real time. replay is the command that repeats it. failure may
-// be nil.
+// Add analyzes a run and adds it to the report. took is the real time that the run took, replay is
+// the command that repeats it, and failure is its explanation, which may be nil.
 func (r *Report) Add(run *scenario.Run, took time.Duration, replay string, failure *Failure) {
 	cfg := run.Result.Config
 	one := &Run{
@@ -192,13 +196,14 @@ func verdict(v *scenario.Verdict, workloadStart time.Duration) Verdict {
 	return result
 }
 
-// These limits keep a page below 2 MB.
+// These limits keep the HTML report below 2 MB.
 const (
 	maxRuns   = 1000
-	maxDetail = 5 << 20 // JSON bytes of details, of all runs
+	maxDetail = 5 << 20 // the total size of all details as JSON, in bytes
 )
 
-// keep adds run. If there are too many, a failed run replaces one that passed.
+// keep appends run and reports whether it did. If the report is full, a run that did not pass takes
+// the place of one that passed.
 func (r *Report) keep(run *Run) bool {
 	if len(r.Runs) < maxRuns {
 		r.Runs = append(r.Runs, run)
@@ -251,14 +256,14 @@ func outcome(run *scenario.Run) string {
 	case scenario.Coverage:
 		return "unchecked"
 	}
-	promised := func(v scenario.Verdict) bool { return v.Fails() && v.Assertion.Decides() && v.Note == "" }
-	if run.Result.Violation == nil && !slices.ContainsFunc(run.Verdicts, promised) {
+	guaranteed := func(v scenario.Verdict) bool { return v.Fails() && v.Assertion.Decides() && v.Note == "" }
+	if run.Result.Violation == nil && !slices.ContainsFunc(run.Verdicts, guaranteed) {
 		return "unpromised"
 	}
 	return "safety"
 }
 
-// relativeTimes converts times in a message to seconds from the start of the workload.
+// relativeTimes rewrites the times in a message as seconds since the start of the workload.
 func relativeTimes(message string, workloadStart time.Duration) string {
 	return strings.TrimPrefix(scenario.ReadableTimes(message, workloadStart), "sim: ")
 }

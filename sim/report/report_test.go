@@ -122,7 +122,7 @@ func TestMeasurements(t *testing.T) {
 		}
 	}
 	if most < 1.8 || most > 4 {
-		t.Errorf("the largest lag is %v s, want about 2, the length of the cut", most)
+		t.Errorf("the largest lag is %v s, want about 2, the length of the partition", most)
 	}
 	if f := got.Timeline.Faults[0]; f.From != 1 || f.To != 3 || f.What != "from a to b" {
 		t.Errorf("first fault %+v, want one from a to b, lasting from 1 to 3 s", f)
@@ -171,8 +171,8 @@ func TestOmittedRunsMayHaveFailed(t *testing.T) {
 	}
 }
 
-// The page contains the JSON and loads nothing. It stays small for any number of runs, and never
-// drops a failed run in favor of one that passed.
+// The HTML report contains the JSON and loads nothing. It stays small for any number of runs, and
+// never drops a failed run in favor of one that passed.
 func TestPage(t *testing.T) {
 	r := run(t, 2)
 	failing := *r
@@ -219,7 +219,7 @@ func TestPage(t *testing.T) {
 	}
 }
 
-// The page describes every property.
+// The HTML report describes every property.
 func TestPropertiesAreDescribed(t *testing.T) {
 	text, err := os.ReadFile("../web/src/report/assertions.ts")
 	if err != nil {
@@ -232,8 +232,8 @@ func TestPropertiesAreDescribed(t *testing.T) {
 	}
 }
 
-// The report explains unanswered operations. It separates violated promises from guarantees that
-// clients were not promised.
+// The report explains why operations failed. It distinguishes a violated guarantee from an assertion
+// that needs more than hearsay guarantees.
 func TestReasons(t *testing.T) {
 	text := strings.NewReplacer(`do: net.cut, link: "region:a <-> region:b"`, `do: proc.crash, on: a-1, restart_after: 2s`,
 		"{always: contract}", "{always: read_your_writes}, {measure: availability}").Replace(small)
@@ -261,7 +261,7 @@ func TestReasons(t *testing.T) {
 	}
 	of := got.Measurements[0]
 	if want := uint64(float64(of.Of)*(1-of.Value) + 0.5); missing != want || want == 0 || got.Refusals[0].Reason != "the node is down" {
-		t.Errorf("%d unanswered operations have a reason, want %d, mostly that a node is down: %+v", missing, want, got.Refusals)
+		t.Errorf("%d failed operations have a reason, want %d, mostly that a node is down: %+v", missing, want, got.Refusals)
 	}
 	if text := made.Markdown(); !strings.Contains(text, "in a: the node is down |") {
 		t.Errorf("Markdown lacks the reason: %s", text)

@@ -2,15 +2,15 @@ package report
 
 import "time"
 
-// Staleness tells how stale reads were, in time and in writes.
+// Staleness describes how stale the reads were, both in time and in missed writes.
 type Staleness struct {
 	Reads uint64 `json:"reads"`
-	// Ages is ascending. Older has the number of reads staler than each age. Both are empty if all
-	// reads were fresh.
+	// Ages is in ascending order, and Older[i] counts the reads that were staler than Ages[i]. Both
+	// are empty if all reads were fresh.
 	Ages  []float64 `json:"ages"`
 	Older []uint64  `json:"older"`
-	// Missed has the reads that missed at least so many acknowledged writes: the writes, and the
-	// reads. It ends with 0 reads, if there is such a number of writes.
+	// Each element of Missed is a number of acknowledged writes, followed by the number of reads
+	// that missed at least that many. The list stops after the first element with no reads.
 	Missed [][2]uint64 `json:"missed"`
 }
 

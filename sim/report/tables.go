@@ -7,13 +7,14 @@ import (
 	"strings"
 )
 
-// A Table is a part of the report. Each row starts with its run.
+// A Table is one aspect of a report in tabular form. Each row starts with the seed and the variant
+// of its run.
 type Table struct {
 	Name string
 	Rows [][]string // the first row has the names of the columns
 }
 
-// CSV returns t after RFC 4180, with Unix line ends.
+// CSV encodes t according to RFC 4180, but with Unix line endings.
 func (t *Table) CSV() []byte {
 	var b bytes.Buffer
 	if err := csv.NewWriter(&b).WriteAll(t.Rows); err != nil {
@@ -54,7 +55,7 @@ func (r *Report) Tables() []*Table {
 			refusals.add(run, r.Kind, r.Region, r.Reason, r.Count)
 		}
 		if run.Timeline == nil {
-			continue // without details
+			continue // this run has no details
 		}
 		for _, c := range append([]Curve{run.Freshness.Overall}, run.Freshness.Pairs...) {
 			for _, p := range c.Points {

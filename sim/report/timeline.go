@@ -11,21 +11,22 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// A Timeline shows faults and their effects on clients.
+// A Timeline contains the faults of a run and their effects on clients.
 type Timeline struct {
 	From   float64 `json:"from"`
 	To     float64 `json:"to"`     // the end of the run
-	Healed float64 `json:"healed"` // the end of all faults
+	Healed float64 `json:"healed"` // when all faults were healed
 	Faults []Fault `json:"faults"`
-	// Dots has operations: the start, the latency, the consistency.Kind and the consistency.Outcome.
-	// Each moment has the fastest and the slowest of each kind and outcome, and a few between.
+	// Dots is a sample of the operations, each as its start time, latency, consistency.Kind and
+	// consistency.Outcome. For each short interval, the sample has the fastest and the slowest
+	// operation of each kind and outcome, and a few in between.
 	Dots [][4]float64 `json:"dots"`
-	// Width is the length of a bucket.
+	// Width is the duration of each bucket, in seconds.
 	Width   float64  `json:"width"`
 	Buckets []Bucket `json:"buckets"`
 }
 
-// A Fault is when a fault lasted, in seconds since the workload started.
+// A Fault is a fault with its start and end, in seconds since the start of the workload.
 type Fault struct {
 	Kind string  `json:"kind"`
 	From float64 `json:"from"`
@@ -33,20 +34,22 @@ type Fault struct {
 	What string  `json:"what"`
 }
 
-// A Bucket describes the operations that started in a period. Values without any case are null.
+// A Bucket summarizes the operations that started in one interval. A value is nil if the interval
+// had nothing to measure.
 type Bucket struct {
 	Outcomes [3]int `json:"outcomes"` // by consistency.Outcome
-	// Writes has the latencies of answered writes: the median, 95 %, 99 %, and all.
+	// Writes is the latency of successful writes: the median, the 95th and 99th percentiles, and the
+	// maximum.
 	Writes [4]*float64 `json:"writes"`
-	// ResolvedLag is how far the resolved timestamp was behind true time: at half of the nodes, and
-	// at the slowest one.
+	// ResolvedLag is how far the resolved timestamp was behind true time, on the median node and on
+	// the slowest node.
 	ResolvedLag [2]*float64 `json:"resolved_lag"`
 }
 
 const (
 	maxBuckets = 100
 	dotColumns = 300
-	dotsInEach = 6 // of each kind and outcome
+	dotsInEach = 6 // dots per column, for each kind and outcome
 )
 
 func (w *analyzedRun) timeline() *Timeline {
@@ -54,7 +57,7 @@ func (w *analyzedRun) timeline() *Timeline {
 	span := max(min(healed, w.Result.At)-w.workloadStart, time.Millisecond)
 	buckets := min(max(h.Len()/60, 10), maxBuckets) // enough operations in a bucket for quantiles
 	t := &Timeline{To: w.since(int64(w.Result.At)), Healed: w.since(int64(healed)), Faults: w.faults(), Width: seconds(span) / float64(buckets), Buckets: make([]Bucket, buckets)}
-	// place returns which of n equal parts of the span has a moment.
+	// place divides the span into n equal parts, and returns the part that contains at.
 	place := func(at time.Duration, n int) int {
 		return int(min(max(at-w.workloadStart, 0), span-1) * time.Duration(n) / span)
 	}
@@ -93,7 +96,8 @@ func (w *analyzedRun) timeline() *Timeline {
 	return t
 }
 
-// addLag takes in a sample, with 0 for nodes that are down.
+// addLag updates the bucket with one sample of the lag of every node. A lag of 0 means that the node
+// is down.
 func (b *Bucket) addLag(lags []time.Duration) {
 	up := slices.DeleteFunc(slices.Clone(lags), func(d time.Duration) bool { return d == 0 })
 	if len(up) == 0 {
@@ -107,7 +111,7 @@ func (b *Bucket) addLag(lags []time.Duration) {
 	}
 }
 
-// dots returns the fastest and slowest of ops and a few between.
+// dots returns the fastest and the slowest of ops, and a few in between.
 func (w *analyzedRun) dots(ops []uint32) [][4]float64 {
 	took := func(i uint32) int64 { op := w.History.Op(i); return op.Returned - op.Invoked }
 	slices.SortFunc(ops, func(i, j uint32) int { return cmp.Compare(took(i), took(j)) })

@@ -46,14 +46,14 @@ func (w *analyzedRun) traffic() *Traffic {
 	return t
 }
 
-// Clocks tells how far wall clocks were ahead of true time, in seconds.
+// Clocks describes how far the nodes' wall clocks were ahead of true time, in seconds.
 type Clocks struct {
 	MaxSkew float64   `json:"max_skew"`
 	At      []float64 `json:"at"`
-	Nodes   []Clock   `json:"nodes"` // those with the largest errors, if there are many
+	Nodes   []Clock   `json:"nodes"` // in a large cluster, only the nodes with the largest errors
 }
 
-// A Clock is the clock of one node.
+// A Clock has the error of one node's clock at each of the times in Clocks.At.
 type Clock struct {
 	Node   string    `json:"node"`
 	Errors []float64 `json:"errors"`
@@ -64,7 +64,7 @@ func (c *Clock) worst() float64 { return max(slices.Max(c.Errors), -slices.Min(c
 const maxClocks = 40
 
 func (w *analyzedRun) clocks() *Clocks {
-	if w.Live { // real nodes do not show their clocks
+	if w.Live { // the clock errors of real nodes are unknown
 		return nil
 	}
 	c := &Clocks{MaxSkew: seconds(w.Result.Config.MaxSkew)}

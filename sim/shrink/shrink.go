@@ -1,8 +1,8 @@
-// Package shrink reduces a failed run as long as it fails in the same way. It removes time, faults,
-// operations, machines and random noise.
+// Package shrink reduces a failing run to a smaller one that fails in the same way, by removing
+// time, faults, operations, machines and random noise. Start at Shrink.
 //
-// All draws in package sim are keyed by their purpose. So removing a part does not change the draws
-// of the rest. Start at Shrink.
+// Shrinking works well because every random draw in the simulator is keyed by its purpose, so
+// removing one part of a run does not change the draws for the other parts.
 package shrink
 
 import (
@@ -17,34 +17,36 @@ import (
 	"hearsay/sim/invariant"
 )
 
-// A Judge runs a config. It returns the violated promise or property and its time, or an empty name
-// for a run that passes. Several goroutines call it.
-type Judge func(sim.Config) (failure string, at time.Duration)
+// A Check runs a config and returns the name of the violated invariant or property and the time of
+// the violation. The name is empty if the run passes. A Check must be safe for concurrent use.
+type Check func(sim.Config) (failure string, at time.Duration)
 
-// Options limit the work.
+// Options control how much work Shrink does.
 type Options struct {
-	// Runs limits the runs, apart from a few to fill the last batch. The result depends on Runs,
-	// but not on the speed of the machine.
+	// Runs is the budget of runs. Shrink may exceed it by a few to finish its last batch. The result
+	// depends on Runs, but not on the speed of the machine.
 	Runs int
 	// Jobs is the number of concurrent runs.
 	Jobs int
-	// KnownFailure is the failure of an earlier run of the config, if any.
+	// KnownFailure is the result of an earlier run of the config, if there was one. It saves Shrink
+	// from repeating the whole run.
 	KnownFailure KnownFailure
-	// Progress may be nil. It is called after each batch.
+	// Progress, if set, is called after each batch of runs.
 	Progress func(runs int, size Size)
-	// Stop may be nil. If it returns true, the work ends early.
+	// Stop, if set, is polled between batches. Once it returns true, Shrink returns its best result
+	// so far.
 	Stop func() bool
 }
 
-// A KnownFailure describes a failure, its time, and the sorted operations that prove it. Perhaps no
-// others are needed.
+// A KnownFailure describes a failure that has already been observed. Witness lists, in sorted order,
+// the operations that demonstrate it; Shrink first tries a run with only those.
 type KnownFailure struct {
 	Failure string
 	At      time.Duration
 	Witness []sim.OperationID
 }
 
-// A Size is the size of a run.
+// A Size measures a run in the dimensions that Shrink reduces.
 type Size struct {
 	For                          time.Duration
 	Faults, Operations, Machines int
@@ -66,39 +68,39 @@ func (s Size) MarshalJSON() ([]byte, error) {
 	return json.Marshal(map[string]any{"for_seconds": s.For.Seconds(), "faults": s.Faults, "operations": s.Operations, "nodes": s.Machines})
 }
 
-// A Result is the smallest run found.
+// A Result is the smallest failing run that Shrink found.
 type Result struct {
 	Config  sim.Config
 	Failure string
-	At      time.Duration // of the failure
-	Runs    int           // number of runs made
-	// From is the size of the run up to the failure, To that of the result.
+	At      time.Duration // the time of the failure
+	Runs    int           // the number of runs that shrinking took
+	// From is the size of the original run, cut off at its failure. To is the size of Config.
 	From, To Size
 }
 
-// batch is the number of candidates tried together. The first that fails is taken, so the result is
-// the same on every machine.
+// batch is the number of candidates that run concurrently. It is a constant, and the first failing
+// candidate in batch order wins, so that the result is the same on every machine.
 const batch = 4
 
 type shrinker struct {
 	Options
-	judge   Judge
+	check   Check
 	failure string
 	best    sim.Config
 	at      time.Duration
 	runs    int
 }
 
-// Shrink returns the smallest run that it finds with the failure of cfg. If cfg passes, it returns
-// cfg and no failure.
-func Shrink(cfg sim.Config, judge Judge, o Options) Result {
+// Shrink returns the smallest run it can find that fails in the same way as cfg. If cfg passes, the
+// result is cfg itself, with an empty Failure.
+func Shrink(cfg sim.Config, check Check, o Options) Result {
 	if cfg.Faults == nil {
 		cfg.Faults = cfg.Plan()
 	}
-	s := &shrinker{Options: o, judge: judge, best: cfg}
+	s := &shrinker{Options: o, check: check, best: cfg}
 	if !s.cutAtFailure() {
 		s.best = withOperationList(cfg)
-		s.failure, s.at = judge(s.best)
+		s.failure, s.at = check(s.best)
 	}
 	from := s.size()
 	if s.failure != "" && len(s.KnownFailure.Witness) > 0 && s.hasBudget() {
@@ -112,7 +114,7 @@ func Shrink(cfg sim.Config, judge Judge, o Options) Result {
 		s.limitLogs()
 		minimize(s, s.best.Only, 0, func(cfg *sim.Config, left []sim.OperationID) { cfg.Only = left })
 		s.machines()
-		if s.size() == before { // these take many runs, so the runs must be short first
+		if s.size() == before { // these steps need many runs, so they wait until the runs are short
 			s.narrowFaults()
 			s.removeNoise()
 			s.reseed()
@@ -121,22 +123,23 @@ func Shrink(cfg sim.Config, judge Judge, o Options) Result {
 	return Result{Config: s.best, Failure: s.failure, At: s.at, Runs: s.runs, From: from, To: s.size()}
 }
 
-// cutAtFailure removes the time after the known failure, and reports whether the run still fails.
-// It avoids a repetition of the whole run.
+// cutAtFailure ends the run shortly after the known failure, and reports whether it still fails in
+// the same way. If it does, the full run never has to be repeated.
 func (s *shrinker) cutAtFailure() bool {
 	if s.Runs == 0 || s.KnownFailure.Failure == "" || s.KnownFailure.At+margin >= s.best.For {
 		return false
 	}
 	s.best.For = s.KnownFailure.At + margin
 	s.best = truncate(s.best)
-	if s.failure, s.at = s.judge(s.best); s.failure != s.KnownFailure.Failure {
+	if s.failure, s.at = s.check(s.best); s.failure != s.KnownFailure.Failure {
 		return false
 	}
 	s.best = withOperationList(s.best)
 	return true
 }
 
-// withOperationList lists the operations of cfg, so that some can be removed.
+// withOperationList returns cfg with an explicit list of its operations, so that individual
+// operations can be removed.
 func withOperationList(cfg sim.Config) sim.Config {
 	if cfg.Only == nil {
 		cfg.Only = engine.ListOperations(cfg, invariant.All())
@@ -152,8 +155,8 @@ func sizeOf(cfg sim.Config) Size {
 
 func (s *shrinker) hasBudget() bool { return s.runs < s.Runs && (s.Stop == nil || !s.Stop()) }
 
-// try runs the candidates. The first with the right failure becomes the best, and try returns its
-// index, or -1.
+// try runs the candidates, and makes the first one that reproduces the failure the new best run. It
+// returns that candidate's index, or -1 if there is none.
 func (s *shrinker) try(candidates ...sim.Config) int {
 	type verdict struct {
 		failure string
@@ -162,7 +165,7 @@ func (s *shrinker) try(candidates ...sim.Config) int {
 	verdicts := make([]verdict, len(candidates))
 	parallel.Do(s.Jobs, uint64(len(candidates)), func(i uint64) bool {
 		if candidates[i].Validate() == nil {
-			verdicts[i].failure, verdicts[i].at = s.judge(candidates[i])
+			verdicts[i].failure, verdicts[i].at = s.check(candidates[i])
 		}
 		return true
 	})
@@ -177,10 +180,12 @@ func (s *shrinker) try(candidates ...sim.Config) int {
 	return first
 }
 
-// margin is the time to keep after the failure, because later steps may delay it slightly.
+// margin is how much time is kept after the failure, because later shrinking steps can delay the
+// failure slightly.
 const margin = 500 * time.Millisecond
 
-// shorten removes the time after the failure, or part of the time before the healing.
+// shorten ends the run shortly after the failure. If that is not possible, for example because the
+// failure comes after the faults have healed, it shortens the phase with faults step by step.
 func (s *shrinker) shorten() {
 	cfg := s.best
 	if cfg.For = s.at + margin; cfg.For < s.best.For && s.try(truncate(cfg)) >= 0 {
@@ -208,7 +213,7 @@ func truncate(cfg sim.Config) sim.Config {
 	return cfg
 }
 
-// nonNil returns an empty list for nil, because nil would mean all.
+// nonNil returns an empty list instead of nil, because in a sim.Config a nil list means "all".
 func nonNil[T any](list []T) []T {
 	if list == nil {
 		return []T{}
@@ -216,7 +221,8 @@ func nonNil[T any](list []T) []T {
 	return list
 }
 
-// tryWitness keeps only the operations of the witness, or else only their clients.
+// tryWitness tries to keep only the operations of the witness or, failing that, only the clients
+// that performed them.
 func (s *shrinker) tryWitness() {
 	alone, together := s.best, s.best
 	alone.Only = s.KnownFailure.Witness
@@ -236,11 +242,11 @@ func keepClients(cfg *sim.Config, clients []int) {
 	cfg.Only = nonNil(slices.DeleteFunc(slices.Clone(cfg.Only), func(id sim.OperationID) bool { return !slices.Contains(clients, id.Client) }))
 }
 
-// fewOperations is a number of operations at which smaller logs and batches no longer help.
+// fewOperations is the number of operations at or below which limitLogs no longer helps.
 const fewOperations = 8
 
-// limitLogs reduces the size of logs and batches. A failure that needs a full log then needs fewer
-// operations.
+// limitLogs tries smaller logs and batches, so that a failure that needs a full log can be
+// reproduced with fewer operations.
 func (s *shrinker) limitLogs() {
 	if len(s.best.Only) <= fewOperations || s.best.MaxLogRows != 0 || !s.hasBudget() {
 		return
@@ -265,8 +271,8 @@ func (s *shrinker) machines() {
 	minimize(s, others(s.best.Absent), 0, func(cfg *sim.Config, left []int) { cfg.Absent = others(left) })
 }
 
-// narrowFaults shortens faults and removes machines from them. A fault keeps its last machine,
-// because without any it would affect all.
+// narrowFaults shortens each fault and removes machines from it. A fault always keeps at least one
+// machine, because an empty list would mean all machines.
 func (s *shrinker) narrowFaults() {
 	for i := range s.best.Faults {
 		for s.hasBudget() && s.best.Faults[i].For > time.Millisecond {
@@ -285,7 +291,8 @@ func (s *shrinker) narrowFaults() {
 	}
 }
 
-// ownFault returns a fault of cfg that no other config shares.
+// ownFault copies the faults of cfg and returns fault i, which can then be changed without affecting
+// other configs.
 func ownFault(cfg *sim.Config, i int) *sim.Fault {
 	cfg.Faults = slices.Clone(cfg.Faults)
 	return &cfg.Faults[i]
@@ -308,11 +315,12 @@ func (s *shrinker) removeNoise() {
 	}
 }
 
-// reseeds is the number of other noise seeds to try for each remaining operation and fault.
+// reseeds is the number of noise seeds that reseed tries per remaining operation and fault.
 const reseeds = 16
 
-// reseed removes several operations and faults at once and changes the noise seed. A coincidence of
-// many messages may need only a few with other delays.
+// reseed removes a random subset of operations and faults and changes the noise seed at the same
+// time. A failure that depends on a coincidence among many messages often needs only a few of them
+// once the delays are different.
 func (s *shrinker) reseed() {
 	items := len(s.best.Only) + len(s.best.Faults)
 	for try := 0; try < reseeds*items && items > 1 && s.hasBudget(); {
@@ -343,9 +351,9 @@ func thinOut[T any](items []T, seed, of uint64) []T {
 	return left
 }
 
-// minimize removes items that the failure does not need, in ever smaller parts, and keeps at least
-// the given number. It is the complement step of Zeller and Hildebrandt, "Simplifying and Isolating
-// Failure-Inducing Input", 2002.
+// minimize removes the items that the failure does not need, trying ever smaller chunks, and keeps
+// at least the given number of items. It is the complement step of delta debugging (Zeller and
+// Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002).
 func minimize[T any](s *shrinker, items []T, least int, apply func(cfg *sim.Config, left []T)) {
 	for parts := 1; len(items) > least && s.hasBudget(); {
 		size := (len(items) + parts - 1) / parts

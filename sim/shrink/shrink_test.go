@@ -77,13 +77,13 @@ func TestShrinkLeavesEachFaultItsMachines(t *testing.T) {
 // With a known failure, shrinking takes fewer and shorter runs.
 func TestShrinkKnown(t *testing.T) {
 	longest := time.Duration(0)
-	judge := func(c sim.Config) (string, time.Duration) {
+	check := func(c sim.Config) (string, time.Duration) {
 		longest = max(longest, c.For)
 		return needs(c)
 	}
 	known := shrink.KnownFailure{Failure: "C1", At: 12 * time.Second, Witness: []sim.OperationID{{Client: 2, Ordinal: 7}, {Client: 2, Ordinal: 31}, {Client: 5, Ordinal: 40}}}
 	blind := shrink.Shrink(cfg(), needs, shrink.Options{Runs: 2000, Jobs: 1})
-	r := shrink.Shrink(cfg(), judge, shrink.Options{Runs: 2000, Jobs: 1, KnownFailure: known})
+	r := shrink.Shrink(cfg(), check, shrink.Options{Runs: 2000, Jobs: 1, KnownFailure: known})
 	if r.To != blind.To || r.Runs > blind.Runs*2/3 || longest > 13*time.Second {
 		t.Errorf("shrunk to %+v after %d runs of at most %v; want %+v, at most two thirds of %d runs, and 13s", r.To, r.Runs, longest, blind.To, blind.Runs)
 	}
@@ -113,16 +113,16 @@ func TestShrinkIsDeterministic(t *testing.T) {
 	}
 }
 
-// A failure that needs many operations with one noise seed, and one operation with another, ends
-// with one.
+// If a failure needs many operations with one noise seed but only one with another, shrinking
+// finds the latter.
 func TestShrinkTriesOtherSeeds(t *testing.T) {
-	judge := func(c sim.Config) (string, time.Duration) {
+	check := func(c sim.Config) (string, time.Duration) {
 		if _, ok := slices.BinarySearchFunc(c.Only, sim.OperationID{Client: 3, Ordinal: 7}, sim.OperationID.Compare); ok && (len(c.Only) > 9 || c.NoiseSeed%16 == 5) {
 			return "C1", c.For
 		}
 		return "", 0
 	}
-	r := shrink.Shrink(cfg(), judge, shrink.Options{Runs: 2000, Jobs: 1})
+	r := shrink.Shrink(cfg(), check, shrink.Options{Runs: 2000, Jobs: 1})
 	if r.To.Operations != 1 || r.Config.NoiseSeed%16 != 5 || r.Failure != "C1" {
 		t.Errorf("shrunk to %+v with noise seed %d, want one operation and another seed", r.To, r.Config.NoiseSeed)
 	}
@@ -132,7 +132,7 @@ func TestShrinkTriesOtherSeeds(t *testing.T) {
 // large log keeps it.
 func TestShrinkMakesLogsShort(t *testing.T) {
 	for _, tt := range []struct{ least, operations, logs int }{{1, 2, 1}, {4, 5, 4}, {100, 101, 0}} {
-		judge := func(c sim.Config) (string, time.Duration) {
+		check := func(c sim.Config) (string, time.Duration) {
 			rows := 100
 			if c.MaxLogRows > 0 {
 				rows = c.MaxLogRows
@@ -142,7 +142,7 @@ func TestShrinkMakesLogsShort(t *testing.T) {
 			}
 			return "", 0
 		}
-		if r := shrink.Shrink(cfg(), judge, shrink.Options{Runs: 2000, Jobs: 1}); r.To.Operations != tt.operations || r.Config.MaxLogRows != tt.logs || r.Config.MaxBatchRows != 0 {
+		if r := shrink.Shrink(cfg(), check, shrink.Options{Runs: 2000, Jobs: 1}); r.To.Operations != tt.operations || r.Config.MaxLogRows != tt.logs || r.Config.MaxBatchRows != 0 {
 			t.Errorf("needs logs of %d rows: %d operations, logs of %d and batches of %d rows; want %d, %d and 0",
 				tt.least, r.To.Operations, r.Config.MaxLogRows, r.Config.MaxBatchRows, tt.operations, tt.logs)
 		}
@@ -151,26 +151,26 @@ func TestShrinkMakesLogsShort(t *testing.T) {
 
 // A different failure does not count.
 func TestShrinkKeepsTheFailure(t *testing.T) {
-	judge := func(c sim.Config) (string, time.Duration) {
+	check := func(c sim.Config) (string, time.Duration) {
 		if len(c.Faults) < 10 {
 			return "C2", 0
 		}
 		return "C1", 0
 	}
-	if r := shrink.Shrink(cfg(), judge, shrink.Options{Runs: 500, Jobs: 1}); r.To.Faults != 10 || r.Failure != "C1" {
+	if r := shrink.Shrink(cfg(), check, shrink.Options{Runs: 500, Jobs: 1}); r.To.Faults != 10 || r.Failure != "C1" {
 		t.Errorf("shrunk to %d faults with %s, want 10 and C1", r.To.Faults, r.Failure)
 	}
 }
 
-// A real run: only the cut causes this failure.
+// A real run: only the partition causes this failure.
 func TestShrinkARun(t *testing.T) {
 	c := sim.Config{Seed: 5, Nodes: 6, Regions: 2, For: 4 * time.Second, Faults: []sim.Fault{
 		{ID: 1, Spec: fault.NetDup{Probability: 0.3}, At: time.Second, For: time.Second},
 		{ID: 2, Spec: fault.NetCut{}, At: time.Second, For: 3 * time.Second, From: []int{0}, To: []int{1, 2, 3, 4, 5}},
 		{ID: 3, Spec: fault.ProcPause{}, At: 2 * time.Second, For: 500 * time.Millisecond, On: []int{3}},
 	}}
-	// The failure is that the cut lost a message about a client's write.
-	judge := func(c sim.Config) (failure string, at time.Duration) {
+	// The failure is that the partition lost a message about a client's write.
+	check := func(c sim.Config) (failure string, at time.Duration) {
 		c.Trace = func(s sim.Step) {
 			if s.Kind == sim.Lost && failure == "" && len(c.Only) > 0 {
 				failure, at = "lost", s.At
@@ -179,7 +179,7 @@ func TestShrinkARun(t *testing.T) {
 		engine.Run(c, invariant.All())
 		return failure, at
 	}
-	r := shrink.Shrink(c, judge, shrink.Options{Runs: 400, Jobs: 2})
+	r := shrink.Shrink(c, check, shrink.Options{Runs: 400, Jobs: 2})
 	if r.To.Faults != 1 || r.Config.Faults[0].ID != 2 || r.To.Operations != 1 || r.To.Machines != 2 {
 		t.Errorf("shrunk to %+v, %v; want only the cut, one operation and two machines", r.To, r.Config.Faults)
 	}

@@ -10,25 +10,27 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// A Badge is a guarantee, in plain words and by its term.
+// A Badge is the status of one guarantee in a run. Label states the guarantee in plain words, and
+// Term is its technical name.
 type Badge struct {
 	ID    string `json:"id"`
 	Label string `json:"label"`
 	Term  string `json:"term"`
-	// Guaranteed says that the run's model rules a breach out. A badge that is neither guaranteed nor
-	// broken only happened to hold.
+	// Guaranteed is set if the run's consistency model rules out a violation. A badge that is
+	// neither guaranteed nor broken only happened to hold.
 	Guaranteed bool    `json:"guaranteed"`
-	Broken     *Breach `json:"broken,omitempty"` // the first
+	Broken     *Breach `json:"broken,omitempty"` // the first violation, or nil
 }
 
-// A Breach says when and how a guarantee was broken. Text names the operations, and the last one broke it.
+// A Breach describes when and how a guarantee was violated. Operations lists the operations that
+// Text mentions, of which the last is the violation.
 type Breach struct {
 	At         Millis `json:"at"`
 	Text       string `json:"text"`
 	Operations []int  `json:"operations"`
 }
 
-// Breach returns how the badge with that id was broken, nil if it is intact.
+// Breach returns the first violation of the badge with the given ID, or nil if the guarantee held.
 func (r *Recording) Breach(id string) *Breach {
 	for _, b := range r.Badges {
 		if b.ID == id {
@@ -38,7 +40,8 @@ func (r *Recording) Breach(id string) *Breach {
 	return nil
 }
 
-// noLostUpdate is reported by the nodes. Package consistency judges the other guarantees.
+// noLostUpdate is the one guarantee that package consistency does not check, because the nodes
+// report lost updates themselves.
 const noLostUpdate = "no_lost_update"
 
 var guarantees = [...]struct {
@@ -49,20 +52,21 @@ var guarantees = [...]struct {
 	{consistency.Causal, "If you see an effect, you can see its cause", "causal consistency"},
 	{consistency.ReadYourWrites, "You see your own saves", "read-your-writes"},
 	{consistency.MonotonicReads, "Time never runs backwards", "monotonic reads"},
-	{consistency.BoundedStaleness, "No answer is over 2 s out of date", "bounded staleness"},
+	{consistency.BoundedStaleness, "No response is over 2 s out of date", "bounded staleness"},
 	{consistency.LWWInversion, "The later save wins", "real-time order of writes"},
 	{noLostUpdate, "No save is overwritten unseen", "no lost updates"},
 	{consistency.NoLostAckedWrite, "Saved means saved", "durability"},
 	{consistency.Availability, "Every request is served", "availability"},
 }
 
-// isGuaranteed reports whether p follows from the models that the operations of cfg ask for, whatever
-// their timing.
+// isGuaranteed reports whether the consistency models that the operations of cfg request imply p,
+// regardless of timing.
 func isGuaranteed(p consistency.Property, cfg *sim.Config) bool {
 	only := func(models ...sim.Model) bool {
 		return !slices.ContainsFunc(cfg.Script, func(a sim.Action) bool { return !slices.Contains(models, a.Model) })
 	}
-	// Every node has a write that all have acknowledged, but a profile may hide it.
+	// A write that all nodes have acknowledged is stored everywhere, but a profile other than fast
+	// may still hide it.
 	shownEverywhere := only(sim.WriteAll) && cfg.Profile == profile.Fast
 	switch p {
 	case consistency.Causal:
@@ -104,7 +108,8 @@ func (r *recorder) badges(final []sim.Replica) (all []Badge) {
 	return all
 }
 
-// history also returns the ordinal of each of its operations.
+// history returns the run's operations as a history for package consistency, together with the
+// position of each operation in the script.
 func (r *recorder) history(final []sim.Replica) (h *consistency.History, ordinals []int) {
 	h = &consistency.History{}
 	for _, n := range r.lesson.Nodes {
@@ -130,7 +135,8 @@ func (r *recorder) history(final []sim.Replica) (h *consistency.History, ordinal
 	return h, ordinals
 }
 
-// breach puts a witness into words. Its first operation is the write that its last one should have respected.
+// breach describes a witness in words. The witness begins with a write, and ends with the operation
+// that should have respected that write.
 func (r *recorder) breach(p consistency.Property, witness []int) *Breach {
 	b := &Breach{Operations: []int{r.steps[witness[0]].index, r.steps[witness[len(witness)-1]].index}}
 	write, op := r.out.Operations[b.Operations[0]], r.out.Operations[b.Operations[1]]
@@ -151,7 +157,7 @@ func (r *recorder) breach(p consistency.Property, witness []int) *Breach {
 		b.Text += fmt.Sprintf("But %s has already seen %s, which is newer.", who, value)
 	case byOthers:
 		b.Text += fmt.Sprintf("But %s has already seen a save that followed from %s.", who, value)
-	case write.Outcome == answered && write.Returned < op.Invoked:
+	case write.Outcome == succeeded && write.Returned < op.Invoked:
 		b.Text += fmt.Sprintf("But %s saved %s %v earlier.", writer, value, op.Invoked-write.Returned)
 	default:
 		b.Text += fmt.Sprintf("But an earlier read has already shown %s.", value)
@@ -159,7 +165,8 @@ func (r *recorder) breach(p consistency.Property, witness []int) *Breach {
 	return b
 }
 
-// earlierRead returns the operation in which the person of op had read a write before op.
+// earlierRead looks for an operation before op in which the same person had already read the given
+// write, and returns its index.
 func (r *recorder) earlierRead(op Operation, write int) (index int, found bool) {
 	version := r.steps[write].records[0].Version
 	for _, s := range r.steps {
@@ -194,7 +201,7 @@ func (r *recorder) firstLostUpdate() *Breach {
 
 func (r *recorder) firstFailure() (first *Breach) {
 	for i, op := range r.out.Operations {
-		if op.Outcome != answered && (first == nil || op.Returned < first.At) {
+		if op.Outcome != succeeded && (first == nil || op.Returned < first.At) {
 			first = &Breach{op.Returned, op.Text + " " + op.Why, []int{i}}
 		}
 	}

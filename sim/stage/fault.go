@@ -10,24 +10,24 @@ import (
 	"hearsay/sim"
 )
 
-// A Fault is one of the lesson's or the learner's, at one node or link.
+// A Fault is a fault on one node or link, injected by either the lesson or the learner.
 type Fault struct {
 	Action
 	Text string `json:"text"`
-	Ends string `json:"ends,omitempty"` // empty if it strikes one message, or lasts to the end
+	Ends string `json:"ends,omitempty"` // empty if the fault affects a single message or never heals
 }
 
 type faultKind struct {
 	do         string
 	spec       fault.Spec
 	link       bool
-	message    bool // it lasts only for the instant in which one message leaves
+	message    bool // the fault lasts only for the instant in which one message is sent
 	text, ends string
 }
 
 func faultKinds() []faultKind {
 	return []faultKind{
-		{"cut", fault.NetCut{}, true, false, "The link from $node to $to is cut.", "The link from $node to $to works again."},
+		{"cut", fault.NetCut{}, true, false, "The link from $node to $to is down.", "The link from $node to $to works again."},
 		{"slow", fault.NetDelay{}, true, false, "Messages from $node to $to take $by longer.", "Messages from $node to $to are fast again."},
 		{"hold", fault.NetDelay{}, true, true, "A message from $node to $to is held back. Later ones wait behind it.", ""},
 		{"drop", fault.NetHalfOpen{}, true, true, "A message from $node to $to is dropped.", ""},
@@ -38,7 +38,8 @@ func faultKinds() []faultKind {
 	}
 }
 
-// instant reaches from just before a moment to just after it, because events of one moment have any order.
+// instant is the duration of a fault that targets a single message. It extends from just before the
+// send to just after it, because the order of events at the same time is not defined.
 const instant = 2 * time.Nanosecond
 
 func faultKindOf(do string) (faultKind, bool) {
@@ -50,7 +51,7 @@ func faultKindOf(do string) (faultKind, bool) {
 	return faultKind{}, false
 }
 
-// fault returns a, which is valid, for a run that lasts until end.
+// fault converts a, which must be valid, to a simulator fault for a run that lasts until end.
 func (a Action) fault(id uint64, at, end time.Duration) sim.Fault {
 	k, _ := faultKindOf(a.Do)
 	f := sim.Fault{ID: id, Spec: k.spec, At: at, For: end - at, On: []int{a.Node}}
@@ -76,7 +77,7 @@ func (a Action) fault(id uint64, at, end time.Duration) sim.Fault {
 func (r *recorder) listFaults() {
 	for rest := r.cfg.Faults; len(rest) > 0; rest = rest[1:] {
 		f := rest[0]
-		// A scenario isolates a node by two cuts, one in each direction.
+		// A scenario isolates a node with two faults, one for each direction.
 		if fault.Is[fault.NetCut](f.Spec) && len(f.To) == len(r.lesson.Nodes)-1 && len(rest) > 1 && rest[1].ID == f.ID+1 && slices.Equal(rest[1].From, f.To) {
 			f.Spec, f.On, f.From, f.To, rest = fault.NetIsolate{}, f.From, nil, nil, rest[1:]
 		}

@@ -11,38 +11,39 @@ import (
 	"hearsay/store"
 )
 
-// A Message carries writes. Other messages are not recorded.
+// A Message is a message between nodes. Only messages that carry writes are recorded.
 type Message struct {
 	From    int    `json:"from"`
 	To      int    `json:"to"`
 	Sent    Millis `json:"sent"`
-	Arrives Millis `json:"arrives"` // or would have
+	Arrives Millis `json:"arrives"` // for a lost message, when it would have arrived
 	Lost    bool   `json:"lost"`
 	Writes  []int  `json:"writes"`
 }
 
-// A Holding is what a node holds under a key, until the next holding of both.
+// A Holding is the value that a node has for a key, from At until the next Holding for the same node
+// and key.
 type Holding struct {
 	At    Millis `json:"at"`
 	Node  int    `json:"node"`
 	Key   string `json:"key"`
-	Value string `json:"value"` // empty for nothing
-	Write int    `json:"write"` // -1 for none
-	Stale bool   `json:"stale"` // another node holds a newer version
+	Value string `json:"value"` // empty if the key has no value
+	Write int    `json:"write"` // the operation that wrote the value, or -1
+	Stale bool   `json:"stale"` // whether another node has a newer version
 	Why   string `json:"why"`
-	Path  []int  `json:"path"` // the messages that brought it
+	Path  []int  `json:"path"` // the messages that carried the value here
 }
 
-// A replica is one key at one node.
+// A replica is the state of one key on one node.
 type replica struct {
 	version    store.Version
 	path       []int
-	rolledBack store.Version   // by the crash that left version
-	beaten     node.UpdateLost // the last that the node reported
-	why        string          // of the last holding
+	rolledBack store.Version   // the newer version that a crash lost, if any
+	beaten     node.UpdateLost // the last lost update that the node reported
+	why        string          // the Why of the latest Holding
 }
 
-// A route is the way of a write to a node.
+// A route identifies the delivery of one write to one node.
 type route struct {
 	version store.Version
 	to      int
@@ -110,7 +111,7 @@ func (r *recorder) replace(key string, at int, v store.Version) {
 	}
 }
 
-// path returns the messages that had brought a write to a node by some time.
+// path returns the chain of messages that had carried a write to a node by the given time.
 func (r *recorder) path(way route, by Millis) []int {
 	last := -1
 	for _, i := range r.routes[way] {
@@ -125,7 +126,8 @@ func (r *recorder) path(way route, by Millis) []int {
 	return append(r.path(route{way.version, m.From}, m.Sent), last)
 }
 
-// explain adds a holding if a node has a new value, or a new reason for its value.
+// explain adds a Holding if the node's value for key has changed, or if the reason for that value
+// has.
 func (r *recorder) explain(key string, at int) {
 	c := &r.copies[key][at]
 	h := Holding{At: r.since(r.now), Node: at, Key: key, Write: -1, Why: r.source(c, at), Path: append([]int{}, c.path...)}
@@ -150,7 +152,8 @@ func (r *recorder) explain(key string, at int) {
 
 const wonAgainst = " The later timestamp wins: "
 
-// whyWon counts timestamps from time 0, like the story. So a wrong clock shows.
+// whyWon explains a lost update. It shows timestamps relative to time 0, like all other times in a
+// lesson, so that a wrong clock stands out.
 func (r *recorder) whyWon(u node.UpdateLost) string {
 	stamp := func(v store.Version) string {
 		return fmt.Sprintf("%s stamped %s with %.0f ms", r.name(r.steps[r.writers[v]].origin), r.quoteVersion(v), r.since(time.Duration(v.Timestamp.Wall-sim.RunStart)))
@@ -158,7 +161,8 @@ func (r *recorder) whyWon(u node.UpdateLost) string {
 	return wonAgainst + stamp(u.Winner) + ", and " + stamp(u.Loser) + ". No clock is exact."
 }
 
-// addHolding replaces a holding of the same moment, which nobody could see.
+// addHolding appends h. It replaces an earlier Holding for the same node, key and time, because
+// nobody could have seen that one.
 func (r *recorder) addHolding(h Holding) {
 	all := r.out.Holdings
 	for i := len(all) - 1; i >= 0 && all[i].At == h.At; i-- {
@@ -173,10 +177,10 @@ func (r *recorder) addHolding(h Holding) {
 func (r *recorder) source(c *replica, at int) string {
 	ordinal, written := r.writers[c.version]
 	if !written {
-		return r.name(at) + " holds nothing under this key."
+		return r.name(at) + " has no value for this key."
 	}
 	if r.steps[ordinal].setUp {
-		return fmt.Sprintf("%s still holds %s, which %s saved earlier.", r.name(at), r.quote(ordinal), r.person(ordinal))
+		return fmt.Sprintf("%s still has %s, which %s saved earlier.", r.name(at), r.quote(ordinal), r.person(ordinal))
 	}
 	text := fmt.Sprintf("%s saved %s in %s.", r.person(ordinal), r.quote(ordinal), r.name(r.steps[ordinal].origin))
 	if len(c.path) == 0 {

@@ -1,8 +1,9 @@
-// Package stage plays a lesson in the simulator, with the actions of a learner. It records all that a
-// page needs to show the run and to explain it. Start at Lesson.Play.
+// Package stage runs a lesson in the simulator, together with the actions of a learner, and records
+// everything that the web UI needs to show and explain the run. Start at Lesson.Play.
 //
-// The JSON of its types is the interface of the page: see sim/web/src/engine/types.ts. Nodes, people,
-// operations and messages are indices into their lists.
+// The JSON encoding of these types is the interface to the web UI, and is mirrored in
+// sim/web/src/engine/types.ts. Nodes, people, operations and messages are referred to by their index
+// in the corresponding list.
 package stage
 
 import (
@@ -13,14 +14,15 @@ import (
 	"hearsay/sim"
 )
 
-// A Lesson is a compiled file of package lessons: a lesson, a sandbox or a game.
+// A Lesson is a lesson, a sandbox or a game, as compiled from its file by package lesson.
 type Lesson struct {
 	ID       string    `json:"id"`
 	Kind     string    `json:"kind"` // lesson, sandbox, break or guess
 	Title    string    `json:"title"`
 	Story    string    `json:"story"`
 	Question *Question `json:"question,omitempty"`
-	// Anomaly is the badge that the first setting breaks, or that the player must break.
+	// Anomaly is the ID of the badge that the first setting violates, or that the player of a game
+	// must violate.
 	Anomaly   string    `json:"anomaly,omitempty"`
 	Settings  []Setting `json:"settings"`
 	Price     *Cost     `json:"price,omitempty"`
@@ -41,8 +43,9 @@ type Question struct {
 	Choices []Choice `json:"choices"`
 }
 
-// A Choice is right if the run has one of its outcomes. An outcome is the result of the script's last
-// step: the value read, nothing, saved or error. In a game of kind guess it is the strongest intact badge.
+// A Choice is a possible answer to a question. It is correct if the run's outcome is among Outcomes.
+// The outcome is the result of the script's last step: the value read, "nothing", "saved" or
+// "error". In a game of kind guess, it is the ID of the strongest guarantee that held.
 type Choice struct {
 	Text     string   `json:"text"`
 	Outcomes []string `json:"if"`
@@ -52,34 +55,34 @@ type Choice struct {
 type Setting struct {
 	ID          string            `json:"id"`
 	Label       string            `json:"label"`
-	Code        string            `json:"code,omitempty"` // the header or flag
+	Code        string            `json:"code,omitempty"` // the header or flag that selects the setting in hearsay
 	Explanation string            `json:"explanation"`
 	Variant     map[string]string `json:"variant"`
-	// Answer is the choice that Explanation takes to be right. Only tests read it.
+	// Answer is the index of the choice that Explanation assumes to be correct. Only tests read it.
 	Answer int   `json:"answer"`
 	Scene  Scene `json:"scene"`
 }
 
-// A Check is the last question of a lesson, with a run of its own.
+// A Check is the final question of a lesson, which has its own run.
 type Check struct {
 	Question `yaml:",inline"`
 	Setting  `yaml:",inline"`
 }
 
-// A Cost says what the second setting costs. ID names the Price that shows it.
+// A Cost describes the drawback of a lesson's second setting. ID names the Price that measures it.
 type Cost struct {
 	ID   string `json:"id"`
 	Text string `json:"text"`
 }
 
-// A Link leads to the same setting in another system.
+// A Link points to the equivalent setting in another system.
 type Link struct {
 	System  string `json:"system"`
 	Setting string `json:"setting"`
 	URL     string `json:"url"`
 }
 
-// Rules say how many faults a player may add, and of which kinds.
+// Rules define a game of kind break: how many faults the player may inject, and of which kinds.
 type Rules struct {
 	Faults   int      `json:"faults"`
 	Allowed  []string `json:"allowed"`
@@ -94,19 +97,21 @@ type Region struct {
 	At   [2]float64 `json:"at"` // latitude and longitude
 }
 
-// A Node has the name of its region, with a number if it is not alone there.
+// A Node is a server on the map. It is named after its region, followed by a number if the region
+// has several nodes.
 type Node struct {
 	ID     string `json:"id"`
 	Name   string `json:"name"`
 	Region int    `json:"region"`
 }
 
-// A Scene is the part of a sim.Config that lessons vary. The rest has the defaults of scenarios.
+// A Scene is the part of a sim.Config that differs between lessons. All other fields get the same
+// defaults as in a scenario.
 type Scene struct {
 	Warmup, For  time.Duration
 	SyncInterval time.Duration
 	Profile      profile.Profile
-	Model        sim.Model // of the learner's operations
+	Model        sim.Model // the default for the learner's operations
 	Script       []sim.Action
 	Faults       []sim.Fault
 }

@@ -9,15 +9,16 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// A Verdict ends a game. Won is for the kind break.
+// A Verdict is the result of a game. Won applies only to games of kind break.
 type Verdict struct {
 	Won  bool   `json:"won"`
 	Text string `json:"text"`
-	// Operations are those that Text names, in the kind guess.
+	// Operations lists the operations that Text mentions, in a game of kind guess.
 	Operations []int `json:"operations,omitempty"`
 }
 
-// mark answers the question from what has happened, and judges a game.
+// mark determines the correct answer to the question from what happened in the run, and the verdict
+// of a game.
 func (r *recorder) mark(q Request) {
 	question, outcome := r.lesson.Question, r.outcome()
 	switch {
@@ -26,7 +27,7 @@ func (r *recorder) mark(q Request) {
 	case r.lesson.Kind == "guess":
 		outcome, r.out.Verdict = r.out.strongest()
 	case r.lesson.Kind == "break":
-		r.out.Verdict = r.judge(q.Actions)
+		r.out.Verdict = r.checkGame(q.Actions)
 	}
 	r.out.Answer = -1
 	if question != nil {
@@ -40,7 +41,7 @@ func (r *recorder) outcome() string {
 		return ""
 	}
 	switch op := r.out.Operations[last.index]; {
-	case op.Outcome != answered:
+	case op.Outcome != succeeded:
 		return "error"
 	case op.Do.IsWrite():
 		return "saved"
@@ -49,8 +50,9 @@ func (r *recorder) outcome() string {
 	}
 }
 
-// strongest returns the strongest intact guarantee, and why no stronger one holds. It takes one key with
-// one writer. Then the history is causal if it has both session guarantees, so there is no tie.
+// strongest returns the strongest guarantee that held, and explains why no stronger one did. It
+// assumes a single key with a single writer. Such a history is causal whenever it satisfies both
+// session guarantees, so there is never a tie between those two.
 func (r *Recording) strongest() (string, *Verdict) {
 	var intact, reasons []string
 	var named []int
@@ -65,12 +67,12 @@ func (r *Recording) strongest() (string, *Verdict) {
 		return append(intact, "eventual")[0], &Verdict{Text: strings.Join(reasons, " "), Operations: named}
 	}
 	if b := r.Breach(string(consistency.Linearizable)); b != nil {
-		return string(consistency.Causal), &Verdict{Text: b.Text + " Still, nobody misses an own save, and nobody goes back in time.", Operations: b.Operations}
+		return string(consistency.Causal), &Verdict{Text: b.Text + " Still, nobody misses their own save, and nobody goes back in time.", Operations: b.Operations}
 	}
-	return string(consistency.Linearizable), &Verdict{Text: "Every read shows the latest save. A single server could have given these answers."}
+	return string(consistency.Linearizable), &Verdict{Text: "Every read shows the latest save. A single server could have given these responses."}
 }
 
-func (r *recorder) judge(actions []Action) *Verdict {
+func (r *recorder) checkGame(actions []Action) *Verdict {
 	rules, breach := r.lesson.Rules, r.out.Breach(r.lesson.Anomaly)
 	for _, a := range actions {
 		if !slices.Contains(rules.Allowed, a.Do) {
@@ -86,7 +88,8 @@ func (r *recorder) judge(actions []Action) *Verdict {
 	return &Verdict{Won: true, Text: breach.Text}
 }
 
-// whyNotBroken explains the script's last step, which is a read.
+// whyNotBroken explains why the player's faults did not affect the script's last step, which must be
+// a read.
 func (r *recorder) whyNotBroken(actions []Action) string {
 	read := r.out.Operations[r.steps[len(r.scene.Script)-1].index]
 	arrival := slices.IndexFunc(r.out.Holdings, func(h Holding) bool { return h.Node == read.Node && h.Key == read.Key && h.Value == read.Value })
@@ -96,5 +99,5 @@ func (r *recorder) whyNotBroken(actions []Action) string {
 				read.Text, a.At, r.name(read.Node), quote(read.Value), r.out.Holdings[arrival].At)
 		}
 	}
-	return read.Text + " Watch which way the save takes."
+	return read.Text + " Watch which route the save takes."
 }

@@ -15,7 +15,7 @@ import (
 	"hearsay/store"
 )
 
-// An Operation is a request of a person, with its answer.
+// An Operation is a person's request, together with its response.
 type Operation struct {
 	Do       sim.Operation `json:"do"`
 	Person   int           `json:"person"`
@@ -24,29 +24,30 @@ type Operation struct {
 	Invoked  Millis        `json:"invoked"`
 	Returned Millis        `json:"returned"`
 	Outcome  string        `json:"outcome"` // ok, failed or unknown
-	Value    string        `json:"value"`   // empty for nothing; a list joins its values
+	Value    string        `json:"value"`   // empty if there is none; a list joins its values with commas
 	Stale    bool          `json:"stale"`   // the read missed a write that was acknowledged or read before it began
-	Lost     bool          `json:"lost"`    // the read shows the winner of a lost update
+	Lost     bool          `json:"lost"`    // the read returned a write that overwrote a concurrent one
 	Text     string        `json:"text"`
 	Why      string        `json:"why"`
-	// Begins and Ends tell a long wait in two sentences, because other things happen meanwhile.
+	// Begins and Ends are set for an operation that waits a long time. They describe its start and
+	// its end separately, because other things happen in between.
 	Begins string `json:"begins,omitempty"`
 	Ends   string `json:"ends,omitempty"`
 }
 
-const answered = "ok"
+const succeeded = "ok"
 
 // longWait is the shortest wait that a text mentions. Nearly every save waits a little for the disk.
 const longWait Millis = 5
 
-// A step is what became of an action of the script.
+// A step is the result of one action in the script.
 type step struct {
-	records []sim.Record // one for each key; nil if it never ended
-	why     []string     // of each key that was read
+	records []sim.Record // one per key, or nil if the operation never finished
+	why     []string     // for each key read, why it had that value
 	lost    bool         // see Operation.Lost
 	origin  int          // the node that accepted a write
 	setUp   bool         // the write came before time 0, so the learner has not seen it
-	index   int          // in Recording.Operations
+	index   int          // the index in Recording.Operations
 }
 
 func (r *recorder) person(ordinal int) string { return r.lesson.People[r.cfg.Script[ordinal].Session] }
@@ -58,7 +59,7 @@ func (r *recorder) value(ordinal int) string {
 	return ""
 }
 
-// quote names a write in a sentence.
+// quote returns the words that refer to a write in a sentence.
 func (r *recorder) quote(ordinal int) string {
 	if r.cfg.Script[ordinal].Operation == sim.Delete {
 		return "the deletion"
@@ -82,7 +83,7 @@ func (r *recorder) record(o sim.Record) {
 		why := r.whyShown(o)
 		for _, u := range slices.Backward(r.lostUpdates) {
 			if u.Winner == o.Version {
-				// Not every node notices the loss, so the holding may not mention it.
+				// Not every node notices a lost update, so the Holding may not mention it.
 				s.lost = true
 				if !strings.Contains(why, wonAgainst) {
 					why += r.whyWon(u.UpdateLost)
@@ -103,13 +104,13 @@ func (r *recorder) whyShown(o sim.Record) string {
 	case c.version == o.Version || r.cfg.Profile == profile.Fast:
 		return c.why
 	case r.cacheStatus == "MISS":
-		return fmt.Sprintf("%s already holds %s. But a save from elsewhere can take a few seconds to show.", here, r.quoteVersion(c.version))
+		return fmt.Sprintf("%s already has %s, but a save from elsewhere can take a few seconds to show.", here, r.quoteVersion(c.version))
 	case r.cacheStatus == "HIT":
-		return fmt.Sprintf("%s already holds %s. But its cache repeats an earlier answer for a minute.", here, r.quoteVersion(c.version))
+		return fmt.Sprintf("%s already has %s, but its cache repeats an earlier response for a minute.", here, r.quoteVersion(c.version))
 	case r.cfg.Profile == profile.Adversarial:
-		return fmt.Sprintf("%s already holds %s. But the test mode hides it on purpose.", here, r.quoteVersion(c.version))
+		return fmt.Sprintf("%s already has %s, but the test mode hides it on purpose.", here, r.quoteVersion(c.version))
 	default:
-		return fmt.Sprintf("%s already holds %s. But its lists lag behind for up to a minute.", here, r.quoteVersion(c.version))
+		return fmt.Sprintf("%s already has %s, but its lists lag behind for up to a minute.", here, r.quoteVersion(c.version))
 	}
 }
 
@@ -128,7 +129,8 @@ func (r *recorder) listOperations() {
 	}
 }
 
-// addUnlisted adds a record for each key that a list has passed over, so that a missing key counts as stale.
+// addUnlisted adds an empty record for each key that a list should have covered but did not return,
+// so that a missing key counts as a stale read.
 func (r *recorder) addUnlisted(s *step) {
 	last, full := s.records[len(s.records)-1], len(s.records) >= sim.MaxListed
 	if last.Operation != sim.List || last.Outcome != sim.Done {
@@ -150,14 +152,14 @@ func (r *recorder) operation(s *step) Operation {
 	a := &r.cfg.Script[ordinal]
 	op := Operation{
 		Do: a.Operation, Person: a.Session, Node: first.Machine, Key: a.Key, Invoked: r.since(first.Invoked), Returned: r.since(first.Returned),
-		Outcome: [...]string{sim.Done: answered, sim.Failed: "failed", sim.Unknown: "unknown"}[first.Outcome], Value: r.value(ordinal),
+		Outcome: [...]string{sim.Done: succeeded, sim.Failed: "failed", sim.Unknown: "unknown"}[first.Outcome], Value: r.value(ordinal),
 	}
 	asks := fmt.Sprintf("%s %s in %s", r.person(ordinal), r.does(a, s), r.name(op.Node))
 	waited := op.Returned - op.Invoked
 	var result string
 	switch {
 	case first.Outcome == sim.Unknown:
-		result = "gets no answer"
+		result = "gets no response"
 		op.Why = "No confirmation came within 2 s. The save may still take effect."
 	case first.Outcome == sim.Failed:
 		result = "gets an error"
@@ -180,7 +182,8 @@ func (r *recorder) operation(s *step) Operation {
 	return op
 }
 
-// does uses a key as a noun where it can. Keys such as cart/milk are parts of the cart.
+// does returns the verb phrase for an action, using its key as a noun where possible. A key such as
+// cart/milk is treated as a part of the cart.
 func (r *recorder) does(a *sim.Action, s *step) string {
 	unrelated := func(o sim.Record) bool { return o.Live && !strings.HasPrefix(o.Key.Name+"/", a.Key+"/") }
 	switch {
@@ -238,22 +241,22 @@ func whyRefused(err error) string {
 	case errors.Is(err, node.ErrBookmarkBehind):
 		return "lacks a save that the bookmark names, even after waiting."
 	case errors.Is(err, node.ErrBookmarkLost):
-		return "knows that a save in the bookmark is lost for good."
+		return "knows that a save in the bookmark is permanently lost."
 	case errors.Is(err, sim.ErrTooStale):
-		return "has not heard from every server lately. So it cannot promise a recent value."
+		return "has not heard from every server lately, so it cannot guarantee a recent value."
 	case errors.Is(err, clock.ErrAhead), errors.Is(err, node.ErrBookmarkAhead):
 		return "refuses, because the clocks are too far apart."
 	}
 	return fmt.Sprintf("cannot serve it: %s.", strings.TrimPrefix(fmt.Sprint(err), "node: "))
 }
 
-// A Price is a measure by which settings differ. More is worse.
+// A Price is a measurement by which settings can be compared. Higher values are worse.
 type Price struct {
 	ID    string  `json:"id"`
 	Label string  `json:"label"`
 	Value float64 `json:"value"`
 	Unit  string  `json:"unit"` // ms, or empty for a count
-	// Failed says that the slowest request did not succeed.
+	// Failed is set if the slowest request did not succeed.
 	Failed bool `json:"failed"`
 }
 
@@ -269,9 +272,9 @@ func (r *recorder) prices() []Price {
 			slowest = &write
 		}
 		if waited := float64(op.Returned - op.Invoked); waited > slowest.Value {
-			slowest.Value, slowest.Failed = waited, op.Outcome != answered
+			slowest.Value, slowest.Failed = waited, op.Outcome != succeeded
 		}
-		if op.Outcome != answered {
+		if op.Outcome != succeeded {
 			failed++
 		}
 		fetched += len(s.why)

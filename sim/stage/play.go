@@ -11,7 +11,7 @@ import (
 	"hearsay/store"
 )
 
-// A Recording is a whole run. Its lists are sorted by time.
+// A Recording is a complete run of a lesson. Its lists are sorted by time.
 type Recording struct {
 	Digest     string      `json:"digest"`
 	Duration   Millis      `json:"duration"`
@@ -21,13 +21,14 @@ type Recording struct {
 	Faults     []Fault     `json:"faults"`
 	Badges     []Badge     `json:"badges"`
 	Prices     []Price     `json:"prices"`
-	Answer     int         `json:"answer"`              // the right choice, -1 for none
-	Verdict    *Verdict    `json:"verdict,omitempty"`   // of a game
-	Violation  string      `json:"violation,omitempty"` // a broken promise of hearsay
+	Answer     int         `json:"answer"`              // the index of the correct choice, or -1
+	Verdict    *Verdict    `json:"verdict,omitempty"`   // set only for a game
+	Violation  string      `json:"violation,omitempty"` // a violated guarantee, which is a bug in hearsay
 	Commands   Commands    `json:"commands"`
 }
 
-// Play runs q. Equal requests give equal recordings on every platform. An error says what is wrong with q.
+// Play runs the lesson as q specifies. The same request produces the same recording on every
+// platform. Play returns an error only if q is invalid.
 func (l *Lesson) Play(q Request) (*Recording, error) {
 	s, err := l.Setting(q)
 	if err != nil {
@@ -51,7 +52,9 @@ func (l *Lesson) Play(q Request) (*Recording, error) {
 	return &r.out, nil
 }
 
-// A recorder watches a run beside the invariants. Until finish, it names operations by their ordinals.
+// A recorder observes a run and builds its Recording, passing every event on to the invariants.
+// During the run it identifies operations by their ordinal, which is their position in the script;
+// finish converts ordinals to indexes into Recording.Operations.
 type recorder struct {
 	sim.Observer
 	lesson *Lesson
@@ -60,14 +63,14 @@ type recorder struct {
 	now    time.Duration
 	out    Recording
 
-	steps       []step                // by ordinal
-	writers     map[store.Version]int // ordinals
-	keys        []store.Key           // that were written
-	copies      map[string][]replica  // by key and node
-	routes      map[route][]int       // messages
+	steps       []step                // indexed by ordinal
+	writers     map[store.Version]int // the ordinal of the write that created each version
+	keys        []store.Key           // the keys that have been written
+	copies      map[string][]replica  // indexed by key and node
+	routes      map[route][]int       // the messages that carried each write to each node
 	lostUpdates []lostUpdate
 	cacheHits   int
-	cacheStatus string // of the latest answer
+	cacheStatus string // the cache status of the latest response
 }
 
 type lostUpdate struct {

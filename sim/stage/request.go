@@ -13,15 +13,16 @@ import (
 	"hearsay/sim"
 )
 
-// A Request names one run of a lesson.
+// A Request specifies one run of a lesson.
 type Request struct {
 	Seed    uint64   `json:"seed"`
-	Setting string   `json:"setting"` // empty for the first
-	Check   bool     `json:"check"`   // the run of the last question, in place of a setting
+	Setting string   `json:"setting"` // empty for the first setting
+	Check   bool     `json:"check"`   // run the final question instead of a setting
 	Actions []Action `json:"actions"`
 }
 
-// An Action is an operation or a fault that a learner adds. It changes nothing before its time.
+// An Action is an operation or a fault that a learner adds to a lesson. It does not affect anything
+// that happens before At.
 type Action struct {
 	Do   string `json:"do"`
 	At   Millis `json:"at"`
@@ -30,14 +31,14 @@ type Action struct {
 	Person int       `json:"person,omitempty"`
 	Key    string    `json:"key,omitempty"`
 	Value  string    `json:"value,omitempty"`
-	Model  sim.Model `json:"model,omitempty"` // empty for that of the setting
+	Model  sim.Model `json:"model,omitempty"` // empty for the model of the setting
 
 	To  *int    `json:"to,omitempty"`
 	For *Millis `json:"for,omitempty"` // nil for the rest of the run
 	By  Millis  `json:"by,omitempty"`
 }
 
-// Millis are milliseconds. Moments count from the end of the warmup.
+// Millis is a duration in milliseconds, or a point in time relative to the end of the warmup.
 type Millis float64
 
 func millis(d time.Duration) Millis { return Millis(d) / 1e6 }
@@ -57,10 +58,11 @@ func (m Millis) String() string {
 // The bounds of a request.
 const (
 	MaxActions        = 200
-	MaxTime    Millis = 120_000 // of At, For and By
+	MaxTime    Millis = 120_000 // the limit for At, For and By
 )
 
-// aftermath is how long a run lasts after the learner's last action. It exceeds a client's timeout.
+// aftermath is how long a run continues after the learner's last action. It is longer than a
+// client's timeout, so that every operation finishes.
 const aftermath = 3 * time.Second
 
 // Setting returns the setting that q asks for.
@@ -81,7 +83,8 @@ func (l *Lesson) Setting(q Request) (*Setting, error) {
 	return nil, fmt.Errorf("%s has no setting %q, only %s", l.ID, q.Setting, strings.Join(known, ", "))
 }
 
-// Config returns the valid run of s with the seed and the actions of q, or what is wrong with these.
+// Config returns the simulator config for setting s, with the seed and the actions of q. It returns
+// an error if an action or the resulting config is invalid.
 func (l *Lesson) Config(s *Setting, q Request) (sim.Config, error) {
 	cfg := l.config(&s.Scene, q.Seed)
 	if len(q.Actions) > MaxActions {
@@ -135,7 +138,8 @@ func (l *Lesson) validate(a Action) error {
 	return nil
 }
 
-// Commands repeat a run in a POSIX shell: in the simulator, and on real nodes.
+// Commands are POSIX shell commands that repeat a run: Native in the simulator, and Live on real
+// nodes.
 type Commands struct {
 	Native string `json:"native"`
 	Live   string `json:"live"`
@@ -149,7 +153,7 @@ func (l *Lesson) commands(s *Setting, q Request) Commands {
 		words = append(words, "--setting", s.ID)
 	}
 	for _, a := range q.Actions {
-		// A link from a stranger must not end the quotes.
+		// Escape single quotes, so that a link from a stranger cannot inject shell commands.
 		words = append(words, "--do", "'"+strings.ReplaceAll(string(sim.Must(json.Marshal(a))), "'", `\u0027`)+"'")
 	}
 	native := strings.Join(words, " ")

@@ -72,7 +72,7 @@ func TestHoldAndDropOneMessage(t *testing.T) {
 
 func TestWhyFollowsADetour(t *testing.T) {
 	r := play(t, stage.Action{Do: "cut", At: 99, Node: virginia, To: new(tokyo)})
-	if h := holding(r, tokyo, 200); h.Value != "old" || !h.Stale || h.Why != "Virginia has sent “new”, but the message was lost. Tokyo still holds “old”, which Ann saved earlier." {
+	if h := holding(r, tokyo, 200); h.Value != "old" || !h.Stale || h.Why != "Virginia has sent “new”, but the message was lost. Tokyo still has “old”, which Ann saved earlier." {
 		t.Errorf("at first Tokyo has %+v", h)
 	}
 	h := holding(r, tokyo, r.Duration)
@@ -82,7 +82,7 @@ func TestWhyFollowsADetour(t *testing.T) {
 }
 
 func TestVerdictNamesALateFault(t *testing.T) {
-	for at, want := range map[stage.Millis]string{0: "gets “new”. Watch which way", 3000: "Your fault at 3.0 s came too late"} {
+	for at, want := range map[stage.Millis]string{0: "gets “new”. Watch which route", 3000: "Your fault at 3.0 s came too late"} {
 		if got := play(t, stage.Action{Do: "cut", At: at, Node: virginia, To: new(tokyo)}).Verdict.Text; !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
@@ -194,7 +194,7 @@ func TestBounds(t *testing.T) {
 	}
 }
 
-// A learner who clicks at random breaks no promise, and never changes the past. Stepping back relies on that.
+// A learner who clicks at random violates no guarantee, and never changes the past. Stepping back relies on that.
 func TestRandomLearners(t *testing.T) {
 	all := sim.Must(compiled())
 	for seed := range *seeds {

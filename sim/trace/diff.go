@@ -8,27 +8,27 @@ import (
 	"hearsay/sim/invariant"
 )
 
-// around is the number of lines before and after the difference.
+// around is the number of lines that a Difference shows before and after the point of divergence.
 const around = 12
 
 // A Difference is the point where two runs diverge.
 type Difference struct {
-	Number uint64 `json:"event"`  // the first event that differs or has other effects
+	Number uint64 `json:"event"`  // the first event that differs, or that has different effects
 	Before []Line `json:"before"` // the last common steps
 	// A and B are the next steps of each run.
 	A []Line `json:"a"`
 	B []Line `json:"b"`
 }
 
-// A side is one of two runs.
+// A side is one of the two runs that Diff compares.
 type side struct {
 	*engine.World
-	lines []Line // of the last event
+	lines []Line // the lines of the most recent event
 }
 
 func newSide(cfg sim.Config) *side {
 	s := &side{}
-	tracer, _ := New(cfg) // it can only fail for selected nodes and keys
+	tracer, _ := New(cfg) // New fails only for invalid filters
 	cfg.Trace = func(step sim.Step) {
 		line, _ := tracer.Line(step)
 		s.lines = append(s.lines, line)
@@ -42,7 +42,8 @@ func (s *side) next() bool {
 	return s.Step()
 }
 
-// linesFrom returns the lines of the last event from the given one on, and of the next events.
+// linesFrom returns the lines of the most recent event, starting at index first, and then continues
+// the run until it has enough lines.
 func (s *side) linesFrom(first int) []Line {
 	lines := s.lines[first:]
 	for len(lines) < around && s.next() {
@@ -51,7 +52,8 @@ func (s *side) linesFrom(first int) []Line {
 	return lines
 }
 
-// Diff runs a and b together and returns the point where they diverge, or nil if they are equal.
+// Diff runs a and b in lockstep and returns the point at which they diverge, or nil if they never
+// do.
 func Diff(a, b sim.Config) *Difference {
 	x, y := newSide(a), newSide(b)
 	d := &Difference{}
@@ -62,7 +64,7 @@ func Diff(a, b sim.Config) *Difference {
 			return nil
 		}
 	}
-	same := 0 // common lines of this event
+	same := 0 // the number of lines of this event that both runs have in common
 	for same < min(len(x.lines), len(y.lines)) && x.lines[same] == y.lines[same] {
 		same++
 	}

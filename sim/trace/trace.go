@@ -1,5 +1,5 @@
-// Package trace prints a run line by line, for selected nodes and keys. Diff finds the point where
-// two runs diverge. Start at New.
+// Package trace describes the steps of a simulated run as lines of text, optionally filtered by node
+// and key. Start at New and Tracer.Walk. Diff finds the point at which two runs diverge.
 package trace
 
 import (
@@ -18,8 +18,8 @@ import (
 // A Tracer converts the steps of a run to lines.
 type Tracer struct {
 	names    []string
-	nodes    []int    // selected nodes
-	keys     []string // selected keys; everything if both are empty
+	nodes    []int    // the selected nodes
+	keys     []string // the selected keys; if there are no nodes and no keys, everything is selected
 	inFlight map[arrival]message
 	faults   []sim.Fault
 }
@@ -31,17 +31,17 @@ type arrival struct {
 
 type message struct {
 	text  string
-	about bool // it concerns a selected key
+	about bool // whether the message involves a selected key
 }
 
-// New returns a tracer for a run of cfg. about selects nodes and keys, as node:NAME or key:NAME.
-// Without any, everything is selected.
-func New(cfg sim.Config, about ...string) (*Tracer, error) {
+// New returns a tracer for a run of cfg. Each filter has the form node:NAME or key:NAME, and selects
+// the steps that involve that node or key. Without filters, every step is selected.
+func New(cfg sim.Config, filters ...string) (*Tracer, error) {
 	t := &Tracer{names: cfg.NodeIDs(), inFlight: map[arrival]message{}, faults: cfg.Faults}
 	if t.faults == nil {
 		t.faults = cfg.Plan()
 	}
-	for _, text := range about {
+	for _, text := range filters {
 		what, name, _ := strings.Cut(text, ":")
 		switch {
 		case what == "key" && name != "":
@@ -61,9 +61,9 @@ func New(cfg sim.Config, about ...string) (*Tracer, error) {
 
 // A Line describes a step.
 type Line struct {
-	Number uint64 // of the event
+	Number uint64 // the number of the simulator event
 	At     time.Duration
-	Where  string // the node, or empty for all
+	Where  string // the node, or empty if the step concerns the whole cluster
 	What   string
 }
 
@@ -76,7 +76,8 @@ func (l Line) MarshalJSON() ([]byte, error) {
 	return json.Marshal(map[string]any{"event": l.Number, "at_seconds": l.At.Seconds(), "where": l.Where, "what": l.What})
 }
 
-// Line describes a step, and reports whether it is selected. Call it for every step in order.
+// Line describes a step, and reports whether the filters select it. It must be called for every step
+// in order, because it matches arriving messages with the steps that sent them.
 func (t *Tracer) Line(s sim.Step) (Line, bool) {
 	l := Line{s.Number, s.At, t.names[s.Machine], s.Kind.String()}
 	m := t.describe(&s)
@@ -133,7 +134,8 @@ func Entries(m any) []*store.Entry {
 	return nil
 }
 
-// Describe describes a message, or an event with its name, and reports whether it is about one of the keys.
+// Describe describes a gossip message, or a node event with the given name, outside a simulated run.
+// It also reports whether the message or event involves one of the keys.
 func Describe(name string, what any, keys []string) (text string, about bool) {
 	m := (&Tracer{keys: keys}).describe(&sim.Step{Detail: name, Payload: what})
 	return m.text, m.about
@@ -147,7 +149,7 @@ func (t *Tracer) describe(s *sim.Step) message {
 	case gossip.Event:
 		text := fmt.Sprintf("%+v", m)
 		text = text[1 : len(text)-1] // without braces
-		// Events contain the names of their keys.
+		// An event prints a key as namespace/name, so a text search finds it.
 		about := slices.ContainsFunc(t.keys, func(key string) bool { return strings.Contains(text+" ", "/"+key+" ") })
 		return message{s.Detail + " " + strings.Map(printable, text), about}
 	case *store.Entry:
@@ -186,7 +188,8 @@ func (t *Tracer) describeMessage(m gossip.Message) message {
 	return message{text, about}
 }
 
-// printable keeps the bytes of values from disturbing a terminal, or grep.
+// printable replaces unprintable characters, so that binary values do not confuse a terminal or
+// grep.
 func printable(r rune) rune {
 	if unicode.IsPrint(r) {
 		return r

@@ -27,7 +27,7 @@ type Host string
 const (
 	Cluster   Host = "live cluster chaos" // hearsay dev
 	Node      Host = "live"               // the admin port of a node
-	ChaosNode Host = "live chaos" // the admin port of a node that was started with --chaos
+	ChaosNode Host = "live chaos"         // the admin port of a node that was started with --chaos
 )
 
 const (

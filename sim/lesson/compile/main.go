@@ -1,5 +1,5 @@
-// Command compile finishes the folder of 'make engine'. It writes lessons.json there, and makes
-// engine.wasm compress better.
+// Command compile is the second step of `make engine`. It writes lessons.json to the directory that
+// contains engine.wasm, and rewrites engine.wasm so that it compresses better.
 package main
 
 import (
@@ -22,7 +22,7 @@ func main() {
 
 func run(args []string) error {
 	if len(args) != 1 {
-		return errors.New("want one argument: the folder with engine.wasm")
+		return errors.New("want one argument: the directory that contains engine.wasm")
 	}
 	all, err := lesson.All()
 	if err != nil {
@@ -40,8 +40,9 @@ func run(args []string) error {
 	return errors.Join(os.WriteFile(filepath.Join(args[0], "lessons.json"), text, 0o644), os.WriteFile(engine, joinSegments(module), 0o644))
 }
 
-// joinSegments returns a module of Go's linker with all data in one segment. The linker cuts out runs of
-// zeros, which leaves 100,000 segments. After gzip their addresses take 170 kB more than the zeros.
+// joinSegments rewrites a module from Go's linker so that all data is in a single segment. The
+// linker omits runs of zeros, which produces about 100,000 segments, and after gzip their addresses
+// take 170 kB more than the zeros would.
 func joinSegments(module reader) []byte {
 	const headerBytes, dataSection = 8, 11
 	out := append([]byte{}, module.bytes(headerBytes)...)
@@ -57,7 +58,7 @@ func joinSegments(module reader) []byte {
 }
 
 func oneSegment(section reader) []byte {
-	// A segment is: memory 0, i32.const, its address, end, its data.
+	// A segment is encoded as: memory 0, i32.const, the address, end, and the data.
 	const i32Const, end = 0x41, 0x0b
 	var memory []byte
 	for range section.number() {
@@ -75,7 +76,7 @@ func appendSized(to, data []byte) []byte {
 	return append(binary.AppendUvarint(to, uint64(len(data))), data...)
 }
 
-// A reader is the unread rest of a valid module.
+// A reader is the unread remainder of a module, which is assumed to be valid.
 type reader []byte
 
 func (r *reader) bytes(n int) (head []byte) {

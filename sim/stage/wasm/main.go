@@ -1,6 +1,7 @@
 //go:build wasip1
 
-// Command wasm is package stage as a WebAssembly reactor. Its host is sim/web/src/engine/reactor.ts.
+// Command wasm exposes package stage as a WebAssembly reactor module. Its host is
+// sim/web/src/engine/reactor.ts.
 package main
 
 import (
@@ -11,7 +12,8 @@ import (
 	"hearsay/sim/stage"
 )
 
-// buffer has the JSON of a call, and then that of its result.
+// buffer is shared with the host. It contains the JSON of a call, which play replaces with the JSON
+// of the result.
 var buffer []byte
 
 //go:wasmexport reserve
@@ -20,7 +22,7 @@ func reserve(bytes uint32) { buffer = make([]byte, bytes) }
 //go:wasmexport address
 func address() unsafe.Pointer { return unsafe.Pointer(unsafe.SliceData(buffer)) }
 
-// play turns {lesson, request} into {recording} or {error}, and returns the length of that.
+// play replaces the {lesson, request} in buffer with {recording} or {error}, and returns the new length.
 //
 //go:wasmexport play
 func play() uint32 {
