@@ -24,14 +24,15 @@ func newSimLesson() *cobra.Command {
 the same as in the browser, which shows the matching command for each run. Without a NAME, the
 command lists the lessons and their settings.
 
---do adds an operation or a fault, written as JSON. Times are in milliseconds, and nodes and
+--do adds an operation (get, put, delete, list) or a fault (net.cut, net.delay, net.isolate,
+proc.pause, proc.crash, clock.step), written as JSON. Times are in milliseconds, and nodes and
 people are numbered from 0.
 
 --plan saves the run, so that you can repeat it with 'hearsay sim replay' or run it on real
 nodes with 'hearsay chaos run'.`,
 		Example: `  hearsay sim lesson near-and-far
   hearsay sim lesson near-and-far --setting all --plan lesson.yaml
-  hearsay sim lesson sandbox --do '{"do":"cut","at":0,"node":0,"to":2}'`,
+  hearsay sim lesson sandbox --do '{"do":"net.cut","at":0,"node":0,"to":2}'`,
 		ValidArgsFunction: func(*cobra.Command, []string, string) (names []string, _ cobra.ShellCompDirective) {
 			all, _ := lesson.All() // running the command reports the error
 			for _, l := range all {

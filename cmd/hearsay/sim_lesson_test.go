@@ -13,7 +13,7 @@ import (
 
 func TestLessonCommandReplays(t *testing.T) {
 	out := must(t, "sim", "lesson", "sandbox", "--seed", "5", "--setting", "causal", "--output", "json",
-		"--do", `{"do":"put","at":50.25,"node":1,"key":"k","value":"it's $(exit) \\"}`, "--do", `{"do":"cut","at":0,"node":1,"to":0}`)
+		"--do", `{"do":"put","at":50.25,"node":1,"key":"k","value":"it's $(exit) \\"}`, "--do", `{"do":"net.cut","at":0,"node":1,"to":0}`)
 	var r stage.Recording
 	if err := json.Unmarshal([]byte(out), &r); err != nil {
 		t.Fatal(err)

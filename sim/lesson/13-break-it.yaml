@@ -28,8 +28,8 @@ lesson:
         way is open.
   rules:
     faults: 2
-    allowed: [cut, slow, hold, drop]
+    allowed: [net.cut, net.delay, hold, drop]
     hint: Partition the direct link before Ann saves, and watch how the page still gets to Tokyo.
     solution:
-      - {do: cut, at: 0, node: 0, to: 2}
-      - {do: cut, at: 0, node: 1, to: 2}
+      - {do: net.cut, at: 0, node: 0, to: 2}
+      - {do: net.cut, at: 0, node: 1, to: 2}

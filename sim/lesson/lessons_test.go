@@ -134,11 +134,11 @@ func TestSeedsOfBreakIt(t *testing.T) {
 	t.Parallel()
 	l := find(t, "break-it")
 	solution := l.Rules.Solution
-	losing := [][]stage.Action{nil, slices.Concat(solution, solution[:1]), {{Do: "isolate", Node: 2}}}
+	losing := [][]stage.Action{nil, slices.Concat(solution, solution[:1]), {{Do: "net.isolate", Node: 2}}}
 	for from := range l.Nodes {
 		for to := range l.Nodes {
 			if from != to {
-				losing = append(losing, []stage.Action{{Do: "cut", Node: from, To: &to}})
+				losing = append(losing, []stage.Action{{Do: "net.cut", Node: from, To: &to}})
 			}
 		}
 	}
@@ -208,14 +208,14 @@ func everyAction() []stage.Action {
 		{Do: "get", At: 110, Node: 2, Key: "page", Model: "bounded-staleness"},
 		{Do: "delete", At: 120, Key: "page"},
 		{Do: "list", At: 130, Key: "a"},
-		{Do: "cut", At: 140, To: new(1), For: new(stage.Millis(500))},
-		{Do: "slow", At: 150, To: new(2), By: 50},
+		{Do: "net.cut", At: 140, To: new(1), For: new(stage.Millis(500))},
+		{Do: "net.delay", At: 150, To: new(2), By: 50},
 		{Do: "hold", At: 160, To: new(2)},
 		{Do: "drop", At: 170, To: new(2)},
-		{Do: "skew", At: 180, By: -200},
-		{Do: "freeze", At: 190, Node: 1, For: new(stage.Millis(100))},
-		{Do: "isolate", At: 200, Node: 2},
-		{Do: "kill", At: 210, For: new(stage.Millis(300))},
+		{Do: "clock.step", At: 180, By: -200},
+		{Do: "proc.pause", At: 190, Node: 1, For: new(stage.Millis(100))},
+		{Do: "net.isolate", At: 200, Node: 2},
+		{Do: "proc.crash", At: 210, For: new(stage.Millis(300))},
 	}
 }
 

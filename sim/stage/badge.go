@@ -181,7 +181,7 @@ func (r *recorder) earlierRead(op Operation, write int) (index int, found bool) 
 
 func (r *recorder) nextPowerCut(op Operation) Millis {
 	for _, f := range r.out.Faults {
-		if f.Do == "kill" && f.Node == op.Node && f.At >= op.Returned {
+		if f.Do == "proc.crash" && f.Node == op.Node && f.At >= op.Returned {
 			return f.At
 		}
 	}

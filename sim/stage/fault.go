@@ -27,14 +27,14 @@ type faultKind struct {
 
 func faultKinds() []faultKind {
 	return []faultKind{
-		{"cut", fault.NetCut{}, true, false, "The link from $node to $to is down.", "The link from $node to $to works again."},
-		{"slow", fault.NetDelay{}, true, false, "Messages from $node to $to take $by longer.", "Messages from $node to $to are fast again."},
+		{"net.cut", fault.NetCut{}, true, false, "The link from $node to $to is down.", "The link from $node to $to works again."},
+		{"net.delay", fault.NetDelay{}, true, false, "Messages from $node to $to take $by longer.", "Messages from $node to $to are fast again."},
 		{"hold", fault.NetDelay{}, true, true, "A message from $node to $to is held back. Later ones wait behind it.", ""},
 		{"drop", fault.NetHalfOpen{}, true, true, "A message from $node to $to is dropped.", ""},
-		{"isolate", fault.NetIsolate{}, false, false, "$node is cut off from all others.", "$node can reach the others again."},
-		{"freeze", fault.ProcPause{}, false, false, "$node is frozen.", "$node runs again."},
-		{"kill", fault.ProcCrash{Abrupt: true}, false, false, "The power fails in $node.", "The power is back in $node."},
-		{"skew", fault.ClockStep{}, false, false, "The clock in $node jumps $by ahead.", "The clock in $node is corrected."},
+		{"net.isolate", fault.NetIsolate{}, false, false, "$node is cut off from all others.", "$node can reach the others again."},
+		{"proc.pause", fault.ProcPause{}, false, false, "$node is frozen.", "$node runs again."},
+		{"proc.crash", fault.ProcCrash{Abrupt: true}, false, false, "The power fails in $node.", "The power is back in $node."},
+		{"clock.step", fault.ClockStep{}, false, false, "The clock in $node jumps $by ahead.", "The clock in $node is corrected."},
 	}
 }
 

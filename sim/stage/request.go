@@ -119,13 +119,13 @@ func (l *Lesson) validate(a Action) error {
 	kind, isFault := faultKindOf(a.Do)
 	switch {
 	case !isFault && !slices.Contains(sim.Operations(), a.Do):
-		return fmt.Errorf("do is %q, want get, put, delete, list, cut, slow, hold, drop, isolate, freeze, kill or skew", a.Do)
-	case !isTime(a.At) || a.For != nil && !isTime(*a.For) || !isTime(a.By) && (a.Do != "skew" || !isTime(-a.By)):
+		return fmt.Errorf("do is %q, want get, put, delete, list, net.cut, net.delay, net.isolate, proc.pause, proc.crash, clock.step, hold or drop", a.Do)
+	case !isTime(a.At) || a.For != nil && !isTime(*a.For) || !isTime(a.By) && (a.Do != "clock.step" || !isTime(-a.By)):
 		return fmt.Errorf("times must be from 0 to %v", MaxTime)
 	case !isNode(a.Node):
 		return fmt.Errorf("node is %d, want 0 to %d", a.Node, len(l.Nodes)-1)
 	case kind.link && (a.To == nil || !isNode(*a.To) || *a.To == a.Node):
-		return fmt.Errorf("%s needs another node in to", a.Do)
+		return fmt.Errorf("%s needs another node in the field to", a.Do)
 	case isFault:
 		return nil
 	case a.Person < 0 || a.Person >= len(l.People):

@@ -71,7 +71,7 @@ func TestHoldAndDropOneMessage(t *testing.T) {
 }
 
 func TestWhyFollowsADetour(t *testing.T) {
-	r := play(t, stage.Action{Do: "cut", At: 99, Node: virginia, To: new(tokyo)})
+	r := play(t, stage.Action{Do: "net.cut", At: 99, Node: virginia, To: new(tokyo)})
 	if h := holding(r, tokyo, 200); h.Value != "old" || !h.Stale || h.Why != "Virginia has sent “new”, but the message was lost. Tokyo still has “old”, which Ann saved earlier." {
 		t.Errorf("at first Tokyo has %+v", h)
 	}
@@ -83,7 +83,7 @@ func TestWhyFollowsADetour(t *testing.T) {
 
 func TestVerdictNamesALateFault(t *testing.T) {
 	for at, want := range map[stage.Millis]string{0: "gets “new”. Watch which route", 3000: "Your fault at 3.0 s came too late"} {
-		if got := play(t, stage.Action{Do: "cut", At: at, Node: virginia, To: new(tokyo)}).Verdict.Text; !strings.Contains(got, want) {
+		if got := play(t, stage.Action{Do: "net.cut", At: at, Node: virginia, To: new(tokyo)}).Verdict.Text; !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
@@ -109,7 +109,7 @@ func TestListMissesAKey(t *testing.T) {
 }
 
 func TestPeopleAskOneThingAtATime(t *testing.T) {
-	r := play(t, stage.Action{Do: "kill", At: 400, Node: tokyo},
+	r := play(t, stage.Action{Do: "proc.crash", At: 400, Node: tokyo},
 		stage.Action{Do: "put", At: 500, Key: "k", Value: "x", Model: sim.WriteAll}, stage.Action{Do: "get", At: 600, Key: "k"})
 	if put, get := r.Operations[2], r.Operations[3]; put.Outcome != "unknown" || put.Returned != 2500 || get.Invoked != 2500.001 || get.Value != "x" {
 		t.Errorf("got %+v and %+v", put, get)
@@ -147,7 +147,7 @@ func TestReadOfALostUpdateNamesTheTimestamps(t *testing.T) {
 }
 
 func TestClockJumpsHaveADirection(t *testing.T) {
-	if got := play(t, stage.Action{Do: "skew", By: -200}).Faults[0]; got.Text != "The clock in Virginia jumps 200 ms back." || got.Ends != "" {
+	if got := play(t, stage.Action{Do: "clock.step", By: -200}).Faults[0]; got.Text != "The clock in Virginia jumps 200 ms back." || got.Ends != "" {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -179,10 +179,10 @@ func TestBounds(t *testing.T) {
 	for want, actions := range map[string][]stage.Action{
 		"at most 200":        append(most, most[0]),
 		"want get, put":      {{Do: "burn"}},
-		"times must be":      {{Do: "kill", At: stage.MaxTime + 1}},
-		"from 0 to":          {{Do: "slow", To: new(1), By: -1}},
-		"node is 3":          {{Do: "kill", Node: 3}},
-		"needs another node": {{Do: "cut"}},
+		"times must be":      {{Do: "proc.crash", At: stage.MaxTime + 1}},
+		"from 0 to":          {{Do: "net.delay", To: new(1), By: -1}},
+		"node is 3":          {{Do: "proc.crash", Node: 3}},
+		"needs another node": {{Do: "net.cut"}},
 		"person is 2":        {{Do: "get", Person: 2, Key: "k"}},
 		"1 to 100 bytes":     {{Do: "get", Key: long + "k"}},
 		"needs a value":      {{Do: "put", Key: "k"}},
@@ -209,7 +209,7 @@ func TestRandomLearners(t *testing.T) {
 }
 
 func randomActions(l *lesson.Lesson, seed uint64) (all []stage.Action) {
-	kinds := strings.Fields("get get get put put put put delete list cut slow hold drop isolate freeze kill skew")
+	kinds := strings.Fields("get get get put put put put delete list net.cut net.delay hold drop net.isolate proc.pause proc.crash clock.step")
 	var at stage.Millis
 	for i := range uint64(30) {
 		draw := func(what string, n int) int { return int(sim.Below(sim.Rand(seed, what, i), uint64(n))) }

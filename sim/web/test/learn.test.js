@@ -258,7 +258,7 @@ test("both games can be lost and won", async (t) => {
 test("a damaged link says so, and a link to a setting tells the story", async (t) => {
   const page = await visit(t, "#sandbox?actions=W3si");
   await sees(page, "This link is damaged");
-  await page.goto(new URL(`#sandbox?actions=${btoa('[{"do":"kill","at":0,"node":99}]')}`, page.url()).href);
+  await page.goto(new URL(`#sandbox?actions=${btoa('[{"do":"proc.crash","at":0,"node":99}]')}`, page.url()).href);
   await page.getByRole("link", { name: "Start again" }).click();
   await sees(page, "Your turn");
   await page.goto(new URL("#near-and-far?seed=1&setting=all", page.url()).href);

@@ -68,17 +68,17 @@ export interface Ask {
 }
 
 /**
- * `cut` and `slow` affect the link from `node` to `to`, one way. `isolate` cuts all links of `node`.
- * `hold` and `drop` name a message: `at`, `node` and `to` are its `sent`, `from` and `to`.
+ * `net.cut` and `net.delay` affect the link from `node` to `to`, in that direction only.
+ * `hold` and `drop` target a single message: `at`, `node` and `to` are its `sent`, `from` and `to`.
  */
 export interface Fault {
-  do: 'cut' | 'slow' | 'isolate' | 'freeze' | 'kill' | 'skew' | 'hold' | 'drop'
+  do: 'net.cut' | 'net.delay' | 'net.isolate' | 'proc.pause' | 'proc.crash' | 'clock.step' | 'hold' | 'drop'
   at: number
   node: number
   to?: number
   /** The duration of the fault, by default until the end of the run. For `hold`, it is how much later the message arrives. */
   for?: number
-  /** Of `skew` and `slow`. */
+  /** The amount of a `clock.step` or `net.delay`. */
   by?: number
 }
 

@@ -9,11 +9,11 @@ import { inFlight } from "./scene";
 
 const verbs: Record<Action["do"], string> = {
   put: "Save", get: "Read", list: "List", delete: "Delete",
-  isolate: "Isolate", cut: "Partition one way", slow: "Slow one way", freeze: "Freeze", kill: "Power off", skew: "Clock ahead",
+  "net.isolate": "Isolate", "net.cut": "Partition one way", "net.delay": "Slow one way", "proc.pause": "Freeze", "proc.crash": "Power off", "clock.step": "Clock ahead",
   hold: "Hold", drop: "Drop",
 };
-const nodeFaults: Fault["do"][] = ["isolate", "cut", "slow", "freeze", "kill", "skew"];
-const amounts: Partial<Record<Fault["do"], number>> = { slow: 500, skew: 400 }; // ms
+const nodeFaults: Fault["do"][] = ["net.isolate", "net.cut", "net.delay", "proc.pause", "proc.crash", "clock.step"];
+const amounts: Partial<Record<Fault["do"], number>> = { "net.delay": 500, "clock.step": 400 }; // ms
 const maxBranches = 5;
 const maxMessages = 6;
 
@@ -115,7 +115,7 @@ function FaultForm({ run: { lesson, time }, add, kinds }: FormProps & { kinds: F
   const [node, setNode] = useState(0);
   const [wanted, setTo] = useState(1);
   const others = [...lesson.nodes.keys()].filter((n) => n !== node);
-  const to = kind !== "cut" && kind !== "slow" ? undefined : wanted === node ? others[0] : wanted;
+  const to = kind !== "net.cut" && kind !== "net.delay" ? undefined : wanted === node ? others[0] : wanted;
   return (
     <Form submit={() => add({ do: kind, at: time, node, to, by: amounts[kind] })}>
       <Select label="Fault" options={kinds} name={(k) => verbs[k]} value={kind} set={setKind} />

@@ -35,7 +35,7 @@ function Scene({ run }: { run: Recorded }) {
   const crowded = lesson.nodes.length > maxDetailed;
   const faults = faultsAt(recording, run.time);
   const way = (from: number, to: number): Way => ({ from: regionOf(lesson, from), to: regionOf(lesson, to) });
-  const cuts = faults.flatMap((f) => (f.do === "cut" ? way(f.node, f.to ?? 0) : f.do === "isolate" ? lesson.nodes.map((_, other) => way(other, f.node)).filter((w) => w.from !== w.to) : []));
+  const cuts = faults.flatMap((f) => (f.do === "net.cut" ? way(f.node, f.to ?? 0) : f.do === "net.isolate" ? lesson.nodes.map((_, other) => way(other, f.node)).filter((w) => w.from !== w.to) : []));
   const flights = recording.messages.filter((m) => inFlight(m, time)).map((m): Flight => {
     const share = (time - m.sent) / (m.arrives - m.sent);
     const write = m.writes.at(-1)!;
@@ -49,7 +49,7 @@ function Scene({ run }: { run: Recorded }) {
     const held = holdingAt(recording, time, node, key);
     const text = held?.value || "nothing";
     const selected = asked?.node === node && asked.key === key;
-    const down = faults.some((f) => f.node === node && (f.do === "kill" || f.do === "freeze"));
+    const down = faults.some((f) => f.node === node && (f.do === "proc.crash" || f.do === "proc.pause"));
     return (
       <button class={down ? "down" : ""} aria-pressed={selected} aria-label={`Why does ${lesson.nodes[node].name} have ${text} for ${key}?`} onClick={() => ask(selected ? undefined : { node, key })}>
         <Value text={text} colour={held?.value ? colours[held.write] : undefined} />

@@ -27,4 +27,4 @@ export const isOdd = (o: Operation) => o.stale || o.lost || o.outcome !== "ok";
 export const keysOf = ({ holdings }: Recording) => [...new Set(holdings.map((h) => h.key))];
 
 /** The label of a node that is affected by a fault. */
-export const conditions: Partial<Record<Fault["do"], string>> = { isolate: "isolated", freeze: "frozen", kill: "no power", skew: "wrong clock" };
+export const conditions: Partial<Record<Fault["do"], string>> = { "net.isolate": "isolated", "proc.pause": "frozen", "proc.crash": "no power", "clock.step": "wrong clock" };

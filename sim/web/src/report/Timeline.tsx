@@ -13,10 +13,8 @@ import { digits, time } from "./units";
 /** The names and colors of the outcomes of an operation, indexed by consistency.Outcome. */
 const outcomes: [name: string, color: string][] = [["succeeded", "ok"], ["failed", "failed"], ["outcome unknown (timeout)", "unknown"]];
 
-function faultColor(kind: string) {
-  if (/crash|pause|wipe|forget|suspicion|leave|join|copy|restore/.test(kind)) return "machine";
-  return /disk|sync|rot/.test(kind) ? "disk" : /clock/.test(kind) ? "clock" : "network";
-}
+/** Colors a fault by the first part of its name, as in net.cut. */
+const faultColor = (kind: string) => ({ net: "network", disk: "disk", clock: "clock" })[kind.split(".")[0]] ?? "machine";
 
 /** One bar on the timeline, which stands for `count` faults of the same kind. */
 type Span = Fault & { count: number };
