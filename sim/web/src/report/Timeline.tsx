@@ -60,7 +60,8 @@ function Lane({ spans, x, box, y }: { spans: Span[]; x: Scale; box: Box; y: numb
   const [{ kind }] = visible, baseline = y + laneHeight / 2 + 4;
   const bars = visible.map((s, i) => {
     const left = x(s.from), width = Math.max(3, x(s.to) - left), next = visible[i + 1] ? x(visible[i + 1].from) : box.right;
-    const inside = [`${kind} ${s.what}`, s.count > 1 && `${s.count} × ${kind}`, kind].find((text) => text && text.length * charWidth < width - 8);
+    const room = Math.min(left + width, box.right) - Math.max(left, box.left) - 8;
+    const inside = [`${kind} ${s.what}`, s.count > 1 && `${s.count} × ${kind}`, kind].find((text) => text && text.length * charWidth < room);
     const label = inside ? <text class="ink" x={Math.max(left, box.left) + 5} y={baseline}>{inside}</text>
       : left + width + kind.length * charWidth + 8 < next && <text x={left + width + 4} y={baseline}>{kind}</text>;
     return { label, rect: <rect x={left} y={y + 2} width={width} height={laneHeight - 4} rx={3} fill={paint(faultColor(kind))}><title>{kind}, {time(s.to - s.from)}: {s.what}</title></rect> };
