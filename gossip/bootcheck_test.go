@@ -21,7 +21,7 @@ func TestRestoredBackupClosesNothingTooEarly(t *testing.T) {
 	})
 }
 
-// closesAboveLostWrites applies change to the epoch in the backup.
+// closesAboveLostWrites runs the scenario, with change applied to the epoch in the backup.
 func closesAboveLostWrites(t *testing.T, change func(*membership.Epoch)) {
 	n := newCluster(t, "a1", "a2", "b1")
 	a, b, c := n.sites[0], n.sites[1], n.sites[2]
@@ -40,10 +40,10 @@ func closesAboveLostWrites(t *testing.T, change func(*membership.Epoch)) {
 	// Copy only what the backup's version vector covers: a has lost the rest.
 	restored := newReplica(n)
 	restored.vector, restored.hardState, restored.last = vector, a.replica.hardState, a.replica.last
-	for _, m := range restored.vector {
-		for seq := range m.Seq {
-			row := a.replica.rows[m.Origin][seq+1]
-			restored.log(m.Origin, row)
+	for _, dot := range restored.vector {
+		for seq := range dot.Seq {
+			row := a.replica.rows[dot.Origin][seq+1]
+			restored.log(dot.Origin, row)
 			restored.entries[row.Key] = a.replica.entries[row.Key]
 		}
 	}
@@ -65,8 +65,9 @@ func closesAboveLostWrites(t *testing.T, change func(*membership.Epoch)) {
 	}
 }
 
-// A node alone in its region may report acknowledged writes before it closes timestamps again.
-// Until others have checked its disk it must not: an old disk may lack acknowledged writes.
+// A node that is alone in its region may report acknowledged writes before it closes timestamps
+// again. It must not do so until others have checked its disk, because an old disk may lack such
+// writes.
 func TestNoAckForOthersBeforeBootCheck(t *testing.T) {
 	n := newCluster(t, "a1", "b1", "b2")
 	a, b := n.sites[0], n.sites[1]

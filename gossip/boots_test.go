@@ -62,7 +62,7 @@ func TestCopyIsRejected(t *testing.T) {
 	}
 }
 
-// The known boot of a node stays known when the node becomes a member.
+// The recorded boot of a non-member is kept when the node becomes a member.
 func TestBootOfNewMemberIsKnown(t *testing.T) {
 	n := newCluster(t, "a1", "a2")
 	p := n.sites[0]
@@ -175,8 +175,8 @@ func TestNoPromiseBeforeBootCheck(t *testing.T) {
 	}
 }
 
-// The only grantor of a region is removed and restarts, perhaps on an old disk. No member knows any
-// more what it had closed. It must not hold the region's lease by its own grant alone.
+// The only grantor of a region is removed and then restarts, perhaps on an old disk. No member
+// remembers its closed timestamp, so it must not give itself the region's lease.
 func TestRemovedNodeHoldsNoLease(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "b1")
 	a := n.sites[0]

@@ -9,7 +9,7 @@ import (
 	"hearsay/store"
 )
 
-// A rejection raises one event, and its end another one.
+// The start and the end of a rejection each raise one event.
 func TestClockRejectionIsReportedOnce(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "a2")
 	a := n.sites[0]
@@ -41,9 +41,9 @@ func TestClockRejectionsAreBounded(t *testing.T) {
 	}
 }
 
-// A new node is not admitted if its clock or its timestamps are far from the proposer's: one of
-// them would stamp above what the other accepts. Nor does a node admit others while its own
-// timestamps are too far ahead.
+// A new node is not admitted if its clock or its timestamps are far from the proposer's, because one
+// of the two would write timestamps that the other rejects. A node whose own timestamps are too far
+// ahead admits nobody.
 func TestNodeFarAheadIsNotAdmitted(t *testing.T) {
 	tests := []struct {
 		name         string

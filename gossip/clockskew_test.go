@@ -48,8 +48,9 @@ func TestClockSkew(t *testing.T) {
 	}
 }
 
-// A node takes no writes before it has compared two clocks, so it must learn them at once. Here the
-// first full status of each near peer is lost, as if that peer's stream was up too early.
+// A node accepts no writes until it has compared its clock with two others, so it must learn them
+// quickly. Here the first full status of each local peer is lost, as if that peer's side of the
+// connection had come up first.
 func TestClocksAreKnownAtOnce(t *testing.T) {
 	for _, sites := range [][]string{{"a1", "a2", "a3"}, {"a1", "a2", "b1", "b2"}} {
 		for i := range sites {
@@ -72,7 +73,7 @@ func TestClocksAreKnownAtOnce(t *testing.T) {
 	}
 }
 
-// Late readings, as after a pause, are no sign of clocks that went back.
+// Delayed readings, for example after a pause, are not mistaken for clocks that went back.
 func TestLateReadingsDoNotCount(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "a2", "a3")
 	n.run(9 * time.Second)

@@ -18,80 +18,92 @@ type Rand func(purpose string, a, b uint64) uint64
 // never is the deadline of a part that has no work scheduled.
 const never = time.Duration(math.MaxInt64)
 
-// Config tunes how entries spread. Start from DefaultConfig.
+// Config holds the settings of an Engine. Start from DefaultConfig. All values must be positive,
+// except that Sweep may be 0.
 type Config struct {
-	// StatusInterval is the time between two statuses to a peer. It bounds how long the loss of a
-	// last log batch goes unnoticed.
+	// StatusInterval is the time between two rounds of statuses. It bounds how long the loss of a
+	// writer's last log batch goes unnoticed. The default is 200ms.
 	StatusInterval time.Duration
-	// Grace is how long a node that hears of missing rows waits for them, because they are mostly
-	// under way. It does not wait if it hears of them from the node that should have sent them.
+	// Grace is how long a node waits before it pulls rows that it has heard of, because such rows are
+	// usually in flight already. It does not wait if the news comes from the peer that should have
+	// sent the rows. The default is 200ms.
 	Grace time.Duration
-	// PullTimeout is added to one and a half round trips. A pull that brought nothing for so long
-	// goes to another peer.
+	// PullTimeout is the extra time that a node waits for the response to a pull. After 1.5*RTT +
+	// PullTimeout without progress, it asks another peer. The default is 150ms.
 	PullTimeout time.Duration
-	// Hedge is added to one and a half round trips. A relay that confirmed nothing for so long is
-	// given up for another one of its region.
+	// Hedge is the extra time that a writer waits for a relay's confirmation. After 1.5*RTT + Hedge
+	// it resends the batch through another node of that region. Lower values cost WAN traffic. The
+	// default is 20ms.
 	Hedge time.Duration
-	// UnknownRTT stands for the round trip to a peer in another region until one is measured.
+	// UnknownRTT is the round-trip time that is assumed for a peer in another region until it has
+	// been measured. The default is 300ms.
 	UnknownRTT time.Duration
-	// MaxBatchBytes bounds a log batch before encoding. A single larger entry is sent alone.
+	// MaxBatchBytes limits the unencoded size of the entries in a log batch or a snapshot page. An
+	// entry that is larger is sent on its own. The default is 256 KiB.
 	MaxBatchBytes int
-	// MaxBatchRows bounds the rows of a log batch.
+	// MaxBatchRows limits the rows in a log batch and the entries in a snapshot page. The default is
+	// 1024.
 	MaxBatchRows int
-	// Credit is the most bytes that a peer may have under way of what a node pulls from it. 3 MiB
-	// at 200 ms of round trip are over 100 Mbit/s. If less comes in within a round trip and
-	// CreditTime, the credit falls to that, but not below an eighth.
+	// Credit limits the bytes of pulled data that may be in flight from one peer. The default is 3
+	// MiB, which allows more than 100 Mbit/s at a round-trip time of 200ms. On a slower path, the
+	// limit drops to the bytes that arrive in RTT + CreditTime, but not below Credit/8. CreditTime is
+	// therefore about how long a new write can queue behind pulled data. Its default is 200ms.
 	Credit     int
 	CreditTime time.Duration
-	// FreshWindow is how many bytes of fresh log batches, own and forwarded ones, may be under way
-	// to a peer unconfirmed. Past it the peer has to pull.
+	// FreshWindow limits the unconfirmed bytes that are pushed to one peer, including forwarded
+	// batches. A peer that falls further behind has to pull. The default is 2 MiB.
 	FreshWindow int
-	// StepBytes bounds what one TakeMessages sends on open streams, so that a step stays short. It may
-	// send one log batch more.
+	// StepBytes limits the pulled data that one step sends to all peers together, so that steps stay
+	// short. A step may exceed it by one message. The default is 1 MiB.
 	StepBytes int
-	// GCMinAge is the least age of the stable timestamp. Deletions are kept for so long even if
-	// all members have them.
+	// GCMinAge is the minimum age of the stable timestamp. Tombstones are kept at least this long,
+	// even if all members have them. The default is 10 minutes.
 	GCMinAge time.Duration
-	// GCStep is the steps in which the stable timestamp advances, so that most nodes have the same
-	// one. It is equal in all of a cluster. It has to be well above the time that news of all
-	// members takes to reach all, a second or two in large clusters.
+	// GCStep is the granularity of the stable timestamp, which ensures that most nodes have the same
+	// one at any time. It must be the same on all nodes, and well above the time that an update takes
+	// to reach all members, which is a second or two in a large cluster. The default is 1 minute.
 	GCStep time.Duration
-	// MaxRows bounds the rows of all logs together. A node that is further behind takes a
-	// snapshot.
+	// MaxRows limits the total length of all logs. Beyond it the longest log is trimmed, and a node
+	// that needs the trimmed rows takes a snapshot. The default is 1,000,000.
 	MaxRows int
-	// Sweep is how many logs, or entries, one step clears of what is at or below the stable
-	// timestamp. It is equal in all of a cluster. With 0 everything is kept for ever, and nodes
-	// far behind catch up by logs.
+	// Sweep is how many logs or entries garbage collection processes in one step. It must be the same
+	// on all nodes. A value of 0 disables garbage collection, so that nodes can always catch up from
+	// logs. The default is 256.
 	Sweep int
-	// RepairInterval is the time between two comparisons with a peer that this node begins, Scrub
-	// how many of its own buckets it checks then.
+	// RepairInterval is the time between two comparisons that this node starts with a peer. Scrub is
+	// how many of its own buckets it checks against their digests each time. The defaults are 1
+	// minute and 1.
 	RepairInterval time.Duration
 	Scrub          int
-	// MaxOrigins bounds the origins that a peer is believed to hold, and those that this node
-	// forwards.
+	// MaxOrigins limits the origins that are tracked for one peer, and the origins with rows waiting
+	// to be forwarded. A message that would exceed it is refused. The default is 65,536.
 	MaxOrigins int
-	// FetchWindow is how many bytes of large values are requested of one peer at a time.
+	// FetchWindow limits the bytes of large values that are requested from one peer at a time. The
+	// default is 4 MiB.
 	FetchWindow int64
-	// FetchTimeout is added to one and a half round trips. A fetch that brought nothing for so
-	// long goes to another peer.
+	// FetchTimeout is the extra time that a node waits for a chunk. After 1.5*RTT + FetchTimeout
+	// without progress, it asks another peer. The default is 10s.
 	FetchTimeout time.Duration
-	// FetchPatience is how long a node leaves it to its region's relay to fetch a large value from
-	// another region.
+	// FetchPatience is how long a node waits for its region's relay to fetch a large value from
+	// another region. After that it fetches the value across the WAN itself. The default is 30s.
 	FetchPatience time.Duration
-	// OfferPatience is how long a write waits for a node of its region that fetches none of it.
+	// OfferPatience is how long the write of a large value waits for a node of its region that
+	// requests no chunks. After that the write proceeds without that node. The default is 1s.
 	OfferPatience time.Duration
-	// KeepOffered is how long an offered upload is kept for its write.
+	// KeepOffered is how long an offered value is kept if its write does not arrive. The default is
+	// 10 minutes.
 	KeepOffered time.Duration
-	// MaxDownloads bounds the large values that are fetched, and the rows that wait for them. Past
-	// it no log batch with another one is applied. One batch may exceed it.
+	// MaxDownloads limits the downloads of large values, and the rows that wait for them. At the
+	// limit, log batches with large values are postponed. A single batch may exceed it. The default
+	// is 1024.
 	MaxDownloads int
-	// Membership tunes how the cluster agrees on its members.
+	// Membership configures how the cluster agrees on its members.
 	Membership membership.Config
-	// Lease tunes how a region agrees on who may answer `region`.
+	// Lease configures how a region agrees on which nodes may serve `region` reads.
 	Lease lease.Config
 }
 
-// DefaultConfig returns settings for regions far apart.
+// DefaultConfig returns settings for a cluster that spans continents.
 func DefaultConfig() Config {
 	return Config{
 		StatusInterval: 200 * time.Millisecond,
@@ -123,18 +135,18 @@ func DefaultConfig() Config {
 	}
 }
 
-// Validate returns an error that names the first field out of its range.
+// Validate returns an error that names the first invalid field, if any.
 func (c Config) Validate() error {
 	if err := cmp.Or(checkPositive("", c), checkPositive("Membership.", c.Membership), checkPositive("Lease.", c.Lease)); err != nil {
 		return err
 	}
 	if most := c.Lease.Lease + c.Lease.Slack; c.Membership.GrantExpiry <= most {
-		return fmt.Errorf("gossip: Membership.GrantExpiry is %v, must be more than a lease with its slack, %v", c.Membership.GrantExpiry, most)
+		return fmt.Errorf("gossip: Membership.GrantExpiry is %v, must be more than Lease.Lease + Lease.Slack (%v)", c.Membership.GrantExpiry, most)
 	}
 	return c.Lease.Validate()
 }
 
-// checkPositive returns an error if a number of config is not positive. Sweep may be 0.
+// checkPositive returns an error if a numeric field of config is not positive. Sweep may be 0.
 func checkPositive(prefix string, config any) error {
 	fields := reflect.ValueOf(config)
 	for i := range fields.NumField() {

@@ -43,15 +43,15 @@ func (n *net) adoptRemoval(s *site, gone *site, counts ...membership.SeqRange) {
 
 // logBatch returns consecutive entries of one log as a batch.
 func logBatch(entries ...*store.Entry) *gossip.LogBatch {
-	f := &gossip.LogBatch{Origin: entries[0].Version.Origin, From: entries[0].Seq - 1, Entries: entries}
-	for i, en := range entries {
-		f.Rows = append(f.Rows, gossip.BatchRow{Entry: i, Timestamp: en.Version.Timestamp})
+	batch := &gossip.LogBatch{Origin: entries[0].Version.Origin, From: entries[0].Seq - 1, Entries: entries}
+	for i, entry := range entries {
+		batch.Rows = append(batch.Rows, gossip.BatchRow{Entry: i, Timestamp: entry.Version.Timestamp})
 	}
-	return f
+	return batch
 }
 
-// A node under removal keeps sending. A member that has reported rejects its later writes, so the
-// ranges in the epoch are exactly what the members hold.
+// A node that is being removed keeps sending. A member that has reported rejects its later writes, so
+// the ranges in the epoch are exactly the writes that the members have.
 func TestReporterRejectsWritesOfRemovedMember(t *testing.T) {
 	for _, restarted := range []bool{false, true} {
 		n, b, gone := beginRemoval(t)
@@ -78,7 +78,7 @@ func TestReporterRejectsWritesOfRemovedMember(t *testing.T) {
 		}
 		n.lose = nil
 		n.run(10 * time.Second)
-		// A failed ballot ends the rejection, so later writes may count too.
+		// A failed ballot ends the rejection, so later writes may survive too.
 		counted, ended := a.Membership().Epoch().Cutoff(gone.origin)
 		if !ended || counted == 0 {
 			t.Fatalf("restarted: %v: the cutoff of the removed node is %d, %v, want at least 1", restarted, counted, ended)
@@ -90,7 +90,7 @@ func TestReporterRejectsWritesOfRemovedMember(t *testing.T) {
 	}
 }
 
-// A reporter may take a snapshot from the very node under removal.
+// A member that reports may be taking a snapshot from the node that is being removed.
 func TestReporterRejectsPageWithWritesOfRemovedMember(t *testing.T) {
 	n, b, gone := beginRemoval(t)
 	during := n.write(gone, "during", 10)
@@ -148,12 +148,12 @@ func TestReportHasRowsAboveAGap(t *testing.T) {
 		late = append(late, n.write(gone, "late", 10))
 	}
 	last := late[more-1]
-	f := logBatch(last)
-	f.From, f.Rows = late[0].Seq-1, nil
-	for _, en := range late {
-		f.Rows = append(f.Rows, gossip.BatchRow{Timestamp: en.Version.Timestamp})
+	batch := logBatch(last)
+	batch.From, batch.Rows = late[0].Seq-1, nil
+	for _, entry := range late {
+		batch.Rows = append(batch.Rows, gossip.BatchRow{Timestamp: entry.Version.Timestamp})
 	}
-	n.deliver(sent{gone.peer.ID, b.peer.ID, f})
+	n.deliver(sent{gone.peer.ID, b.peer.ID, batch})
 	held, ok := n.reported(b, gone)
 	want := []membership.SeqRange{{Origin: gone.origin, Through: 1}, {Origin: gone.origin, From: 2, Through: 2 + more}}
 	if !ok || !slices.Equal(held, want) {
@@ -161,7 +161,7 @@ func TestReportHasRowsAboveAGap(t *testing.T) {
 	}
 }
 
-// A member cannot report while it takes a snapshot: it holds more at every moment.
+// A member cannot report while it takes a snapshot, because its set of writes keeps growing.
 func TestNoReportDuringASnapshot(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3")
 	b, gone := n.sites[1], n.sites[2]
@@ -172,8 +172,8 @@ func TestNoReportDuringASnapshot(t *testing.T) {
 	}
 }
 
-// Members fetch the writes that count above a gap, and skip the discarded numbers in bounded parts.
-// The resolved timestamp waits for that.
+// Members fetch the surviving writes above a gap, and skip the discarded numbers a bounded amount at
+// a time. The resolved timestamp waits until they have finished.
 func TestDiscardedNumbersAreSkipped(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	cfg.MaxBatchRows = 16
@@ -217,9 +217,9 @@ func TestDiscardedNumbersAreSkipped(t *testing.T) {
 	for _, s := range []*site{a, b} {
 		n.covers(s, gone.origin, 5+discarded)
 		n.checkLag(s, time.Second)
-		for _, en := range kept {
-			if s.replica.entries[en.Key] != en {
-				t.Errorf("%s does not show %v, which counts", s.peer.ID, en.Key)
+		for _, entry := range kept {
+			if s.replica.entries[entry.Key] != entry {
+				t.Errorf("%s does not show %v, which counts", s.peer.ID, entry.Key)
 			}
 		}
 		if s.replica.entries[store.Key{Namespace: "n", Name: "lost"}] != nil {
@@ -228,7 +228,8 @@ func TestDiscardedNumbersAreSkipped(t *testing.T) {
 	}
 }
 
-// A failed read must not pass for a missing write. The version vector would stand still in silence.
+// A failed read must not be mistaken for a missing write, because the version vector would silently
+// stall.
 func TestFailedReadOfRemovedWriteIsReturned(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3")
 	b, gone := n.sites[1], n.sites[2]
@@ -247,9 +248,9 @@ func TestFailedReadOfRemovedWriteIsReturned(t *testing.T) {
 	t.Error("Tick did not return the error of the read")
 }
 
-// A large value is replaced while its writer is up for removal. The vector covers the value if the
-// writer stays, or if the value counts. A vector past the cutoff would differ from all others for
-// ever.
+// A large value is replaced while its writer is being removed. The vector covers the value if the
+// writer stays or if the value survives. A vector beyond the cutoff would differ from all others
+// forever.
 func TestVectorAdvancesAfterABallot(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
@@ -298,7 +299,7 @@ func TestVectorAdvancesAfterABallot(t *testing.T) {
 	}
 }
 
-// A write of the removed node arrives in the same step as the epoch by which it counts.
+// A write of the removed node arrives in the same step as the epoch that lets it survive.
 func TestWriteComesWithTheEpoch(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3")
 	b, gone := n.sites[1], n.sites[2]
@@ -309,8 +310,8 @@ func TestWriteComesWithTheEpoch(t *testing.T) {
 	n.covers(b, gone.origin, 1)
 }
 
-// A large value of a removed node may be complete only after the report. It stays hidden until the
-// epoch says whether it counts.
+// A large value of a removed node may become complete only after the report. It stays invisible until
+// the epoch says whether it survives.
 func TestLargeValueOfRemovedMemberWaitsForEpoch(t *testing.T) {
 	for _, tt := range []struct {
 		name           string
@@ -376,9 +377,9 @@ func TestRowsAboveAGapComeAgainAfterARemoval(t *testing.T) {
 	n.run(time.Second)
 
 	n.lose = func(_, to store.NodeID, m gossip.Message) bool {
-		f, batch := m.(*gossip.LogBatch)
+		batch, isBatch := m.(*gossip.LogBatch)
 		_, chunk := m.(*gossip.Chunk)
-		return to == b.peer.ID && (chunk || batch && f.Origin == a.origin && f.From == 1)
+		return to == b.peer.ID && (chunk || isBatch && batch.Origin == a.origin && batch.From == 1)
 	}
 	gap := n.write(a, "gap", 10)
 	n.run(20 * time.Millisecond)
@@ -397,7 +398,7 @@ func TestRowsAboveAGapComeAgainAfterARemoval(t *testing.T) {
 	n.covers(b, a.origin, 3)
 }
 
-// A leaving node also hands over the writes of a gone member that it alone holds.
+// A leaving node also hands over the writes of an absent member that only it has.
 func TestHandedOverIncludesWritesOfGoneMembers(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3", "b1")
 	gone, last := n.sites[0], n.sites[1]
@@ -439,7 +440,8 @@ func TestHandedOverIncludesWritesOfGoneMembers(t *testing.T) {
 	}
 }
 
-// Membership tracks which nodes are up only while it has work. Forget must know it at any time.
+// The membership tracks connected nodes only while it has work to do, but Forget needs that
+// information at any time.
 func TestReachableNodeIsNotForgotten(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	cfg.Membership.Silence = 50 * time.Millisecond
@@ -455,8 +457,8 @@ func TestReachableNodeIsNotForgotten(t *testing.T) {
 	}
 }
 
-// One epoch replaces a member by another. From then on the new member must hold what is handed
-// over. The removed one does not count, though it is up.
+// An epoch replaces one member with another. From then on, writes must be handed over to the new
+// member. The removed member does not count, although it is still connected.
 func TestHandedOverCountsCurrentMembers(t *testing.T) {
 	for _, writer := range []int{0, 1} {
 		n := newCluster(t, "a1", "a2", "a3")
@@ -522,8 +524,8 @@ func TestHandedOverWaitsForFullStatus(t *testing.T) {
 	n.covers(other, writer.origin, writer.replica.vector.At(writer.origin))
 }
 
-// One of four members leaves, and only one of the others learns of the decision. The leaver must
-// not go yet: without it, the other two could decide nothing more.
+// One of four members leaves, and only one of the others learns of the decision. The leaving node
+// must keep running, because the other two could decide nothing more without it.
 func TestLeavingNodeWaitsForMajority(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3", "a4")
 	leaver := n.site("a4")

@@ -30,15 +30,15 @@ func (c *cutoffs) RejectReason(batch *LogBatch) string {
 	cutoff, hasCutoff := c.membership.Epoch().Cutoff(batch.Origin)
 	switch {
 	case !c.membership.IsMember():
-		return "log batch for a node that is no member yet"
+		return "log batch arrived before this node became a member"
 	case batch.hasOldEntry():
-		return "log batch with an entry that is older than its row"
+		return "log batch has an entry that is older than its row"
 	case c.membership.RejectsWrites(batch.Origin.Node):
-		return "log batch of a node that is being removed"
+		return "log batch is from a node that is being removed"
 	case hasCutoff && batch.Through() > cutoff:
-		return "log batch past the last write of a removed node that counts"
+		return "log batch goes beyond the last surviving write of a removed node"
 	case slices.ContainsFunc(batch.Entries, c.RejectsEntry):
-		return "log batch with an entry of a removed node"
+		return "log batch has a rejected write of a removed node"
 	}
 	return ""
 }

@@ -240,7 +240,7 @@ func (ds *downloads) ReceiveChunk(now clock.Reading, p *peer, chunk *Chunk) {
 	}
 	valid, added := d.Receive(chunk.Piece)
 	if !valid {
-		ds.out.Observe(MessageRefused{From: p.ID, Why: "chunk that is none of its value's"})
+		ds.out.Observe(MessageRefused{From: p.ID, Why: "chunk does not match the manifest of its value"})
 	}
 	if added {
 		d.idleSince, d.lastChunkAt = now.Mono, now.Mono

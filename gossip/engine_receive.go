@@ -27,14 +27,14 @@ func (e *Engine) receiveLogBatch(now clock.Reading, from store.NodeID, batch *Lo
 	applied := e.applied.Through(batch.Origin)
 	if p := e.peers.Get(from); p != nil && batch.Kind != OutOfOrderBatch {
 		if !e.peers.NoteApplied(p, store.Dot{Origin: batch.Origin, Seq: batch.Through()}) {
-			e.out.Observe(MessageRefused{From: from, Why: "log batch of one origin more than the bound"})
+			e.out.Observe(MessageRefused{From: from, Why: "log batch exceeds the limit on origins"})
 			return
 		}
 		e.batchArrived(now, p, batch, applied)
 	}
 	switch {
 	case batch.Origin == e.own.Origin() && batch.Through() > applied:
-		e.out.Observe(MessageRefused{From: from, Why: "log batch of this node's own stream past its last write"})
+		e.out.Observe(MessageRefused{From: from, Why: "log batch has writes of this node that it never made"})
 	case e.coverage.OriginRemoved(batch.Origin):
 		e.out.Observe(LateStreamDropped{From: from, Origin: batch.Origin})
 	case batch.Through() <= applied:
@@ -126,7 +126,7 @@ func (e *Engine) receiveStatus(now clock.Reading, p *peer, status *Status) error
 	}
 	e.receiveFacts(now, p, status)
 	if !e.receiveVectors(now, p, status) {
-		e.out.Observe(MessageRefused{From: p.ID, Why: "status names more origins than the bound"})
+		e.out.Observe(MessageRefused{From: p.ID, Why: "status exceeds the limit on origins"})
 		return nil
 	}
 	measured := e.relays.NoteConfirmed(now, p, status.isAnswer())

@@ -41,11 +41,11 @@ func TestLostBatchIsPulledAgain(t *testing.T) {
 	a, b := n.sites[0], n.sites[1]
 	pulled := 0
 	n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
-		f, batch := m.(*gossip.LogBatch)
-		if batch && f.Kind == gossip.PulledBatch {
+		batch, isBatch := m.(*gossip.LogBatch)
+		if isBatch && batch.Kind == gossip.PulledBatch {
 			pulled++
 		}
-		return batch && pulled < 2
+		return isBatch && pulled < 2
 	}
 	n.write(a, "large", 4000)
 	n.run(10 * cfg.PullTimeout)
@@ -96,8 +96,8 @@ func TestRepeatedBatchIsDropped(t *testing.T) {
 	a, b := n.sites[0], n.sites[1]
 	var first *gossip.LogBatch
 	n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
-		if f, ok := m.(*gossip.LogBatch); ok && first == nil {
-			first = f
+		if batch, ok := m.(*gossip.LogBatch); ok && first == nil {
+			first = batch
 		}
 		return false
 	}
@@ -223,12 +223,12 @@ func TestBatchHoldsCurrentEntries(t *testing.T) {
 	n.run(time.Second)
 	n.covers(b, a.origin, 4)
 	for _, m := range n.sent {
-		f, ok := m.message.(*gossip.LogBatch)
+		batch, ok := m.message.(*gossip.LogBatch)
 		if !ok {
 			continue
 		}
-		if len(f.Rows) != 4 || len(f.Entries) != 1 || f.Entries[0] != last {
-			t.Errorf("log batch has %d rows and entries %v, want 4 rows of the last write alone", len(f.Rows), f.Entries)
+		if len(batch.Rows) != 4 || len(batch.Entries) != 1 || batch.Entries[0] != last {
+			t.Errorf("log batch has %d rows and entries %v, want 4 rows of the last write alone", len(batch.Rows), batch.Entries)
 		}
 	}
 }
@@ -257,8 +257,8 @@ func TestLogBatchBounds(t *testing.T) {
 			n.settle()
 			var got []int
 			for _, m := range n.sent {
-				if f, ok := m.message.(*gossip.LogBatch); ok {
-					got = append(got, len(f.Rows))
+				if batch, ok := m.message.(*gossip.LogBatch); ok {
+					got = append(got, len(batch.Rows))
 				}
 			}
 			if fmt.Sprint(got) != fmt.Sprint(tt.want) {
@@ -316,8 +316,8 @@ func TestFreshWindowMakesSlowPeerPull(t *testing.T) {
 	}
 	bytes := 0
 	for _, m := range n.sent {
-		if f, ok := m.message.(*gossip.LogBatch); ok {
-			bytes += f.Size()
+		if batch, ok := m.message.(*gossip.LogBatch); ok {
+			bytes += batch.Size()
 		}
 	}
 	if limit := cfg.FreshWindow + 2000; bytes > limit {

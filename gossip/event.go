@@ -8,15 +8,16 @@ import (
 	"hearsay/store"
 )
 
-// An Event is worth a log line, a counter or a line of trace, under its name.
+// An Event is something that the node may log, count or trace. EventName returns its name in snake
+// case.
 type Event interface{ EventName() string }
 
 type (
-	// PeerUp says that there is a stream to a peer, or that there is one again.
+	// PeerUp reports that a peer has connected or reconnected.
 	PeerUp struct{ Peer Peer }
-	// PeerDown says that the stream is gone.
+	// PeerDown reports that a peer has disconnected.
 	PeerDown struct{ Peer Peer }
-	// BatchApplied says that a log batch was applied. If it is out of order, rows before it are
+	// BatchApplied reports that a log batch was applied. If OutOfOrder is set, earlier rows are still
 	// missing.
 	BatchApplied struct {
 		From       store.NodeID
@@ -24,110 +25,113 @@ type (
 		Rows       int
 		OutOfOrder bool
 	}
-	// BatchRepeated says that a log batch had nothing new and was dropped.
+	// BatchRepeated reports that a log batch was dropped because it had no new rows.
 	BatchRepeated struct {
 		From   store.NodeID
 		Origin store.Origin
 	}
-	// WANBatchSent says that a log batch left for the relay in another region.
+	// WANBatchSent reports that a log batch was sent to a relay in another region.
 	WANBatchSent struct{ WANBatch }
-	// WANHedgeSent says that it left for a second relay, because the first did not confirm it.
+	// WANHedgeSent reports that a log batch was sent to a second relay, because the first did not
+	// confirm it.
 	WANHedgeSent struct{ WANBatch }
-	// WANPullServed says that a log batch left for another region because that asked for it.
+	// WANPullServed reports that a log batch was sent to another region in response to a pull.
 	WANPullServed struct{ WANBatch }
-	// BatchRelayed says that rows from another region were forwarded to so many peers of this one.
+	// BatchRelayed reports that rows from another region were forwarded to peers in this region.
 	BatchRelayed struct {
 		Origin store.Origin
 		Rows   int
 		Peers  int
 	}
-	// RelayTimedOut says that a relay confirmed nothing in time. What was under way to it goes to
-	// another one.
+	// RelayTimedOut reports that a relay did not respond in time. Its unconfirmed batches go to
+	// another relay.
 	RelayTimedOut struct {
 		Peer   store.NodeID
 		Region string
 	}
-	// OriginPaused says that a stream waits, because a timestamp is ahead of this machine's clock
-	// by more than the maximum skew.
+	// OriginPaused reports that the rows of an origin are delayed, because a timestamp is ahead of
+	// the local clock by more than the maximum skew.
 	OriginPaused struct {
 		Origin store.Origin
 		For    time.Duration
 	}
-	// TimestampsRejected says that the writes of a node are not applied, because their timestamps
-	// are ahead of this machine's clock by more than twice the maximum skew. One of the two clocks
-	// is wrong, or was.
+	// TimestampsRejected reports that the writes of a node are not being applied, because their
+	// timestamps are ahead of the local clock by more than twice the maximum skew. One of the two
+	// clocks is or was wrong.
 	TimestampsRejected struct {
 		Node  store.NodeID
 		Ahead time.Duration
 	}
-	// TimestampsAccepted says that this is over, after so long.
+	// TimestampsAccepted reports that a rejection has ended, and how long it lasted.
 	TimestampsAccepted struct {
 		Node  store.NodeID
 		After time.Duration
 	}
-	// GapFound says that the rows past Applied and up to From went missing on the way.
+	// GapFound reports that the rows in (Applied, From] have not arrived, although later rows have.
 	GapFound struct {
 		Origin        store.Origin
 		Applied, From uint64
 	}
-	// PullSent says that a node asked a peer for what it lacks of so many origins.
+	// PullSent reports that this node asked a peer for the missing rows of some origins.
 	PullSent struct {
 		To      store.NodeID
 		Origins int
 	}
-	// PullTimedOut says that a pull brought nothing in time.
+	// PullTimedOut reports that a pull made no progress in time.
 	PullTimedOut struct {
 		To     store.NodeID
 		Origin store.Origin
 	}
-	// MessageBeforeStream says that a message was dropped, because there is no stream to its
-	// sender yet. The sender will repeat it.
+	// MessageBeforeStream reports that a message was dropped because PeerUp has not been called for
+	// its sender yet. The sender will repeat it.
 	MessageBeforeStream struct{ From store.NodeID }
-	// EpochAdopted says that this node follows a new epoch of the membership.
+	// EpochAdopted reports that this node now follows a new membership epoch.
 	EpochAdopted struct {
 		Number  uint64
 		Members int
 	}
-	// ForeignClusterDetected says that there is a stream to a node of another cluster that has
-	// this one's name.
+	// ForeignClusterDetected reports a connection to a node of another cluster with the same name.
 	ForeignClusterDetected struct{ Peer Peer }
-	// StableAdvanced says that every member has resolved Stable.
+	// StableAdvanced reports a new stable timestamp.
 	StableAdvanced struct{ Stable clock.Timestamp }
-	// FetchFailed says that a peer did not bring a large value in time, or does not have it.
+	// FetchFailed reports that a peer did not deliver a large value in time, or does not have it.
 	FetchFailed struct {
 		From   store.NodeID
 		Upload store.Upload
 	}
-	// OriginRemoved says that an origin has ended and every member holds all of it.
+	// OriginRemoved reports that an origin was garbage collected, because it has ended and every
+	// member has all of it.
 	OriginRemoved struct{ Origin store.Origin }
-	// LateStreamDropped says that a late copy of an origin was dropped that every member holds.
+	// LateStreamDropped reports that a log batch was dropped because its origin has been garbage
+	// collected.
 	LateStreamDropped struct {
 		From   store.NodeID
 		Origin store.Origin
 	}
-	// SnapshotNeeded says that this node takes a snapshot, because logs do not help it any more.
-	// If it is required, the node takes and gives nothing else until then.
+	// SnapshotNeeded reports that this node starts a snapshot, because it cannot catch up from logs.
+	// If Required is set, the node exchanges no other entries until the snapshot is installed.
 	SnapshotNeeded struct{ Required bool }
-	// SnapshotRestarted says that a snapshot begins again after so many entries. The donor has
-	// collected meanwhile, or none of its large values came.
+	// SnapshotRestarted reports that a snapshot starts over, because the donor has collected garbage
+	// in the meantime or because the large values did not arrive. Entries counts those merged before
+	// the restart.
 	SnapshotRestarted struct {
 		From    store.NodeID
 		Entries uint64
 	}
-	// SnapshotInstalled says that a snapshot of so many entries is complete.
+	// SnapshotInstalled reports that a snapshot is complete.
 	SnapshotInstalled struct {
 		From    store.NodeID
 		Entries uint64
 		Took    time.Duration
 	}
-	// MessageRefused says that a message made no sense here and was dropped.
+	// MessageRefused reports that a message was dropped because it is invalid on this node.
 	MessageRefused struct {
 		From store.NodeID
 		Why  string
 	}
 )
 
-// A WANBatch is a log batch that leaves for another region.
+// A WANBatch describes a log batch that was sent to another region.
 type WANBatch struct {
 	To     store.NodeID
 	Origin store.Origin

@@ -17,9 +17,9 @@ func (n *net) connectBoth(a, b *site) {
 	b.PeerUp(n.now, a.peer)
 }
 
-// A member is cut off from a third member, which writes. It then meets nodes of a foreign cluster
-// with the same name. Its gap must stay, and neither cluster may take writes of the other. Nor may
-// a restarted member believe the foreign nodes.
+// A member is partitioned from another member, which writes. It then meets nodes of a foreign cluster
+// with the same name. Its gap must remain, neither cluster may accept the other's writes, and the
+// member must still ignore the foreign nodes after a restart.
 func TestForeignClusterIsNotBelieved(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3")
 	a, away := n.sites[0], n.sites[2]
@@ -90,8 +90,8 @@ func TestNewMembersOfTwoClustersSeparate(t *testing.T) {
 	}
 }
 
-// A node remembers at most MaxMembers foreign nodes. It forgets none to make room: it would believe
-// a forgotten one.
+// A node remembers at most MaxMembers foreign nodes. It never evicts one, because it would then
+// accept that node's messages.
 func TestForeignNodesAreBounded(t *testing.T) {
 	n := newCluster(t, "a1")
 	a, most := n.sites[0], gossip.DefaultConfig().Membership.MaxMembers

@@ -12,8 +12,8 @@ import (
 // rowsOf returns the number of rows in all logs of s.
 func (s *site) rowsOf() int {
 	n := 0
-	for _, m := range s.replica.vector {
-		n += int(m.Seq - s.replica.trimmed.At(m.Origin))
+	for _, dot := range s.replica.vector {
+		n += int(dot.Seq - s.replica.trimmed.At(dot.Origin))
 	}
 	return n
 }
@@ -22,8 +22,8 @@ func (s *site) rowsOf() int {
 func (n *net) logBatches(origin store.Origin) []*gossip.LogBatch {
 	var all []*gossip.LogBatch
 	for _, m := range n.sent {
-		if f, ok := m.message.(*gossip.LogBatch); ok && f.Origin == origin {
-			all = append(all, f)
+		if batch, ok := m.message.(*gossip.LogBatch); ok && batch.Origin == origin {
+			all = append(all, batch)
 		}
 	}
 	return all

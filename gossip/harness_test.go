@@ -170,22 +170,22 @@ func (r *replica) Clear(start store.Key, p *gossip.SnapshotPage, resolved clock.
 	return store.Key{Namespace: last.Namespace, Name: last.Name + "\x00"}
 }
 
-func (r *replica) SaveProgress(k gossip.SavedProgress) { r.progress = k }
+func (r *replica) SaveProgress(progress gossip.SavedProgress) { r.progress = progress }
 
 func (r *replica) Close() clock.Timestamp { return r.NextTimestamp() }
 
-func (r *replica) Apply(_ clock.Reading, f *gossip.LogBatch, via gossip.Via) gossip.ApplyResult {
+func (r *replica) Apply(_ clock.Reading, batch *gossip.LogBatch, via gossip.Via) gossip.ApplyResult {
 	r.vias = append(r.vias, via)
-	done := gossip.ApplyResult{Through: f.Through(), Incomplete: make([]bool, len(f.Entries))}
-	for i, row := range f.Rows {
-		seq := f.From + 1 + uint64(i)
+	done := gossip.ApplyResult{Through: batch.Through(), Incomplete: make([]bool, len(batch.Entries))}
+	for i, row := range batch.Rows {
+		seq := batch.From + 1 + uint64(i)
 		if r.horizon > 0 && row.Timestamp.Wall > r.horizon {
 			done.Through, done.Pause = seq-1, time.Duration(row.Timestamp.Wall-r.horizon)
 			return done
 		}
-		e := f.Entries[row.Entry]
+		e := batch.Entries[row.Entry]
 		done.Incomplete[row.Entry] = r.merge(e)
-		r.log(f.Origin, store.Row{Seq: seq, Key: e.Key, Timestamp: row.Timestamp})
+		r.log(batch.Origin, store.Row{Seq: seq, Key: e.Key, Timestamp: row.Timestamp})
 	}
 	return done
 }
@@ -216,7 +216,8 @@ func (r *replica) Adopt(_ clock.Reading, e *store.Entry, _ gossip.Via) {
 
 func (r *replica) RecordConflict(_, _ *store.Entry) {}
 
-// save persists the engine's state. A new member stamps above its admission.
+// save persists the engine's state, and makes a new member write above the timestamp of its
+// admission.
 func (r *replica) save(id store.NodeID, e *gossip.Engine) {
 	if leases, changed := e.SaveLeases(); changed {
 		r.leases = leases
@@ -280,7 +281,7 @@ type flight struct {
 	sent
 }
 
-// fixedRand depends on its two numbers alone.
+// fixedRand is a gossip.Rand that ignores the purpose.
 func fixedRand(purpose string, a, b uint64) uint64 { return (a ^ b) * 0x9e3779b97f4a7c15 >> 3 }
 
 // newNet returns sites that are peers and members of one cluster. The first letter of a name is its

@@ -5,9 +5,9 @@ import (
 	"hearsay/store"
 )
 
-// HashDot returns what a dot adds to the hash of a version vector, which is the sum over its dots.
-// So the hash follows a dot that moves in two steps, whatever the number of origins. It tells
-// vectors apart, not adversaries.
+// HashDot returns the contribution of one dot to the hash of a version vector. That hash is a sum
+// over the dots, so it can be updated in constant time when a dot moves. It detects accidental
+// differences only, and is not cryptographic.
 func HashDot(o store.Origin, seq uint64) uint64 {
 	if seq == 0 {
 		return 0
@@ -15,7 +15,7 @@ func HashDot(o store.Origin, seq uint64) uint64 {
 	return mix(hashOrigin(o) + mix(seq))
 }
 
-// HashVector returns the hash of a version vector. That of the empty one is not 0.
+// HashVector returns the hash of a version vector. The hash of the empty vector is not 0.
 func HashVector(vector store.VersionVector) uint64 {
 	h := uint64(1)
 	for _, m := range vector {
@@ -24,8 +24,9 @@ func HashVector(vector store.VersionVector) uint64 {
 	return h
 }
 
-// HashStable returns what a stable timestamp adds to the hash of a status. Equal version vectors
-// are not enough, because origins that were removed no longer appear in them.
+// HashStable returns the contribution of the stable timestamp to Status.Hash. Two nodes with equal
+// version vectors can still have different writes, because the stable timestamp determines which
+// origins have been removed from the vector.
 func HashStable(stable clock.Timestamp) uint64 {
 	if stable.IsZero() {
 		return 0

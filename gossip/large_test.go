@@ -8,7 +8,7 @@ import (
 	"hearsay/store"
 )
 
-// large makes s write a value of that many chunks of 1 MiB under name.
+// large makes s write a value under name that consists of the given number of 1 MiB chunks.
 func (n *net) large(s *site, name string, chunks int) *store.Entry {
 	e := n.write(s, name, 0)
 	e.Value = nil
@@ -31,7 +31,7 @@ func (n *net) loseChunks(lost *int) {
 	}
 }
 
-// An incomplete large value holds back the version vector. Later writes are visible all the same.
+// An incomplete large value holds back the version vector, but later writes are still visible.
 func TestLargeValueHoldsBackOnlyTheVector(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
@@ -192,8 +192,8 @@ func TestOneUploadUnderTwoKeys(t *testing.T) {
 	}
 }
 
-// All downloads of a node have lost their source. The node must go on with the values that
-// superseded them.
+// All downloads of a node have lost their source. The node must move on to the values that superseded
+// them.
 func TestDownloadsWithoutSourceAreAbandoned(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	cfg.MaxDownloads, cfg.MaxBatchRows = 3, 1

@@ -13,36 +13,37 @@ import (
 	"hearsay/store"
 )
 
-// A Peer is another node, seen from this one.
+// A Peer identifies a node.
 type Peer struct {
 	ID     store.NodeID
 	Region string
-	Name   string // a label for people, empty for none
+	Name   string // an optional human-readable name
 }
 
-// A Message travels between two engines. It is immutable once sent, and one may be sent to several
-// peers. These are all messages:
+// A Message is sent from one engine to another. It must not be modified once it is sent, because the
+// same value may go to several peers. The messages are:
 //
-//   - LogBatch, Status and Pull;
-//   - Fetch, Chunk, Offer and Has, of large values;
-//   - SnapshotRequest, SnapshotPage and LogTruncated;
-//   - Repair, MembershipMessage and LeaseMessage.
+//   - LogBatch, Status and Pull, for log replication;
+//   - Fetch, Chunk, Offer and Has, for large values;
+//   - SnapshotRequest, SnapshotPage and LogTruncated, for snapshots;
+//   - Repair, MembershipMessage and LeaseMessage, for the packages of those names.
 type Message interface{ GossipMessage() }
 
-// Facts is what the sender of a message knows of the whole cluster.
+// Facts is the sender's view of the cluster.
 type Facts = progress.Facts
 
-// A LogBatch is a run of one origin's log, in order, with what each row's key holds now at the
-// sender, whichever node wrote that. Once all of it is applied and its large values are complete,
-// the receiver's version vector covers the origin up to Through.
+// A LogBatch carries consecutive rows of one origin's log. Each row comes with the sender's current
+// entry for the row's key, which may have been written by another origin. Once the receiver has
+// applied the batch in order and its large values are complete, the receiver's version vector covers
+// the origin up to Through.
 type LogBatch struct {
 	Origin store.Origin
-	// From is the number before the first row. The batch is in order for a receiver that has
+	// From is the sequence number before the first row. The batch is in order for a receiver that has
 	// applied all rows up to From.
 	From uint64
 	// Rows[i] is the origin's write number From + 1 + i.
 	Rows []BatchRow
-	// Entries holds each key of Rows once, each named by at least one row.
+	// Entries has one entry for each distinct key of Rows.
 	Entries []*store.Entry
 	Kind    BatchKind
 }
@@ -51,25 +52,25 @@ type LogBatch struct {
 type BatchKind uint8
 
 const (
-	// FreshBatch is one that the receiver did not ask for. Its sender has all rows before it.
+	// FreshBatch was pushed without a request, by a node that has all earlier rows.
 	FreshBatch BatchKind = iota
-	// PulledBatch is one that the receiver asked for, and gave credit.
+	// PulledBatch answers a Pull, and counts against its credit.
 	PulledBatch
-	// OutOfOrderBatch is a fresh one that a relay forwards while it lacks rows before it.
+	// OutOfOrderBatch was forwarded by a relay that is still missing earlier rows.
 	OutOfOrderBatch
 )
 
-// A BatchRow is one row of a log: when the origin wrote it, and which of the batch's entries its
-// key has.
+// A BatchRow is one row of a LogBatch. It has the timestamp of the write, and refers to the entry for
+// its key.
 type BatchRow struct {
 	Entry     int // index into LogBatch.Entries
 	Timestamp clock.Timestamp
 }
 
-// Through returns the number of the last row.
+// Through returns the sequence number of the last row.
 func (b *LogBatch) Through() uint64 { return b.From + uint64(len(b.Rows)) }
 
-// Size returns the bytes that f counts for against a budget.
+// Size returns the approximate size of the batch in bytes, for flow control.
 func (b *LogBatch) Size() int {
 	n := len(b.Rows) * rowOverhead
 	for _, e := range b.Entries {
@@ -86,44 +87,45 @@ func (b *LogBatch) hasOldEntry() bool {
 	})
 }
 
-// rowOverhead is about what a row takes in a message.
+// rowOverhead is the approximate encoded size of a row.
 const rowOverhead = 12
 
-// A Status says how much its sender holds. It is the only message that may be lost without harm,
-// and dropped from a full queue.
+// A Status reports which writes its sender has. Statuses are repeated, so a transport may drop one
+// from a full queue.
 type Status struct {
-	// Vector has the dots of the sender's version vector that moved since before its last Status,
-	// or all if Full.
+	// Vector has the recently changed dots of the sender's version vector, or all of them if Full is
+	// set.
 	Vector store.VersionVector
 	Full   bool
-	// Hash is over the sender's whole version vector and its stable timestamp; see HashVector and
-	// HashStable. It is 0 in an answer, which only says up to where log batches have brought some
-	// origins.
+	// Hash covers the sender's whole version vector and its stable timestamp (see HashVector and
+	// HashStable), so that the receiver can detect a lost status. It is 0 in an answer, which is a
+	// status that only confirms log batches.
 	Hash uint64
 	// RequestFull asks for a full Status in return.
 	RequestFull bool
 	Facts       Facts
-	// Progress says how complete the sender, with the version vector that Hash is over, is with
-	// the writes of each member of Facts.Epoch. It is nil in an answer, and before the sender
-	// belongs to the cluster.
+	// Progress says how current the sender is with each member of Facts.Epoch, given the version
+	// vector that Hash covers. It is nil in an answer, and before the sender has joined the cluster.
 	Progress *progress.Report
-	// Tag says which leases the sender had granted last in the receiver's region when it held
-	// Vector. It is zero if nothing changed.
+	// Tag identifies the last leases that the sender had granted in the receiver's region when it had
+	// Vector. It may be zero if neither has changed recently.
 	Tag lease.Tag
-	// Applied says up to where the sender has applied rows, where that is past its version vector.
+	// Applied has the last applied row of each origin for which that is beyond the sender's version
+	// vector.
 	Applied store.VersionVector
-	// StableVotes says which members of Facts.Epoch have resolved the next stable timestamp. It is
-	// nil in an answer, and while none is due.
+	// StableVotes lists the members of Facts.Epoch that have resolved the next stable timestamp. It
+	// is nil in most statuses.
 	StableVotes *progress.Votes
-	// ReceiverClosed is the timestamp up to which the receiver is known to have closed, as a
-	// member of Facts.Epoch. It is zero if that is unknown, or if not Full.
+	// ReceiverClosed is the last timestamp that the sender knows the receiver to have closed. The
+	// receiver uses it to detect that it runs on an old disk. It is zero if unknown, or if Full is
+	// not set.
 	ReceiverClosed clock.Timestamp
-	// Wall is the sender's wall clock in the step that sent this, in nanoseconds since the Unix
-	// epoch. It is 0 in most statuses, because it costs bytes.
+	// Wall is the sender's wall clock, in nanoseconds since the Unix epoch. It is 0 in most statuses,
+	// to save bandwidth.
 	Wall int64
 }
 
-// isAnswer reports whether s only says up to where the sender holds some origins.
+// isAnswer reports whether s only confirms log batches.
 func (s *Status) isAnswer() bool { return s.Hash == 0 }
 
 // AckedThrough returns a lower bound on the sender's Engine.AckedThrough, in an epoch with the given
@@ -132,24 +134,24 @@ func (s *Status) AckedThrough(members int) clock.Timestamp {
 	return clock.Later(s.Facts.Resolved, s.Progress.AckedThrough(members))
 }
 
-// A Pull opens streams and grants the credit to send on them.
+// A Pull requests log rows, and grants the credit to send them.
 type Pull struct {
-	// From says past which number the stream of each origin begins, or begins again. It is empty
-	// if a Pull only grants credit to the open streams.
+	// From has, for each requested origin, the row after which the receiver should start or restart
+	// sending. It is empty if the Pull only adds credit.
 	From store.VersionVector
-	// Credit is how many more bytes of log batches and pages the sender of the Pull has room for.
+	// Credit is how many more bytes of log batches and snapshot pages the receiver may send.
 	Credit int
 }
 
-// A LogTruncated answers a Pull of rows that the sender's logs do not have any more.
+// A LogTruncated answers a Pull for rows that the sender has already trimmed.
 type LogTruncated struct {
-	Vector store.VersionVector // up to where the logs are trimmed
+	Vector store.VersionVector // the last trimmed row of each origin
 }
 
-// A MembershipMessage is one of package membership, which agrees on the members of the cluster.
+// A MembershipMessage carries a message of package membership.
 type MembershipMessage struct{ membership.Message }
 
-// A LeaseMessage is one of package lease, about the group of a region.
+// A LeaseMessage carries a message of package lease for the group of one region.
 type LeaseMessage struct {
 	Region string
 	lease.Message
@@ -157,8 +159,8 @@ type LeaseMessage struct {
 
 func (*LeaseMessage) GossipMessage() {}
 
-// Deferrable reports whether m only repeats, for a later time, what its sender has said before. No
-// node waits for such a message.
+// Deferrable reports whether m is a routine repetition of what its sender has said before. No node is
+// waiting for such a message, so it may be delayed.
 func Deferrable(m Message) bool {
 	switch m := m.(type) {
 	case *Status:
@@ -169,30 +171,30 @@ func Deferrable(m Message) bool {
 	return false
 }
 
-// MaxPieces bounds the pieces of a Fetch.
+// MaxPieces limits the pieces in a Fetch.
 const MaxPieces = 64
 
-// A Piece is a chunk of a large value.
+// A Piece identifies a chunk of a large value.
 type Piece = largevalue.Piece
 
-// A Fetch asks for chunks of large values. Each comes as a Chunk.
+// A Fetch requests chunks of large values. The receiver responds with one Chunk for each piece.
 type Fetch struct{ Pieces []Piece }
 
-// A Chunk is a piece that was asked for. The engine that sends it leaves it to its driver to fill
-// in Data. The driver at the other end checks, stages and syncs Data if it was asked for, and gives
-// its engine the rest.
+// A Chunk carries a piece that was requested. Its data bypasses the engines: the sender's driver
+// fills in Data, and the receiver's driver verifies, stages and syncs it before it passes the message
+// on.
 type Chunk struct {
 	Piece
-	// Missing says that the sender does not have it.
+	// Missing is set if the sender does not have the piece.
 	Missing bool
 	Data    []byte
 }
 
-// An Offer makes its receiver fetch all of a large value that the sender has and is about to write,
-// and answer with Has.
+// An Offer asks its receiver to download a large value that the sender is about to write, and then to
+// respond with Has.
 type Offer struct{ Manifest *store.Manifest }
 
-// A Has says that its sender has all of an upload that was offered, or that the receiver waits for.
+// A Has announces that its sender has all chunks of a large value.
 type Has struct{ Upload store.Upload }
 
 func (*LogBatch) GossipMessage()          {}
@@ -205,7 +207,7 @@ func (*Chunk) GossipMessage()             {}
 func (*Offer) GossipMessage()             {}
 func (*Has) GossipMessage()               {}
 
-// An Envelope is a message and the peer it goes to.
+// An Envelope is a message with its destination.
 type Envelope struct {
 	To      store.NodeID
 	Message Message

@@ -55,7 +55,7 @@ func countReached(to map[store.NodeID][]store.NodeID, from store.NodeID) int {
 	return len(seen)
 }
 
-// A region stays connected, whichever of its nodes end.
+// A region stays connected, whichever of its nodes fail.
 func TestNeighborsConnectARegion(t *testing.T) {
 	for _, size := range []int{2, 7, 8, 9, 20, 28} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
@@ -110,7 +110,7 @@ func TestHalfOfNeighborsAtATime(t *testing.T) {
 	}
 }
 
-// At the edge each node may be a region of its own.
+// In an edge deployment, each node may be in a region of its own.
 func TestStatusReachesAllRegions(t *testing.T) {
 	var names []string
 	for r := 'a'; r <= 'z'; r++ {
@@ -247,8 +247,8 @@ func relayOfSent(n *net) store.NodeID {
 	return ""
 }
 
-// A status that announces another lease tag may be lost. The version vector of a later status must
-// not count under the former tag.
+// A status that announces a new lease tag may be lost. The version vector of a later status must not
+// be attributed to the old tag.
 func TestVectorComesWithItsLeaseTag(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3")
 	a := n.sites[0]

@@ -9,16 +9,6 @@ import (
 	"hearsay/store"
 )
 
-// SavedProgress is the part of a node's progress that survives a restart.
-type SavedProgress struct {
-	// Resolved is the node's resolved timestamp as of the last time that it crossed a multiple of
-	// Config.GCStep. A stable timestamp that relies on this node's reports is never above it.
-	Resolved clock.Timestamp
-	Stable   clock.Timestamp
-	// NeedsSnapshot is the value of Engine.NeedsSnapshot.
-	NeedsSnapshot bool
-}
-
 // MemberProgress says how current a node is with the writes of one member.
 type MemberProgress struct {
 	Node   store.NodeID

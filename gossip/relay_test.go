@@ -119,7 +119,7 @@ func wanDelay(oneWay time.Duration) func(from, to store.NodeID, _ gossip.Message
 	}
 }
 
-// around loses all messages from and to a site.
+// around drops all messages from and to a site.
 func around(id store.NodeID) func(from, to store.NodeID, _ gossip.Message) bool {
 	return func(from, to store.NodeID, _ gossip.Message) bool { return from == id || to == id }
 }
@@ -293,12 +293,12 @@ func TestHealedRegionPullsOnce(t *testing.T) {
 	n.run(10 * time.Second)
 	crossed, passed := 0, 0
 	for _, m := range n.sent {
-		f, ok := m.message.(*gossip.LogBatch)
+		batch, ok := m.message.(*gossip.LogBatch)
 		switch {
 		case ok && m.from[0] != m.to[0]:
-			crossed += len(f.Rows)
+			crossed += len(batch.Rows)
 		case ok:
-			passed += len(f.Rows)
+			passed += len(batch.Rows)
 		}
 	}
 	for _, a := range n.sites[:2] {
@@ -377,8 +377,8 @@ func TestRelayKeepsToFreshWindow(t *testing.T) {
 	}
 	bytes := 0
 	for _, m := range n.sent {
-		if f, ok := m.message.(*gossip.LogBatch); ok && m.to == slow.peer.ID {
-			bytes += f.Size()
+		if batch, ok := m.message.(*gossip.LogBatch); ok && m.to == slow.peer.ID {
+			bytes += batch.Size()
 		}
 	}
 	if limit := cfg.FreshWindow + 2000; bytes > limit || bytes < cfg.FreshWindow/2 {
@@ -431,7 +431,7 @@ func TestRelayPassesOnWhatItPulls(t *testing.T) {
 	}
 }
 
-// A pull from a peer that is behind too ends where that peer is.
+// A pull from a peer that is itself behind ends at the last row that this peer has.
 func TestPullFromPeerThatIsBehindDoesNotTimeOut(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	n := newNet(t, cfg, "a1", "b1", "b2")
@@ -478,8 +478,8 @@ func TestEngineWakesWhenRelayIsLate(t *testing.T) {
 	t.Errorf("at no time was NextTick %v, when the relay is late", late)
 }
 
-// A region that was unreachable gets the latest writes with the next one. In order, they would come
-// after all that the region missed.
+// A region that was unreachable gets the most recent writes together with the next one. If it pulled
+// them in order, they would arrive only after everything else that it missed.
 func TestLatestWritesGoFirst(t *testing.T) {
 	for _, tt := range []struct {
 		name string

@@ -106,7 +106,7 @@ func TestRepairTakesFewMessages(t *testing.T) {
 	}
 }
 
-// A write that has not reached a site yet is no mismatch.
+// A write that has not reached a site yet is not a mismatch.
 func TestNewWriteIsNoDifference(t *testing.T) {
 	n := newRepairing(t, 300, "a1", "b1", "c1")
 	n.lose = func(_, to store.NodeID, m gossip.Message) bool { return to == "c1" && isLogBatch(m) }
@@ -141,7 +141,8 @@ func TestCollectedEntryIsNotRepaired(t *testing.T) {
 	}
 }
 
-// Two sites compare only what is resolved at both, under the same epoch and stable timestamp.
+// Two sites compare only writes that both have resolved, and only if their epochs and stable
+// timestamps are equal.
 func TestRepairNeedsEqualScope(t *testing.T) {
 	n := newRepairing(t, 100, "a1", "b1")
 	a := n.sites[0]

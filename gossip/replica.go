@@ -132,6 +132,16 @@ type ProgressSaver interface {
 	SaveProgress(progress SavedProgress)
 }
 
+// SavedProgress is the part of a node's progress that survives a restart.
+type SavedProgress struct {
+	// Resolved is the node's resolved timestamp as of the last time that it crossed a multiple of
+	// Config.GCStep. A stable timestamp that relies on this node's reports is never above it.
+	Resolved clock.Timestamp
+	Stable   clock.Timestamp
+	// NeedsSnapshot is the value of Engine.NeedsSnapshot.
+	NeedsSnapshot bool
+}
+
 // An Observer receives the engine's events.
 type Observer interface {
 	Observe(event Event)

@@ -79,7 +79,7 @@ func closedOf(m gossip.Message) *progress.Report {
 	return nil
 }
 
-// closedItself reports whether c is a report that the member at that index closed itself.
+// closedItself reports whether the report contains a promise by the member at the given index.
 func closedItself(c *progress.Report, member int) bool { return c.Lags[member/2]>>(member%2*4)&15 == 0 }
 
 func isMembership(m gossip.Message) bool { _, ok := m.(*gossip.MembershipMessage); return ok }
@@ -364,7 +364,7 @@ func (n *net) lastClosed(from, to store.NodeID) *progress.Report {
 	return nil
 }
 
-// Log batches are late, so no site ever covers a status when that arrives.
+// Log batches are delayed, so no site has the writes of a status when that status arrives.
 func TestNodesAlwaysBehindAdvanceResolved(t *testing.T) {
 	n := newCluster(t, "a1", "b1", "c1")
 	const late = 500 * time.Millisecond
@@ -386,8 +386,8 @@ func TestNodesAlwaysBehindAdvanceResolved(t *testing.T) {
 	}
 }
 
-// Node b gets the write that a's report covers only after a has made another one. It comes from c,
-// which has no report of a.
+// Node b gets the write that a's report depends on only after a has written again. The write comes
+// from c, which has no report from a.
 func TestClosedCountsDespiteLaterWrites(t *testing.T) {
 	tests := []struct {
 		name    string

@@ -90,8 +90,8 @@ func (n *net) checkEqual(s, other *site) {
 	}
 }
 
-// Logs cannot help a new member if the stable timestamp has passed it. Until it has a snapshot it
-// is no source, and the others' resolved timestamps do not wait for it.
+// A new member cannot catch up from logs once the stable timestamp has advanced. Until it has a
+// snapshot, no peer pulls from it, and the others' resolved timestamps do not wait for it.
 func TestNewcomerTakesASnapshot(t *testing.T) {
 	n := newCollected(t, gcConfig(), 500, "a1", "b1", "b2")
 	c := n.join("b3")
@@ -167,8 +167,8 @@ func TestStoppedMemberIsTheLastDonor(t *testing.T) {
 	}
 }
 
-// An entry stamped far ahead holds up a snapshot until the key is written again, or until the local
-// clock is corrected.
+// An entry with a timestamp far in the future blocks a snapshot until its key is overwritten or the
+// local clock is corrected.
 func TestSnapshotRetriesFutureEntries(t *testing.T) {
 	n := newCollected(t, gcConfig(), 500, "a1", "b1", "b2")
 	a, b := n.sites[0], n.sites[1]
@@ -233,7 +233,7 @@ func TestNodeNeedingSnapshotServesNothing(t *testing.T) {
 	}
 }
 
-// A snapshot goes on from another donor where the former one stopped.
+// A snapshot continues from another donor at the key where the previous donor stopped.
 func TestSnapshotGoesOnWithAnotherDonor(t *testing.T) {
 	cfg := gcConfig()
 	cfg.MaxBatchRows, cfg.Credit = 16, 8000
@@ -368,8 +368,8 @@ func TestNodeNeedingSnapshotSleeps(t *testing.T) {
 	}
 }
 
-// The first page has the version vector for all pages of a scan. If it is lost, the others do not
-// count for the next first page: they lack the writes in between.
+// The first page has the version vector for all pages of a scan. If it is lost, the other pages of
+// that scan cannot be combined with a new first page, because they lack the writes made in between.
 func TestPagesOfTwoReadingsAreNotMixed(t *testing.T) {
 	cfg := gcConfig()
 	cfg.MaxBatchRows = 16
@@ -431,7 +431,8 @@ func TestPagesAreBounded(t *testing.T) {
 	if c.hasSnapshot() || most == 0 {
 		t.Fatalf("%d bytes of pages are in flight, want some", most)
 	}
-	// Each new request may bring as much again, of one scan while the donor stays the same.
+	// Each new request may add another credit's worth of pages, which belong to the same scan while
+	// the donor is unchanged.
 	if limit := 5 * (cfg.Credit + cfg.MaxBatchBytes + 200); most > limit {
 		t.Errorf("%d bytes of pages are in flight, want at most %d", most, limit)
 	}
@@ -485,8 +486,8 @@ func TestSnapshotWaitsForLargeValues(t *testing.T) {
 	n.checkEqual(c, a)
 }
 
-// A donor may show a large value above a gap that can never be filled. Only its page then says that
-// it has the value.
+// A donor may have a large value above a gap that can never be filled. In that case only its page
+// reveals that it has the value.
 func TestSnapshotFetchesFromItsDonor(t *testing.T) {
 	cfg := gcConfig()
 	cfg.FetchTimeout, cfg.FetchPatience = time.Second, time.Second
@@ -558,8 +559,8 @@ func TestSnapshotRestartsPastStable(t *testing.T) {
 	n.checkEqual(c, n.sites[0])
 }
 
-// A node behind trimmed logs takes a snapshot. Meanwhile it still sends and takes writes: all that
-// it holds is valid.
+// A node that is behind the trimmed logs takes a snapshot. It keeps sending and accepting writes in
+// the meantime, because all of its data is valid.
 func TestNodeBehindTrimmedLogsTakesASnapshot(t *testing.T) {
 	cfg := gcConfig()
 	cfg.MaxRows, cfg.GCMinAge = 50, time.Hour
@@ -612,8 +613,8 @@ func TestUnneededSnapshotLeavesOtherGaps(t *testing.T) {
 		t.Fatal("it takes no snapshot")
 	}
 	for _, w := range n.sites[:2] {
-		for _, f := range n.logBatches(w.origin) {
-			if err := c.Receive(n.now, w.peer.ID, f); err != nil {
+		for _, batch := range n.logBatches(w.origin) {
+			if err := c.Receive(n.now, w.peer.ID, batch); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -629,8 +630,8 @@ func TestUnneededSnapshotLeavesOtherGaps(t *testing.T) {
 	}
 }
 
-// All logs are trimmed alike. So a node takes a snapshot after a few pulls in vain, and does not
-// ask every member of a large cluster first.
+// All nodes trim their logs at about the same point, so a node starts a snapshot after a few
+// unsuccessful pulls instead of asking every member of a large cluster.
 func TestFewLogsAreAskedBeforeASnapshot(t *testing.T) {
 	cfg := gcConfig()
 	cfg.MaxRows, cfg.GCMinAge = 50, time.Hour
@@ -701,7 +702,7 @@ func TestRowsComeAgainAfterASnapshotWasGivenUp(t *testing.T) {
 	}
 }
 
-// A node that needs a snapshot is no source. After its snapshot it is one, even if its status names
+// No peer pulls from a node that needs a snapshot. After the snapshot they do, even if its status has
 // nothing new.
 func TestInstalledSnapshotMakesASource(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "b1")

@@ -115,10 +115,10 @@ func (s *snapshots) WillCover(origin store.Origin, seq uint64) bool {
 func (s *snapshots) CheckRecovery() error {
 	switch {
 	case s.Required():
-		return fmt.Errorf("%w: this node has only part of a snapshot: ask a survivor that has all data; "+
+		return fmt.Errorf("%w: this node has only part of a snapshot: run the command on a survivor that has all the data; "+
 			"if there is none, create a new cluster on empty directories and restore a backup", membership.ErrRecover)
 	case s.Active():
-		return fmt.Errorf("%w: this node is installing a snapshot: wait for that, or restart the node if its donor is lost", membership.ErrRecover)
+		return fmt.Errorf("%w: this node is installing a snapshot: wait for it to finish, or restart the node if its donor is lost", membership.ErrRecover)
 	}
 	return nil
 }
@@ -281,7 +281,7 @@ func (s *snapshots) ReceivePage(now clock.Reading, own Facts, p *peer, page *Sna
 		first := !install.pages.Begun()
 		switch {
 		case first && len(page.Vector) > s.cfg.MaxOrigins:
-			s.out.Observe(MessageRefused{From: p.ID, Why: "snapshot of more origins than the bound"})
+			s.out.Observe(MessageRefused{From: p.ID, Why: "snapshot exceeds the limit on origins"})
 		case first && page.Facts.Epoch > own.Epoch:
 			// The page's resolved timestamp refers to members that this node does not know yet.
 		case first && !install.required && own.Resolved.Compare(page.Facts.Stable) < 0:

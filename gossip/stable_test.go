@@ -109,9 +109,9 @@ func TestStableAndResolvedSurviveRestart(t *testing.T) {
 	}
 }
 
-// Most members are heard from only through others, which one status in 30 reports: three hops in a
-// region of 20. All members talk to all until the grantors are agreed on, so the test waits for
-// that first.
+// Most members are heard from only indirectly, in one status out of 30, over three hops in a region
+// of 20. Until the grantors are agreed, all members talk to each other directly, so the test first
+// waits for that.
 func TestStableCountsIndirectMembers(t *testing.T) {
 	cfg := gcConfig()
 	cfg.GCMinAge, cfg.GCStep = 4*time.Second, 2*time.Second

@@ -9,8 +9,8 @@ import (
 	"hearsay/store"
 )
 
-// A member with a clock an hour ahead sends timestamps an hour ahead. Members with a right clock
-// ignore them, and all that follows from them.
+// A member whose clock is an hour ahead reports timestamps that are an hour ahead. Members with
+// correct clocks ignore them, and everything that would follow from them.
 func TestFutureClaimsAreIgnored(t *testing.T) {
 	for name, claim := range map[string]func(s *gossip.Status, ahead clock.Timestamp){
 		"resolved": func(s *gossip.Status, ahead clock.Timestamp) { s.Facts.Resolved = ahead },
@@ -74,8 +74,8 @@ func TestStoppedMemberIsRemovedAmongAll(t *testing.T) {
 	n.until("the stopped member is removed", removed)
 }
 
-// A stopped majority cannot be removed while the other members are away. Its members resume by
-// themselves once their lead has passed.
+// A stopped majority cannot be removed while the other members are disconnected. Its members resume
+// by themselves once the clocks have caught up.
 func TestMajorityStopped(t *testing.T) {
 	tests := []struct {
 		name    string

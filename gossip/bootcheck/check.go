@@ -9,41 +9,41 @@ import (
 	"hearsay/store"
 )
 
-// A Check finds out whether a node that starts holds all that it ever wrote. It is over once each
-// other member has said two things:
+// A Check determines whether a restarted node still has every write that it ever made. It passes once
+// each other member has reported two things:
 //
-//   - up to where the node has closed. The disk has a bound above all that its node closed, so a
-//     disk with a lower bound than others know of is an old one;
-//   - which writes of the node the member holds, and this node holds them too.
+//   - The last timestamp that it knows the node to have closed. The disk stores a bound above all
+//     closed timestamps, so a disk with a lower bound is out of date.
+//   - Which of the node's writes it has. The node must have them too.
 //
-// The node closes no timestamp before that. Nothing has to wait for this that would not wait for
-// the silent member anyway.
+// The node closes no timestamp until the check has passed. That causes no extra delay, because a
+// silent member holds back the resolved timestamp anyway.
 type Check struct {
 	self    store.NodeID
 	pending bool
-	bound   clock.Timestamp // above all that this node closed
-	// Members that have said up to where this node closed, and those of them whose copies of this
-	// node's writes are all here.
+	bound   clock.Timestamp // above every timestamp that this disk has closed
+	// answered lists the members that have reported this node's closed timestamp. confirmed lists
+	// those of them that have no write of this node which is missing here.
 	answered, confirmed []store.NodeID
 }
 
-// NewCheck returns the check of the node self, whose disk has that bound on what it closed. A node
-// that was no member when it stopped needs no check.
+// NewCheck returns the check for the node self, whose disk stores the given bound on its closed
+// timestamps. A node that was not a member when it stopped needs no check.
 func NewCheck(self store.NodeID, bound clock.Timestamp, wasMember bool) Check {
 	return Check{self: self, bound: bound, pending: wasMember}
 }
 
-// Pending reports whether the check is not over yet.
+// Pending reports whether the check has yet to pass.
 func (c *Check) Pending() bool { return c.pending }
 
-// Answer notes that this node has closed timestamps up to closed, as the member id knows. It
-// returns ErrOtherDisk if this disk does not know that.
+// Answer records that, according to the member id, this node has closed timestamps up to closed. It
+// returns ErrOtherDisk if that is above the bound on this disk.
 func (c *Check) Answer(id store.NodeID, closed clock.Timestamp) error {
 	if !c.pending {
 		return nil
 	}
 	if closed.Compare(c.bound) > 0 {
-		return fmt.Errorf("%w: %s has it that node %s closed %v, which its disk does not know: these are a copy of its data, or an old backup; %s", ErrOtherDisk, id, c.self, closed, remedy)
+		return fmt.Errorf("%w: %s reports that node %s closed timestamp %v, but this directory has no record of that, so it is a copy or an old backup; %s", ErrOtherDisk, id, c.self, closed, remedy)
 	}
 	if !slices.Contains(c.answered, id) {
 		c.answered = append(c.answered, id)
@@ -51,23 +51,23 @@ func (c *Check) Answer(id store.NodeID, closed clock.Timestamp) error {
 	return nil
 }
 
-// Trusts reports whether this node may make promises to the node id, which has said what it knows
-// of earlier ones.
+// Trusts reports whether this node may make promises to the node id. It may once that node has
+// answered, because the answer would have revealed a disk that has forgotten earlier promises.
 func (c *Check) Trusts(id store.NodeID) bool { return !c.pending || slices.Contains(c.answered, id) }
 
-// TrustsMajority reports whether a majority of so many members, this node among them, is known to
-// take this disk for the right one.
+// TrustsMajority reports whether a majority of the given number of members, counting this node, has
+// accepted this disk.
 func (c *Check) TrustsMajority(members int) bool { return !c.pending || len(c.answered) >= members/2 }
 
-// Confirm notes that this node holds all of its own writes that the member id holds.
+// Confirm records that this node has all of its own writes that the member id has.
 func (c *Check) Confirm(id store.NodeID) {
 	if c.pending && slices.Contains(c.answered, id) && !slices.Contains(c.confirmed, id) {
 		c.confirmed = append(c.confirmed, id)
 	}
 }
 
-// Missing returns the members that have not answered or not been confirmed. If there are none, the
-// check is over for good.
+// Missing returns the members that have not both answered and been confirmed. Once there are none,
+// the check has passed permanently.
 func (c *Check) Missing(members []membership.Member) (missing []store.NodeID) {
 	if !c.pending {
 		return nil

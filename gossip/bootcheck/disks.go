@@ -11,19 +11,19 @@ import (
 	"hearsay/store"
 )
 
-// A KnownBoot is the last start of a member that a node has accepted. It outlives a restart.
+// A KnownBoot is the last boot of a member that this node has accepted. It survives a restart.
 type KnownBoot struct {
 	Node  store.NodeID
-	Since clock.Timestamp // of the member: one that was removed and came back starts again
+	Since clock.Timestamp // the member's Since, which ties the record to one admission
 	Boot  Boot
 }
 
-// Disks are those of the other nodes.
+// Disks tracks the disks of the other nodes.
 type Disks struct {
-	known      []KnownBoot // of members, sorted by node
-	changed    bool        // since Save
+	known      []KnownBoot // the boots of members, sorted by node
+	changed    bool        // since the last Save
 	nonMembers map[store.NodeID]nonMember
-	limit      int // of nonMembers
+	limit      int // the maximum size of nonMembers
 }
 
 type nonMember struct {
@@ -31,13 +31,15 @@ type nonMember struct {
 	cluster uint64 // see History
 }
 
-// NewDisks returns the disks that a node had accepted before it stopped. It remembers up to limit
-// nodes that are no members.
+// NewDisks returns a Disks with the boots that were saved before the restart. It tracks at most limit
+// non-members.
 func NewDisks(known []KnownBoot, limit int) *Disks {
 	return &Disks{known: known, nonMembers: map[store.NodeID]nonMember{}, limit: limit}
 }
 
-// Verify accepts the disk of the node id, or returns why it does not: ErrOtherDisk.
+// Verify checks the disk of the node id and records its latest boot. It returns ErrOtherDisk if the
+// history lacks the boot that was accepted last, and another error if too many non-members are
+// tracked.
 func (d *Disks) Verify(epoch *membership.Epoch, id store.NodeID, history History) error {
 	m, member := epoch.Member(id)
 	if !member {
@@ -45,30 +47,30 @@ func (d *Disks) Verify(epoch *membership.Epoch, id store.NodeID, history History
 	}
 	i, known := d.find(id)
 	if known && d.known[i].Since == m.Since && !history.Contains(d.known[i].Boot) {
-		return fmt.Errorf("%w: start %d of node %s is on a copy of its data, or on an old backup; %s", ErrOtherDisk, history.Boots, id, remedy)
+		return fmt.Errorf("%w: boot %d of node %s is on a copy of its data or on an old backup; %s", ErrOtherDisk, history.Boots, id, remedy)
 	}
 	d.add(KnownBoot{Node: id, Since: m.Since, Boot: history.Last()})
 	return nil
 }
 
-// IsForeign reports whether the node id is known to belong to another cluster than own.
+// IsForeign reports whether the node id is known to belong to a cluster other than own.
 func (d *Disks) IsForeign(own uint64, id store.NodeID) bool {
 	other, known := d.nonMembers[id]
 	return known && other.cluster != 0 && own != 0 && other.cluster != own
 }
 
-// SetCluster notes to which cluster the node id belongs. Id is no member of own.
+// SetCluster records the cluster of the node id, which must not be a member of the cluster own.
 func (d *Disks) SetCluster(own uint64, id store.NodeID, cluster uint64) error {
 	return d.addNonMember(own, id, nonMember{d.nonMembers[id].boot, cluster})
 }
 
-// addNonMember forgets other nodes if there are too many. It keeps those of other clusters: nothing
-// that they say may be believed.
+// addNonMember records a non-member, and evicts others if the table is full. It never evicts a node
+// of another cluster, because that node's messages would then be accepted.
 func (d *Disks) addNonMember(own uint64, id store.NodeID, n nonMember) error {
 	if _, known := d.nonMembers[id]; !known && len(d.nonMembers) >= d.limit {
 		maps.DeleteFunc(d.nonMembers, func(id store.NodeID, _ nonMember) bool { return !d.IsForeign(own, id) })
 		if len(d.nonMembers) >= d.limit {
-			return fmt.Errorf("%d nodes of other clusters of this name are known, the most there may be", len(d.nonMembers))
+			return fmt.Errorf("too many nodes of other clusters with the same name are connecting (the limit is %d)", len(d.nonMembers))
 		}
 	}
 	d.nonMembers[id] = n
@@ -92,8 +94,8 @@ func (d *Disks) add(b KnownBoot) {
 	d.changed = true
 }
 
-// SetEpoch forgets the nodes that epoch removes. New members are held to the disk that they had
-// before they were admitted.
+// SetEpoch forgets the members that epoch removes. A new member must keep the disk that it had before
+// its admission.
 func (d *Disks) SetEpoch(epoch *membership.Epoch) {
 	before := len(d.known)
 	d.known = slices.DeleteFunc(d.known, func(b KnownBoot) bool {
@@ -109,8 +111,8 @@ func (d *Disks) SetEpoch(epoch *membership.Epoch) {
 	}
 }
 
-// Save returns the starts that have to outlive a restart, and whether they changed since the last
-// Save.
+// Save returns the boots that must survive a restart, and whether they have changed since the last
+// call.
 func (d *Disks) Save() ([]KnownBoot, bool) {
 	changed := d.changed
 	d.changed = false

@@ -1,51 +1,42 @@
-// Package bootcheck answers two questions: is a node's own disk the one that the cluster knows, and
-// are the disks of the others the ones that this node knows?
-//
-// A restored backup lacks the last writes of its node, and does not know what the node granted,
-// voted or said that it holds. A Check keeps such a node from closing timestamps and from promises.
-//
-// Two nodes on copies of one disk have one id, and each would close timestamps below which the
-// other writes. So each start leaves a nonce on the disk. Disks remembers the last start of each
-// member, and rejects a disk that does not know that start. A member closes nothing before each
-// other member has accepted its disk, so at most one of two copies ever does.
 package bootcheck
 
 import "errors"
 
-// ErrOtherDisk ends a node whose disk is not the one that the cluster knows under its id: it is a
-// copy of that disk, or an old state of it.
-var ErrOtherDisk = errors.New("bootcheck: not the disk that the cluster knows under this node's id")
+// ErrOtherDisk means that a node's disk is not the one that the cluster knows under the node's ID,
+// but a copy or an old state of it. The node must not run.
+var ErrOtherDisk = errors.New("bootcheck: the data directory is not the one that the cluster knows for this node ID")
 
 // remedy says what an operator can do about ErrOtherDisk.
-const remedy = "stop the other one and have the cluster forget the node, or begin on an empty directory"
+const remedy = "start the node on an empty directory, or stop the other copy and remove the node with 'hearsay cluster forget'"
 
-// MaxBoots is how many starts a History remembers.
+// MaxBoots is how many boots a History remembers.
 const MaxBoots = 32
 
-// A History is the starts of a node on one disk. The zero History is before the first one.
+// A History lists the boots of a node on one disk. The zero History is that of a new disk.
 type History struct {
-	Boots uint64 // the number of the last start; the first has number 1
-	// Nonces has that of start n at n % MaxBoots, for the last MaxBoots.
+	Boots uint64 // the number of the last boot, counting from 1
+	// Nonces has the nonces of the last MaxBoots boots. That of boot n is at index n % MaxBoots.
 	Nonces [MaxBoots]uint64
-	// Cluster is the nonce of the cluster that the disk belongs to, 0 if there is none yet.
+	// Cluster is the identity of the cluster that the disk belongs to, or 0 if it belongs to none
+	// yet.
 	Cluster uint64
 }
 
 // A Boot is one start of a node.
 type Boot struct{ Number, Nonce uint64 }
 
-// Next returns the history with one more start.
+// Next returns the history with one more boot.
 func (h History) Next(nonce uint64) History {
 	h.Boots++
 	h.Nonces[h.Boots%MaxBoots] = nonce
 	return h
 }
 
-// Last returns the last start.
+// Last returns the last boot.
 func (h History) Last() Boot { return Boot{Number: h.Boots, Nonce: h.Nonces[h.Boots%MaxBoots]} }
 
-// Contains reports whether boot was a start on this disk. A start that is older than h remembers
-// counts as one.
+// Contains reports whether boot happened on this disk. It assumes so for a boot that is too old to be
+// remembered.
 func (h History) Contains(boot Boot) bool {
 	return h.Boots >= boot.Number && (h.Boots-boot.Number >= MaxBoots || h.Nonces[boot.Number%MaxBoots] == boot.Nonce)
 }

@@ -7,7 +7,8 @@ import (
 	"hearsay/store"
 )
 
-// requestLease also gives up leases of lower sets.
+// requestLease asks every grantor for a lease in the current set. The request also gives up this
+// node's leases in lower sets.
 func (g *Group) requestLease() {
 	g.nextRequest = never
 	if g.own == nil || !g.own.inRegion {
@@ -37,7 +38,7 @@ func (g *Group) receiveRequest(p *peer, m *Message) {
 	}
 	p.lastRequest, p.unreachable = g.now.Mono, m.Unreachable
 	if m.Holders.Compare(g.hardState.Granted) > 0 {
-		p.grantedUntil = g.now.Mono // the request gives it up
+		p.grantedUntil = g.now.Mono // by requesting a higher set, p has given up its lease
 	}
 	reply := Message{Step: Reply, Round: m.Round, Granted: m.GrantorEpoch >= g.grantorEpoch && g.tryGrant(p, m.Holders.ID), Known: m.Known}
 	if p.id == g.self {
@@ -49,9 +50,10 @@ func (g *Group) receiveRequest(p *peer, m *Message) {
 	g.send(p, reply)
 }
 
-// tryGrant reports whether this node grants p a lease in set.
+// tryGrant grants p a lease in set if the rules allow it, and reports whether it did.
 func (g *Group) tryGrant(p *peer, set ID) bool {
-	// The leases that this node has forgotten conflict only with those of a higher set.
+	// Leases that were granted before a restart may still be valid. A node that is alone can renew
+	// its own lease anyway, because an old lease conflicts only with those of a higher set.
 	waits := g.now.Mono < g.grantsFrom && (!g.alone() || set != g.hardState.Granted)
 	if g.own == nil || !g.own.grantor || g.grantsPaused || waits {
 		return false
@@ -95,7 +97,7 @@ func (g *Group) receiveReply(p *peer, m *Message) {
 	}
 }
 
-// requestedAt returns the time of a recent round of this process.
+// requestedAt returns the time at which this process sent a request, if that was recent.
 func (g *Group) requestedAt(round uint64) (requestedAt clock.Reading, known bool) {
 	ago := g.round - round
 	if ago >= min(uint64(len(g.rounds)), g.round-g.firstRound) {
@@ -104,8 +106,8 @@ func (g *Group) requestedAt(round uint64) (requestedAt clock.Reading, known bool
 	return g.rounds[round%uint64(len(g.rounds))], true
 }
 
-// updateLease finds until when a majority grants a lease. A grant counts once this node covers its
-// vector. Reads say `region` while the lease is valid: see node.ReadView.LeaseValid.
+// updateLease computes the time until which a majority of grantors has granted a lease. A grant
+// counts only once this node has every write in the grant's vector.
 func (g *Group) updateLease(covers func(store.VersionVector) bool) {
 	g.lease = Lease{}
 	if !g.hardState.Holders.Has(g.self) {
@@ -129,8 +131,8 @@ func (g *Group) updateLease(covers func(store.VersionVector) bool) {
 	}
 }
 
-// drift is how far the two clocks may diverge between a request and the step that counts its grant.
-// The same applies between that step and a read.
+// drift is how far the wall clock and the monotonic clock may diverge between a request and the step
+// that counts its grant, and again between that step and a read.
 func (g *Group) drift() time.Duration { return g.cfg.Slack / 4 }
 
 func (g *Group) suspended(then clock.Reading) bool {

@@ -9,64 +9,65 @@ import (
 	"hearsay/store"
 )
 
-// Group is one node's part in a region's leases, as a node of the region, a grantor, or both. One
-// goroutine uses it.
+// A Group is one node's share of a region's lease protocol. The node may belong to the region, be one
+// of its grantors, or both. A Group is not safe for concurrent use.
 type Group struct {
 	self store.NodeID
 	cfg  Config
 	rand func(purpose string, a, b uint64) uint64
 
-	// firstRound is drawn, so that replies to an earlier process are ignored.
+	// firstRound is random, so that replies to an earlier process of this node are ignored. rounds
+	// has the times of the most recent requests.
 	firstRound, round uint64
 	rounds            [32]clock.Reading
 
 	hardState HardState
 	dirty     bool // since the last Save
 
-	peers        []*peer // sorted by id, this node among them
-	own          *peer   // this node, nil if it has no part
+	peers        []*peer // sorted by ID, including this node
+	own          *peer   // this node, or nil if it is not in the group
 	grantors     []*peer // sorted by id
 	grantorEpoch uint64
 
-	now         clock.Reading // of the last input
-	grantsFrom  time.Duration // Reading.Mono: nothing is granted before, because forgotten leases may last
+	now         clock.Reading // the time of the last input
+	grantsFrom  time.Duration // no grants before this Reading.Mono, because forgotten leases may still be valid
 	lease       Lease         // as of the last TakeMessages
 	nextRequest time.Duration // Reading.Mono
 	out         []Envelope
 
-	nextHolders []store.NodeID // better than the present set
+	nextHolders []store.NodeID // a better set than the current one, to be proposed at proposeAt
 	proposeAt   time.Duration  // Reading.Mono
 	nextCheck   time.Duration  // Reading.Mono
 
-	readOnly     bool // no writes are applied
+	readOnly     bool // see SetReadOnly
 	grantsPaused bool
-	lastWrite    store.Dot // in this node's log
-	confirmed    uint64    // in lastWrite's log
+	lastWrite    store.Dot // the last write of this node
+	confirmed    uint64    // see Confirmed
 }
 
-// peer is a node of the region, a grantor, or both.
+// A peer is a node of the region, a grantor, or both.
 type peer struct {
 	id           store.NodeID
 	inRegion     bool
 	grantor      bool
-	knownHolders ID // the latest that it named
+	knownHolders ID // the set in its last message
 
 	lastRequest time.Duration // Reading.Mono of its last request
 	lastReply   time.Duration // Reading.Mono of the last request that it answered
 	unreachable []store.NodeID
 
-	grant        grant         // for this node
+	grant        grant         // its grant to this node
 	grantedUntil time.Duration // Reading.Mono at which this node's grant to it ends
 
-	ack        ack // of this node's writes
+	ack        ack // its acknowledgement of this node's writes
 	pendingAck pendingAck
 }
 
-// grant is what a grantor granted in the present set.
+// A grant is the state of one grantor's grant to this node in the current set.
 type grant struct {
-	received    bool                // at least once
-	vector      store.VersionVector // what the grantor held
-	covered     bool                // this node holds all of vector
+	received    bool                // the grantor has granted at least one request
+	vector      store.VersionVector // the grantor's version vector at its first grant
+	covered     bool                // this node has every write that vector covers
 	requestedAt clock.Reading
 }
 
@@ -75,8 +76,8 @@ const (
 	longAgo = -never / 2
 )
 
-// New restores hardState, which is zero on the first start. The Group does nothing before
-// Configure.
+// New returns a Group with the given hard state, which is zero on the first start. The Group does
+// nothing until Configure is called.
 func New(self store.NodeID, cfg Config, hardState HardState, now clock.Reading, rand func(purpose string, a, b uint64) uint64) *Group {
 	g := &Group{self: self, cfg: cfg, rand: rand, hardState: hardState, now: now, nextRequest: now.Mono, nextCheck: now.Mono}
 	g.firstRound = rand("view life", uint64(now.Wall), uint64(now.Mono)) >> 1 // so that it never overflows
@@ -87,8 +88,8 @@ func New(self store.NodeID, cfg Config, hardState HardState, now clock.Reading, 
 	return g
 }
 
-// Configure sets the nodes of the region and its grantors. An epoch always has the same grantors.
-// Package membership chooses them.
+// Configure sets the nodes of the region and its grantors, which package membership chooses. The same
+// grantorEpoch must always come with the same grantors.
 func (g *Group) Configure(grantorEpoch uint64, nodes, grantors []store.NodeID) {
 	old, grantorsChanged := g.peers, grantorEpoch != g.grantorEpoch
 	g.peers, g.grantors, g.grantorEpoch = nil, nil, grantorEpoch
@@ -100,7 +101,7 @@ func (g *Group) Configure(grantorEpoch uint64, nodes, grantors []store.NodeID) {
 			p = old[j]
 		}
 		if grantorsChanged {
-			// Its vector covers only what majorities of the former grantors held.
+			// The old grant's vector is only known to cover what the former grantors had.
 			p.grant = grant{}
 		}
 		p.inRegion, p.grantor = slices.Contains(nodes, id), slices.Contains(grantors, id)
@@ -140,10 +141,11 @@ func (g *Group) majority() int { return len(g.grantors)/2 + 1 }
 // Tag returns the Tag for this node's reports.
 func (g *Group) Tag() Tag { return Tag{Granted: g.hardState.Granted, GrantorEpoch: g.grantorEpoch} }
 
-// SetReadOnly sets whether this node applies no writes. The others then choose a set without it.
+// SetReadOnly sets whether this node is unable to apply writes. If so, the others choose a set
+// without it.
 func (g *Group) SetReadOnly(readOnly bool) { g.readOnly = readOnly }
 
-// PauseGrants sets whether this node grants nothing.
+// PauseGrants sets whether this node refuses all requests.
 func (g *Group) PauseGrants(paused bool) { g.grantsPaused = paused }
 
 // Save returns the HardState, and whether it changed since the last call.
@@ -153,7 +155,7 @@ func (g *Group) Save() (HardState, bool) {
 	return g.hardState, dirty
 }
 
-// Receive ignores a message that does not fit, because its sender asks again.
+// Receive processes a message. An unexpected message is ignored, because its sender will ask again.
 func (g *Group) Receive(now clock.Reading, from store.NodeID, m *Message) {
 	g.now = now
 	p := g.peer(from)
@@ -170,7 +172,8 @@ func (g *Group) Receive(now clock.Reading, from store.NodeID, m *Message) {
 	}
 }
 
-// adoptHolders switches to next if it is higher, and gives up all present grants.
+// adoptHolders switches to next if it is higher than the current set, and gives up the grants of that
+// set.
 func (g *Group) adoptHolders(next HolderSet) {
 	if next.Compare(g.hardState.Holders.ID) <= 0 || len(next.Nodes) == 0 {
 		return
@@ -184,7 +187,7 @@ func (g *Group) adoptHolders(next HolderSet) {
 	g.nextRequest = g.now.Mono
 }
 
-// Tick does what is due at now.
+// Tick does the work that is due at now.
 func (g *Group) Tick(now clock.Reading) {
 	g.now = now
 	if now.Mono >= g.nextCheck {
@@ -196,7 +199,7 @@ func (g *Group) Tick(now clock.Reading) {
 	}
 }
 
-// NextTick returns the Reading.Mono of the next work for Tick.
+// NextTick returns the Reading.Mono at which Tick next has work to do.
 func (g *Group) NextTick() time.Duration {
 	if g.own == nil || !g.own.inRegion {
 		return never
@@ -204,9 +207,9 @@ func (g *Group) NextTick() time.Duration {
 	return min(g.nextRequest, g.nextCheck)
 }
 
-// TakeMessages returns the messages to send once HardState and vector are durable, valid until the next
-// call. The function covers reports whether this node holds all of another vector. TakeMessages updates
-// Lease and Confirmed.
+// TakeMessages updates Lease and Confirmed, and returns the messages to send. The HardState and the
+// writes that vector covers must be durable before they are sent. The result is valid until the next
+// call on the Group. covers reports whether this node has every write of another version vector.
 func (g *Group) TakeMessages(vector store.VersionVector, covers func(store.VersionVector) bool) []Envelope {
 	g.updateLease(covers)
 	g.updateConfirmed()

@@ -1,9 +1,9 @@
-// Package lease decides which nodes may answer `region`: those that hold every write that their
+// Package lease decides which nodes may serve `region` reads: those that have every write that their
 // region has acknowledged. The leases follow "Paxos Quorum Leases" (Moraru et al., SoCC 2014),
-// without Paxos.
+// without the Paxos.
 //
-// Group is a state machine without I/O. Its owner makes HardState durable before it sends what
-// TakeMessages returns. DESIGN.md has the rules.
+// A Group is a state machine that does no I/O. Its owner must make the HardState durable before it
+// sends the messages that TakeMessages returns. DESIGN.md lists the rules.
 package lease
 
 import (
@@ -16,7 +16,7 @@ import (
 	"hearsay/store"
 )
 
-// ID names a holder set. The zero ID is below all others and names none.
+// An ID identifies a holder set. The zero ID is below all others and identifies no set.
 type ID struct {
 	Number   uint64
 	Proposer store.NodeID
@@ -27,14 +27,14 @@ func (id ID) Compare(other ID) int {
 	return cmp.Or(cmp.Compare(id.Number, other.Number), cmp.Compare(id.Proposer, other.Proposer))
 }
 
-// Tag goes with every report of a node's writes. It has the latest set that the node had granted by
-// then.
+// A Tag accompanies every report of the writes that a node has. It identifies the last holder set
+// that the node had granted at that time, and the grantors that it knew.
 type Tag struct {
 	Granted      ID
 	GrantorEpoch uint64
 }
 
-// HolderSet is the nodes, sorted, that may answer `region`.
+// A HolderSet lists the nodes that may hold leases at the same time. Nodes is sorted.
 type HolderSet struct {
 	ID
 	Nodes []store.NodeID
@@ -46,50 +46,57 @@ func (s *HolderSet) Has(node store.NodeID) bool {
 	return has
 }
 
-// HardState must survive a restart.
+// HardState is the state that must survive a restart.
 type HardState struct {
-	// Holders is the highest set that the node knows. The node never asks for a lower one, nor
-	// reuses its number.
+	// Holders is the highest set that the node knows. The node never requests a lease in a lower set,
+	// and never proposes another set with the same number.
 	Holders HolderSet
 	// Granted is the latest set that the node has granted.
 	Granted ID
 }
 
-// Lease is a node's right to answer `region`. The zero Lease has expired.
+// A Lease is a node's right to serve `region` reads. The zero Lease has expired.
 type Lease struct {
-	// Until is a Reading.Mono.
+	// Until is the Reading.Mono at which the lease expires.
 	Until time.Duration
-	// Offset is the wall clock minus the monotonic one. A change by more than drift means that the
-	// machine was suspended.
+	// Offset is the wall clock minus the monotonic clock. If that difference changes by more than
+	// drift, the machine was suspended and the lease is invalid.
 	Offset, drift time.Duration
 }
 
-// Valid reports whether the lease holds at now.
+// Valid reports whether the lease is valid at now.
 func (l Lease) Valid(now clock.Reading) bool {
 	return now.Mono < l.Until && (clockOffset(now)-l.Offset).Abs() <= l.drift
 }
 
 func clockOffset(r clock.Reading) time.Duration { return time.Duration(r.Wall) - r.Mono }
 
-// Config tunes a Group. All nodes of a region and its grantors share Lease and Slack.
+// Config holds the settings of a Group. All values must be positive. Lease and Slack must be the same
+// on all nodes of a region and on its grantors.
 type Config struct {
-	// Lease is how long a grant lasts, counted by the holder from its request.
+	// Lease is how long a grant lasts. The holder counts from the time of its request. The default is
+	// 1s.
 	Lease time.Duration
-	// Slack is how much longer the grantor counts, from its reply. Half of it is for clock rates,
-	// half for unnoticed suspensions.
+	// Slack is how much longer the grantor honors a grant, counting from its reply. Half of it allows
+	// for differing clock rates, and half for undetected suspensions. The default is 50ms.
 	Slack time.Duration
-	// Renew is the time between requests with a lease, Retry without one.
+	// Renew is the time between requests while the node has a lease, and Retry while it has none.
+	// Renew must be at least Retry. The defaults are 300ms and 50ms.
 	Renew, Retry time.Duration
-	// Silence is how long a node may be silent, or leave writes unconfirmed. Then others propose a
-	// set without it. Below Lease this costs nothing, because the node's lease must expire first.
+	// Silence is how long a node may be silent, or leave writes unconfirmed, before the others
+	// propose a set without it. It must be at least twice Renew and less than Lease. Waiting this
+	// long costs nothing, because the node's lease has to expire first anyway. The default is 600ms.
 	Silence time.Duration
-	// Settle is how long a better set must stay the same before it is proposed.
+	// Settle is how long a better set must remain unchanged before it is proposed. The default is
+	// 100ms.
 	Settle time.Duration
-	// MaxNodes bounds a holder set.
+	// MaxNodes limits the size of a holder set. Further nodes of the region get no lease. The default
+	// is 128.
 	MaxNodes int
 }
 
-// DefaultConfig returns settings with which a dead node costs its region little more than a second.
+// DefaultConfig returns settings with which a region recovers from the failure of a node in little
+// more than a second.
 func DefaultConfig() Config {
 	return Config{
 		Lease:    time.Second,
@@ -102,13 +109,13 @@ func DefaultConfig() Config {
 	}
 }
 
-// Validate returns an error if two settings do not fit. All are positive.
+// Validate returns an error if two settings contradict each other. It assumes that all are positive.
 func (c Config) Validate() error {
 	switch {
 	case c.Renew < c.Retry:
 		return fmt.Errorf("lease: Renew is %v, must be at least Retry, %v", c.Renew, c.Retry)
 	case c.Silence < 2*c.Renew:
-		return fmt.Errorf("lease: Silence is %v, must be at least twice Renew, %v, so that one late answer does not count as silence", c.Silence, c.Renew)
+		return fmt.Errorf("lease: Silence is %v, must be at least twice Renew, %v, so that one late reply does not count as silence", c.Silence, c.Renew)
 	case c.Lease <= c.Silence:
 		return fmt.Errorf("lease: Lease is %v, must be more than Silence, %v", c.Lease, c.Silence)
 	}
@@ -121,29 +128,29 @@ type Step uint8
 // The steps of a lease request.
 const (
 	Request Step = iota + 1 // the sender asks for a lease
-	Reply                   // the answer, or news of Holders
+	Reply                   // the response to a Request, or an announcement of new Holders
 )
 
-// Message goes from one node's Group to another's. It may be lost, late or repeated.
+// A Message is sent from one node's Group to another's. It may be lost, delayed or duplicated.
 type Message struct {
 	Step Step
 	// Holders is the highest set that the sender knows. Nodes is nil if the receiver knows it.
 	Holders HolderSet
-	// Round numbers the requests of a process. A Reply repeats it.
+	// Round numbers the requests of one process. A Reply echoes it.
 	Round uint64
-	// GrantorEpoch is the latest that the sender of a Request knows.
+	// GrantorEpoch is the epoch of the latest grantors that the sender of a Request knows.
 	GrantorEpoch uint64
-	// Unreachable are the nodes, sorted, that cannot share a set with the sender.
+	// Unreachable lists the nodes that cannot be in the same set as the sender. It is sorted.
 	Unreachable []store.NodeID
-	// Granted says that a Reply grants the request.
+	// Granted is set in a Reply that grants the request.
 	Granted bool
-	// Vector is what the grantor holds, synced. It is nil if Known: the receiver has one for this
-	// set.
+	// Vector is the grantor's durable version vector. It is omitted if Known is set, which means that
+	// the requester already has a vector from this grantor for this set.
 	Vector store.VersionVector
 	Known  bool
 }
 
-// Envelope is a message and its receiver.
+// An Envelope is a message with its destination.
 type Envelope struct {
 	To      store.NodeID
 	Message Message

@@ -8,8 +8,8 @@ import (
 	"hearsay/store"
 )
 
-// checkHolders proposes the best set once it has stayed the same for a while. Only grantors in the
-// region propose.
+// checkHolders proposes the best set once that has remained unchanged for Config.Settle. Only
+// grantors that belong to the region make proposals.
 func (g *Group) checkHolders() {
 	g.nextCheck = never
 	if g.own == nil || !g.own.inRegion || !g.own.grantor {
@@ -46,7 +46,8 @@ func (g *Group) propose(set []store.NodeID) {
 	}
 }
 
-// proposalDelay is random, so that grantors seldom compete. A node that is alone has no competitor.
+// proposalDelay returns a randomized delay, so that grantors rarely propose at the same time. A node
+// that is alone need not wait.
 func (g *Group) proposalDelay() time.Duration {
 	if g.alone() {
 		return 0
@@ -55,16 +56,16 @@ func (g *Group) proposalDelay() time.Duration {
 	return g.cfg.Settle + time.Duration(jitter)
 }
 
-// candidate is a node that could be in the next set.
+// A candidate is a node that could be in the next set.
 type candidate struct {
 	id          store.NodeID
 	unreachable []store.NodeID
-	complaints  int // candidates that cannot reach it
+	complaints  int // the number of candidates that cannot reach it
 }
 
-// bestHolders returns nodes that reach a majority of grantors and each other. Of two that do not,
-// the one with fewer complaints stays. All grantors decide alike, so they do not undo each other's
-// sets.
+// bestHolders returns a set of nodes that can reach each other and a majority of the grantors. If two
+// nodes cannot reach each other, it keeps the one with fewer complaints. The choice is deterministic,
+// so that grantors do not keep replacing each other's sets.
 func (g *Group) bestHolders() []store.NodeID {
 	all := g.candidates()
 	for _, c := range all {
@@ -111,14 +112,15 @@ func (g *Group) candidates() []candidate {
 				all = append(all, candidate{id: p.id, unreachable: p.unreachable})
 			}
 		case g.countSupporters(p) >= g.majority():
-			// Both nodes must agree on which of them stays.
+			// Others can reach p but this node cannot. Both must come to the same decision about
+			// which of them stays.
 			all = append(all, candidate{id: p.id, unreachable: []store.NodeID{g.self}})
 		}
 	}
 	return all
 }
 
-// countSupporters counts the grantors that reach p, by their replies.
+// countSupporters returns how many other grantors can reach p, according to their replies.
 func (g *Group) countSupporters(p *peer) int {
 	n := 0
 	for _, q := range g.peers {
@@ -139,8 +141,8 @@ func (g *Group) countReachable(unreachable []store.NodeID) int {
 	return n
 }
 
-// unreachable returns the peers, sorted, that this node does not reach or that do not confirm its
-// writes. A read-only node names all.
+// unreachable returns the peers that this node cannot reach or that do not confirm its writes,
+// sorted. A read-only node returns all peers, so that it is left out of the set.
 func (g *Group) unreachable() []store.NodeID {
 	self := g.own
 	var unreachable []store.NodeID

@@ -9,19 +9,20 @@ import (
 	"hearsay/store"
 )
 
-// ack is how far a peer holds this node's log, synced.
+// An ack says up to which sequence number a peer has durably stored this node's writes.
 type ack struct {
 	tag Tag
 	seq uint64
 }
 
-// pendingAck is a number that a peer has not confirmed, since a Reading.Mono.
+// A pendingAck is a write that a peer has not confirmed, and the Reading.Mono since which it is
+// overdue.
 type pendingAck struct {
 	seq   uint64
 	since time.Duration
 }
 
-// RecordWrite records that this step extends the node's log to dot.
+// RecordWrite records that the current step extends this node's log to dot.
 func (g *Group) RecordWrite(now clock.Reading, dot store.Dot) {
 	g.now = now
 	if dot.Origin != g.lastWrite.Origin {
@@ -36,7 +37,8 @@ func (g *Group) RecordWrite(now clock.Reading, dot store.Dot) {
 	}
 }
 
-// RecordAck records that a peer holds dot, synced, and had tag by then.
+// RecordAck records that a peer has durably stored this node's writes up to dot, and that it had the
+// given tag at that time.
 func (g *Group) RecordAck(now clock.Reading, from store.NodeID, dot store.Dot, tag Tag) {
 	g.now = now
 	p := g.peer(from)
@@ -44,7 +46,7 @@ func (g *Group) RecordAck(now clock.Reading, from store.NodeID, dot store.Dot, t
 		return
 	}
 	p.ack.seq = max(p.ack.seq, dot.Seq)
-	// These only rise, so a late report does no harm.
+	// Both parts of the tag only increase, so a delayed report is harmless.
 	if tag.Granted.Compare(p.ack.tag.Granted) > 0 {
 		p.ack.tag.Granted = tag.Granted
 	}
@@ -62,9 +64,10 @@ func (g *Group) lags(p *peer) bool {
 	return p.ack.seq < p.pendingAck.seq && g.silent(p.pendingAck.since)
 }
 
-// updateConfirmed finds the writes that all holders have, and a majority of grantors that support
-// the set. A report with a later grantor epoch waits until this node knows that epoch. Without a
-// lease nothing is confirmed, because the grantors may have been replaced.
+// updateConfirmed finds the last write that is stored by all holders and by a majority of the
+// grantors that support the current set. A report with a later grantor epoch does not count until
+// this node knows that epoch. Nothing is confirmed without a lease, because the grantors may have
+// been replaced.
 func (g *Group) updateConfirmed() {
 	if g.confirmed == g.lastWrite.Seq || !g.lease.Valid(g.now) {
 		return
@@ -97,7 +100,8 @@ func (g *Group) ackedBy(id store.NodeID) uint64 {
 	return 0
 }
 
-// Confirmed returns how far this node's log is acknowledged `region`, as of the last TakeMessages.
+// Confirmed returns the last write of this node that is acknowledged `region`, as of the last
+// TakeMessages.
 func (g *Group) Confirmed() store.Dot {
 	return store.Dot{Origin: g.lastWrite.Origin, Seq: g.confirmed}
 }

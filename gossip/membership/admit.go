@@ -8,89 +8,93 @@ import (
 	"hearsay/store"
 )
 
-// requestJoin asks the last proposer first, so that newcomers do not make members compete.
-func (r *Membership) requestJoin(peers []store.NodeID) {
-	members := slices.DeleteFunc(slices.Clone(peers), func(id store.NodeID) bool { return !r.hardState.Epoch.hasMember(id) })
+// requestJoin asks a member to admit this node. It tries the last proposer first, so that concurrent
+// newcomers do not cause competing ballots.
+func (m *Membership) requestJoin(peers []store.NodeID) {
+	members := slices.DeleteFunc(slices.Clone(peers), func(id store.NodeID) bool { return !m.hardState.Epoch.hasMember(id) })
 	if len(members) == 0 {
-		r.due = never // until ObservePeer
+		m.due = never // until ObservePeer
 		return
 	}
-	proposer := r.hardState.Epoch.Proposer
-	if r.lastAsked == proposer || !slices.Contains(members, proposer) {
-		proposer = members[r.rand("sponsor", uint64(r.now), 0)%uint64(len(members))]
+	proposer := m.hardState.Epoch.Proposer
+	if m.lastAsked == proposer || !slices.Contains(members, proposer) {
+		proposer = members[m.rand("sponsor", uint64(m.now), 0)%uint64(len(members))]
 	}
-	r.lastAsked = proposer
-	r.send(Message{Step: JoinRequest, Newcomer: r.self}, proposer)
-	r.due = r.now + r.retryDelay()
+	m.lastAsked = proposer
+	m.send(Message{Step: JoinRequest, Newcomer: m.self}, proposer)
+	m.due = m.now + m.retryDelay()
 }
 
-func (r *Membership) receiveJoinRequest(from store.NodeID, m *Message) {
-	if !r.IsMember() {
+func (m *Membership) receiveJoinRequest(from store.NodeID, msg *Message) {
+	if !m.IsMember() {
 		return
 	}
-	if r.hardState.Epoch.hasMember(from) {
-		r.send(Message{Step: Decided, Value: r.hardState.Epoch}, from)
+	if m.hardState.Epoch.hasMember(from) {
+		m.send(Message{Step: Decided, Value: m.hardState.Epoch}, from)
 		return
 	}
-	if _, removed := r.hardState.Epoch.findRemoved(from); removed {
-		return // it learns that, and starts as a new node
+	if _, removed := m.hardState.Epoch.findRemoved(from); removed {
+		return // the node will learn of its removal and rejoin with a new ID
 	}
-	i, waits := r.findNewcomer(from)
+	i, waits := m.findNewcomer(from)
 	if !waits {
-		if len(r.hardState.Epoch.Members)+len(r.newcomers) >= r.cfg.MaxMembers {
+		if len(m.hardState.Epoch.Members)+len(m.newcomers) >= m.cfg.MaxMembers {
 			return
 		}
-		r.newcomers = slices.Insert(r.newcomers, i, newcomer{})
+		m.newcomers = slices.Insert(m.newcomers, i, newcomer{})
 	}
-	r.newcomers[i] = newcomer{m.Newcomer, r.now}
-	r.newcomers[i].Node = from
-	r.lastSeen[from] = r.now
-	r.tickSoon()
+	m.newcomers[i] = newcomer{msg.Newcomer, m.now}
+	m.newcomers[i].Node = from
+	m.lastSeen[from] = m.now
+	m.tickSoon()
 }
 
-// tickSoon makes Tick run earlier if members should change. Any other ballot would only compete.
-func (r *Membership) tickSoon() {
-	if (r.proposal == nil || r.mayPropose(r.proposal)) && r.wantsNewEpoch() {
-		r.due = min(r.due, r.now+r.cfg.BatchDelay)
+// tickSoon brings the next Tick forward if the members should change, unless the resulting ballot
+// would compete with one in progress.
+func (m *Membership) tickSoon() {
+	if (m.proposal == nil || m.mayPropose(m.proposal)) && m.wantsNewEpoch() {
+		m.due = min(m.due, m.now+m.cfg.BatchDelay)
 	}
 }
 
-// newcomer asks one member after another to join. Only the last one admits it, because several
-// ballots would compete.
+// A newcomer is a node that has asked to join. It asks one member after another, and only the member
+// that it asked most recently proposes it, because several ballots would compete.
 type newcomer struct {
 	Member
 	askedAt time.Duration // Reading.Mono
 }
 
-func (r *Membership) findNewcomer(id store.NodeID) (int, bool) {
-	return slices.BinarySearchFunc(r.newcomers, id, func(m newcomer, id store.NodeID) int { return cmp.Compare(m.Node, id) })
+func (m *Membership) findNewcomer(id store.NodeID) (int, bool) {
+	return slices.BinarySearchFunc(m.newcomers, id, func(n newcomer, id store.NodeID) int { return cmp.Compare(n.Node, id) })
 }
 
-// admissible returns the newcomers that are up, with free names and clocks that agree.
-func (r *Membership) admissible(removals []store.NodeID) []Member {
-	if len(r.newcomers) == 0 {
+// admissible returns the newcomers that are connected, whose names are not taken, and whose clocks
+// agree with the local clock.
+func (m *Membership) admissible(removals []store.NodeID) []Member {
+	if len(m.newcomers) == 0 {
 		return nil
 	}
-	members := without(r.hardState.Epoch.Members, removals)
+	members := without(m.hardState.Epoch.Members, removals)
 	var admit []Member
-	for _, n := range r.newcomers {
-		taken := func(m Member) bool { return m.Node == n.Node || n.replaces(m) }
-		if !r.silent(n.Node) && r.owner.ClocksAgree(n.Node) && !slices.ContainsFunc(members, taken) && !slices.ContainsFunc(admit, taken) {
+	for _, n := range m.newcomers {
+		taken := func(member Member) bool { return member.Node == n.Node || n.replaces(member) }
+		if !m.silent(n.Node) && m.owner.ClocksAgree(n.Node) && !slices.ContainsFunc(members, taken) && !slices.ContainsFunc(admit, taken) {
 			admit = append(admit, n.Member)
 		}
 	}
 	return admit
 }
 
-// Namesake returns the member whose place m would take. While it is up, m cannot join.
-func (e *Epoch) Namesake(m Member) (Member, bool) {
-	i := slices.IndexFunc(e.Members, func(o Member) bool { return o.Node != m.Node && m.replaces(o) })
+// Namesake returns the other member that has the same name and region as member, if there is one.
+// While the namesake is connected, member cannot join.
+func (e *Epoch) Namesake(member Member) (Member, bool) {
+	i := slices.IndexFunc(e.Members, func(other Member) bool { return other.Node != member.Node && member.replaces(other) })
 	if i < 0 {
 		return Member{}, false
 	}
 	return e.Members[i], true
 }
 
-func (m Member) replaces(o Member) bool {
-	return m.Name != "" && m.Name == o.Name && m.Region == o.Region
+func (member Member) replaces(other Member) bool {
+	return member.Name != "" && member.Name == other.Name && member.Region == other.Region
 }

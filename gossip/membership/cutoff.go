@@ -9,38 +9,38 @@ import (
 	"hearsay/store"
 )
 
-// A removed member's write counts if a remaining member holds it. All other sequence numbers are
-// void.
+// A write of a removed member survives if any remaining member has it. All other writes of that
+// member are discarded.
 
-// Removed is a former member. Its id never returns.
+// Removed describes a former member. Its ID can never join again.
 type Removed struct {
 	Node   store.NodeID
 	Region string
 	Name   string
-	Epoch  uint64 // that removed it
-	// Resolved is the highest resolved timestamp of the remaining members. An origin that Ranges
-	// lacks counts whole if it began by then, because it was garbage-collected. Otherwise it does
-	// not count.
+	Epoch  uint64 // the epoch that removed it
+	// Resolved is the highest resolved timestamp of the remaining members. If an origin is absent
+	// from Ranges and began at or below Resolved, it had been garbage collected, and all of it
+	// survives. Any other absent origin is discarded.
 	Resolved     clock.Timestamp
-	MaxTimestamp clock.Timestamp // above every write that counts
-	Offline      bool            // it grants no leases; see proposal.isOffline
-	Ranges       []SeqRange      // sorted by origin, then by number
+	MaxTimestamp clock.Timestamp // above every surviving write
+	Offline      bool            // it could no longer grant leases; see proposal.isOffline
+	Ranges       []SeqRange      // the surviving writes, sorted by origin and sequence number
 }
 
-// SeqRange is the writes From+1 to Through of an origin.
+// A SeqRange is the writes of an origin with sequence numbers in (From, Through].
 type SeqRange struct {
 	Origin        store.Origin
 	From, Through uint64
 }
 
-// MaxRemoved bounds the removed members in an epoch. The oldest are forgotten.
+// MaxRemoved limits the removed members that an epoch lists. The oldest are dropped first.
 const MaxRemoved = 256
 
-// MaxRanges bounds a report and an epoch. With more, a removal waits until members have pulled
-// missing writes from each other.
+// MaxRanges limits the ranges in a report and in an epoch. If there are more, the removal waits until
+// the members have filled their gaps from each other.
 const MaxRanges = 4096
 
-// WasRemoved returns the removed node id, if e remembers it.
+// WasRemoved returns the record of the removed node id, if e still lists it.
 func (e *Epoch) WasRemoved(id store.NodeID) (Removed, bool) {
 	if i, removed := e.findRemoved(id); removed {
 		return e.Removed[i], true
@@ -52,7 +52,8 @@ func (e *Epoch) findRemoved(id store.NodeID) (int, bool) {
 	return slices.BinarySearchFunc(e.Removed, id, func(r Removed, id store.NodeID) int { return cmp.Compare(r.Node, id) })
 }
 
-// Cutoff returns the last number of origin that counts. It reports false if all of origin counts.
+// Cutoff returns the sequence number of the last surviving write of origin. It reports false if no
+// write of origin is discarded, for example because its node is still a member.
 func (e *Epoch) Cutoff(origin store.Origin) (last uint64, hasCutoff bool) {
 	i, removed := e.findRemoved(origin.Node)
 	if !removed {
@@ -66,7 +67,7 @@ func (e *Epoch) Cutoff(origin store.Origin) (last uint64, hasCutoff bool) {
 	return last, last > 0 || origin.Incarnation.Start.Compare(e.Removed[i].Resolved) > 0
 }
 
-// IsDiscarded reports whether write seq of origin does not count.
+// IsDiscarded reports whether write seq of origin was discarded when its node was removed.
 func (e *Epoch) IsDiscarded(origin store.Origin, seq uint64) bool {
 	last, hasCutoff := e.Cutoff(origin)
 	if !hasCutoff || last == 0 {
@@ -78,8 +79,8 @@ func (e *Epoch) IsDiscarded(origin store.Origin, seq uint64) bool {
 	})
 }
 
-// DiscardsAny reports whether a write up to seq does not count. A client that has seen write seq
-// may have seen it.
+// DiscardsAny reports whether any write of origin up to seq was discarded. A client that has seen
+// write seq may have seen the discarded write too.
 func (e *Epoch) DiscardsAny(origin store.Origin, seq uint64) bool {
 	last, hasCutoff := e.Cutoff(origin)
 	if !hasCutoff || last == 0 {
@@ -91,35 +92,36 @@ func (e *Epoch) DiscardsAny(origin store.Origin, seq uint64) bool {
 	return seqRange.From > 0 || seq > seqRange.Through
 }
 
-// IsCollectable reports whether origin's node was removed, and stable has passed its last write
-// that counts.
+// IsCollectable reports whether the node of origin was removed and all of its surviving writes are at
+// or below stable.
 func (e *Epoch) IsCollectable(origin store.Origin, stable clock.Timestamp) bool {
 	i, removed := e.findRemoved(origin.Node)
 	return removed && e.Removed[i].MaxTimestamp.Compare(stable) <= 0
 }
 
-// recordRemovals adds the removals of a to e, which follows now. It also shrinks earlier ones,
-// because the only holder of a write may leave now.
-func (e *Epoch) recordRemovals(now *Epoch, a *proposal, horizon time.Duration) {
-	if len(a.removals) == 0 {
+// recordRemovals adds the removals of p to e, the successor of the current epoch. It also shrinks the
+// ranges of earlier removals, because the only member that has one of those writes may be leaving
+// now.
+func (e *Epoch) recordRemovals(current *Epoch, p *proposal, horizon time.Duration) {
+	if len(p.removals) == 0 {
 		return
 	}
-	remaining := a.remainingReports()
-	var through, last clock.Timestamp
-	for _, v := range remaining {
-		through, last = clock.Later(through, v.resolved), clock.Later(last, v.maxTimestamp)
+	remaining := p.remainingReports()
+	var resolved, maxTimestamp clock.Timestamp
+	for _, report := range remaining {
+		resolved, maxTimestamp = clock.Later(resolved, report.resolved), clock.Later(maxTimestamp, report.maxTimestamp)
 	}
 	for i := range e.Removed {
 		r := &e.Removed[i]
 		kept := slices.DeleteFunc(slices.Clone(r.Ranges), func(seqRange SeqRange) bool { return !isCollected(remaining, seqRange.Origin) })
 		r.Ranges = Union(append(kept, intersect(r.Ranges, reportedRanges(remaining, r.Node))...))
 	}
-	for _, id := range a.removals {
-		m, _ := now.Member(id)
+	for _, id := range p.removals {
+		member, _ := current.Member(id)
 		i, _ := e.findRemoved(id)
 		e.Removed = slices.Insert(e.Removed, i, Removed{
-			Node: id, Region: m.Region, Name: m.Name, Epoch: e.Number,
-			Resolved: through, MaxTimestamp: last, Offline: a.isOffline(id, horizon), Ranges: Union(reportedRanges(remaining, id)),
+			Node: id, Region: member.Region, Name: member.Name, Epoch: e.Number,
+			Resolved: resolved, MaxTimestamp: maxTimestamp, Offline: p.isOffline(id, horizon), Ranges: Union(reportedRanges(remaining, id)),
 		})
 	}
 	for len(e.Removed) > MaxRemoved {
@@ -137,14 +139,14 @@ func (e *Epoch) countRanges() int {
 	return n
 }
 
-func (a *proposal) remainingReports() []memberReport {
-	return slices.DeleteFunc(slices.Clone(a.reports), func(v memberReport) bool { return slices.Contains(a.removals, v.node) })
+func (p *proposal) remainingReports() []memberReport {
+	return slices.DeleteFunc(slices.Clone(p.reports), func(report memberReport) bool { return slices.Contains(p.removals, report.node) })
 }
 
 func reportedRanges(remaining []memberReport, id store.NodeID) []SeqRange {
 	var ranges []SeqRange
-	for _, v := range remaining {
-		for _, seqRange := range v.held {
+	for _, report := range remaining {
+		for _, seqRange := range report.held {
 			if seqRange.Origin.Node == id && !isCollected(remaining, seqRange.Origin) {
 				ranges = append(ranges, seqRange)
 			}
@@ -153,16 +155,17 @@ func reportedRanges(remaining []memberReport, id store.NodeID) []SeqRange {
 	return ranges
 }
 
-// isCollected reports whether a remaining member has garbage-collected origin. That member does not
-// name it, and has resolved its first write.
+// isCollected reports whether a remaining member has garbage collected origin. Such a member does not
+// list the origin, although it has resolved the origin's first write.
 func isCollected(remaining []memberReport, origin store.Origin) bool {
-	return slices.ContainsFunc(remaining, func(v memberReport) bool {
-		named := slices.ContainsFunc(v.held, func(r SeqRange) bool { return r.Origin == origin })
-		return !named && v.resolved.Compare(origin.Incarnation.Start) >= 0
+	return slices.ContainsFunc(remaining, func(report memberReport) bool {
+		named := slices.ContainsFunc(report.held, func(r SeqRange) bool { return r.Origin == origin })
+		return !named && report.resolved.Compare(origin.Incarnation.Start) >= 0
 	})
 }
 
-// intersect keeps void numbers void, though version vectors cover them by now.
+// intersect returns the writes that are in both a and b. It keeps discarded writes discarded, even
+// though version vectors have since advanced past them.
 func intersect(a, b []SeqRange) []SeqRange {
 	var all []SeqRange
 	for _, x := range a {

@@ -10,36 +10,38 @@ import (
 	"hearsay/store"
 )
 
-// This file chooses each region's grantors. They decide which nodes may answer `region` (package
-// lease).
+// This file chooses the grantors of each region, which decide who may serve `region` reads (see
+// package lease).
 //
-// One grantor joins or leaves at a time, with a majority's consent. So old and new majorities share
-// a grantor, as in Raft's single-server changes (Ongaro, 2014, §4.1). If too few are left, all
-// missing ones leave at once. By then they grant nothing any more (quorum.go).
+// Grantors are added or removed one at a time, with the consent of a majority of them. The old and
+// the new majority then share a grantor, as in Raft's single-server changes (Ongaro, 2014, §4.1). If
+// no majority is left, all missing grantors are removed at once, but only when they can no longer be
+// granting leases (see quorum.go).
 
 // MaxGrantors bounds the grantors of a region.
 const MaxGrantors = 5
 
-// GrantorSet is up to five nodes of a region. A region of two nodes adds a tiebreaker from another
-// region.
+// A GrantorSet lists the grantors of a region, which are up to MaxGrantors of its nodes. A region of
+// two nodes gets a third grantor, the tiebreaker, from another region.
 type GrantorSet struct {
 	Region   string
 	Grantors []store.NodeID // sorted
-	Epoch    uint64         // of the last change
-	// MinResolved is set if missing grantors were removed. The others grant nothing before they
-	// have resolved it.
+	Epoch    uint64         // the epoch in which the set last changed
+	// MinResolved is set if several missing grantors were removed at once. The remaining grantors
+	// grant nothing until their resolved timestamps have reached it.
 	MinResolved clock.Timestamp
 }
 
-// memberReport comes with a Promise.
+// A memberReport is the information that a member sends with its Promise.
 type memberReport struct {
 	node store.NodeID
-	// grantsExpired was drawn once the node's leases under former grantors had expired, above all that
-	// it held. It is zero before.
+	// grantsExpired is a timestamp that the node took once all leases from former sets of grantors
+	// had expired. It is above every write that the node had then, and zero until then.
 	grantsExpired clock.Timestamp
 	resolved      clock.Timestamp
 	held          []SeqRange // see Message.Held
-	// maxTimestamp is above all that the node holds, zero if it has not reported held.
+	// maxTimestamp is above every write that the node has. It is zero if the node did not report
+	// held.
 	maxTimestamp clock.Timestamp
 }
 
@@ -53,253 +55,258 @@ func (e *Epoch) GrantorSet(name string) GrantorSet {
 
 // Nodes returns the members of a region, sorted.
 func (e *Epoch) Nodes(region string) []store.NodeID {
-	return e.nodesWhere(func(m Member) bool { return m.Region == region })
+	return e.nodesWhere(func(member Member) bool { return member.Region == region })
 }
 
 func (e *Epoch) findGrantorSet(name string) (int, bool) {
-	return slices.BinarySearchFunc(e.GrantorSets, name, func(r GrantorSet, name string) int { return strings.Compare(r.Region, name) })
+	return slices.BinarySearchFunc(e.GrantorSets, name, func(set GrantorSet, name string) int { return strings.Compare(set.Region, name) })
 }
 
 func (e *Epoch) regions() []string {
 	names := make([]string, len(e.Members))
-	for i, m := range e.Members {
-		names[i] = m.Region
+	for i, member := range e.Members {
+		names[i] = member.Region
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
 }
 
-// setGrantors changes the grantors of now as the reports of a allow. It reports false if e removes
-// too many for that.
-func (e *Epoch) setGrantors(now *Epoch, a *proposal, horizon time.Duration) bool {
+// setGrantors derives the grantors of e from those of the current epoch, making the changes that the
+// reports of p allow. It reports false if e removes more grantors than is safe.
+func (e *Epoch) setGrantors(current *Epoch, p *proposal, horizon time.Duration) bool {
 	e.GrantorSets = nil
 	for _, name := range e.regions() {
-		i, old := now.findGrantorSet(name)
-		if !old || !slices.ContainsFunc(now.Nodes(name), e.hasMember) {
-			// No remaining member has ever answered `region` there.
+		i, old := current.findGrantorSet(name)
+		if !old || !slices.ContainsFunc(current.Nodes(name), e.hasMember) {
+			// No remaining member has ever served `region` reads in this region.
 			e.GrantorSets = append(e.GrantorSets, GrantorSet{Region: name, Grantors: e.firstGrantors(name), Epoch: e.Number})
 			continue
 		}
-		r := now.GrantorSets[i]
-		if a.grantorsConsent(&r) {
-			tiebreaker := a.tiebreakers[name]
+		set := current.GrantorSets[i]
+		if p.grantorsConsent(&set) {
+			tiebreaker := p.tiebreakers[name]
 			if !e.hasMember(tiebreaker) {
 				tiebreaker = "" // removed by this epoch
 			}
-			r = r.changeOne(e, tiebreaker, a.outgoing)
+			set = set.changeOne(e, tiebreaker, p.outgoing)
 		}
-		if !r.hasMajority(e.hasMember) {
-			if r = now.GrantorSets[i]; !a.replaceGrantors(&r, e, horizon) {
+		if !set.hasMajority(e.hasMember) {
+			if set = current.GrantorSets[i]; !p.replaceGrantors(&set, e, horizon) {
 				return false
 			}
 		}
-		e.GrantorSets = append(e.GrantorSets, r)
+		e.GrantorSets = append(e.GrantorSets, set)
 	}
 	return true
 }
 
-// firstGrantors returns the grantors of a region that has none.
+// firstGrantors returns the initial grantors of a region.
 func (e *Epoch) firstGrantors(region string) []store.NodeID {
 	own := e.Nodes(region)
 	return own[:min(len(own), MaxGrantors)]
 }
 
-func (r *GrantorSet) hasMajority(is func(store.NodeID) bool) bool {
+func (set *GrantorSet) hasMajority(is func(store.NodeID) bool) bool {
 	n := 0
-	for _, id := range r.Grantors {
+	for _, id := range set.Grantors {
 		if is(id) {
 			n++
 		}
 	}
-	return n > len(r.Grantors)/2
+	return n > len(set.Grantors)/2
 }
 
-// grantorsConsent reports whether a majority of r consents. Each must have adopted r, and its
-// earlier leases must have expired. It must hold all that any of them held by then.
-func (a *proposal) grantorsConsent(r *GrantorSet) bool {
-	return slices.ContainsFunc(r.Grantors, func(id store.NodeID) bool {
-		latest := a.reportOf(id).grantsExpired
-		return r.hasMajority(func(id store.NodeID) bool {
-			v := a.reportOf(id)
-			return !v.grantsExpired.IsZero() && v.grantsExpired.Compare(latest) <= 0 && v.resolved.Compare(latest) >= 0
+// grantorsConsent reports whether a majority of set consents to a change. Each grantor of that
+// majority must have adopted set, its earlier leases must have expired, and it must have every write
+// that any of them had at that time.
+func (p *proposal) grantorsConsent(set *GrantorSet) bool {
+	return slices.ContainsFunc(set.Grantors, func(id store.NodeID) bool {
+		latest := p.reportOf(id).grantsExpired
+		return set.hasMajority(func(id store.NodeID) bool {
+			report := p.reportOf(id)
+			return !report.grantsExpired.IsZero() && report.grantsExpired.Compare(latest) <= 0 && report.resolved.Compare(latest) >= 0
 		})
 	})
 }
 
-func (a *proposal) reportOf(id store.NodeID) memberReport {
-	if i := slices.IndexFunc(a.reports, func(v memberReport) bool { return v.node == id }); i >= 0 {
-		return a.reports[i]
+func (p *proposal) reportOf(id store.NodeID) memberReport {
+	if i := slices.IndexFunc(p.reports, func(report memberReport) bool { return report.node == id }); i >= 0 {
+		return p.reports[i]
 	}
 	return memberReport{}
 }
 
-// replaceGrantors removes all grantors that e lacks, unless most of r may still grant leases.
-// MinResolved makes the others catch up with every remaining member.
-func (a *proposal) replaceGrantors(r *GrantorSet, e *Epoch, horizon time.Duration) bool {
-	offline := func(id store.NodeID) bool { return e.wasOffline(id) || a.isOffline(id, horizon) }
-	if r.hasMajority(func(id store.NodeID) bool { return !e.hasMember(id) && !offline(id) }) {
+// replaceGrantors removes all grantors that are not members of e, unless a majority of set could
+// still be granting leases. It sets MinResolved, so that the new grantors first catch up with every
+// remaining member.
+func (p *proposal) replaceGrantors(set *GrantorSet, e *Epoch, horizon time.Duration) bool {
+	offline := func(id store.NodeID) bool { return e.wasOffline(id) || p.isOffline(id, horizon) }
+	if set.hasMajority(func(id store.NodeID) bool { return !e.hasMember(id) && !offline(id) }) {
 		return false
 	}
-	remaining := slices.DeleteFunc(slices.Clone(r.Grantors), func(id store.NodeID) bool { return !e.hasMember(id) })
-	if slices.ContainsFunc(remaining, func(id store.NodeID) bool { return a.reportOf(id).grantsExpired.IsZero() }) {
+	remaining := slices.DeleteFunc(slices.Clone(set.Grantors), func(id store.NodeID) bool { return !e.hasMember(id) })
+	if slices.ContainsFunc(remaining, func(id store.NodeID) bool { return p.reportOf(id).grantsExpired.IsZero() }) {
 		return false
 	}
 	if len(remaining) == 0 {
-		remaining = e.firstGrantors(r.Region)
+		remaining = e.firstGrantors(set.Region)
 	}
-	*r = GrantorSet{Region: r.Region, Grantors: remaining, Epoch: e.Number}
-	for _, v := range a.remainingReports() {
-		r.MinResolved = clock.Later(r.MinResolved, v.maxTimestamp)
+	*set = GrantorSet{Region: set.Region, Grantors: remaining, Epoch: e.Number}
+	for _, report := range p.remainingReports() {
+		set.MinResolved = clock.Later(set.MinResolved, report.maxTimestamp)
 	}
 	return true
 }
 
-// isOffline reports whether id, which a removes, grants nothing any more.
-func (a *proposal) isOffline(id store.NodeID, horizon time.Duration) bool {
-	return slices.Contains(a.removals, id) && (a.silence >= horizon || slices.Contains(a.offline, id))
+// isOffline reports whether p removes the node id and that node can no longer be granting leases.
+func (p *proposal) isOffline(id store.NodeID, horizon time.Duration) bool {
+	return slices.Contains(p.removals, id) && (p.silence >= horizon || slices.Contains(p.offline, id))
 }
 
-// wasOffline reports whether id was offline when removed, or was replaced since, perhaps by a node
-// that is gone too.
+// wasOffline reports whether the node id was offline when it was removed, or has since been replaced
+// by a node with the same name. That node may have been removed too.
 func (e *Epoch) wasOffline(id store.NodeID) bool {
 	was, removed := e.WasRemoved(id)
 	place := Member{Region: was.Region, Name: was.Name}
 	return removed && (was.Offline ||
-		slices.ContainsFunc(e.Members, func(m Member) bool { return m.replaces(place) }) ||
+		slices.ContainsFunc(e.Members, func(member Member) bool { return member.replaces(place) }) ||
 		slices.ContainsFunc(e.Removed, func(r Removed) bool {
 			return r.Epoch > was.Epoch && Member{Region: r.Region, Name: r.Name}.replaces(place)
 		}))
 }
 
-// changeOne adds or removes one grantor, if e calls for that. It adds no outgoing member, because
-// each one would take further epochs to remove.
-func (r GrantorSet) changeOne(e *Epoch, tiebreaker store.NodeID, outgoing []store.NodeID) GrantorSet {
-	own := e.Nodes(r.Region)
-	if i := slices.IndexFunc(r.Grantors, func(id store.NodeID) bool { return !e.hasMember(id) }); i >= 0 && len(r.Grantors) > 1 {
-		return r.without(i, e)
+// changeOne returns the set with one grantor added or removed, if the members of e call for a change.
+// It never adds an outgoing member, because removing that grantor again would take further epochs.
+func (set GrantorSet) changeOne(e *Epoch, tiebreaker store.NodeID, outgoing []store.NodeID) GrantorSet {
+	own := e.Nodes(set.Region)
+	if i := slices.IndexFunc(set.Grantors, func(id store.NodeID) bool { return !e.hasMember(id) }); i >= 0 && len(set.Grantors) > 1 {
+		return set.without(i, e)
 	}
-	if len(r.Grantors) < MaxGrantors {
-		others := slices.DeleteFunc(slices.Clone(own), func(id store.NodeID) bool { return slices.Contains(r.Grantors, id) })
+	if len(set.Grantors) < MaxGrantors {
+		others := slices.DeleteFunc(slices.Clone(own), func(id store.NodeID) bool { return slices.Contains(set.Grantors, id) })
 		if i := slices.IndexFunc(others, func(id store.NodeID) bool { return !slices.Contains(outgoing, id) }); i >= 0 {
-			return r.with(others[i], e)
+			return set.with(others[i], e)
 		}
 		if len(others) > 0 {
-			return r
+			return set
 		}
 	}
 	isTiebreaker := func(id store.NodeID) bool { return !slices.Contains(own, id) }
-	spare := slices.IndexFunc(r.Grantors, func(id store.NodeID) bool { return isTiebreaker(id) && id != tiebreaker })
+	spare := slices.IndexFunc(set.Grantors, func(id store.NodeID) bool { return isTiebreaker(id) && id != tiebreaker })
 	switch {
 	case len(own) != 2:
-		if i := slices.IndexFunc(r.Grantors, isTiebreaker); i >= 0 {
-			return r.without(i, e)
+		if i := slices.IndexFunc(set.Grantors, isTiebreaker); i >= 0 {
+			return set.without(i, e)
 		}
-	case tiebreaker == "": // unknown
-	case len(r.Grantors) > 3:
-		return r.without(spare, e)
-	case !slices.Contains(r.Grantors, tiebreaker):
-		return r.with(tiebreaker, e) // the first one, or a nearer one
+	case tiebreaker == "": // no tiebreaker was suggested
+	case len(set.Grantors) > 3:
+		return set.without(spare, e)
+	case !slices.Contains(set.Grantors, tiebreaker):
+		return set.with(tiebreaker, e) // the first tiebreaker, or a nearer one
 	}
-	return r
+	return set
 }
 
-func (r GrantorSet) with(id store.NodeID, e *Epoch) GrantorSet {
-	return GrantorSet{Region: r.Region, Grantors: insert(slices.Clone(r.Grantors), id), Epoch: e.Number, MinResolved: r.MinResolved}
+func (set GrantorSet) with(id store.NodeID, e *Epoch) GrantorSet {
+	return GrantorSet{Region: set.Region, Grantors: insert(slices.Clone(set.Grantors), id), Epoch: e.Number, MinResolved: set.MinResolved}
 }
 
-func (r GrantorSet) without(i int, e *Epoch) GrantorSet {
-	return GrantorSet{Region: r.Region, Grantors: slices.Delete(slices.Clone(r.Grantors), i, i+1), Epoch: e.Number, MinResolved: r.MinResolved}
+func (set GrantorSet) without(i int, e *Epoch) GrantorSet {
+	return GrantorSet{Region: set.Region, Grantors: slices.Delete(slices.Clone(set.Grantors), i, i+1), Epoch: e.Number, MinResolved: set.MinResolved}
 }
 
-// shouldChangeGrantors reports whether this node should propose other grantors. Only the first node
-// of a region that is up does.
-func (r *Membership) shouldChangeGrantors(peers []store.NodeID) bool {
-	if r.leaving {
+// shouldChangeGrantors reports whether this node should propose a change to its region's grantors.
+// Only the connected member with the lowest ID in the region does so.
+func (m *Membership) shouldChangeGrantors(peers []store.NodeID) bool {
+	if m.leaving {
 		return false // each change would delay this node's removal
 	}
-	e := &r.hardState.Epoch
+	e := &m.hardState.Epoch
 	for _, id := range peers {
-		if m, member := e.Member(id); member && m.Region == r.self.Region && id < r.self.Node {
+		if member, isMember := e.Member(id); isMember && member.Region == m.self.Region && id < m.self.Node {
 			return false
 		}
 	}
-	i, has := e.findGrantorSet(r.self.Region)
-	return has && !slices.Equal(e.GrantorSets[i].changeOne(e, r.owner.Tiebreaker(), r.outgoing()).Grantors, e.GrantorSets[i].Grantors)
+	i, has := e.findGrantorSet(m.self.Region)
+	return has && !slices.Equal(e.GrantorSets[i].changeOne(e, m.owner.Tiebreaker(), m.outgoing()).Grantors, e.GrantorSets[i].Grantors)
 }
 
-// SetSwitchedOff names all members that an operator has declared off. A message from one of them
-// cancels that.
-func (r *Membership) SetSwitchedOff(ids []store.NodeID) { r.switchedOff = slices.Clone(ids) }
+// SetSwitchedOff sets the members that an operator has declared to be switched off. A message from
+// such a member cancels the declaration for that member.
+func (m *Membership) SetSwitchedOff(ids []store.NodeID) { m.switchedOff = slices.Clone(ids) }
 
-// findOffline returns those of ids that grant nothing. An operator declared them off, a newcomer
-// replaces them, or they stopped longer ago than a lease.
-func (r *Membership) findOffline(ids []store.NodeID) []store.NodeID {
-	stopped := r.owner.Stopped(r.removable())
+// findOffline returns those of ids that can no longer be granting leases, because an operator has
+// declared them switched off, a newcomer replaces them, or they stopped more than a lease ago.
+func (m *Membership) findOffline(ids []store.NodeID) []store.NodeID {
+	stopped := m.owner.Stopped(m.removable())
 	return slices.DeleteFunc(slices.Clone(ids), func(id store.NodeID) bool {
-		m, _ := r.hardState.Epoch.Member(id)
-		return !slices.Contains(r.switchedOff, id) && !slices.Contains(stopped, id) && !(r.silent(id) && r.isReplaced(m))
+		member, _ := m.hardState.Epoch.Member(id)
+		return !slices.Contains(m.switchedOff, id) && !slices.Contains(stopped, id) && !(m.silent(id) && m.isReplaced(member))
 	})
 }
 
-// checkGrantorsRemain returns an error if ids has most grantors of a region, and these may still
-// grant leases.
-func (r *Membership) checkGrantorsRemain(ids []store.NodeID) error {
-	e := &r.hardState.Epoch
+// checkGrantorsRemain returns an error if ids includes a majority of some region's grantors, and
+// those could still be granting leases.
+func (m *Membership) checkGrantorsRemain(ids []store.NodeID) error {
+	e := &m.hardState.Epoch
 	for i := range e.GrantorSets {
-		g := &e.GrantorSets[i]
+		set := &e.GrantorSets[i]
 		goesOn := func(id store.NodeID) bool {
-			return slices.Contains(ids, id) && r.silent(id) && !slices.Contains(r.switchedOff, id) && r.silence(id) < r.cfg.Horizon
+			return slices.Contains(ids, id) && m.silent(id) && !slices.Contains(m.switchedOff, id) && m.silence(id) < m.cfg.Horizon
 		}
-		if !g.hasMajority(goesOn) || !slices.ContainsFunc(e.Nodes(g.Region), func(id store.NodeID) bool { return !slices.Contains(ids, id) }) {
+		if !set.hasMajority(goesOn) || !slices.ContainsFunc(e.Nodes(set.Region), func(id store.NodeID) bool { return !slices.Contains(ids, id) }) {
 			continue
 		}
 		var names []string
-		for _, id := range g.Grantors {
-			if m, _ := e.Member(id); goesOn(id) {
-				names = append(names, m.label())
+		for _, id := range set.Grantors {
+			if member, _ := e.Member(id); goesOn(id) {
+				names = append(names, member.label())
 			}
 		}
-		return fmt.Errorf("%w: %s are most grantors of region %s, and may be cut off and still serve reads: use --switched-off if they are off, or reconnect them", ErrForget, strings.Join(names, ", "), g.Region)
+		return fmt.Errorf("%w: %s are a majority of the lease grantors of region %s, and may still be serving reads behind a partition: reconnect them, or use --switched-off if they are powered off", ErrForget, strings.Join(names, ", "), set.Region)
 	}
 	return nil
 }
 
-// removeFewer withdraws the last removal of a, which a region's grantors do not allow. It withdraws
-// all if that member has not reported. Stopped members go together, because one that stays would
-// report the others' writes. They also go first: they hold back the resolved timestamp, without which
-// no grantor can consent to another removal.
-func (r *Membership) removeFewer(a *proposal) {
-	stopped := r.owner.Stopped(r.removable())
+// removeFewer shrinks the removals of p after the grantors of a region have ruled them out. It drops
+// the last removal, or all of them if the member that then stays has not reported.
+//
+// Stopped members are removed together, because one that stayed would report the writes of the
+// others. They are also removed first, because they hold back the resolved timestamp, and grantors
+// need that to consent to any other removal.
+func (m *Membership) removeFewer(p *proposal) {
+	stopped := m.owner.Stopped(m.removable())
 	switch {
 	case len(stopped) == 0:
-		a.removals = a.removals[:len(a.removals)-1]
-	case len(stopped) < len(a.removals) && !slices.ContainsFunc(stopped, func(id store.NodeID) bool { return !slices.Contains(a.removals, id) }):
-		a.removals = stopped
+		p.removals = p.removals[:len(p.removals)-1]
+	case len(stopped) < len(p.removals) && !slices.ContainsFunc(stopped, func(id store.NodeID) bool { return !slices.Contains(p.removals, id) }):
+		p.removals = stopped
 	default:
-		a.removals = nil
+		p.removals = nil
 	}
-	if len(a.removals) > 0 && !a.awaitsReports(&r.hardState.Epoch) {
+	if len(p.removals) > 0 && !p.awaitsReports(&m.hardState.Epoch) {
 		return
 	}
-	a.removals = nil
-	r.removal.notBefore = r.now + removalPause*r.cfg.RetryTimeout
-	if a.silence < r.cfg.Horizon {
-		r.removal.silentForAllAt = r.now + r.cfg.Horizon - a.silence
+	p.removals = nil
+	m.removal.notBefore = m.now + removalPause*m.cfg.RetryTimeout
+	if p.silence < m.cfg.Horizon {
+		m.removal.silentForAllAt = m.now + m.cfg.Horizon - p.silence
 	}
-	if r.checkGrantorsRemain(r.removal.forget) != nil {
-		r.removal.forget = nil
+	if m.checkGrantorsRemain(m.removal.forget) != nil {
+		m.removal.forget = nil
 	}
 }
 
-func (e *Epoch) same(f *Epoch) bool {
-	return slices.Equal(e.Members, f.Members) && slices.EqualFunc(e.GrantorSets, f.GrantorSets, func(a, b GrantorSet) bool {
+func (e *Epoch) same(other *Epoch) bool {
+	return slices.Equal(e.Members, other.Members) && slices.EqualFunc(e.GrantorSets, other.GrantorSets, func(a, b GrantorSet) bool {
 		return a.Region == b.Region && slices.Equal(a.Grantors, b.Grantors)
 	})
 }
 
-// noteGrantsExpired also waits after changes of other regions' grantors, which costs little.
-func (r *Membership) noteGrantsExpired() {
-	if r.grantsExpired.IsZero() && r.grantorsAt > 0 && r.now-r.grantorsAt >= r.cfg.GrantExpiry {
-		r.grantsExpired = r.owner.NextTimestamp()
+// noteGrantsExpired sets grantsExpired once Config.GrantExpiry has passed since the grantors last
+// changed. For simplicity, a change in any region restarts the wait.
+func (m *Membership) noteGrantsExpired() {
+	if m.grantsExpired.IsZero() && m.grantorsAt > 0 && m.now-m.grantorsAt >= m.cfg.GrantExpiry {
+		m.grantsExpired = m.owner.NextTimestamp()
 	}
 }

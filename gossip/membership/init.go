@@ -30,15 +30,15 @@ var (
 // claimInterval is the time after which claims and grants are sent again.
 const claimInterval = 200 * time.Millisecond
 
-// An initAttempt is a call of Init that has no result yet, or whose result was not collected.
+// An initAttempt is a call of Init whose result InitResult has not returned yet.
 type initAttempt struct {
-	nodes    []store.NodeID // to be claimed, without this node
+	nodes    []store.NodeID // the nodes to claim, excluding this node
 	deadline time.Duration
-	// claim identifies the present round of claims, and is zero between rounds. A round ends
+	// claim identifies the current round of claims, and is zero between rounds. A round ends
 	// permanently when it yields to a rival, and the next one starts no earlier than nextRound.
 	claim     Ballot
 	nextRound time.Duration
-	granted   []store.NodeID // in this round
+	granted   []store.NodeID // the nodes that have granted the claim of this round
 	rival     store.NodeID   // the last claimant that was in the way, if any
 
 	done   bool
@@ -48,166 +48,167 @@ type initAttempt struct {
 // Init starts to create a cluster with this node as its only member, provided that all of nodes grant
 // a claim within Config.InitTimeout. InitResult reports the outcome. Init must not be called again
 // before then.
-func (r *Membership) Init(now time.Duration, nodes []store.NodeID) {
-	r.advanceTo(now)
-	others := slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(nodes))), func(id store.NodeID) bool { return id == r.self.Node })
-	r.init = &initAttempt{nodes: others, deadline: now + r.cfg.InitTimeout}
-	if r.hardState.Epoch.Number > 0 {
-		r.finishInit(ErrClusterExists)
+func (m *Membership) Init(now time.Duration, nodes []store.NodeID) {
+	m.advanceTo(now)
+	others := slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(nodes))), func(id store.NodeID) bool { return id == m.self.Node })
+	m.init = &initAttempt{nodes: others, deadline: now + m.cfg.InitTimeout}
+	if m.hardState.Epoch.Number > 0 {
+		m.finishInit(ErrClusterExists)
 		return
 	}
-	r.due = now
+	m.due = now
 }
 
 // InitResult reports, once, that Init has ended. The error is nil if this node created the cluster.
 // Otherwise it is ErrClusterExists or wraps ErrInit.
-func (r *Membership) InitResult() (done bool, err error) {
-	a := r.init
-	if a == nil || !a.done {
+func (m *Membership) InitResult() (done bool, err error) {
+	attempt := m.init
+	if attempt == nil || !attempt.done {
 		return false, nil
 	}
-	r.init = nil
-	return true, a.result
+	m.init = nil
+	return true, attempt.result
 }
 
-// Bootstrap creates a cluster of members without claiming anything, unless this node knows a cluster.
-// Without members, this node is the only one. Nodes that bootstrap together pass equal members, sorted
-// by node.
-func (r *Membership) Bootstrap(members ...Member) {
-	if r.hardState.Epoch.Number > 0 {
+// Bootstrap creates a cluster of the given members without claiming any node. It does nothing if this
+// node already knows a cluster. If no members are given, this node is the only one. Nodes that
+// bootstrap together must pass the same members, sorted by node.
+func (m *Membership) Bootstrap(members ...Member) {
+	if m.hardState.Epoch.Number > 0 {
 		return
 	}
 	if len(members) == 0 {
-		self := r.self
-		self.Since = r.owner.NextTimestamp()
+		self := m.self
+		self.Since = m.owner.NextTimestamp()
 		members = []Member{self}
 	}
 	e := Epoch{Number: 1, Cluster: nonceOf(members), Members: members, Proposer: members[0].Node}
 	e.setGrantors(&Epoch{}, &proposal{}, 0)
-	r.adopt(e)
+	m.adopt(e)
 }
 
-// nonceOf depends on members only, so nodes that bootstrap together get the same nonce.
+// nonceOf derives a cluster identity from the members alone, so that nodes which bootstrap together
+// get the same one.
 func nonceOf(members []Member) uint64 {
 	h := fnv.New64a()
-	for _, m := range members {
-		h.Write([]byte(m.Node))
-		h.Write([]byte(m.Since.String()))
+	for _, member := range members {
+		h.Write([]byte(member.Node))
+		h.Write([]byte(member.Since.String()))
 	}
 	return max(1, h.Sum64())
 }
 
-// ownClaim returns the claim of this node's present round, or zero.
-func (r *Membership) ownClaim() Ballot {
-	if r.init == nil {
+// ownClaim returns the claim of this node's current round, or zero.
+func (m *Membership) ownClaim() Ballot {
+	if m.init == nil {
 		return Ballot{}
 	}
-	return r.init.claim
+	return m.init.claim
 }
 
 // tickInit is Tick for a node that knows no cluster.
-func (r *Membership) tickInit() {
-	r.due = never
-	held := r.hardState.Claim
+func (m *Membership) tickInit() {
+	m.due = never
+	held := m.hardState.Claim
 	if held != (Ballot{}) {
-		r.send(Message{Step: ClaimGranted, Ballot: held}, held.Node)
-		r.due = r.now + claimInterval
+		m.send(Message{Step: ClaimGranted, Ballot: held}, held.Node)
+		m.due = m.now + claimInterval
 	}
-	a := r.init
-	if a == nil || a.done {
+	attempt := m.init
+	if attempt == nil || attempt.done {
 		return
 	}
-	r.due = r.now + claimInterval
+	m.due = m.now + claimInterval
 	switch {
-	case r.now >= a.deadline:
-		r.finishInit(a.failure())
+	case m.now >= attempt.deadline:
+		m.finishInit(attempt.failure())
 		return
 	case held != (Ballot{}):
-		a.rival = held.Node
+		attempt.rival = held.Node
 		return
-	case r.now < a.nextRound:
+	case m.now < attempt.nextRound:
 		return
-	case a.claim == (Ballot{}):
-		a.claim = Ballot{Round: r.rand("claim", uint64(r.owner.Wall()), uint64(r.now)), Node: r.self.Node}
+	case attempt.claim == (Ballot{}):
+		attempt.claim = Ballot{Round: m.rand("claim", uint64(m.owner.Wall()), uint64(m.now)), Node: m.self.Node}
 	}
-	if missing := a.missing(); len(missing) > 0 {
-		r.send(Message{Step: Claim, Ballot: a.claim}, missing...)
+	if missing := attempt.missing(); len(missing) > 0 {
+		m.send(Message{Step: Claim, Ballot: attempt.claim}, missing...)
 	}
-	r.createIfGranted()
+	m.createIfGranted()
 }
 
-func (a *initAttempt) missing() []store.NodeID {
-	return slices.DeleteFunc(slices.Clone(a.nodes), func(id store.NodeID) bool { return slices.Contains(a.granted, id) })
+func (attempt *initAttempt) missing() []store.NodeID {
+	return slices.DeleteFunc(slices.Clone(attempt.nodes), func(id store.NodeID) bool { return slices.Contains(attempt.granted, id) })
 }
 
-func (a *initAttempt) failure() error {
-	if a.rival != "" {
+func (attempt *initAttempt) failure() error {
+	if attempt.rival != "" {
 		return fmt.Errorf("%w: an init on node %s has claimed some of the nodes, and may have created the cluster: "+
-			"try again, and start that node if it is down; if its disk is lost, restart the waiting nodes on empty directories", ErrInit, a.rival)
+			"try again, and start that node if it is down; if its disk is lost, restart the waiting nodes on empty directories", ErrInit, attempt.rival)
 	}
-	return fmt.Errorf("%w: no response from node %v: check that all nodes reach each other's peer ports", ErrInit, a.missing())
+	return fmt.Errorf("%w: no response from node %v: check that all nodes can reach each other's peer ports", ErrInit, attempt.missing())
 }
 
-func (r *Membership) createIfGranted() {
-	if len(r.init.missing()) == 0 {
-		r.finishInit(nil)
-		r.Bootstrap()
+func (m *Membership) createIfGranted() {
+	if len(m.init.missing()) == 0 {
+		m.finishInit(nil)
+		m.Bootstrap()
 	}
 }
 
 // finishInit ends the attempt, if there is one. The grantors learn of that when they repeat their grants.
-func (r *Membership) finishInit(result error) {
-	if a := r.init; a != nil && !a.done {
-		*a = initAttempt{done: true, result: result}
+func (m *Membership) finishInit(result error) {
+	if attempt := m.init; attempt != nil && !attempt.done {
+		*attempt = initAttempt{done: true, result: result}
 	}
 }
 
-// yieldTo ends the present round of claims if rival has priority, which the smaller id has. Otherwise
-// two attempts could each hold a node that the other one needs.
-func (r *Membership) yieldTo(rival store.NodeID) {
-	a := r.init
-	if rival != r.self.Node {
-		a.rival = rival
+// yieldTo ends the current round of claims if rival has priority, that is, a lower ID. Otherwise two
+// attempts could deadlock, each holding a node that the other one needs.
+func (m *Membership) yieldTo(rival store.NodeID) {
+	attempt := m.init
+	if rival != m.self.Node {
+		attempt.rival = rival
 	}
-	if rival < r.self.Node {
-		a.claim, a.granted, a.nextRound = Ballot{}, nil, r.now+r.cfg.RetryTimeout
+	if rival < m.self.Node {
+		attempt.claim, attempt.granted, attempt.nextRound = Ballot{}, nil, m.now+m.cfg.RetryTimeout
 	}
 }
 
 // receiveClaimStep handles the four messages about claims.
-func (r *Membership) receiveClaimStep(from store.NodeID, m *Message) {
-	if r.hardState.Epoch.Number > 0 {
-		r.AnnounceEpoch(from)
+func (m *Membership) receiveClaimStep(from store.NodeID, msg *Message) {
+	if m.hardState.Epoch.Number > 0 {
+		m.AnnounceEpoch(from)
 		return
 	}
-	current := m.Ballot != (Ballot{}) && m.Ballot == r.ownClaim()
+	current := msg.Ballot != (Ballot{}) && msg.Ballot == m.ownClaim()
 	switch {
-	case m.Step == Claim && m.Ballot.Node == from:
-		r.receiveClaim(from, m.Ballot)
-	case m.Step == ClaimGranted && current:
-		r.init.granted = insert(r.init.granted, from)
-		r.createIfGranted()
-	case m.Step == ClaimGranted:
-		r.send(Message{Step: ClaimReleased, Ballot: m.Ballot}, from)
-	case m.Step == ClaimRefused && current:
-		r.yieldTo(m.Accepted.Node)
-	case m.Step == ClaimReleased && m.Ballot == r.hardState.Claim && m.Ballot.Node == from:
-		r.hardState.Claim, r.dirty = Ballot{}, true
+	case msg.Step == Claim && msg.Ballot.Node == from:
+		m.receiveClaim(from, msg.Ballot)
+	case msg.Step == ClaimGranted && current:
+		m.init.granted = insert(m.init.granted, from)
+		m.createIfGranted()
+	case msg.Step == ClaimGranted:
+		m.send(Message{Step: ClaimReleased, Ballot: msg.Ballot}, from)
+	case msg.Step == ClaimRefused && current:
+		m.yieldTo(msg.Accepted.Node)
+	case msg.Step == ClaimReleased && msg.Ballot == m.hardState.Claim && msg.Ballot.Node == from:
+		m.hardState.Claim, m.dirty = Ballot{}, true
 	}
 }
 
-func (r *Membership) receiveClaim(from store.NodeID, claim Ballot) {
-	if r.ownClaim() != (Ballot{}) {
-		r.yieldTo(from)
+func (m *Membership) receiveClaim(from store.NodeID, claim Ballot) {
+	if m.ownClaim() != (Ballot{}) {
+		m.yieldTo(from)
 	}
-	holder := r.ownClaim()
+	holder := m.ownClaim()
 	if holder == (Ballot{}) {
-		holder = r.hardState.Claim
+		holder = m.hardState.Claim
 	}
 	if holder != (Ballot{}) && holder != claim {
-		r.send(Message{Step: ClaimRefused, Ballot: claim, Accepted: holder}, from)
+		m.send(Message{Step: ClaimRefused, Ballot: claim, Accepted: holder}, from)
 		return
 	}
-	r.hardState.Claim, r.dirty = claim, true
-	r.due = r.now // tickInit sends the grant
+	m.hardState.Claim, m.dirty = claim, true
+	m.due = m.now // tickInit sends the grant
 }

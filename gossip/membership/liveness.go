@@ -6,38 +6,40 @@ import (
 	"hearsay/store"
 )
 
-func (r *Membership) markSeen(id store.NodeID) {
-	if _, tracked := r.lastSeen[id]; tracked {
-		r.lastSeen[id] = r.now
+func (m *Membership) markSeen(id store.NodeID) {
+	if _, tracked := m.lastSeen[id]; tracked {
+		m.lastSeen[id] = m.now
 	}
 }
 
-// resetLastSeen counts members that old lacks as seen now.
-func (r *Membership) resetLastSeen(old *Epoch) {
+// resetLastSeen rebuilds lastSeen for a new epoch. Members that were not in the old epoch count as
+// seen now.
+func (m *Membership) resetLastSeen(old *Epoch) {
 	lastSeen := map[store.NodeID]time.Duration{}
-	for _, m := range r.newcomers {
-		lastSeen[m.Node] = r.lastSeen[m.Node]
+	for _, n := range m.newcomers {
+		lastSeen[n.Node] = m.lastSeen[n.Node]
 	}
-	for _, m := range r.hardState.Epoch.Members {
-		lastSeen[m.Node] = r.lastSeen[m.Node]
-		if !old.hasMember(m.Node) {
-			lastSeen[m.Node] = r.now
+	for _, member := range m.hardState.Epoch.Members {
+		lastSeen[member.Node] = m.lastSeen[member.Node]
+		if !old.hasMember(member.Node) {
+			lastSeen[member.Node] = m.now
 		}
 	}
-	r.lastSeen = lastSeen
+	m.lastSeen = lastSeen
 }
 
-// silence returns how long there was no stream to id, at most since this node's start.
-func (r *Membership) silence(id store.NodeID) time.Duration {
-	return r.now - max(r.lastSeen[id], r.startedAt)
+// silence returns how long the node id has been disconnected. It is at most the time since this node
+// started.
+func (m *Membership) silence(id store.NodeID) time.Duration {
+	return m.now - max(m.lastSeen[id], m.startedAt)
 }
 
-func (r *Membership) leastSilence(ids []store.NodeID) time.Duration {
+func (m *Membership) leastSilence(ids []store.NodeID) time.Duration {
 	least := never
 	for _, id := range ids {
-		least = min(least, r.silence(id))
+		least = min(least, m.silence(id))
 	}
 	return least
 }
 
-func (r *Membership) silent(id store.NodeID) bool { return r.silence(id) >= r.cfg.Silence }
+func (m *Membership) silent(id store.NodeID) bool { return m.silence(id) >= m.cfg.Silence }

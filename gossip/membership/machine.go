@@ -8,7 +8,8 @@ import (
 	"hearsay/store"
 )
 
-// Membership is one node's part in deciding epochs. One goroutine uses it.
+// A Membership is one node's share of the protocol that decides epochs. It is not safe for concurrent
+// use.
 type Membership struct {
 	self  Member // without Since
 	cfg   Config
@@ -18,268 +19,274 @@ type Membership struct {
 	hardState HardState
 	dirty     bool // since the last Save
 
-	now            time.Duration                  // Reading.Mono of the last input, as all times here
-	startedAt      time.Duration                  // the first input
-	lastSeen       map[store.NodeID]time.Duration // when there was a stream to each member and newcomer
+	now            time.Duration                  // the Reading.Mono of the last input; all other times use the same clock
+	startedAt      time.Duration                  // the time of the first input
+	lastSeen       map[store.NodeID]time.Duration // when each member and newcomer was last connected
 	newcomers      []newcomer                     // sorted by node
 	removal        removal
 	leaving        bool
 	grantorCheckAt time.Duration
-	switchedOff    []store.NodeID // by an operator's word
+	switchedOff    []store.NodeID // see SetSwitchedOff
 	quorum         quorum
 	adoptedAt      time.Duration
-	grantorsAt     time.Duration   // when the last epoch with other grantors was adopted
+	grantorsAt     time.Duration   // when the grantors of any region last changed
 	grantsExpired  clock.Timestamp // see memberReport
-	lastAsked      store.NodeID    // for admission
+	lastAsked      store.NodeID    // the member that was sent the last JoinRequest
 	proposal       *proposal
 	init           *initAttempt
 	recovery       *recoveryAttempt
-	due            time.Duration // the next work for Tick
+	due            time.Duration // when Tick next has work to do
 	out            []Envelope
 }
 
 const never = time.Duration(1<<63 - 1)
 
-// Owner is the node of a Membership.
+// An Owner is the node that a Membership works for.
 type Owner interface {
 	// NextTimestamp returns a timestamp above all that the node has closed, assigned or applied.
 	NextTimestamp() clock.Timestamp
 	// Resolved returns the node's resolved timestamp.
 	Resolved() clock.Timestamp
-	// Held returns the node's writes of id, sorted, superseded ones and the present step included.
-	// It reports false while the node installs a snapshot.
+	// Held returns the writes of the node id that this node has, sorted. They include superseded
+	// writes and those of the current step. It reports false if the node cannot tell yet, for example
+	// while it installs a snapshot.
 	Held(id store.NodeID) ([]SeqRange, bool)
-	// Wall returns the present Reading.Wall.
+	// Wall returns the current Reading.Wall.
 	Wall() int64
 	// Tiebreaker returns the nearest peer of another region, if known.
 	Tiebreaker() store.NodeID
-	// Stopped returns the members, sorted, that stopped because their timestamps ran ahead. It
-	// returns none if this node did too, or if clocks outside removable differ.
+	// Stopped returns the members that have stopped because their timestamps ran ahead, sorted. It
+	// returns none if this node has stopped too, or if the clock of a member outside removable
+	// disagrees with the local clock.
 	Stopped(removable []store.NodeID) []store.NodeID
-	// ClocksAgree reports whether the newcomer's clock and this node's timestamps allow it to join.
+	// ClocksAgree reports whether a newcomer's clock and this node's timestamps are close enough to
+	// the local clock for the newcomer to join.
 	ClocksAgree(id store.NodeID) bool
 }
 
-// New restores hardState, which is zero on the first start. It ignores self.Since.
+// New returns a Membership with the given hard state, which is zero on the first start. It ignores
+// self.Since.
 func New(self Member, cfg Config, hardState HardState, owner Owner, rand func(purpose string, a, b uint64) uint64) *Membership {
 	self.Since = clock.Timestamp{}
-	r := &Membership{self: self, cfg: cfg, rand: rand, owner: owner, hardState: hardState, startedAt: never}
-	r.quorum.since.Wall = hardState.QuorumAt
-	r.resetLastSeen(&hardState.Epoch)
-	return r
+	m := &Membership{self: self, cfg: cfg, rand: rand, owner: owner, hardState: hardState, startedAt: never}
+	m.quorum.since.Wall = hardState.QuorumAt
+	m.resetLastSeen(&hardState.Epoch)
+	return m
 }
 
-func (r *Membership) advanceTo(now time.Duration) {
-	r.now, r.startedAt = now, min(r.startedAt, now)
+func (m *Membership) advanceTo(now time.Duration) {
+	m.now, m.startedAt = now, min(m.startedAt, now)
 }
 
 // Epoch returns the last epoch that this node knows. The caller must not change it.
-func (r *Membership) Epoch() *Epoch { return &r.hardState.Epoch }
+func (m *Membership) Epoch() *Epoch { return &m.hardState.Epoch }
 
 // IsMember reports whether this node is a member.
-func (r *Membership) IsMember() bool { return r.hardState.Epoch.hasMember(r.self.Node) }
+func (m *Membership) IsMember() bool { return m.hardState.Epoch.hasMember(m.self.Node) }
 
-// MinTimestamp returns the bound above which this node may close nothing until the next epoch, if
-// there is one. This node has proposed members that write above it.
-func (r *Membership) MinTimestamp() (clock.Timestamp, bool) {
-	return r.hardState.MinTimestamp, !r.hardState.MinTimestamp.IsZero()
+// MinTimestamp returns the highest timestamp that this node may close until the next epoch, if there
+// is such a limit. The limit exists once the node has proposed new members, which write above it.
+func (m *Membership) MinTimestamp() (clock.Timestamp, bool) {
+	return m.hardState.MinTimestamp, !m.hardState.MinTimestamp.IsZero()
 }
 
-// Admitting reports whether this node has accepted an epoch with a new member, and awaits the
-// decision.
-func (r *Membership) Admitting() bool {
-	return slices.ContainsFunc(r.hardState.Value.Members, func(m Member) bool {
-		known, _ := r.hardState.Epoch.Member(m.Node)
-		return known.Since != m.Since
+// Admitting reports whether this node has accepted an epoch that adds a member, and is waiting for
+// the decision.
+func (m *Membership) Admitting() bool {
+	return slices.ContainsFunc(m.hardState.Value.Members, func(member Member) bool {
+		known, _ := m.hardState.Epoch.Member(member.Node)
+		return known.Since != member.Since
 	})
 }
 
 // Save returns the HardState, and whether it changed since the last call.
-func (r *Membership) Save() (HardState, bool) {
-	dirty := r.dirty
-	r.dirty = false
-	return r.hardState, dirty
+func (m *Membership) Save() (HardState, bool) {
+	dirty := m.dirty
+	m.dirty = false
+	return m.hardState, dirty
 }
 
-// TakeMessages returns the messages to send once the HardState is durable.
-func (r *Membership) TakeMessages() []Envelope {
-	out := r.out
-	r.out = nil
+// TakeMessages returns the messages to send. The HardState must be durable before they are sent.
+func (m *Membership) TakeMessages() []Envelope {
+	out := m.out
+	m.out = nil
 	return out
 }
 
-// NextTick returns the Reading.Mono of the next work for Tick.
-func (r *Membership) NextTick() time.Duration {
-	if r.Replaced() {
+// NextTick returns the Reading.Mono at which Tick next has work to do.
+func (m *Membership) NextTick() time.Duration {
+	if m.Replaced() {
 		return never
 	}
-	return min(r.due, r.quorum.due)
+	return min(m.due, m.quorum.due)
 }
 
-// Tick does what is due. There is a stream to each of peers.
-func (r *Membership) Tick(now time.Duration, peers func() []store.NodeID) {
-	r.advanceTo(now)
-	if r.Replaced() {
+// Tick does the work that is due. peers returns the connected nodes.
+func (m *Membership) Tick(now time.Duration, peers func() []store.NodeID) {
+	m.advanceTo(now)
+	if m.Replaced() {
 		return
 	}
-	r.checkQuorum(peers)
-	if now < r.due {
+	m.checkQuorum(peers)
+	if now < m.due {
 		return
 	}
 	up := peers()
 	for _, id := range up {
-		r.markSeen(id)
+		m.markSeen(id)
 	}
-	r.noteGrantsExpired()
-	if r.leaving && r.IsMember() {
-		r.requestLeave()
+	m.noteGrantsExpired()
+	if m.leaving && m.IsMember() {
+		m.requestLeave()
 	}
-	if r.tickRecovery() {
+	if m.tickRecovery() {
 		return
 	}
 	switch {
-	case r.hardState.Epoch.Number == 0:
-		r.tickInit()
-	case !r.IsMember() && r.leaving:
-		r.due = never
-	case !r.IsMember():
-		r.requestJoin(up)
-	case r.proposal != nil && r.mayPropose(r.proposal) && !r.proposal.awaitsReports(&r.hardState.Epoch):
-		r.due = now + r.retryDelay()
-		r.propose(r.proposal)
-	case r.proposal != nil, r.hardState.Value.Number > 0, !r.hardState.MinTimestamp.IsZero(), len(r.hardState.RejectedNodes) > 0, r.wantsNewEpoch(), r.staying():
-		r.startProposal()
-	case r.grantorCheckAt == 0:
-		r.scheduleGrantorCheck()
-	case now >= r.grantorCheckAt && r.shouldChangeGrantors(up):
-		r.startProposal()
-	case now >= r.grantorCheckAt:
-		r.scheduleGrantorCheck()
+	case m.hardState.Epoch.Number == 0:
+		m.tickInit()
+	case !m.IsMember() && m.leaving:
+		m.due = never
+	case !m.IsMember():
+		m.requestJoin(up)
+	case m.proposal != nil && m.mayPropose(m.proposal) && !m.proposal.awaitsReports(&m.hardState.Epoch):
+		m.due = now + m.retryDelay()
+		m.propose(m.proposal)
+	case m.proposal != nil, m.hardState.Value.Number > 0, !m.hardState.MinTimestamp.IsZero(), len(m.hardState.RejectedNodes) > 0, m.wantsNewEpoch(), m.staying():
+		m.startProposal()
+	case m.grantorCheckAt == 0:
+		m.scheduleGrantorCheck()
+	case now >= m.grantorCheckAt && m.shouldChangeGrantors(up):
+		m.startProposal()
+	case now >= m.grantorCheckAt:
+		m.scheduleGrantorCheck()
 	default:
-		r.due = r.grantorCheckAt // only noteGrantsExpired was due
+		m.due = m.grantorCheckAt // only noteGrantsExpired was due
 	}
 }
 
-// scheduleGrantorCheck draws the time of the next check, so that regions seldom compete. One ballot
-// serves all.
-func (r *Membership) scheduleGrantorCheck() {
-	if r.adoptedAt == 0 {
-		r.adoptedAt, r.grantorsAt = r.now, r.now // it may have granted leases before a restart
+// scheduleGrantorCheck picks a random time for the next check of the grantors, so that the ballots of
+// different regions rarely compete. A single ballot can update the grantors of all regions.
+func (m *Membership) scheduleGrantorCheck() {
+	if m.adoptedAt == 0 {
+		m.adoptedAt, m.grantorsAt = m.now, m.now // this node may have granted leases before a restart
 	}
-	r.grantorCheckAt = r.now + r.cfg.BatchDelay + time.Duration(r.rand("regrant", uint64(r.now), 0)%uint64(r.cfg.RetryTimeout))
-	r.due = r.grantorCheckAt
-	if r.grantsExpired.IsZero() {
-		r.due = min(r.due, r.grantorsAt+r.cfg.GrantExpiry)
+	m.grantorCheckAt = m.now + m.cfg.BatchDelay + time.Duration(m.rand("regrant", uint64(m.now), 0)%uint64(m.cfg.RetryTimeout))
+	m.due = m.grantorCheckAt
+	if m.grantsExpired.IsZero() {
+		m.due = min(m.due, m.grantorsAt+m.cfg.GrantExpiry)
 	}
 }
 
-func (r *Membership) wantsNewEpoch() bool {
-	removals := r.nextRemovals()
-	admit := r.admissible(removals)
-	if len(removals) > 0 && (len(r.removal.forget)+len(r.removal.leave) > 0 || r.startsRemoval(removals)) {
+func (m *Membership) wantsNewEpoch() bool {
+	removals := m.nextRemovals()
+	admit := m.admissible(removals)
+	if len(removals) > 0 && (len(m.removal.forget)+len(m.removal.leave) > 0 || m.startsRemoval(removals)) {
 		return true
 	}
-	return slices.ContainsFunc(admit, func(m Member) bool {
-		i, _ := r.findNewcomer(m.Node)
-		return r.now-r.newcomers[i].askedAt < 2*r.cfg.RetryTimeout
+	return slices.ContainsFunc(admit, func(member Member) bool {
+		i, _ := m.findNewcomer(member.Node)
+		return m.now-m.newcomers[i].askedAt < 2*m.cfg.RetryTimeout
 	})
 }
 
-// startsRemoval reports whether this node starts a ballot for removals that all know of. The first
-// remaining member does, and after a pause any.
-func (r *Membership) startsRemoval(removals []store.NodeID) bool {
-	return r.now-r.adoptedAt >= removalPause*r.cfg.RetryTimeout || !slices.ContainsFunc(r.hardState.Epoch.Members, func(m Member) bool {
-		return m.Node < r.self.Node && !r.silent(m.Node) && !slices.Contains(removals, m.Node)
+// startsRemoval reports whether this node should start the ballot for removals that every member has
+// noticed. The remaining member with the lowest ID goes first, and after a pause any member may try.
+func (m *Membership) startsRemoval(removals []store.NodeID) bool {
+	return m.now-m.adoptedAt >= removalPause*m.cfg.RetryTimeout || !slices.ContainsFunc(m.hardState.Epoch.Members, func(member Member) bool {
+		return member.Node < m.self.Node && !m.silent(member.Node) && !slices.Contains(removals, member.Node)
 	})
 }
 
-func (r *Membership) retryDelay() time.Duration {
-	return r.cfg.RetryTimeout + time.Duration(r.rand("roster patience", uint64(r.now), 0)%uint64(r.cfg.RetryTimeout))
+func (m *Membership) retryDelay() time.Duration {
+	return m.cfg.RetryTimeout + time.Duration(m.rand("roster patience", uint64(m.now), 0)%uint64(m.cfg.RetryTimeout))
 }
 
-// ObservePeer records a stream to peer, and sends it the present epoch if it is behind.
-func (r *Membership) ObservePeer(now time.Duration, peer store.NodeID, epoch uint64) {
-	r.advanceTo(now)
-	r.markSeen(peer)
-	if epoch < r.hardState.Epoch.Number {
-		r.send(Message{Step: Decided, Value: r.hardState.Epoch}, peer)
+// ObservePeer records that peer is connected and follows the given epoch. If it is behind, it is sent
+// the current epoch.
+func (m *Membership) ObservePeer(now time.Duration, peer store.NodeID, epoch uint64) {
+	m.advanceTo(now)
+	m.markSeen(peer)
+	if epoch < m.hardState.Epoch.Number {
+		m.send(Message{Step: Decided, Value: m.hardState.Epoch}, peer)
 	}
-	if !r.IsMember() && r.due == never {
-		r.due = now
-	}
-}
-
-// AnnounceEpoch sends the present epoch, if there is one, to nodes that may not belong to this cluster.
-func (r *Membership) AnnounceEpoch(to ...store.NodeID) {
-	if r.hardState.Epoch.Number > 0 {
-		r.send(Message{Step: Decided, Value: r.hardState.Epoch}, to...)
+	if !m.IsMember() && m.due == never {
+		m.due = now
 	}
 }
 
-// Receive ignores a message that does not fit, because its sender tries again.
-func (r *Membership) Receive(now time.Duration, from store.NodeID, m *Message) {
-	r.advanceTo(now)
-	if r.Replaced() {
+// AnnounceEpoch sends the current epoch, if there is one, to nodes that may not belong to this
+// cluster.
+func (m *Membership) AnnounceEpoch(to ...store.NodeID) {
+	if m.hardState.Epoch.Number > 0 {
+		m.send(Message{Step: Decided, Value: m.hardState.Epoch}, to...)
+	}
+}
+
+// Receive processes a message. An unexpected message is ignored, because its sender will try again.
+func (m *Membership) Receive(now time.Duration, from store.NodeID, msg *Message) {
+	m.advanceTo(now)
+	if m.Replaced() {
 		return
 	}
-	r.switchedOff = slices.DeleteFunc(r.switchedOff, func(id store.NodeID) bool { return id == from })
-	switch m.Step {
+	m.switchedOff = slices.DeleteFunc(m.switchedOff, func(id store.NodeID) bool { return id == from })
+	switch msg.Step {
 	case JoinRequest:
-		r.receiveJoinRequest(from, m)
+		m.receiveJoinRequest(from, msg)
 	case LeaveRequest:
-		r.receiveLeaveRequest(from, m)
+		m.receiveLeaveRequest(from, msg)
 	case Decided:
-		r.receiveDecided(from, m.Value)
+		m.receiveDecided(from, msg.Value)
 	case Prepare:
-		r.receivePrepare(from, m)
+		m.receivePrepare(from, msg)
 	case Accept:
-		r.receiveAccept(from, m)
+		m.receiveAccept(from, msg)
 	case Promise, Accepted, Reject:
-		r.receiveVote(from, m)
+		m.receiveVote(from, msg)
 	case CheckQuorum:
-		r.receiveCheckQuorum(from, m)
+		m.receiveCheckQuorum(from, msg)
 	case QuorumAck:
-		r.receiveQuorumAck(from, m)
+		m.receiveQuorumAck(from, msg)
 	case Claim, ClaimGranted, ClaimRefused, ClaimReleased:
-		r.receiveClaimStep(from, m)
+		m.receiveClaimStep(from, msg)
 	}
 }
 
-func (r *Membership) receiveDecided(from store.NodeID, e Epoch) {
-	switch own := &r.hardState.Epoch; {
-	case r.ignoresEpoch(from, &e):
+func (m *Membership) receiveDecided(from store.NodeID, e Epoch) {
+	switch own := &m.hardState.Epoch; {
+	case m.ignoresEpoch(from, &e):
 	case own.Number > 0 && e.Cluster != own.Cluster:
-		r.receiveForeignEpoch(e)
+		m.receiveForeignEpoch(e)
 	case e.Number > own.Number:
-		r.adopt(e)
+		m.adopt(e)
 	}
 }
 
-func (r *Membership) adopt(e Epoch) {
-	old := r.hardState.Epoch
-	r.hardState = HardState{Epoch: e}
-	r.dirty = true
-	if a := r.proposal; a != nil && len(without(e.Members, a.removals)) < len(e.Members) {
-		r.countFailedRemoval()
+func (m *Membership) adopt(e Epoch) {
+	old := m.hardState.Epoch
+	m.hardState = HardState{Epoch: e}
+	m.dirty = true
+	if p := m.proposal; p != nil && len(without(e.Members, p.removals)) < len(e.Members) {
+		m.countFailedRemoval()
 	} else {
-		r.removal.failures = 0
+		m.removal.failures = 0
 	}
-	r.finishInit(ErrClusterExists)
-	r.proposal, r.recovery = nil, nil
-	r.lastAsked = "" // this epoch's proposer admits the next newcomers too
-	r.due, r.grantorCheckAt = r.now, 0
-	if r.adoptedAt = r.now; r.grantorsAt == 0 || slices.ContainsFunc(e.GrantorSets, func(g GrantorSet) bool { return g.Epoch > old.Number }) {
-		r.grantorsAt, r.grantsExpired = r.now, clock.Timestamp{}
+	m.finishInit(ErrClusterExists)
+	m.proposal, m.recovery = nil, nil
+	m.lastAsked = "" // this epoch's proposer admits the next newcomers too
+	m.due, m.grantorCheckAt = m.now, 0
+	if m.adoptedAt = m.now; m.grantorsAt == 0 || slices.ContainsFunc(e.GrantorSets, func(set GrantorSet) bool { return set.Epoch > old.Number }) {
+		m.grantorsAt, m.grantsExpired = m.now, clock.Timestamp{}
 	}
-	r.removal.forget = slices.DeleteFunc(r.removal.forget, func(id store.NodeID) bool { return !e.hasMember(id) })
-	r.newcomers = slices.DeleteFunc(r.newcomers, func(m newcomer) bool { return e.hasMember(m.Node) })
-	r.removal.leave = nil // they ask again once the new members hold their writes
-	// Newcomers without room ask again.
-	r.newcomers = r.newcomers[:min(len(r.newcomers), max(0, r.cfg.MaxMembers-len(e.Members)))]
-	r.resetLastSeen(&old)
-	r.resetQuorum()
-	if r.IsMember() {
-		r.leaving = false // its owner calls Leave again
+	m.removal.forget = slices.DeleteFunc(m.removal.forget, func(id store.NodeID) bool { return !e.hasMember(id) })
+	m.newcomers = slices.DeleteFunc(m.newcomers, func(n newcomer) bool { return e.hasMember(n.Node) })
+	m.removal.leave = nil // leaving members ask again once the new members have their writes
+	// Newcomers for which there is no room will ask again.
+	m.newcomers = m.newcomers[:min(len(m.newcomers), max(0, m.cfg.MaxMembers-len(e.Members)))]
+	m.resetLastSeen(&old)
+	m.resetQuorum()
+	if m.IsMember() {
+		m.leaving = false // the owner calls Leave again if it still wants to leave
 	}
 }
 

@@ -1,10 +1,11 @@
 // Package membership decides which nodes belong to the cluster.
 //
-// The members form an epoch. A majority of epoch e decides epoch e+1 by single-decree Paxos
-// (Lamport, "Paxos Made Simple", 2001). So a minority can neither admit nor remove a node.
+// Each configuration of the cluster is an epoch. A majority of the members of epoch e decides epoch
+// e+1 by single-decree Paxos (Lamport, "Paxos Made Simple", 2001), so a minority can neither admit
+// nor remove a node.
 //
-// Membership is a state machine without I/O. Its owner makes HardState durable before it sends what
-// TakeMessages returns. DESIGN.md describes the protocol.
+// A Membership is a state machine that does no I/O. Its owner must make the HardState durable before
+// it sends the messages that TakeMessages returns. DESIGN.md describes the protocol.
 package membership
 
 import (
@@ -16,31 +17,32 @@ import (
 	"hearsay/store"
 )
 
-// Member is a node that belongs to the cluster.
+// A Member is a node that belongs to the cluster.
 type Member struct {
 	Node   store.NodeID
 	Region string
-	Name   string // for people, may be empty
-	// Since counts as closed by the member.
+	Name   string // an optional human-readable name
+	// Since is the timestamp of the member's admission. All of its writes are above it.
 	Since clock.Timestamp
 }
 
-// Epoch is a decided membership. Numbers start at 1.
+// An Epoch is one configuration of the cluster. Epochs are numbered from 1.
 type Epoch struct {
 	Number uint64
 	// Cluster is the cluster's identity. It is a nonce, because two clusters may have the same name.
 	Cluster uint64
 	Members []Member // sorted by node
-	// Proposer closes nothing above MinTimestamp before it adopts the epoch, and new members write
-	// above it. So no node's resolved timestamp passes MinTimestamp before that node knows them.
+	// Proposer closes no timestamp above MinTimestamp until it adopts the epoch, and the new members
+	// write only above MinTimestamp. A node therefore learns of the new members before its resolved
+	// timestamp can pass any of their writes.
 	Proposer     store.NodeID
 	MinTimestamp clock.Timestamp
-	GrantorSets  []GrantorSet // sorted by name
-	Removed      []Removed    // sorted by node, the last MaxRemoved
+	GrantorSets  []GrantorSet // sorted by region
+	Removed      []Removed    // the MaxRemoved most recently removed members, sorted by node
 	Recovery     Recovery     `json:",omitzero"`
 }
 
-// Member returns the member with the id.
+// Member returns the member with the given ID, if there is one.
 func (e *Epoch) Member(id store.NodeID) (Member, bool) {
 	i, ok := e.find(id)
 	if !ok {
@@ -50,20 +52,20 @@ func (e *Epoch) Member(id store.NodeID) (Member, bool) {
 }
 
 func (e *Epoch) find(id store.NodeID) (int, bool) {
-	return slices.BinarySearchFunc(e.Members, id, func(m Member, id store.NodeID) int { return cmp.Compare(m.Node, id) })
+	return slices.BinarySearchFunc(e.Members, id, func(member Member, id store.NodeID) int { return cmp.Compare(member.Node, id) })
 }
 
 func (e *Epoch) hasMember(id store.NodeID) bool {
-	_, member := e.find(id)
-	return member
+	_, isMember := e.find(id)
+	return isMember
 }
 
-// nodesWhere returns the members, sorted, that match.
+// nodesWhere returns the sorted IDs of the members that match.
 func (e *Epoch) nodesWhere(match func(Member) bool) []store.NodeID {
 	var nodes []store.NodeID
-	for _, m := range e.Members {
-		if match(m) {
-			nodes = append(nodes, m.Node)
+	for _, member := range e.Members {
+		if match(member) {
+			nodes = append(nodes, member.Node)
 		}
 	}
 	return nodes
@@ -71,7 +73,7 @@ func (e *Epoch) nodesWhere(match func(Member) bool) []store.NodeID {
 
 func (e *Epoch) majority() int { return len(e.Members)/2 + 1 }
 
-// Ballot numbers a Paxos proposal. The zero Ballot is below all others.
+// A Ballot identifies a Paxos proposal. The zero Ballot is below all others.
 type Ballot struct {
 	Round uint64
 	Node  store.NodeID
@@ -82,20 +84,20 @@ func (b Ballot) Compare(c Ballot) int {
 	return cmp.Or(cmp.Compare(b.Round, c.Round), cmp.Compare(b.Node, c.Node))
 }
 
-// HardState must survive a restart: the last known epoch, and the Paxos acceptor's state for the
-// next one.
+// HardState is the state that must survive a restart. It consists of the last known epoch and the
+// Paxos acceptor's state for the next one.
 type HardState struct {
 	Epoch    Epoch
 	Promised Ballot
 	Accepted Ballot
-	Value    Epoch // accepted in ballot Accepted
-	// MinTimestamp is that of the node's own proposals, zero without one. It stays until the next
-	// epoch, because another member may complete such a proposal.
+	Value    Epoch // the value that was accepted in the ballot Accepted
+	// MinTimestamp is the Epoch.MinTimestamp of this node's own proposals, or zero if there is none.
+	// It is kept until the next epoch, because another member may complete such a proposal.
 	MinTimestamp clock.Timestamp
-	// RejectedNodes are the nodes, sorted, whose writes are rejected until the next epoch; see
+	// RejectedNodes lists the nodes whose writes are rejected until the next epoch, sorted; see
 	// RejectsWrites.
 	RejectedNodes []store.NodeID
-	// Claim is the claim that the node has granted while it knows no cluster; see Membership.Init.
+	// Claim is the claim that the node granted before it knew of a cluster; see Membership.Init.
 	Claim Ballot `json:",omitzero"`
 	// Replaced is set permanently; see Membership.Replaced.
 	Replaced bool `json:",omitzero"`
@@ -105,27 +107,31 @@ type HardState struct {
 	QuorumAt int64
 }
 
-// Config tunes a Membership.
+// Config holds the settings of a Membership. All values must be positive.
 type Config struct {
-	// BatchDelay is how long a proposer waits for more newcomers. With 20, 100 or 250 ms, ten nodes
-	// in five regions are ready after 1.3, 1.0 or 1.5 s.
+	// BatchDelay is how long a proposer waits for more newcomers, so that it can admit them in one
+	// epoch. With 20, 100 and 250ms, ten nodes in five regions are ready after 1.3, 1.0 and 1.5s. The
+	// default is 100ms.
 	BatchDelay time.Duration
-	// RetryTimeout is the least wait before a retry. Each wait is drawn from one to two of it, so
-	// that competing proposers fall out of step.
+	// RetryTimeout is the minimum delay before a retry. The actual delay is random and up to twice as
+	// long, so that competing proposers do not keep colliding. The default is 2s.
 	RetryTimeout time.Duration
-	// GrantExpiry is longer than any lease, by any clock.
+	// GrantExpiry is the time after which every lease that a node has granted has certainly expired.
+	// It must exceed the lease duration plus its slack. The default is 1.5s.
 	GrantExpiry time.Duration
-	// Silence is how long a member is silent before a newcomer of its name and region replaces it.
+	// Silence is how long a member must be disconnected before it counts as silent. A silent member
+	// can be forgotten, or replaced by a newcomer with the same name and region. The default is 5s.
 	Silence time.Duration
-	// Horizon is how long a member is silent before the others remove it. A grantor that is cut off
-	// stops after half of it.
+	// Horizon is how long a member may be disconnected before the others remove it. A grantor that is
+	// partitioned from the majority stops granting after half of this time. The default is 7 days.
 	Horizon time.Duration
-	// InitTimeout is how long Init waits for its claims before it fails.
+	// InitTimeout is how long Init waits for its claims before it fails. The default is 5s.
 	InitTimeout time.Duration
-	MaxMembers  int
+	// MaxMembers limits the size of the cluster. Further join requests are ignored. The default is 1024.
+	MaxMembers int
 }
 
-// DefaultConfig returns settings for regions far apart.
+// DefaultConfig returns settings for a cluster that spans continents.
 func DefaultConfig() Config {
 	return Config{
 		BatchDelay: 100 * time.Millisecond, RetryTimeout: 2 * time.Second, GrantExpiry: 1500 * time.Millisecond,
@@ -146,15 +152,15 @@ const (
 	Accepted                      // Paxos phase 2b
 	Decided                       // Value is decided
 	LeaveRequest                  // a member asks to be removed
-	CheckQuorum                   // a grantor asks for a later epoch
-	QuorumAck                     // there is none
+	CheckQuorum                   // a grantor asks whether there is a later epoch
+	QuorumAck                     // the sender knows of no later epoch
 	Claim                         // the sender wants to create a cluster, in the attempt Ballot
-	ClaimGranted                  // the sender grants no other claim than Ballot
+	ClaimGranted                  // the sender grants the claim Ballot, and no other
 	ClaimRefused                  // the sender has granted the claim Accepted instead
 	ClaimReleased                 // the attempt Ballot has ended without a cluster
 )
 
-// Message goes from one node's Membership to another's.
+// A Message is sent from one node's Membership to another's.
 type Message struct {
 	Step   Step
 	Number uint64 // the epoch to decide
@@ -163,21 +169,22 @@ type Message struct {
 	Accepted Ballot
 	Value    Epoch
 	Newcomer Member // the sender of a JoinRequest
-	// Removals are the nodes, sorted, that a Prepare would remove. A Promise has in Held the
-	// sender's synced writes of these, and of all nodes removed earlier. Timestamp is above them;
-	// in a CheckQuorum it is the sender's clock.
+	// Removals lists the nodes that a Prepare proposes to remove, sorted. In the Promise, Held lists
+	// the writes of those nodes and of all previously removed nodes that the sender has durably
+	// stored, and Timestamp is above all of these writes. In a CheckQuorum, Timestamp is the sender's
+	// wall clock.
 	Removals  []store.NodeID
 	Held      []SeqRange
 	Timestamp clock.Timestamp
-	// These belong to a Promise; see memberReport. Tiebreaker is the nearest node of another
-	// region, if known.
+	// These fields are set in a Promise; see memberReport. Tiebreaker is the nearest node in another
+	// region, if the sender knows one.
 	GrantsExpired, Resolved clock.Timestamp
 	Tiebreaker              store.NodeID
-	// Silence is how long the sender of a Promise had no stream to any of Removals.
+	// Silence is how long the sender of a Promise has been disconnected from all of Removals.
 	Silence time.Duration
 }
 
-// Envelope is a message and its receivers.
+// An Envelope is a message with its destinations.
 type Envelope struct {
 	To      []store.NodeID
 	Message Message

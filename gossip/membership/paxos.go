@@ -7,245 +7,248 @@ import (
 	"hearsay/store"
 )
 
-// proposal is a ballot of this node.
+// A proposal is a ballot that this node has started.
 type proposal struct {
 	ballot   Ballot
 	value    Epoch  // the epoch to propose
-	highest  Ballot // in which a member had accepted value
-	proposed bool   // the Accept is sent
-	recovers bool   // its quorum is all members but removals; see recover.go
-	// superseded are the identities of recoveries that survivors have accepted before.
+	highest  Ballot // the highest ballot in which a member has accepted a value
+	proposed bool   // the Accept has been sent
+	recovers bool   // the quorum is all members except removals; see recover.go
+	// superseded lists the cluster identities of the recoveries that survivors have accepted earlier.
 	superseded []uint64
 	reports    []memberReport
 	accepted   []store.NodeID
-	// tiebreakers are what members suggest for their regions.
+	// tiebreakers has the suggested tiebreaker of each region.
 	tiebreakers map[string]store.NodeID
 	removals    []store.NodeID // members to remove
-	offline     []store.NodeID // those of removals that findOffline named
+	offline     []store.NodeID // the removals that no longer grant leases; see findOffline
 	outgoing    []store.NodeID // see Membership.outgoing
-	silence     time.Duration  // how long no remaining member had a stream to removals
+	silence     time.Duration  // how long all remaining members have been disconnected from the removals
 }
 
-func (r *Membership) startProposal() {
-	if a := r.proposal; a != nil && r.mayPropose(a) {
-		r.countFailedRemoval()
+func (m *Membership) startProposal() {
+	if p := m.proposal; p != nil && m.mayPropose(p) {
+		m.countFailedRemoval()
 	}
-	r.proposal = &proposal{ballot: Ballot{Round: r.hardState.Promised.Round + 1, Node: r.self.Node}, tiebreakers: map[string]store.NodeID{}, removals: r.nextRemovals()}
-	r.proposal.offline, r.proposal.silence = r.findOffline(r.proposal.removals), never
-	r.proposal.outgoing = r.outgoing()
-	r.due = r.now + r.retryDelay()
-	m := Message{Step: Prepare, Number: r.hardState.Epoch.Number + 1, Ballot: r.proposal.ballot, Removals: r.proposal.removals}
-	r.sendToMembers(m)
-	r.receivePrepare(r.self.Node, &m)
+	m.proposal = &proposal{ballot: Ballot{Round: m.hardState.Promised.Round + 1, Node: m.self.Node}, tiebreakers: map[string]store.NodeID{}, removals: m.nextRemovals()}
+	m.proposal.offline, m.proposal.silence = m.findOffline(m.proposal.removals), never
+	m.proposal.outgoing = m.outgoing()
+	m.due = m.now + m.retryDelay()
+	msg := Message{Step: Prepare, Number: m.hardState.Epoch.Number + 1, Ballot: m.proposal.ballot, Removals: m.proposal.removals}
+	m.sendToMembers(msg)
+	m.receivePrepare(m.self.Node, &msg)
 }
 
-func (r *Membership) sendToMembers(m Message) {
-	r.send(m, r.hardState.Epoch.nodesWhere(func(other Member) bool { return other.Node != r.self.Node })...)
+func (m *Membership) sendToMembers(msg Message) {
+	m.send(msg, m.hardState.Epoch.nodesWhere(func(other Member) bool { return other.Node != m.self.Node })...)
 }
 
-func (r *Membership) send(m Message, to ...store.NodeID) {
-	if len(to) > 0 && !r.Replaced() {
-		r.out = append(r.out, Envelope{To: to, Message: m})
+func (m *Membership) send(msg Message, to ...store.NodeID) {
+	if len(to) > 0 && !m.Replaced() {
+		m.out = append(m.out, Envelope{To: to, Message: msg})
 	}
 }
 
-func (r *Membership) reply(to store.NodeID, m Message) {
-	if to == r.self.Node {
-		r.receiveVote(to, &m)
+func (m *Membership) reply(to store.NodeID, msg Message) {
+	if to == m.self.Node {
+		m.receiveVote(to, &msg)
 		return
 	}
-	r.send(m, to)
+	m.send(msg, to)
 }
 
-// isForNextEpoch also sends the present epoch to a sender that is behind.
-func (r *Membership) isForNextEpoch(from store.NodeID, m *Message) bool {
-	if m.Number <= r.hardState.Epoch.Number {
-		r.send(Message{Step: Decided, Value: r.hardState.Epoch}, from)
+// isForNextEpoch reports whether msg concerns the next epoch and this node may vote on it. If the
+// sender is behind, it is sent the current epoch.
+func (m *Membership) isForNextEpoch(from store.NodeID, msg *Message) bool {
+	if msg.Number <= m.hardState.Epoch.Number {
+		m.send(Message{Step: Decided, Value: m.hardState.Epoch}, from)
 		return false
 	}
-	return m.Number == r.hardState.Epoch.Number+1 && r.IsMember()
+	return msg.Number == m.hardState.Epoch.Number+1 && m.IsMember()
 }
 
-func (r *Membership) receivePrepare(from store.NodeID, m *Message) {
-	if !r.isForNextEpoch(from, m) {
+func (m *Membership) receivePrepare(from store.NodeID, msg *Message) {
+	if !m.isForNextEpoch(from, msg) {
 		return
 	}
-	if m.Ballot.Compare(r.hardState.Promised) <= 0 {
-		r.reply(from, Message{Step: Reject, Number: m.Number, Ballot: r.hardState.Promised})
+	if msg.Ballot.Compare(m.hardState.Promised) <= 0 {
+		m.reply(from, Message{Step: Reject, Number: msg.Number, Ballot: m.hardState.Promised})
 		return
 	}
-	r.hardState.Promised = m.Ballot
-	r.dirty = true
-	r.noteGrantsExpired()
-	if len(m.Removals) > 0 && from != r.self.Node {
-		// A removal waits for all remaining members, other ballots for a majority. So a ballot
-		// started now would always win.
-		r.due = max(r.due, r.now+r.retryDelay()/2)
+	m.hardState.Promised = msg.Ballot
+	m.dirty = true
+	m.noteGrantsExpired()
+	if len(msg.Removals) > 0 && from != m.self.Node {
+		// Postpone this node's own ballots. They need only a majority, so they would always overtake
+		// a removal, which needs all remaining members.
+		m.due = max(m.due, m.now+m.retryDelay()/2)
 	}
 	promise := Message{
-		Step: Promise, Number: m.Number, Ballot: m.Ballot, Accepted: r.hardState.Accepted, Value: r.hardState.Value,
-		GrantsExpired: r.grantsExpired, Resolved: r.owner.Resolved(), Tiebreaker: r.owner.Tiebreaker(),
+		Step: Promise, Number: msg.Number, Ballot: msg.Ballot, Accepted: m.hardState.Accepted, Value: m.hardState.Value,
+		GrantsExpired: m.grantsExpired, Resolved: m.owner.Resolved(), Tiebreaker: m.owner.Tiebreaker(),
 	}
-	if len(m.Removals) > 0 {
-		r.removal.proposed, r.removal.proposedAt = slices.Clone(m.Removals), r.now
-		if r.grantorsAt == 0 {
-			r.grantorsAt = r.now // a node that restarted during a ballot has not begun to wait for its grants
+	if len(msg.Removals) > 0 {
+		m.removal.proposed, m.removal.proposedAt = slices.Clone(msg.Removals), m.now
+		if m.grantorsAt == 0 {
+			m.grantorsAt = m.now // after a restart during a ballot, the wait for old grants has not started yet
 		}
-		// A node to be removed reports too, because the ballot may have to keep it.
-		others := slices.DeleteFunc(slices.Clone(m.Removals), func(id store.NodeID) bool { return id == r.self.Node })
-		promise.Silence = r.leastSilence(others) // before reportHeld rejects them
-		if held, ok := r.reportHeld(others); ok {
-			promise.Held, promise.Timestamp = held, r.owner.NextTimestamp()
+		// A node that is to be removed reports too, because the proposer may have to keep it.
+		others := slices.DeleteFunc(slices.Clone(msg.Removals), func(id store.NodeID) bool { return id == m.self.Node })
+		promise.Silence = m.leastSilence(others) // before reportHeld rejects them
+		if held, ok := m.reportHeld(others); ok {
+			promise.Held, promise.Timestamp = held, m.owner.NextTimestamp()
 		}
 	}
-	r.reply(from, promise)
+	m.reply(from, promise)
 }
 
-func (r *Membership) receiveAccept(from store.NodeID, m *Message) {
-	if !r.isForNextEpoch(from, m) || m.Value.Number != m.Number || r.Recovering() && !m.Value.recovers() {
+func (m *Membership) receiveAccept(from store.NodeID, msg *Message) {
+	if !m.isForNextEpoch(from, msg) || msg.Value.Number != msg.Number || m.Recovering() && !msg.Value.recovers() {
 		return
 	}
-	if m.Ballot.Compare(r.hardState.Promised) < 0 {
-		r.reply(from, Message{Step: Reject, Number: m.Number, Ballot: r.hardState.Promised})
+	if msg.Ballot.Compare(m.hardState.Promised) < 0 {
+		m.reply(from, Message{Step: Reject, Number: msg.Number, Ballot: m.hardState.Promised})
 		return
 	}
-	r.hardState.Promised, r.hardState.Accepted, r.hardState.Value = m.Ballot, m.Ballot, m.Value
-	r.dirty = true
-	// If the proposer fails, another member completes the ballot. Earlier ballots would only
-	// compete.
-	r.due = r.now + r.retryDelay()
-	r.reply(from, Message{Step: Accepted, Number: m.Number, Ballot: m.Ballot})
+	m.hardState.Promised, m.hardState.Accepted, m.hardState.Value = msg.Ballot, msg.Ballot, msg.Value
+	m.dirty = true
+	// If the proposer fails, this node completes the ballot after a delay. An earlier attempt would
+	// only compete with the proposer.
+	m.due = m.now + m.retryDelay()
+	m.reply(from, Message{Step: Accepted, Number: msg.Number, Ballot: msg.Ballot})
 }
 
-func (r *Membership) receiveVote(from store.NodeID, m *Message) {
-	a := r.proposal
-	if a == nil || m.Number != r.hardState.Epoch.Number+1 || !r.hardState.Epoch.hasMember(from) {
+func (m *Membership) receiveVote(from store.NodeID, msg *Message) {
+	p := m.proposal
+	if p == nil || msg.Number != m.hardState.Epoch.Number+1 || !m.hardState.Epoch.hasMember(from) {
 		return
 	}
-	if m.Step == Reject {
+	if msg.Step == Reject {
 		// The next ballot must be higher.
-		if m.Ballot.Compare(r.hardState.Promised) > 0 {
-			r.hardState.Promised.Round = m.Ballot.Round
-			r.dirty = true
+		if msg.Ballot.Compare(m.hardState.Promised) > 0 {
+			m.hardState.Promised.Round = msg.Ballot.Round
+			m.dirty = true
 		}
 		return
 	}
-	if m.Ballot != a.ballot {
+	if msg.Ballot != p.ballot {
 		return
 	}
-	if a.recovers {
-		r.countRecoveryVote(a, from, m)
+	if p.recovers {
+		m.countRecoveryVote(p, from, msg)
 		return
 	}
-	if m.Step == Promise {
-		r.countPromise(a, from, m)
+	if msg.Step == Promise {
+		m.countPromise(p, from, msg)
 		return
 	}
-	if !a.proposed {
+	if !p.proposed {
 		return // nobody can have accepted what was not proposed
 	}
-	a.accepted = insert(a.accepted, from)
-	if len(a.accepted) == r.hardState.Epoch.majority() {
-		r.decide(a.value)
+	p.accepted = insert(p.accepted, from)
+	if len(p.accepted) == m.hardState.Epoch.majority() {
+		m.decide(p.value)
 	}
 }
 
-func (r *Membership) countPromise(a *proposal, from store.NodeID, m *Message) {
-	if a.proposed {
+func (m *Membership) countPromise(p *proposal, from store.NodeID, msg *Message) {
+	if p.proposed {
 		return
 	}
-	if m.Accepted.Compare(a.highest) > 0 {
-		a.highest, a.value = m.Accepted, m.Value
+	if msg.Accepted.Compare(p.highest) > 0 {
+		p.highest, p.value = msg.Accepted, msg.Value
 	}
-	if slices.ContainsFunc(a.reports, func(v memberReport) bool { return v.node == from }) {
+	if slices.ContainsFunc(p.reports, func(report memberReport) bool { return report.node == from }) {
 		return
 	}
-	if !slices.Contains(a.removals, from) {
-		a.silence = min(a.silence, m.Silence)
+	if !slices.Contains(p.removals, from) {
+		p.silence = min(p.silence, msg.Silence)
 	}
-	a.reports = append(a.reports, memberReport{from, m.GrantsExpired, m.Resolved, m.Held, m.Timestamp})
-	// One node names the tiebreaker of a region: its first member or, where that is not up, the proposer.
-	// Members that disagree would change their region for ever.
-	promiser, _ := r.hardState.Epoch.Member(from)
-	if m.Tiebreaker != "" && (from == r.self.Node || from == r.hardState.Epoch.Nodes(promiser.Region)[0]) {
-		a.tiebreakers[promiser.Region] = m.Tiebreaker
+	p.reports = append(p.reports, memberReport{from, msg.GrantsExpired, msg.Resolved, msg.Held, msg.Timestamp})
+	// Only one node chooses the tiebreaker of a region: its first member or, if that does not
+	// respond, the proposer. Otherwise members that disagree would change the tiebreaker back and
+	// forth forever.
+	promiser, _ := m.hardState.Epoch.Member(from)
+	if msg.Tiebreaker != "" && (from == m.self.Node || from == m.hardState.Epoch.Nodes(promiser.Region)[0]) {
+		p.tiebreakers[promiser.Region] = msg.Tiebreaker
 	}
-	if r.mayPropose(a) && (a.value.Number > 0 || !a.awaitsReports(&r.hardState.Epoch) && r.urgent(a)) {
-		r.propose(a)
+	if m.mayPropose(p) && (p.value.Number > 0 || !p.awaitsReports(&m.hardState.Epoch) && m.urgent(p)) {
+		m.propose(p)
 	}
 }
 
-// urgent reports whether a should not wait for more promises.
-func (r *Membership) urgent(a *proposal) bool {
-	if len(a.removals) > 0 {
-		// A grantor that leaves may have to consent.
-		now := &r.hardState.Epoch
-		left := Epoch{Members: without(now.Members, a.removals)}
-		return left.setGrantors(now, a, r.cfg.Horizon) ||
-			!slices.ContainsFunc(a.removals, func(id store.NodeID) bool { return a.reportOf(id).node == "" && !r.silent(id) })
+// urgent reports whether p should be proposed without waiting for more promises.
+func (m *Membership) urgent(p *proposal) bool {
+	if len(p.removals) > 0 {
+		// A grantor that is being removed may be needed to consent to the change of grantors.
+		current := &m.hardState.Epoch
+		left := Epoch{Members: without(current.Members, p.removals)}
+		return left.setGrantors(current, p, m.cfg.Horizon) ||
+			!slices.ContainsFunc(p.removals, func(id store.NodeID) bool { return p.reportOf(id).node == "" && !m.silent(id) })
 	}
-	return len(r.admissible(nil)) > 0 || !r.hardState.MinTimestamp.IsZero() || len(r.hardState.RejectedNodes) > 0 || len(a.reports) == len(r.hardState.Epoch.Members)
+	return len(m.admissible(nil)) > 0 || !m.hardState.MinTimestamp.IsZero() || len(m.hardState.RejectedNodes) > 0 || len(p.reports) == len(m.hardState.Epoch.Members)
 }
 
-func (r *Membership) mayPropose(a *proposal) bool {
-	return !a.proposed && !a.recovers && len(a.reports) >= r.hardState.Epoch.majority()
+func (m *Membership) mayPropose(p *proposal) bool {
+	return !p.proposed && !p.recovers && len(p.reports) >= m.hardState.Epoch.majority()
 }
 
-func (r *Membership) propose(a *proposal) {
-	if a.value.Number == 0 {
-		a.value = r.nextEpoch(a)
+func (m *Membership) propose(p *proposal) {
+	if p.value.Number == 0 {
+		p.value = m.nextEpoch(p)
 	}
-	if !a.value.hasMember(r.self.Node) {
-		// This node would be gone before another member knows the epoch.
-		r.proposal, r.due = nil, r.now+r.retryDelay()
+	if !p.value.hasMember(m.self.Node) {
+		// This node must not decide its own removal, because it could shut down before any other
+		// member learns the epoch.
+		m.proposal, m.due = nil, m.now+m.retryDelay()
 		return
 	}
-	if r.hardState.MinTimestamp.IsZero() && len(r.hardState.RejectedNodes) == 0 && a.highest == (Ballot{}) && a.value.same(&r.hardState.Epoch) && !r.staying() {
-		r.proposal = nil
-		r.scheduleGrantorCheck()
+	if m.hardState.MinTimestamp.IsZero() && len(m.hardState.RejectedNodes) == 0 && p.highest == (Ballot{}) && p.value.same(&m.hardState.Epoch) && !m.staying() {
+		m.proposal = nil
+		m.scheduleGrantorCheck()
 		return
 	}
-	a.proposed = true
-	accept := Message{Step: Accept, Number: a.value.Number, Ballot: a.ballot, Value: a.value}
-	r.sendToMembers(accept)
-	r.receiveAccept(r.self.Node, &accept)
+	p.proposed = true
+	accept := Message{Step: Accept, Number: p.value.Number, Ballot: p.ballot, Value: p.value}
+	m.sendToMembers(accept)
+	m.receiveAccept(m.self.Node, &accept)
 }
 
-// nextEpoch returns the epoch to propose. One MinTimestamp, above all that this node has closed,
-// serves all its proposals.
-func (r *Membership) nextEpoch(a *proposal) Epoch {
-	now, admit := &r.hardState.Epoch, r.admissible(a.removals)
-	if r.hardState.MinTimestamp.IsZero() && len(admit) > 0 {
-		r.hardState.MinTimestamp = r.owner.NextTimestamp()
-		r.dirty = true
+// nextEpoch returns the epoch to propose. All proposals of this node for one epoch share a
+// MinTimestamp, which is above every timestamp that the node has closed.
+func (m *Membership) nextEpoch(p *proposal) Epoch {
+	current, admit := &m.hardState.Epoch, m.admissible(p.removals)
+	if m.hardState.MinTimestamp.IsZero() && len(admit) > 0 {
+		m.hardState.MinTimestamp = m.owner.NextTimestamp()
+		m.dirty = true
 	}
 	next := Epoch{
-		Number: now.Number + 1, Cluster: now.Cluster, Proposer: r.self.Node, MinTimestamp: r.hardState.MinTimestamp,
-		Members: without(now.Members, a.removals), Removed: slices.Clone(now.Removed), Recovery: now.Recovery,
+		Number: current.Number + 1, Cluster: current.Cluster, Proposer: m.self.Node, MinTimestamp: m.hardState.MinTimestamp,
+		Members: without(current.Members, p.removals), Removed: slices.Clone(current.Removed), Recovery: current.Recovery,
 	}
-	if next.recordRemovals(now, a, r.cfg.Horizon); next.countRanges() > MaxRanges {
-		a.removals, r.removal.notBefore = nil, r.now+removalPause*r.cfg.RetryTimeout
-		return r.nextEpoch(a)
+	if next.recordRemovals(current, p, m.cfg.Horizon); next.countRanges() > MaxRanges {
+		p.removals, m.removal.notBefore = nil, m.now+removalPause*m.cfg.RetryTimeout
+		return m.nextEpoch(p)
 	}
-	for _, m := range admit {
-		m.Since = next.MinTimestamp
-		i, _ := next.find(m.Node)
-		next.Members = slices.Insert(next.Members, i, m)
+	for _, member := range admit {
+		member.Since = next.MinTimestamp
+		i, _ := next.find(member.Node)
+		next.Members = slices.Insert(next.Members, i, member)
 	}
-	if !next.setGrantors(now, a, r.cfg.Horizon) {
-		r.removeFewer(a)
-		return r.nextEpoch(a)
+	if !next.setGrantors(current, p, m.cfg.Horizon) {
+		m.removeFewer(p)
+		return m.nextEpoch(p)
 	}
 	return next
 }
 
-// decide also informs the members that e removes.
-func (r *Membership) decide(e Epoch) {
-	for _, m := range r.hardState.Epoch.Members {
-		if !e.hasMember(m.Node) {
-			r.send(Message{Step: Decided, Value: e}, m.Node)
+// decide adopts e and announces it, both to its members and to the members that it removes.
+func (m *Membership) decide(e Epoch) {
+	for _, member := range m.hardState.Epoch.Members {
+		if !e.hasMember(member.Node) {
+			m.send(Message{Step: Decided, Value: e}, member.Node)
 		}
 	}
-	r.adopt(e)
-	r.sendToMembers(Message{Step: Decided, Value: e})
+	m.adopt(e)
+	m.sendToMembers(Message{Step: Decided, Value: e})
 }

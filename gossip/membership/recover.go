@@ -13,17 +13,17 @@ import (
 
 // This file recovers a cluster that has permanently lost its majority.
 //
-// A recovery is a removal with another quorum. The survivors report their writes of the lost members
-// as for any removal, and all of them, instead of a majority, accept the next epoch. Because the lost
-// members could decide a different next epoch, the recovered epoch has a new cluster identity, and so
-// the two can never be confused.
+// A recovery is a removal with a different quorum. The survivors report which writes of the lost
+// members they have, as in any removal, and then all survivors, rather than a majority, accept the
+// next epoch. The lost members could still decide a different next epoch, so the recovered epoch has
+// a new cluster identity, and the two can never be confused.
 
 // A Recovery describes the last recovery in the history of a cluster. It is zero if there was none.
 type Recovery struct {
 	// Replaces lists the identities that the cluster had before, oldest first, up to MaxReplaced. It
 	// includes those of interrupted recoveries, which a lost member may know as decided.
 	Replaces []uint64
-	// Epoch is the number of the first epoch with the present identity.
+	// Epoch is the number of the first epoch with the current identity.
 	Epoch uint64
 	// Timestamp is above every write that a survivor had. A node has all of these writes once its
 	// resolved timestamp has reached Timestamp.
@@ -37,7 +37,7 @@ const MaxReplaced = 16
 var (
 	// ErrRecover is wrapped by the errors of CheckRecovery. Nothing has changed.
 	ErrRecover = errors.New("cannot recover")
-	// ErrHasMajority is wrapped beside ErrRecover if the cluster does not need a recovery.
+	// ErrHasMajority is wrapped together with ErrRecover if the cluster does not need a recovery.
 	ErrHasMajority = errors.New("a majority of the members is reachable")
 )
 
@@ -48,7 +48,7 @@ type recoveryAttempt struct {
 	deadline time.Duration
 }
 
-// recoveryBallots is about how many ballots a call of Recover starts.
+// recoveryBallots is the approximate number of ballots that one call of Recover starts.
 const recoveryBallots = 5
 
 // WasLost reports whether the last recovery left the member id behind in the replaced cluster.
@@ -60,7 +60,7 @@ func (e *Epoch) WasLost(id store.NodeID) bool {
 	return removed && r.Epoch == e.Recovery.Epoch
 }
 
-// Continues reports whether the cluster of e has that identity, or had it before a recovery.
+// Continues reports whether the cluster of e has the given identity, or had it before a recovery.
 func (e *Epoch) Continues(cluster uint64) bool {
 	return e.Cluster == cluster || slices.Contains(e.Recovery.Replaces, cluster)
 }
@@ -71,36 +71,36 @@ func (e *Epoch) recovers() bool { return e.Number > 0 && e.Number == e.Recovery.
 // Recovering reports whether this node has accepted a recovery, and does not know the decision yet.
 // Other survivors may already be in the new cluster, so the node takes no further part in the old
 // one, and it completes the recovery even after a restart.
-func (r *Membership) Recovering() bool { return r.hardState.Value.recovers() }
+func (m *Membership) Recovering() bool { return m.hardState.Value.recovers() }
 
 // ignoresEpoch reports whether the recovery that this node has accepted takes precedence over e. It
-// does not if e comes from one of that recovery's survivors: a survivor that has gone on to another
-// epoch will never accept the recovery, which therefore cannot be decided.
-func (r *Membership) ignoresEpoch(from store.NodeID, e *Epoch) bool {
-	accepted := &r.hardState.Value
-	return r.Recovering() && !e.Continues(accepted.Cluster) && !accepted.hasMember(from)
+// does not if e comes from one of that recovery's survivors, because a survivor that has moved on to
+// another epoch will never accept the recovery, which therefore cannot be decided.
+func (m *Membership) ignoresEpoch(from store.NodeID, e *Epoch) bool {
+	accepted := &m.hardState.Value
+	return m.Recovering() && !e.Continues(accepted.Cluster) && !accepted.hasMember(from)
 }
 
 // Replaced reports whether a recovery has replaced this node's cluster without this node. The node
 // then sends and handles no membership messages, even after a restart.
-func (r *Membership) Replaced() bool { return r.hardState.Replaced }
+func (m *Membership) Replaced() bool { return m.hardState.Replaced }
 
-// CheckRecovery returns why this node may not recover the cluster without the members in lost, or nil.
-// The node has a stream to each of up.
-func (r *Membership) CheckRecovery(lost, up []store.NodeID) error {
-	e := &r.hardState.Epoch
-	if !r.IsMember() || r.Replaced() {
+// CheckRecovery returns an error if this node may not recover the cluster without the members in
+// lost. up lists the connected nodes.
+func (m *Membership) CheckRecovery(lost, up []store.NodeID) error {
+	e := &m.hardState.Epoch
+	if !m.IsMember() || m.Replaced() {
 		return fmt.Errorf("%w: this node is not a member of the cluster: ask a member that has its data", ErrRecover)
 	}
 	reachable := 0
 	var running, unnamed []string
-	for _, m := range e.Members {
-		isUp, isLost := m.Node == r.self.Node || slices.Contains(up, m.Node), slices.Contains(lost, m.Node)
+	for _, member := range e.Members {
+		isUp, isLost := member.Node == m.self.Node || slices.Contains(up, member.Node), slices.Contains(lost, member.Node)
 		switch {
 		case isUp && isLost:
-			running = append(running, m.label())
+			running = append(running, member.label())
 		case !isUp && !isLost:
-			unnamed = append(unnamed, m.label())
+			unnamed = append(unnamed, member.label())
 		}
 		if isUp {
 			reachable++
@@ -109,7 +109,7 @@ func (r *Membership) CheckRecovery(lost, up []store.NodeID) error {
 	slices.Sort(running)
 	slices.Sort(unnamed)
 	switch {
-	case reachable >= e.majority() && !r.Recovering():
+	case reachable >= e.majority() && !m.Recovering():
 		return fmt.Errorf("%w: %w (%d of %d): remove lost members with 'hearsay cluster forget'", ErrRecover, ErrHasMajority, reachable, len(e.Members))
 	case len(running) > 0:
 		return fmt.Errorf("%w: named as lost, but reachable: %s", ErrRecover, strings.Join(running, ", "))
@@ -119,122 +119,123 @@ func (r *Membership) CheckRecovery(lost, up []store.NodeID) error {
 	return nil
 }
 
-// Recover starts to replace the cluster by a new one without the members in lost, which
-// CheckRecovery has accepted. The recovery is decided when Epoch has another Cluster. If a survivor
-// does not respond, or has recently seen a lost member, the attempt ends after a few ballots.
-func (r *Membership) Recover(now time.Duration, lost []store.NodeID) {
-	r.advanceTo(now)
-	if r.recovery == nil {
-		r.due = now // a repeated request does not interrupt the ballot
+// Recover starts to replace the cluster with a new one that lacks the members in lost. CheckRecovery
+// must have accepted them. The recovery is decided when Epoch returns a different Cluster. If a
+// survivor does not respond, or has recently seen a lost member, the attempt ends after a few
+// ballots.
+func (m *Membership) Recover(now time.Duration, lost []store.NodeID) {
+	m.advanceTo(now)
+	if m.recovery == nil {
+		m.due = now // a repeated request does not interrupt the ballot
 	}
-	lost = r.hardState.Epoch.nodesWhere(func(m Member) bool { return slices.Contains(lost, m.Node) })
-	r.recovery = &recoveryAttempt{lost: lost, deadline: now + recoveryBallots*r.cfg.RetryTimeout}
+	lost = m.hardState.Epoch.nodesWhere(func(member Member) bool { return slices.Contains(lost, member.Node) })
+	m.recovery = &recoveryAttempt{lost: lost, deadline: now + recoveryBallots*m.cfg.RetryTimeout}
 }
 
 // tickRecovery starts a ballot if a recovery is in progress, and reports whether it did.
-func (r *Membership) tickRecovery() bool {
-	if r.recovery != nil && r.now >= r.recovery.deadline && !r.Recovering() {
-		r.recovery, r.proposal = nil, nil
+func (m *Membership) tickRecovery() bool {
+	if m.recovery != nil && m.now >= m.recovery.deadline && !m.Recovering() {
+		m.recovery, m.proposal = nil, nil
 	}
 	var lost []store.NodeID
 	switch {
-	case r.recovery != nil:
-		lost = r.recovery.lost
-	case r.Recovering():
-		lost = r.hardState.Epoch.nodesWhere(func(m Member) bool { return !r.hardState.Value.hasMember(m.Node) })
+	case m.recovery != nil:
+		lost = m.recovery.lost
+	case m.Recovering():
+		lost = m.hardState.Epoch.nodesWhere(func(member Member) bool { return !m.hardState.Value.hasMember(member.Node) })
 	default:
 		return false
 	}
-	r.proposal = &proposal{ballot: Ballot{Round: r.hardState.Promised.Round + 1, Node: r.self.Node}, recovers: true, removals: lost, offline: lost, silence: never}
-	r.due = r.now + r.retryDelay()
-	r.sendToSurvivors(Message{Step: Prepare, Number: r.hardState.Epoch.Number + 1, Ballot: r.proposal.ballot, Removals: lost})
+	m.proposal = &proposal{ballot: Ballot{Round: m.hardState.Promised.Round + 1, Node: m.self.Node}, recovers: true, removals: lost, offline: lost, silence: never}
+	m.due = m.now + m.retryDelay()
+	m.sendToSurvivors(Message{Step: Prepare, Number: m.hardState.Epoch.Number + 1, Ballot: m.proposal.ballot, Removals: lost})
 	return true
 }
 
-// survivors returns the members that the recovery ballot a keeps. They are its quorum.
-func (a *proposal) survivors(e *Epoch) []store.NodeID {
-	return e.nodesWhere(func(m Member) bool { return !slices.Contains(a.removals, m.Node) })
+// survivors returns the members that the recovery ballot p keeps. They are its quorum.
+func (p *proposal) survivors(e *Epoch) []store.NodeID {
+	return e.nodesWhere(func(member Member) bool { return !slices.Contains(p.removals, member.Node) })
 }
 
-// sendToSurvivors sends a message of the present recovery ballot to its quorum, this node included.
-func (r *Membership) sendToSurvivors(m Message) {
-	survivors := r.proposal.survivors(&r.hardState.Epoch)
-	r.send(m, slices.DeleteFunc(survivors, func(id store.NodeID) bool { return id == r.self.Node })...)
-	r.Receive(r.now, r.self.Node, &m)
+// sendToSurvivors sends a message of the current recovery ballot to its quorum, including this node.
+func (m *Membership) sendToSurvivors(msg Message) {
+	survivors := m.proposal.survivors(&m.hardState.Epoch)
+	m.send(msg, slices.DeleteFunc(survivors, func(id store.NodeID) bool { return id == m.self.Node })...)
+	m.Receive(m.now, m.self.Node, &msg)
 }
 
-// countRecoveryVote counts a Promise or an Accepted for the recovery ballot a.
-func (r *Membership) countRecoveryVote(a *proposal, from store.NodeID, m *Message) {
-	survivors := a.survivors(&r.hardState.Epoch)
+// countRecoveryVote counts a Promise or an Accepted for the recovery ballot p.
+func (m *Membership) countRecoveryVote(p *proposal, from store.NodeID, msg *Message) {
+	survivors := p.survivors(&m.hardState.Epoch)
 	switch {
 	case !slices.Contains(survivors, from):
-	case m.Step == Accepted && a.proposed:
-		if a.accepted = insert(a.accepted, from); len(a.accepted) == len(survivors) {
-			r.decide(a.value)
+	case msg.Step == Accepted && p.proposed:
+		if p.accepted = insert(p.accepted, from); len(p.accepted) == len(survivors) {
+			m.decide(p.value)
 		}
-	case m.Step == Promise && a.reportOf(from).node == "":
-		if m.Value.recovers() { // an ordinary epoch belongs to the old cluster
-			a.superseded = append(append(a.superseded, m.Value.Recovery.Replaces...), m.Value.Cluster)
-			if m.Accepted.Compare(a.highest) > 0 {
-				a.highest, a.value = m.Accepted, m.Value
+	case msg.Step == Promise && p.reportOf(from).node == "":
+		if msg.Value.recovers() { // an ordinary epoch belongs to the old cluster
+			p.superseded = append(append(p.superseded, msg.Value.Recovery.Replaces...), msg.Value.Cluster)
+			if msg.Accepted.Compare(p.highest) > 0 {
+				p.highest, p.value = msg.Accepted, msg.Value
 			}
 		}
-		a.silence = min(a.silence, m.Silence)
-		a.reports = append(a.reports, memberReport{from, m.GrantsExpired, m.Resolved, m.Held, m.Timestamp})
-		if len(a.reports) < len(survivors) {
+		p.silence = min(p.silence, msg.Silence)
+		p.reports = append(p.reports, memberReport{from, msg.GrantsExpired, msg.Resolved, msg.Held, msg.Timestamp})
+		if len(p.reports) < len(survivors) {
 			return
 		}
 		// An earlier recovery may have been decided, so this ballot completes it. If that recovery has
 		// other survivors, only an operator's request may supersede it, and the new cluster replaces both.
-		sameSurvivors := slices.EqualFunc(a.value.Members, survivors, func(m Member, id store.NodeID) bool { return m.Node == id })
-		if sameSurvivors || r.recovery != nil && r.draftRecovery(a) {
-			a.proposed = true
-			r.sendToSurvivors(Message{Step: Accept, Number: a.value.Number, Ballot: a.ballot, Value: a.value})
+		sameSurvivors := slices.EqualFunc(p.value.Members, survivors, func(member Member, id store.NodeID) bool { return member.Node == id })
+		if sameSurvivors || m.recovery != nil && m.draftRecovery(p) {
+			p.proposed = true
+			m.sendToSurvivors(Message{Step: Accept, Number: p.value.Number, Ballot: p.ballot, Value: p.value})
 		}
 	}
 }
 
-// draftRecovery sets a.value to the first epoch of the new cluster. It reports false if the reports of
-// the survivors do not allow that yet.
-func (r *Membership) draftRecovery(a *proposal) bool {
-	now := &r.hardState.Epoch
-	if a.awaitsReports(now) || a.silence < r.cfg.Silence {
+// draftRecovery sets p.value to the first epoch of the new cluster. It reports false if the reports
+// of the survivors do not allow that yet.
+func (m *Membership) draftRecovery(p *proposal) bool {
+	current := &m.hardState.Epoch
+	if p.awaitsReports(current) || p.silence < m.cfg.Silence {
 		return false
 	}
-	replaces := slices.Clone(now.Recovery.Replaces)
-	for _, id := range a.superseded {
-		if id != now.Cluster && !slices.Contains(replaces, id) {
+	replaces := slices.Clone(current.Recovery.Replaces)
+	for _, id := range p.superseded {
+		if id != current.Cluster && !slices.Contains(replaces, id) {
 			replaces = append(replaces, id)
 		}
 	}
-	replaces = append(replaces, now.Cluster)
+	replaces = append(replaces, current.Cluster)
 	next := Epoch{
-		Number: now.Number + 1, Cluster: max(1, r.rand("recovered cluster", now.Cluster, uint64(r.owner.Wall()))), Proposer: r.self.Node,
-		Members: without(now.Members, a.removals), Removed: slices.Clone(now.Removed),
-		Recovery: Recovery{Replaces: replaces[max(0, len(replaces)-MaxReplaced):], Epoch: now.Number + 1},
+		Number: current.Number + 1, Cluster: max(1, m.rand("recovered cluster", current.Cluster, uint64(m.owner.Wall()))), Proposer: m.self.Node,
+		Members: without(current.Members, p.removals), Removed: slices.Clone(current.Removed),
+		Recovery: Recovery{Replaces: replaces[max(0, len(replaces)-MaxReplaced):], Epoch: current.Number + 1},
 	}
-	for _, v := range a.reports {
-		next.Recovery.Timestamp = clock.Later(next.Recovery.Timestamp, v.maxTimestamp)
+	for _, report := range p.reports {
+		next.Recovery.Timestamp = clock.Later(next.Recovery.Timestamp, report.maxTimestamp)
 	}
-	next.recordRemovals(now, a, r.cfg.Horizon)
-	if next.countRanges() > MaxRanges || !next.setGrantors(now, a, r.cfg.Horizon) {
+	next.recordRemovals(current, p, m.cfg.Horizon)
+	if next.countRanges() > MaxRanges || !next.setGrantors(current, p, m.cfg.Horizon) {
 		return false
 	}
-	a.value = next
+	p.value = next
 	return true
 }
 
 // receiveForeignEpoch handles an epoch of another cluster. Two clusters never merge, so the epoch
 // matters only if its cluster has replaced this node's.
-func (r *Membership) receiveForeignEpoch(e Epoch) {
-	own, replaces := &r.hardState.Epoch, e.Recovery.Replaces
+func (m *Membership) receiveForeignEpoch(e Epoch) {
+	own, replaces := &m.hardState.Epoch, e.Recovery.Replaces
 	if !slices.Contains(replaces, own.Cluster) {
 		return
 	}
-	survived := e.hasMember(r.self.Node) && replaces[len(replaces)-1] == own.Cluster && e.Recovery.Epoch == own.Number+1
-	if survived || !r.IsMember() {
-		r.adopt(e)
+	survived := e.hasMember(m.self.Node) && replaces[len(replaces)-1] == own.Cluster && e.Recovery.Epoch == own.Number+1
+	if survived || !m.IsMember() {
+		m.adopt(e)
 		return
 	}
-	r.hardState.Replaced, r.dirty = true, true
+	m.hardState.Replaced, m.dirty = true, true
 }

@@ -11,33 +11,35 @@ import (
 	"hearsay/store"
 )
 
-// The remaining members first report which writes of a removed one they hold, and then accept no
-// more of them. The epoch names the union. A majority of reports is not enough, because another
-// member may hold more and show it.
+// This file removes members. Each remaining member first reports which writes of the removed member
+// it has, and from then on accepts no more of them. The next epoch lists the union of the reports.
+// Reports from a majority would not be enough, because another member may have further writes and may
+// have served them to clients.
 
-// removal says which members this node was asked to remove, and when it may start.
+// removal tracks which members this node was asked to remove, and when it may start a ballot for
+// that.
 type removal struct {
-	forget         []store.NodeID // for an operator, sorted
-	leave          []store.NodeID // at their own request in this epoch, sorted
+	forget         []store.NodeID // removals that an operator requested, sorted
+	leave          []store.NodeID // members that asked to leave in this epoch, sorted
 	notBefore      time.Duration
-	failures       int            // in a row
-	silentForAllAt time.Duration  // until then another member has seen those that are silent here
-	proposed       []store.NodeID // by the last ballot with removals, of any member
+	failures       int            // the number of consecutive failed ballots
+	silentForAllAt time.Duration  // before this time, some member has seen the silent members within the horizon
+	proposed       []store.NodeID // the removals of the last ballot that had any, whoever started it
 	proposedAt     time.Duration
 }
 
-// ErrForget is returned by Forget. Nothing changed.
+// ErrForget is wrapped by the errors of Forget. Nothing has changed.
 var ErrForget = errors.New("cannot forget a member")
 
-// Find returns the member with the name or id.
+// Find returns the ID of the member with the given name or ID.
 func (e *Epoch) Find(name string) (store.NodeID, error) {
-	if m, ok := e.Member(store.NodeID(name)); ok {
-		return m.Node, nil
+	if member, ok := e.Member(store.NodeID(name)); ok {
+		return member.Node, nil
 	}
 	var found []string
-	for _, m := range e.Members {
-		if m.Name == name {
-			found = append(found, string(m.Node))
+	for _, member := range e.Members {
+		if member.Name == name {
+			found = append(found, string(member.Node))
 		}
 	}
 	switch len(found) {
@@ -49,28 +51,28 @@ func (e *Epoch) Find(name string) (store.NodeID, error) {
 	return "", fmt.Errorf("%d members have the name %q: give the id of one: %s", len(found), name, strings.Join(found, ", "))
 }
 
-// Forget starts to remove ids, which must be silent unless force is set. The removal is done when
-// Epoch lacks them.
-func (r *Membership) Forget(now time.Duration, ids []store.NodeID, force bool) error {
-	r.advanceTo(now)
-	e := &r.hardState.Epoch
-	if !r.IsMember() {
+// Forget starts to remove the members ids, which must be silent unless force is set. The removal is
+// complete when Epoch no longer lists them.
+func (m *Membership) Forget(now time.Duration, ids []store.NodeID, force bool) error {
+	m.advanceTo(now)
+	e := &m.hardState.Epoch
+	if !m.IsMember() {
 		return fmt.Errorf("%w: this node is not a member: ask a member", ErrForget)
 	}
 	up := 1
 	var silent []string
-	for _, m := range e.Members {
-		forgotten := slices.Contains(ids, m.Node)
+	for _, member := range e.Members {
+		forgotten := slices.Contains(ids, member.Node)
 		switch {
-		case m.Node == r.self.Node && forgotten:
-			return fmt.Errorf("%w: %s is the node that got the request: drain it, or ask another member", ErrForget, m.label())
-		case m.Node == r.self.Node:
-		case !r.silent(m.Node) && forgotten && !force:
-			return fmt.Errorf("%w: %s was up less than %v ago: drain it, wait, or use --force", ErrForget, m.label(), r.cfg.Silence)
-		case !r.silent(m.Node):
+		case member.Node == m.self.Node && forgotten:
+			return fmt.Errorf("%w: %s is the node that got the request: drain it, or ask another member", ErrForget, member.label())
+		case member.Node == m.self.Node:
+		case !m.silent(member.Node) && forgotten && !force:
+			return fmt.Errorf("%w: %s was up less than %v ago: drain it, wait, or use --force", ErrForget, member.label(), m.cfg.Silence)
+		case !m.silent(member.Node):
 			up++
 		case !forgotten:
-			silent = append(silent, m.label())
+			silent = append(silent, member.label())
 		}
 	}
 	for _, id := range ids {
@@ -82,167 +84,172 @@ func (r *Membership) Forget(now time.Duration, ids []store.NodeID, force bool) e
 	case up < e.majority():
 		return fmt.Errorf("%w: no majority: this node reaches %d of %d members and needs %d", ErrForget, up, len(e.Members), e.majority())
 	case len(silent) > 0:
-		return fmt.Errorf("%w: also silent: %s: they may hold writes that no other member has: restart them, or forget them together", ErrForget, strings.Join(silent, ", "))
+		return fmt.Errorf("%w: also silent: %s: they may have writes that no other member has: restart them, or forget them together", ErrForget, strings.Join(silent, ", "))
 	}
-	if err := r.checkGrantorsRemain(ids); err != nil {
+	if err := m.checkGrantorsRemain(ids); err != nil {
 		return err
 	}
 	for _, id := range ids {
-		r.removal.forget = insert(r.removal.forget, id)
+		m.removal.forget = insert(m.removal.forget, id)
 	}
-	r.removal.notBefore, r.due = 0, r.now
+	m.removal.notBefore, m.due = 0, m.now
 	return nil
 }
 
-// Leave starts to remove this node. Its owner must have handed over its writes.
-func (r *Membership) Leave(now time.Duration) {
-	r.advanceTo(now)
-	if !r.leaving && r.IsMember() {
-		r.leaving, r.due = true, r.now
-		r.hardState.LeaveRequested, r.dirty = true, true
+// Leave starts to remove this node. The owner must first make sure that other members have the node's
+// writes.
+func (m *Membership) Leave(now time.Duration) {
+	m.advanceTo(now)
+	if !m.leaving && m.IsMember() {
+		m.leaving, m.due = true, m.now
+		m.hardState.LeaveRequested, m.dirty = true, true
 	}
 }
 
 // Stay undoes Leave as far as possible; see LeavePending. This node must be a member.
-func (r *Membership) Stay(now time.Duration) {
-	r.advanceTo(now)
-	r.leaving, r.due = false, r.now
+func (m *Membership) Stay(now time.Duration) {
+	m.advanceTo(now)
+	m.leaving, m.due = false, m.now
 }
 
-// LeavePending reports whether another member may still remove this node at its own request, even
-// after Stay or a restart. A request cannot be taken back, but it is valid for the next epoch only.
-// So a node that wants to stay proposes that epoch itself, and accepts no writes until it is decided.
-func (r *Membership) LeavePending() bool { return r.hardState.LeaveRequested }
+// LeavePending reports whether another member may still remove this node at the node's own request,
+// even after Stay or a restart. A request cannot be withdrawn, but it is valid only for the next
+// epoch. A node that wants to stay therefore proposes that epoch itself, and accepts no writes until
+// it is decided.
+func (m *Membership) LeavePending() bool { return m.hardState.LeaveRequested }
 
-func (r *Membership) staying() bool { return r.LeavePending() && !r.leaving }
+func (m *Membership) staying() bool { return m.LeavePending() && !m.leaving }
 
 // Left reports whether this node was removed after Leave.
-func (r *Membership) Left() bool { return r.leaving && !r.IsMember() }
+func (m *Membership) Left() bool { return m.leaving && !m.IsMember() }
 
-func (r *Membership) requestLeave() {
-	for _, member := range r.hardState.Epoch.Members {
-		if member.Node != r.self.Node && !r.silent(member.Node) {
-			r.send(Message{Step: LeaveRequest, Number: r.hardState.Epoch.Number + 1}, member.Node)
+func (m *Membership) requestLeave() {
+	for _, member := range m.hardState.Epoch.Members {
+		if member.Node != m.self.Node && !m.silent(member.Node) {
+			m.send(Message{Step: LeaveRequest, Number: m.hardState.Epoch.Number + 1}, member.Node)
 			return
 		}
 	}
 }
 
-func (r *Membership) receiveLeaveRequest(from store.NodeID, m *Message) {
-	if !r.isForNextEpoch(from, m) || !r.hardState.Epoch.hasMember(from) {
+func (m *Membership) receiveLeaveRequest(from store.NodeID, msg *Message) {
+	if !m.isForNextEpoch(from, msg) || !m.hardState.Epoch.hasMember(from) {
 		return
 	}
-	r.removal.leave = insert(r.removal.leave, from)
-	if !r.leaving { // else two members that leave would interrupt each other's ballots for ever
-		r.tickSoon()
+	m.removal.leave = insert(m.removal.leave, from)
+	if !m.leaving { // otherwise two leaving members would interrupt each other's ballots forever
+		m.tickSoon()
 	}
 }
 
-// RejectsWrites reports whether this node rejects writes of id, from its report about id until the
-// next epoch. That includes all nodes removed earlier.
-func (r *Membership) RejectsWrites(id store.NodeID) bool {
-	if len(r.hardState.RejectedNodes) == 0 {
+// RejectsWrites reports whether this node currently rejects the writes of the node id. It does so
+// from the time that it reports those writes in a ballot until the next epoch. Every such report also
+// covers all previously removed nodes.
+func (m *Membership) RejectsWrites(id store.NodeID) bool {
+	if len(m.hardState.RejectedNodes) == 0 {
 		return false
 	}
-	_, refused := slices.BinarySearch(r.hardState.RejectedNodes, id)
-	_, removed := r.hardState.Epoch.findRemoved(id)
-	return refused || removed
+	_, rejected := slices.BinarySearch(m.hardState.RejectedNodes, id)
+	_, removed := m.hardState.Epoch.findRemoved(id)
+	return rejected || removed
 }
 
-func (m Member) label() string { return cmp.Or(m.Name, string(m.Node)) }
+func (member Member) label() string { return cmp.Or(member.Name, string(member.Node)) }
 
-// nextRemovals returns the members to remove. It returns none while another member is silent,
-// because all must report. It also waits for grantsExpired: grantors cannot consent earlier, and a
-// failed ballot restarts that wait.
-func (r *Membership) nextRemovals() []store.NodeID {
-	if r.now < r.removal.notBefore || r.grantsExpired.IsZero() {
+// nextRemovals returns the members to remove. It returns none while any other member is silent,
+// because all remaining members must report. It also waits until grantsExpired is set, because
+// grantors cannot consent before then and a failed ballot would restart that wait.
+func (m *Membership) nextRemovals() []store.NodeID {
+	if m.now < m.removal.notBefore || m.grantsExpired.IsZero() {
 		return nil
 	}
-	removals := r.removable()
-	for _, id := range r.owner.Stopped(removals) {
-		if r.hardState.Epoch.hasMember(id) {
+	removals := m.removable()
+	for _, id := range m.owner.Stopped(removals) {
+		if m.hardState.Epoch.hasMember(id) {
 			removals = insert(removals, id)
 		}
 	}
-	for _, m := range r.hardState.Epoch.Members {
-		if m.Node != r.self.Node && r.silent(m.Node) && !slices.Contains(removals, m.Node) {
+	for _, member := range m.hardState.Epoch.Members {
+		if member.Node != m.self.Node && m.silent(member.Node) && !slices.Contains(removals, member.Node) {
 			return nil
 		}
 	}
 	return removals
 }
 
-// removable returns the other members, sorted, to remove for reasons other than their timestamps.
-func (r *Membership) removable() []store.NodeID {
-	return r.hardState.Epoch.nodesWhere(func(m Member) bool {
-		return m.Node != r.self.Node && (slices.Contains(r.removal.forget, m.Node) || slices.Contains(r.removal.leave, m.Node) && r.mayConsent() || r.isGone(m))
+// removable returns the other members that should be removed for any reason except a wrong clock,
+// sorted.
+func (m *Membership) removable() []store.NodeID {
+	return m.hardState.Epoch.nodesWhere(func(member Member) bool {
+		return member.Node != m.self.Node && (slices.Contains(m.removal.forget, member.Node) || slices.Contains(m.removal.leave, member.Node) && m.mayConsent() || m.isGone(member))
 	})
 }
 
-// mayConsent reports whether a grantor could consent now, judged by this node. A grantor that
-// leaves waits for that up to a pause, because a failed ballot restarts the wait.
-func (r *Membership) mayConsent() bool {
-	ready := !r.grantsExpired.IsZero() && r.owner.Resolved().Compare(r.grantsExpired) >= 0
-	return ready || r.now-r.adoptedAt >= removalPause*r.cfg.RetryTimeout
+// mayConsent estimates from this node's own state whether the grantors could consent to a change now.
+// A request to leave waits for that, up to one removal pause, because a failed ballot would restart
+// the grantors' wait.
+func (m *Membership) mayConsent() bool {
+	ready := !m.grantsExpired.IsZero() && m.owner.Resolved().Compare(m.grantsExpired) >= 0
+	return ready || m.now-m.adoptedAt >= removalPause*m.cfg.RetryTimeout
 }
 
-func (r *Membership) isGone(m Member) bool {
-	silence := r.silence(m.Node)
-	return silence >= r.cfg.Horizon && r.now >= r.removal.silentForAllAt || silence >= r.cfg.Silence && r.isReplaced(m)
+func (m *Membership) isGone(member Member) bool {
+	silence := m.silence(member.Node)
+	return silence >= m.cfg.Horizon && m.now >= m.removal.silentForAllAt || silence >= m.cfg.Silence && m.isReplaced(member)
 }
 
-func (r *Membership) isReplaced(m Member) bool {
-	return slices.ContainsFunc(r.newcomers, func(n newcomer) bool { return n.replaces(m) && !r.silent(n.Node) })
+func (m *Membership) isReplaced(member Member) bool {
+	return slices.ContainsFunc(m.newcomers, func(n newcomer) bool { return n.replaces(member) && !m.silent(n.Node) })
 }
 
 func without(members []Member, removals []store.NodeID) []Member {
-	return slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return slices.Contains(removals, m.Node) })
+	return slices.DeleteFunc(slices.Clone(members), func(member Member) bool { return slices.Contains(removals, member.Node) })
 }
 
-// countFailedRemoval pauses removals after maxFailedRemovals. Members cannot reject writes or delay
-// newcomers for ever.
-func (r *Membership) countFailedRemoval() {
-	if r.removal.failures++; r.removal.failures < maxFailedRemovals {
+// countFailedRemoval pauses removals after maxFailedRemovals consecutive failures, so that members do
+// not reject writes or delay newcomers indefinitely.
+func (m *Membership) countFailedRemoval() {
+	if m.removal.failures++; m.removal.failures < maxFailedRemovals {
 		return
 	}
-	r.removal.failures, r.removal.notBefore = 0, r.now+removalPause*r.cfg.RetryTimeout
+	m.removal.failures, m.removal.notBefore = 0, m.now+removalPause*m.cfg.RetryTimeout
 }
 
 const (
 	maxFailedRemovals = 3
-	removalPause      = 4
+	removalPause      = 4 // in units of Config.RetryTimeout
 )
 
-// outgoing returns the members that a recent ballot tried to remove. Its proposer tries again after a
-// pause.
-func (r *Membership) outgoing() []store.NodeID {
-	if r.now-r.removal.proposedAt > 2*removalPause*r.cfg.RetryTimeout {
+// outgoing returns the members that a recent ballot tried to remove. The proposer of that ballot will
+// try again after a pause.
+func (m *Membership) outgoing() []store.NodeID {
+	if m.now-m.removal.proposedAt > 2*removalPause*m.cfg.RetryTimeout {
 		return nil
 	}
-	return r.removal.proposed
+	return m.removal.proposed
 }
 
-// reportHeld returns this node's writes of removals and of nodes removed earlier, and rejects more
-// of them. It reports false if the node cannot tell yet.
-func (r *Membership) reportHeld(removals []store.NodeID) (held []SeqRange, ok bool) {
+// reportHeld returns the writes that this node has of removals and of previously removed nodes, and
+// starts to reject further writes of theirs. It reports false if the node cannot tell yet.
+func (m *Membership) reportHeld(removals []store.NodeID) (held []SeqRange, ok bool) {
 	of := slices.Clone(removals)
-	for _, removed := range r.hardState.Epoch.Removed {
+	for _, removed := range m.hardState.Epoch.Removed {
 		of = insert(of, removed.Node)
 	}
 	for _, id := range of {
-		ranges, ok := r.owner.Held(id)
+		ranges, ok := m.owner.Held(id)
 		if held = append(held, ranges...); !ok || len(held) > MaxRanges {
 			return nil, false
 		}
 	}
 	for _, id := range removals {
-		r.hardState.RejectedNodes = insert(r.hardState.RejectedNodes, id)
+		m.hardState.RejectedNodes = insert(m.hardState.RejectedNodes, id)
 	}
 	return held, true
 }
 
-func (a *proposal) awaitsReports(e *Epoch) bool {
-	return len(a.removals) > 0 && slices.ContainsFunc(e.Members, func(m Member) bool {
-		return !slices.Contains(a.removals, m.Node) && a.reportOf(m.Node).maxTimestamp.IsZero()
+func (p *proposal) awaitsReports(e *Epoch) bool {
+	return len(p.removals) > 0 && slices.ContainsFunc(e.Members, func(member Member) bool {
+		return !slices.Contains(p.removals, member.Node) && p.reportOf(member.Node).maxTimestamp.IsZero()
 	})
 }

@@ -6,13 +6,13 @@ import (
 	"hearsay/clock"
 )
 
-// leastAcked returns the timestamp up to which nothing of any member is missing here that was
-// acknowledged `region`.
+// leastAcked returns the timestamp up to which this node has every write that any member acknowledged
+// `region`.
 //
-// Fewer than a majority of the members may count by what others vouch for them. The reason is a
-// new member that this node does not know of: a majority admitted it, had closed nothing since
-// then, and only then did the new member acknowledge writes. One of that majority counts here by
-// its own report.
+// Only a minority of the members may be counted by what others vouch for them. This guards against a
+// new member that this node has not heard of. A majority admitted that member before it acknowledged
+// any write, and closed no timestamps while the admission was pending. At least one node of that
+// majority is counted here by its own report.
 func (t *Table) leastAcked() clock.Timestamp {
 	if !t.apart {
 		return t.least
@@ -37,8 +37,8 @@ func (t *Table) leastAcked() clock.Timestamp {
 	return own[majority-1]
 }
 
-// AckedThrough returns what r says of its sender's AckedThrough, in an epoch of so many members.
-// It may be earlier. It is zero if r says nothing of that.
+// AckedThrough returns a lower bound on the sender's Table.AckedThrough, in an epoch with the given
+// number of members. It is zero if r has no such information.
 func (r *Report) AckedThrough(members int) clock.Timestamp {
 	if r == nil || len(r.Acked) != LagBytes(members) || len(r.Lags) != len(r.Acked) {
 		return clock.Timestamp{}
@@ -47,7 +47,7 @@ func (r *Report) AckedThrough(members int) clock.Timestamp {
 	for i := range members {
 		most = max(most, lag(r.Acked, i))
 	}
-	behind := 0 // these do not say so themselves; see leastAcked
+	behind := 0 // the members that are only vouched for; see leastAcked
 	for i := range members {
 		if lag(r.Lags, i) > most {
 			behind++

@@ -1,14 +1,3 @@
-// Package progress computes how complete a node is.
-//
-// Each member of the cluster closes timestamps: it stamps nothing more at or below them (closed
-// timestamps, CockroachDB). A node tells the others how far it holds what each member has closed.
-// Two timestamps follow:
-//
-//   - resolved: the node lacks nothing stamped at or below it, whichever member wrote that;
-//   - stable: every member has resolved it, so nothing at or below it is sent again.
-//
-// A Table holds all of that for one node. It does no I/O, and its owner decides which reports
-// of others are true here: those whose writes the node holds.
 package progress
 
 import (
@@ -20,38 +9,38 @@ import (
 	"hearsay/store"
 )
 
-// A Table is how far one node is complete. It grows alone: a timestamp that was reached is
-// never taken back.
+// A Table tracks how current one node is with the writes of each member. Its timestamps never
+// decrease.
 type Table struct {
-	members []membership.Member // of the epoch, sorted by node
-	self    int                 // index of this node, -1 if it is no member
+	members []membership.Member // the members of the epoch, sorted by node
+	self    int                 // the index of this node, or -1 if it is not a member
 
-	// These have one timestamp for each member. They are separate slices because each report
-	// walks one of them, and clusters have up to a thousand members.
-	complete []clock.Timestamp // nothing that the member stamped up to there is missing here
-	acked    []clock.Timestamp // … nothing that was acknowledged `region`; at least complete
-	resolved []clock.Timestamp // the greatest resolved timestamp that the member reported
+	// These slices have one timestamp for each member. They are separate for locality, because each
+	// report scans one of them and a cluster can have a thousand members.
+	complete []clock.Timestamp // this node has all of the member's writes up to here
+	acked    []clock.Timestamp // the same for its writes acknowledged `region`; at least complete
+	resolved []clock.Timestamp // the highest resolved timestamp that the member has reported
 
-	closed   clock.Timestamp // up to where this node closed, or would have
-	least    clock.Timestamp // of complete, when own was computed last
-	reported clock.Timestamp // the greatest resolved timestamp of a peer whose writes are held here
+	closed   clock.Timestamp // see Closed
+	least    clock.Timestamp // the minimum of complete, as of the last Resolve
+	reported clock.Timestamp // the highest resolved timestamp of a peer whose writes are all here
 	own      clock.Timestamp // see Resolved
 	ownAcked clock.Timestamp // see AckedThrough
 	stable   clock.Timestamp
 	votes    *Votes
 
-	changed bool // own or ownAcked may rise
-	apart   bool // some member's acked is past its complete
+	changed bool // own or ownAcked may have to rise
+	apart   bool // acked exceeds complete for some member
 }
 
-// New returns the table of a node that knows of no members yet. It had reached these
-// timestamps before it stopped.
+// New returns a table without members, for a node that had reached the given timestamps before it
+// restarted.
 func New(resolved, stable clock.Timestamp) *Table {
 	return &Table{self: -1, own: resolved, ownAcked: resolved, stable: stable}
 }
 
-// SetMembers goes over to the members of a new epoch, sorted by node. A new member is complete up
-// to the timestamp that it was admitted with: it stamps above that.
+// SetMembers switches to the members of a new epoch, which must be sorted by node. A new member is
+// complete up to the timestamp of its admission, because it writes only above that.
 func (t *Table) SetMembers(members []membership.Member, self store.NodeID) {
 	old := *t
 	n := len(members)
@@ -66,10 +55,10 @@ func (t *Table) SetMembers(members []membership.Member, self store.NodeID) {
 	t.self, t.votes, t.changed = t.Index(self), nil, true
 }
 
-// Members returns those of the epoch, sorted by node. The caller does not change them.
+// Members returns the members of the epoch, sorted by node. The caller must not modify them.
 func (t *Table) Members() []membership.Member { return t.members }
 
-// Index returns the place of a member in the epoch, -1 if id is none.
+// Index returns the index of the member id, or -1 if it is not a member.
 func (t *Table) Index(id store.NodeID) int {
 	i := sort.Search(len(t.members), func(i int) bool { return t.members[i].Node >= id })
 	if i == len(t.members) || t.members[i].Node != id {
@@ -78,20 +67,21 @@ func (t *Table) Index(id store.NodeID) int {
 	return i
 }
 
-// Self returns the place of this node, -1 if it is no member.
+// Self returns the index of this node, or -1 if it is not a member.
 func (t *Table) Self() int { return t.self }
 
-// Complete returns the timestamp up to which nothing of member i is missing here.
+// Complete returns the timestamp up to which this node has all writes of member i.
 func (t *Table) Complete(i int) clock.Timestamp { return t.complete[i] }
 
-// Acked returns the same for what was acknowledged `region`. It is the later of the two.
+// Acked is like Complete, but considers only writes that were acknowledged `region`. It is never
+// below Complete.
 func (t *Table) Acked(i int) clock.Timestamp { return clock.Later(t.acked[i], t.ownAcked) }
 
-// Closed returns up to where this node has closed, or would have if it might.
+// Closed returns the highest timestamp that was passed to Close.
 func (t *Table) Closed() clock.Timestamp { return t.closed }
 
-// Close notes that this node closes c. A node that may not promise that closes nothing, and c is
-// only what others' progress is measured against.
+// Close records that this node closes the timestamp c. If may is false, the node makes no such
+// promise, and c serves only as the reference point for the lags in its reports.
 func (t *Table) Close(c clock.Timestamp, may bool) {
 	t.closed = clock.Later(t.closed, c)
 	if may {
@@ -99,7 +89,7 @@ func (t *Table) Close(c clock.Timestamp, may bool) {
 	}
 }
 
-// raise notes that nothing of member i is missing up to c.
+// raise records that this node has all writes of member i up to c.
 func (t *Table) raise(i int, c clock.Timestamp) {
 	if c.Compare(t.complete[i]) <= 0 {
 		return
@@ -114,12 +104,13 @@ func (t *Table) raiseAcked(i int, c clock.Timestamp) {
 	}
 }
 
-// vouchAfter is how much older a member's report has to be than that of the node that vouches for
-// it. A report in time says more, and reports are longer while acked differs from complete.
+// vouchAfter is how far a member must lag before another node vouches for it. A timely report from
+// the member itself says more, and vouching makes reports longer.
 const vouchAfter = time.Second
 
-// Vouch notes that nothing is missing which the silent members of a region had acknowledged
-// `region`. A node may say so that holds the region's lease: it took part in each such write.
+// Vouch records that this node has every write that the silent members of region have acknowledged
+// `region`. The caller must have the region's lease, which means that it took part in each such
+// write.
 func (t *Table) Vouch(region string) {
 	for i, c := range t.complete {
 		if t.closed.Wall-c.Wall > int64(vouchAfter) && t.members[i].Region == region {
@@ -128,12 +119,12 @@ func (t *Table) Vouch(region string) {
 	}
 }
 
-// Resolved returns the resolved timestamp as of the last Resolve: nothing stamped at or below it
-// is missing here. It is zero if none is known.
+// Resolved returns the resolved timestamp as of the last Resolve: this node has every write at or
+// below it. It is zero if unknown.
 func (t *Table) Resolved() clock.Timestamp { return t.own }
 
-// AckedThrough returns the timestamp up to which nothing is missing here that was acknowledged
-// `region`. It is never before Resolved.
+// AckedThrough returns the timestamp up to which this node has every write that was acknowledged
+// `region`. It is never below Resolved.
 func (t *Table) AckedThrough() clock.Timestamp { return t.ownAcked }
 
 // Install raises the resolved timestamp to that of an installed snapshot.
@@ -142,12 +133,13 @@ func (t *Table) Install(resolved clock.Timestamp) {
 	t.ownAcked = clock.Later(t.ownAcked, t.own)
 }
 
-// Recheck has the next Resolve compute all again: more of what removed members wrote is held.
+// Recheck forces the next Resolve to recompute its result, because its argument may have changed.
 func (t *Table) Recheck() { t.changed = true }
 
-// Resolve raises the resolved timestamp to the least that is complete of any member, or to a peer's
-// if that is greater. The former counts only where all writes of removed members are held that
-// count, since no member answers for these.
+// Resolve raises the resolved timestamp to the minimum of Complete over all members, or to the
+// resolved timestamp of a peer whose writes are all here if that is higher. The minimum is used only
+// if removedHeld says that this node has all surviving writes of removed members, because no member
+// reports on those.
 func (t *Table) Resolve(removedHeld bool) {
 	if !t.changed || t.self < 0 {
 		return

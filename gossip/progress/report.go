@@ -7,42 +7,45 @@ import (
 	"hearsay/store"
 )
 
-// Facts is what a node knows of the whole cluster. Parts that are zero are unknown to it.
+// Facts is a node's view of the cluster. A zero field is unknown to the node.
 type Facts struct {
-	Resolved clock.Timestamp // the node lacks nothing stamped at or below it
+	Resolved clock.Timestamp // the node has every write at or below it
 	Stable   clock.Timestamp // every member has resolved it
-	Epoch    uint64          // over whose members the two count
-	// NeedsSnapshot says that others have collected what the node has not seen. It gives nothing,
-	// and takes nothing but a snapshot.
+	Epoch    uint64          // the epoch to whose members both timestamps refer
+	// NeedsSnapshot is set if the cluster has collected tombstones that the node has not seen. The
+	// node sends no entries, and accepts only a snapshot.
 	NeedsSnapshot bool
-	// Stopped says that the node's timestamps have run ahead of the cluster's clocks.
+	// Stopped is set if the node's timestamps have run ahead of the cluster's clocks.
 	Stopped bool
 }
 
-// A Report says for each member of an epoch up to which timestamp its sender lacks nothing that
-// the member has written or ever will. It takes half a byte for each member.
+// A Report states, for each member of an epoch, the timestamp up to which the sender has every write
+// that the member has made or will make. It takes half a byte for each member.
 type Report struct {
-	// Closed is the timestamp from which Lags count. If the sender's own lag is zero, it is also
-	// the sender's promise that it stamps nothing more at or below Closed.
+	// Closed is the reference point of the lags. If the sender's own lag is zero, it is also the
+	// sender's promise never to write at or below Closed again.
 	Closed clock.Timestamp
-	// Lags say how far behind Closed the others are, in the order of the epoch's members,
-	// the first in the low half of the first byte. A lag is an index of lagSteps.
+	// Lags has each member's distance behind Closed, as an index into lagSteps. The lags are in the
+	// order of the epoch's members, starting with the low half of the first byte.
 	Lags []byte
-	// Acked are the lags of what was acknowledged `region`; nil where Lags say the same.
+	// Acked is like Lags, but considers only writes that were acknowledged `region`. It is nil if it
+	// would equal Lags.
 	Acked []byte
 }
 
-// lagUnit is the grain of lags, in nanoseconds. A timestamp that is passed on through others
-// may lose as much. It counts from the Unix epoch, so that a second hop loses nothing more.
+// lagUnit is the resolution of lags, in nanoseconds. A timestamp is rounded down by up to this much
+// when another node passes it on. The units are aligned to the Unix epoch, so that further hops add
+// no rounding error of their own.
 const lagUnit = int64(125 * time.Millisecond)
 
-// lagSteps are the lags that a report can state, in units. Any greater one is lagUnknown. The fine
-// steps serve what is a few hops old, and the coarse ones large clusters and slow paths.
+// lagSteps are the lags that a report can express, in units of lagUnit. Any longer lag is reported as
+// lagUnknown. The fine steps cover information that is a few hops old, and the coarse ones cover
+// large clusters and slow paths.
 var lagSteps = [...]int64{0, 1, 2, 3, 4, 5, 6, 7, 8, 10, 13, 17, 23, 32, 64}
 
 const lagUnknown = byte(len(lagSteps))
 
-// stepOf has the least step that covers each lag, in units, up to the greatest step.
+// stepOf maps a lag, in units of lagUnit, to the smallest step that is at least as long.
 var stepOf = func() (steps [65]byte) {
 	step := byte(0)
 	for units := range steps {
@@ -54,13 +57,13 @@ var stepOf = func() (steps [65]byte) {
 	return steps
 }()
 
-// LagBytes returns the length of Lags for so many members.
+// LagBytes returns the length of Report.Lags for the given number of members.
 func LagBytes(members int) int { return (members + 1) / 2 }
 
-// lag returns the step of the member at i.
+// lag returns the step of member i.
 func lag(lags []byte, i int) byte { return lags[i/2] >> (i % 2 * 4) & 15 }
 
-// walls returns the wall time that each step stands for, 0 for lagUnknown.
+// walls returns the wall time that each step represents, with 0 for lagUnknown.
 func (r *Report) walls() (walls [16]int64) {
 	for step, lag := range lagSteps {
 		walls[step] = (r.Closed.Wall/lagUnit - lag) * lagUnit
@@ -68,14 +71,14 @@ func (r *Report) walls() (walls [16]int64) {
 	return walls
 }
 
-// Report returns what this node tells the others, nil before it belongs to an epoch.
+// Report returns this node's report, or nil if it has not closed a timestamp as a member yet.
 func (t *Table) Report() *Report {
 	if t.closed.IsZero() || len(t.members) == 0 {
 		return nil
 	}
 	r := &Report{Closed: t.closed, Lags: t.lags(t.complete)}
 	if i := t.self; i >= 0 && t.complete[i].Compare(t.closed) < 0 {
-		r.Lags[i/2] |= lagUnknown << (i % 2 * 4) // Closed is no promise
+		r.Lags[i/2] |= lagUnknown << (i % 2 * 4) // Closed is not a promise
 	}
 	if t.apart {
 		r.Acked = t.lags(t.acked)
@@ -96,23 +99,25 @@ func (t *Table) lags(of []clock.Timestamp) []byte {
 	return lags
 }
 
-// A Claim is what a peer says of its progress. It holds for every node that has the peer's writes.
+// A Claim is a peer's statement of its progress. It is also true of any node that has all of the
+// peer's writes.
 type Claim struct {
-	Sender   int    // its index, -1 if it is no member
-	Epoch    uint64 // of the sender
+	Sender   int    // the peer's index, or -1 if it is not a member
+	Epoch    uint64 // the peer's epoch
 	Resolved clock.Timestamp
-	Report   *Report // nil for none
-	// Missing is the part of the sender's version vector that this node did not reach, by origin.
+	Report   *Report // may be nil
+	// Missing is the part of the peer's version vector that this node has not reached, sorted by
+	// origin.
 	Missing store.VersionVector
 }
 
-// Merge takes over what c says of those members whose writes are all here. With nothing missing
-// that is each of them, and the sender's resolved timestamp holds here too. Epoch is this node's.
+// Merge adopts the claim for each member that does not appear in c.Missing. If nothing is missing, it
+// adopts the peer's resolved timestamp too. epoch is this node's epoch.
 func (t *Table) Merge(c *Claim, epoch uint64) {
 	if len(c.Missing) == 0 && c.Resolved.Compare(t.reported) > 0 {
 		t.reported, t.changed = c.Resolved, true
 	}
-	r := c.Report // its order of members is that of the sender's epoch
+	r := c.Report // the lags are in the order of the members of the peer's epoch
 	if r == nil || c.Epoch != epoch || len(r.Lags) != LagBytes(len(t.members)) || len(r.Acked) > 0 && len(r.Acked) != len(r.Lags) {
 		return
 	}

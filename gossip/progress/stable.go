@@ -2,33 +2,34 @@ package progress
 
 import "hearsay/clock"
 
-// Votes say which members of an epoch have resolved a timestamp. Most members are heard through
-// others, so each node passes on the votes that it knows of.
+// Votes lists the members of an epoch that have resolved the timestamp At. A node hears from most
+// members only indirectly, so each node passes on all votes that it knows.
 type Votes struct {
 	At clock.Timestamp
-	// Have has a bit for each member, in the order of the epoch's members, the first in the lowest
+	// Have has one bit for each member, in the order of the epoch's members, starting with the lowest
 	// bit of the first byte.
 	Have []byte
 }
 
-// VoteBytes returns the length of Have for so many members.
+// VoteBytes returns the length of Votes.Have for the given number of members.
 func VoteBytes(members int) int { return (members + 7) / 8 }
 
 // Stable returns the stable timestamp: every member has resolved it. It is zero if none is known.
 func (t *Table) Stable() clock.Timestamp { return t.stable }
 
-// Votes returns who has resolved the next stable timestamp, nil if none is due.
+// Votes returns the votes for the next stable timestamp, or nil if none is due.
 func (t *Table) Votes() *Votes { return t.votes }
 
-// DropVotes is for a node that needs a snapshot: it has no part in the next stable timestamp.
+// DropVotes clears the votes. A node that needs a snapshot calls it, because it takes no part in the
+// next stable timestamp.
 func (t *Table) DropVotes() { t.votes = nil }
 
-// HasResolved notes that the resolved timestamp of member i is c or greater.
+// HasResolved records that the resolved timestamp of member i is at least c.
 func (t *Table) HasResolved(i int, c clock.Timestamp) {
 	t.resolved[i] = clock.Later(t.resolved[i], c)
 }
 
-// Count notes what v says, which is of this epoch.
+// Count records the votes v, which must be for the current epoch.
 func (t *Table) Count(v *Votes) {
 	if v == nil || len(v.Have) != VoteBytes(len(t.members)) {
 		return
@@ -40,8 +41,9 @@ func (t *Table) Count(v *Votes) {
 	}
 }
 
-// Stabilize makes the least resolved timestamp of all members the stable one, down to a whole step
-// in nanoseconds, and never later than latest. It reports whether that is greater than before.
+// Stabilize raises the stable timestamp to the lowest resolved timestamp of any member, but no higher
+// than latest, and rounded down to a multiple of step nanoseconds. It reports whether the timestamp
+// rose.
 func (t *Table) Stabilize(latest clock.Timestamp, step int64) bool {
 	t.HasResolved(t.self, t.own)
 	t.votes = nil
@@ -60,7 +62,7 @@ func (t *Table) Stabilize(latest clock.Timestamp, step int64) bool {
 	return raised
 }
 
-// SetStable raises the stable timestamp to one that another member found. It reports whether that is greater.
+// SetStable raises the stable timestamp to c, and reports whether it rose.
 func (t *Table) SetStable(c clock.Timestamp) bool {
 	if c.Compare(t.stable) <= 0 {
 		return false
@@ -79,7 +81,7 @@ func (t *Table) vote(at clock.Timestamp) *Votes {
 	return v
 }
 
-// floor returns c down to a whole step.
+// floor rounds c down to a multiple of step.
 func floor(c clock.Timestamp, step int64) clock.Timestamp {
 	return clock.Timestamp{Wall: c.Wall / step * step}
 }

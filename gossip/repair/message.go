@@ -1,15 +1,3 @@
-// Package repair finds and repairs replicas that differ although both say that they miss nothing: a
-// disk or a program has failed.
-//
-// Two nodes take turns. The one that gets sums over sixteen parts of the keys answers with the sums
-// of one part that differs, and from a certain depth on with its items. Once a part is small
-// enough, the entries that differ travel.
-//
-// Only data that cannot be under way is compared:
-//
-//   - both nodes have the same epoch and the same stable timestamp, and have cleared what these let
-//     go;
-//   - no bucket has anything newer than Through, which both have resolved.
 package repair
 
 import (
@@ -17,21 +5,23 @@ import (
 	"hearsay/store"
 )
 
-// A Message is one step of a comparison. Its places are hashes of keys.
+// A Message is one step of a comparison. Entries are located by their place, which is the hash of the
+// key.
 type Message struct {
 	Step    Step
 	Epoch   uint64
 	Stable  clock.Timestamp
 	Through clock.Timestamp
-	// Prefix has the highest 4·Depth bits of the places that are compared.
+	// Prefix has the top 4·Depth bits of the places that are being compared.
 	Prefix uint16
 	Depth  uint8
-	// Sums has one for each of the sixteen parts, 0 for a bucket that may not be compared.
+	// Sums has a checksum for each of the sixteen parts of Prefix. It is 0 for a bucket that is empty
+	// or cannot be compared.
 	Sums []uint64
-	// Items are all that the sender has in a part.
+	// Items lists all of the sender's entries within Prefix.
 	Items []Item
-	// Entries are the sender's where the two differ. Requested are the places whose entries it
-	// wants from the receiver.
+	// Entries has the sender's entries that differ from the receiver's. Requested lists the places
+	// for which the sender wants the receiver's entries.
 	Entries   []*store.Entry
 	Requested []uint64
 }
@@ -39,7 +29,7 @@ type Message struct {
 // GossipMessage implements gossip.Message.
 func (*Message) GossipMessage() {}
 
-// A Step says what a message is about.
+// A Step is the kind of a Message.
 type Step uint8
 
 // The steps of a comparison.
@@ -49,35 +39,36 @@ const (
 	Differences
 )
 
-// An Item stands for an entry: its place, and the first word of its fingerprint.
+// An Item summarizes an entry by its place and the first word of its fingerprint.
 type Item struct{ Place, Fingerprint uint64 }
 
 func itemOf(e *store.Entry) Item { return Item{Place: e.Key.Hash(), Fingerprint: e.Fingerprint()[0]} }
 
-// MaxDifferences bounds the items, entries and requests of a message. A later comparison finds the
+// MaxDifferences limits the items, entries and requests in a message. A later comparison finds the
 // rest.
 const MaxDifferences = 1024
 
-// scope returns a message that compares the same as m and says nothing yet.
+// scope returns an empty message for the same range and timestamps as m.
 func (m *Message) scope(step Step) *Message {
 	return &Message{Step: step, Epoch: m.Epoch, Stable: m.Stable, Through: m.Through, Prefix: m.Prefix, Depth: m.Depth}
 }
 
-// An Event is worth a log line.
+// An Event is something that the node should log.
 type Event interface{ EventName() string }
 
 type (
-	// DigestMismatch says that entries on this node's disk are not those that it had put there. The
-	// right ones come from others.
+	// DigestMismatch reports that the entries in a bucket of this node's disk are not those that the
+	// node wrote. The correct entries will be fetched from peers.
 	DigestMismatch struct{ Bucket int }
-	// ReplicaMismatch says that this node and a peer hold different entries though both miss
-	// nothing. Here and There count the entries that the other side lacks, or has otherwise.
+	// ReplicaMismatch reports that this node and a peer have different entries, although neither is
+	// missing any write. Here counts the entries that only this node has, and There those that only
+	// the peer has.
 	ReplicaMismatch struct {
 		Peer        store.NodeID
 		Bucket      int
 		Here, There int
 	}
-	// EntryRepaired says that an entry was taken from a peer that differed.
+	// EntryRepaired reports that an entry was replaced with a peer's.
 	EntryRepaired struct {
 		Peer store.NodeID
 		Key  store.Key

@@ -9,52 +9,57 @@ import (
 	"hearsay/store"
 )
 
-// A Replica is what is compared. Its methods are those of gossip.Replica.
+// A Replica is the data that is compared.
 type Replica interface {
+	// Digest and Bucket read committed data; see store.Store.
 	Digest() ([]store.Bucket, error)
 	Bucket(i int) ([]*store.Entry, error)
+	// Recount recomputes the digest of bucket i from its entries, and reports whether the stored
+	// digest was wrong. It does nothing, and done is false, if the current step has already written.
 	Recount(i int) (bad, done bool)
+	// Repair merges an entry for key that did not come from a log. If replace is set, entry replaces
+	// the stored entry unless that is newer and above the stable timestamp, and a nil entry removes
+	// it. An entry that is too far ahead of the local clock is skipped; a later comparison finds it.
 	Repair(now clock.Reading, key store.Key, e *store.Entry, replace bool) (repaired, incomplete bool)
 }
 
 // A Node is the node that a Repairer works for.
 type Node interface {
 	Replica
-	// Send sends m to a node, if there is a stream to it.
+	// Send sends m to a node, if it is connected.
 	Send(to store.NodeID, m *Message)
-	// FetchValue fetches the large value of en from the peer that has it. Then en replaces what the
-	// replica holds, or is merged.
-	FetchValue(now clock.Reading, from store.NodeID, en *store.Entry, replace bool)
+	// FetchValue downloads the large value of entry from a peer, and then passes entry to Repair.
+	FetchValue(now clock.Reading, from store.NodeID, entry *store.Entry, replace bool)
 	Rand(purpose string, a, b uint64) uint64
 	Observe(Event)
 }
 
-// A Config tunes the comparisons of a node.
+// Config holds the settings of a Repairer.
 type Config struct {
-	Interval time.Duration // between two comparisons that it begins
-	Scrub    int           // how many of its own buckets it checks then
-	MaxBytes int           // of the entries in a message; a single one may be larger
+	Interval time.Duration // the time between two comparisons that the node starts
+	Scrub    int           // how many of its own buckets it checks each time
+	MaxBytes int           // the limit on the entries in a message; a single entry may exceed it
 }
 
 const (
 	parts       = 16
-	bucketDepth = 3 // the parts of a prefix this long lie within a bucket
+	bucketDepth = 3 // a prefix of this depth is one bucket
 	itemsDepth  = 4 // at this depth a message has items instead of sums
 )
 
-// settleTime is how much older than the resolved timestamp a bucket's newest entry has to be. The
-// resolved timestamp of the other node is seldom further behind.
+// settleTime is how far below the resolved timestamp a bucket's newest entry must be for the bucket
+// to be compared. The peer's resolved timestamp is rarely further behind than that.
 const settleTime = 2 * time.Second
 
 // A Repairer compares the replica of one node with those of its peers.
 type Repairer struct {
 	cfg        Config
 	next       time.Duration // Reading.Mono of the next comparison
-	nextBucket int           // to be checked
-	badBuckets map[int]bool  // their entries were not what the digest said
+	nextBucket int           // the next bucket to check
+	badBuckets map[int]bool  // the buckets whose entries contradicted their digests
 }
 
-// New returns the repairer of a node that begins its first comparison at first.
+// New returns a Repairer whose first comparison is due at the Reading.Mono first.
 func New(cfg Config, first time.Duration) *Repairer {
 	return &Repairer{cfg: cfg, next: first, badBuckets: map[int]bool{}}
 }
@@ -62,9 +67,9 @@ func New(cfg Config, first time.Duration) *Repairer {
 // NextTick returns when the next comparison is due.
 func (r *Repairer) NextTick() time.Duration { return r.next }
 
-// Tick compares some buckets of the node's own disk with the digest. A bad bucket is counted again,
-// so that its difference from other replicas shows. Tick is called when the next comparison is due,
-// before Begin.
+// Tick checks some buckets on the node's own disk against their digests. The digest of a bad bucket
+// is recomputed, so that the next comparison reveals the damage. Tick must be called when NextTick is
+// reached, and before Begin.
 func (r *Repairer) Tick(now clock.Reading, n Node) error {
 	r.next = now.Mono + r.cfg.Interval
 	digest, err := n.Digest()
@@ -94,7 +99,7 @@ func (r *Repairer) Tick(now clock.Reading, n Node) error {
 	return nil
 }
 
-// Begin begins a comparison with a peer, if this node has resolved anything.
+// Begin starts a comparison with a peer, unless this node has no resolved timestamp yet.
 func (r *Repairer) Begin(n Node, peer store.NodeID, epoch uint64, stable, resolved clock.Timestamp) error {
 	if resolved.Wall <= int64(settleTime) {
 		return nil
@@ -102,8 +107,8 @@ func (r *Repairer) Begin(n Node, peer store.NodeID, epoch uint64, stable, resolv
 	return sendSums(n, peer, &Message{Epoch: epoch, Stable: stable, Through: clock.Timestamp{Wall: resolved.Wall - int64(settleTime)}})
 }
 
-// Receive goes on with a comparison. This node has the epoch and the stable timestamp of m, and has
-// resolved m.Through.
+// Receive continues a comparison. This node must have the epoch and the stable timestamp of m, and
+// must have resolved m.Through.
 func (r *Repairer) Receive(now clock.Reading, n Node, from store.NodeID, m *Message) error {
 	switch m.Step {
 	case Sums:
@@ -127,7 +132,7 @@ func sendSums(n Node, to store.NodeID, m *Message) error {
 	return nil
 }
 
-// sums returns the sums over the parts of m's prefix.
+// sums returns the checksums of the parts of m's prefix.
 func sums(n Node, m *Message) ([]uint64, error) {
 	sums := make([]uint64, parts)
 	if m.Depth >= bucketDepth {
@@ -135,8 +140,8 @@ func sums(n Node, m *Message) ([]uint64, error) {
 		if err != nil {
 			return nil, err
 		}
-		for _, en := range entries {
-			sums[prefixOf(en.Key.Hash())%parts] += en.Fingerprint()[0]
+		for _, entry := range entries {
+			sums[prefixOf(entry.Key.Hash())%parts] += entry.Fingerprint()[0]
 		}
 		return sums, nil
 	}
@@ -144,7 +149,7 @@ func sums(n Node, m *Message) ([]uint64, error) {
 	if err != nil {
 		return nil, err
 	}
-	within := len(digest) >> (4 * (m.Depth + 1)) // buckets of a part
+	within := len(digest) >> (4 * (m.Depth + 1)) // the number of buckets in each part
 	first := int(m.Prefix) * within * parts
 	for i := range parts {
 		for _, b := range digest[first+i*within : first+(i+1)*within] {
@@ -154,13 +159,13 @@ func sums(n Node, m *Message) ([]uint64, error) {
 				}
 				b = store.Bucket{}
 			}
-			sums[i] += b.Sum[0] | 1 // 0 is for a bucket that is not compared
+			sums[i] += b.Sum[0] | 1 // 0 is reserved for a bucket that is not compared
 		}
 	}
 	return sums, nil
 }
 
-// compareSums goes on with one of the parts that differ.
+// compareSums descends into one of the parts whose checksums differ.
 func (r *Repairer) compareSums(now clock.Reading, n Node, from store.NodeID, m *Message) error {
 	own, err := sums(n, m)
 	if err != nil {
@@ -174,13 +179,13 @@ func (r *Repairer) compareSums(now clock.Reading, n Node, from store.NodeID, m *
 		case sum != own[i]:
 			differ = append(differ, i)
 		case buckets:
-			delete(r.badBuckets, int(m.Prefix)*parts+i) // it is repaired
+			delete(r.badBuckets, int(m.Prefix)*parts+i) // the bucket has been repaired
 		}
 	}
 	if len(differ) == 0 {
 		return nil
 	}
-	// Not always the first: somebody may be writing to that one.
+	// Choose at random, because a part that is being written to could otherwise hide the others.
 	part := differ[n.Rand("repair part", uint64(now.Mono), uint64(m.Depth))%uint64(len(differ))]
 	next := m.scope(Items)
 	next.Prefix, next.Depth = m.Prefix*parts+uint16(part), m.Depth+1
@@ -191,8 +196,8 @@ func (r *Repairer) compareSums(now clock.Reading, n Node, from store.NodeID, m *
 	if err != nil {
 		return err
 	}
-	for _, en := range entries[:min(len(entries), MaxDifferences)] {
-		next.Items = append(next.Items, itemOf(en))
+	for _, entry := range entries[:min(len(entries), MaxDifferences)] {
+		next.Items = append(next.Items, itemOf(entry))
 	}
 	n.Send(from, next)
 	return nil
@@ -201,17 +206,17 @@ func (r *Repairer) compareSums(now clock.Reading, n Node, from store.NodeID, m *
 // prefixOf returns the prefix of a place at itemsDepth.
 func prefixOf(place uint64) uint16 { return uint16(place >> 48) }
 
-// entriesWithin returns the entries whose places begin with prefix, by place.
+// entriesWithin returns the entries whose places start with prefix, sorted by place.
 func entriesWithin(n Node, prefix uint16) ([]*store.Entry, error) {
 	entries, err := n.Bucket(int(prefix) / parts)
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(entries, func(en *store.Entry) bool { return prefixOf(en.Key.Hash()) != prefix }), nil
+	return slices.DeleteFunc(entries, func(entry *store.Entry) bool { return prefixOf(entry.Key.Hash()) != prefix }), nil
 }
 
-// compareItems answers with the differences. In a bad bucket it removes old entries that the peer
-// does not have: they were collected.
+// compareItems responds with the differences. In a bad bucket it also removes the stable entries that
+// the peer lacks, because those must have been garbage collected.
 func (r *Repairer) compareItems(now clock.Reading, n Node, from store.NodeID, m *Message) error {
 	entries, err := entriesWithin(n, m.Prefix)
 	if err != nil {
@@ -219,7 +224,7 @@ func (r *Repairer) compareItems(now clock.Reading, n Node, from store.NodeID, m 
 	}
 	bucket := int(m.Prefix) / parts
 	if digest, err := n.Digest(); err != nil || digest[bucket].Newest.Compare(m.Through) > 0 {
-		return err // nil if the bucket was written since
+		return err // nil if the bucket has been written to in the meantime
 	}
 	if r.badBuckets[bucket] && len(m.Items) < MaxDifferences {
 		entries = removeCollected(now, n, m, entries)
@@ -233,11 +238,11 @@ func (r *Repairer) compareItems(now clock.Reading, n Node, from store.NodeID, m 
 	reply := m.scope(Differences)
 	own := map[Item]bool{}
 	bytes := 0
-	for _, en := range entries {
-		item := itemOf(en)
+	for _, entry := range entries {
+		item := itemOf(entry)
 		own[item] = true
-		if bytes += en.Size(); !hasItem(item) && (len(reply.Entries) == 0 || bytes <= r.cfg.MaxBytes) {
-			reply.Entries = append(reply.Entries, en)
+		if bytes += entry.Size(); !hasItem(item) && (len(reply.Entries) == 0 || bytes <= r.cfg.MaxBytes) {
+			reply.Entries = append(reply.Entries, entry)
 		}
 	}
 	for _, item := range m.Items {
@@ -253,26 +258,26 @@ func (r *Repairer) compareItems(now clock.Reading, n Node, from store.NodeID, m 
 	return nil
 }
 
-// removeCollected removes the entries at or below the stable timestamp for whose keys the peer has
-// nothing, and returns the others.
+// removeCollected removes the entries at or below the stable timestamp whose keys the peer does not
+// have, and returns the rest.
 func removeCollected(now clock.Reading, n Node, m *Message, entries []*store.Entry) (kept []*store.Entry) {
-	for _, en := range entries {
-		place := en.Key.Hash()
-		if en.Version.Timestamp.Compare(m.Stable) > 0 || slices.ContainsFunc(m.Items, func(item Item) bool { return item.Place == place }) {
-			kept = append(kept, en)
+	for _, entry := range entries {
+		place := entry.Key.Hash()
+		if entry.Version.Timestamp.Compare(m.Stable) > 0 || slices.ContainsFunc(m.Items, func(item Item) bool { return item.Place == place }) {
+			kept = append(kept, entry)
 		} else {
-			n.Repair(now, en.Key, nil, true)
+			n.Repair(now, entry.Key, nil, true)
 		}
 	}
 	return kept
 }
 
-// applyDifferences repairs this replica by the peer's entries, and answers with those that it
-// requested.
+// applyDifferences repairs this replica with the peer's entries, and responds with the entries that
+// the peer requested.
 func (r *Repairer) applyDifferences(now clock.Reading, n Node, from store.NodeID, m *Message) error {
 	bad := r.badBuckets[int(m.Prefix)/parts]
-	for _, en := range m.Entries {
-		applyDifference(now, n, from, m, en, bad)
+	for _, entry := range m.Entries {
+		applyDifference(now, n, from, m, entry, bad)
 	}
 	if len(m.Requested) == 0 {
 		return nil
@@ -283,14 +288,14 @@ func (r *Repairer) applyDifferences(now clock.Reading, n Node, from store.NodeID
 	}
 	reply := m.scope(Differences)
 	bytes := 0
-	for _, en := range entries {
-		if !slices.Contains(m.Requested, en.Key.Hash()) {
+	for _, entry := range entries {
+		if !slices.Contains(m.Requested, entry.Key.Hash()) {
 			continue
 		}
-		if bytes += en.Size(); len(reply.Entries) > 0 && bytes > r.cfg.MaxBytes {
+		if bytes += entry.Size(); len(reply.Entries) > 0 && bytes > r.cfg.MaxBytes {
 			break
 		}
-		reply.Entries = append(reply.Entries, en)
+		reply.Entries = append(reply.Entries, entry)
 	}
 	if len(reply.Entries) > 0 {
 		n.Send(from, reply)
@@ -298,16 +303,17 @@ func (r *Repairer) applyDifferences(now clock.Reading, n Node, from store.NodeID
 	return nil
 }
 
-// applyDifference takes over en if that is right: it is newer, or this node's own disk is bad. At or
-// below the stable timestamp one of the two nodes may have collected it.
-func applyDifference(now clock.Reading, n Node, from store.NodeID, m *Message, en *store.Entry, bad bool) {
-	if !bad && en.Version.Timestamp.Compare(m.Stable) <= 0 {
+// applyDifference adopts entry if it is newer than the local one, or if the local bucket is bad. In a
+// good bucket it ignores an entry at or below the stable timestamp, because this node may have
+// collected the tombstone that superseded it.
+func applyDifference(now clock.Reading, n Node, from store.NodeID, m *Message, entry *store.Entry, bad bool) {
+	if !bad && entry.Version.Timestamp.Compare(m.Stable) <= 0 {
 		return
 	}
-	switch repaired, incomplete := n.Repair(now, en.Key, en, bad); {
+	switch repaired, incomplete := n.Repair(now, entry.Key, entry, bad); {
 	case repaired:
-		n.Observe(EntryRepaired{Peer: from, Key: en.Key})
+		n.Observe(EntryRepaired{Peer: from, Key: entry.Key})
 	case incomplete:
-		n.FetchValue(now, from, en, bad)
+		n.FetchValue(now, from, entry, bad)
 	}
 }

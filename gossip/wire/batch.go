@@ -10,18 +10,19 @@ import (
 	"hearsay/store/msgpack"
 )
 
-// A table has what the entries of a message refer to, so that it travels once.
+// A table is the context from which the entries of a message take their repeated fields, so that
+// those are encoded only once.
 type table struct {
 	batch     *gossip.LogBatch // nil for a snapshot page
-	lastRows  []int            // the last row that names each entry, from 1; empty if row i names entry i
-	entries   int              // so far
-	namespace string           // of the last of them
+	lastRows  []int            // for each entry, the last row that refers to it, counting from 1; empty if row i refers to entry i
+	entries   int              // the number of entries processed so far
+	namespace string           // the namespace of the previous entry
 	keys      map[store.Key]struct{}
 }
 
-// resetTable leaves nothing of the entries in c.
+// resetTable drops all references to the current message.
 func (c *codec) resetTable() {
-	if len(c.keys) > 1024 { // clearing a large map takes time for its capacity
+	if len(c.keys) > 1024 { // clearing a map takes time in proportion to its capacity
 		c.table = table{}
 	}
 	clear(c.keys)
@@ -59,7 +60,7 @@ func (c *codec) row(what string, r *gossip.BatchRow) {
 	c.Timestamp("timestamp", &r.Timestamp)
 }
 
-// findLastRows fills lastRows, and returns how many entries the rows name.
+// findLastRows fills lastRows, and returns the number of entries that the rows refer to.
 func (c *codec) findLastRows(rows []gossip.BatchRow) int {
 	c.lastRows = c.lastRows[:0]
 	inOrder := 0
@@ -82,7 +83,7 @@ func (c *codec) findLastRows(rows []gossip.BatchRow) int {
 		c.lastRows[r.Entry] = i + 1
 	}
 	if i := slices.Index(c.lastRows[:entries], 0); i >= 0 {
-		c.Fail(fmt.Sprint("entry ", i), "no row names it")
+		c.Fail(fmt.Sprint("entry ", i), "no row refers to it")
 	}
 	return entries
 }
@@ -97,13 +98,14 @@ func (c *codec) checkKeys(entries []*store.Entry) {
 	for i, e := range entries {
 		c.keys[e.Key] = struct{}{}
 		if len(c.keys) == i {
-			c.Fail(fmt.Sprint("entry ", i), "another one has its key")
+			c.Fail(fmt.Sprint("entry ", i), "duplicate key")
 			return
 		}
 	}
 }
 
-// entry leaves out the namespace of the entry before it, and the version of the last row that names it.
+// entry omits the namespace if it equals that of the previous entry, and the version if it equals
+// that of the last row that refers to the entry.
 func (c *codec) entry(what string, p **store.Entry) {
 	implied := store.Implied{Key: store.Key{Namespace: c.namespace}, HasNamespace: c.entries > 0}
 	if b := c.batch; b != nil {

@@ -9,17 +9,17 @@ import (
 
 // Hello is the first frame on each connection, in both directions.
 type Hello struct {
-	Cluster     string // a node of another cluster is rejected
+	Cluster     string // the cluster's name; a node with a different one is rejected
 	Node        store.NodeID
-	Name        string // a label for people
+	Name        string // an optional human-readable name
 	Region      string
-	Bulk        bool // for chunks of large values
+	Bulk        bool // the connection carries the chunks of large values
 	BootHistory bootcheck.History
 }
 
 const kindHello = 1
 
-// AppendHello appends h to dst as Append does a message.
+// AppendHello is like Append, for a Hello.
 func (e *Encoder) AppendHello(dst []byte, h Hello) ([]byte, error) {
 	e.c.start(dst)
 	e.c.kind = kindHello
@@ -27,11 +27,10 @@ func (e *Encoder) AppendHello(dst []byte, h Hello) ([]byte, error) {
 	return e.c.finish(dst)
 }
 
-// IsHello reports whether frame, without its length prefix, is for DecodeHello.
+// IsHello reports whether frame, which must not include the length prefix, contains a Hello.
 func IsHello(frame []byte) bool { return len(frame) >= headLen && frame[1] == kindHello }
 
-// DecodeHello returns the Hello in frame, which has no length prefix. Errors are as those of
-// Decode.
+// DecodeHello is like Decode, for a Hello.
 func DecodeHello(frame []byte) (Hello, error) {
 	var c codec
 	if err := c.unwrap(frame); err != nil {
@@ -60,7 +59,7 @@ func (c *codec) hello(what string, h *Hello) {
 	c.Uint("cluster's nonce", &h.BootHistory.Cluster)
 }
 
-// nonces has those of the latest boots, the newest first.
+// nonces encodes the nonces of the most recent boots, newest first.
 func (c *codec) nonces(what string, h *bootcheck.History) {
 	c.Repeat(what, int(min(h.Boots, bootcheck.MaxBoots)), func(i int) {
 		c.Uint("nonce", &h.Nonces[(h.Boots-uint64(i))%bootcheck.MaxBoots])

@@ -60,7 +60,7 @@ func (c *codec) epoch(what string, e *membership.Epoch) {
 		ranges += len(e.Removed[i].Ranges)
 	}
 	if ranges > membership.MaxRanges {
-		c.Fail("removed members", "%d ranges, the most is %d", ranges, membership.MaxRanges)
+		c.Fail("removed members", "%d ranges, the limit is %d", ranges, membership.MaxRanges)
 	}
 	if recovered := e.Recovery.Epoch > 0; c.More(recovered) && !c.Null(!recovered) {
 		c.recovery("recovery", &e.Recovery)
@@ -107,7 +107,7 @@ func (c *codec) removed(what string, r *membership.Removed) {
 	}
 }
 
-// ranges are in order, and do not overlap.
+// ranges encodes a list of ranges, which must be sorted and must not overlap.
 func (c *codec) ranges(what string, ranges *[]membership.SeqRange) {
 	msgpack.Set(&c.Cursor, what, ranges, 0, membership.MaxRanges, c.seqRange, func(r, s membership.SeqRange) int {
 		if r.Origin == s.Origin && r.Through <= s.From {
@@ -123,6 +123,6 @@ func (c *codec) seqRange(what string, r *membership.SeqRange) {
 	c.Uint("from", &r.From)
 	c.Uint("through", &r.Through)
 	if r.From >= r.Through {
-		c.Fail("through", "%d, though it begins after %d", r.Through, r.From)
+		c.Fail("through", "%d, but the range begins after %d", r.Through, r.From)
 	}
 }

@@ -18,12 +18,12 @@ func (c *codec) dot(what string, d *store.Dot) {
 	c.Uint("seq", &d.Seq)
 }
 
-// nodes is a set.
+// nodes encodes a sorted set of node IDs.
 func (c *codec) nodes(what string, ids *[]store.NodeID, most int) {
 	msgpack.Set(&c.Cursor, what, ids, 0, most, c.Node, cmp.Compare[store.NodeID])
 }
 
-// optionalNode may be empty.
+// optionalNode encodes a node ID that may be empty.
 func (c *codec) optionalNode(what string, id *store.NodeID) {
 	c.Text(what, (*string)(id), 0, store.MaxNodeID)
 }
@@ -37,7 +37,7 @@ func bit(b bool) uint64 {
 	return 0
 }
 
-// optionalTimestamp writes one field.
+// optionalTimestamp encodes a timestamp as a single field, which is nil if the timestamp is zero.
 func (c *codec) optionalTimestamp(what string, t *clock.Timestamp) {
 	if c.Null(t.IsZero()) {
 		return

@@ -9,11 +9,11 @@ import (
 )
 
 const (
-	// readAhead is how many bytes one read asks for, which may be several small frames.
+	// readAhead is the size of one read from the connection, which may return several small frames.
 	readAhead = 16 << 10
-	// growStep is the least size of the buffer.
+	// growStep is the minimum size of the frame buffer.
 	growStep = 64 << 10
-	// keepRoom is the largest buffer that is kept, enough for a chunk.
+	// keepRoom is the size of the largest buffer that is reused. It is enough for a chunk.
 	keepRoom = 2 << 20
 )
 
@@ -24,14 +24,15 @@ type Reader struct {
 	buf    []byte
 }
 
-// NewReader returns a Reader of r. It may read ahead.
+// NewReader returns a Reader that reads from r. It may read beyond the current frame.
 func NewReader(r io.Reader) *Reader {
 	return &Reader{in: bufio.NewReaderSize(r, readAhead)}
 }
 
-// Next returns the next frame without its length prefix, valid until the next call. It returns
-// io.EOF at the end of the stream, and io.ErrUnexpectedEOF within a frame. An impossible length is
-// ErrTooLarge or ErrMalformed. After an error the position in the stream is lost.
+// Next returns the next frame without its length prefix. The result is valid until the next call.
+// Next returns io.EOF at the end of the stream, io.ErrUnexpectedEOF if the stream ends within a
+// frame, and ErrTooLarge or ErrMalformed for an invalid length. The Reader cannot be used after an
+// error.
 func (r *Reader) Next() ([]byte, error) {
 	if _, err := io.ReadFull(r.in, r.prefix[:]); err == io.EOF {
 		return nil, io.EOF
@@ -40,10 +41,10 @@ func (r *Reader) Next() ([]byte, error) {
 	}
 	length := binary.BigEndian.Uint32(r.prefix[:])
 	if length > MaxFrame {
-		return nil, fmt.Errorf("%w: %d bytes, the most is %d", ErrTooLarge, length, MaxFrame)
+		return nil, fmt.Errorf("%w: %d bytes, the limit is %d", ErrTooLarge, length, MaxFrame)
 	}
 	if length < headLen+sumLen {
-		return nil, fmt.Errorf("%w: %d bytes are too few for a frame", ErrMalformed, length)
+		return nil, fmt.Errorf("%w: a frame of %d bytes is too short", ErrMalformed, length)
 	}
 	if cap(r.buf) > keepRoom {
 		r.buf = nil
@@ -54,8 +55,8 @@ func (r *Reader) Next() ([]byte, error) {
 	return r.buf, nil
 }
 
-// fill reads n bytes. The buffer grows as they arrive and at most doubles, so an announced length
-// costs no memory.
+// fill reads n bytes. The buffer grows only as data arrives, at most doubling each time, so a peer
+// cannot make it allocate memory merely by declaring a large length.
 func (r *Reader) fill(n int) error {
 	r.buf = r.buf[:0]
 	for len(r.buf) < n {

@@ -11,7 +11,7 @@ import (
 
 type bounds struct{ least, most int }
 
-// repairBounds has what a message of each step has, where that is more than zero.
+// repairBounds has the limits on the fields of each step. A field that is not listed must be empty.
 var repairBounds = map[repair.Step]struct{ depth, sums, items, entries, requested bounds }{
 	repair.Sums:        {depth: bounds{0, 3}, sums: bounds{16, 16}},
 	repair.Items:       {depth: bounds{4, 4}, items: bounds{0, repair.MaxDifferences}},
@@ -42,7 +42,7 @@ func (c *codec) item(what string, i *repair.Item) {
 	c.Uint("fingerprint", &i.Fingerprint)
 }
 
-// singleEntry writes an entry as a batch of its origin's log.
+// singleEntry encodes an entry as a log batch with one row.
 func (c *codec) singleEntry(what string, p **store.Entry) {
 	b := &gossip.LogBatch{}
 	if e := *p; !c.Reading() {

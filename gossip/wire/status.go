@@ -55,14 +55,14 @@ func (c *codec) facts(what string, f *gossip.Facts) {
 	}
 }
 
-// Half a byte for each member in a progress.Report, and a bit in progress.Votes.
+// A progress.Report takes half a byte for each member, and progress.Votes takes one bit.
 const (
 	maxLags        = (MaxMembers + 1) / 2
 	maxStableVotes = (MaxMembers + 7) / 8
 )
 
-// progress writes the closed wall time relative to the sender's resolved timestamp. They mostly
-// differ by less than a second.
+// progress encodes the closed wall time relative to the sender's resolved timestamp, because the two
+// usually differ by less than a second.
 func (c *codec) progress(what string, r *progress.Report, resolved clock.Timestamp) {
 	defer c.End(c.Begin(what))
 	offset := r.Closed.Wall - resolved.Wall

@@ -1,5 +1,5 @@
-// Package wire encodes gossip messages as frames. Simulated nodes and TCP links use the same bytes.
-// DESIGN.md has the format.
+// Package wire encodes gossip messages as frames. Simulated nodes and real TCP connections use the
+// same bytes. DESIGN.md describes the format.
 package wire
 
 import (
@@ -16,19 +16,20 @@ import (
 // Version is the version of the format. Nodes of different versions do not talk to each other.
 const Version = 2
 
-// The bounds of messages. Append and Decode check the same ones, so an invalid message stops at its
-// sender.
+// These are the limits on messages. Append and Decode enforce the same limits, so an invalid message
+// is caught at its sender.
 const (
-	// MaxFrame is in bytes, without the length prefix. It suffices for a status with the most
-	// origins, and for a gossip.LogBatch of the largest entries.
+	// MaxFrame is the maximum size of a frame in bytes, excluding the length prefix. It is enough for
+	// a status with the maximum number of origins, and for a gossip.LogBatch of the largest entries.
 	MaxFrame = 8 << 20
-	// MaxCredit is in bytes. It fits an int of 32 bits.
+	// MaxCredit is the maximum credit in bytes. It fits into a 32-bit int.
 	MaxCredit = 1 << 30
-	// MaxLabel is in bytes. It bounds the names in a Hello, and is the longest host name on Linux.
+	// MaxLabel is the maximum length in bytes of the name of a cluster, region or node. It equals the
+	// maximum length of a Linux host name.
 	MaxLabel = 64
 	// MaxMembers bounds an epoch. A membership.Config must not allow more.
 	MaxMembers = 1024
-	// MaxHolders bounds a holder set, and half the list of unreachable nodes.
+	// MaxHolders limits a holder set. A list of unreachable nodes may be twice as long.
 	MaxHolders = 128
 )
 
@@ -37,11 +38,11 @@ var (
 	ErrTooLarge = errors.New("wire: frame too large")
 	// ErrVersion is returned for a frame of another Version.
 	ErrVersion = errors.New("wire: another version of the format")
-	// ErrKind is returned for a kind that only a later release knows. The receiver ignores the
-	// message.
+	// ErrKind is returned for an unknown kind of message, which presumably comes from a later
+	// release. The receiver should ignore the message.
 	ErrKind = errors.New("wire: unknown kind of message")
-	// ErrMalformed is returned for bytes that are no frame, and for messages that break a bound or
-	// a rule.
+	// ErrMalformed is returned for bytes that are not a valid frame, and for a message that violates
+	// a limit or a rule.
 	ErrMalformed = errors.New("wire: malformed")
 )
 
@@ -55,11 +56,11 @@ const (
 // directions: see msgpack.Cursor.
 type codec struct {
 	store.Codec
-	kind byte // of the message
+	kind byte // the kind of the current message
 	table
 }
 
-// message writes m, or reads a new one. It reports whether there is such a kind of message.
+// message encodes *m, or decodes a new message into it. It reports false if the kind is unknown.
 func (c *codec) message(m *gossip.Message) bool {
 	return isKind(c, m, 2, "log batch", c.logBatch) ||
 		isKind(c, m, 3, "status", c.status) ||
@@ -76,7 +77,7 @@ func (c *codec) message(m *gossip.Message) bool {
 		isKind(c, m, 27, "truncated log", c.logTruncated)
 }
 
-// isKind writes or reads m if it is of that kind.
+// isKind encodes or decodes *m with body if it is of the given kind, and reports whether it is.
 func isKind[T any, M interface {
 	*T
 	gossip.Message
@@ -92,11 +93,11 @@ func isKind[T any, M interface {
 	return ok
 }
 
-// An Encoder encodes messages as frames. It keeps its scratch space between calls, but no part of a
-// message. One goroutine uses it.
+// An Encoder encodes messages as frames. It reuses its scratch space, but retains no reference to a
+// message. It is not safe for concurrent use.
 type Encoder struct{ c codec }
 
-// NewEncoder returns an Encoder for any number of messages.
+// NewEncoder returns a new Encoder.
 func NewEncoder() *Encoder { return &Encoder{} }
 
 // Append appends m to dst as a frame with its length prefix. It returns ErrMalformed or
@@ -110,7 +111,7 @@ func (e *Encoder) Append(dst []byte, m gossip.Message) ([]byte, error) {
 	return e.c.finish(dst)
 }
 
-// start leaves room for what finish adds.
+// start begins a frame, with placeholders for the length and the kind that finish fills in.
 func (c *codec) start(dst []byte) {
 	c.Cursor = msgpack.Writer(append(dst, 0, 0, 0, 0, Version, 0), msgpack.Strict)
 }
@@ -125,15 +126,15 @@ func (c *codec) finish(dst []byte) ([]byte, error) {
 	added[prefixLen+1] = c.kind
 	n := len(added) - prefixLen + sumLen
 	if n > MaxFrame {
-		return dst, fmt.Errorf("%w: %d bytes, the most is %d", ErrTooLarge, n, MaxFrame)
+		return dst, fmt.Errorf("%w: %d bytes, the limit is %d", ErrTooLarge, n, MaxFrame)
 	}
 	binary.BigEndian.PutUint32(added, uint32(n))
 	return binary.BigEndian.AppendUint32(frame, checksum(added[prefixLen:])), nil
 }
 
-// Decode returns the message in frame, which has no length prefix. The message keeps nothing of
-// frame. Its memory is in proportion to the frame, whatever the frame claims. Errors are
-// ErrTooLarge, ErrVersion, ErrKind and ErrMalformed.
+// Decode returns the message in frame, which must not include the length prefix. The message does not
+// alias frame, and its size is proportional to that of frame, whatever lengths the frame declares.
+// The error wraps ErrTooLarge, ErrVersion, ErrKind or ErrMalformed.
 func Decode(frame []byte) (gossip.Message, error) {
 	var c codec
 	if err := c.unwrap(frame); err != nil {
@@ -142,7 +143,7 @@ func Decode(frame []byte) (gossip.Message, error) {
 	var m gossip.Message
 	switch {
 	case c.kind == kindHello:
-		return nil, fmt.Errorf("%w: a hello where a message belongs", ErrMalformed)
+		return nil, fmt.Errorf("%w: expected a message, got a hello", ErrMalformed)
 	case !c.message(&m):
 		return nil, fmt.Errorf("%w: %d", ErrKind, c.kind)
 	}
@@ -152,13 +153,13 @@ func Decode(frame []byte) (gossip.Message, error) {
 	return m, nil
 }
 
-// unwrap checks a frame, and makes c read its body.
+// unwrap verifies the size, version and checksum of a frame, and positions c at its body.
 func (c *codec) unwrap(frame []byte) error {
 	if len(frame) > MaxFrame {
-		return fmt.Errorf("%w: %d bytes, the most is %d", ErrTooLarge, len(frame), MaxFrame)
+		return fmt.Errorf("%w: %d bytes, the limit is %d", ErrTooLarge, len(frame), MaxFrame)
 	}
 	if len(frame) < headLen+sumLen {
-		return fmt.Errorf("%w: %d bytes are too few for a frame", ErrMalformed, len(frame))
+		return fmt.Errorf("%w: a frame of %d bytes is too short", ErrMalformed, len(frame))
 	}
 	if v := frame[0]; v != Version {
 		return fmt.Errorf("%w: %d here, %d there; run the same release on all nodes", ErrVersion, Version, v)
@@ -171,7 +172,7 @@ func (c *codec) unwrap(frame []byte) error {
 	return nil
 }
 
-// done returns the error of a codec that has read a body.
+// done returns the error, if any, after a body has been decoded.
 func (c *codec) done() error {
 	if err := c.Done(); err != nil {
 		return fmt.Errorf("%w: %w", ErrMalformed, err)

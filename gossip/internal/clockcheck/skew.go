@@ -1,5 +1,3 @@
-// Package clockcheck finds out how far this machine's wall clock is from those of its peers, and
-// which nodes give timestamps that no right clock can give.
 package clockcheck
 
 import (
@@ -13,44 +11,45 @@ import (
 )
 
 const (
-	// window is how long a reading counts, at least. At most it counts twice as long.
+	// window is the length of the intervals in which readings are grouped. A reading is used for one
+	// to two windows.
 	window = 10 * time.Second
-	// maxLate is how much longer than a round trip the best reading of a window may have been
-	// under way. Busy clusters with correct clocks have shown 0.6 s.
+	// maxLate is how much longer than a round trip the best reading of a window may have been in
+	// flight. Delays of 0.6s have been measured in busy clusters with correct clocks.
 	maxLate = 1250 * time.Millisecond
-	// minReadings is how many readings of a peer are needed: the first may be late. A reading
-	// that is off by farSkew counts alone, because none is that late.
+	// minReadings is how many readings of a peer are needed, because the first may have been delayed.
+	// A single reading suffices if it is off by farSkew, which no delay explains.
 	minReadings = 2
 	farSkew     = 30 * time.Second
 )
 
-// An RTT returns the round trip to a peer, 0 if none was measured.
+// An RTT returns the round-trip time to a peer, or 0 if it has not been measured.
 type RTT func(store.NodeID) time.Duration
 
-// A Table has the readings of the peers' wall clocks. A late reading shows an early time, so the
-// latest time that a peer has shown is nearest to the truth.
+// A Table stores readings of the peers' wall clocks. Network delay makes a peer's clock appear to be
+// behind, so the reading that is furthest ahead is the most accurate.
 type Table struct {
 	unknownRTT time.Duration
 	clocks     []peerClock // sorted by node
 	agreement  agreement
 }
 
-// NewTable returns a table without readings. No round trip is taken to be shorter than unknownRTT.
+// NewTable returns an empty table. It assumes that every round trip may take at least unknownRTT.
 func NewTable(unknownRTT time.Duration) *Table { return &Table{unknownRTT: unknownRTT} }
 
 type peerClock struct {
 	node     store.NodeID
-	latest   [2]int64      // wall time at Reading.Mono 0, in this window and in the last one
+	latest   [2]int64      // the peer's wall time at Reading.Mono 0, by the best reading of this and the previous window
 	since    time.Duration // Reading.Mono at which this window began
-	readings int           // up to minReadings
+	readings int           // the number of readings, capped at minReadings
 }
 
 func (t *Table) find(id store.NodeID) (int, bool) {
 	return slices.BinarySearchFunc(t.clocks, id, func(c peerClock, id store.NodeID) int { return cmp.Compare(c.node, id) })
 }
 
-// Add notes that a message from the peer id, which arrives at now, was sent at the peer's wall
-// time.
+// Add records that a message from the peer id, which arrives at now, was sent when the peer's clock
+// showed wall.
 func (t *Table) Add(now clock.Reading, id store.NodeID, wall int64) {
 	i, known := t.find(id)
 	if !known {
@@ -77,7 +76,7 @@ func (t *Table) Has(id store.NodeID) bool {
 	return known
 }
 
-// add reports whether the reading says anything new.
+// add records a reading and reports whether it changed the estimate.
 func (c *peerClock) add(now clock.Reading, wall int64) bool {
 	old := *c
 	shown := wall - int64(now.Mono)
@@ -95,8 +94,9 @@ func (c *peerClock) add(now clock.Reading, wall int64) bool {
 
 func (c *peerClock) expired(now clock.Reading) bool { return now.Mono-c.since > 2*window }
 
-// offset returns the least by which the peer's clock is ahead of this machine's, negative if it is
-// behind. Latest was under way for no longer than late. It reports false if too little is known.
+// offset returns a conservative estimate of how far the peer's clock is ahead of the local clock,
+// given that the reading latest was in flight for at most late. The result is negative if the peer is
+// behind. It reports false if there are too few recent readings.
 func (c *peerClock) offset(latest int64, now clock.Reading, late time.Duration) (time.Duration, bool) {
 	if c.expired(now) {
 		return 0, false
@@ -115,9 +115,9 @@ func (c *peerClock) offset(latest int64, now clock.Reading, late time.Duration) 
 
 func (t *Table) maxDelay(rtt time.Duration) time.Duration { return max(rtt, t.unknownRTT) + maxLate }
 
-// RecentOffset returns the least by which the clock of the peer id is ahead of this machine's, by
-// the readings of the present window: a clock that was set right does not count as ahead for
-// another one. It is negative if the peer is behind. It reports false if too little is known.
+// RecentOffset returns a conservative estimate of how far the clock of the peer id is ahead of the
+// local clock, which is negative if it is behind. It uses only the current window, so that it notices
+// a corrected clock quickly. It reports false if there are too few recent readings.
 func (t *Table) RecentOffset(now clock.Reading, id store.NodeID, rtt time.Duration) (time.Duration, bool) {
 	i, known := t.find(id)
 	if !known {
@@ -126,9 +126,10 @@ func (t *Table) RecentOffset(now clock.Reading, id store.NodeID, rtt time.Durati
 	return t.clocks[i].offset(t.clocks[i].latest[0], now, t.maxDelay(rtt))
 }
 
-// Skew returns the least by which the median of all wall clocks, this machine's among them, is
-// ahead of this machine's; negative if it is behind. Of two in the middle the nearer one counts, so
-// that one peer alone does not overrule this machine. Skew is 0 if it is no more than within.
+// Skew returns a conservative estimate of how far the median of all wall clocks, including the local
+// one, is ahead of the local clock. It is negative if the median is behind, and 0 if the difference
+// is at most within. With an even number of clocks, the middle clock that is nearer to the local one
+// is used, so that a single peer cannot overrule this node.
 func (t *Table) Skew(now clock.Reading, within time.Duration, rtt RTT) time.Duration {
 	if t.agreement.holds(now, within) {
 		return 0
@@ -156,11 +157,11 @@ func (t *Table) Skew(now clock.Reading, within time.Duration, rtt RTT) time.Dura
 	return skew
 }
 
-// An agreement says that Skew is 0 until the table or this machine's clock changes. A node asks for
-// Skew several times in each step, and may have a thousand peers.
+// An agreement caches the fact that Skew is 0, until the table or the local clock changes. A node
+// calls Skew several times in each step and may have a thousand peers.
 type agreement struct {
 	within time.Duration
-	start  int64         // this machine's wall time at Reading.Mono 0
+	start  int64         // the local wall time at Reading.Mono 0
 	until  time.Duration // Reading.Mono at which the first peer's readings expire
 }
 

@@ -7,9 +7,8 @@ import (
 	"hearsay/store"
 )
 
-// Offers are uploads of this node's own that its region fetches before the write gets its
-// timestamp. A write whose chunks the region holds delays no version vector there. Times are of
-// Reading.Mono.
+// Offers tracks the large values that this node is about to write, while the rest of its region
+// downloads them. All times are values of Reading.Mono.
 type Offers struct{ list []offer }
 
 type offer struct {
@@ -18,13 +17,13 @@ type offer struct {
 	repeatAt time.Duration
 }
 
-// waiting is a peer that does not hold all of an upload yet.
+// waiting is a peer that does not have the whole value yet.
 type waiting struct {
 	peer      store.NodeID
-	lastFetch time.Duration // when it last asked for some of it
+	lastFetch time.Duration // when it last requested a chunk
 }
 
-// Add offers m, which is whole here, to peers.
+// Add offers a value to peers. The value must be complete on this node.
 func (o *Offers) Add(now time.Duration, m *store.Manifest, peers []store.NodeID) {
 	added := offer{manifest: m, repeatAt: now}
 	for _, id := range peers {
@@ -36,8 +35,8 @@ func (o *Offers) Add(now time.Duration, m *store.Manifest, peers []store.NodeID)
 // Clear ends all offers.
 func (o *Offers) Clear() { o.list = nil }
 
-// Finish reports whether the offer of an upload is over, and forgets it if so. No peer has to wait
-// for it: each holds the upload or was given up.
+// Finish reports whether the offer of an upload has finished, and forgets it if so. An offer has
+// finished when every peer has the value or has been given up on.
 func (o *Offers) Finish(u store.Upload) bool {
 	i := o.find(u)
 	if i < 0 {
@@ -50,7 +49,7 @@ func (o *Offers) Finish(u store.Upload) bool {
 	return true
 }
 
-// Fetches notes that a peer asks for some of an upload.
+// Fetches records that a peer has requested a chunk of an upload.
 func (o *Offers) Fetches(now time.Duration, peer store.NodeID, u store.Upload) {
 	if i := o.find(u); i >= 0 {
 		for j := range o.list[i].waiting {
@@ -61,7 +60,7 @@ func (o *Offers) Fetches(now time.Duration, peer store.NodeID, u store.Upload) {
 	}
 }
 
-// Holds notes that a peer holds all of an upload.
+// Holds records that a peer has all of an upload.
 func (o *Offers) Holds(peer store.NodeID, u store.Upload) {
 	if i := o.find(u); i >= 0 {
 		o.list[i].waiting = slices.DeleteFunc(o.list[i].waiting, func(w waiting) bool { return w.peer == peer })
@@ -72,14 +71,14 @@ func (o *Offers) find(u store.Upload) int {
 	return slices.IndexFunc(o.list, func(o offer) bool { return o.manifest.Upload == u })
 }
 
-// A Reminder is an offer that is to be sent to a peer.
+// A Reminder is an offer that must be sent to a peer.
 type Reminder struct {
 	To       store.NodeID
 	Manifest *store.Manifest
 }
 
-// Tick gives up peers that are down, or have asked for nothing for so long as patience. It returns
-// the offers to send now; each is sent again after interval.
+// Tick gives up on the peers that are disconnected or have requested no chunk for the duration
+// patience. It returns the offers to send now, and repeats each of them after interval.
 func (o *Offers) Tick(now, patience, interval time.Duration, isUp func(store.NodeID) bool) (due []Reminder) {
 	for i := range o.list {
 		of := &o.list[i]
@@ -88,7 +87,7 @@ func (o *Offers) Tick(now, patience, interval time.Duration, isUp func(store.Nod
 			return !isUp(w.peer) || now >= w.lastFetch+patience
 		})
 		if hadWaiting && len(of.waiting) == 0 {
-			of.repeatAt = now // its write can go on
+			of.repeatAt = now // request another step, in which the write can proceed
 			continue
 		}
 		if now < of.repeatAt {

@@ -1,18 +1,16 @@
-// Package largevalue keeps track of large values on their way between nodes: which chunks of a
-// value a node has, and which nodes still fetch a value that was offered to them.
 package largevalue
 
 import "hearsay/store"
 
-// A Piece is a chunk of a large value.
+// A Piece identifies a chunk of a large value.
 type Piece struct {
 	Upload       store.Upload
 	Offset, Size int64
 	Hash         store.Hash
 }
 
-// A Transfer has the chunks of one large value that a node fetches from one peer at a time. A chunk
-// is missing, requested or held.
+// A Transfer tracks the chunks of one large value during its download. Each chunk is missing,
+// requested or held.
 type Transfer struct {
 	manifest  *store.Manifest
 	chunks    []state
@@ -28,7 +26,7 @@ const (
 	held
 )
 
-// NewTransfer returns a transfer of which nothing has come. It does not change m.
+// NewTransfer returns a transfer in which all chunks are missing. It does not modify m.
 func NewTransfer(m *store.Manifest) Transfer {
 	return Transfer{manifest: m, chunks: make([]state, len(m.Hashes))}
 }
@@ -42,7 +40,7 @@ func (t *Transfer) IsComplete() bool { return t.held == len(t.chunks) }
 // HasStarted reports whether any chunk is requested or held.
 func (t *Transfer) HasStarted() bool { return t.requested+t.held > 0 }
 
-// Requested returns how many chunks are requested, and how many bytes these have at most.
+// Requested returns the number of requested chunks, and an upper bound on their size.
 func (t *Transfer) Requested() (pieces int, bytes int64) {
 	return t.requested, int64(t.requested) * t.manifest.ChunkBytes
 }
@@ -52,7 +50,7 @@ func (t *Transfer) piece(i int) Piece {
 	return Piece{Upload: t.manifest.Upload, Offset: offset, Size: size, Hash: t.manifest.Hashes[i]}
 }
 
-// Missing returns the first chunk that is missing, false if there is none.
+// Missing returns the first missing chunk, or false if there is none.
 func (t *Transfer) Missing() (Piece, bool) {
 	for i, s := range t.chunks {
 		if s == missing {
@@ -62,14 +60,13 @@ func (t *Transfer) Missing() (Piece, bool) {
 	return Piece{}, false
 }
 
-// Request notes that p, which Missing returned, is requested.
+// Request marks p, which Missing has returned, as requested.
 func (t *Transfer) Request(p Piece) {
 	t.chunks[p.Offset/t.manifest.ChunkBytes] = requested
 	t.requested++
 }
 
-// Receive notes that p is held. It reports whether p is a chunk of the value, and whether it was
-// not held before.
+// Receive marks p as held. It reports whether p matches the manifest, and whether it is new.
 func (t *Transfer) Receive(p Piece) (valid, added bool) {
 	i := p.Offset / t.manifest.ChunkBytes
 	if p.Offset < 0 || i >= int64(len(t.chunks)) || p != t.piece(int(i)) {
@@ -86,7 +83,7 @@ func (t *Transfer) Receive(p Piece) (valid, added bool) {
 	return true, true
 }
 
-// Cancel makes the requested chunks missing.
+// Cancel marks all requested chunks as missing again.
 func (t *Transfer) Cancel() {
 	t.requested = 0
 	for i, s := range t.chunks {

@@ -1,7 +1,3 @@
-// Package snapshot moves all that one node holds to another one, for which logs reach too little
-// back. The sender reads the keys in order, page by page, while it goes on. The snapshot covers the
-// sender's version vector from before the first page: a write that replaced something since is on a
-// later page, or in the logs past that vector.
 package snapshot
 
 import (
@@ -11,26 +7,26 @@ import (
 
 // A Request asks for a snapshot, or for more of it.
 type Request struct {
-	// Number is the receiver's for the snapshot. With a new number the sender begins at From. With
-	// the old one it gets only the credit: two pages of one number never begin at the same key,
-	// because the older one would lack what the version vector covers.
+	// Number identifies the scan, and is chosen by the requester. A new number makes the donor start
+	// a scan at From. A known number only adds credit. In this way a scan never has two pages that
+	// start at the same key, of which the older could lack writes that the version vector covers.
 	Number uint64
-	From   store.Key // zero is the first key
-	Credit int       // bytes, as in a gossip.Pull
+	From   store.Key // the zero key means the start of the key space
+	Credit int       // in bytes, as in a gossip.Pull
 }
 
-// A Page is what its sender holds of a range of keys.
+// A Page has the donor's entries in a range of keys.
 type Page struct {
-	Number uint64 // of the Request
-	// Entries are all that the sender holds from key From on and before Next, in key order, but for
-	// what it may collect. The zero Next is after all keys.
+	Number uint64 // the Number of the Request
+	// Entries has all of the donor's entries in [From, Next), in key order, except those that are due
+	// for garbage collection. A zero Next means the end of the key space.
 	From, Next store.Key
 	Entries    []*store.Entry
-	// Vector and Total are in the page that begins at the first key: the sender's version vector
-	// before it read anything, and about how many entries it holds.
+	// Vector and Total are set only in the first page. Vector is the donor's version vector from
+	// before the scan, and Total is its approximate number of entries.
 	Vector store.VersionVector
 	Total  uint64
-	Facts  progress.Facts // when it read the page
+	Facts  progress.Facts // the donor's view of the cluster when it read the page
 }
 
 // GossipMessage implements gossip.Message.
@@ -39,13 +35,13 @@ func (*Request) GossipMessage() {}
 // GossipMessage implements gossip.Message.
 func (*Page) GossipMessage() {}
 
-// These are about what a page and each of its dots take in a message.
+// These are the approximate encoded sizes of a page's header and of a dot.
 const (
 	pageOverhead = 12
 	dotOverhead  = 40
 )
 
-// Size returns the bytes that p counts for against a credit.
+// Size returns the approximate size of p in bytes, for flow control.
 func (p *Page) Size() int {
 	n := pageOverhead + len(p.Vector)*dotOverhead
 	for _, e := range p.Entries {

@@ -7,99 +7,101 @@ import (
 	"hearsay/store"
 )
 
-// Pages are those of a snapshot that a node receives. They may come out of order, and from one
-// sender after the other.
+// Pages puts the pages of an incoming snapshot in order. They may arrive out of order, and from
+// several donors in succession.
 type Pages struct {
 	number   uint64
-	next     store.Key // where the page to come begins
-	complete bool      // the last one has come
+	next     store.Key // the first key of the next expected page
+	complete bool      // the last page has arrived
 
-	// These are of the first sender, from before its first page. A later sender has to cover them
-	// too.
+	// These fields come from the first page. Any later donor must have every write that vector
+	// covers.
 	begun    bool
 	vector   store.VersionVector
 	resolved clock.Timestamp
 	total    uint64
 
-	stable clock.Timestamp // the greatest of any page
-	queue  []*Page         // in order, not merged yet; credit bounds them
-	early  []*Page         // another page precedes them
+	stable clock.Timestamp // the highest stable timestamp of any page
+	queue  []*Page         // accepted pages that are not merged yet, limited by the credit
+	early  []*Page         // pages that arrived before their predecessors
 }
 
-// Begun reports whether the first page has come.
+// Begun reports whether the first page has arrived.
 func (p *Pages) Begun() bool { return p.begun }
 
-// Complete reports whether the last page has come.
+// Complete reports whether the last page has arrived.
 func (p *Pages) Complete() bool { return p.complete }
 
 // Vector returns the version vector that the snapshot covers, nil before it has begun.
 func (p *Pages) Vector() store.VersionVector { return p.vector }
 
-// Resolved returns the resolved timestamp of the first sender.
+// Resolved returns the resolved timestamp of the first donor.
 func (p *Pages) Resolved() clock.Timestamp { return p.resolved }
 
-// Stable returns the greatest stable timestamp of any sender. What is at or below it may be
-// collected.
+// Stable returns the highest stable timestamp of any donor. Tombstones at or below it may be missing
+// from the pages.
 func (p *Pages) Stable() clock.Timestamp { return p.stable }
 
-// Total returns about how many entries the snapshot has, 0 if that is unknown.
+// Total returns the approximate number of entries in the snapshot, or 0 if it is unknown.
 func (p *Pages) Total() uint64 { return p.total }
 
-// HasEarly reports whether a page came and one before it did not.
+// HasEarly reports whether a page has arrived before its predecessor.
 func (p *Pages) HasEarly() bool { return len(p.early) > 0 }
 
 // Restart forgets all pages.
 func (p *Pages) Restart() { *p = Pages{number: p.number + 1} }
 
-// Renew gives the next requests another number, so that the sender begins with the page to come.
+// Renew changes the number of future requests, which makes the donor start again at the next expected
+// page.
 func (p *Pages) Renew(number uint64) { p.number, p.early = number, nil }
 
-// Number returns that of the last request.
+// Number returns the number of the current request.
 func (p *Pages) Number() uint64 { return p.number }
 
-// Request returns a request for the page to come, and those after it.
+// Request returns a request for all pages from the next expected one.
 func (p *Pages) Request(credit int) *Request {
 	return &Request{Number: p.number, From: p.next, Credit: credit}
 }
 
-// IsDue reports whether m is the page to come. A page that comes too early is kept; see NextEarly.
-func (p *Pages) IsDue(m *Page) bool {
-	if m.Number != p.number || p.complete || m.From.Compare(p.next) < 0 {
-		return false // it came before, or is of another request
+// IsDue reports whether page is the next expected page. If it has arrived too early, it is kept for
+// NextEarly.
+func (p *Pages) IsDue(page *Page) bool {
+	if page.Number != p.number || p.complete || page.From.Compare(p.next) < 0 {
+		return false // a duplicate, or a response to an old request
 	}
-	if m.From == p.next {
+	if page.From == p.next {
 		return true
 	}
-	if !slices.ContainsFunc(p.early, func(had *Page) bool { return had.From == m.From }) {
-		p.early = append(p.early, m)
+	if !slices.ContainsFunc(p.early, func(had *Page) bool { return had.From == page.From }) {
+		p.early = append(p.early, page)
 	}
 	return false
 }
 
-// NextEarly takes the page to come out of those that came too early. It returns nil if it is not
-// there.
+// NextEarly removes and returns the next expected page if it has arrived early. Otherwise it returns
+// nil.
 func (p *Pages) NextEarly() *Page {
-	i := slices.IndexFunc(p.early, func(m *Page) bool { return m.From == p.next })
+	i := slices.IndexFunc(p.early, func(page *Page) bool { return page.From == p.next })
 	if i < 0 {
 		return nil
 	}
-	m := p.early[i]
+	page := p.early[i]
 	p.early = slices.Delete(p.early, i, i+1)
-	return m
+	return page
 }
 
-// Accept queues m, which is due. It reports false if the snapshot has to restart: the sender has
-// collected what the first page's version vector does not cover.
-func (p *Pages) Accept(m *Page) bool {
+// Accept queues the next expected page. It reports false if the snapshot must restart, because the
+// donor has collected tombstones that the first page's version vector does not cover.
+func (p *Pages) Accept(page *Page) bool {
 	if !p.begun {
-		p.begun, p.vector, p.resolved, p.total = true, m.Vector, m.Facts.Resolved, m.Total
+		p.begun, p.vector, p.resolved, p.total = true, page.Vector, page.Facts.Resolved, page.Total
 	}
-	p.stable = clock.Later(p.stable, m.Facts.Stable)
+	p.stable = clock.Later(p.stable, page.Facts.Stable)
 	if p.stable.Compare(p.resolved) > 0 {
 		return false
 	}
-	p.queue = append(p.queue, m)
-	p.next, p.complete = m.Next, m.Next == store.Key{}
+	p.queue = append(p.queue, page)
+	p.next, p.complete = page.Next, page.Next == store.Key{}
 	return true
 }
 
@@ -111,7 +113,7 @@ func (p *Pages) First() *Page {
 	return p.queue[0]
 }
 
-// Merged takes the first page out of the queue.
+// Merged removes the first page from the queue.
 func (p *Pages) Merged() { p.queue = slices.Delete(p.queue, 0, 1) }
 
 // Rewind drops the queue. Its pages have to be requested again.

@@ -5,22 +5,22 @@ import (
 	"hearsay/store"
 )
 
-// A Replica is what a snapshot is read from. Its methods are those of gossip.Replica.
+// A Replica is the source of a snapshot. gossip.SnapshotSource describes its methods.
 type Replica interface {
 	VersionVector() store.VersionVector
 	Digest() ([]store.Bucket, error)
 	Scan(start, end store.Key, limit int) ([]*store.Entry, error)
 }
 
-// A Cursor is where a snapshot goes on that a peer takes from this node. It is only a place in the
-// order of keys, so a slow peer costs nothing.
+// A Cursor is the donor's state for one snapshot. It is only a position in the key space and pins no
+// data, so a slow receiver costs nothing.
 type Cursor struct {
 	number uint64
 	next   store.Key
 	open   bool
 }
 
-// Start begins the snapshot that r asks for, unless it is under way.
+// Start starts the scan that r requests, unless it is already in progress.
 func (c *Cursor) Start(r *Request) {
 	if c.number != r.Number {
 		*c = Cursor{number: r.Number, next: r.From, open: true}
@@ -30,7 +30,8 @@ func (c *Cursor) Start(r *Request) {
 // IsOpen reports whether there are more pages.
 func (c *Cursor) IsOpen() bool { return c.open }
 
-// Next reads the next page, of at most so many entries and bytes; a single entry may be larger.
+// Next reads the next page, with at most maxEntries entries and maxBytes bytes. A single entry may
+// exceed maxBytes.
 func (c *Cursor) Next(r Replica, facts progress.Facts, maxEntries, maxBytes int) (*Page, error) {
 	p := &Page{Number: c.number, From: c.next, Facts: facts}
 	if c.next == (store.Key{}) {
@@ -50,8 +51,8 @@ func (c *Cursor) Next(r Replica, facts progress.Facts, maxEntries, maxBytes int)
 	return p, nil
 }
 
-// scanStep is how many entries are read at a time. They are in memory together, and the first one
-// may fill a page.
+// scanStep is how many entries are read at a time. It is small because they are all in memory at
+// once, and the first one may already fill the page.
 const scanStep = 32
 
 func (p *Page) fill(r Replica, maxEntries, maxBytes int) error {

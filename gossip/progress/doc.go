@@ -1,0 +1,24 @@
+// Package progress computes how up to date a node is. It is not a public API.
+//
+// Each member regularly closes a timestamp, which is a promise never to write at or below it again (as
+// with CockroachDB's closed timestamps). Nodes tell each other up to which closed timestamp they have
+// each member's writes. A [Table] derives two timestamps from these reports:
+//
+//   - The resolved timestamp is the minimum over all members. The node has every write at or below it,
+//     so reads use it to state their staleness.
+//   - The stable timestamp is the minimum of all members' resolved timestamps. No write at or below it
+//     is ever sent again, so it is the limit for garbage collection.
+//
+// For example, a node that has a's writes up to 9, b's up to 7 and c's up to 8 has resolved 7. If the
+// other two nodes have resolved 6 and 8, the stable timestamp can rise to 6.
+//
+// # Invariants
+//
+//   - Neither timestamp ever decreases.
+//   - A peer's report about a member counts only if this node has all writes of that member which the
+//     peer has. The Table's owner checks that, and passes the result in [Claim.Missing].
+//   - A [Report] rounds timestamps down, so it never claims more than its sender knows.
+//   - A node promises only the timestamps that it was allowed to close.
+//   - A lease holder may vouch for the silent members of its region, but vouching never counts for a
+//     majority of the cluster.
+package progress
