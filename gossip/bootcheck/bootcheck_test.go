@@ -55,7 +55,8 @@ func TestHistoryContainsItsBoots(t *testing.T) {
 	}
 }
 
-// A check ends when each other member has answered, and its copies of this node's writes are here.
+// A check passes when every other member has answered and this node has all of its own writes that
+// the member has.
 func TestCheckNeedsEachMember(t *testing.T) {
 	members := epochOf("a", "b", "c").Members
 	c := bootcheck.NewCheck("a", clock.Timestamp{Wall: 10}, true)
@@ -131,7 +132,7 @@ func TestNewMemberKeepsItsDisk(t *testing.T) {
 	}
 }
 
-// Nodes of other clusters are never forgotten, so there may be only so many.
+// Nodes of other clusters are never evicted, so their number must be limited.
 func TestForeignNodesAreBounded(t *testing.T) {
 	epoch := epochOf("a")
 	d := bootcheck.NewDisks(nil, 2)

@@ -2,7 +2,7 @@ package lease_test
 
 import "time"
 
-// fault breaks something now and then.
+// fault occasionally injects a random fault.
 func (w *net) fault() {
 	some := func() *site { return w.sites[w.rng.IntN(len(w.sites))] }
 	ticks := func(d time.Duration) int { return 1 + w.rng.IntN(1+int(d/w.tick)) }

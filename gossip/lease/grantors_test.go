@@ -11,7 +11,7 @@ import (
 	"hearsay/store"
 )
 
-// Duties of a Group's owner when grantors change; see gossip/membership.
+// These are the duties of a Group's owner when the grantors change; see gossip/membership.
 const (
 	changeUnknown breach = "grantors change before all adopted the former ones"
 	changeGranted breach = "grantors change while former leases last"
@@ -167,7 +167,7 @@ func TestGrantorRejectsStaleGrantorEpoch(t *testing.T) {
 	}
 }
 
-// The vectors of former grantors cover only what their own majorities held.
+// The vectors of former grantors cover only the writes that a majority of those grantors had.
 func TestNewGrantorsSendTheirVectors(t *testing.T) {
 	g := pair(lease.HardState{Holders: firstHolders}, 2)
 	g.Tick(clock.Reading{})

@@ -10,8 +10,8 @@ import (
 	"hearsay/store"
 )
 
-// shape is a region to test: its nodes, and how many grantors it has. A grantor more than nodes is
-// a tiebreaker.
+// A shape is a region to test, given by its numbers of nodes and grantors. If there is one more
+// grantor than nodes, it is a tiebreaker.
 type shape struct {
 	nodes, grantors int
 }
@@ -20,7 +20,7 @@ func (s shape) String() string { return fmt.Sprintf("%d nodes, %d grantors", s.n
 
 var shapes = []shape{{1, 1}, {2, 3}, {3, 3}, {4, 4}, {5, 5}, {6, 5}}
 
-// breach is a duty of a Group's owner that a net neglects.
+// A breach is a duty of a Group's owner that a net deliberately neglects.
 type breach string
 
 const (
@@ -31,7 +31,7 @@ const (
 	forgetHolders   breach = "only Granted of HardState is kept"
 )
 
-// net is a region in virtual time, drawn from one seed, with one key.
+// A net simulates a region with a single key in virtual time. All randomness comes from one seed.
 type net struct {
 	rng      *rand.Rand
 	breach   breach

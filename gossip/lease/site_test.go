@@ -9,7 +9,7 @@ import (
 	"hearsay/store"
 )
 
-// readView is what one step made readable.
+// A readView is the state that one step has made visible to reads.
 type readView struct {
 	latest int64
 	lease  lease.Lease
@@ -301,5 +301,5 @@ func (s *site) read() {
 	})
 }
 
-// coversNothing is for a node without any write.
+// coversNothing is the covers function of a node that has no writes.
 func coversNothing(vector store.VersionVector) bool { return len(vector) == 0 }

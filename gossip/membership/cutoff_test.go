@@ -46,7 +46,7 @@ func ranges(of store.Origin, bounds ...uint64) (ranges []membership.SeqRange) {
 	return ranges
 }
 
-// Writes above a gap count too.
+// Writes above a gap survive too.
 func TestUnionOfReportsCounts(t *testing.T) {
 	for seed := range uint64(30) {
 		w := grownNet(t, seed, 5)
@@ -84,8 +84,8 @@ func TestUnionOfReportsCounts(t *testing.T) {
 	}
 }
 
-// A client that has seen write 5 may have seen every write before it. So a void number below 5
-// loses its bookmark.
+// A client that has seen write 5 may have seen every write before it, so a discarded write below 5
+// invalidates its bookmark.
 func TestBookmarkPastADiscardedWriteIsLost(t *testing.T) {
 	gap, tail := originOf("gap"), originOf("tail")
 	e := membership.Epoch{Number: 2, Removed: []membership.Removed{
@@ -113,7 +113,8 @@ func TestBookmarkPastADiscardedWriteIsLost(t *testing.T) {
 	}
 }
 
-// A write no longer counts once its only holder is removed too. Other epochs do not change that.
+// A write is discarded when the only member that has it is removed too. Other epochs do not affect
+// it.
 func TestUnionShrinksWithItsHolders(t *testing.T) {
 	w := grownNet(t, 1, 5)
 	first := w.sites[4]
@@ -151,8 +152,9 @@ func TestRemovedTogetherHoldNothingOfEachOther(t *testing.T) {
 	}
 }
 
-// No report names a collected origin, which counts whole. No report names an origin without holders
-// either, and nothing of it counts. The highest resolved timestamp tells them apart.
+// An origin is absent from all reports either because it was garbage collected, and then all of it
+// survives, or because no member has it, and then it is discarded. The highest resolved timestamp
+// distinguishes the two cases.
 func TestCollectedOriginsCountWhole(t *testing.T) {
 	for seed := range uint64(10) {
 		w := grownNet(t, seed, 5)
@@ -265,7 +267,7 @@ func TestReporterRejectsWritesUntilTheNextEpoch(t *testing.T) {
 		}
 		w.boot(reporter)
 	}
-	// After failed ballots an epoch without a change ends the rejection.
+	// After failed ballots, an epoch without any change ends the rejection of writes.
 	if !w.until(time.Minute, func() bool { return !reporter.membership.RejectsWrites(gone.id) }) {
 		t.Error("writes are still rejected after a failed removal")
 	}

@@ -24,8 +24,8 @@ func TestNewcomersAreAdmittedInTwoRoundTrips(t *testing.T) {
 	}
 }
 
-// Members compete if a newcomer asks twice while its proposer is busy, or if they start ballots
-// during another one. Then 300 nodes took 20 epochs and a million messages to join.
+// Ballots compete if a newcomer asks twice while its proposer is busy, or if members start ballots
+// during another one. When that happened, 300 nodes needed 20 epochs and a million messages to join.
 func TestManyNewcomersCauseNoCompetingBallots(t *testing.T) {
 	for seed := range uint64(5) {
 		w := newNet(seed, 60, 5)
@@ -185,8 +185,8 @@ func TestMinTimestampHoldsUntilTheEpochIsDecided(t *testing.T) {
 	}
 }
 
-// Only b accepts the proposal of a, while a accepts one of c. Then b completes the proposal of a.
-// So MinTimestamp of a must hold all the time.
+// Only b accepts the proposal of a, while a accepts a proposal of c. Node b then completes the
+// proposal of a, so the MinTimestamp of a must remain in force throughout.
 func TestMinTimestampOutlivesCompetingProposals(t *testing.T) {
 	var last int64
 	timestamp := func() clock.Timestamp {

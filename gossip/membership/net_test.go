@@ -83,7 +83,7 @@ func (w *net) boot(s *site) {
 	}
 }
 
-// flush ends a step: first the disk, then the network.
+// flush ends a step by saving the hard state and then sending the messages.
 func (w *net) flush(s *site) {
 	if hardState, dirty := s.membership.Save(); dirty {
 		s.disk = hardState

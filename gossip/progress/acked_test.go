@@ -20,8 +20,8 @@ func tableOf(complete, acked []int64) *Table {
 	return t
 }
 
-// Others vouch for fewer than a majority of the members, so that any majority has one that counts
-// by its own report.
+// Only a minority of the members may be vouched for, so that every majority includes a member that
+// counts by its own report.
 func TestFewerThanAMajorityAreVouchedFor(t *testing.T) {
 	tests := []struct {
 		name            string

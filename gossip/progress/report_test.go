@@ -49,7 +49,7 @@ func TestLagsRoundDown(t *testing.T) {
 	}
 }
 
-// The lag of the sender itself is zero only if it closed the timestamp that lags count from.
+// The sender's own lag is zero only if it has really closed Report.Closed.
 func TestReportPromisesOnlyWhatIsClosed(t *testing.T) {
 	closed := clock.Timestamp{Wall: 1000*lagUnit + 5}
 	tests := []struct {

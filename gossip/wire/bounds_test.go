@@ -414,7 +414,7 @@ func allocated(f func()) uint64 {
 	return after.TotalAlloc - before.TotalAlloc
 }
 
-// Each place of a frame gets the head of a huge value.
+// The header of a huge value is written at every position of a frame.
 func TestClaimedLengthsAllocateNothing(t *testing.T) {
 	var huge [][]byte
 	for _, code := range []byte{0xdd, 0xc6, 0xdb, 0xdf, 0xc9} { // array, bytes, text, map, extension

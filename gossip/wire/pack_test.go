@@ -14,8 +14,8 @@ import (
 	"hearsay/gossip/wire"
 )
 
-// Trees for frames that no encoder writes: list is an array of any length, fields an array of known
-// fields, and raw is bytes.
+// These types build frames that no encoder would write. A list is an array of any length, fields is
+// an array of known fields, and raw is literal bytes.
 type (
 	list   []any
 	fields []any
@@ -76,7 +76,7 @@ func with(body any, value any, path ...int) any {
 	panic(fmt.Sprintf("no element %v in %v", path, body))
 }
 
-// extended returns body with more at the end of each fields.
+// extended returns body with more appended to every value of type fields.
 func extended(body any, more ...any) any {
 	each := func(vs []any) []any {
 		var out []any

@@ -17,7 +17,7 @@ func at(mono time.Duration) clock.Reading {
 	return clock.Reading{Mono: mono, Wall: 1e18 + int64(mono)}
 }
 
-// tableOf returns a table in which each peer has shown a clock that is ahead by so much.
+// tableOf returns a table in which the clocks of the peers are ahead by the given amounts.
 func tableOf(now clock.Reading, ahead ...time.Duration) *clockcheck.Table {
 	t := clockcheck.NewTable(unknownRTT)
 	for range 2 {
@@ -51,7 +51,7 @@ func TestSkewIsThatOfTheMedian(t *testing.T) {
 	}
 }
 
-// An agreement spares work. It must not hide a skew that came after it.
+// A cached agreement must not hide a skew that appears later.
 func TestAgreementEndsInTime(t *testing.T) {
 	now := at(time.Hour)
 	table := tableOf(now, 0, 0)
@@ -91,7 +91,7 @@ func TestRemovedPeerDoesNotCount(t *testing.T) {
 	}
 }
 
-// A clock that was ahead and was set right is not ahead for the window after that too.
+// Once a clock has been corrected, RecentOffset does not report it as ahead for another window.
 func TestRecentOffsetForgetsTheLastWindow(t *testing.T) {
 	table := tableOf(at(time.Hour), time.Minute)
 	now := at(time.Hour + 10*time.Second)

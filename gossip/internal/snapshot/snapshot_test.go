@@ -95,7 +95,8 @@ func TestPagesAreMergedInOrder(t *testing.T) {
 	}
 }
 
-// What the sender collects while it sends is not covered by the version vector of the first page.
+// The version vector of the first page does not cover the tombstones that the donor collects during
+// the scan.
 func TestCollectionRestartsSnapshot(t *testing.T) {
 	var pages snapshot.Pages
 	sent := pagesOf(t, newReplica(20), facts, &snapshot.Request{Number: 1})
@@ -127,7 +128,7 @@ func TestRewindAsksAgain(t *testing.T) {
 	}
 }
 
-// A second request with the same number brings credit alone.
+// A second request with the same number only adds credit.
 func TestCursorStartsOncePerNumber(t *testing.T) {
 	var c snapshot.Cursor
 	r := newReplica(30)
