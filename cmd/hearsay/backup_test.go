@@ -76,7 +76,7 @@ func TestBackupAndRestore(t *testing.T) {
 		{"none", "no such file", []string{"restore", filepath.Join(dir, "none")}, exitFailed},
 		{"standard input", "save the backup to a file", []string{"restore", "-"}, exitUsage},
 		{"over a file", "exists already", []string{"backup", file}, exitUsage},
-		{"from nobody", "no answer", []string{"backup", filepath.Join(dir, "new"), "--admin", "http://127.0.0.1:1"}, exitNoAnswer},
+		{"from nobody", "no response", []string{"backup", filepath.Join(dir, "new"), "--admin", "http://127.0.0.1:1"}, exitNoAnswer},
 		{"nowhere", "no such file", []string{"backup", filepath.Join(dir, "no", "where")}, exitFailed},
 	} {
 		out := hearsay(t, append([]string{"cluster", "--admin", page}, tt.args...)...)

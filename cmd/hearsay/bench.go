@@ -14,46 +14,50 @@ import (
 
 	"hearsay/cmd/internal/bench"
 	"hearsay/node"
+	"hearsay/node/client"
 )
 
 func newBench() *cobra.Command {
 	c := bench.Config{MaxPending: 10_000, Timeout: 10 * time.Second}
 	cmd := &cobra.Command{
 		Use:   "bench",
-		Short: "Measure the latency of a cluster at a fixed rate of requests",
-		Long: `Send gets and puts at a fixed rate, and measure how long each takes from the moment at
-which it was due. Several nodes are asked in turn.
+		Short: "Measure the latency of a cluster at a fixed request rate",
+		Long: `Send gets and puts at a fixed rate, and measure the latency of each from the time at which it
+was due. If --api lists several nodes, the requests go to them in turn.
 
-The namespace gets the keys key-0, key-1 and so on, and keeps them. A get of a key that was
-never put is cheaper, so the result counts those. A first run with --puts 1 fills the namespace.
+The benchmark uses the keys key-0, key-1 and so on, and leaves them in the namespace. A get of a
+missing key is cheaper than a hit, so the result counts misses separately. To avoid them, fill the
+namespace with a first run with --puts 1.
 
-The latencies are those of the requests that succeeded. The command prints them in any case, but
-fails if any request failed or if it was interrupted.`,
+The latencies cover only the requests that succeeded. The command always prints them, but fails if
+any request failed or if it was interrupted.`,
 		Example: `  hearsay bench --namespace notes --rate 2000 --for 30s
-  hearsay bench --namespace notes --api 127.0.0.1:8701,127.0.0.1:8703 --puts 0.5 --skew 1.1 --picture latency.svg`,
+  hearsay bench --namespace notes --api 127.0.0.1:8701,127.0.0.1:8703 --puts 0.5 --skew 1.1 --plot latency.svg`,
 	}
 	nodes := &kvFlags{api: address{url: defaultAPI, several: true}, timeout: completionWait, stderr: cmd.ErrOrStderr}
-	cmd.Flags().Var(&nodes.api, "api", "client port of a node, several ones with commas")
+	cmd.Flags().Var(&nodes.api, "api", "comma-separated client ports of nodes")
 	cmd.Flags().StringVar(&c.Namespace, "namespace", "", "title or id of the namespace (required)")
 	completeFlag(cmd, "namespace", namespaceNames(nodes, title))
-	cmd.Flags().Float64Var(&c.Rate, "rate", 1000, "requests a second")
-	cmd.Flags().DurationVar(&c.For, "for", 30*time.Second, "how long")
-	cmd.Flags().Float64Var(&c.Puts, "puts", 0.1, "share of puts, from 0 to 1")
+	cmd.Flags().Float64Var(&c.Rate, "rate", 1000, "requests per second")
+	cmd.Flags().DurationVar(&c.For, "for", 30*time.Second, "how long to send requests")
+	cmd.Flags().Float64Var(&c.Puts, "puts", 0.1, "fraction of requests that are puts, from 0 to 1")
 	cmd.Flags().IntVar(&c.Keys, "keys", 10_000, "number of keys")
-	cmd.Flags().Float64Var(&c.Skew, "skew", 0, "exponent of Zipf's distribution of the keys, above 1; 0 asks for all alike")
-	cmd.Flags().IntVar(&c.Size, "size", 256, "bytes of a value")
-	ack := addChoice(cmd, "write", "", writeLevelUsage, node.AckNames()...)
-	picture := cmd.Flags().String("picture", "", "SVG file for the latencies by percentile")
+	cmd.Flags().Float64Var(&c.Skew, "skew", 0, "exponent of the Zipf distribution of keys, above 1; 0 makes all keys equally likely")
+	cmd.Flags().IntVar(&c.Size, "size", 256, "size of each value in bytes")
+	level := addChoice(cmd, "write", "", writeLevelUsage, node.AckNames()...)
+	plot := cmd.Flags().String("plot", "", "write a plot of the latencies by percentile to this SVG file")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		c.Nodes, c.Ack, c.Seed = strings.Split(nodes.api.url, ","), *ack, rand.Uint64()
+		c.Nodes, c.Level, c.Seed = nodes.api.urls(), client.Level(*level), rand.Uint64()
 		if c.Namespace == "" {
 			return usageError("--namespace is required; 'hearsay kv namespace create' creates one")
 		}
 		ctx, stop := untilStopped(cmd.Context())
 		defer stop()
+		p := newProgress(cmd, "bench", int64(max(c.For/time.Second, 1)), "seconds")
 		result, err := bench.Run(ctx, c, func(s bench.Second) {
-			fmt.Fprintf(cmd.ErrOrStderr(), "%d answered, %d errors, p50 %v, p99 %v\n", s.Answered, s.Errors, s.P50, s.P99)
+			p.set(min(p.done+1, p.total), fmt.Sprintf("%d/s, %d errors, p50 %v, p99 %v", s.Succeeded, s.Errors, s.P50, s.P99))
 		})
+		p.close()
 		if err != nil {
 			return usageError("%w", err)
 		}
@@ -61,8 +65,8 @@ fails if any request failed or if it was interrupted.`,
 			return err
 		}
 		succeeded, failed := uint64(result.Gets.TotalCount()+result.Puts.TotalCount()), result.Gets.Errors+result.Puts.Errors
-		if *picture != "" && succeeded > 0 {
-			if err := os.WriteFile(*picture, []byte(result.Picture()), 0o644); err != nil {
+		if *plot != "" && succeeded > 0 {
+			if err := os.WriteFile(*plot, []byte(result.Plot()), 0o644); err != nil {
 				return err
 			}
 		}
@@ -79,14 +83,14 @@ fails if any request failed or if it was interrupted.`,
 	return cmd
 }
 
-// notMeasured returns why no request was answered.
+// notMeasured returns the error of a run in which no request succeeded.
 func notMeasured(c bench.Config, r *bench.Result) error {
 	has := func(reason error) bool { return r.Gets.Reasons[reason.Error()]+r.Puts.Reasons[reason.Error()] > 0 }
 	switch {
-	case has(bench.ErrNoNamespace):
+	case has(client.ErrNoNamespace):
 		return notFound("there is no namespace %q; 'hearsay kv namespace create' creates one", c.Namespace)
-	case has(bench.ErrDown), has(bench.ErrTimeout), has(bench.ErrBrokeOff):
-		return noAnswer("no answer from %s; %s", strings.Join(c.Nodes, ", "), findNodeAdvice)
+	case has(bench.ErrDown), has(bench.ErrTimeout), has(bench.ErrConnectionLost):
+		return noResponse("no response from %s\n%s", strings.Join(c.Nodes, ", "), findNodeAdvice(client.ClientPort))
 	}
 	return errors.New("nothing was measured, because no request succeeded")
 }
@@ -96,14 +100,14 @@ type benchResult struct {
 	Operations []benchOperation `json:"operations"`
 }
 
-// A benchOperation has its latencies in milliseconds.
+// A benchOperation is the result for gets or for puts. Its latencies are in milliseconds.
 type benchOperation struct {
 	Name       string             `json:"name"`
 	Answered   int64              `json:"answered"`
-	NoKey      uint64             `json:"no_key,omitempty"`     // of the answered ones
-	Downgraded uint64             `json:"downgraded,omitempty"` // of the answered ones
+	NoKey      uint64             `json:"no_key,omitempty"`     // included in Answered
+	Downgraded uint64             `json:"downgraded,omitempty"` // included in Answered
 	Errors     uint64             `json:"errors"`
-	Latencies  map[string]float64 `json:"ms"` // empty if none was answered
+	Latencies  map[string]float64 `json:"ms"` // empty if no request succeeded
 	Reasons    map[string]uint64  `json:"reasons,omitempty"`
 }
 

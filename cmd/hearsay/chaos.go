@@ -5,8 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -88,8 +86,9 @@ the fault affects the traffic between NAME and all other nodes, in both directio
 		if err := checkPlaces(cmd, *ports, names); err != nil {
 			return err
 		}
-		if err := changeFaults(cmd.Context(), *ports, http.MethodPost, "", f); err != nil {
-			_ = changeFaults(cmd.Context(), *ports, http.MethodDelete, "?id="+f.ID, nil) // if this fails, the fault still ends by itself
+		inject := func(_ int, admin *client.Admin) error { return admin.Inject(cmd.Context(), f) }
+		if err := errors.Join(adminPorts(*ports).ForEach(inject)...); err != nil {
+			_ = healFaults(cmd.Context(), *ports, f.ID) // if this fails, the fault still ends by itself
 			return err
 		}
 		return printFaults(cmd, *ports)
@@ -130,8 +129,7 @@ func newChaosHeal(ports *string) *cobra.Command {
 		Example: "  hearsay chaos heal\n  hearsay chaos heal k3vq7a",
 	}
 	cmd.ValidArgsFunction = firstArgs(1, completeWith(func(ctx context.Context, _ string) (ids []string) {
-		var l faultList
-		_ = askAdmin(ctx, *ports, http.MethodGet, chaos.Path, nil, &l)
+		l, _ := adminPorts(*ports).First().Faults(ctx)
 		for _, f := range l.Faults {
 			ids = append(ids, f.ID)
 		}
@@ -143,14 +141,10 @@ func newChaosHeal(ports *string) *cobra.Command {
 			return err
 		}
 		incomplete := checkPorts(cmd.Context(), *ports, l, answered)
-		query := ""
-		if len(ids) > 0 {
-			if !slices.ContainsFunc(l.Faults, func(f fault.Fault) bool { return f.ID == ids[0] }) {
-				return notFound("there is no fault %s; 'hearsay chaos list' shows all", ids[0])
-			}
-			query = "?" + url.Values{"id": ids}.Encode()
+		if len(ids) > 0 && !slices.ContainsFunc(l.Faults, func(f fault.Fault) bool { return f.ID == ids[0] }) {
+			return notFound("there is no fault %s; 'hearsay chaos list' shows all", ids[0])
 		}
-		if err := changeFaults(cmd.Context(), *ports, http.MethodDelete, query, nil); err != nil {
+		if err := healFaults(cmd.Context(), *ports, ids...); err != nil {
 			return err
 		}
 		if incomplete != nil {
@@ -182,20 +176,16 @@ func newChaosList(ports *string) *cobra.Command {
 	}
 }
 
-// changeFaults sends a request to all admin ports concurrently. Each node applies the part of the
-// change that concerns it.
-func changeFaults(ctx context.Context, ports, method, query string, body any) error {
-	errs := concurrently(strings.Split(ports, ","), func(_ int, port string) error {
-		return askAdmin(ctx, port, method, chaos.Path+query, body, &faultList{})
-	})
-	return errors.Join(errs...)
+// healFaults ends the faults with these ids, or all faults, at every admin port.
+func healFaults(ctx context.Context, ports string, ids ...string) error {
+	return errors.Join(adminPorts(ports).ForEach(func(_ int, admin *client.Admin) error { return admin.Heal(ctx, ids...) })...)
 }
 
-type faultList chaos.List
+type faultList client.FaultList
 
 // listFaults merges the fault lists of all admin ports, and counts the ports that responded.
 func listFaults(cmd *cobra.Command, ports string) (all faultList, answered int, err error) {
-	lists, _, err := askEach[faultList](cmd, ports, chaos.Path)
+	lists, _, err := askAll(cmd, ports, (*client.Admin).Faults)
 	all.Faults = []fault.Fault{}
 	for _, l := range lists {
 		all.Nodes, all.Regions = append(all.Nodes, l.Nodes...), append(all.Regions, l.Regions...)
@@ -231,8 +221,8 @@ func (l faultList) String() string {
 // responds. A node that a fault has stopped does not respond.
 func listPlaces(ctx context.Context, ports string) (nodes, regions []string) {
 	for port := range strings.SplitSeq(ports, ",") {
-		var s client.Status
-		if askAdmin(ctx, port, http.MethodGet, statusPath, nil, &s) != nil {
+		s, err := client.NewAdmin(port).Status(ctx)
+		if err != nil {
 			continue
 		}
 		for _, m := range s.Freshness.Members {
@@ -270,7 +260,7 @@ func checkPorts(ctx context.Context, ports string, l faultList, answered int) er
 	nodes, _ := listPlaces(ctx, ports)
 	missing := slices.DeleteFunc(nodes, func(name string) bool { return slices.Contains(l.Nodes, name) })
 	if len(missing) > 0 && answered <= strings.Count(ports, ",") {
-		return noAnswer("no admin port answers for %s: faults involve all nodes; start what is down, or fix --admin", strings.Join(missing, ", "))
+		return noResponse("no admin port answers for %s: faults involve all nodes; start what is down, or fix --admin", strings.Join(missing, ", "))
 	}
 	if len(missing) > 0 {
 		return usageError("--admin lacks the admin ports of %s: list those of all nodes, with commas; 'make cluster' has --admin compose", strings.Join(missing, ", "))

@@ -60,7 +60,7 @@ func TestChaosNodes(t *testing.T) {
 	id := func(node int) string {
 		t.Helper()
 		var s client.Status
-		if _, text := get(t, nodes[node].Admin+statusPath); json.Unmarshal([]byte(text), &s) != nil || s.ID == "" {
+		if _, text := get(t, nodes[node].Admin+client.StatusPath); json.Unmarshal([]byte(text), &s) != nil || s.ID == "" {
 			t.Fatalf("%s has no status: %s", nodes[node].Name, text)
 		}
 		return string(s.ID)

@@ -1,29 +1,21 @@
 package main
 
 import (
-	"bufio"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
 	"os"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"hearsay/cmd/internal/migrate"
+	"hearsay/cmd/internal/operate"
 	"hearsay/node/client"
-	"hearsay/node/server/backup"
 )
 
 type backupReport struct {
 	File string `json:"file"`
-	backup.Header
-	backup.Totals
+	operate.Backup
 }
 
 func (s backupReport) String() string {
@@ -32,7 +24,7 @@ func (s backupReport) String() string {
 	switch behind := s.Taken.Sub(time.Unix(0, s.Resolved.Wall)); {
 	case s.Resolved.IsZero():
 		text += "\nwarning: it may lack writes of other nodes, of any age"
-	case behind > usualStaleness*time.Second:
+	case behind > operate.UsualDelay:
 		text += fmt.Sprintf("\nwarning: it may lack writes of other nodes from the %v before that, because its node had not heard from all members", behind.Round(time.Second))
 	}
 	return text
@@ -41,87 +33,73 @@ func (s backupReport) String() string {
 func newClusterBackup(port *string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backup FILE",
-		Short: "Write all data of a node to a file",
-		Long: `Write all data that a node holds now to a file, or to standard output with -. That
-includes namespaces, large values and deletions. The node keeps running. Recent writes
-of other nodes may be missing.
+		Short: "Save all data of a node to a file",
+		Long: `Write all data that a node has to FILE, or to standard output if FILE is -. The backup includes
+namespaces, large values and deletions, but may lack recent writes of other nodes. The node keeps
+serving requests meanwhile.
 
-The file gets its name once it is complete. 'hearsay cluster restore' restores it. A copy of a
-data folder is no backup: its node takes over the identity of the original.`,
+FILE appears only once the backup is complete and verified. Restore it with 'hearsay cluster
+restore'. Do not copy a data directory as a backup, because a node that starts on the copy takes
+over the identity of the original.`,
 		Example: `  hearsay cluster backup all.backup
   hearsay cluster backup - --admin http://127.0.0.1:8703 | zstd > all.backup.zst
   hearsay cluster backup all.backup --check`,
 	}
 	check := cmd.Flags().Bool("check", false, "verify the backup in FILE, or in standard input with -, instead of writing one")
-	cmd.RunE = func(cmd *cobra.Command, files []string) error {
-		var s backupReport
-		var err error
+	cmd.RunE = func(cmd *cobra.Command, files []string) (err error) {
+		r, admin := backupReport{File: files[0]}, adminPorts(*port).First()
 		switch {
 		case *check:
-			s, err = checkFile(cmd, files[0])
-		case files[0] == "-":
-			s, err = saveTo(cmd, *port, files[0], cmd.OutOrStdout())
+			r.Backup, err = checkBackup(cmd, r.File)
+		case r.File == "-":
+			p := newProgress(cmd, "backup", unknownTotal, "bytes")
+			r.Backup, err = operate.StreamBackup(cmd.Context(), admin, io.MultiWriter(cmd.OutOrStdout(), p))
+			p.close()
 			cmd.SetOut(cmd.ErrOrStderr()) // standard output has the backup
 		default:
-			s, err = saveFile(cmd, *port, files[0])
+			r.Backup, err = saveBackup(cmd, admin, r.File)
 		}
 		if err != nil {
 			return err
 		}
-		return printResult(cmd, s)
+		return printResult(cmd, r)
 	}
 	return cmd
 }
 
-// saveFile gives the file its name once it is complete and synced.
-func saveFile(cmd *cobra.Command, port, file string) (s backupReport, err error) {
+func saveBackup(cmd *cobra.Command, admin *client.Admin, file string) (operate.Backup, error) {
 	if _, err := os.Lstat(file); err == nil {
-		return s, usageError("%s exists already; choose another name, or remove it", file)
+		return operate.Backup{}, usageError("%s exists already; choose another name, or remove it", file)
 	}
-	f, err := os.CreateTemp(filepath.Dir(file), filepath.Base(file)+".part-*")
-	if err != nil {
-		return s, err
-	}
-	s, err = saveTo(cmd, port, file, f)
-	if err == nil {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err == nil {
-		err = os.Rename(f.Name(), file)
-	}
-	if err != nil {
-		return s, errors.Join(err, os.Remove(f.Name()))
-	}
-	return s, migrate.Sync(filepath.Dir(file))
+	p := newProgress(cmd, "backup", unknownTotal, "bytes")
+	defer p.close()
+	return operate.SaveBackup(cmd.Context(), admin, file, p)
 }
 
-// saveTo also verifies the backup.
-func saveTo(cmd *cobra.Command, port, file string, out io.Writer) (backupReport, error) {
-	in, err := sendAdmin(cmd.Context(), port, http.MethodGet, client.BackupPath, nil)
-	if err != nil {
-		return backupReport{}, err
-	}
-	defer in.Close()
-	w := bufio.NewWriterSize(out, 1<<20)
-	s, err := checkBackup(cmd, file, io.TeeReader(in, w))
-	return s, errors.Join(err, w.Flush())
+func checkBackup(cmd *cobra.Command, file string) (b operate.Backup, err error) {
+	err = readWithProgress(cmd, "check", file, func(in io.Reader) (err error) {
+		if b, err = operate.CheckBackup(in); err != nil {
+			return fmt.Errorf("%s: %w", file, err)
+		}
+		return nil
+	})
+	return b, err
 }
 
-func checkFile(cmd *cobra.Command, file string) (backupReport, error) {
+// readWithProgress passes a file, or standard input for "-", to read, and shows how much of it was read.
+func readWithProgress(cmd *cobra.Command, label, file string, read func(io.Reader) error) error {
 	in, err := openInput(cmd, file)
 	if err != nil {
-		return backupReport{}, err
+		return err
 	}
 	defer in.Close()
-	return checkBackup(cmd, file, in)
-}
-
-func checkBackup(cmd *cobra.Command, file string, in io.Reader) (backupReport, error) {
-	h, t, err := backup.Check(&progressReader{in: in, tick: newTicker(cmd)})
-	if err != nil {
-		return backupReport{}, fmt.Errorf("%s: %w", file, err)
+	size := int64(unknownTotal)
+	if info, err := os.Stat(file); err == nil && file != "-" && info.Mode().IsRegular() {
+		size = info.Size()
 	}
-	return backupReport{file, h, t}, nil
+	p := newProgress(cmd, label, size, "bytes")
+	defer p.close()
+	return read(io.TeeReader(in, p))
 }
 
 type restoreReport struct {
@@ -135,88 +113,77 @@ func newClusterRestore(port *string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
 		Short: "Restore a backup into a cluster, as new writes",
-		Long: `Restore a backup into a running cluster, through one of its nodes. The command first checks
-the file, and lists the keys whose values it will replace. A damaged file changes nothing.
+		Long: `Restore a backup into a running cluster, through one of its nodes. The command first verifies
+the file and lists the keys whose values it will replace. A damaged file changes nothing.
 
-Each entry becomes a new write. These stay as they are:
-  - keys that have a later write or deletion in the cluster (--overwrite replaces them,
-    and brings deleted namespaces back)
+Each entry of the backup becomes a new write. The restore leaves these keys alone:
   - keys that are not in the backup
+  - keys that have a later write or deletion in the cluster, unless you add --overwrite,
+    which also brings deleted namespaces back
 
-An absent key counts as deleted if this cluster once had the backup's write. If the backup is
-of another cluster, even one with the same name, absent keys are written. A removed node's
-backup has writes that the cluster never had, so after about ten minutes the node cannot tell
-whether such a key was deleted. The command then lists these keys, leaves them out and fails,
-unless you add --revive.
+If a key of the backup is absent here, and this cluster once had the backup's write, the key
+counts as deleted and is not restored. A backup of another cluster, even one with the same name,
+restores all absent keys. A removed node's backup has writes that the cluster never received, and
+after about ten minutes the cluster can no longer tell those from deleted keys. The command then
+skips such keys, lists them and fails, unless you add --revive.
 
 Clients may keep writing. The restore never replaces a later write that its node has received,
-but a write that is still in flight from another node can lose. The command waits until it
-has heard from all members, and fails with a list of such keys. With --overwrite it does not wait.
+but it can overwrite one that is still in flight from another node. The command therefore waits
+until it has heard from all members, and fails with a list of any keys that lost such a write.
+With --overwrite it does not wait.
 
-Expired entries are left out. Namespaces keep their ids. If another namespace has the same
-title now, the keys go there. An interrupted restore can be repeated.`,
+Expired entries are skipped. Namespaces keep their ids, but if another namespace now has the same
+title, the keys are restored into that one. An interrupted restore can be repeated.`,
 		Example: `  hearsay cluster restore all.backup
   hearsay cluster restore removed-4f1c.backup --dry-run
   hearsay cluster restore all.backup --overwrite --admin http://127.0.0.1:8703`,
 	}
-	overwrite := cmd.Flags().Bool("overwrite", false, "replace later writes and deletions too")
-	revive := cmd.Flags().Bool("revive", false, "also write absent keys that may have been deleted since the backup")
-	wait := cmd.Flags().Duration("wait", client.DefaultRestoreWait, "longest wait for the writes of other nodes, before and after the restore")
-	other := cmd.Flags().Bool("other-cluster", false, "accept a backup of a cluster with another name")
-	dry := cmd.Flags().Bool("dry-run", false, "only show what would be written and replaced")
+	var opt client.RestoreOptions
+	cmd.Flags().BoolVar(&opt.Overwrite, "overwrite", false, "also replace later writes and deletions")
+	cmd.Flags().BoolVar(&opt.Revive, "revive", false, "also write absent keys that may have been deleted since the backup")
+	cmd.Flags().DurationVar(&opt.Wait, "wait", client.DefaultRestoreWait, "how long to wait for the writes of other nodes, both before and after the restore")
+	cmd.Flags().BoolVar(&opt.OtherCluster, "other-cluster", false, "accept a backup of a cluster with another name")
+	cmd.Flags().BoolVar(&opt.DryRun, "dry-run", false, "only show what would be written and replaced")
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		if files[0] == "-" {
 			return usageError("%s cannot read standard input, because it reads FILE several times; save the backup to a file", cmd.CommandPath())
 		}
-		s, err := checkFile(cmd, files[0])
-		if err != nil {
-			return err
+		if opt.Wait <= 0 {
+			return usageError("--wait is %v, want more than 0", opt.Wait)
 		}
-		path := fmt.Sprintf("%s?overwrite=%t&revive=%t&other-cluster=%t&wait=%s&dry-run=", client.RestorePath, *overwrite, *revive, *other, url.QueryEscape(wait.String()))
-		r, err := restore(cmd, *port, path+"true", files[0])
-		if err == nil && r.Error != "" {
-			return errors.New(r.Error)
-		}
-		if err == nil && !*dry {
-			fmt.Fprint(cmd.ErrOrStderr(), r.preview())
-			r, err = restore(cmd, *port, path+"false", files[0])
-		}
-		if err != nil {
-			return err
-		}
-		r.Cluster, r.DryRun = s.Cluster, *dry
-		if r.Error == "" {
-			return printResult(cmd, r)
-		}
-		return errors.Join(printResult(cmd, r), errors.New(r.Error))
+		return runRestore(cmd, adminPorts(*port).First(), files[0], opt)
 	}
 	return cmd
 }
 
-// restore sends the file to the node. If the node responds that the restore has failed, the
-// report has the reason and the error is nil.
-func restore(cmd *cobra.Command, port, path, file string) (restoreReport, error) {
-	r := restoreReport{File: file}
-	f, err := os.Open(file)
+// runRestore verifies the file, previews the restore with a dry run, and then restores it.
+func runRestore(cmd *cobra.Command, admin *client.Admin, file string, opt client.RestoreOptions) error {
+	b, err := checkBackup(cmd, file)
 	if err != nil {
-		return r, err
+		return err
 	}
-	defer f.Close()
-	port, _, _ = strings.Cut(port, ",")
-	req, err := http.NewRequestWithContext(cmd.Context(), http.MethodPost, port+path, &progressReader{in: f, tick: newTicker(cmd)})
-	if err != nil {
-		return r, err
+	r := restoreReport{File: file, Cluster: b.Cluster, DryRun: opt.DryRun}
+	send := func(label string, dryRun bool) error {
+		opt.DryRun = dryRun
+		return readWithProgress(cmd, label, file, func(in io.Reader) (err error) {
+			r.RestoreReport, err = admin.Restore(cmd.Context(), in, opt)
+			return err
+		})
 	}
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return r, noAnswer("no response from %s: %w; the restore is not confirmed, so check --admin and repeat it", port, cause(err))
+	if err := send("preview", true); err != nil {
+		return err
 	}
-	defer resp.Body.Close()
-	err = json.NewDecoder(io.LimitReader(resp.Body, maxAdminAnswer)).Decode(&r.RestoreResponse)
-	if err != nil || resp.StatusCode != http.StatusOK && r.Error == "" {
-		return r, fmt.Errorf("%s responded %s without the result of a restore; check --admin and repeat it", port, resp.Status)
+	if r.DryRun {
+		return printResult(cmd, r)
 	}
-	return r, nil
+	fmt.Fprint(cmd.ErrOrStderr(), r.preview())
+	err = send("restore", false)
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Message != "" { // the report says what was done
+		r.Error = e.Message
+	} else if err != nil {
+		return fmt.Errorf("the restore is not confirmed, so repeat it: %w", err)
+	}
+	return errors.Join(printResult(cmd, r), err)
 }
 
 // preview returns the lines that describe a restore before it happens.
@@ -254,18 +221,4 @@ func (r restoreReport) String() string {
 		}
 	}
 	return text
-}
-
-// A progressReader reports how much was read.
-type progressReader struct {
-	in   io.Reader
-	done int64
-	tick func(format string, args ...any)
-}
-
-func (r *progressReader) Read(p []byte) (int, error) {
-	n, err := r.in.Read(p)
-	r.done += int64(n)
-	r.tick("read %d MiB", r.done>>20)
-	return n, err
 }

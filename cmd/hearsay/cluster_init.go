@@ -1,32 +1,19 @@
 package main
 
 import (
-	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
-	"net/http"
-	"os"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"hearsay/cmd/internal/operate"
 	"hearsay/node/client"
-)
-
-const (
-	// initTimeout bounds one attempt. The node waits up to 5 s for its seeds and 5 s for its claims.
-	initTimeout = 30 * time.Second
-	// retryPause is the pause between the attempts of 'cluster init' and 'cluster recover'.
-	retryPause = 250 * time.Millisecond
 )
 
 func newClusterInit(port *string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "init",
-		Short: "Create a new cluster from nodes that are waiting",
+		Short: "Create a new cluster from newly started nodes",
 		Long: `Create a new cluster. Run this once, against any one node, after starting the first nodes on
 empty directories. That node becomes the first member, and the others join it. Nodes and
 regions that you add later need no init.
@@ -44,23 +31,20 @@ from the nodes' data. The loss of all nodes' disks then does not create an empty
   hearsay cluster init --admin 127.0.0.1:8703 --wait 2m --marker /var/lib/hearsay-init/done`,
 	}
 	wait := cmd.Flags().Duration("wait", 0, "how long to retry while nodes do not respond")
-	marker := cmd.Flags().String("marker", "", "file that records the success; if it exists, init does nothing")
+	marker := cmd.Flags().String("marker", "", "file in which to record that the cluster exists; if the file is already there, init does nothing")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if recorded, err := readMarker(*marker); err != nil || recorded != nil {
-			if err != nil {
-				return err
-			}
-			return printResult(cmd, initResult{InitResponse: *recorded, Marker: *marker})
-		}
 		ctx, stop := untilStopped(cmd.Context())
 		defer stop()
-		var result initResult
-		err := retry(ctx, *wait, newTicker(cmd), func() error { return requestInit(ctx, *port, &result.InitResponse) })
+		cluster, fromMarker, err := operate.Init(ctx, adminPorts(*port).First(), *marker, newRetry(cmd, *wait))
+		if errors.Is(err, operate.ErrBadMarker) {
+			return usageError("--marker %s: %w; remove it, or choose another file", *marker, err)
+		}
 		if err != nil {
 			return err
 		}
-		if err := writeMarker(*marker, result.InitResponse); err != nil {
-			return fmt.Errorf("cluster %s exists, but --marker was not written: %w", result.Cluster, err)
+		result := initResult{InitResponse: cluster}
+		if fromMarker {
+			result.Marker = *marker
 		}
 		return printResult(cmd, result)
 	}
@@ -80,69 +64,4 @@ func (r initResult) String() string {
 		return hints(fmt.Sprintf("Created cluster %s (id %s). The other nodes are joining it; 'hearsay cluster ready --wait 1m' waits for them.", r.Cluster, r.ClusterID))
 	}
 	return fmt.Sprintf("Cluster %s (id %s) already exists. Nothing was changed.", r.Cluster, r.ClusterID)
-}
-
-func requestInit(ctx context.Context, port string, out *client.InitResponse) error {
-	ctx, stop := context.WithTimeout(ctx, initTimeout)
-	defer stop()
-	body, err := sendAdmin(ctx, port, http.MethodPost, client.InitPath, nil)
-	if err != nil {
-		return err
-	}
-	defer body.Close()
-	if err := json.NewDecoder(io.LimitReader(body, maxAdminAnswer)).Decode(out); err != nil || out.ClusterID == "" {
-		return fmt.Errorf("%s did not confirm a cluster; check that --admin is the admin port of a node", port)
-	}
-	return nil
-}
-
-// retry calls attempt until it succeeds or wait has passed, and at least once. It reports failed
-// attempts to progress, and returns the last error.
-func retry(ctx context.Context, wait time.Duration, progress func(string, ...any), attempt func() error) error {
-	for end := time.Now().Add(wait); ; {
-		err := attempt()
-		if ctx.Err() != nil && err != nil {
-			return &exitError{exitInterrupted, errors.New("interrupted; it is safe to repeat the command")}
-		}
-		if err == nil || time.Now().After(end) {
-			return err
-		}
-		progress("waiting: %v", err)
-		select {
-		case <-time.After(retryPause):
-		case <-ctx.Done():
-		}
-	}
-}
-
-// readMarker returns the cluster that the file at path records, or nil if there is no such file.
-func readMarker(path string) (*client.InitResponse, error) {
-	text, err := os.ReadFile(path)
-	if path == "" || errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, fmt.Errorf("--marker: %w", err)
-	}
-	var recorded client.InitResponse
-	if json.Unmarshal(text, &recorded) != nil || recorded.ClusterID == "" {
-		return nil, usageError("--marker: %s was not written by 'hearsay cluster init'; remove it, or choose another file", path)
-	}
-	return &recorded, nil
-}
-
-// writeMarker records the cluster durably at path, unless path is empty.
-func writeMarker(path string, cluster client.InitResponse) error {
-	if path == "" {
-		return nil
-	}
-	cluster.Created = false
-	f, err := os.Create(path + ".part")
-	if err != nil {
-		return err
-	}
-	if err := errors.Join(json.NewEncoder(f).Encode(cluster), f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
 }

@@ -109,7 +109,7 @@ func (v *nodeProcess) awaitStatus(t *testing.T, what string, ok func(client.Stat
 	var err error
 	if !awaitTrue(func() bool {
 		s = client.Status{}
-		err = askAdmin(t.Context(), v.ready.Admin, http.MethodGet, statusPath, nil, &s)
+		s, err = client.NewAdmin(v.ready.Admin).Status(t.Context())
 		return err == nil && ok(s)
 	}) {
 		t.Fatalf("waited for %s at %s, which is %s: %s %v", what, v.ready.Name, s.State, s.NotReady, err)

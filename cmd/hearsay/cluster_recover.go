@@ -2,15 +2,13 @@ package main
 
 import (
 	"cmp"
-	"context"
-	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"hearsay/cmd/internal/operate"
 	"hearsay/node/client"
 )
 
@@ -41,13 +39,14 @@ accepting writes until it meets the new cluster; it then stops serving and keeps
 	dryRun := cmd.Flags().Bool("dry-run", false, "only show the plan")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	backup := cmd.Flags().String("backup", "", "file for the backup of the node at --admin (default before-recovery-TIME.backup)")
-	wait := cmd.Flags().Duration("wait", 5*time.Minute, "longest wait until the node at --admin has all data")
+	wait := cmd.Flags().Duration("wait", 5*time.Minute, "how long to wait until the node at --admin has all data")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		request := client.RecoverRequest{Lost: *lost}
-		r := recovery{DryRun: *dryRun}
-		if err := askAdmin(cmd.Context(), *port, http.MethodPost, client.RecoverPath, request, &r.RecoverResponse); err != nil {
+		admin := adminPorts(*port).First()
+		plan, err := admin.Recover(cmd.Context(), client.RecoverRequest{Lost: *lost})
+		if err != nil {
 			return err
 		}
+		r := recovery{RecoverResponse: plan, DryRun: *dryRun}
 		if *dryRun {
 			return printResult(cmd, r)
 		}
@@ -59,20 +58,15 @@ accepting writes until it meets the new cluster; it then stops serving and keeps
 				}
 			}
 			r.Backup = cmp.Or(*backup, time.Now().UTC().Format("before-recovery-20060102-150405.backup"))
-			if _, err := saveFile(cmd, *port, r.Backup); err != nil {
-				return fmt.Errorf("back up before the recovery, which has not started: %w", err)
+			if _, err := saveBackup(cmd, admin, r.Backup); err != nil {
+				return fmt.Errorf("the recovery has not started, because the backup failed: %w", err)
 			}
 			fmt.Fprintf(cmd.ErrOrStderr(), "Saved a backup in %s.\n", r.Backup)
 		}
-		request.Replace, r.planned = r.Replaces, slices.Clone(r.Lost)
 		ctx, stop := untilStopped(cmd.Context())
 		defer stop()
-		if err := retry(ctx, *wait, newTicker(cmd), func() error { return r.advance(ctx, *port, request) }); err != nil {
-			return fmt.Errorf("the recovery is not complete: %w; check 'hearsay cluster status', and run this command again", err)
-		}
-		if r.deviates() {
-			return errors.New("an earlier or concurrent recovery with other lost members was decided instead of this plan; " +
-				"check 'hearsay cluster status' for members that are still lost, and for nodes in the state replaced")
+		if r.RecoverResponse, err = operate.Recover(ctx, admin, *lost, plan, newRetry(cmd, *wait)); err != nil {
+			return err
 		}
 		return printResult(cmd, r)
 	}
@@ -85,24 +79,6 @@ type recovery struct {
 	DryRun  bool   `json:"dry_run"`
 	Earlier bool   `json:"earlier"`          // an earlier command started it
 	Backup  string `json:"backup,omitempty"` // the file that this command saved
-
-	planned []client.RecoveryMember // the lost members, as the operator has confirmed them
-}
-
-// deviates reports whether the decided recovery is not the planned one.
-func (r *recovery) deviates() bool { return r.ClusterID != "" && !slices.Equal(r.Lost, r.planned) }
-
-// advance repeats the request, and returns nil once the recovery is complete or deviates from the plan.
-func (r *recovery) advance(ctx context.Context, port string, request client.RecoverRequest) error {
-	switch err := askAdmin(ctx, port, http.MethodPost, client.RecoverPath, request, &r.RecoverResponse); {
-	case err != nil:
-		return err
-	case r.ClusterID == "":
-		return errors.New("not all survivors have agreed on the new cluster yet")
-	case !r.Complete && !r.deviates():
-		return errors.New("the node does not have the writes of all survivors yet")
-	}
-	return nil
 }
 
 func (r recovery) plan() string {

@@ -6,9 +6,12 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/cmd/internal/operate"
 	"hearsay/node/client"
 	"hearsay/store"
 )
+
+func mergeStatus(all []client.Status) clusterStatus { return clusterStatus{operate.MergeStatus(all)} }
 
 func TestClusterStatusShowsClockRejected(t *testing.T) {
 	s := mergeStatus([]client.Status{{

@@ -2,15 +2,14 @@ package main
 
 import (
 	"context"
-	"net/http"
-	"net/url"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"hearsay/node/client"
 )
 
 const (
@@ -18,7 +17,7 @@ const (
 	maxCompletions = 100
 )
 
-// completeWith completes with names from the running cluster. Without one, it offers nothing.
+// completeWith completes with names from the running cluster. If no cluster is running, it offers nothing.
 func completeWith(list func(ctx context.Context, typed string) []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
 		if setFromEnv(cmd.Flags(), os.Getenv) != nil { // cobra skips this for completions
@@ -50,9 +49,13 @@ func completeFlag(cmd *cobra.Command, flag string, with cobra.CompletionFunc) {
 
 // The functions below ignore errors, because a shell cannot show them.
 
-func namespaceNames(c *kvFlags, name func(namespace) string) cobra.CompletionFunc {
+func namespaceNames(f *kvFlags, name func(client.Namespace) string) cobra.CompletionFunc {
 	return completeWith(func(ctx context.Context, _ string) (names []string) {
-		all, _ := c.namespaces(ctx)
+		account, err := f.account()
+		if err != nil {
+			return nil
+		}
+		all, _ := account.Namespaces(ctx)
 		for _, ns := range all {
 			names = append(names, name(ns))
 		}
@@ -60,17 +63,16 @@ func namespaceNames(c *kvFlags, name func(namespace) string) cobra.CompletionFun
 	})
 }
 
-func title(ns namespace) string { return ns.Title }
+func title(ns client.Namespace) string { return ns.Title }
 
 func (t *target) keyNames() cobra.CompletionFunc {
 	return firstArgs(1, completeWith(func(ctx context.Context, typed string) (names []string) {
-		if t.find(ctx) != nil {
+		account, err := t.open(ctx)
+		if err != nil {
 			return nil
 		}
-		var some listedKeys
-		query := url.Values{"prefix": {typed}, "limit": {strconv.Itoa(maxCompletions)}}
-		_, _ = t.call(ctx, request{method: http.MethodGet, path: []string{t.id, "keys"}, query: query}, &some)
-		for _, k := range some {
+		keys, _, _ := account.List(ctx, t.id, typed, "")
+		for _, k := range keys[:min(len(keys), maxCompletions)] {
 			names = append(names, k.Name)
 		}
 		return names

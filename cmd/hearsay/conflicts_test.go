@@ -30,7 +30,7 @@ func TestConflictsOfACut(t *testing.T) {
 	must(t, "kv", "key", "put", "k", "two", "-n", "notes", "--api", b.Nodes[0].API)
 	must(t, "chaos", "heal", "--admin", c.URL())
 
-	var seen struct{ Conflicts []conflict }
+	var seen struct{ Conflicts []client.MergedConflict }
 	for _, at := range []string{"/nodes/" + a.Nodes[0].ID, "/nodes/" + b.Nodes[0].ID, ""} {
 		seen.Conflicts = nil
 		for end := time.Now().Add(patience); len(seen.Conflicts) == 0 && time.Now().Before(end); {
@@ -60,9 +60,9 @@ func TestMergeConflictsListsEachPairOnce(t *testing.T) {
 	pair := func(loser, winner string, doubtful bool) client.Conflict {
 		return client.Conflict{Key: "k", Loser: client.Update{Write: client.Write{Version: loser}}, Winner: client.Update{Write: client.Write{Version: winner}}, Doubtful: doubtful}
 	}
-	got := mergeConflicts([]conflictsAt{
-		{"a", []client.Conflict{pair("2", "3", true), pair("1", "3", true)}},
-		{"b", []client.Conflict{pair("1", "2", false), pair("2", "3", false), pair("1", "3", true)}},
+	got := client.MergeConflicts([]client.Conflicts{
+		{Node: "a", Conflicts: []client.Conflict{pair("2", "3", true), pair("1", "3", true)}},
+		{Node: "b", Conflicts: []client.Conflict{pair("1", "2", false), pair("2", "3", false), pair("1", "3", true)}},
 	})
 	var nodes []string
 	for _, c := range got {

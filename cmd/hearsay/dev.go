@@ -177,7 +177,7 @@ func (e endpoints) String() string {
 	}
 	first, last := e.Regions[0].Nodes[0], e.Regions[len(e.Regions)-1].Nodes[0]
 	export := "" // needed if the other commands would not find this cluster by default
-	if e.Gateway != defaultPage {
+	if e.Gateway != defaultGateway {
 		export = fmt.Sprintf("  export HEARSAY_API=%s HEARSAY_ADMIN=%s\n", first.API, e.Gateway)
 	}
 	return hints(fmt.Sprintf(`%s

@@ -16,7 +16,6 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/node/chaos"
 	"hearsay/node/client"
 	"hearsay/node/nodetest"
 	"hearsay/node/wan"
@@ -163,7 +162,7 @@ func TestPagePut(t *testing.T) {
 // Another site in the same browser must neither write nor cut.
 func TestPageRefusesOtherSites(t *testing.T) {
 	c := startDev(t, 1, 1)
-	for _, path := range []string{"/v1/put", chaos.Path} {
+	for _, path := range []string{"/v1/put", client.FaultsPath} {
 		req, err := http.NewRequest(http.MethodPost, c.URL()+path, strings.NewReader(`{}`))
 		if err != nil {
 			t.Fatal(err)
@@ -243,7 +242,7 @@ func TestChaosCommands(t *testing.T) {
 		{"pause us-east-1", exitFailed, "in one process"},
 		{"net.loss us-east eu-west", exitUsage, "needs the parameter p"},
 		{"heal nothing", exitNotFound, "no fault nothing"},
-		{"list --admin http://127.0.0.1:1", exitNoAnswer, "no answer"},
+		{"list --admin http://127.0.0.1:1", exitNoAnswer, "no response"},
 	} {
 		if r := hearsay(t, append([]string{"chaos"}, strings.Fields(tt.args)...)...); r.code != tt.code || !strings.Contains(r.stderr, tt.want) {
 			t.Errorf("chaos %s: exit code %d, %q; want %d with %q", tt.args, r.code, r.stderr, tt.code, tt.want)
@@ -263,7 +262,7 @@ func awaitTrue(done func() bool) bool {
 
 // The suggested commands must lead to this cluster.
 func TestDevLeadsToOtherPorts(t *testing.T) {
-	for page, leads := range map[string]bool{defaultPage: false, "http://127.0.0.1:8800": true} {
+	for page, leads := range map[string]bool{defaultGateway: false, "http://127.0.0.1:8800": true} {
 		e := endpoints{Gateway: page, Regions: []client.RegionEndpoints{{Name: "us-east", Nodes: []client.NodeEndpoint{{ID: "us-east-1", API: "http://127.0.0.1:8801"}}}}}
 		if got := strings.Contains(e.String(), "export HEARSAY_API=http://127.0.0.1:8801 HEARSAY_ADMIN="+page); got != leads {
 			t.Errorf("with the page at %s it says\n%s, want the variables to export: %v", page, e, leads)

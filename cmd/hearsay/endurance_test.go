@@ -21,6 +21,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/cmd/internal/operate"
 	"hearsay/node"
 	"hearsay/node/nodetest"
 	"hearsay/node/server"
@@ -233,7 +234,7 @@ func (c *cluster) isolate(region string) {
 func (c *cluster) missing(name string) (missing uint64) {
 	for _, h := range c.NodesOf(name) {
 		for _, other := range c.Nodes() {
-			missing = max(missing, missingWrites(h.Status().Vector, other.Status().Vector))
+			missing = max(missing, operate.MissingWrites(h.Status().Vector, other.Status().Vector))
 		}
 	}
 	return missing

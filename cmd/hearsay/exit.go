@@ -13,6 +13,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"hearsay/cmd/internal/experiment"
+	"hearsay/cmd/internal/operate"
+	"hearsay/node/client"
 )
 
 // Exit codes. The help of the root command documents them.
@@ -25,7 +27,7 @@ const (
 	exitInterrupted = 130 // 128 + SIGINT, as a shell reports it
 )
 
-// An exitError has an exit code of its own.
+// An exitError is an error with a specific exit code.
 type exitError struct {
 	code int
 	err  error
@@ -42,7 +44,7 @@ func notFound(format string, args ...any) error {
 	return &exitError{exitNotFound, fmt.Errorf(format, args...)}
 }
 
-func noAnswer(format string, args ...any) error {
+func noResponse(format string, args ...any) error {
 	return &exitError{exitNoAnswer, fmt.Errorf(format, args...)}
 }
 
@@ -56,17 +58,27 @@ func exitCode(err error) int {
 	if e, ok := errors.AsType[*experiment.Error](err); ok {
 		return int(e.Code)
 	}
+	switch {
+	case errors.As(err, new(*client.NoResponseError)):
+		return exitNoAnswer
+	case operate.IsMissing(err), errors.Is(err, operate.ErrUnknownNode):
+		return exitNotFound
+	case errors.Is(err, operate.ErrAmbiguousName):
+		return exitUsage
+	case errors.Is(err, operate.ErrInterrupted):
+		return exitInterrupted
+	}
 	return exitFailed
 }
 
-// printError prints err and returns its exit code. After wrong usage, it also lists flags from
-// the environment, which may be meant for other commands.
+// printError prints err and returns its exit code. After a usage error it also lists the flags that
+// were set in the environment, because those variables may be meant for other commands.
 func printError(stderr io.Writer, cmd *cobra.Command, err error) int {
 	code := exitCode(err)
 	if err == nil {
 		return code
 	}
-	fmt.Fprintf(stderr, "hearsay: %s\n", hints(err.Error()))
+	fmt.Fprintf(stderr, "hearsay: %s\n", hints(explainError(cmd, err)))
 	if code == exitUsage {
 		cmd.Flags().Visit(func(f *pflag.Flag) {
 			for _, name := range f.Annotations[fromEnv] {
@@ -78,8 +90,8 @@ func printError(stderr io.Writer, cmd *cobra.Command, err error) int {
 	return code
 }
 
-// untilStopped returns a context that ends with the first SIGINT, SIGTERM or SIGHUP. Once it is
-// stopped, another signal ends the process at once.
+// untilStopped returns a context that ends with the first SIGINT, SIGTERM or SIGHUP. After its
+// cancel function is called, another signal ends the process immediately.
 func untilStopped(ctx context.Context) (context.Context, context.CancelFunc) {
 	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) { // nohup must keep working

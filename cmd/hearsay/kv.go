@@ -3,45 +3,46 @@ package main
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
-	"net/http"
-	"net/url"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"hearsay/node/client"
 )
 
 func newKV() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "kv",
 		Short: "Read and write keys, with the commands of 'wrangler kv'",
-		Long: `Read and write keys over the REST API of one node. Commands and options are those of
-'wrangler kv'. The default node is the first one of 'hearsay dev'.
+		Long: `Read and write keys through the REST API of one node, by default the first node of 'hearsay dev'.
+The commands and flags match those of 'wrangler kv'.
 
-Listings are tables on a terminal. Elsewhere they are wrangler's JSON, unless --output is given.
+On a terminal, listings are printed as tables. In a pipe or file they are printed in wrangler's
+JSON format, unless you set --output.
 
-By default a write that its region does not confirm succeeds with a warning. With --write region
-or --write all it fails instead, but may still take effect. Repeat it at any node, with the same
---request-id if it had one.`,
+By default, a write that its region does not confirm in time succeeds with a warning. With
+--write region or --write all it fails instead, but may still take effect. You can then repeat it
+at any node, with the same --request-id if it had one.`,
 		Example: `  hearsay kv namespace create notes
   hearsay kv key put hello world --namespace notes
   hearsay kv key get hello --namespace notes --api 127.0.0.1:8709
 
-  # Read your own write at another node. It waits until the write arrives, or fails.
+  # Read your own write at another node. The read waits for the write to arrive.
   hearsay kv key put hello again --namespace notes --bookmark ./seen
   hearsay kv key get hello --namespace notes --bookmark ./seen --api 127.0.0.1:8709`,
 	}
-	c := addClient(cmd)
-	cmd.PersistentFlags().Bool("remote", false, "has no effect; scripts for wrangler pass it")
+	c := addKVFlags(cmd)
+	cmd.PersistentFlags().Bool("remote", false, "ignored; accepted so that scripts written for wrangler work")
 	return group(cmd, newNamespace(c), newKey(c), newBulk(c), newWhy(c), newImport(c), newExport(c))
 }
 
-// A target is the namespace of a command.
+// A target is the namespace that a command works on.
 type target struct {
 	*kvFlags
 	id, title string
-	writes    bool // suggest to create a missing namespace
+	writes    bool // whether to suggest creating a missing namespace
 }
 
 func addTarget(cmd *cobra.Command, c *kvFlags) *target {
@@ -50,20 +51,29 @@ func addTarget(cmd *cobra.Command, c *kvFlags) *target {
 	cmd.Flags().StringVarP(&t.title, "namespace", "n", "", "title of the namespace, instead of its id")
 	exclude(cmd, "namespace-id", "namespace")
 	completeFlag(cmd, "namespace", namespaceNames(c, title))
-	completeFlag(cmd, "namespace-id", namespaceNames(c, func(ns namespace) string { return ns.ID + "\t" + ns.Title }))
+	completeFlag(cmd, "namespace-id", namespaceNames(c, func(ns client.Namespace) string { return ns.ID + "\t" + ns.Title }))
 	return t
 }
 
-// find looks a title up only once. Then t.id is set.
-func (t *target) find(ctx context.Context) error {
+// open returns the node's REST API, and sets t.id.
+func (t *target) open(ctx context.Context) (*client.Account, error) {
+	account, err := t.account()
+	if err != nil {
+		return nil, err
+	}
+	return account, t.resolve(ctx, account)
+}
+
+// resolve looks up t.title unless t.id is already set.
+func (t *target) resolve(ctx context.Context, account *client.Account) error {
 	switch {
 	case t.id != "":
 		return nil
 	case t.title == "":
 		return errNoNamespace()
 	}
-	ns, err := t.namespaceByTitle(ctx, t.title)
-	if t.writes && exitCode(err) == exitNotFound {
+	ns, err := t.namespaceByTitle(ctx, account, t.title)
+	if t.writes && errors.Is(err, client.ErrNoNamespace) {
 		err = fmt.Errorf("%w; create it with 'hearsay kv namespace create %q --api %s'", err, t.title, t.api.url)
 	}
 	t.id = ns.ID
@@ -71,18 +81,14 @@ func (t *target) find(ctx context.Context) error {
 }
 
 func errNoNamespace() error {
-	return usageError("no namespace; add --namespace TITLE or --namespace-id ID ('hearsay kv namespace list' shows them)")
+	return usageError("no namespace given; add --namespace TITLE or --namespace-id ID ('hearsay kv namespace list' shows them)")
 }
 
-type namespace struct {
-	ID                  string `json:"id"`
-	Title               string `json:"title"`
-	SupportsURLEncoding bool   `json:"supports_url_encoding"`
-}
+type namespace client.Namespace
 
 func (ns namespace) String() string { return ns.ID }
 
-type namespaces []namespace
+type namespaces []client.Namespace
 
 func (all namespaces) String() string {
 	var rows []string
@@ -92,29 +98,11 @@ func (all namespaces) String() string {
 	return table(rows)
 }
 
-const namespacePage = 100
-
-func (c *kvFlags) namespaces(ctx context.Context) (namespaces, error) {
-	all := namespaces{}
-	for page := 1; ; page++ {
-		var some namespaces
-		_, err := c.call(ctx, request{method: http.MethodGet, query: url.Values{
-			"per_page": {strconv.Itoa(namespacePage)}, "page": {strconv.Itoa(page)}, "order": {"title"}, "direction": {"asc"},
-		}}, &some)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, some...)
-		if len(some) < namespacePage {
-			return all, nil
-		}
-	}
-}
-
-func (c *kvFlags) namespaceByTitle(ctx context.Context, title string) (namespace, error) {
-	all, err := c.namespaces(ctx)
+// namespaceByTitle suggests similar titles if there is no such namespace.
+func (f *kvFlags) namespaceByTitle(ctx context.Context, account *client.Account, title string) (client.Namespace, error) {
+	all, err := account.Namespaces(ctx)
 	if err != nil {
-		return namespace{}, err
+		return client.Namespace{}, err
 	}
 	var titles []string
 	for _, ns := range all {
@@ -123,7 +111,7 @@ func (c *kvFlags) namespaceByTitle(ctx context.Context, title string) (namespace
 		}
 		titles = append(titles, ns.Title)
 	}
-	return namespace{}, notFound("%s has no namespace %q%s", c.api.url, title, didYouMean(similar(title, titles)))
+	return client.Namespace{}, fmt.Errorf("%w %q at %s%s", client.ErrNoNamespace, title, f.api.url, didYouMean(similar(title, titles)))
 }
 
 func newNamespace(c *kvFlags) *cobra.Command {
@@ -140,11 +128,15 @@ func newNamespaceCreate(c *kvFlags) *cobra.Command {
 		Short:   "Create a namespace and print its id",
 		Example: "  hearsay kv namespace create notes",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			var ns namespace
-			if _, err := c.call(cmd.Context(), request{method: http.MethodPost, json: map[string]string{"title": args[0]}}, &ns); err != nil {
+			account, err := c.account()
+			if err != nil {
+				return err
+			}
+			ns, err := account.CreateNamespace(cmd.Context(), args[0])
+			if err != nil {
 				return fmt.Errorf("create namespace %q: %w", args[0], err)
 			}
-			return printResult(cmd, ns)
+			return printResult(cmd, namespace(ns))
 		},
 	}
 }
@@ -155,53 +147,62 @@ func newNamespaceList(c *kvFlags) *cobra.Command {
 		Short:   "List all namespaces, with their ids",
 		Example: "  hearsay kv namespace list\n  hearsay kv namespace list --output json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			all, err := c.namespaces(cmd.Context())
+			account, err := c.account()
+			if err != nil {
+				return err
+			}
+			all, err := account.Namespaces(cmd.Context())
 			if err != nil {
 				return fmt.Errorf("list namespaces: %w", err)
 			}
-			return printListing(cmd, all)
+			return printListing(cmd, namespaces(all))
 		},
 	}
 }
 
-// addNamespace returns the namespace whose title is the argument, or that of --namespace-id.
-func addNamespace(cmd *cobra.Command, c *kvFlags) func(ctx context.Context, args []string) (namespace, error) {
+// addNamespace adds the flag --namespace-id. The function that it returns finds the namespace that this flag
+// or the command's argument names.
+func addNamespace(cmd *cobra.Command, c *kvFlags) func(ctx context.Context, args []string) (*client.Account, client.Namespace, error) {
 	cmd.ValidArgsFunction = firstArgs(1, namespaceNames(c, title))
 	id := cmd.Flags().String("namespace-id", "", "id of the namespace, instead of its title")
-	return func(ctx context.Context, args []string) (namespace, error) {
-		switch {
+	return func(ctx context.Context, args []string) (*client.Account, client.Namespace, error) {
+		switch account, err := c.account(); {
+		case err != nil:
+			return nil, client.Namespace{}, err
 		case *id != "" && len(args) > 0:
-			return namespace{}, usageError("%q and --namespace-id exclude each other; give one", args[0])
+			return nil, client.Namespace{}, usageError("%q and --namespace-id exclude each other; give one", args[0])
 		case *id != "":
-			return namespace{ID: *id, Title: *id}, nil
+			return account, client.Namespace{ID: *id, Title: *id}, nil
 		case len(args) == 0:
-			return namespace{}, usageError("no namespace; add its title or --namespace-id ID")
+			return nil, client.Namespace{}, usageError("no namespace given; add its title or --namespace-id ID")
+		default:
+			ns, err := c.namespaceByTitle(ctx, account, args[0])
+			return account, ns, err
 		}
-		return c.namespaceByTitle(ctx, args[0])
 	}
 }
 
 func newNamespaceRename(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "rename [TITLE]",
-		Short:   "Change the title of a namespace; its id and keys stay",
+		Short:   "Change the title of a namespace, keeping its id and keys",
 		Example: "  hearsay kv namespace rename notes --new-name letters",
 	}
 	find := addNamespace(cmd, c)
 	to := cmd.Flags().String("new-name", "", "the new title (required)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *to == "" {
-			return usageError("no new title; add --new-name TITLE")
+			return usageError("no new title given; add --new-name TITLE")
 		}
-		ns, err := find(cmd.Context(), args)
+		account, ns, err := find(cmd.Context(), args)
 		if err != nil {
 			return err
 		}
-		r := request{method: http.MethodPut, path: []string{ns.ID}, json: map[string]string{"title": *to}}
-		if _, err := c.call(cmd.Context(), r, &ns); err != nil {
+		renamed, err := account.RenameNamespace(cmd.Context(), ns.ID, *to)
+		if err != nil {
 			return fmt.Errorf("rename namespace %q: %w", ns.Title, err)
 		}
-		return printResult(cmd, ns)
+		return printResult(cmd, namespace(renamed))
 	}
 	return cmd
 }
@@ -215,7 +216,7 @@ func newNamespaceDelete(c *kvFlags) *cobra.Command {
 	find := addNamespace(cmd, c)
 	yes := cmd.Flags().BoolP("skip-confirmation", "y", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		ns, err := find(cmd.Context(), args)
+		account, ns, err := find(cmd.Context(), args)
 		if err != nil {
 			return err
 		}
@@ -224,15 +225,15 @@ func newNamespaceDelete(c *kvFlags) *cobra.Command {
 				return err
 			}
 		}
-		if _, err := c.call(cmd.Context(), request{method: http.MethodDelete, path: []string{ns.ID}}, nil); err != nil {
+		if err := account.DeleteNamespace(cmd.Context(), ns.ID); err != nil {
 			return fmt.Errorf("delete namespace %q: %w", ns.Title, err)
 		}
-		return printResult(cmd, ns)
+		return printResult(cmd, namespace(ns))
 	}
 	return cmd
 }
 
-// confirm asks the user. flag answers in advance.
+// confirm returns an error unless the user answers yes. flag names the flag that skips the question.
 func confirm(cmd *cobra.Command, question, flag string) error {
 	fmt.Fprintf(cmd.ErrOrStderr(), "%s [y/N] ", question)
 	answer, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')

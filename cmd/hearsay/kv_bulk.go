@@ -1,22 +1,23 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 
 	"github.com/spf13/cobra"
 
+	"hearsay/cmd/internal/migrate"
+	"hearsay/node/client"
 	"hearsay/node/kv"
 )
 
 const (
-	// maxBulkFile is in bytes.
+	// maxBulkFile is the largest input file, in bytes.
 	maxBulkFile = 1 << 30
-	// bulkPart is in keys, as in wrangler.
+	// bulkPart is the number of keys in one write request, as in wrangler.
 	bulkPart = 1000
 )
 
@@ -32,53 +33,35 @@ func newBulkPut(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "put FILE",
 		Short: "Write many keys from a JSON file",
-		Long: `Write many keys from a JSON file, or from standard input with -. The file has an array of
-{"key", "value", "expiration"?, "expiration_ttl"?, "metadata"?, "base64"?}.`,
+		Long: `Write many keys from a JSON file, or from standard input if FILE is -. The file contains an array
+of objects with "key" and "value", and optionally "expiration", "expiration_ttl", "metadata" and
+"base64".`,
 		Example: `  echo '[{"key":"a","value":"1"},{"key":"b","value":"2"}]' | hearsay kv bulk put - --namespace notes`,
 	}
 	to := addTarget(cmd, c)
 	to.writes = true
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		pairs, err := readArray[json.RawMessage](cmd, args[0])
+		pairs, err := readBulk(cmd, args[0], migrate.ParseBulkPut)
 		if err != nil {
 			return err
 		}
-		for i, pair := range pairs {
-			if err := checkPair(pair); err != nil {
-				return fmt.Errorf("%s: item %d: %w; '%s --help' describes the array", args[0], i, err, cmd.CommandPath())
-			}
-		}
-		return writeBulk(cmd, to, http.MethodPut, pairs)
+		return writeBulk(cmd, to, pairs, (*client.Account).PutBulk)
 	}
 	return cmd
 }
 
-// checkPair rejects unknown fields, which a node ignores. With "expirationTtl", for example, the key
-// would never expire.
-func checkPair(pair json.RawMessage) error {
-	var fields map[string]json.RawMessage
-	if json.Unmarshal(pair, &fields) != nil {
-		return errors.New("not a JSON object")
-	}
-	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		if !slices.Contains([]string{"key", "value", "expiration", "expiration_ttl", "metadata", "base64"}, name) {
-			return fmt.Errorf("unknown field %q", name)
-		}
-	}
-	return nil
-}
-
 func newBulkDelete(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:     "delete FILE",
-		Short:   "Delete the keys in a JSON file",
-		Long:    `Delete the keys in a JSON file, or in standard input with -. The file has an array of keys, or of {"name"}.`,
+		Use:   "delete FILE",
+		Short: "Delete the keys in a JSON file",
+		Long: `Delete the keys in a JSON file, or in standard input if FILE is -. The file contains an array of
+keys, or of objects with a "name".`,
 		Example: `  echo '["a","b"]' | hearsay kv bulk delete - --force --namespace notes`,
 	}
 	from := addTarget(cmd, c)
 	force := cmd.Flags().BoolP("force", "f", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		keys, err := readArray[keyName](cmd, args[0])
+		keys, err := readBulk(cmd, args[0], migrate.ParseBulkKeys)
 		if err != nil {
 			return err
 		}
@@ -87,7 +70,7 @@ func newBulkDelete(c *kvFlags) *cobra.Command {
 				return err
 			}
 		}
-		return writeBulk(cmd, from, http.MethodDelete, keys)
+		return writeBulk(cmd, from, keys, (*client.Account).DeleteBulk)
 	}
 	return cmd
 }
@@ -96,22 +79,21 @@ func newBulkGet(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "get FILE",
 		Short: "Print the values of the keys in a JSON file",
-		Long: `Print the values of the keys in a JSON file, or in standard input with -. The file has an
-array of keys, or of {"name"}. The result is a JSON object. Absent keys are null.`,
+		Long: `Print the values of the keys in a JSON file, or in standard input if FILE is -. The file contains
+an array of keys, or of objects with a "name". The result is a JSON object in which absent keys
+are null.`,
 		Example: `  echo '["a","b"]' | hearsay kv bulk get - --namespace notes`,
 	}
 	from := addTarget(cmd, c)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		keys, err := readArray[keyName](cmd, args[0])
+		keys, err := readBulk(cmd, args[0], migrate.ParseBulkKeys)
 		if err != nil {
 			return err
 		}
 		all := make(values, len(keys))
-		err = sendBulk(cmd, from, keys, kv.MaxBulkKeys, func(part []keyName) error {
-			var result struct{ Values values }
-			r := request{method: http.MethodPost, path: []string{from.id, "bulk", "get"}, json: map[string]any{"keys": part}}
-			_, err := from.call(cmd.Context(), r, &result)
-			maps.Copy(all, result.Values)
+		err = sendBulk(cmd, from, keys, kv.MaxBulkKeys, func(account *client.Account, part []string) error {
+			found, err := account.GetBulk(cmd.Context(), from.id, part, false)
+			maps.Copy(all, found)
 			return err
 		})
 		if err != nil {
@@ -135,9 +117,9 @@ type bulkReport struct {
 
 func (bulkReport) String() string { return "" }
 
-func writeBulk[T any](cmd *cobra.Command, to *target, method string, items []T) error {
-	err := sendBulk(cmd, to, items, bulkPart, func(part []T) error {
-		_, err := to.call(cmd.Context(), request{method: method, path: []string{to.id, "bulk"}, json: part}, nil)
+func writeBulk[T any](cmd *cobra.Command, to *target, items []T, write func(*client.Account, context.Context, string, []T) ([]string, error)) error {
+	err := sendBulk(cmd, to, items, bulkPart, func(account *client.Account, part []T) error {
+		_, err := write(account, cmd.Context(), to.id, part) // a node skips no keys
 		return err
 	})
 	if err != nil {
@@ -146,50 +128,31 @@ func writeBulk[T any](cmd *cobra.Command, to *target, method string, items []T) 
 	return printResult(cmd, bulkReport{len(items)})
 }
 
-// sendBulk sends items in parts. After an error, the earlier parts are done.
-func sendBulk[T any](cmd *cobra.Command, to *target, items []T, size int, send func(part []T) error) error {
-	if err := to.find(cmd.Context()); err != nil {
+// sendBulk sends items in parts of the given size. If a part fails, the earlier parts remain applied.
+func sendBulk[T any](cmd *cobra.Command, to *target, items []T, size int, send func(*client.Account, []T) error) error {
+	account, err := to.open(cmd.Context())
+	if err != nil {
 		return err
 	}
-	done, tick := 0, newTicker(cmd)
+	p := newProgress(cmd, cmd.Name(), int64(len(items)), "keys")
+	defer p.close()
 	for part := range slices.Chunk(items, size) {
-		if err := send(part); err != nil {
-			return fmt.Errorf("bulk %s: failed after %d of %d keys: %w", cmd.Name(), done, len(items), err)
+		if err := send(account, part); err != nil {
+			return fmt.Errorf("bulk %s: failed after %d of %d keys: %w", cmd.Name(), p.done, len(items), err)
 		}
-		done += len(part)
-		tick("%s: %d of %d keys", cmd.Name(), done, len(items))
+		p.set(p.done+int64(len(part)), "")
 	}
 	return nil
 }
 
-func readArray[T any](cmd *cobra.Command, path string) ([]T, error) {
-	b, err := readInput(cmd, path, maxBulkFile)
+func readBulk[T any](cmd *cobra.Command, path string, parse func([]byte) ([]T, error)) ([]T, error) {
+	text, err := readInput(cmd, path, maxBulkFile)
 	if err != nil {
 		return nil, err
 	}
-	var items []T
-	err = json.Unmarshal(b, &items)
-	if bad, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return nil, fmt.Errorf("%s: unexpected JSON %[3]s; '%[2]s --help' describes the array", path, cmd.CommandPath(), bad.Value)
-	}
+	items, err := parse(text)
 	if err != nil {
-		return nil, fmt.Errorf("%s: want a JSON array: %w", path, err)
-	}
-	if items == nil {
-		return nil, fmt.Errorf("%s: want a JSON array, not null", path)
+		return nil, fmt.Errorf("%s: %w; '%s --help' describes the format", path, err, cmd.CommandPath())
 	}
 	return items, nil
-}
-
-// A keyName is a string in JSON, or an object with a name.
-type keyName string
-
-func (k *keyName) UnmarshalJSON(b []byte) error {
-	if b[0] != '{' {
-		return json.Unmarshal(b, (*kv.JSONKey)(k))
-	}
-	var o struct{ Name kv.JSONKey }
-	err := json.Unmarshal(b, &o)
-	*k = keyName(o.Name)
-	return err
 }

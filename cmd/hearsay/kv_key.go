@@ -1,18 +1,14 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"mime/multipart"
-	"net/http"
-	"net/url"
+	"math"
 	"os"
-	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -20,6 +16,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/clock"
+	"hearsay/cmd/internal/operate"
+	"hearsay/node/client"
 	"hearsay/node/kv"
 )
 
@@ -45,7 +43,7 @@ func newKeyPut(c *kvFlags) *cobra.Command {
 	to.writes = true
 	cmd.ValidArgsFunction = to.keyNames()
 	ttl := cmd.Flags().Int64("ttl", 0, "seconds until the key expires, at least 60")
-	expiration := cmd.Flags().Int64("expiration", 0, "when the key expires, in seconds since 1970")
+	expiration := cmd.Flags().Int64("expiration", 0, "when the key expires, in Unix seconds")
 	metadata := cmd.Flags().String("metadata", "", "JSON to store with the value")
 	path := cmd.Flags().String("path", "", "file with the value, or - for standard input")
 	exclude(cmd, "ttl", "expiration")
@@ -55,20 +53,25 @@ func newKeyPut(c *kvFlags) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		r := request{method: http.MethodPut, query: url.Values{}, body: value, id: *id}
+		opts := []client.WriteOption{client.RequestID(*id)}
 		if *metadata != "" {
 			if !json.Valid([]byte(*metadata)) {
 				return usageError("--metadata is %q, which is not JSON; want something like '{\"by\":\"me\"}'", *metadata)
 			}
-			r.body, r.contentType = withMetadata(value, *metadata)
+			opts = append(opts, client.Metadata([]byte(*metadata)))
 		}
 		if cmd.Flags().Changed("ttl") {
-			r.query.Set("expiration_ttl", strconv.FormatInt(*ttl, 10))
+			if limit := int64(math.MaxInt64 / time.Second); *ttl > limit || *ttl < -limit {
+				return usageError("--ttl is %d, want %d to %d", *ttl, kv.MinTTL, limit)
+			}
+			opts = append(opts, client.TTL(time.Duration(*ttl)*time.Second))
 		}
 		if cmd.Flags().Changed("expiration") {
-			r.query.Set("expiration", strconv.FormatInt(*expiration, 10))
+			opts = append(opts, client.ExpireAt(time.Unix(*expiration, 0)))
 		}
-		return to.write(cmd, args[0], r)
+		return to.write(cmd, args[0], func(account *client.Account) (client.Info, error) {
+			return account.Put(cmd.Context(), to.id, args[0], value, opts...)
+		})
 	}
 	return cmd
 }
@@ -77,14 +80,16 @@ func newKeyDelete(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:        "delete KEY",
 		SuggestFor: []string{"rm", "remove"},
-		Short:      "Delete a key, which may be absent",
+		Short:      "Delete a key; it is not an error if the key is absent",
 		Example:    "  hearsay kv key delete hello --namespace notes",
 	}
 	from := addTarget(cmd, c)
 	cmd.ValidArgsFunction = from.keyNames()
 	id := addRequestID(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return from.write(cmd, args[0], request{method: http.MethodDelete, id: *id})
+		return from.write(cmd, args[0], func(account *client.Account) (client.Info, error) {
+			return account.Delete(cmd.Context(), from.id, args[0], client.RequestID(*id))
+		})
 	}
 	return cmd
 }
@@ -93,25 +98,25 @@ func addRequestID(cmd *cobra.Command) *string {
 	return cmd.Flags().String("request-id", "", "id of this write; repeating the command with the same id is a retry of the write, not a new one")
 }
 
-// A writeReport is the answer to a write, as --output json prints it.
+// A writeReport is the result of a write, as --output json prints it.
 type writeReport struct {
 	Key string `json:"key"`
-	answerReport
+	responseReport
 }
 
 func (writeReport) String() string { return "" }
 
-// write sends r about key.
-func (t *target) write(cmd *cobra.Command, key string, r request) error {
-	if err := t.find(cmd.Context()); err != nil {
+// write opens the namespace, calls send, and prints its result.
+func (t *target) write(cmd *cobra.Command, key string, send func(*client.Account) (client.Info, error)) error {
+	account, err := t.open(cmd.Context())
+	if err != nil {
 		return err
 	}
-	r.path = []string{t.id, "values", key}
-	env, err := t.call(cmd.Context(), r, nil)
+	info, err := send(account)
 	if err != nil {
 		return fmt.Errorf("%s %q: %w", cmd.Name(), key, err)
 	}
-	return printResult(cmd, writeReport{key, newAnswerReport(env.headers)})
+	return printResult(cmd, writeReport{key, newResponseReport(info)})
 }
 
 func valueToPut(cmd *cobra.Command, args []string, path string) ([]byte, error) {
@@ -121,7 +126,7 @@ func valueToPut(cmd *cobra.Command, args []string, path string) ([]byte, error) 
 	case len(args) > 0:
 		return []byte(args[0]), nil
 	case path == "":
-		return nil, usageError("no value; add VALUE or --path FILE")
+		return nil, usageError("no value given; add VALUE or --path FILE")
 	}
 	return readInput(cmd, path, kv.MaxValue)
 }
@@ -151,24 +156,7 @@ func readInput(cmd *cobra.Command, path string, limit int64) ([]byte, error) {
 	return b, nil
 }
 
-func withMetadata(value []byte, metadata string) (body []byte, contentType string) {
-	var buf bytes.Buffer
-	w := multipart.NewWriter(&buf)
-	// Writes to a bytes.Buffer never fail.
-	part, _ := w.CreateFormField("value")
-	_, _ = part.Write(value)
-	_ = w.WriteField("metadata", metadata)
-	_ = w.Close()
-	return buf.Bytes(), w.FormDataContentType()
-}
-
-type listedKey struct {
-	Name       string          `json:"name"`
-	Expiration int64           `json:"expiration,omitempty"` // seconds since 1970
-	Metadata   json.RawMessage `json:"metadata,omitempty"`
-}
-
-type listedKeys []listedKey
+type listedKeys []client.Key
 
 func (all listedKeys) String() string {
 	var rows []string
@@ -186,50 +174,29 @@ func newKeyList(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:        "list",
 		SuggestFor: []string{"ls"},
-		Short:      "List the keys of a namespace, ordered by their bytes",
+		Short:      "List the keys of a namespace in byte order",
 		Example:    "  hearsay kv key list --namespace notes --prefix 2026-\n  hearsay kv key list --namespace notes --output json",
 	}
 	of := addTarget(cmd, c)
-	prefix := cmd.Flags().String("prefix", "", "only list keys that begin with this")
+	prefix := cmd.Flags().String("prefix", "", "list only the keys that begin with this prefix")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if err := of.find(cmd.Context()); err != nil {
+		account, err := of.open(cmd.Context())
+		if err != nil {
 			return err
 		}
-		all, err := of.keys(cmd.Context(), *prefix)
+		all, err := operate.ListAll(cmd.Context(), account, of.id, *prefix)
 		if err != nil {
 			return fmt.Errorf("list keys: %w", err)
 		}
-		return printListing(cmd, all)
+		return printListing(cmd, listedKeys(all))
 	}
 	return cmd
 }
 
-func (t *target) keys(ctx context.Context, prefix string) (listedKeys, error) {
-	all := listedKeys{}
-	for query := (url.Values{"prefix": {prefix}}); ; {
-		var page listedKeys
-		env, err := t.call(ctx, request{method: http.MethodGet, path: []string{t.id, "keys"}, query: query}, &page)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, page...)
-		if env.Info.Cursor == "" {
-			return all, nil
-		}
-		query.Set("cursor", env.Info.Cursor)
-	}
-}
-
-// waitPoll is short beside the delay between regions.
-const waitPoll = 2 * time.Millisecond
-
-// maxHold is the longest Hearsay-Wait that a node accepts.
-const maxHold = time.Minute
-
 type getFlags struct {
 	text, allNodes bool
 	wait           time.Duration
-	until          string // if hasUntil; a value may be empty
+	until          string // valid if hasUntil, because a value may be empty
 	hasUntil       bool
 	version        string // empty for any
 }
@@ -242,18 +209,19 @@ func newKeyGet(c *kvFlags) *cobra.Command {
 		Short:      "Print a value, byte for byte",
 		Long: `Print a value, byte for byte. If the key is absent, the exit code is 3.
 
-With --wait, the command retries until the node has the key, or the value of --until.
-Standard error then shows the age of the write and, if --admin answers, its travel time.`,
+With --wait, the command retries until the node has the key, or until the key has the value of
+--until. It then prints the age of the write to standard error and, if --admin is reachable, how
+long the write took to arrive.`,
 		Example: `  hearsay kv key get hello --namespace notes --text
   hearsay kv key get hello --namespace notes --api 127.0.0.1:8705 --wait 10s --until world
   hearsay kv key get hello --namespace notes --all-nodes`,
 	}
 	from := addTarget(cmd, c)
 	cmd.ValidArgsFunction = from.keyNames()
-	cmd.Flags().BoolVar(&f.text, "text", false, "print the value as UTF-8 text with a line end")
-	cmd.Flags().DurationVar(&f.wait, "wait", 0, "longest wait for the key")
-	cmd.Flags().StringVar(&f.until, "until", "", "value to wait for, with --wait")
-	cmd.Flags().StringVar(&f.version, "until-version", "", "version to wait for, or a later one, with --wait; 'hearsay kv key put --output json' prints it")
+	cmd.Flags().BoolVar(&f.text, "text", false, "print the value as UTF-8 text, followed by a newline")
+	cmd.Flags().DurationVar(&f.wait, "wait", 0, "how long to wait for the key")
+	cmd.Flags().StringVar(&f.until, "until", "", "with --wait, wait until the key has this value")
+	cmd.Flags().StringVar(&f.version, "until-version", "", "with --wait, wait for this version or a later one, as printed by 'hearsay kv key put --output json'")
 	cmd.Flags().BoolVar(&f.allNodes, "all-nodes", false, "show what each node in --admin has, like 'hearsay kv why'")
 	exclude(cmd, "all-nodes", "wait")
 	port := addAdmin(cmd)
@@ -265,10 +233,11 @@ Standard error then shows the age of the write and, if --admin answers, its trav
 		if f.allNodes {
 			return from.why(cmd, *port, args[0])
 		}
-		r, err := from.read(cmd.Context(), args[0], f)
+		e, err := from.read(cmd.Context(), args[0], f)
 		if err != nil {
 			return fmt.Errorf("get %q: %w", args[0], err)
 		}
+		r := newReadReport(args[0], e)
 		if f.wait > 0 {
 			r.trace(cmd, *port, from.id)
 			fmt.Fprintln(cmd.ErrOrStderr(), r.describeArrival())
@@ -277,9 +246,9 @@ Standard error then shows the age of the write and, if --admin answers, its trav
 			return printResult(cmd, r)
 		}
 		if f.text {
-			r.bytes = append(kv.DecodeText(r.bytes), '\n')
+			e.Value = append(kv.DecodeText(e.Value), '\n')
 		}
-		_, err = cmd.OutOrStdout().Write(r.bytes)
+		_, err = cmd.OutOrStdout().Write(e.Value)
 		return err
 	}
 	return cmd
@@ -303,111 +272,83 @@ func parseVersion(version string) (time.Time, error) {
 	return time.Unix(0, t.Wall).UTC(), err
 }
 
-func (f getFlags) matches(r *readReport) bool {
-	return (!f.hasUntil || f.until == string(r.bytes)) && r.Version >= f.version
+func (f getFlags) matches(e client.Entry) bool {
+	return (!f.hasUntil || f.until == string(e.Value)) && e.Version >= f.version
 }
 
-// read returns the entry of key, at once or when it matches f.
-func (t *target) read(ctx context.Context, key string, f getFlags) (*readReport, error) {
-	t.hold = min(f.wait, t.timeout/2, maxHold)
-	deadline := time.Now().Add(f.wait)
-	r, err := t.get(ctx, key) // it may pass the deadline, so that even a short wait has an answer
+// read returns the entry of key. With --wait, it waits for an entry that matches f.
+func (t *target) read(ctx context.Context, key string, f getFlags) (client.Entry, error) {
+	c, err := t.client()
+	if err != nil {
+		return client.Entry{}, err
+	}
+	c.ReadWait = min(f.wait, t.timeout/2, client.MaxWait)
+	get := func(ctx context.Context) (client.Entry, error) {
+		if err := t.resolve(ctx, c.Account()); err != nil {
+			return client.Entry{}, err
+		}
+		return c.Account().Get(ctx, t.id, key)
+	}
 	if f.wait <= 0 {
-		if isTemporary(err) {
+		e, err := get(ctx)
+		if errors.Is(err, client.ErrUnavailable) {
 			err = fmt.Errorf("%w; retry with --wait 10s", err)
 		}
-		return r, err
+		return e, err
 	}
-	ctx, stop := context.WithDeadline(ctx, deadline)
-	defer stop()
-	for {
-		switch {
-		case err == nil && f.matches(r):
-			return r, nil
-		case err != nil && exitCode(err) != exitNotFound && !isTemporary(err):
-			return nil, err
-		}
-		select {
-		case <-time.After(waitPoll):
-		case <-ctx.Done():
-		}
-		next, failed := t.get(ctx, key)
-		if failed != nil && ctx.Err() != nil {
-			return nil, waitError(f.wait, r, err)
-		}
-		r, err = next, failed
+	switch e, timedOut, err := operate.AwaitEntry(ctx, f.wait, get, f.matches); {
+	case !timedOut:
+		return e, err
+	case err == nil:
+		return e, notFound("after %v, %s still has the value written %s; its region may be partitioned", f.wait, e.Node, newReadReport(key, e).age())
+	case operate.IsMissing(err):
+		return e, notFound("still absent after %v; check the key, and whether the region is partitioned", f.wait)
+	default:
+		return e, fmt.Errorf("still failing after %v: %w", f.wait, err)
 	}
 }
 
-func waitError(wait time.Duration, old *readReport, reason error) error {
-	switch {
-	case reason == nil:
-		return notFound("after %v, %s still has the value written %s; the region may be cut off", wait, old.Node, old.age())
-	case exitCode(reason) == exitNotFound:
-		return notFound("still absent after %v; check the key, or whether the region is cut off", wait)
-	}
-	return fmt.Errorf("still failing after %v: %w", wait, reason)
-}
-
-func isTemporary(err error) bool {
-	refused, _ := errors.AsType[apiError](err)
-	return refused.Code == codeRetry
-}
-
-func (t *target) get(ctx context.Context, key string) (*readReport, error) {
-	if err := t.find(ctx); err != nil {
-		return nil, err
-	}
-	var value []byte
-	env, err := t.call(ctx, request{method: http.MethodGet, path: []string{t.id, "values", key}}, &value)
-	if err != nil {
-		return nil, err
-	}
-	return newReadReport(key, value, env.headers), nil
-}
-
-// A readReport is the answer to a read, as --output json prints it.
+// A readReport is the result of a read, as --output json prints it.
 type readReport struct {
 	Key string `json:"key"`
 	// Value is text, or base64 if the bytes are not UTF-8.
 	Value  string `json:"value"`
 	Base64 bool   `json:"base64,omitempty"`
-	answerReport
+	responseReport
 	Staleness *float64 `json:"staleness_seconds"` // null if unknown
-	// Written is by the clock of the writing node. The fields below need an admin port.
+	// Written is the time of the write by the writer's clock. The fields below are set only if an admin
+	// port responded.
 	Written         time.Time `json:"written"`
 	WrittenBy       string    `json:"written_by,omitempty"`
 	PropagationTime *float64  `json:"travelled_seconds,omitempty"`
-
-	bytes []byte
 }
 
 func (r *readReport) String() string { return r.Value }
 
-type answerReport struct {
+type responseReport struct {
 	Version     string `json:"version"`
 	Node        string `json:"node"`
 	Region      string `json:"region"`
 	Consistency string `json:"consistency"`
 }
 
-func newAnswerReport(h http.Header) answerReport {
-	return answerReport{h.Get("Hearsay-Version"), h.Get("Hearsay-Node"), h.Get("Hearsay-Region"), h.Get("Hearsay-Consistency")}
+func newResponseReport(info client.Info) responseReport {
+	return responseReport{info.Version, info.Node, info.Region, info.Consistency}
 }
 
-func newReadReport(key string, value []byte, h http.Header) *readReport {
-	r := &readReport{Key: key, Value: string(value), answerReport: newAnswerReport(h), bytes: value}
-	if !utf8.Valid(value) {
-		r.Value, r.Base64 = base64.StdEncoding.EncodeToString(value), true
+func newReadReport(key string, e client.Entry) *readReport {
+	r := &readReport{Key: key, Value: string(e.Value), responseReport: newResponseReport(e.Info)}
+	if !utf8.Valid(e.Value) {
+		r.Value, r.Base64 = base64.StdEncoding.EncodeToString(e.Value), true
 	}
-	if s, err := strconv.ParseFloat(h.Get("Hearsay-Staleness"), 64); err == nil {
-		r.Staleness = &s
+	if e.Staleness != client.UnknownStaleness {
+		r.Staleness = new(float64(e.Staleness.Milliseconds()) / 1e3)
 	}
 	r.Written, _ = parseVersion(r.Version)
 	return r
 }
 
-// trace adds how the entry came to its node, if an admin port knows that.
+// trace adds who wrote the entry and how long it took to arrive, if an admin port responds.
 func (r *readReport) trace(cmd *cobra.Command, port, ns string) {
 	all, _, _ := askWhy(cmd, port, ns, r.Key)
 	for _, s := range all {
@@ -415,7 +356,7 @@ func (r *readReport) trace(cmd *cobra.Command, port, ns string) {
 		if s.Name != r.Node || h == nil || h.Write.Version != r.Version {
 			continue
 		}
-		r.WrittenBy = writer(h.Write)
+		r.WrittenBy = h.Write.Writer()
 		if !h.Arrived.IsZero() {
 			r.PropagationTime = new(h.Arrived.Sub(h.Write.At).Seconds())
 		}

@@ -5,23 +5,23 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"hearsay/cmd/internal/migrate"
+	"hearsay/cmd/internal/operate"
+	"hearsay/node/client"
 )
 
 const copyHelp = `
 
-cloudflare:ACCOUNT_ID needs CLOUDFLARE_API_TOKEN, and follows CLOUDFLARE_API_BASE_URL.
-Missing namespaces are created. Keys are overwritten, and none is deleted. An interrupted
-command prints the --resume that continues it.`
+For cloudflare:ACCOUNT_ID, set CLOUDFLARE_API_TOKEN. CLOUDFLARE_API_BASE_URL overrides the URL of
+Cloudflare's API. Missing namespaces are created, existing keys are overwritten, and no key is
+deleted. If the command is interrupted, it prints a value for --resume to continue from.`
 
 func newImport(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
@@ -29,9 +29,9 @@ func newImport(c *kvFlags) *cobra.Command {
 		Short: "Copy namespaces from wrangler's files, its local state or Cloudflare",
 		Long: `Copy namespaces into the cluster, with metadata and expirations. SOURCE is one of:
 
-  .wrangler/state        the local KV of wrangler or Miniflare; ids become titles
+  .wrangler/state        the local KV of wrangler or Miniflare; namespace ids become titles
   TITLE.json             the input of 'wrangler kv bulk put', or the output of 'bulk get'
-  FOLDER                 such files, as 'hearsay kv export' writes them
+  DIRECTORY              several such files, as 'hearsay kv export' writes them
   cloudflare:ACCOUNT_ID  an account at Cloudflare
 
 Files are checked before anything is written.` + copyHelp,
@@ -57,7 +57,11 @@ Files are checked before anything is written.` + copyHelp,
 		if err != nil {
 			return err
 		}
-		return run(c.account(), from, false)
+		node, err := c.account()
+		if err != nil {
+			return err
+		}
+		return run(&migrate.Account{API: node, Log: c.stderr()}, from, false)
 	}
 	return cmd
 }
@@ -68,7 +72,7 @@ func newExport(c *kvFlags) *cobra.Command {
 		Short: "Copy namespaces to files for wrangler, or to Cloudflare",
 		Long: `Copy namespaces out of the cluster, with metadata and expirations. DESTINATION is one of:
 
-  FOLDER                 a new folder, with a TITLE.json for 'wrangler kv bulk put' for each
+  DIRECTORY              a new directory with one TITLE.json per namespace, for 'wrangler kv bulk put'
   cloudflare:ACCOUNT_ID  an account at Cloudflare` + copyHelp,
 		Example: `  hearsay kv export dump && wrangler kv bulk put dump/notes.json --binding KV --local
   hearsay kv export cloudflare:$CLOUDFLARE_ACCOUNT_ID --namespace notes --as notes-staging`,
@@ -81,16 +85,17 @@ func newExport(c *kvFlags) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		node, warned := c.account(), false
-		node.Do = func(r *http.Request) (*http.Response, error) {
-			r.Header.Set("Hearsay-Max-Staleness", "604800") // any maximum shows the writes that a profile hides
-			resp, err := c.do(r)
-			if err == nil && !warned {
-				warned = warnIfStale(c.stderr(), resp.Header.Get("Hearsay-Staleness"))
-			}
-			return resp, err
+		node, err := c.client()
+		if err != nil {
+			return err
 		}
-		from, err := node.Sources(cmd.Context())
+		node.MaxStaleness = 7 * 24 * time.Hour // any limit reveals the writes that a profile hides
+		onResponse, warned := node.OnResponse, false
+		node.OnResponse = func(info client.Info) error {
+			warned = warned || warnIfStale(c.stderr(), info.Staleness)
+			return onResponse(info)
+		}
+		from, err := (&migrate.Account{API: node.Account(), Log: c.stderr()}).Sources(cmd.Context())
 		if err != nil {
 			return err
 		}
@@ -102,29 +107,23 @@ func newExport(c *kvFlags) *cobra.Command {
 	return cmd
 }
 
-// usualStaleness is in seconds. A node that hears from all members stays below it.
-const usualStaleness = 5
-
-func warnIfStale(stderr io.Writer, staleness string) (warned bool) {
-	missing := "writes of any age"
-	if seconds, err := strconv.ParseFloat(staleness, 64); seconds > usualStaleness {
-		missing = fmt.Sprintf("writes of the last %.0f seconds", seconds)
-	} else if err == nil || staleness == "" {
+func warnIfStale(stderr io.Writer, staleness time.Duration) (warned bool) {
+	if staleness <= operate.UsualDelay {
 		return false
+	}
+	missing := fmt.Sprintf("writes of the last %.0f seconds", staleness.Seconds())
+	if staleness == client.UnknownStaleness {
+		missing = "writes of any age"
 	}
 	fmt.Fprintf(stderr, "warning: the export may lack %s, because the node is behind; see %s\n", missing, hints("'hearsay cluster status'"))
 	return true
 }
 
-func (c *kvFlags) account() *migrate.Account {
-	return &migrate.Account{URL: c.api.url + accountPath, Do: c.do, Log: c.stderr()}
-}
-
 func cloudflareURL() string {
-	return strings.TrimSuffix(cmp.Or(os.Getenv("CLOUDFLARE_API_BASE_URL"), "https://api.cloudflare.com/client/v4"), "/")
+	return strings.TrimSuffix(cmp.Or(os.Getenv("CLOUDFLARE_API_BASE_URL"), client.CloudflareURL), "/")
 }
 
-// cloudflare returns nil if arg is a path.
+// cloudflare returns the account that arg names, or nil if arg is a path.
 func (c *kvFlags) cloudflare(arg string) (*migrate.Account, error) {
 	id, ok := strings.CutPrefix(arg, "cloudflare:")
 	if !ok {
@@ -138,18 +137,16 @@ func (c *kvFlags) cloudflare(arg string) (*migrate.Account, error) {
 		return nil, usageError("CLOUDFLARE_API_TOKEN is empty; set it to a token for Workers KV")
 	}
 	base := cloudflareURL()
-	fmt.Fprintf(c.stderr(), "using the account %s at %s\n", id, base) // the variable may still name a node
-	return &migrate.Account{
-		URL: base + "/accounts/" + url.PathEscape(id), Token: token, Do: (&http.Client{Timeout: c.timeout}).Do, Log: c.stderr(),
-	}, nil
+	fmt.Fprintf(c.stderr(), "using the account %s at %s\n", id, base) // CLOUDFLARE_API_BASE_URL may still point to a node
+	return &migrate.Account{API: client.Cloudflare(&client.Client{URL: base, Timeout: c.timeout}, id, token), Log: c.stderr()}, nil
 }
 
-// addCopy adds the flags of both directions, and returns the function that copies.
+// addCopy adds the flags that import and export share, and returns the function that runs the copy.
 func addCopy(cmd *cobra.Command, node *kvFlags) func(to migrate.Destination, from []migrate.Source, ask bool) error {
 	var c copyReport
-	only := cmd.Flags().StringP("namespace", "n", "", "title of the one namespace to copy (default all)")
-	as := cmd.Flags().String("as", "", "another title for it at the destination")
-	cmd.Flags().Var(&c.At, "resume", "continue after this position of an interrupted command")
+	only := cmd.Flags().StringP("namespace", "n", "", "copy only the namespace with this title (default all)")
+	as := cmd.Flags().String("as", "", "title of the namespace at the destination (default the same title)")
+	cmd.Flags().Var(&c.At, "resume", "continue an interrupted command from the position that it printed")
 	return func(to migrate.Destination, all []migrate.Source, ask bool) error {
 		from, err := selectSources(all, *only, *as)
 		if err != nil {
@@ -166,9 +163,11 @@ func addCopy(cmd *cobra.Command, node *kvFlags) func(to migrate.Destination, fro
 		}
 		ctx, stop := untilStopped(cmd.Context())
 		defer stop()
-		tick := newTicker(cmd)
-		c.Progress = func() { tick("%s: %s, at %s", cmd.Name(), plural(c.Keys, "key"), &c.At) }
-		if err = c.Run(ctx, to, from); err == nil {
+		p := newProgress(cmd, cmd.Name(), unknownTotal, "keys")
+		c.Progress = func() { p.set(int64(c.Keys), "at "+c.At.String()) }
+		err = c.Run(ctx, to, from)
+		p.close()
+		if err == nil {
 			return printResult(cmd, c)
 		}
 		if ctx.Err() != nil {

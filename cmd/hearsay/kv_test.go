@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"hearsay/node/client"
 )
 
 func TestKVCommands(t *testing.T) {
@@ -47,7 +49,7 @@ func testKey(t *testing.T, id string) {
 		t.Errorf("get --text = %q, want %q", got, want)
 	}
 
-	var keys []listedKey
+	var keys []client.Key
 	if err := json.Unmarshal([]byte(must(t, "kv", "key", "list", "-n", "notes", "--prefix", "a", "-o", "json")), &keys); err != nil {
 		t.Fatal(err)
 	}
@@ -117,7 +119,7 @@ func testNamespace(t *testing.T, id string) {
 	if len(all) != 1 || all[0].ID != id || all[0].Title != "letters" {
 		t.Errorf("after the rename: %+v, want %s as letters alone", all, id)
 	}
-	if r := hearsay(t, "kv", "namespace", "delete", "letter", "-y"); r.code != exitNotFound || !strings.Contains(r.stderr, `has no namespace "letter"; did you mean letters?`) || strings.Contains(r.stderr, "create") {
+	if r := hearsay(t, "kv", "namespace", "delete", "letter", "-y"); r.code != exitNotFound || !strings.Contains(r.stderr, `no such namespace "letter"`) || !strings.Contains(r.stderr, "did you mean letters?") || strings.Contains(r.stderr, "create") {
 		t.Errorf("delete of none: exit code %d, %q; want %d and what may have been meant", r.code, r.stderr, exitNotFound)
 	}
 	if r := hearsay(t, "kv", "key", "put", "k", "v", "-n", "drafts"); r.code != exitNotFound || !strings.Contains(r.stderr, `'hearsay kv namespace create "drafts" --api http://127.0.0.1:`) {

@@ -2,8 +2,8 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -15,24 +15,22 @@ import (
 	"hearsay/node/client"
 )
 
-const whyPath = "/admin/v1/why"
-
 func newWhy(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "why KEY",
-		Short: "Show what each node has for a key, and how it came there",
-		Long: `Show what each node has for a key, which node wrote it, and how it came there.
+		Short: "Show what each node has for a key, and how it arrived",
+		Long: `Show what each node has for a key, which node wrote it, and how it arrived.
 
-AFTER     time from the write to its arrival, by the clocks of both nodes
-PATH      fresh (sent by the writing node), relay (forwarded by another one) or pull (sent on
-          request); early if older writes of that node arrived later; forgotten after a
-          restart or some thousand arrivals
-REPLACED  earlier versions of the key that the writer had seen. Other versions are lost
-          updates: see 'hearsay cluster conflicts'. "any over 0.4 s older" means that the
-          writer had seen every version of that age, if there was one.
+AFTER     time from the write to its arrival, measured with the clocks of both nodes
+PATH      fresh: sent by the writer; relay: forwarded by another node; pull: sent on request
+          early: it arrived before older writes of the same node
+          forgotten: the node has restarted, or received thousands of writes since
+REPLACED  earlier versions of the key that the writer had seen. Any other version is a lost
+          update; see 'hearsay cluster conflicts'. "any over 0.4 s older" means that the
+          writer had seen every version that is at least 0.4 s older than this one.
 
-The command asks the nodes in --admin. The default is all nodes of 'hearsay dev'. If some of
-them do not respond, it shows the others, and exits with code 4.`,
+The command queries the nodes in --admin, by default all nodes of 'hearsay dev'. If some nodes
+do not respond, it shows the others and exits with code 4.`,
 		Example: `  hearsay kv why hello --namespace notes
   hearsay kv why hello --namespace notes --admin http://10.0.0.1:8703,http://10.1.0.1:8703 --output json`,
 	}
@@ -54,7 +52,7 @@ func (t *target) why(cmd *cobra.Command, port, key string) error {
 	}
 	if !slices.ContainsFunc(all, func(p client.Provenance) bool { return p.Namespace != "" }) {
 		if silent > 0 {
-			return noAnswer("no node that responded has a namespace %q, but %d of %d nodes did not respond", ns, silent, len(all)+silent)
+			return noResponse("no node that responded has a namespace %q, but %d of %d nodes did not respond", ns, silent, len(all)+silent)
 		}
 		return notFound("no node has a namespace %q; 'hearsay kv namespace list' shows all", ns)
 	}
@@ -62,12 +60,14 @@ func (t *target) why(cmd *cobra.Command, port, key string) error {
 		return cmp.Or(cmp.Compare(a.Region, b.Region), cmp.Compare(a.Name, b.Name))
 	})
 	asked := len(all)
-	all = slices.CompactFunc(all, func(a, b client.Provenance) bool { return a.Node == b.Node }) // a node does not confirm itself
+	all = slices.CompactFunc(all, func(a, b client.Provenance) bool { return a.Node == b.Node }) // a node that is listed twice counts once
 	return cmp.Or(printResult(cmd, provenances{all, silent}), checkComplete(asked, silent))
 }
 
 func askWhy(cmd *cobra.Command, port, ns, key string) (all []client.Provenance, silent int, err error) {
-	return askEach[client.Provenance](cmd, port, whyPath+"?"+url.Values{"namespace": {ns}, "key": {key}}.Encode())
+	return askAll(cmd, port, func(admin *client.Admin, ctx context.Context) (client.Provenance, error) {
+		return admin.Why(ctx, ns, key)
+	})
 }
 
 type provenances struct {
@@ -95,7 +95,7 @@ func (p provenances) String() string {
 			path += ", early"
 		}
 		at := h.Write.At.Format("2006-01-02T15:04:05.000000000Z07:00")
-		rows = append(rows, row(n.Region, n.Name, describeEntry(h), writer(h.Write), at, after, path, cmp.Or(describeReplaced(h), "-")))
+		rows = append(rows, row(n.Region, n.Name, describeEntry(h), h.Write.Writer(), at, after, path, cmp.Or(describeReplaced(h), "-")))
 	}
 	verdict := fmt.Sprintf("The %d nodes differ: some lack the newest write.", len(p.Nodes))
 	switch {
@@ -131,7 +131,7 @@ func describeReplaced(h *client.HeldEntry) string {
 		which = append(which, fmt.Sprintf("any over %.1f s older", h.Write.At.Sub(time.Unix(0, through.Wall)).Seconds()))
 	}
 	for _, r := range h.Replaced {
-		which = append(which, writer(r))
+		which = append(which, r.Writer())
 	}
 	if h.Doubtful {
 		which = append(which, "perhaps others")

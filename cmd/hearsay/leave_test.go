@@ -85,7 +85,7 @@ func TestNodesLeave(t *testing.T) {
 func fakeAdmin(t *testing.T, command http.HandlerFunc) string {
 	t.Helper()
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET "+statusPath, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"id": "3", "name": "n3"}`) })
+	mux.HandleFunc("GET "+client.StatusPath, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"id": "3", "name": "n3"}`) })
 	mux.HandleFunc("POST /", command)
 	s := httptest.NewServer(mux)
 	t.Cleanup(s.Close)

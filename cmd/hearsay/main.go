@@ -1,8 +1,7 @@
-// Command hearsay runs one node of the key-value store, a whole cluster in one process, the
-// client, or the simulator.
+// Command hearsay runs a node or a whole cluster, talks to running nodes, and drives the simulator.
 //
-// Start at newRoot in root.go. Each command has a constructor, such as newKeyPut. output.go prints
-// the results of all.
+// This package only parses flags and prints results. The logic is in node/client, node/nodetest and
+// cmd/internal. Start at newRoot in root.go; each command has a constructor such as newKeyPut.
 package main
 
 import (

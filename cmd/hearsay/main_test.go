@@ -3,10 +3,13 @@ package main
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 )
@@ -82,4 +85,30 @@ func process(ctx context.Context, t *testing.T, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, exe, args...)
 	cmd.Env = append(os.Environ(), asMain+"=1", "TMPDIR="+t.TempDir())
 	return cmd
+}
+
+// await calls done until it returns nil, or until ctx ends.
+func await(ctx context.Context, done func() error) error {
+	for tick := time.Tick(5 * time.Millisecond); ; {
+		err := done()
+		if err == nil {
+			return nil
+		}
+		select {
+		case <-tick:
+		case <-ctx.Done():
+			return fmt.Errorf("%w: %w", err, ctx.Err())
+		}
+	}
+}
+
+// concurrently calls f for all items at once, and returns the error of each.
+func concurrently[T any](items []T, f func(i int, item T) error) []error {
+	errs := make([]error, len(items))
+	var calls sync.WaitGroup
+	for i, item := range items {
+		calls.Go(func() { errs[i] = f(i, item) })
+	}
+	calls.Wait()
+	return errs
 }

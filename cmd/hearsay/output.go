@@ -35,7 +35,7 @@ func (c *choice) Set(s string) error {
 	return nil
 }
 
-// addChoice returns the value of a new flag. The first allowed one is the default.
+// addChoice adds a choice flag and returns its value. The first allowed value is the default.
 func addChoice(cmd *cobra.Command, name, shorthand, usage string, allowed ...string) *string {
 	c := &choice{allowed[0], allowed}
 	cmd.Flags().VarP(c, name, shorthand, usage)
@@ -49,7 +49,7 @@ func addOutput(cmd *cobra.Command, formats ...string) *string {
 
 func outputFormat(cmd *cobra.Command) string { return cmd.Flag("output").Value.String() }
 
-// printResult prints result in the format of --output. An empty text is no line.
+// printResult prints result in the format of --output. If its text is empty, it prints nothing.
 func printResult(cmd *cobra.Command, result fmt.Stringer) error {
 	if outputFormat(cmd) == "json" {
 		return json.NewEncoder(cmd.OutOrStdout()).Encode(result)
@@ -62,7 +62,8 @@ func printResult(cmd *cobra.Command, result fmt.Stringer) error {
 	return err
 }
 
-// printListing prints wrangler's JSON into a pipe or a file, because scripts for wrangler parse it.
+// printListing is printResult, but in a pipe or file it defaults to wrangler's JSON, which existing scripts
+// parse.
 func printListing(cmd *cobra.Command, result fmt.Stringer) error {
 	if cmd.Flag("output").Changed || isTerminal(cmd.OutOrStdout()) {
 		return printResult(cmd, result)
@@ -95,7 +96,7 @@ func row(cells ...any) string {
 	return strings.TrimRight(fmt.Sprintf(strings.Repeat("%v\t", len(cells)), cells...), "\t")
 }
 
-// newTicker prints progress on standard error at most once a second.
+// newTicker returns a function that prints a line to standard error, at most once a second.
 func newTicker(cmd *cobra.Command) func(format string, args ...any) {
 	last := time.Now()
 	return func(format string, args ...any) {
@@ -118,8 +119,8 @@ func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 
 // shellCommand matches commands of this program without a path.
 var shellCommand = regexp.MustCompile(`(^|[^/\w])hearsay( (?:dev|worker|node|kv|cluster|chaos|bench|sim|version|completion|--[a-z]+)\b)`)
 
-// hints returns text with commands as the user can run them: bin/hearsay may not be in the
-// PATH.
+// hints rewrites the hearsay commands in text to use the path by which this program was called, because
+// it may not be in the PATH.
 func hints(text string) string { return hintsFor(os.Args[0], text) }
 
 func hintsFor(called, text string) string {
@@ -140,8 +141,8 @@ func didYouMean(similar []string) string {
 	return "; did you mean " + strings.Join(similar, " or ") + "?"
 }
 
-// similarCommands returns commands with the same name at any depth, the shortest path first.
-// Without any, it returns similar names in the nearest group.
+// similarCommands returns the commands named word at any depth, shortest path first. If there are none, it
+// returns the commands with a similar name in the nearest group.
 func similarCommands(cmd *cobra.Command, word string) []string {
 	var found []string
 	var visit func(*cobra.Command)

@@ -2,24 +2,24 @@ package main
 
 import (
 	"fmt"
-	"net/http"
 
 	"github.com/spf13/cobra"
 
+	"hearsay/node/client"
 	"hearsay/node/profile"
 )
 
 // addProfileFlags adds the flags of a command that runs nodes.
 func addProfileFlags(cmd *cobra.Command, cfg *profile.Config) {
-	cmd.Flags().Var(&cfg.Default, "profile", "how stale reads are: fast, workers-kv or adversarial; 'hearsay kv namespace profile' explains and overrules it")
+	cmd.Flags().Var(&cfg.Default, "profile", "how stale reads are: fast, workers-kv or adversarial; see 'hearsay kv namespace profile --help', which can also override it")
 	cmd.Flags().Var(&cfg.OwnWrites, "own-writes", "whether a region reads its own writes at once under workers-kv: promised or unpromised")
 	cmd.Flags().Var(&cfg.Quota, "quota", "daily limits of each node under workers-kv: free, or some of reads=N,writes=N,deletes=N,lists=N (default none)")
-	cmd.Flags().Uint64Var(&cfg.Seed, "profile-seed", 0, "seed that decides for how long a profile hides each key")
+	cmd.Flags().Uint64Var(&cfg.Seed, "profile-seed", 0, "seed that determines how long a profile hides each write")
 	completeFlag(cmd, "profile", profileNames())
 }
 
 func addSimProfile(cmd *cobra.Command, p *profile.Profile) {
-	cmd.Flags().Var(p, "profile", "how stale reads are, without a SCENARIO: fast, workers-kv or adversarial")
+	cmd.Flags().Var(p, "profile", "how stale reads are in a run without a SCENARIO: fast, workers-kv or adversarial")
 	completeFlag(cmd, "profile", profileNames())
 }
 
@@ -36,50 +36,50 @@ func (s profileSetting) String() string { return s.Profile }
 func newNamespaceProfile(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "profile [TITLE]",
-		Short: "Show or change how stale the reads of a namespace or of the cluster are",
-		Long: `Show or change the profile of a namespace. Without a namespace, it is that of the cluster.
+		Short: "Show or change the profile, which sets how stale reads are",
+		Long: `Show or change the profile of a namespace, or of the whole cluster if you name no namespace.
+A profile makes reads staler on purpose. It never changes what is stored or replicated.
 
-  fast          A node shows a write as soon as it arrives.
-  workers-kv    A node caches each read for its cacheTtl, 60 s by default, also "not found".
-                An uncached read can miss a write of another region for up to 6 s.
-                A second write to a key within a second gets 429.
-  adversarial   After a write in another region, a key keeps its old value for half to all of
-                the propagation bound. Then it shows its newest value, however recent.
+  fast          A node returns a write as soon as it arrives.
+  workers-kv    A node caches each read, including "not found", for its cacheTtl (60 s by default).
+                An uncached read can miss a write from another region for up to 6 s.
+                A second write to a key within a second fails with status 429.
+  adversarial   After a write in another region, a key keeps its old value for between half and all
+                of the propagation bound. Then it jumps to its newest value, however recent.
 
-Under workers-kv and adversarial, lists lag by half to all of the propagation bound, even in
-the region of the writer. Under workers-kv they lag by at most 60 s.
+Under workers-kv and adversarial, listings lag by between half and all of the propagation bound,
+even in the writer's region. Under workers-kv they lag by at most 60 s.
 
-A namespace without a profile follows the cluster. A cluster without one follows --profile of
-each node. A change spreads like any write, survives restarts, and shows all that was hidden.`,
+A namespace without a profile uses the cluster's. If the cluster has none, each node uses its own
+--profile. A change replicates like any write, survives restarts, and reveals all hidden writes.`,
 		Example: `  hearsay kv namespace profile notes --set adversarial
   hearsay kv namespace profile notes --unset
   hearsay kv namespace profile --set workers-kv`,
 	}
 	find := addNamespace(cmd, c)
 	set := cmd.Flags().String("set", "", "the new profile: fast, workers-kv or adversarial")
-	unset := cmd.Flags().Bool("unset", false, "remove the profile")
+	unset := cmd.Flags().Bool("unset", false, "remove the setting, so that the default applies again")
 	exclude(cmd, "set", "unset")
 	completeFlag(cmd, "set", profileNames())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		r := request{method: http.MethodGet, root: "profile"}
-		switch {
-		case *unset:
-			r.method = http.MethodDelete
-		case cmd.Flags().Changed("set"):
-			if _, err := profile.Parse(*set); err != nil {
-				return usageError("--set is %q, %w", *set, err)
-			}
-			r.method, r.json = http.MethodPut, profileSetting{*set}
+		if _, err := profile.Parse(*set); cmd.Flags().Changed("set") && err != nil {
+			return usageError("--set is %q, %w", *set, err)
 		}
+		var ns client.Namespace // an empty id stands for the cluster
+		account, err := c.account()
 		if len(args) > 0 || cmd.Flags().Changed("namespace-id") {
-			ns, err := find(cmd.Context(), args)
-			if err != nil {
-				return err
-			}
-			r.root, r.path = "", []string{ns.ID, "profile"}
+			account, ns, err = find(cmd.Context(), args)
+		}
+		if err != nil {
+			return err
 		}
 		var result profileSetting
-		if _, err := c.call(cmd.Context(), r, &result); err != nil {
+		if *unset || *set != "" {
+			result.Profile, err = account.SetProfile(cmd.Context(), ns.ID, *set)
+		} else {
+			result.Profile, err = account.Profile(cmd.Context(), ns.ID)
+		}
+		if err != nil {
 			return fmt.Errorf("profile: %w", err)
 		}
 		return printResult(cmd, result)

@@ -24,7 +24,8 @@ func awaitRejoin(t *testing.T, port string, former store.NodeID) store.NodeID {
 	var s client.Status
 	err := await(ctx, func() error {
 		s = client.Status{}
-		switch err := askAdmin(ctx, port, "GET", statusPath, nil, &s); {
+		var err error
+		switch s, err = client.NewAdmin(port).Status(ctx); {
 		case err != nil:
 			return err
 		case s.ID == former:

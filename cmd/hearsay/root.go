@@ -22,16 +22,16 @@ func newRoot() *cobra.Command {
 		Long: `hearsay is a geo-distributed, eventually consistent key-value store. It speaks the Workers
 KV protocols. The latest write wins, and there are no transactions.
 
-Every flag can be set in the environment: --log-format is HEARSAY_LOG_FORMAT. A flag
-overrides its variable, and an empty variable counts as unset.
+Every flag can also be set as an environment variable; for example, --log-format is
+HEARSAY_LOG_FORMAT. A flag overrides its variable, and an empty variable counts as unset.
 
 Exit codes:
   0    success
   1    failure
-  2    wrong usage; nothing was done
+  2    usage error; nothing was done
   3    no such key or namespace
-  4    no answer from the address
-  130  interrupted twice`,
+  4    a node did not respond
+  130  interrupted`,
 		Example: `  hearsay dev                                  # five regions on this machine
   hearsay kv namespace create notes            # in another terminal
   hearsay kv key put hello world --namespace notes
@@ -58,7 +58,7 @@ Exit codes:
 	return root
 }
 
-// complete adds what all commands have in common.
+// complete adds argument checks, --output and the program's path to cmd and all its subcommands.
 func complete(cmd *cobra.Command) {
 	if !cmd.HasSubCommands() {
 		cmd.Args = checkArgs
@@ -75,12 +75,12 @@ func complete(cmd *cobra.Command) {
 	}
 }
 
-// group makes parent a command that only holds others.
+// group makes parent a command that has subcommands and does nothing itself.
 func group(parent *cobra.Command, children ...*cobra.Command) *cobra.Command {
 	parent.AddCommand(children...)
 	parent.Args = cobra.ArbitraryArgs
 	parent.SuggestionsMinimumDistance = 2
-	// Flags may belong to the command that the error suggests.
+	// Unknown flags may belong to the command that the user meant, which the error suggests.
 	parent.FParseErrWhitelist.UnknownFlags = true
 	parent.RunE = func(cmd *cobra.Command, args []string) error {
 		var names []string
@@ -113,16 +113,17 @@ func checkArgs(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// insteadOf annotates a flag with those that it excludes.
+// insteadOf is the annotation that lists the flags that a flag excludes.
 const insteadOf = "hearsay_instead_of"
 
-// exclude also makes one flag on the command line overrule the other's variable.
+// exclude makes two flags mutually exclusive. If one is on the command line, the other's environment
+// variable is ignored.
 func exclude(cmd *cobra.Command, a, b string) {
 	cmd.Flags().Lookup(a).Annotations = map[string][]string{insteadOf: {b}}
 	cmd.Flags().Lookup(b).Annotations = map[string][]string{insteadOf: {a}}
 }
 
-// fromEnv annotates a flag with the variable that has set it.
+// fromEnv is the annotation that names the environment variable that set a flag.
 const fromEnv = "hearsay_from_env"
 
 func setFromEnv(flags *pflag.FlagSet, getenv func(string) string) error {
@@ -158,7 +159,7 @@ func envName(flag string) string {
 	return "HEARSAY_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
-// plainFlagError rewrites an error about a flag's value: it says which values are allowed.
+// plainFlagError rewrites an error about a flag's value so that it says which values are allowed.
 func plainFlagError(err error) error {
 	invalid, ok := errors.AsType[*pflag.InvalidValueError](err)
 	if !ok {

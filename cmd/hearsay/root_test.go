@@ -81,9 +81,9 @@ func TestClientErrors(t *testing.T) {
 		{"a key that is not there", 404, `{"success":false,"errors":[{"code":10009,"message":"get: 'key not found'"}]}`, exitNotFound, "key not found"},
 		{"a namespace that is not there", 404, `{"success":false,"errors":[{"code":10013,"message":"namespace not found"}]}`, exitNotFound, "namespace not found"},
 		{"another refusal", 400, `{"success":false,"errors":[{"code":10034,"message":"invalid expiration_ttl"}]}`, exitFailed, "invalid expiration_ttl (code 10034)"},
-		{"no reason", 500, `{"success":false}`, exitFailed, "without a reason"},
-		{"something else serves every path", 200, `<html>`, exitFailed, "is no client port of a node"},
-		{"something else listens there", 404, `<html>`, exitFailed, "is no client port of a node"},
+		{"no reason", 500, `{"success":false}`, exitFailed, "500 Internal Server Error"},
+		{"something else serves every path", 200, `<html>`, exitFailed, "is not the client port of a node"},
+		{"something else listens there", 404, `<html>`, exitFailed, "is not the client port of a node"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"hearsay/cmd/internal/operate"
 )
 
 // readAt returns the status line, and the staleness in seconds.
@@ -42,13 +44,13 @@ func clusterSeenBy(t *testing.T, c *cluster, name string) clusterStatus {
 	return s
 }
 
-func (c clusterStatus) node(name string) nodeStatus {
+func (c clusterStatus) node(name string) operate.NodeStatus {
 	for _, n := range c.Nodes {
 		if n.Name == name {
 			return n
 		}
 	}
-	return nodeStatus{}
+	return operate.NodeStatus{}
 }
 
 // eu-west receives nothing, but the others hear it.
@@ -119,7 +121,7 @@ func TestClusterStatusAsksAnAdminPort(t *testing.T) {
 		t.Errorf("cluster status = %s, want us-east-1  active  itself, and the bound kept", out)
 	}
 	api := c.Endpoints().Regions[0].Nodes[0].API
-	if r := hearsay(t, "cluster", "status", "--admin", api); r.code != exitFailed || !strings.Contains(r.stderr, "set --admin to one") {
+	if r := hearsay(t, "cluster", "status", "--admin", api); r.code != exitFailed || !strings.Contains(r.stderr, "check --admin") {
 		t.Errorf("cluster status at a client port: exit code %d, %q; want %d and advice", r.code, r.stderr, exitFailed)
 	}
 	if r := hearsay(t, "cluster", "status", "--admin", "http://127.0.0.1:1"); r.code != exitNoAnswer {

@@ -192,7 +192,7 @@ func (f *workerDevFlags) serve(ctx context.Context, cmd *cobra.Command, c *nodet
 
 // freePageAddress prefers the default of the other commands. 'hearsay dev' may have taken it.
 func freePageAddress() string {
-	ln, err := net.Listen("tcp", strings.TrimPrefix(defaultPage, "http://"))
+	ln, err := net.Listen("tcp", strings.TrimPrefix(defaultGateway, "http://"))
 	if err != nil {
 		return "127.0.0.1:0"
 	}

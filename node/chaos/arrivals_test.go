@@ -9,16 +9,17 @@ import (
 
 	"hearsay/node"
 	"hearsay/node/chaos"
+	"hearsay/node/client"
 	"hearsay/store"
 )
 
 func TestArrivalsAreBounded(t *testing.T) {
 	const kept, onPage = 1 << 14, 1 << 11
 	var a chaos.Arrivals
-	page := func(from uint64) (p chaos.ArrivalsPage) {
+	page := func(from uint64) (p client.ArrivalsPage) {
 		t.Helper()
 		w := httptest.NewRecorder()
-		a.ServeHTTP(w, httptest.NewRequest(http.MethodGet, fmt.Sprint(chaos.ArrivalsPath, "?from=", from), nil))
+		a.ServeHTTP(w, httptest.NewRequest(http.MethodGet, fmt.Sprint(client.ArrivalsPath, "?from=", from), nil))
 		if err := json.Unmarshal(w.Body.Bytes(), &p); err != nil {
 			t.Fatal(err)
 		}
@@ -44,7 +45,7 @@ func TestArrivalsAreBounded(t *testing.T) {
 	want(0, 1, 1+onPage)
 
 	w := httptest.NewRecorder()
-	if a.ServeHTTP(w, httptest.NewRequest(http.MethodGet, chaos.ArrivalsPath, nil)); w.Code != http.StatusBadRequest {
+	if a.ServeHTTP(w, httptest.NewRequest(http.MethodGet, client.ArrivalsPath, nil)); w.Code != http.StatusBadRequest {
 		t.Errorf("without from: %d, want 400", w.Code)
 	}
 }

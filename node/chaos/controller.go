@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/node/client"
 	"hearsay/node/fault"
 )
 
@@ -116,20 +117,9 @@ func (c *Controller) list() []fault.Fault {
 	return faults
 }
 
-// Path is where the admin API serves a Controller. GET lists the active faults, POST injects one, and
-// DELETE heals those named by ?id=, or all of them.
-const Path = "/admin/v1/chaos/faults"
-
 const maxBody = 64 << 10
 
-// A List is the response to every successful request to Path.
-type List struct {
-	Nodes   []string      `json:"nodes,omitempty"`   // the nodes that this endpoint controls
-	Regions []string      `json:"regions,omitempty"` // their regions, which a paused node could not report itself
-	Faults  []fault.Fault `json:"faults"`            // the active faults, oldest first
-}
-
-// ServeHTTP serves Path.
+// ServeHTTP serves client.FaultsPath.
 func (c *Controller) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch r.Method {
 	case http.MethodGet:
@@ -150,7 +140,7 @@ func (c *Controller) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		respond(w, http.StatusMethodNotAllowed, map[string]string{"error": r.Method + " is not allowed"})
 		return
 	}
-	respond(w, http.StatusOK, List{c.nodes, c.regions, c.Faults()})
+	respond(w, http.StatusOK, client.FaultList{Nodes: c.nodes, Regions: c.regions, Faults: c.Faults()})
 }
 
 func respond(w http.ResponseWriter, status int, body any) {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"hearsay/node/chaos"
+	"hearsay/node/client"
 	"hearsay/node/fault"
 	"hearsay/node/wan"
 )
@@ -117,7 +118,7 @@ func testControllerOverHTTP(t *testing.T) {
 		{"DELETE", "", "", http.StatusOK, `"faults":[]`},
 	} {
 		w := httptest.NewRecorder()
-		c.ServeHTTP(w, httptest.NewRequest(tt.method, chaos.Path+tt.query, strings.NewReader(tt.body)))
+		c.ServeHTTP(w, httptest.NewRequest(tt.method, client.FaultsPath+tt.query, strings.NewReader(tt.body)))
 		if w.Code != tt.status || !strings.Contains(w.Body.String(), tt.want) {
 			t.Errorf("%s%s %.80s = %d %s, want %d with %s", tt.method, tt.query, tt.body, w.Code, w.Body, tt.status, tt.want)
 		}

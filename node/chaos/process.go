@@ -22,6 +22,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"hearsay/node/client"
 	"hearsay/node/fault"
 	"hearsay/node/wan"
 )
@@ -75,7 +76,7 @@ func (p *Process) Run(ctx context.Context, serve func(http.Handler) io.Closer) (
 	p.controller = NewController([]string{p.Node.Name}, []string{p.Node.Region}, func(fault.Fault) error { return nil }, p.apply)
 	defer p.controller.Close()
 	mux := http.NewServeMux()
-	mux.Handle(Path, p.controller)
+	mux.Handle(client.FaultsPath, p.controller)
 	mux.HandleFunc("/", p.forward)
 	defer serve(mux).Close()
 	for {

@@ -22,6 +22,7 @@ import (
 	"go.uber.org/zap"
 
 	"hearsay/node/chaos"
+	"hearsay/node/client"
 	"hearsay/node/fault"
 	"hearsay/node/wan"
 )
@@ -126,7 +127,7 @@ func (p *parent) begin(t *testing.T, id string, spec fault.Spec, d time.Duration
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := http.Post(p.url+chaos.Path, "", bytes.NewReader(body))
+	r, err := http.Post(p.url+client.FaultsPath, "", bytes.NewReader(body))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -138,7 +139,7 @@ func (p *parent) begin(t *testing.T, id string, spec fault.Spec, d time.Duration
 
 func (p *parent) heal(t *testing.T, id string) {
 	t.Helper()
-	r, err := http.NewRequest(http.MethodDelete, p.url+chaos.Path+"?id="+id, nil)
+	r, err := http.NewRequest(http.MethodDelete, p.url+client.FaultsPath+"?id="+id, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

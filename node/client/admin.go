@@ -182,18 +182,12 @@ func waitQuery(wait time.Duration) url.Values {
 	return url.Values{"wait": {wait.String()}}
 }
 
-// Call sends in as JSON, unless it is nil, and decodes the response into out. The path may have a
-// query. Call is for endpoints that have no method of their own.
-func (a *Admin) Call(ctx context.Context, method, path string, in, out any) error {
-	return a.call(ctx, a.request(method, path, nil, in), 0, out, nil)
-}
-
 func (a *Admin) request(method, path string, query url.Values, body any) *request {
 	return &request{base: a.URL, endpoint: AdminPort, method: method, path: path, query: query, json: body}
 }
 
 // call sends r and decodes the response into out. The node may delay it for wait. Because any JSON object
-// decodes without an error, confirmed checks that out has the fields of a real result. It may be nil.
+// decodes without an error, confirmed checks that out has the fields of a real result.
 func (a *Admin) call(ctx context.Context, r *request, wait time.Duration, out any, confirmed func() bool) error {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(a.Timeout, 10*time.Second)+wait)
 	defer cancel()
@@ -206,7 +200,7 @@ func (a *Admin) call(ctx context.Context, r *request, wait time.Duration, out an
 	if err != nil {
 		return err
 	}
-	if json.Unmarshal(body, out) != nil || confirmed != nil && !confirmed() {
+	if json.Unmarshal(body, out) != nil || !confirmed() {
 		return r.failure(resp, 0, "")
 	}
 	return nil

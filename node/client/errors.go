@@ -59,7 +59,7 @@ type Error struct {
 func (e *Error) Error() string {
 	switch {
 	case e.Message == "":
-		return fmt.Sprintf("%s is not %s (it responded with status %d)", e.URL, e.Endpoint, e.Status)
+		return fmt.Sprintf("%s is not %s (it responded %d %s)", e.URL, e.Endpoint, e.Status, http.StatusText(e.Status))
 	case e.Endpoint == ClientPort:
 		return fmt.Sprintf("%s (code %d)", e.Message, e.Code)
 	}

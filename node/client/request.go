@@ -43,8 +43,8 @@ func (r *request) send(ctx context.Context, transport http.RoundTripper) (*http.
 		r.setHeader("Content-Type", "application/json")
 	}
 	target := r.base + r.path
-	if len(r.query) > 0 {
-		target += "?" + r.query.Encode()
+	if query := r.query.Encode(); query != "" {
+		target += "?" + query
 	}
 	req, err := http.NewRequestWithContext(ctx, r.method, target, body)
 	if err != nil {

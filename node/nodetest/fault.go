@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"hearsay/node/chaos"
+	"hearsay/node/client"
 	"hearsay/node/fault"
 	"hearsay/node/server"
 	"hearsay/node/wan"
@@ -53,8 +54,8 @@ func (c *Cluster) enableFaults(configs []server.Config) {
 		m := chaos.NewMachine(wan.Node{Region: cfg.Region, Name: cfg.Name}, server.NewSystemClock())
 		c.machines = append(c.machines, m)
 		arrivals, port := &chaos.Arrivals{}, http.NewServeMux()
-		port.Handle(chaos.Path, c.faults)
-		port.Handle(chaos.ArrivalsPath, arrivals)
+		port.Handle(client.FaultsPath, c.faults)
+		port.Handle(client.ArrivalsPath, arrivals)
 		cfg.Clock, cfg.Store.FS, cfg.Chaos, cfg.Arrived = m.Clock(), m.FS(), port, arrivals.Add
 	}
 }

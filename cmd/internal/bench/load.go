@@ -1,8 +1,8 @@
-// Package bench measures a cluster under a fixed rate of requests.
+// Package bench measures the latency of a cluster under a fixed request rate.
 //
-// Requests are sent when they are due, whether or not earlier ones were
-// answered, and their latency counts from then. So a node that hangs shows in
-// every request that it holds up (Tene, "How NOT to Measure Latency", 2013).
+// Each request is sent when it is due, whether or not earlier requests have completed, and its latency is
+// measured from that time. A node that stalls therefore shows up in every request that it delays, which
+// avoids coordinated omission (Tene, "How NOT to Measure Latency", 2013).
 package bench
 
 import (
@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net/http"
 	"strconv"
@@ -17,39 +18,50 @@ import (
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"hearsay/node/client"
 )
 
-// Config describes the requests.
+// Config describes the load.
 type Config struct {
-	Nodes     []string      // URLs of client ports, asked in turn
-	Namespace string        // id or title
-	Rate      float64       // requests a second, over all nodes
-	For       time.Duration // how long
-	Puts      float64       // share of puts; the others are gets
-	Keys      int
-	// Skew is the exponent of Zipf's distribution of keys, above 1. 0 makes all
-	// keys equally likely.
+	// Nodes has the URLs of client ports. Requests go to them in turn.
+	Nodes []string
+	// Namespace is an id or a title.
+	Namespace string
+	// Rate is the number of requests per second over all nodes, and For is how long to send them.
+	Rate float64
+	For  time.Duration
+	// Puts is the fraction of requests that are puts. The others are gets.
+	Puts float64
+	// Keys is the number of distinct keys.
+	Keys int
+	// Skew is the exponent of the Zipf distribution of keys, which must be above 1. If it is 0, all keys are
+	// equally likely.
 	Skew float64
-	Size int    // of values, in bytes
-	Ack  string // level of the puts, as in the header Hearsay-Write
-	// MaxPending bounds the requests without an answer. A request that is due
-	// beyond that is not sent, and counts as an error.
+	// Size is the length of each value in bytes.
+	Size int
+	// Level is the level that the puts wait for.
+	Level client.Level
+	// MaxPending bounds the number of requests in flight. A request that is due while the limit is reached
+	// is not sent, and counts as an error.
 	MaxPending int
-	Timeout    time.Duration // of a request
-	Seed       uint64
+	// Timeout bounds each request.
+	Timeout time.Duration
+	// Seed determines the sequence of keys and operations.
+	Seed uint64
 }
 
-// validate returns an error that says how to mend the first wrong field.
+// validate returns an error for the first invalid field.
 func (c Config) validate() error {
 	switch {
 	case len(c.Nodes) == 0:
-		return errors.New("no nodes to ask")
+		return errors.New("there are no nodes to send requests to")
 	case !(c.Rate >= 0.1 && c.Rate <= 1e6):
-		return fmt.Errorf("the rate is %v a second, want 0.1 to 1000000", c.Rate)
+		return fmt.Errorf("the rate is %v per second, want 0.1 to 1000000", c.Rate)
 	case c.For < time.Second || c.For > 24*time.Hour:
 		return fmt.Errorf("the load lasts %v, want 1s to 24h", c.For)
 	case !(c.Puts >= 0 && c.Puts <= 1):
-		return fmt.Errorf("the share of puts is %v, want 0 to 1", c.Puts)
+		return fmt.Errorf("the fraction of puts is %v, want 0 to 1", c.Puts)
 	case c.Keys < 1 || c.Keys > 1e9:
 		return fmt.Errorf("there are %d keys, want 1 to 1000000000", c.Keys)
 	case c.Skew != 0 && !(c.Skew > 1 && c.Skew <= 10):
@@ -60,21 +72,21 @@ func (c Config) validate() error {
 	return nil
 }
 
-// maxLatency is the longest that is measured, in microseconds.
+// maxLatency is the highest latency that can be recorded, in microseconds.
 const maxLatency = int64(time.Hour / time.Microsecond)
 
-// Latencies are those of one kind of requests. Times are in microseconds.
+// Latencies are the results of one kind of request. The histogram counts the successes, in microseconds.
 type Latencies struct {
 	*hdrhistogram.Histogram
 	Errors  uint64
-	Reasons map[string]uint64 // of errors
+	Reasons map[string]uint64 // the number of errors for each reason
 }
 
 func newLatencies() *Latencies {
 	return &Latencies{hdrhistogram.New(1, maxLatency, 3), 0, make(map[string]uint64)}
 }
 
-// maxReasons bounds Reasons.
+// maxReasons bounds the size of Latencies.Reasons. Errors with further reasons are only counted.
 const maxReasons = 20
 
 func (l *Latencies) add(took time.Duration, err error) {
@@ -88,34 +100,34 @@ func (l *Latencies) add(took time.Duration, err error) {
 	}
 }
 
-// A Result is what was measured.
+// A Result has the measurements of a run.
 type Result struct {
 	Gets, Puts *Latencies
-	NoKey      uint64 // gets that were answered without a value
+	NoKey      uint64 // gets that found no key
 	Downgraded uint64 // puts that asked for their region and were acknowledged local
 	Took       time.Duration
 }
 
-// A Second sums up the requests that were answered in it.
+// A Second summarizes the requests that completed during one second.
 type Second struct {
-	Answered, Errors uint64
-	P50, P99         time.Duration // of the answered ones
+	Succeeded, Errors uint64
+	P50, P99          time.Duration // of the successful requests
 }
 
-// Run sends the requests. Progress is called after each second, and may be nil.
-// After the end of ctx it returns what was measured until then. It fails only if c is invalid.
+// Run sends the requests. It calls progress after each second, unless that is nil. If ctx ends early, Run
+// returns the measurements so far. It fails only if c is invalid.
 func Run(ctx context.Context, c Config, progress func(Second)) (*Result, error) {
 	if err := c.validate(); err != nil {
 		return nil, err
 	}
-	client := NewClient(c.Namespace, c.MaxPending)
-	defer client.Close()
-	return run(ctx, c, client, progress), nil
+	transport := &http.Transport{MaxIdleConnsPerHost: c.MaxPending}
+	defer transport.CloseIdleConnections()
+	return run(ctx, c, transport, progress), nil
 }
 
-func run(ctx context.Context, c Config, client *Client, progress func(Second)) *Result {
+func run(ctx context.Context, c Config, transport http.RoundTripper, progress func(Second)) *Result {
 	g := &generator{
-		Config: c, client: client, progress: progress, pending: make(chan struct{}, c.MaxPending),
+		Config: c, transport: transport, progress: progress, pending: make(chan struct{}, c.MaxPending),
 		result: Result{Gets: newLatencies(), Puts: newLatencies()}, second: newLatencies(),
 	}
 	ctx, stop := context.WithCancel(ctx)
@@ -129,23 +141,18 @@ func run(ctx context.Context, c Config, client *Client, progress func(Second)) *
 
 type generator struct {
 	Config
-	client   *Client
-	progress func(Second)
-	pending  chan struct{} // one slot for each request without an answer
+	transport http.RoundTripper
+	progress  func(Second)
+	pending   chan struct{} // one slot for each request in flight
 
 	mu     sync.Mutex
 	result Result
-	second *Latencies // of the present second
+	second *Latencies // of the current second
 }
-
-// ErrNoNamespace is among the Reasons if a node lacks the namespace.
-var ErrNoNamespace = errors.New("no such namespace")
 
 var (
 	errNotSent    = errors.New("not sent: too many requests are pending")
-	errNoKey      = errors.New("no such key")        // counts as an answer
-	errDowngraded = errors.New("acknowledged local") // counts as an answer
-	errNotANode   = errors.New("the response is not from the client port of a node")
+	errDowngraded = errors.New("acknowledged local") // counts as a success, like client.ErrNotFound
 )
 
 func (g *generator) run(ctx context.Context) {
@@ -172,18 +179,18 @@ func (g *generator) run(ctx context.Context) {
 		}
 		requests.Go(func() {
 			err := g.request(ctx, g.Nodes[n%len(g.Nodes)], "key-"+strconv.FormatUint(key, 10), put, value)
-			if ctx.Err() == nil { // an interruption is no error of the node
+			if ctx.Err() == nil { // an interruption is not the node's fault
 				g.note(put, time.Since(due), err)
 			}
 			<-g.pending
 		})
 	}
-	SleepUntil(ctx, start.Add(g.For)) // or a low rate would seem higher
+	SleepUntil(ctx, start.Add(g.For)) // otherwise a low rate would appear higher than it is
 	requests.Wait()
 	g.result.Took = time.Since(start)
 }
 
-// SleepUntil waits until a request is due, and reports whether ctx still lasts.
+// SleepUntil waits until the given time or until ctx ends, and reports whether ctx is still active.
 func SleepUntil(ctx context.Context, at time.Time) bool {
 	if wait := time.Until(at); wait > 0 {
 		select {
@@ -194,41 +201,51 @@ func SleepUntil(ctx context.Context, at time.Time) bool {
 	return ctx.Err() == nil
 }
 
-// request returns an error for any answer but a value or an acknowledgement.
-func (g *generator) request(ctx context.Context, node, key string, put bool, value []byte) error {
-	r := Request{Method: http.MethodGet, Node: node, Key: key, Ack: g.Ack, Timeout: g.Timeout}
+// request sends one request, and returns the reason if it fails.
+func (g *generator) request(ctx context.Context, node, key string, put bool, value []byte) (err error) {
+	// The node gives up before the client does, so that it can say what it lacks.
+	c := client.Client{URL: node, Transport: g.transport, Timeout: g.Timeout, ReadWait: g.Timeout * 9 / 10, Level: g.Level}
+	var info client.Info
 	if put {
-		r.Method, r.Value = http.MethodPut, value
+		info, err = c.Put(ctx, g.Namespace, key, value)
+	} else {
+		info, err = c.GetTo(ctx, g.Namespace, key, io.Discard)
 	}
-	var body head
-	answer, err := g.client.Do(ctx, r, &body)
-	if err != nil {
-		return err
-	}
-	switch notFound := answer.StatusCode == http.StatusNotFound; {
-	case (notFound || answer.StatusCode == http.StatusOK) && answer.Header.Get("Hearsay-Node") == "":
-		return errNotANode
-	case put && answer.Header.Get("Hearsay-Consistency") == "local" && g.Ack != "local":
+	e, rejected := errors.AsType[*client.Error](err)
+	switch {
+	case err == nil && client.Level(info.Consistency) == client.Local && g.Level != client.Local:
 		return errDowngraded
-	case answer.StatusCode == http.StatusOK:
-		return nil
-	case notFound && bytes.Contains(body, []byte(codeNoNamespace)):
-		return ErrNoNamespace
-	case notFound && !put:
-		return errNoKey
+	case errors.Is(err, client.ErrNotFound) && !put:
+		return client.ErrNotFound
+	case errors.Is(err, client.ErrNoNamespace):
+		return client.ErrNoNamespace
+	case errors.Is(err, client.ErrWrongEndpoint):
+		return fmt.Errorf("status %d, not from %s", e.Status, client.ClientPort)
+	case rejected:
+		return fmt.Errorf("%d %s", e.Status, http.StatusText(e.Status))
 	}
-	return errors.New(answer.Status)
+	return Reason(err)
 }
 
-// codeNoNamespace tells a missing namespace from a missing key. Both have the status 404.
-const codeNoNamespace = `"code":10013`
+// These are the reasons for a request without a response. They contain no address, so that they can be
+// counted. Only ErrDown implies that a write had no effect.
+var (
+	ErrDown           = errors.New("the node is down")
+	ErrTimeout        = errors.New("the request timed out")
+	ErrConnectionLost = errors.New("the connection was lost")
+)
 
-// A head keeps the beginning of an answer, which is enough for the code of an error.
-type head []byte
-
-func (h *head) Write(p []byte) (int, error) {
-	*h = append(*h, p[:min(len(p), 128-len(*h))]...)
-	return len(p), nil
+// Reason returns ErrDown, ErrTimeout or ErrConnectionLost for a client.NoResponseError, and err otherwise.
+func Reason(err error) error {
+	switch e, ok := errors.AsType[*client.NoResponseError](err); {
+	case !ok:
+		return err
+	case errors.Is(err, context.DeadlineExceeded):
+		return ErrTimeout
+	case !e.Sent:
+		return ErrDown
+	}
+	return ErrConnectionLost
 }
 
 func (g *generator) note(put bool, took time.Duration, err error) {
@@ -239,7 +256,7 @@ func (g *generator) note(put bool, took time.Duration, err error) {
 		of = g.result.Puts
 	}
 	switch {
-	case errors.Is(err, errNoKey):
+	case errors.Is(err, client.ErrNotFound):
 		g.result.NoKey++
 		err = nil
 	case errors.Is(err, errDowngraded):
@@ -267,8 +284,7 @@ func (g *generator) everySecond(ctx context.Context) {
 	}
 }
 
-// Quantile returns a latency that percent of the answered requests did not
-// exceed.
+// Quantile returns the latency at a percentile of the successful requests.
 func (l *Latencies) Quantile(percent float64) time.Duration {
 	return time.Duration(l.ValueAtQuantile(percent)) * time.Microsecond
 }

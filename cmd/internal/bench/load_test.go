@@ -14,6 +14,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"hearsay/node/client"
 )
 
 // A fakeNode returns the status of its answer, and how long that takes in virtual time.
@@ -24,10 +26,8 @@ func (f fakeNode) RoundTrip(r *http.Request) (*http.Response, error) {
 	if !SleepUntil(r.Context(), time.Now().Add(takes)) {
 		return nil, r.Context().Err()
 	}
-	return &http.Response{StatusCode: status, Status: fmt.Sprint(status), Header: http.Header{"Hearsay-Node": {"n"}}, Body: http.NoBody}, nil
+	return &http.Response{StatusCode: status, Status: fmt.Sprint(status), Header: http.Header{"Hearsay-Node": {"n"}}, Body: io.NopCloser(strings.NewReader(`{"errors":[{"code":10009}]}`))}, nil
 }
-
-func (f fakeNode) client() *Client { return &Client{http: http.Client{Transport: f}} }
 
 func hangs(*http.Request) (int, time.Duration) { return http.StatusOK, time.Hour }
 
@@ -42,11 +42,11 @@ func TestNoCoordinatedOmission(t *testing.T) {
 		wakes := time.Now().Add(5 * time.Second)
 		node := fakeNode(func(*http.Request) (int, time.Duration) { return http.StatusOK, time.Until(wakes) })
 		var seconds []Second
-		r := run(t.Context(), thousandGets(), node.client(), func(s Second) { seconds = append(seconds, s) })
+		r := run(t.Context(), thousandGets(), node, func(s Second) { seconds = append(seconds, s) })
 		if got := r.Gets.Quantile(90).Round(100 * time.Millisecond); got != 4*time.Second || r.Gets.TotalCount() != 1000 {
 			t.Errorf("p90 of %d gets is %v, want 4s of 1000", r.Gets.TotalCount(), got)
 		}
-		if len(seconds) < 9 || seconds[2].Answered != 0 || seconds[7].Answered == 0 {
+		if len(seconds) < 9 || seconds[2].Succeeded != 0 || seconds[7].Succeeded == 0 {
 			t.Errorf("the progress is %v, want answers only after 5 s", seconds)
 		}
 	})
@@ -65,14 +65,14 @@ func TestMix(t *testing.T) {
 			return http.StatusNotFound, 0
 		})
 		c := thousandGets()
-		c.Puts, c.Skew, c.Size, c.Ack = 0.25, 2, 7, "all"
-		r := run(t.Context(), c, node.client(), nil)
+		c.Puts, c.Skew, c.Size, c.Level = 0.25, 2, 7, "all"
+		r := run(t.Context(), c, node, nil)
 		for what, want := range map[string]int{"a": 500, "b": 500, "GET0": 750, "PUT7all": 250, "/key-0": 608, "/key-1": 152} {
 			if got := seen[what]; got < want-40 || got > want+40 {
 				t.Errorf("%d requests have %s, want about %d", got, what, want)
 			}
 		}
-		if r.Gets.Errors != 0 || int(r.Puts.Reasons["404"]) != seen["PUT7all"] {
+		if r.Gets.Errors != 0 || int(r.Puts.Reasons["404 Not Found"]) != seen["PUT7all"] {
 			t.Errorf("gets fail with %v and puts with %v, want 404 to fail puts alone", r.Gets.Reasons, r.Puts.Reasons)
 		}
 	})
@@ -82,7 +82,7 @@ func TestPendingRequestsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := thousandGets()
 		c.MaxPending = 30
-		got := run(t.Context(), c, fakeNode(hangs).client(), nil).Gets.Reasons
+		got := run(t.Context(), c, fakeNode(hangs), nil).Gets.Reasons
 		if got[ErrTimeout.Error()] != 30 || got[errNotSent.Error()] != 970 {
 			t.Errorf("the errors are %v, want 30 sent requests and 970 others", got)
 		}
@@ -103,7 +103,7 @@ func TestInterruptionDoesNotWaitForAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if r := run(ctx, thousandGets(), fakeNode(hangs).client(), nil); r.Took != time.Second || r.Gets.Errors != 0 {
+		if r := run(ctx, thousandGets(), fakeNode(hangs), nil); r.Took != time.Second || r.Gets.Errors != 0 {
 			t.Errorf("the run took %v with errors %v, want 1s and none", r.Took, r.Gets.Reasons)
 		}
 	})
@@ -113,9 +113,9 @@ func TestInterruptionDoesNotWaitForAnswers(t *testing.T) {
 func TestClientErrors(t *testing.T) {
 	dies := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 	defer dies.Close()
-	for node, want := range map[string]error{dies.URL: ErrBrokeOff, "http://127.0.0.1:0": ErrDown} {
-		_, err := NewClient("n", 1).Do(t.Context(), Request{Method: http.MethodPut, Node: node, Timeout: time.Hour}, io.Discard)
-		if !errors.Is(err, want) {
+	for node, want := range map[string]error{dies.URL: ErrConnectionLost, "http://127.0.0.1:0": ErrDown} {
+		_, err := client.New(node).Put(t.Context(), "n", "k", nil)
+		if !errors.Is(Reason(err), want) {
 			t.Errorf("a put at %s has error %v, want %v", node, err, want)
 		}
 	}
@@ -139,15 +139,15 @@ func TestRunRejects(t *testing.T) {
 	}
 }
 
-func TestPicture(t *testing.T) {
+func TestPlot(t *testing.T) {
 	r := Result{Gets: newLatencies(), Puts: newLatencies()}
 	for lines, next := range []*Latencies{r.Gets, r.Puts, r.Puts} {
 		var svg struct {
 			Lines []struct{} `xml:"polyline"`
 		}
-		text := r.Picture()
+		text := r.Plot()
 		if err := xml.Unmarshal([]byte(text), &svg); err != nil || len(svg.Lines) != lines || strings.Contains(text, "NaN") {
-			t.Errorf("the picture has %d lines, want %d: %v\n%s", len(svg.Lines), lines, err, text)
+			t.Errorf("the plot has %d lines, want %d: %v\n%s", len(svg.Lines), lines, err, text)
 		}
 		next.add(time.Millisecond, nil)
 	}

@@ -24,23 +24,24 @@ type importRule struct {
 }
 
 const (
-	module     = "hearsay"
-	btree      = "github.com/tidwall/btree"
-	hdr        = "github.com/HdrHistogram/hdrhistogram-go"
-	cobra      = "github.com/spf13/cobra"
-	lru        = "github.com/hashicorp/golang-lru/v2"
-	memberlist = "github.com/hashicorp/memberlist"
-	memlimit   = "github.com/KimMachineGun/automemlimit"
-	msgpack    = "github.com/vmihailenco/msgpack/v5"
-	pebble     = "github.com/cockroachdb/pebble/v2"
-	pflag      = "github.com/spf13/pflag"
-	prometheus = "github.com/prometheus/client_golang"
-	rapid      = "pgregory.net/rapid"
-	sockaddr   = "github.com/hashicorp/go-sockaddr"
-	sqlite     = "modernc.org/sqlite"
-	yaml       = "github.com/goccy/go-yaml"
-	xsync      = "golang.org/x/sync"
-	zap        = "go.uber.org/zap"
+	module      = "hearsay"
+	btree       = "github.com/tidwall/btree"
+	hdr         = "github.com/HdrHistogram/hdrhistogram-go"
+	cobra       = "github.com/spf13/cobra"
+	lru         = "github.com/hashicorp/golang-lru/v2"
+	memberlist  = "github.com/hashicorp/memberlist"
+	memlimit    = "github.com/KimMachineGun/automemlimit"
+	msgpack     = "github.com/vmihailenco/msgpack/v5"
+	pebble      = "github.com/cockroachdb/pebble/v2"
+	pflag       = "github.com/spf13/pflag"
+	prometheus  = "github.com/prometheus/client_golang"
+	progressbar = "github.com/schollz/progressbar/v3"
+	rapid       = "pgregory.net/rapid"
+	sockaddr    = "github.com/hashicorp/go-sockaddr"
+	sqlite      = "modernc.org/sqlite"
+	yaml        = "github.com/goccy/go-yaml"
+	xsync       = "golang.org/x/sync"
+	zap         = "go.uber.org/zap"
 )
 
 // mayImport has the rule of each package, lowest first. Tests may import anything.
@@ -72,7 +73,7 @@ var mayImport = map[string]importRule{
 	"node/profile":     {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "node"}},
 	"node/bookmark":    {pure: true, internal: []string{"store", "store/msgpack"}},
 
-	"node/client": {internal: []string{"store", "node", "node/kv"}},
+	"node/client": {internal: []string{"store", "node", "node/kv", "node/fault"}},
 
 	// The HTTP front ends know neither gossip nor the server.
 	"node/server/api":         {internal: []string{"clock", "store", "node", "node/profile", "node/kv", "node/bookmark"}, external: []string{xsync}},
@@ -84,7 +85,7 @@ var mayImport = map[string]importRule{
 
 	// These use sockets, files and the clock.
 	"node/wan":           {internal: []string{"node/wan/latency"}},
-	"node/chaos":         {internal: []string{"clock", "node", "node/fault", "node/wan"}, external: []string{pebble, zap}},
+	"node/chaos":         {internal: []string{"clock", "node", "node/fault", "node/wan", "node/client"}, external: []string{pebble, zap}},
 	"node/server/record": {internal: []string{"clock", "store", "store/memstore", "store/pebblestore", "gossip", "gossip/membership", "node"}},
 	"node/internal/transport": {
 		internal: []string{"clock", "store", "gossip", "gossip/bootcheck", "gossip/wire", "node/wan"},
@@ -149,20 +150,21 @@ var mayImport = map[string]importRule{
 		external: []string{"github.com/tidwall/btree"},
 	},
 
-	"cmd/internal/migrate": {internal: []string{"store", "node", "node/kv"}, external: []string{sqlite}},
+	"cmd/internal/migrate": {internal: []string{"store", "node", "node/kv", "node/client"}, external: []string{sqlite}},
 
 	"cmd/internal/experiment": {internal: []string{"sim", "sim/consistency", "sim/explain", "sim/explore", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/web"}},
 	"cmd/internal/calibrate":  {internal: []string{"cmd/internal/experiment", "node/wan", "sim", "sim/scenario"}},
 
-	"cmd/internal/daemon": {internal: []string{"node/server"}, external: []string{memlimit, zap}},
-	"cmd/internal/bench":  {external: []string{hdr}},
+	"cmd/internal/operate": {internal: []string{"cmd/internal/migrate", "store", "node", "node/client", "node/server/backup"}},
+	"cmd/internal/daemon":  {internal: []string{"node/server"}, external: []string{memlimit, zap}},
+	"cmd/internal/bench":   {internal: []string{"node/client"}, external: []string{hdr}},
 	"cmd/internal/live": {
 		internal: []string{"cmd/internal/bench", "clock", "store", "node", "node/profile", "node/bookmark", "node/chaos", "node/fault", "node/server/backup", "sim", "sim/scenario", "node/client"},
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {
-		internal: []string{"cmd/internal/calibrate", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server/backup", "node/server", "node/wan", "sim", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage", "node/client", "node/nodetest", "cmd/internal/daemon"},
-		external: []string{cobra, pflag, zap},
+		internal: []string{"cmd/internal/calibrate", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server", "node/wan", "sim", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage", "node/client", "node/nodetest", "cmd/internal/daemon", "cmd/internal/operate"},
+		external: []string{cobra, pflag, progressbar, zap},
 	},
 	"cmd/internal/e2e": {}, // tests alone
 

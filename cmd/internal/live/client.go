@@ -1,20 +1,16 @@
 package live
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
-	"strconv"
-	"strings"
 	"time"
 
 	"hearsay/clock"
 	"hearsay/cmd/internal/bench"
-	"hearsay/node"
 	"hearsay/node/bookmark"
+	"hearsay/node/client"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -22,45 +18,74 @@ import (
 // A recorder does single operations over HTTP, and records them as the simulator
 // does.
 type recorder struct {
-	sender    *bench.Client
-	bookmarks bookmark.Key
-	start     time.Time
+	transport   http.RoundTripper
+	namespaceID string
+	bookmarks   bookmark.Key
+	start       time.Time
 }
 
 // operationTimeout is that of the simulator's sessions.
 const operationTimeout = 2 * time.Second
 
-var methods = [...]string{sim.Get: http.MethodGet, sim.Put: http.MethodPut, sim.Delete: http.MethodDelete}
+// A request is a get, put or delete of one key.
+type request struct {
+	Node         string // URL of a client port
+	Key          string
+	Value        []byte
+	TTL          time.Duration // 0 for none
+	Ack          string        // the level of a write
+	Bookmark     string        // empty for none
+	MaxStaleness time.Duration // of a get, 0 for none
+	Timeout      time.Duration
+}
 
-// do returns the record of op, and the session's next bookmark. The record
-// lacks Session, Ordinal and Machine.
-func (c *recorder) do(ctx context.Context, kind sim.Operation, op bench.Request) (sim.Record, string) {
-	op.Method = methods[kind]
+// send executes op, and returns the response and the session's next bookmark.
+func (c *recorder) send(ctx context.Context, kind sim.Operation, op request) (e client.Entry, next string, err error) {
+	node := client.Client{
+		URL: op.Node, Transport: c.transport, Timeout: op.Timeout, Level: client.Level(op.Ack), MaxStaleness: op.MaxStaleness,
+		ReadWait: op.Timeout * 9 / 10, // the node gives up first, so that it can say what it lacks
+		Session:  &client.Session{Bookmark: op.Bookmark},
+	}
+	switch {
+	case kind == sim.Get:
+		e, err = node.Get(ctx, c.namespaceID, op.Key)
+	case kind == sim.Delete:
+		e.Info, err = node.Delete(ctx, c.namespaceID, op.Key)
+	case op.TTL > 0:
+		e.Info, err = node.Put(ctx, c.namespaceID, op.Key, op.Value, client.TTL(op.TTL))
+	default:
+		e.Info, err = node.Put(ctx, c.namespaceID, op.Key, op.Value)
+	}
+	return e, node.Session.Bookmark, bench.Reason(err)
+}
+
+// do executes op, and returns its record and the session's next bookmark. The caller sets the record's
+// Session, Ordinal and Machine.
+func (c *recorder) do(ctx context.Context, kind sim.Operation, op request) (sim.Record, string) {
 	r := sim.Record{Operation: kind, Key: store.Key{Namespace: namespace, Name: op.Key}, Expires: op.TTL > 0, Invoked: time.Since(c.start)}
 	if kind == sim.Put {
 		r.Content = sim.HashBytes(0, op.Value)
 	}
-	var read bytes.Buffer
-	answer, err := c.sender.Do(ctx, op, &read)
-	body := read.Bytes()
+	e, next, err := c.send(ctx, kind, op)
 	r.Returned = time.Since(c.start)
+	rejection, rejected := errors.AsType[*client.Error](err)
+	if r.Refusal = err; rejected && rejection.Message != "" {
+		r.Refusal = errors.New(rejection.Message)
+	}
 	switch {
-	case errors.Is(err, bench.ErrDown):
-		r.Outcome, r.Refusal = sim.Failed, err
-	case err != nil:
-		r.Outcome, r.Refusal = sim.Unknown, err
-	case answer.StatusCode == http.StatusOK, answer.StatusCode == http.StatusNotFound && kind == sim.Get:
-		if r.Refusal = c.read(&r, answer, body, op.Bookmark); r.Refusal == nil {
-			return r, answer.Header.Get("Hearsay-Bookmark")
+	case err == nil, kind == sim.Get && (errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrNoNamespace)):
+		r.Live = kind == sim.Get && err == nil
+		if r.Refusal = c.read(&r, e, op.Bookmark, next); r.Refusal == nil {
+			return r, next
 		}
 		r.Outcome = sim.Unknown
-	case answer.StatusCode == http.StatusPreconditionFailed:
-		r.Outcome, r.Refusal, r.Lost = sim.Failed, reason(body), true
+	case errors.Is(err, client.ErrBookmarkLost):
+		r.Outcome, r.Lost = sim.Failed, true
 		return r, ""
-	case answer.StatusCode >= http.StatusInternalServerError: // the node may have accepted a write before it gave up
-		r.Outcome, r.Refusal = sim.Unknown, reason(body)
-	default:
-		r.Outcome, r.Refusal = sim.Failed, reason(body)
+	case errors.Is(err, bench.ErrDown), rejected && rejection.Status < http.StatusInternalServerError:
+		r.Outcome = sim.Failed
+	default: // the node may have accepted a write before it gave up
+		r.Outcome = sim.Unknown
 	}
 	if kind == sim.Get {
 		r.Outcome = sim.Failed
@@ -68,40 +93,28 @@ func (c *recorder) do(ctx context.Context, kind sim.Operation, op bench.Request)
 	return r, op.Bookmark
 }
 
-// reason returns the error in an answer.
-func reason(body []byte) error {
-	var answer struct{ Errors []struct{ Message string } }
-	if json.Unmarshal(body, &answer) != nil || len(answer.Errors) == 0 {
-		return errors.New(strings.TrimSpace(string(body)))
-	}
-	return errors.New(answer.Errors[0].Message)
-}
-
-// read takes the answer into r. sent is the bookmark of the request.
-func (c *recorder) read(r *sim.Record, answer *http.Response, body []byte, sent string) (err error) {
-	h := answer.Header
-	if text := h.Get("Hearsay-Version"); text != "" {
-		if r.Version, err = store.ParseVersion(text); err != nil {
+// read copies a successful response into r, with the bookmarks that were sent and received.
+func (c *recorder) read(r *sim.Record, e client.Entry, sent, received string) (err error) {
+	if e.Version != "" {
+		if r.Version, err = store.ParseVersion(e.Version); err != nil {
 			return err
 		}
 		r.Version = c.since(r.Version)
 	} else {
 		r.Stable = collectedThrough(r.Returned)
 	}
-	level := h.Get("Hearsay-Consistency")
-	r.Region = level == node.AckRegion.String() || level == node.AckAll.String()
-	if r.Operation == sim.Get {
-		if r.Live = answer.StatusCode == http.StatusOK; r.Live {
-			r.Content = sim.HashBytes(0, body)
-		}
-		if seconds, err := strconv.ParseFloat(h.Get("Hearsay-Staleness"), 64); err == nil {
-			r.Staleness = time.Duration(seconds*float64(time.Second)) + time.Millisecond // it was rounded
-		}
+	level := client.Level(e.Consistency)
+	r.Region = level == client.Region || level == client.All
+	if r.Live {
+		r.Content = sim.HashBytes(0, e.Value)
+	}
+	if r.Operation == sim.Get && e.Staleness != client.UnknownStaleness {
+		r.Staleness = e.Staleness + time.Millisecond // the node rounded it
 	}
 	if r.In, err = c.open(sent); err != nil {
 		return err
 	}
-	r.Out, err = c.open(h.Get("Hearsay-Bookmark"))
+	r.Out, err = c.open(received)
 	return err
 }
 

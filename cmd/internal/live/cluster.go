@@ -6,13 +6,9 @@
 package live
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -100,7 +96,7 @@ func Connect(ctx context.Context, nodes []Node) (*Cluster, error) {
 	c.all = c.Nodes
 	for i := range c.Nodes {
 		n := &c.Nodes[i]
-		s, err := status(ctx, n.Admin)
+		s, err := n.status(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -169,7 +165,7 @@ func (c *Cluster) AwaitReady(ctx context.Context) error {
 }
 
 func (c *Cluster) ready(ctx context.Context, n Node) error {
-	s, err := status(ctx, n.Admin)
+	s, err := n.status(ctx)
 	if err != nil {
 		return err
 	}
@@ -193,49 +189,15 @@ const (
 	callTimeout   = time.Minute     // long, because a failed call ends the whole run
 )
 
-func status(ctx context.Context, port string) (s client.Status, err error) {
-	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
-	defer cancel()
-	err = call(ctx, http.MethodGet, port+"/admin/v1/status", nil, &s)
-	return s, err
+func (n Node) admin() *client.Admin { return &client.Admin{URL: n.Admin, Timeout: callTimeout} }
+
+func (n Node) account() *client.Account {
+	return (&client.Client{URL: n.API, Timeout: callTimeout}).Account()
 }
 
-// call sends body as JSON to an admin port, and decodes the answer into out.
-func call(ctx context.Context, method, url string, body, out any) error {
-	in, err := json.Marshal(body)
-	if err != nil {
-		return err
-	}
-	return fetch(ctx, method, url, in, func(answer io.Reader) error {
-		text, err := io.ReadAll(io.LimitReader(answer, maxAnswer))
-		if err != nil {
-			return err
-		}
-		return json.Unmarshal(text, out)
-	})
+func (n Node) status(ctx context.Context) (client.Status, error) {
+	return (&client.Admin{URL: n.Admin, Timeout: statusTimeout}).Status(ctx)
 }
-
-// fetch sends a request, and passes the body of a successful answer to read.
-func fetch(ctx context.Context, method, url string, body []byte, read func(io.Reader) error) error {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
-	if err != nil {
-		return err
-	}
-	answer, err := http.DefaultClient.Do(r)
-	if err != nil {
-		return err
-	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		text, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer))
-		return errors.Join(fmt.Errorf("%s answered %s: %s", url, answer.Status, bytes.TrimSpace(text)), err)
-	}
-	return read(answer.Body)
-}
-
-const maxAnswer = 64 << 20
 
 // forAll calls f for all nodes at once, and joins the errors.
 func forAll(nodes []Node, f func(i int, n Node) error) error {
@@ -250,39 +212,36 @@ func forAll(nodes []Node, f func(i int, n Node) error) error {
 
 // createNamespace returns the id of a new namespace, once all nodes have it.
 func (c *Cluster) createNamespace(ctx context.Context, title string) (string, error) {
-	var created struct{ Result struct{ ID string } }
-	if err := call(ctx, http.MethodPost, c.Nodes[0].API+namespacesPath, map[string]string{"title": title}, &created); err != nil {
+	ns, err := c.Nodes[0].account().CreateNamespace(ctx, title)
+	if err != nil {
 		return "", fmt.Errorf("create a namespace: %w", err)
 	}
-	return created.Result.ID, c.await(ctx, namespaceTimeout, func(ctx context.Context, n Node) error {
-		return call(ctx, http.MethodGet, n.API+namespacesPath+"/"+created.Result.ID, nil, &struct{}{})
+	return ns.ID, c.await(ctx, namespaceTimeout, func(ctx context.Context, n Node) error {
+		_, err := n.account().Namespace(ctx, ns.ID)
+		return err
 	})
 }
 
 // DeleteNamespace deletes the namespace of the last Run.
 func (c *Cluster) DeleteNamespace(ctx context.Context) error {
-	return call(ctx, http.MethodDelete, c.Nodes[0].API+namespacesPath+"/"+c.lastNamespace, nil, &struct{}{})
+	return c.Nodes[0].account().DeleteNamespace(ctx, c.lastNamespace)
 }
 
 // setProfile returns once all nodes show a namespace under p.
 func (c *Cluster) setProfile(ctx context.Context, id string, p profile.Profile) error {
-	path := namespacesPath + "/" + id + "/profile"
-	if err := call(ctx, http.MethodPut, c.Nodes[0].API+path, map[string]string{"profile": p.String()}, &struct{}{}); err != nil {
+	if _, err := c.Nodes[0].account().SetProfile(ctx, id, p.String()); err != nil {
 		return fmt.Errorf("set the profile: %w", err)
 	}
 	return c.await(ctx, namespaceTimeout, func(ctx context.Context, n Node) error {
-		var got struct{ Result struct{ Profile string } }
-		if err := call(ctx, http.MethodGet, n.API+path, nil, &got); err != nil || got.Result.Profile == p.String() {
-			return err
+		got, err := n.account().Profile(ctx, id)
+		if err == nil && got != p.String() {
+			return fmt.Errorf("the profile is still %s", got)
 		}
-		return fmt.Errorf("the profile is still %s", got.Result.Profile)
+		return err
 	})
 }
 
-const (
-	namespacesPath   = "/client/v4/accounts/hearsay/storage/kv/namespaces"
-	namespaceTimeout = 30 * time.Second
-)
+const namespaceTimeout = 30 * time.Second
 
 // await waits until f succeeds for each node.
 func (c *Cluster) await(ctx context.Context, timeout time.Duration, f func(context.Context, Node) error) error {

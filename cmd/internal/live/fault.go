@@ -2,10 +2,8 @@ package live
 
 import (
 	"context"
-	"net/http"
 	"time"
 
-	"hearsay/node/chaos"
 	"hearsay/node/fault"
 	"hearsay/sim"
 )
@@ -15,7 +13,7 @@ func (c *Cluster) inject(ctx context.Context, f sim.Fault) error {
 	named := f.Named(c.names())
 	named.At, named.For = 0, max(f.For, time.Millisecond)
 	return forAll(c.all, func(_ int, n Node) error {
-		return call(ctx, http.MethodPost, n.Admin+chaos.Path, named, &struct{}{})
+		return n.admin().Inject(ctx, named)
 	})
 }
 
@@ -26,7 +24,7 @@ func (r *run) inject(ctx context.Context, f sim.Fault) error {
 		return err
 	}
 	for _, machine := range f.On {
-		if err := call(ctx, http.MethodPost, r.cluster.Nodes[machine].Admin+"/admin/v1/drain", nil, &struct{}{}); err != nil {
+		if _, err := r.cluster.Nodes[machine].admin().Drain(ctx, 0); err != nil {
 			r.mu.Lock()
 			r.result.Denials = append(r.result.Denials, sim.Denial{At: r.now(), Machines: []int{machine}, By: machine, Reason: err})
 			r.mu.Unlock()
@@ -37,6 +35,6 @@ func (r *run) inject(ctx context.Context, f sim.Fault) error {
 
 func (c *Cluster) heal(ctx context.Context) error {
 	return forAll(c.all, func(_ int, n Node) error {
-		return call(ctx, http.MethodDelete, n.Admin+chaos.Path, nil, &struct{}{})
+		return n.admin().Heal(ctx)
 	})
 }

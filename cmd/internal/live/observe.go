@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -14,7 +13,6 @@ import (
 
 	"hearsay/clock"
 	"hearsay/node"
-	"hearsay/node/chaos"
 	"hearsay/node/client"
 	"hearsay/node/server/backup"
 	"hearsay/sim"
@@ -42,7 +40,7 @@ func (r *run) observe(ctx context.Context, machine int) {
 
 func (r *run) poll(ctx context.Context, machine int) {
 	n := &r.nodes[machine]
-	s, err := status(ctx, r.cluster.Nodes[machine].Admin)
+	s, err := r.cluster.Nodes[machine].status(ctx)
 	if err != nil {
 		n.lag.Store(0)
 		return
@@ -64,8 +62,7 @@ func (r *run) poll(ctx context.Context, machine int) {
 	r.mu.Unlock()
 	n.events = s.Events
 	for {
-		var page chaos.ArrivalsPage
-		err := call(ctx, http.MethodGet, fmt.Sprintf("%s?from=%d", r.cluster.Nodes[machine].Admin+chaos.ArrivalsPath, n.next), nil, &page)
+		page, err := r.cluster.Nodes[machine].admin().Arrivals(ctx, n.next)
 		if err != nil || len(page.Arrivals) == 0 {
 			return
 		}
@@ -78,7 +75,7 @@ func (r *run) poll(ctx context.Context, machine int) {
 	}
 }
 
-func (r *run) arrived(machine int, page chaos.ArrivalsPage, forgotten uint64) {
+func (r *run) arrived(machine int, page client.ArrivalsPage, forgotten uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.forgotten += forgotten
@@ -108,8 +105,8 @@ func (r *run) sample() {
 func (r *run) lostUpdates(ctx context.Context) (uint64, error) {
 	lost := map[[2]string]bool{} // versions of loser and winner
 	for _, n := range r.cluster.Nodes {
-		var all struct{ Conflicts []client.Conflict }
-		if err := call(ctx, http.MethodGet, n.Admin+"/admin/v1/conflicts", nil, &all); err != nil {
+		all, err := n.admin().Conflicts(ctx)
+		if err != nil {
 			return 0, err
 		}
 		for _, c := range all.Conflicts {
@@ -129,11 +126,14 @@ func equal(replicas []sim.Replica) bool {
 func (r *run) contents(ctx context.Context) ([]sim.Replica, error) {
 	all := make([]sim.Replica, len(r.cluster.Nodes))
 	err := forAll(r.cluster.Nodes, func(i int, n Node) error {
-		err := fetch(ctx, http.MethodGet, n.Admin+client.BackupPath, nil, func(answer io.Reader) (err error) {
+		ctx, cancel := context.WithTimeout(ctx, callTimeout)
+		defer cancel()
+		stream, err := n.admin().Backup(ctx)
+		if err == nil {
+			defer stream.Close()
 			all[i] = sim.Replica{Machine: i, Stable: collectedThrough(r.now())}
-			all[i].Entries, err = r.entries(answer)
-			return err
-		})
+			all[i].Entries, err = r.entries(stream)
+		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", n.Name, err)
 		}

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -37,12 +38,12 @@ func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*sc
 	if err := c.setProfile(ctx, id, cfg.Profile); err != nil {
 		return nil, err
 	}
-	sender := bench.NewClient(id, cfg.Sessions)
-	defer sender.Close()
+	transport := &http.Transport{MaxIdleConnsPerHost: cfg.Sessions}
+	defer transport.CloseIdleConnections()
 	r := &run{
 		cluster: c, cfg: cfg, namespaceID: id, nodes: make([]observedNode, len(c.Nodes)),
 		spread: make(map[store.Version]*spread), seen: make(map[content][]store.Version), written: make(map[store.Version]bool), events: make(map[string]uint64),
-		client: recorder{sender: sender, bookmarks: bookmark.NewKey(c.id, nil), start: time.Now()},
+		client: recorder{transport: transport, namespaceID: id, bookmarks: bookmark.NewKey(c.id, nil), start: time.Now()},
 	}
 	defer func() { _ = c.heal(context.WithoutCancel(ctx)) }() // each fault also ends by itself
 	var work, clients sync.WaitGroup
@@ -191,7 +192,7 @@ func (r *run) session(ctx context.Context, c *sim.Client) {
 			return
 		}
 		ask, machine := c.Operation(ordinal), c.Machine(due, ordinal)
-		op := bench.Request{Node: r.cluster.Nodes[machine].API, Key: ask.Key, TTL: ask.TTL, Ack: c.Ack.String(), Timeout: cmp.Or(c.Failover, operationTimeout)}
+		op := request{Node: r.cluster.Nodes[machine].API, Key: ask.Key, TTL: ask.TTL, Ack: c.Ack.String(), Timeout: cmp.Or(c.Failover, operationTimeout)}
 		if ask.Kind == sim.List {
 			ask.Kind = sim.Get
 		}

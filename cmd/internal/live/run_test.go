@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"hearsay/clock"
-	"hearsay/node/chaos"
+	"hearsay/node/client"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -22,7 +22,7 @@ func TestUnansweredDeleteGetsItsVersionFromAnArrival(t *testing.T) {
 		return store.Version{Timestamp: clock.Timestamp{Wall: sim.RunStart + int64(d)}, Origin: store.Origin{Node: "a"}}
 	}
 	r.record(sim.Record{Operation: sim.Delete, Key: store.Key{Namespace: namespace, Name: "k"}, Outcome: sim.Unknown, Invoked: 2 * time.Second}, 0)
-	r.arrived(1, chaos.ArrivalsPage{Arrivals: []chaos.Arrival{
+	r.arrived(1, client.ArrivalsPage{Arrivals: []client.Arrival{
 		{Key: "k", Version: at(1 * time.Second).String(), Tombstone: true}, // too early
 		{Key: "k", Version: at(3 * time.Second).String()},
 		{Key: "k", Version: at(4 * time.Second).String(), Tombstone: true},

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/cmd/internal/bench"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -42,7 +41,7 @@ func (r *run) act(ctx context.Context, p *person, ordinal int, late time.Duratio
 	p.Lock()
 	defer p.Unlock()
 	a, machine := &r.cfg.Script[ordinal], r.cfg.ActionMachine(ordinal)
-	op := bench.Request{Node: r.cluster.Nodes[machine].API, Ack: a.Ack().String(), MaxStaleness: a.MaxStaleness(), Timeout: operationTimeout}
+	op := request{Node: r.cluster.Nodes[machine].API, Ack: a.Ack().String(), MaxStaleness: a.MaxStaleness(), Timeout: operationTimeout}
 	kind, keys := a.Operation, []string{a.Key}
 	switch a.Operation {
 	case sim.Put: // no other action puts the same

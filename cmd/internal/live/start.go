@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,7 +14,6 @@ import (
 	"syscall"
 	"time"
 
-	"hearsay/node/client"
 	"hearsay/sim"
 )
 
@@ -73,7 +71,8 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 // create creates the cluster of nodes that have just been started, and waits until they are ready.
 func (c *Cluster) create(ctx context.Context) error {
 	err := c.await(ctx, readyTimeout, func(ctx context.Context, _ Node) error {
-		return call(ctx, http.MethodPost, c.Nodes[0].Admin+client.InitPath, nil, &client.InitResponse{})
+		_, err := c.Nodes[0].admin().Init(ctx)
+		return err
 	})
 	if err != nil {
 		return err

@@ -1,61 +1,46 @@
 package migrate
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
 
+	"hearsay/node/client"
 	"hearsay/node/kv"
 )
 
 const (
-	maxAnswer = 256 << 20 // bytes
-	// The pauses double from one second. Together they outlast the five minutes of Cloudflare's rate limit.
+	// The pause between attempts doubles from one second. Together the pauses outlast Cloudflare's rate
+	// limit, which blocks a client for five minutes.
 	maxAttempts = 10
 	maxPause    = 5 * time.Minute
-	// minLife is the least TTL of Workers KV, and some time for the request.
+	// minLife is the shortest TTL that Workers KV accepts, plus some time for the request.
 	minLife = (kv.MinTTL + 10) * time.Second
 )
 
-// An Account is the REST API of Workers KV, at Cloudflare or at a node.
+// An Account is a source or destination at Cloudflare or at a node. It retries temporary failures.
 type Account struct {
-	URL   string // ends with /client/v4/accounts/{id}
-	Token string // may be empty
-	// Do sends a request, and bounds its time.
-	Do func(*http.Request) (*http.Response, error)
-	// Log gets a line for each retry.
+	API *client.Account
+	// Log receives a line for each retry.
 	Log io.Writer
 }
 
-// headerMetadata asks a node to respond to the read of a value with its metadata, in base64.
-const headerMetadata = "Hearsay-Metadata"
-
-type namespace struct{ ID, Title string }
-
-func (a *Account) namespaces(ctx context.Context) (all []namespace, err error) {
-	const perPage = 100
-	for page := 1; ; page++ {
-		var answer struct{ Result []namespace }
-		path := fmt.Sprintf("?order=title&direction=asc&per_page=%d&page=%d", perPage, page)
-		if err := a.call(ctx, http.MethodGet, path, nil, &answer); err != nil {
-			return nil, fmt.Errorf("list namespaces: %w", err)
-		}
-		if all = append(all, answer.Result...); len(answer.Result) < perPage {
-			return all, nil
-		}
+func (a *Account) namespaces(ctx context.Context) (all []client.Namespace, err error) {
+	err = a.retry(ctx, func() (err error) {
+		all, err = a.API.Namespaces(ctx)
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("list namespaces: %w", err)
 	}
+	return all, nil
 }
 
 // Sources returns the namespaces of the account, ordered by title.
@@ -70,49 +55,51 @@ func (a *Account) Sources(ctx context.Context) (sources []Source, err error) {
 }
 
 func (a *Account) read(ctx context.Context, id, after string, yield func(pair) error) error {
-	for query := ""; ; {
-		var page struct {
-			Result []listed
-			Info   struct{ Cursor string } `json:"result_info"`
-		}
-		if err := a.call(ctx, http.MethodGet, "/"+id+"/keys"+query, nil, &page); err != nil {
+	for cursor := ""; ; {
+		var page []client.Key
+		var next string
+		err := a.retry(ctx, func() (err error) {
+			page, next, err = a.API.List(ctx, id, "", cursor)
+			return err
+		})
+		if err != nil {
 			return err
 		}
-		missing := slices.DeleteFunc(page.Result, func(k listed) bool { return k.Name <= after })
+		missing := slices.DeleteFunc(page, func(k client.Key) bool { return k.Name <= after })
 		for keys := range slices.Chunk(missing, kv.MaxBulkKeys) {
 			if err := a.readValues(ctx, id, keys, yield); err != nil {
 				return err
 			}
 		}
-		if page.Info.Cursor == "" {
+		if cursor = next; cursor == "" {
 			return nil
 		}
-		query = "?cursor=" + url.QueryEscape(page.Info.Cursor)
 	}
 }
 
-// readValues reads in bulk, because Cloudflare allows only four requests a second. A bulk read
-// has a size limit and replaces invalid UTF-8, so some values need a request of their own.
-func (a *Account) readValues(ctx context.Context, id string, keys []listed, yield func(pair) error) error {
+// readValues reads in bulk, because Cloudflare allows only four requests a second. A bulk read has a size
+// limit and replaces invalid UTF-8, so some values need a request of their own.
+func (a *Account) readValues(ctx context.Context, id string, keys []client.Key, yield func(pair) error) error {
 	var names []string
 	for _, k := range keys {
 		names = append(names, k.Name)
 	}
-	var bulk struct {
-		Result struct{ Values map[string]json.RawMessage }
-	}
-	err := a.call(ctx, http.MethodPost, "/"+id+"/bulk/get", map[string]any{"keys": names, "withMetadata": true}, &bulk)
-	if status := refusalOf(err).status; err != nil && status != http.StatusRequestEntityTooLarge && status != http.StatusBadRequest {
+	var values map[string]json.RawMessage
+	err := a.retry(ctx, func() (err error) {
+		values, err = a.API.GetBulk(ctx, id, names, true)
+		return err
+	})
+	if status := apiError(err).Status; err != nil && status != http.StatusRequestEntityTooLarge && status != http.StatusBadRequest {
 		return err
 	}
 	for _, k := range keys {
 		// Only the name comes from the listing, because the key may have been overwritten since.
 		p := pair{Key: k.Name}
-		found := json.Unmarshal(bulk.Result.Values[k.Name], &p) == nil && p.Value != nil
+		found := json.Unmarshal(values[k.Name], &p) == nil && p.Value != nil
 		// The expiration is optional in a bulk read, so a single read confirms that it is gone.
 		if found && !strings.ContainsRune(*p.Value, utf8.RuneError) && (p.Expiration != 0 || k.Expiration == 0) {
 			p.setValue([]byte(*p.Value))
-		} else if p, err = a.readPair(ctx, id, k); refusalOf(err).Code == kv.CodeKeyNotFound {
+		} else if p, err = a.readPair(ctx, id, k); errors.Is(err, client.ErrNotFound) {
 			continue // deleted since the listing
 		} else if err != nil {
 			return fmt.Errorf("key %q: %w", k.Name, err)
@@ -124,46 +111,40 @@ func (a *Account) readValues(ctx context.Context, id string, keys []listed, yiel
 	return nil
 }
 
-// A rawValue is the response to the read of one value.
-type rawValue struct {
-	body   []byte
-	header http.Header
-}
-
 // readPair reads one key. A node responds with the value, expiration and metadata at once. Cloudflare
 // needs another request for the metadata, so it has to be the same before and after the value is read.
-func (a *Account) readPair(ctx context.Context, id string, k listed) (p pair, err error) {
+func (a *Account) readPair(ctx context.Context, id string, k client.Key) (p pair, err error) {
+	before, err := parseMetadata(k.Metadata)
+	if err != nil {
+		return p, err
+	}
 	for range maxAttempts {
-		var value rawValue
-		if err := a.call(ctx, http.MethodGet, "/"+id+"/values/"+escape(k.Name), nil, &value); err != nil {
-			return p, err
-		}
-		p = pair{Key: k.Name}
-		p.setValue(value.body)
-		if p.Expiration, err = strconv.ParseInt(cmp.Or(value.header.Get("Expiration"), "0"), 10, 64); err != nil {
-			return p, fmt.Errorf("expiration: %w", err)
-		}
-		if encoded := value.header.Get(headerMetadata); encoded != "" {
-			text, err := base64.StdEncoding.DecodeString(encoded)
-			if err == nil {
-				err = json.Unmarshal(text, &p.Metadata)
+		var e client.Entry
+		err := a.retry(ctx, func() (err error) {
+			if e, err = a.API.Get(ctx, id, k.Name); err == nil && e.Version == "" {
+				e.Metadata, err = a.API.Metadata(ctx, id, k.Name)
 			}
+			return err
+		})
+		if err != nil {
 			return p, err
 		}
-		var after struct{ Result metadata }
-		if err := a.call(ctx, http.MethodGet, "/"+id+"/metadata/"+escape(k.Name), nil, &after); err != nil {
+		p = pair{Key: k.Name, Expiration: e.Expiration}
+		p.setValue(e.Value)
+		if p.Metadata, err = parseMetadata(e.Metadata); err != nil || e.Version != "" || p.Metadata == before {
 			return p, err
 		}
-		if p.Metadata = after.Result; p.Metadata == k.Metadata {
-			return p, nil
-		}
-		k.Metadata = p.Metadata
+		before = p.Metadata
 	}
 	return p, fmt.Errorf("its metadata changed during each of %d reads; pause its writers", maxAttempts)
 }
 
-// escape leaves no character that a URL treats specially, except dots.
-func escape(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+", "%20") }
+func parseMetadata(text json.RawMessage) (m metadata, err error) {
+	if text != nil {
+		err = m.UnmarshalJSON(text)
+	}
+	return m, err
+}
 
 func (*Account) begin([]Source, *Position) error { return nil }
 func (*Account) end() error                      { return nil }
@@ -173,67 +154,69 @@ func (a *Account) open(ctx context.Context, title string, resume bool) (writer, 
 	if err != nil {
 		return nil, err
 	}
-	var ns struct{ Result namespace }
-	switch i := slices.IndexFunc(all, func(ns namespace) bool { return ns.Title == title }); {
+	var ns client.Namespace
+	switch i := slices.IndexFunc(all, func(ns client.Namespace) bool { return ns.Title == title }); {
 	case i >= 0:
-		ns.Result = all[i]
+		ns = all[i]
 	case resume:
 		err = fmt.Errorf("%w: the destination has no such namespace", ErrNoResume)
 	default:
-		err = a.call(ctx, http.MethodPost, "", map[string]string{"title": title}, &ns)
+		err = a.retry(ctx, func() (err error) {
+			ns, err = a.API.CreateNamespace(ctx, title)
+			return err
+		})
 	}
-	return func(batch []pair) (int, error) { return a.write(ctx, ns.Result.ID, slices.Clone(batch)) }, err
+	return func(batch []pair) (int, error) { return a.write(ctx, ns.ID, batch) }, err
 }
 
-func (a *Account) write(ctx context.Context, id string, batch []pair) (int, error) {
-	err := a.retry(ctx, func() error {
+// errSkipped means that the API accepted a bulk write but left out some keys.
+var errSkipped = errors.New("some keys were not written")
+
+// write stores the pairs of batch that are not about to expire, and returns their number.
+func (a *Account) write(ctx context.Context, id string, batch []pair) (written int, err error) {
+	err = a.retry(ctx, func() error {
 		soon := time.Now().Add(minLife).Unix()
-		batch = slices.DeleteFunc(batch, func(p pair) bool { return p.TTL == 0 && p.Expiration != 0 && p.Expiration < soon })
-		if len(batch) == 0 {
+		var items []json.RawMessage
+		for _, p := range batch {
+			if p.TTL == 0 && p.Expiration != 0 && p.Expiration < soon {
+				continue
+			}
+			item, err := marshal(p)
+			if err != nil {
+				return err
+			}
+			items = append(items, item)
+		}
+		if written = len(items); written == 0 {
 			return nil
 		}
-		var answer struct {
-			Result struct {
-				Failed []string `json:"unsuccessful_keys"`
-			}
-		}
-		err := a.send(ctx, http.MethodPut, "/"+id+"/bulk", batch, &answer)
-		if failed := answer.Result.Failed; len(failed) > 0 {
-			return refusal{temporary: true, Message: fmt.Sprintf("%d keys were not written, the first is %q", len(failed), failed[0])}
+		skipped, err := a.API.PutBulk(ctx, id, items)
+		if len(skipped) > 0 {
+			return fmt.Errorf("%w: %q and %d others", errSkipped, skipped[0], len(skipped)-1)
 		}
 		return err
 	})
-	return len(batch), err
+	return written, err
 }
 
-// A refusal is an error that the API has answered.
-type refusal struct {
-	Code       int
-	Message    string
-	status     int
-	temporary  bool
-	retryAfter time.Duration
+// apiError returns the response that err reports, or the zero Error.
+func apiError(err error) client.Error {
+	if e, ok := errors.AsType[*client.Error](err); ok {
+		return *e
+	}
+	return client.Error{}
 }
 
-func (r refusal) Error() string { return r.Message }
-
-func refusalOf(err error) refusal {
-	r, _ := errors.AsType[refusal](err)
-	return r
-}
-
-func (a *Account) call(ctx context.Context, method, path string, body, answer any) error {
-	return a.retry(ctx, func() error { return a.send(ctx, method, path, body, answer) })
-}
-
+// retry calls try until it succeeds, fails permanently, or has been called maxAttempts times.
 func (a *Account) retry(ctx context.Context, try func() error) error {
 	for attempt := 1; ; attempt++ {
 		err := try()
-		r := refusalOf(err)
-		if !r.temporary || attempt == maxAttempts {
+		e := apiError(err)
+		rateLimited := e.Status == http.StatusTooManyRequests && e.Code != kv.CodeQuota // a quota lasts until midnight
+		if temporary := e.Status >= 500 || rateLimited || errors.Is(err, errSkipped); !temporary || attempt == maxAttempts {
 			return err
 		}
-		pause := min(max(time.Second<<(attempt-1), r.retryAfter), maxPause)
+		pause := min(max(time.Second<<(attempt-1), e.RetryAfter), maxPause)
 		fmt.Fprintf(a.Log, "%v; trying again in %v\n", err, pause)
 		select {
 		case <-time.After(pause):
@@ -241,53 +224,4 @@ func (a *Account) retry(ctx context.Context, try func() error) error {
 			return context.Cause(ctx)
 		}
 	}
-}
-
-// send takes a path below the namespaces. It decodes JSON into answer, unless that is a *rawValue.
-func (a *Account) send(ctx context.Context, method, path string, body, answer any) (err error) {
-	var text []byte
-	if body != nil {
-		if text, err = marshal(body); err != nil {
-			return err
-		}
-	}
-	req, err := http.NewRequestWithContext(ctx, method, a.URL+"/storage/kv/namespaces"+path, bytes.NewReader(text))
-	if err != nil {
-		return err
-	}
-	req.Header.Set("Content-Type", "application/json")
-	value, raw := answer.(*rawValue)
-	if raw {
-		req.Header.Set(headerMetadata, "true")
-	}
-	if a.Token != "" {
-		req.Header.Set("Authorization", "Bearer "+a.Token)
-	}
-	resp, err := a.Do(req)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	if text, err = io.ReadAll(http.MaxBytesReader(nil, resp.Body, maxAnswer)); err != nil {
-		return fmt.Errorf("answer of %s: %w", req.Host, err)
-	}
-	if raw && resp.StatusCode == http.StatusOK {
-		*value = rawValue{text, resp.Header}
-		return nil
-	}
-	var envelope struct {
-		Success bool
-		Errors  []refusal
-	}
-	if json.Unmarshal(text, &envelope) == nil && envelope.Success {
-		return json.Unmarshal(text, answer)
-	}
-	r := append(envelope.Errors, refusal{Message: "this is no answer of the Workers KV API"})[0]
-	r.Message = fmt.Sprintf("%s answered %s: %s", req.Host, resp.Status, r.Message)
-	r.status = resp.StatusCode
-	r.temporary = r.status >= 500 || r.status == http.StatusTooManyRequests && r.Code != kv.CodeQuota // a quota lasts until midnight
-	if seconds, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil {
-		r.retryAfter = time.Duration(seconds) * time.Second
-	}
-	return r
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -15,33 +16,52 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hearsay/node/client"
 	"hearsay/node/kv"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
 	"hearsay/node/server/rest"
 )
 
-func accountOf(h http.Handler) *Account {
-	return &Account{URL: "http://node/client/v4/accounts/a", Log: io.Discard, Do: func(r *http.Request) (*http.Response, error) {
+// A testAccount is an Account whose requests a test can intercept.
+type testAccount struct {
+	*Account
+	do transport
+}
+
+type transport func(*http.Request) (*http.Response, error)
+
+func (do transport) RoundTrip(r *http.Request) (*http.Response, error) { return do(r) }
+
+func accountThrough(do transport) testAccount {
+	api := client.Cloudflare(&client.Client{URL: "http://node/client/v4", Transport: do}, "a", "")
+	return testAccount{&Account{API: api, Log: io.Discard}, do}
+}
+
+func accountOf(h http.Handler) testAccount {
+	return accountThrough(func(r *http.Request) (*http.Response, error) {
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, r)
 		return w.Result(), nil
-	}}
+	})
 }
 
-func newAccount(t *testing.T) *Account { return accountOf(rest.New(apitest.New(t), api.Options{})) }
+func newAccount(t *testing.T) testAccount { return accountOf(rest.New(apitest.New(t), api.Options{})) }
 
-// failing returns a whose nth request takes effect, but loses its answer.
-func failing(a Account, n int) *Account {
-	do := a.Do
-	a.Do = func(r *http.Request) (*http.Response, error) {
-		resp, err := do(r)
+// failing returns a copy of a whose nth request takes effect, but loses its response.
+func failing(a testAccount, n int) testAccount {
+	return accountThrough(func(r *http.Request) (*http.Response, error) {
+		resp, err := a.do(r)
 		if n--; n == 0 {
 			return nil, io.ErrUnexpectedEOF
 		}
 		return resp, err
-	}
-	return &a
+	})
+}
+
+// likeCloudflare removes the headers that only a node sends.
+func likeCloudflare(resp *http.Response) {
+	maps.DeleteFunc(resp.Header, func(name string, _ []string) bool { return strings.HasPrefix(name, "Hearsay-") })
 }
 
 func must[T any](v T, err error) T {
@@ -80,7 +100,7 @@ func run(t *testing.T, to Destination, from []Source) (c Copy) {
 
 func newDirectory(t *testing.T) Directory { return Directory(filepath.Join(t.TempDir(), "export")) }
 
-func export(t *testing.T, a *Account) Directory {
+func export(t *testing.T, a testAccount) Directory {
 	f := newDirectory(t)
 	run(t, f, must(a.Sources(t.Context())))
 	return f
@@ -183,18 +203,18 @@ func TestExportHasOneWriteOfEachKey(t *testing.T) {
 				for after := 1; after <= 5; after++ {
 					a := newAccount(t)
 					run(t, a, source(t, "n", writes[0]))
-					racing, requests := *a, 0
-					racing.Do = func(r *http.Request) (*http.Response, error) {
+					requests := 0
+					racing := accountThrough(func(r *http.Request) (*http.Response, error) {
+						resp, err := a.do(r)
 						if cloudflare {
-							r.Header.Del(headerMetadata)
+							likeCloudflare(resp)
 						}
-						resp, err := a.Do(r)
 						if requests++; requests == after {
 							run(t, a, source(t, "n", writes[1]))
 						}
 						return resp, err
-					}
-					if got := string(must(os.ReadFile(filepath.Join(string(export(t, &racing)), "n.json")))); got != with && got != without {
+					})
+					if got := string(must(os.ReadFile(filepath.Join(string(export(t, racing)), "n.json")))); got != with && got != without {
 						t.Errorf("overwritten after request %d, at Cloudflare %t: the export has %s, which nobody wrote", after, cloudflare, got)
 					}
 				}
@@ -210,12 +230,12 @@ func TestExportGivesUpOnKeyThatKeepsChanging(t *testing.T) {
 		run(t, a, source(t, "n", fmt.Sprintf(`[{"key":"k","value":"/wA=","base64":true,"metadata":%d}]`, writes)))
 	}
 	write()
-	racing := *a
-	racing.Do = func(r *http.Request) (*http.Response, error) {
-		r.Header.Del(headerMetadata)
+	racing := accountThrough(func(r *http.Request) (*http.Response, error) {
 		write()
-		return a.Do(r)
-	}
+		resp, err := a.do(r)
+		likeCloudflare(resp)
+		return resp, err
+	})
 	wantError(t, new(Copy).Run(t.Context(), newDirectory(t), must(racing.Sources(t.Context()))), "changed during each of 10 reads")
 }
 
@@ -288,13 +308,13 @@ func TestResumeAfterEachRequest(t *testing.T) {
 	const keys = batchKeys + 2
 	one, many := numbered(1), numbered(batchKeys+1)
 	files := slices.Concat(source(t, "a", one), source(t, "b", many))
-	var a *Account
+	var a testAccount
 	imports, exports := 0, 0
-	for a = newAccount(t); resumed(t, failing(*a, imports+1), files, keys); a = newAccount(t) {
+	for a = newAccount(t); resumed(t, failing(a, imports+1), files, keys); a = newAccount(t) {
 		wantFiles(t, export(t, a), one+many)
 		imports++
 	}
-	for f := newDirectory(t); resumed(t, f, must(failing(*a, exports+2).Sources(t.Context())), keys); f = newDirectory(t) {
+	for f := newDirectory(t); resumed(t, f, must(failing(a, exports+2).Sources(t.Context())), keys); f = newDirectory(t) {
 		wantFiles(t, f, one+many)
 		exports++
 	}

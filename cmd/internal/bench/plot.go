@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// Picture returns an SVG with the latencies by percentile. Both axes are
-// logarithmic, so that the slowest requests have room.
-func (r *Result) Picture() string {
+// Plot returns an SVG plot of the latencies by percentile. Both axes are
+// logarithmic, so that the tail is visible.
+func (r *Result) Plot() string {
 	const width, height, left, bottom = 720.0, 400.0, 60.0, 40.0
 	least, most := math.Inf(1), 1.0
 	for _, l := range []*Latencies{r.Gets, r.Puts} {

@@ -1,4 +1,4 @@
-package main
+package operate
 
 import (
 	"fmt"
@@ -17,7 +17,7 @@ type side struct {
 }
 
 // sides groups the nodes that responded by the members that they cannot reach.
-func (c clusterStatus) sides() []side {
+func (c Status) sides() []side {
 	var sides []side
 	for _, n := range c.Nodes {
 		if n.Status == nil || len(n.Status.Freshness.Unreachable()) == 0 {
@@ -38,7 +38,7 @@ func (c clusterStatus) sides() []side {
 // explain returns sentences that say which members s cannot reach, what that prevents, and what to
 // do. A node cannot tell a partition from members that are down, so the advice also depends on which
 // of those members responded to this command.
-func (c clusterStatus) explain(s side) []string {
+func (c Status) explain(s side) []string {
 	who := joinAnd(s.nodes)
 	lines := []string{fmt.Sprintf("%s %s not reached %s.", who, verb(s.nodes, "has", "have"), s.view.DescribeUnreachable())}
 	if !s.view.ReachesMajority() {
@@ -46,7 +46,7 @@ func (c clusterStatus) explain(s side) []string {
 	}
 	var running, silent []string
 	for _, m := range s.view.Unreachable() {
-		if slices.ContainsFunc(c.Nodes, func(n nodeStatus) bool { return n.ID == m.ID && n.Status != nil }) {
+		if slices.ContainsFunc(c.Nodes, func(n NodeStatus) bool { return n.ID == m.ID && n.Status != nil }) {
 			running = append(running, m.Label())
 		} else {
 			silent = append(silent, m.Label())
@@ -60,22 +60,23 @@ func (c clusterStatus) explain(s side) []string {
 	switch {
 	case len(silent) == 0:
 	case s.view.ReachesMajority():
-		lines = append(lines, fmt.Sprintf("Check whether %s down or cut off by the network. If %s permanently lost, run 'hearsay cluster forget %s' with --admin set to a member.",
+		lines = append(lines, fmt.Sprintf("Check whether %s down or partitioned. If %s permanently lost, run 'hearsay cluster forget %s' with --admin set to a member.",
 			subject, they, strings.Join(silent, " ")))
 	case len(s.view.Members)-len(silent) < s.view.Majority(): // otherwise repairing the network restores the majority
-		lines = append(lines, fmt.Sprintf("Check whether %s down or cut off by the network. Only if %s permanently lost, run 'hearsay cluster recover --lost %s' with --admin set to a survivor, which builds a new cluster from the data of the surviving members.",
+		lines = append(lines, fmt.Sprintf("Check whether %s down or partitioned. Only if %s permanently lost, run 'hearsay cluster recover --lost %s' with --admin set to a survivor, which builds a new cluster from the data of the surviving members.",
 			subject, they, strings.Join(silent, ",")))
 	}
 	return lines
 }
 
-// usualDelay is more than writes take in a healthy cluster. A longer delay is the first sign of a
+// UsualDelay is an upper bound for how long a write takes to spread in a healthy cluster.
+// A longer delay is the first sign of a
 // partition, because nodes need some seconds more to notice that their connections are broken.
-const usualDelay = 5 * time.Second
+const UsualDelay = 5 * time.Second
 
-// describeBound says whether writes arrive within the propagation bound. It claims that they do only
+// DescribeBound says whether writes arrive within the propagation bound. It claims that they do only
 // if every node that responded confirms it.
-func (c clusterStatus) describeBound() string {
+func (c Status) DescribeBound() string {
 	var exceeded, unknown []string
 	var first *client.Freshness // of the node that exceeded the bound first
 	var worst float64           // age of the oldest write that a node may lack
@@ -102,7 +103,7 @@ func (c clusterStatus) describeBound() string {
 		return fmt.Sprintf("writes exceed the bound of %v s, and those of the last %.0f s may be missing", c.PropagationBound, worst)
 	case len(unknown) > 0:
 		return fmt.Sprintf("it is unknown whether writes reach %s in the %v s that the bound allows", joinAnd(unknown), c.PropagationBound)
-	case len(c.sides()) > 0, worst > usualDelay.Seconds():
+	case len(c.sides()) > 0, worst > UsualDelay.Seconds():
 		return fmt.Sprintf("writes of the last %.0f s may be missing; the bound of %v s is not exceeded so far", math.Ceil(worst), c.PropagationBound)
 	}
 	return fmt.Sprintf("writes arrive within the bound of %v s", c.PropagationBound)
@@ -110,8 +111,8 @@ func (c clusterStatus) describeBound() string {
 
 // label returns the name of n for a sentence. It marks a node that waits to replace a member of the
 // same name.
-func (c clusterStatus) label(n nodeStatus) string {
-	if !n.Member && slices.ContainsFunc(c.Nodes, func(m nodeStatus) bool { return m.Member && m.Name == n.Name }) {
+func (c Status) label(n NodeStatus) string {
+	if !n.Member && slices.ContainsFunc(c.Nodes, func(m NodeStatus) bool { return m.Member && m.Name == n.Name }) {
 		return n.Name + " (new)"
 	}
 	return n.Name

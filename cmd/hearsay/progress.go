@@ -1,0 +1,93 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/schollz/progressbar/v3"
+	"github.com/spf13/cobra"
+
+	"hearsay/cmd/internal/operate"
+)
+
+// unknownTotal is the total of a progress whose end is not known in advance.
+const unknownTotal = -1
+
+// A progress shows how far a long command has come, on standard error. On a terminal it is a bar, which
+// disappears at the end. Elsewhere it is a plain line at most once a second.
+type progress struct {
+	label string
+	unit  string // "bytes", "seconds", or another plural noun such as "keys"
+	total int64
+	done  int64
+
+	bar  *progressbar.ProgressBar // nil unless standard error is a terminal
+	out  io.Writer
+	tick func(format string, args ...any)
+}
+
+// newProgress starts a progress. The caller closes it before it prints anything else.
+func newProgress(cmd *cobra.Command, label string, total int64, unit string) *progress {
+	p := &progress{label: label, unit: unit, total: total, out: cmd.ErrOrStderr(), tick: newTicker(cmd)}
+	if total != 0 && isTerminal(cmd.ErrOrStderr()) {
+		p.bar = progressbar.NewOptions64(total,
+			progressbar.OptionSetWriter(cmd.ErrOrStderr()),
+			progressbar.OptionSetDescription(label),
+			progressbar.OptionSetWidth(20),
+			progressbar.OptionShowBytes(unit == "bytes"),
+			progressbar.OptionUseIECUnits(true),
+			progressbar.OptionShowCount(),
+			progressbar.OptionThrottle(100*time.Millisecond),
+			progressbar.OptionSetSpinnerChangeInterval(0), // the spinner moves with the work, not with a timer
+			progressbar.OptionClearOnFinish(),
+		)
+	}
+	return p
+}
+
+// set reports that done units are complete. detail is shown with them, unless it is empty.
+func (p *progress) set(done int64, detail string) {
+	p.done = done
+	if detail != "" {
+		detail = " (" + detail + ")"
+	}
+	if p.bar != nil {
+		if detail != "" {
+			p.bar.Describe(p.label + detail)
+		}
+		_ = p.bar.Set64(done) // a broken display must not fail the command
+		return
+	}
+	total, unit := p.total, p.unit
+	if unit == "seconds" { // the caller paces these itself, and a second limit would drop some
+		fmt.Fprintf(p.out, "%s: %d of %d %s%s\n", p.label, done, total, unit, detail)
+		return
+	}
+	if unit == "bytes" {
+		done, total, unit = done>>20, total>>20, "MiB"
+	}
+	if p.total == unknownTotal {
+		p.tick("%s: %d %s%s", p.label, done, unit, detail)
+	} else {
+		p.tick("%s: %d of %d %s%s", p.label, done, total, unit, detail)
+	}
+}
+
+// Write counts b as complete.
+func (p *progress) Write(b []byte) (int, error) {
+	p.set(p.done+int64(len(b)), "")
+	return len(b), nil
+}
+
+func (p *progress) close() {
+	if p.bar != nil {
+		_ = p.bar.Clear()
+	}
+}
+
+// newRetry retries for up to wait, and shows why while it waits.
+func newRetry(cmd *cobra.Command, wait time.Duration) operate.Retry {
+	tick := newTicker(cmd)
+	return operate.Retry{Wait: wait, Progress: func(err error) { tick("waiting: %v", err) }}
+}

@@ -1,0 +1,65 @@
+package operate
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+
+	"hearsay/cmd/internal/migrate"
+	"hearsay/node/client"
+	"hearsay/node/server/backup"
+)
+
+// A Backup describes a backup that has been verified.
+type Backup struct {
+	backup.Header
+	backup.Totals
+}
+
+// CheckBackup reads and verifies a whole backup.
+func CheckBackup(in io.Reader) (Backup, error) {
+	header, totals, err := backup.Check(in)
+	return Backup{header, totals}, err
+}
+
+// StreamBackup copies a backup of the node to out, and verifies it on the way.
+func StreamBackup(ctx context.Context, admin *client.Admin, out io.Writer) (Backup, error) {
+	in, err := admin.Backup(ctx)
+	if err != nil {
+		return Backup{}, err
+	}
+	defer in.Close()
+	buffered := bufio.NewWriterSize(out, 1<<20)
+	b, err := CheckBackup(io.TeeReader(in, buffered))
+	return b, errors.Join(err, buffered.Flush())
+}
+
+// SaveBackup writes a verified backup of the node to a file, and a copy of its bytes to progress.
+func SaveBackup(ctx context.Context, admin *client.Admin, path string, progress io.Writer) (b Backup, err error) {
+	err = writeFile(path, func(w io.Writer) (err error) {
+		b, err = StreamBackup(ctx, admin, io.MultiWriter(w, progress))
+		return err
+	})
+	return b, err
+}
+
+// writeFile creates a file that appears under path only once it is complete and synced.
+func writeFile(path string, write func(io.Writer) error) error {
+	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".part-*")
+	if err != nil {
+		return err
+	}
+	if err = write(f); err == nil {
+		err = f.Sync()
+	}
+	if err = errors.Join(err, f.Close()); err == nil {
+		err = os.Rename(f.Name(), path)
+	}
+	if err != nil {
+		return errors.Join(err, os.Remove(f.Name()))
+	}
+	return migrate.Sync(filepath.Dir(path))
+}

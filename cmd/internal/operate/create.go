@@ -1,0 +1,73 @@
+package operate
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+
+	"hearsay/node/client"
+)
+
+// ErrBadMarker means that a marker file exists but does not record a cluster.
+var ErrBadMarker = errors.New("the file was not written by 'hearsay cluster init'")
+
+// Init creates a cluster unless one exists. If marker is not empty, it is the path of a file that records
+// the success. If that file exists already, Init contacts no node and returns its content with
+// fromMarker set.
+func Init(ctx context.Context, admin *client.Admin, marker string, retry Retry) (cluster client.InitResponse, fromMarker bool, err error) {
+	if marker != "" {
+		switch text, err := os.ReadFile(marker); {
+		case errors.Is(err, fs.ErrNotExist):
+		case err != nil:
+			return cluster, false, fmt.Errorf("read the marker: %w", err)
+		case json.Unmarshal(text, &cluster) != nil || cluster.ClusterID == "":
+			return cluster, false, ErrBadMarker
+		default:
+			return cluster, true, nil
+		}
+	}
+	err = retry.Do(ctx, func() (err error) {
+		cluster, err = admin.Init(ctx)
+		return err
+	})
+	if err != nil || marker == "" {
+		return cluster, false, err
+	}
+	recorded := cluster
+	recorded.Created = false
+	if err := writeFile(marker, func(w io.Writer) error { return json.NewEncoder(w).Encode(recorded) }); err != nil {
+		return cluster, false, fmt.Errorf("cluster %s exists, but the marker was not written: %w", cluster.Cluster, err)
+	}
+	return cluster, false, nil
+}
+
+// Recover replaces a cluster that has lost its majority, and waits until the node has all data. plan is
+// the node's response to a check of the same lost members, which the operator has confirmed. Recover fails
+// if the survivors decide on a recovery with other lost members.
+func Recover(ctx context.Context, admin *client.Admin, lost []string, plan client.RecoverResponse, retry Retry) (state client.RecoverResponse, err error) {
+	asPlanned := func() bool { return slices.Equal(state.Lost, plan.Lost) }
+	err = retry.Do(ctx, func() (err error) {
+		switch state, err = admin.Recover(ctx, client.RecoverRequest{Lost: lost, Replace: plan.Replaces}); {
+		case err != nil:
+			return err
+		case state.ClusterID == "":
+			return errors.New("not all survivors have agreed on the new cluster yet")
+		case !state.Complete && asPlanned():
+			return errors.New("the node does not have the writes of all survivors yet")
+		}
+		return nil
+	})
+	if err != nil {
+		return state, fmt.Errorf("the recovery is not complete: %w; check 'hearsay cluster status', and run this command again", err)
+	}
+	if !asPlanned() {
+		return state, errors.New("an earlier or concurrent recovery with other lost members was decided instead of this plan; " +
+			"check 'hearsay cluster status' for members that are still lost, and for nodes in the state replaced")
+	}
+	return state, nil
+}

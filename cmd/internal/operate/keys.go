@@ -1,0 +1,54 @@
+package operate
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"hearsay/node/client"
+)
+
+// ListAll returns all keys of a namespace that begin with prefix.
+func ListAll(ctx context.Context, account *client.Account, id, prefix string) ([]client.Key, error) {
+	all := []client.Key{}
+	for cursor := ""; ; {
+		page, next, err := account.List(ctx, id, prefix, cursor)
+		if err != nil {
+			return nil, err
+		}
+		if all, cursor = append(all, page...), next; cursor == "" {
+			return all, nil
+		}
+	}
+}
+
+// readPoll is the pause between two reads of AwaitEntry. It is short compared to the latency between
+// regions, so that the wait measures propagation.
+const readPoll = 2 * time.Millisecond
+
+// IsMissing reports whether err means that a node lacks a key or its namespace.
+func IsMissing(err error) bool {
+	return errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrNoNamespace)
+}
+
+// AwaitEntry repeats get until it returns an entry that is wanted, or an error that waiting cannot fix.
+// After wait it returns the last result with timedOut set. The first call may exceed wait, so that even a
+// short wait has a result.
+func AwaitEntry(ctx context.Context, wait time.Duration, get func(context.Context) (client.Entry, error), wanted func(client.Entry) bool) (e client.Entry, timedOut bool, err error) {
+	deadline := time.Now().Add(wait)
+	e, err = get(ctx)
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	for err == nil && !wanted(e) || IsMissing(err) || errors.Is(err, client.ErrUnavailable) {
+		select {
+		case <-time.After(readPoll):
+		case <-ctx.Done():
+		}
+		next, nextErr := get(ctx)
+		if nextErr != nil && ctx.Err() != nil {
+			return e, true, err
+		}
+		e, err = next, nextErr
+	}
+	return e, false, err
+}

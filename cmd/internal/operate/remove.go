@@ -1,0 +1,65 @@
+package operate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/node/client"
+	"hearsay/store"
+)
+
+// AwaitForgotten waits until the node has an epoch without the forgotten members, and returns that epoch.
+// It must be later than forgotten.Epoch. An earlier one proves nothing, because the node may have restarted
+// on an empty directory, or its status may not show a recent join yet.
+func AwaitForgotten(ctx context.Context, admin *client.Admin, forgotten client.ForgetResponse, wait time.Duration) (epoch uint64, err error) {
+	for end := time.Now().Add(wait); ; {
+		s, err := admin.Status(ctx)
+		if err != nil {
+			return 0, err
+		}
+		remains := slices.ContainsFunc(s.Freshness.Members, func(m client.Member) bool { return slices.Contains(forgotten.IDs, m.ID) })
+		if s.Freshness.Epoch > forgotten.Epoch && !remains {
+			return s.Freshness.Epoch, nil
+		}
+		if time.Now().After(end) {
+			return 0, fmt.Errorf("not done after %v; 'hearsay cluster status' shows which nodes are down", wait)
+		}
+		<-time.After(retryPause)
+	}
+}
+
+// The errors of FindNode.
+var (
+	ErrUnknownNode   = errors.New("no node")
+	ErrAmbiguousName = errors.New("ambiguous name")
+)
+
+// FindNode returns the admin port and the id of the node with this name or id.
+func FindNode(ctx context.Context, ports Ports, name string) (*client.Admin, store.NodeID, error) {
+	var others []string
+	var unreachable error
+	for _, url := range ports.expand(ctx) {
+		admin := client.NewAdmin(url)
+		s, err := admin.Status(ctx)
+		if err != nil {
+			unreachable = errors.Join(unreachable, err)
+			continue
+		}
+		if s.Name != name && string(s.ID) != name {
+			others = append(others, s.Name)
+			continue
+		}
+		if named := slices.DeleteFunc(s.Freshness.Members, func(m client.Member) bool { return m.Name != name }); len(named) > 1 {
+			return nil, "", fmt.Errorf("%w: %d members have the name %q; use an id from 'hearsay cluster status --output json' instead", ErrAmbiguousName, len(named), name)
+		}
+		return admin, s.ID, nil
+	}
+	if unreachable != nil {
+		return nil, "", unreachable
+	}
+	return nil, "", fmt.Errorf("%w %q at --admin, only %s; check the name, or set --admin to the node's own admin port", ErrUnknownNode, name, strings.Join(others, ", "))
+}

@@ -1,0 +1,76 @@
+package client
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+
+	"hearsay/node/fault"
+)
+
+// The paths of the fault API. Only an in-process cluster and a node that was started with --chaos serve
+// them.
+const (
+	// FaultsPath lists the active faults on GET, injects one on POST, and on DELETE heals those named by
+	// ?id=, or all of them. Each responds with a FaultList.
+	FaultsPath = "/admin/v1/chaos/faults"
+	// ArrivalsPath responds to GET ?from=N with an ArrivalsPage.
+	ArrivalsPath = "/admin/v1/chaos/arrivals"
+)
+
+// A FaultList has the faults that are active at one admin port.
+type FaultList struct {
+	Nodes   []string      `json:"nodes,omitempty"`   // the nodes that this port controls
+	Regions []string      `json:"regions,omitempty"` // their regions, which a paused node could not report itself
+	Faults  []fault.Fault `json:"faults"`            // oldest first
+}
+
+// Faults returns the active faults.
+func (a *Admin) Faults(ctx context.Context) (FaultList, error) {
+	return a.callFaults(ctx, a.request(http.MethodGet, FaultsPath, nil, nil))
+}
+
+// Inject starts a fault, replacing any active fault with the same ID. A node applies only the part that
+// concerns it, so send the fault to every node. The gateway of an in-process cluster covers all its nodes.
+func (a *Admin) Inject(ctx context.Context, f fault.Fault) error {
+	_, err := a.callFaults(ctx, a.request(http.MethodPost, FaultsPath, nil, f))
+	return err
+}
+
+// Heal ends the faults with the given IDs, or all faults if there are no IDs.
+func (a *Admin) Heal(ctx context.Context, ids ...string) error {
+	_, err := a.callFaults(ctx, a.request(http.MethodDelete, FaultsPath, url.Values{"id": ids}, nil))
+	return err
+}
+
+func (a *Admin) callFaults(ctx context.Context, r *request) (list FaultList, err error) {
+	err = a.call(ctx, r, 0, &list, func() bool { return list.Faults != nil })
+	return list, err
+}
+
+// An Arrival is an entry that a node received from a peer, and that became the current version of its key.
+type Arrival struct {
+	Namespace string    `json:"namespace"` // id
+	Key       string    `json:"key"`
+	Version   string    `json:"version"`
+	Tombstone bool      `json:"tombstone,omitempty"`
+	At        time.Time `json:"at"` // real time, which clock faults do not affect
+}
+
+// An ArrivalsPage is a sequence of consecutive arrivals. A node numbers its arrivals from 0.
+type ArrivalsPage struct {
+	// From is the number of the first arrival. It is greater than the requested number if the node
+	// has discarded old arrivals, and smaller if the node has restarted.
+	From     uint64    `json:"from"`
+	Next     uint64    `json:"next"` // the number to request next
+	Arrivals []Arrival `json:"arrivals"`
+}
+
+// Arrivals returns the node's arrivals from the given number on, for measuring propagation.
+func (a *Admin) Arrivals(ctx context.Context, from uint64) (page ArrivalsPage, err error) {
+	r := a.request(http.MethodGet, ArrivalsPath, url.Values{"from": {strconv.FormatUint(from, 10)}}, nil)
+	err = a.call(ctx, r, 0, &page, func() bool { return page.Arrivals != nil })
+	return page, err
+}
