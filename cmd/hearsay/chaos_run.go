@@ -25,25 +25,25 @@ import (
 func newChaosRun() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run [SCENARIO]",
-		Short: "Run a scenario of the simulator on real nodes",
-		Long: `Run a scenario of the simulator on real nodes: the same clients and faults, judged by the same
-checkers. Assertions that need the simulator, such as "contract", are reported as not checked, so the
-scenario needs at least one other to pass. A plan, such as one of 'hearsay sim explore', runs too.
+		Short: "Run a scenario on real nodes",
+		Long: `Run a scenario on real nodes, with the same clients, faults and checkers as in the simulator.
+SCENARIO may also be a plan, such as one that 'hearsay sim explore' wrote. Assertions that need the
+simulator, such as "contract", are reported as not checked, so a scenario needs at least one other
+assertion to pass.
 
-  --target local    start the scenario's nodes on this machine, with its delays
-  --target compose  use the containers of 'make cluster', or compose-large after SIZE=large
-  --target dev      use the 'hearsay dev' at --admin, and watch the run on its page
-  --target FILE     use running nodes, which were started with --chaos. FILE is YAML:
+  --target local    start the scenario's nodes on this machine, with the scenario's delays
+  --target compose  use the containers of 'make cluster' (compose-large for SIZE=large)
+  --target dev      use the 'hearsay dev' at --admin, and watch the run in its web UI
+  --target FILE     use running nodes that were started with --chaos. FILE is YAML:
                       nodes:
                         - {api: http://10.0.0.1:8701, admin: http://10.0.0.1:8703}
 
-A running cluster needs as many regions and nodes as the scenario. It keeps its own delays.
-Each run creates a namespace scenario-NUMBER there, and deletes it if the run passes.
+A running cluster needs at least as many regions and nodes as the scenario, and it keeps its own
+delays. Each run creates a namespace called scenario-NUMBER, and deletes it if the run passes. If a
+run with --target local fails, the data and logs of its nodes are kept.
 
---random draws faults for three regions of two nodes, and writes them to random-SEED.yaml. That
-plan runs again here and with 'hearsay sim replay'. With --dry-run no file is written.
-
-If a run fails on this machine, the data and logs of its nodes stay.
+--random draws faults for three regions of two nodes each, and writes the plan to random-SEED.yaml
+unless --dry-run is set. You can repeat that plan with this command or with 'hearsay sim replay'.
 
 ` + simExits,
 		Example: `  hearsay chaos run sim/scenarios/region-loses-power.yaml
@@ -52,11 +52,11 @@ If a run fails on this machine, the data and logs of its nodes stay.
 	}
 	target := cmd.Flags().String("target", "local", "local, dev, compose, compose-large, or a file with the addresses of nodes")
 	completeFlag(cmd, "target", cobra.FixedCompletions([]string{"local", "dev", "compose", "compose-large"}, cobra.ShellCompDirectiveDefault))
-	seed := cmd.Flags().Uint64("seed", 1, "seed of the clients, and of the faults with --random (default there: any)")
+	seed := cmd.Flags().Uint64("seed", 1, "seed of the clients; with --random it also draws the faults, and is random by default")
 	variant := cmd.Flags().StringToString("variant", nil, "run only these variants of SCENARIO, like token=none; may be repeated")
-	dryRun := cmd.Flags().Bool("dry-run", false, "only show the faults, and what the nodes of --target cannot do")
-	random := cmd.Flags().Bool("random", false, "draw faults, without a SCENARIO")
-	lasts := cmd.Flags().Duration("for", 10*time.Minute, "length of the phase with faults, with --random")
+	dryRun := cmd.Flags().Bool("dry-run", false, "only list the faults and anything that --target cannot emulate")
+	random := cmd.Flags().Bool("random", false, "draw random faults instead of reading a SCENARIO")
+	lasts := cmd.Flags().Duration("for", 10*time.Minute, "with --random, how long faults are injected")
 	r := addReporter(cmd)
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		if len(files) == 1 == *random {
@@ -110,7 +110,7 @@ If a run fails on this machine, the data and logs of its nodes stay.
 }
 
 // openTarget starts the nodes of a scenario, or connects to running ones. The returned function
-// ends that, and needs to know whether the run has passed.
+// cleans up, and keeps the data for inspection if the run has not passed.
 func openTarget(ctx context.Context, cmd *cobra.Command, name string, c *scenario.Case) (*live.Cluster, func(passed bool) error, error) {
 	var nodes []live.Node
 	var err error
@@ -127,7 +127,7 @@ func openTarget(ctx context.Context, cmd *cobra.Command, name string, c *scenari
 	}
 	cluster, err := live.Connect(ctx, nodes)
 	if err != nil {
-		return nil, nil, fmt.Errorf("the cluster does not answer: %w; 'make cluster' starts one", err)
+		return nil, nil, fmt.Errorf("the cluster is not responding: %w; 'make cluster' starts one", err)
 	}
 	if err := cluster.Fit(c.Config.Complete().Topology); err != nil {
 		return nil, nil, err
@@ -137,13 +137,14 @@ func openTarget(ctx context.Context, cmd *cobra.Command, name string, c *scenari
 			return nil
 		}
 		if err := cluster.DeleteNamespace(ctx); err != nil { // the verdict does not depend on it
-			fmt.Fprintf(cmd.ErrOrStderr(), "warning: the namespace of this run stays: %v\n", err)
+			fmt.Fprintf(cmd.ErrOrStderr(), "warning: could not delete the namespace of this run: %v\n", err)
 		}
 		return nil
 	}, cluster.AwaitReady(ctx)
 }
 
-// listedNodes returns the ports of compose or of a file. It asks no node.
+// listedNodes returns the addresses of the compose cluster, or those in a file. It does not contact
+// the nodes.
 func listedNodes(target string) ([]live.Node, error) {
 	if nodes := live.Compose(target); nodes != nil {
 		return nodes, nil
@@ -155,7 +156,7 @@ func listedNodes(target string) ([]live.Node, error) {
 	return nodes, nil
 }
 
-// startTarget keeps the nodes' folder if a run fails.
+// startTarget is openTarget for --target local.
 func startTarget(ctx context.Context, cmd *cobra.Command, c *scenario.Case) (*live.Cluster, func(passed bool) error, error) {
 	dir, err := os.MkdirTemp("", "hearsay-chaos-")
 	if err != nil {
@@ -175,7 +176,7 @@ func startTarget(ctx context.Context, cmd *cobra.Command, c *scenario.Case) (*li
 	}, nil
 }
 
-// A faultPlan is what a variant does, and what real nodes make of it.
+// A faultPlan lists the faults of a variant, and what real nodes cannot emulate or do differently.
 type faultPlan struct {
 	Variant string   `json:"variant,omitempty"`
 	Faults  []string `json:"faults"`
@@ -205,7 +206,7 @@ func (all faultPlans) String() string {
 	return strings.Join(lines, "\n")
 }
 
-// check returns why real nodes cannot run one of the variants.
+// check returns an error if real nodes cannot run one of the variants.
 func (all faultPlans) check(path string) error {
 	for _, p := range all {
 		if len(p.Refused) > 0 {
@@ -245,14 +246,15 @@ func newFaultPlan(c *scenario.Case, target string) faultPlan {
 	}
 	p := faultPlan{Variant: c.Variant.String(), Faults: []string{}, Refused: append([]string{}, can.Refused...), Differs: append([]string{}, can.Differs...)}
 	names := c.Config.NodeIDs()
-	for _, fault := range c.Config.Faults {
-		fault.At -= c.Config.Warmup
-		p.Faults = append(p.Faults, fault.Describe(names))
+	for _, f := range c.Config.Faults {
+		f.At -= c.Config.Warmup
+		p.Faults = append(p.Faults, f.Describe(names))
 	}
 	return p
 }
 
-// activeFaults returns the end of a line of progress.
+// activeFaults lists the faults that are active at the time now, as a suffix for a line of
+// progress.
 func activeFaults(c *scenario.Case, now time.Duration) (text string) {
 	for _, f := range c.Config.Faults {
 		if f.At <= now && now < min(f.At+f.For, c.Config.For) {
@@ -271,8 +273,8 @@ func isPlan(path string) bool {
 //go:embed random_scenario.yaml
 var randomScenario string
 
-// drawCases draws faults as 'hearsay sim run --seed' does, and leaves out those that real nodes
-// cannot emulate or do not survive. It writes their plan to path, except in a dry run.
+// drawCases draws faults as 'hearsay sim run --seed' does, and omits those that real nodes cannot
+// emulate or would not survive. Except in a dry run, it writes their plan to path.
 func drawCases(path string, seed uint64, lasts time.Duration, dryRun bool) ([]*scenario.Case, error) {
 	text := strings.Replace(randomScenario, "10m", lasts.String(), 1)
 	f, err := scenario.Parse([]byte(text))
@@ -286,10 +288,10 @@ func drawCases(path string, seed uint64, lasts time.Duration, dryRun bool) ([]*s
 	cfg := c.Config
 	cfg.Faults = nil
 	all := cfg.Plan()
-	cfg.Faults = []sim.Fault{} // nil would stand for all faults of the seed
-	for _, fault := range all {
-		if fault.At >= c.Config.Warmup && live.Survives(fault) {
-			cfg.Faults = append(cfg.Faults, fault)
+	cfg.Faults = []sim.Fault{} // nil would mean the seed's random faults
+	for _, f := range all {
+		if f.At >= c.Config.Warmup && live.Survives(f) {
+			cfg.Faults = append(cfg.Faults, f)
 		}
 	}
 	if slices.ContainsFunc(cfg.Faults, scenario.SkewsClocks) { // the guarantee does not cover such a run

@@ -15,8 +15,7 @@ import (
 	"hearsay/store"
 )
 
-// A recorder does single operations over HTTP, and records them as the simulator
-// does.
+// A recorder sends single operations over HTTP, and records them as the simulator does.
 type recorder struct {
 	transport   http.RoundTripper
 	namespaceID string
@@ -24,7 +23,7 @@ type recorder struct {
 	start       time.Time
 }
 
-// operationTimeout is that of the simulator's sessions.
+// operationTimeout matches the timeout of the simulator's sessions.
 const operationTimeout = 2 * time.Second
 
 // A request is a get, put or delete of one key.
@@ -118,7 +117,7 @@ func (c *recorder) read(r *sim.Record, e client.Entry, sent, received string) (e
 	return err
 }
 
-// Timestamps become those of a simulated run, so that reports show seconds since
+// shift moves a timestamp to the time scale of a simulated run, so that reports show seconds since
 // the start.
 func (c *recorder) shift(t clock.Timestamp) clock.Timestamp {
 	if t.Wall > c.start.UnixNano()/2 {

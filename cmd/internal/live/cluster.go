@@ -1,8 +1,3 @@
-// Package live runs the simulator's scenarios on real nodes: with real clients,
-// injected faults, and the checkers of the simulator.
-//
-// Start at Run. A Cluster is either started for one scenario, or was there
-// before.
 package live
 
 import (
@@ -28,15 +23,15 @@ type Node struct {
 	API, Admin   string // URLs of its client port and its admin port
 }
 
-// A Cluster has the nodes under test. Their order is that of the machines of a
-// scenario, once Fit has chosen them.
+// A Cluster is the set of nodes under test. After Fit, Nodes is indexed by the machines of the
+// scenario.
 type Cluster struct {
 	Nodes []Node
-	all   []Node // also those that Fit left out, which must obey cuts too
+	all   []Node // includes the nodes that Fit left out, because they must enforce partitions too
 	id    string
 	stop  func() error
 
-	lastNamespace string // id of the one that Run created
+	lastNamespace string // the ID of the namespace that Run created
 }
 
 // Close stops the nodes that Start started.
@@ -47,8 +42,8 @@ func (c *Cluster) Close() error {
 	return c.stop()
 }
 
-// Compose returns the ports of deploy/compose.yaml for the names "compose" and
-// "compose-large", and nil for others.
+// Compose returns the addresses of the nodes of deploy/compose.yaml if name is "compose" or
+// "compose-large", and otherwise nil.
 func Compose(name string) []Node {
 	switch name {
 	case "compose":
@@ -59,7 +54,7 @@ func Compose(name string) []Node {
 	return nil
 }
 
-// published returns the nodes with these client ports.
+// published returns the nodes whose client ports are in the given range.
 func published(first, last int) (nodes []Node) {
 	for port := first; port <= last; port++ {
 		nodes = append(nodes, Node{API: fmt.Sprint("http://127.0.0.1:", port), Admin: fmt.Sprint("http://127.0.0.1:", port+10)})
@@ -80,7 +75,7 @@ func ReadNodes(path string) ([]Node, error) {
 	var nodes []Node
 	for _, n := range file.Nodes {
 		if n.API == "" || n.Admin == "" {
-			return nil, fmt.Errorf("%s: each of nodes needs api and admin, such as http://10.0.0.1:8701 and http://10.0.0.1:8703", path)
+			return nil, fmt.Errorf("%s: each item of nodes needs api and admin, such as http://10.0.0.1:8701 and http://10.0.0.1:8703", path)
 		}
 		nodes = append(nodes, Node{API: strings.TrimSuffix(n.API, "/"), Admin: strings.TrimSuffix(n.Admin, "/")})
 	}
@@ -102,14 +97,15 @@ func Connect(ctx context.Context, nodes []Node) (*Cluster, error) {
 		}
 		n.Name, n.Region = s.Name, s.Region
 		if c.id != "" && c.id != s.Cluster {
-			return nil, fmt.Errorf("%s is of cluster %s, and %s of %s: give the nodes of one cluster", c.Nodes[0].Admin, c.id, n.Admin, s.Cluster)
+			return nil, fmt.Errorf("%s belongs to cluster %s, but %s belongs to %s; list the nodes of only one cluster", c.Nodes[0].Admin, c.id, n.Admin, s.Cluster)
 		}
 		c.id = s.Cluster
 	}
 	return c, nil
 }
 
-// Fit leaves as many regions and nodes as t has, in the order of its machines.
+// Fit selects a node for each machine of t. It returns an error if the cluster has too few regions
+// or nodes.
 func (c *Cluster) Fit(t *sim.Topology) error {
 	var regions [][]Node
 	for _, n := range c.Nodes {
@@ -123,7 +119,7 @@ func (c *Cluster) Fit(t *sim.Topology) error {
 	for region := range t.Regions {
 		needed = append(needed, t.Machines(region))
 	}
-	// The largest regions serve the largest of the scenario.
+	// Match the regions of the cluster and of the scenario by size.
 	slices.SortStableFunc(regions, largerFirst)
 	fitted := make([]Node, len(t.Home))
 	for i, machines := range slices.SortedStableFunc(slices.Values(needed), largerFirst) {
@@ -159,7 +155,7 @@ func (c *Cluster) names() []string {
 
 const readyTimeout = 2 * time.Minute
 
-// AwaitReady waits until all nodes take requests and have streams to all others.
+// AwaitReady waits until every node serves requests and is connected to all others.
 func (c *Cluster) AwaitReady(ctx context.Context) error {
 	return c.await(ctx, readyTimeout, c.ready)
 }
@@ -199,7 +195,7 @@ func (n Node) status(ctx context.Context) (client.Status, error) {
 	return (&client.Admin{URL: n.Admin, Timeout: statusTimeout}).Status(ctx)
 }
 
-// forAll calls f for all nodes at once, and joins the errors.
+// forAll calls f for all nodes concurrently, and joins the errors.
 func forAll(nodes []Node, f func(i int, n Node) error) error {
 	errs := make([]error, len(nodes))
 	var calls sync.WaitGroup
@@ -210,7 +206,7 @@ func forAll(nodes []Node, f func(i int, n Node) error) error {
 	return errors.Join(errs...)
 }
 
-// createNamespace returns the id of a new namespace, once all nodes have it.
+// createNamespace creates a namespace, waits until all nodes have it, and returns its ID.
 func (c *Cluster) createNamespace(ctx context.Context, title string) (string, error) {
 	ns, err := c.Nodes[0].account().CreateNamespace(ctx, title)
 	if err != nil {
@@ -227,7 +223,7 @@ func (c *Cluster) DeleteNamespace(ctx context.Context) error {
 	return c.Nodes[0].account().DeleteNamespace(ctx, c.lastNamespace)
 }
 
-// setProfile returns once all nodes show a namespace under p.
+// setProfile sets the profile of a namespace, and waits until all nodes use it.
 func (c *Cluster) setProfile(ctx context.Context, id string, p profile.Profile) error {
 	if _, err := c.Nodes[0].account().SetProfile(ctx, id, p.String()); err != nil {
 		return fmt.Errorf("set the profile: %w", err)
@@ -243,7 +239,7 @@ func (c *Cluster) setProfile(ctx context.Context, id string, p profile.Profile) 
 
 const namespaceTimeout = 30 * time.Second
 
-// await waits until f succeeds for each node.
+// await retries f for each node until it succeeds or the timeout expires.
 func (c *Cluster) await(ctx context.Context, timeout time.Duration, f func(context.Context, Node) error) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

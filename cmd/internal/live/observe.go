@@ -20,18 +20,18 @@ import (
 	"hearsay/store"
 )
 
-// An observedNode is what was last heard of a node.
+// An observedNode is the latest known state of a node.
 type observedNode struct {
 	started time.Time
-	events  map[string]uint64 // since then
-	next    uint64            // arrival
-	backups []string          // files of its removed predecessors
+	events  map[string]uint64 // counts since the node started
+	next    uint64            // the number of the next arrival to request
+	backups []string          // backup files of the removed nodes that preceded it
 	lag     atomic.Int64      // of its resolved timestamp, 0 while it is down
 }
 
 const observeInterval = 200 * time.Millisecond
 
-// observe asks a node again and again what it received, and which events it counts.
+// observe polls a node for its arrivals and its event counts until the run ends.
 func (r *run) observe(ctx context.Context, machine int) {
 	for ok := true; ok; ok = r.sleepUntil(ctx, r.now()+observeInterval) {
 		r.poll(ctx, machine)
@@ -68,7 +68,7 @@ func (r *run) poll(ctx context.Context, machine int) {
 		}
 		forgotten := page.From - min(n.next, page.From)
 		if page.Arrivals[0].At.Before(r.client.start) {
-			forgotten = 0 // they are of an earlier run
+			forgotten = 0 // they belong to an earlier run
 		}
 		r.arrived(machine, page, forgotten)
 		n.next = page.Next
@@ -86,7 +86,7 @@ func (r *run) arrived(machine int, page client.ArrivalsPage, forgotten uint64) {
 		}
 		key, v := store.Key{Namespace: namespace, Name: a.Key}, r.client.since(v)
 		r.hold(machine, key, v, a.At.Sub(r.client.start))
-		if a.Tombstone { // it may be collected before a read or the last replicas show it
+		if a.Tombstone { // it may be collected before any read or the final replicas show it
 			r.see(key, 0, v)
 		}
 	}
@@ -100,8 +100,8 @@ func (r *run) sample() {
 	r.samples = append(r.samples, s)
 }
 
-// lostUpdates counts the lost updates that nodes tell of, each once. A node forgets
-// them when it starts again.
+// lostUpdates counts the distinct lost updates that the nodes report. A node forgets them when it
+// restarts.
 func (r *run) lostUpdates(ctx context.Context) (uint64, error) {
 	lost := map[[2]string]bool{} // versions of loser and winner
 	for _, n := range r.cluster.Nodes {
@@ -122,7 +122,7 @@ func equal(replicas []sim.Replica) bool {
 	return !slices.ContainsFunc(replicas[1:], func(r sim.Replica) bool { return !slices.Equal(r.Entries, replicas[0].Entries) })
 }
 
-// contents returns what all nodes hold.
+// contents returns the entries of every node.
 func (r *run) contents(ctx context.Context) ([]sim.Replica, error) {
 	all := make([]sim.Replica, len(r.cluster.Nodes))
 	err := forAll(r.cluster.Nodes, func(i int, n Node) error {
@@ -142,7 +142,7 @@ func (r *run) contents(ctx context.Context) ([]sim.Replica, error) {
 	return all, err
 }
 
-// collectedThrough returns up to when a node may have collected deletions.
+// collectedThrough returns the timestamp up to which a node may have collected tombstones.
 func collectedThrough(now time.Duration) (t clock.Timestamp) {
 	if age := node.DefaultConfig().Gossip.GCMinAge; now > age {
 		t.Wall = sim.RunStart + int64(now-age)
@@ -150,8 +150,8 @@ func collectedThrough(now time.Duration) (t clock.Timestamp) {
 	return t
 }
 
-// backups returns what only removed nodes had, and which of their files are out of
-// reach.
+// backups returns the writes that only removed nodes had, and a note for each backup file that
+// cannot be read.
 func (r *run) backups() (all []sim.Replica, notes []string) {
 	for i := range r.nodes {
 		for _, path := range r.nodes[i].backups {
@@ -162,7 +162,7 @@ func (r *run) backups() (all []sim.Replica, notes []string) {
 				f.Close()
 			}
 			if err != nil {
-				notes = append(notes, fmt.Sprintf("writes may count as lost that only %s had when it was removed: %v", r.cluster.Nodes[i].Name, err))
+				notes = append(notes, fmt.Sprintf("writes that only %s had when it was removed may be counted as lost: %v", r.cluster.Nodes[i].Name, err))
 				continue
 			}
 			all = append(all, held)
@@ -171,7 +171,7 @@ func (r *run) backups() (all []sim.Replica, notes []string) {
 	return all, notes
 }
 
-// entries reads a backup, sorted by key.
+// entries reads a backup and returns the entries of the run's namespace, sorted by key.
 func (r *run) entries(from io.Reader) ([]sim.Holding, error) {
 	in, err := backup.NewReader(from)
 	if err != nil {

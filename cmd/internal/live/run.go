@@ -19,12 +19,11 @@ import (
 	"hearsay/store"
 )
 
-// namespace is what the simulator calls the one of all keys.
+// namespace is the name of the only namespace in the simulator's records.
 const namespace = "sim"
 
-// Run runs cfg on c as the simulator would: the same clients ask for the same
-// keys at the same times, and the same faults strike. It implements
-// scenario.Target.
+// Run implements scenario.Target. It runs cfg as the simulator would, with the same operations and
+// the same faults at the same times.
 func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*scenario.Observation, error) {
 	cfg = cfg.Complete()
 	ctx, stop := context.WithCancelCause(context.Background())
@@ -34,7 +33,8 @@ func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*sc
 		return nil, err
 	}
 	c.lastNamespace = id
-	// Also for fast: the namespace would follow the cluster's profile.
+	// Set even the fast profile explicitly, because the namespace would otherwise inherit the
+	// cluster's.
 	if err := c.setProfile(ctx, id, cfg.Profile); err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*sc
 		spread: make(map[store.Version]*spread), seen: make(map[content][]store.Version), written: make(map[store.Version]bool), events: make(map[string]uint64),
 		client: recorder{transport: transport, namespaceID: id, bookmarks: bookmark.NewKey(c.id, nil), start: time.Now()},
 	}
-	defer func() { _ = c.heal(context.WithoutCancel(ctx)) }() // each fault also ends by itself
+	defer func() { _ = c.heal(context.WithoutCancel(ctx)) }() // if this fails, each fault still ends by itself
 	var work, clients sync.WaitGroup
 	for machine := range c.Nodes {
 		work.Go(func() { r.observe(ctx, machine) })
@@ -78,8 +78,8 @@ func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*sc
 	return r.observation()
 }
 
-// clockErrors set the clocks apart as the simulator does, because nodes on one
-// machine share a clock.
+// clockErrors returns faults that give each node the clock offset that it has in the simulator,
+// because nodes on one machine would otherwise share a perfect clock.
 func clockErrors(cfg sim.Config) (all []sim.Fault) {
 	for machine := range cfg.Nodes {
 		off := sim.Between(sim.Rand(cfg.Seed, "clock offset", uint64(machine)), -cfg.MaxSkew/5, cfg.MaxSkew/5)
@@ -97,30 +97,30 @@ type run struct {
 	nodes       []observedNode // by machine
 	skipped     atomic.Uint64  // operations that were due while their client waited
 
-	mu        sync.Mutex // guards what follows, and calls of cfg.Record and cfg.Applied
+	mu        sync.Mutex // guards the following fields, and the calls of cfg.Record and cfg.Applied
 	result    sim.Result
 	spread    map[store.Version]*spread
-	seen      map[content][]store.Version // by reads, in replicas, and as tombstones arrive
-	written   map[store.Version]bool      // by a known operation
-	unknown   []sim.Record                // writes that were not answered
+	seen      map[content][]store.Version // versions seen by reads, in replicas, or as arriving tombstones
+	written   map[store.Version]bool      // versions that belong to a recorded operation
+	unknown   []sim.Record                // writes that got no response
 	events    map[string]uint64           // of all nodes, by name
 	samples   []scenario.Sample
 	replicas  []sim.Replica
 	converged time.Duration
 	late      int    // operations
-	forgotten uint64 // arrivals that nodes had forgotten when they were asked
+	forgotten uint64 // arrivals that nodes discarded before they were polled
 }
 
 func (r *run) now() time.Duration { return time.Since(r.client.start) }
 
-// sleepUntil reports whether the run still lasts then.
+// sleepUntil waits until the given time of the run. It reports false if ctx ends first.
 func (r *run) sleepUntil(ctx context.Context, at time.Duration) bool {
 	return bench.SleepUntil(ctx, r.client.start.Add(at))
 }
 
 const watchInterval = 100 * time.Millisecond
 
-// watch returns once all faults are over.
+// watch samples the cluster and reports progress until all faults are over.
 func (r *run) watch(ctx context.Context, onProgress func(time.Duration) error) error {
 	step, next := r.cfg.For/scenario.MaxSamples, time.Duration(0)
 	for r.now() < r.cfg.For {
@@ -138,7 +138,7 @@ func (r *run) watch(ctx context.Context, onProgress func(time.Duration) error) e
 	return r.cluster.heal(ctx)
 }
 
-// settle returns once the replicas are equal, or had the time to become so.
+// settle waits until the replicas are equal or Config.Settle has passed.
 func (r *run) settle(ctx context.Context, onProgress func(time.Duration) error) error {
 	healed := r.now()
 	for {
@@ -161,14 +161,13 @@ func (r *run) settle(ctx context.Context, onProgress func(time.Duration) error) 
 	}
 }
 
-// lateOperation is how late a client may begin an operation before the report
-// tells of it.
+// lateOperation is how late an operation may start before the report mentions it.
 const lateOperation = 20 * time.Millisecond
 
-// session asks for one operation after another.
+// session sends the operations of one client, one at a time.
 func (r *run) session(ctx context.Context, c *sim.Client) {
 	var bookmark string
-	var free time.Duration // when it had its last answer
+	var free time.Duration // when the previous response arrived
 	at, answered := c.Begin, false
 	for ordinal := uint64(0); ; ordinal++ {
 		due := free // an update follows its read immediately
@@ -183,7 +182,7 @@ func (r *run) session(ctx context.Context, c *sim.Client) {
 		} else if !answered {
 			continue // an update needs the read before it
 		}
-		if due < free { // it still waited
+		if due < free { // the session was still waiting
 			r.skipped.Add(1)
 			answered = false
 			continue
@@ -218,7 +217,7 @@ func (r *run) session(ctx context.Context, c *sim.Client) {
 	}
 }
 
-// value returns what an operation puts. No other operation puts the same.
+// value returns the value that an operation puts, which is unique to that operation.
 func value(c *sim.Client, ordinal uint64) []byte {
 	v := fmt.Appendf(nil, "%d of client %d ", ordinal, c.Number)
 	return append(v, bytes.Repeat([]byte("."), c.ValueSize(ordinal))...)
@@ -257,7 +256,7 @@ func (r *run) record(o sim.Record, late time.Duration) {
 	r.cfg.Record(o)
 }
 
-// see notes that a version exists, and with which content.
+// see records that a version exists with the given content.
 func (r *run) see(key store.Key, hash uint64, v store.Version) {
 	c := content{key, hash}
 	if v != (store.Version{}) && !slices.Contains(r.seen[c], v) {
@@ -265,8 +264,8 @@ func (r *run) see(key store.Key, hash uint64, v store.Version) {
 	}
 }
 
-// recordUnknown records the writes that were not answered, with their versions if
-// somebody has seen them.
+// recordUnknown records the writes that got no response, each with its version if its content has
+// been seen.
 func (r *run) recordUnknown() {
 	for _, o := range r.unknown {
 		begun := sim.RunStart + int64(o.Invoked-r.cfg.MaxSkew)
@@ -280,13 +279,13 @@ func (r *run) recordUnknown() {
 	}
 }
 
-// A spread is how far a write has come.
+// A spread tracks the propagation of a write.
 type spread struct {
 	first, last time.Duration // arrivals
 	machines    []int         // that have it
 }
 
-// hold notes that a machine holds a version. The caller holds mu.
+// hold records that a machine has a version. The caller holds mu.
 func (r *run) hold(machine int, key store.Key, v store.Version, at time.Duration) {
 	w := r.spread[v]
 	if w == nil {
@@ -303,11 +302,11 @@ func (r *run) hold(machine int, key store.Key, v store.Version, at time.Duration
 	r.cfg.Applied(machine, key, v, at)
 }
 
-// observation ends the run.
+// observation collects the results at the end of the run.
 func (r *run) observation() (*scenario.Observation, error) {
 	ctx := context.Background()
 	for machine := range r.nodes {
-		r.poll(ctx, machine) // what came since the last time
+		r.poll(ctx, machine) // pick up the last arrivals
 	}
 	backups, notes := r.backups()
 	notes = append(notes, Check(r.cfg).Differs...)
@@ -324,16 +323,16 @@ func (r *run) observation() (*scenario.Observation, error) {
 	r.recordUnknown()
 	s.NodeEvents = r.events
 	if spare := len(r.cluster.all) - len(r.cluster.Nodes); spare > 0 {
-		notes = append(notes, fmt.Sprintf("the cluster has %d more nodes than the scenario: they may pass writes around a cut", spare))
+		notes = append(notes, fmt.Sprintf("the cluster has %d more nodes than the scenario: they may relay writes around a partition", spare))
 	}
 	if r.late > 0 {
 		notes = append(notes, fmt.Sprintf("%d operations began more than %v late: this machine is too busy for exact times", r.late, lateOperation))
 	}
 	if n := r.skipped.Load(); n > (s.Reads+s.Writes)/10 {
-		notes = append(notes, fmt.Sprintf("%d operations were left out because their clients still waited: more sessions would keep up the rate", n))
+		notes = append(notes, fmt.Sprintf("%d operations were skipped because their clients were still waiting: use more sessions to sustain the rate", n))
 	}
 	if r.forgotten > 0 {
-		notes = append(notes, fmt.Sprintf("propagation lacks %d arrivals that nodes had forgotten", r.forgotten))
+		notes = append(notes, fmt.Sprintf("the propagation times omit %d arrivals that nodes discarded before they were polled", r.forgotten))
 	}
 	r.result.Config, r.result.At = r.cfg, r.now()
 	r.result.Finished, r.result.Converged = r.result.Violation == nil, r.converged

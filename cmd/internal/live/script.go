@@ -17,7 +17,7 @@ type person struct {
 	bookmark   string
 }
 
-// script returns once all actions have ended.
+// script runs all actions of the script, and returns when they have ended.
 func (r *run) script(ctx context.Context) {
 	script, people := r.cfg.Script, make([]person, r.cfg.Sessions)
 	var chains sync.WaitGroup
@@ -44,7 +44,7 @@ func (r *run) act(ctx context.Context, p *person, ordinal int, late time.Duratio
 	op := request{Node: r.cluster.Nodes[machine].API, Ack: a.Ack().String(), MaxStaleness: a.MaxStaleness(), Timeout: operationTimeout}
 	kind, keys := a.Operation, []string{a.Key}
 	switch a.Operation {
-	case sim.Put: // no other action puts the same
+	case sim.Put: // make the value unique to this action
 		op.Value = fmt.Appendf(nil, "%s (%d)", a.Value, ordinal)
 	case sim.List:
 		kind, keys = sim.Get, listedKeys(r.cfg.Script, a.Key)
@@ -67,7 +67,8 @@ func (r *run) act(ctx context.Context, p *person, ordinal int, late time.Duratio
 	}
 }
 
-// listedKeys returns the keys that stand in for a list, because a real list shows no versions.
+// listedKeys returns the keys that are read in place of a list, because a real list returns no
+// versions.
 func listedKeys(script []sim.Action, from string) (keys []string) {
 	for _, a := range script {
 		if a.Operation.IsWrite() && a.Key >= from && !slices.Contains(keys, a.Key) {

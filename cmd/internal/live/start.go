@@ -20,9 +20,8 @@ import (
 // MaxNodes is how many nodes a run may have. Start starts two processes for each.
 const MaxNodes = 30
 
-// Start starts the nodes of a scenario on this machine, each as a process with
-// emulated faults and with the delays of the scenario. Dir gets their data and
-// logs.
+// Start runs each node of a scenario as a process on this machine, with fault injection enabled and
+// with the scenario's delays. The nodes write their data and logs to dir.
 func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 	cfg = cfg.Complete()
 	matrix := "none"
@@ -36,7 +35,7 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(ctx) // also when a process ends, because it cannot get ready
+	ctx, cancel := context.WithCancel(ctx) // also canceled when a process exits, because it can then never become ready
 	defer cancel()
 	var processes []*process
 	c := &Cluster{id: "scenario", stop: func() error { return stopAll(processes) }}
@@ -80,8 +79,8 @@ func (c *Cluster) create(ctx context.Context) error {
 	return c.AwaitReady(ctx)
 }
 
-// wanMatrix returns the delays of a scenario in the form that --wan reads. The
-// round trip is twice the delay of each direction.
+// wanMatrix returns the delays of a scenario as a file for --wan. That file lists round trips, so
+// each one-way delay is doubled.
 func wanMatrix(cfg sim.Config) []byte {
 	var b bytes.Buffer
 	b.WriteString("from,to,rtt_ms,mbit_s\n")
@@ -100,8 +99,8 @@ func wanMatrix(cfg sim.Config) []byte {
 	return b.Bytes()
 }
 
-// freePorts returns free ports of the loopback interface. They are below those of
-// outgoing connections, which would take them while a node is down.
+// freePorts returns free ports on the loopback interface. They are below the ephemeral range,
+// because an outgoing connection could otherwise take the port of a node that is down.
 func freePorts(n int) (ports []string, err error) {
 	const first, count, tries = 10_000, 20_000, 100
 	for range tries * n {
@@ -119,7 +118,7 @@ func freePorts(n int) (ports []string, err error) {
 
 type process struct {
 	cmd  *exec.Cmd
-	done chan struct{} // closed at its end
+	done chan struct{} // closed when the process has exited
 }
 
 func startProcess(log string, onExit func(), args ...string) (*process, error) {
@@ -145,7 +144,7 @@ func startProcess(log string, onExit func(), args ...string) (*process, error) {
 	return p, nil
 }
 
-// stopAll stops all processes at once. One that does not end is killed.
+// stopAll stops all processes concurrently, and kills those that do not exit in time.
 func stopAll(all []*process) error {
 	var errs []error
 	for _, p := range all {

@@ -12,16 +12,16 @@ import (
 	"hearsay/sim"
 )
 
-// A Support says what real nodes make of a run.
+// A Support says how well real nodes can run a configuration.
 type Support struct {
-	Refused []string // why they cannot run it; nil if they can
-	Differs []string // what they do in another way than the simulator
+	Refused []string // why they cannot run it, or nil if they can
+	Differs []string // what they do differently from the simulator
 }
 
-// minTTL is the least that Workers KV allows.
+// minTTL is the shortest TTL that Workers KV allows.
 const minTTL = time.Minute
 
-// Check returns how far real nodes can run cfg.
+// Check returns how well real nodes can run cfg.
 func Check(cfg sim.Config) Support {
 	cfg = cfg.Complete()
 	var s Support
@@ -72,8 +72,8 @@ func Check(cfg sim.Config) Support {
 	return s
 }
 
-// checkSettings names settings without a flag. The first ones change what a run
-// shows.
+// checkSettings reports the settings of cfg that real nodes have no flag for. It refuses those that
+// would change the outcome of a run.
 func (s *Support) checkSettings(cfg sim.Config) {
 	standard := node.DefaultConfig()
 	tuned := standard
@@ -93,7 +93,7 @@ func (s *Support) checkSettings(cfg sim.Config) {
 		{"status_interval", g.StatusInterval, d.StatusInterval},
 		{"repair_interval", g.RepairInterval, d.RepairInterval},
 	} {
-		const harmless = 5 // from here on
+		const harmless = 5 // the index of the first setting that only causes a note
 		switch {
 		case setting.want == setting.has:
 		case i < harmless:
@@ -113,8 +113,8 @@ func add(list *[]string, reason string) {
 	}
 }
 
-// Survives reports whether real nodes can emulate f, and the cluster survives many
-// such faults in a row. It does not if two disks are lost at once, or all nodes leave.
+// Survives reports whether real nodes can emulate f, and whether the cluster survives many such
+// faults in a row. It would not survive losing two disks at once, or all nodes leaving.
 func Survives(f sim.Fault) bool {
 	return chaos.Supports(f.Spec) == nil && !fault.Is[fault.ProcWipe](f.Spec) && !fault.Is[fault.MemberLeave](f.Spec)
 }

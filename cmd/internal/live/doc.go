@@ -1,0 +1,21 @@
+// Package live runs scenarios on real nodes, for `hearsay chaos run`.
+//
+// A [Cluster] is a scenario.Target, like the simulator: [Cluster.Run] takes a sim.Config, sends the
+// clients' operations over HTTP, injects the faults through the admin API, and returns what it
+// observed to the same checkers. [Start] runs each node of a scenario as a process on this machine, with
+// the scenario's delays, and [Connect] uses nodes that are already running.
+//
+// The clients are those of the simulator (sim.Client), so they use the same keys at the same times. The
+// checkers require that a session has only one operation in flight, so a session skips the operations
+// that become due while it waits, and the report counts them. Timestamps are shifted to the start of a
+// simulated run, so that reports show seconds since the start.
+//
+// # Invariants
+//
+//   - [Check] rejects an unsupported scenario, with the reason, before anything starts. It also lists
+//     what real nodes do differently from the simulator.
+//   - Each fault ends by itself, even if this process dies.
+//   - Each run has its own namespace, with the profile of the scenario.
+//   - After a failed run, the data and logs of started nodes are kept, and a running cluster keeps the
+//     namespace.
+package live
