@@ -4,7 +4,7 @@ import "errors"
 
 // ErrOtherDisk means that a node's disk is not the one that the cluster knows under the node's ID,
 // but a copy or an old state of it. The node must not run.
-var ErrOtherDisk = errors.New("bootcheck: the data directory is not the one that the cluster knows for this node ID")
+var ErrOtherDisk = errors.New("bootcheck: this is not the disk that the cluster knows for this node ID")
 
 // remedy says what an operator can do about ErrOtherDisk.
 const remedy = "start the node on an empty directory, or stop the other copy and remove the node with 'hearsay cluster forget'"
