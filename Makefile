@@ -125,8 +125,9 @@ cluster-test: build ## such a cluster under faults; starts a container engine if
 	@$(call need,curl,curl)
 	@COMPOSE="$(COMPOSE)" deploy/cluster-test
 
+# The two slowest packages start first, so that the others run beside them.
 test: $(GOTESTSUM) ## the quick tests, which need only Go; ARGS="-run TestName"
-	$(TEST) -short ./... $(ARGS)
+	$(TEST) -short ./cmd/hearsay ./sim/engine ./... $(ARGS)
 
 test-all: test test-long web-test ## every test: adds the long forms, real clients, Chromium, mutants and models
 

@@ -102,6 +102,9 @@ func TestFalseSuspicion(t *testing.T) {
 // A suspended machine does not know for how long, because its leases end by its monotonic clock. It
 // does not speak for its region any more.
 func TestSuspend(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates many writes under several seeds")
+	}
 	const region = 3
 	for seed := range uint64(3) {
 		var faults []sim.Fault

@@ -10,6 +10,9 @@ import (
 
 // The backups are old enough for later deletions to be collected, and clients in other regions race with the restores.
 func TestRestoreUnderLoad(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates many writes under several seeds")
+	}
 	var restores, lost, collected uint64
 	for seed := range uint64(6) {
 		r := runPassing(t, sim.Config{Seed: seed, Nodes: 4, For: 12 * time.Second, Pace: 30 * time.Millisecond, Collection: sim.Collect, Faults: []sim.Fault{

@@ -33,6 +33,9 @@ func runFrom(t *testing.T, cfg sim.Config, begin time.Duration) *sim.Result {
 // An idle node tells a few others how far it is, whatever the size of the cluster. The stable
 // timestamp rises once a minute, as with the defaults.
 func TestIdleTraffic(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates 100 nodes for a minute")
+	}
 	tests := []struct {
 		nodes, regions int
 		bytes          uint64 // a second and node, at most
