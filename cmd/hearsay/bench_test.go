@@ -212,7 +212,7 @@ func BenchmarkReadHTTP(b *testing.B) {
 	b.ReportMetric(took[1].Seconds()/took[0].Seconds(), "of-bare")
 }
 
-// bareServer answers with the headers of a real answer.
+// bareServer responds with the headers of a real response.
 func bareServer(b *testing.B, header http.Header, value []byte) (base string) {
 	b.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -40,7 +40,7 @@ const (
 	catchUpWithin = 2 * time.Minute
 )
 
-// TestCatchUp cuts a region off during many writes and heals it. It logs how fast the region
+// TestCatchUp isolates a region during many writes and then heals the partition. It logs how fast the region
 // catches up, and when fresh writes show there.
 func TestCatchUp(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "wan.csv")

@@ -50,7 +50,7 @@ func TestClusterStatusPrefersANodesOwnStatus(t *testing.T) {
 	}
 }
 
-// The status says what helps against stale reads.
+// The status explains why reads are stale.
 func TestClusterStatusShowsMissingGrantors(t *testing.T) {
 	s := client.Status{
 		ID: "a", Name: "a", Region: "r", Consistency: "stale", Peers: []client.Peer{{ID: "b", Connected: true}, {ID: "c"}},

@@ -12,7 +12,7 @@ import (
 	"hearsay/node/client"
 )
 
-// Two regions write one key while they are cut off. Later each node reports the same lost
+// Two regions write one key during a partition. Later each node reports the same lost
 // update.
 func TestConflictsOfACut(t *testing.T) {
 	c := startDev(t, 2, 1)

@@ -21,7 +21,7 @@ import (
 	"hearsay/node/wan"
 )
 
-// devTestPropagationBound is short, for tests of cuts.
+// devTestPropagationBound is short, for tests of partitions.
 const devTestPropagationBound = 2 * time.Second
 
 func devTestFlags(regions, nodesPerRegion int, wan, data string) devFlags {
@@ -159,7 +159,7 @@ func TestPagePut(t *testing.T) {
 	}
 }
 
-// Another site in the same browser must neither write nor cut.
+// Another site in the same browser must neither write nor inject faults.
 func TestPageRefusesOtherSites(t *testing.T) {
 	c := startDev(t, 1, 1)
 	for _, path := range []string{"/v1/put", client.FaultsPath} {
@@ -370,7 +370,7 @@ func TestDevNamesAbsentMembers(t *testing.T) {
 	}
 }
 
-// One folder in --data is an old copy. Its node ends, and so does the start.
+// One directory in --data is an old copy, so its node stops and the start fails.
 func TestDevNamesAStoppedNode(t *testing.T) {
 	f := devTestFlags(2, 1, "none", t.TempDir())
 	start := func() error {

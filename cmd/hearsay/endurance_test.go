@@ -103,7 +103,7 @@ func (l *ackedWrites) differs(h *server.Server, ns string) error {
 	return nil
 }
 
-// TestCut writes and deletes at every node while one region is cut off. After the healing,
+// TestCut writes and deletes at every node while one region is isolated. After the partition heals,
 // every node must have exactly the greatest acknowledged writes.
 func TestCut(t *testing.T) {
 	if testing.Short() {

@@ -14,7 +14,7 @@ import (
 	"hearsay/node/server"
 )
 
-// A region that is cut off has an old value, and --wait waits for the new one.
+// An isolated region has an old value, and --wait waits for the new one.
 func TestGetWaitsForANewValue(t *testing.T) {
 	c := startDev(t, 2, 1)
 	t.Setenv("HEARSAY_ADMIN", c.URL())
@@ -69,7 +69,7 @@ func TestGetWaitsForANewValue(t *testing.T) {
 
 func regionOf(n client.NodeEndpoint) string { return n.ID[:strings.LastIndexByte(n.ID, '-')] }
 
-// If a node answers no reads yet, --wait reports its reason.
+// If a node does not serve reads yet, --wait reports the reason.
 func TestGetWaitShowsWhyNodeIsNotReady(t *testing.T) {
 	cfg := server.DefaultConfig()
 	cfg.Dir, cfg.Cluster, cfg.Region = t.TempDir(), "c", "r" // it never joins a cluster
@@ -86,7 +86,7 @@ func TestGetWaitShowsWhyNodeIsNotReady(t *testing.T) {
 	}
 }
 
-// A node holds a read back while it lacks the writes of a bookmark. That time counts for --wait.
+// A node delays a read while it lacks the writes of a bookmark. That time counts towards --wait.
 func TestGetWaitBoundsAHeldRead(t *testing.T) {
 	c := startDev(t, 2, 1)
 	near, far := c.Endpoints().Regions[0].Nodes[0], c.Endpoints().Regions[1].Nodes[0]

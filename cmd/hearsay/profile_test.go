@@ -42,7 +42,7 @@ type ageCase struct {
 	spread           time.Duration // of the writes, after the first read
 }
 
-// BenchmarkReadAges prints for how long HTTP clients get old answers under workers-kv. It takes two minutes.
+// BenchmarkReadAges prints how long HTTP clients get stale values under workers-kv. It takes two minutes.
 func BenchmarkReadAges(b *testing.B) {
 	flags := devTestFlags(3, 2, "aws", b.TempDir())
 	flags.cluster.Node.Profile.Default = profile.WorkersKV
@@ -110,7 +110,7 @@ func (a ageCase) measure(b *testing.B, c *cluster, key string, delay time.Durati
 	return age
 }
 
-// askBinding sends a request of a binding, and returns the body of the answer.
+// askBinding sends a request of a binding, and returns the body of the response.
 func askBinding(b *testing.B, method, url, body, ack string) string {
 	req, _ := http.NewRequestWithContext(b.Context(), method, "http://"+url, strings.NewReader(body)) // the URL is valid
 	req.Header.Set("X-KV-Namespace", "ages")

@@ -31,6 +31,10 @@ type progress struct {
 func newProgress(cmd *cobra.Command, label string, total int64, unit string) *progress {
 	p := &progress{label: label, unit: unit, total: total, out: cmd.ErrOrStderr(), tick: newTicker(cmd)}
 	if total != 0 && isTerminal(cmd.ErrOrStderr()) {
+		var throttle time.Duration // keys and seconds advance in steps that are rare enough
+		if unit == "bytes" {
+			throttle = 100 * time.Millisecond
+		}
 		p.bar = progressbar.NewOptions64(total,
 			progressbar.OptionSetWriter(cmd.ErrOrStderr()),
 			progressbar.OptionSetDescription(label),
@@ -38,7 +42,7 @@ func newProgress(cmd *cobra.Command, label string, total int64, unit string) *pr
 			progressbar.OptionShowBytes(unit == "bytes"),
 			progressbar.OptionUseIECUnits(true),
 			progressbar.OptionShowCount(),
-			progressbar.OptionThrottle(100*time.Millisecond),
+			progressbar.OptionThrottle(throttle),
 			progressbar.OptionSetSpinnerChangeInterval(0), // the spinner moves with the work, not with a timer
 			progressbar.OptionClearOnFinish(),
 		)

@@ -46,7 +46,7 @@ func (l *regionAcks) note(key, version string) {
 // roam writes and reads until ctx ends, each time at a random node.
 func (l *regionAcks) roam(ctx context.Context, client int, nodes []*nodeProcess, values string) {
 	r := rand.New(rand.NewPCG(uint64(client), 3))
-	// A paused node answers when it continues.
+	// A paused node responds once it resumes.
 	web := &http.Client{Timeout: 10 * time.Second}
 	for n := 0; ctx.Err() == nil; n++ {
 		key := fmt.Sprintf("k%d", r.IntN(roamingKeys))

@@ -93,7 +93,7 @@ func TestRemovedProcessReturns(t *testing.T) {
 	}
 }
 
-// Twice, a node is cut off, takes a write, and is removed. Each time a backup file restores the
+// Twice, a node is isolated, accepts a write, and is removed. Each time a backup file restores the
 // write.
 func TestRemovedNodeKeepsItsWrites(t *testing.T) {
 	data := t.TempDir()

@@ -18,7 +18,7 @@ import (
 	"hearsay/node/client"
 )
 
-// A fakeNode returns the status of its answer, and how long that takes in virtual time.
+// A fakeNode returns the status of its response, and how long that takes in virtual time.
 type fakeNode func(*http.Request) (status int, takes time.Duration)
 
 func (f fakeNode) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -36,7 +36,7 @@ func thousandGets() Config {
 	return Config{Nodes: []string{"http://a", "http://b"}, Rate: 100, For: 10 * time.Second, Keys: 1000, MaxPending: 1000, Timeout: time.Minute}
 }
 
-// A generator that waits for each answer would see one slow request here.
+// A generator that waits for each response would see one slow request here.
 func TestNoCoordinatedOmission(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		wakes := time.Now().Add(5 * time.Second)

@@ -1,0 +1,30 @@
+package main
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spf13/cobra"
+)
+
+// A log file gets no control characters, and nothing at all from a command that finishes quickly.
+func TestProgressWithoutTerminal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var stderr strings.Builder
+		cmd := new(cobra.Command)
+		cmd.SetErr(&stderr)
+		bytes, keys := newProgress(cmd, "restore", 8<<20, "bytes"), newProgress(cmd, "import", unknownTotal, "keys")
+		for range 2 {
+			bytes.Write(make([]byte, 1<<20))
+			keys.set(keys.done+10, "at notes/k")
+			<-time.After(time.Second) // in virtual time
+		}
+		bytes.close()
+		keys.close()
+		if got, want := stderr.String(), "restore: 2 of 8 MiB\nimport: 20 keys (at notes/k)\n"; got != want {
+			t.Errorf("standard error is %q, want %q", got, want)
+		}
+	})
+}
