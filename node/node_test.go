@@ -357,7 +357,7 @@ func TestDeleteOfUnseenKeyBeatsAnOlderPut(t *testing.T) {
 	}
 }
 
-func TestExpirationIsJudgedAtRead(t *testing.T) {
+func TestExpirationIsCheckedAtRead(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
 	w := put("k", "v")
 	w.Expires = 100

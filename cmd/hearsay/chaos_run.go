@@ -3,12 +3,10 @@ package main
 import (
 	"bytes"
 	"context"
-	_ "embed"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -17,8 +15,6 @@ import (
 	"hearsay/cmd/internal/experiment"
 	"hearsay/cmd/internal/live"
 	"hearsay/node/nodetest"
-	"hearsay/sim"
-	"hearsay/sim/plan"
 	"hearsay/sim/scenario"
 )
 
@@ -270,35 +266,14 @@ func isPlan(path string) bool {
 	return err == nil && bytes.HasPrefix(text, []byte("plan: "))
 }
 
-//go:embed random_scenario.yaml
-var randomScenario string
-
-// drawCases draws faults as 'hearsay sim run --seed' does, and omits those that real nodes cannot
-// emulate or would not survive. Except in a dry run, it writes their plan to path.
+// drawCases returns the case of --random. Except in a dry run, it writes its plan to path.
 func drawCases(path string, seed uint64, lasts time.Duration, dryRun bool) ([]*scenario.Case, error) {
-	text := strings.Replace(randomScenario, "10m", lasts.String(), 1)
-	f, err := scenario.Parse([]byte(text))
+	p, err := live.RandomPlan(seed, lasts)
 	if err != nil {
 		return nil, usageError("--for is %v: %w", lasts, err)
 	}
-	c, err := f.Case(nil, seed)
-	if err != nil {
-		return nil, err
-	}
-	cfg := c.Config
-	cfg.Faults = nil
-	all := cfg.Plan()
-	cfg.Faults = []sim.Fault{} // nil would mean the seed's random faults
-	for _, f := range all {
-		if f.At >= c.Config.Warmup && live.Survives(f) {
-			cfg.Faults = append(cfg.Faults, f)
-		}
-	}
-	if slices.ContainsFunc(cfg.Faults, scenario.SkewsClocks) { // the guarantee does not cover such a run
-		text = strings.Replace(text, "  - {always: honest_staleness}\n", "", 1)
-	}
-	p := plan.New(cfg, plan.Source{Scenario: text})
-	if c, err = p.Case(); err != nil || dryRun {
+	c, err := p.Case()
+	if err != nil || dryRun {
 		return []*scenario.Case{c}, err
 	}
 	written, err := p.Text()

@@ -150,7 +150,7 @@ func (e *explorer) run(n uint64) bool {
 	var o scenario.Outcome
 	if err == nil {
 		c.Stop = e.Stop
-		o = c.Judge(c.Config)
+		o = c.Check(c.Config)
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -219,7 +219,7 @@ func (e *explorer) shrink(kind []failedCase) *Failure {
 	if f.Shrunk.Failure != first.Failure {
 		f.Shrunk.Failure = scenario.Nondeterminism
 	}
-	shrunk := c.Judge(f.Shrunk.Config)
+	shrunk := c.Check(f.Shrunk.Config)
 	f.Plan = plan.New(f.Shrunk.Config, plan.Source{Scenario: e.Scenario, Variant: c.Variant})
 	f.Plan.Failure, f.Plan.Digest, f.Plan.Message = f.Shrunk.Failure, shrunk.Digest, shrunk.Message
 	return f

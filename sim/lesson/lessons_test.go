@@ -189,7 +189,7 @@ func TestScenesEqualTheirScenarios(t *testing.T) {
 				t.Fatal(err)
 			}
 			r := play(t, l, q)
-			if got := c.Judge(c.Config).Digest; got != r.Digest {
+			if got := c.Check(c.Config).Digest; got != r.Digest {
 				t.Errorf("%s has digest %s, its scenario %s", r.Commands.Native, r.Digest, got)
 			}
 			if slices.ContainsFunc(r.Faults, func(f stage.Fault) bool { return f.Text == "" }) {
@@ -237,7 +237,7 @@ func TestPlansReplayTheLearner(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, want := c.Judge(c.Config).Digest, play(t, l, q).Digest; got != want {
+		if got, want := c.Check(c.Config).Digest, play(t, l, q).Digest; got != want {
 			t.Errorf("%s: the plan has digest %s, want %s", l.ID, got, want)
 		}
 	}

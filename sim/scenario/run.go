@@ -285,9 +285,9 @@ func (c *Case) RunOn(target Target, onProgress func(now time.Duration) error) (*
 		run.faultFree = &Run{Result: without.Result}
 	}
 	run.Report = consistency.Check(run.History, c.options(run.Result.Converged))
-	j := judge{run, map[*consistency.Scope]*consistency.Report{nil: run.Report}}
+	checks := checker{run, map[*consistency.Scope]*consistency.Report{nil: run.Report}}
 	for _, a := range c.Asserts {
-		run.Verdicts = append(run.Verdicts, j.verdict(a))
+		run.Verdicts = append(run.Verdicts, checks.verdict(a))
 	}
 	return run, nil
 }
@@ -352,9 +352,9 @@ func (c *Case) checkStop(time.Duration) error {
 	return nil
 }
 
-// Judge runs c with cfg in place of its own configuration, usually a reduced one, and returns its
+// Check runs c with cfg in place of its own configuration, usually a reduced one, and returns its
 // first failure. It ignores metrics, and reports a panic as a failure.
-func (c *Case) Judge(cfg sim.Config) (o Outcome) {
+func (c *Case) Check(cfg sim.Config) (o Outcome) {
 	defer func() {
 		if p := recover(); p != nil {
 			text := fmt.Sprint(p)
@@ -386,7 +386,7 @@ func (c *Case) Judge(cfg sim.Config) (o Outcome) {
 		}
 		for _, a := range c.Asserts {
 			if a.Verb == Sometimes || a.Subject == Contract {
-				run.Verdicts = append(run.Verdicts, run.judge(a))
+				run.Verdicts = append(run.Verdicts, run.verdict(a))
 			}
 		}
 	}
@@ -420,11 +420,11 @@ func dropDigits(r rune) rune {
 	return r
 }
 
-// Fails is a faster form of Judge that returns only the failure and its time.
+// Fails is a faster form of Check that returns only the failure and its time.
 func (c *Case) Fails(cfg sim.Config) (failure string, at time.Duration) {
 	part := *c
 	part.Asserts = slices.DeleteFunc(slices.Clone(c.Asserts), func(a Assertion) bool { return !a.Decides() })
-	o := part.Judge(cfg)
+	o := part.Check(cfg)
 	return o.Failure, o.At
 }
 

@@ -73,7 +73,7 @@ type Case struct {
 	// People has the names of a script's sessions, and Model is the default model of its steps.
 	People []string
 	Model  sim.Model
-	// Stop, if not nil, is called periodically. If it returns true, Judge ends early and its result
+	// Stop, if not nil, is called periodically. If it returns true, Check ends early and its result
 	// is undefined.
 	Stop func() bool
 	// needsFaults says that the file lists its faults explicitly, so that a run in which one of

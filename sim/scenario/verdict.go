@@ -42,31 +42,31 @@ type Measurement struct {
 	Of    uint64 // the number of observations
 }
 
-type judge struct {
+type checker struct {
 	run     *Run
 	reports map[*consistency.Scope]*consistency.Report
 }
 
 // scopedRun returns the run with a report about the operations in s.
-func (j *judge) scopedRun(s *consistency.Scope) *Run {
-	if j.reports[s] == nil {
-		o := j.run.Case.options(j.run.Result.Converged)
+func (c *checker) scopedRun(s *consistency.Scope) *Run {
+	if c.reports[s] == nil {
+		o := c.run.Case.options(c.run.Result.Converged)
 		o.Scope = *s
-		j.reports[s] = consistency.Check(j.run.History, o)
+		c.reports[s] = consistency.Check(c.run.History, o)
 	}
-	part := *j.run
-	part.Report = j.reports[s]
+	part := *c.run
+	part.Report = c.reports[s]
 	return &part
 }
 
-func (j *judge) verdict(a Assertion) Verdict {
+func (c *checker) verdict(a Assertion) Verdict {
 	if a.Parts == nil {
-		return j.scopedRun(a.Scope).judge(a)
+		return c.scopedRun(a.Scope).verdict(a)
 	}
 	all := Verdict{Assertion: a, Holds: true}
 	var message []string
 	for _, part := range a.Parts {
-		v := j.verdict(part)
+		v := c.verdict(part)
 		message = append(message, part.Part+" "+v.Message)
 		for _, f := range v.Measurements {
 			f.Name = strings.TrimSpace(part.Part + " " + f.Name)
@@ -81,7 +81,7 @@ func (j *judge) verdict(a Assertion) Verdict {
 	return all
 }
 
-func (r *Run) judge(a Assertion) Verdict {
+func (r *Run) verdict(a Assertion) Verdict {
 	v := Verdict{Assertion: a}
 	subject, violated := strings.CutSuffix(a.Subject, ".violated")
 	switch {

@@ -48,8 +48,8 @@ func TestFailureOutweighsUncheckedPart(t *testing.T) {
 func TestSkippedFaultDoesNotPass(t *testing.T) {
 	// A copy of a disk needs a cluster of five nodes.
 	c := firstCase(t, small+"time: {run: 2s}\nfaults: [{for: 1s, do: proc.clone, on: a-1}]\nassert: [{always: contract}]\n")
-	if !c.Judge(c.Config).SkippedFault {
-		t.Error("Judge does not report the skipped fault")
+	if !c.Check(c.Config).SkippedFault {
+		t.Error("Check does not report the skipped fault")
 	}
 	r, err := c.Run(nil)
 	if err != nil {

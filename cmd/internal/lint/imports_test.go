@@ -106,7 +106,7 @@ var mayImport = map[string]importRule{
 
 	"sim": {pure: true, internal: []string{"node/fault", "node/wan/latency", "clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "node/profile", "sim/consistency"}},
 
-	// What runs the nodes and what judges the run know nothing of each other.
+	// What runs the nodes and what checks the run know nothing of each other.
 	"sim/engine":    {pure: true, internal: []string{"node/fault", "clock", "store", "store/memstore", "gossip", "gossip/bootcheck", "gossip/membership", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "sim"}},
 	"sim/invariant": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "sim", "sim/consistency"}, external: []string{btree}},
 
@@ -159,7 +159,7 @@ var mayImport = map[string]importRule{
 	"cmd/internal/daemon":  {internal: []string{"node/server"}, external: []string{memlimit, zap}},
 	"cmd/internal/bench":   {internal: []string{"node/client"}, external: []string{hdr}},
 	"cmd/internal/live": {
-		internal: []string{"cmd/internal/bench", "clock", "store", "node", "node/profile", "node/bookmark", "node/chaos", "node/fault", "node/server/backup", "sim", "sim/scenario", "node/client"},
+		internal: []string{"cmd/internal/bench", "clock", "store", "node", "node/profile", "node/bookmark", "node/chaos", "node/fault", "node/server/backup", "sim", "sim/plan", "sim/scenario", "node/client"},
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {
