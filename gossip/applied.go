@@ -9,25 +9,29 @@ import (
 	"hearsay/store"
 )
 
-// appliedRows tracks the rows that this node has applied but that its version vector does not cover
-// yet, and advances the vector when it can. A row is not covered if an earlier row is missing, or if
-// it or an earlier row is waiting for a large value. A wait for a large value delays only the version
-// vector: later rows are still applied and sent to peers.
+// appliedRows tracks the log rows that this node has applied but cannot count in its version vector yet,
+// and advances the vector when it can. The vector cannot advance past a missing row, or past a row whose
+// large value is still being downloaded.
+//
+// A download delays only the version vector: later rows are still applied and sent to peers.
 type appliedRows struct {
 	cfg     *Config
 	replica BatchApplier
 
-	vector     store.VersionVector   // see PastVector
+	// vector has the last applied row of each origin whose applied rows go beyond the version vector.
+	vector     store.VersionVector
 	outOfOrder map[store.Origin]span // rows that were applied above a gap
 	waits      []valueWait           // sorted by origin and sequence number
-	visible    []*store.Entry        // see NoteVisible
+	// visible queues the entries that have just become current, until the Engine processes them.
+	visible []*store.Entry
 }
 
 // A span is the range of sequence numbers (from, through].
 type span struct{ from, through uint64 }
 
-// A valueWait is a row that the version vector cannot cover until key has the given version or a later
-// one. The waits of a snapshot are stored under the zero origin.
+// A valueWait is a log row that is waiting for a large value. The version vector cannot advance past the
+// row until the replica stores the given version of key, or a later one. Entries from a snapshot have no
+// rows, so their waits are stored under the zero origin.
 type valueWait struct {
 	origin  store.Origin
 	seq     uint64
@@ -44,8 +48,8 @@ func (a *appliedRows) Through(origin store.Origin) uint64 {
 	return max(a.replica.VersionVector().At(origin), a.vector.At(origin))
 }
 
-// PastVector returns Through for the origins where it exceeds the version vector. The caller must not
-// modify the result.
+// PastVector returns the last applied row of each origin whose applied rows go beyond the version
+// vector. The caller must not modify the result.
 func (a *appliedRows) PastVector() store.VersionVector { return a.vector }
 
 // Mark records that every row of origin up to through is applied.
@@ -90,8 +94,9 @@ func (a *appliedRows) AddOutOfOrder(origin store.Origin, s span) {
 	a.outOfOrder[origin] = s
 }
 
-// Join extends through, the last row of origin that was applied in order, over the out-of-order span
-// if the gap between them has closed. It removes that span and returns the new last row.
+// Join is called when the rows of origin have been applied in order up to through. If that closes the
+// gap below the origin's out-of-order span, Join removes the span. It returns the last row up to which
+// there is now no gap.
 func (a *appliedRows) Join(origin store.Origin, through uint64) uint64 {
 	if s, known := a.outOfOrder[origin]; known && s.from <= through {
 		delete(a.outOfOrder, origin)
@@ -103,7 +108,7 @@ func (a *appliedRows) Join(origin store.Origin, through uint64) uint64 {
 // RemoveOrigin drops the out-of-order span of an origin that has been garbage collected.
 func (a *appliedRows) RemoveOrigin(origin store.Origin) { delete(a.outOfOrder, origin) }
 
-// ForgetOrigins drops the rows beyond the version vector for the origins that match.
+// ForgetOrigins forgets which rows were applied beyond the version vector, for the origins that match.
 func (a *appliedRows) ForgetOrigins(match func(store.Origin) bool) {
 	maps.DeleteFunc(a.outOfOrder, func(origin store.Origin, _ span) bool { return match(origin) })
 	a.vector = slices.DeleteFunc(a.vector, func(dot store.Dot) bool { return match(dot.Origin) })
@@ -117,7 +122,8 @@ func (a *appliedRows) Reset() store.VersionVector {
 	return dropped
 }
 
-// AwaitValues makes the applied rows of batch wait for their large values, where those are incomplete.
+// AwaitValues records a wait for each applied row of batch whose large value has not been downloaded
+// yet, so that the version vector stops before that row.
 func (a *appliedRows) AwaitValues(batch *LogBatch, result ApplyResult) {
 	covered := a.replica.VersionVector().At(batch.Origin)
 	for i, row := range batch.Rows {
@@ -132,7 +138,8 @@ func (a *appliedRows) AwaitValues(batch *LogBatch, result ApplyResult) {
 	}
 }
 
-// AwaitSnapshotValue makes the snapshot wait for the large value of entry.
+// AwaitSnapshotValue records that the snapshot being received cannot be installed until the large value
+// of entry has been downloaded.
 func (a *appliedRows) AwaitSnapshotValue(entry *store.Entry) {
 	seq := uint64(1)
 	for _, wait := range a.waits {
@@ -158,7 +165,8 @@ func (a *appliedRows) EndWaits(origin store.Origin, through uint64) {
 	a.waits = slices.DeleteFunc(a.waits, func(wait valueWait) bool { return wait.origin == origin && wait.seq <= through })
 }
 
-// EndWaitsFor ends the waits that a newly visible entry satisfies, and returns their origins.
+// EndWaitsFor is called when visible has become the current entry of its key. It ends the waits for that
+// version of the key and for older ones, and returns the origins of the rows that were waiting.
 func (a *appliedRows) EndWaitsFor(visible *store.Entry) (origins []store.Origin) {
 	a.waits = slices.DeleteFunc(a.waits, func(wait valueWait) bool {
 		satisfied := wait.key == visible.Key && wait.version.Compare(visible.Version) <= 0

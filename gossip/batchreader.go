@@ -22,10 +22,13 @@ type batchReader struct {
 // Trimmed returns the last row of origin that has been trimmed, and so cannot be read.
 func (r *batchReader) Trimmed(origin store.Origin) uint64 { return r.replica.Trimmed().At(origin) }
 
-// Read returns a batch with the first rows of origin in (after, through], all of which must be applied.
-// It has at least one row, and as many as the limits on a batch allow. Each row carries the current
-// entry of its key, even if another origin wrote that entry. In this way no row is skipped, and an
-// overwritten value is never sent.
+// Read returns a batch of origin's log that starts at row after+1. The batch has at least one row, and
+// ends at row through or at the size limit of a batch. This node must have applied all rows up to
+// through.
+//
+// A log row names only the key that was written, so Read attaches the key's current entry. That entry
+// may come from a later write, even one by another origin. The receiver thus gets every row, but never a
+// value that has been overwritten.
 func (r *batchReader) Read(origin store.Origin, after, through uint64) (*LogBatch, error) {
 	rows, err := r.replica.Rows(origin, after, int(min(uint64(r.cfg.MaxBatchRows), through-after)))
 	if err != nil {
@@ -41,7 +44,10 @@ func (r *batchReader) Read(origin store.Origin, after, through uint64) (*LogBatc
 		i, included := index[row.Key]
 		wrote := store.Version{Timestamp: row.Timestamp, Origin: origin}
 		if included && batch.Entries[i].Version.Compare(wrote) < 0 {
-			break // the row needs a newer, incomplete entry, and a batch has only one entry per key
+			// This row is newer than the entry that the batch already has for its key, because the row's
+			// large value is still being downloaded. A batch has only one entry per key, so the row goes
+			// into the next batch.
+			break
 		}
 		if !included {
 			entry, err := r.entryFor(row.Key, wrote)
@@ -61,8 +67,8 @@ func (r *batchReader) Read(origin store.Origin, after, through uint64) (*LogBatc
 	return batch, nil
 }
 
-// entryFor returns an entry of key whose version is wrote or later. That is the stored entry if it
-// qualifies, and otherwise an entry whose large value is still being downloaded.
+// entryFor returns an entry of key that is at least as new as the version wrote. It prefers the stored
+// entry, and falls back to an entry whose large value is still being downloaded.
 func (r *batchReader) entryFor(key store.Key, wrote store.Version) (*store.Entry, error) {
 	stored, err := r.replica.Get(key)
 	if err == nil && stored.Version.Compare(wrote) >= 0 {

@@ -58,9 +58,10 @@ func (b *boots) InOtherCluster(id store.NodeID) bool {
 	return b.disks.IsForeign(b.membership.Epoch().Cluster, id)
 }
 
-// MayHandle reports whether this node may process m. A response to a lease or ballot message is a
-// promise, which could contradict one that an old disk has forgotten. Such messages are therefore
-// dropped until their sender has accepted this node's disk.
+// MayHandle reports whether this node may process m. By responding to a lease or ballot message the node
+// makes a promise. If it was restarted on an old copy of its disk, that promise could contradict an
+// earlier one that the copy lacks. Such messages are therefore dropped until their sender has found this
+// node's disk to be current.
 func (b *boots) MayHandle(from store.NodeID, m Message) bool {
 	switch m := m.(type) {
 	case *LeaseMessage:
@@ -71,8 +72,9 @@ func (b *boots) MayHandle(from store.NodeID, m Message) bool {
 	return true
 }
 
-// CheckClosed compares this node's disk with the closed timestamp that p remembers of it. It returns
-// bootcheck.ErrOtherDisk if the disk is older.
+// CheckClosed checks this node's disk against a full status from p, which has the last timestamp that p
+// saw this node close. If the disk has no record of that timestamp, it is an old copy, and CheckClosed
+// returns bootcheck.ErrOtherDisk.
 func (b *boots) CheckClosed(p *peer, status *Status) error {
 	if !status.Full || !b.sharesEpoch(status) {
 		return nil
@@ -80,8 +82,8 @@ func (b *boots) CheckClosed(p *peer, status *Status) error {
 	return b.check.Answer(p.ID, status.ReceiverClosed)
 }
 
-// Confirm counts p towards the boot check if this node has all of its own writes that p has. The
-// recorded version vector of p must be complete.
+// Confirm counts p towards the boot check (see bootcheck.Check) if p has no write by this node that is
+// missing from this node's disk. The caller must know p's whole version vector.
 func (b *boots) Confirm(p *peer, status *Status) {
 	if b.check.Pending() && b.sharesEpoch(status) && b.coverage.HoldsAll(p.held.vector.Of(b.self)) {
 		b.check.Confirm(p.ID)
@@ -93,12 +95,15 @@ func (b *boots) sharesEpoch(status *Status) bool {
 	return b.membership.IsMember() && status.Facts.Epoch == b.membership.Epoch().Number
 }
 
-// Unconfirmed returns the members that the boot check is still waiting for. Once there are none, the
-// check has passed, and this node is known to have every write that it ever made.
+// Unconfirmed returns the members that have yet to confirm, after a restart, that this node's disk is
+// current. Once there are none, the boot check has passed, and this node is known to have every write
+// that it ever made.
 func (b *boots) Unconfirmed() []store.NodeID { return b.check.Missing(b.membership.Epoch().Members) }
 
-// Pending reports whether the boot check has yet to pass.
+// Pending reports whether this node has restarted and is still waiting for the other members to confirm
+// that its disk is current.
 func (b *boots) Pending() bool { return b.check.Pending() }
 
-// AcceptedByMajority reports whether a majority of the given number of members accepts this node's disk.
+// AcceptedByMajority reports whether a majority of the cluster, which has the given number of members,
+// has found no sign that this node's disk is an old copy.
 func (b *boots) AcceptedByMajority(members int) bool { return b.check.TrustsMajority(members) }

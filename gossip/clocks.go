@@ -48,8 +48,9 @@ func (c *clocks) Skew(now clock.Reading, within time.Duration) time.Duration {
 	return c.table.Skew(now, within, c.peers.MeasuredRTT)
 }
 
-// Agree reports whether the clock of the node id, if it is known, and this node's closed timestamp are
-// both plausible by the local clock.
+// Agree reports whether two things are close enough to the local wall clock: the wall clock of the node
+// id, and closed, which is this node's closed timestamp. If the other node's clock is not known yet,
+// only closed is checked.
 func (c *clocks) Agree(now clock.Reading, id store.NodeID, closed clock.Timestamp) bool {
 	if c.local.IsTooFarAhead(closed) {
 		return false
@@ -58,8 +59,9 @@ func (c *clocks) Agree(now clock.Reading, id store.NodeID, closed clock.Timestam
 	return !known || !c.local.IsTooFarAhead(clock.Timestamp{Wall: now.Wall + int64(offset.Abs())})
 }
 
-// WithoutFutureClaims returns status, or a copy without its progress if that has a timestamp from a
-// wrong clock.
+// WithoutFutureClaims returns status unchanged, unless one of its timestamps is so far in the future
+// that it must come from a wrong clock. In that case it returns a copy without the resolved and stable
+// timestamps, the progress report and the votes.
 func (c *clocks) WithoutFutureClaims(status *Status) *Status {
 	latest := clock.Later(status.Facts.Resolved, status.Facts.Stable)
 	if status.Progress != nil {

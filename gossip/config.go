@@ -56,12 +56,13 @@ type Config struct {
 	// StepBytes limits the pulled data that one step sends to all peers together, so that steps stay
 	// short. A step may exceed it by one message. The default is 1 MiB.
 	StepBytes int
-	// GCMinAge is the minimum age of the stable timestamp. Tombstones are kept at least this long,
-	// even if all members have them. The default is 10 minutes.
+	// GCMinAge is how far the stable timestamp must stay behind the wall clock. Tombstones are therefore
+	// kept at least this long, even if all members have them. The default is 10 minutes.
 	GCMinAge time.Duration
-	// GCStep is the granularity of the stable timestamp, which ensures that most nodes have the same
-	// one at any time. It must be the same on all nodes, and well above the time that an update takes
-	// to reach all members, which is a second or two in a large cluster. The default is 1 minute.
+	// GCStep is the granularity of the stable timestamp. Because that timestamp advances in coarse
+	// steps, most nodes agree on it at any time. GCStep must be the same on all nodes, and well above
+	// the time that an update takes to reach all members, which is a second or two in a large cluster.
+	// The default is 1 minute.
 	GCStep time.Duration
 	// MaxRows limits the total length of all logs. Beyond it the longest log is trimmed, and a node
 	// that needs the trimmed rows takes a snapshot. The default is 1,000,000.

@@ -15,10 +15,14 @@ type confirmations struct {
 	own      *ownWrites
 	statuses statusRequester
 
-	awaitLocal uint64 // the last write before the previous round; the region and its tiebreaker must confirm it
-	awaitAll   uint64 // the last write for which a client is waiting for all members
-	settled    bool   // all connected peers have confirmed, so there is no need to check them
-	backoffs   perPeer[backoff]
+	// awaitLocal is this node's last write as of the previous round of statuses. The peers in this
+	// region, and the region's tiebreaker, should have confirmed it by now.
+	awaitLocal uint64
+	// awaitAll is the last write whose client is waiting until all members have it.
+	awaitAll uint64
+	// settled is set if all connected peers have confirmed these writes, so none needs to be checked.
+	settled  bool
+	backoffs perPeer[backoff]
 }
 
 // BeginOrigin forgets the awaited writes of the previous origin.
@@ -93,8 +97,8 @@ func (c *confirmations) HandedOver(vector store.VersionVector, members int) bool
 	return need <= 0
 }
 
-// MajorityKnows reports whether a majority of the members of epoch have reported that they follow it.
-// It asks the other connected members for a status.
+// MajorityKnows reports whether a majority of the members of epoch have said that they have adopted that
+// epoch. It requests a status from each connected member that has not said so yet.
 func (c *confirmations) MajorityKnows(epoch *membership.Epoch) bool {
 	know := 0
 	for _, member := range epoch.Members {
@@ -123,7 +127,8 @@ type backoff struct {
 	rounds int
 }
 
-// shouldRequest reports whether to ask a peer that has this node's writes up to have in this round.
+// shouldRequest reports whether to ask the peer for a status in this round. have is the last of this
+// node's writes that the peer has confirmed.
 func (b *backoff) shouldRequest(have uint64) bool {
 	if have != b.have {
 		*b = backoff{have: have}

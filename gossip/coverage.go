@@ -30,12 +30,12 @@ func (c *coverage) Holds(origin store.Origin, seq uint64) bool {
 	return c.Vector().At(origin) >= seq || c.OriginRemoved(origin)
 }
 
-// HoldsAll reports whether this node has every write that vector covers.
+// HoldsAll reports whether this node has all writes up to each dot of vector.
 func (c *coverage) HoldsAll(vector store.VersionVector) bool {
 	return !slices.ContainsFunc(vector, func(dot store.Dot) bool { return !c.Holds(dot.Origin, dot.Seq) })
 }
 
-// Missing returns the dots of vector that this node has not reached.
+// Missing returns the dots of vector for which this node lacks some of the writes.
 func (c *coverage) Missing(vector store.VersionVector) store.VersionVector {
 	var missing store.VersionVector
 	own := c.Vector()
@@ -61,8 +61,8 @@ func (c *coverage) BelowStable(t clock.Timestamp) bool {
 	return c.cfg.Sweep > 0 && !stable.IsZero() && t.Compare(stable) <= 0
 }
 
-// RowsBelowStable returns the length of the shortest prefix of batch that contains all of its rows at
-// or below the stable timestamp.
+// RowsBelowStable returns the position, counting from 1, of the last row of batch that is at or below
+// the stable timestamp. It returns 0 if there is no such row.
 func (c *coverage) RowsBelowStable(batch *LogBatch) int {
 	n := len(batch.Rows)
 	for n > 0 && !c.BelowStable(batch.Rows[n-1].Timestamp) {
@@ -71,8 +71,9 @@ func (c *coverage) RowsBelowStable(batch *LogBatch) int {
 	return n
 }
 
-// removableOrigins returns the dots of vector whose origins can be forgotten, because every node with
-// the given stable timestamp has them in full. All nodes in the same epoch get the same result.
+// removableOrigins returns the dots of vector whose origins can be dropped from version vectors. Such an
+// origin has ended, and every node that has reached the given stable timestamp has all of its writes.
+// All nodes in the same epoch get the same result.
 func removableOrigins(epoch *membership.Epoch, vector store.VersionVector, stable clock.Timestamp) store.VersionVector {
 	var removable store.VersionVector
 	for i, dot := range vector {

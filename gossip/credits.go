@@ -52,7 +52,7 @@ const meterTime = 50 * time.Millisecond
 // behind pulled data on the connection, so the credit is limited to the bytes that arrive in one round
 // trip plus Config.CreditTime.
 type meter struct {
-	credit int           // the target for open, or 0 before the first pull
+	credit int           // how many bytes should be in flight (the target), or 0 before the first pull
 	open   int           // bytes that were granted and have not arrived yet
 	bytes  int           // bytes that arrived in the current interval
 	since  time.Duration // the start of the interval, or 0 if the pull has delivered nothing yet
@@ -60,8 +60,8 @@ type meter struct {
 	minRTT time.Duration // the shortest time from a pull to its first response, or 0 if unknown
 }
 
-// begin starts a pull and returns the credit to grant with it. That is at least a quarter of the
-// target, because the data in flight may have been lost.
+// begin starts a pull and returns the credit to grant with it. It always grants at least a quarter of
+// the target, because the data for the earlier credit may have been lost on the way.
 func (m *meter) begin(maxCredit int) int {
 	if m.credit == 0 {
 		m.credit = max(maxCredit/8, 1)
@@ -82,7 +82,7 @@ func (m *meter) respond(now clock.Reading) (rtt time.Duration, measured bool) {
 	return rtt, true
 }
 
-// grant tops the open credit up to the target and returns the difference.
+// grant raises the outstanding credit to the target, and returns the number of bytes that it added.
 func (m *meter) grant() int {
 	more := max(m.credit-m.open, 0)
 	m.open += more
@@ -90,7 +90,7 @@ func (m *meter) grant() int {
 }
 
 // count records that bytes have arrived and returns the credit to grant now. It returns 0 while more
-// than three quarters of the target are still open.
+// than three quarters of the target are granted but have not arrived.
 func (m *meter) count(now clock.Reading, cfg *Config, bytes int) int {
 	m.open -= bytes
 	m.measure(now, cfg, bytes)

@@ -49,7 +49,8 @@ func (c *cutoffs) RejectsEntry(entry *store.Entry) bool {
 	return c.membership.RejectsWrites(origin.Node) || c.membership.Epoch().IsDiscarded(origin, entry.Seq)
 }
 
-// AnyFrozen reports whether vector has an origin whose writes are rejected until the next epoch.
+// AnyFrozen reports whether vector has an origin that is frozen. An origin is frozen while a ballot to
+// remove a member is undecided, and this node accepts none of its writes until the next epoch.
 func (c *cutoffs) AnyFrozen(vector store.VersionVector) bool {
 	return slices.ContainsFunc(vector, func(dot store.Dot) bool { return c.membership.RejectsWrites(dot.Origin.Node) })
 }
@@ -78,11 +79,12 @@ func (c *cutoffs) Clamp(vector store.VersionVector) store.VersionVector {
 	return clamped
 }
 
-// maxRowsAboveGaps limits the rows beyond the version vector that HeldRanges can report.
+// maxRowsAboveGaps limits how many rows HeldRanges lists that arrived out of order, and so are not
+// counted in the version vector.
 const maxRowsAboveGaps = 1 << 16
 
-// HeldRanges returns the writes of the node id that this node has, for a ballot that removes that
-// node. It reports false if too many of them are above gaps.
+// HeldRanges lists which writes of the node id this node has, for a ballot that removes that node. It
+// reports false if too many of those writes arrived out of order to be listed.
 func (c *cutoffs) HeldRanges(id store.NodeID) (ranges []membership.SeqRange, ok bool) {
 	above := c.replica.RowsAboveGaps(id, maxRowsAboveGaps)
 	if len(above) == maxRowsAboveGaps {
@@ -97,11 +99,10 @@ func (c *cutoffs) HeldRanges(id store.NodeID) (ranges []membership.SeqRange, ok 
 	return membership.Union(ranges), true
 }
 
-// FillLog extends the log of a removed member towards the end of seqs, a range of surviving writes.
-// It returns the row up to which the log is now contiguous, or 0 if it must wait for missing rows.
-//
-// Each discarded sequence number before seqs gets a copy of the first row of seqs. The log then has no
-// holes, and peers can pull it like any other.
+// FillLog extends the log of a removed member towards the end of seqs, a range of surviving writes. It
+// returns the row up to which the log is now contiguous, or 0 if it must wait for missing rows.
+// Discarded writes would leave holes in the log before seqs, so FillLog fills each hole with a copy of
+// the first row of seqs. Peers can then pull the log like any other.
 func (c *cutoffs) FillLog(seqs membership.SeqRange) (through uint64, err error) {
 	covered := c.replica.VersionVector().At(seqs.Origin)
 	if covered < seqs.From && !c.allDiscarded(seqs.Origin, covered, seqs.From) {
@@ -134,7 +135,8 @@ func (c *cutoffs) allDiscarded(origin store.Origin, from, through uint64) bool {
 	})
 }
 
-// visiblePrefix returns the longest prefix of rows in which each row's key has that write or a later one.
+// visiblePrefix cuts rows off before the first row whose write is not readable on this node yet. A write
+// counts as readable if the stored entry of its key has the same version or a later one.
 func (c *cutoffs) visiblePrefix(origin store.Origin, rows []store.Row) ([]store.Row, error) {
 	for i, row := range rows {
 		stored, err := c.replica.Get(row.Key)

@@ -27,8 +27,10 @@ type downloads struct {
 	unused   []store.Upload // see TakeUnused
 }
 
-// A download lasts until its entry is visible or superseded. If the value was offered and its entry
-// never arrives, the download lasts for Config.KeepOffered. All times are values of Reading.Mono.
+// A download is the transfer of one large value to this node. It lasts until the value's entry, or a
+// newer entry of the same key, has been stored. A writer can offer a value before its entry exists; if
+// that entry never arrives, the download ends after Config.KeepOffered. All times are values of
+// Reading.Mono.
 type download struct {
 	largevalue.Transfer
 	entry     *store.Entry // nil if the value has only been offered so far
@@ -36,8 +38,8 @@ type download struct {
 	replace   bool         // entry repairs a corrupt entry, which it replaces regardless of versions
 	startedAt time.Duration
 
-	offeredBy store.NodeID // the peer that is waiting for a Has, if any
-	announced bool         // the Has was sent
+	offeredBy store.NodeID // the writer that offered the value and awaits a Has message, if any
+	announced bool         // the Has message was sent to offeredBy
 	holder    store.NodeID // the last peer that said that it has the whole value
 
 	source      store.NodeID  // the peer that chunks are requested from, if any
@@ -160,7 +162,8 @@ func (ds *downloads) StartFromSender(now clock.Reading, entry *store.Entry, via 
 	}
 }
 
-// EndSuperseded ends the download of a newly visible entry, and those of older entries of its key.
+// EndSuperseded is called when visible has become the current entry of its key. It ends the download of
+// that entry's value, and discards the downloads for older entries of the key.
 func (ds *downloads) EndSuperseded(visible *store.Entry) {
 	for _, d := range slices.Clone(ds.list) {
 		switch {
@@ -173,7 +176,8 @@ func (ds *downloads) EndSuperseded(visible *store.Entry) {
 	}
 }
 
-// DiscardEntries discards all downloads except those that have only been offered.
+// DiscardEntries discards every download that has an entry. It keeps the downloads of offered values
+// whose entries have not arrived yet.
 func (ds *downloads) DiscardEntries() {
 	for _, d := range slices.Clone(ds.list) {
 		if d.entry != nil {
@@ -208,7 +212,8 @@ func (ds *downloads) ReceiveOffer(now clock.Reading, mode mode, p *peer, offer *
 	d.offeredBy, d.announced = p.ID, false
 }
 
-// ReceiveHas records that p has a whole value. If p is in this region, it replaces a remote source.
+// ReceiveHas records that p has all chunks of a value. The download switches to p if it has no source,
+// or if p is in this region and the current source is not.
 func (ds *downloads) ReceiveHas(now clock.Reading, p *peer, has *Has) {
 	d := ds.find(has.Upload)
 	if d == nil {
@@ -291,7 +296,7 @@ func (ds *downloads) deadline(d *download) time.Duration {
 	source := ds.peers.Get(d.source)
 	switch {
 	case d.IsComplete() && d.entry != nil:
-		return never // the entry is rejected until the next epoch
+		return never // its writer is being removed, so the entry waits for the next epoch
 	case d.IsComplete():
 		return d.startedAt + ds.cfg.KeepOffered
 	case source == nil, !d.isFetching(): // poll for a source, or for room in its window
@@ -300,7 +305,8 @@ func (ds *downloads) deadline(d *download) time.Duration {
 	return d.idleSince + ds.peers.RTT(source)*3/2 + ds.cfg.FetchTimeout
 }
 
-// finish merges the entry of a complete download. A rejected entry waits for the next epoch instead.
+// finish merges the entry of a complete download into the replica. If the entry must be rejected because
+// its writer is being removed, the download stays until the next epoch instead.
 func (ds *downloads) finish(now clock.Reading, d *download) {
 	if ds.cutoffs.RejectsEntry(d.entry) {
 		return
@@ -411,9 +417,11 @@ func (ds *downloads) waitsForOlder(d *download) bool {
 	})
 }
 
-// nearestHolder returns the nearest peer that has the whole value, or nil if there is none. For
-// Config.FetchPatience it also returns nil instead of a remote peer if this region's relay is expected
-// to fetch the value, so that the value crosses the WAN only once.
+// nearestHolder returns the nearest peer that has the whole value, or nil if there is none.
+//
+// If that peer is in another region and this region's relay is expected to fetch the value,
+// nearestHolder returns nil during the first Config.FetchPatience of the download. This node then waits
+// for the relay, so that the value crosses the WAN only once.
 func (ds *downloads) nearestHolder(now clock.Reading, d *download) *peer {
 	if d.entry == nil {
 		return ds.peers.Get(d.offeredBy)

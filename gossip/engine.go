@@ -59,7 +59,8 @@ type SavedState struct {
 	Progress   SavedProgress
 	Leases     []LeaseState
 	Boots      []bootcheck.KnownBoot
-	// ClosedBound is above every timestamp that the node has closed.
+	// ClosedBound is above every timestamp that the node has closed, that is, promised not to write at
+	// or below.
 	ClosedBound clock.Timestamp
 }
 

@@ -10,7 +10,8 @@ import (
 	"hearsay/store"
 )
 
-// This file has the owner's queries and settings. Each is routed to the part that it concerns.
+// This file has the queries and settings for the Engine's owner, which is the node. Each method is
+// routed to the part of the Engine that it concerns.
 
 // SetReadOnly tells the engine whether the disk is full. A read-only node requests no entries or
 // chunks and drops those that arrive. It still closes timestamps, votes and serves the data that it
@@ -35,8 +36,8 @@ func (e *Engine) MajorityStopped() bool { return e.stops.IsMajority(e.mode(), e.
 // it. It is zero if unknown.
 func (e *Engine) Resolved() clock.Timestamp { return e.progress.Resolved() }
 
-// AckedThrough returns a timestamp such that, as of the last Tick, this node has every write that any
-// member acknowledged `region` before it. It is never below Resolved.
+// AckedThrough returns a timestamp up to which this node has all writes that were acknowledged at level
+// `region`, by any member. The result is as of the last Tick, and is never below Resolved.
 func (e *Engine) AckedThrough() clock.Timestamp { return e.progress.AckedThrough() }
 
 // Stable returns the stable timestamp: every member has every write at or below it. It is zero if
@@ -48,15 +49,15 @@ func (e *Engine) Stable() clock.Timestamp { return e.progress.Stable() }
 // result.
 func (e *Engine) Progress() []MemberProgress { return e.progress.ByMember() }
 
-// StatusReceived reports whether, since this node started, a member has sent it a status of a known
-// epoch.
+// StatusReceived reports whether this node has received a status from a member since it started.
+// Statuses from an epoch that this node does not know yet do not count.
 func (e *Engine) StatusReceived() bool { return e.progress.HeardFromMember() }
 
 // PeerLags returns the lag of each peer, sorted by node ID. The caller owns the result.
 func (e *Engine) PeerLags() []PeerLag { return peerLags(e.now.Mono, e.peers.All(), e.coverage) }
 
-// Holds reports whether the replica has the writes of origin up to seq, or writes that superseded
-// them. That is always true of a removed origin.
+// Holds reports whether the replica has the writes of origin up to seq, or writes that superseded them.
+// It is always true for an origin that has been garbage collected; see OriginRemoved.
 func (e *Engine) Holds(origin store.Origin, seq uint64) bool { return e.coverage.Holds(origin, seq) }
 
 // OriginRemoved reports whether origin has been garbage collected: it began at or below the stable
@@ -66,14 +67,16 @@ func (e *Engine) OriginRemoved(origin store.Origin) bool { return e.coverage.Ori
 // BelowStable reports whether a write with timestamp t may have been garbage collected on this node.
 func (e *Engine) BelowStable(t clock.Timestamp) bool { return e.coverage.BelowStable(t) }
 
-// RejectsEntry reports whether entry must be rejected, however it arrives. Either it is a discarded
-// write of a removed member, or its writer is being removed and this node has already reported which
-// of that member's writes it has.
+// RejectsEntry reports whether entry must be rejected, however it arrives. There are two reasons. The
+// entry may have been discarded when its writer was removed from the cluster. Or its writer is being
+// removed now, and this node has already told the proposer which of that member's writes it has, so it
+// must not accept more.
 func (e *Engine) RejectsEntry(entry *store.Entry) bool { return e.cutoffs.RejectsEntry(entry) }
 
-// NeedsOwnRow reports whether entry must be logged under its own sequence number. That is the case if
-// it arrived with the row of another write or in a snapshot, and neither the version vector nor a
-// required snapshot in progress covers it.
+// NeedsOwnRow reports whether a row for entry must be added to the log of the entry's origin. An entry
+// can arrive without its own row: in a snapshot, or attached to the row of an older write to its key. It
+// then needs a row, unless the version vector already includes the write, or will include it once the
+// required snapshot in progress is installed.
 func (e *Engine) NeedsOwnRow(entry *store.Entry) bool {
 	origin := entry.Version.Origin
 	return !e.coverage.BelowStable(entry.Version.Timestamp) && !e.coverage.Holds(origin, entry.Seq) && !e.snapshots.WillCover(origin, entry.Seq)
@@ -90,7 +93,8 @@ func (e *Engine) BecameVisible(entry *store.Entry) {
 // a node must not serve reads until it has installed a snapshot.
 func (e *Engine) NeedsSnapshot() bool { return e.snapshots.Required() }
 
-// SnapshotProgress returns the progress of the snapshot that this node takes, or false if there is none.
+// SnapshotProgress returns the progress of the snapshot that this node is downloading from a peer, or
+// false if there is none.
 func (e *Engine) SnapshotProgress() (SnapshotProgress, bool) { return e.snapshots.Progress(e.now.Mono) }
 
 // IsStaged reports whether all chunks of a large value have been downloaded and synced.
@@ -116,8 +120,11 @@ func (e *Engine) Offered(upload store.Upload) bool { return e.offers.Finish(uplo
 func (e *Engine) WithdrawOffers() { e.offers.Clear() }
 
 // Lease returns this node's lease as of the last TakeMessages. While the lease is valid, the node has
-// every write that its region acknowledged `region`. A non-member whose boot check is pending has no
-// lease, because it may have restarted on an old disk and would never be told so.
+// every write that its region acknowledged at level `region`.
+//
+// A node has no lease if it is no longer a member and its disk has not been verified since its restart
+// (see bootcheck.Check). That disk could be an old copy, and the members would never tell a non-member
+// so.
 func (e *Engine) Lease() lease.Lease {
 	if mode := e.mode(); mode.needsSnapshot || mode.joining && e.boots.Pending() {
 		return lease.Lease{}
@@ -125,8 +132,8 @@ func (e *Engine) Lease() lease.Lease {
 	return e.leases.Lease()
 }
 
-// Confirmed returns the last write of this node's current origin that is acknowledged `region`, as of
-// the last TakeMessages. All earlier writes of the origin are acknowledged too.
+// Confirmed returns the last write of this node's current origin that may be acknowledged at level
+// `region`, as of the last TakeMessages. The same then holds for all earlier writes of the origin.
 func (e *Engine) Confirmed() store.Dot { return e.leases.Confirmed() }
 
 // SaveLeases returns the lease state if it has changed since the last call. The state must be durable
@@ -134,8 +141,8 @@ func (e *Engine) Confirmed() store.Dot { return e.leases.Confirmed() }
 func (e *Engine) SaveLeases() ([]LeaseState, bool) { return e.leases.Save() }
 
 // Deferred tells the engine that a peer is refusing this node's connection for now, because another
-// process uses the same node ID. This node may be running on a copy of that process's disk and does
-// not know which writes it acknowledges, so this node grants no leases for a while.
+// process uses the same node ID. This node may be running on a copy of that process's disk, and cannot
+// know which writes the other process is acknowledging. It therefore grants no leases for a while.
 func (e *Engine) Deferred(now clock.Reading) { e.leases.Defer(now) }
 
 // AwaitAll makes the engine find out when all members have this node's write number seq; see HeldByAll.
@@ -190,17 +197,19 @@ func (e *Engine) Forget(now clock.Reading, ids []store.NodeID, force bool) error
 	return e.membership.Forget(now.Mono, ids, force)
 }
 
-// HandedOver reports whether this node can leave without losing data. Two other members, or the only
-// other member, must have all of this node's writes and all that it has of disconnected or former
-// members. HandedOver asks the members that have not confirmed this for a status.
+// HandedOver reports whether this node can leave without losing data. The writes at risk are this node's
+// own, and those of writers that are disconnected or no longer members. Two other members must have all
+// of them, or one if there is only one other. HandedOver requests a status from each member that is not
+// known to have them yet.
 func (e *Engine) HandedOver() bool {
 	e.followEpoch()
 	return e.confirmations.HandedOver(e.coverage.Vector(), len(e.progress.Members()))
 }
 
-// Left reports whether this node was removed at its own request and a majority of the remaining
-// members know the new epoch. Until then they may depend on this node to learn the decision, and they
-// can decide nothing else. Left asks the members that have not confirmed the epoch for a status.
+// Left reports whether this node was removed at its own request and a majority of the remaining members
+// know the new epoch. The node must keep running until then, because it may be the only one that can
+// tell them of that epoch, and they cannot decide another one without knowing it. Left requests a status
+// from each member that has not confirmed the epoch.
 func (e *Engine) Left() bool {
 	return e.membership.Left() && e.confirmations.MajorityKnows(e.membership.Epoch())
 }

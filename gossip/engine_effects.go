@@ -31,8 +31,8 @@ func (e *Engine) connectionLost(now clock.Reading, p *peer) {
 	e.downloads.RemovePeer(now, p)
 }
 
-// enterCluster sorts out the peers when this node learns which cluster it belongs to. Peers of other
-// clusters become foreign, and the remaining non-members are sent the epoch.
+// enterCluster reclassifies the peers when this node learns which cluster it belongs to. Peers of other
+// clusters move to foreignPeers, and the remaining non-members are sent the epoch.
 func (e *Engine) enterCluster(now clock.Reading) {
 	if changed := e.foreign.FollowCluster(); !changed {
 		return
@@ -49,8 +49,8 @@ func (e *Engine) enterCluster(now clock.Reading) {
 	}
 }
 
-// followEpoch moves the parts to the membership's epoch if that has changed. It is called before any
-// work that depends on the set of members.
+// followEpoch passes the membership's latest epoch on to the other parts, if it has changed. It is
+// called before any work that depends on the set of members.
 func (e *Engine) followEpoch() {
 	epoch := e.membership.Epoch()
 	if epoch.Number == e.progress.EpochNumber() {
@@ -84,8 +84,8 @@ func (e *Engine) applyCutoffs() {
 	}
 }
 
-// coverRemoved advances the version vector of removed members across their discarded writes. Each
-// call does a bounded amount of work.
+// coverRemoved advances this node's version vector for the origins of removed members, skipping the
+// writes that were discarded. Each call does a bounded amount of work.
 func (e *Engine) coverRemoved() error {
 	if e.progress.CutoffsReached() || e.snapshots.Required() {
 		return nil
@@ -119,8 +119,9 @@ func (e *Engine) markApplied(origin store.Origin, through uint64) {
 	e.advanceVector(origin)
 }
 
-// advanceVector advances the version vector of origin as far as the applied rows allow. The vector is
-// frozen if this node has reported it in a ballot that removes the origin's node.
+// advanceVector advances the version vector of origin as far as the applied rows allow. It does nothing
+// while the origin's node is being removed, because this node has told the proposer which of that node's
+// writes it has, and that answer must stay true.
 func (e *Engine) advanceVector(origin store.Origin) {
 	e.followEpoch() // a new epoch may discard applied rows
 	if e.membership.RejectsWrites(origin.Node) {
@@ -136,14 +137,16 @@ func (e *Engine) vectorMoved(origin store.Origin, old, seq uint64) {
 	e.statuses.NoteVectorMoved(origin, old, seq)
 	e.progress.NoteVectorMoved()
 	e.gc.CountRows(origin, old, seq)
-	// If this node is in the lease group of the writer's region, the write may be waiting for it.
+	// If this node holds or grants leases in the writer's region, the write may need this node's
+	// confirmation before it can be acknowledged, so confirm it at once.
 	if p := e.peers.Get(origin.Node); p != nil && e.leases.InGroup(p.Region) {
 		e.statuses.Acknowledge(p, store.Dot{Origin: origin, Seq: seq})
 	}
 }
 
-// settleVisible releases the rows and ends the downloads that were waiting for entries which have
-// since become visible.
+// settleVisible processes the entries that have become current since the last call. For each one, it
+// advances the version vector past the rows that were waiting for the entry, and ends the downloads that
+// the entry makes unnecessary.
 func (e *Engine) settleVisible() {
 	for entry := e.applied.NextVisible(); entry != nil; entry = e.applied.NextVisible() {
 		for _, origin := range e.applied.EndWaitsFor(entry) {
@@ -177,7 +180,7 @@ func (e *Engine) adoptStable(stable clock.Timestamp) {
 // stableRaised tells the parts that the stable timestamp has advanced.
 func (e *Engine) stableRaised() {
 	e.statuses.NoteStableRaised()
-	e.progress.NoteVectorMoved() // an origin that is removed counts as complete
+	e.progress.NoteVectorMoved() // a garbage collected origin no longer counts as missing
 	e.removeOrigins()
 	e.out.Observe(StableAdvanced{Stable: e.progress.Stable()})
 	e.progress.Save(e.mode())
@@ -209,7 +212,8 @@ func (e *Engine) requireSnapshot() {
 	e.progress.Save(e.mode())
 }
 
-// installSnapshot adopts the donor's version vector and timestamps, after all pages have been merged.
+// installSnapshot finishes a snapshot whose pages have all been merged. It adopts the version vector and
+// the timestamps of the donor, the peer that sent the snapshot.
 func (e *Engine) installSnapshot(now clock.Reading) {
 	for _, dot := range e.snapshots.Vector() {
 		if dot.Origin == e.own.Origin() || e.coverage.OriginRemoved(dot.Origin) {

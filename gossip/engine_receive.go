@@ -63,8 +63,8 @@ func (e *Engine) batchArrived(now clock.Reading, p *peer, batch *LogBatch, appli
 	e.forwarder.NoteBatch(p, batch, applied)
 }
 
-// applyLogBatch merges a batch into the replica. A batch above a gap is merged too, but the version
-// vector does not cover it until the gap is filled.
+// applyLogBatch merges a batch into the replica. It does so even if earlier rows of the origin are
+// missing, but the version vector then does not advance until those rows have arrived.
 func (e *Engine) applyLogBatch(now clock.Reading, from store.NodeID, batch *LogBatch, applied uint64) {
 	origin := batch.Origin
 	via := Via{From: from, Path: pathOf(from, origin, e.gaps.Source(origin)), OutOfOrder: batch.From > applied}
@@ -114,7 +114,8 @@ func (e *Engine) receiveLogTruncated(now clock.Reading, p *peer, m *LogTruncated
 	}
 }
 
-// receiveStatus processes a peer's report of its writes and its progress.
+// receiveStatus processes a status, in which p says which writes it has and how current it is with each
+// member.
 func (e *Engine) receiveStatus(now clock.Reading, p *peer, status *Status) error {
 	status = e.clocks.WithoutFutureClaims(status)
 	if err := e.boots.CheckClosed(p, status); err != nil {
@@ -162,7 +163,8 @@ func (e *Engine) receiveFacts(now clock.Reading, p *peer, status *Status) {
 	}
 }
 
-// receiveVectors records which writes p has. It reports false if p names too many origins.
+// receiveVectors records which writes p has. It reports false if p's status lists more origins than
+// Config.MaxOrigins allows.
 func (e *Engine) receiveVectors(now clock.Reading, p *peer, status *Status) bool {
 	for _, dot := range e.cutoffs.Clamp(status.Vector) {
 		if !e.peers.NoteHeld(p, dot) {
@@ -185,14 +187,17 @@ func (e *Engine) receiveVectors(now clock.Reading, p *peer, status *Status) bool
 	return true
 }
 
-// receiveReport merges p's progress report if the hash in the status shows that this node knows p's
-// whole version vector. If not, an earlier status was lost, and this node asks for a full one.
+// receiveReport merges the progress report in a status from p (see progress.Report). The report can be
+// interpreted only together with p's whole version vector, which this node assembles from earlier
+// statuses. If the hash in the status does not match that vector, one of them was lost, and this node
+// asks for a full status instead.
 func (e *Engine) receiveReport(now clock.Reading, p *peer, status *Status) {
 	if !p.MatchesHash(status.Hash) {
 		e.statuses.RequestFullNow(now, p)
 		return
 	}
-	// In an epoch that is unknown here, p may have removed this node and its origins.
+	// If p follows an epoch that this node does not know yet, that epoch may have removed this node, and
+	// p may have dropped this node's origins from its vector.
 	knownEpoch := status.Facts.Epoch <= e.progress.EpochNumber()
 	p.NoteVectorKnown(now, knownEpoch, status.AckedThrough(len(e.progress.Members())))
 	e.boots.Confirm(p, status)
@@ -204,8 +209,8 @@ func (e *Engine) receiveReport(now clock.Reading, p *peer, status *Status) {
 		e.progress.MergeReport(p, status, missing)
 	}
 	if !e.clocks.Knows(p.ID) {
-		// The first status, which carries the clock, was lost: p's side of the connection may have been
-		// up before this one.
+		// p sends its wall clock in its first status, so that status must have been lost. This happens
+		// if p saw the connection come up before this node did.
 		e.statuses.RequestFullNow(now, p)
 	}
 }

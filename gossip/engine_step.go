@@ -134,7 +134,7 @@ func (e *Engine) Tick(now clock.Reading) error {
 	if newRound {
 		e.foreign.Remind(e.statuses.Round())
 		for _, dot := range e.applied.PastVector().Clone() {
-			e.advanceVector(dot.Origin) // it may have been frozen during the removal of a member
+			e.advanceVector(dot.Origin) // the removal of a member may have held it back
 		}
 		if err := e.coverRemoved(); err != nil {
 			return err
@@ -170,7 +170,7 @@ func (e *Engine) Tick(now clock.Reading) error {
 	return nil
 }
 
-// tickSnapshot advances the snapshot that this node takes, if there is one.
+// tickSnapshot advances the snapshot that this node is downloading, if there is one.
 func (e *Engine) tickSnapshot(now clock.Reading) {
 	switch e.snapshots.Tick(now, e.mode()) {
 	case snapshotNeedsDonor:
@@ -185,14 +185,16 @@ func (e *Engine) tickSnapshot(now clock.Reading) {
 	}
 }
 
-// closeTimestamp closes a new timestamp if this node is allowed to. The writes of this step are below
-// that timestamp, and all later writes are above it.
+// closeTimestamp promises, if this node is allowed to, that it will make no more writes at or below a
+// new timestamp. The writes of this step are below that timestamp, and all later writes are above it.
 func (e *Engine) closeTimestamp() {
 	e.followEpoch()
 	if e.mode().joining {
 		return
 	}
-	// A stopped member also runs the boot check, because it cannot vote until the check has passed.
+	// After a restart, the other members must confirm that this node's disk is current (the boot check).
+	// Even a member that has stopped because of a wrong clock asks them, because it cannot vote until
+	// they have.
 	unconfirmed := e.boots.Unconfirmed()
 	for _, id := range unconfirmed {
 		if p := e.peers.Get(id); p != nil {
@@ -204,9 +206,13 @@ func (e *Engine) closeTimestamp() {
 	}
 }
 
-// vouchForRegion reports progress on behalf of the silent members of this region, if this node has
-// the region's lease. After a restart the disk could be an old copy that lacks acknowledged writes,
-// so a majority must have accepted the disk first.
+// vouchForRegion keeps an unresponsive member of this region from making all other nodes look stale. If
+// this node holds the region's lease, it has every write that the region acknowledged at level `region`.
+// It can therefore state in its progress reports that it lacks no such write of that member, which is
+// called vouching.
+//
+// That reasoning fails if this node was restarted on an old copy of its disk, so a majority of the
+// members must first have found the disk to be current.
 func (e *Engine) vouchForRegion(now clock.Reading) {
 	if e.Lease().Valid(now) && e.boots.AcceptedByMajority(len(e.progress.Members())) {
 		e.progress.Vouch(e.self.Region)

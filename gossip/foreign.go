@@ -37,7 +37,8 @@ func newForeignPeers(out *outbox, membership epochAnnouncer, boots clusterRegist
 // All implements Engine.Foreign.
 func (f *foreignPeers) All() []Peer { return f.peers }
 
-// IsForeign reports whether the node id belongs to another cluster, or was left behind by a recovery.
+// IsForeign reports whether the node id belongs to another cluster. That includes a former member that
+// was declared lost when this cluster was recovered.
 func (f *foreignPeers) IsForeign(id store.NodeID) bool {
 	return f.boots.InOtherCluster(id) || f.membership.Epoch().WasLost(id)
 }
@@ -69,7 +70,8 @@ func (f *foreignPeers) Remove(id store.NodeID) {
 // remindEvery is the number of status rounds between two announcements to foreign nodes.
 const remindEvery = 15
 
-// Remind periodically sends the epoch again, because a replaced node that missed it would keep serving.
+// Remind periodically sends this node's epoch to the foreign nodes again. If a recovery has replaced a
+// node's cluster and that node missed the announcement, it would otherwise keep serving clients.
 func (f *foreignPeers) Remind(round uint64) {
 	if round%remindEvery != 0 {
 		return

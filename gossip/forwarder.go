@@ -27,8 +27,9 @@ type forward struct {
 	from, through uint64
 }
 
-// NoteBatch queues the rows of a batch from another region, if the writer sent it or if this node
-// pulled it as the origin's relay. It also queues any missing rows between applied and the batch, so
+// NoteBatch queues a batch from another region for forwarding, if this node is acting as the relay:
+// either the writer sent the batch directly, or this node is the origin's relay and pulled it. applied
+// is the last row that this node has applied. Any rows between applied and the batch are queued too, so
 // that the rest of the region need not pull them across the WAN.
 func (f *forwarder) NoteBatch(p *peer, batch *LogBatch, applied uint64) {
 	if !p.far || p.ID != batch.Origin.Node && f.routes.RelayedByOther(batch.Origin) {

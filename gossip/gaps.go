@@ -58,8 +58,9 @@ func (g *gaps) BlockedByClock(origin store.Origin) bool {
 	return gap != nil && gap.clockAhead
 }
 
-// NotePeerHas records a gap if p has dot and this node does not. If p is the node that should have
-// sent the rows, they are lost. Otherwise they may still be in flight.
+// NotePeerHas records a gap if p has the write dot and this node does not. If p is the node that
+// normally pushes that origin's rows to this node, the rows must have been lost and are pulled at once.
+// Otherwise they may still be in flight.
 func (g *gaps) NotePeerHas(now clock.Reading, p *peer, dot store.Dot) {
 	if dot.Origin != g.own.Origin() && dot.Seq > g.applied.Through(dot.Origin) && !g.coverage.OriginRemoved(dot.Origin) {
 		g.note(now, dot.Origin, dot.Seq, g.routes.IsUpstream(p, dot.Origin.Node))
@@ -125,7 +126,8 @@ func (g *gaps) Postpone(now clock.Reading, origin store.Origin) {
 }
 
 // Pause schedules the unapplied rest of batch to be pulled again after pause, or after maxPause if that
-// is shorter. clockAhead becomes the value of BlockedByClock.
+// is shorter. clockAhead says that the cause is a timestamp from a wrong clock; BlockedByClock returns
+// it.
 func (g *gaps) Pause(now clock.Reading, batch *LogBatch, pause time.Duration, clockAhead bool) {
 	until := now.Mono + min(pause, maxPause)
 	i, found := g.find(batch.Origin)

@@ -101,8 +101,9 @@ func (c *collector) sweepLogs() error {
 	return nil
 }
 
-// lastStableRow returns the last row at or below the stable timestamp in the log that ends at dot. It
-// uses a binary search, because the rows of a log are in timestamp order.
+// lastStableRow returns the last row of dot's origin whose timestamp is at or below the stable
+// timestamp. dot is the end of that origin's log. The rows of a log are in timestamp order, so a binary
+// search finds the row.
 func (c *collector) lastStableRow(dot store.Dot) (uint64, error) {
 	trimmed := c.replica.Trimmed().At(dot.Origin)
 	var failed error
@@ -111,7 +112,8 @@ func (c *collector) lastStableRow(dot store.Dot) (uint64, error) {
 		if err != nil {
 			failed = err
 		}
-		// The rows of the open step cannot be read yet, but they are newer than the stable timestamp.
+		// Rows added in this step are not committed and cannot be read yet, but they are newer than the
+		// stable timestamp anyway.
 		return len(rows) == 0 || rows[0].Timestamp.Compare(c.sweep.stable) > 0
 	})
 	return trimmed + uint64(n), failed

@@ -10,8 +10,8 @@ import (
 // A PeerLag compares this node's writes with those of a connected peer.
 type PeerLag struct {
 	Peer store.NodeID
-	// Known reports whether the other fields are set. They require the peer's whole version vector,
-	// which a node learns only from the few peers that send it regular statuses.
+	// Known reports whether the other fields are set. Computing them requires the peer's whole version
+	// vector, and a node knows that only for the few peers that send it regular statuses.
 	Known bool
 	// MissingHere counts the writes that the peer has and this node lacks, and MissingThere the
 	// reverse.

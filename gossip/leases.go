@@ -53,7 +53,7 @@ type leases struct {
 type leaseGroup struct {
 	*lease.Group
 	region       string
-	announcedTag lease.Tag // the tag as of the last Send
+	announcedTag lease.Tag // the lease tag for outgoing statuses, as of the last Send
 }
 
 func (l *leases) find(region string) (int, bool) {
@@ -207,9 +207,10 @@ func (l *leases) reconfigure(now clock.Reading, mode mode, epoch *membership.Epo
 	}
 }
 
-// mayRequest reports whether this node may request leases. It may not while it could lack acknowledged
-// writes that no grantor would tell it about. That is the case if it needs a snapshot, or if it joined
-// a region whose former members have left and it has not caught up to the time of its admission.
+// mayRequest reports whether this node may request leases. Normally the grantors tell a new lease holder
+// which acknowledged writes it must fetch first. In two cases that is not enough, and the node must
+// wait: if it needs a snapshot, and if all earlier grantors of its region have left and the node has not
+// yet caught up to the time at which it joined.
 func (l *leases) mayRequest(mode mode) bool {
 	if mode.needsSnapshot {
 		return false
@@ -221,9 +222,10 @@ func (l *leases) mayRequest(mode mode) bool {
 	return l.progress.AckedThrough().Compare(admitted) >= 0 || !l.lacksOlderGrantor(admitted)
 }
 
-// lacksOlderGrantor reports whether no grantor of this node's region was a member before since, so that
-// none knows which writes the region acknowledged before then. It is false if no member was ever
-// removed, because there can be no such writes in that case.
+// lacksOlderGrantor reports whether all grantors of this node's region joined at or after since. If so,
+// none of them knows which writes the region acknowledged before that time. The result is false if no
+// member was ever removed, because the region then had no earlier nodes that could have acknowledged
+// writes.
 func (l *leases) lacksOlderGrantor(since clock.Timestamp) bool {
 	epoch := l.membership.Epoch()
 	return len(epoch.Removed) > 0 && !slices.ContainsFunc(epoch.GrantorSet(l.self.Region).Grantors, func(id store.NodeID) bool {
@@ -270,8 +272,8 @@ func (l *leases) savedState(region string) *LeaseState {
 	return nil
 }
 
-// Send sends the messages of all groups, whose hard states must be durable by now. It returns the
-// regions whose tags have changed.
+// Send sends the messages of all lease groups, whose hard states must be durable by now. It returns the
+// regions whose lease tags have changed; see lease.Tag.
 func (l *leases) Send(coverage *coverage) (retagged []string) {
 	for _, group := range l.groups {
 		for _, env := range group.TakeMessages(coverage.Vector(), coverage.HoldsAll) {

@@ -33,9 +33,9 @@ type Message interface{ GossipMessage() }
 type Facts = progress.Facts
 
 // A LogBatch carries consecutive rows of one origin's log. Each row comes with the sender's current
-// entry for the row's key, which may have been written by another origin. Once the receiver has
-// applied the batch in order and its large values are complete, the receiver's version vector covers
-// the origin up to Through.
+// entry for the row's key, which may have been written by another origin. Once the receiver has applied
+// the batch in order and downloaded its large values, it advances its version vector for the origin to
+// Through.
 type LogBatch struct {
 	Origin store.Origin
 	// From is the sequence number before the first row. The batch is in order for a receiver that has
@@ -80,7 +80,8 @@ func (b *LogBatch) Size() int {
 }
 
 // hasOldEntry reports whether an entry is older than a row that refers to it. The receiver of such a
-// batch would cover a write that it does not have, and could not send that row to others.
+// batch would advance its version vector past a write that it does not have, and could not send that row
+// to others.
 func (b *LogBatch) hasOldEntry() bool {
 	return slices.ContainsFunc(b.Rows, func(row BatchRow) bool {
 		return b.Entries[row.Entry].Version.Compare(store.Version{Timestamp: row.Timestamp, Origin: b.Origin}) < 0
@@ -97,28 +98,31 @@ type Status struct {
 	// set.
 	Vector store.VersionVector
 	Full   bool
-	// Hash covers the sender's whole version vector and its stable timestamp (see HashVector and
-	// HashStable), so that the receiver can detect a lost status. It is 0 in an answer, which is a
-	// status that only confirms log batches.
+	// Hash is a hash of the sender's whole version vector and its stable timestamp (see HashVector and
+	// HashStable), with which the receiver detects that it has missed a status. It is 0 in an answer,
+	// which is a short status that only confirms log batches.
 	Hash uint64
 	// RequestFull asks for a full Status in return.
 	RequestFull bool
 	Facts       Facts
-	// Progress says how current the sender is with each member of Facts.Epoch, given the version
-	// vector that Hash covers. It is nil in an answer, and before the sender has joined the cluster.
+	// Progress says up to which timestamp the sender has the writes of each member of Facts.Epoch. It
+	// applies to the version vector from which Hash was computed. It is nil in an answer, and before the
+	// sender has joined the cluster.
 	Progress *progress.Report
-	// Tag identifies the last leases that the sender had granted in the receiver's region when it had
-	// Vector. It may be zero if neither has changed recently.
+	// Tag says which set of lease holders the sender had last granted leases to, in the receiver's
+	// region, at the time of Vector. It may be zero if neither the tag nor the vector has changed
+	// recently.
 	Tag lease.Tag
-	// Applied has the last applied row of each origin for which that is beyond the sender's version
-	// vector.
+	// Applied lists the origins for which the sender has applied more rows than its version vector
+	// shows, for example because it is still downloading a large value. It has the last applied row of
+	// each.
 	Applied store.VersionVector
-	// StableVotes lists the members of Facts.Epoch that have resolved the next stable timestamp. It
-	// is nil in most statuses.
+	// StableVotes lists the members of Facts.Epoch that are known to have every write up to the next
+	// candidate for the stable timestamp. It is nil in most statuses.
 	StableVotes *progress.Votes
-	// ReceiverClosed is the last timestamp that the sender knows the receiver to have closed. The
-	// receiver uses it to detect that it runs on an old disk. It is zero if unknown, or if Full is
-	// not set.
+	// ReceiverClosed is the latest closed timestamp of the receiver that the sender knows of. If the
+	// receiver's disk has no record of it, the receiver was started on an old copy of that disk. It is
+	// zero if unknown, or if Full is not set.
 	ReceiverClosed clock.Timestamp
 	// Wall is the sender's wall clock, in nanoseconds since the Unix epoch. It is 0 in most statuses,
 	// to save bandwidth.

@@ -33,8 +33,9 @@ func chooseNeighbors(self Peer, peers *peerSet) []*peer {
 	return chosen
 }
 
-// ringNeighbors returns all candidates if there are at most limit. Otherwise it returns six of them,
-// chosen by their distance from own on a ring.
+// ringNeighbors returns all candidates if there are at most limit. Otherwise it places them on a hash
+// ring, on which own is this node's position, and returns six: in each direction the nearest one and two
+// more distant ones.
 func ringNeighbors[T any](candidates []T, limit int, own uint64, position func(T) uint64) []T {
 	ring := slices.Clone(candidates)
 	if len(ring) <= limit {

@@ -22,34 +22,34 @@ type peer struct {
 	epoch         uint64        // the latest epoch that it has reported
 	needsSnapshot bool          // see mode
 	stopped       bool          // see mode
-	late          bool          // it is a relay that has timed out and has not responded since
+	late          bool          // it timed out as a relay and has not responded since
 	rtt           time.Duration // the round-trip time, or 0 if it has not been measured
 }
 
-// holdings are the writes that a peer has reported.
+// holdings describe which writes a peer has, as far as this node has learned from its messages.
 type holdings struct {
 	vector    store.VersionVector
 	hash      uint64              // HashVector(vector)
-	applied   store.VersionVector // the rows that it has applied, for origins where they exceed vector
+	applied   store.VersionVector // its last applied row, for origins where that is beyond vector
 	truncated store.VersionVector // the rows that it has trimmed from its logs
 	stable    clock.Timestamp
-	complete  clock.Timestamp // its stable timestamp when vector was last known to be complete
-	prunable  bool            // vector has a new origin, or stable has changed; see PruneRemovedOrigins
+	complete  clock.Timestamp // its stable timestamp when this node last knew its whole vector
+	prunable  bool            // vector may list garbage collected origins; see PruneRemovedOrigins
 
 	// These two fields serve only Engine.PeerLags.
-	knownUntil   time.Duration   // the Reading.Mono until which vector counts as complete
+	knownUntil   time.Duration   // the Reading.Mono until which vector is assumed to be up to date
 	ackedThrough clock.Timestamp // see Status.AckedThrough
 }
 
-// Holds reports whether p is known to have the writes of origin up to seq. If the origin began below
-// p's stable timestamp and is absent from p's complete version vector, then p had all of it and has
-// removed it.
+// Holds reports whether p is known to have the writes of origin up to seq. That includes an origin which
+// p has garbage collected. This node recognizes such an origin because it began below p's stable
+// timestamp and yet is absent from p's whole version vector.
 func (p *peer) Holds(origin store.Origin, seq uint64) bool {
 	have := p.held.vector.At(origin)
 	return have >= seq || have == 0 && beganBelow(origin, p.held.complete)
 }
 
-// HoldsAll reports whether p is known to have every write that vector covers.
+// HoldsAll reports whether p is known to have all writes up to each dot of vector.
 func (p *peer) HoldsAll(vector store.VersionVector) bool {
 	return !slices.ContainsFunc(vector, func(dot store.Dot) bool { return !p.Holds(dot.Origin, dot.Seq) })
 }

@@ -90,7 +90,8 @@ func (s *peerSet) Add(info Peer, memberIndex int) *peer {
 	return p
 }
 
-// Retire takes a peer that has reconnected out of its region. Get returns it until Add replaces it.
+// Retire removes the old state of a peer that has reconnected from the list of its region. Get still
+// returns the old peer until Add replaces it.
 func (s *peerSet) Retire(p *peer) {
 	i, _ := s.findRegion(p.Region)
 	r := s.regions[i]
@@ -144,8 +145,8 @@ func (s *peerSet) NoteFacts(p *peer, facts Facts) {
 	}
 }
 
-// NoteHeld records that p's version vector covers dot. It reports false if p would then have more than
-// Config.MaxOrigins origins.
+// NoteHeld records that p's version vector has reached dot. It reports false if p would then have more
+// than Config.MaxOrigins origins.
 func (s *peerSet) NoteHeld(p *peer, dot store.Dot) bool {
 	old := p.held.vector.At(dot.Origin)
 	if dot.Seq <= old {
@@ -214,9 +215,9 @@ func (s *peerSet) MeasuredRTT(id store.NodeID) time.Duration {
 	return 0
 }
 
-// Nearest returns the eligible peer with the shortest round-trip time, or nil if none is eligible. It
-// returns the peer failed only if there is no alternative. Ties are broken differently for each
-// origin, so that equally near peers share the load.
+// Nearest returns the eligible peer with the shortest round-trip time, or nil if none is eligible.
+// failed is the ID of a peer that has just failed to deliver, which is chosen only if there is no
+// alternative. Ties are broken differently for each origin, so that equally near peers share the load.
 func (s *peerSet) Nearest(origin store.Origin, failed store.NodeID, eligible func(*peer) bool) *peer {
 	var best *peer
 	for _, p := range s.all {

@@ -14,8 +14,8 @@ type MemberProgress struct {
 	Node   store.NodeID
 	Region string
 	Name   string // an optional human-readable name
-	// AckedThrough is a timestamp such that the node has every write that the member acknowledged
-	// `region` before it. It is zero if unknown.
+	// AckedThrough says how far the node has caught up with the writes that this member acknowledged at
+	// level `region`: it has all that were acknowledged before this timestamp. It is zero if unknown.
 	AckedThrough clock.Timestamp
 }
 
@@ -26,8 +26,9 @@ type progressMembership interface {
 	MinTimestamp() (clock.Timestamp, bool)
 }
 
-// A progressTracker maintains the closed, resolved and stable timestamps. It decides which reports of
-// peers are valid for this node, feeds them to a progress.Table, and saves the results.
+// A progressTracker maintains the closed, resolved and stable timestamps. Peers send progress reports,
+// which say up to which timestamp they have each member's writes. The tracker decides which of those
+// statements are also true of this node, feeds them to a progress.Table, and saves the results.
 //
 // The tracker's epoch can briefly lag behind the membership's; see Engine.followEpoch.
 type progressTracker struct {
@@ -39,11 +40,14 @@ type progressTracker struct {
 	peers      *peerSet
 
 	epoch          uint64
-	cutoffsReached bool                             // this node has all surviving writes of removed members
-	pending        map[store.NodeID]*progress.Claim // at most one for each peer; see MergeReport
-	vectorMoved    bool                             // since the pending reports were last checked
-	heard          bool                             // see HeardFromMember
-	saved          SavedProgress
+	cutoffsReached bool // this node has all surviving writes of removed members
+	// pending has, for each peer, at most one progress report that this node cannot use until more rows
+	// arrive; see MergeReport.
+	pending map[store.NodeID]*progress.Claim
+	// vectorMoved is set if the version vector has advanced since pending was last checked.
+	vectorMoved bool
+	heard       bool // see HeardFromMember
+	saved       SavedProgress
 }
 
 func newProgressTracker(self store.NodeID, cfg *Config, replica ProgressSaver, membership progressMembership, peers *peerSet, saved SavedProgress) *progressTracker {
@@ -92,9 +96,9 @@ func (t *progressTracker) ByMember() []MemberProgress {
 	return all
 }
 
-// ClosedBy returns the timestamp that the node id is known to have closed, or zero if there is none.
-// The timestamp of a member's admission counts as closed, but ClosedBy does not return it, because the
-// member never closed it itself.
+// ClosedBy returns the latest timestamp that the node id is known to have closed, or zero if there is
+// none. The table starts a new member at the timestamp of its admission. ClosedBy returns zero in that
+// case too, because the member did not close that timestamp itself, and so has no record of it.
 func (t *progressTracker) ClosedBy(id store.NodeID) clock.Timestamp {
 	i := t.Index(id)
 	if i < 0 {
@@ -112,16 +116,20 @@ func (t *progressTracker) EverResolved() clock.Timestamp {
 	return clock.Later(t.Resolved(), t.saved.Resolved)
 }
 
-// CloseNext closes the node's next timestamp. Before the boot check has passed and while a new member
-// is being admitted, the node must not make that promise, and the timestamp serves only as the
-// reference point of its reports.
+// CloseNext promises that the node will make no more writes at or below its next timestamp.
+//
+// It makes no promise while a new member is being admitted, or after a restart until the other members
+// have confirmed that the node's disk is current (the boot check). The timestamp is then only the base
+// from which the node's progress reports measure lag.
 func (t *progressTracker) CloseNext(hlc Clock, passedBootCheck bool) {
 	allowed := passedBootCheck && !t.membership.Admitting()
 	var next clock.Timestamp
 	if allowed {
 		next = hlc.Close()
 	} else {
-		next = hlc.NextTimestamp() // Close would raise the bound by which an old disk is recognized
+		// Close would also raise the bound on closed timestamps that is stored on disk. The boot check
+		// needs the old bound to recognize an old copy of the disk.
+		next = hlc.NextTimestamp()
 	}
 	if limit, exists := t.membership.MinTimestamp(); exists && next.Compare(limit) > 0 {
 		next = limit
@@ -129,8 +137,9 @@ func (t *progressTracker) CloseNext(hlc Clock, passedBootCheck bool) {
 	t.Close(next, allowed)
 }
 
-// NoteStatus counts the resolved timestamp and the votes in a status towards the stable timestamp. The
-// resolved timestamp of a later epoch is ignored, because it may refer to other members.
+// NoteStatus records how far p, and the members whose votes p passes on, have resolved. The stable
+// timestamp is computed from these values. A status from an epoch that this node does not know yet is
+// ignored, because its timestamps may refer to other members.
 func (t *progressTracker) NoteStatus(p *peer, status *Status) {
 	if p.memberIndex >= 0 && status.Facts.Epoch <= t.epoch {
 		t.HasResolved(p.memberIndex, status.Facts.Resolved)
@@ -141,11 +150,13 @@ func (t *progressTracker) NoteStatus(p *peer, status *Status) {
 	}
 }
 
-// MergeReport merges the progress report in a status from p. missing is the part of p's version vector
-// that this node has not reached.
+// MergeReport adopts the progress report in a status from p. What p says about a member is true of this
+// node only if this node has the same writes of that member. missing lists the dots of p's version
+// vector that this node has not reached.
 //
-// A busy peer is always ahead when its status arrives, so a report with missing rows stays pending
-// until they arrive. A newer report replaces it only if the same rows are missing.
+// A busy peer is always ahead when its status arrives, so the report is kept until the missing rows have
+// arrived too. A newer report replaces the kept one only if it needs the same rows, because this node
+// would otherwise never catch up with any report.
 func (t *progressTracker) MergeReport(p *peer, status *Status, missing store.VersionVector) {
 	claim := progress.Claim{Sender: p.memberIndex, Epoch: status.Facts.Epoch, Resolved: status.Facts.Resolved, Report: status.Progress, Missing: missing}
 	t.Merge(&claim, t.epoch)
@@ -160,8 +171,9 @@ func (t *progressTracker) MergeReport(p *peer, status *Status, missing store.Ver
 // NoteVectorMoved makes the next AdvanceResolved check the pending reports.
 func (t *progressTracker) NoteVectorMoved() { t.vectorMoved = true }
 
-// AdvanceResolved raises the resolved timestamp as far as the received rows allow. It stays put while
-// the node needs a snapshot, because the node may lack writes of origins that its peers have removed.
+// AdvanceResolved raises the resolved timestamp as far as the received rows allow. The timestamp does
+// not rise while the node needs a snapshot, because the node may then lack writes of origins that its
+// peers have garbage collected and no longer list.
 func (t *progressTracker) AdvanceResolved(mode mode, coverage *coverage) {
 	if len(t.pending) > 0 && t.vectorMoved {
 		for _, p := range t.peers.All() {
@@ -174,7 +186,8 @@ func (t *progressTracker) AdvanceResolved(mode mode, coverage *coverage) {
 	}
 }
 
-// recheckReport merges the parts of a pending report whose rows have arrived.
+// recheckReport merges the pending progress report of the peer id again, if some of the rows that it was
+// waiting for have arrived.
 func (t *progressTracker) recheckReport(id store.NodeID, coverage *coverage) {
 	claim := t.pending[id]
 	if claim == nil {
@@ -198,8 +211,9 @@ func (t *progressTracker) AdvanceStable(now clock.Reading, mode mode) bool {
 	return mode.votesOnStable() && t.Stabilize(latest, int64(t.cfg.GCStep))
 }
 
-// Save writes the progress in the open step if it has changed significantly. The resolved timestamp is
-// saved only when it crosses a multiple of Config.GCStep or completes a recovery.
+// Save adds the timestamps to the current step's writes if they have changed significantly. A change of
+// the resolved timestamp counts only if it crosses a multiple of Config.GCStep, or reaches the timestamp
+// at which a recovery of the cluster is complete.
 func (t *progressTracker) Save(mode mode) {
 	current := SavedProgress{Resolved: t.Resolved(), Stable: t.Stable(), NeedsSnapshot: mode.needsSnapshot}
 	recovery, step := t.membership.Epoch().Recovery.Timestamp, int64(t.cfg.GCStep)

@@ -29,7 +29,7 @@ type relays struct {
 	sentLocally uint64                   // the last row that was pushed within this region
 	cursors     map[string]*regionCursor // for each other region that has a peer
 	watched     []*peer                  // relays that may have unconfirmed batches
-	hedging     bool                     // a cursor was moved back since the last SendOwnWrites
+	hedging     bool                     // a cursor was moved back, so SendOwnWrites has rows to resend
 }
 
 // A regionCursor says how much of this node's log was pushed to another region.
@@ -64,7 +64,8 @@ func (r *relays) RemovePeer(p *peer) {
 	}
 }
 
-// BeginOrigin restarts all cursors after row sent of a new origin.
+// BeginOrigin resets all cursors because this node now writes under a new origin. Pushing continues with
+// the row after sent.
 func (r *relays) BeginOrigin(sent uint64) {
 	r.sentLocally = sent
 	for _, region := range r.peers.Regions() {
@@ -74,8 +75,8 @@ func (r *relays) BeginOrigin(sent uint64) {
 	}
 }
 
-// LimitTrim lowers seq so that trimming origin up to it spares the rows that have yet to be pushed
-// within this region.
+// LimitTrim returns how far the log of origin may be trimmed, which is at most seq. This node's own rows
+// must stay until they have been pushed to the peers in its region.
 func (r *relays) LimitTrim(origin store.Origin, seq uint64) uint64 {
 	if origin == r.own.Origin() {
 		return min(seq, r.sentLocally)
@@ -148,8 +149,9 @@ func (r *relays) push(now time.Duration, relay *peer, batch *LogBatch, isHedge b
 	}
 }
 
-// resumeAfter returns the row after which pushing resumes for a region that has fallen behind at sent.
-// The region pulls the rows that are skipped.
+// resumeAfter returns the row after which pushing resumes for a region that has fallen behind. sent is
+// the last row that was pushed to it. Only the most recent rows are pushed, and the region pulls the
+// ones in between.
 func (r *relays) resumeAfter(sent uint64) uint64 {
 	last := r.own.Last()
 	return max(sent, last-min(last, resentRows), r.reader.Trimmed(r.own.Origin()))
@@ -176,7 +178,7 @@ func (r *relays) NoteConfirmed(now clock.Reading, p *peer, isAnswer bool) (measu
 			r.peers.SetLate(p, false)
 			r.watch(p)
 		}
-		return false // the status may be the answer to a later message
+		return false // no sample, because the status may answer a later message
 	}
 	if measured = isAnswer && p.far && confirmed; measured {
 		p.SampleRTT(now.Mono - sentAt)
@@ -221,7 +223,8 @@ func (r *relays) deadline(relay *peer) time.Duration {
 	return idleSince + r.peers.RTT(relay)*3/2 + r.cfg.Hedge
 }
 
-// GiveUp makes other peers of the region relay until this one responds again.
+// GiveUp marks a relay as timed out, so that another peer of its region takes over until the relay
+// responds again.
 func (r *relays) GiveUp(relay *peer) {
 	r.peers.SetLate(relay, true)
 	r.hedge(relay)

@@ -38,10 +38,10 @@ type VectorReader interface {
 // A BatchApplier applies the log batches that peers send.
 type BatchApplier interface {
 	VectorReader
-	// Apply merges the entries of batch that are above the stable timestamp, and logs the rows beyond
-	// the version vector without advancing the vector. It stops before the first row that is ahead of
-	// the local clock by more than the maximum skew. It does not merge an entry whose large value is
-	// incomplete.
+	// Apply merges the entries of batch that are above the stable timestamp, and adds the new rows to
+	// the log. It does not advance the version vector. It stops before the first row that is ahead of
+	// the local clock by more than the maximum skew, and it does not merge an entry whose large value
+	// has not been downloaded yet.
 	Apply(now clock.Reading, batch *LogBatch, via Via) ApplyResult
 	// Advance raises the version vector of origin to seq. All rows up to seq are already logged.
 	Advance(origin store.Origin, seq uint64)
@@ -70,7 +70,8 @@ type ValueAdopter interface {
 	Adopt(now clock.Reading, entry *store.Entry, via Via)
 	// Repair is described in repair.Replica.
 	Repair(now clock.Reading, key store.Key, entry *store.Entry, replace bool) (repaired, incomplete bool)
-	// RecordConflict records that two entries of the same key met on this node.
+	// RecordConflict records that this node has seen two entries of the same key and keeps only winner.
+	// The node uses that to detect lost updates.
 	RecordConflict(loser, winner *store.Entry)
 }
 
@@ -87,8 +88,9 @@ type SnapshotLoader interface {
 	// Load merges entries, which are in key order, by the same rules as Apply. If any of them is too
 	// far ahead of the local clock, Load changes nothing and returns how long to wait.
 	Load(now clock.Reading, entries []*store.Entry, via Via) (incomplete []bool, pause time.Duration)
-	// Clear removes the keys in [start, page.Next) that page does not contain and whose timestamps are
-	// at or below resolved. The donor has every write up to resolved, so such keys were deleted. Clear
+	// Clear deletes the local keys that the donor of a snapshot no longer has. These are the keys in
+	// [start, page.Next) that are absent from page and were written at or below resolved. The donor has
+	// every write up to resolved, so it can lack such a key only because the key was deleted. Clear
 	// checks at most limit keys and returns the key at which to continue.
 	Clear(start store.Key, page *SnapshotPage, resolved clock.Timestamp, limit int) (next store.Key)
 }
@@ -135,7 +137,8 @@ type ProgressSaver interface {
 // SavedProgress is the part of a node's progress that survives a restart.
 type SavedProgress struct {
 	// Resolved is the node's resolved timestamp as of the last time that it crossed a multiple of
-	// Config.GCStep. A stable timestamp that relies on this node's reports is never above it.
+	// Config.GCStep. The stable timestamp is rounded down to such a multiple, so after a restart the
+	// node is not behind a stable timestamp that it voted for.
 	Resolved clock.Timestamp
 	Stable   clock.Timestamp
 	// NeedsSnapshot is the value of Engine.NeedsSnapshot.

@@ -18,8 +18,8 @@ type routes struct {
 	peers      *peerSet
 }
 
-// RelayedByOther reports whether another node of this region is the relay for origin. That relay, and
-// not this node, pulls the rows that only other regions have.
+// RelayedByOther reports whether another node of this region is the relay for origin. If so, it is that
+// relay's job to pull missing rows from other regions, and this node waits for it.
 func (r *routes) RelayedByOther(origin store.Origin) bool { return r.relayOf(origin.Node) != r.self.ID }
 
 // IsUpstream reports whether p is the peer that sends this node the new rows of writer.

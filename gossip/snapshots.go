@@ -29,8 +29,9 @@ type snapshotDownloads interface {
 	StartFromSender(now clock.Reading, entry *store.Entry, via Via, replace bool)
 }
 
-// snapshots takes a snapshot from a peer, the donor, when this node cannot catch up from logs because
-// its peers have trimmed them. Pages are merged into the replica as they arrive.
+// snapshots downloads a snapshot, which is a copy of a whole replica, from a peer called the donor. This
+// node needs one when it cannot catch up from logs because its peers have trimmed them. Pages are merged
+// into the replica as they arrive.
 //
 // A snapshot is required if the cluster has also collected tombstones that this node has not seen. That
 // happens to a new member, to a restored backup, and to any node whose resolved timestamp is below the
@@ -53,8 +54,11 @@ type snapshots struct {
 
 // A snapshotInstall is a snapshot in progress. All times are values of Reading.Mono.
 type snapshotInstall struct {
-	required  bool
-	truncated store.Dot // the trimmed row that caused the snapshot, or zero if it is required
+	required bool
+	// truncated is the log position that made the snapshot necessary: a peer had trimmed its log up to
+	// this row, so this node could not pull it. The snapshot is abandoned if the rows arrive from
+	// another peer. truncated is zero for a required snapshot, which no log can replace.
+	truncated store.Dot
 	startedAt time.Duration
 
 	donor       store.NodeID // empty while there is none
@@ -64,7 +68,7 @@ type snapshotInstall struct {
 	pausedUntil time.Duration // no page is merged before this time
 
 	loaded  bool      // the entries of the first queued page have been merged
-	cleared store.Key // the keys of that page's range before this one have been cleared
+	cleared store.Key // where to resume deleting the local keys that this page lacks
 	entries uint64    // the number of entries merged so far
 }
 
@@ -100,9 +104,10 @@ func (s *snapshots) Progress(now time.Duration) (SnapshotProgress, bool) {
 	return SnapshotProgress{Required: install.required, Donor: install.donor, Entries: install.entries, Total: install.pages.Total(), For: now - install.startedAt}, true
 }
 
-// WillCover reports whether a required snapshot is in progress and covers write seq of origin. If the
-// donor's version vector lacks an origin that began below its stable timestamp, the donor had all of
-// that origin and has removed it.
+// WillCover reports whether a required snapshot is in progress and will include write seq of origin.
+// That is also the case if the donor has garbage collected the origin, which it does only when it has
+// all of the origin's writes. Such an origin began below the donor's stable timestamp and is absent from
+// its version vector.
 func (s *snapshots) WillCover(origin store.Origin, seq uint64) bool {
 	if !s.Required() {
 		return false
@@ -151,7 +156,8 @@ func (s *snapshots) Restart() {
 	s.applied.EndSnapshotWaits()
 }
 
-// Vector returns the version vector that the snapshot in progress covers, clamped to the cutoffs.
+// Vector returns the version vector that this node adopts when it installs the snapshot in progress. It
+// excludes the discarded writes of removed members.
 func (s *snapshots) Vector() store.VersionVector { return s.cutoffs.Clamp(s.current.pages.Vector()) }
 
 // Timestamps returns the resolved and stable timestamps of the snapshot in progress.
@@ -204,7 +210,9 @@ func (s *snapshots) retry(now clock.Reading, mode mode) snapshotOutcome {
 	install := s.current
 	install.due = now.Mono + s.cfg.StatusInterval
 	if mode.joining {
-		return snapshotContinues // the stable timestamp does not wait for a non-member, which would fall behind again
+		// Wait until this node is a member. Garbage collection does not wait for non-members, so the
+		// node could need another snapshot right after this one.
+		return snapshotContinues
 	}
 	donor := s.peers.Get(install.donor)
 	if donor == nil || install.tries >= maxDonorTries || donor.stopped || !s.canDonate(donor) {
@@ -245,8 +253,8 @@ func (s *snapshots) canDonate(p *peer) bool {
 	return p.memberIndex >= 0 && !p.needsSnapshot && p.Holds(install.truncated.Origin, install.truncated.Seq) && p.HoldsAll(install.pages.Vector())
 }
 
-// nearestDonor returns the nearest peer that can send the rest of the snapshot, or nil. A stopped member
-// is a last resort, for the case that no other node has the data.
+// nearestDonor returns the nearest peer that can send the rest of the snapshot, or nil. A member that
+// has stopped because of a wrong clock is chosen only if no other node has the data.
 func (s *snapshots) nearestDonor() *peer {
 	tiebreak, failed := store.Origin{Node: s.self}, s.current.donor
 	if p := s.peers.Nearest(tiebreak, failed, func(p *peer) bool { return !p.stopped && s.canDonate(p) }); p != nil {
@@ -269,9 +277,11 @@ func (s *snapshots) request(now clock.Reading, donor *peer) {
 	s.out.Send(donor.ID, install.pages.Request(s.credits.Begin(now, donor)))
 }
 
-// ReceivePage queues a page from the donor, followed by any pages that had overtaken it. own is this
-// node's view of the cluster. ReceivePage reports true if the page shows that this node is below the
-// stable timestamp, in which case the caller must make the snapshot a required one.
+// ReceivePage queues a page from the donor, followed by any later pages that arrived before it. own is
+// this node's view of the cluster.
+//
+// It reports true if the donor's stable timestamp is above this node's resolved timestamp. This node may
+// then have missed tombstones, and the caller must turn the snapshot into a required one.
 func (s *snapshots) ReceivePage(now clock.Reading, own Facts, p *peer, page *SnapshotPage) (tooFarBehind bool) {
 	install := s.current
 	if install == nil || p.ID != install.donor || !install.pages.IsDue(page) {
@@ -293,8 +303,8 @@ func (s *snapshots) ReceivePage(now clock.Reading, own Facts, p *peer, page *Sna
 	return false
 }
 
-// acceptPage queues the next expected page, or restarts the snapshot if the donor has collected garbage
-// that the snapshot does not cover.
+// acceptPage queues the next expected page. It restarts the snapshot instead if the donor has since
+// collected tombstones that are newer than the snapshot, because this node could miss those deletions.
 func (s *snapshots) acceptPage(now clock.Reading, donor *peer, page *SnapshotPage) {
 	install := s.current
 	if !install.pages.Accept(page) {
@@ -340,12 +350,14 @@ func (s *snapshots) loadPage(now clock.Reading, page *SnapshotPage) (loaded bool
 	install := s.current
 	via := Via{From: install.donor, Path: PathSnapshot}
 	var incomplete []bool
-	pause := s.cfg.StatusInterval // a write of a member that is being removed waits for the next epoch
+	// If the page has a write of a member that is being removed, the page is not loaded. It is requested
+	// again after this pause, by when the removal may have been decided.
+	pause := s.cfg.StatusInterval
 	if !slices.ContainsFunc(page.Entries, s.cutoffs.RejectsEntry) {
 		incomplete, pause = s.replica.Load(now, page.Entries, via)
 	}
 	if pause > 0 {
-		install.pages.Rewind() // the offending entry may have been overwritten on the donor by then
+		install.pages.Rewind() // the donor may have overwritten the blocking entry by the next request
 		install.due = now.Mono + min(pause, maxPause)
 		return false
 	}
@@ -361,7 +373,7 @@ func (s *snapshots) loadPage(now clock.Reading, page *SnapshotPage) (loaded bool
 }
 
 // checkLoaded is called when all pages are merged. The snapshot can be installed once its large values
-// are complete and none of its origins is frozen by the removal of a member.
+// have been downloaded, unless it has writes of a member whose removal is still being decided.
 func (s *snapshots) checkLoaded(now clock.Reading) snapshotOutcome {
 	if !s.applied.SnapshotIsWaiting() && !s.cutoffs.AnyFrozen(s.Vector()) {
 		return snapshotLoaded

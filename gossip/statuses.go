@@ -13,13 +13,15 @@ import (
 // Some information is sent only once in a number of rounds. stableEvery and wallEvery are odd, so that
 // neighbors which get every second status still receive that information.
 const (
-	// stableEvery is the period of the stable timestamp and of the votes for the next one.
+	// stableEvery is the number of rounds between statuses that carry the stable timestamp and the votes
+	// for the next one.
 	stableEvery = 15
-	// wallEvery is the period of the sender's wall clock.
+	// wallEvery is the number of rounds between statuses that carry the sender's wall clock.
 	wallEvery = 15
-	// answerEvery is the longest period of a relay's answers to the statuses of a writer.
+	// answerEvery is the largest number of rounds that a relay lets pass before it answers a writer's
+	// statuses.
 	answerEvery = 5
-	// silentAfter is the number of unanswered rounds after which a relay counts as silent.
+	// silentAfter is the number of rounds without an answer after which a writer gives up on a relay.
 	silentAfter = 10
 )
 
@@ -90,7 +92,7 @@ type nextStatus struct {
 	requestFull bool                // ask for a full status in return
 	leaseNews   bool                // the lease tag has changed
 	unconfirmed int                 // bytes of log batches that the peer sent since the last status
-	received    store.VersionVector // the origins that an answer reports
+	received    store.VersionVector // the origins for which an answer confirms rows
 }
 
 func newStatuses(self Peer, cfg *Config, rand Rand, out *outbox, replica VectorReader, peers *peerSet, applied *appliedRows, progress progressReporter, leases tagSource) *statuses {
@@ -162,7 +164,7 @@ func (s *statuses) NoteBatch(p *peer, batch *LogBatch) {
 	}
 }
 
-// Acknowledge tells p in this step that this node has reached dot.
+// Acknowledge tells p in this step that this node has all writes up to dot.
 func (s *statuses) Acknowledge(p *peer, dot store.Dot) {
 	s.schedule(p).received.Set(dot.Origin, dot.Seq)
 }
@@ -277,8 +279,8 @@ func (s *statuses) updateNeighbors(now clock.Reading) {
 
 // scheduleRound queues the statuses of a round.
 func (s *statuses) scheduleRound(now clock.Reading) {
-	// Remote writers that use this node as a relay hear of its progress again, because an earlier answer
-	// may have been lost or the rows may have come from another node.
+	// Tell each remote writer that uses this node as a relay how far its writes have arrived. An earlier
+	// answer may have been lost, or the rows may have come from another node.
 	for _, dot := range s.moved {
 		if p := s.peers.Get(dot.Origin.Node); p != nil && p.far && now.Mono < s.byPeer.of(p).answerDue {
 			s.Acknowledge(p, dot)
@@ -313,8 +315,9 @@ type statusVariant struct {
 
 func (s *statuses) variantFor(p *peer, next *nextStatus) statusVariant {
 	variant := statusVariant{requestFull: next.requestFull, full: next.full}
-	// A version vector acknowledges writes only together with the lease tag, and the status that first
-	// carried the tag may have been lost.
+	// A writer can count this node's version vector towards level `region` only if it also knows the
+	// lease tag. The tag is therefore repeated whenever the vector has changed, in case the status that
+	// first carried it was lost.
 	if next.leaseNews || next.full || len(s.moved)+len(s.movedBefore) > 0 {
 		variant.tag = s.leases.Tag(p.Region)
 	}

@@ -21,7 +21,7 @@ type blockedOrigins interface {
 	BlockedByClock(origin store.Origin) bool
 }
 
-// closedProgress gives the members of the followed epoch and this node's closed timestamp.
+// closedProgress gives the members of the current epoch and this node's closed timestamp.
 type closedProgress interface {
 	Members() []membership.Member
 	Closed() clock.Timestamp
@@ -60,10 +60,11 @@ func (s *stops) hasStopped(mode mode, id store.NodeID) bool {
 	return id == s.self && mode.stopped || p != nil && p.stopped
 }
 
-// DueForRemoval returns the stopped members that should be removed now. It returns none until all
-// members have been connected with agreeing clocks for membership.Config.Silence, because a member
-// that stopped only because its clock was behind resumes by itself. The members in removable are exempt
-// from that condition.
+// DueForRemoval returns the stopped members that should be removed now. A member that stopped only
+// because its own clock was behind resumes by itself once that clock is corrected. DueForRemoval
+// therefore returns none until all members have been connected, with agreeing clocks, for
+// membership.Config.Silence. It does not wait for the members in removable, which are being removed for
+// other reasons.
 func (s *stops) DueForRemoval(now clock.Reading, mode mode, progress closedProgress, removable []store.NodeID) []store.NodeID {
 	stopped := s.candidates(now, mode, progress, removable)
 	if len(stopped) == 0 {
@@ -103,9 +104,12 @@ func (s *stops) candidates(now clock.Reading, mode mode, progress closedProgress
 	return stopped
 }
 
-// FetchedAllFrom reports whether this node has every write that it can still get from the node id, if
-// that node has stopped. Each origin counts only up to its first write from a wrong clock. A node that
-// needs a snapshot sends nothing, so nobody waits for it, and its writes go into its backup file.
+// FetchedAllFrom reports whether this node has fetched everything that it can from the node id, which
+// has stopped because of a wrong clock. Writes from the first one with a future timestamp onwards cannot
+// be applied, so they do not count.
+//
+// The result is true if that node is disconnected or has not stopped. It is also true if that node needs
+// a snapshot, because it then sends nothing; its writes go into its backup file instead.
 func (s *stops) FetchedAllFrom(id store.NodeID) bool {
 	p := s.peers.Get(id)
 	return p == nil || !p.stopped || p.needsSnapshot || !slices.ContainsFunc(p.held.vector, func(dot store.Dot) bool {

@@ -66,7 +66,7 @@ func (s *streams) ReceiveSnapshotRequest(mode mode, p *peer, request *SnapshotRe
 	}
 	open := s.byPeer.of(p)
 	open.snapshot.Start(request)
-	open.credit = max(open.credit, 0) // the page that overdrew the credit was lost, or is of an old scan
+	open.credit = max(open.credit, 0) // forgive any overdraft, whose page was lost or belongs to an old scan
 	s.addCredit(open, request.Credit)
 }
 

@@ -17,8 +17,9 @@ type Bookmark struct {
 	// Through summarizes the writes that did not fit into Dots: every write at or below this
 	// timestamp counts as seen. It is zero if Dots is complete.
 	Through clock.Timestamp
-	// Stable is the greatest timestamp that Above has removed from the bookmark. A node has the
-	// removed writes if its resolved timestamp is at least Stable.
+	// Stable stands in for the writes that were dropped from the bookmark because all members had them
+	// (see Above). It is the greatest of their timestamps, so a node has them all if its resolved
+	// timestamp is at least Stable.
 	Stable clock.Timestamp
 	// Dots lists the newest seen write of each origin, sorted by origin. It has at most MaxDots
 	// elements, and their timestamps are all greater than Through.
@@ -50,9 +51,9 @@ func (b Bookmark) Merge(c Bookmark) Bookmark {
 	return b.trim()
 }
 
-// Above returns b without the writes that every node already has, which are those at or below the
-// stable timestamp. The replicated function reports false for exceptions that must stay in the
-// bookmark, such as a write that the cluster rejected.
+// Above returns b without the writes that every node already has, which are those at or below the stable
+// timestamp. Such a write stays in the bookmark if replicated returns false for it, for example because
+// the cluster rejected it.
 func (b Bookmark) Above(stable clock.Timestamp, replicated func(SeenWrite) bool) Bookmark {
 	if b.Through.Compare(stable) <= 0 {
 		b.Stable, b.Through = clock.Later(b.Stable, b.Through), clock.Timestamp{}
@@ -105,8 +106,8 @@ func (b Bookmark) addWrite(s SeenWrite) Bookmark {
 	return b
 }
 
-// trim removes the dots that Through covers. If there are more than MaxDots, it first raises
-// Through to cover the oldest ones.
+// trim removes the dots at or below Through, which are redundant. If there are more than MaxDots, it
+// first raises Through far enough to make the oldest ones redundant.
 func (b Bookmark) trim() Bookmark {
 	if n := len(b.Dots) - MaxDots; n > 0 {
 		byAge := slices.SortedFunc(slices.Values(b.Dots), func(s, t SeenWrite) int { return s.Timestamp.Compare(t.Timestamp) })

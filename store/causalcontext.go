@@ -76,8 +76,8 @@ func (c CausalContext) ForOrigin(o Origin, resolved clock.Timestamp) CausalConte
 	return c.trim()
 }
 
-// Summarized returns a context without a list of versions. Everything that c knows is covered by
-// MaybeThrough instead.
+// Summarized returns a smaller, less precise context. It has no list of versions, and its MaybeThrough
+// is at or above every version that c knows.
 func (c CausalContext) Summarized() CausalContext {
 	for _, v := range c.Versions {
 		c.MaybeThrough = clock.Later(c.MaybeThrough, v.Timestamp)
@@ -89,8 +89,8 @@ func (c CausalContext) find(o Origin) (int, bool) {
 	return slices.BinarySearchFunc(c.Versions, o, func(v Version, o Origin) int { return v.Origin.Compare(o) })
 }
 
-// trim removes the versions that Through covers. If more than MaxContextVersions remain, it also
-// removes the oldest and raises MaybeThrough to cover them.
+// trim removes the versions at or below Through, which are redundant. If more than MaxContextVersions
+// remain, it also removes the oldest and raises MaybeThrough to the newest of those.
 func (c CausalContext) trim() CausalContext {
 	if slices.ContainsFunc(c.Versions, c.below) {
 		c.Versions = slices.DeleteFunc(slices.Clone(c.Versions), c.below)

@@ -27,7 +27,7 @@ type Bucket struct {
 // A Fingerprint is the first 128 bits of the SHA-256 hash of an entry, or a sum of such values.
 type Fingerprint [2]uint64
 
-// Equal reports whether b and c digest the same entries. It ignores Newest.
+// Equal reports whether b and c summarize the same entries. It ignores Newest.
 func (b Bucket) Equal(c Bucket) bool { return b.Count == c.Count && b.Sum == c.Sum }
 
 // Replace updates b to reflect that the entry old was replaced by new. Either may be nil.

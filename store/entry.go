@@ -19,9 +19,8 @@ type NodeID string
 // MaxNodeID is the maximum length of a NodeID, in bytes.
 const MaxNodeID = 64
 
-// An Incarnation identifies one run of a node's process. It begins with the node's first write
-// after a start. The nonce distinguishes processes that started at the same time from copies of one
-// disk. It also distinguishes successive memberships of a node (see membership.Nonce).
+// An Incarnation identifies one run of a node's process. It begins with the node's first write after a
+// start. The nonce distinguishes processes that started at the same time from copies of one disk.
 type Incarnation struct {
 	Start clock.Timestamp // the timestamp of the first write
 	Nonce uint32

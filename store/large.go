@@ -77,9 +77,9 @@ func (m *Manifest) Equal(n *Manifest) bool {
 	return m.Upload == n.Upload && m.Size == n.Size && m.ChunkBytes == n.ChunkBytes && slices.Equal(m.Hashes, n.Hashes)
 }
 
-// A Staging stores the bytes of large values outside the entries. An upload starts out temporary.
-// Batch.Put retains the upload that an entry refers to, which protects it from Drop and Sweep until
-// Batch.Release.
+// A Staging stores the bytes of large values outside the entries. An upload starts out temporary, which
+// means that Drop and Sweep may delete it. When Batch.Put stores an entry that refers to the upload, the
+// upload becomes retained, and is safe from both until Batch.Release.
 type Staging interface {
 	// Stage writes data to u at offset. The parts of an upload may be written in any order. A crash
 	// may lose any part that was not synced.

@@ -22,8 +22,8 @@ type Check struct {
 	self    store.NodeID
 	pending bool
 	bound   clock.Timestamp // above every timestamp that this disk has closed
-	// answered lists the members that have reported this node's closed timestamp. confirmed lists
-	// those of them that have no write of this node which is missing here.
+	// answered lists the members that have said which timestamp they last saw this node close. confirmed
+	// lists those of them that also have no write by this node that is missing from this disk.
 	answered, confirmed []store.NodeID
 }
 
@@ -51,15 +51,16 @@ func (c *Check) Answer(id store.NodeID, closed clock.Timestamp) error {
 	return nil
 }
 
-// Trusts reports whether this node may make promises to the node id. It may once that node has
-// answered, because the answer would have revealed a disk that has forgotten earlier promises.
+// Trusts reports whether this node may vote or grant leases in response to the node id. It may once that
+// node has answered, because the answer would have revealed an old disk that lacks earlier votes and
+// grants.
 func (c *Check) Trusts(id store.NodeID) bool { return !c.pending || slices.Contains(c.answered, id) }
 
 // TrustsMajority reports whether a majority of the given number of members, counting this node, has
 // accepted this disk.
 func (c *Check) TrustsMajority(members int) bool { return !c.pending || len(c.answered) >= members/2 }
 
-// Confirm records that this node has all of its own writes that the member id has.
+// Confirm records that the member id has no write by this node that is missing from this disk.
 func (c *Check) Confirm(id store.NodeID) {
 	if c.pending && slices.Contains(c.answered, id) && !slices.Contains(c.confirmed, id) {
 		c.confirmed = append(c.confirmed, id)

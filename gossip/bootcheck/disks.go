@@ -14,14 +14,14 @@ import (
 // A KnownBoot is the last boot of a member that this node has accepted. It survives a restart.
 type KnownBoot struct {
 	Node  store.NodeID
-	Since clock.Timestamp // the member's Since, which ties the record to one admission
+	Since clock.Timestamp // when the member was admitted; the record is void for any other admission
 	Boot  Boot
 }
 
 // Disks tracks the disks of the other nodes.
 type Disks struct {
 	known      []KnownBoot // the boots of members, sorted by node
-	changed    bool        // since the last Save
+	changed    bool        // known has changed since the last Save
 	nonMembers map[store.NodeID]nonMember
 	limit      int // the maximum size of nonMembers
 }
@@ -94,8 +94,8 @@ func (d *Disks) add(b KnownBoot) {
 	d.changed = true
 }
 
-// SetEpoch forgets the members that epoch removes. A new member must keep the disk that it had before
-// its admission.
+// SetEpoch forgets the members that epoch removes. For each new member, it records the boot that was
+// seen before the admission, so that the member cannot switch to another disk.
 func (d *Disks) SetEpoch(epoch *membership.Epoch) {
 	before := len(d.known)
 	d.known = slices.DeleteFunc(d.known, func(b KnownBoot) bool {

@@ -7,8 +7,8 @@ import (
 	"hearsay/store"
 )
 
-// requestLease asks every grantor for a lease in the current set. The request also gives up this
-// node's leases in lower sets.
+// requestLease asks every grantor for a lease as a node of the current holder set. With the request,
+// this node also gives up any lease that it has under an earlier holder set.
 func (g *Group) requestLease() {
 	g.nextRequest = never
 	if g.own == nil || !g.own.inRegion {
@@ -50,10 +50,12 @@ func (g *Group) receiveRequest(p *peer, m *Message) {
 	g.send(p, reply)
 }
 
-// tryGrant grants p a lease in set if the rules allow it, and reports whether it did.
+// tryGrant grants p a lease under the given holder set if the rules allow it, and reports whether it
+// did.
 func (g *Group) tryGrant(p *peer, set ID) bool {
-	// Leases that were granted before a restart may still be valid. A node that is alone can renew
-	// its own lease anyway, because an old lease conflicts only with those of a higher set.
+	// After a restart, wait until the leases granted before it have expired. A node that is alone in its
+	// group need not wait to renew its lease under the same holder set, because the old lease conflicts
+	// only with leases under a later set.
 	waits := g.now.Mono < g.grantsFrom && (!g.alone() || set != g.hardState.Granted)
 	if g.own == nil || !g.own.grantor || g.grantsPaused || waits {
 		return false
@@ -106,8 +108,8 @@ func (g *Group) requestedAt(round uint64) (requestedAt clock.Reading, known bool
 	return g.rounds[round%uint64(len(g.rounds))], true
 }
 
-// updateLease computes the time until which a majority of grantors has granted a lease. A grant
-// counts only once this node has every write in the grant's vector.
+// updateLease computes the time until which a majority of grantors has granted a lease. Each grant comes
+// with the grantor's version vector, and counts only once this node has all of those writes.
 func (g *Group) updateLease(covers func(store.VersionVector) bool) {
 	g.lease = Lease{}
 	if !g.hardState.Holders.Has(g.self) {
@@ -131,8 +133,9 @@ func (g *Group) updateLease(covers func(store.VersionVector) bool) {
 	}
 }
 
-// drift is how far the wall clock and the monotonic clock may diverge between a request and the step
-// that counts its grant, and again between that step and a read.
+// drift is how far the wall clock may move against the monotonic clock before the machine is assumed to
+// have been suspended. The limit applies twice: from a request until its grant is counted, and from then
+// until a read uses the lease.
 func (g *Group) drift() time.Duration { return g.cfg.Slack / 4 }
 
 func (g *Group) suspended(then clock.Reading) bool {

@@ -16,13 +16,14 @@ type Group struct {
 	cfg  Config
 	rand func(purpose string, a, b uint64) uint64
 
-	// firstRound is random, so that replies to an earlier process of this node are ignored. rounds
-	// has the times of the most recent requests.
+	// round numbers this node's lease requests, starting after firstRound. firstRound is random, so that
+	// replies to an earlier process of this node are ignored. rounds has the times at which the most
+	// recent requests were sent.
 	firstRound, round uint64
 	rounds            [32]clock.Reading
 
 	hardState HardState
-	dirty     bool // since the last Save
+	dirty     bool // hardState has changed since the last Save
 
 	peers        []*peer // sorted by ID, including this node
 	own          *peer   // this node, or nil if it is not in the group
@@ -32,12 +33,12 @@ type Group struct {
 	now         clock.Reading // the time of the last input
 	grantsFrom  time.Duration // no grants before this Reading.Mono, because forgotten leases may still be valid
 	lease       Lease         // as of the last TakeMessages
-	nextRequest time.Duration // Reading.Mono
+	nextRequest time.Duration // the Reading.Mono at which to request a lease again
 	out         []Envelope
 
-	nextHolders []store.NodeID // a better set than the current one, to be proposed at proposeAt
-	proposeAt   time.Duration  // Reading.Mono
-	nextCheck   time.Duration  // Reading.Mono
+	nextHolders []store.NodeID // a better holder set than the current one, or nil
+	proposeAt   time.Duration  // the Reading.Mono at which to propose nextHolders
+	nextCheck   time.Duration  // the Reading.Mono at which to run checkHolders again
 
 	readOnly     bool // see SetReadOnly
 	grantsPaused bool
@@ -50,7 +51,7 @@ type peer struct {
 	id           store.NodeID
 	inRegion     bool
 	grantor      bool
-	knownHolders ID // the set in its last message
+	knownHolders ID // the holder set that its last message named
 
 	lastRequest time.Duration // Reading.Mono of its last request
 	lastReply   time.Duration // Reading.Mono of the last request that it answered
@@ -63,11 +64,11 @@ type peer struct {
 	pendingAck pendingAck
 }
 
-// A grant is the state of one grantor's grant to this node in the current set.
+// A grant is what one grantor has granted this node under the current holder set.
 type grant struct {
 	received    bool                // the grantor has granted at least one request
 	vector      store.VersionVector // the grantor's version vector at its first grant
-	covered     bool                // this node has every write that vector covers
+	covered     bool                // this node has caught up with vector
 	requestedAt clock.Reading
 }
 
@@ -101,7 +102,8 @@ func (g *Group) Configure(grantorEpoch uint64, nodes, grantors []store.NodeID) {
 			p = old[j]
 		}
 		if grantorsChanged {
-			// The old grant's vector is only known to cover what the former grantors had.
+			// The vector that came with the old grant may lack writes that were acknowledged under the
+			// new grantors, so start over.
 			p.grant = grant{}
 		}
 		p.inRegion, p.grantor = slices.Contains(nodes, id), slices.Contains(grantors, id)
@@ -138,11 +140,11 @@ func (g *Group) alone() bool { return len(g.peers) == 1 && g.own != nil }
 
 func (g *Group) majority() int { return len(g.grantors)/2 + 1 }
 
-// Tag returns the Tag for this node's reports.
+// Tag returns the Tag that this node must attach when it tells a peer which writes it has.
 func (g *Group) Tag() Tag { return Tag{Granted: g.hardState.Granted, GrantorEpoch: g.grantorEpoch} }
 
-// SetReadOnly sets whether this node is unable to apply writes. If so, the others choose a set
-// without it.
+// SetReadOnly sets whether this node is unable to apply writes. If so, the others choose a holder set
+// without it, so that their writes do not wait for it.
 func (g *Group) SetReadOnly(readOnly bool) { g.readOnly = readOnly }
 
 // PauseGrants sets whether this node refuses all requests.
@@ -172,8 +174,8 @@ func (g *Group) Receive(now clock.Reading, from store.NodeID, m *Message) {
 	}
 }
 
-// adoptHolders switches to next if it is higher than the current set, and gives up the grants of that
-// set.
+// adoptHolders switches to the holder set next if its ID is higher than that of the current one. This
+// node then gives up the grants that it received under the old set.
 func (g *Group) adoptHolders(next HolderSet) {
 	if next.Compare(g.hardState.Holders.ID) <= 0 || len(next.Nodes) == 0 {
 		return

@@ -27,14 +27,16 @@ func (id ID) Compare(other ID) int {
 	return cmp.Or(cmp.Compare(id.Number, other.Number), cmp.Compare(id.Proposer, other.Proposer))
 }
 
-// A Tag accompanies every report of the writes that a node has. It identifies the last holder set
-// that the node had granted at that time, and the grantors that it knew.
+// A Tag is attached whenever a node tells a writer which writes it has. It identifies the last holder
+// set under which the node had granted leases at that time, and the grantors that it knew. From the
+// tags, the writer can tell whether nodes outside its own holder set may have leases.
 type Tag struct {
 	Granted      ID
 	GrantorEpoch uint64
 }
 
-// A HolderSet lists the nodes that may hold leases at the same time. Nodes is sorted.
+// A HolderSet lists the nodes of a region that may hold leases at the same time. A write at level
+// `region` waits for all of them. Nodes is sorted.
 type HolderSet struct {
 	ID
 	Nodes []store.NodeID
@@ -48,10 +50,10 @@ func (s *HolderSet) Has(node store.NodeID) bool {
 
 // HardState is the state that must survive a restart.
 type HardState struct {
-	// Holders is the highest set that the node knows. The node never requests a lease in a lower set,
-	// and never proposes another set with the same number.
+	// Holders is the holder set with the highest ID that the node knows. The node never requests a lease
+	// under a lower set, and never proposes another set with the same number.
 	Holders HolderSet
-	// Granted is the latest set that the node has granted.
+	// Granted is the latest holder set under which the node has granted a lease.
 	Granted ID
 }
 
@@ -83,12 +85,12 @@ type Config struct {
 	// Renew is the time between requests while the node has a lease, and Retry while it has none.
 	// Renew must be at least Retry. The defaults are 300ms and 50ms.
 	Renew, Retry time.Duration
-	// Silence is how long a node may be silent, or leave writes unconfirmed, before the others
-	// propose a set without it. It must be at least twice Renew and less than Lease. Waiting this
+	// Silence is how long a node may fail to respond, or leave writes unconfirmed, before the others
+	// propose a holder set without it. It must be at least twice Renew and less than Lease. Waiting this
 	// long costs nothing, because the node's lease has to expire first anyway. The default is 600ms.
 	Silence time.Duration
-	// Settle is how long a better set must remain unchanged before it is proposed. The default is
-	// 100ms.
+	// Settle is how long a grantor's choice of a new holder set must remain unchanged before the grantor
+	// proposes it. The default is 100ms.
 	Settle time.Duration
 	// MaxNodes limits the size of a holder set. Further nodes of the region get no lease. The default
 	// is 128.
@@ -134,13 +136,15 @@ const (
 // A Message is sent from one node's Group to another's. It may be lost, delayed or duplicated.
 type Message struct {
 	Step Step
-	// Holders is the highest set that the sender knows. Nodes is nil if the receiver knows it.
+	// Holders is the holder set with the highest ID that the sender knows. Its Nodes are omitted if the
+	// receiver already knows that set.
 	Holders HolderSet
 	// Round numbers the requests of one process. A Reply echoes it.
 	Round uint64
 	// GrantorEpoch is the epoch of the latest grantors that the sender of a Request knows.
 	GrantorEpoch uint64
-	// Unreachable lists the nodes that cannot be in the same set as the sender. It is sorted.
+	// Unreachable lists, in sorted order, the nodes that the sender cannot reach or that do not confirm
+	// its writes. They cannot be in the same holder set as the sender.
 	Unreachable []store.NodeID
 	// Granted is set in a Reply that grants the request.
 	Granted bool

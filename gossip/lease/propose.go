@@ -8,8 +8,9 @@ import (
 	"hearsay/store"
 )
 
-// checkHolders proposes the best set once that has remained unchanged for Config.Settle. Only
-// grantors that belong to the region make proposals.
+// checkHolders works out which nodes should hold leases. If that differs from the current holder set and
+// stays the same for Config.Settle, it proposes the new set. Only grantors that belong to the region
+// make proposals.
 func (g *Group) checkHolders() {
 	g.nextCheck = never
 	if g.own == nil || !g.own.inRegion || !g.own.grantor {
@@ -56,7 +57,7 @@ func (g *Group) proposalDelay() time.Duration {
 	return g.cfg.Settle + time.Duration(jitter)
 }
 
-// A candidate is a node that could be in the next set.
+// A candidate is a node that could be in the next holder set.
 type candidate struct {
 	id          store.NodeID
 	unreachable []store.NodeID
@@ -64,8 +65,8 @@ type candidate struct {
 }
 
 // bestHolders returns a set of nodes that can reach each other and a majority of the grantors. If two
-// nodes cannot reach each other, it keeps the one with fewer complaints. The choice is deterministic,
-// so that grantors do not keep replacing each other's sets.
+// nodes cannot reach each other, it keeps the one that more of the other candidates can reach. The
+// choice is deterministic, so that grantors do not keep replacing each other's sets.
 func (g *Group) bestHolders() []store.NodeID {
 	all := g.candidates()
 	for _, c := range all {
@@ -112,8 +113,8 @@ func (g *Group) candidates() []candidate {
 				all = append(all, candidate{id: p.id, unreachable: p.unreachable})
 			}
 		case g.countSupporters(p) >= g.majority():
-			// Others can reach p but this node cannot. Both must come to the same decision about
-			// which of them stays.
+			// Other grantors can reach p but this node cannot, so only one of the two can be a holder.
+			// Keep p as a candidate, so that both nodes make the same choice between them.
 			all = append(all, candidate{id: p.id, unreachable: []store.NodeID{g.self}})
 		}
 	}

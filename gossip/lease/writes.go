@@ -15,8 +15,8 @@ type ack struct {
 	seq uint64
 }
 
-// A pendingAck is a write that a peer has not confirmed, and the Reading.Mono since which it is
-// overdue.
+// A pendingAck is a write of this node that a peer has not confirmed. since is the Reading.Mono at which
+// this node began to wait for that confirmation.
 type pendingAck struct {
 	seq   uint64
 	since time.Duration
@@ -46,7 +46,7 @@ func (g *Group) RecordAck(now clock.Reading, from store.NodeID, dot store.Dot, t
 		return
 	}
 	p.ack.seq = max(p.ack.seq, dot.Seq)
-	// Both parts of the tag only increase, so a delayed report is harmless.
+	// Both parts of a node's tag only increase, so keeping the maximum makes a delayed message harmless.
 	if tag.Granted.Compare(p.ack.tag.Granted) > 0 {
 		p.ack.tag.Granted = tag.Granted
 	}
@@ -64,10 +64,11 @@ func (g *Group) lags(p *peer) bool {
 	return p.ack.seq < p.pendingAck.seq && g.silent(p.pendingAck.since)
 }
 
-// updateConfirmed finds the last write that is stored by all holders and by a majority of the
-// grantors that support the current set. A report with a later grantor epoch does not count until
-// this node knows that epoch. Nothing is confirmed without a lease, because the grantors may have
-// been replaced.
+// updateConfirmed finds the last write that may be acknowledged at level `region`. All nodes of the
+// holder set must have stored it, and so must a majority of the grantors, each with a tag that names the
+// current holder set. A tag with a later grantor epoch does not count until this node knows that epoch.
+// Nothing is confirmed while this node has no lease, because the grantors may have been replaced without
+// its knowledge.
 func (g *Group) updateConfirmed() {
 	if g.confirmed == g.lastWrite.Seq || !g.lease.Valid(g.now) {
 		return
@@ -100,8 +101,8 @@ func (g *Group) ackedBy(id store.NodeID) uint64 {
 	return 0
 }
 
-// Confirmed returns the last write of this node that is acknowledged `region`, as of the last
-// TakeMessages.
+// Confirmed returns the last write of this node that may be acknowledged at level `region`, as of the
+// last TakeMessages.
 func (g *Group) Confirmed() store.Dot {
 	return store.Dot{Origin: g.lastWrite.Origin, Seq: g.confirmed}
 }

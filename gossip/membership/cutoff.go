@@ -18,12 +18,13 @@ type Removed struct {
 	Region string
 	Name   string
 	Epoch  uint64 // the epoch that removed it
-	// Resolved is the highest resolved timestamp of the remaining members. If an origin is absent
-	// from Ranges and began at or below Resolved, it had been garbage collected, and all of it
-	// survives. Any other absent origin is discarded.
+	// Resolved is the highest resolved timestamp that any remaining member had at the removal. It
+	// decides the fate of an origin that Ranges does not list. If the origin began at or below Resolved,
+	// it had already been garbage collected, and all of its writes survive. Otherwise all of its writes
+	// are discarded.
 	Resolved     clock.Timestamp
 	MaxTimestamp clock.Timestamp // above every surviving write
-	Offline      bool            // it could no longer grant leases; see proposal.isOffline
+	Offline      bool            // it was known to grant no more leases; see proposal.isOffline
 	Ranges       []SeqRange      // the surviving writes, sorted by origin and sequence number
 }
 
@@ -36,8 +37,8 @@ type SeqRange struct {
 // MaxRemoved limits the removed members that an epoch lists. The oldest are dropped first.
 const MaxRemoved = 256
 
-// MaxRanges limits the ranges in a report and in an epoch. If there are more, the removal waits until
-// the members have filled their gaps from each other.
+// MaxRanges limits the ranges of writes that a Promise or an epoch may list. If there are more, the
+// removal waits until the members have filled their gaps from each other.
 const MaxRanges = 4096
 
 // WasRemoved returns the record of the removed node id, if e still lists it.
@@ -99,9 +100,9 @@ func (e *Epoch) IsCollectable(origin store.Origin, stable clock.Timestamp) bool 
 	return removed && e.Removed[i].MaxTimestamp.Compare(stable) <= 0
 }
 
-// recordRemovals adds the removals of p to e, the successor of the current epoch. It also shrinks the
-// ranges of earlier removals, because the only member that has one of those writes may be leaving
-// now.
+// recordRemovals adds the members that p removes to e, the successor of the current epoch. It also
+// recomputes the surviving writes of members that were removed earlier, because a member that is leaving
+// now may be the only one that has some of them.
 func (e *Epoch) recordRemovals(current *Epoch, p *proposal, horizon time.Duration) {
 	if len(p.removals) == 0 {
 		return
@@ -155,8 +156,9 @@ func reportedRanges(remaining []memberReport, id store.NodeID) []SeqRange {
 	return ranges
 }
 
-// isCollected reports whether a remaining member has garbage collected origin. Such a member does not
-// list the origin, although it has resolved the origin's first write.
+// isCollected reports whether a remaining member has garbage collected origin. That is the case if the
+// member lists no write of the origin, even though its resolved timestamp shows that it received the
+// first one.
 func isCollected(remaining []memberReport, origin store.Origin) bool {
 	return slices.ContainsFunc(remaining, func(report memberReport) bool {
 		named := slices.ContainsFunc(report.held, func(r SeqRange) bool { return r.Origin == origin })
@@ -164,8 +166,8 @@ func isCollected(remaining []memberReport, origin store.Origin) bool {
 	})
 }
 
-// intersect returns the writes that are in both a and b. It keeps discarded writes discarded, even
-// though version vectors have since advanced past them.
+// intersect returns the writes that are in both a and b. recordRemovals uses it so that a discarded
+// write cannot come back: version vectors skip over discarded writes, so members appear to have them.
 func intersect(a, b []SeqRange) []SeqRange {
 	var all []SeqRange
 	for _, x := range a {

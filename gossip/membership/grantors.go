@@ -27,21 +27,24 @@ type GrantorSet struct {
 	Region   string
 	Grantors []store.NodeID // sorted
 	Epoch    uint64         // the epoch in which the set last changed
-	// MinResolved is set if several missing grantors were removed at once. The remaining grantors
-	// grant nothing until their resolved timestamps have reached it.
+	// MinResolved is set if several unreachable grantors were removed at once. They may have
+	// acknowledged writes that the remaining grantors lack, so each remaining grantor grants nothing
+	// until its resolved timestamp has reached MinResolved.
 	MinResolved clock.Timestamp
 }
 
-// A memberReport is the information that a member sends with its Promise.
+// A memberReport is what a member says about its own state in a Promise. In this package, "report"
+// always means this information.
 type memberReport struct {
 	node store.NodeID
-	// grantsExpired is a timestamp that the node took once all leases from former sets of grantors
-	// had expired. It is above every write that the node had then, and zero until then.
+	// grantsExpired is zero while leases that the node granted before the last change of grantors may
+	// still be valid. Once they have expired, it is set to a timestamp above every write that the node
+	// had at that moment.
 	grantsExpired clock.Timestamp
 	resolved      clock.Timestamp
-	held          []SeqRange // see Message.Held
-	// maxTimestamp is above every write that the node has. It is zero if the node did not report
-	// held.
+	held          []SeqRange // which writes of the removed members it has; see Message.Held
+	// maxTimestamp is above every write that the node has. It is zero if the Promise did not list the
+	// writes of removed members, in which case held is meaningless.
 	maxTimestamp clock.Timestamp
 }
 
@@ -71,8 +74,9 @@ func (e *Epoch) regions() []string {
 	return slices.Compact(names)
 }
 
-// setGrantors derives the grantors of e from those of the current epoch, making the changes that the
-// reports of p allow. It reports false if e removes more grantors than is safe.
+// setGrantors derives the grantors of e from those of the current epoch. It makes only the changes that
+// are safe according to the promises that p has collected. It reports false if e removes more grantors
+// than is safe.
 func (e *Epoch) setGrantors(current *Epoch, p *proposal, horizon time.Duration) bool {
 	e.GrantorSets = nil
 	for _, name := range e.regions() {
@@ -116,9 +120,9 @@ func (set *GrantorSet) hasMajority(is func(store.NodeID) bool) bool {
 	return n > len(set.Grantors)/2
 }
 
-// grantorsConsent reports whether a majority of set consents to a change. Each grantor of that
-// majority must have adopted set, its earlier leases must have expired, and it must have every write
-// that any of them had at that time.
+// grantorsConsent reports whether a majority of the grantors in set is ready for the set to change. Each
+// grantor of that majority must know the current set, the leases that it granted before must have
+// expired, and it must have every write that the others in the majority had when their leases expired.
 func (p *proposal) grantorsConsent(set *GrantorSet) bool {
 	return slices.ContainsFunc(set.Grantors, func(id store.NodeID) bool {
 		latest := p.reportOf(id).grantsExpired
@@ -136,9 +140,9 @@ func (p *proposal) reportOf(id store.NodeID) memberReport {
 	return memberReport{}
 }
 
-// replaceGrantors removes all grantors that are not members of e, unless a majority of set could
-// still be granting leases. It sets MinResolved, so that the new grantors first catch up with every
-// remaining member.
+// replaceGrantors removes from set, all at once, the grantors that are not members of e. It reports
+// false if that is unsafe, for example because those grantors are a majority and could still be granting
+// leases. It sets MinResolved, so that the new grantors first catch up with every remaining member.
 func (p *proposal) replaceGrantors(set *GrantorSet, e *Epoch, horizon time.Duration) bool {
 	offline := func(id store.NodeID) bool { return e.wasOffline(id) || p.isOffline(id, horizon) }
 	if set.hasMajority(func(id store.NodeID) bool { return !e.hasMember(id) && !offline(id) }) {
@@ -163,8 +167,9 @@ func (p *proposal) isOffline(id store.NodeID, horizon time.Duration) bool {
 	return slices.Contains(p.removals, id) && (p.silence >= horizon || slices.Contains(p.offline, id))
 }
 
-// wasOffline reports whether the node id was offline when it was removed, or has since been replaced
-// by a node with the same name. That node may have been removed too.
+// wasOffline reports whether the removed node id is known to grant no more leases. Either that was known
+// at its removal, or a node with the same name and region has joined since, even if that successor has
+// been removed in turn.
 func (e *Epoch) wasOffline(id store.NodeID) bool {
 	was, removed := e.WasRemoved(id)
 	place := Member{Region: was.Region, Name: was.Name}
@@ -175,8 +180,9 @@ func (e *Epoch) wasOffline(id store.NodeID) bool {
 		}))
 }
 
-// changeOne returns the set with one grantor added or removed, if the members of e call for a change.
-// It never adds an outgoing member, because removing that grantor again would take further epochs.
+// changeOne returns the set with one grantor added or removed, if the members of e call for a change. It
+// never adds a node in outgoing, which lists the members that are about to be removed, because removing
+// that grantor again would take further epochs.
 func (set GrantorSet) changeOne(e *Epoch, tiebreaker store.NodeID, outgoing []store.NodeID) GrantorSet {
 	own := e.Nodes(set.Region)
 	if i := slices.IndexFunc(set.Grantors, func(id store.NodeID) bool { return !e.hasMember(id) }); i >= 0 && len(set.Grantors) > 1 {
@@ -235,8 +241,9 @@ func (m *Membership) shouldChangeGrantors(peers []store.NodeID) bool {
 // such a member cancels the declaration for that member.
 func (m *Membership) SetSwitchedOff(ids []store.NodeID) { m.switchedOff = slices.Clone(ids) }
 
-// findOffline returns those of ids that can no longer be granting leases, because an operator has
-// declared them switched off, a newcomer replaces them, or they stopped more than a lease ago.
+// findOffline returns the nodes among ids that can no longer be granting leases. That is so if an
+// operator has declared the node switched off, if it is disconnected and a newcomer has its name, or if
+// it stopped because of a wrong clock and its grants have had time to expire.
 func (m *Membership) findOffline(ids []store.NodeID) []store.NodeID {
 	stopped := m.owner.Stopped(m.removable())
 	return slices.DeleteFunc(slices.Clone(ids), func(id store.NodeID) bool {
@@ -268,12 +275,14 @@ func (m *Membership) checkGrantorsRemain(ids []store.NodeID) error {
 	return nil
 }
 
-// removeFewer shrinks the removals of p after the grantors of a region have ruled them out. It drops
-// the last removal, or all of them if the member that then stays has not reported.
+// removeFewer shortens the list of members that p removes, because removing all of them would take too
+// many grantors from a region. It drops the last one from the list. If that member, which now stays, has
+// not said which writes it has, no member is removed.
 //
-// Stopped members are removed together, because one that stayed would report the writes of the
-// others. They are also removed first, because they hold back the resolved timestamp, and grantors
-// need that to consent to any other removal.
+// Members that have stopped because of a wrong clock are an exception. They are removed together,
+// because one that stayed would make the writes of the others survive. They are also removed first,
+// because they keep the resolved timestamp from rising, and the grantors cannot consent to any other
+// removal until it rises.
 func (m *Membership) removeFewer(p *proposal) {
 	stopped := m.owner.Stopped(m.removable())
 	switch {

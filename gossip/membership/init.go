@@ -39,7 +39,7 @@ type initAttempt struct {
 	claim     Ballot
 	nextRound time.Duration
 	granted   []store.NodeID // the nodes that have granted the claim of this round
-	rival     store.NodeID   // the last claimant that was in the way, if any
+	rival     store.NodeID   // the last node whose competing Init blocked this one, if any
 
 	done   bool
 	result error
@@ -156,7 +156,8 @@ func (m *Membership) createIfGranted() {
 	}
 }
 
-// finishInit ends the attempt, if there is one. The grantors learn of that when they repeat their grants.
+// finishInit ends the attempt, if there is one. The nodes that granted its claim are told when they next
+// repeat their grants.
 func (m *Membership) finishInit(result error) {
 	if attempt := m.init; attempt != nil && !attempt.done {
 		*attempt = initAttempt{done: true, result: result}

@@ -17,7 +17,7 @@ type Membership struct {
 	owner Owner
 
 	hardState HardState
-	dirty     bool // since the last Save
+	dirty     bool // hardState has changed since the last Save
 
 	now            time.Duration                  // the Reading.Mono of the last input; all other times use the same clock
 	startedAt      time.Duration                  // the time of the first input
@@ -84,8 +84,9 @@ func (m *Membership) Epoch() *Epoch { return &m.hardState.Epoch }
 // IsMember reports whether this node is a member.
 func (m *Membership) IsMember() bool { return m.hardState.Epoch.hasMember(m.self.Node) }
 
-// MinTimestamp returns the highest timestamp that this node may close until the next epoch, if there
-// is such a limit. The limit exists once the node has proposed new members, which write above it.
+// MinTimestamp returns the highest timestamp that this node may close until the next epoch, if there is
+// such a limit. The limit exists once the node has proposed new members. They may write at any timestamp
+// above it, so the cluster's resolved timestamp must not pass it before they are known.
 func (m *Membership) MinTimestamp() (clock.Timestamp, bool) {
 	return m.hardState.MinTimestamp, !m.hardState.MinTimestamp.IsZero()
 }
@@ -190,8 +191,10 @@ func (m *Membership) wantsNewEpoch() bool {
 	})
 }
 
-// startsRemoval reports whether this node should start the ballot for removals that every member has
-// noticed. The remaining member with the lowest ID goes first, and after a pause any member may try.
+// startsRemoval reports whether this node should start the ballot for removals that nobody requested,
+// such as that of a member which has been disconnected for too long. Every member notices those, so to
+// avoid competing ballots the remaining member with the lowest ID goes first. After a pause any member
+// may try.
 func (m *Membership) startsRemoval(removals []store.NodeID) bool {
 	return m.now-m.adoptedAt >= removalPause*m.cfg.RetryTimeout || !slices.ContainsFunc(m.hardState.Epoch.Members, func(member Member) bool {
 		return member.Node < m.self.Node && !m.silent(member.Node) && !slices.Contains(removals, member.Node)
@@ -273,7 +276,7 @@ func (m *Membership) adopt(e Epoch) {
 	}
 	m.finishInit(ErrClusterExists)
 	m.proposal, m.recovery = nil, nil
-	m.lastAsked = "" // this epoch's proposer admits the next newcomers too
+	m.lastAsked = "" // requestJoin may ask this epoch's proposer again
 	m.due, m.grantorCheckAt = m.now, 0
 	if m.adoptedAt = m.now; m.grantorsAt == 0 || slices.ContainsFunc(e.GrantorSets, func(set GrantorSet) bool { return set.Epoch > old.Number }) {
 		m.grantorsAt, m.grantsExpired = m.now, clock.Timestamp{}

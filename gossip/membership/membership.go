@@ -32,9 +32,9 @@ type Epoch struct {
 	// Cluster is the cluster's identity. It is a nonce, because two clusters may have the same name.
 	Cluster uint64
 	Members []Member // sorted by node
-	// Proposer closes no timestamp above MinTimestamp until it adopts the epoch, and the new members
-	// write only above MinTimestamp. A node therefore learns of the new members before its resolved
-	// timestamp can pass any of their writes.
+	// Proposer is the member that proposed the epoch. It closes no timestamp above MinTimestamp until it
+	// adopts the epoch, and the new members write only above MinTimestamp. Every node therefore learns
+	// of the new members before its resolved timestamp can pass any of their writes.
 	Proposer     store.NodeID
 	MinTimestamp clock.Timestamp
 	GrantorSets  []GrantorSet // sorted by region
@@ -97,13 +97,16 @@ type HardState struct {
 	// RejectedNodes lists the nodes whose writes are rejected until the next epoch, sorted; see
 	// RejectsWrites.
 	RejectedNodes []store.NodeID
-	// Claim is the claim that the node granted before it knew of a cluster; see Membership.Init.
+	// Claim identifies the attempt to create a cluster that this node has agreed to wait for, if any;
+	// see Membership.Init.
 	Claim Ballot `json:",omitzero"`
-	// Replaced is set permanently; see Membership.Replaced.
+	// Replaced is set, permanently, once the cluster has been recovered without this node; see
+	// Membership.Replaced.
 	Replaced bool `json:",omitzero"`
 	// LeaveRequested says that this node has asked for its removal in this epoch; see LeavePending.
 	LeaveRequested bool `json:",omitempty"`
-	// QuorumAt is the Reading.Wall of the last quorum; see HasQuorum.
+	// QuorumAt is the Reading.Wall at which a majority last confirmed that there is no later epoch; see
+	// HasQuorum.
 	QuorumAt int64
 }
 
@@ -169,10 +172,11 @@ type Message struct {
 	Accepted Ballot
 	Value    Epoch
 	Newcomer Member // the sender of a JoinRequest
-	// Removals lists the nodes that a Prepare proposes to remove, sorted. In the Promise, Held lists
-	// the writes of those nodes and of all previously removed nodes that the sender has durably
-	// stored, and Timestamp is above all of these writes. In a CheckQuorum, Timestamp is the sender's
-	// wall clock.
+	// Removals lists the nodes that a Prepare proposes to remove, sorted.
+	//
+	// In the Promise that answers it, Held lists which writes the sender has durably stored of those
+	// nodes and of all nodes that were removed earlier. Timestamp is above all of these writes. In a
+	// CheckQuorum, Timestamp is the sender's wall clock instead.
 	Removals  []store.NodeID
 	Held      []SeqRange
 	Timestamp clock.Timestamp

@@ -14,7 +14,8 @@ type proposal struct {
 	highest  Ballot // the highest ballot in which a member has accepted a value
 	proposed bool   // the Accept has been sent
 	recovers bool   // the quorum is all members except removals; see recover.go
-	// superseded lists the cluster identities of the recoveries that survivors have accepted earlier.
+	// superseded lists the cluster identities from earlier attempts at recovery that some survivor has
+	// accepted. The recovered cluster replaces those too.
 	superseded []uint64
 	reports    []memberReport
 	accepted   []store.NodeID
@@ -22,7 +23,7 @@ type proposal struct {
 	tiebreakers map[string]store.NodeID
 	removals    []store.NodeID // members to remove
 	offline     []store.NodeID // the removals that no longer grant leases; see findOffline
-	outgoing    []store.NodeID // see Membership.outgoing
+	outgoing    []store.NodeID // members that a recent ballot tried to remove
 	silence     time.Duration  // how long all remaining members have been disconnected from the removals
 }
 
@@ -92,9 +93,10 @@ func (m *Membership) receivePrepare(from store.NodeID, msg *Message) {
 		if m.grantorsAt == 0 {
 			m.grantorsAt = m.now // after a restart during a ballot, the wait for old grants has not started yet
 		}
-		// A node that is to be removed reports too, because the proposer may have to keep it.
+		// A node that is to be removed also lists the writes that it has, because the proposer may have
+		// to keep it as a member after all.
 		others := slices.DeleteFunc(slices.Clone(msg.Removals), func(id store.NodeID) bool { return id == m.self.Node })
-		promise.Silence = m.leastSilence(others) // before reportHeld rejects them
+		promise.Silence = m.leastSilence(others) // measured before reportHeld starts rejecting their writes
 		if held, ok := m.reportHeld(others); ok {
 			promise.Held, promise.Timestamp = held, m.owner.NextTimestamp()
 		}

@@ -12,8 +12,8 @@ import (
 
 // A partitioned grantor must stop granting before the others replace it. Each grantor therefore
 // regularly asks all members whether there is a later epoch, and grants nothing unless a majority has
-// responded within half of Config.Horizon. The others replace it only after the whole horizon. A
-// member that has reported the grantor as silent no longer responds to it.
+// responded within half of Config.Horizon. The others replace it only after the whole of that time. Once
+// a member has promised a ballot that removes the grantor, it no longer responds.
 
 type quorum struct {
 	nonce    uint64                         // random, so that responses to an earlier process are ignored

@@ -21,7 +21,8 @@ import (
 // A Recovery describes the last recovery in the history of a cluster. It is zero if there was none.
 type Recovery struct {
 	// Replaces lists the identities that the cluster had before, oldest first, up to MaxReplaced. It
-	// includes those of interrupted recoveries, which a lost member may know as decided.
+	// includes the identities from recoveries that were interrupted, because a member that is now lost
+	// may have seen such a recovery succeed.
 	Replaces []uint64
 	// Epoch is the number of the first epoch with the current identity.
 	Epoch uint64
@@ -51,7 +52,7 @@ type recoveryAttempt struct {
 // recoveryBallots is the approximate number of ballots that one call of Recover starts.
 const recoveryBallots = 5
 
-// WasLost reports whether the last recovery left the member id behind in the replaced cluster.
+// WasLost reports whether the node id was one of the members that the last recovery declared lost.
 func (e *Epoch) WasLost(id store.NodeID) bool {
 	if e.Recovery.Epoch == 0 {
 		return false
@@ -73,9 +74,9 @@ func (e *Epoch) recovers() bool { return e.Number > 0 && e.Number == e.Recovery.
 // one, and it completes the recovery even after a restart.
 func (m *Membership) Recovering() bool { return m.hardState.Value.recovers() }
 
-// ignoresEpoch reports whether the recovery that this node has accepted takes precedence over e. It
-// does not if e comes from one of that recovery's survivors, because a survivor that has moved on to
-// another epoch will never accept the recovery, which therefore cannot be decided.
+// ignoresEpoch reports whether this node must ignore the epoch e because it has accepted a recovery that
+// is still undecided. An epoch from one of that recovery's survivors is never ignored. That survivor has
+// moved on and will never accept the recovery, so the recovery cannot succeed.
 func (m *Membership) ignoresEpoch(from store.NodeID, e *Epoch) bool {
 	accepted := &m.hardState.Value
 	return m.Recovering() && !e.Continues(accepted.Cluster) && !accepted.hasMember(from)
@@ -185,8 +186,10 @@ func (m *Membership) countRecoveryVote(p *proposal, from store.NodeID, msg *Mess
 		if len(p.reports) < len(survivors) {
 			return
 		}
-		// An earlier recovery may have been decided, so this ballot completes it. If that recovery has
-		// other survivors, only an operator's request may supersede it, and the new cluster replaces both.
+		// If a survivor has accepted an earlier recovery, that one may have been decided, so this ballot
+		// completes it. If it has a different set of survivors, this node proposes a new recovery
+		// instead, but only at an operator's request. The new cluster then replaces both the original
+		// one and that of the earlier recovery.
 		sameSurvivors := slices.EqualFunc(p.value.Members, survivors, func(member Member, id store.NodeID) bool { return member.Node == id })
 		if sameSurvivors || m.recovery != nil && m.draftRecovery(p) {
 			p.proposed = true

@@ -19,13 +19,16 @@ import (
 // removal tracks which members this node was asked to remove, and when it may start a ballot for
 // that.
 type removal struct {
-	forget         []store.NodeID // removals that an operator requested, sorted
-	leave          []store.NodeID // members that asked to leave in this epoch, sorted
-	notBefore      time.Duration
-	failures       int            // the number of consecutive failed ballots
-	silentForAllAt time.Duration  // before this time, some member has seen the silent members within the horizon
-	proposed       []store.NodeID // the removals of the last ballot that had any, whoever started it
-	proposedAt     time.Duration
+	forget    []store.NodeID // removals that an operator requested, sorted
+	leave     []store.NodeID // members that asked to leave in this epoch, sorted
+	notBefore time.Duration
+	failures  int // the number of consecutive failed ballots
+	// silentForAllAt is the earliest time at which all members will have been out of touch with the
+	// disconnected members for Config.Horizon. Those are not removed automatically before then.
+	silentForAllAt time.Duration
+	// proposed lists the members that the most recent removal ballot, by any proposer, tried to remove.
+	proposed   []store.NodeID
+	proposedAt time.Duration
 }
 
 // ErrForget is wrapped by the errors of Forget. Nothing has changed.
@@ -142,9 +145,10 @@ func (m *Membership) receiveLeaveRequest(from store.NodeID, msg *Message) {
 	}
 }
 
-// RejectsWrites reports whether this node currently rejects the writes of the node id. It does so
-// from the time that it reports those writes in a ballot until the next epoch. Every such report also
-// covers all previously removed nodes.
+// RejectsWrites reports whether this node currently rejects the writes of the node id. Once this node
+// has told a proposer which writes of a member it has, it accepts no more of them until the next epoch,
+// so that its answer stays true. The answer also lists the writes of all members that were removed
+// earlier, so theirs are rejected too.
 func (m *Membership) RejectsWrites(id store.NodeID) bool {
 	if len(m.hardState.RejectedNodes) == 0 {
 		return false
@@ -156,9 +160,10 @@ func (m *Membership) RejectsWrites(id store.NodeID) bool {
 
 func (member Member) label() string { return cmp.Or(member.Name, string(member.Node)) }
 
-// nextRemovals returns the members to remove. It returns none while any other member is silent,
-// because all remaining members must report. It also waits until grantsExpired is set, because
-// grantors cannot consent before then and a failed ballot would restart that wait.
+// nextRemovals returns the members to remove. It returns none while a member that would remain is
+// disconnected, because each remaining member must say which writes it has. It also returns none until
+// the leases from before the last change of grantors have expired, because the grantors cannot consent
+// before then and a failed ballot would restart that wait.
 func (m *Membership) nextRemovals() []store.NodeID {
 	if m.now < m.removal.notBefore || m.grantsExpired.IsZero() {
 		return nil
@@ -185,9 +190,9 @@ func (m *Membership) removable() []store.NodeID {
 	})
 }
 
-// mayConsent estimates from this node's own state whether the grantors could consent to a change now.
-// A request to leave waits for that, up to one removal pause, because a failed ballot would restart
-// the grantors' wait.
+// mayConsent estimates from this node's own state whether the grantors would agree to a change now; see
+// grantorsConsent. A member's request to leave is held back until then, because a failed ballot would
+// make the grantors start waiting again. After removalPause, mayConsent returns true regardless.
 func (m *Membership) mayConsent() bool {
 	ready := !m.grantsExpired.IsZero() && m.owner.Resolved().Compare(m.grantsExpired) >= 0
 	return ready || m.now-m.adoptedAt >= removalPause*m.cfg.RetryTimeout
@@ -229,8 +234,9 @@ func (m *Membership) outgoing() []store.NodeID {
 	return m.removal.proposed
 }
 
-// reportHeld returns the writes that this node has of removals and of previously removed nodes, and
-// starts to reject further writes of theirs. It reports false if the node cannot tell yet.
+// reportHeld lists which writes this node has of the members in removals and of all members that were
+// removed earlier. From then on it rejects further writes of those members. It returns false if the node
+// cannot tell yet.
 func (m *Membership) reportHeld(removals []store.NodeID) (held []SeqRange, ok bool) {
 	of := slices.Clone(removals)
 	for _, removed := range m.hardState.Epoch.Removed {

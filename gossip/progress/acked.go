@@ -6,13 +6,17 @@ import (
 	"hearsay/clock"
 )
 
-// leastAcked returns the timestamp up to which this node has every write that any member acknowledged
-// `region`.
+// leastAcked returns the timestamp up to which this node has every write that any member acknowledged at
+// level `region`.
 //
-// Only a minority of the members may be counted by what others vouch for them. This guards against a
-// new member that this node has not heard of. A majority admitted that member before it acknowledged
-// any write, and closed no timestamps while the admission was pending. At least one node of that
-// majority is counted here by its own report.
+// For most members this node knows that from the member's own closed timestamp. For an unresponsive
+// member it can rely on another node that vouches for it (see Vouch), but only for a minority of the
+// members.
+//
+// That limit guards against a new member that this node has not heard of. A majority admitted the new
+// member before it acknowledged any write, and closed no timestamps while the admission was pending. At
+// least one node of that majority is counted here by its own closed timestamp, which keeps the result
+// below the new member's writes.
 func (t *Table) leastAcked() clock.Timestamp {
 	if !t.apart {
 		return t.least
@@ -47,7 +51,7 @@ func (r *Report) AckedThrough(members int) clock.Timestamp {
 	for i := range members {
 		most = max(most, lag(r.Acked, i))
 	}
-	behind := 0 // the members that are only vouched for; see leastAcked
+	behind := 0 // counts the members for which the sender relies on vouching; see leastAcked
 	for i := range members {
 		if lag(r.Lags, i) > most {
 			behind++

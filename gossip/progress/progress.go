@@ -18,18 +18,18 @@ type Table struct {
 	// These slices have one timestamp for each member. They are separate for locality, because each
 	// report scans one of them and a cluster can have a thousand members.
 	complete []clock.Timestamp // this node has all of the member's writes up to here
-	acked    []clock.Timestamp // the same for its writes acknowledged `region`; at least complete
+	acked    []clock.Timestamp // like complete, for writes acknowledged at level `region`; never lower
 	resolved []clock.Timestamp // the highest resolved timestamp that the member has reported
 
 	closed   clock.Timestamp // see Closed
 	least    clock.Timestamp // the minimum of complete, as of the last Resolve
-	reported clock.Timestamp // the highest resolved timestamp of a peer whose writes are all here
-	own      clock.Timestamp // see Resolved
+	reported clock.Timestamp // the highest resolved timestamp of a peer that has no write this node lacks
+	own      clock.Timestamp // this node's resolved timestamp; see Resolved
 	ownAcked clock.Timestamp // see AckedThrough
 	stable   clock.Timestamp
 	votes    *Votes
 
-	changed bool // own or ownAcked may have to rise
+	changed bool // the next Resolve must recompute own and ownAcked
 	apart   bool // acked exceeds complete for some member
 }
 
@@ -39,8 +39,9 @@ func New(resolved, stable clock.Timestamp) *Table {
 	return &Table{self: -1, own: resolved, ownAcked: resolved, stable: stable}
 }
 
-// SetMembers switches to the members of a new epoch, which must be sorted by node. A new member is
-// complete up to the timestamp of its admission, because it writes only above that.
+// SetMembers switches to the members of a new epoch, which must be sorted by node. A new member writes
+// only above the timestamp of its admission, so this node trivially has all of its writes up to that
+// timestamp.
 func (t *Table) SetMembers(members []membership.Member, self store.NodeID) {
 	old := *t
 	n := len(members)
@@ -73,15 +74,15 @@ func (t *Table) Self() int { return t.self }
 // Complete returns the timestamp up to which this node has all writes of member i.
 func (t *Table) Complete(i int) clock.Timestamp { return t.complete[i] }
 
-// Acked is like Complete, but considers only writes that were acknowledged `region`. It is never
-// below Complete.
+// Acked is like Complete, but considers only writes that were acknowledged at level `region`. It is
+// never below Complete.
 func (t *Table) Acked(i int) clock.Timestamp { return clock.Later(t.acked[i], t.ownAcked) }
 
 // Closed returns the highest timestamp that was passed to Close.
 func (t *Table) Closed() clock.Timestamp { return t.closed }
 
-// Close records that this node closes the timestamp c. If may is false, the node makes no such
-// promise, and c serves only as the reference point for the lags in its reports.
+// Close records this node's promise to make no more writes at or below c. If may is false, the node
+// makes no such promise, and c is only the base from which its progress reports measure lag.
 func (t *Table) Close(c clock.Timestamp, may bool) {
 	t.closed = clock.Later(t.closed, c)
 	if may {
@@ -104,13 +105,15 @@ func (t *Table) raiseAcked(i int, c clock.Timestamp) {
 	}
 }
 
-// vouchAfter is how far a member must lag before another node vouches for it. A timely report from
-// the member itself says more, and vouching makes reports longer.
+// vouchAfter is how far a member's closed timestamp must lag before another node vouches for it; see
+// Vouch. Vouching sooner would not help, because a recent closed timestamp says more, and vouching makes
+// progress reports longer.
 const vouchAfter = time.Second
 
-// Vouch records that this node has every write that the silent members of region have acknowledged
-// `region`. The caller must have the region's lease, which means that it took part in each such
-// write.
+// Vouch handles the members of region whose closed timestamps have stopped arriving. It records that
+// this node nevertheless has every write that they have acknowledged at level `region` so far. The
+// caller must hold the region's lease, because no such write is acknowledged until all lease holders
+// have it.
 func (t *Table) Vouch(region string) {
 	for i, c := range t.complete {
 		if t.closed.Wall-c.Wall > int64(vouchAfter) && t.members[i].Region == region {
@@ -123,8 +126,8 @@ func (t *Table) Vouch(region string) {
 // below it. It is zero if unknown.
 func (t *Table) Resolved() clock.Timestamp { return t.own }
 
-// AckedThrough returns the timestamp up to which this node has every write that was acknowledged
-// `region`. It is never below Resolved.
+// AckedThrough returns the timestamp up to which this node has every write that was acknowledged at
+// level `region`. It is never below Resolved.
 func (t *Table) AckedThrough() clock.Timestamp { return t.ownAcked }
 
 // Install raises the resolved timestamp to that of an installed snapshot.
@@ -136,10 +139,11 @@ func (t *Table) Install(resolved clock.Timestamp) {
 // Recheck forces the next Resolve to recompute its result, because its argument may have changed.
 func (t *Table) Recheck() { t.changed = true }
 
-// Resolve raises the resolved timestamp to the minimum of Complete over all members, or to the
-// resolved timestamp of a peer whose writes are all here if that is higher. The minimum is used only
-// if removedHeld says that this node has all surviving writes of removed members, because no member
-// reports on those.
+// Resolve recomputes the resolved timestamp. It takes the higher of two values: the minimum of Complete
+// over all members, and the resolved timestamp of any peer that has no write this node lacks.
+//
+// The minimum says nothing about the writes of removed members. It is therefore used only if removedHeld
+// is set, which means that this node has all of their surviving writes.
 func (t *Table) Resolve(removedHeld bool) {
 	if !t.changed || t.self < 0 {
 		return

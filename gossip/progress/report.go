@@ -10,7 +10,7 @@ import (
 // Facts is a node's view of the cluster. A zero field is unknown to the node.
 type Facts struct {
 	Resolved clock.Timestamp // the node has every write at or below it
-	Stable   clock.Timestamp // every member has resolved it
+	Stable   clock.Timestamp // every member has every write at or below it
 	Epoch    uint64          // the epoch to whose members both timestamps refer
 	// NeedsSnapshot is set if the cluster has collected tombstones that the node has not seen. The
 	// node sends no entries, and accepts only a snapshot.
@@ -19,17 +19,18 @@ type Facts struct {
 	Stopped bool
 }
 
-// A Report states, for each member of an epoch, the timestamp up to which the sender has every write
-// that the member has made or will make. It takes half a byte for each member.
+// A Report is a node's progress report. For each member of an epoch, it gives a timestamp such that the
+// sender has all of that member's writes up to it, and the member will make no more. Each timestamp is
+// encoded in half a byte, as a lag behind Closed.
 type Report struct {
-	// Closed is the reference point of the lags. If the sender's own lag is zero, it is also the
-	// sender's promise never to write at or below Closed again.
+	// Closed is the timestamp from which the lags are measured. If the sender's lag for itself is zero,
+	// Closed is also its promise never to write at or below that timestamp again.
 	Closed clock.Timestamp
 	// Lags has each member's distance behind Closed, as an index into lagSteps. The lags are in the
 	// order of the epoch's members, starting with the low half of the first byte.
 	Lags []byte
-	// Acked is like Lags, but considers only writes that were acknowledged `region`. It is nil if it
-	// would equal Lags.
+	// Acked is like Lags, but considers only writes that were acknowledged at level `region`. It is nil
+	// if it would equal Lags.
 	Acked []byte
 }
 
@@ -60,10 +61,11 @@ var stepOf = func() (steps [65]byte) {
 // LagBytes returns the length of Report.Lags for the given number of members.
 func LagBytes(members int) int { return (members + 1) / 2 }
 
-// lag returns the step of member i.
+// lag returns the lag of member i, as an index into lagSteps.
 func lag(lags []byte, i int) byte { return lags[i/2] >> (i % 2 * 4) & 15 }
 
-// walls returns the wall time that each step represents, with 0 for lagUnknown.
+// walls returns, for each index into lagSteps, the wall time that lies that far behind r.Closed. The
+// element for lagUnknown is 0.
 func (r *Report) walls() (walls [16]int64) {
 	for step, lag := range lagSteps {
 		walls[step] = (r.Closed.Wall/lagUnit - lag) * lagUnit
@@ -71,14 +73,14 @@ func (r *Report) walls() (walls [16]int64) {
 	return walls
 }
 
-// Report returns this node's report, or nil if it has not closed a timestamp as a member yet.
+// Report returns this node's progress report, or nil if it has not closed a timestamp as a member yet.
 func (t *Table) Report() *Report {
 	if t.closed.IsZero() || len(t.members) == 0 {
 		return nil
 	}
 	r := &Report{Closed: t.closed, Lags: t.lags(t.complete)}
 	if i := t.self; i >= 0 && t.complete[i].Compare(t.closed) < 0 {
-		r.Lags[i/2] |= lagUnknown << (i % 2 * 4) // Closed is not a promise
+		r.Lags[i/2] |= lagUnknown << (i % 2 * 4) // an unknown lag tells peers that Closed is not a promise
 	}
 	if t.apart {
 		r.Acked = t.lags(t.acked)
@@ -99,8 +101,8 @@ func (t *Table) lags(of []clock.Timestamp) []byte {
 	return lags
 }
 
-// A Claim is a peer's statement of its progress. It is also true of any node that has all of the
-// peer's writes.
+// A Claim is a peer's statement of how current it is. The statement is also true of any node that has
+// every write that the peer has, so such a node can adopt it.
 type Claim struct {
 	Sender   int    // the peer's index, or -1 if it is not a member
 	Epoch    uint64 // the peer's epoch
@@ -111,8 +113,9 @@ type Claim struct {
 	Missing store.VersionVector
 }
 
-// Merge adopts the claim for each member that does not appear in c.Missing. If nothing is missing, it
-// adopts the peer's resolved timestamp too. epoch is this node's epoch.
+// Merge adopts what a peer claims about each member, except for the members of which this node lacks
+// writes that the peer has (see Claim.Missing). If this node lacks none, it adopts the peer's resolved
+// timestamp too. epoch is this node's epoch.
 func (t *Table) Merge(c *Claim, epoch uint64) {
 	if len(c.Missing) == 0 && c.Resolved.Compare(t.reported) > 0 {
 		t.reported, t.changed = c.Resolved, true

@@ -2,8 +2,9 @@ package progress
 
 import "hearsay/clock"
 
-// Votes lists the members of an epoch that have resolved the timestamp At. A node hears from most
-// members only indirectly, so each node passes on all votes that it knows.
+// Votes lists the members of an epoch whose resolved timestamps have reached At. Once that is true of
+// all members, At becomes the stable timestamp. A node hears from most members only indirectly, so each
+// node passes on all votes that it knows.
 type Votes struct {
 	At clock.Timestamp
 	// Have has one bit for each member, in the order of the epoch's members, starting with the lowest
@@ -14,7 +15,8 @@ type Votes struct {
 // VoteBytes returns the length of Votes.Have for the given number of members.
 func VoteBytes(members int) int { return (members + 7) / 8 }
 
-// Stable returns the stable timestamp: every member has resolved it. It is zero if none is known.
+// Stable returns the stable timestamp: every member has every write at or below it. It is zero if none
+// is known.
 func (t *Table) Stable() clock.Timestamp { return t.stable }
 
 // Votes returns the votes for the next stable timestamp, or nil if none is due.

@@ -5,8 +5,8 @@ import (
 	"hearsay/store"
 )
 
-// A Message is one step of a comparison. Entries are located by their place, which is the hash of the
-// key.
+// A Message is one step of a comparison. The two nodes order their entries by the hash of the key, which
+// this package calls the entry's place.
 type Message struct {
 	Step    Step
 	Epoch   uint64

@@ -14,12 +14,13 @@ type Replica interface {
 	// Digest and Bucket read committed data; see store.Store.
 	Digest() ([]store.Bucket, error)
 	Bucket(i int) ([]*store.Entry, error)
-	// Recount recomputes the digest of bucket i from its entries, and reports whether the stored
-	// digest was wrong. It does nothing, and done is false, if the current step has already written.
+	// Recount recomputes the digest of bucket i from its entries, and reports whether the stored digest
+	// was wrong. If the current step has uncommitted writes, it does nothing and done is false.
 	Recount(i int) (bad, done bool)
-	// Repair merges an entry for key that did not come from a log. If replace is set, entry replaces
-	// the stored entry unless that is newer and above the stable timestamp, and a nil entry removes
-	// it. An entry that is too far ahead of the local clock is skipped; a later comparison finds it.
+	// Repair merges an entry for key that came from a comparison instead of a log. Normally the newer
+	// version wins. If replace is set, the stored entry is presumed corrupt: e replaces it, or removes
+	// it if e is nil, unless the stored entry is both newer and above the stable timestamp. An entry
+	// that is too far ahead of the local clock is skipped; a later comparison finds it.
 	Repair(now clock.Reading, key store.Key, e *store.Entry, replace bool) (repaired, incomplete bool)
 }
 
@@ -215,8 +216,9 @@ func entriesWithin(n Node, prefix uint16) ([]*store.Entry, error) {
 	return slices.DeleteFunc(entries, func(entry *store.Entry) bool { return prefixOf(entry.Key.Hash()) != prefix }), nil
 }
 
-// compareItems responds with the differences. In a bad bucket it also removes the stable entries that
-// the peer lacks, because those must have been garbage collected.
+// compareItems compares the peer's list of entries with the local ones, and responds with the
+// differences. If the local bucket is known to be corrupt, it also removes the local entries at or below
+// the stable timestamp that the peer lacks, because the peer must have garbage collected them.
 func (r *Repairer) compareItems(now clock.Reading, n Node, from store.NodeID, m *Message) error {
 	entries, err := entriesWithin(n, m.Prefix)
 	if err != nil {
@@ -303,9 +305,9 @@ func (r *Repairer) applyDifferences(now clock.Reading, n Node, from store.NodeID
 	return nil
 }
 
-// applyDifference adopts entry if it is newer than the local one, or if the local bucket is bad. In a
-// good bucket it ignores an entry at or below the stable timestamp, because this node may have
-// collected the tombstone that superseded it.
+// applyDifference adopts the peer's entry if it is newer than the local one, or if bad says that the
+// local bucket is corrupt. In an intact bucket it ignores an entry at or below the stable timestamp,
+// because this node may have collected the tombstone that superseded it.
 func applyDifference(now clock.Reading, n Node, from store.NodeID, m *Message, entry *store.Entry, bad bool) {
 	if !bad && entry.Version.Timestamp.Compare(m.Stable) <= 0 {
 		return

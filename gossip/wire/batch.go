@@ -10,8 +10,8 @@ import (
 	"hearsay/store/msgpack"
 )
 
-// A table is the context from which the entries of a message take their repeated fields, so that
-// those are encoded only once.
+// A table holds the state for encoding or decoding the entries of one message. An entry omits the fields
+// that can be derived from this state, such as a repeated namespace.
 type table struct {
 	batch     *gossip.LogBatch // nil for a snapshot page
 	lastRows  []int            // for each entry, the last row that refers to it, counting from 1; empty if row i refers to entry i
@@ -104,8 +104,8 @@ func (c *codec) checkKeys(entries []*store.Entry) {
 	}
 }
 
-// entry omits the namespace if it equals that of the previous entry, and the version if it equals
-// that of the last row that refers to the entry.
+// entry encodes or decodes one entry. It omits the namespace if that equals the previous entry's, and
+// the version if that equals the version of the last row that refers to the entry.
 func (c *codec) entry(what string, p **store.Entry) {
 	implied := store.Implied{Key: store.Key{Namespace: c.namespace}, HasNamespace: c.entries > 0}
 	if b := c.batch; b != nil {

@@ -29,7 +29,8 @@ const (
 	MaxLabel = 64
 	// MaxMembers bounds an epoch. A membership.Config must not allow more.
 	MaxMembers = 1024
-	// MaxHolders limits a holder set. A list of unreachable nodes may be twice as long.
+	// MaxHolders limits the nodes of a region that may hold leases at the same time; see
+	// lease.HolderSet. A list of unreachable nodes may be twice as long.
 	MaxHolders = 128
 )
 

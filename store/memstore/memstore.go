@@ -32,7 +32,7 @@ type Store struct {
 	// undo holds the functions that restore the state of the last synced commit when they are run
 	// in reverse order. It is nil if all commits are synced.
 	undo      []func(*Store)
-	savedLogs map[store.Origin]bool // the logs that undo already restores
+	savedLogs map[store.Origin]bool // the logs for which undo already has a copy
 	failing   failing
 	crashes   int         // counts crashes, each of which invalidates the open batches
 	seek      store.Entry // reused by get, to avoid an allocation
@@ -56,13 +56,13 @@ func (s *Store) Rows(origin store.Origin, after uint64, limit int) ([]store.Row,
 		l = &log{}
 	}
 	if after < l.base {
-		return nil, fmt.Errorf("rows of %v past %d: the log was trimmed up to %d", origin, after, l.base)
+		return nil, fmt.Errorf("read log of %v after row %d: the log was trimmed up to row %d", origin, after, l.base)
 	}
 	var rows []store.Row
 	for seq := after + 1; seq > after && len(rows) < limit; seq++ {
 		r, ok := l.row(seq)
 		if !ok && seq <= s.vector.At(origin) {
-			return nil, fmt.Errorf("rows of %v: row %d is missing, the version vector is at %d", origin, seq, s.vector.At(origin))
+			return nil, fmt.Errorf("read log of %v: row %d is missing, although the log should reach row %d", origin, seq, s.vector.At(origin))
 		}
 		if !ok {
 			break

@@ -281,9 +281,9 @@ func (c *Cursor) Repeat(name string, n int, element func(i int)) {
 	c.fields = fields
 }
 
-// List encodes or decodes a slice of lo to hi elements. An empty array leaves *list unchanged.
-// Pass a method value as element. It takes no Cursor, because passing one to a function value would
-// move the Cursor to the heap.
+// List encodes or decodes a slice of lo to hi elements. An empty array leaves *list unchanged. element
+// encodes or decodes one element, and should be a method value that is bound to the Cursor. It does not
+// take the Cursor as an argument, because that would make the Cursor escape to the heap.
 func List[T any](c *Cursor, name string, list *[]T, lo, hi int, element func(name string, v *T)) {
 	n := c.arrayLength(name, len(*list), lo, hi)
 	fields := c.fields

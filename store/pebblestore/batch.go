@@ -120,9 +120,9 @@ func (b *batch) Remove(key store.Key) error {
 	return nil
 }
 
-// Collect implements store.Batch by scanning the index of GC timestamps. The index also lists
-// entries that have been overwritten, because checking each entry here is cheaper than updating the
-// index on every write.
+// Collect implements store.Batch by scanning the index of GC timestamps. An index record is not deleted
+// when its entry is overwritten, because that would slow down every write. Collect therefore checks each
+// entry before it removes it.
 func (b *batch) Collect(stable clock.Timestamp, limit int) (removed []*store.Entry, more bool, err error) {
 	var keys []store.Key
 	var last []byte

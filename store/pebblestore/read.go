@@ -30,14 +30,14 @@ func (s *Store) Rows(origin store.Origin, after uint64, limit int) ([]store.Row,
 	held, base := s.vector.At(origin), s.trimmed.At(origin)
 	s.mu.Unlock()
 	if after < base {
-		return nil, fmt.Errorf("rows of %v past %d: the log was trimmed up to %d", origin, after, base)
+		return nil, fmt.Errorf("read log of %v after row %d: the log was trimmed up to row %d", origin, after, base)
 	}
 	rows, err := read(s, func() ([]store.Row, error) { return rows(s.db, origin, after, held, limit) })
 	if err == nil && len(rows) < limit && after+uint64(len(rows)) < held {
 		err = fmt.Errorf("row %d is missing", after+uint64(len(rows))+1)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("rows of %v, held up to %d: %w", origin, held, err)
+		return nil, fmt.Errorf("read log of %v, which should reach row %d: %w", origin, held, err)
 	}
 	return rows, nil
 }
@@ -147,8 +147,8 @@ func scan(r pebble.Reader, start, end store.Key, limit int) (found []*store.Entr
 	return found, err
 }
 
-// rows reads consecutive rows and stops at the first gap. The version vector's sequence number,
-// held, is used only to size the result.
+// rows reads consecutive rows and stops at the first gap. held is the origin's sequence number in the
+// version vector, and is used only to preallocate the result.
 func rows(r pebble.Reader, origin store.Origin, after, held uint64, limit int) (found []store.Row, err error) {
 	if limit <= 0 {
 		return nil, nil

@@ -14,8 +14,9 @@ const (
 	// window is the length of the intervals in which readings are grouped. A reading is used for one
 	// to two windows.
 	window = 10 * time.Second
-	// maxLate is how much longer than a round trip the best reading of a window may have been in
-	// flight. Delays of 0.6s have been measured in busy clusters with correct clocks.
+	// maxLate is the longest that the least delayed reading of a window is assumed to have been in
+	// flight, on top of one round trip. Delays of 0.6s have been measured in busy clusters with correct
+	// clocks.
 	maxLate = 1250 * time.Millisecond
 	// minReadings is how many readings of a peer are needed, because the first may have been delayed.
 	// A single reading suffices if it is off by farSkew, which no delay explains.
@@ -38,8 +39,10 @@ type Table struct {
 func NewTable(unknownRTT time.Duration) *Table { return &Table{unknownRTT: unknownRTT} }
 
 type peerClock struct {
-	node     store.NodeID
-	latest   [2]int64      // the peer's wall time at Reading.Mono 0, by the best reading of this and the previous window
+	node store.NodeID
+	// latest has the best reading of this window and of the previous one. Each is stored as the peer's
+	// wall time minus the local Reading.Mono, so that readings from different times are comparable.
+	latest   [2]int64
 	since    time.Duration // Reading.Mono at which this window began
 	readings int           // the number of readings, capped at minReadings
 }
@@ -94,9 +97,9 @@ func (c *peerClock) add(now clock.Reading, wall int64) bool {
 
 func (c *peerClock) expired(now clock.Reading) bool { return now.Mono-c.since > 2*window }
 
-// offset returns a conservative estimate of how far the peer's clock is ahead of the local clock,
-// given that the reading latest was in flight for at most late. The result is negative if the peer is
-// behind. It reports false if there are too few recent readings.
+// offset returns a conservative estimate of how far the peer's clock is ahead of the local clock, which
+// is negative if the peer is behind. latest is a reading in the form of c.latest, and late is the
+// longest that it may have been in flight. offset reports false if there are too few recent readings.
 func (c *peerClock) offset(latest int64, now clock.Reading, late time.Duration) (time.Duration, bool) {
 	if c.expired(now) {
 		return 0, false

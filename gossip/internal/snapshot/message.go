@@ -7,9 +7,10 @@ import (
 
 // A Request asks for a snapshot, or for more of it.
 type Request struct {
-	// Number identifies the scan, and is chosen by the requester. A new number makes the donor start
-	// a scan at From. A known number only adds credit. In this way a scan never has two pages that
-	// start at the same key, of which the older could lack writes that the version vector covers.
+	// Number identifies the scan, and is chosen by the requester. A new number makes the donor start a
+	// scan at From, while a known number only adds credit. The donor therefore never reads the same
+	// range twice under one number. Otherwise the requester could mistake a delayed page for a newer
+	// one, and miss writes.
 	Number uint64
 	From   store.Key // the zero key means the start of the key space
 	Credit int       // in bytes, as in a gossip.Pull

@@ -14,8 +14,8 @@ type Pages struct {
 	next     store.Key // the first key of the next expected page
 	complete bool      // the last page has arrived
 
-	// These fields come from the first page. Any later donor must have every write that vector
-	// covers.
+	// These fields come from the first page. Another donor can continue the snapshot only if it has all
+	// writes up to vector.
 	begun    bool
 	vector   store.VersionVector
 	resolved clock.Timestamp
@@ -32,7 +32,8 @@ func (p *Pages) Begun() bool { return p.begun }
 // Complete reports whether the last page has arrived.
 func (p *Pages) Complete() bool { return p.complete }
 
-// Vector returns the version vector that the snapshot covers, nil before it has begun.
+// Vector returns the donor's version vector from the start of the scan. The snapshot includes all writes
+// up to it. It is nil before the first page has arrived.
 func (p *Pages) Vector() store.VersionVector { return p.vector }
 
 // Resolved returns the resolved timestamp of the first donor.
@@ -90,8 +91,9 @@ func (p *Pages) NextEarly() *Page {
 	return page
 }
 
-// Accept queues the next expected page. It reports false if the snapshot must restart, because the
-// donor has collected tombstones that the first page's version vector does not cover.
+// Accept queues the next expected page. It reports false if the snapshot must restart, because the donor
+// has collected tombstones that are newer than the first page's resolved timestamp. The receiver could
+// otherwise miss those deletions.
 func (p *Pages) Accept(page *Page) bool {
 	if !p.begun {
 		p.begun, p.vector, p.resolved, p.total = true, page.Vector, page.Facts.Resolved, page.Total
