@@ -334,8 +334,8 @@ func TestTopologyIsValidated(t *testing.T) {
 		network  *sim.Network
 		want     string
 	}{
-		{"without a network", topology, nil, "give both"},
-		{"without a topology", nil, network, "give both"},
+		{"without a network", topology, nil, "set both"},
+		{"without a topology", nil, network, "set both"},
 		{"a path too long", topology, &sim.Network{Paths: [][]sim.Path{{path, path}, {path, {Least: time.Hour}}}}, "region 1 to 1 takes 1h"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
