@@ -22,9 +22,9 @@ RACE = ./store/pebblestore $(filter-out $(PURE:./%=hearsay/%),$(shell go list ./
 # The packages that encode or compute numbers, where the size of an int could matter.
 ENCODINGS := ./clock ./store ./store/msgpack ./gossip/wire ./node/bookmark ./node/kv
 
-# gotestsum runs 'go test', and ends with the skipped tests, the failures and a count. It does not vet,
+# gotestsum runs 'go test', and ends with the failures and a count of the tests. It does not vet,
 # because 'make lint' does. Four packages run at once, because many tests wait for real nodes.
-TEST = $(GOTESTSUM) --format pkgname --format-hide-empty-pkg -- -vet=off -count=1 -p 4 -timeout $(TIMEOUT)
+TEST = $(GOTESTSUM) --format pkgname --format-hide-empty-pkg --hide-summary skipped -- -vet=off -count=1 -p 4 -timeout $(TIMEOUT)
 
 # Runs with pinned digests, which are the same on every platform.
 GOLDEN := go test -vet=off ./sim -run '^TestGolden$$' -count=1
