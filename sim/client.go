@@ -34,7 +34,7 @@ type Workload struct {
 	Size    Distribution // of values, in bytes
 	// TTL is the lifetime of a value, in nanoseconds. If it is nil, values never expire.
 	TTL Distribution
-	// Token says that a session passes its bookmark along.
+	// Token says that each session sends the bookmark of its last response with its next request.
 	Token bool
 	// Sticky keeps a session at one node of its region. Otherwise each operation goes to a random
 	// node there.
@@ -50,17 +50,18 @@ type Workload struct {
 	Ack node.Ack
 }
 
-// A Client is one session of a workload. It draws the session's operations, their times and their
-// machines. The draws are keyed by the ordinal of the operation, so responses do not affect them.
+// A Client is one session of a workload. It chooses the session's operations, their times and their
+// machines at random. Each choice is derived from the seed and the operation's ordinal, which is
+// its position in the session, so responses do not affect it.
 type Client struct {
 	*Workload
-	Number int // of the session
+	Number int // the number of the session
 
 	seed    uint64
 	regions [][]int // the machines of each region
 	region  int     // the current region
-	home    uint64  // selects its machine there, if it is sticky
-	steps   uint64  // how far it has moved from home, by roaming within the region or by failover
+	home    uint64  // selects its machine in that region, if the workload is Sticky
+	steps   uint64  // is added to the choice of machine; grows with each failover and each move within the region
 	moves   uint64
 	until   time.Duration // the time of the next move
 }
@@ -95,7 +96,7 @@ func (cfg Config) Clients() []*Client {
 }
 
 // nextRegion returns the region that is furthest below its share of sessions, by the Sainte-Laguë
-// method. Among equal regions it returns the next one from first on.
+// method. Ties go to the region that comes first when counting from the index first.
 func nextRegion(weights, placed []int, first int) int {
 	best := first
 	for i := range weights {
@@ -133,7 +134,7 @@ func (c *Client) Next(ordinal uint64) uint64 {
 // Operation returns the operation with the given ordinal.
 func (c *Client) Operation(ordinal uint64) Ask {
 	ask := Ask{Kind: c.kind(ordinal)}
-	of := ordinal // the operation whose draw selects the key
+	of := ordinal // an increment writes the key that was chosen for its read
 	if c.IsUpdate(ordinal) {
 		of--
 	}
@@ -188,8 +189,8 @@ func (c *Client) Unanswered() {
 // Ended reports whether the client has stopped sending operations at that time.
 func (c *Client) Ended(at time.Duration) bool { return c.End > 0 && at >= c.End }
 
-// move takes the client to another region or, with Near, to another machine. The first call does
-// not move it, because it only marks the beginning of its first stay.
+// move takes the client to another region or, with Near, to another machine. The first call, at the
+// start of the run, leaves the client where it is.
 func (c *Client) move() {
 	switch others := uint64(len(c.regions[c.region]) - 1); {
 	case c.moves == 0 || c.Near && others == 0:
@@ -240,7 +241,8 @@ const (
 // MaxListed bounds the keys that a list visits.
 const MaxListed = 8
 
-// NoSession is the Record.Session of a machine's own client, which has no bookmark.
+// NoSession is the Record.Session of an operation outside any session. Such operations come from
+// the random client that belongs to each machine, which sends no bookmark.
 const NoSession = -1
 
 // A Record is one operation of a client.
@@ -264,7 +266,8 @@ type Record struct {
 	// Stable is the machine's stable timestamp if a read found nothing, because an older tombstone
 	// may have been collected.
 	Stable clock.Timestamp
-	// Region says that the response claimed consistency within its region.
+	// Region says that a write was acknowledged at level `region` or above, or that the response to
+	// a read stated the consistency `region`.
 	Region bool
 	// Staleness is the upper bound on staleness that the response to a read stated, or 0 if it
 	// stated none.
@@ -281,7 +284,7 @@ type Record struct {
 type Replica struct {
 	Machine int
 	Stable  clock.Timestamp
-	Entries []Holding       // in the order in which their keys were first written
+	Entries []Holding // in the order in which their keys were first written
 }
 
 // A Holding is the entry that a machine stores for one key.

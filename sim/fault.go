@@ -12,8 +12,8 @@ import (
 
 // A Fault is a [fault.Fault] of one run, with its nodes resolved to the numbers of machines.
 type Fault struct {
-	// ID is the key of every random draw that is made for this fault, so removing other faults from a
-	// plan does not change what this one does.
+	// ID identifies the fault. Every random choice for the fault is derived from ID, so removing
+	// other faults from a plan does not change what this one does.
 	ID      uint64
 	Spec    fault.Spec
 	At, For time.Duration

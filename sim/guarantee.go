@@ -10,9 +10,9 @@ import (
 // The properties that every run must have. The first ten are the guarantees to clients, and the
 // others are invariants among replicas. invariant/DESIGN.md says when each is checked.
 const (
-	RegionReadYourWrites = "RegionReadYourWrites" // a read that says `region` shows every write that its region had acknowledged
+	RegionReadYourWrites = "RegionReadYourWrites" // a read with consistency `region` shows every write that its region had acknowledged
 	Convergence          = "Convergence"          // when the network heals, all replicas become equal
-	PropagationBound     = "PropagationBound"     // a write is readable everywhere within the bound, or the node says so
+	PropagationBound     = "PropagationBound"     // a write is readable everywhere within the propagation bound, or the node reports that it is behind
 	HonestStaleness      = "HonestStaleness"      // no read is more stale than it says
 	LastWriterWins       = "LastWriterWins"       // a write wins over every version that its node had seen
 	Durability           = "Durability"           // an acknowledged write survives crashes
@@ -22,12 +22,12 @@ const (
 	Expiration           = "Expiration"           // an expired value is never returned
 
 	CompletePrefix     = "CompletePrefix"     // a node has every write that its version vector covers
-	ResolvedTimestamps = "ResolvedTimestamps" // no write appears below a resolved timestamp that did not cover it
+	ResolvedTimestamps = "ResolvedTimestamps" // a node has every write at or below its resolved timestamp, and no such write is made later
 	UniqueWrites       = "UniqueWrites"       // a sequence number identifies the same write everywhere
-	DeterministicMerge = "DeterministicMerge" // which entry wins does not depend on the order
-	SafeCollection     = "SafeCollection"     // collected data has reached every member, and collecting it reveals nothing older
+	DeterministicMerge = "DeterministicMerge" // which entry wins does not depend on the order in which entries arrive
+	SafeCollection     = "SafeCollection"     // an entry is garbage collected only when no member still has an older version of its key
 	OneCluster         = "OneCluster"         // no node creates a second cluster
-	BoundedResources   = "BoundedResources"   // batches, steps and staged values stay within their limits
+	BoundedResources   = "BoundedResources"   // batches, the rate of steps and the stored chunks of large values stay within their limits
 )
 
 // A Violation is a failure of a guarantee or an invariant.

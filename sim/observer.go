@@ -39,10 +39,11 @@ type Observer interface {
 	// StepBegan is called with the wall clock of m when it begins a step. An idle step has no
 	// inputs.
 	StepBegan(m Machine, wall int64, idle bool)
-	// StepEnded is called when m has committed a step. published says whether it has a new read
-	// view.
+	// StepEnded is called when m has committed a step. published says whether the step produced a
+	// new read view.
 	StepEnded(m Machine, published bool)
-	// Synced is called when the unsynced steps of m survive a crash.
+	// Synced is called when m crashes and the steps that it had not synced yet reach the disk
+	// anyway.
 	Synced(m Machine)
 	// Received is called when m receives a message.
 	Received(m Machine, message gossip.Message)
@@ -75,8 +76,8 @@ type Observer interface {
 
 	// FaultBegins is called just before a fault begins.
 	FaultBegins()
-	// Probe is called periodically after the healing, and returns how far the replicas agree. late
-	// says that their time to converge is over.
+	// Probe is called periodically after the faults have ended, and returns how far the replicas
+	// agree. late is true once the time allowed for converging is over.
 	Probe(late bool) Agreement
 }
 
@@ -107,7 +108,7 @@ type Agreement uint8
 // The stages of convergence.
 const (
 	Different Agreement = iota
-	Equal               // equal, but some cleanup is still pending
+	Equal               // the replicas are equal, but some still store chunks that no entry refers to
 	Settled
 )
 
@@ -115,8 +116,8 @@ const (
 type ClientWrite struct {
 	node.Write // as the client sent it, including its value
 	ID         OperationID
-	Ticket     node.Ticket // increases with each request to that machine
-	Large      bool        // its value is staged, so it gets its version after all inputs of a step
+	Ticket     node.Ticket // numbers the requests to that machine in order
+	Large      bool        // its value is stored in chunks, so the node assigns its version only after all other inputs of the step
 	// Shown is the version that the machine had for the key when the write arrived.
 	Shown store.Version
 	// Version is zero until the node has accepted the write. Retry says that the node recognized a
@@ -139,9 +140,11 @@ type Answer struct {
 	// Entry may be deleted or expired, and is nil for none. Live says that the client gets its value.
 	Entry *store.Entry
 	Live  bool
-	// Claims has the staleness and the consistency that the response states.
+	// Claims is the read view from which the response's stated staleness and consistency are
+	// computed.
 	Claims *node.ReadView
-	// CacheStatus is HIT or MISS for a get under profile.WorkersKV with that CacheTTL, else empty.
+	// CacheStatus is HIT or MISS for a get under profile.WorkersKV, and empty otherwise. CacheTTL
+	// is the cache TTL that the get requested.
 	CacheStatus string
 	CacheTTL    time.Duration
 	List        bool
@@ -152,7 +155,7 @@ type Cluster interface {
 	// Config returns the configuration of the run, with the defaults filled in.
 	Config() Config
 	Now() time.Duration
-	// Machines returns the machines that are not absent, so their indices may have gaps.
+	// Machines returns all machines except those in Config.Absent, so their indices may have gaps.
 	Machines() []Machine
 	// Machine returns the machine on which a node runs or used to run.
 	Machine(id store.NodeID) Machine
@@ -184,7 +187,8 @@ type Machine interface {
 	Value(e *store.Entry) ([]byte, error)
 	// Pending returns the number of writes that are waiting for a reply.
 	Pending() int
-	// Votes returns the votes and grants that have been sent from the current disk.
+	// Votes returns the votes on epochs and the lease grants that the node has sent since the
+	// machine got its current disk.
 	Votes() *Votes
 
 	// DiskFull reports whether the node has been told that its disk is full.
@@ -197,16 +201,18 @@ type Machine interface {
 	AwaitsOperator() bool
 	// IsDuplicate reports whether another machine runs as the same node.
 	IsDuplicate() bool
-	// Interrupted reports whether the disk may have a step that was never published.
+	// Interrupted reports whether the node was stopped by a failed sync, a drain or its removal, so
+	// that the disk may have changes that never appeared in a read view.
 	Interrupted() bool
 }
 
-// Votes are the latest votes on epochs and grants of leases that a node has sent.
+// Votes records the latest votes on epochs and the latest lease grants that a node has sent. The
+// node must still know about them after a crash.
 type Votes struct {
-	Epoch              uint64 // that is being decided
+	Epoch              uint64 // the number of the epoch that Promised and Accepted are votes on
 	Promised, Accepted membership.Ballot
 	Leave              uint64              // the epoch from which the node has asked to be removed
-	Leases             []gossip.LeaseState // the latest that it named, and that it granted
+	Leases             []gossip.LeaseState // for each region, the latest set of lease holders in any of the node's messages, and the latest that it granted
 }
 
 // Note records a message that was sent, and reports whether it is a new vote or grant.
@@ -243,7 +249,8 @@ func (v *Votes) Note(m gossip.Message) bool {
 	return false
 }
 
-// Holders returns the latest holder set that the node has named for a region.
+// Holders identifies the latest set of lease holders for a region that has appeared in any message
+// of the node.
 func (v *Votes) Holders(region string) lease.ID { return v.lease(region).HardState.Holders.ID }
 
 // lease returns the state for a region, and adds it if necessary.
@@ -268,12 +275,12 @@ func Must[T any](v T, err error) T {
 // by package pebbledisk.
 type Disk interface {
 	store.Store
-	// Uploads returns the staged uploads in sorted order.
+	// Uploads returns the IDs of the large values that have chunks on the disk, in sorted order.
 	Uploads() []store.Upload
 	// Unsynced reports whether a crash would lose a commit.
 	Unsynced() bool
 	// Crash discards everything that is not synced, and reopens the store. Earlier batches must not
-	// be used afterwards, and earlier snapshots may only be closed.
+	// be used afterwards, and earlier store snapshots may only be closed.
 	Crash()
 	// Copy returns a new Disk with the synced data of this one.
 	Copy() store.Store

@@ -9,8 +9,8 @@ import (
 )
 
 // Rand returns 64 random bits for a purpose and for the IDs of its subject, such as a link, a
-// message or a fault. The result depends only on the arguments and not on earlier draws, so
-// removing a fault from a run leaves all other draws unchanged.
+// message or a fault. The simulator calls such a result a draw. It depends only on the arguments
+// and not on earlier calls, so removing a fault from a run leaves all other draws unchanged.
 func Rand(seed uint64, purpose string, ids ...uint64) uint64 {
 	h := HashText(Mix(seed), purpose)
 	for _, id := range ids {
@@ -52,8 +52,8 @@ func HashText(h uint64, s string) uint64 {
 	return Mix(h)
 }
 
-// Pick converts a draw to an index, with a probability proportional to its weight. It returns -1 if
-// all weights are 0.
+// Pick converts a result of Rand to an index into weights, choosing each index with a probability
+// proportional to its weight. It returns -1 if all weights are 0.
 func Pick(weights []int, random uint64) int {
 	sum := 0
 	for _, weight := range weights {
@@ -69,16 +69,16 @@ func Pick(weights []int, random uint64) int {
 	return -1
 }
 
-// Below converts a draw to a uniform number in [0, n).
+// Below converts a result of Rand to a uniform number in [0, n).
 func Below(random, n uint64) uint64 {
 	hi, _ := bits.Mul64(random, n)
 	return hi
 }
 
-// Happens converts a draw to a result that is true with a probability of permille/1000.
+// Happens converts a result of Rand to a boolean that is true with a probability of permille/1000.
 func Happens(random uint64, permille int) bool { return Below(random, 1000) < uint64(permille) }
 
-// Between converts a draw to a uniform duration in [least, most].
+// Between converts a result of Rand to a uniform duration in [least, most].
 func Between(random uint64, least, most time.Duration) time.Duration {
 	return least + time.Duration(Below(random, uint64(most-least)+1))
 }
@@ -94,7 +94,7 @@ type Quantile struct {
 	Value int64
 }
 
-// Sample converts a draw to an outcome, interpolating linearly between quantiles.
+// Sample converts a result of Rand to an outcome, interpolating linearly between quantiles.
 func (t Distribution) Sample(random uint64) int64 {
 	u := random >> 48
 	for i := 1; i < len(t); i++ {

@@ -22,55 +22,57 @@ type Result struct {
 	Events      uint64
 	At          time.Duration // the virtual time at the end
 	// Finished says that the run reached its end without a violation. Converged is then the time
-	// from the healing until all replicas were first equal.
+	// from the end of the faults until all replicas were first equal.
 	Finished  bool
 	Converged time.Duration
 	Stats     Stats
-	Denials   []Denial // at most the first 100
+	Denials   []Denial // skipped faults and refused requests; at most the first 100
 }
 
 // Stats counts what happened in a run.
 type Stats struct {
 	Writes, Acknowledged, Refused     uint64
-	Reads, ReadsDuringCommit          uint64 // the latter fell between an apply and its sync
-	Lists                             uint64 // of sessions
+	Reads, ReadsDuringCommit          uint64 // all reads, and those that ran while their node was waiting for its disk
+	Lists                             uint64 // list operations of sessions
 	StaleReads                        uint64 // keys for which a profile showed an older version than the stored one
 	SessionsServed                    uint64 // operations of sessions that succeeded
 	SessionsWaited                    uint64 // retries at a machine that was behind the bookmark
 	SessionsRefused                   uint64 // operations that failed because a machine was behind, or a bookmark ahead of its clock
 	SessionsTimedOut                  uint64 // operations that got no response
-	RegionWrites, RegionReads         uint64 // that said `region`
+	RegionWrites, RegionReads         uint64 // writes acknowledged at level `region` or above, and reads with consistency `region`
 	Deduplicated                      uint64 // writes that were found to be retries
 	LostUpdates                       uint64 // updates that nodes reported as lost, each once
 	Restores, LostToRestores          uint64 // restores that finished, and the concurrent writes that they reported as overwritten
-	DisksArchived, UnsharedWrites     uint64 // disks of removed nodes, and writes that only these had
-	BookmarksLost                     uint64 // of sessions
+	DisksArchived, UnsharedWrites     uint64 // disks that were archived after their node was removed, and the writes that no other disk had
+	BookmarksLost                     uint64 // how often a session was told that its bookmark names a lost write
 	AtDownNode                        uint64 // operations on a machine that was down
 	Sent, SentBytes                   uint64
 	ByClass                           [TrafficClasses]Flow // traffic after Config.Warmup, by purpose
-	ByRegions                         []Flow               // the same from region a to region b, at a*Config.Regions + b
+	ByRegions                         []Flow               // traffic after Config.Warmup from region a to region b, at index a*Config.Regions + b
 	LostInNetwork, LostAtDownNode     uint64               // messages that the network dropped, or that reached a machine that was off
 	Corrupted                         uint64               // corrupted messages that reached their receiver
 	LostAtFullInbox                   uint64               // inputs that found an inbox full
 	Duplicated, Received              uint64
-	Applied                           uint64            // entries that reached a node in batches and pages
-	Unsynced                          uint64            // steps after which something was not synced
+	Applied                           uint64            // entries that reached a node in log batches and snapshot pages
+	Unsynced                          uint64            // steps that left unsynced data on the disk
 	RolledBack                        uint64            // writes that a crash undid
 	FailedSyncs                       uint64            // commits that failed and stopped a node
-	StepsSurvived, StepsLost          uint64            // open steps that a crash left on the disk, or lost
-	LargeValues, Chunks               uint64            // values that were staged, and chunks of them that others fetched
-	BucketChecks                      uint64            // comparisons of all buckets of two machines
+	StepsSurvived, StepsLost          uint64            // steps in progress during a crash that reached the disk, and those that did not
+	LargeValues, Chunks               uint64            // values that were written in chunks, and chunks that other nodes fetched
+	BucketChecks                      uint64            // how often the checker compared the bucket hashes of two machines
 	StableAdvances                    int               // how often the stable timestamp rose
-	Collected                         int               // entries, by all machines
+	Collected                         int               // entries that were garbage collected, summed over all machines
 	LongestInbox                      int               // the most inputs that one inbox had
 	Faults                            map[string]uint64 // by the name of the fault
-	ClustersCreated                   uint64            // the first one, and one for each recovery
+	ClustersCreated                   uint64            // 1 for the initial cluster, plus 1 for each `cluster recover` that succeeded
 	Restored, Copied, StaleDisksFound uint64            // disks that were rolled back or copied, and nodes that stopped because of that
-	NodeEvents                        map[string]uint64 // of all nodes, by name
-	// ReachedOne is the time from when a write was durable until a second machine covered it,
-	// ReachedAll until the last one did.
+	NodeEvents                        map[string]uint64 // events reported by all nodes, counted by name
+	// ReachedOne measures the time from when a write was durable at its origin until another
+	// machine had it, with one sample for each other machine. ReachedAll measures the time until
+	// the last machine had it.
 	ReachedOne, ReachedAll Latencies
-	// ResolvedLag is how far a resolved timestamp was behind the true time just before it rose.
+	// ResolvedLag measures how far a node's resolved timestamp was behind the true time, each time
+	// just before that timestamp advanced.
 	ResolvedLag Latencies
 }
 
@@ -227,8 +229,9 @@ func (s *Stats) nodeEvents() string {
 	return strings.Join(parts, ", ")
 }
 
-// A Divergence says where two runs that should be identical first differ: at or after the event
-// From, and before the event Until unless both ended earlier.
+// A Divergence says where two runs that should be identical first differ. The first difference is
+// in an event whose number is at least From and less than Until. A and B are the digests of the two
+// runs at the end of that range.
 type Divergence struct {
 	From, Until uint64
 	A, B        Digest

@@ -47,10 +47,10 @@ type Model string
 // The models.
 const (
 	Eventual         Model = "eventual"          // no header
-	MonotonicReads   Model = "monotonic-reads"   // reads pass a bookmark along
+	MonotonicReads   Model = "monotonic-reads"   // each read sends the bookmark of the previous read
 	ReadYourWrites   Model = "read-your-writes"  // all requests send the bookmark of the last write
-	Causal           Model = "causal"            // all requests pass a bookmark along
-	BoundedStaleness Model = "bounded-staleness" // reads allow ModelStaleness
+	Causal           Model = "causal"            // each request sends the bookmark of the previous response
+	BoundedStaleness Model = "bounded-staleness" // reads may be at most ModelStaleness out of date
 	WriteAll         Model = "all"               // writes wait for every node
 	WriteLocal       Model = "local"             // writes wait neither for another node nor for a delayed sync
 )
@@ -122,7 +122,7 @@ func (cfg *Config) validateScript() error {
 			return fmt.Errorf("sim: the model%s is %q, must be one of %v", of, a.Model, Models())
 		}
 		if i == 0 && a.Follows {
-			return fmt.Errorf("sim: the time%s must not count from another action, because it is the first", of)
+			return fmt.Errorf("sim: Follows%s is set, but the first action has no earlier action to follow", of)
 		}
 		if err := cmp.Or(
 			checkRange("the time"+of, a.At, 0, MaxFor),

@@ -41,7 +41,9 @@ type Config struct {
 	// starts on a new disk during that time gets at least 5s. The default is 30s, plus 2s for each
 	// machine beyond 12, because members are replaced one at a time.
 	Settle time.Duration
-	// Pace is the mean time between two operations of a random client. The default is 150ms.
+	// Pace is the mean time between two operations of a random client. Unless Workloads or Script
+	// is set, each machine has one such client of its own, in addition to the Sessions. The default
+	// is 150ms.
 	Pace time.Duration
 	// MaxValue limits the size of values in bytes, not counting the prefix that identifies the
 	// write. Values above 4 KiB travel in chunks. The default is 64 KiB.
@@ -74,8 +76,8 @@ type Config struct {
 	Collection Collection
 	// SyncInterval is how long nodes may delay a sync, or SyncAlways. By default the seed chooses.
 	SyncInterval time.Duration
-	// MaxLogRows limits the rows of a log, and MaxBatchRows those of a batch or a snapshot page. By
-	// default the seed chooses.
+	// MaxLogRows limits how many writes a node keeps in its logs, and MaxBatchRows limits how many
+	// are sent in one log batch or snapshot page. By default the seed chooses.
 	MaxLogRows, MaxBatchRows int
 	// CommitTimes is how long a disk takes to sync a step, in nanoseconds. The default is that of
 	// an SSD, including its tail.
@@ -83,11 +85,12 @@ type Config struct {
 	// NoJitter gives every message the base delay of its path, and makes every sync take half a
 	// millisecond.
 	NoJitter bool
-	// Faults lists the faults of the run. If it is nil, Plan draws them; an empty slice means no
-	// faults.
+	// Faults lists the faults of the run. If it is nil, Plan chooses random faults; an empty slice
+	// means no faults.
 	Faults []Fault
-	// RareRepair makes nodes run repair as rarely as real ones do. It is not derived from Faults,
-	// because removing the last fault must change nothing else.
+	// RareRepair makes nodes run repair as rarely as real ones do. It suits runs without faults,
+	// but it is a separate setting so that removing the last fault while shrinking changes nothing
+	// else.
 	RareRepair bool
 	// Absent and Only reduce a run, in order to shrink a failure. Absent lists machines that are
 	// removed together with their faults. Only, if not nil, lists the operations that remain. Both
@@ -111,7 +114,7 @@ type Config struct {
 	Tune func(*node.Config)
 	// Record, if not nil, is called for every operation that has ended.
 	Record func(Record)
-	// Applied, if not nil, is called when a machine's version vector first covers a write.
+	// Applied, if not nil, is called when a write is first included in a machine's version vector.
 	Applied func(machine int, key store.Key, v store.Version, at time.Duration)
 	// Trace, if not nil, is called for every event and effect, in order.
 	Trace func(Step)
@@ -250,12 +253,12 @@ func (cfg Config) Validate() error {
 	}{{"Absent", cfg.Absent}, {"Core", cfg.Core}} {
 		for i, machine := range set.machines {
 			if machine < 0 || machine >= cfg.Nodes || i > 0 && machine <= set.machines[i-1] {
-				return fmt.Errorf("sim: %s is %v, must be sorted machines below %d", set.name, set.machines, cfg.Nodes)
+				return fmt.Errorf("sim: %s is %v, must list machine numbers below %d in ascending order", set.name, set.machines, cfg.Nodes)
 			}
 		}
 	}
 	if len(cfg.Absent) == cfg.Nodes {
-		return errors.New("sim: Absent names all machines, must leave one")
+		return errors.New("sim: Absent lists all machines, but at least one must remain")
 	}
 	if !slices.IsSortedFunc(cfg.Only, OperationID.Compare) {
 		return errors.New("sim: Only is not sorted")
@@ -285,8 +288,8 @@ func (cfg *Config) ProfileConfig() profile.Config {
 	return c
 }
 
-// CacheTTL converts a draw to the cache TTL of a get. Random clients use short TTLs, so that they
-// expire during a short run. cfg must be complete.
+// CacheTTL converts a result of Rand to the cache TTL of a get. Random clients use short TTLs, so
+// that they expire during a short run. cfg must be complete.
 func (cfg *Config) CacheTTL(random uint64) time.Duration {
 	if cfg.Workloads != nil {
 		return profile.DefaultCacheTTL
@@ -307,8 +310,9 @@ func (cfg *Config) ReadBound() time.Duration {
 	return cfg.PropagationBound
 }
 
-// An OperationID identifies one operation of one client. The machines' own clients are numbered
-// first, followed by the sessions.
+// An OperationID identifies one operation of one client. The random client that belongs to each
+// machine has that machine's number, and the sessions are numbered after those. Ordinal counts the
+// operations of one client.
 type OperationID struct {
 	Client  int
 	Ordinal uint64
@@ -372,14 +376,15 @@ func (cfg Config) NodeIDs() []string {
 // syncTime is how long the commit of a step takes by default, in nanoseconds.
 var syncTime = Distribution{{0, 100_000}, {32768, 500_000}, {64881, 5_000_000}, {65470, 20_000_000}, {65536, 80_000_000}}
 
-// CommitTime converts a draw to the time that a machine takes to sync a step. It is never 0, so
-// that virtual time advances. cfg must be complete.
+// CommitTime converts a result of Rand to the time that a machine takes to sync a step. It is never
+// 0, so that virtual time advances. cfg must be complete.
 func (cfg *Config) CommitTime(random uint64) time.Duration {
 	return max(time.Duration(cfg.CommitTimes.Sample(random)), time.Microsecond)
 }
 
-// RemovesSilentMembers reports whether this seed tests the automatic removal of silent members.
-// Such a run removes a member after a few seconds of silence, and its only fault splits a region.
+// RemovesSilentMembers reports whether this seed tests the automatic removal of unreachable
+// members. Such a run removes a member once nobody has heard from it for a few seconds, and its
+// only fault splits a region.
 func (cfg Config) RemovesSilentMembers() bool {
 	// The machines that are split off must be fewer than half of the cluster.
 	return cfg.Tune == nil && cfg.Regions > 1 && cfg.Nodes >= 3*cfg.Regions && Happens(Rand(cfg.Seed, "short horizon"), 300)

@@ -8,8 +8,8 @@ import (
 )
 
 // A situation is a set of faults that are timed to hit one rule of the protocol in an otherwise
-// healthy cluster. Independent faults almost never coincide that closely, and in a run with many of
-// them the cluster is rarely in the state that the rule protects.
+// healthy cluster. Independent random faults almost never line up that precisely. Adding more of
+// them does not help, because the cluster is then rarely healthy enough for the rule to matter.
 
 // situationID is the ID of the first fault of a situation.
 const situationID = 1 << 59
@@ -53,7 +53,8 @@ const (
 	// holderPartition is how long a lease holder is partitioned. It is longer than a lease.
 	holderPartition = 1500 * time.Millisecond
 	// holderDrift is how much the holder's clock loses, and the other clocks gain, in each second.
-	// Together they use the half of a lease's slack that is meant for clock rates.
+	// A grantor waits 5% longer than a lease lasts, and half of that margin is meant for differing
+	// clock rates. These two drifts together use up nearly all of that half.
 	holderDrift = 12 * time.Millisecond
 )
 

@@ -10,17 +10,17 @@ import (
 // A Step is one line of a trace: an event, or an effect of the preceding event.
 type Step struct {
 	At      time.Duration
-	Number  uint64 // of the event, from 0
+	Number  uint64 // the number of the event, counted from 0
 	Kind    Kind
 	Machine int // where it happens; for a message that leaves, the sender
 	Other   int // the peer, or the session
-	// ID depends on Kind. For a message that leaves it is the key of its draws, and for one that
-	// arrives it is a hash of its bytes. Otherwise it is a fault's ID, the ordinal of an operation,
-	// or a ticket.
+	// ID depends on Kind. For a message that is sent, it is the number from which the message's
+	// random delay and loss are derived. For a message that arrives, it is a hash of the bytes.
+	// Otherwise it is a fault's ID, the ordinal of an operation, or the node.Ticket of a request.
 	ID     uint64
 	Delay  time.Duration // the travel time of the first copy of a message
 	Detail string        // the name of a node's event, or an error
-	Key    store.Key     // of a read
+	Key    store.Key     // the key of a read
 	// Payload is the gossip.Message that is sent or lost, the node.Event, or the *store.Entry that
 	// a read finds, and nil otherwise. It must not be changed.
 	Payload any
@@ -34,8 +34,8 @@ type Kind uint8
 // The values are part of the digest, so new kinds must be added at the end.
 const (
 	Wake           Kind = iota // a node's timer fires
-	Synced                     // a disk has committed the open step
-	PowerLoss                  // a machine's power fails in an open step
+	Synced                     // a disk has committed its machine's current step
+	PowerLoss                  // a machine's power fails, usually in the middle of a step
 	Arrived                    // a message reaches a machine
 	PeerUp                     // a machine learns that another is up
 	PeerDown                   // a machine learns, perhaps wrongly, that another is gone
@@ -45,7 +45,7 @@ const (
 	SessionRetry               // a session retries at a machine that was behind
 	FaultBegan                 // a fault begins
 	FaultEnded                 // a fault ends
-	Healed                     // the safety phase is over
+	Healed                     // the faults end, and the replicas must now converge
 	Probed                     // the observer is asked whether the replicas are equal
 	Sent                       // a message leaves a machine
 	Lost                       // a message leaves a machine and never arrives
@@ -57,7 +57,7 @@ const (
 	DrainRequest               // a machine is asked to leave the cluster
 	RejectedAsCopy             // a machine hears from another that its disk is old or a copy
 	OperatorCheck              // an operator checks on a machine whose disk is outdated
-	Preconnected               // an initial member gets streams to all others
+	Preconnected               // under StartAsMembers, a machine is connected to all others at once
 	SessionTimeout             // a session of a script stops waiting
 	CancelDrain                // a machine is asked to stay in the cluster after all
 	InitRequest                // an operator runs `cluster init` on a machine

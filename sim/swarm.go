@@ -20,7 +20,8 @@ const MinNodesForCopy = 5
 const minNodesForForget = 4
 
 // RandomFaults returns the classes of faults from which [Config.Plan] draws, without their random
-// parameters. The index of a class is the key of its draws, so a new class must be added at the end.
+// parameters. The random choices for a class are derived from its index, so a new class must be
+// added at the end.
 func RandomFaults() []fault.Spec {
 	return []fault.Spec{
 		fault.ProcCrash{}, fault.ProcPause{}, fault.NetCut{}, fault.NetIsolate{}, fault.NetLoss{}, fault.NetDup{},
@@ -90,8 +91,9 @@ func (cfg Config) omits(class int, spec fault.Spec) bool {
 	return never || Happens(Rand(cfg.Seed, "swarm", uint64(class)), permille)
 }
 
-// isMild reports whether the seed draws only a few faults. Other seeds draw about 50 in 20s, so
-// their nodes rarely hold leases or collect garbage for long, which some bugs require.
+// isMild reports whether the seed draws only a few faults. Other seeds draw about 50 faults in 20s.
+// Their nodes rarely keep a lease or collect garbage for long, and some bugs only appear when nodes
+// do.
 func (cfg Config) isMild() bool {
 	return cfg.Workloads == nil && Happens(Rand(cfg.Seed, "mild"), 200)
 }
@@ -106,7 +108,8 @@ func (cfg Config) mildFaults() []Fault {
 		return []Fault{loss}
 	}
 	loss.Spec = fault.NetSnapshotLoss{Probability: p}
-	// The others hear from one member late, so their stable timestamps still rise after an admission.
+	// Delay the messages of one member, so that the other members' stable timestamps are still
+	// advancing after a new node has been admitted.
 	late := []int{1}
 	delay := fault.NetDelay{By: Between(Rand(cfg.Seed, "mild delay"), 500*time.Millisecond, 1500*time.Millisecond)}
 	plan := []Fault{loss, {ID: id + 1, Spec: delay, At: loss.At, For: loss.For, From: late, To: cfg.otherMachines(late)}}
@@ -204,8 +207,8 @@ func (cfg Config) someMachines(random uint64, most int) []int {
 	return all[:n]
 }
 
-// regionSplit returns the only fault of a run that removes silent members. It isolates all machines
-// of a region except the first for half of the run.
+// regionSplit returns the only fault of a run that tests the automatic removal of unreachable
+// members. It isolates all machines of a region except the first for half of the run.
 func (cfg Config) regionSplit() []Fault {
 	in := cfg.Topology.Machines(int(Below(Rand(cfg.Seed, "split region"), uint64(cfg.Regions))))
 	return []Fault{{ID: 1, Spec: fault.NetIsolate{}, At: cfg.For * 2 / 5, For: cfg.For / 2, On: in[min(1, len(in)-1):]}}
@@ -241,7 +244,7 @@ func (cfg Config) forgetTogether(id uint64, from time.Duration) []Fault {
 	from /= 2 // the region needs time to find other grantors
 	span := Between(rand("forsaken for"), (cfg.For-from)/2, cfg.For-from)
 	plan := []Fault{{ID: id, Spec: fault.NetIsolate{}, At: from, For: span, On: lost}}
-	// The operator repeats the request, because it fails while other members are silent too.
+	// The operator repeats the request, because it fails while other members are unreachable too.
 	for try := range 3 {
 		after := Between(rand("forsaken after"), 0, span/4) + time.Duration(try)*span/5
 		plan = append(plan, Fault{ID: id + 1 + uint64(try), Spec: fault.MemberForget{}, At: from + after, For: time.Millisecond, On: lost, By: cfg.otherMachines(lost)[:1]})

@@ -37,9 +37,9 @@ type Path struct {
 	Jitter Distribution // extra delay, in thousandths of Least
 }
 
-// Losses describes random packet loss. With Bad, losses come in bursts, because each 100ms interval
-// of a link is either good or bad. This simplifies the model of Gilbert (1960) and Elliott (1963),
-// whose state can change with each message.
+// Losses describes random packet loss. If Bad is not 0, losses come in bursts, because each 100ms
+// interval of a link is either good or bad. This simplifies the model of Gilbert (1960) and Elliott
+// (1963), whose state can change with each message.
 type Losses struct {
 	PerMillion    int // messages lost per million while a link is good
 	Bad           int // bad intervals per million
@@ -121,7 +121,7 @@ func (t *Topology) NodeID(machine int) store.NodeID {
 	return store.NodeID(fmt.Sprintf("%s-%d", t.Regions[region], n))
 }
 
-// Delay converts a draw to the travel time of a message.
+// Delay converts a result of Rand to the travel time of a message.
 func (p *Path) Delay(random uint64) time.Duration {
 	return p.Least + p.Least*time.Duration(p.Jitter.Sample(random))/1000
 }

@@ -9,52 +9,63 @@ import (
 // A causality checks the properties that involve more than one session. It visits the operations of
 // all sessions, and visits each read only after the write that it returned.
 //
-// The operations of a session have consecutive positions in ops, so a session's causal past is a
-// vector clock with one position for each writing session. To bound memory, only Options.Writers
-// sessions are followed, and each of them has one column in the vectors.
+// The operations of a session have consecutive indexes in ops, which are called positions. A
+// session's causal past is therefore a vector clock with one position for each writing session. To
+// bound memory, the vectors have a column for at most Options.Writers sessions, which are called
+// the followed sessions. As in Index, a slot is the number of a version.
 type causality struct {
 	*guarantees
-	ops    []uint32 // the operations of all sessions, one session after another
-	start  []uint32 // the first position of each session, followed by len(ops)
+	ops   []uint32 // the operations of all sessions, one session after another
+	start []uint32 // the first position of each session, followed by len(ops)
+	// width is the number of followed sessions, which is the length of each vector clock.
 	width  int
 	column []uint32 // the column of each session, or none if it is not followed
 
 	// The operations of the followed sessions, grouped by key.
 	sessionKeys []sessionKey
-	first       []uint32 // the first index in sessionKeys of each key, followed by the total
+	first       []uint32 // by key: its first index in sessionKeys; the last element is len(sessionKeys)
 	steps       []step
 
-	row      []uint32 // the row of each session in past and lastRead, or none
-	past     []uint32 // for each column, the session depends on all positions below this one
-	lastRead []uint32 // for each column, the position of the latest write that the session read
+	// past and lastRead are matrices, stored row by row. They have a column for each followed
+	// session, and a row for each session that depends on a followed one.
+	row      []uint32 // by session: the number of its row, or none
+	past     []uint32 // the row's session depends on the column's operations below this position
+	lastRead []uint32 // the position of the column's latest write that the row's session has read
 
-	wanted     []bool   // by slot: whether any session reads it
-	position   []uint32 // by slot: the position of its write, or none until that is visited
-	writerPast []uint32 // by slot: the row in pasts that holds its writer's causal past
-	pasts      []uint32
-	newest     []uint32 // by key: the newest slot visited so far
+	// These fields are indexed by slot, that is, by version of a key.
+	wanted     []bool   // whether any read returns the version
+	position   []uint32 // the position of the version's write, or none until that write is visited
+	writerPast []uint32 // the number of the vector clock in pasts that is the writer's causal past, or none
+	// pasts stores the causal past of each write that is read, one vector clock after another.
+	pasts []uint32
+	// newest has, for each key, the slot of the newest version that has been visited so far.
+	newest []uint32
 
-	next, reached []uint32 // by session: the next position to visit, and the end of those invoked so far
-	waiting       []bool   // by session
-	waiters       map[uint32][]uint32
-	ready         []uint32 // sessions that can continue
+	// For each session, next is the position to visit next, and reached is the position after the
+	// last operation that has been invoked so far.
+	next, reached []uint32
+	// waiting says for each session whether it has read a write that has not been visited yet.
+	waiting []bool
+	// waiters lists, by slot, the sessions that are waiting for that write to be visited.
+	waiters map[uint32][]uint32
+	ready   []uint32 // sessions that can continue
 }
 
-// A sessionKey describes the operations of one session on one key, as a range of steps. It also
-// records how many of them have been visited.
+// A sessionKey describes the operations of one followed session on one key. They begin at index
+// from in causality.steps, and those before index reached have been visited.
 type sessionKey struct {
 	column, from, reached uint32
-	newest                [2]uint32 // the newest field of the last step visited
+	newest                [2]uint32 // a copy of step.newest from the last operation that was visited
 }
 
-// A step is one operation, together with the newest slots that its session had written and read up
-// to that point. Only acknowledged writes count.
+// A step is one operation, together with the newest versions of its key that its session had
+// written and read up to that point, as slots (see Index). Only acknowledged writes count.
 type step struct {
 	position uint32
 	newest   [2]uint32
 }
 
-// Indexes into the newest arrays.
+// Indexes into step.newest and sessionKey.newest.
 const (
 	byWriting = iota
 	byReading
@@ -94,7 +105,8 @@ func newCausality(g *guarantees) *causality {
 	return c
 }
 
-// follow chooses the sessions to follow, spread evenly over those that write.
+// follow chooses the sessions that get a column in the vector clocks. It spreads them evenly over
+// the sessions that write.
 func (c *causality) follow() {
 	x := c.x
 	c.column = slices.Repeat([]uint32{none}, len(c.row))
@@ -151,8 +163,8 @@ func (c *causality) advanceKey(key, column uint32) {
 	r.reached++
 }
 
-// firstAbove returns the first step of r whose newest slot of the given kind is greater than slot.
-// The caller ensures that there is one.
+// firstAbove returns the first operation of r by which its session had written or read, depending
+// on kind, a version newer than slot. The caller ensures that there is such an operation.
 func (c *causality) firstAbove(r *sessionKey, kind int, slot uint32) step {
 	steps := c.steps[r.from:r.reached]
 	return steps[sort.Search(len(steps), func(i int) bool { return steps[i].newest[kind] > slot })]
@@ -240,7 +252,9 @@ func (c *causality) check(s, op uint32) {
 	row := int(c.row[s]) * c.width
 	past, lastRead := c.past[row:row+c.width], c.lastRead[row:row+c.width]
 	var inPast requirement
-	var direct [2]requirement // from the earlier writes, and the earlier reads, of the writers that s has read from
+	// direct has what s must see because the sessions that it has read from had written it earlier
+	// (byWriting) or had read it earlier (byReading).
+	var direct [2]requirement
 	sessionKeys := c.sessionKeys[c.first[key]:c.first[key+1]]
 	for i := range sessionKeys {
 		r := &sessionKeys[i]
@@ -266,19 +280,22 @@ func (c *causality) check(s, op uint32) {
 	}
 }
 
-// A requirement is a slot that a session must see, because the slot is in the causal past of a
-// write that the session depends on. The operation at position wrote or read the slot.
+// A requirement is a version that a session must see, because the version is in the causal past of
+// a write that the session depends on. slot is the number of that version (see Index), and position
+// identifies the operation that wrote or read it.
 type requirement struct{ slot, position, write uint32 }
 
-// raise raises the requirement to the newest slot of s, if s comes before the given position.
+// raise makes r require the version that step s had written or read, depending on kind, if that
+// version is newer than r.slot and s is at a position below before.
 func (r *requirement) raise(s step, kind int, before uint32) {
 	if s.position < before && s.newest[kind] > r.slot {
 		*r = requirement{s.newest[kind], s.position, before}
 	}
 }
 
-// reading returns the witness for r: the operation that caused it, a later write in the same
-// session, and the operation in which s read that write.
+// reading returns the operations that prove why session s must see the version that r requires: the
+// operation in which another session wrote or read that version, a later write of that other
+// session, and the operation in which s read that later write.
 func (c *causality) reading(s uint32, r requirement) []uint32 {
 	x, w := c.x, c.ops[r.write]
 	read := slices.IndexFunc(x.sessions[s], func(op uint32) bool { return x.slot[op] == x.slot[w] && !x.h.ops[op].Kind.isWrite() })

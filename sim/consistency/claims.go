@@ -2,15 +2,16 @@ package consistency
 
 import "time"
 
-// ResponseClaims checks the two guarantees that a response can claim. RegionReadYourWrites requires
-// a read that claims it to see every write that its region acknowledged before the read began.
-// HonestStaleness requires a read to be no staler than it says. Neither guarantee covers writes
-// that only one node had when they were acknowledged.
+// ResponseClaims checks the two guarantees that the response to a read can claim. If the response
+// claims RegionReadYourWrites, the read must see every write that its region acknowledged before
+// the read began. If the response states a staleness, HonestStaleness requires the read to be no
+// staler than that. Neither guarantee applies to writes that only one node had when they were
+// acknowledged.
 func (x *Index) ResponseClaims() []Finding {
 	h := x.h
 	region, honest := Finding{Property: RegionReadYourWrites}, Finding{Property: HonestStaleness}
 	supersededBy := x.successors(func(w *operation) bool { return !w.Local })
-	newest := make([]uint32, len(h.regions.values)) // the newest acknowledged slot in each region
+	newest := make([]uint32, len(h.regions.values)) // by region: the slot of the newest version that it has acknowledged
 	for key := range uint32(len(h.keys.values)) {
 		for r := range newest {
 			newest[r] = x.base[key]

@@ -100,7 +100,7 @@ func (h *History) validate() error {
 	}
 	for _, held := range slices.Concat(h.applied, h.finalVersions, h.backups) {
 		if !exist(held.Node, held.Key, held.Version) || held.At < 0 || held.At > maxMoment {
-			return fmt.Errorf("read a history file: a held version is out of range: %+v", held)
+			return fmt.Errorf("read a history file: the record of a version that a node stores is out of range: %+v", held)
 		}
 	}
 	for _, end := range h.finalNodes {

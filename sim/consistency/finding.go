@@ -61,8 +61,8 @@ type Finding struct {
 	// Message describes the earliest violation. Reason is its cause without any names or times, so
 	// it can be used to group similar violations.
 	Message, Reason string
-	// Expected is the version that the violating operation should have seen or exceeded, or zero if
-	// there is none. It corresponds to the %s in Reason.
+	// Expected is the oldest version that the violating operation was allowed to see, or zero if
+	// the violation is not about a version. It corresponds to the %s in Reason.
 	Expected store.Version
 }
 
@@ -70,10 +70,11 @@ type Finding struct {
 func (f *Finding) Holds() bool { return f.Violations == 0 }
 
 // addViolation counts a violation by op. If op began before every other violating operation so far,
-// it becomes the witness of f, and addViolation returns true.
+// f.Witness and f.Message are replaced to describe op, and addViolation returns true.
 //
-// expected is the slot that op should have seen, which replaces the %s in reason, or none. If via
-// is not nil, it returns the operations that link the expected write to op.
+// expected is the slot (see Index) of the version that op should have seen, and that version
+// replaces the %s in reason. If expected is none, reason must not contain a %s. If via is not nil,
+// it returns the operations that link the expected write to op.
 func (x *Index) addViolation(f *Finding, op, expected uint32, reason string, via func() []uint32) bool {
 	f.Violations++
 	if len(f.Witness) > 0 && x.h.ops[op].Invoked >= x.h.ops[f.Witness[len(f.Witness)-1]].Invoked {

@@ -66,10 +66,11 @@ type Op struct {
 	Expires bool
 	// Local is true if a write was acknowledged when only one node had it.
 	Local bool
-	// Region is true if the response to a read claimed RegionReadYourWrites.
+	// Region is true if the response to a read claimed to include every write that its region had
+	// acknowledged (see RegionReadYourWrites).
 	Region bool
-	// Bookmark says whether the bookmark in the response covers the one in the request. See
-	// CompareBookmarks.
+	// Bookmark says whether the bookmark in the response includes every write that the bookmark in
+	// the request names. See CompareBookmarks.
 	Bookmark Coverage
 	// Staleness is the upper bound on staleness that the response stated, in nanoseconds and
 	// rounded up. It is 0 if the response stated none.
@@ -113,7 +114,8 @@ func (v version) timestamp() clock.Timestamp {
 	return clock.Timestamp{Wall: v.Wall, Logical: v.Logical}
 }
 
-// A Coverage says whether the bookmark in a response covers the bookmark in the request.
+// A Coverage says whether the bookmark in a response covers the bookmark in the request, that is,
+// whether it includes every write that the request's bookmark names.
 type Coverage uint8
 
 // The values of Coverage. NoBookmark means that the request had no bookmark.

@@ -67,19 +67,24 @@ type Index struct {
 	h *History
 	o Options
 
-	base []uint32 // the first slot of each key, followed by the total number of slots
-	// Indexed by slot.
+	// base has the first slot of each key. An extra element at the end is the total number of
+	// slots.
+	base []uint32
+	// These fields are indexed by slot, so each element describes one version of one key. writer is
+	// the operation that wrote the version, or none.
 	versions     []version
 	writer       []uint32
 	began        []int64  // when the write was invoked; never if it may not have happened
-	acked        []int64  // when it was acknowledged; never if it was not, or if it is in a backup file
-	supersededBy []uint32 // the earliest acknowledged of the key's newer versions, or none
-	deletedBy    []uint32 // the earliest acknowledged of the key's newer deletes, or none
+	acked        []int64  // when the write was acknowledged; never if it was not, or if it is in a backup file
+	supersededBy []uint32 // the slot of the newer version that was acknowledged first, or none
+	deletedBy    []uint32 // the slot of the newer delete that was acknowledged first, or none
 
-	slot       []uint32 // the slot of each operation; none if the checks ignore it
-	applied    []uint32 // the slot of each call of AddApplied
-	finalSlots []uint32 // the slot of each call of AddFinalVersion
-	backups    []uint32 // the slot of each call of AddBackup; none if it was never written
+	// These fields map the records of the history to the slots of their versions.
+	slot       []uint32 // by operation: the version that it wrote or read; none if the checks ignore the operation
+	applied    []uint32 // one element for each call of AddApplied
+	finalSlots []uint32 // one element for each call of AddFinalVersion
+	backups    []uint32 // one element for each call of AddBackup; none if no operation wrote the version
+	// duplicates lists the pairs of operations that are different writes but have the same version.
 	duplicates [][2]uint32
 
 	// Operation numbers, sorted by the time of invocation or return.
@@ -126,9 +131,10 @@ type write struct {
 	op      uint32
 }
 
-// assignSlots assigns a slot to every version and every operation. It returns the versions that
-// were observed but never written. These need slots too, so the caller then builds a new Index and
-// passes them as others.
+// assignSlots numbers the versions of all keys (see Index), and maps each operation to the slot of
+// its version. It returns the versions that were observed but that no operation wrote. Those
+// versions need slots too, so the caller then builds a new Index and passes them in the argument
+// others.
 func (x *Index) assignSlots(others []write) (unwritten []write) {
 	h, writes := x.h, others
 	for i := range h.ops {
@@ -197,7 +203,8 @@ func (x *Index) addSlot(v version, writer uint32, began, acked int64) {
 	x.acked = append(x.acked, acked)
 }
 
-// addWrite appends a slot for w. A retry shares the slot of its first attempt.
+// addWrite assigns the next slot to the version of w. A retry has the same version as its first
+// attempt, so the two share a slot.
 func (x *Index) addWrite(w write) {
 	last := len(x.writer) - 1
 	known := x.versions[last] == w.version
@@ -223,7 +230,8 @@ func (x *Index) addWrite(w write) {
 	x.slot[w.op] = uint32(last)
 }
 
-// write returns the operation that wrote a slot, or a zero operation if there is none.
+// write returns the operation that wrote the version in a slot, or a zero operation if there is
+// none.
 func (x *Index) write(slot uint32) *operation {
 	if w := x.writer[slot]; w != none {
 		return &x.h.ops[w]
@@ -231,8 +239,9 @@ func (x *Index) write(slot uint32) *operation {
 	return &operation{}
 }
 
-// successors returns, for each slot, the newer slot of the same key that was acknowledged earliest,
-// or none. It considers only writes for which counts returns true.
+// successors returns, for each slot, the slot of the write that superseded it first: of all newer
+// versions of the same key, the one that was acknowledged earliest. The element is none if there is
+// no such version. Only writes for which counts returns true are considered.
 func (x *Index) successors(counts func(w *operation) bool) []uint32 {
 	successors := make([]uint32, len(x.writer))
 	for key := range x.h.keys.values {
@@ -247,7 +256,8 @@ func (x *Index) successors(counts func(w *operation) bool) []uint32 {
 	return successors
 }
 
-// ackedAt returns the time at which a slot was acknowledged. It returns never if slot is none.
+// ackedAt returns the time at which the version in a slot was acknowledged. It returns never if
+// slot is none.
 func (x *Index) ackedAt(slot uint32) int64 {
 	if slot == none {
 		return never
@@ -268,8 +278,9 @@ func (x *Index) find(key uint32, v version) uint32 {
 	return x.base[key] + uint32(i)
 }
 
-// collectedAt returns the newest slot of key that may have been garbage collected at the stable
-// timestamp. If there is none, it returns the key's first slot.
+// collectedAt returns the slot of the newest delete or expiring write of key that a node with the
+// given stable timestamp may have garbage collected. If there is none, it returns the key's first
+// slot, which stands for the absence of a value.
 func (x *Index) collectedAt(key uint32, stable clock.Timestamp) uint32 {
 	from, to := x.base[key], x.base[key+1]
 	above, _ := slices.BinarySearchFunc(x.versions[from:to], stable, func(v version, stable clock.Timestamp) int {
@@ -283,7 +294,8 @@ func (x *Index) collectedAt(key uint32, stable clock.Timestamp) uint32 {
 }
 
 // dropUnseen makes the checks ignore writes whose outcome is unknown and that nobody observed.
-// Their slots remain, because they can still explain why a key was garbage collected.
+// Their versions keep their slots, because such a write can still explain why a key was garbage
+// collected.
 func (x *Index) dropUnseen() {
 	seen := make([]bool, len(x.writer))
 	for op, slot := range x.slot {

@@ -8,7 +8,7 @@ func (x *Index) Order() []Finding {
 	h := x.h
 	for key := range uint32(len(h.keys.values)) {
 		newest, ended := x.base[key], x.returned[key]
-		by := uint32(none) // the first completed operation that saw newest
+		by := uint32(none) // the first completed operation that wrote or read the version in slot newest
 		via := func() []uint32 { return []uint32{by} }
 		for _, op := range x.invoked[key] {
 			for ; len(ended) > 0 && h.ops[ended[0]].Returned < h.ops[op].Invoked; ended = ended[1:] {

@@ -4,7 +4,7 @@ package consistency
 // has that write or a newer one. The calls are ordered by key, then by time. The argument after is
 // the time since the acknowledgement, in nanoseconds.
 func (x *Index) arrivals(visit func(slot, node uint32, after int64)) {
-	holds := make([]uint32, len(x.h.nodes.values)) // the newest slot of the key at each node
+	holds := make([]uint32, len(x.h.nodes.values)) // by node: the slot of the newest version of the key that it has
 	for key, applied := range x.appliedKey {
 		for node := range holds {
 			holds[node] = x.base[key]
@@ -59,8 +59,8 @@ type Propagation struct {
 // their acknowledgement.
 type PropagationPoint struct {
 	After int64
-	// By is the number of nodes that had been reached by at least 50, 90, 99 and 100 % of the
-	// writes. A node also counts if it has a newer version.
+	// By has the number of nodes that at least 50 %, 90 %, 99 % and 100 % of the writes had
+	// reached, in that order. A write has also reached a node if the node has a newer version.
 	By [4]int
 }
 
@@ -73,7 +73,7 @@ func (x *Index) Propagation() Propagation {
 		}
 	}
 	held := make([]int, len(x.writer))                         // by slot: the number of nodes reached so far
-	reached := make([][visibilityCells]uint64, result.Nodes+1) // reached[n][cell] counts the writes that reached their nth node in that cell
+	reached := make([][visibilityCells]uint64, result.Nodes+1) // reached[n][cell] counts the writes that reached their nth node in that time interval
 	last := -1
 	x.arrivals(func(slot, _ uint32, after int64) {
 		held[slot]++

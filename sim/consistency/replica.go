@@ -16,7 +16,7 @@ func (x *Index) Replicas() []Finding {
 	if len(h.finalNodes) == 0 {
 		return []Finding{converged, kept}
 	}
-	newest := slices.Clone(x.base) // by key: the newest slot that is stored anywhere
+	newest := slices.Clone(x.base) // by key: the slot of the newest version that is stored anywhere
 	for i, slot := range x.backups {
 		if key := h.backups[i].Key; slot != none {
 			newest[key] = max(newest[key], slot)
@@ -66,8 +66,9 @@ func (x *Index) shown(final uint32) shownVersion {
 	return shownVersion{x.finalSlots[final], x.h.finalVersions[final].Hash}
 }
 
-// newestKept returns the newest slot of the key whose content equals that of the given final
-// version. The two can differ if a write was stored again under another version.
+// newestKept returns the slot of the newest write that has the same key and content as
+// h.finalVersions[final]. That write may have another version than the one that the node stores, if
+// the same content was written more than once.
 func (x *Index) newestKept(final uint32) uint32 {
 	held, own := &x.h.finalVersions[final], x.finalSlots[final]
 	for slot := x.base[held.Key+1] - 1; slot > x.base[held.Key]; slot-- {
@@ -78,7 +79,8 @@ func (x *Index) newestKept(final uint32) uint32 {
 	return own
 }
 
-// addKey counts a key as a violation. The first one becomes the witness.
+// addKey counts one key that violates the property of f. The message and the witness are kept only
+// for the first such key.
 func (f *Finding) addKey(message string, witness ...uint32) {
 	f.Violations++
 	if f.Message == "" {
@@ -135,7 +137,7 @@ func (x *Index) Resurrection() Finding {
 }
 
 // isDeleted reports whether a read that began at the given time must see a delete that is newer
-// than slot.
+// than the version in slot.
 func (x *Index) isDeleted(slot uint32, began int64) bool {
 	deleted := x.ackedAt(x.deletedBy[slot])
 	return x.o.Grace > 0 && deleted+int64(x.o.Grace) < began || deleted <= x.o.ConvergedAt && x.o.ConvergedAt < began

@@ -16,7 +16,7 @@ func (x *Index) Sessions() []Finding {
 type guarantees struct {
 	x        *Index
 	findings [tokens + 1]Finding
-	violated []bool // by operation: whether it violates Causal
+	violated []bool // by operation: whether it has already been counted as a violation of Causal
 }
 
 // Indexes into guarantees.findings.
@@ -43,8 +43,10 @@ func (g *guarantees) addViolation(guarantee int, op, expected uint32, reason str
 
 // A lastSeen records the newest versions of one key that a session has written and read.
 type lastSeen struct {
-	session     uint32 // the session's number plus one, so that zero means unused
-	wrote, read uint32 // slots, or 0 if there was no such operation
+	session uint32 // the session's number plus one, so that zero means unused
+	// wrote and read are the newest versions written and read, as slots (see Index). Each is 0 if
+	// the session has not written or read the key.
+	wrote, read uint32
 }
 
 func (g *guarantees) checkOwnOperations() {

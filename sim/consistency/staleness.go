@@ -15,7 +15,7 @@ type Staleness struct {
 	// For each stale read, Time records how long its version had been superseded, in nanoseconds,
 	// and Missed records how many acknowledged writes it missed.
 	Time, Missed Histogram
-	// Pairs has the visibility for each pair of regions that has any reads.
+	// Pairs has one Visibility for each pair of regions in which a read followed a write.
 	Pairs []Visibility
 }
 
@@ -26,11 +26,13 @@ type Visibility struct {
 	cells    [visibilityCells]cell
 }
 
-// A cell counts the reads that began a similar time after the acknowledgement.
+// A cell counts the reads that began within one interval of time after a write was acknowledged. Of
+// those reads, fresh saw that write or a newer one, and newer saw a newer one.
 type cell struct{ reads, fresh, newer uint64 }
 
-// Time is divided into four cells for each power of two, starting at 2^15 ns. The first cell also
-// includes all shorter times.
+// The time since an acknowledgement is divided into intervals, called cells, on a logarithmic
+// scale: four for each power of two, starting at 2^15 ns. The first cell also includes all shorter
+// times.
 const (
 	firstPower      = 15
 	visibilityCells = 104
@@ -48,10 +50,10 @@ func visibilityCell(after int64) int {
 // cellStart returns the lower bound of a cell other than the first, in nanoseconds.
 func cellStart(cell int) int64 { return int64(4+cell%4) << (firstPower + cell/4 - 2) }
 
-// A Point covers the reads that began at least After nanoseconds after the acknowledgement, but
-// before the next point. Fresh counts the reads that saw the write or a newer one, and Newer counts
-// those that saw a newer one. Low and High are the 95 % confidence interval for the fraction of
-// fresh reads, in millionths (Wilson, 1927).
+// A Point summarizes the reads that began at least After nanoseconds after a write was
+// acknowledged, but before the After of the next point. Fresh counts the reads that saw the write
+// or a newer one, and Newer counts those that saw a newer one. Low and High are the 95 % confidence
+// interval for the fraction of fresh reads, in millionths (Wilson, 1927).
 type Point struct {
 	After               int64
 	Reads, Fresh, Newer uint64
@@ -75,8 +77,9 @@ func (v *Visibility) Curve() []Point {
 	return points
 }
 
-// Seen returns the number of reads that began about after nanoseconds after the acknowledgement,
-// and how many of them were fresh. If later is true, it includes all later reads too.
+// Seen counts the reads that began at roughly the given time since a write was acknowledged, in
+// nanoseconds, and how many of them saw that write or a newer one. If later is true, it also counts
+// all reads that began later than that.
 func (v *Visibility) Seen(after int64, later bool) (reads, fresh uint64) {
 	from := visibilityCell(after)
 	to := from + 1
@@ -122,7 +125,9 @@ func (x *Index) Staleness() (Staleness, Finding) {
 	pairs := make([]*Visibility, regions*regions)
 	for key := range uint32(len(h.keys.values)) {
 		ended := x.returned[key]
-		acked, latest := []uint32{}, uint32(none) // the acknowledged slots in ascending order, and the one acknowledged last
+		// acked has the slots of the key's acknowledged versions in ascending order, and latest is
+		// the slot of the version that was acknowledged last.
+		acked, latest := []uint32{}, uint32(none)
 		for _, op := range x.invoked[key] {
 			began, slot := h.ops[op].Invoked, x.slot[op]
 			if h.ops[op].Kind.isWrite() {

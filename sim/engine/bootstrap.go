@@ -96,8 +96,8 @@ func (w *World) runInit(m *machine) {
 	w.schedule(event{at: w.now + initInterval, kind: sim.InitRequest, machine: m.index})
 }
 
-// joinList returns the nodes at the --join addresses, which are those of the machines that exist from
-// the start.
+// joinList returns the nodes at the --join addresses, which are those of the machines that do not
+// wait for a member.join fault.
 func (w *World) joinList() []store.NodeID {
 	var ids []store.NodeID
 	for _, m := range w.present {

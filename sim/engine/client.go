@@ -19,7 +19,7 @@ type clients struct {
 	keys      []store.Key // all keys that were written, in the order of their first write
 	written   map[store.Key]bool
 	retryable map[sim.OperationID]node.Write    // writes that have a request ID
-	accepted  map[sim.OperationID]store.Version // the versions of the sessions' writes
+	accepted  map[sim.OperationID]store.Version // the version that a node assigned to each write of a session
 	unknown   []unknownWrite
 }
 
@@ -90,8 +90,8 @@ type operation struct {
 	askedAt time.Duration
 
 	author    int             // the client: machines are numbered first, then sessions
-	session   *session        // nil for a machine's own client
-	bookmark  store.Bookmark  // of a session's write
+	session   *session        // nil if the client is not a session, but the random client that belongs to the machine
+	bookmark  store.Bookmark  // the bookmark that a session sent with its write
 	action    *sim.Action     // nil without a script
 	condition *node.Condition // nil except in a restore
 }
@@ -102,8 +102,9 @@ func (op *operation) id() sim.OperationID {
 
 const namespace = "sim"
 
-// opAt returns the time of an operation of a machine's own client, which is a random moment in each
-// Pace.
+// opAt returns the time at which the random client that belongs to a machine sends the operation
+// with the given ordinal. Time is divided into intervals of Config.Pace, and each interval has one
+// operation, at a random moment.
 func (cfg *config) opAt(machine int, ordinal uint64) time.Duration {
 	random := sim.Rand(cfg.Seed, "operation at", uint64(machine), ordinal)
 	return time.Duration(ordinal)*cfg.Pace + time.Duration(sim.Below(random, uint64(cfg.Pace)))
@@ -129,8 +130,9 @@ func (cfg *config) operation(machine int, ordinal uint64) operation {
 	return op
 }
 
-// retries returns op, or a retry of an earlier write that takes its place. One retry in three
-// repeats a write that was first sent to the next machine.
+// retries usually returns op, but sometimes replaces it by a retry of the preceding write. One
+// retry in three repeats a write that was first sent to another machine, the one with the next
+// index.
 func (cfg *config) retries(op operation) operation {
 	random := sim.Rand(cfg.Seed, "retry", uint64(op.machine), op.ordinal)
 	if op.ordinal == 0 || !sim.Happens(random, 300) {
@@ -216,7 +218,8 @@ func (w *World) scheduleRequest(m *machine, ordinal uint64) {
 	}
 }
 
-// clientRequest starts an operation of a machine's own client, and schedules the next one.
+// clientRequest starts an operation of the random client that belongs to m, and schedules the next
+// one.
 func (w *World) clientRequest(m *machine, ordinal uint64) {
 	w.scheduleRequest(m, ordinal+1)
 	if !w.cfg.includes(m.index, ordinal) {

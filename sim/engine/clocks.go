@@ -10,14 +10,15 @@ import (
 // clocks simulates the wall clock and the monotonic clock of one machine. Both run slightly fast or
 // slow, and the wall clock also has an offset that faults can change.
 type clocks struct {
-	offset time.Duration // of the wall clock; stays within the maximum skew
-	jump   time.Duration // added by clock.step; may exceed the maximum skew
-	drift  int64         // ppm; positive is fast
-	wander time.Duration // how far drift takes the wall clock before it is slewed back
+	offset time.Duration // how far the wall clock is ahead of the true time; stays within the maximum skew
+	jump   time.Duration // a further offset from clock.step faults; may exceed the maximum skew
+	drift  int64         // how much faster than the true time both clocks run, in ppm; negative if they are slow
+	wander time.Duration // how far the wall clock may drift before it is gradually corrected, as NTP would do
 	booted time.Duration // virtual time at which the monotonic clock started
 
-	// Because of clock.drift faults, both clocks have been gaining rate in each second since the
-	// time since. monoError and wallError are what they had gained before that.
+	// These fields describe the effect of clock.drift faults. rate is how much both clocks
+	// currently gain per second, and since is when rate last changed. monoError and wallError are
+	// how much each clock had gained before that.
 	rate, since, monoError, wallError time.Duration
 
 	latest int64 // the highest wall time that has been read since the boot
@@ -31,9 +32,9 @@ type clocks struct {
 // maxDrift is the rate error of an ordinary quartz, in ppm.
 const maxDrift = 100
 
-// randomClocks draws the clocks of a machine. The offset, the drift and any nudges keep the wall
-// clock within a quarter of maxSkew of the true time, so two machines differ by at most half of
-// maxSkew.
+// randomClocks returns random clocks for a machine. Despite its offset, its drift and any
+// clock.nudge faults, the wall clock stays within a quarter of maxSkew of the true time, so two
+// machines differ by at most half of maxSkew.
 func randomClocks(seed uint64, machine int, maxSkew time.Duration) clocks {
 	return clocks{
 		offset: sim.Between(sim.Rand(seed, "clock offset", uint64(machine)), -maxSkew/5, maxSkew/5),
@@ -58,13 +59,14 @@ func (c *clocks) readByNode(now time.Duration) clock.Reading {
 	return r
 }
 
-// driftGain returns how many nanoseconds the clocks gain during span. It changes by at most one per
-// nanosecond, so no clock runs backwards.
+// driftGain returns how many nanoseconds the clocks gain during span. The result changes no faster
+// than span does, so no clock runs backwards.
 func (c *clocks) driftGain(span time.Duration) int64 {
 	return span.Microseconds() * c.drift / 1000
 }
 
-// triangleWave folds x into the range from -limit to limit, back and forth.
+// triangleWave maps x to a triangle wave between -limit and limit: as x grows, the result rises to
+// limit, falls to -limit, and rises again.
 func triangleWave(x, limit int64) int64 {
 	if limit == 0 {
 		return 0
@@ -90,11 +92,11 @@ func (c *clocks) timeAt(mono time.Duration) time.Duration {
 // faultGain returns how much both clocks have gained from faults since their rate last changed.
 func (c *clocks) faultGain(now time.Duration) time.Duration {
 	const million = 1_000_000
-	return (now - c.since) * (c.rate / time.Microsecond) / million // does not overflow for a day at 10%
+	return (now - c.since) * (c.rate / time.Microsecond) / million // does not overflow, even if a clock is 10% fast for a day
 }
 
-// changeRate adds by to what both clocks gain in each second. When the total returns to 0, the wall
-// clock is corrected.
+// changeRate increases the amount that both clocks gain per second by the argument by, which may be
+// negative. When the total rate returns to 0, the wall clock is corrected.
 func (c *clocks) changeRate(now, by time.Duration) {
 	c.accumulate(now)
 	if c.rate += by; c.rate == 0 {

@@ -30,8 +30,8 @@ func (cfg *config) includes(client int, ordinal uint64) bool {
 	return found
 }
 
-// remainingFaults removes the absent machines from plan, and drops the faults that then lack a
-// target.
+// remainingFaults removes the machines in Config.Absent from the faults in plan, and drops the
+// faults that then lack a target.
 func (cfg *config) remainingFaults(plan []sim.Fault) []sim.Fault {
 	if len(cfg.Absent) == 0 {
 		return plan
@@ -59,8 +59,8 @@ func (cfg *config) newDisk() sim.Disk {
 	return memstore.New()
 }
 
-// batchConfig makes batches and pages small in half of the seeds, so that a node that is behind
-// needs several of them. With a single large one, a catch-up would rarely be interrupted.
+// batchConfig makes log batches and snapshot pages small in half of the seeds, so that a node that
+// is behind needs several of them. With a single large one, a catch-up would rarely be interrupted.
 func (w *World) batchConfig(c *gossip.Config) {
 	if !w.cfg.RareRepair && w.cfg.Workloads == nil && sim.Happens(w.rand("small frames"), 500) {
 		c.MaxBatchBytes, c.MaxBatchRows = 4<<10, 8
@@ -87,8 +87,8 @@ const (
 	stableStep = time.Second
 )
 
-// gcConfig configures garbage collection. In half of the seeds that collect, logs are so short that
-// a node needs a snapshot after a few seconds of absence.
+// gcConfig configures garbage collection. In half of the runs that collect garbage, logs are so
+// short that a node needs a snapshot after a few seconds of absence.
 func (cfg *config) gcConfig(c *gossip.Config) {
 	c.GCMinAge, c.GCStep = stableAge, stableStep
 	c.Sweep = 0
@@ -101,9 +101,9 @@ func (cfg *config) gcConfig(c *gossip.Config) {
 	}
 }
 
-// Simulated nodes run repair and scrub their disks far more often than real ones, so that short
-// runs exercise both. Runs with RareRepair keep the real settings, because their traffic is
-// measured.
+// Simulated nodes run repair and scrub their disks (reread them to find damaged entries) far more
+// often than real ones, so that short runs exercise both. Runs with RareRepair keep the real
+// settings, because their traffic is measured.
 const (
 	repairInterval = time.Second
 	scrub          = 8
@@ -127,9 +127,10 @@ func largeConfig(cfg *node.Config) {
 	cfg.Gossip.KeepOffered = 2 * time.Second
 }
 
-// shortHorizon is how long a member must be silent to be removed, in runs that remove silent
-// members.
+// shortHorizon is how long a member must be unreachable before the others remove it automatically.
+// It applies only to the runs that test this; see sim.Config.RemovesSilentMembers.
 const shortHorizon = 4 * time.Second
 
-// replaceAfterSilence is how long a member must be silent before another node may take its name.
+// replaceAfterSilence is how long a member must be unreachable before another node may take its
+// name.
 const replaceAfterSilence = time.Second

@@ -8,10 +8,10 @@ import (
 )
 
 // copyDisk starts another machine of m's region on a copy of m's disk, unless the cluster could not
-// survive that. Both machines then run as the same node. A peer that is connected to one of them
-// refuses the other, and so does a peer that has met one earlier, so at least one of them stops.
-// The operator then empties the disk of the copy, and has the cluster remove the node if it was the
-// original that stopped.
+// survive that. Both machines then run as the same node. A peer that is or was connected to one of
+// the two machines rejects the other, so at least one of them stops. The operator then empties the
+// copied disk. If the original machine has stopped, the operator also has the cluster remove the
+// node.
 func (w *World) copyDisk(m *machine, f *sim.Fault) {
 	i := slices.IndexFunc(w.present, func(other *machine) bool {
 		return other != m && w.cfg.regionOf(other.index) == w.cfg.regionOf(m.index)
@@ -45,7 +45,7 @@ func (w *World) endCopy(f *sim.Fault) {
 	duplicate := w.copies[i]
 	for _, m := range w.present {
 		if m.faults.copy == f && m.node == nil {
-			m.faults.oldDisk = f // the copy acted as the node meanwhile, and m does not know what it granted
+			m.faults.oldDisk = f // the copy acted as the node meanwhile, and m does not know which leases the copy granted
 		}
 	}
 	duplicate.faults.crashes++
@@ -75,4 +75,4 @@ func (w *World) otherDuplicate(m, other *machine) *machine {
 	return nil
 }
 
-var errDuplicate = errors.New("another process runs under that id")
+var errDuplicate = errors.New("another process is running with the same node ID")

@@ -15,11 +15,11 @@ import (
 type digestLog struct {
 	digest      sim.Digest
 	checkpoints []sim.Digest
-	events      uint64 // so far
+	events      uint64 // the number of simulator events so far
 	eventCodes  map[string]uint64
 }
 
-// add mixes an event or an effect into the digest.
+// add mixes words, which describe an event or one of its effects, into the digest.
 func (l *digestLog) add(words ...uint64) {
 	h := uint64(l.digest)
 	for _, x := range words {

@@ -15,7 +15,7 @@ type diskFaults struct {
 	slowBy       time.Duration // added to each sync
 	stalledUntil time.Duration // no sync completes before this time
 	full         int           // active disk.full faults
-	reportedFull bool          // what the node was told in its latest step
+	reportedFull bool          // whether the node was told in its latest step that the disk is full
 	failing      []*sim.Fault  // active disk.fsync_fail faults, oldest first
 }
 
@@ -52,7 +52,8 @@ func (d *diskFaults) failedBy() *sim.Fault {
 	return d.failing[0]
 }
 
-// failNextSync makes the next commit of m fail. A draw decides whether the disk stores it anyway.
+// failNextSync makes the next commit of m fail. With a probability of one half, the failed commit
+// reaches the disk anyway.
 func (w *World) failNextSync(m *machine, f *sim.Fault) {
 	m.diskFaults.beginFailing(f)
 	m.disk.Fail(errSyncFailed, sim.Happens(w.rand("failed sync kept", f.ID, uint64(m.index)), 500))
@@ -85,7 +86,7 @@ func (w *World) stallDisk(m *machine, f *sim.Fault) { m.diskFaults.stall(min(w.n
 // applyTime is how long a step takes if it does not sync.
 const applyTime = 50 * time.Microsecond
 
-// commitTime returns how long the disk of m takes for the open step.
+// commitTime returns how long the disk of m takes to commit the step that is in progress.
 func (w *World) commitTime(m *machine) time.Duration {
 	if !m.node.WillSync() {
 		return applyTime
@@ -97,7 +98,8 @@ func (w *World) commitTime(m *machine) time.Duration {
 	return took + m.diskFaults.delay(w.now)
 }
 
-// keepUnsynced draws whether the unsynced writes of m survive a crash, and syncs them if they do.
+// keepUnsynced decides at random whether the unsynced writes of m survive a crash, and syncs them
+// if they do.
 func (w *World) keepUnsynced(m *machine, f *sim.Fault) {
 	if !m.disk.Unsynced() || f.IsAbrupt() || !sim.Happens(w.rand("tail survives", f.ID, uint64(m.index)), 300) {
 		return

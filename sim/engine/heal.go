@@ -20,7 +20,8 @@ func (w *World) heal() {
 	w.schedule(event{at: w.now, kind: sim.Probed})
 }
 
-// healCore ends f on the machines of Config.Core and on the links between them.
+// healCore ends f on the machines in Config.Core and on the links between them. The other machines
+// stay broken.
 func (w *World) healCore(f *sim.Fault) {
 	if !w.network.hasFault(f) {
 		w.revert(f, slices.DeleteFunc(slices.Clone(affected(f)), func(m int) bool { return !w.cfg.inCore(m) }))
@@ -34,7 +35,8 @@ func (w *World) healCore(f *sim.Fault) {
 	})
 }
 
-// probeInterval is the resolution of Result.Converged.
+// probeInterval is how often the replicas are compared after the faults have ended. It is therefore
+// the resolution of Result.Converged.
 const probeInterval = 20 * time.Millisecond
 
 // joinTime is how long a node on a new disk may take to join and catch up.

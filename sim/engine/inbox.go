@@ -21,7 +21,7 @@ type input struct {
 	from   store.NodeID // the sender of the message
 	op     operation
 
-	verified bool // for a PeerUp: the node has verified the peer's disk
+	verified bool // for a PeerUp: the node has checked that the peer's disk is not outdated or a copy
 
 	packet    *packet // the encoded message
 	corrupted bool    // a fault has flipped bits in it
@@ -34,8 +34,8 @@ func (in *input) size() int {
 	return len(in.packet.data)
 }
 
-// The limits of a machine, which are those of a real server. An inbox may also have one PeerUp or
-// PeerDown for each peer in addition to maxInbox.
+// These limits are the same as in a real server. Beyond maxInbox, an inbox also has room for one
+// PeerUp or PeerDown for each peer.
 const (
 	maxInbox      = 1024
 	maxInboxBytes = 8 << 20
@@ -43,8 +43,8 @@ const (
 	maxStepBytes  = 1 << 20 // bytes of messages in one step
 )
 
-// add appends an input, or reports false if the inbox is full. News about a peer always fits, because
-// it replaces any older news about the same peer.
+// add appends an input, or reports false if the inbox is full. A PeerUp or PeerDown always fits,
+// because it replaces any earlier one for the same peer.
 func (b *inbox) add(in input) bool {
 	if in.isPeerNews() {
 		if i := b.peerNews(in.other); i >= 0 {
@@ -58,9 +58,10 @@ func (b *inbox) add(in input) bool {
 	return true
 }
 
-// addVerified puts a PeerUp whose disk the node has verified at the front, ahead of the messages that
-// the peer has sent. It reports false if there is newer news about the peer, which means that the
-// stream has broken in the meantime.
+// addVerified queues a PeerUp again after the node has checked the peer's disk. The input goes to
+// the front, ahead of the messages that the peer has sent. addVerified reports false if the inbox
+// has a newer PeerUp or PeerDown for that peer, which means that the connection has broken in the
+// meantime.
 func (b *inbox) addVerified(in input) bool {
 	if b.peerNews(in.other) >= 0 {
 		return false
@@ -84,7 +85,7 @@ func (b *inbox) take(apply func(*input)) (taken int) {
 
 func (b *inbox) len() int { return len(b.inputs) }
 
-// peerNews returns the index of the news about a peer, or -1 if there is none.
+// peerNews returns the index of the PeerUp or PeerDown for a peer, or -1 if there is none.
 func (b *inbox) peerNews(other int) int {
 	return slices.IndexFunc(b.inputs, func(in input) bool { return in.isPeerNews() && in.other == other })
 }

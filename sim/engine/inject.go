@@ -11,22 +11,22 @@ import (
 // machineFaults is the current effect of faults on one machine, apart from its clocks and the speed
 // and the errors of its disk.
 type machineFaults struct {
-	crashes     int           // reasons to keep the machine off
-	pauses      int           // reasons to keep it paused
-	powerLoss   *sim.Fault    // cuts the power during the next step that has a write
-	crashOnSend *sim.Fault    // cuts the power after the next step that sends a vote, a grant or a page
-	stoppedBy   *sim.Fault    // stopped the node, by a failed sync or a drain, and keeps it down
+	crashes     int           // how many faults keep the machine off; it restarts when this drops to 0
+	pauses      int           // how many faults keep the machine paused
+	powerLoss   *sim.Fault    // the fault that will cut the power during the next step that has a write
+	crashOnSend *sim.Fault    // the fault that will cut the power once the node sends a vote, a lease grant or a snapshot page
+	stoppedBy   *sim.Fault    // the fault that stopped the node, by a failed sync or a drain, and keeps it down
 	inputDelay  time.Duration // added to each input and each read
 
 	disksLost    int        // how often the disk has been replaced
-	image        diskImage  // the latest one that proc.restore took
-	copy         *sim.Fault // another machine got a copy of the disk, or the disk was found to be outdated
-	oldDisk      *sim.Fault // the disk is outdated or a copy, and no peer has noticed yet
-	withOperator *sim.Fault // a peer has noticed, and the operator has not finished dealing with it
+	image        diskImage  // the copy of the disk to which a proc.restore fault will roll back
+	copy         *sim.Fault // the fault that copied this disk to another machine, or that outdated it if a peer has noticed
+	oldDisk      *sim.Fault // the fault that made this disk outdated or a copy, until a peer notices
+	withOperator *sim.Fault // the same fault after a peer has noticed, until the operator has had the node removed
 
 	restore *restoreRun // the restore of a backup that is in progress
 
-	leave      *sim.Fault   // is draining the node
+	leave      *sim.Fault   // the fault that is draining the node, or nil
 	leaveEpoch uint64       // the latest epoch at the time when a drain was interrupted
 	forgetID   store.NodeID // the node that an operator has asked the cluster to remove
 	archived   bool         // the disk is being archived because its node was removed
@@ -104,7 +104,8 @@ func adding(d time.Duration, add func(*machine, time.Duration)) (begin, end effe
 	return func(m *machine, _ *sim.Fault) { add(m, d) }, func(m *machine, _ *sim.Fault) { add(m, -d) }
 }
 
-// affected returns the machines at which the effects of f take place.
+// affected returns the machines on which f acts. For a fault that some nodes carry out against
+// others, such as member.forget, these are the nodes in f.By.
 func affected(f *sim.Fault) []int {
 	if f.Spec.Kind().Target == fault.NodesBy {
 		return f.By
@@ -135,8 +136,8 @@ func (w *World) inject(i int) {
 	}
 }
 
-// endFault ends a fault, unless it has already ended. After the healing, the remaining faults are
-// permanent.
+// endFault ends a fault, unless it has already ended. A fault that is still active after heal has
+// run is permanent.
 func (w *World) endFault(i int) {
 	if f := w.faults.get(i); w.faults.isActive(i) && !w.healed {
 		w.faults.end(i)
@@ -157,11 +158,12 @@ func (w *World) revert(f *sim.Fault, machines []int) {
 	}
 }
 
-// maxDenials limits how many denials a run keeps, because an operator may repeat a request many
-// times.
+// maxDenials limits how many skipped faults and refused requests a run records, because an operator
+// may repeat a request many times.
 const maxDenials = 100
 
-// deny records that m did not carry out a fault or a request that concerns the machines in others.
+// deny records that m did not carry out a fault or an operator's request. The argument others lists
+// the machines that it was aimed at.
 func (w *World) deny(m *machine, others []int, why error) {
 	if len(w.denials) < maxDenials {
 		w.denials = append(w.denials, sim.Denial{At: w.now, Machines: others, By: m.index, Reason: why})

@@ -12,9 +12,10 @@ import (
 	"hearsay/store"
 )
 
-// uploads tracks the large values that a machine stages between one start and the next.
+// uploads tracks the large values whose chunks a machine stores while its node is running. It is
+// reset at each restart.
 type uploads struct {
-	boot, count uint64                // together they identify the latest upload
+	boot, count uint64                // an upload's ID consists of a random number for this start, and a count of the uploads since then
 	expected    map[gossip.Piece]bool // chunks that the node has requested from peers
 }
 
@@ -72,8 +73,9 @@ func (w *World) dropUploads(m *machine, drops ...store.Upload) {
 	}
 }
 
-// loadChunk returns the message that m really sends for msg. A node names a chunk without its data,
-// so the data is read from the disk here. For a Fetch, it records which chunks to expect.
+// loadChunk returns the message that m really sends for msg. A node's Chunk message only identifies
+// the chunk, so the data is read from the disk here. For a Fetch, it records which chunks to
+// expect.
 func (w *World) loadChunk(m *machine, msg gossip.Message) gossip.Message {
 	switch msg := msg.(type) {
 	case *gossip.Fetch:

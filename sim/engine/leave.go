@@ -46,8 +46,8 @@ func (w *World) interruptDrain(m *machine, f *sim.Fault) {
 	}
 }
 
-// finishLeave stops m after its node has left. A new node takes its place when the fault ends,
-// either on an empty disk or on the old disk, which it archives.
+// finishLeave stops m after its node has left. A new node takes its place when the fault ends. That
+// node either gets an empty disk, or finds the old node's data and archives it first.
 func (w *World) finishLeave(m *machine) {
 	f := m.faults.leave
 	w.stop(m, f)

@@ -26,8 +26,8 @@ type machine struct {
 
 	node        *node.Node // nil while the power is off
 	nodeConfig  node.Config
-	peerIDs     []store.NodeID    // by machine: the node to which this one has a stream, or empty
-	bootHistory bootcheck.History // as of the latest committed step
+	peerIDs     []store.NodeID    // by machine index: the ID of the node there if this machine is connected to it, otherwise empty
+	bootHistory bootcheck.History // the record by which peers detect an outdated or copied disk, as of the latest committed step
 	votes       sim.Votes
 
 	inbox   inbox
@@ -38,9 +38,9 @@ type machine struct {
 	tickets tickets
 	reads   map[uint64]*pendingRead // reads in flight, by operation.readID
 
-	readView   *node.ReadView      // of the latest committed step
-	vector     store.VersionVector // of the latest read view
-	vectorHash uint64              // of vector
+	readView   *node.ReadView      // the read view that the latest committed step published
+	vector     store.VersionVector // the version vector in that read view
+	vectorHash uint64              // the hash of vector, cached for the run's digest
 	profiles   *profile.Table      // nil under profile.Fast
 }
 
@@ -60,7 +60,8 @@ func (m *machine) canAnswer() bool {
 }
 
 // startStep begins a step of m. It calls Node.Prepare now, and schedules Node.Commit for when the
-// disk has finished. It does nothing while a step is open or the machine is paused.
+// disk has finished. It does nothing while a step is open or the machine is paused. A step is open
+// from Prepare until Commit.
 func (w *World) startStep(m *machine) {
 	if !m.running() || m.step.open {
 		return
@@ -88,7 +89,7 @@ func (w *World) startStep(m *machine) {
 	}
 }
 
-// feed adds an input to the open step.
+// feed adds an input to the step that m is preparing.
 func (m *machine) feed(in node.Input) { m.step.inputs = append(m.step.inputs, in) }
 
 // requestDone handles the reply to a request that did not come from a client.
@@ -160,7 +161,7 @@ func (w *World) applyInput(m *machine, now clock.Reading, in *input) {
 	}
 }
 
-// finishStep commits the open step of m, and sends its replies and messages.
+// finishStep commits the step that m has prepared, and sends its replies and messages.
 func (w *World) finishStep(m *machine) {
 	if m.faults.pauses > 0 {
 		m.step.syncedWhilePaused = true
@@ -195,8 +196,8 @@ func (w *World) finishStep(m *machine) {
 	w.continueRestore(m)
 }
 
-// commit commits the open step of m and publishes its read view. It reports false if the node
-// stopped or the run failed.
+// commit commits the step that m has prepared, and publishes its read view. It reports false if the
+// node stopped or the run failed.
 func (w *World) commit(m *machine) (node.Output, bool) {
 	out, err := m.node.Commit()
 	if err != nil && (w.stopForFailedSync(m, err) || w.stopForStaleDisk(m, err) || w.restartToRejoin(m, err) || w.archiveRemoved(m, err)) {
@@ -222,10 +223,10 @@ func (w *World) commit(m *machine) (node.Output, bool) {
 	return out, true
 }
 
-// published updates the frontier and the digest from the new read view of m.
+// published updates w.latest and the run's digest from the new read view of m.
 func (w *World) published(m *machine) {
 	w.latest.advance(m.node.Epoch(), m.readView.Stable, w.now)
-	if v := m.readView.Vector; len(v) == 0 || len(v) != len(m.vector) || &v[0] != &m.vector[0] { // a vector keeps its memory until it changes
+	if v := m.readView.Vector; len(v) == 0 || len(v) != len(m.vector) || &v[0] != &m.vector[0] { // read views share the same slice until the vector changes
 		m.vector, m.vectorHash = v, gossip.HashVector(v)
 	}
 	w.digest.add(m.vectorHash)

@@ -20,9 +20,10 @@ func (w *World) diskPair(from, to int) diskPair {
 	return diskPair{w.machines[from].faults.disksLost, w.machines[to].faults.disksLost}
 }
 
-// survivesLossOf reports whether the cluster can survive the loss of these machines' disks. That
-// requires that one other machine has all stable data, and that every other machine is a member,
-// knows so, and is not about to leave or be removed.
+// survivesLossOf reports whether the cluster can survive the loss of these machines' disks. At
+// least one other machine must have every write up to the stable timestamp. In addition, every
+// other machine must be a member, must know that it is, and must not be about to leave or be
+// removed.
 func (w *World) survivesLossOf(lost ...int) bool {
 	return slices.ContainsFunc(w.present, func(other *machine) bool {
 		saved := sim.Must(node.ReadSavedState(other.disk)).Progress
@@ -39,8 +40,9 @@ func (w *World) survivesLossOf(lost ...int) bool {
 	})
 }
 
-// losesMajority reports whether an accepted epoch, which may already be decided, would have no
-// majority without these disks.
+// losesMajority reports whether the members of an epoch would be left without a majority if the
+// machines in lost also lost their disks. The epoch is one that a node has voted for, so it may
+// already have been decided.
 func (w *World) losesMajority(accepted *membership.Epoch, lost []int) bool {
 	left := 0
 	for _, m := range accepted.Members {
@@ -113,8 +115,8 @@ func (w *World) askToForget(m *machine, f *sim.Fault) {
 }
 
 // forgetNodes passes an operator's request to remove other machines to the node of m, even if those
-// machines are running. If the operator is waiting for the removal because of an outdated disk, the
-// request also names the members whose disks are lost.
+// machines are running. If a machine is being removed because its disk is outdated, the request
+// also names all members whose disks are lost.
 func (w *World) forgetNodes(m *machine, in *input) {
 	var ids []store.NodeID
 	for _, other := range in.others {
@@ -130,7 +132,8 @@ func (w *World) forgetNodes(m *machine, in *input) {
 			}
 		}
 	}
-	// The operator can vouch that a node is switched off only after stopping its machine.
+	// The request states that the nodes are switched off only if the operator has stopped all of
+	// their machines.
 	off := !slices.ContainsFunc(in.others, func(other int) bool { return w.machines[other].faults.withOperator == nil })
 	m.feed(node.ForgetRequest{Ticket: m.tickets.openRequest(in), IDs: ids, Force: true, SwitchedOff: off})
 }

@@ -19,13 +19,13 @@ type network struct {
 	*sim.Network
 	seed           uint64
 	noJitter       bool
-	healAt         time.Duration              // when all faults end
-	regions        []int                      // of each machine
+	healAt         time.Duration              // the time at which all faults end
+	regions        []int                      // the region of each machine
 	faults         []*sim.Fault               // active, in the order in which they began
 	core           []int                      // sorted; faults do not affect links between two of these machines
-	lastArrival    []time.Duration            // by link, when its last message arrives; nil for datagrams
-	busyUntil      []time.Duration            // by pair of regions, when its queue is empty; nil for unlimited bandwidth
-	throttledUntil map[throttle]time.Duration // when the queue of a net.bandwidth fault is empty
+	lastArrival    []time.Duration            // by link: when the last message sent on it arrives; nil if links do not keep messages in order
+	busyUntil      []time.Duration            // by pair of regions: when the queue between them will be empty; nil for unlimited bandwidth
+	throttledUntil map[throttle]time.Duration // when each queue of a net.bandwidth fault will be empty
 	encoder        *wire.Encoder
 	encoded        []byte // buffer for encode
 }
@@ -49,8 +49,8 @@ type delivery struct {
 	corruptedBy *sim.Fault // the fault that flips bits in them, or nil
 }
 
-// randomDelivery draws the fate of a message with the given ID and size that is sent over l at the
-// time now.
+// randomDelivery decides at random whether a message is lost, duplicated, delayed or corrupted. The
+// message has the given ID and size, and is sent over l at the time now.
 func (n *network) randomDelivery(l link, id uint64, now time.Duration, size int) delivery {
 	a, b := uint64(l.from), uint64(l.to)
 	d := delivery{copies: 1}
@@ -114,7 +114,7 @@ type throttle struct {
 func (n *network) throttle(t throttle, rate fault.Bandwidth, now time.Duration, size int) time.Duration {
 	sent := max(n.throttledUntil[t], now) + time.Duration(size)*time.Second/time.Duration(rate)
 	n.throttledUntil[t] = min(sent, t.fault.At+t.fault.For)
-	if n.core == nil { // otherwise the fault outlasts the healing for the machines outside the core
+	if n.core == nil { // with Config.Core, the fault never ends for the machines outside the core
 		sent = min(sent, n.healAt)
 	}
 	return max(min(sent, n.throttledUntil[t])-now, 0)
@@ -132,7 +132,9 @@ func (n *network) filters(l link, m gossip.Message, now time.Duration) bool {
 	})
 }
 
-// filterOf returns the probability that spec drops m because of its type, and the key of that draw.
+// filterOf returns the probability that spec drops m because of its type. Messages on one link that
+// have the same subject get the same random number, so they are either all dropped or all
+// delivered.
 func filterOf(spec fault.Spec, m gossip.Message, now time.Duration) (p fault.Fraction, subject uint64) {
 	switch s := spec.(type) {
 	case fault.NetLeaseLoss:
@@ -155,8 +157,8 @@ func filterOf(spec fault.Spec, m gossip.Message, now time.Duration) (p fault.Fra
 // in both directions, or none.
 const leaseBurst = 600 * time.Millisecond
 
-// randomLoss draws whether a message is lost on l without any fault. A stream retransmits it
-// instead, and again is the time that this takes.
+// randomLoss decides whether ordinary packet loss, as opposed to a fault, hits a message on l. If l
+// is a stream, the message is retransmitted instead of lost, and again is the extra delay.
 func (n *network) randomLoss(l link, id uint64, now time.Duration) (again time.Duration, lost bool) {
 	perMillion := n.Losses.PerMillion
 	a, b := uint64(l.from), uint64(l.to)
@@ -187,7 +189,7 @@ const (
 )
 
 // timeout returns the initial retransmission timeout of a stream over l. It uses the 99th
-// percentile of the round trip in place of the mean plus four deviations.
+// percentile of the round trip where TCP uses the mean plus four times the deviation.
 func (n *network) timeout(l link) time.Duration {
 	there, back := &n.Paths[n.regions[l.from]][n.regions[l.to]], &n.Paths[n.regions[l.to]][n.regions[l.from]]
 	const percentile99 = 64881 << 48
@@ -226,7 +228,7 @@ func (n *network) arrival(l link, at time.Duration) time.Duration {
 	return *last
 }
 
-// delay converts a draw to the travel time of a message.
+// delay converts a random number to the travel time of a message.
 func (n *network) delay(l link, random uint64) time.Duration {
 	path := &n.Paths[n.regions[l.from]][n.regions[l.to]]
 	if n.noJitter {
@@ -239,7 +241,8 @@ func (n *network) delay(l link, random uint64) time.Duration {
 	return d
 }
 
-// withinCore reports whether the core has been healed and both machines belong to it.
+// withinCore reports whether faults no longer affect the link between two machines, because both
+// are in Config.Core and those machines have been healed.
 func (n *network) withinCore(from, to int) bool {
 	if n.core == nil {
 		return false
@@ -259,7 +262,7 @@ func (n *network) isBlocked(from, to int) bool {
 	return false
 }
 
-// reseed replaces the seed of all further draws, and turns jitter on.
+// reseed replaces the seed of all further random choices, and turns jitter on.
 func (n *network) reseed(seed uint64) { n.seed, n.noJitter = seed, false }
 
 // encode returns m as a packet.
@@ -281,5 +284,6 @@ func (n *network) endFault(f *sim.Fault) {
 	n.faults = slices.DeleteFunc(n.faults, func(g *sim.Fault) bool { return g == f })
 }
 
-// lossPeriod is how long a link stays good or bad.
+// lossPeriod is the length of the intervals in which a link has either its normal or its higher
+// loss rate; see sim.Losses.
 const lossPeriod = 100 * time.Millisecond

@@ -69,8 +69,9 @@ func (w *World) Bookmark(session int) (store.Bookmark, error) {
 	return w.clients.sessions[session].openBookmark(w.clients.bookmarks)
 }
 
-// HealthySince implements sim.Cluster. A member that has stopped or lost its disk counts as about
-// to be removed, because other nodes accept none of its writes until then.
+// HealthySince implements sim.Cluster. The cluster does not count as healthy while a member has
+// stopped serving or has lost its disk, because such a member is about to be removed and the other
+// nodes accept none of its writes in the meantime.
 func (w *World) HealthySince(since time.Duration) bool {
 	if !w.faults.quietSince(since, w.now) {
 		return false

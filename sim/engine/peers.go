@@ -9,8 +9,9 @@ import (
 	"hearsay/store"
 )
 
-// These delays replace memberlist. A node learns late that a peer has come or gone, each node
-// learns it at another time, and sometimes the news is wrong.
+// These delays stand in for memberlist, the failure detector of real nodes. A node learns only
+// after a delay that a peer has come or gone, each node learns it at a different time, and
+// sometimes the information is wrong.
 const (
 	suspicionMin, suspicionMax = 300 * time.Millisecond, 4 * time.Second
 	discoveryMin, discoveryMax = 5 * time.Millisecond, 1500 * time.Millisecond
@@ -19,7 +20,8 @@ const (
 	firstDiscoveryMax = 100 * time.Millisecond
 )
 
-// notifyUp tells observer after a random delay that subject is up. cause is the key of the draw.
+// notifyUp tells observer after a random delay that subject is up. The delay is derived from cause,
+// which is usually the ID of a fault.
 func (w *World) notifyUp(observer, subject int, cause uint64) {
 	most := discoveryMax
 	if cause == bootCause {
@@ -106,8 +108,9 @@ func (w *World) endFalseSuspicion(m *machine, f *sim.Fault) {
 	}
 }
 
-// connectPeer begins to open a stream from m to other, by asking the node of m to verify the peer's
-// disk. It rejects other if m is connected to another machine that runs as the same node.
+// connectPeer begins to open a stream from m to other, by asking the node of m to check that the
+// peer's disk is not outdated or a copy. It rejects other if m is connected to another machine that
+// runs as the same node.
 func (w *World) connectPeer(m, other *machine) {
 	if other.peer.ID == m.peer.ID {
 		return

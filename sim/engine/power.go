@@ -6,7 +6,8 @@ import (
 	"hearsay/store"
 )
 
-// crash cuts the power of m, either now or between the apply and the sync of its next write.
+// crash cuts the power of m, either now or during its next write, after the write is applied but
+// before it is synced.
 func (w *World) crash(m *machine, f *sim.Fault) {
 	m.faults.crashes++
 	if m.node == nil {
@@ -18,8 +19,8 @@ func (w *World) crash(m *machine, f *sim.Fault) {
 	}
 }
 
-// powerOff stops m. A draw decides whether the disk has stored the open step, in which case the
-// step is durable although no other machine has heard of it.
+// powerOff stops m. If m is in the middle of a step, that step may or may not reach the disk, at
+// random. If it does, the step is durable although no other machine has heard of it.
 func (w *World) powerOff(m *machine) {
 	f := m.faults.powerLoss
 	m.faults.powerLoss = nil
@@ -62,8 +63,8 @@ func (w *World) endCrash(m *machine, f *sim.Fault) {
 	w.restart(m, f.ID)
 }
 
-// restart starts m again, unless another fault keeps it down. cause is the key of the draws for
-// this start.
+// restart starts m again, unless another fault keeps it down. The random choices for this start are
+// derived from cause, which is usually the ID of a fault.
 func (w *World) restart(m *machine, cause uint64) {
 	m.faults.crashes--
 	if m.faults.crashes > 0 {
@@ -74,13 +75,13 @@ func (w *World) restart(m *machine, cause uint64) {
 		return
 	}
 	if m.faults.copy != nil && w.isDuplicate(m) {
-		m.faults.oldDisk = m.faults.copy // as in endCopy
+		m.faults.oldDisk = m.faults.copy // the copy acted as the node meanwhile, so this disk is now outdated
 	}
 	w.boot(m, cause)
 	w.announce(m, cause, true)
 }
 
-// boot starts a node from the disk of m. cause is the key of the draws for this start.
+// boot starts a node from the disk of m. The random choices for this start are derived from cause.
 func (w *World) boot(m *machine, cause uint64) {
 	cfg := node.DefaultConfig()
 	cfg.ID, cfg.Region, cfg.Name, cfg.MaxSkew = m.peer.ID, m.peer.Region, m.peer.Name, w.cfg.MaxSkew

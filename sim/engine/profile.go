@@ -15,7 +15,8 @@ import (
 // in any run. Then the client gets what the machine's profile.Table shows, and the observer checks
 // that too.
 
-// advanceProfile passes the next read view of m to its table. The previous view must still be open.
+// advanceProfile passes the next read view of m to its profile.Table. The previous view must still
+// be open.
 func (w *World) advanceProfile(m *machine, next *node.ReadView) {
 	if w.cfg.Profile == profile.Fast {
 		return

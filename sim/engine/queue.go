@@ -10,9 +10,9 @@ import (
 // An event is one thing that happens at one moment.
 type event struct {
 	at time.Duration
-	// tiebreak orders events that have the same time. It is a draw keyed by the identity of the
-	// event, so different seeds explore different orders, and removing a fault does not change the
-	// order.
+	// tiebreak orders events that have the same time. It is a random number derived from the seed
+	// and the identity of the event, so different seeds explore different orders, and removing a
+	// fault does not change the order.
 	tiebreak uint64
 	// order is the order of insertion, which breaks any remaining tie.
 	order     uint64
@@ -20,8 +20,8 @@ type event struct {
 	corrupted bool // a fault has flipped bits in the message
 	machine   int
 	other     int      // the peer, the sender, or the session
-	disks     diskPair // of a message
-	id        uint64   // depends on kind: a message's hash, a fault's index, an operation's ordinal, a boot
+	disks     diskPair // for a message: the disks that its sender and receiver had when it was sent
+	id        uint64   // depends on kind: a message's hash, a fault's index, an operation's ordinal or machine.boots
 	packet    *packet  // a message
 }
 

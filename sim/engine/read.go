@@ -25,7 +25,7 @@ func (w *World) startRead(m *machine, op operation) *pendingRead {
 // usually 0.
 var readDelay = sim.Distribution{{Below: 0, Value: 0}, {Below: 49152, Value: 0}, {Below: 62259, Value: 2_000_000}, {Below: 65536, Value: 40_000_000}}
 
-// read begins a read at m. It runs concurrently with any open step.
+// read begins a read at m. It runs concurrently with any step that m has in progress.
 func (w *World) read(m *machine, op operation) {
 	r := w.startRead(m, op)
 	after := m.faults.inputDelay
@@ -79,8 +79,8 @@ func (w *World) finishRead(m *machine, r *pendingRead) {
 	got := w.throughProfile(m, r.op, r.Now, m.held(r.op.key))
 	if s := r.op.session; s == nil {
 		w.record(r.op, m.readRecord(got.now, got.claims, got.entries[0]))
-		// The lists of random sessions carry bookmarks, which bypass the profile, so exercise a
-		// list here.
+		// Random sessions send a bookmark with each list, and a bookmark bypasses the profile. Run
+		// an extra list here so that lists under a profile are tested too.
 		w.throughProfile(m, operation{kind: sim.List, key: r.op.key}, r.Now)
 	} else if s.op.ordinal == r.op.ordinal {
 		w.sessionReadDone(m, s, store.Bookmark{}, store.Bookmark{}, got)

@@ -60,8 +60,8 @@ func (w *World) record(op operation, r sim.Record) {
 	w.cfg.Record(r)
 }
 
-// recordUnanswered records the writes of m's own clients that were accepted but will never get a
-// reply.
+// recordUnanswered records the writes of the random client that belongs to m that were accepted but
+// will never get a reply.
 func (w *World) recordUnanswered(m *machine) {
 	for _, p := range m.tickets.writesInOrder() {
 		if p.op.session == nil && !p.Version.Timestamp.IsZero() {

@@ -17,8 +17,8 @@ func (w *World) restartAndRecover(m *machine, f *sim.Fault) {
 	}
 }
 
-// runRecover runs `cluster recover` until the cluster with that identity has been replaced. Each
-// attempt goes to another machine, so attempts overlap and interrupt each other.
+// runRecover runs `cluster recover` until a recovery has replaced the cluster with the given ID.
+// Each attempt goes to another machine, so attempts overlap and interrupt each other.
 func (w *World) runRecover(m *machine, cluster uint64) {
 	if w.latest.epoch.Cluster != cluster {
 		return

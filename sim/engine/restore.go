@@ -28,9 +28,9 @@ func (w *World) takeImage(m *machine, f *sim.Fault) {
 }
 
 // restoreImage rolls the disk of m back to its image, unless the cluster could not survive losing
-// that disk. The node then does not know which votes, grants and closed timestamps it has sent
-// since. The first peer that it meets does know and rejects it, and the operator then has the
-// cluster remove the node.
+// that disk. The node then does not know which votes, lease grants and closed timestamps it has
+// sent since the image was taken. The first peer that it meets notices this and rejects the node,
+// and the operator then has the cluster remove the node.
 func (w *World) restoreImage(m *machine, f *sim.Fault) {
 	image := m.faults.image
 	if image.fault != f {
@@ -56,9 +56,10 @@ func (w *World) restoreImage(m *machine, f *sim.Fault) {
 	w.restart(m, f.ID)
 }
 
-// oldDiskIsDetectable reports whether every other machine durably knows that m has closed a later
-// timestamp than disk records. Otherwise no peer could tell that the disk is outdated. It also
-// reports false if the disk says that m is the only member, because m would then consult no peer.
+// oldDiskIsDetectable reports whether every other machine has stored a resolved timestamp above any
+// closed timestamp that the old disk allows m to have issued. Otherwise no peer could tell that the
+// disk is outdated. It also reports false if the disk says that m is the only member, because m
+// would then consult no peer.
 func (w *World) oldDiskIsDetectable(m *machine, disk sim.Disk) bool {
 	saved := sim.Must(node.ReadSavedState(disk))
 	if len(saved.Membership.Epoch.Members) < 2 {
@@ -71,10 +72,11 @@ func (w *World) oldDiskIsDetectable(m *machine, disk sim.Disk) bool {
 	})
 }
 
-// rejectPeer tells other that m rejects its disk. It is a violation if that disk is in order.
+// rejectPeer tells other that m rejects its disk. It is a violation if that disk is neither
+// outdated nor involved in a proc.clone fault.
 func (w *World) rejectPeer(m, other *machine, why error) {
 	if other.faults.oldDisk == nil && other.faults.copy == nil {
-		w.violated("admit", m, "%s rejected %s, whose disk is in order: %v", m.peer.ID, other.peer.ID, why)
+		w.violated("admit", m, "%s rejected %s, whose disk is neither outdated nor a copy: %v", m.peer.ID, other.peer.ID, why)
 		return
 	}
 	w.deliver(other, input{kind: sim.RejectedAsCopy, from: m.peer.ID})

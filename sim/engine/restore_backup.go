@@ -10,15 +10,15 @@ import (
 	"hearsay/store"
 )
 
-// An operator restores a backup while clients keep writing, through node.Restore as a server does.
-// The file format is not simulated. A restored put gets a value of its own, so that the checks can
-// tell it from the original.
+// This file simulates an operator who restores a backup while clients keep writing. It uses
+// node.Restore, as a server does, but does not simulate the file format. Each restored put gets a
+// new, unique value, so that the checks can tell it from the original write.
 
 // backups stores the backup files of a run.
 type backups struct {
-	saved      map[*sim.Fault]savedBackup // by cluster.restore_backup faults that have not ended
+	saved      map[*sim.Fault]savedBackup // the backup that each active cluster.restore_backup fault has taken
 	archived   []sim.Replica              // for each removed node, the writes that only it had
-	lastUnique []*store.Entry             // those entries of the node that was removed last
+	lastUnique []*store.Entry             // the entries that only the most recently removed node had
 }
 
 func (b *backups) save(f *sim.Fault, backup savedBackup) {
@@ -62,7 +62,7 @@ type restoreRun struct {
 
 const (
 	restoreBatch = 8
-	// maxForeignKeys bounds the backup of another cluster.
+	// maxForeignKeys is the maximum number of keys in an invented backup of another cluster.
 	maxForeignKeys = 64
 )
 

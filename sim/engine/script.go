@@ -11,8 +11,8 @@ import (
 // how long each request waited.
 const scriptRetryInterval = time.Millisecond
 
-// operationGap separates an operation from the next one of its session, because operations that
-// touch in time would count as concurrent.
+// operationGap separates an operation from the next one of its session, because the checks treat
+// two operations as concurrent if one begins at the instant when the other ends.
 const operationGap = time.Microsecond
 
 func (w *World) startScript() {

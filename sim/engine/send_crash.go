@@ -16,8 +16,8 @@ func (w *World) awaitSend(m *machine, f *sim.Fault) {
 }
 
 // crashAfterSend records the votes that m has just sent, and reports whether m has crashed as a
-// result. The crash falls between two messages that belong together: after a vote and before the
-// epoch is decided, after a grant and before it is used, or between two pages of a snapshot.
+// result. The crash is timed to interrupt an exchange: it comes after a vote and before the epoch
+// is decided, after a lease grant and before the lease is used, or between two pages of a snapshot.
 func (w *World) crashAfterSend(m *machine, sent []gossip.Envelope) bool {
 	voted, granted, paged := false, false, false
 	for _, env := range sent {
@@ -38,7 +38,7 @@ func (w *World) crashAfterSend(m *machine, sent []gossip.Envelope) bool {
 	rand := func(what string) uint64 { return w.rand(what, f.ID, uint64(m.index)) }
 	awaited, downFor := paged, 4*time.Second // long enough for the receiver to ask another node for the rest
 	if fault.Is[fault.ProcCrashOnVote](f.Spec) {
-		// There are many more grants than votes.
+		// Lease grants are far more frequent than votes, so only half of them trigger the crash.
 		awaited, downFor = voted || granted && sim.Happens(rand("crash after a grant"), 500), time.Second
 	}
 	if !awaited {

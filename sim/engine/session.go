@@ -23,9 +23,9 @@ type session struct {
 	waiting  bool // op has no response yet
 	answered bool // op succeeded
 
-	workload *sim.Client   // nil for a random session
-	nextAt   time.Duration // when its next operation was due
-	due      []int         // actions of a script that wait for op
+	workload *sim.Client   // nil if the session makes random operations instead of following a workload
+	nextAt   time.Duration // when the workload's next operation is scheduled to begin
+	due      []int         // the indexes of the script's actions that cannot begin until op has ended
 }
 
 // hasBookmark reports whether s sends its bookmark and replaces it by the one in the response.
@@ -56,8 +56,8 @@ const (
 	sessionRetryInterval = 20 * time.Millisecond
 	// opsPerMachine is how many consecutive operations a random session sends to one machine.
 	opsPerMachine = 3
-	// sessionKeys is the number of keys that only sessions use. On the other keys, the machines'
-	// own clients would overwrite a value before a session could miss it.
+	// sessionKeys is the number of keys that only sessions use. The other keys are overwritten so
+	// often by the machines' own clients that a session would rarely notice a stale read.
 	sessionKeys = 16
 )
 
@@ -76,8 +76,8 @@ func (cfg *config) sessionOp(session int, ordinal uint64) operation {
 	return op
 }
 
-// scheduleSession schedules an operation of s, unless it would fall after Config.For. A random
-// session has one operation in each Pace.
+// scheduleSession schedules an operation of s, unless it would fall after Config.For. A session
+// without a workload has one operation in each interval of Config.Pace.
 func (w *World) scheduleSession(s *session, ordinal uint64) {
 	if s.workload != nil {
 		w.scheduleWorkload(s, ordinal)
@@ -236,7 +236,7 @@ type openedBookmark struct {
 	bookmark store.Bookmark
 }
 
-// serve runs the operation of s at m, which has everything that the bookmark covers.
+// serve runs the operation of s at m, which has every write that the bookmark names.
 func (w *World) serve(m *machine, s *session, now clock.Reading, bookmark store.Bookmark) {
 	op := s.op
 	switch {
@@ -262,8 +262,8 @@ func (w *World) serve(m *machine, s *session, now clock.Reading, bookmark store.
 	w.sessionReadDone(m, s, bookmark, tracker.Bookmark, got)
 }
 
-// sessionReadDone finishes a get or a list of s. The session sent the bookmark in, and out also
-// covers what it has just read.
+// sessionReadDone finishes a get or a list of s. The argument in is the bookmark that the session
+// sent, and out is that bookmark extended by the writes that the session has just read.
 func (w *World) sessionReadDone(m *machine, s *session, in, out store.Bookmark, got shown) {
 	w.stats.SessionsServed++
 	if s.hasBookmark() {
@@ -273,7 +273,7 @@ func (w *World) sessionReadDone(m *machine, s *session, in, out store.Bookmark, 
 	}
 	entries := got.entries
 	if len(entries) == 0 {
-		entries = []*store.Entry{nil} // an empty list has found nothing under its first key
+		entries = []*store.Entry{nil} // record an empty list as a read of its start key that found nothing
 	}
 	for i, e := range entries {
 		r := m.readRecord(got.now, got.claims, e)

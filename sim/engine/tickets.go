@@ -7,12 +7,12 @@ import (
 	"hearsay/node"
 )
 
-// tickets tracks the requests to which the node of one machine has not replied yet. Ticket numbers
-// keep increasing across restarts.
+// tickets tracks the requests to which the node of one machine has not replied yet. A ticket is the
+// number that matches a reply to its request. Tickets keep increasing across restarts.
 type tickets struct {
 	last     node.Ticket
-	writes   map[node.Ticket]*pendingWrite // of clients
-	requests map[node.Ticket]*input        // all others
+	writes   map[node.Ticket]*pendingWrite // the writes of clients
+	requests map[node.Ticket]*input        // all other requests, such as those of an operator
 }
 
 func newTickets() tickets {

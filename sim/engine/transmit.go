@@ -149,15 +149,17 @@ func (w *World) countTraffic(l link, m gossip.Message, bytes int) {
 	w.stats.ByRegions[w.cfg.regionOf(l.from)*w.cfg.Regions+w.cfg.regionOf(l.to)].Add(bytes)
 }
 
-// The draws for a message are keyed by its content and by its send time, rounded down to one of
-// these steps. Without the time, a lost message would be lost again every time it is resent. With
-// the exact time, a shift of a microsecond would change the fate of all later messages.
+// The random delay and loss of a message are derived from its content and from its send time, which
+// is rounded down to a multiple of one of these durations. Without the time, a lost message would
+// be lost again every time it is resent. With the exact time, a shift of a microsecond would change
+// the fate of all later messages.
 const (
 	statusStep = 10 * time.Millisecond
 	streamStep = 100 * time.Millisecond
 )
 
-// messageID returns the key of the draws for a message that is sent at the time now.
+// messageID returns the number from which the random delay and loss of m are derived, if it is sent
+// at the time now.
 func messageID(m gossip.Message, now time.Duration) uint64 {
 	switch m := m.(type) {
 	case *gossip.LogBatch:

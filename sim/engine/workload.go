@@ -25,8 +25,8 @@ func (w *World) workloadOp(s *session, ordinal uint64) operation {
 	}
 }
 
-// readBeforeUpdate reports whether s may begin an operation. The write of an increment requires
-// that the preceding read succeeded.
+// readBeforeUpdate reports whether s may begin an operation. In a counter workload, an increment is
+// a read followed by a write, and the write may begin only if the read succeeded.
 func (s *session) readBeforeUpdate(ordinal uint64) bool {
 	return !s.isUpdate(ordinal) || s.answered && s.op.ordinal == ordinal-1
 }

@@ -31,7 +31,7 @@ type World struct {
 
 	machines       []*machine    // by index
 	present        []*machine    // all except Config.Absent
-	observed       []sim.Machine // present, as the observer sees it
+	observed       []sim.Machine // the same machines as present, in the type that the observer uses
 	byID           map[store.NodeID]int
 	copies         []*machine          // machines that run on a copy of another machine's disk
 	initialMembers []membership.Member // nil unless the run starts with all machines as members
@@ -41,7 +41,7 @@ type World struct {
 	denials   []sim.Denial
 	bitRot    bool // a fault has damaged an entry
 	healed    bool
-	converged time.Duration // time from the healing until the replicas were equal
+	converged time.Duration // time from the end of the faults until the replicas were equal
 	violation *sim.Violation
 	done      bool
 	settled   bool // the run is done because all replicas are equal
@@ -138,15 +138,15 @@ func (w *World) startSessions() {
 	}
 }
 
-// bootCause is the key of the draws for a machine's first start. Later starts use the ID of a
-// fault.
+// bootCause is the number from which the random choices for a machine's first start are derived.
+// Later starts use the ID of a fault instead.
 const bootCause = 1 << 63
 
 func (w *World) rand(purpose string, ids ...uint64) uint64 {
 	return sim.Rand(w.cfg.Seed, purpose, ids...)
 }
 
-// noise is like rand, for the draws that belong to neither a client nor a fault. See
+// noise is like rand, for the random choices that belong to neither a client nor a fault. See
 // Config.NoiseSeed.
 func (w *World) noise(purpose string, ids ...uint64) uint64 {
 	return sim.Rand(w.noiseSeed, purpose, ids...)

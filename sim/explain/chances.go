@@ -75,8 +75,8 @@ func FailureChances(c *scenario.Case, s *Explanation, o Options) []FailureChance
 	return chances
 }
 
-// noise sets the threshold for a significant rise, which must exceed Runs/noise. That is about two
-// standard deviations for 50 coin tosses.
+// noise determines when the difference between two estimates is significant: the number of failed
+// runs must rise by more than Runs/noise. For 50 runs, that is about two standard deviations.
 const noise = 8
 
 func rise(chances []FailureChance, i int) int { return chances[i].Failed - chances[i-1].Failed }

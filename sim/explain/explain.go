@@ -64,7 +64,8 @@ type failure struct {
 	session  int // or sim.NoSession
 	// missing is the write that machine lacks, or nil if the failure is of another kind.
 	missing *sim.MissingWrite
-	// read is set if the failure is a client's read of the key on machine, which began at since.
+	// read is set if the failure is a client's read of the key on machine, and since is then the
+	// time at which that read began.
 	read    bool
 	since   time.Duration
 	records []sim.Record // all client operations of the run
@@ -110,8 +111,8 @@ func (f *failure) fromViolation(v *sim.Violation, ids []string) {
 	}
 }
 
-// fromFinding fills in f from the witness of a violated consistency property. The last operation of
-// the witness is the one that violated it.
+// fromFinding fills in f from the witness of a violated consistency property, which is the list of
+// operations that prove the violation. The last of them is the violating operation.
 func (f *failure) fromFinding(found *consistency.Finding) {
 	witness := found.Witness
 	last, before := &f.records[witness[len(witness)-1]], witness[:len(witness)-1]

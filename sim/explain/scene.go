@@ -29,7 +29,7 @@ type scene struct {
 
 type note struct {
 	at   time.Duration
-	lane int // a machine, or all
+	lane int // the index of a machine, or the constant all
 	kind noteKind
 	text string
 }

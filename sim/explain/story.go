@@ -44,7 +44,7 @@ type delivery struct {
 	from, to int
 	sent     time.Duration
 	arrives  time.Duration // 0 if lost
-	large    bool          // the message has the manifest of a large value
+	large    bool          // the message lists the chunks of a large value, but does not contain them
 	chunk    bool
 }
 

@@ -123,7 +123,7 @@ type explorer struct {
 	Options
 
 	mu       sync.Mutex
-	end      uint64 // the number of the first case that is no longer needed
+	end      uint64 // the cases from this number on need not run
 	failed   []failedCase
 	asserts  map[string]scenario.Verb // the assertions of all runs, keyed by their text
 	held     map[string]bool          // the assertions that held in at least one run

@@ -8,8 +8,8 @@ import (
 	"hearsay/store"
 )
 
-// BoundedResources (I6): batch sizes, the rate of steps and staged uploads stay within their
-// limits.
+// BoundedResources (I6): batch sizes, the rate of steps and the stored chunks of large values stay
+// within their limits.
 
 // maxIdleSteps is the maximum number of steps without input that a machine may take within
 // idleWindow. It detects busy loops, in which a node always has a timer due but never handles it.
@@ -50,8 +50,8 @@ func (c *checker) checkTakesNothingWhenFull(m sim.Machine, e gossip.BatchApplied
 	}
 }
 
-// leftover describes an upload that some machine has staged but no entry refers to. It returns nil
-// if there is none.
+// leftover describes a large value whose chunks some machine has stored, although no entry refers
+// to them. It returns nil if there is none.
 func (c *checker) leftover() *difference {
 	for _, m := range c.cluster.Machines() {
 		if d := c.unreferencedUpload(m); d != nil {
@@ -76,8 +76,9 @@ func (c *checker) unreferencedUpload(m sim.Machine) *difference {
 	return nil
 }
 
-// checkSweep checks, at the end of a run, that the sweep at a node's startup deletes exactly the
-// uploads that no entry refers to.
+// checkSweep runs the cleanup that a node performs on its disk at startup, and checks that it
+// deletes the chunks of exactly those large values that no entry refers to. It is called at the end
+// of a run.
 func (c *checker) checkSweep() {
 	for _, m := range c.cluster.Machines() {
 		if err := m.Disk().Sweep(); err != nil {

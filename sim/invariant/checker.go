@@ -7,8 +7,9 @@
 //
 // The checks distinguish three ways in which a machine can have a write. It covers the write if its
 // version vector includes it, it holds the write if its disk stores that write or a newer one to
-// the same key, and it shows the write if a client that reads the key gets it. A write is discarded
-// if it lies beyond the cutoff of a removed node.
+// the same key, and it shows the write if a client that reads the key gets it. When a node is
+// removed, the cluster keeps only those of its writes that a remaining member has. The boundary is
+// called the cutoff, and the writes beyond it are discarded.
 package invariant
 
 import (
@@ -41,24 +42,26 @@ type checker struct {
 	writes     map[store.Version]*clientWrite
 	issued     map[sim.OperationID]*node.Write
 	timeline   writeTimeline
-	converged  bool             // whether all replicas have been equal at some point since the healing
+	converged  bool             // whether all replicas have been equal at some point since the faults ended
 	epoch      membership.Epoch // the latest epoch that any node has adopted
 	state      []machineState   // by machine
 
 	clients    clientHistory
 	sessions   []session
-	rolledBack map[store.Origin]uint64 // the last sequence number of each origin that survived a crash
+	rolledBack map[store.Origin]uint64 // by origin: the sequence number of its last write that survived a crash which undid later ones
 
 	contexts      map[store.Version]writeContext
 	origins       []store.Origin          // the origins of all writes
 	originNumbers map[store.Origin]uint32 // the index of each origin in origins
 
-	regionAcks    []regionAck                       // writes acknowledged by a region, in order of acknowledgement
-	regionRemoved map[store.NodeID]bool             // nodes that were removed along with their whole region, which may have new members now
+	regionAcks []regionAck // writes acknowledged by a region, in order of acknowledgement
+	// regionRemoved is true for a node that was removed together with all other members of its
+	// region. The region may have new members by now.
+	regionRemoved map[store.NodeID]bool
 	maxClockLead  time.Duration                     // the most that any wall clock or timestamp has been ahead of the true time
 	gcTimestamps  map[store.Version]clock.Timestamp // the stable timestamp from which each deleted or expiring version may be collected
-	restoredAt    map[store.Version]clock.Timestamp // the stable timestamp when a restored write was accepted
-	expiries      []expiry                          // the versions that will become collectable, in that order
+	restoredAt    map[store.Version]clock.Timestamp // for each write made by a restore from a backup, the stable timestamp when it was accepted
+	expiries      []expiry                          // the deletes and expiring writes that cannot be garbage collected yet, the earliest first
 }
 
 // A machineState is the checker's state for one machine.
@@ -70,23 +73,27 @@ type machineState struct {
 	epoch         membership.Epoch
 	vector        store.VersionVector
 
-	leased       bool                // see noteLeases
+	leased       bool                // whether the machine counts as having its region lease; see noteLeases
 	syncedVector store.VersionVector // the version vector after the last step that left nothing unsynced
 	idle         struct {
 		since time.Duration
 		steps int // the number of steps without input since that time
 	}
-	leasedIn    lease.ID // the latest holder set in which the machine had a lease
-	conflicts   conflictLog
-	collected   []*store.Entry        // the entries garbage collected since the last read view
-	gets        map[store.Key]lastGet // the last get of each key under a profile, since the node started
-	acked       []ackedWrite
-	coveredAcks int           // how many of checker.regionAcks its read views have claimed to cover since it started
-	shownAcks   int           // how many of checker.regionAcks it has been seen to show since it started
-	snapshotAt  time.Duration // when it was last seen receiving a snapshot or catching up
-	stepWall    int64         // its wall clock at the start of the last step
-	firstWall   int64         // the wall clock of its first read view since it started, or 0
-	maxWall     int64         // the greatest wall clock of any of its read views, even across restarts
+	leasedIn  lease.ID // identifies the set of lease holders to which the machine's latest lease belonged
+	conflicts conflictLog
+	collected []*store.Entry        // the entries garbage collected since the last read view
+	gets      map[store.Key]lastGet // the last get of each key under a profile, since the node started
+	acked     []ackedWrite
+	// coveredAcks is the number of elements at the start of checker.regionAcks that
+	// checkCoversAcked has verified for this machine since the node started.
+	coveredAcks int
+	// shownAcks is the number of elements at the start of checker.regionAcks that checkPropagation
+	// has found on this machine since the node started.
+	shownAcks  int
+	snapshotAt time.Duration // when it was last seen receiving a snapshot or catching up
+	stepWall   int64         // its wall clock at the start of the last step
+	firstWall  int64         // the wall clock of its first read view since it started, or 0
+	maxWall    int64         // the greatest wall clock of any of its read views, even across restarts
 }
 
 func newMachineState() machineState {
@@ -135,17 +142,18 @@ func (c *checker) violatedMissing(invariant string, m sim.Machine, missed *sim.M
 	}
 }
 
-// savedState returns the node's state as stored on the disk of m. It may be ahead of the last read
-// view, if a commit reported an error but reached the disk.
+// savedState returns the node's state as stored on the disk of m. That state may be newer than the
+// last read view, because a commit can return an error and still reach the disk.
 func savedState(m sim.Machine) gossip.SavedState { return sim.Must(node.ReadSavedState(m.Disk())) }
 
-// entries returns all entries of a store or snapshot. The caller may modify the slice.
+// entries returns all entries of a disk or a read view. The caller may modify the slice.
 func (c *checker) entries(of store.Reader) []*store.Entry {
 	return sim.Must(of.Scan(store.Key{}, store.Key{}, len(c.histories)+1))
 }
 
-// StepEnded runs the checks that follow each step. If the step published a read view, it checks
-// whatever that view claims beyond the previous one.
+// StepEnded runs the checks that follow each step. If the step published a read view, it also
+// checks the parts of that view that have changed, such as the version vector and the resolved
+// timestamp.
 func (c *checker) StepEnded(m sim.Machine, published bool) {
 	c.learn(m, allTickets)
 	if published {
@@ -273,7 +281,8 @@ func (c *checker) Crashed(m sim.Machine) {
 	c.checkKeepsNeedsSnapshot(m)
 }
 
-// Booted checks that m restarted with every write that it had covered or acknowledged.
+// Booted checks that m still has every write that it had acknowledged, or that its version vector
+// included, before it restarted.
 func (c *checker) Booted(m sim.Machine) {
 	if c.checkKeepsVector(m) {
 		c.checkKeepsAcked(m)

@@ -29,15 +29,19 @@ type clientHistory struct {
 // replies.
 type clientWrite struct {
 	consistency.Op
-	id          sim.OperationID
-	bookmark    store.Bookmark            // the bookmark in the request
-	heard       bool                      // the session received the reply before giving up
-	farAhead    bool                      // its timestamp is ahead of the true time by more than the maximum skew
-	grantsAhead map[store.NodeID]lease.ID // by grantor; see noteGrantsAhead
+	id       sim.OperationID
+	bookmark store.Bookmark // the bookmark in the request
+	heard    bool           // the session received the reply before giving up
+	farAhead bool           // its timestamp is ahead of the true time by more than the maximum skew
+	// grantsAhead has an element for each grantor that knew a later set of lease holders than the
+	// writer when the write was made. The value is the set to which that grantor had last granted
+	// leases.
+	grantsAhead map[store.NodeID]lease.ID
 }
 
-// followedSessions limits the memory of the causal check. BookmarkGiven checks all sessions
-// regardless.
+// followedSessions is the number of writing sessions whose causal dependencies package consistency
+// tracks, which limits its memory. The bookmarks of all sessions are still checked, by
+// BookmarkGiven.
 const followedSessions = 512
 
 // readOp returns a read at m, outside any session, that returned e. The entry is nil if the read
@@ -52,9 +56,10 @@ func (c *checker) readOp(m sim.Machine, h *keyHistory, e *store.Entry) consisten
 // noteClaims adds a read to the history together with the claims of its response: regional
 // consistency if region is true, and a maximum staleness if stale is not 0.
 //
-// Package consistency does not know about excuses such as a lost disk. A claim is therefore
-// recorded only if the response misses a write for which there is no excuse. Most responses miss
-// nothing and are not recorded at all.
+// A response may legitimately miss a write, for example if the write was lost with a disk, but
+// package consistency does not know about such events. A claim is therefore recorded only if the
+// response misses a write that it was required to show. Most responses miss nothing and are not
+// recorded at all.
 func (c *checker) noteClaims(m sim.Machine, key store.Key, e *store.Entry, began time.Duration, region bool, stale time.Duration) {
 	h, shown := c.keyHistory(key), versionOf(e)
 	if e == nil {
@@ -68,8 +73,8 @@ func (c *checker) noteClaims(m sim.Machine, key store.Key, e *store.Entry, began
 		}
 		owed := !c.isExcused(&a)
 		if region && a.region == c.cfg.Topology.Home[m.Index()] && a.at < began {
-			// Only the region's newest write matters. If that write was lost, the older ones that
-			// it replaced were lost with it.
+			// Only the newest write that the region acknowledged matters. If that write was lost
+			// with a disk, so were the older versions, because it had overwritten them there.
 			op.Region, region = owed && !a.gone && c.answersForRegion(m), false
 		}
 		if owed && !a.duplicate && a.at < began-stale {
@@ -125,7 +130,7 @@ func (h *clientHistory) addWrites() {
 		}
 		h.Add(op)
 	}
-	h.writes = nil // checkClients can run twice, if a step stops the run and then violates an invariant
+	h.writes = nil // checkClients can run twice: when a step stops the run, and again if that step then violates an invariant
 }
 
 // checkClients checks the clients' history at the end of the run. The earliest violation in that
@@ -166,7 +171,7 @@ func (c *checker) violationOf(guarantee string, f *consistency.Finding) *sim.Vio
 	if op.Version != (store.Version{}) {
 		result = op.Version.String()
 	}
-	if op.Kind != consistency.Get { // a write that lost
+	if op.Kind != consistency.Get { // the operation is a write that lost to an earlier one
 		missing.Version, missing.Found = op.Version, f.Expected
 	}
 	message := fmt.Sprintf("responds to the %v of %v by %s with %s, but %s", op.Kind, missing.Key, client, result, strings.Replace(f.Reason, "%s", f.Expected.String(), 1))

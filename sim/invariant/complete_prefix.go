@@ -30,10 +30,10 @@ func (c *checker) checkVector(m sim.Machine, old, vector store.VersionVector) {
 	}
 }
 
-// checkCovered checks the writes of origin with sequence numbers in (from, through], which m has
-// newly covered.
+// checkCovered checks the writes of origin with sequence numbers in (from, through], which have
+// just been added to the version vector of m.
 func (c *checker) checkCovered(m sim.Machine, origin store.Origin, from, through uint64) {
-	// After installing a snapshot, m covers writes whose log rows it does not have.
+	// After m has installed a snapshot, its version vector includes writes that are not in its log.
 	for trimmed := sim.Must(m.Disk().Trimmed()).At(origin); from < min(through, trimmed); from++ {
 		if !m.Node().Epoch().IsDiscarded(origin, from+1) {
 			c.checkHolds(m, origin, from+1)
@@ -52,7 +52,7 @@ func (c *checker) checkCovered(m sim.Machine, origin store.Origin, from, through
 	}
 	for _, row := range rows {
 		if m.Node().Epoch().IsDiscarded(origin, row.Seq) {
-			continue // the row for a discarded number describes another write
+			continue // this write was discarded when its origin was removed, so the log record may describe another write
 		}
 		known := c.findWrite(origin, row.Seq)
 		if known != nil && (known.key.key != row.Key || known.timestamp != row.Timestamp) {
@@ -62,7 +62,8 @@ func (c *checker) checkCovered(m sim.Machine, origin store.Origin, from, through
 	}
 }
 
-// checkHolds checks that m holds write seq of origin, which it has newly covered.
+// checkHolds checks that m stores write seq of origin, or a newer write to the same key. It is
+// called when that write is added to the version vector of m.
 func (c *checker) checkHolds(m sim.Machine, origin store.Origin, seq uint64) {
 	known := c.findWrite(origin, seq)
 	if known == nil {
@@ -82,7 +83,7 @@ func (c *checker) checkHolds(m sim.Machine, origin store.Origin, seq uint64) {
 	}
 }
 
-// countHolder records that one more machine covers w.
+// countHolder records that the version vector of one more machine includes w.
 func (c *checker) countHolder(w *write) {
 	after := c.cluster.Now() - w.at
 	if w.holders++; w.holders > 1 {
@@ -95,7 +96,7 @@ func (c *checker) countHolder(w *write) {
 }
 
 // checkShowsNewest checks that the entry that m shows for key, which may be nil, is at least as new
-// as every write to that key that m covers.
+// as every write to that key that the version vector of m includes.
 func (c *checker) checkShowsNewest(m sim.Machine, key store.Key, held *store.Entry) {
 	newest := c.newest(m, key)
 	if versionOf(held).Compare(newest) < 0 && (held != nil || !c.isCollected(key, newest, m.ReadView().Stable)) {

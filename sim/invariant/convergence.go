@@ -51,7 +51,7 @@ func (c *checker) Probe(late bool) sim.Agreement {
 
 // noteLeases records which machines have their region lease. On a network with constant packet
 // loss, some lease in a large cluster is always being renewed late. In that case it is enough that
-// each machine has had its lease at some point since the healing.
+// each machine has had its lease at some point since the faults ended.
 func (c *checker) noteLeases() {
 	lossy := c.cfg.Network.Losses.PerMillion > 0 || c.cfg.Network.Losses.Bad > 0
 	for _, m := range c.cluster.Machines() {
@@ -71,8 +71,8 @@ func differs(m sim.Machine, format string, args ...any) *difference {
 }
 
 // difference returns nil if the cluster has converged: all machines have replied to their clients,
-// have equal version vectors and live entries, and know that they have every write from before the
-// healing. If Config.Core is set, only those machines are compared.
+// have equal version vectors and live entries, and know that they have every write that was made
+// before the faults ended. If Config.Core is set, only those machines are compared.
 func (c *checker) difference() *difference {
 	machines := c.cluster.Machines()
 	if c.cfg.Core != nil {
@@ -104,13 +104,13 @@ func (c *checker) notReady(m sim.Machine) *difference {
 		return differs(m, "is not up")
 	}
 	if c.cfg.Core != nil {
-		return nil // without the broken machines, it may never resolve a timestamp or get a lease
+		return nil // some machines stay broken, so m may never advance its resolved timestamp or get a lease
 	}
 	if view.NotReady != nil {
 		return differs(m, "does not accept writes: %v", view.NotReady)
 	}
 	if end := sim.RunStart + int64(c.cfg.For); view.Resolved.Wall < end {
-		return differs(m, "has a resolved timestamp that is still %v before the healing", time.Duration(end-view.Resolved.Wall))
+		return differs(m, "has a resolved timestamp that is still %v before the end of the faults", time.Duration(end-view.Resolved.Wall))
 	}
 	if !c.state[m.Index()].leased {
 		return differs(m, "has no region lease")
@@ -121,8 +121,8 @@ func (c *checker) notReady(m sim.Machine) *difference {
 	return c.unserved(m)
 }
 
-// discardedEntry describes a discarded write that m still stores, even if it is a tombstone or has
-// expired. It returns nil if there is none.
+// discardedEntry describes a write that m still stores although the cluster discarded it when its
+// origin was removed, even if it is a tombstone or has expired. It returns nil if there is none.
 func (c *checker) discardedEntry(m sim.Machine) *difference {
 	for _, e := range c.entries(m.ReadView().Entries) {
 		if c.isDiscarded(idOf(e)) {
@@ -132,8 +132,8 @@ func (c *checker) discardedEntry(m sim.Machine) *difference {
 	return nil
 }
 
-// vectorDifference describes a write that only one of a and b covers. It returns nil if there is
-// none.
+// vectorDifference describes a write that is in the version vector of only one of a and b. It
+// returns nil if there is none.
 func (c *checker) vectorDifference(a, b sim.Machine) *difference {
 	for _, pair := range [][2]sim.Machine{{a, b}, {b, a}} {
 		m, other := pair[0], pair[1]

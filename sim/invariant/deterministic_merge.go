@@ -37,10 +37,10 @@ func winner(entries ...*store.Entry) *store.Entry {
 	return best
 }
 
-// checkBuckets compares the digests of machines that have equal stable timestamps. A bucket must be
-// equal on two machines if neither has an entry in it that is newer than the lesser of their
-// resolved timestamps. Collectable entries are ignored, because one machine may already have
-// collected them.
+// checkBuckets compares the hashes of the buckets of keys, as repair does, between machines that
+// have equal stable timestamps. A bucket must be equal on two machines if both have resolved the
+// timestamps of all entries in it. Entries that may be garbage collected are ignored, because one
+// machine may already have collected them.
 func (c *checker) checkBuckets() {
 	if c.cluster.BitRot() {
 		return
@@ -76,9 +76,9 @@ func (c *checker) compareBuckets(a, b sim.Machine) {
 	c.stats.BucketChecks++
 }
 
-// uncollected returns all, the digest of bucket i on m, with the collectable entries subtracted. It
-// returns false if the bucket contains a discarded write, which means that m was removed and does
-// not know it yet.
+// uncollected returns the hash that bucket i on m would have without the entries that may be
+// garbage collected. The argument all is the hash with those entries. It returns false if the
+// bucket contains a discarded write, which means that m was removed and does not know it yet.
 func (c *checker) uncollected(m sim.Machine, i int, all store.Bucket) (store.Bucket, bool) {
 	for _, e := range sim.Must(m.Disk().Bucket(i)) {
 		if c.isDiscarded(idOf(e)) {

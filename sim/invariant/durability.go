@@ -12,8 +12,8 @@ import (
 )
 
 // Durability (C6): an acknowledged write survives crashes, and no write is sent to a peer before it
-// is durable. The exception is a write acknowledged as local, which a crash may lose until the next
-// sync.
+// is durable. The exception is a write acknowledged at level `local`, which a crash may lose until
+// the next sync.
 
 // An ackedWrite is a write that a machine has acknowledged.
 type ackedWrite struct {
@@ -111,8 +111,8 @@ func (c *checker) checkNotLeaving(m sim.Machine, w *sim.ClientWrite) {
 	}
 }
 
-// Left checks a successful drain. The machine must no longer be a member, and another machine must
-// hold each acknowledged write that it holds.
+// Left checks a successful drain of m. Its node must no longer be a member, and every acknowledged
+// write that m has must also be on some other machine.
 func (c *checker) Left(m sim.Machine) {
 	if _, member := c.epoch.Member(m.ID()); member {
 		c.violated(sim.Durability, m, "is reported to have left the cluster, but is a member of epoch %d", c.epoch.Number)
@@ -129,9 +129,9 @@ func (c *checker) Left(m sim.Machine) {
 	}
 }
 
-// checkCutoff checks the cutoff of a removed member. It must keep the writes that the remaining
-// members have, and discard all others. Writes with timestamps far in the future are skipped,
-// because the remaining members reject them.
+// checkCutoff checks which writes of a removed member the new epoch keeps. The epoch must keep the
+// writes that the remaining members have, and discard all others. Writes with timestamps far in the
+// future are skipped, because the remaining members reject them.
 func (c *checker) checkCutoff(m sim.Machine, before *membership.Epoch, removed membership.Removed) {
 	lost := slices.ContainsFunc(c.epoch.Members, func(m membership.Member) bool { return c.isLost(m.Node) })
 	for _, w := range c.timeline.writes {
@@ -153,8 +153,9 @@ func (c *checker) checkCutoff(m sim.Machine, before *membership.Epoch, removed m
 	}
 }
 
-// showsOrHolds reports whether m shows the write w, and whether it holds it. Both include writes
-// that arrived out of order and that the version vector does not cover yet.
+// showsOrHolds reports whether the write w has reached m. shows is true if the version vector of m
+// includes w, or if w arrived out of order and is the current version of its key. holds is also
+// true if w arrived out of order and a newer version has replaced it.
 func (c *checker) showsOrHolds(m sim.Machine, w writeID) (shows, holds bool) {
 	if c.hasShown(m, w.Origin, w.seq) {
 		return true, true

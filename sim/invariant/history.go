@@ -24,8 +24,8 @@ type write struct {
 	key        *keyHistory
 	timestamp  clock.Timestamp
 	at         time.Duration     // when it became durable
-	holders    int               // the number of machines that cover it
-	reachedAll bool              // whether all machines have covered it at some point
+	holders    int               // the number of machines whose version vectors include it
+	reachedAll bool              // whether it has been in the version vectors of all machines at some point
 	content    store.Fingerprint // the fingerprint of its entry; zero until the checker has seen the entry
 }
 
@@ -45,8 +45,8 @@ func (c *checker) findWrite(origin store.Origin, seq uint64) *write {
 	return &log.writes[seq-1]
 }
 
-// countHolders adds machines, which may be negative, to the holder count of every write that vector
-// covers.
+// countHolders updates write.holders for every write that vector includes. The argument machines is
+// the amount to add, and may be negative.
 func (c *checker) countHolders(vector store.VersionVector, machines int) {
 	for _, dot := range vector {
 		for seq := range dot.Seq {
@@ -68,7 +68,7 @@ type keyHistory struct {
 	regionAcks []regionAck     // the versions that a region acknowledged, in ascending order
 	recent     []*store.Entry  // the last few entries, for checkMergeOrder
 	expired    store.Version   // the greatest version that may have been garbage collected
-	expiredAt  clock.Timestamp // the first stable timestamp at which expired was seen to be collectable
+	expiredAt  clock.Timestamp // the stable timestamp at which the version in expired first became eligible for garbage collection
 }
 
 // A writeID identifies a write by both its version and its sequence number.
@@ -142,15 +142,17 @@ func sameVector(a, b store.VersionVector) bool {
 	return len(a) > 0 && len(a) == len(b) && &a[0] == &b[0]
 }
 
-// covers reports whether a replica with the given version vector and stable timestamp covers write
-// seq of origin. An origin that is missing from the vector counts as covered if it began at or
-// below the stable timestamp, because it has been garbage collected.
+// covers reports whether a replica with the given version vector and stable timestamp has received
+// write seq of origin, according to that vector. Garbage collection drops old origins from version
+// vectors, so a missing origin counts as received in full if it began at or below the stable
+// timestamp.
 func (c *checker) covers(vector store.VersionVector, stable clock.Timestamp, origin store.Origin, seq uint64) bool {
 	at := vector.At(origin)
 	return at >= seq || c.cfg.Collection == sim.Collect && at == 0 && origin.Incarnation.Start.Compare(stable) <= 0
 }
 
-// coveredBy reports whether the current read view of m covers write seq of origin.
+// coveredBy reports whether the version vector in the current read view of m includes write seq of
+// origin.
 func (c *checker) coveredBy(m sim.Machine, origin store.Origin, seq uint64) bool {
 	view := m.ReadView()
 	return c.covers(view.Vector, view.Stable, origin, seq)
@@ -185,7 +187,7 @@ func holdsOnDisk(m sim.Machine, key store.Key, v store.Version) (*store.Entry, b
 // expired.
 func shows(m sim.Machine, key store.Key) *store.Entry { return entryOf(m.ReadView().Entries, key) }
 
-// entryOf returns the entry for key in a store or snapshot, or nil.
+// entryOf returns the entry for key on a disk or in a read view, or nil.
 func entryOf(r store.Reader, key store.Key) *store.Entry {
 	e, err := r.Get(key)
 	if err != nil {
@@ -215,8 +217,8 @@ func (c *checker) collected(h *keyHistory, stable clock.Timestamp) store.Version
 		return store.Version{}
 	}
 	for _, w := range slices.Backward(h.versions) {
-		// A discarded version still counts if it, or a newer version, became collectable before its
-		// node was removed.
+		// A version that was discarded with its removed node still counts if it, or a newer
+		// version, could be garbage collected before the removal.
 		if w.Timestamp.Compare(stable) <= 0 && (w.Compare(h.expired) <= 0 || !c.isDiscarded(w)) {
 			if due, ok := c.gcTimestamps[w.Version]; ok && due.Compare(stable) <= 0 {
 				return w.Version
@@ -227,12 +229,12 @@ func (c *checker) collected(h *keyHistory, stable clock.Timestamp) store.Version
 	return store.Version{}
 }
 
-// isDiscarded reports whether w lies beyond the cutoff of a removed node.
+// isDiscarded reports whether the cluster discarded w when it removed the node that wrote it.
 func (c *checker) isDiscarded(w writeID) bool { return c.epoch.IsDiscarded(w.Origin, w.seq) }
 
-// newest returns the greatest version of key that the read view of m covers, or zero. It ignores
-// writes with timestamps far in the future, because a later write may legitimately have a lower
-// timestamp.
+// newest returns the greatest version of key that is included in the version vector of the read
+// view of m, or zero. It ignores writes with timestamps far in the future, because a later write
+// may legitimately have a lower timestamp.
 func (c *checker) newest(m sim.Machine, key store.Key) store.Version {
 	for _, w := range slices.Backward(c.keyHistory(key).versions) {
 		if !c.isDiscarded(w) && !c.writes[w.Version].farAhead && c.coveredBy(m, w.Origin, w.seq) {
@@ -268,8 +270,9 @@ func (c *checker) writesDurable(m sim.Machine, origin store.Origin, rows []store
 	}
 }
 
-// DiskReplaced resets the expectations for m to the content of its new disk. An acknowledged write
-// that no machine holds any longer was lost with the old disk, and is no longer required.
+// DiskReplaced resets the checker's state for m to match the content of the new disk. An
+// acknowledged write that no machine holds any longer was lost with the old disk, and is no longer
+// required.
 func (c *checker) DiskReplaced(m sim.Machine) {
 	vector, err := m.Disk().VersionVector()
 	if err != nil {
@@ -354,8 +357,9 @@ func (c *checker) truncate(origin store.Origin, seq uint64) {
 }
 
 // CopyEnded handles the end of a machine that ran as a duplicate of another node. It forgets the
-// duplicate's writes that no other machine has received. No cutoff discards them, because the node
-// is still a member.
+// duplicate's writes that no other machine has received. They need this special case because the
+// node is still a member, so the cluster never discards them as it does the writes of a removed
+// node.
 func (c *checker) CopyEnded(duplicate sim.Machine) {
 	for _, dot := range c.state[duplicate.Index()].vector.Of(duplicate.ID()) {
 		heard := slices.ContainsFunc(c.cluster.Machines(), func(m sim.Machine) bool {
@@ -365,7 +369,7 @@ func (c *checker) CopyEnded(duplicate sim.Machine) {
 			if m.Node() != nil && m.Node().VersionVector().At(dot.Origin) > 0 {
 				return true // it received them in a step that has not ended yet
 			}
-			rows, err := m.Disk().Rows(dot.Origin, 0, 1) // it may have rows that it does not cover yet, because large values are incomplete
+			rows, err := m.Disk().Rows(dot.Origin, 0, 1) // m may have logged writes that its version vector omits, because their large values are incomplete
 			return err != nil || len(rows) > 0
 		})
 		if !heard {

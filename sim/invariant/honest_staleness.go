@@ -8,14 +8,15 @@ import (
 	"hearsay/store"
 )
 
-// HonestStaleness (C4): a read view, and every read from it, includes all writes that any region
-// had acknowledged by the time that it states.
+// HonestStaleness (C4): if a read view or a response states that it is current as of some time, it
+// includes every write that any region had acknowledged by that time.
 
 // checkAckedThrough checks the AckedThrough timestamp of the new read view of m.
 //
 // That timestamp is based on wall clocks, so the check allows for the largest amount by which any
-// clock has been ahead. As long as that is at most half the maximum skew, this check is stricter
-// than the staleness reported to clients, which has the maximum skew added.
+// clock has been ahead. Clients are told a staleness that has the maximum skew added. As long as no
+// clock has been ahead by more than half the maximum skew, this check is therefore stricter than
+// the guarantee to clients.
 func (c *checker) checkAckedThrough(m sim.Machine) {
 	view := m.ReadView()
 	if view.AckedThrough.Compare(view.Resolved) < 0 {
@@ -38,30 +39,32 @@ func (c *checker) checkStaleness(m sim.Machine, r *sim.ClientRead) {
 	}
 }
 
-// trueStaleness returns how far the read view of m is behind the true time. It returns false if the
-// clock of m, which showed wall at the true time at, is wrong or if the node believes that it is.
+// trueStaleness returns how far the read view of m is behind the true time. The argument wall is
+// what the clock of m showed when the true time was at. The second result is false if that clock
+// was wrong, or if the node believes that its clock is wrong.
 func (c *checker) trueStaleness(m sim.Machine, at time.Duration, wall int64) (time.Duration, bool) {
 	view, off := m.ReadView(), time.Duration(wall-sim.RunStart)-at
 	return c.cluster.Now() - time.Duration(view.AckedThrough.Wall-sim.RunStart), off.Abs() <= c.cfg.MaxSkew/2 && !view.ClockSkewed
 }
 
-// claimedBefore returns the true time before which a read with the given staleness claims to
-// include every write. If a clock is off by more than half the maximum skew, the staleness is
-// allowed to be too small by the excess.
+// claimedBefore converts the staleness that a read states into a true time, such that the read must
+// include every write acknowledged before that time. The read began when the true time was at and
+// its machine's clock showed now. If a clock is off by more than half the maximum skew, the result
+// is earlier by the excess, because the node cannot know its staleness exactly.
 func (c *checker) claimedBefore(at time.Duration, now clock.Reading, stale time.Duration) time.Duration {
 	off := c.cfg.MaxSkew / 2
 	asked := min(at, time.Duration(now.Wall-sim.RunStart)+off)
 	return asked - stale - max(0, c.maxClockLead-off)
 }
 
-// checkCoversAcked checks that the read view of m covers every write that a region acknowledged
-// before the given time.
+// checkCoversAcked checks that the version vector in the read view of m includes every write that a
+// region acknowledged before the given time.
 func (c *checker) checkCoversAcked(m sim.Machine, before time.Duration) {
 	state := &c.state[m.Index()]
 	for ; state.coveredAcks < len(c.regionAcks) && c.regionAcks[state.coveredAcks].at < before; state.coveredAcks++ {
 		a := &c.regionAcks[state.coveredAcks]
-		// If two machines run as the same node, one of them closes timestamps without knowing about
-		// the other's writes.
+		// If two machines run as the same node, one of them issues closed timestamps without
+		// knowing about the other's writes.
 		if !a.duplicate && !c.coveredBy(m, a.Origin, a.seq) && !c.isExcused(a) {
 			c.violatedMissing(sim.HonestStaleness, m, a.missingAt(m), "claims to have every write acknowledged before %v, but does not cover write %d of %v, acknowledged at %v", before, a.seq, a.Origin, a.at)
 		}

@@ -81,18 +81,24 @@ type conflictLog struct {
 	keys    []keyContext           // indexed by keyHistory.number, and grown on demand
 	touched []*keyHistory          // the keys that may have changed since the last read view
 	lost    map[store.Version]bool // the versions reported as lost since the machine got its disk
-	fresh   []node.UpdateLost      // reported since the last read view
+	fresh   []node.UpdateLost      // the lost updates that the machine has reported since its last read view
 
 	received   []receivedEntry // the entries received during the current step, in order
-	lastTicket node.Ticket     // the ticket of the latest write request
+	lastTicket node.Ticket     // identifies the latest write request that the machine has received
 }
 
-// A keyContext is what a machine knows about one key. The checker cannot always tell exactly, so it
-// keeps a lower and an upper bound.
+// A keyContext records which writes to one key a machine has seen. The checker needs this to decide
+// whether a later write by that machine was concurrent with them. It cannot always tell exactly, so
+// it keeps a lower bound, certain, and an upper bound, possible.
 type keyContext struct {
-	held     *store.Entry   // the entry in the last read view, or nil
-	certain  *causalHistory // writes that it has shown or reported as lost, and those that their writers knew
-	possible *causalHistory // writes that it has received or covers
+	held *store.Entry // the entry in the last read view, or nil
+	// certain has the writes that the machine has definitely seen: those that were in its read
+	// views or that it reported as lost updates, and all writes that the authors of those had
+	// definitely seen.
+	certain *causalHistory
+	// possible has the writes that the machine may have seen: those that arrived in a message,
+	// whether or not they were applied, and those that its version vector includes.
+	possible *causalHistory
 }
 
 func (conflicts *conflictLog) context(h *keyHistory) *keyContext {
@@ -102,14 +108,14 @@ func (conflicts *conflictLog) context(h *keyHistory) *keyContext {
 	return &conflicts.keys[h.number]
 }
 
-// A writeContext records what the origin of a write knew about the key when it accepted the write.
-// The fields certain and possible are as in keyContext.
+// A writeContext records which writes to the key the origin of a write had seen when it accepted
+// that write. As in keyContext, certain is a lower bound and possible is an upper bound.
 type writeContext struct {
 	seq      uint64
 	certain  *causalHistory
 	possible *causalHistory // includes the write itself
 	shown    *causalHistory // certain, plus the write itself
-	hidden   store.Version  // a version that the origin knew but that a profile hid from the client
+	hidden   store.Version  // a version that the origin stored, but that a profile hid from the client
 	lost     bool           // whether any machine has reported the write as lost
 }
 
@@ -124,8 +130,9 @@ func (c *checker) originNumber(o store.Origin) uint32 {
 	return n
 }
 
-// A receivedEntry is an entry that a machine received during the current step, after the write
-// request with the given ticket.
+// A receivedEntry is an entry that a machine received during the current step. The field after
+// identifies the last write request that came before the entry; only later requests can have seen
+// the entry.
 type receivedEntry struct {
 	after node.Ticket
 	entry *store.Entry
@@ -140,8 +147,8 @@ func (c *checker) entryReceived(m sim.Machine, e *store.Entry) {
 	conflicts.received = append(conflicts.received, receivedEntry{conflicts.lastTicket, e})
 }
 
-// learnBefore adds to the knowledge of m the entries that its node had processed when it assigned a
-// version to w.
+// learnBefore records that m may have seen the entries which its node had processed by the time it
+// assigned a version to w.
 func (c *checker) learnBefore(m sim.Machine, w *sim.ClientWrite) {
 	if w.Large {
 		c.learn(m, allTickets)
@@ -150,8 +157,8 @@ func (c *checker) learnBefore(m sim.Machine, w *sim.ClientWrite) {
 	}
 }
 
-// learn adds to the knowledge of m the entries that it received before the write request with the
-// given ticket.
+// learn records that m may have seen the entries which it received before the write request with
+// the given ticket. Tickets number a machine's requests in order.
 func (c *checker) learn(m sim.Machine, before node.Ticket) {
 	conflicts := &c.state[m.Index()].conflicts
 	for len(conflicts.received) > 0 && conflicts.received[0].after < before {
@@ -164,8 +171,8 @@ func (c *checker) learn(m sim.Machine, before node.Ticket) {
 	}
 }
 
-// noteContext records what m knew about key when it created version v. The vector is its version
-// vector at that point, including v.
+// noteContext records which writes to key m had seen when it created version v. The argument vector
+// is the version vector of m at that point, including v.
 func (c *checker) noteContext(m sim.Machine, key store.Key, v, hidden store.Version, vector store.VersionVector) {
 	conflicts, h := &c.state[m.Index()].conflicts, c.keyHistory(key)
 	known, origin, seq := conflicts.context(h), c.originNumber(v.Origin), vector.At(v.Origin)
@@ -249,8 +256,8 @@ func (c *checker) unawareOfRemoval(m sim.Machine, e *store.Entry) bool {
 	return c.isDiscarded(idOf(e)) && !c.state[m.Index()].epoch.IsDiscarded(e.Version.Origin, e.Seq)
 }
 
-// resetContexts resets the knowledge of m after a crash, for each key whose entry on disk differs
-// from the one that m last showed.
+// resetContexts resets the record of which writes m has definitely seen. It does so after a crash,
+// for each key whose entry on disk differs from the one that m last showed.
 func (c *checker) resetContexts(m sim.Machine) {
 	conflicts := &c.state[m.Index()].conflicts
 	for _, h := range c.histories {

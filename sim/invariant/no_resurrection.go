@@ -33,7 +33,8 @@ func (c *checker) noteExpiry(key store.Key, v store.Version, w *node.Write) {
 	c.expiries = slices.Insert(c.expiries, i, expiry{at, key, v})
 }
 
-// expire records the versions that have become collectable at a new stable timestamp.
+// expire records which deletes and expired writes may be garbage collected now that the stable
+// timestamp has advanced to stable.
 func (c *checker) expire(stable clock.Timestamp) {
 	for len(c.expiries) > 0 && c.expiries[0].at.Compare(stable) <= 0 {
 		x := c.expiries[0]
@@ -62,8 +63,7 @@ func (c *checker) checkAfterSnapshot(m sim.Machine) {
 }
 
 // checkKeepsNeedsSnapshot checks that a crash did not make m forget that it needs a snapshot. If
-// the crash interrupted a step, that step may have completed the snapshot, so forgetting is
-// allowed.
+// the crash interrupted a step, that step may have completed the snapshot, so the check is skipped.
 func (c *checker) checkKeepsNeedsSnapshot(m sim.Machine) {
 	if c.state[m.Index()].needsSnapshot && !savedState(m).Progress.NeedsSnapshot && !m.Interrupted() {
 		c.violated(sim.NoResurrection, m, "forgets in a crash that it needs a snapshot, so it may show deleted keys")

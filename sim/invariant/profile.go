@@ -60,8 +60,8 @@ func (c *checker) checkCache(m sim.Machine, a *sim.Answer) {
 	}
 }
 
-// checkStaleAnswer checks a response that differs from the entry in the read view of m, and records
-// its claims.
+// checkStaleAnswer checks a response that differs from the entry in the read view of m, and adds
+// the staleness and consistency that the response states to the clients' history.
 func (c *checker) checkStaleAnswer(m sim.Machine, a *sim.Answer) {
 	if held := shows(m, a.Key); a.CacheStatus == "MISS" && held != nil && -a.Now.Ahead(held.Version.Timestamp) >= sim.MaxReplicationDelay {
 		c.violated(profileRule, m, "responds to a cache miss with %s, but holds %s, which is older than any replication delay", describe(a.Entry), describe(held))
@@ -77,8 +77,8 @@ func (c *checker) checkStaleAnswer(m sim.Machine, a *sim.Answer) {
 	}
 }
 
-// checkHidden checks that the version which w marks as hidden from its client is not the one that m
-// last returned.
+// checkHidden checks w.Hidden, the version that the node says a profile hid from the client of w.
+// It cannot have been hidden if the last get of the key on m returned it.
 func (c *checker) checkHidden(m sim.Machine, w *sim.ClientWrite) {
 	if w.Hidden != (store.Version{}) && w.Hidden == c.state[m.Index()].gets[w.Key].version {
 		c.violated(sim.LostUpdatesReported, m, "treats %v of %v as hidden from clients, but has shown it", w.Hidden, w.Key)
@@ -86,8 +86,9 @@ func (c *checker) checkHidden(m sim.Machine, w *sim.ClientWrite) {
 }
 
 // checkWriteInterval checks that accepting w did not violate the profile's limit on the rate of
-// writes to one key. Large values are exempt, because they are admitted in an earlier step. So are
-// writes that replace a collectable entry, which may already be gone.
+// writes to one key. Large values are exempt, because the limit is applied to them in an earlier
+// step. So are writes that replace a tombstone or an expiring entry, because that entry may already
+// have been garbage collected.
 func (c *checker) checkWriteInterval(m sim.Machine, w *sim.ClientWrite) {
 	if first := c.writes[w.Shown]; first != nil && first.id == w.ID {
 		return // a retry is not limited by its own first attempt

@@ -9,14 +9,15 @@ import (
 
 // PropagationBound (C3): a write that a region has acknowledged is readable on every running node
 // within the bound, unless that node reports that it exceeds the bound. If no fault has been active
-// since the write, it must be readable regardless.
+// since the write, the write must be readable even if the node reports that.
 
 // checkPropagation checks the read view of m at the end of a step. It examines each acknowledged
 // write once the bound has passed, and keeps examining it until m shows it.
 //
-// A node detects a delay using its own clock and the timestamps of other nodes, which may be ahead,
-// so the check allows for that. For a node that has just started or installed a snapshot, the bound
-// runs from that moment.
+// A node notices that it is behind by comparing its own clock with the timestamps of other nodes.
+// Those timestamps may be ahead of the true time, so the check gives the node that much longer to
+// notice. For a node that has just started or installed a snapshot, the bound runs from that
+// moment.
 func (c *checker) checkPropagation(m sim.Machine) {
 	state, now, bound := &c.state[m.Index()], c.cluster.Now(), c.cfg.PropagationBound
 	if state.firstWall == 0 {
@@ -54,8 +55,8 @@ func (c *checker) checkPropagation(m sim.Machine) {
 // longRoundTrip is the round-trip time between the most distant regions, including some jitter.
 const longRoundTrip = 400 * time.Millisecond
 
-// showsAck reports whether m has the acknowledged write a or a newer one, or is excused from having
-// it.
+// showsAck reports whether m has the acknowledged write a or a newer one, or need not have it
+// because it was discarded.
 func (c *checker) showsAck(m sim.Machine, a *regionAck) bool {
 	if c.coveredBy(m, a.Origin, a.seq) || c.isExcused(a) {
 		return true

@@ -12,12 +12,13 @@ import (
 	"hearsay/store"
 )
 
-// RegionReadYourWrites (C1): a read marked `region` sees every write that its region acknowledged
-// before the read began. The reads themselves are checked on the clients' history (see clients.go).
-// This file determines which reads and writes the guarantee covers, and checks the leases that
-// implement it.
+// RegionReadYourWrites (C1): a read whose response states the consistency `region` sees every write
+// that its region acknowledged before the read began. The reads themselves are checked on the
+// clients' history (see clients.go). This file determines to which reads and writes the guarantee
+// applies, and checks the leases that implement it. The nodes of a region that may hold leases at
+// the same time form a numbered holder set, which is replaced when a node fails or returns.
 
-// A regionAck records that a write was acknowledged to a client at the level region or above.
+// A regionAck records that a write was acknowledged to a client at level `region` or `all`.
 type regionAck struct {
 	at time.Duration
 	writeID
@@ -36,11 +37,12 @@ func (c *checker) regionAcknowledged(m sim.Machine, h *keyHistory, r node.Reply)
 	h.regionAcks = slices.Insert(h.regionAcks, i, a)
 }
 
-// isExcused reports whether the write a, or an earlier write of its origin, was discarded.
+// isExcused reports whether nodes are allowed to lack the acknowledged write a. That is the case if
+// the cluster discarded it, or an earlier write of its origin, when it removed that origin's node.
 func (c *checker) isExcused(a *regionAck) bool { return c.epoch.DiscardsAny(a.Origin, a.seq) }
 
-// noteRegionRead records a read that began at the given time, if m had a valid lease and therefore
-// marked it `region`.
+// noteRegionRead adds a read that began at the given time to the clients' history, if m had a valid
+// lease and its response therefore stated the consistency `region`.
 func (c *checker) noteRegionRead(m sim.Machine, began time.Duration, now clock.Reading, key store.Key) {
 	if m.ReadView().LeaseValid(now) {
 		c.stats.RegionReads++
@@ -55,9 +57,10 @@ func (c *checker) answersForRegion(m sim.Machine) bool {
 	return !m.AwaitsOperator() && !c.regionRemoved[m.ID()]
 }
 
-// checkOneHolderSet checks rules 2, 3 and 6 of gossip/lease/DESIGN.md: when m gets its first lease in
-// a holder set, no machine still has a lease in an earlier set. Such an overlap may last only a few
-// milliseconds, so a client's read would almost never reveal it.
+// checkOneHolderSet checks rules 2, 3 and 6 of gossip/lease/DESIGN.md. When a region changes its
+// set of lease holders, all leases of the earlier set must have ended by the time m gets its first
+// lease as a member of the new set. An overlap may last only a few milliseconds, so a client's read
+// would almost never reveal it.
 func (c *checker) checkOneHolderSet(m sim.Machine) {
 	if !m.ReadView().LeaseValid(m.Clock()) {
 		return
@@ -112,8 +115,10 @@ func grantorsOf(m sim.Machine) membership.GrantorSet {
 	return m.Node().Epoch().GrantorSet(self.Region)
 }
 
-// noteGrantsAhead is called when m writes v. It records the current grant of each grantor that
-// knows a later holder set than m does, for checkGrantorsHold.
+// noteGrantsAhead is called when m writes v. Some grantors of the region may already know of a
+// newer set of lease holders than m does. For each of them, it records the set to which that
+// grantor has last granted leases, so that checkGrantorsHold can tell whether the grantor had moved
+// on before it received v.
 func (c *checker) noteGrantsAhead(m sim.Machine, v store.Version) {
 	w, set := c.writes[v], grantorsOf(m)
 	for _, id := range set.Grantors {
@@ -126,9 +131,10 @@ func (c *checker) noteGrantsAhead(m sim.Machine, v store.Version) {
 	}
 }
 
-// checkGrantorsHold checks rule 5 of gossip/lease/DESIGN.md: a majority of the grantors must have
-// an acknowledged write before they grant leases to a later holder set. A client's read would
-// reveal a violation only after several more faults.
+// checkGrantorsHold checks rule 5 of gossip/lease/DESIGN.md when m acknowledges v at level
+// `region`. A majority of the grantors must have received v before granting leases to a newer set
+// of lease holders, because otherwise the new holders could serve reads without v. A client's read
+// would reveal a violation only after several more faults.
 func (c *checker) checkGrantorsHold(m sim.Machine, v store.Version, seq uint64) {
 	ahead := c.writes[v].grantsAhead
 	if ahead == nil {
@@ -141,7 +147,7 @@ func (c *checker) checkGrantorsHold(m sim.Machine, v store.Version, seq uint64) 
 		grantor := c.cluster.Machine(id)
 		switch {
 		case grantor.ID() != id || grantor.DiskInDoubt():
-			inTime++ // its disk is unreliable, so assume that it had the write
+			inTime++ // its disk was replaced, copied or rolled back, so assume that it had the write
 		case ahead[id].Compare(holders) > 0:
 			late++
 		case c.hasShown(grantor, v.Origin, seq):

@@ -10,11 +10,12 @@ import (
 	"hearsay/store"
 )
 
-// ResolvedTimestamps (I2): a node covers every write at or below its resolved timestamp, and no
-// such write appears later. This requires all nodes to agree on the membership, so each epoch
-// number must be decided only once.
+// ResolvedTimestamps (I2): a node's version vector includes every write at or below its resolved
+// timestamp, and no node makes such a write later. This requires all nodes to agree on the
+// membership, so each epoch number must be decided only once.
 
-// checkResolved checks that the new read view of m covers all writes up to its resolved timestamp.
+// checkResolved checks that the version vector in the new read view of m includes all writes up to
+// its resolved timestamp.
 func (c *checker) checkResolved(m sim.Machine) {
 	state, resolved := &c.state[m.Index()], m.ReadView().Resolved
 	if resolved.Compare(state.resolved) < 0 {
@@ -35,7 +36,7 @@ func (c *checker) checkResolved(m sim.Machine) {
 
 // addToTimeline records a write that m has made durable, and checks that no node has already
 // resolved its timestamp. Duplicates are exempt: if two machines run as the same node on different
-// sides of a partition, one may close timestamps at which the other still writes.
+// sides of a partition, one may issue a closed timestamp while the other still writes below it.
 func (c *checker) addToTimeline(m sim.Machine, w writeID) {
 	if c.isDiscarded(w) || m.IsDuplicate() {
 		return
@@ -48,7 +49,8 @@ func (c *checker) addToTimeline(m sim.Machine, w writeID) {
 }
 
 // checkEpoch checks that the epoch of m agrees with any other epoch of the same number. If it is
-// the latest so far, checkEpoch records it and checks its majority and its cutoffs.
+// the latest so far, checkEpoch records it, and checks that a majority accepted it and that it
+// keeps the right writes of the members that it removes.
 func (c *checker) checkEpoch(m sim.Machine) {
 	e := m.Node().Epoch()
 	if e.Number == c.epoch.Number && !sameProposal(e, &c.epoch) {

@@ -24,8 +24,9 @@ func protects(cond *node.Condition, v store.Version, stable clock.Timestamp) boo
 	return later || v.Timestamp.Compare(cond.Began) > 0
 }
 
-// checkRestored checks that the restored write w does not replace a protected version that m had
-// received. The argument covered is the version vector of m.
+// checkRestored checks that the restored write w does not replace a version that m had received and
+// that the restore must leave in place (see protects). The argument covered is the version vector
+// of m.
 func (c *checker) checkRestored(m sim.Machine, w *sim.ClientWrite, covered store.VersionVector) {
 	h, stable := c.keyHistory(w.Key), c.timeline.stable
 	c.restoredAt[w.Version] = stable
@@ -51,8 +52,8 @@ func (c *checker) checkRestored(m sim.Machine, w *sim.ClientWrite, covered store
 	}
 }
 
-// RestoreEnded checks that a restore waited for all writes in flight, and that it listed each key
-// on which it overwrote such a write.
+// RestoreEnded checks that a restore waited until all concurrent writes of other nodes had arrived,
+// and that lost lists every key on which the restore overwrote such a write.
 func (c *checker) RestoreEnded(m sim.Machine, written []*sim.ClientWrite, lost []store.Key) {
 	for _, w := range written {
 		if m.ReadView().Resolved.Compare(w.Version.Timestamp) < 0 {

@@ -28,7 +28,8 @@ func (c *checker) checkStable(m sim.Machine) {
 	state.stable, state.needsSnapshot = view.Stable, view.NeedsSnapshot
 }
 
-// checkStableEverywhere checks that all members cover the writes at or below a new stable timestamp.
+// checkStableEverywhere checks that all members have synced the writes at or below a new stable
+// timestamp.
 func (c *checker) checkStableEverywhere(m sim.Machine) {
 	stable := m.ReadView().Stable
 	if stable.Compare(c.timeline.stable) <= 0 {
@@ -64,7 +65,8 @@ func (c *checker) memberWithout(members []gossip.MemberProgress, origin store.Or
 
 // originCollected reports whether a replica is allowed to have dropped o from its version vector.
 // That is the case if a later origin of the same node began at or below the stable timestamp, or if
-// the node was removed and all its retained writes are at or below the stable timestamp.
+// the node was removed and all of its writes that the cluster kept are at or below the stable
+// timestamp.
 func (c *checker) originCollected(o store.Origin, vector store.VersionVector, stable clock.Timestamp) bool {
 	return c.cfg.Collection == sim.Collect && (c.epoch.IsCollectable(o, stable) || slices.ContainsFunc(vector.Of(o.Node), func(m store.Dot) bool {
 		return m.Origin.Compare(o) > 0 && m.Origin.Incarnation.Start.Compare(stable) <= 0
@@ -72,10 +74,10 @@ func (c *checker) originCollected(o store.Origin, vector store.VersionVector, st
 }
 
 // checkCollected checks the entries that m has garbage collected since its last read view. Each
-// must be collectable, and no other member may store an older version of its key. A member that
-// needs a snapshot is exempt, because it sends its entries to nobody. So is a member that joined
-// after the stable timestamp, because it will need a snapshot as soon as it learns of that
-// timestamp.
+// must be a tombstone or an expired value that the stable timestamp has passed, and no other member
+// may store an older version of its key. A member that needs a snapshot is exempt, because it sends
+// its entries to nobody. So is a member that joined after the stable timestamp, because it will
+// need a snapshot as soon as it learns of that timestamp.
 func (c *checker) checkCollected(m sim.Machine) {
 	state, stable := &c.state[m.Index()], m.ReadView().Stable
 	for _, e := range state.collected {

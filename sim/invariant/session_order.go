@@ -20,7 +20,7 @@ import (
 type session struct {
 	number uint32           // its number in the history; see restartSession
 	given  store.Bookmark   // the last bookmark that it received
-	shown  []store.Bookmark // the writes that the current response adds to that bookmark
+	shown  []store.Bookmark // the writes that the current response reveals, which the next bookmark must include
 }
 
 // A sessionWrite is a session's write request that has not been assigned a version yet.
@@ -34,8 +34,8 @@ type sessionWrite struct {
 // client.
 func (c *checker) restartSession(s *session) { s.number += uint32(c.cfg.Sessions) }
 
-// SessionServed checks that m does not serve a bookmark which refers to a discarded write that m
-// does not cover.
+// SessionServed is called when m serves a request with the bookmark b. It checks that b does not
+// name a write that the cluster has discarded and that m does not have.
 func (c *checker) SessionServed(m sim.Machine, session int, b store.Bookmark) {
 	for _, dot := range b.Dots {
 		if c.epoch.DiscardsAny(dot.Origin, dot.Seq) && m.ReadView().Vector.At(dot.Origin) < dot.Seq {
@@ -44,9 +44,9 @@ func (c *checker) SessionServed(m sim.Machine, session int, b store.Bookmark) {
 	}
 }
 
-// SessionRead records that m returned held, which may be nil, when a session read key. If the key
-// is missing because m garbage collected a tombstone, no other machine may later show this session
-// the value that was deleted.
+// SessionRead records that m returned the entry held, which may be nil, when a session read key. If
+// the key is missing because m garbage collected a tombstone, no other machine may later show this
+// session the value that was deleted.
 func (c *checker) SessionRead(m sim.Machine, session int, key store.Key, held *store.Entry) {
 	s, h := &c.sessions[session], c.keyHistory(key)
 	op := c.readOp(m, h, held)
@@ -98,9 +98,9 @@ func (w writeID) bookmark() store.Bookmark {
 	return store.Bookmark{Dots: []store.SeenWrite{{Dot: store.Dot{Origin: w.Origin, Seq: w.seq}, Timestamp: w.Timestamp}}}
 }
 
-// BookmarkGiven checks that the new bookmark b covers the session's previous bookmark, the writes
-// in the response, and the bookmarks of their authors. Otherwise a machine that lacks one of those
-// writes could not detect that it is behind.
+// BookmarkGiven checks that the new bookmark b includes the writes in the session's previous
+// bookmark, the writes in the response, and the writes in the bookmarks that their authors had
+// sent. Otherwise a machine that lacks one of those writes could not detect that it is behind.
 func (c *checker) BookmarkGiven(m sim.Machine, session int, b store.Bookmark) {
 	s := &c.sessions[session]
 	for _, seen := range append(s.shown, s.given) {
@@ -111,9 +111,10 @@ func (c *checker) BookmarkGiven(m sim.Machine, session int, b store.Bookmark) {
 	s.given, s.shown = b, s.shown[:0]
 }
 
-// releaseSessions handles writes that a crash rolled back. Every session that may have seen one of
-// them is restarted in the history. The restarted session then rereads each surviving version that
-// it had seen, so that the guarantee still applies to those.
+// releaseSessions handles writes that a crash rolled back. A session that may have seen one of them
+// can never see it again, so the history continues that session under a new number, without a
+// causal past. The new session starts with a made-up read of each surviving version that the old
+// one had seen, so that the guarantee still applies to those versions.
 func (c *checker) releaseSessions(lost []writeID) {
 	restarted := map[uint32]uint32{}
 	for i := range c.sessions {

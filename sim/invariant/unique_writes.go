@@ -11,8 +11,8 @@ import (
 // UniqueWrites (I3): an origin and a sequence number identify the same write on every node, and no
 // version vector goes backwards.
 
-// checkKeepsVector checks that m still covers every write that it covered before it crashed, and
-// reports whether it does.
+// checkKeepsVector checks that a crash has not moved the version vector of m backwards. It returns
+// false if it has.
 func (c *checker) checkKeepsVector(m sim.Machine) bool {
 	vector, stable := m.Node().VersionVector(), savedState(m).Progress.Stable
 	for _, old := range c.state[m.Index()].vector {
@@ -24,8 +24,8 @@ func (c *checker) checkKeepsVector(m sim.Machine) bool {
 	return true
 }
 
-// recordSurvived records the writes of m that reached its disk even though their commit reported an
-// error. It must run before the first step, which may trim their log rows.
+// recordSurvived records the writes of m that reached its disk even though their commit returned an
+// error. It must run before the node's first step, which may trim those writes from the log.
 func (c *checker) recordSurvived(m sim.Machine) {
 	for _, own := range m.Node().VersionVector().Of(m.ID()) {
 		if known := uint64(len(c.originLog(own.Origin).writes)); known < own.Seq {
@@ -34,8 +34,8 @@ func (c *checker) recordSurvived(m sim.Machine) {
 	}
 }
 
-// batchReceived checks that the entries and rows of a batch that m received are durable at their
-// origin and match what the origin wrote.
+// batchReceived checks that the writes in a log batch that m received are durable at their origin,
+// and that both their log records and their entries match what the origin wrote.
 func (c *checker) batchReceived(m sim.Machine, b *gossip.LogBatch) {
 	c.checkBatchSize(m, b)
 	c.entriesReceived(m, b.Entries)

@@ -3,8 +3,8 @@
 // Package pebbledisk implements the simulator's disks with the real Pebble. Its file system is in
 // memory and loses unsynced data in a crash.
 //
-// A run that syncs every step is identical on memstore and Pebble: answers depend only on commits.
-// With delayed syncs, runs may differ, because Pebble flushes tables by itself.
+// A run that syncs every step is identical on memstore and Pebble: its results depend only on what
+// was committed. With delayed syncs, runs may differ, because Pebble flushes tables by itself.
 package pebbledisk
 
 import (
@@ -67,7 +67,8 @@ func (d *Disk) Copy() store.Store {
 // Unsynced implements sim.Disk.
 func (d *Disk) Unsynced() bool { return d.unsynced }
 
-// Fail implements sim.Disk. The failure does not reach Pebble; pebblestore tests that.
+// Fail implements sim.Disk. The error is injected above Pebble, so Pebble itself never fails; the
+// tests of pebblestore cover that case.
 func (d *Disk) Fail(err error, kept bool) { d.failing = failing{err: err, kept: kept} }
 
 // Uploads implements sim.Disk.

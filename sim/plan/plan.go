@@ -1,7 +1,7 @@
 // Package plan stores a run as a file that `hearsay sim replay` can repeat. A plan has the seed,
 // the scenario, every fault, and the operations that remain after shrinking. Because it lists the
-// faults explicitly, it is not affected by changes to the way seeds draw them. See [New] and
-// [Parse].
+// faults explicitly, it is not affected by changes to how random faults are derived from a seed.
+// See [New] and [Parse].
 package plan
 
 import (
@@ -40,15 +40,15 @@ type Plan struct {
 
 	// What remains of the run after shrinking.
 	For          time.Duration     `yaml:"for"`
-	NoiseSeed    uint64            `yaml:"noise_seed,omitempty"` // 0 for the seed
+	NoiseSeed    uint64            `yaml:"noise_seed,omitempty"` // 0 means the same as Seed
 	NoJitter     bool              `yaml:"no_jitter,omitempty"`
 	RareRepair   bool              `yaml:"rare_repair,omitempty"`
 	Streams      bool              `yaml:"streams,omitempty"`
 	Collect      bool              `yaml:"collect,omitempty"`
-	SyncInterval time.Duration     `yaml:"sync_interval,omitempty"` // 0 for every step
+	SyncInterval time.Duration     `yaml:"sync_interval,omitempty"` // 0 means that every step is synced
 	MaxValue     int               `yaml:"max_value,omitempty"`
-	MaxLogRows   int               `yaml:"log_rows,omitempty"`   // 0 for the seed's choice
-	MaxBatchRows int               `yaml:"batch_rows,omitempty"` // 0 for the seed's choice
+	MaxLogRows   int               `yaml:"log_rows,omitempty"`   // 0 lets the seed choose
+	MaxBatchRows int               `yaml:"batch_rows,omitempty"` // 0 lets the seed choose
 	Absent       []int             `yaml:"absent,flow,omitempty"`
 	Faults       []Fault           `yaml:"faults"`
 	All          bool              `yaml:"all_operations,omitempty"`
@@ -91,7 +91,7 @@ const version = "v1"
 // MaxBytes limits the text of a plan.
 const MaxBytes = 16 << 20
 
-// A Source is the origin of a plan.
+// A Source is the scenario and variant from which a plan was made.
 type Source struct {
 	Scenario string // the text of the scenario file, or empty
 	Variant  scenario.Variant
@@ -146,7 +146,7 @@ func actionText(a sim.Action) ([]byte, error) {
 		a.At, a.Follows, a.Session, a.Machine, sim.Operations()[a.Operation], a.Key, a.Value, a.Model), nil
 }
 
-// Parse parses a plan. Errors start with the line.
+// Parse parses a plan. Each error starts with a line number.
 func Parse(text []byte) (*Plan, error) {
 	if len(text) > MaxBytes {
 		return nil, errors.New("1: the file is longer than 16 MiB")
@@ -217,8 +217,9 @@ func (p *Plan) scenarioCase() (*scenario.Case, error) {
 	if err != nil {
 		return nil, err
 	}
-	// If the plan reproduces a violation that the scenario expects sometimes, replaying it must
-	// fail.
+	// A scenario may expect a violation in some runs, with a "sometimes" assertion. If the plan
+	// reproduces that violation, turn the assertion into an "always", so that replaying the plan
+	// fails.
 	for i := range c.Asserts {
 		if a := &c.Asserts[i]; a.Subject == p.Failure+".violated" {
 			a.Verb, a.Subject, a.Text = scenario.Always, p.Failure, fmt.Sprintf("{always: %s}", p.Failure)

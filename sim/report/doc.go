@@ -8,7 +8,7 @@
 // simulator's steps, so it also works for runs on real nodes.
 //
 // All times are in seconds since the start of the workload, and every fraction comes with its
-// denominator. A report keeps up to 1000 runs, and only the first of them have charts, so that the
+// denominator. A report keeps up to 1000 runs, and has charts only for the first few, so that the
 // HTML file stays below 2 MB.
 //
 // To add a section, add a type and a method of analyzedRun that computes it, a field in Details, and

@@ -29,8 +29,8 @@ type Curve struct {
 	P999 *float64 `json:"p999"`
 }
 
-// A FreshnessPoint covers the reads that began between After and the next point's After, measured
-// from the acknowledgement.
+// A FreshnessPoint summarizes the reads that began at least After seconds after a write was
+// acknowledged, but before the After of the next point.
 type FreshnessPoint struct {
 	After float64 `json:"after"`
 	Reads uint64  `json:"reads"`

@@ -23,7 +23,7 @@ type Key struct {
 // A KeyEvent is either an operation on a key or the arrival of one of its versions at a node.
 type KeyEvent struct {
 	Node string `json:"node"`
-	// Kind is put, delete, get or list for an operation, and held for an arrival.
+	// Kind is put, delete, get or list for an operation, and "held" for the arrival of a version.
 	Kind      string  `json:"kind"`
 	At        float64 `json:"at"`
 	Until     float64 `json:"until"` // the time of the response

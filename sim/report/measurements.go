@@ -7,7 +7,7 @@ type Measurement struct {
 	Name        string  `json:"name"`
 	Value       float64 `json:"value"`
 	Unit        string  `json:"unit"`         // s, share, B, or empty for a count
-	Of          uint64  `json:"of,omitempty"` // number of cases
+	Of          uint64  `json:"of,omitempty"` // the number of observations on which Value is based
 	Description string  `json:"description,omitempty"`
 }
 

@@ -14,7 +14,7 @@ import (
 type Report struct {
 	Format   string `json:"hearsay_report"` // the version of the JSON format
 	Name     string `json:"name"`
-	Question string `json:"question,omitempty"` // the scenario's doc
+	Question string `json:"question,omitempty"` // the doc field of the scenario
 	Scenario string `json:"scenario,omitempty"` // the scenario's text
 	Program  string `json:"program"`
 	// Live is set if the scenario ran on real nodes. Such runs have no digest, event count, virtual
@@ -61,7 +61,8 @@ type Run struct {
 	Refusals []Refusal `json:"refusals,omitempty"`
 	// Denied lists the faults that were refused, each with its reason.
 	Denied []string `json:"denied,omitempty"`
-	// Notes lists the reasons why a run on real nodes is less precise.
+	// Notes lists the circumstances that make the result less accurate, mostly for runs on real
+	// nodes.
 	Notes []string `json:"notes,omitempty"`
 
 	Details

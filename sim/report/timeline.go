@@ -55,7 +55,7 @@ const (
 func (w *analyzedRun) timeline() *Timeline {
 	h, healed := w.History, w.Result.Config.For
 	span := max(min(healed, w.Result.At)-w.workloadStart, time.Millisecond)
-	buckets := min(max(h.Len()/60, 10), maxBuckets) // enough operations in a bucket for quantiles
+	buckets := min(max(h.Len()/60, 10), maxBuckets) // aim for at least 60 operations in each bucket, so that quantiles are meaningful
 	t := &Timeline{To: w.since(int64(w.Result.At)), Healed: w.since(int64(healed)), Faults: w.faults(), Width: seconds(span) / float64(buckets), Buckets: make([]Bucket, buckets)}
 	// place divides the span into n equal parts, and returns the part that contains at.
 	place := func(at time.Duration, n int) int {

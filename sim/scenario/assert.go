@@ -11,13 +11,15 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// An Assertion is one line of assert.
+// An Assertion is one item of the assert list in a scenario file.
 type Assertion struct {
 	Verb Verb
 	// Subject is a property or a metric. For Sometimes it may be an event.
 	Subject string
-	// At, Permille and Kind select what a metric measures, and it is measured once for each element
-	// of At. Least and Most are the limits of an Expect, in the unit of the metric.
+	// At, Permille and Kind are the parameters of a metric: the times since a write's
+	// acknowledgement, the quantile in thousandths, and the kind of operation. The metric is
+	// measured once for each element of At. Least and Most are the limits of an Expect, in the unit
+	// of the metric.
 	At          []time.Duration
 	Permille    int
 	Kind        string
@@ -26,10 +28,10 @@ type Assertion struct {
 	// were written in that region, unless it is empty.
 	Scope *consistency.Scope
 	From  string
-	// Within limits how long Convergence may take after the healing; 0 means no limit.
+	// Within limits how long Convergence may take after the faults have ended; 0 means no limit.
 	Within time.Duration
-	// Parts has one assertion for each node or region if the file uses by, and all of them must
-	// hold. In each of those, Part is the name of the node or region.
+	// Parts has one assertion for each node or region if the assertion has a "by" field, and all of
+	// them must hold. In each of those, Part is the name of the node or region.
 	Parts []Assertion
 	Part  string
 	Text  string // as in the file, on one line
@@ -48,7 +50,7 @@ const (
 	Measure   Verb = "measure"
 )
 
-// Contract is the property that no built-in check of the simulator fails.
+// Contract is the name of the property that holds if none of the simulator's built-in checks fails.
 const Contract = "contract"
 
 // AlwaysContract returns the only assertion of a run that has no scenario.
@@ -147,7 +149,7 @@ func oneLine(mapping ast.Node) string {
 	return strings.Join(fields, ", ")
 }
 
-// scopeFields select operations.
+// scopeFields lists the fields with which an assertion selects the operations that it applies to.
 const scopeFields = "on after within except by"
 
 func (r *reader) propertyFields(n text, name string) string {

@@ -33,9 +33,9 @@ func (r *Run) lostIncrements(*Assertion) (int64, uint64) {
 		a, b := h.Op(i), h.Op(j)
 		return cmp.Or(cmp.Compare(a.Session, b.Session), cmp.Compare(a.Invoked, b.Invoked))
 	})
-	read := map[store.Version]store.Version{} // by update: the version that it read
-	acked := map[store.Version]bool{}         // by update
-	last := map[uint32]store.Version{}        // by key
+	read := map[store.Version]store.Version{} // for the version that each increment wrote, the version that it had read
+	acked := map[store.Version]bool{}         // for the version that each increment wrote, whether it was acknowledged
+	last := map[uint32]store.Version{}        // the newest acknowledged version of each key
 	before, updates, counted := consistency.Op{}, uint64(0), uint64(0)
 	for _, i := range order {
 		op := h.Op(i)

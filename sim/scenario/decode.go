@@ -64,13 +64,13 @@ func syntaxError(err error, source string) *Error {
 	return e
 }
 
-// numbered lists the sequences whose items have their index in their path. Paths are the keys of
-// random draws, so changing this list changes runs.
+// numbered lists the YAML sequences whose items have their index in their path, as in faults[0].
+// The random values in a scenario are derived from their paths, so changing this list changes runs.
 var numbered = []string{"topology.regions", "script.steps", "faults", "swarm.plan", "assert"}
 
 // prepare returns n ready for decoding, and gives each node its path, such as faults[0].on.
 func (r *reader) prepare(n ast.Node, path string) ast.Node {
-	if n.Type() == ast.NullType { // the library would drop it, but an empty number must be an error
+	if n.Type() == ast.NullType { // the library would drop a null, but a field without a value must be reported as an error
 		n = ast.Mapping(n.GetToken(), true)
 	}
 	if n.Type() != ast.SequenceType && slices.Contains(numbered, path) {

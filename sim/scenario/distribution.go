@@ -48,8 +48,9 @@ func lognormal(median, sigma int64) sim.Distribution {
 // largest values are already a billion times the median.
 const maxSigma = 5000
 
-// distribution reads a field like 5ms, uniform(1ms..5ms), exp(50ms) or lognormal(200, 1.0). most
-// limits the values that the field names, but not the tail of the distribution.
+// distribution reads a field like 5ms, uniform(1ms..5ms), exp(50ms) or lognormal(200, 1.0). The
+// argument most limits the numbers that are written in the field, but samples from the tail of the
+// distribution may exceed it.
 func (r *reader) distribution(n distribution, u unit, most int64, otherwise sim.Distribution) sim.Distribution {
 	if n == nil {
 		return otherwise

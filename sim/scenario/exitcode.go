@@ -16,10 +16,10 @@ type Code int
 // The codes. If several apply, the most severe one wins.
 const (
 	Passed           Code = 0
-	Safety           Code = 10 // a guarantee, an always or a never was violated
+	Safety           Code = 10 // a guarantee was violated, or an "always" or "never" assertion failed
 	Liveness         Code = 11 // the replicas did not converge in time
-	Expectation      Code = 12 // an expect failed
-	Coverage         Code = 13 // an assertion examined nothing, or a sometimes held in no run
+	Expectation      Code = 12 // an "expect" assertion failed
+	Coverage         Code = 13 // an assertion examined nothing, or a "sometimes" assertion held in no run
 	Nondeterministic Code = 14 // the same run had two results
 	Crashed          Code = 15 // a node or the simulator panicked
 	InvalidScenario  Code = 16 // the scenario file is invalid
@@ -91,7 +91,8 @@ func (r *Run) Unchecked() string {
 	return simulatorOnly
 }
 
-// skippedFault returns the index of the denial of a fault that the run needed, or -1.
+// skippedFault returns the index in Result.Denials of the first fault that the simulator skipped.
+// It returns -1 if there is none, or if the scenario does not depend on particular faults.
 func (r *Run) skippedFault() int {
 	if !r.Case.needsFaults {
 		return -1

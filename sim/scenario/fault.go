@@ -18,13 +18,13 @@ const maxFaults = 10_000
 type planner struct {
 	*reader
 	topology *sim.Topology
-	names    []string // of the machines
+	names    []string // the name of each machine
 	run      time.Duration
 	plan     []sim.Fault // never nil, because a nil plan makes the seed draw random faults
-	faultIDs []string    // the id of each item of faults
+	faultIDs []string    // the id field of each item in the file's list of faults
 }
 
-// A faultItem is an item of faults or of swarm.plan.
+// A faultItem is one item of the list faults or swarm.plan in a scenario file.
 type faultItem struct {
 	faultSpec
 	node ast.Node
@@ -67,7 +67,7 @@ func (item *faultItem) fields(spec fault.Spec) []string {
 		names = append(names, "swizzle")
 	}
 	if item.Link != nil && slices.Contains(names, "link") || item.Shape != nil && slices.Contains(names, "shape") {
-		return names // link and shape replace on
+		return names // a fault with a "link" or "shape" field cannot also have "on"
 	}
 	return append(names, "on")
 }
@@ -123,7 +123,7 @@ func (p *planner) addOccurrence(item *faultItem, f sim.Fault) {
 	}
 	f.For, f.Spec = p.duration(item.RestartAfter, f.For), p.parameters(item.node, f.Spec)
 	if fault.Is[fault.MemberJoin](f.Spec) {
-		f.At, f.For = 0, f.At // the nodes are absent from the start of the run until at
+		f.At, f.For = 0, f.At // the fault keeps its nodes off from the start of the run until their time to join
 	}
 	switch target := f.Spec.Kind().Target; {
 	case p.flag(item.Swizzle, false):

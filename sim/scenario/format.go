@@ -16,8 +16,8 @@ type (
 	distribution  = ast.Node // 5ms, exp(50ms) or zipf(0.99)
 	selector      = ast.Node // of nodes: region:fra or random(2)
 	list[T any]   = ast.Node // a single value is a list of one
-	byName[T any] = ast.Node // the file chooses the names
-	object[T any] = ast.Node // its presence or its position matters, so decode[T] reads it later
+	byName[T any] = ast.Node // a mapping whose keys are names that the file defines
+	object[T any] = ast.Node // a T that decode[T] reads later, because its presence or its position in the file matters
 )
 
 type fileSpec struct {
@@ -178,9 +178,9 @@ type thenSpec struct {
 	Demand struct{ Within duration }
 }
 
-// The subject decides which fields an assertionSpec may have: see metrics and subjectFields.
+// The subject decides which fields an assertionSpec may have: see reader.subject.
 type assertionSpec struct {
-	Always, Never, Sometimes, Expect, Measure text // one of them has the subject
+	Always, Never, Sometimes, Expect, Measure text // exactly one is set, and it names the property, metric or event
 	Kind, By, Scope                           text
 	At                                        list[duration]
 	Quantile                                  share

@@ -62,7 +62,7 @@ func kilometres(a, b place) float64 {
 
 type geo struct {
 	perMillisecond float64 // kilometers in a millisecond, one way, in fiber
-	inflation      float64 // factor for detours; 0 selects the factor of the continents
+	inflation      float64 // how much longer real routes are than the direct distance; 0 means the factor in inflation.csv
 	minDelay       time.Duration
 	jitter         sim.Distribution
 	factors        map[[2]string]float64

@@ -18,7 +18,7 @@ type metric struct {
 }
 
 // A scale converts the integer value of a metric to its unit, which is "s", "share", "B", or empty
-// for a count. parts is the integer value of one unit.
+// for a count. parts is the integer value that equals one unit, for example 1e9 for seconds.
 type scale struct {
 	read  unit
 	show  func(int64) string
@@ -38,7 +38,8 @@ func percent(v int64) string {
 
 func hundredths(v int64) string { return fmt.Sprintf("%d.%02d", (v+5)/1000, (v+5)/10%100) }
 
-// lostUpdates is also measured without faults, because most lost updates have another cause.
+// lostUpdates is the name of a metric that is measured twice, with and without the scenario's
+// faults, because most lost updates come from ordinary concurrency rather than from faults.
 const lostUpdates = "lost_updates"
 
 func metrics() []metric {

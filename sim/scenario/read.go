@@ -18,8 +18,9 @@ import (
 type reader struct {
 	seed     uint64
 	variant  Variant
-	variants []Variant // all of the file
-	// inSwarm allows plain ranges and lists, from which the seed draws one value.
+	variants []Variant // all variants that the file defines
+	// inSwarm is true while an item of swarm.plan is being read. There a value may be a range or a
+	// list without swarm(...) around it, and the seed picks one value from it.
 	inSwarm bool
 	err     *Error
 	notes   []*Error // warnings
@@ -165,7 +166,8 @@ func (r *reader) share(n share, otherwise int64) int64 {
 	return r.number(n, millionths, otherwise, 0, 1_000_000)
 }
 
-// applies reports whether the variant has one of the listed values for each name.
+// applies evaluates a "when" field. It reports whether each variable that the field names has one
+// of the listed values in the current variant.
 func (r *reader) applies(when byName[list[text]]) bool {
 	all := true
 	for _, pair := range r.mapping(when, "{name: value}") {

@@ -11,7 +11,8 @@ import (
 )
 
 // ReadableTimes makes a message easier to read. It replaces timestamps and the time of a violation
-// by seconds after since, and origins by the names of their nodes.
+// by the number of seconds that have passed since the virtual time given in since, and origins by
+// the names of their nodes.
 func ReadableTimes(text string, since time.Duration) string {
 	stamp := regexp.MustCompile(`/\d{19}\.\d+/[0-9a-f]+|\b\d{19}\.\d+\b|\bviolated at \S+`)
 	return stamp.ReplaceAllStringFunc(text, func(found string) string {

@@ -57,7 +57,7 @@ type recorder struct {
 	// session guarantees do not extend across that loss.
 	sessions map[int]uint32
 	next     uint32
-	scripted []sim.Record // all operations, if they are those of a script
+	scripted []sim.Record // all operations if the run follows a script, otherwise nil
 }
 
 func (c *Case) record() *recorder {
@@ -200,8 +200,8 @@ type Target interface {
 type Observation struct {
 	Result   *sim.Result
 	Samples  []Sample
-	Replicas []sim.Replica // at the end; nil if the run did not finish
-	Backups  []sim.Replica // of removed nodes
+	Replicas []sim.Replica // the content of each machine at the end; nil if the run did not finish
+	Backups  []sim.Replica // for each removed node, the writes that only its backup file has
 	// Live says that the run used real nodes, which lack the simulator's internal checks.
 	Live bool
 	// Notes lists the circumstances that make the result less accurate.
@@ -449,8 +449,8 @@ func (r *Run) FailureMessage() string {
 	return ""
 }
 
-// Decides reports whether a is an always or a never about the history, so that its failure fails
-// the run.
+// Decides reports whether a is an "always" or "never" assertion about the clients' history. If such
+// an assertion fails, the run fails.
 func (a Assertion) Decides() bool {
 	return (a.Verb == Always || a.Verb == Never) && a.Subject != Contract
 }

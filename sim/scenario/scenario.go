@@ -22,9 +22,10 @@ type File struct {
 	Name, Doc string
 	Text      string // the source
 	Seeds     Seeds
-	// Variants has all combinations of vary, or one empty variant.
+	// Variants has every combination of the values that the file lists under vary. Without vary, it
+	// has one empty variant.
 	Variants []Variant
-	// Notes are warnings.
+	// Notes are warnings about the file that do not prevent it from running.
 	Notes []*Error
 	spec  fileSpec
 	// declared has all variants of the file, even if a caller has narrowed Variants to those it wants to run.

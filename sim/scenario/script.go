@@ -65,7 +65,7 @@ func (r *reader) step(n object[stepSpec], c *Case) (a sim.Action, applies bool) 
 // Transcript returns a line for each operation of a script, in order. It is empty for other runs.
 func (r *Run) Transcript() (lines []string) {
 	c, names := r.Case, r.Case.Config.NodeIDs()
-	values := map[uint64]string{} // by content
+	values := map[uint64]string{} // the value of each put, by the hash of its content
 	for _, o := range r.scripted {
 		if o.Operation == sim.Put {
 			values[o.Content] = c.Config.Script[o.Ordinal].Value

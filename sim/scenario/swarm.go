@@ -55,7 +55,8 @@ func stopsNodes(spec fault.Spec) bool {
 	return false
 }
 
-// protect removes drawn faults that would stop more than the given number of machines at once.
+// protect removes the random faults that would leave more than most machines down at once. It keeps
+// the first fixed faults of the plan, which the file lists explicitly.
 func (p *planner) protect(fixed, most int) {
 	slices.SortStableFunc(p.plan[fixed:], func(f, g sim.Fault) int { return cmp.Compare(f.At, g.At) })
 	kept := slices.Clone(p.plan[:fixed])
@@ -78,8 +79,8 @@ func (p *planner) protect(fixed, most int) {
 	p.plan = kept
 }
 
-// finalFaults reads swarm.then. The core is healed and must converge, and every other node fails
-// permanently during the last quarter of the run.
+// finalFaults reads swarm.then, which selects some nodes as the core. Those nodes are healed and
+// must converge, while every other node fails permanently during the last quarter of the run.
 func (p *planner) finalFaults(n object[thenSpec], c *Case) {
 	s := decode[thenSpec](p.reader, n, strict)
 	if len(pairs(n)) == 0 {

@@ -19,10 +19,12 @@ func oneDirection(from, to []int) []direction { return []direction{{from: from, 
 
 func bothDirections(a, b []int) []direction { return append(oneDirection(a, b), oneDirection(b, a)...) }
 
-// directions reads the links of a network fault from its link, shape or on.
+// directions returns the links that a network fault affects, which its "link", "shape" or "on"
+// field selects.
 func (p *planner) directions(item *faultItem, spec fault.Spec, id uint64) []direction {
 	isCut := fault.Is[fault.NetCut](spec)
-	// In a swarm, only the faults that affect a fraction of the messages default to all links.
+	// A fault that selects no nodes normally affects all links. In swarm.plan that holds only for
+	// faults that hit a fraction of the messages; the others get one random node.
 	isPartial := slices.ContainsFunc(fault.Params(spec), func(param fault.Param) bool { return param.Name == "p" })
 	switch {
 	case item.Link != nil && item.Shape != nil:
@@ -63,7 +65,7 @@ func (p *planner) link(item *faultItem, id uint64) []direction {
 	} else if len(from) > len(to) {
 		from = without(from, to)
 	} else {
-		isBoth = false // both sides are equal: the traffic among these machines
+		isBoth = false // both sides are the same machines, so one direction already includes all traffic among them
 	}
 	if isBoth {
 		return bothDirections(from, to)

@@ -70,7 +70,8 @@ func (r *reader) region(n object[regionSpec]) region {
 	return region{place: p, node: n, known: s.At != nil, nodes: int(r.number(s.Nodes, whole, 1, 1, sim.MaxNodes))}
 }
 
-// degrees reads a coordinate. Errors and draws identify it by name instead of by its path.
+// degrees reads a coordinate. It uses name in place of the value's path in the file, both in errors
+// and to derive random values.
 func (r *reader) degrees(n number, name string, most int64) float64 {
 	named := ast.String(n.GetToken())
 	named.SetPath(name)
@@ -177,8 +178,8 @@ func (r *reader) between(s *networkSpec, regions []region) func(from, to region)
 	}
 }
 
-// findZones assigns each region to the zone of its closest city. It is slow, so it is only called
-// if delays are derived from distances.
+// findZones assigns each region to the zone (roughly, the continent) of its closest city. It is
+// slow, so it is only called if delays are derived from distances.
 func findZones(regions []region) {
 	cities := allCities()
 	for i, r := range regions {

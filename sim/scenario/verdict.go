@@ -47,7 +47,7 @@ type checker struct {
 	reports map[*consistency.Scope]*consistency.Report
 }
 
-// scopedRun returns the run with a report about the operations in s.
+// scopedRun returns a copy of the run whose consistency report considers only the operations in s.
 func (c *checker) scopedRun(s *consistency.Scope) *Run {
 	if c.reports[s] == nil {
 		o := c.run.Case.options(c.run.Result.Converged)

@@ -63,7 +63,8 @@ func (r *reader) workload(s workloadSpec, regions []region, warmup time.Duration
 	return l
 }
 
-// weights reads how many sessions start in each region. A region that weights omits has none.
+// weights returns the relative number of sessions that start in each region. If the workload has a
+// "weights" field, the regions that it omits get no sessions.
 func (r *reader) weights(s *workloadSpec, regions []region) (all []int) {
 	place := r.choice(s.Place, "evenly", "by-node", "by-region-weight")
 	var names []string

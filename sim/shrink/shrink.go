@@ -1,8 +1,9 @@
 // Package shrink reduces a failing run to a smaller one that fails in the same way, by removing
 // time, faults, operations, machines and random noise. Start at Shrink.
 //
-// Shrinking works well because every random draw in the simulator is keyed by its purpose, so
-// removing one part of a run does not change the draws for the other parts.
+// Shrinking works well because the simulator derives each random choice from the seed and the
+// purpose of that choice, so removing one part of a run does not change the choices for the other
+// parts.
 package shrink
 
 import (
@@ -221,8 +222,8 @@ func nonNil[T any](list []T) []T {
 	return list
 }
 
-// tryWitness tries to keep only the operations of the witness or, failing that, only the clients
-// that performed them.
+// tryWitness tries to keep only the operations that demonstrate the known failure or, failing that,
+// only the clients that performed them.
 func (s *shrinker) tryWitness() {
 	alone, together := s.best, s.best
 	alone.Only = s.KnownFailure.Witness

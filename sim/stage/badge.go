@@ -135,8 +135,9 @@ func (r *recorder) history(final []sim.Replica) (h *consistency.History, ordinal
 	return h, ordinals
 }
 
-// breach describes a witness in words. The witness begins with a write, and ends with the operation
-// that should have respected that write.
+// breach describes a violation of p in words. The argument witness lists the operations that prove
+// the violation. It begins with a write, and ends with the operation that should have respected
+// that write.
 func (r *recorder) breach(p consistency.Property, witness []int) *Breach {
 	b := &Breach{Operations: []int{r.steps[witness[0]].index, r.steps[witness[len(witness)-1]].index}}
 	write, op := r.out.Operations[b.Operations[0]], r.out.Operations[b.Operations[1]]

@@ -39,7 +39,7 @@ type replica struct {
 	version    store.Version
 	path       []int
 	rolledBack store.Version   // the newer version that a crash lost, if any
-	beaten     node.UpdateLost // the last lost update that the node reported
+	beaten     node.UpdateLost // the last lost update that the node reported for this key
 	why        string          // the Why of the latest Holding
 }
 

@@ -21,8 +21,8 @@ type Lesson struct {
 	Title    string    `json:"title"`
 	Story    string    `json:"story"`
 	Question *Question `json:"question,omitempty"`
-	// Anomaly is the ID of the badge that the first setting violates, or that the player of a game
-	// must violate.
+	// Anomaly is the ID of the badge (a guarantee; see Badge) that the first setting violates, or
+	// that the player of a game must violate.
 	Anomaly   string    `json:"anomaly,omitempty"`
 	Settings  []Setting `json:"settings"`
 	Price     *Cost     `json:"price,omitempty"`
@@ -43,9 +43,9 @@ type Question struct {
 	Choices []Choice `json:"choices"`
 }
 
-// A Choice is a possible answer to a question. It is correct if the run's outcome is among Outcomes.
-// The outcome is the result of the script's last step: the value read, "nothing", "saved" or
-// "error". In a game of kind guess, it is the ID of the strongest guarantee that held.
+// A Choice is a possible answer to a question. It is correct if the run's outcome is among
+// Outcomes. The outcome is the result of the script's last step: the value read, "nothing", "saved"
+// or "error". In a game of kind "guess", it is the ID of the strongest guarantee that held.
 type Choice struct {
 	Text     string   `json:"text"`
 	Outcomes []string `json:"if"`
@@ -82,7 +82,8 @@ type Link struct {
 	URL     string `json:"url"`
 }
 
-// Rules define a game of kind break: how many faults the player may inject, and of which kinds.
+// Rules define a game of kind "break", in which the player tries to violate a guarantee. They say
+// how many faults the player may inject, and of which kinds.
 type Rules struct {
 	Faults   int      `json:"faults"`
 	Allowed  []string `json:"allowed"`

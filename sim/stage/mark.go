@@ -9,11 +9,11 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// A Verdict is the result of a game. Won applies only to games of kind break.
+// A Verdict is the result of a game. Won applies only to games of kind "break".
 type Verdict struct {
 	Won  bool   `json:"won"`
 	Text string `json:"text"`
-	// Operations lists the operations that Text mentions, in a game of kind guess.
+	// Operations lists the operations that Text mentions, in a game of kind "guess".
 	Operations []int `json:"operations,omitempty"`
 }
 
@@ -51,8 +51,8 @@ func (r *recorder) outcome() string {
 }
 
 // strongest returns the strongest guarantee that held, and explains why no stronger one did. It
-// assumes a single key with a single writer. Such a history is causal whenever it satisfies both
-// session guarantees, so there is never a tie between those two.
+// assumes a single key with a single writer. If such a history has both read-your-writes and
+// monotonic reads, it is also causal, so the result never has to choose between those two.
 func (r *Recording) strongest() (string, *Verdict) {
 	var intact, reasons []string
 	var named []int

@@ -129,8 +129,8 @@ func (r *recorder) listOperations() {
 	}
 }
 
-// addUnlisted adds an empty record for each key that a list should have covered but did not return,
-// so that a missing key counts as a stale read.
+// addUnlisted adds an empty record for each key that is in the range of a list but that the list
+// did not return, so that a missing key counts as a stale read.
 func (r *recorder) addUnlisted(s *step) {
 	last, full := s.records[len(s.records)-1], len(s.records) >= sim.MaxListed
 	if last.Operation != sim.List || last.Outcome != sim.Done {

@@ -131,7 +131,7 @@ func (l *Lesson) validate(a Action) error {
 	case a.Person < 0 || a.Person >= len(l.People):
 		return fmt.Errorf("person is %d, want 0 to %d", a.Person, len(l.People)-1)
 	case a.Key == "" || max(len(a.Key), len(a.Value)) > sim.MaxActionText:
-		return fmt.Errorf("keys and values must have 1 to %d bytes", sim.MaxActionText)
+		return fmt.Errorf("a key must have 1 to %d bytes, and a value at most as many", sim.MaxActionText)
 	case a.Do == "put" && a.Value == "":
 		return errors.New("put needs a value")
 	}

@@ -14,7 +14,7 @@ import (
 // A CurvePoint compares the measured and the predicted fraction of fresh reads, for the reads that
 // began a similar time after a write was acknowledged.
 type CurvePoint struct {
-	After        int64 // the shortest such time, in nanoseconds
+	After        int64 // the least time between the acknowledgement and these reads, in nanoseconds
 	Reads, Fresh uint64
 	Predicted    int64 // the predicted fraction of fresh reads, in millionths
 }
@@ -80,8 +80,10 @@ const (
 	allTrials            = 500_000     // for all pairs together, unless minTrials requires more
 )
 
-// predicted returns the fraction of lags that have elapsed, in millionths, averaged over the
-// interval of the curve that starts at after. Each interval is a quarter of its power of two wide.
+// predicted returns the expected fraction of fresh reads, in millionths, for the interval of the
+// curve that starts at after. A read is fresh if the write has already arrived, so this is the
+// fraction of the sorted lags that are no longer than the time of the read, averaged over the
+// interval. There are four intervals for each power of two.
 func predicted(lags []time.Duration, after int64) int64 {
 	const parts = 16
 	width := int64(1) << bits.Len64(uint64(after)) / 8
@@ -139,7 +141,7 @@ func (s *writeTrial) ackedAfter(region int) time.Duration {
 
 func (s *writeTrial) visibleAfter(from, to int) time.Duration {
 	at := s.hop(from, to)
-	if s.rand()%uint64(s.sizes[to]) != 0 { // not the machine that received it first
+	if s.rand()%uint64(s.sizes[to]) != 0 { // the reader is not the relay, so the write takes one more hop
 		at += s.hop(to, to)
 	}
 	return at

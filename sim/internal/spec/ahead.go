@@ -8,7 +8,10 @@ import (
 // An AheadClause is one rule for handling members whose clocks ran far ahead.
 type AheadClause uint32
 
-// The clauses of Ahead. A future timestamp is one that comes from a clock that was far ahead.
+// The clauses of Ahead. A future timestamp is one that comes from a clock that was far ahead. A
+// node has stopped if it no longer serves clients because it stores such a timestamp. Removing a
+// member takes a ballot, in which each remaining member reports which writes of the removed members
+// it has. The cutoff is the set of those writes, which the cluster keeps.
 const (
 	RejectAhead        AheadClause = 1 << iota // a node rejects timestamps that are too far ahead of its own clock
 	StopAhead                                  // a node that stores a future timestamp stops serving reads and writes
@@ -16,13 +19,13 @@ const (
 	StayStopped                                // a stopped node does not resume merely because real time has caught up
 	AllGoOn                                    // if all members have stopped, they resume once real time has caught up
 	MarkEnds                                   // a node that stopped because its own clock was behind resumes when the clock is corrected
-	AllTogether                                // a single ballot removes all stopped members
+	AllTogether                                // all stopped members are removed together, in a single ballot
 	RemovedVote                                // the members that are being removed vote too
 	LeaveOne                                   // at least one member remains
 	SameClock                                  // a ballot requires the clocks of all members to agree
 	FetchValid                                 // the remaining members first fetch the valid writes of those being removed
 	CleanDonor                                 // a new member's snapshot comes from a member that has not stopped
-	RejectAfterReport                          // after reporting what it has, a member rejects writes from those being removed
+	RejectAfterReport                          // once a member has listed its writes for a removal, it rejects further writes of the members being removed
 	RemovedKeepArchive                         // a removed member's data is archived
 )
 
@@ -60,17 +63,19 @@ type Ahead struct {
 
 type aheadWrite struct {
 	node, epoch uint8
-	fromAhead   bool // its timestamp is an hour ahead, or the hour has already passed
+	fromAhead   bool // its timestamp came from a clock that was an hour ahead, or it was written after real time had caught up
 	clocksRight bool // all clocks were correct when it was written
 }
 
 type aheadNode struct {
-	clock         uint8
-	marked        bool  // it stores a future timestamp that it issued or accepted while its clock was wrong
-	stopCause     uint8 // 0 if running, 1 if it stopped with a correct clock, 2 if with a clock that was behind
+	clock  uint8
+	marked bool // the node issued or accepted a future timestamp while its clock was wrong
+	// stopCause is 0 if the node is running. It is 1 if the node stopped while its clock was
+	// correct, and 2 if it stopped while its clock was behind.
+	stopCause     uint8
 	has           uint8
 	archive       uint8 // the writes that it archived when it was removed
-	shows         uint8 // the write that it shows, numbered from 1
+	shows         uint8 // the write that a read at this node returns, numbered from 1; 0 for none
 	epoch         uint8
 	needsSnapshot bool
 	rejects       uint8
@@ -87,7 +92,10 @@ type AheadState struct {
 	epochs  [3]aheadEpoch
 	epoch   uint8
 	members uint8
-	// The current ballot.
+	// These fields describe the ballot that is in progress, if running is true. clock is the state
+	// of the proposer's clock. The others are bit sets: removing has the members to be removed,
+	// reported has the remaining members that have listed their writes, vote has the members that
+	// have voted for their own removal, and cutoff has the writes that will be kept.
 	running                         bool
 	clock, removing, reported, vote uint8
 	cutoff                          uint8
@@ -139,8 +147,8 @@ func (s *AheadState) clocksRight() bool {
 	return true
 }
 
-// validWrite returns the write that node n shows, as a set. The set is empty if that write has a
-// future timestamp.
+// validWrite returns a bit set that contains the write which a read at node n returns. The set is
+// empty if there is no such write or if it has a future timestamp.
 func (s *AheadState) validWrite(n uint8) uint8 {
 	if w := s.nodes[n].shows; w != 0 && !s.writes[w-1].fromAhead {
 		return bit(w)

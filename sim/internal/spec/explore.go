@@ -25,8 +25,9 @@ type System[S comparable] interface {
 	// Violation returns the name of an invariant that s violates, and an explanation. Both are
 	// empty if there is no violation.
 	Violation(s *S) (invariant, how string)
-	// Interchangeable returns the number of nodes, starting with A, that are symmetric. States that
-	// differ only by a permutation of those nodes are explored once.
+	// Interchangeable returns how many nodes play the same role in the model. These must be the
+	// first nodes: A, B and so on. States that differ only by a permutation of those nodes are
+	// explored once.
 	Interchangeable() int
 	// Rename returns s with its nodes permuted.
 	Rename(s *S, to renaming) S
@@ -34,9 +35,9 @@ type System[S comparable] interface {
 	Describe(s, next *S, step Step) string
 }
 
-// A Step describes a transition. Text is a template: {node} and {peer} stand for Node and Peer as
-// names, {nodes}, {peers} and {set} stand for Node, Peer and Arg as sets of names, and {arg} stands
-// for Arg as a number.
+// A Step describes a transition. Text is a template. In it, {node} and {peer} are replaced by the
+// names of the nodes Node and Peer, and {arg} by the number Arg. If Node, Peer or Arg is a bit set
+// of nodes instead, {nodes}, {peers} or {set} is replaced by the names of those nodes.
 type Step struct {
 	Text            string
 	Node, Peer, Arg uint8

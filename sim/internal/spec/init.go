@@ -1,14 +1,16 @@
 package spec
 
 // An InitClause is one rule of the protocol that makes `cluster init` create at most one cluster.
-// Before creating a cluster, a node must claim the other nodes that it knows.
+// Before creating a cluster, a node must claim the other nodes that it knows, which means asking
+// each of them to take part in no other cluster's creation. Each attempt to claim them is called a
+// round.
 type InitClause uint32
 
 // The clauses of Init.
 const (
 	AwaitGrant        InitClause = 1 << iota // a node creates a cluster only after the other node has granted its claim
 	OneClaim                                 // a node grants one claim at a time
-	ClaimKept                                // a grant survives a restart of the grantor
+	ClaimKept                                // a node still knows which claim it has granted after a restart
 	NoExpiry                                 // a grant lasts until the claimant releases it
 	GrantNamesRound                          // a grant counts only for the round of claims that asked for it
 	ReleaseNamesRound                        // a release frees only the claim of the round that has ended
@@ -33,7 +35,8 @@ type claimant struct {
 	round   uint8 // the latest round, starting at 1
 	running bool  // whether that round is still in progress
 	created bool
-	// The sets of rounds for which a grant or a release has been sent.
+	// granted is the bit set of the rounds in which C has granted this node's claim, and released
+	// is the bit set of the rounds for which this node has sent a release.
 	granted, released uint8
 }
 

@@ -5,31 +5,34 @@ import "math/bits"
 // A LeaseClause is one rule of the lease protocol that implements region reads.
 type LeaseClause uint32
 
-// The clauses of Leases. gossip/lease/DESIGN.md explains the terms.
+// The clauses of Leases. A holder set is a numbered set of the nodes that may hold leases at the
+// same time. A node confirms a write by telling the writer that it has the write. A grantor is
+// silent if it has lost contact with the majority of the cluster, and the horizon is how long it
+// must be silent before the others replace it. gossip/lease/DESIGN.md describes the protocol.
 const (
 	HolderExpiresFirst LeaseClause = 1 << iota // a lease expires at its holder before it expires at its grantor
-	OneHolderSet                               // a grantor supports one holder set at a time
-	PersistHighest                             // a grantor persists the highest holder set that it has granted
+	OneHolderSet                               // a grantor grants leases to only one holder set at a time
+	PersistHighest                             // a grantor stores the number of the highest holder set that it has granted on its disk
 	WaitAtStart                                // a grantor grants nothing in the first second after a restart
 	VoidOnResume                               // a machine that resumes from suspension discards the grants that it held
 	GrantVector                                // a grant is valid only once the holder has the writes that the grantor had
 	AckAllHolders                              // a write is acknowledged only when every holder has it
 	AckMajority                                // a write is acknowledged only when a majority of the grantors has it
-	AckSynced                                  // a node reports that it has a write only after syncing it
-	AckTagged                                  // a report counts only if the node's latest grant is for the writer's holder set
+	AckSynced                                  // a node confirms a write only after syncing it
+	AckTagged                                  // a confirmation counts only if its sender last granted leases to the same holder set as the writer
 	ClockFirst                                 // a read checks the clock before it reads the store
 	OneGrantor                                 // a change of grantors adds or removes only one
 	Consent                                    // a majority of the current grantors must consent to a change
 	ConsentKnown                               // a grantor consents only after adopting the current grantor set
 	ConsentFree                                // a grantor consents only when its grants under earlier grantor sets have expired
 	ConsentHeld                                // each consenting grantor has every write that any of them has
-	HalfHorizon                                // a grantor that is silent for the horizon counts as consenting, so it stops granting after half of that time
-	SilentReport                               // a silent grantor does not report writes either
-	RelearnGrantors                            // a silent grantor first learns the current grantor set when it reconnects
-	UnionFirst                                 // the grantors that replace silent ones have every write that a reachable member has
-	RejectBehind                               // a grantor rejects a holder that knows an older grantor set
-	ReportBehind                               // a writer ignores reports from nodes that know a newer grantor set
-	RegrantOnChange                            // a node that learns of new grantors needs new grants
+	HalfHorizon                                // a grantor that has lost contact with the majority stops granting in half the time after which the others replace it
+	SilentReport                               // a grantor that has lost contact with the majority also stops confirming writes
+	RelearnGrantors                            // a grantor that regains contact learns the current grantor set before it does anything else
+	UnionFirst                                 // before unreachable grantors are replaced, the new grantors must have every write that any reachable member has
+	RejectBehind                               // a grantor grants no lease to a node that knows only an older grantor set
+	ReportBehind                               // a writer ignores confirmations from nodes that know a newer grantor set than it does
+	RegrantOnChange                            // a node that learns of a new grantor set discards its grants and must get new ones
 )
 
 // AllLeaseClauses is the complete protocol.
@@ -37,7 +40,7 @@ const AllLeaseClauses = RegrantOnChange<<1 - 1
 
 const (
 	leaseNodes     = 3
-	maxHolderSets  = 4 // including the initial set, and index 0, which means none
+	maxHolderSets  = 4 // the initial set of lease holders, two later ones, and index 0, which means none
 	maxWrites      = 3
 	maxGrantorSets = 3 // including the initial set
 )
@@ -45,13 +48,13 @@ const (
 // LeaseBounds limits the state space of Leases.
 type LeaseBounds struct {
 	Writes     int // writes to the single key; at most 3
-	HolderSets int // holder sets after the initial one; at most 2
+	HolderSets int // how often the set of lease holders may change; at most 2
 	Crashes    int
 	Suspends   int // suspensions of a whole machine, which also stop its clock
 	Slow       int // reads that pause between checking the clock and reading the store
 	Changes    int // changes of the grantor set; at most 2
 	Grantors   int // the initial number of grantors; 0 means all three nodes
-	Silent     int // nodes that may be silent for the horizon
+	Silent     int // how many nodes may be unreachable for so long that they are replaced as grantors
 }
 
 // Leases models one region with three nodes and one key.
@@ -60,9 +63,10 @@ type LeaseBounds struct {
 // expiry at the grantor are separate events, and the clauses determine which comes first.
 //
 // To keep the state space small, steps that can only make a violation more likely happen
-// immediately. A grant reaches all holders at once, and leases last until their grantor grants to
-// another holder set. A writer learns immediately that a node has its write, and acknowledges as
-// soon as it may. Received data is either synced immediately or, if a crash follows, not at all.
+// immediately. A grant reaches all lease holders at once, and leases last until their grantor
+// grants leases to another set of holders. A writer learns immediately that a node has its write,
+// and acknowledges as soon as it may. Received data is either synced immediately or, if a crash
+// follows, not at all.
 type Leases struct {
 	On     LeaseClause
 	Bounds LeaseBounds
@@ -70,7 +74,7 @@ type Leases struct {
 
 // A grant is a lease as its holder sees it.
 type grant struct {
-	holderSet uint8 // 0 if there is none
+	holderSet uint8 // the number of the set of lease holders that the grant is for; 0 if there is no grant
 	missing   uint8 // writes that the grantor had and the holder still lacks
 }
 
@@ -78,10 +82,10 @@ type grant struct {
 // smallest timestamp.
 type leaseNode struct {
 	has, synced  uint8
-	granted      uint8 // the highest holder set granted
+	granted      uint8 // the number of the latest set of lease holders to which the node has granted leases
 	forgot       bool  // it crashed, and no longer knows which of its grants may still be valid
 	suspended    bool
-	silent       bool  // it has had no contact with the majority for half the horizon
+	silent       bool  // the node has been cut off from the majority for so long that it has stopped granting
 	grantorEpoch uint8 // the latest grantor set that it has adopted
 	grants       [leaseNodes]grant
 }
@@ -97,25 +101,27 @@ type slowRead struct {
 
 // A LeaseState is a state of Leases.
 type LeaseState struct {
-	nodes        [leaseNodes]leaseNode
-	holderSets   [maxHolderSets]uint8 // for each holder set, the nodes that may serve region reads
-	writers      [maxWrites]uint8
-	ackedBy      [maxWrites]uint8 // the nodes that have reported each write to its writer; 0 if the writer is not waiting
-	written      uint8            // the number of writes
-	acked        uint8            // the set of acknowledged writes
-	proposed     uint8            // the number of holder sets, including the initial one
-	crashes      uint8
-	suspends     uint8
-	reads        uint8
-	read         slowRead
-	stale        uint8 // if not 0, a slow read returned write stale-1 instead of write expected
+	nodes      [leaseNodes]leaseNode
+	holderSets [maxHolderSets]uint8 // the successive sets of nodes that may hold leases, as bit sets
+	writers    [maxWrites]uint8
+	ackedBy    [maxWrites]uint8 // by write: the nodes that have confirmed it to its writer; 0 if the writer is not waiting
+	written    uint8            // the number of writes
+	acked      uint8            // the set of acknowledged writes
+	proposed   uint8            // the number of sets in holderSets, including the initial one
+	crashes    uint8
+	suspends   uint8
+	reads      uint8
+	read       slowRead
+	// If stale is not 0, a slow read has violated the guarantee: it returned the write numbered
+	// stale-1, although the write numbered expected had been acknowledged before it began.
+	stale        uint8
 	expected     uint8
 	grantorSets  [maxGrantorSets]uint8 // the grantors after each change
 	grantorEpoch uint8
 }
 
-// Start implements System. Initially, every node has granted the first holder set, which contains
-// all nodes, and all leases have expired.
+// Start implements System. Initially, all nodes belong to the first set of lease holders. Every
+// node has granted leases to that set, but all of those leases have expired.
 func (m Leases) Start() LeaseState {
 	var s LeaseState
 	s.holderSets[1] = 1<<leaseNodes - 1

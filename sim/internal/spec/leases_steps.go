@@ -94,8 +94,8 @@ func (s *LeaseState) apply(n, set uint8, sync bool) {
 	}
 }
 
-// acknowledge delivers the nodes' reports to the writers, and acknowledges every write for which
-// the clauses allow it.
+// acknowledge tells the writer of each pending write which nodes have that write, and then
+// acknowledges every write for which the clauses allow it.
 func (m Leases) acknowledge(s *LeaseState) {
 	for w := range s.written {
 		if s.ackedBy[w] == 0 {
@@ -105,7 +105,7 @@ func (m Leases) acknowledge(s *LeaseState) {
 		if m.has(SilentReport) {
 			for n, node := range s.nodes {
 				if node.silent {
-					s.ackedBy[w] &^= 1 << n // no writer waits that long
+					s.ackedBy[w] &^= 1 << n // a writer gives up long before a node counts as unreachable, so the old confirmation is void
 				}
 			}
 			if s.nodes[writer].silent {
@@ -137,7 +137,8 @@ func (m Leases) acknowledge(s *LeaseState) {
 	}
 }
 
-// leases yields the grants and proposals of node n.
+// leases yields the steps in which node n grants leases, either to a known set of lease holders or
+// to a new one.
 func (m Leases) leases(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 	node := &s.nodes[n]
 	if node.silent {
@@ -151,9 +152,10 @@ func (m Leases) leases(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 	}
 }
 
-// propose yields the steps in which node n makes the first grant to a new holder set. It tries
-// every set and every position in the order, because it does not matter whether n belongs to the
-// set or how n chose its number.
+// propose yields the steps in which node n is the first to grant leases to a new set of lease
+// holders. It tries every set of nodes, and every position of the new set among the existing ones,
+// because safety must not depend on whether n belongs to the set or on how the set's number was
+// chosen.
 func (m Leases) propose(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 	for members := uint8(1); members < 1<<leaseNodes; members++ {
 		for v := s.nodes[n].granted + 1; v <= s.proposed+1; v++ {
@@ -164,7 +166,7 @@ func (m Leases) propose(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 	}
 }
 
-// insert adds a holder set with number v, and renumbers the sets from v onwards.
+// insert adds a set of lease holders with number v, and renumbers the sets from v onwards.
 func (s *LeaseState) insert(v, members uint8) {
 	copy(s.holderSets[v+1:], s.holderSets[v:])
 	s.holderSets[v] = members
@@ -182,7 +184,8 @@ func (s *LeaseState) insert(v, members uint8) {
 	}
 }
 
-// grants yields the states after node n grants holder set v.
+// grants yields the states after node n has granted leases to the set of lease holders with number
+// v.
 func (m Leases) grants(s *LeaseState, n, v uint8, yield func(*LeaseState, Step)) {
 	node := &s.nodes[n]
 	next := *s
@@ -207,8 +210,8 @@ func (m Leases) grants(s *LeaseState, n, v uint8, yield func(*LeaseState, Step))
 	}
 }
 
-// keptLeases returns the nodes whose leases from this grantor remain valid when it grants to
-// another holder set.
+// keptLeases returns the nodes whose leases from the given grantor remain valid when that grantor
+// switches to another set of lease holders. In the complete protocol there are none.
 func (m Leases) keptLeases(node *leaseNode) uint8 {
 	if node.forgot || !m.has(OneHolderSet) {
 		return 1<<leaseNodes - 1
@@ -216,8 +219,8 @@ func (m Leases) keptLeases(node *leaseNode) uint8 {
 	return 0
 }
 
-// expire ends the grantor's leases for all holder sets except v. It spares the nodes in keep, and
-// suspended nodes, whose clocks are stopped.
+// expire ends all leases from the grantor, except those for the set of lease holders with number v.
+// It spares the nodes in keep, and suspended nodes, whose clocks are stopped.
 func (s *LeaseState) expire(grantor, v, keep uint8) {
 	for holder := range s.nodes {
 		node := &s.nodes[holder]
@@ -232,7 +235,8 @@ func (m Leases) grant(s *LeaseState, grantor, v uint8) {
 	g.forgot = false
 	if g.granted != v {
 		g.granted = v
-		// Pending writes need new reports under the new holder set.
+		// The set of lease holders has changed, so the other nodes must confirm this node's pending
+		// writes again.
 		for w := range s.written {
 			if s.writers[w] == grantor && s.ackedBy[w] != 0 && m.has(AckTagged) {
 				s.ackedBy[w] = 1 << grantor
@@ -326,7 +330,8 @@ func (m Leases) grantorChanges(s *LeaseState, yield func(*LeaseState, Step)) {
 			if (!m.has(OneGrantor) || bits.OnesCount8(set^now) == 1) && (!m.has(Consent) || isMajority(consent, now)) {
 				m.changeGrantors(s, set, consent, 0, yield)
 			}
-			// Alternatively, all grantors that do not consent are silent and are removed together.
+			// Alternatively, all grantors that do not consent have been unreachable for a long
+			// time, and are removed together.
 			if silent := now &^ consent; silent != 0 && set&silent == 0 && (set == consent || consent == 0) {
 				m.changeGrantors(s, set, consent, silent, yield)
 			}
@@ -334,8 +339,9 @@ func (m Leases) grantorChanges(s *LeaseState, yield func(*LeaseState, Step)) {
 	}
 }
 
-// changeGrantors yields the change to the given grantor set, if the clauses allow it when the nodes
-// in consent have consented and those in silent are silent.
+// changeGrantors yields the step that makes set the new grantor set, if the clauses allow it.
+// consent is the bit set of the grantors that have agreed to the change, and silent is the bit set
+// of the grantors that are replaced because they have been unreachable for a long time.
 func (m Leases) changeGrantors(s *LeaseState, set, consent, silent uint8, yield func(*LeaseState, Step)) {
 	quiet := silent
 	for n, node := range s.nodes {
@@ -375,8 +381,8 @@ func (m Leases) changeGrantors(s *LeaseState, set, consent, silent uint8, yield 
 		}
 	}
 	if silent != 0 {
-		// Writes that only silent nodes have are lost. This is allowed, because the guarantee
-		// assumes a reachable majority.
+		// Writes that only the unreachable nodes have are lost. This is allowed, because the
+		// guarantee assumes a reachable majority.
 		next.acked &= reachable
 	}
 	next.grantorEpoch++
@@ -398,8 +404,8 @@ func (s *LeaseState) expireBehind(grantor, grantorEpoch uint8) {
 	}
 }
 
-// learnSteps yields the steps in which node n learns of a new grantor set or reconnects after being
-// silent.
+// learnSteps yields the steps in which node n learns of a new grantor set or reconnects after
+// having been unreachable.
 func (m Leases) learnSteps(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 	node := &s.nodes[n]
 	if node.grantorEpoch < s.grantorEpoch && !node.silent {

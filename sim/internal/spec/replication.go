@@ -5,17 +5,22 @@ import "math/bits"
 // A Clause is one rule of the replication protocol.
 type Clause uint64
 
-// The clauses of Replication.
+// The clauses of Replication. A row is the record of one write in its origin's log. When a node
+// sends a row, it sends the current version of the row's key along with it, which may be a newer
+// write. A node covers a write if its version vector includes that write. To remove a member, each
+// remaining member reports which writes of that member it has. The result is the cutoff, the set of
+// the removed member's writes that the cluster keeps. An epoch that admits a node has a
+// minTimestamp, which is a lower bound for that node's timestamps.
 const (
 	StampAbove               Clause = 1 << iota // a write's timestamp is above that of the version it replaces
-	SendLatest                                  // a stream sends the latest version of each row's key
-	NoGaps                                      // a stream does not skip rows that its sender lacks
+	SendLatest                                  // a node sends each log row together with the latest version of the row's key
+	NoGaps                                      // a node does not skip the log rows that it lacks when it sends a log
 	CloseEarlierIncarnations                    // a closed timestamp lists the last writes of earlier incarnations
-	StampAboveClosed                            // after a restart, timestamps are above all that was closed before
-	ResolvedIfCovered                           // a node adopts a peer's resolved timestamp only if it covers the peer's version vector
-	ClosedNeedsEpoch                            // a closed timestamp counts only after its epoch was adopted
-	CloseBelowMin                               // a proposer closes nothing above its minTimestamp until it adopts the epoch
-	KeepMin                                     // a proposer keeps its minTimestamp even if another proposal overtakes its own
+	StampAboveClosed                            // after a restart, a node's timestamps are above every closed timestamp that it has issued
+	ResolvedIfCovered                           // a node adopts a peer's resolved timestamp only if it has every write in the peer's version vector
+	ClosedNeedsEpoch                            // a node uses a closed timestamp only after adopting the epoch in which it was issued
+	CloseBelowMin                               // a node that proposes an admission issues no closed timestamp above the minTimestamp until it adopts the epoch
+	KeepMin                                     // that limit stays in force even if the proposer accepts a competing proposal
 	StampAboveMin                               // the timestamps of an admitted node are above the epoch's minTimestamp
 	RejectBelowStable                           // writes at or below the stable timestamp are accepted only from a snapshot
 	SnapshotIfBehind                            // a node whose resolved timestamp is below a peer's stable timestamp sends nothing until it has installed a snapshot
@@ -23,21 +28,21 @@ const (
 	StableAllMembers                            // the stable timestamp is the minimum over all members
 	VectorBeforeScan                            // a snapshot carries the donor's version vector from before the scan
 	StableAfterScan                             // a snapshot carries the donor's stable timestamp from after the scan
-	ScanCurrent                                 // the scan restarts if the donor's stable timestamp has passed its resolved timestamp from before the scan
+	ScanCurrent                                 // a snapshot starts over if, during the scan, the donor's stable timestamp passes the resolved timestamp that the donor had at the start
 	ClearBelowStable                            // before merging a snapshot, a node deletes its own entries at or below the snapshot's stable timestamp
 	ReportOutOfOrder                            // remaining members also report the removed member's writes that arrived out of order
-	LogCarried                                  // reports include writes that arrived with another row or in a snapshot
-	ReportSynced                                // a member syncs before it reports
+	LogCarried                                  // a member also reports the writes that it received along with another write's row, or in a snapshot
+	ReportSynced                                // a member syncs its disk before it reports which writes it has
 	RejectRemoved                               // after reporting, a member rejects the removed member's writes until it adopts the next epoch
-	RejectCarried                               // it also rejects such writes when they arrive with other rows
+	RejectCarried                               // it also rejects those writes when they arrive along with another write's row
 	RejectRemovedBefore                         // it also rejects the writes of members that were removed earlier
-	CutoffIsUnion                               // the cutoff is the union of all reports
+	CutoffIsUnion                               // the cluster keeps each write of the removed member that any remaining member has reported
 	CutoffKeepsEarlier                          // the cutoff is recomputed for members removed earlier, because the last holder of their writes may be leaving now
 	FetchToCutoff                               // a removed member holds back a node's resolved timestamp until that node has all writes up to the cutoff
 	StartEmpty                                  // a removed node rejoins as a new, empty member
 	NoReissue                                   // a rejoining node does not reissue its discarded writes with new timestamps
 	NewIdentity                                 // the closed timestamps of a rejoined node say nothing about its writes from before the removal
-	StartupCheck                                // after starting, a node closes nothing until it has all of its own writes that any member has
+	StartupCheck                                // after starting, a node issues no closed timestamp until it has fetched all of its own writes that any member has
 )
 
 // AllClauses is the complete protocol.
@@ -78,8 +83,8 @@ type Bounds struct {
 
 // Replication models a cluster of three or four nodes.
 //
-// Each log batch contains one row. The model has no network state: a copy of any write may arrive
-// at any node at any time, any number of times.
+// Each log batch contains a single write. The model has no network state: a copy of any write may
+// arrive at any node at any time, any number of times.
 //
 // Anything that has a timestamp (a write, a closed timestamp or a minTimestamp) is an event, and
 // its timestamp is represented by its rank among all events. A new event may take any rank that the
@@ -104,24 +109,25 @@ type event struct {
 	node        uint8
 	key         uint8
 	incarnation uint8
-	epoch       uint8 // the epoch of its node at that time
-	need        uint8 // for a closed timestamp, the set of writes that a node must cover to use it
+	epoch       uint8 // the epoch that the node had adopted when it created the event
+	need        uint8 // for a closed timestamp: the writes that a node's version vector must include before it may use the timestamp
 	lost        bool  // for a write, whether no node had it when its writer was restored from a backup
-	reissueOf   uint8 // the client's write that this one reissues, or 0
+	reissueOf   uint8 // if this write repeats a discarded write with a new timestamp, the rank of the original; otherwise 0
 }
 
 func (e *event) write() bool { return e.kind == put || e.kind == deletion }
 
-// A replica is the data of one node. Ranks start at 1, and 0 is before all events. In a set of
-// events, bit r-1 is the event with rank r.
+// A replica is the data of one node. It refers to events by rank, which is their position in
+// timestamp order. Ranks start at 1, and 0 is before all events. In a set of events, bit r-1 is the
+// event with rank r.
 type replica struct {
 	store        [maxKeys]uint8 // the rank of each key's version
 	covered      uint8          // the set of writes that the version vector covers
-	rows         uint8          // the set of writes in the log; those not covered arrived out of order
+	rows         uint8          // the set of writes in the log; those that are not in covered arrived out of order
 	closedSeen   uint8          // the set of closed timestamps received
 	peerResolved uint8          // a resolved timestamp adopted from a peer
 	stable       uint8
-	newestShown  [maxKeys]uint8 // the newest client write that each key has shown; tracked only if members can be removed
+	newestShown  [maxKeys]uint8 // by key: the newest write that a read could ever return here; tracked only if members can be removed
 }
 
 type nodeStatus uint8
@@ -137,8 +143,8 @@ type replicaNode struct {
 	epoch        uint8
 	last         uint8 // the greatest timestamp issued
 	incarnation  uint8
-	minTimestamp uint8 // the minTimestamp of an epoch that it has proposed but not adopted yet
-	startupCheck uint8 // the set of members that have not yet reported which of this node's writes they have
+	minTimestamp uint8 // while it waits for an admission that it has proposed, the lower bound for the new member's timestamps
+	startupCheck uint8 // after a restore, the members that have not yet told this node which of its writes they have
 	rejects      uint8 // the set of members whose writes it rejects until the next epoch
 	orphan       uint8 // a write that only this node had when it was removed
 	status       nodeStatus
@@ -147,16 +153,16 @@ type replicaNode struct {
 type epoch struct {
 	members      uint8 // a set of nodes
 	admitted     uint8 // the admitted node
-	minTimestamp uint8 // a rank; set only if the epoch admits a node
+	minTimestamp uint8 // if the epoch admits a node, the rank above which that node's timestamps must be
 	removed      uint8 // a set of nodes
-	cutoff       uint8 // the set of writes that are kept, of all members removed so far
+	cutoff       uint8 // the writes of all members removed so far that the cluster keeps; it discards their other writes
 }
 
 // A proposal is the next epoch, before it has been decided.
 type proposal struct {
 	running  bool
 	epoch    epoch
-	reported uint8 // for a removal, the set of members that have reported
+	reported uint8 // for a removal, the members that have said which writes of the removed members they have
 }
 
 type scan struct {
@@ -186,7 +192,7 @@ type ReplicationState struct {
 	restarts uint8
 	backup   backup
 	restores uint8
-	lost     bool // a write lost to a version that its node had shown
+	lost     bool // a node gave a new write a lower timestamp than the version that it already stored for the key
 }
 
 // Start implements System.
@@ -271,7 +277,8 @@ func (m Replication) resolved(s *ReplicationState, n uint8, r *replica) uint8 {
 		if s.member(node.epoch, k) {
 			least = min(least, m.closed(s, n, k, r, false))
 		}
-		// A removed member counts until r holds all of its writes up to the cutoff.
+		// A removed member keeps holding back the resolved timestamp until r has all of that
+		// member's writes that the cluster keeps.
 		if m.has(FetchToCutoff) && s.unfetched(node.epoch, k, r) {
 			least = min(least, m.closed(s, n, k, r, true))
 		}
@@ -279,7 +286,7 @@ func (m Replication) resolved(s *ReplicationState, n uint8, r *replica) uint8 {
 	return max(least, r.peerResolved)
 }
 
-// unfetched reports whether r lacks a write of the removed node k that is within the cutoff as of
+// unfetched reports whether r lacks a write of the removed node k that the cluster keeps as of
 // epoch e.
 func (s *ReplicationState) unfetched(e, k uint8, r *replica) bool {
 	missing := s.epochs[s.lastRemoval(e)].cutoff &^ r.covered
@@ -291,8 +298,9 @@ func (s *ReplicationState) unfetched(e, k uint8, r *replica) bool {
 	return false
 }
 
-// closed returns the greatest timestamp that node n may regard as closed by node k. If removed is
-// true, it considers the membership of k before its removal.
+// closed returns the greatest closed timestamp of node k that node n may rely on, given the data in
+// r. A removed node can rejoin as a new member, so the argument removed selects between the two: if
+// it is true, the result is for the member that k was before its removal.
 func (m Replication) closed(s *ReplicationState, n, k uint8, r *replica, removed bool) uint8 {
 	var best uint8
 	e := s.nodes[n].epoch
@@ -398,7 +406,9 @@ func (m Replication) merge(s *ReplicationState, r *replica, rank uint8) {
 	r.store[key] = max(r.store[key], rank)
 }
 
-// logOutOfOrder logs a write that arrived above a gap or with the row of another write.
+// logOutOfOrder adds a write to the log of r but not to its version vector. This is for a write
+// that arrived before an earlier write of its origin, or that was sent along with the log record of
+// another write.
 func (m Replication) logOutOfOrder(r *replica, rank uint8) {
 	if m.Bounds.Removals > 0 && rank > r.stable {
 		r.rows |= bit(rank)
@@ -436,8 +446,8 @@ func (s *ReplicationState) nextMissing(r *replica, rank, e uint8) uint8 {
 
 func newest(set uint8) uint8 { return uint8(bits.Len8(set)) }
 
-// clientWrite returns the original write if the given one is a reissue, and otherwise the write
-// itself.
+// clientWrite returns the rank of the write that a client made. That is rank itself, unless the
+// write at rank repeats a discarded write with a new timestamp.
 func (s *ReplicationState) clientWrite(rank uint8) uint8 {
 	if rank != 0 && s.at(rank).reissueOf != 0 {
 		return s.at(rank).reissueOf

@@ -72,8 +72,9 @@ func (m Replication) violationAt(s *ReplicationState, n, stable uint8) (invarian
 	return "", ""
 }
 
-// endsDeleted reports whether the newest write of the same key up to stable is a deletion. It
-// ignores writes that epoch e discards.
+// endsDeleted considers the writes that have the same key as the write at rank and are at or below
+// stable, and reports whether the newest of them is a deletion. It ignores writes that epoch e
+// discards.
 func (s *ReplicationState) endsDeleted(rank, stable, e uint8) bool {
 	for i := stable; i >= rank; i-- {
 		if ev := s.at(i); ev.write() && !ev.lost && ev.key == s.at(rank).key && !s.isDiscarded(i, e) {
@@ -100,8 +101,9 @@ func (m Replication) differ(s *ReplicationState, a, b uint8) string {
 	return ""
 }
 
-// unavailable describes a write within the cutoff that no member has, and for which the members
-// would therefore wait forever. It returns "" if there is none.
+// unavailable describes a write of a removed member that the cluster has decided to keep, but that
+// no remaining member has. The members would wait for such a write forever. It returns "" if there
+// is none.
 func (s *ReplicationState) unavailable() string {
 	e := &s.epochs[s.lastRemoval(s.epoch)]
 	has, all := uint8(0), uint8(1<<maxEvents-1)

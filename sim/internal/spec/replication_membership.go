@@ -2,8 +2,8 @@ package spec
 
 import "math/bits"
 
-// membership yields the steps in which node n proposes an epoch, reports its writes for a removal,
-// or adopts an epoch.
+// membership yields the steps in which node n proposes an epoch, says which writes it has of the
+// members that are being removed, or adopts an epoch.
 func (x *replicationSteps) membership(n uint8) {
 	s, node := x.s, &x.s.nodes[n]
 	p := &s.proposal
@@ -52,7 +52,8 @@ func (x *replicationSteps) membership(n uint8) {
 	}
 }
 
-// report makes node n report which writes of removed members it has, and reject any further ones.
+// report makes node n tell the proposer of a removal which writes of the removed members it has.
+// From then on, n rejects further writes of those members.
 func (x *replicationSteps) report(s *ReplicationState, n uint8) {
 	node, p := &s.nodes[n], &s.proposal
 	if x.has(ReportSynced) {
@@ -176,8 +177,9 @@ func (x *replicationSteps) advanceScan() {
 	x.emit(&next, step)
 }
 
-// rejectsCarried reports whether node n rejects a row because of the newer write that is sent with
-// it.
+// rejectsCarried reports whether node n rejects a log record or a snapshot entry because it carries
+// the write with the given rank, which comes from a member that is being removed or has been
+// removed.
 func (x *replicationSteps) rejectsCarried(n, rank uint8) bool {
 	return x.has(RejectCarried) && rank != 0 && x.rejects(x.s, n, rank)
 }

@@ -53,8 +53,8 @@ func (x *replicationSteps) emit(next *ReplicationState, step Step) {
 
 func (x *replicationSteps) hasRoom() bool { return x.s.count < maxEvents }
 
-// writeAndClose yields the steps in which node n accepts a write or closes a timestamp. Both sync
-// all earlier changes.
+// writeAndClose yields the steps in which node n accepts a write or issues a closed timestamp. Both
+// steps also sync all of the node's earlier changes.
 func (x *replicationSteps) writeAndClose(n uint8) {
 	s, node := x.s, &x.s.nodes[n]
 	if !x.hasRoom() || !s.member(node.epoch, n) {
@@ -81,7 +81,8 @@ func (x *replicationSteps) writeAndClose(n uint8) {
 	if s.countEvents(n, closing, closing) == x.Bounds.Closes || x.has(StartupCheck) && node.startupCheck&s.epochs[node.epoch].members != 0 {
 		return
 	}
-	// A proposer may close up to just below its minTimestamp.
+	// While a node waits for an admission that it has proposed, its closed timestamp must stay
+	// below minTimestamp, the lower bound for the new member's timestamps.
 	from, to := node.last+1, s.count+1
 	if node.minTimestamp != 0 && x.has(CloseBelowMin) {
 		from, to = node.minTimestamp, node.minTimestamp
@@ -245,13 +246,14 @@ func (x *replicationSteps) exchange(n, peer uint8) {
 	}
 }
 
-// pull yields the step in which node n receives a log batch with one row from peer.
+// pull yields the step in which node n receives a log batch from peer that contains only the write
+// with the given rank.
 func (x *replicationSteps) pull(n, peer, rank uint8) {
 	s, node, other := x.s, &x.s.nodes[n], &x.s.nodes[peer]
 	e := s.at(rank)
 	has := other.memory.covered
 	if s.writerRemoved(rank, node.epoch) {
-		has |= other.memory.rows // rows above gaps may be the only source left
+		has |= other.memory.rows // the writer is gone, so a copy that arrived out of order may be the only one left
 	}
 	logged := other.memory.rows&bit(rank) != 0
 	if has&bit(rank) == 0 || x.rejects(s, n, rank) || x.has(NoGaps) && !logged {
@@ -293,7 +295,7 @@ func (x *replicationSteps) advanceStable(n uint8) {
 	}
 	for stable := node.memory.stable + 1; stable <= limit; stable++ {
 		if stable < limit && !s.at(stable).write() {
-			continue // equivalent to the next lower write
+			continue // this would have the same effect as stopping at the previous write
 		}
 		next := *s
 		next.collect(&next.nodes[n].memory, stable)
