@@ -9,9 +9,10 @@ import (
 )
 
 // A node can receive a write before earlier writes of the same origin, which
-// leaves a gap in its copy of that origin's log. It still logs a row for the
-// write. If the writer is later removed from the cluster, the node reports
-// these rows, so that the removal keeps the writes instead of discarding them.
+// leaves a gap in its copy of that origin's log. The node still adds a log
+// record (a store.Row) for the write. If the writer is later removed from the
+// cluster, the node tells the other members about the records that follow the
+// gap, so that the removal keeps those writes instead of discarding them.
 
 // Log implements gossip.Replica.
 func (r replica) Log(origin store.Origin, row store.Row) {
@@ -21,9 +22,10 @@ func (r replica) Log(origin store.Origin, row store.Row) {
 	r.n.step.logged = append(r.n.step.logged, store.LogRow{Origin: origin, Row: row})
 }
 
-// logEntry logs a row for e in the log of e's own origin, if the engine needs
-// one. It is for entries that arrived without such a row, either in a snapshot
-// or with the row of an older write to the same key.
+// logEntry records e in the log of the origin that wrote it, if the engine
+// needs that record. An entry normally arrives together with its log record.
+// logEntry is for the exceptions: an entry that arrives in a snapshot, or with
+// the record of an older write to the same key.
 func (r replica) logEntry(e *store.Entry, result outcome) {
 	if result != mergeIncomplete && r.n.engine.NeedsOwnRow(e) {
 		r.Log(e.Version.Origin, store.Row{Seq: e.Seq, Key: e.Key, Timestamp: e.Version.Timestamp})

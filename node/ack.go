@@ -54,7 +54,7 @@ func (e *UnconfirmedError) Error() string {
 type pendingReply struct {
 	reply Reply
 	want  Ack
-	due   time.Duration // deadline, as a Reading.Mono
+	due   time.Duration // deadline for the confirmation, on the monotonic clock
 }
 
 // pendingReplies has the replies that wait for the region, and those that wait
@@ -72,8 +72,8 @@ func (p *pendingReplies) nextDue(limit time.Duration) time.Duration {
 	return limit
 }
 
-// scheduleReply sends r in this step if the write's level is AckLocal.
-// Otherwise it queues r until enough nodes have confirmed the write.
+// scheduleReply sends the reply r in this step if its write asks only for
+// AckLocal. Otherwise it queues r until enough nodes have confirmed the write.
 func (n *Node) scheduleReply(r Reply, of Write) {
 	if of.Ack == AckLocal {
 		n.step.mustSync = n.step.mustSync || n.cfg.SyncInterval == 0 && n.unsynced.any // a retry may have matched an unsynced entry from a peer
@@ -118,9 +118,10 @@ func (n *Node) acknowledge() {
 	}
 }
 
-// sendReplies acknowledges, at level ack, the writes in list whose sequence
-// numbers are at most through. Writes that have timed out are finished at the
-// level they have reached. It returns the replies that are still pending.
+// sendReplies acknowledges, at level ack, the writes in list that have a
+// sequence number up to and including the argument through. A write that has
+// timed out gets a reply with the level that it has reached so far. sendReplies
+// returns the replies that are still pending.
 func (n *Node) sendReplies(list []pendingReply, through uint64, ack Ack) []pendingReply {
 	return slices.DeleteFunc(list, func(p pendingReply) bool {
 		switch {

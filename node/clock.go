@@ -11,16 +11,21 @@ import (
 
 // clocks tracks this machine's clock and whether it can be trusted.
 type clocks struct {
-	wall      int64 // greatest wall time of any reading so far
-	savedWall int64 // persisted upper bound on wall; see saveWall
-	// bound is the persisted clock bound, which is above every timestamp that
-	// this node has closed. restartBound is its value at startup. The node
-	// accepts no writes until its clock has passed restartBound.
+	wall      int64 // greatest wall time that the node has read, in Unix nanoseconds
+	savedWall int64 // upper bound on the field wall that survives a restart; see saveWall
+	// bound is the clock bound: a persisted timestamp above every closed
+	// timestamp of this node, that is, above every timestamp up to which the
+	// node has promised to make no more writes. restartBound is the value that
+	// bound had at startup. To keep its earlier promises, the node accepts no
+	// writes until its clock has passed restartBound.
 	bound, restartBound clock.Timestamp
-	waitsSince          time.Duration // Reading.Mono of the first input, or of the latest Deferred
-	compared            bool          // the wait for peers' clocks is over; see awaitingClocks
-	skewReported        bool          // ClockSkewDetected was emitted, and not yet ClockSkewResolved
-	skewedAt            time.Duration // Reading.Mono of the latest ClockSkewDetected
+	// waitsSince is the monotonic time from which the startup timeouts clockWait
+	// and statusWait count. It is set by the first input, and reset by each
+	// Deferred input.
+	waitsSince   time.Duration
+	compared     bool          // the node no longer waits for its peers' clocks; see awaitingClocks
+	skewReported bool          // ClockSkewDetected was emitted, and not yet ClockSkewResolved
+	skewedAt     time.Duration // monotonic time of the latest ClockSkewDetected
 }
 
 // clockSkewed reports whether this machine's clock differs from the median of
@@ -31,9 +36,10 @@ func (n *Node) clockSkewed(now clock.Reading) bool {
 }
 
 // clockWait is the longest that a starting node waits to compare its clock with
-// those of two peers, which is enough to outvote its own. It accepts no writes
-// meanwhile, because a timestamp from a wrong clock cannot be revoked. After
-// clockWait, a partitioned node proceeds without the comparison.
+// those of two peers. Two are enough, because they outvote the node if its
+// clock is wrong. The node accepts no writes while it waits, because a
+// timestamp from a wrong clock cannot be revoked. After clockWait it proceeds
+// without the comparison, so that a partitioned node can start.
 const clockWait = 5 * time.Second
 
 // awaitingClocks reports whether the node is still waiting to compare its clock

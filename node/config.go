@@ -59,8 +59,9 @@ type Config struct {
 	Arrived func(Arrival)
 }
 
-// NewInitialMembers converts peers into a value for Config.InitialMembers. The
-// members will issue only timestamps above since.
+// NewInitialMembers converts peers into a value for Config.InitialMembers.
+// since is the time at which they become members; all timestamps that they
+// issue must be later.
 func NewInitialMembers(peers []gossip.Peer, since clock.Timestamp) []membership.Member {
 	members := make([]membership.Member, len(peers))
 	for i, p := range peers {

@@ -13,11 +13,12 @@ const MaxLostUpdates = 1024
 // versions go into the causal context of the node's later writes to the same
 // keys, so that they are not reported as lost a second time.
 type conflicts struct {
-	list     []UpdateLost // oldest first; read views share it, so elements are immutable
+	list     []UpdateLost // oldest first; shared with read views, so never modify an element
 	pairs    map[versionPair]struct{}
-	contexts map[store.Key]keyConflicts // for the keys in list
-	// forgotten covers the losing versions that are no longer in list, because
-	// they were evicted or were seen before the last restart.
+	contexts map[store.Key]keyConflicts // summary of the lost updates of each key that occurs in list
+	// forgotten is a causal context that stands in for the losing versions that
+	// are not in list, because they were evicted from it or were seen before the
+	// last restart.
 	forgotten store.CausalContext
 }
 
@@ -29,9 +30,10 @@ type keyConflicts struct {
 	pairs   int // number of the key's elements in conflicts.list
 }
 
-// record notes that winner superseded loser on this node. It returns an event
-// and true if this is a new lost update, that is, if the winner's writer had
-// not seen the loser and the pair has not been reported yet.
+// record notes that the entry winner superseded the entry loser on this node.
+// If that is a new lost update, record returns the event for it and true. An
+// update is lost if the winner's writer had not seen the loser, and it is new
+// if no event has been returned for this pair of versions yet.
 func (c *conflicts) record(loser, winner *store.Entry) (UpdateLost, bool) {
 	saw, sure := winner.Saw(loser.Version)
 	if _, old := c.pairs[versionPair{loser.Version, winner.Version}]; saw || old {

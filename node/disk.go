@@ -14,7 +14,7 @@ var ErrDiskFull = errors.New("its disk is full")
 // diskState records whether the disk is full, and since when.
 type diskState struct {
 	full      bool
-	fullSince time.Duration // Reading.Mono
+	fullSince time.Duration // monotonic time at which the disk became full
 }
 
 // apply makes the node read-only while the disk is full: it accepts neither

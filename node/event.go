@@ -107,7 +107,7 @@ type (
 	// that were acknowledged more than Bound ago.
 	PropagationBoundExceeded struct {
 		Bound        time.Duration
-		AckedThrough clock.Timestamp // see ReadView.AckedThrough
+		AckedThrough clock.Timestamp // writes acknowledged after this may be missing; see ReadView
 		// Laggard is the member whose writes are furthest behind on this node, or
 		// empty if there is none.
 		Laggard store.NodeID
@@ -122,9 +122,10 @@ type (
 		Loser, Winner store.Version
 		// LoserExcerpt and WinnerExcerpt summarize the two values.
 		LoserExcerpt, WinnerExcerpt Excerpt
-		// Uncertain is set if the winner's node may have seen the loser after all.
-		// The winning entry cannot tell if its node had restarted, or had seen more
-		// versions than a causal context can list.
+		// Uncertain is set if the node that wrote the winner may have seen the
+		// loser after all, so that nothing was lost. The winner's causal context
+		// leaves this open if that node had restarted, or had seen more versions
+		// than a context can list.
 		Uncertain bool
 	}
 )

@@ -10,8 +10,9 @@ import (
 )
 
 // An InitRequest asks a node that does not belong to a cluster to create one.
-// The node first claims itself and every node in Nodes, so that concurrent
-// requests with a node in common create at most one cluster.
+// The node first claims itself and every node in Nodes, which reserves them for
+// this request. Concurrent requests that have a node in common therefore create
+// at most one cluster.
 //
 // The Reply is sent once the cluster is persisted, or after at most
 // membership.Config.InitTimeout. On failure its error is

@@ -8,20 +8,23 @@ import (
 	"hearsay/store"
 )
 
-// A large value is replicated as chunks, separately from its entry, which has
-// only a manifest. The nodes of the writer's region fetch the chunks before the
-// write is timestamped. Chunks are dropped once no entry refers to them.
+// A large value is replicated in chunks, separately from its entry. The entry
+// has only a manifest, which lists the chunks, and the chunks of one value
+// together are called an upload. The writer first offers the upload to the
+// other nodes of its region, and timestamps the write only after they have
+// fetched it. An upload is dropped once no entry refers to it.
 
 // largeWrites tracks the large values that are waiting to be written or
 // dropped.
 type largeWrites struct {
-	offered    []offered          // in order of arrival
-	superseded []supersededUpload // oldest first
-	drops      []store.Upload     // for Output.Drop, in addition to the engine's unused uploads
+	offered    []offered          // writes that wait for the region to fetch their chunks, oldest first
+	superseded []supersededUpload // overwritten values that are still kept, oldest first
+	drops      []store.Upload     // uploads to list in the next Output.Drop
 }
 
-// maxSuperseded is the maximum number of superseded uploads that are kept.
-// Beyond it, the oldest is dropped early.
+// maxSuperseded is the maximum number of overwritten large values that are
+// kept. If there are more, the oldest is dropped before Config.KeepSuperseded
+// has passed.
 const maxSuperseded = 1 << 14
 
 // An offered is a write that is waiting for the region to fetch its chunks.
@@ -34,7 +37,7 @@ type offered struct {
 // Config.KeepSuperseded, because open read views may still refer to it.
 type supersededUpload struct {
 	upload store.Upload
-	until  time.Duration // Reading.Mono
+	until  time.Duration // monotonic time at which the upload is dropped
 }
 
 func (n *Node) offerLarge(now clock.Reading, t Ticket, w Write) {

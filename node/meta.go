@@ -23,13 +23,15 @@ const (
 	metaLeases      = "leases"       // []gossip.LeaseState
 	metaBootHistory = "boot history" // a bootcheck.History
 	metaKnownBoots  = "known boots"  // []bootcheck.KnownBoot
-	metaStopped     = "stopped"      // a *stop
+	metaStopped     = "stopped"      // a *stop, which is null unless the node has stopped; see stop.go
 )
 
-// clockBoundLead is how far ahead of the closed timestamp the clock bound is
-// set, and thus the longest that a restarted node waits for its clock. The
-// bound is advanced when half of the lead remains, so it also stays above every
-// clock reading that was used to expire a key.
+// clockBoundLead is how far ahead of the closed timestamp the node sets its
+// persisted clock bound (see clocks.bound). A restarted node waits for its
+// clock to pass the bound, so this is also the longest such wait. The node
+// advances the bound as soon as it leads by less than half of clockBoundLead.
+// The bound therefore also stays above every clock reading by which a key was
+// found to have expired.
 const clockBoundLead = time.Second
 
 // ReadSavedState returns the state that a node persisted in st, or the zero
@@ -61,8 +63,9 @@ func (n *Node) loadState(newest clock.Timestamp) (gossip.SavedState, error) {
 }
 
 // saveWall persists an upper bound on the wall time, so that expired keys stay
-// expired after a restart. The clock bound usually serves this purpose, but it
-// does not advance while the clock is skewed or not yet compared with peers.
+// expired after a restart. The persisted clock bound (see clocks.bound) is
+// usually such an upper bound already, but it does not advance while the clock
+// is skewed or has not yet been compared with the peers' clocks.
 func (n *Node) saveWall() {
 	if n.clocks.wall+int64(clockBoundLead/4) > max(n.clocks.bound.Wall, n.clocks.savedWall) {
 		n.clocks.savedWall = n.clocks.wall + int64(clockBoundLead)
@@ -94,8 +97,9 @@ func (n *Node) encodeMeta(name string, v any) []byte {
 	return text
 }
 
-// putMeta adds text to the current step's batch. It forces the commit to sync,
-// because promises and ballots must survive a crash.
+// putMeta adds text to the current step's batch under the given name. It forces
+// the commit to sync, because other nodes rely on this state, such as votes and
+// lease grants, to survive a crash.
 func (n *Node) putMeta(name string, text []byte) {
 	n.step.mustSync = true
 	if err := n.openBatch().SetMeta(name, text); err != nil {
@@ -125,9 +129,10 @@ type epochText struct {
 	text            string
 }
 
-// saveHardState is like saveMeta, but encodes each epoch only once. The state
-// is saved for every vote and every response to a quorum check, and nearly all
-// of it is the epoch's list of members.
+// saveHardState is like saveMeta for the membership state h, but reuses the
+// JSON of h.Epoch until the epoch changes. That matters because the state is
+// saved for every vote and every response to a quorum check, and nearly all of
+// its bytes are the epoch's list of members.
 func (n *Node) saveHardState(h membership.HardState) {
 	if n.savedEpoch.text == "" || n.savedEpoch.cluster != h.Epoch.Cluster || n.savedEpoch.number != h.Epoch.Number {
 		n.savedEpoch = epochText{h.Epoch.Cluster, h.Epoch.Number, `{"Epoch":` + string(n.encodeMeta(metaMembership, h.Epoch)) + ","}
@@ -156,9 +161,10 @@ func (n *Node) adoptEpoch(e *membership.Epoch) {
 	}
 }
 
-// Unreplicated takes the store of a removed node and returns a function that
-// reports whether an entry in it was discarded by the removal, which means that
-// no other node has the write.
+// Unreplicated takes the store of a node that was removed from its cluster, and
+// returns a predicate for the entries in that store. The predicate is true if
+// the cluster discarded the entry's write when it removed the node, which means
+// that no other node has the write.
 func Unreplicated(st store.Store) (func(*store.Entry) bool, error) {
 	saved, err := ReadSavedState(st)
 	if err != nil {

@@ -60,15 +60,15 @@ type Node struct {
 
 	step        openStep
 	deferred    []Received    // messages for the next step; see deferMessage
-	due         time.Duration // Reading.Mono at which the next step is due
+	due         time.Duration // monotonic time at which the next step is due
 	unsynced    unsynced
-	bootHistory bootcheck.History // includes the current start
+	bootHistory bootcheck.History // the node's starts on this disk, including the current one
 	savedEpoch  epochText
 
 	own        ownLog
-	vector     store.VersionVector // includes the current step
+	vector     store.VersionVector // the writes that the node has, including those of the current step
 	viewVector store.VersionVector // copy of vector shared by read views; nil if out of date
-	trimmed    store.VersionVector // includes the current step
+	trimmed    store.VersionVector // how far each origin's log is trimmed, as of the current step
 
 	clocks         clocks
 	membership     memberState
@@ -78,7 +78,7 @@ type Node struct {
 	large          largeWrites
 	conflicts      conflicts
 	pendingReplies pendingReplies
-	published      *viewStatus // status in the latest read view; nil before the first
+	published      *viewStatus // viewStatus of the latest read view; nil before the first view
 }
 
 // An openStep accumulates the effects of the current step until Commit.
@@ -98,9 +98,10 @@ type ownLog struct {
 	durable uint64       // sequence number of the last synced write
 }
 
-// New returns a node that resumes from the state in st. The caller must have
-// swept st's staging area, and remains responsible for closing st. The first
-// call to Step returns the initial read view.
+// New returns a node that resumes from the state in st. The caller must first
+// delete leftover chunks of large values with store.Staging.Sweep, and remains
+// responsible for closing st. The first call to Step returns the initial read
+// view.
 func New(cfg Config, st store.Store) (*Node, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err

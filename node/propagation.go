@@ -10,8 +10,8 @@ import (
 )
 
 // MinPropagationBound is the smallest valid Config.PropagationBound. A node
-// cannot verify a tighter bound, because peers send their status only a few
-// times per second and may be on another continent.
+// could not tell whether it meets a tighter bound, because its peers tell it
+// their progress only a few times per second and may be on another continent.
 const MinPropagationBound = time.Second
 
 // Progress describes a node's replication progress, for operators.
@@ -25,11 +25,11 @@ type Progress struct {
 	// LateSince is the time at which the propagation bound was exceeded, in
 	// nanoseconds since the Unix epoch, or 0 while the bound is met.
 	LateSince int64
-	// Snapshot is the progress of the snapshot being installed, or nil if there
-	// is none.
+	// Snapshot says how far the node is in downloading a copy of a peer's
+	// replica. It is nil if there is no such download.
 	Snapshot *gossip.SnapshotProgress
-	// ClockRejections lists the nodes whose timestamps this node rejects, sorted
-	// by node ID.
+	// ClockRejections lists the nodes whose timestamps this node rejects because
+	// they are too far ahead of its clock, sorted by node ID.
 	ClockRejections []gossip.ClockRejection
 	// Foreign lists the connected nodes that belong to a different cluster with
 	// the same name, sorted.
@@ -72,7 +72,9 @@ func (n *Node) ExceedsBound() bool { return n.propagation.lateSince != 0 }
 // propagation tracks whether writes become readable on this node within
 // Config.PropagationBound of their acknowledgement.
 type propagation struct {
-	startWall int64 // wall time of the first commit; lowered if the clock steps back
+	// startWall is the wall time of the first commit, from which a new node gets
+	// one propagation bound to catch up. It is lowered if the clock steps back.
+	startWall int64
 	lateSince int64 // see Progress.LateSince
 }
 

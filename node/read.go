@@ -10,28 +10,30 @@ import (
 	"hearsay/store"
 )
 
-// A ReadView is an immutable snapshot of the replica after a step. Any number
-// of reads may use it without a lock, concurrently with later steps. The
-// receiver of the view must close Entries after the last read.
+// A ReadView is the immutable state of the replica after a step. Any number of
+// reads may use it without a lock, concurrently with later steps. The receiver
+// of the view must close Entries after the last read.
 type ReadView struct {
 	Entries store.Snapshot
 	Vector  store.VersionVector
 	// Resolved is the resolved timestamp: the view includes every write of every
 	// member at or below it. It is zero if unknown.
 	Resolved clock.Timestamp
-	// AckedThrough is the time before which the view includes every write that
-	// any member acknowledged at AckRegion. It is at least Resolved, and is ahead
-	// of Resolved while a region keeps accepting writes without one of its nodes.
-	// It is zero if unknown.
+	// AckedThrough is a timestamp such that the view includes every write that
+	// any member acknowledged at level AckRegion before it. It is never below
+	// Resolved. It moves ahead of Resolved when a node is down and the rest of
+	// its region continues to acknowledge writes. It is zero if unknown.
 	AckedThrough clock.Timestamp
 	// Stable is the stable timestamp: every member has every write at or below
 	// it. It is at most Resolved, and is zero if unknown.
 	Stable clock.Timestamp
-	// Epoch lists the members to which the timestamps above refer, and the writes
-	// of removed members that were discarded.
+	// Epoch is the membership as of this view. "Every member" in the definitions
+	// above means the members of this epoch. It also records which writes of
+	// removed members were discarded.
 	Epoch membership.Epoch
-	// Lease determines until when the view is known to include all acknowledged
-	// writes of the node's region; see LeaseValid.
+	// Lease is the node's lease in its region. As long as the lease is valid,
+	// the view includes every write that the region has acknowledged; see
+	// LeaseValid.
 	Lease lease.Lease
 	// State is the node's state. Unless it is Active, NotReady wraps ErrNotReady
 	// and explains why the node rejects writes.
@@ -46,9 +48,9 @@ type ReadView struct {
 	// Drained is set once the node has left the cluster after a DrainRequest; see
 	// DrainResult.
 	Drained bool
-	// AwaitingStatus is set if the node has just started and has not yet received
-	// a status from any member. The cluster may have removed the node while it
-	// was down.
+	// AwaitingStatus is set if the node has just started and has not yet
+	// received a gossip.Status message from any member, so it cannot know
+	// whether the cluster removed it while it was down.
 	AwaitingStatus bool
 	// MaxSkew is a copy of Config.MaxSkew.
 	MaxSkew time.Duration
@@ -132,8 +134,8 @@ func (view *ReadView) Staleness(now clock.Reading) (time.Duration, bool) {
 	if view.AckedThrough.IsZero() || view.NeedsSnapshot || view.Stopped || view.ClockSkewed || set.Abs() > view.MaxSkew/2 {
 		return 0, false
 	}
-	// Wall is not used here, because it would preserve the error of a clock that
-	// was briefly ahead.
+	// This deliberately avoids view.Wall. That field never decreases, so it
+	// would stay too high after the clock was briefly ahead.
 	return time.Duration(max(now.Wall, view.Clock.Wall)-view.AckedThrough.Wall) + view.MaxSkew, true
 }
 

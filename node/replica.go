@@ -43,9 +43,10 @@ func (r replica) NextTimestamp() clock.Timestamp {
 	return r.n.hlc.Now(wall, clock.Timestamp{})
 }
 
-// Close returns a timestamp like NextTimestamp, and advances the persisted
-// clock bound if necessary, so that the node's timestamps stay above it after a
-// restart.
+// Close returns a timestamp like NextTimestamp, which the engine uses as the
+// closed timestamp: the node promises to make no more writes at or below it. To
+// keep that promise across a restart, Close advances the persisted clock bound
+// if necessary (see clocks.bound).
 func (r replica) Close() clock.Timestamp {
 	c := r.NextTimestamp()
 	if c.Wall+int64(clockBoundLead/2) <= r.n.clocks.bound.Wall {
@@ -58,8 +59,9 @@ func (r replica) Close() clock.Timestamp {
 
 func (r replica) SaveProgress(p gossip.SavedProgress) { r.n.saveMeta(metaProgress, p) }
 
-// Apply merges batch row by row. It stops before the first row whose entry is
-// too far ahead of the clock.
+// Apply merges the writes in batch into the replica, in log order. It stops
+// before the first write whose entry has a timestamp too far ahead of the local
+// clock.
 func (r replica) Apply(now clock.Reading, batch *gossip.LogBatch, via gossip.Via) gossip.ApplyResult {
 	done := gossip.ApplyResult{Through: batch.Through(), Incomplete: make([]bool, len(batch.Entries))}
 	held := r.n.vector.At(batch.Origin)
@@ -97,7 +99,8 @@ func (r replica) Apply(now clock.Reading, batch *gossip.LogBatch, via gossip.Via
 
 func (r replica) Adopt(now clock.Reading, e *store.Entry, via gossip.Via) { r.adopt(now, e, via) }
 
-// adopt merges an entry that arrived without its own log row.
+// adopt merges an entry that did not arrive together with its own log record,
+// for example because it came in a snapshot.
 func (r replica) adopt(now clock.Reading, e *store.Entry, via gossip.Via) outcome {
 	result := r.merge(e)
 	r.logEntry(e, result)
@@ -161,8 +164,8 @@ func (r replica) merge(e *store.Entry) outcome {
 	return mergeWon
 }
 
-// lacksValue reports whether e, which would replace old, has a large value that
-// is not fully staged on this node.
+// lacksValue reports whether e, which would replace old, has a large value
+// whose chunks are not all on this node's disk yet.
 func (r replica) lacksValue(old, e *store.Entry) bool {
 	return e.Manifest != nil && !sameUpload(old, e) && !r.n.engine.IsStaged(e.Manifest)
 }
@@ -214,7 +217,7 @@ func (r replica) Repair(now clock.Reading, key store.Key, e *store.Entry, replac
 	case old == nil && e == nil, old != nil && e != nil && old.Fingerprint() == e.Fingerprint():
 		return false, false
 	case old != nil && !r.n.engine.BelowStable(old.Version.Timestamp) && (e == nil || e.Version.Compare(old.Version) < 0):
-		return false, false // the key has been written since the comparison
+		return false, false // the key was written after the repair compared the replicas
 	case e == nil:
 		r.n.remove(old)
 	case r.lacksValue(old, e):

@@ -40,9 +40,10 @@ type Condition struct {
 	// Version and Seq identify the original write in the backup.
 	Version store.Version
 	Seq     uint64
-	// Began is the time at which the restore began. Writes after that time are
-	// kept even if Version is greater, which can happen if the backup was taken
-	// on a node whose clock was ahead.
+	// Began is the time at which the restore began. The restore never replaces a
+	// write that was made after that time, even if Version is greater than that
+	// write's version. This can happen if the backup was taken on a node whose
+	// clock was ahead.
 	Began clock.Timestamp
 }
 
@@ -91,9 +92,10 @@ func (n *Node) skipRestored(t Ticket, w Write, old *store.Entry) bool {
 
 func (w Write) skip(held *store.Entry, stable clock.Timestamp, vector store.VersionVector, epoch *membership.Epoch) Skip {
 	c := w.Condition
-	// A deletion after the backup would be newer than this imaginary tombstone.
-	// If this one cannot be collected yet, a real one would still be in the
-	// store.
+	// To decide what an absent key means, imagine a tombstone with the version
+	// of the backup's write. Any real deletion since the backup would be newer.
+	// So if the imaginary tombstone is too recent to be garbage collected, a
+	// real one would still be in the store.
 	deletion := store.Entry{Key: w.Key, Version: c.Version, Tombstone: true}
 	switch {
 	case w.Delete && (held == nil || held.Tombstone), held != nil && held.Version == c.Version:
@@ -113,8 +115,9 @@ func (w Write) skip(held *store.Entry, stable clock.Timestamp, vector store.Vers
 }
 
 // wasReplicated reports whether the cluster is known to have had the backup's
-// write, which must be at or below the stable timestamp. It returns false for a
-// node that was removed long ago, because an epoch lists only recent removals.
+// write, which must be at or below the stable timestamp. It returns false if
+// the node that made the write was removed long ago, because an epoch lists
+// only recent removals.
 func (c *Condition) wasReplicated(vector store.VersionVector, epoch *membership.Epoch) bool {
 	origin := c.Version.Origin
 	_, member := epoch.Member(origin.Node)
@@ -139,7 +142,8 @@ type Restore struct {
 	policy RestorePolicy
 	began  clock.Timestamp
 	// unresolved lists the restore's writes that are above the resolved
-	// timestamp, oldest first. A write still in flight may lose to these.
+	// timestamp, oldest first. Older writes from other nodes may still be in
+	// flight, and would lose to these writes when they arrive.
 	unresolved []restoredRange
 	vector     store.VersionVector // from the last view passed to Observe
 	resolved   clock.Timestamp     // from the last view passed to Observe
@@ -191,9 +195,10 @@ func (r *Restore) Wrote(reply Reply) {
 // It returns true once no further write can lose to the restore's writes. It
 // must not be called while any of those writes is waiting for its reply.
 //
-// Observe reads the logs rather than the node's lost updates, because a write
-// that is superseded in transit is reported only by the node where that
-// happens, whereas its log row reaches every node.
+// Observe reads the replication logs, because the node's list of lost updates
+// may be incomplete. If a write is superseded on its way here, only the node
+// where that happens detects the lost update, whereas the write's log record
+// reaches every node.
 func (r *Restore) Observe(view *ReadView, log Log) (complete bool) {
 	if len(r.unresolved) > 0 && r.err == nil {
 		if err := r.findLost(view, log); err != nil {
@@ -214,7 +219,7 @@ const rowsPerRead = 1024
 
 func (r *Restore) findLost(view *ReadView, log Log) error {
 	if view.Stable.Compare(r.resolved) > 0 {
-		return errors.New("the node has already garbage collected some of them")
+		return errors.New("the node has already garbage collected some of those writes")
 	}
 	for _, dot := range view.Vector {
 		if dot.Origin == r.unresolved[0].Origin {
@@ -239,8 +244,9 @@ func (r *Restore) findLost(view *ReadView, log Log) error {
 	return nil
 }
 
-// checkRow calls onLost if the key of row now has a write of the restore that
-// is newer than the row's write.
+// checkRow examines row, the log record of a write by origin. It calls onLost
+// if that write lost to the restore, that is, if the key's current entry was
+// written by the restore and is newer.
 func (r *Restore) checkRow(view *ReadView, origin store.Origin, row store.Row) error {
 	e, err := view.Entries.Get(row.Key)
 	if errors.Is(err, store.ErrNotFound) {

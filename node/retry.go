@@ -59,11 +59,11 @@ func (w Write) hasValueOf(e *store.Entry) bool {
 	return w.Manifest == nil && e.Manifest == nil && bytes.Equal(w.Value, e.Value)
 }
 
-// satisfies reports whether a retry can be acknowledged at level using the
-// entry of its first attempt. Peers confirm only the writes of this node's
-// current incarnation. So if the first attempt went to another node, or to this
-// node before a restart, a retry that requires AckRegion or AckAll has to write
-// the entry again.
+// satisfies reports whether a retried write can reach the given level without
+// being written again. first is the entry of the first attempt. Peers confirm
+// only the writes of this node's current incarnation. So if the first attempt
+// went to another node, or to this node before a restart, a retry that requires
+// AckRegion or AckAll has to write the entry again.
 func (n *Node) satisfies(first *store.Entry, level Ack) bool {
 	return level < AckRegion || first.Version.Origin == n.own.origin
 }

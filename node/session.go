@@ -16,14 +16,15 @@ import (
 
 var (
 	// ErrBookmarkBehind means that the node has not yet received all the writes
-	// that a bookmark covers.
+	// that the client with this bookmark has seen.
 	ErrBookmarkBehind = errors.New("node: behind the bookmark")
 	// ErrBookmarkAhead means that a bookmark is too far ahead of this machine's
 	// clock, so either this clock or the issuer's is wrong.
 	ErrBookmarkAhead = errors.New("node: bookmark is ahead of this machine's clock by more than the maximum skew")
-	// ErrBookmarkLost means that a bookmark can never be served, because it may
-	// cover a write that only a removed node had, or was issued before a
-	// recovery. The client must continue without a bookmark.
+	// ErrBookmarkLost means that no node can ever satisfy a bookmark, either
+	// because the client may have seen a write that only a removed node had, or
+	// because the bookmark was issued before a recovery. The client must
+	// continue without a bookmark.
 	ErrBookmarkLost = errors.New("node: bookmark lost")
 )
 
@@ -57,33 +58,36 @@ func (view *ReadView) CheckBookmark(now clock.Reading, b store.Bookmark) error {
 			// The origin was dropped from the version vector, because every member
 			// has all of its writes.
 		default:
-			// The view is complete up to the resolved timestamp, so the write will
-			// never arrive.
-			return fmt.Errorf("%w: %v ended with write %d, before %d", ErrBookmarkLost, s.Origin, held, s.Seq)
+			// The write is at or below the resolved timestamp, so the view would
+			// have it if the cluster had kept it. It will never arrive.
+			return fmt.Errorf("%w: the log of %v ended with write %d, but the bookmark needs write %d", ErrBookmarkLost, s.Origin, held, s.Seq)
 		}
 	}
 	return behind
 }
 
-// ShortenBookmark returns b without the writes at or below the view's stable
-// timestamp, which any node that has resolved that timestamp already has. b
-// must have passed CheckBookmark.
+// ShortenBookmark returns b without its individual writes at or below the
+// view's stable timestamp. They need not be listed, because any node whose
+// resolved timestamp has reached that timestamp has them all. b must have
+// passed CheckBookmark.
 func (view *ReadView) ShortenBookmark(b store.Bookmark) store.Bookmark {
 	return view.markRecovered(b.Above(view.Stable, counting(view.Vector, &view.Epoch)))
 }
 
 // markRecovered marks b as issued after the cluster's last recovery, by raising
-// its stable timestamp to the time of the recovery. The old cluster's stable
-// timestamp never reached that time, so its bookmarks lack the mark.
+// b.Stable to the time of the recovery. The stable timestamp of the old cluster
+// never reached that time, so CheckBookmark can recognize the old cluster's
+// bookmarks by their lower value.
 func (view *ReadView) markRecovered(b store.Bookmark) store.Bookmark {
 	b.Stable = clock.Later(b.Stable, view.Epoch.Recovery.Timestamp)
 	return b
 }
 
-// counting returns a function that reports whether a write at or below the
-// stable timestamp is part of the cluster's history: either the version vector
-// covers it, or its origin has been dropped from the vector. A client may have
-// seen a write on a removed node that the cluster then discarded.
+// counting returns a function that reports whether the cluster has kept a write
+// that a client has seen. The write must be at or below the stable timestamp.
+// It was kept if the version vector includes it or has dropped its origin,
+// unless epoch e discards it. That last case arises if the client saw the write
+// on a node that was then removed.
 func counting(vector store.VersionVector, e *membership.Epoch) func(store.SeenWrite) bool {
 	return func(s store.SeenWrite) bool {
 		held := vector.At(s.Origin)
@@ -101,9 +105,10 @@ func checkAhead(now clock.Reading, b store.Bookmark, maxSkew time.Duration) erro
 // TrackReads returns a copy of the view whose reads are added to bookmark, and
 // the tracker that accumulates them.
 //
-// The bookmark is first raised to the view's stable timestamp, because a key
-// that appears absent may have had a tombstone that was garbage collected. A
-// node must have resolved that timestamp to serve the new bookmark.
+// TrackReads first raises bookmark.Stable to the view's stable timestamp,
+// because a client that finds a key absent may be seeing a deletion whose
+// tombstone was garbage collected. Only a node whose resolved timestamp has
+// reached that value can serve the new bookmark.
 func (view *ReadView) TrackReads(bookmark store.Bookmark) (*ReadView, *ReadTracker) {
 	bookmark.Stable = clock.Later(bookmark.Stable, view.Stable)
 	tracker := &ReadTracker{Snapshot: view.Entries, Bookmark: view.markRecovered(bookmark)}

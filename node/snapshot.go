@@ -34,7 +34,9 @@ func (r replica) Clear(start store.Key, p *gossip.SnapshotPage, resolved clock.T
 	for _, old := range held {
 		_, given := slices.BinarySearchFunc(p.Entries, old.Key, func(e *store.Entry, k store.Key) int { return e.Key.Compare(k) })
 		if given || old.Version.Timestamp.Compare(resolved) > 0 {
-			r.logEntry(old, mergeWon) // it may have come from an earlier donor, whose version vector covered it
+			// The entry stays. It may lack a log record, if it came in an earlier,
+			// abandoned snapshot whose version vector included it.
+			r.logEntry(old, mergeWon)
 		} else {
 			r.n.remove(old)
 		}

@@ -15,8 +15,9 @@ type State uint8
 const (
 	// Joining means that the cluster has not admitted the node yet.
 	Joining State = iota
-	// CatchingUp means that the node is installing a snapshot, because it may
-	// still have keys whose tombstones the other members have garbage collected.
+	// CatchingUp means that the node is downloading a copy of a peer's replica
+	// (a snapshot). It needs one because it may still have deleted keys whose
+	// tombstones the other members have garbage collected.
 	CatchingUp
 	// ReadOnly means that the node is a member, but its disk is full or its clock
 	// cannot be trusted.
@@ -53,7 +54,7 @@ type memberState struct {
 	init            *Ticket // ticket of the pending InitRequest, if any
 	draining        bool
 	drained         bool // the node has left, and a majority of the remaining members know it
-	heardFromMember bool // see awaitingStatus
+	heardFromMember bool // the wait for a member's first status is over; see awaitingStatus
 }
 
 // Ready returns nil if the node accepts writes at now, and otherwise the reason
@@ -114,14 +115,15 @@ func (n *Node) mayTimestamp(now clock.Reading) (State, error) {
 }
 
 // statusWait is the longest that a starting node delays reads while it waits
-// for a status from another member. It is shorter than the default read
-// timeout, so a partitioned node serves its first reads late instead of
-// rejecting them.
+// for the first gossip.Status message from another member. It is shorter than
+// the default read timeout, so a partitioned node serves its first reads late
+// instead of rejecting them.
 const statusWait = 1500 * time.Millisecond
 
-// awaitingStatus reports whether the node is still waiting for its first status
-// from another member. Until then it cannot know whether the cluster removed it
-// while it was down, in which case it may have keys that were since deleted.
+// awaitingStatus reports whether the node is still waiting for its first
+// gossip.Status message from another member. Until that arrives, the node
+// cannot know whether the cluster removed it while it was down. A removed node
+// may have keys that have since been deleted.
 func (n *Node) awaitingStatus(now clock.Reading) bool {
 	m := &n.membership
 	m.heardFromMember = m.heardFromMember || n.engine.StatusReceived() || now.Mono-n.clocks.waitsSince > statusWait

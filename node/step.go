@@ -39,23 +39,27 @@ type (
 	PeerUp struct{ Peer gossip.Peer }
 	// PeerDown reports that the stream to a peer has closed.
 	PeerDown struct{ ID store.NodeID }
-	// VerifyDisk asks whether a connecting peer runs on the disk that the cluster
-	// has on record for its ID. The caller sends it before using a stream to that
-	// peer. On a mismatch, the Reply's error wraps bootcheck.ErrOtherDisk.
+	// VerifyDisk asks whether a connecting peer runs on the disk that the
+	// cluster has on record for its ID. This detects a peer that was started
+	// from a copy or an old backup of its data directory. The caller submits
+	// this input before it uses a stream to that peer. On a mismatch, the
+	// Reply's error wraps bootcheck.ErrOtherDisk.
 	VerifyDisk struct {
 		Ticket  Ticket
 		ID      store.NodeID
-		History bootcheck.History // boot history of the peer's disk
+		History bootcheck.History // the starts of the peer that its disk has recorded
 	}
-	// RejectedAsCopy reports that a peer has a different disk on record for this
-	// node's ID. It is fatal to the node.
+	// RejectedAsCopy reports that a peer has rejected this node permanently,
+	// because the node seems to run on a copy or an old backup of its data
+	// directory. This input is fatal to the node.
 	RejectedAsCopy struct {
 		By     store.NodeID
 		Reason string
 	}
-	// Deferred reports that a peer has refused this node for now, because another
-	// process with the same ID is connected to it. If that process keeps running,
-	// this node is on a copy of its disk and will fail.
+	// Deferred reports that a peer has refused this node for now, because
+	// another process with the same node ID is connected to that peer. If the
+	// other process keeps running, one data directory is a copy of the other,
+	// and this node will fail.
 	Deferred struct{}
 	// DiskSpace reports whether the disk's free space is below the required
 	// reserve. Repeating the same value has no effect.
@@ -85,7 +89,8 @@ type (
 type Output struct {
 	Messages []gossip.Envelope
 	Replies  []Reply
-	// Drop lists the uploads that the caller should delete from store.Staging.
+	// Drop lists the large values that are no longer needed. The caller should
+	// delete their chunks from store.Staging.
 	Drop []store.Upload
 	// ReadView is the view that reads should use from now on, or nil if the
 	// previous view is still current. The caller owns it.
@@ -179,8 +184,9 @@ func (n *Node) commit() (out Output, err error) {
 	return out, nil
 }
 
-// NextStep returns the Reading.Mono at which the caller must call Step, even if
-// there is no input. A time in the past means immediately.
+// NextStep returns the monotonic time (as in clock.Reading.Mono) at which the
+// caller must call Step, even if there is no input. A time in the past means
+// immediately.
 func (n *Node) NextStep() time.Duration { return n.due }
 
 func (n *Node) nextDue() time.Duration {
@@ -190,8 +196,9 @@ func (n *Node) nextDue() time.Duration {
 	return n.pendingReplies.nextDue(n.engine.NextTick())
 }
 
-// advanceTo sets the time of the current step. If this opens the step, it first
-// delivers the deferred messages, so that inputs stay in order.
+// advanceTo sets the time of the current step. On the first call in a step, it
+// also delivers the messages that deferMessage has queued, so that they are
+// handled before any later input.
 func (n *Node) advanceTo(now clock.Reading) {
 	if n.step.now == (clock.Reading{}) {
 		n.clocks.waitsSince = now.Mono

@@ -6,12 +6,13 @@ import (
 	"hearsay/clock"
 )
 
-// A node stops when its timestamps have run far ahead of the cluster's clocks.
-// This happens if its clock was wrong while it had no peer to compare it with.
-// A stopped node rejects writes, and serves only reads that accept stale data.
-// The members that have not stopped remove it, and it rejoins as a new node
-// (see gossip/DESIGN.md). If a majority has stopped, the nodes instead resume
-// once their clocks have caught up with their timestamps.
+// A node is called stopped when its timestamps have run far ahead of the
+// cluster's clocks. This happens if its clock was wrong while it had no peer to
+// compare it with. A stopped node keeps running, but it rejects writes, and
+// serves only reads that accept stale data. The members that have not stopped
+// remove it, and it rejoins as a new node (see gossip/DESIGN.md). If a majority
+// has stopped, the nodes instead resume once their clocks have caught up with
+// their timestamps.
 
 // maxAhead returns the furthest that a valid timestamp can be ahead of this
 // machine's clock. Two correct clocks are never further apart than this.
@@ -39,9 +40,10 @@ type stop struct {
 	at   clock.Reading // time of the stop, or of the restart if that is later
 }
 
-// watchLead stops the node if its timestamps are too far ahead, and resumes it
-// when that is safe. The threshold allows for clockBoundLead, because a restart
-// alone puts the timestamps ahead by that much.
+// watchLead marks the node as stopped if its timestamps are too far ahead of
+// its clock, and lets it resume when that is safe. The threshold includes
+// clockBoundLead, because an ordinary restart can put the timestamps ahead by
+// that much.
 func (n *Node) watchLead(now clock.Reading) {
 	if n.awaitingClocks(now) || n.clockSkewed(now) {
 		return
@@ -56,9 +58,9 @@ func (n *Node) watchLead(now clock.Reading) {
 	}
 }
 
-// wasBehind reports whether the clock has been stepped forward by about the
-// lead since the node stopped. In that case the clock was behind, and the
-// timestamps were correct.
+// wasBehind reports whether the wall clock has been stepped forward since the
+// node stopped, by about as much as the timestamps were ahead of it. In that
+// case the timestamps were correct, and the clock was behind.
 func (n *Node) wasBehind(now clock.Reading) bool {
 	set := time.Duration(now.Wall-n.stopped.at.Wall) - (now.Mono - n.stopped.at.Mono)
 	return n.stopped.Lead-set <= n.maxAhead()

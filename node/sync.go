@@ -6,9 +6,9 @@ import (
 )
 
 // A node sends no messages until all of its data is synced, because a peer that
-// learns of a write, a timestamp or a grant may rely on it permanently. With
-// Config.SyncInterval, several steps share a sync. Their messages are held
-// until that sync, so peers see them as a single step.
+// learns of a write, a timestamp or a lease grant may rely on it permanently.
+// With Config.SyncInterval, several steps share a sync. Their messages are
+// delayed until that sync, so peers see them as a single step.
 //
 // Entries from peers become readable before this node has synced them. That is
 // safe because their origins have already synced them.
@@ -21,7 +21,7 @@ const MaxSyncInterval = 200 * time.Millisecond
 // unsynced tracks the commits that a crash could still lose.
 type unsynced struct {
 	any   bool
-	since time.Duration // Reading.Mono of the oldest unsynced commit
+	since time.Duration // monotonic time of the oldest unsynced commit
 }
 
 // commitBatch commits the step's batch, and reports whether all commits so far
@@ -51,7 +51,7 @@ func (n *Node) WillSync() bool {
 	return n.step.mustSync || n.unsynced.any && n.step.now.Mono >= n.syncDue()
 }
 
-// syncDue returns the Reading.Mono at which the next sync is due.
+// syncDue returns the monotonic time at which the next sync is due.
 func (n *Node) syncDue() time.Duration {
 	if n.engine.HasUrgent() {
 		return n.unsynced.since

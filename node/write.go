@@ -14,9 +14,9 @@ type Write struct {
 	Key   store.Key
 	Value []byte
 	// Manifest describes a value of more than store.MaxInline bytes, and is nil
-	// for smaller values. All of its chunks must already be staged and synced.
-	// The node takes ownership of the upload, and lists it in Output.Drop if the
-	// write is rejected.
+	// for smaller values. All chunks of the value must already be in
+	// store.Staging and synced. The node takes ownership of them, and lists them
+	// in Output.Drop if it rejects the write.
 	Manifest *store.Manifest
 	Metadata []byte // JSON text, or nil
 	Expires  int64  // seconds since the Unix epoch; 0 means never
@@ -28,9 +28,9 @@ type Write struct {
 	// Request is an optional ID with which the node recognizes retries of the
 	// write. It must have at most MaxRequestID bytes and no spaces.
 	Request string
-	// Bookmark covers the writes that the client has seen. The write is
-	// timestamped after all of them, and a client that later reads the write
-	// inherits the bookmark. The caller must first verify it with
+	// Bookmark names the writes that the client has seen. The new write is
+	// timestamped after all of them, and a client that later reads it inherits
+	// the bookmark. The caller must first verify the bookmark with
 	// ReadView.CheckBookmark.
 	Bookmark store.Bookmark
 	Ack      Ack // the level that the write waits for
@@ -125,9 +125,9 @@ func (n *Node) isTooSoon(now clock.Reading, w Write) bool {
 	return old != nil && !w.retries(old) && -now.Ahead(old.Version.Timestamp) < w.MinInterval
 }
 
-// accept stores w as a new entry and schedules its reply. It writes nothing for
-// a restored write that is skipped, or for a retry that can be served from
-// its first attempt.
+// accept stores w as a new entry and schedules its reply. It stores nothing if
+// w belongs to a restore and its Condition fails, or if w is a retry whose
+// first attempt already suffices.
 func (n *Node) accept(now clock.Reading, t Ticket, w Write) {
 	old := n.current(w.Key)
 	if n.skipRestored(t, w, old) {
@@ -170,8 +170,9 @@ func (n *Node) newEntry(now clock.Reading, w Write, old *store.Entry) *store.Ent
 		Request:  w.storedRequest(),
 		Bookmark: w.Bookmark.Above(n.engine.Stable(), counting(n.vector, n.Epoch())).WithoutOrigin(n.own.origin),
 	}
-	// Even if the key is absent here, the entry may need a context: an earlier
-	// entry may have been garbage collected on this node but not yet on others.
+	// Even if the key is absent here, the entry may need a causal context. An
+	// earlier entry of the key may have been garbage collected on this node but
+	// not yet on others, which must not mistake it for a lost update.
 	if context := n.conflicts.contextOf(w.Key, old); old != nil || !context.IsZero() || !n.engine.Stable().IsZero() {
 		e.Context = context.ForOrigin(n.own.origin, n.engine.Resolved())
 	}
@@ -183,8 +184,8 @@ func (n *Node) newEntry(now clock.Reading, w Write, old *store.Entry) *store.Ent
 	return e
 }
 
-// append stores e in place of old and appends a row for it to the node's own
-// log.
+// append stores e in place of old and appends a record of the write to the
+// node's own log.
 func (n *Node) append(now clock.Reading, e, old *store.Entry) {
 	n.put(old, e)
 	row := store.Row{Seq: e.Seq, Key: e.Key, Timestamp: e.Version.Timestamp}

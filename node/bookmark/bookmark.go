@@ -41,7 +41,7 @@ func NewKey(cluster string, secret []byte) Key {
 
 // Seal encodes and signs b.
 func (k Key) Seal(b store.Bookmark) string {
-	out := append(make([]byte, 0, 32+80*len(b.Dots)+sha256.Size), version) // typical sizes
+	out := append(make([]byte, 0, 32+80*len(b.Dots)+sha256.Size), version) // the capacity fits a typical bookmark
 	c := store.Codec{Cursor: msgpack.Writer(out, msgpack.Lenient)}
 	c.Bookmark("", &b)
 	out = c.Written()

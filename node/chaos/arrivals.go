@@ -16,7 +16,7 @@ import (
 type Arrivals struct {
 	mu    sync.Mutex
 	ring  []client.Arrival // grows up to maxArrivals
-	count uint64           // of all arrivals so far; the latest is ring[(count-1)%maxArrivals]
+	count uint64           // number of arrivals so far; the latest is ring[(count-1)%maxArrivals]
 }
 
 const (

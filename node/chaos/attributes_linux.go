@@ -2,8 +2,10 @@ package chaos
 
 import "syscall"
 
-// childAttributes keep Ctrl-C for the parent. They also end a paused child with it,
-// which does not notice the end of its standard input.
+// childAttributes puts the child into its own process group, so that Ctrl-C
+// reaches only the parent. It also makes the kernel kill the child when the
+// parent dies, because a paused child would not notice that its standard input
+// has closed.
 func childAttributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }

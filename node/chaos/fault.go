@@ -29,8 +29,8 @@ func Supports(s fault.Spec) error {
 const MaxFor = 24 * time.Hour
 
 const (
-	maxNames = 1024 // of nodes and regions in one fault
-	maxID    = 64   // bytes
+	maxNames = 1024 // maximum number of node and region names in one fault
+	maxID    = 64   // maximum length of a fault's ID, in bytes
 )
 
 // Validate checks that f is valid, that real nodes can emulate it, and that it is within the limits
@@ -80,7 +80,8 @@ func NetFaults(all []fault.Fault) []wan.Fault {
 	return rules
 }
 
-// netRule returns what s does to a path. It reports false if wan.Network does not implement s.
+// netRule returns the rule by which a wan.Network emulates s, without From and
+// To. It returns false if wan.Network cannot emulate s.
 func netRule(s fault.Spec) (wan.Fault, bool) {
 	switch s := s.(type) {
 	case fault.NetCut, fault.NetIsolate, fault.NetHalfOpen, fault.NetClog:

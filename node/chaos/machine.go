@@ -43,7 +43,8 @@ func (m *Machine) FS() vfs.FS {
 // SyncFailed reports whether a fault has made a sync fail, which stops the node.
 func (m *Machine) SyncFailed() bool { return m.disk.failed.Load() }
 
-// maxPPM bounds the sum of overlapping drifts, so that the clocks keep running forwards.
+// maxPPM limits the combined rate error of overlapping clock.drift faults, in
+// parts per million, so that the clocks keep running forwards.
 const maxPPM = 100_000
 
 // Apply replaces the faults of m by those in the list that affect it.
@@ -88,8 +89,8 @@ type Clock struct {
 	offset time.Duration
 	ppm    fault.PPM
 	since  time.Duration // the real monotonic time at which ppm last changed
-	gained time.Duration // what the monotonic clock had gained by then
-	ahead  time.Duration // the part of that gain that the wall clock still shows
+	gained time.Duration // how far the monotonic clock was ahead of the real one at that time
+	ahead  time.Duration // the same for the wall clock; reset to 0 when no drift is active
 }
 
 // Read reads both clocks at one instant.
@@ -133,7 +134,7 @@ type diskFaults struct {
 type disk struct {
 	mu      sync.Mutex
 	faults  diskFaults
-	changed chan struct{} // closed at the next change
+	changed chan struct{} // closed and replaced when faults changes
 	failed  atomic.Bool   // a sync has failed
 }
 

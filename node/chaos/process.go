@@ -43,10 +43,12 @@ type Process struct {
 	controller *Controller
 	power      *Power
 
-	mu      sync.Mutex
-	faults  []fault.Fault
-	wipe    bool       // the data must be removed before the next start
-	leaves  bool       // member.leave has affected this child; its drain may outlast the fault
+	mu     sync.Mutex
+	faults []fault.Fault
+	wipe   bool // the data must be removed before the next start
+	// leaves is set once a member.leave fault has affected this child. It stays
+	// set, because the drain may take longer than the fault lasts.
+	leaves  bool
 	endedBy fault.Spec // the fault that made the last child exit, or nil
 	child   *child
 }
@@ -136,7 +138,7 @@ func (p *Process) runChild(ctx, life context.Context) (exit int, err error) {
 		}
 		return 0, fmt.Errorf("start the node: %w", err)
 	}
-	defer context.AfterFunc(life, func() { _ = cmd.Process.Kill() })() // it may have ended
+	defer context.AfterFunc(life, func() { _ = cmd.Process.Kill() })() // fails only if the child has already exited
 	file.Close()
 	p.began(cmd.Process, port.Addr().String(), faults)
 	_ = cmd.Wait() // only the exit code matters
@@ -196,7 +198,7 @@ func (p *Process) update() {
 		if pause {
 			signal = syscall.SIGSTOP
 		}
-		_ = p.child.process.Signal(signal) // it may have ended
+		_ = p.child.process.Signal(signal) // fails only if the child has already exited
 	}
 	select {
 	case p.child.changed <- struct{}{}:

@@ -19,7 +19,7 @@ import (
 type Account struct {
 	client   *Client
 	endpoint Endpoint
-	path     string // of the account, below client.URL
+	path     string // URL path of the account, relative to client.URL
 	token    string
 }
 

@@ -82,11 +82,14 @@ type InitResponse struct {
 	ClusterID string `json:"cluster_id"` // as in Status
 }
 
-// initWait allows for the node's waits for its seeds and for its claims, which take up to 5s each.
+// initWait is the extra time that Init allows the node for its two waits, which
+// take up to 5s each: for its --join addresses to respond, and for the other
+// nodes to agree that it may create the cluster.
 const initWait = 20 * time.Second
 
-// Init creates a cluster with the node as its first member, unless the node or a node that it reaches
-// already knows one. It is safe to repeat.
+// Init creates a cluster with the node as its first member, unless this node,
+// or another node that it can reach, already belongs to a cluster. It is safe
+// to repeat.
 func (a *Admin) Init(ctx context.Context) (result InitResponse, err error) {
 	err = a.call(ctx, a.request(http.MethodPost, InitPath, nil, nil), initWait, &result, func() bool { return result.ClusterID != "" })
 	return result, err
@@ -133,8 +136,9 @@ type ForgetRequest struct {
 	Nodes []string `json:"nodes"`
 	// Force also removes members that are running.
 	Force bool `json:"force"`
-	// SwitchedOff confirms that the members are permanently off, and not merely partitioned. It is
-	// required to remove most nodes of a region, but not all.
+	// SwitchedOff confirms that the members are permanently off, and not merely
+	// partitioned. It is required if the request removes a majority of a
+	// region's nodes while leaving some.
 	SwitchedOff bool `json:"switched_off"`
 }
 
@@ -186,8 +190,10 @@ func (a *Admin) request(method, path string, query url.Values, body any) *reques
 	return &request{base: a.URL, endpoint: AdminPort, method: method, path: path, query: query, json: body}
 }
 
-// call sends r and decodes the response into out. The node may delay it for wait. Because any JSON object
-// decodes without an error, confirmed checks that out has the fields of a real result.
+// call sends r and decodes the response into out. wait is how long the node may
+// take to respond, in addition to the timeout. Any JSON object decodes without
+// an error, even one from the wrong server, so the function confirmed must
+// check that out has the fields of a real result.
 func (a *Admin) call(ctx context.Context, r *request, wait time.Duration, out any, confirmed func() bool) error {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(a.Timeout, 10*time.Second)+wait)
 	defer cancel()
@@ -213,7 +219,7 @@ func (a *Admin) open(ctx context.Context, r *request) (*http.Response, error) {
 		return resp, err
 	}
 	defer resp.Body.Close()
-	var reason struct{ Error, Why string }                                      // the health checks use Why
-	_ = json.NewDecoder(io.LimitReader(resp.Body, maxResponse)).Decode(&reason) // no reason means ErrWrongEndpoint
+	var reason struct{ Error, Why string }                                      // the health endpoints put the reason in Why instead of Error
+	_ = json.NewDecoder(io.LimitReader(resp.Body, maxResponse)).Decode(&reason) // without a reason, the error matches ErrWrongEndpoint
 	return nil, r.failure(resp, 0, cmp.Or(reason.Error, reason.Why))
 }

@@ -75,7 +75,9 @@ type RestoreResponse struct {
 // A RestoreReport is the result of a restore.
 type RestoreReport struct {
 	Restored
-	// Foreign is true if the backup is of another cluster, whatever its name. Absent keys are then written.
+	// Foreign is true if the backup was taken in another cluster, even one with
+	// the same name. The restore then writes every key that is absent here,
+	// instead of treating it as deleted.
 	Foreign bool `json:"other_cluster"`
 	// Replaced lists the written or deleted keys that had a value.
 	Replaced KeyList `json:"replaced"`

@@ -36,11 +36,13 @@ type Client struct {
 	// MaxStaleness, if it is not 0, makes a read wait until the node has every write older than that.
 	// Such a read also shows the writes that a profile would hide.
 	MaxStaleness time.Duration
-	// RefuseStale makes a read wait until the node has every write that its region has acknowledged. By
-	// default such a read succeeds, and its Info.Consistency is "stale".
+	// RefuseStale makes a read wait until the node has every write that its
+	// region has acknowledged. By default, a node that may lack such writes
+	// responds at once, and its Info.Consistency is "stale".
 	RefuseStale bool
-	// ReadWait is how long the node delays a read to satisfy Session, MaxStaleness and RefuseStale before
-	// it returns ErrUnavailable. It should be less than Timeout. The default is 2s, the limit MaxWait.
+	// ReadWait is how long the node delays a read to satisfy Session,
+	// MaxStaleness and RefuseStale before it returns ErrUnavailable. It should
+	// be less than Timeout. The default is 2s, and the maximum is MaxWait.
 	ReadWait time.Duration
 
 	// Session, if it is not nil, orders the client's requests after the session's earlier ones.
@@ -65,7 +67,8 @@ const (
 	Local Level = "local"
 	// PreferRegion is Region, but falls back to Local if the region does not confirm the write in time.
 	PreferRegion Level = "prefer-region"
-	// Region acknowledges a write once every later read in the node's region returns it or is marked stale.
+	// Region acknowledges a write once it has spread far enough that every later
+	// read in the node's region either returns it or is marked stale.
 	Region Level = "region"
 	// All acknowledges a write once every region has it.
 	All Level = "all"

@@ -17,9 +17,10 @@ type Provenance struct {
 	// Namespace is the id of the key's namespace, or empty if the node does not know the namespace.
 	Namespace string `json:"namespace"`
 	Key       string `json:"key"`
-	// Profile is the namespace's profile, or empty if that is fast.
+	// Profile is the name of the namespace's profile. It is empty for the
+	// profile "fast".
 	Profile string `json:"profile,omitempty"`
-	// Entry is nil if the node has none.
+	// Entry is nil if the node has no entry for the key.
 	Entry *HeldEntry `json:"holds"`
 }
 
@@ -33,17 +34,21 @@ type HeldEntry struct {
 	Request string    `json:"request,omitempty"` // the write's RequestID
 	// Replaced lists the earlier versions that the writer had seen, with the latest from each origin.
 	Replaced []Write `json:"replaced"`
-	// Through is a timestamp up to which the writer had seen every version, or empty.
+	// Through is a timestamp such that the writer had seen every version of the
+	// key up to it, in addition to those in Replaced. It is empty if there is no
+	// such timestamp.
 	Through string `json:"replaced_through"`
-	// Doubtful is true if the writer may have seen further versions.
+	// Doubtful is true if the writer may have seen more versions than Replaced
+	// and Through account for.
 	Doubtful bool `json:"replaced_doubtful"`
-	// Path is how the entry arrived: WrittenHere, "fresh", "relay" or "pull". It is empty if the node no
-	// longer remembers.
+	// Path is how the entry arrived: WrittenHere, "fresh" (sent by its writer),
+	// "relay" (forwarded within the region) or "pull" (requested by this node).
+	// It is empty if the node no longer remembers.
 	Path string `json:"path"`
 	// OutOfOrder is true if the entry arrived before earlier writes of the same node.
 	OutOfOrder bool      `json:"ahead"`
 	From       string    `json:"from,omitempty"`   // name of the sender
-	Arrived    time.Time `json:"arrived,omitzero"` // by this node's clock
+	Arrived    time.Time `json:"arrived,omitzero"` // time of arrival, by this node's clock
 }
 
 // WrittenHere is the HeldEntry.Path of the node's own writes.
@@ -78,7 +83,7 @@ type Write struct {
 	Node    store.NodeID `json:"node"`
 	Name    string       `json:"name"` // the node's name, or empty if unknown
 	Region  string       `json:"region"`
-	At      time.Time    `json:"at"` // by the node's clock
+	At      time.Time    `json:"at"` // time of the write, by the clock of the node that accepted it
 }
 
 // Writer returns the name of the node that accepted the write, or its id if the name is unknown.

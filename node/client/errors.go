@@ -113,7 +113,7 @@ func (e *NoResponseError) Unwrap() error { return e.Err }
 // noResponse wraps an error of the HTTP client.
 func (r *request) noResponse(err error) error {
 	if u, ok := errors.AsType[*url.Error](err); ok {
-		err = u.Err // NoResponseError names the server itself
+		err = u.Err // drop the URL, because NoResponseError already names the server
 	}
 	op, _ := errors.AsType[*net.OpError](err)
 	return &NoResponseError{URL: r.base, Endpoint: r.endpoint, Sent: op == nil || op.Op != "dial", Write: r.write, Err: err}

@@ -32,8 +32,9 @@ func (a *Admin) Faults(ctx context.Context) (FaultList, error) {
 	return a.callFaults(ctx, a.request(http.MethodGet, FaultsPath, nil, nil))
 }
 
-// Inject starts a fault, replacing any active fault with the same ID. A node applies only the part that
-// concerns it, so send the fault to every node. The gateway of an in-process cluster covers all its nodes.
+// Inject starts a fault, replacing any active fault with the same ID. A node
+// applies only the part that concerns it, so send the fault to every node. For
+// an in-process cluster, one request to its gateway reaches all nodes.
 func (a *Admin) Inject(ctx context.Context, f fault.Fault) error {
 	_, err := a.callFaults(ctx, a.request(http.MethodPost, FaultsPath, nil, f))
 	return err

@@ -50,10 +50,10 @@ type LatestWrite struct {
 type Freshness struct {
 	// Resolved is the timestamp up to which the node has every acknowledged write, or empty if unknown.
 	Resolved         string    `json:"resolved"`
-	Staleness        *float64  `json:"staleness_seconds"` // as reads report it now; nil if unknown
-	PropagationBound float64   `json:"bound_seconds"`     // limit for Staleness minus MaxSkew
+	Staleness        *float64  `json:"staleness_seconds"` // the staleness of a read at this node now; nil if unknown
+	PropagationBound float64   `json:"bound_seconds"`     // met while Staleness minus MaxSkew is at most this
 	MaxSkew          float64   `json:"max_skew_seconds"`
-	ExceededSince    time.Time `json:"exceeded_since,omitzero"` // zero while Staleness is within the limit
+	ExceededSince    time.Time `json:"exceeded_since,omitzero"` // when the propagation bound was exceeded; zero while it is met
 	Snapshot         *Snapshot `json:"snapshot,omitempty"`      // nil unless the node needs a snapshot
 	Epoch            uint64    `json:"epoch"`
 	Members          []Member  `json:"members"`
@@ -85,7 +85,7 @@ type Snapshot struct {
 	Donor     store.NodeID `json:"donor"` // the sender, or empty until one is chosen
 	DonorName string       `json:"donor_name,omitempty"`
 	Entries   uint64       `json:"entries"`
-	Total     uint64       `json:"total"` // estimate, 0 if unknown
+	Total     uint64       `json:"total"` // estimated number of entries in the snapshot; 0 if unknown
 	For       float64      `json:"for_seconds"`
 }
 
@@ -105,9 +105,11 @@ type Member struct {
 	ID     store.NodeID `json:"id"`
 	Name   string       `json:"name"`
 	Region string       `json:"region"`
-	// AckedThrough is the timestamp up to which this node has every write that the member knows its region
-	// to have acknowledged, and Age is how long ago that is. The highest Age determines the node's
-	// staleness. Both are empty if unknown.
+	// AckedThrough says how current this node's copy of the member's writes is:
+	// the node has every write that, as far as the member knows, its region
+	// acknowledged before this timestamp. Age is how long ago AckedThrough was.
+	// The highest Age among the members determines the node's staleness. Both
+	// are empty if unknown.
 	AckedThrough string   `json:"closed"`
 	Age          *float64 `json:"age_seconds"`
 	// Unreachable estimates how long the member has been unreachable. It is
@@ -132,11 +134,12 @@ type Peer struct {
 	API       string       `json:"api"`               // address of the client port
 	Connected bool         `json:"connected"`         // whether this node has a stream to the peer
 	DialError string       `json:"trouble,omitempty"` // why the last dial failed
-	// MissingHere counts writes that the peer reported and this node lacks,
-	// and MissingThere the reverse. Both are nil if the peer does not report to this node.
+	// MissingHere is the number of writes that the peer has and this node lacks,
+	// and MissingThere is the reverse. Both are nil if the peer does not send
+	// its status to this node.
 	MissingHere  *uint64  `json:"ahead"`
 	MissingThere *uint64  `json:"behind"`
-	Staleness    *float64 `json:"staleness_seconds"` // as the peer last reported it; nil if unknown
+	Staleness    *float64 `json:"staleness_seconds"` // the peer's own staleness, as of its last status; nil if unknown
 }
 
 // A Disk describes the file system of the data directory.
@@ -145,8 +148,9 @@ type Disk struct {
 	// Reserve is the free space below which the node accepts no data.
 	Reserve uint64 `json:"reserve_bytes"`
 	Full    bool   `json:"full"`
-	// SyncInterval is how long a write acknowledged `local` may remain unsynced, so that a crash would
-	// lose it. It is 0 if every write is synced before its acknowledgement.
+	// SyncInterval is how long a write that was acknowledged at level Local may
+	// remain unsynced, so that a crash would lose it. It is 0 if every write is
+	// synced before its acknowledgement.
 	SyncInterval float64 `json:"sync_interval_seconds"`
 }
 
@@ -162,10 +166,12 @@ type Queue struct {
 type Network struct {
 	// Isolated is how long the node has reached no other member, in seconds.
 	Isolated float64 `json:"isolated_seconds,omitempty"`
-	// Unreachable is the node's peer address if the node reaches others, but
-	// none reaches it there.
+	// Unreachable is the address of the node's own peer port if no other node
+	// can connect to it, although the node can connect to others. Otherwise it
+	// is empty.
 	Unreachable string `json:"unreachable,omitempty"`
-	// Lossy names the nodes that receive only small messages from this one.
+	// Lossy names the nodes to which this node's large messages are lost while
+	// small ones arrive, which suggests a problem with the MTU.
 	Lossy []string `json:"lossy,omitempty"`
 	// Foreign names nodes of another cluster with the same name.
 	Foreign []string `json:"foreign,omitempty"`

@@ -47,7 +47,8 @@ const (
 	UnitPPM                   // PPM: parts per billion
 )
 
-// A suffix ends a number in text, and gives the factor that converts the number to an integer value.
+// A suffix is the unit that follows a number in text, such as "%" or "Mbit".
+// Multiplying the number by factor gives the parameter's integer value.
 type suffix struct {
 	text   string
 	factor float64
@@ -57,7 +58,7 @@ type unitInfo struct {
 	goType   reflect.Type
 	example  string
 	scale    float64  // converts the Go value to the integer value, if it is a float
-	suffixes []suffix // Format uses the first
+	suffixes []suffix // Format uses the first suffix, and Parse accepts all
 }
 
 func (u Unit) info() unitInfo {
@@ -113,7 +114,7 @@ type Param struct {
 	// Default, Min and Max are integer values of Unit. A required parameter has no default.
 	Default, Min, Max int64
 
-	field int // index in the struct
+	field int // index of the parameter's field in the Spec struct
 }
 
 // Params returns the parameters that specs of the same type as s have.
@@ -207,8 +208,8 @@ func checkRanges(s Spec) error {
 	return nil
 }
 
-// Args returns the parameters of s as text, such as "p=5%". It omits those that are zero by default
-// and in s.
+// Args returns the parameters of s as text, such as "p=5%". It omits a
+// parameter if both its value in s and its default are zero.
 func Args(s Spec) []string {
 	var args []string
 	for _, f := range paramFields(s) {

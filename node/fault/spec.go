@@ -183,9 +183,10 @@ func (NetEpochLoss) Kind() Kind {
 	return Kind{"net.epoch_loss", Links, "Drop only the messages that announce a new membership epoch"}
 }
 
-// ProcCrash stops nodes without warning. The simulator cuts the power, so writes that were not synced
-// may be lost, and unless the crash is Abrupt it may wait for the node's next write. A real node is
-// killed at once.
+// ProcCrash stops nodes without warning. The simulator cuts the power, so
+// writes that were not synced may be lost. Unless Abrupt is set, the simulator
+// may delay the crash until the node's next write. A real node is killed at
+// once.
 type ProcCrash struct {
 	Abrupt bool `param:"abrupt" help:"in the simulator, crash at once and lose every write that was not synced"`
 }
@@ -313,7 +314,8 @@ func (ClockStep) Kind() Kind {
 	return Kind{"clock.step", Nodes, "Shift wall clocks until the fault ends"}
 }
 
-// ClockNudge emulates a correction by NTP. The shift is clamped, so the guarantees that depend on the
+// ClockNudge emulates a correction by NTP. The shift is limited so that all
+// clocks stay within the maximum skew, and the guarantees that depend on the
 // maximum skew still apply.
 type ClockNudge struct {
 	By time.Duration `param:"by" range:"-24h..24h" help:"how far the clock moves ahead, or back if negative"`

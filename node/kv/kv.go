@@ -31,8 +31,8 @@ const (
 	MaxBulkBytes = 25 << 20
 )
 
-// A View provides the Workers KV operations on a snapshot of a replica. It is
-// safe for concurrent use until Close, unless Watch has been called. When
+// A View provides the Workers KV operations on one read view of a replica. It
+// is safe for concurrent use until Close, unless Watch has been called. When
 // creating a View, read the clock for Now before obtaining ReadView.
 type View struct {
 	Now      clock.Reading
@@ -51,8 +51,8 @@ type View struct {
 	reader  *profile.Reader // nil if reads return the newest entries
 }
 
-// Watch makes v add all further reads to the client's bookmark, seen. Use Seen
-// to get the result.
+// Watch makes v track its further reads, starting from seen, which is the
+// client's bookmark. Call Seen to get the updated bookmark.
 func (v *View) Watch(seen store.Bookmark) {
 	v.ReadView, v.tracker = v.ReadView.TrackReads(seen)
 }

@@ -22,8 +22,9 @@ const (
 	// systemNamespaces maps the ID of each namespace to its record.
 	systemNamespaces = store.SystemPrefix + "namespaces"
 	// systemRenamed contains the hash of every title that a namespace was ever
-	// renamed to. Any other title can be looked up without a scan, because the ID
-	// is derived from it.
+	// renamed to. ByTitle has to scan all namespaces for such a title. It can
+	// look up any other title directly, because a namespace's ID is derived from
+	// its original title.
 	systemRenamed = store.SystemPrefix + "renamed"
 )
 
@@ -37,9 +38,10 @@ const (
 
 // A Namespace is a set of keys with a title.
 type Namespace struct {
-	// ID is a hash of the cluster, the title, and the lowest number that yields
-	// an ID unknown to the creating node. Two regions that concurrently create
-	// the same title therefore create the same namespace.
+	// ID is a hash of the cluster, the original title and a counter. The counter
+	// is the lowest number for which the creating node does not know the
+	// resulting ID yet. Two regions that concurrently create the same title
+	// therefore create the same namespace.
 	ID string
 	// Title is the name that clients see. If two namespaces end up with the same
 	// title, the older keeps it and the other is shown as "title (id)".
@@ -110,8 +112,8 @@ func (v *View) Namespace(id string) (Namespace, error) {
 }
 
 // ByTitle returns the live namespace with the given title, or an *Error if
-// there is none. It has to scan all namespaces if one was ever renamed to that
-// title, or if none has it.
+// there is none. It is slow, because it scans all namespaces, if a namespace
+// was ever renamed to that title or if no namespace has the title.
 func (v *View) ByTitle(title string) (Namespace, error) {
 	mark, err := v.entry(renamedKey(title))
 	if err != nil {
@@ -185,9 +187,10 @@ func (v *View) CreateNamespace(title string) (Namespace, []node.Write, error) {
 	return Namespace{}, nil, refuse(400, CodeInvalid, "Too many namespaces have been created with this title. Please use a different title.")
 }
 
-// retryCreate handles the creation of a title that is taken. If v.Request
-// created that namespace, it returns the namespace and repeats the write.
-// Otherwise it returns the error taken.
+// retryCreate handles a request to create a namespace whose title is already in
+// use. If an earlier attempt with the same v.Request created that namespace,
+// retryCreate returns the namespace and repeats the write. Otherwise it returns
+// its argument taken, which is the error for a duplicate title.
 func (v *View) retryCreate(title string, taken error) (Namespace, []node.Write, error) {
 	n, err := v.ByTitle(title)
 	if err != nil {
@@ -239,8 +242,9 @@ func (v *View) DeleteNamespace(id string) ([]node.Write, error) {
 	return ws, err
 }
 
-// checkTitle returns an *Error if title is invalid, or belongs to a namespace
-// whose ID is not self.
+// checkTitle returns an *Error if title is invalid, or if another namespace has
+// it. self is the ID of the namespace that is to get the title, or empty for a
+// new one.
 func (v *View) checkTitle(title, self string) error {
 	switch {
 	case title == "":

@@ -168,8 +168,9 @@ func (c *Cluster) openNode(i int, cfg server.Config) error {
 	return nil
 }
 
-// runNode serves n until it stops. If a fault crashed the node by ending powered, or if the cluster
-// removed it, runNode starts its next incarnation.
+// runNode serves n until it stops. It then starts the node's next incarnation
+// if the cluster removed the node, or if a fault crashed it, which is signaled
+// by the cancellation of powered.
 func (c *Cluster) runNode(powered context.Context, i int, cfg server.Config, n *server.Server) error {
 	defer context.AfterFunc(powered, func() { _ = n.Close() })() // the Close below returns the error
 	cause := n.Serve(c.ctx)
@@ -180,9 +181,9 @@ func (c *Cluster) runNode(powered context.Context, i int, cfg server.Config, n *
 	if err := n.Close(); err != nil {
 		return err
 	}
-	cfg.API = n.APIAddr() // clients keep their address
+	cfg.API = n.APIAddr() // keep the client port, so that clients find the node again
 	if crashed {
-		cfg.Transport.Bind = n.PeerAddr() // and so do peers
+		cfg.Transport.Bind = n.PeerAddr() // keep the peer port too
 		return c.openNode(i, cfg)
 	}
 	return c.rejoin(i, cfg, cause)
@@ -194,7 +195,7 @@ func (c *Cluster) rejoin(i int, cfg server.Config, cause error) error {
 		return err
 	}
 	cfg.Transport.Seeds = nil
-	for _, other := range c.Nodes() { // their ports may have changed
+	for _, other := range c.Nodes() { // the peers' ports may have changed
 		cfg.Transport.Seeds = append(cfg.Transport.Seeds, other.PeerAddr())
 	}
 	return c.openNode(i, cfg)
@@ -274,8 +275,9 @@ func (c *Cluster) node(name string) *server.Server {
 	panic(fmt.Sprintf("nodetest: no node or region %q; the regions are %s", name, strings.Join(c.regions, ", ")))
 }
 
-// URL returns the address of the gateway. The gateway serves Config.UI, forwards the requests of clients
-// and operators to the first node, and has each node's admin port below client.NodesPath.
+// URL returns the address of the gateway. The gateway serves Config.UI,
+// forwards the requests of clients and operators to the first node, and serves
+// each node's admin API under client.NodesPath.
 func (c *Cluster) URL() string { return "http://" + c.gateway.listener.Addr().String() }
 
 // Endpoints returns the addresses of the gateway and of all client ports.

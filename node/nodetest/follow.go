@@ -25,9 +25,10 @@ const (
 	followPoll = time.Millisecond
 )
 
-// A putEvent is one line of the response to a put. The first event is "asked", which lists the nodes,
-// starting with the writer. "acknowledged" and "shown" say when the writer and each other node had the
-// write. The last event is "end" or "error".
+// A putEvent is one line of the streamed response to a put. The first event is
+// "asked", which lists the nodes, starting with the writer. An "acknowledged"
+// event says when the writer acknowledged the write, and a "shown" event says
+// when another node had it. The last event is "end" or "error".
 type putEvent struct {
 	Event   string   `json:"event"`
 	Nodes   []string `json:"nodes,omitempty"`

@@ -30,7 +30,7 @@ type gateway struct {
 	server   *http.Server
 
 	mu      sync.Mutex
-	nodes   []*server.Server // the incarnations that handler was built for
+	nodes   []*server.Server // the nodes that handler routes to; it is rebuilt when they change
 	handler http.Handler
 }
 
@@ -38,7 +38,7 @@ type gateway struct {
 func openGateway(c *Cluster, addr string, ui http.Handler) (*gateway, error) {
 	listener, err := net.Listen("tcp", addr)
 	if err != nil {
-		return nil, fmt.Errorf("the web UI: %w", err)
+		return nil, fmt.Errorf("open the port of the web UI: %w", err)
 	}
 	g := &gateway{cluster: c, ui: ui, listener: listener}
 	g.server = &http.Server{Handler: g, ReadHeaderTimeout: headerTimeout, MaxHeaderBytes: maxHeaderBytes}

@@ -38,8 +38,9 @@ type Config struct {
 	// Node has the settings that all nodes share. Start sets each node's identity, directory and ports.
 	Node server.Config
 
-	// Listen is the host:port of the gateway; see Cluster.URL. The nodes' client ports follow it, unless
-	// the port is 0, which picks free ports. The default is "127.0.0.1:0".
+	// Listen is the host:port of the gateway; see Cluster.URL. The nodes' client
+	// ports get the next higher port numbers. If the port is 0, the gateway and
+	// the nodes all pick free ports. The default is "127.0.0.1:0".
 	Listen string
 	// Dir is the parent of the nodes' data directories. A later cluster can continue from it. The default
 	// is a temporary directory, which Close removes.
@@ -60,14 +61,15 @@ func DefaultConfig(opts ...Option) Config {
 	return cfg
 }
 
-// An Option changes a Config. Write your own for the settings that have none.
+// An Option changes a Config. For a setting that has no predefined option,
+// write your own.
 type Option func(*Config)
 
 // Regions selects the first n regions of wan.AWS. It panics if there are fewer.
 func Regions(n int) Option {
 	names := wan.AWS().Regions()
 	if n < 0 || n > len(names) {
-		panic(fmt.Sprintf("nodetest: %d regions requested, but only %d have names", n, len(names)))
+		panic(fmt.Sprintf("nodetest: %d regions requested, but the latency table has only %d", n, len(names)))
 	}
 	return func(cfg *Config) { cfg.Regions = names[:n:n] }
 }

@@ -12,7 +12,8 @@ import (
 const (
 	// settleWait bounds each wait in this file, unless the caller's context ends sooner.
 	settleWait = time.Minute
-	// profileStaleness is how stale a node may be for AwaitProfiles to count it as in touch with all regions.
+	// profileStaleness is the greatest staleness at which AwaitProfiles
+	// considers a node to have heard from all regions.
 	profileStaleness = 10 * time.Second
 )
 
@@ -47,8 +48,9 @@ func (c *Cluster) AwaitWritesOf(ctx context.Context, source *server.Server) erro
 	vector, now := v.ReadView.Vector, v.Now.Wall
 	v.Close()
 	return c.await(ctx, "lacks writes of "+source.Identity().Name, func(v *kv.View) bool {
-		// The version vector shows the writes sooner, but it eventually drops the origins of earlier
-		// incarnations, so it may never cover an older vector.
+		// Comparing version vectors succeeds sooner than waiting for the resolved
+		// timestamp. But a vector eventually drops the origins of earlier
+		// incarnations, so that comparison alone might never succeed.
 		return v.ReadView.Vector.Covers(vector) || v.ReadView.Resolved.Wall > now
 	})
 }
@@ -78,7 +80,7 @@ func (c *Cluster) await(ctx context.Context, problem string, done func(*kv.View)
 			}
 			select {
 			case <-changed:
-			case <-time.After(pollInterval): // the node may have been replaced
+			case <-time.After(pollInterval): // a restart may have replaced n, so look the node up again
 			case <-ctx.Done():
 				return fmt.Errorf("%s %s: %w", n.Identity().Name, problem, ctx.Err())
 			}

@@ -9,13 +9,15 @@ import (
 )
 
 const (
-	// MaxBytes is the size limit of each of a Table's three sets of pins.
+	// MaxBytes limits the memory of each of the three sets of pins in a Table. A
+	// pin is an old entry that is kept to serve stale reads.
 	MaxBytes = 32 << 20
 	// pinOverhead is the approximate size of a pin in bytes, including its map
 	// and list entries.
 	pinOverhead = 320
-	// sweepInterval is how often expired pins are removed. It is long because a
-	// sweep visits every pin and blocks the node meanwhile.
+	// sweepInterval is how often expired pins (old entries that were kept for
+	// stale reads) are removed. It is long because a sweep visits every pin and
+	// blocks the node meanwhile.
 	sweepInterval = 5 * time.Second
 )
 
@@ -23,7 +25,7 @@ const (
 // return it in place of the newest entry.
 type pin struct {
 	entry        *store.Entry    // nil if the key was absent
-	ackedThrough clock.Timestamp // AckedThrough of that view; zero if its staleness was unknown
+	ackedThrough clock.Timestamp // AckedThrough of the earlier view; zero if its staleness was unknown
 	since        clock.Reading
 	ttl          time.Duration
 }
@@ -51,7 +53,7 @@ type pins struct {
 	byAge     list.List // elements are keyedPin, oldest first
 	bytes     int
 	evictions uint64        // pins that were removed early to make room
-	nextSweep time.Duration // Reading.Mono
+	nextSweep time.Duration // monotonic time at which expired pins are next removed
 }
 
 type keyedPin struct {
@@ -74,8 +76,8 @@ func (ps *pins) find(now clock.Reading, key store.Key) *pin {
 	return p
 }
 
-// add adds a pin for key, which must not have one yet. If s is full, it evicts
-// the oldest pins.
+// add adds a pin for key, which must not have one yet. If the set is full, it
+// evicts the oldest pins.
 func (ps *pins) add(key store.Key, p *pin) {
 	if p.ttl <= 0 {
 		return

@@ -17,8 +17,9 @@ const MaxStaleReads = 16
 // node had.
 type StaleRead struct {
 	Key store.Key
-	// Shown is the entry that was returned, and Held is the node's newest entry.
-	// Either may be deleted or expired, and is nil if the key was absent.
+	// Shown is the entry that the client got, and Held is the newest entry that
+	// the node stored at the time. Either may be deleted or expired, and is nil
+	// if the key was absent.
 	Shown, Held *store.Entry
 	Profile     Profile
 	List        bool // true for a list, false for a get or a bulk get
@@ -28,8 +29,9 @@ type StaleRead struct {
 type Request struct {
 	Namespace string // namespace ID
 	Now       clock.Reading
-	// These report whether the client passed a bookmark, set a maximum staleness,
-	// or required a response that includes all of its region's writes.
+	// Bookmark is true if the client passed a bookmark, and MaxStaleness if it
+	// set a maximum staleness. Region is true if it requires a response that
+	// includes every write that the node's region has acknowledged.
 	Bookmark, MaxStaleness, Region bool
 }
 
@@ -39,9 +41,9 @@ type Access func(f func(*Table) error) error
 // A Reader is a store.Snapshot that applies a profile to the reads of one
 // request. It is not safe for concurrent use.
 //
-// It reads from the table's view, which may be newer than the request's.
-// Otherwise a slow request could cache an old value after the write that should
-// have invalidated it.
+// It reads from the Table's latest read view, which may be newer than the view
+// with which the request began. Otherwise a slow request could cache an old
+// value after the write that should have invalidated it.
 type Reader struct {
 	Profile Profile
 	// CacheTTL is the cache TTL for subsequent gets. It is initially
@@ -58,10 +60,10 @@ type Reader struct {
 	now       clock.Reading
 	region    bool            // the client refuses a response that is marked stale
 	markStale bool            // the response may be missing writes from the node's own region
-	oldest    *pin            // the stalest pin returned so far
+	oldest    *pin            // source of the stalest old entry returned so far; nil if none
 	stable    clock.Timestamp // stable timestamp of the newest view that was read
 	listed    bool
-	lastKey   store.Key // repeated gets of a key count as one read
+	lastKey   store.Key // key of the previous get, so that repeating it counts as one read
 	last      *store.Entry
 }
 
@@ -105,10 +107,11 @@ func (r *Reader) get(t *Table, key store.Key) error {
 	return nil
 }
 
-// cache looks key up in the cache, and returns "HIT" if it has a cached pin
-// younger than the cache TTL. On a miss it caches the entry that an uncached
-// get would return, which is held unless a write from another region is being
-// hidden.
+// cache looks key up in the emulated read cache, and returns "HIT" if the cache
+// has an entry for it that is younger than the cache TTL. Otherwise it caches
+// the entry that an uncached get would return, and returns "MISS". That entry
+// is the node's newest one, passed as held, unless a write from another region
+// is still being hidden.
 func (r *Reader) cache(t *Table, key store.Key, held *store.Entry) (status string) {
 	if p := t.cached.find(r.now, key); p != nil {
 		p.ttl = min(p.ttl, r.CacheTTL)
@@ -158,8 +161,9 @@ func (r *Reader) scan(t *Table, start, end store.Key, limit int) ([]*store.Entry
 	return entries, err
 }
 
-// show returns the entry that the client sees, which is p's entry, or held if p
-// is nil. It records the staleness of the result.
+// show returns the entry that the client sees: the old entry that p preserves
+// or, if p is nil, the node's newest entry, passed as held. It also records how
+// stale the result is.
 func (r *Reader) show(key store.Key, held *store.Entry, p *pin) *store.Entry {
 	if p == nil {
 		return held

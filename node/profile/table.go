@@ -37,13 +37,13 @@ type Table struct {
 	view     *node.ReadView // the latest view
 	settings *Settings
 
-	cached   pins // serves gets; filled by gets under WorkersKV
-	hidden   pins // serves gets; filled by writes from other regions
-	unlisted pins // serves lists; filled by all writes
+	cached   pins // emulated read cache, which gets fill under WorkersKV
+	hidden   pins // old entries that gets return while a write from another region is hidden
+	unlisted pins // old entries that lists return while a write from any region is hidden
 	usage    Usage
 
 	// Changes since the latest view, which the next Advance processes.
-	arrivals    []node.Arrival // including the node's own writes
+	arrivals    []node.Arrival // new entries, including the node's own writes
 	newSettings bool
 }
 
@@ -84,7 +84,7 @@ func (t *Table) Advance(view *node.ReadView) error {
 		return err
 	}
 	if !before.CaughtUp() || !view.CaughtUp() {
-		t.reveal() // pins from such a view could resurrect deleted keys
+		t.reveal() // old entries from a view that is not caught up could resurrect deleted keys
 		return nil
 	}
 	t.cached.sweep(view.Clock)
@@ -115,8 +115,9 @@ func (t *Table) reveal() {
 	t.unlisted.removeAll()
 }
 
-// Evictions returns how many pins were removed early because the table was full. Reads of their keys may
-// have been fresher than the profile says.
+// Evictions returns how many old entries, which were kept for stale reads, were
+// removed early because the table was full. Reads of their keys may have been
+// fresher than the profile says.
 func (t *Table) Evictions() uint64 {
 	return t.cached.evictions + t.hidden.evictions + t.unlisted.evictions
 }
@@ -162,9 +163,10 @@ func (t *Table) hide(before *node.ReadView, a node.Arrival) error {
 }
 
 // hiding returns the pin of key in set, which is t.hidden or t.unlisted, or nil
-// if there is none. A pin also hides older writes that arrived after it was
-// created or have yet to arrive, so it is removed early if its staleness may
-// exceed the bound.
+// if there is none. A pin is created to hide one write, but it hides every
+// other write to the key as well, including older ones that reach the node
+// late. hiding therefore removes the pin early once a read from it could be
+// staler than t.bound allows.
 func (t *Table) hiding(set *pins, now clock.Reading, key store.Key) *pin {
 	p := set.find(now, key)
 	if p == nil {
@@ -213,9 +215,10 @@ func (t *Table) isRemote(o store.Origin) bool {
 	return ok && m.Region != t.node.Region
 }
 
-// revealOwnWrites unpins, for gets, the keys that the node's region has written
-// since the version vector before. It reads the logs, because a write that
-// loses to a newer version is not reported as an arrival.
+// revealOwnWrites stops gets from returning old entries for the keys that the
+// node's own region has just written. The argument before is the version vector
+// of the previous view. The keys come from the replication logs, because
+// Arrived is not called for a write that loses to a newer version.
 func (t *Table) revealOwnWrites(before store.VersionVector) error {
 	if t.cached.bytes+t.hidden.bytes == 0 {
 		return nil
@@ -236,7 +239,8 @@ func (t *Table) revealLog(after uint64, last store.Dot) error {
 		return err
 	}
 	if trimmed.At(last.Origin) > after {
-		// The rows have been trimmed, so assume that every key was written.
+		// The log records that name the keys have been trimmed, so assume that
+		// every key was written.
 		t.cached.removeAll()
 		t.hidden.removeAll()
 		return nil
@@ -274,9 +278,9 @@ func (t *Table) extend(now clock.Reading, p *pin, ttl time.Duration) *pin {
 	return next
 }
 
-// limitLarge shortens the pin of a large value, so that a download can finish
-// before the node drops the chunks. superseded is how long ago the value was
-// overwritten.
+// limitLarge shortens the lifetime of p if it preserves a large value, so that
+// a client's download can finish before the node drops the value's chunks.
+// superseded is how long ago the value was overwritten.
 func (t *Table) limitLarge(p *pin, superseded time.Duration) {
 	if p.entry != nil && p.entry.Manifest != nil {
 		p.ttl = min(p.ttl, t.node.KeepSuperseded/2-superseded)
@@ -293,8 +297,9 @@ func (t *Table) pinned(now clock.Reading, key store.Key) *pin {
 }
 
 // Admit charges ws to the quota, or returns a QuotaError that rejects all of
-// them. It sets Hidden in each write that replaces a version which reads do not
-// return yet.
+// them. If a write replaces a version that the profile is still hiding from
+// reads, Admit sets the write's Hidden field, so that the node reports a lost
+// update.
 func (t *Table) Admit(now clock.Reading, ws []node.Write) error {
 	var cost Quota
 	for i, w := range ws {

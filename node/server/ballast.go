@@ -19,7 +19,7 @@ import (
 type ballast struct {
 	fs      vfs.FS
 	dir     string
-	size    int64 // 0 for no ballast
+	size    int64 // size of the file in bytes; 0 for no ballast
 	reserve int64 // see Config.DiskReserve
 	log     *zap.Logger
 }

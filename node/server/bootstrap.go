@@ -18,8 +18,8 @@ import (
 
 // Init implements admin.Source. It creates a cluster with this node as its
 // first member, unless this node or a reachable node already belongs to one. It
-// fails unless every seed and every connected node grants its claim; see
-// node.InitRequest.
+// fails unless every seed and every connected node agrees to let this node
+// create the cluster; see node.InitRequest.
 func (s *Server) Init(ctx context.Context) (client.InitResponse, error) {
 	s.initMu.Lock()
 	defer s.initMu.Unlock()
@@ -75,7 +75,7 @@ func (s *Server) createCluster(ctx context.Context) (cluster uint64, created boo
 // any of the nodes has run before, it leaves the configurations unchanged, so
 // that the others join that node's cluster. It creates the data directories.
 func BootstrapTogether(nodes []Config) error {
-	since := clock.Timestamp{Wall: time.Now().UnixNano()} // earlier than any of their timestamps
+	since := clock.Timestamp{Wall: time.Now().UnixNano()} // earlier than any timestamp that the nodes will issue
 	peers := make([]gossip.Peer, len(nodes))
 	for i, cfg := range nodes {
 		d, err := openDirectory(cfg.Dir)

@@ -17,8 +17,9 @@ import (
 	"hearsay/store"
 )
 
-// errBackupRunning limits a node to one backup or restore at a time, because
-// each retains old data or loads the write queue.
+// errBackupRunning limits a node to one backup or restore at a time, because a
+// backup keeps old data on disk while it runs, and a restore puts load on the
+// write queue.
 var errBackupRunning = errors.New("a backup or restore is already running on this node: wait for it, or use another node")
 
 var errNoData = errors.New("the node does not have the data of its cluster yet: back up another node, or retry later")
@@ -136,9 +137,11 @@ func (s *Server) CancelDrain(ctx context.Context, wait time.Duration) error {
 	})
 }
 
-// awaitView calls result with each new view until result reports done, and
-// returns its error. Once the node has stopped, result is called one last time
-// with a nil view. If wait elapses first, awaitView returns timeout.
+// awaitView waits for a read view that satisfies the callback result. It calls
+// result with each new view until result returns done, and then returns
+// result's error. Once the node has stopped, it calls result one last time with
+// a nil view. If the duration wait elapses first, awaitView returns the error
+// passed as timeout.
 func (s *Server) awaitView(ctx context.Context, wait time.Duration, timeout error, result func(*node.ReadView) (done bool, err error)) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, wait, timeout)
 	defer cancel()

@@ -59,17 +59,18 @@ type Config struct {
 	// default is 0, for no file.
 	Ballast int64
 
-	// StartWait is how long a starting member reports that it is not ready while
-	// it makes no progress in catching up, for example because it is partitioned.
-	// After that it reports ready with the data that it has. The default is 10s.
+	// StartWait limits how long a starting member stays unready if it cannot
+	// catch up, for example because it is partitioned. Once the node has made no
+	// progress for this long, it reports ready and serves the data that it has.
+	// The default is 10s.
 	StartWait time.Duration
 	// ShutdownDelay is how long a stopping node keeps serving clients while it
 	// reports that it is not ready, which gives load balancers time to move
 	// traffic away. The default is 0.
 	ShutdownDelay time.Duration
 	// StopWait is the longest that a stopping node waits for requests in flight
-	// before it aborts them. It then waits as long again for open views. The
-	// default is 5s.
+	// before it aborts them. It then waits as long again for readers to close
+	// their read views. The default is 5s.
 	StopWait time.Duration
 
 	// Transport configures the peer port. Open sets its Cluster, ID, Name,

@@ -20,7 +20,7 @@ import (
 type diskSpace struct {
 	reserve  uint64
 	readFree func() (uint64, error)
-	due      time.Duration // Reading.Mono of the next check; used only by the loop
+	due      time.Duration // monotonic time of the next check; used only by the loop
 
 	free atomic.Uint64
 	full atomic.Bool

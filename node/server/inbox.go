@@ -33,9 +33,10 @@ type inbox struct {
 	peers   queueLimit
 }
 
-// A queueLimit accounts for the inputs of either clients or peers. A call
-// counts toward count until it has its replies. Other inputs, and the bytes of
-// all inputs, count until the end of their step.
+// A queueLimit tracks how much of the inbox is used by either clients or peers.
+// An input that awaits replies (a call) is included in the field count until it
+// has all of them. Any other input is included until the end of the step that
+// handles it. The bytes of every input are released at the end of that step.
 type queueLimit struct {
 	limit   limit
 	count   int
@@ -88,7 +89,7 @@ func (q *inbox) put(ctx context.Context, it item, timeout time.Duration, timeout
 	if q.withdraw(w) {
 		return context.Cause(ctx)
 	}
-	return <-w.done // the wait ended just before withdraw
+	return <-w.done // the item was queued or rejected just before withdraw, so return that result
 }
 
 // tryPut queues an item if there is space. Otherwise it returns a waiter, or an

@@ -23,7 +23,7 @@ type largeValues struct {
 	store.Staging
 	log        *zap.Logger
 	names      nodeNames
-	full       func() bool // reports whether the disk is too full for staging
+	full       func() bool // reports whether the disk is too full to accept more chunks
 	boot       uint64
 	lastUpload atomic.Uint64
 
@@ -36,9 +36,10 @@ type largeValues struct {
 	dropDone     *sync.Cond // signaled when beingDropped or dropping changes
 }
 
-// diskSlots limits the concurrent staging I/O of the whole process. A blocking
-// system call occupies a Go processor for up to 10 ms, so the limit leaves one
-// processor free for small reads.
+// diskSlots is a semaphore that limits the concurrent reads and writes of
+// chunks in the whole process. A blocking system call occupies one of the
+// GOMAXPROCS processors for up to 10 ms, so the limit leaves one processor free
+// for small reads.
 var diskSlots = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1))
 
 // maxExpected is the maximum length of largeValues.expected. A chunk that is
@@ -124,8 +125,9 @@ func (l *largeValues) readChunk(c *gossip.Chunk) *gossip.Chunk {
 	return &gossip.Chunk{Piece: c.Piece, Data: data}
 }
 
-// stageChunk stages a received chunk. It returns the message to pass to the
-// node, without the data, or nil if there is none.
+// stageChunk writes a chunk that a peer sent to disk. It returns the message to
+// pass on to the node, which is the chunk without its data, or nil if the node
+// should be told nothing.
 func (l *largeValues) stageChunk(from store.NodeID, c *gossip.Chunk) *gossip.Chunk {
 	if !l.takeExpected(c.Piece) {
 		return nil
@@ -165,8 +167,8 @@ func (l *largeValues) drop(us []store.Upload) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.dropQueue = append(l.dropQueue, us...)
-	// Stop expecting their chunks, because one that arrived after the drop would
-	// leak.
+	// Stop expecting the chunks of these uploads. A chunk that was stored after
+	// its upload had been dropped would stay on disk.
 	l.expected = slices.DeleteFunc(l.expected, func(p gossip.Piece) bool { return slices.Contains(us, p.Upload) })
 	l.startDropping()
 }

@@ -52,7 +52,8 @@ type loop struct {
 	done  chan struct{} // closed when the loop has exited
 	err   error         // the error of the failed step, if any; valid after done is closed
 	// stepStart is when the current step began, or nil between steps. It comes
-	// from the system clock rather than from the clock field.
+	// from the system clock rather than from loop.clock, which tests and faults
+	// can manipulate.
 	stepStart atomic.Pointer[time.Time]
 
 	items      []item       // items of the current step
@@ -121,8 +122,9 @@ func (l *loop) run() {
 	}
 }
 
-// halt stops the loop after the current step and waits for it to exit. If run
-// was never called, running must be false, and halt does the cleanup itself.
+// halt stops the loop after the current step and waits for it to exit. Pass
+// false for running if run was never called; halt then does the loop's cleanup
+// itself.
 func (l *loop) halt(running bool) {
 	if !running {
 		l.end(api.ErrStopped)
@@ -199,9 +201,10 @@ func (l *loop) reply(replies []node.Reply) {
 	}
 }
 
-// releaseInputs returns the step's capacity to the inbox. A call keeps its slot
-// until it completes, but its bytes are released now, so that large writes
-// waiting for an unreachable member do not block other writes.
+// releaseInputs frees the space in the inbox that the step's inputs occupied. A
+// call counts against the limit on the number of inputs until it has its
+// replies. Its bytes are released now, however, so that large writes that wait
+// for an unreachable member do not block other writes.
 func (l *loop) releaseInputs() {
 	for _, it := range l.items {
 		count := 1
@@ -245,7 +248,8 @@ func (l *loop) end(err error) {
 }
 
 // write submits ws in batches of at most maxStepBytes; see Server.Write. It
-// drops the uploads of the writes that it could not submit.
+// deletes the chunks of any large values in the writes that it could not
+// submit.
 func (l *loop) write(ctx context.Context, ws []node.Write, timeout time.Duration) ([]node.Reply, error) {
 	defer func() { l.dropUploads(ws) }() // ws shrinks to the writes not yet submitted
 	replies := make([]node.Reply, 0, len(ws))
@@ -331,7 +335,7 @@ func (l *loop) ask(request func(t node.Ticket) node.Input) error {
 	if err := l.inbox.put(context.Background(), c.item, 0, nil); err != nil {
 		return err
 	}
-	<-c.done // closed by end at the latest
+	<-c.done // never blocks forever, because loop.end completes all calls
 	return c.err
 }
 

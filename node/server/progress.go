@@ -17,23 +17,24 @@ type progress struct {
 	member bool
 	// lags has an entry for each connected peer.
 	lags map[store.NodeID]gossip.PeerLag
-	// unreachable maps each disconnected member to the Reading.Mono at which it
-	// became unreachable.
+	// unreachable maps each disconnected member to the monotonic time at which
+	// it became unreachable.
 	unreachable map[store.NodeID]time.Duration
 	catchUp     catchUp
 	latest      latestWrite
 }
 
-// progressInterval is how often the copy is refreshed. Its cost grows with the
-// number of members, so refreshing it after every step would be too slow.
+// progressInterval is how often the loop publishes a new progress value. The
+// cost of building one grows with the number of members, so refreshing it after
+// every step would be too slow.
 const progressInterval = 100 * time.Millisecond
 
 // maxDetection is roughly the longest that the transport takes to detect an
 // unresponsive peer.
 const maxDetection = 20 * time.Second
 
-// refreshProgress publishes a new copy if one is due. Only the loop may call
-// it.
+// refreshProgress publishes a new progress value if one is due. Only the loop
+// may call it.
 func (s *Server) refreshProgress(n *node.Node) {
 	reading := s.cfg.Clock.Read()
 	now := reading.Mono
@@ -69,8 +70,9 @@ func (s *Server) refreshProgress(n *node.Node) {
 		case known:
 			p.unreachable[m.Node] = since
 		case wasConnected:
-			// A stream breaks only some time after a partition begins, but the
-			// member's progress stops immediately, so use that to estimate the start.
+			// Estimate when the member became unreachable. Its stream breaks only
+			// some time after a partition begins, but its AckedThrough stops
+			// advancing at once.
 			silence := time.Duration(reading.Wall - m.AckedThrough.Wall)
 			p.unreachable[m.Node] = now - min(max(silence, 0), maxDetection)
 		default:
@@ -111,8 +113,9 @@ func (p *progress) isolatedFor(now time.Duration) time.Duration {
 // catchUp tracks whether a starting node is still making progress in receiving
 // the writes that it missed.
 type catchUp struct {
-	// advancedAt is the Reading.Mono at which the node became a member, or at which its backlog last
-	// reached a new minimum above zero. Config.StartWait counts from there.
+	// advancedAt is the monotonic time of the last progress, from which
+	// Config.StartWait counts. Progress means that the node became a member, or
+	// that its backlog fell to a new minimum but not yet to zero.
 	advancedAt time.Duration
 	backlog    uint64 // the smallest number of missing writes so far
 }

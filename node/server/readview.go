@@ -7,15 +7,16 @@ import (
 	"hearsay/store"
 )
 
-// readViews publishes the latest read view, and closes the snapshots of older
-// views once they are no longer in use.
+// readViews publishes the latest read view, and closes the Pebble snapshots of
+// older views once they are no longer in use.
 //
 // Views are reference counted without a lock. A count that has reached zero is
 // never incremented again: the view is closed, and the reader retries with the
 // newer one.
 type readViews struct {
 	latest atomic.Pointer[readView]
-	// open is the number of open snapshots, plus one until close is called.
+	// open is the number of views whose Pebble snapshots are still open, plus
+	// one until close is called.
 	open         atomic.Int64
 	drained      chan struct{} // closed when open reaches 0
 	onCloseError func(error)
@@ -114,8 +115,8 @@ func (v *readView) retain() bool {
 	}
 }
 
-// closedSnapshot is a snapshot whose reads all fail. It is used when there is
-// no read view.
+// closedSnapshot is a store.Snapshot whose reads all fail. It is used when
+// there is no read view.
 type closedSnapshot struct{ err error }
 
 func (n closedSnapshot) Get(store.Key) (*store.Entry, error) { return nil, n.err }

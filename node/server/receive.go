@@ -10,12 +10,13 @@ import (
 	"hearsay/store"
 )
 
-// VerifyDisk implements transport.Inbox. It returns once the peer's boot
-// history has been checked and persisted.
+// VerifyDisk implements transport.Inbox. It returns once the node has compared
+// the peer's boot history (the starts that its disk has recorded) with what it
+// knows of that peer, and has persisted the result.
 func (s *Server) VerifyDisk(id store.NodeID, history bootcheck.History) error {
 	err := s.loop.ask(func(t node.Ticket) node.Input { return node.VerifyDisk{Ticket: t, ID: id, History: history} })
 	if errors.Is(err, api.ErrStopped) {
-		return api.ErrStopped // omit the cause, which the peer could mistake for a verdict on its own disk
+		return api.ErrStopped // omit why this node stopped, or the peer might conclude that its own disk was rejected
 	}
 	return err
 }

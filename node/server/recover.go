@@ -69,11 +69,13 @@ func (s *Server) membership() (membership.Epoch, node.State) {
 	return v.ReadView.Epoch, v.ReadView.State
 }
 
-// findLost resolves names or IDs to current members, skipping those that refer
-// only to former members. lostBefore reports that the request appears to repeat
-// the last recovery: every name belonged to a former member (although a new
-// member may have reused it since), and the last recovery declared at least one
-// of them lost.
+// findLost resolves the names or IDs of lost nodes to current members, skipping
+// those that refer only to former members.
+//
+// lostBefore is true if the request appears to repeat the last recovery. That
+// is the case if every name belonged to a former member, even if a new member
+// has reused the name since, and the last recovery declared at least one of
+// those members lost.
 func findLost(e *membership.Epoch, names []string) (lost []store.NodeID, lostBefore bool, err error) {
 	allBefore := true
 	for _, name := range names {

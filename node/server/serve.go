@@ -75,8 +75,8 @@ func (s *Server) newClientHandler() http.Handler {
 	return api.Measure(port, s.metrics.addRequest)
 }
 
-// Gateway returns a handler that serves the client APIs and passes all other
-// requests to other.
+// Gateway returns a handler that serves the client APIs itself, and passes all
+// remaining requests to the handler other.
 func (s *Server) Gateway(other http.Handler) http.Handler {
 	other = s.cfg.requireAllowedHost(other, rejectOperator)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -117,9 +117,9 @@ func (s *Server) AdminHandler() http.Handler {
 // Config.StopWait to finish. Call Serve once, followed by Leave or Close.
 func (s *Server) Serve(ctx context.Context) error {
 	failed := make(chan error, 2)
-	if s.admin != nil { // shut down last, so that it can report why the node is stopping
+	if s.admin != nil { // the admin port shuts down last, so that it can say why the node is stopping
 		operators := httpServer(s.AdminHandler(), s.log)
-		operators.ReadTimeout = headerTimeout // also covers bodies that no handler reads; see api.RequireBodyRate
+		operators.ReadTimeout = headerTimeout // also limits the time for a body that no handler reads; see api.RequireBodyRate
 		ended := serveHTTP(operators, newLimitListener(s.admin, maxAdminConns, s.log), "admin port", failed)
 		defer s.shutdown(operators, ended)
 	}

@@ -71,7 +71,7 @@ var (
 )
 
 const (
-	maxArrivals = 4096 // each takes about 300 bytes
+	maxArrivals = 4096 // capacity of Server.arrivals; each element takes about 300 bytes
 	// writeWait is how long a write waits for space in the inbox before it fails
 	// with api.ErrOverloaded.
 	writeWait = 2 * time.Second
@@ -250,8 +250,8 @@ func (s *Server) startNode() error {
 		}
 		steps = s.recorder
 	}
-	// Only the loop closes the views, so do not return between creating the views
-	// and creating the loop.
+	// The read views are closed only by the loop, so an early return between
+	// creating them and creating the loop would leave them open.
 	s.readViews = newReadViews(func(err error) { s.log.Warn("cannot close a snapshot", zap.Error(err)) })
 	s.loop = newLoop(steps, s.cfg.Clock, s.readViews, clientLimit, peerLimit)
 	s.loop.beforePublish = func(v *node.ReadView) error {
@@ -283,8 +283,9 @@ func (s *Server) transportConfig() transport.Config {
 	return cfg
 }
 
-// updateBootHistory passes the boot history to the transport for use in new
-// handshakes, after a step has persisted it. Only the loop calls it.
+// updateBootHistory passes the node's record of its starts on this disk to the
+// transport, which sends it in new handshakes. Only the loop calls it, after a
+// step has persisted the history.
 func (s *Server) updateBootHistory(history bootcheck.History) {
 	if history == s.bootHistory || s.transport == nil {
 		return
@@ -338,9 +339,9 @@ func (s *Server) BookmarkKey() bookmark.Key { return s.bookmarkKey }
 //
 // On error, Write also returns the replies of the leading writes that
 // succeeded. After api.ErrOverloaded or a rejection by the node, the remaining
-// writes were not applied, except that those following a rejected large value
-// may have been. After api.ErrStopped or the end of ctx, their outcome is
-// unknown.
+// writes were not applied, with one exception: if the rejected write had a
+// large value, the writes after it may have been applied. After api.ErrStopped
+// or the end of ctx, their outcome is unknown.
 func (s *Server) Write(ctx context.Context, ws []node.Write) ([]node.Reply, error) {
 	ws, err := api.StageLarge(s.largeValues, ws)
 	if err != nil {

@@ -28,7 +28,7 @@ type status struct {
 	stallLimit time.Duration
 
 	// The remaining fields are used only by the loop.
-	progressDue time.Duration // Reading.Mono
+	progressDue time.Duration // monotonic time of the next refreshProgress
 	latest      latestWrite
 	logged      node.State // the last state that logRecovery saw
 }
@@ -80,8 +80,9 @@ func (s *Server) readyForReads(v *kv.View) error {
 	if snapshot := s.snapshotStatus(p.Snapshot); snapshot != nil && !p.cannotJoin() && (view.NeedsSnapshot || !s.status.ready.Load()) {
 		return errors.New(snapshot.String())
 	}
-	// A full disk masks the node's other reasons for rejecting writes, so check
-	// for those separately.
+	// If the disk is full, view.NotReady names only that reason. Reads can
+	// continue on a full disk, so check separately for the other reasons that
+	// would prevent them.
 	onlyDiskFull := errors.Is(view.NotReady, node.ErrDiskFull) && p.member && !view.ClockSkewed && view.CaughtUp()
 	switch {
 	case view.NotReady != nil && !onlyDiskFull:
@@ -178,7 +179,7 @@ func (s *Server) freshnessStatus(v *kv.View) client.Freshness {
 	if stale, known := v.ReadView.Staleness(v.Now); known {
 		f.Staleness = new(seconds(stale))
 		// A node that is stuck in a step cannot detect that it has exceeded the
-		// bound, so detect it here.
+		// propagation bound, so detect it here.
 		due := time.Unix(0, v.ReadView.AckedThrough.Wall).Add(s.cfg.Node.PropagationBound)
 		if p.LateSince == 0 && s.loop.stepDuration() >= s.status.stallLimit && v.Now.Wall > due.UnixNano() {
 			f.ExceededSince = due

@@ -24,12 +24,12 @@ type lifecycle struct {
 	setDrained  context.CancelFunc
 	stopped     context.Context // its cause is the failure, or api.ErrStopped after a normal stop
 	stop        context.CancelCauseFunc
-	storeFailed atomic.Bool // calls to the store may block forever
+	storeFailed atomic.Bool // Pebble has reported a fatal error, so calls to the store may block forever
 	closeOnce   func() error
 }
 
 // fatal handles a fatal error from Pebble by stopping the node. It never
-// returns, because Pebble would then exit the process immediately.
+// returns, because Pebble exits the process as soon as this handler returns.
 func (s *Server) fatal(err error) {
 	s.life.storeFailed.Store(true)
 	err = s.explainCorruption(err)

@@ -13,12 +13,13 @@ import (
 // clients can look up arbitrary titles.
 const maxSystemKeys = 1024
 
-// A systemCache wraps a snapshot and caches its reads of system keys. Every
-// request looks up its namespace, which takes three reads if it is given by
-// title. The snapshot is immutable, so the cache needs no invalidation.
+// A systemCache wraps a store.Snapshot and caches its reads of system keys,
+// such as the records of namespaces. Every request looks up its namespace,
+// which takes three reads if it is given by title. The snapshot is immutable,
+// so the cache needs no invalidation.
 type systemCache struct {
 	store.Snapshot
-	results sync.Map // store.Key to getResult
+	results sync.Map // maps store.Key to getResult
 	misses  atomic.Int64
 }
 

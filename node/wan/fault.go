@@ -34,7 +34,8 @@ func names(list []string, n Node) bool {
 	return slices.Contains(list, n.Region) || n.Name != "" && slices.Contains(list, n.Name)
 }
 
-// faults is one version of the list of rules. Only its queues change.
+// faults is the list of rules from one call to SetFaults. The rules never
+// change, but the queues that emulate their bandwidth limits do.
 type faults struct {
 	list     []Fault
 	queues   []queue       // one for each fault

@@ -92,9 +92,9 @@ func (n *Network) regions() []string {
 	return slices.Compact(regions)
 }
 
-// An Arrival says when a message arrives: Path after Sent, plus Faults for as long as a fault
-// affects the path. The two delays are separate so that the delay of a fault does not outlast the
-// fault.
+// An Arrival says when a message arrives. Its delay after the time Sent is
+// Path, plus Faults as long as a fault still affects the path. The two delays
+// are separate so that the delay from a fault ends when the fault does.
 type Arrival struct {
 	Sent         time.Time
 	Path, Faults time.Duration

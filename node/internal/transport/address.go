@@ -32,8 +32,8 @@ func (t *Transport) checkAddress() {
 	}
 }
 
-// advertisedAddr returns the address to advertise. It keeps the current
-// address, now, as long as that is still valid.
+// advertisedAddr returns the address to advertise. The argument now is the
+// current address, which is kept as long as it is still valid.
 func (t *Transport) advertisedAddr(now netip.AddrPort) (netip.AddrPort, error) {
 	switch {
 	case t.cfg.Advertise != "":
@@ -55,7 +55,8 @@ func (t *Transport) advertisedAddr(now netip.AddrPort) (netip.AddrPort, error) {
 }
 
 // resolveAdvertise resolves Config.Advertise. If there are several addresses,
-// it prefers the current one, now, and then IPv4.
+// it prefers the current address, which is the argument now, and otherwise an
+// IPv4 address.
 func (t *Transport) resolveAdvertise(now netip.AddrPort) (netip.AddrPort, error) {
 	addrs, err := resolve(t.ctx, t.cfg.Advertise)
 	if err != nil || len(addrs) == 0 || addrs[0].Addr().IsUnspecified() {
@@ -130,7 +131,7 @@ func (t *Transport) closeStreams() {
 type knownPeer struct {
 	id   store.NodeID
 	addr string
-	left bool // it sent a goodbye, so rejoin skips it
+	left bool // the peer announced its shutdown, so rejoin does not dial it
 }
 
 // recordPeer records that m is at m.Addr, replacing older records of that ID or

@@ -13,11 +13,12 @@ import (
 // A duplicateError rejects a second process that has the ID of a connected
 // node.
 //
-// A restarted node and a copy of its disk look alike, because both present a
-// new boot. They differ only in whether the earlier process is still running.
-// The later process is therefore rejected temporarily while the earlier one's
-// stream is up. If that stream outlasts IdleTimeout, it cannot be left over
-// from a crash, and the rejection becomes final.
+// A restarted node and a node on a copy of its disk look alike, because both
+// present a boot history with one more start. They differ only in whether the
+// earlier process is still running. The later process is therefore rejected
+// temporarily while the earlier one's stream is up. If that stream stays up for
+// longer than IdleTimeout, it cannot be left over from a crash, and the
+// rejection becomes final.
 
 type duplicateError struct {
 	node  store.NodeID

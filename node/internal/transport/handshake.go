@@ -39,9 +39,9 @@ const (
 	maxHello  = 1024 // maximum number of bytes read before a peer is identified
 )
 
-// heartbeat and goodbye are encoded as hellos with reserved node IDs, so that
-// every release can decode them. A node that shuts down gracefully ends its
-// streams with goodbye.
+// heartbeat and goodbye are the frames that keep a stream alive and that end
+// it. Both are encoded as a wire.Hello with a reserved node ID, so that every
+// release can decode them. A node sends goodbye when it shuts down gracefully.
 var (
 	heartbeat = encodeHello(wire.Hello{Node: "beat"})
 	goodbye   = encodeHello(wire.Hello{Node: goodbyeID})
@@ -104,8 +104,9 @@ func (t *Transport) liftLimit(c *limitedConn) error {
 	return c.SetDeadline(time.Time{})
 }
 
-// handshake performs the dialer's side of the handshake with the node want,
-// sending the hello own. It records the peer's identity in s.
+// handshake performs the dialer's side of the handshake, and records the peer's
+// identity in s. want is the ID that the peer must have, and own is this node's
+// encoded hello.
 func (t *Transport) handshake(s *stream, want store.NodeID, own []byte) error {
 	ctx, cancel := context.WithTimeout(s.ctx, t.cfg.DialTimeout)
 	defer cancel()

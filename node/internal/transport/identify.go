@@ -24,9 +24,10 @@ func (t *Transport) serveIdentify(conn net.Conn) {
 	conn.Write(t.hello(false)) //nolint:errcheck // the dialer reports a missing response
 }
 
-// IdentifySeeds asks every seed which node listens there. It returns the hellos
-// of those that respond within DialTimeout, which may include this node, and an
-// error that names the others.
+// IdentifySeeds asks every seed which node listens there. For each seed that
+// responds within DialTimeout, it returns the hello, the message in which a
+// node identifies itself. One of them may be this node's own. The error names
+// the seeds that did not respond.
 //
 // A seed may resolve to several addresses, as a headless service in Kubernetes
 // does. It is then enough that all of its IPv4 or all of its IPv6 addresses

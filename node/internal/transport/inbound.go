@@ -17,10 +17,11 @@ import (
 // An inbound is a stream that a peer dialed.
 type inbound struct {
 	conn net.Conn
-	boot bootcheck.Boot // the peer's current boot
+	boot bootcheck.Boot // identifies the start of the peer process that dialed
 	done chan struct{}  // closed after the stream's last call to the inbox
-	// challenged is when another process with the same node ID first tried to
-	// connect. It is guarded by Transport.mu.
+	// challenged is when a second process with this peer's node ID first tried
+	// to connect, or zero if none has; see checkDuplicate. It is guarded by
+	// Transport.mu.
 	challenged time.Time
 }
 
@@ -104,7 +105,7 @@ func (t *Transport) acceptConn(key inboundKey, s *inbound, hello wire.Hello) (ol
 	}
 	older = t.inbound[key]
 	if n := t.countInbound(key.bulk); older == nil && n >= t.cfg.MaxPeers {
-		return nil, fmt.Errorf("%d peers are connected, the maximum", n)
+		return nil, fmt.Errorf("%d peers are connected, which is the maximum", n)
 	}
 	t.inbound[key] = s
 	return older, nil

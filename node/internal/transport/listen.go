@@ -19,7 +19,7 @@ import (
 const (
 	maxSniffs = 256     // maximum number of connections whose protocol is not yet known
 	portTries = 16      // attempts to find a port that is free on TCP and UDP
-	udpBuffer = 2 << 20 // absorbs bursts; the kernel may grant less
+	udpBuffer = 2 << 20 // size of the UDP receive buffer, for bursts; the kernel may grant less
 )
 
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interval: 5 * time.Second, Count: 3}

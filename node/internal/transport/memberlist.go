@@ -72,8 +72,8 @@ func (t *memberlistTransport) StreamCh() <-chan net.Conn { return t.streams }
 
 // DialTimeout connects to addr, and then waits for one round trip of the
 // emulated network to account for the exchange that follows. It also sets a
-// deadline on the connection, because memberlist writes its label before it
-// sets one.
+// deadline on the connection, because memberlist's first write (the cluster
+// label) happens before memberlist sets its own deadline.
 func (t *memberlistTransport) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
 	deadline := time.Now().Add(timeout)
 	p := t.owner.pathToAddr(addr)

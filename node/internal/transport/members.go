@@ -132,8 +132,9 @@ func (d delegate) NotifyLeave(n *memberlist.Node) {
 }
 
 // notify calls f with Transport.mu held, unless this memberlist instance has
-// been shut down. A stopped instance's suspicion timers still fire, and the
-// instance that replaced it would never correct their verdicts.
+// been shut down. The timers of a stopped instance still fire and declare peers
+// dead, and the instance that replaced it would never report those peers alive
+// again.
 func (d delegate) notify(f func()) {
 	d.owner.mu.Lock()
 	defer d.owner.mu.Unlock()
@@ -167,8 +168,8 @@ func (t *Transport) memberAlive(n *memberlist.Node) {
 }
 
 // memberDead records that memberlist considers id dead, but leaves a working
-// stream open. Unless the peer said goodbye, rejoin keeps trying its address,
-// because memberlist by itself never reconnects after a partition.
+// stream open. Unless the peer announced its shutdown, rejoin keeps trying its
+// address, because memberlist by itself never reconnects after a partition.
 func (t *Transport) memberDead(id store.NodeID) {
 	if p := t.peers[id]; p != nil {
 		p.alive = false
@@ -176,9 +177,9 @@ func (t *Transport) memberDead(id store.NodeID) {
 	}
 }
 
-// peerLeft records that id said goodbye, because memberlist's events do not
-// distinguish leaving from failing. It may be called before or after
-// memberDead.
+// peerLeft records that the peer id has announced its shutdown with a goodbye
+// frame. That frame is needed because memberlist's events do not distinguish
+// leaving from failing. It may be called before or after memberDead.
 func (t *Transport) peerLeft(id store.NodeID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -17,7 +17,7 @@ import (
 // memberlist lists the node or the stream to it is up.
 type peer struct {
 	id     store.NodeID
-	wake   chan struct{}  // buffered; cuts the backoff before the next dial short
+	wake   chan struct{}  // a signal here ends the backoff before the next dial; buffered
 	chunks chan chunkItem // chunks waiting to be sent
 
 	// The remaining fields are guarded by Transport.mu.
@@ -67,8 +67,8 @@ func (t *Transport) maintain(p *peer) {
 			t.setDialError(p, "")
 			log.Info("stream to peer is up", zap.String("region", s.peer.Region), zap.String("addr", m.Addr))
 			// Two streams in a row that stalled after a large write suggest an MTU
-			// problem. A partition would break only one, and a hung peer would not
-			// accept a second.
+			// problem. A partition or a hung peer could explain the first stall,
+			// but then the second stream would not have opened.
 			s.lossy.Store(lostBefore > 1)
 			if lostBefore == 2 {
 				log.Warn("large messages to a peer are lost, small ones arrive: check the MTU of the path", zap.String("addr", m.Addr))

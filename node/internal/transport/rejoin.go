@@ -56,8 +56,9 @@ func (t *Transport) rejoin() {
 // This happens when a node crashes and returns at a different address. Its
 // peers still consider it alive at the old address, and ignore the new one
 // until they have declared it dead. By then nothing would send them the new
-// address again. They cannot find it themselves, because a hello contains no
-// address and gossip may still carry the old one.
+// address again. The peers cannot learn the new address in another way, because
+// the handshake of a stream contains no address and gossip may still carry the
+// old one.
 func (t *Transport) introduce() {
 	_ = t.joinAll(t.oneWayPeers()) // retried at the next tick
 }

@@ -19,9 +19,9 @@ import (
 const (
 	maxWrite     = 256 << 10   // maximum number of bytes written under one deadline
 	writeBuffer  = 16 << 10    // coalesces small messages
-	maxKeptItems = 1024        // largest queue whose memory is reused
+	maxKeptItems = 1024        // take reuses the memory of a queue only up to this capacity
 	closeTimeout = time.Second // time for the peer to read the rest of a closing stream
-	smallWrite   = 1200        // fits in a single packet on any network path
+	smallWrite   = 1200        // a write of up to this many bytes fits in one packet on any network
 )
 
 // A stream is an outbound connection and its send queue. The queue is not
@@ -29,13 +29,13 @@ const (
 // PeerDown.
 type stream struct {
 	peer              gossip.Peer
-	boot              bootcheck.Boot // the peer's current boot
+	boot              bootcheck.Boot // identifies the start of the peer process that accepted the stream
 	conn              net.Conn
 	heartbeats        *wire.Reader // reads from conn
 	path              *path
 	ctx               context.Context // canceled with the cause of the failure, which closes conn
 	fail              context.CancelCauseFunc
-	limit             int           // limit on queued
+	limit             int           // maximum value of the field queued, in bytes
 	timeout           time.Duration // timeout of each write
 	heartbeatInterval time.Duration // idle time after which a heartbeat is sent
 	wake              chan struct{} // buffered; signals new items
@@ -45,7 +45,8 @@ type stream struct {
 	lastHeard time.Time // time of the peer's last heartbeat; set only by readHeartbeats
 	lastLarge time.Time // time of the last write above smallWrite; set only by Write
 	// lossy is set if earlier streams to this peer lost large messages. It is
-	// cleared once this stream has lasted longer than a lossy one could.
+	// cleared once this stream has stayed up for so long that the same problem
+	// would have broken it.
 	lossy atomic.Bool
 
 	mu        sync.Mutex
@@ -88,8 +89,9 @@ func (s *stream) readHeartbeats() (ended <-chan struct{}) {
 // lostLargeWrite reports whether the peer stopped responding after a large
 // write. It must be called after run has returned.
 func (s *stream) lostLargeWrite() bool {
-	// Allow for a heartbeat that responded to earlier messages but arrived after
-	// the large write.
+	// Subtract one interval from lastHeard, because the peer may have sent its
+	// last heartbeat before the large write, even though the heartbeat arrived
+	// afterwards.
 	return time.Since(s.lastHeard) > s.heartbeatInterval*3/2 && s.lastLarge.After(s.lastHeard.Add(-s.heartbeatInterval))
 }
 

@@ -29,11 +29,14 @@ type Inbox interface {
 	PeerUp(p gossip.Peer)
 	// PeerDown reports that the stream to id has closed.
 	PeerDown(id store.NodeID)
-	// VerifyDisk is called before any other method for the peer id. An error
-	// rejects the stream, and bootcheck.ErrOtherDisk also makes that peer stop.
+	// VerifyDisk checks the boot history of the peer id, to detect a peer that
+	// runs on a copy or an old backup of its data directory. It is called before
+	// any other method for that peer. An error rejects the stream, and
+	// bootcheck.ErrOtherDisk also makes the peer stop.
 	VerifyDisk(id store.NodeID, history bootcheck.History) error
-	// RejectedAsCopy reports that the peer by has permanently rejected this node,
-	// because its data directory is a copy or an old backup.
+	// RejectedAsCopy reports that a peer has permanently rejected this node,
+	// because this node's data directory is a copy or an old backup. The
+	// argument by is the ID of that peer.
 	RejectedAsCopy(by store.NodeID, reason string)
 	// Deferred reports that a peer has temporarily rejected this node.
 	Deferred()
@@ -283,8 +286,8 @@ func (t *Transport) Leave(ctx context.Context) error {
 		timeout = min(timeout, max(time.Until(at), time.Millisecond))
 	}
 	if err := t.list.Load().Leave(timeout); err != nil {
-		// This is normal if the peers are leaving too. Any others will detect that
-		// the node is gone.
+		// This is normal if the peers are leaving too. Peers that stay will
+		// detect by themselves that this node is gone.
 		t.log.Debug("left before all peers knew", zap.Error(err))
 	}
 	return errors.Join(t.drain(ctx), t.close())

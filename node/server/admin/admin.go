@@ -113,7 +113,7 @@ func New(s Source, opt Options) http.Handler {
 	})
 	mux.HandleFunc("GET "+client.ConflictsPath, func(w http.ResponseWriter, _ *http.Request) {
 		found := client.Conflicts{Node: s.Status().Name, Conflicts: s.Conflicts()}
-		writeResult(w, found, s.Alive(), http.StatusServiceUnavailable) // a stopped node's empty list would mislead
+		writeResult(w, found, s.Alive(), http.StatusServiceUnavailable) // fail if the node has stopped, because its list would wrongly be empty
 	})
 	mux.HandleFunc("GET "+client.WhyPath, h.why)
 	mux.HandleFunc("POST "+client.InitPath, h.init)

@@ -45,9 +45,10 @@ func NewMemoryBudget(limit int64, wait time.Duration) *MemoryBudget {
 	return &MemoryBudget{limit: limit, wait: wait, free: semaphore.NewWeighted(limit)}
 }
 
-// Reserve reserves memory for the body of r, up to keep bytes, or returns
-// ErrOverloaded. Decoding the body may take as much memory again, which is not
-// counted. The caller must call release once, when it no longer needs the body.
+// Reserve reserves memory for the body of r, or returns ErrOverloaded. keep is
+// the greatest number of bytes that the caller will keep in memory. Decoding
+// the body may take as much memory again, which is not counted. The caller must
+// call release once, when it no longer needs the body.
 func (b *MemoryBudget) Reserve(r *http.Request, keep int64) (release func(), err error) {
 	n := keep
 	if r.ContentLength >= 0 {
@@ -94,9 +95,10 @@ func (b *MemoryBudget) acquire(ctx context.Context, n int64) (release func(), er
 // initialSize is the size of the first buffer for a body of unknown length.
 const initialSize = 64 << 10
 
-// ReadAll reads body to the end. It returns the first keep bytes and the number
-// of bytes that followed them. size is an upper bound on the body's length, or
-// negative if that is unknown. A read error is returned as a *kv.Error.
+// ReadAll reads body to the end. It returns at most keep bytes from the start
+// of the body, and the number of further bytes that it discarded. size is an
+// upper bound on the body's length, or negative if that is unknown. A read
+// error is returned as a *kv.Error.
 func ReadAll(body io.Reader, size, keep int64) (data []byte, excess int64, err error) {
 	room := min(keep, initialSize)
 	if size >= 0 {

@@ -19,9 +19,10 @@ type BulkFormat struct {
 	Expiration bool // include each value's expiration; requires Metadata
 }
 
-// Write writes before, then found as a JSON object, then after. A Worker
-// receives the object as a Map in the same order. The output is streamed,
-// because escaping can make it six times as long as the values.
+// Write responds with the results in found as a JSON object, which it encloses
+// between the strings before and after. A Worker receives the object as a Map
+// in the same order. The output is streamed, because escaping can make it six
+// times as long as the values.
 func (format BulkFormat) Write(w http.ResponseWriter, before string, found []kv.Found, after string) {
 	w.Header().Set("Content-Type", "application/json")
 	b := bufio.NewWriter(w)

@@ -50,8 +50,9 @@ const codeInternal = 10001
 
 // PrepareError converts err into the error to send to the client, and sets
 // Retry-After where appropriate. It first drains the request body, because many
-// clients do not read the response until they have sent everything. Internal
-// errors are passed to report, unless that is nil.
+// clients do not read the response until they have sent everything. If err is
+// an internal error, PrepareError also passes it to the callback report, which
+// may be nil.
 func PrepareError(w http.ResponseWriter, r *http.Request, report func(*http.Request, error), err error) *kv.Error {
 	// If this fails, the client will not read the response anyway.
 	_, _ = discardRest(r.Body)

@@ -28,8 +28,9 @@ type Options struct {
 	// CreateNamespaces makes a binding create a namespace on first use of its
 	// title, instead of responding with 404.
 	CreateNamespaces bool
-	// StaleRead, if not nil, is called for each element of profile.Reader.Stale
-	// before the response is sent. It may be called concurrently.
+	// StaleRead, if not nil, is called for each key for which a profile returned
+	// an outdated entry (see profile.Reader.Stale), before the response is sent.
+	// It may be called concurrently.
 	StaleRead func(profile.StaleRead)
 }
 
@@ -57,8 +58,9 @@ func NewFrontend(b Backend, opt Options) *Frontend {
 // there is no such live namespace.
 type Namespace func(*kv.View) (id string, err error)
 
-// Find is like Read, but also resolves the namespace, passes its ID to find,
-// and applies its profile to the view.
+// Find is like Read, but for a read within a namespace. It resolves ns to an
+// ID, applies the namespace's profile to the view, and calls the function find
+// with the view and the ID.
 func Find[T any](f *Frontend, w http.ResponseWriter, r *http.Request, ns Namespace, find func(v *kv.View, id string) (T, error)) (T, error) {
 	return Read(w, r, f.Backend, func(v *kv.View) (found T, err error) {
 		id, err := ns(v)
@@ -103,8 +105,8 @@ func (f *Frontend) ReadBody(r *http.Request, limit int64) (data []byte, release 
 	return data, release, nil
 }
 
-// BulkGet runs q and writes the response, with the result enclosed in before
-// and after.
+// BulkGet runs the bulk read q and writes the response, in which the strings
+// before and after enclose the result.
 func (f *Frontend) BulkGet(w http.ResponseWriter, r *http.Request, ns Namespace, q kv.BulkGet, format BulkFormat, before, after string) error {
 	var release func()
 	found, err := Find(f, w, r, ns, func(v *kv.View, id string) (found []kv.Found, err error) {
@@ -160,7 +162,7 @@ func (f *Frontend) Delete(w http.ResponseWriter, r *http.Request, ns Namespace, 
 func (f *Frontend) Write(w http.ResponseWriter, r *http.Request, plan func(*kv.View) ([]node.Write, error)) error {
 	ws, bookmark, err := f.Plan(r, func(v *kv.View) ([]node.Write, error) {
 		ws, err := plan(v)
-		for i := range ws { // set this before the quota is charged, which depends on it
+		for i := range ws { // MinInterval must be set before Plan charges the quota, which depends on it
 			ws[i].MinInterval = f.Backend.Profiles().Of(ws[i].Key.Namespace).WriteInterval()
 		}
 		return ws, err
@@ -187,7 +189,7 @@ func (f *Frontend) Plan(r *http.Request, plan func(*kv.View) ([]node.Write, erro
 	if err != nil {
 		return nil, bookmark, err
 	}
-	ack, wait, err := ParseAck(r.Header) // fail before plan takes ownership of an upload
+	ack, wait, err := ParseAck(r.Header) // parse this first, so that an error occurs before plan takes over a large value
 	if err != nil {
 		return nil, bookmark, err
 	}

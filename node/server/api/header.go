@@ -27,7 +27,7 @@ const (
 
 	// Request headers.
 	headerMaxStaleness = "Hearsay-Max-Staleness"
-	headerOnStale      = "Hearsay-On-Stale" // flag or refuse
+	headerOnStale      = "Hearsay-On-Stale" // "flag" or "refuse"; see parseOnStale
 	headerRequest      = "Hearsay-Request"
 	headerWait         = "Hearsay-Wait"
 	headerWrite        = "Hearsay-Write" // the name of a node.Ack
@@ -35,7 +35,7 @@ const (
 	// Response headers.
 	headerCacheStatus = "CF-Cache-Status"
 	headerConsistency = "Hearsay-Consistency" // region, local or all for a write; region or stale for a read
-	headerHidden      = "Hearsay-Hidden"      // one per stale key: a URL query with key, shown and held
+	headerHidden      = "Hearsay-Hidden"      // one per stale key: the key and its returned and newest versions, as a URL query
 	headerNode        = "Hearsay-Node"
 	headerProfile     = "Hearsay-Profile"
 	headerRegion      = "Hearsay-Region"

@@ -14,15 +14,17 @@ import (
 )
 
 // maxHidden is the maximum total size of the values of headerHidden, in bytes.
-// It fits the longest key, and stays below the header limits of nginx (4 KiB)
-// and Node.js (16 KiB).
+// That is enough for the longest key, and stays below the header limits of
+// nginx (4 KiB) and Node.js (16 KiB).
 const maxHidden = 2 << 10
 
 // Profiles synchronizes access to a profile.Table between a node's steps and
 // its requests. Requests under profile.Fast take no lock.
 type Profiles struct {
-	// Evicted is called after the table has evicted pins, with the total so far. It may be nil. It must be
-	// set before the first use, and must not call the methods of Profiles.
+	// Evicted is called when the table was full and had to evict old entries
+	// that it kept for stale reads. total is the number of evictions so far. It
+	// may be nil. It must be set before the first use, and must not call the
+	// methods of Profiles.
 	Evicted func(total uint64)
 
 	settings  atomic.Pointer[profile.Settings]

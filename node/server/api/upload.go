@@ -30,13 +30,14 @@ const (
 const (
 	// ChunkBytes is the size of the chunks of a staged value.
 	ChunkBytes = store.MaxChunk
-	// pieceBytes is how much of a body an upload buffers at a time. It is larger
-	// than any inline value.
+	// pieceBytes is how much of a body an upload buffers at a time. It exceeds
+	// store.MaxInline, so a value that is small enough to be stored in its entry
+	// fits in one piece.
 	pieceBytes = 2 * store.MaxInline
 )
 
 // Uploads reads values from request bodies, and streams large ones to the
-// node's staging area.
+// node's store.Staging, which keeps their chunks on disk.
 type Uploads struct {
 	staging Staging
 	budget  *MemoryBudget
@@ -91,8 +92,9 @@ func (u *Uploads) Read(ctx context.Context, body io.Reader, size int64) (Value, 
 	return u.stage(body, first)
 }
 
-// stage stages a large value, whose first piece has already been read into
-// first. It reuses that buffer for the rest of body.
+// stage writes a large value to the staging area. The start of the value has
+// already been read into the buffer first, which stage reuses for the rest of
+// body.
 func (u *Uploads) stage(body io.Reader, first []byte) (Value, error) {
 	c := newChunker(u.staging)
 	var err error
@@ -115,7 +117,8 @@ func (u *Uploads) stage(body io.Reader, first []byte) (Value, error) {
 // Discard deletes a staged value. It does nothing if m is nil.
 func (u *Uploads) Discard(m *store.Manifest) {
 	if m != nil {
-		// If this fails, the node sweeps the upload when it next starts.
+		// If this fails, the node deletes the leftover chunks when it next
+		// starts.
 		_ = u.staging.Drop(m.Upload)
 	}
 }
@@ -144,7 +147,7 @@ func StageLarge(s Staging, ws []node.Write) ([]node.Write, error) {
 
 func isLarge(w node.Write) bool { return len(w.Value) > store.MaxInline }
 
-// DropLarge drops the uploads of ws.
+// DropLarge deletes the staged chunks of all large values in ws.
 func DropLarge(s Staging, ws []node.Write) error {
 	var errs []error
 	for _, w := range ws {

@@ -94,8 +94,8 @@ func parseReadOptions(r *http.Request, b Backend) (opts readOptions, err error) 
 	return opts, err
 }
 
-// check returns an error if v does not meet the conditions. final is true if no
-// later view can meet them either.
+// check returns an error if v does not meet the conditions. The result final is
+// true if no later view can meet them either, so that waiting is pointless.
 func (opts *readOptions) check(v *kv.View) (final bool, err error) {
 	if state := v.ReadView.State; !state.Serves() {
 		return state == node.Replaced, unavailable("The node serves no requests, because it is %v after a recovery of its cluster. Please try again later, or ask another node.", state)
@@ -117,8 +117,8 @@ func (opts *readOptions) check(v *kv.View) (final bool, err error) {
 	return false, nil
 }
 
-// awaitView waits for a view that meets the conditions. It calls report with
-// every view that it considers.
+// awaitView waits for a view that meets the conditions. It passes every view
+// that it considers to the callback report, even one that fails the conditions.
 func (opts *readOptions) awaitView(r *http.Request, b Backend, report func(*kv.View)) (*kv.View, error) {
 	var timeout <-chan time.Time // created only if the request has to wait
 	for timedOut := false; ; {

@@ -27,8 +27,9 @@ const (
 	prefixBytes = 1 + 4 // kind and length
 	sumBytes    = 4
 
-	// maxJSON is the maximum payload of a header, entry or footer, and maxValue
-	// is that of a value piece.
+	// maxJSON is the maximum length of the JSON of a header, an entry or a
+	// footer. maxValue is the maximum length of each of the pieces into which a
+	// value is split. Both are in bytes.
 	maxJSON  = 4 << 20
 	maxValue = 256 << 10
 )
@@ -44,7 +45,7 @@ type Header struct {
 	Node     store.NodeID        `json:"node"` // the node that took the backup
 	Name     string              `json:"name"`
 	Taken    time.Time           `json:"taken"` // according to that node's clock
-	Resolved clock.Timestamp     `json:"w"`     // zero if unknown
+	Resolved clock.Timestamp     `json:"w"`     // resolved timestamp of that node; zero if unknown
 	Vector   store.VersionVector `json:"marks"`
 }
 

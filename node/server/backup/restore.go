@@ -148,8 +148,9 @@ type restorer struct {
 	uploads *api.Uploads
 	restore *node.Restore
 	done    client.RestoreReport
-	// remapped maps the IDs of namespaces in the backup that do not exist here to
-	// the namespaces that receive their keys.
+	// remapped maps the ID of a namespace in the backup to the ID of the
+	// existing namespace that receives its keys instead, because the two have
+	// the same title.
 	remapped map[string]string
 	batch    []node.Write
 	replaces []bool // for each write of batch, whether its key had a value
@@ -177,7 +178,7 @@ func (r *restorer) entry(e Entry) error {
 		return r.namespace(e)
 	}
 	if strings.HasPrefix(key.Namespace, store.SystemPrefix) {
-		return nil // the restore of the namespaces recreates the system entries it needs
+		return nil // skip it: restoring the namespaces recreates the system entries that they need
 	}
 	if to, ok := r.remapped[key.Namespace]; ok {
 		key.Namespace = to
@@ -201,9 +202,10 @@ func (r *restorer) entry(e Entry) error {
 	return r.add(w, replaces)
 }
 
-// classify reports whether w has to be sent to the node, and otherwise adds it
-// to the report. This check avoids staging the values of most skipped writes.
-// The node checks again, because a client may write the key in the meantime.
+// classify decides whether w has to be sent to the node. If not, it counts w in
+// the client.RestoreReport. Deciding here avoids writing large values to disk
+// that the node would only skip. The node checks again, because a client may
+// write the key in the meantime.
 func (r *restorer) classify(w node.Write) (send, replaces bool, err error) {
 	v := r.to.View()
 	defer v.Close()
@@ -251,7 +253,7 @@ func (r *restorer) namespace(e Entry) error {
 	}
 	if here != "" && here != id {
 		if len(r.remapped) == maxRemapped {
-			return fmt.Errorf("more than %d namespaces have the title of another one here: rename some", maxRemapped)
+			return fmt.Errorf("more than %d namespaces in the backup have the same title as a different namespace in this cluster: rename some", maxRemapped)
 		}
 		r.remapped[id] = here
 		r.done.Merged++

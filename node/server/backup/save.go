@@ -17,15 +17,16 @@ const scanStep = 64 // number of entries read at a time
 // Save writes a backup of v to out. The namespaces come first, followed by the
 // live entries and the tombstones that cannot be garbage collected yet.
 //
-// The backup includes every write that v's version vector and resolved
-// timestamp cover, and possibly some later ones. The caller must prevent v's
-// large values from being dropped meanwhile. On error the output is invalid.
+// The backup reflects every write that is in v's version vector or at or below
+// its resolved timestamp, and possibly some later ones. The caller must prevent
+// v's large values from being dropped meanwhile. On error the output is
+// invalid.
 func Save(out io.Writer, v *kv.View, id api.Identity) (Totals, error) {
 	return SaveOnly(out, v, id, func(*store.Entry) bool { return true })
 }
 
-// SaveOnly is like Save, but includes only the entries for which only returns
-// true. Namespaces are always included.
+// SaveOnly is like Save, but includes an entry only if the given filter
+// returns true for it. Namespaces are always included.
 func SaveOnly(out io.Writer, v *kv.View, id api.Identity, only func(*store.Entry) bool) (Totals, error) {
 	w, err := NewWriter(out, Header{
 		Cluster: id.Cluster, Identity: v.ReadView.Epoch.Cluster, Node: id.Node, Name: id.Name,

@@ -48,7 +48,7 @@ func (w *Writer) Add(e Entry) error {
 // Write writes part of the current entry's value.
 func (w *Writer) Write(p []byte) (n int, err error) {
 	if int64(len(p)) > w.left {
-		return 0, fmt.Errorf("value is %d bytes longer than its size", int64(len(p))-w.left)
+		return 0, fmt.Errorf("value is %d bytes longer than the size in its entry", int64(len(p))-w.left)
 	}
 	for part := range slices.Chunk(p, maxValue) {
 		if err := w.piece(kindValue, part); err != nil {
@@ -68,7 +68,9 @@ func (w *Writer) Close() error {
 	return w.json(kindFooter, footer{w.totals, w.sum.Sum(nil)})
 }
 
-func (w *Writer) short() error { return fmt.Errorf("value is %d bytes shorter than its size", w.left) }
+func (w *Writer) short() error {
+	return fmt.Errorf("value is %d bytes shorter than the size in its entry", w.left)
+}
 
 func (w *Writer) json(kind byte, v any) error {
 	payload, err := json.Marshal(v)

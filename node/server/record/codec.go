@@ -18,9 +18,9 @@ import (
 	"hearsay/store/memstore"
 )
 
-// A node consists of plain data, except for its functions and its store. These
-// are not encoded. The encoding only marks their places, and the decoder fills
-// in the ones that its caller provides.
+// A node.Node consists of plain data, except for its function values and its
+// store, which cannot be encoded. The encoding only marks their places, and the
+// decoder fills in the ones that its caller provides.
 
 var (
 	errorType = reflect.TypeFor[error]()
@@ -32,8 +32,8 @@ var (
 	outsideTypes = []reflect.Type{reflect.TypeFor[store.Store](), reflect.TypeFor[store.Snapshot]()}
 )
 
-// dynamicTypes returns the concrete types that can be encoded in other
-// interfaces, by name.
+// dynamicTypes returns, by name, the concrete types that may occur in the
+// interface values that are encoded.
 var dynamicTypes = sync.OnceValue(func() map[string]reflect.Type {
 	types := make(map[string]reflect.Type)
 	for _, v := range []any{
@@ -131,8 +131,9 @@ type pointer struct {
 type encoder struct {
 	buf  []byte
 	seen map[pointer]uint64 // pointers already encoded, numbered from 1
-	// values, if not nil, receives the fields listed by valueFields, which are
-	// then blanked in buf.
+	// values, if not nil, makes the encoder redact clients' data. The fields
+	// that valueFields lists are then written to this second encoder, and buf
+	// gets zeros in their place.
 	values *encoder
 }
 

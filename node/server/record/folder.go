@@ -10,8 +10,9 @@ import (
 	"strings"
 )
 
-// checkFolder verifies that rotate would remove nothing but recordings from
-// dir, and that dir is on the same file system as file.
+// checkFolder verifies that dir can be used for recordings. It must contain
+// nothing else where rotate would delete it, and it must be on the same file
+// system as the given file.
 func checkFolder(dir, file string) error {
 	for _, name := range []string{Latest, Previous, Crashed, CrashedAgain} {
 		if err := checkRecording(filepath.Join(dir, name)); err != nil {

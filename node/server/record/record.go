@@ -37,17 +37,17 @@ const (
 	Latest       = "latest"        // the current or most recent run
 	Previous     = "previous"      // the last earlier run that shut down cleanly
 	Crashed      = "crashed"       // an earlier run that crashed
-	CrashedAgain = "crashed-again" // a run that crashed in its first segment while Crashed existed
+	CrashedAgain = "crashed-again" // a later run that crashed soon after it started; keeps Crashed from being replaced
 	runningName  = "running"       // file in a recording, removed by a clean shutdown
 	storeName    = "store"         // directory in a segment with a checkpoint of the store
-	stepsName    = "steps"         // file in a segment with a start followed by steps
+	stepsName    = "steps"         // file in a segment with one start record and then one record per step
 )
 
 // A start is the first record of a segment. It has the node's state between two
 // steps.
 type start struct {
 	Layout uint32 // see layout; must be the first field
-	Seed   uint64 // argument of NewRand
+	Seed   uint64 // the seed that was passed to NewRand
 	Steps  uint64 // number of earlier steps
 	Store  uint32 // digest of the store's content
 	Node   *node.Node
@@ -206,10 +206,11 @@ func writeRecord(out *bufio.Writer, e *encoder, v any) error {
 	return out.Flush()
 }
 
-// An outputDigest is a checksum of a step's output. It has two parts, so that
-// the replay of a redacted recording can still verify Rest.
+// An outputDigest is a checksum of a step's output. Clients' values have a
+// separate checksum, so that the replay of a recording from which they were
+// redacted can still verify the remaining output.
 type outputDigest struct {
-	Values uint32 // covers the values, and the repair messages that depend on them
+	Values uint32 // checksum of clients' values, and of the repair messages that depend on them
 	Rest   uint32
 }
 

@@ -20,7 +20,7 @@ import (
 // than in the recording.
 var ErrDiffers = errors.New("the replay differs")
 
-// A Moment is one input or output of a step. What is a node.Input, a
+// A Moment is one input or output of a step. The field What is a node.Input, a
 // node.Event, an outgoing gossip.Envelope or a node.Reply.
 type Moment struct {
 	Step uint64 // counted from the start of the node
@@ -30,8 +30,8 @@ type Moment struct {
 
 // Replay runs a recorded node again. dir is either the directory that was
 // passed to New, which selects the latest run, or one of its subdirectories.
-// Replay copies the store of each segment to work, and leaves the last one
-// there. If see is not nil, it is called for each Moment in order.
+// Replay copies the store of each segment to the directory work, and leaves the
+// last one there. If see is not nil, it is called for each Moment in order.
 //
 // Replay returns the number of the last step, and the number of bytes in an
 // incomplete final record, if any. If the recorded node failed with an error or
@@ -99,8 +99,9 @@ func eachSegment(segments []string, f func(segment string) error) (unread int, e
 	return 0, nil
 }
 
-// readSegment calls use with the parts of the segment in dir. The store is a
-// copy in the directory work.
+// readSegment opens the segment in dir, and passes its store, its start record
+// and its steps to the callback use. The store is a copy, which readSegment
+// makes in the directory work.
 func readSegment(dir, work string, use func(st *pebblestore.Store, state []byte, steps io.Reader) error) (err error) {
 	f, err := os.Open(filepath.Join(dir, stepsName))
 	if err != nil {
@@ -145,7 +146,7 @@ func eachStep(in io.Reader, f func(*step) error) error {
 		var d decoder
 		decodeErr := d.decode(encoded, &s)
 		switch {
-		case decodeErr == nil && (err != nil || len(d.buf) > 0): // a truncated step would not have decoded
+		case decodeErr == nil && (err != nil || len(d.buf) > 0): // the step is complete, so its length is wrong and the file is not just truncated
 			return errLength
 		case err != nil, decodeErr != nil:
 			return cmp.Or(err, decodeErr)
@@ -205,7 +206,7 @@ func (r *replay) restore(encoded []byte, st *pebblestore.Store) error {
 	}
 	same, err := e.encode(&before)
 	if err == nil && !bytes.Equal(same, encoded) {
-		err = fmt.Errorf("%w in the state after it", ErrDiffers)
+		err = fmt.Errorf("%w in the node's state after this step", ErrDiffers)
 	}
 	return err
 }
@@ -236,8 +237,8 @@ func (r *replay) step(s *step) (output outputDigest, err error) {
 
 var errLength = errors.New("the file is damaged: a record has a wrong length")
 
-// next reads one record that writeRecord wrote, or returns io.EOF. With a
-// tornError it also returns the partial record.
+// next reads one record that writeRecord wrote, or returns io.EOF. If the file
+// ends within the record, it returns the partial record and a tornError.
 func next(in io.Reader) ([]byte, error) {
 	var size [4]byte
 	if n, err := io.ReadFull(in, size[:]); errors.Is(err, io.ErrUnexpectedEOF) {

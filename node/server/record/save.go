@@ -52,7 +52,7 @@ func valueFields(t reflect.Type) []string {
 	case reflect.TypeFor[gossip.Chunk]():
 		return []string{"Data"}
 	case reflect.TypeFor[gossip.Repair]():
-		return []string{"Step", "Sums", "Items"} // a node ignores a Repair without a Step
+		return []string{"Step", "Sums", "Items"} // blanking Step makes the replayed node ignore the whole message
 	}
 	return nil
 }

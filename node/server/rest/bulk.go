@@ -96,8 +96,8 @@ func bulkWrite[T any](req request, what string, check func(*kv.View, T) (node.Wr
 		out.Unsuccessful = append(out.Unsuccessful, rest.Key.Name)
 	}
 	api.SetWriteBookmark(req.w.Header(), req.Backend, bookmark, replies...)
-	// Send the response before releasing the memory budget, because it may list
-	// many keys.
+	// Send the response while the body's memory is still reserved, because the
+	// response may be large too: it lists every key that was not written.
 	if err != nil {
 		req.failPartly(out, err)
 	} else {

@@ -66,8 +66,8 @@ func (req request) listNamespaces() (any, error) {
 	return paginate(q, all)
 }
 
-// paginate returns the page of all that q asks for. Pages past the end are
-// empty, which is how clients detect the end.
+// paginate returns the page of the list all that the query q asks for. Pages
+// past the end are empty, which is how clients detect the end.
 func paginate[T any](q url.Values, all []T) (paged, error) {
 	page, err := count(q, "page", 1, 1<<30)
 	if err != nil {
@@ -85,8 +85,9 @@ func paginate[T any](q url.Values, all []T) (paged, error) {
 	}}, nil
 }
 
-// count parses the parameter name as a number from 1 to most. It returns
-// otherwise if the parameter is absent.
+// count parses the query parameter with the given name as a number between 1
+// and the argument most. If the parameter is absent, count returns the default,
+// which is the argument otherwise.
 func count(q url.Values, name string, otherwise, most int) (int, error) {
 	text := q.Get(name)
 	if text == "" {

@@ -278,5 +278,5 @@ func (b *Backend) AwaitLease() {
 			return
 		}
 	}
-	b.t.Fatal("the node does not answer region after a second")
+	b.t.Fatal("the node has no lease in its region after a second")
 }
