@@ -84,7 +84,10 @@ web-bench: $(WEB_MODULES) build ## measure how fast the web UI loads and draws
 	@$(call need,chromium,chromium)
 	node --test --test-reporter=spec sim/web/test/bench.js
 
-.PHONY: screenshot
+.PHONY: cli-reference screenshot
+cli-reference: ## regenerate docs/cli.md after a change to a command, a flag or a help text
+	go test ./cmd/hearsay -run '^TestCLIReference$$' -count=1 -update-reference
+
 screenshot: $(WEB_MODULES) build ## retake the README's screenshot of the web UI
 	@$(call need,chromium,chromium)
 	node --test --test-reporter=spec sim/web/test/screenshot.js
