@@ -114,7 +114,7 @@ workload:
 faults: [{at: 500ms, for: 1s, do: member.forget, on: a-1, by: b-1}]
 assert: [{always: read_your_writes, after: 500ms}]
 `)
-	rejected := regexp.MustCompile(` arrived from a-1 at \S+ s, but \S+ rejected it: log batch of a node that is being removed\.$`)
+	rejected := regexp.MustCompile(` arrived from a-1 at \S+ s, but \S+ rejected it: log batch is from a node that is being removed\.$`)
 	const seeds = 30 // a write is rejected only in a short part of the removal
 	for seed := range uint64(seeds) {
 		seeded := *c
