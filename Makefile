@@ -126,6 +126,7 @@ cluster-test: build ## such a cluster under faults; starts a container engine if
 	@docker compose version >/dev/null 2>&1 || { $(call need,docker-compose,docker-compose); }
 	@$(call need,haproxy,haproxy)
 	@$(call need,curl,curl)
+	go mod download # the test vendors all modules, and may have no network
 	@COMPOSE="$(COMPOSE)" deploy/cluster-test
 
 # The two slowest packages start first, so that the others run beside them.
