@@ -49,10 +49,11 @@ func (a *address) Set(s string) error {
 	return nil
 }
 
-// addAdmin adds the flag --admin, and returns its value. Pass that to adminPorts.
+// addAdmin adds the flag --admin, and returns a pointer to its value, a
+// comma-separated list of URLs. adminPorts splits that list.
 func addAdmin(cmd *cobra.Command) *string {
 	port := &address{url: defaultGateway, several: true}
-	cmd.PersistentFlags().Var(port, "admin", "comma-separated admin ports of nodes, the web UI of 'hearsay dev', or compose for the containers of 'make cluster'")
+	cmd.PersistentFlags().Var(port, "admin", "where to reach the nodes: their admin ports separated by commas, the address of the web UI of 'hearsay dev', or the word compose for the containers of 'make cluster'")
 	return &port.url
 }
 
@@ -70,8 +71,9 @@ func devNodes(ctx context.Context, flag string) (nodes []live.Node, err error) {
 	return nodes, err
 }
 
-// askAll calls operate.AskAll for the nodes in --admin. It warns about the nodes that do not respond, and
-// returns their number.
+// askAll sends query to every node in --admin, whose value is flag. It prints a
+// warning for each node that does not respond, and returns the number of those
+// nodes as silent.
 func askAll[T any](cmd *cobra.Command, flag string, query func(*client.Admin, context.Context) (T, error)) (results []T, silent int, err error) {
 	results, skipped, err := operate.AskAll(cmd.Context(), adminPorts(flag), query)
 	for _, err := range skipped {
@@ -80,7 +82,8 @@ func askAll[T any](cmd *cobra.Command, flag string, query func(*client.Admin, co
 	return results, len(skipped), err
 }
 
-// checkComplete returns an error if a result lacks the responses of some nodes.
+// checkComplete returns an error if the number of nodes that did not respond,
+// silent, is not 0.
 func checkComplete(responded, silent int) error {
 	if silent == 0 {
 		return nil

@@ -22,15 +22,16 @@ func newBench() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "bench",
 		Short: "Measure the latency of a cluster at a fixed request rate",
-		Long: `Send gets and puts at a fixed rate, and measure the latency of each from the time at which it
-was due. If --api lists several nodes, the requests go to them in turn.
+		Long: `Send gets and puts at a fixed rate, and measure the latency of each request from the time at
+which it was scheduled to be sent. If --api lists several nodes, the requests go to them in
+turn.
 
 The benchmark uses the keys key-0, key-1 and so on, and leaves them in the namespace. A get of a
-missing key is cheaper than a hit, so the result counts misses separately. To avoid them, fill the
-namespace with a first run with --puts 1.
+missing key is cheaper than a hit, so the result counts misses separately. To avoid misses,
+first fill the namespace by running the command once with --puts 1.
 
-The latencies cover only the requests that succeeded. The command always prints them, but fails if
-any request failed or if it was interrupted.`,
+The latencies cover only the requests that succeeded. The command always prints the latencies,
+but exits with an error if any request failed or if the run was interrupted.`,
 		Example: `  hearsay bench --namespace notes --rate 2000 --for 30s
   hearsay bench --namespace notes --api 127.0.0.1:8701,127.0.0.1:8703 --puts 0.5 --skew 1.1 --plot latency.svg`,
 	}
@@ -104,8 +105,8 @@ type benchResult struct {
 type benchOperation struct {
 	Name       string             `json:"name"`
 	Answered   int64              `json:"answered"`
-	NoKey      uint64             `json:"no_key,omitempty"`     // included in Answered
-	Downgraded uint64             `json:"downgraded,omitempty"` // included in Answered
+	NoKey      uint64             `json:"no_key,omitempty"`     // gets that found no key; included in Answered
+	Downgraded uint64             `json:"downgraded,omitempty"` // puts that fell back to level local; included in Answered
 	Errors     uint64             `json:"errors"`
 	Latencies  map[string]float64 `json:"ms"` // empty if no request succeeded
 	Reasons    map[string]uint64  `json:"reasons,omitempty"`

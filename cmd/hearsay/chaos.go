@@ -22,7 +22,7 @@ func newChaos() *cobra.Command {
 		Short: "Inject faults into a running cluster",
 		Long: `Inject faults into the cluster of 'hearsay dev', or into nodes that were started with --chaos.
 The faults have the same names and parameters as in scenario files, and the part after the dot
-works as a short name. Each fault ends by itself after --for.
+works as a short name, such as "isolate" for net.isolate. Each fault ends by itself after --for.
 
 For 'hearsay dev', --admin needs only one port. Otherwise it must list the admin ports of all nodes.
 For the containers of 'make cluster', use --admin compose or 'export HEARSAY_ADMIN=compose'.`,
@@ -35,7 +35,9 @@ For the containers of 'make cluster', use --admin compose or 'export HEARSAY_ADM
 	ports := addAdmin(cmd)
 	var all []*cobra.Command
 	for _, spec := range fault.Specs() {
-		// member.leave only restarts a node after a drain, which is a cluster command.
+		// member.leave gets no command here. On real nodes that fault only
+		// restarts a drained node, and the drain itself is 'hearsay cluster
+		// drain'.
 		if chaos.Supports(spec) == nil && !fault.Is[fault.MemberLeave](spec) {
 			all = append(all, newFaultCommand(spec, ports))
 		}
@@ -217,8 +219,9 @@ func (l faultList) String() string {
 	return table(rows)
 }
 
-// listPlaces returns the names of all members and regions, according to the first port that
-// responds. A node that a fault has stopped does not respond.
+// listPlaces returns the names of all members and regions, according to the
+// first admin port that responds. It may have to try several, because a node
+// that a fault has stopped does not respond.
 func listPlaces(ctx context.Context, ports string) (nodes, regions []string) {
 	for port := range strings.SplitSeq(ports, ",") {
 		s, err := client.NewAdmin(port).Status(ctx)
@@ -254,8 +257,8 @@ func checkPlaces(cmd *cobra.Command, ports string, names []string) error {
 	return checkPorts(cmd.Context(), ports, l, answered)
 }
 
-// checkPorts returns an error unless every member contributed to l. Both l and answered are results
-// of listFaults.
+// checkPorts returns an error unless the admin ports that responded account for
+// every member of the cluster. l and answered are the results of listFaults.
 func checkPorts(ctx context.Context, ports string, l faultList, answered int) error {
 	nodes, _ := listPlaces(ctx, ports)
 	missing := slices.DeleteFunc(nodes, func(name string) bool { return slices.Contains(l.Nodes, name) })

@@ -23,9 +23,9 @@ func newChaosRun() *cobra.Command {
 		Use:   "run [SCENARIO]",
 		Short: "Run a scenario on real nodes",
 		Long: `Run a scenario on real nodes, with the same clients, faults and checkers as in the simulator.
-SCENARIO may also be a plan, such as one that 'hearsay sim explore' wrote. Assertions that need the
-simulator, such as "contract", are reported as not checked, so a scenario needs at least one other
-assertion to pass.
+SCENARIO may also be a plan, such as one that 'hearsay sim explore' wrote. Some assertions, such
+as "contract", can be checked only in the simulator, and are reported as not checked here. A
+scenario can pass only if it also has an assertion that real nodes can check.
 
   --target local    start the scenario's nodes on this machine, with the scenario's delays
   --target compose  use the containers of 'make cluster' (compose-large for SIZE=large)
@@ -35,8 +35,9 @@ assertion to pass.
                         - {api: http://10.0.0.1:8701, admin: http://10.0.0.1:8703}
 
 A running cluster needs at least as many regions and nodes as the scenario, and it keeps its own
-delays. Each run creates a namespace called scenario-NUMBER, and deletes it if the run passes. If a
-run with --target local fails, the data and logs of its nodes are kept.
+network delays instead of using the scenario's. Each run creates a namespace called
+scenario-NUMBER, and deletes it if the run passes. If a run with --target local fails, the data
+and logs of its nodes are kept.
 
 --random draws faults for three regions of two nodes each, and writes the plan to random-SEED.yaml
 unless --dry-run is set. You can repeat that plan with this command or with 'hearsay sim replay'.
@@ -49,7 +50,7 @@ unless --dry-run is set. You can repeat that plan with this command or with 'hea
 	target := cmd.Flags().String("target", "local", "local, dev, compose, compose-large, or a file with the addresses of nodes")
 	completeFlag(cmd, "target", cobra.FixedCompletions([]string{"local", "dev", "compose", "compose-large"}, cobra.ShellCompDirectiveDefault))
 	seed := cmd.Flags().Uint64("seed", 1, "seed of the clients; with --random it also draws the faults, and is random by default")
-	variant := cmd.Flags().StringToString("variant", nil, "run only these variants of SCENARIO, like token=none; may be repeated")
+	variant := cmd.Flags().StringToString("variant", nil, "run only the variants of SCENARIO that have this value under vary, such as token=none; may be repeated")
 	dryRun := cmd.Flags().Bool("dry-run", false, "only list the faults and anything that --target cannot emulate")
 	random := cmd.Flags().Bool("random", false, "draw random faults instead of reading a SCENARIO")
 	lasts := cmd.Flags().Duration("for", 10*time.Minute, "with --random, how long faults are injected")
@@ -132,7 +133,7 @@ func openTarget(ctx context.Context, cmd *cobra.Command, name string, c *scenari
 		if !passed {
 			return nil
 		}
-		if err := cluster.DeleteNamespace(ctx); err != nil { // the verdict does not depend on it
+		if err := cluster.DeleteNamespace(ctx); err != nil { // only warn, because the run's result does not depend on the cleanup
 			fmt.Fprintf(cmd.ErrOrStderr(), "warning: could not delete the namespace of this run: %v\n", err)
 		}
 		return nil
@@ -172,7 +173,9 @@ func startTarget(ctx context.Context, cmd *cobra.Command, c *scenario.Case) (*li
 	}, nil
 }
 
-// A faultPlan lists the faults of a variant, and what real nodes cannot emulate or do differently.
+// A faultPlan lists the faults of one variant of a scenario. It also says why
+// real nodes cannot run the variant (Refused), and what they do differently
+// from the simulator (Differs).
 type faultPlan struct {
 	Variant string   `json:"variant,omitempty"`
 	Faults  []string `json:"faults"`
@@ -212,7 +215,9 @@ func (all faultPlans) check(path string) error {
 	return nil
 }
 
-// readCases returns the case of a plan, or one for each chosen variant of a scenario.
+// readCases reads a plan or a scenario, and returns the runs (cases) that it
+// describes: one for a plan, and one for each variant of a scenario that
+// matches values.
 func readCases(path string, seed uint64, values map[string]string) ([]*scenario.Case, error) {
 	if isPlan(path) {
 		_, c, err := experiment.ReadPlan(path)
@@ -254,7 +259,7 @@ func newFaultPlan(c *scenario.Case, target string) faultPlan {
 func activeFaults(c *scenario.Case, now time.Duration) (text string) {
 	for _, f := range c.Config.Faults {
 		if f.At <= now && now < min(f.At+f.For, c.Config.For) {
-			_, what, _ := strings.Cut(f.Describe(c.Config.NodeIDs()), " ") // without its time
+			_, what, _ := strings.Cut(f.Describe(c.Config.NodeIDs()), " ") // drop the start time, which is the first word
 			text += "; " + what
 		}
 	}
@@ -266,7 +271,8 @@ func isPlan(path string) bool {
 	return err == nil && bytes.HasPrefix(text, []byte("plan: "))
 }
 
-// drawCases returns the case of --random. Except in a dry run, it writes its plan to path.
+// drawCases draws the faults for --random, and returns the resulting run.
+// Unless dryRun is set, it also writes the plan of that run to path.
 func drawCases(path string, seed uint64, lasts time.Duration, dryRun bool) ([]*scenario.Case, error) {
 	p, err := live.RandomPlan(seed, lasts)
 	if err != nil {

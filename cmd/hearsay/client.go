@@ -18,7 +18,7 @@ import (
 // defaultAPI is the client port of the first node of 'hearsay dev'.
 const defaultAPI = "http://127.0.0.1:8701"
 
-const writeLevelUsage = "how far a write must replicate before it succeeds; prefer-region falls back to local, while region and all fail instead"
+const writeLevelUsage = "how far a write must replicate before it succeeds; if that takes too long, prefer-region settles for local, while region and all fail"
 
 // kvFlags are the flags that all 'hearsay kv' commands share.
 type kvFlags struct {
@@ -40,8 +40,9 @@ func addKVFlags(cmd *cobra.Command) *kvFlags {
 	return f
 }
 
-// client returns a client for the first node in --api. It keeps the bookmark file up to date, and warns
-// about responses that are weaker than they look.
+// client returns a client for the first node in --api. The client keeps the
+// bookmark file up to date. It also tells the user if a write fell back to
+// level local, or if a profile hid a newer write from a read.
 func (f *kvFlags) client() (*client.Client, error) {
 	if f.timeout <= 0 {
 		return nil, usageError("--timeout is %v, want more than 0", f.timeout)

@@ -86,7 +86,8 @@ func checkBackup(cmd *cobra.Command, file string) (b operate.Backup, err error) 
 	return b, err
 }
 
-// readWithProgress passes a file, or standard input for "-", to read, and shows how much of it was read.
+// readWithProgress opens file, or standard input for "-", and passes it to the
+// callback read. Meanwhile it shows how many bytes have been read.
 func readWithProgress(cmd *cobra.Command, label, file string, read func(io.Reader) error) error {
 	in, err := openInput(cmd, file)
 	if err != nil {
@@ -104,7 +105,7 @@ func readWithProgress(cmd *cobra.Command, label, file string, read func(io.Reade
 
 type restoreReport struct {
 	File    string `json:"file"`
-	Cluster string `json:"cluster"` // of the backup
+	Cluster string `json:"cluster"` // name of the cluster in which the backup was taken
 	DryRun  bool   `json:"dry_run"`
 	client.RestoreResponse
 }
@@ -121,16 +122,18 @@ Each entry of the backup becomes a new write. The restore leaves these keys alon
   - keys that have a later write or deletion in the cluster, unless you add --overwrite,
     which also brings deleted namespaces back
 
-If a key of the backup is absent here, and this cluster once had the backup's write, the key
-counts as deleted and is not restored. A backup of another cluster, even one with the same name,
-restores all absent keys. A removed node's backup has writes that the cluster never received, and
-after about ten minutes the cluster can no longer tell those from deleted keys. The command then
-skips such keys, lists them and fails, unless you add --revive.
+If a key is in the backup but absent from the cluster, the outcome depends on the backup:
+  - If this cluster once had the backup's write, the key has been deleted since, and is not
+    restored.
+  - If the backup is of another cluster, even one with the same name, the key is restored.
+  - The backup that a removed node saves has writes that the cluster never received. After about
+    ten minutes, the cluster can no longer tell whether such a key was deleted. The command then
+    skips these keys, lists them and fails, unless you add --revive.
 
-Clients may keep writing. The restore never replaces a later write that its node has received,
-but it can overwrite one that is still in flight from another node. The command therefore waits
-until it has heard from all members, and fails with a list of any keys that lost such a write.
-With --overwrite it does not wait.
+Clients may keep writing. The restore never replaces a later write that has reached the node at
+--admin, but it can overwrite a write that is still on its way there from another node. The
+command therefore waits until it has heard from all members, and fails with a list of any keys
+that lost such a write. With --overwrite it does not wait.
 
 Expired entries are skipped. Namespaces keep their ids, but if another namespace now has the same
 title, the keys are restored into that one. An interrupted restore can be repeated.`,
@@ -178,7 +181,7 @@ func runRestore(cmd *cobra.Command, admin *client.Admin, file string, opt client
 	}
 	fmt.Fprint(cmd.ErrOrStderr(), r.preview())
 	err = send("restore", false)
-	if e, ok := errors.AsType[*client.Error](err); ok && e.Message != "" { // the report says what was done
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Message != "" { // the node responded, so the report still says what it restored
 		r.Error = e.Message
 	} else if err != nil {
 		return fmt.Errorf("the restore is not confirmed, so repeat it: %w", err)

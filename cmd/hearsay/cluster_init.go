@@ -18,15 +18,16 @@ func newClusterInit(port *string) *cobra.Command {
 empty directories. That node becomes the first member, and the others join it. Nodes and
 regions that you add later need no init.
 
-If the node, or any node that it reaches, already knows a cluster, init says so, changes
-nothing and succeeds. Otherwise it fails unless every address in the node's --join responds,
-because a silent node might have the data of an existing cluster.
+If the node, or any node that it reaches, already knows a cluster, init says so, changes nothing
+and succeeds. Otherwise it fails unless every address in the node's --join responds, because a
+node that does not respond might have the data of an existing cluster.
 
 Concurrent calls create at most one cluster, provided that their nodes have an address in
 --join in common. Giving all nodes the same --join list ensures that.
 
 If a service manager runs init at every start, use --marker with a file that is stored apart
-from the nodes' data. The loss of all nodes' disks then does not create an empty cluster.`,
+from the nodes' data. If all nodes then lose their disks, init still finds the file, and does
+not create a new, empty cluster.`,
 		Example: `  hearsay cluster init --admin 127.0.0.1:8703
   hearsay cluster init --admin 127.0.0.1:8703 --wait 2m --marker /var/lib/hearsay-init/done`,
 	}
@@ -53,7 +54,7 @@ from the nodes' data. The loss of all nodes' disks then does not create an empty
 
 type initResult struct {
 	client.InitResponse
-	Marker string `json:"marker,omitempty"` // set if the result comes from this file
+	Marker string `json:"marker,omitempty"` // path of the marker file, if the result was read from it
 }
 
 func (r initResult) String() string {

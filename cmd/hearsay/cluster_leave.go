@@ -16,7 +16,7 @@ import (
 // A removal is the result of forget and drain.
 type removal struct {
 	Left  []store.NodeID `json:"left"`
-	Epoch uint64         `json:"epoch"` // an epoch in which they are no longer members
+	Epoch uint64         `json:"epoch"` // an epoch in which the removed nodes are no longer members
 	names []string
 }
 
@@ -28,7 +28,7 @@ func newClusterForget(port *string) *cobra.Command {
 		Short: "Remove members that are permanently lost",
 		Long: `Remove members that are permanently lost, by name or id. As long as a lost node is a member,
 reads report growing staleness and deleted data stays on all disks. The cluster removes a member
-by itself after 7 days of silence.
+by itself once it has been unreachable for 7 days.
 
 All remaining members must be up, because each reports which writes of the removed nodes it has.
 If several members are lost, remove them in one command.
@@ -36,9 +36,10 @@ If several members are lost, remove them in one command.
 If a removed node starts again, it joins as a new member. It first saves the writes that no other
 node had to a backup file, whose path 'hearsay cluster status' shows.
 
-To remove most nodes of a region but not all, add --switched-off to confirm that they are off.
-If they were only partitioned, they would serve their region for another 3.5 days, and the
-cluster would never receive the writes that they acknowledge in that time.`,
+If you remove a majority of a region's nodes but leave some, add --switched-off to confirm that
+the removed nodes are not running. If they were only partitioned, they would keep serving their
+region for another 3.5 days, and the cluster would never receive the writes that they
+acknowledge in that time.`,
 		Example: `  hearsay cluster forget us-east-2
   hearsay cluster forget us-east-2 us-east-3 --switched-off --admin http://127.0.0.1:8703`,
 		ValidArgsFunction: memberNames(port),
@@ -113,8 +114,9 @@ type cancelledDrain struct {
 
 func (c cancelledDrain) String() string { return "drain cancelled: " + c.name + " stays a member" }
 
-// withoutAdvice keeps the exit code of a missing response, but drops the advice to start a cluster, which
-// does not fit a node that responded a moment ago.
+// withoutAdvice replaces a client.NoResponseError by an error with the same
+// exit code, for which printError does not suggest starting a cluster. That
+// advice would be wrong for a node that responded a moment ago.
 func withoutAdvice(err error) error {
 	if e, ok := errors.AsType[*client.NoResponseError](err); ok {
 		return noResponse("no response from %s", e.URL)

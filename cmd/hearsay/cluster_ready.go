@@ -11,9 +11,9 @@ func newClusterReady(port *string) *cobra.Command {
 		Use:   "ready",
 		Short: "Check that all nodes in --admin serve reads and accept writes",
 		Long: `Succeed if all nodes in --admin serve reads and accept writes, as /readyz?write does for one
-node. A node with a full disk is not ready. A node that cannot reach other members is ready,
-because it still accepts writes; 'hearsay cluster status' shows such problems. The command
-also fails if the nodes belong to different clusters.`,
+node. A node with a full disk is not ready. A node that cannot reach other members does count as
+ready, because it still accepts writes; 'hearsay cluster status' shows such problems. The
+command also fails if the nodes belong to different clusters.`,
 		Example: "  hearsay cluster ready --admin 127.0.0.1:8703\n  hearsay cluster ready --admin 127.0.0.1:8721,127.0.0.1:8722 --wait 1m",
 	}
 	wait := cmd.Flags().Duration("wait", 0, "how long to wait for the nodes to become ready")

@@ -77,8 +77,8 @@ accepting writes until it meets the new cluster; it then stops serving and keeps
 type recovery struct {
 	client.RecoverResponse
 	DryRun  bool   `json:"dry_run"`
-	Earlier bool   `json:"earlier"`          // an earlier command started it
-	Backup  string `json:"backup,omitempty"` // the file that this command saved
+	Earlier bool   `json:"earlier"`          // an earlier command had already started this recovery
+	Backup  string `json:"backup,omitempty"` // path of the backup that this command saved
 }
 
 func (r recovery) plan() string {

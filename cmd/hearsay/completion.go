@@ -17,10 +17,12 @@ const (
 	maxCompletions = 100
 )
 
-// completeWith completes with names from the running cluster. If no cluster is running, it offers nothing.
+// completeWith returns a shell completion that offers the names which list
+// fetches from the running cluster. If no cluster is running, it offers
+// nothing.
 func completeWith(list func(ctx context.Context, typed string) []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
-		if setFromEnv(cmd.Flags(), os.Getenv) != nil { // cobra skips this for completions
+		if setFromEnv(cmd.Flags(), os.Getenv) != nil { // cobra does not run PersistentPreRunE for completions
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
 		ctx, stop := context.WithTimeout(cmd.Context(), completionWait)

@@ -22,7 +22,7 @@ import (
 )
 
 type devFlags struct {
-	cluster nodetest.Config // config adds the regions and the network
+	cluster nodetest.Config // the method config adds the regions and the network
 	regions int
 	wan     string
 }
@@ -45,7 +45,7 @@ Ctrl-C stops the cluster, and a second Ctrl-C exits immediately.`,
 	cmd.Flags().IntVar(&f.regions, "regions", 5, "number of regions, whose names are taken from --wan in order")
 	cmd.Flags().IntVar(&f.cluster.NodesPerRegion, "nodes-per-region", 2, "number of nodes in each region")
 	cmd.Flags().StringVar(&f.wan, "wan", "aws", "latency between regions: aws (measured medians), none, or a CSV file with the columns from,to,rtt_ms and optionally mbit_s")
-	cmd.Flags().StringVar(&f.cluster.Listen, "listen", "127.0.0.1:8700", "address of the web UI; the nodes' client ports follow it, and port 0 picks free ports")
+	cmd.Flags().StringVar(&f.cluster.Listen, "listen", "127.0.0.1:8700", "address of the web UI; the nodes' client ports get the next higher port numbers, or free ports if the port is 0")
 	cmd.Flags().StringVar(&f.cluster.Dir, "data", "", "directory for the data (default a temporary directory that is removed on exit)")
 	check := addNodeFlags(cmd, &f.cluster.Node, "error")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

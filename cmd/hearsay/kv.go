@@ -42,7 +42,7 @@ at any node, with the same --request-id if it had one.`,
 type target struct {
 	*kvFlags
 	id, title string
-	writes    bool // whether to suggest creating a missing namespace
+	writes    bool // the command writes, so an error suggests creating a missing namespace
 }
 
 func addTarget(cmd *cobra.Command, c *kvFlags) *target {
@@ -98,7 +98,8 @@ func (all namespaces) String() string {
 	return table(rows)
 }
 
-// namespaceByTitle suggests similar titles if there is no such namespace.
+// namespaceByTitle returns the namespace with the given title. If there is
+// none, the error suggests similar titles.
 func (f *kvFlags) namespaceByTitle(ctx context.Context, account *client.Account, title string) (client.Namespace, error) {
 	all, err := account.Namespaces(ctx)
 	if err != nil {

@@ -107,7 +107,7 @@ are null.`,
 type values map[string]json.RawMessage
 
 func (v values) String() string {
-	text, _ := json.MarshalIndent(v, "", "  ") // it was decoded from JSON
+	text, _ := json.MarshalIndent(v, "", "  ") // cannot fail, because the values were decoded from JSON
 	return string(text)
 }
 
@@ -119,7 +119,7 @@ func (bulkReport) String() string { return "" }
 
 func writeBulk[T any](cmd *cobra.Command, to *target, items []T, write func(*client.Account, context.Context, string, []T) ([]string, error)) error {
 	err := sendBulk(cmd, to, items, bulkPart, func(account *client.Account, part []T) error {
-		_, err := write(account, cmd.Context(), to.id, part) // a node skips no keys
+		_, err := write(account, cmd.Context(), to.id, part) // only Cloudflare skips keys, so ignore that list
 		return err
 	})
 	if err != nil {

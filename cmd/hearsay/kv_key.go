@@ -196,9 +196,9 @@ func newKeyList(c *kvFlags) *cobra.Command {
 type getFlags struct {
 	text, allNodes bool
 	wait           time.Duration
-	until          string // valid if hasUntil, because a value may be empty
+	until          string // value to wait for; valid only if hasUntil, because it may be empty
 	hasUntil       bool
-	version        string // empty for any
+	version        string // oldest acceptable version; empty to accept any
 }
 
 func newKeyGet(c *kvFlags) *cobra.Command {
@@ -316,8 +316,8 @@ type readReport struct {
 	Base64 bool   `json:"base64,omitempty"`
 	responseReport
 	Staleness *float64 `json:"staleness_seconds"` // null if unknown
-	// Written is the time of the write by the writer's clock. The fields below are set only if an admin
-	// port responded.
+	// Written is the time of the write by the writer's clock. WrittenBy and
+	// PropagationTime are set only if an admin port responded.
 	Written         time.Time `json:"written"`
 	WrittenBy       string    `json:"written_by,omitempty"`
 	PropagationTime *float64  `json:"travelled_seconds,omitempty"`

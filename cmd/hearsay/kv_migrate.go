@@ -43,7 +43,7 @@ Files are checked before anything is written.` + copyHelp,
   hearsay kv import values.json --keys keys.json --as notes`,
 	}
 	run := addCopy(cmd, c)
-	listing := cmd.Flags().String("keys", "", "output of 'wrangler kv key list', with the metadata and expirations that 'bulk get' leaves out")
+	listing := cmd.Flags().String("keys", "", "file with the output of 'wrangler kv key list', which supplies the metadata and expirations that 'bulk get' leaves out")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		account, err := c.cloudflare(args[0])
 		var from []migrate.Source
@@ -89,7 +89,7 @@ func newExport(c *kvFlags) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		node.MaxStaleness = 7 * 24 * time.Hour // any limit reveals the writes that a profile hides
+		node.MaxStaleness = 7 * 24 * time.Hour // with any limit on staleness, a node bypasses the namespace's profile
 		onResponse, warned := node.OnResponse, false
 		node.OnResponse = func(info client.Info) error {
 			warned = warned || warnIfStale(c.stderr(), info.Staleness)
@@ -137,7 +137,7 @@ func (c *kvFlags) cloudflare(arg string) (*migrate.Account, error) {
 		return nil, usageError("CLOUDFLARE_API_TOKEN is empty; set it to a token for Workers KV")
 	}
 	base := cloudflareURL()
-	fmt.Fprintf(c.stderr(), "using the account %s at %s\n", id, base) // CLOUDFLARE_API_BASE_URL may still point to a node
+	fmt.Fprintf(c.stderr(), "using the account %s at %s\n", id, base) // show the URL, because CLOUDFLARE_API_BASE_URL may be left pointing to a node
 	return &migrate.Account{API: client.Cloudflare(&client.Client{URL: base, Timeout: c.timeout}, id, token), Log: c.stderr()}, nil
 }
 

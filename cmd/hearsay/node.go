@@ -123,7 +123,8 @@ func explainPortInUse(err error, flags string) error {
 	return err
 }
 
-// dialAddress returns the address under which this machine reaches a listener.
+// dialAddress returns an address at which this machine can connect to a
+// listener. It replaces a wildcard host such as 0.0.0.0 by 127.0.0.1.
 func dialAddress(listener string) string {
 	if at, err := netip.ParseAddrPort(listener); err == nil && at.Addr().IsUnspecified() {
 		return fmt.Sprintf("127.0.0.1:%d", at.Port())
@@ -134,11 +135,11 @@ func dialAddress(listener string) string {
 // addNodeFlags adds the flags that 'hearsay node' and 'hearsay dev' share. The returned function
 // validates them and completes cfg.
 func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(*cobra.Command) error {
-	cmd.Flags().DurationVar(&cfg.Node.PropagationBound, "propagation-bound", time.Minute, "time within which a write must reach all nodes; a node reports when it is exceeded")
+	cmd.Flags().DurationVar(&cfg.Node.PropagationBound, "propagation-bound", time.Minute, "time within which a write must reach all nodes; a node logs a warning when this time is exceeded")
 	cmd.Flags().StringSliceVar(&cfg.AllowHosts, "allow-host", nil, "host name that clients may use, such as kv.example.com; may be repeated. IP addresses, names without a dot, .local and .internal are always allowed")
 	cmd.Flags().BoolVar(&cfg.Insecure, "insecure", false, "allow other machines to reach the ports, without encryption or access control")
 	addProfileFlags(cmd, &cfg.Profile)
-	sync := addChoice(cmd, "sync", "", "when to sync writes to disk: always (before the acknowledgement) or interval. With interval, a crash may lose writes acknowledged local", "always", "interval")
+	sync := addChoice(cmd, "sync", "", "when to sync writes to disk: always (before the acknowledgement) or interval. With interval, a crash may lose writes that were acknowledged at level local", "always", "interval")
 	interval := cmd.Flags().Duration("sync-interval", 100*time.Millisecond, "maximum time between a write and its sync, with --sync interval")
 	format := addChoice(cmd, "log-format", "", "format of the log on standard error", "console", "json")
 	level := cmd.Flags().String("log-level", logLevel, "lowest level to log: debug, info, warn or error")

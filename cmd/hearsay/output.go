@@ -62,8 +62,9 @@ func printResult(cmd *cobra.Command, result fmt.Stringer) error {
 	return err
 }
 
-// printListing is printResult, but in a pipe or file it defaults to wrangler's JSON, which existing scripts
-// parse.
+// printListing is like printResult. But if standard output is a pipe or a file
+// and --output is not set, it prints JSON in wrangler's format, because
+// existing scripts parse that.
 func printListing(cmd *cobra.Command, result fmt.Stringer) error {
 	if cmd.Flag("output").Changed || isTerminal(cmd.OutOrStdout()) {
 		return printResult(cmd, result)
@@ -88,7 +89,7 @@ func table(rows []string) string {
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	fmt.Fprint(w, strings.Join(rows, "\n"))
-	_ = w.Flush() // to memory
+	_ = w.Flush() // writing to memory cannot fail
 	return b.String()
 }
 
@@ -116,7 +117,8 @@ func plural[N int | uint64](n N, one string) string {
 
 func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1e3 }
 
-// shellCommand matches commands of this program without a path.
+// shellCommand matches the start of a hearsay command line in a text, such as
+// "hearsay kv", unless "hearsay" is already part of a path.
 var shellCommand = regexp.MustCompile(`(^|[^/\w])hearsay( (?:dev|worker|node|kv|cluster|chaos|bench|sim|version|completion|--[a-z]+)\b)`)
 
 // hints rewrites the hearsay commands in text to use the path by which this program was called, because
@@ -131,7 +133,7 @@ func programName(called string) string {
 	if filepath.Base(called) == "hearsay" {
 		return called
 	}
-	return "hearsay" // in a test
+	return "hearsay" // the binary has another name, as in a test
 }
 
 func didYouMean(similar []string) string {

@@ -11,7 +11,8 @@ import (
 	"hearsay/cmd/internal/operate"
 )
 
-// unknownTotal is the total of a progress whose end is not known in advance.
+// unknownTotal is the value of progress.total if the amount of work is not
+// known in advance.
 const unknownTotal = -1
 
 // A progress shows how far a long command has come, on standard error. On a terminal it is a bar, which
@@ -27,11 +28,12 @@ type progress struct {
 	tick func(format string, args ...any)
 }
 
-// newProgress starts a progress. The caller closes it before it prints anything else.
+// newProgress starts a progress display. The caller must close it before
+// printing anything else.
 func newProgress(cmd *cobra.Command, label string, total int64, unit string) *progress {
 	p := &progress{label: label, unit: unit, total: total, out: cmd.ErrOrStderr(), tick: newTicker(cmd)}
 	if total != 0 && isTerminal(cmd.ErrOrStderr()) {
-		var throttle time.Duration // keys and seconds advance in steps that are rare enough
+		var throttle time.Duration // only bytes advance often enough to need throttling
 		if unit == "bytes" {
 			throttle = 100 * time.Millisecond
 		}
@@ -50,7 +52,8 @@ func newProgress(cmd *cobra.Command, label string, total int64, unit string) *pr
 	return p
 }
 
-// set reports that done units are complete. detail is shown with them, unless it is empty.
+// set updates the display to show that the given number of units is complete.
+// If detail is not empty, it is shown too.
 func (p *progress) set(done int64, detail string) {
 	p.done = done
 	if detail != "" {
@@ -64,7 +67,7 @@ func (p *progress) set(done int64, detail string) {
 		return
 	}
 	total, unit := p.total, p.unit
-	if unit == "seconds" { // the caller paces these itself, and a second limit would drop some
+	if unit == "seconds" { // the caller reports once a second, so p.tick would drop some lines
 		fmt.Fprintf(p.out, "%s: %d of %d %s%s\n", p.label, done, total, unit, detail)
 		return
 	}
@@ -78,7 +81,7 @@ func (p *progress) set(done int64, detail string) {
 	}
 }
 
-// Write counts b as complete.
+// Write advances the progress by len(b) bytes, and discards b.
 func (p *progress) Write(b []byte) (int, error) {
 	p.set(p.done+int64(len(b)), "")
 	return len(b), nil
@@ -90,7 +93,8 @@ func (p *progress) close() {
 	}
 }
 
-// newRetry retries for up to wait, and shows why while it waits.
+// newRetry returns an operate.Retry that keeps trying for the duration wait,
+// and meanwhile prints why the attempts fail.
 func newRetry(cmd *cobra.Command, wait time.Duration) operate.Retry {
 	tick := newTicker(cmd)
 	return operate.Retry{Wait: wait, Progress: func(err error) { tick("waiting: %v", err) }}

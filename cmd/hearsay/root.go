@@ -15,7 +15,7 @@ import (
 )
 
 func newRoot() *cobra.Command {
-	cobra.EnableCommandSorting = false // the most important ones come first
+	cobra.EnableCommandSorting = false // keep the order below, with the most important commands first
 	root := group(&cobra.Command{
 		Use:   "hearsay",
 		Short: "A geo-distributed key-value store with the Workers KV protocols",
@@ -58,7 +58,9 @@ Exit codes:
 	return root
 }
 
-// complete adds argument checks, --output and the program's path to cmd and all its subcommands.
+// complete finishes the setup of cmd and all its subcommands. It adds the
+// argument check and --output, and rewrites the commands in their help with
+// hints.
 func complete(cmd *cobra.Command) {
 	if !cmd.HasSubCommands() {
 		cmd.Args = checkArgs
@@ -80,7 +82,9 @@ func group(parent *cobra.Command, children ...*cobra.Command) *cobra.Command {
 	parent.AddCommand(children...)
 	parent.Args = cobra.ArbitraryArgs
 	parent.SuggestionsMinimumDistance = 2
-	// Unknown flags may belong to the command that the user meant, which the error suggests.
+	// Tolerate unknown flags. They may belong to the subcommand that the user
+	// mistyped, and an error that suggests this subcommand helps more than one
+	// about its flags.
 	parent.FParseErrWhitelist.UnknownFlags = true
 	parent.RunE = func(cmd *cobra.Command, args []string) error {
 		var names []string
@@ -113,7 +117,8 @@ func checkArgs(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// insteadOf is the annotation that lists the flags that a flag excludes.
+// insteadOf is the name of a flag annotation. Its value lists the other flags
+// that cannot be used together with that flag.
 const insteadOf = "hearsay_instead_of"
 
 // exclude makes two flags mutually exclusive. If one is on the command line, the other's environment
@@ -123,7 +128,8 @@ func exclude(cmd *cobra.Command, a, b string) {
 	cmd.Flags().Lookup(b).Annotations = map[string][]string{insteadOf: {a}}
 }
 
-// fromEnv is the annotation that names the environment variable that set a flag.
+// fromEnv is the name of a flag annotation. Its value is the environment
+// variable from which the flag was set.
 const fromEnv = "hearsay_from_env"
 
 func setFromEnv(flags *pflag.FlagSet, getenv func(string) string) error {
@@ -174,14 +180,14 @@ func plainFlagError(err error) error {
 		"bool":           "true or false",
 		"stringToString": "NAME=VALUE",
 	}[invalid.GetFlag().Value.Type()]
-	if !ok { // this program's own types say what they want
+	if !ok { // the errors of this program's own flag types already list the allowed values
 		return fmt.Errorf("--%s is %q, %w", name, value, invalid.Unwrap())
 	}
 	return fmt.Errorf("--%s is %q, want %s", name, value, want)
 }
 
 type version struct {
-	Version  string `json:"version"` // with the revision of the source
+	Version  string `json:"version"` // includes the revision of the source
 	Go       string `json:"go"`
 	Platform string `json:"platform"`
 }

@@ -66,14 +66,18 @@ func newSimRun() *cobra.Command {
 all faults and waits for the replicas to converge. The same flags always produce exactly the
 same run.
 
-Given a SCENARIO, which is a YAML file, the command runs all of its variants and seeds.
-'hearsay sim init' writes a scenario to start from, sim/scenarios has more examples, and
-docs/scenarios.md describes the format.
+Given a SCENARIO, which is a YAML file, the command runs every variant of the scenario (each
+combination of the values under "vary") with each of its seeds. 'hearsay sim init' writes a
+scenario to start from, sim/scenarios has more examples, and docs/scenarios.md describes the
+format.
 
---report out/report.html writes an HTML report that works offline. If a run fails, the report
-explains its smallest reproduction, which takes up to a minute per failure. The raw data goes
-to the directory out/report-data, along with the faults (plan.yaml) and the client operations
-(history.bin) of the run that the report shows first.
+--report out/report.html writes an HTML report that works offline. If a run fails, the command
+shrinks it to the fewest faults and operations that still fail, and the report explains that
+smaller run. Shrinking and explaining take up to a minute for each failure.
+
+The report's raw data goes to the directory out/report-data. That directory also has two files
+about the run that the report shows first: plan.yaml lists its faults, and history.bin its
+client operations.
 
 ` + simExits,
 		Example: `  hearsay sim run --seed 1
@@ -86,7 +90,7 @@ to the directory out/report-data, along with the faults (plan.yaml) and the clie
 	cmd.Flags().IntVar(&cfg.Nodes, "nodes", 6, "number of nodes; only without a SCENARIO")
 	cmd.Flags().DurationVar(&cfg.For, "for", 20*time.Second, "how long faults are injected, in virtual time; only without a SCENARIO")
 	addSimProfile(cmd, &cfg.Profile)
-	variant := cmd.Flags().StringToString("variant", nil, "run only these variants of SCENARIO, such as token=none; may be repeated")
+	variant := cmd.Flags().StringToString("variant", nil, "run only the variants of SCENARIO that have this value under vary, such as token=none; may be repeated")
 	disk := addChoice(cmd, "disk", "", "storage engine of the simulated nodes; pebble is what real nodes use, but is slower", experiment.Disks...)
 	r := addReporter(cmd)
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {

@@ -20,9 +20,9 @@ func newSimCalibrate() *cobra.Command {
 		Use:   "calibrate [SCENARIO]",
 		Short: "Compare verdicts and latencies between the simulator and real nodes",
 		Long: `Run each variant of a scenario twice: on real nodes on this machine, as 'hearsay chaos run'
-does, and in the simulator. Then compare the verdicts, the latency of operations, and the time
-that writes take to reach all nodes. The default scenario runs six nodes in one, two and three
-regions.
+does, and in the simulator. Then compare which assertions hold (the verdicts), the latency of
+operations, and the time that writes take to reach all nodes. The default scenario runs six
+nodes in one, two and three regions.
 
 The simulator uses the same network delays as the real nodes and the measured sync times of
 this machine's disk. It does not model CPU time, so run this command on an idle machine.

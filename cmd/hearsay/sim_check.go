@@ -32,7 +32,7 @@ Exit codes:
   16   the file is not a history`,
 		Example: "  hearsay sim check out/report-data/history.bin\n  hearsay sim check out/report-data/history.bin --edn out/history.edn",
 	}
-	edn := cmd.Flags().String("edn", "", "also write the history to this `FILE`, for Elle's rw-register")
+	edn := cmd.Flags().String("edn", "", "also write the history to this `FILE`, in the format of Elle's rw-register checker")
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		h, o, err := experiment.ReadHistory(files[0])
 		if err != nil {

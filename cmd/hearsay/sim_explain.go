@@ -30,7 +30,7 @@ fails. The search takes at most --timeout.`,
   hearsay sim explain out/correction-gets-undone-data/monotonic_writes-seed-1-none/plan.yaml`,
 	}
 	o := experiment.DefaultChances()
-	cmd.Flags().IntVar(&o.Runs, "runs", o.Runs, "number of runs for each of up to 12 moments, or 0 to skip the search")
+	cmd.Flags().IntVar(&o.Runs, "runs", o.Runs, "how often to repeat the run from each moment that the search tries (at most 12 moments); 0 skips the search")
 	limit := cmd.Flags().Duration("timeout", time.Minute, "time limit for the search")
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		if o.Runs < 0 || *limit <= 0 {
@@ -63,7 +63,8 @@ type planExplanation struct {
 	FailureChances []explain.FailureChance `json:"chances,omitempty"`
 }
 
-// String returns only the turning point, because the explanation has already been printed.
+// String returns only the moment at which the failure became unavoidable, with
+// its plot. The rest of the explanation has already been printed.
 func (e planExplanation) String() string {
 	if e.TurningPoint == "" {
 		return ""

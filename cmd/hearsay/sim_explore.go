@@ -28,9 +28,10 @@ A failing run is shrunk to the fewest faults, operations and nodes that still fa
 way. The result is saved under --keep as a plan for 'hearsay sim replay', a diagram, and a
 failing Go test.
 
-To pass, every "sometimes" assertion and every --expect-event must happen in at least one run,
-and every "always" and "never" assertion must examine something in at least one run. The
-metrics that a SCENARIO expects are not checked; use 'hearsay sim run' for those.
+The command also fails if the runs tested too little. Every "sometimes" assertion and every
+--expect-event must happen in at least one run, and every "always" and "never" assertion must
+have had something to check in at least one run. The metrics that a SCENARIO expects are not
+checked; use 'hearsay sim run' for those.
 
 ` + simExits,
 		Example: `  hearsay sim explore --seeds 200
@@ -40,7 +41,7 @@ metrics that a SCENARIO expects are not checked; use 'hearsay sim run' for those
 	var o explore.Options
 	seeds := cmd.Flags().Uint64("seeds", 100, "number of seeds")
 	first := cmd.Flags().Uint64("first-seed", 1, "first seed")
-	nodes := cmd.Flags().Int("nodes", 0, "number of nodes; only without a SCENARIO (default 6, or 36 for a few seeds)")
+	nodes := cmd.Flags().Int("nodes", 0, "number of nodes; only without a SCENARIO (by default most seeds use 6, and a few use 36)")
 	duration := cmd.Flags().Duration("for", 20*time.Second, "how long faults are injected, in virtual time; only without a SCENARIO")
 	var readProfile profile.Profile
 	addSimProfile(cmd, &readProfile)
@@ -162,7 +163,7 @@ type failureReport struct {
 	Runs              int         `json:"shrink_runs"`
 	Faults            []string    `json:"faults"`
 	Plan              string      `json:"plan"`
-	Replay            string      `json:"replay"` // command
+	Replay            string      `json:"replay"` // the command that replays the plan
 }
 
 func newFailureReport(f *explore.Failure, saved *experiment.SavedFailure) failureReport {

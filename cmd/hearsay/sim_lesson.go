@@ -20,13 +20,18 @@ func newSimLesson() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "lesson [NAME]",
 		Short: "Run a lesson from the web UI on the command line",
-		Long: `Run one of the web UI's lessons, optionally with your own actions. The run and its digest are
-the same as in the browser, which shows the matching command for each run. Without a NAME, the
-command lists the lessons and their settings.
+		Long: `Run one of the web UI's lessons. A lesson is a short simulated story that shows one effect of
+replication, such as a stale read. Each lesson has settings, which are alternative ways to
+configure the store or the app for the same story. For example, in near-and-far the setting
+"eventual" acknowledges a write at once, and "all" waits for every node. Choose one with
+--setting. Without a NAME, the command lists the lessons and their settings.
 
---do adds an operation (get, put, delete, list) or a fault (net.cut, net.delay, net.isolate,
-proc.pause, proc.crash, clock.step), written as JSON. Times are in milliseconds, and nodes and
-people are numbered from 0.
+The run is exactly the same as in the browser, so both show the same digest (a hash of all
+events). The web UI shows the command line that repeats each of its runs.
+
+--do adds an action of your own to the story: an operation (get, put, delete, list) or a fault
+(net.cut, net.delay, net.isolate, proc.pause, proc.crash, clock.step), written as JSON. Times
+are in milliseconds, and the lesson's nodes and people (its clients) are numbered from 0.
 
 --plan saves the run, so that you can repeat it with 'hearsay sim replay' or run it on real
 nodes with 'hearsay chaos run'.`,
@@ -43,8 +48,8 @@ nodes with 'hearsay chaos run'.`,
 	}
 	var q stage.Request
 	cmd.Flags().Uint64Var(&q.Seed, "seed", 1, "seed for the random delays and clock offsets")
-	cmd.Flags().StringVar(&q.Setting, "setting", "", "one of the lesson's settings (default the first)")
-	cmd.Flags().BoolVar(&q.Check, "check", false, "run the lesson's final question instead of a setting")
+	cmd.Flags().StringVar(&q.Setting, "setting", "", "which of the lesson's alternative configurations to run; 'hearsay sim lesson' lists them (default the first)")
+	cmd.Flags().BoolVar(&q.Check, "check", false, "instead of a setting, run the situation that the lesson's closing quiz question asks about")
 	actions := cmd.Flags().StringArray("do", nil, "add this `ACTION`; may be repeated")
 	planFile := cmd.Flags().String("plan", "", "also write the plan to this `FILE`")
 	cmd.RunE = func(cmd *cobra.Command, names []string) error {

@@ -24,10 +24,10 @@ func newClusterRecord() *cobra.Command {
 this command on the node's machine; the node can keep running. Replay the copy with
 'hearsay sim replay COPY'.
 
-DIR/previous contains the recording of the last process that exited cleanly. After a panic, a
-failed step or a kill, the next start moves the recording to DIR/crashed. If the node crashes
-within 2 minutes of starting, that recording goes to DIR/crashed-again, so that a crash loop
-does not overwrite the original crash.`,
+DIR/previous contains the recording of the last process that exited cleanly. If the node panics,
+stops with an error or is killed, its next start moves the recording to DIR/crashed. If the node
+then crashes again within 2 minutes of starting, that recording goes to DIR/crashed-again, so
+that a crash loop does not overwrite the original crash.`,
 		Example: "  hearsay cluster record /var/lib/hearsay/recording incident --without-values",
 	}
 	redact := cmd.Flags().Bool("without-values", false, "replace values and metadata with zeros, keeping keys and lengths")
@@ -101,8 +101,9 @@ func replayRecording(cmd *cobra.Command, dir string, filters []string) (err erro
 	return printResult(cmd, recordedRun{steps, unread})
 }
 
-// describeMoment formats m, and reports whether to print it. If keys is not empty, only moments that
-// involve one of them are printed.
+// describeMoment formats m, which is one input or output of a recorded step,
+// and reports whether to print it. If keys is not empty, m is printed only if
+// it involves one of those keys.
 func describeMoment(m record.Moment, keys []string) (where, what string, selected bool) {
 	switch w := m.What.(type) {
 	case node.WriteRequest, node.DiskSpace:

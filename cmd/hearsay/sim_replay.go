@@ -25,10 +25,11 @@ func newSimReplay() *cobra.Command {
 action. --until stops at a time or after an event number, and prints the last 20 steps; pass a
 higher number to step forward. With --output json, each step is one line of JSON.
 
-Given the DIR of 'hearsay node --record', the command replays that node from its recorded
-inputs instead. After the node has restarted, DIR/crashed contains the recording of a process
-that crashed, and DIR/previous that of the last process that exited cleanly. For a recording,
---trace all prints every event and message, and --trace key:NAME those that involve one key.
+Given the DIR of 'hearsay node --record', the command instead replays a real node from the
+inputs that it recorded. After the node has restarted, DIR/crashed contains the recording of a
+process that crashed, and DIR/previous that of the last process that exited cleanly. For a
+recording, --trace all prints every event and message, and --trace key:NAME those that involve
+one key.
 
 ` + simExits,
 		Example: `  hearsay sim run --seed 7 --report out/report.html
@@ -53,7 +54,9 @@ that crashed, and DIR/previous that of the last process that exited cleanly. For
 		}
 		stepwise := *until != "" || *filters != nil
 		if stepwise {
-			// The assertions need the history of a whole run, so the plan runs once more for them.
+			// Stepping through the run does not check the scenario's assertions,
+			// which need the history of a whole run. If there are any and the
+			// steps reached the end, fall through and run the plan once more.
 			if whole, err := replaySteps(cmd, c.Config, *until, *filters); err != nil || !whole || len(c.Asserts) == 0 {
 				return err
 			}

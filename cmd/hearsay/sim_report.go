@@ -115,7 +115,8 @@ func (r *reporter) runScenario(path string, seed uint64, values map[string]strin
 	return nil
 }
 
-// runOnly runs c as the only case of the report.
+// runOnly runs c and writes the report, for a command that makes only this one
+// run.
 func (r *reporter) runOnly(runner *experiment.Runner, c *scenario.Case, replay string) (*scenario.Run, error) {
 	ctx, stop := untilStopped(r.cmd.Context())
 	defer stop()
@@ -197,11 +198,11 @@ type runReport struct {
 	Passed     bool              `json:"passed"`
 	Violation  string            `json:"violation,omitempty"`
 	Command    string            `json:"command,omitempty"`    // repeats the run
-	Digest     string            `json:"digest,omitempty"`     // only for a simulated run
-	Events     uint64            `json:"events,omitempty"`     // only for a simulated run
+	Digest     string            `json:"digest,omitempty"`     // hash of all events; only for a simulated run
+	Events     uint64            `json:"events,omitempty"`     // number of events; only for a simulated run
 	Denied     []string          `json:"denied,omitempty"`     // membership faults that the cluster rejected
 	Notes      []string          `json:"notes,omitempty"`      // why a run on real nodes is less precise
-	Transcript []string          `json:"transcript,omitempty"` // only for a scripted scenario
+	Transcript []string          `json:"transcript,omitempty"` // the script's steps and their results; only for a scripted scenario
 	Verdicts   []verdictReport   `json:"verdicts,omitempty"`
 
 	text string

@@ -23,7 +23,8 @@ import (
 	"hearsay/node/profile"
 )
 
-// urlHintAfter is how long a command may run without a URL before the user is told about --upstream.
+// urlHintAfter is how long the user's development server may run without
+// printing its URL before hearsay suggests --upstream.
 const urlHintAfter = 30 * time.Second
 
 type workerDevFlags struct {
@@ -39,16 +40,18 @@ func newWorkerDev() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dev [COMMAND]...",
 		Short: "Run your project's development server with a URL for each of five regions",
-		Long: `Run your project's own development server, and print a URL for each region. Its KV bindings lead
-to a cluster that behaves like production, and the log explains each stale read. The configuration,
-bundling, reloading and all other bindings remain the job of wrangler or Vite.
+		Long: `Run your project's own development server, and print a URL for each region. The Worker's KV
+bindings are connected to a local cluster that behaves like Workers KV in production, and the
+log explains each stale read. The configuration, bundling, reloading and all other bindings
+remain the job of wrangler or Vite.
 
 Without a COMMAND, hearsay runs the project's script "dev" or "start" if that uses wrangler or a
-framework with an adapter for Cloudflare, and otherwise 'wrangler dev' or 'wrangler pages dev'. It
-installs a wrangler for itself if the project has none. The Worker starts with the keys of
-wrangler's local state.
+framework with an adapter for Cloudflare, and otherwise 'wrangler dev' or 'wrangler pages dev'.
+If the project has no wrangler, hearsay installs one in its own cache directory. The KV
+namespaces start with the keys in wrangler's local state (.wrangler/state).
 
-A request to ` + worker.SettlePath + ` stands for waiting a minute.
+A request to ` + worker.SettlePath + ` has the effect of waiting a minute,
+so that reads see the earlier writes.
 
 hearsay supports ` + hook.Supported + `.`,
 		Example: `  hearsay worker dev
@@ -58,15 +61,15 @@ hearsay supports ` + hook.Supported + `.`,
 	f := workerDevFlags{devFlags: devFlags{cluster: nodetest.DefaultConfig()}}
 	profiles := &f.cluster.Node.Profile
 	profiles.Default = profile.WorkersKV
-	cmd.Flags().SetInterspersed(false) // later flags belong to the command
+	cmd.Flags().SetInterspersed(false) // flags after COMMAND belong to COMMAND
 	cmd.Flags().IntVar(&f.regions, "regions", 5, "number of regions")
-	cmd.Flags().IntVar(&f.port, "port", 8801, "port of the Worker in the first region; the others follow it (0: free ports)")
+	cmd.Flags().IntVar(&f.port, "port", 8801, "port of the Worker in the first region; the other regions get the next higher ports, or free ports if this is 0")
 	cmd.Flags().StringVar(&f.upstream, "upstream", "", "URL of the server that COMMAND starts (default the one that it prints)")
-	cmd.Flags().StringVar(&f.cluster.Listen, "listen", "", "address of the web UI; the nodes' client ports follow it (default 127.0.0.1:8700, if that is free)")
+	cmd.Flags().StringVar(&f.cluster.Listen, "listen", "", "address of the web UI; the nodes' client ports get the next higher port numbers (default 127.0.0.1:8700, if that is free)")
 	cmd.Flags().StringVar(&f.cluster.Dir, "data", "", "directory for the KV data (default a temporary one, removed at the end)")
-	cmd.Flags().Var(&profiles.Default, "profile", "how stale reads are: fast, workers-kv or adversarial; 'hearsay kv namespace profile' explains and overrules it")
+	cmd.Flags().Var(&profiles.Default, "profile", "how stale reads are: fast, workers-kv or adversarial; 'hearsay kv namespace profile' overrides this, and its --help explains the profiles")
 	completeFlag(cmd, "profile", profileNames())
-	cmd.Flags().Var(&profiles.OwnWrites, "own-writes", "whether a region reads its own writes at once under workers-kv: promised or unpromised")
+	cmd.Flags().Var(&profiles.OwnWrites, "own-writes", "under workers-kv, whether a region reads its own writes at once (promised) or only when its cached reads expire (unpromised)")
 	f.limits = addLimitFlags(cmd)
 	cmd.Flags().BoolVar(&f.faults, "faults", false, "inject errors, slow responses, and writes that throw although they were applied")
 	cmd.Flags().Float64Var(&f.faultRate, "fault-rate", 0.1, "probability that --faults hits a KV call")
@@ -107,7 +110,7 @@ func (f *workerDevFlags) check() (*url.URL, error) {
 func (f *workerDevFlags) run(ctx context.Context, cmd *cobra.Command, args []string) (err error) {
 	profiles := f.cluster.Node.Profile
 	if f.wan = "aws"; profiles.Default == profile.Fast {
-		f.wan = "none" // its writes wait for all regions
+		f.wan = "none" // under this profile a write waits for all regions, so latency would only slow it down
 	}
 	stderr := zapcore.Lock(zapcore.AddSync(cmd.ErrOrStderr()))
 	say := func(text string) { fmt.Fprintln(stderr, "[hearsay] "+hints(text)) }
@@ -154,7 +157,9 @@ func (f *workerDevFlags) run(ctx context.Context, cmd *cobra.Command, args []str
 	return f.serve(ctx, cmd, c, g, s, say)
 }
 
-// serve prints the URLs once the server is ready, and returns when it, the cluster or ctx ends.
+// serve opens a port for each region, and prints their URLs once the
+// development server s is ready. It returns when s exits, the cluster stops, or
+// ctx ends.
 func (f *workerDevFlags) serve(ctx context.Context, cmd *cobra.Command, c *nodetest.Cluster, g *worker.Gateway, s *worker.Server, say func(string)) error {
 	regions := c.Regions()
 	fronts, err := worker.OpenFronts(regions, f.port, s.URL, g)
@@ -190,7 +195,9 @@ func (f *workerDevFlags) serve(ctx context.Context, cmd *cobra.Command, c *nodet
 	return nil
 }
 
-// freePageAddress prefers the default of the other commands. 'hearsay dev' may have taken it.
+// freePageAddress returns an address for the web UI. It prefers the one that
+// the other commands use by default, but picks a free port if that is taken,
+// for example by 'hearsay dev'.
 func freePageAddress() string {
 	ln, err := net.Listen("tcp", strings.TrimPrefix(defaultGateway, "http://"))
 	if err != nil {
@@ -203,7 +210,7 @@ func freePageAddress() string {
 type workerEndpoints struct {
 	Regions    []worker.Endpoint `json:"regions"`
 	Profile    string            `json:"profile"`
-	Namespaces map[string]string `json:"namespaces"` // titles by binding
+	Namespaces map[string]string `json:"namespaces"` // maps the name of each binding to the title of its namespace
 	Page       string            `json:"page"`
 }
 

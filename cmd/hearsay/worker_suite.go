@@ -36,36 +36,39 @@ func newWorkerTest() *cobra.Command {
 production. The default command is 'npm test'. It works with Vitest in workerd, createTestHarness(),
 Miniflare's own API, and tests that fetch $WORKER_URL.
 
-The first run has no stale reads. Each later run lags the writes of one request of each test: other
-requests miss them, and so do lists. KV calls outside a request, such as seeds and assertions, always
-see everything. The report explains each test that fails only with lag.
+The first run has no stale reads. Each later run picks one request of each test and makes its
+writes lag: other requests do not see them yet, and neither do lists. KV calls that a test makes
+directly, for example to prepare data or to check a result, always see every write. The report
+explains each test that fails only with lag.
 
-Only 'settle' ends a lag. It stands for waiting a minute, and a test calls it in one of two ways:
+A lag does not end as time passes. To end it, a test calls 'settle', which has the effect of
+waiting a minute. There are two ways to do that:
   await globalThis.hearsay?.settle()
   a request to ` + worker.SettlePath + `
 
-A request runs in a region of its own unless it has the header Hearsay-Region, or goes to one of the
-comma-separated $WORKER_URLS.
+By default, each request behaves as if it ran in a different region from the earlier ones. To
+choose its region, set the header Hearsay-Region, or send the request to one of the URLs in
+$WORKER_URLS, a comma-separated list with one URL for each region.
 
-The exit code is 1 if a test fails, or if no KV call reaches hearsay. Warnings affect it only with --strict.
-hearsay supports ` + hook.Supported + `.`,
+The exit code is 1 if a test fails, or if no KV call reaches hearsay. Warnings affect the exit
+code only with --strict. hearsay supports ` + hook.Supported + `.`,
 		Example: `  hearsay worker test
   hearsay worker test --budget 20m -- npx vitest run
   hearsay worker test --faults --write-rate enforce -- node --test`,
 	}
 	f := workerTestFlags{profile: profile.Adversarial}
-	cmd.Flags().SetInterspersed(false) // later flags belong to the command
-	cmd.Flags().DurationVar(&f.search.Budget, "budget", 5*time.Minute, "time for the runs with lag")
-	cmd.Flags().Var(&f.profile, "profile", "lag in only one way: workers-kv (cached reads and lists), adversarial (first reads too), or fast (not at all)")
+	cmd.Flags().SetInterspersed(false) // flags after COMMAND belong to COMMAND
+	cmd.Flags().DurationVar(&f.search.Budget, "budget", 5*time.Minute, "time limit for all runs in which writes lag")
+	cmd.Flags().Var(&f.profile, "profile", "which reads miss a lagging write: workers-kv (cached reads and lists), adversarial (uncached reads too), or fast (none)")
 	cmd.Flag("profile").DefValue = "workers-kv and adversarial"
 	completeFlag(cmd, "profile", profileNames())
-	cmd.Flags().StringArrayVar(&f.lag, "lag", nil, "instead of searching, lag only this `TEST#NUMBER`, as a report prints it")
-	cmd.Flags().BoolVar(&f.search.Strict, "strict", false, "also fail on permanent damage that no test notices, and on a search that is empty or incomplete")
+	cmd.Flags().StringArrayVar(&f.lag, "lag", nil, "instead of searching, make only the writes of the request `TEST#NUMBER` lag; copy the value from a report")
+	cmd.Flags().BoolVar(&f.search.Strict, "strict", false, "also fail if a lag leaves wrong data behind that no test notices, if no request writes to KV, or if the search is incomplete")
 	f.limits = addLimitFlags(cmd)
 	cmd.Flags().BoolVar(&f.search.Faults, "faults", false, "add runs with errors, slow responses, and writes that throw although they were applied")
 	cmd.Flags().Uint64Var(&f.search.Seed, "seed", 0, "seed that decides which calls get faults")
 	cmd.Flags().IntVar(&f.regions, "regions", 3, "number of URLs in $WORKER_URLS")
-	cmd.Flags().StringVar(&f.serve, "serve", "", "shell command of the server behind $WORKER_URL (default as in 'hearsay worker dev')")
+	cmd.Flags().StringVar(&f.serve, "serve", "", "shell command that starts the development server for tests that fetch $WORKER_URL (default as in 'hearsay worker dev')")
 	cmd.Flags().BoolVarP(&f.verbose, "verbose", "v", false, "show the output of the tests")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := f.configure(cmd, args); err != nil {
@@ -82,7 +85,7 @@ hearsay supports ` + hook.Supported + `.`,
 	return cmd
 }
 
-// configure completes f.search.
+// configure validates the flags, and fills in the remaining fields of f.search.
 func (f *workerTestFlags) configure(cmd *cobra.Command, args []string) (err error) {
 	s := &f.search
 	if s.Limits, err = f.limits.get(cmd, f.profile); err != nil {
@@ -129,7 +132,9 @@ func (f *workerTestFlags) configure(cmd *cobra.Command, args []string) (err erro
 	return nil
 }
 
-// repeatCommand returns suite.Search.Repeat. The command line keeps the flags that affect a run.
+// repeatCommand returns the function for suite.Search.Repeat, which builds a
+// command line that repeats a finding. That command line includes those of the
+// user's flags that affect a run.
 func repeatCommand(cmd *cobra.Command, args []string) func(flags ...string) string {
 	var kept []string
 	cmd.Flags().Visit(func(f *pflag.Flag) {

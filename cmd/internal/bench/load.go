@@ -86,12 +86,13 @@ func newLatencies() *Latencies {
 	return &Latencies{hdrhistogram.New(1, maxLatency, 3), 0, make(map[string]uint64)}
 }
 
-// maxReasons bounds the size of Latencies.Reasons. Errors with further reasons are only counted.
+// maxReasons limits the number of distinct reasons in Latencies.Reasons. An
+// error with yet another reason is counted only in Latencies.Errors.
 const maxReasons = 20
 
 func (l *Latencies) add(took time.Duration, err error) {
 	if err == nil {
-		_ = l.RecordValue(min(max(took.Microseconds(), 1), maxLatency)) // it is in range
+		_ = l.RecordValue(min(max(took.Microseconds(), 1), maxLatency)) // cannot fail, because the value is clamped to the histogram's range
 		return
 	}
 	l.Errors++
@@ -104,7 +105,7 @@ func (l *Latencies) add(took time.Duration, err error) {
 type Result struct {
 	Gets, Puts *Latencies
 	NoKey      uint64 // gets that found no key
-	Downgraded uint64 // puts that asked for their region and were acknowledged local
+	Downgraded uint64 // puts that waited for their region but fell back to level local
 	Took       time.Duration
 }
 
@@ -143,11 +144,11 @@ type generator struct {
 	Config
 	transport http.RoundTripper
 	progress  func(Second)
-	pending   chan struct{} // one slot for each request in flight
+	pending   chan struct{} // semaphore with one element for each request in flight
 
 	mu     sync.Mutex
 	result Result
-	second *Latencies // of the current second
+	second *Latencies // results of the current second
 }
 
 var (
@@ -185,7 +186,7 @@ func (g *generator) run(ctx context.Context) {
 			<-g.pending
 		})
 	}
-	SleepUntil(ctx, start.Add(g.For)) // otherwise a low rate would appear higher than it is
+	SleepUntil(ctx, start.Add(g.For)) // wait out the full duration, or a low rate would appear higher than it is
 	requests.Wait()
 	g.result.Took = time.Since(start)
 }
@@ -203,7 +204,8 @@ func SleepUntil(ctx context.Context, at time.Time) bool {
 
 // request sends one request, and returns the reason if it fails.
 func (g *generator) request(ctx context.Context, node, key string, put bool, value []byte) (err error) {
-	// The node gives up before the client does, so that it can say what it lacks.
+	// ReadWait is shorter than Timeout, so that a node that cannot serve the
+	// read responds with the reason before the client gives up.
 	c := client.Client{URL: node, Transport: g.transport, Timeout: g.Timeout, ReadWait: g.Timeout * 9 / 10, Level: g.Level}
 	var info client.Info
 	if put {

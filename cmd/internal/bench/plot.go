@@ -21,7 +21,8 @@ func (r *Result) Plot() string {
 		least = 1
 	}
 	low, high := math.Floor(math.Log10(least)), math.Ceil(math.Log10(most*1.01))
-	// x shows 0, 90, 99 … % at equal distances.
+	// The x axis shows the percentiles 0, 90, 99, 99.9 and so on at equal
+	// distances, up to this many nines.
 	const nines = 5.0
 	x := func(percent float64) float64 {
 		return left + (width-left-20)*min(-math.Log10(max(1-percent/100, 1e-9))/nines, 1)

@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// leaveWait bounds the time that a stopping node spends on saying goodbye to its peers.
+	// leaveWait bounds the time that a stopping node spends on finishing its
+	// pending writes and telling its peers that it is shutting down.
 	leaveWait = 10 * time.Second
 	readyPoll = 5 * time.Millisecond
 )

@@ -75,8 +75,10 @@ func ReadPlan(path string) (*plan.Plan, *scenario.Case, error) {
 	return p, c, nil
 }
 
-// ReadReplay is like ReadPlan, but for a shrunk plan it keeps only the contract and the assertion
-// that failed. Shrinking removed the operations that the other assertions would have examined.
+// ReadReplay is like ReadPlan, but for a shrunk plan it keeps only two
+// assertions: "contract", which checks hearsay's own guarantees, and the one
+// that failed. Shrinking removed the operations that the other assertions would
+// have examined.
 func ReadReplay(path string) (*plan.Plan, *scenario.Case, error) {
 	p, c, err := ReadPlan(path)
 	if err == nil && !p.All {

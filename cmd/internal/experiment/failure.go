@@ -92,8 +92,8 @@ func Explain(c *scenario.Case, dir string) (*explain.Explanation, error) {
 	return e, os.WriteFile(filepath.Join(dir, DiagramFile), e.Diagram, 0o644)
 }
 
-// DefaultChances returns the default effort for finding the moment at which a failure became
-// unavoidable.
+// DefaultChances returns the default options for explain.FailureChances, which
+// searches for the moment at which a failure became unavoidable.
 func DefaultChances() explain.Options {
 	return explain.Options{Runs: 50, Moments: 12, Jobs: runtime.NumCPU()}
 }

@@ -27,12 +27,12 @@ const (
 	DiagramFile = "diagram.svg"
 )
 
-// Limits on the work that a report spends on explanations.
+// Limits on the work that a report spends on explaining failures.
 const (
-	maxExplained = 3                // distinct failures in a report
-	failureTime  = time.Minute      // for each failure
-	exampleTime  = 10 * time.Second // for each violation that the scenario expects
-	shrinkRuns   = 2000             // to shrink one failure
+	maxExplained = 3                // number of distinct failures that are explained
+	failureTime  = time.Minute      // time to shrink and explain one failure
+	exampleTime  = 10 * time.Second // the same, for a violation that the scenario expects
+	shrinkRuns   = 2000             // number of runs to shrink one failure
 )
 
 // A Report collects the runs of an experiment and writes them as an HTML file, with a directory of
@@ -48,8 +48,9 @@ type Report struct {
 	// Shrinking is called with the progress of shrinking the failure of a seed.
 	Shrinking func(seed uint64, p explore.Progress)
 
-	// plan and history belong to the run that the report shows first, which is the first run of the
-	// highest rank.
+	// plan and history belong to the run that the report shows first, which is
+	// the earliest of the most interesting runs. rank says how interesting that
+	// run is.
 	plan      *plan.Plan
 	history   bytes.Buffer
 	rank      rank
@@ -118,7 +119,9 @@ func (r *Report) explainOnce(ctx context.Context, c scenario.Case, run *scenario
 	name, timeout := FailureName(run), failureTime
 	expected := name == ""
 	if expected {
-		// Assert the opposite, so that the violation becomes a failure that can be shrunk.
+		// The run passed, and only failing runs can be shrunk. So assert that the
+		// property always holds, which turns its expected violation into a
+		// failure.
 		name, timeout = expectedViolation(run), exampleTime
 		c.Asserts = []scenario.Assertion{{Verb: scenario.Always, Subject: name, Text: "always: " + name}}
 	}

@@ -32,9 +32,9 @@ type request struct {
 	Key          string
 	Value        []byte
 	TTL          time.Duration // 0 for none
-	Ack          string        // the level of a write
+	Ack          string        // the write level, such as "region"
 	Bookmark     string        // empty for none
-	MaxStaleness time.Duration // of a get, 0 for none
+	MaxStaleness time.Duration // limit on the staleness of a get; 0 for none
 	Timeout      time.Duration
 }
 
@@ -42,7 +42,7 @@ type request struct {
 func (c *recorder) send(ctx context.Context, kind sim.Operation, op request) (e client.Entry, next string, err error) {
 	node := client.Client{
 		URL: op.Node, Transport: c.transport, Timeout: op.Timeout, Level: client.Level(op.Ack), MaxStaleness: op.MaxStaleness,
-		ReadWait: op.Timeout * 9 / 10, // the node gives up first, so that it can say what it lacks
+		ReadWait: op.Timeout * 9 / 10, // the node gives up first, so that its error can say why
 		Session:  &client.Session{Bookmark: op.Bookmark},
 	}
 	switch {
@@ -92,7 +92,8 @@ func (c *recorder) do(ctx context.Context, kind sim.Operation, op request) (sim.
 	return r, op.Bookmark
 }
 
-// read copies a successful response into r, with the bookmarks that were sent and received.
+// read fills in the record r from the successful response e. sent and received
+// are the bookmarks of the request and of the response.
 func (c *recorder) read(r *sim.Record, e client.Entry, sent, received string) (err error) {
 	if e.Version != "" {
 		if r.Version, err = store.ParseVersion(e.Version); err != nil {
@@ -108,7 +109,7 @@ func (c *recorder) read(r *sim.Record, e client.Entry, sent, received string) (e
 		r.Content = sim.HashBytes(0, e.Value)
 	}
 	if r.Operation == sim.Get && e.Staleness != client.UnknownStaleness {
-		r.Staleness = e.Staleness + time.Millisecond // the node rounded it
+		r.Staleness = e.Staleness + time.Millisecond // add 1ms, because the node rounded the value
 	}
 	if r.In, err = c.open(sent); err != nil {
 		return err
@@ -137,7 +138,7 @@ func (c *recorder) open(text string) (store.Bookmark, error) {
 	}
 	b, err := c.bookmarks.Open(text)
 	if err != nil {
-		return b, fmt.Errorf("answer: %w", err)
+		return b, fmt.Errorf("bookmark in the response: %w", err)
 	}
 	b.Through, b.Stable = c.shift(b.Through), c.shift(b.Stable)
 	for i := range b.Dots {

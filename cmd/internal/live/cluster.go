@@ -23,8 +23,8 @@ type Node struct {
 	API, Admin   string // URLs of its client port and its admin port
 }
 
-// A Cluster is the set of nodes under test. After Fit, Nodes is indexed by the machines of the
-// scenario.
+// A Cluster is the set of nodes under test. After Fit, Nodes[i] is the real
+// node that plays machine i of the scenario.
 type Cluster struct {
 	Nodes []Node
 	all   []Node // includes the nodes that Fit left out, because they must enforce partitions too
@@ -54,7 +54,8 @@ func Compose(name string) []Node {
 	return nil
 }
 
-// published returns the nodes whose client ports are in the given range.
+// published returns the addresses of the containers whose client ports range
+// from first to last. Each admin port is 10 above the client port.
 func published(first, last int) (nodes []Node) {
 	for port := first; port <= last; port++ {
 		nodes = append(nodes, Node{API: fmt.Sprint("http://127.0.0.1:", port), Admin: fmt.Sprint("http://127.0.0.1:", port+10)})
@@ -104,8 +105,8 @@ func Connect(ctx context.Context, nodes []Node) (*Cluster, error) {
 	return c, nil
 }
 
-// Fit selects a node for each machine of t. It returns an error if the cluster has too few regions
-// or nodes.
+// Fit assigns a real node to each machine of the scenario's topology t. It
+// returns an error if the cluster has too few regions or nodes.
 func (c *Cluster) Fit(t *sim.Topology) error {
 	var regions [][]Node
 	for _, n := range c.Nodes {

@@ -24,14 +24,15 @@ import (
 type observedNode struct {
 	started time.Time
 	events  map[string]uint64 // counts since the node started
-	next    uint64            // the number of the next arrival to request
-	backups []string          // backup files of the removed nodes that preceded it
-	lag     atomic.Int64      // of its resolved timestamp, 0 while it is down
+	next    uint64            // position in the node's list of received entries at which to continue
+	backups []string          // files with the writes that only this node had when the cluster removed it
+	lag     atomic.Int64      // age of its resolved timestamp in nanoseconds; 0 while it is down
 }
 
 const observeInterval = 200 * time.Millisecond
 
-// observe polls a node for its arrivals and its event counts until the run ends.
+// observe polls a node until the run ends, for the entries that it has received
+// from peers (its arrivals) and for its event counts.
 func (r *run) observe(ctx context.Context, machine int) {
 	for ok := true; ok; ok = r.sleepUntil(ctx, r.now()+observeInterval) {
 		r.poll(ctx, machine)
@@ -47,7 +48,7 @@ func (r *run) poll(ctx context.Context, machine int) {
 	}
 	switch {
 	case n.started.IsZero():
-		n.events = s.Events // from before the run
+		n.events = s.Events // the first poll is the baseline, so earlier events do not count
 	case !n.started.Equal(s.Started):
 		n.events, n.next = nil, 0
 	}
@@ -68,7 +69,7 @@ func (r *run) poll(ctx context.Context, machine int) {
 		}
 		forgotten := page.From - min(n.next, page.From)
 		if page.Arrivals[0].At.Before(r.client.start) {
-			forgotten = 0 // they belong to an earlier run
+			forgotten = 0 // the entries that the node discarded are from before this run
 		}
 		r.arrived(machine, page, forgotten)
 		n.next = page.Next
@@ -86,7 +87,7 @@ func (r *run) arrived(machine int, page client.ArrivalsPage, forgotten uint64) {
 		}
 		key, v := store.Key{Namespace: namespace, Name: a.Key}, r.client.since(v)
 		r.hold(machine, key, v, a.At.Sub(r.client.start))
-		if a.Tombstone { // it may be collected before any read or the final replicas show it
+		if a.Tombstone { // note it now, because it may be garbage collected before anything else shows it
 			r.see(key, 0, v)
 		}
 	}

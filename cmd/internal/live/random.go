@@ -36,7 +36,7 @@ func RandomPlan(seed uint64, lasts time.Duration) (*plan.Plan, error) {
 			cfg.Faults = append(cfg.Faults, f)
 		}
 	}
-	if slices.ContainsFunc(cfg.Faults, scenario.SkewsClocks) { // the guarantee does not cover such a run
+	if slices.ContainsFunc(cfg.Faults, scenario.SkewsClocks) { // honest_staleness is not guaranteed while clocks are skewed
 		text = strings.Replace(text, "  - {always: honest_staleness}\n", "", 1)
 	}
 	return plan.New(cfg, plan.Source{Scenario: text}), nil

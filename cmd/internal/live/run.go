@@ -66,7 +66,7 @@ func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*sc
 	}
 	err = r.watch(ctx, onProgress)
 	if err == nil {
-		clients.Wait() // their last writes count too
+		clients.Wait() // wait for the clients' last writes, which the checks must include
 		err = r.settle(ctx, onProgress)
 	}
 	stop(err)
@@ -95,7 +95,7 @@ type run struct {
 	client      recorder
 	namespaceID string
 	nodes       []observedNode // by machine
-	skipped     atomic.Uint64  // operations that were due while their client waited
+	skipped     atomic.Uint64  // operations skipped because their client was still waiting for a response
 
 	mu        sync.Mutex // guards the following fields, and the calls of cfg.Record and cfg.Applied
 	result    sim.Result
@@ -107,8 +107,8 @@ type run struct {
 	samples   []scenario.Sample
 	replicas  []sim.Replica
 	converged time.Duration
-	late      int    // operations
-	forgotten uint64 // arrivals that nodes discarded before they were polled
+	late      int    // number of operations that started more than lateOperation late
+	forgotten uint64 // received entries that nodes dropped from their lists before they were polled
 }
 
 func (r *run) now() time.Duration { return time.Since(r.client.start) }
@@ -149,7 +149,7 @@ func (r *run) settle(ctx context.Context, onProgress func(time.Duration) error) 
 		case err == nil && equal(replicas):
 			return nil
 		case late && err != nil:
-			return fmt.Errorf("%v after all faults: %w", r.cfg.Settle, err)
+			return fmt.Errorf("the replicas still cannot be read %v after the last fault: %w", r.cfg.Settle, err)
 		case late:
 			r.result.Violation = &sim.Violation{Invariant: string(sim.Convergence), At: r.now(), Message: fmt.Sprintf("the replicas differ %v after the last fault", r.cfg.Settle)}
 			return nil
@@ -170,7 +170,7 @@ func (r *run) session(ctx context.Context, c *sim.Client) {
 	var free time.Duration // when the previous response arrived
 	at, answered := c.Begin, false
 	for ordinal := uint64(0); ; ordinal++ {
-		due := free // an update follows its read immediately
+		due := free // the write of a read-modify-write follows its read immediately
 		if !c.IsUpdate(ordinal) {
 			if c.ClosedLoop {
 				at = max(at, free)
@@ -180,7 +180,7 @@ func (r *run) session(ctx context.Context, c *sim.Client) {
 			}
 			due = at
 		} else if !answered {
-			continue // an update needs the read before it
+			continue // skip the write of a read-modify-write whose read failed
 		}
 		if due < free { // the session was still waiting
 			r.skipped.Add(1)
@@ -264,8 +264,9 @@ func (r *run) see(key store.Key, hash uint64, v store.Version) {
 	}
 }
 
-// recordUnknown records the writes that got no response, each with its version if its content has
-// been seen.
+// recordUnknown records the writes that got no response. If the value of such a
+// write has been seen, the write took effect, and its record gets the version
+// under which it was seen.
 func (r *run) recordUnknown() {
 	for _, o := range r.unknown {
 		begun := sim.RunStart + int64(o.Invoked-r.cfg.MaxSkew)
@@ -281,8 +282,8 @@ func (r *run) recordUnknown() {
 
 // A spread tracks the propagation of a write.
 type spread struct {
-	first, last time.Duration // arrivals
-	machines    []int         // that have it
+	first, last time.Duration // when the first and the last node got the write
+	machines    []int         // the nodes that have the write
 }
 
 // hold records that a machine has a version. The caller holds mu.

@@ -67,8 +67,9 @@ func (r *run) act(ctx context.Context, p *person, ordinal int, late time.Duratio
 	}
 }
 
-// listedKeys returns the keys that are read in place of a list, because a real list returns no
-// versions.
+// listedKeys returns the keys that a list starting at from could return. The
+// script reads them one by one instead of listing them, because a real list
+// returns no versions, and the checkers need those.
 func listedKeys(script []sim.Action, from string) (keys []string) {
 	for _, a := range script {
 		if a.Operation.IsWrite() && a.Key >= from && !slices.Contains(keys, a.Key) {

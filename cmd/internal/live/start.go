@@ -35,7 +35,7 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(ctx) // also canceled when a process exits, because it can then never become ready
+	ctx, cancel := context.WithCancel(ctx) // also canceled when a node's process exits, because the cluster can then never become ready
 	defer cancel()
 	var processes []*process
 	c := &Cluster{id: "scenario", stop: func() error { return stopAll(processes) }}

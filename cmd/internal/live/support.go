@@ -72,8 +72,9 @@ func Check(cfg sim.Config) Support {
 	return s
 }
 
-// checkSettings reports the settings of cfg that real nodes have no flag for. It refuses those that
-// would change the outcome of a run.
+// checkSettings handles the settings of cfg that real nodes have no flag for,
+// if they differ from the defaults. A setting that would change the outcome of
+// a run goes to s.Refused, and any other to s.Differs.
 func (s *Support) checkSettings(cfg sim.Config) {
 	standard := node.DefaultConfig()
 	tuned := standard

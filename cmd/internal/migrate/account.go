@@ -17,11 +17,14 @@ import (
 )
 
 const (
-	// The pause between attempts doubles from one second. Together the pauses outlast Cloudflare's rate
-	// limit, which blocks a client for five minutes.
+	// maxAttempts and maxPause limit the retries of a request. The pause between
+	// attempts starts at one second and doubles. Together the pauses outlast
+	// Cloudflare's rate limit, which blocks a client for five minutes.
 	maxAttempts = 10
 	maxPause    = 5 * time.Minute
-	// minLife is the shortest TTL that Workers KV accepts, plus some time for the request.
+	// minLife is how long a key must have left before it expires in order to be
+	// copied. It is the shortest TTL that Workers KV accepts, plus some time for
+	// the request.
 	minLife = (kv.MinTTL + 10) * time.Second
 )
 
@@ -93,10 +96,14 @@ func (a *Account) readValues(ctx context.Context, id string, keys []client.Key, 
 		return err
 	}
 	for _, k := range keys {
-		// Only the name comes from the listing, because the key may have been overwritten since.
+		// Take only the name from the listing. The listed metadata and expiration
+		// may be outdated, because the key may have been overwritten since.
 		p := pair{Key: k.Name}
 		found := json.Unmarshal(values[k.Name], &p) == nil && p.Value != nil
-		// The expiration is optional in a bulk read, so a single read confirms that it is gone.
+		// Use the result of the bulk read only if it is trustworthy. Read the key
+		// by itself if invalid UTF-8 may have been replaced, or if the listing
+		// has an expiration that the bulk read lacks, since that field is
+		// optional there.
 		if found && !strings.ContainsRune(*p.Value, utf8.RuneError) && (p.Expiration != 0 || k.Expiration == 0) {
 			p.setValue([]byte(*p.Value))
 		} else if p, err = a.readPair(ctx, id, k); errors.Is(err, client.ErrNotFound) {
@@ -111,8 +118,10 @@ func (a *Account) readValues(ctx context.Context, id string, keys []client.Key, 
 	return nil
 }
 
-// readPair reads one key. A node responds with the value, expiration and metadata at once. Cloudflare
-// needs another request for the metadata, so it has to be the same before and after the value is read.
+// readPair reads one key. A node responds with the value, expiration and
+// metadata at once. Cloudflare needs a separate request for the metadata, and
+// the key may be overwritten between the two requests. readPair therefore
+// retries until the metadata is the same before and after it reads the value.
 func (a *Account) readPair(ctx context.Context, id string, k client.Key) (p pair, err error) {
 	before, err := parseMetadata(k.Metadata)
 	if err != nil {
@@ -212,7 +221,7 @@ func (a *Account) retry(ctx context.Context, try func() error) error {
 	for attempt := 1; ; attempt++ {
 		err := try()
 		e := apiError(err)
-		rateLimited := e.Status == http.StatusTooManyRequests && e.Code != kv.CodeQuota // a quota lasts until midnight
+		rateLimited := e.Status == http.StatusTooManyRequests && e.Code != kv.CodeQuota // retrying does not help with a quota, which lasts until midnight
 		if temporary := e.Status >= 500 || rateLimited || errors.Is(err, errSkipped); !temporary || attempt == maxAttempts {
 			return err
 		}

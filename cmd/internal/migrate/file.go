@@ -76,7 +76,7 @@ func fileSource(path string, keys map[string]listed) Source {
 	}
 	return Source{Title: title, local: true, read: func(_ context.Context, after string, yield func(pair) error) error {
 		started := after == ""
-		var names []string // the first three names, to recognize a single pair without an array
+		var names []string // names of the first three members, to detect a file that is one bare {"key", "value"} object
 		record := 0
 		err := readItems(path, func(name *string, item []byte) error {
 			record++
@@ -87,7 +87,7 @@ func fileSource(path string, keys map[string]listed) Source {
 			switch {
 			case err != nil:
 				return fmt.Errorf("%s: record %d: %w", path, record, err)
-			case name != nil && p.Value == nil: // the bulk read did not find it
+			case name != nil && p.Value == nil: // 'wrangler kv bulk get' prints null for a key that it did not find
 				return nil
 			case started:
 				return yield(p)
@@ -105,15 +105,16 @@ func fileSource(path string, keys map[string]listed) Source {
 	}}
 }
 
-// parsePair parses one item. If name is nil, the item is an array element in the input format of
-// 'wrangler kv bulk put'. Otherwise it is an object member in the output format of 'wrangler kv
-// bulk get'. The keys map is nil if there is no listing.
+// parsePair parses one item. If name is nil, the item is an array element in
+// the input format of 'wrangler kv bulk put'. Otherwise it is an object member
+// in the output format of 'wrangler kv bulk get'. keys has the metadata and
+// expirations from the file given with --keys, and is nil without that flag.
 func parsePair(name *string, item []byte, keys map[string]listed) (p pair, err error) {
 	if name == nil {
 		var fields map[string]json.RawMessage
 		switch {
 		case keys != nil:
-			return p, errors.New("the input of 'wrangler kv bulk put' has its own metadata and expirations; leave out --keys")
+			return p, errors.New("this file is in the format of 'wrangler kv bulk put', which already includes metadata and expirations; leave out --keys")
 		case json.Unmarshal(item, &fields) == nil && fields["value"] != nil:
 			err = p.setFields(fields)
 		}
@@ -174,7 +175,7 @@ func checkEscapes(what string, text []byte) error {
 		if !bytes.HasPrefix(text, []byte(`\u`)) {
 			return 0
 		}
-		r, _ := strconv.ParseUint(string(text[2:length]), 16, 16) // the text is valid
+		r, _ := strconv.ParseUint(string(text[2:length]), 16, 16) // cannot fail, because text is valid JSON
 		return rune(r)
 	}
 	for i := bytes.IndexByte(text, '\\'); i >= 0; i = bytes.IndexByte(text, '\\') {
@@ -234,7 +235,8 @@ func readItems(path string, yield func(name *string, item []byte) error) error {
 	}
 	_, closeErr := d.Token()
 	rest, err := io.ReadAll(io.MultiReader(d.Buffered(), in))
-	// wrangler 4.86 prints this word after a bulk read.
+	// Tolerate "Success!" after the JSON, because wrangler 4.86 prints it after
+	// a bulk read.
 	if text := strings.TrimSpace(string(rest)); closeErr != nil || text != "" && text != "Success!" {
 		return invalid()
 	}

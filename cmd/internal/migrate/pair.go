@@ -20,7 +20,8 @@ const maxText = 4 << 20
 // maxSeconds is the greatest expiration or TTL that a node accepts.
 const maxSeconds = 1e15 - 1
 
-// A pair is an item of 'wrangler kv bulk put'.
+// A pair is a key with its value, metadata and expiration, in the JSON format
+// of 'wrangler kv bulk put'.
 type pair struct {
 	Key        string   `json:"key"`
 	Value      *string  `json:"value"`
@@ -73,7 +74,7 @@ func (p pair) check() error {
 	case !utf8.ValidString(p.Key):
 		return fmt.Errorf("key %q is not valid UTF-8", p.Key)
 	case max(p.TTL, p.Expiration) > maxSeconds:
-		return fmt.Errorf("key %q has an expiration of %d, want seconds", p.Key, max(p.TTL, p.Expiration))
+		return fmt.Errorf("key %q has an expiration or TTL of %d, which is too large; want a number of seconds", p.Key, max(p.TTL, p.Expiration))
 	}
 	return nil
 }

@@ -89,9 +89,10 @@ func readLimited(name string) ([]byte, error) {
 
 var errUnknownIndex = errors.New("the table of keys is not in the format of Miniflare 3, 4 or 5")
 
-// queryEntries reads Miniflare's table of keys, and returns nothing if there is no such table. The file
-// may come from an untrusted repository, so views are ignored, and the rows together may not be larger
-// than the database, which has size bytes.
+// queryEntries reads Miniflare's table of keys, and returns nothing if there is
+// no such table. The file may come from an untrusted repository, so an SQL view
+// with the table's name is ignored, and the rows together may not exceed size,
+// which is the size of the database in bytes.
 func queryEntries(ctx context.Context, db *sql.DB, size int) (entries []entry, err error) {
 	const findTable = `SELECT count(*) FROM sqlite_schema WHERE name = '_mf_entries' AND type = 'table'`
 	var tables int

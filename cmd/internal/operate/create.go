@@ -16,9 +16,10 @@ import (
 // ErrBadMarker means that a marker file exists but does not record a cluster.
 var ErrBadMarker = errors.New("the file was not written by 'hearsay cluster init'")
 
-// Init creates a cluster unless one exists. If marker is not empty, it is the path of a file that records
-// the success. If that file exists already, Init contacts no node and returns its content with
-// fromMarker set.
+// Init creates a cluster unless one exists. If marker is not empty, it is the
+// path of a file in which Init records the cluster after it succeeds. If that
+// file exists already, Init contacts no node, and returns the recorded cluster
+// with fromMarker set.
 func Init(ctx context.Context, admin *client.Admin, marker string, retry Retry) (cluster client.InitResponse, fromMarker bool, err error) {
 	if marker != "" {
 		switch text, err := os.ReadFile(marker); {
@@ -46,9 +47,10 @@ func Init(ctx context.Context, admin *client.Admin, marker string, retry Retry) 
 	return cluster, false, nil
 }
 
-// Recover replaces a cluster that has lost its majority, and waits until the node has all data. plan is
-// the node's response to a check of the same lost members, which the operator has confirmed. Recover fails
-// if the survivors decide on a recovery with other lost members.
+// Recover replaces a cluster that has lost its majority, and waits until the
+// node has all data. plan is the result of an earlier dry run with the same
+// lost members, which the operator has confirmed. Recover fails if the
+// survivors decide on a recovery that declares different members lost.
 func Recover(ctx context.Context, admin *client.Admin, lost []string, plan client.RecoverResponse, retry Retry) (state client.RecoverResponse, err error) {
 	asPlanned := func() bool { return slices.Equal(state.Lost, plan.Lost) }
 	err = retry.Do(ctx, func() (err error) {

@@ -31,9 +31,11 @@ func IsMissing(err error) bool {
 	return errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrNoNamespace)
 }
 
-// AwaitEntry repeats get until it returns an entry that is wanted, or an error that waiting cannot fix.
-// After wait it returns the last result with timedOut set. The first call may exceed wait, so that even a
-// short wait has a result.
+// AwaitEntry calls get repeatedly until it returns an entry that the function
+// wanted accepts, or an error that waiting cannot fix. Once the duration wait
+// has passed, AwaitEntry returns the last result with timedOut set. The first
+// call to get may take longer than wait, so that even a short wait has a
+// result.
 func AwaitEntry(ctx context.Context, wait time.Duration, get func(context.Context) (client.Entry, error), wanted func(client.Entry) bool) (e client.Entry, timedOut bool, err error) {
 	deadline := time.Now().Add(wait)
 	e, err = get(ctx)

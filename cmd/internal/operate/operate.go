@@ -27,7 +27,7 @@ func (p Ports) expand(ctx context.Context) Ports {
 	}
 	e, err := p.First().Endpoints(ctx)
 	if err != nil {
-		return p // it is not a gateway, or the next request reports the error
+		return p // either it is not a gateway, or it is down and the next request will say so
 	}
 	var all Ports
 	for _, r := range e.Regions {

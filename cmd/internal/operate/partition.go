@@ -10,10 +10,11 @@ import (
 	"hearsay/node/client"
 )
 
-// A side is a group of nodes that cannot reach the same members, such as one side of a partition.
+// A side is a group of nodes for which the same set of members is unreachable,
+// such as one side of a partition.
 type side struct {
 	nodes []string
-	view  client.Freshness // of the first node
+	view  client.Freshness // the cluster as the first of the nodes sees it
 }
 
 // sides groups the nodes that responded by the members that they cannot reach.
@@ -74,11 +75,12 @@ func (c Status) explain(s side) []string {
 // partition, because nodes need some seconds more to notice that their connections are broken.
 const UsualDelay = 5 * time.Second
 
-// DescribeBound says whether writes arrive within the propagation bound. It claims that they do only
-// if every node that responded confirms it.
+// DescribeBound says whether writes arrive within the propagation bound. It
+// says that writes arrive in time only if every node that responded confirms
+// it.
 func (c Status) DescribeBound() string {
 	var exceeded, unknown []string
-	var first *client.Freshness // of the node that exceeded the bound first
+	var first *client.Freshness // status of the node that exceeded the bound first
 	var worst float64           // age of the oldest write that a node may lack
 	for _, n := range c.Nodes {
 		if n.Status == nil {
@@ -99,7 +101,7 @@ func (c Status) DescribeBound() string {
 	switch {
 	case first != nil:
 		return fmt.Sprintf("writes exceed the bound of %v s since %s at %s", first.PropagationBound, first.ExceededSince.Format(time.RFC3339), joinAnd(exceeded))
-	case worst > c.PropagationBound: // a node that has just started does not report that itself
+	case worst > c.PropagationBound: // a node that has just started does not yet say that it exceeds the bound
 		return fmt.Sprintf("writes exceed the bound of %v s, and those of the last %.0f s may be missing", c.PropagationBound, worst)
 	case len(unknown) > 0:
 		return fmt.Sprintf("it is unknown whether writes reach %s in the %v s that the bound allows", joinAnd(unknown), c.PropagationBound)
@@ -109,8 +111,8 @@ func (c Status) DescribeBound() string {
 	return fmt.Sprintf("writes arrive within the bound of %v s", c.PropagationBound)
 }
 
-// label returns the name of n for a sentence. It marks a node that waits to replace a member of the
-// same name.
+// label returns the name of n for a sentence. It appends "(new)" if n is
+// waiting to replace a member with the same name.
 func (c Status) label(n NodeStatus) string {
 	if !n.Member && slices.ContainsFunc(c.Nodes, func(m NodeStatus) bool { return m.Member && m.Name == n.Name }) {
 		return n.Name + " (new)"

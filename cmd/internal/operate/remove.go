@@ -12,9 +12,11 @@ import (
 	"hearsay/store"
 )
 
-// AwaitForgotten waits until the node has an epoch without the forgotten members, and returns that epoch.
-// It must be later than forgotten.Epoch. An earlier one proves nothing, because the node may have restarted
-// on an empty directory, or its status may not show a recent join yet.
+// AwaitForgotten waits until the node at admin knows an epoch without the
+// forgotten members, and returns the number of that epoch. Only an epoch after
+// forgotten.Epoch counts. An earlier one may lack the members for other
+// reasons: the node may have restarted on an empty directory, or its status may
+// not show a recent join yet.
 func AwaitForgotten(ctx context.Context, admin *client.Admin, forgotten client.ForgetResponse, wait time.Duration) (epoch uint64, err error) {
 	for end := time.Now().Add(wait); ; {
 		s, err := admin.Status(ctx)

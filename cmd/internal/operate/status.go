@@ -33,8 +33,8 @@ type NodeStatus struct {
 	Member    bool         `json:"member"`
 	Connected bool         `json:"connected"`
 	DialError string       `json:"trouble,omitempty"`  // why it is not connected
-	Missing   *uint64      `json:"behind"`             // null if unknown
-	AckedAge  *float64     `json:"closed_seconds_ago"` // null if unknown
+	Missing   *uint64      `json:"behind"`             // writes that the SeenBy node has and this one lacks; null if unknown
+	AckedAge  *float64     `json:"closed_seconds_ago"` // age up to which the SeenBy node has this one's writes; null if unknown
 	Staleness *float64     `json:"staleness_seconds"`  // null if unknown
 	// Status is the node's own status, or nil if the node was not asked or did not respond.
 	Status *client.Status `json:"status"`
@@ -99,7 +99,8 @@ func (c Status) findProblems() []string {
 	return problems
 }
 
-// MissingWrites counts the writes that the version vector other has and vector lacks.
+// MissingWrites compares two version vectors. It returns the number of writes
+// that are in the second one but not in the first.
 func MissingWrites(vector, other []client.Dot) (missing uint64) {
 	have := make(map[client.Dot]uint64, len(vector)) // by origin
 	for _, d := range vector {
@@ -111,8 +112,9 @@ func MissingWrites(vector, other []client.Dot) (missing uint64) {
 	return missing
 }
 
-// missingGrantors returns the names of the unreachable grantors if they are the reason that the node has no
-// lease, and nil otherwise.
+// missingGrantors explains why the node with status s serves stale reads. If it
+// has no lease because too many of its region's grantors are unreachable,
+// missingGrantors returns their names. Otherwise it returns nil.
 func missingGrantors(s *client.Status) []string {
 	var unreachable []string
 	for _, id := range s.Freshness.Grantors {

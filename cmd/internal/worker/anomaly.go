@@ -18,39 +18,46 @@ type Kind string
 const (
 	// StaleRead is a get or a list that missed a write.
 	StaleRead Kind = "stale-read"
-	// LostUpdate is a write over a version that is newer than the one which the request had read.
+	// LostUpdate is a write that replaced a version which its request had not
+	// seen, because the request had read an older version of the key.
 	LostUpdate Kind = "lost-update"
 	// RevivedKey is a LostUpdate whose newer version was a deletion.
 	RevivedKey Kind = "revived-key"
 	// DuplicateKey is a new key that a request wrote after a stale list had shown no key with its prefix.
 	DuplicateKey Kind = "duplicate-key"
 
-	// WriteRate is a second write to a key within a second that was accepted, and WriteRefused one that was not.
+	// WriteRate is a write that succeeded although its key had been written less
+	// than a second earlier. WriteRefused is such a write that was rejected.
 	WriteRate      Kind = "write-rate"
 	WriteRefused   Kind = "write-refused"
 	OperationLimit Kind = "operation-limit"
 	QuotaExceeded  Kind = "quota"
 
-	// InjectedFault says what a Worker did about a Fault.
+	// InjectedFault describes a Fault that was injected into a call, and how the
+	// Worker reacted.
 	InjectedFault Kind = "fault"
 	// Gap is something that hearsay cannot check or emulate in this project.
 	Gap Kind = "gap"
 )
 
-// Permanent reports whether an anomaly of this kind leaves wrong data behind, which no waiting repairs.
+// Permanent reports whether an anomaly of this kind leaves wrong data behind
+// that stays wrong however long one waits.
 func (k Kind) Permanent() bool { return k == LostUpdate || k == RevivedKey || k == DuplicateKey }
 
-// Refusal reports whether a limit has made the call fail.
+// Refusal reports whether an anomaly of this kind is a call that failed because
+// it exceeded a limit of Workers KV.
 func (k Kind) Refusal() bool { return k == WriteRefused || k == OperationLimit || k == QuotaExceeded }
 
-// An Anomaly is a difference between Workers KV in production and the local KV of wrangler, as one call met it.
+// An Anomaly is something that happened to one KV call and can happen in
+// production, but never with wrangler's local KV. A stale read is an example.
 type Anomaly struct {
 	Kind Kind `json:"kind"`
 	// Test, Request and Region say where the call was made. Each may be empty.
 	Test    string `json:"test,omitempty"`
 	Request string `json:"request,omitempty"`
 	Region  string `json:"region,omitempty"`
-	// Key is the key that was read stale or damaged. For a DuplicateKey, it is the key that the list has missed.
+	// Key is the key whose read was stale, or whose data the call damaged. For a
+	// DuplicateKey, it is the existing key that the stale list did not show.
 	Key    string `json:"key,omitempty"`
 	Text   string `json:"text"`
 	Advice string `json:"advice,omitempty"`
@@ -70,7 +77,9 @@ func (a Anomaly) String() string {
 	return a.Request + " in " + a.Region + ": " + a.Text
 }
 
-// NewLog returns an Options.Report that says every anomaly, and each piece of advice once.
+// NewLog returns a function for Options.Report that prints each anomaly by
+// calling say. It prints each piece of advice only the first time that it
+// applies.
 func NewLog(say func(string)) func(Anomaly) {
 	advised := map[string]bool{"": true}
 	return func(a Anomaly) {
@@ -107,7 +116,8 @@ const (
 )
 
 const (
-	// maxQuoted and maxQuotedKey bound a value and a key in a text, in bytes.
+	// maxQuoted and maxQuotedKey limit how many bytes of a value and of a key
+	// are quoted in the text of an anomaly.
 	maxQuoted, maxQuotedKey = 48, 100
 	// quoteContext is how much of two values is shown before their first difference, in bytes.
 	quoteContext = 16
@@ -115,7 +125,9 @@ const (
 
 func quoteKey(key string) string { return excerpt([]byte(key), 0, maxQuotedKey) }
 
-// quote describes what a get returns for e. If other is a long value too, quote shows where the two differ.
+// quote describes the value that a get returns for the entry e. other is the
+// entry that e is being compared with, or nil. If a value is too long to show
+// in full, quote shows the part where the two first differ.
 func quote(e, other *store.Entry) string {
 	switch {
 	case !live(e):
@@ -143,7 +155,8 @@ func excerptAtDifference(text, other []byte) string {
 	return excerpt(text, same-quoteContext, maxQuoted)
 }
 
-// excerpt quotes about size bytes of text from start on, and marks what it leaves out.
+// excerpt returns about size bytes of text in quotes, beginning at the offset
+// start. An ellipsis marks each end at which text was cut.
 func excerpt(text []byte, start, size int) string {
 	end := min(start+size, len(text))
 	for start > 0 && !utf8.RuneStart(text[start]) {

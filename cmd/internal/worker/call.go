@@ -25,15 +25,18 @@ type Request struct {
 	ID string
 	// Label describes the event, for example "GET /me" or "scheduled()".
 	Label string
-	// Region is the name of a region. It is empty if the sender has named none.
+	// Region is the region in which the request runs. It is empty if the sender
+	// did not choose one.
 	Region string
 	// Object identifies the Durable Object that handles the event. It is empty for a plain Worker.
 	Object string
 	// Test is the name of the test that sent the request, as in hook.Result. It is empty if that is unknown.
 	Test string
-	// Attempt tells the retries of a test apart.
+	// Attempt distinguishes the runs of a test that the test runner retries.
 	Attempt int
-	// Concurrent says that the test runs beside others, so that Test names only its group.
+	// Concurrent is true if the test runs concurrently with other tests. The
+	// hook then cannot tell which of them sent the request, so Test names only
+	// their group.
 	Concurrent bool
 }
 
@@ -56,25 +59,31 @@ type Call struct {
 	Op Op
 	// Binding is the Worker's name for the namespace, and Namespace is its id in the project's configuration.
 	Binding, Namespace string
-	// Storage is the directory in which Miniflare would have kept the namespace, followed by "#" and a number
-	// that changes if the directory is deleted. Calls with different storages would not have shared any data.
+	// Storage identifies the set of data that the call works on: calls with
+	// different values share no data. It is the directory in which Miniflare
+	// would have kept the namespace, followed by "#" and a number that changes
+	// if the directory is deleted.
 	Storage string
 	// Keys has the key, the keys of a bulk read, or the prefix of a list.
 	Keys []string
-	// CacheTTL is for how long a get may be cached.
+	// CacheTTL is how long the result of a get may be cached.
 	CacheTTL time.Duration
 
-	// Request is nil for a call outside any request, such as a test's seed or assertion.
+	// Request is the request during which the Worker made the call. It is nil
+	// for a call outside any request, such as one with which a test prepares its
+	// data or checks a result.
 	Request *Request
-	// Number counts the calls of one invocation of the Worker, from 1.
+	// Number is the position of the call among the KV calls of one invocation of
+	// the Worker, starting at 1.
 	Number int
 	// Test is the name of the running test, if that is known.
 	Test string
-	// Setup says that the call was made by a hook such as beforeEach, and not by the test itself.
+	// Setup is true if the call was made by setup code of the test runner, such
+	// as beforeEach, and not by the test itself.
 	Setup bool
 }
 
-// maxKeysShown bounds the keys of a bulk read in a description.
+// maxKeysShown is how many keys of a bulk read Call.String shows.
 const maxKeysShown = 3
 
 // String returns the call as the Worker might have written it, for example `SESSIONS.get("42")`.
@@ -110,11 +119,14 @@ type Read struct {
 	// Shown is the entry that the Worker got, and Newest is the one that a strongly consistent store would have
 	// returned.
 	Shown, Newest *store.Entry
-	// LongCache says that the entry came from a cache with a cacheTtl above the default.
+	// LongCache is true if Shown came from a cached read whose cacheTtl is
+	// longer than the default.
 	LongCache bool
 }
 
-// Stale reports whether the Worker can tell the result of an op from a fresh one.
+// Stale reports whether the Worker would have got a different result from op if
+// it had seen Newest instead of Shown. A list shows no values, so for a list
+// only existence and metadata count.
 func (r Read) Stale(op Op) bool {
 	if !live(r.Shown) || !live(r.Newest) {
 		return live(r.Shown) != live(r.Newest)
@@ -141,12 +153,14 @@ func sameContent(a, b *store.Entry) bool {
 	return bytes.Equal(a.Value, b.Value) && bytes.Equal(a.Metadata, b.Metadata)
 }
 
-// An Action changes all data in a storage directory.
+// An Action is an operation on all data of one storage directory (see
+// Call.Storage).
 type Action string
 
 // The actions.
 const (
-	// Settle stands for waiting a minute.
+	// Settle has the effect of waiting for a minute, after which reads see the
+	// earlier writes.
 	Settle Action = "settle"
 	// Push saves the state, Pop returns to the last saved state, and Reset deletes all keys. Test runners
 	// use them to isolate tests.
@@ -157,13 +171,15 @@ const (
 
 // A Store keeps the data of a Worker. It is safe for concurrent use.
 type Store interface {
-	// Serve responds to r, which is c in the protocol of KV bindings. For a get it returns a Read of each key,
-	// and for a list at least those that are stale.
+	// Serve responds to r, the HTTP request by which a KV binding makes the call
+	// c. For a get, it returns a Read for each key. For a list, it returns a
+	// Read for at least each key that is stale.
 	Serve(w http.ResponseWriter, r *http.Request, c *Call) ([]Read, error)
 	// Newest returns the entry that was last written to a key of c's namespace in any region, or nil.
 	Newest(c *Call, key string) (*store.Entry, error)
-	// Seed gives a namespace its first keys, which are visible everywhere at once. It does nothing if the
-	// namespace exists. The keys of ws have no namespace.
+	// Seed gives a namespace its first keys, which are visible everywhere at
+	// once. It does nothing if the namespace exists. The Key.Namespace of the
+	// writes in ws is empty.
 	Seed(ctx context.Context, storage, namespace string, ws []node.Write) error
 	// Apply performs the action on a storage directory.
 	Apply(ctx context.Context, a Action, storage string) error

@@ -14,11 +14,13 @@ import (
 	"syscall"
 )
 
-// SettlePath is the path of a request that stands for waiting a minute. Cloudflare reserves /cdn-cgi/, so it
-// hides no route of a Worker.
+// SettlePath is the URL path at which a request performs the action Settle,
+// which has the effect of waiting for a minute. It cannot collide with a route
+// of the Worker, because Cloudflare reserves /cdn-cgi/.
 const SettlePath = "/cdn-cgi/hearsay/settle"
 
-// headerRegion names the region of a request. The hook's runtime removes it.
+// headerRegion is the header that selects the region of a request. The hook's
+// script in workerd removes it before the Worker sees the request.
 const headerRegion = "Hearsay-Region"
 
 // A location has the fields of request.cf that differ between regions.
@@ -58,8 +60,9 @@ type Endpoint struct {
 	URL    string `json:"url"`
 }
 
-// Fronts are reverse proxies before the project's development server. Each adds its region to the requests that
-// name none.
+// Fronts are reverse proxies in front of the project's development server, one
+// for each region. Each sets the header Hearsay-Region to its region, unless a
+// request already has that header.
 type Fronts struct {
 	Endpoints []Endpoint
 	servers   []*http.Server
@@ -71,8 +74,10 @@ type Upstream func(context.Context) (*url.URL, error)
 // ErrPortInUse is wrapped by the error of OpenFronts if another program has one of the ports.
 var ErrPortInUse = errors.New("is in use")
 
-// OpenFronts listens for each region, on consecutive ports from port on, or on free ones if port is 0. The front
-// of an empty name adds no region. The caller closes the fronts.
+// OpenFronts starts a reverse proxy for each region. The proxies listen on
+// consecutive ports that begin with port, or on free ports if port is 0. If the
+// name of a region is empty, its proxy sets no region. The caller must close
+// the result.
 func OpenFronts(regions []string, port int, upstream Upstream, g *Gateway) (*Fronts, error) {
 	f := new(Fronts)
 	for _, region := range regions {
@@ -99,8 +104,9 @@ func (f *Fronts) Close() {
 	}
 }
 
-// toUpstream makes a new connection for each request, because workerd closes idle ones, and a POST that meets
-// a closed connection cannot be repeated.
+// toUpstream is the transport to the development server. It opens a new
+// connection for each request, because workerd closes idle connections, and a
+// POST that fails on a closed connection cannot be retried.
 var toUpstream = &http.Transport{
 	DisableKeepAlives: true, DisableCompression: true, DialContext: dialLeniently,
 	TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, // a development server signs its own certificate
@@ -125,21 +131,22 @@ func newFront(region string, upstream Upstream, g *Gateway) http.Handler {
 			return
 		}
 		proxy := httputil.ReverseProxy{
-			Transport: toUpstream, ErrorHandler: unreachable, ErrorLog: log.New(io.Discard, "", 0), // it logs clients that went away
+			Transport: toUpstream, ErrorHandler: unreachable, ErrorLog: log.New(io.Discard, "", 0), // it would log every client that disconnects
 			Rewrite: func(r *httputil.ProxyRequest) {
-				// The Host header stays, so that the Worker's redirects and links lead to the same region.
+				// Keep the client's Host header, so that the Worker's redirects and
+				// links lead back to this region's port.
 				*r.Out.URL = *r.In.URL
 				r.Out.URL.Scheme, r.Out.URL.Host = target.Scheme, target.Host
 				for _, name := range []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"} {
-					r.Out.Header[name] = r.In.Header[name] // ReverseProxy has removed them
+					r.Out.Header[name] = r.In.Header[name] // restore these headers, which ReverseProxy removes
 				}
 				if region != "" && r.In.Header.Get(headerRegion) == "" {
 					r.Out.Header.Set(headerRegion, region)
 				}
 			},
 		}
-		w.Header()["Content-Type"] = nil                     // net/http would guess one
-		_ = http.NewResponseController(w).EnableFullDuplex() // a Worker may respond while it reads
+		w.Header()["Content-Type"] = nil                     // keep net/http from guessing a content type
+		_ = http.NewResponseController(w).EnableFullDuplex() // a Worker may respond while it is still reading the body
 		proxy.ServeHTTP(w, r)
 		if r.ContentLength != 0 { // in full duplex, an unread body breaks the connection
 			_ = http.NewResponseController(w).Flush()
@@ -148,8 +155,9 @@ func newFront(region string, upstream Upstream, g *Gateway) http.Handler {
 	})
 }
 
-// A lenientConn ignores failed writes. A Worker may respond without reading the request's body, and net/http
-// would report the broken pipe instead of that response. A real failure also fails the read.
+// A lenientConn ignores failed writes. A Worker may respond without reading the
+// request's body, and net/http would report the broken pipe instead of that
+// response. If the connection has really failed, the next read reports that.
 type lenientConn struct{ net.Conn }
 
 func (c lenientConn) Write(p []byte) (int, error) {

@@ -39,16 +39,19 @@ const (
 type Options struct {
 	Store  Store
 	Limits Limits
-	// Observe is called for every call, and returns the fault to inject into it. Calls outside requests get no
-	// fault. It may be nil.
+	// Observe is called for every KV call, and returns the fault to inject into
+	// it. The fault is ignored if the call was made outside a request. Observe
+	// may be nil.
 	Observe func(*Call) Fault
 	// Ended is called when a request has ended. It may be nil.
 	Ended func(*Request)
-	// Report is called for one anomaly at a time, before the Worker gets the result of its call.
+	// Report is called for each anomaly, before the Worker gets the result of
+	// the KV call that caused it. It is never called concurrently.
 	Report func(Anomaly)
 }
 
-// A Gateway is the HTTP server that the KV bindings of a hooked command lead to.
+// A Gateway is the HTTP server that receives the KV calls of a command which
+// runs with a hook.Hook.
 type Gateway struct {
 	opt     Options
 	addr    string
@@ -61,9 +64,9 @@ type Gateway struct {
 	seed    maphash.Seed
 
 	opening  sync.Mutex
-	storages map[string]bool // those that were seeded
+	storages map[string]bool // storage directories whose keys were already copied from Miniflare
 
-	mu      sync.Mutex // also for the calls of Options.Report
+	mu      sync.Mutex // guards the fields below, and serializes the calls of Options.Report
 	history *history
 	limiter limiter
 }
@@ -87,7 +90,7 @@ func listen(port int, h http.Handler) (s *http.Server, addr string, err error) {
 	return s, ln.Addr().String(), nil
 }
 
-// HookSettings returns the settings that lead a hook to g.
+// HookSettings returns the settings with which a hook sends its KV calls to g.
 func (g *Gateway) HookSettings() hook.Settings {
 	return hook.Settings{
 		Gateway: g.addr, Reserved: g.tickets.reserved, SettlePath: SettlePath, Locations: locations,
@@ -125,7 +128,9 @@ func (g *Gateway) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	api.WriteError(w, api.PrepareError(w, r, nil, refusal))
 }
 
-// A message is sent by the hook. It has one of the fields Call, End and Action.
+// A message is a notification from the hook's scripts. Exactly one of Call, End
+// and Action is set: Call announces a KV call, End says that a request has
+// ended, and Action asks for an action such as Settle.
 type message struct {
 	Call *announcement
 	End  *struct {
@@ -133,7 +138,9 @@ type message struct {
 		Outcome string
 	}
 	Action Action
-	// Storages are the directories that the action is for, unless the message has come through a binding.
+	// Storages lists the storage directories to which Action applies. It is
+	// ignored if the message was sent through a KV binding, whose own directory
+	// is used instead.
 	Storages []string
 }
 
@@ -162,10 +169,11 @@ func (g *Gateway) serveMessage(r *http.Request) error {
 	return nil
 }
 
-// Settle makes all data a minute older.
+// Settle has the effect of waiting for a minute, in all storage directories.
 func (g *Gateway) Settle(ctx context.Context) error { return g.apply(ctx, Settle, nil) }
 
-// apply performs an action on some storage directories, or on all of them if there are none.
+// apply performs the action a on the given storage directories, or on all known
+// directories if the list is empty.
 func (g *Gateway) apply(ctx context.Context, a Action, storages []string) error {
 	if len(storages) == 0 {
 		g.opening.Lock()
@@ -316,7 +324,8 @@ func (r *response) Header() http.Header         { return r.header }
 func (r *response) WriteHeader(status int)      { r.status = status }
 func (r *response) Write(p []byte) (int, error) { return r.body.Write(p) }
 
-// err returns the error with which the store has refused c, or nil. A missing key is not an error.
+// err returns the error with which the store refused the call c, or nil if the
+// call succeeded. A missing key is not an error.
 func (r *response) err(c *Call) error {
 	if r.status < http.StatusBadRequest || r.status == http.StatusNotFound && c.Op == Get {
 		return nil

@@ -14,8 +14,9 @@ import (
 	"hearsay/store"
 )
 
-// A history forgets the oldest requests and writes beyond these bounds. It may then miss a lost update, or say
-// "another client" instead of naming a request.
+// maxRequests and maxWriters limit how many requests and writes a history
+// remembers. Beyond them it forgets the oldest, and may then miss a lost
+// update, or say "another client" instead of naming a request.
 const (
 	maxRequests = 4096
 	maxWriters  = 1 << 16
@@ -23,12 +24,12 @@ const (
 	maxNotes = 10_000
 )
 
-// A history remembers what each request has read and who wrote each version, and finds anomalies in that. It is
-// not safe for concurrent use.
+// A history remembers what each request has read and who wrote each version,
+// and uses this to detect anomalies. It is not safe for concurrent use.
 type history struct {
 	requests *simplelru.LRU[string, *activity] // by Request.ID
 	writers  *simplelru.LRU[store.Version, writer]
-	gaps     map[string]bool // those that were reported
+	gaps     map[string]bool // ids of the Gap anomalies that were already reported
 	deliver  func(Anomaly)
 }
 
@@ -44,11 +45,12 @@ type namespacedKey struct{ namespace, key string }
 type activity struct {
 	seen       map[namespacedKey]*store.Entry // what the last get of each key returned
 	emptyLists []emptyList
-	faults     []*injected // that have not been reported
-	outcome    string      // empty until the request has ended
+	faults     []*injected // faults injected into its calls that have not been reported yet
+	outcome    string      // how the request ended; empty while it runs
 }
 
-// An emptyList is a list that showed no key although its prefix had one.
+// An emptyList is a stale list that returned no keys, although a key with its
+// prefix existed.
 type emptyList struct {
 	call   *Call
 	missed Read
@@ -67,7 +69,9 @@ func newHistory(deliver func(Anomaly)) *history {
 	}
 }
 
-// activity returns that of r. Calls outside requests have nothing in common, so each gets a new one.
+// activity returns what the request r has done so far. If r is nil, it returns
+// a new, empty activity, because calls outside requests are unrelated to each
+// other.
 func (h *history) activity(r *Request) *activity {
 	if r != nil {
 		if a, ok := h.requests.Get(r.ID); ok {
@@ -81,7 +85,8 @@ func (h *history) activity(r *Request) *activity {
 	return a
 }
 
-// report adds to a where c was made, and delivers it.
+// report fills in the test, the request and the region of the anomaly a from
+// the call c, and delivers a.
 func (h *history) report(c *Call, a Anomaly) {
 	a.Test = c.Test
 	if c.Request != nil {
@@ -97,7 +102,10 @@ func (h *history) reportGap(c *Call, id, text string) {
 	}
 }
 
-// begin takes every call before it is served.
+// begin must be called for every call before it is served. It reports what
+// hearsay cannot emulate about the call, and notes whether the call repeats one
+// that got a fault. untraced is true if the Worker made the call outside any
+// request that the hook can follow.
 func (h *history) begin(c *Call, untraced bool) {
 	if c.Request == nil {
 		if untraced {
@@ -118,7 +126,8 @@ func (h *history) begin(c *Call, untraced bool) {
 	}
 }
 
-// read takes the results of a get or a list. Empty says that a list has shown no key.
+// read records the results of a get or a list, and reports the stale ones.
+// empty is true if c is a list that returned no keys.
 func (h *history) read(c *Call, reads []Read, empty bool) {
 	a := h.activity(c.Request)
 	for _, r := range reads {
@@ -133,7 +142,8 @@ func (h *history) read(c *Call, reads []Read, empty bool) {
 	if empty && len(a.emptyLists) < maxNotes {
 		a.emptyLists = append(a.emptyLists, emptyList{c, stale[0]})
 	}
-	// A list or a bulk read gets an anomaly for each request whose writes it has missed.
+	// A list or a bulk read may have missed many writes. Group them by the
+	// request that made them, and report one anomaly for each such request.
 	var missed []*Request
 	byWriter := make(map[string][]Read)
 	for _, r := range stale {
@@ -186,8 +196,10 @@ func (h *history) describeList(c *Call, r Read) string {
 	return fmt.Sprintf("%v %s %s, which %s had %s.", c, result, quoteKey(r.Key), h.writer(c, r.Newest), change)
 }
 
-// write takes a write that has replaced an entry, which may be nil. Only a request that has read an older
-// version and then puts a value can lose an update, so a blind write is never reported.
+// write records that the call c stored the entry written in place of the entry
+// replaced, which may be nil, and reports any damage that this did. An update
+// counts as lost only if the request had first read an older version of the
+// key, so a write without a preceding read is never reported as one.
 func (h *history) write(c *Call, replaced, written *store.Entry) {
 	h.writers.Add(written.Version, writer{c.Request, c.Test, time.Now()})
 	a, key := h.activity(c.Request), namespacedKey{c.Namespace, c.Keys[0]}
@@ -195,7 +207,7 @@ func (h *history) write(c *Call, replaced, written *store.Entry) {
 	delete(a.seen, key)
 	missed := wasRead && versionOf(seen) != versionOf(replaced) && Read{Shown: seen, Newest: replaced}.Stale(Get)
 	if w := h.request(replaced); w != nil && c.Request != nil && w.ID == c.Request.ID {
-		missed = false // the request's own calls have overlapped
+		missed = false // the request replaced its own write, because its calls overlapped
 	}
 	switch {
 	case c.Op == Delete || missed && filledTwice(seen, replaced, written):
@@ -212,14 +224,18 @@ func (h *history) write(c *Call, replaced, written *store.Entry) {
 	}
 }
 
-// filledTwice reports whether two requests have found a key missing and written the same value, as they do to fill
-// a cache. That loses nothing, unless the value is the first of a counter.
+// filledTwice reports whether two requests both found a key missing and then
+// wrote the same value, as they do when they fill a cache. That loses nothing.
+// The exception is a number, which is probably a counter that both requests
+// incremented from zero.
 func filledTwice(seen, replaced, written *store.Entry) bool {
 	_, notNumber := strconv.Atoi(string(written.Value))
 	return !live(seen) && live(replaced) && sameContent(replaced, written) && notNumber != nil
 }
 
-// checkDuplicate takes a put that creates a key.
+// checkDuplicate examines c, a put that creates a key. It reports a
+// DuplicateKey if the same request had earlier listed a prefix of that key and
+// got a stale, empty result.
 func (h *history) checkDuplicate(c *Call, a *activity) {
 	i := slices.IndexFunc(a.emptyLists, func(l emptyList) bool {
 		return l.call.Namespace == c.Namespace && strings.HasPrefix(c.Keys[0], l.call.Keys[0])
@@ -239,7 +255,8 @@ func (h *history) request(e *store.Entry) *Request {
 	return w.request
 }
 
-// writer names the writer of e in a text about c.
+// writer returns a phrase that names the writer of e from the point of view of
+// the call c, such as "the same request" or "an earlier test".
 func (h *history) writer(c *Call, e *store.Entry) string {
 	w, known := h.writers.Get(versionOf(e))
 	switch {
@@ -259,7 +276,8 @@ func (h *history) writer(c *Call, e *store.Entry) string {
 	return w.request.Label
 }
 
-// inject takes a call that gets a fault. The fault is reported when its request ends.
+// inject records that the fault f is injected into the call c. The fault is
+// reported when the call's request ends, or at once if it has already ended.
 func (h *history) inject(c *Call, f Fault) {
 	a := h.activity(c.Request)
 	if a.outcome != "" {
@@ -269,7 +287,8 @@ func (h *history) inject(c *Call, f Fault) {
 	}
 }
 
-// end takes the outcome of a request, such as "responded with 200".
+// end records the outcome of a request, such as "responded with 200", and
+// reports the faults that were injected into its calls.
 func (h *history) end(r *Request, outcome string) {
 	a := h.activity(r)
 	for _, f := range a.faults {

@@ -18,11 +18,13 @@ import (
 // source is the page "Limits" of its documentation.
 const DefaultMaxOperations = 1000
 
-// Limits are the limits of Workers KV that depend on more than one call. They apply only to the calls of requests.
+// Limits are the limits of Workers KV that depend on more than one call. They
+// apply only to the calls that a Worker makes while it handles a request, and
+// not to a test's own calls.
 type Limits struct {
 	// MaxOperations bounds the KV calls of one invocation. A bulk read counts once. Zero means no limit.
 	MaxOperations int
-	// Quota bounds the operations of a day.
+	// Quota limits the number of operations of each kind per day.
 	Quota profile.Quota
 	// EnforceWriteRate refuses a second write to a key within a second, as production may. Otherwise such a
 	// write succeeds and is reported, because tests and scripts run much faster than users act.
@@ -33,15 +35,18 @@ type Limits struct {
 type limiter struct {
 	Limits
 	usage   profile.Usage
-	settled map[string]time.Time // of the last settle, by storage directory
+	settled map[string]time.Time // time of the last Settle action, by storage directory
 }
 
 func newLimiter(l Limits) limiter { return limiter{Limits: l, settled: make(map[string]time.Time)} }
 
-// settle ends the second after each earlier write.
+// settle records a Settle action. Earlier writes then no longer count toward
+// the limit of one write per second.
 func (l *limiter) settle(storage string) { l.settled[storage] = time.Now() }
 
-// admit returns the error that production would give c, or nil. The hook's runtime knows these messages.
+// admit checks c against the limit on operations and the daily quota. It
+// returns the error that production would return, or nil. The hook's script in
+// workerd recognizes these errors by their text.
 func (l *limiter) admit(c *Call, h *history) error {
 	if c.Request == nil {
 		return nil
@@ -66,7 +71,8 @@ func (l *limiter) admit(c *Call, h *history) error {
 	return nil
 }
 
-// admitWrite applies the limit of one write a second to a write that replaces an entry.
+// admitWrite applies the limit of one write per key per second to the write c.
+// replaced is the key's current entry, or nil.
 func (l *limiter) admitWrite(c *Call, replaced *store.Entry, h *history) error {
 	w, ok := h.writers.Get(versionOf(replaced))
 	if c.Request == nil || !ok || w.request == nil || time.Since(w.at) >= time.Second || w.at.Before(l.settled[c.Storage]) {
@@ -99,7 +105,9 @@ const (
 	AppliedError Fault = "applied-error"
 )
 
-// SlowDelay is long enough to trip a short timeout of a Worker, and below Vitest's limit of 5 s for a test.
+// SlowDelay is how long the fault Slow delays a call. That is long enough to
+// trigger a short timeout in a Worker, but below Vitest's limit of 5 s for a
+// test.
 const SlowDelay = 2 * time.Second
 
 // Faults returns the faults that can be injected into an op.
@@ -145,8 +153,9 @@ func (f Fault) describe(c *Call) string {
 	return fmt.Sprintf("%v failed with 500", c)
 }
 
-// RandomFaults returns an Options.Observe that gives each call a fault with a probability. The same seed and the
-// same order of calls give the same faults.
+// RandomFaults returns an Options.Observe that injects a random fault into each
+// call with the given probability. The same seed and the same order of calls
+// give the same faults.
 func RandomFaults(probability float64, seed uint64) func(*Call) Fault {
 	var calls atomic.Uint64
 	return func(c *Call) Fault {

@@ -19,11 +19,13 @@ import (
 )
 
 const (
-	// settleWait is far above the time that a write needs between connected regions.
+	// settleWait limits how long the action Settle waits for replication. It is
+	// far longer than a write needs between regions that are not partitioned.
 	settleWait = 10 * time.Second
-	// fastWait bounds the wait of a write for all regions under the profile fast. It runs out in a partition.
+	// fastWait limits how long a write under the profile "fast" waits to reach
+	// all regions. The limit is reached only during a partition.
 	fastWait = time.Second
-	// seedBatch bounds the keys of one write of Seed.
+	// seedBatch is the maximum number of keys that Seed writes at a time.
 	seedBatch = 1000
 )
 
@@ -43,7 +45,8 @@ func (n Nodes) Serve(w http.ResponseWriter, r *http.Request, c *Call) ([]Read, e
 	b := n.of(c.Request)
 	var reads []Read
 	if c.Op == Get {
-		// A write that is still on its way makes a read stale too, so the newest entry is that of any region.
+		// A read is also stale if it misses a write that has not reached this
+		// node yet, so compare it with the newest entry in any region.
 		for _, key := range c.Keys[:min(len(c.Keys), kv.MaxBulkKeys)] {
 			newest, err := n.Newest(c, key)
 			if err != nil {
@@ -65,7 +68,8 @@ func (n Nodes) Serve(w http.ResponseWriter, r *http.Request, c *Call) ([]Read, e
 	}
 	binding.New(unlimited{b, n.Cluster}, api.Options{CreateNamespaces: true, StaleRead: hidden}).ServeHTTP(w, r)
 	if shown, err := store.ParseVersion(w.Header().Get(api.HeaderVersion)); err == nil && c.Op == Get && shown != versionOf(reads[0].Shown) {
-		// A write has arrived during the call.
+		// The node returned a different version than the one looked up above, so
+		// a write arrived in between.
 		arrived, err := entryAt(b, c.Namespace, c.Keys[0])
 		if err != nil || versionOf(arrived) != shown {
 			return nil, err
@@ -80,8 +84,9 @@ func (n Nodes) Serve(w http.ResponseWriter, r *http.Request, c *Call) ([]Read, e
 	return reads, nil
 }
 
-// unlimited is a node that leaves the limit of one write a second to the gateway. Under the profile fast, its
-// writes wait for all regions, so that no read is stale.
+// unlimited wraps a node so that it does not enforce the limit of one write per
+// key per second, because the gateway does that. Under the profile "fast", it
+// also makes each write wait for all regions, so that no read is stale.
 type unlimited struct {
 	*server.Server
 	cluster *nodetest.Cluster
@@ -95,7 +100,7 @@ func (u unlimited) Write(ctx context.Context, ws []node.Write) ([]node.Reply, er
 	if err == nil && u.Profiles().Of(ws[0].Key.Namespace) == profile.Fast && !strings.HasPrefix(ws[0].Key.Namespace, store.SystemPrefix) {
 		ctx, cancel := context.WithTimeout(ctx, fastWait)
 		defer cancel()
-		_ = u.cluster.AwaitWritesOf(ctx, u.Server) // in a partition, the write has still succeeded
+		_ = u.cluster.AwaitWritesOf(ctx, u.Server) // this times out during a partition, but the write has succeeded anyway
 	}
 	return replies, err
 }
@@ -114,7 +119,8 @@ func (n Nodes) Newest(c *Call, key string) (newest *store.Entry, err error) {
 	return newest, nil
 }
 
-// entryAt returns the entry that a node stores, whatever its profile shows, or nil.
+// entryAt returns the entry of key that the node b stores, even if a profile
+// hides it from reads, or nil if there is none.
 func entryAt(b api.Backend, namespace, key string) (*store.Entry, error) {
 	v := b.View()
 	defer v.Close()
@@ -155,8 +161,9 @@ func (n Nodes) Seed(ctx context.Context, _, namespace string, ws []node.Write) e
 	return n.Apply(ctx, Settle, "")
 }
 
-// Apply implements Store. Real nodes cannot undo a write, so they support only Settle. It ends hidden writes and
-// ages caches, but keys expire by the real clock.
+// Apply implements Store. Real nodes cannot undo a write, so they support only
+// Settle. That action reveals the writes that a profile is hiding and ages
+// cached reads by a minute. It does not make keys expire sooner.
 func (n Nodes) Apply(ctx context.Context, a Action, _ string) error {
 	if a != Settle {
 		return errors.New("'hearsay worker dev' cannot isolate tests; run them with 'hearsay worker test'")

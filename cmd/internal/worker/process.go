@@ -17,7 +17,8 @@ import (
 const (
 	// stopWait is the time that a command gets to end after an interrupt, before it is killed.
 	stopWait = 5 * time.Second
-	// leftoverWait is that time for the processes which are left when the command has ended.
+	// leftoverWait is the time that a command's remaining child processes get to
+	// exit after the command itself has ended, before they are killed.
 	leftoverWait = 250 * time.Millisecond
 	// maxLine bounds a line of a command's output, in bytes. A longer line is split.
 	maxLine = 16 << 10
@@ -41,7 +42,8 @@ func (c Command) String() string {
 
 var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
 
-// ShellQuote returns word as a POSIX shell reads it.
+// ShellQuote quotes word if necessary, so that a POSIX shell reads it as a
+// single, literal argument.
 func ShellQuote(word string) string {
 	if plainWord.MatchString(word) {
 		return word
@@ -51,13 +53,17 @@ func ShellQuote(word string) string {
 
 var color = regexp.MustCompile(`\x1b\[[0-9;?]*[A-Za-z]`)
 
-// Run runs c until it exits or ctx ends, and then ends all its descendants. It copies the output to out, and
-// calls line for each line of it, without colors. A command that fails returns an *exec.ExitError.
+// Run runs c until it exits or ctx ends, and then ends all its descendants. It
+// copies the command's output to out, and also passes each line, with color
+// codes removed, to the callback line. If the command fails, Run returns an
+// *exec.ExitError.
 func (c Command) Run(ctx context.Context, out io.Writer, line func(string)) error {
-	// env looks the program up in the PATH of c.Env.
+	// Start the program through env(1), so that it is looked up in the PATH that
+	// c.Env sets. Package exec would search the PATH of this process instead.
 	cmd := exec.CommandContext(ctx, "env", c.Args...)
 	cmd.Env = append(os.Environ(), c.Env...)
-	// npm does not pass signals on to all its descendants, so they get a process group.
+	// Run the command in its own process group and signal the whole group,
+	// because npm does not forward signals to all its descendants.
 	cmd.SysProcAttr, cmd.WaitDelay = &syscall.SysProcAttr{Setpgid: true}, stopWait
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
 	output, theirs, err := os.Pipe()
@@ -76,7 +82,7 @@ func (c Command) Run(ctx context.Context, out io.Writer, line func(string)) erro
 	go func() {
 		err := cmd.Wait()
 		endGroup(cmd.Process.Pid)
-		_ = output.SetReadDeadline(time.Now().Add(time.Second)) // a daemon may have inherited the pipe
+		_ = output.SetReadDeadline(time.Now().Add(time.Second)) // stop reading soon, because a daemon that inherited the pipe may keep it open
 		result <- err
 	}()
 	for lines := bufio.NewReaderSize(output, maxLine); ; {
@@ -89,8 +95,11 @@ func (c Command) Run(ctx context.Context, out io.Writer, line func(string)) erro
 	}
 }
 
-// guardGroup starts a shell that ends a process group if this process is killed, which closes the shell's input.
-// It returns a function that ends the shell. Without a shell, the group is just not guarded.
+// guardGroup ensures that the process group id is terminated even if this
+// process is killed. It starts a shell that waits for its standard input to
+// close, which happens when this process dies, and then signals the group. The
+// returned function stops that shell. If no shell can be started, the group is
+// left unguarded.
 func guardGroup(id int) (stop func()) {
 	guard := exec.Command("sh", "-c", fmt.Sprintf("read line; kill -TERM -%d", id))
 	guard.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -99,11 +108,12 @@ func guardGroup(id int) (stop func()) {
 	}
 	return func() {
 		_ = guard.Process.Kill()
-		_ = guard.Wait() // it reports the kill
+		_ = guard.Wait() // the error only says that the shell was killed
 	}
 }
 
-// endGroup ends the processes that are left of a group. They get a moment to remove their temporary files.
+// endGroup terminates the remaining processes of the process group id. They get
+// leftoverWait to remove their temporary files before they are killed.
 func endGroup(id int) {
 	const poll = 10 * time.Millisecond
 	for end := time.Now().Add(leftoverWait); syscall.Kill(-id, 0) == nil && time.Now().Before(end); time.Sleep(poll) {

@@ -19,8 +19,10 @@ import (
 
 const (
 	attachPoll = 20 * time.Millisecond
-	// attachWait is how long a server that has printed its URL may take to start a Worker. After that it gets
-	// requests, because some frameworks start their Worker only then, and probeWait to respond without an error.
+	// attachWait is how long AwaitReady waits for a listening server to start a
+	// Worker by itself. AwaitReady then sends it requests, because some
+	// frameworks start their Worker only on the first request. probeWait is how
+	// long the server may take to respond to those without an error.
 	attachWait, probeWait = 3 * time.Second, 2 * time.Minute
 )
 
@@ -35,11 +37,13 @@ type Server struct {
 	once  sync.Once
 
 	exited chan struct{}
-	err    error // why it has exited
+	err    error // why the command exited; valid once exited is closed
 }
 
-// StartServer runs c with a hook. Its URL is address, or else the first local URL in its output, which is copied
-// to out and passed to line as in Command.Run. The caller closes the server.
+// StartServer runs the command c with a hook. The server's URL is address or,
+// if that is nil, the first local URL that the command prints. The arguments
+// out and line receive the command's output, as in Command.Run. The caller must
+// close the server.
 func StartServer(c Command, settings hook.Settings, address *url.URL, out io.Writer, line func(string)) (*Server, error) {
 	h, err := hook.Install(settings)
 	if err != nil {
@@ -64,8 +68,10 @@ func StartServer(c Command, settings hook.Settings, address *url.URL, out io.Wri
 }
 
 var (
-	// announcedURL matches the lines with which wrangler, Vite and most other servers say where they listen.
-	// A line with only a URL counts too. The values of variables, which wrangler prints in quotes, do not.
+	// announcedURL matches the lines with which wrangler, Vite and most other
+	// servers say where they listen. It also matches a line that begins with a
+	// URL. It does not match a URL in quotes, which is how wrangler prints the
+	// values of variables.
 	announcedURL = regexp.MustCompile(`(?i)(?:^|\b(?:ready|local|listening|running|started|serving|server)\b[^"']*?)\s*(https?://(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\]):\d+)`)
 	otherService = regexp.MustCompile(`(?i)debug|inspect|explorer|devtools`)
 )
@@ -75,7 +81,8 @@ func (s *Server) scan(line string) {
 	if m == nil || otherService.MatchString(line) {
 		return
 	}
-	// If a script starts several servers, wrangler's is the one with the Worker.
+	// If a script starts several servers, prefer wrangler's, which prints "Ready
+	// on", because that one runs the Worker.
 	if u, err := url.Parse(m[1]); err == nil && (s.url.Load() == nil || strings.Contains(line, "Ready on")) {
 		s.setURL(u)
 	}
@@ -142,7 +149,9 @@ func accepts(ctx context.Context, u *url.URL) bool {
 	return err == nil
 }
 
-// responds sends a request, and reports whether the server has got beyond its start. Nuxt responds with 503 until then.
+// responds sends a request to the server, and reports whether the server has
+// finished starting. A status of 500 or above means that it has not; Nuxt, for
+// example, responds with 503 while it starts.
 func responds(ctx context.Context, u *url.URL) bool {
 	ctx, cancel := context.WithTimeout(ctx, probeWait)
 	defer cancel()

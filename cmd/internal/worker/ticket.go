@@ -23,31 +23,40 @@ import (
 )
 
 const (
-	// headerStorage has Call.Storage, percent-encoded.
+	// headerStorage is the request header that carries Call.Storage,
+	// percent-encoded.
 	headerStorage = "Hearsay-Storage"
-	// maxTickets bounds the announcements that wait for their calls. One waits in vain if workerd has refused
-	// the arguments of its call.
+	// maxTickets limits the number of announcements that are waiting for their
+	// KV calls. A call never arrives if workerd has rejected its arguments, so
+	// its announcement stays until it is evicted.
 	maxTickets = 1 << 16
-	// ticketWait bounds the wait of a call for its announcement, which the hook sends first.
+	// ticketWait is the longest that a KV call waits for its announcement. The
+	// hook sends the announcement first, but the call may overtake it.
 	ticketWait = 30 * time.Second
 	// maxBulkRequest bounds the body of a bulk read, in bytes.
 	maxBulkRequest = 1 << 20
 )
 
-// An announcement is what the hook knows about a call.
+// An announcement is a message in which the hook describes a KV call that is
+// about to be made: its real key, its binding and the request that makes it.
 type announcement struct {
-	// Ticket stands in the call for Key, which is the key or the prefix. In a bulk read it is an additional
-	// first key.
+	// Ticket is a unique string that the hook passes to the KV call in place of
+	// Key, which is the real key or list prefix. A bulk read keeps its keys, and
+	// gets the ticket as an additional first key.
 	Ticket, Key string
 	Binding     string
 	Request     *Request
 	Number      int
-	// The rest is for calls without a request. Untraced says that the Worker made the call, and not a test.
+	// The remaining fields describe a call that has no Request. Test and Setup
+	// are as in Call. Untraced is true if the Worker made the call, and false if
+	// a test did.
 	Test            string
 	Setup, Untraced bool
 }
 
-// tickets joins each native KV call, which cannot carry a header, with its announcement.
+// tickets matches each KV call with its announcement. A call through workerd's
+// own KV binding cannot carry extra headers, so the hook describes the call in
+// a separate message, and links the two by a ticket (see announcement.Ticket).
 type tickets struct {
 	reserved string // the beginning of every ticket
 	closed   context.Context
@@ -63,7 +72,9 @@ func newTickets(reserved string) *tickets {
 	return t
 }
 
-// channel returns the channel of a ticket. It forgets the ticket when both sides have asked for it.
+// channel returns the channel on which the announcement for ticket is passed to
+// its KV call. It is called once for the announcement and once for the call, in
+// either order, and forgets the ticket the second time.
 func (t *tickets) channel(ticket string) chan *announcement {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -79,8 +90,9 @@ func (t *tickets) channel(ticket string) chan *announcement {
 
 func (t *tickets) announce(a *announcement) { t.channel(a.Ticket) <- a }
 
-// await returns the announcement of a ticket. A call that has a plain key has none: its Worker runs without
-// the hook's runtime.
+// await waits for the announcement of the KV call whose key, as received, is
+// key. If key is not a ticket, the Worker runs without the hook's script and no
+// announcement will come, so await returns one that is marked Untraced.
 func (t *tickets) await(ctx context.Context, key string) (*announcement, error) {
 	if !strings.HasPrefix(key, t.reserved) {
 		return &announcement{Key: key, Untraced: true}, nil
@@ -95,7 +107,8 @@ func (t *tickets) await(ctx context.Context, key string) (*announcement, error) 
 	return nil, errors.New("the hook did not announce this call")
 }
 
-// redeem returns the call that r makes, and replaces the ticket in r by the real key.
+// redeem returns the KV call that the HTTP request r makes, together with its
+// announcement. It replaces the ticket in r by the real key.
 func (t *tickets) redeem(r *http.Request) (c *Call, a *announcement, err error) {
 	c = &Call{Op: Op(strings.ToLower(r.Method)), Namespace: unescapeHeader(r, api.HeaderNamespace), Storage: unescapeHeader(r, headerStorage)}
 	query, err := api.Query(r)
@@ -158,7 +171,9 @@ func (t *tickets) redeemBulk(r *http.Request, c *Call) (*announcement, error) {
 	return a, nil
 }
 
-// parseCacheTTL leaves it to the store to refuse an invalid number of seconds.
+// parseCacheTTL converts a number of seconds to a duration, and returns the
+// default if text is not a number. It rejects nothing, because the Store
+// validates the parameter.
 func parseCacheTTL(text string) time.Duration {
 	seconds, err := strconv.Atoi(text)
 	if err != nil {

@@ -15,11 +15,12 @@ import (
 	"time"
 )
 
-// pinnedWranglers are installed for projects that have no wrangler. The first one that runs on the user's
-// Node.js is taken. cmd/internal/e2e tests both.
+// pinnedWranglers are the versions of wrangler that hearsay installs for a
+// project that has none. It picks the first that supports the user's Node.js.
+// cmd/internal/e2e tests both versions.
 var pinnedWranglers = []struct {
 	version string
-	node    []int // the oldest major and minor version
+	node    []int // major and minor number of the oldest Node.js that it supports
 }{
 	{"4.173.1", []int{22, 19}},
 	{"4.86.0", []int{20, 3}},
@@ -52,9 +53,11 @@ func readManifest() (m manifest) {
 
 func (m manifest) uses(name string) bool { return m.Dependencies[name]+m.DevDependencies[name] != "" }
 
-// DevArgs returns the command line that develops the project in the current directory: its own script "dev" or
-// "start" if that runs wrangler or a framework with an adapter for Cloudflare, and otherwise 'vite dev',
-// 'wrangler pages dev' or 'wrangler dev'.
+// DevArgs returns the command line that starts the development server of the
+// project in the current directory. It prefers the project's own script "dev"
+// or "start", if that runs wrangler or a framework with an adapter for
+// Cloudflare. Otherwise it returns 'vite dev', 'wrangler pages dev' or
+// 'wrangler dev'.
 func DevArgs() []string {
 	m := readManifest()
 	for _, name := range []string{"dev", "start"} {
@@ -74,7 +77,8 @@ func DevArgs() []string {
 	return []string{"wrangler", "dev"}
 }
 
-// NewCommand returns a command that finds the programs of the project's packages, as a script of npm does.
+// NewCommand returns a command whose PATH includes the project's
+// node_modules/.bin directories, like that of an npm script.
 func NewCommand(args []string) Command { return withPath(args, projectBins()) }
 
 func withPath(args, dirs []string) Command {
@@ -100,8 +104,10 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// NewServerCommand is NewCommand for a command that may run wrangler. If neither the project nor the PATH has
-// one, it provides a pinned version from the user's cache directory, installs it there if needed, and says so.
+// NewServerCommand is like NewCommand, for a command that may run wrangler. If
+// wrangler is neither in the project nor in the PATH, it adds one of
+// pinnedWranglers from the user's cache directory, installing it there if
+// necessary. It tells the user about this by calling say.
 func NewServerCommand(ctx context.Context, args []string, say func(string)) (Command, error) {
 	bins := projectBins()
 	_, err := exec.LookPath("wrangler")
@@ -153,7 +159,9 @@ func pinnedWrangler(ctx context.Context) (string, error) {
 	return "", fmt.Errorf("the project has no wrangler, and Node.js %s is too old for those that hearsay installs; install Node.js 20.3 or later", strings.TrimSpace(string(out)))
 }
 
-// installWrangler makes dir appear only when it is complete.
+// installWrangler installs a version of wrangler into dir. It installs into a
+// temporary directory and renames that, so that dir never has a partial
+// installation.
 func installWrangler(ctx context.Context, version, dir string) error {
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return err
@@ -172,7 +180,7 @@ func installWrangler(ctx context.Context, version, dir string) error {
 	if err != nil {
 		return fmt.Errorf("npm: %w\n%s", err, out)
 	}
-	if err := os.Rename(part, dir); !errors.Is(err, fs.ErrExist) { // another process may have been faster
+	if err := os.Rename(part, dir); !errors.Is(err, fs.ErrExist) { // another process may have installed it first, which is fine
 		return err
 	}
 	return nil

@@ -25,10 +25,11 @@ import (
 //go:embed preload.cjs runtime.cjs runners.cjs reporter.mjs
 var scripts embed.FS
 
-// The hook relies on private names in these packages. The tests in cmd/internal/e2e run the oldest and the
-// newest version of each.
+// The hook relies on private names in wrangler, Miniflare and Vitest, so it
+// supports only certain versions. The tests in cmd/internal/e2e run the oldest
+// and the newest version of each.
 const (
-	// Supported names the versions for users.
+	// Supported lists the supported versions, for help texts and errors.
 	Supported = "wrangler 3.57 to 4.173, Miniflare 3 to 5, and Vitest 1.3 to 5.1"
 
 	oldestMiniflare, newestMiniflare = 3, 5 // major versions
@@ -38,15 +39,20 @@ const (
 type Settings struct {
 	// Gateway is the host:port that KV bindings lead to.
 	Gateway string `json:"gateway"`
-	// Reserved is the key to which the scripts put their messages. Every ticket begins with it.
+	// Reserved is a KV key that no project uses. The scripts send messages to
+	// the gateway by writing to this key. It is also the prefix of every ticket,
+	// which is a placeholder key that links a KV call to the message that
+	// describes it.
 	Reserved string `json:"reserved"`
-	// SettlePath is the path of a request that settles instead of reaching the Worker.
+	// SettlePath is the URL path at which a request has the effect of waiting
+	// for a minute. Such a request does not reach the Worker.
 	SettlePath string `json:"settlePath"`
 	// Locations has the fields of request.cf for each region.
 	Locations any `json:"locations"`
 	// Outcomes makes the scripts report how each request has ended.
 	Outcomes bool `json:"outcomes"`
-	// Tests makes the scripts follow Vitest, Jest, Mocha and node:test.
+	// Tests makes the scripts record which test is running and how it ends, in
+	// Vitest, Jest, Mocha and node:test.
 	Tests bool `json:"tests"`
 	// Isolate makes workerd use a copy of the project's .wrangler/state, which is removed with the hook. It also
 	// makes a storage directory that is deleted and created again count as a new one.
@@ -81,7 +87,7 @@ func (h *Hook) Env() string {
 }
 
 // Remove deletes the directory.
-func (h *Hook) Remove() { _ = os.RemoveAll(h.dir) } // it is temporary in any case
+func (h *Hook) Remove() { _ = os.RemoveAll(h.dir) } // a leftover temporary directory does no harm
 
 // States of a Result.
 const (
@@ -172,7 +178,7 @@ func (l *Log) addGap(gap string) {
 	}
 }
 
-// Merge adds the log of another hook, except for its results.
+// Merge adds the log of another hook to l, except for other.Results.
 func (l *Log) Merge(other Log) {
 	l.Attached, l.Failure = l.Attached || other.Attached, cmp.Or(l.Failure, other.Failure)
 	maps.Copy(l.Namespaces, other.Namespaces)
@@ -181,7 +187,8 @@ func (l *Log) Merge(other Log) {
 	}
 }
 
-// Err explains why no KV call can have reached hearsay. It returns nil if the hook is attached to a Worker.
+// Err returns nil if the hook has attached to a Worker. Otherwise no KV call
+// can have reached hearsay, and the error explains why.
 func (l Log) Err() error {
 	switch {
 	case l.Failure != "":

@@ -29,14 +29,19 @@ func serve(w http.ResponseWriter, r *http.Request, s *lagStore, c *worker.Call) 
 }
 
 var (
-	// namespaceID stands for the namespace of the call.
+	// namespaceID is the ID of the only namespace that a backend has. The
+	// lagStore takes the real namespace from the call instead.
 	namespaceID = strings.Repeat("0", 32)
-	// noProfiles leaves all staleness to the lagStore.
+	// noProfiles applies no profile, because the lagStore alone decides which
+	// reads are stale.
 	noProfiles  = api.NewProfiles(profile.NewTable(profile.Config{}, node.Config{}, nil))
 	bookmarkKey = bookmark.NewKey("test", nil)
 )
 
-// A backend presents a lagStore to one call as a node with one namespace. It is also the snapshot of that node.
+// A backend adapts a lagStore to api.Backend for the duration of one KV call,
+// so that the handler of a real node can serve the call. It appears as a node
+// with a single namespace. It also implements store.Snapshot, the interface
+// through which that handler reads entries.
 type backend struct {
 	store   *lagStore
 	call    *worker.Call
@@ -77,7 +82,7 @@ func (b *backend) Write(_ context.Context, ws []node.Write) ([]node.Reply, error
 // Get implements store.Reader.
 func (b *backend) Get(key store.Key) (*store.Entry, error) {
 	if key.Namespace != namespaceID {
-		return &store.Entry{Key: key}, nil // the record which says that the namespace exists
+		return &store.Entry{Key: key}, nil // the handler is looking up the namespace's record, so pretend that it exists
 	}
 	i := slices.IndexFunc(b.reads, func(r worker.Read) bool { return r.Key == key.Name })
 	if i < 0 {

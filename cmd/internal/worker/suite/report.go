@@ -11,23 +11,29 @@ import (
 	"hearsay/node/profile"
 )
 
-// A Report is the result of a Search. A test with an empty name stands for the whole command, if hearsay does not
-// know its runner.
+// A Report is the result of a Search. If hearsay does not recognize the test
+// runner, the report treats the whole command as one test with an empty name.
 type Report struct {
-	// Passed counts the tests that pass in the control run, and Broken has those that fail in it.
+	// Passed counts the tests that pass in the control run, which is the first
+	// run and has no stale reads. Broken lists the tests that fail even in that
+	// run.
 	Passed int       `json:"passed"`
 	Broken []Failure `json:"broken"`
 	// Findings are the tests that fail only with stale reads.
 	Findings []Finding `json:"findings"`
-	// Unexplained are the tests that failed in a later run without any stale read to blame.
+	// Unexplained lists the tests that passed without stale reads and failed in
+	// a later run, although no stale read explains the failure.
 	Unexplained []Failure `json:"unexplained"`
 
-	// NotChecked are the tests that send no request. CallingKV counts those that call KV themselves, and Roaming
-	// has those that fail if each such call goes to another region. They are warnings.
+	// NotChecked lists the tests that send no request to a Worker, so that there
+	// are no writes of requests to delay. CallingKV counts those among them that
+	// call KV directly. Roaming lists the ones that fail if each direct call
+	// goes to a different region. All three are only warnings.
 	NotChecked []string  `json:"notChecked"`
 	CallingKV  int       `json:"callingKV"`
 	Roaming    []Failure `json:"roaming"`
-	// Warnings are the limits, lost updates and gaps that failed no test.
+	// Warnings lists the anomalies that made no test fail, such as exceeded
+	// limits, lost updates, and features that hearsay cannot emulate.
 	Warnings []Warning     `json:"warnings"`
 	Faults   []FaultResult `json:"faults"`
 	// Coverage is nil if there was no search.
@@ -42,19 +48,22 @@ type Failure struct {
 	Error string `json:"error,omitempty"`
 	// Output is the end of the command's output. It is set only if the failure names no test.
 	Output string `json:"output,omitempty"`
-	// Causes are the anomalies that the test has met, in their order.
+	// Causes lists the anomalies that occurred during the test, in order.
 	Causes []worker.Anomaly `json:"causes"`
-	// Indirect says that the test has met no anomaly itself. Causes are then those of an earlier test in its file.
+	// Indirect is true if no anomaly occurred during this test. Causes then has
+	// the anomalies of an earlier test in the same file.
 	Indirect bool `json:"indirect,omitempty"`
 }
 
-// A Finding is a test that fails if the writes of some requests lag.
+// A Finding is a test that fails if the writes of some requests lag, that is,
+// stay hidden from other requests.
 type Finding struct {
 	Failure
 	Lagged []Lagged `json:"lagged"`
 	// Profile is workers-kv if cached reads or lists suffice for the failure, and otherwise adversarial.
 	Profile string `json:"profile"`
-	// Permanent says that wrong data stays behind.
+	// Permanent is true if the lag left wrong data behind, such as a lost
+	// update.
 	Permanent bool `json:"permanent"`
 	// Repeat is the command line that repeats the finding.
 	Repeat string `json:"repeat"`
@@ -73,22 +82,25 @@ type Warning struct {
 	Repeat string `json:"repeat,omitempty"`
 }
 
-// A FaultResult is what came of an injected fault.
+// A FaultResult describes an injected fault and its effect on the test.
 type FaultResult struct {
 	worker.Anomaly
-	// State is that of the test, as in hook.Result. It is empty if that is unknown.
+	// State is the outcome of the test, as in hook.Result. It is empty if the
+	// outcome is unknown.
 	State string `json:"state,omitempty"`
 }
 
 // Coverage says how complete a search was.
 type Coverage struct {
-	// Requests counts the requests that write to KV. Covered counts those that have lagged in every way that
-	// matters, including the Unread ones, for which no lag could have made a read stale.
+	// Requests counts the requests that write to KV. Covered counts those that
+	// the search is done with, because it has tried every kind of lag that could
+	// make a read stale. Unread counts the covered requests that needed no run,
+	// because no lag of their writes could make a read stale.
 	Requests int `json:"requests"`
 	Covered  int `json:"covered"`
 	Unread   int `json:"unread"`
 	Runs     int `json:"runs"`
-	// OutOfTime says that the budget has ended the search.
+	// OutOfTime is true if the search ended early because Search.Budget ran out.
 	OutOfTime bool `json:"outOfTime"`
 }
 
@@ -193,8 +205,9 @@ func (r *Report) warn(a Warning) {
 	}
 }
 
-// concerns reports whether something that was done under one name may be the doing of a test. The name may be that
-// of the test's group or of its subtest, and is empty if it is unknown.
+// concerns reports whether an event that the hook attributed to name may have
+// been caused by the given test. The hook's attribution is imprecise: name may
+// be the test itself, its group or one of its subtests, or empty if unknown.
 func concerns(name, test string) bool {
 	return name == "" || test == "" || name == test || strings.HasPrefix(test, name+" > ") || strings.HasPrefix(name, test+" > ")
 }
@@ -203,7 +216,8 @@ func anyConcerned(failures []Failure, a worker.Anomaly) bool {
 	return slices.ContainsFunc(failures, func(f Failure) bool { return concerns(a.Test, f.Test) })
 }
 
-// sentRequests reports whether a test may have sent a request. If no request has named its test, any test may have.
+// sentRequests reports whether a test may have sent a request. If the hook
+// could not attribute any request to a test, every test may have sent one.
 func (r *run) sentRequests(test string) bool {
 	named := false
 	for name, a := range r.tests {
@@ -227,7 +241,8 @@ func (r *run) anomaliesOf(test string, match func(worker.Anomaly) bool) []worker
 
 func causedByLag(a worker.Anomaly) bool { return a.Kind == worker.StaleRead || a.Kind.Permanent() }
 
-// failuresSince returns the tests that fail in r and have passed in the control run.
+// failuresSince returns the tests that failed in the run r but passed in the
+// control run.
 func (r *run) failuresSince(control *run) []Failure {
 	results := make(map[string]hook.Result)
 	for _, result := range r.results {
@@ -241,7 +256,7 @@ func (r *run) failuresSince(control *run) []Failure {
 		}
 		f := Failure{Test: before.Test, Error: result.Error, Causes: r.anomaliesOf(before.Test, causedByLag)}
 		if result.State != hook.Failed && (r.passed || len(f.Causes) == 0 || len(r.results) == 0) {
-			continue // the runner did not get to this test, or hearsay does not know
+			continue // the runner never reached this test, or its result is unknown
 		}
 		if len(f.Causes) == 0 {
 			f.Causes = r.earlierCauses(control.results[:i], before.Test, results)
@@ -259,8 +274,9 @@ func (r *run) failuresSince(control *run) []Failure {
 	return failures
 }
 
-// earlierCauses returns the anomalies of the last earlier test in the same file that may have left something wrong
-// behind: it has failed, or done permanent damage.
+// earlierCauses looks for an earlier test in the same file that may have left
+// wrong data behind for this test, because it failed or did permanent damage.
+// It returns the anomalies of the latest such test.
 func (r *run) earlierCauses(earlier []hook.Result, test string, results map[string]hook.Result) []worker.Anomaly {
 	file, _, _ := strings.Cut(test, " > ")
 	for _, e := range slices.Backward(earlier) {
@@ -275,8 +291,9 @@ func permanent(causes []worker.Anomaly) bool {
 	return slices.ContainsFunc(causes, func(a worker.Anomaly) bool { return a.Kind.Permanent() })
 }
 
-// examineLagRun takes a run in which requests have lagged. It adds the warnings and the unexplained failures to r,
-// and returns the findings.
+// examineLagRun compares a run in which writes lagged with the control run. It
+// adds the warnings and the unexplained failures to r, and returns the
+// findings.
 func (r *Report) examineLagRun(control, lagged *run, repeat func(flags ...string) string) (findings []Finding) {
 	failures := lagged.failuresSince(control)
 	for _, failure := range failures {
@@ -290,7 +307,8 @@ func (r *Report) examineLagRun(control, lagged *run, repeat func(flags ...string
 		switch {
 		case anyConcerned(failures, a) || anyConcerned(r.Broken, a):
 		case a.Kind == worker.DuplicateKey && lagged.activity(a.Test).anomalies[a.Kind] == 1:
-			// The test is content, so the key is probably an item of its own.
+			// The test passed and this happened only once, so the new key is
+			// probably a separate item and not a duplicate.
 		case a.Kind.Permanent():
 			r.warn(Warning{a, lagged.explain(Failure{Causes: []worker.Anomaly{a}}, repeat).Repeat})
 		case a.Kind.Refusal():
@@ -300,7 +318,8 @@ func (r *Report) examineLagRun(control, lagged *run, repeat func(flags ...string
 	return findings
 }
 
-// addFinding adds f, unless the test is known to fail in that way.
+// addFinding adds f, unless the report already has a finding for the same test
+// and the same lagging requests.
 func (r *Report) addFinding(f Finding) {
 	i := slices.IndexFunc(r.Findings, func(g Finding) bool {
 		return g.Test == f.Test && slices.EqualFunc(g.Lagged, f.Lagged, func(a, b Lagged) bool { return a.Target == b.Target })
@@ -308,11 +327,12 @@ func (r *Report) addFinding(f Finding) {
 	if i < 0 {
 		r.Findings = append(r.Findings, f)
 	} else if f.Profile == profile.WorkersKV.String() {
-		r.Findings[i] = f // it happens more often
+		r.Findings[i] = f // prefer this profile, whose stale reads are more common in production
 	}
 }
 
-// explain adds to a failure the requests whose lag it has met.
+// explain turns a failure into a Finding, by adding the lagging requests whose
+// writes the test missed, and the command that repeats the failure.
 func (r *run) explain(failure Failure, repeat func(flags ...string) string) Finding {
 	f := Finding{Failure: failure, Permanent: permanent(failure.Causes)}
 	lag, flags := profile.WorkersKV, []string(nil)

@@ -18,7 +18,8 @@ import (
 )
 
 const (
-	// A run keeps up to maxAnomalies, and up to maxOfKind of one kind for each test.
+	// A run keeps at most maxAnomalies anomalies in total, and at most maxOfKind
+	// of each kind for each test.
 	maxAnomalies, maxOfKind = 100_000, 20
 	// maxTail is the number of lines that are kept of a command's output.
 	maxTail = 30
@@ -28,13 +29,17 @@ const (
 	progressInterval = 20 * time.Second
 )
 
-// A plan says how a run differs from the control run, whose plan is empty.
+// A plan says how a run differs from the control run, which has no stale reads
+// and no faults. The plan of the control run is empty.
 type plan struct {
-	// lag has the requests whose writes lag.
+	// lag maps each request whose writes are hidden from other requests to the
+	// profile that decides how they are hidden.
 	lag map[Target]profile.Profile
-	// roam has the tests whose own calls each go to another region.
+	// roam is the set of tests that roam: each KV call that such a test makes
+	// directly goes to a different region.
 	roam map[string]bool
-	// fault is injected into one call of each test in faultAt, which has the number of that call.
+	// fault is injected into one KV call of each test in faultAt. faultAt maps
+	// the name of the test to the number of that call, counted from 1.
 	fault   worker.Fault
 	faultAt map[string]int
 }
@@ -60,11 +65,12 @@ type run struct {
 
 // An activity is what one test has done in a run.
 type activity struct {
-	requests bool // it has sent some
-	ownCalls bool // it has called KV itself
-	calls    int  // of its requests
-	writes   int  // among those calls
-	// concurrent says that the name is that of a group of concurrent tests.
+	requests bool // the test has sent a request to a Worker
+	ownCalls bool // the test has called KV directly
+	calls    int  // number of KV calls that its requests made
+	writes   int  // number of those calls that were writes
+	// concurrent is true if this activity belongs to a group of concurrent
+	// tests, which the hook cannot tell apart.
 	concurrent bool
 	anomalies  map[worker.Kind]int
 }
@@ -73,14 +79,15 @@ type activity struct {
 type tail []string
 
 func (t *tail) add(line string) {
-	if strings.TrimSpace(line) != "" && !strings.HasPrefix(line, "workerd/") { // workerd logs its own warnings
+	if strings.TrimSpace(line) != "" && !strings.HasPrefix(line, "workerd/") { // skip the warnings that workerd logs about itself
 		*t = append((*t)[max(0, len(*t)+1-maxTail):], line)
 	}
 }
 
 func (t tail) String() string { return "    | " + strings.Join(t, "\n    | ") }
 
-// activity returns that of a test, by its short name. The caller has locked r.mu, or the run is over.
+// activity returns what a test has done so far, given its name as shortened by
+// Search.testName. The caller must hold r.mu, unless the run is over.
 func (r *run) activity(test string) *activity {
 	if r.tests[test] == nil {
 		r.tests[test] = &activity{anomalies: make(map[worker.Kind]int)}
@@ -216,7 +223,8 @@ func (s *Search) runCommand(ctx context.Context, r *run, g *worker.Gateway, comm
 	}
 }
 
-// takeResults copies the results from the hook's log. Tests of one name count as one, which fails if any of them does.
+// takeResults copies the results from the hook's log. Tests with the same name
+// are merged into one result, which is a failure if any of them failed.
 func (r *run) takeResults() {
 	index := make(map[string]int)
 	for _, result := range r.log.Results {
@@ -231,7 +239,8 @@ func (r *run) takeResults() {
 	}
 }
 
-// checkReached returns an error unless the run has used hearsay.
+// checkReached returns an error that explains the cause if no KV call of the
+// run reached hearsay, or if the hook failed.
 func (r *run) checkReached() error {
 	if r.calls > 0 && r.log.Failure == "" {
 		return nil
@@ -250,8 +259,9 @@ func (r *run) checkReached() error {
 	return fmt.Errorf("no KV call reached hearsay, so nothing was checked: %w", reason)
 }
 
-// A lazyServer is the development server behind WORKER_URL. Most tests run the Worker themselves, so the first
-// request starts it.
+// A lazyServer is the development server behind WORKER_URL. It is started only
+// by the first request to that URL, because most tests run the Worker
+// themselves and never need it.
 type lazyServer struct {
 	start func() // runs once
 	ready chan struct{}
@@ -299,7 +309,7 @@ func (s *Search) startServer(ctx context.Context, g *worker.Gateway, l *lazyServ
 	return nil
 }
 
-// url is a worker.Upstream.
+// url implements worker.Upstream. The first call starts the server.
 func (l *lazyServer) url(ctx context.Context) (*url.URL, error) {
 	l.mu.Lock()
 	if !l.started {
@@ -318,7 +328,9 @@ func (l *lazyServer) url(ctx context.Context) (*url.URL, error) {
 	return l.server.URL(ctx)
 }
 
-// seal prevents a later start. If the server was started, seal waits until it is ready, and returns true.
+// seal prevents the server from being started later. If it has already been
+// started, seal waits until that start has succeeded or failed, and returns
+// true.
 func (l *lazyServer) seal() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -332,7 +344,8 @@ func (l *lazyServer) seal() bool {
 
 var errOver = errors.New("the run is over")
 
-// finish reports whether the tests have used the server, and returns an error if it has failed them.
+// finish returns the log of the server's hook, and whether the tests used the
+// server. It returns an error if the server failed to start or has exited.
 func (l *lazyServer) finish() (log hook.Log, started bool, err error) {
 	if !l.seal() {
 		return log, false, nil

@@ -1,8 +1,11 @@
 // Package suite finds the tests of a project that depend on fresh reads.
 //
-// A [Search] runs the project's test command several times. In the first run, the control run, KV is strongly
-// consistent. Each later run lags the writes of one request of each test, and the [Report] explains the tests that
-// fail only then. Read search.go first, and then store.go, which says what a lag means for a read.
+// A [Search] runs the project's test command several times. In the first run,
+// the control run, KV is strongly consistent. Each later run picks one request
+// of each test and makes its writes lag, which means that other requests do not
+// see them yet. Finally, the [Report] explains the tests that fail only then.
+// Read search.go first, and then store.go, which says what a lag means for a
+// read.
 package suite
 
 import (
@@ -24,7 +27,8 @@ import (
 	"hearsay/node/profile"
 )
 
-// A Target names a request: the Number-th request of a test that writes to KV, counted from 1.
+// A Target identifies a request by its test and its position. Number counts
+// only those requests of the test that write to KV, starting at 1.
 type Target struct {
 	// Test is empty if hearsay does not know the test runner. Number then counts over the whole run.
 	Test   string `json:"test"`
@@ -50,17 +54,21 @@ type Search struct {
 	Command worker.Command
 	// Serve is the command line of the development server, for tests that fetch WORKER_URL.
 	Serve []string
-	// Regions have the URLs in WORKER_URLS.
+	// Regions lists the regions that get a URL in WORKER_URLS.
 	Regions []string
 	Limits  worker.Limits
 
-	// Profiles are the ways in which writes lag. Under profile.WorkersKV, a get is stale only in a region that
-	// has cached the key. Under profile.Adversarial, every get in another region is. Lists are stale under both.
-	// Without any profile, there is only the control run.
+	// Profiles are the ways in which writes lag. Under profile.WorkersKV, a get
+	// is stale only in a region that has cached the key. Under
+	// profile.Adversarial, every get in a region other than the writer's is
+	// stale. Lists are stale under both. Without any profile, there is only the
+	// control run.
 	Profiles []profile.Profile
-	// Only replaces the search by one run that lags these requests under the last of the Profiles.
+	// Only, if it is not nil, replaces the search by a single run. In that run
+	// the writes of these requests lag, under the last element of Profiles.
 	Only []Target
-	// Budget bounds the time of the runs with lag. There is always at least one, if any request needs it.
+	// Budget limits the total time of the runs in which writes lag. The first
+	// such run is always made, even if it exceeds the budget.
 	Budget time.Duration
 	// Strict is copied to the report.
 	Strict bool
@@ -76,7 +84,7 @@ type Search struct {
 	Output io.Writer
 
 	dir         string         // the current directory, with a separator at its end
-	server      worker.Command // for Serve, once it is needed
+	server      worker.Command // the command for Serve; set when the server is first needed
 	needsServer bool
 	control     *run
 	report      *Report
@@ -127,7 +135,8 @@ func (s *Search) runControl(ctx context.Context) (err error) {
 	return err
 }
 
-// compare runs the tests under a plan. A lag can make a test wait forever, so the run has a time limit.
+// compare runs the tests under the plan p, for comparison with the control run.
+// A lagging write can make a test wait forever, so the run has a time limit.
 func (s *Search) compare(ctx context.Context, p plan, announcement string) (*run, error) {
 	s.Progress(announcement)
 	timeout := 30*time.Second + 3*s.control.took
@@ -141,14 +150,18 @@ func (s *Search) compare(ctx context.Context, p plan, announcement string) (*run
 	return r, err
 }
 
-// A trial is one way to lag one request.
+// A trial is one experiment of the search: making the writes of one request lag
+// under one profile.
 type trial struct {
 	target  Target
 	profile profile.Profile
 }
 
-// trials returns those that can make a read stale, as the control run has shown. Each request gets its strongest
-// lag first. A cached read can fail a test that passes that, because a request then sees only some of the writes.
+// trials returns the trials that can make a read stale, judging by the reads of
+// the control run. The first trial for each request uses the profile that makes
+// the most reads stale. A request may get a second trial under
+// profile.WorkersKV, because a test that tolerates missing all of the writes
+// can still fail if cached reads hide only some of them.
 func (s *Search) trials() []trial {
 	var first, second []trial
 	cached, late := slices.Contains(s.Profiles, profile.WorkersKV), slices.Contains(s.Profiles, profile.Adversarial)
@@ -164,7 +177,7 @@ func (s *Search) trials() []trial {
 			}
 		}
 	}
-	known := make(map[trial]bool) // the attempts of a test have the same targets
+	known := make(map[trial]bool) // drop duplicates, which arise when the runner retries a test
 	return slices.DeleteFunc(append(first, second...), func(t trial) bool {
 		repeated := known[t]
 		known[t] = true
@@ -172,18 +185,21 @@ func (s *Search) trials() []trial {
 	})
 }
 
-// A schedule has the trials that are still to be made. Several of them share a run if no test notices more than
-// one: two lags could cancel each other, and a failure could not be traced to either.
+// A schedule has the trials that are still to be made. Several trials can share
+// a run as long as no test is affected by more than one of them. Otherwise two
+// lags could cancel each other, and a failure could not be traced to either.
 type schedule struct {
 	pending []trial
-	// reaches has the tests that the lag of each request is known to reach.
+	// reaches maps each request to the tests that are known to be affected if
+	// its writes lag.
 	reaches map[Target]map[string]bool
 }
 
-// learn takes the control run or a later one. It returns the requests whose lags have met in a test.
+// learn updates s.reaches from the run r. It returns the lagging requests that
+// interfered with each other in r, because they affected the same test.
 func (s *schedule) learn(r *run) (met map[Target]bool) {
 	met = make(map[Target]bool)
-	first := make(map[string]Target) // by test
+	first := make(map[string]Target) // the first lagging request that affected each test
 	for _, w := range r.store.order {
 		if s.reaches[w.Target] == nil {
 			s.reaches[w.Target] = make(map[string]bool)
@@ -242,7 +258,8 @@ func (s *Search) lagRequests(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		// A trial stays for a later run if it has met another one, or if its test has ended before the request.
+		// A trial must be repeated in a later run if it affected the same test as
+		// another trial, or if its test ended before it sent the request.
 		made, met := r.lagged(), todo.learn(r)
 		if len(made) == 0 {
 			for target, lag := range p.lag {
@@ -258,7 +275,10 @@ func (s *Search) lagRequests(ctx context.Context) error {
 			}
 		}
 	}
-	// These need several lags at once, or the budget has left no time to tell which one.
+	// An ambiguous finding is one in which several lags affected the test.
+	// Report it if the test has no clearer finding: either the failure needs
+	// several lags at once, or the budget ran out before they could be tried
+	// separately.
 	for _, f := range ambiguous {
 		if !slices.ContainsFunc(s.report.Findings, func(g Finding) bool { return g.Test == f.Test }) {
 			s.report.addFinding(f)
@@ -280,7 +300,7 @@ func (r *run) lagged() map[trial]bool {
 	return made
 }
 
-// repeat makes the run of Only.
+// repeat makes the single run that Search.Only asks for.
 func (s *Search) repeat(ctx context.Context) error {
 	p := plan{lag: make(map[Target]profile.Profile)}
 	for _, target := range s.Only {
@@ -299,7 +319,8 @@ func (s *Search) repeat(ctx context.Context) error {
 	return nil
 }
 
-// roam checks the tests that call KV themselves and send no request.
+// roam checks the tests that send no request but call KV directly. It makes one
+// run in which each of their calls goes to a different region.
 func (s *Search) roam(ctx context.Context) error {
 	p := plan{roam: make(map[string]bool)}
 	for _, test := range s.report.NotChecked {

@@ -27,8 +27,10 @@ const (
 	maxCached = 1 << 20
 )
 
-// A lagStore is the worker.Store of one run. It is strongly consistent, except for the writes that its plan makes
-// lag. Time plays no part in that: only worker.Settle ends a lag.
+// A lagStore is the worker.Store of one run. It is strongly consistent, except
+// that it hides the writes of the requests in plan.lag from other requests.
+// Such writes are said to lag. A lag does not end as time passes, but only with
+// the action worker.Settle.
 type lagStore struct {
 	plan plan
 	// testName shortens the name of a test as the hook reports it.
@@ -38,10 +40,10 @@ type lagStore struct {
 	storages map[string]*storage
 	lastSeq  int64
 	bytes    int
-	err      error // the first bound that the run has exceeded
+	err      error // set if the run has exceeded maxBytes or maxCached
 
 	writers map[string]*writer // by the id of the request
-	numbers map[attempt]int    // the writing requests so far
+	numbers map[attempt]int    // number of requests that have written so far, for each attempt of a test
 	order   []*writer
 }
 
@@ -50,26 +52,34 @@ type attempt struct {
 	number int
 }
 
-// A writer is a request that has written, or a single call of a test that roams.
+// A writer is a request that has written to KV. In a test whose direct KV calls
+// each go to a different region (see plan.roam), every such write is a writer
+// of its own.
 type writer struct {
 	Lagged
 	place string
-	// lag says how the writes lag. With profile.Fast they do not.
+	// lag is the profile under which the writer's writes are hidden. It is
+	// profile.Fast if they are not hidden.
 	lag profile.Profile
-	// missed counts for each profile the reads that are stale if the writes lag under it.
+	// missed counts, for each profile, the reads that would be stale if the
+	// writer's writes lagged under that profile.
 	missed map[profile.Profile]int
-	// reaches has the writer's own test, and the tests with a read that its lag changes or would change.
+	// reaches is the set of tests that a lag of this writer affects: its own
+	// test, and every test with a read whose result the lag changes or would
+	// change.
 	reaches map[string]bool
 }
 
-// A reader is the maker of a get or a list.
+// A reader identifies who makes a get or a list, and where.
 type reader struct {
-	request string // its id, empty for a test that roams
+	request string // id of the request; empty for a test's direct call (see plan.roam)
 	place   string
 }
 
-// place returns where a request runs. Requests that name no region have the empty place: they all write in one
-// region, and read in another.
+// place returns where a request runs, which is its Durable Object or its
+// region. A get sees the writes from its own place at once. The place is empty
+// if the request has neither. Such requests are treated as if they all wrote in
+// one region and read in another.
 func place(r *worker.Request) string {
 	if r.Object != "" {
 		return "object " + r.Object
@@ -80,8 +90,8 @@ func place(r *worker.Request) string {
 // A version is one write of a key. It never changes, so that saved states can share it.
 type version struct {
 	entry  *store.Entry
-	writer *writer // nil for a seed
-	minute int     // of the state when it was written
+	writer *writer // nil for a write that prepares a test's data, which never lags
+	minute int     // the value of state.minute when this version was written
 	// previous is what a reader sees while this version lags. It is nil if the key had no entry.
 	previous *version
 }
@@ -98,14 +108,15 @@ func (v *version) seq() int64 {
 type state struct {
 	keys   *btree.Map[string, *version] // by indexKey
 	cached map[cacheKey]cachedRead
-	minute int // the number of settles
+	minute int // virtual time: the number of Settle actions so far
 }
 
 func indexKey(namespace, key string) string { return namespace + "\x00" + key }
 
 type cacheKey struct{ place, index string }
 
-// A cachedRead is what the cache of a place has of a key.
+// A cachedRead is the entry for one key in the read cache of one region or
+// Durable Object.
 type cachedRead struct {
 	seq    int64 // of the version that was read
 	minute int
@@ -116,7 +127,8 @@ func newState() state {
 	return state{keys: new(btree.Map[string, *version]), cached: make(map[cacheKey]cachedRead)}
 }
 
-// A storage is a state, and those that the test runner has saved.
+// A storage is the current state of a storage directory, together with the
+// earlier states that the test runner has saved with worker.Push.
 type storage struct {
 	state
 	saved []state
@@ -172,17 +184,20 @@ func (s *lagStore) Apply(_ context.Context, a worker.Action, dir string) error {
 	case a == worker.Pop && last >= 0:
 		st.state, st.saved = st.saved[last], st.saved[:last]
 	default:
-		return fmt.Errorf("cannot %s the storage", a)
+		return fmt.Errorf("cannot apply the action %q to the storage directory", a)
 	}
 	return nil
 }
 
-// roams reports whether c is a test's own call that the plan moves to another region.
+// roams reports whether c is a KV call that a test makes directly, and that the
+// plan sends to a region of its own.
 func (s *lagStore) roams(c *worker.Call) bool {
 	return c.Request == nil && !c.Setup && s.plan.roam[s.testName(c.Test)]
 }
 
-// writerOf returns nil for a seed, which never lags.
+// writerOf returns the writer that makes the call c, creating it on the
+// request's first write. It returns nil for a write outside any request, such
+// as one that prepares a test's data, because those never lag.
 func (s *lagStore) writerOf(c *worker.Call) *writer {
 	if s.roams(c) {
 		return &writer{lag: profile.Adversarial, missed: make(map[profile.Profile]int), reaches: make(map[string]bool)}
@@ -202,7 +217,8 @@ func (s *lagStore) writerOf(c *worker.Call) *writer {
 	return w
 }
 
-// readerOf returns nil for an assertion, which sees every write.
+// readerOf returns the reader that makes the call c. It returns nil if the call
+// must see every write, as a test's direct read of its results does.
 func (s *lagStore) readerOf(c *worker.Call) *reader {
 	switch {
 	case s.roams(c):
@@ -233,7 +249,9 @@ func (s *lagStore) write(c *worker.Call, w node.Write) (store.Version, error) {
 	return v.entry.Version, nil
 }
 
-// entry returns the entry of v, which is older by a minute for each settle since it was written. It returns nil for nil.
+// entry returns a copy of the entry of v, or nil if v is nil. Each Settle
+// action since the write moves the copy's expiration a minute earlier, as if
+// that minute had passed.
 func (st *state) entry(v *version) *store.Entry {
 	if v == nil {
 		return nil
@@ -245,7 +263,8 @@ func (st *state) entry(v *version) *store.Entry {
 	return &e
 }
 
-// get returns what c reads of a key, and caches that in the reader's place.
+// get returns what the call c reads for key, and caches the result in the
+// reader's region or Durable Object.
 func (s *lagStore) get(c *worker.Call, key string) worker.Read {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -271,7 +290,7 @@ func (s *lagStore) get(c *worker.Call, key string) worker.Read {
 		cache = cachedRead{shown.seq(), st.minute, c.CacheTTL}
 	}
 	switch {
-	case own(shown): // it was read in the region of the write
+	case own(shown): // do not cache the request's own write, which it read in the region of that write
 	case len(st.cached) < maxCached:
 		st.cached[at] = cache
 	case s.err == nil:
@@ -280,8 +299,9 @@ func (s *lagStore) get(c *worker.Call, key string) worker.Read {
 	return read
 }
 
-// scan calls visit with what a list of c shows of each key in [start, end), until visit returns false. Lists
-// lag everywhere, even for the request that wrote.
+// scan calls visit for each key in [start, end) with what the list call c shows
+// of that key, until visit returns false. A lagging write is hidden from lists
+// in every region, even from the request that made it.
 func (s *lagStore) scan(c *worker.Call, start, end string, visit func(worker.Read) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -296,9 +316,14 @@ func (s *lagStore) scan(c *worker.Call, start, end string, visit func(worker.Rea
 	})
 }
 
-// read returns the newest version that is not hidden from a test. hides says whether the reader misses a version
-// that lags under a profile. read also notes whether it would make a difference if the newest version lagged, so
-// that the search can leave out the runs in which no read would be stale.
+// read returns the version of a key that a reader in the given test sees. It
+// starts at newest and goes back past the lagging versions that are hidden from
+// the reader. The callback hides reports whether a version would be hidden if
+// it lagged under a given profile.
+//
+// read also records, for each profile, whether the result would be stale if the
+// newest version lagged. The search uses that to skip the runs in which no read
+// would be stale.
 func (st *state) read(op worker.Op, test string, newest *version, hides func(*version, profile.Profile) bool) (*version, worker.Read) {
 	result := func(v *version) worker.Read { return worker.Read{Shown: st.entry(v), Newest: st.entry(newest)} }
 	for _, p := range []profile.Profile{profile.WorkersKV, profile.Adversarial} {

@@ -11,9 +11,10 @@ import (
 	"hearsay/node/profile"
 )
 
-// The text of a report shows this much. --output json has everything.
+// These limit how much the text form of a report shows. --output json has
+// everything.
 const (
-	maxCauses = 4   // of one failure
+	maxCauses = 4   // anomalies shown for one failure
 	maxListed = 5   // tests or warnings of one kind
 	maxError  = 200 // characters of a test's error
 )
@@ -66,7 +67,8 @@ func (r *Report) String() string {
 	return strings.TrimRight(p.String(), "\n")
 }
 
-// findings prints the findings by test, and the tests with permanent damage first.
+// findings prints the findings grouped by test, starting with the tests that
+// have permanent damage.
 func (p *printer) findings(all []Finding) {
 	var tests []string
 	for _, permanent := range []bool{true, false} {
@@ -121,7 +123,9 @@ func (p *printer) failure(f Failure) {
 	})
 	causes := distinct
 	if hidden := len(causes) - maxCauses; hidden > 0 {
-		// The first anomaly is where things went wrong, and a permanent one matters most.
+		// Show the first anomaly, because that is where things went wrong, then a
+		// permanent one if it would otherwise be left out, and then the last
+		// ones.
 		keep := slices.IndexFunc(causes[1:], func(a worker.Anomaly) bool { return a.Kind.Permanent() }) + 1
 		if keep == 0 || keep > hidden {
 			keep = hidden + 1
@@ -244,8 +248,10 @@ func (p *printer) notChecked(r *Report) {
 	}
 }
 
-// suggestSettle names the request that causes the most temporary findings, because it often belongs to a shared
-// helper such as a login.
+// suggestSettle advises calling settle if some findings come from temporary
+// staleness. It names the request that causes most of them, because that
+// request often belongs to a shared helper such as a login, where one call
+// fixes many tests.
 func (p *printer) suggestSettle(all []Finding) {
 	var commonest string
 	counts := make(map[string]int)
