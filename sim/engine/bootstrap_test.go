@@ -65,12 +65,16 @@ func TestRecovery(t *testing.T) {
 		}
 		slices.Sort(lost)
 		const lostAt = 10 * time.Second
-		w := newWorld(sim.Config{Seed: seed, Nodes: nodes, Start: sim.StartAsMembers, For: 20 * time.Second, Pace: 100 * time.Millisecond, Faults: []sim.Fault{
+		faults := []sim.Fault{
 			{ID: 1, Spec: fault.NetLoss{Probability: 0.6}, At: lostAt - time.Second, For: time.Second},
 			{ID: 2, Spec: fault.ClusterLoseMajority{}, At: lostAt, For: time.Second, On: lost},
 			{ID: 3, Spec: fault.NetLoss{Probability: fault.FromPermille(int(seed%3) * 150)}, At: lostAt, For: 10 * time.Second},
 			{ID: 4, Spec: fault.ProcCrashOnVote{}, At: lostAt + sim.Between(sim.Rand(seed, "crash"), 0, 8*time.Second), For: 2 * time.Second, On: othersOf(nodes, lost...)[:1]},
-		}})
+		}
+		if seed%3 == 0 {
+			faults = slices.Delete(faults, 2, 3) // no loss during the recovery
+		}
+		w := newWorld(sim.Config{Seed: seed, Nodes: nodes, Start: sim.StartAsMembers, For: 20 * time.Second, Pace: 100 * time.Millisecond, Faults: faults})
 		for w.Step() {
 		}
 		if r := w.Result(); r.Violation != nil || r.Stats.ClustersCreated != 2 {
