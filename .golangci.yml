@@ -83,7 +83,7 @@ linters:
         text: exported method .*\.(EventName|GossipMessage) should have comment
       # Time passes in a testing/synctest bubble by sleeping.
       - linters: [forbidigo]
-        source: time\.Sleep\(.*\) // within the bubble
+        source: time\.Sleep\(.*\) // virtual time
 
 formatters:
   enable: [gofmt]

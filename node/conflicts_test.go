@@ -35,23 +35,22 @@ func newTestNodes(t *testing.T, ids ...store.NodeID) map[store.NodeID]*testNode 
 	return all
 }
 
-func (p *testNode) start(t *testing.T, id store.NodeID, st store.Store) {
+func (n *testNode) start(t *testing.T, id store.NodeID, st store.Store) {
 	t.Helper()
 	cfg := node.DefaultConfig()
 	cfg.ID, cfg.Region, cfg.Bootstrap = id, "r", true
 	cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
 	cfg.Observe = func(e node.Event) {
-		p.events = append(p.events, e.EventName())
+		n.events = append(n.events, e.EventName())
 		if l, ok := e.(node.UpdateLost); ok {
-			p.lost = append(p.lost, p.describe(l))
+			n.lost = append(n.lost, n.describe(l))
 		}
 	}
-	n, err := node.New(cfg, st)
-	if err != nil {
+	var err error
+	if n.Node, err = node.New(cfg, st); err != nil {
 		t.Fatalf("New: %v", err)
 	}
 	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "all"}})
-	p.Node = n
 }
 
 // describe formats l using the values of its two writes.

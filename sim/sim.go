@@ -363,7 +363,8 @@ type Reseed struct {
 // conflict.
 const HotKeys = 4
 
-// NodeIDs returns the name of each machine, which is also the ID of its first node.
+// NodeIDs returns the ID of the node that each simulated machine starts with, which is also the
+// machine's name. A machine that loses its disk starts again as a node with a new ID.
 func (cfg Config) NodeIDs() []string {
 	cfg = cfg.Complete()
 	ids := make([]string, cfg.Nodes)

@@ -33,7 +33,7 @@ func addKVFlags(cmd *cobra.Command) *kvFlags {
 	f := &kvFlags{api: address{url: defaultAPI}, stderr: cmd.ErrOrStderr}
 	cmd.PersistentFlags().Var(&f.api, "api", "client port of a node")
 	cmd.PersistentFlags().StringVar(&f.bookmark, "bookmark", "", "file that records what earlier commands have read and written, so that this one sees at least as much at any node")
-	cmd.PersistentFlags().DurationVar(&f.timeout, "timeout", time.Minute, "how long to wait for each response; with --write all, the node waits half as long for the other regions")
+	cmd.PersistentFlags().DurationVar(&f.timeout, "timeout", time.Minute, "how long to wait for each response; with --write all, the node waits at most half of this time for the other regions")
 	f.level = choice{node.AckPreferRegion.String(), node.AckNames()}
 	cmd.PersistentFlags().Var(&f.level, "write", writeLevelUsage)
 	completeFlag(cmd, "write", cobra.FixedCompletions(node.AckNames(), cobra.ShellCompDirectiveNoFileComp))

@@ -74,7 +74,8 @@ The command succeeds only if the node confirms that it has left. If it fails, ke
 data directory, which may have the only copy of some writes. When --wait runs out, the node keeps
 trying and still rejects writes. To keep it in the cluster, use --cancel or restart it.
 
---admin must include the node's own admin port, or be the web UI of 'hearsay dev'. A drained
+--admin must include the admin port of the node to drain. With 'hearsay dev', give the address of
+its web UI instead. A drained
 node of 'hearsay dev' does not exit, and keeps serving stale reads.`,
 		Example: `  hearsay cluster drain us-east-2 --admin http://127.0.0.1:8713
   hearsay cluster drain us-east-2 --cancel --admin http://127.0.0.1:8713

@@ -124,7 +124,7 @@ func cloudflareURL() string {
 }
 
 // cloudflare returns the account that arg names, or nil if arg is a path.
-func (c *kvFlags) cloudflare(arg string) (*migrate.Account, error) {
+func (f *kvFlags) cloudflare(arg string) (*migrate.Account, error) {
 	id, ok := strings.CutPrefix(arg, "cloudflare:")
 	if !ok {
 		return nil, nil
@@ -137,8 +137,8 @@ func (c *kvFlags) cloudflare(arg string) (*migrate.Account, error) {
 		return nil, usageError("CLOUDFLARE_API_TOKEN is empty; set it to a token for Workers KV")
 	}
 	base := cloudflareURL()
-	fmt.Fprintf(c.stderr(), "using the account %s at %s\n", id, base) // show the URL, because CLOUDFLARE_API_BASE_URL may be left pointing to a node
-	return &migrate.Account{API: client.Cloudflare(&client.Client{URL: base, Timeout: c.timeout}, id, token), Log: c.stderr()}, nil
+	fmt.Fprintf(f.stderr(), "using the account %s at %s\n", id, base) // show the URL, because CLOUDFLARE_API_BASE_URL may be left pointing to a node
+	return &migrate.Account{API: client.Cloudflare(&client.Client{URL: base, Timeout: f.timeout}, id, token), Log: f.stderr()}, nil
 }
 
 // addCopy adds the flags that import and export share, and returns the function that runs the copy.

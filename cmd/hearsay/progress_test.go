@@ -17,7 +17,7 @@ func TestProgressWithoutTerminal(t *testing.T) {
 		cmd.SetErr(&stderr)
 		bytes, keys := newProgress(cmd, "restore", 8<<20, "bytes"), newProgress(cmd, "import", unknownTotal, "keys")
 		for range 2 {
-			bytes.Write(make([]byte, 1<<20))
+			_, _ = bytes.Write(make([]byte, 1<<20))
 			keys.set(keys.done+10, "at notes/k")
 			<-time.After(time.Second) // in virtual time
 		}

@@ -30,9 +30,9 @@ var (
 // claimInterval is the time after which claims and grants are sent again.
 const claimInterval = 200 * time.Millisecond
 
-// An initAttempt is a call of Init whose result InitResult has not returned yet.
+// An initAttempt tracks a call of Init until InitResult reports its outcome.
 type initAttempt struct {
-	nodes    []store.NodeID // the nodes to claim, excluding this node
+	nodes    []store.NodeID // the other nodes, which must each agree to this attempt and no other (a claim)
 	deadline time.Duration
 	// claim identifies the current round of claims, and is zero between rounds. A round ends
 	// permanently when it yields to a rival, and the next one starts no earlier than nextRound.

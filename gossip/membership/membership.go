@@ -172,13 +172,13 @@ type Message struct {
 	Accepted Ballot
 	Value    Epoch
 	Newcomer Member // the sender of a JoinRequest
-	// Removals lists the nodes that a Prepare proposes to remove, sorted.
-	//
-	// In the Promise that answers it, Held lists which writes the sender has durably stored of those
-	// nodes and of all nodes that were removed earlier. Timestamp is above all of these writes. In a
-	// CheckQuorum, Timestamp is the sender's wall clock instead.
-	Removals  []store.NodeID
-	Held      []SeqRange
+	// Removals, in a Prepare, lists the nodes to remove, sorted.
+	Removals []store.NodeID
+	// Held, in a Promise, lists the writes that the sender has durably stored from the nodes in the
+	// Prepare's Removals and from the nodes that were removed earlier.
+	Held []SeqRange
+	// Timestamp, in a Promise, is above every write in Held. In a CheckQuorum it is the sender's wall
+	// clock, which the QuorumAck echoes.
 	Timestamp clock.Timestamp
 	// These fields are set in a Promise; see memberReport. Tiebreaker is the nearest node in another
 	// region, if the sender knows one.

@@ -85,7 +85,7 @@ func TestStatusesMatchSentinels(t *testing.T) {
 
 // Any web server can respond with status 200, so that alone confirms nothing.
 func TestOtherServersConfirmNothing(t *testing.T) {
-	url, ctx := serve(t, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "{}") }), t.Context()
+	url, ctx := serve(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "{}") }), t.Context()
 	c, admin := client.New(url), client.NewAdmin(url)
 	second := func(_ any, err error) error { return err }
 	for name, err := range map[string]error{

@@ -45,13 +45,13 @@ func (f Fault) Validate() error {
 	case f.At < 0 || f.For < 0:
 		return fmt.Errorf("%s: at is %v and for is %v, but neither may be negative", kind.Name, f.At, f.For)
 	case kind.Target == Links && hasLink && len(f.On) > 0:
-		return fmt.Errorf("%s: give either on, or from and to", kind.Name)
+		return fmt.Errorf(`%s: give either "on", or "from" and "to"`, kind.Name)
 	case kind.Target != Links && (hasLink || len(f.On) == 0):
-		return fmt.Errorf("%s affects nodes: name them in on, and omit from and to", kind.Name)
+		return fmt.Errorf(`%s affects nodes, not links: list them in "on", and omit "from" and "to"`, kind.Name)
 	case kind.Target == NodesBy && len(f.By) == 0:
-		return fmt.Errorf("%s needs by, the nodes that carry it out", kind.Name)
+		return fmt.Errorf(`%s needs "by", the nodes that carry it out`, kind.Name)
 	case kind.Target != NodesBy && len(f.By) > 0:
-		return fmt.Errorf("%s takes no nodes in by", kind.Name)
+		return fmt.Errorf(`%s takes no nodes in "by"`, kind.Name)
 	}
 	return checkRanges(f.Spec)
 }

@@ -155,7 +155,7 @@ const scopeFields = "on after within except by"
 func (r *reader) propertyFields(n text, name string) string {
 	if known := properties(); !slices.Contains(known, name) {
 		if name != strings.ToLower(name) {
-			r.fail(n, "there is no property %s: %s covers all promises, and other properties are in lower case", name, Contract)
+			r.fail(n, "there is no property %s: %s stands for all guarantees, and the other properties are in lower case", name, Contract)
 		}
 		r.fail(n, "there is no property %s%s", name, suggest(name, known))
 	}

@@ -94,7 +94,7 @@ func TestErrors(t *testing.T) {
 		{"too many faults", small + "faults: [{do: proc.pause, on: all, every: 1ms, until: 1h}]\n", "repeats 3600000 times"},
 		{"an unknown property", small + "assert: [{always: read_your_write}]\n", "7:19: there is no property read_your_write, did you mean read_your_writes?"},
 		{"another unknown property", small + "assert: [{always: ttl}]\n", "7:19: there is no property ttl"},
-		{"a promise as a property", small + "assert: [{always: Durability}]\n", "7:19: there is no property Durability: contract covers all promises"},
+		{"a promise as a property", small + "assert: [{always: Durability}]\n", "7:19: there is no property Durability: contract stands for all guarantees"},
 		{"a share without its sign", small + "assert: [{expect: availability, le: 5}]\n", "7:37: assert[0].le is 5, want 0% to 100%"},
 		{"a blank value", small + "assert:\n  - always:\n", "assert[0].always is empty, want the name"},
 		{"a tab", small + "time:\n\trun: 5s\n", "the same indentation, by spaces"},

@@ -21,8 +21,8 @@ type Lesson struct {
 	Title    string    `json:"title"`
 	Story    string    `json:"story"`
 	Question *Question `json:"question,omitempty"`
-	// Anomaly is the ID of the badge (a guarantee; see Badge) that the first setting violates, or
-	// that the player of a game must violate.
+	// Anomaly is the ID of the guarantee to be violated (see Badge): by Settings[0] in a lesson, or
+	// by the player in a game.
 	Anomaly   string    `json:"anomaly,omitempty"`
 	Settings  []Setting `json:"settings"`
 	Price     *Cost     `json:"price,omitempty"`

@@ -132,7 +132,8 @@ func TestWorkerDev(t *testing.T) {
 			s.testExplanations(t)
 
 			p.file(t, "routes.js", strings.Replace(readFile(t, p.dir, "routes.js"), "version 1", "version 2", 1))
-			for end := time.Now().Add(startTime); s.get(virginia, "/version") != "version 2"; time.Sleep(20 * time.Millisecond) {
+			tick := time.Tick(20 * time.Millisecond)
+			for end := time.Now().Add(startTime); s.get(virginia, "/version") != "version 2"; <-tick {
 				if time.Now().After(end) {
 					t.Fatal("the Worker was not reloaded")
 				}

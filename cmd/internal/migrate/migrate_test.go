@@ -331,11 +331,11 @@ func TestPositionMustFit(t *testing.T) {
 		to Destination
 		at Position
 	}{
-		"another source": {filled, Position{"other", "a"}},
-		"another file":   {filled, Position{"n", "other"}},
-		"a new cluster":  {newAccount(t), Position{"n", "a"}},
-		"a new directory":   {newDirectory(t), Position{"n", "a"}},
-		"a torn file":    {torn, Position{"n", "a"}},
+		"another source":  {filled, Position{"other", "a"}},
+		"another file":    {filled, Position{"n", "other"}},
+		"a new cluster":   {newAccount(t), Position{"n", "a"}},
+		"a new directory": {newDirectory(t), Position{"n", "a"}},
+		"a torn file":     {torn, Position{"n", "a"}},
 	} {
 		if err := (&Copy{At: tt.at}).Run(t.Context(), tt.to, from); !errors.Is(err, ErrNoResume) {
 			t.Errorf("%s: got %v, want ErrNoResume", name, err)

@@ -115,9 +115,9 @@ func guardGroup(id int) (stop func()) {
 // endGroup terminates the remaining processes of the process group id. They get
 // leftoverWait to remove their temporary files before they are killed.
 func endGroup(id int) {
-	const poll = 10 * time.Millisecond
-	for end := time.Now().Add(leftoverWait); syscall.Kill(-id, 0) == nil && time.Now().Before(end); time.Sleep(poll) {
-		_ = syscall.Kill(-id, syscall.SIGTERM)
+	tick := time.Tick(10 * time.Millisecond)
+	for end := time.Now().Add(leftoverWait); syscall.Kill(-id, syscall.SIGTERM) == nil && time.Now().Before(end); {
+		<-tick
 	}
 	_ = syscall.Kill(-id, syscall.SIGKILL) // usually no process is left
 }

@@ -80,7 +80,7 @@ func (r *restorer) run() error {
 		errs = append(errs, r.restore.Err())
 	}
 	if lost := r.done.Lost; lost.Count > 0 {
-		errs = append(errs, fmt.Errorf("the backup replaced writes that were in flight from other nodes, so write these keys again: %v; 'hearsay cluster conflicts' shows the lost values", lost))
+		errs = append(errs, fmt.Errorf("the restore overwrote writes that were in flight from other nodes: %v; find the lost values with 'hearsay cluster conflicts', and write these keys again", lost))
 	}
 	if left := r.done.MaybeDeleted; left.Count > 0 {
 		errs = append(errs, fmt.Errorf("these keys were left out, because they may have been deleted since the backup: %v; add --revive to write them", left))

@@ -23,7 +23,7 @@ const (
 	KeepMin                                     // that limit stays in force even if the proposer accepts a competing proposal
 	StampAboveMin                               // the timestamps of an admitted node are above the epoch's minTimestamp
 	RejectBelowStable                           // writes at or below the stable timestamp are accepted only from a snapshot
-	SnapshotIfBehind                            // a node whose resolved timestamp is below a peer's stable timestamp sends nothing until it has installed a snapshot
+	SnapshotIfBehind                            // if a node's resolved timestamp is below a peer's stable timestamp, it must install a snapshot before it sends anything
 	StableSynced                                // the stable timestamp is based only on resolved timestamps that are synced
 	StableAllMembers                            // the stable timestamp is the minimum over all members
 	VectorBeforeScan                            // a snapshot carries the donor's version vector from before the scan

@@ -305,7 +305,7 @@ func (s *Search) repeat(ctx context.Context) error {
 	p := plan{lag: make(map[Target]profile.Profile)}
 	for _, target := range s.Only {
 		if !slices.ContainsFunc(s.control.store.order, func(w *writer) bool { return w.Target == target }) {
-			return fmt.Errorf("the control run has no request %q; use --lag as a report has printed it, in the same directory", target)
+			return fmt.Errorf("--lag %q matches no request of the run without lag; copy the value from a report, and run the command in the same directory", target)
 		}
 		p.lag[target] = s.Profiles[len(s.Profiles)-1]
 	}
