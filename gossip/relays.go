@@ -168,9 +168,10 @@ func (r *relays) choose(region string) *peer {
 	return candidates[max(0, slices.IndexFunc(candidates, (*peer).CanRelay))]
 }
 
-// NoteConfirmed frees p's window after a status has updated its version vector, and reinstates p if it
-// had timed out. If the status is a timely answer from a relay, NoteConfirmed uses it to measure the
-// round-trip time and reports true.
+// NoteConfirmed is called after a status from p has updated p's version vector. It drops the
+// confirmed batches from p's window. If p had timed out, it may relay again once it confirms a
+// batch, or answers with none outstanding. Otherwise, if p is in another region and the status is an
+// answer that confirms a batch, NoteConfirmed samples the round-trip time and reports true.
 func (r *relays) NoteConfirmed(now clock.Reading, p *peer, isAnswer bool) (measured bool) {
 	sentAt, confirmed := r.windows.Confirm(now.Mono, p)
 	if p.late {

@@ -49,7 +49,7 @@ unless --dry-run is set. You can repeat that plan with this command or with 'hea
 	}
 	target := cmd.Flags().String("target", "local", "local, dev, compose, compose-large, or a file with the addresses of nodes")
 	completeFlag(cmd, "target", cobra.FixedCompletions([]string{"local", "dev", "compose", "compose-large"}, cobra.ShellCompDirectiveDefault))
-	seed := cmd.Flags().Uint64("seed", 1, "seed of the clients; with --random it also draws the faults, and is random by default")
+	seed := cmd.Flags().Uint64("seed", 1, "seed of the clients and, with --random, of the faults; --random chooses a new one unless this is given")
 	variant := cmd.Flags().StringToString("variant", nil, "run only the variants of SCENARIO that have this value under vary, such as token=none; may be repeated")
 	dryRun := cmd.Flags().Bool("dry-run", false, "only list the faults and anything that --target cannot emulate")
 	random := cmd.Flags().Bool("random", false, "draw random faults instead of reading a SCENARIO")

@@ -126,9 +126,10 @@ If a key is in the backup but absent from the cluster, the outcome depends on th
   - If this cluster once had the backup's write, the key has been deleted since, and is not
     restored.
   - If the backup is of another cluster, even one with the same name, the key is restored.
-  - The backup that a removed node saves has writes that the cluster never received. After about
-    ten minutes, the cluster can no longer tell whether such a key was deleted. The command then
-    skips these keys, lists them and fails, unless you add --revive.
+  - If the cluster may never have had the write, as with the backup that a removed node saves,
+    the key is restored only if the write is less than about ten minutes old. An older key may have
+    been deleted without a trace, so the command skips it, lists it and fails, unless you add
+    --revive.
 
 Clients may keep writing. The restore never replaces a later write that has reached the node at
 --admin, but it can overwrite a write that is still on its way there from another node. The

@@ -98,7 +98,7 @@ func (e *planExplanation) findTurningPoint(cmd *cobra.Command, c *scenario.Case,
 	case ctx.Err() != nil:
 		return &exitError{exitInterrupted, fmt.Errorf("interrupted after %d of %d moments, before the search had a result", len(chances), o.Moments)}
 	case chances == nil:
-		return fmt.Errorf("the search found nothing because %d runs take longer than %v; set a longer --timeout or fewer --runs", 2*o.Runs, limit)
+		return fmt.Errorf("the search needs at least %d runs (twice --runs), but timed out after %v; raise --timeout or lower --runs", 2*o.Runs, limit)
 	case o.Stop():
 		fmt.Fprintf(cmd.ErrOrStderr(), "Stopped after %v and %d moments. A longer --timeout gives a more precise result.\n", limit, len(chances))
 	}

@@ -69,7 +69,7 @@ hearsay supports ` + hook.Supported + `.`,
 	cmd.Flags().StringVar(&f.cluster.Dir, "data", "", "directory for the KV data (default a temporary one, removed at the end)")
 	cmd.Flags().Var(&profiles.Default, "profile", "how stale reads are: fast, workers-kv or adversarial; 'hearsay kv namespace profile' overrides this, and its --help explains the profiles")
 	completeFlag(cmd, "profile", profileNames())
-	cmd.Flags().Var(&profiles.OwnWrites, "own-writes", "under workers-kv, whether a region reads its own writes at once (promised) or only when its cached reads expire (unpromised)")
+	cmd.Flags().Var(&profiles.OwnWrites, "own-writes", "with the profile workers-kv, whether a region reads its own writes at once (promised) or only when its cached reads expire (unpromised)")
 	f.limits = addLimitFlags(cmd)
 	cmd.Flags().BoolVar(&f.faults, "faults", false, "inject errors, slow responses, and writes that throw although they were applied")
 	cmd.Flags().Float64Var(&f.faultRate, "fault-rate", 0.1, "probability that --faults hits a KV call")

@@ -111,7 +111,7 @@ type Param struct {
 	Help     string
 	Unit     Unit
 	Required bool
-	// Default, Min and Max are integer values of Unit. A required parameter has no default.
+	// Default, Min and Max are in the scale that Unit defines, such as nanoseconds for a duration. A required parameter has no default.
 	Default, Min, Max int64
 
 	field int // index of the parameter's field in the Spec struct

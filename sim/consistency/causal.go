@@ -29,8 +29,8 @@ type causality struct {
 	// past and lastRead are matrices, stored row by row. They have a column for each followed
 	// session, and a row for each session that depends on a followed one.
 	row      []uint32 // by session: the number of its row, or none
-	past     []uint32 // the row's session depends on the column's operations below this position
-	lastRead []uint32 // the position of the column's latest write that the row's session has read
+	past     []uint32 // [s][f]: session s depends on all operations of followed session f before this position
+	lastRead []uint32 // [s][f]: the position of f's latest write that s has read
 
 	// These fields are indexed by slot, that is, by version of a key.
 	wanted     []bool   // whether any read returns the version

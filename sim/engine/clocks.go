@@ -59,8 +59,8 @@ func (c *clocks) readByNode(now time.Duration) clock.Reading {
 	return r
 }
 
-// driftGain returns how many nanoseconds the clocks gain during span. The result changes no faster
-// than span does, so no clock runs backwards.
+// driftGain returns how many nanoseconds the clocks gain during span, which is negative if they are
+// slow. They never lose more time than passes, so they never run backwards.
 func (c *clocks) driftGain(span time.Duration) int64 {
 	return span.Microseconds() * c.drift / 1000
 }

@@ -139,7 +139,7 @@ func parsePair(name *string, item []byte, keys map[string]listed) (p pair, err e
 	case err != nil:
 		return p, fmt.Errorf("key %q: %w", *name, err)
 	case keys != nil && !isListed && p.Value != nil:
-		return p, fmt.Errorf("key %q is not in the list of keys, so its expiration is unknown; use the list that 'wrangler kv bulk get' was given", *name)
+		return p, fmt.Errorf("key %q is not in the list of keys, so its expiration is unknown; pass the same list to --keys that you passed to 'wrangler kv bulk get'", *name)
 	}
 	return p, nil
 }

@@ -54,7 +54,8 @@ func (p *Profiles) Advance(view *node.ReadView) error {
 	})
 }
 
-// Age calls profile.Table.Age. It returns ErrStopped after Close.
+// Age makes every cached read older by d and shows all hidden writes, without changing the clock. It
+// returns ErrStopped after Close.
 func (p *Profiles) Age(d time.Duration) error {
 	return p.access(func(t *profile.Table) error {
 		t.Age(d)
