@@ -95,7 +95,9 @@ func (h *fatalHandler) watchEvents(events *pebble.EventListener) {
 	onBackgroundError := events.BackgroundError
 	events.BackgroundError = func(err error) {
 		onBackgroundError(err)
-		if !h.opened.Load() {
+		// A corrupt table fails only compactions, which Open does not wait for. An abandoned
+		// database would keep retrying them, and so keep writing to the directory.
+		if !h.opened.Load() && !pebble.IsCorruptionError(err) {
 			h.failOpen(err)
 		}
 	}
