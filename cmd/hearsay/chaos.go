@@ -42,7 +42,18 @@ For the containers of 'make cluster', use --admin compose or 'export HEARSAY_ADM
 			all = append(all, newFaultCommand(spec, ports))
 		}
 	}
-	return group(cmd, append(all, newChaosHeal(ports), newChaosList(ports), newChaosRun())...)
+	group(cmd, append(all, newChaosHeal(ports), newChaosList(ports), newChaosRun())...)
+	unknown := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 || fault.Lookup(args[0]) == nil {
+			return unknown(cmd, args)
+		}
+		if err := chaos.Supports(fault.Lookup(args[0])); err != nil {
+			return usageError("%w; use it in a scenario with 'hearsay sim run'", err)
+		}
+		return usageError("%s has no command of its own; use it in a scenario with 'hearsay chaos run', or run 'hearsay cluster drain'", args[0])
+	}
+	return cmd
 }
 
 // newFaultCommand returns the command that injects faults of the same kind as spec.
