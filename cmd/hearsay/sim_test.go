@@ -142,7 +142,7 @@ func explainsPlan(t *testing.T, explored, dir string) {
 	if !strings.Contains(explored, sentence) || !strings.HasPrefix(sentence, "At ") || !strings.Contains(rest, "100 %") {
 		t.Errorf("explain says\n%s\nand explore\n%s", output, explored)
 	}
-	if r := hearsay(t, "sim", "explain", path, "--timeout", "1ns"); r.code != exitFailed || !strings.HasPrefix(r.stdout, sentence) || !strings.Contains(r.stderr, "longer --timeout") {
+	if r := hearsay(t, "sim", "explain", path, "--timeout", "1ns"); r.code != exitFailed || !strings.HasPrefix(r.stdout, sentence) || !strings.Contains(r.stderr, "raise --timeout") {
 		t.Errorf("without time explain says %s%s, want what was left out, and how to have it", r.stdout, r.stderr)
 	}
 	stopped, stop := context.WithCancel(t.Context())

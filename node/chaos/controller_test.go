@@ -129,7 +129,7 @@ func TestValidate(t *testing.T) {
 	for _, tt := range []struct{ fault, want string }{
 		{`{"do":"net.cut"}`, ""},
 		{`{"do":"net.isolate","on":["a"]}`, ""},
-		{`{"do":"proc.crash"}`, "in on"},
+		{`{"do":"proc.crash"}`, `in "on"`},
 		{`{"do":"net.cut","for":"0s"}`, "for is 0s"},
 		{`{"do":"net.cut","for":"24h1ns"}`, "at most 24h"},
 		{`{"do":"net.cut","at":"1s"}`, "omit at"},

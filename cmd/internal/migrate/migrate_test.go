@@ -251,7 +251,7 @@ func TestBadFileWritesNothing(t *testing.T) {
 		{`{"k":{"a":1}}`, "want a string"},
 		{"[{\"key\":\"k\",\"value\":\"caf\xe9\"}]", "UTF-8"},
 		{"{\"caf\xe9\":\"1\",\"caf\xe8\":\"2\"}", "UTF-8"},
-		{`[{"key":"k","value":"v","expiration":1800000000000000}]`, "want seconds"},
+		{`[{"key":"k","value":"v","expiration":1800000000000000}]`, "want a number of seconds"},
 		{`{"..":"v"}`, "not allowed"},
 		{`[{"key":"a","value":"v"},{"key":"b","value":"v","expirationTtl":120}]`, `record 2: unknown field "expirationTtl"`},
 		{`{"k":{"value":"v","expires":4000000000}}`, `record 1: key "k": unknown field "expires"`},

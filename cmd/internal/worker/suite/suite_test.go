@@ -184,7 +184,7 @@ func TestIsolation(t *testing.T) {
 	test.apply(worker.Settle)
 	test.apply(worker.Pop)
 	want(t, "the keys after pop", test.list(""), "[{shared}]")
-	want(t, "a pop too many", test.apply(worker.Pop), "503 hearsay: cannot pop the storage")
+	want(t, "a pop too many", test.apply(worker.Pop), `503 hearsay: cannot apply the action "pop" to the storage directory`)
 	want(t, "another storage", (&client{hook: test.hook, storage: "other"}).list(""), "[]")
 	test.apply(worker.Reset)
 	want(t, "the keys after reset", test.list(""), "[]")
