@@ -27,6 +27,9 @@ func (c *Cluster) Inject(f fault.Fault) error {
 	return err
 }
 
+// Faults returns the faults that are active.
+func (c *Cluster) Faults() []fault.Fault { return c.faults.Faults() }
+
 // Heal ends all faults. Replication then resumes in the background; call Settle to wait for it.
 func (c *Cluster) Heal() { c.faults.Heal() }
 

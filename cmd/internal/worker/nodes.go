@@ -22,9 +22,10 @@ const (
 	// settleWait limits how long the action Settle waits for replication. It is
 	// far longer than a write needs between regions that are not partitioned.
 	settleWait = 10 * time.Second
-	// fastWait limits how long a write under the profile "fast" waits to reach
-	// all regions. The limit is reached only during a partition.
-	fastWait = time.Second
+	// faultWait limits how long a write under the profile "fast" waits to reach
+	// all regions while a fault is active. Otherwise the limit is settleWait, so
+	// that a slow disk or a busy machine does not cause stale reads.
+	faultWait = time.Second
 	// seedBatch is the maximum number of keys that Seed writes at a time.
 	seedBatch = 1000
 )
@@ -98,7 +99,11 @@ func (u unlimited) Write(ctx context.Context, ws []node.Write) ([]node.Reply, er
 	}
 	replies, err := u.Server.Write(ctx, ws)
 	if err == nil && u.Profiles().Of(ws[0].Key.Namespace) == profile.Fast && !strings.HasPrefix(ws[0].Key.Namespace, store.SystemPrefix) {
-		ctx, cancel := context.WithTimeout(ctx, fastWait)
+		wait := settleWait
+		if len(u.cluster.Faults()) > 0 {
+			wait = faultWait
+		}
+		ctx, cancel := context.WithTimeout(ctx, wait)
 		defer cancel()
 		_ = u.cluster.AwaitWritesOf(ctx, u.Server) // this times out during a partition, but the write has succeeded anyway
 	}
