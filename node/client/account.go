@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 )
 
 // An Account is the REST API of Workers KV, at a node or at Cloudflare. Its methods identify a namespace
@@ -193,6 +194,9 @@ func (a *Account) List(ctx context.Context, id, prefix, cursor string) (keys []K
 // absent. With withMetadata, it is an object with "value", "metadata" and "expiration" instead of a
 // string. Bytes that are not valid UTF-8 are replaced, so read binary values with Get.
 func (a *Account) GetBulk(ctx context.Context, id string, keys []string, withMetadata bool) (map[string]json.RawMessage, error) {
+	if err := checkBulkKeys(keys); err != nil {
+		return nil, err
+	}
 	r := a.request(http.MethodPost, "namespaces", id, "bulk", "get")
 	r.json, r.write = map[string]any{"keys": keys, "withMetadata": withMetadata}, false
 	var result struct{ Values map[string]json.RawMessage }
@@ -209,7 +213,20 @@ func (a *Account) PutBulk(ctx context.Context, id string, pairs []json.RawMessag
 
 // DeleteBulk deletes many keys at once, but not atomically. It returns the skipped keys, like PutBulk.
 func (a *Account) DeleteBulk(ctx context.Context, id string, keys []string) (skipped []string, err error) {
+	if err := checkBulkKeys(keys); err != nil {
+		return nil, err
+	}
 	return a.writeBulk(ctx, http.MethodDelete, id, keys)
+}
+
+// checkBulkKeys rejects a key that JSON would turn into a different one.
+func checkBulkKeys(keys []string) error {
+	for _, key := range keys {
+		if !utf8.ValidString(key) {
+			return fmt.Errorf("key %q is not valid UTF-8", key)
+		}
+	}
+	return nil
 }
 
 func (a *Account) writeBulk(ctx context.Context, method, id string, items any) (skipped []string, err error) {

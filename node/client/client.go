@@ -210,7 +210,7 @@ func (c *Client) Put(ctx context.Context, namespace, key string, value []byte, o
 		if err := json.Compact(&line, o.metadata); err != nil {
 			return Info{}, err
 		}
-		r.setHeader(headerBindingMetadata, line.String())
+		r.setHeader(headerBindingMetadata, strings.ReplaceAll(line.String(), "\x7f", `\u007f`)) // nor DEL
 	}
 	return c.callBinding(ctx, r, nil)
 }
@@ -270,8 +270,16 @@ func (c *Client) binding(method, namespace, key string) *request {
 
 // callBinding passes a successful response to read, which may be nil.
 func (c *Client) callBinding(ctx context.Context, r *request, read func(*http.Response) error) (Info, error) {
-	if r.path == "" { // a GET without a key would return a listing
-		return Info{}, &Error{URL: c.URL, Endpoint: ClientPort, Status: http.StatusBadRequest, Code: kv.CodeInvalid, Message: "the key is empty"}
+	invalid := func(message string) (Info, error) {
+		return Info{}, &Error{URL: c.URL, Endpoint: ClientPort, Status: http.StatusBadRequest, Code: kv.CodeInvalid, Message: message}
+	}
+	switch namespace := r.header.Get("X-KV-Namespace"); {
+	case r.path == "": // a GET without a key would return a listing
+		return invalid("the key is empty")
+	case namespace == "" || namespace != strings.TrimSpace(namespace): // HTTP would trim it
+		return invalid("the namespace is empty, or begins or ends with a space; use its id instead")
+	case strings.Contains(c.URL, "/client/v4") || strings.Contains(c.URL, "/nodes/"): // the path would become part of the key
+		return invalid("the URL must be that of a client port, without a path")
 	}
 	return c.call(ctx, r, func(resp *http.Response) error {
 		fromNode := resp.Header.Get("Hearsay-Node") != ""

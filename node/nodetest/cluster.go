@@ -43,9 +43,10 @@ type Cluster struct {
 	network  *wan.Network
 	faults   *chaos.Controller
 	gateway  *gateway
-	machines []*chaos.Machine                // clock, disk and power supply of each node
-	running  []atomic.Pointer[server.Server] // current incarnation of each node, ordered by region
-	tempDir  string                          // removed by Close; empty if the caller chose the directory
+	machines []*chaos.Machine                  // clock, disk and power supply of each node
+	running  []atomic.Pointer[server.Server]   // current incarnation of each node, ordered by region
+	powered  []atomic.Pointer[context.Context] // for each of running, ends as soon as a fault crashes it
+	tempDir  string                            // removed by Close; empty if the caller chose the directory
 
 	ctx     context.Context // ends when the cluster closes, or with the error of a node that fails
 	stop    context.CancelCauseFunc
@@ -126,6 +127,7 @@ func (c *Cluster) openNodes(configs []server.Config) error {
 		return err
 	}
 	c.running = make([]atomic.Pointer[server.Server], len(configs))
+	c.powered = make([]atomic.Pointer[context.Context], len(configs))
 	var opening errgroup.Group
 	for i, cfg := range configs {
 		opening.Go(func() error { return c.openNode(i, cfg) })
@@ -160,6 +162,7 @@ func (c *Cluster) openNode(i int, cfg server.Config) error {
 		return fmt.Errorf("node %s: %w", cfg.Name, err)
 	}
 	c.running[i].Store(n)
+	c.powered[i].Store(&powered)
 	c.serving.Go(func() {
 		if err := c.runNode(powered, i, cfg, n); err != nil {
 			c.stop(fmt.Errorf("node %s stopped: %w", cfg.Name, err))

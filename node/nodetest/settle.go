@@ -71,9 +71,10 @@ func (c *Cluster) await(ctx context.Context, problem string, done func(*kv.View)
 	defer cancel()
 	for i := range c.running {
 		for {
+			powered := (*c.powered[i].Load()).Err() == nil // a crashed node takes a moment to stop
 			n := c.running[i].Load()
 			changed, v := n.ViewChanged(), n.View()
-			ok := changed != nil && done(v) // the channel is nil once the node has stopped
+			ok := powered && changed != nil && done(v) // the channel is nil once the node has stopped
 			v.Close()
 			if ok {
 				break

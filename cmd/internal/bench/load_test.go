@@ -33,7 +33,7 @@ func hangs(*http.Request) (int, time.Duration) { return http.StatusOK, time.Hour
 
 // thousandGets takes 10 s.
 func thousandGets() Config {
-	return Config{Nodes: []string{"http://a", "http://b"}, Rate: 100, For: 10 * time.Second, Keys: 1000, MaxPending: 1000, Timeout: time.Minute}
+	return Config{Nodes: []string{"http://a", "http://b"}, Namespace: "notes", Rate: 100, For: 10 * time.Second, Keys: 1000, MaxPending: 1000, Timeout: time.Minute}
 }
 
 // A generator that waits for each response would see one slow request here.

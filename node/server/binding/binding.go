@@ -96,7 +96,8 @@ func (h *handler) get(w http.ResponseWriter, r *http.Request, ns api.Namespace, 
 		return err
 	}
 	if e.Metadata != nil {
-		w.Header().Set(headerMetadata, string(e.Metadata))
+		// DEL is valid in a JSON string, but not in a header.
+		w.Header().Set(headerMetadata, strings.ReplaceAll(string(e.Metadata), "\x7f", `\u007f`))
 	}
 	h.WriteValue(w, r, e)
 	return nil
