@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -38,6 +39,7 @@ COMPLETE UP TO  the first node has every write that this node made up to this ti
 STALENESS       reads at this node may miss writes that are newer than this
 CONSISTENCY     region: reads return every write that the region has acknowledged
                 stale: reads may miss some of those writes
+VERSION         the release and the commit that the node runs
 
 Below the table, the command lists problems such as a partition or a lost majority, and what to
 do about them. Pass the admin ports of all nodes, so that it can tell a partition from nodes that
@@ -63,7 +65,7 @@ or check that "problems" in the JSON output is empty.`,
 type clusterStatus struct{ operate.Status }
 
 func (c clusterStatus) String() string {
-	rows := []string{"REGION\tNODE\tSTATE\tCONNECTION\tBEHIND\tCOMPLETE UP TO\tSTALENESS\tCONSISTENCY"}
+	rows := []string{"REGION\tNODE\tSTATE\tCONNECTION\tBEHIND\tCOMPLETE UP TO\tSTALENESS\tCONSISTENCY\tVERSION"}
 	for _, n := range c.Nodes {
 		rows = append(rows, statusRow(n))
 	}
@@ -92,7 +94,7 @@ func statusRow(n operate.NodeStatus) string {
 	if n.Status != nil {
 		state, consistency = n.Status.State, n.Status.Consistency
 	}
-	return row(n.Region, n.Name, state, connection, behind, complete, inSeconds(n.Staleness), consistency)
+	return row(n.Region, n.Name, state, connection, behind, complete, inSeconds(n.Staleness), consistency, cmp.Or(n.Version, "unknown"))
 }
 
 func inSeconds(s *float64) string {

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"runtime"
-	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -184,31 +182,4 @@ func plainFlagError(err error) error {
 		return fmt.Errorf("--%s is %q, %w", name, value, invalid.Unwrap())
 	}
 	return fmt.Errorf("--%s is %q, want %s", name, value, want)
-}
-
-type version struct {
-	Version  string `json:"version"` // includes the revision of the source
-	Go       string `json:"go"`
-	Platform string `json:"platform"`
-}
-
-func newVersion() *cobra.Command {
-	return &cobra.Command{
-		Use:     "version",
-		Short:   "Print the version of this program",
-		Example: "  hearsay version\n  hearsay version --output json",
-		RunE:    func(cmd *cobra.Command, _ []string) error { return printResult(cmd, buildVersion()) },
-	}
-}
-
-func (v version) String() string {
-	return fmt.Sprintf("hearsay %s (%s, %s)", v.Version, v.Go, v.Platform)
-}
-
-func buildVersion() version {
-	v := version{Version: "(devel)", Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
-	if info, ok := debug.ReadBuildInfo(); ok {
-		v.Version = cmp.Or(info.Main.Version, v.Version)
-	}
-	return v
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/cmd/internal/experiment"
+	"hearsay/node/version"
 	"hearsay/sim"
 	"hearsay/sim/explore"
 	"hearsay/sim/report"
@@ -145,7 +146,7 @@ func (r *reporter) newRunner(name, question, source string) *experiment.Runner {
 	if markdown || r.report != "" {
 		tick := newTicker(r.cmd)
 		runner.Report = &experiment.Report{
-			Data: report.Report{Format: report.Format, Name: name, Question: question, Scenario: source, Program: buildVersion().Version},
+			Data: report.Report{Format: report.Format, Name: name, Question: question, Scenario: source, Program: version.String()},
 			Path: r.report, Disk: r.disk, ReplayCommand: replayCommand,
 			Shrinking: func(seed uint64, p explore.Progress) {
 				tick("shrinking seed %d, after %d runs: %s", seed, p.Shrunk, p.Size)

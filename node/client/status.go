@@ -15,6 +15,7 @@ type Status struct {
 	Name    string       `json:"name"`
 	Region  string       `json:"region"`
 	Cluster string       `json:"cluster"`
+	Version string       `json:"version"` // the node's release and commit, such as "0.1.0+4d01e9b5"
 	// ClusterID tells apart clusters of the same name, and is empty until the node knows its cluster.
 	// Replaces is the ClusterID before the last recovery, if there was one.
 	ClusterID string    `json:"cluster_id"`
@@ -130,6 +131,7 @@ type Peer struct {
 	ID        store.NodeID `json:"id"`
 	Name      string       `json:"name"`
 	Region    string       `json:"region"`
+	Version   string       `json:"version"`           // as in Status
 	Peer      string       `json:"peer"`              // address of the peer port
 	API       string       `json:"api"`               // address of the client port
 	Connected bool         `json:"connected"`         // whether this node has a stream to the peer

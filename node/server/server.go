@@ -27,6 +27,7 @@ import (
 	"hearsay/node/server/admin"
 	"hearsay/node/server/api"
 	"hearsay/node/server/record"
+	"hearsay/node/version"
 	"hearsay/store"
 	"hearsay/store/pebblestore"
 )
@@ -274,6 +275,7 @@ func (s *Server) startNode() error {
 
 func (s *Server) transportConfig() transport.Config {
 	cfg := s.cfg.Transport
+	cfg.Version = version.String()
 	cfg.Cluster, cfg.ID = s.identity.Cluster, s.identity.Node
 	cfg.Name, cfg.Region = s.identity.Name, s.identity.Region
 	cfg.BootHistory, cfg.KnownPeers, cfg.SavePeers = s.bootHistory, s.knownPeers, s.writeAddresses

@@ -14,6 +14,7 @@ import (
 	"hearsay/node/client"
 	"hearsay/node/kv"
 	"hearsay/node/server/api"
+	"hearsay/node/version"
 	"hearsay/store"
 )
 
@@ -132,6 +133,7 @@ func (s *Server) Status() client.Status {
 		Name:    s.identity.Name,
 		Region:  s.identity.Region,
 		Cluster: s.identity.Cluster,
+		Version: version.String(),
 		Started: s.status.started,
 
 		ClusterID: formatCluster(v.ReadView.Epoch.Cluster),
@@ -242,7 +244,7 @@ func (s *Server) peerStatus(v *kv.View) []client.Peer {
 	members, lags := s.transport.Members(), s.status.progress.Load().lags
 	shown := make([]client.Peer, len(members))
 	for i, m := range members {
-		p := client.Peer{ID: m.ID, Name: m.Name, Region: m.Region, Peer: m.Addr, API: m.API, Connected: m.Connected, DialError: m.DialError}
+		p := client.Peer{ID: m.ID, Name: m.Name, Region: m.Region, Version: m.Version, Peer: m.Addr, API: m.API, Connected: m.Connected, DialError: m.DialError}
 		if lag := lags[m.ID]; lag.Known {
 			p.MissingHere, p.MissingThere = &lag.MissingHere, &lag.MissingThere
 			if !lag.AckedThrough.IsZero() {

@@ -73,6 +73,8 @@ var mayImport = map[string]importRule{
 	"node/profile":     {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "node"}},
 	"node/bookmark":    {pure: true, internal: []string{"store", "store/msgpack"}},
 
+	"node/version": {},
+
 	"node/client": {internal: []string{"store", "node", "node/kv", "node/fault"}},
 
 	// The HTTP front ends know neither gossip nor the server.
@@ -94,7 +96,7 @@ var mayImport = map[string]importRule{
 	},
 	"node/server": {
 		internal: []string{"clock", "store", "store/pebblestore", "gossip", "gossip/membership", "gossip/bootcheck", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "node/server/record",
-			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/client", "node/internal/transport", "node/wan"},
+			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/client", "node/internal/transport", "node/wan", "node/version"},
 		external: []string{lru, pebble, prometheus, zap},
 	},
 
@@ -164,7 +166,7 @@ var mayImport = map[string]importRule{
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {
-		internal: []string{"cmd/internal/calibrate", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server", "node/wan", "sim", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage", "node/client", "node/nodetest", "cmd/internal/daemon", "cmd/internal/operate"},
+		internal: []string{"cmd/internal/calibrate", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server", "node/wan", "sim", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage", "node/client", "node/nodetest", "node/version", "cmd/internal/daemon", "cmd/internal/operate"},
 		external: []string{cobra, pflag, progressbar, zap},
 	},
 	"cmd/internal/e2e": {}, // tests alone

@@ -29,7 +29,8 @@ type NodeStatus struct {
 	ID        store.NodeID `json:"id"`
 	Name      string       `json:"name"`
 	Region    string       `json:"region"`
-	Self      bool         `json:"self"` // whether this is the node of Status.SeenBy
+	Version   string       `json:"version"` // as in client.Status; empty if unknown
+	Self      bool         `json:"self"`    // whether this is the node of Status.SeenBy
 	Member    bool         `json:"member"`
 	Connected bool         `json:"connected"`
 	DialError string       `json:"trouble,omitempty"`  // why it is not connected
@@ -48,11 +49,12 @@ func MergeStatus(statuses []client.Status) Status {
 	c := Status{
 		Cluster: s.Cluster, SeenBy: s.Name, Epoch: f.Epoch,
 		Staleness: f.Staleness, PropagationBound: f.PropagationBound, ExceededSince: f.ExceededSince,
-		Nodes: []NodeStatus{{ID: s.ID, Name: s.Name, Region: s.Region, Self: true, Connected: true}},
+		Nodes: []NodeStatus{{ID: s.ID, Name: s.Name, Region: s.Region, Version: s.Version, Self: true, Connected: true}},
 	}
 	for _, p := range s.Peers {
 		c.Nodes = append(c.Nodes, NodeStatus{
-			ID: p.ID, Name: p.Name, Region: p.Region, Connected: p.Connected, DialError: p.DialError, Missing: p.MissingThere, Staleness: p.Staleness,
+			ID: p.ID, Name: p.Name, Region: p.Region, Version: p.Version,
+			Connected: p.Connected, DialError: p.DialError, Missing: p.MissingThere, Staleness: p.Staleness,
 		})
 	}
 	for _, m := range f.Members {
@@ -72,7 +74,7 @@ func MergeStatus(statuses []client.Status) Status {
 		}
 		n := &c.Nodes[i]
 		n.Missing = new(MissingWrites(own.Vector, s.Vector))
-		n.Staleness, n.Status = own.Freshness.Staleness, &own
+		n.Version, n.Staleness, n.Status = own.Version, own.Freshness.Staleness, &own
 	}
 	slices.SortFunc(c.Nodes, func(a, b NodeStatus) int {
 		return cmp.Or(cmp.Compare(a.Region, b.Region), cmp.Compare(a.Name, b.Name))

@@ -91,8 +91,8 @@ func TestMetaRoundTrip(t *testing.T) {
 	}{{0, true}, {440, true}, {512, false}}
 	for _, tt := range tests {
 		t.Run(fmt.Sprint(tt.api), func(t *testing.T) {
-			want := meta{Version: metaVersion, Name: "n", Region: "r", API: string(make([]byte, tt.api))}
-			b, err := encodeMeta(Config{Name: want.Name, Region: want.Region, API: want.API})
+			want := meta{Version: "0.1.0", Name: "n", Region: "r", API: string(make([]byte, tt.api))}
+			b, err := encodeMeta(Config{Name: want.Name, Region: want.Region, API: want.API, Version: want.Version})
 			if (err == nil) != tt.ok {
 				t.Fatalf("encodeMeta with an API address of %d bytes: %v", tt.api, err)
 			}

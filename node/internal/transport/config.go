@@ -22,6 +22,7 @@ type Config struct {
 	ID          store.NodeID
 	Name        string // human-readable label
 	Region      string
+	Version     string            // the node's build, which peers show to operators
 	BootHistory bootcheck.History // starts of the node on its disk, including this one
 
 	// Bind is the host:port of the peer port, for both UDP and TCP. Port 0

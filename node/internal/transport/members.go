@@ -12,26 +12,22 @@ import (
 	"hearsay/store"
 )
 
-// metaVersion is the format version of meta. Nodes with a different version are
-// ignored.
-const metaVersion = 1
-
-// meta is the node metadata that memberlist gossips.
+// meta is the node metadata that memberlist gossips. It is encoded as a map, so
+// that a later release can add keys, which this release skips.
 type meta struct {
-	_msgpack struct{} `msgpack:",as_array"` //nolint:unused // read by the library
-	Version  int
-	Name     string
-	Region   string
-	API      string
+	Name    string `msgpack:"n"`
+	Region  string `msgpack:"r"`
+	API     string `msgpack:"a"`
+	Version string `msgpack:"v"`
 }
 
 func encodeMeta(c Config) ([]byte, error) {
-	b, err := msgpack.Marshal(&meta{Version: metaVersion, Name: c.Name, Region: c.Region, API: c.API})
+	b, err := msgpack.Marshal(&meta{Name: c.Name, Region: c.Region, API: c.API, Version: c.Version})
 	if err != nil {
 		return nil, fmt.Errorf("encode metadata: %w", err)
 	}
 	if len(b) > memberlist.MetaMaxSize {
-		return nil, fmt.Errorf("name, region and API address take %d bytes, the maximum is %d: shorten them",
+		return nil, fmt.Errorf("name, region, version and API address take %d bytes, the maximum is %d: shorten them",
 			len(b), memberlist.MetaMaxSize)
 	}
 	return b, nil
@@ -41,9 +37,6 @@ func decodeMeta(b []byte) (meta, error) {
 	var m meta
 	if err := msgpack.Unmarshal(b, &m); err != nil {
 		return meta{}, fmt.Errorf("decode metadata: %w", err)
-	}
-	if m.Version != metaVersion {
-		return meta{}, fmt.Errorf("metadata has version %d, but this node supports %d", m.Version, metaVersion)
 	}
 	return m, nil
 }
@@ -56,7 +49,7 @@ func parseMember(n *memberlist.Node) (Member, error) {
 	if err != nil {
 		return Member{}, err
 	}
-	return Member{ID: store.NodeID(n.Name), Name: m.Name, Region: m.Region, Addr: n.Address(), API: m.API}, nil
+	return Member{ID: store.NodeID(n.Name), Name: m.Name, Region: m.Region, Version: m.Version, Addr: n.Address(), API: m.API}, nil
 }
 
 type localMemberlist struct {

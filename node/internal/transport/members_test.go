@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"testing"
 
+	"github.com/vmihailenco/msgpack/v5"
+
 	"hearsay/store"
 )
 
@@ -19,6 +21,18 @@ func TestMemberlistCarriesNothing(t *testing.T) {
 		if got := d.LocalState(join); len(got) != 0 {
 			t.Errorf("%d bytes are in an exchange of states, joining %v, want none", len(got), join)
 		}
+	}
+}
+
+// The keys of the metadata are fixed, and a later release may add more.
+func TestMetaSkipsUnknownKeys(t *testing.T) {
+	b, err := msgpack.Marshal(map[string]any{"n": "name", "r": "region", "a": "host:1", "v": "9.0.0", "zone": []int{1, 2}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := meta{Name: "name", Region: "region", API: "host:1", Version: "9.0.0"}
+	if got, err := decodeMeta(b); err != nil || got != want {
+		t.Errorf("decodeMeta = %+v, %v, want %+v", got, err, want)
 	}
 }
 

@@ -50,6 +50,7 @@ type Member struct {
 	ID        store.NodeID
 	Name      string
 	Region    string
+	Version   string
 	Addr      string // address of its peer port
 	API       string // address of its client port
 	Connected bool   // this node's stream to it is up

@@ -1,0 +1,34 @@
+package main
+
+import (
+	"fmt"
+	"runtime"
+
+	"github.com/spf13/cobra"
+
+	"hearsay/node/version"
+)
+
+type versionInfo struct {
+	Version  string `json:"version"`
+	Commit   string `json:"commit"`
+	Go       string `json:"go"`
+	Platform string `json:"platform"`
+}
+
+func newVersion() *cobra.Command {
+	return &cobra.Command{
+		Use:     "version",
+		Short:   "Print the version and commit of this program",
+		Example: "  hearsay version\n  hearsay version --output json",
+		RunE:    func(cmd *cobra.Command, _ []string) error { return printResult(cmd, buildVersion()) },
+	}
+}
+
+func (v versionInfo) String() string {
+	return fmt.Sprintf("hearsay %s (commit %s, %s, %s)", v.Version, v.Commit, v.Go, v.Platform)
+}
+
+func buildVersion() versionInfo {
+	return versionInfo{Version: version.Number(), Commit: version.Commit(), Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
+}
