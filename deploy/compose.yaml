@@ -3,10 +3,11 @@
 #
 #   client ports    127.0.0.1:8711 to 8716, one for each node
 #   admin ports     127.0.0.1:8721 to 8726
+#   monitor ports   127.0.0.1:8751 to 8756
 #   load balancer   127.0.0.1:8701 to 8703, one for each region
 #
 # With --profile large there are five regions of three nodes. The nine additional nodes have the client
-# ports 8731 to 8739 and the admin ports 8741 to 8749.
+# ports 8731 to 8739, the admin ports 8741 to 8749 and the monitor ports 8761 to 8769.
 x-node: &node
   image: hearsay
   environment:
@@ -15,6 +16,7 @@ x-node: &node
     HEARSAY_API: 0.0.0.0:8701
     HEARSAY_PEER: 0.0.0.0:8702
     HEARSAY_ADMIN: 0.0.0.0:8703
+    HEARSAY_MONITOR: 0.0.0.0:8704
     # 'cluster init' creates a cluster only if these six nodes respond and none of them belongs to a cluster.
     # The additional nodes of the large profile join it afterwards.
     HEARSAY_JOIN: us-east-1:8702,us-east-2:8702,eu-west-1:8702,eu-west-2:8702,ap-northeast-1:8702,ap-northeast-2:8702
@@ -55,79 +57,79 @@ services:
   us-east-1:
     <<: *node
     command: [node, --region=us-east, --name=us-east-1]
-    ports: ["127.0.0.1:8711:8701", "127.0.0.1:8721:8703"]
+    ports: ["127.0.0.1:8711:8701", "127.0.0.1:8721:8703", "127.0.0.1:8751:8704"]
     volumes: ["us-east-1:/data"]
   us-east-2:
     <<: *node
     command: [node, --region=us-east, --name=us-east-2]
-    ports: ["127.0.0.1:8712:8701", "127.0.0.1:8722:8703"]
+    ports: ["127.0.0.1:8712:8701", "127.0.0.1:8722:8703", "127.0.0.1:8752:8704"]
     volumes: ["us-east-2:/data"]
   eu-west-1:
     <<: *node
     command: [node, --region=eu-west, --name=eu-west-1]
-    ports: ["127.0.0.1:8713:8701", "127.0.0.1:8723:8703"]
+    ports: ["127.0.0.1:8713:8701", "127.0.0.1:8723:8703", "127.0.0.1:8753:8704"]
     volumes: ["eu-west-1:/data"]
   eu-west-2:
     <<: *node
     command: [node, --region=eu-west, --name=eu-west-2]
-    ports: ["127.0.0.1:8714:8701", "127.0.0.1:8724:8703"]
+    ports: ["127.0.0.1:8714:8701", "127.0.0.1:8724:8703", "127.0.0.1:8754:8704"]
     volumes: ["eu-west-2:/data"]
   ap-northeast-1:
     <<: *node
     command: [node, --region=ap-northeast, --name=ap-northeast-1]
-    ports: ["127.0.0.1:8715:8701", "127.0.0.1:8725:8703"]
+    ports: ["127.0.0.1:8715:8701", "127.0.0.1:8725:8703", "127.0.0.1:8755:8704"]
     volumes: ["ap-northeast-1:/data"]
   ap-northeast-2:
     <<: *node
     command: [node, --region=ap-northeast, --name=ap-northeast-2]
-    ports: ["127.0.0.1:8716:8701", "127.0.0.1:8726:8703"]
+    ports: ["127.0.0.1:8716:8701", "127.0.0.1:8726:8703", "127.0.0.1:8756:8704"]
     volumes: ["ap-northeast-2:/data"]
 
   # These nodes start only with --profile large.
   us-east-3:
     <<: *large
     command: [node, --region=us-east, --name=us-east-3]
-    ports: ["127.0.0.1:8731:8701", "127.0.0.1:8741:8703"]
+    ports: ["127.0.0.1:8731:8701", "127.0.0.1:8741:8703", "127.0.0.1:8761:8704"]
     volumes: ["us-east-3:/data"]
   eu-west-3:
     <<: *large
     command: [node, --region=eu-west, --name=eu-west-3]
-    ports: ["127.0.0.1:8732:8701", "127.0.0.1:8742:8703"]
+    ports: ["127.0.0.1:8732:8701", "127.0.0.1:8742:8703", "127.0.0.1:8762:8704"]
     volumes: ["eu-west-3:/data"]
   ap-northeast-3:
     <<: *large
     command: [node, --region=ap-northeast, --name=ap-northeast-3]
-    ports: ["127.0.0.1:8733:8701", "127.0.0.1:8743:8703"]
+    ports: ["127.0.0.1:8733:8701", "127.0.0.1:8743:8703", "127.0.0.1:8763:8704"]
     volumes: ["ap-northeast-3:/data"]
   sa-east-1:
     <<: *large
     command: [node, --region=sa-east, --name=sa-east-1]
-    ports: ["127.0.0.1:8734:8701", "127.0.0.1:8744:8703"]
+    ports: ["127.0.0.1:8734:8701", "127.0.0.1:8744:8703", "127.0.0.1:8764:8704"]
     volumes: ["sa-east-1:/data"]
   sa-east-2:
     <<: *large
     command: [node, --region=sa-east, --name=sa-east-2]
-    ports: ["127.0.0.1:8735:8701", "127.0.0.1:8745:8703"]
+    ports: ["127.0.0.1:8735:8701", "127.0.0.1:8745:8703", "127.0.0.1:8765:8704"]
     volumes: ["sa-east-2:/data"]
   sa-east-3:
     <<: *large
     command: [node, --region=sa-east, --name=sa-east-3]
-    ports: ["127.0.0.1:8736:8701", "127.0.0.1:8746:8703"]
+    ports: ["127.0.0.1:8736:8701", "127.0.0.1:8746:8703", "127.0.0.1:8766:8704"]
     volumes: ["sa-east-3:/data"]
   ap-south-1:
     <<: *large
     command: [node, --region=ap-south, --name=ap-south-1]
-    ports: ["127.0.0.1:8737:8701", "127.0.0.1:8747:8703"]
+    ports: ["127.0.0.1:8737:8701", "127.0.0.1:8747:8703", "127.0.0.1:8767:8704"]
     volumes: ["ap-south-1:/data"]
   ap-south-2:
     <<: *large
     command: [node, --region=ap-south, --name=ap-south-2]
-    ports: ["127.0.0.1:8738:8701", "127.0.0.1:8748:8703"]
+    ports: ["127.0.0.1:8738:8701", "127.0.0.1:8748:8703", "127.0.0.1:8768:8704"]
     volumes: ["ap-south-2:/data"]
   ap-south-3:
     <<: *large
     command: [node, --region=ap-south, --name=ap-south-3]
-    ports: ["127.0.0.1:8739:8701", "127.0.0.1:8749:8703"]
+    ports: ["127.0.0.1:8739:8701", "127.0.0.1:8749:8703", "127.0.0.1:8769:8704"]
     volumes: ["ap-south-3:/data"]
 
   # The load balancer sends each request to a ready node of the port's region.

@@ -3,7 +3,6 @@ package main
 import (
 	"bufio"
 	"encoding/json"
-	"net/http"
 	"os/exec"
 	"strings"
 	"syscall"
@@ -45,17 +44,19 @@ func TestChaosNodes(t *testing.T) {
 	start("c", "--join", nodes[0].Peer)
 	t.Setenv("HEARSAY_ADMIN", strings.Join([]string{nodes[0].Admin, nodes[1].Admin, nodes[2].Admin}, ","))
 
-	// await waits for an answer of /readyz.
-	await := func(node int, status int, want string) {
+	// await waits until 'cluster ready' exits with code for a node, and has want in its error.
+	await := func(node, code int, want string) {
 		t.Helper()
-		var got string
+		var got result
 		if !awaitTrue(func() bool {
-			var code int
-			code, got = get(t, nodes[node].Admin+"/readyz")
-			return code == status && strings.Contains(got, want) && strings.Contains(got, `"chaos"`)
+			got = hearsay(t, "cluster", "ready", "--admin", nodes[node].Admin)
+			return got.code == code && strings.Contains(got.stderr, want)
 		}) {
-			t.Fatalf("%s answers %s, want %d with %q", nodes[node].Name, got, status, want)
+			t.Fatalf("cluster ready at %s = %+v, want exit code %d with %q", nodes[node].Name, got, code, want)
 		}
+	}
+	if _, body := get(t, nodes[0].Monitor+"/readyz"); !strings.Contains(body, `"chaos": true`) {
+		t.Errorf("GET /readyz = %s, want a warning that faults can be injected", body)
 	}
 	id := func(node int) string {
 		t.Helper()
@@ -83,7 +84,7 @@ func TestChaosNodes(t *testing.T) {
 	if r := hearsay(t, "chaos", "kill", "b", "--admin", nodes[0].Admin+","+nodes[1].Admin+",127.0.0.1:1"); r.code != exitNoAnswer || strings.Contains(r.stderr, "lacks") {
 		t.Errorf("with a dead admin port: exit code %d, %s, want %d and no answer", r.code, r.stderr, exitNoAnswer)
 	}
-	await(1, http.StatusOK, "")
+	await(1, exitOK, "")
 
 	for _, region := range []string{"ra", "rb", "rc"} {
 		must(t, "chaos", "pause", region)
@@ -92,37 +93,36 @@ func TestChaosNodes(t *testing.T) {
 		t.Errorf("with all nodes paused: exit code %d, %s, want %d and the names", r.code, r.stderr, exitUsage)
 	}
 	must(t, "chaos", "heal")
-	await(1, http.StatusOK, "")
+	await(1, exitOK, "")
 
 	must(t, "chaos", "kill", "b")
-	await(1, http.StatusServiceUnavailable, "down by a fault")
+	await(1, exitFailed, "down by a fault")
 	must(t, "chaos", "pause", "rb")
 	must(t, "chaos", "heal", strings.Fields(must(t, "chaos", "list"))[5]) // the kill
-	await(1, http.StatusServiceUnavailable, "paused by a fault")
+	await(1, exitFailed, "paused by a fault")
 	must(t, "chaos", "heal")
-	await(1, http.StatusOK, "")
+	await(1, exitOK, "")
 	if id(1) != nodes[1].ID {
 		t.Error("a killed node has another id")
 	}
 
 	must(t, "chaos", "wipe", "b", "--for", "1ms")
 	if !awaitTrue(func() bool {
-		code, _ := get(t, nodes[1].Admin+"/readyz")
-		return code == http.StatusOK && id(1) != nodes[1].ID
+		return hearsay(t, "cluster", "ready", "--admin", nodes[1].Admin).code == exitOK && id(1) != nodes[1].ID
 	}) {
 		t.Error("a wiped node did not start again without its data")
 	}
 
 	must(t, "chaos", "clock.step", "c", "--by", "-1h")
-	await(2, http.StatusServiceUnavailable, "clock")
+	await(2, exitFailed, "clock")
 	must(t, "chaos", "heal")
-	await(2, http.StatusOK, "")
+	await(2, exitOK, "")
 
 	must(t, "chaos", "disk.fsync_fail", "c")
 	hearsay(t, "kv", "namespace", "create", "notes", "--api", nodes[2].API) // needs a sync
-	await(2, http.StatusServiceUnavailable, "down by a fault")
+	await(2, exitFailed, "down by a fault")
 	must(t, "chaos", "heal")
-	await(2, http.StatusOK, "")
+	await(2, exitOK, "")
 
 	must(t, "chaos", "pause", "b")
 	must(t, "chaos", "disk.stall", "c")

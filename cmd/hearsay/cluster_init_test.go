@@ -137,7 +137,7 @@ func (v *nodeProcess) put(t *testing.T, key, value string) {
 // refusesReads checks that the node neither claims to be ready nor says that a key is absent.
 func (v *nodeProcess) refusesReads(t *testing.T) {
 	t.Helper()
-	if status, body := get(t, v.ready.Admin+"/readyz"); status != http.StatusServiceUnavailable {
+	if status, body := get(t, v.ready.Monitor+"/readyz"); status != http.StatusServiceUnavailable {
 		t.Errorf("GET /readyz at %s = %d %s, want 503", v.ready.Name, status, body)
 	}
 	if status, body := get(t, v.ready.API+"/client/v4/accounts/a/storage/kv/namespaces"); status != http.StatusServiceUnavailable {

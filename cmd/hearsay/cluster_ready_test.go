@@ -16,7 +16,7 @@ func TestClusterReadySaysWhy(t *testing.T) {
 	if err := h.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if r := hearsay(t, "cluster", "ready", "--admin", port); r.code == exitOK || !strings.Contains(r.stderr, "stop") {
+	if r := hearsay(t, "cluster", "ready", "--admin", port); r.code == exitOK || !strings.Contains(r.stderr, "eu-west-1 is down") {
 		t.Errorf("a stopped node has exit code %d and %q, want the reason", r.code, r.stderr)
 	}
 }

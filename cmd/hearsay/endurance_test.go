@@ -297,7 +297,7 @@ func (v *nodeProcess) start(t *testing.T) {
 func (v *nodeProcess) reservePorts(t *testing.T) {
 	t.Helper()
 	if v.ready.API == "" {
-		v.ready = nodeReady{API: "http://" + reservedAddr(t), Peer: reservedAddr(t), Admin: "http://" + reservedAddr(t)}
+		v.ready = nodeReady{API: "http://" + reservedAddr(t), Peer: reservedAddr(t), Admin: "http://" + reservedAddr(t), Monitor: "http://" + reservedAddr(t)}
 	}
 }
 
@@ -305,7 +305,8 @@ func (v *nodeProcess) reservePorts(t *testing.T) {
 func (v *nodeProcess) launch(t *testing.T) {
 	t.Helper()
 	v.reservePorts(t)
-	args := append(slices.Clone(v.args), "--api", strings.TrimPrefix(v.ready.API, "http://"), "--peer", v.ready.Peer, "--admin", strings.TrimPrefix(v.ready.Admin, "http://"))
+	args := append(slices.Clone(v.args), "--api", strings.TrimPrefix(v.ready.API, "http://"), "--peer", v.ready.Peer, "--admin", strings.TrimPrefix(v.ready.Admin, "http://"),
+		"--monitor", strings.TrimPrefix(v.ready.Monitor, "http://"))
 	if v.proxy != nil { // only later output counts
 		args = append(args, "--peer", v.proxy.to, "--advertise", v.proxy.addr)
 	}

@@ -35,7 +35,8 @@ func (m withoutSettings) Run() int {
 			os.Unsetenv(name) // the developer may use the program too
 		}
 	}
-	os.Setenv("HEARSAY_BALLAST", "0") // it would take 128 MiB for each node
+	os.Setenv("HEARSAY_BALLAST", "0")           // it would take 128 MiB for each node
+	os.Setenv("HEARSAY_MONITOR", "127.0.0.1:0") // nodes must not compete for the default port
 	return m.M.Run()
 }
 

@@ -34,7 +34,8 @@ SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately.
 		Example: `  hearsay node --cluster demo --region us-east --name us-east-1 --data ./us-east-1 \
     --join 127.0.0.1:8702,127.0.0.1:8712
   hearsay node --cluster demo --region eu-west --name eu-west-1 --data ./eu-west-1 \
-    --api 127.0.0.1:8711 --peer 127.0.0.1:8712 --admin 127.0.0.1:8713 --join 127.0.0.1:8702,127.0.0.1:8712
+    --api 127.0.0.1:8711 --peer 127.0.0.1:8712 --admin 127.0.0.1:8713 --monitor 127.0.0.1:8714 \
+    --join 127.0.0.1:8702,127.0.0.1:8712
   hearsay cluster init --admin 127.0.0.1:8703`,
 	}
 	cmd.Flags().StringVar(&cfg.Name, "name", "", "name of the node in output and commands (default the first characters of its id)")
@@ -44,6 +45,7 @@ SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately.
 	cmd.Flags().StringVar(&cfg.API, "api", "127.0.0.1:8701", "address of the client port")
 	cmd.Flags().StringVar(&cfg.Transport.Bind, "peer", "127.0.0.1:8702", "address of the peer port, UDP and TCP")
 	cmd.Flags().StringVar(&cfg.Admin, "admin", "127.0.0.1:8703", "address of the admin port")
+	cmd.Flags().StringVar(&cfg.Monitor, "monitor", "127.0.0.1:8704", "address of the port for /healthz, /readyz and /metrics; an empty address disables it")
 	cmd.Flags().StringSliceVar(&cfg.Transport.Seeds, "join", nil, "peer ports of other nodes, separated by commas; the list may include this node")
 	cmd.Flags().StringVar(&cfg.Transport.Advertise, "advertise", "", "address at which other nodes reach the peer port, if it differs from --peer; a host name is resolved again periodically")
 	clusterKey := cmd.Flags().String("cluster-key", "", "file with the secret that signs bookmarks, which must be the same on all nodes; without it, any client can forge a bookmark")
@@ -81,16 +83,25 @@ SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately.
 
 // nodeReady is the line that a node prints when it is ready.
 type nodeReady struct {
-	Name   string `json:"name"`
-	ID     string `json:"id"`
-	Region string `json:"region"`
-	API    string `json:"api"`
-	Peer   string `json:"peer"`
-	Admin  string `json:"admin"`
+	Name    string `json:"name"`
+	ID      string `json:"id"`
+	Region  string `json:"region"`
+	API     string `json:"api"`
+	Peer    string `json:"peer"`
+	Admin   string `json:"admin"`
+	Monitor string `json:"monitor"`
 }
 
 func (r nodeReady) String() string {
-	return fmt.Sprintf("%s is ready: clients %s, peers %s, admin %s", r.Name, r.API, r.Peer, r.Admin)
+	return fmt.Sprintf("%s is ready: clients %s, peers %s, admin %s, monitor %s", r.Name, r.API, r.Peer, r.Admin, r.Monitor)
+}
+
+// portURL returns the URL of a port of the node, or "none" if the port is disabled.
+func portURL(addr string) string {
+	if addr == "" {
+		return "none"
+	}
+	return "http://" + addr
 }
 
 func runNode(cmd *cobra.Command, cfg server.Config) error {
@@ -108,10 +119,10 @@ func runNode(cmd *cobra.Command, cfg server.Config) error {
 		},
 		Ready: func(n *server.Server) error {
 			id := n.Identity()
-			return printResult(cmd, nodeReady{id.Name, string(id.Node), id.Region, "http://" + n.APIAddr(), n.PeerAddr(), "http://" + n.AdminAddr()})
+			return printResult(cmd, nodeReady{id.Name, string(id.Node), id.Region, portURL(n.APIAddr()), n.PeerAddr(), portURL(n.AdminAddr()), portURL(n.MonitorAddr())})
 		},
 	})
-	return explainPortInUse(err, "--api, --peer or --admin")
+	return explainPortInUse(err, "--api, --peer, --admin or --monitor")
 }
 
 // explainPortInUse adds advice to err if it reports a port that is in use. flags names the flags that

@@ -37,7 +37,7 @@ func TestNodeProcess(t *testing.T) {
 	if ready.Name != "one" || ready.Region != "eu-west" {
 		t.Errorf("ready = %+v, want one in eu-west", ready)
 	}
-	if status, body := get(t, ready.Admin+"/readyz"); status != http.StatusOK {
+	if status, body := get(t, ready.Monitor+"/readyz"); status != http.StatusOK {
 		t.Errorf("GET /readyz = %d %s, want 200 once the line is out", status, body)
 	}
 	must(t, "kv", "namespace", "create", "notes", "--api", ready.API)

@@ -264,9 +264,7 @@ func (p *Process) forward(w http.ResponseWriter, r *http.Request) {
 	p.mu.Unlock()
 	if down || paused {
 		state := map[bool]string{true: "down", false: "paused"}[down]
-		respond(w, http.StatusServiceUnavailable, map[string]any{
-			"error": "the node is " + state + " by a fault", "alive": paused, "ready": false, "chaos": true,
-		})
+		respond(w, http.StatusServiceUnavailable, map[string]string{"error": "the node is " + state + " by a fault"})
 		return
 	}
 	child.admin.ServeHTTP(w, r)

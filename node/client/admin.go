@@ -15,8 +15,6 @@ import (
 
 // The paths of an admin port. Each is documented at the method of Admin that uses it.
 const (
-	HealthPath    = "/healthz"
-	ReadyPath     = "/readyz"
 	StatusPath    = "/admin/v1/status"
 	ConflictsPath = "/admin/v1/conflicts"
 	WhyPath       = "/admin/v1/why"
@@ -46,13 +44,11 @@ func NewAdmin(url string) *Admin { return &Admin{URL: strings.TrimSuffix(url, "/
 // Ready returns the id of the node's cluster if the node serves reads and accepts writes. Otherwise it
 // returns ErrUnavailable with the reason.
 func (a *Admin) Ready(ctx context.Context) (clusterID string, err error) {
-	var result struct {
-		Ready     bool
-		ClusterID string `json:"cluster_id"`
+	s, err := a.Status(ctx)
+	if err == nil && s.NotReady != "" {
+		return "", &Error{URL: a.URL, Endpoint: AdminPort, Status: http.StatusServiceUnavailable, Message: s.NotReady}
 	}
-	r := a.request(http.MethodGet, ReadyPath, url.Values{"write": {"true"}}, nil)
-	err = a.call(ctx, r, 0, &result, func() bool { return result.Ready })
-	return result.ClusterID, err
+	return s.ClusterID, err
 }
 
 // Status returns the node's state and its view of the cluster.
@@ -219,7 +215,7 @@ func (a *Admin) open(ctx context.Context, r *request) (*http.Response, error) {
 		return resp, err
 	}
 	defer resp.Body.Close()
-	var reason struct{ Error, Why string }                                      // the health endpoints put the reason in Why instead of Error
+	var reason struct{ Error string }
 	_ = json.NewDecoder(io.LimitReader(resp.Body, maxResponse)).Decode(&reason) // without a reason, the error matches ErrWrongEndpoint
-	return nil, r.failure(resp, 0, cmp.Or(reason.Error, reason.Why))
+	return nil, r.failure(resp, 0, reason.Error)
 }

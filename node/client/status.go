@@ -22,7 +22,7 @@ type Status struct {
 	Replaces  string    `json:"replaces,omitempty"`
 	Started   time.Time `json:"started"`
 	State     string    `json:"state"`               // see node.State, or "stopped"
-	NotReady  string    `json:"not_ready,omitempty"` // why /readyz?write fails, if it does
+	NotReady  string    `json:"not_ready,omitempty"` // why the node does not accept writes; empty if it does
 	// Consistency is "region" while reads return every write that the region has acknowledged, and
 	// "stale" otherwise.
 	Consistency   string          `json:"consistency"`

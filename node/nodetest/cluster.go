@@ -280,7 +280,7 @@ func (c *Cluster) node(name string) *server.Server {
 
 // URL returns the address of the gateway. The gateway serves Config.UI,
 // forwards the requests of clients and operators to the first node, and serves
-// each node's admin API under client.NodesPath.
+// each node's admin API, probes and metrics under client.NodesPath.
 func (c *Cluster) URL() string { return "http://" + c.gateway.listener.Addr().String() }
 
 // Endpoints returns the addresses of the gateway and of all client ports.

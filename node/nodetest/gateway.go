@@ -12,6 +12,7 @@ import (
 	"hearsay/node/profile"
 	"hearsay/node/server"
 	"hearsay/node/server/api"
+	"hearsay/node/server/monitor"
 	"hearsay/node/wan"
 )
 
@@ -76,6 +77,10 @@ func (g *gateway) routes(nodes []*server.Server) http.Handler {
 	for _, n := range nodes {
 		prefix := client.NodesPath + n.Identity().Name
 		mux.Handle(prefix+"/", http.StripPrefix(prefix, adminPort(n)))
+		probes := http.StripPrefix(prefix, n.MonitorHandler())
+		for _, path := range []string{monitor.HealthPath, monitor.ReadyPath, monitor.MetricsPath} {
+			mux.Handle(prefix+path, probes)
+		}
 	}
 	mux.Handle("/admin/v1/", nodes[0].AdminHandler())
 	// Other sites in the same browser must not read or change anything here.

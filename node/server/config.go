@@ -34,10 +34,10 @@ type Config struct {
 	// of the node's ID.
 	Name string
 
-	// API and Admin are the host:port addresses of the client port and the admin
-	// port. Port 0 selects a free port. If Admin is empty, there is no admin
-	// port.
-	API, Admin string
+	// API, Admin and Monitor are the host:port addresses of the client port, the
+	// admin port, and the port for probes and metrics. Port 0 selects a free port.
+	// If Admin or Monitor is empty, there is no such port.
+	API, Admin, Monitor string
 	// AllowHosts lists additional host names that the node accepts in the Host
 	// header. IP addresses, private names such as localhost, and the hosts in
 	// this configuration are always accepted.
@@ -106,6 +106,7 @@ func DefaultConfig() Config {
 	return Config{
 		API:         "127.0.0.1:0",
 		Admin:       "127.0.0.1:0",
+		Monitor:     "127.0.0.1:0",
 		DiskReserve: 256 << 20,
 		StartWait:   10 * time.Second,
 		StopWait:    5 * time.Second,
@@ -158,9 +159,10 @@ func (c Config) validatePorts() error {
 	for _, p := range []struct{ name, flag, address string }{
 		{"API", "api", c.API},
 		{"Admin", "admin", c.Admin},
+		{"Monitor", "monitor", c.Monitor},
 		{"Transport.Bind", "peer", c.Transport.Bind},
 	} {
-		if p.address == "" && p.name == "Admin" {
+		if p.address == "" && (p.name == "Admin" || p.name == "Monitor") {
 			continue
 		}
 		at, _, err := net.SplitHostPort(p.address)

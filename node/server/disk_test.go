@@ -112,12 +112,14 @@ func TestServerOnAFullDisk(t *testing.T) {
 	if code, text, _ := ask("GET", client.URL+"/k", ""); code != 200 || !strings.HasSuffix(text, "kept") {
 		t.Errorf("get on a full disk: %s, want what was put", text)
 	}
+	probes := httptest.NewServer(s.MonitorHandler())
+	defer probes.Close()
 	for path, want := range map[string]int{"/readyz": 200, "/readyz?write": 503} {
-		if code, text, _ := ask("GET", admin.URL+path, ""); code != want || !strings.Contains(text, "disk is full") {
+		if code, text, _ := ask("GET", probes.URL+path, ""); code != want || !strings.Contains(text, "disk is full") {
 			t.Errorf("%s on a full disk: %s, want %d that names the problem", path, text, want)
 		}
 	}
-	if code, text, _ := ask("GET", admin.URL+"/healthz", ""); code != 200 {
+	if code, text, _ := ask("GET", probes.URL+"/healthz", ""); code != 200 {
 		t.Errorf("/healthz on a full disk: %s, want 200: a restart would not help", text)
 	}
 	_, text, _ := ask("GET", admin.URL+"/admin/v1/status", "")
@@ -126,7 +128,7 @@ func TestServerOnAFullDisk(t *testing.T) {
 			t.Errorf("status of a full disk lacks %s", want)
 		}
 	}
-	_, text, _ = ask("GET", admin.URL+"/metrics", "")
+	_, text, _ = ask("GET", probes.URL+"/metrics", "")
 	for _, want := range []string{"\nhearsay_disk_full 1", "\nhearsay_ready 1", "\nhearsay_writable 0"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the metrics of a full disk lack %q", want)

@@ -17,7 +17,8 @@
 //
 //   - binding and rest implement the two protocols of Workers KV.
 //   - api has what they share: headers, bookmarks, waits and memory budgets.
-//   - admin serves status, metrics and commands for operators.
+//   - admin serves status and commands for operators.
+//   - monitor serves probes and metrics.
 //   - backup reads and writes backup files.
 //   - record records a node's inputs so that they can be replayed.
 //   - node/internal/transport runs memberlist and the streams to peers.

@@ -36,7 +36,7 @@ func (c Config) isAllowedHost(name string) bool {
 	if _, err := netip.ParseAddr(name); err == nil || localNames.MatchString(name) {
 		return true
 	}
-	for _, address := range []string{c.API, c.Admin, c.Transport.Bind, c.Transport.Advertise} {
+	for _, address := range []string{c.API, c.Admin, c.Monitor, c.Transport.Bind, c.Transport.Advertise} {
 		if own, _, err := net.SplitHostPort(address); err == nil && hostname(own) == name {
 			return true
 		}

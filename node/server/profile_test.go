@@ -150,7 +150,7 @@ func TestProfileEvictionsAreLoggedAndCounted(t *testing.T) {
 		s.ClientHandler().ServeHTTP(httptest.NewRecorder(), r)
 	}
 	metrics := httptest.NewRecorder()
-	s.AdminHandler().ServeHTTP(metrics, httptest.NewRequest("GET", "http://localhost/metrics", nil))
+	s.MonitorHandler().ServeHTTP(metrics, httptest.NewRequest("GET", "http://localhost/metrics", nil))
 	n := s.Profiles().Evictions()
 	if want := fmt.Sprintf("\nhearsay_profile_evictions_total %d\n", n); n == 0 || !strings.Contains(metrics.Body.String(), want) {
 		t.Errorf("there are %d evictions, want some, and %q in the metrics", n, want)

@@ -15,6 +15,7 @@ import (
 	"hearsay/node/server/admin"
 	"hearsay/node/server/api"
 	"hearsay/node/server/binding"
+	"hearsay/node/server/monitor"
 	"hearsay/node/server/rest"
 )
 
@@ -30,10 +31,13 @@ const (
 	// maxHeader and maxHeaderLines limit the header of a request, so that the
 	// headers of all connections together fit in memory. The longest bookmark is
 	// under 6 KiB.
-	maxHeader      = 32 << 10 // bytes
-	maxHeaderLines = 128
-	maxClientConns = 4096
-	maxAdminConns  = 64
+	maxHeader       = 32 << 10 // bytes
+	maxHeaderLines  = 128
+	maxClientConns  = 4096
+	maxAdminConns   = 64
+	maxMonitorConns = 256
+	// monitorTimeout limits the time to write a response on the monitor port.
+	monitorTimeout = 10 * time.Second
 )
 
 // APIAddr returns the address of the client port.
@@ -45,6 +49,14 @@ func (s *Server) AdminAddr() string {
 		return ""
 	}
 	return s.admin.Addr().String()
+}
+
+// MonitorAddr returns the address of the monitor port, or "" if there is none.
+func (s *Server) MonitorAddr() string {
+	if s.monitor == nil {
+		return ""
+	}
+	return s.monitor.Addr().String()
 }
 
 // PeerAddr returns the address at which peers reach the node.
@@ -105,19 +117,31 @@ func (c Config) ServeAdmin(l net.Listener, handler http.Handler) io.Closer {
 
 // AdminHandler returns the handler of the admin port.
 func (s *Server) AdminHandler() http.Handler {
-	operators := s.cfg.ProtectAdmin(admin.New(s, admin.Options{Metrics: s.metrics.registry, Chaos: s.cfg.Chaos, Page: s.cfg.Page, Client: s.clients}))
+	operators := s.cfg.ProtectAdmin(admin.New(s, admin.Options{Chaos: s.cfg.Chaos, Page: s.cfg.Page, Client: s.clients}))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		api.RequireBodyRate(w, r)
 		operators.ServeHTTP(w, r)
 	})
 }
 
-// Serve serves the client port and the admin port. It returns nil when ctx is
+// MonitorHandler returns the handler of the monitor port.
+func (s *Server) MonitorHandler() http.Handler {
+	return s.cfg.requireAllowedHost(monitor.New(s, monitor.Options{Metrics: s.metrics.registry, Chaos: s.cfg.Chaos != nil}), rejectOperator)
+}
+
+// Serve serves the client, admin and monitor ports. It returns nil when ctx is
 // done, and an error if the node or a port fails. Requests in flight are given
 // Config.StopWait to finish. Call Serve once, followed by Leave or Close.
 func (s *Server) Serve(ctx context.Context) error {
-	failed := make(chan error, 2)
-	if s.admin != nil { // the admin port shuts down last, so that it can say why the node is stopping
+	failed := make(chan error, 3)
+	// The client port shuts down first, so that the others can say why the node is stopping.
+	if s.monitor != nil {
+		probes := httpServer(s.MonitorHandler(), s.log)
+		probes.ReadTimeout, probes.WriteTimeout = headerTimeout, monitorTimeout
+		ended := serveHTTP(probes, newLimitListener(s.monitor, maxMonitorConns, s.log), "monitor port", failed)
+		defer s.shutdown(probes, ended)
+	}
+	if s.admin != nil {
 		operators := httpServer(s.AdminHandler(), s.log)
 		operators.ReadTimeout = headerTimeout // also limits the time for a body that no handler reads; see api.RequireBodyRate
 		ended := serveHTTP(operators, newLimitListener(s.admin, maxAdminConns, s.log), "admin port", failed)

@@ -26,6 +26,7 @@ import (
 	"hearsay/node/profile"
 	"hearsay/node/server/admin"
 	"hearsay/node/server/api"
+	"hearsay/node/server/monitor"
 	"hearsay/node/server/record"
 	"hearsay/node/version"
 	"hearsay/store"
@@ -54,7 +55,7 @@ type Server struct {
 	metrics  *metrics
 	log      *zap.Logger
 
-	api, admin net.Listener // admin may be nil
+	api, admin, monitor net.Listener // admin and monitor may be nil
 
 	identity    api.Identity
 	bootHistory bootcheck.History
@@ -68,6 +69,7 @@ type Server struct {
 var (
 	_ api.Backend     = (*Server)(nil)
 	_ admin.Source    = (*Server)(nil)
+	_ monitor.Source  = (*Server)(nil)
 	_ transport.Inbox = (*Server)(nil)
 )
 
@@ -181,6 +183,11 @@ func (s *Server) listen() (err error) {
 	}
 	if err != nil {
 		return fmt.Errorf("admin port: %w", err)
+	}
+	if s.cfg.Monitor != "" {
+		if s.monitor, err = net.Listen("tcp", s.cfg.Monitor); err != nil {
+			return fmt.Errorf("monitor port: %w", err)
+		}
 	}
 	return nil
 }

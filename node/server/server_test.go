@@ -396,11 +396,11 @@ func TestIsolatedMemberSaysSo(t *testing.T) {
 	cfg.Clock = fast
 	s := open(t, cfg)
 	awaitReady(t, s)
-	operators := httptest.NewServer(s.AdminHandler())
-	defer operators.Close()
+	probes := httptest.NewServer(s.MonitorHandler())
+	defer probes.Close()
 	says := func(path, what string) func() bool {
 		return func() bool {
-			res, err := http.Get(operators.URL + path)
+			res, err := http.Get(probes.URL + path)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -450,7 +450,7 @@ func TestServe(t *testing.T) {
 		}
 		return fmt.Sprintf("%d %s", res.StatusCode, text)
 	}
-	clients, operators := "http://"+s.APIAddr(), "http://"+s.AdminAddr()
+	clients, operators, probes := "http://"+s.APIAddr(), "http://"+s.AdminAddr(), "http://"+s.MonitorAddr()
 	if got := ask("PUT", clients+"/k?urlencoded=true", "v"); !strings.HasPrefix(got, "2") {
 		t.Errorf("PUT = %q, want it to succeed", got)
 	}
@@ -458,21 +458,22 @@ func TestServe(t *testing.T) {
 		t.Errorf("GET = %q, want %q", got, "200 v")
 	}
 	for _, tt := range []struct{ path, want string }{
-		{"/readyz", "200 "},
-		{"/healthz", "200 "},
-		{"/admin/v1/status", string(s.Identity().Node)},
-		{"/admin/v1/chaos/rules", "404 "},
-		{"/metrics", `hearsay_events_total{event="message_refused"} 0`},
-		{"/metrics", "hearsay_step_seconds_count"},
-		{"/metrics", `hearsay_http_request_duration_seconds_count{api="binding",code="200",method="GET"} 1`},
-		{"/metrics", "\nhearsay_ready 1"},
-		{"/metrics", "\nhearsay_members 1"},
-		{"/metrics", `hearsay_queue_bytes{queue="clients"} 0`},
-		{"/metrics", `hearsay_transport_lost_total{why="stream reset"} 0`},
-		{"/metrics", "hearsay_open_read_views 1"},
-		{"/metrics", "hearsay_region_lease_held 1"},
+		{probes + "/readyz", "200 "},
+		{probes + "/healthz", "200 "},
+		{operators + "/metrics", "404 "},
+		{operators + "/admin/v1/status", string(s.Identity().Node)},
+		{operators + "/admin/v1/chaos/rules", "404 "},
+		{probes + "/metrics", `hearsay_events_total{event="message_refused"} 0`},
+		{probes + "/metrics", "hearsay_step_seconds_count"},
+		{probes + "/metrics", `hearsay_http_request_duration_seconds_count{api="binding",code="200",method="GET"} 1`},
+		{probes + "/metrics", "\nhearsay_ready 1"},
+		{probes + "/metrics", "\nhearsay_members 1"},
+		{probes + "/metrics", `hearsay_queue_bytes{queue="clients"} 0`},
+		{probes + "/metrics", `hearsay_transport_lost_total{why="stream reset"} 0`},
+		{probes + "/metrics", "hearsay_open_read_views 1"},
+		{probes + "/metrics", "hearsay_region_lease_held 1"},
 	} {
-		if got := ask("GET", operators+tt.path, ""); !strings.Contains(got, tt.want) {
+		if got := ask("GET", tt.path, ""); !strings.Contains(got, tt.want) {
 			t.Errorf("GET %s = %.300q, want %q in it", tt.path, got, tt.want)
 		}
 	}
@@ -502,7 +503,7 @@ func TestOtherSitesChangeNothing(t *testing.T) {
 		{s.AdminHandler(), "POST", "/admin/v1/drain", "cross-site", true},
 		{s.AdminHandler(), "POST", "/admin/v1/drain", "same-origin", false},
 		{s.AdminHandler(), "POST", "/admin/v1/drain", "", false}, // not from a browser
-		{s.AdminHandler(), "GET", "/healthz", "cross-site", false},
+		{s.AdminHandler(), "GET", "/admin/v1/status", "cross-site", false},
 		{s.ClientHandler(), "POST", namespaces, "cross-site", true},
 		{s.ClientHandler(), "POST", namespaces, "", false},
 		{s.Gateway(http.NotFoundHandler()), "POST", namespaces, "same-site", true},
@@ -562,7 +563,8 @@ func TestUnknownHostNamesAreRejected(t *testing.T) {
 		{"admin port", "/admin/v1/status", s.AdminHandler()},
 		{"client port", namespaces, s.ClientHandler()},
 		{"gateway", namespaces, s.Gateway(http.NotFoundHandler())},
-		{"page", "/healthz", s.Gateway(s.AdminHandler())},
+		{"page", "/admin/v1/status", s.Gateway(s.AdminHandler())},
+		{"monitor port", "/metrics", s.MonitorHandler()},
 	}
 	for name, allowed := range map[string]bool{"127.0.0.1:8703": true, "us-east-1": true, "kv.example.com": true, "evil.example:8703": false} {
 		for _, port := range ports {
@@ -581,26 +583,26 @@ func TestUnknownHostNamesAreRejected(t *testing.T) {
 	}
 }
 
-// More idle clients than the admin port's limit must not block health checks.
+// More idle clients than the monitor port's limit must not block health checks.
 // An orchestrator would end the healthy node.
 func TestIdleConnectionsLeaveRoom(t *testing.T) {
 	s := open(t, config(t.TempDir()))
 	ctx, cancel := context.WithCancel(t.Context())
 	served := make(chan error)
 	go func() { served <- s.Serve(ctx) }()
-	idle := make([]net.Conn, 70)
+	idle := make([]net.Conn, 300)
 	for i := range idle {
 		var err error
-		if idle[i], err = net.Dial("tcp", s.AdminAddr()); err != nil {
+		if idle[i], err = net.Dial("tcp", s.MonitorAddr()); err != nil {
 			t.Fatal(err)
 		}
 	}
 	client := &http.Client{Transport: &http.Transport{}, Timeout: 5 * time.Second}
 	defer client.CloseIdleConnections()
 	for _, path := range []string{"/healthz", "/metrics"} {
-		res, err := client.Get("http://" + s.AdminAddr() + path)
+		res, err := client.Get("http://" + s.MonitorAddr() + path)
 		if err != nil {
-			t.Fatalf("beside 70 idle connections: %v", err)
+			t.Fatalf("beside 300 idle connections: %v", err)
 		}
 		res.Body.Close()
 	}
@@ -613,8 +615,8 @@ func TestIdleConnectionsLeaveRoom(t *testing.T) {
 	}
 }
 
-// Endless requests on all connections of the admin port must not block health
-// checks.
+// Endless requests on all connections of the admin port must not block other
+// operators.
 func TestUnfinishedRequestsLeaveRoom(t *testing.T) {
 	s := open(t, config(t.TempDir()))
 	ctx, cancel := context.WithCancel(t.Context())
@@ -633,7 +635,7 @@ func TestUnfinishedRequestsLeaveRoom(t *testing.T) {
 	}
 	client := &http.Client{Transport: &http.Transport{}, Timeout: 40 * time.Second}
 	defer client.CloseIdleConnections()
-	res, err := client.Get("http://" + s.AdminAddr() + "/healthz")
+	res, err := client.Get("http://" + s.AdminAddr() + "/admin/v1/status")
 	if err != nil {
 		t.Fatalf("beside 64 unfinished requests: %v", err)
 	}

@@ -18,7 +18,7 @@ import (
 	"hearsay/store"
 )
 
-// status is the state that exists only for /readyz and the admin port.
+// status is the state that exists only for the admin and monitor ports.
 type status struct {
 	started  time.Time
 	ready    atomic.Bool // the node has caught up since it started
@@ -114,6 +114,14 @@ func (s *Server) explainNotReady(view *node.ReadView) error {
 		return fmt.Errorf("%w: it cannot join, because no majority of the members is reachable", node.ErrNotReady)
 	}
 	return view.NotReady
+}
+
+// NetworkProblems implements monitor.Source. Unlike Status, it does not use the
+// disk.
+func (s *Server) NetworkProblems() []string {
+	v := s.View()
+	defer v.Close()
+	return client.Status{Network: s.networkStatus(v.Now.Mono), Freshness: s.freshnessStatus(v)}.NetworkProblems()
 }
 
 // Status implements admin.Source.

@@ -14,14 +14,19 @@ import (
 	"hearsay/node/server"
 )
 
-// getAdmin returns the status code and the body of a response of the admin port, in one string.
-func getAdmin(s *server.Server, path string) string {
+// getPath returns the status code and the body of a response of the admin port or the monitor
+// port, whichever has the path, in one string.
+func getPath(s *server.Server, path string) string {
 	w := httptest.NewRecorder()
-	s.AdminHandler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://localhost"+path, nil))
+	port := s.MonitorHandler()
+	if strings.HasPrefix(path, "/admin/") {
+		port = s.AdminHandler()
+	}
+	port.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://localhost"+path, nil))
 	return fmt.Sprintf("%d %s", w.Code, w.Body)
 }
 
-func awaitAdmin(t *testing.T, s *server.Server, path string, code int, text string) {
+func awaitPath(t *testing.T, s *server.Server, path string, code int, text string) {
 	t.Helper()
 	var got string
 	defer func() {
@@ -30,7 +35,7 @@ func awaitAdmin(t *testing.T, s *server.Server, path string, code int, text stri
 		}
 	}()
 	await(t, fmt.Sprintf("%d with %q at %s", code, text, path), func() bool {
-		got = getAdmin(s, path)
+		got = getPath(s, path)
 		return strings.HasPrefix(got, fmt.Sprint(code)) && strings.Contains(got, text)
 	})
 }
@@ -47,19 +52,19 @@ func TestReadinessWithoutAMajority(t *testing.T) {
 	n1 := open(t, namedConfig(t, "n1"))
 	n2 := open(t, namedConfig(t, "n2", n1.PeerAddr()))
 	awaitReady(t, n2)
-	awaitAdmin(t, n1, "/metrics", 200, "\nhearsay_majority_reachable 1\n")
+	awaitPath(t, n1, "/metrics", 200, "\nhearsay_majority_reachable 1\n")
 	if err := n2.Close(); err != nil {
 		t.Fatal(err)
 	}
 	replacement := open(t, namedConfig(t, "n2", n1.PeerAddr()))
 
 	for _, path := range []string{"/readyz", "/readyz?write"} {
-		awaitAdmin(t, n1, path, 200, "has not reached n2 for about")
-		awaitAdmin(t, n1, path, 200, "reaches 1 of 2 members, which is not a majority")
-		awaitAdmin(t, replacement, path, 503, "it cannot join, because no majority of the members is reachable")
+		awaitPath(t, n1, path, 200, "has not reached n2 for about")
+		awaitPath(t, n1, path, 200, "reaches 1 of 2 members, which is not a majority")
+		awaitPath(t, replacement, path, 503, "it cannot join, because no majority of the members is reachable")
 	}
-	awaitAdmin(t, n1, "/metrics", 200, "\nhearsay_majority_reachable 0\n")
-	awaitAdmin(t, n1, "/metrics", 200, "\nhearsay_unreachable_members 1\n")
+	awaitPath(t, n1, "/metrics", 200, "\nhearsay_majority_reachable 0\n")
+	awaitPath(t, n1, "/metrics", 200, "\nhearsay_unreachable_members 1\n")
 }
 
 // A full disk does not make a node unready for reads, but it must not mask the
@@ -69,7 +74,7 @@ func TestEmptyNodeWithAFullDiskIsNotReady(t *testing.T) {
 	disk.TestingSetDiskUsage(vfs.DiskUsage{TotalBytes: 1 << 40})
 	cfg := config(t.TempDir(), "127.0.0.1:1") // no listener
 	cfg.Store.FS, cfg.StartWait = disk, 0
-	awaitAdmin(t, open(t, cfg), "/readyz", 503, "disk is full")
+	awaitPath(t, open(t, cfg), "/readyz", 503, "disk is full")
 }
 
 func TestStoppedNodeDoesNotLookHealthy(t *testing.T) {
@@ -77,7 +82,7 @@ func TestStoppedNodeDoesNotLookHealthy(t *testing.T) {
 	if err := srv.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if got := getAdmin(srv, "/admin/v1/conflicts"); !strings.HasPrefix(got, "503") {
+	if got := getPath(srv, "/admin/v1/conflicts"); !strings.HasPrefix(got, "503") {
 		t.Errorf("the conflicts of a stopped node are %s, want 503 instead of an empty list", got)
 	}
 	if s := srv.Status(); s.State != "stopped" || s.NotReady == "" {
@@ -98,7 +103,7 @@ func TestStoppedPeerKeepsItsName(t *testing.T) {
 	put.Header.Set("X-KV-Namespace", "notes")
 	n2.ClientHandler().ServeHTTP(httptest.NewRecorder(), put)
 	const why = "/admin/v1/why?namespace=notes&key=hello"
-	awaitAdmin(t, n1, why, 200, "world")
+	awaitPath(t, n1, why, 200, "world")
 	if err := n2.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -95,7 +95,7 @@ func (s *Server) close() error {
 	if s.transport != nil {
 		note("peer port", s.transport.Close())
 	}
-	for _, l := range []net.Listener{s.api, s.admin} {
+	for _, l := range []net.Listener{s.api, s.admin, s.monitor} {
 		if l != nil {
 			note("port", l.Close())
 		}

@@ -83,7 +83,8 @@ var mayImport = map[string]importRule{
 	"node/server/backup":      {internal: []string{"clock", "store", "node", "node/kv", "node/client", "node/server/api"}},
 	"node/server/rest":        {internal: []string{"clock", "store", "node", "node/profile", "node/kv", "node/server/api"}},
 	"node/server/binding":     {internal: []string{"clock", "store", "node", "node/kv", "node/server/api"}},
-	"node/server/admin":       {internal: []string{"node/client"}, external: []string{prometheus}},
+	"node/server/admin":       {internal: []string{"node/client"}},
+	"node/server/monitor":     {external: []string{prometheus}},
 
 	// These use sockets, files and the clock.
 	"node/wan":           {internal: []string{"node/wan/latency"}},
@@ -96,12 +97,12 @@ var mayImport = map[string]importRule{
 	},
 	"node/server": {
 		internal: []string{"clock", "store", "store/pebblestore", "gossip", "gossip/membership", "gossip/bootcheck", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "node/server/record",
-			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/client", "node/internal/transport", "node/wan", "node/version"},
+			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/server/monitor", "node/client", "node/internal/transport", "node/wan", "node/version"},
 		external: []string{lru, pebble, prometheus, zap},
 	},
 
 	"node/nodetest": {
-		internal: []string{"store", "node", "node/chaos", "node/client", "node/fault", "node/kv", "node/profile", "node/server", "node/server/api", "node/wan"},
+		internal: []string{"store", "node", "node/chaos", "node/client", "node/fault", "node/kv", "node/profile", "node/server", "node/server/api", "node/server/monitor", "node/wan"},
 		external: []string{xsync},
 	},
 

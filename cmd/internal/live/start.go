@@ -48,7 +48,7 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 		region := cfg.Topology.Regions[cfg.Topology.Home[i]]
 		args := []string{"node", "--chaos", "--ballast", "0",
 			"--cluster", c.id, "--region", region, "--name", name, "--data", filepath.Join(dir, name),
-			"--api", api, "--peer", peer, "--admin", adminPort, "--join", strings.Join(join, ","),
+			"--api", api, "--peer", peer, "--admin", adminPort, "--monitor", "", "--join", strings.Join(join, ","),
 			"--wan", matrix, "--propagation-bound", cfg.PropagationBound.String(), "--disk-reserve", "1"}
 		if cfg.SyncInterval > sim.SyncAlways {
 			args = append(args, "--sync", "interval", "--sync-interval", cfg.SyncInterval.String())

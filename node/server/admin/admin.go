@@ -1,5 +1,5 @@
-// Package admin implements the HTTP API of a node's admin port: health checks,
-// metrics, status, cluster operations, backups and fault injection.
+// Package admin implements the HTTP API of a node's admin port: status,
+// cluster operations, backups and fault injection.
 //
 // The handlers only translate requests into calls to a Source, which
 // node/server implements. Package node/client defines the paths and the JSON
@@ -28,9 +28,6 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
-
 	"hearsay/node/client"
 )
 
@@ -40,12 +37,6 @@ type Source interface {
 	// Alive returns nil while the node is running, and afterwards the reason why
 	// it stopped.
 	Alive() error
-	// ReadyForReads returns nil if clients should read from the node, and
-	// otherwise the reason.
-	ReadyForReads() error
-	// Ready is like ReadyForReads, but also requires that the node accepts
-	// writes.
-	Ready() error
 	Status() client.Status
 	// Conflicts returns the detected lost updates, oldest first.
 	Conflicts() []client.Conflict
@@ -74,40 +65,14 @@ type Source interface {
 
 // Options are the optional parts of the admin port. Any of them may be nil.
 type Options struct {
-	Metrics prometheus.Gatherer // source of /metrics
-	Chaos   http.Handler        // the fault injection API
-	Page    http.Handler        // the web UI and its files
-	Client  http.Handler        // the client APIs, for the web UI, which cannot reach the client port
+	Chaos  http.Handler // the fault injection API
+	Page   http.Handler // the web UI and its files
+	Client http.Handler // the client APIs, for the web UI, which cannot reach the client port
 }
 
 // New returns the handler of the admin port. It performs no authentication.
 func New(s Source, opt Options) http.Handler {
 	h, mux := handlers{s}, http.NewServeMux()
-	mux.HandleFunc("GET "+client.HealthPath, func(w http.ResponseWriter, _ *http.Request) {
-		status, body := healthBody("alive", s.Alive())
-		writeJSON(w, status, body)
-	})
-	mux.HandleFunc("GET "+client.ReadyPath, func(w http.ResponseWriter, r *http.Request) {
-		reason, readOnly := s.ReadyForReads(), s.Ready()
-		if r.URL.Query().Has("write") {
-			reason = readOnly
-		}
-		status, body := healthBody("ready", reason)
-		if reason == nil && readOnly != nil {
-			body["read_only"] = readOnly.Error()
-		}
-		own := s.Status()
-		if own.ClusterID != "" {
-			body["cluster_id"] = own.ClusterID
-		}
-		if problems := own.NetworkProblems(); len(problems) > 0 {
-			body["network"] = problems // informational; the node may still be ready
-		}
-		if opt.Chaos != nil {
-			body["chaos"] = true // warns that the node must not store real data
-		}
-		writeJSON(w, status, body)
-	})
 	mux.HandleFunc("GET "+client.StatusPath, func(w http.ResponseWriter, _ *http.Request) {
 		writeJSON(w, http.StatusOK, s.Status())
 	})
@@ -123,9 +88,6 @@ func New(s Source, opt Options) http.Handler {
 	mux.HandleFunc("DELETE "+client.DrainPath, h.drain)
 	mux.HandleFunc("GET "+client.BackupPath, h.backup)
 	mux.HandleFunc("POST "+client.RestorePath, h.restore)
-	if opt.Metrics != nil {
-		mux.Handle("GET /metrics", promhttp.HandlerFor(opt.Metrics, promhttp.HandlerOpts{}))
-	}
 	if opt.Page != nil {
 		mux.Handle("GET /{$}", opt.Page)
 		mux.Handle("GET /{file}", opt.Page)
@@ -187,13 +149,6 @@ func (h handlers) drain(w http.ResponseWriter, r *http.Request) {
 	}
 	left, err := h.node.Drain(r.Context(), wait)
 	writeResult(w, left, err, http.StatusConflict)
-}
-
-func healthBody(question string, reason error) (status int, body map[string]any) {
-	if reason != nil {
-		return http.StatusServiceUnavailable, map[string]any{question: false, "why": reason.Error()}
-	}
-	return http.StatusOK, map[string]any{question: true}
 }
 
 func writeJSON(w http.ResponseWriter, status int, body any) {

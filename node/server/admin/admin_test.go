@@ -13,8 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"hearsay/node/client"
 	"hearsay/node/server/admin"
 	"hearsay/store"
@@ -22,18 +20,15 @@ import (
 
 // node is a Source with canned results.
 type node struct {
-	alive, ready error
-	readOnly     error
-	status       client.Status
-	conflicts    []client.Conflict
-	held         *client.HeldEntry
-	refusal      error // returned by Backup, Restore, Forget and Drain
-	fail         error // returned by a backup after it has begun writing
+	alive     error
+	status    client.Status
+	conflicts []client.Conflict
+	held      *client.HeldEntry
+	refusal   error // returned by Backup, Restore, Forget and Drain
+	fail      error // returned by a backup after it has begun writing
 }
 
 func (n node) Alive() error          { return n.alive }
-func (n node) ReadyForReads() error  { return n.ready }
-func (n node) Ready() error          { return errors.Join(n.ready, n.readOnly) }
 func (n node) Status() client.Status { return n.status }
 
 func (n node) Conflicts() []client.Conflict { return n.conflicts }
@@ -83,45 +78,6 @@ func ask(h http.Handler, method, path, body string) (status int, text string) {
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, httptest.NewRequest(method, path, strings.NewReader(body)))
 	return w.Code, w.Body.String()
-}
-
-func TestHealth(t *testing.T) {
-	tests := []struct {
-		name       string
-		node       node
-		path       string
-		wantStatus int
-		wantText   string
-	}{
-		{"alive", node{}, "/healthz", http.StatusOK, `"alive": true`},
-		{"stopped", node{alive: errors.New("disk full")}, "/healthz", http.StatusServiceUnavailable, "disk full"},
-		{"ready", node{}, "/readyz", http.StatusOK, `"ready": true`},
-		{"not ready", node{ready: errors.New("no seed reached")}, "/readyz", http.StatusServiceUnavailable, "no seed reached"},
-		{"ready, but isolated", node{status: client.Status{Network: client.Network{Isolated: 20}}}, "/readyz", http.StatusOK, "has reached no other member for 20s: either its own network"},
-		{"read-only", node{readOnly: errors.New("disk full")}, "/readyz", http.StatusOK, `"read_only": "disk full"`},
-		{"read-only, asked for writes", node{readOnly: errors.New("disk full")}, "/readyz?write", http.StatusServiceUnavailable, "disk full"},
-		{"writable", node{}, "/readyz?write", http.StatusOK, `"ready": true`},
-		{"not ready but alive", node{ready: errors.New("no seed reached")}, "/healthz", http.StatusOK, `"alive": true`},
-		{"no metrics to show", node{}, "/metrics", http.StatusNotFound, ""},
-		{"nothing there", node{}, "/", http.StatusNotFound, ""},
-	}
-	for _, tt := range tests {
-		t.Run(tt.name, func(t *testing.T) {
-			status, text := ask(admin.New(tt.node, admin.Options{}), "GET", tt.path, "")
-			if status != tt.wantStatus || !strings.Contains(text, tt.wantText) {
-				t.Errorf("GET %s = %d %q, want %d with %q", tt.path, status, text, tt.wantStatus, tt.wantText)
-			}
-		})
-	}
-}
-
-func TestMetrics(t *testing.T) {
-	reg := prometheus.NewRegistry()
-	reg.MustRegister(prometheus.NewCounter(prometheus.CounterOpts{Name: "hearsay_test_total"}))
-	status, text := ask(admin.New(node{}, admin.Options{Metrics: reg}), "GET", "/metrics", "")
-	if want := "hearsay_test_total 0"; status != http.StatusOK || !strings.Contains(text, want) {
-		t.Errorf("GET /metrics = %d %q, want 200 with %q", status, text, want)
-	}
 }
 
 func TestStatus(t *testing.T) {

@@ -128,7 +128,7 @@ test("a node's admin port edits namespaces and keys", async (t) => {
   const data = await mkdtemp(join(tmpdir(), "hearsay-page-"));
   cleanUp(t, () => rm(data, { recursive: true }));
   const run = (name, region, ...more) =>
-    start(t, "node", "--ballast", 0, "--cluster", "c", "--name", name, "--region", region, "--data", join(data, name), "--api", anyPort, "--peer", anyPort, "--admin", anyPort, ...more);
+    start(t, "node", "--ballast", 0, "--cluster", "c", "--name", name, "--region", region, "--data", join(data, name), "--api", anyPort, "--peer", anyPort, "--admin", anyPort, "--monitor", anyPort, ...more);
   const admin = await freeAddress();
   const [node] = await Promise.all([run("a", "attic", "--admin", admin), hearsay("cluster", "init", "--admin", admin, "--wait", "2m")]);
   await run("b", "cellar", "--join", node.peer);
