@@ -1,15 +1,22 @@
 # Builds hearsay from source, for machines that have only Docker:
 #
-#   docker build --file deploy/Dockerfile --tag hearsay .
+#   docker build --file deploy/Dockerfile --build-arg COMMIT=$(git rev-parse --short=8 HEAD) --tag hearsay .
 ARG GO_IMAGE=golang:1.26
 FROM ${GO_IMAGE} AS build
+WORKDIR /data
 WORKDIR /src
 COPY . .
 ENV CGO_ENABLED=0
+# The commit that 'hearsay version' prints. The build context has no .git.
+ARG COMMIT
+ENV GOFLAGS="${GOFLAGS} -ldflags=-X=hearsay/node/version.commit=${COMMIT}"
 RUN ["go", "build", "-trimpath", "-o", "/hearsay", "./cmd/hearsay"]
 
 FROM scratch
 COPY --from=build /hearsay /hearsay
+# A new volume inherits the owner of this directory.
+COPY --from=build --chown=65532:65532 /data /data
+USER 65532:65532
 # Fail the build if the binary is not statically linked, because this image has no libraries.
 RUN ["/hearsay", "version"]
 VOLUME /data
