@@ -42,6 +42,14 @@ need = command -v $(1) >/dev/null || { \
 	echo "$(1) is missing: installing $(2) with $${sudo}apt-get"; \
 	$$sudo apt-get update && $$sudo env DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends $(2); }
 
+# $(call conda,command,package) installs a missing command that Debian lacks from conda-forge, into .cache.
+export PATH := $(PATH):$(CURDIR)/.cache/bin
+conda = command -v $(1) >/dev/null || { \
+	command -v micromamba >/dev/null || { echo "$(1) is missing: install it, or install micromamba, then try again" >&2; exit 1; }; \
+	echo "$(1) is missing: installing $(2) from conda-forge"; \
+	micromamba create --yes --quiet --prefix $(CURDIR)/.cache/conda/$(2) --channel conda-forge $(2) && \
+	mkdir -p .cache/bin && ln -sf ../conda/$(2)/bin/$(1) .cache/bin/; }
+
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
