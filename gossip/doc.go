@@ -15,7 +15,7 @@
 // Engine. If something that happens in one part affects several others, the part reports it in a
 // return value, and the Engine tells the others (see engine_effects.go).
 //
-//	sending writes     relays, forwarder, pushWindows, streams, batchReader
+//	sending writes     router, relays, forwarder, pushWindows, streams, batchReader
 //	receiving writes   appliedRows, gaps, credits, snapshots, repairs
 //	large values       downloads, offers
 //	tracking peers     peerSet, routes, statuses, confirmations, foreignPeers

@@ -85,8 +85,9 @@ func NewEngine(self Peer, config Config, rand Rand, replica Replica, saved Saved
 	e.confirmations = &confirmations{self: self.ID, peers: e.peers, own: e.own, statuses: e.statuses}
 
 	routes := &routes{self: self, membership: e.membership, peers: e.peers}
+	router := newRouter(cfg, rand, e.peers, routes)
 	e.credits = &credits{cfg: cfg, out: e.out, peers: e.peers}
-	e.gaps = &gaps{cfg: cfg, out: e.out, peers: e.peers, routes: routes, own: e.own, applied: e.applied, coverage: e.coverage, credits: e.credits}
+	e.gaps = &gaps{cfg: cfg, out: e.out, peers: e.peers, routes: routes, router: router, own: e.own, applied: e.applied, coverage: e.coverage, credits: e.credits}
 	e.stops = &stops{self: self.ID, cfg: cfg, peers: e.peers, coverage: e.coverage, clocks: e.clocks, gaps: e.gaps, statuses: e.statuses}
 	e.offers = &offers{cfg: cfg, out: e.out, peers: e.peers}
 	e.downloads = &downloads{cfg: cfg, out: e.out, replica: replica, peers: e.peers, routes: routes, applied: e.applied, cutoffs: e.cutoffs}
@@ -98,8 +99,8 @@ func NewEngine(self Peer, config Config, rand Rand, replica Replica, saved Saved
 
 	reader := &batchReader{cfg: cfg, replica: replica, pending: e.downloads}
 	e.windows = &pushWindows{cfg: cfg, out: e.out}
-	e.relays = newRelays(self.Region, cfg, e.out, e.peers, e.own, reader, e.windows, e.leases)
-	e.forwarder = &forwarder{cfg: cfg, out: e.out, peers: e.peers, routes: routes, applied: e.applied, reader: reader, windows: e.windows}
+	e.relays = newRelays(self.Region, cfg, e.out, e.peers, e.own, reader, e.windows, router, e.leases)
+	e.forwarder = &forwarder{cfg: cfg, out: e.out, peers: e.peers, routes: routes, router: router, applied: e.applied, reader: reader, windows: e.windows}
 	e.streams = &streams{cfg: cfg, out: e.out, replica: replica, peers: e.peers, applied: e.applied, reader: reader}
 	e.gc = newCollector(cfg, replica, e.progress, e.coverage, e.relays, e.forwarder)
 	return e

@@ -39,6 +39,7 @@ func (e *Engine) receiveLogBatch(now clock.Reading, from store.NodeID, batch *Lo
 		e.out.Observe(LateStreamDropped{From: from, Origin: batch.Origin})
 	case batch.Through() <= applied:
 		e.out.Observe(BatchRepeated{From: from, Origin: batch.Origin})
+		e.forwarder.PassOn(from, batch)
 	case !e.downloads.HasRoomFor(batch.Entries):
 		if e.downloads.Stalled(now) {
 			e.discardIncomplete() // the batch may contain the writes that superseded the stalled values
@@ -83,6 +84,9 @@ func (e *Engine) applyLogBatch(now clock.Reading, from store.NodeID, batch *LogB
 		e.out.Observe(OriginPaused{Origin: origin, For: result.Pause})
 		next := batch.Entries[batch.Rows[result.Through-batch.From].Entry]
 		e.gaps.Pause(now, batch, result.Pause, e.clock.IsTooFarAhead(next.Version.Timestamp))
+	}
+	if result.Through == batch.Through() {
+		e.forwarder.PassOn(from, batch)
 	}
 	if via.OutOfOrder {
 		e.applied.AddOutOfOrder(origin, span{from: batch.From, through: result.Through})

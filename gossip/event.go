@@ -30,14 +30,15 @@ type (
 		From   store.NodeID
 		Origin store.Origin
 	}
-	// WANBatchSent reports that a log batch was sent to a relay in another region.
+	// WANBatchSent reports that a log batch of this node was pushed to another region.
 	WANBatchSent struct{ WANBatch }
 	// WANHedgeSent reports that a log batch was sent to a second relay, because the first did not
 	// confirm it.
 	WANHedgeSent struct{ WANBatch }
 	// WANPullServed reports that a log batch was sent to another region in response to a pull.
 	WANPullServed struct{ WANBatch }
-	// BatchRelayed reports that rows from another region were forwarded to peers in this region.
+	// BatchRelayed reports that rows of another writer were forwarded. A relay forwards them within its
+	// region, and a node under Epidemic to random peers.
 	BatchRelayed struct {
 		Origin store.Origin
 		Rows   int

@@ -8,12 +8,13 @@ import (
 )
 
 // A forwarder does this node's work as a relay: it pushes the rows that arrive from other regions to
-// the other nodes of this region.
+// the other nodes of this region. It also passes batches on to the peers that the router names.
 type forwarder struct {
 	cfg     *Config
 	out     *outbox
 	peers   *peerSet
 	routes  *routes
+	router  router
 	applied *appliedRows
 	reader  *batchReader
 	windows *pushWindows
@@ -32,6 +33,9 @@ type forward struct {
 // is the last row that this node has applied. Any rows between applied and the batch are queued too, so
 // that the rest of the region need not pull them across the WAN.
 func (f *forwarder) NoteBatch(p *peer, batch *LogBatch, applied uint64) {
+	if batch.Kind != PulledBatch && !f.router.UsesRelays() {
+		return
+	}
 	if !p.far || p.ID != batch.Origin.Node && f.routes.RelayedByOther(batch.Origin) {
 		return
 	}
@@ -72,12 +76,27 @@ func (f *forwarder) Send(now time.Duration) error {
 // The region can then read the new writes before the gap is filled. Send later forwards the same rows
 // again, in order.
 func (f *forwarder) SendOutOfOrder(now time.Duration, from store.NodeID, batch *LogBatch) {
-	if p := f.peers.Get(from); p == nil || !p.far || from != batch.Origin.Node || batch.Kind != FreshBatch {
+	if p := f.peers.Get(from); p == nil || !p.far || from != batch.Origin.Node || batch.Kind != FreshBatch || !f.router.UsesRelays() {
 		return
 	}
-	early := *batch
-	early.Kind = OutOfOrderBatch
-	f.push(now, &early)
+	f.push(now, batch.withKind(OutOfOrderBatch))
+}
+
+// PassOn sends a batch that was pushed to this node to the peers that the router names, if there are any.
+// This node must have applied all rows of the batch.
+func (f *forwarder) PassOn(from store.NodeID, batch *LogBatch) {
+	if batch.Kind == PulledBatch {
+		return
+	}
+	receivers, kind := f.router.Receivers(from, batch)
+	if len(receivers) == 0 {
+		return
+	}
+	batch = batch.withKind(kind)
+	for _, p := range receivers {
+		f.out.Send(p.ID, batch)
+	}
+	f.out.Observe(BatchRelayed{Origin: batch.Origin, Rows: len(batch.Rows), Peers: len(receivers)})
 }
 
 // push sends batch to the local peers that are not known to have it, and reports whether any took it.

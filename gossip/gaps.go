@@ -14,6 +14,7 @@ type gaps struct {
 	out      *outbox
 	peers    *peerSet
 	routes   *routes
+	router   router
 	own      *ownWrites
 	applied  *appliedRows
 	coverage *coverage
@@ -63,8 +64,17 @@ func (g *gaps) BlockedByClock(origin store.Origin) bool {
 // Otherwise they may still be in flight.
 func (g *gaps) NotePeerHas(now clock.Reading, p *peer, dot store.Dot) {
 	if dot.Origin != g.own.Origin() && dot.Seq > g.applied.Through(dot.Origin) && !g.coverage.OriginRemoved(dot.Origin) {
-		g.note(now, dot.Origin, dot.Seq, g.routes.IsUpstream(p, dot.Origin.Node))
+		g.note(now, dot.Origin, dot.Seq, g.isUpstream(p, dot.Origin.Node))
 	}
+}
+
+// isUpstream reports whether p is the peer that sends this node the new rows of writer.
+func (g *gaps) isUpstream(p *peer, writer store.NodeID) bool {
+	w := g.peers.Get(writer)
+	if w != nil && w.far {
+		return p.ID == g.router.Upstream(writer)
+	}
+	return p == w
 }
 
 // NoteLost records that the rows of origin up to target will not arrive unless they are pulled.
@@ -72,8 +82,8 @@ func (g *gaps) NoteLost(now clock.Reading, origin store.Origin, target uint64) {
 	g.note(now, origin, target, true)
 }
 
-// NoteRowsBefore records that the rows before batch are missing. They are lost, unless batch comes
-// from a relay that is itself still pulling them and will forward them.
+// NoteRowsBefore records that the rows before batch are missing. They are lost, unless batch is an
+// OutOfOrderBatch, which may have overtaken them.
 func (g *gaps) NoteRowsBefore(now clock.Reading, batch *LogBatch) {
 	g.note(now, batch.Origin, batch.From, batch.Kind != OutOfOrderBatch)
 }

@@ -56,7 +56,8 @@ const (
 	FreshBatch BatchKind = iota
 	// PulledBatch answers a Pull, and counts against its credit.
 	PulledBatch
-	// OutOfOrderBatch was forwarded by a relay that is still missing earlier rows.
+	// OutOfOrderBatch was pushed by a node that may lack earlier rows: a relay that is still missing
+	// them, or any node under Epidemic. It is not confirmed.
 	OutOfOrderBatch
 )
 
@@ -77,6 +78,13 @@ func (b *LogBatch) Size() int {
 		n += e.Size()
 	}
 	return n
+}
+
+// withKind returns a shallow copy of b that has the given kind.
+func (b *LogBatch) withKind(kind BatchKind) *LogBatch {
+	c := *b
+	c.Kind = kind
+	return &c
 }
 
 // hasOldEntry reports whether an entry is older than a row that refers to it. The receiver of such a

@@ -16,6 +16,8 @@ type tiebreakerSource interface {
 // relays pushes this node's own writes to every peer of its region and to one peer, the relay, in each
 // other region. The relay forwards them within its region, so that they cross the WAN only once. If a
 // relay does not confirm a batch in time, relays hedges: it sends the rows again through another one.
+//
+// Under a Strategy without relays, the writes go to the peers that the router names instead.
 type relays struct {
 	region  string // this node's region
 	cfg     *Config
@@ -24,6 +26,7 @@ type relays struct {
 	own     *ownWrites
 	reader  *batchReader
 	windows *pushWindows
+	router  router
 	leases  tiebreakerSource
 
 	sentLocally uint64                   // the last row that was pushed within this region
@@ -42,8 +45,8 @@ type regionCursor struct {
 // to pull them in order, they would arrive only after everything else that it missed.
 const resentRows = 32
 
-func newRelays(region string, cfg *Config, out *outbox, peers *peerSet, own *ownWrites, reader *batchReader, windows *pushWindows, leases tiebreakerSource) *relays {
-	return &relays{region: region, cfg: cfg, out: out, peers: peers, own: own, reader: reader, windows: windows, leases: leases, cursors: map[string]*regionCursor{}}
+func newRelays(region string, cfg *Config, out *outbox, peers *peerSet, own *ownWrites, reader *batchReader, windows *pushWindows, router router, leases tiebreakerSource) *relays {
+	return &relays{region: region, cfg: cfg, out: out, peers: peers, own: own, reader: reader, windows: windows, router: router, leases: leases, cursors: map[string]*regionCursor{}}
 }
 
 // AddPeer starts pushing to the region of p, if p is its first peer.
@@ -111,15 +114,21 @@ func (r *relays) SendOwnWrites(now time.Duration) error {
 		}
 		return err
 	}
-	for local := r.peers.Local(); r.sentLocally < last && len(local) > 0; r.sentLocally = batch.Through() {
+	local, direct := r.peers.Local(), !r.router.UsesRelays()
+	for ; r.sentLocally < last && (len(local) > 0 || direct); r.sentLocally = batch.Through() {
 		if err := read(r.sentLocally); err != nil {
 			return err
 		}
 		for _, p := range local {
 			r.windows.Push(now, p, batch)
 		}
+		if direct {
+			r.pushDirectly(batch)
+		}
 	}
-	r.sentLocally = last
+	if r.sentLocally = last; direct {
+		return nil
+	}
 	for _, region := range r.peers.Regions() {
 		if region.name == r.region {
 			continue
@@ -137,6 +146,27 @@ func (r *relays) SendOwnWrites(now time.Duration) error {
 		}
 	}
 	return nil
+}
+
+// pushDirectly sends a new batch to the peers that the router names. It also sends the batch to the
+// region's tiebreaker, whose confirmation the writes may need in order to be acknowledged.
+func (r *relays) pushDirectly(batch *LogBatch) {
+	send := func(p *peer, batch *LogBatch) {
+		if r.out.Send(p.ID, batch); p.far {
+			r.out.Observe(WANBatchSent{newWANBatch(p.ID, batch)})
+		}
+	}
+	tiebreaker := r.peers.Get(r.leases.Tiebreaker())
+	if tiebreaker != nil {
+		send(tiebreaker, batch)
+	}
+	receivers, kind := r.router.Receivers(batch.Origin.Node, batch)
+	batch = batch.withKind(kind)
+	for _, p := range receivers {
+		if p != tiebreaker {
+			send(p, batch)
+		}
+	}
 }
 
 func (r *relays) push(now time.Duration, relay *peer, batch *LogBatch, isHedge bool) {

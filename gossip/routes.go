@@ -10,8 +10,8 @@ type epochSource interface {
 	Epoch() *membership.Epoch
 }
 
-// routes computes the path on which a writer's rows are expected to reach this node. It has no state
-// of its own.
+// routes computes which node of this region is the relay for a writer. Under every Strategy, that node
+// pulls the rows that the whole region lacks. routes has no state of its own.
 type routes struct {
 	self       Peer
 	membership epochSource
@@ -20,24 +20,10 @@ type routes struct {
 
 // RelayedByOther reports whether another node of this region is the relay for origin. If so, it is that
 // relay's job to pull missing rows from other regions, and this node waits for it.
-func (r *routes) RelayedByOther(origin store.Origin) bool { return r.relayOf(origin.Node) != r.self.ID }
+func (r *routes) RelayedByOther(origin store.Origin) bool { return r.RelayOf(origin.Node) != r.self.ID }
 
-// IsUpstream reports whether p is the peer that sends this node the new rows of writer.
-func (r *routes) IsUpstream(p *peer, writer store.NodeID) bool {
-	w := r.peers.Get(writer)
-	if w == nil {
-		return false
-	}
-	if w.far {
-		if relay := r.relayOf(writer); relay != r.self.ID {
-			return p.ID == relay
-		}
-	}
-	return p == w
-}
-
-// relayOf returns writer's preferred relay in this region, which may be this node.
-func (r *routes) relayOf(writer store.NodeID) store.NodeID {
+// RelayOf returns writer's preferred relay in this region, which may be this node.
+func (r *routes) RelayOf(writer store.NodeID) store.NodeID {
 	if tiebreaker := r.localTiebreakerOf(writer); tiebreaker != "" {
 		return tiebreaker
 	}

@@ -8,7 +8,7 @@ type Path string
 // These are all paths.
 const (
 	PathFresh    Path = "fresh"    // its writer pushed it
-	PathRelay    Path = "relay"    // a relay forwarded it
+	PathRelay    Path = "relay"    // another node forwarded it
 	PathPull     Path = "pull"     // this node pulled it
 	PathSnapshot Path = "snapshot" // it was part of a snapshot
 	PathRepair   Path = "repair"   // a comparison of two replicas found it

@@ -14,6 +14,13 @@ import (
 // their progress only a few times per second and may be on another continent.
 const MinPropagationBound = time.Second
 
+// The range of gossip.Config.StatusInterval on real nodes. The simulator accepts
+// any value.
+const (
+	MinStatusInterval = 10 * time.Millisecond
+	MaxStatusInterval = 2 * time.Second
+)
+
 // Progress describes a node's replication progress, for operators.
 type Progress struct {
 	Resolved clock.Timestamp // see ReadView.Resolved

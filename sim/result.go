@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/gossip"
 	"hearsay/node/fault"
 	"hearsay/node/profile"
 	"hearsay/sim/consistency"
@@ -71,9 +72,37 @@ type Stats struct {
 	// machine had it, with one sample for each other machine. ReachedAll measures the time until
 	// the last machine had it.
 	ReachedOne, ReachedAll Latencies
+	// Late has a sample for each write of ReachedAll that took longer than Config.PropagationBound.
+	// The sample is the time by which the write exceeded the bound.
+	Late Latencies
+	// AlarmTime is how long nodes reported that they exceed the bound, between Config.Warmup and
+	// Config.For, summed over all nodes. A node reports that whenever it cannot prove that it has all
+	// writes, so there can be alarms without a late write.
+	AlarmTime time.Duration
+	Spread    Spread
 	// ResolvedLag measures how far a node's resolved timestamp was behind the true time, each time
 	// just before that timestamp advanced.
 	ResolvedLag Latencies
+}
+
+// Spread counts the work of delivering writes, over the whole run.
+type Spread struct {
+	Messages     uint64 // data messages that were sent: log batches, snapshot pages and chunks
+	WANBytes     uint64 // the size of the data messages that were sent to another region
+	WANCrossings uint64 // the writes in the log batches among those
+	Redundant    uint64 // writes in log batches that reached a machine which had received them before
+	// Pushed counts, for each write, the machines that it reached along a chain of pushes from its
+	// writer. The remaining machines are the write's residue, which has to pull it.
+	Pushed uint64
+}
+
+// NoteReachedAll records that a write has reached its last machine, the time after since it became
+// durable. bound is the propagation bound.
+func (s *Stats) NoteReachedAll(after, bound time.Duration) {
+	s.ReachedAll.Add(after)
+	if after > bound {
+		s.Late.Add(after - bound)
+	}
 }
 
 // Count returns how often the nodes reported the event of that name.
@@ -111,11 +140,17 @@ func (l *Latencies) Quantile(permille int) time.Duration {
 }
 
 // Command returns the command that replays the run. It is only accurate if the configuration sets
-// nothing but Seed, Nodes, For, Profile and a Disk from package pebbledisk.
+// nothing but Seed, Nodes, For, Profile, Strategy, Fanout and a Disk from package pebbledisk.
 func (r *Result) Command() string {
 	line := fmt.Sprintf("hearsay sim run --seed %d --nodes %d --for %v", r.Config.Seed, r.Config.Nodes, r.Config.For)
 	if r.Config.Profile != profile.Fast {
 		line += " --profile " + r.Config.Profile.String()
+	}
+	if r.Config.Strategy != gossip.Relay {
+		line += " --strategy " + r.Config.Strategy.String()
+	}
+	if r.Config.Fanout != 0 {
+		line += fmt.Sprint(" --fanout ", r.Config.Fanout)
 	}
 	if r.Config.Disk != nil {
 		line += " --disk pebble"
@@ -156,6 +191,8 @@ func (r *Result) Report(took time.Duration) string {
 	line("propagation", "to one more node p50 %v p99 %v of %d; everywhere p50 %v p99 %v of %d",
 		s.ReachedOne.Quantile(500), s.ReachedOne.Quantile(990), s.ReachedOne.Count(),
 		s.ReachedAll.Quantile(500), s.ReachedAll.Quantile(990), s.ReachedAll.Count())
+	line("bound", "%d of %d writes took longer than %v, by at most %v; nodes raised %d alarms",
+		s.Late.Count(), s.ReachedAll.Count(), r.Config.PropagationBound, s.Late.Quantile(1000), s.Count("propagation_bound_exceeded"))
 	line("staleness", "of resolved timestamps, just before they rose, p50 %v p99 %v", s.ResolvedLag.Quantile(500), s.ResolvedLag.Quantile(990))
 	if r.Finished {
 		line("convergence", "%v after all was healed", r.Converged)

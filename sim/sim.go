@@ -17,14 +17,15 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/node/profile"
 	"hearsay/store"
 )
 
 // Config describes a run. For every field except Seed, the zero value selects the default. The
-// command that replays a run only passes Seed, Nodes, For and Profile, so tests that loop over
-// seeds should set nothing else.
+// command that replays a run only passes Seed, Nodes, For, Profile, Strategy and Fanout, so tests
+// that loop over seeds should set nothing else.
 type Config struct {
 	Seed    uint64
 	Nodes   int // default 6
@@ -65,6 +66,15 @@ type Config struct {
 	// PropagationBound is the nodes' setting of that name. The default is only 4s, because runs are
 	// short.
 	PropagationBound time.Duration
+	// MeasureBound makes a write that exceeds PropagationBound in a healthy cluster count in
+	// Stats.Late, instead of ending the run with a violation. Nodes must still report that they
+	// exceed the bound. It is always set under a Strategy other than gossip.Relay.
+	MeasureBound bool
+	// Strategy, Fanout and StatusInterval are the nodes' settings of those names in gossip.Config,
+	// and have the same defaults. Values other than zero take precedence over Tune.
+	Strategy       gossip.Strategy
+	Fanout         int
+	StatusInterval time.Duration
 	// Profile is the consistency profile of the cluster. The default is profile.Fast.
 	Profile profile.Profile
 	// Links says whether messages keep their order. By default the seed chooses.
@@ -189,6 +199,7 @@ func (cfg Config) Complete() Config {
 	}
 	setDefault(&cfg.MaxSkew, 500*time.Millisecond)
 	setDefault(&cfg.PropagationBound, 4*time.Second)
+	cfg.MeasureBound = cfg.MeasureBound || cfg.Strategy != gossip.Relay
 	if cfg.Topology == nil && cfg.Network == nil && cfg.Nodes > 0 && cfg.Regions > 0 && cfg.Regions <= len(regionNames) {
 		cfg.Topology, cfg.Network = defaultTopology(cfg.Nodes, cfg.Regions), defaultNetwork(cfg.Regions)
 	}
@@ -229,6 +240,9 @@ func (cfg Config) Validate() error {
 		checkRange("Keys", cfg.Keys, HotKeys, 1<<30),
 		checkRange("Sessions", cfg.Sessions, 1, MaxSessions),
 		checkRange("Profile", int(cfg.Profile), 0, len(profile.Names())-1),
+		checkRange("Strategy", cfg.Strategy, gossip.Relay, gossip.PullOnly),
+		checkRange("Fanout", cfg.Fanout, 0, MaxNodes),
+		checkRange("StatusInterval", cfg.StatusInterval, 0, MaxFor),
 		checkRange("Links", cfg.Links, Datagrams, Streams),
 		checkRange("Start", cfg.Start, StartByJoining, StartAsMembers),
 		checkRange("Collection", cfg.Collection, KeepAll, Collect),
@@ -276,6 +290,13 @@ func checkRange[T cmp.Ordered](name string, value, least, most T) error {
 		return fmt.Errorf("sim: %s is %v, must be from %v to %v", name, value, least, most)
 	}
 	return nil
+}
+
+// ApplyGossip copies those of Strategy, Fanout and StatusInterval that are set to c.
+func (cfg *Config) ApplyGossip(c *gossip.Config) {
+	c.Strategy = cmp.Or(cfg.Strategy, c.Strategy)
+	c.Fanout = cmp.Or(cfg.Fanout, c.Fanout)
+	c.StatusInterval = cmp.Or(cfg.StatusInterval, c.StatusInterval)
 }
 
 // ProfileConfig returns the profile settings of all nodes. With random clients, a quarter of the

@@ -31,7 +31,8 @@ func seedConfig(seed uint64) sim.Config {
 	case 160:
 		nodes = 60
 	}
-	return sim.Config{Seed: seed, Nodes: nodes, For: 20 * time.Second}
+	strategy := sim.RandomStrategy(seed)
+	return sim.Config{Seed: seed, Nodes: nodes, For: 20 * time.Second, Strategy: strategy, Fanout: sim.RandomFanout(seed, strategy)}
 }
 
 func TestSeeds(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"sort"
 	"time"
 
+	"hearsay/gossip"
 	"hearsay/node/fault"
 )
 
@@ -32,6 +33,20 @@ func RandomFaults() []fault.Spec {
 		fault.ProcCrashOnSnapshot{}, fault.NetLeaseLoss{}, fault.NetSnapshotLoss{}, fault.ClusterRestoreBackup{},
 		fault.MemberInterruptDrain{}, fault.NetEpochLoss{}, fault.ClusterInit{},
 	}
+}
+
+// RandomStrategy draws the strategy with which a search for failures runs a seed. Three seeds in four
+// get gossip.Relay, because real nodes use it.
+func RandomStrategy(seed uint64) gossip.Strategy {
+	return gossip.Strategy(Pick([]int{gossip.Relay: 9, gossip.Broadcast: 1, gossip.Epidemic: 1, gossip.PullOnly: 1}, Rand(seed, "strategy")))
+}
+
+// RandomFanout draws a fanout from 1 to 4 for gossip.Epidemic. It returns 0 for the other strategies.
+func RandomFanout(seed uint64, s gossip.Strategy) int {
+	if s != gossip.Epidemic {
+		return 0
+	}
+	return 1 + int(Below(Rand(seed, "fanout"), 4))
 }
 
 // Plan draws the faults of cfg.Seed. All of them end within cfg.For.

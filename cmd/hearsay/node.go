@@ -147,6 +147,8 @@ func dialAddress(listener string) string {
 // validates them and completes cfg.
 func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(*cobra.Command) error {
 	cmd.Flags().DurationVar(&cfg.Node.PropagationBound, "propagation-bound", time.Minute, "time within which a write must reach all nodes; a node logs a warning when this time is exceeded")
+	cmd.Flags().DurationVar(&cfg.Node.Gossip.StatusInterval, "status-interval", cfg.Node.Gossip.StatusInterval,
+		"how often a node tells its neighbors which writes it has; must be the same on all nodes. A longer interval saves idle traffic, but lost writes are noticed later and reads report more staleness")
 	cmd.Flags().StringSliceVar(&cfg.AllowHosts, "allow-host", nil, "host name that clients may use, such as kv.example.com; may be repeated. IP addresses, names without a dot, .local and .internal are always allowed")
 	cmd.Flags().BoolVar(&cfg.Insecure, "insecure", false, "allow other machines to reach the ports, without encryption or access control")
 	addProfileFlags(cmd, &cfg.Profile)
@@ -157,6 +159,9 @@ func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(
 	return func(cmd *cobra.Command) error {
 		if bound := cfg.Node.PropagationBound; bound < node.MinPropagationBound {
 			return usageError("--propagation-bound is %v, want at least %v", bound, node.MinPropagationBound)
+		}
+		if every := cfg.Node.Gossip.StatusInterval; every < node.MinStatusInterval || every > node.MaxStatusInterval {
+			return usageError("--status-interval is %v, want %v to %v", every, node.MinStatusInterval, node.MaxStatusInterval)
 		}
 		if *interval <= 0 {
 			return usageError("--sync-interval is %v, want more than 0", *interval)

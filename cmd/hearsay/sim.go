@@ -90,6 +90,7 @@ client operations.
 	cmd.Flags().IntVar(&cfg.Nodes, "nodes", 6, "number of nodes; only without a SCENARIO")
 	cmd.Flags().DurationVar(&cfg.For, "for", 20*time.Second, "how long faults are injected, in virtual time; only without a SCENARIO")
 	addSimProfile(cmd, &cfg.Profile)
+	strategy := addStrategyFlags(cmd, "default relay", "default 3")
 	variant := cmd.Flags().StringToString("variant", nil, "run only the variants of SCENARIO that have this value under vary, such as token=none; may be repeated")
 	disk := addChoice(cmd, "disk", "", "storage engine of the simulated nodes; pebble is what real nodes use, but is slower", experiment.Disks...)
 	r := addReporter(cmd)
@@ -99,7 +100,7 @@ client operations.
 		}
 		r.disk = *disk
 		if len(files) == 1 {
-			if err := rejectWithScenario(cmd, "nodes", "for", "profile"); err != nil {
+			if err := rejectWithScenario(cmd, "nodes", "for", "profile", "strategy", "fanout"); err != nil {
 				return err
 			}
 			return r.runScenario(files[0], cfg.Seed, *variant)
@@ -110,6 +111,11 @@ client operations.
 		if cfg.Nodes == 0 || cfg.For == 0 { // package sim would replace 0 with its default
 			return usageError("--nodes and --for must be positive")
 		}
+		var err error
+		if cfg.Strategy, err = strategy.parse(); err != nil {
+			return err
+		}
+		cfg.Fanout = strategy.fanout
 		if err := cfg.Validate(); err != nil {
 			return flagRangeError(err)
 		}

@@ -35,6 +35,7 @@ checked; use 'hearsay sim run' for those.
 
 ` + simExits,
 		Example: `  hearsay sim explore --seeds 200
+  hearsay sim explore --seeds 200 --strategy epidemic
   hearsay sim explore --seeds 1000 --failures 10 --expect-event snapshot_installed
   hearsay sim explore sim/scenarios/users-move-between-regions.yaml --seeds 5`,
 	}
@@ -45,6 +46,7 @@ checked; use 'hearsay sim run' for those.
 	duration := cmd.Flags().Duration("for", 20*time.Second, "how long faults are injected, in virtual time; only without a SCENARIO")
 	var readProfile profile.Profile
 	addSimProfile(cmd, &readProfile)
+	strategy := addStrategyFlags(cmd, "by default one seed in four draws another strategy than relay", "by default the seed chooses")
 	events := cmd.Flags().StringSlice("expect-event", nil, "require a node to report this `EVENT` in at least one run; only without a SCENARIO")
 	cmd.Flags().IntVar(&o.Jobs, "jobs", runtime.NumCPU(), "number of parallel runs")
 	cmd.Flags().IntVar(&o.Shrink, "runs", 2000, "maximum number of runs to spend on shrinking a failure")
@@ -52,8 +54,13 @@ checked; use 'hearsay sim run' for those.
 	keep := cmd.Flags().String("keep", "failures", "`DIR` in which failures are saved")
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		space := explore.Random(*first, *seeds, *nodes, *duration, readProfile, *events...)
+		if chosen, err := strategy.parse(); err != nil {
+			return err
+		} else if strategy.name != "" {
+			space = space.WithStrategy(chosen, strategy.fanout)
+		}
 		if len(files) == 1 {
-			if err := rejectWithScenario(cmd, "expect-event", "profile", "nodes", "for"); err != nil {
+			if err := rejectWithScenario(cmd, "expect-event", "profile", "nodes", "for", "strategy"); err != nil {
 				return err
 			}
 			f, err := experiment.ReadScenario(files[0])
@@ -154,6 +161,7 @@ func (e exploration) String() string {
 // A failureReport is a failure with its smallest reproduction.
 type failureReport struct {
 	Seed              uint64      `json:"seed"`
+	Strategy          string      `json:"strategy,omitempty"` // empty for relay, and for a scenario
 	Like              int         `json:"runs_like_it"`
 	Invariant         string      `json:"invariant"`
 	Message           string      `json:"says"`
@@ -169,7 +177,7 @@ type failureReport struct {
 func newFailureReport(f *explore.Failure, saved *experiment.SavedFailure) failureReport {
 	shrunk := f.Shrunk
 	r := failureReport{
-		Seed: f.Seed, Like: f.Cases - 1, Invariant: shrunk.Failure, Message: f.Plan.Message, From: shrunk.From, To: shrunk.To, Runs: shrunk.Runs,
+		Seed: f.Seed, Strategy: f.Plan.Strategy, Like: f.Cases - 1, Invariant: shrunk.Failure, Message: f.Plan.Message, From: shrunk.From, To: shrunk.To, Runs: shrunk.Runs,
 		Faults: []string{}, Plan: saved.Plan, Replay: replayCommand(saved.Plan),
 	}
 	for i := range shrunk.Config.Faults {
@@ -184,6 +192,9 @@ func newFailureReport(f *explore.Failure, saved *experiment.SavedFailure) failur
 func (r failureReport) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "seed %d fails", r.Seed)
+	if r.Strategy != "" {
+		fmt.Fprintf(&b, " under the strategy %s", r.Strategy)
+	}
 	if r.Like > 0 {
 		fmt.Fprintf(&b, ", and %s like it", plural(r.Like, "run"))
 	}

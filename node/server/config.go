@@ -10,6 +10,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/node/internal/transport"
 	"hearsay/node/profile"
@@ -151,6 +152,9 @@ func (c Config) Validate() error {
 	}
 	if err := c.validatePorts(); err != nil {
 		return err
+	}
+	if strategy := c.Node.Gossip.Strategy; strategy != gossip.Relay {
+		return fmt.Errorf("server: Node.Gossip.Strategy is %v, must be %v: only the simulator runs other strategies", strategy, gossip.Relay)
 	}
 	return c.Node.Validate()
 }

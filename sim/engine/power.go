@@ -41,6 +41,9 @@ func (w *World) stop(m *machine, f *sim.Fault) {
 	w.reportDrain(m)
 	w.keepUnsynced(m, f)
 	m.disk.Crash()
+	if m.node != nil && m.node.ExceedsBound() {
+		w.stats.AlarmTime -= w.measuredTimeLeft()
+	}
 	m.node, m.inbox, m.step, m.uploads = nil, inbox{}, step{}, uploads{}
 	m.timer.cancel()
 	if m.faults.leave != nil {
@@ -114,6 +117,7 @@ func (w *World) boot(m *machine, cause uint64) {
 		w.cfg.Tune(&cfg)
 	}
 	w.cfg.limitConfig(&cfg.Gossip)
+	w.cfg.ApplyGossip(&cfg.Gossip)
 	n, err := node.New(cfg, m.disk)
 	if w.archiveRemoved(m, err) {
 		return

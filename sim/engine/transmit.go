@@ -36,6 +36,7 @@ func (w *World) send(m *machine, envelopes []gossip.Envelope) {
 		}
 		l := link{m.index, to}
 		w.countTraffic(l, env.Message, len(sent.data))
+		w.countData(l, env.Message, len(sent.data))
 		w.transmit(l, env.Message, content, sent)
 	}
 }
@@ -94,6 +95,7 @@ func (w *World) receive(m *machine, in *input) {
 	switch message := message.(type) {
 	case *gossip.LogBatch:
 		w.stats.Applied += uint64(len(message.Entries))
+		w.countDelivery(link{in.other, m.index}, message)
 	case *gossip.SnapshotPage:
 		w.stats.Applied += uint64(len(message.Entries))
 	case *gossip.Chunk:

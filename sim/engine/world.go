@@ -37,6 +37,8 @@ type World struct {
 	initialMembers []membership.Member // nil unless the run starts with all machines as members
 	maxBatch       gossip.Config       // has the batch limits that all nodes use
 
+	deliveries deliveries
+
 	stats     sim.Stats
 	denials   []sim.Denial
 	bitRot    bool // a fault has damaged an entry
@@ -56,7 +58,7 @@ func New(cfg sim.Config, observer sim.Observer) *World {
 	cfg = cfg.Complete()
 	w := &World{
 		cfg: config{cfg}, observer: observer, noiseSeed: cfg.NoiseSeed,
-		digest: digestLog{eventCodes: eventCodes()}, clients: newClients(), byID: map[store.NodeID]int{},
+		digest: digestLog{eventCodes: eventCodes()}, clients: newClients(), byID: map[store.NodeID]int{}, deliveries: deliveries{},
 	}
 	w.maxBatch = gossip.DefaultConfig()
 	w.batchConfig(&w.maxBatch)
@@ -269,6 +271,10 @@ func (w *World) nodeEvent(m *machine, e node.Event) {
 		w.writeVersioned(m, e.Ticket, e.Version, false)
 	case node.WriteDeduplicated:
 		w.writeVersioned(m, e.Ticket, e.Version, true)
+	case node.PropagationBoundExceeded:
+		w.stats.AlarmTime += w.measuredTimeLeft()
+	case node.PropagationBoundMet:
+		w.stats.AlarmTime -= w.measuredTimeLeft()
 	}
 	w.observer.NodeEvent(m, e)
 }

@@ -91,7 +91,7 @@ func (c *checker) countHolder(w *write) {
 	}
 	if w.holders == c.cfg.Nodes && !w.reachedAll {
 		w.reachedAll = true
-		c.stats.ReachedAll.Add(after)
+		c.stats.NoteReachedAll(after, c.cfg.PropagationBound)
 	}
 }
 

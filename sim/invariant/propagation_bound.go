@@ -9,7 +9,8 @@ import (
 
 // PropagationBound (C3): a write that a region has acknowledged is readable on every running node
 // within the bound, unless that node reports that it exceeds the bound. If no fault has been active
-// since the write, the write must be readable even if the node reports that.
+// since the write, the write must be readable even if the node reports that, unless the run only
+// measures the bound (see sim.Config.MeasureBound).
 
 // checkPropagation checks the read view of m at the end of a step. It examines each acknowledged
 // write once the bound has passed, and keeps examining it until m shows it.
@@ -47,7 +48,7 @@ func (c *checker) checkPropagation(m sim.Machine) {
 		// With small batches, a new node needs many round trips to fetch all logs.
 		soon += time.Duration(int(c.stats.Writes)/rows) * longRoundTrip
 	}
-	if now > since+soon && c.cluster.HealthySince(since) {
+	if !c.cfg.MeasureBound && now > since+soon && c.cluster.HealthySince(since) {
 		c.violatedMissing(sim.PropagationBound, m, a.missingAt(m), "does not show write %d of %v, acknowledged at %v, although no fault was active for the bound of %v", a.seq, a.Origin, a.at, bound)
 	}
 }

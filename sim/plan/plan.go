@@ -14,6 +14,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
+	"hearsay/gossip"
 	"hearsay/node/fault"
 	"hearsay/node/profile"
 	"hearsay/sim"
@@ -33,7 +34,9 @@ type Plan struct {
 	Scenario string            `yaml:"scenario,omitempty"` // the text of the file
 	Variant  map[string]string `yaml:"variant,omitempty"`
 	Nodes    int               `yaml:"nodes,omitempty"`
-	Profile  string            `yaml:"profile,omitempty"` // empty for fast
+	Profile  string            `yaml:"profile,omitempty"`  // empty for fast
+	Strategy string            `yaml:"strategy,omitempty"` // empty for relay, or for that of the scenario
+	Fanout   int               `yaml:"fanout,omitempty"`
 	// Disk is the --disk flag of 'hearsay sim run', or empty for memory. Case does not set
 	// Config.Disk, so the caller must.
 	Disk string `yaml:"disk,omitempty"`
@@ -110,7 +113,10 @@ func New(cfg sim.Config, of Source) *Plan {
 		Absent: cfg.Absent, Faults: []Fault{}, All: cfg.Only == nil, Operations: cfg.Only, Script: cfg.Script,
 	}
 	if of.Scenario == "" {
-		p.Nodes = cfg.Nodes
+		p.Nodes, p.Fanout = cfg.Nodes, cfg.Fanout
+		if cfg.Strategy != gossip.Relay {
+			p.Strategy = cfg.Strategy.String()
+		}
 	}
 	if cfg.Profile != profile.Fast {
 		p.Profile = cfg.Profile.String()
@@ -178,6 +184,11 @@ func (p *Plan) Case() (*scenario.Case, error) {
 	if err := cfg.Profile.Set(cmp.Or(p.Profile, cfg.Profile.String())); err != nil {
 		return nil, fmt.Errorf("profile is %q, %w", p.Profile, err)
 	}
+	strategy, err := gossip.ParseStrategy(cmp.Or(p.Strategy, cfg.Strategy.String()))
+	if err != nil {
+		return nil, err
+	}
+	cfg.Strategy, cfg.Fanout = strategy, cmp.Or(p.Fanout, cfg.Fanout)
 	cfg.For, cfg.NoiseSeed, cfg.NoJitter, cfg.RareRepair, cfg.Absent = p.For, p.NoiseSeed, p.NoJitter, p.RareRepair, p.Absent
 	cfg.MaxValue, cfg.MaxLogRows, cfg.MaxBatchRows = p.MaxValue, p.MaxLogRows, p.MaxBatchRows
 	cfg.Links, cfg.Collection, cfg.SyncInterval = sim.Datagrams, sim.KeepAll, cmp.Or(p.SyncInterval, sim.SyncAlways)

@@ -24,6 +24,8 @@ type Assertion struct {
 	Permille    int
 	Kind        string
 	Least, Most int64
+	// Reach is the fraction of the nodes that time_to_reach waits for, in millionths.
+	Reach int64
 	// Scope selects the operations, or is nil for all of them. From restricts reads to values that
 	// were written in that region, unless it is empty.
 	Scope *consistency.Scope
@@ -197,6 +199,7 @@ func (r *reader) metric(s *assertionSpec, a *Assertion) {
 	if strings.Contains(m.fields, "quantile") {
 		a.Permille = int(r.share(s.Quantile, 990_000) / 1000)
 	}
+	a.Reach = r.number(s.Nodes, millionths, 500_000, 1, 1_000_000)
 	a.Kind = r.choice(s.Kind, "", "get", "put", "delete", "list")
 	if a.Verb == Expect {
 		if s.Ge == nil && s.Le == nil {

@@ -92,7 +92,8 @@ type lossSpec struct {
 }
 
 type storeSpec struct {
-	Profile                 text
+	Profile, Strategy       text
+	Fanout                  number
 	Collect                 flag
 	Bound, Silence, Horizon duration
 	MaxSkew                 duration `yaml:"max_skew"`
@@ -184,6 +185,7 @@ type assertionSpec struct {
 	Kind, By, Scope                           text
 	At                                        list[duration]
 	Quantile                                  share
+	Nodes                                     share
 	Ge, Le                                    number
 	On                                        selector
 	After, Within                             duration

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/sim/internal/pbs"
 )
@@ -65,6 +66,15 @@ func metrics() []metric {
 		{"bytes_per_write", scale{thousandths, hundredths, "B", 1e3}, (*Run).bytes, ""},
 		{lostUpdates, shares, (*Run).lostUpdates, ""},
 		{"lost_increments", shares, (*Run).lostIncrements, ""},
+		{"data_messages_per_write", numbers, perWrite(func(s *sim.Spread) uint64 { return s.Messages }), ""},
+		{"wan_crossings_per_write", numbers, perWrite(func(s *sim.Spread) uint64 { return s.WANCrossings }), ""},
+		{"wan_bytes_per_write", scale{thousandths, hundredths, "B", 1e3}, perWrite(func(s *sim.Spread) uint64 { return s.WANBytes }), ""},
+		{"redundant_per_write", numbers, perWrite(func(s *sim.Spread) uint64 { return s.Redundant }), ""},
+		{"residue", shares, (*Run).residue, ""},
+		{"time_to_reach", times, (*Run).timeToReach, "nodes quantile"},
+		{lateWrites, counts, (*Run).lateWrites, ""},
+		{lateness, times, (*Run).lateness, "quantile"},
+		{alarmTime, shares, (*Run).alarmTime, ""},
 	}
 }
 

@@ -216,5 +216,6 @@ func (r *reader) compile(s *fileSpec) *Case {
 	c.needsFaults = s.Swarm.Plan == nil
 	c.Config.RareRepair = len(c.Config.Faults) == 0
 	c.Asserts = p.asserts(s.Assert, c)
+	r.measureBound(&s.Store, c)
 	return c
 }

@@ -144,7 +144,8 @@ func (r *Run) whyUnchecked(a Assertion, p consistency.Property) string {
 // observable reports whether the subject of a can be observed on real nodes.
 func (a Assertion) observable() bool {
 	switch a.Subject {
-	case Contract, "replicas_alike", "messages_per_write", "messages_per_second", "bytes_per_write", "pbs_error":
+	case Contract, "replicas_alike", "messages_per_write", "messages_per_second", "bytes_per_write", "pbs_error",
+		"data_messages_per_write", "wan_crossings_per_write", "wan_bytes_per_write", "redundant_per_write", "residue", alarmTime:
 		return false
 	}
 	return true

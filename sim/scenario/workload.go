@@ -122,8 +122,9 @@ func (r *reader) store(s *storeSpec, cfg *sim.Config) {
 	if !r.flag(s.Collect, true) {
 		cfg.Collection = sim.KeepAll
 	}
+	r.strategy(s, cfg)
 	g := node.DefaultConfig().Gossip
-	g.StatusInterval = r.durationIn(s.StatusInterval, 200*time.Millisecond, time.Millisecond, sim.MaxFor)
+	cfg.StatusInterval = r.durationIn(s.StatusInterval, g.StatusInterval, time.Millisecond, sim.MaxFor)
 	g.GCMinAge = r.durationIn(s.GCMinAge, 10*time.Minute, time.Millisecond, sim.MaxFor)
 	g.GCStep = r.durationIn(s.GCStep, time.Minute, time.Millisecond, sim.MaxFor)
 	// For these, 0s also means the default.

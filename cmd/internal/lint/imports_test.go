@@ -119,16 +119,16 @@ var mayImport = map[string]importRule{
 	"sim/internal/pbs": {pure: true, internal: []string{"clock", "store", "sim", "sim/consistency"}},
 
 	"sim/scenario": {
-		internal: []string{"node/fault", "clock", "store", "node", "node/profile", "node/wan/latency", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/pbs"},
+		internal: []string{"node/fault", "clock", "store", "gossip", "node", "node/profile", "node/wan/latency", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/pbs"},
 		external: []string{yaml},
 	},
 
 	"sim/explain":    {internal: []string{"node/fault", "clock", "store", "gossip", "node", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/parallel", "sim/scenario", "sim/trace"}},
-	"sim/explore":    {internal: []string{"node/profile", "sim", "sim/internal/parallel", "sim/plan", "sim/scenario", "sim/shrink"}},
+	"sim/explore":    {internal: []string{"gossip", "node/profile", "sim", "sim/internal/parallel", "sim/plan", "sim/scenario", "sim/shrink"}},
 	"sim/pebbledisk": {internal: []string{"sim", "store", "store/pebblestore"}, external: []string{pebble}},
 
 	"sim/internal/parallel": {},
-	"sim/plan":              {internal: []string{"node/fault", "node/profile", "sim", "sim/scenario"}, external: []string{yaml}},
+	"sim/plan":              {internal: []string{"gossip", "node/fault", "node/profile", "sim", "sim/scenario"}, external: []string{yaml}},
 	"sim/report":            {pure: true, internal: []string{"node/fault", "sim", "sim/consistency", "sim/scenario", "sim/internal/pbs"}},
 	"sim/shrink":            {internal: []string{"sim", "sim/engine", "sim/invariant", "sim/internal/parallel"}},
 	"sim/trace":             {internal: []string{"store", "gossip", "sim", "sim/engine", "sim/invariant"}},
@@ -163,7 +163,7 @@ var mayImport = map[string]importRule{
 	"cmd/internal/daemon":  {internal: []string{"node/server"}, external: []string{memlimit, zap}},
 	"cmd/internal/bench":   {internal: []string{"node/client"}, external: []string{hdr}},
 	"cmd/internal/live": {
-		internal: []string{"cmd/internal/bench", "clock", "store", "node", "node/profile", "node/bookmark", "node/chaos", "node/fault", "node/server/backup", "sim", "sim/plan", "sim/scenario", "node/client"},
+		internal: []string{"cmd/internal/bench", "clock", "store", "gossip", "node", "node/profile", "node/bookmark", "node/chaos", "node/fault", "node/server/backup", "sim", "sim/plan", "sim/scenario", "node/client"},
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {

@@ -298,7 +298,7 @@ func (r *run) hold(machine int, key store.Key, v store.Version, at time.Duration
 	}
 	w.first, w.last, w.machines = min(w.first, at), max(w.last, at), append(w.machines, machine)
 	if len(w.machines) == r.cfg.Nodes {
-		r.result.Stats.ReachedAll.Add(w.last - w.first)
+		r.result.Stats.NoteReachedAll(w.last-w.first, r.cfg.PropagationBound)
 	}
 	r.cfg.Applied(machine, key, v, at)
 }

@@ -50,6 +50,9 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 			"--cluster", c.id, "--region", region, "--name", name, "--data", filepath.Join(dir, name),
 			"--api", api, "--peer", peer, "--admin", adminPort, "--monitor", "", "--join", strings.Join(join, ","),
 			"--wan", matrix, "--propagation-bound", cfg.PropagationBound.String(), "--disk-reserve", "1"}
+		if cfg.StatusInterval != 0 {
+			args = append(args, "--status-interval", cfg.StatusInterval.String())
+		}
 		if cfg.SyncInterval > sim.SyncAlways {
 			args = append(args, "--sync", "interval", "--sync-interval", cfg.SyncInterval.String())
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/node/chaos"
 	"hearsay/node/fault"
@@ -81,6 +82,16 @@ func (s *Support) checkSettings(cfg sim.Config) {
 	if cfg.Tune != nil {
 		cfg.Tune(&tuned)
 	}
+	if cfg.Strategy != gossip.Relay {
+		s.refuse("store.strategy is %v: real nodes always use %v", cfg.Strategy, gossip.Relay)
+	}
+	switch interval := cfg.StatusInterval; {
+	case interval == 0 || interval == standard.Gossip.StatusInterval:
+	case interval < node.MinStatusInterval || interval > node.MaxStatusInterval:
+		s.refuse("store.status_interval is %v: real nodes accept %v to %v", interval, node.MinStatusInterval, node.MaxStatusInterval)
+	default:
+		s.differ("store.status_interval: nodes that were already running keep their own --status-interval")
+	}
 	g, d := tuned.Gossip, standard.Gossip
 	for i, setting := range []struct {
 		name      string
@@ -91,7 +102,6 @@ func (s *Support) checkSettings(cfg sim.Config) {
 		{"gc_step", g.GCStep, d.GCStep},
 		{"silence", g.Membership.Silence, d.Membership.Silence},
 		{"horizon", g.Membership.Horizon, d.Membership.Horizon},
-		{"status_interval", g.StatusInterval, d.StatusInterval},
 		{"repair_interval", g.RepairInterval, d.RepairInterval},
 	} {
 		const harmless = 5 // the index of the first setting that only causes a note

@@ -251,7 +251,7 @@ var tookRuns = regexp.MustCompile(`in ([0-9]+) runs\n`)
 func explore(t *testing.T, program, mutant, profile string, first, seeds uint64, runs int) *detection {
 	t.Helper()
 	keep := t.TempDir()
-	cmd := exec.CommandContext(t.Context(), program, "sim", "explore", "--keep", keep, "--jobs", "1", "--profile", profile,
+	cmd := exec.CommandContext(t.Context(), program, "sim", "explore", "--keep", keep, "--jobs", "1", "--profile", profile, "--strategy", "relay",
 		"--first-seed", fmt.Sprint(first), "--seeds", fmt.Sprint(seeds), "--runs", fmt.Sprint(runs))
 	cmd.Env = append(os.Environ(), mutantVariable+"="+mutant)
 	var stderr bytes.Buffer

@@ -15,7 +15,7 @@ const tablePath = "README.md"
 const page = `# Planted bugs
 
 Planted bugs test the simulator (mutation testing). Each file in [bugs](bugs) describes a mistake and has a small diff.
-A seed finds a bug if 'hearsay sim explore' reports the violation that the file names, and the same seed passes without the bug.
+A seed finds a bug if 'hearsay sim explore --strategy relay' reports the violation that the file names, and the same seed passes without the bug.
 The first %[1]d seeds find %[2]d of the %[3]d bugs. Ordinary tests find the rest.
 
 That is not the probability that the seeds find a new bug, because the simulator was improved until it found most of these.

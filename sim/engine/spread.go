@@ -1,0 +1,71 @@
+package engine
+
+import (
+	"time"
+
+	"hearsay/gossip"
+	"hearsay/store"
+)
+
+// This file measures what it costs to spread a write; see sim.Spread.
+
+// deliveries records how each write has reached each machine. For each origin, the element for write seq
+// and machine m is at index (seq-1)*Config.Nodes + m.
+type deliveries map[store.Origin][]delivered
+
+// delivered says how a write has reached a machine so far.
+type delivered uint8
+
+const (
+	notDelivered delivered = iota
+	pulled                 // by this machine, or by one that then forwarded it
+	pushed                 // along a chain of pushes that began at its writer
+)
+
+// countDelivery counts the writes of a batch that has arrived over l.
+func (w *World) countDelivery(l link, batch *gossip.LogBatch) {
+	nodes, all := w.cfg.Nodes, w.deliveries[batch.Origin]
+	if missing := int(batch.Through())*nodes - len(all); missing > 0 {
+		all = append(all, make([]delivered, missing)...)
+		w.deliveries[batch.Origin] = all
+	}
+	fromWriter := w.machines[l.from].peer.ID == batch.Origin.Node
+	for seq := batch.From; seq < batch.Through(); seq++ {
+		at := all[int(seq)*nodes:]
+		if at[l.to] != notDelivered {
+			w.stats.Spread.Redundant++
+		}
+		switch {
+		case at[l.to] == pushed:
+		case batch.Kind != gossip.PulledBatch && (fromWriter || at[l.from] == pushed):
+			at[l.to] = pushed
+			w.stats.Spread.Pushed++
+		default:
+			at[l.to] = pulled
+		}
+	}
+}
+
+// countData counts a message that is sent over l, if it carries writes.
+func (w *World) countData(l link, m gossip.Message, bytes int) {
+	rows := 0
+	switch m := m.(type) {
+	case *gossip.LogBatch:
+		rows = len(m.Rows)
+	case *gossip.SnapshotPage, *gossip.Chunk:
+	default:
+		return
+	}
+	spread := &w.stats.Spread
+	spread.Messages++
+	if w.cfg.regionOf(l.from) != w.cfg.regionOf(l.to) {
+		spread.WANCrossings += uint64(rows)
+		spread.WANBytes += uint64(bytes)
+	}
+}
+
+// measuredTimeLeft returns how much of the time from Config.Warmup to Config.For is still to come. An
+// alarm adds that much to Stats.AlarmTime when it begins, and subtracts what is left when it ends.
+func (w *World) measuredTimeLeft() time.Duration {
+	return max(w.cfg.For-max(w.now, w.cfg.Warmup), 0)
+}
