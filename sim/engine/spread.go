@@ -9,9 +9,9 @@ import (
 
 // This file measures what it costs to spread a write; see sim.Spread.
 
-// deliveries records how each write has reached each machine. For each origin, the element for write seq
+// A deliveryTable records how each write has reached each machine. For each origin, the element for write seq
 // and machine m is at index (seq-1)*Config.Nodes + m.
-type deliveries map[store.Origin][]delivered
+type deliveryTable map[store.Origin][]delivered
 
 // delivered says how a write has reached a machine so far.
 type delivered uint8

@@ -37,7 +37,7 @@ type World struct {
 	initialMembers []membership.Member // nil unless the run starts with all machines as members
 	maxBatch       gossip.Config       // has the batch limits that all nodes use
 
-	deliveries deliveries
+	deliveries deliveryTable
 
 	stats     sim.Stats
 	denials   []sim.Denial
@@ -58,7 +58,7 @@ func New(cfg sim.Config, observer sim.Observer) *World {
 	cfg = cfg.Complete()
 	w := &World{
 		cfg: config{cfg}, observer: observer, noiseSeed: cfg.NoiseSeed,
-		digest: digestLog{eventCodes: eventCodes()}, clients: newClients(), byID: map[store.NodeID]int{}, deliveries: deliveries{},
+		digest: digestLog{eventCodes: eventCodes()}, clients: newClients(), byID: map[store.NodeID]int{}, deliveries: deliveryTable{},
 	}
 	w.maxBatch = gossip.DefaultConfig()
 	w.batchConfig(&w.maxBatch)
