@@ -48,6 +48,12 @@ func (c *clocks) Skew(now clock.Reading, within time.Duration) time.Duration {
 	return c.table.Skew(now, within, c.peers.MeasuredRTT)
 }
 
+// Median implements Engine.ClockMedian.
+func (c *clocks) Median(now clock.Reading) time.Duration {
+	median, _ := c.table.Median(now, c.peers.MeasuredRTT)
+	return median
+}
+
 // Agree reports whether two things are close enough to the local wall clock: the wall clock of the node
 // id, and closed, which is this node's closed timestamp. If the other node's clock is not known yet,
 // only closed is checked.

@@ -161,6 +161,9 @@ func (e *Engine) ClockSkew(now clock.Reading, within time.Duration) time.Duratio
 	return e.clocks.Skew(now, within)
 }
 
+// ClockMedian is like ClockSkew with within 0, but changes no state, so it may be called between steps.
+func (e *Engine) ClockMedian(now clock.Reading) time.Duration { return e.clocks.Median(now) }
+
 // RejectClock records that a timestamp of the node id was rejected because it is ahead of the local
 // clock by more than twice the maximum skew. One of the two clocks must be wrong.
 func (e *Engine) RejectClock(now clock.Reading, id store.NodeID, ahead time.Duration) {

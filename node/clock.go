@@ -35,6 +35,11 @@ func (n *Node) clockSkewed(now clock.Reading) bool {
 	return n.engine.ClockSkew(now, n.cfg.MaxSkew/2) != 0
 }
 
+// ClockOffset returns a lower bound on how far this machine's clock is ahead of
+// the median of the cluster's clocks at now. It is negative if the clock is
+// behind.
+func (n *Node) ClockOffset(now clock.Reading) time.Duration { return -n.engine.ClockMedian(now) }
+
 // clockWait is the longest that a starting node waits to compare its clock with
 // those of two peers. Two are enough, because they outvote the node if its
 // clock is wrong. The node accepts no writes while it waits, because a

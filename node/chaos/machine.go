@@ -18,9 +18,10 @@ import (
 type Machine struct {
 	Power *Power // turned off by proc.crash; used for nodes that do not run under a Process
 
-	node  wan.Node
-	clock Clock
-	disk  disk
+	node   wan.Node
+	clock  Clock
+	disk   disk
+	faults atomic.Pointer[[]fault.Fault] // the list of the latest Apply
 }
 
 // NewMachine returns a machine without faults for the given node. It reads the real clocks from
@@ -29,6 +30,7 @@ func NewMachine(node wan.Node, base interface{ Read() clock.Reading }) *Machine 
 	m := &Machine{Power: NewPower(), node: node}
 	m.clock.base = base
 	m.disk.changed = make(chan struct{})
+	m.faults.Store(new([]fault.Fault))
 	return m
 }
 
@@ -40,6 +42,9 @@ func (m *Machine) FS() vfs.FS {
 	return &fileSystem{FS: errorfs.Wrap(vfs.Default, &m.disk), disk: &m.disk}
 }
 
+// Faults returns the faults of the latest Apply, including those of other nodes.
+func (m *Machine) Faults() []fault.Fault { return *m.faults.Load() }
+
 // SyncFailed reports whether a fault has made a sync fail, which stops the node.
 func (m *Machine) SyncFailed() bool { return m.disk.failed.Load() }
 
@@ -49,6 +54,7 @@ const maxPPM = 100_000
 
 // Apply replaces the faults of m by those in the list that affect it.
 func (m *Machine) Apply(faults []fault.Fault) {
+	m.faults.Store(&faults)
 	on := true
 	var offset time.Duration
 	var ppm fault.PPM

@@ -66,6 +66,7 @@ func (c *Cluster) enableFaults(configs []server.Config) {
 		port.Handle(client.FaultsPath, c.faults)
 		port.Handle(client.ArrivalsPath, arrivals)
 		cfg.Clock, cfg.Store.FS, cfg.Chaos, cfg.Arrived = m.Clock(), m.FS(), port, arrivals.Add
+		cfg.Faults = m.Faults
 	}
 }
 

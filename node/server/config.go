@@ -12,6 +12,7 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/node"
+	"hearsay/node/fault"
 	"hearsay/node/internal/transport"
 	"hearsay/node/profile"
 	"hearsay/store/pebblestore"
@@ -80,16 +81,18 @@ type Config struct {
 	// Node configures the replica. Open sets its ID, Region, Name, Rand, Observe
 	// and Arrived.
 	Node  node.Config
-	Store pebblestore.Options // Open sets Events and Fatal
+	Store pebblestore.Options // Open sets Events, Fatal and Synced
 
 	// ListenAdmin, if not nil, opens the admin port instead of net.Listen.
 	ListenAdmin func() (net.Listener, error)
 	// Page, if not nil, serves the web UI at the root of the admin port.
 	Page http.Handler
 	// Chaos, if not nil, serves the fault injection API under /admin/v1/chaos/.
-	// Arrived, if not nil, is called like node.Config.Arrived.
+	// Arrived, if not nil, is called like node.Config.Arrived. Faults, if not nil,
+	// returns the active faults for the metrics.
 	Chaos   http.Handler
 	Arrived func(node.Arrival)
+	Faults  func() []fault.Fault
 
 	// Record, if not empty, is the directory in which the node records its last
 	// few minutes of input; see package record.

@@ -10,11 +10,12 @@ import (
 	"hearsay/store"
 )
 
-// progress is a copy of the node's state that the loop publishes for /readyz
-// and the admin port. It is immutable, so any goroutine may read it.
+// progress is a copy of the node's state that the loop publishes for the admin
+// and monitor ports. It is immutable, so any goroutine may read it.
 type progress struct {
 	node.Progress
-	member bool
+	member      bool
+	clockOffset time.Duration // see node.Node.ClockOffset
 	// lags has an entry for each connected peer.
 	lags map[store.NodeID]gossip.PeerLag
 	// unreachable maps each disconnected member to the monotonic time at which
@@ -47,7 +48,7 @@ func (s *Server) refreshProgress(n *node.Node) {
 		old = &progress{catchUp: newCatchUp(now)}
 	}
 	p := &progress{
-		Progress: n.Progress(), catchUp: old.catchUp, latest: s.status.latest,
+		Progress: n.Progress(), clockOffset: n.ClockOffset(reading), catchUp: old.catchUp, latest: s.status.latest,
 		lags: make(map[store.NodeID]gossip.PeerLag), unreachable: make(map[store.NodeID]time.Duration),
 	}
 	if p.Epoch != old.Epoch {

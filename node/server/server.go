@@ -194,7 +194,7 @@ func (s *Server) listen() (err error) {
 
 func (s *Server) openStore() error {
 	opt := s.cfg.Store
-	opt.Events, opt.Fatal = storeEvents(s.log, s.storeCorrupt), s.fatal
+	opt.Events, opt.Fatal, opt.Synced = storeEvents(s.log, s.storeCorrupt), s.fatal, s.metrics.addSync
 	st, err := pebblestore.Open(s.dir.store(), opt)
 	if err != nil {
 		return err
@@ -231,6 +231,7 @@ func (s *Server) startNode() error {
 	cfg.Arrived = func(a node.Arrival) {
 		table.Arrived(a)
 		s.arrivals.Add(a.Key, a)
+		s.metrics.visibility.add(a, s.names.lookup(a.Version.Origin.Node).Region)
 		s.status.latest.observe(a.Key, a.Version)
 		if s.cfg.Arrived != nil {
 			s.cfg.Arrived(a)
@@ -271,6 +272,7 @@ func (s *Server) startNode() error {
 	s.loop.diskFull = s.diskSpace.check
 	s.loop.afterStep = func(inputs int, took time.Duration) {
 		s.metrics.addStep(inputs, took)
+		s.metrics.visibility.published(s.cfg.Clock.Read().Wall)
 		s.refreshProgress(n)
 		if n.Drained() {
 			s.life.setDrained()
@@ -356,5 +358,7 @@ func (s *Server) Write(ctx context.Context, ws []node.Write) ([]node.Reply, erro
 	if err != nil {
 		return nil, err
 	}
-	return s.loop.write(ctx, ws, writeWait)
+	replies, err := s.loop.write(ctx, ws, writeWait)
+	s.metrics.addWrites(replies)
+	return replies, err
 }

@@ -128,6 +128,13 @@ func (s *Server) NetworkProblems() []string {
 func (s *Server) Status() client.Status {
 	v := s.View()
 	defer v.Close()
+	status := s.statusInMemory(v)
+	status.LatestWrite, status.RemovedBackups = s.latestWriteStatus(v), s.dir.removedBackups()
+	return status
+}
+
+// statusInMemory returns the status without the fields that are read from disk.
+func (s *Server) statusInMemory(v *kv.View) client.Status {
 	vector := v.ReadView.Vector
 	state, reason := v.ReadView.State.String(), ""
 	if err := s.Ready(); err != nil {
@@ -155,15 +162,13 @@ func (s *Server) Status() client.Status {
 		Freshness:     s.freshnessStatus(v),
 		ClockRejected: s.clockRejected(v),
 		Vector:        vectorStatus(vector),
-		LatestWrite:   s.latestWriteStatus(v),
 		Peers:         s.peerStatus(v),
 		Queues: []client.Queue{
 			s.loop.inbox.status("clients", &s.loop.inbox.clients),
 			s.loop.inbox.status("peers", &s.loop.inbox.peers),
 		},
-		Disk:           s.diskStatus(),
-		RemovedBackups: s.dir.removedBackups(),
-		Events:         s.status.counts.snapshot(),
+		Disk:   s.diskStatus(),
+		Events: s.status.counts.snapshot(),
 	}
 }
 

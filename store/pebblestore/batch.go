@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -229,8 +230,11 @@ func (b *batch) Commit(sync bool) error {
 		return err
 	}
 	b.done = true
+	s, start := b.store, time.Now()
 	err := b.write(sync)
-	s := b.store
+	if sync && s.synced != nil {
+		s.synced(time.Since(start))
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err != nil {

@@ -3,6 +3,7 @@ package pebblestore
 import (
 	"fmt"
 	"runtime"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
@@ -28,6 +29,8 @@ type Options struct {
 	// error. It must end the process or block forever, and pending calls to the store never return.
 	// Synced writes are safe. If Fatal is nil, the process crashes.
 	Fatal func(error)
+	// Synced, if not nil, is called with the duration of each commit that syncs.
+	Synced func(took time.Duration)
 }
 
 // DefaultOptions returns settings for a node on its own machine.

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -27,7 +28,8 @@ type Store struct {
 	fatal   *fatalHandler
 	lock    *pebble.Lock
 	fs      vfs.FS
-	staging string // the directory that has one file for each upload
+	synced  func(time.Duration) // Options.Synced
+	staging string              // the directory that has one file for each upload
 
 	closeMu sync.RWMutex // held for reading by every call that uses db, and for writing by Close
 
@@ -76,7 +78,7 @@ func open(dir string, opt Options) (*Store, error) {
 		return nil, errors.Join(err, lock.Close())
 	}
 	fatal.opened.Store(true)
-	s := &Store{db: db, fatal: fatal, lock: lock, digest: make([]store.Bucket, store.Buckets), fs: opt.FS, staging: opt.FS.PathJoin(dir, "staging")}
+	s := &Store{db: db, fatal: fatal, lock: lock, digest: make([]store.Bucket, store.Buckets), fs: opt.FS, synced: opt.Synced, staging: opt.FS.PathJoin(dir, "staging")}
 	if err := errors.Join(s.fs.MkdirAll(s.staging, 0o750), s.syncDirectory(dir), s.loadDigest(), s.load()); err != nil {
 		return nil, errors.Join(err, db.Close(), lock.Close())
 	}

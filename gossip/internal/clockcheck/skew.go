@@ -129,15 +129,25 @@ func (t *Table) RecentOffset(now clock.Reading, id store.NodeID, rtt time.Durati
 	return t.clocks[i].offset(t.clocks[i].latest[0], now, t.maxDelay(rtt))
 }
 
-// Skew returns a conservative estimate of how far the median of all wall clocks, including the local
-// one, is ahead of the local clock. It is negative if the median is behind, and 0 if the difference
-// is at most within. With an even number of clocks, the middle clock that is nearer to the local one
-// is used, so that a single peer cannot overrule this node.
+// Skew returns the result of Median, or 0 if the difference is at most within.
 func (t *Table) Skew(now clock.Reading, within time.Duration, rtt RTT) time.Duration {
 	if t.agreement.holds(now, within) {
 		return 0
 	}
-	until := time.Duration(math.MaxInt64)
+	skew, until := t.Median(now, rtt)
+	if skew.Abs() <= within {
+		t.agreement = agreement{within: within, start: now.Wall - int64(now.Mono), until: until}
+		return 0
+	}
+	return skew
+}
+
+// Median returns a conservative estimate of how far the median of all wall clocks, including the local
+// one, is ahead of the local clock. It is negative if the median is behind. With an even number of
+// clocks, the middle clock that is nearer to the local one is used, so that a single peer cannot
+// overrule this node. until is the Reading.Mono at which the first peer's readings expire.
+func (t *Table) Median(now clock.Reading, rtt RTT) (skew, until time.Duration) {
+	until = math.MaxInt64
 	offsets := []time.Duration{0}
 	for i := range t.clocks {
 		c := &t.clocks[i]
@@ -153,11 +163,7 @@ func (t *Table) Skew(now clock.Reading, within time.Duration, rtt RTT) time.Dura
 	if high.Abs() <= skew.Abs() {
 		skew = high
 	}
-	if skew.Abs() <= within {
-		t.agreement = agreement{within: within, start: now.Wall - int64(now.Mono), until: until}
-		return 0
-	}
-	return skew
+	return skew, until
 }
 
 // An agreement caches the fact that Skew is 0, until the table or the local clock changes. A node

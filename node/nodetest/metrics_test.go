@@ -1,0 +1,89 @@
+package nodetest_test
+
+import (
+	"io"
+	"net/http"
+	"regexp"
+	"strconv"
+	"testing"
+	"time"
+
+	"hearsay/node/client"
+	"hearsay/node/fault"
+	"hearsay/node/nodetest"
+)
+
+// awaitMetric waits until a node has a series that begins with the regular expression series, and whose
+// value is from least to most.
+func awaitMetric(t *testing.T, c *nodetest.Cluster, node, series string, least, most float64) {
+	t.Helper()
+	pattern := regexp.MustCompile(`(?m)^hearsay_` + series + `\S* (\S+)$`)
+	for tick, deadline := time.Tick(20*time.Millisecond), time.After(time.Minute); ; {
+		response, err := http.Get(c.URL() + client.NodesPath + node + "/metrics")
+		if err != nil {
+			t.Fatal(err)
+		}
+		text, err := io.ReadAll(response.Body)
+		response.Body.Close()
+		if err != nil {
+			t.Fatal(err)
+		}
+		found := pattern.FindSubmatch(text)
+		if found != nil {
+			if value, err := strconv.ParseFloat(string(found[1]), 64); err == nil && least <= value && value <= most {
+				return
+			}
+		}
+		select {
+		case <-tick:
+		case <-deadline:
+			t.Fatalf("%s has %q for %s, want a value from %v to %v", node, found, series, least, most)
+		}
+	}
+}
+
+func TestMetricsFollowTheCluster(t *testing.T) {
+	c := nodetest.NewCluster(t, nodetest.Regions(3), nodetest.NodesPerRegion(1))
+	inject := func(spec fault.Spec, on string) {
+		t.Helper()
+		if err := c.Inject(fault.Fault{Spec: spec, On: []string{on}, For: time.Hour}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	writer := c.Client("us-east")
+	writer.Level = client.All
+	for _, key := range []string{"a", "b", "a"} {
+		if _, err := writer.Put(t.Context(), "notes", key, []byte("v")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	awaitMetric(t, c, "us-east-1", `writes_total{level="all"}`, 3, 3)
+	awaitMetric(t, c, "eu-west-1", `writes_total{level="all"}`, 0, 0)
+	awaitMetric(t, c, "eu-west-1", `write_visibility_seconds_count{source_region="us-east"}`, 4, 4) // with the namespace
+	awaitMetric(t, c, "eu-west-1", `store_entries`, 3, 3)
+	awaitMetric(t, c, "eu-west-1", `fsync_seconds_count`, 3, 1e9)
+	awaitMetric(t, c, "eu-west-1", `peer_behind_writes{peer="us-east-1",peer_id="\w+",peer_region="us-east"}`, 0, 0)
+
+	// Scrapes go on while the node is stuck in a commit.
+	inject(fault.DiskStall{}, "us-east-1")
+	written := make(chan error)
+	go func() {
+		_, err := c.Client("us-east").Put(t.Context(), "notes", "c", []byte("v"))
+		written <- err
+	}()
+	awaitMetric(t, c, "us-east-1", `step_running_seconds`, 0.2, 1e9)
+	awaitMetric(t, c, "us-east-1", `faults_active{fault="disk.stall"}`, 1, 1)
+	c.Heal()
+	if err := <-written; err != nil {
+		t.Fatal(err)
+	}
+	awaitMetric(t, c, "us-east-1", `fsync_seconds_sum`, 0.1, 1e9)
+
+	inject(fault.ClockStep{By: -time.Hour}, "eu-west-1")
+	awaitMetric(t, c, "eu-west-1", `clock_offset_seconds`, -3601, -3540)
+	awaitMetric(t, c, "eu-west-1", `clock_skewed`, 1, 1)
+	awaitMetric(t, c, "us-east-1", `clock_offset_seconds`, 0, 0)
+
+	inject(fault.ProcCrash{}, "eu-west-1")
+	awaitMetric(t, c, "us-east-1", `member_unreachable_seconds{peer="eu-west-1"`, 0, 1e9)
+}
