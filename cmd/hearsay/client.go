@@ -1,10 +1,12 @@
 package main
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"net/http"
 	"os"
 	"strings"
 	"time"
@@ -119,6 +121,12 @@ func findNodeAdvice(port client.Endpoint) string {
 // the command line.
 func explainError(cmd *cobra.Command, err error) string {
 	text := err.Error()
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok && cmd.Flag("tls-ca") != nil {
+		return text + "\nCheck that --tls-ca is the CA of this cluster, and that the node's certificate is current."
+	}
+	if errors.Is(err, http.ErrSchemeMismatch) {
+		return text + "\nThis port does not use TLS; start its address with http://."
+	}
 	if e, ok := errors.AsType[*client.NoResponseError](err); ok && !e.Sent && portFlags[e.Endpoint] != "" {
 		return text + "\n" + findNodeAdvice(e.Endpoint)
 	}

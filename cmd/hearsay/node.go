@@ -1,12 +1,10 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"net/netip"
-	"os"
 	"syscall"
 	"time"
 
@@ -29,6 +27,9 @@ func newNode() *cobra.Command {
 at --join. It never creates a cluster by itself: for a new cluster, start the nodes and then
 run 'hearsay cluster init' once. Give every node the same --join list.
 
+To listen on other addresses than loopback, a node needs --tls-cert, --tls-key, --tls-ca,
+--cluster-key and --tokens, or else --insecure. It reloads these files when they change.
+
 The node logs to standard error, and prints one line to standard output when it is ready.
 SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately.`,
 		Example: `  hearsay node --cluster demo --region us-east --name us-east-1 --data ./us-east-1 \
@@ -48,7 +49,12 @@ SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately.
 	cmd.Flags().StringVar(&cfg.Monitor, "monitor", "127.0.0.1:8704", "address of the port for /healthz, /readyz and /metrics; an empty address disables it")
 	cmd.Flags().StringSliceVar(&cfg.Transport.Seeds, "join", nil, "peer ports of other nodes, separated by commas; the list may include this node")
 	cmd.Flags().StringVar(&cfg.Transport.Advertise, "advertise", "", "address at which other nodes reach the peer port, if it differs from --peer; a host name is resolved again periodically")
-	clusterKey := cmd.Flags().String("cluster-key", "", "file with the secret that signs bookmarks, which must be the same on all nodes; without it, any client can forge a bookmark")
+	cmd.Flags().StringVar(&cfg.Security.Cert, "tls-cert", "", "PEM file with the node's certificate, which makes all ports use TLS; see 'hearsay certs'")
+	cmd.Flags().StringVar(&cfg.Security.Key, "tls-key", "", "PEM file with the key of --tls-cert")
+	cmd.Flags().StringVar(&cfg.Security.CA, "tls-ca", "", "PEM file with the CAs that issue the certificates of the cluster's nodes")
+	cmd.Flags().StringVar(&cfg.Security.ClusterKey, "cluster-key", "", "file with the keys that encrypt UDP packets and sign bookmarks, which must be the same on all nodes")
+	cmd.Flags().StringVar(&cfg.Security.APICert, "api-tls-cert", "", "PEM file with a second certificate, such as one from a public CA, for clients that ask the client port for one of its names")
+	cmd.Flags().StringVar(&cfg.Security.APIKey, "api-tls-key", "", "PEM file with the key of --api-tls-cert")
 	reserve := cmd.Flags().Int64("disk-reserve", cfg.DiskReserve>>20, "the node rejects writes while fewer than this many MiB of disk space are free; 0 disables the check")
 	ballast := cmd.Flags().Int64("ballast", 128, "size in MiB of a spare file in --data, which the node deletes if it has to start on a full disk; 0 disables it")
 	cmd.Flags().StringVar(&cfg.Record, "record", "", "directory in which the node records its last minutes for 'hearsay sim replay'; it must be on the same file system as --data")
@@ -65,12 +71,11 @@ SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately.
 		if err := check(cmd); err != nil {
 			return err
 		}
-		var err error
-		if cfg.ClusterKey, err = readClusterKey(*clusterKey); err != nil {
-			return err
-		}
 		cfg.DiskReserve, cfg.Ballast = *reserve<<20, *ballast<<20
 		if err := cfg.Validate(); err != nil {
+			return usageError("%w", err)
+		}
+		if err := cfg.Security.Check(); err != nil {
 			return usageError("%w", err)
 		}
 		if faults.enabled {
@@ -96,14 +101,6 @@ func (r nodeReady) String() string {
 	return fmt.Sprintf("%s is ready: clients %s, peers %s, admin %s, monitor %s", r.Name, r.API, r.Peer, r.Admin, r.Monitor)
 }
 
-// portURL returns the URL of a port of the node, or "none" if the port is disabled.
-func portURL(addr string) string {
-	if addr == "" {
-		return "none"
-	}
-	return "http://" + addr
-}
-
 func runNode(cmd *cobra.Command, cfg server.Config) error {
 	ctx, stop := untilStopped(cmd.Context())
 	defer stop()
@@ -114,12 +111,17 @@ func runNode(cmd *cobra.Command, cfg server.Config) error {
 	}
 	err := daemon.Run(ctx, cfg, daemon.Hooks{
 		Uninitialized: func(n *server.Server) {
+			command := "hearsay cluster init --admin " + dialAddress(n.AdminAddr())
+			if cfg.Security.CA != "" {
+				command += " --tls-ca " + cfg.Security.CA
+			}
 			cfg.Log.Warn("this node knows no cluster yet, and waits for a member; if the cluster is new, create it with this command, once",
-				zap.String("command", hints("hearsay cluster init --admin "+dialAddress(n.AdminAddr()))))
+				zap.String("command", hints(command)))
 		},
 		Ready: func(n *server.Server) error {
 			id := n.Identity()
-			return printResult(cmd, nodeReady{id.Name, string(id.Node), id.Region, portURL(n.APIAddr()), n.PeerAddr(), portURL(n.AdminAddr()), portURL(n.MonitorAddr())})
+			url := cfg.Security.URL
+			return printResult(cmd, nodeReady{id.Name, string(id.Node), id.Region, url(n.APIAddr()), n.PeerAddr(), url(n.AdminAddr()), url(n.MonitorAddr())})
 		},
 	})
 	return explainPortInUse(err, "--api, --peer, --admin or --monitor")
@@ -182,25 +184,4 @@ func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(
 		cfg.Log = zap.New(zapcore.NewCore(encoder, zapcore.Lock(zapcore.AddSync(cmd.ErrOrStderr())), least))
 		return nil
 	}
-}
-
-const (
-	minClusterKey = 16
-	maxClusterKey = 1 << 10
-)
-
-// readClusterKey returns the secret in a file, without trailing white space. An empty path means no secret.
-func readClusterKey(path string) ([]byte, error) {
-	if path == "" {
-		return nil, nil
-	}
-	key, err := os.ReadFile(path)
-	if err != nil {
-		return nil, usageError("--cluster-key: %w", err)
-	}
-	key = bytes.TrimRight(key, " \t\r\n")
-	if len(key) < minClusterKey || len(key) > maxClusterKey {
-		return nil, usageError("--cluster-key: %s has %d bytes, want %d to %d; 'openssl rand -base64 32' creates a secret", path, len(key), minClusterKey, maxClusterKey)
-	}
-	return key, nil
 }

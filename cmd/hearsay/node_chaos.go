@@ -76,7 +76,7 @@ func runChaosParent(cmd *cobra.Command, cfg server.Config, at wan.Node) error {
 	}
 	defer admin.Close()
 	p := chaos.Process{Node: at, Dir: cfg.Dir, Args: os.Args[1:], Admin: admin.Addr().String(), Log: cfg.Log}
-	exit, err := p.Run(ctx, func(handler http.Handler) io.Closer { return cfg.ServeAdmin(admin, handler) })
+	exit, err := p.Run(ctx, func(handler http.Handler) (io.Closer, error) { return cfg.ServeAdmin(admin, handler) })
 	if err == nil && exit != exitOK {
 		err = &exitError{exit, errors.New("the node stopped; its log says why")}
 	}

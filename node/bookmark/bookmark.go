@@ -29,14 +29,19 @@ const (
 const maxText = (1 + 4*10 + store.MaxDots*(1+store.MaxNodeID+6*10) + signature) * 4 / 3
 
 // A Key signs the bookmarks of a cluster.
-type Key struct{ mac []byte }
+type Key struct{ macs [][]byte }
 
-// NewKey derives the signing key of a cluster. If secret is empty, anyone can
-// forge a bookmark.
-func NewKey(cluster string, secret []byte) Key {
-	h := hmac.New(sha256.New, secret)
-	h.Write([]byte("hearsay bookmark\x00" + cluster))
-	return Key{h.Sum(nil)}
+// NewKey returns the key of a cluster. It signs with the first secret, which
+// must be given, and accepts the signatures of all. If a secret is empty, anyone
+// can forge a bookmark.
+func NewKey(cluster string, secrets ...[]byte) Key {
+	var k Key
+	for _, secret := range secrets {
+		h := hmac.New(sha256.New, secret)
+		h.Write([]byte("hearsay bookmark\x00" + cluster))
+		k.macs = append(k.macs, h.Sum(nil))
+	}
+	return k
 }
 
 // Seal encodes and signs b.
@@ -45,30 +50,49 @@ func (k Key) Seal(b store.Bookmark) string {
 	c := store.Codec{Cursor: msgpack.Writer(out, msgpack.Lenient)}
 	c.Bookmark("", &b)
 	out = c.Written()
-	return string(base64.RawURLEncoding.AppendEncode(make([]byte, 0, 1<<10), k.sign(out, out))) // a constant size keeps the buffer on the stack
+	return string(base64.RawURLEncoding.AppendEncode(make([]byte, 0, 1<<10), sign(k.macs[0], out, out))) // a constant size keeps the buffer on the stack
 }
 
 // Open verifies and decodes text from Seal. For any other text it returns an
 // error that wraps ErrInvalid.
 func (k Key) Open(text string) (store.Bookmark, error) {
+	body, given, err := split(text)
+	if err != nil {
+		return store.Bookmark{}, err
+	}
+	for _, mac := range k.macs {
+		if hmac.Equal(given, sign(mac, nil, body)) {
+			return parse(body)
+		}
+	}
+	return store.Bookmark{}, fmt.Errorf("%w: signed by another cluster, or with another key", ErrInvalid)
+}
+
+// Decode is like Open, but does not verify the signature. It is for tools that
+// inspect the bookmarks in a node's responses, and do not have the key.
+func Decode(text string) (store.Bookmark, error) {
+	body, _, err := split(text)
+	if err != nil {
+		return store.Bookmark{}, err
+	}
+	return parse(body)
+}
+
+func split(text string) (body, given []byte, err error) {
 	if len(text) > maxText {
-		return store.Bookmark{}, fmt.Errorf("%w: %d bytes, the maximum is %d", ErrInvalid, len(text), maxText)
+		return nil, nil, fmt.Errorf("%w: %d bytes, the maximum is %d", ErrInvalid, len(text), maxText)
 	}
 	in, err := base64.RawURLEncoding.Strict().DecodeString(text)
 	// Even a strict decoder skips line breaks, so compare the lengths to ensure
 	// that each bookmark has only one valid encoding.
 	if err != nil || len(in) <= signature || base64.RawURLEncoding.EncodedLen(len(in)) != len(text) {
-		return store.Bookmark{}, fmt.Errorf("%w: damaged or truncated", ErrInvalid)
+		return nil, nil, fmt.Errorf("%w: damaged or truncated", ErrInvalid)
 	}
-	body, given := in[:len(in)-signature], in[len(in)-signature:]
-	if !hmac.Equal(given, k.sign(nil, body)) {
-		return store.Bookmark{}, fmt.Errorf("%w: signed by another cluster, or with another key", ErrInvalid)
-	}
-	return parse(body)
+	return in[:len(in)-signature], in[len(in)-signature:], nil
 }
 
-func (k Key) sign(dst, body []byte) []byte {
-	h := hmac.New(sha256.New, k.mac)
+func sign(mac, dst, body []byte) []byte {
+	h := hmac.New(sha256.New, mac)
 	h.Write(body)
 	return h.Sum(dst)[:len(dst)+signature]
 }

@@ -73,14 +73,18 @@ const (
 
 // Run runs the node until it exits by itself or ctx is canceled, and returns its exit code. It
 // calls serve to start the parent's admin server with the given handler.
-func (p *Process) Run(ctx context.Context, serve func(http.Handler) io.Closer) (exit int, err error) {
+func (p *Process) Run(ctx context.Context, serve func(http.Handler) (io.Closer, error)) (exit int, err error) {
 	p.power = NewPower()
 	p.controller = NewController([]string{p.Node.Name}, []string{p.Node.Region}, func(fault.Fault) error { return nil }, p.apply)
 	defer p.controller.Close()
 	mux := http.NewServeMux()
 	mux.Handle(client.FaultsPath, p.controller)
 	mux.HandleFunc("/", p.forward)
-	defer serve(mux).Close()
+	admin, err := serve(mux)
+	if err != nil {
+		return 0, err
+	}
+	defer admin.Close()
 	for {
 		life, stopped := p.power.Await(ctx)
 		if err := p.wipeData(); err != nil {

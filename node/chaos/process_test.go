@@ -87,10 +87,10 @@ func start(dir string) *parent {
 	p := &parent{"http://" + l.Addr().String(), stop, make(chan string, 1)}
 	process := chaos.Process{Node: wan.Node{Region: "eu", Name: "a"}, Dir: dir, Args: []string{dir}, Admin: l.Addr().String(), Log: zap.NewNop()}
 	go func() {
-		exit, err := process.Run(ctx, func(h http.Handler) io.Closer {
+		exit, err := process.Run(ctx, func(h http.Handler) (io.Closer, error) {
 			s := &http.Server{Handler: h}
 			go func() { _ = s.Serve(l) }() // until Close
-			return s
+			return s, nil
 		})
 		p.exit <- fmt.Sprint(exit, err)
 	}()

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -116,7 +117,8 @@ func (r *request) noResponse(err error) error {
 		err = u.Err // drop the URL, because NoResponseError already names the server
 	}
 	op, _ := errors.AsType[*net.OpError](err)
-	return &NoResponseError{URL: r.base, Endpoint: r.endpoint, Sent: op == nil || op.Op != "dial", Write: r.write, Err: err}
+	_, distrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	return &NoResponseError{URL: r.base, Endpoint: r.endpoint, Sent: !distrusted && (op == nil || op.Op != "dial"), Write: r.write, Err: err}
 }
 
 // failure returns the Error for resp. An empty message means that resp is not part of the API.

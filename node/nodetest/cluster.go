@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -48,6 +49,9 @@ type Cluster struct {
 	powered  []atomic.Pointer[context.Context] // for each of running, ends as soon as a fault crashes it
 	tempDir  string                            // removed by Close; empty if the caller chose the directory
 
+	security  server.Security
+	transport http.RoundTripper // for Client
+
 	ctx     context.Context // ends when the cluster closes, or with the error of a node that fails
 	stop    context.CancelCauseFunc
 	serving sync.WaitGroup
@@ -76,6 +80,10 @@ func (c *Cluster) start(ctx context.Context, cfg Config) (err error) {
 			return err
 		}
 		cfg.Dir = c.tempDir
+	}
+	c.security = cfg.Node.Security
+	if c.transport, err = newTransport(c.security); err != nil {
+		return err
 	}
 	configs, err := cfg.nodeConfigs()
 	if err != nil {
@@ -261,7 +269,7 @@ func (c *Cluster) Err() error {
 // Client returns a new client for the named node, or for the first node of the named region. It panics
 // if there is no such node or region.
 func (c *Cluster) Client(name string) *client.Client {
-	return client.New("http://" + c.node(name).APIAddr())
+	return &client.Client{URL: c.security.URL(c.node(name).APIAddr()), Transport: c.transport}
 }
 
 // Admin returns a new client for the admin port of a node, which it selects like Client.
@@ -289,7 +297,7 @@ func (c *Cluster) Endpoints() client.Endpoints {
 	for _, name := range c.regions {
 		region := client.RegionEndpoints{Name: name}
 		for _, n := range c.NodesOf(name) {
-			region.Nodes = append(region.Nodes, client.NodeEndpoint{ID: n.Identity().Name, API: "http://" + n.APIAddr()})
+			region.Nodes = append(region.Nodes, client.NodeEndpoint{ID: n.Identity().Name, API: c.security.URL(n.APIAddr())})
 		}
 		e.Regions = append(e.Regions, region)
 	}

@@ -26,10 +26,6 @@ type Config struct {
 	// Cluster is the cluster's name, which must be the same on every node and
 	// have 1 to 64 bytes.
 	Cluster string
-	// ClusterKey is the secret with which bookmarks are signed. It must be the
-	// same on every node and have at most 1 KiB. Without it, anyone can forge a
-	// bookmark that makes clients wait.
-	ClusterKey []byte
 	// Region is the name of the node's region, which must have 1 to 64 bytes.
 	Region string
 	// Name is a human-readable label of at most 64 bytes. The default is a prefix
@@ -44,8 +40,10 @@ type Config struct {
 	// header. IP addresses, private names such as localhost, and the hosts in
 	// this configuration are always accepted.
 	AllowHosts []string
-	// Insecure allows listening on addresses other than loopback. The ports have
-	// no encryption or authentication, so set it only on a trusted network.
+	// Security names the node's certificates and keys.
+	Security Security
+	// Insecure allows listening on addresses other than loopback although the
+	// ports lack encryption or authentication. Set it only on a trusted network.
 	Insecure bool
 	// CreateNamespaces makes the server create a binding's namespace on first
 	// use. It is meant for development.
@@ -76,14 +74,15 @@ type Config struct {
 	StopWait time.Duration
 
 	// Transport configures the peer port. Open sets its Cluster, ID, Name,
-	// Region, API and Log.
+	// Region, API, Identity, Keys and Log.
 	Transport transport.Config
 	// Node configures the replica. Open sets its ID, Region, Name, Rand, Observe
 	// and Arrived.
 	Node  node.Config
 	Store pebblestore.Options // Open sets Events, Fatal and Synced
 
-	// ListenAdmin, if not nil, opens the admin port instead of net.Listen.
+	// ListenAdmin, if not nil, opens the admin port instead of net.Listen. The
+	// server adds no TLS to it, because it is for a process that uses ServeAdmin.
 	ListenAdmin func() (net.Listener, error)
 	// Page, if not nil, serves the web UI at the root of the admin port.
 	Page http.Handler
@@ -153,6 +152,9 @@ func (c Config) Validate() error {
 			return fmt.Errorf("server: AllowHosts (--allow-host) has %q, must be names such as kv.example.com", name)
 		}
 	}
+	if err := c.Security.validate(); err != nil {
+		return err
+	}
 	if err := c.validatePorts(); err != nil {
 		return err
 	}
@@ -163,6 +165,7 @@ func (c Config) Validate() error {
 }
 
 func (c Config) validatePorts() error {
+	missing := c.Security.missing()
 	for _, p := range []struct{ name, flag, address string }{
 		{"API", "api", c.API},
 		{"Admin", "admin", c.Admin},
@@ -176,8 +179,8 @@ func (c Config) validatePorts() error {
 		if err != nil {
 			return fmt.Errorf("server: %s (--%s) is %q, must be host:port of this machine", p.name, p.flag, p.address)
 		}
-		if !c.Insecure && !loopback(at) {
-			return fmt.Errorf("server: %s is %s, which other machines can reach without encryption or authentication: use a loopback address such as 127.0.0.1, or set Insecure (--insecure) on a trusted network", p.name, p.address)
+		if missing != nil && !c.Insecure && !loopback(at) {
+			return fmt.Errorf("server: %s is %s, which other machines can reach without encryption or authentication: set %s, use a loopback address such as 127.0.0.1, or set Insecure (--insecure) on a trusted network", p.name, p.address, strings.Join(missing, ", "))
 		}
 	}
 	return nil

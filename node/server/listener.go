@@ -139,7 +139,7 @@ func (c *headerConn) Read(p []byte) (int, error) {
 // CloseWrite lets net/http deliver a response before it closes a connection with
 // unread input.
 func (c *headerConn) CloseWrite() error {
-	if tcp, ok := c.Conn.(*net.TCPConn); ok {
+	if tcp, ok := c.Conn.(interface{ CloseWrite() error }); ok {
 		return tcp.CloseWrite()
 	}
 	return nil

@@ -108,11 +108,21 @@ func (c Config) ProtectAdmin(handler http.Handler) http.Handler {
 
 // ServeAdmin serves handler on l in the background, with the protections and
 // limits of an admin port, until the result is closed.
-func (c Config) ServeAdmin(l net.Listener, handler http.Handler) io.Closer {
+func (c Config) ServeAdmin(l net.Listener, handler http.Handler) (io.Closer, error) {
+	creds, err := c.Security.open(c.Cluster)
+	if err != nil {
+		return nil, err
+	}
 	server := httpServer(c.ProtectAdmin(handler), c.Log)
 	server.ReadTimeout, server.WriteTimeout = 0, 0 // backups and restores can take a long time
-	serveHTTP(server, newLimitListener(l, maxAdminConns, c.Log), "admin port", make(chan error, 1))
-	return server
+	ended := serveHTTP(server, newLimitListener(creds.secure(l, false), maxAdminConns, c.Log), "admin port", make(chan error, 1))
+	ctx, stop := context.WithCancel(context.Background())
+	go creds.watch(ctx, zap.NewNop(), func([][]byte) error { return nil }) // the node logs the same changes
+	go func() {
+		<-ended
+		stop()
+	}()
+	return server, nil
 }
 
 // AdminHandler returns the handler of the admin port.

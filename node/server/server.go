@@ -60,7 +60,7 @@ type Server struct {
 	identity    api.Identity
 	bootHistory bootcheck.History
 	knownPeers  []transport.Member // peers saved before this start
-	bookmarkKey bookmark.Key
+	credentials *credentials
 
 	status status
 	life   lifecycle
@@ -107,6 +107,10 @@ func Open(cfg Config) (*Server, error) {
 	s.life.closeOnce = sync.OnceValue(s.close)
 	s.metrics = newMetrics(s)
 	var err error
+	if s.credentials, err = cfg.Security.open(cfg.Cluster); err != nil {
+		return nil, fmt.Errorf("open node: %w", err)
+	}
+	s.metrics.registry.MustRegister(s.credentials)
 	if s.arrivals, err = lru.New[store.Key, node.Arrival](maxArrivals); err != nil {
 		return nil, fmt.Errorf("open node: %w", err)
 	}
@@ -153,6 +157,7 @@ func (s *Server) open() (err error) {
 	s.clients = s.newClientHandler()
 	s.life.running = true
 	go s.runLoop()
+	s.life.background.Go(func() { s.credentials.watch(s.life.stopped, s.log, s.transport.SetKeys) })
 	s.life.background.Go(func() { ballast.keep(s.life.stopped, ballastRetry) })
 	return nil
 }
@@ -162,7 +167,6 @@ func (s *Server) setIdentity() {
 	name := cmp.Or(s.cfg.Name, string(id[:8]))
 	s.identity = api.Identity{Cluster: s.cfg.Cluster, Node: id, Name: name, Region: s.cfg.Region}
 	s.names.add(gossip.Peer{ID: id, Region: s.cfg.Region, Name: name})
-	s.bookmarkKey = bookmark.NewKey(s.cfg.Cluster, s.cfg.ClusterKey)
 	s.log = s.log.With(zap.String("node", name))
 	if every := s.cfg.Node.SyncInterval; every > 0 {
 		s.log.Warn("syncs are delayed: a crash may lose the most recent writes that were acknowledged at level local", zap.Duration("every", every))
@@ -188,6 +192,10 @@ func (s *Server) listen() (err error) {
 		if s.monitor, err = net.Listen("tcp", s.cfg.Monitor); err != nil {
 			return fmt.Errorf("monitor port: %w", err)
 		}
+	}
+	s.api, s.monitor = s.credentials.secure(s.api, true), s.credentials.secure(s.monitor, false)
+	if s.cfg.ListenAdmin == nil {
+		s.admin = s.credentials.secure(s.admin, false)
 	}
 	return nil
 }
@@ -290,6 +298,7 @@ func (s *Server) transportConfig() transport.Config {
 	cfg.BootHistory, cfg.KnownPeers, cfg.SavePeers = s.bootHistory, s.knownPeers, s.writeAddresses
 	cfg.API = s.api.Addr().String()
 	cfg.Log = s.log
+	s.credentials.configure(&cfg)
 	cfg.LoadChunk = s.largeValues.readChunk
 	return cfg
 }
@@ -341,7 +350,7 @@ func (s *Server) Profiles() *api.Profiles { return s.profiles }
 func (s *Server) ViewChanged() <-chan struct{} { return s.readViews.viewChanged() }
 
 // BookmarkKey implements api.Backend.
-func (s *Server) BookmarkKey() bookmark.Key { return s.bookmarkKey }
+func (s *Server) BookmarkKey() bookmark.Key { return s.credentials.bookmarkKey() }
 
 // Write submits ws and waits until all of them are acknowledged. Up to 1 MiB of
 // writes are committed in one step, and larger requests are split across

@@ -75,7 +75,8 @@ var mayImport = map[string]importRule{
 
 	"node/version": {},
 
-	"node/client": {internal: []string{"store", "node", "node/kv", "node/fault"}},
+	"node/certs":  {},
+	"node/client": {internal: []string{"node/certs", "store", "node", "node/kv", "node/fault"}},
 
 	// The HTTP front ends know neither gossip nor the server.
 	"node/server/api":         {internal: []string{"clock", "store", "node", "node/profile", "node/kv", "node/bookmark"}, external: []string{xsync}},
@@ -92,17 +93,17 @@ var mayImport = map[string]importRule{
 	"node/chaos":         {internal: []string{"clock", "node", "node/fault", "node/wan", "node/client"}, external: []string{pebble, zap}},
 	"node/server/record": {internal: []string{"clock", "store", "store/memstore", "store/pebblestore", "gossip", "gossip/membership", "node"}},
 	"node/internal/transport": {
-		internal: []string{"clock", "store", "gossip", "gossip/bootcheck", "gossip/wire", "node/wan"},
+		internal: []string{"clock", "store", "gossip", "gossip/bootcheck", "gossip/wire", "node/certs", "node/wan"},
 		external: []string{memberlist, msgpack, sockaddr, xsync, zap},
 	},
 	"node/server": {
 		internal: []string{"clock", "store", "store/pebblestore", "gossip", "gossip/membership", "gossip/bootcheck", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "node/server/record",
-			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/server/monitor", "node/fault", "node/client", "node/internal/transport", "node/wan", "node/version"},
+			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/server/monitor", "node/fault", "node/client", "node/internal/transport", "node/wan", "node/version", "node/server/reload", "node/certs"},
 		external: []string{lru, pebble, prometheus, zap},
 	},
 
 	"node/nodetest": {
-		internal: []string{"store", "node", "node/chaos", "node/client", "node/fault", "node/kv", "node/profile", "node/server", "node/server/api", "node/server/monitor", "node/wan"},
+		internal: []string{"store", "node", "node/certs", "node/chaos", "node/client", "node/fault", "node/kv", "node/profile", "node/server", "node/server/api", "node/server/monitor", "node/wan"},
 		external: []string{xsync},
 	},
 
@@ -167,7 +168,7 @@ var mayImport = map[string]importRule{
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {
-		internal: []string{"cmd/internal/calibrate", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server", "node/wan", "sim", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage", "node/client", "node/nodetest", "node/version", "cmd/internal/daemon", "cmd/internal/operate"},
+		internal: []string{"cmd/internal/calibrate", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server", "node/wan", "sim", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage", "node/certs", "node/client", "node/nodetest", "node/version", "cmd/internal/daemon", "cmd/internal/operate"},
 		external: []string{cobra, pflag, progressbar, zap},
 	},
 	"cmd/internal/e2e": {}, // tests alone

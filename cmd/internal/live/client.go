@@ -19,7 +19,6 @@ import (
 type recorder struct {
 	transport   http.RoundTripper
 	namespaceID string
-	bookmarks   bookmark.Key
 	start       time.Time
 }
 
@@ -136,7 +135,7 @@ func (c *recorder) open(text string) (store.Bookmark, error) {
 	if text == "" {
 		return store.Bookmark{}, nil
 	}
-	b, err := c.bookmarks.Open(text)
+	b, err := bookmark.Decode(text)
 	if err != nil {
 		return b, fmt.Errorf("bookmark in the response: %w", err)
 	}

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"hearsay/cmd/internal/bench"
-	"hearsay/node/bookmark"
 	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/scenario"
@@ -43,7 +42,7 @@ func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*sc
 	r := &run{
 		cluster: c, cfg: cfg, namespaceID: id, nodes: make([]observedNode, len(c.Nodes)),
 		spread: make(map[store.Version]*spread), seen: make(map[content][]store.Version), written: make(map[store.Version]bool), events: make(map[string]uint64),
-		client: recorder{transport: transport, namespaceID: id, bookmarks: bookmark.NewKey(c.id, nil), start: time.Now()},
+		client: recorder{transport: transport, namespaceID: id, start: time.Now()},
 	}
 	defer func() { _ = c.heal(context.WithoutCancel(ctx)) }() // if this fails, each fault still ends by itself
 	var work, clients sync.WaitGroup

@@ -10,6 +10,7 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/gossip/bootcheck"
+	"hearsay/node/certs"
 	"hearsay/node/wan"
 	"hearsay/store"
 )
@@ -41,6 +42,12 @@ type Config struct {
 	// called from a single goroutine whenever that list changes.
 	KnownPeers []Member
 	SavePeers  func(peers []Member)
+	// Identity, if not nil, makes every TCP connection use mutual TLS. It returns
+	// the current certificate and CAs, and must be safe for concurrent use.
+	Identity func() *certs.Identity
+	// Keys, if not empty, are the AES keys for memberlist's messages. The first
+	// one encrypts, and all are accepted. They must differ between clusters.
+	Keys [][]byte
 	// WAN, if not nil, is the emulated network that delays this node's traffic.
 	// Close does not remove the node from it.
 	WAN *wan.Network
@@ -56,8 +63,8 @@ type Config struct {
 	// MaxPeers limits the number of live peers, and separately the number of
 	// addresses that are remembered for rejoining. The default is 1024.
 	MaxPeers int
-	// DialTimeout limits the time to connect to a peer, and the time for the
-	// handshake. The default is 5s.
+	// DialTimeout limits the time to connect to a peer, including TLS, and the
+	// time for the handshake. The default is 5s.
 	DialTimeout time.Duration
 	// WriteTimeout limits the time to write each 256 KiB to a stream. The default
 	// is 10s.

@@ -37,6 +37,14 @@
 //   - Every queue, table and message has a size limit. Warnings that peers can
 //     trigger are logged only a few times per minute.
 //
+// # Security
+//
+// With Config.Identity, every TCP connection starts with a mutual TLS handshake,
+// and nothing else is read or written before it has succeeded (tls.go). With
+// Config.Keys, memberlist encrypts its packets and ignores those that it cannot
+// decrypt. Connections that are not yet identified wait in a lobby of limited
+// size, from which a flood cannot lock out a peer (lobby.go).
+//
 // # Finding peers
 //
 // memberlist by itself does not reconnect the two sides of a healed partition.

@@ -288,26 +288,30 @@ func TestMembersShowDialErrors(t *testing.T) {
 	}
 }
 
-// Connections that send nothing block only other unidentified connections, and
-// only until they time out.
+// At the limit, a new connection evicts the oldest silent one. The others are
+// closed when they time out.
 func TestSilentConnectionsBound(t *testing.T) {
 	cfg := config("a")
-	cfg.DialTimeout = time.Second
+	cfg.DialTimeout = patience
 	a := open(t, cfg)
-	const limit = 256
+	const limit = 512
 	conns := make([]net.Conn, limit+1)
 	for i := range conns {
 		conns[i] = dial(t, a.Addr())
 		defer conns[i].Close()
 	}
-	if _, err := io.Copy(io.Discard, conns[limit]); err != nil {
-		t.Fatalf("wait for the close of connection %d: %v", limit, err)
+	if _, err := io.Copy(io.Discard, conns[0]); err != nil {
+		t.Fatalf("wait for the close of the oldest connection: %v", err)
 	}
 	if got := a.Stats().Refused.Load(); got != 1 {
 		t.Errorf("%d connections of %d refused, want 1", got, limit+1)
 	}
-	if _, err := io.Copy(io.Discard, conns[0]); err != nil {
+	join(t, a, "x").Close()
+
+	cfg.DialTimeout = 50 * time.Millisecond
+	silent := dial(t, open(t, cfg).Addr())
+	defer silent.Close()
+	if _, err := io.Copy(io.Discard, silent); err != nil {
 		t.Fatalf("wait for the close of a silent connection: %v", err)
 	}
-	join(t, a, "x").Close()
 }

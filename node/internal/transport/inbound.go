@@ -34,6 +34,7 @@ type inboundKey struct {
 // until the stream ends. The magic has already been read.
 func (t *Transport) serve(conn net.Conn) {
 	defer conn.Close()
+	defer t.closeWhenDistrusted(conn)()
 	limited := t.limitHello(conn)
 	frames := wire.NewReader(limited)
 	hello, err := t.readHello(frames)

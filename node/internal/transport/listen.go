@@ -7,7 +7,6 @@ import (
 	"io"
 	"net"
 	"net/netip"
-	"strconv"
 	"syscall"
 	"time"
 
@@ -17,7 +16,6 @@ import (
 )
 
 const (
-	maxSniffs = 256     // maximum number of connections whose protocol is not yet known
 	portTries = 16      // attempts to find a port that is free on TCP and UDP
 	udpBuffer = 2 << 20 // size of the UDP receive buffer, for bursts; the kernel may grant less
 )
@@ -86,55 +84,66 @@ func (t *Transport) accept() {
 	}
 }
 
-// sniff reads the first bytes of conn in the background, and dispatches it to
-// the handler for its protocol.
+// sniff authenticates conn and reads its first bytes in the background, and
+// dispatches it to the handler for its protocol.
 func (t *Transport) sniff(conn net.Conn) {
-	reject := func(reason string) {
-		t.limitedLog.Warn("rejected a connection", zap.Stringer("addr", conn.RemoteAddr()), zap.String("reason", reason),
-			zap.Uint64("since_start", t.count.Refused.Add(1)))
-		conn.Close()
-	}
-	select {
-	case t.sniffs <- struct{}{}:
-	default:
-		reject(strconv.Itoa(maxSniffs) + " connections are still unidentified")
-		return
+	guest, evicted := t.lobby.enter(conn)
+	if evicted != nil {
+		t.refuse(evicted, "too many connections to the peer port are unidentified: closing some", zap.Int("limit", maxGuests))
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	started := t.start(func() {
-		stop := context.AfterFunc(t.ctx, func() { conn.Close() })
+		stop := context.AfterFunc(t.ctx, func() { guest.conn.Close() })
 		defer stop()
-		conn.SetDeadline(time.Now().Add(t.cfg.DialTimeout))
-		head := make([]byte, len(magic))
-		_, err := io.ReadFull(conn, head[:1])
-		if err == nil && head[0] == magic[0] {
-			_, err = io.ReadFull(conn, head[1:])
-		}
-		<-t.sniffs
+		conn, head, err := t.readHead(guest)
+		t.lobby.leave(guest)
 		switch {
 		case err != nil:
-			conn.Close()
+			guest.conn.Close()
 		case string(head) == magic:
 			t.serve(conn)
 		case string(head) == identifyMagic:
 			t.serveIdentify(conn)
 		case head[0] == magic[0]:
-			reject("unknown protocol")
+			t.refuse(conn, "rejected a connection", zap.String("reason", "unknown protocol"))
+		case head[0] == tlsRecord:
+			t.refuse(conn, "rejected a connection with TLS, because this node has no --tls-cert")
 		default:
 			conn.SetDeadline(time.Time{})
 			t.list.Load().transport.accept(conn, head[:1])
 		}
 	})
 	if !started {
-		<-t.sniffs
+		t.lobby.leave(guest)
 		conn.Close()
 	}
 }
 
-// connect dials addr, first waiting until the emulated network is open in both
-// directions. ctx applies only to the dial, not to the connection.
-func connect(ctx context.Context, addr string, p *path, timeout time.Duration) (net.Conn, error) {
+// readHead authenticates g, and reads its first byte, or as many bytes as magic
+// has if it starts like magic.
+func (t *Transport) readHead(g *guest) (conn net.Conn, head []byte, err error) {
+	g.conn.SetDeadline(time.Now().Add(t.cfg.DialTimeout))
+	if conn, err = t.acceptTLS(g.conn, func() { g.greeted.Store(true) }); err != nil {
+		return nil, nil, err
+	}
+	head = make([]byte, len(magic))
+	_, err = io.ReadFull(conn, head[:1])
+	if err == nil && head[0] == magic[0] {
+		_, err = io.ReadFull(conn, head[1:])
+	}
+	return conn, head, err
+}
+
+func (t *Transport) refuse(conn net.Conn, message string, fields ...zap.Field) {
+	t.limitedLog.Warn(message, append(fields, zap.Stringer("addr", conn.RemoteAddr()), zap.Uint64("since_start", t.count.Refused.Add(1)))...)
+	conn.Close()
+}
+
+// connect dials addr and authenticates the peer, first waiting until the
+// emulated network is open in both directions. ctx applies only to the dial, not
+// to the connection.
+func (t *Transport) connect(ctx context.Context, addr string, p *path, timeout time.Duration) (net.Conn, error) {
 	if ctx.Err() != nil { // memberlist may probe after its shutdown
 		return nil, fmt.Errorf("dial %s: %w", addr, context.Cause(ctx))
 	}
@@ -146,5 +155,9 @@ func connect(ctx context.Context, addr string, p *path, timeout time.Duration) (
 		}
 	}
 	dialer := net.Dialer{KeepAliveConfig: keepAlive}
-	return dialer.DialContext(ctx, "tcp", addr)
+	conn, err := dialer.DialContext(ctx, "tcp", addr)
+	if err != nil {
+		return nil, err
+	}
+	return t.dialTLS(ctx, conn)
 }

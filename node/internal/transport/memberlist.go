@@ -77,7 +77,7 @@ func (t *memberlistTransport) StreamCh() <-chan net.Conn { return t.streams }
 func (t *memberlistTransport) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
 	deadline := time.Now().Add(timeout)
 	p := t.owner.pathToAddr(addr)
-	conn, err := connect(t.owner.ctx, addr, p, timeout)
+	conn, err := t.owner.connect(t.owner.ctx, addr, p, timeout)
 	if err != nil {
 		return nil, err
 	}

@@ -70,7 +70,11 @@ func (t *Transport) startMemberlist() (*localMemberlist, error) {
 func (t *Transport) memberlistConfig(transport *memberlistTransport) *memberlist.Config {
 	c := memberlist.DefaultLANConfig()
 	c.Name = string(t.cfg.ID)
-	c.Label = t.cfg.Cluster
+	// The label keeps clusters apart, but it is sent in the clear. Keys do the same
+	// without revealing the name.
+	if c.Keyring = t.keyring; c.Keyring == nil {
+		c.Label = t.cfg.Cluster
+	}
 	c.ProtocolVersion = memberlist.ProtocolVersionMax
 	c.Transport = transport
 	addr := t.addr.Load()

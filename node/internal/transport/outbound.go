@@ -133,7 +133,7 @@ func (t *Transport) dial(ctx context.Context, m Member, bulk bool) (*stream, err
 		return nil, errors.New("the peer's last address is now this node's")
 	}
 	hello, p := t.hello(bulk), t.pathTo(m.Region, m.Name)
-	conn, err := connect(ctx, m.Addr, p, t.cfg.DialTimeout)
+	conn, err := t.connect(ctx, m.Addr, p, t.cfg.DialTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -144,7 +144,11 @@ func (t *Transport) dial(ctx context.Context, m Member, bulk bool) (*stream, err
 		opened: time.Now(), lastHeard: time.Now(),
 	}
 	s.ctx, s.fail = context.WithCancelCause(ctx)
-	context.AfterFunc(s.ctx, func() { conn.Close() })
+	forget := t.closeWhenDistrusted(conn)
+	context.AfterFunc(s.ctx, func() {
+		forget()
+		conn.Close()
+	})
 	if err := t.handshake(s, m.ID, hello); err != nil {
 		s.fail(err)
 		return nil, fmt.Errorf("handshake with %s: %w", m.Addr, err)

@@ -194,7 +194,7 @@ func (s *stream) Write(frames []byte) (written int, err error) {
 // peer to close too. Closing immediately could discard data that the peer has
 // not read.
 func (s *stream) closeGracefully() error {
-	if err := s.conn.(*net.TCPConn).CloseWrite(); err != nil {
+	if err := s.conn.(interface{ CloseWrite() error }).CloseWrite(); err != nil {
 		return err
 	}
 	select {

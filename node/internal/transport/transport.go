@@ -3,6 +3,7 @@ package transport
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -12,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/memberlist"
 	"go.uber.org/zap"
 
 	"hearsay/gossip"
@@ -79,7 +81,8 @@ type Transport struct {
 	unreachableTicks atomic.Int64
 	work             sync.WaitGroup
 
-	sniffs chan struct{} // semaphore for unidentified connections
+	lobby   lobby
+	keyring *memberlist.Keyring // nil without Config.Keys
 
 	encoder *wire.Encoder // used only by Send
 
@@ -92,8 +95,9 @@ type Transport struct {
 	closing      bool // no new goroutines may start
 	peers        map[store.NodeID]*peer
 	inbound      map[inboundKey]*inbound
-	knownPeers   []knownPeer   // oldest first
-	peersChanged chan struct{} // buffered; wakes savePeers
+	trusted      map[net.Conn][][]*x509.Certificate // verified chains of the streams that use TLS
+	knownPeers   []knownPeer                        // oldest first
+	peersChanged chan struct{}                      // buffered; wakes savePeers
 	seeds        []string
 
 	joining chan struct{} // buffered; wakes rejoin
@@ -106,7 +110,7 @@ func Open(cfg Config, in Inbox) (*Transport, error) {
 		cfg:          cfg,
 		inbox:        in,
 		log:          cfg.Log.Named("transport"),
-		sniffs:       make(chan struct{}, maxSniffs),
+		trusted:      make(map[net.Conn][][]*x509.Certificate),
 		encoder:      wire.NewEncoder(),
 		peers:        make(map[store.NodeID]*peer),
 		inbound:      make(map[inboundKey]*inbound),
@@ -132,6 +136,9 @@ func (t *Transport) open() error {
 	if t.meta, err = encodeMeta(t.cfg); err != nil {
 		return err
 	}
+	if t.keyring, err = newKeyring(t.cfg.Keys); err != nil {
+		return err
+	}
 	if err := t.listen(); err != nil {
 		return err
 	}
@@ -149,6 +156,9 @@ func (t *Transport) open() error {
 	t.every(t.cfg.ReconnectInterval, t.checkAddress)
 	t.every(t.cfg.ProbeInterval, t.countUnreachable)
 	t.every(t.cfg.ProbeInterval, t.introduce)
+	if t.cfg.Identity != nil {
+		t.every(t.cfg.ProbeInterval, t.checkTrust)
+	}
 	if t.cfg.SavePeers != nil {
 		t.work.Go(t.savePeers)
 	}

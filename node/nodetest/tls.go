@@ -1,0 +1,49 @@
+package nodetest
+
+import (
+	"net/http"
+	"os"
+	"testing"
+	"time"
+
+	"hearsay/node/certs"
+	"hearsay/node/client"
+	"hearsay/node/server"
+)
+
+// NewCerts creates a CA, a cluster key and a certificate named "node" in a temporary directory.
+func NewCerts(t testing.TB) certs.Dir {
+	t.Helper()
+	dir, until := certs.Dir(t.TempDir()), time.Now().AddDate(1, 0, 0)
+	err := dir.CreateCA(until)
+	if err == nil {
+		_, err = dir.CreateKey()
+	}
+	if err == nil {
+		_, err = dir.CreateNode("node", nil, until)
+	}
+	if err != nil {
+		t.Fatalf("create certificates: %v", err)
+	}
+	return dir
+}
+
+// TLS secures the ports of all nodes with the files of NewCerts. Cluster.Client then trusts the CAs
+// that dir had at the start. The gateway does not use TLS.
+func TLS(dir certs.Dir) Option {
+	return func(cfg *Config) { cfg.Node.Security = server.SecurityIn(dir, "node") }
+}
+
+// newTransport returns a transport for clients of nodes with these settings, or nil for the default.
+func newTransport(s server.Security) (http.RoundTripper, error) {
+	if s.CA == "" {
+		return nil, nil
+	}
+	ca, err := os.ReadFile(s.CA)
+	if err != nil {
+		return nil, err
+	}
+	transport := http.DefaultTransport.(*http.Transport).Clone()
+	transport.TLSClientConfig, err = client.TLSConfig(ca)
+	return transport, err
+}
