@@ -16,17 +16,23 @@ import (
 // defaultGateway is the web UI of 'hearsay dev', which also forwards to the nodes' admin ports.
 const defaultGateway = "http://127.0.0.1:8700"
 
-// An address is a flag for the URL of a server.
+// An address is a flag for the URL of a server, together with the credentials for that server.
 type address struct {
-	url     string // without a trailing slash
-	several bool   // whether url may be a comma-separated list
+	hosts   []string // as given, with or without a scheme, but without a trailing slash
+	several bool     // whether the flag may be a comma-separated list
+	*credentials
 }
 
-func (a *address) String() string { return a.url }
+func (a *address) String() string { return strings.Join(a.urls(), ",") }
 func (a *address) Type() string   { return "address" }
-func (a *address) urls() []string { return strings.Split(a.url, ",") }
 
-// Set adds http:// to an address without a scheme.
+func (a *address) urls() (urls []string) {
+	for _, host := range a.hosts {
+		urls = append(urls, a.url(host))
+	}
+	return urls
+}
+
 func (a *address) Set(s string) error {
 	parts := strings.Split(s, ",")
 	if nodes := live.Compose(s); a.several && nodes != nil {
@@ -36,32 +42,34 @@ func (a *address) Set(s string) error {
 		}
 	}
 	for i, part := range parts {
-		if !strings.Contains(part, "://") {
-			part = "http://" + part
-		}
-		u, err := url.Parse(part)
+		u, err := url.Parse(a.url(part))
 		if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") || i > 0 && !a.several {
 			return fmt.Errorf("want an address like 127.0.0.1:8701")
 		}
 		parts[i] = strings.TrimSuffix(part, "/")
 	}
-	a.url = strings.Join(parts, ",")
+	a.hosts = parts
 	return nil
 }
 
-// addAdmin adds the flag --admin, and returns a pointer to its value, a
-// comma-separated list of URLs. adminPorts splits that list.
-func addAdmin(cmd *cobra.Command) *string {
-	port := &address{url: defaultGateway, several: true}
-	cmd.PersistentFlags().Var(port, "admin", "where to reach the nodes: their admin ports separated by commas, the address of the web UI of 'hearsay dev', or the word compose for the containers of 'make cluster'")
-	return &port.url
+// admins returns a client for each of the admin ports in a.
+func (a *address) admins() (ports operate.Ports) {
+	for _, u := range a.urls() {
+		ports = append(ports, &client.Admin{URL: u, Token: a.token, Transport: a.transport})
+	}
+	return ports
 }
 
-func adminPorts(flag string) operate.Ports { return strings.Split(flag, ",") }
+// addAdmin adds the flag --admin, and returns its value.
+func addAdmin(cmd *cobra.Command, c *credentials) *address {
+	ports := &address{hosts: []string{defaultGateway}, several: true, credentials: c}
+	cmd.PersistentFlags().Var(ports, "admin", "where to reach the nodes: their admin ports separated by commas, the address of the web UI of 'hearsay dev', or the word compose for the containers of 'make cluster'")
+	return ports
+}
 
 // devNodes returns the ports of the nodes of 'hearsay dev'.
-func devNodes(ctx context.Context, flag string) (nodes []live.Node, err error) {
-	gateway := adminPorts(flag).First()
+func devNodes(ctx context.Context, ports *address) (nodes []live.Node, err error) {
+	gateway := ports.admins().First()
 	e, err := gateway.Endpoints(ctx)
 	for _, r := range e.Regions {
 		for _, n := range r.Nodes {
@@ -71,11 +79,11 @@ func devNodes(ctx context.Context, flag string) (nodes []live.Node, err error) {
 	return nodes, err
 }
 
-// askAll sends query to every node in --admin, whose value is flag. It prints a
+// askAll sends query to every node in ports. It prints a
 // warning for each node that does not respond, and returns the number of those
 // nodes as silent.
-func askAll[T any](cmd *cobra.Command, flag string, query func(*client.Admin, context.Context) (T, error)) (results []T, silent int, err error) {
-	results, skipped, err := operate.AskAll(cmd.Context(), adminPorts(flag), query)
+func askAll[T any](cmd *cobra.Command, ports *address, query func(*client.Admin, context.Context) (T, error)) (results []T, silent int, err error) {
+	results, skipped, err := operate.AskAll(cmd.Context(), ports.admins(), query)
 	for _, err := range skipped {
 		fmt.Fprintf(cmd.ErrOrStderr(), "skipped: %v\n", err)
 	}

@@ -35,7 +35,7 @@ but exits with an error if any request failed or if the run was interrupted.`,
 		Example: `  hearsay bench --namespace notes --rate 2000 --for 30s
   hearsay bench --namespace notes --api 127.0.0.1:8701,127.0.0.1:8703 --puts 0.5 --skew 1.1 --plot latency.svg`,
 	}
-	nodes := &kvFlags{api: address{url: defaultAPI, several: true}, timeout: completionWait, stderr: cmd.ErrOrStderr}
+	nodes := &kvFlags{api: address{hosts: []string{defaultAPI}, several: true, credentials: addCredentials(cmd.Flags())}, timeout: completionWait, stderr: cmd.ErrOrStderr}
 	cmd.Flags().Var(&nodes.api, "api", "comma-separated client ports of nodes")
 	cmd.Flags().StringVar(&c.Namespace, "namespace", "", "title or id of the namespace (required)")
 	completeFlag(cmd, "namespace", namespaceNames(nodes, title))
@@ -49,6 +49,7 @@ but exits with an error if any request failed or if the run was interrupted.`,
 	plot := cmd.Flags().String("plot", "", "write a plot of the latencies by percentile to this SVG file")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		c.Nodes, c.Level, c.Seed = nodes.api.urls(), client.Level(*level), rand.Uint64()
+		c.Token, c.TLS = nodes.api.token, nodes.api.tls
 		if c.Namespace == "" {
 			return usageError("--namespace is required; 'hearsay kv namespace create' creates one")
 		}

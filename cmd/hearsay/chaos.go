@@ -32,7 +32,7 @@ For the containers of 'make cluster', use --admin compose or 'export HEARSAY_ADM
   hearsay chaos list
   hearsay chaos heal`,
 	}
-	ports := addAdmin(cmd)
+	ports := addAdmin(cmd, addCredentials(cmd.PersistentFlags()))
 	var all []*cobra.Command
 	for _, spec := range fault.Specs() {
 		// member.leave gets no command here. On real nodes that fault only
@@ -57,7 +57,7 @@ For the containers of 'make cluster', use --admin compose or 'export HEARSAY_ADM
 }
 
 // newFaultCommand returns the command that injects faults of the same kind as spec.
-func newFaultCommand(spec fault.Spec, ports *string) *cobra.Command {
+func newFaultCommand(spec fault.Spec, ports *address) *cobra.Command {
 	kind := spec.Kind()
 	_, shortName, _ := strings.Cut(kind.Name, ".")
 	cmd := &cobra.Command{
@@ -82,7 +82,7 @@ the fault affects the traffic between NAME and all other nodes, in both directio
 	lasts := cmd.Flags().Duration("for", time.Minute, "how long the fault lasts")
 	cmd.Example += " --for 30s"
 	cmd.ValidArgsFunction = firstArgs(len(strings.Fields(cmd.Use))-1, completeWith(func(ctx context.Context, _ string) []string {
-		nodes, regions := listPlaces(ctx, *ports)
+		nodes, regions := listPlaces(ctx, ports)
 		return slices.Concat(nodes, regions)
 	}))
 	cmd.RunE = func(cmd *cobra.Command, names []string) (err error) {
@@ -96,15 +96,15 @@ the fault affects the traffic between NAME and all other nodes, in both directio
 		if err != nil {
 			return usageError("%w", err)
 		}
-		if err := checkPlaces(cmd, *ports, names); err != nil {
+		if err := checkPlaces(cmd, ports, names); err != nil {
 			return err
 		}
 		inject := func(_ int, admin *client.Admin) error { return admin.Inject(cmd.Context(), f) }
-		if err := errors.Join(adminPorts(*ports).ForEach(inject)...); err != nil {
-			_ = healFaults(cmd.Context(), *ports, f.ID) // if this fails, the fault still ends by itself
+		if err := errors.Join(ports.admins().ForEach(inject)...); err != nil {
+			_ = healFaults(cmd.Context(), ports, f.ID) // if this fails, the fault still ends by itself
 			return err
 		}
-		return printFaults(cmd, *ports)
+		return printFaults(cmd, ports)
 	}
 	return cmd
 }
@@ -135,52 +135,52 @@ func addParamFlags(cmd *cobra.Command, spec fault.Spec) func() (fault.Spec, erro
 	}
 }
 
-func newChaosHeal(ports *string) *cobra.Command {
+func newChaosHeal(ports *address) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "heal [FAULT]",
 		Short:   "End one fault, or all of them",
 		Example: "  hearsay chaos heal\n  hearsay chaos heal k3vq7a",
 	}
 	cmd.ValidArgsFunction = firstArgs(1, completeWith(func(ctx context.Context, _ string) (ids []string) {
-		l, _ := adminPorts(*ports).First().Faults(ctx)
+		l, _ := ports.admins().First().Faults(ctx)
 		for _, f := range l.Faults {
 			ids = append(ids, f.ID)
 		}
 		return ids
 	}))
 	cmd.RunE = func(cmd *cobra.Command, ids []string) error {
-		l, answered, err := listFaults(cmd, *ports)
+		l, answered, err := listFaults(cmd, ports)
 		if err != nil {
 			return err
 		}
-		incomplete := checkPorts(cmd.Context(), *ports, l, answered)
+		incomplete := checkPorts(cmd.Context(), ports, l, answered)
 		if len(ids) > 0 && !slices.ContainsFunc(l.Faults, func(f fault.Fault) bool { return f.ID == ids[0] }) {
 			return notFound("there is no fault %s; 'hearsay chaos list' shows all", ids[0])
 		}
-		if err := healFaults(cmd.Context(), *ports, ids...); err != nil {
+		if err := healFaults(cmd.Context(), ports, ids...); err != nil {
 			return err
 		}
 		if incomplete != nil {
 			return fmt.Errorf("only some nodes were healed: %w", incomplete)
 		}
-		return printFaults(cmd, *ports)
+		return printFaults(cmd, ports)
 	}
 	return cmd
 }
 
-func newChaosList(ports *string) *cobra.Command {
+func newChaosList(ports *address) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"rules"},
 		Short:   "List the active faults",
 		Example: "  hearsay chaos list\n  hearsay chaos list --output json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			l, answered, err := listFaults(cmd, *ports)
+			l, answered, err := listFaults(cmd, ports)
 			if err != nil {
 				return err
 			}
 			if len(l.Faults) == 0 { // "No faults." is only true if every node responded
-				if err := checkPorts(cmd.Context(), *ports, l, answered); err != nil {
+				if err := checkPorts(cmd.Context(), ports, l, answered); err != nil {
 					return fmt.Errorf("only some nodes were checked, and they have no faults: %w", err)
 				}
 			}
@@ -190,14 +190,14 @@ func newChaosList(ports *string) *cobra.Command {
 }
 
 // healFaults ends the faults with these ids, or all faults, at every admin port.
-func healFaults(ctx context.Context, ports string, ids ...string) error {
-	return errors.Join(adminPorts(ports).ForEach(func(_ int, admin *client.Admin) error { return admin.Heal(ctx, ids...) })...)
+func healFaults(ctx context.Context, ports *address, ids ...string) error {
+	return errors.Join(ports.admins().ForEach(func(_ int, admin *client.Admin) error { return admin.Heal(ctx, ids...) })...)
 }
 
 type faultList client.FaultList
 
 // listFaults merges the fault lists of all admin ports, and counts the ports that responded.
-func listFaults(cmd *cobra.Command, ports string) (all faultList, answered int, err error) {
+func listFaults(cmd *cobra.Command, ports *address) (all faultList, answered int, err error) {
 	lists, _, err := askAll(cmd, ports, (*client.Admin).Faults)
 	all.Faults = []fault.Fault{}
 	for _, l := range lists {
@@ -211,7 +211,7 @@ func listFaults(cmd *cobra.Command, ports string) (all faultList, answered int, 
 	return all, len(lists), err
 }
 
-func printFaults(cmd *cobra.Command, ports string) error {
+func printFaults(cmd *cobra.Command, ports *address) error {
 	l, _, err := listFaults(cmd, ports)
 	if err != nil {
 		return err
@@ -233,9 +233,9 @@ func (l faultList) String() string {
 // listPlaces returns the names of all members and regions, according to the
 // first admin port that responds. It may have to try several, because a node
 // that a fault has stopped does not respond.
-func listPlaces(ctx context.Context, ports string) (nodes, regions []string) {
-	for port := range strings.SplitSeq(ports, ",") {
-		s, err := client.NewAdmin(port).Status(ctx)
+func listPlaces(ctx context.Context, ports *address) (nodes, regions []string) {
+	for _, admin := range ports.admins() {
+		s, err := admin.Status(ctx)
 		if err != nil {
 			continue
 		}
@@ -251,7 +251,7 @@ func listPlaces(ctx context.Context, ports string) (nodes, regions []string) {
 
 // checkPlaces returns an error if one of names is unknown, or if ports lacks the admin port of a
 // member, because that member would not learn of the fault.
-func checkPlaces(cmd *cobra.Command, ports string, names []string) error {
+func checkPlaces(cmd *cobra.Command, ports *address, names []string) error {
 	l, answered, err := listFaults(cmd, ports)
 	if err != nil {
 		return err
@@ -270,10 +270,10 @@ func checkPlaces(cmd *cobra.Command, ports string, names []string) error {
 
 // checkPorts returns an error unless the admin ports that responded account for
 // every member of the cluster. l and answered are the results of listFaults.
-func checkPorts(ctx context.Context, ports string, l faultList, answered int) error {
+func checkPorts(ctx context.Context, ports *address, l faultList, answered int) error {
 	nodes, _ := listPlaces(ctx, ports)
 	missing := slices.DeleteFunc(nodes, func(name string) bool { return slices.Contains(l.Nodes, name) })
-	if len(missing) > 0 && answered <= strings.Count(ports, ",") {
+	if len(missing) > 0 && answered < len(ports.hosts) {
 		return noResponse("no admin port answers for %s: faults involve all nodes; start what is down, or fix --admin", strings.Join(missing, ", "))
 	}
 	if len(missing) > 0 {

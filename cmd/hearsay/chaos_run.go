@@ -111,16 +111,20 @@ unless --dry-run is set. You can repeat that plan with this command or with 'hea
 func openTarget(ctx context.Context, cmd *cobra.Command, name string, c *scenario.Case) (*live.Cluster, func(passed bool) error, error) {
 	var nodes []live.Node
 	var err error
+	ports := cmd.Flag("admin").Value.(*address)
 	switch name {
 	case "local":
 		return startTarget(ctx, cmd, c)
 	case "dev":
-		nodes, err = devNodes(ctx, cmd.Flag("admin").Value.String())
+		nodes, err = devNodes(ctx, ports)
 	default:
 		nodes, err = listedNodes(name)
 	}
 	if err != nil {
 		return nil, nil, err
+	}
+	for i, n := range nodes {
+		nodes[i] = live.Node{API: ports.url(n.API), Admin: ports.url(n.Admin), Token: ports.token, Transport: ports.transport}
 	}
 	cluster, err := live.Connect(ctx, nodes)
 	if err != nil {

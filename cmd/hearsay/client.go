@@ -18,7 +18,7 @@ import (
 )
 
 // defaultAPI is the client port of the first node of 'hearsay dev'.
-const defaultAPI = "http://127.0.0.1:8701"
+const defaultAPI = "127.0.0.1:8701"
 
 const writeLevelUsage = "how far a write must replicate before it succeeds; if that takes too long, prefer-region settles for local, while region and all fail"
 
@@ -32,7 +32,7 @@ type kvFlags struct {
 }
 
 func addKVFlags(cmd *cobra.Command) *kvFlags {
-	f := &kvFlags{api: address{url: defaultAPI}, stderr: cmd.ErrOrStderr}
+	f := &kvFlags{api: address{hosts: []string{defaultAPI}, credentials: addCredentials(cmd.PersistentFlags())}, stderr: cmd.ErrOrStderr}
 	cmd.PersistentFlags().Var(&f.api, "api", "client port of a node")
 	cmd.PersistentFlags().StringVar(&f.bookmark, "bookmark", "", "file that records what earlier commands have read and written, so that this one sees at least as much at any node")
 	cmd.PersistentFlags().DurationVar(&f.timeout, "timeout", time.Minute, "how long to wait for each response; with --write all, the node waits at most half of this time for the other regions")
@@ -49,7 +49,7 @@ func (f *kvFlags) client() (*client.Client, error) {
 	if f.timeout <= 0 {
 		return nil, usageError("--timeout is %v, want more than 0", f.timeout)
 	}
-	c := &client.Client{URL: f.api.urls()[0], Timeout: f.timeout, Level: client.Level(f.level.value)}
+	c := &client.Client{URL: f.api.urls()[0], Token: f.api.token, Transport: f.api.transport, Timeout: f.timeout, Level: client.Level(f.level.value)}
 	if c.Level == client.All { // the node must give up before the client does
 		c.WriteWait = min(f.timeout/2, client.MaxWait)
 	}
@@ -111,7 +111,7 @@ var headersAsFlags = strings.NewReplacer(
 )
 
 // portFlags has the flag that selects each kind of port.
-var portFlags = map[client.Endpoint]string{client.ClientPort: "--api", client.AdminPort: "--admin"}
+var portFlags = map[client.Endpoint]string{client.ClientPort: "--api", client.AdminPort: "--admin", client.MonitorPort: "--monitor"}
 
 func findNodeAdvice(port client.Endpoint) string {
 	return fmt.Sprintf("Start a cluster with 'hearsay dev', or set %s to %s.", portFlags[port], port)
@@ -128,6 +128,12 @@ func explainError(cmd *cobra.Command, err error) string {
 		return text + "\nThis port does not use TLS; start its address with http://."
 	}
 	if e, ok := errors.AsType[*client.NoResponseError](err); ok && !e.Sent && portFlags[e.Endpoint] != "" {
+		switch {
+		case errors.As(err, new(*tls.CertificateVerificationError)):
+			return text + "\nSet --tls-ca to the cluster's CA, and use a name or an address that is in the node's certificate."
+		case errors.Is(err, http.ErrSchemeMismatch):
+			return text + "\nThe node does not use TLS. Leave out --tls-ca, or begin the address with http://."
+		}
 		return text + "\n" + findNodeAdvice(e.Endpoint)
 	}
 	switch e, ok := errors.AsType[*client.Error](err); {
@@ -135,6 +141,10 @@ func explainError(cmd *cobra.Command, err error) string {
 		return text
 	case errors.Is(e, client.ErrWrongEndpoint):
 		return text + "; check " + portFlags[e.Endpoint]
+	case errors.Is(e, client.ErrUnauthenticated) && cmd.Flag("token") != nil && cmd.Flag("token").Value.String() != "":
+		text += "\nThe node does not know the token. Check that its --tokens file has it."
+	case errors.Is(e, client.ErrUnauthenticated):
+		text += "\nThe node requires a token. Set HEARSAY_TOKEN or --token-file to a secret from 'hearsay token create'."
 	case strings.Contains(e.Message, headerBookmark) && cmd.Flag("bookmark") != nil:
 		text += fmt.Sprintf("\n--bookmark %s: the bookmark is not valid here; remove the file to start a new session", cmd.Flag("bookmark").Value)
 	}

@@ -30,7 +30,7 @@ func (s backupReport) String() string {
 	return text
 }
 
-func newClusterBackup(port *string) *cobra.Command {
+func newClusterBackup(port *address) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backup FILE",
 		Short: "Save all data of a node to a file",
@@ -47,7 +47,7 @@ over the identity of the original.`,
 	}
 	check := cmd.Flags().Bool("check", false, "verify the backup in FILE, or in standard input with -, instead of writing one")
 	cmd.RunE = func(cmd *cobra.Command, files []string) (err error) {
-		r, admin := backupReport{File: files[0]}, adminPorts(*port).First()
+		r, admin := backupReport{File: files[0]}, port.admins().First()
 		switch {
 		case *check:
 			r.Backup, err = checkBackup(cmd, r.File)
@@ -110,7 +110,7 @@ type restoreReport struct {
 	client.RestoreResponse
 }
 
-func newClusterRestore(port *string) *cobra.Command {
+func newClusterRestore(port *address) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
 		Short: "Restore a backup into a cluster, as new writes",
@@ -155,7 +155,7 @@ title, the keys are restored into that one. An interrupted restore can be repeat
 		if opt.Wait <= 0 {
 			return usageError("--wait is %v, want more than 0", opt.Wait)
 		}
-		return runRestore(cmd, adminPorts(*port).First(), files[0], opt)
+		return runRestore(cmd, port.admins().First(), files[0], opt)
 	}
 	return cmd
 }

@@ -13,7 +13,7 @@ import (
 	"hearsay/node/client"
 )
 
-func newClusterConflicts(port *string) *cobra.Command {
+func newClusterConflicts(port *address) *cobra.Command {
 	return &cobra.Command{
 		Use:   "conflicts",
 		Short: "List lost updates: writes that a concurrent write replaced",
@@ -29,7 +29,7 @@ do not respond, it lists what the others report and exits with code 4.`,
   hearsay cluster conflicts --admin http://10.0.0.1:8703,http://10.1.0.1:8703
   hearsay cluster conflicts --output json`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			all, silent, err := askAll(cmd, *port, (*client.Admin).Conflicts)
+			all, silent, err := askAll(cmd, port, (*client.Admin).Conflicts)
 			if err != nil {
 				return err
 			}

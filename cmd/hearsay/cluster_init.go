@@ -10,7 +10,7 @@ import (
 	"hearsay/node/client"
 )
 
-func newClusterInit(port *string) *cobra.Command {
+func newClusterInit(port *address) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "init",
 		Short: "Create a new cluster from newly started nodes",
@@ -36,7 +36,7 @@ not create a new, empty cluster.`,
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		ctx, stop := untilStopped(cmd.Context())
 		defer stop()
-		cluster, fromMarker, err := operate.Init(ctx, adminPorts(*port).First(), *marker, newRetry(cmd, *wait))
+		cluster, fromMarker, err := operate.Init(ctx, port.admins().First(), *marker, newRetry(cmd, *wait))
 		if errors.Is(err, operate.ErrBadMarker) {
 			return usageError("--marker %s: %w; remove it, or choose another file", *marker, err)
 		}

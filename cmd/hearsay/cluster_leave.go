@@ -22,7 +22,7 @@ type removal struct {
 
 func (r removal) String() string { return "removed: " + strings.Join(r.names, ", ") }
 
-func newClusterForget(port *string) *cobra.Command {
+func newClusterForget(port *address) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "forget NAME...",
 		Short: "Remove members that are permanently lost",
@@ -48,7 +48,7 @@ acknowledge in that time.`,
 	off := cmd.Flags().Bool("switched-off", false, "confirm that the nodes are permanently off, and not merely partitioned")
 	wait := cmd.Flags().Duration("wait", 30*time.Second, "how long to wait for the removal")
 	cmd.RunE = func(cmd *cobra.Command, names []string) error {
-		admin := adminPorts(*port).First()
+		admin := port.admins().First()
 		forgotten, err := admin.Forget(cmd.Context(), client.ForgetRequest{Nodes: names, Force: *force, SwitchedOff: *off})
 		if err != nil {
 			return err
@@ -62,7 +62,7 @@ acknowledge in that time.`,
 	return cmd
 }
 
-func newClusterDrain(port *string) *cobra.Command {
+func newClusterDrain(port *address) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "drain NAME",
 		Short: "Remove a running node without losing its writes",
@@ -88,7 +88,7 @@ node of 'hearsay dev' does not exit, and keeps serving stale reads.`,
 		if *wait <= 0 {
 			return usageError("--wait is %v, want more than 0", *wait)
 		}
-		admin, id, err := operate.FindNode(cmd.Context(), adminPorts(*port), names[0])
+		admin, id, err := operate.FindNode(cmd.Context(), port.admins(), names[0])
 		if err != nil {
 			return err
 		}

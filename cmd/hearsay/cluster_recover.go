@@ -12,7 +12,7 @@ import (
 	"hearsay/node/client"
 )
 
-func newClusterRecover(port *string) *cobra.Command {
+func newClusterRecover(port *address) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "recover",
 		Short: "Replace a cluster that has permanently lost its majority",
@@ -41,7 +41,7 @@ accepting writes until it meets the new cluster; it then stops serving and keeps
 	backup := cmd.Flags().String("backup", "", "file for the backup of the node at --admin (default before-recovery-TIME.backup)")
 	wait := cmd.Flags().Duration("wait", 5*time.Minute, "how long to wait until the node at --admin has all data")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		admin := adminPorts(*port).First()
+		admin := port.admins().First()
 		plan, err := admin.Recover(cmd.Context(), client.RecoverRequest{Lost: *lost})
 		if err != nil {
 			return err

@@ -18,11 +18,11 @@ func newCluster() *cobra.Command {
 		Long:    "Create and inspect a cluster, remove nodes, back up, restore and recover. Without --admin,\nthe commands use the cluster of 'hearsay dev'.",
 		Example: "  hearsay cluster status\n  hearsay cluster conflicts\n  hearsay cluster forget us-east-2",
 	}
-	port := addAdmin(cmd)
+	port := addAdmin(cmd, addCredentials(cmd.PersistentFlags()))
 	return group(cmd, newClusterInit(port), newClusterRecover(port), newClusterStatus(port), newClusterReady(port), newClusterRecord(), newClusterConflicts(port), newClusterForget(port), newClusterDrain(port), newClusterBackup(port), newClusterRestore(port))
 }
 
-func newClusterStatus(port *string) *cobra.Command {
+func newClusterStatus(port *address) *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
 		Short: "Show the nodes, how stale their reads are, and any problems",
@@ -49,7 +49,7 @@ or check that "problems" in the JSON output is empty.`,
   hearsay cluster status --admin http://127.0.0.1:8700/nodes/eu-west-1   # as another node of 'hearsay dev' sees them
   hearsay cluster status --admin http://10.0.0.1:8703,http://10.1.0.1:8703 --output json`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			all, silent, err := askAll(cmd, *port, (*client.Admin).Status)
+			all, silent, err := askAll(cmd, port, (*client.Admin).Status)
 			if err != nil {
 				return err
 			}

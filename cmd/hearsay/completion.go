@@ -81,9 +81,9 @@ func (t *target) keyNames() cobra.CompletionFunc {
 	}))
 }
 
-func memberNames(port *string) cobra.CompletionFunc {
+func memberNames(port *address) cobra.CompletionFunc {
 	return completeWith(func(ctx context.Context, _ string) []string {
-		names, _ := listPlaces(ctx, *port)
+		names, _ := listPlaces(ctx, port)
 		return names
 	})
 }

@@ -74,7 +74,7 @@ func (t *target) resolve(ctx context.Context, account *client.Account) error {
 	}
 	ns, err := t.namespaceByTitle(ctx, account, t.title)
 	if t.writes && errors.Is(err, client.ErrNoNamespace) {
-		err = fmt.Errorf("%w; create it with 'hearsay kv namespace create %q --api %s'", err, t.title, t.api.url)
+		err = fmt.Errorf("%w; create it with 'hearsay kv namespace create %q --api %s'", err, t.title, &t.api)
 	}
 	t.id = ns.ID
 	return err
@@ -112,7 +112,7 @@ func (f *kvFlags) namespaceByTitle(ctx context.Context, account *client.Account,
 		}
 		titles = append(titles, ns.Title)
 	}
-	return client.Namespace{}, fmt.Errorf("%w %q at %s%s", client.ErrNoNamespace, title, f.api.url, didYouMean(similar(title, titles)))
+	return client.Namespace{}, fmt.Errorf("%w %q at %s%s", client.ErrNoNamespace, title, &f.api, didYouMean(similar(title, titles)))
 }
 
 func newNamespace(c *kvFlags) *cobra.Command {

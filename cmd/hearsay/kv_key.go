@@ -224,14 +224,14 @@ long the write took to arrive.`,
 	cmd.Flags().StringVar(&f.version, "until-version", "", "with --wait, wait for this version or a later one, as printed by 'hearsay kv key put --output json'")
 	cmd.Flags().BoolVar(&f.allNodes, "all-nodes", false, "show what each node in --admin has, like 'hearsay kv why'")
 	exclude(cmd, "all-nodes", "wait")
-	port := addAdmin(cmd)
+	port := addAdmin(cmd, c.api.credentials)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		f.hasUntil = cmd.Flags().Changed("until")
 		if err := f.check(); err != nil {
 			return err
 		}
 		if f.allNodes {
-			return from.why(cmd, *port, args[0])
+			return from.why(cmd, port, args[0])
 		}
 		e, err := from.read(cmd.Context(), args[0], f)
 		if err != nil {
@@ -239,7 +239,7 @@ long the write took to arrive.`,
 		}
 		r := newReadReport(args[0], e)
 		if f.wait > 0 {
-			r.trace(cmd, *port, from.id)
+			r.trace(cmd, port, from.id)
 			fmt.Fprintln(cmd.ErrOrStderr(), r.describeArrival())
 		}
 		if outputFormat(cmd) == "json" {
@@ -349,7 +349,7 @@ func newReadReport(key string, e client.Entry) *readReport {
 }
 
 // trace adds who wrote the entry and how long it took to arrive, if an admin port responds.
-func (r *readReport) trace(cmd *cobra.Command, port, ns string) {
+func (r *readReport) trace(cmd *cobra.Command, port *address, ns string) {
 	all, _, _ := askWhy(cmd, port, ns, r.Key)
 	for _, s := range all {
 		h := s.Entry

@@ -138,7 +138,7 @@ func (f *kvFlags) cloudflare(arg string) (*migrate.Account, error) {
 	}
 	base := cloudflareURL()
 	fmt.Fprintf(f.stderr(), "using the account %s at %s\n", id, base) // show the URL, because CLOUDFLARE_API_BASE_URL may be left pointing to a node
-	return &migrate.Account{API: client.Cloudflare(&client.Client{URL: base, Timeout: f.timeout}, id, token), Log: f.stderr()}, nil
+	return &migrate.Account{API: client.Cloudflare(&client.Client{URL: base, Token: token, Timeout: f.timeout}, id), Log: f.stderr()}, nil
 }
 
 // addCopy adds the flags that import and export share, and returns the function that runs the copy.
@@ -153,8 +153,8 @@ func addCopy(cmd *cobra.Command, node *kvFlags) func(to migrate.Destination, fro
 			return err
 		}
 		renamed := *as != "" && *as != cmp.Or(*only, all[0].Title)
-		if !renamed && strings.HasPrefix(cmd.Flags().Arg(0), "cloudflare:") && cloudflareURL() == node.api.url+"/client/v4" {
-			return usageError("source and destination are both %s; unset CLOUDFLARE_API_BASE_URL to reach Cloudflare", node.api.url)
+		if !renamed && strings.HasPrefix(cmd.Flags().Arg(0), "cloudflare:") && cloudflareURL() == node.api.String()+"/client/v4" {
+			return usageError("source and destination are both %s; unset CLOUDFLARE_API_BASE_URL to reach Cloudflare", node.api.String())
 		}
 		if ask {
 			if err := confirm(cmd, fmt.Sprintf("Overwrite keys of %q in this account?", from), "--force"); err != nil {

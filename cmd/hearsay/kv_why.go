@@ -36,12 +36,12 @@ do not respond, it shows the others and exits with code 4.`,
 	}
 	in := addTarget(cmd, c)
 	cmd.ValidArgsFunction = in.keyNames()
-	port := addAdmin(cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error { return in.why(cmd, *port, args[0]) }
+	port := addAdmin(cmd, c.api.credentials)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error { return in.why(cmd, port, args[0]) }
 	return cmd
 }
 
-func (t *target) why(cmd *cobra.Command, port, key string) error {
+func (t *target) why(cmd *cobra.Command, port *address, key string) error {
 	ns := cmp.Or(t.id, t.title)
 	if ns == "" {
 		return errNoNamespace()
@@ -64,7 +64,7 @@ func (t *target) why(cmd *cobra.Command, port, key string) error {
 	return cmp.Or(printResult(cmd, provenances{all, silent}), checkComplete(asked, silent))
 }
 
-func askWhy(cmd *cobra.Command, port, ns, key string) (all []client.Provenance, silent int, err error) {
+func askWhy(cmd *cobra.Command, port *address, ns, key string) (all []client.Provenance, silent int, err error) {
 	return askAll(cmd, port, func(admin *client.Admin, ctx context.Context) (client.Provenance, error) {
 		return admin.Why(ctx, ns, key)
 	})

@@ -55,6 +55,7 @@ SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately.
 	cmd.Flags().StringVar(&cfg.Security.ClusterKey, "cluster-key", "", "file with the keys that encrypt UDP packets and sign bookmarks, which must be the same on all nodes")
 	cmd.Flags().StringVar(&cfg.Security.APICert, "api-tls-cert", "", "PEM file with a second certificate, such as one from a public CA, for clients that ask the client port for one of its names")
 	cmd.Flags().StringVar(&cfg.Security.APIKey, "api-tls-key", "", "PEM file with the key of --api-tls-cert")
+	cmd.Flags().StringVar(&cfg.TokensFile, "tokens", "", "token file from 'hearsay token create'; with it, every request except a probe needs a token. The node reloads the file when it changes")
 	reserve := cmd.Flags().Int64("disk-reserve", cfg.DiskReserve>>20, "the node rejects writes while fewer than this many MiB of disk space are free; 0 disables the check")
 	ballast := cmd.Flags().Int64("ballast", 128, "size in MiB of a spare file in --data, which the node deletes if it has to start on a full disk; 0 disables it")
 	cmd.Flags().StringVar(&cfg.Record, "record", "", "directory in which the node records its last minutes for 'hearsay sim replay'; it must be on the same file system as --data")
@@ -151,7 +152,7 @@ func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(
 	cmd.Flags().DurationVar(&cfg.Node.PropagationBound, "propagation-bound", time.Minute, "time within which a write must reach all nodes; a node logs a warning when this time is exceeded")
 	cmd.Flags().DurationVar(&cfg.Node.Gossip.StatusInterval, "status-interval", cfg.Node.Gossip.StatusInterval,
 		"how often a node tells its neighbors which writes it has; must be the same on all nodes. A longer interval saves idle traffic, but lost writes are noticed later and reads report more staleness")
-	cmd.Flags().StringSliceVar(&cfg.AllowHosts, "allow-host", nil, "host name that clients may use, such as kv.example.com; may be repeated. IP addresses, names without a dot, .local and .internal are always allowed")
+	cmd.Flags().StringSliceVar(&cfg.AllowHosts, "allow-host", nil, "host name that clients may use, such as kv.example.com; may be repeated. IP addresses, names without a dot, .local, .internal and .svc are always allowed, and with --tokens every name is")
 	cmd.Flags().BoolVar(&cfg.Insecure, "insecure", false, "allow other machines to reach the ports, without encryption or access control")
 	addProfileFlags(cmd, &cfg.Profile)
 	sync := addChoice(cmd, "sync", "", "when to sync writes to disk: always (before the acknowledgement) or interval. With interval, a crash may lose writes that were acknowledged at level local", "always", "interval")

@@ -35,7 +35,7 @@ Exit codes:
   hearsay kv key put hello world --namespace notes
   hearsay kv key get hello --namespace notes --api 127.0.0.1:8709 --wait 10s`,
 	},
-		newDev(), newWorker(), newNode(), newKV(), newCluster(), newCerts(), newChaos(), newBench(), newSim(), newVersion(),
+		newDev(), newWorker(), newNode(), newKV(), newCluster(), newCerts(), newToken(), newChaos(), newBench(), newSim(), newVersion(),
 	)
 	root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: programName(os.Args[0])}
 	root.Version = buildVersion().String()

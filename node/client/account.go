@@ -21,7 +21,6 @@ type Account struct {
 	client   *Client
 	endpoint Endpoint
 	path     string // URL path of the account, relative to client.URL
-	token    string
 }
 
 // Account returns the node's REST API. Its requests use the settings of c.
@@ -33,9 +32,10 @@ func (c *Client) Account() *Account {
 const CloudflareURL = "https://api.cloudflare.com/client/v4"
 
 // Cloudflare returns an account at Cloudflare. The URL of c is the base URL of the API, which is usually
-// CloudflareURL. Cloudflare ignores the settings for consistency, and has no profiles.
-func Cloudflare(c *Client, accountID, token string) *Account {
-	return &Account{client: c, endpoint: CloudflareAPI, path: "/accounts/" + url.PathEscape(accountID), token: token}
+// CloudflareURL, and its Token is an API token. Cloudflare ignores the settings for consistency, and has
+// no profiles.
+func Cloudflare(c *Client, accountID string) *Account {
+	return &Account{client: c, endpoint: CloudflareAPI, path: "/accounts/" + url.PathEscape(accountID)}
 }
 
 // A Namespace is a set of keys. Its id is permanent, and its title can be changed.
@@ -208,7 +208,7 @@ func (a *Account) GetBulk(ctx context.Context, id string, keys []string, withMet
 // 'wrangler kv bulk put'. Cloudflare may skip some keys, which PutBulk returns so that the caller can
 // retry; a node never does.
 func (a *Account) PutBulk(ctx context.Context, id string, pairs []json.RawMessage) (skipped []string, err error) {
-	return a.writeBulk(ctx, http.MethodPut, id, pairs)
+	return a.writeBulk(ctx, http.MethodPut, id, nonNil(pairs))
 }
 
 // DeleteBulk deletes many keys at once, but not atomically. It returns the skipped keys, like PutBulk.
@@ -216,7 +216,15 @@ func (a *Account) DeleteBulk(ctx context.Context, id string, keys []string) (ski
 	if err := checkBulkKeys(keys); err != nil {
 		return nil, err
 	}
-	return a.writeBulk(ctx, http.MethodDelete, id, keys)
+	return a.writeBulk(ctx, http.MethodDelete, id, nonNil(keys))
+}
+
+// nonNil replaces a nil list, which JSON would encode as null, by an empty one.
+func nonNil[T any](list []T) []T {
+	if list == nil {
+		return []T{}
+	}
+	return list
 }
 
 // checkBulkKeys rejects a key that JSON would turn into a different one.
@@ -245,9 +253,6 @@ func (a *Account) request(method string, segments ...string) *request {
 	for _, s := range segments {
 		// url.PathEscape would leave characters such as "+", which some servers decode.
 		r.path += "/" + strings.ReplaceAll(url.QueryEscape(s), "+", "%20")
-	}
-	if a.token != "" {
-		r.setHeader("Authorization", "Bearer "+a.token)
 	}
 	return r
 }

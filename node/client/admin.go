@@ -30,6 +30,9 @@ const (
 type Admin struct {
 	// URL is the node's admin port, such as "http://127.0.0.1:8703", without a trailing slash.
 	URL string
+	// Token is the secret of a token, for a node that requires one. It is sent only to URL, because
+	// redirects are never followed.
+	Token string
 	// Transport sends the requests. The default is http.DefaultTransport.
 	Transport http.RoundTripper
 	// Timeout bounds each request, not counting the time that the node is expected to wait. When it runs
@@ -210,12 +213,18 @@ func (a *Admin) call(ctx context.Context, r *request, wait time.Duration, out an
 
 // open returns the response to r if its status is 200. The caller closes the body.
 func (a *Admin) open(ctx context.Context, r *request) (*http.Response, error) {
-	resp, err := r.send(ctx, a.Transport)
+	resp, err := r.send(ctx, a.Transport, a.Token)
 	if err != nil || resp.StatusCode == http.StatusOK {
 		return resp, err
 	}
 	defer resp.Body.Close()
-	var reason struct{ Error string }
+	var reason struct {
+		Error    string
+		envelope // for errors about tokens and host names
+	}
 	_ = json.NewDecoder(io.LimitReader(resp.Body, maxResponse)).Decode(&reason) // without a reason, the error matches ErrWrongEndpoint
+	if len(reason.Errors) > 0 {
+		return nil, reason.failure(r, resp)
+	}
 	return nil, r.failure(resp, 0, reason.Error)
 }

@@ -32,7 +32,7 @@ func (a *Admin) Restore(ctx context.Context, backup io.Reader, opt RestoreOption
 	}
 	r := a.request(http.MethodPost, RestorePath, query, nil)
 	r.body, r.write = backup, !opt.DryRun
-	resp, err := r.send(ctx, a.Transport)
+	resp, err := r.send(ctx, a.Transport, a.Token)
 	if err != nil {
 		return RestoreReport{}, err
 	}
@@ -40,6 +40,9 @@ func (a *Admin) Restore(ctx context.Context, backup io.Reader, opt RestoreOption
 	body, err := r.readAll(resp)
 	if err != nil {
 		return RestoreReport{}, err
+	}
+	if env := (envelope{}); json.Unmarshal(body, &env) == nil && len(env.Errors) > 0 { // the token was refused
+		return RestoreReport{}, env.failure(r, resp)
 	}
 	var result RestoreResponse
 	if json.Unmarshal(body, &result) != nil || resp.StatusCode != http.StatusOK || result.Error != "" {

@@ -21,6 +21,9 @@ import (
 type Client struct {
 	// URL is the node's client port, such as "http://127.0.0.1:8701", without a trailing slash.
 	URL string
+	// Token is the secret of a token, for a node that requires one. It is sent only to URL, because
+	// redirects are never followed.
+	Token string
 	// Transport sends the requests. The default is http.DefaultTransport.
 	Transport http.RoundTripper
 	// Timeout bounds each request, including its response body. When it runs out, the request fails with
@@ -305,7 +308,7 @@ func (c *Client) call(ctx context.Context, r *request, handle func(*http.Respons
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.Timeout, time.Minute))
 	defer cancel()
 	c.addSettings(r)
-	resp, err := r.send(ctx, c.Transport)
+	resp, err := r.send(ctx, c.Transport, c.Token)
 	if err != nil {
 		return Info{}, err
 	}

@@ -1,10 +1,8 @@
 package client
 
 import (
-	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -29,6 +27,10 @@ var (
 	ErrBookmarkLost = errors.New("bookmark lost")
 	// ErrRateLimited means that the request exceeded a rate limit or a daily quota.
 	ErrRateLimited = errors.New("rate limited")
+	// ErrUnauthenticated means that the node requires a token, and the request had none or an unknown one.
+	ErrUnauthenticated = errors.New("no valid token")
+	// ErrForbidden means that the token lacks a scope, or is limited to other namespaces.
+	ErrForbidden = errors.New("the token does not allow the request")
 	// ErrWrongEndpoint means that the response is not part of the expected API, which usually points to
 	// a wrong address or to a proxy's error page.
 	ErrWrongEndpoint = errors.New("wrong endpoint")
@@ -41,6 +43,7 @@ type Endpoint string
 const (
 	ClientPort    Endpoint = "the client port of a node"
 	AdminPort     Endpoint = "the admin port of a node"
+	MonitorPort   Endpoint = "the monitor port of a node"
 	CloudflareAPI Endpoint = "the Workers KV API"
 )
 
@@ -49,7 +52,7 @@ type Error struct {
 	URL      string // base URL of the server
 	Endpoint Endpoint
 	Status   int // HTTP status code
-	// Code is the Workers KV error code, such as kv.CodeKeyNotFound. It is 0 at an admin port.
+	// Code is the Workers KV error code, such as kv.CodeKeyNotFound. Most errors of an admin port have none.
 	Code int
 	// Message is the server's explanation. It is empty if the response is not part of the expected API.
 	Message string
@@ -77,6 +80,10 @@ func (e *Error) Is(target error) bool {
 		return e.Code == kv.CodeKeyNotFound
 	case ErrNoNamespace:
 		return e.Code == kv.CodeNamespaceNotFound
+	case ErrUnauthenticated:
+		return e.Status == http.StatusUnauthorized
+	case ErrForbidden:
+		return e.Status == http.StatusForbidden && e.Code == kv.CodeAuthentication
 	case ErrUnavailable:
 		return e.Status == http.StatusServiceUnavailable
 	case ErrUnconfirmed:
@@ -93,7 +100,8 @@ func (e *Error) Is(target error) bool {
 type NoResponseError struct {
 	URL      string // base URL of the server
 	Endpoint Endpoint
-	// Sent is false if no connection could be opened, so that the request certainly had no effect.
+	// Sent is false if the request never got a connection, for example because the TLS handshake
+	// failed, so that it certainly had no effect.
 	Sent bool
 	// Write is true if the request writes to the store.
 	Write bool
@@ -112,13 +120,11 @@ func (e *NoResponseError) Error() string {
 func (e *NoResponseError) Unwrap() error { return e.Err }
 
 // noResponse wraps an error of the HTTP client.
-func (r *request) noResponse(err error) error {
+func (r *request) noResponse(err error, sent bool) error {
 	if u, ok := errors.AsType[*url.Error](err); ok {
 		err = u.Err // drop the URL, because NoResponseError already names the server
 	}
-	op, _ := errors.AsType[*net.OpError](err)
-	_, distrusted := errors.AsType[*tls.CertificateVerificationError](err)
-	return &NoResponseError{URL: r.base, Endpoint: r.endpoint, Sent: !distrusted && (op == nil || op.Op != "dial"), Write: r.write, Err: err}
+	return &NoResponseError{URL: r.base, Endpoint: r.endpoint, Sent: sent, Write: r.write, Err: err}
 }
 
 // failure returns the Error for resp. An empty message means that resp is not part of the API.

@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
+	"sync/atomic"
 )
 
 // maxResponse is the largest response body that is read into memory, in bytes.
@@ -31,7 +33,7 @@ type request struct {
 
 // send returns the response, whatever its status. Errors in reading the body are NoResponseErrors too.
 // The caller closes the body.
-func (r *request) send(ctx context.Context, transport http.RoundTripper) (*http.Response, error) {
+func (r *request) send(ctx context.Context, transport http.RoundTripper, token string) (*http.Response, error) {
 	body := r.body
 	if r.json != nil {
 		var text bytes.Buffer
@@ -47,6 +49,18 @@ func (r *request) send(ctx context.Context, transport http.RoundTripper) (*http.
 	if query := r.query.Encode(); query != "" {
 		target += "?" + query
 	}
+	if token != "" {
+		r.setHeader("Authorization", "Bearer "+token)
+	}
+	// An http.Transport sends nothing before it reports a connection. Any other transport may not
+	// report one, and counts as having sent the request unless it is known to be still connecting.
+	var unsent atomic.Bool
+	_, standard := transport.(*http.Transport)
+	unsent.Store(standard || transport == nil)
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		GetConn: func(string) { unsent.Store(true) },
+		GotConn: func(httptrace.GotConnInfo) { unsent.Store(false) },
+	})
 	req, err := http.NewRequestWithContext(ctx, r.method, target, body)
 	if err != nil {
 		return nil, err
@@ -54,11 +68,12 @@ func (r *request) send(ctx context.Context, transport http.RoundTripper) (*http.
 	if r.header != nil {
 		req.Header = r.header
 	}
-	// Following a redirect would turn a write into a GET, which would seem to succeed.
+	// Following a redirect would turn a write into a GET, which would seem to succeed, and could
+	// disclose the token.
 	c := http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	resp, err := c.Do(req)
 	if err != nil {
-		return nil, r.noResponse(err)
+		return nil, r.noResponse(err, !unsent.Load())
 	}
 	resp.Body = responseBody{resp.Body, r}
 	return resp, nil
@@ -93,7 +108,7 @@ type responseBody struct {
 func (b responseBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	if err != nil && !errors.Is(err, io.EOF) {
-		err = b.request.noResponse(err)
+		err = b.request.noResponse(err, true)
 	}
 	return n, err
 }

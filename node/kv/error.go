@@ -5,6 +5,7 @@ import "fmt"
 // Error codes of the Workers KV REST API. CodeInvalid is used wherever
 // Cloudflare does not document the code.
 const (
+	CodeAuthentication    = 10000
 	CodeKeyNotFound       = 10009
 	CodeInvalid           = 10012
 	CodeNamespaceNotFound = 10013

@@ -36,9 +36,12 @@ type Config struct {
 	// admin port, and the port for probes and metrics. Port 0 selects a free port.
 	// If Admin or Monitor is empty, there is no such port.
 	API, Admin, Monitor string
+	// TokensFile is the path of a token file, which the node reloads when it
+	// changes; see package auth. If it is empty, every request is allowed.
+	TokensFile string
 	// AllowHosts lists additional host names that the node accepts in the Host
 	// header. IP addresses, private names such as localhost, and the hosts in
-	// this configuration are always accepted.
+	// this configuration are always accepted. With TokensFile, every name is.
 	AllowHosts []string
 	// Security names the node's certificates and keys.
 	Security Security

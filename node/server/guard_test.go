@@ -17,7 +17,10 @@ func TestIsAllowedHost(t *testing.T) {
 		"notes.localhost":          true,
 		"us-east-1:8701":           true, // a container
 		"kv.svc.cluster.local":     true, // a service of Kubernetes
-		"ip-10-0-0-1.ec2.internal": true, // a machine of a cloud
+		"kv.default":               true,
+		"kv.team.svc:8701":         true,
+		"kv.dev":                   false, // a namespace of Kubernetes, but also a public domain
+		"ip-10-0-0-1.ec2.internal": true,  // a machine of a cloud
 		"evil.local.example":       false,
 		"evillocal.example":        false,
 		"fake-host":                true, // workerd

@@ -9,17 +9,18 @@ import (
 	"hearsay/node/client"
 	"hearsay/node/kv"
 	"hearsay/node/profile"
+	"hearsay/node/server/api"
 	"hearsay/store"
 )
 
-// Provenance describes the node's entry for key and how it arrived. ns is the
-// ID or the title of a namespace.
-func (s *Server) Provenance(ns, key string) (client.Provenance, error) {
+// Provenance describes the node's entry for key and how it arrived. A
+// namespace that does not exist is not an error.
+func (s *Server) Provenance(ns api.Namespace, key string) (client.Provenance, error) {
 	v := s.View()
 	defer v.Close()
 	result := client.Provenance{Node: s.identity.Node, Name: s.identity.Name, Region: s.identity.Region, Key: key}
-	id, err := v.Resolve(ns)
-	if _, unknown := errors.AsType[*kv.Error](err); unknown {
+	id, err := ns(v)
+	if e, ok := errors.AsType[*kv.Error](err); ok && e.Code == kv.CodeNamespaceNotFound {
 		return result, nil // an unknown namespace has no keys
 	}
 	if err != nil {

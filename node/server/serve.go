@@ -14,6 +14,7 @@ import (
 	"hearsay/node/internal/transport"
 	"hearsay/node/server/admin"
 	"hearsay/node/server/api"
+	"hearsay/node/server/auth"
 	"hearsay/node/server/binding"
 	"hearsay/node/server/monitor"
 	"hearsay/node/server/rest"
@@ -80,17 +81,14 @@ func (s *Server) newClientHandler() http.Handler {
 		BodyBudget: api.NewMemoryBudget(api.DefaultBodyBytes, api.DefaultBodyWait), Uploads: s.uploads,
 		Report: report, CreateNamespaces: s.cfg.CreateNamespaces,
 	}
-	port := rejectOtherSites(api.ClientPort(
-		s.cfg.requireAllowedHost(rest.New(s, opt), rejectClient),
-		s.cfg.requireAllowedHost(binding.New(s, opt), rejectClient),
-	))
-	return api.Measure(port, s.metrics.addRequest)
+	port := rejectOtherSites(api.ClientPort(rest.New(s, opt), binding.New(s, opt)))
+	return api.Measure(s.gate.protect(clientPort, port), s.metrics.addRequest)
 }
 
 // Gateway returns a handler that serves the client APIs itself, and passes all
 // remaining requests to the handler other.
 func (s *Server) Gateway(other http.Handler) http.Handler {
-	other = s.cfg.requireAllowedHost(other, rejectOperator)
+	other = s.gate.protect(adminPort, other)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if api.ForClientPort(r) {
 			s.clients.ServeHTTP(w, r)
@@ -100,24 +98,28 @@ func (s *Server) Gateway(other http.Handler) http.Handler {
 	})
 }
 
-// ProtectAdmin wraps the handler of an admin port with protection against
-// cross-origin requests and DNS rebinding.
-func (c Config) ProtectAdmin(handler http.Handler) http.Handler {
-	return rejectOtherSites(c.requireAllowedHost(handler, rejectOperator))
-}
-
 // ServeAdmin serves handler on l in the background, with the protections and
-// limits of an admin port, until the result is closed.
+// limits of an admin port, until the result is closed. The handler serves the
+// fault injection API, and forwards all other requests to a node, which checks
+// their scopes.
 func (c Config) ServeAdmin(l net.Listener, handler http.Handler) (io.Closer, error) {
 	creds, err := c.Security.open(c.Cluster)
 	if err != nil {
 		return nil, err
 	}
-	server := httpServer(c.ProtectAdmin(handler), c.Log)
+	gate, err := c.openGate(c.Log)
+	if err != nil {
+		return nil, err
+	}
+	mux := new(auth.Mux)
+	admin.HandleFaults(mux, handler)
+	mux.Handle("/", auth.NeedToken, handler)
+	server := httpServer(gate.protect(adminPort, rejectOtherSites(mux)), c.Log)
 	server.ReadTimeout, server.WriteTimeout = 0, 0 // backups and restores can take a long time
 	ended := serveHTTP(server, newLimitListener(creds.secure(l, false), maxAdminConns, c.Log), "admin port", make(chan error, 1))
 	ctx, stop := context.WithCancel(context.Background())
 	go creds.watch(ctx, zap.NewNop(), func([][]byte) error { return nil }) // the node logs the same changes
+	go gate.watch(ctx)
 	go func() {
 		<-ended
 		stop()
@@ -127,16 +129,24 @@ func (c Config) ServeAdmin(l net.Listener, handler http.Handler) (io.Closer, err
 
 // AdminHandler returns the handler of the admin port.
 func (s *Server) AdminHandler() http.Handler {
-	operators := s.cfg.ProtectAdmin(admin.New(s, admin.Options{Chaos: s.cfg.Chaos, Page: s.cfg.Page, Client: s.clients}))
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	operators := rejectOtherSites(s.adminRoutes())
+	return s.gate.protect(adminPort, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		api.RequireBodyRate(w, r)
 		operators.ServeHTTP(w, r)
-	})
+	}))
+}
+
+func (s *Server) adminRoutes() *auth.Mux {
+	return admin.New(s, admin.Options{Chaos: s.cfg.Chaos, Page: s.cfg.Page, Client: s.clients})
 }
 
 // MonitorHandler returns the handler of the monitor port.
 func (s *Server) MonitorHandler() http.Handler {
-	return s.cfg.requireAllowedHost(monitor.New(s, monitor.Options{Metrics: s.metrics.registry, Chaos: s.cfg.Chaos != nil}), rejectOperator)
+	return s.gate.protect(monitorPort, monitor.IgnoreBodies(s.monitorRoutes()))
+}
+
+func (s *Server) monitorRoutes() *auth.Mux {
+	return monitor.New(s, monitor.Options{Metrics: s.metrics.registry, Chaos: s.cfg.Chaos != nil})
 }
 
 // Serve serves the client, admin and monitor ports. It returns nil when ctx is

@@ -45,6 +45,7 @@ type Server struct {
 	diskSpace   *diskSpace
 	largeValues *largeValues
 	uploads     *api.Uploads
+	gate        gate
 	clients     http.Handler
 	initMu      sync.Mutex // allows one Init at a time
 	backupMu    sync.Mutex // allows one backup or restore at a time
@@ -134,6 +135,9 @@ func (s *Server) open() (err error) {
 		return err
 	}
 	s.setIdentity()
+	if s.gate, err = s.cfg.openGate(s.log); err != nil {
+		return err
+	}
 	ballast := s.newBallast()
 	if err := ballast.releaseIfNeeded(); err != nil {
 		return fmt.Errorf("ballast: %w", err)
@@ -158,6 +162,7 @@ func (s *Server) open() (err error) {
 	s.life.running = true
 	go s.runLoop()
 	s.life.background.Go(func() { s.credentials.watch(s.life.stopped, s.log, s.transport.SetKeys) })
+	s.life.background.Go(func() { s.gate.watch(s.life.stopped) })
 	s.life.background.Go(func() { ballast.keep(s.life.stopped, ballastRetry) })
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
+	"hearsay/node/kv"
 	"hearsay/node/server"
 )
 
@@ -111,7 +112,7 @@ func TestStoppedPeerKeepsItsName(t *testing.T) {
 
 	wantName := func(s *server.Server) {
 		t.Helper()
-		p, err := s.Provenance("notes", "hello")
+		p, err := s.Provenance(func(v *kv.View) (string, error) { return v.Resolve("notes") }, "hello")
 		if err != nil || p.Entry.Write.Name != "n2" || p.Entry.Write.Region != "here" || p.Entry.From != "" && p.Entry.From != "n2" {
 			t.Errorf("Provenance = %+v, %v, want the name and the region of n2", p.Entry, err)
 		}

@@ -8,6 +8,7 @@ package bench
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -26,6 +27,9 @@ import (
 type Config struct {
 	// Nodes has the URLs of client ports. Requests go to them in turn.
 	Nodes []string
+	// Token is the secret of a token, and TLS configures https. Both are optional.
+	Token string
+	TLS   *tls.Config
 	// Namespace is an id or a title.
 	Namespace string
 	// Rate is the number of requests per second over all nodes, and For is how long to send them.
@@ -121,7 +125,7 @@ func Run(ctx context.Context, c Config, progress func(Second)) (*Result, error) 
 	if err := c.validate(); err != nil {
 		return nil, err
 	}
-	transport := &http.Transport{MaxIdleConnsPerHost: c.MaxPending}
+	transport := &http.Transport{MaxIdleConnsPerHost: c.MaxPending, TLSClientConfig: c.TLS}
 	defer transport.CloseIdleConnections()
 	return run(ctx, c, transport, progress), nil
 }
@@ -206,7 +210,7 @@ func SleepUntil(ctx context.Context, at time.Time) bool {
 func (g *generator) request(ctx context.Context, node, key string, put bool, value []byte) (err error) {
 	// ReadWait is shorter than Timeout, so that a node that cannot serve the
 	// read responds with the reason before the client gives up.
-	c := client.Client{URL: node, Transport: g.transport, Timeout: g.Timeout, ReadWait: g.Timeout * 9 / 10, Level: g.Level}
+	c := client.Client{URL: node, Token: g.Token, Transport: g.transport, Timeout: g.Timeout, ReadWait: g.Timeout * 9 / 10, Level: g.Level}
 	var info client.Info
 	if put {
 		info, err = c.Put(ctx, g.Namespace, key, value)

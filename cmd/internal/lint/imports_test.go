@@ -82,10 +82,11 @@ var mayImport = map[string]importRule{
 	"node/server/api":         {internal: []string{"clock", "store", "node", "node/profile", "node/kv", "node/bookmark"}, external: []string{xsync}},
 	"node/server/api/apitest": {internal: []string{"clock", "store", "store/memstore", "node", "node/profile", "node/kv", "node/bookmark", "node/server/api"}},
 	"node/server/backup":      {internal: []string{"clock", "store", "node", "node/kv", "node/client", "node/server/api"}},
-	"node/server/rest":        {internal: []string{"clock", "store", "node", "node/profile", "node/kv", "node/server/api"}},
-	"node/server/binding":     {internal: []string{"clock", "store", "node", "node/kv", "node/server/api"}},
-	"node/server/admin":       {internal: []string{"node/client"}},
-	"node/server/monitor":     {external: []string{prometheus}},
+	"node/server/auth":        {internal: []string{"node/kv", "node/server/api", "node/server/reload"}, external: []string{zap}},
+	"node/server/rest":        {internal: []string{"clock", "store", "node", "node/profile", "node/kv", "node/server/api", "node/server/auth"}},
+	"node/server/binding":     {internal: []string{"clock", "store", "node", "node/kv", "node/server/api", "node/server/auth"}},
+	"node/server/admin":       {internal: []string{"node/client", "node/kv", "node/server/api", "node/server/auth"}},
+	"node/server/monitor":     {internal: []string{"node/server/auth"}, external: []string{prometheus}},
 
 	// These use sockets, files and the clock.
 	"node/wan":           {internal: []string{"node/wan/latency"}},
@@ -98,7 +99,7 @@ var mayImport = map[string]importRule{
 	},
 	"node/server": {
 		internal: []string{"clock", "store", "store/pebblestore", "gossip", "gossip/membership", "gossip/bootcheck", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "node/server/record",
-			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/server/monitor", "node/fault", "node/client", "node/internal/transport", "node/wan", "node/version", "node/server/reload", "node/certs"},
+			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/server/monitor", "node/fault", "node/client", "node/internal/transport", "node/wan", "node/version", "node/server/reload", "node/certs", "node/server/auth"},
 		external: []string{lru, pebble, prometheus, zap},
 	},
 
@@ -168,7 +169,7 @@ var mayImport = map[string]importRule{
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {
-		internal: []string{"cmd/internal/calibrate", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server", "node/wan", "sim", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage", "node/certs", "node/client", "node/nodetest", "node/version", "cmd/internal/daemon", "cmd/internal/operate"},
+		internal: []string{"cmd/internal/calibrate", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server", "node/wan", "sim", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage", "node/certs", "node/client", "node/nodetest", "node/version", "cmd/internal/daemon", "cmd/internal/operate", "node/server/auth"},
 		external: []string{cobra, pflag, progressbar, zap},
 	},
 	"cmd/internal/e2e": {}, // tests alone

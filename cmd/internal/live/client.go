@@ -18,6 +18,7 @@ import (
 // A recorder sends single operations over HTTP, and records them as the simulator does.
 type recorder struct {
 	transport   http.RoundTripper
+	token       string
 	namespaceID string
 	start       time.Time
 }
@@ -40,7 +41,7 @@ type request struct {
 // send executes op, and returns the response and the session's next bookmark.
 func (c *recorder) send(ctx context.Context, kind sim.Operation, op request) (e client.Entry, next string, err error) {
 	node := client.Client{
-		URL: op.Node, Transport: c.transport, Timeout: op.Timeout, Level: client.Level(op.Ack), MaxStaleness: op.MaxStaleness,
+		URL: op.Node, Token: c.token, Transport: c.transport, Timeout: op.Timeout, Level: client.Level(op.Ack), MaxStaleness: op.MaxStaleness,
 		ReadWait: op.Timeout * 9 / 10, // the node gives up first, so that its error can say why
 		Session:  &client.Session{Bookmark: op.Bookmark},
 	}

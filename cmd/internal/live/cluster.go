@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -21,6 +22,11 @@ import (
 type Node struct {
 	Name, Region string
 	API, Admin   string // URLs of its client port and its admin port
+	// Token is the secret of a token with the scope admin, if the node has tokens.
+	// Transport, if it is not nil, reaches the node over TLS and adds no token.
+	// All nodes of a cluster have the same.
+	Token     string
+	Transport http.RoundTripper
 }
 
 // A Cluster is the set of nodes under test. After Fit, Nodes[i] is the real
@@ -186,14 +192,16 @@ const (
 	callTimeout   = time.Minute     // long, because a failed call ends the whole run
 )
 
-func (n Node) admin() *client.Admin { return &client.Admin{URL: n.Admin, Timeout: callTimeout} }
+func (n Node) admin() *client.Admin {
+	return &client.Admin{URL: n.Admin, Token: n.Token, Transport: n.Transport, Timeout: callTimeout}
+}
 
 func (n Node) account() *client.Account {
-	return (&client.Client{URL: n.API, Timeout: callTimeout}).Account()
+	return (&client.Client{URL: n.API, Token: n.Token, Transport: n.Transport, Timeout: callTimeout}).Account()
 }
 
 func (n Node) status(ctx context.Context) (client.Status, error) {
-	return (&client.Admin{URL: n.Admin, Timeout: statusTimeout}).Status(ctx)
+	return (&client.Admin{URL: n.Admin, Token: n.Token, Transport: n.Transport, Timeout: statusTimeout}).Status(ctx)
 }
 
 // forAll calls f for all nodes concurrently, and joins the errors.

@@ -38,11 +38,14 @@ func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*sc
 		return nil, err
 	}
 	transport := &http.Transport{MaxIdleConnsPerHost: cfg.Sessions}
+	if secure, ok := c.Nodes[0].Transport.(*http.Transport); ok {
+		transport.TLSClientConfig = secure.TLSClientConfig.Clone()
+	}
 	defer transport.CloseIdleConnections()
 	r := &run{
 		cluster: c, cfg: cfg, namespaceID: id, nodes: make([]observedNode, len(c.Nodes)),
 		spread: make(map[store.Version]*spread), seen: make(map[content][]store.Version), written: make(map[store.Version]bool), events: make(map[string]uint64),
-		client: recorder{transport: transport, namespaceID: id, start: time.Now()},
+		client: recorder{transport: transport, token: c.Nodes[0].Token, namespaceID: id, start: time.Now()},
 	}
 	defer func() { _ = c.heal(context.WithoutCancel(ctx)) }() // if this fails, each fault still ends by itself
 	var work, clients sync.WaitGroup

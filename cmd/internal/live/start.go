@@ -61,7 +61,7 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 			return nil, errors.Join(err, c.Close())
 		}
 		processes = append(processes, p)
-		c.Nodes = append(c.Nodes, Node{name, region, "http://" + api, "http://" + adminPort})
+		c.Nodes = append(c.Nodes, Node{Name: name, Region: region, API: "http://" + api, Admin: "http://" + adminPort})
 	}
 	c.all = c.Nodes
 	if err := c.create(ctx); err != nil {

@@ -34,7 +34,7 @@ type transport func(*http.Request) (*http.Response, error)
 func (do transport) RoundTrip(r *http.Request) (*http.Response, error) { return do(r) }
 
 func accountThrough(do transport) testAccount {
-	api := client.Cloudflare(&client.Client{URL: "http://node/client/v4", Transport: do}, "a", "")
+	api := client.Cloudflare(&client.Client{URL: "http://node/client/v4", Transport: do}, "a")
 	return testAccount{&Account{API: api, Log: io.Discard}, do}
 }
 

@@ -13,12 +13,12 @@ import (
 	"hearsay/node/client"
 )
 
-// Ports are the URLs of admin ports. A single URL may also be the gateway of 'hearsay dev', which stands
+// Ports are clients for admin ports. A single port may also be the gateway of 'hearsay dev', which stands
 // for all its nodes. There is always at least one.
-type Ports []string
+type Ports []*client.Admin
 
 // First returns a client for the first port.
-func (p Ports) First() *client.Admin { return client.NewAdmin(p[0]) }
+func (p Ports) First() *client.Admin { return p[0] }
 
 // expand replaces the gateway of 'hearsay dev' by the admin ports of its nodes.
 func (p Ports) expand(ctx context.Context) Ports {
@@ -32,7 +32,9 @@ func (p Ports) expand(ctx context.Context) Ports {
 	var all Ports
 	for _, r := range e.Regions {
 		for _, n := range r.Nodes {
-			all = append(all, p[0]+client.NodesPath+n.ID)
+			admin := *p[0]
+			admin.URL += client.NodesPath + n.ID
+			all = append(all, &admin)
 		}
 	}
 	return all
@@ -42,8 +44,8 @@ func (p Ports) expand(ctx context.Context) Ports {
 func (p Ports) ForEach(f func(i int, admin *client.Admin) error) []error {
 	errs := make([]error, len(p))
 	var calls sync.WaitGroup
-	for i, url := range p {
-		calls.Go(func() { errs[i] = f(i, client.NewAdmin(url)) })
+	for i, admin := range p {
+		calls.Go(func() { errs[i] = f(i, admin) })
 	}
 	calls.Wait()
 	return errs
@@ -83,10 +85,15 @@ func Ready(ctx context.Context, ports Ports) error {
 	}
 	for i, id := range ids {
 		if id != ids[0] {
-			return fmt.Errorf("%s and %s belong to different clusters (ids %s and %s); see 'hearsay cluster status'", ports[0], ports[i], ids[0], id)
+			return fmt.Errorf("%s and %s belong to different clusters (ids %s and %s); see 'hearsay cluster status'", ports[0].URL, ports[i].URL, ids[0], id)
 		}
 	}
 	return nil
+}
+
+// Probe returns nil if all nodes accept writes. Unlike Ready, it takes monitor ports and needs no token.
+func Probe(ctx context.Context, monitors Ports) error {
+	return errors.Join(monitors.ForEach(func(_ int, monitor *client.Admin) error { return monitor.Probe(ctx) })...)
 }
 
 // ErrInterrupted means that the context of a Retry ended.

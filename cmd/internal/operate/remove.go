@@ -44,8 +44,7 @@ var (
 func FindNode(ctx context.Context, ports Ports, name string) (*client.Admin, store.NodeID, error) {
 	var others []string
 	var unreachable error
-	for _, url := range ports.expand(ctx) {
-		admin := client.NewAdmin(url)
+	for _, admin := range ports.expand(ctx) {
 		s, err := admin.Status(ctx)
 		if err != nil {
 			unreachable = errors.Join(unreachable, err)

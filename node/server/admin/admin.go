@@ -7,8 +7,9 @@
 // where they differ from the Go names. An error response has the form {"error":
 // "..."}.
 //
-// The port has no authentication, so only operators must be able to reach it.
-// The server additionally rejects cross-origin requests and unknown host names.
+// Each route has a rule that says which tokens may use it; see package auth. A
+// request that its token does not allow gets an error in the format of
+// Cloudflare's API, as on the client port.
 //
 // Most requests return immediately. For example, forget only starts a removal,
 // and the status shows when it is complete. A drain can instead wait for its
@@ -23,12 +24,17 @@ package admin
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"time"
 
 	"hearsay/node/client"
+	"hearsay/node/kv"
+	"hearsay/node/server/api"
+	"hearsay/node/server/auth"
 )
 
 // A Source is the node that the admin port operates on. Only Init, Drain,
@@ -41,8 +47,7 @@ type Source interface {
 	// Conflicts returns the detected lost updates, oldest first.
 	Conflicts() []client.Conflict
 	// Provenance describes the node's entry for a key and how it arrived.
-	// namespace is an ID or a title.
-	Provenance(namespace, key string) (client.Provenance, error)
+	Provenance(namespace api.Namespace, key string) (client.Provenance, error)
 	// Init creates the cluster unless it already exists. It may block for several
 	// seconds.
 	Init(context.Context) (client.InitResponse, error)
@@ -70,30 +75,26 @@ type Options struct {
 	Client http.Handler // the client APIs, for the web UI, which cannot reach the client port
 }
 
-// New returns the handler of the admin port. It performs no authentication.
-func New(s Source, opt Options) http.Handler {
-	h, mux := handlers{s}, http.NewServeMux()
-	mux.HandleFunc("GET "+client.StatusPath, func(w http.ResponseWriter, _ *http.Request) {
-		writeJSON(w, http.StatusOK, s.Status())
-	})
-	mux.HandleFunc("GET "+client.ConflictsPath, func(w http.ResponseWriter, _ *http.Request) {
-		found := client.Conflicts{Node: s.Status().Name, Conflicts: s.Conflicts()}
-		writeResult(w, found, s.Alive(), http.StatusServiceUnavailable) // fail if the node has stopped, because its list would wrongly be empty
-	})
-	mux.HandleFunc("GET "+client.WhyPath, h.why)
-	mux.HandleFunc("POST "+client.InitPath, h.init)
-	mux.HandleFunc("POST "+client.RecoverPath, h.recover)
-	mux.HandleFunc("POST "+client.ForgetPath, h.forget)
-	mux.HandleFunc("POST "+client.DrainPath, h.drain)
-	mux.HandleFunc("DELETE "+client.DrainPath, h.drain)
-	mux.HandleFunc("GET "+client.BackupPath, h.backup)
-	mux.HandleFunc("POST "+client.RestorePath, h.restore)
+// New returns the routes of the admin port.
+func New(s Source, opt Options) *auth.Mux {
+	h, mux := handlers{s}, new(auth.Mux)
+	mux.HandleFunc("GET "+client.StatusPath, auth.NeedMetrics, h.status)
+	mux.HandleFunc("GET "+client.ConflictsPath, auth.NeedRead, h.conflicts)
+	mux.HandleFunc("GET "+client.WhyPath, auth.NeedRead, h.why)
+	mux.HandleFunc("POST "+client.InitPath, auth.NeedAdmin, h.init)
+	mux.HandleFunc("POST "+client.RecoverPath, auth.NeedAdmin, h.recover)
+	mux.HandleFunc("POST "+client.ForgetPath, auth.NeedAdmin, h.forget)
+	mux.HandleFunc("POST "+client.DrainPath, auth.NeedAdmin, h.drain)
+	mux.HandleFunc("DELETE "+client.DrainPath, auth.NeedAdmin, h.drain)
+	mux.HandleFunc("GET "+client.BackupPath, auth.NeedAdmin, h.backup)
+	mux.HandleFunc("POST "+client.RestorePath, auth.NeedAdmin, h.restore)
 	if opt.Page != nil {
-		mux.Handle("GET /{$}", opt.Page)
-		mux.Handle("GET /{file}", opt.Page)
+		mux.Handle("GET /{$}", auth.NeedToken, opt.Page)
+		mux.Handle("GET /{file}", auth.NeedToken, opt.Page)
 	}
 	if opt.Client != nil {
-		mux.HandleFunc("/admin/v1/client/v4/", func(w http.ResponseWriter, r *http.Request) {
+		// Each endpoint of the REST API has a rule of its own.
+		mux.HandleFunc("/admin/v1/client/v4/", auth.NeedToken, func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("X-Content-Type-Options", "nosniff") // a browser must not run a stored value as a script
 			http.StripPrefix("/admin/v1", opt.Client).ServeHTTP(w, r)
 		})
@@ -104,12 +105,34 @@ func New(s Source, opt Options) http.Handler {
 			writeError(w, http.StatusNotFound, "fault injection is disabled: start the nodes with hearsay dev, or with hearsay node --chaos")
 		})
 	}
-	mux.Handle("/admin/v1/chaos/", faults)
+	HandleFaults(mux, faults)
 	return mux
+}
+
+// HandleFaults adds the routes of the fault injection API to mux.
+func HandleFaults(mux *auth.Mux, faults http.Handler) {
+	mux.Handle("GET "+client.FaultsPath, auth.NeedMetrics, faults)
+	mux.Handle("GET "+client.ArrivalsPath, auth.NeedReadAll, faults)
+	mux.Handle("/admin/v1/chaos/", auth.NeedAdmin, faults)
 }
 
 // handlers implements the endpoints for operators' commands.
 type handlers struct{ node Source }
+
+func (h handlers) status(w http.ResponseWriter, r *http.Request) {
+	s := h.node.Status()
+	if !auth.NeedReadAll.Allows(auth.TokenOf(r)) {
+		s.LatestWrite = nil // it names a namespace and a key
+	}
+	writeJSON(w, http.StatusOK, s)
+}
+
+func (h handlers) conflicts(w http.ResponseWriter, r *http.Request) {
+	token := auth.TokenOf(r)
+	visible := slices.DeleteFunc(h.node.Conflicts(), func(c client.Conflict) bool { return !token.Covers(c.Namespace, c.Title) })
+	found := client.Conflicts{Node: h.node.Status().Name, Conflicts: visible}
+	writeResult(w, found, h.node.Alive(), http.StatusServiceUnavailable) // fail if the node has stopped, because its list would wrongly be empty
+}
 
 func (h handlers) why(w http.ResponseWriter, r *http.Request) {
 	ns, key := r.URL.Query().Get("namespace"), r.URL.Query().Get("key")
@@ -117,7 +140,11 @@ func (h handlers) why(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusBadRequest, "no key given, use ?namespace=ID-OR-TITLE&key=KEY")
 		return
 	}
-	found, err := h.node.Provenance(ns, key)
+	found, err := h.node.Provenance(func(v *kv.View) (string, error) { return auth.Resolve(r, v, ns) }, key)
+	if e, ok := errors.AsType[*kv.Error](err); ok {
+		writeJSON(w, e.Status, api.ErrorEnvelope(e.Code, e.Reason))
+		return
+	}
 	writeResult(w, found, err, http.StatusServiceUnavailable)
 }
 

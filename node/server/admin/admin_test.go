@@ -14,7 +14,10 @@ import (
 	"time"
 
 	"hearsay/node/client"
+	"hearsay/node/kv"
 	"hearsay/node/server/admin"
+	"hearsay/node/server/api"
+	"hearsay/node/server/api/apitest"
 	"hearsay/store"
 )
 
@@ -24,8 +27,9 @@ type node struct {
 	status    client.Status
 	conflicts []client.Conflict
 	held      *client.HeldEntry
-	refusal   error // returned by Backup, Restore, Forget and Drain
-	fail      error // returned by a backup after it has begun writing
+	view      *kv.View // resolves namespaces
+	refusal   error    // returned by Backup, Restore, Forget and Drain
+	fail      error    // returned by a backup after it has begun writing
 }
 
 func (n node) Alive() error          { return n.alive }
@@ -33,11 +37,15 @@ func (n node) Status() client.Status { return n.status }
 
 func (n node) Conflicts() []client.Conflict { return n.conflicts }
 
-func (n node) Provenance(ns, key string) (client.Provenance, error) {
+func (n node) Provenance(ns api.Namespace, key string) (client.Provenance, error) {
 	if n.alive != nil {
 		return client.Provenance{}, n.alive
 	}
-	return client.Provenance{Node: "0011", Namespace: ns, Key: key, Entry: n.held}, nil
+	p := client.Provenance{Node: "0011", Key: key, Entry: n.held}
+	if n.view != nil {
+		p.Namespace, _ = ns(n.view) // empty if there is no such namespace
+	}
+	return p, nil
 }
 
 func (n node) Init(context.Context) (client.InitResponse, error) {
@@ -125,12 +133,24 @@ func TestConflicts(t *testing.T) {
 
 func TestProvenance(t *testing.T) {
 	held := &client.HeldEntry{Write: client.Write{Version: "1.0@a"}, State: "live", Path: "relay", From: "b", Arrived: time.Unix(3, 0).UTC()}
-	status, text := ask(admin.New(node{held: held}, admin.Options{}), "GET", "/admin/v1/why?namespace=n+s&key=k%2F1", "")
+	b := apitest.New(t)
+	v := b.View()
+	ns, ws, err := v.CreateNamespace("n s")
+	v.Close()
+	if err == nil {
+		_, err = b.Write(t.Context(), ws)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	v = b.View()
+	defer v.Close()
+	status, text := ask(admin.New(node{held: held, view: v}, admin.Options{}), "GET", "/admin/v1/why?namespace=n+s&key=k%2F1", "")
 	var got client.Provenance
 	if err := json.Unmarshal([]byte(text), &got); err != nil || status != http.StatusOK {
 		t.Fatalf("GET = %d %q (%v), want 200", status, text, err)
 	}
-	if got.Namespace != "n s" || got.Key != "k/1" || got.Entry.Path != "relay" || !got.Entry.Arrived.Equal(held.Arrived) {
+	if got.Namespace != ns.ID || got.Key != "k/1" || got.Entry.Path != "relay" || !got.Entry.Arrived.Equal(held.Arrived) {
 		t.Errorf("why = %+v holds %+v, want %+v", got, got.Entry, held)
 	}
 	for _, tt := range []struct {

@@ -49,6 +49,9 @@ func Read[T any](w http.ResponseWriter, r *http.Request, b Backend, find func(*k
 	}
 	defer v.Close()
 	found, err = find(v)
+	if e, ok := errors.AsType[*kv.Error](err); ok && e.Code == kv.CodeAuthentication {
+		return found, err // the bookmark would tell whether the forbidden namespace exists
+	}
 	setBookmark(w.Header(), b, v.Seen()) // also on error, because observing an absent key is a read
 	return found, err
 }

@@ -10,10 +10,12 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"hearsay/node/kv"
 	"hearsay/node/server/api"
+	"hearsay/node/server/auth"
 	"hearsay/store"
 )
 
@@ -54,25 +56,50 @@ func (h *handler) serve(w http.ResponseWriter, r *http.Request, ref string) erro
 		h.Backend.Profiles().SetHeader(w.Header(), id)
 		return id, err
 	}
-	if r.Method == http.MethodPost && path == "bulk/get" {
-		return h.bulkGet(w, r, ns)
+	i := slices.IndexFunc(routes, func(rt route) bool { return rt.method == r.Method && (rt.path == path || rt.path == anyKey) })
+	if i < 0 {
+		return statusError(405, kv.CodeInvalid)
 	}
-	if r.Method == http.MethodGet && path == "" {
-		return h.list(w, r, ns, q)
+	if err := auth.Authorize(r, routes[i].rule); err != nil {
+		return err
 	}
 	key, err := url.PathUnescape(path)
 	if err != nil {
 		return api.Invalid("Could not URL-decode key name")
 	}
-	switch r.Method {
-	case http.MethodGet:
-		return h.get(w, r, ns, key, q)
-	case http.MethodPut:
-		return h.put(w, r, ns, key, q)
-	case http.MethodDelete:
-		return h.Delete(w, r, ns, key)
+	return routes[i].serve(h, w, r, ns, key, q)
+}
+
+// A route is one operation of the protocol.
+type route struct {
+	method, path string // the path has no leading slash
+	rule         auth.Rule
+	serve        func(h *handler, w http.ResponseWriter, r *http.Request, ns api.Namespace, key string, q url.Values) error
+}
+
+// anyKey is the path of a route that matches every path.
+const anyKey = "{key}"
+
+// routes is the routing table. The first match applies.
+var routes = []route{
+	{http.MethodPost, "bulk/get", auth.NeedRead, (*handler).bulkGet},
+	{http.MethodGet, "", auth.NeedRead, (*handler).list},
+	{http.MethodGet, anyKey, auth.NeedRead, (*handler).get},
+	{http.MethodPut, anyKey, auth.NeedWrite, (*handler).put},
+	{http.MethodDelete, anyKey, auth.NeedWrite, (*handler).delete},
+}
+
+// Routes returns the method and the path of every operation, such as
+// "GET /{key}".
+func Routes() (all []string) {
+	for _, rt := range routes {
+		all = append(all, rt.method+" /"+rt.path)
 	}
-	return statusError(405, kv.CodeInvalid)
+	return all
+}
+
+func (h *handler) delete(w http.ResponseWriter, r *http.Request, ns api.Namespace, key string, _ url.Values) error {
+	return h.Delete(w, r, ns, key)
 }
 
 func (h *handler) get(w http.ResponseWriter, r *http.Request, ns api.Namespace, key string, q url.Values) error {
@@ -129,7 +156,7 @@ type page struct {
 	Cursor   string   `json:"cursor,omitempty"`
 }
 
-func (h *handler) list(w http.ResponseWriter, r *http.Request, ns api.Namespace, q url.Values) error {
+func (h *handler) list(w http.ResponseWriter, r *http.Request, ns api.Namespace, _ string, q url.Values) error {
 	keys, err := h.List(w, r, ns, q, "key_count_limit")
 	if err != nil {
 		return err
@@ -142,7 +169,7 @@ func (h *handler) list(w http.ResponseWriter, r *http.Request, ns api.Namespace,
 	return nil
 }
 
-func (h *handler) bulkGet(w http.ResponseWriter, r *http.Request, ns api.Namespace) error {
+func (h *handler) bulkGet(w http.ResponseWriter, r *http.Request, ns api.Namespace, _ string, _ url.Values) error {
 	data, release, err := h.ReadBody(r, maxBulkBody)
 	if err != nil {
 		return err
@@ -163,10 +190,14 @@ func (h *handler) bulkGet(w http.ResponseWriter, r *http.Request, ns api.Namespa
 }
 
 // resolve returns the ID of the namespace ref. If there is none and
-// CreateNamespaces is set, it creates the namespace.
+// CreateNamespaces is set, it creates the namespace, provided that the token
+// allows that.
 func (h *handler) resolve(r *http.Request, v *kv.View, ref string) (ns string, err error) {
-	ns, err = v.Resolve(ref)
+	ns, err = auth.Resolve(r, v, ref)
 	if e, ok := errors.AsType[*kv.Error](err); !ok || e.Code != kv.CodeNamespaceNotFound || !h.CreateNamespaces {
+		return ns, err
+	}
+	if token := auth.TokenOf(r); !token.Has(auth.Write) || !token.Covers("", ref) {
 		return ns, err
 	}
 	n, ws, err := v.CreateNamespace(ref)

@@ -14,6 +14,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"hearsay/node/server/auth"
 )
 
 // The paths of a monitor port.
@@ -49,13 +51,13 @@ type Options struct {
 	Chaos   bool                // faults can be injected, so the node must not store real data
 }
 
-// New returns the handler of the monitor port.
-func New(s Source, opt Options) http.Handler {
-	mux := http.NewServeMux()
-	mux.HandleFunc("GET "+HealthPath, func(w http.ResponseWriter, _ *http.Request) {
+// New returns the routes of the monitor port.
+func New(s Source, opt Options) *auth.Mux {
+	mux := new(auth.Mux)
+	mux.HandleFunc("GET "+HealthPath, auth.NeedMetrics, func(w http.ResponseWriter, _ *http.Request) {
 		respond(w, "alive", s.Alive(), map[string]any{})
 	})
-	mux.HandleFunc("GET "+ReadyPath, func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleFunc("GET "+ReadyPath, auth.NeedMetrics, func(w http.ResponseWriter, r *http.Request) {
 		reason, readOnly := s.ReadyForReads(), s.Ready()
 		if r.URL.Query().Has("write") {
 			reason = readOnly
@@ -72,8 +74,8 @@ func New(s Source, opt Options) http.Handler {
 		}
 		respond(w, "ready", reason, details)
 	})
-	mux.Handle("GET "+MetricsPath, promhttp.HandlerFor(opt.Metrics, promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes}))
-	return ignoreBodies(mux)
+	mux.Handle("GET "+MetricsPath, auth.NeedMetrics, promhttp.HandlerFor(opt.Metrics, promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes}))
+	return mux
 }
 
 // respond answers a probe's question with yes if reason is nil, and adds that
@@ -90,10 +92,10 @@ func respond(w http.ResponseWriter, question string, reason error, details map[s
 	_ = enc.Encode(details) // too late to report an error
 }
 
-// ignoreBodies closes the connection of a request that has a body, without
+// IgnoreBodies closes the connection of a request that has a body, without
 // waiting for that body. No request of this port needs one, and net/http would
 // otherwise keep the connection busy for as long as the body takes to arrive.
-func ignoreBodies(next http.Handler) http.Handler {
+func IgnoreBodies(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength != 0 {
 			w.Header().Set("Connection", "close")

@@ -93,7 +93,7 @@ func TestScrapesAreBounded(t *testing.T) {
 }
 
 func TestUnfinishedBodyDoesNotKeepItsConnection(t *testing.T) {
-	port := httptest.NewServer(monitor.New(node{}, monitor.Options{}))
+	port := httptest.NewServer(monitor.IgnoreBodies(monitor.New(node{}, monitor.Options{})))
 	defer port.Close()
 	conn, err := net.Dial("tcp", port.Listener.Addr().String())
 	if err != nil {

@@ -83,7 +83,7 @@ func bulkWrite[T any](req request, what string, check func(*kv.View, T) (node.Wr
 	case n > maxBulkWrites:
 		return nil, api.Invalid("received %d %s, but max allowed per request is: %d", n, what, maxBulkWrites)
 	}
-	ws, bookmark, err := req.Plan(req.r, func(v *kv.View) ([]node.Write, error) { return checkList(v, req.route, items, check) })
+	ws, bookmark, err := req.Plan(req.r, func(v *kv.View) ([]node.Write, error) { return checkList(v, req, items, check) })
 	if err != nil {
 		return nil, err
 	}
@@ -117,8 +117,8 @@ func (req request) failPartly(out outcome, err error) {
 	api.WriteJSON(req.w, e.Status, env)
 }
 
-func checkList[T any](v *kv.View, rt route, items []T, check func(*kv.View, T) (node.Write, error)) (ws []node.Write, err error) {
-	if _, err := rt.live(v); err != nil {
+func checkList[T any](v *kv.View, req request, items []T, check func(*kv.View, T) (node.Write, error)) (ws []node.Write, err error) {
+	if _, err := req.live(v); err != nil {
 		return nil, err
 	}
 	ws = make([]node.Write, len(items))

@@ -9,6 +9,7 @@ import (
 	"hearsay/node"
 	"hearsay/node/kv"
 	"hearsay/node/server/api"
+	"hearsay/node/server/auth"
 )
 
 // maxTitleBody is the maximum size of a body with a title. It fits the longest
@@ -45,9 +46,11 @@ func (req request) listNamespaces() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	all := make([]namespace, len(found))
-	for i, n := range found {
-		all[i] = toNamespace(n)
+	all, token := make([]namespace, 0, len(found)), auth.TokenOf(req.r)
+	for _, n := range found {
+		if token.Covers(n.ID, n.Title) {
+			all = append(all, toNamespace(n))
+		}
 	}
 	switch q.Get("order") {
 	case "", "id": // already ordered by ID
@@ -101,11 +104,23 @@ func count(q url.Values, name string, otherwise, most int) (int, error) {
 }
 
 func (req request) getNamespace() (any, error) {
-	n, err := api.Read(req.w, req.r, req.Backend, func(v *kv.View) (kv.Namespace, error) { return v.Namespace(req.namespace) })
+	n, err := api.Read(req.w, req.r, req.Backend, func(v *kv.View) (kv.Namespace, error) {
+		if _, err := req.live(v); err != nil {
+			return kv.Namespace{}, err
+		}
+		return v.Namespace(req.namespace)
+	})
 	return toNamespace(n), err
 }
 
-func (req request) createNamespace() (any, error) { return req.writeTitle((*kv.View).CreateNamespace) }
+func (req request) createNamespace() (any, error) {
+	return req.writeTitle(func(v *kv.View, title string) (kv.Namespace, []node.Write, error) {
+		if !auth.TokenOf(req.r).Covers("", title) {
+			return kv.Namespace{}, nil, auth.ForbidNamespace(req.r)
+		}
+		return v.CreateNamespace(title)
+	})
+}
 
 func (req request) renameNamespace() (any, error) {
 	return req.writeTitle(func(v *kv.View, title string) (kv.Namespace, []node.Write, error) {

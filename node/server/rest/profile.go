@@ -5,13 +5,14 @@ import (
 	"hearsay/node/kv"
 	"hearsay/node/profile"
 	"hearsay/node/server/api"
+	"hearsay/node/server/auth"
 )
 
 // profileEndpoints are an extension of hearsay. Workers KV has no profiles.
 var profileEndpoints = map[string]endpoint{
-	"GET":    {"", request.getProfile},
-	"PUT":    {"", request.putProfile},
-	"DELETE": {"", request.deleteProfile},
+	"GET":    {auth.NeedReadOrWrite, "", request.getProfile},
+	"PUT":    {auth.NeedAdmin, "", request.putProfile},
+	"DELETE": {auth.NeedAdmin, "", request.deleteProfile},
 }
 
 const maxProfileBody = 1 << 10
@@ -22,11 +23,11 @@ type profileBody struct {
 
 // scope returns the route's namespace ID, or profile.Cluster if the route has
 // no namespace. It fails if the namespace does not exist.
-func (rt route) scope(v *kv.View) (string, error) {
-	if rt.namespace == "" {
+func (req request) scope(v *kv.View) (string, error) {
+	if req.namespace == "" {
 		return profile.Cluster, nil
 	}
-	return rt.live(v)
+	return req.live(v)
 }
 
 func (req request) getProfile() (any, error) {

@@ -12,6 +12,7 @@ import (
 
 	"hearsay/node/kv"
 	"hearsay/node/server/api"
+	"hearsay/node/server/auth"
 )
 
 // New returns a handler that serves the REST API for b.
@@ -28,9 +29,13 @@ type route struct {
 }
 
 // live is an api.Namespace. It returns the route's namespace ID, or an error if
-// there is no such live namespace.
-func (rt route) live(v *kv.View) (id string, err error) {
-	return rt.namespace, v.CheckNamespace(rt.namespace)
+// there is no such live namespace or the token does not cover it.
+func (req request) live(v *kv.View) (id string, err error) {
+	if err := auth.CheckNamespace(req.r, v, req.namespace); err != nil {
+		return "", err
+	}
+	req.Backend.Profiles().SetHeader(req.w.Header(), req.namespace)
+	return req.namespace, nil
 }
 
 // A request bundles an HTTP request with its parsed route and its response
@@ -46,6 +51,7 @@ type request struct {
 // in the envelope, or an error. op is the prefix that Cloudflare puts on the
 // endpoint's error messages, if any.
 type endpoint struct {
+	rule  auth.Rule
 	op    string
 	serve func(request) (result any, err error)
 }
@@ -62,8 +68,7 @@ const (
 )
 
 // Fixed responses for the account endpoints, which clients call before they
-// access namespaces. Every token is valid, because a node has no access
-// control.
+// access namespaces. They are the same for every valid token.
 const (
 	account    = `{"id":"local","name":"local"}`
 	membership = `{"id":"local","status":"accepted","account":` + account + `,"roles":[]}`
@@ -90,42 +95,53 @@ func listOf(item string) func(request) (any, error) {
 // endpoints is the routing table, indexed by the path below /client/v4 and then
 // by method.
 var endpoints = map[string]map[string]endpoint{
-	"/memberships":        {"GET": {"", listOf(membership)}},
-	"/accounts":           {"GET": {"", listOf(account)}},
-	"/user":               {"GET": {"", always(user)}},
-	"/user/tokens/verify": {"GET": {"", always(token)}},
+	"/memberships":        {"GET": {auth.NeedToken, "", listOf(membership)}},
+	"/accounts":           {"GET": {auth.NeedToken, "", listOf(account)}},
+	"/user":               {"GET": {auth.NeedToken, "", always(user)}},
+	"/user/tokens/verify": {"GET": {auth.NeedToken, "", always(token)}},
 	namespaces: {
-		"GET":  {"list namespaces", request.listNamespaces},
-		"POST": {"", request.createNamespace},
+		"GET":  {auth.NeedReadOrWrite, "list namespaces", request.listNamespaces},
+		"POST": {auth.NeedWrite, "", request.createNamespace},
 	},
 	namespaces + "/{id}": {
-		"GET":    {"get namespace", request.getNamespace},
-		"PUT":    {"", request.renameNamespace},
-		"DELETE": {"", request.deleteNamespace},
+		"GET":    {auth.NeedReadOrWrite, "get namespace", request.getNamespace},
+		"PUT":    {auth.NeedWriteAll, "", request.renameNamespace},
+		"DELETE": {auth.NeedWriteAll, "", request.deleteNamespace},
 	},
 	namespaces + "/{id}/keys": {
-		"GET": {"list keys", request.listKeys},
+		"GET": {auth.NeedRead, "list keys", request.listKeys},
 	},
 	namespaces + "/{id}/values/{key}": {
-		"GET":    {"get", request.getValue},
-		"PUT":    {"put", request.putValue},
-		"DELETE": {"remove key", request.deleteValue},
+		"GET":    {auth.NeedRead, "get", request.getValue},
+		"PUT":    {auth.NeedWrite, "put", request.putValue},
+		"DELETE": {auth.NeedWrite, "remove key", request.deleteValue},
 	},
 	namespaces + "/{id}/metadata/{key}": {
-		"GET": {"get", request.getMetadata},
+		"GET": {auth.NeedRead, "get", request.getMetadata},
 	},
 	namespaces + "/{id}/bulk": {
-		"PUT":    {"bulk put", request.bulkPut},
-		"DELETE": {"bulk delete", request.bulkDelete},
+		"PUT":    {auth.NeedWrite, "bulk put", request.bulkPut},
+		"DELETE": {auth.NeedWrite, "bulk delete", request.bulkDelete},
 	},
 	namespaces + "/{id}/bulk/delete": {
-		"POST": {"bulk delete", request.bulkDelete},
+		"POST": {auth.NeedWrite, "bulk delete", request.bulkDelete},
 	},
 	namespaces + "/{id}/bulk/get": {
-		"POST": {"bulk get keys", request.bulkGet},
+		"POST": {auth.NeedRead, "bulk get keys", request.bulkGet},
 	},
 	namespaces + "/{id}/profile": profileEndpoints,
 	clusterProfile:               profileEndpoints,
+}
+
+// Routes returns the method and the path of every endpoint, such as
+// "GET /client/v4/user".
+func Routes() (routes []string) {
+	for path, methods := range endpoints {
+		for method := range methods {
+			routes = append(routes, method+" /client/v4"+path)
+		}
+	}
+	return routes
 }
 
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -150,12 +166,14 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // findEndpoint parses the request's path into its route, and returns the
-// matching endpoint.
+// matching endpoint if the request's token may use it.
 func (req *request) findEndpoint() (e endpoint, err error) {
 	if req.route, err = parseRoute(req.r.URL.EscapedPath()); err != nil {
 		return e, err
 	}
-	req.Backend.Profiles().SetHeader(req.w.Header(), req.namespace)
+	if auth.TokenOf(req.r).Covers(req.namespace, "") { // otherwise the profile could reveal that the namespace exists
+		req.Backend.Profiles().SetHeader(req.w.Header(), req.namespace)
+	}
 	methods := endpoints[req.pattern]
 	if methods == nil {
 		return e, &kv.Error{Status: 404, Code: codeNoRoute, Reason: "No route for that URI"}
@@ -164,7 +182,7 @@ func (req *request) findEndpoint() (e endpoint, err error) {
 	if !ok {
 		return e, &kv.Error{Status: 405, Code: codeMethod, Reason: "Method not allowed for this URI"}
 	}
-	return e, nil
+	return e, auth.Authorize(req.r, e.rule)
 }
 
 // Error codes of the REST API that are not specific to KV.
@@ -229,7 +247,7 @@ func (req request) succeed(result, info any) {
 func (req request) fail(op string, err error) {
 	e := api.PrepareError(req.w, req.r, req.Report, err)
 	message := e.Reason
-	if op != "" {
+	if op != "" && e.Code != kv.CodeAuthentication {
 		message = fmt.Sprintf("%s: '%s'", op, message)
 	}
 	api.WriteJSON(req.w, e.Status, api.ErrorEnvelope(e.Code, message))

@@ -1,0 +1,97 @@
+package main
+
+import (
+	"crypto/tls"
+	"errors"
+	"net/http"
+	"os"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"hearsay/node/client"
+)
+
+// credentials are the flags with which a command and a node recognize each other.
+type credentials struct {
+	token string
+	tls   *tls.Config // nil without --tls-ca
+	// transport uses tls. It is nil, for the default, without --tls-ca.
+	transport http.RoundTripper
+}
+
+// addCredentials adds --token, --token-file and --tls-ca to flags.
+func addCredentials(flags *pflag.FlagSet) *credentials {
+	c := &credentials{}
+	flags.Var((*secret)(&c.token), "token", "secret of a token, for nodes that have --tokens; other users of this machine can see a command line, so prefer HEARSAY_TOKEN or --token-file")
+	flags.Var(&fileFlag{use: c.setToken}, "token-file", "file that contains the secret of a token")
+	flags.Var(&fileFlag{use: c.setCA}, "tls-ca", "PEM file with the CA that signed the nodes' certificates; with it, an address without a scheme means https")
+	flags.Lookup("token").Annotations = map[string][]string{insteadOf: {"token-file"}}
+	flags.Lookup("token-file").Annotations = map[string][]string{insteadOf: {"token"}}
+	return c
+}
+
+func (c *credentials) setToken(text []byte) error {
+	c.token = strings.TrimSpace(string(text))
+	if c.token == "" || strings.ContainsAny(c.token, " \t\r\n") {
+		return errors.New("want a file that contains only the secret that 'hearsay token create' printed")
+	}
+	return nil
+}
+
+func (c *credentials) setCA(pem []byte) (err error) {
+	if c.tls, err = client.TLSConfig(pem); err != nil {
+		return err
+	}
+	transport := http.DefaultTransport.(*http.Transport).Clone()
+	transport.TLSClientConfig = c.tls.Clone() // the transport modifies it
+	c.transport = transport
+	return nil
+}
+
+// url adds the default scheme to an address that has none.
+func (c *credentials) url(address string) string {
+	switch {
+	case strings.Contains(address, "://"):
+		return address
+	case c.tls != nil:
+		return "https://" + address
+	}
+	return "http://" + address
+}
+
+// A secret is a flag whose value never appears in help or in errors.
+type secret string
+
+func (s *secret) Type() string { return "secret" }
+
+func (s *secret) String() string {
+	if *s == "" {
+		return ""
+	}
+	return "(hidden)"
+}
+
+// Set never fails, because the error for an invalid flag quotes its value.
+func (s *secret) Set(text string) error {
+	*s = secret(strings.TrimSpace(text))
+	return nil
+}
+
+// A fileFlag is a flag that names a file, and passes the file's content to use.
+type fileFlag struct {
+	path string
+	use  func(content []byte) error
+}
+
+func (f *fileFlag) Type() string   { return "file" }
+func (f *fileFlag) String() string { return f.path }
+
+func (f *fileFlag) Set(path string) error {
+	f.path = path
+	content, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	return f.use(content)
+}

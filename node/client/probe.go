@@ -1,0 +1,43 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"time"
+)
+
+// Probe returns nil if the node serves reads and accepts writes, and otherwise ErrUnavailable. Unlike the
+// other methods, it needs a.URL to be the node's monitor port, and works without a token. The error has
+// the node's reason only if the token has the scope metrics, or if the node has no tokens.
+func (a *Admin) Probe(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(a.Timeout, 10*time.Second))
+	defer cancel()
+	r := &request{base: a.URL, endpoint: MonitorPort, method: http.MethodGet, path: "/readyz", query: url.Values{"write": {"true"}}}
+	resp, err := r.send(ctx, a.Transport, a.Token)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	body, err := r.readAll(resp)
+	if err != nil {
+		return err
+	}
+	var result struct {
+		Ready bool
+		Why   string
+	}
+	if len(body) == 0 {
+		result.Ready = true
+		if resp.StatusCode == http.StatusServiceUnavailable {
+			result.Why = "the node is not ready; it tells the reason to a token with the scope metrics"
+		}
+	}
+	_ = json.Unmarshal(body, &result) // without a reason, the error matches ErrWrongEndpoint
+	if resp.StatusCode == http.StatusOK && result.Ready {
+		return nil
+	}
+	return r.failure(resp, 0, result.Why)
+}

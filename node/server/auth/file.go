@@ -1,0 +1,159 @@
+package auth
+
+import (
+	"bytes"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+)
+
+type hash [sha256.Size]byte
+
+func hashOf(secret string) hash { return sha256.Sum256([]byte(secret)) }
+
+// secretPrefix lets people and secret scanners recognize a leaked secret.
+const secretPrefix = "hearsay_"
+
+// A File is the content of a token file, which is stored as JSON.
+type File struct {
+	Tokens []Token `json:"tokens"`
+}
+
+// Parse decodes and validates a token file. It rejects unknown fields, because
+// a misspelled "namespaces" would otherwise grant access to all namespaces.
+func Parse(text []byte) (f File, err error) {
+	dec := json.NewDecoder(bytes.NewReader(text))
+	dec.DisallowUnknownFields()
+	if err := dec.Decode(&f); err != nil {
+		return File{}, fmt.Errorf(`not a token file of the form {"tokens": [...]}: %w`, err)
+	}
+	if _, err := dec.Token(); !errors.Is(err, io.EOF) || f.Tokens == nil {
+		return File{}, errors.New(`not a token file: it must be a single object of the form {"tokens": [...]}`)
+	}
+	_, err = f.index()
+	return f, err
+}
+
+// index returns the tokens by hash, or an error if one of them is invalid.
+func (f File) index() (map[hash]*Token, error) {
+	byHash, names := make(map[hash]*Token), make(map[string]bool)
+	for _, t := range f.Tokens {
+		switch h, err := t.hash(); {
+		case err != nil:
+			return nil, fmt.Errorf("token %q: %w", t.Name, err)
+		case names[t.Name]:
+			return nil, fmt.Errorf("there is already a token named %q; choose another name", t.Name)
+		case byHash[h] != nil:
+			return nil, fmt.Errorf("tokens %q and %q have the same secret", byHash[h].Name, t.Name)
+		default:
+			byHash[h], names[t.Name] = &t, true
+		}
+	}
+	return byHash, nil
+}
+
+// Create adds t with the hash of a new secret, and returns the secret. It fails
+// if t is invalid or its name is taken.
+func (f *File) Create(t Token) (secret string, err error) {
+	secret = secretPrefix + rand.Text()
+	h := hashOf(secret)
+	t.SHA256 = hex.EncodeToString(h[:])
+	next := File{append(slices.Clone(f.Tokens), t)}
+	if _, err := next.index(); err != nil {
+		return "", err
+	}
+	*f = next
+	return secret, nil
+}
+
+// ErrNoToken means that a file has no token with the given name.
+var ErrNoToken = errors.New("no such token")
+
+// Revoke removes the token with the given name, or returns ErrNoToken.
+func (f *File) Revoke(name string) error {
+	i := slices.IndexFunc(f.Tokens, func(t Token) bool { return t.Name == name })
+	if i < 0 {
+		return fmt.Errorf("%w: %q", ErrNoToken, name)
+	}
+	f.Tokens = slices.Delete(f.Tokens, i, i+1)
+	return nil
+}
+
+// ReadFile reads and validates the token file at path.
+func ReadFile(path string) (File, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return File{}, err
+	}
+	f, err := Parse(text)
+	if err != nil {
+		return File{}, fmt.Errorf("%s: %w", path, err)
+	}
+	return f, nil
+}
+
+// UpdateFile calls change with the content of the token file at path, which
+// need not exist, and atomically replaces the file with the result. If change
+// fails, the file stays as it was. Concurrent updates wait for each other, so
+// that creating one token cannot undo the revocation of another.
+func UpdateFile(path string, change func(*File) error) error {
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		path = target
+	}
+	dir, err := os.Open(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	defer dir.Close() // releases the lock
+	// The lock is on the directory, because the file itself gets replaced.
+	if err := syscall.Flock(int(dir.Fd()), syscall.LOCK_EX); err != nil {
+		return fmt.Errorf("lock %s: %w", dir.Name(), err)
+	}
+	f, err := ReadFile(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := change(&f); err != nil {
+		return err
+	}
+	if err := f.replace(path); err != nil {
+		return fmt.Errorf("write %s: %w", path, err)
+	}
+	return dir.Sync()
+}
+
+// replace writes f to a temporary file and renames that to path. It keeps the
+// owner and the mode of an existing file, because a node that could no longer
+// read the file would go on accepting revoked tokens. A new file is readable by
+// everyone, since it contains no secrets.
+func (f File) replace(path string) error {
+	tmp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(tmp.Name())
+	defer tmp.Close()
+	mode := fs.FileMode(0o644)
+	if old, err := os.Stat(path); err == nil {
+		mode = old.Mode().Perm()
+		owner := old.Sys().(*syscall.Stat_t)
+		if err := tmp.Chown(int(owner.Uid), int(owner.Gid)); err != nil {
+			return err
+		}
+	}
+	enc := json.NewEncoder(tmp)
+	enc.SetIndent("", "  ")
+	if err := errors.Join(enc.Encode(f), tmp.Chmod(mode), tmp.Sync()); err != nil {
+		return err
+	}
+	return os.Rename(tmp.Name(), path)
+}
