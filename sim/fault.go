@@ -20,16 +20,33 @@ type Fault struct {
 	// On, From, To and By are sorted machine numbers. The [fault.Target] of the fault's kind says which
 	// of them apply. From and To must be set together.
 	On, From, To, By []int
+	// Groups has the sorted machine numbers of each side of a partition.
+	Groups [][]int
 }
 
-// Targets returns pointers to On, From, To and By.
-func (f *Fault) Targets() [4]*[]int { return [...]*[]int{&f.On, &f.From, &f.To, &f.By} }
+// Targets returns pointers to On, From, To, By and each of the Groups.
+func (f *Fault) Targets() []*[]int { return withGroups(f.Groups, &f.On, &f.From, &f.To, &f.By) }
 
-func targetsOf(f *fault.Fault) [4]*[]string { return [...]*[]string{&f.On, &f.From, &f.To, &f.By} }
+func targetsOf(f *fault.Fault) []*[]string { return withGroups(f.Groups, &f.On, &f.From, &f.To, &f.By) }
+
+func withGroups[T any](groups [][]T, lists ...*[]T) []*[]T {
+	for i := range groups {
+		lists = append(lists, &groups[i])
+	}
+	return lists
+}
+
+// Machines returns all machines that f names.
+func (f *Fault) Machines() []int {
+	return slices.Concat(f.On, f.From, f.To, f.By, slices.Concat(f.Groups...))
+}
 
 // Named returns f with the names of its machines, or with their numbers as text if names is nil.
 func (f *Fault) Named(names []string) fault.Fault {
 	named := fault.Fault{ID: strconv.FormatUint(f.ID, 10), Spec: f.Spec, At: f.At, For: f.For}
+	if f.Groups != nil {
+		named.Groups = make([][]string, len(f.Groups))
+	}
 	for i, list := range targetsOf(&named) {
 		for _, machine := range *f.Targets()[i] {
 			name := strconv.Itoa(machine)
@@ -50,6 +67,9 @@ func ResolveFault(named fault.Fault, names []string) (Fault, error) {
 		return Fault{}, fmt.Errorf("the id of a fault is %q, want a number", named.ID)
 	}
 	f := Fault{ID: id, Spec: named.Spec, At: named.At, For: named.For}
+	if named.Groups != nil {
+		f.Groups = make([][]int, len(named.Groups))
+	}
 	for i, list := range f.Targets() {
 		for _, name := range *targetsOf(&named)[i] {
 			machine := slices.Index(names, name)
@@ -89,7 +109,11 @@ func (f *Fault) IsAbrupt() bool { return f.Spec == fault.ProcCrash{Abrupt: true}
 
 // IsPartition reports whether f drops all messages on its links in a way that the nodes notice.
 func (f *Fault) IsPartition() bool {
-	return fault.Is[fault.NetCut](f.Spec) || fault.Is[fault.NetIsolate](f.Spec)
+	switch f.Spec.(type) {
+	case fault.NetCut, fault.NetIsolate, fault.NetPartition, fault.NetReset:
+		return true
+	}
+	return false
 }
 
 // BlocksLink reports whether f is a partition that affects the link from one machine to another.
@@ -102,8 +126,16 @@ func (f *Fault) AffectsLink(from, to int) bool {
 		return slices.Contains(f.On, from) != slices.Contains(f.On, to)
 	case len(f.From) > 0:
 		return slices.Contains(f.From, from) && slices.Contains(f.To, to)
+	case len(f.Groups) > 0:
+		a, b := f.groupOf(from), f.groupOf(to)
+		return a >= 0 && b >= 0 && a != b
 	}
 	return true
+}
+
+// groupOf returns the index of the group that contains machine, or -1.
+func (f *Fault) groupOf(machine int) int {
+	return slices.IndexFunc(f.Groups, func(group []int) bool { return slices.Contains(group, machine) })
 }
 
 func (f *Fault) validate(nodes int) error {
@@ -113,7 +145,7 @@ func (f *Fault) validate(nodes int) error {
 	if (len(f.From) == 0) != (len(f.To) == 0) {
 		return fmt.Errorf("sim: fault %d must have both from and to, or neither", f.ID)
 	}
-	for _, machine := range slices.Concat(f.On, f.From, f.To, f.By) {
+	for _, machine := range f.Machines() {
 		if machine < 0 || machine >= nodes {
 			return fmt.Errorf("sim: fault %d names machine %d, but there are only %d", f.ID, machine, nodes)
 		}

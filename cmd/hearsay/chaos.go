@@ -27,6 +27,7 @@ works as a short name, such as "isolate" for net.isolate. Each fault ends by its
 For 'hearsay dev', --admin needs only one port. Otherwise it must list the admin ports of all nodes.
 For the containers of 'make cluster', use --admin compose or 'export HEARSAY_ADMIN=compose'.`,
 		Example: `  hearsay chaos net.isolate ap-northeast --for 30s
+  hearsay chaos partition us-east,eu-west ap-northeast
   hearsay chaos net.loss us-east eu-west --p 20%
   hearsay chaos proc.crash eu-west-1
   hearsay chaos list
@@ -75,20 +76,41 @@ NAME and TO are nodes or regions. With TO, the fault affects what NAME sends to 
 the fault affects the traffic between NAME and all other nodes, in both directions.`
 		cmd.Example = "  hearsay chaos " + kind.Name + " us-east eu-west"
 	}
+	if kind.Target == fault.Groups {
+		cmd.Use = kind.Name + " GROUP GROUP..."
+		cmd.Long = kind.Summary + `.
+
+Each GROUP is a list of nodes or regions, separated by commas. The nodes of a group can still reach
+each other. A node that is in no group reaches all groups, and relays writes between them.`
+		cmd.Example = "  hearsay chaos " + shortName + " us-east,eu-west ap-northeast"
+	}
 	if fault.Is[fault.ProcCrash](spec) {
 		cmd.Aliases = append(cmd.Aliases, "kill")
 	}
 	readSpec := addParamFlags(cmd, spec)
 	lasts := cmd.Flags().Duration("for", time.Minute, "how long the fault lasts")
 	cmd.Example += " --for 30s"
-	cmd.ValidArgsFunction = firstArgs(len(strings.Fields(cmd.Use))-1, completeWith(func(ctx context.Context, _ string) []string {
+	cmd.ValidArgsFunction = completeWith(func(ctx context.Context, typed string) (words []string) {
 		nodes, regions := listPlaces(ctx, ports)
-		return slices.Concat(nodes, regions)
-	}))
+		for _, name := range slices.Concat(nodes, regions) {
+			words = append(words, typed[:strings.LastIndex(typed, ",")+1]+name)
+		}
+		return words
+	})
+	if kind.Target != fault.Groups {
+		cmd.ValidArgsFunction = firstArgs(len(strings.Fields(cmd.Use))-1, cmd.ValidArgsFunction)
+	}
 	cmd.RunE = func(cmd *cobra.Command, names []string) (err error) {
-		f := fault.Fault{ID: strings.ToLower(rand.Text()[:6]), For: *lasts, On: names}
-		if len(names) == 2 {
-			f.On, f.From, f.To = nil, names[:1], names[1:]
+		f := fault.Fault{ID: strings.ToLower(rand.Text()[:6]), For: *lasts}
+		switch {
+		case kind.Target == fault.Groups:
+			for _, group := range names {
+				f.Groups = append(f.Groups, strings.FieldsFunc(group, func(r rune) bool { return r == ',' }))
+			}
+		case len(names) == 2:
+			f.From, f.To = names[:1], names[1:]
+		default:
+			f.On = names
 		}
 		if f.Spec, err = readSpec(); err == nil {
 			err = chaos.Validate(f)
@@ -96,7 +118,7 @@ the fault affects the traffic between NAME and all other nodes, in both directio
 		if err != nil {
 			return usageError("%w", err)
 		}
-		if err := checkPlaces(cmd, ports, names); err != nil {
+		if err := checkPlaces(cmd, ports, f.Names()); err != nil {
 			return err
 		}
 		inject := func(_ int, admin *client.Admin) error { return admin.Inject(cmd.Context(), f) }
@@ -161,7 +183,7 @@ func newChaosHeal(ports *address) *cobra.Command {
 			return err
 		}
 		if incomplete != nil {
-			return fmt.Errorf("only some nodes were healed: %w", incomplete)
+			return fmt.Errorf("the nodes that responded were healed, but the others may still have faults: %w", incomplete)
 		}
 		return printFaults(cmd, ports)
 	}
@@ -181,7 +203,7 @@ func newChaosList(ports *address) *cobra.Command {
 			}
 			if len(l.Faults) == 0 { // "No faults." is only true if every node responded
 				if err := checkPorts(cmd.Context(), ports, l, answered); err != nil {
-					return fmt.Errorf("only some nodes were checked, and they have no faults: %w", err)
+					return fmt.Errorf("the nodes that responded have no faults, but the others may have some: %w", err)
 				}
 			}
 			return printResult(cmd, faultList{Faults: l.Faults})

@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"encoding/json"
+	"os"
 	"os/exec"
 	"strings"
 	"syscall"
@@ -132,6 +133,21 @@ func TestChaosNodes(t *testing.T) {
 		}
 		if err := p.Wait(); err != nil {
 			t.Errorf("%s after SIGTERM: %v, want exit code 0", nodes[i].Name, err)
+		}
+	}
+}
+
+func TestChaosPartition(t *testing.T) {
+	t.Setenv("HEARSAY_ADMIN", startDev(t, 3, 1).URL())
+	_, regions := listPlaces(t.Context(), os.Getenv("HEARSAY_ADMIN"))
+	a, b, c := regions[0], regions[1], regions[2]
+	out := must(t, "chaos", "partition", a+","+b, c)
+	if want := "between " + a + ", " + b + " and " + c; strings.Count(out, "net.partition") != 1 || !strings.Contains(out, want) {
+		t.Errorf("chaos partition prints %q, want one fault %s", out, want)
+	}
+	for want, groups := range map[string][]string{"needs GROUP GROUP": {a + "," + b}, "twice": {a, a}, "empty group": {a, ","}, `no region or node "x"`: {a, b + ",x"}} {
+		if r := hearsay(t, append([]string{"chaos", "partition"}, groups...)...); r.code != exitUsage || !strings.Contains(r.stderr, want) {
+			t.Errorf("chaos partition %q: exit code %d, %s; want %d and %q", groups, r.code, r.stderr, exitUsage, want)
 		}
 	}
 }

@@ -148,6 +148,19 @@ func TestValidate(t *testing.T) {
 	}
 }
 
+func TestPartitionCutsBetweenGroups(t *testing.T) {
+	n := wan.New(wan.AWS(), func(string, uint64, uint64) uint64 { return 0 })
+	n.SetFaults(chaos.NetFaults([]fault.Fault{{Spec: fault.NetPartition{}, Groups: [][]string{{"us", "eu"}, {"ap-1"}, {"sa"}}}}))
+	groups := map[string]int{"us": 1, "eu": 1, "ap": 2, "sa": 3, "af": 0}
+	for from, a := range groups {
+		for to, b := range groups {
+			if got, want := n.IsCut(wan.Node{Region: from, Name: from + "-1"}, wan.Node{Region: to, Name: to + "-1"}), a != b && a*b != 0; got != want {
+				t.Errorf("from %s to %s: cut is %t, want %t", from, to, got, want)
+			}
+		}
+	}
+}
+
 func TestIsolateCutsBothWays(t *testing.T) {
 	n := wan.New(wan.AWS(), func(string, uint64, uint64) uint64 { return 0 })
 	a, near, far := wan.Node{Region: "us", Name: "a"}, wan.Node{Region: "us", Name: "b"}, wan.Node{Region: "eu", Name: "c"}

@@ -39,7 +39,7 @@ func Validate(f fault.Fault) error {
 	if err := f.Validate(); err != nil {
 		return err
 	}
-	name, names := f.Spec.Kind().Name, len(f.On)+len(f.From)+len(f.To)
+	name, names := f.Spec.Kind().Name, len(f.Names())
 	switch {
 	case len(f.ID) > maxID:
 		return fmt.Errorf("%s: the id has %d bytes, want at most %d bytes", name, len(f.ID), maxID)
@@ -70,11 +70,16 @@ func NetFaults(all []fault.Fault) []wan.Fault {
 			rule.ID, rule.From, rule.To = f.ID, from, to
 			rules = append(rules, rule)
 		}
-		if len(f.On) == 0 {
-			add(f.From, f.To)
-		} else {
+		switch {
+		case len(f.Groups) > 0:
+			for i, group := range f.Groups {
+				add(group, slices.Concat(slices.Concat(f.Groups[:i]...), slices.Concat(f.Groups[i+1:]...)))
+			}
+		case len(f.On) > 0:
 			add(f.On, nil)
 			add(nil, f.On)
+		default:
+			add(f.From, f.To)
 		}
 	}
 	return rules
@@ -84,7 +89,7 @@ func NetFaults(all []fault.Fault) []wan.Fault {
 // To. It returns false if wan.Network cannot emulate s.
 func netRule(s fault.Spec) (wan.Fault, bool) {
 	switch s := s.(type) {
-	case fault.NetCut, fault.NetIsolate, fault.NetHalfOpen, fault.NetClog:
+	case fault.NetCut, fault.NetIsolate, fault.NetPartition, fault.NetReset, fault.NetHalfOpen, fault.NetClog:
 		return wan.Fault{Cut: true}, true
 	case fault.NetDelay:
 		return wan.Fault{Delay: s.By, Jitter: time.Duration(float64(s.By) * float64(s.Jitter))}, true

@@ -36,7 +36,7 @@ func TestReference(t *testing.T) {
 }
 
 func referenceTable() string {
-	targets := map[fault.Target]string{fault.Nodes: "nodes", fault.Links: "links", fault.NodesBy: "nodes, by"}
+	targets := map[fault.Target]string{fault.Nodes: "nodes", fault.Links: "links", fault.NodesBy: "nodes, by", fault.Groups: "groups"}
 	var table strings.Builder
 	table.WriteString("| Fault | Effect | Target | Parameters | Real nodes |\n|---|---|---|---|---|\n")
 	for _, spec := range fault.Specs() {

@@ -32,6 +32,13 @@ type Fault struct {
 	// On, From, To and By contain names of nodes or regions. The [Target] of the fault's kind says
 	// which of them apply. If only one of From and To is set, the other stands for all other nodes.
 	On, From, To, By []string
+	// Groups contains the sides of a partition, each as a list of nodes or regions.
+	Groups [][]string
+}
+
+// Names returns all names of nodes and regions that f contains.
+func (f Fault) Names() []string {
+	return slices.Concat(f.On, f.From, f.To, f.By, slices.Concat(f.Groups...))
 }
 
 // Validate checks that the parameters of f are within their ranges, that its times are not negative,
@@ -44,6 +51,10 @@ func (f Fault) Validate() error {
 	switch {
 	case f.At < 0 || f.For < 0:
 		return fmt.Errorf("%s: at is %v and for is %v, but neither may be negative", kind.Name, f.At, f.For)
+	case kind.Target == Groups:
+		return f.validateGroups()
+	case len(f.Groups) > 0:
+		return fmt.Errorf(`%s takes no "groups"; use net.partition`, kind.Name)
 	case kind.Target == Links && hasLink && len(f.On) > 0:
 		return fmt.Errorf(`%s: give either "on", or "from" and "to"`, kind.Name)
 	case kind.Target != Links && (hasLink || len(f.On) == 0):
@@ -56,11 +67,32 @@ func (f Fault) Validate() error {
 	return checkRanges(f.Spec)
 }
 
-// Where describes the nodes that f affects, such as "on a, b" or "from a to b".
+func (f Fault) validateGroups() error {
+	name := f.Spec.Kind().Name
+	if len(f.Groups) < 2 || len(f.nodeFields()) > 0 {
+		return fmt.Errorf(`%s needs at least two "groups", and takes no other nodes`, name)
+	}
+	if slices.ContainsFunc(f.Groups, func(group []string) bool { return len(group) == 0 }) {
+		return fmt.Errorf("%s has an empty group", name)
+	}
+	all := slices.Sorted(slices.Values(f.Names()))
+	for i := 1; i < len(all); i++ {
+		if all[i] == all[i-1] {
+			return fmt.Errorf("%s names %q twice, but a node can be in only one group", name, all[i])
+		}
+	}
+	return nil
+}
+
+// Where describes the nodes that f affects, such as "on a, b", "from a to b" or "between a, b and c".
 func (f Fault) Where() string {
 	var words []string
 	for _, field := range f.nodeFields() {
-		words = append(words, field.Name, strings.Join(field.Nodes, ", "))
+		words = append(words, field.Name, strings.Join(field.Nodes.([]string), ", "))
+	}
+	word := "between"
+	for _, group := range f.Groups {
+		words, word = append(words, word, strings.Join(group, ", ")), "and"
 	}
 	if words == nil {
 		return "on all links"
@@ -77,7 +109,7 @@ func (f Fault) String() string {
 type Field struct {
 	Name  string
 	Text  string
-	Nodes []string
+	Nodes any // a []string, or a [][]string for groups
 }
 
 // Fields returns the keys and values that encode f. [Decode] is the inverse.
@@ -91,6 +123,9 @@ func (f Fault) Fields() []Field {
 	}
 	fields = append(fields, Field{Name: "for", Text: f.For.String()}, Field{Name: "do", Text: f.Spec.Kind().Name})
 	fields = slices.Concat(fields, paramFields(f.Spec), f.nodeFields())
+	if len(f.Groups) > 0 {
+		fields = append(fields, Field{Name: "groups", Nodes: f.Groups})
+	}
 	if f.EndsIn != 0 {
 		fields = append(fields, Field{Name: "ends_in", Text: f.EndsIn.String()})
 	}
@@ -99,7 +134,7 @@ func (f Fault) Fields() []Field {
 
 func (f Fault) nodeFields() []Field {
 	all := []Field{{Name: "on", Nodes: f.On}, {Name: "from", Nodes: f.From}, {Name: "to", Nodes: f.To}, {Name: "by", Nodes: f.By}}
-	return slices.DeleteFunc(all, func(field Field) bool { return len(field.Nodes) == 0 })
+	return slices.DeleteFunc(all, func(field Field) bool { return len(field.Nodes.([]string)) == 0 })
 }
 
 // Decode builds a fault from an object that a JSON or YAML library has decoded. It returns the errors
@@ -124,10 +159,12 @@ func Decode(object map[string]any) (Fault, error) {
 			}
 			*times[key] = d
 		case nodes[key] != nil && isList:
-			for _, item := range list {
-				*nodes[key] = append(*nodes[key], fmt.Sprint(item))
+			*nodes[key] = namesIn(list)
+		case key == "groups" && isList:
+			for _, group := range list {
+				f.Groups = append(f.Groups, namesIn(group))
 			}
-		case nodes[key] != nil && key != "by": // by is also the name of a parameter
+		case key == "groups", nodes[key] != nil && key != "by": // by is also the name of a parameter
 			return Fault{}, fmt.Errorf("%s is %q, want a list of nodes or regions", key, text)
 		default:
 			params[key] = text
@@ -136,6 +173,18 @@ func Decode(object map[string]any) (Fault, error) {
 	var err error
 	f.Spec, err = New(name, params)
 	return f, err
+}
+
+// namesIn converts a decoded list of names, or a single name, to strings.
+func namesIn(value any) (names []string) {
+	list, isList := value.([]any)
+	if !isList {
+		list = []any{value}
+	}
+	for _, item := range list {
+		names = append(names, fmt.Sprint(item))
+	}
+	return names
 }
 
 // MarshalJSON implements json.Marshaler.

@@ -67,6 +67,9 @@ func TestRoundTrip(t *testing.T) {
 			if s.Kind().Target == fault.NodesBy {
 				want.By = []string{"c"}
 			}
+			if s.Kind().Target == fault.Groups {
+				want.On, want.Groups = nil, [][]string{{"a", "b"}, {"c"}}
+			}
 			var got fault.Fault
 			text, err := json.Marshal(want)
 			if err == nil {
@@ -88,6 +91,7 @@ func TestDecode(t *testing.T) {
 		{`{"do":"proc.crash","on":["a"],"abrupt":true}`, "proc.crash abrupt=true on a"},
 		{`{"do":"clock.drift","on":["a"],"ppm":-100000}`, "ppm=-100000"},
 		{`{"do":"member.forget","on":["a"],"by":["b"]}`, "member.forget on a by b"},
+		{`{"do":"net.partition","groups":[["a","b"],["c"],"d"]}`, "net.partition between a, b and c and d for"},
 
 		{`{"do":"nothing"}`, `unknown fault "nothing"; the faults are net.cut, `},
 		{`{"do":"net.cut","where":"a"}`, `net.cut has no parameter "where"`},
@@ -96,6 +100,12 @@ func TestDecode(t *testing.T) {
 		{`{"do":"net.cut","on":"a"}`, "want a list"},
 		{`{"do":"net.cut","on":["a"],"to":["b"]}`, `either "on", or "from" and "to"`},
 		{`{"do":"net.cut","by":["a"]}`, `takes no nodes in "by"`},
+		{`{"do":"net.cut","groups":[["a"],["b"]]}`, `takes no "groups"`},
+		{`{"do":"net.partition","groups":"a"}`, "want a list"},
+		{`{"do":"net.partition","groups":[["a","b"]]}`, `at least two "groups"`},
+		{`{"do":"net.partition","groups":[["a"],["b"]],"on":["c"]}`, "no other nodes"},
+		{`{"do":"net.partition","groups":[["a"],[]]}`, "an empty group"},
+		{`{"do":"net.partition","groups":[["a","b"],["a"]]}`, `names "a" twice`},
 		{`{"do":"proc.crash"}`, `list them in "on"`},
 		{`{"do":"proc.crash","on":["a"],"to":["b"]}`, `omit "from" and "to"`},
 		{`{"do":"member.suspect","on":["a"]}`, `needs "by"`},
@@ -116,6 +126,12 @@ func TestDecode(t *testing.T) {
 		if !strings.Contains(got, tt.want) {
 			t.Errorf("%s gives %q, want %q", tt.text, got, tt.want)
 		}
+	}
+}
+
+func TestZeroFaultHasAString(t *testing.T) {
+	if got, want := (fault.Fault{}).String(), "0s <no spec> on all links for 0s"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

@@ -218,8 +218,11 @@ func Args(s Spec) []string {
 	return args
 }
 
-// Describe returns the name of s followed by its [Args], such as "net.loss p=5%".
+// Describe returns the name of s followed by its [Args], such as "net.loss p=5%". It accepts nil.
 func Describe(s Spec) string {
+	if s == nil {
+		return "<no spec>"
+	}
 	return strings.Join(append([]string{s.Kind().Name}, Args(s)...), " ")
 }
 

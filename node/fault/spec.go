@@ -34,13 +34,16 @@ const (
 	Links
 	// NodesBy means that the nodes in By do something to the nodes in On. Both are required.
 	NodesBy
+	// Groups means that the fault affects the messages between nodes in different elements of Groups,
+	// in both directions. It needs at least two groups, and does not affect nodes that are in none.
+	Groups
 )
 
 // Specs returns the zero value of every type of Spec, in the order of the reference.
 func Specs() []Spec {
 	return []Spec{
-		NetCut{}, NetIsolate{}, NetHalfOpen{}, NetClog{}, NetDelay{}, NetBandwidth{}, NetLoss{}, NetDup{}, NetReorder{}, NetCorrupt{},
-		NetLeaseLoss{}, NetSnapshotLoss{}, NetEpochLoss{},
+		NetCut{}, NetIsolate{}, NetPartition{}, NetReset{}, NetHalfOpen{}, NetClog{}, NetDelay{}, NetBandwidth{}, NetLoss{},
+		NetDup{}, NetReorder{}, NetCorrupt{}, NetLeaseLoss{}, NetSnapshotLoss{}, NetEpochLoss{},
 		ProcCrash{}, ProcCrashOnVote{}, ProcCrashOnSnapshot{}, ProcPause{}, ProcSuspend{}, ProcSlow{}, ProcWipe{}, ProcRestore{}, ProcClone{},
 		DiskSlow{}, DiskStall{}, DiskFull{}, DiskFsyncFail{}, DiskBitRot{},
 		ClockStep{}, ClockNudge{}, ClockDrift{},
@@ -84,6 +87,24 @@ type NetIsolate struct{}
 // Kind implements Spec.
 func (NetIsolate) Kind() Kind {
 	return Kind{"net.isolate", Nodes, "Partition nodes from all others, in both directions"}
+}
+
+// NetPartition splits nodes into groups that cannot reach each other. A node that is in no group
+// still reaches all groups, so it can relay writes between them.
+type NetPartition struct{}
+
+// Kind implements Spec.
+func (NetPartition) Kind() Kind {
+	return Kind{"net.partition", Groups, "Partition groups of nodes from each other, in both directions"}
+}
+
+// NetReset emulates a firewall that rejects packets instead of dropping them. Only real faults on
+// containers send TCP resets. Everywhere else the fault behaves like [NetCut].
+type NetReset struct{}
+
+// Kind implements Spec.
+func (NetReset) Kind() Kind {
+	return Kind{"net.reset", Links, "Reset connections, and refuse new ones"}
 }
 
 // NetHalfOpen is like [NetCut], but both sides continue to believe that the connection works.

@@ -24,7 +24,7 @@ func (c *Cluster) Isolate(name string) {
 // Inject starts a fault, which lasts for its duration or until Heal. It returns an error if the fault is
 // invalid or not Supported, or if it names a node or region that the cluster does not have.
 func (c *Cluster) Inject(f fault.Fault) error {
-	for _, name := range slices.Concat(f.On, f.From, f.To, f.By) {
+	for _, name := range f.Names() {
 		if !slices.ContainsFunc(c.Nodes(), func(n *server.Server) bool { return n.Identity().Name == name || n.Identity().Region == name }) {
 			return fmt.Errorf("the cluster has no node or region %q; its regions are %v", name, c.regions)
 		}

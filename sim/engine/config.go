@@ -39,6 +39,7 @@ func (cfg *config) remainingFaults(plan []sim.Fault) []sim.Fault {
 	var left []sim.Fault
 	for _, f := range plan {
 		remains := true
+		f.Groups = slices.Clone(f.Groups)
 		for _, machines := range f.Targets() {
 			if len(*machines) > 0 {
 				*machines = slices.DeleteFunc(slices.Clone(*machines), cfg.isAbsent)

@@ -61,7 +61,7 @@ func (n *network) randomDelivery(l link, id uint64, now time.Duration, size int)
 		}
 		rand := func(purpose string) uint64 { return sim.Rand(n.seed, purpose, f.ID, a, b, id) }
 		switch s := f.Spec.(type) {
-		case fault.NetCut, fault.NetIsolate, fault.NetHalfOpen:
+		case fault.NetCut, fault.NetIsolate, fault.NetPartition, fault.NetReset, fault.NetHalfOpen:
 			return delivery{}
 		case fault.NetClog:
 			clogged = max(clogged, min(f.At+f.For, n.healAt)-now)

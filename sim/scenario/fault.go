@@ -57,6 +57,8 @@ func (item *faultItem) fields(spec fault.Spec) []string {
 		names = append(names, "link")
 	case fault.NodesBy:
 		names = append(names, "by")
+	case fault.Groups:
+		return append(names, "groups")
 	}
 	switch {
 	case restarts(spec):
@@ -128,6 +130,9 @@ func (p *planner) addOccurrence(item *faultItem, f sim.Fault) {
 	switch target := f.Spec.Kind().Target; {
 	case p.flag(item.Swizzle, false):
 		p.swizzle(item, f)
+	case target == fault.Groups:
+		f.Groups = p.groups(item, f.ID)
+		p.add(f)
 	case target == fault.Links:
 		for i, d := range p.directions(item, f.Spec, f.ID) {
 			part := f

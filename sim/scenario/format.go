@@ -158,6 +158,7 @@ type faultSpec struct {
 	At, For, Every, Until duration
 	RestartAfter          duration `yaml:"restart_after"`
 	On                    selector
+	Groups                list[list[selector]]
 	Count                 number
 	Swizzle               flag
 	When                  byName[list[text]]

@@ -309,6 +309,8 @@ faults:
 		{"do: net.loss, p: 30%, link: 'a <-> region:a'}", "15s net.loss p=30% from 0, 1, 2 to 0, 1, 2 for 2s"},
 		{"do: net.cut, on: 'region:b'}", "15s net.cut from 3, 4 to 0, 1, 2 for 2s; 15s net.cut from 0, 1, 2 to 3, 4 for 2s"},
 		{"do: net.loss, p: 30%}", "15s net.loss p=30% on all links for 2s"},
+		{"do: net.partition, groups: [[a-1, b], a-2, [a-3]]}", "15s net.partition between 0, 3, 4 and 1 and 2 for 2s"},
+		{"do: net.partition, groups: [b, 'all_but(b)']}", "15s net.partition between 3, 4 and 0, 1, 2 for 2s"},
 		{"do: net.isolate, on: b}", "15s net.isolate on 3, 4 for 2s"},
 		{"do: net.bandwidth, rate: 2Mbit, on: b}", "15s net.bandwidth rate=2Mbit on 3, 4 for 2s"},
 		{"do: net.dup, p: 5%}", "15s net.dup p=5% on all links for 2s"},

@@ -73,6 +73,31 @@ func (p *planner) link(item *faultItem, id uint64) []direction {
 	return oneDirection(from, to)
 }
 
+// groups reads the sides of a partition. Each is a selector or a list of selectors. They all draw
+// from the same random order, so that "minority" and "all_but(minority)" complement each other.
+func (p *planner) groups(item *faultItem, id uint64) (groups [][]int) {
+	if len(items(item.Groups)) < 2 {
+		p.fail(cmp.Or(item.Groups, item.node), "%s needs at least two groups, for example groups: [[fra, lon], nyc]", pathOf(item.node))
+		return nil
+	}
+	for _, selectors := range items(item.Groups) {
+		var group []int
+		for _, selector := range items(selectors) {
+			group = append(group, p.pick(item.node, "groups", p.text(selector), id)...)
+		}
+		if len(group) == 0 {
+			p.fail(selectors, "%s has an empty group", pathOf(item.node))
+		}
+		for _, machine := range slices.Concat(groups...) {
+			if slices.Contains(group, machine) {
+				p.fail(selectors, "%s has %s in two groups, want it in at most one", pathOf(item.node), p.names[machine])
+			}
+		}
+		groups = append(groups, slices.Compact(sorted(group)))
+	}
+	return groups
+}
+
 func without(machines, others []int) []int {
 	return slices.DeleteFunc(slices.Clone(machines), func(m int) bool { return slices.Contains(others, m) })
 }

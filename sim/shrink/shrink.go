@@ -296,7 +296,9 @@ func (s *shrinker) narrowFaults() {
 // other configs.
 func ownFault(cfg *sim.Config, i int) *sim.Fault {
 	cfg.Faults = slices.Clone(cfg.Faults)
-	return &cfg.Faults[i]
+	f := &cfg.Faults[i]
+	f.Groups = slices.Clone(f.Groups)
+	return f
 }
 
 func (s *shrinker) removeNoise() {

@@ -105,7 +105,7 @@ func (t *Tracer) Line(s sim.Step) (Line, bool) {
 	case sim.FaultBegan, sim.FaultEnded:
 		f := &t.faults[slices.IndexFunc(t.faults, func(f sim.Fault) bool { return f.ID == s.ID })]
 		l.Where, l.What = "", l.What+": "+f.Describe(t.names)
-		machines := slices.Concat(f.On, f.From, f.To, f.By)
+		machines := f.Machines()
 		selected = len(machines) == 0 && len(t.nodes) > 0 || slices.ContainsFunc(machines, t.selects)
 	case sim.Healed, sim.Probed:
 		l.Where = ""
