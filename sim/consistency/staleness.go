@@ -116,6 +116,13 @@ func wilson(k, n uint64) (low, high uint64) {
 	return uint64(max(middle-spread, 0) / whole * 1e6), uint64(min((middle+spread)/whole, 1) * 1e6)
 }
 
+// IsStale reports whether an operation is a successful read that missed a write which was
+// acknowledged before the read began.
+func (x *Index) IsStale(op uint32) bool {
+	o, slot := &x.h.ops[op], x.slot[op]
+	return !o.Kind.isWrite() && slot != none && x.ackedAt(x.supersededBy[slot]) < o.Invoked
+}
+
 // Staleness measures stale reads and checks BoundedStaleness.
 func (x *Index) Staleness() (Staleness, Finding) {
 	h := x.h

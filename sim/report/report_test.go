@@ -33,7 +33,12 @@ assert: [{always: contract}, {always: convergence}, {measure: propagation}]
 
 func run(t *testing.T, seed uint64) *scenario.Run {
 	t.Helper()
-	f, err := scenario.Parse([]byte(small))
+	return runScenario(t, small, seed)
+}
+
+func runScenario(t *testing.T, text string, seed uint64) *scenario.Run {
+	t.Helper()
+	f, err := scenario.Parse([]byte(text))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -99,7 +104,7 @@ func TestMeasurements(t *testing.T) {
 		{"bytes by purpose", byPurpose, stats.Traffic().Bytes},
 		{"bytes by link", byLink, stats.Traffic().Bytes},
 		{"nodes with the slowest write at the end", uint64(got.Propagation.Points[len(got.Propagation.Points)-1][4]), 4},
-		{"faults", uint64(len(got.Timeline.Faults)), 2},
+		{"faults", uint64(len(got.Timeline.Faults)), 1},
 	} {
 		if tt.got != tt.want || tt.want == 0 {
 			t.Errorf("%s: %d, want %d", tt.name, tt.got, tt.want)
@@ -124,8 +129,8 @@ func TestMeasurements(t *testing.T) {
 	if most < 1.8 || most > 4 {
 		t.Errorf("the largest lag is %v s, want about 2, the length of the partition", most)
 	}
-	if f := got.Timeline.Faults[0]; f.From != 1 || f.To != 3 || f.What != "from a to b" {
-		t.Errorf("first fault %+v, want one from a to b, lasting from 1 to 3 s", f)
+	if f := got.Timeline.Faults[0]; f.From != 1 || f.To != 3 || f.What != "between a and b" {
+		t.Errorf("first fault %+v, want one between a and b, lasting from 1 to 3 s", f)
 	}
 
 	rows := made.Tables()[0].Rows
@@ -153,7 +158,7 @@ func TestAbortedRun(t *testing.T) {
 	for _, f := range got.Timeline.Faults {
 		faults = append(faults, f.Kind+" "+f.What)
 	}
-	if want := []string{"net.cut from a to b", "net.cut from b to a", "disk.slow by=51.644057ms on a-1"}; !slices.Equal(faults, want) {
+	if want := []string{"net.partition between a and b", "disk.slow by=51.644057ms on a-1"}; !slices.Equal(faults, want) {
 		t.Errorf("faults %q, want %q", faults, want)
 	}
 	if got, want := got.Verdicts[0].Message, "SessionOrder violated at 1.5000s on a-1: shows nothing for sim/k, whose version 0.5000s@b-1 it had read"; got != want {

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"hearsay/node/fault"
+	"hearsay/sim"
 	"hearsay/sim/consistency"
+	"hearsay/sim/scenario"
 )
 
 // A Timeline contains the faults of a run and their effects on clients.
@@ -24,6 +26,16 @@ type Timeline struct {
 	// Width is the duration of each bucket, in seconds.
 	Width   float64  `json:"width"`
 	Buckets []Bucket `json:"buckets"`
+	// Regions has the same buckets for each region, which shows the sides of a partition separately.
+	// It is empty if there is only one region. OmittedRegions counts those that did not fit.
+	Regions        []RegionTimeline `json:"regions,omitempty"`
+	OmittedRegions int              `json:"omitted_regions,omitempty"`
+}
+
+// A RegionTimeline covers the nodes of one region, and the operations that were sent to them.
+type RegionTimeline struct {
+	Name    string   `json:"name"`
+	Buckets []Bucket `json:"buckets"`
 }
 
 // A Fault is a fault with its start and end, in seconds since the start of the workload.
@@ -38,6 +50,8 @@ type Fault struct {
 // had nothing to measure.
 type Bucket struct {
 	Outcomes [3]int `json:"outcomes"` // by consistency.Outcome
+	// Stale counts the successful reads that missed an acknowledged write.
+	Stale int `json:"stale"`
 	// Writes is the latency of successful writes: the median, the 95th and 99th percentiles, and the
 	// maximum.
 	Writes [4]*float64 `json:"writes"`
@@ -47,44 +61,40 @@ type Bucket struct {
 }
 
 const (
-	maxBuckets = 100
-	dotColumns = 300
-	dotsInEach = 6 // dots per column, for each kind and outcome
+	maxBuckets   = 100
+	maxTimelines = 20 // regions that get a timeline of their own
+	dotColumns   = 300
+	dotsInEach   = 6 // dots per column, for each kind and outcome
 )
 
 func (w *analyzedRun) timeline() *Timeline {
 	h, healed := w.History, w.Result.Config.For
 	span := max(min(healed, w.Result.At)-w.workloadStart, time.Millisecond)
 	buckets := min(max(h.Len()/60, 10), maxBuckets) // aim for at least 60 operations in each bucket, so that quantiles are meaningful
-	t := &Timeline{To: w.since(int64(w.Result.At)), Healed: w.since(int64(healed)), Faults: w.faults(), Width: seconds(span) / float64(buckets), Buckets: make([]Bucket, buckets)}
+	t := &Timeline{To: w.since(int64(w.Result.At)), Healed: w.since(int64(healed)), Faults: w.faults(), Width: seconds(span) / float64(buckets)}
 	// place divides the span into n equal parts, and returns the part that contains at.
 	place := func(at time.Duration, n int) int {
 		return int(min(max(at-w.workloadStart, 0), span-1) * time.Duration(n) / span)
+	}
+	bucketOf := func(at time.Duration) int { return place(at, buckets) }
+	samples := slices.DeleteFunc(slices.Clone(w.Samples), func(s scenario.Sample) bool { return s.At < w.workloadStart || s.At >= w.workloadStart+span })
+	t.Buckets = w.buckets(buckets, bucketOf, samples, "")
+	if regions := w.Result.Config.Topology.Regions; len(regions) > 1 {
+		for _, name := range regions[:min(len(regions), maxTimelines)] {
+			t.Regions = append(t.Regions, RegionTimeline{name, w.buckets(buckets, bucketOf, samples, name)})
+		}
+		t.OmittedRegions = len(regions) - len(t.Regions)
 	}
 	type class struct {
 		kind    consistency.Kind
 		outcome consistency.Outcome
 		column  int
 	}
-	writes, dots := make([][]int64, buckets), map[class][]uint32{}
+	dots := map[class][]uint32{}
 	for i := range uint32(h.Len()) {
 		op := h.Op(i)
-		at := time.Duration(op.Invoked)
-		bucket := place(at, buckets)
-		t.Buckets[bucket].Outcomes[op.Outcome]++
-		if op.Outcome == consistency.OK && op.Kind <= consistency.Delete {
-			writes[bucket] = append(writes[bucket], op.Returned-op.Invoked)
-		}
-		c := class{op.Kind, op.Outcome, place(at, dotColumns)}
+		c := class{op.Kind, op.Outcome, place(time.Duration(op.Invoked), dotColumns)}
 		dots[c] = append(dots[c], i)
-	}
-	for i := range t.Buckets {
-		t.Buckets[i].Writes = quantiles(writes[i])
-	}
-	for _, sample := range w.Samples {
-		if sample.At >= w.workloadStart && sample.At < w.workloadStart+span {
-			t.Buckets[place(sample.At, buckets)].addLag(sample.ResolvedLag)
-		}
 	}
 	for kind := consistency.Put; kind <= consistency.List; kind++ {
 		for outcome := consistency.OK; outcome <= consistency.Info; outcome++ {
@@ -96,10 +106,42 @@ func (w *analyzedRun) timeline() *Timeline {
 	return t
 }
 
-// addLag updates the bucket with one sample of the lag of every node. A lag of 0 means that the node
-// is down.
-func (b *Bucket) addLag(lags []time.Duration) {
-	up := slices.DeleteFunc(slices.Clone(lags), func(d time.Duration) bool { return d == 0 })
+// buckets distributes the operations and samples of a region over n buckets, or those of all regions
+// if region is empty.
+func (w *analyzedRun) buckets(n int, bucketOf func(time.Duration) int, samples []scenario.Sample, region string) []Bucket {
+	h, topology := w.History, w.Result.Config.Topology
+	buckets, writes := make([]Bucket, n), make([][]int64, n)
+	for i := range uint32(h.Len()) {
+		op := h.Op(i)
+		if region != "" && h.Region(op.Node) != region {
+			continue
+		}
+		b := bucketOf(time.Duration(op.Invoked))
+		buckets[b].Outcomes[op.Outcome]++
+		if w.index.IsStale(i) {
+			buckets[b].Stale++
+		}
+		if op.Outcome == consistency.OK && op.Kind <= consistency.Delete {
+			writes[b] = append(writes[b], op.Returned-op.Invoked)
+		}
+	}
+	for b := range buckets {
+		buckets[b].Writes = quantiles(writes[b])
+	}
+	for _, sample := range samples {
+		var up []time.Duration
+		for machine, lag := range sample.ResolvedLag {
+			if lag != 0 && (region == "" || topology.Regions[topology.Home[machine]] == region) { // the lag is 0 while a node is down
+				up = append(up, lag)
+			}
+		}
+		buckets[bucketOf(sample.At)].addLag(up)
+	}
+	return buckets
+}
+
+// addLag updates the bucket with one sample of the lags of the nodes that are up.
+func (b *Bucket) addLag(up []time.Duration) {
 	if len(up) == 0 {
 		return
 	}
@@ -137,15 +179,31 @@ func quantiles(times []int64) (q [4]*float64) {
 
 func (w *analyzedRun) faults() []Fault {
 	faults := []Fault{}
-	for _, f := range w.Result.Config.Faults {
+	for rest := w.Result.Config.Faults; len(rest) > 0; rest = rest[1:] {
+		f := rest[0]
 		if f.At >= w.Result.At {
 			continue
 		}
+		// A scenario expands "A <-> B" into a fault for each direction. List the two as one.
+		if len(rest) > 1 && isReverse(f, rest[1]) {
+			f.Groups, f.From, f.To, rest = [][]int{f.From, f.To}, nil, nil, rest[1:]
+			if fault.Is[fault.NetCut](f.Spec) {
+				f.Spec = fault.NetPartition{}
+			}
+		}
 		named := fault.Fault{On: w.describeNodes(f.On), From: w.describeNodes(f.From), To: w.describeNodes(f.To), By: w.describeNodes(f.By)}
+		for _, group := range f.Groups {
+			named.Groups = append(named.Groups, w.describeNodes(group))
+		}
 		what := strings.Join(append(fault.Args(f.Spec), named.Where()), " ")
 		faults = append(faults, Fault{f.Spec.Kind().Name, w.since(int64(f.At)), w.since(int64(f.At + f.For)), what})
 	}
 	return faults
+}
+
+// isReverse reports whether g is the same fault as f, but in the opposite direction.
+func isReverse(f, g sim.Fault) bool {
+	return len(f.From) > 0 && f.Spec == g.Spec && f.At == g.At && f.For == g.For && slices.Equal(f.From, g.To) && slices.Equal(f.To, g.From)
 }
 
 // describeNodes names machines, or whole regions.
@@ -168,7 +226,7 @@ func (w *analyzedRun) describeNodes(machines []int) []string {
 	}
 	const most = 4
 	if len(names) > most {
-		return append(names[:most-1], fmt.Sprintf("and %d more", len(names)-most+1))
+		return append(names[:most-1], fmt.Sprintf("%d more", len(names)-most+1))
 	}
 	return names
 }

@@ -7,7 +7,7 @@ import { type Box, charWidth, EndLabels, Figure, formatLatency, Grid, Legend, Li
 import { linear, logarithmic, type Scale } from "./scales";
 import { sum } from "./statistics";
 import { type Column, DataTable } from "./tables";
-import type { Fault, Timeline as Data } from "./types";
+import type { Bucket, Fault, Timeline as Data } from "./types";
 import { digits, time } from "./units";
 
 /** The names and colors of the outcomes of an operation, indexed by consistency.Outcome. */
@@ -124,17 +124,49 @@ const Lag = (panel: Panel) => <BucketLines {...panel} field="resolved_lag" names
 
 const rate = (t: Data, counts: number[]) => sum(counts, (n) => n) / t.width;
 
-function Throughput({ t, x, box, clip }: Panel) {
-  const y = linear(0, 1.05 * Math.max(1, ...t.buckets.map((b) => rate(t, b.outcomes))), box.bottom, box.top);
-  const bars = t.buckets.flatMap((b, i) => b.outcomes.map((n, outcome) => {
-    const left = x(i * t.width), bottom = y(rate(t, b.outcomes.slice(0, outcome))), top = y(rate(t, b.outcomes.slice(0, outcome + 1)));
-    return n > 0 && <rect x={left} y={top} width={Math.max(1, x((i + 1) * t.width) - left - 1)} height={bottom - top} fill={paint(outcomes[outcome][1])} />;
+/** The names and colors of the parts of a bar, from the bottom up. */
+const parts: typeof outcomes = [outcomes[0], ["stale read", "stale"], outcomes[1], outcomes[2]];
+
+const partsOf = ({ outcomes: [ok, failed, unknown], stale }: Bucket) => [ok - stale, stale, failed, unknown];
+
+const peakRate = (t: Data, buckets: Bucket[]) => Math.max(1, ...buckets.map((b) => rate(t, b.outcomes)));
+
+/** Draws the operations per second as stacked bars, on an axis that reaches `peak`. */
+function Throughput({ t, x, box, clip, title = "Operations per second", peak = peakRate(t, t.buckets) }: Panel & { title?: string; peak?: number }) {
+  const y = linear(0, 1.05 * peak, box.bottom, box.top);
+  const bars = t.buckets.flatMap((b, i) => partsOf(b).map((n, part, all) => {
+    const left = x(i * t.width), bottom = y(rate(t, all.slice(0, part))), top = y(rate(t, all.slice(0, part + 1)));
+    return n > 0 && <rect x={left} y={top} width={Math.max(1, x((i + 1) * t.width) - left - 1)} height={bottom - top} fill={paint(parts[part][1])} />;
   }));
-  return <><Grid box={box} y={y} format={digits} ticks={2} title="Operations per second" /><g clip-path={clip}>{bars}</g></>;
+  return <><Grid box={box} y={y} format={digits} ticks={2} title={title} /><g clip-path={clip}>{bars}</g></>;
 }
 
-const panels = [[Operations, 190], [WriteLatency, 130], [Lag, 110], [Throughput, 90]] as const;
+const regionBars = 50, regionLag = 30, regionGap = 12, regionHeight = regionBars + regionGap + regionLag;
+
+/** Draws the operations of one region, and below them the lag of its slowest node. All regions share their scales. */
+function Region({ t, x, box, clip, name, buckets }: Panel & { name: string; buckets: Bucket[] }) {
+  const all = t.regions!.flatMap((r) => r.buckets), lagBox = { ...box, top: box.bottom - regionLag };
+  const longest = Math.max(1e-3, ...all.map((b) => b.resolved_lag[1] ?? 0)), y = linear(0, longest, lagBox.bottom, lagBox.top);
+  y.ticks = () => [longest]; // there is room for only one label
+  const lag: Series = { name: "lag", color: "s1", points: buckets.map((b, i) => [(i + 0.5) * t.width, b.resolved_lag[1]]) };
+  return (
+    <g class="region">
+      <Throughput t={{ ...t, buckets }} {...{ x, clip }} box={{ ...box, bottom: box.top + regionBars }} title={`${name}: operations per second, and lag`} peak={peakRate(t, all)} />
+      <Grid box={lagBox} y={y} format={time} />
+      <g clip-path={clip}><Line series={lag} x={x} y={y} /></g>
+      <EndLabels box={lagBox} series={[lag]} x={x} y={y} />
+    </g>
+  );
+}
+
+const clusterPanels = [[Operations, 190], [WriteLatency, 130], [Lag, 110], [Throughput, 90]] as const;
 const panelGap = 40;
+
+/** Summarizes the bucket of a region for the tooltip. */
+function describeBucket(b: Bucket) {
+  const problems = ["stale", "failed", "unknown"].map((name, k) => partsOf(b)[k + 1] > 0 && `${count(partsOf(b)[k + 1])} ${name}`);
+  return [...problems, b.resolved_lag[1] !== null && `lag ${time(b.resolved_lag[1])}`].filter(Boolean).join(", ") || "–";
+}
 
 function readAt(t: Data, at: number): Reading {
   const rows: Reading["rows"] = t.faults.filter((f) => f.from <= at && at < f.to).slice(0, 6).map((f) => [f.kind, f.what]);
@@ -145,18 +177,26 @@ function readAt(t: Data, at: number): Reading {
     for (const outcome of [1, 2]) if (bucket.outcomes[outcome]) rows.push([outcomes[outcome][0], count(bucket.outcomes[outcome])]);
     if (maxLag !== null) rows.push(["lag p50 / max", `${time(medianLag)} / ${time(maxLag)}`]);
     if (p50 !== null) rows.push(["writes p50 / p99", `${time(p50)} / ${time(p99)}`]);
+    for (const region of t.regions ?? []) rows.push([region.name, describeBucket(region.buckets[Math.floor(at / t.width)])]);
   }
   return { at, title: `${at.toFixed(1)} s`, rows };
 }
 
-function BucketTable({ t }: { t: Data }) {
-  const columns = (field: keyof Data["buckets"][number], names: string[]) => names.map((name, k): Column<number> => [name, (i) => t.buckets[i][field][k]]);
+/** Lists the buckets of the whole cluster, or those of each region. */
+function BucketTable({ t, regions }: { t: Data; regions?: Data["regions"] }) {
+  const rows = (regions ?? [{ name: "", buckets: t.buckets }]).flatMap(({ name, buckets }) => buckets.map((b, i) => ({ ...b, name, from: i * t.width })));
+  type Row = (typeof rows)[number];
+  const columns = (field: Exclude<keyof Bucket, "stale">, names: string[]) => names.map((name, k): Column<Row> => [name, (b) => b[field][k]]);
+  const region: Column<Row>[] = regions ? [["region", (b) => b.name]] : [];
   return (
     <DataTable
-      rows={[...t.buckets.keys()]}
+      title={regions && "Show the regions as a table"}
+      rows={rows}
       columns={[
-        ["from (s)", (i) => i * t.width, digits],
+        ...region,
+        ["from (s)", (b) => b.from, digits],
         ...columns("outcomes", ["succeeded", "failed", "unknown"]),
+        ["stale reads", (b) => b.stale],
         ...columns("writes", ["writes p50 (s)", "p95", "p99", "max"]),
         ...columns("resolved_lag", ["lag p50 (s)", "lag max (s)"]),
       ]}
@@ -171,6 +211,8 @@ export function Timeline({ timeline: t, operations }: { timeline: Data; operatio
   // Clients stop when the faults heal, so the default view ends shortly after that.
   const [from, to] = zoomed ?? [Math.min(0, faults[0]?.from ?? 0), Math.min(t.to, 1.03 * t.healed)];
   const top = 8, belowLanes = top + lanes.length * laneHeight;
+  const regionPanels = (t.regions ?? []).map((region) => [(panel: Panel) => Region({ ...panel, ...region }), regionHeight] as const);
+  const panels = [...clusterPanels, ...regionPanels];
   const panelTop = (i: number) => belowLanes + 32 + sum(panels.slice(0, i), ([, h]) => h + panelGap);
   const bottom = panelTop(panels.length) - panelGap, height = bottom + 26;
   const sampled = t.dots?.length ?? 0;
@@ -199,14 +241,16 @@ export function Timeline({ timeline: t, operations }: { timeline: Data; operatio
   }
 
   return (
-    <Card id="timeline" title="Timeline" about="Times are in seconds since the workload started. Faults are at the top, and their effects on clients are below. Drag to zoom in.">
+    <Card id="timeline" title="Timeline" about="Times are in seconds since the workload started. Faults are at the top, and their effects on clients are below: first for the whole cluster, then for each region. Drag to zoom in.">
       <div class="spread">
-        <Legend entries={[...outcomes, ["read", "soft"], ["write", "soft", "square"]]} />
+        <Legend entries={[...parts, ["read", "soft"], ["write", "soft", "square"]]} />
         {zoomed && <button class="small" onClick={() => setZoomed(undefined)}>Reset zoom</button>}
       </div>
       <Figure>{draw}</Figure>
       {sampled < operations && <p class="note">The chart shows {count(sampled)} of {count(operations)} operations: for each moment the fastest, the slowest and a few in between.</p>}
+      {t.omitted_regions && <p class="note">The chart omits the last {plural(t.omitted_regions, "region")}.</p>}
       <BucketTable t={t} />
+      {t.regions && <BucketTable t={t} regions={t.regions} />}
       {faults.length > 0 && <DataTable title="Show the faults as a table" rows={faults} columns={[["fault", (f) => f.kind], ["from (s)", (f) => f.from], ["to (s)", (f) => f.to], ["details", (f) => f.what]]} />}
     </Card>
   );

@@ -85,7 +85,16 @@ export interface Timeline {
   faults: Fault[];
   dots: [start: number, latency: number, kind: number, outcome: number][] | null;
   width: number;
-  buckets: { outcomes: number[]; writes: (number | null)[]; resolved_lag: (number | null)[] }[];
+  buckets: Bucket[];
+  regions?: { name: string; buckets: Bucket[] }[];
+  omitted_regions?: number;
+}
+
+export interface Bucket {
+  outcomes: number[];
+  stale: number;
+  writes: (number | null)[];
+  resolved_lag: (number | null)[];
 }
 
 export interface Fault {

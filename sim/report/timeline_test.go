@@ -1,0 +1,58 @@
+package report_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"hearsay/sim/report"
+)
+
+// While b can receive but not send, a misses the writes of b, and b misses nothing.
+func TestTimelineSeparatesRegions(t *testing.T) {
+	timeline := timelineOf(t, strings.NewReplacer("region:a <-> region:b", "b -> a", ", roam: {every: 1s}", "", "count: 5", "count: 50").Replace(small))
+	if len(timeline.Regions) != 2 || len(timeline.Faults) != 1 || timeline.Faults[0].What != "from b to a" {
+		t.Fatalf("%d regions and the faults %v, want 2 regions and one fault from b to a", len(timeline.Regions), timeline.Faults)
+	}
+	var staleInA, staleInB int
+	for i, all := range timeline.Buckets {
+		a, b := timeline.Regions[0].Buckets[i], timeline.Regions[1].Buckets[i]
+		if a.Stale+b.Stale != all.Stale || a.Outcomes[0]+b.Outcomes[0] != all.Outcomes[0] || max(*a.ResolvedLag[1], *b.ResolvedLag[1]) != *all.ResolvedLag[1] {
+			t.Errorf("bucket %d: %+v and %+v do not add up to %+v", i, a, b, all)
+		}
+		if at := float64(i) * timeline.Width; at >= 1 && at < 3 {
+			staleInA, staleInB = staleInA+a.Stale, staleInB+b.Stale
+		}
+	}
+	if staleInA <= staleInB {
+		t.Errorf("during the fault a has %d stale reads and b has %d, want more in a", staleInA, staleInB)
+	}
+}
+
+func TestTimelineLimitsRegions(t *testing.T) {
+	var regions []string
+	for i := range 21 {
+		regions = append(regions, fmt.Sprintf("{id: r%d, at: [50, %d], nodes: 1}", i, i))
+	}
+	timeline := timelineOf(t, `scenario: v1
+name: many
+time: {warmup: 4s, run: 1s}
+topology: {regions: [`+strings.Join(regions, ", ")+`]}
+workload: {sessions: 1, arrival: {rate: 10/s}}
+faults: [{for: 100ms, do: net.partition, groups: [[r0, r1], r2, r3]}]
+assert: [{always: contract}]
+`)
+	if len(timeline.Regions) != 20 || timeline.OmittedRegions != 1 {
+		t.Errorf("%d regions and %d omitted, want 20 and 1", len(timeline.Regions), timeline.OmittedRegions)
+	}
+	if f := timeline.Faults; len(f) != 1 || f[0].What != "between r0-1, r1-1 and r2-1 and r3-1" {
+		t.Errorf("faults %v, want one partition with three sides", f)
+	}
+}
+
+func timelineOf(t *testing.T, text string) *report.Timeline {
+	t.Helper()
+	made := &report.Report{}
+	made.Add(runScenario(t, text, 1), 0, "", nil)
+	return made.Runs[0].Timeline
+}
