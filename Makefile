@@ -151,6 +151,7 @@ test-programs:
 	@$(call need,chromium,chromium)
 	@$(call need,clojure,clojure default-jre-headless)
 	@$(call need,curl,curl)
+	@$(call need,redis-server,redis-server)
 
 $(GOTESTSUM):
 	GOBIN=$(CURDIR)/.cache/bin go install gotest.tools/gotestsum@$(GOTESTSUM_VERSION)

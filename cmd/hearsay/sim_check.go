@@ -1,9 +1,10 @@
 package main
 
 import (
-	"errors"
 	"fmt"
-	"os"
+	"slices"
+	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -15,49 +16,70 @@ func newSimCheck() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check HISTORY",
 		Short: "Check the guarantees in a recorded history",
-		Long: `Check a history of client operations against the consistency guarantees. HISTORY is the
-history.bin that 'hearsay sim run --report' writes. The run is not repeated, so you can apply
-the current checks to a history that an older version recorded.
+		Long: `Check a history of client operations against the consistency guarantees. Only the properties
+marked as guaranteed affect the verdict. The others are shown for information.
 
-Only the properties marked as guaranteed affect the verdict: those that hearsay guarantees
-for the run's clients and faults, and those that its scenario asserts with "always". The
-other properties are shown for information.
+HISTORY may be the history.bin that 'hearsay sim run --report' writes. The run is not repeated,
+so you can apply the current checks to a history that an older version recorded. Guaranteed are
+the properties that hearsay guarantees for the run's clients and faults, those that its scenario
+asserts with "always", and those in --require.
 
-Use --edn to export the history for Jepsen's checkers, Elle and Knossos.
+HISTORY may also come from any other store, as JSON Lines with one operation on each line:
+
+  {"op": "put", "key": "k", "value": "a", "start": 10, "end": 20}
+  {"op": "get", "key": "k", "value": "a", "start": 30, "end": 40}
+
+docs/histories.md defines the format. Unless the operations have versions, only no_thin_air_reads
+and linearizable can be checked. These two are guaranteed unless --require lists others.
 
 Exit codes:
   0    passed
   10   a guaranteed property was violated
-  13   not checked: the history is empty, its run was aborted, or an "always" examined nothing
+  13   not checked: the history is empty, its run was aborted, a required property examined
+       nothing, or the search for linearizations did not finish
   16   the file is not a history`,
-		Example: "  hearsay sim check out/report-data/history.bin\n  hearsay sim check out/report-data/history.bin --edn out/history.edn",
+		Example: `  hearsay sim check out/report-data/history.bin
+  hearsay sim check out/report-data/history.bin --edn out/history.edn
+  hearsay sim check redis.jsonl
+  hearsay sim check replica.jsonl --require no_thin_air_reads,read_your_writes`,
 	}
-	edn := cmd.Flags().String("edn", "", "also write the history to this `FILE`, in the format of Elle's rw-register checker")
+	var properties []string
+	for _, p := range consistency.Properties() {
+		properties = append(properties, string(p))
+	}
+	edn := cmd.Flags().String("edn", "", "also write a history.bin to this `FILE`, in the format of Elle's rw-register checker")
+	require := cmd.Flags().StringSlice("require", nil, "the `PROPERTIES` that the history must have, with commas")
+	completeFlag(cmd, "require", cobra.FixedCompletions(properties, cobra.ShellCompDirectiveNoFileComp))
+	timeout := cmd.Flags().Duration("timeout", time.Minute, "how long to search for linearizations of a history without versions")
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
-		h, o, err := experiment.ReadHistory(files[0])
+		var required []consistency.Property
+		for _, name := range *require {
+			if !slices.Contains(properties, name) {
+				return usageError("--require has %q, want some of %s", name, strings.Join(properties, ", "))
+			}
+			required = append(required, consistency.Property(name))
+		}
+		if *timeout <= 0 {
+			return usageError("--timeout is %v, want more than 0", *timeout)
+		}
+		h, err := experiment.ReadHistory(files[0])
 		if err != nil {
 			return err
 		}
 		if *edn != "" {
-			if err := writeEDN(*edn, h); err != nil {
+			if err := h.WriteEDN(*edn); err != nil {
 				return err
 			}
 		}
-		result := experiment.CheckHistory(h, o)
+		slow := time.AfterFunc(time.Second, func() { fmt.Fprintf(cmd.ErrOrStderr(), "checking %s\n", files[0]) })
+		result := h.Check(cmd.Context(), required, *timeout)
+		slow.Stop()
 		if err := printResult(cmd, historyReport(result)); err != nil || result.Passed {
 			return err
 		}
 		return experiment.Errorf(result.Code, "%s: %s", files[0], result.Verdict)
 	}
 	return cmd
-}
-
-func writeEDN(path string, h *consistency.History) error {
-	f, err := os.Create(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(h.WriteEDN(f), f.Close())
 }
 
 type historyReport experiment.HistoryResult
@@ -71,6 +93,9 @@ func (r historyReport) String() string {
 		}
 		if p.Checked > 0 {
 			result = fmt.Sprintf("%d of %d violated", p.Violations, p.Checked)
+		}
+		if p.Undecided > 0 {
+			result += fmt.Sprintf(", %d unknown", p.Undecided)
 		}
 		rows = append(rows, row(p.Name, guaranteed, result, p.Message))
 	}

@@ -15,6 +15,34 @@ import (
 	"hearsay/store"
 )
 
+func TestSimCheckJSONLines(t *testing.T) {
+	const put, miss = `{"op":"put","key":"k","value":1,"start":0,"end":1}` + "\n", `{"op":"get","key":"k","value":null,"start":2,"end":3}` + "\n"
+	hit := strings.Replace(miss, "null", "1", 1)
+	for _, tt := range []struct {
+		text, flag string
+		code       int
+		want       string
+	}{
+		{put + hit, "", 0, "passed"},
+		{put + miss, "", 10, "FAILED: violates linearizable"},
+		{put + miss, "--require=no_thin_air_reads", 0, "passed"},
+		{put + hit, "--require=causal", 13, "not checked: causal: the history has no versions"},
+		{put + hit, "--require=casual", exitUsage, "want some of"},
+		{put + hit, "--timeout=1ns", 13, "unknown: linearizable"},
+		{put, "", 13, "no read succeeded"},
+		{"", "", 13, "not checked"},
+		{put + "{}", "", 16, "h.jsonl: line 2"},
+	} {
+		path := filepath.Join(t.TempDir(), "h.jsonl")
+		if err := os.WriteFile(path, []byte(tt.text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if r := hearsay(t, append([]string{"sim", "check", path}, strings.Fields(tt.flag)...)...); r.code != tt.code || !strings.Contains(r.stdout+r.stderr, tt.want) {
+			t.Errorf("%s%s: exit code %d, want %d and %q:\n%s%s", tt.text, tt.flag, r.code, tt.code, tt.want, r.stdout, r.stderr)
+		}
+	}
+}
+
 func TestSimCheckVerdict(t *testing.T) {
 	// A session writes at one node, and then misses its write at another.
 	var missed consistency.History

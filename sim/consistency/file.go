@@ -6,6 +6,7 @@
 package consistency
 
 import (
+	"bufio"
 	"compress/flate"
 	"encoding/gob"
 	"errors"
@@ -49,6 +50,12 @@ func (h *History) Write(to io.Writer, o Options) error {
 		f.Nodes = append(f.Nodes, [2]string{name, h.Region(uint32(i))})
 	}
 	return errors.Join(gob.NewEncoder(packed).Encode(f), packed.Close())
+}
+
+// IsFile reports whether in begins like a history file that Write produced. It consumes nothing.
+func IsFile(in *bufio.Reader) bool {
+	start, _ := in.Peek(len(magic)) // whoever reads next gets the error
+	return string(start) == magic
 }
 
 // Read reads a history file that Write produced, and validates it.

@@ -32,6 +32,14 @@ const (
 	Availability         Property = "availability"
 )
 
+// Properties returns all properties, in the order of Report.Findings.
+func Properties() (all []Property) {
+	for _, f := range Check(&History{}, Options{}).Findings {
+		all = append(all, f.Property)
+	}
+	return all
+}
+
 // The reasons for a violation. In each, %s stands for the version that the operation should have
 // seen.
 const (

@@ -110,6 +110,8 @@ var mayImport = map[string]importRule{
 
 	"sim/consistency": {pure: true, internal: []string{"clock", "store"}, external: []string{hdr}},
 
+	"sim/consistency/jsonl": {internal: []string{"clock", "store", "sim/consistency"}, external: []string{"github.com/anishathalye/porcupine"}},
+
 	"sim": {pure: true, internal: []string{"node/fault", "node/wan/latency", "clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "node/profile", "sim/consistency"}},
 
 	// What runs the nodes and what checks the run know nothing of each other.
@@ -158,7 +160,7 @@ var mayImport = map[string]importRule{
 
 	"cmd/internal/migrate": {internal: []string{"store", "node", "node/kv", "node/client"}, external: []string{sqlite}},
 
-	"cmd/internal/experiment": {internal: []string{"sim", "sim/consistency", "sim/explain", "sim/explore", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/web"}},
+	"cmd/internal/experiment": {internal: []string{"sim", "sim/consistency", "sim/consistency/jsonl", "sim/explain", "sim/explore", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/web"}},
 	"cmd/internal/calibrate":  {internal: []string{"cmd/internal/experiment", "node/wan", "sim", "sim/scenario"}},
 
 	"cmd/internal/operate": {internal: []string{"cmd/internal/migrate", "store", "node", "node/client", "node/server/backup"}},

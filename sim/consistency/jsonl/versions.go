@@ -1,0 +1,165 @@
+package jsonl
+
+import (
+	"fmt"
+	"hash/maphash"
+	"slices"
+	"strings"
+
+	"hearsay/sim/consistency"
+	"hearsay/store"
+)
+
+// needVersions lists the properties that can be checked only if the operations have versions.
+var needVersions = []consistency.Property{
+	consistency.ReadYourWrites, consistency.MonotonicReads, consistency.MonotonicWrites, consistency.WritesFollowReads,
+	consistency.Causal, consistency.LWWInversion,
+}
+
+// validateVersions checks that all versions are of one kind, and that every operation has one unless
+// its client cannot know it.
+func (h *History) validateVersions() error {
+	isInteger := func(o *operation) bool { return o.version.Origin == store.Origin{} }
+	for _, o := range h.ops {
+		switch {
+		case o.Version == "" && o.Outcome == OK && (o.isWrite() || o.value != ""):
+			return fmt.Errorf(`line %d has no "version", but line %d has one; record versions for all successful operations or for none`, o.line, h.versioned.line)
+		case o.Version != "" && isInteger(o) != isInteger(h.versioned):
+			return fmt.Errorf("line %d and line %d have different kinds of versions, which cannot be compared", o.line, h.versioned.line)
+		}
+	}
+	return nil
+}
+
+// validateSessions checks that the operations of a session have an order. Operations that start at the
+// same instant are one unordered step, as in package consistency.
+func (h *History) validateSessions() error {
+	for _, ops := range groupBy(h.byStart(), func(o *operation) string { return string(o.Session) }) {
+		last := ops[0] // the operation that ends last so far
+		for _, o := range ops {
+			if o.Session != "" && last.Start < o.Start && o.Start < last.End {
+				return fmt.Errorf("line %d starts before line %d of the same session ends; give concurrent operations different sessions", o.line, last.line)
+			}
+			if o.End > last.End {
+				last = o
+			}
+		}
+	}
+	return nil
+}
+
+// An orderedHistory has the operations whose versions are known, in the form that package consistency
+// checks.
+type orderedHistory struct {
+	history consistency.History
+	ops     []*operation // by their number in history
+	// complete has the keys for which history has every operation that matters.
+	complete map[string]bool
+	sessions map[Text]uint32
+	seed     maphash.Seed
+}
+
+// inVersionOrder converts h for package consistency. The result is empty if h has no versions.
+func (h *History) inVersionOrder() *orderedHistory {
+	ordered := &orderedHistory{complete: map[string]bool{}, sessions: map[Text]uint32{}, seed: maphash.MakeSeed()}
+	if h.versioned != nil {
+		for _, ops := range h.byKey() {
+			ordered.addKey(ops)
+		}
+	}
+	return ordered
+}
+
+// addKey adds the operations of one key, which are sorted by start.
+func (h *orderedHistory) addKey(ops []*operation) {
+	written := map[store.Version]bool{}
+	var unanswered []*operation // writes whose client did not learn their version
+	var removal *operation      // the first write that can make the key disappear
+	for _, o := range ops {
+		if !o.isWrite() {
+			continue
+		}
+		if removal == nil && o.produces("") {
+			removal = o
+		}
+		if o.Version == "" {
+			unanswered = append(unanswered, o)
+		} else {
+			written[o.version] = true
+			h.add(o)
+		}
+	}
+	h.complete[ops[0].Key] = true
+	for _, o := range ops {
+		if o.isWrite() {
+			continue
+		}
+		if o.Version == "" && removal != nil && removal.Start <= o.End {
+			// The read found nothing, and there is no telling which delete it saw, if any.
+			h.complete[o.Key] = false
+			continue
+		}
+		h.add(o)
+		if o.Version == "" || written[o.version] {
+			continue
+		}
+		// The version may belong to an unanswered write. If several have this value, assume the one that
+		// started first and ignore its session, because that cannot cause a false violation.
+		if i := slices.IndexFunc(unanswered, func(w *operation) bool { return w.produces(o.value) }); i >= 0 {
+			w := *unanswered[i]
+			w.Session, w.Version, w.version = "", o.Version, o.version
+			written[w.version] = true
+			h.add(&w)
+		}
+	}
+}
+
+func (h *orderedHistory) add(o *operation) {
+	op := consistency.Op{
+		Session: consistency.NoSession, Node: h.history.Node("", ""), Key: h.history.Key(o.Key),
+		Invoked: o.Start, Returned: o.End, Version: o.version, Expires: o.Expires,
+		Hash: maphash.String(h.seed, o.value), Tombstone: o.value == "" && o.Version != "",
+	}
+	switch o.Op.Op {
+	case Get:
+		op.Kind = consistency.Get
+	case Put:
+		op.Kind = consistency.Put
+	case Delete:
+		op.Kind = consistency.Delete
+	}
+	if o.Outcome == Unknown {
+		op.Outcome = consistency.Info
+	}
+	if o.Session != "" {
+		if _, known := h.sessions[o.Session]; !known {
+			h.sessions[o.Session] = uint32(len(h.sessions))
+		}
+		op.Session = h.sessions[o.Session]
+	}
+	h.history.Add(op)
+	h.ops = append(h.ops, o)
+}
+
+// finding restates f in terms of the lines of the file.
+func (h *orderedHistory) finding(f consistency.Finding) Finding {
+	result := Finding{Property: f.Property, Checked: f.Checked, Violations: f.Violations}
+	switch {
+	case f.Checked == 0 && len(h.sessions) == 0 && f.Property != consistency.LWWInversion:
+		result.Message = "the history has no sessions"
+	case f.Checked == 0:
+		result.Message = "it applies to no operation"
+	case !f.Holds():
+		culprit, reason := h.culprit(f), f.Reason
+		if i := slices.IndexFunc(h.ops, func(o *operation) bool { return o.Key == culprit.Key && o.version == f.Expected && o.isWrite() }); i >= 0 {
+			reason = strings.Replace(reason, "%s", h.ops[i].String(), 1)
+		}
+		result.Message = fmt.Sprintf("%v: %s", culprit, strings.Replace(reason, "%s", "a newer version that no write has", 1))
+	}
+	return result
+}
+
+// culprit returns the operation that violates the property of f.
+func (h *orderedHistory) culprit(f consistency.Finding) *operation {
+	return h.ops[f.Witness[len(f.Witness)-1]]
+}
