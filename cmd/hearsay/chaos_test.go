@@ -3,7 +3,6 @@ package main
 import (
 	"bufio"
 	"encoding/json"
-	"os"
 	"os/exec"
 	"strings"
 	"syscall"
@@ -139,8 +138,7 @@ func TestChaosNodes(t *testing.T) {
 
 func TestChaosPartition(t *testing.T) {
 	t.Setenv("HEARSAY_ADMIN", startDev(t, 3, 1).URL())
-	_, regions := listPlaces(t.Context(), os.Getenv("HEARSAY_ADMIN"))
-	a, b, c := regions[0], regions[1], regions[2]
+	const a, b, c = "us-east", "eu-west", "ap-northeast"
 	out := must(t, "chaos", "partition", a+","+b, c)
 	if want := "between " + a + ", " + b + " and " + c; strings.Count(out, "net.partition") != 1 || !strings.Contains(out, want) {
 		t.Errorf("chaos partition prints %q, want one fault %s", out, want)
