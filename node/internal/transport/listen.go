@@ -124,7 +124,7 @@ func (t *Transport) sniff(conn net.Conn) {
 // has if it starts like magic.
 func (t *Transport) readHead(g *guest) (conn net.Conn, head []byte, err error) {
 	g.conn.SetDeadline(time.Now().Add(t.cfg.DialTimeout))
-	if conn, err = t.acceptTLS(g.conn, func() { g.greeted.Store(true) }); err != nil {
+	if conn, err = t.acceptTLS(g.conn, func() { t.lobby.greet(g) }); err != nil {
 		return nil, nil, err
 	}
 	head = make([]byte, len(magic))
