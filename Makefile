@@ -176,10 +176,14 @@ profiles: build ## SEEDS=200 random clusters under each profile, and the read ag
 lessons: ## each lesson on SEEDS=200 seeds: the anomaly comes without its knob, and never with it
 	go test ./sim/lesson -run '^TestSeeds' -count=1 -seeds=$(SEEDS)
 
+# The exit code that the scenario in the shell variable file must have.
+EXPECTED_EXIT = $$([ "$$file" = sim/scenarios/fails-on-purpose.yaml ] && echo 10 || echo 0)
+
 scenarios: build ## every scenario in sim/scenarios, with all its seeds
 	@for file in sim/scenarios/*.yaml; do \
 		echo "$$file"; \
-		bin/hearsay sim run "$$file" >/dev/null || exit; \
+		bin/hearsay sim run "$$file" --report none >/dev/null; \
+		[ $$? = $(EXPECTED_EXIT) ] || { echo "$$file has an unexpected exit code" >&2; exit 1; }; \
 	done
 
 live: build ## one seed of each scenario that real nodes can run, on this machine: an hour
@@ -190,7 +194,7 @@ live: build ## one seed of each scenario that real nodes can run, on this machin
 			continue; \
 		fi; \
 		echo "$$file"; ran=1; \
-		bin/hearsay chaos run "$$file" --seed 1 || failed=1; \
+		bin/hearsay chaos run "$$file" --seed 1; [ $$? = $(EXPECTED_EXIT) ] || failed=1; \
 	done; [ -n "$$ran" ] && [ -z "$$failed" ]
 
 fuzz: ## each fuzz target on FUZZTIME=200000x inputs

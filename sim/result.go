@@ -161,13 +161,16 @@ func (r *Result) Command() string {
 // Report describes the run on one page. took is the real time that the run took, or 0 if it is
 // unknown.
 func (r *Result) Report(took time.Duration) string {
+	return fmt.Sprintf("%-13s %s\n%-13s %s\n", "verdict", r.verdict(), "replay", r.Command()) + r.Counters(took)
+}
+
+// Counters is Report without the verdict and the command, which do not apply to a scenario.
+func (r *Result) Counters(took time.Duration) string {
 	var b strings.Builder
 	line := func(name, format string, args ...any) {
 		fmt.Fprintf(&b, "%-13s %s\n", name, fmt.Sprintf(format, args...))
 	}
 	s := &r.Stats
-	line("verdict", "%s", r.verdict())
-	line("replay", "%s", r.Command())
 	line("digest", "%v after %d events", r.Digest, r.Events)
 	line("topology", "%s", r.topology())
 	line("faults", "%s", s.faults())

@@ -154,7 +154,7 @@ const (
 
 // The limits of a run.
 const (
-	MinNodes    = 3
+	MinNodes    = 3 // only without a Topology, which may have a single node
 	MaxNodes    = 1000
 	MaxSessions = 1 << 20
 	MaxFor      = 24 * time.Hour
@@ -225,13 +225,17 @@ func setDefault[T comparable](field *T, value T) {
 
 // Validate returns an error that names the first field that is out of its range.
 func (cfg Config) Validate() error {
+	nodes := MinNodes
+	if cfg.Topology != nil {
+		nodes = 1
+	}
 	cfg = cfg.Complete()
 	regions := MaxNodes
 	if cfg.Topology == nil {
 		regions = len(regionNames)
 	}
 	if err := cmp.Or(
-		checkRange("Nodes", cfg.Nodes, MinNodes, MaxNodes),
+		checkRange("Nodes", cfg.Nodes, nodes, MaxNodes),
 		checkRange("Regions", cfg.Regions, 1, min(cfg.Nodes, regions)),
 		checkRange("For", cfg.For, time.Millisecond, MaxFor),
 		checkRange("Settle", cfg.Settle, time.Millisecond, MaxFor),

@@ -41,7 +41,7 @@ func TestChaosRun(t *testing.T) {
 	if err := os.WriteFile(path, []byte(liveScenario), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	cmd := process(t.Context(), t, "chaos", "run", path, "--output", "json")
+	cmd := process(t.Context(), t, "chaos", "run", path, "--output", "json", "--verbose")
 	var log strings.Builder
 	cmd.Stderr = &log
 	out, err := cmd.Output()
@@ -49,8 +49,8 @@ func TestChaosRun(t *testing.T) {
 		t.Fatalf("chaos run: %v\n%s%s", err, out, log.String())
 	}
 	var r runReport
-	if err := json.Unmarshal(out, &r); err != nil {
-		t.Fatal(err)
+	if err := json.NewDecoder(strings.NewReader(string(out))).Decode(&r); err != nil || len(r.Verdicts) == 0 { // the summary follows
+		t.Fatalf("%v in %s", err, out)
 	}
 	for _, v := range r.Verdicts {
 		t.Logf("%s: %s", v.Assertion, v.Message)

@@ -157,7 +157,7 @@ func (sh docShell) command(ctx context.Context, line string) *exec.Cmd {
 	line = strings.NewReplacer("127.0.0.1", sh.host, "curl ", "curl --silent --show-error --noproxy '*' ").Replace(line)
 	cmd := exec.CommandContext(ctx, "bash", "-c", line)
 	cmd.Dir = sh.dir
-	cmd.Env = append(os.Environ(), asMain+"=1", "PATH="+sh.dir+":"+os.Getenv("PATH"), "TMPDIR="+sh.dir,
+	cmd.Env = append(os.Environ(), asMain+"=1", "PATH="+sh.dir+":"+os.Getenv("PATH"), "TMPDIR="+sh.dir, "HEARSAY_REPORT=",
 		"HEARSAY_LISTEN="+sh.host+":8700", "HEARSAY_ADMIN="+sh.host+":8700", "HEARSAY_API="+sh.host+":8701")
 	return cmd
 }

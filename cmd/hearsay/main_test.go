@@ -37,6 +37,7 @@ func (m withoutSettings) Run() int {
 	}
 	os.Setenv("HEARSAY_BALLAST", "0")           // it would take 128 MiB for each node
 	os.Setenv("HEARSAY_MONITOR", "127.0.0.1:0") // nodes must not compete for the default port
+	os.Setenv("HEARSAY_REPORT", noReport)       // a scenario would leave its report in this directory
 	return m.M.Run()
 }
 

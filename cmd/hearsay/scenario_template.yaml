@@ -1,19 +1,27 @@
-# An example scenario. Run it with 'hearsay sim run THIS-FILE'. Add --report out/report.html to get an
-# HTML report of the results.
+# An example scenario. 'hearsay sim run THIS-FILE' prints the answer to its question, and writes a
+# report with plots. docs/scenarios.md describes every field.
 scenario: v1
 name: my-scenario
 doc: >
-  Two regions are partitioned from each other for ten seconds, while clients use both. Do all writes
-  survive, and how stale are the reads?
+  Two regions are partitioned from each other, while clients use both. Do all writes survive, and how
+  does the length of the partition affect the staleness of reads?
+
+# Every value makes a variant of the run, in which it replaces "${partition}". The plots have these
+# values on their x axis. A second parameter would add a line for each of its values.
+vary: {partition: [1s, 5s, 10s]}
+
+# Each variant runs with this many seeds. More seeds give narrower confidence intervals.
+seeds: {count: 3}
 
 # The duration of the workload, and the time limit for the nodes to converge afterwards.
-time: {run: 30s, settle: 30s}
+time: {run: 15s, settle: 30s}
 
-# Network delays are derived from the location of each region: [latitude, longitude].
+# The name of a region determines its network delays. It can be a large city, an airport code, or a
+# region of 'hearsay dev' such as us-east. For any other place, add at: [latitude, longitude].
 topology:
   regions:
-    - {id: fra, at: [50.1, 8.7], nodes: 2}
-    - {id: nyc, at: [40.7, -74], nodes: 2}
+    - {id: frankfurt, nodes: 2}
+    - {id: new-york, nodes: 2}
 
 workload:
   sessions: 20
@@ -23,11 +31,12 @@ workload:
   session: {token: rw} # clients pass their bookmark along; with none, they may miss their own writes
 
 faults:
-  - {id: partition, at: 10s, for: 10s, do: net.cut, link: "fra <-> nyc"}
+  - {at: 2s, for: "${partition}", do: net.cut, link: "frankfurt <-> new-york"}
 
+# "always" and "expect" decide whether a run passes. Each "measure" and "expect" gets a plot.
 assert:
   - {always: contract}
-  - {always: read_your_writes}
   - {always: no_lost_acked_write}
   - {expect: availability, ge: 99%}
-  - {measure: staleness, quantile: 99%}
+  - {measure: stale_reads}
+  - {measure: staleness, quantile: [90%, 99%]}

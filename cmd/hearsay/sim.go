@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -19,7 +20,7 @@ import (
 )
 
 func newSim() *cobra.Command {
-	commands := []*cobra.Command{newSimInit(), newSimRun(), newSimExplore(), newSimExplain(), newSimReplay(), newSimDiff(), newSimCheck(), newSimCalibrate(), newSimLesson()}
+	commands := []*cobra.Command{newSimInit(), newSimRun(), newSimExplore(), newSimMerge(), newSimExplain(), newSimReplay(), newSimDiff(), newSimCheck(), newSimCalibrate(), newSimLesson()}
 	for _, c := range commands {
 		c.RunE = reportPanic(c.RunE)
 	}
@@ -61,26 +62,29 @@ See 'hearsay --help' for the other exit codes.`
 func newSimRun() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run [SCENARIO]",
-		Short: "Run one seed, or all seeds of a scenario",
-		Long: `Run one seed. The simulator injects random faults while clients read and write, then heals
-all faults and waits for the replicas to converge. The same flags always produce exactly the
-same run.
+		Short: "Answer the question of a scenario, or run one random seed",
+		Long: `Run a SCENARIO, which is a YAML file, and print the answer to its question: each metric's mean
+over the seeds with its 95 % confidence interval, the result of each assertion, and the verdict.
+Every variant of the scenario (each combination of the values under "vary") runs with each of its
+seeds. 'hearsay sim init' writes a scenario to start from, sim/scenarios has more examples, and
+docs/scenarios.md describes the format.
 
-Given a SCENARIO, which is a YAML file, the command runs every variant of the scenario (each
-combination of the values under "vary") with each of its seeds. 'hearsay sim init' writes a
-scenario to start from, sim/scenarios has more examples, and docs/scenarios.md describes the
-format.
+Without a SCENARIO, the command runs one seed. The simulator injects random faults while clients
+read and write, then heals all faults and waits for the replicas to converge. The same flags
+always produce exactly the same run.
 
---report out/report.html writes an HTML report that works offline. If a run fails, the command
-shrinks it to the fewest faults and operations that still fail, and the report explains that
-smaller run. Shrinking and explaining take up to a minute for each failure.
+The report is an HTML file that works offline, and starts with a plot of each metric over the
+varied parameter. For my.yaml it is out/my.html, unless --report names another file. If a run
+fails, the command shrinks it to the fewest faults and operations that still fail, and explains
+that smaller run. Shrinking and explaining take up to a minute for each failure.
 
-The report's raw data goes to the directory out/report-data. That directory also has two files
-about the run that the report shows first: plan.yaml lists its faults, and history.bin its
+The directory out/my-data has the plots as SVG, and all results as CSV and JSON. It also has two
+files about the run that the report shows first: plan.yaml lists its faults, and history.bin its
 client operations.
 
-` + simExits,
-		Example: `  hearsay sim run --seed 1
+` + shardHelp + "\n\n" + simExits,
+		Example: `  hearsay sim run sim/scenarios/users-move-between-regions.yaml
+  hearsay sim run --seed 1 --verbose
   hearsay sim run --seed 7 --nodes 100 --for 30s --output json
   hearsay sim run sim/scenarios/region-hears-but-cannot-speak.yaml --seed 100 --variant token=none
   hearsay sim run sim/scenarios/both-sides-of-a-cut-write.yaml --report out/report.html`,
@@ -93,12 +97,19 @@ client operations.
 	strategy := addStrategyFlags(cmd, "default relay", "default 3")
 	variant := cmd.Flags().StringToString("variant", nil, "run only the variants of SCENARIO that have this value under vary, such as token=none; may be repeated")
 	disk := addChoice(cmd, "disk", "", "storage engine of the simulated nodes; pebble is what real nodes use, but is slower", experiment.Disks...)
-	r := addReporter(cmd)
+	r, shard := addReporter(cmd), addShard(cmd)
+	cmd.Flags().IntVar(&r.jobs, "jobs", runtime.GOMAXPROCS(0), "number of parallel runs")
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
+		if shard.Count > 0 && (len(files) == 0 || r.report != "" && r.report != noReport) {
+			return usageError("--shard needs a SCENARIO, and leaves --report to 'hearsay sim merge'")
+		}
+		if r.jobs < 1 {
+			return usageError("--jobs must be positive")
+		}
 		if err := r.check(); err != nil {
 			return err
 		}
-		r.disk = *disk
+		r.disk, r.shard = *disk, shard.Shard
 		if len(files) == 1 {
 			if err := rejectWithScenario(cmd, "nodes", "for", "profile", "strategy", "fanout"); err != nil {
 				return err
@@ -163,7 +174,7 @@ func newSimInit() *cobra.Command {
 		Short: "Write an example scenario",
 		Long: `Write an example scenario to FILE (default scenario.yaml). The example runs without changes,
 and its comments explain each section.`,
-		Example: "  hearsay sim init my.yaml\n  hearsay sim run my.yaml --report out/my.html",
+		Example: "  hearsay sim init my.yaml\n  hearsay sim run my.yaml",
 		RunE: func(cmd *cobra.Command, files []string) error {
 			path := append(files, "scenario.yaml")[0]
 			f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)

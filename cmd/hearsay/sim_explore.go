@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/cmd/internal/experiment"
-	"hearsay/node/profile"
 	"hearsay/sim/explore"
 	"hearsay/sim/shrink"
 )
@@ -33,31 +32,33 @@ The command also fails if the runs tested too little. Every "sometimes" assertio
 have had something to check in at least one run. The metrics that a SCENARIO expects are not
 checked; use 'hearsay sim run' for those.
 
-` + simExits,
+` + shardHelp + "\n\n" + simExits,
 		Example: `  hearsay sim explore --seeds 200
   hearsay sim explore --seeds 200 --strategy epidemic
   hearsay sim explore --seeds 1000 --failures 10 --expect-event snapshot_installed
-  hearsay sim explore sim/scenarios/users-move-between-regions.yaml --seeds 5`,
+  hearsay sim explore sim/scenarios/fails-on-purpose.yaml
+  hearsay sim explore --seeds 100000 --shard 0/50 > shard-0.txt`,
 	}
 	var o explore.Options
-	seeds := cmd.Flags().Uint64("seeds", 100, "number of seeds")
-	first := cmd.Flags().Uint64("first-seed", 1, "first seed")
-	nodes := cmd.Flags().Int("nodes", 0, "number of nodes; only without a SCENARIO (by default most seeds use 6, and a few use 36)")
-	duration := cmd.Flags().Duration("for", 20*time.Second, "how long faults are injected, in virtual time; only without a SCENARIO")
-	var readProfile profile.Profile
-	addSimProfile(cmd, &readProfile)
+	job := &experiment.Job{Explore: true}
+	cmd.Flags().Uint64Var(&job.Seeds.Count, "seeds", 100, "number of seeds")
+	cmd.Flags().Uint64Var(&job.Seeds.From, "first-seed", 1, "first seed")
+	cmd.Flags().IntVar(&job.Nodes, "nodes", 0, "number of nodes; only without a SCENARIO (by default most seeds use 6, and a few use 36)")
+	cmd.Flags().DurationVar(&job.For, "for", 20*time.Second, "how long faults are injected, in virtual time; only without a SCENARIO")
+	addSimProfile(cmd, &job.Profile)
 	strategy := addStrategyFlags(cmd, "by default one seed in four draws another strategy than relay", "by default the seed chooses")
-	events := cmd.Flags().StringSlice("expect-event", nil, "require a node to report this `EVENT` in at least one run; only without a SCENARIO")
-	cmd.Flags().IntVar(&o.Jobs, "jobs", runtime.NumCPU(), "number of parallel runs")
-	cmd.Flags().IntVar(&o.Shrink, "runs", 2000, "maximum number of runs to spend on shrinking a failure")
-	cmd.Flags().IntVar(&o.Failures, "failures", 1, "stop after this many distinct failures; seeds that fail in the same way count once")
-	keep := cmd.Flags().String("keep", "failures", "`DIR` in which failures are saved")
+	cmd.Flags().StringSliceVar(&job.Events, "expect-event", nil, "require a node to report this `EVENT` in at least one run; only without a SCENARIO")
+	cmd.Flags().IntVar(&o.Jobs, "jobs", runtime.GOMAXPROCS(0), "number of parallel runs")
+	cmd.Flags().IntVar(&job.Failures, "failures", 1, "stop after this many distinct failures; seeds that fail in the same way count once")
+	keep, shard := addShrinking(cmd, &o), addShard(cmd)
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
-		space := explore.Random(*first, *seeds, *nodes, *duration, readProfile, *events...)
+		if job.Seeds.Count < 1 || job.For == 0 || o.Jobs < 1 || job.Failures < 1 || o.Shrink < 0 {
+			return usageError("--seeds, --for, --jobs and --failures must be positive, and --runs must not be negative")
+		}
 		if chosen, err := strategy.parse(); err != nil {
 			return err
 		} else if strategy.name != "" {
-			space = space.WithStrategy(chosen, strategy.fanout)
+			job.Strategy, job.Fanout = &chosen, strategy.fanout
 		}
 		if len(files) == 1 {
 			if err := rejectWithScenario(cmd, "expect-event", "profile", "nodes", "for", "strategy"); err != nil {
@@ -67,47 +68,98 @@ checked; use 'hearsay sim run' for those.
 			if err != nil {
 				return err
 			}
-			if cmd.Flags().Changed("seeds") {
-				f.Seeds.Count = *seeds
+			job.Path, job.Scenario = files[0], f.Text
+			if !cmd.Flags().Changed("seeds") {
+				job.Seeds.Count = f.Seeds.Count
 			}
-			if cmd.Flags().Changed("first-seed") {
-				f.Seeds.From = *first
+			if !cmd.Flags().Changed("first-seed") {
+				job.Seeds.From = f.Seeds.From
 			}
-			space = explore.ScenarioSpace(f, f.Text)
-			if space.ExpectsMetrics() {
-				fmt.Fprintln(cmd.ErrOrStderr(), hints("not checked: the metrics that the scenario expects; 'hearsay sim run' checks them"))
-			}
-			// Each scenario gets its own directory, because two may fail in the same way with the same seed.
-			*keep = filepath.Join(*keep, strings.TrimSuffix(filepath.Base(files[0]), filepath.Ext(files[0])))
 		}
-		if _, err := space.Case(space.First, 0); err != nil {
-			return flagRangeError(err)
+		if job.Seeds.Count > math.MaxUint32 {
+			return usageError("--seeds is %d, want at most %d", job.Seeds.Count, uint32(math.MaxUint32))
 		}
-		if *seeds < 1 || *duration == 0 || o.Jobs < 1 || o.Failures < 1 || o.Shrink < 0 {
-			return usageError("--seeds, --for, --jobs and --failures must be positive, and --runs must not be negative")
+		if shard.Count == 0 {
+			return exploreJob(cmd, job, nil, o, *keep)
 		}
-		if space.Seeds > math.MaxUint32 {
-			return usageError("--seeds is %d, want at most %d", space.Seeds, uint32(math.MaxUint32))
-		}
-		return exploreSpace(cmd, space, o, *keep)
+		return exploreShard(cmd, job, shard.Shard, o)
 	}
 	return cmd
 }
 
-func exploreSpace(cmd *cobra.Command, space explore.Space, o explore.Options, keep string) error {
-	ctx, stop := untilStopped(cmd.Context())
-	defer stop()
+// addShrinking adds the flags that say what happens to the failures of an exploration, and returns
+// the value of --keep.
+func addShrinking(cmd *cobra.Command, o *explore.Options) *string {
+	cmd.Flags().IntVar(&o.Shrink, "runs", 2000, "maximum number of runs to spend on shrinking a failure of an exploration")
+	return cmd.Flags().String("keep", "failures", "`DIR` in which the failures of an exploration are saved")
+}
+
+// prepareExploration returns the runs of job, and completes o so that the exploration shows its
+// progress through one shard and ends with ctx.
+func prepareExploration(ctx context.Context, cmd *cobra.Command, job *experiment.Job, shard experiment.Shard, o *explore.Options) (explore.Space, error) {
+	space, err := job.Space()
+	if err != nil {
+		return space, err
+	}
+	if _, err := space.Case(space.First, 0); err != nil {
+		return space, flagRangeError(err)
+	}
+	if space.ExpectsMetrics() {
+		fmt.Fprintln(cmd.ErrOrStderr(), hints("not checked: the metrics that the scenario expects; 'hearsay sim run' checks them"))
+	}
+	from, to := shard.Range(space.Len())
 	tick, start := newTicker(cmd), time.Now()
-	o.Stop = func() bool { return ctx.Err() != nil }
+	o.Failures, o.Stop = job.Failures, func() bool { return ctx.Err() != nil }
 	o.Progress = func(p explore.Progress) {
 		if p.Shrinking {
 			tick("shrinking, after %d runs: %s", p.Shrunk, p.Size)
 			return
 		}
-		tick("%d of %d runs, %d failed in %s, %.0f events/s", p.Runs, space.Seeds*uint64(space.Cases), p.Failed, plural(p.Kinds, "way"),
+		tick("%d of %d runs, %d failed in %s, %.0f events/s", p.Runs, to-from, p.Failed, plural(p.Kinds, "way"),
 			float64(p.Events)/time.Since(start).Seconds())
 	}
-	out, err := explore.Explore(space, o)
+	return space, nil
+}
+
+// exploreShard searches one shard of job, and prints what it found.
+func exploreShard(cmd *cobra.Command, job *experiment.Job, shard experiment.Shard, o explore.Options) error {
+	ctx, stop := untilStopped(cmd.Context())
+	defer stop()
+	space, err := prepareExploration(ctx, cmd, job, shard, &o)
+	if err != nil {
+		return err
+	}
+	return runShard(cmd, job, shard, func(w *experiment.ShardWriter) (runs, failed uint64, err error) {
+		from, to := shard.Range(space.Len())
+		found, err := explore.Search(space, from, to, o)
+		if err != nil {
+			return 0, 0, err
+		}
+		if ctx.Err() != nil {
+			return 0, 0, fmt.Errorf("interrupted after %d runs: %w", found.Runs, context.Cause(ctx))
+		}
+		return found.Runs, uint64(len(found.Failed)), w.Add(found)
+	})
+}
+
+// exploreJob explores, saves the failures below keep and prints the outcome. If merged is not nil, the
+// search has already been done by shards.
+func exploreJob(cmd *cobra.Command, job *experiment.Job, merged *explore.Findings, o explore.Options, keep string) error {
+	ctx, stop := untilStopped(cmd.Context())
+	defer stop()
+	space, err := prepareExploration(ctx, cmd, job, experiment.Whole, &o)
+	if err != nil {
+		return err
+	}
+	if job.Path != "" { // each scenario gets its own directory, because two may fail in the same way with the same seed
+		keep = filepath.Join(keep, baseName(job.Path))
+	}
+	var out *explore.Outcome
+	if merged == nil {
+		out, err = explore.Explore(space, o)
+	} else {
+		out, err = explore.Conclude(space, merged, o)
+	}
 	if err != nil {
 		return err
 	}

@@ -73,7 +73,7 @@ one key.
 		if digest := run.Result.Digest.String(); p.Digest != "" && p.Digest != digest {
 			fmt.Fprintf(cmd.ErrOrStderr(), "warning: this run differs from the original (digest %s) because the plan or the code has changed\n", p.Digest)
 		}
-		if failure := experiment.FailureName(run); failure != "" {
+		if failure := run.Violated(); failure != "" {
 			return experiment.Errorf(scenario.FailureCode(failure), "%s", run.FailureMessage())
 		}
 		if p.Failure != "" {

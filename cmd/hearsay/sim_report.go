@@ -4,8 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -18,25 +22,34 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// A reporter prints the runs of 'sim run' and 'chaos run', and writes their report if one was
-// requested.
+// A reporter prints the summary of 'sim run', 'sim merge' and 'chaos run', and writes their report.
 type reporter struct {
-	cmd    *cobra.Command
-	report string // the value of --report, or empty
-	disk   string // the storage engine of simulated nodes
-	target string // the --target of real nodes, or empty for the simulator
+	cmd     *cobra.Command
+	report  string // the value of --report
+	verbose bool
+	disk    string           // the storage engine of simulated nodes
+	target  string           // the --target of real nodes, or empty for the simulator
+	jobs    int              // the number of parallel runs
+	shard   experiment.Shard // its Count is 0 without --shard
+
+	mu       sync.Mutex
+	progress *progress // of simulated runs
 }
+
+// noReport is the value of --report that turns the report off.
+const noReport = "none"
 
 func addReporter(cmd *cobra.Command) *reporter {
 	r := &reporter{cmd: cmd, disk: experiment.Disks[0]}
 	addOutput(cmd, "text", "json", "markdown")
-	cmd.Flags().StringVar(&r.report, "report", "", "write an HTML report to this `FILE`, and its data to a directory next to it")
+	cmd.Flags().StringVar(&r.report, "report", "", "write the HTML report to this `FILE`, and its plots and data to a directory next to it; the default for a scenario is out/NAME.html, and none turns it off")
+	cmd.Flags().BoolVar(&r.verbose, "verbose", false, "also print the results and the raw counters of each run")
 	return r
 }
 
 // check validates --report, so that a bad path fails before anything runs.
 func (r *reporter) check() error {
-	if r.report == "" {
+	if r.report == "" || r.report == noReport {
 		return nil
 	}
 	if err := experiment.PrepareReport(r.report); err != nil {
@@ -44,6 +57,33 @@ func (r *reporter) check() error {
 	}
 	return nil
 }
+
+// defaultReport chooses the path of the report for job, unless --report is set. If only some of the
+// scenario's runs are made, the name says which, so that repeating a run leaves the report of all runs
+// alone.
+func (r *reporter) defaultReport(job *experiment.Job) {
+	if r.report != "" {
+		return
+	}
+	name := baseName(job.Path)
+	if job.OneSeed {
+		name += fmt.Sprintf("-seed-%d", job.Seeds.From)
+	}
+	for _, parameter := range slices.Sorted(maps.Keys(job.Variant)) {
+		name += "-" + strings.ReplaceAll(job.Variant[parameter], "/", "-")
+	}
+	if r.target != "" {
+		name += "-chaos"
+	}
+	r.report = filepath.Join("out", name+".html")
+	if err := experiment.PrepareReport(r.report); err != nil {
+		fmt.Fprintf(r.cmd.ErrOrStderr(), "warning: there will be no report: %v; set --report\n", err)
+		r.report = noReport
+	}
+}
+
+// baseName returns the name of a file without its directory and extension.
+func baseName(path string) string { return strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)) }
 
 // runSeed runs one seed with random clients and faults.
 func (r *reporter) runSeed(cfg sim.Config) error {
@@ -90,94 +130,181 @@ func (r *reporter) runScenario(path string, seed uint64, values map[string]strin
 	for _, note := range f.Notes {
 		fmt.Fprintf(r.cmd.ErrOrStderr(), "%s:%v\n", path, note)
 	}
-	oneSeed := r.cmd.Flags().Changed("seed")
-	if oneSeed {
+	job := &experiment.Job{Path: path, Scenario: f.Text, OneSeed: r.cmd.Flags().Changed("seed"), Variant: values, Disk: r.disk}
+	if job.OneSeed {
 		f.Seeds = scenario.Seeds{From: seed, Count: 1}
 	}
+	job.Seeds = f.Seeds
 	ctx, stop := untilStopped(r.cmd.Context())
 	defer stop()
+	sweep := newSweep(f, job, r.cmd.CommandPath(), targetFlags(r.cmd))
+	if r.shard.Count > 0 {
+		return runShard(r.cmd, job, r.shard, func(w *experiment.ShardWriter) (runs, failed uint64, err error) {
+			from, to := r.shard.Range(sweep.Len())
+			runner := r.newRunner(f.Name, f.Doc, f.Text)
+			runner.Report.Data.Detailed = report.MaxDetailed - int(min(from, report.MaxDetailed))
+			runner.Report.Added = func(result *report.Run) error { return w.Add(result) }
+			err = r.showingProgress(to-from, func() error { return runner.RunSweep(ctx, sweep, r.shard) })
+			return to - from, uint64(runner.Report.Data.Summarize().Failed), err
+		})
+	}
+	r.defaultReport(job)
 	runner := r.newRunner(f.Name, f.Doc, f.Text)
-	summary, err := runner.RunScenario(ctx, f, path, r.disk, func(c *scenario.Case) string { return rerunCommand(r.cmd, path, c) })
+	if err := r.showingProgress(sweep.Len(), func() error { return runner.RunSweep(ctx, sweep, experiment.Whole) }); err != nil {
+		return err
+	}
+	return r.finishSweep(ctx, runner.Report, job)
+}
+
+// mergeSweep is runScenario for runs that shards have made.
+func (r *reporter) mergeSweep(shards *experiment.Shards) error {
+	job, flags := shards.Job, ""
+	f, err := job.File()
+	if err == nil {
+		err = r.check()
+	}
 	if err != nil {
 		return err
 	}
-	if err := r.finish(runner.Report); err != nil {
+	if r.disk = job.Disk; r.disk != experiment.Disks[0] {
+		flags = " --disk " + r.disk
+	}
+	r.defaultReport(job)
+	all := r.newRunner(f.Name, f.Doc, f.Text).Report
+	if err := shards.AddTo(all, newSweep(f, job, r.cmd.Parent().CommandPath()+" run", flags)); err != nil {
 		return err
 	}
-	if summary.Failure != nil || len(summary.Missing) == 0 {
-		return summary.Failure
+	ctx, stop := untilStopped(r.cmd.Context())
+	defer stop()
+	return r.finishSweep(ctx, all, job)
+}
+
+// newSweep returns the runs of f. A run is repeated by command, with flags at its end.
+func newSweep(f *scenario.File, job *experiment.Job, command, flags string) *experiment.Sweep {
+	return &experiment.Sweep{File: f, Path: job.Path, Disk: job.Disk, Replay: func(seed uint64, v scenario.Variant) string {
+		line := fmt.Sprintf("%s %s --seed %d", command, quoted(job.Path), seed)
+		for _, s := range v {
+			line += " --variant " + quoted(s.Name+"="+s.Value)
+		}
+		return line + flags
+	}}
+}
+
+// finishSweep is finish for a scenario. It also returns the error that describes the verdict.
+func (r *reporter) finishSweep(ctx context.Context, all *experiment.Report, job *experiment.Job) error {
+	all.Data.SomeSeeds = job.OneSeed
+	if err := r.finish(ctx, all); err != nil {
+		return err
 	}
-	if !oneSeed {
-		return experiment.Errorf(scenario.Coverage, "never happened in %d runs: %s", summary.Runs, summary.Missing[0])
+	for _, c := range all.Data.Summary.Checks {
+		if job.OneSeed && c.Status == report.NotSeen {
+			fmt.Fprintf(r.cmd.ErrOrStderr(), "not checked: %s did not happen under this seed; run without --seed to check it\n", c.Assertion)
+		}
 	}
-	for _, assertion := range summary.Missing {
-		fmt.Fprintf(r.cmd.ErrOrStderr(), "not checked: %s did not happen under this seed; run without --seed to check it\n", assertion)
-	}
-	return nil
+	return experiment.SummaryError(all.Data.Summary)
 }
 
 // runOnly runs c and writes the report, for a command that makes only this one
 // run.
-func (r *reporter) runOnly(runner *experiment.Runner, c *scenario.Case, replay string) (*scenario.Run, error) {
+func (r *reporter) runOnly(runner *experiment.Runner, c *scenario.Case, replay string) (run *scenario.Run, err error) {
 	ctx, stop := untilStopped(r.cmd.Context())
 	defer stop()
-	run, err := runner.Run(ctx, c, replay)
-	if err != nil {
+	if err := r.showingProgress(1, func() error {
+		run, err = runner.Run(ctx, c, replay)
+		return err
+	}); err != nil {
 		return nil, err
 	}
-	return run, r.finish(runner.Report)
+	return run, r.finish(ctx, runner.Report)
 }
 
-// newRunner returns a runner that prints progress and results. name and question become the heading
-// of the report, and source is the text of the scenario, if there is one.
+// showingProgress calls work, which makes the given number of runs.
+func (r *reporter) showingProgress(runs uint64, work func() error) error {
+	r.progress = newProgress(r.cmd, "simulating", int64(runs), "runs")
+	defer r.progress.close()
+	return work()
+}
+
+// newRunner returns a runner that shows its progress and collects a report. name and question become
+// the heading of the report, and source is the text of the scenario, if there is one.
 func (r *reporter) newRunner(name, question, source string) *experiment.Runner {
-	markdown := outputFormat(r.cmd) == "markdown"
-	runner := &experiment.Runner{Execute: r.execute}
-	runner.Finished = func(run *scenario.Run, took time.Duration, replay string) error {
-		if markdown { // finish prints all runs together
+	tick := newTicker(r.cmd)
+	all := &experiment.Report{
+		Data: report.Report{Format: report.Format, Name: name, Question: question, Scenario: source, Program: version.String()},
+		Disk: r.disk, ReplayCommand: replayCommand,
+		Shrinking: func(seed uint64, p explore.Progress) {
+			tick("shrinking seed %d, after %d runs: %s", seed, p.Shrunk, p.Size)
+		},
+	}
+	if r.report != noReport {
+		all.Path = r.report
+	}
+	if all.Path != "" || r.verbose {
+		all.Data.Detailed = report.MaxDetailed
+	}
+	return &experiment.Runner{Execute: r.execute, Jobs: r.jobs, Report: all, Finished: func(run *scenario.Run, took time.Duration, replay string) error {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.progress.done++
+		if !r.verbose || outputFormat(r.cmd) == "markdown" { // Markdown has the runs after the summary
 			return nil
 		}
 		result := newRunReport(run, replay)
-		if source == "" { // without a scenario there are no assertions, so print statistics instead
-			result.text, result.Denied, result.Verdicts = strings.TrimSuffix(hints(run.Result.Report(took)), "\n"), nil, nil
+		if !run.Live {
+			result.text += fmt.Sprintf("\n%-13s %s\n%s", "replay", replay, run.Result.Counters(took))
 		}
+		r.progress.close()
 		return printResult(r.cmd, result)
-	}
-	if markdown || r.report != "" {
-		tick := newTicker(r.cmd)
-		runner.Report = &experiment.Report{
-			Data: report.Report{Format: report.Format, Name: name, Question: question, Scenario: source, Program: version.String()},
-			Path: r.report, Disk: r.disk, ReplayCommand: replayCommand,
-			Shrinking: func(seed uint64, p explore.Progress) {
-				tick("shrinking seed %d, after %d runs: %s", seed, p.Shrunk, p.Size)
-			},
-		}
-	}
-	return runner
+	}}
 }
 
 // execute runs c and shows its progress.
 func (r *reporter) execute(ctx context.Context, c *scenario.Case) (*scenario.Run, error) {
 	tick := newTicker(r.cmd)
 	return runCase(ctx, r.cmd, r.target, c, func(now time.Duration) error {
-		faults := ""
+		state := fmt.Sprintf("seed %d: %.0f s of %.0f s", c.Config.Seed, min(now, c.Config.For).Seconds(), c.Config.For.Seconds())
+		r.mu.Lock()
+		defer r.mu.Unlock()
 		if r.target != "" { // simulated faults end too quickly for anyone to read their names
-			faults = activeFaults(c, now)
+			tick("%s%s", state, activeFaults(c, now))
+		} else {
+			r.progress.set(r.progress.done, state)
 		}
-		tick("seed %d: %.0f s of %.0f s%s", c.Config.Seed, min(now, c.Config.For).Seconds(), c.Config.For.Seconds(), faults)
 		return context.Cause(ctx)
 	})
 }
 
-// finish produces the output that covers all runs: the Markdown summary and the report's files.
-func (r *reporter) finish(all *experiment.Report) error {
+// finish writes the report's files and prints the summary. The summary is printed even if the files
+// could not be written.
+func (r *reporter) finish(ctx context.Context, all *experiment.Report) error {
+	summary, err := all.Finish(ctx)
+	result := answer{Summary: summary}
+	if err == nil {
+		result.Report, result.Plots = all.Path, all.PlotFiles()
+	}
 	if outputFormat(r.cmd) == "markdown" {
-		fmt.Fprint(r.cmd.OutOrStdout(), all.Data.Markdown())
+		fmt.Fprint(r.cmd.OutOrStdout(), all.Data.Markdown(r.verbose))
+		return err
 	}
-	if r.report == "" {
-		return nil
+	return errors.Join(err, printResult(r.cmd, result))
+}
+
+// An answer is the summary of an experiment, with the paths of its files.
+type answer struct {
+	*report.Summary
+	Report string   `json:"report,omitempty"`
+	Plots  []string `json:"plots,omitempty"`
+}
+
+func (a answer) String() string {
+	text := a.Summary.String()
+	if a.Report != "" {
+		text += "\nReport: " + a.Report
 	}
-	return all.Write()
+	if len(a.Plots) > 0 {
+		text += "\nPlots:  " + filepath.Join(filepath.Dir(a.Plots[0]), "plot-*.svg")
+	}
+	return text
 }
 
 // runCase runs c on the real nodes of target, or in the simulator if target is empty.
@@ -245,15 +372,6 @@ func newRunReport(r *scenario.Run, replay string) runReport {
 
 // replayCommand returns the command that replays the plan at path.
 func replayCommand(path string) string { return hints("hearsay sim replay " + quoted(path)) }
-
-// rerunCommand returns the command that repeats one case of the scenario at path.
-func rerunCommand(cmd *cobra.Command, path string, c *scenario.Case) string {
-	line := fmt.Sprintf("%s %s --seed %d", cmd.CommandPath(), quoted(path), c.Config.Seed)
-	for _, s := range c.Variant {
-		line += " --variant " + quoted(s.Name+"="+s.Value)
-	}
-	return line + targetFlags(cmd)
-}
 
 // targetFlags returns the flags that say where a run takes place.
 func targetFlags(cmd *cobra.Command) (line string) {

@@ -26,7 +26,7 @@ vary: {rate: [100/s, 200/s]}
 topology: {regions: [{id: a, at: [50, 8], nodes: 2}, {id: b, at: [40, -74], nodes: 2}]}
 workload: {sessions: 5, arrival: {rate: "${rate}"}, keys: {count: 5}, roam: {every: 100ms}}
 faults: [{at: 1s, for: 2s, do: proc.crash, on: "node:a-1", restart_after: 1s}]
-assert: [{always: contract}, {always: read_your_writes}]
+assert: [{always: contract}, {always: read_your_writes}, {measure: latency, kind: get}]
 `
 
 func TestReportInBrowser(t *testing.T) {
@@ -44,7 +44,7 @@ func TestReportInBrowser(t *testing.T) {
 	}
 	b := startBrowser(t)
 	b.open(t, "file://"+page)
-	b.await(t, "summary", "✕ Failed: an assertion needs more than hearsay guarantees4 of 4 runs failed.")
+	b.await(t, "summary", "✕ Failed in 4 of 4 runs: an assertion needs more than hearsay guarantees")
 	b.await(t, "summary", "set workload: {session: {token: rw}}")
 	b.await(t, "refusals", "the node is down")
 	b.await(t, "summary", "Clients see their own writes, or newer onesalways: read_your_writesviolated in ")
@@ -59,13 +59,23 @@ func TestReportInBrowser(t *testing.T) {
 		t.Errorf("%v: exit code %d, %s%s; want bin/hearsay and the same failure", replay, r.code, r.stdout, r.stderr)
 	}
 	b.await(t, "timeline", "proc.crash on a-1")
-	b.await(t, "variants", "rate = 200/s")
+	b.await(t, "results", "rate = 200/sRead latency, p99")
+	if plot := b.eval(t, `document.querySelector("#results img").decode().then(() => "drawn", String)`); plot != "drawn" {
+		t.Errorf("the plot: %s", plot)
+	}
+	for _, extension := range []string{".svg", ".csv"} {
+		name := "plot-read-latency-p99" + extension
+		offered := b.eval(t, `decodeURIComponent(document.querySelector('#results a[download="`+name+`"]').href.split(",")[1])`)
+		if file, err := os.ReadFile(filepath.Join(dir, "out", "report-data", name)); err != nil || string(file) != offered {
+			t.Errorf("the download of %s differs from the file (%v): %s", name, err, offered)
+		}
+	}
 	b.await(t, "key-history", "a-1")
 	b.await(t, "key-history", "violates “read your writes”")
 
 	// The command under the verdict repeats the shown run only.
 	shown := strings.Fields(b.eval(t, `document.querySelector("#run .copy code").textContent`))
-	if r := hearsay(t, shown[1:]...); strings.Count(r.stdout, "digest") != 1 || !strings.Contains(r.stdout, "seed 1, rate=100/s") ||
+	if r := hearsay(t, shown[1:]...); strings.Count(r.stdout, "digest") != 1 || !strings.Contains(r.stdout, "reported, rate=100/s") ||
 		!strings.Contains(r.stderr, strings.Join(shown, " ")) {
 		t.Errorf("%v runs %s%s; want the one run that is shown", shown, r.stdout, r.stderr)
 	}
@@ -76,7 +86,7 @@ func TestReportInBrowser(t *testing.T) {
 	b.eval(t, `document.querySelectorAll("details").forEach((d) => { d.open = true; })`)
 	b.await(t, "propagation", "Copy as CSV")
 	b.await(t, "key-history", "Copy as CSV")
-	if charts := b.eval(t, `[...document.querySelectorAll("figure")].filter((f) => !f.closest("section").querySelector("details table")).map((f) => f.closest("section").id).join()`); charts != "" {
+	if charts := b.eval(t, `[...document.querySelectorAll("figure:not(#results *)")].filter((f) => !f.closest("section").querySelector("details table")).map((f) => f.closest("section").id).join()`); charts != "" {
 		t.Errorf("%s: a chart without a table", charts)
 	}
 
@@ -113,11 +123,11 @@ assert: [{always: contract}, {always: convergence}, {always: causal, after: 1h}]
 	if err := os.WriteFile("unchecked.yaml", []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out, err := process(t.Context(), t, "chaos", "run", "unchecked.yaml", "--report", "report.html", "--output", "markdown").Output()
+	out, err := process(t.Context(), t, "chaos", "run", "unchecked.yaml", "--report", "report.html", "--output", "markdown", "--verbose").Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != int(scenario.Coverage) {
 		t.Fatalf("chaos run: %v, want exit code %d\n%s", err, scenario.Coverage, out)
 	}
-	if text := string(out); !strings.Contains(text, "| not checked | `{always: contract}` |") || strings.Contains(text, "digest") || strings.Contains(text, "messages sent") {
+	if text := string(out); !strings.Contains(text, "| not checked | `{always: contract}` |") || strings.Contains(text, "digest") || strings.Contains(text, "Messages per") {
 		t.Errorf("want contract not checked, and neither a digest nor traffic:\n%s", text)
 	}
 	page, err := filepath.Abs("report.html")
@@ -166,7 +176,7 @@ func TestReportKeepsOthersFiles(t *testing.T) {
 		}
 	}
 	for range 2 {
-		if r := hearsay(t, args...); r.code != exitOK || !strings.Contains(r.stdout, "passed") {
+		if r := hearsay(t, args...); r.code != exitOK || !strings.Contains(r.stdout, "Passed") {
 			t.Errorf("exit code %d, want 0: %s%s", r.code, r.stdout, r.stderr)
 		}
 	}

@@ -17,21 +17,21 @@ import (
 
 func TestSimRun(t *testing.T) {
 	callAs(t, "bin/hearsay")
-	text := must(t, "sim", "run", "--seed", "3", "--nodes", "3", "--for", "2s")
-	for _, want := range []string{"passed", " bin/hearsay sim run --seed 3 --nodes 3 --for 2s", "events/s"} {
+	text := must(t, "sim", "run", "--seed", "3", "--nodes", "3", "--for", "2s", "--verbose")
+	for _, want := range []string{"Passed.", " bin/hearsay sim run --seed 3 --nodes 3 --for 2s", "events/s"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the report does not say %q: %s", want, text)
 		}
 	}
-	var report runReport
+	var report answer
 	if err := json.Unmarshal([]byte(must(t, "sim", "run", "--seed", "3", "--nodes", "3", "--for", "2s", "-o", "json")), &report); err != nil {
 		t.Fatal(err)
 	}
-	if !report.Passed || report.Events == 0 || !strings.Contains(text, report.Digest) || !strings.Contains(text, report.Command) {
-		t.Errorf("report = %+v, want passed, with the digest and command of the same run as text: %s", report, text)
+	if report.Outcome != "passed" || report.Digest == "" || !strings.Contains(text, report.Digest+" after ") {
+		t.Errorf("report = %+v, want passed, with the digest of the same run as text: %s", report, text)
 	}
-	if r := must(t, "sim", "run", "--seed", "3", "--nodes", "3", "--for", "2s", "--disk", "pebble"); !strings.Contains(r, report.Digest) {
-		t.Errorf("the same seed with Pebble is another run than %s: %s", report.Digest, r)
+	if r := must(t, "sim", "run", "--seed", "3", "--nodes", "3", "--for", "2s", "--disk", "pebble"); !strings.Contains(r, report.Digest) || strings.Contains(r, "events/s") {
+		t.Errorf("want the same run with Pebble, %s, and no counters: %s", report.Digest, r)
 	}
 }
 
@@ -43,11 +43,12 @@ func TestSimScenario(t *testing.T) {
 		code       int
 		says       string
 	}{
-		{"passes", head + "assert: [{always: causal}, {measure: propagation}]\n", exitOK, "holds       {always: causal}: 0 violations in"},
-		{"violates an assertion", head + "assert: [{never: convergence}]\n", int(scenario.Safety), "FAILS       {never: convergence}"},
-		{"is not as expected", head + "assert: [{expect: propagation, le: 1ns}]\n", int(scenario.Expectation), "FAILS"},
-		{"lacks what should come", head + "assert: [{sometimes: event.replica_mismatch}]\n", int(scenario.Coverage), "not seen"},
-		{"checks nothing", head + "assert: [{always: causal, after: 1h}]\n", int(scenario.Coverage), "not checked {always: causal, after: 1h}: the assertion selects no operation"},
+		{"passes", head + "assert: [{always: causal}, {measure: propagation}]\n", exitOK, "led to it [no violation in"},
+		{"only measures", head + "assert: [{always: contract}, {measure: propagation}]\n", exitOK, "\nMeasured.\n"},
+		{"violates an assertion", head + "assert: [{never: convergence}]\n", int(scenario.Safety), "✗ Not always: all nodes are equal at the end"},
+		{"is not as expected", head + "assert: [{expect: propagation, le: 1ns}]\n", int(scenario.Expectation), "✗ Time until a write is on every node, p99: at most 1ns"},
+		{"lacks what should come", head + "assert: [{sometimes: event.replica_mismatch}]\n", int(scenario.Coverage), "replica_mismatch [did not happen]"},
+		{"checks nothing", head + "assert: [{always: causal, after: 1h}]\n", int(scenario.Coverage), "from 1h on [not checked: the assertion selects no operation"},
 		{"is invalid", head + "assert: [{always: causality}]\n", int(scenario.InvalidScenario), "there is no property causality"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -65,11 +66,11 @@ func TestSimScenario(t *testing.T) {
 				}
 				return
 			}
-			var report runReport
+			var report answer
 			if err := json.Unmarshal([]byte(hearsay(t, "sim", "run", path, "--seed", "1", "-o", "json").stdout), &report); err != nil {
 				t.Fatal(err)
 			}
-			if !strings.Contains(r.stdout, report.Digest) || len(report.Verdicts) == 0 {
+			if !strings.Contains(r.stdout, report.Digest) || len(report.Checks) == 0 {
 				t.Errorf("as JSON %+v, want the run of %s", report, r.stdout)
 			}
 		})
@@ -230,7 +231,8 @@ func TestSimJSON(t *testing.T) {
 				t.Fatalf("%s: %v in %s", command, err, asJSON.stdout)
 			}
 			for _, s := range stringsIn(v) {
-				if !strings.Contains(text.stdout, s) {
+				// The JSON of a summary also has keywords, such as units. TestSummary compares its numbers.
+				if !strings.Contains(text.stdout, s) && !strings.HasPrefix(command, "run") {
 					t.Errorf("%s: JSON has %q, and the text is\n%s", command, s, text.stdout)
 				}
 			}

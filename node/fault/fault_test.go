@@ -21,7 +21,7 @@ func ExampleFault() {
 	fmt.Println(f)
 	fmt.Println(string(text))
 	// Output:
-	// 0s net.loss p=5% from us-east to eu-west for 1m0s
+	// 0s net.loss p=5% from us-east to eu-west for 1m
 	// {"do":"net.loss","for":"1m0s","from":["us-east"],"p":"5%","to":["eu-west"]}
 }
 

@@ -99,7 +99,7 @@ func (u Unit) Format(v int64) string {
 	case UnitBool:
 		return strconv.FormatBool(v != 0)
 	case UnitDuration:
-		return time.Duration(v).String()
+		return FormatDuration(time.Duration(v))
 	}
 	s := u.info().suffixes[0]
 	return strconv.FormatFloat(float64(v)/s.factor, 'f', -1, 64) + s.text
@@ -234,4 +234,17 @@ func paramFields(s Spec) []Field {
 		}
 	}
 	return fields
+}
+
+// FormatDuration is like d.String, but omits trailing units that are zero: it returns "24h" instead
+// of "24h0m0s".
+func FormatDuration(d time.Duration) string {
+	text := d.String()
+	if strings.HasSuffix(text, "m0s") {
+		text = strings.TrimSuffix(text, "0s")
+	}
+	if strings.HasSuffix(text, "h0m") {
+		text = strings.TrimSuffix(text, "0m")
+	}
+	return text
 }

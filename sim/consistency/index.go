@@ -47,6 +47,8 @@ type Options struct {
 // ReplicatedOnly.
 type Scope struct {
 	Nodes []uint32 // the nodes whose operations are selected; nil means all
+	// Sessions has the selected sessions in ascending order; nil means all.
+	Sessions []uint32
 	// From and To select the operations invoked in [From, To). Zero means unbounded.
 	From, To int64
 	Except   []Window // excludes operations invoked within these windows
@@ -119,6 +121,11 @@ func (h *History) Index(o Options) *Index {
 
 func (x *Index) inScope(op uint32) bool {
 	s, began := &x.o.Scope, x.h.ops[op].Invoked
+	if s.Sessions != nil {
+		if _, selected := slices.BinarySearch(s.Sessions, x.h.ops[op].Session); !selected {
+			return false
+		}
+	}
 	return (s.Nodes == nil || slices.Contains(s.Nodes, x.h.ops[op].Node)) &&
 		(s.From == 0 || began >= s.From) && (s.To == 0 || began < s.To) &&
 		!slices.ContainsFunc(s.Except, func(w Window) bool { return w.From <= began && began < w.To })

@@ -91,29 +91,81 @@ type Outcome struct {
 // failures, and then shrinks the first occurrence of each. Unless it is stopped early, its failures
 // depend neither on the machine nor on o.Jobs.
 func Explore(s Space, o Options) (*Outcome, error) {
-	o.Failures = max(o.Failures, 1)
-	e := &explorer{Space: s, Options: o, end: s.Seeds * uint64(s.Cases), asserts: map[string]scenario.Verb{}, held: map[string]bool{}}
-	parallel.Do(o.Jobs, e.end, e.run)
-	out := &Outcome{Runs: e.progress.Runs, Events: e.progress.Events}
-	if e.err != nil {
-		return out, e.err
+	found, err := Search(s, 0, s.Len(), o)
+	if err != nil {
+		return nil, err
 	}
+	return Conclude(s, found, o)
+}
+
+// Len returns the number of cases in s. They are numbered from 0, seed by seed.
+func (s Space) Len() uint64 { return s.Seeds * uint64(s.Cases) }
+
+func (s Space) load(number uint64) (*scenario.Case, error) {
+	return s.Case(s.First+number/uint64(s.Cases), int(number%uint64(s.Cases)))
+}
+
+// Findings are the results of a search, before any failure has been shrunk. They can be encoded as
+// JSON.
+type Findings struct {
+	Runs, Events uint64
+	Skipped      uint64 // runs that skipped a fault
+	Failed       []FailedCase
+	Asserts      map[string]scenario.Verb // the assertions of all runs, keyed by their text
+	Held         map[string]bool          // the assertions that held in at least one run
+}
+
+// A FailedCase is the outcome of the case with the given number.
+type FailedCase struct {
+	Number uint64
+	scenario.Outcome
+}
+
+// Merge adds the findings from another part of the same space.
+func (f *Findings) Merge(other *Findings) {
+	if f.Asserts == nil {
+		f.Asserts, f.Held = map[string]scenario.Verb{}, map[string]bool{}
+	}
+	f.Runs, f.Events, f.Skipped = f.Runs+other.Runs, f.Events+other.Events, f.Skipped+other.Skipped
+	f.Failed = append(f.Failed, other.Failed...)
+	maps.Copy(f.Asserts, other.Asserts)
+	maps.Copy(f.Held, other.Held)
+}
+
+// Search is the first half of Explore, for the cases with numbers in [from, to). If a space is
+// searched in parts, the merged findings lead to the same failures as a search of the whole, because
+// no part stops before the whole search would have.
+func Search(s Space, from, to uint64, o Options) (*Findings, error) {
+	e := &explorer{Space: s, Options: o, end: to, found: &Findings{Asserts: map[string]scenario.Verb{}, Held: map[string]bool{}}}
+	parallel.Do(o.Jobs, to-from, func(i uint64) bool { return e.run(from + i) })
+	return e.found, e.err
+}
+
+// Conclude is the second half of Explore. It shrinks the failures or, if there are none, lists what
+// the runs left untested.
+func Conclude(s Space, found *Findings, o Options) (*Outcome, error) {
+	e := &explorer{Space: s, Options: o, found: found}
+	out := &Outcome{Runs: found.Runs, Events: found.Events}
 	for _, kind := range e.kinds() {
-		out.Failures = append(out.Failures, e.shrink(kind))
+		f, err := e.shrink(kind)
+		if err != nil {
+			return nil, err
+		}
+		out.Failures = append(out.Failures, f)
 	}
 	if len(out.Failures) > 0 {
 		return out, nil
 	}
-	for _, text := range slices.Sorted(maps.Keys(e.asserts)) {
-		switch verb := e.asserts[text]; {
-		case e.held[text]:
+	for _, text := range slices.Sorted(maps.Keys(found.Asserts)) {
+		switch verb := found.Asserts[text]; {
+		case found.Held[text]:
 		case verb == scenario.Sometimes:
 			out.Missing = append(out.Missing, text)
 		case verb == scenario.Always || verb == scenario.Never:
 			out.Unchecked = append(out.Unchecked, text)
 		}
 	}
-	if e.skipped > 0 && e.skipped == out.Runs {
+	if found.Skipped > 0 && found.Skipped == out.Runs {
 		out.Unchecked = append(out.Unchecked, "a fault that the cluster could not recover from")
 	}
 	return out, nil
@@ -125,18 +177,9 @@ type explorer struct {
 
 	mu       sync.Mutex
 	end      uint64 // the cases from this number on need not run
-	failed   []failedCase
-	asserts  map[string]scenario.Verb // the assertions of all runs, keyed by their text
-	held     map[string]bool          // the assertions that held in at least one run
-	skipped  uint64                   // runs that skipped a fault
+	found    *Findings
 	progress Progress
 	err      error
-}
-
-type failedCase struct {
-	number uint64
-	scenario.Outcome
-	*scenario.Case
 }
 
 // run runs case number n, and reports whether the exploration should continue.
@@ -147,7 +190,7 @@ func (e *explorer) run(n uint64) bool {
 	if done || e.stopped() {
 		return false
 	}
-	c, err := e.Case(e.First+n/uint64(e.Cases), int(n%uint64(e.Cases)))
+	c, err := e.load(n)
 	var o scenario.Outcome
 	if err == nil {
 		c.Stop = e.Stop
@@ -159,18 +202,19 @@ func (e *explorer) run(n uint64) bool {
 		return false
 	}
 	for _, a := range c.Asserts {
-		e.asserts[a.Text] = a.Verb
+		e.found.Asserts[a.Text] = a.Verb
 	}
 	for _, text := range o.Held {
-		e.held[text] = true
+		e.found.Held[text] = true
 	}
 	if o.SkippedFault {
-		e.skipped++
+		e.found.Skipped++
 	}
-	e.progress.Runs++
-	e.progress.Events += o.Events
+	e.found.Runs++
+	e.found.Events += o.Events
+	e.progress.Runs, e.progress.Events = e.found.Runs, e.found.Events
 	if o.Failure != "" {
-		e.failed = append(e.failed, failedCase{n, o, c})
+		e.found.Failed = append(e.found.Failed, FailedCase{n, o})
 		e.progress.Failed++
 		e.progress.Kinds = len(e.kinds())
 	}
@@ -185,26 +229,29 @@ func (e *explorer) stopped() bool { return e.Stop != nil && e.Stop() }
 // kinds groups the failed cases by invariant and reason, in the order of their case numbers. Once it
 // has found enough groups, it ignores all later cases and lowers e.end, so that the result does not
 // depend on which concurrent runs happened to finish.
-func (e *explorer) kinds() [][]failedCase {
-	slices.SortFunc(e.failed, func(a, b failedCase) int { return cmp.Compare(a.number, b.number) })
-	var kinds [][]failedCase
-	for _, f := range e.failed {
-		i := slices.IndexFunc(kinds, func(k []failedCase) bool { return k[0].Failure == f.Failure && k[0].Kind == f.Kind })
+func (e *explorer) kinds() [][]FailedCase {
+	slices.SortFunc(e.found.Failed, func(a, b FailedCase) int { return cmp.Compare(a.Number, b.Number) })
+	var kinds [][]FailedCase
+	for _, f := range e.found.Failed {
+		i := slices.IndexFunc(kinds, func(k []FailedCase) bool { return k[0].Failure == f.Failure && k[0].Kind == f.Kind })
 		if i >= 0 {
 			kinds[i] = append(kinds[i], f)
 			continue
 		}
-		if kinds = append(kinds, []failedCase{f}); len(kinds) == e.Failures {
-			e.end = f.number + 1
+		if kinds = append(kinds, []FailedCase{f}); len(kinds) == max(e.Failures, 1) {
+			e.end = f.Number + 1
 			break
 		}
 	}
 	return kinds
 }
 
-func (e *explorer) shrink(kind []failedCase) *Failure {
+func (e *explorer) shrink(kind []FailedCase) (*Failure, error) {
 	first := kind[0]
-	c := first.Case
+	c, err := e.load(first.Number)
+	if err != nil {
+		return nil, err
+	}
 	c.Stop = nil // a run that is stopped early would look as if it had passed
 	cfg := c.Config.Complete()
 	f := &Failure{Seed: cfg.Seed, Case: c, Cases: len(kind)}
@@ -223,7 +270,7 @@ func (e *explorer) shrink(kind []failedCase) *Failure {
 	shrunk := c.Check(f.Shrunk.Config)
 	f.Plan = plan.New(f.Shrunk.Config, plan.Source{Scenario: e.Scenario, Variant: c.Variant})
 	f.Plan.Failure, f.Plan.Digest, f.Plan.Message = f.Shrunk.Failure, shrunk.Digest, shrunk.Message
-	return f
+	return f, nil
 }
 
 // Random returns a space of runs in which the seed determines the clients, the faults and the

@@ -1,8 +1,10 @@
 // Package report extracts the data for a report from the runs of a scenario.
 //
-// Report.Add analyzes a run. The collected data is available as JSON, as CSV tables and as a
-// Markdown summary. The HTML report is a view of the JSON: web.Report embeds it in the report entry
-// point of the web app, whose source is in sim/web/src/report.
+// Report.Analyze extracts the data of a run, Report.Add collects it, and Report.Summarize combines
+// all runs into a Summary, which answers the scenario's question. The summary is what the terminal
+// shows, and it leads the Markdown and the HTML report. The HTML report is a view of the JSON:
+// web.Report embeds it in the report entry point of the web app, whose source is in
+// sim/web/src/report.
 //
 // The package reads only the history of client operations and the summary of a run, never the
 // simulator's steps, so it also works for runs on real nodes.

@@ -44,8 +44,14 @@ func (w *analyzedRun) keys() []Key {
 	h := w.History
 	var picked []uint32
 	violated, witness := map[uint32]*consistency.Finding{}, map[uint32]bool{}
-	for i := range w.Report.Findings {
-		f := &w.Report.Findings[i]
+	if v := w.Result.Violation; v != nil && v.Missing != nil {
+		for key := range uint32(h.Keys()) {
+			if h.KeyName(key) == v.Missing.Key.Name {
+				violated[key], picked = &consistency.Finding{Property: consistency.Property(v.Invariant)}, append(picked, key)
+			}
+		}
+	}
+	for _, f := range w.findings() {
 		if len(f.Witness) == 0 || f.Property == consistency.Availability {
 			continue
 		}
@@ -77,7 +83,11 @@ func (w *analyzedRun) keys() []Key {
 		k.At, k.Span = k.Events[len(k.Events)/2].At, 0.9
 		if f := violated[key]; f != nil {
 			k.Violates = string(f.Property)
-			k.showWitness()
+			if len(f.Witness) > 0 {
+				k.showWitness()
+			} else { // the violation ended the run
+				k.At = k.Events[len(k.Events)-1].At
+			}
 		}
 		// Keep only the events around At.
 		middle, _ := slices.BinarySearchFunc(k.Events, k.At, func(e KeyEvent, at float64) int { return cmp.Compare(e.At, at) })
@@ -86,6 +96,25 @@ func (w *analyzedRun) keys() []Key {
 		keys = append(keys, k)
 	}
 	return keys
+}
+
+// findings returns the findings of the run in the order in which a reader cares about them: those of
+// failed assertions, those of other assertions, and then all of them.
+func (w *analyzedRun) findings() []*consistency.Finding {
+	var failed, others []*consistency.Finding
+	for _, v := range w.Verdicts {
+		switch {
+		case v.Finding == nil:
+		case v.Fails():
+			failed = append(failed, v.Finding)
+		default:
+			others = append(others, v.Finding)
+		}
+	}
+	for i := range w.Report.Findings {
+		others = append(others, &w.Report.Findings[i])
+	}
+	return append(failed, others...)
 }
 
 // showWitness sets At and Span so that they cover the operations of the violation.

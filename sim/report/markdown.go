@@ -1,40 +1,54 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"hearsay/sim/consistency"
 )
 
-// Markdown returns the report for a terminal or a pull request.
-func (r *Report) Markdown() string {
+// Markdown returns the summary for a pull request. If verbose is set, each run gets a section too.
+func (r *Report) Markdown(verbose bool) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "# %s\n\n", r.Name)
-	if r.Question != "" {
-		fmt.Fprintf(&b, "%s\n\n", r.Question)
+	s := r.Summarize()
+	fmt.Fprintf(&b, "# %s\n\n", s.Name)
+	if s.Question != "" {
+		fmt.Fprintf(&b, "%s\n\n", s.Question)
 	}
-	passed := r.Omitted - r.OmittedFailed
-	for _, run := range r.Runs {
-		if run.Outcome == "passed" {
-			passed++
+	if rows := s.table(); rows != nil {
+		for i, row := range rows {
+			for _, text := range row {
+				fmt.Fprintf(&b, "| %s ", cell(text))
+			}
+			if b.WriteString("|\n"); i == 0 {
+				fmt.Fprintf(&b, "%s|\n", strings.Repeat("|---", len(row)))
+			}
 		}
+		fmt.Fprintf(&b, "\n%s\n\n", s.Basis)
 	}
-	fmt.Fprintf(&b, "**%d of %d runs passed.**\n", passed, len(r.Runs)+r.Omitted)
-	for _, text := range r.Missing {
-		fmt.Fprintf(&b, "Never observed: `%s`\n", text)
+	for _, c := range s.Checks {
+		fmt.Fprintf(&b, "- %s %s\n", c.Status.sign(), c.line())
 	}
-	for _, run := range r.Runs {
-		run.markdown(&b)
+	for _, note := range s.Notes {
+		fmt.Fprintf(&b, "- Note: %s\n", note)
+	}
+	fmt.Fprintf(&b, "\n**%s**\n", s.Verdict)
+	if f := s.Failure; f != nil {
+		fmt.Fprintf(&b, "\n%s\n\n`%s`\n", cmp.Or(f.Explanation, f.Message), f.Replay)
+	}
+	if verbose {
+		for _, run := range r.Runs {
+			run.markdown(&b)
+		}
 	}
 	return b.String()
 }
 
 func (r *Run) markdown(b *strings.Builder) {
 	title := fmt.Sprintf("Seed %d", r.Seed)
-	if v := r.variant(); v != "" {
+	if v := r.Variant.String(); v != "" {
 		title += ", " + v
 	}
 	fmt.Fprintf(b, "\n## %s: %s\n\n", title, r.Outcome)
@@ -64,7 +78,7 @@ func (r *Run) markdown(b *strings.Builder) {
 	}
 	b.WriteString("| metric | |\n|---|--:|\n")
 	for _, f := range r.Measurements {
-		fmt.Fprintf(b, "| %s | %s |\n", f.Description, f.text())
+		fmt.Fprintf(b, "| %s | %s |\n", f.Description, formatEstimate(f.Value, nil, f.Unit))
 	}
 	if len(r.Refusals) > 0 {
 		b.WriteString("\n| failed operations | |\n|---|--:|\n")
@@ -91,16 +105,6 @@ func (v *Verdict) sign() string {
 		return "✓"
 	}
 	return "✗"
-}
-
-func (f *Measurement) text() string {
-	switch f.Unit {
-	case "s":
-		return time.Duration(f.Value * 1e9).Round(10 * time.Microsecond).String()
-	case "share":
-		return fmt.Sprintf("%.4g %%", 100*f.Value)
-	}
-	return strings.TrimSpace(fmt.Sprintf("%.4g %s", f.Value, f.Unit))
 }
 
 // sparkline plots the number of operations with the given outcome, using one character for every two

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -20,33 +21,57 @@ type Report struct {
 	// Live is set if the scenario ran on real nodes. Such runs have no digest, event count, virtual
 	// time or traffic.
 	Live bool `json:"live,omitempty"`
-	// Missing lists the "sometimes" assertions that held in no run.
-	Missing []string `json:"missing,omitempty"`
-	Runs    []*Run   `json:"runs"`
+	// Summary covers all runs, including omitted ones. Summarize sets it.
+	Summary *Summary `json:"summary"`
+	// Plots show the summary's metrics. Package plot draws them.
+	Plots []Plot `json:"plots,omitempty"`
+	// Properties states each consistency property in a sentence.
+	Properties map[string]string `json:"properties"`
+	Runs       []*Run            `json:"runs"`
 	// Omitted counts the runs that did not fit into Runs, and OmittedFailed counts how many of those
 	// did not pass.
 	Omitted       int `json:"omitted,omitempty"`
 	OmittedFailed int `json:"omitted_failed,omitempty"`
-	size          int // the size as JSON of all runs that have details, in bytes
+
+	// Detailed is the number of runs, counted from the first, that may have Details. It is usually
+	// MaxDetailed. The first few runs that fail have Details in any case.
+	Detailed int `json:"-"`
+	// SomeSeeds says that the scenario has more seeds than were run, so that it is not a failure if
+	// a "sometimes" assertion never held.
+	SomeSeeds bool `json:"-"`
+
+	tally tally
+	size  int // the size as JSON of the details of the first Detailed runs, in bytes
+}
+
+// A Plot is a figure together with its data.
+type Plot struct {
+	Name  string `json:"name"` // unique, and fit for a file name
+	Title string `json:"title"`
+	SVG   string `json:"svg"`
+	CSV   string `json:"csv"`
 }
 
 // Format is the version of the JSON format.
-const Format = "v1"
+const Format = "v2"
 
 // A Run is the result of one seed and variant. Times are in seconds since the start of the workload.
 type Run struct {
-	Seed    uint64    `json:"seed"`
-	Variant []Setting `json:"variant,omitempty"`
+	Seed    uint64           `json:"seed"`
+	Variant scenario.Variant `json:"variant,omitempty"`
 	// Outcome is one of passed, safety, unpromised, liveness, expectation and unchecked. It is
 	// unpromised if the only failed assertions need a guarantee that hearsay gives only to clients
 	// with bookmarks. It is unchecked if nothing failed, but an assertion examined nothing or a
 	// fault was skipped.
-	Outcome    string  `json:"outcome"`
+	Outcome string        `json:"outcome"`
+	Code    scenario.Code `json:"exit_code"`
+	// Violated is the invariant or assertion that failed, if any.
+	Violated   string  `json:"violated,omitempty"`
 	Message    string  `json:"message,omitempty"`
 	Replay     string  `json:"replay"` // the command that repeats the run
 	Digest     string  `json:"digest,omitempty"`
 	Simulated  float64 `json:"simulated,omitempty"` // virtual time
-	Took       float64 `json:"took"`                // real time
+	Took       float64 `json:"took,omitempty"`      // real time; only for real nodes, so that a simulation always gives the same report
 	Events     uint64  `json:"events,omitempty"`
 	Operations int     `json:"operations"`
 	Nodes      int     `json:"nodes"`
@@ -64,12 +89,14 @@ type Run struct {
 	// Notes lists the circumstances that make the result less accurate, mostly for runs on real
 	// nodes.
 	Notes []string `json:"notes,omitempty"`
+	// Transcript has the steps of a script and their results.
+	Transcript []string `json:"transcript,omitempty"`
 
 	Details
 }
 
-// Details contains the data for the charts of a run. It is left empty once the report has reached
-// its size limit.
+// Details contains the data for the charts of a run. Most runs of a large
+// report have none; see Report.Detailed.
 type Details struct {
 	Timeline    *Timeline    `json:"timeline,omitempty"`
 	Freshness   *Freshness   `json:"freshness,omitempty"`
@@ -79,12 +106,6 @@ type Details struct {
 	Traffic     *Traffic     `json:"traffic,omitempty"`
 	Clocks      *Clocks      `json:"clocks,omitempty"`
 	Keys        []Key        `json:"keys,omitempty"`
-}
-
-// A Setting is the value of one of the scenario's variables.
-type Setting struct {
-	Name  string `json:"name"`
-	Value string `json:"value"`
 }
 
 // A Failure explains a failed run by means of its smallest reproduction.
@@ -114,7 +135,10 @@ type FailureChance struct {
 
 // A Verdict is the result of an assertion.
 type Verdict struct {
-	Text    string `json:"text"`
+	Text string `json:"text"`
+	// Label says in plain English what the assertion demands, and Metric what it measures.
+	Label   string `json:"label"`
+	Metric  string `json:"metric,omitempty"`
 	Verb    string `json:"verb"`
 	Subject string `json:"subject"`
 	Holds   bool   `json:"holds"`
@@ -148,22 +172,21 @@ type Property struct {
 	Message    string `json:"message,omitempty"` // describes the first violation
 }
 
-// Add analyzes a run and adds it to the report. took is the real time that the run took, replay is
-// the command that repeats it, and failure is its explanation, which may be nil.
-func (r *Report) Add(run *scenario.Run, took time.Duration, replay string, failure *Failure) {
+// Analyze extracts the data of a run, which must be the next one that is passed to Add. took is the
+// real time that the run took.
+func (r *Report) Analyze(run *scenario.Run, took time.Duration) *Run {
 	cfg := run.Result.Config
 	one := &Run{
-		Seed: cfg.Seed, Outcome: outcome(run), Message: relativeTimes(run.FailureMessage(), run.Case.Config.Warmup), Replay: replay, Took: seconds(took),
-		Operations: run.History.Len(), Nodes: cfg.Nodes, Failure: failure, Verdicts: []Verdict{}, Properties: []Property{},
+		Seed: cfg.Seed, Variant: run.Case.Variant, Outcome: outcome(run), Code: run.Code(), Violated: run.Violated(), Message: relativeTimes(run.FailureMessage(), run.Case.Config.Warmup),
+		Operations: run.History.Len(), Nodes: cfg.Nodes, Verdicts: []Verdict{}, Properties: []Property{}, Transcript: run.Transcript(),
 	}
-	if r.Live = run.Live; !run.Live {
+	if r.Live = run.Live; run.Live {
+		one.Took = seconds(took)
+	} else {
 		one.Digest, one.Simulated, one.Events = run.Result.Digest.String(), seconds(run.Result.At), run.Result.Events
 	}
 	if run.Code() == scenario.Coverage {
 		one.Message = "Not checked: " + run.Unchecked()
-	}
-	for _, s := range run.Case.Variant {
-		one.Variant = append(one.Variant, Setting{s.Name, s.Value})
 	}
 	for _, v := range run.Verdicts {
 		one.Verdicts = append(one.Verdicts, verdict(&v, run.Case.Config.Warmup))
@@ -180,48 +203,71 @@ func (r *Report) Add(run *scenario.Run, took time.Duration, replay string, failu
 	for _, refusal := range run.Report.Refusals[:min(len(run.Report.Refusals), maxRefusals)] {
 		one.Refusals = append(one.Refusals, Refusal{refusal.Kind.String(), refusal.Region, refusal.Reason, refusal.Count})
 	}
-	if r.keep(one) && r.size < maxDetail {
+	if r.hasRoomForDetails() || r.isEarlyFailure(one) {
 		one.Details = details(run)
-		r.size += one.jsonSize()
 	}
+	return one
+}
+
+// Add adds a run to the report, and drops its details if there is no room for them.
+//
+// The run may come from the Analyze method of another Report that was given a consecutive part of the
+// same runs. Such a report has at least as much room left as r, so the result is the same as if r
+// had analyzed every run itself.
+func (r *Report) Add(run *Run) {
+	if r.hasRoomForDetails() {
+		r.size += run.Details.jsonSize()
+	} else if !r.isEarlyFailure(run) {
+		run.Details = Details{}
+	}
+	r.tally.add(run)
+	r.keep(run)
+}
+
+func (r *Report) hasRoomForDetails() bool { return r.tally.runs < r.Detailed && r.size < maxDetail }
+
+func (r *Report) isEarlyFailure(run *Run) bool {
+	return run.Code != scenario.Passed && r.tally.failed < maxDetailedFailures
 }
 
 func verdict(v *scenario.Verdict, workloadStart time.Duration) Verdict {
-	result := Verdict{Text: v.Assertion.Text, Verb: string(v.Assertion.Verb), Subject: v.Assertion.Subject, Holds: v.Holds, Unchecked: v.Unchecked, Message: relativeTimes(v.Message, workloadStart), Note: v.Note}
+	result := Verdict{Text: v.Assertion.Text, Label: cmp.Or(v.Assertion.Label, v.Assertion.Text), Metric: v.Assertion.Metric, Verb: string(v.Assertion.Verb), Subject: v.Assertion.Subject, Holds: v.Holds, Unchecked: v.Unchecked, Message: relativeTimes(v.Message, workloadStart), Note: v.Note}
 	if f := v.Finding; f != nil {
 		result.Checked, result.Broken, result.First = f.Checked, f.Violations, relativeTimes(f.Message, workloadStart)
 	}
 	for _, f := range v.Measurements {
-		result.Measurements = append(result.Measurements, Measurement{Name: f.Name, Value: f.Value, Unit: f.Unit, Of: f.Of})
+		result.Measurements = append(result.Measurements, Measurement{Name: f.Name, Part: f.Part, Value: f.Value, Unit: f.Unit, Of: f.Of})
 	}
 	return result
 }
 
 // These limits keep the HTML report below 2 MB.
 const (
-	maxRuns   = 1000
-	maxDetail = 5 << 20 // the total size of all details as JSON, in bytes
+	// MaxDetailed is the usual value of Report.Detailed.
+	MaxDetailed         = 48
+	maxDetailedFailures = 5
+	maxRuns             = 1000
+	maxDetail           = 5 << 20 // the total size of all details as JSON, in bytes
 )
 
-// keep appends run and reports whether it did. If the report is full, a run that did not pass takes
+// keep appends run. If the report is full, a run that did not pass takes
 // the place of one that passed.
-func (r *Report) keep(run *Run) bool {
+func (r *Report) keep(run *Run) {
 	if len(r.Runs) < maxRuns {
 		r.Runs = append(r.Runs, run)
-		return true
+		return
 	}
 	r.Omitted++
 	if run.Outcome == "passed" {
-		return false
+		return
 	}
 	for i, old := range slices.Backward(r.Runs) {
 		if old.Outcome == "passed" {
 			r.Runs = append(slices.Delete(r.Runs, i, i+1), run)
-			return true
+			return
 		}
 	}
 	r.OmittedFailed++
-	return false
 }
 
 func details(run *scenario.Run) Details {
@@ -238,8 +284,8 @@ type analyzedRun struct {
 // since converts a time to seconds from the start of the workload.
 func (w *analyzedRun) since(at int64) float64 { return seconds(time.Duration(at) - w.workloadStart) }
 
-func (r *Run) jsonSize() int {
-	text, err := json.Marshal(r)
+func (d *Details) jsonSize() int {
+	text, err := json.Marshal(d)
 	if err != nil {
 		panic("report: encode a run: " + err.Error()) // Marshal cannot fail for numbers and strings
 	}
@@ -272,4 +318,12 @@ func relativeTimes(message string, workloadStart time.Duration) string {
 func seconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1e6 }
 
 // JSON returns the report as JSON.
-func (r *Report) JSON() ([]byte, error) { return json.Marshal(r) }
+func (r *Report) JSON() ([]byte, error) {
+	r.Properties = map[string]string{}
+	for _, run := range r.Runs {
+		for _, p := range run.Properties {
+			r.Properties[p.Name] = scenario.DescribeProperty(p.Name)
+		}
+	}
+	return json.Marshal(r)
+}

@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -15,7 +14,6 @@ import (
 
 	"hearsay/node/fault"
 	"hearsay/sim"
-	"hearsay/sim/consistency"
 	"hearsay/sim/report"
 	"hearsay/sim/scenario"
 	"hearsay/sim/web"
@@ -53,11 +51,20 @@ func runScenario(t *testing.T, text string, seed uint64) *scenario.Run {
 	return r
 }
 
+// newReport returns a report with the given runs.
+func newReport(name string, runs ...*scenario.Run) *report.Report {
+	r := &report.Report{Format: report.Format, Name: name, Detailed: report.MaxDetailed}
+	for _, run := range runs {
+		r.Add(r.Analyze(run, time.Second))
+	}
+	r.Summarize()
+	return r
+}
+
 // All views have the same numbers as the run.
 func TestMeasurements(t *testing.T) {
 	r := run(t, 1)
-	made := &report.Report{Format: report.Format, Name: "small"}
-	made.Add(r, time.Second, "hearsay sim run small.yaml", nil)
+	made := newReport("small", r)
 	text, err := made.JSON()
 	if err != nil {
 		t.Fatal(err)
@@ -138,7 +145,7 @@ func TestMeasurements(t *testing.T) {
 	if want := r.Result.Converged.Seconds(); i < 0 || rows[i][3] != fmt.Sprint(want) {
 		t.Errorf("converged: row %d of %v, want %v", i, rows, want)
 	}
-	if text := made.Markdown(); !strings.Contains(text, "**1 of 1 runs passed.**") || !strings.Contains(text, "| ✓ | `{always: convergence}` | 0 violations in 5 |") {
+	if text := made.Markdown(true); !strings.Contains(text, "**Passed.**") || !strings.Contains(text, "| ✓ | `{always: convergence}` | 0 violations in 5 |") {
 		t.Errorf("Markdown lacks the verdict: %s", text)
 	}
 }
@@ -151,8 +158,7 @@ func TestAbortedRun(t *testing.T) {
 	result.At = 5500 * time.Millisecond
 	result.Config.Faults = append(slices.Clone(result.Config.Faults), sim.Fault{Spec: fault.DiskSlow{By: 51644057}, On: []int{0}, At: 4500 * time.Millisecond, For: time.Second}, sim.Fault{Spec: fault.ProcCrash{}, At: 6 * time.Second, For: time.Second})
 	r.Verdicts[0].Message = "sim: SessionOrder violated at 5.5s on a-1: shows nothing for sim/k, whose version 1767225604500000000.0000000000@b-1/1767225604996900428.0000000000/80eced1a it had read"
-	made := &report.Report{Format: report.Format, Name: "small"}
-	made.Add(r, time.Second, "", nil)
+	made := newReport("small", r)
 	got := made.Runs[0]
 	var faults []string
 	for _, f := range got.Timeline.Faults {
@@ -169,10 +175,9 @@ func TestAbortedRun(t *testing.T) {
 func TestOmittedRunsMayHaveFailed(t *testing.T) {
 	r := run(t, 2)
 	r.Verdicts[1].Holds = false
-	made := &report.Report{Runs: slices.Repeat([]*report.Run{{Outcome: "safety"}}, 1000)}
-	made.Add(r, time.Second, "hearsay sim run small.yaml", nil)
-	if text, want := made.Markdown(), "**0 of 1001 runs passed.**"; !strings.Contains(text, want) {
-		t.Errorf("Markdown starts with %q, want %s", text[:80], want)
+	made := newReport("small", slices.Repeat([]*scenario.Run{r}, 1001)...)
+	if text, want := made.Markdown(false), "**Failed in 1001 of 1001 runs"; !strings.Contains(text, want) || made.OmittedFailed != 1 {
+		t.Errorf("%d failed runs are omitted, and Markdown is %q; want 1 and %s", made.OmittedFailed, text, want)
 	}
 }
 
@@ -183,18 +188,12 @@ func TestPage(t *testing.T) {
 	failing := *r
 	failing.Verdicts = slices.Clone(r.Verdicts)
 	failing.Verdicts[1].Holds = false
-	made := &report.Report{Format: report.Format, Name: "</script><b>small"}
 	const runs = 1100
-	for i := range runs {
-		if i == runs-1 {
-			r = &failing
-		}
-		made.Add(r, time.Second, "hearsay sim run small.yaml", nil)
-	}
-	if last := made.Runs[len(made.Runs)-1]; last.Outcome != "safety" || len(made.Runs)+made.Omitted != runs {
+	made := newReport("</script><b>small", append(slices.Repeat([]*scenario.Run{r}, runs-1), &failing)...)
+	if last := made.Runs[len(made.Runs)-1]; last.Outcome != "safety" || last.Timeline == nil || len(made.Runs)+made.Omitted != runs {
 		t.Errorf("%d runs and %d omitted, the last one %s; want %d in total, and the failed one last", len(made.Runs), made.Omitted, last.Outcome, runs)
 	}
-	if text, want := made.Markdown(), "**1099 of 1100 runs passed.**"; !strings.Contains(text, want) {
+	if text, want := made.Markdown(false), "**Failed in 1 of 1100 runs"; !strings.Contains(text, want) {
 		t.Errorf("Markdown starts with %q, want %s", text[:80], want)
 	}
 	want, err := made.JSON()
@@ -224,19 +223,6 @@ func TestPage(t *testing.T) {
 	}
 }
 
-// The HTML report describes every property.
-func TestPropertiesAreDescribed(t *testing.T) {
-	text, err := os.ReadFile("../web/src/report/assertions.ts")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, f := range consistency.Check(&consistency.History{}, consistency.Options{}).Findings {
-		if !bytes.Contains(text, []byte("\n  "+f.Property+`: "`)) {
-			t.Errorf("assertions.ts does not describe %s", f.Property)
-		}
-	}
-}
-
 // The report explains why operations failed. It distinguishes a violated guarantee from an assertion
 // that needs more than hearsay guarantees.
 func TestReasons(t *testing.T) {
@@ -254,8 +240,7 @@ func TestReasons(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	made := &report.Report{Format: report.Format, Name: "small"}
-	made.Add(r, time.Second, "", nil)
+	made := newReport("small", r)
 	got := made.Runs[0]
 	if got.Outcome != "unpromised" || !strings.Contains(got.Verdicts[0].Note, "{token: rw}") {
 		t.Errorf("outcome %s, verdict %+v", got.Outcome, got.Verdicts[0])
@@ -268,7 +253,7 @@ func TestReasons(t *testing.T) {
 	if want := uint64(float64(of.Of)*(1-of.Value) + 0.5); missing != want || want == 0 || got.Refusals[0].Reason != "the node is down" {
 		t.Errorf("%d failed operations have a reason, want %d, mostly that a node is down: %+v", missing, want, got.Refusals)
 	}
-	if text := made.Markdown(); !strings.Contains(text, "in a: the node is down |") {
+	if text := made.Markdown(true); !strings.Contains(text, "in a: the node is down |") {
 		t.Errorf("Markdown lacks the reason: %s", text)
 	}
 }

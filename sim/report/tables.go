@@ -4,11 +4,10 @@ import (
 	"bytes"
 	"encoding/csv"
 	"fmt"
-	"strings"
 )
 
-// A Table is one aspect of a report in tabular form. Each row starts with the seed and the variant
-// of its run.
+// A Table is one aspect of a report in tabular form. Except in the summary, each row starts with
+// the seed and the variant of its run.
 type Table struct {
 	Name string
 	Rows [][]string // the first row has the names of the columns
@@ -28,7 +27,7 @@ func newTable(name string, columns ...string) *Table {
 }
 
 func (t *Table) add(run *Run, fields ...any) {
-	row := []string{fmt.Sprint(run.Seed), run.variant()}
+	row := []string{fmt.Sprint(run.Seed), run.Variant.String()}
 	for _, f := range fields {
 		row = append(row, fmt.Sprint(f))
 	}
@@ -84,12 +83,4 @@ func (r *Report) Tables() []*Table {
 		}
 	}
 	return []*Table{measurements, properties, refusals, freshness, propagation, latency, traffic}
-}
-
-func (r *Run) variant() string {
-	var parts []string
-	for _, s := range r.Variant {
-		parts = append(parts, s.Name+"="+s.Value)
-	}
-	return strings.Join(parts, " ")
 }

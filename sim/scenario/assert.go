@@ -18,9 +18,10 @@ type Assertion struct {
 	Subject string
 	// At, Permille and Kind are the parameters of a metric: the times since a write's
 	// acknowledgement, the quantile in thousandths, and the kind of operation. The metric is
-	// measured once for each element of At. Least and Most are the limits of an Expect, in the unit
+	// measured once for each element of At and of Quantiles, with Permille set to the latter. Least and Most are the limits of an Expect, in the unit
 	// of the metric.
 	At          []time.Duration
+	Quantiles   []int
 	Permille    int
 	Kind        string
 	Least, Most int64
@@ -33,10 +34,14 @@ type Assertion struct {
 	// Within limits how long Convergence may take after the faults have ended; 0 means no limit.
 	Within time.Duration
 	// Parts has one assertion for each node or region if the assertion has a "by" field, and all of
-	// them must hold. In each of those, Part is the name of the node or region.
-	Parts []Assertion
-	Part  string
-	Text  string // as in the file, on one line
+	// them must hold. In each of those, Part is the name of the node or region, and By is the
+	// value of that field.
+	Parts    []Assertion
+	By, Part string
+	Text     string // as in the file, on one line
+	// Label says in plain English what the assertion demands or measures. For Expect and Measure,
+	// Metric is the same without the limits and conditions, so it is equal for equal measurements.
+	Label, Metric string
 }
 
 // A Verb is the kind of an assertion.
@@ -57,7 +62,7 @@ const Contract = "contract"
 
 // AlwaysContract returns the only assertion of a run that has no scenario.
 func AlwaysContract() Assertion {
-	return Assertion{Verb: Always, Subject: Contract, Text: "always: contract"}
+	return Assertion{Verb: Always, Subject: Contract, Text: "always: contract", Label: DescribeProperty(Contract)}
 }
 
 func properties() []string {
@@ -100,6 +105,7 @@ func (p *planner) asserts(asserts list[assertionSpec], c *Case) (all []Assertion
 		if a.Verb == Expect || a.Verb == Measure {
 			p.metric(&s, &a)
 		}
+		a.label(&s)
 		if p.narrow(n, &s, &a, c); applies {
 			all = append(all, a)
 		}
@@ -152,7 +158,7 @@ func oneLine(mapping ast.Node) string {
 }
 
 // scopeFields lists the fields with which an assertion selects the operations that it applies to.
-const scopeFields = "on after within except by"
+const scopeFields = "on after within except workload by"
 
 func (r *reader) propertyFields(n text, name string) string {
 	if known := properties(); !slices.Contains(known, name) {
@@ -173,6 +179,15 @@ func (r *reader) propertyFields(n text, name string) string {
 }
 
 func (r *reader) metricFields(n text, a Assertion) string {
+	if property, ok := strings.CutSuffix(a.Subject, ".violated"); ok && property != Contract {
+		return r.propertyFields(n, property)
+	}
+	if event, ok := strings.CutPrefix(a.Subject, "event."); ok {
+		if err := CheckEvent(event); err != nil {
+			r.fail(n, "%v", err)
+		}
+		return ""
+	}
 	var names []string
 	for _, m := range metrics() {
 		if m.name == a.Subject {
@@ -181,7 +196,7 @@ func (r *reader) metricFields(n text, a Assertion) string {
 		names = append(names, m.name)
 	}
 	if slices.Contains(properties(), a.Subject) {
-		r.fail(n, "%s is a property: use always, never or sometimes instead of %s", a.Subject, a.Verb)
+		r.fail(n, "%s is a property: use always, never or sometimes instead of %s, or measure how often it fails as %[1]s.violated", a.Subject, a.Verb)
 	}
 	r.fail(n, "there is no metric %s%s", a.Subject, suggest(a.Subject, names))
 	return ""
@@ -197,7 +212,12 @@ func (r *reader) metric(s *assertionSpec, a *Assertion) {
 		a.At = []time.Duration{0}
 	}
 	if strings.Contains(m.fields, "quantile") {
-		a.Permille = int(r.share(s.Quantile, 990_000) / 1000)
+		for _, n := range r.nonEmpty(s.Quantile) {
+			a.Quantiles = append(a.Quantiles, int(r.share(n, 0)/1000))
+		}
+		if a.Quantiles == nil {
+			a.Quantiles = []int{990}
+		}
 	}
 	a.Reach = r.number(s.Nodes, millionths, 500_000, 1, 1_000_000)
 	a.Kind = r.choice(s.Kind, "", "get", "put", "delete", "list")

@@ -100,25 +100,6 @@ func (r *Run) skippedFault() int {
 	return slices.IndexFunc(r.Result.Denials, func(d sim.Denial) bool { return errors.Is(d.Reason, sim.ErrFaultSkipped) })
 }
 
-// Uncovered returns the Sometimes assertions that held in no run.
-func Uncovered(runs []*Run) []Assertion {
-	var all []Assertion
-	held := map[string]bool{} // by text
-	for _, r := range runs {
-		for _, v := range r.Verdicts {
-			a := v.Assertion
-			if a.Verb != Sometimes {
-				continue
-			}
-			if _, known := held[a.Text]; !known {
-				all = append(all, a)
-			}
-			held[a.Text] = held[a.Text] || v.Holds
-		}
-	}
-	return slices.DeleteFunc(all, func(a Assertion) bool { return held[a.Text] })
-}
-
 // Summary describes a run in a few lines.
 func (r *Run) Summary() string {
 	var b strings.Builder

@@ -88,8 +88,10 @@ func (p *planner) faults(faults list[faultSpec]) {
 		switch {
 		case id != "" && slices.Contains(p.faultIDs, id):
 			p.fail(item.ID, "duplicate fault id %s", id)
+		case lasts == 0:
+			p.reject(item.For, "is 0s, so the fault would have no effect: use when to leave it out of a variant")
 		case at >= p.run && at > 0:
-			p.fail(item.At, "%s begins at %v, but the run ends after %v", pathOf(n), at, p.run)
+			p.fail(item.At, "%s begins at %v, but the run ends after %v", pathOf(n), fault.FormatDuration(at), fault.FormatDuration(p.run))
 		case (item.Every == nil) != (item.Until == nil):
 			p.reject(n, "needs both every and until")
 		case every > 0 && (until-at)/every > maxFaults:

@@ -183,9 +183,9 @@ type thenSpec struct {
 // The subject decides which fields an assertionSpec may have: see reader.subject.
 type assertionSpec struct {
 	Always, Never, Sometimes, Expect, Measure text // exactly one is set, and it names the property, metric or event
-	Kind, By, Scope                           text
+	Kind, By, Scope, Workload                 text
 	At                                        list[duration]
-	Quantile                                  share
+	Quantile                                  list[share]
 	Nodes                                     share
 	Ge, Le                                    number
 	On                                        selector

@@ -1,8 +1,11 @@
 package scenario
 
 import (
+	"cmp"
 	_ "embed" // the tables
 	"encoding/csv"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -23,7 +26,7 @@ var cities string
 var inflation string
 
 type place struct {
-	code, zone          string
+	code, city, zone    string
 	latitude, longitude float64
 }
 
@@ -47,9 +50,40 @@ func degrees(text string) float64 {
 func allCities() []place {
 	var all []place
 	for _, row := range rows(cities) {
-		all = append(all, place{code: strings.ToLower(row[0]), zone: row[3], latitude: degrees(row[4]), longitude: degrees(row[5])})
+		all = append(all, place{code: strings.ToLower(row[0]), city: cityID.Replace(strings.ToLower(row[1])), zone: row[3], latitude: degrees(row[4]), longitude: degrees(row[5])})
 	}
 	return all
+}
+
+// cityID turns the name of a city, in lower case, into the id of a region.
+var cityID = strings.NewReplacer(" ", "-", ".", "", "'", "", "ã", "a", "á", "a", "é", "e", "í", "i", "ó", "o", "ö", "o", "ü", "u")
+
+// airports has the closest entry in cities.csv for each region of `hearsay dev`, and for a city that
+// the table lists under the name of its airport's town.
+var airports = map[string]string{
+	"us-east": "iad", "eu-west": "dub", "ap-northeast": "nrt", "sa-east": "gru", "ap-south": "bom", "us-west": "pdx", "eu-central": "fra",
+	"ap-southeast": "syd", "af-south": "cpt", "ca-central": "yul", "me-south": "bah", "ap-southeast-sg": "sin", "new-york": "ewr", "nyc": "ewr",
+}
+
+// placeNamed returns the place of a region whose id is a region of `hearsay dev`, an airport code or
+// a city. The code of the result is always id.
+func placeNamed(id string) (place, bool) {
+	for _, p := range allCities() {
+		if p.code == cmp.Or(airports[id], id) || p.city == id {
+			p.code = id
+			return p, true
+		}
+	}
+	return place{code: id}, false
+}
+
+// placeNames returns the ids that placeNamed knows, except for airport codes.
+func placeNames() []string {
+	names := slices.Sorted(maps.Keys(airports))
+	for _, p := range allCities() {
+		names = append(names, p.city)
+	}
+	return names
 }
 
 func kilometres(a, b place) float64 {

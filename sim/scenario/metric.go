@@ -3,6 +3,7 @@ package scenario
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"hearsay/sim"
@@ -43,11 +44,14 @@ func hundredths(v int64) string { return fmt.Sprintf("%d.%02d", (v+5)/1000, (v+5
 // faults, because most lost updates come from ordinary concurrency rather than from faults.
 const lostUpdates = "lost_updates"
 
+var (
+	shares = scale{millionths, percent, "share", 1e6}
+	counts = scale{whole, func(v int64) string { return fmt.Sprint(v) }, "", 1}
+)
+
 func metrics() []metric {
-	shares := scale{millionths, percent, "share", 1e6}
 	times := scale{nanoseconds, roundedTime, "s", 1e9}
 	numbers := scale{thousandths, hundredths, "", 1e3}
-	counts := scale{whole, func(v int64) string { return fmt.Sprint(v) }, "", 1}
 	return []metric{
 		{"t_visibility", shares, (*Run).visibility, "at " + scopeFields},
 		{"pbs_error", shares, (*Run).pbsError, ""},
@@ -61,9 +65,10 @@ func metrics() []metric {
 		{"replicas_alike", shares, func(r *Run, _ *Assertion) (int64, uint64) { return r.ReplicaAgreement() }, ""},
 		{"furthest_behind", times, (*Run).maxResolvedLag, "quantile"},
 		{"converged", times, (*Run).converged, ""},
-		{"messages_per_write", numbers, (*Run).messages, ""},
-		{"messages_per_second", numbers, (*Run).messageRate, ""},
-		{"bytes_per_write", scale{thousandths, hundredths, "B", 1e3}, (*Run).bytes, ""},
+		{"messages_per_write", numbers, (*Run).messages, "after within"},
+		{"messages_per_second", numbers, (*Run).messageRate, "after within"},
+		{"bytes_per_second", scale{thousandths, hundredths, "B", 1e3}, (*Run).byteRate, "after within"},
+		{"bytes_per_write", scale{thousandths, hundredths, "B", 1e3}, (*Run).bytes, "after within"},
 		{lostUpdates, shares, (*Run).lostUpdates, ""},
 		{"lost_increments", shares, (*Run).lostIncrements, ""},
 		{"data_messages_per_write", numbers, perWrite(func(s *sim.Spread) uint64 { return s.Messages }), ""},
@@ -80,6 +85,17 @@ func metrics() []metric {
 
 // metricOf returns the metric with the given name, which must exist.
 func metricOf(name string) metric {
+	if property, ok := strings.CutSuffix(name, ".violated"); ok {
+		return metric{name: name, scale: shares, measure: func(r *Run, _ *Assertion) (int64, uint64) {
+			f := r.Report.Finding(consistency.Property(property))
+			return int64(f.Violations * 1_000_000 / max(f.Checked, 1)), f.Checked
+		}}
+	}
+	if event, ok := strings.CutPrefix(name, "event."); ok {
+		return metric{name: name, scale: counts, measure: func(r *Run, _ *Assertion) (int64, uint64) {
+			return int64(r.Result.Stats.Count(event)), 1
+		}}
+	}
 	all := metrics()
 	return all[slices.IndexFunc(all, func(m metric) bool { return m.name == name })]
 }
@@ -93,6 +109,14 @@ func (r *Run) Metric(name string, permille int) Measurement {
 	}
 	value, of := m.measure(r, &Assertion{Permille: permille})
 	return Measurement{Name: name, Value: float64(value) / m.parts, Unit: m.unit, Of: of}
+}
+
+// MetricLabel returns the plain name of what Metric measures with the same arguments.
+func MetricLabel(name string, permille int) string {
+	if strings.Contains(metricOf(name).fields, "quantile") {
+		return describeMetric(name, "") + ", " + quantileName(permille)
+	}
+	return describeMetric(name, "")
 }
 
 // visibility returns the fraction of reads that saw the latest acknowledged write, among those that
@@ -205,22 +229,6 @@ func (r *Run) converged(*Assertion) (int64, uint64) {
 		return int64(r.Case.Config.Settle), 0
 	}
 	return int64(r.Result.Converged), 1
-}
-
-func (r *Run) messages(*Assertion) (int64, uint64) {
-	s := &r.Result.Stats
-	return int64(s.Traffic().Messages * 1000 / max(s.Writes, 1)), s.Writes
-}
-
-func (r *Run) messageRate(*Assertion) (int64, uint64) {
-	sent, nodes := r.Result.Stats.Traffic().Messages, uint64(len(r.Case.Config.NodeIDs()))
-	lasted := r.Result.At - r.Case.Config.Warmup
-	return int64(sent * 1_000_000 / nodes / uint64(max(lasted.Milliseconds(), 1))), sent
-}
-
-func (r *Run) bytes(*Assertion) (int64, uint64) {
-	s := &r.Result.Stats
-	return int64(s.Traffic().Bytes * 1000 / max(s.Writes, 1)), s.Writes
 }
 
 func (r *Run) lostUpdates(*Assertion) (int64, uint64) {

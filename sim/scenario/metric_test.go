@@ -108,3 +108,80 @@ func TestWidestDistributions(t *testing.T) {
 		}
 	}
 }
+
+// values returns the measurements of each assertion of r.
+func values(r *scenario.Run) (all [][]float64) {
+	for _, v := range r.Verdicts {
+		var one []float64
+		for _, m := range v.Measurements {
+			one = append(one, m.Value)
+		}
+		all = append(all, one)
+	}
+	return all
+}
+
+func TestMetricsOfOneWorkload(t *testing.T) {
+	r := run(t, small+`time: {warmup: 2s, run: 4s}
+workload:
+  - {name: settled, sessions: 4, arrival: {rate: 50/s}, keys: {count: 2}}
+  - {name: roaming, sessions: 4, arrival: {rate: 200/s}, keys: {count: 2}, roam: {every: 20ms}}
+assert:
+  - {measure: read_your_writes.violated, by: workload}
+  - {measure: read_your_writes.violated, workload: roaming}
+  - {measure: read_your_writes.violated}
+  - {always: read_your_writes, workload: settled}
+`)
+	v := values(r)
+	if settled, roaming, all := v[0][0], v[0][1], v[2][0]; settled != 0 || roaming != v[1][0] || all <= 0 || all >= roaming || r.Code() != scenario.Passed {
+		t.Errorf("want only roaming clients to miss their writes:\n%s", r.Summary())
+	}
+	if parts := r.Verdicts[0].Measurements; parts[0].Of+parts[1].Of != r.Verdicts[2].Measurements[0].Of {
+		t.Errorf("the reads of the workloads do not add up:\n%s", r.Summary())
+	}
+}
+
+func TestListOfQuantiles(t *testing.T) {
+	r := run(t, small+`time: {warmup: 2s, run: 4s}
+assert:
+  - {measure: propagation, quantile: [10%, 100%]}
+  - {measure: propagation, quantile: 10%}
+  - {measure: propagation, quantile: 100%}
+`)
+	if v := values(r); !slices.Equal(v[0], []float64{v[1][0], v[2][0]}) || v[1][0] >= v[2][0] {
+		t.Errorf("want the list to equal the single quantiles:\n%s", r.Summary())
+	}
+}
+
+func TestTrafficOfAPeriod(t *testing.T) {
+	r := run(t, small+`time: {warmup: 2s, run: 6s}
+workload: {until: 2s, arrival: {rate: 200/s}, values: {bytes: 1kB}, mix: {put: 100%}}
+assert:
+  - {measure: bytes_per_second, within: 3s}
+  - {measure: bytes_per_second, after: 3s}
+  - {measure: bytes_per_second}
+  - {measure: bytes_per_write, after: 3s}
+  - {measure: messages_per_second, after: 1h}
+`)
+	of := func(i int) uint64 { return r.Verdicts[i].Measurements[0].Of }
+	if v := values(r); v[0][0] < 10*v[1][0] || v[1][0] == 0 || of(0)+of(1) != of(2) || of(3) != 0 || of(4) != 0 {
+		t.Errorf("want much traffic during the writes, little afterwards, and both to add up:\n%s", r.Summary())
+	}
+}
+
+// Regions can be named instead of located, and a cluster can be as small as one node.
+func TestNamedRegions(t *testing.T) {
+	for regions, want := range map[string][2]float64{ // the median time to reach every node, in seconds
+		"us-east, eu-west":                     {0.034, 0.045}, // half of the measured round trip of 69.6 ms
+		"frankfurt, syd":                       {0.090, 0.250},
+		"eu-central, {id: b, at: [50.1, 8.7]}": {0.001, 0.015},
+	} {
+		r := run(t, "scenario: v1\nname: x\ntime: {run: 3s}\ntopology: {regions: ["+regions+"]}\nassert: [{measure: propagation, quantile: 50%}, {always: contract}]\n")
+		if got := values(r)[0][0]; got < want[0] || got > want[1] || r.Code() != scenario.Passed {
+			t.Errorf("%s: want a propagation of %v s:\n%s", regions, want, r.Summary())
+		}
+	}
+	if r := run(t, "scenario: v1\nname: x\ntime: {run: 3s}\ntopology: {regions: [tokyo]}\nassert: [{always: linearizable}]\n"); r.Code() != scenario.Passed {
+		t.Errorf("one node:\n%s", r.Summary())
+	}
+}

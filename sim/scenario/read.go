@@ -21,9 +21,10 @@ type reader struct {
 	variants []Variant // all variants that the file defines
 	// inSwarm is true while an item of swarm.plan is being read. There a value may be a range or a
 	// list without swarm(...) around it, and the seed picks one value from it.
-	inSwarm bool
-	err     *Error
-	notes   []*Error // warnings
+	inSwarm       bool
+	workloadNames []string // the name of each workload that has been read, or ""
+	err           *Error
+	notes         []*Error // warnings
 }
 
 func (r *reader) fail(n ast.Node, format string, args ...any) {

@@ -24,12 +24,14 @@ type Run struct {
 	Report   *consistency.Report
 	Verdicts []Verdict
 	// History may be set to nil to save memory.
-	History   *consistency.History
-	Samples   []Sample
-	Live      bool // it ran on real nodes
-	Notes     []string
-	faultFree *Run // the same run without faults, if a metric needs it; only Result is set
-	scripted  []sim.Record
+	History    *consistency.History
+	Samples    []Sample
+	Live       bool // it ran on real nodes
+	Notes      []string
+	faultFree  *Run // the same run without faults, if a metric needs it; only Result is set
+	scripted   []sim.Record
+	totals     []Total
+	renumbered map[uint32]uint32 // see recorder
 }
 
 // A Sample is the state of the cluster at one moment. For each machine it has how far its clock was
@@ -55,15 +57,16 @@ type recorder struct {
 	nodes []uint32
 	// sessions assigns a new session number to a client that has lost its bookmark, because the
 	// session guarantees do not extend across that loss.
-	sessions map[int]uint32
-	next     uint32
-	scripted []sim.Record // all operations if the run follows a script, otherwise nil
+	sessions   map[int]uint32
+	next       uint32
+	renumbered map[uint32]uint32 // the client's original number for each of those new ones
+	scripted   []sim.Record      // all operations if the run follows a script, otherwise nil
 }
 
 func (c *Case) record() *recorder {
 	complete := c.Config.Complete()
 	topology := complete.Topology
-	r := &recorder{keys: map[store.Key]uint32{}, sessions: map[int]uint32{}, next: uint32(complete.Sessions)}
+	r := &recorder{keys: map[store.Key]uint32{}, sessions: map[int]uint32{}, renumbered: map[uint32]uint32{}, next: uint32(complete.Sessions)}
 	for i, id := range c.Config.NodeIDs() {
 		r.nodes = append(r.nodes, r.Node(id, topology.Regions[topology.Home[i]]))
 	}
@@ -105,7 +108,7 @@ func (r *recorder) operation(o sim.Record) {
 		}
 	}
 	if o.Lost {
-		r.sessions[o.Session] = r.next
+		r.sessions[o.Session], r.renumbered[r.next] = r.next, uint32(o.Session)
 		r.next++
 	}
 	r.Add(consistency.Op{
@@ -200,6 +203,7 @@ type Target interface {
 type Observation struct {
 	Result   *sim.Result
 	Samples  []Sample
+	Totals   []Total       // only from the simulator
 	Replicas []sim.Replica // the content of each machine at the end; nil if the run did not finish
 	Backups  []sim.Replica // for each removed node, the writes that only its backup file has
 	// Live says that the run used real nodes, which lack the simulator's internal checks.
@@ -208,9 +212,10 @@ type Observation struct {
 	Notes []string
 }
 
-type simulator struct{}
+// A simulator is the Target that runs in virtual time. It records a Total at each of the marks.
+type simulator struct{ marks []time.Duration }
 
-func (simulator) Run(cfg sim.Config, onProgress func(now time.Duration) error) (*Observation, error) {
+func (s simulator) Run(cfg sim.Config, onProgress func(now time.Duration) error) (*Observation, error) {
 	w := engine.New(cfg, invariant.All())
 	o := &Observation{}
 	next, step := time.Duration(0), cfg.Complete().For/MaxSamples
@@ -219,6 +224,9 @@ func (simulator) Run(cfg sim.Config, onProgress func(now time.Duration) error) (
 	for n := 0; w.Step(); n++ {
 		for len(unformed) > 0 && hasJoined(unformed[0], members) {
 			unformed, formedAt = unformed[1:], w.Now()
+		}
+		for ; len(s.marks) > 0 && w.Now() >= s.marks[0]; s.marks = s.marks[1:] {
+			o.Totals = append(o.Totals, totalOf(w.Result(), s.marks[0]))
 		}
 		if w.Now() >= next {
 			compared, equal := w.SampleAgreement(sampledKeys)
@@ -261,7 +269,7 @@ func hasJoined(m sim.Machine, members int) bool {
 
 // Run runs c in the simulator; see RunOn.
 func (c *Case) Run(onProgress func(now time.Duration) error) (*Run, error) {
-	return c.RunOn(simulator{}, onProgress)
+	return c.RunOn(simulator{c.marks()}, onProgress)
 }
 
 // RunOn runs c on target and evaluates its assertions. If onProgress is not nil, it is called
@@ -274,7 +282,7 @@ func (c *Case) RunOn(target Target, onProgress func(now time.Duration) error) (*
 		return nil, err
 	}
 	r.recordFinalState(o)
-	run := &Run{Case: c, Result: o.Result, Samples: o.Samples, History: &r.History, Live: o.Live, Notes: o.Notes, scripted: r.scripted}
+	run := &Run{Case: c, Result: o.Result, Samples: o.Samples, History: &r.History, Live: o.Live, Notes: o.Notes, scripted: r.scripted, totals: o.Totals, renumbered: r.renumbered}
 	compares := func(a Assertion) bool { return a.Subject == lostUpdates }
 	if run.Result.Finished && !run.Live && len(faultFree.Faults) > 0 && slices.ContainsFunc(c.Asserts, compares) {
 		faultFree.Faults, faultFree.Record = []sim.Fault{}, nil
@@ -436,6 +444,18 @@ func (r *Run) Failed() *Verdict {
 		}
 	}
 	return nil
+}
+
+// Violated returns the invariant or assertion that the run violated, under the name that Case.Fails
+// uses, or "" if there is none.
+func (r *Run) Violated() string {
+	if v := r.Result.Violation; v != nil {
+		return v.Invariant
+	}
+	if v := r.Failed(); v != nil {
+		return v.Assertion.Subject
+	}
+	return ""
 }
 
 // FailureMessage explains why the run failed, or is empty.

@@ -14,6 +14,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/parser"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 )
 
@@ -39,7 +40,10 @@ type Seeds struct{ From, Count uint64 }
 type Variant []Setting
 
 // A Setting is one value of a variant.
-type Setting struct{ Name, Value string }
+type Setting struct {
+	Name  string `json:"name"`
+	Value string `json:"value"`
+}
 
 func (v Variant) String() string {
 	var parts []string
@@ -47,6 +51,14 @@ func (v Variant) String() string {
 		parts = append(parts, s.Name+"="+s.Value)
 	}
 	return strings.Join(parts, " ")
+}
+
+// Values returns the values of v without their names.
+func (v Variant) Values() (all []string) {
+	for _, s := range v {
+		all = append(all, s.Value)
+	}
+	return all
 }
 
 // Has reports whether v has all of the given values, which are indexed by name.
@@ -190,7 +202,7 @@ func (r *reader) compile(s *fileSpec) *Case {
 	warmup := r.duration(s.Time.Warmup, 5*time.Second)
 	run := r.durationIn(s.Time.Run, 30*time.Second, time.Millisecond, sim.MaxFor)
 	if warmup+run > sim.MaxFor {
-		r.fail(cmp.Or(s.Time.Run, s.Time.Warmup), "time.warmup and time.run add up to %v, want at most %v", warmup+run, sim.MaxFor)
+		r.fail(cmp.Or(s.Time.Run, s.Time.Warmup), "time.warmup and time.run add up to %v, want at most %v", fault.FormatDuration(warmup+run), fault.FormatDuration(sim.MaxFor))
 	}
 	settle := r.durationIn(s.Time.Settle, 30*time.Second, time.Millisecond, sim.MaxFor)
 	c := &Case{Variant: r.variant, Config: sim.Config{Seed: r.seed, Warmup: warmup, For: warmup + run, Settle: settle}}

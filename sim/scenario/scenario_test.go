@@ -112,7 +112,7 @@ func TestErrors(t *testing.T) {
 		{"a loss without a share", small + "faults: [{do: net.loss}]\n", "7:11: faults[0] needs p, for example p: 5%"},
 		{"too small a loss", small + "faults: [{do: net.loss, p: 0.05%}]\n", "7:28: faults[0].p is 0.05%, want 0.1% to 100%"},
 		{"a clock step without an amount", small + "faults: [{do: clock.step, on: a-1}]\n", "7:11: faults[0] needs by, for example by: 50ms"},
-		{"a slow disk without a delay", small + "faults: [{do: disk.slow, on: a-1, by: 0s}]\n", "7:39: faults[0].by is 0s, want 1ns to 1h0m0s"},
+		{"a slow disk without a delay", small + "faults: [{do: disk.slow, on: a-1, by: 0s}]\n", "7:39: faults[0].by is 0s, want 1ns to 1h"},
 		{"a repeated fault without an end", small + "faults: [{do: proc.pause, on: a-1, every: 5s}]\n", "7:11: faults[0] needs both every and until"},
 		{"disks of half the nodes", strings.Replace(small, "nodes: 1", "nodes: 2", 1) + "faults: [{do: proc.wipe, on: random(2)}]\n", "7:30: faults[0] wipes 2 of 4 nodes, want less than half"},
 		{"a scope of contract", small + "assert: [{always: contract, on: a-1}]\n", "7:29: assert[0] has no on"},
@@ -149,14 +149,20 @@ func TestErrors(t *testing.T) {
 		{"a sigma that overflows", small + "workload: {values: {bytes: \"lognormal(1kB, 1000)\"}}\n", "7:28: workload.values.bytes has the sigma 1000, want 0 to 5"},
 		{"a value that is too large", small + "workload: {values: {bytes: 1MB}}\n", "7:28: workload.values.bytes is 1MB, want 0KiB to 64KiB"},
 		{"a descending range", small + "workload: {values: {ttl: uniform(5s..1s)}}\n", "7:26: workload.values.ttl is uniform(5s..1s), want the smaller value first"},
-		{"too few nodes", strings.Replace(small, "nodes: 2", "nodes: 1", 1), "4:3: topology has 2 nodes in all regions together, want 3 to 1000"},
+		{"too many nodes", strings.Replace(small, "nodes: 2", "nodes: 1000", 1), "4:3: topology has 1001 nodes in all regions together, want at most 1000"},
+		{"a city misspelt", "scenario: v1\nname: x\ntopology: {regions: [tokyo, frankfrut]}\n", "did you mean frankfurt?"},
+		{"a link to itself", small + "faults: [{do: net.cut, for: 1s, link: a-1 -> a-1}]\n", "leads from a-1 to itself"},
+		{"a fault without a duration", small + "faults: [{do: net.cut, on: a, for: 0s}]\n", "faults[0].for is 0s"},
+		{"an unknown workload", small + "workload: {name: readers}\nassert: [{measure: latency, workload: raeders}]\n", "did you mean readers?"},
+		{"workloads without names", small + "assert: [{measure: latency, by: workload}]\n", "needs a name for every workload"},
+		{"two workloads with one name", small + "workload: [{name: a}, {name: a}]\n", "duplicate workload a"},
 		{"too many nodes together", strings.Replace(small, "nodes: 2", "nodes: 1000", 1), "4:3: topology has 1001 nodes"},
 		{"too many sessions together", small + "workload:\n" + strings.Repeat("  - {sessions: 100000}\n", 11), "18:6: the workloads have 1100000 sessions"},
 		{"no time to run", small + "time: {run: 0s}\n", "7:13: time.run is 0s, want 1ms to"},
 		{"no time to settle", small + "time: {settle: 0s}\n", "7:16: time.settle is 0s, want 1ms to"},
 		{"too long a run", small + "time: {run: 24h}\n", "7:13: time.warmup and time.run add up to 24h0m5s"},
 		{"too small a bound", small + "store: {bound: 1ms}\n", "7:16: store.bound is 1ms, want"},
-		{"too large a skew", small + "store: {max_skew: 1h}\n", "7:19: store.max_skew is 1h, want 1ms to 1m0s"},
+		{"too large a skew", small + "store: {max_skew: 1h}\n", "7:19: store.max_skew is 1h, want 1ms to 1m"},
 		{"too long a sync interval", small + "store: {sync_interval: 1h}\n", "7:24: store.sync_interval is 1h, want 0s to"},
 		{"no status interval", small + "store: {status_interval: 0s}\n", "7:26: store.status_interval is 0s, want 1ms to"},
 		{"no step of collection", small + "store: {gc_step: 0s}\n", "7:18: store.gc_step is 0s, want 1ms to"},
@@ -513,7 +519,6 @@ assert:
 	if len(f.Variants) != 2 {
 		t.Fatalf("%d variants, want 2", len(f.Variants))
 	}
-	var runs []*scenario.Run
 	for i, want := range []string{
 		"contract true, causal true, read_your_writes.violated true, event.batch_applied true, event.replica_mismatch false, availability true, messages_per_write false, propagation true",
 		"contract true, causal true, event.batch_applied true, event.replica_mismatch false, availability true, messages_per_write false, propagation true",
@@ -537,11 +542,6 @@ assert:
 		if r.Code() != scenario.Expectation {
 			t.Errorf("%v: code %d with more than one message for each write, want %d", f.Variants[i], r.Code(), scenario.Expectation)
 		}
-		runs = append(runs, r)
-	}
-	missing := scenario.Uncovered(runs)
-	if len(missing) != 1 || missing[0].Subject != "event.replica_mismatch" {
-		t.Errorf("uncovered in both runs: %v, want only event.replica_mismatch", missing)
 	}
 }
 

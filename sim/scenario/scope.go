@@ -44,16 +44,50 @@ func (p *planner) scope(n ast.Node, spec *assertionSpec, a *Assertion, c *Case) 
 	for _, id := range items(spec.Except) {
 		s.Except = append(s.Except, p.faultWindows(id, c)...)
 	}
-	if s.Nodes != nil || s.From != 0 || s.To != 0 || s.Except != nil {
+	if spec.Workload != nil {
+		s.Sessions = p.sessionsOf(spec.Workload, p.text(spec.Workload), c)
+	}
+	if s.Nodes != nil || s.Sessions != nil || s.From != 0 || s.To != 0 || s.Except != nil {
 		a.Scope = &s
 	}
-	by := p.choice(spec.By, "", "region", "region_pair", "node")
+	by := p.choice(spec.By, "", "region", "region_pair", "node", "workload")
 	if by == "region_pair" && a.Subject != "t_visibility" {
 		p.fail(spec.By, "%s has no pairs of regions, want by: region or by: node", a.Subject)
 	}
-	if by != "" {
+	switch a.By = by; by {
+	case "":
+	case "workload":
+		if spec.Workload != nil || len(p.workloadNames) == 0 || slices.Contains(p.workloadNames, "") {
+			p.fail(spec.By, "by: workload needs a name for every workload, and cannot be combined with workload: NAME")
+		}
+		var parts []Assertion
+		for _, name := range p.workloadNames {
+			part, s := *a, s
+			s.Sessions = p.sessionsOf(spec.By, name, c)
+			part.Part, part.Scope = name, &s
+			parts = append(parts, part)
+		}
+		a.Parts = parts
+	default:
 		a.Parts = p.parts(*a, s, nodes, by)
 	}
+}
+
+// sessionsOf returns the sessions of the workload with the given name. An error points to n.
+func (p *planner) sessionsOf(n ast.Node, name string, c *Case) (sessions []uint32) {
+	first := 0
+	for i, w := range c.Config.Workloads {
+		if name != "" && p.workloadNames[i] == name {
+			for s := range w.Sessions {
+				sessions = append(sessions, uint32(first+s))
+			}
+			return sessions
+		}
+		first += w.Sessions
+	}
+	named := slices.DeleteFunc(slices.Clone(p.workloadNames), func(name string) bool { return name == "" })
+	p.fail(n, "no workload has the name %s%s", name, suggest(name, named))
+	return nil
 }
 
 // parts returns one assertion for each node, region or pair of regions in s.

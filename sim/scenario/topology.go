@@ -16,7 +16,8 @@ import (
 type region struct {
 	place
 	node  ast.Node
-	known bool // the file gives its coordinates
+	known bool // its coordinates are known
+	named bool // the coordinates follow from its id, because the file gives none
 	nodes int
 }
 
@@ -27,8 +28,8 @@ func (r *reader) topology(n object[topologySpec]) []region {
 	for _, region := range all {
 		nodes += region.nodes
 	}
-	if nodes < sim.MinNodes || nodes > sim.MaxNodes {
-		r.fail(n, "topology has %d nodes in all regions together, want %d to %d: change nodes", nodes, sim.MinNodes, sim.MaxNodes)
+	if nodes > sim.MaxNodes {
+		r.fail(n, "topology has %d nodes in all regions together, want at most %d: change nodes", nodes, sim.MaxNodes)
 	}
 	return all
 }
@@ -56,7 +57,10 @@ func (r *reader) regions(n object[topologySpec]) []region {
 }
 
 func (r *reader) region(n object[regionSpec]) region {
-	s := decode[regionSpec](r, n, strict)
+	s := regionSpec{ID: n} // a plain name is short for {id: NAME}
+	if n.Type() == ast.MappingType {
+		s = decode[regionSpec](r, n, strict)
+	}
 	r.text(s.Name) // the name is only a label, but it must be valid
 	p := place{code: r.text(s.ID)}
 	if p.code == "" {
@@ -67,7 +71,11 @@ func (r *reader) region(n object[regionSpec]) region {
 	} else if len(at) > 0 {
 		r.fail(at[0], "a place has %d numbers, want latitude and longitude, for example [38.9, -77.5]", len(at))
 	}
-	return region{place: p, node: n, known: s.At != nil, nodes: int(r.number(s.Nodes, whole, 1, 1, sim.MaxNodes))}
+	named := false
+	if s.At == nil {
+		p, named = placeNamed(p.code)
+	}
+	return region{place: p, node: n, known: s.At != nil || named, named: named, nodes: int(r.number(s.Nodes, whole, 1, 1, sim.MaxNodes))}
 }
 
 // degrees reads a coordinate. It uses name in place of the value's path in the file, both in errors
@@ -161,17 +169,21 @@ func (r *reader) between(s *networkSpec, regions []region) func(from, to region)
 		if p, ok := matrix[[2]string{from.code, to.code}]; ok {
 			return p.path()
 		}
-		switch {
-		case preset == "wan/aws":
-			rtt, known := latency.RTT(from.code, to.code)
-			if !known {
+		switch rtt, measured := latency.RTT(from.code, to.code); {
+		case preset == "wan/aws", preset == "" && measured && from.named && to.named:
+			if !measured {
 				r.fail(from.node, "wan/aws has no delay between %s and %s; its regions are %s", from.code, to.code, strings.Join(latency.Regions(), ", "))
 			}
 			return sim.Path{Least: rtt / 2, Jitter: g.jitter}
 		case preset == "wan/aws-2013":
 			return r.path2013(from, to)
 		case !from.known || !to.known:
-			r.fail(from.node, "unknown distance between %s and %s: set at for both regions, or add the pair to network.matrix_rtt_ms", from.code, to.code)
+			unknown := from
+			if from.known {
+				unknown = to
+			}
+			r.fail(unknown.node, "unknown distance between %s and %s: give %s a location with at: [latitude, longitude], or name it after a large city, an airport code or one of %s%s",
+				from.code, to.code, unknown.code, strings.Join(latency.Regions(), ", "), didYouMean(unknown.code, placeNames()))
 			return sim.Path{}
 		}
 		return g.path(from.place, to.place)

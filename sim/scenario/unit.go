@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"hearsay/node/fault"
 )
 
 // A unit converts between text and an integer.
@@ -33,13 +35,30 @@ var (
 	nanoseconds = unit{"a time like 200ms, 1.5s or 10m", func(text string) (int64, error) {
 		d, err := time.ParseDuration(text)
 		return int64(d), err
-	}, func(v int64) string { return time.Duration(v).String() }}
+	}, func(v int64) string { return fault.FormatDuration(time.Duration(v)) }}
 	thousandths = scaled("a number", suffix{"", 1e3})
 	millionths  = scaled("a fraction like 0.5%", suffix{"%", 1e4}, suffix{"", 1e6})
 	size        = scaled("a size like 256KiB or 4kB", suffix{"KiB", 1 << 10}, suffix{"MiB", 1 << 20}, suffix{"GiB", 1 << 30}, suffix{"kB", 1e3}, suffix{"MB", 1e6}, suffix{"B", 1}, suffix{"", 1})
 	rate        = scaled("a bandwidth like 100Mbit", suffix{"Mbit", 1e6 / 8}, suffix{"Kbit", 1e3 / 8}, suffix{"Gbit", 1e9 / 8})
 	perSecond   = scaled("a rate like 100/s", suffix{"/s", 1e3}, suffix{"", 1e3})
 )
+
+// Magnitudes returns the sizes of values that are all numbers of one kind, such as durations or
+// fractions, in an arbitrary common unit. It returns nil for any other values.
+func Magnitudes(values []string) []float64 {
+	for _, u := range []unit{millionths, nanoseconds, size, rate, perSecond} {
+		var all []float64
+		for _, text := range values {
+			if v, err := u.read(text); err == nil {
+				all = append(all, float64(v))
+			}
+		}
+		if len(all) == len(values) {
+			return all
+		}
+	}
+	return nil
+}
 
 type suffix struct {
 	name   string

@@ -2,8 +2,10 @@ package scenario
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
+	"hearsay/node/fault"
 	"hearsay/sim/consistency"
 )
 
@@ -36,7 +38,10 @@ func (v *Verdict) notChecked(reason string) {
 
 // A Measurement is the value of a metric at one moment or for one part.
 type Measurement struct {
-	Name  string // empty if there is only one
+	Name string // empty if there is only one
+	// Part says what sets the measurement apart from the others of its assertion, such as
+	// region=fra and quantile=p99.
+	Part  []Setting
 	Value float64
 	Unit  string // s, share, or empty for a count
 	Of    uint64 // the number of observations
@@ -52,6 +57,15 @@ func (c *checker) scopedRun(s *consistency.Scope) *Run {
 	if c.reports[s] == nil {
 		o := c.run.Case.options(c.run.Result.Converged)
 		o.Scope = *s
+		if s.Sessions != nil {
+			o.Scope.Sessions = slices.Clone(s.Sessions)
+			for number, original := range c.run.renumbered {
+				if slices.Contains(s.Sessions, original) {
+					o.Scope.Sessions = append(o.Scope.Sessions, number)
+				}
+			}
+			slices.Sort(o.Scope.Sessions)
+		}
 		c.reports[s] = consistency.Check(c.run.History, o)
 	}
 	part := *c.run
@@ -70,6 +84,7 @@ func (c *checker) verdict(a Assertion) Verdict {
 		message = append(message, part.Part+" "+v.Message)
 		for _, f := range v.Measurements {
 			f.Name = strings.TrimSpace(part.Part + " " + f.Name)
+			f.Part = slices.Concat([]Setting{{part.By, part.Part}}, f.Part)
 			all.Measurements = append(all.Measurements, f)
 		}
 		if !v.Holds && !all.Fails() { // the first failure takes precedence over parts that were not checked
@@ -116,7 +131,7 @@ func (r *Run) verdict(a Assertion) Verdict {
 			v.Holds, v.Message = false, "took "+roundedTime(int64(took))
 		}
 	}
-	if (a.Verb == Never || violated) && !v.Unchecked {
+	if (a.Verb == Never || a.Verb == Sometimes && violated) && !v.Unchecked {
 		v.Holds = !v.Holds
 	}
 	return v
@@ -132,7 +147,7 @@ func (v *Verdict) note(text string) {
 // whyUnchecked explains why the check of p examined nothing, and what to change.
 func (r *Run) whyUnchecked(a Assertion, p consistency.Property) string {
 	if _, asked := r.answered(""); asked == 0 && a.Scope != nil && r.History.Len() > 0 {
-		return "the assertion selects no operation: check its on, after, within, except and by"
+		return "the assertion selects no operation: check its on, after, within, except, workload and by"
 	}
 	o := r.Case.options(r.Result.Converged)
 	if p == consistency.NoResurrection {
@@ -144,7 +159,7 @@ func (r *Run) whyUnchecked(a Assertion, p consistency.Property) string {
 // observable reports whether the subject of a can be observed on real nodes.
 func (a Assertion) observable() bool {
 	switch a.Subject {
-	case Contract, "replicas_alike", "messages_per_write", "messages_per_second", "bytes_per_write", "pbs_error",
+	case Contract, "replicas_alike", "messages_per_write", "messages_per_second", "bytes_per_second", "bytes_per_write", "pbs_error",
 		"data_messages_per_write", "wan_crossings_per_write", "wan_bytes_per_write", "redundant_per_write", "residue", alarmTime:
 		return false
 	}
@@ -169,8 +184,8 @@ func (r *Run) measure(a Assertion, v *Verdict) {
 	m := metricOf(a.Subject)
 	var all []string
 	var outOfRange, unmeasured bool
-	add := func(name string, value int64, of uint64) {
-		f := Measurement{Name: name, Value: float64(value) / m.parts, Unit: m.unit, Of: of}
+	add := func(name string, part []Setting, value int64, of uint64) {
+		f := Measurement{Name: name, Part: part, Value: float64(value) / m.parts, Unit: m.unit, Of: of}
 		text := fmt.Sprintf("%s, of %d", m.show(value), of)
 		if of == 0 {
 			text = r.unmeasured(m, a.Kind)
@@ -178,22 +193,33 @@ func (r *Run) measure(a Assertion, v *Verdict) {
 		v.Measurements = append(v.Measurements, f)
 		all = append(all, strings.TrimSpace(name+" "+text))
 	}
+	quantiles := a.Quantiles
+	if quantiles == nil {
+		quantiles = []int{a.Permille}
+	}
 	for i, at := range a.At {
-		one, name := a, ""
-		one.At = a.At[i : i+1]
-		if len(a.At) > 1 {
-			name = at.String()
+		for _, permille := range quantiles {
+			one := a
+			one.At, one.Permille = a.At[i:i+1], permille
+			var part Variant
+			if len(a.At) > 1 {
+				part = append(part, Setting{"time after the write", fault.FormatDuration(at)})
+			}
+			if len(quantiles) > 1 {
+				part = append(part, Setting{"quantile", quantileName(permille)})
+			}
+			value, of := m.measure(r, &one)
+			add(strings.Join(part.Values(), " "), part, value, of)
+			unmeasured = unmeasured || of == 0
+			outOfRange = outOfRange || of > 0 && (value < a.Least || value > a.Most)
 		}
-		value, of := m.measure(r, &one)
-		add(name, value, of)
-		unmeasured = unmeasured || of == 0
-		outOfRange = outOfRange || of > 0 && (value < a.Least || value > a.Most)
 	}
 	v.Holds = a.Verb == Measure || !outOfRange && !unmeasured
 	v.Unchecked = !v.Holds && !outOfRange
 	if a.Subject == lostUpdates && r.faultFree != nil {
 		value, of := r.faultFree.lostUpdates(&a)
-		add("without faults", value, of)
+		v.Measurements[0].Part = []Setting{{"run", "with faults"}}
+		add("without faults", []Setting{{"run", "without faults"}}, value, of)
 	}
 	v.Message = strings.Join(all, "; ")
 	if a.Subject == string(consistency.Availability) || a.Subject == "latency" {

@@ -33,7 +33,11 @@ func (r *reader) workloads(n list[workloadSpec], regions []region, warmup time.D
 }
 
 func (r *reader) workload(s workloadSpec, regions []region, warmup time.Duration) sim.Workload {
-	r.text(s.Name) // the name is only a label, but it must be valid
+	name := r.text(s.Name)
+	if name != "" && slices.Contains(r.workloadNames, name) {
+		r.fail(s.Name, "duplicate workload %s", name)
+	}
+	r.workloadNames = append(r.workloadNames, name)
 	ack, _ := node.ParseAck(r.choice(s.Write, node.AckNames()...))
 	l := sim.Workload{
 		Sessions: int(r.number(s.Sessions, whole, 20, 1, maxSessions)), Weights: r.weights(&s, regions), Begin: warmup + r.duration(s.From, 0),

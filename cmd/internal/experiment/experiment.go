@@ -2,7 +2,8 @@
 // and plans, runs their cases, turns the results into exit codes, and writes reports and failure
 // reproductions to disk. Flags and printing are left to the commands.
 //
-// Start at Runner, which runs cases, and at Report, which collects their results.
+// Start at Runner, which runs cases, and at Report, which collects their results. A Job can be split
+// into shards, which ShardWriter prints and ReadShards puts together again.
 package experiment
 
 import (
@@ -14,6 +15,7 @@ import (
 	"hearsay/sim"
 	"hearsay/sim/pebbledisk"
 	"hearsay/sim/plan"
+	"hearsay/sim/report"
 	"hearsay/sim/scenario"
 )
 
@@ -41,6 +43,21 @@ func RunError(run *scenario.Run, name, replay string) error {
 		return Errorf(code, "%s was not checked: %s; replay it with '%s'", name, run.Unchecked(), replay)
 	default:
 		return Errorf(code, "%s fails; replay it with '%s'", name, replay)
+	}
+}
+
+// SummaryError is like RunError, for all runs of a scenario.
+func SummaryError(s *report.Summary) error {
+	switch f := s.Failure; {
+	case s.Code == scenario.Passed:
+		return nil
+	case f == nil:
+		missing := slices.IndexFunc(s.Checks, func(c report.Check) bool { return c.Missing })
+		return Errorf(s.Code, "never happened in %d runs: %s", s.Runs, s.Checks[missing].Assertion)
+	case s.Code == scenario.Coverage:
+		return Errorf(s.Code, "%s was not checked; replay it with '%s'", s.Name, f.Replay)
+	default:
+		return Errorf(s.Code, "%s fails; replay it with '%s'", s.Name, f.Replay)
 	}
 }
 

@@ -16,18 +16,6 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// FailureName returns the invariant or assertion that run violated, under the name that
-// scenario.Case.Fails uses. It returns "" if nothing was violated.
-func FailureName(run *scenario.Run) string {
-	if v := run.Result.Violation; v != nil {
-		return v.Invariant
-	}
-	if v := run.Failed(); v != nil {
-		return v.Assertion.Subject
-	}
-	return ""
-}
-
 // ExploreError returns the error that describes the outcome of an exploration, or nil if it passed.
 // Of several failures, it reports the one with the lowest exit code.
 func ExploreError(out *explore.Outcome) error {

@@ -3,8 +3,10 @@ package experiment
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,6 +17,7 @@ import (
 	"hearsay/sim/explore"
 	"hearsay/sim/plan"
 	"hearsay/sim/report"
+	"hearsay/sim/report/plot"
 	"hearsay/sim/scenario"
 	"hearsay/sim/web"
 )
@@ -22,9 +25,11 @@ import (
 // The names of the files in a report's data directory and in the directory of a saved failure.
 const (
 	ResultFile  = "result.json"
+	SummaryFile = "summary.csv"
 	HistoryFile = "history.bin"
 	PlanFile    = "plan.yaml"
 	DiagramFile = "diagram.svg"
+	plotPrefix  = "plot-"
 )
 
 // Limits on the work that a report spends on explaining failures.
@@ -48,13 +53,28 @@ type Report struct {
 	// Shrinking is called with the progress of shrinking the failure of a seed.
 	Shrinking func(seed uint64, p explore.Progress)
 
-	// plan and history belong to the run that the report shows first, which is
-	// the earliest of the most interesting runs. rank says how interesting that
-	// run is.
-	plan      *plan.Plan
-	history   bytes.Buffer
-	rank      rank
-	explained []string // the failures that already have an explanation
+	// Added, if set, is called with each run that is added to Data.
+	Added func(*report.Run) error
+
+	// shown is the run that the report shows first, which is the earliest of the most interesting
+	// runs. rank says how interesting that run is.
+	shown    source
+	rank     rank
+	failures []failure // to be explained
+}
+
+// A source provides a run's case and its complete result, which a report needs for few runs.
+type source struct {
+	load func() (*scenario.Case, error)
+	run  func() (*scenario.Run, error)
+}
+
+// A failure is the first run in which an invariant or a property was violated.
+type failure struct {
+	name     string
+	expected bool // by a "sometimes" assertion, so the run has passed
+	result   *report.Run
+	load     func() (*scenario.Case, error)
 }
 
 // A rank orders runs by how interesting they are to a reader.
@@ -84,69 +104,76 @@ func PrepareReport(path string) error {
 	return os.MkdirAll(dir, 0o755)
 }
 
-// add records a run. original is its case as it was before the run.
-func (r *Report) add(ctx context.Context, original scenario.Case, run *scenario.Run, took time.Duration, replay string) error {
-	failure, err := r.explainOnce(ctx, original, run)
-	if err != nil {
-		return err
+// add records the result of a run. replay is the command that repeats it.
+func (r *Report) add(result *report.Run, replay string, from source) error {
+	result.Replay = replay
+	f := failure{name: result.Violated, result: result, load: from.load}
+	if f.name == "" {
+		f.name, f.expected = expectedViolation(result), true
 	}
 	rank := rankPassed
-	switch {
-	case run.Code() != scenario.Passed:
+	isNew := !slices.ContainsFunc(r.failures, func(old failure) bool { return old.name == f.name && (f.expected || !old.expected) })
+	if r.Path != "" && !r.Data.Live && f.name != "" && isNew && len(r.failures) < maxExplained {
+		r.failures, rank = append(r.failures, f), rankExplained
+	}
+	if result.Code != scenario.Passed {
 		rank = rankFailed
-	case failure != nil:
-		rank = rankExplained
 	}
-	if rank > r.rank {
-		r.rank = rank
-		r.plan = plan.New(run.Case.Config, plan.Source{Scenario: r.Data.Scenario, Variant: run.Case.Variant})
-		r.plan.Failure, r.plan.Message = FailureName(run), run.FailureMessage()
-		if !run.Live {
-			r.plan.Digest, r.plan.Disk = run.Result.Digest.String(), r.Disk
-		}
-		r.history.Reset()
-		if err := run.WriteHistory(&r.history); err != nil {
-			return err
-		}
+	if r.Path != "" && rank > r.rank {
+		r.shown, r.rank = from, rank
 	}
-	r.Data.Add(run, took, replay, failure)
+	if r.Data.Add(result); r.Added != nil {
+		return r.Added(result)
+	}
 	return nil
 }
 
-// explainOnce explains the failure of run or, if it passed, a violation that its scenario expects.
-// It returns nil if there is nothing to explain or an earlier run had the same failure.
-func (r *Report) explainOnce(ctx context.Context, c scenario.Case, run *scenario.Run) (*report.Failure, error) {
-	name, timeout := FailureName(run), failureTime
-	expected := name == ""
-	if expected {
-		// The run passed, and only failing runs can be shrunk. So assert that the
-		// property always holds, which turns its expected violation into a
-		// failure.
-		name, timeout = expectedViolation(run), exampleTime
-		c.Asserts = []scenario.Assertion{{Verb: scenario.Always, Subject: name, Text: "always: " + name}}
-	}
-	if r.Path == "" || run.Live || name == "" || slices.Contains(r.explained, name) || len(r.explained) == maxExplained {
-		return nil, nil
-	}
-	r.explained = append(r.explained, name)
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	failure, err := r.explain(ctx, &c)
-	if failure != nil {
-		failure.Violated, failure.Expected = name, expected
-	}
-	return failure, err
-}
-
-// expectedViolation returns a property that run violated and that its scenario expects to be
+// expectedViolation returns a property that a run violated and that its scenario expects to be
 // violated sometimes, or "" if there is none.
-func expectedViolation(run *scenario.Run) string {
-	for _, v := range run.Verdicts {
-		if property, violated := strings.CutSuffix(v.Assertion.Subject, ".violated"); violated && v.Holds {
+func expectedViolation(result *report.Run) string {
+	for _, v := range result.Verdicts {
+		if property, violated := strings.CutSuffix(v.Subject, ".violated"); violated && v.Holds && v.Verb == string(scenario.Sometimes) {
 			return property
 		}
 	}
 	return ""
+}
+
+// Finish returns the summary of all runs, of which there must be at least one. If the report has a
+// Path, Finish also explains the failures and writes the files. It still returns the summary if that
+// fails.
+func (r *Report) Finish(ctx context.Context) (*report.Summary, error) {
+	var err error
+	for _, f := range r.failures {
+		err = errors.Join(err, r.explainFailure(ctx, f))
+	}
+	summary := r.Data.Summarize()
+	if r.Path != "" && err == nil {
+		err = r.write()
+	}
+	if err != nil {
+		return summary, fmt.Errorf("write the report: %w", err)
+	}
+	return summary, nil
+}
+
+func (r *Report) explainFailure(ctx context.Context, f failure) error {
+	c, err := f.load()
+	if err != nil {
+		return err
+	}
+	timeout := failureTime
+	if f.expected {
+		// The run passed, and only failing runs can be shrunk. So assert that the property always
+		// holds, which turns its expected violation into a failure.
+		timeout, c.Asserts = exampleTime, []scenario.Assertion{{Verb: scenario.Always, Subject: f.name, Text: "always: " + f.name}}
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	if f.result.Failure, err = r.explain(ctx, c); f.result.Failure != nil {
+		f.result.Failure.Violated, f.result.Failure.Expected = f.name, f.expected
+	}
+	return err
 }
 
 // explain shrinks the failure of c, saves the reproduction in the data directory, and explains it
@@ -186,27 +213,66 @@ func (r *Report) explain(ctx context.Context, c *scenario.Case) (*report.Failure
 	return failure, nil
 }
 
-// Write writes the HTML file and the data directory. The report must have a Path and at least one
-// run.
-func (r *Report) Write() error {
+// PlotFiles returns the paths of the SVG files that Finish has written.
+func (r *Report) PlotFiles() (paths []string) {
+	for _, p := range r.Data.Plots {
+		paths = append(paths, filepath.Join(dataDir(r.Path), plotPrefix+p.Name+".svg"))
+	}
+	return paths
+}
+
+// write writes the HTML file and the data directory.
+func (r *Report) write() error {
+	run, err := r.shown.run()
+	if err != nil {
+		return err
+	}
+	p := plan.New(run.Case.Config, plan.Source{Scenario: r.Data.Scenario, Variant: run.Case.Variant})
+	p.Failure, p.Message = run.Violated(), run.FailureMessage()
+	if !run.Live {
+		p.Digest, p.Disk = run.Result.Digest.String(), r.Disk
+	}
+	summary := r.Data.Summary
+	if r.Data.Plots, err = plot.All(summary); err != nil {
+		return err
+	}
+	var history bytes.Buffer
 	data, dataErr := r.Data.JSON()
 	html, htmlErr := web.Report(data)
-	text, planErr := r.plan.Text()
-	dir, err := dataDir(r.Path), errors.Join(htmlErr, dataErr, planErr)
+	text, planErr := p.Text()
+	dir := dataDir(r.Path)
+	err = errors.Join(htmlErr, dataErr, planErr, run.WriteHistory(&history), removePlots(dir))
 	files := map[string][]byte{
 		r.Path:                          html,
 		filepath.Join(dir, ResultFile):  data,
 		filepath.Join(dir, PlanFile):    text,
-		filepath.Join(dir, HistoryFile): r.history.Bytes(),
+		filepath.Join(dir, HistoryFile): history.Bytes(),
+		filepath.Join(dir, SummaryFile): summary.Table(slices.Concat(summary.Metrics, summary.Others)).CSV(),
 	}
 	for _, table := range r.Data.Tables() {
 		files[filepath.Join(dir, "result-"+table.Name+".csv")] = table.CSV()
 	}
+	for i, path := range r.PlotFiles() {
+		files[path], files[strings.TrimSuffix(path, ".svg")+".csv"] = []byte(r.Data.Plots[i].SVG), []byte(r.Data.Plots[i].CSV)
+	}
 	for path, content := range files {
 		err = errors.Join(err, os.WriteFile(path, content, 0o644))
 	}
-	if err != nil {
-		return fmt.Errorf("write the report: %w", err)
+	return err
+}
+
+// removePlots removes the plots of the previous report in dir, which may have had other metrics.
+func removePlots(dir string) error {
+	var previous struct{ Plots []report.Plot }
+	if text, err := os.ReadFile(filepath.Join(dir, ResultFile)); err != nil || json.Unmarshal(text, &previous) != nil {
+		return nil // there is no previous report
+	}
+	for _, p := range previous.Plots {
+		for _, extension := range []string{".svg", ".csv"} {
+			if err := os.Remove(filepath.Join(dir, filepath.Base(plotPrefix+p.Name+extension))); err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return err
+			}
+		}
 	}
 	return nil
 }

@@ -133,7 +133,8 @@ var mayImport = map[string]importRule{
 
 	"sim/internal/parallel": {},
 	"sim/plan":              {internal: []string{"gossip", "node/fault", "node/profile", "sim", "sim/scenario"}, external: []string{yaml}},
-	"sim/report":            {pure: true, internal: []string{"node/fault", "sim", "sim/consistency", "sim/scenario", "sim/internal/pbs"}},
+	"sim/report":            {pure: true, internal: []string{"node/fault", "sim", "sim/consistency", "sim/scenario", "sim/internal/pbs"}, external: []string{"gonum.org/v1/gonum/mathext"}},
+	"sim/report/plot":       {internal: []string{"sim/report", "sim/scenario"}, external: []string{"gonum.org/v1/plot"}},
 	"sim/shrink":            {internal: []string{"sim", "sim/engine", "sim/invariant", "sim/internal/parallel"}},
 	"sim/trace":             {internal: []string{"store", "gossip", "sim", "sim/engine", "sim/invariant"}},
 
@@ -160,7 +161,7 @@ var mayImport = map[string]importRule{
 
 	"cmd/internal/migrate": {internal: []string{"store", "node", "node/kv", "node/client"}, external: []string{sqlite}},
 
-	"cmd/internal/experiment": {internal: []string{"sim", "sim/consistency", "sim/consistency/jsonl", "sim/explain", "sim/explore", "sim/pebbledisk", "sim/plan", "sim/report", "sim/scenario", "sim/web"}},
+	"cmd/internal/experiment": {internal: []string{"gossip", "node/profile", "sim", "sim/consistency", "sim/consistency/jsonl", "sim/explain", "sim/explore", "sim/pebbledisk", "sim/plan", "sim/report", "sim/report/plot", "sim/scenario", "sim/web"}},
 	"cmd/internal/calibrate":  {internal: []string{"cmd/internal/experiment", "node/wan", "sim", "sim/scenario"}},
 
 	"cmd/internal/operate": {internal: []string{"cmd/internal/migrate", "store", "node", "node/client", "node/server/backup"}},

@@ -17,8 +17,3 @@ test("the confidence band contains the fitted curve", async () => {
     for (const [i, [, low, high]] of band.entries()) assert(low <= points[i].fit && points[i].fit <= high && low < high, `${reads} reads: ${band[i]}`);
   }
 });
-
-test("a count of events keeps all its digits", async () => {
-  const { describeResult } = await load("assertions.ts");
-  assert.equal(describeResult([{ subject: "event.pull_sent", metrics: [{ value: 4538, unit: "", of: 1 }] }]), "occurred 4,538 times");
-});

@@ -1,8 +1,7 @@
 import { Card, Copy, Scroll } from "../controls";
-import { describeGuarantee, uncapitalize } from "./assertions";
 import { fractionAxis, LineChart } from "./charts";
 import { DataTable } from "./tables";
-import type { Failure } from "./types";
+import type { Failure, Report } from "./types";
 import { digits } from "./units";
 
 /** Plots the chance of the failure over time, unless it barely rises. */
@@ -24,9 +23,9 @@ function Chances({ chances }: { chances: NonNullable<Failure["chances"]> }) {
 }
 
 /** Explains a failure by means of its smallest reproduction. */
-export function Explanation({ failure: f }: { failure: Failure }) {
+export function Explanation({ failure: f, properties }: { failure: Failure; properties: Report["properties"] }) {
   return (
-    <Card id="failure" title={f.expected ? `How this is violated: ${uncapitalize(describeGuarantee(f.violates))}` : "The failure"}>
+    <Card id="failure" title={f.expected ? `How “${properties[f.violates]}” is violated` : "The failure"}>
       <p>{f.sentence}</p>
       <p class="note">Smallest reproduction found: {f.size}.</p>
       {/* An SVG inside an img element can neither run scripts nor load files. */}

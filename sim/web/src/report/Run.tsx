@@ -2,9 +2,9 @@
 
 import { Card, Copy } from "../controls";
 import { count } from "../format";
-import { describeGuarantee, nameOf, outcomes, variantName } from "./assertions";
+import { nameOf, outcomes, variantName } from "./assertions";
 import type { Report, Run } from "./types";
-import { digits, percent, time } from "./units";
+import { percent, time } from "./units";
 
 const runName = (run: Run) => [`seed ${run.seed}`, variantName(run)].filter(Boolean).join(", ");
 
@@ -24,7 +24,7 @@ export function RunPicker({ report, run, select }: { report: Report; run: Run; s
       {many && <div class="runs">{[...Map.groupBy(report.runs, variantName)].map(([name, runs]) => <><span>{name || "seeds"}</span><div>{runs.map(square)}</div></>)}</div>}
       {report.omitted && <p class="note">{count(report.omitted)} more runs are not shown. {report.omitted_failed ? `${count(report.omitted_failed)} of them did not pass` : "They all passed"}.</p>}
       <dl class="figures">
-        {report.live ? <Fact name="took" value={time(run.took)} /> : <Fact name="simulated" value={time(simulated)} note={run.took ? `${digits(simulated / run.took)} × real time` : ""} />}
+        {report.live ? <Fact name="took" value={time(run.took ?? 0)} /> : <Fact name="simulated" value={time(simulated)} />}
         <Fact name="nodes" value={count(run.nodes)} />
         <Fact name="operations" value={count(run.operations)} />
         {!report.live && <><Fact name="events" value={count(events)} /><Fact name="digest" note={run.digest} /></>}
@@ -37,7 +37,7 @@ export function RunPicker({ report, run, select }: { report: Report; run: Run; s
 }
 
 /** Shows which guarantees held, including those that the scenario does not assert. */
-export function Guarantees({ run }: { run: Run }) {
+export function Guarantees({ run, properties }: { run: Run; properties: Report["properties"] }) {
   if (!run.properties.length) return null;
   const asserted = new Set(run.verdicts.filter((v) => v.verb === "always").map((v) => v.subject));
   const held = run.properties.filter((p) => !p.violations), violated = run.properties.filter((p) => p.violations);
@@ -50,7 +50,7 @@ export function Guarantees({ run }: { run: Run }) {
           <ul class="guarantees">
             {held.map((p) => (
               <li>
-                <b class="good" title={describeGuarantee(p.name)}>✓ {nameOf(p.name)}</b>
+                <b class="good" title={properties[p.name]}>✓ {nameOf(p.name)}</b>
                 <small>0 of {count(p.checked)}, so less than {percent(Math.min(1, 3 / p.checked))}</small>
               </li>
             ))}
@@ -64,7 +64,7 @@ export function Guarantees({ run }: { run: Run }) {
           <ul class="guarantees">
             {violated.map((p) => (
               <li>
-                <b class={asserted.has(p.name) ? "bad" : ""} title={describeGuarantee(p.name)}>✕ {nameOf(p.name)}</b>
+                <b class={asserted.has(p.name) ? "bad" : ""} title={properties[p.name]}>✕ {nameOf(p.name)}</b>
                 <small>{count(p.violations)} of {count(p.checked)}, {percent(p.violations / p.checked)}{asserted.has(p.name) && ", although it is asserted"}</small>
                 <details><summary>First violation</summary><small>{p.message}.</small></details>
               </li>

@@ -1,78 +1,85 @@
-// The first section of a report: the overall outcome, and each assertion with its result over all runs.
+// The first sections of a report: the plots and the table that answer the scenario's question, and the verdict.
 
-import { Card } from "../controls";
-import { count, plural } from "../format";
-import { decides, describeAssertion, describeResult, fails, fieldsOf, outcomes, range, variantName, withoutBraces } from "./assertions";
-import { DataTable } from "./tables";
-import type { Outcome, Report, Verdict } from "./types";
+import { Card, Scroll } from "../controls";
+import { outcomes, settingsName } from "./assertions";
+import type { Check, Metric, Plot, Report, Summary } from "./types";
 
-/** A verdict with the name of its run's variant. */
-type Result = Verdict & { variant: string };
+const dataURL = (type: string, text: string) => `data:${type};charset=utf-8,${encodeURIComponent(text)}`;
 
-function markOf(verdicts: Verdict[]): [sign: string, title: string, tone: string] {
-  const [{ verb }] = verdicts;
-  if (verdicts.every((v) => v.not_checked)) return ["?", "not checked", "soft"];
-  if (verb === "measure") return ["·", "measured", "soft"];
-  if (verb === "sometimes") return verdicts.some((v) => v.holds) ? ["✓", "observed", "good"] : ["·", "not observed", "soft"];
-  if (verdicts.some(fails)) return ["✕", "fails", "bad"];
-  return verdicts.every((v) => v.holds) ? ["✓", "holds", "good"] : ["?", "not checked in some runs", "soft"];
+function Figure({ plot }: { plot: Plot }) {
+  const svg = dataURL("image/svg+xml", plot.svg);
+  return (
+    <figure>
+      <img src={svg} alt={`Plot: ${plot.title}. The table below has its values.`} />
+      <figcaption class="note">
+        Download as <a href={svg} download={`plot-${plot.name}.svg`}>SVG</a> or <a href={dataURL("text/csv", plot.csv)} download={`plot-${plot.name}.csv`}>CSV</a>
+      </figcaption>
+    </figure>
+  );
 }
 
-/** An assertion with more metrics than this shows them in a collapsed table. */
-const maxInlineMetrics = 8;
-
-function Values({ results, failing }: { results: Result[]; failing: Result[] }) {
-  const metrics = results[0].metrics?.length ?? 0;
-  if (metrics > maxInlineMetrics) {
-    const byName = Map.groupBy(results.flatMap((v) => v.metrics ?? []), (m) => m.name);
-    return <DataTable title={`${metrics} metrics`} rows={[...byName]} columns={[["metric", ([name]) => name], ["value", ([, all]) => range(all)]]} />;
-  }
-  const variants = [...Map.groupBy(results, (v) => v.variant)];
-  if (variants.length > 1 && metrics) return <>{variants.map(([name, all]) => <div><span class="variant">{name}</span> {describeResult(all)}</div>)}</>;
-  if (!failing.length) return <>{describeResult(results)}</>;
-  return <>{describeResult(failing)}{results.length > 1 && `, in ${failing.length} of ${plural(results.length, "run")}`}</>;
+/** A table of estimates. The variants are its columns if there are few of them, and otherwise its rows. */
+function Estimates({ summary: { variants }, metrics }: { summary: Summary; metrics: Metric[] }) {
+  const titles = metrics.map((m) => [m.label, ...(m.part ?? []).map((s) => s.value)].join(", "));
+  const names = variants.map((v) => settingsName(v.settings));
+  const byMetric = variants.length <= Math.max(4, metrics.length);
+  const [rows, columns] = byMetric ? [titles, names] : [names, titles];
+  const text = (row: number, column: number) => (byMetric ? metrics[row].estimates[column] : metrics[column].estimates[row])?.text ?? "no data";
+  return (
+    <Scroll>
+      <table class="estimates">
+        {columns[0] && <thead><tr><td />{columns.map((name) => <th scope="col" class="number">{name}</th>)}</tr></thead>}
+        <tbody>{rows.map((name, i) => <tr><th scope="row">{name}</th>{columns.map((_, j) => <td class="number">{text(i, j)}</td>)}</tr>)}</tbody>
+      </table>
+    </Scroll>
+  );
 }
 
-function Assertion({ results }: { results: Result[] }) {
-  const [sign, title, tone] = markOf(results);
-  const notHolding = results.filter((v) => decides(v) && !v.holds);
-  const failing = notHolding.some(fails) ? notHolding.filter(fails) : notHolding;
-  const first = results.find((v) => v.violations)?.first;
-  const note = (failing.length ? failing : results).find((v) => v.note)?.note;
-  const [{ text }] = results;
-  const conditions = Object.entries(fieldsOf(fieldsOf(text).when ?? ""));
+/** Shows the metrics that the scenario asks for, or the usual ones if it asks for none. */
+export function Results({ report: { summary, plots } }: { report: Report }) {
+  const { metrics, other_metrics: others = [] } = summary;
+  const [main, more] = metrics.length ? [metrics, others] : [others, []];
+  if (!main.length) return null;
+  return (
+    <Card id="results" title="Results" about={summary.basis}>
+      {plots && <div class="plots">{plots.map((plot) => <Figure plot={plot} />)}</div>}
+      <Estimates summary={summary} metrics={main} />
+      {more.length > 0 && <details><summary>Other metrics</summary><Estimates summary={summary} metrics={more} /></details>}
+    </Card>
+  );
+}
+
+const marks: Record<Check["status"], [sign: string, tone: string]> = { holds: ["✓", "good"], fails: ["✕", "bad"], "not seen": ["?", "soft"], "not checked": ["?", "soft"] };
+
+function Assertion({ check }: { check: Check }) {
+  const [sign, tone] = marks[check.status];
   return (
     <li>
-      <b class={tone} title={title}>{sign}</b>
+      <b class={tone} title={check.status}>{sign}</b>
       <div>
-        {describeAssertion(results[0])}
-        {conditions.map(([name, value]) => <> <span class="variant">{name} = {value.replace(/[[\]]/g, "").replaceAll(", ", " or ")}</span></>)}
-        <small><code>{withoutBraces(text).replace(/, when: .*$/, "")}</code></small>
+        {check.label}
+        <small><code>{check.assertion.replace(/^\{|\}$/g, "")}</code></small>
       </div>
       <div>
-        <Values results={results} failing={failing} />
-        {note && <small>{note}</small>}
-        {first && <details><summary>First violation</summary><small>{first}.</small></details>}
+        {check.result}
+        {check.fails_in?.map((name) => <> <span class="variant">{name}</span></>)}
+        {check.note && <small>{check.note}</small>}
+        {check.first && <details><summary>First violation</summary><small>{check.first}.</small></details>}
       </div>
     </li>
   );
 }
 
-function describeRuns({ runs, omitted = 0, omitted_failed: omittedFailed = 0 }: Report) {
-  const total = runs.length + omitted;
-  const failed = runs.filter((r) => r.outcome !== "passed").length + omittedFailed;
-  if (failed) return `${failed} of ${plural(total, "run")} ${runs.some((r) => r.outcome === "unchecked") ? "did not pass" : "failed"}.`;
-  return total > 1 ? `In ${total === 2 ? "both" : `all ${count(total)}`} runs.` : undefined;
-}
+const verdicts = { ...outcomes, missing: outcomes.expectation, measured: { sign: "", tone: "soft" } };
 
-export function Summary({ report }: { report: Report }) {
-  const worst = (Object.keys(outcomes) as Outcome[]).flatMap((o) => report.runs.find((r) => r.outcome === o) ?? [])[0];
-  const { sign, tone, text } = worst.outcome === "passed" && report.missing ? { ...outcomes.expectation, text: "An expected event never happened" } : outcomes[worst.outcome];
-  const results = report.runs.flatMap((run) => run.verdicts.map((v) => ({ ...v, variant: variantName(run) })));
+/** Shows the verdict, and each assertion with its result over all runs. */
+export function Verdict({ summary }: { summary: Summary }) {
+  const { sign, tone } = verdicts[summary.outcome];
   return (
-    <Card id="summary" class={`summary-${tone}`} title={`${sign} ${text}`} about={describeRuns(report)}>
-      {worst.outcome === "unchecked" && <p>{worst.message}</p>}
-      <ul class="lines assertions">{[...Map.groupBy(results, (v) => v.text).values()].map((same) => <Assertion results={same} />)}</ul>
+    <Card id="summary" class={`summary-${tone}`} title={`${sign} ${summary.verdict.replace(/\.$/, "")}`.trim()}>
+      {summary.failure && !summary.checks.some((c) => c.status === "fails") && <p>{summary.failure.message}</p>}
+      {summary.checks.length > 0 && <ul class="lines assertions">{summary.checks.map((check) => <Assertion check={check} />)}</ul>}
+      {summary.notes && <ul class="note">{summary.notes.map((note) => <li>Note: {note}</li>)}</ul>}
     </Card>
   );
 }

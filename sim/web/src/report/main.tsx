@@ -3,13 +3,12 @@
 import { render } from "preact";
 import { useState } from "preact/hooks";
 import { Card } from "../controls";
-import { Comparison } from "./Comparison";
 import { Explanation } from "./Explanation";
 import { KeyHistory } from "./KeyHistory";
 import { Clocks, Latencies, Propagation, Refusals, Traffic } from "./Metrics";
 import { Freshness, Staleness } from "./Reads";
 import { Guarantees, RunPicker } from "./Run";
-import { Summary } from "./Summary";
+import { Results, Verdict } from "./Summary";
 import { Timeline } from "./Timeline";
 import type { Report, Run } from "./types";
 import "../base.css";
@@ -22,7 +21,7 @@ function unpack(): Promise<Report> {
 
 function Details({ run }: { run: Run }) {
   if (!run.timeline) {
-    return <Card id="left-out" title="No details for this run" about="The report has too many runs to include the charts of each. To see them, run the command above with --report." />;
+    return <Card id="left-out" title="No details for this run" about="The report has too many runs to include the charts of each. To see them, run the command above." />;
   }
   return (
     <>
@@ -42,19 +41,22 @@ function App({ report, tool }: { report: Report; tool: string }) {
   const explained = report.runs.find((r) => r.failure);
   const [run, setRun] = useState(report.runs.find((r) => r.outcome !== "passed") ?? explained ?? report.runs[0]);
   const failure = run.failure ?? explained?.failure;
+  // A failure comes before any measurement, because it may have cut runs short.
+  const resultsFirst = !report.summary.failure && (report.plots || report.summary.metrics.length > 0);
   return (
     <>
       <header><p id="brand" class="brand">hearsay <span>{tool}</span></p></header>
       <main class="stack">
         <h1>{report.name}</h1>
         {report.question && <p class="about">{report.question}</p>}
-        <Summary report={report} />
-        {failure && <Explanation failure={failure} />}
-        <Comparison runs={report.runs} />
+        {resultsFirst && <Results report={report} />}
+        <Verdict summary={report.summary} />
+        {failure && <Explanation failure={failure} properties={report.properties} />}
+        {!resultsFirst && <Results report={report} />}
         <RunPicker report={report} run={run} select={setRun} />
         <Refusals run={run} />
         <Details key={run} run={run} />
-        <Guarantees run={run} />
+        <Guarantees run={run} properties={report.properties} />
         {report.scenario && <Card id="scenario" title="The scenario"><pre tabIndex={0}>{report.scenario}</pre></Card>}
       </main>
       <footer class="note">

@@ -6,7 +6,9 @@ export interface Report {
   scenario?: string;
   program: string;
   live?: boolean;
-  missing?: string[];
+  summary: Summary;
+  plots?: Plot[];
+  properties: Record<string, string>;
   runs: Run[];
   omitted?: number;
   omitted_failed?: number;
@@ -14,15 +16,56 @@ export interface Report {
 
 export type Outcome = "passed" | "safety" | "unpromised" | "liveness" | "expectation" | "unchecked";
 
+export interface Setting {
+  name: string;
+  value: string;
+}
+
+export interface Summary {
+  variants: { settings?: Setting[] }[];
+  metrics: Metric[];
+  other_metrics?: Metric[];
+  basis: string;
+  checks: Check[];
+  notes?: string[];
+  outcome: Outcome | "missing" | "measured";
+  verdict: string;
+  failure?: { message: string };
+}
+
+export interface Metric {
+  label: string;
+  part?: Setting[];
+  unit: Measurement["unit"];
+  estimates: ({ mean: number; margin?: number; seeds: number; text: string } | null)[];
+}
+
+export interface Check {
+  label: string;
+  assertion: string;
+  status: "holds" | "fails" | "not seen" | "not checked";
+  result?: string;
+  fails_in?: string[];
+  first?: string;
+  note?: string;
+}
+
+export interface Plot {
+  name: string;
+  title: string;
+  svg: string;
+  csv: string;
+}
+
 export interface Run {
   seed: number;
-  variant?: { name: string; value: string }[];
+  variant?: Setting[];
   outcome: Outcome;
   message?: string;
   replay: string;
   digest?: string;
   simulated?: number;
-  took: number;
+  took?: number;
   events?: number;
   operations: number;
   nodes: number;
@@ -58,17 +101,8 @@ export interface Failure {
 }
 
 export interface Verdict {
-  text: string;
-  verb: "always" | "never" | "sometimes" | "expect" | "measure";
+  verb: string;
   subject: string;
-  holds: boolean;
-  not_checked?: boolean;
-  message: string;
-  note?: string;
-  checked?: number;
-  violations?: number;
-  first?: string;
-  metrics?: Measurement[];
 }
 
 export interface Measurement {

@@ -28,6 +28,3 @@ export function percent(fraction: number): string {
   const distance = Math.min(fraction, 1 - fraction);
   return `${(100 * fraction).toFixed(Math.max(0, Math.min(4, Math.ceil(-Math.log10(distance)) - 1)))} %`;
 }
-
-/** The formatter for each unit of a Measurement. */
-export const units = { s: time, share: percent, B: bytes, "": digits };

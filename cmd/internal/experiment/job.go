@@ -1,0 +1,129 @@
+package experiment
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"time"
+
+	"hearsay/gossip"
+	"hearsay/node/profile"
+	"hearsay/sim"
+	"hearsay/sim/explore"
+	"hearsay/sim/report"
+	"hearsay/sim/scenario"
+)
+
+// A Job has everything that determines the results of `sim run` or `sim explore`. Each shard prints
+// its Job, so that `sim merge` can tell whether shards belong together and can finish their work.
+type Job struct {
+	Explore bool
+	Build   string // see Build
+	// Scenario is the text of the file at Path. Both are empty for an exploration of random runs.
+	Scenario, Path string
+	Seeds          scenario.Seeds
+
+	// The flags of `sim run`. OneSeed says that --seed has replaced the seeds of the scenario.
+	OneSeed bool
+	Variant map[string]string
+	Disk    string
+
+	// The flags of `sim explore`.
+	Nodes    int
+	For      time.Duration
+	Profile  profile.Profile
+	Strategy *gossip.Strategy // nil if each seed draws one
+	Fanout   int
+	Events   []string
+	Failures int
+}
+
+// Build identifies the code of this program, whose release and commit are given. It includes the
+// digest of a short simulation, which is the same on all platforms, and which tells most builds apart
+// that have no commit.
+func Build(version string) string {
+	c := &scenario.Case{Config: sim.Config{Seed: 1, Nodes: sim.MinNodes, For: time.Second}}
+	return version + " " + c.Check(c.Config).Digest
+}
+
+// difference names the first thing in which the results of two jobs may differ, or returns "".
+func (j *Job) difference(k *Job) string {
+	switch {
+	case j.Explore != k.Explore:
+		return "their command"
+	case j.Build != k.Build:
+		return fmt.Sprintf("their build of hearsay (%s and %s)", j.Build, k.Build)
+	case j.Scenario != k.Scenario:
+		return "their scenario"
+	case j.Seeds != k.Seeds || j.OneSeed != k.OneSeed:
+		return "their seeds"
+	}
+	moved := *k
+	if moved.Path = j.Path; !reflect.DeepEqual(*j, moved) {
+		return "their flags"
+	}
+	return ""
+}
+
+// File returns the job's scenario, narrowed to the job's seeds and variants.
+func (j *Job) File() (*scenario.File, error) {
+	f, err := scenario.Parse([]byte(j.Scenario))
+	if err != nil {
+		return nil, Errorf(scenario.InvalidScenario, "%s:%w", j.Path, err)
+	}
+	f.Seeds, f.Variants = j.Seeds, slices.DeleteFunc(f.Variants, func(v scenario.Variant) bool { return !v.Has(j.Variant) })
+	return f, nil
+}
+
+// Space returns the runs of an exploration.
+func (j *Job) Space() (explore.Space, error) {
+	if j.Scenario == "" {
+		space := explore.Random(j.Seeds.From, j.Seeds.Count, j.Nodes, j.For, j.Profile, j.Events...)
+		if j.Strategy != nil {
+			space = space.WithStrategy(*j.Strategy, j.Fanout)
+		}
+		return space, nil
+	}
+	f, err := j.File()
+	if err != nil {
+		return explore.Space{}, err
+	}
+	return explore.ScenarioSpace(f, f.Text), nil
+}
+
+// Findings returns what the shards of an exploration have found.
+func (s *Shards) Findings() (*explore.Findings, error) {
+	all := &explore.Findings{}
+	return all, eachResult(s, func(f *explore.Findings) error {
+		all.Merge(f)
+		return nil
+	})
+}
+
+// AddTo adds the runs of all shards of sweep to r, as if a Runner had just run them. The shards do
+// not carry histories, so Report.Finish repeats the one run whose history it saves.
+func (s *Shards) AddTo(r *Report, sweep *Sweep) error {
+	var added uint64
+	err := eachResult(s, func(result *report.Run) error {
+		n := added
+		if added++; n >= sweep.Len() {
+			return nil
+		}
+		load := func() (*scenario.Case, error) { return sweep.load(n) }
+		return r.add(result, sweep.Replay(sweep.at(n)), source{load, func() (*scenario.Run, error) {
+			c, err := load()
+			if err != nil {
+				return nil, err
+			}
+			run, err := c.Run(nil)
+			if err == nil && run.Result.Digest.String() != result.Digest {
+				err = Errorf(scenario.Nondeterministic, "seed %d has digest %v here, but had %s in its shard; merge with the build that ran the shards", result.Seed, run.Result.Digest, result.Digest)
+			}
+			return run, err
+		}})
+	})
+	if err == nil && added != sweep.Len() {
+		err = fmt.Errorf("the shards have %d runs, want %d", added, sweep.Len())
+	}
+	return err
+}

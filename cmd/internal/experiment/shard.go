@@ -1,0 +1,264 @@
+package experiment
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// A Shard is one of Count consecutive parts of a job's runs. Index counts from 0, like the
+// JOB_COMPLETION_INDEX of Kubernetes.
+type Shard struct {
+	Index int `json:"shard"`
+	Count int `json:"shards"`
+}
+
+// Whole is the shard that has all runs.
+var Whole = Shard{0, 1}
+
+// maxShards is the limit of Kubernetes on the completions of an Indexed Job with a backoff limit for
+// each index.
+const maxShards = 100_000
+
+// ParseShard parses "I/N".
+func ParseShard(text string) (Shard, error) {
+	i, n, _ := strings.Cut(text, "/")
+	index, indexErr := strconv.Atoi(i)
+	count, countErr := strconv.Atoi(n)
+	if s := (Shard{index, count}); indexErr == nil && countErr == nil && s.valid() {
+		return s, nil
+	}
+	return Shard{}, fmt.Errorf("want I/N, where N is 1 to %d and I is 0 to N-1, such as 0/4", maxShards)
+}
+
+func (s Shard) valid() bool { return 0 <= s.Index && s.Index < s.Count && s.Count <= maxShards }
+
+func (s Shard) String() string { return fmt.Sprintf("%d/%d", s.Index, s.Count) }
+
+// Range returns the numbers [from, to) of the shard's runs, out of total.
+func (s Shard) Range(total uint64) (from, to uint64) {
+	return total * uint64(s.Index) / uint64(s.Count), total * uint64(s.Index+1) / uint64(s.Count)
+}
+
+// The results of a shard are a sequence of JSON values, of which the first is the Job. They have to
+// survive a container's log, so they are compressed, cut into pieces and printed as one short line
+// of JSON per piece. Each line says where it belongs, so lines may be mixed with other output, have
+// a prefix, and come in any order.
+type shardLine struct {
+	Format string `json:"hearsay_shard"`
+	Job    string `json:"job"` // a hash of the Job, which keeps the lines of different jobs apart
+	Shard
+	Line  int    `json:"line"` // counted from 0
+	Lines int    `json:"lines"`
+	Data  []byte `json:"data"`
+}
+
+const (
+	shardFormat = "v1"
+	shardMarker = `{"hearsay_shard":`
+	// pieceSize keeps a line below 4096 bytes, which POSIX pipes on Linux never split.
+	pieceSize = 2880
+	// MaxLogSize is the size at which the kubelet rotates a container's log by default. After that,
+	// `kubectl logs` shows only the newer part.
+	MaxLogSize = 10 << 20
+	// These limit what ReadShards keeps in memory, and what one shard may expand to.
+	maxShardInput   = 1 << 30
+	maxShardResults = 16 << 30
+)
+
+// A ShardWriter collects the results of one shard.
+type ShardWriter struct {
+	line   shardLine
+	packed bytes.Buffer
+	gzip   *gzip.Writer
+}
+
+// NewShardWriter returns a writer for the results of one shard of job.
+func NewShardWriter(job *Job, shard Shard) (*ShardWriter, error) {
+	text, err := json.Marshal(job)
+	if err != nil {
+		return nil, err
+	}
+	hash := sha256.Sum256(text)
+	w := &ShardWriter{line: shardLine{Format: shardFormat, Job: fmt.Sprintf("%x", hash[:6]), Shard: shard}}
+	w.gzip = gzip.NewWriter(&w.packed)
+	return w, w.Add(job)
+}
+
+// Add appends a result.
+func (w *ShardWriter) Add(result any) error { return json.NewEncoder(w.gzip).Encode(result) }
+
+// WriteTo prints the results, with one call of out.Write for each line. It must be called only once.
+func (w *ShardWriter) WriteTo(out io.Writer) (written int64, err error) {
+	if err := w.gzip.Close(); err != nil {
+		return 0, err
+	}
+	pieces := slices.Collect(slices.Chunk(w.packed.Bytes(), pieceSize))
+	for i, piece := range pieces {
+		w.line.Line, w.line.Lines, w.line.Data = i, len(pieces), piece
+		text, err := json.Marshal(w.line)
+		if err != nil {
+			return written, err
+		}
+		n, err := out.Write(append(text, '\n'))
+		if written += int64(n); err != nil {
+			return written, fmt.Errorf("print the results of shard %v: %w", w.line.Shard, err)
+		}
+	}
+	return written, nil
+}
+
+// Shards are the complete results of a job.
+type Shards struct {
+	Job *Job
+	all []*shardResults // by index
+}
+
+type shardResults struct {
+	Shard
+	lines  int
+	pieces map[int][]byte
+}
+
+// ReadShards reads what the shards of one job have printed, and ignores all other text. It fails
+// unless it finds every line of every shard exactly once.
+func ReadShards(in io.Reader) (*Shards, error) {
+	found, err := scanShards(in)
+	if err != nil {
+		return nil, err
+	}
+	if len(found) == 0 {
+		return nil, errors.New("the input has no results of shards; they are the output of 'hearsay sim run --shard I/N' or 'hearsay sim explore --shard I/N'")
+	}
+	slices.SortStableFunc(found, func(a, b *shardResults) int { return cmp.Compare(a.Index, b.Index) })
+	s, first := &Shards{all: found}, found[0]
+	present := map[int]bool{}
+	for _, one := range found {
+		if len(one.pieces) != one.lines {
+			return nil, fmt.Errorf("shard %v is incomplete, with %d of its %d lines; 'kubectl logs' needs --tail=-1, and loses the start of a log above 10 MiB, which more shards avoid",
+				one.Shard, len(one.pieces), one.lines)
+		}
+		job, _, err := one.open()
+		if err != nil {
+			return nil, err
+		}
+		s.Job = cmp.Or(s.Job, job)
+		switch difference := s.Job.difference(job); {
+		case difference != "":
+			return nil, fmt.Errorf("shards %v and %v do not belong together, because they differ in %s", first.Shard, one.Shard, difference)
+		case one.Count != first.Count:
+			return nil, fmt.Errorf("shards %v and %v do not belong together, because they differ in the number of shards", first.Shard, one.Shard)
+		case present[one.Index]:
+			return nil, duplicated(one.Shard)
+		}
+		present[one.Index] = true
+	}
+	var missing []string
+	for i := range first.Count {
+		if !present[i] {
+			missing = append(missing, Shard{i, first.Count}.String())
+		}
+	}
+	if missing != nil {
+		return nil, fmt.Errorf("%d of %d shards are missing, starting with %s; run them with --shard, and merge again",
+			len(missing), first.Count, strings.Join(missing[:min(len(missing), 10)], ", "))
+	}
+	return s, nil
+}
+
+func duplicated(s Shard) error {
+	return fmt.Errorf("shard %v appears twice; if it was repeated, keep the output of one attempt", s)
+}
+
+// scanShards groups the lines of the input by job and shard.
+func scanShards(in io.Reader) (found []*shardResults, err error) {
+	type key struct {
+		job string
+		Shard
+	}
+	byKey, size := map[key]*shardResults{}, 0
+	scanner := bufio.NewScanner(in)
+	scanner.Buffer(nil, MaxLogSize)
+	for scanner.Scan() {
+		start := bytes.Index(scanner.Bytes(), []byte(shardMarker))
+		if start < 0 {
+			continue
+		}
+		var l shardLine
+		err := json.NewDecoder(bytes.NewReader(scanner.Bytes()[start:])).Decode(&l)
+		switch size += len(scanner.Bytes()); {
+		case l.Format != shardFormat && l.Format != "":
+			return nil, fmt.Errorf("the shards have format %s, want %s; merge them with the build that ran them", l.Format, shardFormat)
+		case err != nil || !l.valid() || l.Line < 0 || l.Line >= l.Lines:
+			return nil, fmt.Errorf("a line of results is damaged: %.100s", scanner.Bytes()[start:])
+		case size > maxShardInput:
+			return nil, errors.New("the results of the shards are larger than 1 GiB")
+		}
+		one := byKey[key{l.Job, l.Shard}]
+		if one == nil {
+			one = &shardResults{l.Shard, l.Lines, map[int][]byte{}}
+			byKey[key{l.Job, l.Shard}], found = one, append(found, one)
+		}
+		if _, seen := one.pieces[l.Line]; seen || l.Lines != one.lines {
+			return nil, duplicated(l.Shard)
+		}
+		one.pieces[l.Line] = l.Data
+	}
+	if err := scanner.Err(); err != nil {
+		return nil, fmt.Errorf("read the results of the shards: %w", err)
+	}
+	return found, nil
+}
+
+// open returns the job of a shard, and a decoder for the results that follow it.
+func (s *shardResults) open() (*Job, *json.Decoder, error) {
+	var pieces []io.Reader
+	for _, line := range slices.Sorted(maps.Keys(s.pieces)) {
+		pieces = append(pieces, bytes.NewReader(s.pieces[line]))
+	}
+	unpacked, err := gzip.NewReader(io.MultiReader(pieces...))
+	if err != nil {
+		return nil, nil, s.damaged(err)
+	}
+	job, results := &Job{}, json.NewDecoder(io.LimitReader(unpacked, maxShardResults))
+	if err := results.Decode(job); err != nil {
+		return nil, nil, s.damaged(err)
+	}
+	return job, results, nil
+}
+
+func (s *shardResults) damaged(err error) error {
+	return fmt.Errorf("the results of shard %v are damaged: %w", s.Shard, err)
+}
+
+// eachResult calls visit for the results of all shards, in the order of their runs.
+func eachResult[T any](s *Shards, visit func(*T) error) error {
+	for _, one := range s.all {
+		_, results, err := one.open()
+		if err != nil {
+			return err
+		}
+		for {
+			var result T
+			if err := results.Decode(&result); errors.Is(err, io.EOF) { // gzip has verified its checksum
+				break
+			} else if err != nil {
+				return one.damaged(err)
+			}
+			if err := visit(&result); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,291 @@
+package plot
+
+import (
+	"cmp"
+	"fmt"
+	"image/color"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"gonum.org/v1/plot"
+	"gonum.org/v1/plot/font"
+	"gonum.org/v1/plot/plotter"
+	"gonum.org/v1/plot/vg"
+	"gonum.org/v1/plot/vg/draw"
+	"gonum.org/v1/plot/vg/vgsvg"
+
+	"hearsay/sim/report"
+	"hearsay/sim/scenario"
+)
+
+// The size of a figure, in points.
+const (
+	width, height vg.Length = 420, 270
+	margin        vg.Length = 10
+)
+
+// colors starts with the colors of the report's other charts. Series also differ in their shapes,
+// for readers who cannot tell the colors apart.
+var (
+	colors = []color.NRGBA{
+		{0x0b, 0x6e, 0x6e, 0xff}, {0xd9, 0x73, 0x0d, 0xff}, {0x35, 0x66, 0xc9, 0xff}, {0xb0, 0x30, 0x8c, 0xff},
+		{0x7a, 0x7f, 0x1f, 0xff}, {0x6b, 0x72, 0x80, 0xff}, {0xb7, 0x24, 0x1c, 0xff}, {0x3f, 0xa9, 0xd6, 0xff},
+	}
+	shapes = []draw.GlyphDrawer{draw.CircleGlyph{}, draw.BoxGlyph{}, draw.PyramidGlyph{}, draw.RingGlyph{}, draw.SquareGlyph{}, draw.TriangleGlyph{}, draw.CrossGlyph{}}
+	ink    = color.Gray{0x22}
+	soft   = color.Gray{0x60}
+)
+
+// An axis spans at least this ratio if it is logarithmic.
+const logRatio = 50
+
+func sans(size vg.Length) font.Font {
+	return font.Font{Typeface: "Liberation", Variant: "Sans", Size: size}
+}
+
+// svg draws the figure.
+func (f *figure) svg() (string, error) {
+	p := plot.New()
+	p.Title.TextStyle.Font, p.Title.TextStyle.Color, p.Title.Padding = sans(12), ink, 10
+	p.Title.Text = wrapTitle(f.title, p.Title.TextStyle)
+	p.Legend.TextStyle.Font, p.Legend.TextStyle.Color = sans(9), ink
+	for _, a := range []*plot.Axis{&p.X, &p.Y} {
+		a.Label.TextStyle.Font, a.Tick.Label.Font = sans(10), sans(9)
+		a.Label.TextStyle.Color, a.Tick.Label.Color, a.Color, a.Tick.Color = ink, soft, soft, soft
+		a.Tick.Length, a.Label.Padding = 4, 4
+	}
+	grid := plotter.NewGrid()
+	grid.Vertical.Color, grid.Horizontal.Color = nil, color.Gray{0xe6}
+	p.Add(grid)
+
+	labels := values(f.points, f.x)
+	positions := scenario.Magnitudes(labels)
+	bars := positions == nil
+	if bars {
+		for i := range labels {
+			positions = append(positions, float64(i))
+		}
+	}
+	y := f.yAxis(bars)
+	legend := p.Legend // p.Legend stays empty, because it would cover the data
+	legend.Top, legend.Left, legend.Padding, legend.ThumbnailWidth = true, true, 4, 16
+	series := split(f.points, f.others)
+	for i, points := range series {
+		var data errorPoints
+		barWidth := min(0.8/float64(len(series)), 0.5)
+		for _, pt := range points {
+			x := positions[slices.Index(labels, pt.value(f.x))]
+			if bars {
+				x += barWidth * (float64(i) - float64(len(series)-1)/2)
+			}
+			low, high := y.interval(pt)
+			data = append(data, errorPoint{x, pt.Mean * y.factor, low, high})
+		}
+		slices.SortStableFunc(data, func(a, b errorPoint) int { return cmp.Compare(a.x, b.x) })
+		if !bars {
+			barWidth = 0
+		}
+		thumbnails, err := addSeries(p, data, i, barWidth)
+		if err != nil {
+			return "", err
+		}
+		legend.Add(points[0].name(f.others), thumbnails...)
+	}
+	y.apply(&p.Y)
+
+	canvas := vgsvg.New(width, height)
+	whole := draw.New(canvas)
+	whole.SetColor(color.White)
+	whole.Fill(whole.Rectangle.Path())
+	area := draw.Crop(whole, margin, -margin, margin, -margin)
+	p.BackgroundColor = nil
+	// The title is drawn separately, so that it is centered above both the data and the legend.
+	area.FillText(p.Title.TextStyle, vg.Point{X: area.Center().X, Y: area.Max.Y}, p.Title.Text)
+	area.Max.Y -= p.Title.TextStyle.Height(p.Title.Text) + p.Title.Padding
+	p.Title.Text = ""
+	if len(series) > 1 {
+		legendWidth := min(legend.Rectangle(area).Size().X, width/2)
+		legend.Draw(draw.Crop(area, area.Size().X-legendWidth, 0, 0, 0))
+		area.Max.X -= legendWidth + margin
+	}
+	p.X.Label.Text = f.x
+	setXAxis(&p.X, labels, positions, bars, area.Size().X-40) // the y axis takes about 40 points
+	p.Draw(area)
+
+	var b strings.Builder
+	if _, err := canvas.WriteTo(&b); err != nil {
+		return "", err
+	}
+	// Arial and Helvetica have the same widths, and most systems have one of the three.
+	return strings.ReplaceAll(b.String(), "font-family:Liberation Sans", "font-family:Liberation Sans,Arial,Helvetica,sans-serif"), nil
+}
+
+// wrapTitle breaks a title into lines that fit the figure.
+func wrapTitle(title string, style draw.TextStyle) (text string) {
+	for _, word := range strings.Fields(title) {
+		if style.Width(text+" "+word) > width-2*margin {
+			text += "\n" + word
+		} else {
+			text = strings.TrimSpace(text + " " + word)
+		}
+	}
+	return text
+}
+
+type errorPoint struct{ x, y, low, high float64 }
+
+// errorPoints implements plotter.XYer and plotter.YErrorer.
+type errorPoints []errorPoint
+
+func (e errorPoints) Len() int                        { return len(e) }
+func (e errorPoints) XY(i int) (x, y float64)         { return e[i].x, e[i].y }
+func (e errorPoints) YError(i int) (down, up float64) { return e[i].y - e[i].low, e[i].high - e[i].y }
+
+// addSeries adds series number i to p, as bars of the given width or, if that is 0, as a line. It
+// returns what the legend shows for the series.
+func addSeries(p *plot.Plot, data errorPoints, i int, barWidth float64) ([]plot.Thumbnailer, error) {
+	line, dots, err := plotter.NewLinePoints(data)
+	if err != nil {
+		return nil, err
+	}
+	errorBars, err := plotter.NewYErrorBars(data)
+	if err != nil {
+		return nil, err
+	}
+	hue := colors[i%len(colors)]
+	line.Color, line.Width = hue, 1.4
+	dots.GlyphStyle = draw.GlyphStyle{Color: hue, Radius: 2.8, Shape: shapes[i%len(shapes)]}
+	errorBars.Color, errorBars.Width, errorBars.CapWidth = hue, 1, 6
+	thumbnails := []plot.Thumbnailer{line, dots}
+	if barWidth == 0 {
+		p.Add(line)
+	} else {
+		for _, d := range data {
+			left, right := d.x-0.45*barWidth, d.x+0.45*barWidth
+			bar, err := plotter.NewPolygon(plotter.XYs{{X: left}, {X: left, Y: d.y}, {X: right, Y: d.y}, {X: right}})
+			if err != nil {
+				return nil, err
+			}
+			bar.Color, bar.LineStyle.Width = color.NRGBA{hue.R, hue.G, hue.B, 0x55}, 0
+			p.Add(bar)
+			thumbnails[0] = bar
+		}
+	}
+	if slices.ContainsFunc(data, func(d errorPoint) bool { return d.low < d.high }) {
+		p.Add(errorBars)
+	}
+	p.Add(dots)
+	return thumbnails, nil
+}
+
+// setXAxis puts a tick at each position, on an axis of about the given length. Numbers that would
+// overlap lose their labels, and names that would overlap are slanted.
+func setXAxis(a *plot.Axis, labels []string, positions []float64, bars bool, length vg.Length) {
+	var ticks []plot.Tick
+	for i, label := range labels {
+		ticks = append(ticks, plot.Tick{Value: positions[i], Label: label})
+	}
+	slices.SortStableFunc(ticks, func(a, b plot.Tick) int { return cmp.Compare(a.Value, b.Value) })
+	a.Tick.Marker = plot.ConstantTicks(ticks)
+	if bars {
+		a.Min, a.Max = -0.5, float64(len(labels))-0.5
+	} else if a.Min > 0 && a.Max >= logRatio*a.Min {
+		a.Scale = plot.LogScale{}
+		a.Label.Text += " (log scale)"
+	}
+	end := vg.Length(math.Inf(-1)) // of the previous label
+	for i, t := range ticks {
+		at, half := length*vg.Length(a.Norm(t.Value)), a.Tick.Label.Width(t.Label)/2+2
+		switch {
+		case at-half >= end:
+			end = at + half
+		case bars:
+			a.Tick.Label.Rotation, a.Tick.Label.XAlign, a.Tick.Label.YAlign = math.Pi/4, draw.XRight, draw.YCenter
+		default:
+			ticks[i].Label = ""
+		}
+	}
+}
+
+// A yAxis converts estimates to the unit in which they are drawn.
+type yAxis struct {
+	label             string
+	factor            float64
+	floor, ceiling    float64 // error bars are cut off at these values
+	log, startsAtZero bool
+}
+
+func (f *figure) yAxis(bars bool) yAxis {
+	least, most, intervals := math.Inf(1), 0.0, false
+	for _, p := range f.points {
+		least, most, intervals = min(least, p.Mean), max(most, p.Mean), intervals || p.Margin != nil
+	}
+	y := yAxis{ceiling: math.Inf(1), startsAtZero: true}
+	y.label, y.factor = report.Scale(most, f.unit)
+	switch {
+	case bars:
+	case least > 0 && most >= logRatio*least:
+		y.log, y.startsAtZero, y.floor = true, false, least*y.factor/2
+		y.label = strings.TrimSpace(y.label + " (log scale)")
+	case f.unit == "share" && least > 0.8 && least < most: // such as an availability
+		y.startsAtZero = false
+	}
+	if f.unit == "share" {
+		y.ceiling = 100
+	}
+	if intervals {
+		y.label = strings.TrimPrefix(fmt.Sprintf("%s, mean and 95 %% interval", y.label), ", ")
+	}
+	return y
+}
+
+// interval returns the ends of a point's error bar.
+func (y yAxis) interval(p point) (low, high float64) {
+	mean, margin := p.Mean*y.factor, 0.0
+	if p.Margin != nil {
+		margin = *p.Margin * y.factor
+	}
+	return max(mean-margin, y.floor), min(mean+margin, y.ceiling)
+}
+
+// apply sets up a, after all data has been added to its plot. The range ends at round numbers.
+func (y yAxis) apply(a *plot.Axis) {
+	a.Label.Text = y.label
+	var ticks []plot.Tick
+	add := func(v float64) {
+		rounded, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'g', 12, 64), 64) // removes the error of 3*0.1
+		ticks = append(ticks, plot.Tick{Value: rounded, Label: strconv.FormatFloat(rounded, 'f', -1, 64)})
+	}
+	if y.startsAtZero {
+		a.Min = 0
+	}
+	if a.Max == a.Min {
+		a.Max++
+	}
+	if y.log {
+		a.Scale = plot.LogScale{}
+		for exponent := math.Floor(math.Log10(a.Min)); exponent <= math.Ceil(math.Log10(a.Max)); exponent++ {
+			add(math.Pow(10, exponent))
+		}
+	} else {
+		step := roundStep((a.Max - a.Min) / 6)
+		for i := math.Floor(a.Min / step); i <= math.Ceil(a.Max/step); i++ {
+			add(i * step)
+		}
+	}
+	a.Min, a.Max = min(a.Min, ticks[0].Value), max(a.Max, ticks[len(ticks)-1].Value)
+	a.Tick.Marker = plot.ConstantTicks(ticks)
+}
+
+// roundStep returns the smallest of 1, 2 and 5 times a power of ten that is not below least.
+func roundStep(least float64) float64 {
+	power := math.Pow(10, math.Floor(math.Log10(least)))
+	for _, digit := range []float64{1, 2, 5} {
+		if digit*power >= least {
+			return digit * power
+		}
+	}
+	return 10 * power
+}

@@ -1,0 +1,166 @@
+// Package plot draws the metrics of a report's summary over the parameters that its scenario
+// varies, as SVG images with error bars.
+//
+// A figure has the metrics with one label. Its dimensions are the varied parameters, followed by the
+// parts of the metric, such as regions or quantiles. The first dimension whose values are numbers
+// becomes the x axis, and the estimates are then joined by lines. If there is none, the first
+// dimension is used, and the estimates are bars. The other dimensions become series, or separate
+// figures if there would be too many series.
+package plot
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"hearsay/sim/report"
+	"hearsay/sim/scenario"
+)
+
+// maxFigures limits the size of a report. The tables have the metrics that get no figure.
+const maxFigures = 32
+
+// All returns the plots of a summary. A metric that has only one value gets none.
+func All(s *report.Summary) ([]report.Plot, error) {
+	metrics := s.Metrics
+	if len(metrics) == 0 {
+		metrics = s.Others
+	}
+	var figures []*figure
+	for _, same := range groupBy(metrics, func(m report.Metric) string { return m.Label }) {
+		figures = append(figures, layOut(s, same)...)
+	}
+	var plots []report.Plot
+	for _, f := range figures[:min(len(figures), maxFigures)] {
+		svg, err := f.svg()
+		if err != nil {
+			return nil, fmt.Errorf("plot %q: %w", f.title, err)
+		}
+		name := fileName(f.title)
+		if slices.ContainsFunc(plots, func(p report.Plot) bool { return p.Name == name }) {
+			name += fmt.Sprintf("-%d", len(plots)+1)
+		}
+		plots = append(plots, report.Plot{Name: name, Title: f.title, SVG: svg, CSV: string(s.Table(f.metrics()).CSV())})
+	}
+	return plots, nil
+}
+
+var notInFileName = regexp.MustCompile(`[^a-z0-9]+`)
+
+func fileName(title string) string {
+	name := notInFileName.ReplaceAllString(strings.ToLower(strings.ReplaceAll(title, "'", "")), "-")
+	return strings.Trim(name[:min(len(name), 100)], "-")
+}
+
+// A point is the estimate of a metric in one variant.
+type point struct {
+	*report.Estimate
+	metric  *report.Metric
+	variant int
+	at      scenario.Variant // the point's value in each dimension
+}
+
+// value returns the point's value in a dimension.
+func (p point) value(dimension string) string {
+	if i := slices.IndexFunc(p.at, func(s scenario.Setting) bool { return s.Name == dimension }); i >= 0 {
+		return p.at[i].Value
+	}
+	return ""
+}
+
+// name describes the point's place in the given dimensions, as in "token = rw, p99".
+func (p point) name(dimensions []string) string {
+	var words []string
+	for _, d := range dimensions {
+		if slices.ContainsFunc(p.metric.Part, func(s scenario.Setting) bool { return s.Name == d }) {
+			words = append(words, p.value(d)) // the value of a part explains itself
+		} else {
+			words = append(words, d+" = "+p.value(d))
+		}
+	}
+	return strings.Join(words, ", ")
+}
+
+// A figure is the content of one plot.
+type figure struct {
+	title, unit string
+	x           string   // the dimension on the x axis
+	others      []string // the dimensions that form the series
+	points      []point
+}
+
+// layOut returns the figures for metrics that have the same label.
+func layOut(s *report.Summary, metrics []report.Metric) (figures []*figure) {
+	var points []point
+	var dimensions []string
+	for i := range metrics {
+		for variant, e := range metrics[i].Estimates {
+			if e == nil {
+				continue
+			}
+			p := point{e, &metrics[i], variant, slices.Concat(s.Variants[variant].Settings, metrics[i].Part)}
+			points = append(points, p)
+			for _, setting := range p.at {
+				if !slices.Contains(dimensions, setting.Name) {
+					dimensions = append(dimensions, setting.Name)
+				}
+			}
+		}
+	}
+	dimensions = slices.DeleteFunc(dimensions, func(d string) bool { return len(values(points, d)) < 2 })
+	if len(dimensions) == 0 {
+		return nil
+	}
+	i := max(slices.IndexFunc(dimensions, func(d string) bool { return scenario.Magnitudes(values(points, d)) != nil }), 0)
+	x, rest := dimensions[i], slices.Concat(dimensions[:i], dimensions[i+1:])
+	n := len(rest) // the first n of the remaining dimensions form series, and the others figures
+	for n > 1 && len(split(points, rest[:n])) > len(colors) {
+		n--
+	}
+	for _, part := range split(points, rest[n:]) {
+		title := strings.TrimSuffix(metrics[0].Label+", "+part[0].name(rest[n:]), ", ")
+		figures = append(figures, &figure{title, metrics[0].Unit, x, rest[:n], part})
+	}
+	return figures
+}
+
+// metrics returns the figure's metrics, with only the estimates that it shows.
+func (f *figure) metrics() (all []report.Metric) {
+	for _, same := range groupBy(f.points, func(p point) string { return p.metric.Title() }) {
+		m := *same[0].metric
+		m.Estimates = make([]*report.Estimate, len(m.Estimates))
+		for _, p := range same {
+			m.Estimates[p.variant] = p.Estimate
+		}
+		all = append(all, m)
+	}
+	return all
+}
+
+// values returns the distinct values of a dimension.
+func values(points []point, dimension string) (all []string) {
+	for _, same := range split(points, []string{dimension}) {
+		all = append(all, same[0].value(dimension))
+	}
+	return all
+}
+
+// split groups the points that agree in all of the given dimensions.
+func split(points []point, dimensions []string) [][]point {
+	return groupBy(points, func(p point) string { return p.name(dimensions) })
+}
+
+// groupBy groups the items with equal keys, in the order of their first appearance.
+func groupBy[T any](items []T, key func(T) string) (groups [][]T) {
+	index := map[string]int{}
+	for _, item := range items {
+		i, known := index[key(item)]
+		if !known {
+			i, groups = len(groups), append(groups, nil)
+			index[key(item)] = i
+		}
+		groups[i] = append(groups[i], item)
+	}
+	return groups
+}

@@ -1,0 +1,397 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"hash/fnv"
+	"math"
+	"slices"
+	"strings"
+
+	"gonum.org/v1/gonum/mathext"
+
+	"hearsay/sim/scenario"
+)
+
+// A Summary answers the question of a scenario. It has the value of each metric in each variant, the
+// result of each assertion over all runs, and the verdict.
+type Summary struct {
+	Name     string `json:"name"`
+	Question string `json:"question,omitempty"`
+	Runs     int    `json:"runs"`
+	Failed   int    `json:"failed"` // runs that did not pass
+	// Digest identifies all simulated runs bit for bit. For a single run it is that run's digest.
+	Digest   string    `json:"digest,omitempty"`
+	Variants []Variant `json:"variants"`
+	// Metrics has those that the scenario measures or expects, and Others those that every run has.
+	// If the scenario asks for nothing in particular, the latter are in Metrics.
+	Metrics []Metric `json:"metrics"`
+	Others  []Metric `json:"other_metrics,omitempty"`
+	// Basis is a sentence that says how the estimates were made.
+	Basis  string  `json:"basis"`
+	Checks []Check `json:"checks"`
+	// Notes lists the first few circumstances that make the results less accurate.
+	Notes []string `json:"notes,omitempty"`
+
+	// Outcome is that of the most severe run (see Run.Outcome). If all runs passed, it is instead
+	// "missing" if a "sometimes" assertion never held, and "measured" if the scenario has metrics but
+	// no assertion other than the contract. Verdict says the same in a sentence.
+	Outcome string        `json:"outcome"`
+	Verdict string        `json:"verdict"`
+	Code    scenario.Code `json:"exit_code"`
+	// Failure is the first of the most severe runs, or nil if all runs passed.
+	Failure *FailedRun `json:"failure,omitempty"`
+}
+
+// A Variant is one combination of the values that a scenario varies.
+type Variant struct {
+	Settings scenario.Variant `json:"settings,omitempty"`
+	Runs     int              `json:"runs"`
+	// Transcript has the steps of a script and their results under the first seed.
+	Transcript []string `json:"transcript,omitempty"`
+}
+
+// A Metric is one measured quantity.
+type Metric struct {
+	Label string `json:"label"`
+	// Part distinguishes metrics with the same label, for example by region=fra or quantile=p99.
+	Part scenario.Variant `json:"part,omitempty"`
+	Unit string           `json:"unit"` // s, share, B, or empty for a count
+	// Estimates has an element for each variant, which is nil if no run of it measured the metric.
+	Estimates []*Estimate `json:"estimates"`
+}
+
+// Title returns the label together with the part.
+func (m *Metric) Title() string {
+	return strings.Join(append([]string{m.Label}, m.Part.Values()...), ", ")
+}
+
+// An Estimate is the mean of a metric over the seeds that had something to measure.
+type Estimate struct {
+	Mean float64 `json:"mean"`
+	// Margin is half the width of the 95 % confidence interval of the mean, by Student's t
+	// distribution. It is nil for a single seed.
+	Margin *float64 `json:"margin,omitempty"`
+	Seeds  int      `json:"seeds"`
+	Text   string   `json:"text"` // such as "34.1 ± 2.0 ms"
+}
+
+// A Check is the result of an assertion over all runs to which it applies.
+type Check struct {
+	Label     string `json:"label"`
+	Assertion string `json:"assertion"` // as in the scenario
+	Status    Status `json:"status"`
+	// Missing is set for a "sometimes" assertion that held in no run, although all seeds were run.
+	Missing bool `json:"missing,omitempty"`
+	// Result has the numbers behind the status, or the reason why nothing was checked.
+	Result string `json:"result,omitempty"`
+	// FailsIn names the variants in which the assertion fails, unless it fails in all of them.
+	FailsIn []string `json:"fails_in,omitempty"`
+	First   string   `json:"first,omitempty"` // describes the first violation
+	Note    string   `json:"note,omitempty"`  // see scenario.Verdict
+}
+
+// A Status says whether an assertion holds.
+type Status string
+
+// A "sometimes" assertion is either Holds, NotSeen or NotChecked.
+const (
+	Holds      Status = "holds"
+	Fails      Status = "fails"
+	NotSeen    Status = "not seen"
+	NotChecked Status = "not checked"
+)
+
+// A FailedRun is a run that did not pass.
+type FailedRun struct {
+	Seed    uint64           `json:"seed"`
+	Variant scenario.Variant `json:"variant,omitempty"`
+	Message string           `json:"message"`
+	Replay  string           `json:"replay"` // the command that repeats the run
+	// If the failure was shrunk, Explanation explains the smallest reproduction, Size is its size,
+	// and ReplayShrunk is the command that replays it.
+	Explanation  string `json:"explanation,omitempty"`
+	Size         string `json:"shrunk_to,omitempty"`
+	ReplayShrunk string `json:"replay_shrunk,omitempty"`
+}
+
+// maxNotes limits Summary.Notes.
+const maxNotes = 10
+
+// A tally accumulates the summary. Its size does not depend on the number of seeds.
+type tally struct {
+	runs, failed    int
+	digest          string
+	variants        []Variant
+	metrics, others metricTallies
+	checks          []*checkTally
+	notes           []string
+	denied          string // the first fault that was refused
+	worst           *Run
+}
+
+func (t *tally) add(run *Run) {
+	variant := slices.IndexFunc(t.variants, func(v Variant) bool { return slices.Equal(v.Settings, run.Variant) })
+	if variant < 0 {
+		variant, t.variants = len(t.variants), append(t.variants, Variant{Settings: run.Variant, Transcript: run.Transcript})
+	}
+	t.variants[variant].Runs++
+	if t.runs++; t.runs == 1 || run.Digest == "" {
+		t.digest = run.Digest
+	} else {
+		h := fnv.New64a()
+		fmt.Fprint(h, t.digest, run.Digest)
+		t.digest = fmt.Sprintf("%016x", h.Sum64())
+	}
+	if run.Code != scenario.Passed {
+		t.failed++
+		if t.worst == nil || run.Code < t.worst.Code || run.Outcome == "safety" && t.worst.Outcome != "safety" {
+			t.worst = run
+		}
+	}
+	for _, m := range run.Measurements {
+		t.others.add(m.Description, m, variant, t.runs)
+	}
+	for _, v := range run.Verdicts {
+		if v.Metric != "" {
+			for _, m := range v.Measurements {
+				t.metrics.add(v.Metric, m, variant, t.runs)
+			}
+		}
+		if v.Verb == string(scenario.Measure) {
+			continue
+		}
+		i := slices.IndexFunc(t.checks, func(c *checkTally) bool { return c.first.Text == v.Text })
+		if i < 0 {
+			i, t.checks = len(t.checks), append(t.checks, &checkTally{first: v})
+		}
+		t.checks[i].add(&v, run)
+	}
+	for _, note := range run.Notes {
+		if len(t.notes) < maxNotes && !slices.Contains(t.notes, note) {
+			t.notes = append(t.notes, note)
+		}
+	}
+	if len(run.Denied) > 0 {
+		t.denied = cmp.Or(t.denied, run.Denied[0])
+	}
+}
+
+// Summarize sets r.Summary from the runs that have been added, and returns it.
+func (r *Report) Summarize() *Summary {
+	t := &r.tally
+	s := &Summary{
+		Name: r.Name, Question: r.Question, Runs: t.runs, Failed: t.failed, Digest: t.digest, Variants: t.variants, Notes: t.notes,
+		Metrics: t.metrics.estimates(t.variants), Others: t.others.estimates(t.variants), Checks: []Check{},
+	}
+	if t.denied != "" && r.Scenario != "" { // among random faults, refused ones are normal
+		s.Notes = slices.Concat(t.notes, []string{"not every fault took place, and --verbose lists which; the first was " + t.denied})
+	}
+	asserts, missing := false, false
+	for _, c := range t.checks {
+		check := c.result()
+		check.Missing = c.first.Verb == string(scenario.Sometimes) && check.Status != Holds && !r.SomeSeeds
+		s.Checks = append(s.Checks, check)
+		asserts = asserts || c.first.Subject != scenario.Contract
+		missing = missing || check.Missing
+	}
+	switch {
+	case t.worst != nil:
+		s.Outcome, s.Code, s.Failure = t.worst.Outcome, t.worst.Code, newFailedRun(t.worst)
+	case missing:
+		s.Outcome, s.Code = "missing", scenario.Coverage
+	case !asserts && (len(s.Metrics) > 0 || len(s.Checks) == 0):
+		s.Outcome = "measured"
+	default:
+		s.Outcome = "passed"
+	}
+	s.Others = slices.DeleteFunc(s.Others, func(m Metric) bool { return t.metrics.byTitle[m.Title()] != nil })
+	if !asserts && len(s.Metrics) == 0 {
+		s.Metrics, s.Others = s.Others, nil
+	}
+	s.Verdict, s.Basis = s.verdict(), s.basis(r.Scenario != "")
+	r.Summary = s
+	return s
+}
+
+func newFailedRun(run *Run) *FailedRun {
+	f := &FailedRun{Seed: run.Seed, Variant: run.Variant, Message: run.Message, Replay: run.Replay}
+	for _, v := range run.Verdicts {
+		if f.Message == "" && v.Verb != string(scenario.Sometimes) && !v.Holds && !v.Unchecked {
+			f.Message = v.Label + ", but was " + v.Message
+		}
+	}
+	if e := run.Failure; e != nil && !e.Expected {
+		f.Explanation, f.Size, f.ReplayShrunk = e.Sentence, e.Size, e.Replay
+	}
+	return f
+}
+
+func (s *Summary) verdict() string {
+	some := fmt.Sprintf(" in %d of %d runs", s.Failed, s.Runs)
+	all := fmt.Sprintf(" in %d runs", s.Runs)
+	if s.Runs == 1 {
+		some, all = "", ""
+	}
+	switch s.Outcome {
+	case "measured":
+		return "Measured" + all + "."
+	case "passed":
+		return "Passed" + all + "."
+	case "missing":
+		return "Failed: something that the scenario expects did not happen" + all + "."
+	case "unchecked":
+		return "Not checked" + some + ": not everything that the scenario asserts was examined."
+	}
+	reasons := map[string]string{
+		"liveness":    "the nodes did not converge in time",
+		"unpromised":  "an assertion needs more than hearsay guarantees",
+		"expectation": "a metric is out of range",
+	}
+	return "Failed" + some + ": " + cmp.Or(reasons[s.Outcome], "a guarantee or an assertion was violated") + "."
+}
+
+func (s *Summary) basis(isScenario bool) string {
+	switch seeds := s.Runs / max(len(s.Variants), 1); {
+	case seeds > 1:
+		return fmt.Sprintf("Means over %d seeds, ± their 95 %% confidence intervals.", seeds)
+	case isScenario:
+		return "Values from one seed. Confidence intervals need several, as with seeds: {count: 5}."
+	}
+	return "Values from one seed."
+}
+
+// metricTallies accumulates metrics in the order of their first appearance.
+type metricTallies struct {
+	all     []*metricTally
+	byTitle map[string]*metricTally
+}
+
+type metricTally struct {
+	Metric
+	samples map[int]sample // by variant
+	lastRun int            // several assertions may measure the same metric, but a run counts once
+}
+
+func (t *metricTallies) add(label string, m Measurement, variant, run int) {
+	metric := Metric{Label: label, Part: m.Part, Unit: m.Unit}
+	one := t.byTitle[metric.Title()]
+	if one == nil {
+		if t.byTitle == nil {
+			t.byTitle = map[string]*metricTally{}
+		}
+		one = &metricTally{Metric: metric, samples: map[int]sample{}}
+		t.all, t.byTitle[metric.Title()] = append(t.all, one), one
+	}
+	if m.Of > 0 && one.lastRun != run {
+		one.samples[variant], one.lastRun = one.samples[variant].with(m.Value), run
+	}
+}
+
+func (t *metricTallies) estimates(variants []Variant) []Metric {
+	all := []Metric{}
+	for _, one := range t.all {
+		m := one.Metric
+		for i, v := range variants {
+			e := one.samples[i].estimate(m.Unit)
+			if e != nil && e.Seeds < v.Runs {
+				e.Text += fmt.Sprintf(" (%d of %d seeds)", e.Seeds, v.Runs)
+			}
+			m.Estimates = append(m.Estimates, e)
+		}
+		all = append(all, m)
+	}
+	return all
+}
+
+// A sample has the mean of n values and the sum of their squared deviations, by Welford's method.
+type sample struct {
+	n             int
+	mean, squares float64
+}
+
+func (s sample) with(value float64) sample {
+	mean := s.mean + (value-s.mean)/float64(s.n+1)
+	return sample{s.n + 1, mean, s.squares + float64((value-s.mean)*(value-mean))}
+}
+
+func (s sample) estimate(unit string) *Estimate {
+	if s.n == 0 {
+		return nil
+	}
+	e := &Estimate{Mean: s.mean, Seeds: s.n}
+	if freedom := float64(s.n - 1); freedom > 0 {
+		// |T| exceeds t with probability I_x(ν/2, 1/2), where x = ν/(ν+t²).
+		x := mathext.InvRegIncBeta(freedom/2, 0.5, 0.05)
+		t := math.Sqrt(freedom * (1 - x) / x)
+		e.Margin = new(t * math.Sqrt(s.squares/freedom/float64(s.n)))
+	}
+	e.Text = formatEstimate(e.Mean, e.Margin, unit)
+	return e
+}
+
+// A checkTally accumulates the verdicts of one assertion.
+type checkTally struct {
+	first              Verdict
+	failure, unchecked *Verdict // the first of each
+	runs, held, failed int
+	cases, violations  uint64
+	firstViolation     string
+	variants, failsIn  []string
+}
+
+func (c *checkTally) add(v *Verdict, run *Run) {
+	c.runs++
+	c.cases, c.violations, c.firstViolation = c.cases+v.Checked, c.violations+v.Broken, cmp.Or(c.firstViolation, v.First)
+	variant := run.Variant.String()
+	if !slices.Contains(c.variants, variant) {
+		c.variants = append(c.variants, variant)
+	}
+	switch {
+	case v.Holds:
+		c.held++
+	case v.Unchecked:
+		c.unchecked = cmp.Or(c.unchecked, v)
+	default:
+		c.failed++
+		c.failure = cmp.Or(c.failure, v)
+		if !slices.Contains(c.failsIn, variant) {
+			c.failsIn = append(c.failsIn, variant)
+		}
+	}
+}
+
+func (c *checkTally) result() Check {
+	check := Check{Label: c.first.Label, Assertion: c.first.Text, Status: Holds}
+	switch {
+	case c.violations > 0:
+		check.Result, check.First = fmt.Sprintf("violated in %d of %d cases", c.violations, c.cases), c.firstViolation
+	case c.cases > 0:
+		check.Result = fmt.Sprintf("no violation in %d cases", c.cases)
+	}
+	switch sometimes := c.first.Verb == string(scenario.Sometimes); {
+	case sometimes && c.held > 0:
+		if check.Result == "" && c.runs > 1 {
+			check.Result = fmt.Sprintf("in %d of %d runs", c.held, c.runs)
+		}
+	case sometimes && c.failed > 0:
+		check.Status, check.Result = NotSeen, "did not happen"
+	case c.failed > 0:
+		check.Status, check.Note = Fails, c.failure.Note
+		if c.failure.Broken == 0 {
+			check.Result = strings.TrimSuffix(c.failure.Message, "; "+c.failure.Note)
+		}
+		if c.runs > 1 {
+			check.Result += fmt.Sprintf("; fails in %d of %d runs", c.failed, c.runs)
+		}
+		if len(c.failsIn) < len(c.variants) {
+			check.FailsIn = c.failsIn
+		}
+	case c.unchecked != nil:
+		check.Status, check.Result = NotChecked, "not checked: "+c.unchecked.Message
+		if c.held > 0 {
+			check.Result = fmt.Sprintf("not checked in %d of %d runs: %s", c.runs-c.held, c.runs, c.unchecked.Message)
+		}
+	}
+	return check
+}

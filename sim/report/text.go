@@ -1,0 +1,263 @@
+package report
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+)
+
+// lineWidth is the width to which the text of a summary is fitted.
+const lineWidth = 100
+
+// String returns the summary for a terminal.
+func (s *Summary) String() string {
+	heading := s.Name
+	if len(s.Variants) == 1 && len(s.Variants[0].Settings) > 0 {
+		heading += ", " + s.Variants[0].Settings.String()
+	}
+	if s.Digest != "" {
+		heading += " (digest " + s.Digest + ")"
+	}
+	paragraphs := [][]string{append([]string{heading}, wrap(s.Question, lineWidth)...)}
+	for _, v := range s.Variants {
+		if len(s.Variants) > 1 && v.Transcript != nil {
+			paragraphs = append(paragraphs, []string{v.Settings.String() + ":"})
+		}
+		paragraphs = append(paragraphs, v.Transcript)
+	}
+	if rows := s.table(); len(s.Variants) == 1 && rows != nil {
+		paragraphs = append(paragraphs, align(rows[1:]), []string{s.Basis})
+	} else if rows != nil {
+		paragraphs = append(append(paragraphs, fit(rows, len(s.Variants[0].Settings))...), []string{s.Basis})
+	}
+	var checks []string
+	for _, c := range s.Checks {
+		checks = append(checks, c.Status.sign()+" "+c.line())
+		if c.Note != "" {
+			checks = append(checks, "  "+c.Note)
+		}
+	}
+	for _, note := range s.Notes {
+		checks = append(checks, "Note: "+note)
+	}
+	paragraphs = append(paragraphs, checks, s.Failure.lines(), []string{s.Verdict})
+
+	var text []string
+	for _, lines := range paragraphs {
+		if len(lines) > 0 {
+			text = append(text, strings.Join(lines, "\n"))
+		}
+	}
+	return strings.Join(text, "\n\n")
+}
+
+func (f *FailedRun) lines() []string {
+	if f == nil {
+		return nil
+	}
+	name := fmt.Sprintf("Seed %d", f.Seed)
+	if len(f.Variant) > 0 {
+		name += ", " + f.Variant.String()
+	}
+	if f.Explanation == "" {
+		return []string{name + ": " + f.Message}
+	}
+	return slices.Concat([]string{name + " fails, and still does when shrunk to " + f.Size + ":"}, wrap(f.Explanation, lineWidth), []string{"Replay: " + f.ReplayShrunk})
+}
+
+func (s Status) sign() string {
+	return map[Status]string{Holds: "✓", Fails: "✗", NotSeen: "?", NotChecked: "?"}[s]
+}
+
+func (c *Check) line() string {
+	result := c.Result
+	if c.FailsIn != nil {
+		result += ", with " + strings.Join(c.FailsIn, " and with ")
+	}
+	if result == "" {
+		return c.Label
+	}
+	return c.Label + " [" + result + "]"
+}
+
+// table returns the estimates with a header, or nil if there are none. It has a row for each variant
+// or, if there is only one variant, for each metric.
+func (s *Summary) table() [][]string {
+	if len(s.Metrics) == 0 {
+		return nil
+	}
+	text := func(e *Estimate) string {
+		if e == nil {
+			return "no data"
+		}
+		return e.Text
+	}
+	if len(s.Variants) == 1 {
+		rows := [][]string{{"Metric", "Value"}}
+		for _, m := range s.Metrics {
+			rows = append(rows, []string{m.Title(), text(m.Estimates[0])})
+		}
+		return rows
+	}
+	rows := [][]string{s.parameters()}
+	for _, v := range s.Variants {
+		rows = append(rows, v.Settings.Values())
+	}
+	for _, m := range s.Metrics {
+		rows[0] = append(rows[0], m.Title())
+		for i, e := range m.Estimates {
+			rows[1+i] = append(rows[1+i], text(e))
+		}
+	}
+	return rows
+}
+
+// parameters returns the names that the scenario varies.
+func (s *Summary) parameters() (names []string) {
+	for _, setting := range s.Variants[0].Settings {
+		names = append(names, setting.Name)
+	}
+	return names
+}
+
+// Table returns metrics, which belong to s, with a row for each metric and variant. Times are in
+// seconds, and low and high are the limits of the 95 % confidence interval.
+func (s *Summary) Table(metrics []Metric) *Table {
+	number := func(v float64) string { return strconv.FormatFloat(v, 'g', 9, 64) }
+	t := &Table{"summary", [][]string{append(s.parameters(), "metric", "part", "unit", "seeds", "mean", "low", "high")}}
+	for _, m := range metrics {
+		for i, e := range m.Estimates {
+			if e == nil {
+				continue
+			}
+			low, high := "", ""
+			if e.Margin != nil {
+				low, high = number(e.Mean-*e.Margin), number(e.Mean+*e.Margin)
+			}
+			part := strings.Join(m.Part.Values(), " ")
+			t.Rows = append(t.Rows, append(s.Variants[i].Settings.Values(), m.Label, part, m.Unit, strconv.Itoa(e.Seeds), number(e.Mean), low, high))
+		}
+	}
+	return t
+}
+
+const (
+	columnGap   = 3
+	headerWidth = 20 // a header is wrapped at this width, unless its column is wider
+)
+
+// fit wraps the header of a table, and splits the table into as many as it takes to stay within
+// lineWidth. Each of them repeats the first keys columns.
+func fit(rows [][]string, keys int) (tables [][]string) {
+	var columns [][]string // the wrapped headers
+	var widths []int
+	for i, header := range rows[0] {
+		widest := 0
+		for _, row := range rows[1:] {
+			widest = max(widest, width(row[i]))
+		}
+		columns = append(columns, wrap(header, max(widest, headerWidth)))
+		for _, line := range columns[i] {
+			widest = max(widest, width(line))
+		}
+		widths = append(widths, widest)
+	}
+	for next := keys; next < len(columns); {
+		var picked []int
+		used, height := 0, 0
+		for i := range columns {
+			if i > next && used+widths[i] > lineWidth {
+				break
+			}
+			if i < keys || i >= next {
+				picked, used, height = append(picked, i), used+widths[i]+columnGap, max(height, len(columns[i]))
+			}
+		}
+		next = picked[len(picked)-1] + 1
+		table := make([][]string, height+len(rows))
+		for _, i := range picked {
+			cells := slices.Concat(make([]string, height-len(columns[i])), columns[i], []string{strings.Repeat("-", widths[i])})
+			for _, row := range rows[1:] {
+				cells = append(cells, row[i])
+			}
+			for line, text := range cells {
+				table[line] = append(table[line], text)
+			}
+		}
+		tables = append(tables, align(table))
+	}
+	return tables
+}
+
+// align pads the cells of each column to the same width.
+func align(rows [][]string) (lines []string) {
+	widths := make([]int, len(rows[0]))
+	for _, row := range rows {
+		for i, text := range row {
+			widths[i] = max(widths[i], width(text))
+		}
+	}
+	for _, row := range rows {
+		var b strings.Builder
+		for i, text := range row {
+			fmt.Fprintf(&b, "%-*s", widths[i]+columnGap, text)
+		}
+		lines = append(lines, strings.TrimRight(b.String(), " "))
+	}
+	return lines
+}
+
+func width(text string) int { return utf8.RuneCountInString(text) }
+
+// wrap breaks text into lines of at most limit characters, or of one longer word.
+func wrap(text string, limit int) (lines []string) {
+	for _, word := range strings.Fields(text) {
+		if last := len(lines) - 1; last >= 0 && width(lines[last])+1+width(word) <= limit {
+			lines[last] += " " + word
+		} else {
+			lines = append(lines, word)
+		}
+	}
+	return lines
+}
+
+// Scale returns the unit in which a value of the given unit reads best, such as "ms" for 0.03 s, and
+// the factor that converts to it.
+func Scale(value float64, unit string) (name string, factor float64) {
+	switch {
+	case unit == "share":
+		return "%", 100
+	case unit == "s" && value < 0.9995:
+		return "ms", 1e3
+	case unit == "B" && value >= 999_500:
+		return "MB", 1e-6
+	case unit == "B" && value >= 999.5:
+		return "kB", 1e-3
+	}
+	return unit, 1
+}
+
+// formatEstimate formats a mean with three significant digits, or with as many as it takes to tell
+// a fraction from 100 %. margin may be nil.
+func formatEstimate(mean float64, margin *float64, unit string) string {
+	name, factor := Scale(mean, unit)
+	mean *= factor
+	decimals := 0
+	if mean > 0 {
+		decimals = min(max(2-int(math.Floor(math.Log10(mean))), 0), 4)
+	}
+	if unit == "share" && mean > 99 && mean < 100 {
+		decimals = min(1-int(math.Floor(math.Log10(100-mean))), 4)
+	}
+	if exact := margin == nil || *margin == 0; exact && mean == math.Trunc(mean) {
+		decimals = 0
+	}
+	text := strconv.FormatFloat(mean, 'f', decimals, 64)
+	if margin != nil {
+		text += " ± " + strconv.FormatFloat(*margin*factor, 'f', decimals, 64)
+	}
+	return strings.TrimSpace(text + " " + name)
+}

@@ -1,0 +1,194 @@
+package scenario
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/goccy/go-yaml/ast"
+)
+
+// propertyLabels states each property as a sentence.
+var propertyLabels = map[string]string{
+	Contract:                  "All of hearsay's guarantees hold",
+	"no_thin_air_reads":       "Reads only return values that were written",
+	"read_your_writes":        "Clients see their own writes, or newer ones",
+	"monotonic_reads":         "A client's reads never go back in time",
+	"monotonic_writes":        "A client's writes take effect in order",
+	"writes_follow_reads":     "A client that sees a reply also sees the message it replies to",
+	"causal":                  "A client that sees a write also sees everything that led to it",
+	"session_tokens":          "Each bookmark covers the previous one",
+	"region_read_your_writes": "A region shows every write that it has acknowledged",
+	"honest_staleness":        "No read is staler than it claims",
+	"bounded_staleness":       "No read is staler than the limit",
+	"lww_inversion":           "A later write wins over an earlier one",
+	"linearizable":            "Each key behaves like a single copy",
+	"convergence":             "All nodes are equal at the end",
+	"no_lost_acked_write":     "Acknowledged writes survive",
+	"no_resurrection":         "Deleted values stay deleted",
+	"hlc_monotone":            "A node's timestamps only increase",
+	"hlc_bounded":             "No timestamp is too far ahead",
+	"availability":            "Every operation gets a response within 2 s",
+}
+
+// metricLabels names each metric for people who have not read the reference. {Operation} stands for
+// the kind of operation that the assertion selects, and {nodes} for its field of that name.
+var metricLabels = map[string]string{
+	"t_visibility":        "Reads that see the latest write",
+	"pbs_error":           "Deviation from the freshness that delays alone predict",
+	"availability":        "{Operation}s that succeed within 2 s",
+	"latency":             "{Operation} latency",
+	"ready":               "Time until every node has responded",
+	"propagation":         "Time until a write is on every node",
+	"staleness":           "Staleness of reads",
+	"missed_versions":     "Writes that a stale read misses",
+	"stale_reads":         "Reads that miss an acknowledged write",
+	"replicas_alike":      "Keys on which all nodes agree",
+	"furthest_behind":     "Lag of the slowest node",
+	"converged":           "Time to converge after the faults",
+	"messages_per_second": "Messages per node and second",
+	"bytes_per_second":    "Bytes per node and second",
+	"messages_per_write":  "Messages per write",
+	"bytes_per_write":     "Bytes per write",
+	lostUpdates:           "Writes overwritten by a concurrent one",
+	"lost_increments":     "Increments missing at the end",
+
+	"data_messages_per_write": "Data messages per write",
+	"wan_crossings_per_write": "WAN crossings per write",
+	"wan_bytes_per_write":     "WAN bytes per write",
+	"redundant_per_write":     "Redundant deliveries per write",
+	"residue":                 "Nodes that no push reaches",
+	"time_to_reach":           "Time until a write is on {nodes} of the nodes",
+	lateWrites:                "Writes later than the bound",
+	lateness:                  "Delay beyond the bound",
+	alarmTime:                 "Time in which nodes raise the alarm",
+
+	"read_your_writes.violated":    "Reads that miss the client's own write",
+	"monotonic_reads.violated":     "Reads that go back in time",
+	"monotonic_writes.violated":    "Writes that lose to the client's earlier one",
+	"writes_follow_reads.violated": "Reads that see an effect without its cause",
+	"lww_inversion.violated":       "Writes that lose to an earlier one",
+	"no_lost_acked_write.violated": "Keys that lose an acknowledged write",
+}
+
+// eventLabels describes the events that scenarios commonly ask about.
+var eventLabels = map[string]string{
+	"clock_skew_detected": "a node notices that its clock is wrong",
+	"entries_collected":   "tombstones are collected",
+	"origin_removed":      "a node is removed from the cluster",
+	"pull_sent":           "a node asks for missing writes",
+	"update_lost":         "a lost update is reported",
+}
+
+// DescribeProperty returns a sentence that states a property, without a period.
+func DescribeProperty(name string) string { return cmp.Or(propertyLabels[name], name) }
+
+func describeEvent(name string) string {
+	return cmp.Or(eventLabels[name], "a node reports "+name)
+}
+
+// describeMetric returns the label of a metric. kind is a kind of operation, or empty for all.
+func describeMetric(name, kind string) string {
+	if label, ok := metricLabels[name]; ok {
+		nouns := map[string]string{"": "Operation", "get": "Read", "put": "Write", "delete": "Delete", "list": "List"}
+		return strings.ReplaceAll(label, "{Operation}", cmp.Or(nouns[kind], kind+" operation"))
+	}
+	if property, ok := strings.CutSuffix(name, ".violated"); ok {
+		return "Violations of " + property
+	}
+	if event, ok := strings.CutPrefix(name, "event."); ok {
+		return "Times that " + describeEvent(event)
+	}
+	return name
+}
+
+// quantileName returns "p50", "p99.9" or "max".
+func quantileName(permille int) string {
+	if permille == 1000 {
+		return "max"
+	}
+	return "p" + strconv.FormatFloat(float64(permille)/10, 'f', -1, 64)
+}
+
+// label sets a.Label and a.Metric. They quote the file without substituting its variables, so they
+// are the same for all variants.
+func (a *Assertion) label(s *assertionSpec) {
+	scope := describeScope(s)
+	switch event, isEvent := strings.CutPrefix(a.Subject, "event."); {
+	case a.Verb == Expect || a.Verb == Measure:
+		a.Metric = strings.ReplaceAll(describeMetric(a.Subject, source(s.Kind)), "{nodes}", cmp.Or(source(s.Nodes), "50%")) + scope
+		if len(a.At) == 1 && s.At != nil {
+			a.Metric += ", " + source(s.At) + " after it"
+		}
+		if quantile := source(s.Quantile); len(a.Quantiles) == 1 && strings.Contains(quantile, "${") {
+			a.Metric += ", quantile " + quantile
+		} else if len(a.Quantiles) == 1 {
+			a.Metric += ", " + quantileName(a.Quantiles[0])
+		}
+		a.Label = a.Metric + describeLimits(source(s.Ge), source(s.Le))
+	case isEvent:
+		a.Label = "At least once, " + describeEvent(event)
+	case a.Verb == Always:
+		a.Label = DescribeProperty(a.Subject) + scope
+	default:
+		sentence := DescribeProperty(strings.TrimSuffix(a.Subject, ".violated"))
+		a.Label = "Not always: " + strings.ToLower(sentence[:1]) + sentence[1:] + scope
+	}
+	var conditions []string
+	for _, pair := range pairs(s.When) {
+		conditions = append(conditions, nameOf(pair)+"="+source(pair.Value))
+	}
+	if conditions != nil {
+		a.Label += " (" + strings.Join(conditions, ", ") + ")"
+	}
+}
+
+// describeScope says which operations an assertion selects, as a suffix for its label.
+func describeScope(s *assertionSpec) (text string) {
+	if s.Workload != nil {
+		text += " (" + source(s.Workload) + ")"
+	}
+	on := strings.NewReplacer("node:", "", "region:", "").Replace(source(s.On))
+	if but, ok := call(on, "all_but"); ok {
+		text += ", except at " + but
+	} else if on != "" {
+		text += ", at " + on
+	}
+	switch after, within := source(s.After), source(s.Within); {
+	case after != "" && within != "":
+		text += fmt.Sprintf(", for %s from %s on", within, after)
+	case after != "":
+		text += ", from " + after + " on"
+	case within != "":
+		text += ", within " + within
+	}
+	if s.Except != nil {
+		text += fmt.Sprintf(", except during %q", source(s.Except))
+	}
+	if source(s.Scope) == "region" {
+		text += ", if more than one node had them"
+	}
+	return text
+}
+
+func describeLimits(least, most string) string {
+	switch {
+	case least != "" && most != "":
+		return ": " + least + " to " + most
+	case least != "":
+		return ": at least " + least
+	case most != "":
+		return ": at most " + most
+	}
+	return ""
+}
+
+// source returns a value, or the items of a list, as the file spells them.
+func source(n ast.Node) string {
+	var all []string
+	for _, item := range items(n) {
+		all = append(all, item.GetToken().Value)
+	}
+	return strings.Join(all, " or ")
+}
