@@ -67,8 +67,8 @@ func newClusterDrain(port *address) *cobra.Command {
 		Use:   "drain NAME",
 		Short: "Remove a running node without losing its writes",
 		Long: `Remove a running node from the cluster. The node stops accepting writes, waits until other
-nodes have all of its writes, leaves the cluster and exits. If it is started again on the same
-data, it joins as a new member.
+nodes have all of its writes, leaves the cluster and exits, unless it has --stay-after-drain. If
+it is started again on the same data, it joins as a new member.
 
 The command succeeds only if the node confirms that it has left. If it fails, keep the node's
 data directory, which may have the only copy of some writes. When --wait runs out, the node keeps

@@ -159,3 +159,23 @@ func TestDrainCanBeCancelled(t *testing.T) {
 		t.Errorf("Drain of a node that stops = %v, want an error that says so", err)
 	}
 }
+
+func TestNodeStaysAfterDrain(t *testing.T) {
+	t.Parallel()
+	nodes := newProcesses(t, "a-1", "a-2", "a-3")
+	stays, exits := nodes[1], nodes[2]
+	stays.args = append(stays.args, "--stay-after-drain")
+	initProcesses(t, nodes...)
+	for _, v := range []*nodeProcess{stays, exits} {
+		must(t, "cluster", "drain", v.ready.Name, "--admin", v.ready.Admin, "--wait", patience.String())
+	}
+	if err := exits.cmd.Wait(); err != nil {
+		t.Fatalf("a drained node exited with %v", err)
+	}
+	for path, want := range map[string]int{"/healthz": http.StatusOK, "/readyz": http.StatusServiceUnavailable} {
+		if status, body := get(t, stays.ready.Monitor+path); status != want {
+			t.Errorf("%s of the node that stays = %d %s, want %d", path, status, body, want)
+		}
+	}
+	nodes[0].awaitStatus(t, "one member", func(s client.Status) bool { return len(s.Freshness.Members) == 1 })
+}

@@ -60,6 +60,7 @@ SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately.
 	ballast := cmd.Flags().Int64("ballast", 128, "size in MiB of a spare file in --data, which the node deletes if it has to start on a full disk; 0 disables it")
 	cmd.Flags().StringVar(&cfg.Record, "record", "", "directory in which the node records its last minutes for 'hearsay sim replay'; it must be on the same file system as --data")
 	cmd.Flags().DurationVar(&cfg.ShutdownDelay, "shutdown-delay", 0, "how long a stopping node keeps serving clients while /readyz fails, so that load balancers can react")
+	cmd.Flags().Bool("stay-after-drain", false, "keep running, without being ready, after 'hearsay cluster drain'; use this if a supervisor such as Kubernetes would restart the node, which would then join again")
 	var faults chaosFlags
 	faults.add(cmd)
 	check := addNodeFlags(cmd, &cfg, "info")
@@ -118,6 +119,13 @@ func runNode(cmd *cobra.Command, cfg server.Config) error {
 			}
 			cfg.Log.Warn("this node knows no cluster yet, and waits for a member; if the cluster is new, create it with this command, once",
 				zap.String("command", hints(command)))
+		},
+		Drained: func() bool {
+			stay := cmd.Flag("stay-after-drain").Value.String() == "true"
+			if stay {
+				cfg.Log.Info("this node has left its cluster; stop it permanently, because it joins again if it restarts")
+			}
+			return stay
 		},
 		Ready: func(n *server.Server) error {
 			id := n.Identity()

@@ -19,12 +19,15 @@ const (
 	readyPoll = 5 * time.Millisecond
 )
 
-// Hooks tell the caller how the start of a node goes. They are called again after each restart.
+// Hooks tell the caller how a node fares. They are called again after each restart.
 type Hooks struct {
 	// Uninitialized is called if the node starts without knowing a cluster.
 	Uninitialized func(*server.Server)
 	// Ready is called once the node accepts writes. An error stops the node.
 	Ready func(*server.Server) error
+	// Drained is called once the node has left its cluster after a drain. The node then stops, unless the
+	// result is true. A nil hook stops it.
+	Drained func() (stay bool)
 }
 
 // Run runs a node until ctx ends, the node is drained, or it fails. It restarts a node that has to rejoin
@@ -63,7 +66,9 @@ func runOnce(ctx context.Context, cfg server.Config, hooks Hooks) error {
 	go func() {
 		select {
 		case <-n.Drained():
-			stop()
+			if hooks.Drained == nil || !hooks.Drained() {
+				stop()
+			}
 		case <-ctx.Done():
 		}
 	}()
