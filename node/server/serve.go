@@ -167,7 +167,7 @@ func (s *Server) Serve(ctx context.Context) error {
 		ended := serveHTTP(operators, newLimitListener(s.admin, maxAdminConns, s.log), "admin port", failed)
 		defer s.shutdown(operators, ended)
 	}
-	clients := httpServer(s.clients, s.log)
+	clients := httpServer(s.closeWhileLeaving(s.clients), s.log)
 	ended := serveHTTP(clients, newLimitListener(s.api, maxClientConns, s.log), "client port", failed)
 	defer s.shutdown(clients, ended)
 
@@ -184,6 +184,19 @@ func (s *Server) Serve(ctx context.Context) error {
 	case <-s.Done():
 	}
 	return nil
+}
+
+// closeWhileLeaving tells clients to close their connections once the node is
+// stopping. A load balancer that forwards whole connections, such as a Kubernetes
+// Service, moves a client only when it reconnects. If the server closed the
+// connection instead, a request that was already on its way would fail.
+func (s *Server) closeWhileLeaving(handler http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if s.life.leaving.Load() {
+			w.Header().Set("Connection", "close")
+		}
+		handler.ServeHTTP(w, r)
+	})
 }
 
 func httpServer(handler http.Handler, log *zap.Logger) *http.Server {

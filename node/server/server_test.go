@@ -702,3 +702,31 @@ func TestStoppedNodeBlamesNoDisk(t *testing.T) {
 		t.Errorf("VerifyDisk = %v, want only that the node has stopped", err)
 	}
 }
+
+func TestStoppingNodeMovesItsClients(t *testing.T) {
+	cfg := config(t.TempDir())
+	cfg.ShutdownDelay = time.Hour
+	s := open(t, cfg)
+	awaitReady(t, s)
+	ctx, stop := context.WithCancel(t.Context())
+	go func() { _ = s.Serve(ctx) }() // it returns when the test closes the node
+	closes := func() bool {
+		resp, err := http.Get("http://" + s.APIAddr() + "/client/v4/accounts")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer resp.Body.Close()
+		if resp.StatusCode != http.StatusOK {
+			t.Fatalf("status = %d, want 200", resp.StatusCode)
+		}
+		return resp.Close
+	}
+	if closes() {
+		t.Error("a running node closes connections")
+	}
+	stop()
+	await(t, "the node to begin stopping", func() bool { return s.ReadyForReads() != nil })
+	if !closes() {
+		t.Error("a stopping node lets a client keep its connection")
+	}
+}
