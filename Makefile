@@ -51,7 +51,7 @@ conda = command -v $(1) >/dev/null || { \
 	mkdir -p .cache/bin && ln -sf ../conda/$(2)/bin/$(1) .cache/bin/; }
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 dev: build ## a whole cluster on this machine; ARGS="--regions 3"
 	bin/hearsay dev $(ARGS)
@@ -137,6 +137,14 @@ cluster-test: build ## such a cluster under faults; starts a container engine if
 	go mod download # the test vendors all modules, and may have no network
 	@COMPOSE="$(COMPOSE)" deploy/cluster-test
 
+.PHONY: kubernetes-test
+kubernetes-test: build ## the Helm chart on the current kubectl context; IMAGE=registry/hearsay:tag
+	@$(call conda,kubectl,kubernetes-client)
+	@$(call conda,helm,kubernetes-helm)
+	@$(call need,curl,curl)
+	@$(call need,jq,jq)
+	deploy/kubernetes-test
+
 # The two slowest packages start first, so that the others run beside them.
 test: $(GOTESTSUM) ## the quick tests, which need only Go; ARGS="-run TestName"
 	$(TEST) -short ./cmd/hearsay ./sim/engine ./... $(ARGS)
@@ -152,6 +160,7 @@ test-programs:
 	@$(call need,clojure,clojure default-jre-headless)
 	@$(call need,curl,curl)
 	@$(call need,redis-server,redis-server)
+	@$(call conda,helm,kubernetes-helm)
 
 $(GOTESTSUM):
 	GOBIN=$(CURDIR)/.cache/bin go install gotest.tools/gotestsum@$(GOTESTSUM_VERSION)

@@ -1,0 +1,134 @@
+package main
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/goccy/go-yaml"
+)
+
+const chart = "../../deploy/helm"
+
+// A manifest has the fields of a Kubernetes object that the tests of the chart examine.
+type manifest struct {
+	Kind     string
+	Metadata struct{ Name string }
+	Data     map[string]string
+	Spec     struct {
+		Template struct {
+			Spec struct {
+				Containers []struct{ Args []string }
+				Volumes    []any
+			}
+		}
+	}
+}
+
+func helm(t *testing.T, args ...string) ([]byte, error) {
+	t.Helper()
+	out, err := exec.CommandContext(t.Context(), "helm", args...).Output()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		return out, errors.New(string(out) + string(exit.Stderr))
+	}
+	if err != nil {
+		t.Fatalf("%v; 'make test-programs' installs Helm", err)
+	}
+	return out, nil
+}
+
+// renderChart returns the objects of the release kv in the namespace shop, by "Kind/name".
+func renderChart(t *testing.T, flags ...string) map[string]manifest {
+	t.Helper()
+	out, err := helm(t, append([]string{"template", "kv", chart, "--namespace", "shop"}, flags...)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	objects := map[string]manifest{}
+	for documents := yaml.NewDecoder(bytes.NewReader(out)); ; {
+		var m manifest
+		if err := documents.Decode(&m); errors.Is(err, io.EOF) {
+			return objects
+		} else if err != nil {
+			t.Fatal(err)
+		}
+		objects[m.Kind+"/"+m.Metadata.Name] = m
+	}
+}
+
+// TestHelmChart lints and renders the chart. 'make kubernetes-test' runs it.
+func TestHelmChart(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs Helm")
+	}
+	t.Parallel()
+	for _, values := range []string{"insecure=false", "insecure=true"} {
+		t.Run(values, func(t *testing.T) {
+			flags := []string{"--set", values + ",serviceMonitor.enabled=true"}
+			if _, err := helm(t, append([]string{"lint", "--strict", chart}, flags...)...); err != nil {
+				t.Error(err)
+			}
+			objects := renderChart(t, flags...)
+			for _, name := range []string{"StatefulSet/kv-us-east", "StatefulSet/kv-eu-west", "Job/kv-init"} {
+				pod := objects[name].Spec.Template.Spec
+				if len(pod.Containers) != 1 {
+					t.Fatalf("%s has %d containers, want 1", name, len(pod.Containers))
+				}
+				checkFlagsExist(t, pod.Containers[0].Args)
+				if secured := values == "insecure=false"; secured != (len(pod.Volumes) > 0) || secured && slices.Contains(pod.Containers[0].Args, "--insecure") {
+					t.Errorf("%s has the arguments %q and the volumes %v", name, pod.Containers[0].Args, pod.Volumes)
+				}
+			}
+			if _, ok := objects["ServiceMonitor/kv"]; !ok {
+				t.Error("there is no ServiceMonitor")
+			}
+		})
+	}
+	t.Run("the join list names every pod and the external peers", func(t *testing.T) {
+		objects := renderChart(t, "--set-json", `regions=[{"name":"a","replicas":2},{"name":"b","replicas":1}]`, "--set", "externalPeers={far.example:8702}")
+		want := "kv-a-0.kv-nodes.shop.svc:8702,kv-a-1.kv-nodes.shop.svc:8702,kv-b-0.kv-nodes.shop.svc:8702,far.example:8702"
+		if got := objects["ConfigMap/kv-join"].Data["join"]; got != want {
+			t.Errorf("join = %s, want %s", got, want)
+		}
+	})
+	t.Run("only a first installation without external peers creates a cluster", func(t *testing.T) {
+		for _, flag := range []string{"--is-upgrade", "--set=externalPeers={far.example:8702}", "--set=init.enabled=false"} {
+			if _, ok := renderChart(t, flag)["Job/kv-init"]; ok {
+				t.Errorf("there is an init Job with %s", flag)
+			}
+		}
+	})
+	t.Run("bad values are rejected", func(t *testing.T) {
+		for values, want := range map[string]string{
+			`regions=[]`: "regions",
+			`regions=[{"name":"a","replicas":1},{"name":"a","replicas":1}]`:     "listed twice",
+			`regions=[{"name":"nodes","replicas":1}]`:                           "headless Service",
+			`regions=[{"name":"` + strings.Repeat("a", 50) + `","replicas":1}]`: "shorten",
+			`regions=[{"name":"a","replica":3}]`:                                "replica",
+			`externalPeers=["no-port"]`:                                         "externalPeers",
+		} {
+			if _, err := helm(t, "template", "kv", chart, "--set-json", values); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("%s: error = %v, want one with %q", values, err, want)
+			}
+		}
+	})
+}
+
+// checkFlagsExist checks that args are a command of hearsay with flags that it has.
+func checkFlagsExist(t *testing.T, args []string) {
+	t.Helper()
+	cmd, flags, err := newRoot().Find(args)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, flag := range flags {
+		name, _, _ := strings.Cut(strings.TrimPrefix(flag, "--"), "=")
+		if cmd.Flag(name) == nil {
+			t.Errorf("%s has no flag %s", cmd.CommandPath(), flag)
+		}
+	}
+}
