@@ -46,11 +46,19 @@ type download struct {
 	failed      store.NodeID  // the last source that failed to deliver
 	idleSince   time.Duration // when the source last delivered or, without a source, when to look for one
 	lastChunkAt time.Duration
+	nextProbe   time.Duration // the earliest time for another probe
 }
 
 // downloadsFullPause is how long a log batch or a snapshot page waits if there is no room for its
 // downloads.
 const downloadsFullPause = time.Second
+
+// A download that has received nothing for 1.5*RTT + probeAfter sends a probe to its source, which finds
+// out whether chunks were lost or are only slow. It repeats the probe every probeInterval.
+const (
+	probeAfter    = 200 * time.Millisecond
+	probeInterval = time.Second
+)
 
 // maxPiecesInFlight limits the outstanding requests for chunks to one peer.
 const maxPiecesInFlight = 16
@@ -226,7 +234,8 @@ func (ds *downloads) ReceiveHas(now clock.Reading, p *peer, has *Has) {
 	}
 }
 
-// ReceiveChunk records that a chunk has been staged, or that p does not have it.
+// ReceiveChunk records that a chunk has been staged, that p does not have it, or that p has responded to
+// a probe.
 func (ds *downloads) ReceiveChunk(now clock.Reading, p *peer, chunk *Chunk) {
 	d := ds.find(chunk.Upload)
 	if d == nil {
@@ -236,6 +245,12 @@ func (ds *downloads) ReceiveChunk(now clock.Reading, p *peer, chunk *Chunk) {
 		return
 	}
 	ds.Wake()
+	if chunk.IsProbe() {
+		if d.source == p.ID {
+			d.ReceiveProbe(chunk.Piece)
+		}
+		return
+	}
 	if chunk.Missing {
 		if d.source == p.ID {
 			ds.failSource(now, d)
@@ -272,6 +287,9 @@ func (ds *downloads) Tick(now clock.Reading, mode mode) {
 		case d.HasStarted() && now.Mono >= d.lastChunkAt+2*ds.cfg.FetchTimeout && ds.abandonIfOutdated(d):
 		case d.isFetching() && now.Mono >= ds.deadline(d):
 			ds.failSource(now, d)
+		case now.Mono >= ds.probeDue(d):
+			d.nextProbe = now.Mono + probeInterval
+			ds.out.Send(d.source, &Fetch{Pieces: []Piece{d.Probe()}})
 		}
 	}
 	if !mode.readOnly && !ds.IsEmpty() {
@@ -286,7 +304,7 @@ func (ds *downloads) NextTick() time.Duration {
 	}
 	next := never
 	for _, d := range ds.list {
-		next = min(next, ds.deadline(d))
+		next = min(next, ds.deadline(d), ds.probeDue(d))
 	}
 	return next
 }
@@ -303,6 +321,15 @@ func (ds *downloads) deadline(d *download) time.Duration {
 		return max(d.idleSince, ds.lastTick+ds.cfg.StatusInterval)
 	}
 	return d.idleSince + ds.peers.RTT(source)*3/2 + ds.cfg.FetchTimeout
+}
+
+// probeDue returns when d should send a probe if no chunk arrives.
+func (ds *downloads) probeDue(d *download) time.Duration {
+	source := ds.peers.Get(d.source)
+	if source == nil || !d.isFetching() {
+		return never
+	}
+	return max(d.nextProbe, d.idleSince+ds.peers.RTT(source)*3/2+probeAfter)
 }
 
 // finish merges the entry of a complete download into the replica. If the entry must be rejected because

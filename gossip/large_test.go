@@ -23,8 +23,8 @@ func (n *net) large(s *site, name string, chunks int) *store.Entry {
 
 func (n *net) loseChunks(lost *int) {
 	n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
-		_, chunk := m.(*gossip.Chunk)
-		if chunk {
+		c, chunk := m.(*gossip.Chunk)
+		if chunk && !c.IsProbe() {
 			*lost++
 		}
 		return chunk
@@ -92,10 +92,13 @@ func TestFetchSwitchesToLocalPeer(t *testing.T) {
 	n := newNet(t, cfg, "a1", "b1", "b2")
 	crossed := map[store.NodeID]int{}
 	n.delay = func(from, to store.NodeID, m gossip.Message) time.Duration {
-		if _, chunk := m.(*gossip.Chunk); !chunk || from != "a1" {
+		c, chunk := m.(*gossip.Chunk)
+		if !chunk || from != "a1" {
 			return 0
 		}
-		crossed[to]++
+		if !c.IsProbe() {
+			crossed[to]++
+		}
 		return 200 * time.Millisecond
 	}
 	value := n.large(n.sites[0], "large", chunks)
@@ -212,7 +215,7 @@ func TestDownloadsWithoutSourceAreAbandoned(t *testing.T) {
 	}
 	n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
 		if c, ok := m.(*gossip.Chunk); ok {
-			c.Missing = former[c.Upload]
+			c.Missing = c.Missing || former[c.Upload]
 		}
 		return false
 	}
@@ -253,4 +256,71 @@ func TestOfferReachesTheRegion(t *testing.T) {
 	if !a.Offered(second.Upload) {
 		t.Error("not Offered, though the node that lacks it asks for nothing")
 	}
+}
+
+// A lost chunk or a lost request is noticed long before FetchTimeout, and only what was lost is sent again.
+func TestLostChunkIsRequestedAgain(t *testing.T) {
+	const chunks = 6
+	for _, tt := range []struct {
+		name   string
+		lose   func(gossip.Message) bool
+		resent int
+	}{
+		{"first chunk", func(m gossip.Message) bool { c, ok := m.(*gossip.Chunk); return ok && c.Offset == 0 }, 1},
+		{"last chunk", func(m gossip.Message) bool { c, ok := m.(*gossip.Chunk); return ok && c.Offset == (chunks-1)<<20 }, 1},
+		{"request", func(m gossip.Message) bool { _, ok := m.(*gossip.Fetch); return ok }, 0},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			n := newNet(t, gossip.DefaultConfig(), "a1", "b1")
+			a, b := n.sites[0], n.sites[1]
+			lost := false
+			n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
+				first := !lost && tt.lose(m)
+				lost = lost || first
+				return first
+			}
+			n.large(a, "large", chunks)
+			for b.replica.vector.At(a.origin) == 0 && n.now.Mono < time.Minute {
+				n.run(10 * time.Millisecond)
+			}
+			t.Logf("complete after %v", n.now.Mono)
+			if !lost || n.now.Mono > time.Second {
+				t.Errorf("the value is complete after %v (lost a message: %v), want at most 1s", n.now.Mono, lost)
+			}
+			if got := n.chunksSent(); got != chunks+tt.resent {
+				t.Errorf("%d chunks were sent, want %d", got, chunks+tt.resent)
+			}
+		})
+	}
+}
+
+// On a link that needs seconds for each chunk, a chunk that is late is not taken for lost.
+func TestSlowChunksAreSentOnce(t *testing.T) {
+	const chunks, perChunk = 6, 8 * time.Second
+	n := newNet(t, gossip.DefaultConfig(), "a1", "b1")
+	var busyUntil time.Duration
+	n.delay = func(_, _ store.NodeID, m gossip.Message) time.Duration {
+		c, ok := m.(*gossip.Chunk)
+		if !ok {
+			return 0
+		}
+		busyUntil = max(busyUntil, n.now.Mono) + perChunk*time.Duration(c.Size)>>20
+		return busyUntil - n.now.Mono
+	}
+	n.large(n.sites[0], "large", chunks)
+	n.run(chunks*perChunk + time.Second)
+	n.covers(n.sites[1], n.sites[0].origin, 1)
+	if got := n.chunksSent(); got != chunks {
+		t.Errorf("%d chunks were sent, want %d", got, chunks)
+	}
+}
+
+// chunksSent counts the chunks with data that were sent so far.
+func (n *net) chunksSent() (count int) {
+	for _, s := range n.sent {
+		if c, ok := s.message.(*gossip.Chunk); ok && !c.Missing {
+			count++
+		}
+	}
+	return count
 }

@@ -189,7 +189,8 @@ const MaxPieces = 64
 // A Piece identifies a chunk of a large value.
 type Piece = largevalue.Piece
 
-// A Fetch requests chunks of large values. The receiver responds with one Chunk for each piece.
+// A Fetch requests chunks of large values. The receiver responds with one Chunk for each piece, in
+// order. If the request or a chunk is lost, the sender notices that with a probe, which is an empty piece.
 type Fetch struct{ Pieces []Piece }
 
 // A Chunk carries a piece that was requested. Its data bypasses the engines: the sender's driver
@@ -197,7 +198,7 @@ type Fetch struct{ Pieces []Piece }
 // on.
 type Chunk struct {
 	Piece
-	// Missing is set if the sender does not have the piece.
+	// Missing is set if the sender does not have the piece, and in the response to a probe.
 	Missing bool
 	Data    []byte
 }

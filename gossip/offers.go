@@ -50,7 +50,9 @@ func (o *offers) ReceiveHas(p *peer, has *Has) { o.open.Holds(p.ID, has.Upload) 
 // ReceiveFetch sends the chunks that p asks for. The node's driver fills in their data.
 func (o *offers) ReceiveFetch(now time.Duration, p *peer, fetch *Fetch) {
 	for _, piece := range fetch.Pieces {
-		o.out.Send(p.ID, &Chunk{Piece: piece})
-		o.open.Fetches(now, p.ID, piece.Upload)
+		o.out.Send(p.ID, &Chunk{Piece: piece, Missing: piece.IsProbe()})
+		if !piece.IsProbe() {
+			o.open.Fetches(now, p.ID, piece.Upload)
+		}
 	}
 }

@@ -23,6 +23,9 @@ func (c *codec) chunk(what string, m *gossip.Chunk) {
 	} else if len(m.Data) > 0 {
 		c.Fail("data", "%d bytes of a missing piece", len(m.Data))
 	}
+	if m.IsProbe() && !missing {
+		c.Fail("data", "the response to a probe has none")
+	}
 }
 
 func (c *codec) offer(what string, o *gossip.Offer) {
@@ -39,7 +42,7 @@ func (c *codec) piece(what string, p *gossip.Piece) {
 	defer c.End(c.Begin(what))
 	c.Upload("upload", &p.Upload)
 	msgpack.Number(&c.Cursor, "offset", &p.Offset, 0, store.MaxValue)
-	msgpack.Number(&c.Cursor, "size", &p.Size, 1, store.MaxChunk)
+	msgpack.Number(&c.Cursor, "size", &p.Size, 0, store.MaxChunk) // 0 in a probe
 	c.BytesHead("hash", len(p.Hash), len(p.Hash), len(p.Hash))
 	c.Raw(p.Hash[:])
 	if p.Offset > store.MaxValue-p.Size {

@@ -169,7 +169,7 @@ func TestDecodeRejectsMalformed(t *testing.T) {
 		{"an empty node id in a hello", kindHello, with(packedHello, "", 1), "hello: node: length 0, must be 1 to 64"},
 
 		{"a fetch of nothing", kindFetch, fields{list{}}, "fetch: piece: length 0, must be 1 to 64"},
-		{"an empty piece", kindFetch, with(packedFetch, 0, 0, 1, 2), "fetch: piece 1: size: 0, must be 1 to 1048576"},
+		{"a probe with data", kindChunk, fields{with(packedPiece, 0, 2), []byte{}}, "chunk: data: the response to a probe has none"},
 		{"a piece past the largest value", kindFetch, with(packedFetch, store.MaxValue-49, 0, 1, 1), "piece 1: 50 bytes from"},
 		{"a long hash", kindFetch, with(packedFetch, make([]byte, 33), 0, 0, 3), "fetch: piece 0: hash: length 33, must be 32 to 32"},
 		{"a short hash", kindChunk, with(packedChunk, make([]byte, 31), 0, 3), "chunk: piece: hash: length 31, must be 32 to 32"},

@@ -243,6 +243,8 @@ func samples() map[string]gossip.Message {
 		"status-applied":           &gossip.Status{Hash: 1, Facts: facts(), Applied: vectorOf(2)},
 		"fetch":                    &gossip.Fetch{Pieces: []gossip.Piece{piece, piece}},
 		"chunk":                    &gossip.Chunk{Piece: piece, Data: []byte("ten bytes.")},
+		"fetch-probe":              &gossip.Fetch{Pieces: []gossip.Piece{{Upload: piece.Upload, Offset: 1}}},
+		"chunk-probe":              &gossip.Chunk{Piece: gossip.Piece{Upload: piece.Upload, Offset: 1}, Missing: true},
 		"chunk-missing":            &gossip.Chunk{Piece: piece, Missing: true},
 		"offer":                    &gossip.Offer{Manifest: manifest(3)},
 		"has":                      &gossip.Has{Upload: manifest(1).Upload},

@@ -111,6 +111,9 @@ func (l *largeValues) cancelDrop(u store.Upload) {
 }
 
 func (l *largeValues) readChunk(c *gossip.Chunk) *gossip.Chunk {
+	if c.IsProbe() {
+		return c
+	}
 	data := make([]byte, c.Size)
 	err := l.ReadStaged(c.Upload, c.Offset, data)
 	if err == nil && sha256.Sum256(data) != c.Hash {

@@ -81,6 +81,9 @@ func (w *World) loadChunk(m *machine, msg gossip.Message) gossip.Message {
 	case *gossip.Fetch:
 		m.uploads.expect(msg.Pieces)
 	case *gossip.Chunk:
+		if msg.IsProbe() {
+			return msg
+		}
 		data := make([]byte, msg.Size)
 		err := m.disk.ReadStaged(msg.Upload, msg.Offset, data)
 		if err != nil || sha256.Sum256(data) != msg.Hash {

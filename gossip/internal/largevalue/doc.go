@@ -11,6 +11,9 @@
 //	  │ ◀── Has ──────────────────────── │  all chunks are held
 //	  └ the write gets its timestamp
 //
+// A chunk can be lost, for example when a connection breaks. A timeout cannot tell that from a slow link,
+// on which a second request would only add to the delay, so the receiver asks with Transfer.Probe instead.
+//
 // The value is offered before the write gets its timestamp, so a large write does not hold back any
 // version vector in its own region. An offer does not wait for a peer that is disconnected or has
 // stopped fetching. Other regions download the value after its entry has arrived.

@@ -1,6 +1,10 @@
 package largevalue
 
-import "hearsay/store"
+import (
+	"slices"
+
+	"hearsay/store"
+)
 
 // A Piece identifies a chunk of a large value.
 type Piece struct {
@@ -9,13 +13,17 @@ type Piece struct {
 	Hash         store.Hash
 }
 
+// IsProbe reports whether p is a probe (see Transfer.Probe) instead of a part of the value.
+func (p Piece) IsProbe() bool { return p.Size == 0 }
+
 // A Transfer tracks the chunks of one large value during its download. Each chunk is missing,
 // requested or held.
 type Transfer struct {
 	manifest  *store.Manifest
 	chunks    []state
 	held      int
-	requested int
+	requested int   // includes the probed chunks
+	probe     uint8 // the number of the latest probe
 }
 
 type state byte
@@ -23,6 +31,7 @@ type state byte
 const (
 	missing state = iota
 	requested
+	probed // requested before the latest probe
 	held
 )
 
@@ -75,7 +84,7 @@ func (t *Transfer) Receive(p Piece) (valid, added bool) {
 	switch t.chunks[i] {
 	case held:
 		return true, false
-	case requested:
+	case requested, probed:
 		t.requested--
 	}
 	t.chunks[i] = held
@@ -87,8 +96,37 @@ func (t *Transfer) Receive(p Piece) (valid, added bool) {
 func (t *Transfer) Cancel() {
 	t.requested = 0
 	for i, s := range t.chunks {
-		if s == requested {
+		if s != held {
 			t.chunks[i] = missing
+		}
+	}
+}
+
+// Probe returns an empty piece, whose Offset is the number of the probe. A peer responds to requests in
+// order, so when its response to the probe arrives, the chunks that were requested before the probe have
+// either arrived or been lost. Probe returns the same piece again until all of those chunks are accounted
+// for, because the probe itself may be lost.
+func (t *Transfer) Probe() Piece {
+	if !slices.Contains(t.chunks, probed) {
+		t.probe++
+		for i, s := range t.chunks {
+			if s == requested {
+				t.chunks[i] = probed
+			}
+		}
+	}
+	return Piece{Upload: t.manifest.Upload, Offset: int64(t.probe)}
+}
+
+// ReceiveProbe handles the response to a probe. It marks the chunks that were lost as missing again.
+func (t *Transfer) ReceiveProbe(p Piece) {
+	if p.Offset != int64(t.probe) {
+		return
+	}
+	for i, s := range t.chunks {
+		if s == probed {
+			t.chunks[i] = missing
+			t.requested--
 		}
 	}
 }
