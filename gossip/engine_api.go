@@ -132,6 +132,9 @@ func (e *Engine) Lease() lease.Lease {
 	return e.leases.Lease()
 }
 
+// ReleaseLease makes the next Tick hand back this node's lease; see lease.Group.Release.
+func (e *Engine) ReleaseLease() { e.leases.Release() }
+
 // Confirmed returns the last write of this node's current origin that may be acknowledged at level
 // `region`, as of the last TakeMessages. The same then holds for all earlier writes of the origin.
 func (e *Engine) Confirmed() store.Dot { return e.leases.Confirmed() }

@@ -122,6 +122,13 @@ func (l *leases) SetReadOnly(readOnly bool) {
 	}
 }
 
+// Release implements Engine.ReleaseLease.
+func (l *leases) Release() {
+	if group := l.group(l.self.Region); group != nil {
+		group.Release()
+	}
+}
+
 // Defer implements Engine.Deferred.
 func (l *leases) Defer(now clock.Reading) { l.deferredUntil = now.Mono + l.cfg.Membership.Silence }
 

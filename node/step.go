@@ -83,6 +83,11 @@ type (
 	// removal, its State remains Draining until the cluster has decided, and it
 	// may still be removed.
 	CancelDrainRequest struct{ Ticket Ticket }
+	// ReleaseRequest announces that the node is about to stop, and makes it hand
+	// back its lease, so that the rest of its region need not wait for the lease
+	// to expire. From then on its reads are marked stale. The caller should stop
+	// the node once it has sent the messages of the step with the Reply.
+	ReleaseRequest struct{ Ticket Ticket }
 )
 
 // Output is the result of a step, which the caller must deliver.
@@ -252,6 +257,13 @@ func (r RejectedAsCopy) apply(n *Node, now clock.Reading) {
 	n.advanceTo(now)
 	reason := strings.TrimPrefix(r.Reason, bootcheck.ErrOtherDisk.Error()+": ")
 	n.failf("%w: %s rejects it: %s", bootcheck.ErrOtherDisk, r.By, reason)
+}
+
+func (r ReleaseRequest) apply(n *Node, now clock.Reading) {
+	n.advanceTo(now)
+	n.engine.ReleaseLease()
+	n.step.mustSync = n.step.mustSync || n.unsynced.any // messages wait for a sync
+	n.reply(Reply{Ticket: r.Ticket})
 }
 
 func (Deferred) apply(n *Node, now clock.Reading) {

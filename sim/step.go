@@ -62,10 +62,11 @@ const (
 	CancelDrain                // a machine is asked to stay in the cluster after all
 	InitRequest                // an operator runs `cluster init` on a machine
 	RecoverRequest             // an operator runs `cluster recover` on a machine
+	ReleaseRequest             // a machine is asked to hand back its lease, because it is about to stop
 )
 
 var kindNames = [...]string{"wake", "synced", "power loss", "arrived", "peer up", "peer down", "read view", "request", "session request", "session retry", "fault begins", "fault ends", "healed", "probed",
-	"sent", "lost", "refused", "replied", "read", "event", "forget", "drain", "rejected as copy", "operator check", "preconnected", "session timeout", "cancel drain", "init", "recover"}
+	"sent", "lost", "refused", "replied", "read", "event", "forget", "drain", "rejected as copy", "operator check", "preconnected", "session timeout", "cancel drain", "init", "recover", "release"}
 
 func (k Kind) String() string { return kindNames[k] }
 

@@ -31,7 +31,7 @@ func RandomFaults() []fault.Spec {
 		fault.NetCorrupt{}, fault.ProcSlow{}, fault.DiskStall{}, fault.ClockDrift{}, fault.MemberJoin{}, fault.MemberLeave{},
 		fault.ProcSuspend{}, fault.ProcRestore{}, fault.ProcClone{}, fault.ProcWipe{Init: true}, fault.ProcCrashOnVote{},
 		fault.ProcCrashOnSnapshot{}, fault.NetLeaseLoss{}, fault.NetSnapshotLoss{}, fault.ClusterRestoreBackup{},
-		fault.MemberInterruptDrain{}, fault.NetEpochLoss{}, fault.ClusterInit{},
+		fault.MemberInterruptDrain{}, fault.NetEpochLoss{}, fault.ClusterInit{}, fault.ProcStop{},
 	}
 }
 

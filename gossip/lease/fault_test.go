@@ -46,6 +46,12 @@ func (w *net) fault() {
 	if w.rng.IntN(2000) == 0 {
 		some().skew += time.Duration(w.rng.IntN(600)-300) * time.Millisecond
 	}
+	// Each graceful stop ends all leases of the region, which would hide most breaches.
+	if w.breach == "" && w.rng.IntN(1000) == 0 {
+		if s := some(); s.started {
+			s.stop(ticks(time.Second))
+		}
+	}
 	if w.rng.IntN(800) == 0 { // sometimes several or all at once
 		for _, i := range w.rng.Perm(len(w.sites))[:min(1+w.rng.IntN(len(w.sites)+1), len(w.sites))] {
 			if s := w.sites[i]; s.started {

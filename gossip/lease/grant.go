@@ -71,6 +71,9 @@ func (g *Group) tryGrant(p *peer, set ID) bool {
 		}
 		g.hardState.Granted = set
 		g.dirty = true
+		if p != g.own {
+			g.nextRequest = g.now.Mono // this node has been refusing its own requests too
+		}
 	}
 	p.grantedUntil = g.now.Mono + g.cfg.Lease + g.cfg.Slack
 	return true

@@ -41,6 +41,7 @@ type Group struct {
 	nextCheck   time.Duration  // the Reading.Mono at which to run checkHolders again
 
 	readOnly     bool // see SetReadOnly
+	stopping     bool // see Release
 	grantsPaused bool
 	lastWrite    store.Dot // the last write of this node
 	confirmed    uint64    // see Confirmed
@@ -147,6 +148,12 @@ func (g *Group) Tag() Tag { return Tag{Granted: g.hardState.Granted, GrantorEpoc
 // without it, so that their writes do not wait for it.
 func (g *Group) SetReadOnly(readOnly bool) { g.readOnly = readOnly }
 
+// Release hands back this node's lease, because the node is about to stop. The next Tick proposes a
+// holder set without this node, so that the region's writes need not wait for the lease to expire. The
+// node stays out of later sets until it restarts, but it continues to grant leases. If it is the only
+// holder, no write waits for it, and it keeps its lease.
+func (g *Group) Release() { g.stopping, g.nextCheck = true, g.now.Mono }
+
 // PauseGrants sets whether this node refuses all requests.
 func (g *Group) PauseGrants(paused bool) { g.grantsPaused = paused }
 
@@ -187,6 +194,9 @@ func (g *Group) adoptHolders(next HolderSet) {
 		p.grant = grant{}
 	}
 	g.nextRequest = g.now.Mono
+	if g.stopping {
+		g.nextCheck = g.now.Mono // the proposer may not have known that yet
+	}
 }
 
 // Tick does the work that is due at now.

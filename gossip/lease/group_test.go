@@ -82,6 +82,52 @@ func TestDeadNodeCostsOneLease(t *testing.T) {
 	}
 }
 
+// A node that stops gracefully delays its region for a few round trips instead of a lease.
+func TestStoppingNodeCostsNoLease(t *testing.T) {
+	for _, sh := range shapes[1:] {
+		var worst time.Duration
+		for seed := range uint64(4) {
+			w := healthyNet(t, seed, sh)
+			for range w.rng.IntN(700) {
+				w.step()
+			}
+			i := w.rng.IntN(sh.nodes)
+			stopping, left := w.sites[i], slices.Delete(slices.Clone(w.nodes()), i, i+1)
+			stopping.group.Release()
+			stopping.step(false)
+			if stopping.readView.lease.Valid(stopping.reading()) {
+				t.Fatalf("%v: %s has a lease after the step in which it handed it back", sh, stopping.id)
+			}
+			if seed%2 == 0 {
+				stopping.crash(1 << 30)
+			}
+			worst = max(worst, recovers(t, w, 400*time.Millisecond, left))
+			if after, lost := w.until(2*time.Second, func() bool { return !allHold(left) }); lost {
+				t.Errorf("%v, seed %d: the other nodes lose their leases again after %v", sh, seed, after)
+			}
+
+			stopping.crash(1)
+			w.step()
+			recovers(t, w, 3*time.Second, w.nodes())
+		}
+		t.Logf("%v: without region for up to %v", sh, worst)
+	}
+}
+
+// A stopping node also leaves a set that another node proposed before it knew of the stop.
+func TestStoppingNodeLeavesLaterSet(t *testing.T) {
+	all := []store.NodeID{"a", "b", "c"}
+	g := lease.New("a", lease.DefaultConfig(), lease.HardState{}, clock.Reading{}, func(string, uint64, uint64) uint64 { return 0 })
+	g.Configure(1, all, all)
+	g.Release()
+	g.Tick(clock.Reading{})
+	g.Receive(clock.Reading{}, "b", &lease.Message{Step: lease.Reply, Holders: lease.HolderSet{ID: lease.ID{Number: 7, Proposer: "b"}, Nodes: all}})
+	g.Tick(clock.Reading{})
+	if got, dirty := g.Save(); !dirty || got.Holders.Number != 8 || !slices.Equal(got.Holders.Nodes, all[1:]) {
+		t.Errorf("Save = %v, %v, want set 8 of b and c to be made durable", got, dirty)
+	}
+}
+
 // A node that is up but does not keep up must not delay its region's writes.
 func TestStuckNodeCostsOneLease(t *testing.T) {
 	for _, sh := range shapes[1:] {

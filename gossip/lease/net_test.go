@@ -153,6 +153,9 @@ func (w *net) run(s *site) {
 		return
 	case !s.started:
 		s.boot()
+	case s.exitsAt > 0 && s.exitsAt <= w.now:
+		s.crash(1) // it restarts at once, while its old messages may still be in flight
+		return
 	}
 	member := s.i < w.shape.nodes
 	writes := member && w.writes > 0 && w.rng.IntN(w.writes) == 0

@@ -10,10 +10,13 @@ import (
 
 // checkHolders works out which nodes should hold leases. If that differs from the current holder set and
 // stays the same for Config.Settle, it proposes the new set. Only grantors that belong to the region
-// make proposals.
+// make such proposals. A stopping node only proposes to leave itself out.
 func (g *Group) checkHolders() {
+	if holders := &g.hardState.Holders; g.stopping && g.own != nil && holders.Has(g.self) && len(holders.Nodes) > 1 {
+		g.propose(slices.DeleteFunc(slices.Clone(holders.Nodes), func(id store.NodeID) bool { return id == g.self }))
+	}
 	g.nextCheck = never
-	if g.own == nil || !g.own.inRegion || !g.own.grantor {
+	if g.own == nil || !g.own.inRegion || !g.own.grantor || g.stopping {
 		return
 	}
 	set := g.bestHolders()
@@ -143,14 +146,14 @@ func (g *Group) countReachable(unreachable []store.NodeID) int {
 }
 
 // unreachable returns the peers that this node cannot reach or that do not confirm its writes,
-// sorted. A read-only node returns all peers, so that it is left out of the set.
+// sorted. A read-only or stopping node returns all peers, so that it is left out of the set.
 func (g *Group) unreachable() []store.NodeID {
 	self := g.own
 	var unreachable []store.NodeID
 	for _, p := range g.peers {
 		switch {
 		case p.id == g.self:
-		case g.readOnly,
+		case g.readOnly, g.stopping,
 			self.inRegion && p.grantor && g.silent(p.lastReply),
 			self.grantor && p.inRegion && g.silent(p.lastRequest),
 			!self.inRegion && slices.Contains(p.unreachable, g.self), // a tiebreaker sends no requests

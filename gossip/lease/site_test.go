@@ -41,6 +41,7 @@ type site struct {
 	slept  time.Duration // how long the monotonic clock stood still
 
 	down, paused, asleep int // until these ticks
+	exitsAt              int // the tick at which a site that has released its lease stops, or 0
 	started              bool
 	stuck                bool // applies no writes of others
 
@@ -106,11 +107,17 @@ func (s *site) boot() {
 }
 
 func (s *site) crash(ticks int) {
-	s.started, s.down = false, s.net.now+ticks
+	s.started, s.down, s.exitsAt = false, s.net.now+ticks, 0
 	for o, l := range s.log {
 		s.log[o] = l[:s.synced.At(o)]
 	}
 	s.vector = s.synced.Clone()
+}
+
+// stop hands back the lease, and exits after the given number of ticks.
+func (s *site) stop(ticks int) {
+	s.group.Release()
+	s.exitsAt = s.net.now + ticks
 }
 
 func (s *site) top() int64 {

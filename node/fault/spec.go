@@ -44,7 +44,7 @@ func Specs() []Spec {
 	return []Spec{
 		NetCut{}, NetIsolate{}, NetPartition{}, NetReset{}, NetHalfOpen{}, NetClog{}, NetDelay{}, NetBandwidth{}, NetLoss{},
 		NetDup{}, NetReorder{}, NetCorrupt{}, NetLeaseLoss{}, NetSnapshotLoss{}, NetEpochLoss{},
-		ProcCrash{}, ProcCrashOnVote{}, ProcCrashOnSnapshot{}, ProcPause{}, ProcSuspend{}, ProcSlow{}, ProcWipe{}, ProcRestore{}, ProcClone{},
+		ProcCrash{}, ProcCrashOnVote{}, ProcCrashOnSnapshot{}, ProcStop{}, ProcPause{}, ProcSuspend{}, ProcSlow{}, ProcWipe{}, ProcRestore{}, ProcClone{},
 		DiskSlow{}, DiskStall{}, DiskFull{}, DiskFsyncFail{}, DiskBitRot{},
 		ClockStep{}, ClockNudge{}, ClockDrift{},
 		MemberJoin{}, MemberLeave{}, MemberInterruptDrain{}, MemberForget{}, MemberSuspect{},
@@ -231,6 +231,14 @@ type ProcCrashOnSnapshot struct{}
 // Kind implements Spec.
 func (ProcCrashOnSnapshot) Kind() Kind {
 	return Kind{"proc.crash_on_snapshot", Nodes, "Crash nodes briefly, while they send a snapshot"}
+}
+
+// ProcStop shuts nodes down as SIGTERM does, so they hand back their leases first.
+type ProcStop struct{}
+
+// Kind implements Spec.
+func (ProcStop) Kind() Kind {
+	return Kind{"proc.stop", Nodes, "Stop nodes gracefully, and restart them when the fault ends"}
 }
 
 // ProcPause stops processes as SIGSTOP does.

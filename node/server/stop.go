@@ -11,6 +11,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"hearsay/node"
 	"hearsay/node/server/api"
 )
 
@@ -55,8 +56,9 @@ func (s *Server) Err() error {
 }
 
 // Leave shuts the node down gracefully: it rejects new writes, completes the
-// pending ones, notifies the peers, and calls Close. If ctx is done first, it
-// stops waiting. The node remains a member of the cluster; see Drain.
+// pending ones, hands back its lease, notifies the peers, and calls Close. If
+// ctx is done first, it stops waiting. The node remains a member of the cluster;
+// see Drain.
 func (s *Server) Leave(ctx context.Context) error {
 	s.life.leaving.Store(true)
 	if s.life.storeFailed.Load() {
@@ -68,7 +70,23 @@ func (s *Server) Leave(ctx context.Context) error {
 	case <-clients.drained:
 	case <-ctx.Done():
 	}
+	s.releaseLease(ctx)
 	return errors.Join(s.transport.Leave(ctx), s.Close())
+}
+
+// releaseLease returns once the messages that hand back the node's lease are
+// queued for its peers, or ctx is done.
+func (s *Server) releaseLease(ctx context.Context) {
+	released := make(chan struct{})
+	go func() {
+		defer close(released)
+		// This fails only if the node has stopped, and then its lease expires.
+		_ = s.loop.ask(func(t node.Ticket) node.Input { return node.ReleaseRequest{Ticket: t} })
+	}()
+	select {
+	case <-released:
+	case <-ctx.Done():
+	}
 }
 
 // Close stops the node immediately, and fails pending writes with

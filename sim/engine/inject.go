@@ -15,6 +15,7 @@ type machineFaults struct {
 	pauses      int           // how many faults keep the machine paused
 	powerLoss   *sim.Fault    // the fault that will cut the power during the next step that has a write
 	crashOnSend *sim.Fault    // the fault that will cut the power once the node sends a vote, a lease grant or a snapshot page
+	stopping    *sim.Fault    // the proc.stop fault for which the node is shutting down
 	stoppedBy   *sim.Fault    // the fault that stopped the node, by a failed sync or a drain, and keeps it down
 	inputDelay  time.Duration // added to each input and each read
 
@@ -44,6 +45,8 @@ func (w *World) effects(spec fault.Spec) (begin, end effect) {
 		return w.crash, w.endCrash
 	case fault.ProcCrashOnVote, fault.ProcCrashOnSnapshot:
 		return w.awaitSend, w.endCrash
+	case fault.ProcStop:
+		return w.shutDown, w.endShutDown
 	case fault.ProcPause:
 		return w.pause, w.resume
 	case fault.ProcSuspend:

@@ -101,6 +101,8 @@ func (w *World) requestDone(m *machine, in *input, err error) {
 		if m.inbox.addVerified(*in) {
 			w.checkInbox(m)
 		}
+	case in.kind == sim.ReleaseRequest:
+		w.exitSoon(m)
 	case in.kind == sim.CancelDrain:
 		m.faults.leave, m.faults.leaveEpoch = nil, w.latest.epoch.Number
 	case in.kind == sim.ForgetRequest:
@@ -150,6 +152,8 @@ func (w *World) applyInput(m *machine, now clock.Reading, in *input) {
 		m.feed(node.DrainRequest{Ticket: m.tickets.openRequest(in)})
 	case sim.CancelDrain:
 		m.feed(node.CancelDrainRequest{Ticket: m.tickets.openRequest(in)})
+	case sim.ReleaseRequest:
+		m.feed(node.ReleaseRequest{Ticket: m.tickets.openRequest(in)})
 	case sim.InitRequest:
 		m.feed(node.InitRequest{Ticket: m.tickets.openRequest(in), Nodes: w.joinList()})
 	case sim.RecoverRequest:

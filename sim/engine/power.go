@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"time"
+
 	"hearsay/node"
 	"hearsay/sim"
 	"hearsay/store"
@@ -17,6 +19,36 @@ func (w *World) crash(m *machine, f *sim.Fault) {
 	if m.step.open || f.IsAbrupt() || sim.Happens(w.rand("crash now", f.ID, uint64(m.index)), 500) {
 		w.powerOff(m)
 	}
+}
+
+// shutDown begins a graceful stop of m. Unlike a real node, m keeps serving clients until it exits,
+// so that the checks see its reads and writes after it has handed back its lease.
+func (w *World) shutDown(m *machine, f *sim.Fault) {
+	m.faults.crashes++
+	if m.node != nil && m.faults.stopping == nil {
+		m.faults.stopping = f
+		w.deliver(m, input{kind: sim.ReleaseRequest})
+	}
+}
+
+// maxExitDelay is the longest time for which a stopping node runs after it has handed back its lease.
+const maxExitDelay = 200 * time.Millisecond
+
+// exitSoon schedules the end of a graceful stop.
+func (w *World) exitSoon(m *machine) {
+	f := m.faults.stopping
+	m.faults.powerLoss = f
+	after := sim.Between(w.rand("exit after", f.ID, uint64(m.index)), 0, maxExitDelay)
+	w.schedule(event{at: w.now + after, kind: sim.PowerLoss, machine: m.index, id: m.boots})
+}
+
+// endShutDown restarts m. It first kills a node that is still shutting down, as a supervisor would.
+func (w *World) endShutDown(m *machine, f *sim.Fault) {
+	if m.faults.stopping == f {
+		m.faults.powerLoss = f
+		w.powerOff(m)
+	}
+	w.restart(m, f.ID)
 }
 
 // powerOff stops m. If m is in the middle of a step, that step may or may not reach the disk, at
@@ -49,7 +81,7 @@ func (w *World) stop(m *machine, f *sim.Fault) {
 	if m.faults.leave != nil {
 		m.faults.leaveEpoch = w.latest.epoch.Number
 	}
-	m.faults.leave, m.faults.restore = nil, nil
+	m.faults.leave, m.faults.restore, m.faults.stopping = nil, nil, nil
 	m.boots++
 	clear(m.reads)
 	w.recordUnanswered(m)

@@ -76,7 +76,7 @@ func (item *faultItem) fields(spec fault.Spec) []string {
 
 // restarts reports whether a file may give the duration of spec as restart_after.
 func restarts(spec fault.Spec) bool {
-	return fault.Is[fault.ProcCrash](spec) || fault.Is[fault.ProcWipe](spec)
+	return fault.Is[fault.ProcCrash](spec) || fault.Is[fault.ProcStop](spec) || fault.Is[fault.ProcWipe](spec)
 }
 
 func (p *planner) faults(faults list[faultSpec]) {

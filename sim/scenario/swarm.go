@@ -49,7 +49,7 @@ func (p *planner) expandEntry(n object[faultSpec], entry uint64, enabled bool) {
 // stopsNodes reports whether the nodes of a fault count as down for swarm.protect.
 func stopsNodes(spec fault.Spec) bool {
 	switch spec.(type) {
-	case fault.ProcCrash, fault.ProcPause, fault.ProcSuspend, fault.ProcWipe, fault.DiskFsyncFail, fault.MemberJoin:
+	case fault.ProcCrash, fault.ProcStop, fault.ProcPause, fault.ProcSuspend, fault.ProcWipe, fault.DiskFsyncFail, fault.MemberJoin:
 		return true
 	}
 	return false

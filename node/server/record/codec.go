@@ -39,7 +39,7 @@ var dynamicTypes = sync.OnceValue(func() map[string]reflect.Type {
 	for _, v := range []any{
 		node.WriteRequest{}, node.Received{}, node.PeerUp{}, node.PeerDown{}, node.VerifyDisk{}, node.RejectedAsCopy{},
 		node.Deferred{}, node.DiskSpace{}, node.ForgetRequest{}, node.DrainRequest{}, node.CancelDrainRequest{},
-		node.InitRequest{}, node.RecoverRequest{},
+		node.InitRequest{}, node.RecoverRequest{}, node.ReleaseRequest{},
 		&gossip.LogBatch{}, &gossip.Status{}, &gossip.Pull{}, &gossip.Fetch{}, &gossip.Chunk{}, &gossip.Offer{}, &gossip.Has{},
 		&gossip.SnapshotRequest{}, &gossip.SnapshotPage{}, &gossip.LogTruncated{},
 		&gossip.Repair{}, &gossip.MembershipMessage{}, &gossip.LeaseMessage{},

@@ -155,7 +155,7 @@ func (m Leases) leases(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 // propose yields the steps in which node n is the first to grant leases to a new set of lease
 // holders. It tries every set of nodes, and every position of the new set among the existing ones,
 // because safety must not depend on whether n belongs to the set or on how the set's number was
-// chosen.
+// chosen. This includes a stopping node, which hands back its lease with a set that omits it.
 func (m Leases) propose(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 	for members := uint8(1); members < 1<<leaseNodes; members++ {
 		for v := s.nodes[n].granted + 1; v <= s.proposed+1; v++ {
