@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
@@ -58,6 +59,8 @@ func runOnce(ctx context.Context, cfg server.Config, hooks Hooks) error {
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
+	var notifier sync.WaitGroup
+	notifier.Go(func() { notifySystemd(ctx, n, cfg.Log) })
 	served := make(chan error, 1)
 	go func() {
 		served <- n.Serve(ctx)
@@ -79,6 +82,7 @@ func runOnce(ctx context.Context, cfg server.Config, hooks Hooks) error {
 		}
 	}
 	err = <-served
+	notifier.Wait()
 	leaving, cancel := context.WithTimeout(context.Background(), leaveWait)
 	defer cancel()
 	return errors.Join(hookErr, err, n.Leave(leaving))

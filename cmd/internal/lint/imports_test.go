@@ -165,7 +165,7 @@ var mayImport = map[string]importRule{
 	"cmd/internal/calibrate":  {internal: []string{"cmd/internal/experiment", "node/wan", "sim", "sim/scenario"}},
 
 	"cmd/internal/operate": {internal: []string{"cmd/internal/migrate", "store", "node", "node/client", "node/server/backup"}},
-	"cmd/internal/daemon":  {internal: []string{"node/server"}, external: []string{memlimit, zap}},
+	"cmd/internal/daemon":  {internal: []string{"node/server"}, external: []string{memlimit, "github.com/coreos/go-systemd/v22", zap}},
 	"cmd/internal/bench":   {internal: []string{"node/client"}, external: []string{hdr}},
 	"cmd/internal/live": {
 		internal: []string{"cmd/internal/bench", "clock", "store", "gossip", "node", "node/profile", "node/bookmark", "node/chaos", "node/fault", "node/server/backup", "sim", "sim/plan", "sim/scenario", "node/client"},
