@@ -245,6 +245,7 @@ func (c *cluster) missing(name string) (missing uint64) {
 type nodeProcess struct {
 	args   []string // all except --join
 	join   string
+	binary string    // another build to run, or "" for this one
 	ready  nodeReady // of the first start; the ports stay the same
 	proxy  *proxy    // in front of its peer port, or nil
 	cmd    *exec.Cmd
@@ -314,6 +315,9 @@ func (v *nodeProcess) launch(t *testing.T) {
 		args = append(args, "--join", v.join)
 	}
 	v.cmd = process(context.WithoutCancel(t.Context()), t, args...)
+	if v.binary != "" {
+		v.cmd.Path = v.binary
+	}
 	v.stderr = &bytes.Buffer{}
 	v.cmd.Stderr = v.stderr
 	var err error

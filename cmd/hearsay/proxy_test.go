@@ -21,6 +21,7 @@ type proxy struct {
 	mu   sync.Mutex
 	cuts map[string]chan struct{} // by name of the node that is cut off, closed at heal
 	at   map[string]string        // names by peer port
+	tap  func(frame []byte)       // if not nil, sees each frame that later streams bring to the node
 }
 
 func startProxy(t *testing.T) *proxy {
@@ -117,9 +118,40 @@ func (r *proxy) stream(ctx context.Context, conn net.Conn) {
 		r.carry(ctx, conn, far, name)
 		conn.Close()
 	}()
-	r.carry(ctx, far, io.MultiReader(&opening, conn), name)
+	in := io.MultiReader(&opening, conn)
+	r.mu.Lock()
+	tap := r.tap
+	r.mu.Unlock()
+	if tap != nil && name != "" {
+		copied, copies := io.Pipe()
+		defer copies.Close()
+		go tapFrames(copied, tap)
+		in = io.TeeReader(in, copies)
+	}
+	r.carry(ctx, far, in, name)
 	far.Close()
 	<-back
+}
+
+func (r *proxy) setTap(tap func(frame []byte)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.tap = tap
+}
+
+// tapFrames calls tap with each frame of a replication stream.
+func tapFrames(stream *io.PipeReader, tap func(frame []byte)) {
+	defer stream.Close()
+	if _, err := io.CopyN(io.Discard, stream, int64(len("hearsay\n"))); err != nil {
+		return
+	}
+	for frames := wire.NewReader(stream); ; {
+		frame, err := frames.Next()
+		if err != nil {
+			return
+		}
+		tap(frame)
+	}
 }
 
 // dialer returns the name of the node that opens a replication stream, or "" for memberlist.

@@ -19,7 +19,7 @@ import (
 
 var update = flag.Bool("update", false, "write the golden frames that wire.Version has none of yet")
 
-const changed = "Nodes of one version must understand each other. So raise wire.Version, delete testdata/v%d, and run\n\tgo test ./gossip/wire -update"
+const changed = "The previous release must understand version %d, so add a field only at the end, and omit it if it is zero; see docs/upgrades.md."
 
 // A golden frame is hexadecimal text with 16 bytes a line. Existing ones stay, because running
 // nodes may use that version.

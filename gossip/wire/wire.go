@@ -13,7 +13,8 @@ import (
 	"hearsay/store/msgpack"
 )
 
-// Version is the version of the format. Nodes of different versions do not talk to each other.
+// Version is the version of the format. Nodes of different versions do not talk to each other, so a
+// release that raises it must also speak the version of the previous release; see docs/upgrades.md.
 const Version = 2
 
 // These are the limits on messages. Append and Decode enforce the same limits, so an invalid message
@@ -163,7 +164,7 @@ func (c *codec) unwrap(frame []byte) error {
 		return fmt.Errorf("%w: a frame of %d bytes is too short", ErrMalformed, len(frame))
 	}
 	if v := frame[0]; v != Version {
-		return fmt.Errorf("%w: %d here, %d there; run the same release on all nodes", ErrVersion, Version, v)
+		return fmt.Errorf("%w: %d here, %d there; upgrade the cluster one release at a time", ErrVersion, Version, v)
 	}
 	body := frame[:len(frame)-sumLen]
 	if checksum(body) != binary.BigEndian.Uint32(frame[len(body):]) {

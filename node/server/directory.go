@@ -9,10 +9,12 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"hearsay/node/version"
 	"hearsay/store"
 )
 
@@ -35,8 +37,9 @@ const (
 )
 
 // dataFormat is the format version of the data directory. Increment it whenever
-// two releases would misread each other's directories.
-const dataFormat = "4"
+// the previous release would misread a directory of this one. This release must
+// then convert the previous format; see docs/upgrades.md.
+const dataFormat = 4
 
 // openDirectory opens and locks the directory at path, creating it if
 // necessary. It generates a node ID only if the directory has no store yet.
@@ -100,21 +103,30 @@ func (d *directory) loadID() error {
 	return d.checkFormat()
 }
 
-// checkFormat rejects a directory with a different format version. A directory
-// without the format file has version 1.
+// checkFormat rejects a directory with a different format version, before the
+// store is opened. A directory without the format file has version 1.
 func (d *directory) checkFormat() error {
 	if d.isNew {
-		return d.write(formatFile, dataFormat)
+		return d.write(formatFile, strconv.Itoa(dataFormat))
 	}
-	found, exists, err := d.read(formatFile)
+	text, exists, err := d.read(formatFile)
 	if err != nil {
 		return fmt.Errorf("read format: %w", err)
 	}
 	if !exists {
-		found = "1"
+		text = "1"
 	}
-	if found != dataFormat {
-		return fmt.Errorf("format is %q, this release reads only %s: back up with the release that wrote it ('hearsay cluster backup'), and restore to a new directory", found, dataFormat)
+	const startEmpty = "If a majority of the members is running, you can instead move the directory away and start this node empty: " +
+		"it then copies the data from them, but not the writes that only this directory has"
+	switch found, err := strconv.Atoi(text); {
+	case err != nil:
+		return fmt.Errorf("the file %s is damaged: restore it. %s", formatFile, startEmpty)
+	case found > dataFormat:
+		return fmt.Errorf("a later release wrote it in format %d, and hearsay %s reads only format %d: run that release again. %s",
+			found, version.Number(), dataFormat, startEmpty)
+	case found < dataFormat:
+		return fmt.Errorf("format %d is too old for hearsay %s, which reads format %d: upgrade one release at a time, "+
+			"or restore a backup from the old release to a new cluster. %s", found, version.Number(), dataFormat, startEmpty)
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -102,11 +103,23 @@ func TestDirectoryRefusesAnotherFormat(t *testing.T) {
 	if d, err = openDirectory(path); err != nil {
 		t.Fatalf("a directory of this release: %v", err)
 	}
-	if err := errors.Join(d.close(), d.write(formatFile, "0")); err != nil {
+	if err := d.close(); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := openDirectory(path); err == nil || !strings.Contains(err.Error(), `format is "0"`) {
-		t.Errorf("a directory of another format: %v, want an error that says so", err)
+	for format, advice := range map[string]string{
+		strconv.Itoa(dataFormat + 1): "run that release again",
+		strconv.Itoa(dataFormat - 1): "upgrade one release at a time",
+		"four":                       "is damaged",
+	} {
+		if err := d.write(formatFile, format); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := openDirectory(path); err == nil || !strings.Contains(err.Error(), advice) || !strings.Contains(err.Error(), "start this node empty") {
+			t.Errorf("a directory of format %s: %v, want the advice %q, or to start empty", format, err, advice)
+		}
+		if kept, _, err := d.read(formatFile); err != nil || kept != format {
+			t.Errorf("after the refusal the format is %q, %v, want %q", kept, err, format)
+		}
 	}
 }
 

@@ -1,0 +1,258 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"hearsay/gossip/wire"
+	"hearsay/node/client"
+	"hearsay/node/version"
+)
+
+const nextVersion = "99.0.0"
+
+// nextRelease turns this source into a later release, by inserting text after an anchor. That release
+// adds a field to log batches and to memberlist's metadata, and sends a new kind of message with each
+// batch of messages.
+var nextRelease = []struct{ file, anchor, insert string }{
+	{"gossip/wire/batch.go", `c.More(b.Kind != gossip.FreshBatch`, ` || true`}, // the field before the new one is optional
+	{"gossip/wire/batch.go", `&b.Kind, gossip.FreshBatch, gossip.OutOfOrderBatch)`, `
+		if zone := "a new field"; c.More(true) { c.label("zone", &zone) }`},
+	{"gossip/wire/wire.go", `"log batch", c.logBatch) ||`, `
+		isKind(c, m, 200, "news", func(what string, n *News) { defer c.End(c.Begin(what)); c.label("text", &n.Text) }) ||`},
+	{"gossip/wire/wire.go", `func NewEncoder() *Encoder { return &Encoder{} }`, `
+		type News struct{ Text string }
+		func (*News) GossipMessage() {}`},
+	{"node/internal/transport/members.go", `type meta struct {`, `
+		Zone string`},
+	{"node/server/server.go", `"hearsay/gossip"`, `
+		nextwire "hearsay/gossip/wire"`},
+	{"node/server/server.go", `s.transport.Send(out)`, `
+		s.transport.Send([]gossip.Envelope{{To: out[0].To, Message: &nextwire.News{Text: "a new message"}}})`},
+}
+
+// buildNextRelease builds nextRelease with 'go build -overlay', and returns the path of the binary.
+func buildNextRelease(t *testing.T) string {
+	t.Helper()
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir, replace := t.TempDir(), map[string]string{}
+	for _, change := range nextRelease {
+		original := filepath.Join(root, change.file)
+		from, changed := replace[original]
+		if !changed {
+			from, replace[original] = original, filepath.Join(dir, strings.ReplaceAll(change.file, "/", "-"))
+		}
+		source, err := os.ReadFile(from)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if n := bytes.Count(source, []byte(change.anchor)); n != 1 {
+			t.Fatalf("%s contains %q %d times, want once: update nextRelease", change.file, change.anchor, n)
+		}
+		source = bytes.Replace(source, []byte(change.anchor), []byte(change.anchor+change.insert), 1)
+		if err := os.WriteFile(replace[original], source, 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	text, err := json.Marshal(map[string]any{"Replace": replace})
+	overlay, binary := filepath.Join(dir, "overlay.json"), filepath.Join(dir, "hearsay")
+	if err := errors.Join(err, os.WriteFile(overlay, text, 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	build := exec.CommandContext(t.Context(), "go", "build", "-overlay", overlay, "-buildvcs=false",
+		"-ldflags", "-s -w -X hearsay/node/version.number="+nextVersion, "-o", binary, ".")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("build the next release: %v\n%s", err, out)
+	}
+	return binary
+}
+
+// novelties counts the frames with parts that this build does not know.
+type novelties struct{ kinds, fields atomic.Int64 }
+
+func (n *novelties) inspect(frame []byte) {
+	m, err := wire.Decode(frame)
+	if errors.Is(err, wire.ErrKind) {
+		n.kinds.Add(1)
+	}
+	if err != nil {
+		return
+	}
+	const lengthPrefix = 4
+	if known, err := wire.NewEncoder().Append(nil, m); err == nil && len(known)-lengthPrefix < len(frame) {
+		n.fields.Add(1)
+	}
+}
+
+// A rotation sends requests to the nodes that are in service, as a load balancer does.
+type rotation struct {
+	nodes   []*nodeProcess
+	serving [3]sync.RWMutex // locked for writing while the node is out of service
+	next    atomic.Int64
+}
+
+// do calls request with a client for the next node.
+func (r *rotation) do(session *client.Session, request func(*client.Client) error) error {
+	i := int(r.next.Add(1))
+	for !r.serving[i%len(r.nodes)].TryRLock() {
+		i++
+	}
+	i %= len(r.nodes)
+	defer r.serving[i].RUnlock()
+	return request(&client.Client{
+		URL: r.nodes[i].ready.API, Timeout: patience, Session: session,
+		Level: client.Region, WriteWait: client.MaxWait, RefuseStale: true, ReadWait: client.MaxWait,
+	})
+}
+
+// restart stops a node with SIGTERM, and starts binary on its data.
+func (r *rotation) restart(t *testing.T, i int, binary string) {
+	t.Helper()
+	r.serving[i].Lock()
+	defer r.serving[i].Unlock()
+	v := r.nodes[i]
+	if err := errors.Join(v.cmd.Process.Signal(syscall.SIGTERM), v.cmd.Wait()); err != nil {
+		t.Fatalf("stop %s: %v: %s", v.ready.Name, err, v.stderr)
+	}
+	v.binary = binary
+	v.start(t)
+}
+
+// checkVersions returns an error unless every node shows the version that each node runs.
+func (r *rotation) checkVersions(t *testing.T) error {
+	for _, asked := range r.nodes {
+		table := must(t, "cluster", "status", "--admin", asked.ready.Admin)
+		for _, v := range r.nodes {
+			want := version.String()
+			if v.binary != "" {
+				want = nextVersion
+			}
+			_, row, _ := strings.Cut(table, " "+v.ready.Name+" ")
+			if row, _, _ = strings.Cut(row, "\n"); !strings.HasSuffix(row, " "+want) {
+				return fmt.Errorf("%s does not show that %s runs %s:\n%s", asked.ready.Name, v.ready.Name, want, table)
+			}
+		}
+	}
+	return nil
+}
+
+// upgradeValue returns the value of a client's nth key. Some values are sent in chunks.
+func upgradeValue(n int) []byte {
+	value := fmt.Appendf(nil, "%08d", n)
+	if n%50 == 49 {
+		return bytes.Repeat(value, 25_000)
+	}
+	return value
+}
+
+// TestRollingUpgrade upgrades two of three nodes under load, rolls them back, and then upgrades all
+// three. No request may fail, and each write must be readable at the next node at once, whichever
+// builds the two nodes run.
+func TestRollingUpgrade(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds another release, and restarts processes under load")
+	}
+	next := buildNextRelease(t)
+	nodes, _ := startProcesses(t, startProxy(t), startProxy(t), startProxy(t))
+	r := &rotation{nodes: nodes}
+	var seen novelties // by the last node, while it runs this build
+	nodes[2].proxy.setTap(seen.inspect)
+
+	ctx, stop := context.WithTimeout(t.Context(), 5*patience)
+	defer stop()
+	check := func(c *client.Client, writer, n int) error {
+		e, err := c.Get(ctx, "load", fmt.Sprint(writer, "-", n))
+		if err == nil && !bytes.Equal(e.Value, upgradeValue(n)) {
+			err = errors.New("wrong value")
+		}
+		return err
+	}
+	var written [3]atomic.Int64
+	var slowest [3]time.Duration
+	var done atomic.Bool
+	var writers sync.WaitGroup
+	defer writers.Wait()
+	defer done.Store(true)
+	for writer := range written {
+		writers.Go(func() {
+			var session *client.Session
+			if writer == 0 {
+				session = &client.Session{} // its bookmarks travel between the builds
+			}
+			for n, tick := 0, time.Tick(20*time.Millisecond); !done.Load(); n++ {
+				<-tick
+				began := time.Now()
+				err := r.do(session, func(c *client.Client) error {
+					_, err := c.Put(ctx, "load", fmt.Sprint(writer, "-", n), upgradeValue(n))
+					return err
+				})
+				slowest[writer] = max(slowest[writer], time.Since(began))
+				if err == nil {
+					err = r.do(session, func(c *client.Client) error { return check(c, writer, n) })
+				}
+				if err != nil {
+					t.Errorf("key %d of client %d: %v", n, writer, err)
+					stop()
+					return
+				}
+				written[writer].Add(1)
+			}
+		})
+	}
+	roll := func(binary string, which ...int) {
+		for _, i := range which {
+			r.restart(t, i, binary)
+			until := written[0].Load() + 50
+			if err := await(ctx, func() error {
+				if written[0].Load() < until {
+					return errors.New("the clients make no progress")
+				}
+				return r.checkVersions(t)
+			}); err != nil {
+				for _, v := range nodes {
+					t.Log(hearsay(t, "cluster", "status", "--admin", v.ready.Admin).stdout)
+				}
+				t.Fatalf("after the restart of %s: %v", nodes[i].ready.Name, err)
+			}
+		}
+	}
+
+	roll(next, 0, 1)
+	roll("", 1, 0)
+	kinds, fields := seen.kinds.Load(), seen.fields.Load()
+	if kinds == 0 || fields == 0 {
+		t.Errorf("this build received %d messages of the new kind and %d with the new field, want some of each", kinds, fields)
+	}
+	roll(next, 0, 1, 2)
+
+	done.Store(true)
+	writers.Wait()
+	total := 0
+	for writer := range written {
+		for n := range int(written[writer].Load()) {
+			total++
+			for _, v := range nodes {
+				if err := check(&client.Client{URL: v.ready.API, RefuseStale: true, ReadWait: client.MaxWait}, writer, n); err != nil {
+					t.Fatalf("key %d of client %d at %s: %v", n, writer, v.ready.Name, err)
+				}
+			}
+		}
+	}
+	t.Logf("%d writes during 7 restarts, of which the slowest took %v; this build skipped %d new messages and %d new fields",
+		total, max(slowest[0], slowest[1], slowest[2]).Round(time.Millisecond), kinds, fields)
+}
