@@ -5,6 +5,7 @@ GOLANGCI_VERSION  := v2.15.0
 GOLANGCI          := .cache/bin/golangci-lint-$(GOLANGCI_VERSION)
 GOTESTSUM_VERSION := v1.13.0
 GOTESTSUM         := .cache/bin/gotestsum-$(GOTESTSUM_VERSION)
+GOVULNCHECK_VERSION := v1.10.0
 
 SEEDS    ?= 200
 # A count of inputs. Go 1.26 can report the end of a duration as a failure (go.dev/issue/75804).
@@ -70,6 +71,23 @@ install: build ## the binary and its bash completion, below PREFIX=/usr/local
 	install -D bin/hearsay $(DESTDIR)$(PREFIX)/bin/hearsay
 	mkdir -p $(DESTDIR)$(PREFIX)/share/bash-completion/completions
 	bin/hearsay completion bash > $(DESTDIR)$(PREFIX)/share/bash-completion/completions/hearsay
+
+VERSION = $(shell sed -n 's/^[[:space:]]*number = "\(.*\)".*/\1/p' node/version/version.go)
+COMMIT  = $(shell git describe --always --abbrev=8 --dirty=.dirty --exclude='*')
+.PHONY: release release-fixtures vulncheck
+
+release: build ## archives for Linux and macOS, Debian packages and checksums, into out/release; publishes nothing
+	@test -f node/server/testdata/releases/$(VERSION).zip || { echo "$(VERSION) has no fixtures: run make release-fixtures, and commit them" >&2; exit 1; }
+	@$(call conda,goreleaser,goreleaser)
+	mkdir -p .cache/completions
+	for shell in bash zsh fish; do bin/hearsay completion $$shell > .cache/completions/hearsay.$$shell || exit; done
+	VERSION=$(VERSION) COMMIT=$(COMMIT) goreleaser release --snapshot --clean --timeout 2h
+
+release-fixtures: ## record this release's data directory, backup and messages, for later releases to read
+	go test ./node/server -run '^TestReleases$$' -count=1 -write-release
+
+vulncheck: ## look for known vulnerabilities in the code that hearsay calls; needs the network
+	go run golang.org/x/vuln/cmd/govulncheck@$(GOVULNCHECK_VERSION) ./...
 
 SITE ?= out/site
 WEB_MODULES := sim/web/node_modules/.package-lock.json
@@ -250,4 +268,4 @@ cross-all: cross ## adds arm64, js/wasm, all pure packages on 386, and the golde
 check: lint test-all race sim scenarios fuzz cross ## what CI runs, except for cluster-test
 
 clean: ## remove what was built and downloaded here
-	rm -rf bin .cache out/site sim/web/node_modules sim/web/dist/engine.wasm sim/web/dist/lessons.json
+	rm -rf bin .cache out/site out/release sim/web/node_modules sim/web/dist/engine.wasm sim/web/dist/lessons.json
