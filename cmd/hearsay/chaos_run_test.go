@@ -102,7 +102,7 @@ assert: [{always: convergence}]
 		t.Fatal(err)
 	}
 	cmd := &cobra.Command{}
-	*addAdmin(cmd) = dev.URL()
+	addAdmin(cmd, &credentials{}).hosts = []string{dev.URL()}
 	nodes, end, err := openTarget(t.Context(), cmd, "dev", c)
 	if err != nil {
 		t.Fatal(err)

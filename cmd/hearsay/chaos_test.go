@@ -68,7 +68,7 @@ func TestChaosNodes(t *testing.T) {
 	}
 
 	if !awaitTrue(func() bool {
-		members, _ := listPlaces(t.Context(), nodes[0].Admin)
+		members, _ := listPlaces(t.Context(), &address{hosts: []string{nodes[0].Admin}, credentials: &credentials{}})
 		return len(members) == len(nodes)
 	}) {
 		t.Fatal("a does not learn of all members")
