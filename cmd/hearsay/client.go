@@ -128,12 +128,6 @@ func explainError(cmd *cobra.Command, err error) string {
 		return text + "\nThis port does not use TLS; start its address with http://."
 	}
 	if e, ok := errors.AsType[*client.NoResponseError](err); ok && !e.Sent && portFlags[e.Endpoint] != "" {
-		switch {
-		case errors.As(err, new(*tls.CertificateVerificationError)):
-			return text + "\nSet --tls-ca to the cluster's CA, and use a name or an address that is in the node's certificate."
-		case errors.Is(err, http.ErrSchemeMismatch):
-			return text + "\nThe node does not use TLS. Leave out --tls-ca, or begin the address with http://."
-		}
 		return text + "\n" + findNodeAdvice(e.Endpoint)
 	}
 	switch e, ok := errors.AsType[*client.Error](err); {

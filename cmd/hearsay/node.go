@@ -15,6 +15,7 @@ import (
 	"hearsay/cmd/internal/daemon"
 	"hearsay/node"
 	"hearsay/node/server"
+	"hearsay/node/server/auth"
 	"hearsay/sim/web"
 )
 
@@ -79,6 +80,11 @@ SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately.
 		}
 		if err := cfg.Security.Check(); err != nil {
 			return usageError("%w", err)
+		}
+		if cfg.TokensFile != "" {
+			if _, err := auth.ReadFile(cfg.TokensFile); err != nil {
+				return usageError("--tokens: %w; 'hearsay token create' writes the file", err)
+			}
 		}
 		if faults.enabled {
 			return faults.run(cmd, cfg)

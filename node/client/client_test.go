@@ -115,3 +115,49 @@ func TestNoResponseSaysWhetherAWriteMayApply(t *testing.T) {
 		}
 	}
 }
+
+func TestEmptyBulkWrites(t *testing.T) {
+	account := newNode(t).Account()
+	ns, err := account.CreateNamespace(t.Context(), "notes")
+	_, put := account.PutBulk(t.Context(), ns.ID, nil)
+	_, del := account.DeleteBulk(t.Context(), ns.ID, nil)
+	if err := errors.Join(err, put, del); err != nil {
+		t.Error(err)
+	}
+}
+
+// A write that never had a connection cannot take effect.
+func TestUnsentWrite(t *testing.T) {
+	url := serve(t, func(http.ResponseWriter, *http.Request) { t.Error("a request has arrived") })
+	canceled, cancel := context.WithCancel(t.Context())
+	cancel()
+	for name, tt := range map[string]struct {
+		ctx    context.Context
+		client client.Client
+	}{
+		"canceled":         {canceled, client.Client{URL: url}},
+		"failed handshake": {t.Context(), client.Client{URL: strings.Replace(url, "http", "https", 1)}},
+		"unknown scheme":   {t.Context(), client.Client{URL: "ftp://node"}},
+		"invalid header":   {t.Context(), client.Client{URL: url, Token: "sword\nfish"}},
+	} {
+		_, err := tt.client.Put(tt.ctx, "notes", "k", nil)
+		if e, ok := errors.AsType[*client.NoResponseError](err); !ok || e.Sent || strings.Contains(err.Error(), "may still") || strings.Contains(err.Error(), "sword") {
+			t.Errorf("%s: Put = %v, want an error for a request that was not sent, without the token", name, err)
+		}
+	}
+}
+
+func TestTokenDoesNotFollowARedirect(t *testing.T) {
+	elsewhere := serve(t, func(http.ResponseWriter, *http.Request) { t.Error("the client has followed a redirect") })
+	url := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if got := r.Header.Get("Authorization"); got != "Bearer secret" {
+			t.Errorf("Authorization is %q", got)
+		}
+		http.Redirect(w, r, elsewhere, http.StatusTemporaryRedirect)
+	})
+	_, get := (&client.Client{URL: url, Token: "secret"}).Get(t.Context(), "notes", "k")
+	_, status := (&client.Admin{URL: url, Token: "secret"}).Status(t.Context())
+	if !errors.Is(get, client.ErrWrongEndpoint) || !errors.Is(status, client.ErrWrongEndpoint) {
+		t.Errorf("Get = %v and Status = %v, want ErrWrongEndpoint", get, status)
+	}
+}

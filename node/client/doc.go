@@ -12,6 +12,8 @@
 // A client talks to a single node and never retries, because only the caller knows whether a write may
 // be repeated. To read your own writes at another node, let both clients share a [Session].
 //
+// For a secured cluster, set the Token of a client, and give it a Transport that uses [TLSConfig].
+//
 // A request that the node rejects returns an [*Error], which matches sentinels such as [ErrNotFound]
 // under [errors.Is]. A request without a response returns a [*NoResponseError], which says whether a
 // write may still take effect.

@@ -169,6 +169,9 @@ func (c Config) Validate() error {
 
 func (c Config) validatePorts() error {
 	missing := c.Security.missing()
+	if c.TokensFile == "" {
+		missing = append(missing, "--tokens")
+	}
 	for _, p := range []struct{ name, flag, address string }{
 		{"API", "api", c.API},
 		{"Admin", "admin", c.Admin},

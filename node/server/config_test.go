@@ -38,6 +38,10 @@ func TestConfigValidate(t *testing.T) {
 		{"a host name with a port", func(c *server.Config) { c.AllowHosts = []string{"kv.example.com:80"} }, "--allow-host"},
 		{"every name", func(c *server.Config) { c.AllowHosts = []string{"*.example.com"} }, "--allow-host"},
 		{"no name", func(c *server.Config) { c.AllowHosts = []string{""} }, "--allow-host"},
+		{"TLS without tokens", func(c *server.Config) { c.API, c.Security = ":80", server.SecurityIn("certs", "n") }, "set --tokens,"},
+		{"secured", func(c *server.Config) {
+			c.API, c.Security, c.TokensFile = ":80", server.SecurityIn("certs", "n"), "tokens.json"
+		}, ""},
 		{"insecure", func(c *server.Config) { c.API, c.Insecure = ":80", true }, ""},
 	}
 	for _, tt := range tests {

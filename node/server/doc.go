@@ -17,6 +17,7 @@
 //
 //   - binding and rest implement the two protocols of Workers KV.
 //   - api has what they share: headers, bookmarks, waits and memory budgets.
+//   - auth checks the tokens of requests.
 //   - admin serves status and commands for operators.
 //   - monitor serves probes and metrics.
 //   - backup reads and writes backup files.

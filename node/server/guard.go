@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/zap"
 
 	"hearsay/node/kv"
@@ -47,14 +48,25 @@ func (g gate) watch(ctx context.Context) {
 	}
 }
 
+// Describe implements prometheus.Collector. Like statusCollector, it describes
+// nothing.
+func (gate) Describe(chan<- *prometheus.Desc) {}
+
+// Collect implements prometheus.Collector.
+func (g gate) Collect(metrics chan<- prometheus.Metric) {
+	if g.tokens != nil {
+		metricWriter(metrics).reloadFailing("tokens", g.tokens.Failing())
+	}
+}
+
 // protect lets only requests with a valid token reach handler. A node without
 // tokens checks the host name instead. With tokens that is unnecessary, because
 // a page that reaches the node through DNS rebinding has no token.
 func (g gate) protect(port auth.Port, handler http.Handler) http.Handler {
 	if g.tokens != nil {
-		return g.tokens.Protect(port, handler)
+		return g.tokens.Protect(port, keepConn(handler))
 	}
-	return g.cfg.requireAllowedHost(handler)
+	return g.cfg.requireAllowedHost(keepConn(handler))
 }
 
 // requireAllowedHost rejects requests whose Host header is not allowed. This

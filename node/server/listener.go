@@ -2,8 +2,11 @@ package server
 
 import (
 	"bytes"
+	"cmp"
 	"container/list"
+	"context"
 	"errors"
+	"io"
 	"net"
 	"net/http"
 	"sync"
@@ -12,26 +15,46 @@ import (
 	"go.uber.org/zap"
 
 	"hearsay/node/internal/transport"
+	"hearsay/node/server/auth"
 )
 
-// A limitListener limits the number of open connections. At the limit, a new
-// connection evicts the one that has been idle longest, or waits if none is
-// idle.
+// A limitListener limits the number of open connections. At the limit it makes
+// room for a new connection by closing one on which the node is only waiting for
+// the client, so that idle or slow clients cannot lock out others. If there is
+// no such connection, the new one waits.
 type limitListener struct {
 	net.Listener
 	limit int
 	log   *zap.Logger
 
 	mu      sync.Mutex
-	changed sync.Cond                  // signaled when a connection changes state or the listener closes
-	open    map[net.Conn]*list.Element // the connection's element in idle; nil during a request
-	idle    list.List                  // elements are net.Conn, longest idle first
-	dropped uint64
-	closed  bool
+	changed sync.Cond // signaled when a connection changes state or the listener closes
+	open    int
+	// The connections that may be evicted. The elements are *limitConn, in the
+	// order in which they entered their queue.
+	strangers list.List // have never sent a request that the gate let through
+	idle      list.List // are between two requests
+	uploading list.List // have not sent the whole body of their request yet
+	dropped   uint64
+	closed    bool
+}
+
+// A limitConn is a connection of a limitListener.
+type limitConn struct {
+	headerConn
+	listener *limitListener
+	// known is set once the connection is no longer a stranger. Only the
+	// goroutine that serves the connection uses it.
+	known bool
+
+	// listener.mu protects these fields.
+	queue   *list.List // nil while the connection must not be evicted
+	element *list.Element
+	gone    bool // no longer counts towards the limit
 }
 
 func newLimitListener(inner net.Listener, limit int, log *zap.Logger) *limitListener {
-	l := &limitListener{Listener: inner, limit: limit, log: transport.Sampled(log, 1), open: make(map[net.Conn]*list.Element)}
+	l := &limitListener{Listener: inner, limit: limit, log: transport.Sampled(log, 1)}
 	l.changed.L = &l.mu
 	return l
 }
@@ -42,59 +65,129 @@ func (l *limitListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	conn := &headerConn{Conn: accepted}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for len(l.open) >= l.limit && !l.closed {
-		l.closeIdle()
+	for l.open >= l.limit && !l.closed {
+		l.evict()
 	}
 	if l.closed {
-		conn.Close()
+		accepted.Close()
 		return nil, net.ErrClosed
 	}
-	l.open[conn] = l.idle.PushBack(conn)
+	conn := &limitConn{headerConn: headerConn{Conn: accepted}, listener: l}
+	l.open++
+	conn.enqueue(&l.strangers)
 	return conn, nil
 }
 
-// closeIdle closes the connection that has been idle longest, or waits for a
-// change if none is idle. l.mu must be held.
-func (l *limitListener) closeIdle() {
-	longest := l.idle.Front()
-	if longest == nil {
+// evict closes one connection, or waits for a change if none may be closed. l.mu
+// must be held.
+//
+// Strangers go first, so a flood without a token cannot displace all clients
+// that have one. But every client begins as a stranger and needs time to send
+// its first request, so strangers may always keep a quarter of the connections.
+func (l *limitListener) evict() {
+	victim := cmp.Or(l.idle.Front(), l.uploading.Front())
+	if l.strangers.Len() > l.limit/4 {
+		victim = l.strangers.Front()
+	}
+	if victim == nil {
 		l.log.Warn("connection limit reached and no connection is idle; new connections must wait",
 			zap.Stringer("addr", l.Addr()), zap.Int("connections", l.limit))
 		l.changed.Wait()
 		return
 	}
 	l.dropped++
-	l.log.Warn("connection limit reached: closing the longest idle connections",
-		zap.Stringer("addr", l.Addr()), zap.Int("connections", l.limit), zap.Uint64("closed_since_start", l.dropped))
-	conn := l.idle.Remove(longest).(net.Conn)
-	delete(l.open, conn)
+	conn := victim.Value.(*limitConn)
+	l.log.Warn("connection limit reached: closing idle and slow connections", zap.Stringer("addr", l.Addr()),
+		zap.Int("connections", l.limit), zap.Uint64("closed_since_start", l.dropped), zap.Stringer("remote", conn.RemoteAddr()))
+	conn.release()
 	conn.Close()
+}
+
+// enqueue moves c to the end of queue, which may be nil. listener.mu must be
+// held.
+func (c *limitConn) enqueue(queue *list.List) {
+	if c.queue != nil {
+		c.queue.Remove(c.element)
+	}
+	c.queue = nil
+	if queue != nil && !c.gone {
+		c.queue, c.element = queue, queue.PushBack(c)
+	}
+	c.listener.changed.Signal()
+}
+
+// release stops counting c. listener.mu must be held.
+func (c *limitConn) release() {
+	if !c.gone {
+		c.gone = true
+		c.listener.open--
+	}
+	c.enqueue(nil)
+}
+
+// move is enqueue for a caller that does not hold listener.mu.
+func (c *limitConn) move(queue *list.List) {
+	c.listener.mu.Lock()
+	defer c.listener.mu.Unlock()
+	c.enqueue(queue)
 }
 
 // trackState is the callback for http.Server.ConnState.
 func (l *limitListener) trackState(conn net.Conn, state http.ConnState) {
-	conn.(*headerConn).setState(state)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	e, ours := l.open[conn]
-	if !ours {
-		return // closed by closeIdle
+	c := conn.(*limitConn)
+	c.setState(state)
+	switch {
+	case state == http.StateClosed, state == http.StateHijacked: // handlers close hijacked connections immediately
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		c.release()
+	case state == http.StateIdle && c.known:
+		c.move(&l.idle)
 	}
-	if e != nil {
-		l.idle.Remove(e)
+}
+
+type connKey struct{}
+
+// withConn is the callback for http.Server.ConnContext.
+func withConn(ctx context.Context, conn net.Conn) context.Context {
+	return context.WithValue(ctx, connKey{}, conn)
+}
+
+// keepConn wraps the handler behind a gate. It protects the connection of a
+// request from eviction, from the end of the request's body until the response
+// is sent. A probe without a token gets no such protection.
+func keepConn(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch c, ok := r.Context().Value(connKey{}).(*limitConn); {
+		case !ok || auth.Anonymous(r):
+		case r.ContentLength == 0:
+			c.known = true
+			c.move(nil)
+		default:
+			c.known = true
+			c.move(&c.listener.uploading)
+			r = r.WithContext(r.Context()) // a copy, because net/http inspects the body of the original
+			r.Body = &uploadingBody{r.Body, c}
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// An uploadingBody takes its connection out of limitListener.uploading when the
+// body is complete.
+type uploadingBody struct {
+	io.ReadCloser
+	conn *limitConn
+}
+
+func (b *uploadingBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	if err == io.EOF {
+		b.conn.move(nil)
 	}
-	switch state {
-	case http.StateNew, http.StateIdle:
-		l.open[conn] = l.idle.PushBack(conn)
-	case http.StateActive:
-		l.open[conn] = nil
-	case http.StateClosed, http.StateHijacked: // handlers close hijacked connections immediately
-		delete(l.open, conn)
-	}
-	l.changed.Signal()
+	return n, err
 }
 
 // Close implements net.Listener.

@@ -32,11 +32,13 @@ const (
 	// maxHeader and maxHeaderLines limit the header of a request, so that the
 	// headers of all connections together fit in memory. The longest bookmark is
 	// under 6 KiB.
-	maxHeader       = 32 << 10 // bytes
-	maxHeaderLines  = 128
+	maxHeader      = 32 << 10 // bytes
+	maxHeaderLines = 128
+	// The limits on connections. Even the ports with few clients need a high one,
+	// because a flood evicts a new connection once that many have followed it.
 	maxClientConns  = 4096
-	maxAdminConns   = 64
-	maxMonitorConns = 256
+	maxAdminConns   = 1024
+	maxMonitorConns = 1024
 	// monitorTimeout limits the time to write a response on the monitor port.
 	monitorTimeout = 10 * time.Second
 )
@@ -218,7 +220,7 @@ func httpServer(handler http.Handler, log *zap.Logger) *http.Server {
 // serveHTTP runs s on l in the background, and returns a channel that is closed
 // when s has stopped.
 func serveHTTP(s *http.Server, l *limitListener, what string, failed chan<- error) <-chan struct{} {
-	s.ConnState = l.trackState
+	s.ConnState, s.ConnContext = l.trackState, withConn
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)

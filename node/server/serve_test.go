@@ -53,11 +53,15 @@ func withConnection(t *testing.T, reply int, client func(t *testing.T, conn net.
 func withConnections(t *testing.T, reply, limit int, log *zap.Logger, clients func(t *testing.T, connect func() net.Conn)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		s := httpServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if _, err := io.Copy(io.Discard, r.Body); err == nil {
-				_, _ = w.Write(make([]byte, reply)) // the client may be gone
+		s := httpServer(keepConn(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if _, err := io.Copy(io.Discard, r.Body); err != nil {
+				return
 			}
-		}), log)
+			if r.URL.Path == "/slow" {
+				<-time.After(time.Second)
+			}
+			_, _ = w.Write(make([]byte, reply)) // the client may be gone
+		})), log)
 		p := &pipes{conns: make(chan net.Conn), closed: make(chan struct{})}
 		ended := serveHTTP(s, newLimitListener(p, limit, log), "port", nil)
 		var conns []net.Conn
@@ -193,11 +197,11 @@ func TestIdleConnectionIsClosedForANewOne(t *testing.T) {
 	})
 }
 
-// A connection with a pending request is kept, and a new one waits.
+// A connection whose request is being served is kept, and a new one waits.
 func TestBusyConnectionKeepsItsPlace(t *testing.T) {
 	withConnections(t, 1, 1, zap.NewNop(), func(t *testing.T, connect func() net.Conn) {
 		busy := connect()
-		send(t, busy, fmt.Sprintf(post, 2)+"1")
+		send(t, busy, "POST /slow HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\n\r\n1")
 		synctest.Wait()
 		next := connect()
 		answered := make(chan struct{})
@@ -212,9 +216,59 @@ func TestBusyConnectionKeepsItsPlace(t *testing.T) {
 			t.Error("a connection beyond the bound is answered, want it to wait")
 		default:
 		}
-		send(t, busy, "2")
 		awaitAnswer(t, bufio.NewReader(busy))
 		<-answered
+	})
+}
+
+// An unfinished upload is closed for a new connection, but only after the idle connections.
+func TestSlowUploadMakesRoom(t *testing.T) {
+	withConnections(t, 1, 2, zap.NewNop(), func(t *testing.T, connect func() net.Conn) {
+		upload := func() net.Conn {
+			conn := connect()
+			send(t, conn, fmt.Sprintf(post, 2)+"1")
+			synctest.Wait()
+			return conn
+		}
+		oldest, idle := upload(), upload()
+		send(t, idle, "2")
+		awaitAnswer(t, bufio.NewReader(idle))
+		synctest.Wait()
+		kept := upload()
+		wantClosed(t, idle, time.Now(), 0)
+		upload()
+		wantClosed(t, oldest, time.Now(), 0)
+		send(t, kept, "2")
+		awaitAnswer(t, bufio.NewReader(kept))
+	})
+}
+
+// A flood of unfinished requests displaces only itself, and leaves a new client time for its request.
+func TestFloodDisplacesItself(t *testing.T) {
+	const limit = 16
+	withConnections(t, 1, limit, zap.NewNop(), func(t *testing.T, connect func() net.Conn) {
+		ask := func(conn net.Conn) {
+			t.Helper()
+			send(t, conn, fmt.Sprintf(post, 0))
+			awaitAnswer(t, bufio.NewReader(conn))
+			synctest.Wait()
+		}
+		flood := func(n int) {
+			for range n {
+				send(t, connect(), "GET / HTTP/1.1\r\nHost:")
+			}
+		}
+		var clients []net.Conn
+		for range limit {
+			clients = append(clients, connect())
+			ask(clients[len(clients)-1])
+		}
+		flood(10 * limit)
+		late := connect()
+		flood(limit / 4)
+		for _, conn := range append(clients[limit/4+1:], late) {
+			ask(conn)
+		}
 	})
 }
 

@@ -138,6 +138,7 @@ func (s *Server) open() (err error) {
 	if s.gate, err = s.cfg.openGate(s.log); err != nil {
 		return err
 	}
+	s.metrics.registry.MustRegister(s.gate)
 	ballast := s.newBallast()
 	if err := ballast.releaseIfNeeded(); err != nil {
 		return fmt.Errorf("ballast: %w", err)

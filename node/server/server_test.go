@@ -31,7 +31,7 @@ import (
 const patience = 2 * time.Minute
 
 // await waits until ok returns true.
-func await(t *testing.T, what string, ok func() bool) {
+func await(t testing.TB, what string, ok func() bool) {
 	t.Helper()
 	poll := time.NewTicker(2 * time.Millisecond)
 	defer poll.Stop()
@@ -54,7 +54,7 @@ func config(dir string, seeds ...string) server.Config {
 	return cfg
 }
 
-func open(t *testing.T, cfg server.Config) *server.Server {
+func open(t testing.TB, cfg server.Config) *server.Server {
 	t.Helper()
 	s, err := server.Open(cfg)
 	if err != nil {
@@ -70,7 +70,7 @@ func open(t *testing.T, cfg server.Config) *server.Server {
 
 func key(name string) store.Key { return store.Key{Namespace: "ns", Name: name} }
 
-func awaitReady(t *testing.T, s *server.Server) {
+func awaitReady(t testing.TB, s *server.Server) {
 	t.Helper()
 	await(t, s.Identity().Name+" to be ready", func() bool { return s.Ready() == nil })
 }
@@ -590,7 +590,7 @@ func TestIdleConnectionsLeaveRoom(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	served := make(chan error)
 	go func() { served <- s.Serve(ctx) }()
-	idle := make([]net.Conn, 300)
+	idle := make([]net.Conn, server.MaxMonitorConns+50)
 	for i := range idle {
 		var err error
 		if idle[i], err = net.Dial("tcp", s.MonitorAddr()); err != nil {
@@ -602,7 +602,7 @@ func TestIdleConnectionsLeaveRoom(t *testing.T) {
 	for _, path := range []string{"/healthz", "/metrics"} {
 		res, err := client.Get("http://" + s.MonitorAddr() + path)
 		if err != nil {
-			t.Fatalf("beside 300 idle connections: %v", err)
+			t.Fatalf("beside %d idle connections: %v", len(idle), err)
 		}
 		res.Body.Close()
 	}

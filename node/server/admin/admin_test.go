@@ -8,16 +8,20 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"go.uber.org/zap"
 
 	"hearsay/node/client"
 	"hearsay/node/kv"
 	"hearsay/node/server/admin"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
+	"hearsay/node/server/auth"
 	"hearsay/store"
 )
 
@@ -177,5 +181,26 @@ func TestChaosIsOff(t *testing.T) {
 		if status != http.StatusNotFound || !strings.Contains(text, "hearsay dev") {
 			t.Errorf("%s without emulated faults = %d %q, want 404 that says how to have one", method, status, text)
 		}
+	}
+}
+
+func TestConflictsOfOtherNamespacesAreHidden(t *testing.T) {
+	path, secret := filepath.Join(t.TempDir(), "tokens.json"), ""
+	if err := auth.UpdateFile(path, func(f *auth.File) (err error) {
+		secret, err = f.Create(auth.Token{Name: "t", Scopes: []auth.Scope{auth.Read}, Namespaces: []string{"notes"}})
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+	guard, err := auth.Open(path, zap.NewNop())
+	if err != nil {
+		t.Fatal(err)
+	}
+	n := node{status: client.Status{Name: "n"}, conflicts: []client.Conflict{{Title: "other"}, {Title: "notes", Key: "k"}, {Namespace: "deleted"}}}
+	port := httptest.NewServer(guard.Protect(auth.Port{}, admin.New(n, admin.Options{})))
+	defer port.Close()
+	got, err := (&client.Admin{URL: port.URL, Token: secret}).Conflicts(t.Context())
+	if err != nil || len(got.Conflicts) != 1 || got.Conflicts[0].Key != "k" {
+		t.Errorf("Conflicts = %+v, %v; want only the one in notes", got, err)
 	}
 }

@@ -34,6 +34,10 @@ const (
 	// store.MaxInline, so a value that is small enough to be stored in its entry
 	// fits in one piece.
 	pieceBytes = 2 * store.MaxInline
+	// smallValue is the size up to which a value is not charged to the budget, so
+	// that it never waits behind slow uploads. The limit on connections bounds the
+	// memory for such values.
+	smallValue = 4 << 10
 )
 
 // Uploads reads values from request bodies, and streams large ones to the
@@ -72,6 +76,10 @@ func (u *Uploads) Read(ctx context.Context, body io.Reader, size int64) (Value, 
 	need := int64(pieceBytes)
 	if size >= 0 {
 		need = min(need, size)
+	}
+	if need <= smallValue {
+		value, excess, err := ReadAll(body, size, size)
+		return Value{Value: value, Excess: excess}, err
 	}
 	release, err := u.budget.acquire(ctx, need)
 	if err != nil {

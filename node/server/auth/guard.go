@@ -40,7 +40,7 @@ func Open(path string, log *zap.Logger) (*Guard, error) {
 		return f.index()
 	}, path)
 	if err != nil {
-		return nil, fmt.Errorf("token file (--tokens): %w; 'hearsay token create' writes one", err)
+		return nil, fmt.Errorf("token file: %w", err)
 	}
 	sampled := log.WithOptions(zap.WrapCore(func(c zapcore.Core) zapcore.Core {
 		return zapcore.NewSamplerWithOptions(c, time.Minute, maxComplaints, 0)
@@ -60,9 +60,8 @@ func (g *Guard) Watch(ctx context.Context) {
 	})
 }
 
-// Failing reports whether the token file is unusable at present. It returns
-// false if g is nil.
-func (g *Guard) Failing() bool { return g != nil && g.tokens.Failing() }
+// Failing reports whether the token file is unusable at present.
+func (g *Guard) Failing() bool { return g.tokens.Failing() }
 
 // A Port describes how the clients of one port authenticate.
 type Port struct {
@@ -72,9 +71,6 @@ type Port struct {
 	// Probes lists the paths that anybody may GET. Without the scope Metrics,
 	// the response has only a status code.
 	Probes []string
-	// Authenticated, if not nil, is called for each request that has a valid
-	// token.
-	Authenticated func(*http.Request)
 }
 
 // prober is the token with which a probe runs for a client that may see only
@@ -92,9 +88,6 @@ func (g *Guard) Protect(port Port, next http.Handler) http.Handler {
 		}
 		secret := secretOf(r, port.Browsers)
 		token := g.lookup(secret)
-		if token != nil && port.Authenticated != nil {
-			port.Authenticated(r)
-		}
 		switch {
 		case port.isProbe(r) && (token == nil || !token.Has(Metrics)):
 			w, token = &statusOnly{w: w, header: make(http.Header)}, prober
@@ -199,6 +192,10 @@ func callerOf(r *http.Request) caller {
 // TokenOf returns the token of a request that has passed Guard.Protect, or nil
 // if the node has no Guard.
 func TokenOf(r *http.Request) *Token { return callerOf(r).token }
+
+// Anonymous reports whether r is a probe that Guard.Protect has let through
+// without a suitable token.
+func Anonymous(r *http.Request) bool { return TokenOf(r) == prober }
 
 // maxLoggedPath limits how much a stranger can write to the log with one
 // request, in bytes.

@@ -384,13 +384,14 @@ func TestOverload(t *testing.T) {
 
 func TestNoRoomForABody(t *testing.T) {
 	b := apitest.New(t)
-	uploads := api.NewUploads(b.Staging(), 10, time.Millisecond)
+	const room = 10 << 10
+	uploads := api.NewUploads(b.Staging(), room, time.Millisecond)
 	c := startOn(t, b, api.Options{CreateNamespaces: true, Uploads: uploads})
 	c.want("200 OK", "", "PUT", "/k", "v")
 	sending, send := io.Pipe()
 	held := make(chan error)
 	go func() {
-		_, err := uploads.Read(t.Context(), sending, 10)
+		_, err := uploads.Read(t.Context(), sending, room)
 		held <- err
 	}()
 	if _, err := send.Write([]byte("0")); err != nil {
@@ -403,6 +404,7 @@ func TestNoRoomForABody(t *testing.T) {
 		t.Errorf("put without room: %s, want 503", got.status)
 	}
 	c.want("200 OK", "v", "GET", "/k", "")
+	c.want("200 OK", "", "PUT", "/small", strings.Repeat("x", 4<<10)) // needs no room
 	send.Close()
 	if err := <-held; err != nil {
 		t.Fatalf("the body that held the room: %v", err)
