@@ -151,6 +151,7 @@ cluster-test: build ## such a cluster under faults; starts a container engine if
 	@docker info >/dev/null 2>&1 || { $(call need,dockerd,docker.io iptables iproute2); }
 	@docker compose version >/dev/null 2>&1 || { $(call need,docker-compose,docker-compose); }
 	@$(call need,haproxy,haproxy)
+	@$(call need,nft,nftables)
 	@$(call need,curl,curl)
 	go mod download # the test vendors all modules, and may have no network
 	@COMPOSE="$(COMPOSE)" deploy/cluster-test
@@ -179,6 +180,8 @@ test-programs:
 	@$(call need,curl,curl)
 	@$(call need,redis-server,redis-server)
 	@$(call conda,helm,kubernetes-helm)
+	@[ "$$(uname)" != Linux ] || { $(call need,nft,nftables); }
+	@[ "$$(uname)" != Linux ] || { $(call need,ip,iproute2); }
 
 $(GOTESTSUM):
 	GOBIN=$(CURDIR)/.cache/bin go install gotest.tools/gotestsum@$(GOTESTSUM_VERSION)

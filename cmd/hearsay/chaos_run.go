@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"hearsay/cmd/internal/containers"
 	"hearsay/cmd/internal/experiment"
 	"hearsay/cmd/internal/live"
 	"hearsay/node/nodetest"
@@ -39,16 +41,23 @@ network delays instead of using the scenario's. Each run creates a namespace cal
 scenario-NUMBER, and deletes it if the run passes. If a run with --target local fails, the data
 and logs of its nodes are kept.
 
+Nodes normally emulate all faults. With --target compose and --real-faults, partitions, packet loss
+and resets become nftables rules in the containers, and crashes and pauses become 'docker kill' and
+'docker pause'. That needs Linux, root, nsenter, nft, and Docker on this machine. Ctrl-C removes
+the faults, and if this command is killed, its next run does.
+
 --random draws faults for three regions of two nodes each, and writes the plan to random-SEED.yaml
 unless --dry-run is set. You can repeat that plan with this command or with 'hearsay sim replay'.
 
 ` + simExits,
 		Example: `  hearsay chaos run sim/scenarios/region-loses-power.yaml
   hearsay chaos run sim/scenarios/region-has-wrong-time.yaml --target compose --report out/report.html
+  sudo hearsay chaos run sim/scenarios/one-bad-day.yaml --target compose --real-faults
   hearsay chaos run --random --for 10m`,
 	}
 	target := cmd.Flags().String("target", "local", "local, dev, compose, compose-large, or a file with the addresses of nodes")
 	completeFlag(cmd, "target", cobra.FixedCompletions([]string{"local", "dev", "compose", "compose-large"}, cobra.ShellCompDirectiveDefault))
+	realFaults := cmd.Flags().Bool("real-faults", false, "with --target compose, inject faults with nftables and Docker where possible, instead of emulating them")
 	seed := cmd.Flags().Uint64("seed", 1, "seed of the clients and, with --random, of the faults; --random chooses a new one unless this is given")
 	variant := cmd.Flags().StringToString("variant", nil, "run only the variants of SCENARIO that have this value under vary, such as token=none; may be repeated")
 	dryRun := cmd.Flags().Bool("dry-run", false, "only list the faults and anything that --target cannot emulate")
@@ -64,6 +73,9 @@ unless --dry-run is set. You can repeat that plan with this command or with 'hea
 		}
 		if *variant != nil && (*random || isPlan(files[0])) {
 			return usageError("--variant needs a SCENARIO")
+		}
+		if *realFaults && live.Compose(*target) == nil {
+			return usageError("--real-faults needs --target compose or compose-large")
 		}
 		if *target != "local" && *target != "dev" {
 			if _, err := listedNodes(*target); err != nil {
@@ -86,7 +98,7 @@ unless --dry-run is set. You can repeat that plan with this command or with 'hea
 		}
 		var plans faultPlans
 		for _, c := range cases {
-			plans = append(plans, newFaultPlan(c, *target))
+			plans = append(plans, newFaultPlan(c, *target, *realFaults))
 		}
 		if *dryRun {
 			err = printResult(cmd, plans)
@@ -126,22 +138,41 @@ func openTarget(ctx context.Context, cmd *cobra.Command, name string, c *scenari
 	for i, n := range nodes {
 		nodes[i] = live.Node{API: ports.url(n.API), Admin: ports.url(n.Admin), Token: ports.token, Transport: ports.transport}
 	}
-	cluster, err := live.Connect(ctx, nodes)
+	cluster, err := connectTarget(ctx, cmd, name, nodes)
 	if err != nil {
-		return nil, nil, fmt.Errorf("the cluster is not responding: %w; 'make cluster' starts one", err)
-	}
-	if err := cluster.Fit(c.Config.Complete().Topology); err != nil {
 		return nil, nil, err
 	}
+	if err = cluster.Fit(c.Config.Complete().Topology); err == nil {
+		err = cluster.AwaitReady(ctx)
+	}
+	if err != nil {
+		return nil, nil, errors.Join(err, cluster.Close())
+	}
 	return cluster, func(passed bool) error {
-		if !passed {
-			return nil
+		if err := cluster.Close(); err != nil || !passed {
+			return err
 		}
 		if err := cluster.DeleteNamespace(ctx); err != nil { // only warn, because the run's result does not depend on the cleanup
 			fmt.Fprintf(cmd.ErrOrStderr(), "warning: could not delete the namespace of this run: %v\n", err)
 		}
 		return nil
-	}, cluster.AwaitReady(ctx)
+	}, nil
+}
+
+// connectTarget connects to running nodes.
+func connectTarget(ctx context.Context, cmd *cobra.Command, name string, nodes []live.Node) (cluster *live.Cluster, err error) {
+	realFaults, _ := cmd.Flags().GetBool("real-faults") // false for a command without that flag
+	if live.Compose(name) == nil {
+		cluster, err = live.Connect(ctx, nodes)
+	} else {
+		cluster, err = live.ConnectContainers(ctx, nodes, realFaults, func(what string) {
+			fmt.Fprintf(cmd.ErrOrStderr(), "cleaning up after an earlier run: %s\n", what)
+		})
+	}
+	if err != nil && !realFaults {
+		return nil, fmt.Errorf("the cluster is not responding: %w; 'make cluster' starts one", err)
+	}
+	return cluster, err
 }
 
 // listedNodes returns the addresses of the compose cluster, or those in a file. It does not contact
@@ -242,7 +273,7 @@ func readCases(path string, seed uint64, values map[string]string) ([]*scenario.
 	return all, nil
 }
 
-func newFaultPlan(c *scenario.Case, target string) faultPlan {
+func newFaultPlan(c *scenario.Case, target string, realFaults bool) faultPlan {
 	can := live.Check(c.Config)
 	for _, f := range c.Config.Faults {
 		if err := nodetest.Supported(f.Named(nil)); target == "dev" && len(can.Refused) == 0 && err != nil {
@@ -253,7 +284,11 @@ func newFaultPlan(c *scenario.Case, target string) faultPlan {
 	names := c.Config.NodeIDs()
 	for _, f := range c.Config.Faults {
 		f.At -= c.Config.Warmup
-		p.Faults = append(p.Faults, f.Describe(names))
+		text := f.Describe(names)
+		if realFaults {
+			text += " (" + cmp.Or(containers.Mechanism(f.Spec), "emulated") + ")"
+		}
+		p.Faults = append(p.Faults, text)
 	}
 	return p
 }

@@ -65,7 +65,7 @@ both 10 % and 2 ms. It is 13 if a run produced no latencies to compare.`,
 
 // runLocally runs a case of the named scenario on real nodes on this machine, and shows progress.
 func runLocally(ctx context.Context, cmd *cobra.Command, name string, c *scenario.Case) (*scenario.Run, error) {
-	if err := (faultPlans{newFaultPlan(c, "local")}).check(name); err != nil {
+	if err := (faultPlans{newFaultPlan(c, "local", false)}).check(name); err != nil {
 		return nil, err
 	}
 	tick := newTicker(cmd)

@@ -380,6 +380,9 @@ func targetFlags(cmd *cobra.Command) (line string) {
 			line += " --" + name + " " + quoted(f.Value.String())
 		}
 	}
+	if on, _ := cmd.Flags().GetBool("real-faults"); on {
+		line += " --real-faults"
+	}
 	return line
 }
 

@@ -167,12 +167,14 @@ var mayImport = map[string]importRule{
 	"cmd/internal/operate": {internal: []string{"cmd/internal/migrate", "store", "node", "node/client", "node/server/backup"}},
 	"cmd/internal/daemon":  {internal: []string{"node/server"}, external: []string{memlimit, "github.com/coreos/go-systemd/v22", zap}},
 	"cmd/internal/bench":   {internal: []string{"node/client"}, external: []string{hdr}},
+
+	"cmd/internal/containers": {internal: []string{"node/fault", "sim"}},
 	"cmd/internal/live": {
-		internal: []string{"cmd/internal/bench", "clock", "store", "gossip", "node", "node/profile", "node/bookmark", "node/chaos", "node/fault", "node/server/backup", "sim", "sim/plan", "sim/scenario", "node/client"},
+		internal: []string{"cmd/internal/bench", "cmd/internal/containers", "clock", "store", "gossip", "node", "node/profile", "node/bookmark", "node/chaos", "node/fault", "node/server/backup", "sim", "sim/plan", "sim/scenario", "node/client"},
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {
-		internal: []string{"cmd/internal/calibrate", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server", "node/wan", "sim", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage", "node/certs", "node/client", "node/nodetest", "node/version", "cmd/internal/daemon", "cmd/internal/operate", "node/server/auth"},
+		internal: []string{"cmd/internal/calibrate", "cmd/internal/containers", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server", "node/wan", "sim", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage", "node/certs", "node/client", "node/nodetest", "node/version", "cmd/internal/daemon", "cmd/internal/operate", "node/server/auth"},
 		external: []string{cobra, pflag, progressbar, zap},
 	},
 	"cmd/internal/e2e": {}, // tests alone

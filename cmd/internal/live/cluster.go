@@ -13,6 +13,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
+	"hearsay/cmd/internal/containers"
 	"hearsay/node/client"
 	"hearsay/node/profile"
 	"hearsay/sim"
@@ -37,10 +38,12 @@ type Cluster struct {
 	id    string
 	stop  func() error
 
+	containers *containers.Injector // nil if the nodes emulate all faults
+
 	lastNamespace string // the ID of the namespace that Run created
 }
 
-// Close stops the nodes that Start started.
+// Close stops the nodes that Start started, or removes the real faults from containers.
 func (c *Cluster) Close() error {
 	if c.stop == nil {
 		return nil

@@ -3,7 +3,8 @@
 // A [Cluster] is a scenario.Target, like the simulator: [Cluster.Run] takes a sim.Config, sends the
 // clients' operations over HTTP, injects the faults through the admin API, and returns what it
 // observed to the same checkers. [Start] runs each node of a scenario as a process on this machine, with
-// the scenario's delays, and [Connect] uses nodes that are already running.
+// the scenario's delays, and [Connect] uses nodes that are already running. [ConnectContainers] can
+// also inject real faults into them.
 //
 // The clients are those of the simulator (sim.Client), so they use the same keys at the same times. The
 // checkers require that a session has only one operation in flight, so a session skips the operations
@@ -14,7 +15,8 @@
 //
 //   - [Check] rejects an unsupported scenario, with the reason, before anything starts. It also lists
 //     what real nodes do differently from the simulator.
-//   - Each fault ends by itself, even if this process dies.
+//   - Each fault ends by itself, even if this process dies. The exceptions are real crashes and pauses,
+//     which the next run ends.
 //   - Each run has its own namespace, with the profile of the scenario.
 //   - After a failed run, the data and logs of started nodes are kept, and a running cluster keeps the
 //     namespace.

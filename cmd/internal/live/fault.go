@@ -12,6 +12,9 @@ import (
 func (c *Cluster) inject(ctx context.Context, f sim.Fault) error {
 	named := f.Named(c.names())
 	named.At, named.For = 0, max(f.For, time.Millisecond)
+	if c.containers != nil {
+		return c.containers.Inject(named)
+	}
 	return forAll(c.all, func(_ int, n Node) error {
 		return n.admin().Inject(ctx, named)
 	})
@@ -34,6 +37,12 @@ func (r *run) inject(ctx context.Context, f sim.Fault) error {
 }
 
 func (c *Cluster) heal(ctx context.Context) error {
+	if c.containers != nil {
+		if err := c.containers.Heal(); err != nil {
+			return err
+		}
+		return healStarting(ctx, c.all)
+	}
 	return forAll(c.all, func(_ int, n Node) error {
 		return n.admin().Heal(ctx)
 	})

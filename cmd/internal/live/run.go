@@ -312,7 +312,7 @@ func (r *run) observation() (*scenario.Observation, error) {
 		r.poll(ctx, machine) // pick up the last arrivals
 	}
 	backups, notes := r.backups()
-	notes = append(notes, Check(r.cfg).Differs...)
+	notes = slices.Concat(r.cluster.faultNotes(), notes, Check(r.cfg).Differs)
 	s := &r.result.Stats
 	var err error
 	if s.LostUpdates, err = r.lostUpdates(ctx); err != nil {

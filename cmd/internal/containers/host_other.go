@@ -1,0 +1,7 @@
+//go:build !linux
+
+package containers
+
+import "syscall"
+
+func ownProcessGroup() *syscall.SysProcAttr { return nil }

@@ -1,0 +1,343 @@
+package containers
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"hearsay/node/fault"
+	"hearsay/sim"
+)
+
+// An Injector injects faults into the containers of one cluster. It is safe for concurrent use.
+type Injector struct {
+	emulate Emulator
+	lock    net.Listener
+	stop    context.CancelFunc
+	watcher sync.WaitGroup
+
+	mu         sync.Mutex
+	containers []*container
+	active     []*active
+	log        log
+	err        error // the first error of the watcher
+}
+
+// An Emulator asks the node in container i to emulate f.
+type Emulator func(ctx context.Context, i int, f fault.Fault) error
+
+// An active is a fault that has begun. Its machine numbers are indexes into Injector.containers.
+type active struct {
+	sim.Fault
+	ends    time.Time
+	counter string // the name of its packet counter
+}
+
+const (
+	// interval is how often the Injector looks for faults that have ended and containers that have
+	// restarted.
+	interval = 100 * time.Millisecond
+	// emulateTimeout limits one attempt to send emulated faults to a node.
+	emulateTimeout = 10 * time.Second
+)
+
+// Open finds the containers that publish the given ports on the host, one for each port. It removes the
+// faults that an earlier Injector left behind, and returns a description of each. It returns
+// an error that says what is missing if real faults are not possible on this machine.
+func Open(ports []string, emulate Emulator) (in *Injector, leftovers []string, err error) {
+	if err := checkHost(); err != nil {
+		return nil, nil, err
+	}
+	// The kernel releases an abstract socket when its process dies, and like the published ports it
+	// belongs to one network namespace.
+	lock, err := net.Listen("unix", "@hearsay-real-faults-"+ports[0])
+	if errors.Is(err, syscall.EADDRINUSE) {
+		return nil, nil, errors.New("another run is injecting real faults into this cluster; wait until it ends")
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("lock the cluster: %w", err)
+	}
+	in = &Injector{emulate: emulate, lock: lock}
+	if leftovers, err = in.adopt(ports); err != nil {
+		return nil, nil, errors.Join(err, lock.Close())
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	in.stop = stop
+	in.watcher.Go(func() { in.watch(ctx) })
+	return in, leftovers, nil
+}
+
+// adopt finds the containers and removes all faults from them.
+func (in *Injector) adopt(ports []string) (leftovers []string, err error) {
+	found, err := find(ports)
+	if err != nil {
+		return nil, err
+	}
+	for _, i := range found {
+		c := &container{inspection: i, killed: !i.isUp()}
+		in.containers = append(in.containers, c)
+		if c.killed {
+			leftovers = append(leftovers, "started "+c.name()+", which had been killed")
+			continue
+		}
+		if err := c.check(); err != nil {
+			return nil, err
+		}
+		if c.isPaused() {
+			leftovers = append(leftovers, "resumed "+c.name()+", which had been paused")
+		}
+		counters, err := c.counters()
+		if err != nil {
+			return nil, err
+		}
+		if len(counters) > 0 {
+			leftovers = append(leftovers, "removed the nftables rules of "+c.name())
+		}
+	}
+	if leftovers == nil {
+		return nil, nil
+	}
+	return leftovers, in.restore()
+}
+
+// Inject begins f, which lasts for f.For. A real fault is in force when Inject returns. An emulated fault
+// is sent to each node as soon as its container runs, and again whenever the container restarts.
+func (in *Injector) Inject(f fault.Fault) error {
+	asked := time.Now()
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	resolved, err := sim.ResolveFault(f, in.names())
+	if err != nil {
+		return err
+	}
+	now := time.Now()
+	a := &active{Fault: resolved, ends: now.Add(f.For), counter: fmt.Sprint("fault", len(in.log.faults)+1)}
+	in.active = append(in.active, a)
+	err = in.reconcile(now)
+	in.log.addFault(a, time.Since(asked))
+	return cmp.Or(in.err, err)
+}
+
+// Heal ends all real faults, and stops sending the emulated ones to nodes. It also fails if the Injector
+// could not end or reapply a fault earlier.
+func (in *Injector) Heal() error {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return errors.Join(in.err, in.restore())
+}
+
+// Close ends all real faults and releases the cluster.
+func (in *Injector) Close() error {
+	in.stop()
+	in.watcher.Wait()
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return errors.Join(in.restore(), in.lock.Close())
+}
+
+// Notes describes the faults so far: which were real, what they did, and which were emulated. The counts
+// of packets are complete only after Heal.
+func (in *Injector) Notes() []string {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return in.log.notes()
+}
+
+func (in *Injector) watch(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(interval):
+		}
+		in.mu.Lock()
+		if len(in.active) > 0 && in.err == nil {
+			in.err = in.reconcile(time.Now())
+		}
+		in.mu.Unlock()
+	}
+}
+
+// reconcile changes the containers to match the faults that are active at the time now.
+func (in *Injector) reconcile(now time.Time) error {
+	in.active = slices.DeleteFunc(in.active, func(f *active) bool { return f.ends.Before(now) })
+	if slices.ContainsFunc(in.containers, func(c *container) bool { return !c.killed && !c.isVisible() }) {
+		if err := in.refresh(); err != nil {
+			return err
+		}
+	}
+	for _, step := range []func() error{in.kill, in.start, in.writeRules, in.pause, in.resume, in.sendEmulated} {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// restore ends all faults and deletes our tables. It carries on after an error, to undo what it can.
+func (in *Injector) restore() error {
+	in.active = nil
+	return errors.Join(in.refresh(), in.start(), in.resume(), in.each(func(_ int, c *container) error {
+		err := errors.Join(in.collect(c), c.write(removeTable))
+		c.rules, c.emulated = "", nil
+		return err
+	}))
+}
+
+// refresh asks Docker for the state of all containers.
+func (in *Injector) refresh() error {
+	var ids []string
+	for _, c := range in.containers {
+		ids = append(ids, c.ID)
+	}
+	all, err := inspect(ids)
+	for i, now := range all {
+		c := in.containers[i]
+		if now.State.Pid != c.State.Pid {
+			if c.incarnation = (incarnation{starting: true}); c.isUp() && !c.killed {
+				in.log.stopped = append(in.log.stopped, c.name())
+			}
+		}
+		c.inspection = now
+	}
+	return err
+}
+
+func (in *Injector) kill() error {
+	return in.change("kill", func(i int, c *container) bool {
+		if !c.isUp() || !hits[fault.ProcCrash](in.active, i) {
+			return false
+		}
+		in.err = cmp.Or(in.err, in.collect(c)) // the counters disappear with the container
+		c.killed = true
+		return true
+	})
+}
+
+// start restarts the killed containers whose faults have ended. Their restart policy does not, because
+// Docker treats `docker kill` as a deliberate stop.
+func (in *Injector) start() error {
+	err := in.change("start", func(i int, c *container) bool { return c.killed && !hits[fault.ProcCrash](in.active, i) })
+	for _, c := range in.containers {
+		c.killed = c.killed && !c.isUp()
+	}
+	return err
+}
+
+func (in *Injector) pause() error {
+	return in.change("pause", func(i int, c *container) bool {
+		return c.isUp() && !c.isPaused() && hits[fault.ProcPause](in.active, i)
+	})
+}
+
+func (in *Injector) resume() error {
+	return in.change("unpause", func(i int, c *container) bool { return c.isPaused() && !hits[fault.ProcPause](in.active, i) })
+}
+
+// hits reports whether one of the faults has the type T and affects container i.
+func hits[T fault.Spec](faults []*active, i int) bool {
+	return slices.ContainsFunc(faults, func(f *active) bool { return fault.Is[T](f.Spec) && slices.Contains(f.On, i) })
+}
+
+// change runs a docker command on the containers that need it.
+func (in *Injector) change(command string, needs func(int, *container) bool) error {
+	args := []string{command}
+	for i, c := range in.containers {
+		if needs(i, c) {
+			args = append(args, c.ID)
+		}
+	}
+	if len(args) == 1 {
+		return nil
+	}
+	_, err := docker(args...)
+	return errors.Join(err, in.refresh())
+}
+
+// writeRules updates the rules of all containers. Those with an empty namespace come first, because the
+// others accept their packets again afterwards.
+func (in *Injector) writeRules() error {
+	addresses := make([][]string, len(in.containers))
+	for i, c := range in.containers {
+		if c.isUp() {
+			addresses[i] = c.addresses()
+		}
+	}
+	for _, onlyEmpty := range []bool{true, false} {
+		err := in.each(func(i int, c *container) error {
+			if onlyEmpty && c.rules != "" {
+				return nil
+			}
+			return c.write(script(in.active, i, addresses))
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sendEmulated sends each running node the emulated faults that it does not have. A node that is still
+// starting gets them in a later round.
+func (in *Injector) sendEmulated() error {
+	return in.each(func(i int, c *container) error {
+		ctx, cancel := context.WithTimeout(context.Background(), emulateTimeout)
+		defer cancel()
+		for _, f := range in.active {
+			if Mechanism(f.Spec) != "" || c.isPaused() || slices.Contains(c.emulated, f) {
+				continue
+			}
+			named := f.Named(in.names())
+			named.For = max(time.Until(f.ends), time.Millisecond)
+			if err := in.emulate(ctx, i, named); err != nil {
+				if c.starting {
+					return nil
+				}
+				return fmt.Errorf("%s: %w", f.Spec.Kind().Name, err)
+			}
+			c.emulated, c.starting = append(c.emulated, f), false
+		}
+		return nil
+	})
+}
+
+// collect adds the packet counters of c to the log. Call it only just before they disappear.
+func (in *Injector) collect(c *container) error {
+	if c.rules == "" {
+		return nil
+	}
+	counters, err := c.counters()
+	in.log.addPackets(counters)
+	return err
+}
+
+// each calls f concurrently for the containers that are up. It ignores the errors of containers that
+// have stopped in the meantime, because the next round deals with them.
+func (in *Injector) each(f func(int, *container) error) error {
+	errs := make([]error, len(in.containers))
+	var calls sync.WaitGroup
+	for i, c := range in.containers {
+		if c.isUp() {
+			calls.Go(func() {
+				if err := f(i, c); err != nil && c.isVisible() {
+					errs[i] = fmt.Errorf("%s: %w", c.name(), err)
+				}
+			})
+		}
+	}
+	calls.Wait()
+	return errors.Join(errs...)
+}
+
+func (in *Injector) names() (all []string) {
+	for _, c := range in.containers {
+		all = append(all, c.name())
+	}
+	return all
+}

@@ -1,0 +1,99 @@
+package containers
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// A log records what an Injector did.
+type log struct {
+	faults  []*active
+	slowest time.Duration // the longest time until a real fault was in force
+	stopped []string      // the containers that stopped without a fault
+
+	mu      sync.Mutex        // guards packets, which all containers update at once
+	packets map[string]uint64 // by the name of a fault's counter
+}
+
+func (l *log) addFault(f *active, took time.Duration) {
+	l.faults = append(l.faults, f)
+	if Mechanism(f.Spec) != "" {
+		l.slowest = max(l.slowest, took)
+	}
+}
+
+func (l *log) addPackets(counters map[string]uint64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.packets == nil {
+		l.packets = map[string]uint64{}
+	}
+	for name, n := range counters {
+		l.packets[name] += n
+	}
+}
+
+func (l *log) notes() []string {
+	var kinds, actual, emulated []string
+	byKind := map[string][]*active{}
+	for _, f := range l.faults {
+		kind := f.Spec.Kind().Name
+		if byKind[kind] == nil {
+			kinds = append(kinds, kind)
+		}
+		byKind[kind] = append(byKind[kind], f)
+	}
+	for _, kind := range kinds {
+		if how := Mechanism(byKind[kind][0].Spec); how == "" {
+			emulated = append(emulated, kind)
+		} else {
+			actual = append(actual, fmt.Sprintf("%s (%s%s)", kind, how, l.matches(byKind[kind])))
+		}
+	}
+	notes := []string{
+		"real faults: " + cmp.Or(strings.Join(actual, ", "), "none"),
+		"emulated by the nodes: " + strings.Join(append(emulated, "the delays between regions"), ", "),
+	}
+	if slices.ContainsFunc(l.faults, l.isOneWay) {
+		notes = append(notes, "a real one-way partition stalls TCP in both directions, because it also drops acknowledgements; only UDP still flows the other way")
+	}
+	if l.slowest > time.Second {
+		notes = append(notes, fmt.Sprintf("real faults took up to %v to come into force: this machine is too busy for exact times", l.slowest.Round(100*time.Millisecond)))
+	}
+	if l.stopped != nil {
+		notes = append(notes, "containers stopped although no fault killed them: "+strings.Join(slices.Compact(slices.Sorted(slices.Values(l.stopped))), ", "))
+	}
+	return notes
+}
+
+// matches says how many packets the rules of some faults matched, or returns "" if they have no rules.
+func (l *log) matches(faults []*active) string {
+	if !faults[0].needsRules() {
+		return ""
+	}
+	var packets, idle uint64
+	for _, f := range faults {
+		if packets += l.packets[f.counter]; l.packets[f.counter] == 0 {
+			idle++
+		}
+	}
+	text := fmt.Sprintf(" stopped %d packets", packets)
+	if idle > 0 && packets > 0 {
+		text += fmt.Sprintf(", but none for %d of %d faults", idle, len(faults))
+	}
+	return text
+}
+
+// isOneWay reports whether f blocks a link, and no simultaneous fault blocks the opposite direction.
+func (l *log) isOneWay(f *active) bool {
+	if !f.blocks() || f.From == nil {
+		return false
+	}
+	return !slices.ContainsFunc(l.faults, func(g *active) bool {
+		return g.blocks() && g.ends.Sub(f.ends).Abs() < time.Second && slices.Equal(g.From, f.To) && slices.Equal(g.To, f.From)
+	})
+}
