@@ -44,7 +44,9 @@ const (
 	// restarted.
 	interval = 100 * time.Millisecond
 	// emulateTimeout limits one attempt to send emulated faults to a node.
-	emulateTimeout = 10 * time.Second
+	emulateTimeout = 30 * time.Second
+	// maxAttempts is how often a docker command is tried.
+	maxAttempts = 5
 )
 
 // Open finds the containers that publish the given ports on the host, one for each port. It removes the
@@ -214,7 +216,9 @@ func (in *Injector) kill() error {
 		if !c.isUp() || !hits[fault.ProcCrash](in.active, i) {
 			return false
 		}
-		in.err = cmp.Or(in.err, in.collect(c)) // the counters disappear with the container
+		if !c.killed && c.isVisible() {
+			in.err = cmp.Or(in.err, in.collect(c)) // the counters disappear with the container
+		}
 		c.killed = true
 		return true
 	})
@@ -223,7 +227,9 @@ func (in *Injector) kill() error {
 // start restarts the killed containers whose faults have ended. Their restart policy does not, because
 // Docker treats `docker kill` as a deliberate stop.
 func (in *Injector) start() error {
-	err := in.change("start", func(i int, c *container) bool { return c.killed && !hits[fault.ProcCrash](in.active, i) })
+	err := in.change("start", func(i int, c *container) bool {
+		return c.killed && !c.isUp() && !hits[fault.ProcCrash](in.active, i)
+	})
 	for _, c := range in.containers {
 		c.killed = c.killed && !c.isUp()
 	}
@@ -245,19 +251,27 @@ func hits[T fault.Spec](faults []*active, i int) bool {
 	return slices.ContainsFunc(faults, func(f *active) bool { return fault.Is[T](f.Spec) && slices.Contains(f.On, i) })
 }
 
-// change runs a docker command on the containers that need it.
-func (in *Injector) change(command string, needs func(int, *container) bool) error {
-	args := []string{command}
-	for i, c := range in.containers {
-		if needs(i, c) {
-			args = append(args, c.ID)
+// change runs a docker command on the containers that need it. It makes several attempts, because a
+// container may stop in the meantime, and because a busy machine can fail to freeze a process in time.
+func (in *Injector) change(command string, needs func(int, *container) bool) (err error) {
+	for attempt := 0; ; attempt++ {
+		args := []string{command}
+		for i, c := range in.containers {
+			if needs(i, c) {
+				args = append(args, c.ID)
+			}
+		}
+		if len(args) == 1 {
+			return nil
+		}
+		if attempt == maxAttempts {
+			return err
+		}
+		_, err = docker(args...)
+		if refreshErr := in.refresh(); err == nil || refreshErr != nil {
+			return errors.Join(err, refreshErr)
 		}
 	}
-	if len(args) == 1 {
-		return nil
-	}
-	_, err := docker(args...)
-	return errors.Join(err, in.refresh())
 }
 
 // writeRules updates the rules of all containers. Those with an empty namespace come first, because the
