@@ -27,7 +27,7 @@ func TestRules(t *testing.T) {
 	addresses := [][]string{{self}, {one}, {two}, {bystander}}
 	peer, client := listen(t, peerPort), listen(t, 8701)
 	begin := func(name string, lasts time.Duration, spec fault.Spec, from, to int) *active {
-		return &active{sim.Fault{Spec: spec, From: []int{from}, To: []int{to}}, time.Now().Add(lasts), name}
+		return &active{sim.Fault{Spec: spec, From: []int{from}, To: []int{to}}, time.Now().Add(lasts), "fault_" + name}
 	}
 	apply := func(faults ...*active) {
 		t.Helper()
@@ -102,7 +102,7 @@ func TestRules(t *testing.T) {
 		}
 		return all
 	}
-	if got := counters(); got["cut"] != 2 || got["half"] != uint64(100-arrived) || got["reset"] != 1 {
+	if got := counters(); got["fault_cut"] != 2 || got["fault_half"] != uint64(100-arrived) || got["fault_reset"] != 1 {
 		t.Errorf("the counters are %v, want 2 for cut, %d for half and 1 for reset", got, 100-arrived)
 	}
 	if _, err := run(removeTable, "nft", "--file", "-"); err != nil || len(counters()) > 0 {
