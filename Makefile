@@ -182,6 +182,7 @@ test-programs:
 	@$(call conda,helm,kubernetes-helm)
 	@[ "$$(uname)" != Linux ] || { $(call need,nft,nftables); }
 	@[ "$$(uname)" != Linux ] || { $(call need,ip,iproute2); }
+	@$(call need,openssl,openssl)
 
 $(GOTESTSUM):
 	GOBIN=$(CURDIR)/.cache/bin go install gotest.tools/gotestsum@$(GOTESTSUM_VERSION)
