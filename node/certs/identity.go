@@ -125,9 +125,6 @@ func Explain(err error) error {
 		}
 	}
 	if unknown, ok := errors.AsType[x509.UnknownAuthorityError](err); ok && unknown.Cert != nil {
-		if cause := unknown.Error(); cause != (x509.UnknownAuthorityError{}).Error() { // such as an expired CA
-			return fmt.Errorf("%w: %s", ErrOtherCA, cause)
-		}
 		return fmt.Errorf("%w: its issuer is %.100q", ErrOtherCA, unknown.Cert.Issuer.String())
 	}
 	if _, ok := errors.AsType[x509.HostnameError](err); ok {

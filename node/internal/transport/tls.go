@@ -129,6 +129,7 @@ func (t *Transport) dialTLS(ctx context.Context, conn net.Conn) (net.Conn, error
 func (t *Transport) logHandshake(conn net.Conn, err error) {
 	message := "a TLS handshake on the peer port failed"
 	_, plain := errors.AsType[tls.RecordHeaderError](err)
+	op, _ := errors.AsType[*net.OpError](err)
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, net.ErrClosed),
 		errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, syscall.ECONNRESET):
@@ -139,6 +140,8 @@ func (t *Transport) logHandshake(conn net.Conn, err error) {
 		message = "rejected a peer whose certificate is from another CA"
 	case errors.Is(err, certs.ErrNoPeerName), errors.Is(err, certs.ErrUsage):
 		message = "rejected a peer whose certificate is not that of a node"
+	case op != nil && op.Op == "remote error": // a TLS alert
+		message = "the other end of a peer connection rejected this node; its log says why"
 	case plain:
 		message, err = "rejected a connection without TLS", errNoTLS
 	}
@@ -164,9 +167,14 @@ func (t *Transport) closeWhenDistrusted(conn net.Conn) (stop func()) {
 	}
 }
 
-// checkTrust implements closeWhenDistrusted.
+// checkTrust implements closeWhenDistrusted. It also reports that this node's
+// own certificate has expired, because otherwise only its peers could say so.
 func (t *Transport) checkTrust() {
 	id, now := t.cfg.Identity(), time.Now()
+	if now.After(id.Expires) || now.After(id.CAExpires) {
+		t.limitedLog.Error("this node's certificate or its CA has expired, so peers and clients reject it: renew it",
+			zap.Time("expires", id.Expires), zap.Time("ca_expires", id.CAExpires))
+	}
 	distrusted := make(map[net.Conn]error)
 	t.mu.Lock()
 	for conn, chains := range t.trusted {

@@ -256,6 +256,20 @@ func TestStreamEndsWhenItsCertificateExpires(t *testing.T) {
 	}
 }
 
+func TestNodeReportsItsOwnExpiry(t *testing.T) {
+	id := newCA(t).identity(t)
+	id.Expires = time.Now()
+	log, logs := observed()
+	cfg := config("a")
+	secured(id)(&cfg)
+	cfg.Log, cfg.ProbeInterval = log, 10*time.Millisecond
+	a := open(t, cfg)
+	awaitLine(t, logs, "this node's certificate or its CA has expired")
+
+	exchange(t, tls.Client(dial(t, a.Addr()), newCA(t).identity(t).Dial), nil)
+	awaitLine(t, logs, "rejected this node")
+}
+
 func TestStreamsEndWhenTheirCAIsRemoved(t *testing.T) {
 	previous, next := newCA(t), newCA(t)
 	var ids [2]atomic.Pointer[certs.Identity]
