@@ -26,7 +26,8 @@ ask the monitor ports instead, which needs no token and suits the health check o
 		ctx, stop := untilStopped(cmd.Context())
 		defer stop()
 		check := func() error { return operate.Ready(ctx, port.admins()) }
-		if monitors.hosts != nil {
+		// HEARSAY_MONITOR is the address on which a node listens, so it must not replace --admin here.
+		if monitors.hosts != nil && cmd.Flags().Lookup("monitor").Annotations[fromEnv] == nil {
 			check = func() error { return operate.Probe(ctx, monitors.admins()) }
 		}
 		if err := newRetry(cmd, *wait).Do(ctx, check); err != nil {
