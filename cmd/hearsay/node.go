@@ -62,6 +62,7 @@ SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately.
 	cmd.Flags().StringVar(&cfg.Record, "record", "", "directory in which the node records its last minutes for 'hearsay sim replay'; it must be on the same file system as --data")
 	cmd.Flags().DurationVar(&cfg.ShutdownDelay, "shutdown-delay", 0, "how long a stopping node keeps serving clients while /readyz fails, so that load balancers can react")
 	cmd.Flags().Bool("stay-after-drain", false, "keep running, without being ready, after 'hearsay cluster drain'; use this if a supervisor such as Kubernetes would restart the node, which would then join again")
+	cmd.Flags().BoolVar(&cfg.AccessLog, "access-log", false, "log each client request at level info, with its key but without its value")
 	var faults chaosFlags
 	faults.add(cmd)
 	check := addNodeFlags(cmd, &cfg, "info")
@@ -73,6 +74,9 @@ SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately.
 		}
 		if err := check(cmd); err != nil {
 			return err
+		}
+		if cfg.AccessLog && !cfg.Log.Core().Enabled(zap.InfoLevel) {
+			return usageError("--access-log needs --log-level info or debug")
 		}
 		cfg.DiskReserve, cfg.Ballast = *reserve<<20, *ballast<<20
 		if err := cfg.Validate(); err != nil {

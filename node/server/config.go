@@ -100,6 +100,10 @@ type Config struct {
 	// few minutes of input; see package record.
 	Record string
 
+	// AccessLog makes the node write a line to Log for each client request, at
+	// level info.
+	AccessLog bool
+
 	Clock Clock
 	Log   *zap.Logger
 }

@@ -84,7 +84,7 @@ func (s *Server) newClientHandler() http.Handler {
 		Report: report, CreateNamespaces: s.cfg.CreateNamespaces,
 	}
 	port := rejectOtherSites(api.ClientPort(rest.New(s, opt), binding.New(s, opt)))
-	return api.Measure(s.gate.protect(clientPort, port), s.metrics.addRequest)
+	return api.Measure(s.gate.protect(clientPort, port), s.observeRequests())
 }
 
 // Gateway returns a handler that serves the client APIs itself, and passes all

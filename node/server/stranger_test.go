@@ -223,6 +223,9 @@ var (
 		"POST /admin/v1/restore":       onlyAdmin,
 		"GET /admin/v1/chaos/faults":   "metrics",
 		"GET /admin/v1/chaos/arrivals": "read",
+		"GET /debug/pprof/":            onlyAdmin,
+		"GET /debug/pprof/profile":     onlyAdmin,
+		"GET /debug/pprof/trace":       onlyAdmin,
 		"/admin/v1/chaos/":             onlyAdmin,
 	}
 	monitorAccess = map[string]string{
@@ -240,7 +243,7 @@ func requestFor(route, namespace string) string {
 		route = "POST " + route
 	}
 	path := strings.NewReplacer("{account}", "a", "{id}", namespace, "{key}", "k", "{$}", "", "{file}", "app.js")
-	return path.Replace(route) + "?wait=invalid&namespace=" + namespace + "&key=k"
+	return path.Replace(route) + "?wait=invalid&seconds=1&namespace=" + namespace + "&key=k"
 }
 
 // Every route of every port is tried with no token, with wrong tokens and with each scope.

@@ -1,5 +1,5 @@
 // Package admin implements the HTTP API of a node's admin port: status,
-// cluster operations, backups and fault injection.
+// cluster operations, backups, profiles and fault injection.
 //
 // The handlers only translate requests into calls to a Source, which
 // node/server implements. Package node/client defines the paths and the JSON
@@ -28,6 +28,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/pprof"
 	"slices"
 	"time"
 
@@ -88,6 +89,9 @@ func New(s Source, opt Options) *auth.Mux {
 	mux.HandleFunc("DELETE "+client.DrainPath, auth.NeedAdmin, h.drain)
 	mux.HandleFunc("GET "+client.BackupPath, auth.NeedAdmin, h.backup)
 	mux.HandleFunc("POST "+client.RestorePath, auth.NeedAdmin, h.restore)
+	mux.HandleFunc("GET /debug/pprof/", auth.NeedAdmin, pprof.Index) // also serves the named profiles, such as heap
+	mux.HandleFunc("GET /debug/pprof/profile", auth.NeedAdmin, pprof.Profile)
+	mux.HandleFunc("GET /debug/pprof/trace", auth.NeedAdmin, pprof.Trace)
 	if opt.Page != nil {
 		mux.Handle("GET /{$}", auth.NeedToken, opt.Page)
 		mux.Handle("GET /{file}", auth.NeedToken, opt.Page)

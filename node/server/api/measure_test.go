@@ -14,7 +14,7 @@ func TestMeasureSeesErrors(t *testing.T) {
 	for _, reason := range []string{"Service Unavailable", "The disk is full."} {
 		seen := make(chan Answered, 1)
 		fail := func(w http.ResponseWriter, _ *http.Request) { WriteError(w, &kv.Error{Status: 503, Reason: reason}) }
-		port := httptest.NewServer(Measure(http.HandlerFunc(fail), func(a Answered, _ time.Duration) { seen <- a }))
+		port := httptest.NewServer(Measure(http.HandlerFunc(fail), func(_ *http.Request, a Answered, _ time.Duration) { seen <- a }))
 		defer port.Close()
 		answer, err := port.Client().Head(port.URL + "/client/v4/")
 		if err != nil {

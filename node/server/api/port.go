@@ -64,7 +64,7 @@ type Answered struct {
 }
 
 // Measure wraps the handler of a client port to call done after each request.
-func Measure(port http.Handler, done func(a Answered, took time.Duration)) http.Handler {
+func Measure(port http.Handler, done func(r *http.Request, a Answered, took time.Duration)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		start, answer := time.Now(), &statusWriter{w, http.StatusOK}
 		port.ServeHTTP(answer, r)
@@ -79,7 +79,7 @@ func Measure(port http.Handler, done func(a Answered, took time.Duration)) http.
 		case http.MethodGet, http.MethodPut, http.MethodPost, http.MethodDelete:
 			a.Method = r.Method
 		}
-		done(a, time.Since(start))
+		done(r, a, time.Since(start))
 	})
 }
 
