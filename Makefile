@@ -128,12 +128,12 @@ COMPOSE = $(shell docker compose version >/dev/null 2>&1 && echo docker compose 
 
 # SIZE=large has five regions of three nodes.
 SIZE  :=
-NODES  = $$($(COMPOSE) --profile large ps --services --filter status=running | grep -vx -e proxy -e init)
+NODES  = $$($(COMPOSE) --profile large ps --services --filter status=running | grep -vx -e proxy -e init -e prometheus -e grafana)
 
 image: build
 	docker build --quiet --file deploy/binary.Dockerfile --tag hearsay bin
 
-cluster: image ## six nodes in containers, or 15 with SIZE=large; needs Docker
+cluster: image ## six nodes and a load balancer in containers, or 15 nodes with SIZE=large; needs Docker
 	$(COMPOSE) $(if $(SIZE),--profile $(SIZE)) up --detach
 	bin/hearsay cluster ready --wait 2m --admin compose$(if $(SIZE),-$(SIZE))
 
@@ -144,7 +144,7 @@ cluster-roll: image ## replace them by a new build, one after another
 	done
 
 cluster-down: ## stop them, and remove their data
-	$(COMPOSE) --profile large --profile proxy down --volumes
+	$(COMPOSE) --profile large --profile monitoring down --volumes
 
 cluster-test: export PROJECT = hearsay-test
 cluster-test: build ## such a cluster under faults; starts a container engine if none runs
@@ -152,6 +152,7 @@ cluster-test: build ## such a cluster under faults; starts a container engine if
 	@docker compose version >/dev/null 2>&1 || { $(call need,docker-compose,docker-compose); }
 	@$(call need,haproxy,haproxy)
 	@$(call need,nft,nftables)
+	@$(call need,prometheus,prometheus)
 	@$(call need,curl,curl)
 	go mod download # the test vendors all modules, and may have no network
 	@COMPOSE="$(COMPOSE)" deploy/cluster-test
@@ -163,6 +164,11 @@ kubernetes-test: build ## the Helm chart on the current kubectl context; IMAGE=r
 	@$(call need,curl,curl)
 	@$(call need,jq,jq)
 	deploy/kubernetes-test
+
+.PHONY: monitoring-test
+monitoring-test: ## five faults fire their alerts in a real Prometheus, and the runbook fixes them; not in CI
+	@$(call need,prometheus,prometheus)
+	go test -vet=off ./cmd/hearsay -run '^TestRunbook$$' -count=1 -timeout $(TIMEOUT) -v -drill
 
 # The two slowest packages start first, so that the others run beside them.
 test: $(GOTESTSUM) ## the quick tests, which need only Go; ARGS="-run TestName"
@@ -176,6 +182,7 @@ test-long: $(GOTESTSUM) test-programs ## only the Go tests that 'make test' skip
 test-programs:
 	@$(call need,npm,npm)
 	@$(call need,chromium,chromium)
+	@$(call need,prometheus,prometheus)
 	@$(call need,clojure,clojure default-jre-headless)
 	@$(call need,curl,curl)
 	@$(call need,redis-server,redis-server)

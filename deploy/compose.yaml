@@ -1,5 +1,6 @@
-# Three regions of two nodes, with the network delays between AWS regions. 'make cluster' builds the image
-# and starts them. Use this only for experiments, because fault injection is enabled and nothing is encrypted.
+# Three regions of two nodes, with the network delays between AWS regions, behind a load balancer. 'docker compose up'
+# builds the image if there is none; 'make cluster' builds it faster, with the Go on this machine. Use this only for
+# experiments, because fault injection is enabled and nothing is encrypted.
 #
 #   client ports    127.0.0.1:8711 to 8716, one for each node
 #   admin ports     127.0.0.1:8721 to 8726
@@ -8,6 +9,8 @@
 #
 # With --profile large there are five regions of three nodes. The nine additional nodes have the client
 # ports 8731 to 8739, the admin ports 8741 to 8749 and the monitor ports 8761 to 8769.
+#
+# --profile monitoring adds Prometheus on 127.0.0.1:9090 and Grafana on 127.0.0.1:3000.
 x-node: &node
   image: hearsay
   environment:
@@ -47,6 +50,7 @@ services:
   # a second cluster, even if the volumes of all nodes have been lost.
   init:
     image: hearsay
+    build: {context: .., dockerfile: deploy/Dockerfile, args: [GO_IMAGE, COMMIT]} # the nodes use the same image
     command: [cluster, init, "--admin=us-east-1:8703", --wait=2m, --marker=/data/initialized]
     volumes: ["init:/data"]
     read_only: true
@@ -135,12 +139,33 @@ services:
   # The load balancer sends each request to a ready node of the port's region.
   proxy:
     image: ${PROXY_IMAGE:-haproxy:3.2}
-    profiles: [proxy]
     ports: ["127.0.0.1:8701-8703:8701-8703"]
     volumes: ["./haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro"]
     restart: unless-stopped
 
+  # These two start only with --profile monitoring.
+  prometheus:
+    image: ${PROMETHEUS_IMAGE:-prom/prometheus:v3.5.0}
+    profiles: [monitoring]
+    command: [--config.file=/etc/hearsay/prometheus-compose.yaml, --storage.tsdb.path=/prometheus]
+    ports: ["127.0.0.1:9090:9090"]
+    volumes: ["./monitoring:/etc/hearsay:ro", "prometheus:/prometheus"]
+    restart: unless-stopped
+  grafana:
+    image: grafana/grafana:12.1.0
+    profiles: [monitoring]
+    environment:
+      GF_AUTH_ANONYMOUS_ENABLED: "true"
+      GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/dashboards/hearsay.json
+    ports: ["127.0.0.1:3000:3000"]
+    volumes:
+      - ./monitoring/grafana/datasources.yaml:/etc/grafana/provisioning/datasources/hearsay.yaml:ro
+      - ./monitoring/grafana/dashboards.yaml:/etc/grafana/provisioning/dashboards/hearsay.yaml:ro
+      - ./monitoring/grafana/hearsay.json:/etc/grafana/dashboards/hearsay.json:ro
+    restart: unless-stopped
+
 volumes:
+  prometheus:
   init:
   us-east-1:
   us-east-2:

@@ -37,7 +37,7 @@ func newProcesses(t *testing.T, names ...string) []*nodeProcess {
 	var nodes []*nodeProcess
 	var join []string
 	for _, name := range names {
-		region, _, _ := strings.Cut(name, "-")
+		region := strings.TrimRight(name, "-0123456789")
 		v := &nodeProcess{args: []string{"node", "--ballast", "0", "--cluster", "shop", "--region", region, "--name", name, "--data", t.TempDir(), "--output", "json"}}
 		v.reservePorts(t)
 		v.ready.Name = name

@@ -45,11 +45,7 @@ func TestDocumentedCommands(t *testing.T) {
 					}
 					continue
 				}
-				for _, step := range strings.Split("\n"+body, "\n$ ")[1:] {
-					command := docCommand.FindString(step)
-					sh.run(t, command, step[len(command):])
-					commands++
-				}
+				commands += sh.runBlock(t, body)
 			}
 			if commands == 0 {
 				t.Error("the page has no commands")
@@ -72,11 +68,12 @@ type docShell struct {
 	// host replaces 127.0.0.1. It is a random loopback address, so the documented ports are free
 	// even while other tests or a real 'hearsay dev' are running.
 	host string
+	env  []string // additional variables for the commands
 }
 
 func newDocShell(t *testing.T) docShell {
 	t.Helper()
-	sh := docShell{t.TempDir(), fmt.Sprintf("127.%d.%d.1", 1+rand.N(250), rand.N(250))}
+	sh := docShell{dir: t.TempDir(), host: fmt.Sprintf("127.%d.%d.1", 1+rand.N(250), rand.N(250))}
 	listener, err := net.Listen("tcp", sh.host+":0")
 	if err != nil {
 		t.Skipf("this system has only one loopback address: %v", err)
@@ -92,6 +89,17 @@ func newDocShell(t *testing.T) docShell {
 		}
 	}
 	return sh
+}
+
+// runBlock runs the commands of a console block, and returns their number.
+func (sh docShell) runBlock(t *testing.T, body string) int {
+	t.Helper()
+	steps := strings.Split("\n"+body, "\n$ ")[1:]
+	for _, step := range steps {
+		command := docCommand.FindString(step)
+		sh.run(t, command, step[len(command):])
+	}
+	return len(steps)
 }
 
 // run runs a command, and fails the test unless it prints the lines in shown.
@@ -159,6 +167,7 @@ func (sh docShell) command(ctx context.Context, line string) *exec.Cmd {
 	cmd.Dir = sh.dir
 	cmd.Env = append(os.Environ(), asMain+"=1", "PATH="+sh.dir+":"+os.Getenv("PATH"), "TMPDIR="+sh.dir, "HEARSAY_REPORT=",
 		"HEARSAY_LISTEN="+sh.host+":8700", "HEARSAY_ADMIN="+sh.host+":8700", "HEARSAY_API="+sh.host+":8701")
+	cmd.Env = append(cmd.Env, sh.env...)
 	return cmd
 }
 
