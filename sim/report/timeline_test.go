@@ -52,7 +52,5 @@ assert: [{always: contract}]
 
 func timelineOf(t *testing.T, text string) *report.Timeline {
 	t.Helper()
-	made := &report.Report{}
-	made.Add(runScenario(t, text, 1), 0, "", nil)
-	return made.Runs[0].Timeline
+	return newReport("", runScenario(t, text, 1)).Runs[0].Timeline
 }

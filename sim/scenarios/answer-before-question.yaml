@@ -3,7 +3,8 @@ name: answer-before-question
 doc: >
   Ann writes a question. Bob reads it and answers in another region. Can Carol, in a third one, see
   the answer without the question? Without bookmarks yes, with them never.
-time: {run: 40s}
+seeds: {from: 1, count: 3}
+time: {run: 15s}
 vary: {token: [none, causal]}
 topology:
   regions:
@@ -23,3 +24,4 @@ assert:
   - {always: writes_follow_reads, when: {token: causal}}
   - {always: causal, when: {token: causal}}
   - {sometimes: writes_follow_reads.violated, when: {token: none}}
+  - {measure: writes_follow_reads.violated}

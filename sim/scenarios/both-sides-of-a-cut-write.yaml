@@ -3,8 +3,8 @@ name: both-sides-of-a-cut-write
 # Both sides never connect again: https://github.com/metallb/metallb/issues/589,
 # https://github.com/weaviate/weaviate/issues/10698
 doc: >
-  An ocean cable breaks for a minute, and both sides write the same few keys. Which writes win, how
-  many updates are lost, and do both sides converge soon afterwards?
+  An ocean cable breaks for a minute, and both sides write the same few keys. How many updates are
+  lost, how stale do reads get, and do both sides converge soon afterwards?
 seeds: {from: 1, count: 3}
 time: {run: 90s}
 topology:

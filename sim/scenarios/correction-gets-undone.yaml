@@ -4,8 +4,8 @@ name: correction-gets-undone
 doc: >
   You save a page, move to another node, and correct a typo there. Clocks differ by at most a tenth
   of a second. Can the typo return? Without a bookmark it can; with one, the later write wins.
-seeds: {from: 1, count: 2}
-time: {run: 30s}
+seeds: {from: 1, count: 3}
+time: {run: 20s}
 vary: {token: [none, causal]}
 topology: {regions: [{id: fra, at: [50.1, 8.7], nodes: 3}, {id: nyc, at: [40.7, -74], nodes: 3}]}
 workload:
@@ -19,3 +19,4 @@ assert:
   - {always: contract}
   - {always: monotonic_writes, when: {token: causal}}
   - {sometimes: monotonic_writes.violated, when: {token: none}}
+  - {measure: monotonic_writes.violated}

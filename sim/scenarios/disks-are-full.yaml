@@ -17,3 +17,4 @@ assert:
   - {always: no_lost_acked_write}
   - {expect: availability, kind: get, on: all_but(a-3), ge: 99%}
   - {expect: availability, kind: put, ge: 60%, le: 90%}
+  - {measure: availability, kind: put, on: "region:a", after: 10s, within: 20s}

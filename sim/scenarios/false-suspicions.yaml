@@ -17,3 +17,4 @@ assert:
   - {always: convergence}
   - {expect: availability, ge: 99%}
   - {measure: latency, kind: put, quantile: 99%}
+  - {measure: stale_reads}

@@ -43,6 +43,7 @@ assert:
   - {always: monotonic_reads}
   - {measure: t_visibility, at: [0ms, 10ms, 50ms, 100ms, 250ms, 1s], by: region}
   - {expect: t_visibility, at: 2s, ge: 99.9%}
+  - {measure: stale_reads, by: region}
   - {measure: pbs_error}
   - {expect: propagation, quantile: 99%, le: 600ms}
   - {expect: messages_per_write, le: 2000}

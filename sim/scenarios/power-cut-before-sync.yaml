@@ -17,3 +17,4 @@ assert:
   - {always: contract}
   - {always: no_lost_acked_write, when: {write: region}}
   - {sometimes: no_lost_acked_write.violated, when: {write: local}}
+  - {measure: no_lost_acked_write.violated}

@@ -3,7 +3,8 @@ name: reads-behind-load-balancer
 doc: >
   You refresh a live score, and a load balancer picks another node of the region each time. Does the
   score go back in time? Which helps: sticky sessions or a bookmark?
-time: {run: 20s}
+seeds: {from: 1, count: 3}
+time: {run: 7s}
 vary: {sticky: [true, false], token: [none, rw]}
 topology: {regions: [{id: here, at: [50.1, 8.7], nodes: 5}]}
 workload:
@@ -17,3 +18,4 @@ assert:
   - {always: monotonic_reads, when: {sticky: true}}
   - {always: monotonic_reads, when: {token: rw}}
   - {sometimes: monotonic_reads.violated, when: {sticky: false, token: none}}
+  - {measure: monotonic_reads.violated}

@@ -54,3 +54,4 @@ assert:
   - {expect: availability, kind: get, ge: 95%}
   - {expect: availability, kind: get, except: glass, ge: 99.5%}
   - {measure: staleness, quantile: 99%}
+  - {measure: read_your_writes.violated}

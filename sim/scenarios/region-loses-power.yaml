@@ -20,3 +20,4 @@ assert:
   - {expect: availability, on: all_but(fra), ge: 99.9%}
   - {expect: availability, on: "region:fra", except: dark, ge: 95%}
   - {expect: furthest_behind, ge: 25s}
+  - {measure: staleness, quantile: 100%, on: all_but(fra)}

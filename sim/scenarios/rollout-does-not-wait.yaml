@@ -4,7 +4,7 @@ name: rollout-does-not-wait
 doc: >
   A rollout restarts the next node before the previous one is back. How many reads fail if clients
   stay with their node, and how many if they turn to another one?
-seeds: {from: 1, count: 2}
+seeds: {from: 1, count: 3}
 time: {run: 40s}
 vary: {failover: [0s, 1s]}
 topology: {regions: [{id: a, at: [50, 8], nodes: 3}, {id: b, at: [40, -74], nodes: 3}]}

@@ -3,7 +3,8 @@ name: users-move-between-regions
 doc: >
   Users move between continents all the time. Without a bookmark they miss their own recent writes;
   with one they wait a little. How long?
-time: {run: 40s}
+seeds: {from: 1, count: 3}
+time: {run: 15s}
 vary: {token: [none, rw]}
 topology: {generate: {regions: 5, nodes: 10}}
 workload:
@@ -19,4 +20,6 @@ assert:
   - {always: session_tokens, when: {token: rw}}
   - {sometimes: read_your_writes.violated, when: {token: none}}
   - {sometimes: monotonic_reads.violated, when: {token: none}}
+  - {measure: read_your_writes.violated}
+  - {measure: latency, kind: get, quantile: [99%, 100%]}
   - {expect: availability, ge: 98%}

@@ -14,5 +14,6 @@ assert:
   - {always: contract}
   - {always: convergence}
   - {expect: propagation, quantile: 99%, le: 2s}
+  - {measure: propagation, quantile: 50%}
   - {measure: t_visibility, at: [50ms, 100ms, 200ms, 400ms]}
   - {measure: messages_per_write}

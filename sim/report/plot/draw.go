@@ -2,7 +2,6 @@ package plot
 
 import (
 	"cmp"
-	"fmt"
 	"image/color"
 	"math"
 	"slices"
@@ -38,6 +37,13 @@ var (
 	soft   = color.Gray{0x60}
 )
 
+// dodge is the fraction of the x axis by which neighboring series are shifted apart, so that their
+// error bars do not hide each other.
+const dodge = 0.008
+
+// widerFont is the room that is left for text on systems that substitute a wider font.
+const widerFont = 1.15
+
 // An axis spans at least this ratio if it is logarithmic.
 const logRatio = 50
 
@@ -54,10 +60,10 @@ func (f *figure) svg() (string, error) {
 	for _, a := range []*plot.Axis{&p.X, &p.Y} {
 		a.Label.TextStyle.Font, a.Tick.Label.Font = sans(10), sans(9)
 		a.Label.TextStyle.Color, a.Tick.Label.Color, a.Color, a.Tick.Color = ink, soft, soft, soft
-		a.Tick.Length, a.Label.Padding = 4, 4
+		a.Tick.Length, a.Label.Padding = 4, 5
 	}
 	grid := plotter.NewGrid()
-	grid.Vertical.Color, grid.Horizontal.Color = nil, color.Gray{0xe6}
+	grid.Vertical.Color, grid.Horizontal.Color = nil, color.Gray{0xdc}
 	p.Add(grid)
 
 	labels := values(f.points, f.x)
@@ -68,7 +74,8 @@ func (f *figure) svg() (string, error) {
 			positions = append(positions, float64(i))
 		}
 	}
-	y := f.yAxis(bars)
+	first, last := slices.Min(positions), slices.Max(positions)
+	y, logX := f.yAxis(bars), first > 0 && last >= logRatio*first
 	legend := p.Legend // p.Legend stays empty, because it would cover the data
 	legend.Top, legend.Left, legend.Padding, legend.ThumbnailWidth = true, true, 4, 16
 	series := split(f.points, f.others)
@@ -77,8 +84,14 @@ func (f *figure) svg() (string, error) {
 		barWidth := min(0.8/float64(len(series)), 0.5)
 		for _, pt := range points {
 			x := positions[slices.Index(labels, pt.value(f.x))]
-			if bars {
-				x += barWidth * (float64(i) - float64(len(series)-1)/2)
+			switch offset := float64(i) - float64(len(series)-1)/2; {
+			case bars:
+				x += offset * barWidth
+			case !y.intervals:
+			case logX:
+				x *= math.Pow(last/first, offset*dodge)
+			default:
+				x += offset * dodge * (last - first)
 			}
 			low, high := y.interval(pt)
 			data = append(data, errorPoint{x, pt.Mean * y.factor, low, high})
@@ -106,11 +119,13 @@ func (f *figure) svg() (string, error) {
 	area.Max.Y -= p.Title.TextStyle.Height(p.Title.Text) + p.Title.Padding
 	p.Title.Text = ""
 	if len(series) > 1 {
-		legendWidth := min(legend.Rectangle(area).Size().X, width/2)
+		legendWidth := min(widerFont*legend.Rectangle(area).Size().X, width/2)
 		legend.Draw(draw.Crop(area, area.Size().X-legendWidth, 0, 0, 0))
 		area.Max.X -= legendWidth + margin
 	}
-	p.X.Label.Text = f.x
+	if p.X.Label.Text = f.x; logX {
+		p.X.Scale, p.X.Label.Text = plot.LogScale{}, f.x+" (log scale)"
+	}
 	setXAxis(&p.X, labels, positions, bars, area.Size().X-40) // the y axis takes about 40 points
 	p.Draw(area)
 
@@ -125,7 +140,7 @@ func (f *figure) svg() (string, error) {
 // wrapTitle breaks a title into lines that fit the figure.
 func wrapTitle(title string, style draw.TextStyle) (text string) {
 	for _, word := range strings.Fields(title) {
-		if style.Width(text+" "+word) > width-2*margin {
+		if widerFont*style.Width(text+" "+word) > width-2*margin {
 			text += "\n" + word
 		} else {
 			text = strings.TrimSpace(text + " " + word)
@@ -191,9 +206,6 @@ func setXAxis(a *plot.Axis, labels []string, positions []float64, bars bool, len
 	a.Tick.Marker = plot.ConstantTicks(ticks)
 	if bars {
 		a.Min, a.Max = -0.5, float64(len(labels))-0.5
-	} else if a.Min > 0 && a.Max >= logRatio*a.Min {
-		a.Scale = plot.LogScale{}
-		a.Label.Text += " (log scale)"
 	}
 	end := vg.Length(math.Inf(-1)) // of the previous label
 	for i, t := range ticks {
@@ -211,10 +223,10 @@ func setXAxis(a *plot.Axis, labels []string, positions []float64, bars bool, len
 
 // A yAxis converts estimates to the unit in which they are drawn.
 type yAxis struct {
-	label             string
-	factor            float64
-	floor, ceiling    float64 // error bars are cut off at these values
-	log, startsAtZero bool
+	label                        string
+	factor                       float64
+	floor, ceiling               float64 // error bars are cut off at these values
+	log, startsAtZero, intervals bool
 }
 
 func (f *figure) yAxis(bars bool) yAxis {
@@ -222,7 +234,7 @@ func (f *figure) yAxis(bars bool) yAxis {
 	for _, p := range f.points {
 		least, most, intervals = min(least, p.Mean), max(most, p.Mean), intervals || p.Margin != nil
 	}
-	y := yAxis{ceiling: math.Inf(1), startsAtZero: true}
+	y := yAxis{ceiling: math.Inf(1), startsAtZero: true, intervals: intervals}
 	y.label, y.factor = report.Scale(most, f.unit)
 	switch {
 	case bars:
@@ -236,7 +248,7 @@ func (f *figure) yAxis(bars bool) yAxis {
 		y.ceiling = 100
 	}
 	if intervals {
-		y.label = strings.TrimPrefix(fmt.Sprintf("%s, mean and 95 %% interval", y.label), ", ")
+		y.label = strings.TrimPrefix(y.label+", mean and 95 % interval", ", ")
 	}
 	return y
 }
@@ -256,7 +268,7 @@ func (y yAxis) apply(a *plot.Axis) {
 	var ticks []plot.Tick
 	add := func(v float64) {
 		rounded, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'g', 12, 64), 64) // removes the error of 3*0.1
-		ticks = append(ticks, plot.Tick{Value: rounded, Label: strconv.FormatFloat(rounded, 'f', -1, 64)})
+		ticks = append(ticks, plot.Tick{Value: rounded, Label: strconv.FormatFloat(rounded, 'f', -1, 64) + " "})
 	}
 	if y.startsAtZero {
 		a.Min = 0

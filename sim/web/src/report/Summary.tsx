@@ -22,7 +22,7 @@ function Figure({ plot }: { plot: Plot }) {
 function Estimates({ summary: { variants }, metrics }: { summary: Summary; metrics: Metric[] }) {
   const titles = metrics.map((m) => [m.label, ...(m.part ?? []).map((s) => s.value)].join(", "));
   const names = variants.map((v) => settingsName(v.settings));
-  const byMetric = variants.length <= Math.max(4, metrics.length);
+  const byMetric = variants.length <= 4 || metrics.length > Math.max(8, variants.length);
   const [rows, columns] = byMetric ? [titles, names] : [names, titles];
   const text = (row: number, column: number) => (byMetric ? metrics[row].estimates[column] : metrics[column].estimates[row])?.text ?? "no data";
   return (

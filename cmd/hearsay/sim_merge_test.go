@@ -1,0 +1,205 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/goccy/go-yaml"
+
+	"hearsay/sim/scenario"
+)
+
+// swept has six short runs. Those without a bookmark fail.
+const swept = `scenario: v1
+name: swept
+doc: What does a bookmark cost?
+seeds: {count: 3}
+time: {warmup: 2s, run: 1s}
+vary: {token: [rw, none]}
+topology: {regions: [us-east, ap-northeast]}
+workload: {sessions: 4, arrival: {rate: 200/s}, keys: {count: 2}, roam: {every: 30ms}, session: {token: "${token}"}}
+assert: [{always: read_your_writes}, {measure: latency, kind: get, quantile: [50%, 99%]}]
+`
+
+// inNewDirectory changes to an empty directory with the file my.yaml.
+func inNewDirectory(t *testing.T, text string) {
+	t.Helper()
+	t.Chdir(t.TempDir())
+	if err := os.WriteFile("my.yaml", []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// filesBelow returns the content of each file below dir.
+func filesBelow(t *testing.T, dir string) map[string]string {
+	t.Helper()
+	files := map[string]string{}
+	if err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		content, err := os.ReadFile(path)
+		files[path] = string(content)
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
+// asLogs runs a command in shards, and returns what 'kubectl logs --prefix' might print for them.
+func asLogs(t *testing.T, shards int, command ...string) string {
+	t.Helper()
+	var lines []string
+	for i := range shards {
+		r := hearsay(t, slices.Concat(command, []string{"--shard", fmt.Sprintf("%d/%d", i, shards)})...)
+		if r.code != exitOK {
+			t.Fatalf("shard %d: exit code %d, want 0 whatever the runs found: %s", i, r.code, r.stderr)
+		}
+		for line := range strings.Lines(r.stderr + r.stdout) {
+			lines = append(lines, fmt.Sprintf("[pod/sweep-%d/shard] %s", i, line))
+		}
+	}
+	slices.Reverse(lines)
+	return strings.Join(lines, "")
+}
+
+func TestMergeEqualsOneRun(t *testing.T) {
+	t.Setenv("HEARSAY_REPORT", "")
+	for _, tt := range []struct {
+		command, dir, file string
+		shards             int
+	}{
+		{"sim run my.yaml", "out", "out/my-data/plot-read-latency.svg", 4},
+		{"sim explore my.yaml", "failures", "failures/my/read_your_writes-seed-1-none/plan.yaml", 7}, // one shard is empty
+	} {
+		inNewDirectory(t, swept)
+		want := hearsay(t, strings.Fields(tt.command)...)
+		wantFiles := filesBelow(t, tt.dir)
+		if want.code != int(scenario.Safety) || wantFiles[tt.file] == "" {
+			t.Fatalf("%s: exit code %d, want %d and the file %s:\n%s%s", tt.command, want.code, scenario.Safety, tt.file, want.stdout, want.stderr)
+		}
+		inNewDirectory(t, swept)
+		if err := os.Link("my.yaml", "in-the-pod.yaml"); err != nil {
+			t.Fatal(err)
+		}
+		logs := asLogs(t, tt.shards, strings.Fields(strings.Replace(tt.command, "my", "in-the-pod", 1))...)
+		if entries, err := os.ReadDir("."); err != nil || len(entries) != 2 {
+			t.Errorf("%s: the shards have written files: %v, %v", tt.command, entries, err)
+		}
+		got := hearsayIn(t, logs, "sim", "merge", "--scenario", "my.yaml")
+		if got.code != want.code || got.stdout != want.stdout {
+			t.Errorf("%s: the merge exits with %d and prints\n%s%s\nwant %d and\n%s", tt.command, got.code, got.stdout, got.stderr, want.code, want.stdout)
+		}
+		gotFiles := filesBelow(t, tt.dir)
+		for path, content := range wantFiles {
+			if gotFiles[path] != content {
+				t.Errorf("%s: the merge has another %s", tt.command, path)
+			}
+		}
+	}
+}
+
+func TestMergeRefusesForeignShards(t *testing.T) {
+	inNewDirectory(t, swept)
+	if err := os.WriteFile("other.yaml", []byte(swept+"# edited\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	first := must(t, "sim", "run", "my.yaml", "--seed", "1", "--shard", "0/2")
+	for second, want := range map[string]string{
+		"run other.yaml --seed 1":                 "their scenario",
+		"run my.yaml --seed 2":                    "their seeds",
+		"run my.yaml --seed 1 --variant token=rw": "their flags",
+		"explore my.yaml --seeds 1":               "their command",
+	} {
+		r := hearsayIn(t, first+must(t, strings.Fields("sim "+second+" --shard 1/2")...), "sim", "merge")
+		if r.code != exitFailed || r.stdout != "" || !strings.Contains(r.stderr, want) {
+			t.Errorf("with a shard of %q: exit code %d, %s%s; want an error about %s", second, r.code, r.stdout, r.stderr, want)
+		}
+	}
+	both := first + must(t, "sim", "run", "my.yaml", "--seed", "1", "--shard", "1/2")
+	if r := hearsayIn(t, both, "sim", "merge", "--scenario", "other.yaml"); r.code != exitFailed || !strings.Contains(r.stderr, "did not run the scenario") {
+		t.Errorf("for another scenario: exit code %d, %s", r.code, r.stderr)
+	}
+}
+
+// The terminal, JSON, Markdown and CSV have the same estimates, which are those of the runs.
+func TestSummary(t *testing.T) {
+	inNewDirectory(t, strings.Replace(swept, "{always: read_your_writes}, ", "", 1))
+	var got answer
+	if err := json.Unmarshal([]byte(must(t, "sim", "run", "my.yaml", "-o", "json", "--report", "my.html", "--jobs", "3")), &got); err != nil {
+		t.Fatal(err)
+	}
+	e, sum := got.Metrics[1].Estimates[0], 0.0
+	for seed := range 3 {
+		var one answer
+		if err := json.Unmarshal([]byte(must(t, "sim", "run", "my.yaml", "-o", "json", "--variant", "token=rw", "--seed", fmt.Sprint(1+seed))), &one); err != nil {
+			t.Fatal(err)
+		}
+		sum += one.Metrics[1].Estimates[0].Mean
+	}
+	if got.Outcome != "measured" || got.Metrics[1].Title() != "Read latency, p99" || e.Seeds != 3 || sum == 0 || math.Abs(e.Mean-sum/3) > 1e-9 {
+		t.Errorf("%s, %s is %+v; want a measurement of the read latency with the mean %v", got.Outcome, got.Metrics[1].Title(), e, sum/3)
+	}
+	files := filesBelow(t, "my-data")
+	row := fmt.Sprintf("rw,Read latency,p99,s,3,%.9g,%.9g,%.9g\n", e.Mean, e.Mean-*e.Margin, e.Mean+*e.Margin)
+	for _, tt := range [][2]string{
+		{must(t, "sim", "run", "my.yaml", "--jobs", "1"), got.Summary.String()}, {got.Summary.String(), e.Text}, {got.Summary.String(), "What does a bookmark cost?"},
+		{must(t, "sim", "run", "my.yaml", "-o", "markdown"), "| " + e.Text + " |"},
+		{files["my-data/summary.csv"], row}, {files["my-data/plot-read-latency.csv"], row}, {files[got.Plots[0]], ">token</text>"},
+	} {
+		if !strings.Contains(tt[0], tt[1]) {
+			t.Errorf("want %q in\n%s", tt[1], tt[0])
+		}
+	}
+
+	// The next report removes the plots that it does not have.
+	must(t, "sim", "run", "--nodes", "3", "--for", "1s", "--report", "my.html")
+	if _, err := os.Stat(got.Plots[0]); err == nil {
+		t.Errorf("%s is left over from the previous report", got.Plots[0])
+	}
+}
+
+// The arguments in the manifest work, and its pods add up to all shards.
+func TestSweepManifest(t *testing.T) {
+	text, err := os.ReadFile("../../deploy/sweep/job.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var job struct {
+		Spec struct {
+			Completions int
+			Template    struct {
+				Spec struct{ Containers []struct{ Args []string } }
+			}
+		}
+	}
+	if err := yaml.Unmarshal(text, &job); err != nil {
+		t.Fatal(err)
+	}
+	inNewDirectory(t, strings.Replace(swept, "[rw, none]", "rw", 1))
+	logs := ""
+	for i := range job.Spec.Completions {
+		pod := strings.NewReplacer("$(JOB_COMPLETION_INDEX)", fmt.Sprint(i), "/scenario/scenario.yaml", "my.yaml")
+		logs += must(t, strings.Fields(pod.Replace(strings.Join(job.Spec.Template.Spec.Containers[0].Args, " ")))...)
+	}
+	if r := hearsayIn(t, logs, "sim", "merge"); r.code != exitOK || !strings.Contains(r.stdout, "Passed in 3 runs.") {
+		t.Errorf("exit code %d: %s%s", r.code, r.stdout, r.stderr)
+	}
+}
+
+// The scenario that fails on purpose is shrunk to the one fault that matters.
+func TestFailsOnPurpose(t *testing.T) {
+	r := hearsay(t, "sim", "run", "../../sim/scenarios/fails-on-purpose.yaml", "--report", filepath.Join(t.TempDir(), "report.html"))
+	text := strings.Join(strings.Fields(r.stdout), " ")
+	if r.code != int(scenario.Safety) || !strings.Contains(text, "shrunk to 1 fault, 2 operations") || !strings.Contains(text, `because of the fault "net.cut"`) {
+		t.Errorf("exit code %d, want %d and the partition as the cause:\n%s%s", r.code, scenario.Safety, r.stdout, r.stderr)
+	}
+}

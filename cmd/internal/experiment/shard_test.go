@@ -1,0 +1,103 @@
+package experiment
+
+import (
+	"crypto/rand"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// printed returns the lines of a shard with one result, which is too large for a single line.
+func printed(t *testing.T, job Job, shard Shard) (lines []string, result string) {
+	t.Helper()
+	for range 500 {
+		result += rand.Text()
+	}
+	w, err := NewShardWriter(&job, shard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	if err := w.Add(result); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := w.WriteTo(&out); err != nil {
+		t.Fatal(err)
+	}
+	lines = slices.Collect(strings.Lines(out.String()))
+	if len(lines) < 3 || len(lines[0]) > 4096 {
+		t.Fatalf("%d lines, the first of %d bytes; want several of at most 4096", len(lines), len(lines[0]))
+	}
+	return lines, result
+}
+
+func TestReadShards(t *testing.T) {
+	job := Job{Build: "1", Scenario: "a"}
+	a, first := printed(t, job, Shard{0, 2})
+	b, second := printed(t, job, Shard{1, 2})
+	otherBuild, _ := printed(t, Job{Build: "2", Scenario: "a"}, Shard{1, 2})
+	otherCount, _ := printed(t, job, Shard{1, 3})
+	otherPath, _ := printed(t, Job{Build: "1", Scenario: "a", Path: "elsewhere"}, Shard{1, 2})
+	before, data, _ := strings.Cut(b[1], `"data":"`)
+	flipped := []string{before + `"data":"` + data[4:8] + data[:4] + data[8:]}
+
+	for _, tt := range []struct {
+		name  string
+		lines []string
+		want  string // part of the error
+	}{
+		{"in any order, with other text", slices.Concat(b[1:], []string{"progress\n", "12:00 " + a[0]}, a[1:], b[:1]), ""},
+		{"nothing", []string{"progress\n"}, "no results"},
+		{"missing", a, "1 of 2 shards are missing, starting with 1/2"},
+		{"twice", slices.Concat(a, b, b), "shard 1/2 appears twice"},
+		{"twice, from two places", slices.Concat(a, b, otherPath), "shard 1/2 appears twice"},
+		{"a rotated log", slices.Concat(a, b[1:]), "shard 1/2 is incomplete"},
+		{"a line cut short", slices.Concat(a, b[1:], []string{b[0][:200]}), "damaged"},
+		{"changed data", slices.Concat(a, b[:1], flipped, b[2:]), "damaged"},
+		{"another build", slices.Concat(a, otherBuild), "their build"},
+		{"another number of shards", slices.Concat(a, otherCount), "the number of shards"},
+		{"another format", []string{strings.Replace(a[0], `"v1"`, `"v2"`, 1)}, "format v2"},
+		{"an endless line", []string{strings.Repeat("x", MaxLogSize+1)}, "too long"},
+	} {
+		var results []string
+		shards, err := ReadShards(strings.NewReader(strings.Join(tt.lines, "")))
+		if err == nil {
+			err = eachResult(shards, func(r *string) error {
+				results = append(results, *r)
+				return nil
+			})
+		}
+		if tt.want == "" && (err != nil || !slices.Equal(results, []string{first, second})) {
+			t.Errorf("%s: %d results, %v; want both in order", tt.name, len(results), err)
+		}
+		if tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)) {
+			t.Errorf("%s: error %v, want %q", tt.name, err, tt.want)
+		}
+	}
+}
+
+func TestShardsCoverEveryRunOnce(t *testing.T) {
+	for _, total := range []uint64{0, 1, 7, 64 << 32} {
+		for _, count := range []int{1, 3, 8, maxShards} {
+			next := uint64(0)
+			for i := range count {
+				from, to := Shard{i, count}.Range(total)
+				if from != next || to-from > total/uint64(count)+1 {
+					t.Fatalf("shard %d/%d of %d runs is [%d, %d), want an even part from %d", i, count, total, from, to, next)
+				}
+				next = to
+			}
+			if next != total {
+				t.Errorf("%d shards have %d of %d runs", count, next, total)
+			}
+		}
+	}
+}
+
+func TestParseShard(t *testing.T) {
+	for text, valid := range map[string]bool{"0/1": true, "99999/100000": true, "4/4": false, "-1/4": false, "0/0": false, "0/100001": false, "1": false, "$(INDEX)/4": false} {
+		if s, err := ParseShard(text); (err == nil) != valid || valid && s.String() != text {
+			t.Errorf("ParseShard(%q) = %v, %v", text, s, err)
+		}
+	}
+}

@@ -1,0 +1,56 @@
+# Runs a scenario in eight shards, as an Indexed Job. It needs Kubernetes 1.29 or later.
+# docs/sweeps.md is the guide. In short:
+#
+#   kubectl create configmap hearsay-sweep --from-file=scenario.yaml=my.yaml
+#   kubectl apply --filename deploy/sweep/job.yaml
+#   kubectl wait job/hearsay-sweep --for=condition=Complete --timeout=1h
+#   kubectl logs --selector job-name=hearsay-sweep --tail=-1 | hearsay sim merge --scenario my.yaml
+#   kubectl delete job,configmap hearsay-sweep
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: hearsay-sweep
+spec:
+  completionMode: Indexed
+  completions: 8 # the number of shards, which must equal the number after the slash in --shard
+  parallelism: 8
+  # A shard exits with 0 even if its runs violate a guarantee, so only real errors are retried.
+  backoffLimitPerIndex: 2
+  podFailurePolicy:
+    rules:
+      - action: Ignore # an eviction does not count as an attempt
+        onPodConditions: [{type: DisruptionTarget}]
+      - action: FailJob # wrong flags or an invalid scenario
+        onExitCodes: {operator: In, values: [2, 16]}
+      - action: FailIndex # a panic, which the same seed would repeat; the log has the seed and the stack
+        onExitCodes: {operator: In, values: [15]}
+  # There is no ttlSecondsAfterFinished, because the logs of the pods are the results.
+  template:
+    spec:
+      restartPolicy: Never
+      automountServiceAccountToken: false
+      # A Service named hearsay would otherwise set HEARSAY_ variables, which hearsay reads as flags.
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: shard
+          image: hearsay # from 'make image'; the same build must merge the results
+          imagePullPolicy: IfNotPresent
+          # To search random seeds instead, use: sim, explore, --seeds=100000, --shard=...
+          args: [sim, run, /scenario/scenario.yaml, "--shard=$(JOB_COMPLETION_INDEX)/8"]
+          resources:
+            requests: {cpu: 500m, memory: 256Mi}
+            limits: {cpu: "2", memory: 2Gi} # a shard makes as many runs at once as it has processors
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: scenario, mountPath: /scenario, readOnly: true}
+      volumes:
+        - name: scenario
+          configMap: {name: hearsay-sweep}

@@ -1,0 +1,119 @@
+package plot
+
+import (
+	"encoding/xml"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"hearsay/sim/report"
+	"hearsay/sim/scenario"
+)
+
+// summary returns a summary with one metric, for variants such as "a=1 b=x".
+func summary(mean func(i int) float64, margin *float64, variants ...string) *report.Summary {
+	s := &report.Summary{Metrics: []report.Metric{{Label: "A <metric>", Unit: "s"}}}
+	for i, text := range variants {
+		var v report.Variant
+		for _, setting := range strings.Fields(text) {
+			name, value, _ := strings.Cut(setting, "=")
+			v.Settings = append(v.Settings, scenario.Setting{Name: name, Value: value})
+		}
+		s.Variants = append(s.Variants, v)
+		s.Metrics[0].Estimates = append(s.Metrics[0].Estimates, &report.Estimate{Mean: mean(i), Margin: margin, Seeds: 3})
+	}
+	return s
+}
+
+func rising(i int) float64 { return 0.01 * float64(1+i) }
+
+// drawn parses the only plot of s. It returns the x coordinate of each text's left edge, and the
+// number of shapes.
+func drawn(t *testing.T, s *report.Summary) (texts map[string]float64, paths int) {
+	t.Helper()
+	plots, err := All(s)
+	if err != nil || len(plots) != 1 {
+		t.Fatalf("%d plots, %v; want one", len(plots), err)
+	}
+	var svg struct {
+		Paths []struct{} `xml:"g>path"`
+		Texts []struct {
+			X    float64 `xml:"x,attr"`
+			Text string  `xml:",chardata"`
+		} `xml:"g>text"`
+	}
+	if err := xml.Unmarshal([]byte(plots[0].SVG), &svg); err != nil || strings.Contains(plots[0].SVG, "NaN") {
+		t.Fatalf("%v in %s", err, plots[0].SVG)
+	}
+	texts = map[string]float64{}
+	for _, text := range svg.Texts {
+		texts[text.Text] = text.X
+	}
+	return texts, len(svg.Paths)
+}
+
+func TestXAxis(t *testing.T) {
+	for values, want := range map[string]float64{ // where the second value lies between the others
+		"1% 2% 5%": 0.25, "0.5s 1.0s 2.5s": 0.25, "1m 2m 5m": 0.25, "5% 2% 1%": 0.75,
+		"1ms 1.0s 1000s": 0.5, // logarithmic
+		"aa bb dd":       0.5,
+	} {
+		v := strings.Fields(values)
+		x, _ := drawn(t, summary(rising, nil, "p="+v[0], "p="+v[1], "p="+v[2]))
+		if got := (x[v[1]] - x[v[0]]) / (x[v[2]] - x[v[0]]); !(want-0.03 < got && got < want+0.03) {
+			t.Errorf("%s: the second value is at %.2f of the axis, want %.2f", values, got, want)
+		}
+	}
+}
+
+func TestSeries(t *testing.T) {
+	texts, _ := drawn(t, summary(rising, nil, "strategy=relay loss=0%", "strategy=relay loss=5%", "strategy=pull loss=0%", "strategy=pull loss=5%"))
+	for _, want := range []string{"A <metric>", "loss", "5%", "strategy = relay", "strategy = pull"} {
+		if _, ok := texts[want]; !ok {
+			t.Errorf("the plot lacks %q: %v", want, texts)
+		}
+	}
+}
+
+func TestErrorBars(t *testing.T) {
+	_, without := drawn(t, summary(rising, nil, "p=1", "p=2"))
+	if _, with := drawn(t, summary(rising, new(0.0001), "p=1", "p=2")); with < without+2*3 {
+		t.Errorf("%d shapes with intervals and %d without, want a line and two caps more for each point", with, without)
+	}
+}
+
+func TestExtremeValues(t *testing.T) {
+	for _, mean := range []func(int) float64{
+		func(int) float64 { return 0 },
+		func(i int) float64 { return float64(i) * 1e-9 },
+		func(i int) float64 { return []float64{0.001, 100}[i] }, // logarithmic, with an interval that reaches below 0
+	} {
+		for _, margin := range []*float64{nil, new(0.0), new(5.0)} {
+			drawn(t, summary(mean, margin, "p=1", "p=2"))
+			drawn(t, summary(mean, margin, "p=a", "p=b"))
+			drawn(t, summary(mean, margin, "p=1s", "p=1000ms"))
+		}
+	}
+}
+
+func TestNumberOfPlots(t *testing.T) {
+	var variants []string
+	for i := range 2 * 4 * 3 {
+		variants = append(variants, fmt.Sprintf("x=%d a=a%d b=b%d", i%2, i/2%4, i/8))
+	}
+	many := summary(rising, nil, "p=1", "p=2")
+	for i := range maxFigures {
+		many.Metrics = append(many.Metrics, report.Metric{Label: "A metric" + strings.Repeat("!", i), Estimates: many.Metrics[0].Estimates})
+	}
+	for want, s := range map[int]*report.Summary{0: summary(rising, nil, ""), 3: summary(rising, nil, variants...), maxFigures: many} {
+		plots, err := All(s)
+		var names []string
+		for _, p := range plots {
+			names = append(names, p.Name)
+		}
+		if slices.Sort(names); err != nil || len(slices.Compact(names)) != want {
+			t.Errorf("plots %q, %v; want %d with different names", names, err, want)
+		}
+	}
+}

@@ -1,0 +1,118 @@
+package report
+
+import (
+	"math"
+	"strings"
+	"testing"
+
+	"hearsay/sim/scenario"
+)
+
+// The quantiles of Student's t are from the usual table, for 1, 2, 9, 30 and 1000 degrees of freedom.
+func TestConfidenceInterval(t *testing.T) {
+	for n, quantile := range map[int]float64{2: 12.706, 3: 4.303, 10: 2.262, 31: 2.042, 1001: 1.962} {
+		var s sample
+		for i := range n {
+			s = s.with(1e6 + float64(i))
+		}
+		// The sample variance of n consecutive integers is n(n+1)/12.
+		e, standardError := s.estimate(""), math.Sqrt(float64(n+1)/12)
+		if math.Abs(e.Mean-1e6-float64(n-1)/2) > 1e-6 || math.Abs(*e.Margin/standardError-quantile) > 0.001 {
+			t.Errorf("%d values: %v ± %v standard errors, want ± %v", n, e.Mean, *e.Margin/standardError, quantile)
+		}
+	}
+	if e := (sample{}).with(3).estimate(""); e.Margin != nil || e.Text != "3" {
+		t.Errorf("one value gives %+v, want no interval", e)
+	}
+}
+
+func TestFormatEstimate(t *testing.T) {
+	for _, tt := range []struct {
+		mean, margin float64
+		unit, want   string
+	}{
+		{0.03412, 0.00196, "s", "34.1 ± 2.0 ms"}, {7.0799, 0.5, "s", "7.08 ± 0.50 s"}, {0, 0, "s", "0 ± 0 ms"},
+		{1676.2, 31, "B", "1.68 ± 0.03 kB"}, {9, 0, "", "9 ± 0"}, {1234.5, 7, "", "1234 ± 7"},
+		{1, 0, "share", "100 ± 0 %"}, {0.99996, 0.00002, "share", "99.9960 ± 0.0020 %"}, {0.00001, 0, "share", "0.0010 ± 0.0000 %"},
+	} {
+		if got := formatEstimate(tt.mean, &tt.margin, tt.unit); got != tt.want {
+			t.Errorf("%v ± %v %s is %q, want %q", tt.mean, tt.margin, tt.unit, got, tt.want)
+		}
+	}
+}
+
+func TestSummaryText(t *testing.T) {
+	r := &Report{Name: "x", Question: "How long?", Scenario: "…"}
+	for seed, value := range []float64{0.010, 0.012, 0.014} {
+		for _, loss := range []string{"0%", "5%"} {
+			run := &Run{Seed: uint64(seed), Variant: scenario.Variant{{Name: "loss", Value: loss}}, Outcome: "passed"}
+			m := Measurement{Value: value, Unit: "s", Of: 1}
+			if loss == "5%" {
+				m.Value, m.Of = 10*value, uint64(seed) // the first seed has nothing to measure
+			}
+			measure := Verdict{Verb: "measure", Metric: "Time until a write is on every node", Holds: true, Measurements: []Measurement{m}}
+			expect := measure // of the same metric, which must not count twice
+			expect.Verb, expect.Text, expect.Label, expect.Holds, expect.Message = "expect", "e", "Time: at most 130ms", m.Value < 0.13, "140ms"
+			if run.Verdicts = []Verdict{measure, expect}; !expect.Holds {
+				run.Outcome, run.Code = "expectation", scenario.Expectation
+			}
+			r.Add(run)
+		}
+	}
+	got := r.Summarize().String()
+	for _, line := range []string{
+		"x\nHow long?\n\n       Time until a write is on\nloss   every node\n----   ---------------------------\n",
+		"0%     12.0 ± 5.0 ms\n5%     130 ± 127 ms (2 of 3 seeds)\n\nMeans over 3 seeds",
+		"✗ Time: at most 130ms [140ms; fails in 1 of 6 runs, with loss=5%]",
+		"Seed 2, loss=5%: ", "Failed in 1 of 6 runs: a metric is out of range.",
+	} {
+		if !strings.Contains(got, line) {
+			t.Errorf("want\n%s\nin\n%s", line, got)
+		}
+	}
+}
+
+// A wide table is split, and each part has the variants.
+func TestWideTable(t *testing.T) {
+	rows := [][]string{{"loss"}, {"5%"}}
+	for range 12 {
+		rows[0], rows[1] = append(rows[0], "A long name of a metric"), append(rows[1], "value")
+	}
+	values := 0
+	for _, table := range fit(rows, 1) {
+		last := table[len(table)-1]
+		if values += strings.Count(last, "value"); width(table[len(table)-2]) > lineWidth || !strings.HasPrefix(last, "5% ") {
+			t.Errorf("want the variant and at most %d columns:\n%s", lineWidth, strings.Join(table, "\n"))
+		}
+	}
+	if values != 12 {
+		t.Errorf("the tables have %d of 12 values", values)
+	}
+}
+
+// Wherever a shard begins, it keeps the details of every run for which the whole report does.
+func TestShardsKeepEnoughDetails(t *testing.T) {
+	hasDetails := func(from int) map[int]bool {
+		r, has := &Report{Detailed: max(MaxDetailed-from, 0)}, map[int]bool{}
+		for i := from; i < 100; i++ {
+			run := &Run{Details: Details{Keys: []Key{{Name: strings.Repeat("k", maxDetail/400*(i%40))}}}}
+			if i%13 == 12 {
+				run.Code = scenario.Safety
+			}
+			r.Add(run)
+			has[i] = run.Keys != nil
+		}
+		return has
+	}
+	whole := hasDetails(0)
+	if !whole[20] || whole[MaxDetailed-1] || !whole[64] || whole[77] {
+		t.Fatalf("want details for the first runs up to the size limit, and for five failures: %v", whole)
+	}
+	for _, from := range []int{10, 30, 60} {
+		for i, has := range hasDetails(from) {
+			if whole[i] && !has {
+				t.Errorf("a shard that begins with run %d has no details for run %d", from, i)
+			}
+		}
+	}
+}
