@@ -27,11 +27,16 @@ import (
 // it with the time that TLS adds to a bare handler. The four servers take turns, and the results are
 // medians over the turns. They include the client, which does little more than the system calls.
 func BenchmarkSecuredRead(b *testing.B) {
+	b.Run("all namespaces", func(b *testing.B) { benchSecuredRead(b, nil) })
+	b.Run("one title", func(b *testing.B) { benchSecuredRead(b, []string{"bench"}) })
+}
+
+func benchSecuredRead(b *testing.B, namespaces []string) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	tokens := filepath.Join(b.TempDir(), "tokens.json")
 	var secret string
 	if err := auth.UpdateFile(tokens, func(f *auth.File) (err error) {
-		secret, err = f.Create(auth.Token{Name: "bench", Scopes: []auth.Scope{"read"}, Namespaces: []string{"bench"}})
+		secret, err = f.Create(auth.Token{Name: "bench", Scopes: []auth.Scope{"read"}, Namespaces: namespaces})
 		return err
 	}); err != nil {
 		b.Fatal(err)
