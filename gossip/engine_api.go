@@ -56,6 +56,10 @@ func (e *Engine) StatusReceived() bool { return e.progress.HeardFromMember() }
 // PeerLags returns the lag of each peer, sorted by node ID. The caller owns the result.
 func (e *Engine) PeerLags() []PeerLag { return peerLags(e.now.Mono, e.peers.All(), e.coverage) }
 
+// Layout describes the part of the cluster that this node is connected to, with the latency that it has
+// measured so far.
+func (e *Engine) Layout() Layout { return e.peers.Layout() }
+
 // Holds reports whether the replica has the writes of origin up to seq, or writes that superseded them.
 // It is always true for an origin that has been garbage collected; see OriginRemoved.
 func (e *Engine) Holds(origin store.Origin, seq uint64) bool { return e.coverage.Holds(origin, seq) }

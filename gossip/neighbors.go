@@ -3,6 +3,7 @@ package gossip
 import (
 	"cmp"
 	"slices"
+	"time"
 )
 
 const (
@@ -11,6 +12,45 @@ const (
 	// maxNeighborRegions limits the other regions in which this node has neighbors.
 	maxNeighborRegions = 16
 )
+
+// A Layout has the properties of a cluster that determine how fast statuses cross it.
+type Layout struct {
+	Regions    int
+	RegionSize int           // the number of nodes in the largest region
+	Latency    time.Duration // the longest one-way delay between two regions
+}
+
+// ProgressDelay estimates how old a node's knowledge of the other members' progress gets in a healthy
+// cluster under Relay. That knowledge travels from neighbor to neighbor, and waits up to statusInterval
+// at each hop. A test in package sim/engine confirms that the estimate errs on the high side, for
+// latencies of up to 600ms.
+func (l Layout) ProgressDelay(statusInterval time.Duration) time.Duration {
+	wan, local := hops(l.Regions-1, maxNeighborRegions), hops(l.RegionSize-1, maxLocalNeighbors)
+	delay := wan*(statusInterval+l.Latency) + local*statusInterval
+	// A progress.Report rounds short lags up to eighths of a second, and longer ones by about a third.
+	return delay + max(250*time.Millisecond, delay/3)
+}
+
+// hops returns about how many rounds a status needs to reach a number of other nodes or regions, if all
+// of them are neighbors up to the given limit; see ringNeighbors.
+func hops(others, limit int) time.Duration {
+	switch {
+	case others <= 0:
+		return 0
+	case others <= limit:
+		return 1
+	}
+	return time.Duration(max(3, cubeRoot(others+1)))
+}
+
+// cubeRoot returns the cube root of n, rounded down. n must be positive.
+func cubeRoot(n int) int {
+	a := 1
+	for (a+1)*(a+1)*(a+1) <= n {
+		a++
+	}
+	return a
+}
 
 // chooseNeighbors returns the peers that get regular statuses. All other nodes learn of this node's
 // progress indirectly, through them. The neighbors are:
@@ -45,10 +85,7 @@ func ringNeighbors[T any](candidates []T, limit int, own uint64, position func(T
 	slices.SortFunc(ring, func(a, b T) int { return cmp.Compare(position(a)-own, position(b)-own) })
 	// With strides of 1, a and a², where a is the cube root of the ring's size, every position is within
 	// about 3a/2 hops.
-	a := 1
-	for (a+1)*(a+1)*(a+1) <= len(ring)+1 {
-		a++
-	}
+	a := cubeRoot(len(ring) + 1)
 	var neighbors []T
 	for _, stride := range []int{1, a, a * a} {
 		neighbors = append(neighbors, ring[stride-1], ring[len(ring)-stride])

@@ -207,6 +207,22 @@ func (s *peerSet) RTT(p *peer) time.Duration {
 	return s.cfg.UnknownRTT
 }
 
+// Layout describes this node and its peers. The latency is half of the longest measured round trip to
+// another region, or 0 if none has been measured.
+func (s *peerSet) Layout() Layout {
+	layout := Layout{Regions: 1, RegionSize: len(s.Local()) + 1}
+	for _, r := range s.regions {
+		if r.name == s.self.Region {
+			continue
+		}
+		layout.Regions, layout.RegionSize = layout.Regions+1, max(layout.RegionSize, len(r.peers))
+		for _, p := range r.peers {
+			layout.Latency = max(layout.Latency, p.rtt/2)
+		}
+	}
+	return layout
+}
+
 // MeasuredRTT returns the measured round-trip time to the node id, or 0 if there is none.
 func (s *peerSet) MeasuredRTT(id store.NodeID) time.Duration {
 	if p := s.Get(id); p != nil {

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -20,6 +21,30 @@ const (
 	MinStatusInterval = 10 * time.Millisecond
 	MaxStatusInterval = 2 * time.Second
 )
+
+// ProvableBound returns the shortest propagation bound that the nodes of a
+// healthy cluster with the given layout can be expected to prove. A node
+// compares its own clock with the timestamps that statuses bring it, so their
+// age and the clock skew add up.
+func (c Config) ProvableBound(layout gossip.Layout) time.Duration {
+	return layout.ProgressDelay(c.Gossip.StatusInterval) + c.MaxSkew
+}
+
+// BoundWarning returns a warning if c.PropagationBound is below ProvableBound,
+// and otherwise the empty string.
+func (c Config) BoundWarning(layout gossip.Layout) string {
+	need := c.ProvableBound(layout)
+	if c.PropagationBound >= need {
+		return ""
+	}
+	const step = 100 * time.Millisecond
+	return fmt.Sprintf("the propagation bound of %v is too short to prove, so nodes may raise alarms although no write is late: "+
+		"a latency of %v, a status interval of %v and a clock skew of up to %v need a bound of about %v; raise the bound or shorten the status interval",
+		c.PropagationBound, layout.Latency.Round(time.Millisecond), c.Gossip.StatusInterval, c.MaxSkew, (need + step - 1).Truncate(step))
+}
+
+// Layout describes the cluster as far as the node has measured it.
+func (n *Node) Layout() gossip.Layout { return n.engine.Layout() }
 
 // Progress describes a node's replication progress, for operators.
 type Progress struct {

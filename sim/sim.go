@@ -303,6 +303,27 @@ func (cfg *Config) ApplyGossip(c *gossip.Config) {
 	c.StatusInterval = cmp.Or(cfg.StatusInterval, c.StatusInterval)
 }
 
+// BoundWarning returns the result of node.Config.BoundWarning for the nodes of the run. cfg must be
+// complete.
+func (cfg *Config) BoundWarning() string {
+	c := node.DefaultConfig()
+	c.MaxSkew, c.PropagationBound = cfg.MaxSkew, cfg.PropagationBound
+	cfg.ApplyGossip(&c.Gossip)
+	return c.BoundWarning(cfg.Layout())
+}
+
+// Layout summarizes the topology and the network. cfg must be complete.
+func (cfg *Config) Layout() gossip.Layout {
+	layout := gossip.Layout{Regions: cfg.Regions}
+	for region, paths := range cfg.Network.Paths {
+		layout.RegionSize = max(layout.RegionSize, len(cfg.Topology.Machines(region)))
+		for _, p := range paths {
+			layout.Latency = max(layout.Latency, p.Least+cfg.Network.Offset)
+		}
+	}
+	return layout
+}
+
 // ProfileConfig returns the profile settings of all nodes. With random clients, a quarter of the
 // seeds use profile.Unpromised.
 func (cfg *Config) ProfileConfig() profile.Config {

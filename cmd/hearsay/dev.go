@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"hearsay/gossip"
 	"hearsay/node/client"
 	"hearsay/node/nodetest"
 	"hearsay/node/profile"
@@ -56,6 +57,9 @@ Ctrl-C stops the cluster, and a second Ctrl-C exits immediately.`,
 		if err != nil {
 			return err
 		}
+		if err := f.warnAboutBound(cmd, cfg); err != nil {
+			return err
+		}
 		return runDev(cmd, cfg)
 	}
 	return cmd
@@ -85,6 +89,26 @@ func (f devFlags) config() (nodetest.Config, error) {
 		}
 	}
 	return cfg, checkListen(cfg)
+}
+
+// warnAboutBound prints a warning if the nodes of cfg will be unable to prove their propagation bound.
+// They log the same warning, but at a level that 'hearsay dev' hides by default.
+func (f devFlags) warnAboutBound(cmd *cobra.Command, cfg nodetest.Config) error {
+	delays, err := readDelays(f.wan)
+	if err != nil {
+		return err
+	}
+	layout := gossip.Layout{Regions: len(cfg.Regions), RegionSize: cfg.NodesPerRegion}
+	for _, from := range cfg.Regions {
+		for _, to := range cfg.Regions {
+			rtt, _ := delays.RTT(from, to) // a pair that the matrix lacks has no delay
+			layout.Latency = max(layout.Latency, rtt/2)
+		}
+	}
+	if warning := cfg.Node.Node.BoundWarning(layout); warning != "" {
+		fmt.Fprintf(cmd.ErrOrStderr(), "Warning: %s.\n", warning)
+	}
+	return nil
 }
 
 func checkListen(cfg nodetest.Config) error {

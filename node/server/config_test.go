@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/node/server"
 )
@@ -23,6 +24,7 @@ func TestConfigValidate(t *testing.T) {
 		{"long Name", func(c *server.Config) { c.Name = long }, "Name has 65 bytes, must have 0 to 64"},
 		{"least PropagationBound", func(c *server.Config) { c.Node.PropagationBound = node.MinPropagationBound }, ""},
 		{"PropagationBound", func(c *server.Config) { c.Node.PropagationBound = node.MinPropagationBound - 1 }, "PropagationBound is 999.999999ms, must be at least 1s"},
+		{"Strategy", func(c *server.Config) { c.Node.Gossip.Strategy = gossip.Epidemic }, "only the simulator"},
 		{"no Admin", func(c *server.Config) { c.Admin = "" }, ""},
 		{"no API", func(c *server.Config) { c.API = "" }, "API"},
 		{"no port", func(c *server.Config) { c.API = "localhost" }, "must be host:port"},

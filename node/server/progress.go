@@ -23,6 +23,7 @@ type progress struct {
 	unreachable map[store.NodeID]time.Duration
 	catchUp     catchUp
 	latest      latestWrite
+	boundWarned bool // the node has logged that it cannot prove its propagation bound
 }
 
 // progressInterval is how often the loop publishes a new progress value. The
@@ -54,6 +55,13 @@ func (s *Server) refreshProgress(n *node.Node) {
 	if p.Epoch != old.Epoch {
 		for _, m := range n.Epoch().Members {
 			s.names.add(gossip.Peer{ID: m.Node, Region: m.Region, Name: m.Name})
+		}
+	}
+	// The latency is only known once the node has measured it, so the check cannot be made at startup.
+	if p.boundWarned = old.boundWarned; !p.boundWarned {
+		if warning := s.cfg.Node.BoundWarning(n.Layout()); warning != "" {
+			s.cfg.Log.Warn(warning)
+			p.boundWarned = true
 		}
 	}
 	lags := n.PeerLags()

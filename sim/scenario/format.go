@@ -24,16 +24,19 @@ type fileSpec struct {
 	Scenario, Name, Doc text
 	Seeds               struct{ From, Count number }
 	Vary                byName[list[text]]
-	Time                struct{ Warmup, Run, Settle duration }
-	Topology            object[topologySpec]
-	Network             networkSpec
-	Store               storeSpec
-	Workload            list[workloadSpec]
-	Script              object[scriptSpec]
-	Faults              list[faultSpec]
-	Swarm               swarmSpec
-	Assert              list[assertionSpec]
-	Lesson              ast.Node // read by package lesson
+	Time                struct {
+		Warmup, Run, Settle duration
+		Formed              flag
+	}
+	Topology object[topologySpec]
+	Network  networkSpec
+	Store    storeSpec
+	Workload list[workloadSpec]
+	Script   object[scriptSpec]
+	Faults   list[faultSpec]
+	Swarm    swarmSpec
+	Assert   list[assertionSpec]
+	Lesson   ast.Node // read by package lesson
 }
 
 type topologySpec struct {

@@ -283,6 +283,9 @@ func (c *Case) RunOn(target Target, onProgress func(now time.Duration) error) (*
 	}
 	r.recordFinalState(o)
 	run := &Run{Case: c, Result: o.Result, Samples: o.Samples, History: &r.History, Live: o.Live, Notes: o.Notes, scripted: r.scripted, totals: o.Totals, renumbered: r.renumbered}
+	if complete := c.Config.Complete(); complete.BoundWarning() != "" {
+		run.Notes = append(run.Notes, complete.BoundWarning())
+	}
 	compares := func(a Assertion) bool { return a.Subject == lostUpdates }
 	if run.Result.Finished && !run.Live && len(faultFree.Faults) > 0 && slices.ContainsFunc(c.Asserts, compares) {
 		faultFree.Faults, faultFree.Record = []sim.Fault{}, nil

@@ -206,6 +206,9 @@ func (r *reader) compile(s *fileSpec) *Case {
 	}
 	settle := r.durationIn(s.Time.Settle, 30*time.Second, time.Millisecond, sim.MaxFor)
 	c := &Case{Variant: r.variant, Config: sim.Config{Seed: r.seed, Warmup: warmup, For: warmup + run, Settle: settle}}
+	if r.flag(s.Time.Formed, false) {
+		c.Config.Start = sim.StartAsMembers
+	}
 	regions := r.topology(s.Topology)
 	if r.err != nil {
 		return c

@@ -1,0 +1,103 @@
+package engine_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"hearsay/gossip"
+	"hearsay/node"
+	"hearsay/node/fault"
+	"hearsay/sim"
+	"hearsay/sim/engine"
+	"hearsay/sim/invariant"
+)
+
+// evenCluster returns a run without faults, in which all regions have the same size and are equally far
+// apart. Each node has a client that writes now and then.
+func evenCluster(l gossip.Layout) sim.Config {
+	topology, network := &sim.Topology{}, &sim.Network{Paths: make([][]sim.Path, l.Regions)}
+	jitter := sim.Distribution{{Below: 0, Value: 0}, {Below: 65536, Value: 50}}
+	for region := range l.Regions {
+		topology.Regions = append(topology.Regions, fmt.Sprint("r", region))
+		for range l.RegionSize {
+			topology.Home = append(topology.Home, region)
+		}
+		for range l.Regions {
+			network.Paths[region] = append(network.Paths[region], sim.Path{Least: l.Latency, Jitter: jitter})
+		}
+		network.Paths[region][region].Least = 400 * time.Microsecond
+	}
+	return sim.Config{
+		Seed: 1, Topology: topology, Network: network, Start: sim.StartAsMembers, Faults: []sim.Fault{}, RareRepair: true,
+		Links: sim.Streams, Collection: sim.Collect, SyncInterval: sim.SyncAlways, MaxValue: 10, Pace: 5 * time.Second, Sessions: 1,
+	}
+}
+
+// TestProvableBound compares the estimate behind the warning with the alarms that nodes raise. There must
+// be none at the estimate, and some at two fifths of it.
+func TestProvableBound(t *testing.T) {
+	const ms = time.Millisecond
+	for _, tt := range []struct {
+		layout         gossip.Layout
+		interval, skew time.Duration
+	}{
+		{gossip.Layout{Regions: 1, RegionSize: 3}, 2000 * ms, ms},
+		{gossip.Layout{Regions: 5, RegionSize: 1, Latency: 150 * ms}, 2000 * ms, 500 * ms},
+		{gossip.Layout{Regions: 3, RegionSize: 2, Latency: 600 * ms}, 500 * ms, 100 * ms},
+		{gossip.Layout{Regions: 5, RegionSize: 2, Latency: 100 * ms}, 1000 * ms, 500 * ms},
+		{gossip.Layout{Regions: 2, RegionSize: 9, Latency: 100 * ms}, 500 * ms, ms},
+		{gossip.Layout{Regions: 20, RegionSize: 1, Latency: 100 * ms}, 500 * ms, ms},
+	} {
+		t.Run(fmt.Sprint(tt.layout, tt.interval, tt.skew), func(t *testing.T) {
+			c := node.DefaultConfig()
+			c.Gossip.StatusInterval, c.MaxSkew = tt.interval, tt.skew
+			provable := c.ProvableBound(tt.layout)
+			cfg := evenCluster(tt.layout)
+			cfg.StatusInterval, cfg.MaxSkew, cfg.MeasureBound = tt.interval, tt.skew, true
+			cfg.Warmup, cfg.For = 5*provable, 8*provable
+			for _, bound := range []time.Duration{provable + ms, max(provable*2/5, node.MinPropagationBound)} {
+				cfg.PropagationBound = bound
+				r := engine.Run(cfg, invariant.All())
+				if r.Violation != nil {
+					t.Fatal(r.Violation)
+				}
+				tooShort := bound < provable
+				if warning := r.Config.BoundWarning(); (warning != "") != tooShort {
+					t.Errorf("bound %v of %v: the warning is %q", bound, provable, warning)
+				}
+				if alarms := r.Stats.AlarmTime; (alarms > 0) != tooShort {
+					t.Errorf("bound %v of %v: alarms lasted %v", bound, provable, alarms)
+				}
+			}
+		})
+	}
+}
+
+// A partition makes writes late by about its length minus the bound, and every node raises an alarm for
+// about as long. A node that is down raises none.
+func TestLateWritesAndAlarms(t *testing.T) {
+	const s = time.Second
+	cfg := evenCluster(gossip.Layout{Regions: 3, RegionSize: 1, Latency: 50 * time.Millisecond})
+	cfg.Pace, cfg.MaxSkew, cfg.PropagationBound, cfg.Warmup, cfg.For = 50*time.Millisecond, time.Millisecond, 2*s, 3*s, 15*s
+	if got := runPassing(t, cfg).Stats; got.Late.Count() > 0 || got.AlarmTime != 0 {
+		t.Errorf("without faults, %d writes were late and alarms lasted %v", got.Late.Count(), got.AlarmTime)
+	}
+
+	cfg.Faults = []sim.Fault{{ID: 1, Spec: fault.NetIsolate{}, At: 4 * s, For: 7 * s, On: []int{0}}}
+	got := runPassing(t, cfg).Stats
+	if late, all := got.Late.Count(), got.ReachedAll.Count(); late < all/5 || late > all/2 {
+		t.Errorf("%d of %d writes were late, want about a third", late, all)
+	}
+	if most := got.Late.Quantile(1000); most < 4*s || most > 7*s {
+		t.Errorf("writes were up to %v late, want about 5s", most)
+	}
+	if each := got.AlarmTime / 3; each < 4*s || each > 7*s {
+		t.Errorf("the alarm of each node lasted %v, want about 5s", each)
+	}
+
+	cfg.Faults = append(cfg.Faults, sim.Fault{ID: 2, Spec: fault.ProcCrash{}, At: 7 * s, For: 4 * s, On: []int{0}})
+	if saved := got.AlarmTime - runPassing(t, cfg).Stats.AlarmTime; saved < 2*s || saved > 6*s {
+		t.Errorf("a crash during the last 4s of the partition shortened the alarms by %v", saved)
+	}
+}

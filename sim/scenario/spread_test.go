@@ -1,0 +1,150 @@
+package scenario_test
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"hearsay/sim/scenario"
+)
+
+// spreading returns a scenario in which all nodes write, with the given store settings and assertions.
+func spreading(regions, nodes, writesPerSecond int, store string, asserts ...string) string {
+	return fmt.Sprintf(`scenario: v1
+name: spreading
+time: {formed: true, warmup: 1s, run: 2s}
+topology: {generate: {regions: %d, nodes: %d}}
+store: {%s}
+workload: {sessions: %[2]d, place: by-node, arrival: {rate: %[4]d/s}, keys: {count: 2000}, values: {bytes: 100}, mix: {put: 100%%}}
+assert: [{always: contract}, %s]
+`, regions, nodes, store, writesPerSecond, strings.Join(asserts, ", "))
+}
+
+// mustHold runs a scenario, and fails the test unless all of its assertions hold.
+func mustHold(t *testing.T, text string) *scenario.Run {
+	t.Helper()
+	run, err := firstCase(t, text).Run(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, v := range run.Verdicts {
+		if !v.Holds {
+			t.Errorf("%s: %s", v.Assertion.Text, v.Message)
+		}
+	}
+	return run
+}
+
+// near returns an assertion that a metric is within the given fraction of want.
+func near(metric string, want, tolerance float64) string {
+	if metric == "residue" {
+		return fmt.Sprintf("{expect: residue, ge: %.3f%%, le: %.3f%%}", 100*want*(1-tolerance), 100*want*(1+tolerance))
+	}
+	return fmt.Sprintf("{expect: %s, ge: %.3f, le: %.3f}", metric, want*(1-tolerance), want*(1+tolerance))
+}
+
+func TestCostOfEachStrategy(t *testing.T) {
+	const regions, nodes = 3, 9
+	for store, asserts := range map[string][]string{
+		"strategy: relay": {
+			near("wan_crossings_per_write", regions-1, 0.02), near("data_messages_per_write", nodes-1, 0.05), near("residue", 0, 0),
+			"{expect: wan_bytes_per_write, ge: 200, le: 500}", "{expect: redundant_per_write, le: 0.1}",
+		},
+		"strategy: broadcast": {near("wan_crossings_per_write", nodes-nodes/regions, 0.02), near("residue", 0, 0)},
+		"strategy: pull":      {near("residue", 1-1.0/regions, 0.001)},
+		// The writer pushes to the two others of its region, and every node pushes to all but the writer.
+		"strategy: epidemic, fanout: 8": {near("redundant_per_write", 2+8+8*7-(nodes-1), 0.02), near("residue", 0, 0)},
+	} {
+		t.Run(store, func(t *testing.T) { mustHold(t, spreading(regions, nodes, 20, store, asserts...)) })
+	}
+}
+
+// predictedResidue solves s = (1-a)·exp(-f·(1-s)), where a is the fraction of the nodes that have a write
+// before the epidemic begins. Demers et al. show in "Epidemic Algorithms for Replicated Database
+// Maintenance" (PODC 1987, section 1.4) that m random pushes per node miss the fraction exp(-m). Here m
+// is f·(1-s), because each node that is reached pushes f times.
+func predictedResidue(a float64, fanout int) float64 {
+	s := 0.0
+	for range 1000 {
+		s = (1 - a) * math.Exp(-float64(fanout)*(1-s))
+	}
+	return s
+}
+
+func TestResidueMatchesTheory(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates 60 nodes three times")
+	}
+	for fanout := 1; fanout <= 3; fanout++ {
+		store := fmt.Sprint("strategy: epidemic, fanout: ", fanout)
+		t.Run(store, func(t *testing.T) {
+			mustHold(t, spreading(6, 60, 75, store, near("residue", predictedResidue(1.0/6, fanout), 0.25)))
+		})
+	}
+}
+
+// The limits that the shipped scenario has for 100 nodes are those of the formula.
+func TestShippedResidueLimits(t *testing.T) {
+	text, err := os.ReadFile("../scenarios/epidemic-fanout.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := parse(t, string(text))
+	for _, v := range f.Variants {
+		c, err := f.Case(v, f.Seeds.From)
+		if err != nil {
+			t.Fatal(err)
+		}
+		a := c.Asserts[slices.IndexFunc(c.Asserts, func(a scenario.Assertion) bool { return a.Verb == scenario.Expect })]
+		want := 1e6 * predictedResidue(0.1, c.Config.Fanout)
+		hasLowerLimit := c.Config.Fanout < 5 // the scenario says why
+		if hasLowerLimit && math.Abs(float64(a.Least)/want-0.75) > 0.01 || math.Abs(float64(a.Most)/want-1.25) > 0.01 {
+			t.Errorf("%s, want 25%% around %.2f%%", a.Text, want/1e4)
+		}
+	}
+}
+
+// The writer's region is a third of the nodes. One node more than that needs a trip to another region.
+func TestTimeToReach(t *testing.T) {
+	run := mustHold(t, spreading(3, 9, 20, "strategy: relay",
+		"{expect: time_to_reach, nodes: 33%, quantile: 50%, le: 8ms}", "{expect: time_to_reach, nodes: 34%, quantile: 50%, ge: 8ms}",
+		"{measure: time_to_reach, nodes: 100%, quantile: 50%}", "{measure: propagation, quantile: 50%}"))
+	if all, want := run.Verdicts[3].Measurements[0], run.Verdicts[4].Measurements[0]; all.Of != want.Of || math.Abs(all.Value-want.Value) > 0.001 {
+		t.Errorf("the time to reach all nodes is %+v, but the propagation is %+v", all, want)
+	}
+}
+
+// A run that asks about late writes counts them. Otherwise a late write under relay is a violation.
+func TestLateWritesAreMeasured(t *testing.T) {
+	const slow = small + `time: {formed: true, warmup: 12s, run: 20s}
+network: {matrix_rtt_ms: {a-b: [2400, 2400]}}
+store: {bound: 1s}
+workload: {arrival: {rate: 5/s}}
+`
+	run := mustHold(t, slow+"assert: [{always: contract}, {expect: late_writes, ge: 10}, {expect: lateness, quantile: 50%, ge: 150ms, le: 250ms}, {expect: alarm_time, ge: 99%}]")
+	if !slices.ContainsFunc(run.Notes, func(note string) bool { return strings.Contains(note, "bound of 1s is too short to prove") }) {
+		t.Errorf("the notes are %q, want a warning about the bound", run.Notes)
+	}
+	if firstCase(t, slow+"assert: [{always: contract}]").Config.Complete().MeasureBound {
+		t.Error("a scenario that does not ask about late writes only measures the bound")
+	}
+}
+
+func TestNotesAboutSettingsWithoutEffect(t *testing.T) {
+	const bounds = "vary: {b: [2s, 60s]}\nstore: {bound: \"${b}\"}\n"
+	for text, want := range map[string]string{
+		bounds + "assert: [{measure: propagation}]":                           "does not change how writes travel",
+		bounds + "assert: [{measure: late_writes}]":                           "",
+		"store: {fanout: 4}":                                                  "no effect under the strategy relay",
+		"store: {strategy: epidemic, fanout: 4}":                              "",
+		"vary: {s: [epidemic, pull]}\nstore: {strategy: \"${s}\", fanout: 4}": "",
+	} {
+		notes := parse(t, small+text).Notes
+		if got := fmt.Sprint(notes); !strings.Contains(got, want) || want == "" && len(notes) > 0 {
+			t.Errorf("the notes are %s, want %q, of\n%s", got, want, text)
+		}
+	}
+}
