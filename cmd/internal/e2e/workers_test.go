@@ -20,19 +20,29 @@ type worker string
 // given by the URLs of their client ports.
 func startWorkers(t *testing.T, modules, virginiaAPI, tokyoAPI string) (virginia, tokyo worker) {
 	t.Helper()
+	urls := startWorkerd(t, modules, "config.capnp",
+		"virginia-kv="+strings.TrimPrefix(virginiaAPI, "http://"), "tokyo-kv="+strings.TrimPrefix(tokyoAPI, "http://"))
+	return urls["virginia"], urls["tokyo"]
+}
+
+// startWorkerd runs a configuration that has one socket for each external service, and returns the URLs of
+// the sockets by name. Each element of externals has the form SERVICE=ADDRESS.
+func startWorkerd(t *testing.T, modules, config string, externals ...string) map[string]worker {
+	t.Helper()
 	bins, err := filepath.Glob(filepath.Join(modules, "@cloudflare", "workerd-*", "bin", "workerd"))
 	if err != nil || len(bins) != 1 {
 		t.Fatalf("npm installed %d workerd for this machine, want 1: %v", len(bins), err)
 	}
-	cmd := exec.Command(bins[0], "serve", "config.capnp", "--control-fd=3",
-		"--external-addr", "virginia-kv="+strings.TrimPrefix(virginiaAPI, "http://"),
-		"--external-addr", "tokyo-kv="+strings.TrimPrefix(tokyoAPI, "http://"))
+	cmd := exec.Command(bins[0], "serve", config, "--control-fd=3")
+	for _, e := range externals {
+		cmd.Args = append(cmd.Args, "--external-addr", e)
+	}
 	lines, control := newPipe(t)
 	cmd.ExtraFiles = []*os.File{control} // the first of these is 3
 	start(t, cmd, control)
 
 	urls := make(map[string]worker)
-	for range 2 {
+	for range externals {
 		var event struct {
 			Socket string
 			Port   int
@@ -42,7 +52,7 @@ func startWorkers(t *testing.T, modules, virginiaAPI, tokyoAPI string) (virginia
 		}
 		urls[event.Socket] = worker(fmt.Sprintf("http://127.0.0.1:%d", event.Port))
 	}
-	return urls["virginia"], urls["tokyo"]
+	return urls
 }
 
 // call makes the Worker call a method of its namespace. It returns the result or the text of

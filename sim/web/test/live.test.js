@@ -184,3 +184,23 @@ test("a node's admin port edits namespaces and keys", async (t) => {
   await answer("Delete namespace");
   await field(page, "Namespace").waitFor({ state: "detached" });
 });
+
+test("the web UI of a node with tokens takes a token as the password", async (t) => {
+  const data = await mkdtemp(join(tmpdir(), "hearsay-page-"));
+  cleanUp(t, () => rm(data, { recursive: true }));
+  const tokens = ["--tokens", join(data, "tokens.json")];
+  const create = async (name, scope) => (await hearsay("token", "create", name, "--scope", scope, ...tokens)).stdout.trim();
+  const [ops, viewer, admin] = [await create("ops", "admin"), await create("viewer", "read,metrics"), await freeAddress()];
+  const [node] = await Promise.all([
+    start(t, "node", "--ballast", 0, "--cluster", "c", "--region", "attic", "--data", join(data, "a"), "--api", anyPort, "--peer", anyPort, "--admin", admin, "--monitor", anyPort, ...tokens),
+    hearsay("cluster", "init", "--admin", admin, "--wait", "2m", "--token", ops),
+  ]);
+  assert.equal((await fetch(node.admin)).status, 401);
+  for (const [password, outcome] of [[viewer, /The request failed: .*needs the scope write/], [ops, "The node listed no keys."]]) {
+    const page = await open(t, node.admin, { httpCredentials: { username: "", password }, expected: /status of 403/ });
+    await sees(page, "ready, connected to");
+    page.once("dialog", (dialog) => dialog.accept("notes"));
+    await press(page, "New namespace");
+    await sees(page, outcome);
+  }
+});
