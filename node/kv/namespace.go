@@ -111,6 +111,25 @@ func (v *View) Namespace(id string) (Namespace, error) {
 	return n, nil
 }
 
+// Title is like Namespace, but returns only the title. With v.Titles it is
+// about as fast as CheckNamespace.
+func (v *View) Title(id string) (string, error) {
+	e, err := v.liveEntry(id) // even if the title is cached, so that Watch sees the read
+	if err != nil {
+		return "", err
+	}
+	if v.Titles != nil {
+		if title, ok := v.Titles.Load(id); ok {
+			return title.(string), nil
+		}
+	}
+	n, err := v.Namespace(id)
+	if err == nil && v.Titles != nil {
+		v.Titles.Store(e.Key.Name, n.Title)
+	}
+	return n.Title, err
+}
+
 // ByTitle returns the live namespace with the given title, or an *Error if
 // there is none. It is slow, because it scans all namespaces, if a namespace
 // was ever renamed to that title or if no namespace has the title.

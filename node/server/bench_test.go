@@ -23,7 +23,7 @@ import (
 // conditions. The figures are medians over the rounds of the processor time for one request, including
 // that of a minimal client. The token is limited to a namespace, which is the more expensive case.
 func BenchmarkSecureRead(b *testing.B) {
-	const round = 500
+	const round = 200
 	value := make([]byte, 256)
 	handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Write(value) })
 	barePlain, bareTLS := httptest.NewServer(handler), httptest.NewTLSServer(handler)

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"sync"
 	"sync/atomic"
 
 	"hearsay/node"
@@ -24,7 +25,8 @@ type readViews struct {
 
 type readView struct {
 	node.ReadView
-	refs atomic.Int64
+	titles sync.Map // for kv.View.Titles; has at most one element for each namespace
+	refs   atomic.Int64
 	// replaced is closed when a newer view is published or readViews is closed.
 	replaced chan struct{}
 	// release drops one reference. Dropping the last one closes the snapshot.

@@ -342,7 +342,7 @@ func (s *Server) View() *kv.View {
 		v.ReadView = &node.ReadView{Entries: closedSnapshot{api.ErrStopped}}
 		return v
 	}
-	v.ReadView, v.Release, v.Staging = &view.ReadView, view.release, s.largeValues
+	v.ReadView, v.Release, v.Staging, v.Titles = &view.ReadView, view.release, s.largeValues, &view.titles
 	return v
 }
 

@@ -15,8 +15,8 @@ func CheckNamespace(r *http.Request, v *kv.View, id string) error {
 	if token.Covers(id, "") {
 		return v.CheckNamespace(id)
 	}
-	ns, err := v.Namespace(id)
-	if isMissing(err) || err == nil && !token.Covers(id, ns.Title) {
+	title, err := v.Title(id)
+	if isMissing(err) || err == nil && !token.Covers(id, title) {
 		return ForbidNamespace(r)
 	}
 	return err
