@@ -214,6 +214,8 @@ func httpServer(handler http.Handler, log *zap.Logger) *http.Server {
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    maxHeader,
 		ErrorLog:          errorLog, // debug level, because clients cause these errors
+
+		DisableGeneralOptionsHandler: true, // it would answer "OPTIONS *" without a token
 	}
 }
 
