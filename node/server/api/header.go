@@ -1,6 +1,7 @@
 package api
 
 import (
+	"errors"
 	"net/http"
 	"strconv"
 	"strings"
@@ -110,6 +111,22 @@ func setStaleness(h http.Header, v *kv.View) {
 
 // SetVersion sets the version header of a response.
 func SetVersion(h http.Header, v store.Version) { h.Set(HeaderVersion, v.String()) }
+
+// DescribeMissing returns err, the error from reading a key. If err is store.ErrNotFound and v still has
+// the deleted or expired entry, it first sets the version header to the version of that entry.
+func DescribeMissing(h http.Header, v *kv.View, ns, key string, err error) error {
+	if !errors.Is(err, store.ErrNotFound) {
+		return err
+	}
+	deleted, versionErr := v.Version(ns, key)
+	if versionErr != nil {
+		return versionErr
+	}
+	if deleted != (store.Version{}) {
+		SetVersion(h, deleted)
+	}
+	return err
+}
 
 // SetWriteBookmark sets the bookmark header of a response to bookmark plus the
 // writes in replies.

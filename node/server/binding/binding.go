@@ -34,7 +34,7 @@ const (
 )
 
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	r, ref, err := unwrap(r)
+	r, ref, err := Unwrap(r)
 	if err == nil {
 		err = h.serve(w, r, ref)
 	}
@@ -105,16 +105,7 @@ func (h *handler) delete(w http.ResponseWriter, r *http.Request, ns api.Namespac
 func (h *handler) get(w http.ResponseWriter, r *http.Request, ns api.Namespace, key string, q url.Values) error {
 	e, err := api.Find(h.Frontend, w, r, ns, func(v *kv.View, id string) (*store.Entry, error) {
 		e, err := v.GetCached(id, key, q.Get("cache_ttl"))
-		if errors.Is(err, store.ErrNotFound) {
-			deleted, versionErr := v.Version(id, key)
-			if versionErr != nil {
-				return nil, versionErr
-			}
-			if deleted != (store.Version{}) {
-				api.SetVersion(w.Header(), deleted)
-			}
-		}
-		return e, err
+		return e, api.DescribeMissing(w.Header(), v, id, key, err)
 	})
 	if errors.Is(err, store.ErrNotFound) {
 		return statusError(404, kv.CodeKeyNotFound)

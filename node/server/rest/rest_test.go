@@ -206,6 +206,10 @@ func TestResponsesNameNodeAndVersion(t *testing.T) {
 	if version == "" || get.Get("Hearsay-Version") != version || metadata.Get("Hearsay-Version") != version {
 		t.Errorf("version is %q when written, %q and %q when read", version, get.Get("Hearsay-Version"), metadata.Get("Hearsay-Version"))
 	}
+	deleted := c.want("null", "DELETE", ns+"/values/k", "").header.Get("Hearsay-Version")
+	if got := c.do("GET", ns+"/values/k", "").header.Get("Hearsay-Version"); got != deleted {
+		t.Errorf("a deleted key has the version %q, want %q", got, deleted)
+	}
 	if put.Get("Hearsay-Consistency") != "region" {
 		t.Errorf("consistency of a write is %q, want region", put.Get("Hearsay-Consistency"))
 	}

@@ -51,7 +51,10 @@ func (req request) listKeys() (any, error) {
 }
 
 func (req request) entry() (*store.Entry, error) {
-	e, err := api.Find(req.Frontend, req.w, req.r, req.live, func(v *kv.View, id string) (*store.Entry, error) { return v.Get(id, req.key) })
+	e, err := api.Find(req.Frontend, req.w, req.r, req.live, func(v *kv.View, id string) (*store.Entry, error) {
+		e, err := v.Get(id, req.key)
+		return e, api.DescribeMissing(req.w.Header(), v, id, req.key, err)
+	})
 	if errors.Is(err, store.ErrNotFound) {
 		return nil, &kv.Error{Status: 404, Code: kv.CodeKeyNotFound, Reason: "key not found"}
 	}
