@@ -242,7 +242,7 @@ func (cfg Config) Validate() error {
 		checkRange("Pace", cfg.Pace, time.Microsecond, MaxFor),
 		checkRange("MaxValue", cfg.MaxValue, 1, 64<<10),
 		checkRange("Keys", cfg.Keys, HotKeys, 1<<30),
-		checkRange("Sessions", cfg.Sessions, 1, MaxSessions),
+		checkRange("Sessions", cfg.Sessions, 0, MaxSessions),
 		checkRange("Profile", int(cfg.Profile), 0, len(profile.Names())-1),
 		checkRange("Strategy", cfg.Strategy, gossip.Relay, gossip.PullOnly),
 		checkRange("Fanout", cfg.Fanout, 0, MaxNodes),

@@ -49,7 +49,9 @@ For the containers of 'make cluster', use --admin compose or 'export HEARSAY_ADM
 		if len(args) == 0 || fault.Lookup(args[0]) == nil {
 			return unknown(cmd, args)
 		}
-		if err := chaos.Supports(fault.Lookup(args[0])); err != nil {
+		if err := chaos.Supports(fault.Lookup(args[0])); errors.Is(err, fault.ErrNeedsApplication) {
+			return usageError("%w", err)
+		} else if err != nil {
 			return usageError("%w; use it in a scenario with 'hearsay sim run'", err)
 		}
 		return usageError("%s has no command of its own; use it in a scenario with 'hearsay chaos run', or run 'hearsay cluster drain'", args[0])

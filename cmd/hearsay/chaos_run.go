@@ -22,8 +22,8 @@ import (
 
 func newChaosRun() *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "run [SCENARIO]",
-		Short: "Run a scenario on real nodes",
+		Use:   "run [SCENARIO] [-- COMMAND]...",
+		Short: "Run a scenario on real nodes, or test your own application under its faults",
 		Long: `Run a scenario on real nodes, with the same clients, faults and checkers as in the simulator.
 SCENARIO may also be a plan, such as one that 'hearsay sim explore' wrote. Some assertions, such
 as "contract", can be checked only in the simulator, and are reported as not checked here. A
@@ -49,11 +49,12 @@ the faults, and if this command is killed, its next run does.
 --random draws faults for three regions of two nodes each, and writes the plan to random-SEED.yaml
 unless --dry-run is set. You can repeat that plan with this command or with 'hearsay sim replay'.
 
-` + simExits,
+` + commandHelp + "\n\n" + simExits,
 		Example: `  hearsay chaos run sim/scenarios/region-loses-power.yaml
   hearsay chaos run sim/scenarios/region-has-wrong-time.yaml --target compose --report out/report.html
   sudo hearsay chaos run sim/scenarios/one-bad-day.yaml --target compose --real-faults
-  hearsay chaos run --random --for 10m`,
+  hearsay chaos run --random --for 10m
+  hearsay chaos run docs/examples/chaos-counter/scenario.yaml -- node docs/examples/chaos-counter/broken.js`,
 	}
 	target := cmd.Flags().String("target", "local", "local, dev, compose, compose-large, or a file with the addresses of nodes")
 	completeFlag(cmd, "target", cobra.FixedCompletions([]string{"local", "dev", "compose", "compose-large"}, cobra.ShellCompDirectiveDefault))
@@ -63,10 +64,19 @@ unless --dry-run is set. You can repeat that plan with this command or with 'hea
 	dryRun := cmd.Flags().Bool("dry-run", false, "only list the faults and anything that --target cannot emulate")
 	random := cmd.Flags().Bool("random", false, "draw random faults instead of reading a SCENARIO")
 	lasts := cmd.Flags().Duration("for", 10*time.Minute, "with --random, how long faults are injected")
+	grace := cmd.Flags().Duration("grace", time.Minute, "how long COMMAND may take to send its first request, and to end after the scenario has ended")
 	r := addReporter(cmd)
-	cmd.RunE = func(cmd *cobra.Command, files []string) error {
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		files, command := splitCommand(cmd, args)
+		if len(files) > 1 {
+			return usageError("unexpected argument %q: put -- between the SCENARIO and a COMMAND", files[1])
+		}
 		if len(files) == 1 == *random {
 			return usageError("chaos run needs either a SCENARIO or --random")
+		}
+		var err error
+		if r.application, err = newApplication(cmd, command, *grace); err != nil {
+			return err
 		}
 		if err := r.check(); err != nil {
 			return err
@@ -83,7 +93,6 @@ unless --dry-run is set. You can repeat that plan with this command or with 'hea
 			}
 		}
 		var cases []*scenario.Case
-		var err error
 		if *random {
 			if !cmd.Flags().Changed("seed") {
 				*seed = rand.Uint64N(1_000_000)
@@ -98,7 +107,7 @@ unless --dry-run is set. You can repeat that plan with this command or with 'hea
 		}
 		var plans faultPlans
 		for _, c := range cases {
-			plans = append(plans, newFaultPlan(c, *target, *realFaults))
+			plans = append(plans, newFaultPlan(c, *target, *realFaults, r.application != nil))
 		}
 		if *dryRun {
 			err = printResult(cmd, plans)
@@ -152,7 +161,7 @@ func openTarget(ctx context.Context, cmd *cobra.Command, name string, c *scenari
 		if err := cluster.Close(); err != nil || !passed {
 			return err
 		}
-		if err := cluster.DeleteNamespace(ctx); err != nil { // only warn, because the run's result does not depend on the cleanup
+		if err := cluster.DeleteNamespaces(ctx); err != nil { // only warn, because the run's result does not depend on the cleanup
 			fmt.Fprintf(cmd.ErrOrStderr(), "warning: could not delete the namespace of this run: %v\n", err)
 		}
 		return nil
@@ -273,10 +282,13 @@ func readCases(path string, seed uint64, values map[string]string) ([]*scenario.
 	return all, nil
 }
 
-func newFaultPlan(c *scenario.Case, target string, realFaults bool) faultPlan {
-	can := live.Check(c.Config)
+func newFaultPlan(c *scenario.Case, target string, realFaults, withApplication bool) faultPlan {
+	if withApplication {
+		c.DropDefaultWorkload()
+	}
+	can := live.Check(c.Config, withApplication)
 	for _, f := range c.Config.Faults {
-		if err := nodetest.Supported(f.Named(nil)); target == "dev" && len(can.Refused) == 0 && err != nil {
+		if err := nodetest.Supported(f.Named(nil)); target == "dev" && len(can.Refused) == 0 && !f.Spec.Kind().IsClient() && err != nil {
 			can.Refused = []string{err.Error()}
 		}
 	}

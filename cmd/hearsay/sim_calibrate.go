@@ -65,11 +65,11 @@ both 10 % and 2 ms. It is 13 if a run produced no latencies to compare.`,
 
 // runLocally runs a case of the named scenario on real nodes on this machine, and shows progress.
 func runLocally(ctx context.Context, cmd *cobra.Command, name string, c *scenario.Case) (*scenario.Run, error) {
-	if err := (faultPlans{newFaultPlan(c, "local", false)}).check(name); err != nil {
+	if err := (faultPlans{newFaultPlan(c, "local", false, false)}).check(name); err != nil {
 		return nil, err
 	}
 	tick := newTicker(cmd)
-	return runCase(ctx, cmd, "local", c, func(now time.Duration) error {
+	return runCase(ctx, cmd, "local", nil, c, func(now time.Duration) error {
 		tick("%v: %.0f s of %.0f s", c.Variant, min(now, c.Config.For).Seconds(), c.Config.For.Seconds())
 		return context.Cause(ctx)
 	})

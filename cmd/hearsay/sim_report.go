@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -14,7 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"hearsay/cmd/internal/command"
 	"hearsay/cmd/internal/experiment"
+	"hearsay/cmd/internal/live"
 	"hearsay/node/version"
 	"hearsay/sim"
 	"hearsay/sim/explore"
@@ -24,13 +25,14 @@ import (
 
 // A reporter prints the summary of 'sim run', 'sim merge' and 'chaos run', and writes their report.
 type reporter struct {
-	cmd     *cobra.Command
-	report  string // the value of --report
-	verbose bool
-	disk    string           // the storage engine of simulated nodes
-	target  string           // the --target of real nodes, or empty for the simulator
-	jobs    int              // the number of parallel runs
-	shard   experiment.Shard // its Count is 0 without --shard
+	cmd         *cobra.Command
+	report      string // the value of --report
+	verbose     bool
+	disk        string            // the storage engine of simulated nodes
+	target      string            // the --target of real nodes, or empty for the simulator
+	application *live.Application // the COMMAND of 'chaos run', or nil
+	jobs        int               // the number of parallel runs
+	shard       experiment.Shard  // its Count is 0 without --shard
 
 	mu       sync.Mutex
 	progress *progress // of simulated runs
@@ -261,11 +263,13 @@ func (r *reporter) newRunner(name, question, source string) *experiment.Runner {
 // execute runs c and shows its progress.
 func (r *reporter) execute(ctx context.Context, c *scenario.Case) (*scenario.Run, error) {
 	tick := newTicker(r.cmd)
-	return runCase(ctx, r.cmd, r.target, c, func(now time.Duration) error {
+	return runCase(ctx, r.cmd, r.target, r.application, c, func(now time.Duration) error {
 		state := fmt.Sprintf("seed %d: %.0f s of %.0f s", c.Config.Seed, min(now, c.Config.For).Seconds(), c.Config.For.Seconds())
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		if r.target != "" { // simulated faults end too quickly for anyone to read their names
+		if r.application != nil {
+			tick("%s%s", state, commandProgress(c, now))
+		} else if r.target != "" { // simulated faults end too quickly for anyone to read their names
 			tick("%s%s", state, activeFaults(c, now))
 		} else {
 			r.progress.set(r.progress.done, state)
@@ -307,16 +311,21 @@ func (a answer) String() string {
 	return text
 }
 
-// runCase runs c on the real nodes of target, or in the simulator if target is empty.
-func runCase(ctx context.Context, cmd *cobra.Command, target string, c *scenario.Case, progress func(time.Duration) error) (run *scenario.Run, err error) {
+// runCase runs c on the real nodes of target, or in the simulator if target is empty. app may be
+// nil, and must be in the simulator.
+func runCase(ctx context.Context, cmd *cobra.Command, target string, app *live.Application, c *scenario.Case, progress func(time.Duration) error) (run *scenario.Run, err error) {
 	if target == "" {
 		return c.Run(progress)
+	}
+	if app != nil {
+		c.DropDefaultWorkload()
 	}
 	nodes, closeNodes, err := openTarget(ctx, cmd, target, c)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, closeNodes(err == nil && run.Code() == scenario.Passed)) }()
+	nodes.Application = app
 	return c.RunOn(nodes, progress)
 }
 
@@ -373,9 +382,9 @@ func newRunReport(r *scenario.Run, replay string) runReport {
 // replayCommand returns the command that replays the plan at path.
 func replayCommand(path string) string { return hints("hearsay sim replay " + quoted(path)) }
 
-// targetFlags returns the flags that say where a run takes place.
+// targetFlags returns the flags that say where a run takes place, followed by its COMMAND if it has one.
 func targetFlags(cmd *cobra.Command) (line string) {
-	for _, name := range []string{"disk", "target", "admin"} {
+	for _, name := range []string{"disk", "target", "admin", "grace"} {
 		if f := cmd.Flag(name); f != nil && f.Changed {
 			line += " --" + name + " " + quoted(f.Value.String())
 		}
@@ -383,15 +392,11 @@ func targetFlags(cmd *cobra.Command) (line string) {
 	if on, _ := cmd.Flags().GetBool("real-faults"); on {
 		line += " --real-faults"
 	}
+	if _, args := splitCommand(cmd, cmd.Flags().Args()); len(args) > 0 && cmd.Flag("grace") != nil {
+		line += " -- " + command.Line{Args: args}.String()
+	}
 	return line
 }
 
-var plainWord = regexp.MustCompile(`^[\pL\p{Nd}_./:,=%+@-]+$`)
-
 // quoted quotes an argument for a shell.
-func quoted(argument string) string {
-	if plainWord.MatchString(argument) {
-		return argument
-	}
-	return "'" + strings.ReplaceAll(argument, "'", `'\''`) + "'"
-}
+func quoted(argument string) string { return command.Quote(argument) }

@@ -17,6 +17,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
+	"hearsay/cmd/internal/command"
 	"hearsay/cmd/internal/worker"
 	"hearsay/cmd/internal/worker/hook"
 	"hearsay/node/nodetest"
@@ -122,12 +123,12 @@ func (f *workerDevFlags) run(ctx context.Context, cmd *cobra.Command, args []str
 	if err := cmp.Or(configErr, flagErr, limitErr); err != nil {
 		return err
 	}
-	command, err := worker.NewServerCommand(ctx, args, say)
+	server, err := worker.NewServerCommand(ctx, args, say)
 	if err != nil {
 		return err
 	}
 	if isTerminal(cmd.ErrOrStderr()) && os.Getenv("NO_COLOR") == "" {
-		command.Env = append(command.Env, "FORCE_COLOR=1")
+		server.Env = append(server.Env, "FORCE_COLOR=1")
 	}
 
 	c, err := startDevCluster(ctx, cmd, cfg)
@@ -148,8 +149,8 @@ func (f *workerDevFlags) run(ctx context.Context, cmd *cobra.Command, args []str
 	}
 	defer g.Close()
 
-	say(fmt.Sprintf("Running '%v'.", command))
-	s, err := worker.StartServer(command, g.HookSettings(), upstream, stderr, func(string) {})
+	say(fmt.Sprintf("Running '%v'.", server))
+	s, err := worker.StartServer(server, g.HookSettings(), upstream, stderr, func(string) {})
 	if err != nil {
 		return err
 	}
@@ -222,7 +223,7 @@ func (e workerEndpoints) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "\n%s\n\nThe profile is %s. The web UI at %s can partition the regions.\n", table(rows), e.Profile, e.Page)
 	for _, binding := range slices.Sorted(maps.Keys(e.Namespaces)) {
-		fmt.Fprintf(&b, "The keys of env.%s: hearsay kv key list --namespace %s --api %s\n", binding, worker.ShellQuote(e.Namespaces[binding]), e.Page)
+		fmt.Fprintf(&b, "The keys of env.%s: hearsay kv key list --namespace %s --api %s\n", binding, command.Quote(e.Namespaces[binding]), e.Page)
 	}
 	b.WriteString("Ctrl-C stops the Worker and the cluster.\n")
 	return hints(b.String())

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 	"go.uber.org/zap/zapcore"
 
+	"hearsay/cmd/internal/command"
 	"hearsay/cmd/internal/worker"
 	"hearsay/cmd/internal/worker/hook"
 	"hearsay/cmd/internal/worker/suite"
@@ -143,6 +144,6 @@ func repeatCommand(cmd *cobra.Command, args []string) func(flags ...string) stri
 		}
 	})
 	return func(flags ...string) string {
-		return hints("hearsay worker test") + " " + worker.Command{Args: slices.Concat(kept, flags, []string{"--"}, args)}.String()
+		return hints("hearsay worker test") + " " + command.Line{Args: slices.Concat(kept, flags, []string{"--"}, args)}.String()
 	}
 }

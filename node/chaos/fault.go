@@ -14,6 +14,9 @@ func Supports(s fault.Spec) error {
 	if _, ok := netRule(s); ok {
 		return nil
 	}
+	if s.Kind().IsClient() {
+		return fmt.Errorf("%s: %w", s.Kind().Name, fault.ErrNeedsApplication)
+	}
 	switch s.(type) {
 	case fault.ClockStep, fault.ClockDrift, fault.DiskSlow, fault.DiskStall, fault.DiskFsyncFail, fault.DiskFull: // see Machine
 		return nil

@@ -53,6 +53,8 @@ func referenceTable() string {
 		kind, onRealNodes := spec.Kind(), "no"
 		if chaos.Supports(spec) == nil {
 			onRealNodes = "yes"
+		} else if kind.IsClient() {
+			onRealNodes = "with a [command](chaos.md#faults-between-the-application-and-the-nodes)"
 		}
 		fmt.Fprintf(&table, "| `%s` | %s | %s | %s | %s |\n", kind.Name, kind.Summary, targets[kind.Target], strings.Join(params, "<br>"), onRealNodes)
 	}

@@ -6,8 +6,9 @@
 //
 //	fault.Fault{For: time.Minute, On: []string{"eu-west"}, Spec: fault.NetLoss{Probability: 0.05}}
 //
-// The package only describes faults. Package sim/engine implements all of them for the simulator,
-// and package node/chaos implements those that real nodes can emulate.
+// The package only describes faults. Package sim/engine implements them for the simulator, and
+// package node/chaos implements those that real nodes can emulate. The faults between an application
+// and a node are the exception (see [Kind.IsClient]): only cmd/internal/proxy implements them.
 //
 // # Adding a fault
 //

@@ -41,6 +41,10 @@ func (f Fault) Names() []string {
 	return slices.Concat(f.On, f.From, f.To, f.By, slices.Concat(f.Groups...))
 }
 
+// ErrNeedsApplication is the reason why the simulator and real nodes refuse a fault whose
+// [Kind.IsClient].
+var ErrNeedsApplication = errors.New("this fault affects an application's requests, so it needs 'hearsay chaos run SCENARIO -- COMMAND'")
+
 // Validate checks that the parameters of f are within their ranges, that its times are not negative,
 // and that it selects nodes in the way that its kind requires.
 func (f Fault) Validate() error {

@@ -22,6 +22,10 @@ type Kind struct {
 // IsNetwork reports whether faults of this kind affect messages instead of machines.
 func (k Kind) IsNetwork() bool { return strings.HasPrefix(k.Name, "net.") }
 
+// IsClient reports whether faults of this kind affect the requests that an application sends to the
+// nodes in On. Only the proxy of `hearsay chaos run SCENARIO -- COMMAND` injects such faults.
+func (k Kind) IsClient() bool { return strings.HasPrefix(k.Name, "client.") }
+
 // A Target says which fields of a [Fault] select the nodes that it affects.
 type Target uint8
 
@@ -49,6 +53,7 @@ func Specs() []Spec {
 		ClockStep{}, ClockNudge{}, ClockDrift{},
 		MemberJoin{}, MemberLeave{}, MemberInterruptDrain{}, MemberForget{}, MemberSuspect{},
 		ClusterInit{}, ClusterLoseMajority{}, ClusterRestoreBackup{},
+		ClientDelay{}, ClientTimeout{}, ClientReset{}, ClientLostResponse{},
 	}
 }
 
@@ -426,4 +431,46 @@ type ClusterRestoreBackup struct{}
 // Kind implements Spec.
 func (ClusterRestoreBackup) Kind() Kind {
 	return Kind{"cluster.restore_backup", Nodes, "Take a backup, and restore it when the fault ends"}
+}
+
+// ClientDelay holds requests back on their way to a node. A delayed write still reaches the node if
+// its client has given up in the meantime.
+type ClientDelay struct {
+	By          time.Duration `param:"by" range:"1ms..1m" default:"100ms" help:"extra delay of a request"`
+	Probability Fraction      `param:"p" range:"0.1%..100%" default:"100%" help:"probability that a request is delayed"`
+}
+
+// Kind implements Spec.
+func (ClientDelay) Kind() Kind { return Kind{"client.delay", Nodes, "Delay an application's requests"} }
+
+// ClientTimeout drops requests before they reach a node. The connection stays silent until the client
+// gives up, and is reset when the fault ends.
+type ClientTimeout struct {
+	Probability Fraction `param:"p" range:"0.1%..100%" default:"100%" help:"probability that a request is dropped"`
+}
+
+// Kind implements Spec.
+func (ClientTimeout) Kind() Kind {
+	return Kind{"client.timeout", Nodes, "Drop an application's requests, and leave their connections silent"}
+}
+
+// ClientReset resets the connection of a request before the request reaches a node.
+type ClientReset struct {
+	Probability Fraction `param:"p" range:"0.1%..100%" default:"100%" help:"probability that a request's connection is reset"`
+}
+
+// Kind implements Spec.
+func (ClientReset) Kind() Kind {
+	return Kind{"client.reset", Nodes, "Reset an application's connections before its requests arrive"}
+}
+
+// ClientLostResponse lets a node apply a write, and then resets the connection instead of delivering
+// the response. The client cannot tell this fault from [ClientReset].
+type ClientLostResponse struct {
+	Probability Fraction `param:"p" range:"0.1%..100%" default:"100%" help:"probability that the response to a write is lost"`
+}
+
+// Kind implements Spec.
+func (ClientLostResponse) Kind() Kind {
+	return Kind{"client.lost_response", Nodes, "Apply an application's writes, and reset the connection instead of responding"}
 }

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"fmt"
 	"time"
 
 	"hearsay/node/fault"
@@ -121,6 +122,10 @@ func (w *World) inject(i int) {
 		return
 	}
 	f := w.faults.get(i)
+	if kind := f.Spec.Kind(); kind.IsClient() {
+		w.deny(w.machines[f.On[0]], f.On, fmt.Errorf("%s was skipped: %w", kind.Name, fault.ErrNeedsApplication))
+		return
+	}
 	if fault.Is[fault.ProcWipe](f.Spec) && !w.survivesLossOf(f.On...) {
 		w.deny(w.machines[f.On[0]], f.On, sim.ErrFaultSkipped)
 		return

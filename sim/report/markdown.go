@@ -28,6 +28,9 @@ func (r *Report) Markdown(verbose bool) string {
 		}
 		fmt.Fprintf(&b, "\n%s\n\n", s.Basis)
 	}
+	if lines := s.applicationLines(); lines != nil {
+		fmt.Fprintf(&b, "    %s\n\n", strings.Join(lines, "\n    "))
+	}
 	for _, c := range s.Checks {
 		fmt.Fprintf(&b, "- %s %s\n", c.Status.sign(), c.line())
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/sim/application"
 	"hearsay/sim/consistency"
 	"hearsay/sim/scenario"
 )
@@ -59,7 +60,7 @@ const Format = "v2"
 type Run struct {
 	Seed    uint64           `json:"seed"`
 	Variant scenario.Variant `json:"variant,omitempty"`
-	// Outcome is one of passed, safety, unpromised, liveness, expectation and unchecked. It is
+	// Outcome is one of passed, safety, unpromised, liveness, command, expectation and unchecked. It is
 	// unpromised if the only failed assertions need a guarantee that hearsay gives only to clients
 	// with bookmarks. It is unchecked if nothing failed, but an assertion examined nothing or a
 	// fault was skipped.
@@ -91,6 +92,8 @@ type Run struct {
 	Notes []string `json:"notes,omitempty"`
 	// Transcript has the steps of a script and their results.
 	Transcript []string `json:"transcript,omitempty"`
+	// Application is what a user's command observed, if the run had one.
+	Application *application.Result `json:"application,omitempty"`
 
 	Details
 }
@@ -187,6 +190,10 @@ func (r *Report) Analyze(run *scenario.Run, took time.Duration) *Run {
 	}
 	if run.Code() == scenario.Coverage {
 		one.Message = "Not checked: " + run.Unchecked()
+	}
+	if run.Application != nil {
+		one.Application = new(*run.Application)
+		one.Application.History = nil // it is large, and a report keeps many runs
 	}
 	for _, v := range run.Verdicts {
 		one.Verdicts = append(one.Verdicts, verdict(&v, run.Case.Config.Warmup))
@@ -299,6 +306,9 @@ func outcome(run *scenario.Run) string {
 	case scenario.Liveness:
 		return "liveness"
 	case scenario.Expectation:
+		if run.CommandFailed() {
+			return "command"
+		}
 		return "expectation"
 	case scenario.Coverage:
 		return "unchecked"

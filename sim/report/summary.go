@@ -32,6 +32,8 @@ type Summary struct {
 	Checks []Check `json:"checks"`
 	// Notes lists the first few circumstances that make the results less accurate.
 	Notes []string `json:"notes,omitempty"`
+	// Applications has one run of each variant, if the runs had a user's command.
+	Applications []ApplicationRun `json:"applications,omitempty"`
 
 	// Outcome is that of the most severe run (see Run.Outcome). If all runs passed, it is instead
 	// "missing" if a "sometimes" assertion never held, and "measured" if the scenario has metrics but
@@ -127,6 +129,7 @@ type tally struct {
 	checks          []*checkTally
 	notes           []string
 	denied          string // the first fault that was refused
+	applications    []ApplicationRun
 	worst           *Run
 }
 
@@ -167,6 +170,7 @@ func (t *tally) add(run *Run) {
 		}
 		t.checks[i].add(&v, run)
 	}
+	t.addApplication(run)
 	for _, note := range run.Notes {
 		if len(t.notes) < maxNotes && !slices.Contains(t.notes, note) {
 			t.notes = append(t.notes, note)
@@ -182,7 +186,7 @@ func (r *Report) Summarize() *Summary {
 	t := &r.tally
 	s := &Summary{
 		Name: r.Name, Question: r.Question, Runs: t.runs, Failed: t.failed, Digest: t.digest, Variants: t.variants, Notes: t.notes,
-		Metrics: t.metrics.estimates(t.variants), Others: t.others.estimates(t.variants), Checks: []Check{},
+		Metrics: t.metrics.estimates(t.variants), Others: t.others.estimates(t.variants), Checks: []Check{}, Applications: t.applications,
 	}
 	if t.denied != "" && r.Scenario != "" { // among random faults, refused ones are normal
 		s.Notes = slices.Concat(t.notes, []string{"not every fault took place, and --verbose lists which; the first was " + t.denied})
@@ -246,6 +250,7 @@ func (s *Summary) verdict() string {
 	reasons := map[string]string{
 		"liveness":    "the nodes did not converge in time",
 		"unpromised":  "an assertion needs more than hearsay guarantees",
+		"command":     "the application's command did not succeed",
 		"expectation": "a metric is out of range",
 	}
 	return "Failed" + some + ": " + cmp.Or(reasons[s.Outcome], "a guarantee or an assertion was violated") + "."

@@ -43,7 +43,7 @@ func (s *Summary) String() string {
 	for _, note := range s.Notes {
 		checks = append(checks, "Note: "+note)
 	}
-	paragraphs = append(paragraphs, checks, s.Failure.lines(), []string{s.Verdict})
+	paragraphs = append(paragraphs, s.applicationLines(), checks, s.Failure.lines(), []string{s.Verdict})
 
 	var text []string
 	for _, lines := range paragraphs {

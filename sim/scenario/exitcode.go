@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/node/fault"
 	"hearsay/sim"
 )
 
@@ -18,7 +19,7 @@ const (
 	Passed           Code = 0
 	Safety           Code = 10 // a guarantee was violated, or an "always" or "never" assertion failed
 	Liveness         Code = 11 // the replicas did not converge in time
-	Expectation      Code = 12 // an "expect" assertion failed
+	Expectation      Code = 12 // an "expect" assertion or an application's command failed
 	Coverage         Code = 13 // an assertion examined nothing, or a "sometimes" assertion held in no run
 	Nondeterministic Code = 14 // the same run had two results
 	Crashed          Code = 15 // a node or the simulator panicked
@@ -53,7 +54,7 @@ func (r *Run) Code() Code {
 	for _, v := range r.Verdicts {
 		switch verb := v.Assertion.Verb; {
 		case !v.Fails() || verb == Sometimes || verb == Measure:
-		case verb == Expect && code == Passed:
+		case (verb == Expect || verb == Command) && code == Passed:
 			code = Expectation
 		case verb == Always || verb == Never:
 			code = Safety
@@ -97,7 +98,9 @@ func (r *Run) skippedFault() int {
 	if !r.Case.needsFaults {
 		return -1
 	}
-	return slices.IndexFunc(r.Result.Denials, func(d sim.Denial) bool { return errors.Is(d.Reason, sim.ErrFaultSkipped) })
+	return slices.IndexFunc(r.Result.Denials, func(d sim.Denial) bool {
+		return errors.Is(d.Reason, sim.ErrFaultSkipped) || errors.Is(d.Reason, fault.ErrNeedsApplication)
+	})
 }
 
 // Summary describes a run in a few lines.

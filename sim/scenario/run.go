@@ -11,6 +11,7 @@ import (
 	"hearsay/node"
 	"hearsay/node/fault"
 	"hearsay/sim"
+	"hearsay/sim/application"
 	"hearsay/sim/consistency"
 	"hearsay/sim/engine"
 	"hearsay/sim/invariant"
@@ -23,6 +24,8 @@ type Run struct {
 	Result   *sim.Result
 	Report   *consistency.Report
 	Verdicts []Verdict
+	// Application is nil unless the Target ran one.
+	Application *application.Result
 	// History may be set to nil to save memory.
 	History    *consistency.History
 	Samples    []Sample
@@ -206,6 +209,8 @@ type Observation struct {
 	Totals   []Total       // only from the simulator
 	Replicas []sim.Replica // the content of each machine at the end; nil if the run did not finish
 	Backups  []sim.Replica // for each removed node, the writes that only its backup file has
+	// Application is what a user's command did and observed, or nil if the run had none.
+	Application *application.Result
 	// Live says that the run used real nodes, which lack the simulator's internal checks.
 	Live bool
 	// Notes lists the circumstances that make the result less accurate.
@@ -297,6 +302,9 @@ func (c *Case) RunOn(target Target, onProgress func(now time.Duration) error) (*
 	}
 	run.Report = consistency.Check(run.History, c.options(run.Result.Converged))
 	checks := checker{run, map[*consistency.Scope]*consistency.Report{nil: run.Report}}
+	if run.Application = o.Application; run.Application != nil {
+		run.Verdicts = append(run.Verdicts, commandVerdict(run.Application))
+	}
 	for _, a := range c.Asserts {
 		run.Verdicts = append(run.Verdicts, checks.verdict(a))
 	}
@@ -320,7 +328,7 @@ func (r *Run) WriteHistory(to io.Writer) error {
 // consistency/DESIGN.md explains them.
 func (r *Run) waived() (all []consistency.Property) {
 	cfg := &r.Result.Config
-	if slices.ContainsFunc(cfg.Workloads, func(w sim.Workload) bool { return !w.Token }) ||
+	if r.Application != nil && cfg.Sessions == 0 || slices.ContainsFunc(cfg.Workloads, func(w sim.Workload) bool { return !w.Token }) ||
 		slices.ContainsFunc(cfg.Script, func(a sim.Action) bool { return a.Model != sim.Causal }) {
 		all = append(all, consistency.ReadYourWrites, consistency.MonotonicReads, consistency.MonotonicWrites, consistency.WritesFollowReads, consistency.Causal)
 	}
@@ -468,6 +476,9 @@ func (r *Run) FailureMessage() string {
 	}
 	if v := r.Failed(); v != nil {
 		return v.Assertion.Subject + ": " + v.Message
+	}
+	if r.CommandFailed() {
+		return r.Application.Command + ": " + r.Application.Message
 	}
 	return ""
 }

@@ -92,6 +92,8 @@ type Case struct {
 	// needsFaults says that the file lists its faults explicitly, so that a run in which one of
 	// them is skipped does not answer the file's question.
 	needsFaults bool
+	// defaultWorkload says that the file has neither a workload nor a script.
+	defaultWorkload bool
 }
 
 // Limits of a file.
@@ -218,7 +220,7 @@ func (r *reader) compile(s *fileSpec) *Case {
 	r.store(&s.Store, &c.Config)
 	switch {
 	case s.Script == nil:
-		c.Config.Workloads = r.workloads(s.Workload, regions, warmup)
+		c.Config.Workloads, c.defaultWorkload = r.workloads(s.Workload, regions, warmup), s.Workload == nil
 	case s.Workload != nil:
 		r.fail(s.Script, "the file has both script and workload, want one")
 	default:

@@ -1012,7 +1012,7 @@ func TestReference(t *testing.T) {
 	}
 }
 
-// A scenario can use every fault of package fault, and the engine implements each of them.
+// A scenario can use every fault of package fault, and the engine implements or refuses each of them.
 func TestEveryFaultRuns(t *testing.T) {
 	for _, spec := range fault.Specs() {
 		kind := spec.Kind()
@@ -1034,6 +1034,16 @@ name: x
 time: {warmup: 2s, run: 3s}
 topology: {regions: [{id: a, at: [50, 8], nodes: 3}, {id: b, at: [40, -74], nodes: 2}]}
 faults: [{at: 1s, for: 1s, do: `+kind.Name+", "+fields+"}]\n")
+			if kind.IsClient() {
+				run, err := c.Run(nil)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if why := run.Unchecked(); !strings.Contains(why, "-- COMMAND") {
+					t.Errorf("the run is unchecked because of %q, want a refusal of the fault", why)
+				}
+				return
+			}
 			r := engine.Run(c.Config, invariant.All())
 			if r.Stats.Faults[kind.Name] == 0 {
 				t.Errorf("the run had the faults %v", r.Stats.Faults)

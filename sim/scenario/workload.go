@@ -40,7 +40,7 @@ func (r *reader) workload(s workloadSpec, regions []region, warmup time.Duration
 	r.workloadNames = append(r.workloadNames, name)
 	ack, _ := node.ParseAck(r.choice(s.Write, node.AckNames()...))
 	l := sim.Workload{
-		Sessions: int(r.number(s.Sessions, whole, 20, 1, maxSessions)), Weights: r.weights(&s, regions), Begin: warmup + r.duration(s.From, 0),
+		Sessions: int(r.number(s.Sessions, whole, 20, 0, maxSessions)), Weights: r.weights(&s, regions), Begin: warmup + r.duration(s.From, 0),
 		Keys: int(r.number(s.Keys.Count, whole, 100, 1, maxKeys)), Mix: r.mix(s.Mix), Counter: r.flag(s.Counter, false),
 		Size: r.distribution(s.Values.Bytes, size, maxValue, constant(100)), TTL: r.distribution(s.Values.TTL, nanoseconds, maxTime, nil),
 		Token: r.choice(s.Session.Token, "none", "rw", "causal") != "none", Sticky: r.flag(s.Session.Sticky, true),

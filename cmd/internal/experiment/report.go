@@ -249,6 +249,13 @@ func (r *Report) write() error {
 		filepath.Join(dir, HistoryFile): history.Bytes(),
 		filepath.Join(dir, SummaryFile): summary.Table(slices.Concat(summary.Metrics, summary.Others)).CSV(),
 	}
+	if run.Application != nil {
+		var lines bytes.Buffer
+		err = errors.Join(err, writeApplicationHistory(&lines, run.Application))
+		files[filepath.Join(dir, ApplicationFile)] = lines.Bytes()
+	} else {
+		_ = os.Remove(filepath.Join(dir, ApplicationFile)) // an earlier report may have left it
+	}
 	for _, table := range r.Data.Tables() {
 		files[filepath.Join(dir, "result-"+table.Name+".csv")] = table.CSV()
 	}

@@ -118,12 +118,14 @@ var mayImport = map[string]importRule{
 	"sim/engine":    {pure: true, internal: []string{"node/fault", "clock", "store", "store/memstore", "gossip", "gossip/bootcheck", "gossip/membership", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "sim"}},
 	"sim/invariant": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "sim", "sim/consistency"}, external: []string{btree}},
 
+	"sim/application": {internal: []string{"store", "sim/consistency"}},
+
 	"sim/web": {}, // files for the browser
 
 	"sim/internal/pbs": {pure: true, internal: []string{"clock", "store", "sim", "sim/consistency"}},
 
 	"sim/scenario": {
-		internal: []string{"node/fault", "clock", "store", "gossip", "node", "node/profile", "node/wan/latency", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/pbs"},
+		internal: []string{"sim/application", "node/fault", "clock", "store", "gossip", "node", "node/profile", "node/wan/latency", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/pbs"},
 		external: []string{yaml},
 	},
 
@@ -133,7 +135,7 @@ var mayImport = map[string]importRule{
 
 	"sim/internal/parallel": {},
 	"sim/plan":              {internal: []string{"gossip", "node/fault", "node/profile", "sim", "sim/scenario"}, external: []string{yaml}},
-	"sim/report":            {pure: true, internal: []string{"node/fault", "sim", "sim/consistency", "sim/scenario", "sim/internal/pbs"}, external: []string{"gonum.org/v1/gonum/mathext"}},
+	"sim/report":            {pure: true, internal: []string{"sim/application", "node/fault", "sim", "sim/consistency", "sim/scenario", "sim/internal/pbs"}, external: []string{"gonum.org/v1/gonum/mathext"}},
 	"sim/report/plot":       {internal: []string{"sim/report", "sim/scenario"}, external: []string{"gonum.org/v1/plot"}},
 	"sim/shrink":            {internal: []string{"sim", "sim/engine", "sim/invariant", "sim/internal/parallel"}},
 	"sim/trace":             {internal: []string{"store", "gossip", "sim", "sim/engine", "sim/invariant"}},
@@ -149,19 +151,22 @@ var mayImport = map[string]importRule{
 	// Models of the protocol, without its code. They hash states with a random seed.
 	"sim/internal/spec": {},
 
+	"cmd/internal/command": {},
+	"cmd/internal/proxy":   {internal: []string{"store", "node/fault", "node/kv", "node/server/api", "node/server/binding", "node/server/rest", "sim", "sim/application", "sim/consistency"}},
+
 	"cmd/internal/worker/hook": {},
 	"cmd/internal/worker": {
-		internal: []string{"cmd/internal/migrate", "cmd/internal/worker/hook", "clock", "store", "node", "node/kv", "node/profile", "node/server/api", "node/server/binding", "node/nodetest", "node/server"},
+		internal: []string{"cmd/internal/command", "cmd/internal/proxy", "cmd/internal/migrate", "cmd/internal/worker/hook", "clock", "store", "node", "node/kv", "node/profile", "node/server/api", "node/server/binding", "node/nodetest", "node/server"},
 		external: []string{lru},
 	},
 	"cmd/internal/worker/suite": {
-		internal: []string{"cmd/internal/worker", "cmd/internal/worker/hook", "clock", "store", "store/memstore", "node", "node/bookmark", "node/kv", "node/profile", "node/server/api", "node/server/binding"},
+		internal: []string{"cmd/internal/command", "cmd/internal/worker", "cmd/internal/worker/hook", "clock", "store", "store/memstore", "node", "node/bookmark", "node/kv", "node/profile", "node/server/api", "node/server/binding"},
 		external: []string{"github.com/tidwall/btree"},
 	},
 
 	"cmd/internal/migrate": {internal: []string{"store", "node", "node/kv", "node/client"}, external: []string{sqlite}},
 
-	"cmd/internal/experiment": {internal: []string{"gossip", "node/profile", "sim", "sim/consistency", "sim/consistency/jsonl", "sim/explain", "sim/explore", "sim/pebbledisk", "sim/plan", "sim/report", "sim/report/plot", "sim/scenario", "sim/web"}},
+	"cmd/internal/experiment": {internal: []string{"store", "sim/application", "gossip", "node/profile", "sim", "sim/consistency", "sim/consistency/jsonl", "sim/explain", "sim/explore", "sim/pebbledisk", "sim/plan", "sim/report", "sim/report/plot", "sim/scenario", "sim/web"}},
 	"cmd/internal/calibrate":  {internal: []string{"cmd/internal/experiment", "node/wan", "sim", "sim/scenario"}},
 
 	"cmd/internal/operate": {internal: []string{"cmd/internal/migrate", "store", "node", "node/client", "node/server/backup"}},
@@ -170,11 +175,11 @@ var mayImport = map[string]importRule{
 
 	"cmd/internal/containers": {internal: []string{"node/fault", "sim"}},
 	"cmd/internal/live": {
-		internal: []string{"cmd/internal/bench", "cmd/internal/containers", "clock", "store", "gossip", "node", "node/profile", "node/bookmark", "node/chaos", "node/fault", "node/server/backup", "sim", "sim/plan", "sim/scenario", "node/client"},
+		internal: []string{"cmd/internal/bench", "cmd/internal/containers", "clock", "store", "gossip", "node", "node/profile", "node/bookmark", "node/chaos", "node/fault", "node/server/backup", "sim", "sim/plan", "sim/scenario", "node/client", "cmd/internal/command", "cmd/internal/proxy", "sim/application", "sim/consistency"},
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {
-		internal: []string{"cmd/internal/calibrate", "cmd/internal/containers", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server", "node/wan", "sim", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage", "node/certs", "node/client", "node/nodetest", "node/version", "cmd/internal/daemon", "cmd/internal/operate", "node/server/auth"},
+		internal: []string{"cmd/internal/calibrate", "cmd/internal/containers", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server", "node/wan", "sim", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage", "node/certs", "node/client", "node/nodetest", "node/version", "cmd/internal/daemon", "cmd/internal/operate", "node/server/auth", "cmd/internal/command", "cmd/internal/proxy", "sim/application"},
 		external: []string{cobra, pflag, progressbar, zap},
 	},
 	"cmd/internal/e2e": {}, // tests alone

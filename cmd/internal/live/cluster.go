@@ -34,13 +34,16 @@ type Node struct {
 // node that plays machine i of the scenario.
 type Cluster struct {
 	Nodes []Node
-	all   []Node // includes the nodes that Fit left out, because they must enforce partitions too
-	id    string
-	stop  func() error
+	// Application, if not nil, runs against the nodes during each Run.
+	Application *Application
+
+	all  []Node // includes the nodes that Fit left out, because they must enforce partitions too
+	id   string
+	stop func() error
 
 	containers *containers.Injector // nil if the nodes emulate all faults
 
-	lastNamespace string // the ID of the namespace that Run created
+	namespaces []string // the IDs of the namespaces that the last Run created
 }
 
 // Close stops the nodes that Start started, or removes the real faults from containers.
@@ -230,9 +233,27 @@ func (c *Cluster) createNamespace(ctx context.Context, title string) (string, er
 	})
 }
 
-// DeleteNamespace deletes the namespace of the last Run.
-func (c *Cluster) DeleteNamespace(ctx context.Context) error {
-	return c.Nodes[0].account().DeleteNamespace(ctx, c.lastNamespace)
+// A runNamespace is a namespace that a run has created.
+type runNamespace struct{ id, title string }
+
+// prepareNamespace creates a namespace for the current run. It sets even the fast profile explicitly,
+// because the namespace would otherwise inherit the cluster's.
+func (c *Cluster) prepareNamespace(ctx context.Context, title string, p profile.Profile) (runNamespace, error) {
+	id, err := c.createNamespace(ctx, title)
+	if err != nil {
+		return runNamespace{}, err
+	}
+	c.namespaces = append(c.namespaces, id)
+	return runNamespace{id, title}, c.setProfile(ctx, id, p)
+}
+
+// DeleteNamespaces deletes the namespaces of the last Run.
+func (c *Cluster) DeleteNamespaces(ctx context.Context) error {
+	var errs []error
+	for _, id := range c.namespaces {
+		errs = append(errs, c.Nodes[0].account().DeleteNamespace(ctx, id))
+	}
+	return errors.Join(errs...)
 }
 
 // setProfile sets the profile of a namespace, and waits until all nodes use it.

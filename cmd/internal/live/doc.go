@@ -11,8 +11,13 @@
 // that become due while it waits, and the report counts them. Timestamps are shifted to the start of a
 // simulated run, so that reports show seconds since the start.
 //
+// A run may also have an [Application], which is a user's command that reaches the nodes through
+// package proxy. If the scenario has no clients, the application's requests take their place in the
+// checks and in the report.
+//
 // # Invariants
 //
+//   - No process of an Application outlives its run.
 //   - [Check] rejects an unsupported scenario, with the reason, before anything starts. It also lists
 //     what real nodes do differently from the simulator.
 //   - Each fault ends by itself, even if this process dies. The exceptions are real crashes and pauses,

@@ -27,17 +27,17 @@ func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*sc
 	cfg = cfg.Complete()
 	ctx, stop := context.WithCancelCause(context.Background())
 	defer stop(nil)
-	id, err := c.createNamespace(ctx, fmt.Sprintf("scenario-%d", time.Now().UnixNano()))
+	c.namespaces = nil
+	own, err := c.prepareNamespace(ctx, fmt.Sprintf("scenario-%d", time.Now().UnixNano()), cfg.Profile)
 	if err != nil {
 		return nil, err
 	}
-	c.lastNamespace = id
-	// Set even the fast profile explicitly, because the namespace would otherwise inherit the
-	// cluster's.
-	if err := c.setProfile(ctx, id, cfg.Profile); err != nil {
+	id := own.id
+	forApplication, err := c.applicationNamespace(ctx, cfg, own)
+	if err != nil {
 		return nil, err
 	}
-	transport := &http.Transport{MaxIdleConnsPerHost: cfg.Sessions}
+	transport := &http.Transport{MaxIdleConnsPerHost: cfg.Sessions + applicationConnections, DisableCompression: true}
 	if secure, ok := c.Nodes[0].Transport.(*http.Transport); ok {
 		transport.TLSClientConfig = secure.TLSClientConfig.Clone()
 	}
@@ -48,7 +48,11 @@ func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*sc
 		client: recorder{transport: transport, token: c.Nodes[0].Token, namespaceID: id, start: time.Now()},
 	}
 	defer func() { _ = c.heal(context.WithoutCancel(ctx)) }() // if this fails, each fault still ends by itself
-	var work, clients sync.WaitGroup
+	defer r.closeApplication()
+	if err := r.startApplication(ctx, forApplication, onProgress); err != nil {
+		return nil, err
+	}
+	var work, clients, injections sync.WaitGroup
 	for machine := range c.Nodes {
 		work.Go(func() { r.observe(ctx, machine) })
 	}
@@ -56,9 +60,15 @@ func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*sc
 		clients.Go(func() { r.session(ctx, client) })
 	}
 	clients.Go(func() { r.script(ctx) })
-	for _, f := range slices.Concat(cfg.Faults, clockErrors(cfg)) {
-		work.Go(func() {
-			if !r.sleepUntil(ctx, f.At) {
+	scheduled, dropFaults := context.WithCancel(ctx)
+	defer dropFaults()
+	faults := cfg.Faults
+	if r.app == nil { // startApplication has already set the clocks
+		faults = slices.Concat(faults, clockErrors(cfg, cfg.For))
+	}
+	for _, f := range faults {
+		injections.Go(func() {
+			if f.Spec.Kind().IsClient() || !r.sleepUntil(scheduled, f.At) { // the proxy injects the client faults
 				return
 			}
 			if err := r.inject(ctx, f); err != nil {
@@ -66,10 +76,17 @@ func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*sc
 			}
 		})
 	}
-	err = r.watch(ctx, onProgress)
+	if err = r.watch(ctx, onProgress); err != nil {
+		stop(err)
+	}
+	dropFaults()
+	injections.Wait() // a fault that began after the healing would outlast it
+	if err == nil {
+		r.healed, err = min(r.now(), cfg.For), cmp.Or(context.Cause(ctx), c.heal(ctx))
+	}
 	if err == nil {
 		clients.Wait() // wait for the clients' last writes, which the checks must include
-		err = r.settle(ctx, onProgress)
+		err = r.finish(ctx, onProgress)
 	}
 	stop(err)
 	clients.Wait()
@@ -82,10 +99,10 @@ func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*sc
 
 // clockErrors returns faults that give each node the clock offset that it has in the simulator,
 // because nodes on one machine would otherwise share a perfect clock.
-func clockErrors(cfg sim.Config) (all []sim.Fault) {
+func clockErrors(cfg sim.Config, lasts time.Duration) (all []sim.Fault) {
 	for machine := range cfg.Nodes {
 		off := sim.Between(sim.Rand(cfg.Seed, "clock offset", uint64(machine)), -cfg.MaxSkew/5, cfg.MaxSkew/5)
-		all = append(all, sim.Fault{ID: 1<<63 | uint64(machine), Spec: fault.ClockStep{By: off}, For: cfg.For, On: []int{machine}})
+		all = append(all, sim.Fault{ID: 1<<63 | uint64(machine), Spec: fault.ClockStep{By: off}, For: lasts, On: []int{machine}})
 	}
 	return all
 }
@@ -96,8 +113,10 @@ type run struct {
 	cfg         sim.Config
 	client      recorder
 	namespaceID string
-	nodes       []observedNode // by machine
-	skipped     atomic.Uint64  // operations skipped because their client was still waiting for a response
+	app         *applicationRun // nil if the cluster has no Application
+	healed      time.Duration   // the end of the faults; before Config.For if the application ended early
+	nodes       []observedNode  // by machine
+	skipped     atomic.Uint64   // operations skipped because their client was still waiting for a response
 
 	mu        sync.Mutex // guards the following fields, and the calls of cfg.Record and cfg.Applied
 	result    sim.Result
@@ -122,10 +141,11 @@ func (r *run) sleepUntil(ctx context.Context, at time.Duration) bool {
 
 const watchInterval = 100 * time.Millisecond
 
-// watch samples the cluster and reports progress until all faults are over.
+// watch samples the cluster and reports progress until the scenario ends, or until the run has no
+// clients left.
 func (r *run) watch(ctx context.Context, onProgress func(time.Duration) error) error {
 	step, next := r.cfg.For/scenario.MaxSamples, time.Duration(0)
-	for r.now() < r.cfg.For {
+	for r.now() < r.cfg.For && !r.idle() {
 		if r.now() >= next {
 			r.sample()
 			next = r.now() + step
@@ -137,7 +157,7 @@ func (r *run) watch(ctx context.Context, onProgress func(time.Duration) error) e
 			return context.Cause(ctx)
 		}
 	}
-	return r.cluster.heal(ctx)
+	return nil
 }
 
 // settle waits until the replicas are equal or Config.Settle has passed.
@@ -311,8 +331,9 @@ func (r *run) observation() (*scenario.Observation, error) {
 	for machine := range r.nodes {
 		r.poll(ctx, machine) // pick up the last arrivals
 	}
+	app := r.applicationResult()
 	backups, notes := r.backups()
-	notes = slices.Concat(r.cluster.faultNotes(), notes, Check(r.cfg).Differs)
+	notes = slices.Concat(r.cluster.faultNotes(), notes, Check(r.cfg, r.app != nil).Differs)
 	s := &r.result.Stats
 	var err error
 	if s.LostUpdates, err = r.lostUpdates(ctx); err != nil {
@@ -338,6 +359,7 @@ func (r *run) observation() (*scenario.Observation, error) {
 		notes = append(notes, fmt.Sprintf("the propagation times omit %d arrivals that nodes discarded before they were polled", r.forgotten))
 	}
 	r.result.Config, r.result.At = r.cfg, r.now()
+	r.result.Config.For, r.result.Config.Faults = r.healed, faultsBefore(r.cfg, r.healed)
 	r.result.Finished, r.result.Converged = r.result.Violation == nil, r.converged
-	return &scenario.Observation{Result: &r.result, Samples: r.samples, Replicas: r.replicas, Backups: backups, Live: true, Notes: notes}, nil
+	return &scenario.Observation{Result: &r.result, Samples: r.samples, Replicas: r.replicas, Backups: backups, Live: true, Notes: notes, Application: app}, nil
 }

@@ -22,8 +22,8 @@ type Support struct {
 // minTTL is the shortest TTL that Workers KV allows.
 const minTTL = time.Minute
 
-// Check returns how well real nodes can run cfg.
-func Check(cfg sim.Config) Support {
+// Check returns how well real nodes can run cfg, with or without an Application.
+func Check(cfg sim.Config, withApplication bool) Support {
 	cfg = cfg.Complete()
 	var s Support
 	if cfg.Nodes > MaxNodes {
@@ -32,11 +32,11 @@ func Check(cfg sim.Config) Support {
 	if cfg.Workloads == nil || cfg.Only != nil || cfg.Absent != nil {
 		s.refuse("the plan has clients that only the simulator knows")
 	}
-	if cfg.Profile != profile.Fast && cfg.Script == nil {
+	if cfg.Profile != profile.Fast && cfg.Script == nil && cfg.Sessions > 0 {
 		s.refuse("store.profile: workloads run on real nodes only under fast")
 	}
 	for _, f := range cfg.Faults {
-		if err := chaos.Supports(f.Spec); err != nil {
+		if err := chaos.Supports(f.Spec); err != nil && !(withApplication && f.Spec.Kind().IsClient()) {
 			s.refuse("%v", err)
 		}
 		if f.For < time.Microsecond && (fault.Is[fault.NetDelay](f.Spec) || fault.Is[fault.NetHalfOpen](f.Spec)) {

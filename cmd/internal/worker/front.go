@@ -5,13 +5,12 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
-	"log"
 	"net"
 	"net/http"
-	"net/http/httputil"
 	"net/url"
 	"syscall"
+
+	"hearsay/cmd/internal/proxy"
 )
 
 // SettlePath is the URL path at which a request performs the action Settle,
@@ -81,7 +80,7 @@ var ErrPortInUse = errors.New("is in use")
 func OpenFronts(regions []string, port int, upstream Upstream, g *Gateway) (*Fronts, error) {
 	f := new(Fronts)
 	for _, region := range regions {
-		s, addr, err := listen(port, newFront(region, upstream, g))
+		s, addr, err := proxy.Listen(port, newFront(region, upstream, g))
 		if errors.Is(err, syscall.EADDRINUSE) {
 			err = fmt.Errorf("port %d %w", port, ErrPortInUse)
 		}
@@ -122,35 +121,17 @@ func newFront(region string, upstream Upstream, g *Gateway) http.Handler {
 			fmt.Fprintln(w, "settled")
 			return
 		}
-		unreachable := func(w http.ResponseWriter, _ *http.Request, err error) {
-			http.Error(w, "hearsay: the development server does not respond: "+err.Error(), http.StatusBadGateway)
+		if region != "" && r.Header.Get(headerRegion) == "" {
+			r.Header.Set(headerRegion, region)
 		}
 		target, err := upstream(r.Context())
+		if err == nil {
+			// The Worker gets the client's Host header, so its redirects and links lead back to this region's port.
+			err = proxy.Forward(w, r, target, toUpstream)
+		}
 		if err != nil {
-			unreachable(w, r, err)
-			return
-		}
-		proxy := httputil.ReverseProxy{
-			Transport: toUpstream, ErrorHandler: unreachable, ErrorLog: log.New(io.Discard, "", 0), // it would log every client that disconnects
-			Rewrite: func(r *httputil.ProxyRequest) {
-				// Keep the client's Host header, so that the Worker's redirects and
-				// links lead back to this region's port.
-				*r.Out.URL = *r.In.URL
-				r.Out.URL.Scheme, r.Out.URL.Host = target.Scheme, target.Host
-				for _, name := range []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"} {
-					r.Out.Header[name] = r.In.Header[name] // restore these headers, which ReverseProxy removes
-				}
-				if region != "" && r.In.Header.Get(headerRegion) == "" {
-					r.Out.Header.Set(headerRegion, region)
-				}
-			},
-		}
-		w.Header()["Content-Type"] = nil                     // keep net/http from guessing a content type
-		_ = http.NewResponseController(w).EnableFullDuplex() // a Worker may respond while it is still reading the body
-		proxy.ServeHTTP(w, r)
-		if r.ContentLength != 0 { // in full duplex, an unread body breaks the connection
-			_ = http.NewResponseController(w).Flush()
-			_, _ = io.Copy(io.Discard, r.Body)
+			w.Header().Set("Connection", "close") // the body of the request may be unread
+			http.Error(w, "hearsay: the development server does not respond: "+err.Error(), http.StatusBadGateway)
 		}
 	})
 }

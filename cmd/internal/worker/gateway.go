@@ -11,7 +11,6 @@ import (
 	"hash/maphash"
 	"io"
 	"maps"
-	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -20,6 +19,7 @@ import (
 	"time"
 
 	"hearsay/cmd/internal/migrate"
+	"hearsay/cmd/internal/proxy"
 	"hearsay/cmd/internal/worker/hook"
 	"hearsay/node/kv"
 	"hearsay/node/server/api"
@@ -27,8 +27,6 @@ import (
 )
 
 const (
-	// headerWait bounds the time in which a client must send the headers of a request.
-	headerWait = time.Minute
 	// closeWait is the time that calls in flight get when a gateway closes.
 	closeWait = 5 * time.Second
 	// maxStorages bounds the storage directories of one gateway. A test runner uses one for each file or test.
@@ -76,18 +74,8 @@ func NewGateway(opt Options) (*Gateway, error) {
 	g := &Gateway{opt: opt, tickets: newTickets("hearsay-" + rand.Text() + ":"), seed: maphash.MakeSeed(), storages: make(map[string]bool)}
 	g.history, g.limiter = newHistory(opt.Report), newLimiter(opt.Limits)
 	var err error
-	g.server, g.addr, err = listen(0, http.HandlerFunc(g.serveHTTP))
+	g.server, g.addr, err = proxy.Listen(0, http.HandlerFunc(g.serveHTTP))
 	return g, err
-}
-
-func listen(port int, h http.Handler) (s *http.Server, addr string, err error) {
-	ln, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
-	if err != nil {
-		return nil, "", err
-	}
-	s = &http.Server{Handler: h, ReadHeaderTimeout: headerWait}
-	go func() { _ = s.Serve(ln) }() // it fails only after Close
-	return s, ln.Addr().String(), nil
 }
 
 // HookSettings returns the settings with which a hook sends its KV calls to g.
@@ -251,15 +239,12 @@ func (g *Gateway) serveCall(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := fault.before(r.Context()); err != nil {
-		return err
-	}
 	serve := g.read
 	if c.Op.Writes() {
 		serve = g.write
 	}
 	out := &response{header: w.Header()}
-	if err := cmp.Or(serve(out, r, c), out.err(c), fault.after()); err != nil {
+	if err := fault.failure().Around(r.Context(), func() error { return cmp.Or(serve(out, r, c), out.err(c)) }); err != nil {
 		clear(w.Header())
 		return err
 	}
@@ -330,9 +315,5 @@ func (r *response) err(c *Call) error {
 	if r.status < http.StatusBadRequest || r.status == http.StatusNotFound && c.Op == Get {
 		return nil
 	}
-	var envelope api.Envelope
-	if json.Unmarshal(r.body.Bytes(), &envelope) != nil || len(envelope.Errors) == 0 {
-		return &kv.Error{Status: r.status, Reason: http.StatusText(r.status)}
-	}
-	return &kv.Error{Status: r.status, Code: envelope.Errors[0].Code, Reason: envelope.Errors[0].Message}
+	return proxy.ParseError(r.status, r.body.Bytes())
 }

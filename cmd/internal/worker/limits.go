@@ -1,7 +1,6 @@
 package worker
 
 import (
-	"context"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -9,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/clock"
+	"hearsay/cmd/internal/proxy"
 	"hearsay/node/kv"
 	"hearsay/node/profile"
 	"hearsay/store"
@@ -120,27 +120,9 @@ func Faults(op Op) []Fault {
 
 var errInjected = &kv.Error{Status: http.StatusInternalServerError, Reason: http.StatusText(http.StatusInternalServerError)}
 
-// before injects the part of f that comes before the call is served.
-func (f Fault) before(ctx context.Context) error {
-	switch f {
-	case ServerError:
-		return errInjected
-	case Slow:
-		select {
-		case <-time.After(SlowDelay):
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
-	return nil
-}
-
-// after injects the part of f that comes after the call was served.
-func (f Fault) after() error {
-	if f == AppliedError {
-		return errInjected
-	}
-	return nil
+// failure returns the effect of f on a call.
+func (f Fault) failure() proxy.Failure {
+	return map[Fault]proxy.Failure{ServerError: {Before: errInjected}, Slow: {Delay: SlowDelay}, AppliedError: {After: errInjected}}[f]
 }
 
 func (f Fault) describe(c *Call) string {

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"hearsay/cmd/internal/command"
 	"hearsay/cmd/internal/worker/hook"
 )
 
@@ -28,7 +29,7 @@ const (
 
 // A Server is a development server of the project, such as 'wrangler dev', that runs under a hook.
 type Server struct {
-	command Command
+	command command.Line
 	hook    *hook.Hook
 	stop    context.CancelFunc
 
@@ -42,9 +43,9 @@ type Server struct {
 
 // StartServer runs the command c with a hook. The server's URL is address or,
 // if that is nil, the first local URL that the command prints. The arguments
-// out and line receive the command's output, as in Command.Run. The caller must
+// out and line receive the command's output, as in command.Line.Run. The caller must
 // close the server.
-func StartServer(c Command, settings hook.Settings, address *url.URL, out io.Writer, line func(string)) (*Server, error) {
+func StartServer(c command.Line, settings hook.Settings, address *url.URL, out io.Writer, line func(string)) (*Server, error) {
 	h, err := hook.Install(settings)
 	if err != nil {
 		return nil, err

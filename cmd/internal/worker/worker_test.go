@@ -3,7 +3,6 @@ package worker
 import (
 	"context"
 	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -72,35 +71,6 @@ func TestServerFindsItsURL(t *testing.T) {
 		if got := fmt.Sprint(s.url.Load()); got != want {
 			t.Errorf("%q gives %s, want %s", output, got, want)
 		}
-	}
-}
-
-func TestCommandEndsItsDescendants(t *testing.T) {
-	held, err := os.MkdirTemp("", "") // the path of a named pipe must be short
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer os.RemoveAll(held)
-	pipe := filepath.Join(held, "pipe")
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	// The descendant ignores signals, and holds the pipe open for as long as it lives.
-	script := `mkfifo "$0"; echo created; (trap '' INT TERM; exec 3>"$0"; printf '\033[31mopen\033[0m\n'; exec sleep 600) & wait`
-	var reader *os.File
-	var lines []string
-	_ = Command{Args: []string{"sh", "-c", script, pipe}}.Run(ctx, io.Discard, func(line string) {
-		if lines = append(lines, line); line == "created" {
-			reader, err = os.Open(pipe)
-		} else {
-			cancel()
-		}
-	})
-	if err != nil || !slices.Equal(lines, []string{"created", "open"}) {
-		t.Fatalf("the output is %q, %v", lines, err)
-	}
-	defer reader.Close()
-	if _, err := io.ReadAll(reader); err != nil {
-		t.Error(err)
 	}
 }
 

@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"hearsay/cmd/internal/command"
 )
 
 // pinnedWranglers are the versions of wrangler that hearsay installs for a
@@ -79,10 +81,10 @@ func DevArgs() []string {
 
 // NewCommand returns a command whose PATH includes the project's
 // node_modules/.bin directories, like that of an npm script.
-func NewCommand(args []string) Command { return withPath(args, projectBins()) }
+func NewCommand(args []string) command.Line { return withPath(args, projectBins()) }
 
-func withPath(args, dirs []string) Command {
-	return Command{Args: args, Env: []string{"PATH=" + strings.Join(append(dirs, os.Getenv("PATH")), string(os.PathListSeparator))}}
+func withPath(args, dirs []string) command.Line {
+	return command.Line{Args: args, Env: []string{"PATH=" + strings.Join(append(dirs, os.Getenv("PATH")), string(os.PathListSeparator))}}
 }
 
 // projectBins returns the directories node_modules/.bin at and above the current one.
@@ -108,7 +110,7 @@ func exists(path string) bool {
 // wrangler is neither in the project nor in the PATH, it adds one of
 // pinnedWranglers from the user's cache directory, installing it there if
 // necessary. It tells the user about this by calling say.
-func NewServerCommand(ctx context.Context, args []string, say func(string)) (Command, error) {
+func NewServerCommand(ctx context.Context, args []string, say func(string)) (command.Line, error) {
 	bins := projectBins()
 	_, err := exec.LookPath("wrangler")
 	if err == nil || slices.ContainsFunc(bins, func(bin string) bool { return exists(filepath.Join(bin, "wrangler")) }) || !mayRunWrangler(args) {
@@ -116,11 +118,11 @@ func NewServerCommand(ctx context.Context, args []string, say func(string)) (Com
 	}
 	version, err := pinnedWrangler(ctx)
 	if err != nil {
-		return Command{}, err
+		return command.Line{}, err
 	}
 	cache, err := os.UserCacheDir()
 	if err != nil {
-		return Command{}, fmt.Errorf("find a directory for wrangler: %w", err)
+		return command.Line{}, fmt.Errorf("find a directory for wrangler: %w", err)
 	}
 	dir := filepath.Join(cache, "hearsay", "wrangler-"+version)
 	if exists(dir) {
@@ -128,7 +130,7 @@ func NewServerCommand(ctx context.Context, args []string, say func(string)) (Com
 	} else {
 		say(fmt.Sprintf("The project has no wrangler, so hearsay installs wrangler %s into %s, once.", version, dir))
 		if err := installWrangler(ctx, version, dir); err != nil {
-			return Command{}, fmt.Errorf("install wrangler: %w", err)
+			return command.Line{}, fmt.Errorf("install wrangler: %w", err)
 		}
 	}
 	if len(args) > 1 && args[0] == "npx" && args[1] == "wrangler" {

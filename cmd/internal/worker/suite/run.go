@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/cmd/internal/command"
 	"hearsay/cmd/internal/worker"
 	"hearsay/cmd/internal/worker/hook"
 	"hearsay/node/profile"
@@ -183,9 +184,9 @@ func (s *Search) executeOn(ctx context.Context, r *run, g *worker.Gateway, timeo
 		urls = append(urls, e.URL)
 	}
 
-	command := s.Command
-	command.Env = append([]string{h.Env(), "WORKER_URL=" + urls[0], "WORKER_URLS=" + strings.Join(urls[1:], ",")}, command.Env...)
-	if err := s.runCommand(ctx, r, g, command, timeout); err != nil {
+	c := s.Command
+	c.Env = append([]string{h.Env(), "WORKER_URL=" + urls[0], "WORKER_URLS=" + strings.Join(urls[1:], ",")}, c.Env...)
+	if err := s.runCommand(ctx, r, g, c, timeout); err != nil {
 		return err
 	}
 	if r.log, err = h.Log(); err != nil {
@@ -198,22 +199,22 @@ func (s *Search) executeOn(ctx context.Context, r *run, g *worker.Gateway, timeo
 	return err
 }
 
-func (s *Search) runCommand(ctx context.Context, r *run, g *worker.Gateway, command worker.Command, timeout time.Duration) error {
+func (s *Search) runCommand(ctx context.Context, r *run, g *worker.Gateway, c command.Line, timeout time.Duration) error {
 	if timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
 	began, done := time.Now(), make(chan error)
-	go func() { done <- command.Run(ctx, s.Output, r.tail.add) }()
+	go func() { done <- c.Run(ctx, s.Output, r.tail.add) }()
 	for tick := time.Tick(progressInterval); ; {
 		select {
 		case <-tick:
 			s.Progress(fmt.Sprintf("  %s so far, after %v", count(g.Calls(), "KV call"), time.Since(began).Round(time.Second)))
 		case err := <-done:
 			r.took, r.passed, r.timedOut = time.Since(began), err == nil, err != nil && ctx.Err() != nil
-			if worker.NotFound(err) && g.Calls() == 0 {
-				return fmt.Errorf("cannot run '%v'; install the project's packages, or name the test command after --\n%v", command, r.tail)
+			if command.NotFound(err) && g.Calls() == 0 {
+				return fmt.Errorf("cannot run '%v'; install the project's packages, or name the test command after --\n%v", c, r.tail)
 			}
 			if _, failed := errors.AsType[*exec.ExitError](err); failed || r.timedOut {
 				return nil

@@ -22,6 +22,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/cmd/internal/command"
 	"hearsay/cmd/internal/worker"
 	"hearsay/cmd/internal/worker/hook"
 	"hearsay/node/profile"
@@ -51,7 +52,7 @@ func ParseTarget(text string) (Target, error) {
 // A Search runs the tests of the project in the current directory.
 type Search struct {
 	// Command runs the tests.
-	Command worker.Command
+	Command command.Line
 	// Serve is the command line of the development server, for tests that fetch WORKER_URL.
 	Serve []string
 	// Regions lists the regions that get a URL in WORKER_URLS.
@@ -83,8 +84,8 @@ type Search struct {
 	// Output gets the output of the tests and of the development server.
 	Output io.Writer
 
-	dir         string         // the current directory, with a separator at its end
-	server      worker.Command // the command for Serve; set when the server is first needed
+	dir         string       // the current directory, with a separator at its end
+	server      command.Line // the command for Serve; set when the server is first needed
 	needsServer bool
 	control     *run
 	report      *Report

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/cmd/internal/command"
 	"hearsay/cmd/internal/worker"
 	"hearsay/cmd/internal/worker/hook"
 	"hearsay/node/profile"
@@ -360,7 +361,7 @@ func search(t *testing.T, suite string, change func(*Search)) (*Report, error) {
 	}
 	t.Chdir(t.TempDir())
 	s := Search{
-		Command:  worker.Command{Args: []string{self}, Env: []string{fakeSuiteEnv + "=" + suite}},
+		Command:  command.Line{Args: []string{self}, Env: []string{fakeSuiteEnv + "=" + suite}},
 		Profiles: []profile.Profile{profile.WorkersKV, profile.Adversarial}, Budget: time.Hour,
 		Repeat: func(flags ...string) string { return strings.Join(flags, " ") }, Progress: func(line string) { t.Log(line) }, Output: io.Discard,
 	}

@@ -6,7 +6,7 @@ import { nameOf, outcomes, variantName } from "./assertions";
 import type { Report, Run } from "./types";
 import { percent, time } from "./units";
 
-const runName = (run: Run) => [`seed ${run.seed}`, variantName(run)].filter(Boolean).join(", ");
+export const runName = (run: Run) => [`seed ${run.seed}`, variantName(run)].filter(Boolean).join(", ");
 
 const Fact = ({ name, value, note }: { name: string; value?: string; note?: string }) => <div><dt>{name}</dt><dd>{value} {note && <small>{note}</small>}</dd></div>;
 

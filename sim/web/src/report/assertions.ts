@@ -7,6 +7,7 @@ export const outcomes: Record<Outcome, { sign: string; tone: string; text: strin
   safety: { sign: "✕", tone: "bad", text: "Failed: a guarantee was violated" },
   liveness: { sign: "✕", tone: "bad", text: "Failed: the nodes did not converge in time" },
   unpromised: { sign: "✕", tone: "bad", text: "Failed: an assertion needs more than hearsay guarantees" },
+  command: { sign: "✕", tone: "bad", text: "Failed: the application's command did not succeed" },
   expectation: { sign: "!", tone: "warning", text: "Failed: a metric is out of range" },
   unchecked: { sign: "?", tone: "warning", text: "Not checked: the run did not examine everything that the scenario asserts" },
   passed: { sign: "✓", tone: "good", text: "Passed" },

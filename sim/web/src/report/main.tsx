@@ -3,6 +3,7 @@
 import { render } from "preact";
 import { useState } from "preact/hooks";
 import { Card } from "../controls";
+import { Application } from "./Application";
 import { Explanation } from "./Explanation";
 import { KeyHistory } from "./KeyHistory";
 import { Clocks, Latencies, Propagation, Refusals, Traffic } from "./Metrics";
@@ -51,6 +52,7 @@ function App({ report, tool }: { report: Report; tool: string }) {
         {report.question && <p class="about">{report.question}</p>}
         {resultsFirst && <Results report={report} />}
         <Verdict summary={report.summary} />
+        <Application run={run} named={report.runs.length > 1} />
         {failure && <Explanation failure={failure} properties={report.properties} />}
         {!resultsFirst && <Results report={report} />}
         <RunPicker report={report} run={run} select={setRun} />

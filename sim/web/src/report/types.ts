@@ -14,7 +14,7 @@ export interface Report {
   omitted_failed?: number;
 }
 
-export type Outcome = "passed" | "safety" | "unpromised" | "liveness" | "expectation" | "unchecked";
+export type Outcome = "passed" | "safety" | "unpromised" | "liveness" | "command" | "expectation" | "unchecked";
 
 export interface Setting {
   name: string;
@@ -77,6 +77,7 @@ export interface Run {
   refusals?: { kind: string; region: string; reason: string; count: number }[];
   denied?: string[];
   notes?: string[];
+  application?: Application;
 
   timeline?: Timeline;
   freshness?: { overall: Curve; pairs: (Curve & RegionPair)[] };
@@ -86,6 +87,41 @@ export interface Run {
   traffic?: { writes: number; by_class: (Flow & { class: string })[]; by_regions: (Flow & RegionPair)[] };
   clocks?: { max_skew: number; at: number[] | null; nodes: { node: string; errors: number[] }[] };
   keys?: Key[];
+}
+
+/** The types of package sim/application. */
+export interface Application {
+  command: string;
+  message: string;
+  requests: number;
+  failed: number;
+  applied: number;
+  faults?: Record<string, number>;
+  anomalies: Anomaly[];
+  lost_updates?: LostUpdate[];
+  notes?: string[];
+}
+
+export interface Anomaly {
+  label: string;
+  status: "observed" | "possible" | "not observed" | "not checked";
+  count: number;
+  checked: number;
+  message?: string;
+}
+
+export interface LostUpdate {
+  key: string;
+  possible?: boolean;
+  read: Step;
+  lost: Step;
+  write: Step;
+}
+
+export interface Step {
+  at: number | null;
+  version?: string;
+  text: string;
 }
 
 export interface Failure {

@@ -1,4 +1,6 @@
-package worker
+// Package command runs a user's command line for `hearsay worker` and `hearsay chaos run`, and makes
+// sure that none of its processes outlives the run.
+package command
 
 import (
 	"bufio"
@@ -24,27 +26,27 @@ const (
 	maxLine = 16 << 10
 )
 
-// A Command is a command line of the user's project.
-type Command struct {
+// A Line is a command line of the user's project.
+type Line struct {
 	Args []string
 	// Env has variables in addition to those of this process.
 	Env []string
 }
 
 // String returns the command line, quoted for a shell.
-func (c Command) String() string {
+func (c Line) String() string {
 	var words []string
 	for _, arg := range c.Args {
-		words = append(words, ShellQuote(arg))
+		words = append(words, Quote(arg))
 	}
 	return strings.Join(words, " ")
 }
 
-var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
+var plainWord = regexp.MustCompile(`^[\pL\p{Nd}_@%+=:,./-]+$`)
 
-// ShellQuote quotes word if necessary, so that a POSIX shell reads it as a
+// Quote quotes word if necessary, so that a POSIX shell reads it as a
 // single, literal argument.
-func ShellQuote(word string) string {
+func Quote(word string) string {
 	if plainWord.MatchString(word) {
 		return word
 	}
@@ -55,9 +57,9 @@ var color = regexp.MustCompile(`\x1b\[[0-9;?]*[A-Za-z]`)
 
 // Run runs c until it exits or ctx ends, and then ends all its descendants. It
 // copies the command's output to out, and also passes each line, with color
-// codes removed, to the callback line. If the command fails, Run returns an
+// codes removed, to the callback line, which may be nil. If the command fails, Run returns an
 // *exec.ExitError.
-func (c Command) Run(ctx context.Context, out io.Writer, line func(string)) error {
+func (c Line) Run(ctx context.Context, out io.Writer, line func(string)) error {
 	// Start the program through env(1), so that it is looked up in the PATH that
 	// c.Env sets. Package exec would search the PATH of this process instead.
 	cmd := exec.CommandContext(ctx, "env", c.Args...)
@@ -91,7 +93,9 @@ func (c Command) Run(ctx context.Context, out io.Writer, line func(string)) erro
 			return <-result
 		}
 		fmt.Fprintf(out, "%s\n", text)
-		line(color.ReplaceAllString(string(text), ""))
+		if line != nil {
+			line(color.ReplaceAllString(string(text), ""))
+		}
 	}
 }
 

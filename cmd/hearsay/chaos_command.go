@@ -1,0 +1,64 @@
+package main
+
+import (
+	"os/exec"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"hearsay/cmd/internal/live"
+	"hearsay/sim/scenario"
+)
+
+// commandHelp is the part of the help of 'chaos run' that describes COMMAND.
+const commandHelp = `With a COMMAND after --, the run tests your own application. The command starts when the warmup
+ends, and the times of the scenario count from its first request. It gets these environment variables:
+
+  HEARSAY_URLS          the URLs of all nodes, separated by commas
+  HEARSAY_URLS_REGION   those of one region, such as HEARSAY_URLS_US_EAST
+  HEARSAY_REGION_NAMES  the names of the regions, separated by commas
+  HEARSAY_API           the URL of the first node; wrangler and Cloudflare's SDKs are pointed there too
+  HEARSAY_NAMESPACE_ID  the id of an empty namespace
+  HEARSAY_RUN_SECONDS   how long the scenario lasts
+
+The URLs belong to a proxy, which injects the faults named client.* and reports the anomalies that
+the command observed. Name each of its clients in the header Hearsay-Session to have their sessions
+checked. The run fails with code 12 if the command fails or outlasts --grace, and with code 13 if
+it sends no request while a fault is active. The command's output goes to standard error.`
+
+// splitCommand separates the arguments before "--" from the command after it.
+func splitCommand(cmd *cobra.Command, args []string) (before, command []string) {
+	if dash := cmd.ArgsLenAtDash(); dash >= 0 {
+		return args[:dash], args[dash:]
+	}
+	return args, nil
+}
+
+// newApplication returns the application that the command line of 'chaos run' names, or nil if it
+// names none. It fails if the program does not exist, so that no nodes are started in vain.
+func newApplication(cmd *cobra.Command, args []string, grace time.Duration) (*live.Application, error) {
+	switch {
+	case cmd.ArgsLenAtDash() < 0:
+		return nil, nil
+	case len(args) == 0:
+		return nil, usageError("name a COMMAND after --")
+	case grace <= 0:
+		return nil, usageError("--grace is %v, want a positive duration", grace)
+	}
+	if _, err := exec.LookPath(args[0]); err != nil {
+		return nil, usageError("cannot start the COMMAND: %w; for a pipeline or a variable, use sh -c '...'", err)
+	}
+	return &live.Application{Args: args, Grace: grace, Output: cmd.ErrOrStderr()}, nil
+}
+
+// commandProgress says what a run with a COMMAND is waiting for at the time now, as a suffix for a line
+// of progress.
+func commandProgress(c *scenario.Case, now time.Duration) string {
+	switch {
+	case now == c.Config.Warmup:
+		return "; waiting for the command's first request"
+	case now > c.Config.For:
+		return "; the faults are over, waiting for the command and the replicas"
+	}
+	return activeFaults(c, now)
+}

@@ -1,0 +1,281 @@
+package live
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/cmd/internal/command"
+	"hearsay/cmd/internal/proxy"
+	"hearsay/node"
+	"hearsay/node/chaos"
+	"hearsay/sim"
+	"hearsay/sim/application"
+	"hearsay/sim/consistency"
+	"hearsay/store"
+)
+
+// An Application is a command that uses the cluster during a run. It starts when the scenario's
+// warmup ends, and reaches the nodes through a proxy.Proxy. The rest of the scenario begins with its first
+// request.
+type Application struct {
+	Args []string
+	// Grace is how long the command may take to send its first request, and how long it may continue
+	// after the scenario has ended. It is then stopped, and counts as failed.
+	Grace time.Duration
+	// Output receives the command's standard output and standard error.
+	Output io.Writer
+}
+
+// applicationConnections is how many idle connections to each node are kept for an Application.
+const applicationConnections = 256
+
+// An applicationRun is an Application during one run.
+type applicationRun struct {
+	*Application
+	proxy *proxy.Proxy
+	stop  context.CancelFunc
+	done  chan struct{} // closed when all processes of the command have ended
+
+	// These fields are valid once done is closed.
+	ended   time.Time
+	err     error
+	stopped bool // the command did not end by itself
+}
+
+// applicationNamespace returns the namespace for the cluster's Application. If the scenario has no
+// clients, that is own, the namespace whose replicas the run examines. Otherwise the application gets
+// another one, so that it neither sees nor disturbs the keys of those clients.
+func (c *Cluster) applicationNamespace(ctx context.Context, cfg sim.Config, own runNamespace) (runNamespace, error) {
+	if c.Application == nil || cfg.Sessions == 0 {
+		return own, nil
+	}
+	return c.prepareNamespace(ctx, own.title+"-application", cfg.Profile)
+}
+
+// startApplication waits for the warmup, starts the command, and waits for its first request. It then
+// sets the clock of the run so that this request came at the end of the warmup, because a command that
+// is slow to start would otherwise miss the faults. The caller must call closeApplication.
+func (r *run) startApplication(ctx context.Context, ns runNamespace, onProgress func(time.Duration) error) error {
+	a := r.cluster.Application
+	if a == nil {
+		return nil
+	}
+	for _, f := range clockErrors(r.cfg, min(r.cfg.For+a.Grace, chaos.MaxFor)) {
+		if err := r.cluster.inject(ctx, f); err != nil {
+			return fmt.Errorf("set the clocks: %w", err)
+		}
+	}
+	warmup, cancel := context.WithDeadline(ctx, r.client.start.Add(r.cfg.Warmup))
+	defer cancel()
+	if err := r.await(warmup.Done(), nil, r.cfg.Warmup, onProgress); err != nil {
+		return err
+	}
+
+	cfg := proxy.Config{Transport: r.client.transport, Namespace: []string{ns.id, ns.title}, FirstAt: r.cfg.Warmup, Faults: r.cfg.Faults, Seed: r.cfg.Seed}
+	for _, n := range r.cluster.Nodes {
+		cfg.Nodes = append(cfg.Nodes, n.API)
+	}
+	p, err := proxy.Start(cfg)
+	if err != nil {
+		return err
+	}
+	app, line := &applicationRun{Application: a, proxy: p, done: make(chan struct{})}, command.Line{Args: a.Args, Env: environment(r.cfg, p.URLs, ns.id)}
+	ctx, app.stop = context.WithCancel(ctx)
+	r.app = app
+	go func() {
+		defer close(app.done)
+		defer p.Close()
+		app.err = line.Run(ctx, a.Output, nil)
+		app.ended, app.stopped = time.Now(), ctx.Err() != nil
+	}()
+	defer time.AfterFunc(a.Grace, app.stop).Stop()
+	if err := r.await(p.Began(), app.done, r.cfg.Warmup, onProgress); err != nil {
+		return err
+	}
+	r.client.start = p.Origin()
+	return nil
+}
+
+// await reports progress until one of two channels is closed. The time that it reports stops at limit.
+func (r *run) await(a, b <-chan struct{}, limit time.Duration, onProgress func(time.Duration) error) error {
+	for tick, waiting := time.Tick(watchInterval), true; waiting; {
+		select {
+		case <-a:
+			waiting = false
+		case <-b:
+			waiting = false
+		case <-tick:
+		}
+		if err := onProgress(min(r.now(), limit)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// closeApplication stops the command if it is still running, and waits until its processes are gone.
+func (r *run) closeApplication() {
+	if r.app != nil {
+		r.app.stop()
+		<-r.app.done
+	}
+}
+
+var notInVariable = regexp.MustCompile(`[^A-Z0-9]`)
+
+// environment returns the variables that tell the command about the cluster. urls is indexed by
+// machine. The names of the lists avoid HEARSAY_NODES and HEARSAY_REGIONS, which would set flags of any
+// hearsay command that the application runs.
+func environment(cfg sim.Config, urls []string, namespaceID string) []string {
+	env := []string{
+		"HEARSAY_API=" + urls[0],
+		"HEARSAY_NAMESPACE_ID=" + namespaceID,
+		"HEARSAY_URLS=" + strings.Join(urls, ","),
+		"HEARSAY_REGION_NAMES=" + strings.Join(cfg.Topology.Regions, ","),
+		fmt.Sprintf("HEARSAY_RUN_SECONDS=%g", (cfg.For - cfg.Warmup).Seconds()),
+		"CLOUDFLARE_API_BASE_URL=" + urls[0] + "/client/v4", // for wrangler
+		"CLOUDFLARE_BASE_URL=" + urls[0] + "/client/v4",     // for Cloudflare's SDKs
+	}
+	for region, name := range cfg.Topology.Regions {
+		var here []string
+		for _, machine := range cfg.Topology.Machines(region) {
+			here = append(here, urls[machine])
+		}
+		env = append(env, "HEARSAY_URLS_"+notInVariable.ReplaceAllString(strings.ToUpper(name), "_")+"="+strings.Join(here, ","))
+	}
+	return env
+}
+
+func (a *applicationRun) hasEnded() bool {
+	select {
+	case <-a.done:
+		return true
+	default:
+		return false
+	}
+}
+
+// idle reports whether the command has ended in a run that has no other clients. The remaining faults
+// would then test nothing.
+func (r *run) idle() bool { return r.app != nil && r.cfg.Sessions == 0 && r.app.hasEnded() }
+
+// finish runs after the faults are healed. It waits for the replicas to converge, and for the command
+// to end.
+func (r *run) finish(ctx context.Context, onProgress func(time.Duration) error) error {
+	if r.app == nil {
+		return r.settle(ctx, onProgress)
+	}
+	healed := r.now()
+	defer time.AfterFunc(r.app.Grace, r.app.stop).Stop()
+	if r.cfg.Sessions > 0 {
+		if err := r.settle(ctx, onProgress); err != nil {
+			return err
+		}
+		return r.await(r.app.done, nil, math.MaxInt64, onProgress)
+	}
+	// The replicas cannot be compared while the application still writes to their namespace.
+	if err := r.await(r.app.done, nil, math.MaxInt64, onProgress); err != nil {
+		return err
+	}
+	waited := r.now() - healed
+	err := r.settle(ctx, onProgress)
+	r.converged += waited
+	return err
+}
+
+// applicationResult analyzes the requests of the command, which has ended. It returns nil if the run
+// has no command. If the scenario has no clients of its own, the requests also become the operations of
+// the run, to which the scenario's assertions and the charts of the report apply.
+func (r *run) applicationResult() *application.Result {
+	if r.app == nil {
+		return nil
+	}
+	o := application.Options{Start: r.cfg.Warmup, CollectAfter: node.DefaultConfig().Gossip.GCMinAge}
+	for machine, name := range r.cfg.NodeIDs() {
+		o.Nodes = append(o.Nodes, application.Node{Name: name, Region: r.cfg.Topology.Regions[r.cfg.Topology.Home[machine]]})
+	}
+	requests, omitted := r.app.proxy.Requests()
+	result := application.Analyze(requests, o)
+	result.Command = command.Line{Args: r.app.Args}.String()
+	ended := r.app.ended.Sub(r.client.start)
+	result.Passed, result.Unchecked, result.Message = r.app.verdict(r.cfg, ended, requests, omitted > 0)
+	if omitted > 0 {
+		result.Notes = append(result.Notes, fmt.Sprintf("%d further requests were forwarded but not examined, because the proxy's memory for them was full", omitted))
+	}
+	if missed := len(r.cfg.Faults) - len(faultsBefore(r.cfg, ended)); missed > 0 {
+		result.Notes = append(result.Notes, fmt.Sprintf("the command ended before %d of the scenario's %d faults began", missed, len(r.cfg.Faults)))
+	}
+	if r.cfg.Sessions == 0 {
+		r.adopt(result.History.Witnessed())
+	}
+	return result
+}
+
+// faultsBefore returns the faults of cfg that begin no later than at.
+func faultsBefore(cfg sim.Config, at time.Duration) []sim.Fault {
+	return slices.DeleteFunc(slices.Clone(cfg.Faults), func(f sim.Fault) bool { return f.At > at })
+}
+
+// verdict says whether the command has shown that it works under the faults of cfg. ended is the time of
+// the run at which it ended, and truncated is true if it sent more requests than were recorded.
+func (a *applicationRun) verdict(cfg sim.Config, ended time.Duration, requests []application.Request, truncated bool) (passed, unchecked bool, message string) {
+	exit, exited := errors.AsType[*exec.ExitError](a.err)
+	duringFault := func(q application.Request) bool {
+		return slices.ContainsFunc(cfg.Faults, func(f sim.Fault) bool { return f.At <= q.Returned && q.Invoked <= f.At+f.For })
+	}
+	switch {
+	case a.stopped && len(requests) == 0:
+		return false, true, fmt.Sprintf("it sent no request within %v, and was stopped; have it use the URLs in $HEARSAY_URLS, or raise --grace", a.Grace)
+	case a.stopped:
+		return false, false, fmt.Sprintf("it was still running %v after the end of the scenario, and was stopped; raise --grace if it needs more time", a.Grace)
+	case exited && exit.Exited():
+		return false, false, fmt.Sprintf("it exited with code %d", exit.ExitCode())
+	case a.err != nil:
+		return false, false, fmt.Sprintf("it failed: %v", a.err)
+	case len(requests) == 0:
+		return false, true, "it sent no request to the cluster; have it use the URLs in $HEARSAY_URLS"
+	case len(cfg.Faults) == 0:
+	case len(faultsBefore(cfg, ended)) == 0:
+		after := (ended - cfg.Warmup).Round(time.Millisecond)
+		return false, true, fmt.Sprintf("it ended %v after its first request, before the first fault; have it work for $HEARSAY_RUN_SECONDS, or begin the faults earlier", after)
+	case !truncated && !slices.ContainsFunc(requests, duringFault):
+		return false, true, "it sent no request while a fault was active; have it work for $HEARSAY_RUN_SECONDS, or make the faults longer"
+	}
+	return true, false, "it exited with code 0"
+}
+
+// adopt records the application's requests for the run's namespace as operations of the run.
+func (r *run) adopt(h application.History) {
+	operations := map[application.Op]sim.Operation{application.Get: sim.Get, application.Put: sim.Put, application.Delete: sim.Delete}
+	outcomes := [...]sim.Outcome{consistency.OK: sim.Done, consistency.Fail: sim.Failed, consistency.Info: sim.Unknown}
+	sessions := h.Sessions()
+	for _, q := range h {
+		if q.Namespace != "" {
+			continue
+		}
+		o := sim.Record{
+			Session: sim.NoSession, Machine: q.Machine, Operation: operations[q.Op], Key: store.Key{Namespace: namespace, Name: q.Key},
+			Invoked: q.Invoked, Returned: q.Returned, Outcome: outcomes[q.Outcome], Version: r.client.since(q.Version),
+			Live: q.Found, Expires: q.Expires, Region: q.Region, Staleness: q.Staleness,
+		}
+		if q.Session != "" {
+			o.Session = sessions[q.Session]
+		}
+		if q.Error != "" {
+			o.Refusal = errors.New(q.Error)
+		}
+		r.record(o, 0)
+	}
+	for _, o := range r.unknown { // recordUnknown would identify these writes by their values
+		r.cfg.Record(o)
+	}
+	r.unknown = nil
+}

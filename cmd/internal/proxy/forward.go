@@ -1,0 +1,82 @@
+package proxy
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"time"
+)
+
+// headerWait bounds the time in which a client must send the headers of a request.
+const headerWait = time.Minute
+
+// Listen serves h on a port of the loopback interface, or on a free one if port is 0. The caller
+// closes the server.
+func Listen(port int, h http.Handler) (s *http.Server, addr string, err error) {
+	ln, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
+	if err != nil {
+		return nil, "", err
+	}
+	s = &http.Server{Handler: h, ReadHeaderTimeout: headerWait}
+	go func() { _ = s.Serve(ln) }() // it fails only after Close
+	return s, ln.Addr().String(), nil
+}
+
+// Forward sends r to the server at target, and streams the response to w. If via returns an error,
+// Forward returns it, and the caller must respond.
+//
+// The server gets the request as the client sent it, including its Host and Authorization headers and
+// any part of its URL that net/http considers malformed.
+func Forward(w http.ResponseWriter, r *http.Request, target *url.URL, via http.RoundTripper) (err error) {
+	proxy := httputil.ReverseProxy{
+		Transport: via, ErrorLog: log.New(io.Discard, "", 0), // it would log every client that disconnects
+		ErrorHandler: func(_ http.ResponseWriter, _ *http.Request, failure error) { err = failure },
+		Rewrite: func(r *httputil.ProxyRequest) {
+			*r.Out.URL = *r.In.URL
+			r.Out.URL.Scheme, r.Out.URL.Host = target.Scheme, target.Host
+			for _, name := range []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"} {
+				r.Out.Header[name] = r.In.Header[name] // restore these headers, which ReverseProxy removes
+			}
+		},
+	}
+	w.Header()["Content-Type"] = nil                     // keep net/http from guessing a content type
+	_ = http.NewResponseController(w).EnableFullDuplex() // a server may respond while it is still reading the body
+	proxy.ServeHTTP(w, r)
+	if r.ContentLength != 0 && err == nil { // in full duplex, an unread body breaks the connection
+		_ = http.NewResponseController(w).Flush()
+		_, _ = io.Copy(io.Discard, r.Body)
+	}
+	return err
+}
+
+// A Failure is what goes wrong with one KV call. The zero value is no failure.
+type Failure struct {
+	// Delay is how long the call is held back.
+	Delay time.Duration
+	// Before, if not nil, ends the call before it has any effect. After, if not nil, replaces the
+	// result of a call that has succeeded.
+	Before, After error
+}
+
+// Around calls serve with the failure injected, and returns the error that the client should get.
+func (f Failure) Around(ctx context.Context, serve func() error) error {
+	if f.Delay > 0 {
+		select {
+		case <-time.After(f.Delay):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	if f.Before != nil {
+		return f.Before
+	}
+	if err := serve(); err != nil {
+		return err
+	}
+	return f.After
+}

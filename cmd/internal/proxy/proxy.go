@@ -1,0 +1,320 @@
+// Package proxy stands between an application and hearsay.
+//
+// A [Proxy] serves `hearsay chaos run SCENARIO -- COMMAND`. It forwards the application's requests to
+// real nodes, injects the faults named client.* into them, and records them for package
+// sim/application. It streams all bodies, and reads only URLs, headers and error messages.
+//
+// [Listen], [Forward], [Failure] and [ParseError] also serve `hearsay worker`. That command's DESIGN.md
+// explains why it records and checks its calls by itself.
+package proxy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"hearsay/node/fault"
+	"hearsay/node/kv"
+	"hearsay/node/server/api"
+	"hearsay/sim"
+	"hearsay/sim/application"
+	"hearsay/sim/consistency"
+	"hearsay/store"
+)
+
+const (
+	// maxInFlight bounds the requests that a proxy handles at once. It rejects others with 503.
+	maxInFlight = 4096
+	// maxRecorded bounds the memory of the recorded requests, in bytes. Each counts as recordSize plus
+	// its texts, so about 400,000 requests with short keys fit.
+	maxRecorded = 128 << 20
+	recordSize  = 300
+	// maxError bounds the recorded message of an error, in bytes.
+	maxError = 200
+	// maxWait bounds the time that a request waits for its node, in addition to any injected delay. A
+	// node that is running responds to every request well before that.
+	maxWait = 10 * time.Minute
+)
+
+// Config configures a Proxy.
+type Config struct {
+	// Nodes has the URL of each node's client port, indexed by machine.
+	Nodes []string
+	// Transport sends requests to the nodes. It must not add credentials, because the application
+	// brings its own.
+	Transport http.RoundTripper
+	// Namespace has the ID and the title of the run's namespace, which is recorded without a name.
+	Namespace []string
+	// FirstAt is the time of the run at which the first request arrives, whenever that happens. This sets
+	// the clock for Faults and for the recorded requests.
+	FirstAt time.Duration
+	// Faults are the faults of the run. The proxy ignores those that are not about clients.
+	Faults []sim.Fault
+	// Seed selects the requests that a fault affects.
+	Seed uint64
+}
+
+// A Proxy has one port on the loopback interface for each node. The ports use plain HTTP, even if the
+// nodes use TLS.
+type Proxy struct {
+	// URLs has the URL of each port, indexed by machine.
+	URLs []string
+
+	cfg      Config
+	servers  []*http.Server
+	closed   context.Context
+	close    context.CancelFunc
+	inFlight chan struct{}
+	began    chan struct{}
+	origin   func() time.Time
+
+	mu       sync.Mutex
+	requests []application.Request // in the order in which they began
+	total    uint64                // includes the requests that were not recorded
+	room     int                   // how many more bytes may be recorded
+}
+
+// Start starts a proxy. The caller must close it.
+func Start(cfg Config) (*Proxy, error) {
+	cfg.Faults = slices.DeleteFunc(slices.Clone(cfg.Faults), func(f sim.Fault) bool { return !f.Spec.Kind().IsClient() })
+	p := &Proxy{cfg: cfg, inFlight: make(chan struct{}, maxInFlight), began: make(chan struct{}), room: maxRecorded}
+	p.origin = sync.OnceValue(func() time.Time {
+		close(p.began)
+		return time.Now().Add(-cfg.FirstAt)
+	})
+	p.closed, p.close = context.WithCancel(context.Background())
+	for machine, node := range cfg.Nodes {
+		if err := p.listen(machine, node); err != nil {
+			p.Close()
+			return nil, fmt.Errorf("start a proxy for %s: %w", node, err)
+		}
+	}
+	return p, nil
+}
+
+func (p *Proxy) listen(machine int, node string) error {
+	target, err := url.Parse(node)
+	if err != nil {
+		return err
+	}
+	s, addr, err := Listen(0, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { p.serve(w, r, machine, target) }))
+	if err == nil {
+		p.servers, p.URLs = append(p.servers, s), append(p.URLs, "http://"+addr)
+	}
+	return err
+}
+
+// Close closes all ports and ends all requests.
+func (p *Proxy) Close() {
+	p.close()
+	for _, s := range p.servers {
+		s.Close()
+	}
+}
+
+// Requests returns the recorded requests in the order in which they began, and the number of later
+// ones for which there was no room. A request that is still in flight is listed as having had no response.
+func (p *Proxy) Requests() (recorded []application.Request, omitted uint64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clone(p.requests), p.total - uint64(len(p.requests))
+}
+
+// Began returns a channel that is closed when the first request arrives.
+func (p *Proxy) Began() <-chan struct{} { return p.began }
+
+// Origin returns the moment at which the run's clock was zero. If no request has arrived yet, it starts
+// that clock as if the first one had just done so.
+func (p *Proxy) Origin() time.Time { return p.origin() }
+
+func (p *Proxy) now() time.Duration { return time.Since(p.origin()) }
+
+// An exchange is one request on its way through the proxy. It is the transport that Forward uses for
+// that request.
+type exchange struct {
+	proxy  *Proxy
+	number uint64 // the position among all requests
+	call   application.Request
+	// ctx is the context of the request to the node. For a write it outlives the client, so that the
+	// proxy learns the version of a write that the client has given up on.
+	ctx     context.Context
+	failure Failure
+}
+
+func (p *Proxy) serve(w http.ResponseWriter, r *http.Request, machine int, target *url.URL) {
+	select {
+	case p.inFlight <- struct{}{}:
+		defer func() { <-p.inFlight }()
+	default:
+		reason := fmt.Sprintf("The proxy of 'hearsay chaos run' already has %d requests in flight. Please try again.", cap(p.inFlight))
+		api.WriteError(w, api.PrepareError(w, r, nil, &kv.Error{Status: http.StatusServiceUnavailable, Reason: reason}))
+		return
+	}
+	e := p.begin(parseRequest(r), machine)
+	parent := r.Context()
+	if e.call.Op.Writes() {
+		parent = p.closed
+	}
+	var cancel context.CancelFunc
+	e.ctx, cancel = context.WithTimeout(parent, e.failure.Delay+maxWait)
+	defer cancel()
+	if err := Forward(w, r, target, e); err != nil {
+		p.fail(w, err)
+	}
+}
+
+// begin records a request as one without a response, and decides which faults it gets.
+func (p *Proxy) begin(call application.Request, machine int) *exchange {
+	if slices.Contains(p.cfg.Namespace, call.Namespace) {
+		call.Namespace = ""
+	}
+	// The texts are parts of the request's header, which must not stay in memory with them.
+	call.Namespace, call.Key = strings.Clone(call.Namespace), strings.Clone(call.Key)
+	call.Machine, call.Outcome, call.Error = machine, unanswered(call.Op), "no response"
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	call.Invoked = p.now()
+	call.Returned = call.Invoked
+	e := &exchange{proxy: p, number: p.total, call: call}
+	e.failure = p.cfg.failure(&e.call, e.number)
+	p.total++
+	// Once the room is used up it stays negative, so the recorded requests are always the first ones.
+	if p.room -= recordSize + len(call.Namespace) + len(call.Key) + len(call.Session); p.room >= 0 {
+		p.requests = append(p.requests, e.call)
+	}
+	return e
+}
+
+// unanswered returns the outcome of a request that may have reached its node, but got no response.
+func unanswered(op application.Op) consistency.Outcome {
+	if op.Writes() {
+		return consistency.Info
+	}
+	return consistency.Fail
+}
+
+// end records the result of e. It must be called before the client gets the response, so that the
+// client's next request begins later.
+func (e *exchange) end(outcome consistency.Outcome, err error) {
+	p := e.proxy
+	e.call.Returned, e.call.Outcome, e.call.Error = p.now(), outcome, ""
+	if err != nil {
+		e.call.Error = fmt.Sprintf("%.*s", maxError, err)
+	}
+	if outcome == consistency.Fail {
+		e.call.Version = store.Version{} // the application has not seen it
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if e.number < uint64(len(p.requests)) {
+		p.requests[e.number] = e.call
+		p.room -= len(e.call.Error)
+	}
+}
+
+// RoundTrip implements http.RoundTripper. It sends r to the node with the faults injected, and records
+// the result.
+func (e *exchange) RoundTrip(r *http.Request) (*http.Response, error) {
+	var resp *http.Response
+	var refusal *kv.Error
+	sent := false
+	err := e.failure.Around(e.ctx, func() (err error) {
+		resp, err = e.proxy.cfg.Transport.RoundTrip(r.WithContext(e.ctx))
+		dial, failed := errors.AsType[*net.OpError](err)
+		if sent = !failed || dial.Op != "dial"; err != nil {
+			return err
+		}
+		if refusal = parseResponse(&e.call, resp); refusal != nil {
+			return refusal
+		}
+		return nil
+	})
+	if errors.Is(err, errLostResponse) {
+		e.call.Faults = append(slices.Clone(e.call.Faults), fault.ClientLostResponse{}.Kind().Name)
+	}
+	switch {
+	case !sent:
+		e.end(consistency.Fail, errNotSent(err))
+	case refusal != nil && refusal.Status < http.StatusInternalServerError:
+		e.end(consistency.Fail, errors.New(refusal.Reason))
+	case refusal != nil:
+		e.end(unanswered(e.call.Op), errors.New(refusal.Reason))
+	case r.Context().Err() != nil:
+		e.end(unanswered(e.call.Op), errGaveUp)
+	case errors.Is(err, errLostResponse):
+		e.end(consistency.Info, err)
+	case err != nil:
+		e.end(unanswered(e.call.Op), errBroken)
+	default:
+		e.end(consistency.OK, nil)
+	}
+	switch {
+	case err == nil, refusal != nil && !hasOwnReason(resp):
+		return resp, nil
+	case refusal != nil:
+		err = &ownReason{refusal, resp.Header}
+	}
+	if resp != nil {
+		resp.Body.Close()
+	}
+	return nil, err
+}
+
+// The recorded reasons for network errors. The errors of package net have addresses in them, so equal
+// causes would not have equal texts.
+var (
+	errDown   = errors.New("the node accepts no connections")
+	errBroken = errors.New("the connection to the node broke")
+	errGaveUp = errors.New("the application gave up waiting")
+)
+
+// errNotSent returns the reason to record for a request that err kept from reaching its node.
+func errNotSent(err error) error {
+	switch {
+	case errors.Is(err, context.Canceled):
+		return errGaveUp
+	case errors.As(err, new(*net.OpError)):
+		return errDown
+	}
+	return err
+}
+
+// An ownReason is an error response of a node that has its message in the status line.
+type ownReason struct {
+	refusal *kv.Error
+	header  http.Header
+}
+
+func (e *ownReason) Error() string { return e.refusal.Reason }
+
+// fail ends a request for which there is no response to pass on. If the node is down, the client's
+// connection is reset, which is as close as a proxy can come to refusing it.
+func (p *Proxy) fail(w http.ResponseWriter, err error) {
+	if e, ok := errors.AsType[*ownReason](err); ok {
+		maps.Copy(w.Header(), e.header)
+		api.WriteError(w, e.refusal)
+		return
+	}
+	conn, _, hijackErr := http.NewResponseController(w).Hijack()
+	if hijackErr != nil {
+		panic(http.ErrAbortHandler) // closes the connection
+	}
+	defer conn.Close()
+	if s, ok := errors.AsType[silence](err); ok {
+		defer context.AfterFunc(p.closed, func() { conn.Close() })()
+		conn.SetDeadline(p.origin().Add(s.until))
+		_, _ = io.Copy(io.Discard, conn) // ends when the client gives up or the fault ends
+	}
+	if tcp, ok := conn.(*net.TCPConn); ok {
+		_ = tcp.SetLinger(0) // makes Close send a reset; it fails only if the connection is already closed
+	}
+}

@@ -1,0 +1,299 @@
+package proxy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"hearsay/node/fault"
+	"hearsay/node/server/api"
+	"hearsay/node/server/api/apitest"
+	"hearsay/node/server/binding"
+	"hearsay/node/server/rest"
+	"hearsay/sim"
+	"hearsay/sim/application"
+	"hearsay/sim/consistency"
+)
+
+// A fixture is a proxy with two ports, both in front of the client port of one node. The node uses
+// TLS and requires a token. Faults affect only the second port.
+type fixture struct {
+	*Proxy
+	t         *testing.T
+	node      *httptest.Server
+	namespace string // the path of the run's namespace in the REST API
+	// hold, if not nil, is called for each request before the node gets it.
+	hold func()
+}
+
+func start(t *testing.T, lasts time.Duration, specs ...fault.Spec) *fixture {
+	t.Helper()
+	f := &fixture{t: t}
+	b, opt := apitest.New(t), api.Options{CreateNamespaces: true}
+	port := api.ClientPort(rest.New(b, opt), binding.New(b, opt))
+	f.node = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if f.hold != nil {
+			f.hold()
+		}
+		if r.Header.Get("Authorization") != "Bearer secret" {
+			http.Error(w, "no token", http.StatusUnauthorized)
+			return
+		}
+		port.ServeHTTP(w, r)
+	}))
+	t.Cleanup(f.node.Close)
+
+	const namespaces = "/client/v4/accounts/a/storage/kv/namespaces"
+	created := httptest.NewRecorder()
+	port.ServeHTTP(created, httptest.NewRequest("POST", namespaces, strings.NewReader(`{"title": "own"}`)))
+	_, id, _ := strings.Cut(created.Body.String(), `"id":"`)
+	id, _, _ = strings.Cut(id, `"`)
+	f.namespace = namespaces + "/" + id
+
+	cfg := Config{Nodes: []string{f.node.URL, f.node.URL}, Transport: f.node.Client().Transport, Namespace: []string{id, "own"}}
+	for i, spec := range specs {
+		cfg.Faults = append(cfg.Faults, sim.Fault{ID: uint64(i), Spec: spec, For: lasts, On: []int{1}})
+	}
+	var err error
+	if f.Proxy, err = Start(cfg); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(f.Close)
+	return f
+}
+
+// send sends a request to a port. A path that is not part of the REST API uses the binding protocol.
+func (f *fixture) send(ctx context.Context, port int, method, path, body string, header ...string) (*http.Response, string, error) {
+	r, err := http.NewRequestWithContext(ctx, method, f.URLs[port]+path, strings.NewReader(body))
+	if err != nil {
+		return nil, "", err
+	}
+	r.Close = true // net/http would repeat a get that fails on a connection that it had used before
+	r.Header.Set("Authorization", "Bearer secret")
+	if !strings.HasPrefix(path, "/client/") && !strings.HasPrefix(path, "/mf/") {
+		r.Header.Set(api.HeaderNamespace, "own")
+	}
+	for i := 0; i < len(header); i += 2 {
+		r.Header.Set(header[i], header[i+1])
+	}
+	resp, err := http.DefaultTransport.RoundTrip(r)
+	if err != nil {
+		return nil, "", err
+	}
+	defer resp.Body.Close()
+	text, err := io.ReadAll(resp.Body)
+	return resp, string(text), err
+}
+
+func (f *fixture) must(method, path, body string, header ...string) (*http.Response, string) {
+	f.t.Helper()
+	resp, text, err := f.send(f.t.Context(), 0, method, path, body, header...)
+	if err != nil {
+		f.t.Fatalf("%s %s: %v", method, path, err)
+	}
+	return resp, text
+}
+
+func (f *fixture) last() application.Request {
+	all, _ := f.Requests()
+	return all[len(all)-1]
+}
+
+func TestRecordsBothProtocols(t *testing.T) {
+	f := start(t, 0)
+	ns := f.namespace
+	for _, c := range []struct {
+		method, path, body string
+		header             []string
+		want               string
+	}{
+		{"GET", "/a%2Fb", "", nil, "get a/b"},
+		{"PUT", "/a%2Fb?expiration_ttl=60", "1", []string{"Hearsay-Session", "s"}, "put a/b session=s version expires"},
+		{"GET", ns + "/values/a/b", "", nil, "get a/b version found"},
+		{"GET", ns + "/metadata/a%2Fb", "", nil, "get a/b version found"},
+		{"DELETE", ns + "/values/a%2Fb", "", nil, "delete a/b version"},
+		{"GET", ns + "/values/a%2Fb", "", nil, "get a/b version"},
+		{"GET", "/a%2Fb", "", nil, "get a/b version"},
+		{"PUT", ns + "/values/large", strings.Repeat("x", 3<<20), nil, "put large version"},
+		{"PUT", "/k", "1", []string{api.HeaderNamespace, "other"}, "put other/k version"},
+		{"PUT", "/mf/own", "1", []string{"MF-URL", "http://kv/k", "MF-Header-Hearsay-Session", "m"}, "put k session=m version"},
+		{"GET", "/?prefix=a;", "", nil, "list"},
+		{"GET", ns + "/keys", "", nil, "list"},
+		{"POST", "/bulk/get", `{"keys": ["k"]}`, nil, "bulk get"},
+		{"POST", ns + "/bulk/get", `{"keys": ["k"]}`, nil, "bulk get"},
+		{"PUT", ns + "/bulk", `[{"key": "k", "value": "2"}]`, nil, "bulk write"},
+		{"POST", ns + "/bulk/delete", `["k"]`, nil, "bulk write"},
+		{"GET", "/client/v4/accounts", "", nil, "other"},
+		{"PUT", "/k?expiration_ttl=1", "1", nil, "put k expires failed"},
+		{"GET", "/k", "", []string{"Authorization", "Bearer wrong"}, "get k failed"},
+		{"GET", "/client/v4/accounts/a/storage/kv/namespaces/none/values/k", "", nil, "get none/k failed"},
+	} {
+		resp, _ := f.must(c.method, c.path, c.body, c.header...)
+		r := f.last()
+		got := strings.TrimSpace(fmt.Sprint(r.Op, " ", r.Name()))
+		for _, flag := range []struct {
+			word string
+			set  bool
+		}{
+			{"session=" + r.Session, r.Session != ""}, {"version", r.Version.String() == resp.Header.Get(api.HeaderVersion)},
+			{"found", r.Found}, {"expires", r.Expires}, {"failed", r.Outcome != consistency.OK},
+		} {
+			if flag.set {
+				got += " " + flag.word
+			}
+		}
+		if got != c.want {
+			t.Errorf("%s %s (%s) is recorded as %q, want %q", c.method, c.path, resp.Status, got, c.want)
+		}
+	}
+	if _, value := f.must("GET", "/large", ""); len(value) != 3<<20 {
+		t.Errorf("the large value has %d bytes, want %d", len(value), 3<<20)
+	}
+}
+
+// A Worker sees nothing of an error but the status line.
+func TestKeepsTheReasonInTheStatusLine(t *testing.T) {
+	resp, body := start(t, 0).must("PUT", "/k?expiration_ttl=1", "1")
+	if !strings.Contains(resp.Status, "400 Invalid expiration_ttl") || !strings.Contains(body, "Invalid expiration_ttl") || resp.Header.Get("Hearsay-Node") == "" {
+		t.Errorf("the response is %q with %v and %s, want the node's", resp.Status, resp.Header, body)
+	}
+}
+
+func TestFaultsThatBreakConnections(t *testing.T) {
+	for _, c := range []struct {
+		spec    fault.Spec
+		applied bool
+	}{
+		{fault.ClientReset{Probability: 1}, false},
+		{fault.ClientLostResponse{Probability: 1}, true},
+	} {
+		f, name := start(t, time.Hour, c.spec), c.spec.Kind().Name
+		if _, _, err := f.send(t.Context(), 1, "PUT", "/k", "v"); !errors.Is(err, syscall.ECONNRESET) {
+			t.Errorf("%s: the put ends with %v, want a reset", name, err)
+		}
+		put := f.last()
+		_, value := f.must("GET", "/k", "")
+		want := map[bool]consistency.Outcome{false: consistency.Fail, true: consistency.Info}[c.applied]
+		if value == "v" != c.applied || put.Outcome != want || put.Version != f.last().Version || !slices.Equal(put.Faults, []string{name}) {
+			t.Errorf("%s: the key has %q, and the put is recorded as %+v", name, value, put)
+		}
+		if _, _, err := f.send(t.Context(), 1, "GET", "/k", ""); err == nil != c.applied {
+			t.Errorf("%s: a get ends with %v", name, err)
+		}
+	}
+}
+
+// await waits until the first request has a recorded result.
+func (f *fixture) await() application.Request {
+	for tick := time.Tick(time.Millisecond); ; <-tick {
+		if all, _ := f.Requests(); len(all) > 0 && all[0].Returned > all[0].Invoked {
+			return all[0]
+		}
+	}
+}
+
+func TestTimeoutIsSilent(t *testing.T) {
+	f := start(t, time.Hour, fault.ClientTimeout{Probability: 1})
+	ctx, giveUp := context.WithCancel(t.Context())
+	result := make(chan error)
+	go func() {
+		_, _, err := f.send(ctx, 1, "PUT", "/k", "v")
+		result <- err
+	}()
+	put := f.await()
+	resp, _ := f.must("GET", "/k", "")
+	giveUp()
+	if err := <-result; !errors.Is(err, context.Canceled) || put.Outcome != consistency.Fail || resp.StatusCode != http.StatusNotFound {
+		t.Errorf("the put ends with %v and is recorded as %+v, and the key is %s", err, put, resp.Status)
+	}
+}
+
+func TestTimeoutEndsWithItsFault(t *testing.T) {
+	f := start(t, 300*time.Millisecond, fault.ClientTimeout{Probability: 1})
+	if _, _, err := f.send(t.Context(), 1, "GET", "/k", ""); !errors.Is(err, syscall.ECONNRESET) {
+		t.Errorf("the get ends with %v, want a reset", err)
+	}
+	if _, _, err := f.send(t.Context(), 1, "GET", "/k", ""); err != nil {
+		t.Errorf("after the fault, a get ends with %v", err)
+	}
+}
+
+func TestFaultsCombine(t *testing.T) {
+	on := []int{0}
+	cfg := Config{Faults: []sim.Fault{
+		{ID: 1, For: 10, On: on, Spec: fault.ClientDelay{By: time.Second, Probability: 1}},
+		{ID: 2, At: 5, For: 10, On: on, Spec: fault.ClientDelay{By: time.Minute, Probability: 1}},
+		{ID: 3, At: 20, For: 10, On: on, Spec: fault.ClientReset{Probability: 0.25}},
+	}}
+	for at, want := range map[time.Duration]time.Duration{0: time.Second, 5: 61 * time.Second, 10: time.Minute, 15: 0} {
+		if got := cfg.failure(&application.Request{Invoked: at}, 0); got != (Failure{Delay: want}) {
+			t.Errorf("at %v the failure is %+v, want a delay of %v", at, got, want)
+		}
+	}
+	resets := 0
+	for number := range uint64(1000) {
+		if cfg.failure(&application.Request{Invoked: 20}, number).Before != nil {
+			resets++
+		}
+	}
+	if resets < 200 || resets > 300 {
+		t.Errorf("%d of 1000 requests are reset, want about 250", resets)
+	}
+}
+
+func TestDelayedWriteOutlivesItsClient(t *testing.T) {
+	f := start(t, time.Hour, fault.ClientDelay{By: time.Millisecond, Probability: 1})
+	ctx, giveUp := context.WithCancel(t.Context())
+	gone := make(chan struct{})
+	f.hold = func() { giveUp(); <-gone }
+	_, _, err := f.send(ctx, 1, "DELETE", "/k", "")
+	close(gone)
+	r := f.await()
+	f.must("GET", "/k", "")
+	if err == nil || r.Version != f.last().Version || r.Version.Timestamp.IsZero() || !slices.Equal(r.Faults, []string{"client.delay"}) {
+		t.Errorf("the delete ends with %v and is recorded as %+v, want the version %v", err, r, f.last().Version)
+	}
+}
+
+func TestNodeIsDown(t *testing.T) {
+	f := start(t, 0)
+	f.node.Close()
+	if _, _, err := f.send(t.Context(), 0, "PUT", "/k", "v"); !errors.Is(err, syscall.ECONNRESET) || f.last().Outcome != consistency.Fail {
+		t.Errorf("the put ends with %v and is recorded as %+v, want a reset and no effect", err, f.last())
+	}
+}
+
+func TestRecordingIsBounded(t *testing.T) {
+	f := start(t, 0)
+	f.room = 2*recordSize + 100
+	for _, key := range []string{"a", strings.Repeat("b", 200), "c"} {
+		if resp, _ := f.must("PUT", "/"+key, "v"); resp.StatusCode != http.StatusOK {
+			t.Errorf("the put of %s gets %s", key, resp.Status)
+		}
+	}
+	if all, omitted := f.Requests(); len(all) != 1 || all[0].Key != "a" || omitted != 2 {
+		t.Errorf("the proxy recorded %+v and omitted %d, want only the first request", all, omitted)
+	}
+}
+
+func TestRequestsInFlightAreBounded(t *testing.T) {
+	f := start(t, 0)
+	for range maxInFlight {
+		f.inFlight <- struct{}{}
+	}
+	if resp, _ := f.must("GET", "/k", ""); resp.StatusCode != http.StatusServiceUnavailable {
+		t.Errorf("one request too many gets %s, want 503", resp.Status)
+	}
+	<-f.inFlight
+	if resp, _ := f.must("GET", "/k", ""); resp.StatusCode != http.StatusNotFound {
+		t.Errorf("the last request that fits gets %s, want 404", resp.Status)
+	}
+}
