@@ -1,6 +1,9 @@
 package consistency
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // ResponseClaims checks the two guarantees that the response to a read can claim. If the response
 // claims RegionReadYourWrites, the read must see every write that its region acknowledged before
@@ -60,7 +63,7 @@ func formatDuration(nanoseconds int64) string {
 	d := time.Duration(nanoseconds)
 	for _, digits := range []time.Duration{time.Second, time.Millisecond, time.Microsecond} {
 		if d.Abs() >= digits {
-			return d.Round(digits / 1000).String()
+			return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.Round(digits / 1000).String())
 		}
 	}
 	return d.String()

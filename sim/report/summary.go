@@ -159,9 +159,15 @@ func (t *tally) add(run *Run) {
 		if v.Metric != "" {
 			for _, m := range v.Measurements {
 				t.metrics.add(v.Metric, m, variant, t.runs)
+				if m.Of == 0 {
+					t.note(fmt.Sprintf("some runs had nothing to measure for %q; a longer run or more operations may help", v.Metric))
+				}
 			}
 		}
 		if v.Verb == string(scenario.Measure) {
+			if v.Unchecked {
+				t.note(fmt.Sprintf("%q was not measured: %s", v.Metric, v.Message))
+			}
 			continue
 		}
 		i := slices.IndexFunc(t.checks, func(c *checkTally) bool { return c.first.Text == v.Text })
@@ -172,12 +178,16 @@ func (t *tally) add(run *Run) {
 	}
 	t.addApplication(run)
 	for _, note := range run.Notes {
-		if len(t.notes) < maxNotes && !slices.Contains(t.notes, note) {
-			t.notes = append(t.notes, note)
-		}
+		t.note(note)
 	}
 	if len(run.Denied) > 0 {
 		t.denied = cmp.Or(t.denied, run.Denied[0])
+	}
+}
+
+func (t *tally) note(text string) {
+	if len(t.notes) < maxNotes && !slices.Contains(t.notes, text) {
+		t.notes = append(t.notes, text)
 	}
 }
 

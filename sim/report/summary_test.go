@@ -64,6 +64,7 @@ func TestSummaryText(t *testing.T) {
 		"x\nHow long?\n\n       Time until a write is on\nloss   every node\n----   ---------------------------\n",
 		"0%     12.0 ± 5.0 ms\n5%     130 ± 127 ms (2 of 3 seeds)\n\nMeans over 3 seeds",
 		"✗ Time: at most 130ms [140ms; fails in 1 of 6 runs, with loss=5%]",
+		`Note: some runs had nothing to measure for "Time until a write is on every node"`,
 		"Seed 2, loss=5%: ", "Failed in 1 of 6 runs: a metric is out of range.",
 	} {
 		if !strings.Contains(got, line) {
@@ -114,5 +115,13 @@ func TestShardsKeepEnoughDetails(t *testing.T) {
 				t.Errorf("a shard that begins with run %d has no details for run %d", from, i)
 			}
 		}
+	}
+}
+
+func TestMetricThatRealNodesLack(t *testing.T) {
+	r := &Report{}
+	r.Add(&Run{Verdicts: []Verdict{{Verb: "measure", Metric: "Bytes per write", Unchecked: true, Message: "only the simulator can check this"}}})
+	if got := r.Summarize().String(); !strings.Contains(got, `"Bytes per write" was not measured: only the simulator`) {
+		t.Errorf("the summary does not say what is missing:\n%s", got)
 	}
 }

@@ -19,7 +19,7 @@ func TestUncheckedAssertions(t *testing.T) {
 	for _, tt := range []struct{ setup, assertion, reason string }{
 		{"", "always: causal, after: 1h", "selects no operation"},
 		{"", "never: linearizable, after: 1h", "selects no operation"},
-		{"", "always: no_resurrection", "no read began more than 1m0s after a delete of its key"},
+		{"", "always: no_resurrection", "no read began more than 1m after a delete of its key"},
 		{"", "always: session_tokens", "no operation had a bookmark"},
 		{"", "expect: latency, kind: list, le: 1s", "no such operation"},
 		{"workload: {weights: {a: 1}}\n", "always: monotonic_reads, by: region", "b the assertion selects no operation"},

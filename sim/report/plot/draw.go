@@ -236,19 +236,24 @@ func (f *figure) yAxis(bars bool) yAxis {
 	}
 	y := yAxis{ceiling: math.Inf(1), startsAtZero: true, intervals: intervals}
 	y.label, y.factor = report.Scale(most, f.unit)
+	y.label = cmp.Or(map[string]string{"s": "seconds", "ms": "milliseconds", "%": "percent", "B": "bytes"}[y.label], y.label)
+	var remarks []string
+	if intervals {
+		remarks = append(remarks, "mean, 95 % interval")
+	}
 	switch {
 	case bars:
 	case least > 0 && most >= logRatio*least:
 		y.log, y.startsAtZero, y.floor = true, false, least*y.factor/2
-		y.label = strings.TrimSpace(y.label + " (log scale)")
+		remarks = append(remarks, "log scale")
 	case f.unit == "share" && least > 0.8 && least < most: // such as an availability
 		y.startsAtZero = false
 	}
 	if f.unit == "share" {
 		y.ceiling = 100
 	}
-	if intervals {
-		y.label = strings.TrimPrefix(y.label+", mean and 95 % interval", ", ")
+	if remarks != nil {
+		y.label = strings.TrimSpace(y.label + " (" + strings.Join(remarks, "; ") + ")")
 	}
 	return y
 }
