@@ -150,6 +150,20 @@ func TestChaosPartition(t *testing.T) {
 	}
 }
 
+// deploy/cluster-test injects the real faults.
+func TestChaosRunListsRealFaults(t *testing.T) {
+	args := []string{"chaos", "run", "../../sim/scenarios/one-bad-day.yaml", "--real-faults", "--dry-run"}
+	if r := hearsay(t, args...); r.code != exitUsage || !strings.Contains(r.stderr, "needs --target compose") {
+		t.Errorf("without containers: exit code %d, %s; want %d", r.code, r.stderr, exitUsage)
+	}
+	out := must(t, append(args, "--target", "compose")...)
+	for _, want := range []string{"for 20s (emulated)", "for 5s (docker kill)", "for 6s (docker pause)", "for 10s (nftables)"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("the plan lacks %q:\n%s", want, out)
+		}
+	}
+}
+
 func TestChaosRulesIsList(t *testing.T) {
 	if out := must(t, "chaos", "rules", "--admin", startDev(t, 1, 1).URL()); out != "No faults.\n" {
 		t.Errorf("chaos rules prints %q", out)

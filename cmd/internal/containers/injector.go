@@ -174,7 +174,9 @@ func (in *Injector) reconcile(now time.Time) error {
 			return err
 		}
 	}
-	for _, step := range []func() error{in.kill, in.start, in.writeRules, in.pause, in.resume, in.sendEmulated} {
+	// A container that starts may get the address of one that was just killed, so the rules must forget
+	// that address first.
+	for _, step := range []func() error{in.kill, in.writeRules, in.pause, in.resume, in.start, in.writeRules, in.sendEmulated} {
 		if err := step(); err != nil {
 			return err
 		}
