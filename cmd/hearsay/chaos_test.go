@@ -140,7 +140,7 @@ func TestChaosPartition(t *testing.T) {
 	t.Setenv("HEARSAY_ADMIN", startDev(t, 3, 1).URL())
 	const a, b, c = "us-east", "eu-west", "ap-northeast"
 	out := must(t, "chaos", "partition", a+","+b, c)
-	if want := "between " + a + ", " + b + " and " + c; strings.Count(out, "net.partition") != 1 || !strings.Contains(out, want) {
+	if want := "between (" + a + ", " + b + ") and " + c; strings.Count(out, "net.partition") != 1 || !strings.Contains(out, want) {
 		t.Errorf("chaos partition prints %q, want one fault %s", out, want)
 	}
 	for want, groups := range map[string][]string{"needs GROUP GROUP": {a + "," + b}, "twice": {a, a}, "empty group": {a, ","}, `no region or node "x"`: {a, b + ",x"}} {

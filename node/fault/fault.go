@@ -88,7 +88,7 @@ func (f Fault) validateGroups() error {
 	return nil
 }
 
-// Where describes the nodes that f affects, such as "on a, b", "from a to b" or "between a, b and c".
+// Where describes the nodes that f affects, such as "on a, b", "from a to b" or "between (a, b) and c".
 func (f Fault) Where() string {
 	var words []string
 	for _, field := range f.nodeFields() {
@@ -96,7 +96,11 @@ func (f Fault) Where() string {
 	}
 	word := "between"
 	for _, group := range f.Groups {
-		words, word = append(words, word, strings.Join(group, ", ")), "and"
+		names := strings.Join(group, ", ")
+		if len(group) > 1 {
+			names = "(" + names + ")"
+		}
+		words, word = append(words, word, names), "and"
 	}
 	if words == nil {
 		return "on all links"

@@ -91,7 +91,7 @@ func TestDecode(t *testing.T) {
 		{`{"do":"proc.crash","on":["a"],"abrupt":true}`, "proc.crash abrupt=true on a"},
 		{`{"do":"clock.drift","on":["a"],"ppm":-100000}`, "ppm=-100000"},
 		{`{"do":"member.forget","on":["a"],"by":["b"]}`, "member.forget on a by b"},
-		{`{"do":"net.partition","groups":[["a","b"],["c"],"d"]}`, "net.partition between a, b and c and d for"},
+		{`{"do":"net.partition","groups":[["a","b"],["c"],"d"]}`, "net.partition between (a, b) and c and d for"},
 
 		{`{"do":"nothing"}`, `unknown fault "nothing"; the faults are net.cut, `},
 		{`{"do":"net.cut","where":"a"}`, `net.cut has no parameter "where"`},

@@ -45,7 +45,7 @@ assert: [{always: contract}]
 	if len(timeline.Regions) != 20 || timeline.OmittedRegions != 1 {
 		t.Errorf("%d regions and %d omitted, want 20 and 1", len(timeline.Regions), timeline.OmittedRegions)
 	}
-	if f := timeline.Faults; len(f) != 1 || f[0].What != "between r0-1, r1-1 and r2-1 and r3-1" {
+	if f := timeline.Faults; len(f) != 1 || f[0].What != "between (r0-1, r1-1) and r2-1 and r3-1" {
 		t.Errorf("faults %v, want one partition with three sides", f)
 	}
 }

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -280,7 +281,7 @@ func (c *Cluster) await(ctx context.Context, timeout time.Duration, f func(conte
 		for err := f(ctx, n); err != nil; err = f(ctx, n) {
 			select {
 			case <-ctx.Done():
-				return fmt.Errorf("%s: %w", n.Name, err)
+				return fmt.Errorf("%s: %w", cmp.Or(n.Name, n.Admin), err)
 			case <-time.After(50 * time.Millisecond):
 			}
 		}

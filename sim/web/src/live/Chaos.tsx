@@ -39,7 +39,7 @@ export function Chaos({ cluster, change }: { cluster: Cluster; change: Change })
       </Form>
       {cluster.faults.filter((f) => !inTable.has(f.id)).map((f) => (
         <p key={f.id} class="spread bad">
-          {f.do} {f.on ? `on ${f.on}` : `from ${f.from ?? "all"} to ${f.to ?? "all"}`}
+          {f.do} {f.groups ? `between ${f.groups.map((names) => `(${names})`).join(" and ")}` : f.on ? `on ${f.on}` : `from ${f.from ?? "all"} to ${f.to ?? "all"}`}
           <button class="small" aria-label={`Heal ${f.id}`} onClick={() => change(() => heal([f.id]))}>Heal</button>
         </p>
       ))}

@@ -72,7 +72,7 @@ export interface Entry extends Excerpt { write: Write; state: "live" | "deleted"
 export interface Provenance { namespace: string; holds: Entry | null }
 export type Update = Write & Excerpt & { deleted: boolean };
 export interface Conflict { namespace: string; title: string; key: string; loser: Update; winner: Update; doubtful: boolean }
-export interface Fault { id: string; do: string; from?: string[]; to?: string[]; on?: string[] }
+export interface Fault { id: string; do: string; from?: string[]; to?: string[]; on?: string[]; groups?: string[][] }
 
 export function excerpt({ bytes, begins }: Excerpt): string {
   if (begins === "") return `${bytes} bytes`;
