@@ -109,6 +109,8 @@ func TestCommandDecidesTheVerdict(t *testing.T) {
 		want                          string
 	}{
 		{"passes", long + delay + "assert: [{always: convergence}, {always: no_lost_acked_write}]", put + ` --api "${HEARSAY_URLS_US_EAST##*,}"`, "1m", exitOK, "client.delay: "},
+		{"writes in bulk", long + delay + "assert: [{always: no_lost_acked_write}, {always: no_thin_air_reads}]",
+			put + ` && "$0" kv key get k && echo '[{"key": "k", "value": "w"}]' >"$1/bulk.json" && "$0" kv bulk put "$1/bulk.json" && "$0" kv key get k`, "1m", exitOK, "no version"},
 		{"fails", long + delay, put + "; exit 3", "1m", 12, "exited with code 3"},
 		{"sends nothing", long + delay + "workload: {sessions: 0}", "true", "1m", 13, "sent no request"},
 		{"ends early", long + late, put, "1m", 13, "before the first fault"},
@@ -116,7 +118,9 @@ func TestCommandDecidesTheVerdict(t *testing.T) {
 		{"never starts", short + delay, "sleep 600", "1ms", 13, "no request within"},
 		{"beside a workload", short + delay + "workload: {sessions: 2}\nassert: [{always: convergence}]", `test "$("$0" kv key list -o json)" = "[]"`, "1m", exitOK, "The application sent"},
 	} {
-		r := hearsay(t, "chaos", "run", commandScenario(t, c.scenario), "--target", "dev", "--admin", page, "--grace", c.grace, "--", "sh", "-c", c.script, self)
+		dir := t.TempDir()
+		r := hearsay(t, "chaos", "run", commandScenario(t, c.scenario), "--target", "dev", "--admin", page, "--grace", c.grace,
+			"--report", filepath.Join(dir, "r.html"), "--", "sh", "-c", c.script, self, dir)
 		if r.code != c.code || !strings.Contains(r.stdout, c.want) {
 			t.Errorf("%s: exit code %d, want %d with %q:\n%s%s", c.name, r.code, c.code, c.want, r.stdout, r.stderr)
 		}

@@ -94,18 +94,12 @@ func withoutAmbiguousReads(requests []Request, collectAfter time.Duration) []Req
 	return all
 }
 
-// Witnessed returns the requests of h without the inferred writes and without the reads that returned
-// them, so every version in the result belongs to a write that the application sent.
-func (h History) Witnessed() (witnessed History) {
-	inferred := map[write]bool{}
-	for _, r := range h {
-		if r.inferred {
-			inferred[r.write()] = true
-		} else if !inferred[r.write()] {
-			witnessed = append(witnessed, r)
-		}
+// Sent returns the requests of h that the application sent, without the inferred writes.
+func (h History) Sent() History {
+	for len(h) > 0 && h[0].inferred {
+		h = h[1:]
 	}
-	return witnessed
+	return h
 }
 
 // Sessions numbers the sessions of h from 0, in the order of their first requests.

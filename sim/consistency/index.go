@@ -35,6 +35,9 @@ type Options struct {
 	// default is 64.
 	Writers int
 	Scope   Scope
+	// Incomplete says that the history may lack some writes, such as an application's bulk writes. A
+	// version that no operation wrote is then no violation.
+	Incomplete bool
 	// Waived lists the guarantees of hearsay that do not apply to the run, such as the session
 	// guarantees if clients sent no bookmarks. Required lists further properties that the run must
 	// have. Both affect only Demands, not the findings.

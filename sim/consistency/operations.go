@@ -10,8 +10,11 @@ func (x *Index) ThinAir() Finding {
 		if slot == none || h.ops[op].Kind.isWrite() || h.ops[op].MaybeCollected || !x.inScope(uint32(op)) {
 			continue
 		}
-		f.Checked++
 		w := x.writer[slot]
+		if w == none && x.o.Incomplete {
+			continue
+		}
+		f.Checked++
 		switch {
 		case x.versions[slot] == (version{}):
 		case w == none:
@@ -37,7 +40,7 @@ func (x *Index) ThinAir() Finding {
 // isThinAir reports whether a read returned a version that was never written.
 func (x *Index) isThinAir(op uint32) bool {
 	slot := x.slot[op]
-	return x.writer[slot] == none && x.versions[slot] != (version{})
+	return !x.o.Incomplete && x.writer[slot] == none && x.versions[slot] != (version{})
 }
 
 // Clock checks two properties of hybrid clocks. HLCMonotone requires the timestamp of a write to

@@ -102,7 +102,7 @@ func (x *Index) checkLost(f *Finding, key, newest uint32) {
 			lost = s
 		}
 	}
-	name, unwritten := x.h.keys.values[key], x.writer[newest] == none && newest > x.base[key]
+	name, unwritten := x.h.keys.values[key], !x.o.Incomplete && x.writer[newest] == none && newest > x.base[key]
 	if acked || unwritten {
 		f.Checked++
 	}

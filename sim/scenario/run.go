@@ -165,6 +165,8 @@ func (c *Case) options(converged time.Duration) consistency.Options {
 		// quarter of MaxSkew ahead.
 		MaxStaleness: c.Config.ReadBound(), Deadline: deadline, ClockStart: sim.RunStart, MaxOffset: c.Config.MaxSkew * 5 / 4,
 		ConvergedAt: int64(c.Config.For + converged),
+		// If a run without clients has operations, they are an application's, whose writes are not all known.
+		Incomplete: c.Config.Complete().Sessions == 0,
 	}
 	// A partitioned region can show deleted values for a long time, so only scenarios that assert
 	// no_resurrection limit that time.

@@ -214,7 +214,7 @@ func (r *run) applicationResult() *application.Result {
 		result.Notes = append(result.Notes, fmt.Sprintf("the command ended before %d of the scenario's %d faults began", missed, len(r.cfg.Faults)))
 	}
 	if r.cfg.Sessions == 0 {
-		r.adopt(result.History.Witnessed())
+		r.adopt(result.History.Sent())
 	}
 	return result
 }
