@@ -3,7 +3,6 @@
 import { Card } from "../controls";
 import { count, plural } from "../format";
 import { runName } from "./Run";
-import { Table } from "./tables";
 import type { Anomaly, LostUpdate, Run, Step } from "./types";
 
 const marks: Record<Anomaly["status"], [sign: string, tone: string]> = {
@@ -29,17 +28,16 @@ function AnomalyLine({ anomaly: a }: { anomaly: Anomaly }) {
 
 /** Shows the three requests of a lost update. */
 function Steps({ update }: { update: LostUpdate }) {
-  const rows: [string, Step][] = [["read", update.read], ["lost write", update.lost], ["overwrite", update.write]];
+  const rows: [string, Step][] = [["Read", update.read], ["Lost write", update.lost], ["Overwrite", update.write]];
   return (
-    <Table
-      rows={rows}
-      columns={[
-        ["role", ([role]) => role],
-        ["time", ([, s]) => s.at, (at) => `${at.toFixed(3)} s`],
-        ["request", ([, s]) => s.text],
-        ["version", ([, s]) => s.version ?? "none"],
-      ]}
-    />
+    <ol class="notes">
+      {rows.map(([role, s]) => (
+        <li>
+          <b>{role}:</b> {s.at !== null && `at ${s.at.toFixed(3)} s `}{s.text}
+          {s.version && <div class="note" style={{ overflowWrap: "anywhere" }}>version {s.version}</div>}
+        </li>
+      ))}
+    </ol>
   );
 }
 
@@ -56,7 +54,7 @@ export function Application({ run, named }: { run: Run; named: boolean }) {
       <p><code>{app.command}</code>: {app.message}.</p>
       {first && (
         <>
-          <h3>The first {title(first)}</h3>
+          <h3>First {title(first)}</h3>
           <p>The overwrite was based on the read, which had not seen the lost write.</p>
           <Steps update={first} />
         </>
