@@ -30,7 +30,7 @@ function AnomalyLine({ anomaly: a }: { anomaly: Anomaly }) {
 function Steps({ update }: { update: LostUpdate }) {
   const rows: [string, Step][] = [["Read", update.read], ["Lost write", update.lost], ["Overwrite", update.write]];
   return (
-    <ol class="notes">
+    <ol>
       {rows.map(([role, s]) => (
         <li>
           <b>{role}:</b> {s.at !== null && `at ${s.at.toFixed(3)} s `}{s.text}
