@@ -135,7 +135,7 @@ func (o membershipOwner) ClocksAgree(id store.NodeID) bool {
 }
 
 func (o membershipOwner) Stopped(removable []store.NodeID) []store.NodeID {
-	return o.e.stops.DueForRemoval(o.e.now, o.e.mode(), o.e.progress, removable)
+	return o.e.stops.DueForRemoval(o.e.now, o.e.mode(), o.e.membership.Epoch().Number, o.e.progress, removable)
 }
 
 func (o membershipOwner) Held(id store.NodeID) ([]membership.SeqRange, bool) {

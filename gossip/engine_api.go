@@ -25,7 +25,10 @@ func (e *Engine) SetReadOnly(readOnly bool) {
 // SetStopped tells the engine whether the node has stopped because its timestamps ran far ahead of the
 // cluster's clocks. A stopped node still votes and serves the data that it has, but it closes no
 // timestamps, and the other members remove it.
-func (e *Engine) SetStopped(stopped bool) { e.stopped = stopped }
+func (e *Engine) SetStopped(stopped bool) {
+	e.stopped = stopped
+	e.membership.SetStopped(stopped)
+}
 
 // MajorityStopped reports whether a majority of the members has stopped and all others are
 // disconnected. In that case no member can be removed, and the stopped members resume once the clocks

@@ -72,7 +72,7 @@ func (e *Engine) Receive(now clock.Reading, from store.NodeID, m Message) error 
 	}
 	switch m := m.(type) {
 	case *LeaseMessage:
-		e.leases.Receive(now, e.mode(), from, m)
+		e.leases.Receive(now, from, m)
 		return nil
 	case *LogBatch:
 		e.receiveLogBatch(now, from, m)

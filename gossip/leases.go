@@ -21,6 +21,7 @@ type LeaseState struct {
 type quorumState interface {
 	epochSource
 	HasQuorum(now clock.Reading) bool
+	WasStopped() bool
 }
 
 // leaseProgress is the part of this node's progress that leases depend on.
@@ -147,9 +148,9 @@ func (l *leases) RecordAck(now clock.Reading, p *peer, tag lease.Tag) {
 }
 
 // Receive passes m to the group of its region.
-func (l *leases) Receive(now clock.Reading, mode mode, from store.NodeID, m *LeaseMessage) {
+func (l *leases) Receive(now clock.Reading, from store.NodeID, m *LeaseMessage) {
 	if group := l.group(m.Region); group != nil {
-		group.PauseGrants(l.mustNotGrant(now, mode, group.region))
+		group.PauseGrants(l.mustNotGrant(now, group.region))
 		group.Receive(now, from, &m.Message)
 	}
 }
@@ -163,7 +164,7 @@ func (l *leases) Tick(now clock.Reading, mode mode) (reconfigured bool) {
 	}
 	if l.mayRequest(mode) {
 		for _, group := range l.groups {
-			group.PauseGrants(l.mustNotGrant(now, mode, group.region))
+			group.PauseGrants(l.mustNotGrant(now, group.region))
 			group.Tick(now)
 		}
 	}
@@ -243,12 +244,12 @@ func (l *leases) lacksOlderGrantor(since clock.Timestamp) bool {
 
 // mustNotGrant reports whether this node must refrain from granting leases for region. It must if:
 //
-//   - it has stopped, or peers are refusing its connections;
+//   - it has been stopped in this epoch, or peers are refusing its connections;
 //   - it has been out of touch with a majority for so long that it may have been removed; or
 //   - it lacks writes that were acknowledged by the grantors that it replaced.
-func (l *leases) mustNotGrant(now clock.Reading, mode mode, region string) bool {
+func (l *leases) mustNotGrant(now clock.Reading, region string) bool {
 	minResolved := l.membership.Epoch().GrantorSet(region).MinResolved
-	return mode.stopped || now.Mono < l.deferredUntil || !l.membership.HasQuorum(now) || l.progress.EverResolved().Compare(minResolved) < 0
+	return l.membership.WasStopped() || now.Mono < l.deferredUntil || !l.membership.HasQuorum(now) || l.progress.EverResolved().Compare(minResolved) < 0
 }
 
 // Save implements Engine.SaveLeases.

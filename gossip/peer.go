@@ -22,6 +22,7 @@ type peer struct {
 	epoch         uint64        // the latest epoch that it has reported
 	needsSnapshot bool          // see mode
 	stopped       bool          // see mode
+	stoppedIn     uint64        // the epoch in which it reported that it has stopped
 	late          bool          // it timed out as a relay and has not responded since
 	rtt           time.Duration // the round-trip time, or 0 if it has not been measured
 }

@@ -136,6 +136,9 @@ func (s *peerSet) SetLate(p *peer, late bool) {
 // NoteFacts records the epoch, the stable timestamp and the mode that p has reported.
 func (s *peerSet) NoteFacts(p *peer, facts Facts) {
 	p.epoch, p.stopped = max(p.epoch, facts.Epoch), facts.Stopped
+	if facts.Stopped {
+		p.stoppedIn = max(p.stoppedIn, facts.Epoch)
+	}
 	if facts.Stable.Compare(p.held.stable) > 0 {
 		p.held.stable, p.held.prunable = facts.Stable, true
 	}

@@ -38,7 +38,10 @@ type stops struct {
 	gaps     blockedOrigins
 	statuses statusRequester
 
-	since time.Duration // the Reading.Mono since which stopped members have been removable, or 0
+	// The members in waiting have been removable since the Reading.Mono since, in the given epoch.
+	waiting []store.NodeID
+	since   time.Duration
+	epoch   uint64
 }
 
 // IsMajority implements Engine.MajorityStopped.
@@ -65,15 +68,22 @@ func (s *stops) hasStopped(mode mode, id store.NodeID) bool {
 // therefore returns none until all members have been connected, with agreeing clocks, for
 // membership.Config.Silence. It does not wait for the members in removable, which are being removed for
 // other reasons.
-func (s *stops) DueForRemoval(now clock.Reading, mode mode, progress closedProgress, removable []store.NodeID) []store.NodeID {
+//
+// The caller may assume that the returned members have no leases outstanding, and grant none before the
+// epoch after the given one. They must therefore have reported their stop in this very epoch (see
+// membership.Membership.WasStopped), and the wait starts again when another member stops.
+func (s *stops) DueForRemoval(now clock.Reading, mode mode, epoch uint64, progress closedProgress, removable []store.NodeID) []store.NodeID {
 	stopped := s.candidates(now, mode, progress, removable)
 	if len(stopped) == 0 {
-		s.since = 0
+		s.waiting = nil
 		return nil
 	}
-	if s.since == 0 {
+	if epoch != s.epoch || slices.ContainsFunc(stopped, func(id store.NodeID) bool {
+		return !slices.Contains(s.waiting, id) || s.peers.Get(id).stoppedIn != epoch
+	}) {
 		s.since = now.Mono
 	}
+	s.waiting, s.epoch = stopped, epoch
 	for _, p := range s.peers.All() {
 		s.statuses.RequestFull(p) // other members may have stopped too, and only their neighbors would know
 	}
@@ -90,16 +100,21 @@ func (s *stops) candidates(now clock.Reading, mode mode, progress closedProgress
 		return nil // the common case needs no comparison of clocks
 	}
 	var stopped []store.NodeID
+	blocked := false
 	for _, member := range progress.Members() {
 		switch p := s.peers.Get(member.Node); {
 		case member.Node == s.self:
-		case mode.stopped || p == nil || !s.clocks.Agree(now, member.Node, progress.Closed()):
-			if !slices.Contains(removable, member.Node) {
-				return nil
-			}
+		case mode.stopped || p == nil:
+			blocked = blocked || !slices.Contains(removable, member.Node)
+		case !s.clocks.Agree(now, member.Node, progress.Closed()):
+			blocked = blocked || !slices.Contains(removable, member.Node)
+			s.statuses.RequestFull(p) // its clock may have been corrected, and only its neighbors would know
 		case p.stopped: // even if it is in removable, because a stopped grantor cannot consent to its removal
 			stopped = append(stopped, member.Node)
 		}
+	}
+	if blocked {
+		return nil
 	}
 	return stopped
 }

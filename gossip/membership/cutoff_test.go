@@ -387,3 +387,26 @@ func TestNodeThatStaysDecidesNextEpoch(t *testing.T) {
 		t.Errorf("the request is pending: %t, and the node is a member: %t", staying.LeavePending(), staying.IsMember())
 	}
 }
+
+func TestStopHoldsForOneEpoch(t *testing.T) {
+	w := grownNet(t, 1, 3)
+	w.until(time.Minute, func() bool { return false }) // the grantors settle
+	site := w.sites[2]
+	m, epoch := site.membership, site.disk.Epoch
+	m.SetStopped(true)
+	epoch.Number++
+	m.Receive(w.now, w.sites[0].id, &membership.Message{Step: membership.Decided, Value: epoch})
+	for _, other := range w.sites[:2] {
+		other.membership.Receive(w.now, site.id, &membership.Message{Step: membership.Decided, Value: epoch})
+	}
+	if w.until(20*time.Second, func() bool { return m.Epoch().Number > epoch.Number }) {
+		t.Fatal("a stopped node has asked for a new epoch")
+	}
+	m.SetStopped(false)
+	if !m.WasStopped() || !site.disk.WasStopped {
+		t.Fatal("the stop was forgotten before the next epoch")
+	}
+	if !w.until(20*time.Second, func() bool { return !m.WasStopped() }) || !m.IsMember() {
+		t.Errorf("the stop still holds: %t, and the node is a member: %t", m.WasStopped(), m.IsMember())
+	}
+}

@@ -25,6 +25,7 @@ type Membership struct {
 	newcomers      []newcomer                     // sorted by node
 	removal        removal
 	leaving        bool
+	stopped        bool // see SetStopped
 	grantorCheckAt time.Duration
 	switchedOff    []store.NodeID // see SetSwitchedOff
 	quorum         quorum
@@ -55,9 +56,9 @@ type Owner interface {
 	Wall() int64
 	// Tiebreaker returns the nearest peer of another region, if known.
 	Tiebreaker() store.NodeID
-	// Stopped returns the members that have stopped because their timestamps ran ahead, sorted. It
-	// returns none if this node has stopped too, or if the clock of a member outside removable
-	// disagrees with the local clock.
+	// Stopped returns the members that have stopped in the current epoch because their timestamps ran
+	// ahead, sorted. It returns none if this node has stopped too, or if the clock of a member outside
+	// removable disagrees with the local clock.
 	Stopped(removable []store.NodeID) []store.NodeID
 	// ClocksAgree reports whether a newcomer's clock and this node's timestamps are close enough to
 	// the local clock for the newcomer to join.
@@ -267,7 +268,7 @@ func (m *Membership) receiveDecided(from store.NodeID, e Epoch) {
 
 func (m *Membership) adopt(e Epoch) {
 	old := m.hardState.Epoch
-	m.hardState = HardState{Epoch: e}
+	m.hardState = HardState{Epoch: e, WasStopped: m.stopped}
 	m.dirty = true
 	if p := m.proposal; p != nil && len(without(e.Members, p.removals)) < len(e.Members) {
 		m.countFailedRemoval()

@@ -105,6 +105,8 @@ type HardState struct {
 	Replaced bool `json:",omitzero"`
 	// LeaveRequested says that this node has asked for its removal in this epoch; see LeavePending.
 	LeaveRequested bool `json:",omitempty"`
+	// WasStopped says that this node has been stopped in this epoch; see Membership.WasStopped.
+	WasStopped bool `json:",omitempty"`
 	// QuorumAt is the Reading.Wall at which a majority last confirmed that there is no later epoch; see
 	// HasQuorum.
 	QuorumAt int64

@@ -121,7 +121,27 @@ func (m *Membership) Stay(now time.Duration) {
 // it is decided.
 func (m *Membership) LeavePending() bool { return m.hardState.LeaveRequested }
 
-func (m *Membership) staying() bool { return m.LeavePending() && !m.leaving }
+// SetStopped records whether this node has stopped because its timestamps ran ahead of the cluster's
+// clocks. The HardState must be durable before the node tells anyone that it has stopped.
+func (m *Membership) SetStopped(stopped bool) {
+	if stopped && !m.hardState.WasStopped {
+		m.hardState.WasStopped, m.dirty = true, true
+	}
+	if m.stopped && !stopped {
+		m.due = m.now
+	}
+	m.stopped = stopped
+}
+
+// WasStopped reports whether this node has been stopped at any time in the current epoch. It must then
+// grant no leases, even if it has resumed, because the next epoch may remove it on the assumption that it
+// grants none. Like a node that cancels its request to leave, it proposes that epoch itself.
+func (m *Membership) WasStopped() bool { return m.hardState.WasStopped }
+
+// staying reports whether this node needs a new epoch, to be sure that it remains a member.
+func (m *Membership) staying() bool {
+	return (m.LeavePending() || m.WasStopped() && !m.stopped) && !m.leaving
+}
 
 // Left reports whether this node was removed after Leave.
 func (m *Membership) Left() bool { return m.leaving && !m.IsMember() }

@@ -9,6 +9,7 @@ import (
 	"hearsay/sim"
 	"hearsay/sim/engine"
 	"hearsay/sim/invariant"
+	"hearsay/sim/plan"
 )
 
 // A machine whose clock jumps away from the others takes no writes until it is right again. Such
@@ -156,6 +157,50 @@ func TestStoppedMemberGoesBeforeLeavingGrantor(t *testing.T) {
 	cfg.Faults = planUpTo(cfg, fault.ClusterInit{})
 	if r := runPassing(t, cfg); r.Stats.Count("clock_ahead") == 0 {
 		t.Error("no member stopped")
+	}
+}
+
+// The only grantor of us-east stops because its clock is behind. It resumes during a partition, so the
+// others still take it for stopped. If they removed it while it granted itself a lease, its reads would
+// miss the writes that us-east-2 then acknowledges.
+func TestResumedMemberGrantsNothingUntilTheNextEpoch(t *testing.T) {
+	for _, tt := range []struct {
+		name, join, clog string
+		removed          bool
+	}{
+		{"the stop was reported in the current epoch", "at: 380ms, for: 346ms", "1.720493626s", true},
+		{"the stop was reported in an earlier epoch", "at: 1.436150443s, for: 718.075221ms", "1.796493626s", false},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			p, err := plan.Parse([]byte(`plan: v1
+seed: 2644176
+nodes: 6
+for: 7.389352542s
+collect: true
+max_value: 65536
+log_rows: 1
+batch_rows: 1
+absent: [2, 3]
+faults:
+- {id: 94489280512, ` + tt.join + `, do: member.join, on: [us-east-2]}
+- {id: 60129542144, at: 51.879544ms, for: 552.693491ms, do: disk.slow, by: 171.532425ms, on: [us-east-1]}
+- {id: 38654705664, at: 787.879615ms, for: 265.164882ms, do: member.suspect, on: [us-east-1, eu-central-1, us-west-1], by: [ap-northeast-1, eu-central-2]}
+- {id: 34359738368, at: 1.084897031s, for: 554.779203ms, do: clock.step, by: -3.720506523s, on: [us-east-1, us-east-2, eu-central-2]}
+- {id: 25769803776, at: 1.356432797s, for: 619.354238ms, do: net.reorder, p: 29.1%, window: 721.072516ms}
+- {id: 68719476736, at: ` + tt.clog + `, for: 5.592858916s, do: net.clog, on: [eu-central-1, us-east-2, eu-central-2]}
+operations: [0/0, 0/1, 0/2, 0/3, 0/45, 7/36]
+`))
+			if err != nil {
+				t.Fatal(err)
+			}
+			c, err := p.Case()
+			if err != nil {
+				t.Fatal(err)
+			}
+			if stats := runPassing(t, c.Config).Stats; stats.Count("clock_ahead") == 0 || (stats.DisksArchived > 0) != tt.removed {
+				t.Errorf("%d members stopped and %d were removed, want a stop and removed = %t", stats.Count("clock_ahead"), stats.DisksArchived, tt.removed)
+			}
+		})
 	}
 }
 
