@@ -105,7 +105,7 @@ func group(parent *cobra.Command, children ...*cobra.Command) *cobra.Command {
 func checkArgs(cmd *cobra.Command, args []string) error {
 	names := strings.Fields(cmd.Use)[1:]
 	takes := cmp.Or(strings.Join(names, " "), "no arguments")
-	required := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return strings.HasPrefix(name, "[") })
+	required := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return strings.ContainsAny(name, "[]") })
 	switch {
 	case len(args) < len(required):
 		return usageError("%s needs %s", cmd.CommandPath(), takes)
