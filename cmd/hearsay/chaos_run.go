@@ -169,15 +169,14 @@ func openTarget(ctx context.Context, cmd *cobra.Command, name string, c *scenari
 }
 
 // connectTarget connects to running nodes.
-func connectTarget(ctx context.Context, cmd *cobra.Command, name string, nodes []live.Node) (cluster *live.Cluster, err error) {
-	realFaults, _ := cmd.Flags().GetBool("real-faults") // false for a command without that flag
+func connectTarget(ctx context.Context, cmd *cobra.Command, name string, nodes []live.Node) (*live.Cluster, error) {
 	if live.Compose(name) == nil {
-		cluster, err = live.Connect(ctx, nodes)
-	} else {
-		cluster, err = live.ConnectContainers(ctx, nodes, realFaults, func(what string) {
-			fmt.Fprintf(cmd.ErrOrStderr(), "cleaning up after an earlier run: %s\n", what)
-		})
+		return live.Connect(ctx, nodes)
 	}
+	realFaults, _ := cmd.Flags().GetBool("real-faults") // false for a command without that flag
+	cluster, err := live.ConnectContainers(ctx, nodes, realFaults, func(what string) {
+		fmt.Fprintf(cmd.ErrOrStderr(), "cleaning up after an earlier run: %s\n", what)
+	})
 	if err != nil && !realFaults {
 		return nil, fmt.Errorf("the cluster is not responding: %w; 'make cluster' starts one", err)
 	}

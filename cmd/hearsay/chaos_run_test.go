@@ -41,7 +41,10 @@ func TestChaosRun(t *testing.T) {
 	if err := os.WriteFile(path, []byte(liveScenario), 0o644); err != nil {
 		t.Fatal(err)
 	}
+	t.Chdir(t.TempDir())
+	must(t, "certs", "ca")
 	cmd := process(t.Context(), t, "chaos", "run", path, "--output", "json", "--verbose")
+	cmd.Env = append(cmd.Env, "HEARSAY_TLS_CA=certs/ca.crt", "HEARSAY_TOKENS=missing.json") // meant for another cluster
 	var log strings.Builder
 	cmd.Stderr = &log
 	out, err := cmd.Output()
@@ -186,7 +189,10 @@ func TestRandomPlan(t *testing.T) {
 	if err := os.WriteFile("down.yaml", []byte("nodes: [{api: 'http://127.0.0.1:1', admin: 'http://127.0.0.1:1'}]"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	hearsay(t, "chaos", "run", "--random", "--for", "1m", "--seed", "7", "--target", "down.yaml") // fails after it wrote the plan
+	r := hearsay(t, "chaos", "run", "--random", "--for", "1m", "--seed", "7", "--target", "down.yaml") // fails after it wrote the plan
+	if !strings.Contains(r.stderr, "127.0.0.1:1") || strings.Contains(r.stderr, "make cluster") {
+		t.Errorf("the error is %q, want the node's address and no advice about containers", r.stderr)
+	}
 	text, err := os.ReadFile("random-7.yaml")
 	if err != nil {
 		t.Fatal(err)

@@ -49,7 +49,9 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 		args := []string{"node", "--chaos", "--ballast", "0",
 			"--cluster", c.id, "--region", region, "--name", name, "--data", filepath.Join(dir, name),
 			"--api", api, "--peer", peer, "--admin", adminPort, "--monitor", "", "--join", strings.Join(join, ","),
-			"--wan", matrix, "--propagation-bound", cfg.PropagationBound.String(), "--disk-reserve", "1"}
+			"--wan", matrix, "--propagation-bound", cfg.PropagationBound.String(), "--disk-reserve", "1",
+			// The nodes inherit the environment, which may have these settings for another cluster.
+			"--tls-ca=", "--tls-cert=", "--tls-key=", "--api-tls-cert=", "--api-tls-key=", "--cluster-key=", "--tokens=", "--advertise="}
 		if cfg.StatusInterval != 0 {
 			args = append(args, "--status-interval", cfg.StatusInterval.String())
 		}
