@@ -112,6 +112,11 @@ func (f *kvFlags) namespaceByTitle(ctx context.Context, account *client.Account,
 		}
 		titles = append(titles, ns.Title)
 	}
+	for _, ns := range all {
+		if ns.ID == title {
+			return client.Namespace{}, usageError("%s is the id of the namespace %q; give that title, or use --namespace-id", title, ns.Title)
+		}
+	}
 	return client.Namespace{}, fmt.Errorf("%w %q at %s%s", client.ErrNoNamespace, title, &f.api, didYouMean(similar(title, titles)))
 }
 

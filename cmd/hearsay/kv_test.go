@@ -125,6 +125,9 @@ func testNamespace(t *testing.T, id string) {
 	if r := hearsay(t, "kv", "key", "put", "k", "v", "-n", "drafts"); r.code != exitNotFound || !strings.Contains(r.stderr, `'hearsay kv namespace create "drafts" --api http://127.0.0.1:`) {
 		t.Errorf("put where there is no namespace: exit code %d, %q; want %d and how to create it", r.code, r.stderr, exitNotFound)
 	}
+	if r := hearsay(t, "kv", "key", "put", "k", "v", "-n", id); r.code != exitUsage || !strings.Contains(r.stderr, "use --namespace-id") {
+		t.Errorf("put with an id as the title: exit code %d, %q; want %d and the flag for ids", r.code, r.stderr, exitUsage)
+	}
 	if r := hearsayIn(t, "n\n", "kv", "namespace", "delete", "letters"); r.code != exitFailed || !strings.Contains(r.stderr, "nothing was done") {
 		t.Errorf("delete, answered no: exit code %d, %q; want %d", r.code, r.stderr, exitFailed)
 	}
