@@ -50,26 +50,39 @@ func degrees(text string) float64 {
 func allCities() []place {
 	var all []place
 	for _, row := range rows(cities) {
-		all = append(all, place{code: strings.ToLower(row[0]), city: cityID.Replace(strings.ToLower(row[1])), zone: row[3], latitude: degrees(row[4]), longitude: degrees(row[5])})
+		all = append(all, place{code: strings.ToLower(row[0]), city: cityID(row[1]), zone: row[3], latitude: degrees(row[4]), longitude: degrees(row[5])})
 	}
 	return all
 }
 
-// cityID turns the name of a city, in lower case, into the id of a region.
-var cityID = strings.NewReplacer(" ", "-", ".", "", "'", "", "ã", "a", "á", "a", "é", "e", "í", "i", "ó", "o", "ö", "o", "ü", "u")
+// cityID turns the name of a city into the id of a region, such as sao-paulo. cities.csv writes
+// accents as combining characters, so dropping those leaves the plain letters.
+func cityID(name string) string {
+	return strings.Map(func(r rune) rune {
+		switch {
+		case r == ' ' || r == '-':
+			return '-'
+		case 'a' <= r && r <= 'z':
+			return r
+		}
+		return -1
+	}, strings.ToLower(name))
+}
 
-// airports has the closest entry in cities.csv for each region of `hearsay dev`, and for a city that
-// the table lists under the name of its airport's town.
+// airports has the closest entry in cities.csv for each region of `hearsay dev`, for a city that the
+// table lists under the name of its airport's town, and for a name that two cities share.
 var airports = map[string]string{
 	"us-east": "iad", "eu-west": "dub", "ap-northeast": "nrt", "sa-east": "gru", "ap-south": "bom", "us-west": "pdx", "eu-central": "fra",
 	"ap-southeast": "syd", "af-south": "cpt", "ca-central": "yul", "me-south": "bah", "ap-southeast-sg": "sin", "new-york": "ewr", "nyc": "ewr",
+	"san-jose": "sjc",
 }
 
 // placeNamed returns the place of a region whose id is a region of `hearsay dev`, an airport code or
 // a city. The code of the result is always id.
 func placeNamed(id string) (place, bool) {
+	name := cmp.Or(airports[id], id)
 	for _, p := range allCities() {
-		if p.code == cmp.Or(airports[id], id) || p.city == id {
+		if p.code == name || p.city == name {
 			p.code = id
 			return p, true
 		}

@@ -139,7 +139,7 @@ func TestErrors(t *testing.T) {
 		{"a mix for counters", small + "workload: {counter: true, mix: {get: 100%}}\n", "7:33: workload.mix has no effect with counter: each session reads and writes in turn"},
 		{"an empty value", small + "time:\n  run:\n", `time.run is "", want a time`},
 		{"two values", small + "time: {run: [1s, 2s]}\n", "7:13: time.run has several values, want one"},
-		{"a number as a name", small + "time: {1: 5s}\n", "7:8: time has no 1, want warmup, run or settle"},
+		{"a number as a name", small + "time: {1: 5s}\n", "7:8: time has no 1, want warmup, run, settle or formed"},
 		{"the first of many unknown fields", small + "network: {geo: {flor: 1ms, a: 1, b: 1, c: 1, d: 1}}\n", "7:17: network.geo has no flor, did you mean floor?"},
 		{"a misspelt required field", small + "faults: [{do: proc.pause, onn: all}]\n", "7:27: faults[0] has no onn, did you mean on?"},
 		{"a field of another model", small + "network: {loss: {p_bad: 1%}}\n", "7:18: network.loss has no p_bad, want model or p"},
