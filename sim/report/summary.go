@@ -160,7 +160,7 @@ func (t *tally) add(run *Run) {
 			for _, m := range v.Measurements {
 				t.metrics.add(v.Metric, m, variant, t.runs)
 				if m.Of == 0 {
-					t.note(fmt.Sprintf("some runs had nothing to measure for %q; a longer run or more operations may help", v.Metric))
+					t.note(fmt.Sprintf("some runs had nothing to measure for %q; either operations failed, which {measure: availability} shows, or the run needs more of them", v.Metric))
 				}
 			}
 		}

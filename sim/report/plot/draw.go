@@ -118,6 +118,11 @@ func (f *figure) svg() (string, error) {
 	area.FillText(p.Title.TextStyle, vg.Point{X: area.Center().X, Y: area.Max.Y}, p.Title.Text)
 	area.Max.Y -= p.Title.TextStyle.Height(p.Title.Text) + p.Title.Padding
 	p.Title.Text = ""
+	// So is the label of the y axis, for which gonum would squeeze a logarithmic axis.
+	style := p.Y.Label.TextStyle
+	style.Rotation, style.XAlign, style.YAlign = math.Pi/2, draw.XCenter, draw.YTop
+	area.FillText(style, vg.Point{X: area.Min.X, Y: whole.Center().Y}, y.label)
+	area.Min.X += style.Height(y.label) + p.Y.Label.Padding
 	if len(series) > 1 {
 		legendWidth := min(widerFont*legend.Rectangle(area).Size().X, width/2)
 		legend.Draw(draw.Crop(area, area.Size().X-legendWidth, 0, 0, 0))
@@ -126,7 +131,7 @@ func (f *figure) svg() (string, error) {
 	if p.X.Label.Text = f.x; logX {
 		p.X.Scale, p.X.Label.Text = plot.LogScale{}, f.x+" (log scale)"
 	}
-	setXAxis(&p.X, labels, positions, bars, area.Size().X-40) // the y axis takes about 40 points
+	setXAxis(&p.X, labels, positions, bars, area.Size().X-25) // the y axis takes about 25 points
 	p.Draw(area)
 
 	var b strings.Builder
@@ -209,7 +214,7 @@ func setXAxis(a *plot.Axis, labels []string, positions []float64, bars bool, len
 	}
 	end := vg.Length(math.Inf(-1)) // of the previous label
 	for i, t := range ticks {
-		at, half := length*vg.Length(a.Norm(t.Value)), a.Tick.Label.Width(t.Label)/2+2
+		at, half := length*vg.Length(a.Norm(t.Value)), widerFont*a.Tick.Label.Width(t.Label)/2+2
 		switch {
 		case at-half >= end:
 			end = at + half
@@ -269,7 +274,6 @@ func (y yAxis) interval(p point) (low, high float64) {
 
 // apply sets up a, after all data has been added to its plot. The range ends at round numbers.
 func (y yAxis) apply(a *plot.Axis) {
-	a.Label.Text = y.label
 	var ticks []plot.Tick
 	add := func(v float64) {
 		rounded, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'g', 12, 64), 64) // removes the error of 3*0.1

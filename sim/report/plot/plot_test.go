@@ -3,7 +3,9 @@ package plot
 import (
 	"encoding/xml"
 	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -80,6 +82,20 @@ func TestErrorBars(t *testing.T) {
 	_, without := drawn(t, summary(rising, nil, "p=1", "p=2"))
 	if _, with := drawn(t, summary(rising, new(0.0001), "p=1", "p=2")); with < without+2*3 {
 		t.Errorf("%d shapes with intervals and %d without, want a line and two caps more for each point", with, without)
+	}
+}
+
+func TestLogAxisHasFullHeight(t *testing.T) {
+	plots, err := All(summary(func(i int) float64 { return []float64{0.001, 0.3}[i] }, new(0.0001), "p=1", "p=2"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	top := regexp.MustCompile(`y="-([0-9.]+)"[^>]*>1000 <`).FindStringSubmatch(plots[0].SVG)
+	if top == nil || !strings.Contains(plots[0].SVG, ">milliseconds (mean, 95 % interval; log scale)<") {
+		t.Fatalf("the plot lacks the top tick or the label of the y axis: %s", plots[0].SVG)
+	}
+	if y, err := strconv.ParseFloat(top[1], 64); err != nil || y < 0.8*float64(height) {
+		t.Errorf("the top tick is at %s of %v points, want it just below the title", top[1], height)
 	}
 }
 
