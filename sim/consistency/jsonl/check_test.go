@@ -154,7 +154,7 @@ func TestReadErrorsNameTheLine(t *testing.T) {
 	const first = `{"op":"put","key":"k","value":1,"start":0,"end":9,"session":1,"version":1}` + "\n\n"
 	for _, tt := range []struct{ line, want string }{
 		{`plan: v1`, "not a history"},
-		{`[]`, "not a history"},
+		{`[]`, "one JSON object on each line: found a JSON array"},
 		{`{"op":"get","key":"k","va`, "not a history"},
 		{`{"op":"cas"}`, `"op" is "cas"`},
 		{`{"op":1}`, `"op" is a JSON number, want a string`},

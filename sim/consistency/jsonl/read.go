@@ -179,8 +179,10 @@ func parse(line []byte) (*operation, error) {
 func explain(err error) error {
 	wrong, ok := errors.AsType[*json.UnmarshalTypeError](err)
 	switch {
-	case !ok || wrong.Field == "":
+	case !ok:
 		return fmt.Errorf("not a history file, which has one JSON object on each line: %w", err)
+	case wrong.Field == "":
+		return fmt.Errorf("not a history file, which has one JSON object on each line: found a JSON %s", wrong.Value)
 	case wrong.Field == "start" || wrong.Field == "end":
 		return fmt.Errorf("%q is a %s, want a whole number of nanoseconds", wrong.Field, wrong.Value)
 	}
