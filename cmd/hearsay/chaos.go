@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -27,7 +28,7 @@ works as a short name, such as "isolate" for net.isolate. Each fault ends by its
 For 'hearsay dev', --admin needs only one port. Otherwise it must list the admin ports of all nodes.
 For the containers of 'make cluster', use --admin compose or 'export HEARSAY_ADMIN=compose'.`,
 		Example: `  hearsay chaos net.isolate ap-northeast --for 30s
-  hearsay chaos partition us-east,eu-west ap-northeast
+  hearsay chaos partition us-east,eu-west ap-northeast,ap-south,sa-east
   hearsay chaos net.loss us-east eu-west --p 20%
   hearsay chaos proc.crash eu-west-1
   hearsay chaos list
@@ -84,7 +85,7 @@ the fault affects the traffic between NAME and all other nodes, in both directio
 
 Each GROUP is a list of nodes or regions, separated by commas. The nodes of a group can still reach
 each other. A node that is in no group reaches all groups, and relays writes between them.`
-		cmd.Example = "  hearsay chaos " + shortName + " us-east,eu-west ap-northeast"
+		cmd.Example = "  hearsay chaos " + shortName + " us-east,eu-west ap-northeast,ap-south,sa-east"
 	}
 	if fault.Is[fault.ProcCrash](spec) {
 		cmd.Aliases = append(cmd.Aliases, "kill")
@@ -107,6 +108,9 @@ each other. A node that is in no group reaches all groups, and relays writes bet
 		switch {
 		case kind.Target == fault.Groups:
 			for _, group := range names {
+				if strings.Trim(group, ",") != group && strings.Trim(group, ",") != "" {
+					return usageError("the group %q begins or ends with a comma; a space starts the next group, so write a group without spaces", group)
+				}
 				f.Groups = append(f.Groups, strings.FieldsFunc(group, func(r rune) bool { return r == ',' }))
 			}
 		case len(names) == 2:
@@ -122,6 +126,11 @@ each other. A node that is in no group reaches all groups, and relays writes bet
 		}
 		if err := checkPlaces(cmd, ports, f.Names()); err != nil {
 			return err
+		}
+		if kind.Target == fault.Groups {
+			if err := checkGroups(cmd, ports, f.Groups); err != nil {
+				return err
+			}
 		}
 		inject := func(_ int, admin *client.Admin) error { return admin.Inject(cmd.Context(), f) }
 		if err := errors.Join(ports.admins().ForEach(inject)...); err != nil {
@@ -254,23 +263,53 @@ func (l faultList) String() string {
 	return table(rows)
 }
 
-// listPlaces returns the names of all members and regions, according to the
+// listMembers returns the region of each member by its name, according to the
 // first admin port that responds. It may have to try several, because a node
 // that a fault has stopped does not respond.
-func listPlaces(ctx context.Context, ports *address) (nodes, regions []string) {
+func listMembers(ctx context.Context, ports *address) map[string]string {
 	for _, admin := range ports.admins() {
 		s, err := admin.Status(ctx)
 		if err != nil {
 			continue
 		}
+		members := map[string]string{}
 		for _, m := range s.Freshness.Members {
-			nodes, regions = append(nodes, m.Name), append(regions, m.Region)
+			members[m.Name] = m.Region
 		}
-		slices.Sort(nodes)
-		slices.Sort(regions)
-		return slices.Compact(nodes), slices.Compact(regions)
+		return members
 	}
-	return nil, nil
+	return nil
+}
+
+// listPlaces returns the sorted names of all members and regions.
+func listPlaces(ctx context.Context, ports *address) (nodes, regions []string) {
+	members := listMembers(ctx, ports)
+	return slices.Sorted(maps.Keys(members)), slices.Compact(slices.Sorted(maps.Values(members)))
+}
+
+// checkGroups returns an error if a member is in two groups of a partition, once by its name and
+// once by its region. It warns of members that are in no group, because writes pass through them.
+func checkGroups(cmd *cobra.Command, ports *address, groups [][]string) error {
+	members := listMembers(cmd.Context(), ports)
+	var outside []string
+	for _, name := range slices.Sorted(maps.Keys(members)) {
+		count := 0
+		for _, group := range groups {
+			if slices.Contains(group, name) || slices.Contains(group, members[name]) {
+				count++
+			}
+		}
+		if count > 1 {
+			return usageError("%s and its region %s are in different groups, but a node can be in only one; list the region's other nodes instead", name, members[name])
+		}
+		if count == 0 {
+			outside = append(outside, name)
+		}
+	}
+	if len(outside) > 0 {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: writes still pass between the groups through the nodes that are in no group: %s\n", strings.Join(outside, ", "))
+	}
+	return nil
 }
 
 // checkPlaces returns an error if one of names is unknown, or if ports lacks the admin port of a

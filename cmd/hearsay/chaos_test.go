@@ -143,7 +143,16 @@ func TestChaosPartition(t *testing.T) {
 	if want := "between (" + a + ", " + b + ") and " + c; strings.Count(out, "net.partition") != 1 || !strings.Contains(out, want) {
 		t.Errorf("chaos partition prints %q, want one fault %s", out, want)
 	}
-	for want, groups := range map[string][]string{"needs GROUP GROUP": {a + "," + b}, "twice": {a, a}, "empty group": {a, ","}, `no region or node "x"`: {a, b + ",x"}} {
+	if r := hearsay(t, "chaos", "partition", a, b+"-1"); r.code != exitOK || !strings.HasSuffix(r.stderr, "in no group: "+c+"-1\n") {
+		t.Errorf("a partition without %s: %+v, want a warning", c, r)
+	}
+	if r := hearsay(t, "chaos", "partition", a, b+"-1", c); r.code != exitOK || r.stderr != "" {
+		t.Errorf("a partition of all nodes: %+v, want no warning", r)
+	}
+	for want, groups := range map[string][]string{
+		"needs GROUP GROUP": {a + "," + b}, "twice": {a, a}, "empty group": {a, ","}, `no region or node "x"`: {a, b + ",x"},
+		"in different groups": {a, a + "-1"}, "ends with a comma": {a + ",", b, c},
+	} {
 		if r := hearsay(t, append([]string{"chaos", "partition"}, groups...)...); r.code != exitUsage || !strings.Contains(r.stderr, want) {
 			t.Errorf("chaos partition %q: exit code %d, %s; want %d and %q", groups, r.code, r.stderr, exitUsage, want)
 		}
