@@ -141,9 +141,7 @@ func TestStoppedMemberThatNeedsASnapshotIsRemoved(t *testing.T) {
 // The only grantor of a region drains, and then stops. It cannot consent to its removal any more, so
 // it has to count as stopped.
 func TestStoppedGrantorLeaves(t *testing.T) {
-	// Half of the members stop in this run. The drain has to wait until they have been removed, have
-	// rejoined and have become grantors one at a time, which takes longer than the default Settle.
-	cfg := sim.Config{Seed: 1225003483, Nodes: 6, For: 20 * time.Second, Settle: time.Minute}
+	cfg := sim.Config{Seed: 1225003483, Nodes: 6, For: 20 * time.Second}
 	// The later classes of faults did not exist when this seed failed.
 	cfg.Faults = planUpTo(cfg, fault.NetSnapshotLoss{})
 	runPassing(t, cfg)
