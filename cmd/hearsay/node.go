@@ -22,8 +22,9 @@ import (
 func newNode() *cobra.Command {
 	cfg := server.DefaultConfig()
 	cmd := &cobra.Command{
-		Use:   "node",
-		Short: "Run one node of a cluster",
+		Use:        "node",
+		SuggestFor: []string{"serve", "server"},
+		Short:      "Run one node of a cluster",
 		Long: `Run one node of a cluster. A node on an empty directory joins the cluster of the nodes
 at --join. It never creates a cluster by itself: for a new cluster, start the nodes and then
 run 'hearsay cluster init' once. Give every node the same --join list.
