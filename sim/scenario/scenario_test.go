@@ -1023,6 +1023,8 @@ func TestEveryFaultRuns(t *testing.T) {
 				fields += ", by: a-1"
 			case fault.Is[fault.ClusterLoseMajority](spec):
 				fields = "on: a"
+			case fault.Is[fault.NetPartition](spec):
+				fields = "groups: [[a], [b]]"
 			}
 			for _, p := range fault.Params(spec) {
 				if p.Unit != fault.UnitBool {
