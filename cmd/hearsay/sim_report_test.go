@@ -160,7 +160,10 @@ func TestReportKeepsOthersFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	args := []string{"sim", "run", "--seed", "3", "--nodes", "3", "--for", "2s", "--disk", "pebble", "--report", filepath.Join(out, "report.html")}
-	for name, mine := range map[string]string{experiment.ResultFile: `{"mine": 1}`, experiment.PlanFile: "mine: 1"} {
+	for name, mine := range map[string]string{
+		experiment.ResultFile: `{"mine": 1}`, experiment.PlanFile: "mine: 1", experiment.SummaryFile: "mine,1", "plot-latency.svg": "<svg/>",
+		"../report.html": "<!doctype html><title>mine</title>",
+	} {
 		path := filepath.Join(dir, name)
 		if err := os.WriteFile(path, []byte(mine), 0o600); err != nil {
 			t.Fatal(err)

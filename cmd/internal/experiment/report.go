@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -30,6 +31,7 @@ const (
 	PlanFile    = "plan.yaml"
 	DiagramFile = "diagram.svg"
 	plotPrefix  = "plot-"
+	tablePrefix = "result-"
 )
 
 // Limits on the work that a report spends on explaining failures.
@@ -92,16 +94,36 @@ func dataDir(path string) string { return strings.TrimSuffix(path, filepath.Ext(
 // PrepareReport creates the data directory for a report at path. Call it before the first run: it
 // fails if the report could not be written, or would overwrite files that are not from a report.
 func PrepareReport(path string) error {
-	if info, err := os.Stat(path); err == nil && info.IsDir() {
+	switch info, err := os.Stat(path); {
+	case err != nil:
+	case info.IsDir():
 		return fmt.Errorf("%s is a directory; name a file such as %s", path, filepath.Join(path, "report.html"))
+	case info.Size() > 0 && !web.IsReport(head(path)):
+		return fmt.Errorf("%s exists and is not from a report; remove it or choose another name", path)
 	}
 	dir := dataDir(path)
-	old, resultErr := os.ReadFile(filepath.Join(dir, ResultFile))
-	_, planErr := os.Stat(filepath.Join(dir, PlanFile))
-	if (resultErr == nil || planErr == nil) && !bytes.HasPrefix(old, []byte(`{"hearsay_report"`)) {
+	entries, _ := os.ReadDir(dir) // the directory need not exist
+	if slices.ContainsFunc(entries, isDataFile) && !bytes.HasPrefix(head(filepath.Join(dir, ResultFile)), []byte(`{"hearsay_report"`)) {
 		return fmt.Errorf("%s contains files that are not from a report; choose another name", dir)
 	}
 	return os.MkdirAll(dir, 0o755)
+}
+
+// isDataFile reports whether a report might write or remove a file of this name in its data directory.
+func isDataFile(file fs.DirEntry) bool {
+	return slices.Contains([]string{ResultFile, SummaryFile, HistoryFile, PlanFile, ApplicationFile}, file.Name()) ||
+		strings.HasPrefix(file.Name(), plotPrefix) || strings.HasPrefix(file.Name(), tablePrefix)
+}
+
+// head returns as much of the first 4 KiB of a file as can be read.
+func head(path string) []byte {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	text, _ := io.ReadAll(io.LimitReader(f, 4<<10))
+	return text
 }
 
 // add records the result of a run. replay is the command that repeats it.
@@ -257,7 +279,7 @@ func (r *Report) write() error {
 		_ = os.Remove(filepath.Join(dir, ApplicationFile)) // an earlier report may have left it
 	}
 	for _, table := range r.Data.Tables() {
-		files[filepath.Join(dir, "result-"+table.Name+".csv")] = table.CSV()
+		files[filepath.Join(dir, tablePrefix+table.Name+".csv")] = table.CSV()
 	}
 	for i, path := range r.PlotFiles() {
 		files[path], files[strings.TrimSuffix(path, ".svg")+".csv"] = []byte(r.Data.Plots[i].SVG), []byte(r.Data.Plots[i].CSV)
