@@ -213,7 +213,11 @@ func (r *reader) metric(s *assertionSpec, a *Assertion) {
 	}
 	if strings.Contains(m.fields, "quantile") {
 		for _, n := range r.nonEmpty(s.Quantile) {
-			a.Quantiles = append(a.Quantiles, int(r.share(n, 0)/1000))
+			quantile := r.share(n, 0)
+			if quantile%1000 != 0 {
+				r.fail(n, "%s is %s, want a multiple of 0.1%%, such as 99.9%% or 100%%", pathOf(n), r.text(n))
+			}
+			a.Quantiles = append(a.Quantiles, int(quantile/1000))
 		}
 		if a.Quantiles == nil {
 			a.Quantiles = []int{990}

@@ -162,7 +162,12 @@ func (r *reader) combinations(vary byName[list[text]]) []Variant {
 		var next []Variant
 		for _, v := range all {
 			for _, n := range items(pair.Value) {
-				next = append(next, append(slices.Clone(v), Setting{nameOf(pair), r.text(n)}))
+				one := append(slices.Clone(v), Setting{nameOf(pair), r.text(n)})
+				// The summary would count the repeated runs as further seeds, and narrow its intervals.
+				if len(next) <= maxVariants && slices.ContainsFunc(next, func(other Variant) bool { return slices.Equal(one, other) }) {
+					r.fail(n, "vary.%s lists %s twice; to repeat a run, raise seeds.count", nameOf(pair), r.text(n))
+				}
+				next = append(next, one)
 			}
 		}
 		if all = next; len(all) == 0 || len(all) > maxVariants {

@@ -173,6 +173,8 @@ func TestErrors(t *testing.T) {
 		{"a condition that never applies", small + "vary: {token: [none, rw]}\nworkload: {session: {token: \"${token}\"}}\nassert: [{always: causal, when: {token: wr}}]\n", `9:41: assert[0].when.token is "wr", so it never applies`},
 		{"more faults than a run can have", small + "faults: [{do: net.cut, link: a <-> b, for: 1ms, every: 1ms, until: 6s}]\n", "7:11: faults[0] brings the run to more than 10000 faults"},
 		{"durability with broken nodes", small + "swarm: {then: {heal: {core: majority}}}\nassert: [{always: no_lost_acked_write}]\n", "8:11: no_lost_acked_write cannot be checked with swarm.then"},
+		{"a repeated variant", small + "vary: {a: [1, 2, 1]}\n", "7:18: vary.a lists 1 twice"},
+		{"too fine a quantile", small + "assert: [{expect: latency, quantile: 99.99%, le: 1s}]\n", "is 99.99%, want a multiple of 0.1%"},
 		{"too many variants", small + "vary: {a: [1,2,3,4,5,6,7,8,9], b: [1,2,3,4,5,6,7,8]}\n", "vary has 72 combinations"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
