@@ -1,6 +1,7 @@
 package experiment
 
 import (
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -103,11 +104,17 @@ func (s *Shards) Findings() (*explore.Findings, error) {
 // AddTo adds the runs of all shards of sweep to r, as if a Runner had just run them. The shards do
 // not carry histories, so Report.Finish repeats the one run whose history it saves.
 func (s *Shards) AddTo(r *Report, sweep *Sweep) error {
+	if sweep.Len() == 0 {
+		return errors.New("the results of the shards are damaged: their job has no runs")
+	}
 	var added uint64
 	err := eachResult(s, func(result *report.Run) error {
 		n := added
 		if added++; n >= sweep.Len() {
 			return nil
+		}
+		if seed, v := sweep.at(n); result.Seed != seed || !slices.Equal(result.Variant, v) {
+			return fmt.Errorf("the results of the shards are damaged: run %d has another seed or variant than its scenario says", n)
 		}
 		load := func() (*scenario.Case, error) { return sweep.load(n) }
 		return r.add(result, sweep.Replay(sweep.at(n)), source{load, func() (*scenario.Run, error) {

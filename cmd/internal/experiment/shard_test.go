@@ -1,10 +1,15 @@
 package experiment
 
 import (
+	"bytes"
 	"crypto/rand"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
+
+	"hearsay/sim/report"
+	"hearsay/sim/scenario"
 )
 
 // printed returns the lines of a shard with one result, which is too large for a single line.
@@ -98,6 +103,30 @@ func TestParseShard(t *testing.T) {
 	for text, valid := range map[string]bool{"0/1": true, "99999/100000": true, "4/4": false, "-1/4": false, "0/0": false, "0/100001": false, "1": false, "$(INDEX)/4": false} {
 		if s, err := ParseShard(text); (err == nil) != valid || valid && s.String() != text {
 			t.Errorf("ParseShard(%q) = %v, %v", text, s, err)
+		}
+	}
+}
+
+func TestShardsMustHaveTheRunsOfTheirJob(t *testing.T) {
+	for _, tt := range []struct {
+		count uint64
+		seeds []uint64
+		want  string
+	}{{0, nil, "no runs"}, {2, []uint64{1}, "have 1 runs, want 2"}, {2, []uint64{1, 1}, "another seed"}} {
+		w, err := NewShardWriter(&Job{}, Whole)
+		for _, seed := range tt.seeds {
+			err = errors.Join(err, w.Add(report.Run{Seed: seed}))
+		}
+		var out bytes.Buffer
+		_, writeErr := w.WriteTo(&out)
+		shards, readErr := ReadShards(&out)
+		if err := errors.Join(err, writeErr, readErr); err != nil {
+			t.Fatal(err)
+		}
+		f := &scenario.File{Seeds: scenario.Seeds{From: 1, Count: tt.count}, Variants: []scenario.Variant{nil}}
+		err = shards.AddTo(&Report{}, &Sweep{File: f, Replay: func(uint64, scenario.Variant) string { return "" }})
+		if err == nil || !strings.Contains(err.Error(), tt.want) {
+			t.Errorf("the seeds %v of %d: error %v, want %q", tt.seeds, tt.count, err, tt.want)
 		}
 	}
 }
