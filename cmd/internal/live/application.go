@@ -228,8 +228,13 @@ func faultsBefore(cfg sim.Config, at time.Duration) []sim.Fault {
 // the run at which it ended, and truncated is true if it sent more requests than were recorded.
 func (a *applicationRun) verdict(cfg sim.Config, ended time.Duration, requests []application.Request, truncated bool) (passed, unchecked bool, message string) {
 	exit, exited := errors.AsType[*exec.ExitError](a.err)
+	isForKeys := func(q application.Request) bool { return q.Op != application.Other }
+	isActive := func(f sim.Fault, q application.Request) bool { return f.At <= q.Returned && q.Invoked <= f.At+f.For }
 	duringFault := func(q application.Request) bool {
-		return slices.ContainsFunc(cfg.Faults, func(f sim.Fault) bool { return f.At <= q.Returned && q.Invoked <= f.At+f.For })
+		return isForKeys(q) && slices.ContainsFunc(cfg.Faults, func(f sim.Fault) bool { return isActive(f, q) })
+	}
+	metFault := func(q application.Request) bool { // a client fault has no effect on the requests that it spares
+		return isForKeys(q) && (len(q.Faults) > 0 || slices.ContainsFunc(cfg.Faults, func(f sim.Fault) bool { return isActive(f, q) && !f.Spec.Kind().IsClient() }))
 	}
 	switch {
 	case a.stopped && len(requests) == 0:
@@ -242,12 +247,16 @@ func (a *applicationRun) verdict(cfg sim.Config, ended time.Duration, requests [
 		return false, false, fmt.Sprintf("it failed: %v", a.err)
 	case len(requests) == 0:
 		return false, true, "it sent no request to the cluster; have it use the URLs in $HEARSAY_URLS"
+	case !truncated && !slices.ContainsFunc(requests, isForKeys):
+		return false, true, "none of its requests read or wrote a key; have it use the namespace in $HEARSAY_NAMESPACE_ID"
 	case len(cfg.Faults) == 0:
 	case len(faultsBefore(cfg, ended)) == 0:
 		after := (ended - cfg.Warmup).Round(time.Millisecond)
 		return false, true, fmt.Sprintf("it ended %v after its first request, before the first fault; have it work for $HEARSAY_RUN_SECONDS, or begin the faults earlier", after)
 	case !truncated && !slices.ContainsFunc(requests, duringFault):
 		return false, true, "it sent no request while a fault was active; have it work for $HEARSAY_RUN_SECONDS, or make the faults longer"
+	case !truncated && !slices.ContainsFunc(requests, metFault):
+		return false, true, "the client faults hit none of its requests; apply them to the nodes that it uses, or raise their p"
 	}
 	return true, false, "it exited with code 0"
 }

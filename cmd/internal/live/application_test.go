@@ -39,3 +39,22 @@ func TestCommandMustMeetAFault(t *testing.T) {
 		}
 	}
 }
+
+func TestCommandMustUseKeysAndBeHit(t *testing.T) {
+	cfg := sim.Config{Faults: []sim.Fault{{Spec: fault.ClientReset{}, At: 10, For: 10}}}
+	for _, c := range []struct {
+		op     application.Op
+		faults []string
+		want   string
+	}{
+		{application.Get, []string{"client.reset"}, "it exited with code 0"},
+		{application.Get, nil, "the client faults hit none"},
+		{application.Other, []string{"client.reset"}, "none of its requests read or wrote a key"},
+	} {
+		app := &applicationRun{Application: &Application{}}
+		passed, unchecked, message := app.verdict(cfg, 30, []application.Request{{Op: c.op, Invoked: 12, Returned: 13, Faults: c.faults}}, false)
+		if passed == unchecked || passed != (c.want == "it exited with code 0") || !strings.HasPrefix(message, c.want) {
+			t.Errorf("%s with the faults %v: passed %v, unchecked %v, %q; want %q", c.op, c.faults, passed, unchecked, message, c.want)
+		}
+	}
+}
