@@ -63,6 +63,10 @@ func (c Line) Run(ctx context.Context, out io.Writer, line func(string)) error {
 	// Start the program through env(1), so that it is looked up in the PATH that
 	// c.Env sets. Package exec would search the PATH of this process instead.
 	cmd := exec.CommandContext(ctx, "env", c.Args...)
+	if _, err := exec.LookPath(c.Args[0]); err == nil && strings.Contains(c.Args[0], "=") {
+		// env(1) would take this path for a variable, and might print the whole environment.
+		cmd = exec.CommandContext(ctx, c.Args[0], c.Args[1:]...)
+	}
 	cmd.Env = append(os.Environ(), c.Env...)
 	// Run the command in its own process group and signal the whole group,
 	// because npm does not forward signals to all its descendants.

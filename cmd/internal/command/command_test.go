@@ -4,8 +4,10 @@ import (
 	"context"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -35,5 +37,20 @@ func TestCommandEndsItsDescendants(t *testing.T) {
 	defer reader.Close()
 	if _, err := io.ReadAll(reader); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestProgramWithAnEqualsSign(t *testing.T) {
+	echo, err := exec.LookPath("echo")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := filepath.Join(t.TempDir(), "os=linux")
+	if err := os.Symlink(filepath.Dir(echo), dir); err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	if err := (Line{Args: []string{filepath.Join(dir, "echo"), "hello"}}).Run(t.Context(), &out, nil); err != nil || out.String() != "hello\n" {
+		t.Errorf("the output is %q, %v; want hello", out.String(), err)
 	}
 }
