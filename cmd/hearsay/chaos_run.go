@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"hearsay/cmd/internal/experiment"
 	"hearsay/cmd/internal/live"
 	"hearsay/node/nodetest"
+	"hearsay/sim"
 	"hearsay/sim/scenario"
 )
 
@@ -293,7 +295,7 @@ func newFaultPlan(c *scenario.Case, target string, realFaults, withApplication b
 	}
 	p := faultPlan{Variant: c.Variant.String(), Faults: []string{}, Refused: append([]string{}, can.Refused...), Differs: append([]string{}, can.Differs...)}
 	names := c.Config.NodeIDs()
-	for _, f := range c.Config.Faults {
+	for _, f := range joinDirections(c.Config.Faults) {
 		f.At -= c.Config.Warmup
 		text := f.Describe(names)
 		if realFaults {
@@ -304,10 +306,26 @@ func newFaultPlan(c *scenario.Case, target string, realFaults, withApplication b
 	return p
 }
 
+// joinDirections returns faults for display. A scenario's fault on a link in both directions is two
+// consecutive faults, which become one between two groups.
+func joinDirections(faults []sim.Fault) (joined []sim.Fault) {
+	for _, f := range faults {
+		if len(joined) > 0 && len(f.From) > 0 {
+			g := &joined[len(joined)-1]
+			if g.Spec == f.Spec && g.At == f.At && g.For == f.For && slices.Equal(g.From, f.To) && slices.Equal(g.To, f.From) {
+				g.Groups, g.From, g.To = [][]int{g.From, g.To}, nil, nil
+				continue
+			}
+		}
+		joined = append(joined, f)
+	}
+	return joined
+}
+
 // activeFaults lists the faults that are active at the time now, as a suffix for a line of
 // progress.
 func activeFaults(c *scenario.Case, now time.Duration) (text string) {
-	for _, f := range c.Config.Faults {
+	for _, f := range joinDirections(c.Config.Faults) {
 		if f.At <= now && now < min(f.At+f.For, c.Config.For) {
 			_, what, _ := strings.Cut(f.Describe(c.Config.NodeIDs()), " ") // drop the start time, which is the first word
 			text += "; " + what

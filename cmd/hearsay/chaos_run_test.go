@@ -205,3 +205,24 @@ func TestRandomPlan(t *testing.T) {
 		t.Errorf("the plan shows %s, want %s", again, out)
 	}
 }
+
+func TestDryRunJoinsDirections(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "cuts.yaml")
+	text := `scenario: v1
+name: cuts
+topology: {regions: [{id: fra, nodes: 2}, {id: nyc, nodes: 1}]}
+faults:
+  - {at: 1s, for: 1s, do: net.cut, link: "fra <-> nyc"}
+  - {at: 3s, for: 1s, do: net.cut, link: "fra -> nyc"}
+  - {at: 3s, for: 2s, do: net.cut, link: "nyc -> fra"}
+`
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	want := `1s net.cut between (fra-1, fra-2) and nyc-1 for 1s
+3s net.cut from fra-1, fra-2 to nyc-1 for 1s
+3s net.cut from nyc-1 to fra-1, fra-2 for 2s`
+	if out := must(t, "chaos", "run", path, "--dry-run"); !strings.HasPrefix(out, want) {
+		t.Errorf("the dry run prints\n%s\nwant\n%s", out, want)
+	}
+}
