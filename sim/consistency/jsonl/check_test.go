@@ -69,6 +69,10 @@ func TestCheck(t *testing.T) {
 		{"unknown write gets its version from a read", "put 1 0 1 session=1 " + unknown + "; get 1 2 3 session=1 version=4", "", ""},
 		{"miss without a version after a delete", "put 1 0 1 session=1 version=1; delete null 2 3 session=1 version=2; get null 4 5 session=1", "", ""},
 		{"such a miss is still searched", "delete null 0 1 version=1; put 1 2 3 version=2; get null 4 5", "linearizable", "explains line 3"},
+		{"unknown write gets only one version", "put 1 0 1 " + unknown + "; get 1 2 3 version=1; put 2 4 5 version=2; get 1 6 7 version=3", "linearizable", "explains line 4"},
+		{"two unknown writes of one value", "put 1 0 1 " + unknown + "; get 1 2 3 version=1; put 2 4 5 version=2; put 1 5 6 " + unknown + "; get 1 6 7 version=3", "", ""},
+		{"missing key with version 0", "get null 0 1 version=0; put 1 2 3 version=1", "", ""},
+		{"stale miss with version 0", "put 1 0 1 version=1; get null 2 3 version=0", "linearizable", ""},
 		{"tombstone", "put 1 0 1 version=1; delete null 2 3 version=2; get null 4 5 version=2", "", ""},
 	} {
 		var violated, messages []string
@@ -187,5 +191,16 @@ func TestOpCanBeRead(t *testing.T) {
 	}
 	if h, err := Read(strings.NewReader(string(line))); err != nil || h.ops[0].String() != `line 1 (put "k" = "v", version 3)` {
 		t.Errorf("%s: got %v, %v", line, h, err)
+	}
+}
+
+func TestReadRejectsInvalidUnicode(t *testing.T) {
+	for text, valid := range map[string]bool{`\udc80`: false, "\xff": false, `\ufffd`: true, "\ufffd": true, `\ud83d\ude00`: true} {
+		for _, format := range []string{`{"op":"put","key":"%s","value":1,"start":0,"end":1}`, `{"op":"put","key":"k","value":["%s"],"start":0,"end":1}`} {
+			line := fmt.Sprintf(format, text)
+			if _, err := Read(strings.NewReader(line)); (err == nil) != valid {
+				t.Errorf("Read(%q) returns the error %v", line, err)
+			}
+		}
 	}
 }

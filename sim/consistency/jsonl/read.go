@@ -172,7 +172,19 @@ func parse(line []byte) (*operation, error) {
 	if o.Start < 0 || o.End < o.Start || o.End > maxNumber {
 		return nil, fmt.Errorf(`"start" is %d and "end" is %d, want 0 <= start <= end < 2^62`, o.Start, o.End)
 	}
-	return o, cmp.Or(o.parseValue(), o.parseVersion())
+	if err := cmp.Or(o.parseValue(), o.parseVersion()); err != nil {
+		return nil, err
+	}
+	// Package json decodes invalid UTF-8 and unpaired surrogates as U+FFFD, which makes different texts equal.
+	if strings.Contains(o.Key+o.value, "\ufffd") && !hasReplacementCharacter(line) {
+		return nil, errors.New(`the "key" or the "value" is not valid Unicode; record binary data in hex or base64`)
+	}
+	return o, nil
+}
+
+// hasReplacementCharacter reports whether the JSON in line spells out U+FFFD.
+func hasReplacementCharacter(line []byte) bool {
+	return bytes.Contains(line, []byte("\ufffd")) || bytes.Contains(line, []byte(`\ufffd`)) || bytes.Contains(line, []byte(`\uFFFD`))
 }
 
 // explain rewrites an error of package json in the terms of the format.

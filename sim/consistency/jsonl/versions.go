@@ -1,6 +1,7 @@
 package jsonl
 
 import (
+	"cmp"
 	"fmt"
 	"hash/maphash"
 	"slices"
@@ -73,8 +74,10 @@ func (h *History) inVersionOrder() *orderedHistory {
 // addKey adds the operations of one key, which are sorted by start.
 func (h *orderedHistory) addKey(ops []*operation) {
 	written := map[store.Version]bool{}
-	var unanswered []*operation // writes whose client did not learn their version
-	var removal *operation      // the first write that can make the key disappear
+	// unanswered has the writes whose client did not learn their version: for each value, the first one
+	// that can produce it.
+	unanswered, used := map[string]*operation{}, map[*operation]bool{}
+	var removal *operation // the first write that can make the key disappear
 	for _, o := range ops {
 		if !o.isWrite() {
 			continue
@@ -83,7 +86,10 @@ func (h *orderedHistory) addKey(ops []*operation) {
 			removal = o
 		}
 		if o.Version == "" {
-			unanswered = append(unanswered, o)
+			unanswered[o.value] = cmp.Or(unanswered[o.value], o)
+			if o.Expires {
+				unanswered[""] = cmp.Or(unanswered[""], o)
+			}
 		} else {
 			written[o.version] = true
 			h.add(o)
@@ -93,6 +99,10 @@ func (h *orderedHistory) addKey(ops []*operation) {
 	for _, o := range ops {
 		if o.isWrite() {
 			continue
+		}
+		if o.value == "" && o.Version == "0" && !written[o.version] { // many stores give a missing key this version
+			o = new(*o)
+			o.Version, o.version = "", store.Version{}
 		}
 		if o.Version == "" && removal != nil && removal.Start <= o.End {
 			// The read found nothing, and there is no telling which delete it saw, if any.
@@ -105,8 +115,12 @@ func (h *orderedHistory) addKey(ops []*operation) {
 		}
 		// The version may belong to an unanswered write. If several have this value, assume the one that
 		// started first and ignore its session, because that cannot cause a false violation.
-		if i := slices.IndexFunc(unanswered, func(w *operation) bool { return w.produces(o.value) }); i >= 0 {
-			w := *unanswered[i]
+		if first := unanswered[o.value]; first != nil {
+			if used[first] { // a write takes effect only once, so the search must find one for each version
+				h.complete[o.Key] = false
+			}
+			used[first] = true
+			w := *first
 			w.Session, w.Version, w.version = "", o.Version, o.version
 			written[w.version] = true
 			h.add(&w)
