@@ -15,6 +15,12 @@ import (
 
 const maxInFlight = 4096 // packets delayed in the emulated network; any more are dropped
 
+// paddedPacket is the first byte of an encrypted packet in memberlist's oldest
+// format, which no node sends. That byte is not authenticated, so anyone who has
+// seen a packet can replay it in this format. memberlist then takes the last byte
+// of the message for the length of its padding, and panics.
+const paddedPacket = 0
+
 // A memberlistTransport implements memberlist.Transport on the shared peer
 // port.
 type memberlistTransport struct {
@@ -144,6 +150,9 @@ func (t *Transport) receivePackets() {
 		}
 		if err != nil || n == 0 {
 			continue // an ICMP error for an earlier packet, or an empty packet
+		}
+		if t.keyring != nil && buf[0] == paddedPacket {
+			continue
 		}
 		p := &memberlist.Packet{
 			Buf:       slices.Clone(buf[:n]),

@@ -2,6 +2,8 @@ package transport_test
 
 import (
 	"bytes"
+	"crypto/aes"
+	"crypto/cipher"
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/tls"
@@ -411,4 +413,34 @@ func TestPeerConnectsDuringFlood(t *testing.T) {
 	t.Logf("the peer connected after %v", time.Since(begun))
 	b.send("a", pull(0))
 	a.awaitMessages(t, "b", 1)
+}
+
+// The first byte of a packet names its format, and a stranger can change that byte without the key.
+func TestReplayedPacketInAnotherFormat(t *testing.T) {
+	log, logs := observed()
+	cfg := config("a")
+	secured(newCA(t).identity(t))(&cfg)
+	cfg.Log = log
+	conn, err := net.Dial("udp", open(t, cfg).Addr())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	block, err := aes.NewCipher(packetKey(1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	gcm, err := cipher.NewGCMWithRandomNonce(block)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// Like an acknowledgement, the message ends with a byte that exceeds its length.
+	replayed := gcm.Seal([]byte{0}, nil, bytes.Repeat([]byte{0xc0}, 18), nil)
+	garbage := bytes.Repeat([]byte{1}, len(replayed))
+	for _, packet := range [][]byte{replayed, garbage} {
+		if _, err := conn.Write(packet); err != nil {
+			t.Fatal(err)
+		}
+	}
+	awaitLine(t, logs, "no installed keys could decrypt") // the node has survived the first packet
 }
