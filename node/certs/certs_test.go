@@ -2,11 +2,16 @@ package certs_test
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -68,6 +73,40 @@ func TestFilesArePrivateAndNotOverwritten(t *testing.T) {
 	for _, name := range []string{"ca", "CA", "cluster", "../n", ""} {
 		_, err := d.RenewNode(name, nil, inHours(1))
 		wantError(t, err, "the name is")
+	}
+}
+
+func TestReplacedFilesKeepTheirReaders(t *testing.T) {
+	d, target := newDir(t), filepath.Join(t.TempDir(), "installed.key")
+	owner := cmp.Or(os.Getuid(), 1234) // only root can give a file away
+	if err := errors.Join(os.Rename(d.KeyFile("n"), target), os.Symlink(target, d.KeyFile("n")), os.Chmod(target, 0o644), os.Chown(target, owner, -1)); err != nil {
+		t.Fatal(err)
+	}
+	old := read(target)
+	must(d.RenewNode("n", nil, inHours(1)))
+	if bytes.Equal(read(target), old) {
+		t.Error("the target of the link still has the old key")
+	}
+	info := must(os.Stat(d.KeyFile("n")))
+	if uid := int(info.Sys().(*syscall.Stat_t).Uid); uid != owner || info.Mode() != 0o640 {
+		t.Errorf("the new key has the owner %d and the mode %o, want %d and 640", uid, info.Mode(), owner)
+	}
+}
+
+func TestConcurrentCreation(t *testing.T) {
+	d := certs.Dir(filepath.Join(t.TempDir(), "new"))
+	var calls sync.WaitGroup
+	var created atomic.Int32
+	for range 8 {
+		calls.Go(func() {
+			if d.CreateCA(inHours(1)) == nil {
+				created.Add(1)
+			}
+		})
+	}
+	calls.Wait()
+	if _, err := d.CreateNode("n", nil, inHours(1)); err != nil || created.Load() != 1 {
+		t.Errorf("%d calls created the CA, and using it gives the error %v; want 1 and none", created.Load(), err)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"net"
 	"os"
@@ -20,6 +21,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -31,8 +33,8 @@ import (
 //	NAME.key     its key
 //	cluster.key  the cluster key
 //
-// Only their owner can read the keys. Each file is replaced atomically, so running nodes may use the
-// directory.
+// Only their owner can read new keys. Each file is replaced atomically, so running nodes may use the
+// directory. Concurrent changes wait for each other.
 type Dir string
 
 // CAFile returns the path of the CA's certificate.
@@ -56,6 +58,14 @@ const backdate = time.Hour
 // CreateCA creates a CA that is valid until the given time. If one exists, it returns an error that
 // wraps fs.ErrExist.
 func (d Dir) CreateCA(until time.Time) error {
+	if err := os.MkdirAll(filepath.Clean(string(d)), 0o700); err != nil {
+		return err
+	}
+	lock, err := d.lock()
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
 	if err := absent(d.CAFile(), d.CAKeyFile()); err != nil {
 		return err
 	}
@@ -65,6 +75,11 @@ func (d Dir) CreateCA(until time.Time) error {
 // AddCA starts a rotation. It creates a CA that issues all further certificates, and keeps the
 // certificate of the previous CA in the same file, so that both are trusted.
 func (d Dir) AddCA(until time.Time) error {
+	lock, err := d.lock()
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
 	_, trusted, err := d.readCA()
 	if err != nil {
 		return err
@@ -78,6 +93,11 @@ func (d Dir) AddCA(until time.Time) error {
 // RetireCA ends a rotation by removing the previous CA, and returns the expiry of the remaining one.
 // It fails while the directory has a node certificate that is valid only with the previous CA.
 func (d Dir) RetireCA() (time.Time, error) {
+	lock, err := d.lock()
+	if err != nil {
+		return time.Time{}, err
+	}
+	defer lock.Close()
 	ca, trusted, err := d.readCA()
 	if err != nil {
 		return time.Time{}, err
@@ -168,6 +188,11 @@ func CheckNode(name string, hosts []string) error {
 // The certificate is valid until the given time, but no longer than the CA. If the files exist,
 // CreateNode returns an error that wraps fs.ErrExist.
 func (d Dir) CreateNode(name string, hosts []string, until time.Time) (*x509.Certificate, error) {
+	lock, err := d.lock()
+	if err != nil {
+		return nil, err
+	}
+	defer lock.Close()
 	if err := cmp.Or(CheckNode(name, hosts), absent(d.CertFile(name), d.KeyFile(name))); err != nil {
 		return nil, err
 	}
@@ -176,6 +201,11 @@ func (d Dir) CreateNode(name string, hosts []string, until time.Time) (*x509.Cer
 
 // RenewNode replaces the files of CreateNode. Without hosts, it keeps those of the old certificate.
 func (d Dir) RenewNode(name string, hosts []string, until time.Time) (*x509.Certificate, error) {
+	lock, err := d.lock()
+	if err != nil {
+		return nil, err
+	}
+	defer lock.Close()
 	if err := CheckNode(name, hosts); err != nil {
 		return nil, err
 	}
@@ -263,6 +293,14 @@ const (
 
 // CreateKey creates the cluster key. If it exists, CreateKey returns an error that wraps fs.ErrExist.
 func (d Dir) CreateKey() (Keys, error) {
+	if err := os.MkdirAll(filepath.Clean(string(d)), 0o700); err != nil {
+		return Keys{}, err
+	}
+	lock, err := d.lock()
+	if err != nil {
+		return Keys{}, err
+	}
+	defer lock.Close()
 	if err := absent(d.ClusterKeyFile()); err != nil {
 		return Keys{}, err
 	}
@@ -271,6 +309,11 @@ func (d Dir) CreateKey() (Keys, error) {
 
 // AddKey is the first step of a rotation. It adds a key that nodes accept, but do not use yet.
 func (d Dir) AddKey() (Keys, error) {
+	lock, err := d.lock()
+	if err != nil {
+		return Keys{}, err
+	}
+	defer lock.Close()
 	lines, err := d.readKeys("add")
 	if err != nil {
 		return Keys{}, err
@@ -280,6 +323,11 @@ func (d Dir) AddKey() (Keys, error) {
 
 // PromoteKey is the second step. It makes nodes use the added key, and still accept the previous one.
 func (d Dir) PromoteKey() (Keys, error) {
+	lock, err := d.lock()
+	if err != nil {
+		return Keys{}, err
+	}
+	defer lock.Close()
 	lines, err := d.readKeys("promote")
 	if err != nil {
 		return Keys{}, err
@@ -289,6 +337,11 @@ func (d Dir) PromoteKey() (Keys, error) {
 
 // RetireKey is the last step. It removes the previous key.
 func (d Dir) RetireKey() (Keys, error) {
+	lock, err := d.lock()
+	if err != nil {
+		return Keys{}, err
+	}
+	defer lock.Close()
 	lines, err := d.readKeys("retire")
 	if err != nil {
 		return Keys{}, err
@@ -365,19 +418,42 @@ const (
 	secretMode = 0o600
 )
 
-// write creates or replaces a file atomically.
+// write creates or replaces a file atomically. A replaced file keeps its owner, its group and the group's
+// permission to read, because a node that runs as another user must still be able to load it.
 func write(path string, data []byte, mode fs.FileMode) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return err
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		path = target
 	}
 	f, err := os.CreateTemp(filepath.Dir(path), ".new-")
 	if err != nil {
 		return err
 	}
 	defer os.Remove(f.Name())
+	defer f.Close()
+	if old, err := os.Stat(path); err == nil {
+		mode |= old.Mode() & 0o040
+		owner := old.Sys().(*syscall.Stat_t)
+		if err := f.Chown(int(owner.Uid), int(owner.Gid)); err != nil {
+			return fmt.Errorf("keep the owner of %s: %w", path, err)
+		}
+	}
 	_, err = f.Write(data)
-	if err := errors.Join(err, f.Chmod(mode), f.Sync(), f.Close()); err != nil {
+	if err := errors.Join(err, f.Chmod(mode), f.Sync()); err != nil {
 		return err
 	}
 	return os.Rename(f.Name(), path)
+}
+
+// lock waits until no other call is changing the directory. Otherwise two calls could both report success,
+// and leave the certificate of one with the key of the other. Closing the result releases the lock.
+func (d Dir) lock() (io.Closer, error) {
+	dir, err := os.Open(filepath.Clean(string(d)))
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(dir.Fd()), syscall.LOCK_EX); err != nil {
+		dir.Close()
+		return nil, fmt.Errorf("lock %s: %w", d, err)
+	}
+	return dir, nil
 }
