@@ -3,7 +3,9 @@ package main
 import (
 	"crypto/tls"
 	"errors"
+	"net"
 	"net/http"
+	"net/url"
 	"os"
 	"strings"
 
@@ -49,15 +51,22 @@ func (c *credentials) setCA(pem []byte) (err error) {
 	return nil
 }
 
-// url adds the default scheme to an address that has none.
+// url adds the default scheme to an address that has none. A token leaves the machine unencrypted only
+// if the address says http://, so that forgetting --tls-ca does not reveal the token to the network.
 func (c *credentials) url(address string) string {
 	switch {
 	case strings.Contains(address, "://"):
 		return address
-	case c.tls != nil:
+	case c.tls != nil, c.token != "" && !isLoopback(address):
 		return "https://" + address
 	}
 	return "http://" + address
+}
+
+// isLoopback reports whether an address without a scheme names the loopback interface.
+func isLoopback(address string) bool {
+	u, err := url.Parse("//" + address)
+	return err == nil && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback())
 }
 
 // A secret is a flag whose value never appears in help or in errors.
