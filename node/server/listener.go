@@ -26,6 +26,8 @@ type limitListener struct {
 	net.Listener
 	limit int
 	log   *zap.Logger
+	// closing has an element for each evicted connection that is still being closed.
+	closing chan struct{}
 
 	mu      sync.Mutex
 	changed sync.Cond // signaled when a connection changes state or the listener closes
@@ -54,7 +56,7 @@ type limitConn struct {
 }
 
 func newLimitListener(inner net.Listener, limit int, log *zap.Logger) *limitListener {
-	l := &limitListener{Listener: inner, limit: limit, log: transport.Sampled(log, 1)}
+	l := &limitListener{Listener: inner, limit: limit, log: transport.Sampled(log, 1), closing: make(chan struct{}, max(1, limit/16))}
 	l.changed.L = &l.mu
 	return l
 }
@@ -102,7 +104,13 @@ func (l *limitListener) evict() {
 	l.log.Warn("connection limit reached: closing idle and slow connections", zap.Stringer("addr", l.Addr()),
 		zap.Int("connections", l.limit), zap.Uint64("closed_since_start", l.dropped), zap.Stringer("remote", conn.RemoteAddr()))
 	conn.release()
-	conn.Close()
+	// Close waits until the goroutine that reads conn has run. On a busy machine,
+	// doing that for one connection at a time leaves new clients in the backlog.
+	l.closing <- struct{}{}
+	go func() {
+		conn.Close()
+		<-l.closing
+	}()
 }
 
 // enqueue moves c to the end of queue, which may be nil. listener.mu must be

@@ -330,3 +330,42 @@ func TestHeaderAtItsLimits(t *testing.T) {
 		}
 	})
 }
+
+// A stuckConn is a connection whose Close waits until release is closed.
+type stuckConn struct {
+	net.Conn
+	release <-chan struct{}
+}
+
+func (c stuckConn) Close() error {
+	<-c.release
+	return c.Conn.Close()
+}
+
+// Accept does not wait for evicted connections to close, unless too many of them are closing.
+func TestEvictionDoesNotDelayAccept(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const limit, closing = 64, 4
+		p, release := &pipes{conns: make(chan net.Conn, 2*limit), closed: make(chan struct{})}, make(chan struct{})
+		for range cap(p.conns) {
+			conn, _ := net.Pipe()
+			p.conns <- stuckConn{conn, release}
+		}
+		l, accepted := newLimitListener(p, limit, zap.NewNop()), make(chan net.Conn, cap(p.conns))
+		go func() {
+			for range cap(accepted) {
+				conn, _ := l.Accept() // fails only after Close
+				accepted <- conn
+			}
+		}()
+		synctest.Wait()
+		if len(accepted) != limit+closing {
+			t.Errorf("accepted %d connections while none can be closed, want %d", len(accepted), limit+closing)
+		}
+		close(release)
+		synctest.Wait()
+		if len(accepted) != cap(accepted) {
+			t.Errorf("accepted %d connections, want all %d", len(accepted), cap(accepted))
+		}
+	})
+}
