@@ -64,7 +64,11 @@ func openSecured(t *testing.T, cfg server.Config, dir certs.Dir) securedNode {
 	s := open(t, cfg)
 	served := make(chan error)
 	go func() { served <- s.Serve(t.Context()) }()
-	t.Cleanup(func() { <-served })
+	t.Cleanup(func() {
+		if err := <-served; err != nil {
+			t.Error(err)
+		}
+	})
 	return securedNode{s, files, logs}
 }
 

@@ -42,7 +42,9 @@ func TestRules(t *testing.T) {
 			send(t, from, to, "x")
 		}
 		send(t, bystander, to, "end")
-		to.SetDeadline(time.Now().Add(time.Minute))
+		if err := to.SetDeadline(time.Now().Add(time.Minute)); err != nil {
+			t.Fatal(err)
+		}
 		for packet := make([]byte, 3); ; count++ {
 			if size, err := to.Read(packet); err != nil {
 				t.Fatal(err)
