@@ -29,12 +29,21 @@ type Lesson struct {
 	Check     *Check    `json:"check,omitempty"`
 	Elsewhere []Link    `json:"elsewhere,omitempty"`
 	Rules     *Rules    `json:"rules,omitempty"`
+	// Show lists the mechanisms that the lesson depends on, which the web UI draws from the start.
+	// Its elements are among Mechanisms.
+	Show []string `json:"show,omitempty"`
 
 	Regions []Region     `json:"regions"`
 	Nodes   []Node       `json:"nodes"`
 	People  []string     `json:"people"`
 	Keys    []string     `json:"keys"`
 	Network *sim.Network `json:"network"`
+}
+
+// Mechanisms returns the values that Lesson.Show may contain. "protocol" stands for the messages
+// that carry no writes, and "bookmarks" for the bookmarks of people. The others are parts of a node.
+func Mechanisms() []string {
+	return []string{"protocol", "bookmarks", "clocks", "disk", "cache", "vectors", "tombstones", "staleness"}
 }
 
 // A Question asks how a run ends.

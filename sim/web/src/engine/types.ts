@@ -25,7 +25,12 @@ export interface Lesson {
   elsewhere?: { system: string; setting: string; url: string }[]
   /** The rules of a game of kind `break`. */
   rules?: { faults: number; allowed: Fault['do'][]; hint: string; solution: Action[] }
+  /** The mechanisms that the lesson depends on, which are drawn from the start. */
+  show?: Mechanism[]
 }
+
+/** `protocol` stands for the messages that carry no writes, and `bookmarks` for the bookmarks of people. The others are parts of a node. */
+export type Mechanism = 'protocol' | 'bookmarks' | 'clocks' | 'disk' | 'cache' | 'vectors' | 'tombstones' | 'staleness'
 
 export interface Question {
   text: string
