@@ -6,6 +6,8 @@ package lesson
 import (
 	"embed"
 	"fmt"
+	"io/fs"
+	"path"
 	"slices"
 	"strings"
 
@@ -17,7 +19,10 @@ import (
 	"hearsay/sim/stage"
 )
 
-//go:embed *.yaml
+// files has a directory for each chapter. The course takes directories and files in the order of
+// their names.
+//
+//go:embed */[0-9][0-9]-*.yaml
 var files embed.FS
 
 // A Lesson is a compiled lesson, together with the scenario that it was compiled from.
@@ -29,15 +34,16 @@ type Lesson struct {
 // All returns the lessons in the order of the course. An error means that an embedded file is
 // invalid.
 func All() ([]*Lesson, error) {
-	entries, err := files.ReadDir(".")
+	names, err := fs.Glob(files, "*/*.yaml")
 	if err != nil {
 		return nil, err
 	}
-	all := make([]*Lesson, len(entries))
-	for i, e := range entries {
-		if all[i], err = compile(e.Name()); err != nil {
-			return nil, fmt.Errorf("%s: %w", e.Name(), err)
+	all := make([]*Lesson, len(names))
+	for i, name := range names {
+		if all[i], err = compile(name); err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
 		}
+		all[i].Chapter = path.Dir(name)
 	}
 	return all, nil
 }

@@ -61,7 +61,10 @@ func requests(l *Lesson, seed uint64) (all []stage.Request) {
 
 // The anomaly occurs without the fix and never with it. The fix has a cost, and each explanation matches its run.
 func TestSeedsOfLessons(t *testing.T) {
-	for _, l := range all(t)[:10] {
+	for _, l := range all(t) {
+		if l.Chapter != "anomalies" {
+			continue
+		}
 		t.Run(l.ID, func(t *testing.T) {
 			t.Parallel()
 			for seed := range *seeds {

@@ -21,6 +21,9 @@ type Lesson struct {
 	Title    string    `json:"title"`
 	Story    string    `json:"story"`
 	Question *Question `json:"question,omitempty"`
+	// Chapter is the part of the course that has the lesson: anomalies, mechanisms or practice. It is
+	// the directory of the lesson's file, and is empty for a file outside the course.
+	Chapter string `json:"chapter,omitempty" yaml:"-"`
 	// Anomaly is the ID of the guarantee to be violated (see Badge): by Settings[0] in a lesson, or
 	// by the player in a game.
 	Anomaly   string    `json:"anomaly,omitempty"`

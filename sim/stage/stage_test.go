@@ -117,7 +117,7 @@ func TestPeopleAskOneThingAtATime(t *testing.T) {
 }
 
 func TestCutsAroundANodeAreOneFault(t *testing.T) {
-	if got := playIn(t, loadLesson("the-old-price"), stage.Request{}).Faults; len(got) != 1 || got[0].Text != "Frankfurt is cut off from all others." || got[0].Ends != "Frankfurt can reach the others again." {
+	if got := playIn(t, loadLesson("the-broken-cable"), stage.Request{}).Faults; len(got) != 1 || got[0].Text != "Frankfurt is cut off from all others." || got[0].Ends != "Frankfurt can reach the others again." {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -125,8 +125,8 @@ func TestCutsAroundANodeAreOneFault(t *testing.T) {
 func TestTextOfTheLastOperation(t *testing.T) {
 	for _, c := range []struct{ lesson, setting, want string }{
 		{"two-people-one-cart", "one-key", "Ann looks through the cart in Virginia and finds “eggs”."},
-		{"the-old-price", "max-staleness", "Ben reads the price in Frankfurt, waits 2.0 s and gets an error."},
-		{"the-missing-photo", "cache", "Ken reads the photo in Tokyo and gets “not found”."},
+		{"the-broken-cable", "max-staleness", "Ben reads the price in Frankfurt, waits 2.0 s and gets an error."},
+		{"the-photo", "cache", "Ken reads the photo in Tokyo and gets “not found”."},
 	} {
 		ops := playIn(t, loadLesson(c.lesson), stage.Request{Seed: 1, Setting: c.setting}).Operations
 		if got := ops[len(ops)-1].Text; got != c.want {
@@ -136,7 +136,7 @@ func TestTextOfTheLastOperation(t *testing.T) {
 }
 
 func TestReadOfALostUpdateNamesTheTimestamps(t *testing.T) {
-	for _, id := range []string{"two-people-one-cart", "the-typo-comes-back"} {
+	for _, id := range []string{"two-people-one-cart", "the-correction"} {
 		for i, s := range loadLesson(id).Settings {
 			ops := playIn(t, loadLesson(id), stage.Request{Seed: 1, Setting: s.ID}).Operations
 			if op := ops[len(ops)-1]; op.Lost != (i == 0) || op.Lost != (strings.Count(op.Why, " stamped ") == 2) {

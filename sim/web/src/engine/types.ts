@@ -6,6 +6,8 @@ export type Model = 'eventual' | 'monotonic-reads' | 'read-your-writes' | 'causa
 export interface Lesson {
   id: string
   kind: 'lesson' | 'sandbox' | 'break' | 'guess'
+  /** The part of the course that has the lesson. A lecturer's own lesson has none. */
+  chapter?: 'anomalies' | 'mechanisms' | 'practice'
   title: string
   story: string
   regions: { id: string; name: string; at: [latitude: number, longitude: number] }[]

@@ -24,7 +24,7 @@ faults:
 
 lesson:
   kind: lesson
-  title: Near is fast, far is old
+  title: Near and far
   anomaly: linearizable
   question:
     text: Which page does Ken see?

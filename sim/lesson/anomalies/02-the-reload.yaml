@@ -1,5 +1,5 @@
 scenario: v1
-name: where-did-my-edit-go
+name: the-reload
 doc: >-
   Ann changes her status from “busy” to “free” in Virginia. The app reloads at once. Her phone has just
   switched networks, so the reload goes to Frankfurt.
@@ -21,7 +21,7 @@ script:
 
 lesson:
   kind: lesson
-  title: Where did my edit go?
+  title: The reload
   anomaly: read_your_writes
   question:
     text: Which status does Ann see?

@@ -1,5 +1,5 @@
 scenario: v1
-name: the-typo-comes-back
+name: the-correction
 doc: >-
   Ann saves the title “Helo” in Virginia. Her spell checker corrects it to “Hello” 30 milliseconds later, in
   Tokyo. Nobody has noticed that Virginia’s clock is a fraction of a second fast.
@@ -23,7 +23,7 @@ faults:
 
 lesson:
   kind: lesson
-  title: The typo comes back
+  title: The correction
   anomaly: lww_inversion
   question:
     text: Which title stays?

@@ -1,5 +1,5 @@
 scenario: v1
-name: green-tests-red-production
+name: the-login-test
 doc: >-
   Ann’s test creates an account in Virginia, sleeps for a second, and logs in at Frankfurt. It has passed a
   thousand times. But on a bad day, a save may need a minute or more to show elsewhere. Today the servers run
@@ -22,7 +22,7 @@ script:
 
 lesson:
   kind: lesson
-  title: Green tests, red production
+  title: The login test
   anomaly: read_your_writes
   question:
     text: Does the login work?

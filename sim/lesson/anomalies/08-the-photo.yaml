@@ -1,5 +1,5 @@
 scenario: v1
-name: the-missing-photo
+name: the-photo
 doc: >-
   These servers have a cache: they remember each response for a minute. So does Workers KV, a database that the
   company Cloudflare runs. Ken looks for a photo in Tokyo, a moment before Ann uploads it. A second later it
@@ -22,7 +22,7 @@ script:
 
 lesson:
   kind: lesson
-  title: The photo that is not there
+  title: The photo
   anomaly: linearizable
   question:
     text: What does Ken get?

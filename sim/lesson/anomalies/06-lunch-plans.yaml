@@ -1,5 +1,5 @@
 scenario: v1
-name: answer-before-question
+name: lunch-plans
 doc: >-
   Ann asks “Lunch?” in Virginia. Ben reads it in Oregon and answers “Yes!”. The link from Virginia to Tokyo is
   slow today. In Tokyo, Ken sees Ben’s answer and looks for the question.
@@ -25,7 +25,7 @@ faults:
 
 lesson:
   kind: lesson
-  title: The answer before the question
+  title: Lunch plans
   anomaly: causal
   question:
     text: Does Ken find the question?

@@ -1,5 +1,5 @@
 scenario: v1
-name: the-old-price
+name: the-broken-cable
 doc: >-
   A broken cable cuts Frankfurt off from the other servers. Its customers can still reach it. Ann raises a
   price from $10 to $12 in Virginia. Three seconds later, Ben asks Frankfurt for the price.
@@ -23,7 +23,7 @@ faults:
 
 lesson:
   kind: lesson
-  title: The old price
+  title: The broken cable
   anomaly: bounded_staleness
   question:
     text: What does Ben get?

@@ -1,5 +1,5 @@
 scenario: v1
-name: time-runs-backwards
+name: the-live-score
 doc: >-
   Goal! A reporter in São Paulo changes the score from 1–1 to 2–1. Ben refreshes, and Virginia shows him 2–1.
   He refreshes again, and this time Frankfurt responds.
@@ -22,7 +22,7 @@ script:
 
 lesson:
   kind: lesson
-  title: Time runs backwards
+  title: The live score
   anomaly: monotonic_reads
   question:
     text: Which score does Ben see now?
