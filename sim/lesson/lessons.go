@@ -85,7 +85,7 @@ func (l *Lesson) addScene(s *stage.Setting) error {
 		return err
 	}
 	cfg := c.Config
-	s.Scene = stage.Scene{Warmup: c.Config.Warmup, For: cfg.For, SyncInterval: cfg.SyncInterval, Profile: cfg.Profile, Model: c.Model, Script: cfg.Script, Faults: cfg.Faults}
+	s.Scene = stage.NewScene(&cfg, c.Model)
 	l.People, l.Network, l.Nodes = c.People, cfg.Network, nil
 	for i, id := range cfg.NodeIDs() {
 		region := cfg.Topology.Home[i]

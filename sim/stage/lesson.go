@@ -6,13 +6,7 @@
 // in the corresponding list.
 package stage
 
-import (
-	"time"
-
-	"hearsay/node"
-	"hearsay/node/profile"
-	"hearsay/sim"
-)
+import "hearsay/sim"
 
 // A Lesson is a lesson, a sandbox or a game, as compiled from its file by package lesson.
 type Lesson struct {
@@ -116,35 +110,4 @@ type Node struct {
 	ID     string `json:"id"`
 	Name   string `json:"name"`
 	Region int    `json:"region"`
-}
-
-// A Scene is the part of a sim.Config that differs between lessons. All other fields get the same
-// defaults as in a scenario.
-type Scene struct {
-	Warmup, For  time.Duration
-	SyncInterval time.Duration
-	Profile      profile.Profile
-	Model        sim.Model // the default for the learner's operations
-	Script       []sim.Action
-	Faults       []sim.Fault
-}
-
-func (l *Lesson) config(s *Scene, seed uint64) sim.Config {
-	topology := &sim.Topology{}
-	for _, r := range l.Regions {
-		topology.Regions = append(topology.Regions, r.ID)
-	}
-	for _, n := range l.Nodes {
-		topology.Home = append(topology.Home, n.Region)
-	}
-	return sim.Config{
-		Seed: seed, Topology: topology, Network: l.Network, For: s.For, SyncInterval: s.SyncInterval, Profile: s.Profile,
-		Script: append([]sim.Action{}, s.Script...), Faults: append([]sim.Fault{}, s.Faults...),
-		Links: sim.Streams, Collection: sim.Collect, PropagationBound: time.Minute, Settle: 30 * time.Second,
-		Tune: func(c *node.Config) {
-			sweep := c.Gossip.Sweep
-			c.Gossip = node.DefaultConfig().Gossip
-			c.Gossip.Sweep = sweep
-		},
-	}
 }
