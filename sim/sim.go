@@ -58,7 +58,8 @@ type Config struct {
 	// Workloads, if not nil, replaces all random clients. Pace and Keys are then ignored, and
 	// Sessions is the total of the workloads.
 	Workloads []Workload
-	// Script, if not nil, replaces Workloads by single operations at exact times.
+	// Script, if not nil, replaces Workloads by single operations at exact times. The clocks are
+	// then exact too, unless a fault moves them, so that the timestamps of a run can be predicted.
 	Script []Action
 	// MaxSkew is the nodes' setting for the maximum clock skew. The simulated clocks stay within it
 	// unless a fault moves them. The default is 500ms.

@@ -32,6 +32,14 @@ type clocks struct {
 // maxDrift is the rate error of an ordinary quartz, in ppm.
 const maxDrift = 100
 
+// newClocks returns the clocks of a machine, which are exact under a script and otherwise random.
+func newClocks(cfg *sim.Config, machine int) clocks {
+	if cfg.Script != nil {
+		return clocks{wander: cfg.MaxSkew / 20}
+	}
+	return randomClocks(cfg.Seed, machine, cfg.MaxSkew)
+}
+
 // randomClocks returns random clocks for a machine. Despite its offset, its drift and any
 // clock.nudge faults, the wall clock stays within a quarter of maxSkew of the true time, so two
 // machines differ by at most half of maxSkew.

@@ -96,7 +96,7 @@ func (w *World) newMachine(i int) *machine {
 		world:   w,
 		index:   i,
 		peer:    gossip.Peer{ID: id, Region: w.cfg.Topology.Regions[w.cfg.regionOf(i)], Name: string(id)},
-		clocks:  randomClocks(w.cfg.Seed, i, w.cfg.MaxSkew),
+		clocks:  newClocks(&w.cfg.Config, i),
 		disk:    w.cfg.newDisk(),
 		reads:   map[uint64]*pendingRead{},
 		tickets: newTickets(),

@@ -158,7 +158,7 @@ func (r *recorder) whyWon(u node.UpdateLost) string {
 	stamp := func(v store.Version) string {
 		return fmt.Sprintf("%s stamped %s with %.0f ms", r.name(r.steps[r.writers[v]].origin), r.quoteVersion(v), r.since(time.Duration(v.Timestamp.Wall-sim.RunStart)))
 	}
-	return wonAgainst + stamp(u.Winner) + ", and " + stamp(u.Loser) + ". No clock is exact."
+	return wonAgainst + stamp(u.Winner) + ", and " + stamp(u.Loser) + "."
 }
 
 // addHolding appends h. It replaces an earlier Holding for the same node, key and time, because

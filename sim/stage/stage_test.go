@@ -90,14 +90,19 @@ func TestVerdictNamesALateFault(t *testing.T) {
 }
 
 func TestVerdictNamesBothReads(t *testing.T) {
-	r := playIn(t, loadLesson("name-the-guarantee"), stage.Request{Seed: 2})
-	var got []string
-	for _, i := range r.Verdict.Operations {
-		got = append(got, r.Operations[i].Text)
+	for seed := range uint64(40) {
+		r := playIn(t, loadLesson("name-the-guarantee"), stage.Request{Seed: seed})
+		if r.Breach("monotonic_reads") == nil {
+			continue
+		}
+		named := r.Verdict.Operations
+		first, second := r.Operations[named[len(named)-2]], r.Operations[named[len(named)-1]]
+		if first.Do != sim.Get || second.Do != sim.Get || first.Person != second.Person || first.Value <= second.Value {
+			t.Errorf("%q names %q and %q, want two reads that go back", r.Verdict.Text, first.Text, second.Text)
+		}
+		return
 	}
-	if want := []string{"Ben reads the count in Virginia and gets “3”.", "Ben reads the count in Tokyo and gets “2”."}; !slices.Equal(got, want) {
-		t.Errorf("%q names %q, want %q", r.Verdict.Text, got, want)
-	}
+	t.Error("no history goes back in time")
 }
 
 func TestListMissesAKey(t *testing.T) {

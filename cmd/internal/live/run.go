@@ -100,6 +100,9 @@ func (c *Cluster) Run(cfg sim.Config, onProgress func(time.Duration) error) (*sc
 // clockErrors returns faults that give each node the clock offset that it has in the simulator,
 // because nodes on one machine would otherwise share a perfect clock.
 func clockErrors(cfg sim.Config, lasts time.Duration) (all []sim.Fault) {
+	if cfg.Script != nil {
+		return nil // the simulator's clocks are exact under a script
+	}
 	for machine := range cfg.Nodes {
 		off := sim.Between(sim.Rand(cfg.Seed, "clock offset", uint64(machine)), -cfg.MaxSkew/5, cfg.MaxSkew/5)
 		all = append(all, sim.Fault{ID: 1<<63 | uint64(machine), Spec: fault.ClockStep{By: off}, For: lasts, On: []int{machine}})

@@ -16,8 +16,8 @@ script:
   steps:
     - {at: -1s, who: Ann, node: us-east-1, do: put, key: status, value: busy}
     - {at: 20ms, who: Ann, node: us-east-1, do: put, key: status, value: free}
-    - {after: 20ms, who: Ann, node: eu-central-1, do: get, key: status, when: {scene: main}}
-    - {after: 20ms, who: Ben, node: eu-central-1, do: get, key: status, when: {scene: check}}
+    - {after: 35ms, who: Ann, node: eu-central-1, do: get, key: status, when: {scene: main}}
+    - {after: 35ms, who: Ben, node: eu-central-1, do: get, key: status, when: {scene: check}}
 
 lesson:
   kind: lesson

@@ -16,9 +16,9 @@ script:
   steps:
     - {at: -1s, who: Rita, node: sa-east-1, do: put, key: score, value: 1–1}
     - {at: 20ms, who: Rita, node: sa-east-1, do: put, key: score, value: 2–1}
-    - {after: 85ms, who: Ben, node: us-east-1, do: get, key: score, when: {scene: main}}
-    - {after: 85ms, who: Ben, node: eu-central-1, do: get, key: score, when: {scene: check}}
-    - {after: 12ms, who: Ben, node: eu-central-1, do: get, key: score}
+    - {after: 65ms, who: Ben, node: us-east-1, do: get, key: score, when: {scene: main}}
+    - {after: 65ms, who: Ben, node: eu-central-1, do: get, key: score, when: {scene: check}}
+    - {after: 25ms, who: Ben, node: eu-central-1, do: get, key: score}
 
 lesson:
   kind: lesson

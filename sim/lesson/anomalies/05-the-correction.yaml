@@ -1,7 +1,7 @@
 scenario: v1
 name: the-correction
 doc: >-
-  Ann saves the title “Helo” in Virginia. Her spell checker corrects it to “Hello” 30 milliseconds later, in
+  Ann saves the title “Helo” in Virginia. Her spell checker corrects it to “Hello” 60 milliseconds later, in
   Tokyo. Nobody has noticed that Virginia’s clock is a fraction of a second fast.
 time: {run: 1s}
 topology:
@@ -10,7 +10,7 @@ topology:
     - {id: eu-central, name: Frankfurt, at: [50.1, 8.7]}
     - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7]}
 network: {preset: wan/aws}
-vary: {model: [eventual, causal], pause: [30ms, 150ms]}
+vary: {model: [eventual, causal], pause: [60ms, 150ms]}
 script:
   model: ${model}
   steps:

@@ -18,7 +18,7 @@ script:
   steps:
     - {at: 20ms, who: Ann, node: us-east-1, do: put, key: account, value: active}
     - {after: 1s, who: Ann, node: eu-central-1, do: get, key: account, when: {model: eventual}}
-    - {after: 1ms, who: Ann, node: eu-central-1, do: get, key: account, when: {model: causal}}
+    - {after: 35ms, who: Ann, node: eu-central-1, do: get, key: account, when: {model: causal}}
 
 lesson:
   kind: lesson

@@ -19,11 +19,11 @@ script:
     - {at: -1s, who: Ann, node: us-east-1, do: put, key: page, value: one}
     # Ann is faster than her own write.
     - {at: 20ms, who: Ann, node: us-east-1, do: put, key: page, value: two}
-    - {after: 20ms, who: Ann, node: ap-northeast-1, do: get, key: page}
+    - {after: 60ms, who: Ann, node: ap-northeast-1, do: get, key: page}
     # Ben moves to a node that is behind.
     - {at: 1s, who: Ann, node: us-east-1, do: put, key: page, value: three}
-    - {at: 1030ms, who: Ben, node: us-east-1, do: get, key: page}
-    - {after: 20ms, who: Ben, node: ap-northeast-1, do: get, key: page}
+    - {at: 1005ms, who: Ben, node: us-east-1, do: get, key: page}
+    - {after: 60ms, who: Ben, node: ap-northeast-1, do: get, key: page}
     # Ben and Ken save at the same moment, so one of them overwrites the other unseen.
     - {at: 1500ms, who: Ben, node: eu-central-1, do: put, key: page, value: Ben’s}
     - {at: 1500ms, who: Ken, node: ap-northeast-1, do: put, key: page, value: Ken’s}

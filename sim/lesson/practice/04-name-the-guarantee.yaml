@@ -14,12 +14,12 @@ script:
   steps:
     - {at: -1s, who: Ann, node: us-east-1, do: put, key: count, value: 1}
     - {at: 20ms, who: Ann, node: us-east-1, do: put, key: count, value: 2}
-    - {after: 60ms, who: Ben, node: any, do: get, key: count}
     - {after: 10ms, who: Ben, node: any, do: get, key: count}
+    - {after: 37ms, who: Ben, node: any, do: get, key: count}
     - {after: 50ms, who: Ann, node: us-east-1, do: put, key: count, value: 3}
-    - {after: 55ms, who: Ben, node: any, do: get, key: count}
+    - {after: 37ms, who: Ben, node: any, do: get, key: count}
     - {after: 10ms, who: Ann, node: any, do: get, key: count}
-    - {after: 10ms, who: Ben, node: any, do: get, key: count}
+    - {after: 37ms, who: Ben, node: any, do: get, key: count}
 
 lesson:
   kind: guess
