@@ -73,6 +73,12 @@ func (r *Report) walls() (walls [16]int64) {
 	return walls
 }
 
+// Through returns the timestamp up to which the sender has all writes of member i, or the zero timestamp
+// if the sender does not know.
+func (r *Report) Through(i int) clock.Timestamp {
+	return clock.Timestamp{Wall: r.walls()[lag(r.Lags, i)]}
+}
+
 // Report returns this node's progress report, or nil if it has not closed a timestamp as a member yet.
 func (t *Table) Report() *Report {
 	if t.closed.IsZero() || len(t.members) == 0 {

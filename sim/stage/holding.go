@@ -7,19 +7,8 @@ import (
 
 	"hearsay/node"
 	"hearsay/sim"
-	"hearsay/sim/trace"
 	"hearsay/store"
 )
-
-// A Message is a message between nodes. Only messages that carry writes are recorded.
-type Message struct {
-	From    int    `json:"from"`
-	To      int    `json:"to"`
-	Sent    Millis `json:"sent"`
-	Arrives Millis `json:"arrives"` // for a lost message, when it would have arrived
-	Lost    bool   `json:"lost"`
-	Writes  []int  `json:"writes"`
-}
 
 // A Holding is the value that a node has for a key, from At until the next Holding for the same node
 // and key.
@@ -41,32 +30,6 @@ type replica struct {
 	rolledBack store.Version   // the newer version that a crash lost, if any
 	beaten     node.UpdateLost // the last lost update that the node reported for this key
 	why        string          // the Why of the latest Holding
-}
-
-// A route identifies the delivery of one write to one node.
-type route struct {
-	version store.Version
-	to      int
-}
-
-func (r *recorder) sent(s sim.Step) {
-	entries := trace.Entries(s.Payload)
-	if len(entries) == 0 || r.now >= r.cfg.For {
-		return
-	}
-	if s.Kind == sim.Lost {
-		s.Delay = r.cfg.Network.Paths[r.cfg.Topology.Home[s.Machine]][r.cfg.Topology.Home[s.Other]].Least
-	}
-	m := Message{From: s.Machine, To: s.Other, Sent: r.since(s.At), Arrives: r.since(s.At + s.Delay), Lost: s.Kind == sim.Lost}
-	for _, e := range entries {
-		m.Writes = append(m.Writes, r.writers[e.Version])
-		way := route{e.Version, m.To}
-		r.routes[way] = append(r.routes[way], len(r.out.Messages))
-	}
-	r.out.Messages = append(r.out.Messages, m)
-	for _, e := range entries {
-		r.explain(e.Key.Name, m.To)
-	}
 }
 
 func (r *recorder) StepEnded(m sim.Machine, published bool) {

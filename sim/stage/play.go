@@ -16,7 +16,7 @@ type Recording struct {
 	Digest     string      `json:"digest"`
 	Duration   Millis      `json:"duration"`
 	Operations []Operation `json:"operations"`
-	Messages   []Message   `json:"messages"`
+	Messages   []Message   `json:"messages"` // the messages that carry writes
 	Holdings   []Holding   `json:"holdings"`
 	Faults     []Fault     `json:"faults"`
 	Badges     []Badge     `json:"badges"`
@@ -25,6 +25,12 @@ type Recording struct {
 	Verdict    *Verdict    `json:"verdict,omitempty"`   // set only for a game
 	Violation  string      `json:"violation,omitempty"` // a violated guarantee, which is a bug in hearsay
 	Commands   Commands    `json:"commands"`
+
+	// Protocol has the messages that carry no write, from time 0 on. It omits routine messages in the
+	// middle of a long wait. If it has reached MaxProtocol, ProtocolEnds is the time from which it omits all.
+	Protocol     []Message `json:"protocol"`
+	ProtocolEnds *Millis   `json:"protocolEnds,omitempty"`
+	Contents     []Content `json:"contents"` // of Messages and Protocol
 }
 
 // Play runs the lesson as q specifies. The same request produces the same recording on every
@@ -43,6 +49,7 @@ func (l *Lesson) Play(q Request) (*Recording, error) {
 		steps: make([]step, len(cfg.Script)), writers: map[store.Version]int{}, copies: map[string][]replica{}, routes: map[route][]int{},
 		out: Recording{Operations: []Operation{}, Messages: []Message{}, Holdings: []Holding{}, Faults: []Fault{}, Commands: l.commands(s, q)},
 	}
+	r.out.Protocol, r.out.Contents, r.traffic.told = []Message{}, []Content{}, map[[2]int]store.VersionVector{}
 	cfg.Trace, cfg.Record = r.trace, r.record
 	world := engine.New(cfg, r)
 	for world.Step() {
@@ -68,6 +75,7 @@ type recorder struct {
 	keys        []store.Key           // the keys that have been written
 	copies      map[string][]replica  // indexed by key and node
 	routes      map[route][]int       // the messages that carried each write to each node
+	traffic     traffic
 	lostUpdates []lostUpdate
 	cacheHits   int
 	cacheStatus string // the cache status of the latest response

@@ -94,7 +94,12 @@ export interface Recording {
   digest: string
   duration: number
   operations: Operation[]
+  /** The messages that carry writes. */
   messages: Message[]
+  /** All other messages, except routine ones in the middle of a long wait. There are at most 3,000, and none after `protocolEnds`. */
+  protocol: Message[]
+  protocolEnds?: number
+  contents: Content[]
   holdings: Holding[]
   /** The faults of both the lesson and the learner. `ends` describes the healing, if that happens during the run. */
   faults: (Fault & { for: number; text: string; ends?: string })[]
@@ -131,8 +136,9 @@ export interface Operation {
   ends?: string
 }
 
-/** A message between nodes. Only messages that carry writes are recorded. */
+/** A message between nodes. */
 export interface Message {
+  kind: 'push' | 'forward' | 'resend' | 'ack' | 'status' | 'pull' | 'repair' | 'snapshot' | 'lease' | 'membership'
   from: number
   to: number
   sent: number
@@ -141,6 +147,15 @@ export interface Message {
   lost: boolean
   /** The operations whose writes the message carries. */
   writes: number[]
+  /** The message is periodic and has no news about writes. */
+  routine: boolean
+  content: number
+}
+
+/** A decoded message: its Go type, and the fields that are set. The elements of a list are on separate lines. */
+export interface Content {
+  type: string
+  fields: [name: string, value: string][]
 }
 
 /** The value that a node has for a key, from `at` until the next holding for the same node and key. Before the first one it has no value. */
