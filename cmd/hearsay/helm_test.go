@@ -68,7 +68,7 @@ func TestHelmChart(t *testing.T) {
 	t.Parallel()
 	for _, values := range []string{"insecure=false", "insecure=true"} {
 		t.Run(values, func(t *testing.T) {
-			flags := []string{"--set", values + ",serviceMonitor.enabled=true"}
+			flags := []string{"--set", values + ",serviceMonitor.enabled=true,cacheSizeMiB=256"}
 			if _, err := helm(t, append([]string{"lint", "--strict", chart}, flags...)...); err != nil {
 				t.Error(err)
 			}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -165,6 +166,8 @@ func dialAddress(listener string) string {
 	return listener
 }
 
+const maxCacheMiB = 1 << 20
+
 // addNodeFlags adds the flags that 'hearsay node' and 'hearsay dev' share. The returned function
 // validates them and completes cfg.
 func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(*cobra.Command) error {
@@ -173,6 +176,7 @@ func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(
 		"how often a node tells its neighbors which writes it has; must be the same on all nodes. A longer interval saves idle traffic, but lost writes are noticed later and reads report more staleness")
 	cmd.Flags().StringSliceVar(&cfg.AllowHosts, "allow-host", nil, "host name that clients may use, such as kv.example.com; may be repeated. IP addresses, names without a dot, .local, .internal and .svc are always allowed, and with --tokens every name is")
 	cmd.Flags().BoolVar(&cfg.Insecure, "insecure", false, "allow other machines to reach the ports, without encryption or access control")
+	cacheMiB := cmd.Flags().Int64("cache-size", 0, "size in MiB of the cache for data on disk, which all nodes in the process share (default an eighth of the memory of the machine or container, but between 64 and 1024)")
 	addProfileFlags(cmd, &cfg.Profile)
 	sync := addChoice(cmd, "sync", "", "when to sync writes to disk: always (before the acknowledgement) or interval. With interval, a crash may lose writes that were acknowledged at level local", "always", "interval")
 	interval := cmd.Flags().Duration("sync-interval", 100*time.Millisecond, "maximum time between a write and its sync, with --sync interval")
@@ -185,6 +189,10 @@ func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(
 		if every := cfg.Node.Gossip.StatusInterval; every < node.MinStatusInterval || every > node.MaxStatusInterval {
 			return usageError("--status-interval is %v, want %v to %v", every, node.MinStatusInterval, node.MaxStatusInterval)
 		}
+		if *cacheMiB < 0 || *cacheMiB > maxCacheMiB {
+			return usageError("--cache-size is %d, want 1 to %d MiB, or 0 for the default", *cacheMiB, maxCacheMiB)
+		}
+		cfg.Store.CacheBytes = cmp.Or(*cacheMiB<<20, daemon.DefaultCacheBytes())
 		if *interval <= 0 {
 			return usageError("--sync-interval is %v, want more than 0", *interval)
 		}

@@ -15,7 +15,7 @@ func TestNodeProcess(t *testing.T) {
 	cmd := process(t.Context(), t, "node", "-o", "json")
 	adminPort := reservedAddr(t)
 	cmd.Env = append(cmd.Env, "HEARSAY_CLUSTER=c", "HEARSAY_REGION=eu-west", "HEARSAY_NAME=one", "HEARSAY_DATA="+t.TempDir(),
-		"HEARSAY_API=127.0.0.1:0", "HEARSAY_PEER=127.0.0.1:0", "HEARSAY_ADMIN="+adminPort, "HEARSAY_LOG_FORMAT=json")
+		"HEARSAY_API=127.0.0.1:0", "HEARSAY_PEER=127.0.0.1:0", "HEARSAY_ADMIN="+adminPort, "HEARSAY_LOG_FORMAT=json", "HEARSAY_CACHE_SIZE=77")
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	stdout, err := cmd.StdoutPipe()
@@ -52,6 +52,9 @@ func TestNodeProcess(t *testing.T) {
 		if !json.Valid([]byte(line)) {
 			t.Errorf("log line %q is not JSON", line)
 		}
+	}
+	if want := `"cache_mib":77`; !strings.Contains(stderr.String(), want) {
+		t.Errorf("the log lacks %s: %s", want, stderr.String())
 	}
 	if want := "cluster init --admin " + adminPort; !strings.Contains(stderr.String(), want) {
 		t.Errorf("the log of a node on an empty directory lacks %q: %s", want, stderr.String())

@@ -55,6 +55,10 @@ resources:
   requests: {cpu: 250m, memory: 512Mi}
   limits: {memory: 1Gi}
 
+# The size of a node's cache for data on disk. With 0, it is an eighth of the memory limit, but between
+# 64 and 1024 MiB. Allow twice this size in the memory request.
+cacheSizeMiB: 0
+
 # Which pods a region's Service routes to. With "reads", a node with a full or stalled disk stays in the
 # Service, and the writes that reach it fail. With "writes" it leaves the Service, so a region in which
 # all disks are full serves no reads either.

@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2"
 	"golang.org/x/sync/errgroup"
 
 	"hearsay/node/chaos"
@@ -25,7 +26,6 @@ import (
 
 // These settings are lower than a node's defaults, because all nodes share one machine.
 const (
-	cacheBytes        = 4 << 20
 	memTableBytes     = 1 << 20
 	stopWait          = 2 * time.Second
 	reconnectInterval = 500 * time.Millisecond
@@ -49,6 +49,8 @@ type Cluster struct {
 	powered  []atomic.Pointer[context.Context] // for each of running, ends as soon as a fault crashes it
 	tempDir  string                            // removed by Close; empty if the caller chose the directory
 
+	releaseCache func() // drops the cluster's reference to the nodes' block cache
+
 	security  server.Security
 	transport http.RoundTripper // for Client
 
@@ -66,7 +68,9 @@ func Start(ctx context.Context, cfg Config) (*Cluster, error) {
 	if cfg.Network == nil {
 		cfg.Network = NewNetwork(wan.Matrix{})
 	}
-	c := &Cluster{regions: slices.Clone(cfg.Regions), network: cfg.Network}
+	cache := pebble.NewCache(cfg.Node.Store.CacheBytes)
+	cfg.Node.Store.SharedCache = cache
+	c := &Cluster{regions: slices.Clone(cfg.Regions), network: cfg.Network, releaseCache: sync.OnceFunc(cache.Unref)}
 	c.ctx, c.stop = context.WithCancelCause(context.WithoutCancel(ctx))
 	if err := c.start(ctx, cfg); err != nil {
 		return nil, errors.Join(err, c.Close())
@@ -123,7 +127,7 @@ func (cfg Config) nodeConfigs() ([]server.Config, error) {
 			n.CreateNamespaces = true
 			n.StopWait = stopWait
 			n.Transport.ReconnectInterval, n.Transport.WAN = reconnectInterval, cfg.Network
-			n.Store.CacheBytes, n.Store.MemTableBytes = cacheBytes, memTableBytes
+			n.Store.MemTableBytes = memTableBytes
 			all = append(all, n)
 		}
 	}
@@ -245,6 +249,7 @@ func (c *Cluster) Close() error {
 		c.faults.Close() // a node with a stalled disk could not close
 	}
 	c.serving.Wait()
+	c.releaseCache() // each open store has its own reference
 	var closing errgroup.Group
 	for _, n := range c.Nodes() {
 		closing.Go(n.Close)

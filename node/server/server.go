@@ -214,6 +214,7 @@ func (s *Server) openStore() error {
 		return err
 	}
 	s.store = st
+	s.log.Info("store opened", zap.Int64("cache_mib", opt.CacheBytes>>20))
 	s.diskSpace = newDiskSpace(st, s.cfg.DiskReserve, s.log)
 	if s.largeValues, err = newLargeValues(st, s.log, s.names); err != nil {
 		return err

@@ -12,8 +12,11 @@ import (
 
 // Options tunes a Store. Start from DefaultOptions.
 type Options struct {
-	// CacheBytes is the size of Pebble's block cache. The default is 64 MiB.
+	// CacheBytes is the size of Pebble's block cache. Pebble counts the memtables against it. The
+	// default is 64 MiB.
 	CacheBytes int64
+	// SharedCache, if not nil, is a block cache that several stores use. CacheBytes is then ignored.
+	SharedCache *pebble.Cache
 	// MemTableBytes is the size of one memtable. Commits stall when four memtables are waiting to
 	// be flushed, and a restart may have to replay that much of the WAL. It must be between 256 KiB
 	// and 1 GiB. The default is 16 MiB.
@@ -81,6 +84,7 @@ func (o Options) pebble(fatal *fatalHandler) *pebble.Options {
 	p := &pebble.Options{
 		FormatMajorVersion: format,
 		FS:                 logFS{o.FS, fatal},
+		Cache:              o.SharedCache,
 		CacheSize:          o.CacheBytes,
 		MemTableSize:       uint64(o.MemTableBytes),
 		// Absorb bursts of writes during a slow flush.

@@ -3,6 +3,7 @@ package daemon
 import (
 	"errors"
 	"math"
+	"slices"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 	"go.uber.org/zap"
@@ -24,4 +25,32 @@ func limitMemory(log *zap.Logger, provider memlimit.Provider) {
 	case limit < math.MaxInt64:
 		log.Info("memory limit set", zap.Int64("mib", limit>>20))
 	}
+}
+
+// The default block cache takes an eighth of the memory, within these limits. The share is small because
+// the cache is part of the Go heap, which grows to twice its live size between collections, and because
+// the kernel's page cache has the same files.
+const (
+	cacheShare    = 8
+	minCacheBytes = 64 << 20 // half of this is taken by two memtables
+	maxCacheBytes = 1 << 30
+)
+
+// DefaultCacheBytes returns the size of the block cache that suits the memory of this machine, or the
+// memory limit of the process's cgroup if that is lower.
+func DefaultCacheBytes() int64 { return cacheBytes(memlimit.FromCgroup, memlimit.FromSystem) }
+
+// cacheBytes returns the size of the block cache for the lowest of the limits. It ignores a provider that
+// fails, which is how a provider reports that there is no limit.
+func cacheBytes(providers ...memlimit.Provider) int64 {
+	var limits []uint64
+	for _, provider := range providers {
+		if limit, err := provider(); err == nil {
+			limits = append(limits, limit)
+		}
+	}
+	if len(limits) == 0 {
+		return minCacheBytes
+	}
+	return int64(min(max(slices.Min(limits)/cacheShare, minCacheBytes), maxCacheBytes))
 }

@@ -105,7 +105,7 @@ var mayImport = map[string]importRule{
 
 	"node/nodetest": {
 		internal: []string{"store", "node", "node/certs", "node/chaos", "node/client", "node/fault", "node/kv", "node/profile", "node/server", "node/server/api", "node/server/monitor", "node/wan"},
-		external: []string{xsync},
+		external: []string{pebble, xsync},
 	},
 
 	"sim/consistency": {pure: true, internal: []string{"clock", "store"}, external: []string{hdr}},

@@ -80,6 +80,9 @@ spec:
             - --cluster-key=/etc/hearsay/auth/cluster.key
             - --tokens=/etc/hearsay/auth/tokens.json
             {{- end }}
+            {{- with $.Values.cacheSizeMiB }}
+            - --cache-size={{ int . }}
+            {{- end }}
             {{- range $.Values.extraArgs }}
             - {{ quote . }}
             {{- end }}
