@@ -1,8 +1,8 @@
 import { Card, Copy, Scroll } from "../controls";
-import { fractionAxis, LineChart } from "./charts";
+import { fractionAxis, LineChart } from "../chart/charts";
 import { DataTable } from "./tables";
 import type { Failure, Report } from "./types";
-import { digits } from "./units";
+import { digits } from "../chart/units";
 
 /** Plots the chance of the failure over time, unless it barely rises. */
 function Chances({ chances }: { chances: NonNullable<Failure["chances"]> }) {

@@ -4,11 +4,11 @@ import { useState } from "preact/hooks";
 import { Card, Select } from "../controls";
 import { plural } from "../format";
 import { nameOf } from "./assertions";
-import { charWidth, Figure, paint, Ticks } from "./charts";
-import { linear } from "./scales";
+import { charWidth, Figure, paint, Ticks } from "../chart/charts";
+import { linear } from "../chart/scales";
 import { DataTable } from "./tables";
 import type { Key, KeyEvent } from "./types";
-import { time } from "./units";
+import { time } from "../chart/units";
 
 /** The lengths, in seconds, that the visible period can have. */
 const spans = [0.2, 0.5, 1, 2, 5, 10, 20];

@@ -2,11 +2,11 @@
 
 import { Card } from "../controls";
 import { count, plural } from "../format";
-import { formatLatency, fractionAxis, LineChart, type Point, type Series, shortestTime, sinceAcknowledgement } from "./charts";
+import { formatLatency, fractionAxis, LineChart, type Point, type Series, shortestTime, sinceAcknowledgement } from "../chart/charts";
 import { sum } from "./statistics";
 import { Bar, type Column, DataTable, HeatMap, Table } from "./tables";
 import type { Latency, Run } from "./types";
-import { bytes, digits, time } from "./units";
+import { bytes, digits, time } from "../chart/units";
 
 export function Refusals({ run: { refusals } }: { run: Run }) {
   if (!refusals) return null;

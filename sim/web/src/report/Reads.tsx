@@ -2,11 +2,11 @@
 
 import { Card } from "../controls";
 import { count, plural } from "../format";
-import { fractionAxis, LineChart, type Series, sinceAcknowledgement, timeAxis } from "./charts";
+import { fractionAxis, LineChart, type Series, sinceAcknowledgement, timeAxis } from "../chart/charts";
 import { confidenceBand } from "./statistics";
 import { Bar, DataTable, HeatMap, Table } from "./tables";
 import type { FreshnessPoint, Run } from "./types";
-import { digits, percent, time } from "./units";
+import { digits, percent, time } from "../chart/units";
 
 /** Plots the fraction of fresh reads. A single curve also gets its confidence band and its prediction. */
 export function FreshnessChart({ curves }: { curves: { name: string; color: string; points: FreshnessPoint[] }[] }) {

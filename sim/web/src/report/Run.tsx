@@ -4,7 +4,7 @@ import { Card, Copy } from "../controls";
 import { count } from "../format";
 import { nameOf, outcomes, variantName } from "./assertions";
 import type { Report, Run } from "./types";
-import { percent, time } from "./units";
+import { percent, time } from "../chart/units";
 
 export const runName = (run: Run) => [`seed ${run.seed}`, variantName(run)].filter(Boolean).join(", ");
 

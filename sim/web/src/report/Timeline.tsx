@@ -3,12 +3,12 @@
 import { useId, useState } from "preact/hooks";
 import { Card } from "../controls";
 import { count, plural } from "../format";
-import { type Box, charWidth, EndLabels, Figure, formatLatency, Grid, Legend, Line, paint, Plot, type Reading, type Series, shortestTime, Ticks } from "./charts";
-import { linear, logarithmic, type Scale } from "./scales";
+import { type Box, charWidth, EndLabels, Figure, formatLatency, Grid, Legend, Line, paint, Plot, type Reading, type Series, shortestTime, Ticks } from "../chart/charts";
+import { linear, logarithmic, type Scale } from "../chart/scales";
 import { sum } from "./statistics";
 import { type Column, DataTable } from "./tables";
 import type { Bucket, Fault, Timeline as Data } from "./types";
-import { digits, time } from "./units";
+import { digits, time } from "../chart/units";
 
 /** The names and colors of the outcomes of an operation, indexed by consistency.Outcome. */
 const outcomes: [name: string, color: string][] = [["succeeded", "ok"], ["failed", "failed"], ["outcome unknown (timeout)", "unknown"]];

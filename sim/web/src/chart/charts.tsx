@@ -1,9 +1,10 @@
-// The building blocks of charts. A color is the name of a CSS variable in report.css.
+// The building blocks of charts. A color is the name of a CSS variable, such as those in chart.css.
 
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { linear, logarithmic, type Scale } from "./scales";
 import { digits, percent, time } from "./units";
+import "./chart.css";
 
 export interface Box {
   left: number;
@@ -43,7 +44,7 @@ export function Figure({ children }: { children: (width: number) => ComponentChi
     measure();
     return () => observer.disconnect();
   }, []);
-  return <figure ref={figure}>{width > 0 && children(width)}</figure>;
+  return <figure ref={figure} class="plot">{width > 0 && children(width)}</figure>;
 }
 
 /** The content of a tooltip. `at` is the x value that the cursor snaps to. */
