@@ -49,6 +49,7 @@ func (n *Node) Layout() gossip.Layout { return n.engine.Layout() }
 // Progress describes a node's replication progress, for operators.
 type Progress struct {
 	Resolved clock.Timestamp // see ReadView.Resolved
+	Clock    clock.Timestamp // the hybrid logical clock; see clock.HLC.Last
 	Epoch    uint64          // number of the membership epoch
 	// Members has the progress of each member, sorted by node ID.
 	Members []gossip.MemberProgress
@@ -78,6 +79,7 @@ func (n *Node) Progress() Progress {
 	return Progress{
 		Snapshot:        snapshot,
 		Resolved:        n.engine.Resolved(),
+		Clock:           n.hlc.Last(),
 		Epoch:           n.engine.Membership().Epoch().Number,
 		Members:         n.engine.Progress(),
 		Grantors:        slices.Clone(n.engine.Membership().Epoch().GrantorSet(n.cfg.Region).Grantors),

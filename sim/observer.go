@@ -9,6 +9,7 @@ import (
 	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
 	"hearsay/node"
+	"hearsay/node/profile"
 	"hearsay/store"
 )
 
@@ -181,6 +182,8 @@ type Machine interface {
 	Node() *node.Node         // nil while it is off
 	ReadView() *node.ReadView // what clients read from, or nil
 	Clock() clock.Reading
+	// Cached returns the contents of the read cache, which only profile.WorkersKV has.
+	Cached() []profile.CachedRead
 	BootedAt() time.Duration
 	// Value returns the value of an entry that the machine stores, or an error if a chunk is
 	// missing or damaged.

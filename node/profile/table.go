@@ -122,6 +122,25 @@ func (t *Table) Evictions() uint64 {
 	return t.cached.evictions + t.hidden.evictions + t.unlisted.evictions
 }
 
+// A CachedRead is a response that the emulated read cache repeats.
+type CachedRead struct {
+	Key   store.Key
+	Entry *store.Entry  // nil if the key was absent
+	Left  time.Duration // how much longer the response stays cached
+}
+
+// Cached returns the contents of the emulated read cache at now, oldest first.
+// It does not change the table.
+func (t *Table) Cached(now clock.Reading) []CachedRead {
+	var all []CachedRead
+	for e := t.cached.byAge.Front(); e != nil; e = e.Next() {
+		if p := e.Value.(keyedPin); !p.over(now) {
+			all = append(all, CachedRead{p.key, p.entry, p.ttl - p.elapsed(now)})
+		}
+	}
+	return all
+}
+
 func (t *Table) updateSettings() error {
 	if !t.newSettings {
 		return nil

@@ -7,6 +7,7 @@ import (
 	"hearsay/clock"
 	"hearsay/gossip/membership"
 	"hearsay/node"
+	"hearsay/node/profile"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -22,6 +23,13 @@ func (m *machine) Node() *node.Node { return m.node }
 func (m *machine) ReadView() *node.ReadView { return m.readView }
 
 func (m *machine) Clock() clock.Reading { return m.clocks.read(m.world.now) }
+
+func (m *machine) Cached() []profile.CachedRead {
+	if m.profiles == nil || m.readView == nil {
+		return nil
+	}
+	return m.profiles.Cached(m.Clock())
+}
 
 func (m *machine) BootedAt() time.Duration { return m.clocks.booted }
 

@@ -28,6 +28,7 @@ type replica struct {
 	version    store.Version
 	path       []int
 	rolledBack store.Version   // the newer version that a crash lost, if any
+	collected  bool            // version is a deletion whose tombstone the node has collected
 	beaten     node.UpdateLost // the last lost update that the node reported for this key
 	why        string          // the Why of the latest Holding
 }
@@ -54,12 +55,27 @@ func (r *recorder) look(m sim.Machine, get func(store.Key) (*store.Entry, error)
 			held = e.Version
 		}
 		c := &r.copies[key.Name][m.Index()]
-		if held != c.version {
+		collected := held == store.Version{} && r.isCollected(c.version, m)
+		if held != c.version && !collected {
 			r.replace(key.Name, m.Index(), held)
-		} else if c.beaten.Key == key {
+		} else if c.beaten.Key == key || collected != c.collected {
+			c.collected = collected
 			r.explain(key.Name, m.Index())
 		}
 	}
+}
+
+// isCollected reports whether m, which has no entry for the key of v, lacks it because it has
+// collected the tombstone. A node that has no power keeps its earlier state.
+func (r *recorder) isCollected(v store.Version, m sim.Machine) bool {
+	ordinal, written := r.writers[v]
+	if !written || r.cfg.Script[ordinal].Operation != sim.Delete {
+		return false
+	}
+	if view := m.ReadView(); view != nil && v.Timestamp.Compare(view.Stable) <= 0 {
+		return true
+	}
+	return r.copies[r.cfg.Script[ordinal].Key][m.Index()].collected
 }
 
 func (r *recorder) replace(key string, at int, v store.Version) {
@@ -99,6 +115,9 @@ func (r *recorder) explain(key string, at int) {
 	}
 	if _, ok := r.writers[c.rolledBack]; ok {
 		h.Why = fmt.Sprintf("The power failed before %s was on the disk. %s", r.quoteVersion(c.rolledBack), h.Why)
+	}
+	if c.collected {
+		h.Why += fmt.Sprintf(" Every server has the deletion, so %s has dropped its tombstone.", r.name(at))
 	}
 	if h.Write >= 0 && c.beaten.Winner == c.version {
 		h.Why += r.whyWon(c.beaten)

@@ -18,6 +18,8 @@ type Recording struct {
 	Operations []Operation `json:"operations"`
 	Messages   []Message   `json:"messages"` // the messages that carry writes
 	Holdings   []Holding   `json:"holdings"`
+	Insides    []Inside    `json:"insides"` // indexed by node
+	Bookmarks  []Bookmark  `json:"bookmarks"`
 	Faults     []Fault     `json:"faults"`
 	Badges     []Badge     `json:"badges"`
 	Prices     []Price     `json:"prices"`
@@ -45,14 +47,17 @@ func (l *Lesson) Play(q Request) (*Recording, error) {
 		return nil, err
 	}
 	r := &recorder{
-		Observer: invariant.All(), lesson: l, scene: &s.Scene, cfg: cfg,
+		lesson: l, scene: &s.Scene, cfg: cfg,
 		steps: make([]step, len(cfg.Script)), writers: map[store.Version]int{}, copies: map[string][]replica{}, routes: map[route][]int{},
 		out: Recording{Operations: []Operation{}, Messages: []Message{}, Holdings: []Holding{}, Faults: []Fault{}, Commands: l.commands(s, q)},
 	}
 	r.out.Protocol, r.out.Contents, r.traffic.told = []Message{}, []Content{}, map[[2]int]store.VersionVector{}
+	r.inspector = &inspector{Observer: invariant.All(), r: r}
+	r.Observer = r.inspector
 	cfg.Trace, cfg.Record = r.trace, r.record
 	world := engine.New(cfg, r)
 	for world.Step() {
+		r.inspector.eventEnded()
 	}
 	r.finish(world)
 	r.mark(q)
@@ -69,6 +74,8 @@ type recorder struct {
 	cfg    sim.Config
 	now    time.Duration
 	out    Recording
+
+	inspector *inspector
 
 	steps       []step                // indexed by ordinal
 	writers     map[store.Version]int // the ordinal of the write that created each version
@@ -93,6 +100,9 @@ func (r *recorder) name(node int) string { return r.lesson.Nodes[node].Name }
 
 func (r *recorder) trace(s sim.Step) {
 	r.now = s.At
+	if s.Kind == sim.FaultBegan || s.Kind == sim.FaultEnded {
+		r.inspector.faulted = true
+	}
 	if s.Kind == sim.Sent || s.Kind == sim.Lost {
 		r.sent(s)
 	}
@@ -127,6 +137,7 @@ func (r *recorder) finish(world *engine.World) {
 	}
 	r.listFaults()
 	r.listOperations()
+	r.inspector.finish()
 	for _, m := range r.out.Messages {
 		for i, ordinal := range m.Writes {
 			m.Writes[i] = r.steps[ordinal].index

@@ -101,6 +101,9 @@ export interface Recording {
   protocolEnds?: number
   contents: Content[]
   holdings: Holding[]
+  /** The state of each node, indexed by node. */
+  insides: Inside[]
+  bookmarks: Bookmark[]
   /** The faults of both the lesson and the learner. `ends` describes the healing, if that happens during the run. */
   faults: (Fault & { for: number; text: string; ends?: string })[]
   badges: Badge[]
@@ -172,6 +175,75 @@ export interface Holding {
   why: string
   /** The messages that carried the value here, starting at the writer's node. */
   path: number[]
+}
+
+/** The state of one node over time. Each list has an element only where something changed. */
+export interface Inside {
+  readings: Reading[]
+  entries: Entry[]
+  vector: Dot[]
+  cache: CachedRead[]
+  /** From this time on, `readings` has only one element per second, and one for each change of the node's data. */
+  sparse?: number
+}
+
+/** A value of a hybrid logical clock. `wall` is relative to the start of the scene, and `logical` orders timestamps with the same `wall`. */
+export interface Timestamp {
+  wall: number
+  logical: number
+}
+
+/** A node's clocks and progress. Until the next reading, `wall` and `staleness` grow with the time. A field is absent if the node has no power or does not know its value. */
+export interface Reading {
+  at: number
+  wall: number
+  hybrid?: Timestamp
+  /** Every node has every write up to this timestamp, so tombstones up to it can be collected. */
+  stable?: Timestamp
+  /** The bound that the node would state for a read. */
+  staleness?: number
+  /** For each node, the timestamp up to which this node has that node's acknowledged writes. */
+  heard?: (number | null)[]
+}
+
+/** What a node stores for a key, until the next entry for that key. */
+export interface Entry {
+  at: number
+  key: string
+  /** The operation that wrote the entry, or -1 if the node has collected the tombstone or lost the entry in a crash. */
+  write: number
+  timestamp: Timestamp
+  tombstone?: boolean
+  /** A crash would lose the entry. */
+  unsynced?: boolean
+}
+
+/** One element of a version vector, until the next dot for the same node and incarnation. A `seq` of 0 removes the element. */
+export interface Dot {
+  at: number
+  node: number
+  /** Counts from 0. A node's first write after a restart begins its next incarnation. */
+  incarnation: number
+  seq: number
+}
+
+/** The response that a node's cache repeats for a key, until `until` or the next cached read for that key. */
+export interface CachedRead {
+  at: number
+  until: number
+  key: string
+  /** The operation that wrote the cached entry, or -1 if there was none. */
+  write: number
+}
+
+/** What a person carries, until that person's next bookmark. */
+export interface Bookmark {
+  at: number
+  person: number
+  /** The operations that the bookmark names. Each also stands for the earlier writes of its node. */
+  writes: number[]
+  /** The bookmark also covers every write up to this timestamp. */
+  through?: Timestamp
 }
 
 export interface Badge {
