@@ -83,6 +83,7 @@ type Bookmark struct {
 	// Writes lists the operations that the bookmark names. Each also stands for the earlier writes
 	// of its origin.
 	Writes []int `json:"writes"`
+	Dots   []Dot `json:"dots"` // for each of Writes, the dot that a node's version vector must reach
 	// Through is set if the bookmark also covers every write up to a timestamp.
 	Through *Timestamp `json:"through,omitempty"`
 }
@@ -327,9 +328,10 @@ func (in *inspector) BookmarkLost(m sim.Machine, session int, b store.Bookmark, 
 }
 
 func (in *inspector) addBookmark(person int, b store.Bookmark) {
-	next := Bookmark{At: in.r.since(in.r.now), Person: person, Writes: []int{}}
+	next := Bookmark{At: in.r.since(in.r.now), Person: person, Writes: []int{}, Dots: []Dot{}}
 	for _, d := range b.Dots {
 		next.Writes = append(next.Writes, in.r.writers[store.Version{Timestamp: d.Timestamp, Origin: d.Origin}])
+		next.Dots = append(next.Dots, in.dot(d.Origin, d.Seq))
 	}
 	// A timestamp from before the run covers no write.
 	if through := clock.Later(b.Through, b.Stable); through.Wall > sim.RunStart {

@@ -137,7 +137,10 @@ func TestBookmarkNamesWhatAPersonHasSeen(t *testing.T) {
 	}
 	r := play(t, stage.Action{Do: "get", At: 900, Person: 1, Node: tokyo, Key: loadLesson("break-it").Keys[0], Model: "causal"})
 	if got := r.Bookmarks; len(got) != 1 || got[0].At != 900 || got[0].Person != 1 || len(got[0].Writes) != 1 || r.Operations[got[0].Writes[0]].Value != "new" {
-		t.Errorf("got %+v", got)
+		t.Fatalf("got %+v", got)
+	}
+	if d := r.Bookmarks[0].Dots[0]; d.Node != virginia || d.Seq != 2 {
+		t.Errorf("the dot is %+v", d)
 	}
 }
 

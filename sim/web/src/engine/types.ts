@@ -242,6 +242,8 @@ export interface Bookmark {
   person: number
   /** The operations that the bookmark names. Each also stands for the earlier writes of its node. */
   writes: number[]
+  /** For each of `writes`, the dot that a node's version vector must reach. */
+  dots: Dot[]
   /** The bookmark also covers every write up to this timestamp. */
   through?: Timestamp
 }

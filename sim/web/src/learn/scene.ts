@@ -8,10 +8,15 @@ export const maxDetailed = 10;
 
 export const regionOf = (lesson: Lesson, node: number) => lesson.regions[lesson.nodes[node].region].id;
 
-/** Returns the colour of each write, by operation. Writes that set the scene are grey. */
-export function coloursOf({ operations }: Recording): string[] {
+export const isCrowded = (lesson: Lesson) => lesson.nodes.length > maxDetailed;
+
+/**
+ * Returns the colour of each write, by operation. Writes that set the scene are grey.
+ * A crowded run has more writes than there are colours, so there a write gets the colour of its region.
+ */
+export function coloursOf({ operations }: Recording, lesson: Lesson): string[] {
   let writes = 0;
-  return operations.map((o) => (o.invoked >= 0 && (o.do === "put" || o.do === "delete") ? colour(writes++) : grey));
+  return operations.map((o) => (o.invoked >= 0 && (o.do === "put" || o.do === "delete") ? colour(isCrowded(lesson) ? lesson.nodes[o.node].region : writes++) : grey));
 }
 
 export const holdingAt = ({ holdings }: Recording, time: number, node: number, key: string) =>

@@ -8,15 +8,24 @@ import atlas from "world-atlas/land-110m.json?raw";
 import { along, fit, placeLabels, type Box, type Point, type Size } from "./layout";
 import { city, isKnown } from "./places";
 
-/** A link from one region to another. */
+/** A link between two regions, or between two anchors. An anchor is an element of a label that has the attribute `data-anchor`. */
 export interface Way { from: string; to: string }
 
 /** A message in flight. `share` is the fraction of the way that it has travelled, from 0 to 1. */
-export interface Flight extends Way { share: number; colour: string; text?: string; lost?: boolean }
+export interface Flight extends Way {
+  share: number;
+  colour: string;
+  text?: string;
+  lost?: boolean;
+  /** The message carries no write. It is drawn smaller, and without a trail. */
+  minor?: boolean;
+  /** The message has arrived, and only its trail is left. This is the trail's opacity. */
+  fading?: number;
+}
 
-/** The colours of values. White text is readable on each. */
+/** The colours of values. White text is readable on each, and none is red, which is reserved for errors. */
 export const grey = "#66717d";
-const colours = ["#c8490c", "#1f6fd0", "#8a4fd1", "#0b7f74", "#c2307c", "#8a6a00"];
+const colours = ["#1f6fd0", "#936a00", "#9a3fc4", "#2c7f32", "#087f8c", "#44479e"];
 export const colour = (n: number) => colours[n % colours.length];
 const red = "#e0443a";
 
@@ -50,7 +59,9 @@ export function WorldMap({ regions, label, flights, cuts, children }: Props) {
 
   const { pins, transform } = useMemo(() => fit(regions, size), [names, size]);
   const boxes = useMemo(() => (labels.length === pins.size ? placeLabels([...pins.values()], labels, size) : []), [pins]);
-  useLayoutEffect(() => draw(canvas.current!.getContext("2d")!, pins, boxes, flights, cuts));
+  const [anchors, setAnchors] = useState(new Map<string, Anchor>());
+  useLayoutEffect(() => setAnchors(anchorsOf(list.current!)), [boxes]);
+  useLayoutEffect(() => draw(canvas.current!.getContext("2d")!, pins, anchors, boxes, flights, cuts));
 
   return (
     <div class="map">
@@ -72,11 +83,23 @@ export function WorldMap({ regions, label, flights, cuts, children }: Props) {
   );
 }
 
-function draw(pen: CanvasRenderingContext2D, pins: Map<string, Point>, labels: Box[], flights: Flight[], cuts: Way[]) {
+type Anchor = Point & { radius: number };
+
+function anchorsOf(list: HTMLElement): Map<string, Anchor> {
+  const map = list.getBoundingClientRect();
+  return new Map([...list.querySelectorAll<HTMLElement>("[data-anchor]")].map((e) => {
+    const { x, y, width, height } = e.getBoundingClientRect();
+    return [e.dataset.anchor!, { x: x - map.x + width / 2, y: y - map.y + height / 2, radius: width / 2 }];
+  }));
+}
+
+function draw(pen: CanvasRenderingContext2D, pins: Map<string, Point>, anchors: Map<string, Anchor>, labels: Box[], flights: Flight[], cuts: Way[]) {
   pen.resetTransform();
   pen.clearRect(0, 0, pen.canvas.width, pen.canvas.height);
   pen.scale(devicePixelRatio, devicePixelRatio);
-  const at = (way: Way, share: number) => along(pins.get(way.from)!, pins.get(way.to)!, share);
+  // Anchors are unknown until the labels have been placed.
+  const point = (name: string) => anchors.get(name) ?? pins.get(name) ?? { x: 0, y: 0 };
+  const at = (way: Way, share: number) => along(point(way.from), point(way.to), share);
 
   function trail(way: Way, share: number, dashes: number[]) {
     const segments = 24;
@@ -103,28 +126,44 @@ function draw(pen: CanvasRenderingContext2D, pins: Map<string, Point>, labels: B
     cross(at(cut, 0.5));
   }
   // Only the leading message on each link gets a trail.
-  const foremost = new Map(flights.toSorted((a, b) => a.share - b.share).map((f) => [`${f.from} ${f.to}`, f]));
+  const moving = flights.filter((f) => f.fading === undefined);
+  const foremost = new Map(moving.filter((f) => !f.minor).sort((a, b) => a.share - b.share).map((f) => [`${f.from} ${f.to}`, f]));
   for (const flight of foremost.values()) {
     pen.strokeStyle = flight.colour;
     trail(flight, flight.share, []);
   }
   // Trails pass behind the labels, and messages in front of them.
   for (const box of labels) pen.clearRect(box.x, box.y, box.width, box.height);
+  for (const flight of new Map(flights.filter((f) => f.fading !== undefined).map((f) => [`${f.from} ${f.to}`, f])).values()) {
+    const [from, to] = [anchors.get(flight.from), anchors.get(flight.to)];
+    if (from && to) arrow(pen, from, to, flight.colour, flight.fading!);
+  }
   Object.assign(pen, { font: "600 11px system-ui", textAlign: "center", textBaseline: "middle" });
-  for (const flight of flights) {
+  for (const flight of moving) {
     const head = at(flight, flight.share);
     pen.fillStyle = pen.strokeStyle = flight.colour;
     if (flight.lost) {
       cross(head);
       continue;
     }
-    const [width, height] = flight.text ? [pen.measureText(flight.text).width + 14, 18] : [11, 11];
+    const [width, height] = flight.text ? [pen.measureText(flight.text).width + 14, 18] : flight.minor ? [6, 6] : anchors.size > 0 ? [8, 8] : [11, 11];
     pen.beginPath();
     pen.roundRect(head.x - width / 2, head.y - height / 2, width, height, height);
     pen.fill();
     pen.fillStyle = "white";
     if (flight.text) pen.fillText(flight.text, head.x, head.y);
   }
+}
+
+/** Draws a straight arrow from the edge of one anchor to the edge of another. */
+function arrow(pen: CanvasRenderingContext2D, from: Anchor, to: Anchor, colour: string, opacity: number) {
+  const end = Math.hypot(to.x - from.x, to.y - from.y) - to.radius;
+  pen.save();
+  Object.assign(pen, { strokeStyle: colour, globalAlpha: opacity, lineWidth: 1.75 });
+  pen.translate(from.x, from.y);
+  pen.rotate(Math.atan2(to.y - from.y, to.x - from.x));
+  pen.stroke(new Path2D(`M${from.radius} 0H${end}m-4 -3l4 3l-4 3`));
+  pen.restore();
 }
 
 /** Shows a value in its colour. Without a colour, it is a placeholder for a missing value. */

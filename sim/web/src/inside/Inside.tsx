@@ -1,0 +1,94 @@
+// The panel that looks inside the nodes of a run: a table with a column for each node, and a group of rows for each of its parts.
+
+import { useEffect, useMemo, useState } from "preact/hooks";
+import type { Lesson } from "../engine";
+import { duration } from "../format";
+import type { Recorded } from "../learn/run";
+import { Value } from "../map/WorldMap";
+import { partsOf, type Cell, type Part } from "./parts";
+import { stateAt } from "./state";
+import "./inside.css";
+
+/** The number of nodes that fit side by side on a phone. */
+const maxColumns = 3;
+
+/** Returns whether the panel is open, the button that opens and closes it, and the node that the learner has clicked last. */
+export function useInside(lesson: Lesson) {
+  // A lesson about an anomaly needs no more than the marks on the map.
+  const [open, setOpen] = useState(lesson.chapter !== "anomalies" && Boolean(lesson.show?.some((m) => m !== "protocol")));
+  const [node, select] = useState<number>();
+  return { open, node, select, button: <button class="small look" aria-pressed={open} onClick={() => setOpen(!open)}>Look inside</button> };
+}
+
+interface Props {
+  run: Recorded;
+  time: number;
+  colours: string[];
+  /** A node that must be among the columns, because the learner has clicked it. */
+  node?: number;
+}
+
+export function Inside({ run, time, colours, node }: Props) {
+  const { lesson, recording, pace } = run;
+  const wanted = (part: Part) => part.mechanisms.some((m) => lesson.show?.includes(m));
+  const parts = useMemo(() => partsOf(lesson, recording).sort((a, b) => Number(wanted(b)) - Number(wanted(a))), [recording]);
+  const [toggled, setToggled] = useState<Record<string, boolean>>({});
+  const isOpen = (part: Part) => toggled[part.title] ?? (parts.some(wanted) ? wanted(part) : part.title === "Entries");
+
+  // The first columns are in different regions, if there are enough of those.
+  const [columns, setColumns] = useState(() => {
+    const firsts = lesson.regions.map((_, region) => lesson.nodes.findIndex((n) => n.region === region));
+    return [...new Set([...firsts, ...lesson.nodes.keys()])].slice(0, maxColumns).sort((a, b) => a - b);
+  });
+  useEffect(() => setColumns((now) => (node === undefined || now.includes(node) ? now : [node, ...now.slice(0, -1)])), [node]);
+
+  // The last step is the one that the cursor has reached most recently. It began where the step before it ended.
+  const since = run.started ? (pace.steps[pace.steps.findLastIndex((t) => t <= time) - 1] ?? -Number.MIN_VALUE) : time;
+  const before = useMemo(() => columns.map((n) => stateAt(recording.insides[n], since)), [recording, columns, since]);
+  const states = columns.map((n) => stateAt(recording.insides[n], time));
+  const sparse = Math.min(...columns.map((n) => recording.insides[n].sparse ?? Infinity));
+
+  function heading(n: number, column: number) {
+    if (lesson.nodes.length <= maxColumns) return lesson.nodes[n].name;
+    return (
+      <select aria-label={`Server in column ${column + 1}`} value={n} onChange={(e) => setColumns(columns.with(column, Number(e.currentTarget.value)))}>
+        {lesson.nodes.map(({ name }, i) => <option value={i}>{name}</option>)}
+      </select>
+    );
+  }
+  const head = useMemo(() => <thead><tr><td />{columns.map((n, i) => <th scope="col">{heading(n, i)}</th>)}</tr></thead>, [columns]);
+
+  return (
+    <section class="inside" aria-label="Inside the servers">
+      <p class="note">
+        Times count from the start of the scene. <mark>Highlights</mark> show what the last step changed.
+        {time >= sparse && ` From ${duration(sparse)} on, this long run records the hybrid clock and the staleness only once a second.`}
+      </p>
+      <table>
+        {head}
+        {parts.map((part) => (
+          <tbody key={part.title}>
+            <tr class="part">
+              <th colSpan={columns.length + 1} scope="rowgroup">
+                <button aria-expanded={isOpen(part)} onClick={() => setToggled({ ...toggled, [part.title]: !isOpen(part) })}>{part.title}</button>
+              </th>
+            </tr>
+            {isOpen(part) && part.rows.map((row) => (
+              <tr>
+                <th scope="row">{row.label}</th>
+                {states.map((state, i) => <Datum cell={row.cell(state, time)} was={row.running ? undefined : row.cell(before[i], since)} colours={colours} />)}
+              </tr>
+            ))}
+            {isOpen(part) && <tr><td colSpan={columns.length + 1} class="note">{part.about}</td></tr>}
+          </tbody>
+        ))}
+      </table>
+    </section>
+  );
+}
+
+function Datum({ cell, was, colours }: { cell: Cell; was?: Cell; colours: string[] }) {
+  const changed = was && (was.text !== cell.text || was.write !== cell.write || was.note !== cell.note);
+  const content = <>{cell.write === undefined ? cell.text : <Value text={cell.text} colour={colours[cell.write]} />} {cell.note && <small>{cell.note}</small>}</>;
+  return <td class={cell.empty ? "nothing" : ""}>{changed ? <mark title={`Before: ${was.text} ${was.note ?? ""}`.trim()}>{content}</mark> : <span>{content}</span>}</td>;
+}
