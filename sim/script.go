@@ -22,6 +22,8 @@ type Action struct {
 	Key       string // for a list, the first key
 	Value     string
 	Model     Model
+	// Staleness is the limit of a read under BoundedStaleness. The default is ModelStaleness.
+	Staleness time.Duration `json:",omitempty"`
 }
 
 // AnyMachine lets the seed choose the machine of an action, like a load balancer.
@@ -50,12 +52,12 @@ const (
 	MonotonicReads   Model = "monotonic-reads"   // each read sends the bookmark of the previous read
 	ReadYourWrites   Model = "read-your-writes"  // all requests send the bookmark of the last write
 	Causal           Model = "causal"            // each request sends the bookmark of the previous response
-	BoundedStaleness Model = "bounded-staleness" // reads may be at most ModelStaleness out of date
+	BoundedStaleness Model = "bounded-staleness" // reads may be at most Action.Staleness out of date
 	WriteAll         Model = "all"               // writes wait for every node
 	WriteLocal       Model = "local"             // writes wait neither for another node nor for a delayed sync
 )
 
-// ModelStaleness is the maximum staleness of BoundedStaleness.
+// ModelStaleness is the default maximum staleness of BoundedStaleness.
 const ModelStaleness = 2 * time.Second
 
 // ErrTooStale is the Record.Refusal of a read whose maximum staleness the node could not guarantee.
@@ -80,7 +82,7 @@ func (a *Action) KeepsBookmark() bool {
 // MaxStaleness returns the maximum staleness that the request allows, or 0 for no limit.
 func (a *Action) MaxStaleness() time.Duration {
 	if a.Model == BoundedStaleness && !a.Operation.IsWrite() {
-		return ModelStaleness
+		return cmp.Or(a.Staleness, ModelStaleness)
 	}
 	return 0
 }
@@ -126,6 +128,7 @@ func (cfg *Config) validateScript() error {
 		}
 		if err := cmp.Or(
 			checkRange("the time"+of, a.At, 0, MaxFor),
+			checkRange("the staleness"+of, a.Staleness, 0, MaxFor),
 			checkRange("the session"+of, a.Session, 0, MaxActions),
 			checkRange("the machine"+of, a.Machine, AnyMachine, cfg.Nodes-1),
 			checkRange("the operation"+of, a.Operation, Get, List),

@@ -68,6 +68,11 @@ func compile(name string) (*Lesson, error) {
 		return nil, err
 	}
 	l.ID, l.Story, l.Regions = l.file.Name, l.file.Doc, rest.Topology.Regions
+	if l.Opening != nil {
+		if err := l.addScene(&l.Opening.Setting); err != nil {
+			return nil, err
+		}
+	}
 	for i := range l.Settings {
 		if err := l.addScene(&l.Settings[i]); err != nil {
 			return nil, err

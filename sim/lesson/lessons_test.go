@@ -56,6 +56,9 @@ func requests(l *Lesson, seed uint64) (all []stage.Request) {
 	if l.Check != nil {
 		all = append(all, stage.Request{Seed: seed, Check: true})
 	}
+	if l.Opening != nil {
+		all = append(all, stage.Request{Seed: seed, Setting: l.Opening.ID})
+	}
 	return all
 }
 
@@ -89,6 +92,23 @@ func TestSeedsOfLessons(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// The first guess of a lesson is a real one only if it sometimes ends well.
+func TestOpeningsEndWell(t *testing.T) {
+	openings := 0
+	for _, l := range all(t) {
+		if l.Chapter != "anomalies" || l.Opening == nil {
+			continue
+		}
+		openings++
+		if b := play(t, l, stage.Request{Seed: 1, Setting: l.Opening.ID}).Breach(l.Anomaly); b != nil {
+			t.Errorf("%s opens with its anomaly: %s", l.ID, b.Text)
+		}
+	}
+	if openings < 3 {
+		t.Errorf("%d lessons have an opening, want at least 3", openings)
 	}
 }
 
@@ -130,55 +150,6 @@ func TestSeedsOfSandbox(t *testing.T) {
 				t.Errorf("%s breaks %v, want %v", r.Commands.Native, broken, want[q.Setting])
 			}
 		}
-	}
-}
-
-func TestSeedsOfBreakIt(t *testing.T) {
-	t.Parallel()
-	l := find(t, "break-it")
-	solution := l.Rules.Solution
-	losing := [][]stage.Action{nil, slices.Concat(solution, solution[:1]), {{Do: "net.isolate", Node: 2}}}
-	for from := range l.Nodes {
-		for to := range l.Nodes {
-			if from != to {
-				losing = append(losing, []stage.Action{{Do: "net.cut", Node: from, To: &to}})
-			}
-		}
-	}
-	for seed := range *seeds {
-		for i, actions := range append(losing, solution) {
-			if r := play(t, l, stage.Request{Seed: seed + 1, Actions: actions}); r.Verdict.Won != (i == len(losing)) {
-				t.Errorf("%s: %s", r.Commands.Native, r.Verdict.Text)
-			}
-		}
-	}
-}
-
-// The player sees only the values. They must be enough for the answer, and every answer must occur.
-func TestNameTheGuarantee(t *testing.T) {
-	l := find(t, "name-the-guarantee")
-	counts := make([]int, len(l.Question.Choices))
-	for seed := range uint64(40) {
-		r := play(t, l, stage.Request{Seed: seed + 1})
-		latest, seen := "", map[int]string{}
-		fresh, own, forward := true, true, true
-		for _, op := range r.Operations {
-			if op.Do.IsWrite() {
-				latest = op.Value
-				continue
-			}
-			fresh = fresh && op.Value == latest
-			own = own && (op.Person != 0 || op.Value == latest)
-			forward = forward && op.Value >= seen[op.Person]
-			seen[op.Person] = op.Value
-		}
-		if want := slices.Index([]bool{fresh, own && forward, own, forward, true}, true); r.Answer != want {
-			t.Fatalf("%s: the answer is %d, want %d", r.Commands.Native, r.Answer, want)
-		}
-		counts[r.Answer]++
-	}
-	if slices.Contains(counts, 0) {
-		t.Errorf("the answers came %v times, want each", counts)
 	}
 }
 

@@ -148,8 +148,8 @@ func (p *Plan) Text() ([]byte, error) {
 // actionText quotes keys and values itself, because the YAML library writes some strings without
 // quotes that it cannot read back.
 func actionText(a sim.Action) ([]byte, error) {
-	return fmt.Appendf(nil, "{at: %v, follows: %v, session: %d, machine: %d, operation: %s, key: %q, value: %q, model: %s}",
-		a.At, a.Follows, a.Session, a.Machine, sim.Operations()[a.Operation], a.Key, a.Value, a.Model), nil
+	return fmt.Appendf(nil, "{at: %v, follows: %v, session: %d, machine: %d, operation: %s, key: %q, value: %q, model: %s, staleness: %v}",
+		a.At, a.Follows, a.Session, a.Machine, sim.Operations()[a.Operation], a.Key, a.Value, a.Model, a.Staleness), nil
 }
 
 // Parse parses a plan. Each error starts with a line number.

@@ -150,6 +150,7 @@ type scriptSpec struct {
 
 type stepSpec struct {
 	Who, Do, Key, Value, Node, Model text
+	MaxStaleness                     duration `yaml:"max_staleness"`
 	At, After                        duration
 	When                             byName[list[text]]
 }

@@ -36,6 +36,7 @@ func (r *reader) step(n object[stepSpec], c *Case) (a sim.Action, applies bool) 
 	r.require(n, "do", "get")
 	r.require(n, "key", "page")
 	a = sim.Action{At: r.duration(s.After, 0), Follows: s.After != nil, Key: r.text(s.Key), Value: r.text(s.Value), Model: c.Model}
+	a.Staleness = r.durationIn(s.MaxStaleness, 0, 0, sim.MaxFor)
 	if a.Follows == (s.At != nil) {
 		r.reject(n, "needs either at or after")
 	}

@@ -3,6 +3,7 @@ package stage
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"hearsay/node/fault"
 	"hearsay/node/profile"
@@ -52,7 +53,7 @@ var guarantees = [...]struct {
 	{consistency.Causal, "If you see an effect, you can see its cause", "causal consistency"},
 	{consistency.ReadYourWrites, "You see your own saves", "read-your-writes"},
 	{consistency.MonotonicReads, "Time never runs backwards", "monotonic reads"},
-	{consistency.BoundedStaleness, "No response is over 2 s out of date", "bounded staleness"},
+	{consistency.BoundedStaleness, "No response is over $limit out of date", "bounded staleness"},
 	{consistency.LWWInversion, "The later save wins", "real-time order of writes"},
 	{noLostUpdate, "No save is overwritten unseen", "no lost updates"},
 	{consistency.NoLostAckedWrite, "Saved means saved", "durability"},
@@ -86,11 +87,16 @@ func isGuaranteed(p consistency.Property, cfg *sim.Config) bool {
 
 func (r *recorder) badges(final []sim.Replica) (all []Badge) {
 	history, ordinals := r.history(final)
-	x := history.Index(consistency.Options{MaxStaleness: sim.ModelStaleness})
+	limit := sim.ModelStaleness
+	for _, a := range r.cfg.Script {
+		limit = max(limit, a.Staleness)
+	}
+	x := history.Index(consistency.Options{MaxStaleness: limit})
 	_, bounded := x.Staleness()
 	report := consistency.Report{Findings: slices.Concat(x.Sessions(), x.Order(), x.Replicas(), []consistency.Finding{bounded})}
 	for _, g := range guarantees {
-		b := Badge{ID: string(g.property), Label: g.label, Term: g.term, Guaranteed: isGuaranteed(g.property, &r.cfg)}
+		label := strings.Replace(g.label, "$limit", fmt.Sprintf("%g s", limit.Seconds()), 1)
+		b := Badge{ID: string(g.property), Label: label, Term: g.term, Guaranteed: isGuaranteed(g.property, &r.cfg)}
 		switch f := report.Finding(g.property); {
 		case g.property == noLostUpdate:
 			b.Broken = r.firstLostUpdate()

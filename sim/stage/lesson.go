@@ -26,6 +26,13 @@ type Lesson struct {
 	Check     *Check    `json:"check,omitempty"`
 	Elsewhere []Link    `json:"elsewhere,omitempty"`
 	Rules     *Rules    `json:"rules,omitempty"`
+	// Opening is an optional question that precedes Question. Its run usually ends well, so that the
+	// learner cannot win by always expecting the worst. A Request selects it like a setting, by its ID.
+	Opening *Check `json:"opening,omitempty"`
+	// Takeaway is the lesson's conclusion in a sentence or two, for the summary of the course.
+	Takeaway string `json:"takeaway,omitempty"`
+	// Tasks are the exercises of a sandbox.
+	Tasks []Task `json:"tasks,omitempty"`
 	// Show lists the mechanisms that the lesson depends on, which the web UI draws from the start.
 	// Its elements are among Mechanisms.
 	Show []string `json:"show,omitempty"`
@@ -69,7 +76,7 @@ type Setting struct {
 	Scene  Scene `json:"scene"`
 }
 
-// A Check is the final question of a lesson, which has its own run.
+// A Check is a question that has its own run: the final question of a lesson, or its opening.
 type Check struct {
 	Question `yaml:",inline"`
 	Setting  `yaml:",inline"`

@@ -9,7 +9,7 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// A Verdict is the result of a game. Won applies only to games of kind "break".
+// A Verdict is the result of a game or a task. Won does not apply to games of kind "guess".
 type Verdict struct {
 	Won  bool   `json:"won"`
 	Text string `json:"text"`
@@ -17,17 +17,22 @@ type Verdict struct {
 	Operations []int `json:"operations,omitempty"`
 }
 
-// mark determines the correct answer to the question from what happened in the run, and the verdict
-// of a game.
+// mark determines the correct answer to the question from what happened in the run, and the verdicts
+// on a game or on tasks.
 func (r *recorder) mark(q Request) {
 	question, outcome := r.lesson.Question, r.outcome()
 	switch {
 	case q.Check:
 		question = &r.lesson.Check.Question
+	case r.lesson.Opening != nil && q.Setting == r.lesson.Opening.ID:
+		question = &r.lesson.Opening.Question
 	case r.lesson.Kind == "guess":
 		outcome, r.out.Verdict = r.out.strongest()
 	case r.lesson.Kind == "break":
 		r.out.Verdict = r.checkGame(q.Actions)
+	}
+	for _, task := range r.lesson.Tasks {
+		r.out.Tasks = append(r.out.Tasks, task.check(r.out.Badges, q.Actions))
 	}
 	r.out.Answer = -1
 	if question != nil {
@@ -94,7 +99,7 @@ func (r *recorder) whyNotBroken(actions []Action) string {
 	read := r.out.Operations[r.steps[len(r.scene.Script)-1].index]
 	arrival := slices.IndexFunc(r.out.Holdings, func(h Holding) bool { return h.Node == read.Node && h.Key == read.Key && h.Value == read.Value })
 	for _, a := range actions {
-		if arrival >= 0 && a.At >= r.out.Holdings[arrival].At {
+		if arrival >= 0 && read.Value != "" && a.At >= r.out.Holdings[arrival].At {
 			return fmt.Sprintf("%s Your fault at %v came too late: %s had %s at %v. Undo it, and rewind.",
 				read.Text, a.At, r.name(read.Node), quote(read.Value), r.out.Holdings[arrival].At)
 		}

@@ -25,6 +25,7 @@ type Recording struct {
 	Prices     []Price     `json:"prices"`
 	Answer     int         `json:"answer"`              // the index of the correct choice, or -1
 	Verdict    *Verdict    `json:"verdict,omitempty"`   // set only for a game
+	Tasks      []Verdict   `json:"tasks,omitempty"`     // one for each of Lesson.Tasks
 	Violation  string      `json:"violation,omitempty"` // a violated guarantee, which is a bug in hearsay
 	Commands   Commands    `json:"commands"`
 

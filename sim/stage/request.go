@@ -74,6 +74,12 @@ func (l *Lesson) Setting(q Request) (*Setting, error) {
 		return &l.Check.Setting, nil
 	}
 	var known []string
+	if l.Opening != nil {
+		if q.Setting == l.Opening.ID {
+			return &l.Opening.Setting, nil
+		}
+		known = append(known, l.Opening.ID)
+	}
 	for i, s := range l.Settings {
 		if s.ID == q.Setting || q.Setting == "" {
 			return &l.Settings[i], nil

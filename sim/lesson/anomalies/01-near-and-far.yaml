@@ -25,6 +25,9 @@ faults:
 lesson:
   kind: lesson
   title: Near and far
+  takeaway: >-
+    A save needs time to reach the other servers. Either readers may see old data for a while, or every save
+    waits for the slowest server.
   anomaly: linearizable
   question:
     text: Which page does Ken see?

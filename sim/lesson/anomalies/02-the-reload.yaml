@@ -1,30 +1,50 @@
 scenario: v1
 name: the-reload
 doc: >-
-  Ann changes her status from “busy” to “free” in Virginia. The app reloads at once. Her phone has just
-  switched networks, so the reload goes to Frankfurt.
-time: {run: 1s}
+  Ann changes her status from “busy” to “free” in Virginia. Her phone switches networks just then, so the app’s
+  reload goes to Frankfurt. It arrives a tenth of a second after “saved”.
+time: {run: 2s}
 topology:
   regions:
     - {id: us-east, name: Virginia, at: [38.9, -77.5]}
     - {id: eu-central, name: Frankfurt, at: [50.1, 8.7]}
     - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7]}
 network: {preset: wan/aws}
-vary: {model: [eventual, read-your-writes], scene: [main, check]}
+vary: {model: [eventual, read-your-writes], scene: [main, check], link: [slow, normal]}
 script:
   model: ${model}
   steps:
     - {at: -1s, who: Ann, node: us-east-1, do: put, key: status, value: busy}
     - {at: 20ms, who: Ann, node: us-east-1, do: put, key: status, value: free}
-    - {after: 35ms, who: Ann, node: eu-central-1, do: get, key: status, when: {scene: main}}
-    - {after: 35ms, who: Ben, node: eu-central-1, do: get, key: status, when: {scene: check}}
+    - {after: 100ms, who: Ann, node: eu-central-1, do: get, key: status, when: {scene: main}}
+    - {after: 100ms, who: Ben, node: eu-central-1, do: get, key: status, when: {scene: check}}
+faults:
+  - {at: 0s, for: 2s, do: net.delay, link: "us-east-1 -> eu-central-1", by: 200ms, when: {link: slow}}
 
 lesson:
   kind: lesson
   title: The reload
+  show: [bookmarks]
+  takeaway: >-
+    A server that is behind can hide your own save from you. A bookmark makes it wait for that save, but
+    protects only the person who carries it.
   anomaly: read_your_writes
-  question:
+  opening:
+    id: normal-day
+    label: A normal day
     text: Which status does Ann see?
+    choices:
+      - {text: "“busy”, as before", if: [busy]}
+      - {text: "“free”, as she just saved", if: [free]}
+    variant: {link: normal}
+    answer: 1
+    explanation: >-
+      Her edit crossed the Atlantic in about 50 milliseconds, so it reached Frankfurt before her reload did.
+      Most reloads go like this one. But Frankfurt did not check anything: the edit simply won a race.
+  question:
+    text: >-
+      The next day Ann does the same, but heavy traffic delays Virginia’s messages to Frankfurt by 200
+      milliseconds. Which status does she see?
     choices:
       - {text: "“busy”, as before", if: [busy]}
       - {text: "“free”, as she just saved", if: [free]}
@@ -33,8 +53,8 @@ lesson:
       label: Just ask
       answer: 0
       explanation: >-
-        Ann got to Frankfurt before her own edit did. Frankfurt cannot know that it is missing something, so
-        it responds with its old copy. To Ann, the edit looks lost.
+        This time Ann’s reload reached Frankfurt before her edit did. Frankfurt cannot know that it is missing
+        something, so it responds with its old copy. To Ann, the edit looks lost.
     - id: bookmark
       label: Carry a bookmark
       code: Hearsay-Bookmark
@@ -48,8 +68,8 @@ lesson:
     text: Saving stays fast. A read waits, but only if its server is behind the bookmark.
   check:
     text: >-
-      Ann saves and gets her bookmark. This time her friend Ben looks in Frankfurt, just as quickly. What does
-      he see?
+      The link is still slow. Ann saves and gets her bookmark. This time her friend Ben looks in Frankfurt, just
+      as quickly. What does he see?
     choices:
       - {text: “busy”, if: [busy]}
       - {text: “free”, if: [free]}

@@ -1,9 +1,9 @@
 scenario: v1
 name: the-live-score
 doc: >-
-  Goal! A reporter in São Paulo changes the score from 1–1 to 2–1. Ben refreshes, and Virginia shows him 2–1.
-  He refreshes again, and this time Frankfurt responds.
-time: {run: 1s}
+  Goal! A reporter in São Paulo changes the score from 1–1 to 2–1. Ben refreshes, and Virginia shows him 2–1. He
+  refreshes again, and this time Frankfurt responds. The link from São Paulo to Frankfurt is busy today.
+time: {run: 2s}
 topology:
   regions:
     - {id: us-east, name: Virginia, at: [38.9, -77.5]}
@@ -16,13 +16,19 @@ script:
   steps:
     - {at: -1s, who: Rita, node: sa-east-1, do: put, key: score, value: 1–1}
     - {at: 20ms, who: Rita, node: sa-east-1, do: put, key: score, value: 2–1}
-    - {after: 65ms, who: Ben, node: us-east-1, do: get, key: score, when: {scene: main}}
-    - {after: 65ms, who: Ben, node: eu-central-1, do: get, key: score, when: {scene: check}}
-    - {after: 25ms, who: Ben, node: eu-central-1, do: get, key: score}
+    - {after: 100ms, who: Ben, node: us-east-1, do: get, key: score, when: {scene: main}}
+    - {after: 100ms, who: Ben, node: eu-central-1, do: get, key: score, when: {scene: check}}
+    - {after: 50ms, who: Ben, node: eu-central-1, do: get, key: score}
+faults:
+  - {at: 0s, for: 2s, do: net.delay, link: "sa-east-1 -> eu-central-1", by: 150ms}
 
 lesson:
   kind: lesson
   title: The live score
+  show: [bookmarks]
+  takeaway: >-
+    Moving between servers can take you back in time. A bookmark of what you have read prevents that, although
+    you may still not see the newest value.
   anomaly: monotonic_reads
   question:
     text: Which score does Ben see now?
@@ -34,8 +40,8 @@ lesson:
       label: Just ask
       answer: 1
       explanation: >-
-        The goal had reached Virginia, but Frankfurt is farther away. Each server only moves forward. Ben went
-        back in time by moving from one that was ahead to one that was behind.
+        The goal had reached Virginia, but was still on its way to Frankfurt. Each server only moves forward.
+        Ben went back in time by moving from one that was ahead to one that was behind.
     - id: bookmark
       label: Bookmark what you have seen
       code: Hearsay-Bookmark

@@ -22,12 +22,16 @@ script:
     - {at: 280ms, who: Ken, node: ap-northeast-1, do: put, key: cart/eggs, value: eggs, when: {keys: many}}
     - {after: 500ms, who: Ann, node: us-east-1, do: list, key: cart}
 faults:
-  # Any two clocks differ by up to 200 ms. Ken saves 250 ms later, so he always wins. The saves must still cross.
+  # Ken saves 250 ms after Ann, and the two saves must cross.
   - {at: 0s, for: 2s, do: net.delay, link: "us-east-1 -> ap-northeast-1", by: 300ms}
 
 lesson:
   kind: lesson
   title: Two people, one cart
+  show: [clocks]
+  takeaway: >-
+    When two saves of one key cross, the later timestamp wins and the other save vanishes. Waiting does not
+    help; separate keys do.
   anomaly: no_lost_update
   question:
     text: What is in the cart once all servers agree?

@@ -1,8 +1,8 @@
 scenario: v1
 name: the-correction
 doc: >-
-  Ann saves the title “Helo” in Virginia. Her spell checker corrects it to “Hello” 60 milliseconds later, in
-  Tokyo. Nobody has noticed that Virginia’s clock is a fraction of a second fast.
+  Ann saves the title “Helo” in Virginia, where the clock is 300 milliseconds fast. Her spell checker corrects
+  it to “Hello”, and that save goes to Tokyo, where the clock is right.
 time: {run: 1s}
 topology:
   regions:
@@ -10,23 +10,42 @@ topology:
     - {id: eu-central, name: Frankfurt, at: [50.1, 8.7]}
     - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7]}
 network: {preset: wan/aws}
-vary: {model: [eventual, causal], pause: [60ms, 150ms]}
+vary: {model: [eventual, causal], pause: [60ms, 250ms], corrector: [Ann, Ken]}
 script:
   model: ${model}
   steps:
     - {at: 20ms, who: Ann, node: us-east-1, do: put, key: title, value: Helo}
-    - {after: "${pause}", who: Ann, node: ap-northeast-1, do: put, key: title, value: Hello}
-    - {after: 250ms, who: Ben, node: eu-central-1, do: get, key: title}
+    - {after: 1ms, who: Ken, node: us-east-1, do: get, key: title, when: {corrector: Ken}}
+    - {after: "${pause}", who: "${corrector}", node: ap-northeast-1, do: put, key: title, value: Hello}
+    - {after: 250ms, who: Ken, node: ap-northeast-1, do: get, key: title}
 faults:
-  # Any two clocks differ by up to 200 ms. So Virginia is always ahead, and within the maximum skew.
-  - {at: 0s, for: 1s, do: clock.step, on: us-east-1, by: 290ms}
+  # The error is within the maximum skew of 500 ms, so no server objects.
+  - {at: 0s, for: 1s, do: clock.step, on: us-east-1, by: 300ms}
 
 lesson:
   kind: lesson
   title: The correction
+  show: [clocks, bookmarks]
+  takeaway: >-
+    A server stamps each save later than every save that it has seen. Between saves that cross on the way, a
+    wrong clock can pick the wrong winner.
   anomaly: lww_inversion
+  opening:
+    id: slow-correction
+    label: A slow correction
+    text: The correction comes 250 milliseconds after the typo. Which title stays?
+    choices:
+      - {text: "“Helo”, the typo", if: [Helo]}
+      - {text: "“Hello”, the correction", if: [Hello]}
+    variant: {pause: 250ms}
+    answer: 1
+    explanation: >-
+      By the clocks alone, the typo would look newer. But the typo had already reached Tokyo, and a server
+      always stamps a save later than all saves that it has seen, whatever its own clock says. This rule is
+      called a hybrid logical clock.
   question:
-    text: Which title stays?
+    text: >-
+      Now the spell checker is quicker, and needs only 60 milliseconds. Which title stays?
     choices:
       - {text: "“Helo”, the typo", if: [Helo]}
       - {text: "“Hello”, the correction", if: [Hello]}
@@ -35,31 +54,34 @@ lesson:
       label: Trust the clocks
       answer: 0
       explanation: >-
-        The later timestamp wins, and each server stamps by its own clock. Virginia’s fast clock made the typo
-        look newer than its correction. Now all servers permanently agree on the wrong title.
+        The typo was still on its way, so Tokyo had only its own clock to go by. Virginia’s fast clock made the
+        typo look newer than its correction, and the later timestamp wins. Now all servers permanently agree on
+        the wrong title.
     - id: bookmark
       label: Save with a bookmark
       code: Hearsay-Bookmark
       variant: {model: causal}
       answer: 1
       explanation: >-
-        The bookmark tells Tokyo that the correction follows another save. Tokyo waits for that save, then
-        picks a later timestamp, whatever its own clock says.
+        The bookmark tells Tokyo that the correction follows another save. Tokyo waits for that save, and then
+        picks a later timestamp, whatever its own clock says. So one person’s saves take effect in order. This
+        guarantee is called monotonic writes.
   price:
     id: write
     text: The correction waits until the typo has reached Tokyo.
   check:
     text: >-
-      The clock is still fast, and Ann has no bookmark. But the correction comes just after the typo has
-      reached Tokyo. Which title stays?
+      Everybody uses bookmarks. This time Ken spots the typo: he reads it from Virginia, and saves “Hello” in
+      Tokyo 60 milliseconds later. He has saved nothing before. Which title stays?
     choices:
       - {text: “Helo”, if: [Helo]}
       - {text: “Hello”, if: [Hello]}
-    variant: {pause: 150ms}
+    variant: {model: causal, corrector: Ken}
     answer: 1
     explanation: >-
-      A server always stamps a save later than all saves that it has seen. This is called a hybrid logical
-      clock. A wrong clock only decides between saves that cross on the way.
+      Ken’s bookmark names the typo, because he has read it, so Tokyo stamps his save later. This guarantee is
+      called “writes follow reads”. Had he not read the typo, only the clocks would have decided: a save is sure
+      to win only against saves that its author or its server had seen.
   elsewhere:
     - system: MongoDB
       setting: monotonic writes in causally consistent sessions

@@ -1,8 +1,8 @@
 scenario: v1
 name: lunch-plans
 doc: >-
-  Ann asks “Lunch?” in Virginia. Ben reads it in Oregon and answers “Yes!”. The link from Virginia to Tokyo is
-  slow today. In Tokyo, Ken sees Ben’s answer and looks for the question.
+  Ann asks “Lunch?” in Virginia. Ben reads it in Oregon and answers “Yes!”. In Tokyo, Ken sees Ben’s answer and
+  looks for the question.
 time: {run: 2s}
 topology:
   regions:
@@ -10,7 +10,7 @@ topology:
     - {id: us-west, name: Oregon, at: [45.8, -119.7]}
     - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7]}
 network: {preset: wan/aws}
-vary: {model: [eventual, causal], scene: [main, check]}
+vary: {model: [eventual, causal], scene: [main, check, normal]}
 script:
   model: ${model}
   steps:
@@ -26,9 +26,27 @@ faults:
 lesson:
   kind: lesson
   title: Lunch plans
+  show: [bookmarks]
+  takeaway: >-
+    Saves take different routes, so an effect can arrive before its cause. If everybody passes bookmarks along,
+    whoever sees the effect can also see the cause.
   anomaly: causal
-  question:
+  opening:
+    id: normal-day
+    label: A normal day
     text: Does Ken find the question?
+    choices:
+      - {text: "Yes, it is there too", if: ["Lunch?"]}
+      - {text: "No, only the answer", if: [nothing]}
+    variant: {scene: normal}
+    answer: 0
+    explanation: >-
+      The question went straight to Tokyo, while the answer could not even start until Ben had read the question
+      in Oregon. On a healthy network, the direct route nearly always wins.
+  question:
+    text: >-
+      The next day, Virginia’s messages to Tokyo take 300 milliseconds longer. Ken again sees Ben’s answer. Does
+      he find the question?
     choices:
       - {text: "Yes, it was saved first", if: ["Lunch?"]}
       - {text: "No, only the answer", if: [nothing]}

@@ -1,9 +1,9 @@
 scenario: v1
 name: the-broken-cable
 doc: >-
-  A broken cable cuts Frankfurt off from the other servers. Its customers can still reach it. Ann raises a
-  price from $10 to $12 in Virginia. Three seconds later, Ben asks Frankfurt for the price.
-time: {run: 8s}
+  A broken cable cuts Frankfurt off from the other servers. Its customers can still reach it. Ann raises a price
+  from $10 to $12 in Virginia. Eight seconds later, Ben asks Frankfurt for the price.
+time: {run: 12s}
 topology:
   regions:
     - {id: us-east, name: Virginia, at: [38.9, -77.5]}
@@ -16,14 +16,18 @@ script:
   steps:
     - {at: -1s, who: Ann, node: us-east-1, do: put, key: price, value: $10}
     - {at: 20ms, who: Ann, node: us-east-1, do: put, key: price, value: $12}
-    - {after: 3s, who: Ben, node: eu-central-1, do: get, key: price, when: {scene: main}}
-    - {after: 3s, who: Ben, node: ap-northeast-1, do: get, key: price, when: {scene: check}}
+    - {after: 8s, who: Ben, node: eu-central-1, do: get, key: price, max_staleness: 5s, when: {scene: main}}
+    - {after: 8s, who: Ben, node: ap-northeast-1, do: get, key: price, max_staleness: 5s, when: {scene: check}}
 faults:
-  - {at: 0s, for: 5500ms, do: net.cut, on: eu-central-1}
+  - {at: 0s, for: 10500ms, do: net.cut, on: eu-central-1}
 
 lesson:
   kind: lesson
   title: The broken cable
+  show: [staleness]
+  takeaway: >-
+    A server that is cut off must either respond with data that may be old, or refuse. A limit on staleness
+    chooses when it starts to refuse.
   anomaly: bounded_staleness
   question:
     text: What does Ben get?
@@ -38,20 +42,21 @@ lesson:
         Frankfurt responds from its own copy, as always. The shop stays open, but its price is wrong until the
         cable is repaired. That could take hours. Such a split is called a partition.
     - id: max-staleness
-      label: Refuse data over 2 seconds old
-      code: "Hearsay-Max-Staleness: 2"
+      label: Refuse data over 5 seconds old
+      code: "Hearsay-Max-Staleness: 5"
       variant: {model: bounded-staleness}
       answer: 1
       explanation: >-
-        Frankfurt cannot know the new price. But it knows how long it has had no news. It waits 2 seconds for
-        some, and then refuses. This guarantee is called bounded staleness.
+        Frankfurt cannot know the new price. But it knows that it has had no news for 8 seconds, and Ben accepts
+        at most 5. This limit on the age of a response is called bounded staleness. Ben’s wait is a separate
+        matter: Frankfurt hopes for news until the request times out after 2 seconds, and then refuses.
   price:
     id: failed
     text: >-
-      Ben waits, and then gets only an error. A server that is cut off can always respond or always be right,
-      never both. No database escapes this choice. The proof of that is called the CAP theorem.
+      Ben waits, and then gets only an error. While servers are cut off from each other, no database can both
+      serve every request and always show the latest save. This is called the CAP theorem.
   check:
-    text: Ben keeps the limit of 2 seconds, but asks Tokyo. Tokyo has the new price. What does he get?
+    text: Ben keeps the limit of 5 seconds, but asks Tokyo. Tokyo has the new price. What does he get?
     choices:
       - {text: The new price, if: [$12]}
       - {text: An error, if: [error]}

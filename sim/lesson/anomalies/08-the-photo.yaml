@@ -23,6 +23,9 @@ script:
 lesson:
   kind: lesson
   title: The photo
+  show: [cache]
+  takeaway: >-
+    A cache repeats old responses, including “not found”, even after the server has the new value.
   anomaly: linearizable
   question:
     text: What does Ken get?

@@ -1,10 +1,10 @@
 scenario: v1
 name: the-receipt
 doc: >-
-  Disks are slow, so this server says “saved” first and writes to its disk a moment later. Today Virginia is also
-  cut off from the other servers. Ann pays a bill there and sees “saved”. Just after that, the power fails.
-  When it is back, she looks at her bill.
-time: {run: 4s}
+  Disks are slow, so this server says “saved” first and writes to its disk a moment later. Today Virginia is
+  also cut off from the other servers. Ann pays a bill there and sees “saved”. A tenth of a second later, the
+  power fails. When it is back, she looks at her bill.
+time: {run: 14s}
 topology:
   regions:
     - {id: us-east, name: Virginia, at: [38.9, -77.5]}
@@ -17,19 +17,22 @@ script:
   model: ${model}
   steps:
     - {at: -1s, who: Ann, node: us-east-1, do: put, key: bill, value: unpaid}
-    - {at: 20ms, who: Ann, node: us-east-1, do: put, key: bill, value: paid}
-    - {at: 2500ms, who: Ann, node: us-east-1, do: get, key: bill, when: {scene: main}}
-    - {at: 400ms, who: Ann, node: eu-central-1, do: get, key: bill, when: {scene: check}}
+    - {at: 10100ms, who: Ann, node: us-east-1, do: put, key: bill, value: paid}
+    - {at: 12500ms, who: Ann, node: us-east-1, do: get, key: bill, when: {scene: main}}
+    - {at: 10500ms, who: Ann, node: eu-central-1, do: get, key: bill, when: {scene: check}}
 faults:
-  # The power fails after the acknowledgement, which comes later if it waits for the disk.
-  - {at: 20.14ms, for: 500ms, do: proc.crash, on: us-east-1, abrupt: true, when: {model: local}}
-  - {at: 60ms, for: 500ms, do: proc.crash, on: us-east-1, abrupt: true, when: {model: eventual}}
-  # No other server gets the payment before Ann looks, so only the disk can keep it.
-  - {at: 0s, for: 2600ms, do: net.cut, on: us-east-1}
+  - {at: 10200ms, for: 500ms, do: proc.crash, on: us-east-1, abrupt: true}
+  # No other server gets the payment before Ann looks, so only the disk can keep it. The partition begins long
+  # before she pays, because a node that still has peers syncs its disk before each round of statuses.
+  - {at: 0s, for: 12600ms, do: net.cut, on: us-east-1}
 
 lesson:
   kind: lesson
   title: The receipt
+  show: [disk]
+  takeaway: >-
+    “Saved” is only as safe as the place where the save is stored. Waiting for the disk protects it from a power
+    failure, but does not make it visible elsewhere.
   anomaly: no_lost_acked_write
   question:
     text: What does the bill say?
@@ -50,11 +53,11 @@ lesson:
       variant: {model: eventual}
       answer: 0
       explanation: >-
-        Now Virginia says “saved” only once the payment is on its disk. That takes longer, so we moved the
-        power failure too: it still comes after “saved”. No other server has the payment, yet it survives. An
-        earlier failure could lose it, but Ann would have no false receipt. “Saved means saved” is called
-        durability. The setting is hearsay’s default. Its name is “prefer-region”, because it also waits
-        for the other servers of that city, if there are any.
+        Now Virginia says “saved” only once the payment is on its disk. The power fails at the same moment as
+        before, and no other server has the payment, yet it survives. An earlier failure could still lose it,
+        but then Ann would not have seen “saved”. This guarantee is called durability. The setting is hearsay’s
+        default, and is named “prefer-region” because it also waits for the other servers of that city, if there
+        are any.
   price:
     id: write
     text: Every save waits for the disk. That is far less than a trip across an ocean.

@@ -1,9 +1,7 @@
 scenario: v1
 name: the-login-test
 doc: >-
-  Ann’s test creates an account in Virginia, sleeps for a second, and logs in at Frankfurt. It has passed a
-  thousand times. But on a bad day, a save may need a minute or more to show elsewhere. Today the servers run
-  in a test mode that imitates such a day on purpose.
+  Ann’s test creates an account in Virginia, sleeps for a second, and logs in at Frankfurt.
 time: {run: 2s}
 topology:
   regions:
@@ -11,24 +9,43 @@ topology:
     - {id: eu-central, name: Frankfurt, at: [50.1, 8.7]}
     - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7]}
 network: {preset: wan/aws}
-vary: {profile: [adversarial, fast], model: [eventual, causal]}
+vary: {profile: [adversarial, fast], model: [eventual, causal], then: [login, email]}
 store: {profile: "${profile}"}
 script:
   model: ${model}
   steps:
     - {at: 20ms, who: Ann, node: us-east-1, do: put, key: account, value: active}
     - {after: 1s, who: Ann, node: eu-central-1, do: get, key: account, when: {model: eventual}}
-    - {after: 35ms, who: Ann, node: eu-central-1, do: get, key: account, when: {model: causal}}
+    - {after: 40ms, who: Ann, node: eu-central-1, do: get, key: account, when: {model: causal, then: login}}
+    - {after: 1s, who: Mailer, node: eu-central-1, do: get, key: account, model: eventual, when: {then: email}}
 
 lesson:
   kind: lesson
   title: The login test
+  show: [bookmarks]
+  takeaway: >-
+    Code that waits “long enough” passes its tests and fails on a bad day. Ask for the guarantee that you need,
+    and test against the worst that the store may do.
   anomaly: read_your_writes
-  question:
+  opening:
+    id: normal-day
+    label: A normal day
     text: Does the login work?
     choices:
       - {text: "No, the account is missing", if: [nothing]}
-      - {text: "Yes, a second is plenty", if: [active]}
+      - {text: "Yes, the test passes", if: [active]}
+    variant: {profile: fast}
+    answer: 1
+    explanation: >-
+      The account reached Frankfurt in about 50 milliseconds, so a second was plenty. This test will pass a
+      thousand times in a row. That shows what usually happens, but not what is guaranteed.
+  question:
+    text: >-
+      On a bad day, a save may need a minute to show elsewhere. Ann turns on a test mode in which the servers
+      may be that slow to show a save. Does the login work?
+    choices:
+      - {text: "No, the account is missing", if: [nothing]}
+      - {text: "Yes, the network is as fast as before", if: [active]}
   settings:
     - id: sleep
       label: Sleep and hope
@@ -53,16 +70,17 @@ lesson:
       shows. In return, the whole second of sleep before it is gone.
   check:
     text: >-
-      Ann puts the sleep back, and removes the bookmark. She turns the test mode off, so the servers hide
-      nothing. Does the test find the bug?
+      Ann’s login now uses its bookmark. Another program, the mailer, looks up the account in Frankfurt a second
+      after it was created, to send a welcome email. The test mode is still on. Does it find the account?
     choices:
-      - {text: "Yes, the login fails", if: [nothing]}
-      - {text: "No, the test passes", if: [active]}
-    variant: {profile: fast}
+      - {text: "Yes, Frankfurt has it by then", if: [active]}
+      - {text: "No, that is a second bug", if: [nothing]}
+    variant: {model: causal, then: email}
     answer: 1
     explanation: >-
-      The bug is still there, and the test is green. So test against the worst that your store may do. The
-      command “hearsay worker test” does that for a Worker, a program that runs on Cloudflare’s servers.
+      Nobody gave the mailer Ann’s bookmark, so it relies on luck as the login did. Every path from a save to a
+      read needs the bookmark, and the test mode finds the paths that lack it. The command “hearsay worker test”
+      runs the tests of a Cloudflare Worker in this way.
   elsewhere:
     - system: Workers KV
       setting: changes may take a minute or more to show elsewhere

@@ -1,8 +1,8 @@
 scenario: v1
 name: sandbox
 doc: >-
-  Ann, Ben and Ken run into the troubles of the lessons. Switch the model to see which ones remain, and at
-  what price. No model here guarantees “Everybody sees the latest save”. Add your own saves, reads and faults.
+  Ann, Ben and Ken run into the troubles of the lessons. Switch the model to see which ones remain, and at what
+  price. Then add your own saves, reads and faults.
 time: {run: 12s}
 topology:
   regions:
@@ -19,11 +19,11 @@ script:
     - {at: -1s, who: Ann, node: us-east-1, do: put, key: page, value: one}
     # Ann is faster than her own write.
     - {at: 20ms, who: Ann, node: us-east-1, do: put, key: page, value: two}
-    - {after: 60ms, who: Ann, node: ap-northeast-1, do: get, key: page}
+    - {after: 55ms, who: Ann, node: ap-northeast-1, do: get, key: page}
     # Ben moves to a node that is behind.
     - {at: 1s, who: Ann, node: us-east-1, do: put, key: page, value: three}
-    - {at: 1005ms, who: Ben, node: us-east-1, do: get, key: page}
-    - {after: 60ms, who: Ben, node: ap-northeast-1, do: get, key: page}
+    - {at: 1010ms, who: Ben, node: us-east-1, do: get, key: page}
+    - {after: 55ms, who: Ben, node: ap-northeast-1, do: get, key: page}
     # Ben and Ken save at the same moment, so one of them overwrites the other unseen.
     - {at: 1500ms, who: Ben, node: eu-central-1, do: put, key: page, value: Ben’s}
     - {at: 1500ms, who: Ken, node: ap-northeast-1, do: put, key: page, value: Ken’s}
@@ -36,6 +36,40 @@ faults:
 lesson:
   kind: sandbox
   title: Sandbox
+  tasks:
+    - id: sessions
+      text: Choose a model in which everybody sees their own saves, nobody goes back in time, and no request fails.
+      hint: Two models each give one of the first two guarantees. Which one gives both?
+      guarantee: [read_your_writes, monotonic_reads]
+      keep: [availability]
+      solution: {setting: causal}
+    - id: limit
+      text: Keep Ken from getting a page that is seconds out of date in São Paulo. What does that cost?
+      hint: São Paulo is cut off, so somebody’s request has to fail. Two models make that choice.
+      guarantee: [bounded_staleness]
+      solution: {setting: bounded-staleness}
+    - id: sticky
+      text: In a causal session, add a read that fails although no server is down.
+      hint: >-
+        In the story, click the line in which Ann saves “four”. Then let Ann read from a server that cannot get
+        that save.
+      guarantee: [causal]
+      break: [availability]
+      allowed: [get, list]
+      solution:
+        setting: causal
+        actions: [{do: get, at: 2500, person: 0, node: 4, key: page}]
+    - id: clock
+      text: Make a save lose against one that was confirmed before it began.
+      hint: >-
+        Go to the start, and set Virginia’s clock ahead. Then go to the moment when Ann saves “four”, step forward
+        once, and let Ken save in São Paulo.
+      break: [lww_inversion]
+      solution:
+        setting: eventual
+        actions:
+          - {do: clock.step, at: 0, node: 0, by: 400}
+          - {do: put, at: 2200, person: 2, node: 4, key: page, value: five}
   settings:
     - id: eventual
       label: Eventual

@@ -80,6 +80,26 @@ script:
 lesson:
   kind: sandbox
   title: Sandbox with 25 servers
+  tasks:
+    - id: own-save
+      text: Make somebody miss their own save.
+      hint: Isolate a server in Tokyo. Then let Ann save in Virginia, and read from the isolated server.
+      break: [read_your_writes]
+      solution:
+        setting: eventual
+        actions:
+          - {do: net.isolate, at: 1000, node: 10}
+          - {do: put, at: 1100, person: 0, node: 0, key: page, value: hello}
+          - {do: get, at: 1500, person: 0, node: 10, key: page}
+    - id: one-of-many
+      text: Choose the model in which one broken server of the 25 makes saves fail everywhere, and break one.
+      hint: >-
+        Which model needs a confirmation from every server? Go to the start before you add the fault.
+      guarantee: [bounded_staleness]
+      break: [availability]
+      solution:
+        setting: all
+        actions: [{do: proc.crash, at: 0, node: 24}]
   settings:
     - id: eventual
       label: Eventual

@@ -18,7 +18,7 @@ script:
 
 lesson:
   kind: break
-  title: Break it with two faults
+  title: "Break it, level 1"
   anomaly: bounded_staleness
   settings:
     - id: eventual

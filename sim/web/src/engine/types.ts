@@ -24,6 +24,12 @@ export interface Lesson {
   price?: { id: string; text: string }
   /** The final question, which is decided by a run with `check: true`. */
   check?: Question & { explanation: string }
+  /** A question that precedes `question`. It is decided by a run that has its id as the setting. */
+  opening?: Question & Setting
+  /** The lesson's conclusion, for the summary of the course. */
+  takeaway?: string
+  /** The exercises of a sandbox. */
+  tasks?: { id: string; text: string; hint: string; solution: Pick<Request, 'setting' | 'actions'> }[]
   elsewhere?: { system: string; setting: string; url: string }[]
   /** The rules of a game of kind `break`. */
   rules?: { faults: number; allowed: Fault['do'][]; hint: string; solution: Action[] }
@@ -112,6 +118,8 @@ export interface Recording {
   answer: number
   /** The result of a game. `won` applies to kind `break`. For kind `guess`, `operations` lists the operations that the text mentions. */
   verdict?: { won: boolean; text: string; operations?: number[] }
+  /** For each task of a sandbox, whether this run solves it, and what is missing if not. */
+  tasks?: { won: boolean; text: string }[]
   /** A violation of one of hearsay's own guarantees, which indicates a bug. */
   violation?: string
   commands: { native: string; live: string }

@@ -1,0 +1,37 @@
+scenario: v1
+name: break-it-3
+doc: >-
+  Ann saves “draft” in Virginia. A fifth of a second later, Ken saves “final” in Tokyo. Make the draft win. You
+  have two faults, and may also tamper with a clock.
+time: {run: 3s}
+topology:
+  regions:
+    - {id: us-east, name: Virginia, at: [38.9, -77.5]}
+    - {id: eu-central, name: Frankfurt, at: [50.1, 8.7]}
+    - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7]}
+network: {preset: wan/aws}
+script:
+  steps:
+    - {at: 100ms, who: Ann, node: us-east-1, do: put, key: essay, value: draft}
+    - {after: 200ms, who: Ken, node: ap-northeast-1, do: put, key: essay, value: final}
+    - {after: 2s, who: Ken, node: ap-northeast-1, do: get, key: essay}
+
+lesson:
+  kind: break
+  title: "Break it, level 3"
+  show: [clocks]
+  anomaly: lww_inversion
+  settings:
+    - id: eventual
+      label: Eventual
+      explanation: >-
+        A wrong clock is not enough, because a server stamps a save later than all saves that it has seen. The
+        two saves must also cross on the way.
+  rules:
+    faults: 2
+    allowed: [clock.step, net.cut, net.delay, hold, drop]
+    hint: >-
+      Set Virginia’s clock ahead, and watch why Ken still wins. What did Tokyo know when he saved?
+    solution:
+      - {do: clock.step, at: 0, node: 0, by: 400}
+      - {do: net.delay, at: 0, node: 0, to: 2, by: 500}

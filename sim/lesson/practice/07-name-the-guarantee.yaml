@@ -1,0 +1,63 @@
+scenario: v1
+name: name-the-guarantee
+doc: >-
+  Ann counts up from 1, and the count is read from servers that are picked at random. You see only the requests
+  and the responses. Because only Ann saves, “causal” comes down to two things here: she sees her own saves, and
+  no reader goes back.
+time: {run: 1s}
+topology:
+  regions:
+    - {id: us-east, name: Virginia, at: [38.9, -77.5]}
+    - {id: eu-central, name: Frankfurt, at: [50.1, 8.7]}
+    - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7]}
+network: {preset: wan/aws}
+vary: {plot: [a, b, c, d]}
+script:
+  steps:
+    - {at: -1s, who: Ann, node: us-east-1, do: put, key: count, value: 1}
+    - {at: 20ms, who: Ann, node: us-east-1, do: put, key: count, value: 2, when: {plot: a}}
+    - {after: 60ms, who: Ann, node: any, do: get, key: count, when: {plot: a}}
+    - {after: 60ms, who: Ann, node: any, do: get, key: count, when: {plot: a}}
+    - {after: 10ms, who: Ben, node: any, do: get, key: count, when: {plot: a}}
+    - {at: 20ms, who: Ann, node: us-east-1, do: put, key: count, value: 2, when: {plot: b}}
+    - {after: 10ms, who: Ben, node: any, do: get, key: count, when: {plot: b}}
+    - {after: 60ms, who: Ben, node: any, do: get, key: count, when: {plot: b}}
+    - {after: 10ms, who: Ann, node: us-east-1, do: put, key: count, value: 3, when: {plot: b}}
+    - {after: 50ms, who: Ben, node: any, do: get, key: count, when: {plot: b}}
+    - {after: 10ms, who: Ann, node: any, do: get, key: count, when: {plot: b}}
+    - {at: 20ms, who: Ann, node: us-east-1, do: put, key: count, value: 2, when: {plot: c}}
+    - {after: 100ms, who: Ann, node: us-east-1, do: put, key: count, value: 3, when: {plot: c}}
+    - {after: 10ms, who: Ben, node: any, do: get, key: count, when: {plot: c}}
+    - {after: 50ms, who: Ann, node: any, do: get, key: count, when: {plot: c}}
+    - {after: 10ms, who: Ben, node: any, do: get, key: count, when: {plot: c}}
+    - {at: 20ms, who: Ann, node: us-east-1, do: put, key: count, value: 2, when: {plot: d}}
+    - {after: 30ms, who: Ben, node: any, do: get, key: count, when: {plot: d}}
+    - {after: 30ms, who: Ken, node: any, do: get, key: count, when: {plot: d}}
+    - {after: 30ms, who: Ben, node: any, do: get, key: count, when: {plot: d}}
+    - {after: 30ms, who: Ken, node: any, do: get, key: count, when: {plot: d}}
+    - {after: 10ms, who: Ann, node: any, do: get, key: count, when: {plot: d}}
+    - {after: 60ms, who: Ann, node: us-east-1, do: put, key: count, value: 3, when: {plot: d}}
+    - {after: 70ms, who: Ken, node: any, do: get, key: count, when: {plot: d}}
+faults:
+  - {at: 0s, for: 1s, do: net.delay, link: "us-east-1 -> ap-northeast-1", by: 100ms}
+
+lesson:
+  kind: guess
+  title: Name the guarantee
+  question:
+    text: Which is the strongest of these guarantees that the responses satisfy?
+    choices:
+      - {text: "Linearizable: every read shows the latest save", if: [linearizable]}
+      - {text: "Causal: if you see an effect, you can see its cause", if: [causal]}
+      - {text: "Only read-your-writes: Ann sees her saves", if: [read_your_writes]}
+      - {text: "Only monotonic reads: nobody goes back", if: [monotonic_reads]}
+      - {text: "Only eventual: none of these", if: [eventual]}
+  takeaway: >-
+    These servers guaranteed only eventual consistency, and anything more was luck. One run can disprove a
+    guarantee, but never prove it.
+  # The game takes the plots in turn.
+  settings:
+    - {id: plot-a, label: Plot A, variant: {plot: a}, explanation: Ann checks her save twice.}
+    - {id: plot-b, label: Plot B, variant: {plot: b}, explanation: Ben watches two saves.}
+    - {id: plot-c, label: Plot C, variant: {plot: c}, explanation: Ann saves twice before anybody reads.}
+    - {id: plot-d, label: Plot D, variant: {plot: d}, explanation: Two readers take turns.}

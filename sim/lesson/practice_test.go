@@ -1,0 +1,116 @@
+package lesson
+
+import (
+	"slices"
+	"testing"
+
+	"hearsay/sim/stage"
+)
+
+// A level is won by its solution, but not by doing nothing, by breaking the rules, or with one fault
+// fewer. A level that allows two faults cannot be won by cutting a single link.
+func TestSeedsOfBreakIt(t *testing.T) {
+	for _, l := range all(t) {
+		if l.Kind != "break" {
+			continue
+		}
+		t.Run(l.ID, func(t *testing.T) {
+			t.Parallel()
+			solution := l.Rules.Solution
+			losing := [][]stage.Action{solution[1:], solution[:len(solution)-1], slices.Concat(solution, solution[:1]), {{Do: "net.isolate", Node: 2}}}
+			for from := range l.Nodes {
+				for to := range l.Nodes {
+					if from != to && l.Rules.Faults > 1 {
+						losing = append(losing, []stage.Action{{Do: "net.cut", Node: from, To: &to}})
+					}
+				}
+			}
+			for seed := range *seeds {
+				// Each seed tries the solution, doing nothing, and two of the other attempts in turn.
+				attempts := [][]stage.Action{solution, nil, losing[2*seed%uint64(len(losing))], losing[(2*seed+1)%uint64(len(losing))]}
+				for i, actions := range attempts {
+					if r := play(t, l, stage.Request{Seed: seed + 1, Actions: actions}); r.Verdict.Won != (i == 0) {
+						t.Errorf("%s: %s", r.Commands.Native, r.Verdict.Text)
+					}
+				}
+			}
+		})
+	}
+}
+
+// A task is solved by its solution, and not by the run with which the sandbox starts.
+func TestSeedsOfTasks(t *testing.T) {
+	for _, l := range all(t) {
+		if l.Kind != "sandbox" {
+			continue
+		}
+		t.Run(l.ID, func(t *testing.T) {
+			t.Parallel()
+			if len(l.Tasks) == 0 {
+				t.Error("the sandbox has no task")
+			}
+			for seed := range (*seeds + 9) / 10 {
+				untouched := play(t, l, stage.Request{Seed: seed + 1})
+				for i, task := range l.Tasks {
+					if v := untouched.Tasks[i]; v.Won || v.Text == "" {
+						t.Errorf("%s: the verdict on task %s is %+v, want a reason why it is not solved", untouched.Commands.Native, task.ID, v)
+					}
+					r := play(t, l, stage.Request{Seed: seed + 1, Setting: task.Solution.Setting, Actions: task.Solution.Actions})
+					if !r.Tasks[i].Won {
+						t.Errorf("%s does not solve task %s: %s", r.Commands.Native, task.ID, r.Tasks[i].Text)
+					}
+					checkSpeeds(t, l, r)
+				}
+			}
+		})
+	}
+}
+
+func TestTasksSayWhatIsMissing(t *testing.T) {
+	l := find(t, "sandbox")
+	for _, c := range []struct {
+		task, setting string
+		actions       []stage.Action
+		want          string
+	}{
+		{"sessions", "read-your-writes", nil, "“Time never runs backwards” is not guaranteed."},
+		{"sessions", "causal", []stage.Action{{Do: "proc.crash", Node: 4}}, "“Every request is served” is violated."},
+		{"sticky", "causal", nil, "“Every request is served” still holds."},
+		{"sticky", "causal", []stage.Action{{Do: "proc.crash", Node: 4}}, "This task does not allow proc.crash, only get, list."},
+	} {
+		i := slices.IndexFunc(l.Tasks, func(task stage.Task) bool { return task.ID == c.task })
+		if got := play(t, l, stage.Request{Seed: 1, Setting: c.setting, Actions: c.actions}).Tasks[i]; got.Won || got.Text != c.want {
+			t.Errorf("task %s under %s: got %+v, want %q", c.task, c.setting, got, c.want)
+		}
+	}
+}
+
+// The player sees only the values. They must be enough for the answer, every answer must occur, and
+// none may be right in more than half of the rounds.
+func TestNameTheGuarantee(t *testing.T) {
+	const rounds = 40
+	l := find(t, "name-the-guarantee")
+	counts := make([]int, len(l.Question.Choices))
+	for round := range rounds {
+		r := play(t, l, stage.Request{Seed: uint64(round + 1), Setting: l.Settings[round%len(l.Settings)].ID})
+		latest, seen := "", map[int]string{}
+		fresh, own, forward := true, true, true
+		for _, op := range r.Operations {
+			if op.Do.IsWrite() {
+				latest = op.Value
+				continue
+			}
+			fresh = fresh && op.Value == latest
+			own = own && (op.Person != 0 || op.Value == latest)
+			forward = forward && op.Value >= seen[op.Person]
+			seen[op.Person] = op.Value
+		}
+		if want := slices.Index([]bool{fresh, own && forward, own, forward, true}, true); r.Answer != want {
+			t.Fatalf("%s: the answer is %d, want %d", r.Commands.Native, r.Answer, want)
+		}
+		counts[r.Answer]++
+	}
+	if t.Logf("the answers came %v times", counts); slices.Min(counts) == 0 || slices.Max(counts) > rounds/2 {
+		t.Errorf("want each answer at least once, and at most %d times", rounds/2)
+	}
+}
