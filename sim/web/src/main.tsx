@@ -8,7 +8,7 @@ import "./page.css";
 
 const tabs = [
   ...(has("live") ? [{ name: "Live", ids: ["live"] }] : []),
-  ...(has("lessons") ? [{ name: "Lessons", ids: ["lessons"] }, { name: "Sandbox", ids: ["sandbox", "big-sandbox"] }, { name: "Games", ids: ["break-it", "name-the-guarantee"] }] : []),
+  ...(has("lessons") ? [{ name: "Lessons", ids: ["lessons"] }, { name: "Sandbox", ids: ["sandbox", "big-sandbox"] }, { name: "Games", ids: ["break-it", "break-it-2", "break-it-3", "break-it-4", "name-the-guarantee"] }] : []),
 ];
 
 function App() {

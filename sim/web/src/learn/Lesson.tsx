@@ -1,4 +1,5 @@
 // A lesson has three parts: predict an anomaly and watch it, apply a fix and see its cost, and answer a final question.
+// Some lessons begin with an opening, in which the learner predicts a run without the anomaly.
 
 import { useState } from "preact/hooks";
 import type { Recording } from "../engine";
@@ -10,13 +11,15 @@ import { Log, Stage } from "./Stage";
 
 export function LessonView({ lesson, request, heading, next }: ViewProps) {
   const [plain, fix] = lesson.settings;
+  const { opening } = lesson;
+  const fromStart = !request.setting && !request.check && !request.actions?.length;
   // A link to a question waits for the learner's guess, so that it does not give the answer away.
-  const run = useRun(lesson, request, request.setting === fix.id || request.actions?.length ? "play" : "wait");
-  const part = run.request.check ? "check" : run.request.setting === fix.id ? "fix" : "predict";
+  const run = useRun(lesson, fromStart ? { ...request, setting: opening?.id } : request, request.setting === fix.id || request.actions?.length ? "play" : "wait");
+  const part = run.request.check ? "check" : run.request.setting === fix.id ? "fix" : opening && run.request.setting === opening.id ? "opening" : "predict";
   const [guesses, setGuesses] = useState<Record<string, number | undefined>>({});
   const guess = guesses[part];
   // A link can lead straight to a later part, in which case the story has to be shown there.
-  const [skipped, setSkipped] = useState(part !== "predict");
+  const [skipped, setSkipped] = useState(part === "fix" || part === "check");
   // The lesson's texts no longer apply once the learner has added actions.
   const changed = Boolean(run.request.actions?.length);
 
@@ -27,11 +30,12 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
   function go(to: typeof part) {
     setGuesses({ ...guesses, [to]: undefined });
     if (to !== part) setSkipped(false);
-    run.load({ setting: to === "fix" ? fix.id : undefined, check: to === "check", actions: [] }, to === "fix" ? "play" : "wait");
+    run.load({ setting: { opening: opening?.id, predict: plain.id, fix: fix.id, check: undefined }[to], check: to === "check", actions: [] }, to === "fix" ? "play" : "wait");
   }
-  const choices = <Choices question={part === "check" ? lesson.check! : lesson.question!} guess={guess} answer={run.watched && !changed ? run.recording?.answer : undefined} choose={choose} />;
+  const choices = <Choices question={(part === "check" ? lesson.check : part === "opening" ? opening : lesson.question)!} guess={guess} answer={run.watched && !changed ? run.recording?.answer : undefined} choose={choose} />;
   const intros = {
-    predict: choices,
+    opening: choices,
+    predict: guesses.opening === undefined ? choices : <Next key="predict">{choices}</Next>,
     fix: <Next key="fix"><p class="story">{skipped ? "This run adds a fix to that scene:" : "The same scene again, with a fix:"}</p><p class="fix"><b>{fix.label}</b> <span><small>A programmer uses</small> <code>{fix.code}</code></span></p></Next>,
     check: <Next key="check"><p class="eyebrow">Last question</p>{choices}</Next>,
   };
@@ -40,6 +44,8 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
     const verdict = <Verdict guess={guess} answer={run.recording.answer} />;
     if (changed) return <><p>You have changed the scene.</p><button onClick={() => go(part)}>Back to the lesson</button></>;
     switch (part) {
+      case "opening":
+        return <><p>{verdict}{opening!.explanation}</p><button class="primary" onClick={() => go("predict")}>Change one thing</button></>;
       case "predict":
         return <><p>{verdict}{plain.explanation}</p><button class="primary" onClick={() => go("fix")}>Fix it: {fix.label}</button></>;
       case "fix":
@@ -60,7 +66,7 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
   return (
     <Layout
       run={run}
-      intro={<>{heading}{(skipped || part === "predict") && <p class="story">{lesson.story}</p>}{intros[part]}</>}
+      intro={<>{heading}{(skipped || part === "opening" || part === "predict") && <p class="story">{lesson.story}</p>}{intros[part]}</>}
       stage={<Stage run={run} />}
       result={
         <>
