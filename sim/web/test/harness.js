@@ -4,8 +4,9 @@ import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { createServer } from "node:net";
-import { delimiter, join } from "node:path";
+import { readFile } from "node:fs/promises";
+import { createServer } from "node:http";
+import { delimiter, extname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { after } from "node:test";
 import { promisify } from "node:util";
@@ -37,6 +38,22 @@ export async function open(t, url, { expected, ...options } = {}) {
   });
   await page.goto(url);
   return page;
+}
+
+const types = { ".html": "text/html", ".js": "text/javascript", ".css": "text/css" };
+
+/** Opens the static site in the directory $SITE, served by a plain file server. */
+export async function visit(t, hash = "", options = {}) {
+  const directory = "/some/directory/";
+  const server = createServer(async (request, response) => {
+    const name = request.url.slice(directory.length) || "index.html";
+    const body = await readFile(join(process.env.SITE, name));
+    response.writeHead(200, { "Content-Type": types[extname(name)] ?? "application/octet-stream", "Cache-Control": "no-store" }).end(body);
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const stopServer = () => server.close().closeAllConnections();
+  cleanUp(t, stopServer);
+  return Object.assign(await open(t, `http://127.0.0.1:${server.address().port}${directory}${hash}`, options), { stopServer });
 }
 
 const cleanUps = new WeakMap();

@@ -1,30 +1,14 @@
 // Tests the static site, served by a plain file server.
 
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { mkdtemp, readdir, readFile, rm, stat } from "node:fs/promises";
-import { createServer } from "node:http";
 import { tmpdir } from "node:os";
-import { delimiter, extname, join } from "node:path";
+import { delimiter, join } from "node:path";
 import test from "node:test";
-import { button, cleanUp, exec, field, look, onMap, open, phone, press, root, sees, select } from "./harness.js";
+import { button, cleanUp, exec, field, look, onMap, open, phone, press, root, sees, select, visit } from "./harness.js";
 
 const site = process.env.SITE;
 const lessons = JSON.parse(await readFile(join(site, "lessons.json"))).filter((l) => l.kind === "lesson");
-const types = { ".html": "text/html", ".js": "text/javascript", ".css": "text/css" };
-
-async function visit(t, hash = "", options = {}) {
-  const directory = "/some/directory/";
-  const server = createServer(async (request, response) => {
-    const name = request.url.slice(directory.length) || "index.html";
-    const body = await readFile(join(site, name));
-    response.writeHead(200, { "Content-Type": types[extname(name)] ?? "application/octet-stream", "Cache-Control": "no-store" }).end(body);
-  });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const stopServer = () => server.close().closeAllConnections();
-  cleanUp(t, stopServer);
-  return Object.assign(await open(t, `http://127.0.0.1:${server.address().port}${directory}${hash}`, options), { stopServer });
-}
 
 const clock = (page) => page.locator(".clock").textContent();
 const digest = (page) => page.locator("#digest").textContent();
