@@ -38,6 +38,17 @@ type Status struct {
 	// node had when it was removed from the cluster.
 	RemovedBackups []string          `json:"removed,omitempty"`
 	Events         map[string]uint64 `json:"events"` // counts by name since the node started
+	Traffic        Traffic           `json:"traffic"`
+}
+
+// Traffic has totals since the node started, so the difference between two statuses gives rates and
+// means. The node's metrics have the same figures as histograms.
+type Traffic struct {
+	Requests uint64 `json:"requests"` // completed client requests, including those that failed
+	// ReceivedWrites counts the writes of other nodes, except those that arrived by snapshot or repair.
+	// Propagation is the sum of the times from their timestamps until they were readable at this node.
+	ReceivedWrites uint64  `json:"received_writes"`
+	Propagation    float64 `json:"propagation_seconds"`
 }
 
 // A LatestWrite is the newest write that the node has accepted or received since its start.

@@ -64,6 +64,18 @@ func TestMetricsFollowTheCluster(t *testing.T) {
 	awaitMetric(t, c, "eu-west-1", `fsync_seconds_count`, 3, 1e9)
 	awaitMetric(t, c, "eu-west-1", `peer_behind_writes{peer="us-east-1",peer_id="\w+",peer_region="us-east"}`, 0, 0)
 
+	// The status has the totals of the same histograms.
+	awaitMetric(t, c, "us-east-1", `http_request_duration_seconds_count`, 3, 3)
+	for node, want := range map[string]client.Traffic{"us-east-1": {Requests: 3}, "eu-west-1": {ReceivedWrites: 4}} {
+		status, err := client.NewAdmin(c.URL() + client.NodesPath + node).Status(t.Context())
+		if got := status.Traffic; err != nil || got.Requests != want.Requests || got.ReceivedWrites != want.ReceivedWrites {
+			t.Errorf("the traffic of %s is %+v, %v; want the counts of %+v", node, got, err, want)
+		}
+		if sum := status.Traffic.Propagation; want.ReceivedWrites > 0 {
+			awaitMetric(t, c, node, `write_visibility_seconds_sum`, sum-1e-9, sum+1e-9)
+		}
+	}
+
 	// Scrapes go on while the node is stuck in a commit.
 	inject(fault.DiskStall{}, "us-east-1")
 	written := make(chan error)

@@ -2,6 +2,7 @@ package server
 
 import (
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/node"
+	"hearsay/node/client"
 	"hearsay/node/server/api"
 )
 
@@ -50,6 +52,7 @@ type metrics struct {
 	requests   *prometheus.HistogramVec
 	writes     [node.AckAll + 1]prometheus.Counter // by the level that was reached
 	visibility *visibility
+	responses  atomic.Uint64 // the total count of requests, for the status
 }
 
 func newMetrics(s *Server) *metrics {
@@ -97,6 +100,7 @@ func (m *metrics) addStep(inputs int, took time.Duration) {
 func (m *metrics) addSync(took time.Duration) { m.syncs.Observe(took.Seconds()) }
 
 func (m *metrics) addRequest(a api.Answered, took time.Duration) {
+	m.responses.Add(1)
 	m.requests.WithLabelValues(a.API, a.Method, strconv.Itoa(a.Status)).Observe(took.Seconds())
 }
 
@@ -108,12 +112,21 @@ func (m *metrics) addWrites(acknowledged []node.Reply) {
 	}
 }
 
+func (m *metrics) traffic() client.Traffic {
+	writes, seconds := m.visibility.totals()
+	return client.Traffic{Requests: m.responses.Load(), ReceivedWrites: writes, Propagation: seconds}
+}
+
 // visibility measures how long the writes of other nodes take to become readable
-// on this node. Only the loop may call its methods.
+// on this node. Only the loop may call add and published.
 type visibility struct {
 	histograms *prometheus.HistogramVec
 	byRegion   map[string]prometheus.Observer
 	arrived    []arrivedWrite // the arrivals of the current step
+
+	mu      sync.Mutex
+	writes  uint64  // the count of all histograms together
+	seconds float64 // their sum
 }
 
 type arrivedWrite struct {
@@ -157,8 +170,18 @@ func (v *visibility) add(a node.Arrival, region string) {
 // published records that the writes of the current step became readable at the
 // given wall time.
 func (v *visibility) published(wall int64) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
 	for _, w := range v.arrived {
-		w.histogram.Observe(time.Duration(max(wall-w.written, 0)).Seconds()) // the writer's clock may be ahead
+		seconds := time.Duration(max(wall-w.written, 0)).Seconds() // the writer's clock may be ahead
+		w.histogram.Observe(seconds)
+		v.writes, v.seconds = v.writes+1, v.seconds+seconds
 	}
 	v.arrived = v.arrived[:0]
+}
+
+func (v *visibility) totals() (writes uint64, seconds float64) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.writes, v.seconds
 }

@@ -167,8 +167,9 @@ func (s *Server) statusInMemory(v *kv.View) client.Status {
 			s.loop.inbox.status("clients", &s.loop.inbox.clients),
 			s.loop.inbox.status("peers", &s.loop.inbox.peers),
 		},
-		Disk:   s.diskStatus(),
-		Events: s.status.counts.snapshot(),
+		Disk:    s.diskStatus(),
+		Events:  s.status.counts.snapshot(),
+		Traffic: s.metrics.traffic(),
 	}
 }
 
