@@ -11,3 +11,6 @@ export function duration(ms: number): string {
 }
 
 export const messageOf = (error: unknown) => (error instanceof Error ? error.message : String(error));
+
+/** Joins names, as in "a, b and c". */
+export const list = (names: string[]) => new Intl.ListFormat("en-GB").format(names);

@@ -27,7 +27,7 @@ test("a partition shows two values, and then a lost update", async (t) => {
   await sees(page, "4 links partitioned");
   await put(page, "Virginia", "book");
   await sees(page, "2 of 3 nodes have it, waiting for eu-west-1");
-  await sees(card(page, "Regions and nodes"), /1 behind, ≤\s[\d.]+\ss stale, lacks \d writes? made at us-east-1/);
+  await card(page, "Nodes").getByRole("row", { name: /^eu-west-1 Ireland cut off ready ≤\s[\d.]+\ss 1 .*lacks \d writes? made at us-east-1/ }).waitFor();
   await put(page, "Ireland", "lamp");
   await sees(onMap(page, "Ireland"), "lamp");
   await sees(onMap(page, "Tokyo"), "book");
@@ -39,6 +39,9 @@ test("a partition shows two values, and then a lost update", async (t) => {
   await press(page, "Heal Ireland");
   await sees(page, "All 3 nodes had it");
   await sees(card(page, "Lost updates"), "page / hello: book lost to lamp");
+  for (const event of [/^Injected: net.cut from/, "Ireland is cut off.", /^Healed: /, "All regions can reach each other again.", /^A concurrent write overwrote an update at/]) {
+    await sees(card(page, "Events"), event);
+  }
   const colourIn = (scope) => scope.getByText("lamp", { exact: true }).evaluate((e) => e.style.background);
   assert.equal(await colourIn(card(page, "Lost updates")), await colourIn(onMap(page, "Ireland")));
   await page.setViewportSize(phone.viewport);
@@ -68,6 +71,34 @@ test("the web UI follows the latest write, and names its namespace", async (t) =
   await sees(page, "“yours” in carts");
 });
 
+test("the charts count the requests, and show how long writes take to arrive", async (t) => {
+  const cluster = await dev(t, 2);
+  const page = await open(t, cluster.page);
+  // The arrow keys step through a chart's samples, and the tooltip has the value of each region.
+  async function samples(name) {
+    const chart = page.getByRole("img", { name, exact: true });
+    const seen = new Map();
+    for (let when; when !== "now"; ) {
+      await chart.press("ArrowRight");
+      const [title, , virginia, , ireland] = await page.locator(".tip :is(b, span)").allTextContents();
+      seen.set((when = title), { virginia, ireland });
+    }
+    return [...seen.values()];
+  }
+  const rate = page.getByRole("row", { name: /^us-east-1/ }).getByRole("cell").nth(4);
+  await sees(rate, /^0$/);
+  const write = () => fetch(`${cluster.regions[0].nodes[0].api}/k`, { method: "PUT", body: "v", headers: { "X-KV-Namespace": "notes", "Hearsay-Write": "all" } });
+  for (let i = 0; i < 1000 && !(parseFloat(await rate.textContent()) > 0); i++) await write();
+  await sees(rate, /^0$/);
+  const requests = await samples("Request rate");
+  assert(requests.some((s) => parseFloat(s.virginia) > 0) && !requests.some((s) => parseFloat(s.ireland) > 0), JSON.stringify(requests));
+  // No write can cross the Atlantic in less than the emulated delay of 35 ms.
+  const times = await samples("Propagation time");
+  const arrivals = times.map((s) => s.ireland).filter((text) => text !== "–");
+  assert(arrivals.length > 0 && arrivals.every((text) => parseFloat(text) >= 30 || / s$/.test(text)) && times.every((s) => s.virginia === "–"), JSON.stringify(times));
+  await look(page, "live-charts");
+});
+
 test("a partition is named, and is not green", async (t) => {
   const cluster = await start(t, "dev", "--listen", anyPort, "--regions", 3, "--nodes-per-region", 1, "--propagation-bound", "5s");
   const page = await open(t, cluster.page);
@@ -78,6 +109,10 @@ test("a partition is named, and is not green", async (t) => {
   await sees(page, /eu-west-1 and us-east-1 have not reached region ap-northeast for about \d+\ss\./);
   await sees(page, /^ap-northeast-1 has not reached region eu-west .* not a majority/);
   await sees(page, /The propagation bound of 5\ss is exceeded/);
+  await sees(onMap(page, "Tokyo"), "cut off");
+  assert.equal(await page.locator(".map .cut-off").count(), 1);
+  await sees(page.getByRole("row", { name: /^us-east-1/ }), /has no news from Tokyo($|;)/);
+  await sees(card(page, "Events"), /^The propagation bound was exceeded at/);
   await look(page, "live-isolated");
   await press(page, "Heal all");
   await healthy();
@@ -93,12 +128,19 @@ test("faults and the profile can be changed", async (t) => {
   await sees(page, "5 links partitioned");
   await press(page, /^Partition from Ireland to Virginia/);
   await sees(page, "1 link partitioned");
+  await sees(page, "Virginia → Tokyo is down in that direction only.");
+  assert.equal(await page.locator(".cut-off").count(), 0, "writes take the detour through Ireland");
+  await press(page, /^Partition from Ireland to Tokyo/);
+  await sees(page, "Tokyo can send, but cannot receive.");
+  await sees(onMap(page, "Tokyo"), "cannot receive");
+  await look(page, "live-one-way");
   await press(page, "Heal all");
   await sees(page, "no partitions");
 
   await press(page, "Inject");
   await press(page, "Heal us-east-1-disk-slow");
-  await page.getByText("disk.slow on us-east-1").waitFor({ state: "detached" });
+  await card(page, "Inject and heal faults").getByText("disk.slow on us-east-1").waitFor({ state: "detached" });
+  await sees(card(page, "Events"), "Healed: disk.slow on us-east-1.");
 
   await select(page, "Profile", "workers-kv");
   await sees(page, "caches each read");

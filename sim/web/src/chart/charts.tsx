@@ -191,13 +191,25 @@ export const sinceAcknowledgement = (to: number) => timeAxis(to, "time since the
 
 export const formatLatency = (seconds: number) => (seconds <= shortestTime ? "0" : time(seconds));
 
-export function LineChart({ label, height = 250, x: xAxis, y: yAxis, series, steps }: { label: string; height?: number; x: Axis; y: Axis; series: Series[]; steps?: boolean }) {
+interface LineChartProps {
+  label: string;
+  height?: number;
+  x: Axis;
+  y: Axis;
+  series: Series[];
+  steps?: boolean;
+  /** Leaves out the names at the ends of the lines, for charts that share a Legend. */
+  unlabelled?: boolean;
+}
+
+export function LineChart({ label, height = 250, x: xAxis, y: yAxis, series, steps, unlabelled }: LineChartProps) {
   const scale = (axis: Axis, start: number, end: number) => (axis.log ? logarithmic : linear)(axis.from, axis.to, start, end);
   const describe = (axis: Axis, value: number) => (axis.describe ?? axis.format)(value);
-  const labelWidth = Math.max(0, ...series.map((s) => s.name?.length ?? 0)) * charWidth + 12;
+  const labelled = unlabelled ? [] : series;
+  const labelWidth = Math.max(0, ...labelled.map((s) => s.name?.length ?? 0)) * charWidth + 12;
   const stops = [...new Set(series.flatMap((s) => s.points.map(([at]) => at)))].sort((a, b) => a - b);
   function draw(width: number) {
-    const box = { left: 50, right: width - labelWidth, top: yAxis.label ? 28 : 10, bottom: height - 36 };
+    const box = { left: 50, right: width - labelWidth, top: yAxis.label ? 28 : 10, bottom: height - (xAxis.label ? 36 : 20) };
     const x = scale(xAxis, box.left, box.right), y = scale(yAxis, box.bottom, box.top);
     function read(at: number): Reading | undefined {
       const distance = (p: Point) => Math.abs(x(p[0]) - x(at));
@@ -212,7 +224,7 @@ export function LineChart({ label, height = 250, x: xAxis, y: yAxis, series, ste
         <Ticks box={box} x={x} format={xAxis.format} />
         <text x={box.right} y={box.bottom + 32} text-anchor="end">{xAxis.label}</text>
         {series.map((s) => <Line series={s} {...{ x, y, steps }} />)}
-        <EndLabels {...{ box, series, x, y }} />
+        <EndLabels series={labelled} {...{ box, x, y }} />
       </Plot>
     );
   }

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { Card, Form, Scroll, Select } from "../controls";
 import { has } from "../features";
 import { city } from "../map/places";
-import { faults, send, type Change } from "./api";
+import { describeFault, faults, send, type Change } from "./api";
 import { isCut, linkOf, type Cluster, type Link } from "./cluster";
 
 const nodeFaults = [
@@ -39,7 +39,7 @@ export function Chaos({ cluster, change }: { cluster: Cluster; change: Change })
       </Form>
       {cluster.faults.filter((f) => !inTable.has(f.id)).map((f) => (
         <p key={f.id} class="spread bad">
-          {f.do} {f.groups ? `between ${f.groups.map((names) => `(${names})`).join(" and ")}` : f.on ? `on ${f.on}` : `from ${f.from ?? "all"} to ${f.to ?? "all"}`}
+          {describeFault(f)}
           <button class="small" aria-label={`Heal ${f.id}`} onClick={() => change(() => heal([f.id]))}>Heal</button>
         </p>
       ))}

@@ -6,7 +6,6 @@ import { useLoad } from "../hooks";
 import { get, kv, send, type Change, type Key } from "./api";
 import { reachable, type Cluster } from "./cluster";
 
-const poll = 2000; // ms
 const keysPerPage = 30;
 const maxEditable = 64 << 10; // bytes
 
@@ -23,11 +22,13 @@ export function Data({ cluster, ...props }: Props & { cluster: Cluster }) {
   const [name, setName] = useState("");
   const node = nodes.find((n) => n.name === name) ?? nodes.at(0);
   const path = `${node?.admin}${kv}/namespaces`;
+  // The namespaces are reloaded only when the node has new writes, because polling would show in the request rate of an idle cluster.
+  const writes = JSON.stringify(node?.status?.version_vector);
   // After a change, keys are listed only once the namespaces have been reloaded, because the change may have deleted their namespace.
   const { value: { all, changes } = { all: [], changes: 0 }, error } = useLoad(async () => ({
     all: node ? (await get<{ result: Namespace[] }>(`${path}?order=title&per_page=1000`)).result : [],
     changes: props.changes,
-  }), [path, props.changes], poll);
+  }), [path, props.changes, writes]);
   const [chosen, choose] = useState("");
   const namespace = all.find((n) => n.title === chosen) ?? all.at(0);
 
@@ -39,9 +40,9 @@ export function Data({ cluster, ...props }: Props & { cluster: Cluster }) {
     if (confirm(`Delete “${title}” with all its keys, in every region?`)) props.change(() => send("DELETE", `${path}/${id}`));
   }
 
-  if (!node) return <Card title="Namespaces and keys"><p class="empty">No node is ready.</p></Card>;
+  if (!node) return <Card title="Namespaces and keys" class="full"><p class="empty">No node is ready.</p></Card>;
   return (
-    <Card title="Namespaces and keys">
+    <Card title="Namespaces and keys" class="full">
       <div class="row">
         {nodes.length > 1 && <Select label="At node" options={nodes.map((n) => n.name)} value={node.name} set={setName} />}
         {namespace && <Select label="Namespace" options={all.map((n) => n.title)} value={namespace.title} set={choose} />}

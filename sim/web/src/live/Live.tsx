@@ -6,14 +6,18 @@ import { has } from "../features";
 import { messageOf, plural } from "../format";
 import { useLoad } from "../hooks";
 import { kv, send, type Change, type Key } from "./api";
+import { Activity, EventLog } from "./Activity";
 import { Chaos } from "./Chaos";
 import { fetchCluster, isCut, isDown, reachable, type Cluster } from "./cluster";
 import { Copies, fetchCopies } from "./Copies";
 import { Data } from "./Data";
+import { observe } from "./history";
 import { LiveMap } from "./LiveMap";
 import { Lost } from "./Lost";
 import { Nodes } from "./Nodes";
+import { describePartitions } from "./partition";
 import { Put } from "./Put";
+import "./live.css";
 
 const poll = 500; // ms
 
@@ -40,7 +44,7 @@ export function Live() {
   const { value, error } = useLoad(async () => {
     const cluster = await fetchCluster();
     const subject = subjectOf(cluster, choice);
-    return { cluster, copies: await fetchCopies(cluster, subject), subject };
+    return { cluster, history: observe(cluster), copies: await fetchCopies(cluster, subject), subject };
   }, [choice, changes], poll);
 
   const reload = () => setChanges((n) => n + 1);
@@ -50,7 +54,7 @@ export function Live() {
   };
 
   if (!value) return <p class="loading" role="status">{error ? `No response from the cluster: ${error}` : "Connecting to the cluster …"}</p>;
-  const { cluster, copies, subject } = value;
+  const { cluster, history, copies, subject } = value;
   const silent = error && `No response since ${cluster.seen.toLocaleTimeString()}. This is the state at that time. Check that hearsay is running.`;
   const troubled = silent || cluster.nodes.some(isDown) || cluster.missing.length > 0 || cluster.links.some(isCut) || cluster.problems.length > 0;
   const watch = (pinned: boolean) => (key: Key) => choose({ key, pinned, latest: cluster.latest?.version });
@@ -60,6 +64,7 @@ export function Live() {
         <div>
           <h1>{has("cluster") ? "Your cluster, live" : `The cluster, as node ${cluster.nodes[0].name} sees it`}</h1>
           <p id="state" role="status" class={troubled ? "bad" : ""}>{silent || summary(cluster)}</p>
+          {!silent && describePartitions(cluster).map((text) => <p class="bad">{text}</p>)}
           {!silent && cluster.problems.map((text) => <p class="note bad">{text}</p>)}
         </div>
         {cluster.profile && (
@@ -73,11 +78,13 @@ export function Live() {
       <div class="dashboard" inert={Boolean(silent)}>
         {has("cluster") && <Put cluster={cluster} watch={watch(false)} written={reload} />}
         <LiveMap key={JSON.stringify(subject)} cluster={cluster} copies={copies} subject={subject} />
+        <Activity cluster={cluster} history={history} />
         {subject && <Copies key={`copies ${JSON.stringify(subject)}`} cluster={cluster} copies={copies} subject={subject} follow={choice?.pinned ? () => choose(undefined) : undefined} />}
         {has("chaos") && <Chaos cluster={cluster} change={change} />}
-        <Data cluster={cluster} changes={changes} change={change} watch={watch(true)} />
+        <Nodes cluster={cluster} history={history} />
+        <EventLog history={history} />
         <Lost cluster={cluster} />
-        <Nodes cluster={cluster} />
+        <Data cluster={cluster} changes={changes} change={change} watch={watch(true)} />
       </div>
     </>
   );

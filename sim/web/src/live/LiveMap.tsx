@@ -38,7 +38,8 @@ export function LiveMap({ cluster, copies, subject }: { cluster: Cluster; copies
   }
   function label(region: string) {
     const nodes = nodesOf(cluster, region);
-    return <><div class="copies">{nodes.map(chip)}</div><small>{staleness(...nodes.map((n) => n.staleness))}</small></>;
+    const cutOff = cluster.cutOff.get(region);
+    return <>{cutOff && <b class="cut-off">{cutOff}</b>}<div class="copies">{nodes.map(chip)}</div><small>{staleness(...nodes.map((n) => n.staleness))}</small></>;
   }
   return (
     <WorldMap regions={cluster.regions} label={label} cuts={cluster.links.filter(isCut).filter(onMap)} flights={flying.map((a) => ({ ...a, share: (now - a.start) / a.ms }))}>

@@ -47,9 +47,14 @@ export interface Status {
   version_vector: { node: string; incarnation: string; seq: number }[] | null;
   peers: Peer[] | null;
   events: Record<string, number>;
+  started: string;
+  traffic: Traffic;
 }
 
-export interface Member { id: string; name: string; region: string; unreachable_seconds?: number }
+/** Totals since a node started. */
+export interface Traffic { requests: number; received_writes: number; propagation_seconds: number }
+
+export interface Member { id: string; name: string; region: string; age_seconds: number | null; unreachable_seconds?: number }
 
 /** Comparing two versions as strings orders them by age. */
 export interface LatestWrite extends Key { version: string }
@@ -77,4 +82,9 @@ export interface Fault { id: string; do: string; from?: string[]; to?: string[];
 export function excerpt({ bytes, begins }: Excerpt): string {
   if (begins === "") return `${bytes} bytes`;
   return new TextEncoder().encode(begins).length < bytes ? `${begins}…` : begins;
+}
+
+export function describeFault(f: Fault): string {
+  if (f.groups) return `${f.do} between ${f.groups.map((names) => `(${names})`).join(" and ")}`;
+  return f.on ? `${f.do} on ${f.on}` : `${f.do} from ${f.from ?? "all"} to ${f.to ?? "all"}`;
 }

@@ -3,7 +3,8 @@
 import { has } from "../features";
 import { duration, plural } from "../format";
 import { faults, get, type Fault, type LatestWrite, type Peer, type Status } from "./api";
-import { findProblems } from "./problems";
+import { findCutOff, type CutOff } from "./partition";
+import { findProblems, unreachableRegions, waitsFor } from "./problems";
 
 export interface Node {
   name: string;
@@ -17,7 +18,11 @@ export interface Node {
   staleness: number | null;
   /** The number of writes that the node is known to be missing. */
   behind: number;
+  /** The regions, or single nodes, whose silence makes this node stale. */
+  waitsFor: string[];
   details: string[];
+  /** The node's own status, if the UI can reach it. */
+  status?: Status;
 }
 
 export interface Link { from: string; to: string; ms: number; cutBy: string[] }
@@ -26,6 +31,8 @@ export interface Cluster {
   regions: string[];
   nodes: Node[];
   links: Link[];
+  /** The regions that a partition separates from the rest of the cluster. */
+  cutOff: Map<string, CutOff>;
   /** Members that are not running, or that the node has not heard from. */
   missing: string[];
   /** Sentences about partitions and the propagation bound. */
@@ -43,7 +50,12 @@ export async function fetchCluster(): Promise<Cluster> {
     has("cluster") ? fetchAll() : fetchOne(),
     has("chaos") ? get<{ faults: Fault[] }>(faults) : { faults: [] },
   ]);
-  return { ...view, faults: chaos.faults, regions: [...new Set(view.nodes.map((n) => n.region))], seen: new Date() };
+  const regions = [...new Set(view.nodes.map((n) => n.region))];
+  const sizes = new Map(view.nodes.filter((n) => n.state !== "left").map((n, _, all) => [n.region, all.filter((other) => other.region === n.region).length]));
+  // A single node knows only which regions it cannot reach, so it assumes that those can reach each other.
+  const lost = has("cluster") ? [] : unreachableRegions(view.nodes[0].status!);
+  const blocked = (from: string, to: string) => lost.includes(from) !== lost.includes(to) || view.links.some((l) => l.from === from && l.to === to && isCut(l));
+  return { ...view, faults: chaos.faults, regions, cutOff: findCutOff(sizes, blocked), seen: new Date() };
 }
 
 // This mirrors pageCluster in cmd/hearsay.
@@ -76,7 +88,7 @@ async function fetchOne() {
   const self: Node = { ...fromStatus(status, [status]), admin: "", behind: Math.max(0, ...peers.map((p) => p.ahead ?? 0)) };
   return {
     nodes: [self, ...peers.map(fromPeer)],
-    links: [],
+    links: [] as Link[],
     missing: (status.freshness.members ?? []).filter((m) => !known.has(m.id)).map((m) => m.name || m.id),
     problems: findProblems([status]),
     latest: status.latest_write,
@@ -96,6 +108,8 @@ function fromStatus(status: Status, all: Status[]): Node {
     state: status.state === "removed" ? "left" : status.not_ready ? "not ready" : "ready",
     staleness: status.freshness.staleness_seconds,
     behind: lag.reduce((sum, l) => sum + l.writes, 0),
+    waitsFor: waitsFor(status),
+    status,
     details: status.not_ready ? [status.not_ready.replace(/^not ready: /, "")] : details,
   };
 }
@@ -107,6 +121,7 @@ const fromPeer = (peer: Peer): Node => ({
   state: peer.connected ? "connected" : "not connected",
   staleness: peer.connected ? peer.staleness_seconds : null,
   behind: peer.behind ?? 0,
+  waitsFor: [],
   details: [peer.trouble ?? "according to its last report"],
 });
 
@@ -133,7 +148,9 @@ export const linkOf = (cluster: Cluster, from: string, to: string) => cluster.li
 /** Describes the largest of the given staleness values. It rounds up, because staleness must never be understated. */
 export function staleness(...seconds: (number | null)[]): string {
   const worst = Math.max(...seconds.map((s) => s ?? NaN));
-  return Number.isNaN(worst) ? "staleness unknown" : `≤\u00a0${(Math.ceil(10 * worst) / 10).toFixed(1)}\u00a0s stale`;
+  return Number.isNaN(worst) ? "staleness unknown" : `${atMost(worst)} stale`;
 }
+
+export const atMost = (seconds: number) => `≤\u00a0${(Math.ceil(10 * seconds) / 10).toFixed(1)}\u00a0s`;
 
 export const between = (earlier: string, later: string) => duration(Math.max(0, Date.parse(later) - Date.parse(earlier)));

@@ -1,11 +1,12 @@
 // Detects problems that affect the whole cluster, as `hearsay cluster status` does.
 
+import { list } from "../format";
+import { city } from "../map/places";
 import type { Member, Status } from "./api";
 
 /** An upper bound, in seconds, on how long writes take in a healthy cluster. A longer delay is the first sign of a partition. */
 const usualDelay = 5;
 
-const list = (names: string[]) => new Intl.ListFormat("en-GB").format(names);
 const membersOf = (status: Status) => status.freshness.members ?? [];
 const isUnreachable = (member: Member) => member.unreachable_seconds !== undefined;
 
@@ -40,4 +41,19 @@ function describeBound(running: Status[], partitioned: boolean): string[] {
   if (!exceeded && !partitioned && worst <= usualDelay) return [];
   const bound = `The propagation bound of ${running[0].freshness.bound_seconds}\u00a0s is ${exceeded ? "exceeded" : "not exceeded so far"}`;
   return [`${bound}: reads may miss writes from the last ${Math.ceil(worst)}\u00a0s.`];
+}
+
+/** Returns the regions in which every member passes a test. */
+function wholeRegions(status: Status, test: (member: Member) => boolean): string[] {
+  const members = membersOf(status);
+  return [...new Set(members.map((m) => m.region))].filter((region) => members.every((m) => m.region !== region || test(m)));
+}
+
+export const unreachableRegions = (status: Status) => wholeRegions(status, isUnreachable);
+
+/** Names the members from which a node has had no news for unusually long. If that applies to a whole region, it names the region. */
+export function waitsFor(status: Status): string[] {
+  const isLate = (m: Member) => m.id !== status.id && (m.age_seconds ?? 0) - status.freshness.max_skew_seconds > usualDelay;
+  const regions = wholeRegions(status, isLate);
+  return [...regions.map(city), ...membersOf(status).filter((m) => isLate(m) && !regions.includes(m.region)).map((m) => m.name || m.id)];
 }

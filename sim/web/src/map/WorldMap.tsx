@@ -115,6 +115,14 @@ function draw(pen: CanvasRenderingContext2D, pins: Map<string, Point>, anchors: 
     pen.stroke();
     pen.restore();
   }
+  function arrowhead(from: Point, to: Point) {
+    pen.save();
+    pen.translate(to.x, to.y);
+    pen.rotate(Math.atan2(to.y - from.y, to.x - from.x));
+    pen.fillStyle = pen.strokeStyle;
+    pen.fill(new Path2D("M-9 0l-13 -7v14z"));
+    pen.restore();
+  }
   function cross({ x, y }: Point) {
     pen.lineWidth = 2.5;
     pen.stroke(new Path2D(`M${x - 5} ${y - 5}l10 10m0 -10l-10 10`));
@@ -122,8 +130,11 @@ function draw(pen: CanvasRenderingContext2D, pins: Map<string, Point>, anchors: 
 
   pen.strokeStyle = red;
   for (const cut of cuts) {
-    trail(cut, 1, [3, 5]);
-    cross(at(cut, 0.5));
+    const oneWay = !cuts.some((back) => back.from === cut.to && back.to === cut.from);
+    trail(cut, oneWay ? 0.55 : 1, [3, 5]);
+    cross(at(cut, oneWay ? 0.55 : 0.5));
+    // An arrow points at the cross from the side whose messages are lost.
+    if (oneWay) arrowhead(at(cut, 0.5), at(cut, 0.55));
   }
   // Only the leading message on each link gets a trail.
   const moving = flights.filter((f) => f.fading === undefined);
