@@ -182,6 +182,11 @@ var mayImport = map[string]importRule{
 		internal: []string{"cmd/internal/calibrate", "cmd/internal/containers", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server", "node/wan", "sim", "sim/explain", "sim/explore", "sim/consistency", "sim/web", "sim/plan", "sim/report", "sim/scenario", "sim/shrink", "sim/trace", "sim/lesson", "sim/stage", "node/certs", "node/client", "node/nodetest", "node/version", "cmd/internal/daemon", "cmd/internal/operate", "node/server/auth", "cmd/internal/command", "cmd/internal/proxy", "sim/application"},
 		external: []string{cobra, pflag, progressbar, zap},
 	},
+	// A module of its own, which uses hearsay only as a program.
+	"cmd/internal/benchreport": {
+		external: []string{"github.com/nats-io/nats.go", "github.com/redis/go-redis/v9", "go.etcd.io/etcd/client/v3", "golang.org/x/text", "gonum.org/v1/plot", zap},
+	},
+
 	"cmd/internal/e2e": {}, // tests alone
 
 	"cmd/internal/lint": {}, // these tests

@@ -1,0 +1,131 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"time"
+)
+
+// patience is how long a server may take to start, to settle, or to show a write.
+const patience = time.Minute
+
+// A group is a set of server processes and their clients, with a temporary directory for their data.
+type group struct {
+	ctx     context.Context
+	dir     string
+	cleanUp []func()
+}
+
+// withGroup calls f with an empty group, and then kills the group's processes. It removes their
+// directory unless f has failed, in which case the logs in that directory may explain why.
+func withGroup[T any](ctx context.Context, f func(*group) (T, error)) (value T, err error) {
+	g := &group{ctx: ctx}
+	if g.dir, err = os.MkdirTemp("", "bench-report-"); err != nil {
+		return value, err
+	}
+	value, err = f(g)
+	for i := len(g.cleanUp) - 1; i >= 0; i-- {
+		g.cleanUp[i]()
+	}
+	if err != nil && ctx.Err() == nil {
+		return value, fmt.Errorf("%w (the servers' logs are in %s)", err, g.dir)
+	}
+	return value, errors.Join(err, os.RemoveAll(g.dir))
+}
+
+func (g *group) atEnd(f func()) { g.cleanUp = append(g.cleanUp, f) }
+
+// start starts a server in a new directory of the given name, and returns its process id.
+func (g *group) start(name, program string, args ...string) (int, error) {
+	dir := filepath.Join(g.dir, name)
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		return 0, err
+	}
+	log, err := os.Create(dir + ".log")
+	if err != nil {
+		return 0, err
+	}
+	defer log.Close()
+	cmd := exec.Command(program, args...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, log, log
+	if err := cmd.Start(); err != nil {
+		return 0, err
+	}
+	g.atEnd(func() {
+		_ = cmd.Process.Kill() // fails only if the server has exited, which its clients report
+		_ = cmd.Wait()
+	})
+	return cmd.Process.Pid, nil
+}
+
+// run runs a program to its end, and returns its output.
+func (g *group) run(program string, args ...string) (string, *os.ProcessState, error) {
+	cmd := exec.CommandContext(g.ctx, program, args...)
+	cmd.Dir = g.dir
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		return "", nil, fmt.Errorf("%s: %w\n%s", filepath.Base(program), err, out)
+	}
+	return string(out), cmd.ProcessState, nil
+}
+
+func (g *group) sleep(d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-g.ctx.Done():
+		return g.ctx.Err()
+	}
+}
+
+// await calls try until it succeeds. When its patience runs out, it returns try's last error.
+func (g *group) await(try func() error) error {
+	for deadline := time.Now().Add(patience); ; {
+		if err := try(); err == nil || time.Now().After(deadline) {
+			return err
+		}
+		if err := g.sleep(50 * time.Millisecond); err != nil {
+			return err
+		}
+	}
+}
+
+// lastPort is the port that freeAddress has tried last. The ports are below the kernel's ephemeral range,
+// so that no outgoing connection takes one before its server has started.
+var lastPort = 20000
+
+// freeAddress returns a loopback address that is free now.
+func freeAddress() string {
+	for range 1000 {
+		lastPort = 20000 + (lastPort+1)%10000
+		if l, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", lastPort)); err == nil {
+			l.Close()
+			break
+		}
+	}
+	return fmt.Sprint("127.0.0.1:", lastPort) // if none was free, the server reports why
+}
+
+func freeAddresses(n int) []string {
+	all := make([]string, n)
+	for i := range all {
+		all[i] = freeAddress()
+	}
+	return all
+}
+
+// awaitListener waits until a server accepts connections at address.
+func (g *group) awaitListener(address string) error {
+	return g.await(func() error {
+		conn, err := net.Dial("tcp", address)
+		if err != nil {
+			return err
+		}
+		return conn.Close()
+	})
+}

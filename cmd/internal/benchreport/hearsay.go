@@ -1,0 +1,88 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+)
+
+const (
+	valueBytes = 256
+	namespace  = "bench"
+	namespaces = "/client/v4/accounts/bench/storage/kv/namespaces"
+)
+
+// A node is a running hearsay node. It implements replica with the protocol of Workers' KV binding.
+type node struct {
+	api         string // the URL of the client port
+	pid         int
+	namespaceID string
+}
+
+// startHearsay starts a cluster of n nodes in one region, and creates the namespace.
+func startHearsay(g *group, b build, n int) ([]*node, error) {
+	peers, admins := freeAddresses(n), freeAddresses(n)
+	nodes := make([]*node, n)
+	for i := range nodes {
+		name, api := fmt.Sprint(b.name, "-", i), freeAddress()
+		pid, err := g.start(name, b.program("hearsay"), "node", "--cluster", b.name, "--region", "here", "--name", name, "--data", ".",
+			"--api", api, "--peer", peers[i], "--admin", admins[i], "--monitor", freeAddress(), "--join", strings.Join(peers, ","), "--ballast", "0")
+		if err != nil {
+			return nil, err
+		}
+		nodes[i] = &node{api: "http://" + api, pid: pid}
+	}
+	for _, args := range [][]string{{"cluster", "init", "--admin", admins[0]}, {"cluster", "ready", "--admin", strings.Join(admins, ",")}} {
+		if _, _, err := g.run(b.program("hearsay"), append(args, "--wait", patience.String())...); err != nil {
+			return nil, err
+		}
+	}
+	body, _, err := request("POST", nodes[0].api+namespaces, []byte(`{"title": "`+namespace+`"}`), "Hearsay-Write", "all", "Content-Type", "application/json")
+	if err != nil {
+		return nil, err
+	}
+	var created struct{ Result struct{ ID string } }
+	if err := json.Unmarshal(body, &created); err != nil {
+		return nil, fmt.Errorf("create a namespace: %w", err)
+	}
+	for _, n := range nodes {
+		n.namespaceID = created.Result.ID
+	}
+	return nodes, nil
+}
+
+var client = &http.Client{Timeout: patience}
+
+// A statusError is a response whose status is not 200.
+type statusError struct {
+	code int
+	body []byte
+}
+
+func (e *statusError) Error() string { return fmt.Sprintf("status %d: %s", e.code, e.body) }
+
+// request sends a request with the given header names and values, and returns the response.
+func request(method, url string, body []byte, header ...string) ([]byte, http.Header, error) {
+	req, err := http.NewRequest(method, url, bytes.NewReader(body))
+	if err != nil {
+		return nil, nil, err
+	}
+	for i := 0; i < len(header); i += 2 {
+		req.Header.Set(header[i], header[i+1])
+	}
+	resp, err := client.Do(req)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer resp.Body.Close()
+	if body, err = io.ReadAll(resp.Body); err == nil && resp.StatusCode != http.StatusOK {
+		err = &statusError{resp.StatusCode, body}
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("%s %s: %w", method, url, err)
+	}
+	return body, resp.Header, nil
+}

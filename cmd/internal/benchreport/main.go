@@ -1,0 +1,99 @@
+// Command benchreport is the program behind `make bench-report`. It compares a build of hearsay with
+// an earlier build, with a bare net/http handler, and with Redis, NATS and etcd. It prints one table,
+// and draws how the costs grow with the number of keys, writers and nodes.
+//
+// The speed of a shared machine drifts, so the sides of a comparison take turns, and a ratio is the
+// median of the ratios within each round. Start at the list of experiments below.
+//
+// The command is a module of its own, which keeps the other stores out of hearsay's dependencies. It
+// uses hearsay only through its command line and HTTP, so it can measure any revision. It needs Linux,
+// with wrk, redis-server, nats-server and etcd in PATH.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"log"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+)
+
+// experiments has the measurements by name. Each is in the file of that name.
+var experiments = map[string]func(*bench, context.Context) error{
+	"reads":      (*bench).reads,
+	"writes":     (*bench).writes,
+	"visibility": (*bench).visibility,
+	"idle":       (*bench).idle,
+	"simulator":  (*bench).simulator,
+}
+
+const allExperiments = "reads,writes,visibility,idle,simulator"
+
+// A build is a directory with the programs of one revision: hearsay, and engine.test, which is the test
+// binary of sim/engine.
+type build struct{ name, dir string }
+
+func (b build) program(name string) string { return filepath.Join(b.dir, name) }
+
+// A bench runs experiments and collects their results.
+type bench struct {
+	builds  []build // the build under test, and the earlier one
+	rounds  int
+	results []result
+}
+
+func main() {
+	log.SetFlags(log.Ltime)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	if err := run(ctx); err != nil {
+		fmt.Fprintln(os.Stderr, "benchreport:", err)
+		os.Exit(1)
+	}
+}
+
+func run(ctx context.Context) error {
+	current := flag.String("build", "", "`directory` with the hearsay and engine.test to measure")
+	before := flag.String("before", "", "`directory` with the hearsay and engine.test to compare with")
+	out := flag.String("out", "", "`directory` for the table, the plots and the values of every run")
+	only := flag.String("only", allExperiments, "the experiments to run, separated by commas")
+	rounds := flag.Int("rounds", 5, "how often each side of a comparison runs")
+	flag.Parse()
+	switch {
+	case *current == "" || *before == "" || *out == "" || flag.NArg() > 0:
+		return errors.New("want -build, -before and -out, and no arguments; 'make bench-report' prepares them")
+	case *rounds < 1:
+		return fmt.Errorf("-rounds is %d, want at least 1", *rounds)
+	}
+	names := strings.Split(*only, ",")
+	if i := slices.IndexFunc(names, func(name string) bool { return experiments[name] == nil }); i >= 0 {
+		return fmt.Errorf("there is no experiment %q; -only takes any of %s", names[i], allExperiments)
+	}
+	if err := os.MkdirAll(*out, 0o755); err != nil {
+		return err
+	}
+
+	b := &bench{builds: []build{{"hearsay", *current}, {"before", *before}}, rounds: *rounds}
+	var failure error
+	for _, name := range names {
+		if err := experiments[name](b, ctx); err != nil {
+			failure = fmt.Errorf("%s: %w", name, err)
+			break
+		}
+	}
+	if ctx.Err() != nil {
+		failure = errors.New("interrupted")
+	}
+	if len(b.results) == 0 {
+		return failure
+	}
+	// Measuring takes minutes, so the finished comparisons are kept after a failure.
+	fmt.Print(table(b.results))
+	return errors.Join(failure, save(*out, b.results))
+}

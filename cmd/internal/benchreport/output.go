@@ -1,0 +1,111 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/text/language"
+	"golang.org/x/text/message"
+	"golang.org/x/text/number"
+	"gonum.org/v1/plot"
+	"gonum.org/v1/plot/font"
+	"gonum.org/v1/plot/plotter"
+	"gonum.org/v1/plot/plotutil"
+	"gonum.org/v1/plot/vg"
+)
+
+// english formats numbers with thousands separators.
+var english = message.NewPrinter(language.English)
+
+func threeDigits(v float64) string {
+	return english.Sprint(number.Decimal(v, number.Precision(3), number.MaxFractionDigits(3)))
+}
+
+// table returns a Markdown table with a row for each metric and baseline.
+func table(results []result) string {
+	var b strings.Builder
+	b.WriteString("| Measurement | hearsay | Baseline | Its value | Ratio | Range of the ratio |\n|---|--:|---|--:|--:|--:|\n")
+	for _, r := range results {
+		title, value := r.title, threeDigits(median(r.series[0].values))
+		for _, baseline := range r.series[1:] {
+			ratios := r.series[0].ratios(baseline)
+			fmt.Fprintf(&b, "| %s | %s | %s | %s | %.2f | %.2f–%.2f |\n",
+				title, value, baseline.name, threeDigits(median(baseline.values)), median(ratios), slices.Min(ratios), slices.Max(ratios))
+			title, value = "", ""
+		}
+	}
+	return b.String()
+}
+
+// save writes table.md, runs.tsv and an SVG file for each figure to dir.
+func save(dir string, results []result) error {
+	runs := []byte("measurement\tcontender\tround\tvalue\n")
+	figures := map[*figure][]result{}
+	for _, r := range results {
+		for _, s := range r.series {
+			for round, v := range s.values {
+				runs = fmt.Appendf(runs, "%s\t%s\t%d\t%g\n", r.title, s.name, round+1, v)
+			}
+		}
+		if r.figure != nil {
+			figures[r.figure] = append(figures[r.figure], r)
+		}
+	}
+	err := errors.Join(
+		os.WriteFile(filepath.Join(dir, "table.md"), []byte(table(results)), 0o644),
+		os.WriteFile(filepath.Join(dir, "runs.tsv"), runs, 0o644),
+	)
+	for f, points := range figures {
+		err = errors.Join(err, f.save(dir, points))
+	}
+	return err
+}
+
+// A figure is a plot of one quantity over a size, with a line for each contender.
+type figure struct {
+	file, title    string
+	xLabel, yLabel string
+}
+
+// save draws the medians of the results, with bars from the lowest to the highest value. It draws the
+// contenders of the first result, which the other results must have as well.
+func (f *figure) save(dir string, results []result) error {
+	plot.DefaultFont = font.Font{Typeface: "Liberation", Variant: "Sans"}
+	p := plot.New()
+	p.Title.Text, p.X.Label.Text, p.Y.Label.Text = f.title, f.xLabel+" (log scale)", f.yLabel
+	p.Title.Padding, p.Legend.Top, p.Legend.Left, p.Legend.XOffs = 8, true, true, 8
+	p.Add(plotter.NewGrid())
+	for side, s := range results[0].series {
+		var points plotutil.ErrorPoints
+		for _, r := range results {
+			values := r.series[side].values
+			mid := median(values)
+			points.XYs = append(points.XYs, plotter.XY{X: float64(r.x), Y: mid})
+			points.YErrors = append(points.YErrors, struct{ Low, High float64 }{mid - slices.Min(values), slices.Max(values) - mid})
+		}
+		line, dots, err := plotter.NewLinePoints(points)
+		if err != nil {
+			return err
+		}
+		bars, err := plotter.NewYErrorBars(points)
+		if err != nil {
+			return err
+		}
+		hue := plotutil.DarkColors[(side+2)%len(plotutil.DarkColors)] // blue, and then orange
+		line.Color, line.Dashes, line.Width = hue, plotutil.Dashes(side), 1.5
+		dots.Color, dots.Shape, bars.Color = hue, plotutil.Shape(side), hue
+		p.Add(line, dots, bars)
+		p.Legend.Add(s.name, line, dots)
+	}
+	var ticks plot.ConstantTicks
+	for _, r := range results {
+		ticks = append(ticks, plot.Tick{Value: float64(r.x), Label: english.Sprint(r.x)})
+	}
+	p.X.Scale, p.X.Tick.Marker, p.X.Min, p.X.Max = plot.LogScale{}, ticks, p.X.Min/1.2, p.X.Max*1.2
+	p.Y.Min, p.Y.Max = 0, 1.3*p.Y.Max // leaves room for the legend
+	return p.Save(5*vg.Inch, 3.2*vg.Inch, filepath.Join(dir, f.file))
+}

@@ -1,0 +1,115 @@
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/http"
+	"os"
+	"time"
+)
+
+var readsFigure = &figure{"reads-by-keys.svg", "Reads at one node, with a cache of 64 MiB", "keys of 256 bytes", "reads per second"}
+
+// reads measures GET requests at a single node, whose data grows until it is four times as large as
+// the cache. With 10,000 keys it also measures a bare net/http handler that sends the same response.
+func (b *bench) reads(ctx context.Context) error {
+	// Revisions without --cache-size ignore the variable, and have a cache of this size.
+	os.Setenv("HEARSAY_CACHE_SIZE", "64")
+	defer os.Unsetenv("HEARSAY_CACHE_SIZE")
+	_, err := withGroup(ctx, func(g *group) (any, error) { return nil, b.readsIn(g) })
+	return err
+}
+
+func (b *bench) readsIn(g *group) error {
+	nodes := map[build]*node{}
+	for _, build := range b.builds {
+		cluster, err := startHearsay(g, build, 1)
+		if err != nil {
+			return err
+		}
+		nodes[build] = cluster[0]
+	}
+	stored := 0
+	for _, keys := range []int{1000, 10_000, 100_000, 1_000_000} {
+		gets := load{"GET", keys, 16}
+		for _, n := range nodes {
+			if err := n.fill(g, stored+1, keys); err != nil {
+				return err
+			}
+			if _, err := gets.run(g, n.api); err != nil { // warms the cache
+				return err
+			}
+		}
+		stored = keys
+		contenders := b.eachBuild(func(build build) ([]float64, error) { return gets.run(g, nodes[build].api) })
+		if keys == 10_000 {
+			url, err := imitate(g, nodes[b.builds[0]])
+			if err != nil {
+				return err
+			}
+			contenders = append(contenders, contender{"`net/http`", func() ([]float64, error) { return gets.run(g, url) }})
+		}
+		if err := b.compare(g.ctx, []metric{{english.Sprintf("Reads per second, %d keys", keys), readsFigure, keys}}, contenders); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// fill gives the keys from first to last random values, which do not compress. It then waits until the
+// node is idle, so that no measurement competes with compactions.
+func (n *node) fill(g *group, first, last int) error {
+	type pair struct {
+		Key    string `json:"key"`
+		Value  []byte `json:"value"`
+		Base64 bool   `json:"base64"`
+	}
+	const maxBulk = 10_000
+	for ; first <= last && g.ctx.Err() == nil; first += maxBulk {
+		pairs := make([]pair, min(maxBulk, last-first+1))
+		for i := range pairs {
+			pairs[i] = pair{fmt.Sprint("key-", first+i), make([]byte, valueBytes), true}
+			rand.Read(pairs[i].Value)
+		}
+		body, err := json.Marshal(pairs)
+		if err != nil {
+			return err
+		}
+		if _, _, err := request("PUT", n.api+namespaces+"/"+n.namespaceID+"/bulk", body, "Content-Type", "application/json"); err != nil {
+			return err
+		}
+	}
+	return g.await(func() error {
+		busy, err := g.cpuUsage(n.pid, time.Second)
+		if err == nil && busy > 0.1 {
+			return errors.New("the node is still busy a minute after its last write")
+		}
+		return err
+	})
+}
+
+// imitate starts a bare net/http server that always sends the headers and the body of one of n's
+// responses, and returns its URL.
+func imitate(g *group, n *node) (string, error) {
+	body, header, err := request("GET", n.api+"/key-1", nil, "X-KV-Namespace", namespace)
+	if err != nil {
+		return "", err
+	}
+	header.Del("Date") // net/http adds it
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return "", err
+	}
+	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		maps.Copy(w.Header(), header)
+		w.Write(body)
+	})}
+	go func() { _ = server.Serve(listener) }() // wrk reports a server that does not respond
+	g.atEnd(func() { server.Close() })
+	return "http://" + listener.Addr().String(), nil
+}

@@ -1,0 +1,62 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// startRedis starts a primary and its asynchronous replicas. All of them sync their append-only file
+// after every write.
+func startRedis(g *group, servers int) (all []replica, err error) {
+	addresses := freeAddresses(servers)
+	for i, address := range addresses {
+		host, port, _ := strings.Cut(address, ":")
+		args := []string{"--bind", host, "--port", port, "--save", "", "--appendonly", "yes", "--appendfsync", "always", "--repl-diskless-sync-delay", "0"}
+		if i > 0 {
+			args = append(append(args, "--replicaof"), strings.Split(addresses[0], ":")...)
+		}
+		if _, err := g.start(fmt.Sprint("redis-", i), "redis-server", args...); err != nil {
+			return nil, err
+		}
+	}
+	for i, address := range addresses {
+		if err := g.awaitListener(address); err != nil {
+			return nil, err
+		}
+		c := redis.NewClient(&redis.Options{Addr: address})
+		g.atEnd(func() { c.Close() })
+		// A new replica first copies the primary's data and rewrites its append-only file, and it does not
+		// sync its writes until then.
+		err := g.await(func() error {
+			info, err := c.Info(g.ctx).Result()
+			rewriting := strings.Contains(info, "aof_rewrite_in_progress:1") || strings.Contains(info, "aof_rewrite_scheduled:1")
+			if err == nil && (rewriting || !strings.Contains(info, "aof_enabled:1") || i > 0 && !strings.Contains(info, "master_link_status:up")) {
+				return fmt.Errorf("the server at %s is not ready", address)
+			}
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, redisReplica{c})
+	}
+	return all, nil
+}
+
+type redisReplica struct{ *redis.Client }
+
+func (r redisReplica) put(ctx context.Context, key string, value []byte) error {
+	return r.Set(ctx, key, value, 0).Err()
+}
+
+func (r redisReplica) get(ctx context.Context, key string) ([]byte, error) {
+	value, err := r.Get(ctx, key).Bytes()
+	if errors.Is(err, redis.Nil) {
+		return nil, nil
+	}
+	return value, err
+}

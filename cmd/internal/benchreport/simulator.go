@@ -1,0 +1,48 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"strconv"
+	"syscall"
+)
+
+var simulatorFigure = &figure{"simulator-by-nodes.svg", "Memory of the simulator under a light load", "nodes", "peak memory in MB"}
+
+var simulatorSpeed = regexp.MustCompile(`([\d.]+) x-real-time`)
+
+// simulator runs the cases of BenchmarkHealthy in sim/engine, each in a process of its own.
+func (b *bench) simulator(ctx context.Context) error {
+	for _, c := range []struct {
+		load   string
+		nodes  int
+		figure *figure
+	}{{"writes", 20, nil}, {"light", 100, simulatorFigure}, {"light", 300, simulatorFigure}, {"light", 1000, simulatorFigure}} {
+		measure := func(build build) ([]float64, error) {
+			return withGroup(ctx, func(g *group) ([]float64, error) {
+				pattern := fmt.Sprintf("^BenchmarkHealthy$/^%s$/^nodes=%d$", c.load, c.nodes)
+				out, process, err := g.run(build.program("engine.test"), "-test.run=^$", "-test.benchtime=1x", "-test.bench", pattern)
+				if err != nil {
+					return nil, err
+				}
+				match := simulatorSpeed.FindStringSubmatch(out)
+				if match == nil {
+					return nil, fmt.Errorf("no benchmark matches %s:\n%s", pattern, out)
+				}
+				speed, err := strconv.ParseFloat(match[1], 64)
+				peakKiB := process.SysUsage().(*syscall.Rusage).Maxrss
+				return []float64{speed, float64(peakKiB) * 1024 / 1e6}, err
+			})
+		}
+		name := english.Sprintf("Simulator, %d nodes", c.nodes)
+		if c.load == "writes" {
+			name += " under writes"
+		}
+		metrics := []metric{{title: name + ": times real time"}, {name + ": peak memory in MB", c.figure, c.nodes}}
+		if err := b.compare(ctx, metrics, b.eachBuild(measure)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

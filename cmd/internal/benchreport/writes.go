@@ -1,0 +1,29 @@
+package main
+
+import (
+	"context"
+	"fmt"
+)
+
+var writesFigure = &figure{"writes-by-writers.svg", "Synced writes at one node", "connections", "writes per second"}
+
+// writes measures PUT requests at a single node, which syncs each write before acknowledging it. Every
+// run starts on an empty disk.
+func (b *bench) writes(ctx context.Context) error {
+	for _, connections := range []int{1, 8, 64, 256} {
+		measure := func(build build) ([]float64, error) {
+			return withGroup(ctx, func(g *group) ([]float64, error) {
+				nodes, err := startHearsay(g, build, 1)
+				if err != nil {
+					return nil, err
+				}
+				return load{"PUT", 1_000_000, connections}.run(g, nodes[0].api)
+			})
+		}
+		title := fmt.Sprintf("Synced writes per second, %d at a time", connections)
+		if err := b.compare(ctx, []metric{{title, writesFigure, connections}}, b.eachBuild(measure)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
