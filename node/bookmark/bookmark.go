@@ -9,6 +9,8 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"hash"
+	"slices"
 
 	"hearsay/store"
 	"hearsay/store/msgpack"
@@ -28,6 +30,9 @@ const (
 // maxText is an upper bound on the length of an encoded bookmark, in bytes.
 const maxText = (1 + 4*10 + store.MaxDots*(1+store.MaxNodeID+6*10) + signature) * 4 / 3
 
+// typicalSize is enough for a signed bookmark with two dots, in bytes.
+const typicalSize = 256
+
 // A Key signs the bookmarks of a cluster.
 type Key struct{ macs [][]byte }
 
@@ -45,12 +50,41 @@ func NewKey(cluster string, secrets ...[]byte) Key {
 }
 
 // Seal encodes and signs b.
-func (k Key) Seal(b store.Bookmark) string {
-	out := append(make([]byte, 0, 32+80*len(b.Dots)+sha256.Size), version) // the capacity fits a typical bookmark
-	c := store.Codec{Cursor: msgpack.Writer(out, msgpack.Lenient)}
-	c.Bookmark("", &b)
-	out = c.Written()
-	return string(base64.RawURLEncoding.AppendEncode(make([]byte, 0, 1<<10), sign(k.macs[0], out, out))) // a constant size keeps the buffer on the stack
+func (k Key) Seal(b store.Bookmark) string { return new(Sealer).Seal(k, b) }
+
+// A Sealer seals a series of bookmarks faster than Key.Seal. It reuses its
+// buffers and the state of the HMAC, and signs a bookmark only if it differs from
+// the previous one. The zero value is ready to use. A Sealer is not safe for
+// concurrent use.
+type Sealer struct {
+	secret []byte // the key of mac
+	mac    hash.Hash
+	codec  store.Codec
+
+	// The previous bookmark, and its encodings.
+	bookmark       store.Bookmark
+	binary, base64 []byte
+	text           string
+}
+
+// Seal returns k.Seal(b).
+func (s *Sealer) Seal(k Key, b store.Bookmark) string {
+	switch secret := k.macs[0]; {
+	case !hmac.Equal(secret, s.secret):
+		*s = Sealer{secret: secret, mac: hmac.New(sha256.New, secret), codec: store.Codec{Cursor: msgpack.Writer(nil, msgpack.Lenient)}}
+	case b.Equal(s.bookmark):
+		return s.text
+	default:
+		s.mac.Reset()
+	}
+	s.bookmark = b
+	s.codec.Reset(append(slices.Grow(s.binary[:0], typicalSize), version))
+	s.codec.Bookmark("", &s.bookmark)
+	body := s.codec.Written()
+	s.binary = sign(s.mac, body, body)
+	s.base64 = base64.RawURLEncoding.AppendEncode(s.base64[:0], s.binary)
+	s.text = string(s.base64)
+	return s.text
 }
 
 // Open verifies and decodes text from Seal. For any other text it returns an
@@ -61,7 +95,7 @@ func (k Key) Open(text string) (store.Bookmark, error) {
 		return store.Bookmark{}, err
 	}
 	for _, mac := range k.macs {
-		if hmac.Equal(given, sign(mac, nil, body)) {
+		if hmac.Equal(given, sign(hmac.New(sha256.New, mac), nil, body)) {
 			return parse(body)
 		}
 	}
@@ -91,10 +125,10 @@ func split(text string) (body, given []byte, err error) {
 	return in[:len(in)-signature], in[len(in)-signature:], nil
 }
 
-func sign(mac, dst, body []byte) []byte {
-	h := hmac.New(sha256.New, mac)
-	h.Write(body)
-	return h.Sum(dst)[:len(dst)+signature]
+// sign appends the signature of body to dst.
+func sign(mac hash.Hash, dst, body []byte) []byte {
+	mac.Write(body)
+	return mac.Sum(dst)[:len(dst)+signature]
 }
 
 // parse decodes and validates body. A valid signature does not make body

@@ -138,3 +138,26 @@ func BenchmarkOpen(b *testing.B) {
 		}
 	}
 }
+
+// A sealer must not return the text of an earlier bookmark, or a signature under an earlier key.
+func TestSealerAgreesWithSeal(t *testing.T) {
+	keys := []bookmark.Key{key, bookmark.NewKey("c1", []byte("rotated"), []byte("secret"))}
+	rapid.Check(t, func(t *rapid.T) {
+		few := append(rapid.SliceOfN(bookmarks, 2, 2).Draw(t, "bookmarks"), store.Bookmark{})
+		var sealer bookmark.Sealer
+		for range 12 {
+			k, b := rapid.SampledFrom(keys).Draw(t, "key"), rapid.SampledFrom(few).Draw(t, "next")
+			if got, want := sealer.Seal(k, b), k.Seal(b); got != want {
+				t.Fatalf("the sealer returned %q for %+v, want %q", got, b, want)
+			}
+		}
+	})
+}
+
+func TestSealerSignsOnlyChanges(t *testing.T) {
+	var sealer bookmark.Sealer
+	b := longest()
+	if allocs := testing.AllocsPerRun(10, func() { sealer.Seal(key, b) }); allocs != 0 {
+		t.Errorf("sealing the same bookmark again takes %v allocations, want 0", allocs)
+	}
+}

@@ -61,6 +61,15 @@ func Reader(b []byte, mode Mode) Cursor {
 	return Cursor{mode: mode, buf: buf, dec: msgpack.NewDecoder(buf), fields: math.MaxInt}
 }
 
+// Reset makes c start again with b, as if it had just been returned by Writer or Reader, but without
+// allocating. It keeps the direction and the mode of c.
+func (c *Cursor) Reset(b []byte) {
+	*c.buf, c.fields, c.err = *bytes.NewBuffer(b), 0, nil
+	if c.Reading() {
+		c.fields = math.MaxInt
+	}
+}
+
 // Reading reports whether c decodes.
 func (c *Cursor) Reading() bool { return c.dec != nil }
 

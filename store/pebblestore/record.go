@@ -2,6 +2,7 @@ package pebblestore
 
 import (
 	"fmt"
+	"sync"
 
 	"hearsay/clock"
 	"hearsay/store"
@@ -30,7 +31,11 @@ func (r *record) create(b []byte) {
 
 // open prepares r to decode b, and checks the format byte.
 func (r *record) open(b []byte) {
-	r.Cursor = msgpack.Reader(b, msgpack.Lenient)
+	if r.Reading() {
+		r.Reset(b)
+	} else {
+		r.Cursor = msgpack.Reader(b, msgpack.Lenient)
+	}
 	var format uint64
 	if r.Uint("format", &format); format != recordFormat {
 		r.Fail("", "format %d, this release reads only %d; use the release that wrote this directory", format, recordFormat)
@@ -75,8 +80,12 @@ func entryRecord(b []byte, e *store.Entry) []byte {
 	return r.Written()
 }
 
+// entryParsers is a pool of *record, which saves each read the allocation of a decoder.
+var entryParsers = sync.Pool{New: func() any { return new(record) }}
+
 func parseEntry(key store.Key, b []byte) (*store.Entry, error) {
-	var r record
+	r := entryParsers.Get().(*record)
+	defer entryParsers.Put(r)
 	r.open(b)
 	e := new(store.Entry)
 	r.entry(key, e)
