@@ -44,12 +44,8 @@ type View struct {
 	// view. It lets the retry of a namespace creation or deletion succeed if the
 	// first attempt has already taken effect.
 	Request string
-	// Titles, if not nil, caches the results of Title. Only views of the same
-	// entries may share it. A *sync.Map is suitable.
-	Titles interface {
-		Load(id any) (title any, ok bool)
-		Store(id, title any)
-	}
+	// Lookups, if not nil, caches the namespaces that requests have looked up.
+	Lookups LookupCache
 	// Release, if not nil, is called by Close.
 	Release func()
 

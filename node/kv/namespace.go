@@ -111,23 +111,12 @@ func (v *View) Namespace(id string) (Namespace, error) {
 	return n, nil
 }
 
-// Title is like Namespace, but returns only the title. With v.Titles it is
-// about as fast as CheckNamespace.
+// Title is like Namespace, but returns only the title, and uses v.Lookups.
 func (v *View) Title(id string) (string, error) {
-	e, err := v.liveEntry(id) // even if the title is cached, so that Watch sees the read
-	if err != nil {
-		return "", err
-	}
-	if v.Titles != nil {
-		if title, ok := v.Titles.Load(id); ok {
-			return title.(string), nil
-		}
-	}
-	n, err := v.Namespace(id)
-	if err == nil && v.Titles != nil {
-		v.Titles.Store(e.Key.Name, n.Title)
-	}
-	return n.Title, err
+	return lookUp(v, titleLookup(id), func(v *View, id string) (string, error) {
+		n, err := v.Namespace(id)
+		return n.Title, err
+	})
 }
 
 // ByTitle returns the live namespace with the given title, or an *Error if
@@ -170,19 +159,23 @@ func (v *View) ByTitle(title string) (Namespace, error) {
 // CheckNamespace returns an *Error if there is no live namespace with the given
 // ID.
 func (v *View) CheckNamespace(id string) error {
-	_, err := v.liveEntry(id)
+	_, err := lookUp(v, checkLookup(id), func(v *View, id string) (string, error) {
+		_, err := v.liveEntry(id)
+		return "", err
+	})
 	return err
 }
 
 // Resolve returns the ID of the live namespace whose ID or title is ref, or an
 // *Error if there is none.
 func (v *View) Resolve(ref string) (id string, err error) {
-	err = v.CheckNamespace(ref)
-	if !isCode(err, CodeNamespaceNotFound) {
-		return ref, err
-	}
-	n, err := v.ByTitle(ref)
-	return n.ID, err
+	return lookUp(v, resolveLookup(ref), func(v *View, ref string) (string, error) {
+		if err := v.CheckNamespace(ref); !isCode(err, CodeNamespaceNotFound) {
+			return ref, err
+		}
+		n, err := v.ByTitle(ref)
+		return n.ID, err
+	})
 }
 
 // CreateNamespace returns a new namespace and the writes that create it, or an *Error.

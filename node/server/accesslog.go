@@ -25,7 +25,7 @@ func (s *Server) observeRequests() func(*http.Request, api.Answered, time.Durati
 		}
 		// The query is left out, because it can contain a key's metadata.
 		log.Info("request", zap.String("remote", r.RemoteAddr), zap.String("token", s.gate.tokens.Name(r)), zap.String("method", clip(r.Method)),
-			zap.String("namespace", clip(r.Header.Get(api.HeaderNamespace))), zap.String("path", clip(r.URL.EscapedPath())),
+			zap.String("namespace", clip(api.NamespaceOf(r))), zap.String("path", clip(r.URL.EscapedPath())),
 			zap.Int("status", a.Status), zap.Duration("duration", took))
 	}
 }

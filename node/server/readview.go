@@ -25,8 +25,8 @@ type readViews struct {
 
 type readView struct {
 	node.ReadView
-	titles sync.Map // for kv.View.Titles; has at most one element for each namespace
-	refs   atomic.Int64
+	lookups sync.Map // for kv.View.Lookups
+	refs    atomic.Int64
 	// replaced is closed when a newer view is published or readViews is closed.
 	replaced chan struct{}
 	// release drops one reference. Dropping the last one closes the snapshot.
@@ -43,7 +43,6 @@ func newReadViews(closing func(error)) *readViews {
 // and close must not be concurrent.
 func (vs *readViews) publish(v *node.ReadView) {
 	next := &readView{ReadView: *v, replaced: make(chan struct{})}
-	next.Entries = &systemCache{Snapshot: v.Entries}
 	next.release = func() { vs.release(next) }
 	next.refs.Store(1) // the reference held by latest
 	vs.open.Add(1)

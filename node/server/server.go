@@ -343,7 +343,7 @@ func (s *Server) View() *kv.View {
 		v.ReadView = &node.ReadView{Entries: closedSnapshot{api.ErrStopped}}
 		return v
 	}
-	v.ReadView, v.Release, v.Staging, v.Titles = &view.ReadView, view.release, s.largeValues, &view.titles
+	v.ReadView, v.Release, v.Staging, v.Lookups = &view.ReadView, view.release, s.largeValues, &view.lookups
 	return v
 }
 

@@ -218,9 +218,9 @@ func (f *Frontend) Plan(r *http.Request, plan func(*kv.View) ([]node.Write, erro
 // if it is large. If a large value turns out to be unreadable or corrupt,
 // WriteValue reports the error and aborts the connection.
 func (f *Frontend) WriteValue(w http.ResponseWriter, r *http.Request, e *store.Entry) {
-	SetVersion(w.Header(), e.Version)
-	w.Header().Set("Content-Type", "application/octet-stream")
-	w.Header().Set("Content-Length", strconv.FormatInt(e.ValueSize(), 10))
+	h := w.Header()
+	SetVersion(h, e.Version)
+	h["Content-Type"], h["Content-Length"] = valueOctetStream, []string{strconv.FormatInt(e.ValueSize(), 10)}
 	if e.Manifest == nil {
 		_, _ = w.Write(e.Value) // only the connection can fail
 		return
@@ -242,17 +242,22 @@ func (f *Frontend) WriteValue(w http.ResponseWriter, r *http.Request, e *store.E
 // present.
 var escapes = regexp.MustCompile(`%([0-9A-Fa-f]{2})?`)
 
-// Query returns the query parameters of r. Unlike net/http, it keeps parameters
-// that contain an unescaped semicolon or percent sign, because dropping one
-// could make a listing ignore its prefix.
+// Query returns the query parameters of r, or nil if it has none. Unlike
+// net/http, it keeps parameters that contain an unescaped semicolon or percent
+// sign, because dropping one could make a listing ignore its prefix.
 func Query(r *http.Request) (url.Values, error) {
+	if r.URL.RawQuery == "" {
+		return nil, nil
+	}
 	form := strings.ReplaceAll(r.URL.RawQuery, ";", "%3B")
-	form = escapes.ReplaceAllStringFunc(form, func(escape string) string {
-		if escape == "%" {
-			return "%25"
-		}
-		return escape
-	})
+	if strings.Contains(form, "%") {
+		form = escapes.ReplaceAllStringFunc(form, func(escape string) string {
+			if escape == "%" {
+				return "%25"
+			}
+			return escape
+		})
+	}
 	values, err := url.ParseQuery(form)
 	if err != nil {
 		return nil, Invalid("The query could not be read: %v.", err)

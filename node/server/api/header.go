@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"hearsay/node"
@@ -17,10 +18,18 @@ import (
 // ID or title.
 const HeaderNamespace = "X-KV-Namespace"
 
+// NamespaceOf returns the value of HeaderNamespace in r, or "". It spells the
+// name as net/http does, because http.Header.Get would otherwise have to convert
+// it, several times for each request.
+func NamespaceOf(r *http.Request) string { return r.Header.Get("X-Kv-Namespace") }
+
 // HeaderVersion is the response header with the version that was read or
 // written.
 const HeaderVersion = "Hearsay-Version"
 
+// The names that start with "Hearsay-" are in canonical form, so they can index
+// an http.Header directly. That is faster than its methods, which check the name
+// on each call.
 const (
 	// headerBookmark appears in both directions: a client copies it from each
 	// response into its next request, to any node.
@@ -43,10 +52,18 @@ const (
 	headerStaleness   = "Hearsay-Staleness"
 )
 
+// Header values that many responses share. They must not be modified.
+var (
+	valueRegion      = []string{"region"}
+	valueStale       = []string{"stale"}
+	valueUnknown     = []string{"unknown"}
+	valueOctetStream = []string{"application/octet-stream"}
+)
+
 // ParseAck returns the write level and the timeout that the request headers h
 // specify.
 func ParseAck(h http.Header) (ack node.Ack, timeout time.Duration, err error) {
-	if v := strings.Join(h.Values(headerWrite), ", "); v != "" {
+	if v := strings.Join(h[headerWrite], ", "); v != "" {
 		var known bool
 		if ack, known = node.ParseAck(v); !known {
 			return 0, 0, Invalid("Invalid %s of %s. It must be prefer-region, local, region or all.", headerWrite, v)
@@ -75,10 +92,14 @@ func SetAckLevel(h http.Header, replies ...node.Reply) {
 // Consistency returns "region" if v includes all writes that its region has
 // acknowledged, and "stale" otherwise.
 func Consistency(v *kv.View) string {
+	return consistency(v)[0]
+}
+
+func consistency(v *kv.View) []string {
 	if v.ReadView.LeaseValid(v.Now) {
-		return "region"
+		return valueRegion
 	}
-	return "stale"
+	return valueStale
 }
 
 // parseOnStale parses the Hearsay-On-Stale header, which specifies the stale
@@ -88,7 +109,7 @@ func Consistency(v *kv.View) string {
 //     cluster.
 //   - By default, a read accepts stale responses except from such a replica.
 func parseOnStale(h http.Header) (wantRegion, takeAny bool, err error) {
-	switch v := strings.Join(h.Values(headerOnStale), ", "); v {
+	switch v := strings.Join(h[headerOnStale], ", "); v {
 	case "":
 		return false, false, nil
 	case "flag":
@@ -101,16 +122,16 @@ func parseOnStale(h http.Header) (wantRegion, takeAny bool, err error) {
 }
 
 func setStaleness(h http.Header, v *kv.View) {
-	h.Set(headerConsistency, Consistency(v))
+	h[headerConsistency] = consistency(v)
 	if stale, known := v.ReadView.Staleness(v.Now); known {
-		h.Set(headerStaleness, strconv.FormatFloat(stale.Seconds(), 'f', 3, 64))
+		h[headerStaleness] = []string{strconv.FormatFloat(stale.Seconds(), 'f', 3, 64)}
 	} else {
-		h.Set(headerStaleness, "unknown")
+		h[headerStaleness] = valueUnknown
 	}
 }
 
 // SetVersion sets the version header of a response.
-func SetVersion(h http.Header, v store.Version) { h.Set(HeaderVersion, v.String()) }
+func SetVersion(h http.Header, v store.Version) { h[HeaderVersion] = []string{v.String()} }
 
 // DescribeMissing returns err, the error from reading a key. If err is store.ErrNotFound and v still has
 // the deleted or expired entry, it first sets the version header to the version of that entry.
@@ -139,12 +160,22 @@ func SetWriteBookmark(h http.Header, b Backend, bookmark store.Bookmark, replies
 
 func setBookmark(h http.Header, b Backend, bookmark store.Bookmark) {
 	if !bookmark.IsZero() {
-		h.Set(headerBookmark, b.BookmarkKey().Seal(bookmark))
+		h[headerBookmark] = []string{seal(b.BookmarkKey(), bookmark)}
 	}
 }
 
+// sealers is a pool of *bookmark.Sealer. All reads of old entries from one view
+// have the same bookmark, which a sealer signs only once.
+var sealers = sync.Pool{New: func() any { return new(bookmark.Sealer) }}
+
+func seal(key bookmark.Key, b store.Bookmark) string {
+	sealer := sealers.Get().(*bookmark.Sealer)
+	defer sealers.Put(sealer)
+	return sealer.Seal(key, b)
+}
+
 func parseBookmark(h http.Header, key bookmark.Key) (store.Bookmark, error) {
-	values := h.Values(headerBookmark)
+	values := h[headerBookmark]
 	if len(values) == 0 {
 		return store.Bookmark{}, nil
 	}
@@ -158,7 +189,7 @@ func parseBookmark(h http.Header, key bookmark.Key) (store.Bookmark, error) {
 // RequestID returns the client's ID for a write, or "" if there is none. See
 // node.Write.Request.
 func RequestID(h http.Header) (string, error) {
-	values := h.Values(headerRequest)
+	values := h[headerRequest]
 	if len(values) == 0 {
 		return "", nil
 	}
@@ -172,14 +203,14 @@ func RequestID(h http.Header) (string, error) {
 // NoRequestID returns an error if h has a request ID, which bulk writes do not
 // support.
 func NoRequestID(h http.Header) error {
-	if len(h.Values(headerRequest)) > 0 {
+	if len(h[headerRequest]) > 0 {
 		return Invalid("%s is for a single write. Leave it out here: a bulk write can be repeated safely.", headerRequest)
 	}
 	return nil
 }
 
 func parseSeconds(h http.Header, name string) (d time.Duration, given bool, err error) {
-	values := h.Values(name)
+	values := h[name]
 	if len(values) == 0 {
 		return 0, false, nil
 	}

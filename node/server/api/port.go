@@ -39,7 +39,7 @@ func ClientPort(rest, binding http.Handler) http.Handler {
 func ForClientPort(r *http.Request) bool { return forBinding(r) || forREST(r) }
 
 func forBinding(r *http.Request) bool {
-	return r.Header.Get(HeaderNamespace) != "" || strings.HasPrefix(r.URL.EscapedPath(), "/mf/")
+	return NamespaceOf(r) != "" || strings.HasPrefix(r.URL.EscapedPath(), "/mf/")
 }
 
 func forREST(r *http.Request) bool { return strings.HasPrefix(r.URL.EscapedPath(), "/client/v4/") }

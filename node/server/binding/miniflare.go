@@ -21,7 +21,7 @@ const (
 // headers into headers of r. That client first tries to open a WebSocket, and
 // falls back to plain HTTP after a 404.
 func Unwrap(r *http.Request) (inner *http.Request, ref string, err error) {
-	ref = r.Header.Get(api.HeaderNamespace)
+	ref = api.NamespaceOf(r)
 	title, wrapped := strings.CutPrefix(r.URL.EscapedPath(), "/mf/")
 	if ref != "" || !wrapped {
 		return r, ref, nil

@@ -158,6 +158,9 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	switch result := result.(type) {
 	case responded:
+	case nil:
+		w.Header().Set("Content-Type", "application/json")
+		w.Write(emptySuccess)
 	case paged:
 		req.succeed(result.items, result.info)
 	default:
@@ -243,6 +246,10 @@ func (req request) succeed(result, info any) {
 		Success: true, Errors: []api.EnvelopeError{}, Messages: []struct{}{}, Result: result, ResultInfo: info,
 	})
 }
+
+// emptySuccess is the body that succeed would write without a result. It is the
+// response to every put and delete, so it is not encoded each time.
+var emptySuccess = []byte(`{"success":true,"errors":[],"messages":[],"result":null}` + "\n")
 
 func (req request) fail(op string, err error) {
 	e := api.PrepareError(req.w, req.r, req.Report, err)

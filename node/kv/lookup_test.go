@@ -1,0 +1,67 @@
+package kv_test
+
+import (
+	"errors"
+	"strconv"
+	"sync"
+	"testing"
+
+	"hearsay/node/kv"
+	"hearsay/node/server/api/apitest"
+	"hearsay/store"
+)
+
+var lookups = map[string]func(v *kv.View, ref string) (string, error){
+	"Resolve":        (*kv.View).Resolve,
+	"Title":          (*kv.View).Title,
+	"CheckNamespace": func(v *kv.View, id string) (string, error) { return "", v.CheckNamespace(id) },
+}
+
+// unreadable is a snapshot whose reads fail.
+type unreadable struct{ store.Snapshot }
+
+func (unreadable) Get(store.Key) (*store.Entry, error) { return nil, errors.New("read from the store") }
+
+func TestCachedLookupHasTheSameResultAndBookmark(t *testing.T) {
+	b := apitest.New(t)
+	remove(t, b, create(t, b, "notes").ID)
+	notes, renamed := create(t, b, "notes"), create(t, b, "old")
+	rename(t, b, renamed.ID, "new")
+	cache := new(sync.Map)
+	for name, lookUp := range lookups {
+		for _, ref := range []string{"notes", notes.ID, "new", renamed.ID, "old", ns} {
+			plain := look(t, b)
+			plain.Watch(store.Bookmark{})
+			want, wantErr := lookUp(plain, ref)
+			for _, cached := range []bool{false, wantErr == nil} {
+				v := look(t, b)
+				v.Lookups = cache
+				if cached {
+					view := *v.ReadView
+					view.Entries, v.ReadView = unreadable{}, &view
+				}
+				v.Watch(store.Bookmark{})
+				got, err := lookUp(v, ref)
+				if got != want || (err == nil) != (wantErr == nil) || !v.Seen().Equal(plain.Seen()) {
+					t.Errorf("%s(%q), cached %v = %q, %v with the bookmark %+v, want %q, %v with %+v",
+						name, ref, cached, got, err, v.Seen(), want, wantErr, plain.Seen())
+				}
+			}
+		}
+	}
+}
+
+// Clients choose the names, so caching failures would let them fill the memory.
+func TestFailedLookupsAreNotCached(t *testing.T) {
+	v, cache := look(t, apitest.New(t)), new(sync.Map)
+	v.Lookups = cache
+	for name, lookUp := range lookups {
+		for i := range 3 {
+			_, err := lookUp(v, strconv.Itoa(i))
+			wantRefusal(t, name, err, notFound)
+		}
+	}
+	for key := range cache.Range {
+		t.Errorf("the cache has %T %q", key, key)
+	}
+}
