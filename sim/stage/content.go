@@ -4,14 +4,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/gossip/lease"
 	"hearsay/gossip/progress"
 	"hearsay/gossip/repair"
-	"hearsay/sim"
 	"hearsay/store"
 )
 
@@ -205,7 +203,7 @@ func (d *decoder) time(t clock.Timestamp) string {
 	if t.IsZero() {
 		return "unknown"
 	}
-	at := d.r.since(time.Duration(t.Wall - sim.RunStart))
+	at := d.r.wall(t.Wall)
 	text := fmt.Sprintf("%.1f ms", at)
 	if max(at, -at) >= 10_000 {
 		text = fmt.Sprintf("%.3f s", at/1000)

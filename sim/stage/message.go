@@ -20,8 +20,8 @@ type Message struct {
 	Sent    Millis      `json:"sent"`
 	Arrives Millis      `json:"arrives"` // for a lost message, when it would have arrived
 	Lost    bool        `json:"lost"`
-	// Routine is set for a periodic message that has no news about writes, such as most statuses
-	// and the renewal of a lease.
+	// Routine is set for a periodic message that tells its receiver nothing new about writes, such
+	// as most statuses and the renewal of a lease.
 	Routine bool  `json:"routine"`
 	Writes  []int `json:"writes"`  // the operations whose writes it carries
 	Content int   `json:"content"` // the index into Recording.Contents
@@ -61,9 +61,31 @@ type route struct {
 // traffic is the state that the recorder needs for messages.
 type traffic struct {
 	told      map[[2]int]store.VersionVector // what the statuses on each link have reported so far
+	flying    map[landing]report             // the statuses in flight that may have news
 	origins   []store.Origin                 // in the order in which they first appeared
 	lastEvent time.Duration                  // when a message that is not routine was last sent
 	last      gossip.Message                 // the message that the last of Recording.Contents describes
+}
+
+// A landing identifies a message by its arrival. No two messages arrive on one link at the same time.
+type landing struct {
+	from, to int
+	at       Millis
+}
+
+// A report is the version vector in the status with an index in Recording.Protocol.
+type report struct {
+	index  int
+	vector store.VersionVector
+}
+
+// arrived marks a status as routine if its receiver has meanwhile got all the writes that it reports.
+func (r *recorder) arrived(s sim.Step) {
+	at := landing{s.Other, s.Machine, r.since(s.At)}
+	if status, ok := r.traffic.flying[at]; ok {
+		r.out.Protocol[status.index].Routine = r.inspector.nodes[s.Machine].vector.Covers(status.vector)
+		delete(r.traffic.flying, at)
+	}
 }
 
 // sent records a message that leaves a node.
@@ -122,7 +144,7 @@ func (r *recorder) classify(payload gossip.Message, m *Message) (kind MessageKin
 		if p.Hash == 0 {
 			return Ack, !news
 		}
-		return Status, !news
+		return Status, !news || r.inspector.nodes[m.To].vector.Covers(p.Vector)
 	case *gossip.Pull:
 		return Pull, false
 	case *gossip.Repair:
@@ -142,6 +164,9 @@ func (r *recorder) addProtocol(m Message, payload gossip.Message) {
 	case m.Sent < 0 || m.Routine && !r.eventful():
 	case len(r.out.Protocol) < MaxProtocol:
 		m.Content = r.content(payload)
+		if status, ok := payload.(*gossip.Status); ok && m.Kind == Status && !m.Routine && !m.Lost {
+			r.traffic.flying[landing{m.From, m.To, m.Arrives}] = report{len(r.out.Protocol), status.Vector}
+		}
 		r.out.Protocol = append(r.out.Protocol, m)
 	case r.out.ProtocolEnds == nil:
 		r.out.ProtocolEnds = new(m.Sent)

@@ -33,6 +33,11 @@ func TestAWriteIsPushedAndAcknowledged(t *testing.T) {
 	wantField(t, r, push, "Origin", "Virginia")
 	wantField(t, r, push, "From", "1")
 	wantField(t, r, find(t, r.Protocol, stage.Ack, tokyo, virginia, push.Arrives), "Vector", "Virginia: 2")
+	for _, m := range r.Protocol {
+		if m.Kind == stage.Status && !m.Routine && m.Arrives > push.Arrives+10 {
+			t.Errorf("all nodes have the write, but %+v counts as news", m)
+		}
+	}
 }
 
 func TestALostWriteIsNoticedAndPulled(t *testing.T) {

@@ -52,7 +52,8 @@ func (l *Lesson) Play(q Request) (*Recording, error) {
 		steps: make([]step, len(cfg.Script)), writers: map[store.Version]int{}, copies: map[string][]replica{}, routes: map[route][]int{},
 		out: Recording{Operations: []Operation{}, Messages: []Message{}, Holdings: []Holding{}, Faults: []Fault{}, Commands: l.commands(s, q)},
 	}
-	r.out.Protocol, r.out.Contents, r.traffic.told = []Message{}, []Content{}, map[[2]int]store.VersionVector{}
+	r.out.Protocol, r.out.Contents = []Message{}, []Content{}
+	r.traffic = traffic{told: map[[2]int]store.VersionVector{}, flying: map[landing]report{}}
 	r.inspector = &inspector{Observer: invariant.All(), r: r}
 	r.Observer = r.inspector
 	cfg.Trace, cfg.Record = r.trace, r.record
@@ -106,6 +107,9 @@ func (r *recorder) trace(s sim.Step) {
 	}
 	if s.Kind == sim.Sent || s.Kind == sim.Lost {
 		r.sent(s)
+	}
+	if s.Kind == sim.Arrived {
+		r.arrived(s)
 	}
 	if e, ok := s.Payload.(node.UpdateLost); ok {
 		r.lostUpdates = append(r.lostUpdates, lostUpdate{e, s.At, r.writers[e.Loser], r.writers[e.Winner]})

@@ -158,7 +158,7 @@ export interface Message {
   lost: boolean
   /** The operations whose writes the message carries. */
   writes: number[]
-  /** The message is periodic and has no news about writes. */
+  /** The message is periodic, and tells its receiver nothing new about writes. */
   routine: boolean
   content: number
 }
