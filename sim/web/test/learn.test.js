@@ -22,9 +22,9 @@ async function act(page, name) {
 
 async function stepUntil(page, step, locator) {
   while (!(await locator.first().isVisible())) {
-    const before = await page.locator(".chart i").getAttribute("style");
+    const before = await field(page, "Time").inputValue() + await clock(page);
     await press(page, step);
-    assert.notEqual(await page.locator(".chart i").getAttribute("style"), before, `the run ended without ${locator}`);
+    assert.notEqual(await field(page, "Time").inputValue() + await clock(page), before, `the run ended without ${locator}`);
   }
 }
 
@@ -126,27 +126,6 @@ test("time plays, steps back and scrubs", async (t) => {
   await press(page, "Play");
   await press(page, "Show me");
   await tokyo("old").waitFor();
-});
-
-test("a message can be held, released and dropped", async (t) => {
-  const page = await visit(t);
-  await act(page, "The old page");
-  const untouched = await digest(page);
-  await page.getByText("Change the scene yourself").click();
-  for (const verb of ["Hold", "Drop"]) {
-    await press(page, "To the start");
-    await stepUntil(page, "Step forward", button(page, `${verb} Virginia → Tokyo`));
-    await act(page, `${verb} Virginia → Tokyo`);
-    await sees(page, "You have changed the scene.");
-    assert.notEqual(await digest(page), untouched);
-    if (verb === "Hold") {
-      await press(log(page), /Ken/);
-      await act(page, "Release");
-      await sees(page, /Hold: Virginia → Tokyo, for \d/);
-    }
-    await act(page, "Undo");
-    assert.equal(await digest(page), untouched);
-  }
 });
 
 test("the sandbox compares models, forks, and shares its run", async (t) => {

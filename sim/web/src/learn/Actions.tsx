@@ -2,20 +2,18 @@
 
 import { useState } from "preact/hooks";
 import { Form, Input, Select } from "../controls";
-import type { Action, Ask, Fault, Lesson, Message } from "../engine";
+import type { Action, Ask, Fault, Lesson } from "../engine";
 import { duration, plural } from "../format";
 import type { Recorded } from "./run";
-import { inFlight } from "./scene";
 
 const verbs: Record<Action["do"], string> = {
   put: "Save", get: "Read", list: "List", delete: "Delete",
   "net.isolate": "Isolate", "net.cut": "Partition one way", "net.delay": "Slow one way", "proc.pause": "Freeze", "proc.crash": "Power off", "clock.step": "Clock ahead",
-  hold: "Hold", drop: "Drop",
+  hold: "Delay", drop: "Drop",
 };
 const nodeFaults: Fault["do"][] = ["net.isolate", "net.cut", "net.delay", "proc.pause", "proc.crash", "clock.step"];
 const amounts: Partial<Record<Fault["do"], number>> = { "net.delay": 500, "clock.step": 400 }; // ms
 const maxBranches = 5;
-const maxMessages = 6;
 
 const isAsk = (action: Action): action is Ask => "person" in action;
 
@@ -47,25 +45,13 @@ export function Actions({ run }: { run: Recorded }) {
   }
   const end = (i: number, fault: Fault) => run.load({ actions: actions.with(i, { ...fault, for: time - fault.at }) }, "play", time);
 
-  const touched = (m: Message) => actions.some((a) => !isAsk(a) && a.at === m.sent && a.node === m.from && a.to === m.to);
-  const onMessages = (["hold", "drop"] as const).filter(allowed);
-  const flying = run.playing || onMessages.length === 0 ? [] : recording.messages.filter((m) => inFlight(m, time) && !m.lost && !touched(m));
   return (
     <div class="stack actions">
       {!rules && <AskForm run={run} add={add} />}
       {actions.length < (rules?.faults ?? Infinity) && (
         <>
           <FaultForm run={run} add={add} kinds={nodeFaults.filter(allowed)} />
-          <p class="note">{over ? "The run is over. A new fault rewinds it and starts at 0 ms." : "Your action takes place at the time shown on the map."}{onMessages.length > 0 && " To catch a message, pause while it is in flight."}</p>
-          {flying.slice(0, maxMessages).map((m) => {
-            const name = `${lesson.nodes[m.from].name} → ${lesson.nodes[m.to].name}`;
-            return (
-              <p class="spread">
-                <span>Message {name}</span>
-                {onMessages.map((kind) => <button class="small" aria-label={`${verbs[kind]} ${name}`} onClick={() => add({ do: kind, at: m.sent, node: m.from, to: m.to })}>{verbs[kind]}</button>)}
-              </p>
-            );
-          })}
+          <p class="note">{over ? "The run is over. A new fault rewinds it and starts at 0 ms." : "Your action takes place at the time shown on the map."}{allowed("drop") && " To drop or delay one message, click its arrow in the diagram."}</p>
         </>
       )}
       <ol class="lines" aria-label="Your actions">

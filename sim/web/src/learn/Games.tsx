@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 import { Card } from "../controls";
+import { History } from "../diagram/RunDiagram";
 import { duration } from "../format";
 import { Actions } from "./Actions";
 import { Badges, Choices, Fold, Layout, Next, Share, Verdict, type ViewProps } from "./parts";
@@ -54,6 +55,7 @@ export function Guess({ lesson, request, heading }: ViewProps) {
       intro={<>{heading}<p class="story">{lesson.story}</p></>}
       stage={
         <Card title={`History ${seed}`}>
+          {isRecorded(run) && (revealed ? <Stage run={run} /> : <History run={run} />)}
           <table>
             <thead><tr><th>Request</th><th>Response</th><th>Event</th></tr></thead>
             <tbody>
@@ -80,7 +82,7 @@ export function Guess({ lesson, request, heading }: ViewProps) {
           </div>
         </>
       )}
-      more={revealed && <><Badges run={run} /><Stage run={run} /><Share run={run} /></>}
+      more={revealed && <><Badges run={run} /><Share run={run} /></>}
     />
   );
 }

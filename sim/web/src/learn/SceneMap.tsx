@@ -50,7 +50,7 @@ export function SceneMap({ run, time, colours, keys, protocol, onSelect, childre
 
   const hops = useMemo(() => messages
     .filter((m) => crowded && m.sent >= 0 && !m.lost && regionOf(lesson, m.from) === regionOf(lesson, m.to))
-    .map((m) => ({ m, ends: pace.toFilm(m.arrives) + afterglow })), [recording]);
+    .map((m) => ({ m, ends: pace.toFilm(m.arrives) + afterglow })), [pace]);
   const film = pace.toFilm(time);
   const glowing = hops.filter(({ m, ends }) => m.sent <= time && film < ends && time < recording.duration);
   const relays = new Set(glowing.filter(({ m }) => m.kind === "forward").map(({ m }) => m.from));

@@ -1,13 +1,15 @@
 // Draws the state of a run at the position of its time cursor.
 
 import { useEffect, useMemo, useRef } from "preact/hooks";
+import { useDiagram } from "../diagram/RunDiagram";
 import { duration } from "../format";
 import { Inside, useInside } from "../inside/Inside";
 import { Value, WorldMap } from "../map/WorldMap";
 import { isRecorded, type Recorded, type Run } from "./run";
-import { coloursOf, isOdd, keysOf } from "./scene";
+import { coloursOf, isCrowded, isOdd, keysOf } from "./scene";
 import { SceneMap } from "./SceneMap";
 import { TimeBar } from "./TimeBar";
+import "./stage.css";
 
 /** The number of keys that fit on the map. */
 const maxKeys = 3;
@@ -27,6 +29,7 @@ function Scene({ run }: { run: Recorded }) {
   const colours = useMemo(() => coloursOf(recording, lesson), [recording]);
   const keys = useMemo(() => keysOf(recording).slice(-maxKeys), [recording]);
   const inside = useInside(lesson);
+  const { diagram, details } = useDiagram(run, colours, keys);
   const frame = useRef<HTMLDivElement>(null);
   useEffect(() => {
     if (run.playing && (lesson.kind === "lesson" || run.request.actions?.length)) frame.current!.querySelector(".map")!.scrollIntoView({ block: "nearest" });
@@ -34,9 +37,12 @@ function Scene({ run }: { run: Recorded }) {
 
   return (
     <div ref={frame} class="scene">
-      <SceneMap run={run} time={time} colours={colours} keys={keys} onSelect={inside.select}>{inside.button}</SceneMap>
-      {run.started && <TimeBar run={run} keys={keys} colours={colours} />}
-      {inside.open && <Inside run={run} time={time} colours={colours} node={inside.node} />}
+      <div class={isCrowded(lesson) ? "scene-parts crowded" : "scene-parts"}>
+        <SceneMap run={run} time={time} colours={colours} keys={keys} protocol={run.protocol} onSelect={inside.select}>{inside.button}</SceneMap>
+        {run.started && <TimeBar run={run} />}
+        {diagram}
+        <div class="side">{details || (inside.open && <Inside run={run} time={time} colours={colours} node={inside.node} />)}</div>
+      </div>
     </div>
   );
 }

@@ -1,6 +1,6 @@
 // A recorded run with a time cursor. The engine records the whole run up front, so moving the cursor does not call it.
 
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { Engine, type Lesson, type Recording, type Request } from "../engine";
 import { has, reducedMotion } from "../features";
 import { messageOf } from "../format";
@@ -22,7 +22,6 @@ interface State {
   /** The request that produced the recording. If the engine rejects a new request, both stay as they were. */
   request: Request;
   recording?: Recording;
-  pace?: Pace;
   /** The position of the cursor, in virtual ms. */
   time: number;
   playing: boolean;
@@ -56,6 +55,9 @@ const climaxOf = (lesson: Lesson, request: Request, { operations, duration }: Re
 export function useRun(lesson: Lesson, first: Request, begin: Begin) {
   const [state, set] = useState<State>({ request: first, time: 0, climax: 0, playing: false, started: false, watched: false, busy: true });
   const [speed, setSpeed] = useState(1);
+  /** Whether the messages that carry no writes are shown. */
+  const [protocol, setProtocol] = useState(lesson.show?.includes("protocol") ?? false);
+  const pace = useMemo(() => state.recording && paceOf(state.recording, protocol), [state.recording, protocol]);
   const ticket = useRef(0);
 
   /** Records the run again with the given changes, and shows it from the given time. It reports whether that succeeded. */
@@ -67,7 +69,7 @@ export function useRun(lesson: Lesson, first: Request, begin: Begin) {
     try {
       const recording = await record(lesson, request);
       if (mine !== ticket.current || address !== location.hash) return false;
-      const fresh = { request, recording, pace: paceOf(recording), climax: climaxOf(lesson, request, recording), time: 0, playing: false, started: begin !== "wait", watched: false, busy: false };
+      const fresh = { request, recording, climax: climaxOf(lesson, request, recording), time: 0, playing: false, started: begin !== "wait", watched: false, busy: false };
       set(moved(fresh, begin === "play" && reducedMotion() ? Infinity : from, begin === "play"));
       if (Object.keys(changes).length > 0) history.replaceState(null, "", toHash(request));
       return true;
@@ -84,10 +86,10 @@ export function useRun(lesson: Lesson, first: Request, begin: Begin) {
   // Limiting the length of a frame lets a tab that was hidden resume where it left off.
   const longestFrame = 250;
   useFrames(state.playing, (elapsed) =>
-    set((s) => (s.playing ? moved(s, s.pace!.toTime(s.pace!.toFilm(s.time) + speed * Math.min(elapsed, longestFrame)), true) : s)));
+    set((s) => (s.playing ? moved(s, pace!.toTime(pace!.toFilm(s.time) + speed * Math.min(elapsed, longestFrame)), true) : s)));
 
   return {
-    ...state, lesson, load, speed, setSpeed,
+    ...state, lesson, load, pace, speed, setSpeed, protocol, setProtocol,
     seek: (time: number) => set((s) => moved(s, time, false)),
     toggle: () => set((s) => moved(s, s.time < s.recording!.duration ? s.time : 0, !s.playing)),
   };

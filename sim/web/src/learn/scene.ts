@@ -3,7 +3,7 @@
 import type { Fault, Lesson, Message, Operation, Recording } from "../engine";
 import { colour, grey } from "../map/WorldMap";
 
-/** A run with more nodes than this is drawn without labels and without the chart. */
+/** A run with more nodes than this is drawn without labels. */
 export const maxDetailed = 10;
 
 export const regionOf = (lesson: Lesson, node: number) => lesson.regions[lesson.nodes[node].region].id;

@@ -1,0 +1,209 @@
+// The geometry of a diagram, in pixels at a root font size of 16.
+
+import { axisOf, breakWidth, busySpans, lengthOf, type Axis } from "./axis";
+import { isCall, startOf, type Arrow, type Bar, type Call, type Figure, type Item, type Lane } from "./figure";
+
+export interface Point { x: number; y: number }
+export interface Box extends Point { width: number; height: number }
+export type Line = [from: Point, to: Point];
+
+export interface Label extends Box {
+  text: string;
+  style: keyof typeof fonts;
+  /** The time from which the label is shown. */
+  at: number;
+  item?: Item;
+}
+
+export interface Layout {
+  figure: Figure;
+  axis: Axis;
+  /** The width of the lanes, and of the names to their left. */
+  width: number;
+  gutter: number;
+  height: number;
+  /** The vertical positions of the lanes and of the axis. */
+  ys: number[];
+  bottom: number;
+  /** The distance between the lanes of servers. */
+  pitch: number;
+  /** The thickness of a server's lane, which has room for its values. */
+  track: number;
+  /** There are too many servers for labels and thick lines. */
+  dense: boolean;
+  names: { text: string; y: number; client?: boolean }[];
+  /** The items that are drawn, in order of time. An arrow has one line, and a call has those of its request and its response. */
+  lines: Map<Item, Line[]>;
+  labels: Label[];
+}
+
+export const fontFamily = "system-ui, sans-serif";
+export const fonts = {
+  name: { size: 12, weight: 600 }, call: { size: 12, weight: 500 }, value: { size: 11, weight: 600 }, bar: { size: 10.5, weight: 500 },
+  note: { size: 10.5, weight: 400 }, fault: { size: 10.5, weight: 600 },
+};
+
+const maxDetailed = 10; // servers
+const maxLabelledClients = 6;
+const maxLabels = 400;
+const maxWidth = 12_000;
+/** Lanes are squeezed by up to this factor rather than made to scroll. */
+const maxSqueeze = 1.5;
+/** The least distance between a request and its response, which can be simultaneous because a client is next to its server. */
+const callWidth = 8;
+
+let pen: CanvasRenderingContext2D | undefined;
+
+export function widthOf(text: string, style: Label["style"]): number {
+  pen ??= document.createElement("canvas").getContext("2d")!;
+  pen.font = `${fonts[style].weight} ${fonts[style].size}px ${fontFamily}`;
+  return pen.measureText(text).width;
+}
+
+export const pointOn = ([a, b]: Line, share: number): Point => ({ x: a.x + share * (b.x - a.x), y: a.y + share * (b.y - a.y) });
+
+/** Lays out a figure in the available width. The lanes become wider than that if they would be unreadable, and zoom scales that width. */
+export function layOut(figure: Figure, available: number, zoom: number): Layout {
+  const { lanes } = figure;
+  const clients = lanes.filter((l) => l.client).length, servers = lanes.length - clients;
+  const dense = servers > maxDetailed, roomy = clients <= maxLabelledClients;
+  const stripes = Math.max(0, ...figure.bars.map((b) => b.stripe?.[1] ?? 1));
+  const track = dense ? Math.min(stripes, 1) * 4 : stripes * (stripes > 1 ? 12 : 14);
+  const pitch = dense ? Math.max(170 / servers, lanes.some((l) => l.group) ? 7 : 14) : track + Math.min(42, Math.max(21, 120 / servers));
+  const padding = (lane?: Lane) => (lane?.client && roomy ? 22 : dense ? 12 : 18 + track / 2);
+  function gap(above: Lane, below: Lane) {
+    if (!above.client && !below.client) return pitch;
+    return !roomy ? 10.5 : above.client && below.client ? 24 : 24 + track / 2;
+  }
+  const ys = [padding(lanes[0])];
+  for (const [i, lane] of lanes.slice(1).entries()) ys.push(ys[i] + gap(lanes[i], lane) + (dense && lanes[i].group !== lane.group ? 4 : 0));
+  const bottom = ys.at(-1)! + padding(lanes.at(-1));
+
+  const names = namesOf(lanes, ys, pitch);
+  const gutter = Math.ceil(Math.min(available / 3, Math.max(30, ...names.map((n) => widthOf(n.text, "name"))) + 9));
+  const spans = busySpans(figure);
+  const callsOf = (lane: number) => figure.calls.filter((c) => c.client === lane).length;
+  const needed = figure.window ? 0 : Math.max(
+    Math.min(0.6 * lengthOf(spans), 4 * available) + 60 * spans.length,
+    ...lanes.map((_, lane) => (roomy ? 85 : 30) * callsOf(lane)),
+  );
+  const room = available - gutter, natural = needed > maxSqueeze * room ? needed : room;
+  const width = Math.floor(Math.min(Math.max(natural * zoom, room, 70 * spans.length), maxWidth));
+  const axis = axisOf(spans, width - 14); // leaves room for the head of the axis
+
+  const layout: Layout = { figure, axis, width, gutter, height: bottom + 21, ys, bottom, pitch, track, dense, names, lines: new Map(), labels: [] };
+  const items = [...figure.calls, ...figure.arrows.filter((a) => a.weight !== "routine" || isToScale(axis, a))];
+  for (const item of items.sort((a, b) => startOf(a) - startOf(b))) layout.lines.set(item, isCall(item) ? linesOfCall(layout, item) : [lineOfArrow(layout, item)]);
+  placeLabels(layout, roomy);
+  return layout;
+}
+
+const isToScale = (axis: Axis, a: Arrow) => axis.segments.some((s) => s.from <= a.sent && a.arrives <= s.to);
+
+function namesOf(lanes: Lane[], ys: number[], pitch: number): Layout["names"] {
+  return lanes.flatMap(({ name, client, group }, i) => {
+    if (client || !group || pitch >= 13) return { text: name, y: ys[i], client };
+    const members = [...lanes.keys()].filter((n) => !lanes[n].client && lanes[n].group === group);
+    return members[0] === i ? { text: group, y: (ys[i] + ys[members.at(-1)!]) / 2 } : [];
+  });
+}
+
+/** An arrow runs from the edge of one lane to the edge of the other. */
+function lineOfArrow({ axis, ys, track }: Layout, a: Arrow): Line {
+  const step = Math.sign(a.to - a.from);
+  const line: Line = [{ x: axis.x(a.sent), y: ys[a.from] + (step * track) / 2 }, { x: axis.x(a.arrives), y: ys[a.to] - (step * track) / 2 }];
+  if (!a.lost) return line;
+  // A lost message ends shortly before its lane, and not on one that it passes.
+  const lastGap = Math.abs(ys[a.to] - ys[a.to - step]) - track;
+  return [line[0], pointOn(line, 1 - (0.35 * lastGap) / Math.abs(line[1].y - line[0].y))];
+}
+
+function linesOfCall({ axis, ys, track }: Layout, c: Call): Line[] {
+  const spread = c.client === undefined ? 0 : Math.max(0, callWidth - axis.x(c.returned) + axis.x(c.invoked)) / 2;
+  const [from, to] = [axis.x(c.invoked) - spread, axis.x(c.returned) + spread];
+  const client = ys[c.client ?? c.server], server = ys[c.server] + (Math.sign(client - ys[c.server]) * track) / 2;
+  return [[{ x: from, y: client }, { x: from, y: server }], [{ x: to, y: server }, { x: to, y: client }]];
+}
+
+const overlap = (a: Box, b: Box) => a.x < b.x + b.width + 3 && b.x < a.x + a.width + 3 && a.y < b.y + b.height && b.y < a.y + a.height;
+
+/** Returns the vertical middle of a bar's stripe. */
+export const middleOf = ({ lane, stripe: [index, of] = [0, 1] }: Bar, ys: number[], track: number) => ys[lane] + track * ((index + 0.5) / of - 0.5);
+
+const textOfCall = (c: Call) => (c.response ? `${c.request} → ${c.response}` : c.request);
+
+/** Puts each label, in order of importance, at the first of its possible places that is free, and leaves it out if there is none. */
+function placeLabels(layout: Layout, roomy: boolean) {
+  const { figure, axis, ys, lines, labels, width, bottom, track, dense } = layout;
+  const taken: Box[] = [];
+  /** `places` returns the left end and the vertical middle of each place, for a label of the given width. */
+  function place(text: string | undefined, style: Label["style"], at: number, places: (width: number) => (Point & { at?: number })[], item?: Item) {
+    if (!text || labels.length >= maxLabels) return;
+    const size = style === "value" ? { width: widthOf(text, style) + 12, height: 16 } : { width: widthOf(text, style), height: style === "bar" ? 11 : 13 };
+    for (const p of places(size.width)) {
+      const box = { ...size, x: Math.max(2, Math.min(p.x, width - size.width - 2)), y: p.y - size.height / 2 };
+      if (box.y < 0 || box.y + box.height > bottom || taken.some((other) => overlap(box, other))) continue;
+      taken.push(box);
+      return void labels.push({ ...box, text, style, at: p.at ?? at, item });
+    }
+  }
+  const around = (x: number, y: number, side: number, distance: number) => (w: number) =>
+    [side * distance, -side * distance, side * (distance + 13)].flatMap((dy) => [x - Math.min(w / 2, 14), x - w + 8, x + 9, x - w - 9].map((left) => ({ x: left, y: y + dy })));
+
+  for (const c of figure.calls) {
+    if (c.client === undefined) taken.push({ x: axis.x(c.invoked) - 3, y: ys[c.server] - 4, width: 6, height: 8 });
+    else for (const [a, b] of lines.get(c)!) taken.push({ x: a.x - 1, y: Math.min(a.y, b.y), width: 2, height: Math.abs(a.y - b.y) });
+  }
+  for (const c of figure.calls) {
+    const [[start]] = lines.get(c)!;
+    if (c.client === undefined) place(c.request, "call", c.invoked, around(start.x, start.y, -1, 8 + Math.max(track / 2, 4)), c);
+    else if (roomy) place(textOfCall(c), "call", c.invoked, around(start.x + callWidth / 2, start.y, start.y > ys[c.server] ? 1 : -1, 10), c);
+  }
+  /** Returns places from the start of a period onwards. Only with `overflow` may the first few end after the period. */
+  const along = (from: number, to: number, rows: number[], overflow: boolean) => (w: number) => {
+    const left = Math.max(0, axis.x(from)), right = Math.min(width, axis.x(to));
+    const shifts = [5, 14, 28, 50, 80, 120].filter((shift, i) => (overflow && i < 4) || left + shift + w <= right);
+    return shifts.flatMap((shift) => rows.map((y) => ({ x: left + shift, y })));
+  };
+  for (const s of axis.segments.slice(1)) taken.push({ x: s.left - breakWidth + 3, y: 0, width: breakWidth - 6, height: bottom });
+  const outside = 7 + track / 2;
+  for (const b of figure.bands) place(b.label, "fault", b.from, along(b.from, b.to, [ys[b.lane] - outside, ys[b.lane] + outside], true));
+  if (dense) return;
+  for (const b of figure.bars) place(b.label, "bar", b.from, along(b.from, b.to, [middleOf(b, ys, track)], false));
+
+  // The labels of arrows stay between the lanes.
+  for (const y of ys) taken.push({ x: 0, y: y - track / 2 - 1, width, height: track + 2 });
+  function labelArrows(weight: Arrow["weight"]) {
+    for (const [a, [line]] of lines) {
+      if (isCall(a) || a.weight !== weight) continue;
+      const step = Math.sign(a.to - a.from), gaps = Array.from({ length: Math.abs(a.to - a.from) }, (_, i) => a.to - step * i);
+      const shares = [0.5, 0.38, 0.62].flatMap((part) => gaps.map((lane) => (ys[lane] + part * (ys[lane - step] - ys[lane]) - line[0].y) / (line[1].y - line[0].y)));
+      const points = shares.filter((share) => share <= (a.lost ? 0.75 : 1)).map((share) => pointOn(line, share));
+      place(a.label, weight === "write" ? "value" : "note", a.sent, (w) => points.map((p) => ({ x: p.x - w / 2, y: p.y, at: Math.max(a.sent, axis.time(p.x)) })), a);
+    }
+  }
+  for (const [a, [[, end]]] of lines) {
+    if (isCall(a) || !a.lost || a.weight === "routine") continue;
+    place("lost", "note", axis.time(end.x), () => [{ x: end.x + 9, y: end.y }], a);
+    taken.push({ x: end.x - 20, y: end.y - 8, width: 24, height: 14 });
+  }
+  labelArrows("write");
+  labelArrows("news");
+}
+
+/** Returns the item that is nearest to p and at most `reach` away, among those that are eligible. A label counts as part of its item. */
+export function itemAt({ lines, labels }: Layout, p: Point, reach: number, eligible: (item: Item) => boolean): Item | undefined {
+  const label = labels.find((l) => l.item && eligible(l.item) && overlap(l, { ...p, width: 0, height: 0 }));
+  if (label) return label.item;
+  let nearest: Item | undefined;
+  for (const [item, own] of lines) {
+    if (!eligible(item)) continue;
+    for (const line of own) {
+      const [a, b] = line, dx = b.x - a.x, dy = b.y - a.y;
+      const foot = pointOn(line, Math.max(0, Math.min(1, ((p.x - a.x) * dx + (p.y - a.y) * dy) / (dx * dx + dy * dy || 1))));
+      const distance = Math.hypot(p.x - foot.x, p.y - foot.y);
+      if (distance < reach) [nearest, reach] = [item, distance];
+    }
+  }
+  return nearest;
+}
