@@ -51,8 +51,8 @@ func TestReportInBrowser(t *testing.T) {
 	b.await(t, "run", "Selected run: seed 1, rate = 100/s")
 	b.await(t, "failure", "but the session had")
 	b.await(t, "failure", "When did it become unavoidable?")
-	if diagram := b.eval(t, `document.querySelector("#failure img").decode().then(() => "drawn", String)`); diagram != "drawn" {
-		t.Errorf("the diagram: %s", diagram)
+	if diagram := b.eval(t, `["write > path", "request", "tick"].filter((c) => !document.querySelector("#failure .diagram ." + c)).join()`); diagram != "" {
+		t.Errorf("the diagram lacks: %s", diagram)
 	}
 	replay := strings.Fields(b.eval(t, `document.querySelector("#failure .copy code").textContent`))
 	if r := hearsay(t, replay[1:]...); replay[0] != "bin/hearsay" || r.code != int(scenario.Safety) || !strings.Contains(r.stdout, "FAILS       {always: read_your_writes}") {

@@ -18,6 +18,7 @@ import (
 
 	"hearsay/sim"
 	"hearsay/sim/consistency"
+	"hearsay/sim/report"
 	"hearsay/sim/scenario"
 	"hearsay/store"
 )
@@ -28,9 +29,9 @@ type Explanation struct {
 	Failure  string
 	At       time.Duration
 	Sentence string
-	// Diagram is an SVG image. Notes repeats the diagram's numbered annotations as plain text.
-	Diagram []byte
-	Notes   []string
+	// Diagram shows the machines, messages and faults that explain the failure. SVG is an image of it.
+	Diagram *report.Diagram
+	SVG     []byte
 
 	moments       []time.Duration // the times that the diagram shows, sorted
 	workloadStart time.Duration
@@ -48,11 +49,7 @@ func Explain(c *scenario.Case, workloadStart time.Duration) (*Explanation, error
 	}
 	t := watch(c.Config, f, workloadStart)
 	s := t.scene()
-	e := &Explanation{Failure: f.violated, At: f.at, workloadStart: workloadStart, Sentence: t.sentence(), Diagram: t.draw(s), moments: s.moments}
-	for _, n := range s.notes {
-		e.Notes = append(e.Notes, t.moment(n.at)+" "+n.text)
-	}
-	return e, nil
+	return &Explanation{Failure: f.violated, At: f.at, workloadStart: workloadStart, Sentence: t.sentence(), Diagram: t.diagram(s), SVG: t.draw(s), moments: s.moments}, nil
 }
 
 // A failure is what the checkers reported about a failed run.

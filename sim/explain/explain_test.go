@@ -5,10 +5,12 @@ import (
 	"errors"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"hearsay/sim/explain"
+	"hearsay/sim/report"
 	"hearsay/sim/scenario"
 )
 
@@ -48,7 +50,7 @@ func TestExplain(t *testing.T) {
 	if s.Failure != "read_your_writes" || !sentence.MatchString(s.Sentence) {
 		t.Errorf("%s: %s", s.Failure, s.Sentence)
 	}
-	text := string(s.Diagram)
+	text := string(s.SVG)
 	for d := xml.NewDecoder(strings.NewReader(text)); ; {
 		if _, err := d.Token(); errors.Is(err, io.EOF) {
 			break
@@ -60,6 +62,12 @@ func TestExplain(t *testing.T) {
 		if n := strings.Count(text, class); n < 1 || n > most {
 			t.Errorf("the diagram has %d of %s, want 1 to %d", n, class, most)
 		}
+	}
+	d := s.Diagram
+	write, failure := d.Notes[0], d.Notes[slices.IndexFunc(d.Notes, func(n report.DiagramNote) bool { return n.Kind == "wrong" })]
+	late := slices.ContainsFunc(d.Messages, func(m report.DiagramMessage) bool { return m.To == failure.Node && m.Arrives > failure.At })
+	if write.Kind != "wrote" || write.Client == "" || failure.Client != write.Client || !late {
+		t.Errorf("the diagram is %+v, want a session that reads before its write arrives", d)
 	}
 	if _, err := explain.Explain(newCase(t, "no_thin_air_reads"), 0); !errors.Is(err, explain.ErrPassed) {
 		t.Errorf("for a run that passes: %v, want %v", err, explain.ErrPassed)
@@ -95,8 +103,8 @@ assert:`).Replace(roaming)), 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(s.Sentence, `, delayed by the fault "net.clog" (4.000 s to 5.000 s), and arrived `) || !strings.Contains(string(s.Diagram), "clog, 4.000 s to 5.000 s") {
-		t.Errorf("sentence: %s\ndiagram:\n%s", s.Sentence, s.Diagram)
+	if !strings.Contains(s.Sentence, `, delayed by the fault "net.clog" (4.000 s to 5.000 s), and arrived `) || !strings.Contains(string(s.SVG), "clog, 4.000 s to 5.000 s") {
+		t.Errorf("sentence: %s\ndiagram:\n%s", s.Sentence, s.SVG)
 	}
 }
 
@@ -166,7 +174,7 @@ func TestOneClock(t *testing.T) {
 		t.Fatal(err)
 	}
 	chances := explain.FailureChances(c, s, explain.Options{Runs: 1, Moments: 2, Jobs: 1})
-	moments := regexp.MustCompile(`\b\d+\.\d{3} s`).FindAllString(s.Sentence+string(s.Diagram)+strings.Join(s.Notes, "\n")+explain.PlotChances(chances[1:]), -1)
+	moments := regexp.MustCompile(`\b\d+\.\d{3} s`).FindAllString(s.Sentence+string(s.SVG)+explain.PlotChances(chances[1:]), -1)
 	for _, moment := range moments {
 		if moment >= "1.100 s" {
 			t.Errorf("found the time %s, want at most 1.1 s: %s", moment, s.Sentence)

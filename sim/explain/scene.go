@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"hearsay/sim"
@@ -28,11 +29,14 @@ type scene struct {
 }
 
 type note struct {
-	at   time.Duration
-	lane int // the index of a machine, or the constant all
-	kind noteKind
-	text string
+	at     time.Duration
+	lane   int // the index of a machine, or the constant all
+	kind   noteKind
+	client string // the subject of text, or empty
+	text   string
 }
+
+func (n note) String() string { return strings.TrimSpace(n.client + " " + n.text) }
 
 // A noteKind is the CSS class of a note.
 type noteKind string
@@ -65,11 +69,15 @@ func (s *scene) add(machine int) {
 }
 
 func (s *scene) note(at time.Duration, lane int, kind noteKind, format string, args ...any) {
+	s.noteClient(at, lane, kind, "", format, args...)
+}
+
+func (s *scene) noteClient(at time.Duration, lane int, kind noteKind, client, format string, args ...any) {
 	if lane != all {
 		s.add(lane)
 	}
 	if lane == all || slices.Contains(s.lanes, lane) {
-		s.notes = append(s.notes, note{at, lane, kind, fmt.Sprintf(format, args...)})
+		s.notes = append(s.notes, note{at, lane, kind, client, fmt.Sprintf(format, args...)})
 	}
 }
 
@@ -81,17 +89,17 @@ func (t *story) noteWrite(s *scene) {
 		if w.deletes {
 			does = "deletes"
 		}
-		s.note(w.at, w.machine, wrote, "%s %s %s", sessionText(t.writer(w.version)), does, t.missing.Key.Name)
+		s.noteClient(w.at, w.machine, wrote, sessionText(t.writer(w.version)), "%s %s", does, t.missing.Key.Name)
 	}
 	for _, r := range t.evidence() {
 		who := sessionText(r.Session)
 		switch here := r.Key == t.missing.Key; {
 		case here && !r.Operation.IsWrite():
-			s.note(r.Returned, r.Machine, observed, "%s sees %s", who, t.newestText())
+			s.noteClient(r.Returned, r.Machine, observed, who, "sees %s", t.newestText())
 		case !here && r.Operation.IsWrite():
-			s.note(r.Returned, r.Machine, observed, "%s writes %s", who, r.Key.Name)
+			s.noteClient(r.Returned, r.Machine, observed, who, "writes %s", r.Key.Name)
 		case !here:
-			s.note(r.Returned, r.Machine, observed, "%s reads this %s", who, r.Key.Name)
+			s.noteClient(r.Returned, r.Machine, observed, who, "reads this %s", r.Key.Name)
 		}
 	}
 }
@@ -107,9 +115,9 @@ func (t *story) noteFailure(s *scene) {
 	}
 	switch {
 	case t.losesToOlder():
-		s.note(t.at, t.machine, wrong, "%s writes %s: it loses", sessionText(t.session), key)
+		s.noteClient(t.at, t.machine, wrong, sessionText(t.session), "writes %s: it loses", key)
 	case t.read:
-		s.note(t.at, t.machine, wrong, "%s reads %s: %s", sessionText(t.session), key, found)
+		s.noteClient(t.at, t.machine, wrong, sessionText(t.session), "reads %s: %s", key, found)
 	default:
 		s.note(t.at, t.machine, wrong, "shows %s for %s", found, key)
 	}

@@ -115,14 +115,12 @@ type Details struct {
 type Failure struct {
 	// Violated is the name of the violated invariant or property. Expected is set if a "sometimes"
 	// assertion asks for that violation.
-	Violated string `json:"violates"`
-	Expected bool   `json:"expected,omitempty"`
-	Sentence string `json:"sentence"`
-	Size     string `json:"size"`   // the size of the reproduction
-	Replay   string `json:"replay"` // the command that replays the reproduction
-	// Diagram is an SVG image. Notes repeats the diagram's numbered annotations as plain text.
-	Diagram string   `json:"diagram,omitempty"`
-	Notes   []string `json:"notes,omitempty"`
+	Violated string   `json:"violates"`
+	Expected bool     `json:"expected,omitempty"`
+	Sentence string   `json:"sentence"`
+	Size     string   `json:"size"`   // the size of the reproduction
+	Replay   string   `json:"replay"` // the command that replays the reproduction
+	Diagram  *Diagram `json:"diagram,omitempty"`
 	// TurningPoint says when the failure became unavoidable, based on the estimates in Chances.
 	TurningPoint string          `json:"turning_point,omitempty"`
 	Chances      []FailureChance `json:"chances,omitempty"`

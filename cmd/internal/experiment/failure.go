@@ -77,7 +77,7 @@ func Explain(c *scenario.Case, dir string) (*explain.Explanation, error) {
 	if err != nil {
 		return nil, err
 	}
-	return e, os.WriteFile(filepath.Join(dir, DiagramFile), e.Diagram, 0o644)
+	return e, os.WriteFile(filepath.Join(dir, DiagramFile), e.SVG, 0o644)
 }
 
 // DefaultChances returns the default options for explain.FailureChances, which

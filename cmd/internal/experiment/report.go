@@ -223,7 +223,7 @@ func (r *Report) explain(ctx context.Context, c *scenario.Case) (*report.Failure
 	if e == nil {
 		return failure, nil
 	}
-	failure.Sentence, failure.Diagram, failure.Notes = e.Sentence, string(e.Diagram), e.Notes
+	failure.Sentence, failure.Diagram = e.Sentence, e.Diagram
 	chances := explain.FailureChances(&saved.shrunk, e, o)
 	if chances == nil { // ctx ended first
 		return failure, nil

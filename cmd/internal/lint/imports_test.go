@@ -129,7 +129,7 @@ var mayImport = map[string]importRule{
 		external: []string{yaml},
 	},
 
-	"sim/explain":    {internal: []string{"node/fault", "clock", "store", "gossip", "node", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/parallel", "sim/scenario", "sim/trace"}},
+	"sim/explain":    {internal: []string{"node/fault", "clock", "store", "gossip", "node", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/parallel", "sim/report", "sim/scenario", "sim/trace"}},
 	"sim/explore":    {internal: []string{"gossip", "node/profile", "sim", "sim/internal/parallel", "sim/plan", "sim/scenario", "sim/shrink"}},
 	"sim/pebbledisk": {internal: []string{"sim", "store", "store/pebblestore"}, external: []string{pebble}},
 

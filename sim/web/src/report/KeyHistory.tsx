@@ -1,11 +1,13 @@
-// The history of one key, with a lane for each node and a line from each write to the nodes that received it.
+// The history of one key, as a space-time diagram.
 
-import { useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { Card, Select } from "../controls";
 import { plural } from "../format";
 import { nameOf } from "./assertions";
-import { charWidth, Figure, paint, Ticks } from "../chart/charts";
-import { linear } from "../chart/scales";
+import { paint } from "../chart/charts";
+import { Diagram } from "../diagram/Diagram";
+import type { Arrow, Bar, Call, Figure } from "../diagram/figure";
+import type { Legend } from "../diagram/shapes";
 import { DataTable } from "./tables";
 import type { Key, KeyEvent } from "./types";
 import { time } from "../chart/units";
@@ -32,50 +34,54 @@ const versionColor = (version: number) => paint(`s${(Math.max(version - 1, 0) % 
 /** Reports whether a read missed a write that was acknowledged before the read began. */
 const isStale = (read: KeyEvent, writes: KeyEvent[]) => writes.some((w) => w.version > read.version && w.at < w.until && w.until < read.at);
 
-function Mark({ event: e, x, y, writes }: { event: KeyEvent; x: number; y: number; writes: KeyEvent[] }) {
-  const color = versionColor(e.version);
-  const title = <title>{e.node} {e.kind === "held" ? "received" : e.kind} {e.version ? `version ${e.version}` : "nothing"} at {e.at.toFixed(6)} s{e.session >= 0 && `, session ${e.session}`}</title>;
-  if (e.kind === "held") return <circle cx={x} cy={y} r={3} fill={color}>{title}</circle>;
-  if (isWrite(e)) {
-    return (
-      <>
-        <rect x={x - 5} y={y - 5} width={10} height={10} rx={1.5} fill={color}>{title}</rect>
-        <text class="name" x={x + 8} y={y - 5} style={{ fill: color }}>{e.kind === "delete" && "−"}{e.version}</text>
-      </>
-    );
-  }
-  const wrong = e.in_witness || isStale(e, writes);
-  return (
-    <g stroke={paint(wrong ? "bad" : "edge")} stroke-width={1.6}>
-      {title}
-      <circle cx={x} cy={y} r={4.5} fill={paint("card")} />
-      {wrong && <path d={`M${x - 2.5} ${y - 2.5}l5 5m0 -5l-5 5`} />}
-    </g>
-  );
-}
+/** The number of sessions that get a lane. The operations of the others are marks on the lanes of the nodes. */
+const maxSessions = 4;
 
-function Lanes({ history, from, span, width }: View & { width: number }) {
-  const events = history.events.filter((e) => e.until >= from && e.at <= from + span);
-  const nodes = [...new Set(events.map((e) => e.node))].sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
-  const laneHeight = nodes.length > 40 ? 14 : 26, height = 40 + laneHeight * Math.max(nodes.length, 1);
-  const box = { left: Math.min(150, Math.max(0, ...nodes.map((n) => n.length)) * charWidth + 12), right: width - 14, top: 20, bottom: height - 23 };
-  const x = linear(from, from + span, box.left, box.right);
-  const y = (node: string) => box.top + laneHeight * nodes.indexOf(node);
-  const writes = history.events.filter(isWrite);
-  function replication(e: KeyEvent) {
-    const write = e.kind === "held" && writes.findLast((w) => w.version === e.version);
-    if (!write || write.node === e.node || !nodes.includes(write.node)) return null;
-    return <line x1={Math.max(box.left, x(write.at))} y1={y(write.node)} x2={x(e.at)} y2={y(e.node)} stroke={versionColor(e.version)} opacity={0.45} />;
+const legend: Legend = {
+  bar: "the version that a node has", write: "a version reaches a node, perhaps through others", call: "request, response",
+  square: "write", ring: "read", crossed: "read that missed an acknowledged write",
+};
+
+function figureOf({ history, from, span }: View): Figure {
+  const to = from + span, ms = (seconds: number) => 1000 * seconds;
+  const events = history.events.filter((e) => from <= e.at && e.at <= to);
+  const writes = history.events.filter(isWrite), operations = events.filter((e) => e.kind !== "held");
+  const isWrong = (e: KeyEvent) => !isWrite(e) && (e.in_witness || isStale(e, writes));
+  const telling = [...operations.filter((e) => e.in_witness), ...operations.filter(isWrong)];
+  const sessions = [...new Set(telling.map((e) => e.session))].filter((s) => s >= 0).slice(0, maxSessions);
+  const nodes = [...new Set(history.events.map((e) => e.node))].sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
+  const lane = (e: KeyEvent) => sessions.length + nodes.indexOf(e.node);
+  const version = (e: KeyEvent) => (e.version ? `v${e.version}` : "nothing");
+
+  const calls = operations.map((e): Call => {
+    const client = sessions.indexOf(e.session);
+    const texts = client >= 0
+      ? { client, request: isWrite(e) ? `${e.kind} ${version(e)}` : e.kind, response: isWrite(e) ? undefined : version(e) }
+      : { request: isWrite(e) ? `${e.kind} ${version(e)}` : "" };
+    return {
+      ...texts, server: lane(e), invoked: ms(e.at), returned: ms(e.until), write: isWrite(e), bad: isWrong(e), colour: e.version ? versionColor(e.version) : undefined,
+      title: `At ${e.at.toFixed(6)} s, a ${e.kind} on ${e.node}${e.session < 0 ? "" : ` by session ${e.session}`} ${isWrite(e) ? "writes" : "finds"} ${version(e)}.`,
+    };
+  });
+  const arrows = events.flatMap((e): Arrow | [] => {
+    const write = e.kind === "held" && writes.findLast((w) => w.version === e.version && w.node !== e.node);
+    if (!write) return [];
+    const title = `${version(e)} reaches ${e.node} at ${e.at.toFixed(6)} s, ${time(e.at - write.at)} after it was written on ${write.node}.`;
+    return { from: lane(write), to: lane(e), sent: ms(write.at), arrives: ms(e.at), weight: "write", colour: versionColor(e.version), title };
+  });
+  // A node keeps the newest version that has reached it.
+  const bars: Bar[] = [], newest = new Map<string, Bar & { version: number }>();
+  for (const e of history.events) {
+    const before = newest.get(e.node);
+    if (e.kind !== "held" || e.at > to || (before && before.version >= e.version)) continue;
+    if (before) before.to = ms(e.at);
+    newest.set(e.node, { lane: lane(e), from: ms(e.at), to: Infinity, colour: versionColor(e.version), label: version(e), version: e.version });
+    bars.push(newest.get(e.node)!);
   }
-  return (
-    <svg role="img" aria-label="History of one key" height={height}>
-      {nodes.map((node) => <><line class="grid" x1={box.left} x2={box.right} y1={y(node)} y2={y(node)} /><text y={y(node) + 4}>{node}</text></>)}
-      {!nodes.length && <text x={box.left + 8} y={24}>No events in this period.</text>}
-      <Ticks box={box} x={x} format={(v) => `${Number(v.toFixed(3))} s`} />
-      {events.map(replication)}
-      {events.filter((e) => e.at >= from).map((e) => <Mark event={e} x={x(e.at)} y={y(e.node)} writes={writes} />)}
-    </svg>
-  );
+  return {
+    lanes: [...sessions.map((s) => ({ name: `session ${s}`, client: true })), ...nodes.map((name) => ({ name }))],
+    window: [ms(from), ms(to)], calls, arrows, bars: bars.filter((b) => b.to > ms(from)), bands: [],
+  };
 }
 
 const describeKey = (k: Key) => `${k.name}${k.violates ? `: violates “${nameOf(k.violates)}”` : ""}, ${plural(k.versions, "version")}`;
@@ -83,11 +89,12 @@ const describeKey = (k: Key) => `${k.name}${k.violates ? `: violates “${nameOf
 export function KeyHistory({ keys }: { keys: Key[] }) {
   const [view, setView] = useState(() => initialView(keys[0]));
   const { history } = view;
+  const figure = useMemo(() => figureOf(view), [view]);
   return (
     <Card
       id="key-history"
       title="History of a key"
-      about="Versions are numbered from the oldest. A square is a write, marked with a minus if it is a delete. A dot shows when a node received the version. A ring is a read, and it is red if the read missed an acknowledged write."
+      about="Versions are numbered from the oldest. A few sessions whose reads missed a write have lanes of their own."
     >
       <div class="row">
         <Select label="Key" value={history} set={(k) => setView(initialView(k))} options={keys} name={describeKey} />
@@ -97,7 +104,7 @@ export function KeyHistory({ keys }: { keys: Key[] }) {
           <input type="range" step="any" min={earliest(history)} max={history.events.at(-1)!.at} value={view.from} onInput={(e) => setView({ ...view, from: e.currentTarget.valueAsNumber })} />
         </label>
       </div>
-      <Figure>{(width) => <Lanes {...view} width={width} />}</Figure>
+      <Diagram figure={figure} title={`History of ${history.name}`} legend={legend} />
       <DataTable
         rows={history.events}
         columns={[["at (s)", (e) => e.at], ["until (s)", (e) => e.until], ["node", (e) => e.node], ["event", (e) => e.kind], ["version", (e) => e.version || null], ["session", (e) => (e.session < 0 ? null : e.session)]]}

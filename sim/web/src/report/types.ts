@@ -130,10 +130,24 @@ export interface Failure {
   sentence: string;
   size: string;
   replay: string;
-  diagram?: string;
-  notes?: string[];
+  diagram?: FailureDiagram;
   turning_point?: string;
   chances?: { from: number; failed: number; runs: number }[];
+}
+
+export interface FailureDiagram {
+  nodes: string[];
+  messages?: { from: number; to: number; sent: number; arrives: number; lost?: boolean; chunk?: boolean }[];
+  holds?: Period[];
+  faults?: Period[];
+  notes: { at: number; node: number; kind?: "wrote" | "observed" | "wrong"; client?: string; text: string }[];
+}
+
+export interface Period {
+  node: number;
+  from?: number;
+  until?: number;
+  label?: string;
 }
 
 export interface Verdict {
