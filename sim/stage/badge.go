@@ -129,6 +129,7 @@ func (r *recorder) history(final []sim.Replica) (h *consistency.History, ordinal
 			h.Add(consistency.Op{
 				Session: uint32(o.Session), Node: uint32(o.Machine), Key: h.Key(o.Key.Name), Kind: kinds[o.Operation], Outcome: outcomes[o.Outcome],
 				Invoked: int64(o.Invoked), Returned: int64(o.Returned), Version: o.Version, Tombstone: o.Operation != sim.Put && !o.Live, Hash: o.Content,
+				CollectedThrough: o.Stable,
 			})
 		}
 	}

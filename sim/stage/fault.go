@@ -29,6 +29,7 @@ func faultKinds() []faultKind {
 	return []faultKind{
 		{"net.cut", fault.NetCut{}, true, false, "The link from $node to $to is down.", "The link from $node to $to works again."},
 		{"net.delay", fault.NetDelay{}, true, false, "Messages from $node to $to take $by longer.", "Messages from $node to $to are fast again."},
+		{"net.half_open", fault.NetHalfOpen{}, true, false, "Messages from $node to $to get lost.", "Messages from $node to $to get through again."},
 		{"hold", fault.NetDelay{}, true, true, "A message from $node to $to is held back. Later ones wait behind it.", ""},
 		{"drop", fault.NetHalfOpen{}, true, true, "A message from $node to $to is dropped.", ""},
 		{"net.isolate", fault.NetIsolate{}, false, false, "$node is cut off from all others.", "$node can reach the others again."},

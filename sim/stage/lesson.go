@@ -36,6 +36,11 @@ type Lesson struct {
 	// Show lists the mechanisms that the lesson depends on, which the web UI draws from the start.
 	// Its elements are among Mechanisms.
 	Show []string `json:"show,omitempty"`
+	// Slider, if set, is the label of a slider that selects among the Settings. Without it, a lesson
+	// has two settings, of which the second is the fix.
+	Slider string  `json:"slider,omitempty"`
+	Topic  Topic   `json:"topic,omitempty"`
+	Source *Source `json:"source,omitempty"`
 
 	Regions []Region     `json:"regions"`
 	Nodes   []Node       `json:"nodes"`
@@ -56,9 +61,8 @@ type Question struct {
 	Choices []Choice `json:"choices"`
 }
 
-// A Choice is a possible answer to a question. It is correct if the run's outcome is among
-// Outcomes. The outcome is the result of the script's last step: the value read, "nothing", "saved"
-// or "error". In a game of kind "guess", it is the ID of the strongest guarantee that held.
+// A Choice is a possible answer to a question. It is correct if one of its Outcomes is among those
+// of the run; see Recording.Outcomes.
 type Choice struct {
 	Text     string   `json:"text"`
 	Outcomes []string `json:"if"`
@@ -72,6 +76,7 @@ type Setting struct {
 	Explanation string            `json:"explanation"`
 	Variant     map[string]string `json:"variant"`
 	// Answer is the index of the choice that Explanation assumes to be correct. Only tests read it.
+	// On a slider, it applies only to the first setting.
 	Answer int   `json:"answer"`
 	Scene  Scene `json:"scene"`
 }
@@ -93,6 +98,33 @@ type Link struct {
 	System  string `json:"system"`
 	Setting string `json:"setting"`
 	URL     string `json:"url"`
+}
+
+// A Source says where the mechanism of a lesson comes from, and where hearsay implements it.
+type Source struct {
+	Paper Paper     `json:"paper"`
+	Code  []Excerpt `json:"code,omitempty"`
+}
+
+// A Paper is a publication. Note says what it contributes to the lesson.
+type Paper struct {
+	Authors   string `json:"authors"`
+	Title     string `json:"title"`
+	Published string `json:"published"` // where and when
+	URL       string `json:"url"`
+	Note      string `json:"note"`
+}
+
+// An Excerpt is a function of hearsay. Note tells the learner what to look for in it.
+type Excerpt struct {
+	// Function is the directory of the package, the receiver's type if there is one, and the name,
+	// joined by dots. An example is gossip/progress.Table.Stabilize.
+	Function string `json:"function"`
+	Note     string `json:"note"`
+	// File and Text are filled in by `make engine`. They are empty in a lesson that was compiled
+	// without the source tree.
+	File string `json:"file,omitempty" yaml:"-"`
+	Text string `json:"text,omitempty" yaml:"-"`
 }
 
 // Rules define a game of kind "break", in which the player tries to violate a guarantee. They say

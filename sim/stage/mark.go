@@ -34,9 +34,11 @@ func (r *recorder) mark(q Request) {
 	for _, task := range r.lesson.Tasks {
 		r.out.Tasks = append(r.out.Tasks, task.check(r.out.Badges, q.Actions))
 	}
+	r.addOutcome(outcome)
 	r.out.Answer = -1
 	if question != nil {
-		r.out.Answer = slices.IndexFunc(question.Choices, func(c Choice) bool { return slices.Contains(c.Outcomes, outcome) })
+		happened := func(outcome string) bool { return slices.Contains(r.out.Outcomes, outcome) }
+		r.out.Answer = slices.IndexFunc(question.Choices, func(c Choice) bool { return slices.ContainsFunc(c.Outcomes, happened) })
 	}
 }
 

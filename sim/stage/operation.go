@@ -221,7 +221,8 @@ func (r *recorder) describeRead(op *Operation, s *step) (result string) {
 
 func (r *recorder) isStale(read sim.Record) bool {
 	newer := func(o sim.Record) bool {
-		return o.Outcome == sim.Done && o.Key == read.Key && o.Returned < read.Invoked && o.Version.Compare(read.Version) > 0
+		collected := o.Version.Timestamp.Compare(read.Stable) <= 0 // the read found nothing because the tombstone is gone
+		return !collected && o.Outcome == sim.Done && o.Key == read.Key && o.Returned < read.Invoked && o.Version.Compare(read.Version) > 0
 	}
 	return slices.ContainsFunc(r.steps, func(s step) bool { return slices.ContainsFunc(s.records, newer) })
 }
@@ -258,6 +259,8 @@ type Price struct {
 	Unit  string  `json:"unit"` // ms, or empty for a count
 	// Failed is set if the slowest request did not succeed.
 	Failed bool `json:"failed"`
+	// Unfinished is set if the run ended before the event that Value waits for.
+	Unfinished bool `json:"unfinished,omitempty"`
 }
 
 func (r *recorder) prices() []Price {

@@ -29,6 +29,14 @@ type Recording struct {
 	Violation  string      `json:"violation,omitempty"` // a violated guarantee, which is a bug in hearsay
 	Commands   Commands    `json:"commands"`
 
+	// Outcomes has the results that a question can ask about. One is the result of the script's last
+	// step: the value read, "nothing", "saved" or "error". In a game of kind "guess", it is the ID of
+	// the strongest guarantee that held instead. The others come from the lesson's Topic, as do Notes
+	// and Table.
+	Outcomes []string `json:"outcomes"`
+	Notes    []Note   `json:"notes,omitempty"`
+	Table    *Table   `json:"table,omitempty"`
+
 	// Protocol has the messages that carry no write, from time 0 on. It omits routine messages in the
 	// middle of a long wait. If it has reached MaxProtocol, ProtocolEnds is the time from which it omits all.
 	Protocol     []Message `json:"protocol"`
@@ -62,6 +70,7 @@ func (l *Lesson) Play(q Request) (*Recording, error) {
 		r.inspector.eventEnded()
 	}
 	r.finish(world)
+	r.analyze()
 	r.mark(q)
 	return &r.out, nil
 }

@@ -1,5 +1,6 @@
 // Command compile is the second step of `make engine`. It writes lessons.json to the directory that
-// contains engine.wasm, and rewrites engine.wasm so that it compresses better.
+// contains engine.wasm, and rewrites engine.wasm so that it compresses better. It must run in the
+// root of the repository, because the lessons quote functions from the source.
 package main
 
 import (
@@ -26,6 +27,9 @@ func run(args []string) error {
 	}
 	all, err := lesson.All()
 	if err != nil {
+		return err
+	}
+	if err := addExcerpts(all, os.DirFS(".")); err != nil {
 		return err
 	}
 	text, err := json.Marshal(all)

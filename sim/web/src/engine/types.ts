@@ -35,10 +35,31 @@ export interface Lesson {
   rules?: { faults: number; allowed: Fault['do'][]; hint: string; solution: Action[] }
   /** The mechanisms that the lesson depends on, which are drawn from the start. */
   show?: Mechanism[]
+  /** The label of a slider that selects among the settings. A lesson that has one varies a setting instead of applying a fix. */
+  slider?: string
+  /** The mechanism that the notes, the table and the prices of a recording are about. */
+  topic?: string
+  source?: { paper: Paper; code?: Excerpt[] }
 }
 
 /** `protocol` stands for the messages that carry no writes, and `bookmarks` for the bookmarks of people. The others are parts of a node. */
 export type Mechanism = 'protocol' | 'bookmarks' | 'clocks' | 'disk' | 'cache' | 'vectors' | 'tombstones' | 'staleness'
+
+export interface Paper {
+  authors: string
+  title: string
+  published: string
+  url: string
+  note: string
+}
+
+/** A function of hearsay. `file` and `text` are absent if the lesson was compiled without the source tree. */
+export interface Excerpt {
+  file?: string
+  text?: string
+  /** What to look for. It quotes code between backquotes. */
+  note: string
+}
 
 export interface Question {
   text: string
@@ -85,7 +106,7 @@ export interface Ask {
  * `hold` and `drop` target a single message: `at`, `node` and `to` are its `sent`, `from` and `to`.
  */
 export interface Fault {
-  do: 'net.cut' | 'net.delay' | 'net.isolate' | 'proc.pause' | 'proc.crash' | 'clock.step' | 'hold' | 'drop'
+  do: 'net.cut' | 'net.half_open' | 'net.delay' | 'net.isolate' | 'proc.pause' | 'proc.crash' | 'clock.step' | 'hold' | 'drop'
   at: number
   node: number
   to?: number
@@ -114,6 +135,9 @@ export interface Recording {
   faults: (Fault & { for: number; text: string; ends?: string })[]
   badges: Badge[]
   prices: Price[]
+  /** The steps of the mechanism that the lesson is about. */
+  notes?: { at: number; text: string }[]
+  table?: Table
   /** The index of the correct choice, or -1 if the run matches none. */
   answer: number
   /** The result of a game. `won` applies to kind `break`. For kind `guess`, `operations` lists the operations that the text mentions. */
@@ -273,4 +297,16 @@ export interface Price {
   unit: 'ms' | ''
   /** The slowest request did not succeed. */
   failed: boolean
+  /** The run ended before the event that the value waits for. */
+  unfinished?: boolean
+}
+
+/** The figures behind a result. The first cell of each row is its heading, and `result` is a last row. */
+export interface Table {
+  title: string
+  columns: string[]
+  rows: string[][]
+  result: string[]
+  /** Set if the last column describes a naive design. It says how that column follows from the real run. */
+  whatIf?: string
 }

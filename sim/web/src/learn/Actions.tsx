@@ -8,7 +8,7 @@ import type { Recorded } from "./run";
 
 const verbs: Record<Action["do"], string> = {
   put: "Save", get: "Read", list: "List", delete: "Delete",
-  "net.isolate": "Isolate", "net.cut": "Partition one way", "net.delay": "Slow one way", "proc.pause": "Freeze", "proc.crash": "Power off", "clock.step": "Clock ahead",
+  "net.isolate": "Isolate", "net.cut": "Partition one way", "net.half_open": "Lose messages", "net.delay": "Slow one way", "proc.pause": "Freeze", "proc.crash": "Power off", "clock.step": "Clock ahead",
   hold: "Delay", drop: "Drop",
 };
 const nodeFaults: Fault["do"][] = ["net.isolate", "net.cut", "net.delay", "proc.pause", "proc.crash", "clock.step"];

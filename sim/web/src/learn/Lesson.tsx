@@ -1,21 +1,30 @@
 // A lesson has three parts: predict an anomaly and watch it, apply a fix and see its cost, and answer a final question.
 // Some lessons begin with an opening, in which the learner predicts a run without the anomaly.
+// In a lesson with a slider, the second part varies a setting instead of applying a fix.
 
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { Recording } from "../engine";
 import { useLoad } from "../hooks";
 import { Actions } from "./Actions";
 import { amount, Badges, Choices, Fold, Layout, Next, Share, Verdict, type ViewProps } from "./parts";
 import { isRecorded, record, useRun, type Recorded } from "./run";
+import { Citation, Code, showCode } from "./Source";
 import { Log, Stage } from "./Stage";
+import { Comparison, Figures, Slider, useTried } from "./Vary";
 
 export function LessonView({ lesson, request, heading, next }: ViewProps) {
   const [plain, fix] = lesson.settings;
   const { opening } = lesson;
+  const isAlternative = (id?: string) => lesson.settings.slice(1).some((s) => s.id === id);
   const fromStart = !request.setting && !request.check && !request.actions?.length;
   // A link to a question waits for the learner's guess, so that it does not give the answer away.
-  const run = useRun(lesson, fromStart ? { ...request, setting: opening?.id } : request, request.setting === fix.id || request.actions?.length ? "play" : "wait");
-  const part = run.request.check ? "check" : run.request.setting === fix.id ? "fix" : opening && run.request.setting === opening.id ? "opening" : "predict";
+  const run = useRun(lesson, fromStart ? { ...request, setting: opening?.id } : request, isAlternative(request.setting) || request.actions?.length ? "play" : "wait");
+  // The slider moves at once, while its run is still being recorded. It can also return to the first setting.
+  const [slid, setSlid] = useState<number>();
+  const current = Math.max(0, lesson.settings.findIndex((s) => s.id === run.request.setting));
+  const tried = useTried(run);
+  const part = run.request.check ? "check" : current > 0 || slid !== undefined ? "fix" : opening && run.request.setting === opening.id ? "opening" : "predict";
   const [guesses, setGuesses] = useState<Record<string, number | undefined>>({});
   const guess = guesses[part];
   // A link can lead straight to a later part, in which case the story has to be shown there.
@@ -30,39 +39,66 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
   function go(to: typeof part) {
     setGuesses({ ...guesses, [to]: undefined });
     if (to !== part) setSkipped(false);
-    run.load({ setting: { opening: opening?.id, predict: plain.id, fix: fix.id, check: undefined }[to], check: to === "check", actions: [] }, to === "fix" ? "play" : "wait");
+    const setting = { opening: opening?.id, predict: plain.id, fix: part === "fix" ? run.request.setting : fix.id, check: undefined }[to];
+    run.load({ setting, check: to === "check", actions: [] }, to === "fix" ? "play" : "wait");
+  }
+  function slide(to: number) {
+    setSlid(to);
+    run.load({ setting: lesson.settings[to].id, actions: [] }, "play");
   }
   const choices = <Choices question={(part === "check" ? lesson.check : part === "opening" ? opening : lesson.question)!} guess={guess} answer={run.watched && !changed ? run.recording?.answer : undefined} choose={choose} />;
   const intros = {
     opening: choices,
     predict: guesses.opening === undefined ? choices : <Next key="predict">{choices}</Next>,
-    fix: <Next key="fix"><p class="story">{skipped ? "This run adds a fix to that scene:" : "The same scene again, with a fix:"}</p><p class="fix"><b>{fix.label}</b> <span><small>A programmer uses</small> <code>{fix.code}</code></span></p></Next>,
+    fix: lesson.slider ? <Next key="fix"><Slider lesson={lesson} at={slid ?? current} set={slide} /></Next> : <Next key="fix"><p class="story">{skipped ? "This run adds a fix to that scene:" : "The same scene again, with a fix:"}</p><p class="fix"><b>{fix.label}</b> <span><small>A programmer uses</small> <code>{fix.code}</code></span></p></Next>,
     check: <Next key="check"><p class="eyebrow">Last question</p>{choices}</Next>,
   };
 
   function conclusion(run: Recorded) {
     const verdict = <Verdict guess={guess} answer={run.recording.answer} />;
+    const figures = <Figures table={run.recording.table} />;
     if (changed) return <><p>You have changed the scene.</p><button onClick={() => go(part)}>Back to the lesson</button></>;
     switch (part) {
       case "opening":
         return <><p>{verdict}{opening!.explanation}</p><button class="primary" onClick={() => go("predict")}>Change one thing</button></>;
       case "predict":
-        return <><p>{verdict}{plain.explanation}</p><button class="primary" onClick={() => go("fix")}>Fix it: {fix.label}</button></>;
+        return <><p>{verdict}{plain.explanation}</p>{figures}<button class="primary" onClick={() => go("fix")}>{lesson.slider ? "Try other settings" : `Fix it: ${fix.label}`}</button></>;
       case "fix":
+        if (lesson.slider) return variation(figures);
         return <><p>{fix.explanation}</p><Cost run={run} /><button class="primary" onClick={() => go("check")}>One last question</button></>;
       case "check":
         return (
           <>
             <p>{verdict}{lesson.check!.explanation}</p>
+            {figures}
+            {lesson.source && <Citation paper={lesson.source.paper} />}
+            {excerpts.length > 0 && <button onClick={showCode}>See the code that just ran</button>}
             {next && <a class="button primary" href={`#${next.id}`}>Next: {next.title}</a>}
-            <p class="eyebrow">The same idea elsewhere</p>
+            {lesson.elsewhere && <p class="eyebrow">The same idea elsewhere</p>}
             <ul class="note">{lesson.elsewhere?.map((e) => <li>{e.system}: <a href={e.url} target="_blank" rel="noreferrer">{e.setting}</a></li>)}</ul>
           </>
         );
     }
   }
 
+  function variation(figures: ComponentChildren) {
+    const { id, explanation } = lesson.settings[current];
+    const untried = lesson.settings.findIndex((s, i) => i > current && !tried.has(s.id));
+    return (
+      <>
+        <p>{explanation}</p>
+        <Comparison lesson={lesson} tried={tried} current={id} />
+        {untried < 0 && <p><b>The cost.</b> {lesson.price!.text}</p>}
+        <button class="primary" onClick={() => (untried < 0 ? go("check") : slide(untried))}>{untried < 0 ? "One last question" : `Next setting: ${lesson.settings[untried].label}`}</button>
+        {figures}
+      </>
+    );
+  }
+
   const shown = isRecorded(run) && run.started;
+  // There is nothing to guess on a slider, so its results need not wait for the playback.
+  const concluded = shown && (run.watched || (part === "fix" && lesson.slider && !changed));
+  const excerpts = lesson.source?.code?.filter((e) => e.text) ?? [];
   return (
     <Layout
       run={run}
@@ -71,12 +107,13 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
       result={
         <>
           {!shown && <p class="note">Take a guess. A real database then plays the scene in your browser, over a simulated network.</p>}
-          <div aria-live="polite">{shown && run.watched && (changed ? <div class="stack conclusion">{conclusion(run)}</div> : <Next key={part} class="conclusion" peek={part === "fix"}>{conclusion(run)}</Next>)}</div>
+          <div aria-live="polite">{concluded && (changed ? <div class="stack conclusion">{conclusion(run)}</div> : <Next key={part} class="conclusion" peek={part === "fix"}>{conclusion(run)}</Next>)}</div>
           {shown && <Log run={run} />}
         </>
       }
       more={shown && (
         <>
+          {part === "check" && run.watched && !changed && excerpts.map((e) => <Code excerpt={e} />)}
           <Fold title="Which guarantees held?"><Badges run={run} /></Fold>
           <Fold title="Change the scene yourself"><Actions run={run} /></Fold>
           <Share run={run} />

@@ -57,6 +57,7 @@ export function Log({ run }: { run: Recorded }) {
   const lines = useMemo(() => [
     ...recording.faults.flatMap((f) => [line(Math.max(0, f.at), f.text), line(f.at + f.for, f.ends)]),
     ...recording.operations.filter((o) => o.invoked >= 0).flatMap((o) => [line(o.invoked, o.begins), line(o.returned, o.ends ?? o.text, isOdd(o) ? o.why : "")]),
+    ...(recording.notes ?? []).map((n) => line(n.at, n.text)),
   ].filter((l) => l.item).sort((a, b) => a.at - b.at), [recording]);
   return (
     <div class="log" role="log" aria-label="The story so far">

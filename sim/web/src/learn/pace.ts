@@ -25,9 +25,9 @@ export interface Pace {
 }
 
 /** With `withProtocol`, the film also slows down for the messages that have news about writes, such as a pull. */
-export function paceOf({ operations, messages, protocol, holdings, faults, duration }: Recording, withProtocol: boolean): Pace {
+export function paceOf({ operations, messages, protocol, holdings, faults, notes = [], duration }: Recording, withProtocol: boolean): Pace {
   const news = protocol.filter((m) => withProtocol && !m.routine);
-  const spoken = new Set([0, ...operations.flatMap((o) => [o.invoked, o.returned]), ...faults.flatMap((f) => [f.at, f.at + f.for])]);
+  const spoken = new Set([0, ...notes.map((n) => n.at), ...operations.flatMap((o) => [o.invoked, o.returned]), ...faults.flatMap((f) => [f.at, f.at + f.for])]);
   const all = [...spoken, ...[...messages, ...news].flatMap((m) => (m.lost ? [] : [m.sent, m.arrives])), ...holdings.map((h) => h.at), duration];
   const moments = [...new Set(all)].filter((t) => t >= 0 && t <= duration).sort((a, b) => a - b);
   const pause = Math.min(perSentence, allSentences / spoken.size);

@@ -58,7 +58,7 @@ export function Verdict({ guess, answer }: { guess?: number; answer: number }) {
   return <b class={guess === answer ? "good" : "bad"}>{guess === answer ? "You were right. " : "Not this time. "}</b>;
 }
 
-export const amount = ({ value, unit, failed }: Price) => (failed ? <span class="bad">{duration(value)}, failed</span> : unit === "ms" ? duration(value) : String(value));
+export const amount = ({ value, unit, failed, unfinished }: Price) => (unfinished ? "not yet" : failed ? <span class="bad">{duration(value)}, failed</span> : unit === "ms" ? duration(value) : String(value));
 
 export function Fold({ title, open, children }: { title: string; open?: boolean; children: ComponentChildren }) {
   return <details open={open}><summary>{title}</summary><div class="stack">{children}</div></details>;

@@ -1,0 +1,117 @@
+scenario: v1
+name: pass-it-on
+doc: >-
+  Five cities have four servers each. Ann saves a headline in Virginia, and her server tells the other three
+  there. It also starts a rumour: every server that hears the news passes it on once, to one server that it
+  picks at random.
+time: {run: 1600ms}
+topology:
+  regions:
+    - {id: us-east, name: Virginia, at: [38.9, -77.5], nodes: 4}
+    - {id: eu-central, name: Frankfurt, at: [50.1, 8.7], nodes: 4}
+    - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7], nodes: 4}
+    - {id: us-west, name: Oregon, at: [45.8, -119.7], nodes: 4}
+    - {id: sa-east, name: São Paulo, at: [-23.5, -46.6], nodes: 4}
+network: {preset: wan/aws}
+vary: {strategy: [epidemic, broadcast, relay, pull], fanout: [1, 2, 3, 6], scene: [main, check]}
+store: {strategy: "${strategy}", fanout: "${fanout}"}
+script:
+  steps:
+    - {at: -1s, who: Ann, node: us-east-1, do: put, key: headline, value: Sun, when: {scene: check}}
+    - {at: 20ms, who: Ann, node: us-east-1, do: put, key: headline, value: Snow!}
+    - {at: 1500ms, who: Ben, node: ap-northeast-4, do: get, key: headline, when: {scene: main}}
+    - {at: 720ms, who: Ben, node: ap-northeast-4, do: get, key: headline, when: {scene: check}}
+faults:
+  # This node is the relay of us-east-1 in its region.
+  - {at: 0s, for: 1600ms, do: proc.pause, on: ap-northeast-2, when: {scene: check}}
+
+lesson:
+  kind: lesson
+  title: Pass it on
+  takeaway: >-
+    Gossip through random peers needs no plan, but wastes messages and can miss servers. One relay per city is nearly
+    as fast as telling everybody, and sends far less between cities.
+  topic: spreading
+  question:
+    text: How far does the rumour get?
+    choices:
+      - {text: To all 20 servers, if: [all pushed]}
+      - {text: Only to some of them, if: [some missed]}
+  slider: How a save spreads
+  settings:
+    - id: fanout-1
+      label: Rumour, fanout 1
+      answer: 1
+      explanation: >-
+        Sending a save unasked is called a push. A chain of pushes ends when it hits a server that already
+        knows, and soon all chains have ended. The other servers find out later and fetch the save, as the
+        next lesson shows. Spreading news through random peers is called gossip, and the number of peers that
+        each server tells is the fanout.
+    - id: fanout-2
+      label: Rumour, fanout 2
+      variant: {fanout: "2"}
+      explanation: >-
+        Every server now tells two others, so the rumour grows like an epidemic. It usually still misses a few
+        servers, because towards the end most pushes hit a server that already knows.
+    - id: fanout-3
+      label: Rumour, fanout 3
+      variant: {fanout: "3"}
+      explanation: >-
+        With three, the rumour misses hardly anybody, but no fanout makes that certain. Most servers hear the
+        news more than once.
+    - id: fanout-6
+      label: Rumour, fanout 6
+      variant: {fanout: "6"}
+      explanation: >-
+        A miss is now very unlikely, and the news takes fewer hops. But most messages are wasted, and most of
+        them travel between cities, because a random choice ignores the map.
+    - id: broadcast
+      label: Tell everybody
+      variant: {strategy: broadcast}
+      explanation: >-
+        Ann’s server sends the save to each of the other 19 itself, which is called a broadcast. It takes one
+        hop and wastes no message, but the same save travels to each city four times.
+    - id: pull
+      label: Wait to be asked
+      variant: {strategy: pull}
+      explanation: >-
+        Nobody pushes the save to another city. Servers regularly tell each other what they have, and fetch
+        what they lack. This is called anti-entropy. It wastes little, but the news has to wait for the next
+        round.
+    - id: relay
+      label: One relay per city
+      variant: {strategy: relay}
+      explanation: >-
+        Ann’s server tells one server in each city, the relay, which tells its neighbours. The save travels to
+        each city once, and takes only a short hop more than a broadcast. This is what hearsay does on real
+        servers.
+  price:
+    id: far
+    text: >-
+      A rumour needs no plan and depends on no particular server, but pays for that with duplicates. Relays
+      send the least between cities, where traffic is slow and costs money, but each city then depends on one
+      server.
+  check:
+    text: >-
+      The save travels through relays, and the relay in Tokyo has just frozen. Ann changes the headline
+      from “Sun” to “Snow!”, and 700 ms later Ben asks another server in Tokyo. What does he get?
+    choices:
+      - {text: “Snow!”, if: [Snow!]}
+      - {text: “Sun”, if: [Sun]}
+    variant: {strategy: relay, scene: check}
+    answer: 0
+    explanation: >-
+      A relay has to confirm each save. When the confirmation is overdue, Ann’s server
+      picks another relay in that city. The failure costs time, but no data.
+  source:
+    paper:
+      authors: Alan Demers and others
+      title: Epidemic Algorithms for Replicated Database Maintenance
+      published: PODC 1987
+      url: https://doi.org/10.1145/41840.41841
+      note: It compares telling everybody, rumours and anti-entropy, and works out how many servers a rumour misses.
+    code:
+      - function: gossip.epidemicRouter.Receivers
+        note: >-
+          This function chose the servers in the rumour. If `e.seen` already has the save, it returns nobody and
+          the chain ends. Otherwise it returns `e.cfg.Fanout` random peers.

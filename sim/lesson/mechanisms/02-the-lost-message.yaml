@@ -1,0 +1,91 @@
+scenario: v1
+name: the-lost-message
+doc: >-
+  Ann moves a meeting from room 4 to room 9 in Virginia. The message that tells Tokyo gets lost. Virginia does
+  not send it again by itself, and nobody saves anything else. Two seconds later, Ben asks Tokyo.
+time: {run: 2100ms}
+topology:
+  regions:
+    - {id: us-east, name: Virginia, at: [38.9, -77.5]}
+    - {id: eu-central, name: Frankfurt, at: [50.1, 8.7]}
+    - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7]}
+network: {preset: wan/aws}
+vary: {interval: [1s, 200ms, 100ms], scene: [main, check]}
+store: {status_interval: "${interval}"}
+script:
+  steps:
+    - {at: -1500ms, who: Ann, node: us-east-1, do: put, key: room, value: Room 4}
+    - {at: 20ms, who: Ann, node: us-east-1, do: put, key: room, value: Room 9}
+    - {at: 111ms, who: Ann, node: us-east-1, do: put, key: time, value: Noon, when: {scene: check}}
+    - {at: 2020ms, who: Ben, node: ap-northeast-1, do: get, key: room, when: {scene: main}}
+    - {at: 600ms, who: Ben, node: ap-northeast-1, do: get, key: room, when: {scene: check}}
+faults:
+  # A slow disk can delay the message by up to 80 ms.
+  - {at: 0s, for: 110ms, do: net.half_open, link: "us-east-1 -> ap-northeast-1"}
+
+lesson:
+  kind: lesson
+  title: The lost message
+  takeaway: >-
+    Servers number their saves, and regularly tell each other up to which number they have them. A server that
+    hears a higher number than its own pulls the missing saves.
+  topic: repair
+  show: [protocol, vectors]
+  question:
+    text: Which room does Ben get?
+    choices:
+      - {text: Room 4, if: [Room 4]}
+      - {text: Room 9, if: [Room 9]}
+  slider: Time between statuses
+  settings:
+    - id: 1s
+      label: 1 second
+      answer: 1
+      explanation: >-
+        Every server numbers its own saves. It also keeps one number for each server: “I have all its saves up
+        to this one.” That list is called a version vector. Servers regularly send each other their numbers,
+        here once a second, in a message called a status. Tokyo saw a higher number than its own, so it knew
+        exactly which save it had missed, and asked for it.
+    - id: 200ms
+      label: 200 ms
+      variant: {interval: 200ms}
+      explanation: >-
+        This is hearsay’s default. A loss now stays unnoticed for a fraction of a second at most. A lost status
+        or pull does no harm either, because another one follows.
+    - id: 100ms
+      label: 100 ms
+      variant: {interval: 100ms}
+      explanation: >-
+        Twice as many statuses now gain little. The status, the pull and the save each have to travel to or
+        from Tokyo, and no setting shortens those three trips.
+  price:
+    id: statuses
+    text: >-
+      Statuses are sent all the time, even when nothing is saved and nothing is lost. They are small, though,
+      because a version vector has one number per server, however many keys there are.
+  check:
+    text: >-
+      Tokyo has Virginia’s save #1, and #2 gets lost. Then Ann saves the time of the meeting, and that save,
+      #3, arrives. Which number does Tokyo keep for Virginia at that moment?
+    choices:
+      - {text: "1", if: [vector 1]}
+      - {text: "2", if: [vector 2]}
+      - {text: "3", if: [vector 3]}
+    variant: {scene: check}
+    answer: 0
+    explanation: >-
+      The number means “I have all saves up to here”, so it never skips one. If Tokyo said 3, no status would
+      ever reveal that #2 is missing. Tokyo still stores #3. The gap in the numbers is also a second way to
+      notice a loss, so Tokyo pulls without waiting for a status.
+  source:
+    paper:
+      authors: Karin Petersen, Mike Spreitzer, Douglas Terry, Marvin Theimer and Alan Demers
+      title: Flexible Update Propagation for Weakly Consistent Replication
+      published: SOSP 1997
+      url: https://doi.org/10.1145/268998.266711
+      note: The servers of the Bayou system compare version vectors, and send each other only the saves that are missing.
+    code:
+      - function: gossip.gaps.NotePeerHas
+        note: >-
+          Tokyo ran this function for each number in the status. A dot is a server’s name with such a number,
+          and the comparison `dot.Seq > g.applied.Through(dot.Origin)` is where the loss is noticed.

@@ -1,0 +1,97 @@
+scenario: v1
+name: the-deleted-post
+doc: >-
+  All servers have a post that Ann regrets. She deletes it in Virginia while a broken cable cuts Tokyo off.
+  When the cable works again, Tokyo still has the post and the others do not. The servers catch up with each
+  other, and then Ben looks for the post in Frankfurt.
+time: {run: 5s}
+topology:
+  regions:
+    - {id: us-east, name: Virginia, at: [38.9, -77.5]}
+    - {id: eu-central, name: Frankfurt, at: [50.1, 8.7]}
+    - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7]}
+network: {preset: wan/aws}
+vary: {collect: ["false", "true"], age: [100ms, 4s], scene: [main, check]}
+store: {collect: "${collect}", gc_min_age: "${age}", gc_step: 100ms}
+script:
+  steps:
+    - {at: -1s, who: Ann, node: us-east-1, do: put, key: post, value: I quit!, when: {scene: main}}
+    - {at: 20ms, who: Ann, node: us-east-1, do: delete, key: post, when: {scene: main}}
+    - {at: 20ms, who: Ann, node: us-east-1, do: put, key: post, value: I quit!, when: {scene: check}}
+    - {at: 300ms, who: Ann, node: us-east-1, do: delete, key: post, when: {scene: check}}
+    - {at: 4900ms, who: Ben, node: eu-central-1, do: get, key: post}
+faults:
+  - {at: 0s, for: 1500ms, do: net.cut, on: ap-northeast-1, when: {scene: main}}
+  - {at: 0s, for: 5s, do: net.cut, on: ap-northeast-1, when: {scene: check}}
+
+lesson:
+  kind: lesson
+  title: The deleted post
+  takeaway: >-
+    A deletion is stored as a tombstone, so that an old copy cannot bring the value back. The tombstone may go
+    only when every server is known to have all saves up to it.
+  topic: tombstones
+  show: [tombstones]
+  question:
+    text: What does Ben get?
+    choices:
+      - {text: "The post, copied back from Tokyo", if: [I quit!]}
+      - {text: “Not found”, if: [nothing]}
+  slider: Tombstones may be removed
+  settings:
+    - id: never
+      label: Never
+      answer: 1
+      explanation: >-
+        If Virginia had just erased the post, “I deleted it” would look the same as “I never got it”. Tokyo’s
+        copy would be the only entry left, and comparing the servers would bring it back. So a deletion is
+        stored like a save, as a tombstone with a timestamp. The tombstone is newer than the post, and wins on
+        every server.
+    - id: 4s
+      label: After 4 seconds
+      variant: {collect: "true", age: 4s}
+      explanation: >-
+        Without cleaning up, every key that was ever deleted would take space forever. Here the servers remove
+        a tombstone once it is 4 seconds old, which is called garbage collection. That is harmless now,
+        because no server has the post any more. Real hearsay servers wait at least 10 minutes.
+    - id: 100ms
+      label: After 100 ms
+      variant: {collect: "true"}
+      explanation: >-
+        The tombstones stay much longer than 100 ms. Removing them while Tokyo is cut off would be as bad as
+        never having them, so age alone is not enough. Each server reports up to which timestamp it has all
+        saves, and a tombstone is removed only when every server has reported a later one.
+  price:
+    id: kept
+    text: >-
+      Deleting frees no space at first. Every server has to store the tombstone until the slowest one has
+      caught up.
+  check:
+    text: >-
+      Tombstones may be removed after 100 ms. This time Tokyo is cut off before Ann even writes the post, so it
+      never gets a copy, and it stays cut off. What do Virginia and Frankfurt do with their tombstones?
+    choices:
+      - {text: They remove them, if: [collected]}
+      - {text: They keep them, if: [kept]}
+    variant: {collect: "true", scene: check}
+    answer: 1
+    explanation: >-
+      They cannot know what Tokyo has. Somebody may have saved an older post under the same key there, and
+      only the tombstone would beat it. One silent server therefore stops garbage collection everywhere, until
+      it returns or is removed from the cluster. A removed server can only rejoin without its old data.
+  elsewhere:
+    - system: Cassandra
+      setting: gc_grace_seconds, after which a node that was down can bring deleted data back
+      url: https://cassandra.apache.org/doc/latest/cassandra/managing/operating/compaction/tombstones.html
+  source:
+    paper:
+      authors: Paul Johnson and Robert Thomas
+      title: The Maintenance of Duplicate Databases
+      published: RFC 677, 1975
+      url: https://www.rfc-editor.org/rfc/rfc677
+      note: It already marks entries as deleted, and removes them only when all sites are known to have the deletion.
+    code:
+      - function: gossip/progress.Table.Stabilize
+        note: >-
+          Tombstones up to the “stable” timestamp may be removed. `t.resolved` has each server’s report, and the
+          loop takes the earliest. The argument `latest` is the present minus the age that you chose.

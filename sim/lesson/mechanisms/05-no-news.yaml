@@ -1,0 +1,89 @@
+scenario: v1
+name: no-news
+doc: >-
+  Ann saves an exchange rate in Virginia, and then nobody saves anything for two seconds. Ben reads the rate
+  in Frankfurt, which responds at once, without asking another server. With every response, a server also
+  states how far out of date it may be at most.
+time: {run: 2100ms}
+topology:
+  regions:
+    - {id: us-east, name: Virginia, at: [38.9, -77.5]}
+    - {id: eu-central, name: Frankfurt, at: [50.1, 8.7]}
+    - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7]}
+network: {preset: wan/aws}
+vary: {scene: [connected, idle, saving, check]}
+script:
+  steps:
+    - {at: 20ms, who: Ann, node: us-east-1, do: put, key: rate, value: "1.08"}
+    - {at: 500ms, who: Ken, node: ap-northeast-1, do: put, key: rate, value: "1.11", when: {scene: saving}}
+    - {at: 2020ms, who: Ben, node: eu-central-1, do: get, key: rate}
+faults:
+  - {at: 300ms, for: 1800ms, do: net.cut, on: ap-northeast-1, when: {scene: [idle, saving]}}
+  - {at: 300ms, for: 1800ms, do: net.cut, link: "ap-northeast-1 <-> eu-central-1", when: {scene: check}}
+
+lesson:
+  kind: lesson
+  title: No news
+  takeaway: >-
+    Servers promise each other to stamp no more saves in the past. The oldest promise tells a server how stale
+    it can be at most.
+  topic: staleness
+  show: [protocol, staleness]
+  question:
+    text: What does Frankfurt state?
+    choices:
+      - {text: "Zero, since it has every save", if: [within 0 s]}
+      - {text: "Under a second, but not zero", if: [within 1 s]}
+      - {text: "Two seconds or more, since the last save is that old", if: [within 2 s, within 3 s]}
+  slider: Tokyo is
+  settings:
+    - id: connected
+      label: Connected
+      answer: 1
+      explanation: >-
+        Silence proves nothing, because a save could be on its way or lost. So every status carries a promise:
+        “I will stamp no more saves with this time or less.” Once Frankfurt has all the saves that the status
+        counts, it knows that it lacks nothing from that server up to that time. The oldest promise limits how
+        far out of date, or stale, Frankfurt can be.
+    - id: idle
+      label: Cut off, and idle
+      variant: {scene: idle}
+      explanation: >-
+        No new promise comes from Tokyo, so the stated staleness grows with every moment. Frankfurt in fact has
+        every save, but it cannot know that.
+    - id: saving
+      label: Cut off, and saving
+      variant: {scene: saving}
+      explanation: >-
+        Now Frankfurt really lacks a save. It gets the same messages as when Tokyo was idle, and has to state
+        the same. A naive server might state the time since it last heard from anybody. Virginia keeps talking,
+        so that figure would be far too small.
+  price:
+    id: stated
+    text: >-
+      The figure is an upper limit, and is usually much too pessimistic. It also compares times from different
+      clocks, so it holds only while they differ by at most 500 ms.
+  check:
+    text: >-
+      Only the cable between Tokyo and Frankfurt breaks, and both can still reach Virginia. What does Frankfurt
+      state when Ben reads?
+    choices:
+      - {text: About a second, if: [within 1 s, within 2 s]}
+      - {text: "Over two seconds, as if Tokyo were cut off", if: [within 3 s]}
+    variant: {scene: check}
+    answer: 0
+    explanation: >-
+      Virginia’s statuses also pass on the promises that it has from others. A promise stays true whoever
+      delivers it, so the detour only makes it a little older.
+  source:
+    paper:
+      authors: Haifeng Yu and Amin Vahdat
+      title: Design and Evaluation of a Conit-Based Continuous Consistency Model for Replicated Services
+      published: ACM Transactions on Computer Systems, 2002
+      url: https://doi.org/10.1145/566340.566342
+      note: Each replica keeps one time for every server, up to which it has that server’s saves, and bounds its staleness with them.
+    code:
+      - function: node.ReadView.Staleness
+        note: >-
+          The last line computed the figure in Ben’s response: the wall clock, minus the oldest promise
+          (`AckedThrough`), plus the allowance for wrong clocks (`MaxSkew`).

@@ -1,0 +1,270 @@
+package lesson
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"testing"
+
+	"hearsay/sim"
+	"hearsay/sim/stage"
+)
+
+// The tests in this file check what the texts of the chapter "How it works" claim. They look at the
+// messages and the state of the nodes, and compare the results of each topic with those.
+
+const virginia, frankfurt, tokyo = 0, 1, 2
+
+// A scene is one run of a lesson.
+type scene struct {
+	*stage.Recording
+	t *testing.T
+}
+
+// eachSeed plays all settings of a lesson and its last question for every seed. It passes them to
+// check by the ID of the setting, or as "check".
+func eachSeed(t *testing.T, id string, check func(map[string]scene)) {
+	t.Helper()
+	t.Parallel()
+	l := find(t, id)
+	for seed := range *seeds {
+		scenes := map[string]scene{}
+		for i, q := range requests(l, seed+1) {
+			s := scene{play(t, l, q), t}
+			setting, _ := l.Setting(q)
+			if i == 0 || q.Check {
+				s.claim(s.Answer == setting.Answer, "the answer is %d, but the outcomes are %v", setting.Answer, s.Outcomes)
+			}
+			s.claim(len(s.Notes) > 0 && s.price(l.Price.ID) >= 0, "the run is narrated and has a price")
+			if q.Check {
+				q.Setting = "check"
+			}
+			scenes[q.Setting] = s
+		}
+		check(scenes)
+	}
+}
+
+func (s scene) claim(holds bool, format string, args ...any) {
+	s.t.Helper()
+	if !holds {
+		s.t.Errorf("%s: want: %s", s.Commands.Native, fmt.Sprintf(format, args...))
+	}
+}
+
+func (s scene) price(id string) stage.Millis {
+	s.t.Helper()
+	i := slices.IndexFunc(s.Prices, func(p stage.Price) bool { return p.ID == id })
+	if i < 0 {
+		s.t.Fatalf("%s has no price %q", s.Commands.Native, id)
+	}
+	return stage.Millis(s.Prices[i].Value)
+}
+
+// messages returns the messages from time 0 on that have the given kind.
+func (s scene) messages(kind stage.MessageKind) []stage.Message {
+	return slices.DeleteFunc(slices.Concat(s.Messages, s.Protocol), func(m stage.Message) bool { return m.Kind != kind || m.Sent < 0 })
+}
+
+// write returns the index of the put of a value, or of the delete if value is empty.
+func (s scene) write(value string) int {
+	return slices.IndexFunc(s.Operations, func(op stage.Operation) bool { return op.Do.IsWrite() && op.Value == value })
+}
+
+// stored returns the entry with which a node stored a write. Its time is infinite if there is none.
+func (s scene) stored(node, write int) stage.Entry {
+	entries := s.Insides[node].Entries
+	if i := slices.IndexFunc(entries, func(e stage.Entry) bool { return e.Write == write }); i >= 0 {
+		return entries[i]
+	}
+	return stage.Entry{At: stage.Millis(math.Inf(1))}
+}
+
+func (s scene) lastRead() stage.Operation { return s.Operations[len(s.Operations)-1] }
+
+func TestSeedsOfPassItOn(t *testing.T) {
+	const nodes, perCity, cities = 20, 4, 5
+	mean := map[string]stage.Millis{} // by setting and price
+	eachSeed(t, "pass-it-on", func(scenes map[string]scene) {
+		for id, s := range scenes {
+			for _, p := range s.Prices {
+				mean[id+" "+p.ID] += stage.Millis(p.Value) / stage.Millis(*seeds)
+			}
+			s.claim(s.lastRead().Value == "Snow!", "Ben gets the headline")
+			s.claim(id == "check" || s.price("everywhere") < s.lastRead().Invoked, "all servers have the save in the end")
+			s.claim(id == "check" || int(s.price("copies")) == len(s.Messages), "all %d messages are counted", len(s.Messages))
+		}
+		for _, fanout := range []int{1, 2, 3, 6} {
+			s := scenes[fmt.Sprint("fanout-", fanout)]
+			reached := nodes - int(s.price("missed"))
+			passedOn := make([]int, nodes)
+			for _, m := range slices.Concat(s.messages(stage.Push), s.messages(stage.Forward)) {
+				passedOn[m.From]++
+			}
+			// A server that pulled the save for its city forwards that copy too.
+			spreaders := len(slices.DeleteFunc(slices.Clone(passedOn), func(n int) bool { return n != fanout && n != fanout+perCity-1 }))
+			s.claim(spreaders >= reached && slices.Max(passedOn) <= fanout+perCity-1, "%d servers pass the save on once: %v", reached, passedOn)
+		}
+		s := scenes["fanout-1"]
+		s.claim(s.price("missed") > 0 && len(s.messages(stage.Resend)) > 0, "the servers that the rumour misses fetch the save")
+
+		s = scenes["broadcast"]
+		s.claim(len(s.messages(stage.Push)) == nodes-1 && s.price("missed") == 0, "the writer tells everybody")
+		s.claim(s.price("far") >= (cities-1)*perCity, "the save travels to each city four times")
+
+		s = scenes["pull"]
+		s.claim(len(s.messages(stage.Push)) == perCity-1 && s.price("missed") == nodes-perCity, "no push leaves Virginia")
+
+		s = scenes["relay"]
+		pushes := s.messages(stage.Push)
+		atOnce := slices.DeleteFunc(slices.Clone(pushes), func(m stage.Message) bool { return m.Sent > pushes[0].Sent })
+		s.claim(len(atOnce) == perCity-1+cities-1 && s.price("missed") == 0, "the writer tells its city and one relay in each other")
+
+		s = scenes["check"]
+		const frozen = 9
+		toTokyo := slices.DeleteFunc(s.messages(stage.Push), func(m stage.Message) bool { return m.To/perCity != tokyo })
+		if len(toTokyo) < 2 || toTokyo[0].To != frozen || toTokyo[1].To == frozen {
+			t.Fatalf("%s: want a push to the frozen relay and then to another, got %v", s.Commands.Native, toTokyo)
+		}
+		s.claim(toTokyo[1].Sent > 2*toTokyo[0].Arrives-toTokyo[0].Sent, "the second relay is tried only when the confirmation is overdue")
+	})
+	for claim, holds := range map[string]bool{
+		"fanout 2 misses a few":                  1 < mean["fanout-2 missed"] && mean["fanout-2 missed"] < 5,
+		"fanout 3 misses hardly anybody":         mean["fanout-3 missed"] < 1,
+		"fanout 6 very rarely misses":            mean["fanout-6 missed"] < 0.2,
+		"fanout 3 tells most servers repeatedly": mean["fanout-3 copies"] > 2*nodes,
+		"fanout 6 is faster than fanout 3":       mean["fanout-6 everywhere"] < mean["fanout-3 everywhere"],
+		"fanout 6 mostly travels between cities": mean["fanout-6 far"] > mean["fanout-6 copies"]/2,
+		"a broadcast wastes nothing":             mean["broadcast copies"] < nodes,
+		"pulling wastes little":                  mean["pull copies"] < 1.5*nodes,
+		"pulling is slow":                        mean["pull everywhere"] > 2*mean["relay everywhere"],
+		"relays enter each city once":            mean["relay far"] < cities-0.5,
+		"relays are nearly as fast as broadcast": mean["relay everywhere"] < 1.2*mean["broadcast everywhere"],
+	} {
+		if !holds {
+			t.Errorf("want: %s; the means are %v", claim, mean)
+		}
+	}
+}
+
+func TestSeedsOfTheLostMessage(t *testing.T) {
+	mean := map[string]stage.Millis{}
+	eachSeed(t, "the-lost-message", func(scenes map[string]scene) {
+		for id, s := range scenes {
+			write := s.write("Room 9")
+			for _, m := range s.Messages {
+				if m.To == tokyo && slices.Contains(m.Writes, write) {
+					s.claim(m.Lost == (m.Kind == stage.Push), "the push is lost, and only a response to a pull brings the save: %+v", m)
+				}
+			}
+			pulls, resends := s.messages(stage.Pull), s.messages(stage.Resend)
+			if len(pulls) == 0 || len(resends) == 0 {
+				t.Fatalf("%s: nobody pulls", s.Commands.Native)
+			}
+			pull, repaired := pulls[0], s.stored(tokyo, write).At
+			s.claim(pull.From == tokyo && pull.Arrives <= resends[0].Sent && resends[0].Arrives <= repaired, "Tokyo pulls the save")
+			s.claim(s.lastRead().Value == "Room 9", "Ben gets the new room")
+			mean[id] += s.price("repaired") / stage.Millis(*seeds)
+			if id == "check" {
+				third := s.stored(tokyo, s.write("Noon")).At
+				s.claim(third < repaired && pull.Sent < third+100, "Tokyo stores #3 above the gap, and does not wait with its pull")
+				for _, d := range s.Insides[tokyo].Vector {
+					s.claim(d.Seq == 1 && d.At < 0 || d.Seq == 3 && d.At == repaired, "the vector stays at 1 until #2 is there: %+v", d)
+				}
+				continue
+			}
+			told := func(m stage.Message) bool { return m.To == tokyo && !m.Lost && !m.Routine && m.Arrives <= pull.Sent }
+			s.claim(slices.ContainsFunc(s.messages(stage.Status), told) && slices.Contains(s.Outcomes, "status"), "a status causes the pull")
+			s.claim(id == "1s" || pull.Sent < 700, "the loss is noticed within a fraction of a second")
+		}
+		s := scenes["100ms"]
+		s.claim(s.price("statuses") > 1.7*scenes["200ms"].price("statuses") && s.price("statuses") > 6*scenes["1s"].price("statuses"), "a shorter interval costs statuses")
+		s.claim(s.price("repaired") > 3*70, "a repair takes three trips")
+	})
+	if mean["200ms"] > 0.75*mean["1s"] || mean["100ms"] < 0.75*mean["200ms"] || mean["100ms"] > mean["200ms"] {
+		t.Errorf("the mean times until the repair are %v, want a large gain at 200ms and a small one at 100ms", mean)
+	}
+}
+
+func TestSeedsOfTwoClocks(t *testing.T) {
+	eachSeed(t, "two-clocks", func(scenes map[string]scene) {
+		for id, s := range scenes {
+			monday, friday := s.stored(virginia, s.write("Monday")).Timestamp, s.stored(frankfurt, s.write("Friday"))
+			seen := s.stored(frankfurt, s.write("Monday")).At < friday.At
+			s.claim(seen == (id != "check"), "Frankfurt has seen the proposal, except in the last question")
+			s.claim(id == "check" || s.Operations[1].Value == "Monday", "Ben reads the proposal")
+			// The cells are the later save by true time, by hybrid clock and by wall clock.
+			want := []string{"Later", "“Friday”", "“Friday”", "“Monday”"}
+			counted := friday.Timestamp.Wall == monday.Wall && friday.Timestamp.Logical > monday.Logical
+			switch id {
+			case "50ms":
+				want[3] = "“Friday”"
+			case "check":
+				want[2] = "“Monday”"
+			}
+			if want[2] == want[3] {
+				s.claim(friday.Timestamp.Logical == 0 && s.price("lead") == 0, "the reply is stamped by the wall clock: %v", friday.Timestamp)
+			} else {
+				s.claim(counted && s.price("lead") > 0, "the reply reuses the time %v and raises the counter: %v", monday, friday.Timestamp)
+			}
+			s.claim(slices.Equal(s.Table.Result, want), "the table ends in %v, not %v", want, s.Table.Result)
+			s.claim("“"+s.lastRead().Value+"”" == want[2], "%s stays", want[2])
+		}
+	})
+}
+
+func TestSeedsOfTheDeletedPost(t *testing.T) {
+	eachSeed(t, "the-deleted-post", func(scenes map[string]scene) {
+		for id, s := range scenes {
+			deletion := s.write("")
+			inTokyo := s.stored(tokyo, deletion).At
+			read := s.lastRead()
+			s.claim(read.Do == sim.Get && read.Value == "" && !read.Stale && s.Breach("linearizable") == nil, "Ben finds nothing, and that is no anomaly")
+			if id == "check" {
+				s.claim(len(s.Insides[tokyo].Entries) == 0 && s.price("left") == 2, "Tokyo never gets the post, and the others keep their tombstones")
+				continue
+			}
+			s.claim(s.stored(tokyo, s.write("I quit!")).At < 0 && 1500 < inTokyo && inTokyo < read.Invoked, "Tokyo has the post until the cable works again")
+			s.claim(slices.Contains(s.Outcomes, "would return"), "without the tombstone the post would return: %v", s.Table)
+			for node, inside := range s.Insides {
+				s.claim(s.stored(node, deletion).Tombstone, "server %d stores a tombstone", node)
+				last := inside.Entries[len(inside.Entries)-1]
+				if id == "never" {
+					s.claim(last.Tombstone, "server %d keeps its tombstone", node)
+					continue
+				}
+				s.claim(last.Write < 0 && inTokyo < last.At && last.At < read.Invoked, "server %d removes its tombstone only after Tokyo has it", node)
+				s.claim(id != "4s" || last.At > 4020, "server %d waits for 4 seconds", node)
+			}
+		}
+	})
+}
+
+func TestSeedsOfNoNews(t *testing.T) {
+	eachSeed(t, "no-news", func(scenes map[string]scene) {
+		for id, s := range scenes {
+			read := s.lastRead()
+			s.claim(read.Value == "1.08" && read.Returned == read.Invoked, "Frankfurt responds at once")
+			var heard []*stage.Millis
+			for _, reading := range s.Insides[frankfurt].Readings {
+				if reading.At <= read.Returned {
+					heard = reading.Heard
+				}
+			}
+			stated, oldest := s.price("stated"), min(*heard[virginia], *heard[frankfurt], *heard[tokyo])
+			s.claim(math.Abs(float64(read.Returned-oldest+500-stated)) <= 1, "%v is the age of the oldest promise, %v, plus 500 ms", stated, oldest)
+			s.claim(stated > s.price("actual") && (s.price("actual") > 0) == (id == "saving"), "Frankfurt lacks a save only if Tokyo makes one, and never understates")
+			cutOff := id == "idle" || id == "saving"
+			s.claim(cutOff == (*heard[tokyo] <= 300) && cutOff == (stated > 2000), "promises from Tokyo stop only if it is cut off")
+		}
+		s := scenes["saving"]
+		s.claim(s.price("stated") == scenes["idle"].price("stated"), "Frankfurt states the same as when Tokyo is idle")
+		s.claim(s.price("silence") < s.price("actual")/2, "the time since any message is far too small")
+
+		s = scenes["check"]
+		for _, m := range s.Protocol {
+			s.claim(m.From != tokyo || m.To != frankfurt || m.Sent < 300 || m.Lost, "Tokyo's promises come only through Virginia")
+		}
+		s.claim(s.price("stated") < 1500, "Frankfurt states about a second, not %v", s.price("stated"))
+	})
+}
