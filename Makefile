@@ -93,9 +93,8 @@ SITE ?= out/site
 WEB_MODULES := sim/web/node_modules/.package-lock.json
 .PHONY: site web web-test web-bench
 
-site: engine ## the lessons for any static host, into SITE=out/site
-	@$(call need,node,nodejs)
-	node sim/web/site.js $(SITE)
+site: build ## the lessons for any static host, into SITE=out/site
+	bin/hearsay sim lesson build --out $(SITE) --overwrite
 
 web: $(WEB_MODULES) ## rebuild sim/web/dist after a change to the web app
 	cd sim/web && npm run build
@@ -103,7 +102,7 @@ web: $(WEB_MODULES) ## rebuild sim/web/dist after a change to the web app
 web-test: $(WEB_MODULES) build site ## test the web app in Chromium; SHOTS=/some/directory keeps screenshots
 	@$(call need,chromium,chromium)
 	rm -rf .cache/web && cd sim/web && DIST=../../.cache/web npm run build
-	@diff -rq -x engine.wasm -x lessons.json .cache/web sim/web/dist || { echo "sim/web/dist does not match its source: run make web" >&2; exit 1; }
+	@diff -rq -x 'engine.wasm*' -x lessons.json .cache/web sim/web/dist || { echo "sim/web/dist does not match its source: run make web" >&2; exit 1; }
 	SITE=$(SITE) node --test --test-concurrency=1 --test-reporter=spec sim/web/test/*.test.js
 
 web-bench: $(WEB_MODULES) build ## measure how fast the web UI loads and draws
@@ -296,4 +295,4 @@ cross-all: cross ## adds arm64, js/wasm, all pure packages on 386, and the golde
 check: lint test-all race sim scenarios fuzz cross ## what CI runs, except for cluster-test
 
 clean: ## remove what was built and downloaded here
-	rm -rf bin .cache out/site out/release sim/web/node_modules sim/web/dist/engine.wasm sim/web/dist/lessons.json
+	rm -rf bin .cache out/site out/release sim/web/node_modules sim/web/dist/engine.wasm* sim/web/dist/lessons.json

@@ -60,7 +60,7 @@ Exit codes:
 // argument check and --output, and rewrites the commands in their help with
 // hints.
 func complete(cmd *cobra.Command) {
-	if !cmd.HasSubCommands() {
+	if isGroup := cmd.HasSubCommands() && cmd.Use == cmd.Name(); !isGroup {
 		cmd.Args = checkArgs
 		if cmd.Flags().Lookup("output") == nil {
 			addOutput(cmd, "text", "json")

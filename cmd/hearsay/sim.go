@@ -22,7 +22,9 @@ import (
 func newSim() *cobra.Command {
 	commands := []*cobra.Command{newSimInit(), newSimRun(), newSimExplore(), newSimMerge(), newSimExplain(), newSimReplay(), newSimDiff(), newSimCheck(), newSimCalibrate(), newSimLesson()}
 	for _, c := range commands {
-		c.RunE = reportPanic(c.RunE)
+		for _, c := range append([]*cobra.Command{c}, c.Commands()...) {
+			c.RunE = reportPanic(c.RunE)
+		}
 	}
 	return group(&cobra.Command{
 		Use:   "sim",
@@ -177,19 +179,24 @@ and its comments explain each section.`,
 		Example: "  hearsay sim init my.yaml\n  hearsay sim run my.yaml",
 		RunE: func(cmd *cobra.Command, files []string) error {
 			path := append(files, "scenario.yaml")[0]
-			f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
-			if errors.Is(err, fs.ErrExist) {
-				return usageError("%s already exists; choose another name", path)
-			} else if err != nil {
-				return err
-			}
-			_, err = f.Write(scenarioTemplate)
-			if err := errors.Join(err, f.Close()); err != nil {
+			if err := createFile(path, scenarioTemplate); err != nil {
 				return err
 			}
 			return printResult(cmd, newScenario{path, hints("hearsay sim run " + quoted(path))})
 		},
 	}
+}
+
+// createFile writes a new file, and fails if the file exists.
+func createFile(path string, text []byte) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	if errors.Is(err, fs.ErrExist) {
+		return usageError("%s already exists; choose another name", path)
+	} else if err != nil {
+		return err
+	}
+	_, err = f.Write(text)
+	return errors.Join(err, f.Close())
 }
 
 type newScenario struct {

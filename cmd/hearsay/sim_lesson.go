@@ -3,10 +3,13 @@ package main
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -18,13 +21,17 @@ import (
 
 func newSimLesson() *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "lesson [NAME]",
-		Short: "Run a lesson from the web UI on the command line",
+		Use:   "lesson [LESSON]",
+		Short: "Run a lesson on the command line, or write and publish your own",
 		Long: `Run one of the web UI's lessons. A lesson is a short simulated story that shows one effect of
 replication, such as a stale read. Each lesson has settings, which are alternative ways to
 configure the store or the app for the same story. For example, in near-and-far the setting
 "eventual" acknowledges a write at once, and "all" waits for every node. Choose one with
---setting. Without a NAME, the command lists the lessons and their settings.
+--setting. Without a LESSON, the command lists the lessons and their settings.
+
+LESSON is the name of a built-in lesson, or a file of your own. The commands init, serve and
+build help you to write and publish such files, and docs/teaching.md describes them. A mistake
+in the file ends the command with exit code 16.
 
 The run is exactly the same as in the browser, so both show the same digest (a hash of all
 events). The web UI shows the command line that repeats each of its runs.
@@ -36,16 +43,12 @@ are in milliseconds, and the lesson's nodes and people (its clients) are numbere
 --plan saves the run, so that you can repeat it with 'hearsay sim replay' or run it on real
 nodes with 'hearsay chaos run'.`,
 		Example: `  hearsay sim lesson near-and-far
-  hearsay sim lesson near-and-far --setting all --plan lesson.yaml
+  hearsay sim lesson near-and-far --setting all --plan plan.yaml
+  hearsay sim lesson mine.yaml
   hearsay sim lesson sandbox --do '{"do":"net.cut","at":0,"node":0,"to":2}'`,
-		ValidArgsFunction: func(*cobra.Command, []string, string) (names []string, _ cobra.ShellCompDirective) {
-			all, _ := lesson.All() // running the command reports the error
-			for _, l := range all {
-				names = append(names, l.ID+"\t"+l.Title)
-			}
-			return names, cobra.ShellCompDirectiveNoFileComp
-		},
+		ValidArgsFunction: completeLesson,
 	}
+	cmd.AddCommand(newLessonInit(), newLessonServe(), newLessonBuild())
 	var q stage.Request
 	cmd.Flags().Uint64Var(&q.Seed, "seed", 1, "seed for the random delays and clock offsets")
 	cmd.Flags().StringVar(&q.Setting, "setting", "", "which of the lesson's alternative configurations to run; 'hearsay sim lesson' lists them (default the first)")
@@ -53,16 +56,19 @@ nodes with 'hearsay chaos run'.`,
 	actions := cmd.Flags().StringArray("do", nil, "add this `ACTION`; may be repeated")
 	planFile := cmd.Flags().String("plan", "", "also write the plan to this `FILE`")
 	cmd.RunE = func(cmd *cobra.Command, names []string) error {
-		all, err := lesson.All()
+		if len(names) == 0 {
+			all, err := builtInLessons()
+			if err != nil {
+				return err
+			}
+			return printResult(cmd, course(all))
+		}
+		l, err := readLesson(names[0])
 		if err != nil {
 			return err
 		}
-		if len(names) == 0 {
-			return printResult(cmd, course(all))
-		}
-		i := slices.IndexFunc(all, func(l *lesson.Lesson) bool { return l.ID == names[0] })
-		if i < 0 {
-			return usageError("there is no lesson %q; 'hearsay sim lesson' lists them", names[0])
+		if isSameFile(l.File, *planFile) {
+			return usageError("--plan %s would replace the lesson; choose another name", *planFile)
 		}
 		q.Actions = make([]stage.Action, len(*actions))
 		for i, text := range *actions {
@@ -72,9 +78,76 @@ nodes with 'hearsay chaos run'.`,
 				return usageError("--do %s: %w", text, err)
 			}
 		}
-		return playLesson(cmd, all[i], q, *planFile)
+		// The run is printed even if it contradicts the file, because it shows the author why.
+		if err := playLesson(cmd, l, q, *planFile); err != nil {
+			return err
+		}
+		return invalidLesson(lesson.Verify(l))
 	}
 	return cmd
+}
+
+func isSameFile(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
+}
+
+// builtInLessons compiles the course once.
+var builtInLessons = sync.OnceValues(lesson.All)
+
+func completeLesson(*cobra.Command, []string, string) (names []string, _ cobra.ShellCompDirective) {
+	all, _ := builtInLessons() // running the command reports the error
+	for _, l := range all {
+		names = append(names, l.ID+"\t"+l.Title)
+	}
+	return names, cobra.ShellCompDirectiveDefault
+}
+
+func builtInLesson(name string) (*lesson.Lesson, error) {
+	all, err := builtInLessons()
+	if err != nil {
+		return nil, err
+	}
+	names := []string{"init", "serve", "build"}
+	for _, l := range all {
+		if l.ID == name {
+			return l, nil
+		}
+		names = append(names, l.ID)
+	}
+	return nil, usageError("there is no lesson %q; 'hearsay sim lesson' lists them%s", name, didYouMean(similar(name, names)))
+}
+
+// readLessonFile returns the text of the file that an argument names. It returns fs.ErrNotExist for
+// the name of a directory, so that one cannot hide the built-in lesson of that name.
+func readLessonFile(name string) ([]byte, error) {
+	if info, err := os.Stat(name); err == nil && info.IsDir() {
+		return nil, fs.ErrNotExist
+	}
+	return os.ReadFile(name)
+}
+
+func readLesson(name string) (*lesson.Lesson, error) {
+	text, err := readLessonFile(name)
+	switch {
+	case errors.Is(err, fs.ErrNotExist) && !strings.ContainsAny(name, "./"):
+		return builtInLesson(name)
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, usageError("there is no file %s; 'hearsay sim lesson init' writes one to start from", name)
+	case err != nil:
+		return nil, err
+	}
+	l, err := lesson.Compile(name, text)
+	return l, invalidLesson(err)
+}
+
+// invalidLesson gives an error about a lesson's file its exit code. It returns nil for nil.
+func invalidLesson(err error) error {
+	if err == nil {
+		return nil
+	}
+	return experiment.Errorf(scenario.InvalidScenario, "%w", err)
 }
 
 func playLesson(cmd *cobra.Command, l *lesson.Lesson, q stage.Request, planFile string) error {

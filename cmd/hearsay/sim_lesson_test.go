@@ -2,13 +2,16 @@ package main
 
 import (
 	"encoding/json"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
+	"hearsay/sim/lesson"
 	"hearsay/sim/stage"
+	"hearsay/sim/web"
 )
 
 func TestLessonCommandReplays(t *testing.T) {
@@ -41,5 +44,43 @@ func TestLessonOnRealNodes(t *testing.T) {
 	out, err := process(t.Context(), t, "chaos", "run", plan).CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "Ann: get account at ap-northeast-1") || regexp.MustCompile(`get account .*"active"`).Match(out) {
 		t.Errorf("chaos run: %v\n%swant the learner's read, and no read of the account", err, out)
+	}
+}
+
+func TestSiteReplacesNothingImplicitly(t *testing.T) {
+	dir := t.TempDir()
+	content := func(name string) string {
+		text, _ := os.ReadFile(filepath.Join(dir, name)) // a missing file counts as empty
+		return string(text)
+	}
+	if err := writeSite(dir, map[string][]byte{"index.html": []byte("home"), "notes.txt": []byte("notes")}, false); err != nil {
+		t.Fatal(err)
+	}
+	site := map[string][]byte{"engine.wasm": []byte("engine"), "index.html": []byte("lessons")}
+	if err := writeSite(dir, site, false); exitCode(err) != exitUsage || content("index.html") != "home" || content("engine.wasm") != "" {
+		t.Errorf("got the error %v, and index.html has %q; want a usage error and no change", err, content("index.html"))
+	}
+	if err := writeSite(dir, site, true); err != nil || content("index.html") != "lessons" || content("notes.txt") != "notes" {
+		t.Errorf("with --overwrite: got the error %v, and the files have %q and %q", err, content("index.html"), content("notes.txt"))
+	}
+}
+
+func TestDraftsFollowTheFile(t *testing.T) {
+	var log strings.Builder
+	file := filepath.Join(t.TempDir(), "mine.yaml")
+	d := &drafts{selection: selection{names: []string{file}}, course: []byte("[]"), log: &log}
+	save := func(from, to string) web.Draft {
+		if err := os.WriteFile(file, []byte(strings.Replace(lesson.Template, from, to, 1)), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		d.current()
+		return d.current()
+	}
+	broken, fixed := save("answer: 1", "answer: 0"), save("The exam room", "My title")
+	if !strings.HasPrefix(broken.Error, file+":") || fixed.Error != "" || fixed.Version == broken.Version || !strings.Contains(string(fixed.Lessons), `"title":"My title"`) {
+		t.Errorf("got the errors %q and %q, and the versions %s and %s", broken.Error, fixed.Error, broken.Version, fixed.Version)
+	}
+	if want := broken.Error + "\nCompiled 1 lesson.\n"; log.String() != want {
+		t.Errorf("the terminal shows %q, want %q", log.String(), want)
 	}
 }

@@ -1,18 +1,18 @@
-// Package lesson contains the lessons, sandboxes and games of the web UI. Each is a scenario file
-// with a script and explanatory texts. All compiles them into the types of package stage, so that
-// the browser does not need a YAML parser.
+// Package lesson contains the lessons, sandboxes and games of the web UI, and compiles those that
+// lecturers write. Each is a scenario file with a script and explanatory texts. Compile converts it
+// to the types of package stage, so that the browser does not need a YAML parser. docs/teaching.md
+// describes the format.
 package lesson
 
 import (
 	"embed"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
 	"slices"
-	"strings"
-
-	"github.com/goccy/go-yaml"
-	"github.com/goccy/go-yaml/ast"
 
 	"hearsay/sim/plan"
 	"hearsay/sim/scenario"
@@ -25,14 +25,25 @@ import (
 //go:embed */[0-9][0-9]-*.yaml
 var files embed.FS
 
-// A Lesson is a compiled lesson, together with the scenario that it was compiled from.
+// Template is a lesson to start from, with comments that explain each part.
+//
+//go:embed template.yaml
+var Template string
+
+// A Lesson is a compiled lesson, together with the scenario that it was compiled from. A list of
+// lessons in JSON is the file lessons.json of the web UI.
 type Lesson struct {
 	stage.Lesson
-	file *scenario.File
+	// YAML is the text of a lesson that is not built in. The web UI offers it for download, because
+	// the commands that repeat a run need the file.
+	YAML string `json:"yaml,omitempty"`
+
+	file   *scenario.File
+	source *source
 }
 
-// All returns the lessons in the order of the course. An error means that an embedded file is
-// invalid.
+// All returns the built-in lessons in the order of the course. An error means that an embedded file
+// is invalid.
 func All() ([]*Lesson, error) {
 	names, err := fs.Glob(files, "*/*.yaml")
 	if err != nil {
@@ -40,72 +51,53 @@ func All() ([]*Lesson, error) {
 	}
 	all := make([]*Lesson, len(names))
 	for i, name := range names {
-		if all[i], err = compile(name); err != nil {
-			return nil, fmt.Errorf("%s: %w", name, err)
+		text, err := files.ReadFile(name)
+		if err != nil {
+			return nil, err
+		}
+		if all[i], err = compile(name, text); err != nil {
+			return nil, err
 		}
 		all[i].Chapter = path.Dir(name)
 	}
 	return all, nil
 }
 
-func compile(name string) (*Lesson, error) {
-	text, err := files.ReadFile(name)
-	if err != nil {
-		return nil, err
-	}
-	l := &Lesson{}
-	if l.file, err = scenario.Parse(text); err != nil {
-		return nil, err
-	}
-	var rest struct {
-		Topology struct{ Regions []stage.Region }
-		Lesson   ast.Node
-	}
-	if err := yaml.Unmarshal(text, &rest); err != nil {
-		return nil, err
-	}
-	if err := yaml.NodeToValue(rest.Lesson, &l.Lesson, yaml.Strict()); err != nil {
-		return nil, err
-	}
-	l.ID, l.Story, l.Regions = l.file.Name, l.file.Doc, rest.Topology.Regions
-	if l.Opening != nil {
-		if err := l.addScene(&l.Opening.Setting); err != nil {
-			return nil, err
-		}
-	}
-	for i := range l.Settings {
-		if err := l.addScene(&l.Settings[i]); err != nil {
-			return nil, err
-		}
-	}
-	if l.Check != nil {
-		return l, l.addScene(&l.Check.Setting)
-	}
-	return l, nil
-}
+// Text returns the text of the lesson's file.
+func (l *Lesson) Text() string { return l.file.Text }
 
-func (l *Lesson) addScene(s *stage.Setting) error {
-	c, err := l.file.CaseWith(s.Variant, 1)
-	if err != nil {
-		return err
+// Encode returns the file lessons.json for the given lessons. Only `make engine` has hearsay's source
+// code, so Encode takes the functions that the lessons quote from course, which is the lessons.json
+// that `make engine` has written. An error names the line of a function that the course does not quote.
+func Encode(lessons []*Lesson, course []byte) ([]byte, error) {
+	var builtIn []struct{ Source stage.Source }
+	if err := json.Unmarshal(course, &builtIn); err != nil {
+		return nil, fmt.Errorf("read the built-in lessons: %w", err)
 	}
-	cfg := c.Config
-	s.Scene = stage.NewScene(&cfg, c.Model)
-	l.People, l.Network, l.Nodes = c.People, cfg.Network, nil
-	for i, id := range cfg.NodeIDs() {
-		region := cfg.Topology.Home[i]
-		name := l.Regions[region].Name
-		if len(cfg.Topology.Machines(region)) > 1 {
-			name += " " + strings.TrimPrefix(id, l.Regions[region].ID+"-")
-		}
-		l.Nodes = append(l.Nodes, stage.Node{ID: id, Name: name, Region: region})
-	}
-	for _, a := range cfg.Script {
-		if a.Operation.IsWrite() && !slices.Contains(l.Keys, a.Key) {
-			l.Keys = append(l.Keys, a.Key)
+	excerpts := map[string]stage.Excerpt{}
+	for _, l := range builtIn {
+		for _, e := range l.Source.Code {
+			excerpts[e.Function] = e
 		}
 	}
-	return nil
+	var errs []error
+	for _, l := range lessons {
+		if l.Source == nil {
+			continue
+		}
+		c := &checker{source: l.source}
+		for i := range l.Source.Code {
+			e := &l.Source.Code[i]
+			if c.oneOf(fmt.Sprintf("lesson.source.code[%d].function", i), e.Function, slices.Sorted(maps.Keys(excerpts))) {
+				e.File, e.Text = excerpts[e.Function].File, excerpts[e.Function].Text
+			}
+		}
+		errs = append(errs, c.err())
+	}
+	if err := errors.Join(errs...); err != nil {
+		return nil, err
+	}
+	return json.Marshal(lessons)
 }
 
 // Plan returns the run of q as a plan, which `hearsay sim replay` and `hearsay chaos run` accept. It

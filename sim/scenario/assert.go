@@ -88,7 +88,7 @@ var events = [...]string{
 // CheckEvent returns an error if there is no such event.
 func CheckEvent(name string) error {
 	if !slices.Contains(events[:], name) {
-		return fmt.Errorf("there is no event %s%s", name, suggest(name, events[:]))
+		return fmt.Errorf("there is no event %s%s", name, Suggest(name, events[:]))
 	}
 	return nil
 }
@@ -165,7 +165,7 @@ func (r *reader) propertyFields(n text, name string) string {
 		if name != strings.ToLower(name) {
 			r.fail(n, "there is no property %s: %s stands for all guarantees, and the other properties are in lower case", name, Contract)
 		}
-		r.fail(n, "there is no property %s%s", name, suggest(name, known))
+		r.fail(n, "there is no property %s%s", name, Suggest(name, known))
 	}
 	switch consistency.Property(name) {
 	case Contract:
@@ -198,7 +198,7 @@ func (r *reader) metricFields(n text, a Assertion) string {
 	if slices.Contains(properties(), a.Subject) {
 		r.fail(n, "%s is a property: use always, never or sometimes instead of %s, or measure how often it fails as %[1]s.violated", a.Subject, a.Verb)
 	}
-	r.fail(n, "there is no metric %s%s", a.Subject, suggest(a.Subject, names))
+	r.fail(n, "there is no metric %s%s", a.Subject, Suggest(a.Subject, names))
 	return ""
 }
 

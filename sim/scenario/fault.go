@@ -37,9 +37,9 @@ func (p *planner) lookup(item *faultItem, common ...string) fault.Spec {
 	spec := fault.Lookup(do)
 	switch {
 	case do == "":
-		p.reject(item.node, "has no do%s", suggest(do, fault.Names()))
+		p.reject(item.node, "has no do%s", Suggest(do, fault.Names()))
 	case spec == nil:
-		p.fail(item.Do, "%s has do: %q%s", pathOf(item.node), do, suggest(do, fault.Names()))
+		p.fail(item.Do, "%s has do: %q%s", pathOf(item.node), do, Suggest(do, fault.Names()))
 	default:
 		p.only(item.node, slices.Concat(common, item.fields(spec))...)
 	}

@@ -86,7 +86,7 @@ func (p *planner) sessionsOf(n ast.Node, name string, c *Case) (sessions []uint3
 		first += w.Sessions
 	}
 	named := slices.DeleteFunc(slices.Clone(p.workloadNames), func(name string) bool { return name == "" })
-	p.fail(n, "no workload has the name %s%s", name, suggest(name, named))
+	p.fail(n, "no workload has the name %s%s", name, Suggest(name, named))
 	return nil
 }
 
@@ -135,7 +135,7 @@ func (p *planner) faultWindows(n text, c *Case) []consistency.Window {
 	number := slices.Index(p.faultIDs, id)
 	if number < 0 || id == "" {
 		named := slices.DeleteFunc(slices.Clone(p.faultIDs), func(name string) bool { return name == "" })
-		p.fail(n, "unknown fault id %s%s", id, suggest(id, named))
+		p.fail(n, "unknown fault id %s%s", id, Suggest(id, named))
 		return nil
 	}
 	var all []consistency.Window

@@ -2,9 +2,9 @@ package scenario
 
 import "strings"
 
-// suggest returns the end of an error message about an unknown name. It suggests a similar name, or
+// Suggest returns the end of an error message about an unknown name. It suggests a similar name, or
 // lists all known names if none is similar.
-func suggest(name string, known []string) string {
+func Suggest(name string, known []string) string {
 	if text := didYouMean(name, known); text != "" || len(known) == 0 {
 		return text
 	}

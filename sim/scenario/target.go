@@ -203,6 +203,6 @@ func (p *planner) pick(n ast.Node, name, selector string, id uint64) []int {
 	for _, region := range p.topology.Regions {
 		words = append(words, "region:"+region)
 	}
-	p.fail(field(n, name), "%s has %s %q, want a node like node:%s%s", pathOf(n), name, selector, p.names[0], suggest(selector, words))
+	p.fail(field(n, name), "%s has %s %q, want a node like node:%s%s", pathOf(n), name, selector, p.names[0], Suggest(selector, words))
 	return nil
 }

@@ -39,6 +39,15 @@ func faultKinds() []faultKind {
 	}
 }
 
+// FaultNames returns the faults that an Action can inject, which are also the only ones that a
+// Recording can describe.
+func FaultNames() (names []string) {
+	for _, k := range faultKinds() {
+		names = append(names, k.do)
+	}
+	return names
+}
+
 // instant is the duration of a fault that targets a single message. It extends from just before the
 // send to just after it, because the order of events at the same time is not defined.
 const instant = 2 * time.Nanosecond

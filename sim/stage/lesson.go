@@ -8,16 +8,19 @@ package stage
 
 import "hearsay/sim"
 
-// A Lesson is a lesson, a sandbox or a game, as compiled from its file by package lesson.
+// A Lesson is a lesson, a sandbox or a game, as compiled from its file by package lesson. In
+// this type and its parts, the file must give each field that is not tagged omitempty or yaml:"-".
 type Lesson struct {
-	ID       string    `json:"id"`
+	ID       string    `json:"id" yaml:"-"`
 	Kind     string    `json:"kind"` // lesson, sandbox, break or guess
 	Title    string    `json:"title"`
-	Story    string    `json:"story"`
+	Story    string    `json:"story" yaml:"-"`
 	Question *Question `json:"question,omitempty"`
 	// Chapter is the part of the course that has the lesson: anomalies, mechanisms or practice. It is
 	// the directory of the lesson's file, and is empty for a file outside the course.
 	Chapter string `json:"chapter,omitempty" yaml:"-"`
+	// File is the name by which commands refer to a lesson outside the course.
+	File string `json:"file,omitempty" yaml:"-"`
 	// Anomaly is the ID of the guarantee to be violated (see Badge): by Settings[0] in a lesson, or
 	// by the player in a game.
 	Anomaly   string    `json:"anomaly,omitempty"`
@@ -42,11 +45,11 @@ type Lesson struct {
 	Topic  Topic   `json:"topic,omitempty"`
 	Source *Source `json:"source,omitempty"`
 
-	Regions []Region     `json:"regions"`
-	Nodes   []Node       `json:"nodes"`
-	People  []string     `json:"people"`
-	Keys    []string     `json:"keys"`
-	Network *sim.Network `json:"network"`
+	Regions []Region     `json:"regions" yaml:"-"`
+	Nodes   []Node       `json:"nodes" yaml:"-"`
+	People  []string     `json:"people" yaml:"-"`
+	Keys    []string     `json:"keys" yaml:"-"`
+	Network *sim.Network `json:"network" yaml:"-"`
 }
 
 // Mechanisms returns the values that Lesson.Show may contain. "protocol" stands for the messages
@@ -74,11 +77,12 @@ type Setting struct {
 	Label       string            `json:"label"`
 	Code        string            `json:"code,omitempty"` // the header or flag that selects the setting in hearsay
 	Explanation string            `json:"explanation"`
-	Variant     map[string]string `json:"variant"`
-	// Answer is the index of the choice that Explanation assumes to be correct. Only tests read it.
-	// On a slider, it applies only to the first setting.
-	Answer int   `json:"answer"`
-	Scene  Scene `json:"scene"`
+	Variant     map[string]string `json:"variant,omitempty"`
+	// Answer is the index of the choice that Explanation assumes to be correct. The page shows what
+	// the run says, and package lesson verifies that the two agree. On a slider, Answer applies only
+	// to the first setting.
+	Answer int   `json:"answer" yaml:"answer,omitempty"`
+	Scene  Scene `json:"scene" yaml:"-"`
 }
 
 // A Check is a question that has its own run: the final question of a lesson, or its opening.

@@ -151,8 +151,15 @@ type Commands struct {
 	Live   string `json:"live"`
 }
 
+// plainCharacters need no quotes in a shell.
+const plainCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./"
+
 func (l *Lesson) commands(s *Setting, q Request) Commands {
-	words := []string{fmt.Sprintf("hearsay sim lesson %s --seed %d", l.ID, q.Seed)}
+	name := cmp.Or(l.File, l.ID)
+	if strings.Trim(name, plainCharacters) != "" {
+		name = "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
+	}
+	words := []string{fmt.Sprintf("hearsay sim lesson %s --seed %d", name, q.Seed)}
 	if q.Check {
 		words = append(words, "--check")
 	} else {
@@ -163,5 +170,5 @@ func (l *Lesson) commands(s *Setting, q Request) Commands {
 		words = append(words, "--do", "'"+strings.ReplaceAll(string(sim.Must(json.Marshal(a))), "'", `\u0027`)+"'")
 	}
 	native := strings.Join(words, " ")
-	return Commands{native, native + " --plan lesson.yaml && hearsay chaos run lesson.yaml"}
+	return Commands{native, native + " --plan plan.yaml && hearsay chaos run plan.yaml"}
 }

@@ -1,23 +1,40 @@
 // Package web embeds the web app. Handler serves the web UI, which has the lessons and a view of a
-// live cluster, and Report produces the HTML report of an experiment.
+// live cluster. Preview and Site do the same for a lecturer's own lessons, and Report produces the
+// HTML report of an experiment.
 //
 // The package supports hearsay's own commands and is not a public API.
 package web
 
 import (
 	"embed"
-	"io"
+	"encoding/json"
+	"errors"
 	"io/fs"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
+	"sync"
 )
 
-var (
-	//go:embed dist
-	files embed.FS
-	//go:embed dist/index.html
-	index string
-)
+// The pattern matches all of dist except engine.wasm, because engine.wasm.gz has the same content in
+// a fifth of the size.
+//
+//go:embed dist/*[^m]
+var embedded embed.FS
+
+// dist has the files of the web app. It includes the engine and the lessons only if they existed when
+// this package was compiled, which `make build` ensures.
+var dist = sync.OnceValue(func() site {
+	files, err := fs.Sub(embedded, "dist")
+	if err != nil {
+		panic(err) // the name is a valid constant
+	}
+	return newSite(files)
+})
+
+// ErrNoEngine means that the binary cannot play lessons in a browser.
+var ErrNoEngine = errors.New("this binary was built without the simulator for browsers: use a release, or build it with 'make build'")
 
 // A Host is the kind of server that serves the web UI. It determines which views the UI offers and
 // which requests it makes.
@@ -31,27 +48,127 @@ const (
 )
 
 const (
-	siteFeatures = "lessons offline" // the feature list in index.html, which Handler replaces
-	policy       = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'; img-src data:; frame-ancestors 'none'"
+	indexFile, engineFile, lessonsFile = "index.html", "engine.wasm", "lessons.json"
+
+	siteFeatures = "lessons offline" // the feature list in index.html, which servers replace
+	policy       = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'; img-src data:"
+	// noFrames keeps other sites from tricking an operator into a click that changes a cluster.
+	noFrames = "; frame-ancestors 'none'"
 )
 
-// Handler serves the web UI at "/", with its assets next to it. The UI includes the lessons only if
-// dist/engine.wasm existed when this package was compiled, which `make build` ensures.
-func Handler(host Host) http.Handler {
+// Handler serves the web UI at "/", with its assets next to it.
+func Handler(host Host) http.Handler { return dist().handler(host) }
+
+// Course returns the lessons.json of the built-in lessons. It fails with ErrNoEngine if the binary has
+// no engine.
+func Course() ([]byte, error) {
+	if dist()[lessonsFile] == nil {
+		return nil, ErrNoEngine
+	}
+	return dist()[lessonsFile].plain()
+}
+
+// A Draft is the current state of the lessons that a lecturer is editing.
+type Draft struct {
+	// Version changes whenever a file does. The page then reloads.
+	Version string `json:"version"`
+	// Error lists the mistakes in the files. The page shows it instead of the lessons.
+	Error string `json:"error,omitempty"`
+	// Lessons is the content of lessons.json.
+	Lessons []byte `json:"-"`
+}
+
+// Preview serves the web UI with the lessons that current returns. It calls current whenever the page
+// loads, and twice a second while the page is open. Other sites may embed the page, because it has no
+// control over anything. The only error is ErrNoEngine.
+func Preview(current func() Draft) (http.Handler, error) { return dist().preview(current) }
+
+// Site returns the files of a static site with the given content of lessons.json, indexed by name.
+// Each file has a copy with the suffix .gz, for hosts that serve precompressed files. It fails with
+// ErrNoEngine if the binary has no engine.
+func Site(lessons []byte) (map[string][]byte, error) { return dist().export(lessons) }
+
+// A site is the files of the web UI, indexed by name.
+type site map[string]*asset
+
+func newSite(files fs.FS) site {
+	s := site{}
+	names, _ := fs.Glob(files, "*") // the pattern is valid
+	for _, name := range slices.DeleteFunc(names, func(name string) bool { return name == "report.html" }) {
+		plain, compressed := strings.CutSuffix(name, ".gz")
+		s[plain] = newAsset(func() ([]byte, error) { return fs.ReadFile(files, name) }, compressed)
+	}
+	return s
+}
+
+// withFeatures returns a copy of s whose page lists the given features.
+func (s site) withFeatures(features string) site {
+	index := s[indexFile]
+	s = maps.Clone(s)
+	s[indexFile] = newAsset(func() ([]byte, error) {
+		html, err := index.plain()
+		return []byte(strings.Replace(string(html), siteFeatures, features, 1)), err
+	}, false)
+	return s
+}
+
+func (s site) handler(host Host) http.Handler {
 	features := string(host)
-	if _, err := fs.Stat(files, "dist/engine.wasm"); err == nil {
+	if s[engineFile] != nil {
 		features += " lessons"
 	}
-	html := strings.Replace(index, siteFeatures, features, 1)
+	return withPolicy(policy+noFrames, s.withFeatures(features))
+}
+
+func (s site) preview(current func() Draft) (http.Handler, error) {
+	if s[engineFile] == nil {
+		return nil, ErrNoEngine
+	}
+	mux := http.NewServeMux()
+	mux.Handle("GET /", s.withFeatures("lessons preview"))
+	mux.HandleFunc("GET /"+lessonsFile, func(w http.ResponseWriter, r *http.Request) {
+		assetOf(current().Lessons).serve(w, r, lessonsFile)
+	})
+	mux.HandleFunc("GET /draft.json", func(w http.ResponseWriter, r *http.Request) {
+		newAsset(func() ([]byte, error) { return json.Marshal(current()) }, false).serve(w, r, "draft.json")
+	})
+	return withPolicy(policy, mux), nil
+}
+
+func (s site) export(lessons []byte) (map[string][]byte, error) {
+	if s[engineFile] == nil {
+		return nil, ErrNoEngine
+	}
+	s = maps.Clone(s)
+	s[lessonsFile] = assetOf(lessons)
+	files := map[string][]byte{}
+	for name, a := range s {
+		var errPlain, errCompressed error
+		files[name], errPlain = a.plain()
+		files[name+".gz"], errCompressed = a.compressed()
+		if err := errors.Join(errPlain, errCompressed); err != nil {
+			return nil, err
+		}
+	}
+	return files, nil
+}
+
+func (s site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	name := strings.TrimPrefix(r.URL.Path, "/")
+	if name == "" {
+		name = indexFile
+	}
+	if a := s[name]; a != nil {
+		a.serve(w, r, name)
+	} else {
+		http.NotFound(w, r)
+	}
+}
+
+func withPolicy(policy string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Security-Policy", policy)
 		w.Header().Set("X-Content-Type-Options", "nosniff")
-		w.Header().Set("Cache-Control", "no-store")
-		if r.URL.Path != "/" {
-			http.ServeFileFS(w, r, files, "dist"+r.URL.Path)
-			return
-		}
-		w.Header().Set("Content-Type", "text/html; charset=utf-8")
-		_, _ = io.WriteString(w, html) // an error only means that the browser has disconnected
+		next.ServeHTTP(w, r)
 	})
 }

@@ -12,7 +12,7 @@ import (
 // sim/report. The file works offline. The data is embedded deflated and base64-encoded, which keeps
 // the file small and prevents any text in it from being interpreted as markup.
 func Report(data []byte) ([]byte, error) {
-	template, err := files.ReadFile("dist/report.html")
+	template, err := embedded.ReadFile("dist/report.html")
 	if err != nil {
 		return nil, err
 	}

@@ -1,9 +1,12 @@
 // Command compile is the second step of `make engine`. It writes lessons.json to the directory that
-// contains engine.wasm, and rewrites engine.wasm so that it compresses better. It must run in the
-// root of the repository, because the lessons quote functions from the source.
+// contains engine.wasm, rewrites engine.wasm so that it compresses better, and adds engine.wasm.gz,
+// which package web embeds. It must run in the root of the repository, because the lessons quote
+// functions from the source.
 package main
 
 import (
+	"bytes"
+	"compress/gzip"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -41,7 +44,17 @@ func run(args []string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(os.WriteFile(filepath.Join(args[0], "lessons.json"), text, 0o644), os.WriteFile(engine, joinSegments(module), 0o644))
+	module = joinSegments(module)
+	var compressed bytes.Buffer
+	w := gzip.NewWriter(&compressed)
+	_, err = w.Write(module)
+	if err := errors.Join(err, w.Close()); err != nil {
+		return err
+	}
+	return errors.Join(
+		os.WriteFile(filepath.Join(args[0], "lessons.json"), text, 0o644),
+		os.WriteFile(engine, module, 0o644),
+		os.WriteFile(engine+".gz", compressed.Bytes(), 0o644))
 }
 
 // joinSegments rewrites a module from Go's linker so that all data is in a single segment. The

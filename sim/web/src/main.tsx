@@ -3,6 +3,7 @@ import { useLayoutEffect, useState } from "preact/hooks";
 import { has } from "./features";
 import { Learn } from "./learn/Learn";
 import { Live } from "./live/Live";
+import { Modes, PresentButton } from "./lecturer/Modes";
 import "./base.css";
 import "./page.css";
 
@@ -22,6 +23,7 @@ function App() {
       <header>
         <p class="brand">hearsay <span>eventual consistency, in slow motion</span></p>
         <nav aria-label="Parts">{tabs.map((t) => <a href={`#${t.ids[0]}`} aria-current={t.name === current && "page"}>{t.name}</a>)}</nav>
+        {current !== "Live" && <PresentButton />}
       </header>
       <main>{current === "Live" ? <Live /> : <Learn key={visit} followed={visit > 0} />}</main>
       <footer class="note">
@@ -32,4 +34,4 @@ function App() {
   );
 }
 
-render(<App />, document.body);
+render(<Modes><App /></Modes>, document.body);

@@ -29,11 +29,10 @@ async function stepUntil(page, step, locator) {
 }
 
 test("the site is small", async () => {
-  for (const [suffix, limit] of [[".br", 1.6e6], [".gz", 2.15e6]]) {
-    const files = await Promise.all((await readdir(site)).filter((name) => name.endsWith(suffix)).map((name) => stat(join(site, name))));
-    const bytes = files.reduce((sum, file) => sum + file.size, 0);
-    assert(bytes > 0 && bytes <= limit, `the ${suffix} files have ${bytes} bytes, want at most ${limit}`);
-  }
+  const limit = 2.15e6;
+  const files = await Promise.all((await readdir(site)).filter((name) => name.endsWith(".gz")).map((name) => stat(join(site, name))));
+  const bytes = files.reduce((sum, file) => sum + file.size, 0);
+  assert(bytes > 0 && bytes <= limit, `the .gz files have ${bytes} bytes, want at most ${limit}`);
 });
 
 for (const [name, options] of Object.entries({ wide: {}, phone: { ...phone, colorScheme: "dark" } })) {

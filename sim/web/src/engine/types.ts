@@ -10,6 +10,9 @@ export interface Lesson {
   chapter?: 'anomalies' | 'mechanisms' | 'practice'
   title: string
   story: string
+  /** For a lecturer's own lesson: the name of its file in commands, and the text of that file. */
+  file?: string
+  yaml?: string
   regions: { id: string; name: string; at: [latitude: number, longitude: number] }[]
   nodes: { id: string; name: string; region: number }[]
   people: string[]

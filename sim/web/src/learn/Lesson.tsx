@@ -50,7 +50,7 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
   const intros = {
     opening: choices,
     predict: guesses.opening === undefined ? choices : <Next key="predict">{choices}</Next>,
-    fix: lesson.slider ? <Next key="fix"><Slider lesson={lesson} at={slid ?? current} set={slide} /></Next> : <Next key="fix"><p class="story">{skipped ? "This run adds a fix to that scene:" : "The same scene again, with a fix:"}</p><p class="fix"><b>{fix.label}</b> <span><small>A programmer uses</small> <code>{fix.code}</code></span></p></Next>,
+    fix: lesson.slider ? <Next key="fix"><Slider lesson={lesson} at={slid ?? current} set={slide} /></Next> : <Next key="fix"><p class="story">{skipped ? "This run adds a fix to that scene:" : "The same scene again, with a fix:"}</p><p class="fix"><b>{fix.label}</b> {fix.code && <span><small>A programmer uses</small> <code>{fix.code}</code></span>}</p></Next>,
     check: <Next key="check"><p class="eyebrow">Last question</p>{choices}</Next>,
   };
 

@@ -5,6 +5,7 @@ import { useDiagram } from "../diagram/RunDiagram";
 import { duration } from "../format";
 import { Inside, useInside } from "../inside/Inside";
 import { Value, WorldMap } from "../map/WorldMap";
+import { mayAttract } from "../lecturer/mode";
 import { isRecorded, type Recorded, type Run } from "./run";
 import { coloursOf, isCrowded, isOdd, keysOf } from "./scene";
 import { SceneMap } from "./SceneMap";
@@ -32,7 +33,7 @@ function Scene({ run }: { run: Recorded }) {
   const { diagram, details } = useDiagram(run, colours, keys);
   const frame = useRef<HTMLDivElement>(null);
   useEffect(() => {
-    if (run.playing && (lesson.kind === "lesson" || run.request.actions?.length)) frame.current!.querySelector(".map")!.scrollIntoView({ block: "nearest" });
+    if (run.playing && mayAttract() && (lesson.kind === "lesson" || run.request.actions?.length)) frame.current!.querySelector(".map")!.scrollIntoView({ block: "nearest" });
   }, [recording]);
 
   return (

@@ -1,17 +1,22 @@
 // Components that the lessons, the sandbox and the games share.
 
 import type { ComponentChildren } from "preact";
-import { useLayoutEffect, useRef } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import { Copy, Problem } from "../controls";
 import type { Badge, Lesson, Price, Question, Request } from "../engine";
 import { duration } from "../format";
-import { toHash } from "./link";
+import { Download, Snippet } from "../lecturer/Embed";
+import { addressOf, mayAttract } from "../lecturer/mode";
+import { usePresented } from "../lecturer/Presenter";
+import { addPlaces } from "../map/places";
 import type { Recorded, Run } from "./run";
 
 export interface ViewProps { lesson: Lesson; request: Request; heading: ComponentChildren; next?: Lesson }
 
 /** Places the text next to the stage on a wide screen. On a phone the order is intro, stage, result, more. */
 export function Layout({ run, intro, stage, result, more }: { run: Run } & Record<"intro" | "stage" | "result" | "more", ComponentChildren>) {
+  useMemo(() => addPlaces(run.lesson.regions), [run.lesson]);
+  usePresented(run);
   return (
     <div class="learn" aria-busy={run.busy}>
       <div class="column"><div class="intro">{intro}</div><div class="result">{result}</div></div>
@@ -30,6 +35,7 @@ export function Layout({ run, intro, stage, result, more }: { run: Run } & Recor
 export function Next({ children, class: more = "", peek }: { children: ComponentChildren; class?: string; peek?: boolean }) {
   const block = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
+    if (!mayAttract()) return;
     if (document.activeElement === document.body) block.current!.focus({ preventScroll: true });
     const firstLines = 100; // px
     const hidden = block.current!.getBoundingClientRect().top + firstLines - innerHeight;
@@ -108,7 +114,9 @@ export function Share({ run }: { run: Recorded }) {
   return (
     <Fold title="Share this run, or run it on your machine">
       <p class="note">This link gives everyone the same run, with the fingerprint <code id="digest">{digest}</code>.</p>
-      <Copy label="Link" text={new URL(toHash(run.request), location.href).href} />
+      <Copy label="Link" text={addressOf(run.request)} />
+      <Snippet lesson={run.lesson} request={run.request} />
+      <Download lesson={run.lesson} />
       <p class="note">To repeat it in a terminal:</p>
       <Copy label="Command for the simulator" text={commands.native} />
       {commands.live && <><p class="note">To run it on real nodes:</p><Copy label="Command for real nodes" text={commands.live} /></>}

@@ -1,4 +1,4 @@
-// The regions of node/wan.
+// The regions of node/wan. addPlaces adds those of a lesson.
 const places = new Map<string, [city: string, longitude: number, latitude: number]>([
   ["us-east", ["Virginia", -77.5, 39]],
   ["us-west", ["Oregon", -119.7, 45.8]],
@@ -14,6 +14,12 @@ const places = new Map<string, [city: string, longitude: number, latitude: numbe
   ["ap-northeast", ["Tokyo", 139.7 - 360, 35.7]],
   ["ap-southeast", ["Sydney", 151.2 - 360, -33.9]],
 ]);
+
+/** Puts the regions of a lesson on the map. The far east moves west of America only if the lesson has messages that cross the Pacific. */
+export function addPlaces(regions: { id: string; name: string; at: [latitude: number, longitude: number] }[]) {
+  const hasAmerica = regions.some((r) => r.at[1] < -30);
+  for (const { id, name, at: [latitude, longitude] } of regions) places.set(id, [name, hasAmerica && longitude > 120 ? longitude - 360 : longitude, latitude]);
+}
 
 export const city = (region: string) => places.get(region)?.[0] ?? region;
 

@@ -1,0 +1,274 @@
+package main
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"hearsay/sim/lesson"
+	"hearsay/sim/web"
+)
+
+const selectionHelp = `Each LESSON is a file, or the name of a built-in lesson, and the page has them in that order.
+Without any, it has the whole built-in course. Each file is played once to check that its runs
+agree with its answers. A mistake is reported with its file and line.`
+
+// A selection is the lessons of a site.
+type selection struct {
+	names      []string // files, or names of built-in lessons
+	withCourse bool
+}
+
+func addSelection(cmd *cobra.Command) *selection {
+	s := &selection{}
+	cmd.Flags().BoolVar(&s.withCourse, "course", false, "include the whole built-in course, and add the LESSONs after it")
+	cmd.ValidArgsFunction = completeLesson
+	return s
+}
+
+// compile compiles and verifies the lessons. Its error lists the mistakes in all files.
+func (s *selection) compile() (all []*lesson.Lesson, err error) {
+	if s.withCourse || len(s.names) == 0 {
+		if all, err = builtInLessons(); err != nil {
+			return nil, err
+		}
+		all = slices.Clone(all)
+	}
+	var errs []error
+	for _, name := range s.names {
+		l, err := readLesson(name)
+		if err != nil {
+			errs = append(errs, err)
+			continue
+		}
+		single := *l
+		single.Chapter = "" // the page would sort it into the course
+		all = append(all, &single)
+	}
+	return all, errors.Join(append(errs, invalidLesson(lesson.Verify(all...)))...)
+}
+
+func newLessonInit() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "init [FILE]",
+		Short: "Write a lesson to start your own from",
+		Long: `Write an example lesson to FILE (default lesson.yaml). The example works without changes, and
+its comments explain each part. With --from, the command copies a built-in lesson, sandbox or
+game instead. It never replaces an existing file.`,
+		Example: "  hearsay sim lesson init mine.yaml\n  hearsay sim lesson init mine.yaml --from the-broken-cable",
+	}
+	from := cmd.Flags().String("from", "", "copy the built-in lesson with this `NAME`")
+	completeFlag(cmd, "from", completeLesson)
+	cmd.RunE = func(cmd *cobra.Command, files []string) error {
+		path, text := append(files, "lesson.yaml")[0], lesson.Template
+		if *from != "" {
+			l, err := builtInLesson(*from)
+			if err != nil {
+				return err
+			}
+			text = l.Text()
+		}
+		if err := createFile(path, []byte(text)); err != nil {
+			return err
+		}
+		return printResult(cmd, newScenario{path, hints("hearsay sim lesson serve " + quoted(path))})
+	}
+	return cmd
+}
+
+func newLessonServe() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "serve [LESSON]...",
+		Short: "Show your own lessons in the browser while you edit them",
+		Long: `Serve lessons to a browser. Whenever you save a file, the command compiles it again and the page
+reloads. Mistakes appear both in the terminal and in the page. Ctrl-C stops the server.
+
+` + selectionHelp,
+		Example: "  hearsay sim lesson serve mine.yaml\n  hearsay sim lesson serve near-and-far week3/*.yaml --listen :8600",
+	}
+	s := addSelection(cmd)
+	listen := cmd.Flags().String("listen", "127.0.0.1:8600", "address of the page; without a host, as in :8600, other machines can open it too")
+	cmd.RunE = func(cmd *cobra.Command, names []string) error {
+		// A mistake inside a file can be corrected while the server runs, but a wrong name cannot.
+		for _, name := range names {
+			if _, err := readLesson(name); exitCode(err) == exitUsage {
+				return err
+			}
+		}
+		s.names = names
+		course, err := web.Course()
+		if err != nil {
+			return err
+		}
+		d := &drafts{selection: *s, course: course, log: cmd.ErrOrStderr()}
+		handler, err := web.Preview(d.current)
+		if err != nil {
+			return err
+		}
+		listener, err := net.Listen("tcp", *listen)
+		if err != nil {
+			return explainPortInUse(err, "--listen")
+		}
+		return serveLessons(cmd, listener, handler, d)
+	}
+	return cmd
+}
+
+// watchInterval is how often 'hearsay sim lesson serve' reads its files. They are few and small, and
+// unlike notifications, polling also works with editors that replace a file and on network drives.
+const watchInterval = 300 * time.Millisecond
+
+func serveLessons(cmd *cobra.Command, listener net.Listener, handler http.Handler, d *drafts) error {
+	ctx, stop := untilStopped(cmd.Context())
+	defer stop()
+	server, failed := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}, make(chan error, 1)
+	go func() { failed <- server.Serve(listener) }()
+	defer server.Close()
+	if err := printResult(cmd, servedLessons{"http://" + dialAddress(listener.Addr().String())}); err != nil {
+		return err
+	}
+	for tick := time.Tick(watchInterval); ; {
+		d.current()
+		select {
+		case <-tick:
+		case err := <-failed:
+			return err
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+type servedLessons struct {
+	URL string `json:"url"`
+}
+
+func (s servedLessons) String() string {
+	return fmt.Sprintf("Open %s. The page follows your edits, and Ctrl-C stops the server.", s.URL)
+}
+
+// drafts compiles lessons again whenever one of their files has changed.
+type drafts struct {
+	selection
+	course []byte    // see lesson.Encode
+	log    io.Writer // receives the result of each compilation
+
+	mu   sync.Mutex
+	last web.Draft
+}
+
+func (d *drafts) current() web.Draft {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	hash := sha256.New()
+	for _, name := range d.names {
+		text, err := readLessonFile(name)
+		fmt.Fprintln(hash, len(text), string(text), err)
+	}
+	version := fmt.Sprintf("%x", hash.Sum(nil))
+	if version == d.last.Version {
+		return d.last
+	}
+	d.last = web.Draft{Version: version}
+	all, err := d.compile()
+	if err == nil {
+		d.last.Lessons, err = lesson.Encode(all, d.course)
+	}
+	if err != nil {
+		d.last.Error, d.last.Lessons = hints(err.Error()), []byte("[]")
+	}
+	fmt.Fprintln(d.log, cmp.Or(d.last.Error, "Compiled "+plural(len(all), "lesson")+"."))
+	return d.last
+}
+
+func newLessonBuild() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "build [LESSON]...",
+		Short: "Write lessons as a static site",
+		Long: `Write lessons as a static site, which you can copy to any web server. Students need only a
+browser, and over HTTPS the site works offline after the first visit.
+
+` + selectionHelp + `
+
+If the directory already has a file of the site, such as index.html, the command writes nothing
+unless you add --overwrite. It never touches other files.`,
+		Example: "  hearsay sim lesson build mine.yaml --out site\n  hearsay sim lesson build mine.yaml --course --out site --overwrite",
+	}
+	s := addSelection(cmd)
+	out := cmd.Flags().String("out", "", "write the site into this `DIRECTORY` (required)")
+	overwrite := cmd.Flags().Bool("overwrite", false, "replace files that already exist, such as those of an earlier build")
+	cmd.RunE = func(cmd *cobra.Command, names []string) error {
+		if *out == "" {
+			return usageError("%s needs --out DIRECTORY", cmd.CommandPath())
+		}
+		s.names = names
+		all, err := s.compile()
+		if err != nil {
+			return err
+		}
+		for _, l := range all {
+			if l.File != "" { // students download the file from the page, without the lecturer's directories
+				l.File = l.ID + ".yaml"
+			}
+		}
+		course, err := web.Course()
+		if err != nil {
+			return err
+		}
+		lessons, err := lesson.Encode(all, course)
+		if err != nil {
+			return invalidLesson(err)
+		}
+		files, err := web.Site(lessons)
+		if err != nil {
+			return err
+		}
+		if err := writeSite(*out, files, *overwrite); err != nil {
+			return err
+		}
+		return printResult(cmd, builtSite{*out, len(all)})
+	}
+	return cmd
+}
+
+func writeSite(dir string, files map[string][]byte, overwrite bool) error {
+	names := slices.Sorted(maps.Keys(files))
+	existing := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		_, err := os.Lstat(filepath.Join(dir, name))
+		return err != nil // writing reports errors other than a missing file
+	})
+	if len(existing) > 0 && !overwrite {
+		return usageError("%s already has %s; choose another directory, or add --overwrite", dir, strings.Join(existing, ", "))
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	for _, name := range names {
+		if err := os.WriteFile(filepath.Join(dir, name), files[name], 0o644); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+type builtSite struct {
+	Directory string `json:"directory"`
+	Lessons   int    `json:"lessons"`
+}
+
+func (s builtSite) String() string {
+	return fmt.Sprintf("Wrote %s to %s. Copy that directory to any web server.", plural(s.Lessons, "lesson"), s.Directory)
+}

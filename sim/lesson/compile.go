@@ -1,0 +1,295 @@
+package lesson
+
+import (
+	"fmt"
+	"maps"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/sim"
+	"hearsay/sim/scenario"
+	"hearsay/sim/stage"
+)
+
+// The limits of a lesson. The browser repeats the whole run after each action of the learner.
+const (
+	maxNodes = 50
+	maxRun   = time.Duration(stage.MaxTime) * time.Millisecond // for time.run, and also for time.warmup
+)
+
+// firstSeed is the seed that the web UI plays unless a link names another.
+const firstSeed = 1
+
+// Compile compiles a lesson that is not built in, without running it. The file name appears in
+// errors and in the commands that repeat a run. An error has a line of the form
+// "name:line:column: text" for each mistake.
+func Compile(name string, text []byte) (*Lesson, error) {
+	l, err := compile(name, text)
+	if err != nil {
+		return nil, err
+	}
+	c := &checker{source: l.source}
+	c.checkReach(l)
+	l.File, l.YAML = name, string(text)
+	return l, c.err()
+}
+
+func compile(name string, text []byte) (*Lesson, error) {
+	file, err := scenario.Parse(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s:%w", name, err)
+	}
+	l := &Lesson{Lesson: stage.Lesson{ID: file.Name, Story: file.Doc}, file: file}
+	if l.source, err = parseSource(name, text); err != nil {
+		return nil, err
+	}
+	// Each step relies on the ones before it.
+	c := &checker{source: l.source}
+	for _, step := range []func(*Lesson){c.checkSections, c.readFields, c.checkParts, c.addScenes} {
+		if step(l); c.mistakes != nil {
+			return nil, c.err()
+		}
+	}
+	return l, nil
+}
+
+// checkSections checks the top level of the file. The sections of a scenario that are not listed here
+// describe experiments with many runs, or with random clients and faults.
+func (c *checker) checkSections(*Lesson) {
+	if !c.has("lesson") {
+		c.reject("lesson", "is missing, so this file is only a scenario: run it with 'hearsay sim run', or start a lesson with 'hearsay sim lesson init'")
+		return
+	}
+	sections := []string{"scenario", "name", "doc", "vary", "time", "topology", "network", "store", "script", "faults", "lesson"}
+	for _, f := range fieldsOf(c.root, "") {
+		if !slices.Contains(sections, f.key) {
+			c.reject(f.path, "cannot reach the browser, which plays one run of a script: remove it")
+		}
+	}
+	for _, need := range [][2]string{
+		{"doc", "write the story that the learner reads first"},
+		{"script", "list what the people do, as in script: {steps: [{at: 0s, who: Ann, node: any, do: get, key: page}]}"},
+		{"topology.regions[0]", "list the places on the map, as in regions: [{id: oslo, name: Oslo, at: [59.9, 10.8]}]"},
+	} {
+		if !c.has(need[0]) {
+			c.reject(strings.TrimSuffix(need[0], "[0]"), "is missing: %s", need[1])
+		}
+	}
+}
+
+func (c *checker) readFields(l *Lesson) {
+	c.decode("lesson", reflect.ValueOf(&l.Lesson).Elem())
+	for _, f := range fieldsOf(c.fields["topology.regions"].value, "topology.regions") {
+		if !c.has(f.path+".name") || !c.has(f.path+".at") {
+			c.reject(f.path, "has no place on the map: give it a name, a latitude and a longitude, as in {id: oslo, name: Oslo, at: [59.9, 10.8]}")
+			continue
+		}
+		var r stage.Region
+		c.decode(f.path+".id", reflect.ValueOf(&r.ID).Elem())
+		c.decode(f.path+".name", reflect.ValueOf(&r.Name).Elem())
+		c.decode(f.path+".at", reflect.ValueOf(&r.At).Elem())
+		l.Regions = append(l.Regions, r)
+	}
+}
+
+// A run is a part of a lesson that has its own scene.
+type run struct {
+	*stage.Setting
+	path     string
+	request  stage.Request
+	question *stage.Question // nil if the run decides none
+	asked    string          // the path of question
+}
+
+// runs returns the runs of l with the first seed, beginning with its settings.
+func (l *Lesson) runs() (all []run) {
+	for i := range l.Settings {
+		s := &l.Settings[i]
+		r := run{s, fmt.Sprintf("lesson.settings[%d]", i), stage.Request{Seed: firstSeed, Setting: s.ID}, l.Question, "lesson.question"}
+		if l.Slider != "" && i > 0 {
+			r.question = nil
+		}
+		all = append(all, r)
+	}
+	if q := l.Opening; q != nil {
+		all = append(all, run{&q.Setting, "lesson.opening", stage.Request{Seed: firstSeed, Setting: q.ID}, &q.Question, "lesson.opening"})
+	}
+	if q := l.Check; q != nil {
+		all = append(all, run{&q.Setting, "lesson.check", stage.Request{Seed: firstSeed, Check: true}, &q.Question, "lesson.check"})
+	}
+	return all
+}
+
+// parts lists, for each kind of lesson, the fields that its view in the web UI depends on.
+var parts = map[string][]string{
+	"lesson":  {"question", "price", "check"},
+	"sandbox": {},
+	"break":   {"anomaly", "rules"},
+	"guess":   {"question"},
+}
+
+// pages are the addresses in the web UI that are not lessons.
+var pages = []string{"lessons", "models", "summary", "live"}
+
+// validID matches the names that links and commands can contain without escaping.
+var validID = regexp.MustCompile(`^[a-z0-9][a-z0-9-]*$`)
+
+func (c *checker) checkID(path, id string, taken []string) {
+	if id == "" {
+		c.reject(path, "is missing: add a short name for links")
+	} else if !validID.MatchString(id) {
+		c.reject(path, "is %q, but it becomes part of links: use only a-z, 0-9 and hyphens", id)
+	} else if slices.Contains(taken, id) {
+		c.reject(path, "is %q, which is already in use: choose another", id)
+	}
+}
+
+// checkParts checks that l has everything that the web UI needs to show it.
+func (c *checker) checkParts(l *Lesson) {
+	c.checkID("name", l.ID, pages)
+	if !c.oneOf("lesson.kind", l.Kind, slices.Sorted(maps.Keys(parts))) {
+		return
+	}
+	for _, name := range parts[l.Kind] {
+		if !c.has("lesson." + name) {
+			c.reject("lesson", "needs the field %s, because its kind is %s", name, l.Kind)
+		}
+	}
+	if l.Kind == "lesson" && (len(l.Settings) < 2 || len(l.Settings) > 2 && l.Slider == "") {
+		c.reject("lesson.settings", "must have two items, the first without the fix and the second with it; for more, add the field slider")
+	}
+	var ids []string
+	for _, r := range l.runs() {
+		if !r.request.Check {
+			c.checkID(r.path+".id", r.ID, ids)
+			ids = append(ids, r.ID)
+		}
+		c.checkVariant(l, r)
+		if r.question != nil {
+			c.checkQuestion(l, r)
+		}
+	}
+	c.allOf("lesson.show", l.Show, stage.Mechanisms())
+	if l.Topic != "" {
+		var topics []string
+		for _, t := range stage.Topics() {
+			topics = append(topics, string(t))
+		}
+		c.oneOf("lesson.topic", string(l.Topic), topics)
+	}
+	if l.Source != nil {
+		c.checkURL("lesson.source.paper.url", l.Source.Paper.URL)
+	}
+	for i, link := range l.Elsewhere {
+		c.checkURL(fmt.Sprintf("lesson.elsewhere[%d].url", i), link.URL)
+	}
+	if l.Rules != nil {
+		c.allOf("lesson.rules.allowed", l.Rules.Allowed, stage.FaultNames())
+	}
+	ids = nil
+	for i, task := range l.Tasks {
+		path := fmt.Sprintf("lesson.tasks[%d]", i)
+		c.checkID(path+".id", task.ID, ids)
+		c.allOf(path+".allowed", task.Allowed, slices.Concat(sim.Operations(), stage.FaultNames()))
+		ids = append(ids, task.ID)
+	}
+}
+
+func (c *checker) checkURL(path, url string) {
+	if !strings.HasPrefix(url, "https://") && !strings.HasPrefix(url, "http://") {
+		c.reject(path, "is %q, want an address that begins with https://", url)
+	}
+}
+
+func (c *checker) checkVariant(l *Lesson, r run) {
+	declared := map[string][]string{}
+	for _, v := range l.file.Variants {
+		for _, s := range v {
+			if !slices.Contains(declared[s.Name], s.Value) {
+				declared[s.Name] = append(declared[s.Name], s.Value)
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.Variant)) {
+		if path := r.path + ".variant." + name; declared[name] == nil {
+			c.reject(path, "is not in vary: list its values there, as in vary: {%s: [a, b]}", name)
+		} else {
+			c.oneOf(path, r.Variant[name], declared[name])
+		}
+	}
+}
+
+func (c *checker) checkQuestion(l *Lesson, r run) {
+	choices := r.question.Choices
+	if len(choices) < 2 {
+		c.reject(r.asked+".choices", "has one item: add another, so that there is something to guess")
+	}
+	var seen []string
+	for i, choice := range choices {
+		for _, outcome := range choice.Outcomes {
+			if slices.Contains(seen, outcome) {
+				c.reject(fmt.Sprintf("%s.choices[%d].if", r.asked, i), "repeats %q, but only one choice can be correct: remove one of the two", outcome)
+			}
+			seen = append(seen, outcome)
+		}
+	}
+	switch {
+	case l.Kind == "guess": // each seed has its own answer
+	case !c.has(r.path + ".answer"):
+		c.reject(r.path, "needs the field answer: the number of the correct choice, counted from 0")
+	case r.Answer < 0 || r.Answer >= len(choices):
+		c.reject(r.path+".answer", "is %d, want 0 to %d: choices are counted from 0", r.Answer, len(choices)-1)
+	}
+}
+
+func (c *checker) addScenes(l *Lesson) {
+	if err := l.addScenes(); err != nil {
+		c.reject("vary", "%v", err)
+		return
+	}
+	if len(l.Nodes) > maxNodes {
+		c.reject("topology.regions", "has %d nodes, want at most %d in a lesson", len(l.Nodes), maxNodes)
+	}
+	for _, r := range l.runs() {
+		if r.Scene.Warmup > maxRun || r.Scene.For-r.Scene.Warmup > maxRun {
+			c.reject("time", "is too long for the browser: want at most %v each for run and warmup", maxRun)
+		}
+		for _, f := range r.Scene.Faults {
+			// The upper half of an ID is the number of the item in the file, counted from 1.
+			if name := f.Spec.Kind().Name; !slices.Contains(stage.FaultNames(), name) {
+				drawn := slices.DeleteFunc(stage.FaultNames(), func(do string) bool { return !strings.Contains(do, ".") })
+				c.reject(fmt.Sprintf("faults[%d]", f.ID>>32-1), "is a %s, which the page cannot show: use one of %s", name, strings.Join(drawn, ", "))
+			}
+		}
+	}
+}
+
+// addScenes fills in everything that follows from the scenario.
+func (l *Lesson) addScenes() error {
+	for _, r := range l.runs() {
+		c, err := l.file.CaseWith(r.Variant, firstSeed)
+		if err != nil {
+			return err
+		}
+		cfg := c.Config
+		r.Scene = stage.NewScene(&cfg, c.Model)
+		l.People, l.Network, l.Nodes = c.People, cfg.Network, nil
+		for i, id := range cfg.NodeIDs() {
+			region := cfg.Topology.Home[i]
+			name := l.Regions[region].Name
+			if len(cfg.Topology.Machines(region)) > 1 {
+				name += " " + strings.TrimPrefix(id, l.Regions[region].ID+"-")
+			}
+			l.Nodes = append(l.Nodes, stage.Node{ID: id, Name: name, Region: region})
+		}
+		for _, a := range cfg.Script {
+			if a.Operation.IsWrite() && !slices.Contains(l.Keys, a.Key) {
+				l.Keys = append(l.Keys, a.Key)
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,202 @@
+package lesson
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"hearsay/sim/stage"
+)
+
+func compileAndVerify(text string) error {
+	l, err := Compile("mine.yaml", []byte(text))
+	if err != nil {
+		return err
+	}
+	return Verify(l)
+}
+
+// Whatever 'hearsay sim lesson init' writes is a valid lesson. For the built-in lessons, this also
+// shows that all their settings reach the browser.
+func TestStartingFilesAreValid(t *testing.T) {
+	t.Parallel()
+	texts := map[string]string{"template": Template}
+	for _, l := range all(t) {
+		texts[l.ID] = l.Text()
+	}
+	for name, text := range texts {
+		if err := compileAndVerify(text); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// Each case replaces a part of the template. The error must be on the line that has the marker.
+func TestMistakes(t *testing.T) {
+	t.Parallel()
+	const run = "time: {run: 1s}"
+	section := func(from, to string) string {
+		return Template[strings.Index(Template, from):strings.Index(Template, to)]
+	}
+	for _, tt := range []struct{ old, new, marker, want string }{
+		// The syntax and the scenario.
+		{"  title: The", "   title: The", "kind: lesson", "same indentation"},
+		{"node: oslo-1", "node: olso-1", "olso", "did you mean oslo-1?"},
+		{Template[strings.Index(Template, "\nlesson:"):], "\n", "# A lesson to", "lesson is missing, so this file is only a scenario"},
+		{section("doc:", "time:"), "", "# A lesson to", "doc is missing"},
+		{"name: the-exam-room", "name: Exam room", "Exam room", "use only a-z"},
+		{"name: the-exam-room", "name: lessons", "name: lessons", "already in use"},
+		{", at: [43.7, -79.4]", "", "toronto", "has no place on the map"},
+		{"id: toronto,", "id: toronto, nodes: 49,", "regions:", "has 51 nodes, want at most 50"},
+		{run, "time: {run: 121s}", "time:", "want at most 2m0s"},
+
+		// The fields of the lesson.
+		{"  title:", "  titel:", "titel", "lesson.titel is not a field, did you mean title?"},
+		{"  title:", "  people: [Eve]\n  title:", "Eve", "lesson.people is not a field"},
+		{"title: The exam room", "title:", "title:", "is empty"},
+		{"      label: Confirm at once\n", "", "id: eventual", "lesson.settings[0] needs the field label"},
+		{"text: Room A,", "text: Room A, of course,", "of course", "a text with a comma needs quotes"},
+		{"if: [A]", "if: A", "if: A", "must be a list"},
+		{"if: [B]", "if: [A, B]", "if: [A, B]", "only one choice can be correct"},
+		{"answer: 1", "answer: B", "answer: B", "want a whole number"},
+		{"answer: 1", "answer: 2", "answer: 2", "counted from 0"},
+		{"      answer: 1\n", "", "id: all", "needs the field answer"},
+		{"kind: lesson", "kind: lessen", "lessen", "did you mean lesson?"},
+		{section("  question:", "  settings:"), "", "lesson:", "needs the field question"},
+		{section("    - id: all", "  price:"), "", "settings:", "must have two items"},
+		{"id: all", "id: eventual # twice", "twice", "already in use"},
+		{"{model: all}", "{model: causal}", "causal", "want eventual or all"},
+		{"{model: all}", "{modle: all}", "modle", "is not in vary"},
+		{"  title:", "  show: [clock]\n  title:", "show:", "did you mean clocks?"},
+		{"  title:", "  elsewhere: [{system: a, setting: b, url: 'javascript:c'}]\n  title:", "elsewhere", "begins with https://"},
+
+		// Claims that the run contradicts.
+		{"answer: 1", "answer: 0 # wrong", "wrong", `is 0 (Room A), but the run ends with "B", which is choice 1 (Room B)`},
+		{"if: [A]", "if: [C]", "choices:", `which ends with "A": add a choice`},
+		{"anomaly: linearizable", "anomaly: stale", "anomaly: stale", "want linearizable, causal"},
+		{"anomaly: linearizable", "anomaly: causal", "anomaly: causal", "such as linearizable"},
+		{"id: write", "id: money", "money", "want write, read"},
+		{"id: write", "id: failed", "id: failed", "the fix does not raise it"},
+		{"after: 60ms", "after: 5s", "time:", "ends before the script"},
+
+		// Settings that would not reach the browser.
+		{run, run + "\nstore:\n  profile: fast\n  bound: 10s", "bound", "store.bound cannot reach the browser"},
+		{run, run + "\nstore: {horizon: 1h}", "horizon", "store.horizon cannot reach the browser"},
+		{run, "time: {run: 1s, formed: true}", "formed", "time.formed cannot reach the browser"},
+		{run, run + "\nnetwork: {transport: datagram}", "datagram", "network.transport cannot reach the browser"},
+		{run, run + "\nseeds: {from: 7}", "seeds", "seeds cannot reach the browser"},
+		{run, run + "\nassert: [{always: contract}]", "assert", "assert cannot reach the browser"},
+		{"at: 20ms", "at: swarm(10ms..20ms)", "swarm", "depends on the seed"},
+		{run, run + "\nfaults:\n  - {at: 0s, for: 1ms, do: proc.pause, on: oslo}\n  - {at: 0s, for: 1ms, do: disk.stall, on: oslo}", "disk.stall", "the page cannot show"},
+	} {
+		text := strings.Replace(Template, tt.old, tt.new, 1)
+		line := 1 + strings.Count(text[:max(strings.Index(text, tt.marker), 0)], "\n")
+		err := compileAndVerify(text)
+		first, _, _ := strings.Cut(fmt.Sprint(err), "\n")
+		if !strings.HasPrefix(first, fmt.Sprintf("mine.yaml:%d:", line)) || !strings.Contains(first, tt.want) {
+			t.Errorf("with %q instead of %q:\n got %v\nwant line %d and %q", tt.new, tt.old, err, line, tt.want)
+		}
+	}
+}
+
+func TestEachLostSettingIsReported(t *testing.T) {
+	_, err := Compile("mine.yaml", []byte(Template+"store: {bound: 10s, strategy: relay, silence: 9s}\n"))
+	if got := fmt.Sprint(err); strings.Count(got, "\n") != 1 || !strings.Contains(got, "store.bound") || !strings.Contains(got, "store.silence") {
+		t.Errorf("got %v, want an error each for bound and silence", err)
+	}
+}
+
+func TestSettingsShareTheNetwork(t *testing.T) {
+	text := strings.NewReplacer("check]}", "check], detour: [1, 2]}", "{model: all}", "{model: all, detour: 2}").Replace(Template)
+	_, err := Compile("mine.yaml", []byte(text+"network: {geo: {inflation: '${detour}'}}\n"))
+	if want := "network.geo.inflation cannot reach the browser with the values that vary gives it"; !strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("got %v, want %q", err, want)
+	}
+}
+
+func TestNamesAreUnique(t *testing.T) {
+	l := all(t)[0]
+	copied, err := Compile("copy.yaml", []byte(l.Text()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := Verify(l, copied); !strings.HasPrefix(fmt.Sprint(err), "copy.yaml:2:1: name is") {
+		t.Errorf("got %v, want an error about the name of the copy", err)
+	}
+}
+
+func TestCommandNamesTheFile(t *testing.T) {
+	for name, want := range map[string]string{"week3/mine.yaml": "week3/mine.yaml", "Ann's lesson.yaml": `'Ann'\''s lesson.yaml'`} {
+		l, err := Compile(name, []byte(Template))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := play(t, l, stage.Request{Seed: 1}).Commands.Native; !strings.HasPrefix(got, "hearsay sim lesson "+want+" --seed 1") {
+			t.Errorf("the command is %s, want it to name %s", got, want)
+		}
+	}
+}
+
+func TestEncodeCopiesExcerpts(t *testing.T) {
+	const source = "  source:\n    paper: {authors: a, title: b, published: c, url: 'https://example.com', note: d}\n    code: [{function: clock.HLC.Now, note: mine}]\n"
+	l, err := Compile("mine.yaml", []byte(Template+source))
+	if err != nil {
+		t.Fatal(err)
+	}
+	course := `[{}, {"source": {"code": [{"function": "clock.HLC.Now", "note": "theirs", "file": "hlc.go", "text": "func"}]}}]`
+	if got, err := Encode([]*Lesson{l}, []byte(course)); !strings.Contains(string(got), `"note":"mine","file":"hlc.go","text":"func"`) {
+		t.Errorf("got %s and the error %v, want the excerpt of the course with its own note", got, err)
+	}
+	_, err = Encode([]*Lesson{l}, []byte(strings.Replace(course, "clock.HLC.Now", "node.Step", 1)))
+	if want := `lesson.source.code[0].function is "clock.HLC.Now", want node.Step`; !strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("got %v, want %s", err, want)
+	}
+}
+
+// The reference in the guide names every field of the lesson section, and every value that the
+// compiler accepts from a fixed list.
+func TestGuideIsComplete(t *testing.T) {
+	guide, err := os.ReadFile("../../docs/teaching.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	words := slices.Concat(stage.Mechanisms(), slices.Collect(maps.Keys(parts)))
+	var addFields func(reflect.Type)
+	addFields = func(typ reflect.Type) {
+		for typ.Kind() == reflect.Pointer || typ.Kind() == reflect.Slice {
+			typ = typ.Elem()
+		}
+		if typ.Kind() == reflect.Struct {
+			for _, f := range reflect.VisibleFields(typ) {
+				if name, _ := nameOf(f); name != "" {
+					words = append(words, name)
+					addFields(f.Type)
+				}
+			}
+		}
+	}
+	addFields(reflect.TypeFor[stage.Lesson]())
+	for _, l := range all(t) {
+		if l.Topic != "" || l == all(t)[0] {
+			r := play(t, l, stage.Request{Seed: 1})
+			for _, p := range r.Prices {
+				words = append(words, p.ID)
+			}
+			for _, b := range r.Badges {
+				words = append(words, b.ID)
+			}
+		}
+	}
+	_, reference, _ := strings.Cut(string(guide), "\n## Reference\n")
+	code := strings.Join(regexp.MustCompile("`[^`]+`").FindAllString(reference, -1), " ")
+	for _, word := range words {
+		if !regexp.MustCompile(`\b` + word + `\b`).MatchString(code) {
+			t.Errorf("the reference in docs/teaching.md lacks %s", word)
+		}
+	}
+}

@@ -1,0 +1,57 @@
+# A lesson to start from. Run 'hearsay sim lesson serve' on this file, and the page follows your edits.
+scenario: v1
+name: the-exam-room # for links; only a-z, 0-9 and hyphens
+doc: >- # the story that the learner reads first
+  Mia moves the exam from room A to room B, using the server in Oslo. As soon as she sees “saved”, she calls
+  Noah, who looks the room up in Sydney.
+time: {run: 1s}
+topology:
+  regions: # each has one server, named oslo-1 and so on; delays follow from the distances
+    - {id: oslo, name: Oslo, at: [59.9, 10.8]}
+    - {id: toronto, name: Toronto, at: [43.7, -79.4]}
+    - {id: sydney, name: Sydney, at: [-33.9, 151.2]}
+
+# The page plays several variants of the script. The first value of each name is its default.
+vary: {model: [eventual, all], scene: [main, check]}
+script:
+  model: ${model}
+  steps: # steps before 0s set the scene, and the result of the last step decides the question
+    - {at: -2s, who: Mia, node: oslo-1, do: put, key: room, value: A}
+    - {at: 20ms, who: Mia, node: oslo-1, do: put, key: room, value: B}
+    - {after: 60ms, who: Noah, node: sydney-1, do: get, key: room, when: {scene: main}}
+    - {at: 80ms, who: Noah, node: sydney-1, do: get, key: room, when: {scene: check}}
+
+lesson:
+  kind: lesson
+  title: The exam room
+  anomaly: linearizable # the guarantee that the first setting violates and the second keeps
+  question:
+    text: Which room does Noah see?
+    choices: # a choice is correct if the last step gives a value under "if"
+      - {text: Room A, if: [A]}
+      - {text: Room B, if: [B]}
+  settings: # first without the fix, then with it
+    - id: eventual
+      label: Confirm at once
+      answer: 0 # the correct choice, counted from 0
+      explanation: >-
+        Oslo confirmed the save before Sydney had heard of it. The call was faster than the save.
+    - id: all
+      label: Wait for every server
+      code: "Hearsay-Write: all"
+      variant: {model: all}
+      answer: 1
+      explanation: >-
+        Oslo now says “saved” only when every server has the new room, so Mia calls later.
+  price: # what the fix costs: write, read, failed or fetched
+    id: write
+    text: Mia waits for a round trip to the farthest server.
+  check: # a last question, with its own run
+    text: Mia still waits for every server. Noah looks while she is waiting. Which room does he see?
+    choices:
+      - {text: Room A, if: [A]}
+      - {text: Room B, if: [B]}
+    variant: {model: all, scene: check}
+    answer: 0
+    explanation: >-
+      Waiting only delays the confirmation. The save itself travels no faster than before.

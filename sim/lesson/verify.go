@@ -1,0 +1,127 @@
+package lesson
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"hearsay/sim/stage"
+)
+
+// Verify plays each lesson that is not built in, with the seed that the web UI starts with. It returns
+// an error if a run contradicts what its file claims, or if two lessons have the same name. The error
+// has the same form as that of Compile.
+func Verify(lessons ...*Lesson) error {
+	var errs []error
+	var ids []string
+	for _, l := range lessons {
+		c := &checker{source: l.source}
+		c.checkID("name", l.ID, ids)
+		ids = append(ids, l.ID)
+		if l.File != "" {
+			c.verify(l)
+		}
+		errs = append(errs, c.err())
+	}
+	return errors.Join(errs...)
+}
+
+func (c *checker) verify(l *Lesson) {
+	var played []*stage.Recording
+	for _, r := range l.runs() {
+		recording, err := l.Play(r.request)
+		if err != nil {
+			c.reject(r.path, "cannot be played: %v", err)
+			return
+		}
+		played = append(played, recording)
+		switch {
+		case recording.Violation != "":
+			c.reject(r.path, "violates a guarantee of hearsay, which is a bug in hearsay: please report it with this file. %s", recording.Violation)
+		case r.question == nil:
+		case len(recording.Operations) < len(r.Scene.Script):
+			c.reject("time.run", "ends before the script of %s does: make it longer", r.path)
+		default:
+			c.verifyAnswer(l, r, recording)
+		}
+	}
+	var badges, prices []string
+	for _, b := range played[0].Badges {
+		badges = append(badges, b.ID)
+	}
+	for _, p := range played[0].Prices {
+		prices = append(prices, p.ID)
+	}
+	if l.Anomaly != "" {
+		c.oneOf("lesson.anomaly", l.Anomaly, badges)
+	}
+	if l.Price != nil {
+		c.oneOf("lesson.price.id", l.Price.ID, prices)
+	}
+	for i, task := range l.Tasks {
+		path := fmt.Sprintf("lesson.tasks[%d]", i)
+		c.allOf(path+".guarantee", task.Guarantee, badges)
+		c.allOf(path+".keep", task.Keep, badges)
+		c.allOf(path+".break", task.Break, badges)
+	}
+	if c.mistakes != nil {
+		return // the following checks would only repeat them
+	}
+	if l.Kind == "lesson" && l.Slider == "" {
+		if l.Anomaly != "" {
+			c.verifyAnomaly(l.Anomaly, played[0], played[1])
+		}
+		if l.Topic == "" { // the price of a topic is a measurement, which the second setting may also lower
+			i := slices.Index(prices, l.Price.ID)
+			c.verifyPrice(played[0].Prices[i], played[1].Prices[i])
+		}
+	}
+	if l.Kind == "break" {
+		c.verifySolution(l, "lesson.rules.solution", stage.Solution{Actions: l.Rules.Solution}, func(r *stage.Recording) stage.Verdict { return *r.Verdict })
+	}
+	for i, task := range l.Tasks {
+		c.verifySolution(l, fmt.Sprintf("lesson.tasks[%d].solution", i), task.Solution, func(r *stage.Recording) stage.Verdict { return r.Tasks[i] })
+	}
+}
+
+func (c *checker) verifyPrice(without, with stage.Price) {
+	if with.Value <= without.Value {
+		c.reject("lesson.price.id", "is %s, but the fix does not raise it (%q is %.4g without the fix and %.4g with it): choose the price that the fix raises",
+			with.ID, with.Label, without.Value, with.Value)
+	}
+}
+
+func (c *checker) verifyAnswer(l *Lesson, r run, recording *stage.Recording) {
+	outcome := `"` + strings.Join(recording.Outcomes, `" and "`) + `"`
+	switch choices := r.question.Choices; {
+	case recording.Answer < 0:
+		c.reject(r.asked+".choices", "has no choice for the run of %s, which ends with %s: add a choice with that under if, or change the script", r.path, outcome)
+	case recording.Answer != r.Answer && l.Kind != "guess":
+		c.reject(r.path+".answer", "is %d (%s), but the run ends with %s, which is choice %d (%s): change the answer or the script; '%s' prints the run",
+			r.Answer, choices[r.Answer].Text, outcome, recording.Answer, choices[recording.Answer].Text, recording.Commands.Native)
+	}
+}
+
+func (c *checker) verifyAnomaly(id string, without, with *stage.Recording) {
+	if without.Breach(id) == nil {
+		advice := "it violates none, so change the script"
+		if i := slices.IndexFunc(without.Badges, func(b stage.Badge) bool { return b.Broken != nil && with.Breach(b.ID) == nil }); i >= 0 {
+			advice = fmt.Sprintf("change the script, or name one that it violates, such as %s", without.Badges[i].ID)
+		} else if slices.ContainsFunc(without.Badges, func(b stage.Badge) bool { return b.Broken != nil }) {
+			advice = "the second setting restores none, so change the script or the variant"
+		}
+		c.reject("lesson.anomaly", "is %s, but the first setting does not violate that guarantee: %s", id, advice)
+	}
+	if b := with.Breach(id); b != nil {
+		c.reject("lesson.settings[1]", "does not fix the anomaly %s: change its variant or the anomaly. %s", id, b.Text)
+	}
+}
+
+func (c *checker) verifySolution(l *Lesson, path string, s stage.Solution, verdictOf func(*stage.Recording) stage.Verdict) {
+	if r, err := l.Play(stage.Request{Seed: firstSeed, Setting: s.Setting, Actions: s.Actions}); err != nil {
+		c.reject(path, "is invalid: %v", err)
+	} else if v := verdictOf(r); !v.Won {
+		c.reject(path, "does not work: change it, or what it has to achieve. %s", v.Text)
+	}
+}

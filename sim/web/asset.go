@@ -1,0 +1,101 @@
+package web
+
+import (
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+)
+
+// An asset is a file of the web UI, with and without gzip. Each form is computed when it is first
+// needed, so a server that nobody visits pays nothing. The engine is too large to be compressed
+// while a visitor waits, so `make engine` compresses it.
+type asset struct {
+	plain, compressed func() ([]byte, error)
+	hash              func() string
+}
+
+// newAsset returns the asset that read produces. isCompressed says that read returns its gzip form.
+func newAsset(read func() ([]byte, error), isCompressed bool) *asset {
+	read = sync.OnceValues(read)
+	convert := func(f func([]byte) ([]byte, error)) func() ([]byte, error) {
+		return sync.OnceValues(func() ([]byte, error) {
+			data, err := read()
+			if err != nil {
+				return nil, err
+			}
+			return f(data)
+		})
+	}
+	a := &asset{plain: read, compressed: convert(compress)}
+	if isCompressed {
+		a.plain, a.compressed = convert(decompress), read
+	}
+	a.hash = sync.OnceValue(func() string {
+		data, _ := read() // serve has already reported an error
+		sum := sha256.Sum256(data)
+		return fmt.Sprintf("%x", sum[:12])
+	})
+	return a
+}
+
+func assetOf(data []byte) *asset {
+	return newAsset(func() ([]byte, error) { return data, nil }, false)
+}
+
+// serve responds with the asset, or with 304 if the browser already has it. File names are the same
+// in every version, so the browser must ask each time.
+func (a *asset) serve(w http.ResponseWriter, r *http.Request, name string) {
+	form, encoding := a.plain, "identity"
+	if acceptsGzip(r) {
+		form, encoding = a.compressed, "gzip"
+	}
+	data, err := form()
+	if err != nil {
+		http.Error(w, name+": "+err.Error(), http.StatusInternalServerError)
+		return
+	}
+	h := w.Header()
+	h.Set("Cache-Control", "private, no-cache")
+	h.Set("Vary", "Accept-Encoding")
+	h.Set("ETag", strconv.Quote(a.hash()+"-"+encoding))
+	if encoding == "gzip" {
+		h.Set("Content-Encoding", encoding)
+		h.Set("Content-Length", strconv.Itoa(len(data))) // ServeContent omits it for encoded content
+	}
+	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(data))
+}
+
+func acceptsGzip(r *http.Request) bool {
+	for item := range strings.SplitSeq(r.Header.Get("Accept-Encoding"), ",") {
+		coding, weight, _ := strings.Cut(strings.ReplaceAll(item, " ", ""), ";q=")
+		if strings.EqualFold(coding, "gzip") {
+			q, err := strconv.ParseFloat(weight, 64)
+			return err != nil || q > 0
+		}
+	}
+	return false
+}
+
+func compress(data []byte) ([]byte, error) {
+	var b bytes.Buffer
+	w := gzip.NewWriter(&b)
+	_, err := w.Write(data)
+	err = errors.Join(err, w.Close())
+	return b.Bytes(), err
+}
+
+func decompress(data []byte) ([]byte, error) {
+	r, err := gzip.NewReader(bytes.NewReader(data))
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(r)
+}

@@ -1,0 +1,123 @@
+// Presenter mode. Two keys lead through a whole course, because a clicker sends only Page Down and Page Up.
+
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { reducedMotion } from "../features";
+import { isRecorded, type Run } from "../learn/run";
+import { switchTo } from "./mode";
+
+/** The run on the screen, if there is one. */
+let run: Run | undefined;
+
+/** Lets the presenter's keys control a run while the calling component is shown. */
+export function usePresented(shown: Run) {
+  useLayoutEffect(() => {
+    run = shown;
+    return () => void (run = undefined);
+  });
+}
+
+/** The addresses of the parts that `forward` has left, so that `back` can return to them. */
+const trail: string[] = [];
+const maxTrail = 100;
+
+function forward() {
+  if (run?.busy) return;
+  if (run && isRecorded(run)) {
+    const { time, pace, recording } = run;
+    if (!run.started) return void run.load({}, "pause");
+    // At the climax the page offers its next part. Without one, the steps continue to the end of the run.
+    const end = run.watched && onward() ? run.climax : recording.duration;
+    if (time < end) return run.seek(Math.min(pace.steps.find((t) => t > time) ?? end, time < run.climax ? run.climax : end));
+  }
+  const next = onward();
+  if (!next || scrollTowards(next)) return;
+  if (trail.push(location.hash) > maxTrail) trail.shift();
+  next.click();
+}
+
+/** Scrolls up to a screenful towards an element, so that no text before it is skipped. It returns false if the element is already in view. */
+function scrollTowards(element: Element): boolean {
+  const column = element.closest(".column");
+  const scroller = column && column.scrollHeight > column.clientHeight ? column : document.documentElement;
+  const hidden = element.getBoundingClientRect().bottom - document.querySelector(".presenter")!.getBoundingClientRect().top;
+  if (hidden <= 0 || scroller.scrollTop + scroller.clientHeight >= scroller.scrollHeight - 1) return false;
+  const margin = 20; // px
+  scroller.scrollBy({ top: Math.min(hidden + margin, 0.7 * innerHeight), behavior: reducedMotion() ? "instant" : "smooth" });
+  return true;
+}
+
+/** Returns the button or link that leads to the next part. */
+const onward = () => document.querySelector<HTMLElement>(run ? ".conclusion .primary" : "main .primary");
+
+function back() {
+  if (run && isRecorded(run) && run.started && run.time > 0) {
+    const { time } = run;
+    return run.seek(run.pace.steps.findLast((t) => t < time) ?? 0);
+  }
+  if (trail.length > 0) location.hash = trail.pop()!;
+}
+
+/** Runs an action on the run once it has started. */
+const whenStarted = (action: (run: Run) => void) => () => run?.started && action(run);
+
+function toggleFullScreen() {
+  const change = document.fullscreenElement ? document.exitFullscreen() : document.documentElement.requestFullscreen?.();
+  change?.catch((e) => console.warn("The browser refused full screen:", e));
+}
+
+interface Shortcut { keys: string[]; names: string[]; text: string; act: (key: string) => void }
+
+export function Presenter() {
+  const help = useRef<HTMLDialogElement>(null);
+  const [blank, setBlank] = useState(false);
+  const showHelp = () => help.current!.showModal();
+  const shortcuts: Shortcut[] = [
+    { keys: ["PageDown", "ArrowRight"], names: ["Page Down", "→"], text: "Next step, and then the next part", act: forward },
+    { keys: ["PageUp", "ArrowLeft"], names: ["Page Up", "←"], text: "Previous step, and then the previous part", act: back },
+    { keys: [..."123456789"], names: ["1", "2", "…"], text: "Enter the guess of the class", act: (key) => document.querySelectorAll<HTMLElement>(".choices button")[Number(key) - 1]?.click() },
+    { keys: [" ", "k"], names: ["Space", "K"], text: "Play or pause", act: () => (run?.started ? run.toggle() : run?.recording && run.load({}, "play")) },
+    { keys: ["Home"], names: ["Home"], text: "To the start of the run", act: whenStarted((run) => run.seek(0)) },
+    { keys: ["End"], names: ["End"], text: "To the end of the run", act: whenStarted((run) => run.seek(Infinity)) },
+    { keys: ["b", "."], names: ["B", "."], text: "Blank the screen", act: () => setBlank(true) },
+    { keys: ["f"], names: ["F"], text: "Full screen", act: toggleFullScreen },
+    { keys: ["?"], names: ["?"], text: "Show these keys", act: showHelp },
+    { keys: ["q"], names: ["Q"], text: "Leave presenter mode", act: () => switchTo() },
+  ];
+
+  useLayoutEffect(() => {
+    function onKey(e: KeyboardEvent) {
+      if (e.ctrlKey || e.metaKey || e.altKey || e.defaultPrevented) return;
+      const key = e.key.length === 1 ? e.key.toLowerCase() : e.key;
+      const shortcut = shortcuts.find((s) => s.keys.includes(key));
+      if (!blank && (!shortcut || belongsTo(e.target as Element, key))) return;
+      e.preventDefault();
+      // A clicker has no Escape, so any of its keys brings the lesson back.
+      if (blank) setBlank(false);
+      else if (help.current!.open) help.current!.close();
+      else shortcut!.act(key);
+    }
+    addEventListener("keydown", onKey);
+    return () => removeEventListener("keydown", onKey);
+  }, [blank]);
+
+  return (
+    <footer class="mode presenter row">
+      <button class="small" onClick={showHelp}>Keys <kbd aria-hidden="true">?</kbd></button>
+      <button class="small" onClick={() => switchTo()}>Leave</button>
+      <dialog ref={help} aria-labelledby="keys">
+        <form method="dialog" class="stack">
+          <div class="spread"><h2 id="keys">Keys for presenting</h2><button class="small">Close</button></div>
+          <dl>{shortcuts.map((s) => <><dt>{s.names.map((name) => <kbd>{name}</kbd>)}</dt><dd>{s.text}</dd></>)}</dl>
+        </form>
+      </dialog>
+      {blank && <div class="blank" onClick={() => setBlank(false)} />}
+    </footer>
+  );
+}
+
+/** Reports whether the focused control needs a key for itself. The clicker's keys work wherever the focus is. */
+function belongsTo(control: Element, key: string): boolean {
+  if (key.startsWith("Page")) return false;
+  if (control.matches("input[type=range]")) return /^(Arrow|Home|End)/.test(key);
+  return control.matches("input, select, textarea") || (key === " " && control.matches("button, summary"));
+}

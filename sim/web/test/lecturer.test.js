@@ -1,0 +1,147 @@
+// Tests what a lecturer does: edit a lesson under `serve`, present it, publish it, and embed it.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { createServer } from "node:http";
+import { tmpdir } from "node:os";
+import { delimiter, extname, join } from "node:path";
+import test from "node:test";
+import { button, cleanUp, exec, field, hearsay, look, onMap, open, phone, press, root, sees, start } from "./harness.js";
+
+async function directory(t) {
+  const dir = await mkdtemp(join(tmpdir(), "hearsay lecturer-")); // the space must be quoted in commands
+  cleanUp(t, () => rm(dir, { recursive: true }));
+  return dir;
+}
+
+/** Serves the starting file, followed by the given built-in lessons. */
+async function serve(t, ...lessons) {
+  const file = join(await directory(t), "mine.yaml");
+  await hearsay("sim", "lesson", "init", file);
+  return { file, ...(await start(t, "sim", "lesson", "serve", file, ...lessons, "--listen", "127.0.0.1:0")) };
+}
+
+/** Checks that the command in the page repeats the page's run. */
+async function repeatInTerminal(page, cwd) {
+  const command = await field(page, "Command for the simulator").locator("code").textContent();
+  const { stdout } = await exec("sh", ["-c", command], { cwd, env: { PATH: join(root, "bin") + delimiter + process.env.PATH } });
+  assert(stdout.includes(await page.locator("#digest").textContent()), `${command} printed ${stdout}`);
+}
+
+test("serve follows the edits of a file, and shows its mistakes", async (t) => {
+  const { url, file } = await serve(t);
+  const text = await readFile(file, "utf8");
+  const page = await open(t, url);
+  await onMap(page, "Oslo").waitFor();
+  await press(page, "Room A");
+  await sees(page, "You were right.");
+  await look(page, "own-lesson");
+  await page.getByText("Share this run").click();
+  await repeatInTerminal(page, root);
+
+  await writeFile(file, text.replace("answer: 1", "answer: 0"));
+  const line = text.slice(0, text.indexOf("answer: 1")).split("\n").length;
+  await sees(page.getByRole("alert"), `mine.yaml:${line}`);
+  await sees(page.getByRole("alert"), 'the run ends with "B"');
+  await look(page, "mistakes");
+
+  await writeFile(file, text.replace("The exam room", "My own title"));
+  await sees(page.getByRole("heading"), "My own title");
+
+  const engine = await fetch(`${url}/engine.wasm`, { method: "HEAD", headers: { "Accept-Encoding": "gzip" } });
+  assert.equal(engine.headers.get("Content-Encoding"), "gzip");
+  assert.equal((await fetch(`${url}/engine.wasm`, { headers: { "Accept-Encoding": "gzip", "If-None-Match": engine.headers.get("ETag") } })).status, 304);
+});
+
+test("a clicker alone leads through a lesson, and back", async (t) => {
+  const { url } = await serve(t, "two-clocks");
+  const page = await open(t, url, { viewport: { width: 1366, height: 768 } });
+  const size = () => page.locator(".story").first().evaluate((e) => parseFloat(getComputedStyle(e).fontSize));
+  const ordinary = await size();
+  await press(page, "Present");
+  await button(page, "Leave").waitFor();
+  assert((await size()) > 1.25 * ordinary, "the type is not larger");
+  const idle = () => page.locator("[aria-busy=false]").waitFor();
+  /** Presses a key until a text appears, and returns how often. */
+  async function click(key, text) {
+    for (let clicks = 0; ; clicks++) {
+      await page.evaluate(() => new Promise(requestAnimationFrame));
+      await idle();
+      if (await page.getByText(text).first().isVisible()) return clicks;
+      assert(clicks < 100, `${key} does not lead to ${text}`);
+      await page.keyboard.press(key);
+    }
+  }
+  await idle();
+  await look(page, "present-question");
+  assert((await click("PageDown", "The call was faster")) > 2, "the run was not shown step by step");
+  await look(page, "present-answer");
+  assert.equal(await click("PageDown", "Mia calls later"), 1);
+  await click("PageUp", "Which room does Noah see?");
+  await page.keyboard.press("2");
+  await sees(page, "Not this time.");
+
+  await page.keyboard.press("b");
+  await page.locator(".blank").waitFor();
+  await page.keyboard.press("PageDown");
+  await page.locator(".blank").waitFor({ state: "detached" });
+  await sees(page, "Not this time.");
+
+  await page.keyboard.press("?");
+  await sees(page.getByRole("dialog"), "Page Down");
+  await look(page, "present-keys");
+  await page.keyboard.press("Escape");
+  await page.getByRole("dialog").waitFor({ state: "hidden" });
+
+  await click("PageDown", "Which day stays?");
+  await click("PageDown", "func (c *HLC) Now");
+  await look(page, "present-mechanism");
+  await page.keyboard.press("q");
+  await button(page, "Present").waitFor();
+  await sees(page.getByRole("heading"), "Two clocks");
+});
+
+test("a published lesson can be embedded, and repeated by a student", async (t) => {
+  const dir = await directory(t);
+  await hearsay("sim", "lesson", "init", join(dir, "mine.yaml"));
+  await hearsay("sim", "lesson", "build", join(dir, "mine.yaml"), "sandbox", "--out", join(dir, "site"));
+  const types = { ".html": "text/html", ".js": "text/javascript", ".css": "text/css" };
+  const server = createServer(async (request, response) => {
+    const name = request.url.split("?")[0].replace(/\/$/, "/index.html");
+    response.writeHead(200, { "Content-Type": types[extname(name)] ?? "application/octet-stream" }).end(await readFile(join(dir, name)));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  cleanUp(t, () => server.close().closeAllConnections());
+  const { port } = server.address();
+
+  const page = await open(t, `http://127.0.0.1:${port}/site/#the-exam-room?setting=all`);
+  await page.getByText("Share this run").click();
+  const download = page.waitForEvent("download");
+  await page.getByRole("link", { name: "the-exam-room.yaml" }).click();
+  const home = await directory(t);
+  await (await download).saveAs(join(home, (await download).suggestedFilename()));
+  await repeatInTerminal(page, home);
+
+  // The notes are on another origin. Their iframe begins in view and ends far below it.
+  const snippet = await field(page, "HTML to embed").locator("code").textContent();
+  await writeFile(join(dir, "notes.html"), `<!doctype html><html lang="en"><title>Notes</title><link rel="icon" href="data:,">
+    <meta name="viewport" content="width=device-width"><main><h1 style="height: 600px">Notes</h1>${snippet}</main>`);
+  for (const [name, options] of Object.entries({ wide: {}, phone })) {
+    const notes = await open(t, "about:blank", options);
+    // Playwright's own queries count as a use of the frame, so the page reports by itself when the run is over.
+    await notes.addInitScript(() => new MutationObserver(() => document.querySelector(".conclusion") && setTimeout(console.log, 0, "played")).observe(document, { childList: true, subtree: true }));
+    const played = notes.waitForEvent("console", (m) => m.text() === "played");
+    await notes.goto(`http://localhost:${port}/notes.html`);
+    await played;
+    const frame = notes.frameLocator("iframe");
+    await sees(frame, "Mia calls later");
+    assert.deepEqual(await notes.evaluate(() => [scrollY, document.activeElement.tagName]), [0, "BODY"], "the frame has scrolled the notes, or taken their focus");
+    assert.equal(await frame.getByRole("navigation").count(), 0);
+    await press(frame, "One last question");
+    await press(frame, "Room A");
+    await sees(frame, "You were right.");
+    assert.deepEqual(await frame.getByRole("link").allTextContents(), ["Open in a full page"]);
+    await look(notes, `embed-${name}`);
+  }
+});
