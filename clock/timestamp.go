@@ -1,7 +1,6 @@
 package clock
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -30,15 +29,22 @@ const (
 
 // Compare returns -1 if t is before u, 0 if they are equal, and +1 if t is after u.
 func (t Timestamp) Compare(u Timestamp) int {
-	if c := cmp.Compare(t.Wall, u.Wall); c != 0 {
-		return c
+	switch { // without cmp.Compare, so that the compiler inlines this method
+	case t == u:
+		return 0
+	case t.before(u):
+		return -1
 	}
-	return cmp.Compare(t.Logical, u.Logical)
+	return +1
+}
+
+func (t Timestamp) before(u Timestamp) bool {
+	return t.Wall < u.Wall || t.Wall == u.Wall && t.Logical < u.Logical
 }
 
 // Later returns the greater of t and u.
 func Later(t, u Timestamp) Timestamp {
-	if t.Compare(u) < 0 {
+	if t.before(u) {
 		return u
 	}
 	return t
@@ -46,7 +52,7 @@ func Later(t, u Timestamp) Timestamp {
 
 // Earlier returns the lesser of t and u.
 func Earlier(t, u Timestamp) Timestamp {
-	if t.Compare(u) > 0 {
+	if u.before(t) {
 		return u
 	}
 	return t
