@@ -1,10 +1,6 @@
 package progress
 
-import (
-	"slices"
-
-	"hearsay/clock"
-)
+import "hearsay/clock"
 
 // leastAcked returns the timestamp up to which this node has every write that any member acknowledged at
 // level `region`.
@@ -18,27 +14,11 @@ import (
 // least one node of that majority is counted here by its own closed timestamp, which keeps the result
 // below the new member's writes.
 func (t *Table) leastAcked() clock.Timestamp {
-	if !t.apart {
-		return t.least
-	}
-	t.apart = false
-	least := t.acked[0]
-	for i, a := range t.acked {
-		least = clock.Earlier(least, a)
-		t.apart = t.apart || a.Compare(t.complete[i]) > 0
-	}
-	majority, behind := len(t.members)/2+1, 0
-	for _, c := range t.complete {
-		if c.Compare(least) < 0 {
-			behind++
-		}
-	}
-	if behind < majority {
+	least, majority := t.acked.least(), len(t.members)/2+1
+	if t.complete.countBelow(least) < majority {
 		return least
 	}
-	own := slices.Clone(t.complete)
-	slices.SortFunc(own, clock.Timestamp.Compare)
-	return own[majority-1]
+	return t.complete.sorted()[majority-1]
 }
 
 // AckedThrough returns a lower bound on the sender's Table.AckedThrough, in an epoch with the given
@@ -48,17 +28,20 @@ func (r *Report) AckedThrough(members int) clock.Timestamp {
 		return clock.Timestamp{}
 	}
 	var most byte
-	for i := range members {
-		most = max(most, lag(r.Acked, i))
+	for _, pair := range r.Acked { // an unused half of the last byte is 0
+		most = max(most, pair&15, pair>>4)
 	}
 	behind := 0 // counts the members for which the sender relies on vouching; see leastAcked
-	for i := range members {
-		if lag(r.Lags, i) > most {
+	for _, pair := range r.Lags {
+		if pair&15 > most {
+			behind++
+		}
+		if pair>>4 > most {
 			behind++
 		}
 	}
 	if behind > members/2 {
 		return clock.Timestamp{}
 	}
-	return clock.Timestamp{Wall: r.walls()[most]}
+	return clock.Timestamp{Wall: r.units()[most] * lagUnit}
 }

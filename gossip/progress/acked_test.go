@@ -9,12 +9,11 @@ import (
 
 // tableOf returns a table with these timestamps for its members.
 func tableOf(complete, acked []int64) *Table {
-	t := &Table{self: -1, members: make([]membership.Member, len(complete))}
-	t.least.Wall = complete[0]
+	n := len(complete)
+	t := &Table{self: -1, members: make([]membership.Member, n), complete: newMarks(n), acked: newMarks(n)}
 	for i, c := range complete {
-		t.complete = append(t.complete, clock.Timestamp{Wall: c})
-		t.acked = append(t.acked, clock.Timestamp{Wall: max(c, acked[i])})
-		t.least.Wall = min(t.least.Wall, c)
+		t.raise(i, clock.Timestamp{Wall: c})
+		t.acked.raise(i, clock.Timestamp{Wall: acked[i]})
 	}
 	t.apart = true
 	return t

@@ -15,14 +15,12 @@ type Table struct {
 	members []membership.Member // the members of the epoch, sorted by node
 	self    int                 // the index of this node, or -1 if it is not a member
 
-	// These slices have one timestamp for each member. They are separate for locality, because each
-	// report scans one of them and a cluster can have a thousand members.
-	complete []clock.Timestamp // this node has all of the member's writes up to here
-	acked    []clock.Timestamp // like complete, for writes acknowledged at level `region`; never lower
+	// These fields have one timestamp for each member.
+	complete marks             // this node has all of the member's writes up to here
+	acked    marks             // like complete, for writes acknowledged at level `region`; never lower
 	resolved []clock.Timestamp // the highest resolved timestamp that the member has reported
 
 	closed   clock.Timestamp // see Closed
-	least    clock.Timestamp // the minimum of complete, as of the last Resolve
 	reported clock.Timestamp // the highest resolved timestamp of a peer that has no write this node lacks
 	own      clock.Timestamp // this node's resolved timestamp; see Resolved
 	ownAcked clock.Timestamp // see AckedThrough
@@ -46,12 +44,14 @@ func (t *Table) SetMembers(members []membership.Member, self store.NodeID) {
 	old := *t
 	n := len(members)
 	t.members = members
-	t.complete, t.acked, t.resolved = make([]clock.Timestamp, n), make([]clock.Timestamp, n), make([]clock.Timestamp, n)
+	t.complete, t.acked, t.resolved = newMarks(n), newMarks(n), make([]clock.Timestamp, n)
 	for i, m := range members {
-		t.complete[i], t.acked[i] = m.Since, m.Since
+		complete, acked := m.Since, m.Since
 		if j := old.Index(m.Node); j >= 0 {
-			t.complete[i], t.acked[i], t.resolved[i] = old.complete[j], old.acked[j], old.resolved[j]
+			complete, acked, t.resolved[i] = old.complete.at(j), old.acked.at(j), old.resolved[j]
 		}
+		t.complete.raise(i, complete)
+		t.acked.raise(i, acked)
 	}
 	t.self, t.votes, t.changed = t.Index(self), nil, true
 }
@@ -72,11 +72,11 @@ func (t *Table) Index(id store.NodeID) int {
 func (t *Table) Self() int { return t.self }
 
 // Complete returns the timestamp up to which this node has all writes of member i.
-func (t *Table) Complete(i int) clock.Timestamp { return t.complete[i] }
+func (t *Table) Complete(i int) clock.Timestamp { return t.complete.at(i) }
 
 // Acked is like Complete, but considers only writes that were acknowledged at level `region`. It is
 // never below Complete.
-func (t *Table) Acked(i int) clock.Timestamp { return clock.Later(t.acked[i], t.ownAcked) }
+func (t *Table) Acked(i int) clock.Timestamp { return clock.Later(t.acked.at(i), t.ownAcked) }
 
 // Closed returns the highest timestamp that was passed to Close.
 func (t *Table) Closed() clock.Timestamp { return t.closed }
@@ -92,16 +92,9 @@ func (t *Table) Close(c clock.Timestamp, may bool) {
 
 // raise records that this node has all writes of member i up to c.
 func (t *Table) raise(i int, c clock.Timestamp) {
-	if c.Compare(t.complete[i]) <= 0 {
-		return
-	}
-	t.changed = t.changed || t.apart || t.complete[i].Compare(t.least) <= 0
-	t.complete[i], t.acked[i] = c, clock.Later(t.acked[i], c)
-}
-
-func (t *Table) raiseAcked(i int, c clock.Timestamp) {
-	if c.Compare(t.acked[i]) > 0 {
-		t.acked[i], t.apart, t.changed = c, true, true
+	if t.complete.raise(i, c) {
+		t.acked.raise(i, c)
+		t.changed = true
 	}
 }
 
@@ -115,9 +108,11 @@ const vouchAfter = time.Second
 // caller must hold the region's lease, because no such write is acknowledged until all lease holders
 // have it.
 func (t *Table) Vouch(region string) {
-	for i, c := range t.complete {
-		if t.closed.Wall-c.Wall > int64(vouchAfter) && t.members[i].Region == region {
-			t.raiseAcked(i, t.closed)
+	limit := t.closed.Wall - int64(vouchAfter)
+	for i, units := range t.complete.units {
+		// The first condition follows from the last one, but it is cheaper and rules out most members.
+		if units*lagUnit < limit && t.members[i].Region == region && t.complete.at(i).Wall < limit && t.acked.raise(i, t.closed) {
+			t.apart, t.changed = true, true
 		}
 	}
 }
@@ -149,13 +144,11 @@ func (t *Table) Resolve(removedHeld bool) {
 		return
 	}
 	t.changed = false
-	t.least = t.complete[0]
-	for _, c := range t.complete {
-		t.least = clock.Earlier(t.least, c)
-	}
 	if removedHeld {
-		t.own = clock.Later(t.own, t.least)
-		t.ownAcked = clock.Later(t.ownAcked, t.leastAcked())
+		t.own = clock.Later(t.own, t.complete.least())
+		if t.apart = t.apart && !t.acked.equal(&t.complete); t.apart && t.acked.least().Compare(t.ownAcked) > 0 {
+			t.ownAcked = clock.Later(t.ownAcked, t.leastAcked())
+		}
 	}
 	t.own = clock.Later(t.own, t.reported)
 	t.ownAcked = clock.Later(t.ownAcked, t.own)

@@ -46,11 +46,12 @@ var lagSteps = [...]int64{0, 1, 2, 3, 4, 5, 6, 7, 8, 10, 13, 17, 23, 32, 64}
 
 const lagUnknown = byte(len(lagSteps))
 
-// stepOf maps a lag, in units of lagUnit, to the smallest step that is at least as long.
-var stepOf = func() (steps [65]byte) {
+// stepOf maps a lag, in units of lagUnit, to the smallest step that is at least as long. The last
+// element stands for all lags beyond the last step.
+var stepOf = func() (steps [66]byte) {
 	step := byte(0)
 	for units := range steps {
-		for lagSteps[step] < int64(units) {
+		for step < lagUnknown && lagSteps[step] < int64(units) {
 			step++
 		}
 		steps[units] = step
@@ -62,21 +63,21 @@ var stepOf = func() (steps [65]byte) {
 func LagBytes(members int) int { return (members + 1) / 2 }
 
 // lag returns the lag of member i, as an index into lagSteps.
-func lag(lags []byte, i int) byte { return lags[i/2] >> (i % 2 * 4) & 15 }
+func lag(lags []byte, i int) byte { return lags[i>>1] >> (i & 1 * 4) & 15 }
 
-// walls returns, for each index into lagSteps, the wall time that lies that far behind r.Closed. The
-// element for lagUnknown is 0.
-func (r *Report) walls() (walls [16]int64) {
+// units returns, for each index into lagSteps, the wall time that lies that far behind r.Closed, in
+// lagUnits. The element for lagUnknown is 0.
+func (r *Report) units() (units [16]int64) {
 	for step, lag := range lagSteps {
-		walls[step] = (r.Closed.Wall/lagUnit - lag) * lagUnit
+		units[step] = r.Closed.Wall/lagUnit - lag
 	}
-	return walls
+	return units
 }
 
 // Through returns the timestamp up to which the sender has all writes of member i, or the zero timestamp
 // if the sender does not know.
 func (r *Report) Through(i int) clock.Timestamp {
-	return clock.Timestamp{Wall: r.walls()[lag(r.Lags, i)]}
+	return clock.Timestamp{Wall: r.units()[lag(r.Lags, i)] * lagUnit}
 }
 
 // Report returns this node's progress report, or nil if it has not closed a timestamp as a member yet.
@@ -84,27 +85,14 @@ func (t *Table) Report() *Report {
 	if t.closed.IsZero() || len(t.members) == 0 {
 		return nil
 	}
-	r := &Report{Closed: t.closed, Lags: t.lags(t.complete)}
-	if i := t.self; i >= 0 && t.complete[i].Compare(t.closed) < 0 {
+	r := &Report{Closed: t.closed, Lags: t.complete.lags(t.closed)}
+	if i := t.self; i >= 0 && t.complete.at(i).Compare(t.closed) < 0 {
 		r.Lags[i/2] |= lagUnknown << (i % 2 * 4) // an unknown lag tells peers that Closed is not a promise
 	}
 	if t.apart {
-		r.Acked = t.lags(t.acked)
+		r.Acked = t.acked.lags(t.closed)
 	}
 	return r
-}
-
-func (t *Table) lags(of []clock.Timestamp) []byte {
-	lags := make([]byte, LagBytes(len(of)))
-	closed := t.closed.Wall / lagUnit
-	for i, c := range of {
-		step := lagUnknown
-		if units := max(0, closed-c.Wall/lagUnit); units < int64(len(stepOf)) {
-			step = stepOf[units]
-		}
-		lags[i/2] |= step << (i % 2 * 4)
-	}
-	return lags
 }
 
 // A Claim is a peer's statement of how current it is. The statement is also true of any node that has
@@ -130,22 +118,27 @@ func (t *Table) Merge(c *Claim, epoch uint64) {
 	if r == nil || c.Epoch != epoch || len(r.Lags) != LagBytes(len(t.members)) || len(r.Acked) > 0 && len(r.Acked) != len(r.Lags) {
 		return
 	}
-	missing, walls := c.Missing, r.walls()
-	for i := range t.complete {
-		for len(missing) > 0 && missing[0].Origin.Node < t.members[i].Node {
-			missing = missing[1:]
+	from := 0
+	for _, dot := range c.Missing {
+		if skipped := t.Index(dot.Origin.Node); skipped >= from {
+			t.mergeMembers(c, from, skipped)
+			from = skipped + 1
 		}
-		if len(missing) > 0 && missing[0].Origin.Node == t.members[i].Node {
-			continue
-		}
-		step := lag(r.Lags, i)
-		if i == c.Sender && step == 0 {
-			t.raise(i, r.Closed)
-			continue
-		}
-		t.raise(i, clock.Timestamp{Wall: walls[step]})
-		if r.Acked != nil {
-			t.raiseAcked(i, clock.Timestamp{Wall: walls[lag(r.Acked, i)]})
-		}
+	}
+	t.mergeMembers(c, from, len(t.members))
+}
+
+// mergeMembers adopts what a peer claims about the members in [from, to).
+func (t *Table) mergeMembers(c *Claim, from, to int) {
+	r, units := c.Report, c.Report.units()
+	if from <= c.Sender && c.Sender < to && lag(r.Lags, c.Sender) == 0 {
+		t.raise(c.Sender, r.Closed)
+	}
+	if t.complete.raiseToLags(from, to, r.Lags, &units) {
+		t.acked.raiseToLags(from, to, r.Lags, &units)
+		t.changed = true
+	}
+	if len(r.Acked) > 0 && t.acked.raiseToLags(from, to, r.Acked, &units) {
+		t.apart, t.changed = true, true
 	}
 }
