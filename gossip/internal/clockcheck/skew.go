@@ -97,10 +97,10 @@ func (c *peerClock) add(now clock.Reading, wall int64) bool {
 
 func (c *peerClock) expired(now clock.Reading) bool { return now.Mono-c.since > 2*window }
 
-// offset returns a conservative estimate of how far the peer's clock is ahead of the local clock, which
-// is negative if the peer is behind. latest is a reading in the form of c.latest, and late is the
-// longest that it may have been in flight. offset reports false if there are too few recent readings.
-func (c *peerClock) offset(latest int64, now clock.Reading, late time.Duration) (time.Duration, bool) {
+// offset returns a conservative estimate of how far the clock c is ahead of the local clock, which is
+// negative if c is behind. latest is a reading in the form of c.latest. offset reports false if there
+// are too few recent readings.
+func (t *Table) offset(c *peerClock, latest int64, now clock.Reading, rtt RTT) (time.Duration, bool) {
 	if c.expired(now) {
 		return 0, false
 	}
@@ -108,15 +108,11 @@ func (c *peerClock) offset(latest int64, now clock.Reading, late time.Duration) 
 	switch {
 	case c.readings < minReadings && least.Abs() < farSkew:
 		return 0, false
-	case least > 0:
-		return least, true
-	case least+late < 0:
-		return least + late, true
+	case least >= -(t.unknownRTT + maxLate): // any delay explains this, so the round-trip time is not needed
+		return max(least, 0), true
 	}
-	return 0, true
+	return min(least+max(rtt(c.node), t.unknownRTT)+maxLate, 0), true
 }
-
-func (t *Table) maxDelay(rtt time.Duration) time.Duration { return max(rtt, t.unknownRTT) + maxLate }
 
 // RecentOffset returns a conservative estimate of how far the clock of the peer id is ahead of the
 // local clock, which is negative if it is behind. It uses only the current window, so that it notices
@@ -126,7 +122,7 @@ func (t *Table) RecentOffset(now clock.Reading, id store.NodeID, rtt time.Durati
 	if !known {
 		return 0, false
 	}
-	return t.clocks[i].offset(t.clocks[i].latest[0], now, t.maxDelay(rtt))
+	return t.offset(&t.clocks[i], t.clocks[i].latest[0], now, func(store.NodeID) time.Duration { return rtt })
 }
 
 // Skew returns the result of Median, or 0 if the difference is at most within.
@@ -148,10 +144,10 @@ func (t *Table) Skew(now clock.Reading, within time.Duration, rtt RTT) time.Dura
 // overrule this node. until is the Reading.Mono at which the first peer's readings expire.
 func (t *Table) Median(now clock.Reading, rtt RTT) (skew, until time.Duration) {
 	until = math.MaxInt64
-	offsets := []time.Duration{0}
+	offsets := make([]time.Duration, 1, 64) // stays on the stack unless many peers have readings
 	for i := range t.clocks {
 		c := &t.clocks[i]
-		if offset, known := c.offset(max(c.latest[0], c.latest[1]), now, t.maxDelay(rtt(c.node))); known {
+		if offset, known := t.offset(c, max(c.latest[0], c.latest[1]), now, rtt); known {
 			offsets = append(offsets, offset)
 		}
 		if !c.expired(now) {
