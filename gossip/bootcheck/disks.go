@@ -49,6 +49,7 @@ func (d *Disks) Verify(epoch *membership.Epoch, id store.NodeID, history History
 	if known && d.known[i].Since == m.Since && !history.Contains(d.known[i].Boot) {
 		return fmt.Errorf("%w: boot %d of node %s is on a copy of its data or on an old backup; %s", ErrOtherDisk, history.Boots, id, remedy)
 	}
+	d.known = slices.Grow(d.known, max(0, len(epoch.Members)-len(d.known))) // the other members will connect too
 	d.add(KnownBoot{Node: id, Since: m.Since, Boot: history.Last()})
 	return nil
 }

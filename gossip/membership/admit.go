@@ -43,9 +43,8 @@ func (m *Membership) receiveJoinRequest(from store.NodeID, msg *Message) {
 		}
 		m.newcomers = slices.Insert(m.newcomers, i, newcomer{})
 	}
-	m.newcomers[i] = newcomer{msg.Newcomer, m.now}
+	m.newcomers[i] = newcomer{Member: msg.Newcomer, askedAt: m.now, lastSeen: m.now}
 	m.newcomers[i].Node = from
-	m.lastSeen[from] = m.now
 	m.tickSoon()
 }
 
@@ -61,7 +60,7 @@ func (m *Membership) tickSoon() {
 // that it asked most recently proposes it, because several ballots would compete.
 type newcomer struct {
 	Member
-	askedAt time.Duration // Reading.Mono
+	askedAt, lastSeen time.Duration // Reading.Mono
 }
 
 func (m *Membership) findNewcomer(id store.NodeID) (int, bool) {

@@ -107,7 +107,7 @@ func (e *Epoch) setGrantors(current *Epoch, p *proposal, horizon time.Duration) 
 // firstGrantors returns the initial grantors of a region.
 func (e *Epoch) firstGrantors(region string) []store.NodeID {
 	own := e.Nodes(region)
-	return own[:min(len(own), MaxGrantors)]
+	return slices.Clone(own[:min(len(own), MaxGrantors)]) // a copy, so that the epoch does not retain the rest
 }
 
 func (set *GrantorSet) hasMajority(is func(store.NodeID) bool) bool {
@@ -228,8 +228,8 @@ func (m *Membership) shouldChangeGrantors(peers []store.NodeID) bool {
 		return false // each change would delay this node's removal
 	}
 	e := &m.hardState.Epoch
-	for _, id := range peers {
-		if member, isMember := e.Member(id); isMember && member.Region == m.self.Region && id < m.self.Node {
+	for i := 0; i < len(e.Members) && e.Members[i].Node < m.self.Node; i++ {
+		if e.Members[i].Region == m.self.Region && slices.Contains(peers, e.Members[i].Node) {
 			return false
 		}
 	}

@@ -6,23 +6,48 @@ import (
 	"hearsay/store"
 )
 
+// seenAt returns the time at which the node id was last connected, for the caller to read or update. It
+// returns nil unless id is a member or a newcomer.
+func (m *Membership) seenAt(id store.NodeID) *time.Duration {
+	if i, isMember := m.hardState.Epoch.find(id); isMember {
+		return &m.lastSeen[i]
+	}
+	if i, waits := m.findNewcomer(id); waits {
+		return &m.newcomers[i].lastSeen
+	}
+	return nil
+}
+
 func (m *Membership) markSeen(id store.NodeID) {
-	if _, tracked := m.lastSeen[id]; tracked {
-		m.lastSeen[id] = m.now
+	if at := m.seenAt(id); at != nil {
+		*at = m.now
+	}
+}
+
+// markAllSeen calls markSeen for each of ids. It needs no search where ids lists consecutive members.
+func (m *Membership) markAllSeen(ids []store.NodeID) {
+	members, next := m.hardState.Epoch.Members, 0
+	for _, id := range ids {
+		if next == len(members) || members[next].Node != id {
+			var isMember bool
+			if next, isMember = m.hardState.Epoch.find(id); !isMember {
+				m.markSeen(id)
+				continue
+			}
+		}
+		m.lastSeen[next] = m.now
+		next++
 	}
 }
 
 // resetLastSeen rebuilds lastSeen for a new epoch. Members that were not in the old epoch count as
 // seen now.
 func (m *Membership) resetLastSeen(old *Epoch) {
-	lastSeen := map[store.NodeID]time.Duration{}
-	for _, n := range m.newcomers {
-		lastSeen[n.Node] = m.lastSeen[n.Node]
-	}
-	for _, member := range m.hardState.Epoch.Members {
-		lastSeen[member.Node] = m.lastSeen[member.Node]
-		if !old.hasMember(member.Node) {
-			lastSeen[member.Node] = m.now
+	lastSeen := make([]time.Duration, len(m.hardState.Epoch.Members))
+	for i, member := range m.hardState.Epoch.Members {
+		lastSeen[i] = m.now
+		if j, was := old.find(member.Node); was {
+			lastSeen[i] = m.lastSeen[j]
 		}
 	}
 	m.lastSeen = lastSeen
@@ -31,7 +56,24 @@ func (m *Membership) resetLastSeen(old *Epoch) {
 // silence returns how long the node id has been disconnected. It is at most the time since this node
 // started.
 func (m *Membership) silence(id store.NodeID) time.Duration {
-	return m.now - max(m.lastSeen[id], m.startedAt)
+	if at := m.seenAt(id); at != nil {
+		return m.silenceSince(*at)
+	}
+	return m.silenceSince(0)
+}
+
+func (m *Membership) silenceSince(lastSeen time.Duration) time.Duration {
+	return m.now - max(lastSeen, m.startedAt)
+}
+
+// silentMembers returns the other members that are silent, sorted.
+func (m *Membership) silentMembers() (silent []store.NodeID) {
+	for i, at := range m.lastSeen {
+		if member := &m.hardState.Epoch.Members[i]; m.silenceSince(at) >= m.cfg.Silence && member.Node != m.self.Node {
+			silent = append(silent, member.Node)
+		}
+	}
+	return silent
 }
 
 func (m *Membership) leastSilence(ids []store.NodeID) time.Duration {

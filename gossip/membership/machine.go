@@ -18,11 +18,12 @@ type Membership struct {
 
 	hardState HardState
 	dirty     bool // hardState has changed since the last Save
+	isMember  bool // the epoch in hardState includes this node
 
-	now            time.Duration                  // the Reading.Mono of the last input; all other times use the same clock
-	startedAt      time.Duration                  // the time of the first input
-	lastSeen       map[store.NodeID]time.Duration // when each member and newcomer was last connected
-	newcomers      []newcomer                     // sorted by node
+	now            time.Duration   // the Reading.Mono of the last input; all other times use the same clock
+	startedAt      time.Duration   // the time of the first input
+	lastSeen       []time.Duration // when each member was last connected, in the order of the epoch
+	newcomers      []newcomer      // sorted by node
 	removal        removal
 	leaving        bool
 	stopped        bool // see SetStopped
@@ -71,7 +72,7 @@ func New(self Member, cfg Config, hardState HardState, owner Owner, rand func(pu
 	self.Since = clock.Timestamp{}
 	m := &Membership{self: self, cfg: cfg, rand: rand, owner: owner, hardState: hardState, startedAt: never}
 	m.quorum.since.Wall = hardState.QuorumAt
-	m.resetLastSeen(&hardState.Epoch)
+	m.isMember, m.lastSeen = hardState.Epoch.hasMember(self.Node), make([]time.Duration, len(hardState.Epoch.Members))
 	return m
 }
 
@@ -83,7 +84,7 @@ func (m *Membership) advanceTo(now time.Duration) {
 func (m *Membership) Epoch() *Epoch { return &m.hardState.Epoch }
 
 // IsMember reports whether this node is a member.
-func (m *Membership) IsMember() bool { return m.hardState.Epoch.hasMember(m.self.Node) }
+func (m *Membership) IsMember() bool { return m.isMember }
 
 // MinTimestamp returns the highest timestamp that this node may close until the next epoch, if there is
 // such a limit. The limit exists once the node has proposed new members. They may write at any timestamp
@@ -134,9 +135,7 @@ func (m *Membership) Tick(now time.Duration, peers func() []store.NodeID) {
 		return
 	}
 	up := peers()
-	for _, id := range up {
-		m.markSeen(id)
-	}
+	m.markAllSeen(up)
 	m.noteGrantsExpired()
 	if m.leaving && m.IsMember() {
 		m.requestLeave()
@@ -269,7 +268,8 @@ func (m *Membership) receiveDecided(from store.NodeID, e Epoch) {
 func (m *Membership) adopt(e Epoch) {
 	old := m.hardState.Epoch
 	m.hardState = HardState{Epoch: e, WasStopped: m.stopped}
-	m.dirty = true
+	m.dirty, m.isMember = true, e.hasMember(m.self.Node)
+	m.resetLastSeen(&old)
 	if p := m.proposal; p != nil && len(without(e.Members, p.removals)) < len(e.Members) {
 		m.countFailedRemoval()
 	} else {
@@ -287,7 +287,6 @@ func (m *Membership) adopt(e Epoch) {
 	m.removal.leave = nil // leaving members ask again once the new members have their writes
 	// Newcomers for which there is no room will ask again.
 	m.newcomers = m.newcomers[:min(len(m.newcomers), max(0, m.cfg.MaxMembers-len(e.Members)))]
-	m.resetLastSeen(&old)
 	m.resetQuorum()
 	if m.IsMember() {
 		m.leaving = false // the owner calls Leave again if it still wants to leave

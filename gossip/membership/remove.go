@@ -194,20 +194,22 @@ func (m *Membership) nextRemovals() []store.NodeID {
 			removals = insert(removals, id)
 		}
 	}
-	for _, member := range m.hardState.Epoch.Members {
-		if member.Node != m.self.Node && m.silent(member.Node) && !slices.Contains(removals, member.Node) {
-			return nil
-		}
+	if slices.ContainsFunc(m.silentMembers(), func(id store.NodeID) bool { return !slices.Contains(removals, id) }) {
+		return nil
 	}
 	return removals
 }
 
 // removable returns the other members that should be removed for any reason except a wrong clock,
 // sorted.
-func (m *Membership) removable() []store.NodeID {
-	return m.hardState.Epoch.nodesWhere(func(member Member) bool {
-		return member.Node != m.self.Node && (slices.Contains(m.removal.forget, member.Node) || slices.Contains(m.removal.leave, member.Node) && m.mayConsent() || m.isGone(member))
-	})
+func (m *Membership) removable() (removable []store.NodeID) {
+	for i := range m.hardState.Epoch.Members {
+		id := m.hardState.Epoch.Members[i].Node
+		if (slices.Contains(m.removal.forget, id) || slices.Contains(m.removal.leave, id) && m.mayConsent() || m.isGone(i)) && id != m.self.Node {
+			removable = append(removable, id)
+		}
+	}
+	return removable
 }
 
 // mayConsent estimates from this node's own state whether the grantors would agree to a change now; see
@@ -218,9 +220,10 @@ func (m *Membership) mayConsent() bool {
 	return ready || m.now-m.adoptedAt >= removalPause*m.cfg.RetryTimeout
 }
 
-func (m *Membership) isGone(member Member) bool {
-	silence := m.silence(member.Node)
-	return silence >= m.cfg.Horizon && m.now >= m.removal.silentForAllAt || silence >= m.cfg.Silence && m.isReplaced(member)
+// isGone reports whether member i has been disconnected for too long, or has been replaced.
+func (m *Membership) isGone(i int) bool {
+	silence := m.silenceSince(m.lastSeen[i])
+	return silence >= m.cfg.Horizon && m.now >= m.removal.silentForAllAt || silence >= m.cfg.Silence && m.isReplaced(m.hardState.Epoch.Members[i])
 }
 
 func (m *Membership) isReplaced(member Member) bool {
