@@ -31,36 +31,46 @@ type CausalContext struct {
 
 // WithEntry returns c extended by e and by the versions that e's writer knew.
 func (c CausalContext) WithEntry(e *Entry) CausalContext {
-	return c.Merge(e.Context).Merge(CausalContext{Versions: []Version{e.Version}})
+	var first, second versionBuffer
+	c = c.merge(e.Context, first[:0])
+	return c.merge(CausalContext{Versions: []Version{e.Version}}, second[:0]).clone()
 }
 
 // Merge returns the union of c and d.
 func (c CausalContext) Merge(d CausalContext) CausalContext {
-	c.Through, c.MaybeThrough = clock.Later(c.Through, d.Through), clock.Later(c.MaybeThrough, d.MaybeThrough)
-	c.Versions = mergeVersions(c.Versions, d.Versions)
-	return c.trim()
+	var buffer versionBuffer
+	return c.merge(d, buffer[:0]).clone()
 }
 
-// mergeVersions returns the greatest version of each origin in v or w. The arguments and the result
-// are sorted by origin.
-func mergeVersions(v, w []Version) []Version {
-	switch {
-	case len(v) == 0:
-		return w
-	case len(w) == 0:
-		return v
-	}
-	all := make([]Version, 0, len(v)+len(w))
+// A versionBuffer has room for the versions of two contexts. It keeps intermediate results on the stack.
+type versionBuffer [2 * MaxContextVersions]Version
+
+// merge is like Merge, but the result's versions are appended to buffer.
+func (c CausalContext) merge(d CausalContext, buffer []Version) CausalContext {
+	return CausalContext{
+		Through: clock.Later(c.Through, d.Through), MaybeThrough: clock.Later(c.MaybeThrough, d.MaybeThrough),
+		Versions: mergeVersions(buffer, c.Versions, d.Versions),
+	}.trim()
+}
+
+// clone returns a copy of c that shares no memory with it.
+func (c CausalContext) clone() CausalContext {
+	return CausalContext{Through: c.Through, MaybeThrough: c.MaybeThrough, Versions: append([]Version(nil), c.Versions...)}
+}
+
+// mergeVersions appends the greatest version of each origin in v or w to all. Both lists and the
+// appended versions are sorted by origin.
+func mergeVersions(all, v, w []Version) []Version {
 	for len(v) > 0 && len(w) > 0 {
 		switch c := v[0].Origin.Compare(w[0].Origin); {
 		case c < 0:
 			all, v = append(all, v[0]), v[1:]
 		case c > 0:
 			all, w = append(all, w[0]), w[1:]
-		case v[0].Compare(w[0]) < 0:
-			v = v[1:]
+		case v[0].Timestamp.Compare(w[0].Timestamp) < 0:
+			all, v, w = append(all, w[0]), v[1:], w[1:]
 		default:
-			w = w[1:]
+			all, v, w = append(all, v[0]), v[1:], w[1:]
 		}
 	}
 	return append(append(all, v...), w...)
@@ -69,8 +79,9 @@ func mergeVersions(v, w []Version) []Version {
 // ForOrigin returns the context to store in a new entry written by origin o, given that o knows c
 // and has the given resolved timestamp.
 func (c CausalContext) ForOrigin(o Origin, resolved clock.Timestamp) CausalContext {
+	c = c.clone()
 	if i, ok := c.find(o); ok {
-		c.Versions = slices.Delete(slices.Clone(c.Versions), i, i+1)
+		c.Versions = slices.Delete(c.Versions, i, i+1)
 	}
 	c.Through = clock.Later(c.Through, resolved)
 	return c.trim()
@@ -90,15 +101,14 @@ func (c CausalContext) find(o Origin) (int, bool) {
 }
 
 // trim removes the versions at or below Through, which are redundant. If more than MaxContextVersions
-// remain, it also removes the oldest and raises MaybeThrough to the newest of those.
+// remain, it also removes the oldest and raises MaybeThrough to the newest of those. It modifies
+// c.Versions in place.
 func (c CausalContext) trim() CausalContext {
-	if slices.ContainsFunc(c.Versions, c.below) {
-		c.Versions = slices.DeleteFunc(slices.Clone(c.Versions), c.below)
-	}
-	if n := len(c.Versions) - MaxContextVersions; n > 0 {
-		byAge := slices.SortedFunc(slices.Values(c.Versions), Version.Compare)
-		c.MaybeThrough = clock.Later(c.MaybeThrough, byAge[n-1].Timestamp)
-		c.Versions = slices.DeleteFunc(slices.Clone(c.Versions), func(v Version) bool { return v.Compare(byAge[n-1]) <= 0 })
+	c.Versions = slices.DeleteFunc(c.Versions, c.below)
+	for len(c.Versions) > MaxContextVersions {
+		oldest := slices.MinFunc(c.Versions, Version.Compare)
+		c.MaybeThrough = clock.Later(c.MaybeThrough, oldest.Timestamp)
+		c.Versions = slices.DeleteFunc(c.Versions, func(v Version) bool { return v == oldest })
 	}
 	if c.MaybeThrough.Compare(c.Through) <= 0 {
 		c.MaybeThrough = clock.Timestamp{}

@@ -19,19 +19,31 @@ type Dot struct {
 // sorted by origin, so that iteration is deterministic.
 type VersionVector []Dot
 
-// find is equivalent to slices.BinarySearchFunc, but it does not copy the elements. It is the most
-// frequently called function of the store.
-func (v VersionVector) find(o Origin) (int, bool) {
-	i, j := 0, len(v)
-	for i < j {
-		h := int(uint(i+j) >> 1)
-		if v[h].Origin.before(&o) {
-			i = h + 1
-		} else {
-			j = h
+// maxLinear is the length up to which a vector is searched linearly. Comparing incarnations is faster
+// than a binary search, which has to follow the pointer in each node ID that it compares.
+const maxLinear = 64
+
+// index returns the index of o, or -1 if v does not list it. It is the most frequently called function
+// of the store.
+func (v VersionVector) index(o *Origin) int {
+	if len(v) > maxLinear {
+		if i := v.search(o); i < len(v) && v[i].Origin == *o {
+			return i
+		}
+		return -1
+	}
+	for i := range v {
+		if v[i].Origin.Incarnation.Nonce == o.Incarnation.Nonce && v[i].Origin == *o {
+			return i
 		}
 	}
-	return i, i < len(v) && v[i].Origin == o
+	return -1
+}
+
+// search returns the index of the first origin that does not sort before o. Unlike
+// slices.BinarySearchFunc, it does not copy the elements.
+func (v VersionVector) search(o *Origin) int {
+	return sort.Search(len(v), func(i int) bool { return !v[i].Origin.before(o) })
 }
 
 // At returns the sequence number of origin, or 0 if v does not list it.
@@ -40,21 +52,9 @@ func (v VersionVector) At(origin Origin) uint64 {
 	return seq
 }
 
-// maxLinear is the length up to which Find searches linearly. In short vectors, comparing
-// incarnations is faster than a binary search that compares node IDs.
-const maxLinear = 32
-
 // Find returns the sequence number of origin and reports whether v lists it.
 func (v VersionVector) Find(origin Origin) (seq uint64, ok bool) {
-	if len(v) <= maxLinear {
-		for i := range v {
-			if o := &v[i].Origin; o.Incarnation == origin.Incarnation && o.Node == origin.Node {
-				return v[i].Seq, true
-			}
-		}
-		return 0, false
-	}
-	if i, ok := v.find(origin); ok {
+	if i := v.index(&origin); i >= 0 {
 		return v[i].Seq, true
 	}
 	return 0, false
@@ -72,8 +72,9 @@ func (v VersionVector) Of(node NodeID) VersionVector {
 
 // Set sets the sequence number of origin, adding the origin if necessary.
 func (v *VersionVector) Set(origin Origin, seq uint64) {
-	i, ok := v.find(origin)
-	if !ok {
+	i := v.index(&origin)
+	if i < 0 {
+		i = v.search(&origin)
 		*v = slices.Insert(*v, i, Dot{Origin: origin})
 	}
 	(*v)[i].Seq = seq
@@ -83,7 +84,7 @@ func (v *VersionVector) Set(origin Origin, seq uint64) {
 func (v *VersionVector) Reset(origin Origin, seq uint64) {
 	if seq > 0 {
 		v.Set(origin, seq)
-	} else if i, ok := v.find(origin); ok {
+	} else if i := v.index(&origin); i >= 0 {
 		*v = slices.Delete(*v, i, i+1)
 	}
 }
