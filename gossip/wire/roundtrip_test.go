@@ -473,10 +473,9 @@ func TestDecodeKeepsNothingOfTheFrame(t *testing.T) {
 	}
 }
 
-// The number of allocations does not depend on the size of a message. The most expensive case is a
-// batch with entries of several origins, after one that fills the encoder's tables.
-func TestAppendAllocatesOnlyItsCursor(t *testing.T) {
-	const maxAllocs = 3 // the buffer, the library's encoder and its scratch space
+// An encoder that has been used before allocates nothing. The hardest case is a batch with entries of
+// several origins, after one that fills the encoder's tables.
+func TestAppendDoesNotAllocate(t *testing.T) {
 	mixed := batchOf(100)
 	for i, e := range mixed.Entries {
 		if i%3 == 0 {
@@ -496,15 +495,43 @@ func TestAppendAllocatesOnlyItsCursor(t *testing.T) {
 			if _, err := enc.Append(dst, m); err != nil {
 				t.Fatal(err)
 			}
-		}); n > maxAllocs {
-			t.Errorf("%s: Append allocates %v times, want at most %d", name, n, maxAllocs)
+		}); n > 0 {
+			t.Errorf("%s: Append allocates %v times, want 0", name, n)
 		}
 	}
 	if n := testing.AllocsPerRun(20, func() {
 		if _, err := enc.AppendHello(dst, hello); err != nil {
 			t.Fatal(err)
 		}
-	}); n > maxAllocs {
-		t.Errorf("AppendHello allocates %v times, want at most %d", n, maxAllocs)
+	}); n > 0 {
+		t.Errorf("AppendHello allocates %v times, want 0", n)
+	}
+}
+
+// A Decoder carries nothing over from one frame to the next, even from a frame that ends halfway.
+func TestDecoderIsReusable(t *testing.T) {
+	dec := wire.NewDecoder()
+	var got, want []gossip.Message
+	for _, m := range samples() {
+		frame := encode(t, m)
+		fresh, err := wire.Decode(frame)
+		if err != nil {
+			t.Fatal(err)
+		}
+		half := slices.Clone(frame[:max(2, (len(frame)-4)/2)])
+		half = binary.BigEndian.AppendUint32(half, crc32.Checksum(half, crc32.MakeTable(crc32.Castagnoli)))
+		if _, err := dec.Decode(half); !errors.Is(err, wire.ErrMalformed) {
+			t.Errorf("half of a %T: got %v, want ErrMalformed", m, err)
+		}
+		reused, err := dec.Decode(frame)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, want = append(got, reused), append(want, fresh)
+	}
+	for i := range got {
+		if !reflect.DeepEqual(got[i], want[i]) {
+			t.Errorf("a reused decoder returns %+v, want %+v", got[i], want[i])
+		}
 	}
 }

@@ -100,7 +100,11 @@ func isKind[T any, M interface {
 type Encoder struct{ c codec }
 
 // NewEncoder returns a new Encoder.
-func NewEncoder() *Encoder { return &Encoder{} }
+func NewEncoder() *Encoder {
+	e := &Encoder{}
+	e.c.Cursor = msgpack.Writer(nil, msgpack.Strict)
+	return e
+}
 
 // Append appends m to dst as a frame with its length prefix. It returns ErrMalformed or
 // ErrTooLarge for a message that Decode would reject. In that case dst is unchanged, although its
@@ -115,12 +119,12 @@ func (e *Encoder) Append(dst []byte, m gossip.Message) ([]byte, error) {
 
 // start begins a frame, with placeholders for the length and the kind that finish fills in.
 func (c *codec) start(dst []byte) {
-	c.Cursor = msgpack.Writer(append(dst, 0, 0, 0, 0, Version, 0), msgpack.Strict)
+	c.Reset(append(dst, 0, 0, 0, 0, Version, 0))
 }
 
 func (c *codec) finish(dst []byte) ([]byte, error) {
 	frame, err := c.Written(), c.Err()
-	c.Cursor = msgpack.Cursor{}
+	c.Reset(nil)
 	if err != nil {
 		return dst, fmt.Errorf("%w: %w", ErrMalformed, err)
 	}
@@ -134,11 +138,26 @@ func (c *codec) finish(dst []byte) ([]byte, error) {
 	return binary.BigEndian.AppendUint32(frame, checksum(added[prefixLen:])), nil
 }
 
+// A Decoder decodes frames. It reuses its scratch space, but retains no reference to a frame or a
+// message. It is not safe for concurrent use.
+type Decoder struct{ c codec }
+
+// NewDecoder returns a new Decoder.
+func NewDecoder() *Decoder {
+	d := &Decoder{}
+	d.c.Cursor = msgpack.Reader(nil, msgpack.Strict)
+	return d
+}
+
+// Decode decodes a single frame with a new Decoder.
+func Decode(frame []byte) (gossip.Message, error) { return NewDecoder().Decode(frame) }
+
 // Decode returns the message in frame, which must not include the length prefix. The message does not
 // alias frame, and its size is proportional to that of frame, whatever lengths the frame declares.
 // The error wraps ErrTooLarge, ErrVersion, ErrKind or ErrMalformed.
-func Decode(frame []byte) (gossip.Message, error) {
-	var c codec
+func (d *Decoder) Decode(frame []byte) (gossip.Message, error) {
+	c := &d.c
+	defer c.Reset(nil)
 	if err := c.unwrap(frame); err != nil {
 		return nil, err
 	}
@@ -170,7 +189,8 @@ func (c *codec) unwrap(frame []byte) error {
 	if checksum(body) != binary.BigEndian.Uint32(frame[len(body):]) {
 		return fmt.Errorf("%w: wrong checksum: the frame was corrupted in transit", ErrMalformed)
 	}
-	c.Cursor, c.kind = msgpack.Reader(body[headLen:], msgpack.Strict), frame[1]
+	c.Reset(body[headLen:])
+	c.kind = frame[1]
 	return nil
 }
 
