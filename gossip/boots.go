@@ -85,7 +85,7 @@ func (b *boots) CheckClosed(p *peer, status *Status) error {
 // Confirm counts p towards the boot check (see bootcheck.Check) if p has no write by this node that is
 // missing from this node's disk. The caller must know p's whole version vector.
 func (b *boots) Confirm(p *peer, status *Status) {
-	if b.check.Pending() && b.sharesEpoch(status) && b.coverage.HoldsAll(p.held.vector.Of(b.self)) {
+	if b.check.Pending() && b.sharesEpoch(status) && b.coverage.HoldsAll(p.Vector().Of(b.self)) {
 		b.check.Confirm(p.ID)
 	}
 }

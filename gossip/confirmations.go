@@ -23,6 +23,9 @@ type confirmations struct {
 	// settled is set if all connected peers have confirmed these writes, so none needs to be checked.
 	settled  bool
 	backoffs perPeer[backoff]
+	// laggard is the index of the member that last made HeldByAll give up. The next call starts there,
+	// because that member probably still lacks the write.
+	laggard int
 }
 
 // BeginOrigin forgets the awaited writes of the previous origin.
@@ -47,7 +50,7 @@ func (c *confirmations) RequestMissing(tiebreaker store.NodeID) {
 			if !p.far || p.ID == tiebreaker {
 				want = c.awaitLocal
 			}
-			if have := p.held.vector.At(c.own.Origin()); have < want {
+			if have := p.Vector().At(c.own.Origin()); have < want {
 				c.settled = false
 				if c.backoffs.of(p).shouldRequest(have) {
 					c.statuses.RequestFull(p)
@@ -59,17 +62,20 @@ func (c *confirmations) RequestMissing(tiebreaker store.NodeID) {
 }
 
 // HeldByAll implements Engine.HeldByAll.
-func (c *confirmations) HeldByAll(members []membership.Member) uint64 {
+func (c *confirmations) HeldByAll(members []membership.Member, oldest uint64) uint64 {
 	least := c.own.Last()
-	for _, member := range members {
-		if member.Node == c.self {
-			continue
+	for range members {
+		c.laggard %= len(members)
+		if id := members[c.laggard].Node; id != c.self {
+			p := c.peers.Get(id)
+			if p == nil {
+				return 0
+			}
+			if least = min(least, p.Vector().At(c.own.Origin())); least < oldest {
+				return 0
+			}
 		}
-		p := c.peers.Get(member.Node)
-		if p == nil {
-			return 0
-		}
-		least = min(least, p.held.vector.At(c.own.Origin()))
+		c.laggard++
 	}
 	return least
 }

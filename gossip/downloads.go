@@ -398,8 +398,8 @@ func (ds *downloads) requestChunks(now clock.Reading) {
 			}
 		}
 	}
-	for _, p := range ds.peers.All() {
-		if window := windows[p]; window != nil && len(window.request) > 0 {
+	for _, p := range windows.peers() {
+		if window := windows[p]; len(window.request) > 0 {
 			ds.out.Send(p.ID, &Fetch{Pieces: window.request})
 		}
 	}
@@ -454,11 +454,15 @@ func (ds *downloads) nearestHolder(now clock.Reading, d *download) *peer {
 		return ds.peers.Get(d.offeredBy)
 	}
 	origin := d.entry.Version.Origin
-	best := ds.peers.Nearest(origin, d.failed, func(p *peer) bool {
-		return p.Holds(origin, d.entry.Seq) || p.ID == origin.Node || p.ID == d.holder
-	})
-	relayed := slices.ContainsFunc(ds.peers.Local(), func(p *peer) bool { return p.AppliedThrough(origin) >= d.entry.Seq })
-	if best != nil && best.far && relayed && ds.routes.RelayedByOther(origin) && now.Mono < d.startedAt+ds.cfg.FetchPatience {
+	holders := peersWhere(ds.peers.Heard(), func(p *peer) bool { return p.Holds(origin, d.entry.Seq) })
+	for _, id := range []store.NodeID{origin.Node, d.holder} {
+		if p := ds.peers.Get(id); p != nil {
+			holders = append(holders, p)
+		}
+	}
+	best := ds.peers.Nearest(holders, origin, d.failed)
+	relayed := func(p *peer) bool { return !p.far && p.AppliedThrough(origin) >= d.entry.Seq }
+	if best != nil && best.far && now.Mono < d.startedAt+ds.cfg.FetchPatience && slices.ContainsFunc(ds.peers.Heard(), relayed) && ds.routes.RelayedByOther(origin) {
 		return nil
 	}
 	return best

@@ -159,8 +159,11 @@ func (e *Engine) Deferred(now clock.Reading) { e.leases.Defer(now) }
 func (e *Engine) AwaitAll(seq uint64) { e.confirmations.AwaitAll(seq) }
 
 // HeldByAll returns the sequence number up to which all members are known to have the writes of this
-// node's current origin.
-func (e *Engine) HeldByAll() uint64 { return e.confirmations.HeldByAll(e.membership.Epoch().Members) }
+// node's current origin. oldest is the lowest number that the caller is waiting for. If any member lacks
+// that write, the result is 0, which usually takes constant time.
+func (e *Engine) HeldByAll(oldest uint64) uint64 {
+	return e.confirmations.HeldByAll(e.membership.Epoch().Members, oldest)
+}
 
 // ClocksCompared returns how many connected peers have reported their wall clocks.
 func (e *Engine) ClocksCompared() int { return e.clocks.Count() }

@@ -239,9 +239,9 @@ func (e *Engine) installSnapshot(now clock.Reading) {
 // endSnapshot returns to replication by logs, and looks for the rows that are still missing.
 func (e *Engine) endSnapshot(now clock.Reading) {
 	e.snapshots.End()
-	for _, p := range e.peers.All() {
-		p.ForgetTruncated() // otherwise p would never be asked for the remaining rows
-		for _, dot := range p.held.vector {
+	e.peers.ForgetTruncated() // otherwise those peers would never be asked for the remaining rows
+	for _, p := range e.peers.Heard() {
+		for _, dot := range p.Vector() {
 			e.gaps.NotePeerHas(now, p, dot)
 		}
 	}

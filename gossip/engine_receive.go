@@ -111,7 +111,7 @@ func (e *Engine) receiveLogTruncated(now clock.Reading, p *peer, m *LogTruncated
 	}
 	for _, dot := range m.Vector {
 		if e.gaps.Has(dot.Origin) && dot.Seq > e.applied.Through(dot.Origin) {
-			p.NoteTruncated(dot)
+			e.peers.NoteTruncated(p, dot)
 			e.snapshots.Begin(now, dot)
 			e.gaps.CancelPull(now, dot.Origin, p.ID)
 		}
@@ -153,7 +153,7 @@ func (e *Engine) receiveFacts(now clock.Reading, p *peer, status *Status) {
 		e.discardIncomplete() // the donor's writes with timestamps from the future will be discarded
 	}
 	e.progress.NoteStatus(p, status)
-	switch stable := p.held.stable; {
+	switch stable := p.holdings.stable; {
 	case facts.Epoch > e.membership.Epoch().Number || stable.Compare(e.progress.Stable()) <= 0 || e.snapshots.Required():
 	case e.progress.Resolved().Compare(stable) >= 0:
 		e.adoptStable(stable)
@@ -161,7 +161,7 @@ func (e *Engine) receiveFacts(now clock.Reading, p *peer, status *Status) {
 		e.requireSnapshot()
 	}
 	if justInstalled { // p can serve its rows again
-		for _, dot := range slices.Concat(p.held.vector, p.held.applied) {
+		for _, dot := range slices.Concat(p.Vector(), p.holdings.applied) {
 			e.gaps.NotePeerHas(now, p, dot)
 		}
 	}
@@ -208,7 +208,7 @@ func (e *Engine) receiveReport(now clock.Reading, p *peer, status *Status) {
 	if knownEpoch && !e.snapshots.Required() {
 		var missing store.VersionVector
 		if status.Hash != e.statuses.Hash() {
-			missing = e.coverage.Missing(p.held.vector)
+			missing = e.coverage.Missing(p.Vector())
 		}
 		e.progress.MergeReport(p, status, missing)
 	}

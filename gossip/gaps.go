@@ -194,11 +194,10 @@ func (g *gaps) Tick(now clock.Reading, mode mode) {
 	if len(pulls) == 0 {
 		return
 	}
-	for _, p := range g.peers.All() {
-		if from := pulls[p]; from != nil {
-			g.out.Send(p.ID, &Pull{From: *from, Credit: g.credits.Begin(now, p)})
-			g.out.Observe(PullSent{To: p.ID, Origins: len(*from)})
-		}
+	for _, p := range pulls.peers() {
+		from := *pulls[p]
+		g.out.Send(p.ID, &Pull{From: from, Credit: g.credits.Begin(now, p)})
+		g.out.Observe(PullSent{To: p.ID, Origins: len(from)})
 	}
 }
 
@@ -256,9 +255,10 @@ func (g *gaps) deadline(gap *gap) time.Duration {
 
 // nearestSource returns the nearest peer that can send the row of origin after applied, or nil.
 func (g *gaps) nearestSource(origin store.Origin, applied uint64, failed store.NodeID) *peer {
-	return g.peers.Nearest(origin, failed, func(p *peer) bool {
-		return p.AppliedThrough(origin) > applied && !p.needsSnapshot && p.held.truncated.At(origin) <= applied
+	sources := peersWhere(g.peers.Heard(), func(p *peer) bool {
+		return p.AppliedThrough(origin) > applied && !p.needsSnapshot && p.holdings.truncated.At(origin) <= applied
 	})
+	return g.peers.Nearest(sources, origin, failed)
 }
 
 func (g *gaps) find(origin store.Origin) (int, bool) {

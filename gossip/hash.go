@@ -64,6 +64,6 @@ func ringPosition(name string) uint64 { return mix(hashText(name)) }
 // relayRank ranks a node as a relay for writer, which prefers the highest rank in each region. This is
 // rendezvous hashing: all nodes compute the same ranks, each writer has its own order so that the load
 // is shared, and a node that joins or leaves does not affect the order of the others.
-func relayRank(writer, relay store.NodeID) uint64 {
-	return mix(hashText(string(writer)) + mix(hashText(string(relay))))
-}
+//
+// The arguments are the hashText of the writer's ID and the ringPosition of the relay.
+func relayRank(writer, relay uint64) uint64 { return mix(writer + relay) }

@@ -27,16 +27,16 @@ func peerLags(now time.Duration, peers []*peer, coverage *coverage) []PeerLag {
 	for i, p := range peers {
 		lag := &lags[i]
 		lag.Peer = p.ID
-		if now >= p.held.knownUntil {
+		if p.holdings == nil || now >= p.holdings.knownUntil {
 			continue
 		}
-		lag.Known, lag.AckedThrough = true, p.held.ackedThrough
-		for _, dot := range coverage.Missing(p.held.vector) {
+		lag.Known, lag.AckedThrough = true, p.holdings.ackedThrough
+		for _, dot := range coverage.Missing(p.Vector()) {
 			lag.MissingHere += dot.Seq - own.At(dot.Origin)
 		}
 		for _, dot := range own {
 			if !p.Holds(dot.Origin, dot.Seq) {
-				lag.MissingThere += dot.Seq - p.held.vector.At(dot.Origin)
+				lag.MissingThere += dot.Seq - p.Vector().At(dot.Origin)
 			}
 		}
 	}

@@ -54,7 +54,8 @@ type leases struct {
 type leaseGroup struct {
 	*lease.Group
 	region       string
-	announcedTag lease.Tag // the lease tag for outgoing statuses, as of the last Send
+	minResolved  clock.Timestamp // GrantorSet.MinResolved in the epoch for which the group is configured
+	announcedTag lease.Tag       // the lease tag for outgoing statuses, as of the last Send
 }
 
 func (l *leases) find(region string) (int, bool) {
@@ -143,14 +144,14 @@ func (l *leases) RecordWrite(now clock.Reading) {
 // RecordAck tells the group of this node's region which of the node's writes p has.
 func (l *leases) RecordAck(now clock.Reading, p *peer, tag lease.Tag) {
 	if group := l.group(l.self.Region); group != nil {
-		group.RecordAck(now, p.ID, store.Dot{Origin: l.own.Origin(), Seq: p.held.vector.At(l.own.Origin())}, tag)
+		group.RecordAck(now, p.ID, store.Dot{Origin: l.own.Origin(), Seq: p.Vector().At(l.own.Origin())}, tag)
 	}
 }
 
 // Receive passes m to the group of its region.
 func (l *leases) Receive(now clock.Reading, from store.NodeID, m *LeaseMessage) {
 	if group := l.group(m.Region); group != nil {
-		group.PauseGrants(l.mustNotGrant(now, group.region))
+		group.PauseGrants(l.mustNotGrant(now, group))
 		group.Receive(now, from, &m.Message)
 	}
 }
@@ -164,7 +165,7 @@ func (l *leases) Tick(now clock.Reading, mode mode) (reconfigured bool) {
 	}
 	if l.mayRequest(mode) {
 		for _, group := range l.groups {
-			group.PauseGrants(l.mustNotGrant(now, group.region))
+			group.PauseGrants(l.mustNotGrant(now, group))
 			group.Tick(now)
 		}
 	}
@@ -202,6 +203,7 @@ func (l *leases) reconfigure(now clock.Reading, mode mode, epoch *membership.Epo
 	}
 	for _, group := range l.groups { // including the groups that this node has left
 		set := epoch.GrantorSet(group.region)
+		group.minResolved = set.MinResolved
 		group.Configure(set.Epoch, epoch.Nodes(group.region), set.Grantors)
 	}
 	for _, p := range l.peers.All() {
@@ -242,13 +244,16 @@ func (l *leases) lacksOlderGrantor(since clock.Timestamp) bool {
 	})
 }
 
-// mustNotGrant reports whether this node must refrain from granting leases for region. It must if:
+// mustNotGrant reports whether this node must refrain from granting leases in group. It must if:
 //
 //   - it has been stopped in this epoch, or peers are refusing its connections;
 //   - it has been out of touch with a majority for so long that it may have been removed; or
 //   - it lacks writes that were acknowledged by the grantors that it replaced.
-func (l *leases) mustNotGrant(now clock.Reading, region string) bool {
-	minResolved := l.membership.Epoch().GrantorSet(region).MinResolved
+func (l *leases) mustNotGrant(now clock.Reading, group *leaseGroup) bool {
+	minResolved := group.minResolved
+	if epoch := l.membership.Epoch(); epoch.Number != l.epoch { // the next Tick reconfigures the group
+		minResolved = epoch.GrantorSet(group.region).MinResolved
+	}
 	return l.membership.WasStopped() || now.Mono < l.deferredUntil || !l.membership.HasQuorum(now) || l.progress.EverResolved().Compare(minResolved) < 0
 }
 
@@ -284,8 +289,12 @@ func (l *leases) savedState(region string) *LeaseState {
 // regions whose lease tags have changed; see lease.Tag.
 func (l *leases) Send(coverage *coverage) (retagged []string) {
 	for _, group := range l.groups {
+		var last *LeaseMessage
 		for _, env := range group.TakeMessages(coverage.Vector(), coverage.HoldsAll) {
-			l.out.Send(env.To, &LeaseMessage{Region: group.region, Message: env.Message})
+			if last == nil || !last.Equal(&env.Message) { // the grantors share a request, so it is encoded once
+				last = &LeaseMessage{Region: group.region, Message: env.Message}
+			}
+			l.out.Send(env.To, last)
 		}
 		if tag := group.Tag(); tag != group.announcedTag {
 			group.announcedTag = tag

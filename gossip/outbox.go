@@ -15,6 +15,9 @@ type outbox struct {
 
 // Send queues m for the node to.
 func (o *outbox) Send(to store.NodeID, m Message) {
+	if o.queue == nil {
+		o.queue = make([]Envelope, 0, 8) // enough for most steps
+	}
 	o.queue = append(o.queue, Envelope{To: to, Message: m})
 }
 

@@ -1,6 +1,8 @@
 package gossip
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -13,18 +15,21 @@ import (
 // new peer. All parts read its fields, but only the methods of peer and peerSet change them.
 type peer struct {
 	Peer
-	far         bool   // the peer is in another region
 	memberIndex int    // its index in the epoch that this node follows, or -1 if it is not a member
 	ringPos     uint64 // its position on the ring of its region; see chooseNeighbors
 	rank        uint64 // its rank as a relay for this node's writes; see relayRank
 
-	held          holdings
-	epoch         uint64        // the latest epoch that it has reported
-	needsSnapshot bool          // see mode
-	stopped       bool          // see mode
-	stoppedIn     uint64        // the epoch in which it reported that it has stopped
-	late          bool          // it timed out as a relay and has not responded since
-	rtt           time.Duration // the round-trip time, or 0 if it has not been measured
+	// holdings is nil until the peer says which writes it has, in a status or a log batch. In a large
+	// cluster, most peers never do. See peerSet.Heard.
+	holdings  *holdings
+	epoch     uint64        // the latest epoch that it has reported
+	stoppedIn uint64        // the epoch in which it reported that it has stopped
+	rtt       time.Duration // the round-trip time, or 0 if it has not been measured
+
+	far           bool // the peer is in another region
+	needsSnapshot bool // see mode
+	stopped       bool // see mode
+	late          bool // it timed out as a relay and has not responded since
 }
 
 // holdings describe which writes a peer has, as far as this node has learned from its messages.
@@ -42,12 +47,20 @@ type holdings struct {
 	ackedThrough clock.Timestamp // see Status.AckedThrough
 }
 
+// Vector returns p's version vector, as far as this node knows it. The caller must not modify it.
+func (p *peer) Vector() store.VersionVector {
+	if p.holdings == nil {
+		return nil
+	}
+	return p.holdings.vector
+}
+
 // Holds reports whether p is known to have the writes of origin up to seq. That includes an origin which
 // p has garbage collected. This node recognizes such an origin because it began below p's stable
 // timestamp and yet is absent from p's whole version vector.
 func (p *peer) Holds(origin store.Origin, seq uint64) bool {
-	have := p.held.vector.At(origin)
-	return have >= seq || have == 0 && beganBelow(origin, p.held.complete)
+	have := p.Vector().At(origin)
+	return have >= seq || have == 0 && p.holdings != nil && beganBelow(origin, p.holdings.complete)
 }
 
 // HoldsAll reports whether p is known to have all writes up to each dot of vector.
@@ -57,7 +70,10 @@ func (p *peer) HoldsAll(vector store.VersionVector) bool {
 
 // AppliedThrough returns the last row of origin that p can send.
 func (p *peer) AppliedThrough(origin store.Origin) uint64 {
-	return max(p.held.vector.At(origin), p.held.applied.At(origin))
+	if p.holdings == nil {
+		return 0
+	}
+	return max(p.holdings.vector.At(origin), p.holdings.applied.At(origin))
 }
 
 // CanRelay reports whether p is fit to forward writes to its region.
@@ -65,7 +81,9 @@ func (p *peer) CanRelay() bool { return !p.late && !p.needsSnapshot }
 
 // MatchesHash reports whether the hash in a status from p matches the recorded version vector, which
 // means that no update to the vector was lost.
-func (p *peer) MatchesHash(hash uint64) bool { return p.held.hash+HashStable(p.held.stable) == hash }
+func (p *peer) MatchesHash(hash uint64) bool {
+	return p.holdings.hash+HashStable(p.holdings.stable) == hash
+}
 
 // maxLagAge is how long a peer's version vector counts as known after a status has confirmed it.
 const maxLagAge = 10 * time.Second
@@ -73,29 +91,25 @@ const maxLagAge = 10 * time.Second
 // NoteVectorKnown records that the hash in a status has confirmed p's version vector. knownEpoch says
 // whether this node knows the epoch of that status.
 func (p *peer) NoteVectorKnown(now clock.Reading, knownEpoch bool, ackedThrough clock.Timestamp) {
+	held := p.holdings
 	if knownEpoch {
-		p.held.complete = p.held.stable
+		held.complete = held.stable
 	}
-	p.held.knownUntil = now.Mono + maxLagAge
-	p.held.ackedThrough = clock.Later(p.held.ackedThrough, ackedThrough)
+	held.knownUntil = now.Mono + maxLagAge
+	held.ackedThrough = clock.Later(held.ackedThrough, ackedThrough)
 }
-
-// NoteTruncated records that p has trimmed the log of dot's origin up to dot.
-func (p *peer) NoteTruncated(dot store.Dot) { p.held.truncated.Set(dot.Origin, dot.Seq) }
-
-// ForgetTruncated undoes all calls of NoteTruncated.
-func (p *peer) ForgetTruncated() { p.held.truncated = nil }
 
 // PruneRemovedOrigins drops the origins that p has garbage collected from its recorded version vector,
 // so that the recorded hash keeps matching p's own.
 func (p *peer) PruneRemovedOrigins(epoch *membership.Epoch) {
-	if !p.held.prunable {
+	held := p.holdings
+	if !held.prunable {
 		return
 	}
-	p.held.prunable = false
-	for _, dot := range removableOrigins(epoch, p.held.vector, p.held.stable) {
-		p.held.vector.Reset(dot.Origin, 0)
-		p.held.hash -= HashDot(dot.Origin, dot.Seq)
+	held.prunable = false
+	for _, dot := range removableOrigins(epoch, held.vector, held.stable) {
+		held.vector.Reset(dot.Origin, 0)
+		held.hash -= HashDot(dot.Origin, dot.Seq)
 	}
 }
 
@@ -126,3 +140,8 @@ func (m *perPeer[T]) of(p *peer) *T {
 	}
 	return state
 }
+
+// peers returns the peers that have state, sorted by ID.
+func (m perPeer[T]) peers() []*peer { return slices.SortedFunc(maps.Keys(m), comparePeers) }
+
+func comparePeers(p, q *peer) int { return cmp.Compare(p.ID, q.ID) }

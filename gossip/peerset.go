@@ -15,6 +15,7 @@ type peerSet struct {
 	rand Rand
 
 	all        []*peer // sorted by ID
+	heard      []*peer // see Heard
 	byID       map[store.NodeID]*peer
 	regions    []*region // sorted by name
 	generation uint64    // see Generation
@@ -36,6 +37,20 @@ func (s *peerSet) Get(id store.NodeID) *peer { return s.byID[id] }
 
 // All returns the peers, sorted by ID. The caller must not modify the slice.
 func (s *peerSet) All() []*peer { return s.all }
+
+// Heard returns the peers that have holdings, sorted by ID. No other peer is known to have any write, or
+// to have stopped. The caller must not modify the slice.
+func (s *peerSet) Heard() []*peer { return s.heard }
+
+// holdingsOf returns the holdings of p, and creates them if necessary.
+func (s *peerSet) holdingsOf(p *peer) *holdings {
+	if p.holdings == nil {
+		p.holdings = &holdings{hash: HashVector(nil)}
+		i, _ := slices.BinarySearchFunc(s.heard, p, comparePeers)
+		s.heard = slices.Insert(s.heard, i, p)
+	}
+	return p.holdings
+}
 
 // IDs returns the IDs of the peers, sorted.
 func (s *peerSet) IDs() []store.NodeID {
@@ -67,10 +82,8 @@ func (s *peerSet) Generation() uint64 { return s.generation }
 // Add adds a peer. If a retired peer has the same ID, the new one replaces it and inherits its
 // round-trip time.
 func (s *peerSet) Add(info Peer, memberIndex int) *peer {
-	p := &peer{
-		Peer: info, far: info.Region != s.self.Region, memberIndex: memberIndex, held: holdings{hash: HashVector(nil)},
-		ringPos: ringPosition(string(info.ID)), rank: relayRank(s.self.ID, info.ID),
-	}
+	p := &peer{Peer: info, far: info.Region != s.self.Region, memberIndex: memberIndex, ringPos: ringPosition(string(info.ID))}
+	p.rank = relayRank(hashText(string(s.self.ID)), p.ringPos)
 	if i, found := s.find(p.ID); found {
 		p.rtt = s.all[i].rtt
 		s.all[i] = p
@@ -90,14 +103,15 @@ func (s *peerSet) Add(info Peer, memberIndex int) *peer {
 	return p
 }
 
-// Retire removes the old state of a peer that has reconnected from the list of its region. Get still
-// returns the old peer until Add replaces it.
+// Retire removes the old state of a peer that has reconnected from the list of its region and from
+// Heard. Get still returns the old peer until Add replaces it.
 func (s *peerSet) Retire(p *peer) {
 	i, _ := s.findRegion(p.Region)
 	r := s.regions[i]
 	if r.peers = withoutPeer(r.peers, p); len(r.peers) == 0 {
 		s.regions = slices.Delete(s.regions, i, i+1)
 	}
+	s.heard = withoutPeer(s.heard, p)
 	s.generation++
 }
 
@@ -110,6 +124,16 @@ func (s *peerSet) Remove(p *peer) {
 
 func withoutPeer(peers []*peer, p *peer) []*peer {
 	return slices.DeleteFunc(peers, func(q *peer) bool { return q == p })
+}
+
+// peersWhere returns the peers that match, in a new slice.
+func peersWhere(peers []*peer, match func(*peer) bool) (found []*peer) {
+	for _, p := range peers {
+		if match(p) {
+			found = append(found, p)
+		}
+	}
+	return found
 }
 
 func (s *peerSet) find(id store.NodeID) (int, bool) {
@@ -139,8 +163,8 @@ func (s *peerSet) NoteFacts(p *peer, facts Facts) {
 	if facts.Stopped {
 		p.stoppedIn = max(p.stoppedIn, facts.Epoch)
 	}
-	if facts.Stable.Compare(p.held.stable) > 0 {
-		p.held.stable, p.held.prunable = facts.Stable, true
+	if held := s.holdingsOf(p); facts.Stable.Compare(held.stable) > 0 {
+		held.stable, held.prunable = facts.Stable, true
 	}
 	if p.needsSnapshot != facts.NeedsSnapshot {
 		p.needsSnapshot = facts.NeedsSnapshot
@@ -151,18 +175,19 @@ func (s *peerSet) NoteFacts(p *peer, facts Facts) {
 // NoteHeld records that p's version vector has reached dot. It reports false if p would then have more
 // than Config.MaxOrigins origins.
 func (s *peerSet) NoteHeld(p *peer, dot store.Dot) bool {
-	old := p.held.vector.At(dot.Origin)
+	held := s.holdingsOf(p)
+	old := held.vector.At(dot.Origin)
 	if dot.Seq <= old {
 		return true
 	}
-	if old == 0 && len(p.held.vector) >= s.cfg.MaxOrigins {
+	if old == 0 && len(held.vector) >= s.cfg.MaxOrigins {
 		return false
 	}
-	p.held.prunable = p.held.prunable || old == 0
-	p.held.vector.Set(dot.Origin, dot.Seq)
-	p.held.hash += HashDot(dot.Origin, dot.Seq) - HashDot(dot.Origin, old)
-	if dot.Seq >= p.held.applied.At(dot.Origin) {
-		p.held.applied.Reset(dot.Origin, 0)
+	held.prunable = held.prunable || old == 0
+	held.vector.Set(dot.Origin, dot.Seq)
+	held.hash += HashDot(dot.Origin, dot.Seq) - HashDot(dot.Origin, old)
+	if dot.Seq >= held.applied.At(dot.Origin) {
+		held.applied.Reset(dot.Origin, 0)
 	}
 	return true
 }
@@ -170,29 +195,42 @@ func (s *peerSet) NoteHeld(p *peer, dot store.Dot) bool {
 // NoteApplied records that p has applied all rows up to dot, although its version vector may not cover
 // them yet. It reports false if p would then have more than Config.MaxOrigins origins.
 func (s *peerSet) NoteApplied(p *peer, dot store.Dot) bool {
-	old := p.AppliedThrough(dot.Origin)
+	held, old := s.holdingsOf(p), p.AppliedThrough(dot.Origin)
 	if dot.Seq <= old {
 		return true
 	}
-	if old == 0 && len(p.held.vector)+len(p.held.applied) >= s.cfg.MaxOrigins {
+	if old == 0 && len(held.vector)+len(held.applied) >= s.cfg.MaxOrigins {
 		return false
 	}
-	p.held.applied.Set(dot.Origin, dot.Seq)
+	held.applied.Set(dot.Origin, dot.Seq)
 	return true
+}
+
+// NoteTruncated records that p has trimmed the log of dot's origin up to dot.
+func (s *peerSet) NoteTruncated(p *peer, dot store.Dot) {
+	s.holdingsOf(p).truncated.Set(dot.Origin, dot.Seq)
+}
+
+// ForgetTruncated undoes all calls of NoteTruncated.
+func (s *peerSet) ForgetTruncated() {
+	for _, p := range s.heard {
+		p.holdings.truncated = nil
+	}
 }
 
 // ClampVectors replaces the recorded vectors of every peer with the result of clamp.
 func (s *peerSet) ClampVectors(clamp func(store.VersionVector) store.VersionVector) {
-	for _, p := range s.all {
-		p.held.vector, p.held.applied = clamp(p.held.vector), clamp(p.held.applied)
-		p.held.hash = HashVector(p.held.vector)
+	for _, p := range s.heard {
+		held := p.holdings
+		held.vector, held.applied = clamp(held.vector), clamp(held.applied)
+		held.hash = HashVector(held.vector)
 	}
 }
 
 // MaxApplied returns the last row of origin that any peer can send.
 func (s *peerSet) MaxApplied(origin store.Origin) uint64 {
 	var most uint64
-	for _, p := range s.all {
+	for _, p := range s.heard {
 		most = max(most, p.AppliedThrough(origin))
 	}
 	return most
@@ -234,13 +272,13 @@ func (s *peerSet) MeasuredRTT(id store.NodeID) time.Duration {
 	return 0
 }
 
-// Nearest returns the eligible peer with the shortest round-trip time, or nil if none is eligible.
+// Nearest returns the candidate with the shortest round-trip time, or nil if there is none.
 // failed is the ID of a peer that has just failed to deliver, which is chosen only if there is no
 // alternative. Ties are broken differently for each origin, so that equally near peers share the load.
-func (s *peerSet) Nearest(origin store.Origin, failed store.NodeID, eligible func(*peer) bool) *peer {
+func (s *peerSet) Nearest(candidates []*peer, origin store.Origin, failed store.NodeID) *peer {
 	var best *peer
-	for _, p := range s.all {
-		if eligible(p) && (best == nil || s.isNearer(p, best, origin, failed)) {
+	for _, p := range candidates {
+		if best == nil || s.isNearer(p, best, origin, failed) {
 			best = p
 		}
 	}

@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"cmp"
 	"slices"
 
 	"hearsay/clock"
@@ -37,24 +38,26 @@ type progressTracker struct {
 	cfg        *Config
 	replica    ProgressSaver
 	membership progressMembership
-	peers      *peerSet
 
 	epoch          uint64
 	cutoffsReached bool // this node has all surviving writes of removed members
 	// pending has, for each peer, at most one progress report that this node cannot use until more rows
 	// arrive; see MergeReport.
-	pending map[store.NodeID]*progress.Claim
+	pending []pendingReport // sorted by sender
 	// vectorMoved is set if the version vector has advanced since pending was last checked.
 	vectorMoved bool
 	heard       bool // see HeardFromMember
 	saved       SavedProgress
 }
 
-func newProgressTracker(self store.NodeID, cfg *Config, replica ProgressSaver, membership progressMembership, peers *peerSet, saved SavedProgress) *progressTracker {
-	return &progressTracker{
-		Table: progress.New(saved.Resolved, saved.Stable), self: self, cfg: cfg, replica: replica, membership: membership, peers: peers,
-		pending: map[store.NodeID]*progress.Claim{}, saved: saved,
-	}
+// A pendingReport is a progress report that is waiting for the rows in Claim.Missing.
+type pendingReport struct {
+	from store.NodeID
+	progress.Claim
+}
+
+func newProgressTracker(self store.NodeID, cfg *Config, replica ProgressSaver, membership progressMembership, saved SavedProgress) *progressTracker {
+	return &progressTracker{Table: progress.New(saved.Resolved, saved.Stable), self: self, cfg: cfg, replica: replica, membership: membership, saved: saved}
 }
 
 // EpochNumber returns the number of the epoch that the tracker follows.
@@ -68,7 +71,7 @@ func (t *progressTracker) SetEpoch(epoch *membership.Epoch) {
 	t.SetMembers(epoch.Members, t.self)
 	t.epoch, t.cutoffsReached = epoch.Number, len(epoch.Removed) == 0
 	if len(epoch.Removed) > 0 {
-		clear(t.pending) // they may be waiting for writes that are now discarded
+		t.pending = nil // they may be waiting for writes that are now discarded
 	}
 }
 
@@ -82,7 +85,15 @@ func (t *progressTracker) SetCutoffsReached(reached bool) {
 }
 
 // RemovePeer drops the pending report of a peer that has disconnected.
-func (t *progressTracker) RemovePeer(p *peer) { delete(t.pending, p.ID) }
+func (t *progressTracker) RemovePeer(p *peer) {
+	if i, found := t.findPending(p.ID); found {
+		t.pending = slices.Delete(t.pending, i, i+1)
+	}
+}
+
+func (t *progressTracker) findPending(from store.NodeID) (int, bool) {
+	return slices.BinarySearchFunc(t.pending, from, func(r pendingReport, from store.NodeID) int { return cmp.Compare(r.from, from) })
+}
 
 // HeardFromMember implements Engine.StatusReceived.
 func (t *progressTracker) HeardFromMember() bool { return t.heard }
@@ -163,8 +174,10 @@ func (t *progressTracker) MergeReport(p *peer, status *Status, missing store.Ver
 	if len(missing) == 0 {
 		return
 	}
-	if old := t.pending[p.ID]; old == nil || slices.Equal(missing, old.Missing) {
-		t.pending[p.ID] = new(claim)
+	if i, found := t.findPending(p.ID); !found {
+		t.pending = slices.Insert(t.pending, i, pendingReport{p.ID, claim})
+	} else if slices.Equal(missing, t.pending[i].Missing) {
+		t.pending[i].Claim = claim
 	}
 }
 
@@ -175,10 +188,8 @@ func (t *progressTracker) NoteVectorMoved() { t.vectorMoved = true }
 // not rise while the node needs a snapshot, because the node may then lack writes of origins that its
 // peers have garbage collected and no longer list.
 func (t *progressTracker) AdvanceResolved(mode mode, coverage *coverage) {
-	if len(t.pending) > 0 && t.vectorMoved {
-		for _, p := range t.peers.All() {
-			t.recheckReport(p.ID, coverage)
-		}
+	if t.vectorMoved {
+		t.recheckReports(coverage)
 	}
 	t.vectorMoved = false
 	if !mode.needsSnapshot {
@@ -186,22 +197,18 @@ func (t *progressTracker) AdvanceResolved(mode mode, coverage *coverage) {
 	}
 }
 
-// recheckReport merges the pending progress report of the peer id again, if some of the rows that it was
-// waiting for have arrived.
-func (t *progressTracker) recheckReport(id store.NodeID, coverage *coverage) {
-	claim := t.pending[id]
-	if claim == nil {
-		return
+// recheckReports merges each pending progress report again, if some of the rows that it was waiting for
+// have arrived.
+func (t *progressTracker) recheckReports(coverage *coverage) {
+	for i := range t.pending {
+		claim := &t.pending[i].Claim
+		before := len(claim.Missing)
+		claim.Missing = slices.DeleteFunc(claim.Missing, func(dot store.Dot) bool { return coverage.Holds(dot.Origin, dot.Seq) })
+		if len(claim.Missing) < before {
+			t.Merge(claim, t.epoch)
+		}
 	}
-	before := len(claim.Missing)
-	claim.Missing = slices.DeleteFunc(claim.Missing, func(dot store.Dot) bool { return coverage.Holds(dot.Origin, dot.Seq) })
-	if len(claim.Missing) == before {
-		return
-	}
-	t.Merge(claim, t.epoch)
-	if len(claim.Missing) == 0 {
-		delete(t.pending, id)
-	}
+	t.pending = slices.DeleteFunc(t.pending, func(r pendingReport) bool { return len(r.Missing) == 0 })
 }
 
 // AdvanceStable raises the stable timestamp to the lowest resolved timestamp of any member, rounded

@@ -27,10 +27,11 @@ func (r *routes) RelayOf(writer store.NodeID) store.NodeID {
 	if tiebreaker := r.localTiebreakerOf(writer); tiebreaker != "" {
 		return tiebreaker
 	}
-	best := r.self.ID
+	hash := hashText(string(writer))
+	best, highest := r.self.ID, relayRank(hash, ringPosition(string(r.self.ID)))
 	for _, p := range r.peers.Local() {
-		if relayRank(writer, p.ID) > relayRank(writer, best) {
-			best = p.ID
+		if rank := relayRank(hash, p.ringPos); rank > highest {
+			best, highest = p.ID, rank
 		}
 	}
 	return best

@@ -257,10 +257,11 @@ func (s *snapshots) canDonate(p *peer) bool {
 // has stopped because of a wrong clock is chosen only if no other node has the data.
 func (s *snapshots) nearestDonor() *peer {
 	tiebreak, failed := store.Origin{Node: s.self}, s.current.donor
-	if p := s.peers.Nearest(tiebreak, failed, func(p *peer) bool { return !p.stopped && s.canDonate(p) }); p != nil {
+	donors := peersWhere(s.peers.All(), s.canDonate)
+	if p := s.peers.Nearest(peersWhere(donors, func(p *peer) bool { return !p.stopped }), tiebreak, failed); p != nil {
 		return p
 	}
-	return s.peers.Nearest(tiebreak, failed, s.canDonate)
+	return s.peers.Nearest(donors, tiebreak, failed)
 }
 
 // renumber gives the next request a new number, which makes the donor seek to the next expected page.

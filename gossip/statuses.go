@@ -71,13 +71,14 @@ type statuses struct {
 	neighbors  []*peer // see chooseNeighbors
 	generation uint64  // the generation of the peerSet from which the neighbors were chosen
 	queue      []*peer // the peers that get a status in this step
-	othersDue  bool    // peers other than the neighbors may need a status in the next round
+	owed       []*peer // the peers that may need a status in the next round even if they are not neighbors
 	byPeer     perPeer[statusExchange]
 }
 
 // A statusExchange is the state of the exchange of statuses with one peer.
 type statusExchange struct {
 	next         nextStatus
+	owed         bool          // the peer is in statuses.owed
 	fullSentAt   time.Duration // when the oldest unanswered full status was sent, or 0
 	answeredAt   time.Duration // when the peer last answered or became a neighbor
 	answerDue    time.Duration // when its statuses next need an answer, or 0 if none was sent yet
@@ -140,14 +141,14 @@ func (s *statuses) NoteStableRaised() { s.stableRound = s.round }
 func (s *statuses) RemoveOrigin(dot store.Dot) {
 	s.vectorHash -= HashDot(dot.Origin, dot.Seq)
 	s.moved.Reset(dot.Origin, 0)
-	for _, p := range s.peers.All() {
-		s.byPeer.of(p).next.received.Reset(dot.Origin, 0)
+	for _, p := range s.byPeer.peers() {
+		s.byPeer[p].next.received.Reset(dot.Origin, 0)
 	}
 }
 
 // RemovePeer drops the state of a peer whose connection broke.
 func (s *statuses) RemovePeer(p *peer) {
-	s.queue, s.neighbors = withoutPeer(s.queue, p), withoutPeer(s.neighbors, p)
+	s.queue, s.owed, s.neighbors = withoutPeer(s.queue, p), withoutPeer(s.owed, p), withoutPeer(s.neighbors, p)
 	delete(s.byPeer, p)
 }
 
@@ -155,10 +156,9 @@ func (s *statuses) RemovePeer(p *peer) {
 // It is sent in this step if p's window is half full, or if p is a remote writer, which would otherwise
 // hedge.
 func (s *statuses) NoteBatch(p *peer, batch *LogBatch) {
-	next := &s.byPeer.of(p).next
+	next := s.owe(p)
 	next.unconfirmed += batch.Size()
 	next.received.Set(batch.Origin, batch.Through())
-	s.othersDue = true
 	if next.unconfirmed >= s.cfg.FreshWindow/2 || p.far && p.ID == batch.Origin.Node {
 		s.schedule(p)
 	}
@@ -178,7 +178,7 @@ func (s *statuses) AnnounceLeaseTag(region string) {
 }
 
 // RequestFull asks p for a full status in the next round.
-func (s *statuses) RequestFull(p *peer) { s.byPeer.of(p).next.requestFull, s.othersDue = true, true }
+func (s *statuses) RequestFull(p *peer) { s.owe(p).requestFull = true }
 
 // RequestFullNow asks p for a full status in this step, unless a recent request may still be in flight.
 func (s *statuses) RequestFullNow(now clock.Reading, p *peer) {
@@ -207,7 +207,7 @@ func (s *statuses) Receive(now clock.Reading, p *peer, status *Status, measured 
 		// p uses this node as a relay. An occasional answer tells it that the connection works and which
 		// of its writes have arrived.
 		next := s.schedule(p)
-		for _, dot := range p.held.vector.Of(p.ID) {
+		for _, dot := range p.Vector().Of(p.ID) {
 			next.received.Set(dot.Origin, dot.Seq)
 		}
 	}
@@ -233,6 +233,17 @@ func (s *statuses) schedule(p *peer) *nextStatus {
 	return next
 }
 
+// owe is like schedule, but the status waits for the next round. It is omitted if p has been sent
+// another one by then.
+func (s *statuses) owe(p *peer) *nextStatus {
+	exchange := s.byPeer.of(p)
+	if !exchange.owed {
+		exchange.owed = true
+		s.owed = append(s.owed, p)
+	}
+	return &exchange.next
+}
+
 // Send sends the statuses of this step. Consecutive statuses with the same content share one message.
 func (s *statuses) Send(now clock.Reading, facts Facts) {
 	if s.generation != s.peers.Generation() {
@@ -243,11 +254,15 @@ func (s *statuses) Send(now clock.Reading, facts Facts) {
 	}
 	var lastVariant statusVariant
 	var last *Status
+	var report *progress.Report
 	for _, p := range s.queue {
 		exchange := s.byPeer.of(p)
 		if exchange.next.full || exchange.next.regular {
 			if variant := s.variantFor(p, &exchange.next); last == nil || variant != lastVariant {
-				lastVariant, last = variant, s.build(now, facts, variant)
+				if report == nil {
+					report = s.progress.Report()
+				}
+				lastVariant, last = variant, s.build(now, facts, report, variant)
 			}
 			if exchange.next.full && exchange.fullSentAt == 0 {
 				exchange.fullSentAt = now.Mono
@@ -257,11 +272,11 @@ func (s *statuses) Send(now clock.Reading, facts Facts) {
 			s.out.Send(p.ID, s.buildAnswer(now, facts, p, exchange))
 			exchange.answerDue = now.Mono + (answerEvery-1)*s.cfg.StatusInterval
 		}
-		exchange.next = nextStatus{}
+		exchange.next = nextStatus{received: exchange.next.received[:0]}
 	}
 	s.queue = s.queue[:0]
 	if s.roundDue {
-		s.roundDue, s.moved, s.movedBefore = false, nil, s.moved
+		s.roundDue, s.moved, s.movedBefore = false, s.movedBefore[:0], s.moved
 	}
 }
 
@@ -295,15 +310,14 @@ func (s *statuses) scheduleRound(now clock.Reading) {
 			s.schedule(p)
 		}
 	}
-	if !s.othersDue {
-		return
-	}
-	s.othersDue = false
-	for _, p := range s.peers.All() {
-		if exchange := s.byPeer[p]; exchange != nil && (exchange.next.requestFull || exchange.next.unconfirmed > 0) {
+	slices.SortFunc(s.owed, comparePeers)
+	for _, p := range s.owed {
+		exchange := s.byPeer[p]
+		if exchange.owed = false; exchange.next.requestFull || exchange.next.unconfirmed > 0 {
 			s.schedule(p)
 		}
 	}
+	s.owed = s.owed[:0]
 }
 
 // A statusVariant has the fields in which the regular and full statuses of one step can differ.
@@ -328,11 +342,11 @@ func (s *statuses) variantFor(p *peer, next *nextStatus) statusVariant {
 }
 
 // build returns a regular or full status.
-func (s *statuses) build(now clock.Reading, facts Facts, variant statusVariant) *Status {
+func (s *statuses) build(now clock.Reading, facts Facts, report *progress.Report, variant statusVariant) *Status {
 	status := &Status{
 		Full: variant.full, RequestFull: variant.requestFull, Tag: variant.tag, ReceiverClosed: variant.receiverClosed,
 		Applied: s.applied.PastVector().Clone(), Hash: s.Hash(), Facts: facts,
-		Progress: s.progress.Report(), StableVotes: s.progress.Votes(), Wall: now.Wall,
+		Progress: report, StableVotes: s.progress.Votes(), Wall: now.Wall,
 	}
 	if variant.full {
 		status.Vector = s.replica.VersionVector().Clone()

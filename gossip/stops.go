@@ -96,7 +96,7 @@ func (s *stops) DueForRemoval(now clock.Reading, mode mode, epoch uint64, progre
 // candidates returns the stopped members, provided that every member outside removable is connected and
 // has a correct clock.
 func (s *stops) candidates(now clock.Reading, mode mode, progress closedProgress, removable []store.NodeID) []store.NodeID {
-	if !slices.ContainsFunc(s.peers.All(), func(p *peer) bool { return p.stopped }) {
+	if !slices.ContainsFunc(s.peers.Heard(), func(p *peer) bool { return p.stopped }) {
 		return nil // the common case needs no comparison of clocks
 	}
 	var stopped []store.NodeID
@@ -127,7 +127,7 @@ func (s *stops) candidates(now clock.Reading, mode mode, progress closedProgress
 // a snapshot, because it then sends nothing; its writes go into its backup file instead.
 func (s *stops) FetchedAllFrom(id store.NodeID) bool {
 	p := s.peers.Get(id)
-	return p == nil || !p.stopped || p.needsSnapshot || !slices.ContainsFunc(p.held.vector, func(dot store.Dot) bool {
+	return p == nil || !p.stopped || p.needsSnapshot || !slices.ContainsFunc(p.Vector(), func(dot store.Dot) bool {
 		return !s.coverage.Holds(dot.Origin, dot.Seq) && !s.gaps.BlockedByClock(dot.Origin)
 	})
 }

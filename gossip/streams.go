@@ -85,12 +85,11 @@ func (s *streams) Send(mode mode, facts Facts) error {
 	s.anyOpen = false
 	budget := s.cfg.StepBytes
 	s.first = (s.first + 1) % len(peers)
-	for i := range peers {
-		p := peers[(s.first+i)%len(peers)]
+	pulling := s.byPeer.peers()
+	first, _ := slices.BinarySearchFunc(pulling, peers[s.first], comparePeers)
+	for i := range pulling {
+		p := pulling[(first+i)%len(pulling)]
 		open := s.byPeer[p]
-		if open == nil {
-			continue
-		}
 		for open.hasMore(mode.servesEntries()) && open.credit > 0 && budget > 0 {
 			size, err := s.sendNext(p, open, facts)
 			if err != nil {

@@ -52,7 +52,10 @@ func (w *pushWindows) Push(now time.Duration, p *peer, batch *LogBatch) bool {
 // Confirm drops the batches that p is now known to have applied. It reports whether there were any,
 // and when the last of them was sent.
 func (w *pushWindows) Confirm(now time.Duration, p *peer) (sentAt time.Duration, confirmed bool) {
-	window := w.byPeer.of(p)
+	window := w.byPeer[p]
+	if window == nil {
+		return 0, false
+	}
 	window.batches = slices.DeleteFunc(window.batches, func(batch pushedBatch) bool {
 		if p.AppliedThrough(batch.origin) < batch.through {
 			return false

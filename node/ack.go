@@ -114,7 +114,7 @@ func (n *Node) acknowledge() {
 		n.pendingReplies.region = n.sendReplies(n.pendingReplies.region, n.heldByRegion(), AckRegion)
 	}
 	if len(n.pendingReplies.all) > 0 {
-		n.pendingReplies.all = n.sendReplies(n.pendingReplies.all, n.engine.HeldByAll(), AckAll)
+		n.pendingReplies.all = n.sendReplies(n.pendingReplies.all, n.heldByAll(), AckAll)
 	}
 }
 
@@ -152,6 +152,16 @@ func (n *Node) finishWrite(p pendingReply, reached Ack) {
 		n.observe(WriteDowngraded{Ticket: p.reply.Ticket, Version: p.reply.Version})
 	}
 	n.reply(p.reply)
+}
+
+// heldByAll returns the sequence number up to which all members have synced
+// this node's writes, or 0 if that is too low for any pending reply.
+func (n *Node) heldByAll() uint64 {
+	oldest := n.own.seq
+	for i := range n.pendingReplies.all {
+		oldest = min(oldest, n.pendingReplies.all[i].reply.Seq)
+	}
+	return n.engine.HeldByAll(oldest)
 }
 
 // heldByRegion returns the sequence number up to which the region has synced

@@ -36,7 +36,10 @@ type keyConflicts struct {
 // if no event has been returned for this pair of versions yet.
 func (c *conflicts) record(loser, winner *store.Entry) (UpdateLost, bool) {
 	saw, sure := winner.Saw(loser.Version)
-	if _, old := c.pairs[versionPair{loser.Version, winner.Version}]; saw || old {
+	if saw {
+		return UpdateLost{}, false
+	}
+	if _, old := c.pairs[versionPair{loser.Version, winner.Version}]; old {
 		return UpdateLost{}, false
 	}
 	return c.add(loser, winner, sure), true

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"hearsay/clock"
@@ -126,7 +127,7 @@ func (n *Node) saveState() {
 // end of its Epoch field.
 type epochText struct {
 	cluster, number uint64
-	text            string
+	text            []byte // nil until the epoch is saved again; shares memory with the saved state
 }
 
 // saveHardState is like saveMeta for the membership state h, but reuses the
@@ -134,15 +135,20 @@ type epochText struct {
 // saved for every vote and every response to a quorum check, and nearly all of
 // its bytes are the epoch's list of members.
 func (n *Node) saveHardState(h membership.HardState) {
-	if n.savedEpoch.text == "" || n.savedEpoch.cluster != h.Epoch.Cluster || n.savedEpoch.number != h.Epoch.Number {
-		n.savedEpoch = epochText{h.Epoch.Cluster, h.Epoch.Number, `{"Epoch":` + string(n.encodeMeta(metaMembership, h.Epoch)) + ","}
+	epoch, repeated := n.savedEpoch.text, n.savedEpoch.cluster == h.Epoch.Cluster && n.savedEpoch.number == h.Epoch.Number
+	if epoch == nil || !repeated {
+		epoch = slices.Concat([]byte(`{"Epoch":`), n.encodeMeta(metaMembership, h.Epoch), []byte(","))
 	}
 	rest := n.encodeMeta(metaMembership, struct {
 		membership.HardState
 		Epoch any `json:",omitempty"` // shadows HardState.Epoch, to omit it
 	}{HardState: h})
-	text := append(make([]byte, 0, len(n.savedEpoch.text)+len(rest)), n.savedEpoch.text...)
-	n.putMeta(metaMembership, append(text, bytes.TrimPrefix(rest, []byte("{"))...))
+	text := slices.Concat(epoch, bytes.TrimPrefix(rest, []byte("{")))
+	n.savedEpoch = epochText{cluster: h.Epoch.Cluster, number: h.Epoch.Number}
+	if repeated { // most nodes save each epoch only once
+		n.savedEpoch.text = text[:len(epoch)]
+	}
+	n.putMeta(metaMembership, text)
 }
 
 // adoptEpoch updates the node's membership state from e. It also advances the

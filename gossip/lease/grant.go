@@ -27,7 +27,7 @@ func (g *Group) requestLease() {
 		}
 	}
 	g.nextRequest = g.now.Mono + g.cfg.Retry
-	if holders := &g.hardState.Holders; g.lease.Valid(g.now) || len(holders.Nodes) == g.cfg.MaxNodes && !holders.Has(g.self) { // the set is full
+	if g.lease.Valid(g.now) || len(g.hardState.Holders.Nodes) == g.cfg.MaxNodes && !g.isHolder { // the set is full
 		g.nextRequest = g.now.Mono + g.cfg.Renew
 	}
 }
@@ -115,10 +115,10 @@ func (g *Group) requestedAt(round uint64) (requestedAt clock.Reading, known bool
 // with the grantor's version vector, and counts only once this node has all of those writes.
 func (g *Group) updateLease(covers func(store.VersionVector) bool) {
 	g.lease = Lease{}
-	if !g.hardState.Holders.Has(g.self) {
+	if !g.isHolder {
 		return
 	}
-	requests := make([]time.Duration, 0, len(g.grantors))
+	requests := make([]time.Duration, 0, usualGrantors)
 	for _, p := range g.grantors {
 		granted := &p.grant
 		if !granted.received {

@@ -1,7 +1,6 @@
 package lease
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -24,8 +23,10 @@ type Group struct {
 
 	hardState HardState
 	dirty     bool // hardState has changed since the last Save
+	isHolder  bool // the holder set in hardState includes this node
 
 	peers        []*peer // sorted by ID, including this node
+	byID         map[store.NodeID]*peer
 	own          *peer   // this node, or nil if it is not in the group
 	grantors     []*peer // sorted by id
 	grantorEpoch uint64
@@ -83,7 +84,7 @@ const (
 func New(self store.NodeID, cfg Config, hardState HardState, now clock.Reading, rand func(purpose string, a, b uint64) uint64) *Group {
 	g := &Group{self: self, cfg: cfg, rand: rand, hardState: hardState, now: now, nextRequest: now.Mono, nextCheck: now.Mono}
 	g.firstRound = rand("view life", uint64(now.Wall), uint64(now.Mono)) >> 1 // so that it never overflows
-	g.round = g.firstRound
+	g.round, g.isHolder = g.firstRound, hardState.Holders.Has(self)
 	if hardState.Granted.Number > 0 {
 		g.grantsFrom = now.Mono + cfg.Lease + cfg.Slack
 	}
@@ -97,10 +98,11 @@ func (g *Group) Configure(grantorEpoch uint64, nodes, grantors []store.NodeID) {
 	g.peers, g.grantors, g.grantorEpoch = nil, nil, grantorEpoch
 	ids := slices.Concat(nodes, grantors)
 	slices.Sort(ids)
+	byID := make(map[store.NodeID]*peer, len(ids))
 	for _, id := range slices.Compact(ids) {
-		p := &peer{id: id, lastRequest: longAgo, lastReply: longAgo}
-		if j, known := findPeer(old, id); known {
-			p = old[j]
+		p := g.peer(id)
+		if p == nil {
+			p = &peer{id: id, lastRequest: longAgo, lastReply: longAgo}
 		}
 		if grantorsChanged {
 			// The vector that came with the old grant may lack writes that were acknowledged under the
@@ -108,12 +110,12 @@ func (g *Group) Configure(grantorEpoch uint64, nodes, grantors []store.NodeID) {
 			p.grant = grant{}
 		}
 		p.inRegion, p.grantor = slices.Contains(nodes, id), slices.Contains(grantors, id)
-		g.peers = append(g.peers, p)
+		g.peers, byID[id] = append(g.peers, p), p
 		if p.grantor {
 			g.grantors = append(g.grantors, p)
 		}
 	}
-	g.own = g.peer(g.self)
+	g.byID, g.own = byID, byID[g.self]
 	for _, p := range old {
 		if g.peer(p.id) == nil {
 			g.grantsFrom = max(g.grantsFrom, p.grantedUntil) // it may still hold a lease
@@ -125,16 +127,7 @@ func (g *Group) Configure(grantorEpoch uint64, nodes, grantors []store.NodeID) {
 	g.nextRequest, g.nextCheck = g.now.Mono, g.now.Mono
 }
 
-func findPeer(peers []*peer, id store.NodeID) (int, bool) {
-	return slices.BinarySearchFunc(peers, id, func(p *peer, id store.NodeID) int { return cmp.Compare(p.id, id) })
-}
-
-func (g *Group) peer(id store.NodeID) *peer {
-	if i, has := findPeer(g.peers, id); has {
-		return g.peers[i]
-	}
-	return nil
-}
+func (g *Group) peer(id store.NodeID) *peer { return g.byID[id] }
 
 // alone reports whether this node is both the whole region and its only grantor.
 func (g *Group) alone() bool { return len(g.peers) == 1 && g.own != nil }
@@ -190,6 +183,7 @@ func (g *Group) adoptHolders(next HolderSet) {
 	g.hardState.Holders = next
 	g.dirty = true
 	g.lease = Lease{}
+	g.isHolder = next.Has(g.self)
 	for _, p := range g.peers {
 		p.grant = grant{}
 	}

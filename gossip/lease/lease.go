@@ -154,6 +154,14 @@ type Message struct {
 	Known  bool
 }
 
+// Equal reports whether m and other have the same contents.
+func (m *Message) Equal(other *Message) bool {
+	return m.Step == other.Step && m.Round == other.Round && m.GrantorEpoch == other.GrantorEpoch &&
+		m.Granted == other.Granted && m.Known == other.Known &&
+		m.Holders.ID == other.Holders.ID && slices.Equal(m.Holders.Nodes, other.Holders.Nodes) &&
+		slices.Equal(m.Unreachable, other.Unreachable) && slices.Equal(m.Vector, other.Vector)
+}
+
 // An Envelope is a message with its destination.
 type Envelope struct {
 	To      store.NodeID

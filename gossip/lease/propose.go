@@ -12,7 +12,7 @@ import (
 // stays the same for Config.Settle, it proposes the new set. Only grantors that belong to the region
 // make such proposals. A stopping node only proposes to leave itself out.
 func (g *Group) checkHolders() {
-	if holders := &g.hardState.Holders; g.stopping && g.own != nil && holders.Has(g.self) && len(holders.Nodes) > 1 {
+	if holders := &g.hardState.Holders; g.stopping && g.own != nil && g.isHolder && len(holders.Nodes) > 1 {
 		g.propose(slices.DeleteFunc(slices.Clone(holders.Nodes), func(id store.NodeID) bool { return id == g.self }))
 	}
 	g.nextCheck = never

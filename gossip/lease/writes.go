@@ -80,7 +80,7 @@ func (g *Group) updateConfirmed() {
 			low = min(low, g.ackedBy(id))
 		}
 	}
-	tagged := make([]uint64, 0, len(g.grantors))
+	tagged := make([]uint64, 0, usualGrantors)
 	for _, p := range g.grantors {
 		switch {
 		case p == g.own && g.hardState.Granted == holders.ID:
@@ -106,6 +106,10 @@ func (g *Group) ackedBy(id store.NodeID) uint64 {
 func (g *Group) Confirmed() store.Dot {
 	return store.Dot{Origin: g.lastWrite.Origin, Seq: g.confirmed}
 }
+
+// usualGrantors is the capacity of lists that have an element for each grantor. A constant capacity
+// keeps them on the stack.
+const usualGrantors = 8
 
 // nthGreatest sorts list and returns its n-th greatest value, if any.
 func nthGreatest[T cmp.Ordered](list []T, n int) (T, bool) {
