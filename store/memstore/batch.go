@@ -21,13 +21,20 @@ type batch struct {
 	changes []func(*Store)
 }
 
+// usualChanges is enough for a batch that applies one write.
+const usualChanges = 4
+
 // change schedules f to run when the batch commits.
 func (b *batch) change(f func(*Store)) error {
 	err := b.usable()
-	if err == nil {
-		b.changes = append(b.changes, f)
+	if err != nil {
+		return err
 	}
-	return err
+	if b.changes == nil {
+		b.changes = make([]func(*Store), 0, usualChanges)
+	}
+	b.changes = append(b.changes, f)
+	return nil
 }
 
 func (b *batch) Get(key store.Key) (*store.Entry, error) {
@@ -37,7 +44,7 @@ func (b *batch) Get(key store.Key) (*store.Entry, error) {
 	e, ok := b.entries[key]
 	switch {
 	case !ok:
-		return b.store.get(key)
+		return b.store.Get(key)
 	case e == nil:
 		return nil, store.ErrNotFound
 	}
@@ -55,10 +62,14 @@ func (b *batch) Remove(key store.Key) error { return b.set(key, nil) }
 
 func (b *batch) set(key store.Key, e *store.Entry) error {
 	err := b.change(func(s *Store) { s.set(key, e) })
-	if err == nil {
-		b.entries[key] = e
+	if err != nil {
+		return err
 	}
-	return err
+	if b.entries == nil {
+		b.entries = map[store.Key]*store.Entry{}
+	}
+	b.entries[key] = e
+	return nil
 }
 
 func (b *batch) Release(u store.Upload) error { return b.change(func(s *Store) { s.keep(u, false) }) }
@@ -107,7 +118,8 @@ func (b *batch) Collect(stable clock.Timestamp, limit int) (removed []*store.Ent
 	if err := b.usable(); err != nil {
 		return nil, false, err
 	}
-	b.store.gcIndex.Scan(func(e *store.Entry) bool {
+	b.store.gcIndex.Scan(func(at item) bool {
+		e := at.entry
 		if !e.CanCollect(stable) {
 			return false
 		}

@@ -31,7 +31,7 @@ func (s *Store) Crash() {
 func (s *Store) Copy() store.Store {
 	c := &Store{
 		snapshot: snapshot{s.entries.IsoCopy()}, gcIndex: s.gcIndex.IsoCopy(), vector: s.vector.Clone(), trimmed: s.trimmed.Clone(),
-		digest: slices.Clone(s.digest), newest: s.newest, metas: maps.Clone(s.metas), kept: maps.Clone(s.kept),
+		digest: s.digest.clone(), newest: s.newest, metas: maps.Clone(s.metas), kept: maps.Clone(s.kept),
 		logs: map[store.Origin]*log{}, staged: map[store.Upload]*staged{}, undo: s.undo,
 	}
 	for _, o := range slices.SortedFunc(maps.Keys(s.logs), store.Origin.Compare) {
@@ -64,11 +64,9 @@ func (s *Store) BitRot(key store.Key, e *store.Entry) { s.replace(key, e) }
 // function takes the store as an argument, because Copy also runs it on copies of s.
 
 func (s *Store) startUndo() {
-	s.savedLogs = map[store.Origin]bool{}
-	entries, gcIndex, newest := s.entries.IsoCopy(), s.gcIndex.IsoCopy(), s.newest
-	s.undo = []func(*Store){func(s *Store) {
-		s.entries, s.gcIndex, s.newest = entries.IsoCopy(), gcIndex.IsoCopy(), newest
-	}}
+	newest := s.newest
+	s.undo = append(make([]func(*Store), 0, 2*usualChanges), func(s *Store) { s.newest = newest })
+	s.savedLogs = s.savedLogs[:0]
 }
 
 func (s *Store) save(undo func(*Store)) {
@@ -78,10 +76,10 @@ func (s *Store) save(undo func(*Store)) {
 }
 
 func (s *Store) saveLog(o store.Origin) {
-	if s.undo == nil || s.savedLogs[o] {
+	if s.undo == nil || slices.Contains(s.savedLogs, o) {
 		return
 	}
-	s.savedLogs[o] = true
+	s.savedLogs = append(s.savedLogs, o)
 	old := s.log(o).copy()
 	s.save(func(s *Store) { s.logs[o] = old.copy() })
 }
@@ -99,15 +97,15 @@ func (s *Store) setTrimmed(o store.Origin, seq uint64) {
 }
 
 func (s *Store) setBucket(i int, c store.Bucket) {
-	old := s.digest[i]
-	s.save(func(s *Store) { s.digest[i] = old })
-	s.digest[i] = c
+	old := s.digest.get(i)
+	s.save(func(s *Store) { s.digest.set(i, old) })
+	s.digest.set(i, c)
 }
 
 func (s *Store) setMeta(name string, value []byte) {
 	old := s.metas[name]
 	s.save(func(s *Store) { s.metas[name] = old })
-	s.metas[name] = value
+	s.metas[name] = s.shared.intern(name, value)
 }
 
 func (s *Store) keep(u store.Upload, kept bool) {
@@ -123,25 +121,35 @@ func (s *Store) keep(u store.Upload, kept bool) {
 // set stores e under key, or removes the key if e is nil, and updates the digest.
 func (s *Store) set(key store.Key, e *store.Entry) {
 	i := key.Bucket()
-	c := s.digest[i]
+	c := s.digest.get(i)
 	c.Replace(s.replace(key, e), e)
 	s.setBucket(i, c)
 }
 
-func (s *Store) replace(key store.Key, e *store.Entry) (old *store.Entry) {
+func (s *Store) replace(key store.Key, e *store.Entry) *store.Entry {
+	s.frozen = nil
+	var replaced item
 	if e == nil {
-		old, _ = s.entries.Delete(&store.Entry{Key: key})
+		replaced, _ = s.entries.Delete(item{key: new(key)})
 	} else {
-		old, _ = s.entries.Set(e)
+		replaced, _ = s.entries.Set(itemOf(e))
 		s.newest = clock.Later(s.newest, e.Version.Timestamp)
 	}
-	if old != nil {
-		s.gcIndex.Delete(old)
+	old := replaced.entry
+	s.save(func(s *Store) { s.replace(key, old) })
+	if hasGCTimestamp(old) {
+		s.gcIndex.Delete(replaced)
 	}
-	if e != nil {
-		if _, ok := e.GCTimestamp(); ok {
-			s.gcIndex.Set(e)
-		}
+	if hasGCTimestamp(e) {
+		s.gcIndex.Set(itemOf(e))
 	}
 	return old
+}
+
+func hasGCTimestamp(e *store.Entry) bool {
+	if e == nil {
+		return false
+	}
+	_, ok := e.GCTimestamp()
+	return ok
 }

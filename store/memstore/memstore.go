@@ -6,6 +6,7 @@
 package memstore
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"maps"
@@ -19,23 +20,24 @@ import (
 // share them.
 type Store struct {
 	snapshot       // the current entries
+	frozen   *tree // the copy of the entries that snapshots share; nil if the entries have changed since
 	gcIndex  *tree // the entries that have a GC timestamp, in that order
 	logs     map[store.Origin]*log
 	vector   store.VersionVector
 	trimmed  store.VersionVector
-	digest   []store.Bucket
+	digest   digest
 	newest   clock.Timestamp
 	metas    map[string][]byte
+	shared   Shared // nil if the store shares nothing
 	staged   map[store.Upload]*staged
 	kept     map[store.Upload]bool
 
 	// undo holds the functions that restore the state of the last synced commit when they are run
 	// in reverse order. It is nil if all commits are synced.
 	undo      []func(*Store)
-	savedLogs map[store.Origin]bool // the logs for which undo already has a copy
+	savedLogs []store.Origin // the logs for which undo already has a copy
 	failing   failing
-	crashes   int         // counts crashes, each of which invalidates the open batches
-	seek      store.Entry // reused by get, to avoid an allocation
+	crashes   int // counts crashes, each of which invalidates the open batches
 }
 
 var _ store.Store = (*Store)(nil)
@@ -43,10 +45,33 @@ var _ store.Store = (*Store)(nil)
 // New returns an empty store.
 func New() *Store {
 	return &Store{
-		snapshot: snapshot{newTree(byKey)}, gcIndex: newTree(byGCTimestamp), digest: make([]store.Bucket, store.Buckets),
+		snapshot: snapshot{newTree(byKey)}, gcIndex: newTree(byGCTimestamp),
 		logs: map[store.Origin]*log{}, metas: map[string][]byte{},
 		staged: map[store.Upload]*staged{}, kept: map[store.Upload]bool{},
 	}
+}
+
+// A Shared lets several stores keep a single copy of equal values of Batch.SetMeta. In a simulation,
+// every node saves the same list of members. For each name, it has the last value that any store saved.
+// The stores must all be used by the same goroutine.
+type Shared map[string][]byte
+
+// New returns an empty store that shares values with the other stores of s.
+func (s Shared) New() *Store {
+	st := New()
+	st.shared = s
+	return st
+}
+
+// intern returns value, or an equal slice that another store already has.
+func (s Shared) intern(name string, value []byte) []byte {
+	if last := s[name]; len(value) > 0 && bytes.Equal(last, value) {
+		return last
+	}
+	if s != nil {
+		s[name] = value
+	}
+	return value
 }
 
 // Rows implements store.Store.
@@ -102,7 +127,7 @@ func (s *Store) Newest() (clock.Timestamp, error) { return s.newest, s.usable() 
 func (s *Store) Meta(name string) ([]byte, error) { return s.metas[name], s.usable() }
 
 // Digest implements store.Store.
-func (s *Store) Digest() ([]store.Bucket, error) { return s.digest, s.usable() }
+func (s *Store) Digest() ([]store.Bucket, error) { return s.digest.all(), s.usable() }
 
 // Bucket implements store.Store. It scans every entry.
 func (s *Store) Bucket(i int) ([]*store.Entry, error) {
@@ -110,9 +135,9 @@ func (s *Store) Bucket(i int) ([]*store.Entry, error) {
 		return nil, err
 	}
 	var found []*store.Entry
-	s.entries.Scan(func(e *store.Entry) bool {
-		if e.Key.Bucket() == i {
-			found = append(found, e)
+	s.entries.Scan(func(at item) bool {
+		if at.key.Bucket() == i {
+			found = append(found, at.entry)
 		}
 		return true
 	})
@@ -122,7 +147,7 @@ func (s *Store) Bucket(i int) ([]*store.Entry, error) {
 
 // NewBatch implements store.Store.
 func (s *Store) NewBatch() store.Batch {
-	return &batch{store: s, crashes: s.crashes, entries: map[store.Key]*store.Entry{}}
+	return &batch{store: s, crashes: s.crashes}
 }
 
 // Snapshot implements store.Store. It takes constant time, because the tree is copy-on-write.
@@ -130,7 +155,10 @@ func (s *Store) Snapshot() (store.Snapshot, error) {
 	if err := s.usable(); err != nil {
 		return nil, err
 	}
-	return &snapshot{s.entries.IsoCopy()}, nil
+	if s.frozen == nil {
+		s.frozen = s.entries.IsoCopy()
+	}
+	return &snapshot{s.frozen}, nil
 }
 
 // Close implements store.Store and frees the memory. To simulate a restart,
@@ -139,11 +167,6 @@ func (s *Store) Close() error {
 	err := s.usable()
 	*s = Store{}
 	return err
-}
-
-func (s *Store) get(key store.Key) (*store.Entry, error) {
-	s.seek.Key = key
-	return get(s.entries, &s.seek)
 }
 
 func (s *Store) log(origin store.Origin) *log {

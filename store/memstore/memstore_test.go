@@ -1,6 +1,7 @@
 package memstore_test
 
 import (
+	"errors"
 	"testing"
 
 	"hearsay/store"
@@ -27,4 +28,24 @@ func TestCopy(t *testing.T) {
 			return s
 		}
 	})
+}
+
+func TestSharedStoresKeepOneCopyOfEqualMetas(t *testing.T) {
+	shared := memstore.Shared{}
+	var saved [][]byte
+	for _, value := range []string{"same", "same", "other"} {
+		s := shared.New()
+		b := s.NewBatch()
+		if err := errors.Join(b.SetMeta("name", []byte(value)), b.Commit(true), b.Close()); err != nil {
+			t.Fatal(err)
+		}
+		got, err := s.Meta("name")
+		if err != nil || string(got) != value {
+			t.Fatalf("Meta = %q, %v, want %q", got, err, value)
+		}
+		saved = append(saved, got)
+	}
+	if &saved[0][0] != &saved[1][0] {
+		t.Error("two stores have their own copies of an equal value")
+	}
 }

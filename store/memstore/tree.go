@@ -1,35 +1,40 @@
 package memstore
 
 import (
-	"cmp"
-
 	"github.com/tidwall/btree"
 
 	"hearsay/store"
 )
 
 // A tree is a copy-on-write B-tree of entries.
-type tree = btree.BTreeG[*store.Entry]
+type tree = btree.BTreeG[item]
 
-func newTree(compare func(a, b *store.Entry) int) *tree {
-	less := func(a, b *store.Entry) bool { return compare(a, b) < 0 }
-	return btree.NewBTreeGOptions(less, btree.Options{NoLocks: true})
+// An item is an entry in a tree. The key has a pointer of its own, so that a search needs to allocate
+// only a key instead of a whole entry.
+type item struct {
+	key   *store.Key
+	entry *store.Entry // nil in the argument of a search by key
 }
 
-func byKey(a, b *store.Entry) int { return a.Key.Compare(b.Key) }
+func itemOf(e *store.Entry) item { return item{&e.Key, e} }
 
-func byGCTimestamp(a, b *store.Entry) int {
-	s, _ := a.GCTimestamp()
-	t, _ := b.GCTimestamp()
-	return cmp.Or(s.Compare(t), byKey(a, b))
+// degree keeps the nodes of a tree small, because the first write after each snapshot copies the nodes
+// on its path.
+const degree = 8
+
+func newTree(less func(a, b item) bool) *tree {
+	return btree.NewBTreeGOptions(less, btree.Options{Degree: degree, NoLocks: true})
 }
 
-func get(t *tree, seek *store.Entry) (*store.Entry, error) {
-	e, ok := t.Get(seek)
-	if !ok {
-		return nil, store.ErrNotFound
+func byKey(a, b item) bool { return a.key.Compare(*b.key) < 0 }
+
+func byGCTimestamp(a, b item) bool {
+	s, _ := a.entry.GCTimestamp()
+	t, _ := b.entry.GCTimestamp()
+	if s != t {
+		return s.Compare(t) < 0
 	}
-	return e, nil
+	return byKey(a, b)
 }
 
 type snapshot struct{ entries *tree } // nil once closed
@@ -46,7 +51,11 @@ func (s *snapshot) Get(key store.Key) (*store.Entry, error) {
 	if err := s.usable(); err != nil {
 		return nil, err
 	}
-	return get(s.entries, &store.Entry{Key: key})
+	found, ok := s.entries.Get(item{key: &key})
+	if !ok {
+		return nil, store.ErrNotFound
+	}
+	return found.entry, nil
 }
 
 // Scan implements store.Reader.
@@ -55,11 +64,11 @@ func (s *snapshot) Scan(start, end store.Key, limit int) ([]*store.Entry, error)
 		return nil, err
 	}
 	var found []*store.Entry
-	s.entries.Ascend(&store.Entry{Key: start}, func(e *store.Entry) bool {
-		if end != (store.Key{}) && e.Key.Compare(end) >= 0 {
+	s.entries.Ascend(item{key: &start}, func(at item) bool {
+		if end != (store.Key{}) && at.key.Compare(end) >= 0 {
 			return false
 		}
-		found = append(found, e)
+		found = append(found, at.entry)
 		return len(found) < limit
 	})
 	return found, nil
