@@ -38,7 +38,19 @@ func (c *checker) originLog(origin store.Origin) *originLog {
 
 // findWrite returns write seq of origin, or nil if the origin never made such a write durable.
 func (c *checker) findWrite(origin store.Origin, seq uint64) *write {
-	log := c.originLogs[origin]
+	return c.originLogs[origin].find(seq)
+}
+
+// findSynced is like findWrite, but also returns nil if the origin has not synced the write.
+func (c *checker) findSynced(origin store.Origin, seq uint64) *write {
+	if log := c.originLogs[origin]; log != nil && seq <= log.synced {
+		return log.find(seq)
+	}
+	return nil
+}
+
+// find returns write seq, or nil if there is none. The log may be nil.
+func (log *originLog) find(seq uint64) *write {
 	if log == nil || seq == 0 || seq > uint64(len(log.writes)) {
 		return nil
 	}
@@ -92,6 +104,11 @@ func (c *checker) keyHistory(key store.Key) *keyHistory {
 
 func (h *keyHistory) find(v store.Version) (int, bool) {
 	return slices.BinarySearchFunc(h.versions, v, func(w writeID, v store.Version) int { return w.Compare(v) })
+}
+
+// after returns the index of the first version that is greater than v.
+func (h *keyHistory) after(v store.Version) int {
+	return sort.Search(len(h.versions), func(i int) bool { return h.versions[i].Compare(v) > 0 })
 }
 
 func (h *keyHistory) insert(w writeID) {

@@ -161,14 +161,15 @@ func (c *checker) learnBefore(m sim.Machine, w *sim.ClientWrite) {
 // the given ticket. Tickets number a machine's requests in order.
 func (c *checker) learn(m sim.Machine, before node.Ticket) {
 	conflicts := &c.state[m.Index()].conflicts
-	for len(conflicts.received) > 0 && conflicts.received[0].after < before {
-		e := conflicts.received[0].entry
-		conflicts.received = conflicts.received[1:]
+	learned := 0
+	for ; learned < len(conflicts.received) && conflicts.received[learned].after < before; learned++ {
+		e := conflicts.received[learned].entry
 		h := c.keyHistory(e.Key)
 		known := conflicts.context(h)
 		known.possible = known.possible.merge(c.contexts[e.Version].possible)
 		conflicts.touched = append(conflicts.touched, h)
 	}
+	conflicts.received = slices.Delete(conflicts.received, 0, learned)
 }
 
 // noteContext records which writes to key m had seen when it created version v. The argument vector
@@ -194,9 +195,10 @@ func (c *checker) noteContext(m sim.Machine, key store.Key, v, hidden store.Vers
 // write.
 func (c *checker) updateLost(m sim.Machine, e node.UpdateLost) {
 	conflicts := &c.state[m.Index()].conflicts
-	if k := c.contexts[e.Loser]; !k.lost {
-		k.lost = true
-		c.contexts[e.Loser] = k
+	loser, winner := c.contexts[e.Loser], c.contexts[e.Winner]
+	if !loser.lost {
+		loser.lost = true
+		c.contexts[e.Loser] = loser
 		c.stats.LostUpdates++
 	}
 	conflicts.lost[e.Loser] = true
@@ -204,7 +206,7 @@ func (c *checker) updateLost(m sim.Machine, e node.UpdateLost) {
 	if e.Loser.Compare(e.Winner) >= 0 {
 		c.violated(sim.LostUpdatesReported, m, "reports that %v lost to %v, which is not newer", e.Loser, e.Winner)
 	}
-	if !e.Uncertain && e.Loser != c.contexts[e.Winner].hidden && uint64(c.contexts[e.Winner].certain.at(c.originNumber(e.Loser.Origin))) >= c.contexts[e.Loser].seq {
+	if !e.Uncertain && e.Loser != winner.hidden && uint64(winner.certain.at(c.originNumber(e.Loser.Origin))) >= loser.seq {
 		c.violated(sim.LostUpdatesReported, m, "reports that %v of %v lost to %v, although the winner's origin knew it", e.Loser, e.Key, e.Winner)
 	}
 }
@@ -217,7 +219,7 @@ func (c *checker) checkLostUpdates(m sim.Machine) {
 		known := conflicts.context(c.keyHistory(e.Key))
 		known.certain = known.certain.merge(c.contexts[e.Loser].shown)
 	}
-	conflicts.fresh = nil
+	conflicts.fresh = conflicts.fresh[:0]
 	for _, h := range conflicts.touched {
 		now := shows(m, h.key)
 		if now == nil {
@@ -226,6 +228,9 @@ func (c *checker) checkLostUpdates(m sim.Machine) {
 		c.checkResurrection(m, now)
 		known := conflicts.context(h)
 		old := known.held
+		if old == now {
+			continue // the entry has already been accounted for
+		}
 		known.held, known.certain = now, known.certain.merge(c.contexts[now.Version].shown)
 		if old != nil && old.Version != now.Version && !conflicts.lost[old.Version] && c.isLostUpdate(m, old, now) && !c.unawareOfRemoval(m, old) {
 			c.violated(sim.LostUpdatesReported, m, "replaces %s with the concurrent write %s, but does not report a lost update", describe(old), describe(now))
@@ -240,10 +245,12 @@ func (c *checker) isLostUpdate(m sim.Machine, old, now *store.Entry) bool {
 	if old.Version.Timestamp.Compare(c.timeline.stable) <= 0 {
 		return false // every member had it, so causal contexts need not list it
 	}
-	origin := c.originNumber(old.Version.Origin)
-	for _, n := range c.keyHistory(old.Key).versions {
-		between := n.Version.Compare(old.Version) > 0 && n.Version.Compare(now.Version) <= 0
-		if between && uint64(c.contexts[n.Version].possible.at(origin)) >= old.Seq {
+	origin, h := c.originNumber(old.Version.Origin), c.keyHistory(old.Key)
+	for _, n := range h.versions[h.after(old.Version):] {
+		if n.Version.Compare(now.Version) > 0 {
+			break
+		}
+		if uint64(c.contexts[n.Version].possible.at(origin)) >= old.Seq {
 			return false
 		}
 	}

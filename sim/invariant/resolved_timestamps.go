@@ -22,12 +22,15 @@ func (c *checker) checkResolved(m sim.Machine) {
 		c.violated(sim.UniqueWrites, m, "resolved timestamp went back from %v to %v", state.resolved, resolved)
 		return
 	}
+	if resolved == state.resolved {
+		return
+	}
 	for _, w := range c.timeline.writes[c.timeline.after(state.resolved):c.timeline.after(resolved)] {
 		if !c.coveredBy(m, w.Origin, w.seq) {
 			c.violated(sim.ResolvedTimestamps, m, "has resolved %v, but does not cover write %d of %v at %v", resolved, w.seq, w.Origin, w.Timestamp)
 		}
 	}
-	if resolved != state.resolved && !state.resolved.IsZero() {
+	if !state.resolved.IsZero() {
 		c.stats.ResolvedLag.Add(max(c.cluster.Now()-time.Duration(state.resolved.Wall-sim.RunStart), 0))
 	}
 	state.resolved = resolved

@@ -44,8 +44,8 @@ func (c *checker) batchReceived(m sim.Machine, b *gossip.LogBatch) {
 		if c.epoch.IsDiscarded(b.Origin, seq) {
 			continue
 		}
-		known := c.findWrite(b.Origin, seq)
-		if known == nil || !c.isSynced(b.Origin, seq) || known.key.key != e.Key || known.timestamp != row.Timestamp {
+		known := c.findSynced(b.Origin, seq)
+		if known == nil || known.key.key != e.Key || known.timestamp != row.Timestamp {
 			c.violated(sim.UniqueWrites, m, "receives a row for write %d of %v to %v at %v, which does not match a write that its origin has synced", seq, b.Origin, e.Key, row.Timestamp)
 		}
 		if e.Version.Compare(store.Version{Timestamp: row.Timestamp, Origin: b.Origin}) < 0 {
@@ -57,8 +57,8 @@ func (c *checker) batchReceived(m sim.Machine, b *gossip.LogBatch) {
 // entriesReceived checks the entries of a batch or a snapshot page that m received.
 func (c *checker) entriesReceived(m sim.Machine, entries []*store.Entry) {
 	for _, e := range entries {
-		known := c.findWrite(e.Version.Origin, e.Seq)
-		if known == nil || !c.isSynced(e.Version.Origin, e.Seq) {
+		known := c.findSynced(e.Version.Origin, e.Seq)
+		if known == nil {
 			c.violated(sim.Durability, m, "receives %s, which is not durable at its origin", describe(e))
 			return
 		}
