@@ -236,5 +236,5 @@ func (w *World) clientRequest(m *machine, ordinal uint64) {
 		w.read(m, op)
 		return
 	}
-	w.deliver(m, input{kind: sim.ClientRequest, op: op})
+	w.deliver(m, input{kind: sim.ClientRequest, op: new(op)})
 }

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"testing"
 	"time"
 
@@ -81,12 +82,12 @@ func TestQueueOrder(t *testing.T) {
 	last := q.pop()
 	for range 999 {
 		h := q.pop()
-		if !(eventHeap{&last, &h}).Less(0, 1) {
+		if cmp.Or(cmp.Compare(last.at, h.at), cmp.Compare(last.tiebreak, h.tiebreak), cmp.Compare(last.order, h.order)) >= 0 {
 			t.Fatalf("%v/%d/%d came before %v/%d/%d", last.at, last.tiebreak, last.order, h.at, h.tiebreak, h.order)
 		}
 		last = h
 	}
-	if len(q.events) != 0 {
-		t.Errorf("%d events are left, want 0", len(q.events))
+	if len(q.heap) != 0 {
+		t.Errorf("%d events are left, want 0", len(q.heap))
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/sim"
-	"hearsay/store/memstore"
 )
 
 func (cfg *config) regionOf(machine int) int { return cfg.Topology.Home[machine] }
@@ -53,11 +52,11 @@ func (cfg *config) remainingFaults(plan []sim.Fault) []sim.Fault {
 	return left
 }
 
-func (cfg *config) newDisk() sim.Disk {
-	if cfg.Disk != nil {
-		return cfg.Disk()
+func (w *World) emptyDisk() sim.Disk {
+	if w.cfg.Disk != nil {
+		return w.cfg.Disk()
 	}
-	return memstore.New()
+	return w.memstores.New()
 }
 
 // batchConfig makes log batches and snapshot pages small in half of the seeds, so that a node that

@@ -19,7 +19,7 @@ type input struct {
 	other  int
 	others []int        // the machines that a ForgetRequest names
 	from   store.NodeID // the sender of the message
-	op     operation
+	op     *operation   // the write of a ClientRequest
 
 	verified bool // for a PeerUp: the node has checked that the peer's disk is not outdated or a copy
 
@@ -78,9 +78,21 @@ func (b *inbox) take(apply func(*input)) (taken int) {
 		bytes += b.inputs[taken].size()
 		apply(&b.inputs[taken])
 	}
-	b.inputs = slices.Delete(b.inputs, 0, taken)
+	if b.inputs = slices.Delete(b.inputs, 0, taken); len(b.inputs) == 0 {
+		b.inputs = emptied(b.inputs)
+	}
 	b.bytes -= bytes
 	return taken
+}
+
+// emptied returns an empty list of inputs. It reuses the memory of list unless that has grown in a
+// burst, as when a node meets a thousand peers.
+func emptied[T any](list []T) []T {
+	if cap(list) > maxStepInputs {
+		return nil
+	}
+	clear(list)
+	return list[:0]
 }
 
 func (b *inbox) len() int { return len(b.inputs) }

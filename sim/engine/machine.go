@@ -46,9 +46,9 @@ type machine struct {
 
 // A step is a batch of inputs that a node processes together.
 type step struct {
-	inputs            []node.Input
-	open              bool // the disk has not committed it yet
-	syncedWhilePaused bool // the disk finished while the machine was paused
+	inputs            []node.Input // empty except during startStep
+	open              bool         // the disk has not committed it yet
+	syncedWhilePaused bool         // the disk finished while the machine was paused
 }
 
 func (m *machine) running() bool { return m.node != nil && m.faults.pauses == 0 }
@@ -69,14 +69,15 @@ func (w *World) startStep(m *machine) {
 	m.step.open = true
 	now := m.clocks.readByNode(w.now)
 	w.observer.StepBegan(m, now.Wall, m.inbox.len() == 0)
-	m.step.inputs = m.step.inputs[:0]
 	m.feed(node.DiskSpace{Full: m.diskFaults.reportFull()})
 	hasWrite := false
 	taken := m.inbox.take(func(in *input) {
 		hasWrite = hasWrite || in.kind == sim.ClientRequest
 		w.applyInput(m, now, in)
 	})
-	if !m.node.Prepare(now, m.step.inputs) {
+	pending := m.node.Prepare(now, m.step.inputs)
+	m.step.inputs = emptied(m.step.inputs)
+	if !pending {
 		m.step.open = false
 		w.setTimer(m)
 		return
@@ -161,7 +162,7 @@ func (w *World) applyInput(m *machine, now clock.Reading, in *input) {
 	case sim.RejectedAsCopy:
 		m.feed(node.RejectedAsCopy{By: in.from, Reason: "its disk is old"})
 	case sim.ClientRequest:
-		w.write(m, now, in.op)
+		w.write(m, now, *in.op)
 	}
 }
 

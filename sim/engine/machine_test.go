@@ -102,7 +102,7 @@ func TestInboxBound(t *testing.T) {
 	}
 	m.faults.pauses++
 	for i := range uint64(maxInbox + 10) {
-		w.deliver(m, input{kind: sim.ClientRequest, op: w.cfg.operation(0, 1_000_000+i)})
+		w.deliver(m, input{kind: sim.ClientRequest, op: new(w.cfg.operation(0, 1_000_000+i))})
 	}
 	if got := len(m.inbox.inputs); got > maxInbox {
 		t.Errorf("inbox holds %d inputs, want at most %d", got, maxInbox)

@@ -94,7 +94,7 @@ func (w *World) wipe(m *machine, f *sim.Fault) {
 
 // newDisk gives m an empty disk, and therefore a new node ID. The machine must be off.
 func (w *World) newDisk(m *machine) {
-	m.disk, m.bootHistory, m.faults.oldDisk, m.faults.copy = w.cfg.newDisk(), bootcheck.History{}, nil, nil
+	m.disk, m.bootHistory, m.faults.oldDisk, m.faults.copy = w.emptyDisk(), bootcheck.History{}, nil, nil
 	m.faults.disksLost++
 	w.copies = slices.DeleteFunc(w.copies, func(duplicate *machine) bool { return duplicate == m })
 	m.peer.Name = string(w.cfg.Topology.NodeID(m.index))

@@ -90,7 +90,7 @@ func TestNoResurrectionAfterRemoval(t *testing.T) {
 				if e, err := w.machines[full].disk.Get(key); err == nil && !e.Tombstone && e.Version.Origin.Node == removed {
 					deleted[key] = author(w.machines[full], e)
 					op := operation{kind: sim.Delete, ordinal: 1<<30 + uint64(len(deleted)), key: key, askedAt: w.now}
-					w.deliver(w.machines[0], input{kind: sim.ClientRequest, op: op})
+					w.deliver(w.machines[0], input{kind: sim.ClientRequest, op: new(op)})
 				}
 			}
 		}

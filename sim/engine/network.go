@@ -27,11 +27,12 @@ type network struct {
 	busyUntil      []time.Duration            // by pair of regions: when the queue between them will be empty; nil for unlimited bandwidth
 	throttledUntil map[throttle]time.Duration // when each queue of a net.bandwidth fault will be empty
 	encoder        *wire.Encoder
+	decoder        *wire.Decoder
 	encoded        []byte // buffer for encode
 }
 
 func newNetwork(cfg config) network {
-	n := network{Network: cfg.Network, seed: cfg.NoiseSeed, noJitter: cfg.NoJitter, healAt: cfg.For, regions: cfg.Topology.Home, encoder: wire.NewEncoder()}
+	n := network{Network: cfg.Network, seed: cfg.NoiseSeed, noJitter: cfg.NoJitter, healAt: cfg.For, regions: cfg.Topology.Home, encoder: wire.NewEncoder(), decoder: wire.NewDecoder()}
 	n.throttledUntil = map[throttle]time.Duration{}
 	if cfg.Links == sim.Streams {
 		n.lastArrival = make([]time.Duration, cfg.Nodes*cfg.Nodes)

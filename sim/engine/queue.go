@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"container/heap"
 	"time"
 
 	"hearsay/sim"
@@ -25,11 +24,30 @@ type event struct {
 	packet    *packet  // a message
 }
 
-// A queue stores the future events.
+// A queue stores the future events, in a heap with the earliest event on top.
+//
+// A large cluster has tens of thousands of events in the queue, so the time goes into cache misses. The
+// heap therefore stores each event's time next to its pointer, and gives each element four children,
+// which share a cache line. Package container/heap does not allow that.
 type queue struct {
-	events eventHeap
+	heap   []queued
 	pushed uint64
 	spare  []*event // reused, because events would otherwise be a tenth of all allocations
+}
+
+const heapChildren = 4
+
+type queued struct {
+	at    time.Duration
+	event *event
+}
+
+func (a queued) before(b queued) bool {
+	return a.at < b.at || a.at == b.at && a.event.winsTie(b.event)
+}
+
+func (e *event) winsTie(other *event) bool {
+	return e.tiebreak < other.tiebreak || e.tiebreak == other.tiebreak && e.order < other.order
 }
 
 func (q *queue) push(e event) {
@@ -37,44 +55,43 @@ func (q *queue) push(e event) {
 		q.spare = append(q.spare, new(event))
 	}
 	last := len(q.spare) - 1
-	slot := q.spare[last]
+	added := queued{e.at, q.spare[last]}
 	q.spare = q.spare[:last]
 	q.pushed++
-	*slot, slot.order = e, q.pushed
-	heap.Push(&q.events, slot)
+	*added.event, added.event.order = e, q.pushed
+
+	hole := len(q.heap)
+	q.heap = append(q.heap, added)
+	for hole > 0 {
+		parent := (hole - 1) / heapChildren
+		if !added.before(q.heap[parent]) {
+			break
+		}
+		q.heap[hole], hole = q.heap[parent], parent
+	}
+	q.heap[hole] = added
 }
 
 // pop removes the earliest event. The queue must not be empty.
 func (q *queue) pop() event {
-	slot := heap.Pop(&q.events).(*event)
-	q.spare = append(q.spare, slot)
-	return *slot
-}
-
-// An eventHeap has the earliest event on top.
-type eventHeap []*event
-
-func (q eventHeap) Len() int { return len(q) }
-
-func (q eventHeap) Less(i, j int) bool {
-	a, b := q[i], q[j]
-	if a.at != b.at {
-		return a.at < b.at
+	first, size := q.heap[0].event, len(q.heap)-1
+	moved, hole := q.heap[size], 0
+	for {
+		child := hole*heapChildren + 1
+		if child >= size {
+			break
+		}
+		for i, end := child+1, min(child+heapChildren, size); i < end; i++ {
+			if q.heap[i].before(q.heap[child]) {
+				child = i
+			}
+		}
+		if !q.heap[child].before(moved) {
+			break
+		}
+		q.heap[hole], hole = q.heap[child], child
 	}
-	if a.tiebreak != b.tiebreak {
-		return a.tiebreak < b.tiebreak
-	}
-	return a.order < b.order
-}
-
-func (q eventHeap) Swap(i, j int) { q[i], q[j] = q[j], q[i] }
-
-func (q *eventHeap) Push(e any) { *q = append(*q, e.(*event)) }
-
-func (q *eventHeap) Pop() any {
-	last := len(*q) - 1
-	e := (*q)[last]
-	(*q)[last] = nil
-	*q = (*q)[:last]
-	return e
+	q.heap[hole] = moved
+	q.heap, q.spare = q.heap[:size], append(q.spare, first)
+	return *first
 }

@@ -128,7 +128,7 @@ func (w *World) continueRestore(m *machine) {
 		if e.Tombstone {
 			op.kind = sim.Delete
 		}
-		w.deliver(m, input{kind: sim.ClientRequest, op: op})
+		w.deliver(m, input{kind: sim.ClientRequest, op: new(op)})
 	}
 }
 

@@ -245,7 +245,7 @@ func (w *World) serve(m *machine, s *session, now clock.Reading, bookmark store.
 		if s.hasBookmark() {
 			w.observer.SessionWrites(op.id())
 		}
-		w.deliver(m, input{kind: sim.ClientRequest, op: op})
+		w.deliver(m, input{kind: sim.ClientRequest, op: new(op)})
 		return
 	case op.kind == sim.Get && !s.hasBookmark():
 		w.read(m, op)

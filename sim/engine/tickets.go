@@ -12,11 +12,11 @@ import (
 type tickets struct {
 	last     node.Ticket
 	writes   map[node.Ticket]*pendingWrite // the writes of clients
-	requests map[node.Ticket]*input        // all other requests, such as those of an operator
+	requests map[node.Ticket]*input        // all other requests, such as those of an operator; nil if there are none
 }
 
 func newTickets() tickets {
-	return tickets{writes: map[node.Ticket]*pendingWrite{}, requests: map[node.Ticket]*input{}}
+	return tickets{writes: map[node.Ticket]*pendingWrite{}}
 }
 
 // openWrite assigns a ticket to p and stores it in p.Ticket.
@@ -48,6 +48,9 @@ func (t *tickets) writesInOrder() []*pendingWrite {
 
 // openRequest stores a copy of in and returns its ticket.
 func (t *tickets) openRequest(in *input) node.Ticket {
+	if t.requests == nil {
+		t.requests = map[node.Ticket]*input{}
+	}
 	t.last++
 	t.requests[t.last] = new(*in)
 	return t.last
@@ -56,12 +59,14 @@ func (t *tickets) openRequest(in *input) node.Ticket {
 // closeRequest removes and returns the request with that ticket, or returns nil.
 func (t *tickets) closeRequest(ticket node.Ticket) *input {
 	in := t.requests[ticket]
-	delete(t.requests, ticket)
+	if delete(t.requests, ticket); len(t.requests) == 0 {
+		t.requests = nil // a map never shrinks, and a starting node has a request for each peer
+	}
 	return in
 }
 
 // abandon forgets all open tickets, because the node has stopped.
 func (t *tickets) abandon() {
 	clear(t.writes)
-	clear(t.requests)
+	t.requests = nil
 }

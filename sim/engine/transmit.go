@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"hearsay/gossip"
-	"hearsay/gossip/wire"
 	"hearsay/node"
 	"hearsay/sim"
 )
@@ -79,7 +78,7 @@ func (w *World) receive(m *machine, in *input) {
 	message := in.packet.message
 	if message == nil {
 		var err error
-		message, err = wire.Decode(in.packet.data[prefixLen:])
+		message, err = w.network.decoder.Decode(in.packet.data[prefixLen:])
 		if in.corrupted {
 			w.checkRefusesCorrupted(m, in, err)
 			return

@@ -9,6 +9,7 @@ import (
 	"hearsay/node"
 	"hearsay/sim"
 	"hearsay/store"
+	"hearsay/store/memstore"
 )
 
 // A config is a complete sim.Config, with methods for the values that the engine derives from it.
@@ -38,6 +39,7 @@ type World struct {
 	maxBatch       gossip.Config       // has the batch limits that all nodes use
 
 	deliveries deliveryTable
+	memstores  memstore.Shared
 
 	stats     sim.Stats
 	denials   []sim.Denial
@@ -58,7 +60,7 @@ func New(cfg sim.Config, observer sim.Observer) *World {
 	cfg = cfg.Complete()
 	w := &World{
 		cfg: config{cfg}, observer: observer, noiseSeed: cfg.NoiseSeed,
-		digest: digestLog{eventCodes: eventCodes()}, clients: newClients(), byID: map[store.NodeID]int{}, deliveries: deliveryTable{},
+		digest: digestLog{eventCodes: eventCodes()}, clients: newClients(), byID: map[store.NodeID]int{}, deliveries: deliveryTable{}, memstores: memstore.Shared{},
 	}
 	w.maxBatch = gossip.DefaultConfig()
 	w.batchConfig(&w.maxBatch)
@@ -97,7 +99,7 @@ func (w *World) newMachine(i int) *machine {
 		index:   i,
 		peer:    gossip.Peer{ID: id, Region: w.cfg.Topology.Regions[w.cfg.regionOf(i)], Name: string(id)},
 		clocks:  newClocks(&w.cfg.Config, i),
-		disk:    w.cfg.newDisk(),
+		disk:    w.emptyDisk(),
 		reads:   map[uint64]*pendingRead{},
 		tickets: newTickets(),
 	}
