@@ -2,6 +2,9 @@ package wire_test
 
 import (
 	"bytes"
+	"encoding/binary"
+	"errors"
+	"hash/crc32"
 	"math"
 	"reflect"
 	"slices"

@@ -135,13 +135,14 @@ func (t *Transport) removeInbound(key inboundKey, s *inbound) {
 // readStream delivers the messages of a stream to the inbox, and returns the
 // error that ended the stream.
 func (t *Transport) readStream(conn net.Conn, frames *wire.Reader, from store.NodeID, back *path) error {
+	decoder := wire.NewDecoder()
 	var lastHeartbeat time.Time
 	for {
 		frame, err := frames.Next()
 		if err != nil {
 			return err
 		}
-		if err := t.receive(from, frame); err != nil {
+		if err := t.receive(from, decoder, frame); err != nil {
 			return err
 		}
 		if now := time.Now(); now.Sub(lastHeartbeat) >= t.cfg.IdleTimeout/3 && !back.cut() {
@@ -153,7 +154,7 @@ func (t *Transport) readStream(conn net.Conn, frames *wire.Reader, from store.No
 	}
 }
 
-func (t *Transport) receive(from store.NodeID, frame []byte) error {
+func (t *Transport) receive(from store.NodeID, decoder *wire.Decoder, frame []byte) error {
 	if wire.IsHello(frame) {
 		signal, err := wire.DecodeHello(frame)
 		if signal.Node == goodbyeID {
@@ -161,7 +162,7 @@ func (t *Transport) receive(from store.NodeID, frame []byte) error {
 		}
 		return err
 	}
-	m, err := wire.Decode(frame)
+	m, err := decoder.Decode(frame)
 	switch {
 	case errors.Is(err, wire.ErrKind):
 		return nil
