@@ -26,8 +26,8 @@ lesson:
   kind: lesson
   title: Near and far
   takeaway: >-
-    A save needs time to reach the other servers. Either readers may see old data for a while, or every save
-    waits for the slowest server.
+    A save needs time to reach the other servers. Either a reader may see old data for a while, or some request
+    has to wait for a distant server.
   anomaly: linearizable
   question:
     text: Which page does Ken see?
@@ -63,7 +63,8 @@ lesson:
     answer: 1
     explanation: >-
       Four servers have the new page, but the fifth never confirms it. One dead server now holds up every save
-      in the world. That is why most systems do not wait for all.
+      in the world. That is why few systems wait for all. Some wait for a majority, called a quorum, and make
+      every read ask a majority too, so that reads become slow as well.
   elsewhere:
     - system: Cassandra
       setting: writes at consistency level ALL

@@ -1,31 +1,44 @@
 import { render } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
+import { contentsPage, outlineOf, tabOf, type Outline } from "./course/outline";
+import { loadLessons } from "./engine";
 import { has } from "./features";
-import { Learn } from "./learn/Learn";
+import { useLoad } from "./hooks";
+import { Learn, stopOf } from "./learn/Learn";
 import { Live } from "./live/Live";
 import { Modes, PresentButton } from "./lecturer/Modes";
 import "./base.css";
 import "./page.css";
+import "./course/course.css";
 
-const tabs = [
-  ...(has("live") ? [{ name: "Live", ids: ["live"] }] : []),
-  ...(has("lessons") ? [{ name: "Lessons", ids: ["lessons"] }, { name: "Sandbox", ids: ["sandbox", "big-sandbox"] }, { name: "Games", ids: ["break-it", "break-it-2", "break-it-3", "break-it-4", "name-the-guarantee"] }] : []),
-];
+const loadCourse = async () => (has("lessons") ? outlineOf(await loadLessons("lessons.json")) : undefined);
+
+/** Returns the tabs of the header. Those of the course lead to the first page of their kind. */
+function tabsOf(outline?: Outline) {
+  const tabs = [...(has("live") ? [{ name: "Live", id: "live" }] : []), ...(has("lessons") ? [{ name: "Lessons", id: contentsPage.id }] : [])];
+  for (const stop of outline?.stops ?? []) {
+    if (!tabs.some((t) => t.name === tabOf(stop))) tabs.push({ name: tabOf(stop), id: stop.id });
+  }
+  return tabs;
+}
 
 function App() {
   // Views store their run in the URL without triggering hashchange, so a view restarts only when the user follows a link.
   const [visit, setVisit] = useState(0);
   useLayoutEffect(() => addEventListener("hashchange", () => setVisit((n) => n + 1)), []);
-  const id = location.hash.slice(1).split("?")[0] || tabs[0].ids[0];
-  const current = tabs.find((t) => t.ids.includes(id))?.name ?? (has("lessons") ? "Lessons" : "Live");
+  const course = useLoad(loadCourse, []);
+  const tabs = tabsOf(course.value);
+  const id = location.hash.slice(1).split("?")[0] || tabs[0].id;
+  const live = !has("lessons") || (has("live") && id === "live");
+  const current = live ? "Live" : tabOf((course.value && stopOf(course.value, id)) ?? contentsPage);
   return (
     <>
       <header>
         <p class="brand">hearsay <span>eventual consistency, in slow motion</span></p>
-        <nav aria-label="Parts">{tabs.map((t) => <a href={`#${t.ids[0]}`} aria-current={t.name === current && "page"}>{t.name}</a>)}</nav>
-        {current !== "Live" && <PresentButton />}
+        <nav aria-label="Parts">{tabs.map((t) => <a href={`#${t.id}`} aria-current={t.name === current && "page"}>{t.name}</a>)}</nav>
+        {!live && <PresentButton />}
       </header>
-      <main>{current === "Live" ? <Live /> : <Learn key={visit} followed={visit > 0} />}</main>
+      <main>{live ? <Live /> : <Learn key={visit} course={course} followed={visit > 0} />}</main>
       <footer class="note">
         hearsay is a key-value store for many regions. What you see here is its real code at work.
         {!has("lessons") && <> Build it with <code>make build</code> to include the lessons.</>} <a href="licences.txt">Licences</a>

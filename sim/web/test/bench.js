@@ -21,7 +21,7 @@ function stopwatch(t) {
 test("a first visit", async (t) => {
   const page = await lessons(t);
   const lap = stopwatch(t);
-  await page.visit("#lessons");
+  await page.visit("#near-and-far");
   await sees(onMap(page, "Tokyo"), "old");
   lap("the first lesson is ready");
   await press(page, "The old page");

@@ -10,6 +10,7 @@ import { delimiter, extname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { after } from "node:test";
 import { promisify } from "node:util";
+import axe from "axe-core";
 import { chromium } from "playwright-core";
 
 export const root = join(import.meta.dirname, "../../..");
@@ -96,8 +97,12 @@ export const select = (scope, label, option) => field(scope, label).selectOption
 export const sees = (scope, text) => scope.getByText(text).filter({ visible: true }).first().waitFor();
 export const onMap = (page, city) => page.getByRole("listitem", { name: city, exact: true });
 
-/** Checks that the page fits the width of its window. With SHOTS=directory, it also takes a screenshot. */
+/** Checks that the page fits the width of its window, and that axe-core finds nothing serious. With SHOTS=directory, it also takes a screenshot. */
 export async function look(page, name) {
   if (process.env.SHOTS) await page.screenshot({ path: join(process.env.SHOTS, `${name}.png`), fullPage: true });
   assert.equal(await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth), 0, `${name} is too wide`);
+  if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(axe.source);
+  const violations = await page.evaluate(async () => (await window.axe.run({ resultTypes: ["violations"] })).violations);
+  const serious = violations.filter((v) => ["serious", "critical"].includes(v.impact));
+  assert.deepEqual(serious.flatMap((v) => v.nodes.map((n) => `${v.id} at ${n.target}: ${n.failureSummary}`)), [], `${name} is not accessible`);
 }

@@ -35,58 +35,8 @@ test("the site is small", async () => {
   assert(bytes > 0 && bytes <= limit, `the .gz files have ${bytes} bytes, want at most ${limit}`);
 });
 
-for (const [name, options] of Object.entries({ wide: {}, phone: { ...phone, colorScheme: "dark" } })) {
-  test(`every lesson, from the first click to the last: ${name}`, async (t) => {
-    const page = await visit(t, "", options);
-    // On the wide screen the learner always guesses right, and on the phone always wrong.
-    async function guess({ choices }, answer) {
-      await press(page, choices[name === "wide" ? answer : (answer + 1) % choices.length].text);
-      await sees(page, name === "wide" ? "You were right." : "Not this time.");
-    }
-    assert.equal(lessons.length, 10);
-    for (const [i, { title, question, settings: [plain, fix], price, check }] of lessons.entries()) {
-      await sees(page.getByRole("heading"), title);
-      await guess(question, plain.answer);
-      await sees(page, plain.explanation);
-      await look(page, `${name}-${i + 1}-anomaly`);
-      await press(page, `Fix it: ${fix.label}`);
-      await sees(page, price.text);
-      await sees(page.getByRole("figure"), /before\d/);
-      assert((await page.locator(".fix").boundingBox()).y >= 0, `the setting of lesson ${i + 1} is out of view`);
-      await look(page, `${name}-${i + 1}-price`);
-      await act(page, "One last question");
-      await guess(check, check.answer);
-      await look(page, `${name}-${i + 1}-check`);
-      await page.getByRole("link", { name: /^Next/ }).click();
-    }
-    await sees(page, "Your turn");
-    if (name === "phone") {
-      await page.getByText("Compare all models").click();
-      await sees(page, "Scroll sideways");
-    }
-    await look(page, `${name}-sandbox`);
-  });
-}
-
-test("the keyboard alone finishes a lesson", async (t) => {
-  const page = await visit(t);
-  async function tabTo(target, maxTabs) {
-    for (let tabs = 0; !(await target.evaluate((e) => e === document.activeElement)); tabs++) {
-      assert(tabs < maxTabs, `${target} is more than ${maxTabs} tabs away`);
-      await page.keyboard.press("Tab");
-    }
-    await page.keyboard.press("Enter");
-  }
-  await tabTo(button(page, lessons[0].question.choices[0].text), 14);
-  await tabTo(button(page, /^Fix it/), 2);
-  await tabTo(button(page, "One last question"), 2);
-  await tabTo(button(page, lessons[0].check.choices[0].text), 2);
-  await tabTo(page.getByRole("link", { name: /^Next/ }), 2);
-  await sees(page.locator("h1:focus"), lessons[1].title);
-});
-
 test("time plays, steps back and scrubs", async (t) => {
-  const page = await visit(t, "", { reducedMotion: "no-preference" });
+  const page = await visit(t, "#near-and-far", { reducedMotion: "no-preference" });
   const tokyo = (value) => button(page, `Why does Tokyo have ${value} for page?`);
   await tokyo("old").waitFor();
   await look(page, "first");
@@ -144,6 +94,11 @@ test("the sandbox compares models, forks, and shares its run", async (t) => {
   assert.deepEqual(await states(/^The later save wins/), Array(6).fill("happened to hold"));
   assert.deepEqual(await states(/^You see your own/), ["violated", "violated", "guaranteed", "guaranteed", "violated", "guaranteed"]);
   await look(page, "comparison");
+  const wide = page.viewportSize();
+  await page.setViewportSize(phone.viewport);
+  await sees(page, "Scroll sideways");
+  await look(page, "comparison-phone");
+  await page.setViewportSize(wide);
   await page.getByText("Compare all models").click();
 
   await field(page, "Value").fill("grüß 'dich'");
@@ -186,7 +141,7 @@ test("the sandbox compares models, forks, and shares its run", async (t) => {
   assert(stdout.includes(shared), `${command} printed ${stdout}, want ${shared}`);
 });
 
-test("both games can be lost and won", async (t) => {
+test("a level can be lost and won", async (t) => {
   const page = await visit(t, "#break-it");
   await select(page, "To", "Tokyo");
   await act(page, "Inject");
@@ -204,17 +159,6 @@ test("both games can be lost and won", async (t) => {
   await page.getByText("A hint").click();
   await act(page, "Show a solution");
   await sees(page, "You won.");
-
-  await page.getByRole("link", { name: "Name the guarantee" }).click();
-  const verdicts = new Set();
-  for (let round = 1; verdicts.size < 2; round++) {
-    assert(round < 30, "one answer is always right, or never");
-    await sees(page, `History ${round}`);
-    await press(page, /^Causal/);
-    verdicts.add(await page.locator(".conclusion b").textContent());
-    await look(page, "name-the-guarantee");
-    await act(page, "Another history");
-  }
 });
 
 test("a damaged link says so, and a link to a setting tells the story", async (t) => {

@@ -49,6 +49,7 @@ test("a partition shows two values, and then a lost update", async (t) => {
 
   // The binary also has the lessons, and its content policy lets them run.
   await page.getByRole("link", { name: "Lessons" }).click();
+  await page.getByRole("link", { name: /^Start/ }).click();
   await button(page, /^Why does/).first().waitFor();
 });
 

@@ -1,5 +1,7 @@
 import { useState } from "preact/hooks";
 import { Card } from "../controls";
+import { Onward } from "../course/navigation";
+import { modelsPage } from "../course/outline";
 import { History } from "../diagram/RunDiagram";
 import { duration } from "../format";
 import { Actions } from "./Actions";
@@ -8,7 +10,7 @@ import { isRecorded, useRun } from "./run";
 import { Log, Stage } from "./Stage";
 
 /** The player places a few faults to break a guarantee. */
-export function BreakIt({ lesson, request, heading }: ViewProps) {
+export function BreakIt({ lesson, request, heading, next }: ViewProps) {
   const run = useRun(lesson, request, "pause");
   const rules = lesson.rules!;
   const verdict = run.watched && run.recording?.verdict;
@@ -24,7 +26,14 @@ export function BreakIt({ lesson, request, heading }: ViewProps) {
           {verdict
             ? <button onClick={() => run.load({}, "pause")}>Rewind and try again</button>
             : <button class="primary" onClick={() => run.load({}, "play")}>Run the scene</button>}
-          <div aria-live="polite">{verdict && <p class="conclusion"><b class={verdict.won ? "good" : "bad"}>{verdict.won ? "You won." : "Not yet."}</b> {verdict.text}</p>}</div>
+          <div aria-live="polite">
+            {verdict && (
+              <div class="stack conclusion">
+                <p><b class={verdict.won ? "good" : ""}>{verdict.won ? "You won." : "Not yet."}</b> {verdict.text}</p>
+                {verdict.won && <><p>{lesson.settings[0].explanation}</p><Onward from={lesson.id} next={next} /></>}
+              </div>
+            )}
+          </div>
           <Log run={run} />
           <Fold title="A hint">
             <p>{rules.hint}</p>
@@ -37,9 +46,14 @@ export function BreakIt({ lesson, request, heading }: ViewProps) {
   );
 }
 
+/** The number of histories after which the game counts as finished. */
+const rounds = 5;
+
 /** The player sees only the clients' operations, and names the strongest guarantee that is consistent with them. */
-export function Guess({ lesson, request, heading }: ViewProps) {
-  const run = useRun(lesson, request, "pause");
+export function Guess({ lesson, request, heading, next }: ViewProps) {
+  // Each setting is a different script, and the seed picks the servers.
+  const plotOf = (seed: number) => lesson.settings.at((seed - 1) % lesson.settings.length)!.id;
+  const run = useRun(lesson, { ...request, setting: request.setting ?? plotOf(request.seed) }, "pause");
   const [answers, setAnswers] = useState<{ seed: number; guess: number; right: boolean }[]>([]);
   const { seed } = run.request;
   const guess = answers.find((a) => a.seed === seed)?.guess;
@@ -49,6 +63,7 @@ export function Guess({ lesson, request, heading }: ViewProps) {
     setAnswers([...answers, { seed, guess, right: guess === run.recording!.answer }]);
     run.seek(Infinity);
   }
+  const choices = <Choices question={lesson.question!} guess={guess} answer={revealed ? run.recording.answer : undefined} choose={choose} />;
   return (
     <Layout
       run={run}
@@ -70,13 +85,18 @@ export function Guess({ lesson, request, heading }: ViewProps) {
       }
       result={isRecorded(run) && (
         <>
-          <Choices question={lesson.question!} guess={guess} answer={revealed ? run.recording.answer : undefined} choose={choose} />
+          {seed === request.seed ? choices : <Next key={seed}>{choices}</Next>}
+          <p class="note">
+            Linearizable is stronger than causal, and causal is stronger than both read-your-writes and monotonic reads.
+            {lesson.chapter && <> <a href={`#${modelsPage.id}`}>See the map of guarantees.</a></>}
+          </p>
           <div aria-live="polite">
             {revealed && (
               <Next class="conclusion">
                 <p><Verdict guess={guess} answer={run.recording.answer} />{run.recording.verdict?.text}</p>
-                <button class="primary" onClick={() => run.load({ seed: seed + 1 }, "pause")}>Another history</button>
-                <p class="note">{answers.filter((a) => a.right).length} of {answers.length} right so far.</p>
+                {answers.length >= rounds && <><p>{lesson.takeaway}</p><Onward from={lesson.id} next={next} /></>}
+                <button class={answers.length < rounds ? "primary" : ""} onClick={() => run.load({ seed: seed + 1, setting: plotOf(seed + 1) }, "pause")}>Another history</button>
+                <p class="note">{answers.filter((a) => a.right).length} of {answers.length} right so far.{answers.length < rounds && ` A game has ${rounds} histories.`}</p>
               </Next>
             )}
           </div>

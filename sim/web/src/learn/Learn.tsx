@@ -1,46 +1,47 @@
-// The lessons, the sandbox and the games.
+// The course: its contents, the lessons, the sandboxes and the games.
 
 import { useLayoutEffect } from "preact/hooks";
-import { loadLessons, type Lesson } from "../engine";
-import { useLoad } from "../hooks";
+import { Contents } from "../course/Contents";
+import { Models } from "../course/Models";
+import { Heading } from "../course/navigation";
+import { contentsPage, modelsPage, type Outline, type Stop } from "../course/outline";
+import { Summary } from "../course/Summary";
+import type { Loaded } from "../hooks";
 import { BreakIt, Guess } from "./Games";
 import { LessonView } from "./Lesson";
 import { fromHash } from "./link";
+import { startEngine } from "./run";
 import { Sandbox } from "./Sandbox";
 
 const views = { lesson: LessonView, sandbox: Sandbox, break: BreakIt, guess: Guess };
-const families = { lesson: "Lessons", sandbox: "Sandboxes", break: "Games", guess: "Games" };
 
-let catalogue: Lesson[] | undefined;
+/** Returns the page that has the given id. A site with a single lesson has no table of contents. */
+export function stopOf({ stops }: Outline, id: string): Stop | undefined {
+  if (id === "" || id === contentsPage.id) return stops.length === 1 ? stops[0] : contentsPage;
+  return stops.find((s) => s.id === id);
+}
 
-/** Shows the lesson that the URL names. `followed` is set if the user got here through a link, in which case the heading takes the focus. */
-export function Learn({ followed }: { followed: boolean }) {
-  const { value: all = catalogue, error } = useLoad(async () => (catalogue ??= await loadLessons("lessons.json")), []);
+/** Shows the page that the URL names. `followed` is set if the user got here through a link, in which case the heading takes the focus. */
+export function Learn({ course: { value: outline, error }, followed }: { course: Loaded<Outline | undefined>; followed: boolean }) {
   const request = fromHash(location.hash);
-  const lesson = ["", "lessons"].includes(request?.lesson ?? "-") ? all?.[0] : all?.find((l) => l.id === request?.lesson);
+  const stop = outline && request && stopOf(outline, request.lesson);
+  useLayoutEffect(() => void startEngine(), []);
   useLayoutEffect(() => {
-    if (!lesson) return;
-    document.title = `${lesson.title} · hearsay`;
+    if (!stop) return;
+    document.title = `${stop === contentsPage ? "Eventual consistency" : stop.title} · hearsay`;
     if (followed) {
       document.querySelector("h1")!.focus();
       scrollTo(0, 0);
     }
     return () => void (document.title = "hearsay");
-  }, [lesson]);
+  }, [stop]);
 
-  if (!all) return <p class="loading" role="status">{error ? `The lessons did not load: ${error}` : "Loading …"}</p>;
-  if (!lesson || !request) return <p class="loading" role="alert">This link is damaged, or comes from a different version. <a href="#lessons">Start with the first lesson.</a></p>;
-  const family = all.filter((l) => families[l.kind] === families[lesson.kind]);
-  const View = views[lesson.kind];
-  const heading = (
-    <>
-      <nav class="chapters" aria-label={families[lesson.kind]}>
-        {family.map((l, i) => l.kind === "lesson"
-          ? <a href={`#${l.id}`} aria-current={l === lesson && "page"} title={l.title} aria-label={`${i + 1}. ${l.title}`}>{i + 1}</a>
-          : <a href={`#${l.id}`} aria-current={l === lesson && "page"} class="named">{l.title}</a>)}
-      </nav>
-      <h1 tabIndex={-1}>{lesson.title}</h1>
-    </>
-  );
-  return <View lesson={lesson} request={{ ...request, lesson: lesson.id }} heading={heading} next={all[all.indexOf(lesson) + 1]} />;
+  if (!outline) return <p class="loading" role="status">{error ? `The lessons did not load: ${error}` : "Loading …"}</p>;
+  if (!stop) return <p class="loading" role="alert">This link is damaged, or comes from a different version. <a href={`#${contentsPage.id}`}>Go to the contents.</a></p>;
+  if (stop === contentsPage) return <Contents outline={outline} />;
+  const { stops } = outline;
+  const common = { heading: <Heading outline={outline} stop={stop} />, next: stops[stops.indexOf(stop) + 1] ?? (stops.length > 1 ? contentsPage : undefined) };
+  if (!stop.lesson) return stop === modelsPage ? <Models outline={outline} {...common} /> : <Summary outline={outline} {...common} />;
+  const View = views[stop.lesson.kind];
+  return <View lesson={stop.lesson} request={{ ...request, lesson: stop.id }} {...common} />;
 }

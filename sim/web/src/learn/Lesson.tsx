@@ -4,6 +4,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
+import { Onward } from "../course/navigation";
 import type { Recording } from "../engine";
 import { useLoad } from "../hooks";
 import { Actions } from "./Actions";
@@ -73,7 +74,7 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
             {figures}
             {lesson.source && <Citation paper={lesson.source.paper} />}
             {excerpts.length > 0 && <button onClick={showCode}>See the code that just ran</button>}
-            {next && <a class="button primary" href={`#${next.id}`}>Next: {next.title}</a>}
+            <Onward from={lesson.id} next={next} />
             {lesson.elsewhere && <p class="eyebrow">The same idea elsewhere</p>}
             <ul class="note">{lesson.elsewhere?.map((e) => <li>{e.system}: <a href={e.url} target="_blank" rel="noreferrer">{e.setting}</a></li>)}</ul>
           </>

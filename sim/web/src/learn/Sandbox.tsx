@@ -1,4 +1,4 @@
-// The sandbox, in which the learner can repeat the same run under each consistency model.
+// The sandbox, in which the learner can repeat the same run under each consistency model, and solve tasks.
 
 import { useMemo, useState } from "preact/hooks";
 import { Problem, Scroll } from "../controls";
@@ -8,8 +8,9 @@ import { Actions } from "./Actions";
 import { amount, Badges, Fold, Layout, Legend, Mark, Share, stateOf, type ViewProps } from "./parts";
 import { isRecorded, record, useRun } from "./run";
 import { Log, Stage } from "./Stage";
+import { Tasks } from "./Tasks";
 
-export function Sandbox({ lesson, request, heading }: ViewProps) {
+export function Sandbox({ lesson, request, heading, next }: ViewProps) {
   const run = useRun(lesson, request, "play");
   const setting = lesson.settings.find((s) => s.id === run.request.setting) ?? lesson.settings[0];
   // The comparison needs one run per model, so it is computed only while it is open.
@@ -22,6 +23,7 @@ export function Sandbox({ lesson, request, heading }: ViewProps) {
         <>
           {heading}
           <p>{lesson.story}</p>
+          {isRecorded(run) && lesson.tasks && <Tasks run={run} next={next} />}
           <fieldset class="row">
             <legend class="eyebrow">Consistency model</legend>
             {lesson.settings.map((s) => (

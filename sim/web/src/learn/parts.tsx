@@ -3,6 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import { Copy, Problem } from "../controls";
+import type { Stop } from "../course/outline";
 import type { Badge, Lesson, Price, Question, Request } from "../engine";
 import { duration } from "../format";
 import { Download, Snippet } from "../lecturer/Embed";
@@ -11,7 +12,7 @@ import { usePresented } from "../lecturer/Presenter";
 import { addPlaces } from "../map/places";
 import type { Recorded, Run } from "./run";
 
-export interface ViewProps { lesson: Lesson; request: Request; heading: ComponentChildren; next?: Lesson }
+export interface ViewProps { lesson: Lesson; request: Request; heading: ComponentChildren; next?: Stop }
 
 /** Places the text next to the stage on a wide screen. On a phone the order is intro, stage, result, more. */
 export function Layout({ run, intro, stage, result, more }: { run: Run } & Record<"intro" | "stage" | "result" | "more", ComponentChildren>) {

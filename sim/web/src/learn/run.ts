@@ -11,8 +11,11 @@ import { paceOf, type Pace } from "./pace";
 let engine: Engine | undefined;
 let offline: Promise<unknown> | undefined;
 
+/** Starts to download and compile the engine, unless that has begun already. */
+export const startEngine = () => (engine ??= new Engine("engine.wasm"));
+
 export async function record(lesson: Lesson, request: Request): Promise<Recording> {
-  const recording = await (engine ??= new Engine("engine.wasm")).play(lesson, request);
+  const recording = await startEngine().play(lesson, request);
   // The offline copy is stored only after the first run, so that it does not compete with the engine's download.
   if (has("offline")) offline ??= navigator.serviceWorker?.register("offline.js").catch((e) => console.warn("The lessons will not work offline:", e));
   return recording;

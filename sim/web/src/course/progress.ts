@@ -1,0 +1,48 @@
+// Remembers which parts of the course the learner has finished. Where the browser denies access to localStorage, as it
+// may in a frame or a private window, progress lasts until the page is closed.
+
+import { useLayoutEffect, useState } from "preact/hooks";
+
+const storageKey = "hearsay.finished";
+const listeners = new Set<() => void>();
+let finished: ReadonlySet<string> = new Set(stored());
+
+function stored(): string[] {
+  try {
+    const ids = JSON.parse(localStorage.getItem(storageKey) ?? "[]");
+    return Array.isArray(ids) ? ids : [];
+  } catch {
+    return [];
+  }
+}
+
+function replace(ids: string[]) {
+  finished = new Set(ids);
+  try {
+    localStorage.setItem(storageKey, JSON.stringify([...finished]));
+  } catch {
+    // The copy in memory still serves this visit.
+  }
+  for (const notify of listeners) notify();
+}
+
+export const forgetProgress = () => replace([]);
+
+/** Returns the ids of all that is finished, and renders again when they change. */
+export function useProgress(): ReadonlySet<string> {
+  const [, setSeen] = useState(finished);
+  useLayoutEffect(() => {
+    const notify = () => setSeen(finished);
+    listeners.add(notify);
+    notify(); // a child may have finished something before this effect ran
+    return () => void listeners.delete(notify);
+  }, []);
+  return finished;
+}
+
+/** Marks id as finished once `reached` is true. It keeps what other tabs have stored in the meantime. */
+export function useFinish(id: string, reached = true) {
+  useLayoutEffect(() => {
+    if (reached) replace([...finished, ...stored(), id]);
+  }, [id, reached]);
+}

@@ -1,0 +1,226 @@
+// Plays everything in lessons.json from the first click to the last, and tests the pages around the lessons.
+// Each lesson is played in one of three modes, in rotation. With MODES=all it is played in all three.
+
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import test from "node:test";
+import { button, field, look, phone, press, sees, select, visit } from "./harness.js";
+
+const lessons = JSON.parse(await readFile(join(process.env.SITE, "lessons.json")));
+
+const idle = (page) => page.locator("[aria-busy=false]").waitFor();
+const link = (scope, name) => scope.getByRole("link", { name });
+const inContents = (page, id) => page.locator(`.contents a[href="#${id}"]`);
+const onward = (page) => link(page, /^Next: /);
+
+/** Moves the focus to target with the Tab key, in the direction in which it lies. It fails if that takes more than maxTabs. */
+async function tabTo(target, maxTabs) {
+  const direction = (e) => (e === document.activeElement ? "" : e.compareDocumentPosition(document.activeElement) & Node.DOCUMENT_POSITION_FOLLOWING ? "Shift+Tab" : "Tab");
+  for (let tabs = 0, key; (key = await target.evaluate(direction)); tabs++) {
+    assert(tabs < maxTabs, `${target} is more than ${maxTabs} tabs away`);
+    await target.page().keyboard.press(key);
+  }
+}
+
+const pointer = { choose: (target, label) => target.selectOption({ label }) };
+
+// A mode says how the learner operates the page, and whether the learner guesses right.
+const modes = {
+  desktop: { ...pointer, options: {}, right: true, use: (target) => target.click() },
+  phone: { ...pointer, options: { ...phone, colorScheme: "dark" }, right: false, use: (target) => target.tap() },
+  keyboard: {
+    options: {},
+    right: true,
+    async use(target, maxTabs = 50) {
+      await tabTo(target, maxTabs);
+      await target.page().keyboard.press("Enter");
+    },
+    async choose(target, label) {
+      await tabTo(target, 50);
+      const index = (await target.locator("option").allTextContents()).indexOf(label);
+      for (const key of ["Home", ...Array(index).fill("ArrowDown")]) await target.page().keyboard.press(key);
+    },
+  },
+};
+
+/** Within a lesson, the next thing to do is never more than this many tabs away. */
+const nearby = 8;
+
+// A player takes one kind of lesson up to the link to the next page. It calls `see` at each point that is worth a look.
+const players = {
+  async lesson(page, lesson, mode, see) {
+    const [first, ...others] = lesson.settings;
+    const questions = [lesson.opening, { ...lesson.question, ...first }, lesson.check].filter(Boolean);
+    const open = page.locator(".choices:has([aria-disabled=false])");
+    const conclusion = page.locator(".conclusion");
+    let read = "";
+    for (let step = 1; ; step++) {
+      assert(step <= questions.length + others.length, `${lesson.id} does not end`);
+      await idle(page);
+      await open.or(conclusion).first().waitFor();
+      if (await open.isVisible()) {
+        const asked = await open.locator("legend").textContent();
+        const { choices, answer, explanation } = questions.find((q) => q.text === asked);
+        await mode.use(button(open, choices[mode.right ? answer : (answer + 1) % choices.length].text), step === 1 ? undefined : nearby);
+        await sees(conclusion, mode.right ? "You were right." : "Not this time.");
+        await sees(conclusion, explanation);
+      }
+      if (await conclusion.locator(".cost").isVisible()) {
+        await sees(conclusion.locator(".cost"), /before\d/);
+        assert((await page.locator(".fix").boundingBox()).y >= 0, `the setting of ${lesson.id} is out of view`);
+      }
+      read += await page.locator(".learn").textContent();
+      await see(step);
+      if (await onward(page).isVisible()) break;
+      await mode.use(conclusion.locator(".primary"), nearby);
+    }
+    for (const text of [lesson.story, lesson.price?.text, ...[...questions, ...others].map((part) => part.explanation)].filter(Boolean)) {
+      assert(read.includes(text), `${lesson.id} never showed "${text}"`);
+    }
+  },
+
+  async sandbox(page, { tasks, settings }, mode, see) {
+    const card = page.getByRole("region", { name: "Tasks" });
+    for (const [i, { text, solution }] of tasks.entries()) {
+      if (i > 0) await mode.use(button(card, "Next task"));
+      await sees(card, text);
+      await sees(card, "Not yet.");
+      if (solution.actions) {
+        await mode.use(card.getByText("A hint"));
+        await mode.use(button(card, "Show a solution"));
+      } else {
+        await mode.use(button(page, settings.find((s) => s.id === solution.setting).label));
+      }
+      await sees(card, "Solved.");
+      if (i === 0) await see("task");
+    }
+  },
+
+  async break(page, { nodes, rules }, mode, see) {
+    const names = { "net.cut": "Partition one way", "net.delay": "Slow one way", "clock.step": "Clock ahead" };
+    await mode.use(button(page, "Run the scene"));
+    await sees(page, "Not yet.");
+    await mode.use(button(page, "Rewind and try again"));
+    for (const fault of rules.solution) {
+      await idle(page);
+      await mode.choose(field(page, "Fault"), names[fault.do]);
+      await mode.choose(field(page, fault.to === undefined ? "Server" : "From"), nodes[fault.node].name);
+      if (fault.to !== undefined) await mode.choose(field(page, "To"), nodes[fault.to].name);
+      await mode.use(button(page, "Inject"));
+    }
+    await sees(page, `${rules.faults} of ${rules.faults} faults placed`);
+    await mode.use(button(page, "Run the scene"));
+    await sees(page, "You won.");
+    await see("won");
+  },
+
+  async guess(page, { question }, mode, see) {
+    const answers = new Set();
+    for (let round = 1; round <= 5; round++) {
+      if (round > 1) await mode.use(button(page, "Another history"), nearby);
+      await sees(page, `History ${round}`);
+      if (round === 1) await see("question");
+      await mode.use(button(page, question.choices[1].text), round === 1 ? undefined : nearby);
+      answers.add(await page.locator(".choices .right").textContent());
+    }
+    assert(answers.size > 1, `the answer is always ${[...answers]}`);
+    await see("end");
+  },
+};
+
+for (const [turn, [name, mode]] of Object.entries(modes).entries()) {
+  test(`from the first click to the last: ${name}`, async (t) => {
+    const page = await visit(t, "", mode.options);
+    await inContents(page, lessons[0].id).waitFor();
+    await look(page, `${name}-contents`);
+    for (const lesson of lessons.filter((_, i) => process.env.MODES === "all" || i % Object.keys(modes).length === turn)) {
+      await t.test(lesson.id, async () => {
+        await mode.use(link(page.getByRole("banner"), "Lessons"), 100);
+        await mode.use(inContents(page, lesson.id));
+        await sees(page.locator("h1:focus"), lesson.title);
+        await players[lesson.kind](page, lesson, mode, (point) => look(page, `${name}-${lesson.id}-${point}`));
+        const next = await onward(page).getAttribute("href");
+        await mode.use(onward(page));
+        await page.waitForURL((url) => url.hash === next);
+        await page.locator("h1:focus").waitFor();
+        await mode.use(link(page.getByRole("banner"), "Lessons"));
+        await inContents(page, lesson.id).getByRole("img", { name: "finished" }).waitFor();
+      });
+    }
+    for (const id of ["models", "summary"]) {
+      await mode.use(link(page.getByRole("banner"), "Lessons"), 100);
+      await mode.use(inContents(page, id));
+      await onward(page).waitFor();
+      await look(page, `${name}-${id}`);
+    }
+  });
+}
+
+test("each model links to a lesson, and the summary has every lesson", async (t) => {
+  const page = await visit(t, "#models");
+  await onward(page).waitFor();
+  assert.equal(await link(page.locator(".model"), /^Lesson\s\d+$/).count(), await page.locator(".model").count());
+  await page.goto(new URL("#summary", page.url()).href);
+  for (const { id, takeaway } of lessons.filter((l) => l.kind === "lesson")) {
+    assert(takeaway, `${id} has no takeaway`);
+    await sees(page, takeaway);
+  }
+});
+
+test("the introduction loads the engine, and progress outlasts a reload", async (t) => {
+  const page = await visit(t);
+  await page.waitForFunction(() => performance.getEntriesByType("resource").some((r) => r.name.endsWith("/engine.wasm")));
+  await link(page, `Start: ${lessons[0].title}`).click();
+  await players.lesson(page, lessons[0], modes.desktop, () => {});
+  await link(page, "Contents").click();
+  await sees(page, /^1 of \d+ finished/);
+  await page.reload();
+  await link(page, `Continue: ${lessons[1].title}`).waitFor();
+  await press(page, "Forget my progress");
+  await sees(page, /^0 of \d+ finished/);
+  await page.reload();
+  await sees(page, /^0 of \d+ finished/);
+});
+
+for (const [problem, script] of Object.entries({
+  denied: () => Object.defineProperty(window, "localStorage", { get() { throw new DOMException("Access is denied", "SecurityError"); } }),
+  damaged: () => localStorage.setItem("hearsay.finished", "{"),
+})) {
+  test(`progress lasts for one visit if localStorage is ${problem}`, async (t) => {
+    const page = await visit(t, "#models");
+    await page.addInitScript(script);
+    await page.reload();
+    await link(page, "Contents").click();
+    await sees(page, /^1 of \d+ finished/);
+  });
+}
+
+test("the hints of the sandbox lead to solutions", async (t) => {
+  const page = await visit(t, "#sandbox");
+  const card = page.getByRole("region", { name: "Tasks" });
+  async function act(scope, name) {
+    await press(scope, name);
+    await idle(page);
+  }
+  const goToFour = () => press(page.getByRole("log"), /Ann saves “four”/);
+  await act(card, "Task 3");
+  await act(page, "Causal session");
+  await sees(card, "Not yet.");
+  await goToFour();
+  await select(page, "Place", "São Paulo");
+  await act(page, "Read");
+  await sees(card, "Solved.");
+
+  await act(card, "Next task");
+  await sees(card, "Task 4 of");
+  await press(page, "To the start");
+  await select(page, "Fault", "Clock ahead");
+  await act(page, "Inject");
+  await sees(card, "Not yet.");
+  await goToFour();
+  await press(page, "Step forward");
+  await select(page, "Person", "Ken");
+  await act(page, "Save");
+  await sees(card, "Solved.");
+});
