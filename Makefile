@@ -210,8 +210,10 @@ profiles: build ## SEEDS=200 random clusters under each profile, and the read ag
 	bin/hearsay sim explore --seeds $(SEEDS) --profile adversarial
 	go test ./cmd/hearsay -run '^$$' -bench ReadAges -v
 
-lessons: ## each lesson on SEEDS=200 seeds: the anomaly comes without its knob, and never with it
-	go test ./sim/lesson -run '^TestSeeds' -count=1 -seeds=$(SEEDS)
+lessons: $(WEB_MODULES) site ## check each lesson on SEEDS=200 seeds, and play it in Chromium by mouse, touch and keyboard
+	@$(call need,chromium,chromium)
+	go test ./sim/lesson -run '^TestSeeds' -count=1 -timeout=1h -seeds=$(SEEDS)
+	SITE=$(SITE) MODES=all node --test --test-reporter=spec sim/web/test/course.test.js
 
 # The exit code that the scenario in the shell variable file must have.
 EXPECTED_EXIT = $$([ "$$file" = sim/scenarios/fails-on-purpose.yaml ] && echo 10 || echo 0)
