@@ -79,7 +79,7 @@ export async function freeAddress() {
 
 /** Starts a command that keeps running. It returns the first line of its output, and `stop`. */
 export async function start(t, ...args) {
-  const child = spawn(binary, [...args, "--output", "json", "--log-level", "error"], { stdio: ["ignore", "pipe", "inherit"] });
+  const child = spawn(binary, [...args, "--output", "json"], { env: { ...process.env, HEARSAY_LOG_LEVEL: "error" }, stdio: ["ignore", "pipe", "inherit"] });
   const ended = once(child, "exit");
   async function stop() {
     child.kill();
