@@ -96,7 +96,8 @@ export type Action = Ask | Fault
 export interface Ask {
   do: 'get' | 'put' | 'delete' | 'list'
   at: number
-  person: number
+  /** The default is 0. */
+  person?: number
   node: number
   key: string
   value?: string

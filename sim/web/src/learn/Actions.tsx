@@ -15,10 +15,10 @@ const nodeFaults: Fault["do"][] = ["net.isolate", "net.cut", "net.delay", "proc.
 const amounts: Partial<Record<Fault["do"], number>> = { "net.delay": 500, "clock.step": 400 }; // ms
 const maxBranches = 5;
 
-const isAsk = (action: Action): action is Ask => "person" in action;
+const isAsk = (action: Action): action is Ask => ["get", "put", "delete", "list"].includes(action.do);
 
 function describe({ nodes, people }: Lesson, a: Action): string {
-  if (isAsk(a)) return `${verbs[a.do]} ${a.key}${a.value ? ` = “${a.value}”` : ""}: ${people[a.person]} in ${nodes[a.node].name}`;
+  if (isAsk(a)) return `${verbs[a.do]} ${a.key}${a.value ? ` = “${a.value}”` : ""}: ${people[a.person ?? 0]} in ${nodes[a.node].name}`;
   return `${verbs[a.do]}: ${nodes[a.node].name}${a.to === undefined ? "" : ` → ${nodes[a.to]?.name}`}${a.by ? `, by ${duration(a.by)}` : ""}${a.for ? `, for ${duration(a.for)}` : ""}`;
 }
 

@@ -7,6 +7,7 @@ import { useLoad } from "../hooks";
 import { Actions } from "./Actions";
 import { amount, Badges, Fold, Layout, Legend, Mark, Share, stateOf, type ViewProps } from "./parts";
 import { isRecorded, record, useRun } from "./run";
+import { isCrowded } from "./scene";
 import { Log, Stage } from "./Stage";
 import { Tasks } from "./Tasks";
 
@@ -37,7 +38,7 @@ export function Sandbox({ lesson, request, heading, next }: ViewProps) {
       result={isRecorded(run) && (
         <>
           <Fold title="Your turn" open><Actions run={run} /></Fold>
-          <Fold title="The story so far" open><Log run={run} /></Fold>
+          <Fold title="The story so far" open={!isCrowded(lesson)}><Log run={run} /></Fold>
         </>
       )}
       more={isRecorded(run) && (
