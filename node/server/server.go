@@ -8,9 +8,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
-	"os"
 	"path/filepath"
-	"runtime"
 	"sync"
 	"time"
 
@@ -81,26 +79,17 @@ const (
 	writeWait = 2 * time.Second
 )
 
-// maxProcs is the value that Open sets for GOMAXPROCS: two more than the number
-// of cores, unless the environment specifies it. A sync occupies a Go processor
-// for up to 10 ms, so without the spare processors, two nodes syncing on two
-// cores would stall every other goroutine.
-var maxProcs = func() int {
-	n := runtime.GOMAXPROCS(0)
-	if os.Getenv("GOMAXPROCS") == "" {
-		n += 2
-	}
-	return n
-}()
-
 // Open starts a node on the data in cfg.Dir. When it returns, the peer port is
 // running and View and Write can be called. Call Serve to serve the HTTP ports,
 // and Leave or Close to stop the node.
+//
+// Open adjusts GOMAXPROCS and GOGC for the whole process, unless the environment
+// specifies them.
 func Open(cfg Config) (*Server, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	runtime.GOMAXPROCS(maxProcs)
+	tuneRuntime()
 	cfg.Clock = &latestClock{Clock: cfg.Clock}
 	s := &Server{cfg: cfg, log: cfg.Log, names: newNodeNames(), status: status{counts: newCounts(), stallLimit: defaultStallLimit}}
 	s.life.drained, s.life.setDrained = context.WithCancel(context.Background())

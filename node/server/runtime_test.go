@@ -1,0 +1,44 @@
+package server
+
+import (
+	"os"
+	"runtime"
+	runtimemetrics "runtime/metrics"
+	"testing"
+	"time"
+)
+
+func TestGCPercent(t *testing.T) {
+	for _, tt := range []struct {
+		live uint64
+		want int
+	}{{0, 1600}, {4 << 20, 1600}, {16 << 20, 400}, {minHeadroom, 100}, {1 << 40, 100}} {
+		if got := gcPercent(tt.live); got != tt.want {
+			t.Errorf("gcPercent(%d) = %d, want %d", tt.live, got, tt.want)
+		}
+	}
+}
+
+// If GOGC kept the value for a small heap, a large heap would grow to many
+// times its live size.
+func TestGCPercentFollowsTheLiveHeap(t *testing.T) {
+	if os.Getenv("GOGC") != "" {
+		t.Skip("GOGC in the environment turns the pacing off")
+	}
+	await := func(what string, done func(percent uint64) bool) {
+		t.Helper()
+		percent := []runtimemetrics.Sample{{Name: "/gc/gogc:percent"}}
+		for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); {
+			runtime.GC()
+			if runtimemetrics.Read(percent); done(percent[0].Value.Uint64()) {
+				return
+			}
+		}
+		t.Fatalf("GOGC is %d with %s", percent[0].Value.Uint64(), what)
+	}
+	startPacing()
+	large := make([]byte, minHeadroom)
+	await("a large heap", func(percent uint64) bool { return percent == 100 })
+	runtime.KeepAlive(large)
+	await("a small heap", func(percent uint64) bool { return percent > 100 })
+}
