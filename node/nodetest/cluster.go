@@ -26,7 +26,7 @@ import (
 
 // These settings are lower than a node's defaults, because all nodes share one machine.
 const (
-	memTableBytes     = 1 << 20
+	memTableBytes     = 4 << 20
 	stopWait          = 2 * time.Second
 	reconnectInterval = 500 * time.Millisecond
 )
