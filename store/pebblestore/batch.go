@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
+	"sync"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -24,18 +24,42 @@ type batch struct {
 	store *Store
 	done  bool
 
-	writes  *pebble.Batch
+	writes     *pebble.Batch
+	*workspace                     // nil once closed
+	removed    []store.Origin      // the origins whose logs the batch has deleted
+	trimmed    store.VersionVector // how far the batch has trimmed each log since then
+	newest     clock.Timestamp
+}
+
+// A workspace is the memory of a batch that later batches reuse. Buckets and sequence numbers are
+// written only at the commit, so that each takes one record however often it has changed.
+type workspace struct {
 	entries map[store.Key]*store.Entry // the entries written or read by the batch; nil means absent
 	buckets map[int]store.Bucket       // the new values of the buckets that changed
-	trimmed store.VersionVector        // how far the batch has trimmed each log
-	vectors []func(*Store)             // updates to apply to Store.vector and Store.trimmed on commit
-	newest  clock.Timestamp
-	buf     []byte // scratch space for records, which Pebble copies
+	seqs    map[store.Origin]uint64    // the changes to the version vector; 0 removes the origin
+	encoder *record                    // Pebble copies each record, so one encoder suffices
+}
+
+var workspaces = sync.Pool{New: func() any {
+	return &workspace{map[store.Key]*store.Entry{}, map[int]store.Bucket{}, map[store.Origin]uint64{}, newEncoder()}
+}}
+
+// maxReused is the greatest number of map elements in a workspace that is reused. Maps do not shrink,
+// so a larger workspace would slow down the small batches that follow.
+const maxReused = 256
+
+func (w *workspace) release() {
+	if len(w.entries)+len(w.buckets)+len(w.seqs) <= maxReused {
+		clear(w.entries)
+		clear(w.buckets)
+		clear(w.seqs)
+		workspaces.Put(w)
+	}
 }
 
 // NewBatch implements store.Store.
 func (s *Store) NewBatch() store.Batch {
-	return &batch{store: s, writes: s.db.NewBatch(), entries: map[store.Key]*store.Entry{}, buckets: map[int]store.Bucket{}}
+	return &batch{store: s, writes: s.db.NewBatch(), workspace: workspaces.Get().(*workspace)}
 }
 
 func (b *batch) usable() error {
@@ -54,12 +78,6 @@ func (b *batch) set(key, value []byte) { _ = b.writes.Set(key, value, nil) }
 func (b *batch) delete(key []byte)     { _ = b.writes.Delete(key, nil) }
 func (b *batch) deleteRange(first, last []byte) {
 	_ = b.writes.DeleteRange(first, append(last, 0), nil)
-}
-
-// setRecord writes a record and keeps its buffer for encoding the next one.
-func (b *batch) setRecord(key, record []byte) {
-	b.set(key, record)
-	b.buf = record
 }
 
 func (b *batch) Get(key store.Key) (*store.Entry, error) {
@@ -93,9 +111,9 @@ func (b *batch) Put(e *store.Entry) error {
 	if err != nil {
 		return err
 	}
-	b.setRecord(entryKey(e.Key), entryRecord(slices.Grow(b.buf[:0], e.Size()), e))
+	b.set(entryKey(e.Key), entryRecord(b.encoder, e))
 	if old == nil {
-		b.set(hashKey(b.buf, e.Key), nil)
+		b.set(hashKey(e.Key), nil)
 	}
 	if t, ok := e.GCTimestamp(); ok {
 		b.set(gcKey(t, e.Key), nil)
@@ -114,7 +132,7 @@ func (b *batch) Remove(key store.Key) error {
 	if err != nil || old == nil {
 		return err
 	}
-	b.delete(hashKey(b.buf, key))
+	b.delete(hashKey(key))
 	b.delete(entryKey(key))
 	b.updateDigest(key, old, nil)
 	b.entries[key] = nil
@@ -171,22 +189,17 @@ func (b *batch) Log(origin store.Origin, row store.Row) error {
 	if row.Seq == 0 {
 		return fmt.Errorf("log %v: %w", origin, errSeq)
 	}
-	b.setRecord(rowKey(origin, row.Seq), rowRecord(b.buf, row))
+	b.set(rowKey(origin, row.Seq), rowRecord(b.encoder, row))
 	b.newest = clock.Later(b.newest, row.Timestamp)
 	return nil
 }
 
 func (b *batch) SetSeq(origin store.Origin, seq uint64) error {
-	if err := b.usable(); err != nil {
-		return err
+	err := b.usable()
+	if err == nil {
+		b.seqs[origin] = seq
 	}
-	if seq == 0 {
-		b.delete(originKey(kindVector, origin))
-	} else {
-		b.setRecord(originKey(kindVector, origin), seqRecord(b.buf, seq))
-	}
-	b.vectors = append(b.vectors, func(s *Store) { s.vector.Reset(origin, seq) })
-	return nil
+	return err
 }
 
 func (b *batch) Trim(origin store.Origin, seq uint64) error {
@@ -195,8 +208,7 @@ func (b *batch) Trim(origin store.Origin, seq uint64) error {
 		return err
 	}
 	b.deleteRange(rowKey(origin, 0), rowKey(origin, seq))
-	b.setRecord(originKey(kindTrimmed, origin), seqRecord(b.buf, seq))
-	b.vectors = append(b.vectors, func(s *Store) { s.trimmed.Raise(origin, seq) })
+	b.set(originKey(kindTrimmed, origin), seqRecord(b.encoder, seq))
 	return nil
 }
 
@@ -206,12 +218,8 @@ func (b *batch) RemoveOrigin(origin store.Origin) error {
 	}
 	b.trimmed.Reset(origin, 0)
 	b.deleteRange(rowKey(origin, 0), rowKey(origin, math.MaxUint64))
-	b.delete(originKey(kindVector, origin))
 	b.delete(originKey(kindTrimmed, origin))
-	b.vectors = append(b.vectors, func(s *Store) {
-		s.vector.Reset(origin, 0)
-		s.trimmed.Reset(origin, 0)
-	})
+	b.seqs[origin], b.removed = 0, append(b.removed, origin)
 	return nil
 }
 
@@ -244,8 +252,14 @@ func (b *batch) Commit(sync bool) error {
 	for i, c := range b.buckets {
 		s.digest[i] = c
 	}
-	for _, change := range b.vectors {
-		change(s)
+	for origin, seq := range b.seqs {
+		s.vector.Reset(origin, seq)
+	}
+	for _, origin := range b.removed {
+		s.trimmed.Reset(origin, 0)
+	}
+	for _, dot := range b.trimmed {
+		s.trimmed.Raise(dot.Origin, dot.Seq)
 	}
 	s.newest = clock.Later(s.newest, b.newest)
 	return nil
@@ -264,10 +278,17 @@ func (b *batch) write(sync bool) (err error) {
 		}
 	}()
 	for i, c := range b.buckets {
-		b.setRecord(bucketKey(i), bucketRecord(b.buf, c))
+		b.set(bucketKey(i), bucketRecord(b.encoder, c))
+	}
+	for origin, seq := range b.seqs {
+		if seq == 0 {
+			b.delete(originKey(kindVector, origin))
+		} else {
+			b.set(originKey(kindVector, origin), seqRecord(b.encoder, seq))
+		}
 	}
 	if b.newest.Compare(b.store.newest) > 0 {
-		b.setRecord([]byte{kindNewest}, newestRecord(b.buf, b.newest))
+		b.set([]byte{kindNewest}, newestRecord(b.encoder, b.newest))
 	}
 	switch {
 	case !sync:
@@ -281,8 +302,12 @@ func (b *batch) write(sync bool) (err error) {
 // Close may be called after the store was closed.
 func (b *batch) Close() error {
 	writes := b.writes
-	b.done, b.writes, b.entries, b.buckets, b.vectors = true, nil, nil, nil, nil
-	if writes == nil || b.store.usable() != nil {
+	if writes == nil {
+		return nil
+	}
+	b.release()
+	b.done, b.writes, b.workspace = true, nil, nil
+	if b.store.usable() != nil {
 		return nil
 	}
 	return writes.Close()

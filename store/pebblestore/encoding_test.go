@@ -68,7 +68,7 @@ func bookmarkOf(n int) store.Bookmark {
 }
 
 func TestParseRefuses(t *testing.T) {
-	whole := entryRecord(nil, &store.Entry{
+	whole := entryRecord(newEncoder(), &store.Entry{
 		Metadata: []byte("{}"), Expires: 1, Seq: 1 << 40, Request: "r", Context: contextOf(store.MaxContextVersions), Bookmark: bookmarkOf(store.MaxDots),
 		Version: store.Version{Timestamp: clock.Timestamp{Wall: 1 << 40}, Origin: store.Origin{Node: "fra"}},
 	})
@@ -91,9 +91,9 @@ func TestParseRefuses(t *testing.T) {
 	entries := map[string][]byte{
 		"unknown format":         append([]byte{recordFormat + 1}, whole[1:]...),
 		"a byte too many":        append(slices.Clone(whole), 0),
-		"too much known":         entryRecord(nil, &store.Entry{Context: contextOf(store.MaxContextVersions + 1)}),
-		"too much seen":          entryRecord(nil, &store.Entry{Bookmark: bookmarkOf(store.MaxDots + 1)}),
-		"manifest of nothing":    entryRecord(nil, &store.Entry{Manifest: &store.Manifest{}}),
+		"too much known":         entryRecord(newEncoder(), &store.Entry{Context: contextOf(store.MaxContextVersions + 1)}),
+		"too much seen":          entryRecord(newEncoder(), &store.Entry{Bookmark: bookmarkOf(store.MaxDots + 1)}),
+		"manifest of nothing":    entryRecord(newEncoder(), &store.Entry{Manifest: &store.Manifest{}}),
 		"another key":            entry(timestamp, "\xc0\xa1k\xc0"),
 		"tombstone with a value": entry(timestamp, tombstone+"\xc4\x01v"),
 		"wall past its bound":    entry("\xcf\x80\x00\x00\x00\x00\x00\x00\x00\x00", tombstone),
@@ -142,19 +142,19 @@ func TestOpenRefusesAnEarlierFormat(t *testing.T) {
 
 // Any record that parses must survive a round trip through encoding and parsing.
 func FuzzParse(f *testing.F) {
-	f.Add(entryRecord(nil, &store.Entry{Value: []byte("v"), Metadata: []byte("{}"), Expires: -1, Seq: 1}))
-	f.Add(entryRecord(nil, &store.Entry{Tombstone: true, Seq: 1 << 63}))
-	f.Add(entryRecord(nil, &store.Entry{Seq: 1, Request: "r", Context: contextOf(2), Bookmark: bookmarkOf(2), Value: []byte("v")}))
-	f.Add(rowRecord(nil, store.Row{Seq: 1, Key: store.Key{Namespace: "ns", Name: "a"}}))
+	f.Add(entryRecord(newEncoder(), &store.Entry{Value: []byte("v"), Metadata: []byte("{}"), Expires: -1, Seq: 1}))
+	f.Add(entryRecord(newEncoder(), &store.Entry{Tombstone: true, Seq: 1 << 63}))
+	f.Add(entryRecord(newEncoder(), &store.Entry{Seq: 1, Request: "r", Context: contextOf(2), Bookmark: bookmarkOf(2), Value: []byte("v")}))
+	f.Add(rowRecord(newEncoder(), store.Row{Seq: 1, Key: store.Key{Namespace: "ns", Name: "a"}}))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if e, err := parseEntry(store.Key{}, b); err == nil {
-			again, err := parseEntry(store.Key{}, entryRecord(nil, e))
+			again, err := parseEntry(store.Key{}, entryRecord(newEncoder(), e))
 			if err != nil || !reflect.DeepEqual(again, e) {
 				t.Errorf("entry of %x: %+v, encoded and parsed: %+v, %v", b, e, again, err)
 			}
 		}
 		if r, err := parseRow(1, b); err == nil {
-			if again, err := parseRow(1, rowRecord(nil, r)); err != nil || again != r {
+			if again, err := parseRow(1, rowRecord(newEncoder(), r)); err != nil || again != r {
 				t.Errorf("row of %x: %+v, encoded and parsed: %+v, %v", b, r, again, err)
 			}
 		}

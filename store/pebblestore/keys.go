@@ -56,9 +56,9 @@ const (
 
 func entryKey(k store.Key) []byte { return appendKey(newKey(kindEntry, k), k) }
 
-// hashKey returns the key of k in the hash index, reusing the memory of b.
-func hashKey(b []byte, k store.Key) []byte {
-	return appendKey(binary.BigEndian.AppendUint64(append(b[:0], kindHash), k.Hash()), k)
+// hashKey returns the key of k in the hash index.
+func hashKey(k store.Key) []byte {
+	return appendKey(binary.BigEndian.AppendUint64(newKey(kindHash, k), k.Hash()), k)
 }
 
 func gcKey(t clock.Timestamp, k store.Key) []byte {

@@ -24,10 +24,11 @@ type record struct{ store.Codec }
 
 const recordFormat = 2
 
-// create prepares r to encode a record, reusing the memory of b.
-func (r *record) create(b []byte) {
-	r.Cursor = msgpack.Writer(append(b[:0], recordFormat), msgpack.Lenient)
-}
+// newEncoder returns a record that encodes.
+func newEncoder() *record { return &record{store.Codec{Cursor: msgpack.Writer(nil, msgpack.Lenient)}} }
+
+// create prepares the encoder r for a new record, which overwrites the previous one.
+func (r *record) create() { r.Reset(append(r.Written()[:0], recordFormat)) }
 
 // open prepares r to decode b, and checks the format byte.
 func (r *record) open(b []byte) {
@@ -70,12 +71,11 @@ func (r *record) bucket(c *store.Bucket) {
 	r.Timestamp("newest", &c.Newest)
 }
 
-// The functions below that encode a record reuse the memory of b. Those that parse a record do not
-// retain b.
+// The functions below that encode a record take an encoder, and their result is valid until its next
+// use. Those that parse a record do not retain b.
 
-func entryRecord(b []byte, e *store.Entry) []byte {
-	var r record
-	r.create(b)
+func entryRecord(r *record, e *store.Entry) []byte {
+	r.create()
 	r.entry(e.Key, e)
 	return r.Written()
 }
@@ -95,9 +95,8 @@ func parseEntry(key store.Key, b []byte) (*store.Entry, error) {
 	return e, nil
 }
 
-func rowRecord(b []byte, row store.Row) []byte {
-	var r record
-	r.create(b)
+func rowRecord(r *record, row store.Row) []byte {
+	r.create()
 	r.row(&row)
 	return r.Written()
 }
@@ -110,23 +109,20 @@ func parseRow(seq uint64, b []byte) (store.Row, error) {
 	return row, r.done()
 }
 
-func bucketRecord(b []byte, c store.Bucket) []byte {
-	var r record
-	r.create(b)
+func bucketRecord(r *record, c store.Bucket) []byte {
+	r.create()
 	r.bucket(&c)
 	return r.Written()
 }
 
-func seqRecord(b []byte, seq uint64) []byte {
-	var r record
-	r.create(b)
+func seqRecord(r *record, seq uint64) []byte {
+	r.create()
 	r.Uint("seq", &seq)
 	return r.Written()
 }
 
-func newestRecord(b []byte, t clock.Timestamp) []byte {
-	var r record
-	r.create(b)
+func newestRecord(r *record, t clock.Timestamp) []byte {
+	r.create()
 	r.Timestamp("newest", &t)
 	return r.Written()
 }

@@ -20,6 +20,7 @@ func (s *Store) Rewrite(dir string, change func(*store.Entry)) error {
 }
 
 func (s *Store) rewrite(to *Store, change func(*store.Entry)) error {
+	encoder := newEncoder()
 	err := each(s.db, nil, nil, func(k, record []byte) (bool, error) {
 		switch k[0] {
 		case kindBucket:
@@ -32,7 +33,7 @@ func (s *Store) rewrite(to *Store, change func(*store.Entry)) error {
 			}
 			change(e)
 			to.digest[key.Bucket()].Replace(nil, e)
-			record = entryRecord(nil, e)
+			record = entryRecord(encoder, e)
 		}
 		return true, to.db.Set(k, record, pebble.NoSync)
 	})
@@ -41,7 +42,7 @@ func (s *Store) rewrite(to *Store, change func(*store.Entry)) error {
 	}
 	for i, bucket := range to.digest {
 		bucket.Newest = s.digest[i].Newest // includes entries that have been removed
-		if err := to.db.Set(bucketKey(i), bucketRecord(nil, bucket), pebble.NoSync); err != nil {
+		if err := to.db.Set(bucketKey(i), bucketRecord(encoder, bucket), pebble.NoSync); err != nil {
 			return err
 		}
 	}

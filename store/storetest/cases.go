@@ -1,6 +1,8 @@
 package storetest
 
 import (
+	"errors"
+	"strconv"
 	"testing"
 
 	"hearsay/clock"
@@ -34,6 +36,56 @@ var cases = []testCase{
 		})
 		if got, err := s.Rows(fra, 0, 10); err == nil {
 			t.Errorf("Rows over a missing row = %v, want an error", got)
+		}
+		return s
+	}},
+
+	{"the last change to an origin in a batch counts", func(t *testing.T, s store.Store, crash func() store.Store) store.Store {
+		advance := func(b store.Batch, seq uint64) error {
+			return errors.Join(b.Log(fra, store.Row{Seq: seq}), b.SetSeq(fra, seq))
+		}
+		check := func(wantSeq, wantTrimmed uint64, fill func(store.Batch) error) {
+			t.Helper()
+			commit(t, s, true, fill)
+			for _, when := range []string{"before", "after"} {
+				if when == "after" {
+					s = crash()
+				}
+				vector, err := s.VersionVector()
+				trimmed, trimmedErr := s.Trimmed()
+				must(t, errors.Join(err, trimmedErr))
+				if vector.At(fra) != wantSeq || trimmed.At(fra) != wantTrimmed {
+					t.Errorf("%s a crash the log has the rows (%d, %d], want (%d, %d]", when, trimmed.At(fra), vector.At(fra), wantTrimmed, wantSeq)
+				}
+			}
+		}
+		check(2, 1, func(b store.Batch) error { return errors.Join(advance(b, 1), advance(b, 2), b.Trim(fra, 1)) })
+		check(1, 0, func(b store.Batch) error { return errors.Join(b.Trim(fra, 2), b.RemoveOrigin(fra), advance(b, 1)) })
+		check(2, 1, func(b store.Batch) error {
+			return errors.Join(b.RemoveOrigin(fra), advance(b, 1), advance(b, 2), b.Trim(fra, 1))
+		})
+		check(0, 0, func(b store.Batch) error { return errors.Join(advance(b, 3), b.RemoveOrigin(fra)) })
+		return s
+	}},
+
+	{"a batch that is not committed leaves no trace", func(t *testing.T, s store.Store, _ func() store.Store) store.Store {
+		for _, size := range []int{1, 1000} {
+			b := s.NewBatch()
+			for i := range size {
+				must(t, b.Put(put(strconv.Itoa(i), "value", 1)))
+			}
+			must(t, errors.Join(b.Log(fra, store.Row{Seq: 1}), b.SetSeq(fra, 1), b.Close()))
+			commit(t, s, true, func(b store.Batch) error {
+				_, err := b.Get(key("0"))
+				wantError(t, "Get in the next batch", err, store.ErrNotFound)
+				return nil
+			})
+			vector, err := s.VersionVector()
+			digest, digestErr := s.Digest()
+			must(t, errors.Join(err, digestErr))
+			if count := digest[key("0").Bucket()].Count; len(vector) > 0 || count > 0 {
+				t.Errorf("the version vector is %v and the bucket has %d entries, want both empty", vector, count)
+			}
 		}
 		return s
 	}},
