@@ -135,3 +135,25 @@ func TestLateEntryBelowStableIsDropped(t *testing.T) {
 		}
 	}
 }
+
+func TestViewsCountChangesOfSystemEntries(t *testing.T) {
+	system := store.Key{Namespace: store.SystemPrefix + "namespaces", Name: "id"}
+	a, b := open(t, "a", bootstrapped(t, "a")), open(t, "b", bootstrapped(t, "b"))
+	a.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b"}})
+	for i, tt := range []struct {
+		write node.Write
+		want  uint64
+	}{
+		{put("k", "v"), 0},
+		{node.Write{Key: system}, 1},
+		{node.Write{Key: key("k"), Delete: true}, 1},
+		{node.Write{Key: system, Delete: true}, 2},
+	} {
+		now := at(10 + int64(i))
+		out := write(t, a, now, tt.write)
+		b.Apply(now, node.Received{From: "a", Message: logBatches(out)[0]})
+		if writer, peer := out.ReadView.SystemChanges, flush(t, b).ReadView.SystemChanges; writer != tt.want || peer != tt.want {
+			t.Errorf("after write %d the writer counts %d changes and its peer %d, want %d", i, writer, peer, tt.want)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"hearsay/clock"
@@ -16,6 +17,10 @@ import (
 type ReadView struct {
 	Entries store.Snapshot
 	Vector  store.VersionVector
+	// SystemChanges counts the changes to entries of system namespaces since the
+	// node started. Two views with the same count have the same such entries, so
+	// they can share a cache of them.
+	SystemChanges uint64
 	// Resolved is the resolved timestamp: the view includes every write of every
 	// member at or below it. It is zero if unknown.
 	Resolved clock.Timestamp
@@ -103,6 +108,7 @@ func (n *Node) nextReadView(wrote bool) (*ReadView, error) {
 	return &ReadView{
 		Entries:        snapshot,
 		Vector:         n.viewVector,
+		SystemChanges:  n.systemChanges,
 		Resolved:       status.resolved,
 		AckedThrough:   status.ackedThrough,
 		Stable:         status.stable,
@@ -120,6 +126,14 @@ func (n *Node) nextReadView(wrote bool) (*ReadView, error) {
 		ClockSkewed:    status.clockSkewed,
 		LostUpdates:    n.conflicts.lostUpdates(),
 	}, nil
+}
+
+// countChange records that the entry of key was stored or removed. Garbage
+// collection need not call it, because it never removes a system entry.
+func (n *Node) countChange(key store.Key) {
+	if strings.HasPrefix(key.Namespace, store.SystemPrefix) {
+		n.systemChanges++
+	}
 }
 
 // Staleness returns an upper bound on how stale the view is at now: every write

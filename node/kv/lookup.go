@@ -9,9 +9,9 @@ import (
 
 // A LookupCache stores the results of View.CheckNamespace, View.Resolve and
 // View.Title, one of which precedes every read and write. A *sync.Map is
-// suitable. Only views of the same entries may share a cache, so it needs no
-// invalidation. It stores no failures, and therefore has only a few elements for
-// each live namespace.
+// suitable. Only views with the same node.ReadView.SystemChanges may share a
+// cache, so it needs no invalidation. It stores no failures, and therefore has
+// only a few elements for each live namespace.
 type LookupCache interface {
 	Load(key any) (value any, ok bool)
 	Store(key, value any)

@@ -25,7 +25,7 @@ type readViews struct {
 
 type readView struct {
 	node.ReadView
-	lookups sync.Map // for kv.View.Lookups
+	lookups *sync.Map // for kv.View.Lookups; shared by views with the same SystemChanges
 	refs    atomic.Int64
 	// replaced is closed when a newer view is published or readViews is closed.
 	replaced chan struct{}
@@ -43,6 +43,11 @@ func newReadViews(closing func(error)) *readViews {
 // and close must not be concurrent.
 func (vs *readViews) publish(v *node.ReadView) {
 	next := &readView{ReadView: *v, replaced: make(chan struct{})}
+	if old := vs.latest.Load(); old != nil && old.SystemChanges == v.SystemChanges {
+		next.lookups = old.lookups
+	} else {
+		next.lookups = new(sync.Map)
+	}
 	next.release = func() { vs.release(next) }
 	next.refs.Store(1) // the reference held by latest
 	vs.open.Add(1)

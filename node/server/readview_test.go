@@ -177,3 +177,19 @@ func TestReadViewsSignalEachNewOne(t *testing.T) {
 		t.Error("after close there is another channel")
 	}
 }
+
+func TestViewsShareLookupsUntilASystemEntryChanges(t *testing.T) {
+	views := noClosingError(t)
+	defer views.close()
+	publish := func(systemChanges uint64) *sync.Map {
+		views.publish(&node.ReadView{Entries: &testSnapshot{t: t}, SystemChanges: systemChanges})
+		return views.latest.Load().lookups
+	}
+	first := publish(1)
+	if publish(1) != first {
+		t.Error("a view with the same system entries got a new cache")
+	}
+	if publish(2) == first {
+		t.Error("a view with other system entries shares the cache of its predecessor")
+	}
+}
