@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -32,7 +31,6 @@ func BenchmarkSecuredRead(b *testing.B) {
 }
 
 func benchSecuredRead(b *testing.B, namespaces []string) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	tokens := filepath.Join(b.TempDir(), "tokens.json")
 	var secret string
 	if err := auth.UpdateFile(tokens, func(f *auth.File) (err error) {

@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -91,8 +90,6 @@ func TestBenchReportsPartialSuccess(t *testing.T) {
 
 func benchCluster(b *testing.B, m wan.Matrix, regions, nodesPerRegion int) *cluster {
 	b.Helper()
-	procs := runtime.GOMAXPROCS(0)
-	b.Cleanup(func() { runtime.GOMAXPROCS(procs) }) // a whole process takes more
 	cfg := nodetest.DefaultConfig(nodetest.Regions(regions), nodetest.NodesPerRegion(nodesPerRegion), nodetest.Latency(m))
 	cfg.Dir = b.TempDir()
 	c, err := startCluster(b.Context(), cfg)

@@ -8,24 +8,41 @@ import (
 	"sync"
 )
 
-// tuneRuntime adapts the Go runtime to the work of a node. The settings apply
-// to the whole process.
-func tuneRuntime() {
-	runtime.GOMAXPROCS(maxProcs)
-	startPacing()
+// This file adapts the Go runtime to the work of a node. The settings apply to
+// the whole process.
+
+// A goroutine that waits for a sync keeps its Go processor until the runtime
+// takes it away, which can take 10 ms. A write makes all nodes sync at the same
+// time, so the nodes of one process could occupy every processor, and stall the
+// last node that has yet to apply the write. GOMAXPROCS therefore includes a
+// spare processor for the WAL of each open node, and one for other disk work.
+var processors = struct {
+	sync.Mutex
+	cores int // the initial GOMAXPROCS
+	nodes int // number of open nodes
+}{cores: runtime.GOMAXPROCS(0)}
+
+// maxSpareProcessors limits the spare processors, because the threads of the
+// scheduler and the garbage collector grow with GOMAXPROCS.
+const maxSpareProcessors = 8
+
+// countNodes adds delta to the number of open nodes, and adjusts GOMAXPROCS
+// unless the environment specifies it.
+func countNodes(delta int) {
+	processors.Lock()
+	defer processors.Unlock()
+	processors.nodes += delta
+	if os.Getenv("GOMAXPROCS") == "" {
+		runtime.GOMAXPROCS(processors.cores + spareProcessors(processors.nodes))
+	}
 }
 
-// maxProcs is the value that Open sets for GOMAXPROCS: two more than the number
-// of cores, unless the environment specifies it. A sync occupies a Go processor
-// for up to 10 ms, so without the spare processors, two nodes syncing on two
-// cores would stall every other goroutine.
-var maxProcs = func() int {
-	n := runtime.GOMAXPROCS(0)
-	if os.Getenv("GOMAXPROCS") == "" {
-		n += 2
+func spareProcessors(nodes int) int {
+	if nodes == 0 {
+		return 0
 	}
-	return n
-}()
+	return min(nodes+1, maxSpareProcessors)
+}
 
 // minHeadroom is the least number of bytes that the process may allocate between
 // two garbage collections, unless a memory limit requires an earlier one.

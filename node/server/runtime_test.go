@@ -8,6 +8,14 @@ import (
 	"time"
 )
 
+func TestSpareProcessors(t *testing.T) {
+	for nodes, want := range map[int]int{0: 0, 1: 2, 6: 7, 7: maxSpareProcessors, 100: maxSpareProcessors} {
+		if got := spareProcessors(nodes); got != want {
+			t.Errorf("spareProcessors(%d) = %d, want %d", nodes, got, want)
+		}
+	}
+}
+
 func TestGCPercent(t *testing.T) {
 	for _, tt := range []struct {
 		live uint64

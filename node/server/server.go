@@ -89,7 +89,6 @@ func Open(cfg Config) (*Server, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	tuneRuntime()
 	cfg.Clock = &latestClock{Clock: cfg.Clock}
 	s := &Server{cfg: cfg, log: cfg.Log, names: newNodeNames(), status: status{counts: newCounts(), stallLimit: defaultStallLimit}}
 	s.life.drained, s.life.setDrained = context.WithCancel(context.Background())
@@ -104,6 +103,8 @@ func Open(cfg Config) (*Server, error) {
 	if s.arrivals, err = lru.New[store.Key, node.Arrival](maxArrivals); err != nil {
 		return nil, fmt.Errorf("open node: %w", err)
 	}
+	startPacing()
+	countNodes(+1) // until close
 	opened := make(chan error, 1)
 	go func() { opened <- s.open() }()
 	select {
