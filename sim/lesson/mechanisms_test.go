@@ -163,7 +163,6 @@ func TestSeedsOfTheLostMessage(t *testing.T) {
 			}
 			pull, repaired := pulls[0], s.stored(tokyo, write).At
 			s.claim(pull.From == tokyo && pull.Arrives <= resends[0].Sent && resends[0].Arrives <= repaired, "Tokyo pulls the save")
-			s.claim(s.lastRead().Value == "Room 9", "Ben gets the new room")
 			mean[id] += s.price("repaired") / stage.Millis(*seeds)
 			if id == "check" {
 				third := s.stored(tokyo, s.write("Noon")).At

@@ -24,11 +24,11 @@ func (r *recorder) analyzeClocks() {
 		entry, here := r.out.stored(op.Node, write), r.name(op.Node)
 		stamp, wall := entry.Timestamp, entry.Timestamp.Wall
 		if stamp.Logical == 0 {
-			r.note(entry.At, "%s’s wall clock shows %s, later than any timestamp it has seen. That becomes the timestamp of %s.", here, wall.exact(), r.quoteWrite(write))
+			r.note(entry.At, "%s has stamped %s with %v. Its wall clock showed that time, and it had seen no later timestamp.", here, r.quoteWrite(write), stamp)
 		} else {
 			wall = r.out.readingAt(op.Node, op.Invoked).Wall
-			r.note(entry.At, "%s’s wall clock shows only %s, but it has seen the timestamp %s. It keeps that time and raises a counter, so %s gets %v.",
-				here, wall.exact(), stamp.Wall.exact(), r.quoteWrite(write), stamp)
+			r.note(entry.At, "%s has stamped %s with %v. Its wall clock showed only %s, so it kept the latest time that it had seen, and raised a counter.",
+				here, r.quoteWrite(write), stamp, wall.exact())
 		}
 		table.Rows = append(table.Rows, []string{r.quoteWrite(write), op.Invoked.exact(), stamp.String(), wall.exact()})
 		if i == 0 || stamp.after(latestStamp) {

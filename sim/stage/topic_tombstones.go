@@ -60,7 +60,7 @@ func (r *recorder) analyzeTombstones() {
 // has a value that the real merge does not.
 func (r *recorder) mergeWithoutTombstones(key string, before Millis) {
 	table := &Table{
-		Title:   fmt.Sprintf("The servers’ copies of the %s, just before %v", key, before),
+		Title:   fmt.Sprintf("The copies of the %s just before %v", key, before),
 		Columns: []string{"Server", "With tombstones", "What if: just erased"},
 		WhatIf:  "The last column merges the same copies without their tombstones. In both columns the newest entry wins.",
 	}
@@ -70,6 +70,8 @@ func (r *recorder) mergeWithoutTombstones(key string, before Millis) {
 			return "no entry"
 		case e.Tombstone:
 			return fmt.Sprint("deleted at ", e.Timestamp)
+		case e.Timestamp.Wall < 0:
+			return r.quoteWrite(e.Write) + ", older"
 		}
 		return fmt.Sprint(r.quoteWrite(e.Write), " from ", e.Timestamp)
 	}

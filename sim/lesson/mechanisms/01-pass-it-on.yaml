@@ -89,7 +89,7 @@ lesson:
     id: far
     text: >-
       A rumour needs no plan and depends on no particular server, but pays for that with duplicates. Relays
-      send the least between cities, where traffic is slow and costs money, but each city then depends on one
+      send little between cities, where traffic is slow and costs money, but each city then depends on one
       server.
   check:
     text: >-

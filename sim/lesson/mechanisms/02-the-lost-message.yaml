@@ -18,7 +18,8 @@ script:
     - {at: 20ms, who: Ann, node: us-east-1, do: put, key: room, value: Room 9}
     - {at: 111ms, who: Ann, node: us-east-1, do: put, key: time, value: Noon, when: {scene: check}}
     - {at: 2020ms, who: Ben, node: ap-northeast-1, do: get, key: room, when: {scene: main}}
-    - {at: 600ms, who: Ben, node: ap-northeast-1, do: get, key: room, when: {scene: check}}
+    # The playback stops at the last response, which here comes while #2 is still missing.
+    - {at: 250ms, who: Ben, node: ap-northeast-1, do: get, key: room, when: {scene: check}}
 faults:
   # A slow disk can delay the message by up to 80 ms.
   - {at: 0s, for: 110ms, do: net.half_open, link: "us-east-1 -> ap-northeast-1"}
@@ -87,5 +88,5 @@ lesson:
     code:
       - function: gossip.gaps.NotePeerHas
         note: >-
-          Tokyo ran this function for each number in the status. A dot is a server’s name with such a number,
+          A server runs this function for each number in a status. A dot is a server’s name with such a number,
           and the comparison `dot.Seq > g.applied.Through(dot.Origin)` is where the loss is noticed.

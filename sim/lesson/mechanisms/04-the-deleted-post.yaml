@@ -53,14 +53,15 @@ lesson:
       explanation: >-
         Without cleaning up, every key that was ever deleted would take space forever. Here the servers remove
         a tombstone once it is 4 seconds old, which is called garbage collection. That is harmless now,
-        because no server has the post any more. Real hearsay servers wait at least 10 minutes.
+        because no server has the post any more. By default, hearsay waits 10 minutes.
     - id: 100ms
       label: After 100 ms
       variant: {collect: "true"}
       explanation: >-
         The tombstones stay much longer than 100 ms. Removing them while Tokyo is cut off would be as bad as
         never having them, so age alone is not enough. Each server reports up to which timestamp it has all
-        saves, and a tombstone is removed only when every server has reported a later one.
+        saves. The earliest of these reports is the stable timestamp, and a tombstone may go only when that has
+        passed it.
   price:
     id: kept
     text: >-
@@ -93,5 +94,5 @@ lesson:
     code:
       - function: gossip/progress.Table.Stabilize
         note: >-
-          Tombstones up to the “stable” timestamp may be removed. `t.resolved` has each server’s report, and the
+          This function raises the stable timestamp. `t.resolved` has each server’s report, and the
           loop takes the earliest. The argument `latest` is the present minus the age that you chose.

@@ -1,7 +1,6 @@
 // The panel that looks inside the nodes of a run: a table with a column for each node, and a group of rows for each of its parts.
 
 import { useEffect, useMemo, useState } from "preact/hooks";
-import type { Lesson } from "../engine";
 import { duration } from "../format";
 import type { Recorded } from "../learn/run";
 import { Value } from "../map/WorldMap";
@@ -13,9 +12,11 @@ import "./inside.css";
 const maxColumns = 3;
 
 /** Returns whether the panel is open, the button that opens and closes it, and the node that the learner has clicked last. */
-export function useInside(lesson: Lesson) {
+export function useInside({ lesson, started }: Recorded) {
   // A lesson about an anomaly needs no more than the marks on the map.
-  const [open, setOpen] = useState(lesson.chapter !== "anomalies" && Boolean(lesson.show?.some((m) => m !== "protocol")));
+  // In other lessons the panel opens after the guess, because it would give the answer away.
+  const [chosen, setOpen] = useState<boolean>();
+  const open = chosen ?? (started && lesson.chapter !== "anomalies" && Boolean(lesson.show?.some((m) => m !== "protocol")));
   const [node, select] = useState<number>();
   return { open, node, select, button: <button class="small look" aria-pressed={open} onClick={() => setOpen(!open)}>Look inside</button> };
 }

@@ -51,7 +51,7 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
   const intros = {
     opening: choices,
     predict: guesses.opening === undefined ? choices : <Next key="predict">{choices}</Next>,
-    fix: lesson.slider ? <Next key="fix"><Slider lesson={lesson} at={slid ?? current} set={slide} /></Next> : <Next key="fix"><p class="story">{skipped ? "This run adds a fix to that scene:" : "The same scene again, with a fix:"}</p><p class="fix"><b>{fix.label}</b> {fix.code && <span><small>A programmer uses</small> <code>{fix.code}</code></span>}</p></Next>,
+    fix: lesson.slider ? <Next key="fix"><Slider lesson={lesson} at={slid ?? current} move={setSlid} set={slide} /></Next> : <Next key="fix"><p class="story">{skipped ? "This run adds a fix to that scene:" : "The same scene again, with a fix:"}</p><p class="fix"><b>{fix.label}</b> {fix.code && <span><small>A programmer uses</small> <code>{fix.code}</code></span>}</p></Next>,
     check: <Next key="check"><p class="eyebrow">Last question</p>{choices}</Next>,
   };
 
@@ -73,10 +73,10 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
             <p>{verdict}{lesson.check!.explanation}</p>
             {figures}
             {lesson.source && <Citation paper={lesson.source.paper} />}
-            {excerpts.length > 0 && <button onClick={showCode}>See the code that just ran</button>}
+            {excerpts.length > 0 && <button onClick={showCode}>See the real code</button>}
             <Onward from={lesson.id} next={next} />
             {lesson.elsewhere && <p class="eyebrow">The same idea elsewhere</p>}
-            <ul class="note">{lesson.elsewhere?.map((e) => <li>{e.system}: <a href={e.url} target="_blank" rel="noreferrer">{e.setting}</a></li>)}</ul>
+            {lesson.elsewhere && <ul class="note">{lesson.elsewhere.map((e) => <li>{e.system}: <a href={e.url} target="_blank" rel="noreferrer">{e.setting}</a></li>)}</ul>}
           </>
         );
     }
@@ -88,10 +88,10 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
     return (
       <>
         <p>{explanation}</p>
+        {figures}
         <Comparison lesson={lesson} tried={tried} current={id} />
         {untried < 0 && <p><b>The cost.</b> {lesson.price!.text}</p>}
         <button class="primary" onClick={() => (untried < 0 ? go("check") : slide(untried))}>{untried < 0 ? "One last question" : `Next setting: ${lesson.settings[untried].label}`}</button>
-        {figures}
       </>
     );
   }

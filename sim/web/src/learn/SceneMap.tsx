@@ -99,7 +99,7 @@ export function SceneMap({ run, time, colours, keys, protocol, onSelect, childre
         {crowded
           ? <><i class="city" style={{ background: colour(lesson.nodes[nodes[0]].region) }} /><div class="ring" style={{ "--places": nodes.length }}>{nodes.map((n, place) => copy(n, ringKey, place))}</div></>
           : keys.map((key) => <div class="copies">{keys.length > 1 && <small>{key}</small>}{nodes.map((n) => copy(n, key))}</div>)}
-        {!crowded && lesson.show && nodes.map((n) => <Marks {...{ lesson, recording, colours, keys, origins, time }} state={stateAt(recording.insides[n], time)} />)}
+        {!crowded && lesson.show && (run.started || !lesson.topic) && nodes.map((n) => <Marks {...{ lesson, recording, colours, keys, origins, time }} state={stateAt(recording.insides[n], time)} />)}
         {troubles.size > 0 && <small class="bad">{[...troubles].join(", ")}</small>}
         {latest.filter((o) => nodes.includes(o.node)).map(person)}
       </>

@@ -1,4 +1,4 @@
-// The end of a lesson about a mechanism: the paper that it comes from, and the code that has just run.
+// The end of a lesson about a mechanism: the paper that it comes from, and the code that implements it.
 
 import type { Excerpt, Paper } from "../engine";
 import "./mechanisms.css";
@@ -17,7 +17,7 @@ export function Code({ excerpt: { file, text = "", note } }: { excerpt: Excerpt 
   const pattern = new RegExp(`(${["//.*", ...mentioned].join("|")})`);
   return (
     <section class="card excerpt" tabIndex={-1} aria-label={`The code in ${file}`}>
-      <h2>The code that just ran <small>{file}</small></h2>
+      <h2>The real code <small>{file}</small></h2>
       <p>{parts.map((part, i) => (i % 2 === 1 ? <code>{part}</code> : part))}</p>
       <pre tabIndex={0}><code>{text.split(pattern).map((part, i) => (i % 2 === 0 ? part : part.startsWith("//") ? <span>{part}</span> : <mark>{part}</mark>))}</code></pre>
     </section>

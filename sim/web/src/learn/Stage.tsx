@@ -29,7 +29,7 @@ function Scene({ run }: { run: Recorded }) {
   const time = run.started ? run.time : -Number.MIN_VALUE;
   const colours = useMemo(() => coloursOf(recording, lesson), [recording]);
   const keys = useMemo(() => keysOf(recording).slice(-maxKeys), [recording]);
-  const inside = useInside(lesson);
+  const inside = useInside(run);
   const { diagram, details } = useDiagram(run, colours, keys);
   const frame = useRef<HTMLDivElement>(null);
   useEffect(() => {

@@ -6,13 +6,14 @@ import { amount } from "./parts";
 import type { Run } from "./run";
 import "./mechanisms.css";
 
-/** Selects a setting by its index. */
-export function Slider({ lesson: { slider, settings }, at, set }: { lesson: Lesson; at: number; set: (at: number) => void }) {
+/** Selects a setting by its index. `move` follows a drag, and `set` is called at its end, because each setting costs a run. */
+export function Slider({ lesson: { slider, settings }, at, move, set }: { lesson: Lesson; at: number } & Record<"move" | "set", (at: number) => void>) {
   const id = useId();
   return (
     <div class="slider">
       <p><label for={id}>{slider}</label> <b aria-hidden="true">{settings[at].label}</b></p>
-      <input id={id} type="range" max={settings.length - 1} value={at} aria-valuetext={settings[at].label} onInput={(e) => set(e.currentTarget.valueAsNumber)} />
+      <input id={id} type="range" max={settings.length - 1} value={at} aria-valuetext={settings[at].label}
+        onInput={(e) => move(e.currentTarget.valueAsNumber)} onChange={(e) => set(e.currentTarget.valueAsNumber)} />
       <div class="stops" aria-hidden="true">{settings.map(() => <i />)}</div>
     </div>
   );
@@ -50,7 +51,7 @@ export function Figures({ table }: { table?: Table }) {
   return (
     <div>
       <table class={table.whatIf ? "facts what-if" : "facts"}>
-        <caption class="eyebrow">{table.title}</caption>
+        <caption>{table.title}</caption>
         <thead><tr>{table.columns.map((c) => <th scope="col">{c}</th>)}</tr></thead>
         <tbody>{table.rows.map(row)}</tbody>
         <tfoot>{row(table.result)}</tfoot>
