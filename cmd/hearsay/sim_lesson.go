@@ -206,10 +206,20 @@ func (p playedLesson) String() string {
 	for _, op := range p.Operations {
 		moments = append(moments, moment{op.Invoked, fmt.Sprintf("%s\n%12s%s", op.Text, "", op.Why)})
 	}
+	for _, n := range p.Notes {
+		moments = append(moments, moment{n.At, n.Text})
+	}
 	slices.SortStableFunc(moments, func(a, b moment) int { return cmp.Compare(a.at, b.at) })
 	var text strings.Builder
 	for _, m := range moments {
 		fmt.Fprintf(&text, "%7.3fs  %s\n", m.at/1000, m.text)
+	}
+	if t := p.Table; t != nil {
+		var rows []string
+		for _, cells := range slices.Concat([][]string{t.Columns}, t.Rows, [][]string{t.Result}) {
+			rows = append(rows, strings.Join(cells, "\t"))
+		}
+		fmt.Fprintf(&text, "\n%s\n%s\n", t.Title, strings.TrimSpace(table(rows)))
 	}
 	var rows []string
 	for _, b := range p.Badges {
@@ -218,7 +228,11 @@ func (p playedLesson) String() string {
 		}
 	}
 	for _, price := range p.Prices {
-		rows = append(rows, row(price.Label, strings.TrimSpace(fmt.Sprintf("%.0f %s", price.Value, price.Unit))))
+		amount := strings.TrimSpace(fmt.Sprintf("%.0f %s", price.Value, price.Unit))
+		if price.Unfinished {
+			amount = "not yet, after " + amount
+		}
+		rows = append(rows, row(price.Label, amount))
 	}
 	if p.Verdict != nil {
 		rows = append(rows, row("Verdict", p.Verdict.Text))

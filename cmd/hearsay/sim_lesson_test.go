@@ -84,3 +84,12 @@ func TestDraftsFollowTheFile(t *testing.T) {
 		t.Errorf("the terminal shows %q, want %q", log.String(), want)
 	}
 }
+
+func TestLessonNarratesItsMechanism(t *testing.T) {
+	out := must(t, "sim", "lesson", "the-deleted-post")
+	for _, want := range []string{`s +The tombstone reaches Tokyo`, `Merged +stays deleted +“I quit!” is back`, `First tombstone removed after +not yet`} {
+		if !regexp.MustCompile(want).MatchString(out) {
+			t.Errorf("the output is\n%swant %s", out, want)
+		}
+	}
+}

@@ -11,7 +11,7 @@ import (
 // Every topic copes with whatever a learner does, and leaves the run as it is.
 func TestTopicsOnlyObserve(t *testing.T) {
 	t.Parallel()
-	l := *find(t, "near-and-far")
+	l := *loadLesson("near-and-far")
 	narrated := map[stage.Topic]bool{}
 	for seed := range *seeds {
 		l.Topic = ""
@@ -39,7 +39,7 @@ func TestTopicsOnlyObserve(t *testing.T) {
 
 // A lesson may name a topic although its script lacks what the topic is about.
 func TestTopicWithoutItsOperation(t *testing.T) {
-	l := *find(t, "near-and-far")
+	l := *loadLesson("near-and-far")
 	setting := l.Settings[0]
 	setting.Scene.Script = []sim.Action{{At: setting.Scene.Warmup, Operation: sim.List, Key: "a", Model: sim.Eventual}}
 	l.Settings = []stage.Setting{setting}

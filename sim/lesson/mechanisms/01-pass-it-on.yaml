@@ -43,10 +43,11 @@ lesson:
       label: Rumour, fanout 1
       answer: 1
       explanation: >-
-        Sending a save unasked is called a push. A chain of pushes ends when it hits a server that already
-        knows, and soon all chains have ended. The other servers find out later and fetch the save, as the
-        next lesson shows. Spreading news through random peers is called gossip, and the number of peers that
-        each server tells is the fanout.
+        The rumour dies out. Sending a save unasked is called a push, and each chain of pushes in the diagram
+        ends when it hits a server that already knows. All servers still have the save in the end, but only
+        because the rest noticed that they lacked it and fetched it. The next lesson shows how.
+        Spreading news through random peers is called gossip, and the number of peers that each server tells
+        is the fanout.
     - id: fanout-2
       label: Rumour, fanout 2
       variant: {fanout: "2"}
