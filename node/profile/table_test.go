@@ -151,6 +151,22 @@ func TestAgeEndsShortCachesAndHiding(t *testing.T) {
 	})
 }
 
+func TestCachedListsWhatGetsRepeat(t *testing.T) {
+	r := newReplica(t, profile.Config{Default: profile.WorkersKV})
+	r.receive(near, 0, put("there", "v"))
+	r.want("absent", "")
+	r.wait(10 * time.Second)
+	r.want("there", "v")
+	got := r.table.Cached(r.now)
+	if len(got) != 2 || got[0] != (profile.CachedRead{Key: key("absent"), Left: 50 * time.Second}) || string(got[1].Entry.Value) != "v" {
+		t.Errorf("the cache has %+v", got)
+	}
+	later := clock.Reading{Wall: r.now.Wall + int64(50*time.Second), Mono: r.now.Mono + 50*time.Second}
+	if late, again := r.table.Cached(later), r.table.Cached(r.now); len(late) != 1 || len(again) != 2 {
+		t.Errorf("the cache has %+v after 50 s, and then %+v at the earlier time", late, again)
+	}
+}
+
 func TestAgeShortensLongCaches(t *testing.T) {
 	r := newReplica(t, profile.Config{Default: profile.WorkersKV})
 	get := func() string {

@@ -90,8 +90,8 @@ type Bookmark struct {
 
 // Nearly every status changes a Reading, so a long run with many nodes would have too many. Once a
 // node has used its share of maxReadings, it gets one Reading per sparseInterval, and one whenever
-// its data changes or a fault begins or ends. The other lists are bounded by the number of
-// operations and faults.
+// its data changes, its wall clock jumps, or it stops or starts. The other lists are bounded by the
+// number of operations and faults.
 const (
 	maxReadings           = 4000
 	sparseInterval Millis = 1000
@@ -112,6 +112,7 @@ type inspector struct {
 type inspected struct {
 	entries  map[store.Key]Entry
 	unsynced bool
+	running  bool
 	vector   store.VersionVector
 	cache    []CachedRead
 	clocks   clocks
@@ -142,17 +143,17 @@ func (in *inspector) Start(c sim.Cluster, stats *sim.Stats) {
 
 func (in *inspector) StepEnded(m sim.Machine, published bool) {
 	in.Observer.StepEnded(m, published)
-	in.inspect(m, published || m.Disk().Unsynced() != in.nodes[m.Index()].unsynced, false)
+	in.inspect(m, published || m.Disk().Unsynced() != in.nodes[m.Index()].unsynced)
 }
 
 func (in *inspector) Crashed(m sim.Machine) {
 	in.Observer.Crashed(m)
-	in.inspect(m, true, true)
+	in.inspect(m, true)
 }
 
 func (in *inspector) Answered(m sim.Machine, a *sim.Answer) {
 	in.Observer.Answered(m, a)
-	in.inspect(m, false, false)
+	in.inspect(m, false)
 }
 
 // eventEnded must be called after each event of the run. A fault can set a clock without causing a
@@ -160,15 +161,14 @@ func (in *inspector) Answered(m sim.Machine, a *sim.Answer) {
 func (in *inspector) eventEnded() {
 	if in.faulted {
 		for _, m := range in.cluster.Machines() {
-			in.inspect(m, false, true)
+			in.inspect(m, false)
 		}
 	}
 	in.faulted = false
 }
 
-// inspect records what has changed on m. wrote says that its store may have changed, and always asks
-// for a Reading in any case.
-func (in *inspector) inspect(m sim.Machine, wrote, always bool) {
+// inspect records what has changed on m. wrote says that its store may have changed.
+func (in *inspector) inspect(m sim.Machine, wrote bool) {
 	if in.r.now >= in.r.cfg.For {
 		return
 	}
@@ -179,7 +179,7 @@ func (in *inspector) inspect(m sim.Machine, wrote, always bool) {
 		in.readVector(m, out, last)
 	}
 	in.readCache(m, out, last)
-	in.readClocks(m, out, last, always || len(out.Entries)+len(out.Vector) > before)
+	in.readClocks(m, out, last, len(out.Entries)+len(out.Vector) > before)
 }
 
 func (in *inspector) readEntries(m sim.Machine, out *Inside, last *inspected) {
@@ -262,9 +262,13 @@ func findCached(cache []CachedRead, key string) *CachedRead {
 	return nil
 }
 
-func (in *inspector) readClocks(m sim.Machine, out *Inside, last *inspected, always bool) {
+// readClocks adds a Reading if there is news. dataChanged says that the node's entries or its vector
+// have just changed, in which case its clocks must not be shown behind them.
+func (in *inspector) readClocks(m sim.Machine, out *Inside, last *inspected, dataChanged bool) {
 	now, count := m.Clock(), len(out.Readings)
 	next := Reading{At: in.r.since(in.r.now), Wall: in.r.wall(now.Wall)}
+	running := m.ReadView() != nil
+	always := dataChanged || count == 0 || running != last.running || next.jumpedSince(&out.Readings[count-1])
 	if !always && count >= maxReadings/len(in.nodes) && next.At < out.Readings[count-1].At+sparseInterval {
 		if out.Sparse == nil {
 			out.Sparse = new(next.At)
@@ -281,10 +285,10 @@ func (in *inspector) readClocks(m sim.Machine, out *Inside, last *inspected, alw
 		p.hybrid, p.stable, members = all.Clock, view.Stable, all.Members
 		staleness, p.bounded = view.Staleness(now)
 	}
-	if !always && count > 0 && p == last.clocks && slices.Equal(members, last.members) {
+	if !always && p == last.clocks && slices.Equal(members, last.members) {
 		return
 	}
-	last.clocks, last.members = p, members
+	last.running, last.clocks, last.members = running, p, members
 	next.Hybrid, next.Stable, next.Heard = in.known(p.hybrid), in.known(p.stable), in.heard(members)
 	if p.bounded {
 		next.Staleness = new(millis(staleness))
@@ -294,6 +298,11 @@ func (in *inspector) readClocks(m sim.Machine, out *Inside, last *inspected, alw
 		count--
 	}
 	out.Readings = append(out.Readings[:count], next)
+}
+
+// jumpedSince reports whether the wall clock of r differs from the one that earlier predicts.
+func (r *Reading) jumpedSince(earlier *Reading) bool {
+	return math.Abs(float64(r.Wall-earlier.Wall-(r.At-earlier.At))) >= 0.05
 }
 
 // known converts t, and returns nil if t is zero.

@@ -29,7 +29,16 @@ interface Props {
   node?: number;
 }
 
-export function Inside({ run, time, colours, node }: Props) {
+/** During playback the panel is redrawn once in this many ms, because nobody can read digits that change in every frame. */
+const redrawEvery = 100;
+
+export function Inside(props: Props) {
+  const { run, time, node } = props;
+  const moment = run.playing ? Math.floor(performance.now() / redrawEvery) : time;
+  return useMemo(() => <Panel {...props} />, [run.recording, run.playing, run.started, moment, node]);
+}
+
+function Panel({ run, time, colours, node }: Props) {
   const { lesson, recording, pace } = run;
   const wanted = (part: Part) => part.mechanisms.some((m) => lesson.show?.includes(m));
   const parts = useMemo(() => partsOf(lesson, recording).sort((a, b) => Number(wanted(b)) - Number(wanted(a))), [recording]);
@@ -61,10 +70,8 @@ export function Inside({ run, time, colours, node }: Props) {
 
   return (
     <section class="inside" aria-label="Inside the servers">
-      <p class="note">
-        Times count from the start of the scene. <mark>Highlights</mark> show what the last step changed.
-        {time >= sparse && ` From ${duration(sparse)} on, this long run records the hybrid clock and the staleness only once a second.`}
-      </p>
+      <p class="note spread">The scene starts at time 0. <mark>Changed by the last step</mark></p>
+      {time >= sparse && <p class="note">From {duration(sparse)} on, this long run records the hybrid clock and the staleness only once a second.</p>}
       <table>
         {head}
         {parts.map((part) => (

@@ -43,12 +43,13 @@ export function Marks({ lesson, recording: { operations, insides }, colours, key
 }
 
 /** Draws the bookmark that a person carries, with the writes that it names. */
-export function Carried({ bookmark: { writes }, recording: { operations }, colours }: { bookmark: Bookmark; recording: Recording; colours: string[] }) {
+export function Carried({ bookmark: { writes, through }, recording: { operations }, colours }: { bookmark: Bookmark; recording: Recording; colours: string[] }) {
   return (
     <span class="bookmark">
       <svg viewBox="0 0 10 13" role="img" aria-label="Bookmark"><title>Bookmark</title><path d="M0 0h10v13L5 9l-5 4z" /></svg>
       {writes.toSorted((a, b) => a - b).slice(-maxListed).map((w) => <Value text={operations[w].value || "deletion"} colour={colours[w]} />)}
       {writes.length > maxListed && "…"}
+      {through && <small>all up to {timestamp(through)}</small>}
     </span>
   );
 }

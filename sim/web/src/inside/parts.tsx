@@ -45,6 +45,12 @@ export function partsOf(lesson: Lesson, recording: Recording): Part[] {
 
   const parts: Part[] = [
     {
+      mechanisms: ["clocks", "cache", "vectors", "bookmarks"],
+      title: "Entries",
+      about: <>For each key, a server keeps one value and the <b>timestamp</b> of its save. Of two saves, it keeps the one with the higher timestamp.</>,
+      rows: keys.map((key) => ({ label: key, cell: (s) => entry(s.entries.get(key)) })),
+    },
+    {
       mechanisms: ["clocks"],
       title: "Clocks",
       about: <>The <b>wall clock</b> is the machine’s own, and can be wrong. The <b>hybrid logical clock</b> is the highest timestamp that the server has seen on a save or given out, for a save or a status message. A new save gets the wall clock’s time or, if that is not higher, the hybrid clock’s time with a counter: +1, +2 and so on.</>,
@@ -52,12 +58,6 @@ export function partsOf(lesson: Lesson, recording: Recording): Part[] {
         { label: "Wall clock", running: true, cell: (s, time) => ({ text: clockTime(s.wall), note: clockError(s.wall, time) }) },
         { label: "Hybrid clock", cell: (s) => (s.hybrid ? { text: timestamp(s.hybrid) } : none()) },
       ],
-    },
-    {
-      mechanisms: ["clocks", "tombstones", "cache", "vectors", "bookmarks"],
-      title: "Entries",
-      about: <>For each key, a server keeps one value and the <b>timestamp</b> of its save. Of two saves, it keeps the one with the higher timestamp.</>,
-      rows: keys.map((key) => ({ label: key, cell: (s) => entry(s.entries.get(key)) })),
     },
     {
       mechanisms: ["disk"],
@@ -116,7 +116,7 @@ export function partsOf(lesson: Lesson, recording: Recording): Part[] {
         { label: "Stable timestamp", cell: (s) => (s.stable ? { text: timestamp(s.stable) } : none("unknown")) },
         ...unique(entries.filter((e) => e.tombstone).map((e) => e.key)).map((key): Row => ({
           label: key,
-          cell: (s) => (s.entries.get(key)?.tombstone ? entry(s.entries.get(key)) : s.collected.has(key) ? { text: "collected" } : none("no tombstone")),
+          cell: (s) => (s.collected.has(key) ? { text: "collected" } : entry(s.entries.get(key))),
         })),
       ],
     },

@@ -8,7 +8,7 @@ import { Carried, Marks } from "../inside/marks";
 import { bookmarkAt, originsOf, stateAt } from "../inside/state";
 import { colour, grey, Value, WorldMap, type Flight, type Way } from "../map/WorldMap";
 import type { Recorded } from "./run";
-import { conditions, faultsAt, holdingAt, inFlight, isCrowded, isOdd, regionOf } from "./scene";
+import { conditions, faultsAt, inFlight, isCrowded, isOdd, regionOf } from "./scene";
 
 /** A message within a region arrives too quickly to be seen, so its trail stays for this many ms of playback. */
 const afterglow = 600;
@@ -30,6 +30,9 @@ export function SceneMap({ run, time, colours, keys, protocol, onSelect, childre
   const { operations, messages } = recording;
   const [asked, ask] = useState<{ node: number; key: string }>();
   useEffect(() => ask(undefined), [recording]);
+  // Searching all holdings for each node in each frame would be too slow for a crowded run.
+  const holdings = useMemo(() => lesson.nodes.map((_, node) => recording.holdings.filter((h) => h.node === node)), [recording]);
+  const holdingOf = (node: number, key: string) => holdings[node].findLast((h) => h.at <= time && h.key === key);
   const origins = useMemo(() => originsOf(recording), [recording]);
 
   // A crowded map draws each region as a ring of nodes, and messages go from node to node.
@@ -56,11 +59,11 @@ export function SceneMap({ run, time, colours, keys, protocol, onSelect, childre
   const relays = new Set(glowing.filter(({ m }) => m.kind === "forward").map(({ m }) => m.from));
   const trails = glowing.map(({ m, ends }): Flight => ({ ...way(m), colour: colourOf(m), share: 1, fading: Math.min(1, (2 * (ends - film)) / afterglow) }));
 
-  const why = asked && holdingAt(recording, time, asked.node, asked.key);
+  const why = asked && holdingOf(asked.node, asked.key);
   const path = why?.path.map((i): Flight => ({ ...way(messages[i]), colour: colours[why.write], share: 1, fading: crowded ? 1 : undefined })) ?? [];
 
   function copy(node: number, key: string, place?: number) {
-    const held = holdingAt(recording, time, node, key);
+    const held = holdingOf(node, key);
     const tombstone = held && !held.value && lesson.show?.includes("tombstones") && stateAt(recording.insides[node], time).entries.get(key)?.tombstone;
     const text = held?.value || (tombstone ? "tombstone" : "nothing");
     const paint = held?.value || tombstone ? colours[held.write] : undefined;
@@ -86,7 +89,7 @@ export function SceneMap({ run, time, colours, keys, protocol, onSelect, childre
   });
   function person(o: Operation) {
     const bookmark = bookmarkAt(recording, time, o.person);
-    return <Person name={lesson.people[o.person]} operation={o} time={time}>{bookmark && bookmark.writes.length > 0 && <Carried bookmark={bookmark} recording={recording} colours={colours} />}</Person>;
+    return <Person name={lesson.people[o.person]} operation={o} time={time}>{bookmark && (bookmark.writes.length > 0 || bookmark.through) && <Carried bookmark={bookmark} recording={recording} colours={colours} />}</Person>;
   }
 
   // A ring has room for one key, which is the one that was written last.

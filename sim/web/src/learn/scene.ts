@@ -19,9 +19,6 @@ export function coloursOf({ operations }: Recording, lesson: Lesson): string[] {
   return operations.map((o) => (o.invoked >= 0 && (o.do === "put" || o.do === "delete") ? colour(isCrowded(lesson) ? lesson.nodes[o.node].region : writes++) : grey));
 }
 
-export const holdingAt = ({ holdings }: Recording, time: number, node: number, key: string) =>
-  holdings.findLast((h) => h.at <= time && h.node === node && h.key === key);
-
 /** Returns the faults that are active at a time. A fault that lasts until the end of the run is still active at the end. */
 export const faultsAt = ({ faults, duration }: Recording, time: number) => faults.filter((f) => f.at <= time && (time < f.at + f.for || f.at + f.for >= duration));
 

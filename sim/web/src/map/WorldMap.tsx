@@ -29,6 +29,9 @@ const colours = ["#1f6fd0", "#936a00", "#9a3fc4", "#2c7f32", "#087f8c", "#44479e
 export const colour = (n: number) => colours[n % colours.length];
 const red = "#e0443a";
 
+/** More trails than this would hide the map, and take too long to draw. */
+const maxTrails = 40;
+
 const topology = JSON.parse(atlas);
 // The outline is in degrees, and leaves out Antarctica.
 const projection = geoEquirectangular().scale(180 / Math.PI).translate([0, 0]).clipExtent([[-181, -90], [181, 60]]);
@@ -58,7 +61,7 @@ export function WorldMap({ regions, label, flights, cuts, children }: Props) {
   }, [names]);
 
   const { pins, transform } = useMemo(() => fit(regions, size), [names, size]);
-  const boxes = useMemo(() => (labels.length === pins.size ? placeLabels([...pins.values()], labels, size) : []), [pins]);
+  const boxes = useMemo(() => (labels.length === pins.size ? placeLabels([...pins.values()], labels, size, controlsOf(list.current!)) : []), [pins]);
   const [anchors, setAnchors] = useState(new Map<string, Anchor>());
   useLayoutEffect(() => setAnchors(anchorsOf(list.current!)), [boxes]);
   useLayoutEffect(() => draw(canvas.current!.getContext("2d")!, pins, anchors, boxes, flights, cuts));
@@ -81,6 +84,11 @@ export function WorldMap({ regions, label, flights, cuts, children }: Props) {
       {children}
     </div>
   );
+}
+
+/** Returns the boxes of the buttons that lie on top of the map. */
+function controlsOf(list: HTMLElement): Box[] {
+  return [...list.parentElement!.querySelectorAll<HTMLElement>(":scope > button")].map((e) => ({ x: e.offsetLeft, y: e.offsetTop, width: e.offsetWidth, height: e.offsetHeight }));
 }
 
 type Anchor = Point & { radius: number };
@@ -139,7 +147,7 @@ function draw(pen: CanvasRenderingContext2D, pins: Map<string, Point>, anchors: 
   // Only the leading message on each link gets a trail.
   const moving = flights.filter((f) => f.fading === undefined);
   const foremost = new Map(moving.filter((f) => !f.minor).sort((a, b) => a.share - b.share).map((f) => [`${f.from} ${f.to}`, f]));
-  for (const flight of foremost.values()) {
+  for (const flight of foremost.size <= maxTrails ? foremost.values() : []) {
     pen.strokeStyle = flight.colour;
     trail(flight, flight.share, []);
   }
@@ -168,13 +176,13 @@ function draw(pen: CanvasRenderingContext2D, pins: Map<string, Point>, anchors: 
 
 /** Draws a straight arrow from the edge of one anchor to the edge of another. */
 function arrow(pen: CanvasRenderingContext2D, from: Anchor, to: Anchor, colour: string, opacity: number) {
-  const end = Math.hypot(to.x - from.x, to.y - from.y) - to.radius;
-  pen.save();
+  const length = Math.hypot(to.x - from.x, to.y - from.y);
+  const [dx, dy, end] = [(to.x - from.x) / length, (to.y - from.y) / length, length - to.radius];
   Object.assign(pen, { strokeStyle: colour, globalAlpha: opacity, lineWidth: 1.75 });
-  pen.translate(from.x, from.y);
-  pen.rotate(Math.atan2(to.y - from.y, to.x - from.x));
-  pen.stroke(new Path2D(`M${from.radius} 0H${end}m-4 -3l4 3l-4 3`));
-  pen.restore();
+  pen.beginPath();
+  for (const [ahead, aside] of [[from.radius, 0], [end, 0], [end - 4, 3], [end - 4, -3], [end, 0]]) pen.lineTo(from.x + ahead * dx - aside * dy, from.y + ahead * dy + aside * dx);
+  pen.stroke();
+  pen.globalAlpha = 1;
 }
 
 /** Shows a value in its colour. Without a colour, it is a placeholder for a missing value. */

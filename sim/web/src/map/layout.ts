@@ -32,8 +32,8 @@ function overlap(a: Box, b: Box): number {
 
 export const clamp = (n: number, least: number, most: number) => Math.max(least, Math.min(most, n));
 
-/** Puts each label below or above its pin, where it covers the least. */
-export function placeLabels(pins: Point[], labels: Size[], map: Size): Box[] {
+/** Puts each label below or above its pin, where it covers the least of the other labels, the pins and the controls. */
+export function placeLabels(pins: Point[], labels: Size[], map: Size, controls: Box[]): Box[] {
   const shifts = [0, -0.2, 0.2, -0.4, 0.4, -0.6, 0.6, -0.85, 0.85];
   const sides = [1, -1].flatMap((down) => shifts.map((right) => [right, down]));
   const gap = 10;
@@ -42,7 +42,7 @@ export function placeLabels(pins: Point[], labels: Size[], map: Size): Box[] {
   // In the second pass, early labels make room for later ones.
   for (const i of [...pins.keys(), ...pins.keys()]) {
     const { width, height } = labels[i];
-    const others = [...dots, ...placed.filter((_, j) => j !== i)];
+    const others = [...controls, ...dots, ...placed.filter((_, j) => j !== i)];
     const covered = (box: Box) => others.reduce((sum, other) => sum + overlap(box, other), 0);
     placed[i] = sides
       .map(([right, down]) => ({

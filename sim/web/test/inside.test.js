@@ -1,0 +1,109 @@
+// Tests the panel that looks inside the nodes, and what the map draws of their state.
+
+import assert from "node:assert/strict";
+import test from "node:test";
+import { button, look, onMap, phone, press, sees, select, visit } from "./harness.js";
+
+const panel = (page) => page.getByRole("region", { name: "Inside the servers" });
+const plain = (text) => text.replace(/\s+/g, " ").trim();
+const row = (page, name) => panel(page).getByRole("row").filter({ has: page.getByRole("rowheader", { name, exact: true }) });
+const cells = async (page, name) => (await row(page, name).first().getByRole("cell").allTextContents()).map(plain);
+const highlighted = (page, name) => row(page, name).first().getByRole("cell").evaluateAll((all) => all.map((cell) => cell.querySelector("mark") !== null));
+const mark = async (page, city, name) => plain(await onMap(page, city).locator(".marks div", { hasText: name }).locator("dd").textContent());
+const link = (lesson, setting, actions) => `#${lesson}?${new URLSearchParams({ setting, actions: btoa(JSON.stringify(actions)) })}`;
+
+/** Opens a run, answers its question if it asks one, and opens the panel. */
+async function watch(t, hash, options) {
+  const page = await visit(t, hash, options);
+  await page.locator("[aria-busy=false] .look").waitFor();
+  if (!(await page.locator(".clock").isVisible())) await page.locator(".choices button").first().click();
+  await page.locator(".clock").waitFor();
+  if (!(await panel(page).isVisible())) await press(page, "Look inside");
+  return page;
+}
+
+/** Steps from the start of the run until a condition holds. */
+async function stepUntil(page, holds) {
+  await press(page, "To the start");
+  for (let steps = 0; !(await holds()); steps++) {
+    assert(steps < 100, `no step has ${holds}`);
+    await press(page, "Step forward");
+  }
+}
+
+test("a bookmark lifts a timestamp above a wrong clock", async (t) => {
+  const page = await watch(t, "#the-correction?setting=bookmark");
+  await stepUntil(page, async () => (await cells(page, "title"))[0].startsWith("Helo"));
+  assert.deepEqual(await cells(page, "title"), ["Helo 320.0 ms", "no entry", "no entry"]);
+  assert.deepEqual(await highlighted(page, "title"), [true, false, false]);
+  assert.deepEqual(await cells(page, "Ann’s"), ["has “Helo”", "lacks “Helo”", "lacks “Helo”"]);
+  assert.match((await cells(page, "Wall clock"))[0], /^32\d\.\d ms 300 ms ahead$/);
+  assert.equal(await mark(page, "Virginia", "stamped"), "320.0 ms");
+  await sees(onMap(page, "Virginia").locator(".bookmark"), "Helo");
+
+  await press(page, "Step forward");
+  assert.equal((await highlighted(page, "title"))[0], false);
+  await press(page, "To the end");
+  for (const cell of await cells(page, "title")) assert.match(cell, /^Hello 320\.0 ms \+\d+$/);
+  await look(page, "inside-clocks");
+});
+
+test("a power failure loses what is only in memory", async (t) => {
+  const page = await watch(t, "#the-receipt?setting=local");
+  await stepUntil(page, async () => (await cells(page, "bill in memory"))[0].startsWith("paid"));
+  assert.deepEqual([(await cells(page, "bill in memory"))[0], await mark(page, "Virginia", "on disk")], ["paid not on disk yet", "unpaid"]);
+  await look(page, "inside-disk");
+  await stepUntil(page, () => onMap(page, "Virginia").getByText("no power").isVisible());
+  assert.deepEqual([(await cells(page, "bill in memory"))[0], (await cells(page, "bill on disk"))[0]], ["–", "unpaid"]);
+});
+
+test("a cache keeps “not found” for a minute, on a phone", async (t) => {
+  const page = await watch(t, link("the-photo", "cache", [{ do: "get", at: 61_000, node: 0, key: "other" }]), { ...phone, colorScheme: "dark" });
+  assert.equal(await mark(page, "Tokyo", "in cache"), "–");
+  await stepUntil(page, () => onMap(page, "Tokyo").getByText("cat.jpg").isVisible());
+  assert.equal(await mark(page, "Tokyo", "in cache"), "“not found”");
+  await sees(panel(page), "until 60.0 s");
+  await look(page, "inside-cache-phone");
+});
+
+test("a server that is cut off falls behind, and the keyboard unfolds a part", async (t) => {
+  const page = await watch(t, "#the-broken-cable?setting=eventual");
+  assert.match(await mark(page, "Frankfurt", "stale by"), /^≤ 8\.\d+ s$/);
+  assert.match((await cells(page, "Heard from Virginia up to"))[1], /^−\d+ ms$/);
+  assert.equal(await row(page, "Saves from Virginia").count(), 0);
+  await button(page, "Version vector").press("Enter");
+  assert.deepEqual(await cells(page, "Saves from Virginia"), ["2", "1", "2"]);
+  await look(page, "inside-staleness");
+});
+
+test("a tombstone is collected once it is stable", async (t) => {
+  const page = await watch(t, "#the-deleted-post?setting=100ms");
+  const tombstones = panel(page).getByRole("rowgroup").filter({ has: button(page, "Tombstones") });
+  await stepUntil(page, () => tombstones.getByText("tombstone", { exact: true }).and(page.locator(".value")).first().isVisible());
+  assert.equal(await tombstones.getByRole("cell", { name: "collected", exact: true }).count(), 0);
+  await sees(page.locator(".map"), "tombstone");
+  await look(page, "inside-tombstones");
+  await press(page, "To the end");
+  assert.equal(await tombstones.getByRole("cell", { name: "collected", exact: true }).count(), 3);
+});
+
+test("with 25 servers, colours name cities and relays stand out", async (t) => {
+  const page = await watch(t, "#big-sandbox");
+  const colours = (selector, property) => page.locator(selector).evaluateAll((all, p) => all.map((e) => getComputedStyle(e)[p]), property);
+  const cities = await colours(".city", "backgroundColor");
+  assert.equal(new Set(cities).size, 5);
+  for (const colour of cities) {
+    const [red, green, blue] = colour.match(/\d+/g).map(Number);
+    assert(red < 1.5 * Math.max(green, blue), `${colour} looks like an error`);
+  }
+  const last = await colours(".ring .newest", "backgroundColor");
+  assert.deepEqual(last, Array(25).fill(last[0]));
+  assert(cities.includes(last[0]));
+  assert.equal(await page.locator(".relay").count(), 0);
+
+  await page.getByRole("button", { name: /^Why does Oregon 4 have/ }).click();
+  await panel(page).locator("option:checked", { hasText: "Oregon 4" }).waitFor({ state: "attached" });
+  await select(page, "Server in column 2", "São Paulo 5");
+  await stepUntil(page, () => page.locator(".relay").first().isVisible());
+  await look(page, "inside-25");
+});
