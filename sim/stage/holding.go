@@ -117,7 +117,7 @@ func (r *recorder) explain(key string, at int) {
 		h.Why = fmt.Sprintf("The power failed before %s was on the disk. %s", r.quoteVersion(c.rolledBack), h.Why)
 	}
 	if c.collected {
-		h.Why += fmt.Sprintf(" Every server has the deletion, so %s has dropped its tombstone.", r.name(at))
+		h.Why += fmt.Sprintf(" Every server has the deletion, so %s has removed its tombstone.", r.name(at))
 	}
 	if h.Write >= 0 && c.beaten.Winner == c.version {
 		h.Why += r.whyWon(c.beaten)

@@ -112,7 +112,7 @@ func TestTombstoneStaysUntilItIsStable(t *testing.T) {
 	if gone.Write != -1 || readingAt(r, tokyo, gone.At).Stable.Wall < tombstone.Timestamp.Wall {
 		t.Errorf("in the end Tokyo has %+v", gone)
 	}
-	if h := holding(r, tokyo, r.Duration); h.At != gone.At || h.Stale || !strings.HasSuffix(h.Why, "Tokyo has dropped its tombstone.") || strings.Contains(h.Why, "power") {
+	if h := holding(r, tokyo, r.Duration); h.At != gone.At || h.Stale || !strings.HasSuffix(h.Why, "Tokyo has removed its tombstone.") || strings.Contains(h.Why, "power") {
 		t.Errorf("got %+v", h)
 	}
 }

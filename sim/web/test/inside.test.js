@@ -27,7 +27,7 @@ async function stepUntil(page, holds) {
   await press(page, "To the start");
   for (let steps = 0; !(await holds()); steps++) {
     assert(steps < 100, `no step has ${holds}`);
-    await press(page, "Step forward");
+    await page.locator("[aria-label='Step forward']").dispatchEvent("click"); // much faster than a real click
   }
 }
 
@@ -80,11 +80,11 @@ test("a tombstone is collected once it is stable", async (t) => {
   const page = await watch(t, "#the-deleted-post?setting=100ms");
   const tombstones = panel(page).getByRole("rowgroup").filter({ has: button(page, "Tombstones") });
   await stepUntil(page, () => tombstones.getByText("tombstone", { exact: true }).and(page.locator(".value")).first().isVisible());
-  assert.equal(await tombstones.getByRole("cell", { name: "collected", exact: true }).count(), 0);
+  assert.equal(await tombstones.getByRole("cell", { name: "removed", exact: true }).count(), 0);
   await sees(page.locator(".map"), "tombstone");
   await look(page, "inside-tombstones");
   await press(page, "To the end");
-  assert.equal(await tombstones.getByRole("cell", { name: "collected", exact: true }).count(), 3);
+  assert.equal(await tombstones.getByRole("cell", { name: "removed", exact: true }).count(), 3);
 });
 
 test("with 25 servers, colours name cities and relays stand out", async (t) => {

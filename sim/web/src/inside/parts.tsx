@@ -111,12 +111,12 @@ export function partsOf(lesson: Lesson, recording: Recording): Part[] {
     {
       mechanisms: ["tombstones"],
       title: "Tombstones",
-      about: <>A deletion leaves a <b>tombstone</b>: an entry that has a timestamp but no value. Every server is known to have every save up to the <b>stable timestamp</b>, so a tombstone can be collected once that has passed it. For safety, the stable timestamp also stays behind the clock, by ten minutes unless the scene says otherwise.</>,
+      about: <>A deletion leaves a <b>tombstone</b>: an entry that has a timestamp but no value. Every server is known to have every save up to the <b>stable timestamp</b>, so a tombstone can be removed (garbage collected) once that has passed it. For safety, the stable timestamp also stays behind the clock, by ten minutes unless the scene says otherwise.</>,
       rows: [
         { label: "Stable timestamp", cell: (s) => (s.stable ? { text: timestamp(s.stable) } : none("unknown")) },
         ...unique(entries.filter((e) => e.tombstone).map((e) => e.key)).map((key): Row => ({
           label: key,
-          cell: (s) => (s.collected.has(key) ? { text: "collected" } : entry(s.entries.get(key))),
+          cell: (s) => (s.collected.has(key) ? { text: "removed" } : entry(s.entries.get(key))),
         })),
       ],
     },

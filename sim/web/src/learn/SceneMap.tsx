@@ -38,9 +38,14 @@ export function SceneMap({ run, time, colours, keys, protocol, onSelect, childre
   // A crowded map draws each region as a ring of nodes, and messages go from node to node.
   const crowded = isCrowded(lesson);
   const faults = faultsAt(recording, run.time);
-  const between = (from: number, to: number): Way => ({ from: regionOf(lesson, from), to: regionOf(lesson, to) });
-  const way = (m: Message): Way => (crowded ? { from: lesson.nodes[m.from].id, to: lesson.nodes[m.to].id } : between(m.from, m.to));
-  const cuts = faults.flatMap((f) => (f.do === "net.cut" ? between(f.node, f.to ?? 0) : f.do === "net.isolate" ? lesson.nodes.map((_, other) => between(other, f.node)).filter((w) => w.from !== w.to) : []));
+  const endOf = (node: number) => (crowded ? lesson.nodes[node].id : regionOf(lesson, node));
+  const way = ({ from, to }: { from: number; to: number }): Way => ({ from: endOf(from), to: endOf(to) });
+  // An isolated node of a ring has too many links to draw, so it is marked itself.
+  const isolated = new Set(faults.filter((f) => f.do === "net.isolate").map((f) => f.node));
+  const cuts = [
+    ...faults.filter((f) => f.do === "net.cut").map((f) => way({ from: f.node, to: f.to! })),
+    ...(crowded ? [] : [...isolated]).flatMap((node) => lesson.nodes.flatMap((_, other) => [way({ from: node, to: other }), way({ from: other, to: node })]).filter((w) => w.from !== w.to)),
+  ];
 
   const colourOf = (m: Message) => colours[m.writes.at(-1)!] ?? grey;
   function flight(m: Message): Flight {
@@ -78,7 +83,7 @@ export function SceneMap({ run, time, colours, keys, protocol, onSelect, childre
       },
     };
     if (place === undefined) return <button {...button} class={down ? "down" : ""}><Value text={text} colour={paint} /></button>;
-    const classes = [down && "down", paint && !held!.stale && "newest", relays.has(node) && "relay"].filter(Boolean).join(" ");
+    const classes = [(down || isolated.has(node)) && "down", paint && !held!.stale && "newest", relays.has(node) && "relay"].filter(Boolean).join(" ");
     return <button {...button} class={classes} data-anchor={lesson.nodes[node].id} title={`${lesson.nodes[node].name}: ${text}`} style={{ "--place": place, "--colour": paint }}>{place + 1}</button>;
   }
 

@@ -147,16 +147,20 @@ function draw(pen: CanvasRenderingContext2D, pins: Map<string, Point>, anchors: 
   // Only the leading message on each link gets a trail.
   const moving = flights.filter((f) => f.fading === undefined);
   const foremost = new Map(moving.filter((f) => !f.minor).sort((a, b) => a.share - b.share).map((f) => [`${f.from} ${f.to}`, f]));
-  for (const flight of foremost.size <= maxTrails ? foremost.values() : []) {
+  const busy = foremost.size > maxTrails;
+  for (const flight of busy ? [] : foremost.values()) {
     pen.strokeStyle = flight.colour;
     trail(flight, flight.share, []);
   }
-  // Trails pass behind the labels, and messages in front of them.
-  for (const box of labels) pen.clearRect(box.x, box.y, box.width, box.height);
-  for (const flight of new Map(flights.filter((f) => f.fading !== undefined).map((f) => [`${f.from} ${f.to}`, f])).values()) {
-    const [from, to] = [anchors.get(flight.from), anchors.get(flight.to)];
-    if (from && to) arrow(pen, from, to, flight.colour, flight.fading!);
+  function uncoverLabels() {
+    for (const box of labels) pen.clearRect(box.x, box.y, box.width, box.height);
+    for (const flight of new Map(flights.filter((f) => f.fading !== undefined).map((f) => [`${f.from} ${f.to}`, f])).values()) {
+      const [from, to] = [anchors.get(flight.from), anchors.get(flight.to)];
+      if (from && to) arrow(pen, from, to, flight.colour, flight.fading!);
+    }
   }
+  // Trails pass behind the labels. Messages pass in front of them, unless there are so many that they would hide the labels.
+  if (!busy) uncoverLabels();
   Object.assign(pen, { font: "600 11px system-ui", textAlign: "center", textBaseline: "middle" });
   for (const flight of moving) {
     const head = at(flight, flight.share);
@@ -172,6 +176,7 @@ function draw(pen: CanvasRenderingContext2D, pins: Map<string, Point>, anchors: 
     pen.fillStyle = "white";
     if (flight.text) pen.fillText(flight.text, head.x, head.y);
   }
+  if (busy) uncoverLabels();
 }
 
 /** Draws a straight arrow from the edge of one anchor to the edge of another. */
