@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"hearsay/sim/lesson"
-	"hearsay/sim/stage"
 )
 
 // addExcerpts fills in the functions that the lessons quote, from the source tree at root.
@@ -19,7 +18,9 @@ func addExcerpts(all []*lesson.Lesson, root fs.FS) error {
 			continue
 		}
 		for i := range l.Source.Code {
-			if err := extract(&l.Source.Code[i], root); err != nil {
+			e := &l.Source.Code[i]
+			var err error
+			if e.File, e.Text, err = extract(e.Function, root); err != nil {
 				return fmt.Errorf("lesson %s: %w", l.ID, err)
 			}
 		}
@@ -27,13 +28,13 @@ func addExcerpts(all []*lesson.Lesson, root fs.FS) error {
 	return nil
 }
 
-// extract sets the file and the text of e, including the doc comment. It searches the whole package,
-// so a function may move between files.
-func extract(e *stage.Excerpt, root fs.FS) error {
-	dir, name, _ := strings.Cut(e.Function, ".")
+// extract returns the file and the text of a function, including its doc comment. It searches the
+// whole package, so a function may move between files.
+func extract(function string, root fs.FS) (path, code string, err error) {
+	dir, name, _ := strings.Cut(function, ".")
 	paths, err := fs.Glob(root, dir+"/*.go")
 	if err != nil {
-		return fmt.Errorf("list the package of %s: %w", e.Function, err)
+		return "", "", fmt.Errorf("list the package of %s: %w", function, err)
 	}
 	for _, path := range paths {
 		if strings.HasSuffix(path, "_test.go") {
@@ -41,11 +42,11 @@ func extract(e *stage.Excerpt, root fs.FS) error {
 		}
 		text, err := fs.ReadFile(root, path)
 		if err != nil {
-			return err
+			return "", "", err
 		}
 		file, err := parser.ParseFile(token.NewFileSet(), path, text, parser.ParseComments|parser.SkipObjectResolution)
 		if err != nil {
-			return err
+			return "", "", err
 		}
 		for _, decl := range file.Decls {
 			if f, ok := decl.(*ast.FuncDecl); ok && nameOf(f) == name {
@@ -53,12 +54,11 @@ func extract(e *stage.Excerpt, root fs.FS) error {
 				if f.Doc != nil {
 					start = f.Doc.Pos()
 				}
-				e.File, e.Text = path, string(text[start-file.FileStart:f.End()-file.FileStart])
-				return nil
+				return path, string(text[start-file.FileStart : f.End()-file.FileStart]), nil
 			}
 		}
 	}
-	return fmt.Errorf("package %s has no function %s; if it was renamed, update the lesson's source.code and its note", dir, name)
+	return "", "", fmt.Errorf("package %s has no function %s; if it was renamed, update the lesson's source.code and its note", dir, name)
 }
 
 // nameOf returns Name for a function, and Type.Name for a method of a type without type parameters.

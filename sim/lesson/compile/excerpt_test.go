@@ -8,7 +8,6 @@ import (
 	"testing/fstest"
 
 	"hearsay/sim/lesson"
-	"hearsay/sim/stage"
 )
 
 // Every lesson about a mechanism cites a paper and quotes a function that exists. The code that its
@@ -52,10 +51,9 @@ func TestExtract(t *testing.T) {
 		"a/b/two.go":    {Data: []byte("// Package b is small.\npackage b\n\n" + method + "\n\n" + function + "\n")},
 	}
 	for name, want := range map[string]string{"a/b.T.Do": method, "a/b.Do": function, "a/b.T.Gone": "", "a/b.Helper": "", "gone.Do": ""} {
-		e := stage.Excerpt{Function: name}
-		err := extract(&e, root)
-		if e.Text != want || (err != nil) != (want == "") || err == nil && e.File != "a/b/two.go" {
-			t.Errorf("%s: got %q from %q and error %v, want %q", name, e.Text, e.File, err, want)
+		path, code, err := extract(name, root)
+		if code != want || (err != nil) != (want == "") || err == nil && path != "a/b/two.go" {
+			t.Errorf("%s: got %q from %q and error %v, want %q", name, code, path, err, want)
 		}
 	}
 }
