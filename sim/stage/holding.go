@@ -140,7 +140,11 @@ func (r *recorder) whyWon(u node.UpdateLost) string {
 	stamp := func(v store.Version) string {
 		return fmt.Sprintf("%s stamped %s with %.0f ms", r.name(r.steps[r.writers[v]].origin), r.quoteVersion(v), r.since(time.Duration(v.Timestamp.Wall-sim.RunStart)))
 	}
-	return wonAgainst + stamp(u.Winner) + ", and " + stamp(u.Loser) + "."
+	text := wonAgainst + stamp(u.Winner) + ", and " + stamp(u.Loser) + "."
+	if u.Winner.Timestamp == u.Loser.Timestamp {
+		text += " In a tie, the IDs of the servers decide."
+	}
+	return text
 }
 
 // addHolding appends h. It replaces an earlier Holding for the same node, key and time, because

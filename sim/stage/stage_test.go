@@ -246,3 +246,11 @@ func past(r *stage.Recording, until stage.Millis) (lines []string) {
 	}
 	return lines
 }
+
+func TestEqualTimestampsAreExplained(t *testing.T) {
+	r := play(t, stage.Action{Do: "put", At: 1000, Node: virginia, Key: "page", Value: "a"},
+		stage.Action{Do: "put", At: 1000, Person: 1, Node: tokyo, Key: "page", Value: "b"})
+	if why := r.Operations[len(r.Operations)-1].Why; !strings.HasSuffix(why, "with 1000 ms. In a tie, the IDs of the servers decide.") {
+		t.Errorf("got %q", why)
+	}
+}

@@ -1,16 +1,16 @@
 scenario: v1
 name: the-correction
 doc: >-
-  Ann saves the title “Helo” in Virginia, where the clock is 300 milliseconds fast. Her spell checker corrects
+  Ann saves the title “Helo” in Virginia, where the clock is 400 milliseconds fast. Her spell checker corrects
   it to “Hello”, and that save goes to Tokyo, where the clock is right.
-time: {run: 1s}
+time: {run: 1500ms}
 topology:
   regions:
     - {id: us-east, name: Virginia, at: [38.9, -77.5]}
     - {id: eu-central, name: Frankfurt, at: [50.1, 8.7]}
     - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7]}
 network: {preset: wan/aws}
-vary: {model: [eventual, causal], pause: [60ms, 250ms], corrector: [Ann, Ken]}
+vary: {model: [eventual, causal], pause: [60ms, 350ms], corrector: [Ann, Ken]}
 script:
   model: ${model}
   steps:
@@ -20,7 +20,7 @@ script:
     - {after: 250ms, who: Ken, node: ap-northeast-1, do: get, key: title}
 faults:
   # The error is within the maximum skew of 500 ms, so no server objects.
-  - {at: 0s, for: 1s, do: clock.step, on: us-east-1, by: 300ms}
+  - {at: 0s, for: 1500ms, do: clock.step, on: us-east-1, by: 400ms}
 
 lesson:
   kind: lesson
@@ -33,11 +33,11 @@ lesson:
   opening:
     id: slow-correction
     label: A slow correction
-    text: The correction comes 250 milliseconds after the typo. Which title stays?
+    text: The correction comes 350 milliseconds after the typo. Which title stays?
     choices:
       - {text: "“Helo”, the typo", if: [Helo]}
       - {text: "“Hello”, the correction", if: [Hello]}
-    variant: {pause: 250ms}
+    variant: {pause: 350ms}
     answer: 1
     explanation: >-
       By the clocks alone, the typo would look newer. But the typo had already reached Tokyo, and a server

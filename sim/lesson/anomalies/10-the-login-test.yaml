@@ -37,8 +37,8 @@ lesson:
     variant: {profile: fast}
     answer: 1
     explanation: >-
-      The account reached Frankfurt in about 50 milliseconds, so a second was plenty. This test will pass a
-      thousand times in a row. That shows what usually happens, but not what is guaranteed.
+      The account reached Frankfurt in less than a tenth of a second, so the sleep was long enough. This test
+      will pass a thousand times in a row. That shows what usually happens, but not what is guaranteed.
   question:
     text: >-
       On a bad day, a save may need a minute to show elsewhere. Ann turns on a test mode in which the servers
@@ -73,14 +73,14 @@ lesson:
       Ann’s login now uses its bookmark. Another program, the mailer, looks up the account in Frankfurt a second
       after it was created, to send a welcome email. The test mode is still on. Does it find the account?
     choices:
-      - {text: "Yes, Frankfurt has it by then", if: [active]}
-      - {text: "No, that is a second bug", if: [nothing]}
+      - {text: "Yes, a second is plenty", if: [active]}
+      - {text: "No, the account is missing", if: [nothing]}
     variant: {model: causal, then: email}
     answer: 1
     explanation: >-
-      Nobody gave the mailer Ann’s bookmark, so it relies on luck as the login did. Every path from a save to a
-      read needs the bookmark, and the test mode finds the paths that lack it. The command “hearsay worker test”
-      runs the tests of a Cloudflare Worker in this way.
+      Nobody gave the mailer Ann’s bookmark, so Frankfurt may still hide the account from it. That is a second
+      bug of the same kind. Every path from a save to a read needs the bookmark, and the test mode finds the
+      paths that lack it. The command “hearsay worker test” runs the tests of a Cloudflare Worker in this way.
   elsewhere:
     - system: Workers KV
       setting: changes may take a minute or more to show elsewhere

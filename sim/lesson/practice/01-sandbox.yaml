@@ -24,9 +24,9 @@ script:
     - {at: 1s, who: Ann, node: us-east-1, do: put, key: page, value: three}
     - {at: 1010ms, who: Ben, node: us-east-1, do: get, key: page}
     - {after: 55ms, who: Ben, node: ap-northeast-1, do: get, key: page}
-    # Ben and Ken save at the same moment, so one of them overwrites the other unseen.
+    # Ben and Ken save at almost the same moment, so one of them overwrites the other unseen.
     - {at: 1500ms, who: Ben, node: eu-central-1, do: put, key: page, value: Ben’s}
-    - {at: 1500ms, who: Ken, node: ap-northeast-1, do: put, key: page, value: Ken’s}
+    - {at: 1510ms, who: Ken, node: ap-northeast-1, do: put, key: page, value: Ken’s}
     # Ken asks a node that is cut off.
     - {at: 2100ms, who: Ann, node: us-east-1, do: put, key: page, value: four}
     - {at: 4500ms, who: Ken, node: sa-east-1, do: get, key: page}
