@@ -53,7 +53,7 @@ lesson:
       label: Just ask
       answer: 0
       explanation: >-
-        This time Ann’s reload reached Frankfurt before her edit did. Frankfurt cannot know that it is missing
+        Now Ann’s reload reached Frankfurt before her edit did. Frankfurt cannot know that it is missing
         something, so it responds with its old copy. To Ann, the edit looks lost.
     - id: bookmark
       label: Carry a bookmark

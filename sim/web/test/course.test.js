@@ -68,7 +68,8 @@ const players = {
       }
       if (await conclusion.locator(".cost").isVisible()) {
         await sees(conclusion.locator(".cost"), /before\d/);
-        assert((await page.locator(".fix").boundingBox()).y >= 0, `the setting of ${lesson.id} is out of view`);
+        const { y } = await page.locator(".fix, .fix-again").filter({ visible: true }).last().boundingBox();
+        assert(y >= 0 && y < page.viewportSize().height, `the setting of ${lesson.id} is out of view`);
       }
       read += await page.locator(".learn").textContent();
       await see(step);
@@ -109,7 +110,7 @@ const players = {
       if (fault.to !== undefined) await mode.choose(field(page, "To"), nodes[fault.to].name);
       await mode.use(button(page, "Inject"));
     }
-    await sees(page, `${rules.faults} of ${rules.faults} faults placed`);
+    await sees(page, `${rules.faults} of ${rules.faults} fault`);
     await mode.use(button(page, "Run the scene"));
     await sees(page, "You won.");
     await see("won");

@@ -3,7 +3,7 @@ import { Card } from "../controls";
 import { Onward } from "../course/navigation";
 import { modelsPage } from "../course/outline";
 import { History } from "../diagram/RunDiagram";
-import { duration } from "../format";
+import { duration, plural } from "../format";
 import { Actions } from "./Actions";
 import { Badges, Choices, Fold, Layout, Next, Share, Verdict, type ViewProps } from "./parts";
 import { isRecorded, useRun } from "./run";
@@ -21,7 +21,7 @@ export function BreakIt({ lesson, request, heading, next }: ViewProps) {
       stage={<Stage run={run} />}
       result={isRecorded(run) && (
         <>
-          <p class="eyebrow">{run.request.actions?.length ?? 0} of {rules.faults} faults placed</p>
+          <p class="eyebrow">{run.request.actions?.length ?? 0} of {plural(rules.faults, "fault")} placed</p>
           <Actions run={run} />
           {verdict
             ? <button onClick={() => run.load({}, "pause")}>Rewind and try again</button>

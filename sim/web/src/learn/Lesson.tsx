@@ -66,7 +66,7 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
         return <><p>{verdict}{plain.explanation}</p>{figures}<button class="primary" onClick={() => go("fix")}>{lesson.slider ? "Try other settings" : `Fix it: ${fix.label}`}</button></>;
       case "fix":
         if (lesson.slider) return variation(figures);
-        return <><p>{fix.explanation}</p><Cost run={run} /><button class="primary" onClick={() => go("check")}>One last question</button></>;
+        return <><p class="eyebrow fix-again">{fix.label}</p><p>{fix.explanation}</p><Cost run={run} /><button class="primary" onClick={() => go("check")}>One last question</button></>;
       case "check":
         return (
           <>
