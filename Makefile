@@ -19,7 +19,7 @@ PREFIX   ?= /usr/local
 
 PURE := ./clock ./store ./store/memstore ./gossip/... ./node ./node/bookmark ./node/fault ./node/kv ./node/profile ./sim/...
 # The packages that run goroutines, or that goroutines share.
-RACE = ./store/pebblestore $(filter-out $(PURE:./%=hearsay/%),$(shell go list ./node/...))
+RACE = ./store/entrycache ./store/pebblestore $(filter-out $(PURE:./%=hearsay/%),$(shell go list ./node/...))
 # The packages that encode or compute numbers, where the size of an int could matter.
 ENCODINGS := ./clock ./store ./store/msgpack ./gossip/wire ./node/bookmark ./node/kv
 

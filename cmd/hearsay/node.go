@@ -192,7 +192,7 @@ func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(
 		if *cacheMiB < 0 || *cacheMiB > maxCacheMiB {
 			return usageError("--cache-size is %d, want 1 to %d MiB, or 0 for the default", *cacheMiB, maxCacheMiB)
 		}
-		cfg.Store.CacheBytes = cmp.Or(*cacheMiB<<20, daemon.DefaultCacheBytes())
+		cfg.SetCacheSize(cmp.Or(*cacheMiB<<20, daemon.DefaultCacheBytes()))
 		if *interval <= 0 {
 			return usageError("--sync-interval is %v, want more than 0", *interval)
 		}

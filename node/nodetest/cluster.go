@@ -128,6 +128,7 @@ func (cfg Config) nodeConfigs() ([]server.Config, error) {
 			n.StopWait = stopWait
 			n.Transport.ReconnectInterval, n.Transport.WAN = reconnectInterval, cfg.Network
 			n.Store.MemTableBytes = memTableBytes
+			n.EntryCacheBytes /= int64(len(cfg.Regions) * cfg.NodesPerRegion)
 			all = append(all, n)
 		}
 	}

@@ -36,7 +36,7 @@ type Config struct {
 	// Network connects the nodes. The default, nil, is a new network without latency.
 	Network *wan.Network
 	// Node has the settings that all nodes share. Start sets each node's identity, directory and ports.
-	// The nodes use one block cache together, whose size is Node.Store.CacheBytes.
+	// The cache size is for all nodes together: they share one block cache, and divide Node.EntryCacheBytes.
 	Node server.Config
 
 	// Listen is the host:port of the gateway; see Cluster.URL. The nodes' client

@@ -14,6 +14,7 @@ import (
 	"hearsay/node/kv"
 	"hearsay/node/version"
 	"hearsay/store"
+	"hearsay/store/entrycache"
 	"hearsay/store/pebblestore"
 )
 
@@ -56,6 +57,7 @@ func (*collector) Describe(chan<- *prometheus.Desc) {}
 func (c *collector) Collect(metrics chan<- prometheus.Metric) {
 	out := metricWriter(metrics)
 	c.collectFromMemory(out)
+	out.entryCache(c.server.entryCache.Stats())
 	if stats := c.disk.get(diskStatsWait); stats != nil {
 		out.gauge("removed_node_backups", "Backup files in the data directory that contain the unreplicated writes of a removed node.", float64(stats.removedBackups), nil)
 		out.store(stats.store)
@@ -205,6 +207,12 @@ func (w metricWriter) store(s pebblestore.Stats) {
 	w.gauge("pebble_block_cache_bytes", "Memory that the block cache uses.", float64(p.BlockCache.Size), nil)
 	w.counter("pebble_block_cache_hits_total", "Blocks that were found in the block cache.", uint64(p.BlockCache.Hits), nil)
 	w.counter("pebble_block_cache_misses_total", "Blocks that had to be read from disk.", uint64(p.BlockCache.Misses), nil)
+}
+
+func (w metricWriter) entryCache(s entrycache.Stats) {
+	w.gauge("entry_cache_bytes", "Approximate memory that the cache of decoded entries uses.", float64(s.Bytes), nil)
+	w.counter("entry_cache_hits_total", "Reads of a key that the cache of decoded entries served.", s.Hits, nil)
+	w.counter("entry_cache_misses_total", "Reads of a key that had to ask Pebble.", s.Misses, nil)
 }
 
 func (w metricWriter) faults(active []fault.Fault) {

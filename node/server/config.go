@@ -83,6 +83,9 @@ type Config struct {
 	// and Arrived.
 	Node  node.Config
 	Store pebblestore.Options // Open sets Events, Fatal and Synced
+	// EntryCacheBytes is the size of the cache of decoded entries, which serves
+	// repeated reads without Pebble. 0 disables it. See SetCacheSize.
+	EntryCacheBytes int64
 
 	// ListenAdmin, if not nil, opens the admin port instead of net.Listen. The
 	// server adds no TLS to it, because it is for a process that uses ServeAdmin.
@@ -113,7 +116,7 @@ const maxLabel = 64 // maximum length of Cluster, Region and Name, in bytes
 // DefaultConfig returns a configuration that listens on free loopback ports.
 // The caller must set Dir, Cluster and Region.
 func DefaultConfig() Config {
-	return Config{
+	c := Config{
 		API:         "127.0.0.1:0",
 		Admin:       "127.0.0.1:0",
 		Monitor:     "127.0.0.1:0",
@@ -126,6 +129,15 @@ func DefaultConfig() Config {
 		Clock:       NewSystemClock(),
 		Log:         zap.NewNop(),
 	}
+	c.SetCacheSize(64 << 20)
+	return c
+}
+
+// SetCacheSize divides the given number of bytes between the cache of decoded
+// entries, which gets a quarter, and Pebble's block cache. The default is 64 MiB.
+func (c *Config) SetCacheSize(bytes int64) {
+	c.EntryCacheBytes = bytes / 4
+	c.Store.CacheBytes = bytes - c.EntryCacheBytes
 }
 
 // Validate returns an error that names the first invalid field. Most of

@@ -87,7 +87,7 @@ func TestCorruptStoreAtTheStart(t *testing.T) {
 // A node whose reads fail must not go on looking healthy.
 func TestCorruptStoreStopsARunningNode(t *testing.T) {
 	cfg := storeInTables(t)
-	cfg.Store.CacheBytes = 1
+	cfg.SetCacheSize(1)
 	s, err := Open(cfg)
 	if err != nil {
 		t.Fatal(err)

@@ -28,6 +28,7 @@ import (
 	"hearsay/node/server/record"
 	"hearsay/node/version"
 	"hearsay/store"
+	"hearsay/store/entrycache"
 	"hearsay/store/pebblestore"
 )
 
@@ -36,7 +37,8 @@ type Server struct {
 	cfg         Config
 	dir         *directory
 	store       *pebblestore.Store
-	recorder    *record.Recorder // nil unless Config.Record is set
+	entryCache  *entrycache.Store // wraps store; the node must write through it
+	recorder    *record.Recorder  // nil unless Config.Record is set
 	readViews   *readViews
 	profiles    *api.Profiles
 	loop        *loop
@@ -203,8 +205,8 @@ func (s *Server) openStore() error {
 	if err != nil {
 		return err
 	}
-	s.store = st
-	s.log.Info("store opened", zap.Int64("cache_mib", opt.CacheBytes>>20))
+	s.store, s.entryCache = st, entrycache.New(st, s.cfg.EntryCacheBytes)
+	s.log.Info("store opened", zap.Int64("cache_mib", (opt.CacheBytes+s.cfg.EntryCacheBytes)>>20))
 	s.diskSpace = newDiskSpace(st, s.cfg.DiskReserve, s.log)
 	if s.largeValues, err = newLargeValues(st, s.log, s.names); err != nil {
 		return err
@@ -242,7 +244,7 @@ func (s *Server) startNode() error {
 			s.cfg.Arrived(a)
 		}
 	}
-	n, err := node.New(cfg, s.store)
+	n, err := node.New(cfg, s.entryCache)
 	if err != nil {
 		return err
 	}

@@ -27,20 +27,20 @@ func limitMemory(log *zap.Logger, provider memlimit.Provider) {
 	}
 }
 
-// The default block cache takes an eighth of the memory, within these limits. The share is small because
+// The default cache takes an eighth of the memory, within these limits. The share is small because
 // the cache is part of the Go heap, which grows to twice its live size between collections, and because
 // the kernel's page cache has the same files.
 const (
 	cacheShare    = 8
-	minCacheBytes = 64 << 20 // half of this is taken by two memtables
+	minCacheBytes = 64 << 20 // two memtables take half of this
 	maxCacheBytes = 1 << 30
 )
 
-// DefaultCacheBytes returns the size of the block cache that suits the memory of this machine, or the
+// DefaultCacheBytes returns the cache size that suits the memory of this machine, or the
 // memory limit of the process's cgroup if that is lower.
 func DefaultCacheBytes() int64 { return cacheBytes(memlimit.FromCgroup, memlimit.FromSystem) }
 
-// cacheBytes returns the size of the block cache for the lowest of the limits. It ignores a provider that
+// cacheBytes returns the cache size for the lowest of the limits. It ignores a provider that
 // fails, which is how a provider reports that there is no limit.
 func cacheBytes(providers ...memlimit.Provider) int64 {
 	var limits []uint64

@@ -50,6 +50,7 @@ var mayImport = map[string]importRule{
 	"store/msgpack":     {pure: true, external: []string{msgpack}},
 	"store":             {pure: true, internal: []string{"clock", "store/msgpack"}},
 	"store/memstore":    {pure: true, internal: []string{"clock", "store"}, external: []string{btree}},
+	"store/entrycache":  {internal: []string{"clock", "store"}, external: []string{lru}},
 	"store/storetest":   {internal: []string{"clock", "store"}, external: []string{rapid}},
 	"store/pebblestore": {internal: []string{"clock", "store", "store/msgpack"}, external: []string{pebble}},
 
@@ -98,7 +99,7 @@ var mayImport = map[string]importRule{
 		external: []string{memberlist, msgpack, sockaddr, xsync, zap},
 	},
 	"node/server": {
-		internal: []string{"clock", "store", "store/pebblestore", "gossip", "gossip/membership", "gossip/bootcheck", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "node/server/record",
+		internal: []string{"clock", "store", "store/entrycache", "store/pebblestore", "gossip", "gossip/membership", "gossip/bootcheck", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "node/server/record",
 			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/server/monitor", "node/fault", "node/client", "node/internal/transport", "node/wan", "node/version", "node/server/reload", "node/certs", "node/server/auth"},
 		external: []string{lru, pebble, prometheus, zap},
 	},
