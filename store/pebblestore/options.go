@@ -7,7 +7,6 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
-	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
@@ -68,21 +67,6 @@ func (o Options) Validate() error {
 // undone, and an older release cannot open an upgraded directory.
 const format = pebble.FormatValueSeparation
 
-// A read that misses the cache copies, checks and decompresses a whole block to get one entry, so data
-// blocks have half of Pebble's default size.
-const (
-	blockBytes      = 2 << 10
-	indexBlockBytes = 4 << 10
-)
-
-// compression is Pebble's default, except that a block must shrink by a quarter to be stored compressed.
-// Otherwise the versions alone, which repeat, would make reads decompress blocks of incompressible values.
-var compression = func() *sstable.CompressionProfile {
-	profile := *sstable.SnappyCompression
-	profile.MinReductionPercent = 25
-	return &profile
-}()
-
 func (o Options) pebble(fatal *fatalHandler) *pebble.Options {
 	events := pebble.EventListener{}
 	if o.Events != nil {
@@ -115,8 +99,6 @@ func (o Options) pebble(fatal *fatalHandler) *pebble.Options {
 	// Bloom filters speed up the lookup that precedes each write, especially for new keys. The last
 	// level has none, because Get does not use filters there.
 	for i := range p.Levels {
-		p.Levels[i].BlockSize, p.Levels[i].IndexBlockSize = blockBytes, indexBlockBytes
-		p.Levels[i].Compression = func() *sstable.CompressionProfile { return compression }
 		p.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
 	}
 	p.Levels[len(p.Levels)-1].FilterPolicy = pebble.NoFilterPolicy
