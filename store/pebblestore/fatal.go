@@ -112,7 +112,7 @@ func (h *fatalHandler) watchEvents(events *pebble.EventListener) {
 	}
 }
 
-// logFS wraps each WAL file in a logFile, to detect a WAL that cannot be closed.
+// logFS wraps each WAL file in a paddedFile, and in a logFile to detect a WAL that cannot be closed.
 type logFS struct {
 	vfs.FS
 	fatal *fatalHandler
@@ -132,7 +132,7 @@ func (f logFS) watch(name string, file vfs.File, err error) (vfs.File, error) {
 	if err != nil || !strings.HasSuffix(name, ".log") {
 		return file, err
 	}
-	return &logFile{File: file, fatal: f.fatal}, nil
+	return &logFile{File: newPaddedFile(file), fatal: f.fatal}, nil
 }
 
 // Unwrap implements vfs.FS.
