@@ -13,7 +13,8 @@ func (t *story) diagram(s *scene) *report.Diagram {
 	d := &report.Diagram{}
 	lane := func(machine int) int { return slices.Index(s.lanes, machine) }
 	since := func(at time.Duration) float64 { return (at - t.workloadStart).Seconds() }
-	first, last := s.moments[0], s.moments[len(s.moments)-1]
+	const commit = 20 * time.Millisecond // a machine shows a write only once it is on its disk
+	first, last := s.moments[0], s.moments[len(s.moments)-1]+commit
 	add := func(list *[]report.DiagramPeriod, machine int, p period, label string) {
 		if p.until < first || p.from > last {
 			return

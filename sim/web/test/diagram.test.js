@@ -1,0 +1,202 @@
+// Tests the space-time diagram.
+
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import test from "node:test";
+import { runnerImport } from "vite";
+import { button, field, look, open, phone, press, sees, select, visit } from "./harness.js";
+
+const diagram = (page) => page.getByRole("application", { name: "Space-time diagram" });
+const details = (page) => page.getByRole("region", { name: "Selected message" });
+const heading = (page) => details(page).getByRole("heading").textContent();
+const idle = (page) => page.locator("[aria-busy=false]").waitFor();
+const digest = (page) => page.locator("#digest").textContent();
+const texts = (page) => diagram(page).locator("text").allTextContents();
+const valueOf = (page, name) => details(page).getByRole("row").filter({ has: page.getByRole("rowheader", { name, exact: true }) }).getByRole("cell").first().textContent();
+
+/** In this scene, Ann replaces “old” by “new” in Virginia, and the save is sent to Frankfurt and Tokyo. It waits at 0 ms. */
+const game = "#break-it";
+
+async function act(page, name) {
+  const before = await digest(page);
+  await press(page, name);
+  await page.waitForFunction((old) => document.querySelector("#digest").textContent !== old, before);
+}
+
+/** Selects the first message with the given title, by keyboard. */
+async function reach(page, title) {
+  await diagram(page).press("Home");
+  for (let presses = 0; !title.test(await heading(page)); presses++) {
+    assert(presses < 100, `there is no ${title}`);
+    await page.keyboard.press("ArrowRight");
+  }
+}
+
+async function exported(page) {
+  const [download] = await Promise.all([page.waitForEvent("download"), press(page, "Download the diagram as SVG")]);
+  assert.match(download.suggestedFilename(), /^[\w-]+\.svg$/);
+  return readFile(await download.path(), "utf8");
+}
+
+test("the axis has one scale, and breaks only long waits", async () => {
+  const { axisOf, busySpans } = (await runnerImport(join(import.meta.dirname, "../src/diagram/axis.ts"))).module;
+  const flight = (sent) => ({ sent, arrives: sent + 80, weight: "write" });
+  const figure = { arrows: [flight(0), flight(150), flight(60_000), { sent: 30_000, arrives: 30_080, weight: "routine" }], calls: [], bars: [], bands: [] };
+  assert.deepEqual(busySpans(figure), [[0, 230], [60_000, 60_080]]);
+
+  for (const spans of [busySpans(figure), [[5, 5]], [[0, 0], [1000, 1000]], [[0, 0.4], [9, 9.2]], [[0, 5000], [5001, 5002], [120_000, 120_001]]]) {
+    const { x, time, segments, ticks } = axisOf(spans, 800);
+    const scale = (s) => (x(s.to) - x(s.from)) / (s.to - s.from);
+    assert(Math.abs(segments.at(-1).right - 800) < 1e-6);
+    for (const [i, s] of segments.entries()) {
+      assert(Math.abs(scale(s) / scale(segments[0]) - 1) < 1e-6, `${spans}: segment ${i} has another scale`);
+      assert(i === 0 || segments[i - 1].to < s.from, `${spans}: break ${i} skips nothing`);
+      assert(ticks.some((tick) => s.left <= tick.x && tick.x <= s.right), `${spans}: segment ${i} has no tick`);
+    }
+    for (const tick of ticks) {
+      const [number, unit] = tick.label.split(" ");
+      assert(Math.abs(x(number * (unit === "s" ? 1000 : 1)) - tick.x) < 1, `${tick.label} is at ${time(tick.x)} ms`);
+    }
+  }
+});
+
+test("every field that the engine decodes has an explanation", async () => {
+  const { meaningOf } = (await runnerImport(join(import.meta.dirname, "../src/diagram/glossary.ts"))).module;
+  const source = await readFile(join(import.meta.dirname, "../../stage/content.go"), "utf8");
+  const all = (pattern) => [...source.matchAll(pattern)].map((match) => match[1]);
+  const types = all(/d\.Type = "(.*?)"/g), names = all(/d\.\w+\("(.*?)"/g);
+  assert(names.length > 30);
+  assert.deepEqual(names.filter((name) => !types.some((type) => meaningOf(type, name))), []);
+});
+
+test("a message shows its contents, and can be dropped and delayed by keyboard", async (t) => {
+  const page = await visit(t, "#the-reload?setting=bookmark");
+  await idle(page);
+  const untouched = await digest(page);
+  await press(page, "To the end");
+  for (const text of ["save “free” → ok", "read → “free”", "free", "ack", "0 ms"]) assert((await texts(page)).includes(text), `${await texts(page)} lacks ${text}`);
+  assert(!(await texts(page)).includes("pull"));
+
+  await reach(page, /^Push from Virginia to Tokyo/);
+  assert.equal(await valueOf(page, "Entries"), "status = “free”");
+  assert.equal(await valueOf(page, "From"), "1");
+  await sees(details(page), "knows that there is a gap");
+  const flight = async () => Number((await details(page).textContent()).match(/arrives (\d+)\sms later/)[1]);
+  const usual = await flight();
+  await look(page, "diagram-message");
+
+  await page.keyboard.press("Enter");
+  for (let tabs = 0; tabs < 4; tabs++) await page.keyboard.press("Tab");
+  await page.keyboard.press("Enter");
+  await sees(details(page), "lost on the way");
+  await page.locator("button:focus", { hasText: "Undo the drop" }).waitFor();
+  assert.equal(await diagram(page).locator(".lost").count() > 0, true);
+
+  // The drop has revealed the other messages, which show how the gap is noticed and repaired.
+  assert(await page.getByRole("switch", { name: "All messages" }).isChecked());
+  await reach(page, /^Pull from Tokyo/);
+  assert.equal(await valueOf(page, "From"), "Virginia: 1");
+  await look(page, "diagram-repair");
+  await reach(page, /^Resend from .* to Tokyo/);
+  await page.getByRole("switch", { name: "All messages" }).uncheck();
+  assert(!(await texts(page)).includes("pull"));
+
+  await reach(page, /^Push from Virginia to Tokyo/);
+  await act(page, "Undo the drop");
+  assert.equal(await digest(page), untouched);
+  await select(page, "Delay", "50\u00a0ms");
+  await act(page, "Delay it by");
+  assert.equal(await flight(), usual + 50);
+  await details(page).press("Escape");
+  await page.locator("[role=application]:focus").waitFor();
+  assert.equal(await details(page).count(), 0);
+});
+
+test("the future of a question can be neither seen, selected nor exported", async (t) => {
+  const page = await visit(t, "#the-broken-cable");
+  await sees(page, "This diagram will show");
+  assert.doesNotMatch(await page.locator(".spacetime").textContent(), /\$12|skipped|error|isolated/);
+
+  await page.goto(new URL(game, page.url()).href);
+  await button(page, "Run the scene").waitFor();
+  await diagram(page).press("End");
+  assert.equal(await details(page).count(), 0);
+  while ((await diagram(page).locator("circle").count()) === 0) await press(page, "Step forward");
+  await diagram(page).press("End");
+  assert.match(await heading(page), /^Push/);
+  await sees(details(page), "still on its way");
+  assert.doesNotMatch((await texts(page)).join(), /read|ack/);
+  assert.doesNotMatch(await exported(page), />read/);
+  await look(page, "diagram-curtain");
+
+  await press(page, "To the end");
+  assert.match((await texts(page)).join(), /read → “new”/);
+});
+
+test("an export needs nothing else, and marks its breaks", async (t) => {
+  const page = await visit(t, "#the-broken-cable?setting=max-staleness");
+  await sees(diagram(page), /s skipped/);
+  const svg = await exported(page);
+  assert.doesNotMatch(svg, /var\(|<style|<script|href/);
+  const file = await open(t, `data:image/svg+xml,${encodeURIComponent(svg)}`);
+  const shown = await file.locator("text").allTextContents();
+  for (const text of ["Frankfurt", "Ben", "time", "isolated", "lost", "read → error", "request, response"]) assert(shown.includes(text), `${shown} lacks ${text}`);
+  assert(shown.some((text) => text.endsWith("skipped")));
+  assert.equal(await file.locator("parsererror").count(), 0);
+});
+
+test("on a phone a tap opens a message, and zooming scrolls", async (t) => {
+  const page = await visit(t, "#the-reload?setting=bookmark", { ...phone, colorScheme: "dark" });
+  await press(page, "To the end");
+  await diagram(page).locator(".carried").first().tap({ force: true });
+  assert.match(await heading(page), /^Push from Virginia/);
+  await look(page, "diagram-phone");
+  const overflow = () => diagram(page).evaluate((e) => e.scrollWidth - e.clientWidth);
+  assert.equal(await overflow(), 0);
+  await press(page, "Zoom in");
+  await press(page, "To the start");
+  await press(page, "To the end");
+  assert(await diagram(page).evaluate((e) => e.scrollLeft) > (await overflow()) / 2, "the diagram does not follow the cursor");
+  await look(page, "diagram-zoomed");
+});
+
+test("the map, the diagram and the nodes' panel fit a laptop together", async (t) => {
+  const page = await visit(t, "#the-reload?setting=bookmark");
+  await press(page, "Look inside");
+  const [map, lanes, panel] = await Promise.all([page.locator(".map"), diagram(page), page.getByRole("region", { name: "Inside the servers" })].map((part) => part.boundingBox()));
+  assert(map.x + map.width <= panel.x + 1 && panel.y + panel.height <= lanes.y, "the parts overlap");
+  assert(lanes.y + lanes.height - map.y < 760 && lanes.height > 200 && panel.height > 280);
+
+  // A click beside the messages moves the cursor.
+  await page.mouse.click(lanes.x + 18, lanes.y + lanes.height - 5);
+  assert.match(await field(page, "Time").getAttribute("aria-valuetext"), /^0(\.\d)?\sms$/);
+});
+
+test("with 25 nodes, moving the cursor redraws no message", async (t) => {
+  const page = await visit(t, "#big-sandbox");
+  await page.getByRole("switch", { name: "All messages" }).check();
+  await sees(page, "only the messages that carry saves were recorded");
+  assert((await diagram(page).locator(".diagram-course path").count()) > 1000);
+  const changes = await diagram(page).locator(".diagram-course").evaluate(async (course) => {
+    let changes = 0;
+    new MutationObserver((records) => (changes += records.length)).observe(course, { subtree: true, childList: true, attributes: true });
+    for (const name of ["To the start", "Step forward", "Step forward", "Step forward"]) {
+      document.querySelector(`[aria-label="${name}"]`).click();
+      await new Promise(requestAnimationFrame);
+    }
+    return changes;
+  });
+  assert.equal(changes, 0);
+  await reach(page, /^Lease/);
+  await look(page, "diagram-crowded");
+});
+
+test("the second game shows only requests and responses until the guess", async (t) => {
+  const page = await visit(t, "#name-the-guarantee");
+  await diagram(page).locator(".request").first().waitFor({ state: "attached" });
+  assert.equal(await diagram(page).locator('.write > *, [fill="var(--bad)"]').count(), 0);
+  await page.locator(".choices button").first().click();
+  await diagram(page).locator(".write > *").first().waitFor({ state: "attached" });
+  await look(page, "diagram-game");
+});
