@@ -15,9 +15,6 @@ const digest = (page) => page.locator("#digest").textContent();
 const texts = (page) => diagram(page).locator("text").allTextContents();
 const valueOf = (page, name) => details(page).getByRole("row").filter({ has: page.getByRole("rowheader", { name, exact: true }) }).getByRole("cell").first().textContent();
 
-/** In this scene, Ann replaces “old” by “new” in Virginia, and the save is sent to Frankfurt and Tokyo. It waits at 0 ms. */
-const game = "#break-it";
-
 async function act(page, name) {
   const before = await digest(page);
   await press(page, name);
@@ -91,7 +88,7 @@ test("a message shows its contents, and can be dropped and delayed by keyboard",
   await page.keyboard.press("Enter");
   await sees(details(page), "lost on the way");
   await page.locator("button:focus", { hasText: "Undo the drop" }).waitFor();
-  assert.equal(await diagram(page).locator(".lost").count() > 0, true);
+  assert((await texts(page)).includes("lost"));
 
   // The drop has revealed the other messages, which show how the gap is noticed and repaired.
   assert(await page.getByRole("switch", { name: "All messages" }).isChecked());
@@ -118,7 +115,8 @@ test("the future of a question can be neither seen, selected nor exported", asyn
   await sees(page, "This diagram will show");
   assert.doesNotMatch(await page.locator(".spacetime").textContent(), /\$12|skipped|error|isolated/);
 
-  await page.goto(new URL(game, page.url()).href);
+  // This scene waits at 0 ms. Ann then saves “new”, and much later Ken reads it.
+  await page.goto(new URL("#break-it", page.url()).href);
   await button(page, "Run the scene").waitFor();
   await diagram(page).press("End");
   assert.equal(await details(page).count(), 0);

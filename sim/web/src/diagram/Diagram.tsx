@@ -150,10 +150,11 @@ function Plot({ layout, unit, wide, zoom, cursor, until, selected, select, open 
     return own.map((line) => (item.arrives <= until ? line : upTo(line, x)));
   }
   const halo = (item: Item | undefined, opacity: number) => item && isShown(item) && <path class="diagram-halo" d={visible(item).map(pathOf).join("")} opacity={opacity} />;
-  const heads = layout.dense ? [] : layout.figure.arrows.flatMap((a) => {
+  const heads = layout.fine ? [] : layout.figure.arrows.flatMap((a) => {
     const line = a.sent <= time && time < a.arrives && lines.get(a)?.[0];
     return line && x < line[1].x ? <circle cx={x} cy={upTo(line, x)[1].y} r={a.weight === "write" ? 4 : 2.5} fill={colourOf(a)} /> : [];
   });
+  const shift = Math.round(x * unit); // whole pixels need no resampling
   const help = useId();
   return (
     <>
@@ -162,8 +163,11 @@ function Plot({ layout, unit, wide, zoom, cursor, until, selected, select, open 
         <div class={hovered ? "diagram-sheet pointing" : "diagram-sheet"} style={{ width: `${width * unit}px` }} onClick={onClick}
           onPointerMove={(e) => hover(e.pointerType === "mouse" ? find(e).item : undefined)} onPointerLeave={() => hover(undefined)}>
           {fixed.course}
-          {cursor && <div class={cursor.future ? "diagram-curtain sheer" : "diagram-curtain"} style={{ transform: `translateX(${x * unit}px)`, height: `${bottom * unit}px` }} />}
-          {cursor && !cursor.future && <div class="diagram-ground" style={{ clipPath: `inset(0 0 0 ${x * unit}px)` }}>{fixed.ground}</div>}
+          {cursor && (
+            <div class={cursor.future ? "diagram-curtain sheer" : "diagram-curtain"} style={{ translate: `${shift}px`, height: `${bottom * unit}px` }}>
+              {!cursor.future && <div style={{ translate: `${-shift - 1}px` }}>{fixed.ground}</div>}
+            </div>
+          )}
           <svg class="diagram-front" {...sheet(width)}>{fixed.axis}{halo(hovered, 0.12)}{halo(selected, 0.28)}{moments}{heads}</svg>
         </div>
       </div>

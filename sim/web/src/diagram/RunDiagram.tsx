@@ -13,7 +13,7 @@ import type { Legend } from "./shapes";
 
 const clients: Legend = { call: "request, response" };
 const writes: Legend = { bar: "value", ...clients, write: "save", lost: "lost", band: "fault", news: "ack" };
-const protocol: Legend = { ...writes, news: "ack, status, pull", routine: "no news" };
+const protocol: Legend = { ...writes, news: "news", routine: "routine" };
 
 const isSame = (a: Message, b: Message) => a.sent === b.sent && a.from === b.from && a.to === b.to && a.kind === b.kind;
 

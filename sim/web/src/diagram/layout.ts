@@ -29,8 +29,10 @@ export interface Layout {
   pitch: number;
   /** The thickness of a server's lane, which has room for its values. */
   track: number;
-  /** There are too many servers for labels and thick lines. */
+  /** There are too many servers for labels between their lanes. */
   dense: boolean;
+  /** There are too many arrows for thick lines. */
+  fine: boolean;
   names: { text: string; y: number; client?: boolean }[];
   /** The items that are drawn, in order of time. An arrow has one line, and a call has those of its request and its response. */
   lines: Map<Item, Line[]>;
@@ -45,10 +47,12 @@ export const fonts = {
 
 const maxDetailed = 10; // servers
 const maxLabelledClients = 6;
+const maxBold = 100; // arrows among many servers
+const maxLabelledRoutine = 30; // arrows
 const maxLabels = 400;
 const maxWidth = 12_000;
 /** Lanes are squeezed by up to this factor rather than made to scroll. */
-const maxSqueeze = 1.5;
+const maxSqueeze = 1.7;
 /** The least distance between a request and its response, which can be simultaneous because a client is next to its server. */
 const callWidth = 8;
 
@@ -67,6 +71,7 @@ export function layOut(figure: Figure, available: number, zoom: number): Layout 
   const { lanes } = figure;
   const clients = lanes.filter((l) => l.client).length, servers = lanes.length - clients;
   const dense = servers > maxDetailed, roomy = clients <= maxLabelledClients;
+  const fine = dense && figure.arrows.length > maxBold;
   const stripes = Math.max(0, ...figure.bars.map((b) => b.stripe?.[1] ?? 1));
   const track = dense ? Math.min(stripes, 1) * 4 : stripes * (stripes > 1 ? 12 : 14);
   const pitch = dense ? Math.max(170 / servers, lanes.some((l) => l.group) ? 7 : 14) : track + Math.min(42, Math.max(21, 120 / servers));
@@ -84,14 +89,14 @@ export function layOut(figure: Figure, available: number, zoom: number): Layout 
   const spans = busySpans(figure);
   const callsOf = (lane: number) => figure.calls.filter((c) => c.client === lane).length;
   const needed = figure.window ? 0 : Math.max(
-    Math.min(0.6 * lengthOf(spans), 4 * available) + 60 * spans.length,
+    Math.min((fine ? 2 : 0.6) * lengthOf(spans), 4 * available) + 60 * spans.length,
     ...lanes.map((_, lane) => (roomy ? 85 : 30) * callsOf(lane)),
   );
   const room = available - gutter, natural = needed > maxSqueeze * room ? needed : room;
   const width = Math.floor(Math.min(Math.max(natural * zoom, room, 70 * spans.length), maxWidth));
   const axis = axisOf(spans, width - 14); // leaves room for the head of the axis
 
-  const layout: Layout = { figure, axis, width, gutter, height: bottom + 21, ys, bottom, pitch, track, dense, names, lines: new Map(), labels: [] };
+  const layout: Layout = { figure, axis, width, gutter, height: bottom + 21, ys, bottom, pitch, track, dense, fine, names, lines: new Map(), labels: [] };
   const items = [...figure.calls, ...figure.arrows.filter((a) => a.weight !== "routine" || isToScale(axis, a))];
   for (const item of items.sort((a, b) => startOf(a) - startOf(b))) layout.lines.set(item, isCall(item) ? linesOfCall(layout, item) : [lineOfArrow(layout, item)]);
   placeLabels(layout, roomy);
@@ -148,8 +153,10 @@ function placeLabels(layout: Layout, roomy: boolean) {
     }
   }
   const around = (x: number, y: number, side: number, distance: number) => (w: number) =>
-    [side * distance, -side * distance, side * (distance + 13)].flatMap((dy) => [x - Math.min(w / 2, 14), x - w + 8, x + 9, x - w - 9].map((left) => ({ x: left, y: y + dy })));
+    [side * distance, -side * distance, side * (distance + 13)].flatMap((dy) => [x - Math.min(w / 2, 14), x - w + 8, x + 9, x - w - 9, x - w - 44].map((left) => ({ x: left, y: y + dy })));
 
+  // The label of a request may cross a break, except where the break has its own label.
+  for (const s of axis.segments.slice(1)) taken.push({ x: s.left - breakWidth + 6, y: bottom / 2 - 42, width: breakWidth - 12, height: 84 });
   for (const c of figure.calls) {
     if (c.client === undefined) taken.push({ x: axis.x(c.invoked) - 3, y: ys[c.server] - 4, width: 6, height: 8 });
     else for (const [a, b] of lines.get(c)!) taken.push({ x: a.x - 1, y: Math.min(a.y, b.y), width: 2, height: Math.abs(a.y - b.y) });
@@ -189,6 +196,7 @@ function placeLabels(layout: Layout, roomy: boolean) {
   }
   labelArrows("write");
   labelArrows("news");
+  if ([...lines.keys()].filter((a) => !isCall(a) && a.weight === "routine").length <= maxLabelledRoutine) labelArrows("routine");
 }
 
 /** Returns the item that is nearest to p and at most `reach` away, among those that are eligible. A label counts as part of its item. */

@@ -3,7 +3,7 @@
 import type { Lesson, Message, Operation, Recording } from "../engine";
 import { duration } from "../format";
 import { conditions, isOdd, maxDetailed } from "../learn/scene";
-import type { Arrow, Band, Bar, Call, Figure, Lane } from "./figure";
+import type { Arrow, Band, Bar, Call, Figure, Lane, Span } from "./figure";
 import { kinds } from "./glossary";
 
 /** The arrows and calls of a run refer to what they were made from. */
@@ -22,9 +22,9 @@ export interface Options {
 }
 
 /** With the protocol's messages, a wait is drawn to scale up to this length, because statuses fill it. */
-const protocolPatience = 1200;
-/** How much of the run's beginning the axis shows at least, with the protocol's messages. It is more than a round of statuses. */
-const protocolSpan = 350;
+const protocolPatience = 550;
+/** With the protocol's messages, the axis shows at least this much at the start and before each request, which is a round of statuses. */
+const round = 300;
 
 const shorten = (text: string, most: number) => (text.length > most ? `${text.slice(0, most - 1)}…` : text);
 const quote = (value: string) => `“${shorten(value, 18)}”`;
@@ -56,7 +56,11 @@ export function figureOf(lesson: Lesson, recording: Recording, options: Options)
   });
   figure.bars = barsOf(recording, options, servers);
   figure.bands = bandsOf(lesson, recording, servers);
-  return detail === "protocol" ? { ...figure, patience: protocolPatience, spans: [[0, Math.min(protocolSpan, recording.duration)]] } : figure;
+  // The cursor stops at each note, so those moments must not be skipped.
+  const spans = (recording.notes ?? []).filter((n) => n.at >= 0).map((n): Span => [n.at, n.at]);
+  if (detail === "writes") return { ...figure, spans: [[0, 0], ...spans] };
+  const rounds = [round, ...figure.calls.map((c) => c.invoked)].map((end): Span => [Math.max(0, end - round), end]);
+  return { ...figure, spans: [...rounds, ...spans], patience: protocolPatience };
 }
 
 /**
@@ -99,7 +103,7 @@ function barsOf({ holdings }: Recording, { keys, colours }: Options, servers: nu
     const from = at < 0 ? -Infinity : at;
     if (before) before.to = from;
     const label = shorten(value, 18) || (write < 0 ? "nothing" : "deleted");
-    const bar = { lane: servers[node], from, to: Infinity, colour: value ? colours[write] : undefined, label, stripe: [stripe, keys.length] as Bar["stripe"], write };
+    const bar = { lane: servers[node], from, to: Infinity, colour: colours[write], label, stripe: [stripe, keys.length] as Bar["stripe"], write };
     latest.set(id, bar);
     bars.push(bar);
   }
@@ -112,9 +116,12 @@ function bandsOf({ nodes }: Lesson, recording: Recording, servers: number[]): Ba
   for (const f of recording.faults) {
     if (f.do === "hold" || f.do === "drop" || f.at + f.for <= 0) continue;
     const sender = nodes[f.node].name, by = duration(Math.abs(f.by ?? 0));
-    const labels: Record<string, string> = { "net.cut": `cannot hear ${sender}`, "net.delay": `hears ${sender} ${by} late`, "clock.step": `clock ${by} ${f.by! < 0 ? "behind" : "ahead"}` };
+    const labels: Record<string, string> = {
+      "net.cut": `cannot hear ${sender}`, "net.half_open": `cannot hear ${sender}`, "net.delay": `hears ${sender} ${by} late`,
+      "clock.step": `clock ${by} ${f.by! < 0 ? "behind" : "ahead"}`,
+    };
     const band = { lane: servers[f.to ?? f.node], from: f.at < 0 ? -Infinity : f.at, to: f.at + f.for < recording.duration ? f.at + f.for : Infinity, label: labels[f.do] ?? conditions[f.do] };
-    const twin = f.do === "net.cut" && bands.find((b) => b.lane === band.lane && b.from === band.from && b.to === band.to && b.label!.startsWith("cannot hear"));
+    const twin = band.label?.startsWith("cannot hear") && bands.find((b) => b.lane === band.lane && b.from === band.from && b.to === band.to && b.label?.startsWith("cannot hear"));
     if (twin) twin.label = shorten(`${twin.label}, ${sender}`, 48);
     else bands.push(band);
   }

@@ -27,14 +27,14 @@ const cross = ({ x, y }: Point, r: number) => `M${at({ x: x - r, y: y - r })}l${
 
 export const colourOf = (a: Pick<Arrow, "weight" | "colour">) => a.colour ?? (a.weight === "routine" ? edge : soft);
 
-function message(a: Pick<Arrow, "weight" | "colour" | "lost">, line: Line, dense: boolean): VNode {
+function message(a: Pick<Arrow, "weight" | "colour" | "lost">, line: Line, fine: boolean): VNode {
   const colour = colourOf(a), write = a.weight === "write";
-  const style = { stroke: colour, "stroke-width": (write ? 1.7 : a.weight === "news" ? 1.1 : 0.8) * (dense ? 0.55 : 1) };
-  if (!a.lost) return <path d={arrowPath(line, (write ? 7 : 5.5) * (dense ? 0.45 : 1), dense ? 0.5 : 2)} fill={colour} {...style} />;
+  const style = { stroke: colour, "stroke-width": (write ? 1.7 : a.weight === "news" ? 1.1 : 0.8) * (fine ? 0.55 : 1) };
+  if (!a.lost) return <path d={arrowPath(line, (write ? 7 : 5.5) * (fine ? 0.45 : 1), fine ? 0.5 : 2)} fill={colour} {...style} />;
   return (
     <g class="lost">
       <path d={pathOf(line)} stroke-dasharray="4 3" {...style} />
-      <path d={cross(line[1], write && !dense ? 4.5 : 2.5)} stroke={a.weight === "routine" ? colour : bad} stroke-width={write ? 2 : 1.2} />
+      <path d={cross(line[1], write && !fine ? 4.5 : 2.5)} stroke={a.weight === "routine" ? colour : bad} stroke-width={write ? 2 : 1.2} />
     </g>
   );
 }
@@ -42,7 +42,7 @@ function message(a: Pick<Arrow, "weight" | "colour" | "lost">, line: Line, dense
 /** A bar is a tint, so that arrows stand out from it, and begins with a stroke of its full colour. */
 function bar({ x, width, height }: Omit<Box, "y">, middle: number, colour: string, dense: boolean): VNode {
   const y = middle - height / 2;
-  const tint = <rect x={x} y={y} width={width} height={height} fill={colour} fill-opacity={dense ? 0.5 : 0.3} />;
+  const tint = <rect x={x} y={y} width={width} height={height} fill={colour} fill-opacity={dense ? 0.4 : 0.3} />;
   return dense || x === 0 ? tint : <>{tint}<rect x={x} y={y} width="2.5" height={height} fill={colour} /></>;
 }
 
@@ -96,7 +96,7 @@ export function TimeAxis({ layout: { axis, bottom, width } }: { layout: Layout }
 
 /** Everything that extends in time. The cursor uncovers it from left to right. */
 export function Course({ layout }: { layout: Layout }) {
-  const { figure, axis, ys, width, bottom, pitch, track, dense, lines } = layout;
+  const { figure, axis, ys, width, bottom, pitch, track, dense, fine, lines } = layout;
   function span(from: number, to: number) {
     const [left, right] = [from, to].map((t) => Math.max(0, Math.min(width, Number.isFinite(t) ? axis.x(t) : t)));
     return { x: left, width: Math.max(right - left, 1) };
@@ -111,11 +111,11 @@ export function Course({ layout }: { layout: Layout }) {
       <Lanes layout={layout} />
       {figure.bars.map((b) => b.colour && bar({ ...span(b.from, b.to), height: track / (b.stripe?.[1] ?? 1) }, middleOf(b, ys, track), b.colour, dense))}
       {figure.calls.map((c) => c.client !== undefined && (
-        <path d={`M${at(lines.get(c)![0][0])}H${lines.get(c)![1][0].x.toFixed(1)}`} stroke={soft} stroke-width={dense ? 1.5 : 3} stroke-linecap="round" />
+        <path d={`M${at(lines.get(c)![0][0])}H${lines.get(c)![1][0].x.toFixed(1)}`} stroke={soft} stroke-width={fine ? 1.5 : 3} stroke-linecap="round" />
       ))}
       <Breaks layout={layout} />
       {(["routine", "news", "write"] as const).map((weight) => (
-        <g class={weight} stroke-opacity={dense ? 0.6 : 1}>{arrows.filter(({ a }) => a.weight === weight).map(({ a, line }) => message(a, line, dense))}</g>
+        <g class={weight} stroke-opacity={fine ? 0.6 : 1}>{arrows.filter(({ a }) => a.weight === weight).map(({ a, line }) => message(a, line, fine))}</g>
       ))}
     </>
   );
@@ -128,13 +128,13 @@ export interface Moment { at: number; element: VNode; draft?: Moment }
 export const shownAt = (m: Moment | undefined, time: number): VNode | undefined => m && (m.at <= time ? m.element : shownAt(m.draft, time));
 
 /** Returns the requests, the responses and the labels. */
-export function momentsOf({ figure, lines, labels, dense }: Layout): Moment[] {
-  return [...figure.calls.flatMap((c) => call(c, lines.get(c)!, dense)), ...labels.map(label)];
+export function momentsOf({ figure, lines, labels, fine }: Layout): Moment[] {
+  return [...figure.calls.flatMap((c) => call(c, lines.get(c)!, fine)), ...labels.map(label)];
 }
 
-function call(c: Call, [request, response]: Line[], dense: boolean): Moment[] {
+function call(c: Call, [request, response]: Line[], fine: boolean): Moment[] {
   if (c.client === undefined) return [{ at: c.invoked, element: mark(c, request[0]) }];
-  const arrow = (line: Line, colour: string, short: number) => <path d={arrowPath(line, dense ? 3.5 : 5.5, short)} fill={colour} stroke={colour} stroke-width={dense ? 0.8 : 1.2} />;
+  const arrow = (line: Line, colour: string, short: number) => <path d={arrowPath(line, fine ? 3.5 : 5.5, short)} fill={colour} stroke={colour} stroke-width={fine ? 0.8 : 1.2} />;
   const answer = c.unanswered ? <path d={cross(response[1], 4)} stroke={c.bad ? bad : ink} stroke-width="2" /> : arrow(response, c.bad ? bad : (!c.write && c.colour) || ink, 1);
   return [
     { at: c.invoked, element: <g class="request">{arrow(request, (c.write && c.colour) || ink, 1)}</g> },
@@ -158,7 +158,7 @@ function label({ text, style, x, y, width, height, at, item }: Label): Moment {
     const element = words(text, item.bad ? bad : ink);
     return item.response ? { at: item.returned, element, draft: { at, element: words(`${item.request} …`, ink) } } : { at, element };
   }
-  if (style === "note") return { at, element: words(text, ink) };
+  if (style === "note") return { at, element: words(text, item.weight === "routine" ? soft : ink) };
   const element = (
     <g class="carried">
       <rect x={x} y={y} width={width} height={height} rx={height / 2} fill={card} fill-opacity="1" stroke={colourOf(item)} stroke-width="1.5" />
