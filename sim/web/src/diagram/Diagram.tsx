@@ -35,14 +35,16 @@ interface Props {
 }
 
 const maxZoom = 16;
+const stageHeight = 740; // px
 
 export function Diagram({ figure, title, legend, cursor, selection, open, children }: Props) {
   const frame = useRef<HTMLDivElement>(null);
   const [[available, unit], setSize] = useState([0, 1]);
   useLayoutEffect(() => {
-    // The diagram grows with the root font size.
+    // The diagram grows with the root font size, as long as the window has room for it and the map.
     function measure() {
-      const unit = parseFloat(getComputedStyle(document.documentElement).fontSize) / 16, width = frame.current!.clientWidth / unit;
+      const unit = Math.min(parseFloat(getComputedStyle(document.documentElement).fontSize) / 16, Math.max(1, innerHeight / stageHeight));
+      const width = frame.current!.clientWidth / unit;
       setSize((old) => (old[0] === width && old[1] === unit ? old : [width, unit]));
     }
     const observer = new ResizeObserver(measure);

@@ -152,8 +152,11 @@ function placeLabels(layout: Layout, roomy: boolean) {
       return void labels.push({ ...box, text, style, at: p.at ?? at, item });
     }
   }
-  const around = (x: number, y: number, side: number, distance: number) => (w: number) =>
-    [side * distance, -side * distance, side * (distance + 13)].flatMap((dy) => [x - Math.min(w / 2, 14), x - w + 8, x + 9, x - w - 9, x - w - 44].map((left) => ({ x: left, y: y + dy })));
+  /** Returns the places around a point, on the given side first. With `leftward` it prefers those that leave room for a label to the right. */
+  const around = (x: number, y: number, side: number, distance: number, leftward?: boolean) => (w: number) => {
+    const lefts = leftward ? [x - w + 8, x - w - 9, x + 9] : [x - Math.min(w / 2, 14), x + 9, x - w + 8, x - w - 9, x - w - 44];
+    return [side * distance, -side * distance, side * (distance + 13)].flatMap((dy) => lefts.map((left) => ({ x: left, y: y + dy })));
+  };
 
   // The label of a request may cross a break, except where the break has its own label.
   for (const s of axis.segments.slice(1)) taken.push({ x: s.left - breakWidth + 6, y: bottom / 2 - 42, width: breakWidth - 12, height: 84 });
@@ -161,10 +164,12 @@ function placeLabels(layout: Layout, roomy: boolean) {
     if (c.client === undefined) taken.push({ x: axis.x(c.invoked) - 3, y: ys[c.server] - 4, width: 6, height: 8 });
     else for (const [a, b] of lines.get(c)!) taken.push({ x: a.x - 1, y: Math.min(a.y, b.y), width: 2, height: Math.abs(a.y - b.y) });
   }
-  for (const c of figure.calls) {
+  for (const [i, c] of figure.calls.entries()) {
     const [[start]] = lines.get(c)!;
+    const next = c.client === undefined ? undefined : figure.calls.find((other, j) => j > i && other.client === c.client);
+    const followed = next && lines.get(next)![0][0].x - start.x < widthOf(textOfCall(c), "call");
     if (c.client === undefined) place(c.request, "call", c.invoked, around(start.x, start.y, -1, 8 + Math.max(track / 2, 4)), c);
-    else if (roomy) place(textOfCall(c), "call", c.invoked, around(start.x + callWidth / 2, start.y, start.y > ys[c.server] ? 1 : -1, 10), c);
+    else if (roomy) place(textOfCall(c), "call", c.invoked, around(start.x + callWidth / 2, start.y, start.y > ys[c.server] ? 1 : -1, 10, followed), c);
   }
   /** Returns places from the start of a period onwards. Only with `overflow` may the first few end after the period. */
   const along = (from: number, to: number, rows: number[], overflow: boolean) => (w: number) => {
@@ -173,6 +178,11 @@ function placeLabels(layout: Layout, roomy: boolean) {
     return shifts.flatMap((shift) => rows.map((y) => ({ x: left + shift, y })));
   };
   for (const s of axis.segments.slice(1)) taken.push({ x: s.left - breakWidth + 3, y: 0, width: breakWidth - 6, height: bottom });
+  for (const [a, [[, end]]] of lines) {
+    if (dense || isCall(a) || !a.lost || a.weight === "routine") continue;
+    place("lost", "note", axis.time(end.x), () => [{ x: end.x + 9, y: end.y }], a);
+    taken.push({ x: end.x - 20, y: end.y - 8, width: 24, height: 14 });
+  }
   const outside = 7 + track / 2;
   for (const b of figure.bands) place(b.label, "fault", b.from, along(b.from, b.to, [ys[b.lane] - outside, ys[b.lane] + outside], true));
   if (dense) return;
@@ -188,11 +198,6 @@ function placeLabels(layout: Layout, roomy: boolean) {
       const points = shares.filter((share) => share <= (a.lost ? 0.75 : 1)).map((share) => pointOn(line, share));
       place(a.label, weight === "write" ? "value" : "note", a.sent, (w) => points.map((p) => ({ x: p.x - w / 2, y: p.y, at: Math.max(a.sent, axis.time(p.x)) })), a);
     }
-  }
-  for (const [a, [[, end]]] of lines) {
-    if (isCall(a) || !a.lost || a.weight === "routine") continue;
-    place("lost", "note", axis.time(end.x), () => [{ x: end.x + 9, y: end.y }], a);
-    taken.push({ x: end.x - 20, y: end.y - 8, width: 24, height: 14 });
   }
   labelArrows("write");
   labelArrows("news");

@@ -19,7 +19,7 @@ const button = (name: keyof typeof icons, onClick: () => void) => (
   <button aria-label={name} title={name} onClick={onClick}><svg viewBox="0 0 16 16" aria-hidden="true"><path d={icons[name]} /></svg></button>
 );
 
-export function TimeBar({ run: { pace, time, seek, playing, toggle, speed, setSpeed } }: { run: Recorded }) {
+export function TimeBar({ run: { lesson, pace, time, seek, playing, toggle, speed, setSpeed } }: { run: Recorded }) {
   return (
     <div class="timebar">
       {button("To the start", () => seek(0))}
@@ -30,7 +30,7 @@ export function TimeBar({ run: { pace, time, seek, playing, toggle, speed, setSp
       <button aria-label={`Speed ${speed}×`} title="Speed" onClick={() => setSpeed(speeds[(speeds.indexOf(speed) + 1) % speeds.length])}>{speed}×</button>
       <input type="range" aria-label="Time" aria-valuetext={duration(time)} max={notches} value={Math.round((notches * pace.toFilm(time)) / pace.length)}
         onInput={(e) => seek(pace.toTime((e.currentTarget.valueAsNumber / notches) * pace.length))} />
-      <small>Click an arrow to open it, drop it or delay it.</small>
+      <small>Click an arrow to open it{lesson.kind !== "guess" && ", drop it or delay it"}.</small>
     </div>
   );
 }
