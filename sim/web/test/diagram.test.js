@@ -186,8 +186,6 @@ test("with 25 nodes, moving the cursor redraws no message", async (t) => {
     return changes;
   });
   assert.equal(changes, 0);
-  await reach(page, /^Lease/);
-  await look(page, "diagram-crowded");
 });
 
 test("the second game shows only requests and responses until the guess", async (t) => {

@@ -148,13 +148,13 @@ function placeLabels(layout: Layout, roomy: boolean) {
     for (const p of places(size.width)) {
       const box = { ...size, x: Math.max(2, Math.min(p.x, width - size.width - 2)), y: p.y - size.height / 2 };
       if (box.y < 0 || box.y + box.height > bottom || taken.some((other) => overlap(box, other))) continue;
-      taken.push(box);
+      taken.push(style === "call" ? { ...box, x: box.x - 3, width: box.width + 6 } : box);
       return void labels.push({ ...box, text, style, at: p.at ?? at, item });
     }
   }
   /** Returns the places around a point, on the given side first. With `leftward` it prefers those that leave room for a label to the right. */
   const around = (x: number, y: number, side: number, distance: number, leftward?: boolean) => (w: number) => {
-    const lefts = leftward ? [x - w + 8, x - w - 9, x + 9] : [x - Math.min(w / 2, 14), x + 9, x - w + 8, x - w - 9, x - w - 44];
+    const lefts = leftward ? [x - w + 8, x - w - 9, x + 9, x - w - 30] : [x - Math.min(w / 2, 14), x + 9, x - w + 8, x - w - 9, x - w - 44];
     return [side * distance, -side * distance, side * (distance + 13)].flatMap((dy) => lefts.map((left) => ({ x: left, y: y + dy })));
   };
 
@@ -164,7 +164,9 @@ function placeLabels(layout: Layout, roomy: boolean) {
     if (c.client === undefined) taken.push({ x: axis.x(c.invoked) - 3, y: ys[c.server] - 4, width: 6, height: 8 });
     else for (const [a, b] of lines.get(c)!) taken.push({ x: a.x - 1, y: Math.min(a.y, b.y), width: 2, height: Math.abs(a.y - b.y) });
   }
-  for (const [i, c] of figure.calls.entries()) {
+  // The last request and those that go wrong are the point of a run.
+  const importance = (c: Call) => Number(c === figure.calls.at(-1)) + Number(Boolean(c.bad));
+  for (const [i, c] of [...figure.calls.entries()].sort(([, a], [, b]) => importance(b) - importance(a))) {
     const [[start]] = lines.get(c)!;
     const next = c.client === undefined ? undefined : figure.calls.find((other, j) => j > i && other.client === c.client);
     const followed = next && lines.get(next)![0][0].x - start.x < widthOf(textOfCall(c), "call");
