@@ -53,6 +53,8 @@ const maxLabels = 400;
 const maxWidth = 12_000;
 /** Lanes are squeezed by up to this factor rather than made to scroll. */
 const maxSqueeze = 1.7;
+const stretches = [1, 1.4, 2, 2.8];
+const maxStretchedCalls = 20;
 /** The least distance between a request and its response, which can be simultaneous because a client is next to its server. */
 const callWidth = 8;
 
@@ -68,6 +70,14 @@ export const pointOn = ([a, b]: Line, share: number): Point => ({ x: a.x + share
 
 /** Lays out a figure in the available width. The lanes become wider than that if they would be unreadable, and zoom scales that width. */
 export function layOut(figure: Figure, available: number, zoom: number): Layout {
+  // A short history is stretched until every request has its label.
+  const { calls, window } = figure;
+  const isLabelled = ({ labels }: Layout) => labels.filter((l) => l.style === "call").length === calls.length;
+  const stretch = window || calls.length > maxStretchedCalls ? 1 : (stretches.find((s) => isLabelled(layOutAt(figure, available, s))) ?? stretches[1]);
+  return layOutAt(figure, available, stretch * zoom);
+}
+
+function layOutAt(figure: Figure, available: number, zoom: number): Layout {
   const { lanes } = figure;
   const clients = lanes.filter((l) => l.client).length, servers = lanes.length - clients;
   const dense = servers > maxDetailed, roomy = clients <= maxLabelledClients;
@@ -164,8 +174,8 @@ function placeLabels(layout: Layout, roomy: boolean) {
     if (c.client === undefined) taken.push({ x: axis.x(c.invoked) - 3, y: ys[c.server] - 4, width: 6, height: 8 });
     else for (const [a, b] of lines.get(c)!) taken.push({ x: a.x - 1, y: Math.min(a.y, b.y), width: 2, height: Math.abs(a.y - b.y) });
   }
-  // The last request and those that go wrong are the point of a run.
-  const importance = (c: Call) => Number(c === figure.calls.at(-1)) + Number(Boolean(c.bad));
+  // A request at either end has the fewest places to choose from.
+  const importance = (c: Call) => 2 * Number(c === figure.calls[0]) + 2 * Number(c === figure.calls.at(-1)) + Number(Boolean(c.bad));
   for (const [i, c] of [...figure.calls.entries()].sort(([, a], [, b]) => importance(b) - importance(a))) {
     const [[start]] = lines.get(c)!;
     const next = c.client === undefined ? undefined : figure.calls.find((other, j) => j > i && other.client === c.client);
