@@ -29,6 +29,10 @@ type Config struct {
 	// StatusInterval is the time between two rounds of statuses. It bounds how long the loss of a
 	// writer's last log batch goes unnoticed. The default is 200ms.
 	StatusInterval time.Duration
+	// AlignRounds starts each round at a multiple of a quarter of StatusInterval on the monotonic clock,
+	// which can shorten a round but never lengthens it. Nodes that share a clock then wake up together,
+	// which takes much less processor time. The default is false.
+	AlignRounds bool
 	// Grace is how long a node waits before it pulls rows that it has heard of, because such rows are
 	// usually in flight already. It does not wait if the news comes from the peer that should have
 	// sent the rows. The default is 200ms.

@@ -140,6 +140,12 @@ type Status struct {
 // isAnswer reports whether s only confirms log batches.
 func (s *Status) isAnswer() bool { return s.Hash == 0 }
 
+// IsRoutine reports whether s is a regular status of a node whose version vector has not changed lately,
+// so that no write is waiting for it.
+func (s *Status) IsRoutine() bool {
+	return !s.isAnswer() && !s.Full && !s.RequestFull && len(s.Vector)+len(s.Applied) == 0 && s.Tag == lease.Tag{}
+}
+
 // AckedThrough returns a lower bound on the sender's Engine.AckedThrough, in an epoch with the given
 // number of members.
 func (s *Status) AckedThrough(members int) clock.Timestamp {

@@ -25,6 +25,10 @@ const (
 	silentAfter = 10
 )
 
+// roundPhases is the number of instants in each interval at which Config.AlignRounds lets rounds start.
+// If all nodes used the same instant, progress would take a whole interval for every hop.
+const roundPhases = 4
+
 // progressReporter supplies the progress that statuses carry.
 type progressReporter interface {
 	timestamps
@@ -110,6 +114,9 @@ func (s *statuses) Tick(now clock.Reading) bool {
 		return false
 	}
 	s.roundDue, s.nextRound = true, now.Mono+s.cfg.StatusInterval
+	if s.cfg.AlignRounds {
+		s.nextRound = s.nextRound.Truncate(s.cfg.StatusInterval / roundPhases)
+	}
 	return true
 }
 

@@ -28,7 +28,7 @@ func (g *Group) requestLease() {
 	}
 	g.nextRequest = g.now.Mono + g.cfg.Retry
 	if g.lease.Valid(g.now) || len(g.hardState.Holders.Nodes) == g.cfg.MaxNodes && !g.isHolder { // the set is full
-		g.nextRequest = g.now.Mono + g.cfg.Renew
+		g.nextRequest = g.nextPeriod(g.cfg.Renew)
 	}
 }
 

@@ -205,6 +205,14 @@ func (g *Group) Tick(now clock.Reading) {
 	}
 }
 
+// nextPeriod returns when periodic work that has just been done is due again.
+func (g *Group) nextPeriod(interval time.Duration) time.Duration {
+	if g.cfg.AlignTimers {
+		return (g.now.Mono + interval).Truncate(interval)
+	}
+	return g.now.Mono + interval
+}
+
 // NextTick returns the Reading.Mono at which Tick next has work to do.
 func (g *Group) NextTick() time.Duration {
 	if g.own == nil || !g.own.inRegion {

@@ -95,6 +95,10 @@ type Config struct {
 	// MaxNodes limits the size of a holder set. Further nodes of the region get no lease. The default
 	// is 128.
 	MaxNodes int
+	// AlignTimers schedules renewals and the periodic check of the holder set at multiples of their
+	// intervals on the monotonic clock, so that they share a wake-up. It never makes them later. The
+	// default is false.
+	AlignTimers bool
 }
 
 // DefaultConfig returns settings with which a region recovers from the failure of a node in little

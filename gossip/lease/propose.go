@@ -30,7 +30,7 @@ func (g *Group) checkHolders() {
 		g.propose(g.nextHolders)
 		g.nextHolders = nil
 	}
-	g.nextCheck = g.now.Mono + g.cfg.Silence/4
+	g.nextCheck = g.nextPeriod(g.cfg.Silence / 4)
 	if g.nextHolders != nil {
 		g.nextCheck = min(g.nextCheck, g.proposeAt)
 	}

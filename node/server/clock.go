@@ -17,8 +17,13 @@ type Clock interface {
 // Wall.
 type SystemClock struct{ start time.Time }
 
-// NewSystemClock returns a clock whose Mono counts from now.
-func NewSystemClock() SystemClock { return SystemClock{start: time.Now()} }
+// NewSystemClock returns a clock whose Mono counts from the last tenth of a
+// second on the wall clock. Timers that expire at round times of either clock
+// then share a wake-up.
+func NewSystemClock() SystemClock {
+	now := time.Now()
+	return SystemClock{start: now.Add(-time.Duration(now.UnixNano()) % (100 * time.Millisecond))}
+}
 
 // Read implements Clock.
 func (s SystemClock) Read() clock.Reading {

@@ -130,6 +130,7 @@ func DefaultConfig() Config {
 		Log:         zap.NewNop(),
 	}
 	c.SetCacheSize(64 << 20)
+	c.Node.Gossip.AlignRounds, c.Node.Gossip.Lease.AlignTimers = true, true // fewer wake-ups while idle
 	return c
 }
 

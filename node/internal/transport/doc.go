@@ -65,5 +65,7 @@
 // 'hearsay dev' runs all regions on one machine. Package node/wan determines how
 // long each message takes and which links are partitioned, and the sender waits
 // accordingly before it writes. A memberlist connection is delayed only once, by
-// one round trip.
+// one round trip. The periodic messages of an idle node may wait up to 50 ms
+// longer, so that they share a wake-up, but never while another message is
+// queued behind them (wakeups.go).
 package transport

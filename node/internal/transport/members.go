@@ -59,6 +59,9 @@ type localMemberlist struct {
 
 func (t *Transport) startMemberlist() (*localMemberlist, error) {
 	transport := newMemberlistTransport(t)
+	if t.cfg.WAN != nil { // other nodes probably run in this process
+		t.awaitRoundTime()
+	}
 	list, err := memberlist.Create(t.memberlistConfig(transport))
 	if err != nil {
 		transport.cancel()

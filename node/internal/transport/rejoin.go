@@ -42,7 +42,7 @@ func (t *Transport) rejoin() {
 			warned = false
 		}
 		select {
-		case <-time.After(addJitter(wait) - time.Since(begun)):
+		case <-time.After(roundUp(addJitter(wait)-time.Since(begun), min(wait/10, wakeStep))):
 		case <-t.joining:
 		case <-t.ctx.Done():
 			return

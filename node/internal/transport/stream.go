@@ -59,6 +59,7 @@ type stream struct {
 type item struct {
 	frame   []byte
 	arrival wan.Arrival // earliest arrival allowed by the emulated network
+	routine bool        // see isRoutine
 }
 
 // run sends queued messages until the stream breaks, and returns the cause.
@@ -97,13 +98,13 @@ func (s *stream) lostLargeWrite() bool {
 
 // push queues frame, or returns false if the queue is full. An empty queue
 // accepts a frame of any size.
-func (s *stream) push(frame []byte) bool {
+func (s *stream) push(frame []byte, routine bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.queued > 0 && s.queued+len(frame) > s.limit {
 		return false
 	}
-	s.items = append(s.items, item{frame, s.path.send(len(frame))})
+	s.items = append(s.items, item{frame, s.path.send(len(frame)), routine})
 	s.queued += len(frame)
 	signal(s.wake)
 	return true
@@ -138,7 +139,7 @@ func (s *stream) write() error {
 		items, finishing = s.take(items)
 		for i, it := range items {
 			if s.path.blocks(it.arrival) {
-				if err := cmp.Or(out.Flush(), s.path.await(s.ctx, it.arrival)); err != nil {
+				if err := cmp.Or(out.Flush(), s.awaitFirst(items[i:])); err != nil {
 					return err
 				}
 			}
@@ -160,7 +161,7 @@ func (s *stream) write() error {
 		select {
 		case <-s.wake:
 		case <-idle.C:
-			s.push(heartbeat)
+			s.push(heartbeat, true)
 		case <-s.ctx.Done():
 			return context.Cause(s.ctx)
 		}

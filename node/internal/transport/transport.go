@@ -165,13 +165,12 @@ func (t *Transport) open() error {
 	return nil
 }
 
-// every calls f at the given interval in the background until Close.
+// every calls f at the multiples of interval, in the background until Close.
 func (t *Transport) every(interval time.Duration, f func()) {
 	t.work.Go(func() {
-		tick := time.Tick(interval)
 		for {
 			select {
-			case <-tick:
+			case <-time.After(roundUp(interval/2, interval)):
 				f()
 			case <-t.ctx.Done():
 				return
@@ -248,7 +247,7 @@ func (t *Transport) Send(envelopes []gossip.Envelope) {
 		}
 		_, status := e.Message.(*gossip.Status)
 		switch {
-		case s.push(frame):
+		case s.push(frame, isRoutine(e.Message)):
 		case status:
 			t.count.Dropped.Add(1)
 		default:
@@ -320,7 +319,7 @@ func (t *Transport) drain(ctx context.Context) error {
 	}
 	t.mu.Unlock()
 	for _, s := range streams {
-		s.push(goodbye)
+		s.push(goodbye, false)
 		s.finish()
 	}
 	for _, s := range streams {
