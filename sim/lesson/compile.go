@@ -1,6 +1,7 @@
 package lesson
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"reflect"
@@ -27,6 +28,7 @@ const firstSeed = 1
 // errors and in the commands that repeat a run. An error has a line of the form
 // "name:line:column: text" for each mistake.
 func Compile(name string, text []byte) (*Lesson, error) {
+	text = bytes.TrimPrefix(text, []byte("\ufeff")) // some editors on Windows write a byte order mark
 	l, err := compile(name, text)
 	if err != nil {
 		return nil, err
@@ -67,6 +69,11 @@ func (c *checker) checkSections(*Lesson) {
 	for _, f := range fieldsOf(c.root, "") {
 		if !slices.Contains(sections, f.key) {
 			c.reject(f.path, "cannot reach the browser, which plays one run of a script: remove it")
+		}
+	}
+	for _, f := range fieldsOf(c.fields["script.steps"].value, "script.steps") {
+		if c.has(f.path+".do") && textOf(c.fields[f.path+".do"].value) == "put" && !c.has(f.path+".value") {
+			c.reject(f.path, "is a put, so it needs the field value")
 		}
 	}
 	for _, need := range [][2]string{
@@ -245,10 +252,23 @@ func (c *checker) checkQuestion(l *Lesson, r run) {
 	}
 }
 
+// addScenes fills in everything that follows from the scenario.
 func (c *checker) addScenes(l *Lesson) {
-	if err := l.addScenes(); err != nil {
-		c.reject("vary", "%v", err)
-		return
+	for _, r := range l.runs() {
+		variant, err := l.file.CaseWith(r.Variant, firstSeed)
+		if err != nil {
+			c.reject(r.path+".variant", "is invalid: %v", err)
+			return
+		}
+		// The runs of a lesson share one list of people, and refer to them by their position in it.
+		if n := min(len(l.People), len(variant.People)); !slices.Equal(l.People[:n], variant.People[:n]) {
+			c.reject("script.steps", "introduces %s in one run and %s in another: write a step for each person, and select it with when",
+				strings.Join(l.People, ", "), strings.Join(variant.People, ", "))
+		}
+		l.addScene(r.Setting, variant)
+	}
+	if l.Keys == nil {
+		c.reject("script.steps", "never writes, so there is nothing to show: add a step with do: put")
 	}
 	if len(l.Nodes) > maxNodes {
 		c.reject("topology.regions", "has %d nodes, want at most %d in a lesson", len(l.Nodes), maxNodes)
@@ -267,29 +287,24 @@ func (c *checker) addScenes(l *Lesson) {
 	}
 }
 
-// addScenes fills in everything that follows from the scenario.
-func (l *Lesson) addScenes() error {
-	for _, r := range l.runs() {
-		c, err := l.file.CaseWith(r.Variant, firstSeed)
-		if err != nil {
-			return err
+func (l *Lesson) addScene(s *stage.Setting, c *scenario.Case) {
+	cfg := c.Config
+	s.Scene = stage.NewScene(&cfg, c.Model)
+	if len(c.People) > len(l.People) {
+		l.People = c.People
+	}
+	l.Network, l.Nodes = cfg.Network, nil
+	for i, id := range cfg.NodeIDs() {
+		region := cfg.Topology.Home[i]
+		name := l.Regions[region].Name
+		if len(cfg.Topology.Machines(region)) > 1 {
+			name += " " + strings.TrimPrefix(id, l.Regions[region].ID+"-")
 		}
-		cfg := c.Config
-		r.Scene = stage.NewScene(&cfg, c.Model)
-		l.People, l.Network, l.Nodes = c.People, cfg.Network, nil
-		for i, id := range cfg.NodeIDs() {
-			region := cfg.Topology.Home[i]
-			name := l.Regions[region].Name
-			if len(cfg.Topology.Machines(region)) > 1 {
-				name += " " + strings.TrimPrefix(id, l.Regions[region].ID+"-")
-			}
-			l.Nodes = append(l.Nodes, stage.Node{ID: id, Name: name, Region: region})
-		}
-		for _, a := range cfg.Script {
-			if a.Operation.IsWrite() && !slices.Contains(l.Keys, a.Key) {
-				l.Keys = append(l.Keys, a.Key)
-			}
+		l.Nodes = append(l.Nodes, stage.Node{ID: id, Name: name, Region: region})
+	}
+	for _, a := range cfg.Script {
+		if a.Operation.IsWrite() && !slices.Contains(l.Keys, a.Key) {
+			l.Keys = append(l.Keys, a.Key)
 		}
 	}
-	return nil
 }

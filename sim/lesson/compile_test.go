@@ -25,7 +25,7 @@ func compileAndVerify(text string) error {
 // shows that all their settings reach the browser.
 func TestStartingFilesAreValid(t *testing.T) {
 	t.Parallel()
-	texts := map[string]string{"template": Template}
+	texts := map[string]string{"template": Template, "saved on Windows": "\ufeff" + strings.ReplaceAll(Template, "\n", "\r\n")}
 	for _, l := range all(t) {
 		texts[l.ID] = l.Text()
 	}
@@ -46,6 +46,8 @@ func TestMistakes(t *testing.T) {
 	for _, tt := range []struct{ old, new, marker, want string }{
 		// The syntax and the scenario.
 		{"  title: The", "   title: The", "kind: lesson", "same indentation"},
+		{"title: The exam room", "title: Exam: the room", "Exam:", "a text with a colon needs quotes"},
+		{", value: B}", "} # no value", "no value", "needs the field value"},
 		{"node: oslo-1", "node: olso-1", "olso", "did you mean oslo-1?"},
 		{Template[strings.Index(Template, "\nlesson:"):], "\n", "# A lesson to", "lesson is missing, so this file is only a scenario"},
 		{section("doc:", "time:"), "", "# A lesson to", "doc is missing"},
@@ -54,6 +56,8 @@ func TestMistakes(t *testing.T) {
 		{", at: [43.7, -79.4]", "", "toronto", "has no place on the map"},
 		{"id: toronto,", "id: toronto, nodes: 49,", "regions:", "has 51 nodes, want at most 50"},
 		{run, "time: {run: 121s}", "time:", "want at most 2m0s"},
+		{"who: Mia", "who: '${scene}'", "steps:", "select it with when"},
+		{section("    - {at: -2s", "    - {after"), "    - {at: 0s, who: Mia, do: get, key: room}\n", "steps:", "never writes"},
 
 		// The fields of the lesson.
 		{"  title:", "  titel:", "titel", "lesson.titel is not a field, did you mean title?"},

@@ -3,13 +3,13 @@ scenario: v1
 name: the-exam-room # for links; only a-z, 0-9 and hyphens
 doc: >- # the story that the learner reads first
   Mia moves the exam from room A to room B, using the server in Oslo. As soon as she sees “saved”, she calls
-  Noah, who looks the room up in Sydney.
+  Noah, who looks the room up in Singapore.
 time: {run: 1s}
 topology:
   regions: # each has one server, named oslo-1 and so on; delays follow from the distances
     - {id: oslo, name: Oslo, at: [59.9, 10.8]}
     - {id: toronto, name: Toronto, at: [43.7, -79.4]}
-    - {id: sydney, name: Sydney, at: [-33.9, 151.2]}
+    - {id: singapore, name: Singapore, at: [1.4, 103.8]}
 
 # The page plays several variants of the script. The first value of each name is its default.
 vary: {model: [eventual, all], scene: [main, check]}
@@ -18,8 +18,8 @@ script:
   steps: # steps before 0s set the scene, and the result of the last step decides the question
     - {at: -2s, who: Mia, node: oslo-1, do: put, key: room, value: A}
     - {at: 20ms, who: Mia, node: oslo-1, do: put, key: room, value: B}
-    - {after: 60ms, who: Noah, node: sydney-1, do: get, key: room, when: {scene: main}}
-    - {at: 80ms, who: Noah, node: sydney-1, do: get, key: room, when: {scene: check}}
+    - {after: 60ms, who: Noah, node: singapore-1, do: get, key: room, when: {scene: main}}
+    - {at: 80ms, who: Noah, node: singapore-1, do: get, key: room, when: {scene: check}}
 
 lesson:
   kind: lesson
@@ -35,7 +35,7 @@ lesson:
       label: Confirm at once
       answer: 0 # the correct choice, counted from 0
       explanation: >-
-        Oslo confirmed the save before Sydney had heard of it. The call was faster than the save.
+        Oslo confirmed the save before Singapore had heard of it. The call was faster than the save.
     - id: all
       label: Wait for every server
       code: "Hearsay-Write: all"

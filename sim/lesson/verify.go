@@ -46,18 +46,22 @@ func (c *checker) verify(l *Lesson) {
 			c.verifyAnswer(l, r, recording)
 		}
 	}
-	var badges, prices []string
+	var badges []string
 	for _, b := range played[0].Badges {
 		badges = append(badges, b.ID)
-	}
-	for _, p := range played[0].Prices {
-		prices = append(prices, p.ID)
 	}
 	if l.Anomaly != "" {
 		c.oneOf("lesson.anomaly", l.Anomaly, badges)
 	}
-	if l.Price != nil {
-		c.oneOf("lesson.price.id", l.Price.ID, prices)
+	var prices []stage.Price // that of the lesson, for each setting
+	for _, r := range played[:len(l.Settings)] {
+		var ids []string
+		for _, p := range r.Prices {
+			ids = append(ids, p.ID)
+		}
+		if l.Price != nil && c.oneOf("lesson.price.id", l.Price.ID, ids) {
+			prices = append(prices, r.Prices[slices.Index(ids, l.Price.ID)])
+		}
 	}
 	for i, task := range l.Tasks {
 		path := fmt.Sprintf("lesson.tasks[%d]", i)
@@ -73,8 +77,7 @@ func (c *checker) verify(l *Lesson) {
 			c.verifyAnomaly(l.Anomaly, played[0], played[1])
 		}
 		if l.Topic == "" { // the price of a topic is a measurement, which the second setting may also lower
-			i := slices.Index(prices, l.Price.ID)
-			c.verifyPrice(played[0].Prices[i], played[1].Prices[i])
+			c.verifyPrice(prices[0], prices[1])
 		}
 	}
 	if l.Kind == "break" {
@@ -98,7 +101,7 @@ func (c *checker) verifyAnswer(l *Lesson, r run, recording *stage.Recording) {
 	case recording.Answer < 0:
 		c.reject(r.asked+".choices", "has no choice for the run of %s, which ends with %s: add a choice with that under if, or change the script", r.path, outcome)
 	case recording.Answer != r.Answer && l.Kind != "guess":
-		c.reject(r.path+".answer", "is %d (%s), but the run ends with %s, which is choice %d (%s): change the answer or the script; '%s' prints the run",
+		c.reject(r.path+".answer", "is %d (%s), but the run ends with %s, which is choice %d (%s): change the answer or the script. This command prints the run: %s",
 			r.Answer, choices[r.Answer].Text, outcome, recording.Answer, choices[recording.Answer].Text, recording.Commands.Native)
 	}
 }

@@ -47,6 +47,9 @@ func malformed(err error) *Error {
 // unquotedVariable matches a ${name} that begins a value and has no quotes.
 var unquotedVariable = regexp.MustCompile(`[:,\[]\s*(\$\{\w+\}[^\s,\]}]*)`)
 
+// unquotedColon matches a field whose value has a colon and no quotes.
+var unquotedColon = regexp.MustCompile(`^[ -]*\w+: +[^"'{\[#]+: `)
+
 // syntaxError converts an error of the YAML parser and adds the likely fix, because the library's
 // messages give no advice.
 func syntaxError(err error, source string) *Error {
@@ -57,6 +60,10 @@ func syntaxError(err error, source string) *Error {
 	if lines := strings.Split(source, "\n"); e.Line >= 1 && e.Line <= len(lines) {
 		if found := unquotedVariable.FindStringSubmatch(lines[e.Line-1]); found != nil {
 			e.Text += fmt.Sprintf("; inside braces or brackets a variable needs quotes: %q", found[1])
+			return e
+		}
+		if unquotedColon.MatchString(lines[e.Line-1]) {
+			e.Text += "; a text with a colon needs quotes"
 			return e
 		}
 	}
