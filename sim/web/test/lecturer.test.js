@@ -56,9 +56,10 @@ test("serve follows the edits of a file, and shows its mistakes", async (t) => {
 
 test("a clicker alone leads through a lesson, and back", async (t) => {
   const { url } = await serve(t, "two-clocks");
-  const page = await open(t, url, { viewport: { width: 1366, height: 768 } });
-  const size = () => page.locator(".story").first().evaluate((e) => parseFloat(getComputedStyle(e).fontSize));
+  const page = await open(t, `${url}/#the-exam-room`, { viewport: { width: 1366, height: 768 } });
+  const size = () => page.locator(".story").first().evaluate((e) => e.currentCSSZoom * parseFloat(getComputedStyle(e).fontSize));
   const ordinary = await size();
+  await page.locator("[aria-busy=false]").waitFor();
   await press(page, "Present");
   await button(page, "Leave").waitFor();
   assert((await size()) > 1.25 * ordinary, "the type is not larger");
@@ -77,6 +78,8 @@ test("a clicker alone leads through a lesson, and back", async (t) => {
   await look(page, "present-question");
   assert((await click("PageDown", "The call was faster")) > 2, "the run was not shown step by step");
   await look(page, "present-answer");
+  const { y, height } = await page.locator(".scene").boundingBox();
+  assert(y >= 0 && y + height <= 768, "the stage does not fit the projector");
   assert.equal(await click("PageDown", "Mia calls later"), 1);
   await click("PageUp", "Which room does Noah see?");
   await page.keyboard.press("2");
