@@ -27,18 +27,19 @@ func newClocks(cfg *Config, out *outbox, local Clock, peers *peerSet) *clocks {
 	return &clocks{cfg: cfg, out: out, local: local, peers: peers, table: clockcheck.NewTable(cfg.UnknownRTT)}
 }
 
-// Record records the Status.Wall that the node id has sent, unless it is unset.
-func (c *clocks) Record(now clock.Reading, id store.NodeID, wall int64) {
+// Record records the Status.Wall that p has sent, unless it is unset.
+func (c *clocks) Record(now clock.Reading, p *peer, wall int64) {
 	if wall > 0 {
-		c.table.Add(now, id, wall)
+		c.table.Add(now, p.ID, wall)
+		p.NoteClockSent()
 	}
 }
 
 // RemovePeer forgets the clock of a peer that has disconnected.
 func (c *clocks) RemovePeer(p *peer) { c.table.Remove(p.ID) }
 
-// Knows reports whether the node id has reported its clock.
-func (c *clocks) Knows(id store.NodeID) bool { return c.table.Has(id) }
+// Knows reports whether p has reported its clock, on this connection or on the one that it replaced.
+func (c *clocks) Knows(p *peer) bool { return p.clockSent || c.table.Has(p.ID) }
 
 // Count implements Engine.ClocksCompared.
 func (c *clocks) Count() int { return c.table.Len() }

@@ -125,7 +125,7 @@ func (e *Engine) receiveStatus(now clock.Reading, p *peer, status *Status) error
 	if err := e.boots.CheckClosed(p, status); err != nil {
 		return err
 	}
-	e.clocks.Record(now, p.ID, status.Wall)
+	e.clocks.Record(now, p, status.Wall)
 	if status.Facts.Epoch < e.progress.EpochNumber() || e.mode().joining {
 		e.membership.ObservePeer(now.Mono, p.ID, status.Facts.Epoch)
 	}
@@ -212,7 +212,7 @@ func (e *Engine) receiveReport(now clock.Reading, p *peer, status *Status) {
 		}
 		e.progress.MergeReport(p, status, missing)
 	}
-	if !e.clocks.Knows(p.ID) {
+	if !e.clocks.Knows(p) {
 		// p sends its wall clock in its first status, so that status must have been lost. This happens
 		// if p saw the connection come up before this node did.
 		e.statuses.RequestFullNow(now, p)

@@ -30,6 +30,7 @@ type peer struct {
 	needsSnapshot bool // see mode
 	stopped       bool // see mode
 	late          bool // it timed out as a relay and has not responded since
+	clockSent     bool // it has reported its wall clock
 }
 
 // holdings describe which writes a peer has, as far as this node has learned from its messages.
@@ -98,6 +99,9 @@ func (p *peer) NoteVectorKnown(now clock.Reading, knownEpoch bool, ackedThrough 
 	held.knownUntil = now.Mono + maxLagAge
 	held.ackedThrough = clock.Later(held.ackedThrough, ackedThrough)
 }
+
+// NoteClockSent records that p has reported its wall clock.
+func (p *peer) NoteClockSent() { p.clockSent = true }
 
 // PruneRemovedOrigins drops the origins that p has garbage collected from its recorded version vector,
 // so that the recorded hash keeps matching p's own.
