@@ -34,8 +34,12 @@ func (c *Codec) Entry(name string, e *Entry, implied *Implied) {
 	} else if c.Reading() {
 		e.Version, e.Seq = implied.Version, implied.Seq
 	}
-	c.keyPart("namespace", &e.Key.Namespace, implied.HasNamespace, implied.Key.Namespace, MaxNamespace)
-	c.keyPart("name", &e.Key.Name, implied.HasName, implied.Key.Name, MaxName)
+	if !c.omitted(&e.Key.Namespace, implied.HasNamespace, implied.Key.Namespace) {
+		c.Label("namespace", &e.Key.Namespace, 0, MaxNamespace)
+	}
+	if !c.omitted(&e.Key.Name, implied.HasName, implied.Key.Name) {
+		c.Text("name", &e.Key.Name, 0, MaxName)
+	}
 	c.content(e)
 	if !c.Null(e.Metadata == nil || len(e.Metadata) == 0 && !c.Lenient()) {
 		c.Bytes("metadata", &e.Metadata, 1, MaxMetadata)
@@ -60,12 +64,15 @@ func (c *Codec) write(name string, o *Origin, seq *uint64, minSeq uint64, t *clo
 	c.Timestamp("timestamp", t)
 }
 
-func (c *Codec) keyPart(name string, s *string, isImplied bool, implied string, maxLen int) {
+// omitted encodes or decodes nil in place of a part of a key that is implied, and reports whether it did.
+func (c *Codec) omitted(s *string, isImplied bool, implied string) bool {
 	if !isImplied || !c.Null(*s == implied) {
-		c.Text(name, s, 0, maxLen)
-	} else if c.Reading() {
+		return false
+	}
+	if c.Reading() {
 		*s = implied
 	}
+	return true
 }
 
 // content encodes or decodes the value of e: nil for a tombstone, an array for a manifest, and
@@ -152,7 +159,7 @@ func (c *Codec) Timestamp(name string, t *clock.Timestamp) {
 }
 
 // Node encodes or decodes a node ID, which must not be empty.
-func (c *Codec) Node(name string, id *NodeID) { c.Text(name, (*string)(id), 1, MaxNodeID) }
+func (c *Codec) Node(name string, id *NodeID) { c.Label(name, (*string)(id), 1, MaxNodeID) }
 
 // Origin encodes or decodes o as an array of its fields.
 func (c *Codec) Origin(name string, o *Origin) {

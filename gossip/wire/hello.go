@@ -32,7 +32,7 @@ func IsHello(frame []byte) bool { return len(frame) >= headLen && frame[1] == ki
 
 // DecodeHello is like Decode, for a Hello.
 func DecodeHello(frame []byte) (Hello, error) {
-	c := &NewDecoder().c
+	c := readingCodec()
 	if err := c.unwrap(frame); err != nil {
 		return Hello{}, err
 	}

@@ -25,10 +25,10 @@ func (c *codec) nodes(what string, ids *[]store.NodeID, most int) {
 
 // optionalNode encodes a node ID that may be empty.
 func (c *codec) optionalNode(what string, id *store.NodeID) {
-	c.Text(what, (*string)(id), 0, store.MaxNodeID)
+	c.Label(what, (*string)(id), 0, store.MaxNodeID)
 }
 
-func (c *codec) label(what string, s *string) { c.Text(what, s, 0, MaxLabel) }
+func (c *codec) label(what string, s *string) { c.Label(what, s, 0, MaxLabel) }
 
 func bit(b bool) uint64 {
 	if b {

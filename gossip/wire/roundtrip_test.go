@@ -515,7 +515,9 @@ func TestAppendDoesNotAllocate(t *testing.T) {
 func TestDecoderIsReusable(t *testing.T) {
 	dec := wire.NewDecoder()
 	var got, want []gossip.Message
-	for _, m := range samples() {
+	messages := samples()
+	messages["more labels than the decoder remembers"] = decided(1000)
+	for _, m := range messages {
 		frame := encode(t, m)
 		fresh, err := wire.Decode(frame)
 		if err != nil {

@@ -138,19 +138,24 @@ func (c *codec) finish(dst []byte) ([]byte, error) {
 	return binary.BigEndian.AppendUint32(frame, checksum(added[prefixLen:])), nil
 }
 
-// A Decoder decodes frames. It reuses its scratch space, but retains no reference to a frame or a
-// message. It is not safe for concurrent use.
+// A Decoder decodes frames. It reuses its scratch space, and its messages share the strings of node IDs,
+// regions and namespaces. It retains no reference to a frame or a message, and is not safe for
+// concurrent use.
 type Decoder struct{ c codec }
 
 // NewDecoder returns a new Decoder.
 func NewDecoder() *Decoder {
-	d := &Decoder{}
-	d.c.Cursor = msgpack.Reader(nil, msgpack.Strict)
+	d := &Decoder{readingCodec()}
+	d.c.ShareLabels()
 	return d
 }
 
-// Decode decodes a single frame with a new Decoder.
-func Decode(frame []byte) (gossip.Message, error) { return NewDecoder().Decode(frame) }
+func readingCodec() codec {
+	return codec{Codec: store.Codec{Cursor: msgpack.Reader(nil, msgpack.Strict)}}
+}
+
+// Decode is like Decoder.Decode, for a single frame.
+func Decode(frame []byte) (gossip.Message, error) { return (&Decoder{readingCodec()}).Decode(frame) }
 
 // Decode returns the message in frame, which must not include the length prefix. The message does not
 // alias frame, and its size is proportional to that of frame, whatever lengths the frame declares.

@@ -36,6 +36,8 @@ type Cursor struct {
 
 	fields int // the number of fields of the open array that were written, or that remain to be read
 	err    error
+
+	labels *[256]string // recent results of Label, by hash; nil unless ShareLabels was called
 }
 
 // A Mode selects the checks that a Cursor performs.
@@ -227,6 +229,28 @@ func (c *Cursor) Text(name string, s *string, lo, hi int) {
 		c.checkLength(name, kindString, len(*s), lo, hi)
 		_ = c.nextField().EncodeString(*s)
 	}
+}
+
+// ShareLabels makes Label reuse the strings that c has decoded recently. That costs 4 kB, and pays for
+// itself if c decodes many inputs; see Reset.
+func (c *Cursor) ShareLabels() { c.labels = new([256]string) }
+
+// Label is like Text, for a short string that recurs in many inputs, such as a node ID. Sharing such a
+// string saves an allocation, and equal strings at the same address are compared without reading them.
+func (c *Cursor) Label(name string, s *string, lo, hi int) {
+	if c.labels == nil || !c.Reading() {
+		c.Text(name, s, lo, hi)
+		return
+	}
+	text := c.buf.Next(c.checkLength(name, kindString, c.readLength(name, kindString), lo, hi))
+	var hash byte
+	for _, b := range text {
+		hash = hash*31 + b
+	}
+	if c.labels[hash] != string(text) {
+		c.labels[hash] = string(text)
+	}
+	*s = c.labels[hash]
 }
 
 // Bytes encodes or decodes a slice of lo to hi bytes. The decoded slice is a copy and is never nil.
