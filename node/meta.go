@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"hearsay/clock"
@@ -127,7 +126,7 @@ func (n *Node) saveState() {
 // end of its Epoch field.
 type epochText struct {
 	cluster, number uint64
-	text            []byte // nil until the epoch is saved again; shares memory with the saved state
+	text            string // empty until the epoch is saved a second time, which on most nodes is never
 }
 
 // saveHardState is like saveMeta for the membership state h, but reuses the
@@ -135,20 +134,23 @@ type epochText struct {
 // saved for every vote and every response to a quorum check, and nearly all of
 // its bytes are the epoch's list of members.
 func (n *Node) saveHardState(h membership.HardState) {
-	epoch, repeated := n.savedEpoch.text, n.savedEpoch.cluster == h.Epoch.Cluster && n.savedEpoch.number == h.Epoch.Number
-	if epoch == nil || !repeated {
-		epoch = slices.Concat([]byte(`{"Epoch":`), n.encodeMeta(metaMembership, h.Epoch), []byte(","))
+	repeated := n.savedEpoch.cluster == h.Epoch.Cluster && n.savedEpoch.number == h.Epoch.Number
+	if !repeated {
+		n.savedEpoch = epochText{cluster: h.Epoch.Cluster, number: h.Epoch.Number}
+	}
+	epoch := n.savedEpoch.text
+	if epoch == "" {
+		epoch = `{"Epoch":` + string(n.encodeMeta(metaMembership, h.Epoch)) + ","
+	}
+	if repeated {
+		n.savedEpoch.text = epoch
 	}
 	rest := n.encodeMeta(metaMembership, struct {
 		membership.HardState
 		Epoch any `json:",omitempty"` // shadows HardState.Epoch, to omit it
 	}{HardState: h})
-	text := slices.Concat(epoch, bytes.TrimPrefix(rest, []byte("{")))
-	n.savedEpoch = epochText{cluster: h.Epoch.Cluster, number: h.Epoch.Number}
-	if repeated { // most nodes save each epoch only once
-		n.savedEpoch.text = text[:len(epoch)]
-	}
-	n.putMeta(metaMembership, text)
+	text := append(make([]byte, 0, len(epoch)+len(rest)), epoch...)
+	n.putMeta(metaMembership, append(text, bytes.TrimPrefix(rest, []byte("{"))...))
 }
 
 // adoptEpoch updates the node's membership state from e. It also advances the
