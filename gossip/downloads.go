@@ -454,7 +454,7 @@ func (ds *downloads) nearestHolder(now clock.Reading, d *download) *peer {
 		return ds.peers.Get(d.offeredBy)
 	}
 	origin := d.entry.Version.Origin
-	holders := peersWhere(ds.peers.Heard(), func(p *peer) bool { return p.Holds(origin, d.entry.Seq) })
+	holders := peersWhere(ds.peers.WithHoldings(), func(p *peer) bool { return p.Holds(origin, d.entry.Seq) })
 	for _, id := range []store.NodeID{origin.Node, d.holder} {
 		if p := ds.peers.Get(id); p != nil {
 			holders = append(holders, p)
@@ -462,7 +462,7 @@ func (ds *downloads) nearestHolder(now clock.Reading, d *download) *peer {
 	}
 	best := ds.peers.Nearest(holders, origin, d.failed)
 	relayed := func(p *peer) bool { return !p.far && p.AppliedThrough(origin) >= d.entry.Seq }
-	if best != nil && best.far && now.Mono < d.startedAt+ds.cfg.FetchPatience && slices.ContainsFunc(ds.peers.Heard(), relayed) && ds.routes.RelayedByOther(origin) {
+	if best != nil && best.far && now.Mono < d.startedAt+ds.cfg.FetchPatience && slices.ContainsFunc(ds.peers.WithHoldings(), relayed) && ds.routes.RelayedByOther(origin) {
 		return nil
 	}
 	return best

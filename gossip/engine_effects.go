@@ -240,7 +240,7 @@ func (e *Engine) installSnapshot(now clock.Reading) {
 func (e *Engine) endSnapshot(now clock.Reading) {
 	e.snapshots.End()
 	e.peers.ForgetTruncated() // otherwise those peers would never be asked for the remaining rows
-	for _, p := range e.peers.Heard() {
+	for _, p := range e.peers.WithHoldings() {
 		for _, dot := range p.Vector() {
 			e.gaps.NotePeerHas(now, p, dot)
 		}

@@ -255,7 +255,7 @@ func (g *gaps) deadline(gap *gap) time.Duration {
 
 // nearestSource returns the nearest peer that can send the row of origin after applied, or nil.
 func (g *gaps) nearestSource(origin store.Origin, applied uint64, failed store.NodeID) *peer {
-	sources := peersWhere(g.peers.Heard(), func(p *peer) bool {
+	sources := peersWhere(g.peers.WithHoldings(), func(p *peer) bool {
 		return p.AppliedThrough(origin) > applied && !p.needsSnapshot && p.holdings.truncated.At(origin) <= applied
 	})
 	return g.peers.Nearest(sources, origin, failed)

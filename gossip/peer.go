@@ -20,7 +20,7 @@ type peer struct {
 	rank        uint64 // its rank as a relay for this node's writes; see relayRank
 
 	// holdings is nil until the peer says which writes it has, in a status or a log batch. In a large
-	// cluster, most peers never do. See peerSet.Heard.
+	// cluster, most peers never do. See peerSet.WithHoldings.
 	holdings  *holdings
 	epoch     uint64        // the latest epoch that it has reported
 	stoppedIn uint64        // the epoch in which it reported that it has stopped

@@ -14,11 +14,11 @@ type peerSet struct {
 	cfg  *Config
 	rand Rand
 
-	all        []*peer // sorted by ID
-	heard      []*peer // see Heard
-	byID       map[store.NodeID]*peer
-	regions    []*region // sorted by name
-	generation uint64    // see Generation
+	all          []*peer // sorted by ID
+	withHoldings []*peer // see WithHoldings
+	byID         map[store.NodeID]*peer
+	regions      []*region // sorted by name
+	generation   uint64    // see Generation
 }
 
 // A region lists the connected peers of one region. It exists only while it has at least one.
@@ -38,16 +38,16 @@ func (s *peerSet) Get(id store.NodeID) *peer { return s.byID[id] }
 // All returns the peers, sorted by ID. The caller must not modify the slice.
 func (s *peerSet) All() []*peer { return s.all }
 
-// Heard returns the peers that have holdings, sorted by ID. No other peer is known to have any write, or
+// WithHoldings returns the peers that have holdings, sorted by ID. No other peer is known to have any write, or
 // to have stopped. The caller must not modify the slice.
-func (s *peerSet) Heard() []*peer { return s.heard }
+func (s *peerSet) WithHoldings() []*peer { return s.withHoldings }
 
 // holdingsOf returns the holdings of p, and creates them if necessary.
 func (s *peerSet) holdingsOf(p *peer) *holdings {
 	if p.holdings == nil {
 		p.holdings = &holdings{hash: HashVector(nil)}
-		i, _ := slices.BinarySearchFunc(s.heard, p, comparePeers)
-		s.heard = slices.Insert(s.heard, i, p)
+		i, _ := slices.BinarySearchFunc(s.withHoldings, p, comparePeers)
+		s.withHoldings = slices.Insert(s.withHoldings, i, p)
 	}
 	return p.holdings
 }
@@ -104,14 +104,14 @@ func (s *peerSet) Add(info Peer, memberIndex int) *peer {
 }
 
 // Retire removes the old state of a peer that has reconnected from the list of its region and from
-// Heard. Get still returns the old peer until Add replaces it.
+// WithHoldings. Get still returns the old peer until Add replaces it.
 func (s *peerSet) Retire(p *peer) {
 	i, _ := s.findRegion(p.Region)
 	r := s.regions[i]
 	if r.peers = withoutPeer(r.peers, p); len(r.peers) == 0 {
 		s.regions = slices.Delete(s.regions, i, i+1)
 	}
-	s.heard = withoutPeer(s.heard, p)
+	s.withHoldings = withoutPeer(s.withHoldings, p)
 	s.generation++
 }
 
@@ -213,14 +213,14 @@ func (s *peerSet) NoteTruncated(p *peer, dot store.Dot) {
 
 // ForgetTruncated undoes all calls of NoteTruncated.
 func (s *peerSet) ForgetTruncated() {
-	for _, p := range s.heard {
+	for _, p := range s.withHoldings {
 		p.holdings.truncated = nil
 	}
 }
 
 // ClampVectors replaces the recorded vectors of every peer with the result of clamp.
 func (s *peerSet) ClampVectors(clamp func(store.VersionVector) store.VersionVector) {
-	for _, p := range s.heard {
+	for _, p := range s.withHoldings {
 		held := p.holdings
 		held.vector, held.applied = clamp(held.vector), clamp(held.applied)
 		held.hash = HashVector(held.vector)
@@ -230,7 +230,7 @@ func (s *peerSet) ClampVectors(clamp func(store.VersionVector) store.VersionVect
 // MaxApplied returns the last row of origin that any peer can send.
 func (s *peerSet) MaxApplied(origin store.Origin) uint64 {
 	var most uint64
-	for _, p := range s.heard {
+	for _, p := range s.withHoldings {
 		most = max(most, p.AppliedThrough(origin))
 	}
 	return most

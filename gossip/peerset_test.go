@@ -9,7 +9,7 @@ import (
 	"hearsay/store"
 )
 
-// Heard and HeldByAll avoid looking at every peer. Their results must be those of a loop that does,
+// WithHoldings and HeldByAll avoid looking at every peer. Their results must be those of a loop that does,
 // while peers connect, reconnect, disconnect and confirm writes.
 func TestShortcutsAgreeWithAllPeers(t *testing.T) {
 	const last = 4 // this node's last write
@@ -34,8 +34,8 @@ func TestShortcutsAgreeWithAllPeers(t *testing.T) {
 			peers.NoteHeld(p, store.Dot{Origin: origin, Seq: random.Uint64N(last + 1)})
 		}
 
-		if want := peersWhere(peers.All(), func(p *peer) bool { return p.holdings != nil }); !slices.Equal(peers.Heard(), want) {
-			t.Fatalf("step %d: Heard = %v, want %v", step, peers.Heard(), want)
+		if want := peersWhere(peers.All(), func(p *peer) bool { return p.holdings != nil }); !slices.Equal(peers.WithHoldings(), want) {
+			t.Fatalf("step %d: WithHoldings = %v, want %v", step, peers.WithHoldings(), want)
 		}
 		want, oldest := uint64(last), 1+random.Uint64N(last)
 		for _, id := range []store.NodeID{"a", "c", "d"} {

@@ -96,7 +96,7 @@ func (s *stops) DueForRemoval(now clock.Reading, mode mode, epoch uint64, progre
 // candidates returns the stopped members, provided that every member outside removable is connected and
 // has a correct clock.
 func (s *stops) candidates(now clock.Reading, mode mode, progress closedProgress, removable []store.NodeID) []store.NodeID {
-	if !slices.ContainsFunc(s.peers.Heard(), func(p *peer) bool { return p.stopped }) {
+	if !slices.ContainsFunc(s.peers.WithHoldings(), func(p *peer) bool { return p.stopped }) {
 		return nil // the common case needs no comparison of clocks
 	}
 	var stopped []store.NodeID

@@ -146,7 +146,8 @@ func (t *Table) Resolve(removedHeld bool) {
 	t.changed = false
 	if removedHeld {
 		t.own = clock.Later(t.own, t.complete.least())
-		if t.apart = t.apart && !t.acked.equal(&t.complete); t.apart && t.acked.least().Compare(t.ownAcked) > 0 {
+		t.apart = t.apart && !t.acked.equal(&t.complete)
+		if t.apart && t.acked.least().Compare(t.ownAcked) > 0 {
 			t.ownAcked = clock.Later(t.ownAcked, t.leastAcked())
 		}
 	}
