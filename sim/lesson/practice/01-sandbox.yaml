@@ -17,13 +17,13 @@ script:
   model: ${model}
   steps:
     - {at: -1s, who: Ann, node: us-east-1, do: put, key: page, value: one}
-    # Ann is faster than her own write.
+    # Ann is faster than her own write, which takes the slow link.
     - {at: 20ms, who: Ann, node: us-east-1, do: put, key: page, value: two}
-    - {after: 55ms, who: Ann, node: ap-northeast-1, do: get, key: page}
+    - {after: 60ms, who: Ann, node: ap-northeast-1, do: get, key: page}
     # Ben moves to a node that is behind.
     - {at: 1s, who: Ann, node: us-east-1, do: put, key: page, value: three}
-    - {at: 1010ms, who: Ben, node: us-east-1, do: get, key: page}
-    - {after: 55ms, who: Ben, node: ap-northeast-1, do: get, key: page}
+    - {at: 1040ms, who: Ben, node: us-east-1, do: get, key: page}
+    - {after: 60ms, who: Ben, node: ap-northeast-1, do: get, key: page}
     # Ben and Ken save at almost the same moment, so one of them overwrites the other unseen.
     - {at: 1500ms, who: Ben, node: eu-central-1, do: put, key: page, value: Ben’s}
     - {at: 1510ms, who: Ken, node: ap-northeast-1, do: put, key: page, value: Ken’s}
@@ -31,6 +31,7 @@ script:
     - {at: 2100ms, who: Ann, node: us-east-1, do: put, key: page, value: four}
     - {at: 4500ms, who: Ken, node: sa-east-1, do: get, key: page}
 faults:
+  - {at: 0s, for: 1300ms, do: net.delay, link: "us-east-1 -> ap-northeast-1", by: 100ms}
   - {at: 2s, for: 5s, do: net.cut, on: sa-east-1}
 
 lesson:
