@@ -34,17 +34,17 @@ async function stepUntil(page, holds) {
 test("a bookmark lifts a timestamp above a wrong clock", async (t) => {
   const page = await watch(t, "#the-correction?setting=bookmark");
   await stepUntil(page, async () => (await cells(page, "title"))[0].startsWith("Helo"));
-  assert.deepEqual(await cells(page, "title"), ["Helo 320.0 ms", "no entry", "no entry"]);
+  assert.deepEqual(await cells(page, "title"), ["Helo 420.0 ms", "no entry", "no entry"]);
   assert.deepEqual(await highlighted(page, "title"), [true, false, false]);
   assert.deepEqual(await cells(page, "Ann’s"), ["has “Helo”", "lacks “Helo”", "lacks “Helo”"]);
-  assert.match((await cells(page, "Wall clock"))[0], /^32\d\.\d ms 300 ms ahead$/);
-  assert.equal(await mark(page, "Virginia", "stamped"), "320.0 ms");
+  assert.match((await cells(page, "Wall clock"))[0], /^42\d\.\d ms 400 ms ahead$/);
+  assert.equal(await mark(page, "Virginia", "stamped"), "420.0 ms");
   await sees(onMap(page, "Virginia").locator(".bookmark"), "Helo");
 
   await press(page, "Step forward");
   assert.equal((await highlighted(page, "title"))[0], false);
   await press(page, "To the end");
-  for (const cell of await cells(page, "title")) assert.match(cell, /^Hello 320\.0 ms \+\d+$/);
+  for (const cell of await cells(page, "title")) assert.match(cell, /^Hello 420\.0 ms \+\d+$/);
   await look(page, "inside-clocks");
 });
 
