@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import test from "node:test";
-import { button, look, onMap, phone, press, sees, select, visit } from "./harness.js";
+import { button, field, look, onMap, phone, press, sees, select, visit } from "./harness.js";
 
 const panel = (page) => page.getByRole("region", { name: "Inside the servers" });
 const plain = (text) => text.replace(/\s+/g, " ").trim();
@@ -104,6 +104,7 @@ test("with 25 servers, colours name cities and relays stand out", async (t) => {
   await page.getByRole("button", { name: /^Why does Oregon 4 have/ }).click();
   await panel(page).locator("option:checked", { hasText: "Oregon 4" }).waitFor({ state: "attached" });
   await select(page, "Server in column 2", "São Paulo 5");
-  await stepUntil(page, () => page.locator(".relay").first().isVisible());
+  await field(page, "Time").fill("300"); // most saves are arriving in other cities
+  await page.locator(".relay").first().waitFor();
   await look(page, "inside-25");
 });
