@@ -25,10 +25,9 @@ export function Marks({ lesson, recording: { operations, insides }, colours, key
   const shows = new Set(lesson.show);
 
   if (shows.has("clocks")) {
-    for (const key of keys) {
-      const entry = state.entries.get(key);
-      marks.push([named("stamped", key), entry && entry.write >= 0 ? timestamp(entry.timestamp) : "–"]);
-    }
+    // The timestamps of several keys do not fit in a label.
+    const entry = state.entries.get(keys[0]);
+    if (keys.length === 1) marks.push(["stamped", entry && entry.write >= 0 ? timestamp(entry.timestamp) : "–"]);
     const error = clockError(state.wall, time);
     marks.push(["clock", <>{clockTime(state.wall)}{error && <small>{error}</small>}</>]);
   }
