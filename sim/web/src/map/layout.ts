@@ -32,10 +32,10 @@ function overlap(a: Box, b: Box): number {
 
 export const clamp = (n: number, least: number, most: number) => Math.max(least, Math.min(most, n));
 
-/** Puts each label below or above its pin, where it covers the least of the other labels, the pins and the controls. */
+/** Puts each label below, above or beside its pin, where it covers the least of the other labels, the pins and the controls. */
 export function placeLabels(pins: Point[], labels: Size[], map: Size, controls: Box[]): Box[] {
   const shifts = [0, -0.2, 0.2, -0.4, 0.4, -0.6, 0.6, -0.85, 0.85];
-  const sides = [1, -1].flatMap((down) => shifts.map((right) => [right, down]));
+  const sides = [...[1, -1].flatMap((down) => shifts.map((right) => [right, down])), [1, 0], [-1, 0]];
   const gap = 10;
   const dots = pins.map((p) => ({ x: p.x - gap + 1, y: p.y - gap + 1, width: 2 * gap - 2, height: 2 * gap - 2 }));
   const placed: Box[] = [];
