@@ -11,12 +11,14 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"hearsay/cmd/internal/daemon"
 	"hearsay/node"
 	"hearsay/node/nodetest"
 	"hearsay/node/server"
@@ -122,6 +124,8 @@ func BenchmarkReady(b *testing.B) {
 // BenchmarkVisibleAtAllNodes times a put until its reply, and until the last of six nodes on
 // loopback shows it. One writer puts 256 bytes, synced.
 func BenchmarkVisibleAtAllNodes(b *testing.B) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
+	daemon.TuneRuntime(6)
 	c := benchCluster(b, wan.Matrix{}, 1, 6)
 	defer stopCluster(b, c)
 	nodes := c.Nodes()

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"hearsay/cmd/internal/daemon"
 	"hearsay/gossip"
 	"hearsay/node/client"
 	"hearsay/node/nodetest"
@@ -152,6 +153,7 @@ var regionName = regexp.MustCompile(`^[a-z][a-z0-9-]{0,31}$`)
 func startDevCluster(ctx context.Context, cmd *cobra.Command, cfg nodetest.Config) (*nodetest.Cluster, error) {
 	tick := newTicker(cmd)
 	cfg.Progress = func(reason error) { tick("not ready yet: %v", reason) }
+	daemon.TuneRuntime(len(cfg.Regions) * cfg.NodesPerRegion)
 	c, err := nodetest.Start(ctx, cfg)
 	return c, explainPortInUse(err, "--listen")
 }

@@ -84,9 +84,6 @@ const (
 // Open starts a node on the data in cfg.Dir. When it returns, the peer port is
 // running and View and Write can be called. Call Serve to serve the HTTP ports,
 // and Leave or Close to stop the node.
-//
-// Open adjusts GOMAXPROCS and GOGC for the whole process, unless the environment
-// specifies them.
 func Open(cfg Config) (*Server, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -105,8 +102,6 @@ func Open(cfg Config) (*Server, error) {
 	if s.arrivals, err = lru.New[store.Key, node.Arrival](maxArrivals); err != nil {
 		return nil, fmt.Errorf("open node: %w", err)
 	}
-	startPacing()
-	countNodes(+1) // until close
 	opened := make(chan error, 1)
 	go func() { opened <- s.open() }()
 	select {

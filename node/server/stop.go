@@ -96,7 +96,6 @@ func (s *Server) Close() error { return s.life.closeOnce() }
 
 // close releases what open acquired, even if open failed partway.
 func (s *Server) close() error {
-	defer countNodes(-1)
 	var errs []error
 	note := func(what string, err error) {
 		if err != nil && !errors.Is(err, net.ErrClosed) {

@@ -25,7 +25,7 @@ func (b *bench) idle(ctx context.Context) error {
 				if _, _, err := g.run(build.program("hearsay"), "cluster", "ready", "--wait", patience.String(), "--admin", address); err != nil {
 					return nil, err
 				}
-				if err := g.sleep(2 * time.Second); err != nil { // lets the start-up work end
+				if err := g.sleep(8 * time.Second); err != nil { // lets the start-up work end
 					return nil, err
 				}
 				busy, err := g.cpuUsage(pid, 3*time.Second)

@@ -1,4 +1,5 @@
-// Package daemon runs one node as a long-lived process, for 'hearsay node'.
+// Package daemon runs one node as a long-lived process, for 'hearsay node'. It also fits the cache
+// and the Go runtime to the machine, for every command that runs nodes.
 package daemon
 
 import (
@@ -34,6 +35,7 @@ type Hooks struct {
 // Run runs a node until ctx ends, the node is drained, or it fails. It restarts a node that has to rejoin
 // its cluster.
 func Run(ctx context.Context, cfg server.Config, hooks Hooks) error {
+	TuneRuntime(1)
 	limitMemory(cfg.Log, memlimit.FromCgroup)
 	for {
 		err := runOnce(ctx, cfg, hooks)

@@ -1,4 +1,4 @@
-package server
+package daemon
 
 import (
 	"os"
@@ -8,41 +8,29 @@ import (
 	"sync"
 )
 
-// This file adapts the Go runtime to the work of a node. The settings apply to
-// the whole process.
+// TuneRuntime adapts the Go runtime to a process that runs the given number of nodes. It sets
+// GOMAXPROCS and GOGC, unless the environment specifies them. These apply to the whole process, so only
+// commands call it, and a program that imports package nodetest keeps its own settings.
+func TuneRuntime(nodes int) {
+	if os.Getenv("GOMAXPROCS") == "" {
+		runtime.GOMAXPROCS(cores + spareProcessors(nodes))
+	}
+	startPacing()
+}
 
-// A goroutine that waits for a sync keeps its Go processor until the runtime
-// takes it away, which can take 10 ms. A write makes all nodes sync at the same
-// time, so the nodes of one process could occupy every processor, and stall the
-// last node that has yet to apply the write. GOMAXPROCS therefore includes a
-// spare processor for the WAL of each open node, and one for other disk work.
-var processors = struct {
-	sync.Mutex
-	cores int // the initial GOMAXPROCS
-	nodes int // number of open nodes
-}{cores: runtime.GOMAXPROCS(0)}
+// cores is the initial GOMAXPROCS.
+var cores = runtime.GOMAXPROCS(0)
 
 // maxSpareProcessors limits the spare processors, because the threads of the
 // scheduler and the garbage collector grow with GOMAXPROCS.
 const maxSpareProcessors = 8
 
-// countNodes adds delta to the number of open nodes, and adjusts GOMAXPROCS
-// unless the environment specifies it.
-func countNodes(delta int) {
-	processors.Lock()
-	defer processors.Unlock()
-	processors.nodes += delta
-	if os.Getenv("GOMAXPROCS") == "" {
-		runtime.GOMAXPROCS(processors.cores + spareProcessors(processors.nodes))
-	}
-}
-
-func spareProcessors(nodes int) int {
-	if nodes == 0 {
-		return 0
-	}
-	return min(nodes+1, maxSpareProcessors)
-}
+// spareProcessors returns one Go processor for the WAL of each node, and one for other disk work.
+//
+// A goroutine that waits for a sync keeps its processor until the runtime takes it away, which can take
+// 10 ms. A write makes all nodes sync at the same time, so without spare processors the nodes of one
+// process could occupy all of them, and stall the last node that has yet to apply the write.
+func spareProcessors(nodes int) int { return min(nodes+1, maxSpareProcessors) }
 
 // minHeadroom is the least number of bytes that the process may allocate between
 // two garbage collections, unless a memory limit requires an earlier one.

@@ -1,4 +1,4 @@
-package server
+package daemon
 
 import (
 	"os"
@@ -9,7 +9,7 @@ import (
 )
 
 func TestSpareProcessors(t *testing.T) {
-	for nodes, want := range map[int]int{0: 0, 1: 2, 6: 7, 7: maxSpareProcessors, 100: maxSpareProcessors} {
+	for nodes, want := range map[int]int{1: 2, 6: 7, 7: maxSpareProcessors, 100: maxSpareProcessors} {
 		if got := spareProcessors(nodes); got != want {
 			t.Errorf("spareProcessors(%d) = %d, want %d", nodes, got, want)
 		}
