@@ -68,7 +68,7 @@ export function Scroll({ children }: { children: ComponentChildren }) {
     for (const e of [box, ...box.children]) observer.observe(e);
     return () => observer.disconnect();
   }, []);
-  return <>{wide && <p class="note sideways">Scroll sideways for more →</p>}<div ref={frame} class="scroll">{children}</div></>;
+  return <>{wide && <p class="note sideways">Scroll sideways for more →</p>}<div ref={frame} class="scroll" tabIndex={wide ? 0 : undefined}>{children}</div></>;
 }
 
 export const Problem = ({ text }: { text?: string }) => (text ? <p class="problem" role="alert">{text}</p> : null);
