@@ -101,9 +101,17 @@ func TestSeedsOfPassItOn(t *testing.T) {
 			for _, m := range slices.Concat(s.messages(stage.Push), s.messages(stage.Forward)) {
 				passedOn[m.From]++
 			}
-			// A server that pulled the save for its city forwards that copy too.
-			spreaders := len(slices.DeleteFunc(slices.Clone(passedOn), func(n int) bool { return n != fanout && n != fanout+perCity-1 }))
-			s.claim(spreaders >= reached && slices.Max(passedOn) <= fanout+perCity-1, "%d servers pass the save on once: %v", reached, passedOn)
+			passedOn[0] -= perCity - 1 // the writer also tells its city
+			spreaders := 0
+			for node, n := range passedOn {
+				// A server that pulls the save from another city also forwards it to some of its neighbors.
+				pulled := slices.ContainsFunc(s.messages(stage.Resend), func(m stage.Message) bool { return m.To == node && m.From/perCity != node/perCity })
+				s.claim(n == 0 || n == fanout || pulled && n < fanout+perCity, "server %d passes the save on once, not to %d servers", node, n)
+				if n >= fanout {
+					spreaders++
+				}
+			}
+			s.claim(spreaders >= reached, "all %d servers that the rumour reaches pass it on: %v", reached, passedOn)
 		}
 		s := scenes["fanout-1"]
 		s.claim(s.price("missed") > 0 && len(s.messages(stage.Resend)) > 0, "the servers that the rumour misses fetch the save")
