@@ -50,7 +50,7 @@ export function Chaos({ cluster, change }: { cluster: Cluster; change: Change })
 function Links({ cluster, change }: { cluster: Cluster; change: Change }) {
   function cell(link?: Link) {
     return link && (
-      <button aria-pressed={isCut(link)} aria-label={`Partition from ${city(link.from)} to ${city(link.to)}, ${link.ms.toFixed(0)} ms`} onClick={() => change(() => toggle([link]))}>
+      <button aria-pressed={isCut(link)} aria-label={`Partition from ${city(link.from)} to ${city(link.to)}, ${link.ms.toFixed(0)} ms${isCut(link) ? ", down" : ""}`} onClick={() => change(() => toggle([link]))}>
         {isCut(link) ? "down" : link.ms.toFixed(0)}
       </button>
     );
