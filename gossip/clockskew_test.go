@@ -1,6 +1,7 @@
 package gossip_test
 
 import (
+	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -86,5 +87,34 @@ func TestLateReadingsDoNotCount(t *testing.T) {
 	n.run(4 * time.Second)
 	if got := n.sites[0].ClockSkew(n.now, 0); got != 0 {
 		t.Errorf("ClockSkew with readings 3 s late = %v, want 0", got)
+	}
+}
+
+// A flag on each peer saves a search in the table of clocks. The two must agree while connections come
+// up, are replaced and go down, and while statuses are lost.
+func TestKnownClocksAreThoseInTheTable(t *testing.T) {
+	n := newNet(t, gossip.DefaultConfig(), "a1", "a2", "a3", "b1")
+	random := rand.New(rand.NewPCG(1, 0))
+	n.lose = func(store.NodeID, store.NodeID, gossip.Message) bool { return random.IntN(3) == 0 }
+	s, seen := n.sites[0], map[bool]int{}
+	for step := range 1000 {
+		switch other := n.sites[1+random.IntN(3)].peer; random.IntN(6) {
+		case 0:
+			s.PeerDown(n.now, other.ID)
+		case 1, 2:
+			s.PeerUp(n.now, other)
+		default:
+			n.run(50 * time.Millisecond)
+		}
+		for _, other := range n.sites[1:] {
+			known, inTable := s.KnowsClock(other.peer.ID)
+			if known != inTable {
+				t.Fatalf("step %d: the clock of %s is known = %v, but in the table = %v", step, other.peer.ID, known, inTable)
+			}
+			seen[known]++
+		}
+	}
+	if seen[true] == 0 || seen[false] == 0 {
+		t.Errorf("clocks were known %d times and unknown %d times, want both", seen[true], seen[false])
 	}
 }
