@@ -12,7 +12,7 @@ import (
 )
 
 // A peer is what this node knows about another node during one connection. A reconnection creates a
-// new peer. All parts read its fields, but only the methods of peer and peerSet change them.
+// new peer. All parts read its shared fields, but only the methods of peer and peerSet change them.
 type peer struct {
 	Peer
 	memberIndex int    // its index in the epoch that this node follows, or -1 if it is not a member
@@ -25,6 +25,11 @@ type peer struct {
 	epoch     uint64        // the latest epoch that it has reported
 	stoppedIn uint64        // the epoch in which it reported that it has stopped
 	rtt       time.Duration // the round-trip time, or 0 if it has not been measured
+
+	// Two parts keep their private state here rather than in a perPeer, because every status needs it.
+	// Each field is nil until its part first uses it.
+	exchange *statusExchange // belongs to statuses
+	window   *pushWindow     // belongs to pushWindows
 
 	far           bool // the peer is in another region
 	needsSnapshot bool // see mode

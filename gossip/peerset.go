@@ -14,8 +14,9 @@ type peerSet struct {
 	cfg  *Config
 	rand Rand
 
-	all          []*peer // sorted by ID
-	withHoldings []*peer // see WithHoldings
+	all          []*peer        // sorted by ID
+	withHoldings []*peer        // see WithHoldings
+	ids          []store.NodeID // the last result of IDs, or nil if it is outdated
 	byID         map[store.NodeID]*peer
 	regions      []*region // sorted by name
 	generation   uint64    // see Generation
@@ -52,13 +53,15 @@ func (s *peerSet) holdingsOf(p *peer) *holdings {
 	return p.holdings
 }
 
-// IDs returns the IDs of the peers, sorted.
+// IDs returns the IDs of the peers, sorted. The caller may keep the slice but must not modify it.
 func (s *peerSet) IDs() []store.NodeID {
-	ids := make([]store.NodeID, len(s.all))
-	for i, p := range s.all {
-		ids[i] = p.ID
+	if s.ids == nil {
+		s.ids = make([]store.NodeID, len(s.all))
+		for i, p := range s.all {
+			s.ids[i] = p.ID
+		}
 	}
-	return ids
+	return s.ids
 }
 
 // Regions returns the regions that have peers, sorted by name. The caller must not modify the slice.
@@ -88,7 +91,7 @@ func (s *peerSet) Add(info Peer, memberIndex int) *peer {
 		p.rtt = s.all[i].rtt
 		s.all[i] = p
 	} else {
-		s.all = slices.Insert(s.all, i, p)
+		s.all, s.ids = slices.Insert(s.all, i, p), nil
 	}
 	s.byID[p.ID] = p
 
@@ -118,7 +121,7 @@ func (s *peerSet) Retire(p *peer) {
 // Remove removes a peer that has disconnected.
 func (s *peerSet) Remove(p *peer) {
 	s.Retire(p)
-	s.all = withoutPeer(s.all, p)
+	s.all, s.ids = withoutPeer(s.all, p), nil
 	delete(s.byID, p.ID)
 }
 

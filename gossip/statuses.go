@@ -76,7 +76,6 @@ type statuses struct {
 	generation uint64  // the generation of the peerSet from which the neighbors were chosen
 	queue      []*peer // the peers that get a status in this step
 	owed       []*peer // the peers that may need a status in the next round even if they are not neighbors
-	byPeer     perPeer[statusExchange]
 }
 
 // A statusExchange is the state of the exchange of statuses with one peer.
@@ -87,6 +86,14 @@ type statusExchange struct {
 	answeredAt   time.Duration // when the peer last answered or became a neighbor
 	answerDue    time.Duration // when its statuses next need an answer, or 0 if none was sent yet
 	requestAfter time.Duration // the earliest time at which RequestFullNow asks it again
+}
+
+// exchangeWith returns the state of the exchange with p, and creates it if necessary.
+func exchangeWith(p *peer) *statusExchange {
+	if p.exchange == nil {
+		p.exchange = &statusExchange{}
+	}
+	return p.exchange
 }
 
 // nextStatus describes the next status for a peer. Unless regular or full is set, it is an answer.
@@ -148,15 +155,17 @@ func (s *statuses) NoteStableRaised() { s.stableRound = s.round }
 func (s *statuses) RemoveOrigin(dot store.Dot) {
 	s.vectorHash -= HashDot(dot.Origin, dot.Seq)
 	s.moved.Reset(dot.Origin, 0)
-	for _, p := range s.byPeer.peers() {
-		s.byPeer[p].next.received.Reset(dot.Origin, 0)
+	for _, p := range s.peers.All() {
+		if p.exchange != nil {
+			p.exchange.next.received.Reset(dot.Origin, 0)
+		}
 	}
 }
 
 // RemovePeer drops the state of a peer whose connection broke.
 func (s *statuses) RemovePeer(p *peer) {
 	s.queue, s.owed, s.neighbors = withoutPeer(s.queue, p), withoutPeer(s.owed, p), withoutPeer(s.neighbors, p)
-	delete(s.byPeer, p)
+	p.exchange = nil
 }
 
 // NoteBatch arranges to confirm a log batch from p. The confirmation normally waits for the next round.
@@ -189,7 +198,7 @@ func (s *statuses) RequestFull(p *peer) { s.owe(p).requestFull = true }
 
 // RequestFullNow asks p for a full status in this step, unless a recent request may still be in flight.
 func (s *statuses) RequestFullNow(now clock.Reading, p *peer) {
-	if exchange := s.byPeer.of(p); now.Mono >= exchange.requestAfter {
+	if exchange := exchangeWith(p); now.Mono >= exchange.requestAfter {
 		s.schedule(p).requestFull = true
 		exchange.requestAfter = now.Mono + 2*s.cfg.StatusInterval + s.peers.RTT(p)
 	}
@@ -198,7 +207,7 @@ func (s *statuses) RequestFullNow(now clock.Reading, p *peer) {
 // Receive schedules the response that a status from p calls for, if any. measured says whether the
 // status has already been used to measure the round-trip time.
 func (s *statuses) Receive(now clock.Reading, p *peer, status *Status, measured bool) {
-	exchange := s.byPeer.of(p)
+	exchange := exchangeWith(p)
 	if status.RequestFull {
 		s.schedule(p).full = true
 	}
@@ -223,7 +232,7 @@ func (s *statuses) Receive(now clock.Reading, p *peer, status *Status, measured 
 // SilentRelays returns the remote neighbors that have stopped answering and are not yet marked as late.
 func (s *statuses) SilentRelays(now clock.Reading) (silent []*peer) {
 	for _, p := range s.neighbors {
-		if p.far && !p.late && now.Mono-s.byPeer.of(p).answeredAt > silentAfter*s.cfg.StatusInterval+s.peers.RTT(p) {
+		if p.far && !p.late && now.Mono-exchangeWith(p).answeredAt > silentAfter*s.cfg.StatusInterval+s.peers.RTT(p) {
 			silent = append(silent, p)
 		}
 	}
@@ -232,7 +241,7 @@ func (s *statuses) SilentRelays(now clock.Reading) (silent []*peer) {
 
 // schedule queues a status for p in this step, and returns its description for the caller to fill in.
 func (s *statuses) schedule(p *peer) *nextStatus {
-	next := &s.byPeer.of(p).next
+	next := &exchangeWith(p).next
 	if !next.queued {
 		next.queued = true
 		s.queue = append(s.queue, p)
@@ -243,7 +252,7 @@ func (s *statuses) schedule(p *peer) *nextStatus {
 // owe is like schedule, but the status waits for the next round. It is omitted if p has been sent
 // another one by then.
 func (s *statuses) owe(p *peer) *nextStatus {
-	exchange := s.byPeer.of(p)
+	exchange := exchangeWith(p)
 	if !exchange.owed {
 		exchange.owed = true
 		s.owed = append(s.owed, p)
@@ -263,7 +272,7 @@ func (s *statuses) Send(now clock.Reading, facts Facts) {
 	var last *Status
 	var report *progress.Report
 	for _, p := range s.queue {
-		exchange := s.byPeer.of(p)
+		exchange := exchangeWith(p)
 		if exchange.next.full || exchange.next.regular {
 			if variant := s.variantFor(p, &exchange.next); last == nil || variant != lastVariant {
 				if report == nil {
@@ -293,7 +302,7 @@ func (s *statuses) updateNeighbors(now clock.Reading) {
 	for _, p := range chosen {
 		if !slices.Contains(s.neighbors, p) {
 			s.schedule(p).full = true
-			s.byPeer.of(p).answeredAt = now.Mono
+			exchangeWith(p).answeredAt = now.Mono
 		}
 	}
 	s.neighbors, s.generation = chosen, s.peers.Generation()
@@ -304,7 +313,7 @@ func (s *statuses) scheduleRound(now clock.Reading) {
 	// Tell each remote writer that uses this node as a relay how far its writes have arrived. An earlier
 	// answer may have been lost, or the rows may have come from another node.
 	for _, dot := range s.moved {
-		if p := s.peers.Get(dot.Origin.Node); p != nil && p.far && now.Mono < s.byPeer.of(p).answerDue {
+		if p := s.peers.Get(dot.Origin.Node); p != nil && p.far && now.Mono < exchangeWith(p).answerDue {
 			s.Acknowledge(p, dot)
 		}
 	}
@@ -312,14 +321,14 @@ func (s *statuses) scheduleRound(now clock.Reading) {
 	s.round++
 	everyRound := len(s.peers.Local()) <= maxLocalNeighbors
 	for i, p := range s.neighbors {
-		next := &s.byPeer.of(p).next
+		next := &exchangeWith(p).next
 		if next.regular = everyRound || uint64(i)%2 == s.round%2; next.regular {
 			s.schedule(p)
 		}
 	}
 	slices.SortFunc(s.owed, comparePeers)
 	for _, p := range s.owed {
-		exchange := s.byPeer[p]
+		exchange := p.exchange
 		if exchange.owed = false; exchange.next.requestFull || exchange.next.unconfirmed > 0 {
 			s.schedule(p)
 		}

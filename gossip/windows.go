@@ -12,8 +12,6 @@ import (
 type pushWindows struct {
 	cfg *Config
 	out *outbox
-
-	byPeer perPeer[pushWindow]
 }
 
 // A pushWindow lists the pushed batches that one peer has not confirmed, oldest first.
@@ -33,7 +31,7 @@ type pushedBatch struct {
 
 // IsOpen reports whether p can be pushed another batch.
 func (w *pushWindows) IsOpen(p *peer) bool {
-	return w.byPeer.of(p).bytes < w.cfg.FreshWindow && !p.needsSnapshot
+	return (p.window == nil || p.window.bytes < w.cfg.FreshWindow) && !p.needsSnapshot
 }
 
 // Push sends batch to p if its window is open, and reports whether it did. If not, p later notices the
@@ -43,7 +41,10 @@ func (w *pushWindows) Push(now time.Duration, p *peer, batch *LogBatch) bool {
 		return false
 	}
 	w.out.Send(p.ID, batch)
-	window, size := w.byPeer.of(p), batch.Size()
+	if p.window == nil {
+		p.window = &pushWindow{}
+	}
+	window, size := p.window, batch.Size()
 	window.batches = append(window.batches, pushedBatch{origin: batch.Origin, from: batch.From, through: batch.Through(), bytes: size, sentAt: now})
 	window.bytes += size
 	return true
@@ -52,7 +53,7 @@ func (w *pushWindows) Push(now time.Duration, p *peer, batch *LogBatch) bool {
 // Confirm drops the batches that p is now known to have applied. It reports whether there were any,
 // and when the last of them was sent.
 func (w *pushWindows) Confirm(now time.Duration, p *peer) (sentAt time.Duration, confirmed bool) {
-	window := w.byPeer[p]
+	window := p.window
 	if window == nil {
 		return 0, false
 	}
@@ -73,7 +74,7 @@ func (w *pushWindows) Confirm(now time.Duration, p *peer) (sentAt time.Duration,
 // Oldest describes the oldest batch that p has not confirmed, if there is one. It returns the sequence
 // number before the batch's first row, and the time since which p has made no progress on it.
 func (w *pushWindows) Oldest(p *peer) (from uint64, idleSince time.Duration, exists bool) {
-	window := w.byPeer[p]
+	window := p.window
 	if window == nil || len(window.batches) == 0 {
 		return 0, 0, false
 	}
@@ -81,4 +82,4 @@ func (w *pushWindows) Oldest(p *peer) (from uint64, idleSince time.Duration, exi
 }
 
 // RemovePeer drops the window of a peer whose connection broke.
-func (w *pushWindows) RemovePeer(p *peer) { delete(w.byPeer, p) }
+func (w *pushWindows) RemovePeer(p *peer) { p.window = nil }
