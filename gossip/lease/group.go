@@ -41,6 +41,10 @@ type Group struct {
 	proposeAt   time.Duration  // the Reading.Mono at which to propose nextHolders
 	nextCheck   time.Duration  // the Reading.Mono at which to run checkHolders again
 
+	// reachableUntil is the Reading.Mono before which no peer can have fallen silent. It saves a grantor
+	// from examining every node of the region for each request; see unreachable.
+	reachableUntil time.Duration
+
 	readOnly     bool // see SetReadOnly
 	stopping     bool // see Release
 	grantsPaused bool
@@ -115,7 +119,7 @@ func (g *Group) Configure(grantorEpoch uint64, nodes, grantors []store.NodeID) {
 			g.grantors = append(g.grantors, p)
 		}
 	}
-	g.byID, g.own = byID, byID[g.self]
+	g.byID, g.own, g.reachableUntil = byID, byID[g.self], longAgo
 	for _, p := range old {
 		if g.peer(p.id) == nil {
 			g.grantsFrom = max(g.grantsFrom, p.grantedUntil) // it may still hold a lease
@@ -163,6 +167,9 @@ func (g *Group) Receive(now clock.Reading, from store.NodeID, m *Message) {
 	p := g.peer(from)
 	if p == nil || g.own == nil {
 		return
+	}
+	if len(m.Unreachable) > 0 {
+		g.reachableUntil = longAgo // the list may name this node; see waitingSince
 	}
 	p.knownHolders = m.Holders.ID
 	g.adoptHolders(m.Holders)

@@ -82,7 +82,7 @@ func (g *Group) bestHolders() []store.NodeID {
 	slices.SortFunc(all, func(a, b candidate) int {
 		return cmp.Or(cmp.Compare(a.complaints, b.complaints), cmp.Compare(a.id, b.id))
 	})
-	chosen := make([]candidate, 0, len(all))
+	chosen := all[:0]
 	for _, c := range all {
 		fits := len(chosen) < g.cfg.MaxNodes
 		if len(c.unreachable) > 0 || c.complaints > 0 {
@@ -148,20 +148,43 @@ func (g *Group) countReachable(unreachable []store.NodeID) int {
 // unreachable returns the peers that this node cannot reach or that do not confirm its writes,
 // sorted. A read-only or stopping node returns all peers, so that it is left out of the set.
 func (g *Group) unreachable() []store.NodeID {
-	self := g.own
+	leftOut := g.readOnly || g.stopping
+	if !leftOut && g.now.Mono < g.reachableUntil {
+		return nil
+	}
 	var unreachable []store.NodeID
+	oldest := g.now.Mono
 	for _, p := range g.peers {
-		switch {
-		case p.id == g.self:
-		case g.readOnly, g.stopping,
-			self.inRegion && p.grantor && g.silent(p.lastReply),
-			self.grantor && p.inRegion && g.silent(p.lastRequest),
-			!self.inRegion && slices.Contains(p.unreachable, g.self), // a tiebreaker sends no requests
-			p.inRegion && g.lags(p):
+		if p == g.own {
+			continue
+		}
+		since := g.waitingSince(p)
+		if leftOut || g.silent(since) {
 			unreachable = append(unreachable, p.id)
 		}
+		oldest = min(oldest, since)
 	}
+	g.reachableUntil = oldest + g.cfg.Silence
 	return unreachable
+}
+
+// waitingSince returns the Reading.Mono since which this node has been waiting for a reply, a request or
+// an acknowledgement from p. It returns the current time if this node expects none of them.
+func (g *Group) waitingSince(p *peer) time.Duration {
+	self, since := g.own, g.now.Mono
+	if !self.inRegion && slices.Contains(p.unreachable, g.self) {
+		return longAgo // a tiebreaker sends no requests, so it relies on what p reports
+	}
+	if self.inRegion && p.grantor {
+		since = min(since, p.lastReply)
+	}
+	if self.grantor && p.inRegion {
+		since = min(since, p.lastRequest)
+	}
+	if p.inRegion && p.ack.seq < p.pendingAck.seq {
+		since = min(since, p.pendingAck.since)
+	}
+	return since
 }
 
 func (g *Group) silent(since time.Duration) bool { return g.now.Mono-since >= g.cfg.Silence }

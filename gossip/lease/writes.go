@@ -60,10 +60,6 @@ func (p *peer) expectAck(seq uint64, now time.Duration) {
 	}
 }
 
-func (g *Group) lags(p *peer) bool {
-	return p.ack.seq < p.pendingAck.seq && g.silent(p.pendingAck.since)
-}
-
 // updateConfirmed finds the last write that may be acknowledged at level `region`. All nodes of the
 // holder set must have stored it, and so must a majority of the grantors, each with a tag that names the
 // current holder set. A tag with a later grantor epoch does not count until this node knows that epoch.
