@@ -42,12 +42,25 @@ func (m *marks) raise(i int, c clock.Timestamp) bool {
 // whether any rose. units is the result of Report.units.
 func (m *marks) raiseToLags(from, to int, lags []byte, units *[16]int64) bool {
 	var rise int64
-	own := m.units[:to]
-	for i := from; i < to; i++ {
-		// The loop has no branches, because whether a timestamp rises is unpredictable.
-		by := max(0, units[lag(lags, i)]-own[i])
-		own[i] += by
+	raise := func(own *int64, step byte) {
+		// This has no branches, because whether a timestamp rises is unpredictable.
+		by := max(0, units[step&15]-*own)
+		*own += by
 		rise |= by
+	}
+	// Each byte has the lags of two members, and the range may start or end between them.
+	if from < to && from%2 == 1 {
+		raise(&m.units[from], lag(lags, from))
+		from++
+	}
+	own := m.units[from:to]
+	for _, pair := range lags[from/2 : to/2] {
+		raise(&own[1], pair>>4)
+		raise(&own[0], pair)
+		own = own[2:]
+	}
+	if len(own) > 0 {
+		raise(&own[0], lag(lags, to-1))
 	}
 	return rise > 0
 }
