@@ -14,7 +14,7 @@ type Codec struct {
 	// Origins is the table set up by OriginTable. Without a table, each origin is encoded in full.
 	Origins []Origin
 	tabled  bool           // whether origins are encoded as indexes into Origins
-	indexes map[Origin]int // the index of each origin in Origins; used only when encoding
+	indexes map[Origin]int // the index of each origin in Origins beyond the first maxLinear; used only when encoding
 }
 
 // Implied holds the fields of an entry that the decoder already knows from elsewhere, for example
@@ -199,16 +199,20 @@ func (c *Codec) ForgetOrigins() {
 
 // originIndex returns the index of o in the table, adding o if it is missing.
 func (c *Codec) originIndex(o *Origin) int {
-	if len(c.Origins) > 0 && *o == c.Origins[0] {
-		return 0 // the common case
+	for i := range min(len(c.Origins), maxLinear) {
+		if c.Origins[i].equal(o) {
+			return i
+		}
 	}
-	i, ok := c.indexes[*o]
-	if !ok {
+	if i, ok := c.indexes[*o]; ok {
+		return i
+	}
+	i := len(c.Origins)
+	c.Origins = append(c.Origins, *o)
+	if i >= maxLinear {
 		if c.indexes == nil {
 			c.indexes = make(map[Origin]int)
 		}
-		i = len(c.Origins)
-		c.Origins = append(c.Origins, *o)
 		c.indexes[*o] = i
 	}
 	return i

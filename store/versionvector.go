@@ -19,7 +19,7 @@ type Dot struct {
 // sorted by origin, so that iteration is deterministic.
 type VersionVector []Dot
 
-// maxLinear is the length up to which a vector is searched linearly. Comparing incarnations is faster
+// maxLinear is the length up to which a list of origins is searched linearly. Comparing incarnations is faster
 // than a binary search, which has to follow the pointer in each node ID that it compares.
 const maxLinear = 64
 
@@ -33,12 +33,15 @@ func (v VersionVector) index(o *Origin) int {
 		return -1
 	}
 	for i := range v {
-		if v[i].Origin.Incarnation.Nonce == o.Incarnation.Nonce && v[i].Origin == *o {
+		if v[i].Origin.equal(o) {
 			return i
 		}
 	}
 	return -1
 }
+
+// equal is like ==, but starts with the field that is the cheapest to compare and almost always differs.
+func (o *Origin) equal(p *Origin) bool { return o.Incarnation.Nonce == p.Incarnation.Nonce && *o == *p }
 
 // search returns the index of the first origin that does not sort before o. Unlike
 // slices.BinarySearchFunc, it does not copy the elements.
