@@ -23,15 +23,7 @@ type input struct {
 
 	verified bool // for a PeerUp: the node has checked that the peer's disk is not outdated or a copy
 
-	packet    *packet // the encoded message
-	corrupted bool    // a fault has flipped bits in it
-}
-
-func (in *input) size() int {
-	if in.packet == nil {
-		return 0
-	}
-	return len(in.packet.data)
+	packet packet // the message of an Arrived
 }
 
 // These limits are the same as in a real server. Beyond maxInbox, an inbox also has room for one
@@ -50,11 +42,11 @@ func (b *inbox) add(in input) bool {
 		if i := b.peerNews(in.other); i >= 0 {
 			b.inputs = slices.Delete(b.inputs, i, i+1)
 		}
-	} else if len(b.inputs) >= maxInbox || b.bytes+in.size() > maxInboxBytes {
+	} else if len(b.inputs) >= maxInbox || b.bytes+in.packet.size > maxInboxBytes {
 		return false
 	}
 	b.inputs = append(b.inputs, in)
-	b.bytes += in.size()
+	b.bytes += in.packet.size
 	return true
 }
 
@@ -75,7 +67,7 @@ func (b *inbox) addVerified(in input) bool {
 func (b *inbox) take(apply func(*input)) (taken int) {
 	bytes := 0
 	for ; taken < len(b.inputs) && taken < maxStepInputs && bytes < maxStepBytes; taken++ {
-		bytes += b.inputs[taken].size()
+		bytes += b.inputs[taken].packet.size
 		apply(&b.inputs[taken])
 	}
 	if b.inputs = slices.Delete(b.inputs, 0, taken); len(b.inputs) == 0 {

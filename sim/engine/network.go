@@ -266,12 +266,16 @@ func (n *network) isBlocked(from, to int) bool {
 // reseed replaces the seed of all further random choices, and turns jitter on.
 func (n *network) reseed(seed uint64) { n.seed, n.noJitter = seed, false }
 
-// encode returns m as a packet.
-func (n *network) encode(m gossip.Message) (_ *packet, err error) {
-	if n.encoded, err = n.encoder.Append(n.encoded[:0], m); err != nil {
-		return nil, err
-	}
-	return &packet{data: slices.Clone(n.encoded)}, nil
+// encode returns m as a frame, which is valid until the next call.
+func (n *network) encode(m gossip.Message) (frame []byte, err error) {
+	n.encoded, err = n.encoder.Append(n.encoded[:0], m)
+	return n.encoded, err
+}
+
+// decode returns the packet that a receiver of frame gets. Its size is set even if there is an error.
+func (n *network) decode(frame []byte) (packet, error) {
+	message, err := n.decoder.Decode(frame[prefixLen:])
+	return packet{message: message, size: len(frame)}, err
 }
 
 // healCore exempts the links between the given machines, which are sorted, from all faults.

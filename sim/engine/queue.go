@@ -14,14 +14,13 @@ type event struct {
 	// fault does not change the order.
 	tiebreak uint64
 	// order is the order of insertion, which breaks any remaining tie.
-	order     uint64
-	kind      sim.Kind
-	corrupted bool // a fault has flipped bits in the message
-	machine   int
-	other     int      // the peer, the sender, or the session
-	disks     diskPair // for a message: the disks that its sender and receiver had when it was sent
-	id        uint64   // depends on kind: a message's hash, a fault's index, an operation's ordinal or machine.boots
-	packet    *packet  // a message
+	order   uint64
+	kind    sim.Kind
+	machine int
+	other   int      // the peer, the sender, or the session
+	disks   diskPair // for a message: the disks that its sender and receiver had when it was sent
+	id      uint64   // depends on kind: a message's hash, a fault's index, an operation's ordinal or machine.boots
+	packet  packet   // a message
 }
 
 // A queue stores the future events, in a heap with the earliest event on top.

@@ -78,7 +78,9 @@ func (w *World) finishRead(m *machine, r *pendingRead) {
 	w.bulkGet(m, r)
 	got := w.throughProfile(m, r.op, r.Now, m.held(r.op.key))
 	if s := r.op.session; s == nil {
-		w.record(r.op, m.readRecord(got.now, got.claims, got.entries[0]))
+		if w.cfg.Record != nil { // making the record reads and hashes the whole value
+			w.record(r.op, m.readRecord(got.now, got.claims, got.entries[0]))
+		}
 		// Random sessions send a bookmark with each list, and a bookmark bypasses the profile. Run
 		// an extra list here so that lists under a profile are tested too.
 		w.throughProfile(m, operation{kind: sim.List, key: r.op.key}, r.Now)

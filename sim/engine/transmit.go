@@ -10,10 +10,12 @@ import (
 	"hearsay/sim"
 )
 
-// send puts the messages of a step on the network. A message to several peers is encoded once.
+// send puts the messages of a step on the network. A message to several peers is encoded and decoded
+// once.
 func (w *World) send(m *machine, envelopes []gossip.Envelope) {
 	var last gossip.Message
-	var sent *packet
+	var frame []byte
+	var sent packet
 	var content uint64
 	for _, env := range envelopes {
 		to, ok := w.recipient(m, env.To)
@@ -27,31 +29,37 @@ func (w *World) send(m *machine, envelopes []gossip.Envelope) {
 		}
 		if env.Message != last {
 			var err error
-			if sent, err = w.network.encode(w.loadChunk(m, env.Message)); err != nil {
+			if frame, err = w.network.encode(w.loadChunk(m, env.Message)); err != nil {
 				w.violated("wire", m, "encode a message of %s: %v", m.peer.ID, err)
 				return
 			}
-			last, content = env.Message, sim.HashBytes(0, sent.data)
+			if sent, err = w.network.decode(frame); err != nil {
+				w.violated("wire", m, "decode a message of %s: %v", m.peer.ID, err)
+				return
+			}
+			last, content = env.Message, sim.HashBytes(0, frame)
 		}
 		l := link{m.index, to}
-		w.countTraffic(l, env.Message, len(sent.data))
-		w.countData(l, env.Message, len(sent.data))
-		w.transmit(l, env.Message, content, sent)
+		w.countTraffic(l, env.Message, sent.size)
+		w.countData(l, env.Message, sent.size)
+		w.transmit(l, env.Message, content, frame, sent)
 	}
 }
 
-// A packet is an encoded message in flight, possibly to several machines.
+// A packet is a message in flight. It is decoded when it is sent, because its bytes are in the CPU cache
+// then, and need not be kept.
 type packet struct {
-	data []byte // encoded
-	// message caches what the first receiver decoded. The other receivers share it, so a node must
+	// message is the result of decoding, or nil if that failed. All receivers share it, so a node must
 	// not modify a message that it receives.
-	message gossip.Message
+	message   gossip.Message
+	size      int  // the length of the encoded message
+	corrupted bool // a fault has flipped bits in the encoded message
 }
 
-// transmit sends one message over l.
-func (w *World) transmit(l link, message gossip.Message, content uint64, sent *packet) {
+// transmit sends one message over l. The message was encoded as frame, whose hash is content.
+func (w *World) transmit(l link, message gossip.Message, content uint64, frame []byte, sent packet) {
 	id := messageID(message, w.now)
-	delivery := w.network.randomDelivery(l, id, w.now, len(sent.data))
+	delivery := w.network.randomDelivery(l, id, w.now, sent.size)
 	kind := sim.Sent
 	if delivery.copies == 0 || w.network.filters(l, message, w.now) {
 		kind, delivery.copies = sim.Lost, 0
@@ -62,33 +70,26 @@ func (w *World) transmit(l link, message gossip.Message, content uint64, sent *p
 		delivery.delays[0] = w.network.arrival(l, w.now+delivery.delays[0]) - w.now
 	}
 	w.stats.Sent++
-	w.stats.SentBytes += uint64(len(sent.data))
+	w.stats.SentBytes += uint64(sent.size)
 	w.stats.Duplicated += uint64(max(delivery.copies-1, 0))
 	w.recordStep(sim.Step{Kind: kind, Machine: l.from, Other: l.to, ID: id, Delay: delivery.delays[0], Payload: message})
 	w.digest.add(content)
 	if delivery.corruptedBy != nil {
-		sent = &packet{data: corrupt(sent.data, w.noise("flipped", delivery.corruptedBy.ID, uint64(l.from), uint64(l.to), id))}
+		// The decoder should fail, which leaves the packet without a message; see checkRefusesCorrupted.
+		sent, _ = w.network.decode(corrupt(frame, w.noise("flipped", delivery.corruptedBy.ID, uint64(l.from), uint64(l.to), id)))
+		sent.corrupted = true
 	}
 	for _, after := range delivery.delays[:delivery.copies] {
-		w.schedule(event{at: w.now + after, kind: sim.Arrived, machine: l.to, other: l.from, disks: w.diskPair(l.from, l.to), id: content, packet: sent, corrupted: delivery.corruptedBy != nil})
+		w.schedule(event{at: w.now + after, kind: sim.Arrived, machine: l.to, other: l.from, disks: w.diskPair(l.from, l.to), id: content, packet: sent})
 	}
 }
 
 func (w *World) receive(m *machine, in *input) {
-	message := in.packet.message
-	if message == nil {
-		var err error
-		message, err = w.network.decoder.Decode(in.packet.data[prefixLen:])
-		if in.corrupted {
-			w.checkRefusesCorrupted(m, in, err)
-			return
-		}
-		if err != nil {
-			w.violated("wire", m, "%s decodes a message of %s: %v", m.peer.ID, in.from, err)
-			return
-		}
-		in.packet.message = message
+	if in.packet.corrupted {
+		w.checkRefusesCorrupted(m, in)
+		return
 	}
+	message := in.packet.message
 	w.stats.Received++
 	w.observer.Received(m, message)
 	switch message := message.(type) {
@@ -121,9 +122,9 @@ func corrupt(data []byte, random uint64) []byte {
 }
 
 // checkRefusesCorrupted reports a violation if m has decoded a corrupted message without an error.
-func (w *World) checkRefusesCorrupted(m *machine, in *input, err error) {
+func (w *World) checkRefusesCorrupted(m *machine, in *input) {
 	w.stats.Corrupted++
-	if err == nil {
+	if in.packet.message != nil {
 		w.violated("wire", m, "accepted a message from %s that was corrupted in flight", in.from)
 	}
 }

@@ -216,7 +216,7 @@ func (w *World) dispatch(e *event) {
 		}
 	case sim.Arrived:
 		if e.disks == w.diskPair(e.other, e.machine) {
-			w.deliver(m, input{kind: sim.Arrived, other: e.other, from: w.machines[e.other].peer.ID, packet: e.packet, corrupted: e.corrupted})
+			w.deliver(m, input{kind: sim.Arrived, other: e.other, from: w.machines[e.other].peer.ID, packet: e.packet})
 		}
 	case sim.PeerUp, sim.PeerDown:
 		w.deliverPeerNews(e)

@@ -41,7 +41,7 @@ func (h *causalHistory) merge(other *causalHistory) *causalHistory {
 		return other
 	}
 	a, b := h.latest, other.latest
-	both := make([]originSeq, 0, len(a)+len(b))
+	both := make([]originSeq, 0, 64) // stays on the stack unless many origins wrote the key
 	for len(a) > 0 && len(b) > 0 {
 		switch {
 		case a[0].origin < b[0].origin:
@@ -52,7 +52,7 @@ func (h *causalHistory) merge(other *causalHistory) *causalHistory {
 			both, a, b = append(both, originSeq{a[0].origin, max(a[0].seq, b[0].seq)}), a[1:], b[1:]
 		}
 	}
-	return &causalHistory{slices.Clip(append(append(both, a...), b...))}
+	return &causalHistory{slices.Concat(both, a, b)}
 }
 
 // covers reports whether h includes every write in other.
