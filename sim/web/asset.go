@@ -68,7 +68,11 @@ func (a *asset) serve(w http.ResponseWriter, r *http.Request, name string) {
 	h.Set("ETag", strconv.Quote(a.hash()+"-"+encoding))
 	if encoding == "gzip" {
 		h.Set("Content-Encoding", encoding)
-		h.Set("Content-Length", strconv.Itoa(len(data))) // ServeContent omits it for encoded content
+	}
+	// ServeContent omits the length of encoded content. It does not reset it when If-Match fails,
+	// although that response has no body.
+	if r.Header.Get("If-Match") == "" {
+		h.Set("Content-Length", strconv.Itoa(len(data)))
 	}
 	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(data))
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -62,6 +63,24 @@ func TestEngineIsCompressedAndCacheable(t *testing.T) {
 	}
 	if a, b := get(h, "/"), get(testSite(t, true).handler(Node), "/"); a.Header().Get("ETag") == b.Header().Get("ETag") {
 		t.Error("pages with different features have the same ETag")
+	}
+}
+
+func TestLengthMatchesTheBody(t *testing.T) {
+	h := testSite(t, true).handler(Cluster)
+	for _, c := range []struct {
+		header, value string
+		status        int
+	}{
+		{"Range", "bytes=1-3", http.StatusPartialContent},
+		{"Range", "bytes=9999-", http.StatusRequestedRangeNotSatisfiable},
+		{"If-Match", `"older"`, http.StatusPreconditionFailed},
+		{"If-None-Match", `"older"`, http.StatusOK},
+	} {
+		w := get(h, "/engine.wasm", "Accept-Encoding", "gzip", c.header, c.value)
+		if length := w.Header().Get("Content-Length"); w.Code != c.status || length != "" && length != strconv.Itoa(w.Body.Len()) {
+			t.Errorf("%s %s: got status %d and %d bytes with the length %q, want status %d", c.header, c.value, w.Code, w.Body.Len(), length, c.status)
+		}
 	}
 }
 
