@@ -131,6 +131,10 @@ test("faults and the profile can be changed", async (t) => {
   await sees(page, "1 link partitioned");
   await sees(page, "Virginia → Tokyo is down in that direction only.");
   assert.equal(await page.locator(".cut-off").count(), 0, "writes take the detour through Ireland");
+  await press(page, /^Partition from Tokyo to Ireland/);
+  await sees(page, "Virginia → Tokyo has no detour");
+  await press(page, /^Partition from Tokyo to Ireland/);
+  await sees(page, "1 link partitioned");
   await press(page, /^Partition from Ireland to Tokyo/);
   await sees(page, "Tokyo can send, but cannot receive.");
   await sees(onMap(page, "Tokyo"), "cannot receive");
@@ -160,6 +164,7 @@ test("the web UI outlives nodes and the cluster", async (t) => {
 
   await hearsay("chaos", "kill", "us-east-1", "--for", "1h", "--admin", cluster.page);
   await sees(page.locator("#state.bad"), "1 of 2 nodes ready");
+  await sees(page, "it is not running");
   await put(page, "Ireland", "second");
   await sees(page, "waiting for us-east-1");
 

@@ -27,7 +27,8 @@ export function Activity({ cluster, history: { samples } }: { cluster: Cluster; 
     const names = nodesOf(cluster, region).map((n) => n.name);
     const cutOff = cluster.cutOff.get(region);
     const name = cutOff ? `${city(region)} (${cutOff})` : city(region);
-    return { name, cutOff, color: cutOff ? "bad" : `s${1 + (i % regionColours)}`, figures: samples.map((s) => figuresOf(s, names)) };
+    // Several regions that are cut off keep their colours, so that their lines can be told apart.
+    return { name, cutOff, color: cutOff && cluster.cutOff.size === 1 ? "bad" : `s${1 + (i % regionColours)}`, figures: samples.map((s) => figuresOf(s, names)) };
   });
   return (
     <Card title="Recent activity" class="full">

@@ -39,7 +39,8 @@ export function LiveMap({ cluster, copies, subject }: { cluster: Cluster; copies
   function label(region: string) {
     const nodes = nodesOf(cluster, region);
     const cutOff = cluster.cutOff.get(region);
-    return <>{cutOff && <b class="cut-off">{cutOff}</b>}<div class="copies">{nodes.map(chip)}</div><small>{staleness(...nodes.map((n) => n.staleness))}</small></>;
+    const members = nodes.filter((n) => n.state !== "left");
+    return <>{cutOff && <b class="cut-off">{cutOff}</b>}<div class="copies">{nodes.map(chip)}</div>{members.length > 0 && <small>{staleness(...members.map((n) => n.staleness))}</small>}</>;
   }
   return (
     <WorldMap regions={cluster.regions} label={label} cuts={cluster.links.filter(isCut).filter(onMap)} flights={flying.map((a) => ({ ...a, share: (now - a.start) / a.ms }))}>

@@ -7,17 +7,22 @@ import { city } from "../map/places";
 import { atMost, isDown, nodesOf, type Cluster, type Node } from "./cluster";
 import { figuresOf, type History } from "./history";
 
+/** Under load a healthy node always lacks the writes that are in flight, so being behind is an error only beyond this many seconds. */
+const usualStaleness = 2;
+
 export function Nodes({ cluster, history }: { cluster: Cluster; history: History }) {
   function row(n: Node) {
     const { requests } = figuresOf(history.samples.at(-1), [n.name]);
     const cutOff = cluster.cutOff.get(n.region);
+    const left = n.state === "left";
+    const lagging = !left && n.behind > 0 && (n.staleness ?? Infinity) > usualStaleness;
     return (
       <tr key={n.name}>
         <th scope="row">{n.name}</th>
         <td>{city(n.region)} {cutOff && <b class="cut-off">{cutOff}</b>}</td>
         <td class={isDown(n) ? "bad" : ""}>{n.state}</td>
-        <td class="number">{n.staleness === null ? "unknown" : atMost(n.staleness)}</td>
-        <td class={n.behind > 0 ? "number bad" : "number"}>{count(n.behind)}</td>
+        <td class="number">{left ? "–" : n.staleness === null ? "unknown" : atMost(n.staleness)}</td>
+        <td class={lagging ? "number bad" : "number"}>{left ? "–" : count(n.behind)}</td>
         <td class="number">{requests === null ? "–" : digits(requests)}</td>
         <td class="note">{[...(n.waitsFor.length > 0 ? [`has no news from ${list(n.waitsFor)}`] : []), ...n.details].join("; ")}</td>
         <td>

@@ -108,9 +108,9 @@ function fromStatus(status: Status, all: Status[]): Node {
     state: status.state === "removed" ? "left" : status.not_ready ? "not ready" : "ready",
     staleness: status.freshness.staleness_seconds,
     behind: lag.reduce((sum, l) => sum + l.writes, 0),
-    waitsFor: waitsFor(status),
+    waitsFor: status.state === "removed" ? [] : waitsFor(status),
     status,
-    details: status.not_ready ? [status.not_ready.replace(/^not ready: /, "")] : details,
+    details: status.state === "stopped" ? ["it is not running"] : status.not_ready ? [status.not_ready.replace(/^not ready: /, "")] : details,
   };
 }
 
