@@ -3,7 +3,7 @@
 import type { RefObject } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import type { Action, Message, Operation } from "../engine";
-import { duration } from "../format";
+import { duration, plural } from "../format";
 import type { Recorded } from "../learn/run";
 import { maxDetailed } from "../learn/scene";
 import { isCall } from "./figure";
@@ -87,6 +87,9 @@ function Interfere({ run, message: m }: { run: Recorded; message: Message }) {
   const own = actions.find((a) => targetsMessage(a) && a.at === m.sent && a.node === m.from && "to" in a && a.to === m.to);
   // The learner's changes to later messages are given up, because those messages may no longer be sent.
   const kept = actions.filter((a) => a !== own && !(targetsMessage(a) && a.at > m.sent));
+  // A message that waits behind a delayed one is late already, and its own delay must come on top of that.
+  const waits = Math.max(0, ...kept.map((a) => (a.do === "hold" && a.node === m.from && a.to === m.to ? Math.ceil(a.at + (a.for ?? 0) - m.sent) : 0)));
+  const companions = [...run.recording.messages, ...run.recording.protocol].filter((o) => o !== m && o.sent === m.sent && o.from === m.from && o.to === m.to).length;
   const allowed = (kind: "hold" | "drop") => run.lesson.kind !== "guess" && !m.lost && (!rules || (rules.allowed.includes(kind) && kept.length < rules.faults));
   function apply(...added: Action[]) {
     // What follows a loss is the work of the messages that are hidden at first.
@@ -100,10 +103,11 @@ function Interfere({ run, message: m }: { run: Recorded; message: Message }) {
       {(own || allowed("drop")) && <button class="small" onClick={() => (own ? apply() : apply({ do: "drop", ...target }))}>{own ? `Undo the ${own.do === "drop" ? "drop" : "delay"}` : "Drop it"}</button>}
       {allowed("hold") && (
         <>
-          <button class="small" onClick={() => apply({ do: "hold", ...target, for: delay })}>Delay it by</button>
+          <button class="small" onClick={() => apply({ do: "hold", ...target, for: waits + delay })}>Delay it by</button>
           <select aria-label="Delay" value={delay} onChange={(e) => setDelay(Number(e.currentTarget.value))}>{delays.map((ms) => <option value={ms}>{duration(ms)}</option>)}</select>
         </>
       )}
+      {companions > 0 && <span class="note">This also affects {plural(companions, "other message")} in the same packet.</span>}
     </div>
   );
 }

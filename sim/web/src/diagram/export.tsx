@@ -46,7 +46,8 @@ export function toSVG(layout: Layout, title: string, legend: Legend, until: numb
       attribute.value = attribute.value.replace(/^var\(--(.*)\)$/, (_, name) => palette[name] ?? page.getPropertyValue(`--${name}`));
     }
   }
-  return new XMLSerializer().serializeToString(holder.firstChild!);
+  // A key or a value may have characters that XML forbids even when they are escaped.
+  return new XMLSerializer().serializeToString(holder.firstChild!).replace(/[^\t\n\r -\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu, "\ufffd");
 }
 
 export function download(name: string, svg: string) {

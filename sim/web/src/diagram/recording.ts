@@ -26,7 +26,7 @@ const protocolPatience = 550;
 /** With the protocol's messages, the axis shows at least this much at the start and before each request, which is a round of statuses. */
 const round = 300;
 
-const shorten = (text: string, most: number) => (text.length > most ? `${text.slice(0, most - 1)}…` : text);
+const shorten = ([...characters]: string, most: number) => (characters.length > most ? [...characters.slice(0, most - 1), "…"] : characters).join("");
 const quote = (value: string) => `“${shorten(value, 18)}”`;
 
 export function figureOf(lesson: Lesson, recording: Recording, options: Options): Figure {

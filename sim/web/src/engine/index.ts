@@ -14,13 +14,21 @@ export async function loadLessons(url: string | URL): Promise<Lesson[]> {
   return (await download(url)).json()
 }
 
+/** How many ms an aborted run may continue before its worker is replaced. Most runs end sooner than a new worker would be ready. */
+const grace = 2000
+
+function startWorker() {
+  const worker = new Worker(new URL('./worker.ts', import.meta.url), { type: 'module' })
+  const failed = new Promise<Result>((resolve) => (worker.onerror = () => resolve({ error: 'The simulator could not be started.' })))
+  return { worker, failed }
+}
+
 /** The simulator, running in a Web Worker. The download starts as soon as an Engine is created. */
 export class Engine {
-  private readonly worker = new Worker(new URL('./worker.ts', import.meta.url), { type: 'module' })
-  private readonly failed = new Promise<Result>((resolve) => {
-    this.worker.onerror = () => resolve({ error: 'The simulator could not be started.' })
-  })
+  private host = startWorker()
   private readonly module: Promise<WebAssembly.Module>
+  /** Settles when all runs that have been requested are over. */
+  private queue: Promise<unknown> = Promise.resolve()
 
   constructor(wasm: string | URL) {
     // compileStreaming is not used, because it needs a content type that some static hosts do not send.
@@ -28,14 +36,30 @@ export class Engine {
     this.module.catch(() => {}) // play reports the error
   }
 
-  /** Runs a request. It rejects with a message for the user if the request is invalid or the simulator failed to load. */
-  async play(lesson: Lesson, request: Request): Promise<Recording> {
-    const call: Call = { module: await this.module, lesson, request }
+  /**
+   * Runs a request after all earlier ones. It rejects with a message for the user if the request is invalid or the simulator failed to
+   * load. Once `signal` is aborted, the run is skipped or cut short, so that it does not hold up later ones.
+   */
+  play(lesson: Lesson, request: Request, signal?: AbortSignal): Promise<Recording> {
+    const recording = this.queue.then(async () => this.run({ module: await this.module, lesson, request }, signal))
+    this.queue = recording.then(() => {}, () => {})
+    return recording
+  }
+
+  private async run(call: Call, signal?: AbortSignal): Promise<Recording> {
+    signal?.throwIfAborted()
+    const { worker, failed } = this.host
     const { port1, port2 } = new MessageChannel()
     const responded = new Promise<Result>((resolve) => (port1.onmessage = ({ data }) => resolve(data)))
-    this.worker.postMessage(call, [port2])
-    const result = await Promise.race([responded, this.failed])
+    const abandoned = new Promise<void>((resolve) => signal?.addEventListener('abort', () => setTimeout(resolve, grace)))
+    worker.postMessage(call, [port2])
+    const result = await Promise.race([responded, failed, abandoned])
     port1.close()
+    if (!result) {
+      worker.terminate()
+      this.host = startWorker()
+      throw signal!.reason
+    }
     if ('error' in result) throw new Error(result.error)
     return result.recording
   }

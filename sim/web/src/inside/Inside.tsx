@@ -71,7 +71,7 @@ function Panel({ run, time, colours, node }: Props) {
   return (
     <section class="inside" aria-label="Inside the servers">
       <p class="note spread">The scene starts at time 0. <mark>Changed by the last step</mark></p>
-      {time >= sparse && <p class="note">From {duration(sparse)} on, this long run records the hybrid clock and the staleness only once a second.</p>}
+      {time >= sparse && <p class="note">From {duration(sparse)} on, this large run records the hybrid clock and the staleness only four times a second.</p>}
       <table>
         {head}
         {parts.map((part) => (

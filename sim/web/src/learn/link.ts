@@ -10,6 +10,9 @@ export function toHash({ lesson, seed, setting, check, actions }: Request): stri
   return `#${lesson}?${query}`;
 }
 
+/** Go ignores the case of field names, so with a field such as "Node" the engine would validate another value than the page shows. */
+const isWellFormed = (a: Action) => Number.isFinite(a.at) && Number.isInteger(a.node) && Object.keys(a).every((name) => /^[a-z]+$/.test(name));
+
 /** Decodes a run from a URL fragment. It returns undefined if the link is damaged. */
 export function fromHash(hash: string): Request | undefined {
   const [lesson, rest] = hash.slice(1).split("?");
@@ -18,7 +21,7 @@ export function fromHash(hash: string): Request | undefined {
   try {
     const bytes = Uint8Array.from(atob(query.get("actions") ?? ""), (c) => c.charCodeAt(0));
     const actions = JSON.parse(new TextDecoder().decode(bytes) || "[]");
-    if (!Number.isSafeInteger(seed) || !actions.every((a: Action) => Number.isFinite(a.at) && Number.isInteger(a.node))) return undefined;
+    if (!Number.isSafeInteger(seed) || seed < 0 || !actions.every(isWellFormed)) return undefined;
     return { lesson, seed, setting: query.get("setting") ?? undefined, check: query.has("check"), actions };
   } catch {
     return undefined;

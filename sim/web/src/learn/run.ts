@@ -14,8 +14,8 @@ let offline: Promise<unknown> | undefined;
 /** Starts to download and compile the engine, unless that has begun already. */
 export const startEngine = () => (engine ??= new Engine("engine.wasm"));
 
-export async function record(lesson: Lesson, request: Request): Promise<Recording> {
-  const recording = await startEngine().play(lesson, request);
+export async function record(lesson: Lesson, request: Request, signal?: AbortSignal): Promise<Recording> {
+  const recording = await startEngine().play(lesson, request, signal);
   // The offline copy is stored only after the first run, so that it does not compete with the engine's download.
   if (has("offline")) offline ??= navigator.serviceWorker?.register("offline.js").catch((e) => console.warn("The lessons will not work offline:", e));
   return recording;
@@ -61,29 +61,32 @@ export function useRun(lesson: Lesson, first: Request, begin: Begin) {
   /** Whether the messages that carry no writes are shown. */
   const [protocol, setProtocol] = useState(lesson.show?.includes("protocol") ?? false);
   const pace = useMemo(() => state.recording && paceOf(state.recording, protocol), [state.recording, protocol]);
-  const ticket = useRef(0);
+  const latest = useRef<AbortController>(null);
 
   /** Records the run again with the given changes, and shows it from the given time. It reports whether that succeeded. */
   async function load(changes: Partial<Request>, begin: Begin, from = 0): Promise<boolean> {
     const request = { ...state.request, ...changes };
-    const mine = ++ticket.current;
+    latest.current?.abort();
+    const { signal } = (latest.current = new AbortController());
+    const changed = Object.keys(changes).length > 0;
     const address = location.hash;
     set((s) => ({ ...s, playing: false, busy: true }));
     try {
-      const recording = await record(lesson, request);
-      if (mine !== ticket.current || address !== location.hash) return false;
+      // The same request would give the same recording. It is copied, because views start afresh when they get a new one.
+      const recording = await (state.recording && !changed ? { ...state.recording } : record(lesson, request, signal));
+      if (signal.aborted || address !== location.hash) return false;
       const fresh = { request, recording, climax: climaxOf(lesson, request, recording), time: 0, playing: false, started: begin !== "wait", watched: false, busy: false };
       set(moved(fresh, begin === "play" && reducedMotion() ? Infinity : from, begin === "play"));
-      if (Object.keys(changes).length > 0) history.replaceState(null, "", toHash(request));
+      if (changed) history.replaceState(null, "", toHash(request));
       return true;
     } catch (e) {
-      if (mine === ticket.current) set((s) => ({ ...s, busy: false, error: messageOf(e) }));
+      if (!signal.aborted) set((s) => ({ ...s, busy: false, error: messageOf(e) }));
       return false;
     }
   }
   useEffect(() => {
-    if (ticket.current === 0) load({}, begin);
-    return () => void ticket.current++;
+    if (!latest.current) load({}, begin);
+    return () => latest.current?.abort();
   }, []);
 
   // Limiting the length of a frame lets a tab that was hidden resume where it left off.
