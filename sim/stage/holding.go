@@ -2,7 +2,6 @@ package stage
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"hearsay/node"
@@ -84,10 +83,24 @@ func (r *recorder) replace(key string, at int, v store.Version) {
 	if v.Compare(c.version) < 0 {
 		next.rolledBack = c.version
 	}
-	*c = next
+	newest := r.newest(key)
+	if *c = next; r.newest(key) == newest {
+		r.explain(key, at) // the other nodes lack the same version as before
+		return
+	}
 	for n := range r.copies[key] {
 		r.explain(key, n)
 	}
+}
+
+// newest returns the highest version of key that any node has.
+func (r *recorder) newest(key string) (v store.Version) {
+	for i := range r.copies[key] {
+		if other := r.copies[key][i].version; other.Compare(v) > 0 {
+			v = other
+		}
+	}
+	return v
 }
 
 // path returns the chain of messages that had carried a write to a node by the given time.
@@ -122,7 +135,7 @@ func (r *recorder) explain(key string, at int) {
 	if h.Write >= 0 && c.beaten.Winner == c.version {
 		h.Why += r.whyWon(c.beaten)
 	}
-	newest := slices.MaxFunc(r.copies[key], func(a, b replica) int { return a.version.Compare(b.version) }).version
+	newest := r.newest(key)
 	if h.Stale = newest != c.version; h.Stale {
 		h.Why = r.missing(route{newest, at}) + " " + h.Why
 	}

@@ -18,7 +18,7 @@ type Inside struct {
 	Entries  []Entry      `json:"entries"`
 	Vector   []Dot        `json:"vector"`
 	Cache    []CachedRead `json:"cache"`
-	// Sparse is the time from which Readings omits changes; see maxReadings. It is nil if Readings
+	// Sparse is the time from which Readings omits changes; see maxHeard. It is nil if Readings
 	// is complete.
 	Sparse *Millis `json:"sparse,omitempty"`
 }
@@ -88,13 +88,13 @@ type Bookmark struct {
 	Through *Timestamp `json:"through,omitempty"`
 }
 
-// Nearly every status changes a Reading, so a long run with many nodes would have too many. Once a
-// node has used its share of maxReadings, it gets one Reading per sparseInterval, and one whenever
-// its data changes, its wall clock jumps, or it stops or starts. The other lists are bounded by the
-// number of operations and faults.
+// Nearly every status changes a Reading, and each Reading has an element of Heard for every node, so
+// a long run or one with many nodes would be too large. Once a node has used its share of maxHeard
+// elements, it gets one Reading per sparseInterval, and one whenever its data changes, its wall clock
+// jumps, or it stops or starts. The other lists are bounded by the number of operations and faults.
 const (
-	maxReadings           = 4000
-	sparseInterval Millis = 1000
+	maxHeard              = 12_000
+	sparseInterval Millis = 250
 )
 
 // An inspector records the Insides and the Bookmarks of a run, and passes every event on to the next
@@ -269,7 +269,7 @@ func (in *inspector) readClocks(m sim.Machine, out *Inside, last *inspected, dat
 	next := Reading{At: in.r.since(in.r.now), Wall: in.r.wall(now.Wall)}
 	running := m.ReadView() != nil
 	always := dataChanged || count == 0 || running != last.running || next.jumpedSince(&out.Readings[count-1])
-	if !always && count >= maxReadings/len(in.nodes) && next.At < out.Readings[count-1].At+sparseInterval {
+	if !always && count*len(in.nodes) >= maxHeard/len(in.nodes) && next.At < out.Readings[count-1].At+sparseInterval {
 		if out.Sparse == nil {
 			out.Sparse = new(next.At)
 		}

@@ -145,10 +145,10 @@ func TestBookmarkNamesWhatAPersonHasSeen(t *testing.T) {
 }
 
 func TestReadingsOfALongRunAreBounded(t *testing.T) {
-	const share = 4000 / 3
+	const share = 12_000 / 3 / 3
 	r := play(t, stage.Action{Do: "put", At: stage.MaxTime, For: new(stage.MaxTime), Key: "k", Value: "x"})
 	for node, in := range r.Insides {
-		if most := share + int(r.Duration/1000) + 2; in.Sparse == nil || len(in.Readings) <= share || len(in.Readings) > most {
+		if most := share + int(r.Duration/250) + 2; in.Sparse == nil || len(in.Readings) <= share || len(in.Readings) > most {
 			t.Errorf("node %d has %d readings, want %d to %d", node, len(in.Readings), share+1, most)
 		}
 		if e := entryAt(r, node, "k", r.Duration); readingAt(r, node, e.At).Hybrid.Wall < e.Timestamp.Wall {
