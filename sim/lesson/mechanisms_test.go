@@ -259,7 +259,7 @@ func TestSeedsOfNoNews(t *testing.T) {
 				}
 			}
 			stated, oldest := s.price("stated"), min(*heard[virginia], *heard[frankfurt], *heard[tokyo])
-			s.claim(math.Abs(float64(read.Returned-oldest+500-stated)) <= 1, "%v is the age of the oldest promise, %v, plus 500 ms", stated, oldest)
+			s.claim(read.Returned-oldest+500 == stated, "%v is the age of the oldest promise, %v, plus 500 ms", stated, oldest)
 			s.claim(stated > s.price("actual") && (s.price("actual") > 0) == (id == "saving"), "Frankfurt lacks a save only if Tokyo makes one, and never understates")
 			cutOff := id == "idle" || id == "saving"
 			s.claim(cutOff == (*heard[tokyo] <= 300) && cutOff == (stated > 2000), "promises from Tokyo stop only if it is cut off")

@@ -15,7 +15,8 @@ func (r *recorder) analyzeStaleness() {
 	if last.records == nil || last.records[0].Operation != sim.Get || last.records[0].Staleness == 0 {
 		return
 	}
-	read, stated := r.out.Operations[last.index], millis(last.records[0].Staleness)
+	// Reading.Heard is rounded down, so the bound has to be rounded up for the table to add up.
+	read, stated := r.out.Operations[last.index], Millis(math.Ceil(float64(millis(last.records[0].Staleness))))
 	node, now, here := read.Node, read.Returned, r.name(read.Node)
 	reading := r.out.readingAt(node, now)
 
@@ -56,6 +57,6 @@ func (r *recorder) notePromise(node, member int, upTo Millis) {
 		return reading.Heard != nil && reading.Heard[member] != nil && *reading.Heard[member] >= upTo
 	})
 	if member != node {
-		r.note(readings[i].At, "%s learns of %s’s promise to stamp no more saves with %s or less. It has all of %[2]s’s saves up to there.", r.name(node), r.name(member), upTo.exact())
+		r.note(readings[i].At, "%s learns of %s’s promise to stamp all future saves later than %s. It has all of %[2]s’s saves up to that time.", r.name(node), r.name(member), upTo.exact())
 	}
 }
