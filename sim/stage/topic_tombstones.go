@@ -33,7 +33,7 @@ func (r *recorder) analyzeTombstones() {
 				r.note(e.At, "The tombstone reaches %s. It is newer than %s, so it takes its place.", r.name(node), r.quoteWrite(before.Write))
 			case e.Write < 0 && before.Write == write:
 				if stable := r.out.readingAt(node, e.At).Stable; stable != nil {
-					r.note(e.At, "%s knows that every server has all saves up to %v, so it removes its tombstone.", r.name(node), stable)
+					r.note(e.At, "%s removes its tombstone, which is old enough. Every server is known to have all saves up to at least %v.", r.name(node), stable)
 					removed = min(removed, e.At)
 				}
 			}

@@ -40,7 +40,8 @@ lesson:
       answer: 0
       explanation: >-
         Frankfurt responds from its own copy, as always. The shop stays open, but its price is wrong until the
-        cable is repaired. That could take hours. Such a split is called a partition.
+        cable is repaired. That could take hours. A fault that cuts servers off from each other is called a
+        partition.
     - id: max-staleness
       label: Refuse data over 5 seconds old
       code: "Hearsay-Max-Staleness: 5"
@@ -48,7 +49,7 @@ lesson:
       answer: 1
       explanation: >-
         Frankfurt cannot know the new price. But it knows that it has had no news for 8 seconds, and Ben accepts
-        at most 5. This limit on the age of a response is called bounded staleness. Ben’s wait is a separate
+        at most 5. This limit on the age of the data is called bounded staleness. Ben’s wait is a separate
         matter: Frankfurt hopes for news until the request times out after 2 seconds, and then refuses.
   price:
     id: failed

@@ -1,9 +1,9 @@
 scenario: v1
 name: the-receipt
 doc: >-
-  Disks are slow, so this server says “saved” first and writes to its disk a moment later. Today Virginia is
-  also cut off from the other servers. Ann pays a bill there and sees “saved”. A tenth of a second later, the
-  power fails. When it is back, she looks at her bill.
+  A disk is slower than memory, so this server says “saved” first and writes to its disk a moment later. Today
+  Virginia is also cut off from the other servers. Ann pays a bill there and sees “saved”. A tenth of a second
+  later, the power fails. When it is back, she looks at her bill.
 time: {run: 14s}
 topology:
   regions:

@@ -43,29 +43,28 @@ lesson:
       label: Rumour, fanout 1
       answer: 1
       explanation: >-
-        The rumour dies out. Sending a save unasked is called a push, and each chain of pushes in the diagram
-        ends when it hits a server that already knows. All servers still have the save in the end, but only
-        because the rest noticed that they lacked it and fetched it. The next lesson shows how.
-        Spreading news through random peers is called gossip, and the number of peers that each server tells
-        is the fanout.
+        The rumour dies out, because each chain of arrows in the diagram ends at a server that already knows.
+        The other servers get the save only later, when they notice that they lack it and fetch it. Sending a
+        save unasked is called a push, and pushing to random servers is called gossip. The number of servers
+        that each one tells is the fanout.
     - id: fanout-2
       label: Rumour, fanout 2
       variant: {fanout: "2"}
       explanation: >-
-        Every server now tells two others, so the rumour grows like an epidemic. It usually still misses a few
-        servers, because towards the end most pushes hit a server that already knows.
+        Every server now tells two others, so the rumour grows like an epidemic. It usually still misses
+        somebody, because towards the end most pushes hit a server that already knows.
     - id: fanout-3
       label: Rumour, fanout 3
       variant: {fanout: "3"}
       explanation: >-
-        With three, the rumour misses hardly anybody, but no fanout makes that certain. Most servers hear the
-        news more than once.
+        With three, the rumour misses hardly anybody, but chance can still leave a server out. Most servers hear
+        the news more than once.
     - id: fanout-6
       label: Rumour, fanout 6
       variant: {fanout: "6"}
       explanation: >-
-        A miss is now very unlikely, and the news takes fewer hops. But most messages are wasted, and most of
-        them travel between cities, because a random choice ignores the map.
+        A miss is now rare, and the news takes fewer hops. But most messages are wasted, and most of them travel
+        between cities, because a random choice ignores the map.
     - id: broadcast
       label: Tell everybody
       variant: {strategy: broadcast}
@@ -76,9 +75,9 @@ lesson:
       label: Wait to be asked
       variant: {strategy: pull}
       explanation: >-
-        Nobody pushes the save to another city. Servers regularly tell each other what they have, and fetch
-        what they lack. This is called anti-entropy. It wastes little, but the news has to wait for the next
-        round.
+        Nobody pushes the save to another city. Servers regularly tell each other what they have, and fetch what
+        they lack. This is called anti-entropy, and the next lesson shows how it works. It wastes little, but
+        the news has to wait for the next round.
     - id: relay
       label: One relay per city
       variant: {strategy: relay}
@@ -102,7 +101,7 @@ lesson:
     variant: {strategy: relay, scene: check}
     answer: 0
     explanation: >-
-      A relay has to confirm each save. When the confirmation is overdue, Ann’s server
+      A relay has to confirm each save with an acknowledgement, or ack. When the ack is overdue, Ann’s server
       picks another relay in that city. The failure costs time, but no data.
   source:
     paper:

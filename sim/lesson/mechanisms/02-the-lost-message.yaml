@@ -43,16 +43,16 @@ lesson:
       label: 1 second
       answer: 1
       explanation: >-
-        Every server numbers its own saves. It also keeps one number for each server: “I have all its saves up
-        to this one.” That list is called a version vector. Servers regularly send each other their numbers,
-        here once a second, in a message called a status. Tokyo saw a higher number than its own, so it knew
-        exactly which save it had missed, and asked for it.
+        Tokyo repairs the loss itself. Every server numbers the saves that are made there. It also keeps one
+        number for each server: “I have all its saves up to this one.” That list is called a version vector.
+        Servers regularly send each other their numbers, here once a second, in a message called a status. Tokyo
+        saw a higher number than its own, so it knew exactly which save it had missed, and asked for it.
     - id: 200ms
       label: 200 ms
       variant: {interval: 200ms}
       explanation: >-
-        This is hearsay’s default. A loss now stays unnoticed for a fraction of a second at most. A lost status
-        or pull does no harm either, because another one follows.
+        This is hearsay’s default. Tokyo now notices the loss within a fraction of a second. A status or a pull
+        can get lost too, but that only delays the repair, because another one follows.
     - id: 100ms
       label: 100 ms
       variant: {interval: 100ms}

@@ -26,8 +26,8 @@ lesson:
   kind: lesson
   title: Two clocks
   takeaway: >-
-    A hybrid logical clock stamps a save later than every save that its server or client had seen. It guarantees
-    nothing about the order of other saves.
+    A hybrid logical clock stamps a save later than every save that its server or client had seen. Other saves
+    can still be stamped in the wrong order.
   topic: clocks
   show: [clocks]
   question:
@@ -41,16 +41,16 @@ lesson:
       label: 400 ms
       answer: 1
       explanation: >-
-        By the wall clocks, Ben’s reply is older than the proposal that it answers, and would lose. So a server
-        does not simply read its wall clock. It remembers the latest timestamp that it has seen, and if its
-        wall clock is not past that, it reuses that time and raises a counter. This is a hybrid logical clock.
-        It guarantees that a save beats every save that its server had seen.
+        A server’s ordinary clock is called its wall clock. By the wall clocks, Ben’s reply is older than Ann’s
+        proposal, and would lose. So a server also remembers the latest timestamp that it has seen. If its wall
+        clock is not past that, it reuses that time and raises a counter. This is a hybrid logical clock. It
+        guarantees that a save beats every save that its server had seen.
     - id: 250ms
       label: 250 ms
       variant: {error: 250ms}
       explanation: >-
-        A better clock is not enough. Wall clocks get the order wrong whenever their error is larger than the
-        time between the two saves, which is 180 ms here.
+        A somewhat better clock is not enough. Wall clocks get the order wrong whenever the first server’s clock
+        is ahead by more than the time between the two saves, which is 180 ms here.
     - id: 50ms
       label: 50 ms
       variant: {error: 50ms}
@@ -75,9 +75,9 @@ lesson:
     answer: 0
     explanation: >-
       The database knows nothing of the chat. A hybrid logical clock orders a save only after those that its
-      server had seen, or that the client had seen and names in a bookmark. Between all other saves the wall
-      clocks still decide, right or wrong. A later timestamp therefore proves neither that a save really came
-      later, nor that its author knew of the other one.
+      server had seen, or that the client had seen and names in a bookmark. Other saves can still be stamped in
+      the wrong order. A later timestamp therefore proves neither that a save really came later, nor that its
+      author knew of the other one.
   source:
     paper:
       authors: Sandeep Kulkarni, Murat Demirbas, Deepak Madappa, Bharadwaj Avva and Marcelo Leone

@@ -44,9 +44,9 @@ lesson:
       answer: 1
       explanation: >-
         If Virginia had just erased the post, “I deleted it” would look the same as “I never got it”. Tokyo’s
-        copy would be the only entry left, and comparing the servers would bring it back. So a deletion is
-        stored like a save, as a tombstone with a timestamp. The tombstone is newer than the post, and wins on
-        every server.
+        copy would be the only entry left, and merging the servers’ copies would bring the post back. So a
+        deletion is stored like a save, as a tombstone with a timestamp. The tombstone is newer than the post,
+        and wins on every server.
     - id: 4s
       label: After 4 seconds
       variant: {collect: "true", age: 4s}
@@ -60,8 +60,8 @@ lesson:
       explanation: >-
         The tombstones stay much longer than 100 ms. Removing them while Tokyo is cut off would be as bad as
         never having them, so age alone is not enough. Each server reports up to which timestamp it has all
-        saves. The earliest of these reports is the stable timestamp, and a tombstone may go only when that has
-        passed it.
+        saves. The stable timestamp never passes the earliest of these reports, and a tombstone may go only when
+        the stable timestamp has passed it.
   price:
     id: kept
     text: >-

@@ -42,22 +42,22 @@ lesson:
       answer: 1
       explanation: >-
         Silence proves nothing, because a save could be on its way or lost. So every status carries a promise:
-        “I will stamp no more saves with this time or less.” Once Frankfurt has all the saves that the status
-        counts, it knows that it lacks nothing from that server up to that time. The oldest promise limits how
-        far out of date, or stale, Frankfurt can be.
+        “All my future saves will be stamped later than this time.” Once Frankfurt has all the saves that the
+        status counts, it knows that it lacks nothing from that server up to that time. The age of the oldest
+        promise, plus a margin for wrong clocks, limits how far out of date, or stale, Frankfurt can be.
     - id: idle
       label: Cut off, and idle
       variant: {scene: idle}
       explanation: >-
         No new promise comes from Tokyo, so the stated staleness grows with every moment. Frankfurt in fact has
-        every save, but it cannot know that.
+        every save, but it cannot know that. The what-if shows what a naive server might state instead: the
+        time since it last heard from anybody.
     - id: saving
       label: Cut off, and saving
       variant: {scene: saving}
       explanation: >-
         Now Frankfurt really lacks a save. It gets the same messages as when Tokyo was idle, and has to state
-        the same. A naive server might state the time since it last heard from anybody. Virginia keeps talking,
-        so that figure would be far too small.
+        the same. The naive figure in the what-if is now far too small, because Virginia keeps talking.
   price:
     id: stated
     text: >-

@@ -69,7 +69,7 @@ test("a cache keeps “not found” for a minute, on a phone", async (t) => {
 test("a server that is cut off falls behind, and the keyboard unfolds a part", async (t) => {
   const page = await watch(t, "#the-broken-cable?setting=eventual");
   assert.match(await mark(page, "Frankfurt", "stale by"), /^≤ 8\.\d+ s$/);
-  assert.match((await cells(page, "Heard from Virginia up to"))[1], /^−\d+ ms$/);
+  assert.match((await cells(page, "Has Virginia’s saves up to"))[1], /^−\d+ ms$/);
   assert.equal(await row(page, "Saves from Virginia").count(), 0);
   await button(page, "Version vector").press("Enter");
   assert.deepEqual(await cells(page, "Saves from Virginia"), ["2", "1", "2"]);

@@ -11,7 +11,7 @@ const cells = (page, heading) => page.locator(".conclusion").getByRole("row").fi
 test("the slider works by keyboard, and keeps the figures of each setting", async (t) => {
   const page = await visit(t, "#two-clocks");
   await press(page, "Monday, Ann’s proposal");
-  await sees(page, "The what-if did not run.");
+  await sees(page, "The what-if is only a calculation.");
   assert.deepEqual(await cells(page, "Later").allTextContents(), ["“Friday”", "“Friday”", "“Monday”"]);
 
   await press(page, "Try other settings");

@@ -19,7 +19,7 @@ export function Summary({ outline, heading, next }: { outline: Outline; heading:
         <ol class="points">
           <li><b>Who must see a save, and how soon?</b> Every <a href={`#${modelsPage.id}`}>stronger guarantee</a> that hearsay offers makes some request wait, so ask only for the one that you need.</li>
           <li><b>What should happen in a partition?</b> A server that is cut off can respond with old data or refuse, and the app has to choose.</li>
-          <li><b>Can two people save the same key at once?</b> If so, one save will replace the other. Give them separate keys, or use a database that can refuse the second save.</li>
+          <li><b>Can two people save the same key at once?</b> If so, one save will replace the other. Give them separate keys, or use a database that can refuse the second save or merge the two.</li>
         </ol>
       </div>
       {chapters.map(({ title, stops }) => (

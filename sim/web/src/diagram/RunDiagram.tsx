@@ -12,7 +12,7 @@ import { figureOf, type RunItem } from "./recording";
 import type { Legend } from "./shapes";
 
 const clients: Legend = { call: "request, response" };
-const writes: Legend = { bar: "value", ...clients, write: "save", lost: "lost", band: "fault", news: "ack" };
+const writes: Legend = { bar: "value", ...clients, write: "save", lost: "lost", band: "fault", news: "ack (“got it”)" };
 const protocol: Legend = { ...writes, news: "news", routine: "routine" };
 
 const isSame = (a: Message, b: Message) => a.sent === b.sent && a.from === b.from && a.to === b.to && a.kind === b.kind;

@@ -99,7 +99,7 @@ export function partsOf(lesson: Lesson, recording: Recording): Part[] {
     {
       mechanisms: ["vectors"],
       title: "Version vector",
-      about: <>Each server numbers its own saves 1, 2, 3 and so on. A <b>version vector</b> says up to which number a server has the saves of each server, without a gap. By comparing their vectors, two servers find out what one of them is missing.</>,
+      about: <>Each server numbers its own saves 1, 2, 3 and so on. A <b>version vector</b> says up to which number a server has the saves of each server, without a gap. Each column is one vector, without the servers that save nothing in this scene.</>,
       rows: originsOf(recording).map((origin) => ({
         label: `Saves from ${originName(lesson, origin)}`,
         cell(s) {
@@ -111,7 +111,7 @@ export function partsOf(lesson: Lesson, recording: Recording): Part[] {
     {
       mechanisms: ["tombstones"],
       title: "Tombstones",
-      about: <>A deletion leaves a <b>tombstone</b>: an entry that has a timestamp but no value. Every server is known to have every save up to the <b>stable timestamp</b>, so a tombstone can be removed (garbage collected) once that has passed it. For safety, the stable timestamp also stays behind the clock, by ten minutes unless the scene says otherwise.</>,
+      about: <>A deletion leaves a <b>tombstone</b>: an entry that has a timestamp but no value. Every server is known to have every save up to the <b>stable timestamp</b>, so an older tombstone can be removed, unless the scene turns that off. The stable timestamp also stays behind the clock by the minimum age for removal, which is normally ten minutes.</>,
       rows: [
         { label: "Stable timestamp", cell: (s) => (s.stable ? { text: timestamp(s.stable) } : none("unknown")) },
         ...unique(entries.filter((e) => e.tombstone).map((e) => e.key)).map((key): Row => ({
@@ -127,7 +127,7 @@ export function partsOf(lesson: Lesson, recording: Recording): Part[] {
       rows: [
         { label: "Stale by at most", running: true, cell: (s) => (s.staleness === undefined ? none("unknown") : { text: staleBy(s.staleness) }) },
         ...lesson.nodes.map(({ name }, other): Row => ({
-          label: `Heard from ${name} up to`,
+          label: `Has ${name}’s saves up to`,
           cell: ({ heard }) => (typeof heard[other] === "number" ? { text: clockTime(heard[other]).replace(".0\u00a0ms", "\u00a0ms") } : none("unknown")),
         })),
       ],

@@ -56,7 +56,7 @@ export function Figures({ table }: { table?: Table }) {
         <tbody>{table.rows.map(row)}</tbody>
         <tfoot>{row(table.result)}</tfoot>
       </table>
-      {table.whatIf && <p class="note">The what-if did not run. {table.whatIf}</p>}
+      {table.whatIf && <p class="note">The what-if is only a calculation. {table.whatIf}</p>}
     </div>
   );
 }
