@@ -110,7 +110,7 @@ func (c *confirmations) MajorityKnows(epoch *membership.Epoch) bool {
 	for _, member := range epoch.Members {
 		switch p := c.peers.Get(member.Node); {
 		case p == nil:
-		case p.epoch >= epoch.Number:
+		case p.Epoch() >= epoch.Number:
 			know++
 		default:
 			c.statuses.RequestFull(p)

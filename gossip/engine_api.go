@@ -208,7 +208,7 @@ func (e *Engine) Foreign() []Peer { return e.foreign.All() }
 // because the membership otherwise checks that only when it has work to do.
 func (e *Engine) Forget(now clock.Reading, ids []store.NodeID, force bool) error {
 	for _, p := range e.peers.All() {
-		e.membership.ObservePeer(now.Mono, p.ID, p.epoch)
+		e.membership.ObservePeer(now.Mono, p.ID, p.Epoch())
 	}
 	return e.membership.Forget(now.Mono, ids, force)
 }

@@ -21,10 +21,8 @@ type peer struct {
 
 	// holdings is nil until the peer says which writes it has, in a status or a log batch. In a large
 	// cluster, most peers never do. See peerSet.WithHoldings.
-	holdings  *holdings
-	epoch     uint64        // the latest epoch that it has reported
-	stoppedIn uint64        // the epoch in which it reported that it has stopped
-	rtt       time.Duration // the round-trip time, or 0 if it has not been measured
+	holdings *holdings
+	rtt      time.Duration // the round-trip time, or 0 if it has not been measured
 
 	// Two parts keep their private state here rather than in a perPeer, because every status needs it.
 	// Each field is nil until its part first uses it.
@@ -38,7 +36,7 @@ type peer struct {
 	clockSent     bool // it has reported its wall clock
 }
 
-// holdings describe which writes a peer has, as far as this node has learned from its messages.
+// holdings describe which writes and which epoch a peer has, as far as this node has learned from its messages.
 type holdings struct {
 	vector    store.VersionVector
 	hash      uint64              // HashVector(vector)
@@ -47,6 +45,9 @@ type holdings struct {
 	stable    clock.Timestamp
 	complete  clock.Timestamp // its stable timestamp when this node last knew its whole vector
 	prunable  bool            // vector may list garbage collected origins; see PruneRemovedOrigins
+
+	epoch     uint64 // the latest epoch that it has reported
+	stoppedIn uint64 // the epoch in which it reported that it has stopped
 
 	// These two fields serve only Engine.PeerLags.
 	knownUntil   time.Duration   // the Reading.Mono until which vector is assumed to be up to date
@@ -59,6 +60,14 @@ func (p *peer) Vector() store.VersionVector {
 		return nil
 	}
 	return p.holdings.vector
+}
+
+// Epoch returns the latest epoch that p has reported, or 0 if it has reported none.
+func (p *peer) Epoch() uint64 {
+	if p.holdings == nil {
+		return 0
+	}
+	return p.holdings.epoch
 }
 
 // Holds reports whether p is known to have the writes of origin up to seq. That includes an origin which

@@ -14,9 +14,8 @@ type peerSet struct {
 	cfg  *Config
 	rand Rand
 
-	all          []*peer        // sorted by ID
-	withHoldings []*peer        // see WithHoldings
-	ids          []store.NodeID // the last result of IDs, or nil if it is outdated
+	all          []*peer // sorted by ID
+	withHoldings []*peer // see WithHoldings
 	byID         map[store.NodeID]*peer
 	regions      []*region // sorted by name
 	generation   uint64    // see Generation
@@ -53,15 +52,13 @@ func (s *peerSet) holdingsOf(p *peer) *holdings {
 	return p.holdings
 }
 
-// IDs returns the IDs of the peers, sorted. The caller may keep the slice but must not modify it.
+// IDs returns the IDs of the peers, sorted.
 func (s *peerSet) IDs() []store.NodeID {
-	if s.ids == nil {
-		s.ids = make([]store.NodeID, len(s.all))
-		for i, p := range s.all {
-			s.ids[i] = p.ID
-		}
+	ids := make([]store.NodeID, len(s.all))
+	for i, p := range s.all {
+		ids[i] = p.ID
 	}
-	return s.ids
+	return ids
 }
 
 // Regions returns the regions that have peers, sorted by name. The caller must not modify the slice.
@@ -91,7 +88,7 @@ func (s *peerSet) Add(info Peer, memberIndex int) *peer {
 		p.rtt = s.all[i].rtt
 		s.all[i] = p
 	} else {
-		s.all, s.ids = slices.Insert(s.all, i, p), nil
+		s.all = slices.Insert(s.all, i, p)
 	}
 	s.byID[p.ID] = p
 
@@ -121,7 +118,7 @@ func (s *peerSet) Retire(p *peer) {
 // Remove removes a peer that has disconnected.
 func (s *peerSet) Remove(p *peer) {
 	s.Retire(p)
-	s.all, s.ids = withoutPeer(s.all, p), nil
+	s.all = withoutPeer(s.all, p)
 	delete(s.byID, p.ID)
 }
 
@@ -162,11 +159,12 @@ func (s *peerSet) SetLate(p *peer, late bool) {
 
 // NoteFacts records the epoch, the stable timestamp and the mode that p has reported.
 func (s *peerSet) NoteFacts(p *peer, facts Facts) {
-	p.epoch, p.stopped = max(p.epoch, facts.Epoch), facts.Stopped
+	held := s.holdingsOf(p)
+	held.epoch, p.stopped = max(held.epoch, facts.Epoch), facts.Stopped
 	if facts.Stopped {
-		p.stoppedIn = max(p.stoppedIn, facts.Epoch)
+		held.stoppedIn = max(held.stoppedIn, facts.Epoch)
 	}
-	if held := s.holdingsOf(p); facts.Stable.Compare(held.stable) > 0 {
+	if facts.Stable.Compare(held.stable) > 0 {
 		held.stable, held.prunable = facts.Stable, true
 	}
 	if p.needsSnapshot != facts.NeedsSnapshot {

@@ -9,7 +9,7 @@ import (
 	"hearsay/store"
 )
 
-// IDs, WithHoldings and HeldByAll avoid looking at every peer. Their results must be those of a loop that does,
+// WithHoldings and HeldByAll avoid looking at every peer. Their results must be those of a loop that does,
 // while peers connect, reconnect, disconnect and confirm writes.
 func TestShortcutsAgreeWithAllPeers(t *testing.T) {
 	const last = 4 // this node's last write
@@ -34,9 +34,6 @@ func TestShortcutsAgreeWithAllPeers(t *testing.T) {
 			peers.NoteHeld(p, store.Dot{Origin: origin, Seq: random.Uint64N(last + 1)})
 		}
 
-		if !slices.EqualFunc(peers.IDs(), peers.All(), func(id store.NodeID, p *peer) bool { return id == p.ID }) {
-			t.Fatalf("step %d: IDs = %v, but the peers are %v", step, peers.IDs(), peers.All())
-		}
 		if want := peersWhere(peers.All(), func(p *peer) bool { return p.holdings != nil }); !slices.Equal(peers.WithHoldings(), want) {
 			t.Fatalf("step %d: WithHoldings = %v, want %v", step, peers.WithHoldings(), want)
 		}

@@ -79,7 +79,7 @@ func (s *stops) DueForRemoval(now clock.Reading, mode mode, epoch uint64, progre
 		return nil
 	}
 	if epoch != s.epoch || slices.ContainsFunc(stopped, func(id store.NodeID) bool {
-		return !slices.Contains(s.waiting, id) || s.peers.Get(id).stoppedIn != epoch
+		return !slices.Contains(s.waiting, id) || s.peers.Get(id).holdings.stoppedIn != epoch
 	}) {
 		s.since = now.Mono
 	}
