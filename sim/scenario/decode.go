@@ -11,6 +11,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/token"
 )
 
@@ -42,6 +43,26 @@ func malformed(err error) *Error {
 	}
 	at := e.GetToken().Position
 	return &Error{at.Line, at.Column, e.GetMessage()}
+}
+
+// checkNesting rejects a text whose values are nested very deeply. The YAML parser stores the whole
+// path with each value, so it would need gigabytes for a small file.
+func checkNesting(text string) *Error {
+	brackets := 0
+	for _, t := range lexer.Tokenize(text) {
+		switch t.Type {
+		case token.SequenceStartType, token.MappingStartType:
+			brackets++
+		case token.SequenceEndType, token.MappingEndType:
+			brackets = max(brackets-1, 0)
+		}
+		// Dashes and question marks can open any number of levels on one line.
+		opens := t.Type == token.SequenceEntryType || t.Type == token.MappingKeyType
+		if brackets > maxNesting || opens && t.Position.Column > maxNesting {
+			return &Error{t.Position.Line, t.Position.Column, "the values are nested too deeply: check the brackets and the indentation"}
+		}
+	}
+	return nil
 }
 
 // unquotedVariable matches a ${name} that begins a value and has no quotes.

@@ -99,6 +99,7 @@ type Case struct {
 // Limits of a file.
 const (
 	MaxBytes    = 1 << 20
+	maxNesting  = 100 // open brackets, or columns of indentation
 	maxVariants = 64
 	maxSeeds    = 1_000_000
 )
@@ -107,6 +108,9 @@ const (
 func Parse(text []byte) (*File, error) {
 	if len(text) > MaxBytes {
 		return nil, &Error{1, 1, "the file is longer than 1 MiB"}
+	}
+	if err := checkNesting(string(text)); err != nil {
+		return nil, err
 	}
 	tree, err := parser.ParseBytes(text, 0)
 	if err != nil {

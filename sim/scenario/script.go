@@ -47,7 +47,12 @@ func (r *reader) step(n object[stepSpec], c *Case) (a sim.Action, applies bool) 
 		r.reject(s.Value, "has %d bytes, want at most %d", len(a.Value), sim.MaxActionText)
 	}
 	if !a.Follows {
-		a.At = c.Config.Warmup + r.durationIn(s.At, 0, -c.Config.Warmup, c.Config.For-c.Config.Warmup-1)
+		at, warmup := r.durationIn(s.At, 0, -sim.MaxFor, sim.MaxFor), c.Config.Warmup
+		if a.At = warmup + at; a.At < 0 {
+			r.reject(s.At, "is %v, but the warmup begins at %v: make time.warmup longer", at, -warmup)
+		} else if a.At >= c.Config.For {
+			r.reject(s.At, "is %v, but the run ends after %v: make time.run longer", at, c.Config.For-warmup)
+		}
 	}
 	who := r.text(s.Who)
 	if !slices.Contains(c.People, who) {
