@@ -10,7 +10,7 @@ import { button, cleanUp, exec, field, look, onMap, open, phone, press, root, se
 const site = process.env.SITE;
 const lessons = JSON.parse(await readFile(join(site, "lessons.json"))).filter((l) => l.kind === "lesson");
 
-const clock = (page) => page.locator(".clock").textContent();
+const clock = (page) => page.locator(".clock:not(:empty)").textContent();
 const digest = (page) => page.locator("#digest").textContent();
 const log = (page) => page.getByRole("log");
 

@@ -123,7 +123,8 @@ export function SceneMap({ run, time, colours, keys, protocol, onSelect, childre
 
   return (
     <WorldMap regions={lesson.regions.map((r) => r.id)} label={label} flights={[...trails, ...path, ...flights]} cuts={cuts}>
-      {run.started && <p class="clock">{duration(time)}</p>}
+      {/* The clock is there before the run starts, so that the labels leave room for it. */}
+      <p class="clock">{run.started && duration(time)}</p>
       <p class={asked ? "legend why" : "legend"} role="status">{legend()}</p>
       {children}
     </WorldMap>

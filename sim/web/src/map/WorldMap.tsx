@@ -86,9 +86,9 @@ export function WorldMap({ regions, label, flights, cuts, children }: Props) {
   );
 }
 
-/** Returns the boxes of the buttons and the legend that lie on top of the map. */
+/** Returns the boxes of the buttons, the clock and the legend that lie on top of the map. */
 function controlsOf(list: HTMLElement): Box[] {
-  return [...list.parentElement!.querySelectorAll<HTMLElement>(":scope > :is(button, .legend:not(.why))")].map((e) => ({ x: e.offsetLeft, y: e.offsetTop, width: e.offsetWidth, height: e.offsetHeight }));
+  return [...list.parentElement!.querySelectorAll<HTMLElement>(":scope > :is(button, .clock, .legend:not(.why))")].map((e) => ({ x: e.offsetLeft, y: e.offsetTop, width: e.offsetWidth, height: e.offsetHeight }));
 }
 
 type Anchor = Point & { radius: number };
