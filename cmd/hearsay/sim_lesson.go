@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"slices"
@@ -82,9 +83,22 @@ nodes with 'hearsay chaos run'.`,
 		if err := playLesson(cmd, l, q, *planFile); err != nil {
 			return err
 		}
-		return invalidLesson(lesson.Verify(l))
+		return verifyLessons(cmd.ErrOrStderr(), l)
 	}
 	return cmd
+}
+
+// verifyLessons returns the mistakes in the lessons. If there are none, it writes their warnings to log.
+func verifyLessons(log io.Writer, lessons ...*lesson.Lesson) error {
+	if err := lesson.Verify(lessons...); err != nil {
+		return invalidLesson(err)
+	}
+	for _, l := range lessons {
+		for _, warning := range l.Warnings() {
+			fmt.Fprintln(log, "warning:", hints(warning))
+		}
+	}
+	return nil
 }
 
 func isSameFile(a, b string) bool {
@@ -125,7 +139,12 @@ func readLessonFile(name string) ([]byte, error) {
 	if info, err := os.Stat(name); err == nil && info.IsDir() {
 		return nil, fs.ErrNotExist
 	}
-	return os.ReadFile(name)
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return io.ReadAll(io.LimitReader(f, 2*scenario.MaxBytes)) // more than the compiler accepts
 }
 
 func readLesson(name string) (*lesson.Lesson, error) {

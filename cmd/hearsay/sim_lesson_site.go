@@ -23,7 +23,7 @@ import (
 )
 
 const selectionHelp = `Each LESSON is a file, or the name of a built-in lesson, and the page has them in that order.
-Without any, it has the whole built-in course. Each file is played once to check that its runs
+Without any, it has the whole built-in course. Each file is played to check that its runs
 agree with its answers. A mistake is reported with its file and line.`
 
 // A selection is the lessons of a site.
@@ -39,8 +39,9 @@ func addSelection(cmd *cobra.Command) *selection {
 	return s
 }
 
-// compile compiles and verifies the lessons. Its error lists the mistakes in all files.
-func (s *selection) compile() (all []*lesson.Lesson, err error) {
+// compile compiles and verifies the lessons. Its error lists the mistakes in all files, and
+// warnings go to log.
+func (s *selection) compile(log io.Writer) (all []*lesson.Lesson, err error) {
 	if s.withCourse || len(s.names) == 0 {
 		if all, err = builtInLessons(); err != nil {
 			return nil, err
@@ -58,7 +59,7 @@ func (s *selection) compile() (all []*lesson.Lesson, err error) {
 		single.Chapter = "" // the page would sort it into the course
 		all = append(all, &single)
 	}
-	return all, errors.Join(append(errs, invalidLesson(lesson.Verify(all...)))...)
+	return all, errors.Join(append(errs, verifyLessons(log, all...))...)
 }
 
 func newLessonInit() *cobra.Command {
@@ -183,7 +184,7 @@ func (d *drafts) current() web.Draft {
 		return d.last
 	}
 	d.last = web.Draft{Version: version}
-	all, err := d.compile()
+	all, err := d.compile(d.log)
 	if err == nil {
 		d.last.Lessons, err = lesson.Encode(all, d.course)
 	}
@@ -215,7 +216,7 @@ unless you add --overwrite. It never touches other files.`,
 			return usageError("%s needs --out DIRECTORY", cmd.CommandPath())
 		}
 		s.names = names
-		all, err := s.compile()
+		all, err := s.compile(cmd.ErrOrStderr())
 		if err != nil {
 			return err
 		}

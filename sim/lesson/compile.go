@@ -11,22 +11,25 @@ import (
 	"time"
 
 	"hearsay/sim"
+	"hearsay/sim/engine"
+	"hearsay/sim/invariant"
 	"hearsay/sim/scenario"
 	"hearsay/sim/stage"
 )
 
 // The limits of a lesson. The browser repeats the whole run after each action of the learner.
 const (
-	maxNodes = 50
-	maxRun   = time.Duration(stage.MaxTime) * time.Millisecond // for time.run, and also for time.warmup
+	maxNodes  = 50
+	maxRun    = time.Duration(stage.MaxTime) * time.Millisecond // for time.run, and also for time.warmup
+	maxEvents = 200_000                                         // of the simulator in one run; a browser needs several seconds for them
 )
 
 // firstSeed is the seed that the web UI plays unless a link names another.
 const firstSeed = 1
 
-// Compile compiles a lesson that is not built in, without running it. The file name appears in
-// errors and in the commands that repeat a run. An error has a line of the form
-// "name:line:column: text" for each mistake.
+// Compile compiles a lesson that is not built in. It checks that the browser can play the lesson, but
+// not what the lesson claims. The file name appears in errors and in the commands that repeat a run.
+// An error has a line of the form "name:line:column: text" for each mistake.
 func Compile(name string, text []byte) (*Lesson, error) {
 	text = bytes.TrimPrefix(text, []byte("\ufeff")) // some editors on Windows write a byte order mark
 	l, err := compile(name, text)
@@ -34,7 +37,9 @@ func Compile(name string, text []byte) (*Lesson, error) {
 		return nil, err
 	}
 	c := &checker{source: l.source}
-	c.checkReach(l)
+	if c.checkReach(l); c.mistakes == nil {
+		c.checkEffort(l)
+	}
 	l.File, l.YAML = name, string(text)
 	return l, c.err()
 }
@@ -277,11 +282,34 @@ func (c *checker) addScenes(l *Lesson) {
 		if r.Scene.Warmup > maxRun || r.Scene.For-r.Scene.Warmup > maxRun {
 			c.reject("time", "is too long for the browser: want at most %v each for run and warmup", maxRun)
 		}
+		// A server pushes writes only to servers from which it has had a status.
+		if interval := r.Scene.StatusInterval; r.Scene.Warmup < 2*interval {
+			c.reject("time.warmup", "is %v, but with a status interval of %v the servers need %v to find each other: make it at least that long", r.Scene.Warmup, interval, 2*interval)
+		}
 		for _, f := range r.Scene.Faults {
 			// The upper half of an ID is the number of the item in the file, counted from 1.
 			if name := f.Spec.Kind().Name; !slices.Contains(stage.FaultNames(), name) {
 				drawn := slices.DeleteFunc(stage.FaultNames(), func(do string) bool { return !strings.Contains(do, ".") })
 				c.reject(fmt.Sprintf("faults[%d]", f.ID>>32-1), "is a %s, which the page cannot show: use one of %s", name, strings.Join(drawn, ", "))
+			}
+		}
+	}
+}
+
+// checkEffort rejects a lesson that would keep the browser busy for too long. Many settings multiply
+// the work of a run, so it counts the events instead of limiting each setting.
+func (c *checker) checkEffort(l *Lesson) {
+	for _, r := range l.runs() {
+		cfg, err := l.Config(r.Setting, r.request)
+		if err != nil {
+			c.reject(r.path, "cannot be played: %v", err)
+			return
+		}
+		world := engine.New(cfg, invariant.All())
+		for events := 0; world.Step(); events++ {
+			if events == maxEvents {
+				c.reject(r.path, "takes more than %d events, which is too much for a browser: use fewer nodes or steps, a shorter time.run or time.warmup, or longer intervals under store", maxEvents)
+				return
 			}
 		}
 	}

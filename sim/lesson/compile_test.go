@@ -56,6 +56,8 @@ func TestMistakes(t *testing.T) {
 		{", at: [43.7, -79.4]", "", "toronto", "has no place on the map"},
 		{"id: toronto,", "id: toronto, nodes: 49,", "regions:", "has 51 nodes, want at most 50"},
 		{run, "time: {run: 121s}", "time:", "want at most 2m0s"},
+		{run, run + "\nstore: {status_interval: 3s}", "time:", "the servers need 6s to find each other"},
+		{run, "time: {run: 2m}\nstore: {status_interval: 1ms}", "id: eventual", "too much for a browser"},
 		{"who: Mia", "who: '${scene}'", "steps:", "select it with when"},
 		{section("    - {at: -2s", "    - {after"), "    - {at: 0s, who: Mia, do: get, key: room}\n", "steps:", "never writes"},
 
@@ -86,6 +88,7 @@ func TestMistakes(t *testing.T) {
 		{"anomaly: linearizable", "anomaly: causal", "anomaly: causal", "such as linearizable"},
 		{"id: write", "id: money", "money", "want write, read"},
 		{"id: write", "id: failed", "id: failed", "the fix does not raise it"},
+		{"  title:", "  topic: repair\n  title:", "topic:", "needs a write whose message is lost"},
 		{"after: 60ms", "after: 5s", "time:", "ends before the script"},
 
 		// Settings that would not reach the browser.
@@ -104,6 +107,27 @@ func TestMistakes(t *testing.T) {
 		first, _, _ := strings.Cut(fmt.Sprint(err), "\n")
 		if !strings.HasPrefix(first, fmt.Sprintf("mine.yaml:%d:", line)) || !strings.Contains(first, tt.want) {
 			t.Errorf("with %q instead of %q:\n got %v\nwant line %d and %q", tt.new, tt.old, err, line, tt.want)
+		}
+	}
+}
+
+func TestWarnings(t *testing.T) {
+	t.Parallel()
+	for want, edits := range map[string][]string{
+		"": nil,
+		"Mia gets from Oslo to Singapore in 10 ms, but light takes 33 ms": {"after: 60ms, who: Noah", "after: 10ms, who: Mia"},
+		"lesson.check.answer is right with seed 1, which learners get, but depends on chance": {
+			"at: 80ms, who: Noah, node: singapore-1", "at: 60ms, who: Noah, node: any", "check}\n    answer: 0", "check}\n    answer: 1",
+		},
+	} {
+		l, err := Compile("mine.yaml", []byte(strings.NewReplacer(edits...).Replace(Template)))
+		if err == nil {
+			err = Verify(l)
+		}
+		if err != nil {
+			t.Errorf("with %q: %v", edits, err)
+		} else if got := strings.Join(l.Warnings(), "\n"); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("with %q: got %q, want %q", edits, got, want)
 		}
 	}
 }

@@ -1,23 +1,12 @@
 package lesson
 
 import (
-	"math"
 	"regexp"
 	"strconv"
 	"testing"
 
 	"hearsay/sim/stage"
 )
-
-// lightTime returns how long light in a vacuum takes along the great circle between two nodes.
-func lightTime(l *Lesson, from, to int) stage.Millis {
-	const earthRadius, speedOfLight = 6371, 299.792458 // km, and km per ms
-	const degree = math.Pi / 180
-	a, b := l.Regions[l.Nodes[from].Region].At, l.Regions[l.Nodes[to].Region].At
-	haversine := func(degrees float64) float64 { return (1 - math.Cos(degrees*degree)) / 2 }
-	h := haversine(b[0]-a[0]) + math.Cos(a[0]*degree)*math.Cos(b[0]*degree)*haversine(b[1]-a[1])
-	return stage.Millis(2 * earthRadius * math.Asin(math.Sqrt(h)) / speedOfLight)
-}
 
 func TestLightTime(t *testing.T) {
 	// Virginia and Tokyo are about 10,900 km apart.
@@ -26,9 +15,6 @@ func TestLightTime(t *testing.T) {
 	}
 }
 
-// Nothing travels faster than light. For a person, the journey is from one node's response to the
-// arrival of the next request at another node. Wherever the person is, those two legs together are
-// at least as long as the great circle between the nodes.
 func TestSeedsOfSpeedOfLight(t *testing.T) {
 	for _, l := range all(t) {
 		t.Run(l.ID, func(t *testing.T) {
@@ -45,20 +31,8 @@ func TestSeedsOfSpeedOfLight(t *testing.T) {
 
 func checkSpeeds(t *testing.T, l *Lesson, r *stage.Recording) {
 	t.Helper()
-	check := func(what string, from, to int, took stage.Millis) {
-		if least := lightTime(l, from, to); took < least {
-			t.Errorf("%s: %s gets from %s to %s in %v, but light takes %v", r.Commands.Native, what, l.Nodes[from].Name, l.Nodes[to].Name, took, least)
-		}
-	}
-	for _, m := range r.Messages {
-		check("a message", m.From, m.To, m.Arrives-m.Sent)
-	}
-	previous := map[int]stage.Operation{}
-	for _, op := range r.Operations {
-		if p, ok := previous[op.Person]; ok {
-			check(l.People[op.Person], p.Node, op.Node, op.Invoked-p.Returned)
-		}
-		previous[op.Person] = op
+	if trip := fasterThanLight(l, r); trip != "" {
+		t.Errorf("%s: %s", r.Commands.Native, trip)
 	}
 }
 

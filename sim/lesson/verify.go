@@ -27,9 +27,18 @@ func Verify(lessons ...*Lesson) error {
 	return errors.Join(errs...)
 }
 
+// subjects describes, for each topic, the event that it narrates.
+var subjects = map[stage.Topic]string{
+	stage.Spreading:  "a write after 0s",
+	stage.Repairing:  "a write whose message is lost after 0s",
+	stage.Clocks:     "a write after 0s",
+	stage.Tombstones: "a delete after 0s",
+	stage.Staleness:  "a last step that reads successfully",
+}
+
 func (c *checker) verify(l *Lesson) {
 	var played []*stage.Recording
-	for _, r := range l.runs() {
+	for i, r := range l.runs() {
 		recording, err := l.Play(r.request)
 		if err != nil {
 			c.reject(r.path, "cannot be played: %v", err)
@@ -39,6 +48,10 @@ func (c *checker) verify(l *Lesson) {
 		switch {
 		case recording.Violation != "":
 			c.reject(r.path, "violates a guarantee of hearsay, which is a bug in hearsay: please report it with this file. %s", recording.Violation)
+		case l.Topic != "" && i < len(l.Settings) && recording.Notes == nil && recording.Table == nil:
+			c.reject("lesson.topic", "is %s, which needs %s, but the run of %s has none: change the script or the faults. This command prints the run: %s",
+				l.Topic, subjects[l.Topic], r.path, recording.Commands.Native)
+			return
 		case r.question == nil:
 		case len(recording.Operations) < len(r.Scene.Script):
 			c.reject("time.run", "ends before the script of %s does: make it longer", r.path)

@@ -144,7 +144,7 @@ var mayImport = map[string]importRule{
 	// The browser runs sim/stage, so it must not import a YAML parser.
 	"sim/stage":          {pure: true, internal: []string{"node/fault", "clock", "store", "gossip", "gossip/lease", "gossip/membership", "gossip/progress", "gossip/repair", "node", "node/profile", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/trace"}},
 	"sim/stage/wasm":     {internal: []string{"sim", "sim/stage"}},
-	"sim/lesson":         {internal: []string{"node", "sim", "sim/plan", "sim/scenario", "sim/stage"}, external: []string{yaml}},
+	"sim/lesson":         {internal: []string{"node", "sim", "sim/engine", "sim/invariant", "sim/plan", "sim/scenario", "sim/stage"}, external: []string{yaml}},
 	"sim/lesson/compile": {internal: []string{"sim/lesson"}},
 
 	"sim/internal/mutants": {}, // tests alone
