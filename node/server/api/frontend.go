@@ -242,13 +242,10 @@ func (f *Frontend) WriteValue(w http.ResponseWriter, r *http.Request, e *store.E
 // present.
 var escapes = regexp.MustCompile(`%([0-9A-Fa-f]{2})?`)
 
-// Query returns the query parameters of r, or nil if it has none. Unlike
-// net/http, it keeps parameters that contain an unescaped semicolon or percent
-// sign, because dropping one could make a listing ignore its prefix.
+// Query returns the query parameters of r. Unlike net/http, it keeps parameters
+// that contain an unescaped semicolon or percent sign, because dropping one
+// could make a listing ignore its prefix.
 func Query(r *http.Request) (url.Values, error) {
-	if r.URL.RawQuery == "" {
-		return nil, nil
-	}
 	form := strings.ReplaceAll(r.URL.RawQuery, ";", "%3B")
 	if strings.Contains(form, "%") {
 		form = escapes.ReplaceAllStringFunc(form, func(escape string) string {
