@@ -189,7 +189,7 @@ func (c *Codec) OriginTable(name string, lo, hi int, entries []*Entry) {
 // ForgetOrigins empties the table of origins. It keeps the memory for reuse unless the table was
 // large.
 func (c *Codec) ForgetOrigins() {
-	if len(c.indexes) > 1024 { // clearing a map takes time proportional to its capacity
+	if len(c.Origins) > 1024 { // clearing a map takes time proportional to its capacity
 		c.Origins, c.indexes = nil, nil
 	}
 	clear(c.Origins)

@@ -22,7 +22,9 @@ type table struct {
 
 // resetTable drops all references to the current message.
 func (c *codec) resetTable() {
-	if len(c.keys) > 1024 { // clearing a map takes time in proportion to its capacity
+	// Large tables are freed, because a codec lives as long as its stream, and because clearing a map
+	// takes time in proportion to its capacity.
+	if max(len(c.keys), len(c.lastRows)) > 1024 {
 		c.table = table{}
 	}
 	clear(c.keys)
