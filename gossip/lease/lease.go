@@ -158,6 +158,11 @@ type Message struct {
 	Known  bool
 }
 
+// IsRoutine reports whether m only renews a lease, or grants that renewal, and has no news of a failure.
+func (m *Message) IsRoutine() bool {
+	return m.Known && len(m.Unreachable) == 0 && (m.Step == Request || m.Granted)
+}
+
 // Equal reports whether m and other have the same contents.
 func (m *Message) Equal(other *Message) bool {
 	return m.Step == other.Step && m.Round == other.Round && m.GrantorEpoch == other.GrantorEpoch &&

@@ -38,7 +38,7 @@ func isRoutine(m gossip.Message) bool {
 	case *gossip.Status:
 		return m.IsRoutine()
 	case *gossip.LeaseMessage:
-		return m.Message.Known
+		return m.Message.IsRoutine()
 	}
 	return false
 }

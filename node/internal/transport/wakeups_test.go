@@ -5,8 +5,33 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hearsay/gossip"
+	"hearsay/gossip/lease"
 	"hearsay/node/wan"
+	"hearsay/store"
 )
+
+// A grantor learns of a failure from the renewals of the other nodes, so a delay of those would slow
+// down failure detection.
+func TestOnlyAnUneventfulRenewalIsRoutine(t *testing.T) {
+	failed := []store.NodeID{"b"}
+	for _, tt := range []struct {
+		name    string
+		message lease.Message
+		want    bool
+	}{
+		{"a renewal", lease.Message{Step: lease.Request, Known: true}, true},
+		{"its grant", lease.Message{Step: lease.Reply, Known: true, Granted: true}, true},
+		{"a first request", lease.Message{Step: lease.Request}, false},
+		{"a refusal", lease.Message{Step: lease.Reply, Known: true}, false},
+		{"a renewal that reports a failure", lease.Message{Step: lease.Request, Known: true, Unreachable: failed}, false},
+		{"a grant that reports a failure", lease.Message{Step: lease.Reply, Known: true, Granted: true, Unreachable: failed}, false},
+	} {
+		if got := isRoutine(&gossip.LeaseMessage{Message: tt.message}); got != tt.want {
+			t.Errorf("isRoutine(%s) = %v, want %v", tt.name, got, tt.want)
+		}
+	}
+}
 
 func TestOnlyRoutineMessagesWaitForARoundTime(t *testing.T) {
 	const delay = 7 * time.Millisecond
