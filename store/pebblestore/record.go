@@ -85,7 +85,10 @@ var entryParsers = sync.Pool{New: func() any { return new(record) }}
 
 func parseEntry(key store.Key, b []byte) (*store.Entry, error) {
 	r := entryParsers.Get().(*record)
-	defer entryParsers.Put(r)
+	defer func() {
+		r.Reset(nil) // b belongs to Pebble, which may free it
+		entryParsers.Put(r)
+	}()
 	r.open(b)
 	e := new(store.Entry)
 	r.entry(key, e)
