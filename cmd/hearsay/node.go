@@ -166,8 +166,6 @@ func dialAddress(listener string) string {
 	return listener
 }
 
-const maxCacheMiB = 1 << 20
-
 // addNodeFlags adds the flags that 'hearsay node' and 'hearsay dev' share. The returned function
 // validates them and completes cfg.
 func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(*cobra.Command) error {
@@ -189,10 +187,11 @@ func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(
 		if every := cfg.Node.Gossip.StatusInterval; every < node.MinStatusInterval || every > node.MaxStatusInterval {
 			return usageError("--status-interval is %v, want %v to %v", every, node.MinStatusInterval, node.MaxStatusInterval)
 		}
-		if *cacheMiB < 0 || *cacheMiB > maxCacheMiB {
-			return usageError("--cache-size is %d, want 1 to %d MiB, or 0 for the default", *cacheMiB, maxCacheMiB)
+		memory := daemon.Memory()
+		if most := daemon.MaxCacheBytes(memory) >> 20; *cacheMiB < 0 || *cacheMiB > most {
+			return usageError("--cache-size is %d, want 0 for the default, or 1 to %d MiB, which is the most that fits the memory of this machine or container", *cacheMiB, most)
 		}
-		cfg.SetCacheSize(cmp.Or(*cacheMiB<<20, daemon.DefaultCacheBytes()))
+		cfg.SetCacheSize(cmp.Or(*cacheMiB<<20, daemon.DefaultCacheBytes(memory)))
 		if *interval <= 0 {
 			return usageError("--sync-interval is %v, want more than 0", *interval)
 		}

@@ -3,7 +3,6 @@ package daemon
 import (
 	"errors"
 	"math"
-	"slices"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 	"go.uber.org/zap"
@@ -36,21 +35,32 @@ const (
 	maxCacheBytes = 1 << 30
 )
 
-// DefaultCacheBytes returns the cache size that suits the memory of this machine, or the
-// memory limit of the process's cgroup if that is lower.
-func DefaultCacheBytes() int64 { return cacheBytes(memlimit.FromCgroup, memlimit.FromSystem) }
+// Memory returns the number of bytes of memory in this machine, or the memory limit of the process's
+// cgroup if that is lower. It returns 0 if it can read neither.
+func Memory() uint64 { return lowestLimit(memlimit.FromCgroup, memlimit.FromSystem) }
 
-// cacheBytes returns the cache size for the lowest of the limits. It ignores a provider that
-// fails, which is how a provider reports that there is no limit.
-func cacheBytes(providers ...memlimit.Provider) int64 {
-	var limits []uint64
+// lowestLimit returns the lowest of the limits, or 0 if there is none. It ignores a provider that fails,
+// which is how a provider reports that there is no limit.
+func lowestLimit(providers ...memlimit.Provider) (lowest uint64) {
 	for _, provider := range providers {
-		if limit, err := provider(); err == nil {
-			limits = append(limits, limit)
+		if limit, err := provider(); err == nil && (lowest == 0 || limit < lowest) {
+			lowest = limit
 		}
 	}
-	if len(limits) == 0 {
-		return minCacheBytes
+	return lowest
+}
+
+// DefaultCacheBytes returns the cache size that suits the given result of Memory.
+func DefaultCacheBytes(memory uint64) int64 {
+	return int64(min(max(memory/cacheShare, minCacheBytes), maxCacheBytes))
+}
+
+// MaxCacheBytes returns the largest cache that fits the given result of Memory. A larger cache would fill
+// up over time, until the garbage collector ran without a pause or the kernel killed the process.
+func MaxCacheBytes(memory uint64) int64 {
+	const most = 1 << 40 // the limit of pebblestore
+	if memory == 0 {
+		return most
 	}
-	return int64(min(max(slices.Min(limits)/cacheShare, minCacheBytes), maxCacheBytes))
+	return int64(min(float64(memory)*memoryRatio, most))
 }

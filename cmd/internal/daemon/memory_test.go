@@ -31,8 +31,16 @@ func TestDefaultCacheSize(t *testing.T) {
 		{"a small container", memlimit.Limit(256 << 20), memlimit.Limit(64 << 30), 64},
 		{"unknown memory", unlimited, unlimited, 64},
 	} {
-		if got := cacheBytes(tt.cgroup, tt.machine) >> 20; got != tt.wantMiB {
+		if got := DefaultCacheBytes(lowestLimit(tt.cgroup, tt.machine)) >> 20; got != tt.wantMiB {
 			t.Errorf("%s: the cache has %d MiB, want %d", tt.name, got, tt.wantMiB)
+		}
+	}
+}
+
+func TestCacheMustFitTheMemory(t *testing.T) {
+	for memory, want := range map[uint64]int64{10 << 30: 8 << 30, 0: 1 << 40, 1 << 62: 1 << 40} {
+		if got := MaxCacheBytes(memory); got != want {
+			t.Errorf("MaxCacheBytes(%d) = %d, want %d", memory, got, want)
 		}
 	}
 }
