@@ -1,18 +1,30 @@
-package engine_test
+package engine
 
 import (
 	"testing"
-	"time"
 
+	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/sim"
 )
 
-// Real nodes align their periodic timers, which the simulator does not do by default.
-func TestAlignedTimersKeepTheInvariants(t *testing.T) {
-	for seed := range uint64(3) {
-		cfg := sim.Config{Seed: seed, Nodes: 6, Regions: 3, For: 20 * time.Second}
-		cfg.Tune = func(c *node.Config) { c.Gossip.AlignRounds, c.Gossip.Lease.AlignTimers = true, true }
-		runFrom(t, cfg, 0)
+// Real nodes align their periodic timers, so the random runs must try that too.
+func TestSomeSeedsAlignTheirTimers(t *testing.T) {
+	const seeds = 20
+	aligned := func(cfg sim.Config) (count int) {
+		for seed := range uint64(seeds) {
+			cfg.Seed, cfg.Nodes = seed, 3
+			var c gossip.Config
+			if newWorld(cfg).timerConfig(&c); c.AlignRounds && c.Lease.AlignTimers {
+				count++
+			}
+		}
+		return count
+	}
+	if n := aligned(sim.Config{}); n == 0 || n == seeds {
+		t.Errorf("%d of %d random runs align their timers, want some but not all", n, seeds)
+	}
+	if n := aligned(sim.Config{Tune: func(*node.Config) {}}); n > 0 {
+		t.Errorf("%d runs with their own settings align their timers, want none", n)
 	}
 }

@@ -70,6 +70,18 @@ func (w *World) batchConfig(c *gossip.Config) {
 	}
 }
 
+// alignmentSalt was chosen so that the seeds which regression tests, mutants and documents had recorded
+// before this draw existed do not align their timers, and therefore still give the same runs.
+const alignmentSalt = 162635873
+
+// timerConfig aligns the periodic timers in four seeds in ten, as real nodes do. The other seeds try
+// every phase. Runs that choose their own settings or measure traffic are left as they are.
+func (w *World) timerConfig(c *gossip.Config) {
+	if w.cfg.Tune == nil && !w.cfg.RareRepair && sim.Happens(w.rand("aligned timers", alignmentSalt), 400) {
+		c.AlignRounds, c.Lease.AlignTimers = true, true
+	}
+}
+
 // limitConfig applies Config.MaxLogRows and Config.MaxBatchRows. Smaller limits let a failure that
 // depends on them shrink to fewer operations.
 func (cfg *config) limitConfig(c *gossip.Config) {

@@ -131,6 +131,7 @@ func (w *World) boot(m *machine, cause uint64) {
 	}
 	w.cfg.gcConfig(&cfg.Gossip)
 	w.batchConfig(&cfg.Gossip)
+	w.timerConfig(&cfg.Gossip)
 	largeConfig(&cfg)
 	if w.cfg.SyncInterval > sim.SyncAlways {
 		cfg.SyncInterval = w.cfg.SyncInterval
