@@ -3,7 +3,7 @@ name: pass-it-on
 doc: >-
   Five cities have four servers each. Ann saves a headline in Virginia, and her server tells the other three
   there. It also starts a rumour: every server that hears the news passes it on once, to one server that it
-  picks at random.
+  picks at random. Later, Ben reads the headline in Tokyo.
 time: {run: 1600ms}
 topology:
   regions:
