@@ -179,7 +179,7 @@ test("a node's admin port edits namespaces and keys", async (t) => {
     start(t, "node", "--ballast", 0, "--cluster", "c", "--name", name, "--region", region, "--data", join(data, name), "--api", anyPort, "--peer", anyPort, "--admin", anyPort, "--monitor", anyPort, ...more);
   const admin = await freeAddress();
   const [node] = await Promise.all([run("a", "attic", "--admin", admin), hearsay("cluster", "init", "--admin", admin, "--wait", "2m")]);
-  await run("b", "cellar", "--join", node.peer);
+  const other = await run("b", "cellar", "--join", node.peer);
   const page = await open(t, node.admin, { expected: /status of 40[04]/ }); // a title twice; a list that meets the deletion
   await sees(page, "ready, connected to 1 of 1 peer");
   assert.equal(await card(page, "Inject and heal faults").count(), 0);
@@ -231,6 +231,17 @@ test("a node's admin port edits namespaces and keys", async (t) => {
   await select(page, "Namespace", "memos");
   await answer("Delete namespace");
   await field(page, "Namespace").waitFor({ state: "detached" });
+
+  // A member stays on the map after the node has given up connecting to it.
+  await other.stop();
+  await sees(page, "connected to 0 of 1 peer");
+  for (let polls = 0; (await (await fetch(`${node.admin}/admin/v1/status`)).json()).peers?.length; polls++) {
+    assert(polls < 600, "the node still lists its peer");
+    await page.waitForTimeout(200);
+  }
+  await page.reload();
+  await sees(page, "connected to 0 of 1 peer");
+  await sees(onMap(page, "cellar"), "not connected");
 });
 
 test("the web UI of a node with tokens takes a token as the password", async (t) => {

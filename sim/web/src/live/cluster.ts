@@ -2,7 +2,7 @@
 
 import { has } from "../features";
 import { duration, plural } from "../format";
-import { faults, get, type Fault, type LatestWrite, type Peer, type Status } from "./api";
+import { faults, get, type Fault, type LatestWrite, type Member, type Peer, type Status } from "./api";
 import { findCutOff, type CutOff } from "./partition";
 import { findProblems, unreachableRegions, waitsFor } from "./problems";
 
@@ -33,7 +33,7 @@ export interface Cluster {
   links: Link[];
   /** The regions that a partition separates from the rest of the cluster. */
   cutOff: Map<string, CutOff>;
-  /** Members that are not running, or that the node has not heard from. */
+  /** Members of `hearsay dev` that are not running. */
   missing: string[];
   /** Sentences about partitions and the propagation bound. */
   problems: string[];
@@ -86,10 +86,12 @@ async function fetchOne() {
   const peers = status.peers ?? [];
   const known = new Set([status, ...peers].map((n) => n.id));
   const self: Node = { ...fromStatus(status, [status]), admin: "", behind: Math.max(0, ...peers.map((p) => p.ahead ?? 0)) };
+  // A node forgets a peer that it cannot reach, but the member must stay on the map.
+  const silent = (status.freshness.members ?? []).filter((m) => !known.has(m.id));
   return {
-    nodes: [self, ...peers.map(fromPeer)],
+    nodes: [self, ...[...peers.map(fromPeer), ...silent.map(fromMember)].sort((a, b) => a.name.localeCompare(b.name))],
     links: [] as Link[],
-    missing: (status.freshness.members ?? []).filter((m) => !known.has(m.id)).map((m) => m.name || m.id),
+    missing: [] as string[],
     problems: findProblems([status]),
     latest: status.latest_write,
     lost: status.events.update_lost ?? 0,
@@ -124,6 +126,8 @@ const fromPeer = (peer: Peer): Node => ({
   waitsFor: [],
   details: [peer.trouble ?? "according to its last report"],
 });
+
+const fromMember = ({ id, name, region }: Member): Node => ({ name: name || id, region, state: "not connected", staleness: null, behind: 0, waitsFor: [], details: [] });
 
 /** Counts the writes that another node has and this node is missing, grouped by the node that wrote them. */
 function lacking(status: Status, all: Status[]) {
