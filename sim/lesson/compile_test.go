@@ -49,7 +49,7 @@ func TestMistakes(t *testing.T) {
 		{"title: The exam room", "title: Exam: the room", "Exam:", "a text with a colon needs quotes"},
 		{", value: B}", "} # no value", "no value", "needs the field value"},
 		{"node: oslo-1", "node: olso-1", "olso", "did you mean oslo-1?"},
-		{Template[strings.Index(Template, "\nlesson:"):], "\n", "# A lesson to", "lesson is missing, so this file is only a scenario"},
+		{Template[strings.Index(Template, "\nlesson:")+1:], "", "# A lesson to", "lesson is missing, so this file is only a scenario"},
 		{section("doc:", "time:"), "", "# A lesson to", "doc is missing"},
 		{"name: the-exam-room", "name: Exam room", "Exam room", "use only a-z"},
 		{"name: the-exam-room", "name: lessons", "name: lessons", "already in use"},
@@ -77,7 +77,7 @@ func TestMistakes(t *testing.T) {
 		{section("    - id: all", "  price:"), "", "settings:", "must have two items"},
 		{"id: all", "id: eventual # twice", "twice", "already in use"},
 		{"{model: all}", "{model: causal}", "causal", "want eventual or all"},
-		{"{model: all}", "{modle: all}", "modle", "is not in vary"},
+		{"{model: all}", "{modul: all}", "modul", "is not in vary"},
 		{"  title:", "  show: [clock]\n  title:", "show:", "did you mean clocks?"},
 		{"  title:", "  elsewhere: [{system: a, setting: b, url: 'javascript:c'}]\n  title:", "elsewhere", "begins with https://"},
 

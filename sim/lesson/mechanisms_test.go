@@ -262,7 +262,8 @@ func TestSeedsOfNoNews(t *testing.T) {
 			s.claim(read.Returned-oldest+500 == stated, "%v is the age of the oldest promise, %v, plus 500 ms", stated, oldest)
 			s.claim(stated > s.price("actual") && (s.price("actual") > 0) == (id == "saving"), "Frankfurt lacks a save only if Tokyo makes one, and never understates")
 			cutOff := id == "idle" || id == "saving"
-			s.claim(cutOff == (*heard[tokyo] <= 300) && cutOff == (stated > 2000), "promises from Tokyo stop only if it is cut off")
+			s.claim(cutOff == (*heard[tokyo] <= 300), "promises from Tokyo stop only if it is cut off")
+			s.claim(cutOff == (stated > 2000), "the staleness exceeds 2 s only if Tokyo is cut off")
 		}
 		s := scenes["saving"]
 		s.claim(s.price("stated") == scenes["idle"].price("stated"), "Frankfurt states the same as when Tokyo is idle")
