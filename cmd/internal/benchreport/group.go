@@ -40,27 +40,39 @@ func withGroup[T any](ctx context.Context, f func(*group) (T, error)) (value T, 
 
 func (g *group) atEnd(f func()) { g.cleanUp = append(g.cleanUp, f) }
 
-// start starts a server in a new directory of the given name, and returns its process id.
-func (g *group) start(name, program string, args ...string) (int, error) {
-	dir := filepath.Join(g.dir, name)
-	if err := os.Mkdir(dir, 0o700); err != nil {
-		return 0, err
+// A process is a server that runs in a directory of its own, with its log next to that directory.
+type process struct{ *exec.Cmd }
+
+// start starts a server in a new directory of the given name.
+func (g *group) start(name, program string, args ...string) (*process, error) {
+	p := &process{exec.Command(program, args...)}
+	p.Dir = filepath.Join(g.dir, name)
+	if err := os.Mkdir(p.Dir, 0o700); err != nil {
+		return nil, err
 	}
-	log, err := os.Create(dir + ".log")
+	g.atEnd(p.kill)
+	return p, p.restart()
+}
+
+// restart starts the server anew, on the data that it has left.
+func (p *process) restart() error {
+	p.kill()
+	log, err := os.Create(p.Dir + ".log")
 	if err != nil {
-		return 0, err
+		return err
 	}
 	defer log.Close()
-	cmd := exec.Command(program, args...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, log, log
-	if err := cmd.Start(); err != nil {
-		return 0, err
+	cmd := exec.Command(p.Path, p.Args[1:]...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = p.Dir, log, log
+	p.Cmd = cmd
+	return cmd.Start()
+}
+
+func (p *process) kill() {
+	if p.Process != nil {
+		_ = p.Process.Kill() // fails only if the server has exited already
+		_ = p.Wait()
 	}
-	g.atEnd(func() {
-		_ = cmd.Process.Kill() // fails only if the server has exited, which its clients report
-		_ = cmd.Wait()
-	})
-	return cmd.Process.Pid, nil
 }
 
 // run runs a program to its end, and returns its output.

@@ -17,8 +17,8 @@ const (
 
 // A node is a running hearsay node. It implements replica with the protocol of Workers' KV binding.
 type node struct {
-	api         string // the URL of the client port
-	pid         int
+	*process
+	api, admin  string // the URL of the client port, and the address of the admin port
 	namespaceID string
 }
 
@@ -28,12 +28,12 @@ func startHearsay(g *group, b build, n int) ([]*node, error) {
 	nodes := make([]*node, n)
 	for i := range nodes {
 		name, api := fmt.Sprint(b.name, "-", i), freeAddress()
-		pid, err := g.start(name, b.program("hearsay"), "node", "--cluster", b.name, "--region", "here", "--name", name, "--data", ".",
+		p, err := g.start(name, b.program("hearsay"), "node", "--cluster", b.name, "--region", "here", "--name", name, "--data", ".",
 			"--api", api, "--peer", peers[i], "--admin", admins[i], "--monitor", freeAddress(), "--join", strings.Join(peers, ","), "--ballast", "0")
 		if err != nil {
 			return nil, err
 		}
-		nodes[i] = &node{api: "http://" + api, pid: pid}
+		nodes[i] = &node{process: p, api: "http://" + api, admin: admins[i]}
 	}
 	for _, args := range [][]string{{"cluster", "init", "--admin", admins[0]}, {"cluster", "ready", "--admin", strings.Join(admins, ",")}} {
 		if _, _, err := g.run(b.program("hearsay"), append(args, "--wait", patience.String())...); err != nil {

@@ -17,7 +17,7 @@ func (b *bench) idle(ctx context.Context) error {
 		measure := func(build build) ([]float64, error) {
 			return withGroup(ctx, func(g *group) ([]float64, error) {
 				address := freeAddresses(1 + nodes)[0] // the nodes take the following ports
-				pid, err := g.start("dev", build.program("hearsay"), "dev", "--listen", address, "--data", ".",
+				dev, err := g.start("dev", build.program("hearsay"), "dev", "--listen", address, "--data", ".",
 					"--regions", fmt.Sprint(regions), "--nodes-per-region", fmt.Sprint(nodes/regions))
 				if err != nil {
 					return nil, err
@@ -28,7 +28,7 @@ func (b *bench) idle(ctx context.Context) error {
 				if err := g.sleep(8 * time.Second); err != nil { // lets the start-up work end
 					return nil, err
 				}
-				busy, err := g.cpuUsage(pid, 3*time.Second)
+				busy, err := g.cpuUsage(dev.Process.Pid, 3*time.Second)
 				return []float64{100 * busy}, err
 			})
 		}

@@ -41,12 +41,9 @@ func (b *bench) readsIn(g *group) error {
 			if err := n.fill(g, stored+1, keys); err != nil {
 				return err
 			}
-			if _, err := gets.run(g, n.api); err != nil { // warms the cache
-				return err
-			}
 		}
 		stored = keys
-		contenders := b.eachBuild(func(build build) ([]float64, error) { return gets.run(g, nodes[build].api) })
+		contenders := b.eachBuild(func(build build) ([]float64, error) { return nodes[build].measureAfresh(g, gets) })
 		if keys == 10_000 {
 			url, err := imitate(g, nodes[b.builds[0]])
 			if err != nil {
@@ -59,6 +56,26 @@ func (b *bench) readsIn(g *group) error {
 		}
 	}
 	return nil
+}
+
+// measureAfresh restarts the node, warms its caches, and applies the load. Two processes of the same
+// program can differ in speed by a fifth for as long as they run, so each round needs a new one.
+func (n *node) measureAfresh(g *group, l load) ([]float64, error) {
+	if err := n.restart(); err != nil {
+		return nil, err
+	}
+	if _, _, err := g.run(n.Path, "cluster", "ready", "--admin", n.admin, "--wait", patience.String()); err != nil {
+		return nil, err
+	}
+	// The kernel may have evicted the tables from its page cache while the other contenders ran. A table
+	// that a compaction deletes meanwhile does not matter.
+	if _, _, err := g.run("sh", "-c", `find "$0" -name '*.sst' -exec cat {} + >/dev/null || true`, n.Dir); err != nil {
+		return nil, err
+	}
+	if _, err := l.run(g, n.api); err != nil {
+		return nil, err
+	}
+	return l.run(g, n.api)
 }
 
 // fill gives the keys from first to last random values, which do not compress. It then waits until the
@@ -85,7 +102,7 @@ func (n *node) fill(g *group, first, last int) error {
 		}
 	}
 	return g.await(func() error {
-		busy, err := g.cpuUsage(n.pid, time.Second)
+		busy, err := g.cpuUsage(n.Process.Pid, time.Second)
 		if err == nil && busy > 0.1 {
 			return errors.New("the node is still busy a minute after its last write")
 		}
