@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"os"
 	"runtime"
 	runtimemetrics "runtime/metrics"
 	"testing"
@@ -30,9 +29,6 @@ func TestGCPercent(t *testing.T) {
 // If GOGC kept the value for a small heap, a large heap would grow to many
 // times its live size.
 func TestGCPercentFollowsTheLiveHeap(t *testing.T) {
-	if os.Getenv("GOGC") != "" {
-		t.Skip("GOGC in the environment turns the pacing off")
-	}
 	await := func(what string, done func(percent uint64) bool) {
 		t.Helper()
 		percent := []runtimemetrics.Sample{{Name: "/gc/gogc:percent"}}
@@ -44,7 +40,7 @@ func TestGCPercentFollowsTheLiveHeap(t *testing.T) {
 		}
 		t.Fatalf("GOGC is %d with %s", percent[0].Value.Uint64(), what)
 	}
-	startPacing()
+	paceCollections() // unlike startPacing, this ignores GOGC in the environment
 	large := make([]byte, minHeadroom)
 	await("a large heap", func(percent uint64) bool { return percent == 100 })
 	runtime.KeepAlive(large)
