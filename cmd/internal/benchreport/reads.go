@@ -58,8 +58,8 @@ func (b *bench) readsIn(g *group) error {
 	return nil
 }
 
-// measureAfresh restarts the node, warms its caches, and applies the load. Two processes of the same
-// program can differ in speed by a fifth for as long as they run, so each round needs a new one.
+// measureAfresh restarts the node, warms its caches, and applies the load. With a new process for each
+// run, a single slow process cannot decide all rounds.
 func (n *node) measureAfresh(g *group, l load) ([]float64, error) {
 	if err := n.restart(); err != nil {
 		return nil, err
