@@ -16,10 +16,10 @@ x-node: &node
   environment:
     HEARSAY_CLUSTER: compose
     HEARSAY_DATA: /data
-    HEARSAY_API: 0.0.0.0:8701
-    HEARSAY_PEER: 0.0.0.0:8702
-    HEARSAY_ADMIN: 0.0.0.0:8703
-    HEARSAY_MONITOR: 0.0.0.0:8704
+    HEARSAY_LISTEN_API: 0.0.0.0:8701
+    HEARSAY_LISTEN_PEER: 0.0.0.0:8702
+    HEARSAY_LISTEN_ADMIN: 0.0.0.0:8703
+    HEARSAY_LISTEN_MONITOR: 0.0.0.0:8704
     # 'cluster init' creates a cluster only if these six nodes respond and none of them belongs to a cluster.
     # The additional nodes of the large profile join it afterwards.
     HEARSAY_JOIN: us-east-1:8702,us-east-2:8702,eu-west-1:8702,eu-west-2:8702,ap-northeast-1:8702,ap-northeast-2:8702

@@ -22,12 +22,12 @@ ask the monitor ports instead, which needs no token and suits the health check o
 	wait := cmd.Flags().Duration("wait", 0, "how long to wait for the nodes to become ready")
 	monitors := &address{several: true, credentials: port.credentials}
 	cmd.Flags().Var(monitors, "monitor", "monitor ports of the nodes, separated by commas, to ask instead of --admin; the clusters of the nodes are then not compared")
+	annotate(cmd.Flag("monitor"), overruledBy, "admin")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		ctx, stop := untilStopped(cmd.Context())
 		defer stop()
 		check := func() error { return operate.Ready(ctx, port.admins()) }
-		// HEARSAY_MONITOR is the address on which a node listens, so it must not replace --admin here.
-		if monitors.hosts != nil && cmd.Flags().Lookup("monitor").Annotations[fromEnv] == nil {
+		if monitors.hosts != nil {
 			check = func() error { return operate.Probe(ctx, monitors.admins()) }
 		}
 		if err := newRetry(cmd, *wait).Do(ctx, check); err != nil {

@@ -35,9 +35,9 @@ func (m withoutSettings) Run() int {
 			os.Unsetenv(name) // the developer may use the program too
 		}
 	}
-	os.Setenv("HEARSAY_BALLAST", "0")           // it would take 128 MiB for each node
-	os.Setenv("HEARSAY_MONITOR", "127.0.0.1:0") // nodes must not compete for the default port
-	os.Setenv("HEARSAY_REPORT", noReport)       // a scenario would leave its report in this directory
+	os.Setenv("HEARSAY_BALLAST", "0")                  // it would take 128 MiB for each node
+	os.Setenv("HEARSAY_LISTEN_MONITOR", "127.0.0.1:0") // nodes must not compete for the default port
+	os.Setenv("HEARSAY_REPORT", noReport)              // a scenario would leave its report in this directory
 	return m.M.Run()
 }
 

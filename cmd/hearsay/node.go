@@ -71,7 +71,7 @@ SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately.
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		for flag, value := range map[string]string{"region": cfg.Region, "cluster": cfg.Cluster, "data": cfg.Dir} {
 			if value == "" {
-				return usageError("--%s is required; set the flag or %s", flag, envName(flag))
+				return usageError("--%s is required; set the flag or %s", flag, envName(cmd.Flag(flag)))
 			}
 		}
 		if err := check(cmd); err != nil {

@@ -21,7 +21,8 @@ func newRoot() *cobra.Command {
 KV protocols. The latest write wins, and there are no transactions.
 
 Every flag can also be set as an environment variable; for example, --log-format is
-HEARSAY_LOG_FORMAT. A flag overrides its variable, and an empty variable counts as unset.
+HEARSAY_LOG_FORMAT. If a flag means something else in another command, its help names a variable
+of its own. A flag overrides its variable, and an empty variable counts as unset.
 
 Exit codes:
   0    success
@@ -52,6 +53,7 @@ Exit codes:
 		}
 		return usageError("%w", plainFlagError(err))
 	})
+	nameVariables(root)
 	complete(root)
 	return root
 }
@@ -113,54 +115,6 @@ func checkArgs(cmd *cobra.Command, args []string) error {
 		return usageError("unexpected argument %q: %s takes %s", args[len(names)], cmd.CommandPath(), takes)
 	}
 	return nil
-}
-
-// insteadOf is the name of a flag annotation. Its value lists the other flags
-// that cannot be used together with that flag.
-const insteadOf = "hearsay_instead_of"
-
-// exclude makes two flags mutually exclusive. If one is on the command line, the other's environment
-// variable is ignored.
-func exclude(cmd *cobra.Command, a, b string) {
-	cmd.Flags().Lookup(a).Annotations = map[string][]string{insteadOf: {b}}
-	cmd.Flags().Lookup(b).Annotations = map[string][]string{insteadOf: {a}}
-}
-
-// fromEnv is the name of a flag annotation. Its value is the environment
-// variable from which the flag was set.
-const fromEnv = "hearsay_from_env"
-
-func setFromEnv(flags *pflag.FlagSet, getenv func(string) string) error {
-	given := make(map[string]bool)
-	flags.Visit(func(f *pflag.Flag) { given[f.Name] = true })
-	var errs []error
-	flags.VisitAll(func(f *pflag.Flag) {
-		name := envName(f.Name)
-		value := getenv(name)
-		overruled := slices.ContainsFunc(f.Annotations[insteadOf], func(other string) bool { return given[other] })
-		if given[f.Name] || overruled || value == "" || f.Name == "help" || f.Name == "version" {
-			return
-		}
-		if err := flags.Set(f.Name, value); err != nil {
-			errs = append(errs, usageError("%s in the environment: %w", name, plainFlagError(err)))
-		}
-		if f.Annotations == nil {
-			f.Annotations = make(map[string][]string)
-		}
-		f.Annotations[fromEnv] = []string{name}
-	})
-	flags.Visit(func(f *pflag.Flag) {
-		for _, other := range f.Annotations[insteadOf] {
-			if f.Name < other && flags.Changed(other) {
-				errs = append(errs, usageError("--%s and --%s exclude each other; give one", f.Name, other))
-			}
-		}
-	})
-	return errors.Join(errs...)
-}
-
-func envName(flag string) string {
-	return "HEARSAY_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
 // plainFlagError rewrites an error about a flag's value so that it says which values are allowed.

@@ -1,0 +1,105 @@
+package main
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// ownVariables has the environment variables of the flags whose names mean something else in another
+// command. A variable reaches every command that a shell or a container runs, so it must have one meaning.
+// For example, HEARSAY_ADMIN lists the nodes to contact, and must not change where a node listens.
+var ownVariables = map[string]string{
+	"node --api":                  "HEARSAY_LISTEN_API",
+	"node --peer":                 "HEARSAY_LISTEN_PEER",
+	"node --admin":                "HEARSAY_LISTEN_ADMIN",
+	"node --monitor":              "HEARSAY_LISTEN_MONITOR",
+	"cluster backup --check":      "HEARSAY_BACKUP_CHECK",
+	"cluster restore --overwrite": "HEARSAY_RESTORE_OVERWRITE",
+	"cluster forget --force":      "HEARSAY_FORGET_FORCE",
+	"chaos net.bandwidth --rate":  "HEARSAY_BANDWIDTH_RATE",
+	"bench --keys":                "HEARSAY_BENCH_KEYS",
+	"sim explain --runs":          "HEARSAY_EXPLAIN_RUNS",
+	"sim replay --until":          "HEARSAY_REPLAY_UNTIL",
+}
+
+// ownVariable is the name of a flag annotation. Its value is the flag's entry in ownVariables.
+const ownVariable = "hearsay_own_variable"
+
+// nameVariables applies ownVariables to the flags of cmd and its subcommands, and adds them to the help.
+func nameVariables(cmd *cobra.Command) {
+	_, path, _ := strings.Cut(cmd.CommandPath(), cmd.Root().DisplayName()+" ")
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if name, ok := ownVariables[path+" --"+f.Name]; ok {
+			annotate(f, ownVariable, name)
+			f.Usage += "; its variable is " + name
+		}
+	})
+	for _, c := range cmd.Commands() {
+		nameVariables(c)
+	}
+}
+
+// envName returns the name of the environment variable that sets f.
+func envName(f *pflag.Flag) string {
+	if own := f.Annotations[ownVariable]; own != nil {
+		return own[0]
+	}
+	return "HEARSAY_" + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))
+}
+
+func annotate(f *pflag.Flag, name, value string) {
+	if f.Annotations == nil {
+		f.Annotations = make(map[string][]string)
+	}
+	f.Annotations[name] = []string{value}
+}
+
+// insteadOf is the name of a flag annotation. Its value lists the other flags
+// that cannot be used together with that flag.
+const insteadOf = "hearsay_instead_of"
+
+// exclude makes two flags mutually exclusive. If one is on the command line, the other's environment
+// variable is ignored.
+func exclude(cmd *cobra.Command, a, b string) {
+	annotate(cmd.Flags().Lookup(a), insteadOf, b)
+	annotate(cmd.Flags().Lookup(b), insteadOf, a)
+}
+
+// overruledBy is the name of a flag annotation. Its value is another flag. If that flag is on the command
+// line, the environment variable of the annotated flag is ignored.
+const overruledBy = "hearsay_overruled_by"
+
+// fromEnv is the name of a flag annotation. Its value is the environment
+// variable from which the flag was set.
+const fromEnv = "hearsay_from_env"
+
+func setFromEnv(flags *pflag.FlagSet, getenv func(string) string) error {
+	given := make(map[string]bool)
+	flags.Visit(func(f *pflag.Flag) { given[f.Name] = true })
+	var errs []error
+	flags.VisitAll(func(f *pflag.Flag) {
+		name := envName(f)
+		value := getenv(name)
+		others := slices.Concat(f.Annotations[insteadOf], f.Annotations[overruledBy])
+		overruled := slices.ContainsFunc(others, func(other string) bool { return given[other] })
+		if given[f.Name] || overruled || value == "" || f.Name == "help" || f.Name == "version" {
+			return
+		}
+		if err := flags.Set(f.Name, value); err != nil {
+			errs = append(errs, usageError("%s in the environment: %w", name, plainFlagError(err)))
+		}
+		annotate(f, fromEnv, name)
+	})
+	flags.Visit(func(f *pflag.Flag) {
+		for _, other := range f.Annotations[insteadOf] {
+			if f.Name < other && flags.Changed(other) {
+				errs = append(errs, usageError("--%s and --%s exclude each other; give one", f.Name, other))
+			}
+		}
+	})
+	return errors.Join(errs...)
+}
