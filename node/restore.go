@@ -18,6 +18,10 @@ import (
 //   - A write that is still in flight from another node can lose to the
 //     restore. A Restore detects such writes as they arrive and reports their
 //     keys.
+//
+// The new version of a restored entry says nothing about the age of its content,
+// so the entry also stores its original version (see store.Restoration). Restores
+// compare original versions, which makes their outcome independent of their order.
 
 // A RestorePolicy specifies what a restore may replace. The zero value
 // preserves all writes and deletions that are newer than the backup.
@@ -25,7 +29,9 @@ type RestorePolicy struct {
 	// Foreign is set if the backup comes from another cluster. This cluster never
 	// had the backup's writes, so an absent key is not treated as deleted.
 	Foreign bool
-	// Overwrite makes the restore replace newer writes and deletions too.
+	// Overwrite makes the restore replace newer writes and deletions too. Its
+	// entries store no original version, so later restores treat them as writes
+	// of a client.
 	Overwrite bool
 	// Revive makes the restore write the keys that it would otherwise skip with
 	// SkipMaybeDeleted.
@@ -37,13 +43,13 @@ type RestorePolicy struct {
 // the reason in Reply.Skip.
 type Condition struct {
 	RestorePolicy
-	// Version and Seq identify the original write in the backup.
+	// Version and Seq identify the entry in the backup.
 	Version store.Version
 	Seq     uint64
-	// Began is the time at which the restore began. The restore never replaces a
-	// write that was made after that time, even if Version is greater than that
-	// write's version. This can happen if the backup was taken on a node whose
-	// clock was ahead.
+	// Original is the version with which a client wrote the entry's content. It
+	// differs from Version if the entry was itself restored.
+	Original store.Version
+	// Began is the time at which the restore began.
 	Began clock.Timestamp
 }
 
@@ -53,8 +59,10 @@ type Skip uint8
 const (
 	// NotSkipped means that the write was applied.
 	NotSkipped Skip = iota
-	// SkipSuperseded means that the key already has the same write or a later
-	// one. This includes a deletion whose tombstone has been garbage collected.
+	// SkipSame means that the key already has the same write.
+	SkipSame
+	// SkipSuperseded means that the key has a later write or deletion. This
+	// includes a deletion whose tombstone has been garbage collected.
 	SkipSuperseded
 	// SkipMaybeDeleted means that the key is absent and the node cannot tell why.
 	// Either the cluster never had the write, or the key was deleted and its
@@ -90,40 +98,77 @@ func (n *Node) skipRestored(t Ticket, w Write, old *store.Entry) bool {
 	return true
 }
 
+// skip decides whether to apply w, which has a Condition. held is the key's
+// current entry, or nil.
 func (w Write) skip(held *store.Entry, stable clock.Timestamp, vector store.VersionVector, epoch *membership.Epoch) Skip {
 	c := w.Condition
-	// To decide what an absent key means, imagine a tombstone with the version
-	// of the backup's write. Any real deletion since the backup would be newer.
-	// So if the imaginary tombstone is too recent to be garbage collected, a
-	// real one would still be in the store.
-	deletion := store.Entry{Key: w.Key, Version: c.Version, Tombstone: true}
+	// To decide what an absent key means, imagine a tombstone as old as the
+	// backup's write. Any real deletion since that write would be newer. So if
+	// the imaginary tombstone is too recent to be garbage collected, a real one
+	// would still be in the store.
+	deletion := store.Entry{Key: w.Key, Version: c.written(), Tombstone: true}
 	switch {
-	case w.Delete && (held == nil || held.Tombstone), held != nil && held.Version == c.Version:
-		return SkipSuperseded
+	case held != nil && held.Version == c.Version:
+		return SkipSame
 	case c.Overwrite:
 		return NotSkipped
-	case held != nil && (held.Version.Compare(c.Version) > 0 || held.Version.Timestamp.Compare(c.Began) > 0):
+	case held != nil && held.Original() == c.Original:
+		return SkipSame
+	case held != nil && c.losesTo(held):
 		return SkipSuperseded
-	case held != nil, c.Foreign, !deletion.CanCollect(stable):
+	case !isAbsent(held), c.Foreign, !deletion.CanCollect(stable):
 		return NotSkipped
-	case c.wasReplicated(vector, epoch):
+	case c.wasReplicated(stable, vector, epoch):
 		return SkipSuperseded
-	case c.Revive:
+	case w.Delete, c.Revive:
+		// Deleting an absent key changes nothing for clients, but the tombstone
+		// keeps out the older values of other backups.
 		return NotSkipped
 	}
 	return SkipMaybeDeleted
 }
 
+// isAbsent reports whether held, which may be nil, leaves open when its key was
+// last deleted.
+func isAbsent(held *store.Entry) bool {
+	return held == nil || held.Restored != nil && held.Restored.Placeholder
+}
+
+// losesTo reports whether held has a later write than the backup's entry.
+func (c *Condition) losesTo(held *store.Entry) bool {
+	if held.Restored != nil {
+		return held.Restored.Original.Compare(c.Original) > 0
+	}
+	return held.Version.Compare(c.written()) > 0
+}
+
+// written returns the version that stands for the backup's entry when it is
+// compared with the writes of this cluster's clients. That is normally Original.
+// But the clock that issued Original may have been ahead, and the write cannot
+// have happened after it was restored, or after this restore began.
+func (c *Condition) written() store.Version {
+	return slices.MinFunc([]store.Version{c.Original, c.Version, {Timestamp: c.Began}}, store.Version.Compare)
+}
+
 // wasReplicated reports whether the cluster is known to have had the backup's
-// write, which must be at or below the stable timestamp. It returns false if
-// the node that made the write was removed long ago, because an epoch lists
-// only recent removals.
-func (c *Condition) wasReplicated(vector store.VersionVector, epoch *membership.Epoch) bool {
+// entry. It returns false if the node that wrote the entry was removed long ago,
+// because an epoch lists only recent removals.
+func (c *Condition) wasReplicated(stable clock.Timestamp, vector store.VersionVector, epoch *membership.Epoch) bool {
 	origin := c.Version.Origin
 	_, member := epoch.Member(origin.Node)
 	_, removed := epoch.WasRemoved(origin.Node)
-	covered := vector.At(origin) // 0 once the origin has been garbage collected
-	return (member || removed) && !epoch.IsDiscarded(origin, c.Seq) && (covered == 0 || covered >= c.Seq)
+	covered := vector.At(origin)
+	collected := covered == 0 && c.Version.Timestamp.Compare(stable) <= 0 // version vectors drop old origins
+	return (member || removed) && !epoch.IsDiscarded(origin, c.Seq) && (collected || covered >= c.Seq)
+}
+
+// restoration returns the value of store.Entry.Restored for w. old is the key's
+// current entry, or nil.
+func (w Write) restoration(old *store.Entry) *store.Restoration {
+	if w.Condition == nil || w.Condition.Overwrite {
+		return nil
+	}
+	return &store.Restoration{Original: w.Condition.Original, Placeholder: w.Delete && isAbsent(old)}
 }
 
 // A Log gives read access to the replication logs in a node's store.
@@ -134,9 +179,9 @@ type Log interface {
 
 // A Restore tracks one restore from outside the node, using only read views and
 // replies. The server and the simulator both use it as follows. First wait for
-// a view for which MayBegin returns true. Then send the writes in batches, each
-// write with a Condition, calling Observe before each batch and Wrote for each
-// reply. Finally call Observe with each new view until it returns true.
+// a view for which MayBegin returns true. Then send the results of Write in
+// batches, calling Observe before each batch and Wrote for each reply.
+// Finally call Observe with each new view until it returns true.
 type Restore struct {
 	onLost func(store.Key)
 	policy RestorePolicy
@@ -173,9 +218,21 @@ func (r *Restore) MayBegin(view *ReadView) bool {
 }
 
 // Condition returns the condition for restoring the backup entry with the given
-// version and sequence number.
+// version and sequence number, which a client wrote.
 func (r *Restore) Condition(version store.Version, seq uint64) *Condition {
-	return &Condition{RestorePolicy: r.policy, Version: version, Seq: seq, Began: r.began}
+	return &Condition{RestorePolicy: r.policy, Version: version, Seq: seq, Original: version, Began: r.began}
+}
+
+// Write returns the write that restores e, an entry of the backup, at the time
+// wall. The caller adds the value unless the write is a deletion. An entry that
+// has expired is restored as a deletion, because it still supersedes older values.
+func (r *Restore) Write(e *store.Entry, wall int64) Write {
+	w := Write{Key: e.Key, Delete: !e.Live(wall), Condition: r.Condition(e.Version, e.Seq)}
+	w.Condition.Original = e.Original()
+	if !w.Delete {
+		w.Metadata, w.Expires = e.Metadata, e.Expires
+	}
+	return w
 }
 
 // Wrote records the reply to one of the restore's writes.

@@ -38,7 +38,8 @@ func TestAbsentKeyCountsAsDeletedOnlyIfClusterHadTheWrite(t *testing.T) {
 		{"a write of a node that the epoch has forgotten", "x", 1, 10, node.SkipMaybeDeleted},
 	} {
 		w := put("k", "old")
-		w.Condition = &node.Condition{Version: store.Version{Timestamp: timestamp(tt.at), Origin: origin(tt.node)}, Seq: tt.seq}
+		version := store.Version{Timestamp: timestamp(tt.at), Origin: origin(tt.node)}
+		w.Condition = &node.Condition{Version: version, Seq: tt.seq, Original: version, Began: timestamp(20)}
 		if got, _, err := view.Skips(w); got != tt.want || err != nil {
 			t.Errorf("%s: Skips = %v, %v, want %v", tt.name, got, err, tt.want)
 		}
@@ -65,7 +66,7 @@ func TestRestoreFindsWriteThatWasInFlight(t *testing.T) {
 	p.run(100 * time.Millisecond)
 	writes := []node.Write{put("raced", "old"), put("later", "old")}
 	for i := range writes {
-		writes[i].Ack, writes[i].Condition = node.AckLocal, restore.Condition(store.Version{Timestamp: timestamp(1)}, 1)
+		writes[i].Ack, writes[i].Condition = node.AckLocal, restore.Condition(store.Version{Timestamp: timestamp(1), Origin: origin("x")}, 1)
 	}
 	out, err := p.nodes["a"].Step(p.now, []node.Input{node.WriteRequest{Ticket: 3, Writes: writes}})
 	if err != nil || len(out.Replies) != 2 {

@@ -169,6 +169,7 @@ func (n *Node) newEntry(now clock.Reading, w Write, old *store.Entry) *store.Ent
 		Seq:      n.own.seq + 1,
 		Request:  w.storedRequest(),
 		Bookmark: w.Bookmark.Above(n.engine.Stable(), counting(n.vector, n.Epoch())).WithoutOrigin(n.own.origin),
+		Restored: w.restoration(old),
 	}
 	// Even if the key is absent here, the entry may need a causal context. An
 	// earlier entry of the key may have been garbage collected on this node but
@@ -222,6 +223,11 @@ func (w Write) validate() error {
 		return fmt.Errorf("%w: unknown write level %d", ErrWrite, w.Ack)
 	case w.Expires < 0:
 		return fmt.Errorf("%w: expiration %d is negative", ErrWrite, w.Expires)
+	}
+	if w.Condition != nil {
+		if err := w.Condition.Original.Validate(); err != nil {
+			return fmt.Errorf("%w: original %w", ErrWrite, err)
+		}
 	}
 	if w.Manifest != nil {
 		if err := w.Manifest.Validate(); err != nil {

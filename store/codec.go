@@ -54,6 +54,15 @@ func (c *Codec) Entry(name string, e *Entry, implied *Implied) {
 	if !c.Null(e.Bookmark.IsZero()) {
 		c.Bookmark("bookmark", &e.Bookmark)
 	}
+	if c.More(e.Restored != nil) && !c.Null(e.Restored == nil) {
+		c.restoration("restored", msgpack.Allocated(&c.Cursor, &e.Restored))
+	}
+}
+
+func (c *Codec) restoration(name string, r *Restoration) {
+	defer c.End(c.Begin(name))
+	c.version("original", &r.Original)
+	c.Bool("placeholder", &r.Placeholder)
 }
 
 // write encodes or decodes the identity of a write: its origin, sequence number and timestamp.
@@ -180,6 +189,9 @@ func (c *Codec) OriginTable(name string, lo, hi int, entries []*Entry) {
 		}
 		for i := range e.Bookmark.Dots {
 			c.originIndex(&e.Bookmark.Dots[i].Origin)
+		}
+		if e.Restored != nil {
+			c.originIndex(&e.Restored.Original.Origin)
 		}
 	}
 	msgpack.List(&c.Cursor, name, &c.Origins, lo, hi, c.Origin)

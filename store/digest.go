@@ -90,6 +90,12 @@ func (e *Entry) Fingerprint() Fingerprint {
 		b = appendNumbers(b, s.Seq)
 	}
 	b = appendField(b, string(e.Metadata))
+	if r := e.Restored; r != nil {
+		b = appendVersion(append(b, 'r'), r.Original)
+		if r.Placeholder {
+			b = append(b, 'p')
+		}
+	}
 	switch m := e.Manifest; {
 	case e.Tombstone:
 		b = append(b, 't')

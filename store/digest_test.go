@@ -40,6 +40,9 @@ func TestFingerprintTellsEveryPart(t *testing.T) {
 		"known versions":    func(e *store.Entry) { e.Context.Versions = nil },
 		"seen through":      func(e *store.Entry) { e.Bookmark.Through.Wall++ },
 		"seen write":        func(e *store.Entry) { e.Bookmark.Dots[0].Seq++ },
+		"restored":          func(e *store.Entry) { e.Restored = &store.Restoration{} },
+		"original":          func(e *store.Entry) { e.Restored = &store.Restoration{Original: e.Version} },
+		"placeholder":       func(e *store.Entry) { e.Restored = &store.Restoration{Placeholder: true} },
 		"manifest": func(e *store.Entry) {
 			e.Value, e.Manifest = nil, &store.Manifest{Size: 1, ChunkBytes: 1, Hashes: make([]store.Hash, 1)}
 		},

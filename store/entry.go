@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -86,6 +87,17 @@ func (v Version) String() string {
 	return string(v.Origin.appendText(b))
 }
 
+// Validate returns an error if v cannot be the version of a write.
+func (v Version) Validate() error {
+	switch n := len(v.Origin.Node); {
+	case n == 0 || n > MaxNodeID:
+		return fmt.Errorf("version has a node ID of %d bytes, must have 1 to %d", n, MaxNodeID)
+	case v.Timestamp.Wall < 0 || v.Origin.Incarnation.Start.Wall < 0:
+		return errors.New("version has a negative time")
+	}
+	return nil
+}
+
 // ParseVersion parses the format of Version.String.
 func ParseVersion(text string) (v Version, err error) {
 	written, origin, _ := strings.Cut(text, "@")
@@ -154,6 +166,27 @@ type Entry struct {
 	// Bookmark is the bookmark of the client that wrote the entry. A client that reads the entry
 	// adds it to its own bookmark.
 	Bookmark Bookmark
+	// Restored is set if a restore copied the entry from a backup. It is nil if a client wrote the
+	// entry, or a restore that overwrites. Replication ignores it: Version alone decides which entry wins.
+	Restored *Restoration
+}
+
+// A Restoration records the past of an entry that was restored from a backup, for later restores.
+type Restoration struct {
+	// Original is the version with which a client wrote the entry's content, possibly in another
+	// cluster. It stays the same through any number of backups and restores.
+	Original Version
+	// Placeholder is true for a tombstone that was written for an absent key, or over another
+	// placeholder. The key may have had a later deletion, whose tombstone had been garbage collected.
+	Placeholder bool
+}
+
+// Original returns the version with which a client wrote the content of e.
+func (e *Entry) Original() Version {
+	if e.Restored != nil {
+		return e.Restored.Original
+	}
+	return e.Version
 }
 
 // Supersedes reports whether e wins over old, which may be nil.
@@ -185,6 +218,7 @@ const (
 	contextOverhead  = 32 // a version in the causal context, excluding its node ID
 	dotOverhead      = 40 // a dot in the bookmark, excluding its node ID
 	manifestOverhead = 32 // a manifest, excluding its hashes
+	restoredOverhead = 40 // a Restoration, excluding its node ID
 )
 
 // Size returns the approximate size of e in bytes, for limiting batches and queues. For a large
@@ -199,6 +233,9 @@ func (e *Entry) Size() int {
 	}
 	for _, s := range e.Bookmark.Dots {
 		n += dotOverhead + len(s.Origin.Node)
+	}
+	if e.Restored != nil {
+		n += restoredOverhead + len(e.Restored.Original.Origin.Node)
 	}
 	return n
 }

@@ -21,6 +21,7 @@ type backupReport struct {
 func (s backupReport) String() string {
 	text := fmt.Sprintf("%s: a complete backup of cluster %s, from node %s at %s: %d entries with %d bytes, %s",
 		s.File, s.Cluster, s.Name, s.Taken.Format(time.RFC3339), s.Entries, s.Bytes, plural(s.Tombstones, "deleted key"))
+	text += "\n" + describeDeletions(s.DeletionsSince)
 	switch behind := s.Taken.Sub(time.Unix(0, s.Resolved.Wall)); {
 	case s.Resolved.IsZero():
 		text += "\nwarning: it may lack writes of other nodes, of any age"
@@ -28,6 +29,15 @@ func (s backupReport) String() string {
 		text += fmt.Sprintf("\nwarning: it may lack writes of other nodes from the %v before that, because its node had not heard from all members", behind.Round(time.Second))
 	}
 	return text
+}
+
+// describeDeletions says which deletions a backup lacks, given its backup.Header.DeletionsSince.
+func describeDeletions(since time.Time) string {
+	if since.IsZero() {
+		return "the backup omits no deletions, because its node had not garbage collected any"
+	}
+	return fmt.Sprintf("the backup contains no deletions from before %s, so an older backup can bring back keys that were deleted "+
+		"or expired until then", since.Format(time.RFC3339))
 }
 
 func newClusterBackup(port *address) *cobra.Command {
@@ -107,6 +117,8 @@ type restoreReport struct {
 	File    string `json:"file"`
 	Cluster string `json:"cluster"` // name of the cluster in which the backup was taken
 	DryRun  bool   `json:"dry_run"`
+	// DeletionsSince is the time before which the backup contains no deletions, or zero.
+	DeletionsSince time.Time `json:"deletions_since,omitzero"`
 	client.RestoreResponse
 }
 
@@ -117,27 +129,38 @@ func newClusterRestore(port *address) *cobra.Command {
 		Long: `Restore a backup into a running cluster, through one of its nodes. The command first verifies
 the file and lists the keys whose values it will replace. A damaged file changes nothing.
 
-Each entry of the backup becomes a new write. The restore leaves these keys alone:
-  - keys that are not in the backup
-  - keys that have a later write or deletion in the cluster, unless you add --overwrite,
-    which also brings deleted namespaces back
+Each entry of the backup becomes a new write, and an expired entry becomes a deletion. Keys that
+are not in the backup are left alone. So are keys that have a later write or deletion in the
+cluster, and the command lists them.
+
+You can restore several backups in any order. Of the writes and deletions that they contain, the
+one that a client made last wins. A cluster forgets a deletion after about ten minutes, so:
+  - A backup contains only recent deletions, and the command prints since when. An older backup
+    can bring back a key that was deleted before that time.
+  - A restored deletion keeps out the older values of an unrelated cluster's backups for only
+    about ten minutes. If the restores take longer, go from the oldest backup to the newest.
 
 If a key is in the backup but absent from the cluster, the outcome depends on the backup:
   - If this cluster once had the backup's write, the key has been deleted since, and is not
     restored.
-  - If the backup is of another cluster, even one with the same name, the key is restored.
+  - If the backup is of an unrelated cluster, even one with the same name, the key is restored.
+    Clusters are related if 'hearsay cluster recover' made one from the other, or both from a third.
   - If the cluster may never have had the write, as with the backup that a removed node saves,
     the key is restored only if the write is less than about ten minutes old. An older key may have
     been deleted without a trace, so the command skips it, lists it and fails, unless you add
     --revive.
 
+With --overwrite the backup also replaces later writes and deletions, and brings deleted namespaces
+back. What it changes counts as written now, and therefore wins over all existing backups.
+
 Clients may keep writing. The restore never replaces a later write that has reached the node at
 --admin, but it can overwrite a write that is still on its way there from another node. The
 command therefore waits until it has heard from all members, and fails with a list of any keys
-that lost such a write. With --overwrite it does not wait.
+that lost such a write. The same applies to the writes of a restore that runs at another node.
+With --overwrite the command does not wait.
 
-Expired entries are skipped. Namespaces keep their ids, but if another namespace now has the same
-title, the keys are restored into that one. An interrupted restore can be repeated.`,
+Namespaces keep their ids, but if another namespace now has the same title, the keys are restored
+into that one. An interrupted restore can be repeated.`,
 		Example: `  hearsay cluster restore all.backup
   hearsay cluster restore removed-4f1c.backup --dry-run
   hearsay cluster restore all.backup --overwrite --admin http://127.0.0.1:8703`,
@@ -166,7 +189,7 @@ func runRestore(cmd *cobra.Command, admin *client.Admin, file string, opt client
 	if err != nil {
 		return err
 	}
-	r := restoreReport{File: file, Cluster: b.Cluster, DryRun: opt.DryRun}
+	r := restoreReport{File: file, Cluster: b.Cluster, DryRun: opt.DryRun, DeletionsSince: b.DeletionsSince}
 	send := func(label string, dryRun bool) error {
 		opt.DryRun = dryRun
 		return readWithProgress(cmd, label, file, func(in io.Reader) (err error) {
@@ -193,7 +216,7 @@ func runRestore(cmd *cobra.Command, admin *client.Admin, file string, opt client
 // preview returns the lines that describe a restore before it happens.
 func (r restoreReport) preview() (text string) {
 	if r.Foreign {
-		text += "the backup is of another cluster, so keys that are absent here are written\n"
+		text += "the backup is of another cluster, so keys that are absent here are written, even if they were deleted here long ago\n"
 	}
 	if r.Replaced.Count > 0 {
 		text += fmt.Sprintf("values of %s are replaced: %v\n", plural(r.Replaced.Count, "key"), r.Replaced)
@@ -215,7 +238,7 @@ func (r restoreReport) String() string {
 	}{
 		{r.Kept, "key", "unchanged, because the cluster has the same write, or a later write or deletion"},
 		{r.MaybeDeleted.Count, "key", "left out as possibly deleted"},
-		{r.Expired, "key", "left out as expired"},
+		{r.Expired.Count, "key", "restored as deleted, because the value has expired"},
 		{r.NoNamespace, "key", "left out, because the namespace is deleted"},
 		{r.Namespaces, "namespace", "created"},
 		{r.Merged, "namespace", "merged into another one with the same title"},
@@ -224,5 +247,11 @@ func (r restoreReport) String() string {
 			text += fmt.Sprintf("; %s %s", plural(part.n, part.one), part.what)
 		}
 	}
-	return text
+	if r.Superseded.Count > 0 {
+		text += fmt.Sprintf("\nleft out, because the cluster has a later write or deletion: %v", r.Superseded)
+	}
+	if r.Expired.Count > 0 {
+		text += fmt.Sprintf("\nexpired: %v", r.Expired)
+	}
+	return text + "\n" + describeDeletions(r.DeletionsSince)
 }

@@ -116,11 +116,14 @@ func describeEntry(h *client.HeldEntry) string {
 	text := excerpt(node.Excerpt{Bytes: h.Bytes, Prefix: h.Begins})
 	switch {
 	case h.State == "deleted":
-		return "deleted"
+		text = "deleted"
 	case h.State == "expired":
 		text += ", expired"
 	case !h.Expires.IsZero():
 		text += ", expires " + h.Expires.Format(time.RFC3339)
+	}
+	if h.Original != nil {
+		text += ", restored from a write of " + h.Original.At.Format(time.RFC3339)
 	}
 	return text
 }

@@ -209,6 +209,9 @@ func TestAppendAtBounds(t *testing.T) {
 			e.Context.Versions = versionsOf(1)
 			e.Context.Versions[0].Timestamp.Wall = int64(n)
 		})},
+		{"node id of an original version", store.MaxNodeID, store.MaxNodeID + 1, entry(func(e *store.Entry, n int) {
+			e.Restored = &store.Restoration{Original: store.Version{Origin: store.Origin{Node: store.NodeID(textOf(n))}}}
+		})},
 		{"wall of context through", 0, -1, entry(func(e *store.Entry, n int) { e.Context.Through.Wall = int64(n) })},
 		{"wall of context maybe", 0, -1, entry(func(e *store.Entry, n int) { e.Context.MaybeThrough.Wall = int64(n) })},
 		{"bookmark dots", store.MaxDots, store.MaxDots + 1, entry(func(e *store.Entry, n int) { e.Bookmark.Dots = seenDots(n) })},

@@ -81,6 +81,10 @@ func drawEntry(t *rapid.T, key store.Key, origins []store.Origin) *store.Entry {
 	if rapid.Bool().Draw(t, "saw") {
 		e.Bookmark = drawBookmark(t)
 	}
+	if rapid.Bool().Draw(t, "restored") {
+		original := store.Version{Timestamp: drawTimestamp(t), Origin: drawOrigin(t)}
+		e.Restored = &store.Restoration{Original: original, Placeholder: rapid.Bool().Draw(t, "placeholder")}
+	}
 	return e
 }
 

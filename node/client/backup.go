@@ -78,12 +78,17 @@ type RestoreResponse struct {
 // A RestoreReport is the result of a restore.
 type RestoreReport struct {
 	Restored
-	// Foreign is true if the backup was taken in another cluster, even one with
-	// the same name. The restore then writes every key that is absent here,
+	// Foreign is true if the backup was taken in an unrelated cluster, even one
+	// with the same name. The restore then writes every key that is absent here,
 	// instead of treating it as deleted.
 	Foreign bool `json:"other_cluster"`
 	// Replaced lists the written or deleted keys that had a value.
 	Replaced KeyList `json:"replaced"`
+	// Superseded lists those of the kept keys that differ from the backup, because the cluster has a later
+	// write or deletion.
+	Superseded KeyList `json:"superseded"`
+	// Expired lists the keys that were restored as deletions, because their values have expired.
+	Expired KeyList `json:"expired"`
 	// MaybeDeleted lists the absent keys that were skipped because they may have been deleted.
 	MaybeDeleted KeyList `json:"maybe_deleted"`
 	// Lost lists the keys for which a write from another node was in flight and lost to the restore.
@@ -95,7 +100,6 @@ type Restored struct {
 	Written     uint64 `json:"written"`
 	Deleted     uint64 `json:"deleted"`
 	Kept        uint64 `json:"kept"`         // the cluster has the same or a later write or deletion
-	Expired     uint64 `json:"expired"`      // the key has expired since the backup
 	NoNamespace uint64 `json:"no_namespace"` // the key's namespace has been deleted
 	Namespaces  uint64 `json:"namespaces"`   // namespaces that were missing and were created
 	Merged      uint64 `json:"merged"`       // namespaces merged into another with the same title

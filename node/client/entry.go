@@ -32,6 +32,8 @@ type HeldEntry struct {
 	Begins  string    `json:"begins"` // first bytes of the value
 	Expires time.Time `json:"expires,omitzero"`
 	Request string    `json:"request,omitempty"` // the write's RequestID
+	// Original is the write of a client that the entry repeats, if the entry was restored from a backup.
+	Original *Write `json:"original,omitempty"`
 	// Replaced lists the earlier versions that the writer had seen, with the latest from each origin.
 	Replaced []Write `json:"replaced"`
 	// Through is a timestamp such that the writer had seen every version of the

@@ -53,6 +53,9 @@ func (s *Server) describeEntry(v *kv.View, e *store.Entry) *client.HeldEntry {
 		Through:  formatTimestamp(e.Context.Through),
 		Doubtful: !e.Context.MaybeThrough.IsZero(),
 	}
+	if e.Restored != nil {
+		held.Original = new(s.describeWrite(e.Restored.Original))
+	}
 	if e.Expires != 0 {
 		held.Expires = time.Unix(e.Expires, 0).UTC()
 	}

@@ -16,7 +16,10 @@ import (
 // The argument stable is the stable timestamp when the restored write was accepted. Versions at or
 // below it may have been garbage collected, so they are protected only if the backup comes from the
 // same cluster.
-func protects(cond *node.Condition, v store.Version, stable clock.Timestamp) bool {
+func (c *checker) protects(cond *node.Condition, v store.Version, stable clock.Timestamp) bool {
+	if _, restored := c.restoredAt[v]; restored {
+		return false
+	}
 	later := v.Compare(cond.Version) >= 0
 	if v.Timestamp.Compare(stable) <= 0 {
 		return later && !cond.Foreign
@@ -31,7 +34,7 @@ func (c *checker) checkRestored(m sim.Machine, w *sim.ClientWrite, covered store
 	h, stable := c.keyHistory(w.Key), c.timeline.stable
 	c.restoredAt[w.Version] = stable
 	check := func(v store.Version) {
-		if !protects(w.Condition, v, stable) {
+		if w.Delete && shows(m, w.Key) == nil || !c.protects(w.Condition, v, stable) {
 			return
 		}
 		guarantee := sim.LastWriterWins
@@ -63,7 +66,7 @@ func (c *checker) RestoreEnded(m sim.Machine, written []*sim.ClientWrite, lost [
 			continue
 		}
 		for _, v := range c.keyHistory(w.Key).versions {
-			if v.Compare(w.Version) < 0 && protects(w.Condition, v.Version, c.restoredAt[w.Version]) && !c.isDiscarded(v) && c.coveredBy(m, v.Origin, v.seq) {
+			if v.Compare(w.Version) < 0 && !w.Delete && c.protects(w.Condition, v.Version, c.restoredAt[w.Version]) && !c.isDiscarded(v) && c.coveredBy(m, v.Origin, v.seq) {
 				c.violated(sim.LostUpdatesReported, m, "ends a restore without listing %v, whose write %v lost to it", w.Key, v.Version)
 			}
 		}

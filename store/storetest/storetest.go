@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"reflect"
 	"testing"
 
 	"hearsay/clock"
@@ -72,7 +73,7 @@ func equal(a, b *store.Entry) bool {
 	return a.Key == b.Key && a.Expires == b.Expires && a.Tombstone == b.Tombstone &&
 		a.Version == b.Version && a.Seq == b.Seq && a.Request == b.Request && a.Context.Equal(b.Context) && a.Bookmark.Equal(b.Bookmark) &&
 		bytes.Equal(a.Value, b.Value) && a.Manifest.Equal(b.Manifest) && bytes.Equal(a.Metadata, b.Metadata) &&
-		(a.Metadata == nil) == (b.Metadata == nil)
+		(a.Metadata == nil) == (b.Metadata == nil) && reflect.DeepEqual(a.Restored, b.Restored)
 }
 
 func show(e *store.Entry) string {

@@ -1,12 +1,15 @@
 package backup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"time"
 
 	"hearsay/clock"
+	"hearsay/gossip/membership"
 	"hearsay/store"
 )
 
@@ -41,12 +44,25 @@ type Header struct {
 	Cluster string `json:"cluster"` // the value of --cluster
 	// Identity distinguishes clusters with the same name; see
 	// membership.Epoch.Cluster. It is 0 if unknown.
-	Identity uint64              `json:"identity,string,omitempty"`
+	Identity uint64 `json:"identity,string,omitempty"`
+	// Replaces lists the identities that the cluster had before its recoveries.
+	Replaces []uint64            `json:"replaces,omitempty"`
 	Node     store.NodeID        `json:"node"` // the node that took the backup
 	Name     string              `json:"name"`
 	Taken    time.Time           `json:"taken"` // according to that node's clock
 	Resolved clock.Timestamp     `json:"w"`     // resolved timestamp of that node; zero if unknown
 	Vector   store.VersionVector `json:"marks"`
+	// DeletionsSince is the stable timestamp of that node. The backup lacks the
+	// keys that were deleted or expired up to then. It is zero if none are missing.
+	DeletionsSince time.Time `json:"deletions_since,omitzero"`
+}
+
+// isRelated reports whether the cluster of the backup and that of epoch share a
+// part of their history: they are the same, or recoveries have made one from the
+// other, or both from a third. A backup of unknown identity counts as related,
+// which is the cautious choice.
+func (h *Header) isRelated(epoch *membership.Epoch) bool {
+	return h.Identity == 0 || epoch.Continues(h.Identity) || slices.ContainsFunc(h.Replaces, epoch.Continues)
 }
 
 // An Entry describes the latest write of a key. In the stream it is followed by
@@ -60,10 +76,34 @@ type Entry struct {
 	Version   store.Version `json:"version"`
 	Seq       uint64        `json:"seq"`  // sequence number in the origin's log
 	Size      int64         `json:"size"` // length of the value
+	// Original is the version with which a client wrote the content, if the entry
+	// was restored from an earlier backup. Otherwise it is nil.
+	Original *store.Version `json:"original,omitempty"`
 }
 
 // Key returns the key of e.
 func (e *Entry) Key() store.Key { return store.Key{Namespace: e.Namespace, Name: string(e.Name)} }
+
+// describe returns the Entry for e.
+func describe(e *store.Entry) Entry {
+	described := Entry{
+		Namespace: e.Key.Namespace, Name: []byte(e.Key.Name), Metadata: e.Metadata, Expires: e.Expires,
+		Tombstone: e.Tombstone, Version: e.Version, Seq: e.Seq, Size: e.ValueSize(),
+	}
+	if e.Restored != nil {
+		described.Original = &e.Restored.Original
+	}
+	return described
+}
+
+// stored is the inverse of describe. The result has no value.
+func (e *Entry) stored() *store.Entry {
+	stored := &store.Entry{Key: e.Key(), Metadata: e.Metadata, Expires: e.Expires, Tombstone: e.Tombstone, Version: e.Version, Seq: e.Seq}
+	if e.Original != nil {
+		stored.Restored = &store.Restoration{Original: *e.Original}
+	}
+	return stored
+}
 
 func (e *Entry) validate() error {
 	switch {
@@ -77,8 +117,10 @@ func (e *Entry) validate() error {
 		return errors.New("deleted key has a value")
 	case e.Expires < 0:
 		return fmt.Errorf("expiration %d is negative", e.Expires)
+	case e.Original != nil:
+		return cmp.Or(e.Version.Validate(), e.Original.Validate())
 	}
-	return nil
+	return e.Version.Validate()
 }
 
 // Totals counts the content of a backup.

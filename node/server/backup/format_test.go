@@ -10,6 +10,7 @@ import (
 	"hash/crc32"
 	"io"
 	"os"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -26,6 +27,7 @@ var (
 	header = backup.Header{
 		Cluster: "c1", Node: "n1", Name: "one", Taken: time.Unix(5, 6).UTC(),
 		Resolved: clock.Timestamp{Wall: 4}, Vector: store.VersionVector{{Origin: origin, Seq: 3}},
+		Replaces: []uint64{1<<64 - 1}, DeletionsSince: time.Unix(2, 0).UTC(),
 	}
 )
 
@@ -46,7 +48,7 @@ func sampleItems() []item {
 	rich := entry("\x00\xff/ü\n", "some value")
 	rich.Metadata, rich.Expires = []byte(`{"a":"<&>"}`), 99
 	gone := entry("gone", "")
-	gone.Tombstone = true
+	gone.Tombstone, gone.Original = true, &store.Version{Timestamp: clock.Timestamp{Wall: 3}, Origin: origin}
 	return []item{rich, gone, entry("empty", "")}
 }
 
@@ -90,7 +92,7 @@ func TestRoundTrip(t *testing.T) {
 			t.Fatal(err)
 		}
 		value, err := io.ReadAll(r)
-		if err != nil || string(value) != want.value || fmt.Sprint(got) != fmt.Sprint(want.Entry) {
+		if err != nil || string(value) != want.value || !reflect.DeepEqual(got, want.Entry) {
 			t.Errorf("%q: %+v with %d bytes (%v), want %+v with %d", want.Name, got, len(value), err, want.Entry, len(want.value))
 		}
 	}
@@ -174,6 +176,8 @@ func TestInvalidPieceSequences(t *testing.T) {
 		{"a key too long", forged(`{"namespace":"ns","name":"` + strings.Repeat("AAAA", 171) + `"}`), "key of 513 bytes"},
 		{"no namespace", forged(`{"name":"AAAA"}`), "namespace of 0 bytes"},
 		{"a value too long", forged(`{"namespace":"ns","name":"AAAA","size":26214401}`), "value of 26214401 bytes"},
+		{"no version", forged(`{"namespace":"ns","name":"AAAA"}`), "node ID of 0 bytes"},
+		{"an invalid original", forged(`{"namespace":"ns","name":"AAAA","version":{"Origin":{"Node":"n"}},"original":{}}`), "node ID of 0 bytes"},
 		{"a deleted key with a value", forged(`{"namespace":"ns","name":"AAAA","tombstone":true,"size":1}`), "has a value"},
 	}
 	for _, tt := range tests {

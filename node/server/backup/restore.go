@@ -53,7 +53,7 @@ func Restore(ctx context.Context, in io.Reader, to Target, uploads *api.Uploads,
 	opt.Wait = cmp.Or(opt.Wait, client.DefaultRestoreWait)
 	r := restorer{RestoreOptions: opt, ctx: ctx, in: reader, to: to, uploads: uploads, remapped: make(map[string]string)}
 	v := to.View()
-	r.done.Foreign = h.Cluster != here || h.Identity != 0 && !v.ReadView.Epoch.Continues(h.Identity)
+	r.done.Foreign = h.Cluster != here || !h.isRelated(&v.ReadView.Epoch)
 	r.restore = node.NewRestore(v.Now, node.RestorePolicy{Foreign: r.done.Foreign, Overwrite: opt.Overwrite, Revive: opt.Revive}, r.done.Lost.Add)
 	v.Close()
 	if opt.DryRun {
@@ -80,7 +80,9 @@ func (r *restorer) run() error {
 		errs = append(errs, r.restore.Err())
 	}
 	if lost := r.done.Lost; lost.Count > 0 {
-		errs = append(errs, fmt.Errorf("the restore overwrote writes that were in flight from other nodes: %v; find the lost values with 'hearsay cluster conflicts', and write these keys again", lost))
+		errs = append(errs, fmt.Errorf("the restore overwrote writes that were in flight from other nodes: %v; "+
+			"if another restore made them, repeat that restore; "+
+			"otherwise find the lost values with 'hearsay cluster conflicts', and write these keys again", lost))
 	}
 	if left := r.done.MaybeDeleted; left.Count > 0 {
 		errs = append(errs, fmt.Errorf("these keys were left out, because they may have been deleted since the backup: %v; add --revive to write them", left))
@@ -119,24 +121,36 @@ func (r *restorer) withView(f func(*node.ReadView) bool) bool {
 func (r *restorer) observe(v *node.ReadView) (complete bool) { return r.restore.Observe(v, r.to) }
 
 func sum(r *client.RestoreReport) uint64 {
-	return r.Written + r.Deleted + r.Kept + r.Expired + r.NoNamespace + r.MaybeDeleted.Count
+	return r.Written + r.Deleted + r.Kept + r.Expired.Count + r.NoNamespace + r.MaybeDeleted.Count
 }
 
-// count adds the outcome of w to the report. replaces is true if the key had a
-// value.
-func count(r *client.RestoreReport, w node.Write, skip node.Skip, replaces bool) {
+// An attempt describes the write that restores one entry, for the report.
+type attempt struct {
+	key      store.Key
+	deletes  bool // the write is a deletion
+	expired  bool // the write is a deletion because the entry has expired
+	replaces bool // the key had a value
+}
+
+// count adds the outcome of a to the report.
+func (a attempt) count(r *client.RestoreReport, skip node.Skip) {
 	switch {
-	case skip == node.SkipSuperseded:
-		r.Kept++
 	case skip == node.SkipMaybeDeleted:
-		r.MaybeDeleted.Add(w.Key)
-	case w.Delete:
+		r.MaybeDeleted.Add(a.key)
+	case skip != node.NotSkipped:
+		r.Kept++
+	case a.expired:
+		r.Expired.Add(a.key)
+	case a.deletes:
 		r.Deleted++
 	default:
 		r.Written++
 	}
-	if replaces && skip == node.NotSkipped {
-		r.Replaced.Add(w.Key)
+	switch {
+	case skip == node.NotSkipped && a.replaces:
+		r.Replaced.Add(a.key)
+	case skip == node.SkipSuperseded && (a.replaces || !a.deletes): // nothing is omitted if the key is gone either way
+		r.Superseded.Add(a.key)
 	}
 }
 
@@ -153,7 +167,7 @@ type restorer struct {
 	// the same title.
 	remapped map[string]string
 	batch    []node.Write
-	replaces []bool // for each write of batch, whether its key had a value
+	attempts []attempt // one for each write of batch
 	bytes    int
 }
 
@@ -183,54 +197,54 @@ func (r *restorer) entry(e Entry) error {
 	if to, ok := r.remapped[key.Namespace]; ok {
 		key.Namespace = to
 	}
-	w := node.Write{Key: key, Delete: e.Tombstone, Metadata: e.Metadata, Expires: e.Expires, Condition: r.restore.Condition(e.Version, e.Seq)}
-	send, replaces, err := r.classify(w)
+	stored := e.stored()
+	stored.Key = key
+	w, a, err := r.classify(stored)
 	switch {
-	case !send:
+	case w == nil:
 		return err
+	case w.Delete:
 	case e.Size > store.MaxInline:
 		var value api.Value
 		value, err = r.uploads.Read(r.ctx, r.in, e.Size)
 		w.Value, w.Manifest = value.Value, value.Manifest
-	case !e.Tombstone:
+	default:
 		w.Value = make([]byte, e.Size)
 		_, err = io.ReadFull(r.in, w.Value)
 	}
 	if err != nil {
 		return err
 	}
-	return r.add(w, replaces)
+	return r.add(*w, a)
 }
 
-// classify decides whether w has to be sent to the node. If not, it counts w in
-// the client.RestoreReport. Deciding here avoids writing large values to disk
-// that the node would only skip. The node checks again, because a client may
-// write the key in the meantime.
-func (r *restorer) classify(w node.Write) (send, replaces bool, err error) {
+// classify returns the write that restores e, without its value. If nothing has
+// to be sent to the node, it returns nil and counts e in the
+// client.RestoreReport. Deciding here avoids writing large values to disk that
+// the node would only skip. The node checks again, because a client may write
+// the key in the meantime.
+func (r *restorer) classify(e *store.Entry) (*node.Write, attempt, error) {
 	v := r.to.View()
 	defer v.Close()
-	living, err := isLiving(v, w.Key.Namespace)
+	living, err := isLiving(v, e.Key.Namespace)
 	if err != nil {
-		return false, false, err
+		return nil, attempt{}, err
 	}
-	if !living && r.remapped[w.Key.Namespace] == "" {
+	if !living && r.remapped[e.Key.Namespace] == "" {
 		r.done.NoNamespace++
-		return false, false, nil
+		return nil, attempt{}, nil
 	}
-	if w.Expires != 0 && w.Expires <= v.Wall()/int64(time.Second) {
-		r.done.Expired++
-		return false, false, nil
-	}
+	w := r.restore.Write(e, v.Wall())
 	skip, held, err := v.ReadView.Skips(w)
 	if err != nil {
-		return false, false, err
+		return nil, attempt{}, err
 	}
-	replaces = held != nil && held.Live(v.Wall())
+	a := attempt{key: e.Key, deletes: w.Delete, expired: w.Delete && !e.Tombstone, replaces: held != nil && held.Live(v.Wall())}
 	if skip != node.NotSkipped || r.DryRun {
-		count(&r.done, w, skip, replaces)
-		return false, false, nil
+		a.count(&r.done, skip)
+		return nil, attempt{}, nil
 	}
-	return true, replaces, nil
+	return &w, a, nil
 }
 
 // namespace restores a namespace, or maps it to an existing one with the same
@@ -283,8 +297,8 @@ func (r *restorer) namespace(e Entry) error {
 
 // add appends w to the batch, and flushes the batch if it is full. A large
 // value is flushed immediately, because it is already staged.
-func (r *restorer) add(w node.Write, replaces bool) error {
-	r.batch, r.replaces = append(r.batch, w), append(r.replaces, replaces)
+func (r *restorer) add(w node.Write, a attempt) error {
+	r.batch, r.attempts = append(r.batch, w), append(r.attempts, a)
 	r.bytes += len(w.Value)
 	if len(r.batch) < batchWrites && r.bytes < batchBytes && w.Manifest == nil {
 		return nil
@@ -300,8 +314,8 @@ func (r *restorer) flush() error {
 	replies, err := r.to.Write(r.ctx, r.batch)
 	for i, reply := range replies {
 		r.restore.Wrote(reply)
-		count(&r.done, r.batch[i], reply.Skip, r.replaces[i])
+		r.attempts[i].count(&r.done, reply.Skip)
 	}
-	r.batch, r.replaces, r.bytes = nil, nil, 0 // the node retains the batch, so do not reuse it
+	r.batch, r.attempts, r.bytes = nil, nil, 0 // the node retains the batch, so do not reuse it
 	return err
 }

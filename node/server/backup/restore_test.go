@@ -186,7 +186,7 @@ func TestEverythingComesBack(t *testing.T) {
 	fresh := newTarget(t)
 	fresh.Advance(time.Minute) // keep its clock in step with old's
 	done := fresh.mustRestore(t, whole, client.RestoreOptions{})
-	want := client.Restored{Written: 2007, Kept: 1, Namespaces: 2}
+	want := client.Restored{Written: 2007, Deleted: 1, Namespaces: 2}
 	if done != want {
 		t.Errorf("Restore = %+v, want %+v", done, want)
 	}
@@ -196,7 +196,7 @@ func TestEverythingComesBack(t *testing.T) {
 		}
 	}
 	again := fresh.mustRestore(t, whole, client.RestoreOptions{})
-	if want := (client.Restored{Kept: 2008}); again != want {
+	if want := (client.Restored{Kept: 2009}); again != want {
 		t.Errorf("Restore again = %+v, want %+v: all is there", again, want)
 	}
 }
@@ -239,18 +239,6 @@ func TestRestoreKeepsLaterWrites(t *testing.T) {
 `
 	if got := b.shows(t, ns); got != back {
 		t.Errorf("after a restore that overwrites:\n%swant\n%s", got, back)
-	}
-}
-
-func TestExpiredIsLeftOut(t *testing.T) {
-	b := newTarget(t)
-	ns := b.create(t, "n")
-	b.accept(t, node.Write{Key: store.Key{Namespace: ns, Name: "k"}, Value: []byte("v"), Expires: apitest.Epoch + 100})
-	whole := b.saved(t)
-	fresh := newTarget(t)
-	fresh.Advance(100 * time.Second)
-	if done, want := fresh.mustRestore(t, whole, client.RestoreOptions{Overwrite: true}), (client.Restored{Expired: 1, Namespaces: 1}); done != want {
-		t.Errorf("Restore after the expiration = %+v, want %+v", done, want)
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 const scanStep = 64 // number of entries read at a time
 
 // Save writes a backup of v to out. The namespaces come first, followed by the
-// live entries and the tombstones that cannot be garbage collected yet.
+// entries that cannot be garbage collected yet, including deleted and expired ones.
 //
 // The backup reflects every write that is in v's version vector or at or below
 // its resolved timestamp, and possibly some later ones. The caller must prevent
@@ -28,10 +28,7 @@ func Save(out io.Writer, v *kv.View, id api.Identity) (Totals, error) {
 // SaveOnly is like Save, but includes an entry only if the given filter
 // returns true for it. Namespaces are always included.
 func SaveOnly(out io.Writer, v *kv.View, id api.Identity, only func(*store.Entry) bool) (Totals, error) {
-	w, err := NewWriter(out, Header{
-		Cluster: id.Cluster, Identity: v.ReadView.Epoch.Cluster, Node: id.Node, Name: id.Name,
-		Taken: time.Unix(0, v.Now.Wall).UTC(), Resolved: v.ReadView.Resolved, Vector: v.ReadView.Vector,
-	})
+	w, err := NewWriter(out, headerOf(v, id))
 	if err != nil {
 		return Totals{}, err
 	}
@@ -43,6 +40,18 @@ func SaveOnly(out io.Writer, v *kv.View, id api.Identity, only func(*store.Entry
 		}
 	}
 	return w.totals, w.Close()
+}
+
+func headerOf(v *kv.View, id api.Identity) Header {
+	view := v.ReadView
+	h := Header{
+		Cluster: id.Cluster, Identity: view.Epoch.Cluster, Replaces: view.Epoch.Recovery.Replaces, Node: id.Node, Name: id.Name,
+		Taken: time.Unix(0, v.Now.Wall).UTC(), Resolved: view.Resolved, Vector: view.Vector,
+	}
+	if !view.Stable.IsZero() {
+		h.DeletionsSince = time.Unix(0, view.Stable.Wall).UTC()
+	}
+	return h
 }
 
 type saver struct {
@@ -73,7 +82,7 @@ func (s *saver) scan(next, end store.Key) error {
 }
 
 func (s *saver) add(e *store.Entry) error {
-	if !e.Tombstone && !e.Live(s.v.Wall()) || e.CanCollect(s.v.ReadView.Stable) {
+	if e.CanCollect(s.v.ReadView.Stable) {
 		return nil
 	}
 	if ns := e.Key.Namespace; ns != s.namespace {
@@ -88,10 +97,7 @@ func (s *saver) add(e *store.Entry) error {
 	if !s.living || !strings.HasPrefix(e.Key.Namespace, store.SystemPrefix) && !s.only(e) {
 		return nil
 	}
-	err := s.out.Add(Entry{
-		Namespace: e.Key.Namespace, Name: []byte(e.Key.Name), Metadata: e.Metadata, Expires: e.Expires,
-		Tombstone: e.Tombstone, Version: e.Version, Seq: e.Seq, Size: e.ValueSize(),
-	})
+	err := s.out.Add(describe(e))
 	if err != nil {
 		return err
 	}
