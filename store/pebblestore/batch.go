@@ -29,6 +29,8 @@ type batch struct {
 	removed    []store.Origin      // the origins whose logs the batch has deleted
 	trimmed    store.VersionVector // how far the batch has trimmed each log since then
 	newest     clock.Timestamp
+	garbage    garbage // the bytes that the batch has deleted; nil if none
+	compacted  garbage // compaction.done, if the batch records it
 }
 
 // A workspace is the memory of a batch that later batches reuse. Buckets and sequence numbers are
@@ -115,6 +117,9 @@ func (b *batch) Put(e *store.Entry) error {
 	if old == nil {
 		b.set(hashKey(e.Key), nil)
 	}
+	if old != nil && e.Tombstone {
+		b.addGarbage(namespaceSpan(e.Key.Namespace), old.Size())
+	}
 	if t, ok := e.GCTimestamp(); ok {
 		b.set(gcKey(t, e.Key), nil)
 	}
@@ -132,8 +137,11 @@ func (b *batch) Remove(key store.Key) error {
 	if err != nil || old == nil {
 		return err
 	}
-	b.delete(hashKey(key))
+	indexKey := hashKey(key)
+	b.delete(indexKey)
+	b.addGarbage(hashSpan, len(indexKey))
 	b.delete(entryKey(key))
+	b.addGarbage(namespaceSpan(key.Namespace), old.Size())
 	b.updateDigest(key, old, nil)
 	b.entries[key] = nil
 	return nil
@@ -262,6 +270,9 @@ func (b *batch) Commit(sync bool) error {
 		s.trimmed.Raise(dot.Origin, dot.Seq)
 	}
 	s.newest = clock.Later(s.newest, b.newest)
+	if b.compacted != nil {
+		s.compaction.done = nil
+	}
 	return nil
 }
 
@@ -277,6 +288,9 @@ func (b *batch) write(sync bool) (err error) {
 			err = cause
 		}
 	}()
+	if err := b.writeGarbage(); err != nil {
+		return err
+	}
 	for i, c := range b.buckets {
 		b.set(bucketKey(i), bucketRecord(b.encoder, c))
 	}

@@ -22,6 +22,7 @@ import (
 //	u boot number                         a retained upload
 //	b bucket                              a bucket of the digest
 //	p hash text(namespace) name           the index of entries by Key.Hash
+//	g prefix                              the bytes deleted under a prefix of keys, and not yet compacted
 //
 // The encoding preserves order: entries sort by namespace and name, and rows sort by origin and
 // seq. An origin is encoded as text(node), start and nonce. Numbers are big-endian and have a fixed
@@ -40,6 +41,7 @@ const (
 	kindGC      = 'd'
 	kindBucket  = 'b'
 	kindHash    = 'p'
+	kindGarbage = 'g'
 )
 
 var errCorrupt = errors.New("pebblestore: corrupt key")

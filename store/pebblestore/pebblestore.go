@@ -29,9 +29,12 @@ type Store struct {
 	lock    *pebble.Lock
 	fs      vfs.FS
 	synced  func(time.Duration) // Options.Synced
-	staging string              // the directory that has one file for each upload
+	dir     string
+	staging string // the directory that has one file for each upload
 
 	closeMu sync.RWMutex // held for reading by every call that uses db, and for writing by Close
+	// checkpointMu keeps Compact from emptying a WAL file that Checkpoint has yet to copy.
+	checkpointMu sync.Mutex
 
 	// mu guards the fields below. The goroutine that commits may read vector, trimmed, newest and
 	// digest without it, because only Commit changes them.
@@ -42,6 +45,8 @@ type Store struct {
 	trimmed   store.VersionVector
 	newest    clock.Timestamp
 	digest    []store.Bucket
+
+	compaction compaction
 }
 
 var _ store.Store = (*Store)(nil)
@@ -78,7 +83,7 @@ func open(dir string, opt Options) (*Store, error) {
 		return nil, errors.Join(err, lock.Close())
 	}
 	fatal.opened.Store(true)
-	s := &Store{db: db, fatal: fatal, lock: lock, digest: make([]store.Bucket, store.Buckets), fs: opt.FS, synced: opt.Synced, staging: opt.FS.PathJoin(dir, "staging")}
+	s := &Store{db: db, dir: dir, fatal: fatal, lock: lock, digest: make([]store.Bucket, store.Buckets), fs: opt.FS, synced: opt.Synced, staging: opt.FS.PathJoin(dir, "staging")}
 	if err := errors.Join(s.fs.MkdirAll(s.staging, 0o750), s.syncDirectory(dir), s.loadDigest(), s.load()); err != nil {
 		return nil, errors.Join(err, db.Close(), lock.Close())
 	}
@@ -180,7 +185,11 @@ func (s *Store) Meta(name string) ([]byte, error) {
 // Checkpoint copies all committed state, except for staged uploads, to a new store in dir. If dir
 // is on the same file system, the sstables are hard-linked instead of copied.
 func (s *Store) Checkpoint(dir string) error {
-	return s.whileOpen(func() error { return s.db.Checkpoint(dir, pebble.WithFlushedWAL()) })
+	return s.whileOpen(func() error {
+		s.checkpointMu.Lock()
+		defer s.checkpointMu.Unlock()
+		return s.db.Checkpoint(dir, pebble.WithFlushedWAL())
+	})
 }
 
 // Close waits for pending calls and closes the store. If a snapshot is still open, it returns an

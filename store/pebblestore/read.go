@@ -57,7 +57,7 @@ func (s *Store) Snapshot() (store.Snapshot, error) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.snapshots++
-		snap := &snapshot{store: s}
+		snap := &snapshot{store: s, deletions: s.compaction.deletions}
 		snap.db.Store(s.db.NewSnapshot())
 		return snap, nil
 	})
@@ -66,8 +66,9 @@ func (s *Store) Snapshot() (store.Snapshot, error) {
 // A snapshot implements store.Snapshot. It needs no lock, because the store refuses to close while
 // a snapshot is open.
 type snapshot struct {
-	store *Store
-	db    atomic.Pointer[pebble.Snapshot] // nil once closed
+	store     *Store
+	db        atomic.Pointer[pebble.Snapshot] // nil once closed
+	deletions uint64                          // compaction.deletions when the snapshot was taken
 }
 
 func (s *snapshot) Get(key store.Key) (*store.Entry, error) {
@@ -95,6 +96,9 @@ func (s *snapshot) Close() error {
 	err := db.Close()
 	s.store.mu.Lock()
 	s.store.snapshots--
+	if s.deletions < s.store.compaction.deletions {
+		s.store.compaction.pinning--
+	}
 	s.store.mu.Unlock()
 	return err
 }

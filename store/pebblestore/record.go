@@ -18,6 +18,7 @@ import (
 //	newest     format timestamp
 //	bucket     format count sum newest
 //	upload     format
+//	garbage    format bytes
 //
 // The codec is lenient, because validating entries is the job of the layers above the store.
 type record struct{ store.Codec }
@@ -124,6 +125,12 @@ func seqRecord(r *record, seq uint64) []byte {
 	return r.Written()
 }
 
+func garbageRecord(r *record, bytes uint64) []byte {
+	r.create()
+	r.Uint("bytes", &bytes)
+	return r.Written()
+}
+
 func newestRecord(r *record, t clock.Timestamp) []byte {
 	r.create()
 	r.Timestamp("newest", &t)
@@ -131,7 +138,7 @@ func newestRecord(r *record, t clock.Timestamp) []byte {
 }
 
 // parse decodes a record by calling fields. It allocates more than the specialized functions, so it
-// is used only at startup.
+// is used only for records that are rarely read.
 func parse(b []byte, fields func(*record)) error {
 	var r record
 	r.open(b)

@@ -1,0 +1,8 @@
+package pebblestore
+
+import "context"
+
+// CompactAll moves everything to the last level.
+func (s *Store) CompactAll() error {
+	return s.db.Compact(context.Background(), []byte{0}, []byte{0xff}, false)
+}
