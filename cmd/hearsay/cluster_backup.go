@@ -150,8 +150,8 @@ If a key is in the backup but absent from the cluster, the outcome depends on th
     been deleted without a trace, so the command skips it, lists it and fails, unless you add
     --revive.
 
-With --overwrite the backup also replaces later writes and deletions, and brings deleted namespaces
-back. What it changes counts as written now, and therefore wins over all existing backups.
+With --overwrite the backup also replaces later writes and deletions, and restores deleted namespaces
+under other ids. What it changes counts as written now, and therefore wins over all existing backups.
 
 Clients may keep writing. The restore never replaces a later write that has reached the node at
 --admin, but it can overwrite a write that is still on its way there from another node. The
@@ -159,8 +159,14 @@ command therefore waits until it has heard from all members, and fails with a li
 that lost such a write. The same applies to the writes of a restore that runs at another node.
 With --overwrite the command does not wait.
 
-Namespaces keep their ids, but if another namespace now has the same title, the keys are restored
-into that one. An interrupted restore can be repeated.`,
+A backup of this cluster or a related one restores a namespace into the one with its id, and also
+applies the renames and deletions of namespaces that the cluster lacks. Such a deletion is final, even
+if clients have written to the namespace since, so use --dry-run first. Otherwise the keys go to the
+namespace that has the title, which is created if necessary, with its old id if that is unused. The
+deletions in an unrelated cluster's backup are only listed. The command names every namespace that it
+deletes, leaves out, or restores under another id or title.
+
+An interrupted restore can be repeated.`,
 		Example: `  hearsay cluster restore all.backup
   hearsay cluster restore removed-4f1c.backup --dry-run
   hearsay cluster restore all.backup --overwrite --admin http://127.0.0.1:8703`,
@@ -246,6 +252,9 @@ func (r restoreReport) String() string {
 		if part.n > 0 {
 			text += fmt.Sprintf("; %s %s", plural(part.n, part.one), part.what)
 		}
+	}
+	for _, line := range r.Notes.Lines() {
+		text += "\n" + line
 	}
 	if r.Superseded.Count > 0 {
 		text += fmt.Sprintf("\nleft out, because the cluster has a later write or deletion: %v", r.Superseded)

@@ -215,8 +215,14 @@ func newNamespaceRename(c *kvFlags) *cobra.Command {
 
 func newNamespaceDelete(c *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:     "delete [TITLE]",
-		Short:   "Delete a namespace with all its keys, and print its id",
+		Use:   "delete [TITLE]",
+		Short: "Delete a namespace with all its keys, and print its id",
+		Long: `Delete a namespace with all its keys, and print its id. The deletion is final: the id is never used
+again, and a new namespace with the same title starts empty. A node that has not heard of the
+deletion yet still acknowledges writes to the namespace, which are then discarded.
+
+The keys are unreachable at once. Reclaiming their disk space on all nodes takes about 22 minutes,
+and waits while any member is down.`,
 		Example: "  hearsay kv namespace delete notes --skip-confirmation",
 	}
 	find := addNamespace(cmd, c)

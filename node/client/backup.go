@@ -93,6 +93,8 @@ type RestoreReport struct {
 	MaybeDeleted KeyList `json:"maybe_deleted"`
 	// Lost lists the keys for which a write from another node was in flight and lost to the restore.
 	Lost KeyList `json:"lost"`
+	// Notes lists the namespaces that were not simply restored with their id and title.
+	Notes NamespaceNotes `json:"namespace_notes"`
 }
 
 // Restored counts the entries of a backup by outcome.
@@ -103,6 +105,83 @@ type Restored struct {
 	NoNamespace uint64 `json:"no_namespace"` // the key's namespace has been deleted
 	Namespaces  uint64 `json:"namespaces"`   // namespaces that were missing and were created
 	Merged      uint64 `json:"merged"`       // namespaces merged into another with the same title
+}
+
+// A NamespaceOutcome is what a restore did about a namespace of the backup.
+type NamespaceOutcome string
+
+// The outcomes that a restore reports.
+const (
+	// NamespaceElsewhere means that the keys went to a namespace with another id or title.
+	NamespaceElsewhere NamespaceOutcome = "elsewhere"
+	// NamespaceRenamed means that the restore applied a rename which the cluster lacked.
+	NamespaceRenamed NamespaceOutcome = "renamed"
+	// NamespaceSkipped means that the keys were left out, because the cluster has deleted the namespace.
+	NamespaceSkipped NamespaceOutcome = "skipped"
+	// NamespaceDeleted means that the restore applied a deletion which the cluster lacked.
+	NamespaceDeleted NamespaceOutcome = "deleted"
+	// NamespaceDeletionIgnored means that the backup has deleted the namespace, but is of an unrelated
+	// cluster, in which the id may have meant something else.
+	NamespaceDeletionIgnored NamespaceOutcome = "deletion_ignored"
+)
+
+// A NamespaceNote describes what a restore did about one namespace.
+type NamespaceNote struct {
+	Outcome NamespaceOutcome `json:"outcome"`
+	// ID and Title identify the namespace in the backup. A deletion has no title there, so Title is then the
+	// title that the id has in this cluster, if any.
+	ID    string `json:"id"`
+	Title string `json:"title,omitempty"`
+	// HereID and HereTitle identify the namespace that received the keys, if any.
+	HereID    string `json:"here_id,omitempty"`
+	HereTitle string `json:"here_title,omitempty"`
+}
+
+func (n NamespaceNote) String() string {
+	name := fmt.Sprintf("namespace %q (%s)", n.Title, n.ID)
+	if n.Title == "" {
+		name = "namespace " + n.ID
+	}
+	switch n.Outcome {
+	case NamespaceElsewhere:
+		return fmt.Sprintf("%s of the backup is restored into %q (%s)", name, n.HereTitle, n.HereID)
+	case NamespaceRenamed:
+		return fmt.Sprintf("namespace %s is renamed to %q, because the backup has its latest rename", n.ID, n.HereTitle)
+	case NamespaceSkipped:
+		return name + " is left out, because this cluster has deleted it; --overwrite restores it under another id"
+	case NamespaceDeleted:
+		return name + " is deleted with all its keys, because the backup has its deletion"
+	case NamespaceDeletionIgnored:
+		return name + " is deleted in the backup but not here, because the backup is of another cluster; " +
+			"if another backup restores it, delete it yourself"
+	}
+	return name + ": " + string(n.Outcome)
+}
+
+// NamespaceNotes counts notes and keeps the first MaxListed of them.
+type NamespaceNotes struct {
+	Count uint64          `json:"count"`
+	First []NamespaceNote `json:"first,omitempty"`
+}
+
+// Add counts n, and lists it if there is room.
+func (l *NamespaceNotes) Add(n NamespaceNote) {
+	l.Count++
+	if len(l.First) < MaxListed {
+		l.First = append(l.First, n)
+	}
+}
+
+// Lines returns a line for each listed note, and one with the number of the others.
+func (l NamespaceNotes) Lines() []string {
+	var lines []string
+	for _, n := range l.First {
+		lines = append(lines, n.String())
+	}
+	if more := l.Count - uint64(len(lines)); more > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more notes about namespaces", more))
+	}
+	return lines
 }
 
 // A KeyList counts keys and keeps the first MaxListed of them.
@@ -117,7 +196,7 @@ type KeyRef struct {
 	Name      string `json:"name"`
 }
 
-// MaxListed bounds the length of KeyList.First.
+// MaxListed bounds the lengths of KeyList.First and NamespaceNotes.First.
 const MaxListed = 100
 
 // Add counts key, and lists it if there is room.

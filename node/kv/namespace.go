@@ -17,10 +17,23 @@ import (
 )
 
 // Namespaces are stored as ordinary entries in system namespaces, which clients
-// cannot access.
+// cannot access. An ID has up to three entries, and the first one in the order
+// below that exists decides its state, whatever their timestamps. A creation
+// therefore cannot undo a rename, and nothing can undo a deletion. Any of the
+// three may reach a replica without the others, and any makes the ID used.
 const (
-	// systemNamespaces maps the ID of each namespace to its record.
-	systemNamespaces = store.SystemPrefix + "namespaces"
+	// systemDeleted has a tombstone for each deleted namespace.
+	systemDeleted = store.SystemPrefix + "deleted"
+	// systemTitles has the record of each namespace that was renamed or restored.
+	systemTitles = store.SystemPrefix + "titles"
+	// systemCreated has the record that each namespace was created with.
+	systemCreated = store.SystemPrefix + "namespaces"
+)
+
+// precedence lists the system namespaces that have the entries of an ID.
+var precedence = [...]string{systemDeleted, systemTitles, systemCreated}
+
+const (
 	// systemRenamed contains the hash of every title that a namespace was ever
 	// renamed to. ByTitle has to scan all namespaces for such a title. It can
 	// look up any other title directly, because a namespace's ID is derived from
@@ -44,14 +57,20 @@ type Namespace struct {
 	// therefore create the same namespace.
 	ID string
 	// Title is the name that clients see. If two namespaces end up with the same
-	// title, the older keeps it and the other is shown as "title (id)".
+	// title, one keeps it and the other is shown as "title (id)". A renamed
+	// namespace takes precedence, and otherwise the older one does.
 	Title string
 	// Created is the creation time, in nanoseconds since the Unix epoch.
 	Created int64
+	// Renamed is set if the title comes from a rename or a restore.
+	Renamed bool
 }
 
-// older reports whether n was created before m, breaking ties by ID.
-func (n Namespace) older(m Namespace) bool {
+// outranks reports whether n keeps a title that m has too.
+func (n Namespace) outranks(m Namespace) bool {
+	if n.Renamed != m.Renamed {
+		return n.Renamed
+	}
 	return cmp.Or(cmp.Compare(n.Created, m.Created), cmp.Compare(n.ID, m.ID)) < 0
 }
 
@@ -63,32 +82,36 @@ type record struct {
 // Namespaces returns all live namespaces, ordered by ID. Its cost also grows
 // with the number of deleted namespaces.
 func (v *View) Namespaces() ([]Namespace, error) {
+	deciding, err := v.NamespaceEntries()
+	if err != nil {
+		return nil, err
+	}
+	return LiveNamespaces(deciding)
+}
+
+// LiveNamespaces returns the live namespaces with their displayed titles, given
+// the result of NamespaceEntries.
+func LiveNamespaces(deciding []*store.Entry) ([]Namespace, error) {
 	var all []Namespace
-	next := store.Key{Namespace: systemNamespaces}
-	end := store.Key{Namespace: systemNamespaces, Name: "\xff"}
-	for next != (store.Key{}) {
-		live, after, err := node.Scan(v.Now, v.ReadView, next, end, scanStep)
+	for _, e := range deciding {
+		if e.Tombstone {
+			continue
+		}
+		n, err := parseNamespace(e)
 		if err != nil {
 			return nil, err
 		}
-		for _, e := range live {
-			n, err := parseNamespace(e)
-			if err != nil {
-				return nil, err
-			}
-			all = append(all, n)
-		}
-		next = after
+		all = append(all, n)
 	}
 	keeper := make(map[string]Namespace, len(all))
 	for _, n := range all {
-		if k, ok := keeper[n.Title]; !ok || n.older(k) {
+		if k, ok := keeper[n.Title]; !ok || n.outranks(k) {
 			keeper[n.Title] = n
 		}
 	}
 	for i, n := range all {
 		if keeper[n.Title].ID != n.ID {
-			all[i].Title = conflictTitle(n)
+			all[i].Title = n.ConflictTitle()
 		}
 	}
 	return all, nil
@@ -106,7 +129,7 @@ func (v *View) Namespace(id string) (Namespace, error) {
 		return Namespace{}, err
 	}
 	if keeper.ID != n.ID {
-		n.Title = conflictTitle(n)
+		n.Title = n.ConflictTitle()
 	}
 	return n, nil
 }
@@ -132,21 +155,21 @@ func (v *View) ByTitle(title string) (Namespace, error) {
 	}
 	var keeper Namespace
 	for number := range uint64(maxNumber) {
-		e, err := v.entry(namespaceKey(v.id(title, number)))
+		e, err := v.decidingEntry(v.id(title, number))
 		if err != nil {
 			return Namespace{}, err
 		}
 		if e == nil {
 			break
 		}
-		if !e.Live(v.Wall()) {
+		if e.Tombstone {
 			continue
 		}
 		n, err := parseNamespace(e)
 		if err != nil {
 			return Namespace{}, err
 		}
-		if n.Title == title && (keeper.ID == "" || n.older(keeper)) {
+		if n.Title == title && (keeper.ID == "" || n.outranks(keeper)) {
 			keeper = n
 		}
 	}
@@ -186,17 +209,28 @@ func (v *View) CreateNamespace(title string) (Namespace, []node.Write, error) {
 	case err != nil:
 		return Namespace{}, nil, err
 	}
+	id, err := v.NewID(title, func(string) bool { return false })
+	if err != nil {
+		return Namespace{}, nil, err
+	}
+	n := Namespace{ID: id, Title: title, Created: v.Wall()}
+	return n, []node.Write{n.write()}, nil
+}
+
+// NewID returns the first ID derived from title that is neither used nor
+// reserved, or an *Error.
+func (v *View) NewID(title string, reserved func(id string) bool) (string, error) {
 	for number := range uint64(maxNumber) {
-		n := Namespace{ID: v.id(title, number), Title: title, Created: v.Wall()}
-		e, err := v.entry(namespaceKey(n.ID))
+		id := v.id(title, number)
+		e, err := v.decidingEntry(id)
 		if err != nil {
-			return Namespace{}, nil, err
+			return "", err
 		}
-		if e == nil {
-			return n, []node.Write{n.write()}, nil
+		if e == nil && !reserved(id) {
+			return id, nil
 		}
 	}
-	return Namespace{}, nil, refuse(400, CodeInvalid, "Too many namespaces have been created with this title. Please use a different title.")
+	return "", refuse(400, CodeInvalid, "Too many namespaces have been created with this title. Please use a different title.")
 }
 
 // retryCreate handles a request to create a namespace whose title is already in
@@ -219,7 +253,7 @@ func (v *View) isRetry(id string) (bool, error) {
 	if v.Request == "" {
 		return false, nil
 	}
-	e, err := v.entry(namespaceKey(id))
+	e, err := v.decidingEntry(id)
 	return e != nil && e.Request == v.Request, err
 }
 
@@ -232,21 +266,25 @@ func (v *View) RenameNamespace(id, title string) (Namespace, []node.Write, error
 	if err := v.checkTitle(title, id); err != nil {
 		return Namespace{}, nil, err
 	}
-	n.Title = title
-	// The entry in systemRenamed is written first, so that no replica has the new
-	// title without it.
-	return n, []node.Write{{Key: renamedKey(title)}, n.write()}, nil
+	n.Title, n.Renamed = title, true
+	return n, n.Retitle(), nil
 }
 
-// DeleteNamespace returns the writes that delete the namespace, or an *Error. The keys become
-// unreachable, but stay on disk.
+// DeleteNamespace returns the writes that delete the namespace, or an *Error. The deletion is
+// final. The keys become unreachable at once, and Reap removes them later.
 func (v *View) DeleteNamespace(id string) ([]node.Write, error) {
 	if missing := v.CheckNamespace(id); missing != nil {
 		if retry, err := v.isRetry(id); !retry {
 			return nil, cmp.Or(err, missing)
 		}
 	}
-	ws, unset := []node.Write{{Key: namespaceKey(id), Delete: true}}, profile.Unset(id)
+	return v.Deletion(id)
+}
+
+// Deletion returns the writes that delete id, which may be unused.
+func (v *View) Deletion(id string) ([]node.Write, error) {
+	ws := []node.Write{{Key: store.Key{Namespace: systemDeleted, Name: id}, Delete: true}}
+	unset := profile.Unset(id)
 	setting, err := v.entry(unset.Key)
 	if setting != nil {
 		ws = append(ws, unset)
@@ -302,14 +340,69 @@ func (v *View) liveEntry(id string) (*store.Entry, error) {
 	if len(id) != idLen {
 		return nil, errNamespaceNotFound()
 	}
-	e, err := v.entry(namespaceKey(id))
+	e, err := v.decidingEntry(id)
 	if err != nil {
 		return nil, err
 	}
-	if e == nil || !e.Live(v.Wall()) {
+	if e == nil || e.Tombstone {
 		return nil, errNamespaceNotFound()
 	}
 	return e, nil
+}
+
+// decidingEntry returns the entry that decides the state of id, or nil if the ID
+// is unused. The entry of a deleted namespace is a tombstone.
+func (v *View) decidingEntry(id string) (*store.Entry, error) {
+	for _, system := range precedence {
+		e, err := v.entry(store.Key{Namespace: system, Name: id})
+		if e != nil || err != nil {
+			return e, err
+		}
+	}
+	return nil, nil
+}
+
+// NamespaceEntries returns the entry that decides the state of each used ID,
+// ordered by ID. The entry of a deleted namespace is a tombstone.
+func (v *View) NamespaceEntries() ([]*store.Entry, error) {
+	var all []*store.Entry
+	for _, system := range precedence {
+		entries, err := v.systemEntries(system)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, entries...)
+	}
+	slices.SortStableFunc(all, func(a, b *store.Entry) int { return cmp.Compare(a.Key.Name, b.Key.Name) })
+	return slices.CompactFunc(all, func(a, b *store.Entry) bool { return a.Key.Name == b.Key.Name }), nil
+}
+
+// systemEntries returns all entries of a system namespace, including tombstones.
+func (v *View) systemEntries(system string) ([]*store.Entry, error) {
+	var all []*store.Entry
+	for next := (store.Key{Namespace: system}); next != (store.Key{}); {
+		page, after, err := v.scanNamespace(next)
+		if err != nil {
+			return nil, err
+		}
+		all, next = append(all, page...), after
+	}
+	return all, nil
+}
+
+// scanNamespace returns up to scanStep entries of start's namespace, beginning at
+// start and including tombstones. next is the start of the following page, or
+// the zero Key after the last one.
+func (v *View) scanNamespace(start store.Key) (page []*store.Entry, next store.Key, err error) {
+	page, err = v.ReadView.Entries.Scan(start, store.Key{Namespace: start.Namespace + "\x00"}, scanStep)
+	if err != nil {
+		return nil, store.Key{}, fmt.Errorf("scan from %v: %w", start, err)
+	}
+	if len(page) == scanStep {
+		next = page[scanStep-1].Key
+		next.Name += "\x00"
+	}
+	return page, next, nil
 }
 
 // entry returns the entry of key, even if it is a tombstone, or nil if there is
@@ -324,10 +417,6 @@ func (v *View) entry(key store.Key) (*store.Entry, error) {
 
 func (v *View) id(title string, number uint64) string {
 	return digest(v.Cluster, title, string(binary.BigEndian.AppendUint64(nil, number)))
-}
-
-func namespaceKey(id string) store.Key {
-	return store.Key{Namespace: systemNamespaces, Name: id}
 }
 
 func renamedKey(title string) store.Key {
@@ -346,12 +435,17 @@ func digest(parts ...string) string {
 	return hex.EncodeToString(sum[:idLen/2])
 }
 
+// write returns the write that stores the record of n.
 func (n Namespace) write() node.Write {
 	value, err := json.Marshal(record{Title: n.Title, Created: n.Created})
 	if err != nil {
 		panic("kv: encode a namespace record: " + err.Error())
 	}
-	return node.Write{Key: namespaceKey(n.ID), Value: value}
+	key := store.Key{Namespace: systemCreated, Name: n.ID}
+	if n.Renamed {
+		key.Namespace = systemTitles
+	}
+	return node.Write{Key: key, Value: value}
 }
 
 func parseNamespace(e *store.Entry) (Namespace, error) {
@@ -359,10 +453,12 @@ func parseNamespace(e *store.Entry) (Namespace, error) {
 	if err := json.Unmarshal(e.Value, &r); err != nil {
 		return Namespace{}, fmt.Errorf("parse namespace %s: %w", e.Key.Name, err)
 	}
-	return Namespace{ID: e.Key.Name, Title: r.Title, Created: r.Created}, nil
+	return Namespace{ID: e.Key.Name, Title: r.Title, Created: r.Created, Renamed: IsRename(e.Key)}, nil
 }
 
-func conflictTitle(n Namespace) string {
+// ConflictTitle returns the title that n is shown with if another namespace
+// keeps n.Title.
+func (n Namespace) ConflictTitle() string {
 	return n.Title + " (" + n.ID + ")"
 }
 

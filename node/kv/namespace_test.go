@@ -188,20 +188,20 @@ func TestTwoUnderOneTitle(t *testing.T) {
 			map[string]string{"first": "n", "second": "n (%s)"},
 		},
 		{
-			"created again after a delete that the other did not see",
+			"both renamed to one title",
 			func(t *testing.T, b *apitest.Backend, made func(...node.Write)) {
 				n, ws, _ := look(t, b).CreateNamespace("n")
 				made(ws...)
-				ws, _ = look(t, b).DeleteNamespace(n.ID)
-				made(ws...)
-				_, ws, _ = look(t, b).CreateNamespace("n")
+				_, ws, _ = look(t, b).RenameNamespace(n.ID, "m")
 				made(ws...)
 			},
 			func(t *testing.T, b *apitest.Backend, made func(...node.Write)) {
-				_, ws, _ := look(t, b).CreateNamespace("n")
+				n, ws, _ := look(t, b).CreateNamespace("other")
+				made(ws...)
+				_, ws, _ = look(t, b).RenameNamespace(n.ID, "m")
 				made(ws...)
 			},
-			map[string]string{"first": "n", "second": "n (%s)"},
+			map[string]string{"first": "m", "second": "m (%s)"},
 		},
 	}
 	for _, tt := range tests {

@@ -1,48 +1,52 @@
 package kv
 
 import (
+	"fmt"
+	"slices"
+	"strings"
+
 	"hearsay/node"
 	"hearsay/store"
 )
 
-// IsNamespace reports whether key is the key of a namespace record.
-func IsNamespace(key store.Key) bool { return key.Namespace == systemNamespaces }
+// maxRestoredTitle is the maximum length of a title in a backup, in bytes. It is
+// far above MaxTitle, because a restore stores a title as it was displayed,
+// which adds the ID after a conflict.
+const maxRestoredTitle = 4 << 10
 
-// RestoreNamespace prepares the restore of a namespace, given its ID and its
-// record text from a backup. It returns the ID under which to restore the
-// namespace's keys, and the writes to make first:
-//   - If a live namespace has the same ID, it returns that ID and no writes.
-//   - If the namespace was deleted and undelete is false, it returns an empty
-//     ID.
-//   - If another namespace has the same title, it returns that namespace's ID.
-//   - Otherwise it returns the same ID and the writes that create the
-//     namespace.
-func (v *View) RestoreNamespace(id string, text []byte, undelete bool) (here string, ws []node.Write, err error) {
-	key := namespaceKey(id)
-	if len(id) != idLen {
-		return "", nil, errNamespaceNotFound()
+// IsNamespace reports whether key is the key of one of the entries that define a
+// namespace. The name of such a key is the namespace's ID.
+func IsNamespace(key store.Key) bool { return slices.Contains(precedence[:], key.Namespace) }
+
+// IsRename reports whether key is the key of the entry that a rename or a
+// restore writes.
+func IsRename(key store.Key) bool { return key.Namespace == systemTitles }
+
+// ValidateNamespace returns an error if e, for whose key IsNamespace is true, is
+// not an entry that this package writes.
+func ValidateNamespace(e *store.Entry) error {
+	id := e.Key.Name
+	switch {
+	case len(id) != idLen || strings.Trim(id, "0123456789abcdef") != "":
+		return fmt.Errorf("the namespace ID %q does not have %d hexadecimal digits", id, idLen)
+	case e.Tombstone != (e.Key.Namespace == systemDeleted) || e.Expires != 0:
+		return fmt.Errorf("namespace %s has an invalid entry in %s", id, e.Key.Namespace)
+	case e.Tombstone:
+		return nil
 	}
-	held, err := v.entry(key)
-	if err != nil {
-		return "", nil, err
+	n, err := parseNamespace(e)
+	if err == nil && (n.Title == "" || len(n.Title) > maxRestoredTitle) {
+		return fmt.Errorf("namespace %s has a title of %d bytes, must have 1 to %d", id, len(n.Title), maxRestoredTitle)
 	}
-	if held != nil && held.Live(v.Wall()) {
-		return id, nil, nil
-	}
-	n, err := parseNamespace(&store.Entry{Key: key, Value: text})
-	if err != nil {
-		return "", nil, err
-	}
-	if held != nil && !undelete {
-		return "", nil, nil
-	}
-	if other, err := v.ByTitle(n.Title); err == nil {
-		return other.ID, nil, nil
-	}
-	if err := v.checkTitle(n.Title, id); err != nil {
-		return "", nil, err
-	}
-	// An ID from another cluster cannot be derived from the title, so ByTitle
-	// needs an entry in systemRenamed to find it.
-	return id, []node.Write{{Key: renamedKey(n.Title)}, n.write()}, nil
+	return err
+}
+
+// Retitle returns the writes that give the namespace n.ID the title of n, and
+// that create it if the ID is unused. It does not check that the title is free.
+//
+// The last write stores the record. The entry in systemRenamed precedes it, so
+// that replicas have that entry by the time they have the title.
+func (n Namespace) Retitle() []node.Write {
+	n.Renamed = true
+	return []node.Write{{Key: renamedKey(n.Title)}, n.write()}
 }

@@ -42,6 +42,8 @@ type Archive struct {
 	Folder string // directory with the old store and node ID
 	Backup string // path of the backup of unreplicated writes; empty if there were none
 	Keys   int    // number of keys in Backup
+	// Namespaces is the number of namespaces whose creation, rename or deletion only Backup has.
+	Namespaces int
 }
 
 // ArchiveData archives the data directory at path, which must not be in use.
@@ -60,7 +62,7 @@ func ArchiveData(path string) (Archive, error) {
 }
 
 func (d *directory) archive() (archive Archive, err error) {
-	if archive.Backup, archive.Keys, err = d.backupUnshared(); err != nil {
+	if archive, err = d.backupUnshared(); err != nil {
 		return archive, err
 	}
 	archive.Folder = filepath.Join(d.path, archiveFolder)
@@ -73,53 +75,62 @@ func (d *directory) archive() (archive Archive, err error) {
 	return archive, err
 }
 
-// backupUnshared backs up the entries that no other node has. It returns an
-// empty path if there are none.
-func (d *directory) backupUnshared() (path string, keys int, err error) {
+// backupUnshared backs up the entries that no other node has. It writes no file
+// if there are none. The result has no Folder yet.
+func (d *directory) backupUnshared() (archive Archive, err error) {
 	cluster, _, err := d.read(clusterFile)
 	if err != nil {
-		return "", 0, err
+		return Archive{}, err
 	}
 	st, err := pebblestore.Open(d.store(), pebblestore.DefaultOptions())
 	if err != nil {
-		return "", 0, err
+		return Archive{}, err
 	}
 	defer func() { err = errors.Join(err, st.Close()) }()
 	unshared, err := node.Unreplicated(st)
 	if err != nil {
-		return "", 0, err
+		return Archive{}, err
 	}
 	saved, err := node.ReadSavedState(st)
 	if err != nil {
-		return "", 0, err
+		return Archive{}, err
 	}
 	entries, err := st.Snapshot()
 	if err != nil {
-		return "", 0, err
+		return Archive{}, err
 	}
 	defer func() { err = errors.Join(err, entries.Close()) }()
 	count := func(e *store.Entry) bool {
 		if !unshared(e) {
 			return false
 		}
-		keys++
+		archive.Keys++
 		return true
 	}
 	v := &kv.View{Now: clock.Reading{Wall: time.Now().UnixNano()}, Cluster: cluster, ReadView: &node.ReadView{Entries: entries, Epoch: saved.Membership.Epoch}, Staging: st}
-	path = filepath.Join(d.path, fmt.Sprintf("removed-%s.backup", d.id))
+	namespaces, err := v.NamespaceEntries()
+	if err != nil {
+		return Archive{}, err
+	}
+	for _, e := range namespaces {
+		if unshared(e) {
+			archive.Namespaces++
+		}
+	}
+	archive.Backup = filepath.Join(d.path, fmt.Sprintf("removed-%s.backup", d.id))
 	id := api.Identity{Cluster: cluster, Node: d.id, Name: string(d.id[:8])}
-	err = writeFile(path, func(f *os.File) error {
+	err = writeFile(archive.Backup, func(f *os.File) error {
 		out := bufio.NewWriter(f)
 		_, err := backup.SaveOnly(out, v, id, count)
 		return errors.Join(err, out.Flush())
 	})
 	if err != nil {
-		return "", 0, fmt.Errorf("back up the writes that only node %s has: %w", d.id, err)
+		return Archive{}, fmt.Errorf("back up the writes that only node %s has: %w", d.id, err)
 	}
-	if keys == 0 {
-		return "", 0, os.Remove(path)
+	if archive.Keys+archive.Namespaces == 0 {
+		return Archive{}, os.Remove(archive.Backup)
 	}
-	return path, keys, nil
+	return archive, nil
 }
 
 func (d *directory) removedBackups() []string {

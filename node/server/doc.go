@@ -11,7 +11,7 @@
 //	peers ───▶ transport ─────────────────────────┘        └─▶ 3. replies
 //
 // Start reading at [Open] in server.go and at loop.step in loop.go. Shutdown is
-// in stop.go.
+// in stop.go. The keys of deleted namespaces are removed in reaper.go.
 //
 // # Related packages
 //

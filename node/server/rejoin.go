@@ -23,7 +23,7 @@ func (c *Config) PrepareRejoin(cause error) error {
 	c.Log.Warn("the node restarts as a new member; its old data has been archived", zap.String("dir", archive.Folder))
 	if archive.Backup != "" {
 		c.Log.Warn("writes that no other node had are in a backup file; inspect it with 'hearsay cluster restore FILE --dry-run'",
-			zap.String("file", archive.Backup), zap.Int("keys", archive.Keys))
+			zap.String("file", archive.Backup), zap.Int("keys", archive.Keys), zap.Int("namespaces", archive.Namespaces))
 	}
 	return nil
 }

@@ -152,6 +152,8 @@ func (s *Server) open() (err error) {
 	s.life.background.Go(func() { s.credentials.watch(s.life.stopped, s.log, s.transport.SetKeys) })
 	s.life.background.Go(func() { s.gate.watch(s.life.stopped) })
 	s.life.background.Go(func() { ballast.keep(s.life.stopped, ballastRetry) })
+	s.life.background.Go(func() { s.everyGCStep("cannot remove the keys of deleted namespaces yet", s.reap) })
+	s.life.background.Go(func() { s.everyGCStep("cannot compact the store", s.store.Compact) })
 	return nil
 }
 

@@ -127,7 +127,7 @@ func TestRestoreKeepsNamespaceThatIsDeletedMeanwhile(t *testing.T) {
 	done, err := b.restoreThrough(t.Context(), to, whole, client.RestoreOptions{})
 	v := b.View()
 	defer v.Close()
-	if want := (client.Restored{NoNamespace: 1}); err != nil || done.Restored != want || v.CheckNamespace(ns) == nil {
+	if want := (client.Restored{NoNamespace: 1, Namespaces: 1}); err != nil || done.Restored != want || v.CheckNamespace(ns) == nil {
 		t.Errorf("Restore = %+v, %v, want %+v and the namespace still deleted", done, err, want)
 	}
 }
@@ -196,8 +196,12 @@ func voidBackup(t *testing.T, b target, ns string, keys int) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
+	version := store.Version{Timestamp: clock.Timestamp{Wall: v.Now.Wall}, Origin: store.Origin{Node: "removed"}}
+	const record = `{"title":"n","created":"5"}`
+	err = w.Add(backup.Entry{Namespace: "system/namespaces", Name: []byte(ns), Version: version, Seq: 1, Size: int64(len(record))})
+	_, writeErr := io.WriteString(w, record)
+	err = errors.Join(err, writeErr)
 	for i := range keys {
-		version := store.Version{Timestamp: clock.Timestamp{Wall: v.Now.Wall}, Origin: store.Origin{Node: "removed"}}
 		err = errors.Join(err, w.Add(backup.Entry{Namespace: ns, Name: fmt.Append(nil, "k", i), Version: version, Seq: uint64(i + 1)}))
 	}
 	if err := errors.Join(err, w.Close()); err != nil {
@@ -287,7 +291,7 @@ func TestSaveFailsIfNamespaceCannotBeRead(t *testing.T) {
 func TestRestoreFailsIfNamespaceCannotBeRead(t *testing.T) {
 	b := newTarget(t)
 	ns := b.create(t, "n")
-	to := &hookedTarget{target: b, editView: func(v *node.ReadView) { v.Entries = brokenSnapshot{} }}
+	to := &hookedTarget{target: b, editView: func(v *node.ReadView) { v.Entries = brokenSnapshot{v.Entries} }}
 	if done, err := b.restoreThrough(t.Context(), to, voidBackup(t, b, ns, 1), client.RestoreOptions{}); !errors.Is(err, store.ErrClosed) {
 		t.Errorf("Restore = %+v, %v, want %v", done, err, store.ErrClosed)
 	}

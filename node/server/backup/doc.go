@@ -38,7 +38,7 @@
 // case arises with the backup of a removed node, whose writes were discarded: a
 // later deletion of the key may already have been garbage collected. The
 // Overwrite option writes every key unless the node has the same write, and also
-// restores deleted namespaces.
+// restores deleted namespaces under other IDs.
 //
 // The header records the cluster's identity, so a new cluster with the same name
 // counts as another cluster. A recovered cluster does not, because it continues
@@ -52,9 +52,25 @@
 // writes. It fails if either wait times out or if any write lost, and reports
 // the affected keys. Overwrite skips both waits.
 //
-// A namespace that the cluster never had is created with its original ID, unless
-// another namespace has the same title and receives the keys instead. Entries
-// that have expired since the backup are skipped.
+// # Namespaces
+//
+// A backup has the deciding entry of every namespace ID (see kv.View.NamespaceEntries),
+// but no profile settings. IDs are derived from titles, so in an unrelated
+// cluster an ID may mean a different namespace. For a live namespace of the
+// backup, the first row that applies decides:
+//
+//	The cluster has the ID                   The restore
+//	live, and the backup is related          uses it
+//	deleted, without Overwrite               skips it
+//	otherwise, and a namespace has the title uses that namespace
+//	unused                                   creates the title under that ID
+//	otherwise                                creates the title under a new ID
+//
+// Two namespaces of a backup never become one: if the namespace with the title
+// receives another's keys, the title becomes "title (id)". A related cluster also
+// applies the deletions and the later renames that it lacks, as replication would
+// have. Otherwise the keys of a renamed namespace could appear under its old
+// title. An unrelated cluster only lists the deletions.
 //
 // A piece is used only after its checksum has been verified, so a restore never
 // writes a damaged value. However, Restore writes while it reads, so use [Check]

@@ -19,9 +19,6 @@ import (
 const (
 	batchBytes  = 512 << 10
 	batchWrites = 512
-	// maxRemapped is the maximum number of namespaces that a restore merges into
-	// existing ones with the same title.
-	maxRemapped = 1 << 12
 )
 
 // A Target is the node through which a restore writes. Apart from node.Log, its
@@ -51,7 +48,7 @@ func Restore(ctx context.Context, in io.Reader, to Target, uploads *api.Uploads,
 		return client.RestoreReport{}, fmt.Errorf("the backup is of cluster %q, this is %q: use --other-cluster to restore it here", h.Cluster, here)
 	}
 	opt.Wait = cmp.Or(opt.Wait, client.DefaultRestoreWait)
-	r := restorer{RestoreOptions: opt, ctx: ctx, in: reader, to: to, uploads: uploads, remapped: make(map[string]string)}
+	r := restorer{RestoreOptions: opt, ctx: ctx, in: reader, to: to, uploads: uploads}
 	v := to.View()
 	r.done.Foreign = h.Cluster != here || !h.isRelated(&v.ReadView.Epoch)
 	r.restore = node.NewRestore(v.Now, node.RestorePolicy{Foreign: r.done.Foreign, Overwrite: opt.Overwrite, Revive: opt.Revive}, r.done.Lost.Add)
@@ -162,43 +159,42 @@ type restorer struct {
 	uploads *api.Uploads
 	restore *node.Restore
 	done    client.RestoreReport
-	// remapped maps the ID of a namespace in the backup to the ID of the
-	// existing namespace that receives its keys instead, because the two have
-	// the same title.
-	remapped map[string]string
+	// targets maps the ID of each namespace of the backup to the ID that receives
+	// its keys. A namespace that is left out has no element.
+	targets  map[string]string
 	batch    []node.Write
 	attempts []attempt // one for each write of batch
 	bytes    int
 }
 
 func (r *restorer) all() error {
-	for {
-		e, err := r.in.Next()
+	namespaces, first, err := readNamespaces(r.in)
+	if err != nil {
+		return err
+	}
+	if err := r.namespaces(namespaces); err != nil || first == nil {
+		return err
+	}
+	for e := *first; ; {
+		if err := r.entry(e); err != nil {
+			return fmt.Errorf("%v: %w", e.Key(), err)
+		}
+		e, err = r.in.Next()
 		if errors.Is(err, io.EOF) {
 			return r.flush()
 		}
 		if err != nil {
 			return err
 		}
-		if err := r.entry(e); err != nil {
-			return fmt.Errorf("%v: %w", e.Key(), err)
-		}
 	}
 }
 
 func (r *restorer) entry(e Entry) error {
-	key := e.Key()
-	if kv.IsNamespace(key) {
-		return r.namespace(e)
-	}
-	if strings.HasPrefix(key.Namespace, store.SystemPrefix) {
-		return nil // skip it: restoring the namespaces recreates the system entries that they need
-	}
-	if to, ok := r.remapped[key.Namespace]; ok {
-		key.Namespace = to
+	if strings.HasPrefix(e.Namespace, store.SystemPrefix) {
+		return fmt.Errorf("%w: an entry of a system namespace is among the keys", ErrDamaged)
 	}
 	stored := e.stored()
-	stored.Key = key
+	stored.Key.Namespace = r.targets[e.Namespace]
 	w, a, err := r.classify(stored)
 	switch {
 	case w == nil:
@@ -226,11 +222,11 @@ func (r *restorer) entry(e Entry) error {
 func (r *restorer) classify(e *store.Entry) (*node.Write, attempt, error) {
 	v := r.to.View()
 	defer v.Close()
-	living, err := isLiving(v, e.Key.Namespace)
+	living, err := isLiving(v, e.Key.Namespace) // a client may have deleted it since the restore began
 	if err != nil {
 		return nil, attempt{}, err
 	}
-	if !living && r.remapped[e.Key.Namespace] == "" {
+	if e.Key.Namespace == "" || !living && !r.DryRun {
 		r.done.NoNamespace++
 		return nil, attempt{}, nil
 	}
@@ -245,54 +241,6 @@ func (r *restorer) classify(e *store.Entry) (*node.Write, attempt, error) {
 		return nil, attempt{}, nil
 	}
 	return &w, a, nil
-}
-
-// namespace restores a namespace, or maps it to an existing one with the same
-// title. A namespace that this cluster has deleted is restored only with
-// Overwrite.
-func (r *restorer) namespace(e Entry) error {
-	if e.Tombstone {
-		return nil
-	}
-	text, err := io.ReadAll(io.LimitReader(r.in, store.MaxInline))
-	if err != nil {
-		return err
-	}
-	id := string(e.Name)
-	v := r.to.View()
-	here, ws, err := v.RestoreNamespace(id, text, r.Overwrite)
-	v.Close()
-	if err != nil {
-		return err
-	}
-	if here != "" && here != id {
-		if len(r.remapped) == maxRemapped {
-			return fmt.Errorf("more than %d namespaces in the backup have the same title as a different namespace in this cluster: rename some", maxRemapped)
-		}
-		r.remapped[id] = here
-		r.done.Merged++
-	}
-	if len(ws) == 0 {
-		return nil
-	}
-	if r.DryRun {
-		r.done.Namespaces++
-		r.remapped[id] = id // pretend that it was created
-		return nil
-	}
-	// The last write is the namespace's record. Make it conditional, because a
-	// client may change the namespace in the meantime.
-	record := len(ws) - 1
-	ws[record].Condition = r.restore.Condition(e.Version, e.Seq)
-	r.withView(r.observe)
-	replies, err := r.to.Write(r.ctx, ws)
-	if err != nil {
-		return err
-	}
-	if r.restore.Wrote(replies[record]); replies[record].Skip == node.NotSkipped {
-		r.done.Namespaces++
-	}
-	return nil
 }
 
 // add appends w to the batch, and flushes the batch if it is full. A large

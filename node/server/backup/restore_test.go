@@ -251,15 +251,16 @@ func TestDeletedNamespaceComesBackOnlyOverwriting(t *testing.T) {
 	if done, want := b.mustRestore(t, whole, client.RestoreOptions{}), (client.Restored{NoNamespace: 1}); done != want {
 		t.Errorf("Restore = %+v, want %+v", done, want)
 	}
-	if done, want := b.mustRestore(t, whole, client.RestoreOptions{Overwrite: true}), (client.Restored{Kept: 1, Namespaces: 1}); done != want {
-		t.Errorf("Restore that overwrites = %+v, want %+v: its keys had stayed", done, want)
+	if done, want := b.mustRestore(t, whole, client.RestoreOptions{Overwrite: true}), (client.Restored{Written: 1, Namespaces: 1}); done != want {
+		t.Errorf("Restore that overwrites = %+v, want %+v", done, want)
 	}
 	v := b.View()
 	defer v.Close()
-	if n, err := v.ByTitle("n"); err != nil || n.ID != ns {
-		t.Errorf("ByTitle = %v, %v, want the namespace under its id %s", n, err, ns)
+	n, err := v.ByTitle("n")
+	if err != nil || n.ID == ns || v.CheckNamespace(ns) == nil {
+		t.Errorf("ByTitle = %v, %v, want a new id, and %s still deleted", n, err, ns)
 	}
-	if got, want := b.shows(t, ns), "\"k\" = \"v\"  0\n"; got != want {
+	if got, want := b.shows(t, n.ID), "\"k\" = \"v\"  0\n"; got != want {
 		t.Errorf("it shows %q, want %q", got, want)
 	}
 }
@@ -276,7 +277,6 @@ func foreign(t *testing.T, id, title string) []byte {
 	}
 	for _, e := range []struct{ ns, name, value string }{
 		{"system/namespaces", id, fmt.Sprintf(`{"title":%q,"created":"5"}`, title)},
-		{"system/renamed", "derived", "x"},
 		{id, "k", "theirs"},
 	} {
 		it := entry(e.name, e.value)

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"hearsay/node/kv"
@@ -26,15 +25,24 @@ func Save(out io.Writer, v *kv.View, id api.Identity) (Totals, error) {
 }
 
 // SaveOnly is like Save, but includes an entry only if the given filter
-// returns true for it. Namespaces are always included.
+// returns true for it. Namespaces and their deletions are always included.
 func SaveOnly(out io.Writer, v *kv.View, id api.Identity, only func(*store.Entry) bool) (Totals, error) {
 	w, err := NewWriter(out, headerOf(v, id))
 	if err != nil {
 		return Totals{}, err
 	}
 	s := saver{v: v, out: w, only: only}
+	namespaces, err := v.NamespaceEntries()
+	if err != nil {
+		return Totals{}, err
+	}
+	for _, e := range namespaces {
+		if err := s.write(e); err != nil {
+			return Totals{}, fmt.Errorf("save %v: %w", e.Key, err)
+		}
+	}
 	system, beyond := store.Key{Namespace: store.SystemPrefix}, store.Key{Namespace: store.SystemPrefix + "\xff"}
-	for _, part := range []struct{ start, end store.Key }{{system, beyond}, {store.Key{}, system}, {beyond, store.Key{}}} {
+	for _, part := range []struct{ start, end store.Key }{{store.Key{}, system}, {beyond, store.Key{}}} {
 		if err := s.scan(part.start, part.end); err != nil {
 			return Totals{}, err
 		}
@@ -92,11 +100,13 @@ func (s *saver) add(e *store.Entry) error {
 			return err
 		}
 	}
-	// The filter does not apply to system entries, because a restore always needs
-	// the namespaces.
-	if !s.living || !strings.HasPrefix(e.Key.Namespace, store.SystemPrefix) && !s.only(e) {
+	if !s.living || !s.only(e) {
 		return nil
 	}
+	return s.write(e)
+}
+
+func (s *saver) write(e *store.Entry) error {
 	err := s.out.Add(describe(e))
 	if err != nil {
 		return err
@@ -111,12 +121,8 @@ func (s *saver) add(e *store.Entry) error {
 	return err
 }
 
-// isLiving reports whether namespace exists in v. System namespaces always
-// exist.
+// isLiving reports whether namespace exists in v.
 func isLiving(v *kv.View, namespace string) (bool, error) {
-	if strings.HasPrefix(namespace, store.SystemPrefix) {
-		return true, nil
-	}
 	err := v.CheckNamespace(namespace)
 	if _, missing := errors.AsType[*kv.Error](err); missing {
 		return false, nil

@@ -1,0 +1,347 @@
+package backup
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"hearsay/node"
+	"hearsay/node/client"
+	"hearsay/node/kv"
+	"hearsay/store"
+)
+
+// maxNamespaceBytes limits the memory for the namespace entries of a backup. It
+// is enough for about 300,000 namespaces with ordinary titles.
+const maxNamespaceBytes = 64 << 20
+
+// readNamespaces reads the namespace entries at the start of the backup, and
+// sorts them by ID. It also returns the entry that follows them, if any.
+func readNamespaces(in *Reader) (entries []*store.Entry, next *Entry, err error) {
+	for size := 0; ; {
+		e, err := in.Next()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+		if !kv.IsNamespace(e.Key()) {
+			next = &e
+			break
+		}
+		stored := e.stored()
+		if stored.Value, err = io.ReadAll(io.LimitReader(in, store.MaxInline)); err != nil {
+			return nil, nil, err
+		}
+		if err := kv.ValidateNamespace(stored); err != nil {
+			return nil, nil, fmt.Errorf("%w: %w", ErrDamaged, err)
+		}
+		size += stored.Size()
+		if size > maxNamespaceBytes {
+			return nil, nil, fmt.Errorf("the records of the backup's namespaces exceed %d MiB, which is more than a restore can hold; "+
+				"copy the data with 'hearsay kv export' instead", maxNamespaceBytes>>20)
+		}
+		entries = append(entries, stored)
+	}
+	slices.SortFunc(entries, func(a, b *store.Entry) int { return cmp.Compare(a.Key.Name, b.Key.Name) })
+	for i := 1; i < len(entries); i++ {
+		if id := entries[i].Key.Name; id == entries[i-1].Key.Name {
+			return nil, nil, fmt.Errorf("%w: namespace %s occurs twice", ErrDamaged, id)
+		}
+	}
+	return entries, next, nil
+}
+
+// A catalog has the namespaces of a cluster or of a backup.
+type catalog struct {
+	entries map[string]*store.Entry // the deciding entry of each used ID
+	live    []kv.Namespace          // with their displayed titles, ordered by ID
+	titles  map[string]string       // the displayed title of each live ID
+}
+
+func newCatalog(entries []*store.Entry) (catalog, error) {
+	live, err := kv.LiveNamespaces(entries)
+	c := catalog{entries: make(map[string]*store.Entry), live: live, titles: make(map[string]string)}
+	for _, e := range entries {
+		c.entries[e.Key.Name] = e
+	}
+	for _, n := range live {
+		c.titles[n.ID] = n.Title
+	}
+	return c, err
+}
+
+func (c catalog) isUsed(id string) bool    { return c.entries[id] != nil }
+func (c catalog) isLive(id string) bool    { return c.titles[id] != "" }
+func (c catalog) isDeleted(id string) bool { return c.isUsed(id) && !c.isLive(id) }
+
+// A namespaceStep is what a restore does about one namespace of the backup.
+type namespaceStep struct {
+	// note describes the step. Its Outcome is empty if the step goes without saying.
+	note    client.NamespaceNote
+	creates bool
+	writes  []node.Write
+}
+
+// A planner decides what becomes of the namespaces of a backup, as the package
+// comment describes. It considers all of them together, because two namespaces
+// of a backup must never end up as one.
+type planner struct {
+	node.RestorePolicy
+	v            *kv.View
+	restore      *node.Restore
+	backup, here catalog
+
+	steps   []namespaceStep
+	targets map[string]string // for each restored ID of the backup, the ID that receives its keys
+	claimed map[string]bool   // the values of targets
+	holders map[string]string // the ID that has each title once the steps so far are done
+}
+
+// planNamespaces returns the steps that restore the given namespace entries, and
+// the ID that receives the keys of each namespace that is not left out.
+func planNamespaces(
+	v *kv.View, entries []*store.Entry, restore *node.Restore, policy node.RestorePolicy,
+) (steps []namespaceStep, targets map[string]string, err error) {
+	own, err := v.NamespaceEntries()
+	if err != nil {
+		return nil, nil, err
+	}
+	p := planner{
+		RestorePolicy: policy, v: v, restore: restore,
+		targets: make(map[string]string), claimed: make(map[string]bool), holders: make(map[string]string),
+	}
+	if p.here, err = newCatalog(own); err != nil {
+		return nil, nil, err
+	}
+	if p.backup, err = newCatalog(entries); err != nil {
+		return nil, nil, err
+	}
+	if err := p.plan(own, entries); err != nil {
+		return nil, nil, err
+	}
+	return p.steps, p.targets, nil
+}
+
+func (p *planner) plan(own, entries []*store.Entry) error {
+	// Deletions and renames come first, because they set titles free.
+	changed := make(map[string]bool)
+	for _, e := range entries {
+		var err error
+		if changed[e.Key.Name], err = p.changes(e); err != nil {
+			return err
+		}
+	}
+	unchanged, err := kv.LiveNamespaces(slices.DeleteFunc(own, func(e *store.Entry) bool { return changed[e.Key.Name] }))
+	if err != nil {
+		return err
+	}
+	for _, n := range unchanged {
+		p.holders[n.Title] = n.ID
+	}
+	for _, e := range entries {
+		if e.Tombstone {
+			if err := p.delete(e.Key.Name); err != nil {
+				return err
+			}
+		}
+	}
+	for _, n := range p.backup.live {
+		if !p.Foreign && p.here.isLive(n.ID) {
+			p.keep(n, changed[n.ID])
+		}
+	}
+	for _, n := range p.backup.live {
+		if p.targets[n.ID] == "" {
+			if err := p.place(n); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// changes reports whether e, an entry of the backup, deletes or renames a live
+// namespace of this cluster.
+func (p *planner) changes(e *store.Entry) (bool, error) {
+	id := e.Key.Name
+	if p.Foreign || !p.here.isLive(id) {
+		return false, nil
+	}
+	if e.Tombstone {
+		return true, nil
+	}
+	if !kv.IsRename(e.Key) {
+		return false, nil
+	}
+	skip, _, err := p.v.ReadView.Skips(node.Write{Key: e.Key, Condition: p.condition(id)})
+	return skip == node.NotSkipped, err
+}
+
+// condition returns the condition for writing the title that id has in the
+// backup. Not even Overwrite undoes a rename, because that would change who has
+// access.
+func (p *planner) condition(id string) *node.Condition {
+	c := p.restore.Write(p.backup.entries[id], p.v.Wall()).Condition
+	c.Overwrite = false
+	return c
+}
+
+// delete plans the step for an ID that the backup has deleted.
+func (p *planner) delete(id string) error {
+	if p.here.isDeleted(id) {
+		return nil
+	}
+	step := namespaceStep{note: client.NamespaceNote{ID: id, Title: p.here.titles[id]}}
+	switch {
+	case p.Foreign:
+		step.note.Outcome = client.NamespaceDeletionIgnored
+	case p.here.isLive(id):
+		step.note.Outcome = client.NamespaceDeleted
+	}
+	var err error
+	if !p.Foreign {
+		step.writes, err = p.v.Deletion(id)
+	}
+	p.steps = append(p.steps, step)
+	return err
+}
+
+// keep plans the step for a namespace of a related backup that is live here. If
+// rename is true, the backup has its latest rename.
+func (p *planner) keep(n kv.Namespace, rename bool) {
+	here := n
+	var step namespaceStep
+	if rename {
+		for p.holders[here.Title] != "" {
+			here.Title = here.ConflictTitle()
+		}
+		step.writes = p.retitle(n.ID, here)
+	} else {
+		here.Title = p.here.titles[n.ID]
+	}
+	switch {
+	case here.Title != p.here.titles[n.ID]:
+		step.note.Outcome = client.NamespaceRenamed
+	case here.Title != n.Title:
+		step.note.Outcome = client.NamespaceElsewhere
+	}
+	p.add(step, n, here)
+}
+
+// place plans the step for a live namespace of the backup whose ID is deleted or
+// unused here, or may mean a different namespace.
+func (p *planner) place(n kv.Namespace) error {
+	if p.here.isDeleted(n.ID) && !p.Overwrite {
+		note := client.NamespaceNote{Outcome: client.NamespaceSkipped, ID: n.ID, Title: n.Title}
+		p.steps = append(p.steps, namespaceStep{note: note})
+		return nil
+	}
+	here := n
+	for p.claimed[p.holders[here.Title]] {
+		here.Title = here.ConflictTitle()
+	}
+	var step namespaceStep
+	if holder := p.holders[here.Title]; holder != "" {
+		here.ID = holder
+	} else {
+		if p.here.isUsed(n.ID) {
+			var err error
+			if here.ID, err = p.v.NewID(here.Title, func(id string) bool { return p.backup.isUsed(id) || p.claimed[id] }); err != nil {
+				return err
+			}
+		}
+		step.creates, step.writes = true, p.retitle(n.ID, here)
+	}
+	if here != n {
+		step.note.Outcome = client.NamespaceElsewhere
+	}
+	p.add(step, n, here)
+	return nil
+}
+
+// retitle returns the writes that store here, the counterpart of the backup's
+// namespace id. The record is conditional, because a client may rename the
+// namespace in the meantime.
+func (p *planner) retitle(id string, here kv.Namespace) []node.Write {
+	p.holders[here.Title] = here.ID
+	ws := here.Retitle()
+	ws[len(ws)-1].Condition = p.condition(id)
+	return ws
+}
+
+// add appends a step after which the keys of the backup's namespace n go to here.
+func (p *planner) add(step namespaceStep, n, here kv.Namespace) {
+	step.note.ID, step.note.Title = n.ID, n.Title
+	step.note.HereID, step.note.HereTitle = here.ID, here.Title
+	p.steps = append(p.steps, step)
+	p.targets[n.ID], p.claimed[here.ID] = here.ID, true
+}
+
+// namespaces restores the given namespace entries of the backup, and sets
+// r.targets.
+func (r *restorer) namespaces(entries []*store.Entry) error {
+	v := r.to.View()
+	steps, targets, err := planNamespaces(v, entries, r.restore, node.RestorePolicy{Foreign: r.done.Foreign, Overwrite: r.Overwrite})
+	v.Close()
+	if err != nil {
+		return fmt.Errorf("namespaces: %w", err)
+	}
+	r.targets = targets
+	var unknown []client.NamespaceNote
+	for batch := range slices.Chunk(steps, batchWrites/2) { // a step has at most two writes
+		if err := r.writeNamespaces(batch); err != nil {
+			return fmt.Errorf("namespaces: %w", err)
+		}
+		for _, step := range batch {
+			r.countNamespace(step)
+			switch {
+			case step.note.Outcome == "":
+			case step.note.Title == "":
+				unknown = append(unknown, step.note)
+			default:
+				r.done.Notes.Add(step.note)
+			}
+		}
+	}
+	// The deletions of IDs that this cluster has never seen matter least, so they
+	// must not push other notes off the list.
+	for _, note := range unknown {
+		r.done.Notes.Add(note)
+	}
+	return nil
+}
+
+func (r *restorer) writeNamespaces(steps []namespaceStep) error {
+	var ws []node.Write
+	for _, step := range steps {
+		ws = append(ws, step.writes...)
+	}
+	if r.DryRun || len(ws) == 0 {
+		return nil
+	}
+	r.withView(r.observe)
+	replies, err := r.to.Write(r.ctx, ws)
+	for i, reply := range replies {
+		if ws[i].Condition == nil {
+			continue
+		}
+		r.restore.Wrote(reply)
+		if reply.Skip != node.NotSkipped && err == nil {
+			err = fmt.Errorf("namespace %s was changed during the restore; repeat the restore", ws[i].Key.Name)
+		}
+	}
+	return err
+}
+
+func (r *restorer) countNamespace(step namespaceStep) {
+	switch {
+	case step.creates:
+		r.done.Namespaces++
+	case step.note.HereID != "" && step.note.HereID != step.note.ID:
+		r.done.Merged++
+	}
+}

@@ -1,0 +1,107 @@
+package backup_test
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hearsay/node/client"
+	"hearsay/node/kv"
+)
+
+// rename gives a namespace a title even if another has it, as a concurrent rename would.
+func (b target) rename(t *testing.T, id, title string) {
+	t.Helper()
+	b.accept(t, kv.Namespace{ID: id, Title: title}.Retitle()...)
+}
+
+// values returns the value of the key "k" for each title, with "ID" in place of a namespace's own id.
+func (b target) values(t *testing.T) map[string]string {
+	t.Helper()
+	v := b.View()
+	defer v.Close()
+	all, err := v.Namespaces()
+	if err != nil {
+		t.Fatal(err)
+	}
+	values := make(map[string]string)
+	for _, n := range all {
+		title := strings.ReplaceAll(n.Title, n.ID, "ID")
+		values[title] = ""
+		if e, err := v.Get(n.ID, "k"); err == nil {
+			values[title] = string(e.Value)
+		}
+	}
+	return values
+}
+
+func TestRestoreOfNamespaces(t *testing.T) {
+	long := strings.Repeat("é", kv.MaxTitle)
+	renamed := func(b target, id string) { b.rename(t, id, "production") }
+	deleted := func(b target, id string) { b.deleteNamespace(t, id) }
+	nothing := func(target, string) {}
+	// Both clusters begin with the namespace "staging". Its key is "secret" in the backup, and absent here.
+	tests := []struct {
+		name        string
+		related     bool
+		there, here func(b target, id string)
+		want        map[string]string
+		outcome     client.NamespaceOutcome
+	}{
+		{"unrelated rename", false, renamed, nothing, map[string]string{"staging": "", "production": "secret"}, client.NamespaceElsewhere},
+		{"related rename", true, renamed, nothing, map[string]string{"production": "secret"}, client.NamespaceRenamed},
+		{
+			"related rename to a taken title", true, renamed, func(b target, _ string) { b.create(t, "production") },
+			map[string]string{"production": "", "production (ID)": "secret"}, client.NamespaceRenamed,
+		},
+		{
+			"later rename here", true, renamed, func(b target, id string) { b.rename(t, id, "later") },
+			map[string]string{"later": "secret"}, client.NamespaceElsewhere,
+		},
+		{"related deletion", true, deleted, nothing, map[string]string{}, client.NamespaceDeleted},
+		{"unrelated deletion", false, deleted, nothing, map[string]string{"staging": ""}, client.NamespaceDeletionIgnored},
+		{"deleted here", false, nothing, deleted, map[string]string{}, client.NamespaceSkipped},
+		{
+			"namesakes with the longest title", false, func(b target, _ string) {
+				for _, title := range []string{"a", "b"} {
+					id := b.create(t, title)
+					b.put(t, id, "k", "v")
+					b.rename(t, id, long)
+				}
+			}, nothing, map[string]string{"staging": "secret", long: "v", long + " (ID)": "v"}, "",
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			there, here := newTarget(t), newTarget(t)
+			id := there.create(t, "staging")
+			there.put(t, id, "k", "secret")
+			tt.there(there, id)
+			whole := there.saved(t)
+			if tt.related {
+				whole = there.savedHere(t)
+			}
+			here.Advance(time.Minute)
+			tt.here(here, here.create(t, "staging"))
+			for _, dryRun := range []bool{true, false} {
+				before := here.values(t)
+				done, err := here.restoreThrough(t.Context(), here, whole, client.RestoreOptions{DryRun: dryRun})
+				reported := slices.ContainsFunc(done.Notes.First, func(n client.NamespaceNote) bool { return n.Outcome == tt.outcome })
+				if err != nil || reported != (done.Notes.Count > 0) || reported != (tt.outcome != "") {
+					t.Errorf("Restore with DryRun %v notes %v, %v, want %q", dryRun, done.Notes, err, tt.outcome)
+				}
+				if got := here.values(t); dryRun && !maps.Equal(got, before) {
+					t.Errorf("a dry run changed %v to %v", before, got)
+				}
+			}
+			if got := here.values(t); !maps.Equal(got, tt.want) {
+				t.Errorf("after the restore the namespaces have %v, want %v", got, tt.want)
+			}
+			if again := here.mustRestore(t, whole, client.RestoreOptions{}); again.Written+again.Namespaces != 0 {
+				t.Errorf("Restore again = %+v, want nothing new", again)
+			}
+		})
+	}
+}
