@@ -251,3 +251,20 @@ func BenchmarkResolve(b *testing.B) {
 		})
 	}
 }
+
+func TestOnlyStableDeletionsAreReaped(t *testing.T) {
+	b := apitest.New(t)
+	create(t, b, "live")
+	gone := create(t, b, "gone")
+	remove(t, b, gone.ID)
+	if ids, err := look(t, b).Reapable(); err != nil || len(ids) != 0 {
+		t.Errorf("right after the deletion, Reapable = %v, %v, want none", ids, err)
+	}
+	for range 15 {
+		b.Advance(time.Minute)
+		b.Step()
+	}
+	if ids, err := look(t, b).Reapable(); err != nil || !slices.Equal(ids, []string{gone.ID}) {
+		t.Errorf("after 15 minutes, Reapable = %v, %v, want %s", ids, err, gone.ID)
+	}
+}

@@ -2,7 +2,6 @@ package kv
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"hearsay/node"
@@ -16,7 +15,9 @@ const maxRestoredTitle = 4 << 10
 
 // IsNamespace reports whether key is the key of one of the entries that define a
 // namespace. The name of such a key is the namespace's ID.
-func IsNamespace(key store.Key) bool { return slices.Contains(precedence[:], key.Namespace) }
+func IsNamespace(key store.Key) bool {
+	return key.Namespace == systemDeleted || key.Namespace == systemTitles || key.Namespace == systemCreated
+}
 
 // IsRename reports whether key is the key of the entry that a rename or a
 // restore writes.

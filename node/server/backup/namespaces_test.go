@@ -1,6 +1,10 @@
 package backup_test
 
 import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -9,6 +13,8 @@ import (
 
 	"hearsay/node/client"
 	"hearsay/node/kv"
+	"hearsay/node/server/backup"
+	"hearsay/store"
 )
 
 // rename gives a namespace a title even if another has it, as a concurrent rename would.
@@ -103,5 +109,42 @@ func TestRestoreOfNamespaces(t *testing.T) {
 				t.Errorf("Restore again = %+v, want nothing new", again)
 			}
 		})
+	}
+}
+
+func TestRestoreRefusesNamespaceRecords(t *testing.T) {
+	const record = `{"title":"n","created":"5"}`
+	hex := func(i int) string { return fmt.Sprintf("%032x", i) }
+	tests := []struct {
+		count       int
+		id          func(int) string
+		value, want string
+	}{
+		{1, func(int) string { return "system/" + hex(0)[7:] }, record, "hexadecimal digits"},
+		{1, hex, `{"created":"5"}`, "a title of 0 bytes"},
+		{2, func(int) string { return hex(0) }, record, "occurs twice"},
+		{1024, hex, record + strings.Repeat(" ", store.MaxInline-len(record)), "exceed 64 MiB"},
+	}
+	for _, tt := range tests {
+		var out bytes.Buffer
+		w, err := backup.NewWriter(&out, header)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i := range tt.count {
+			e := entry(tt.id(i), tt.value).Entry
+			e.Namespace = "system/namespaces"
+			err = errors.Join(err, w.Add(e))
+			_, writeErr := io.WriteString(w, tt.value)
+			err = errors.Join(err, writeErr)
+		}
+		if err := errors.Join(err, w.Close()); err != nil {
+			t.Fatal(err)
+		}
+		b := newTarget(t)
+		_, err = b.restore(t.Context(), out.Bytes(), client.RestoreOptions{OtherCluster: true})
+		if err == nil || !strings.Contains(err.Error(), tt.want) || len(b.Writes()) > 0 {
+			t.Errorf("Restore = %v after %d writes, want no write and an error with %q", err, len(b.Writes()), tt.want)
+		}
 	}
 }
