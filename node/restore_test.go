@@ -46,6 +46,36 @@ func TestAbsentKeyCountsAsDeletedOnlyIfClusterHadTheWrite(t *testing.T) {
 	}
 }
 
+// A member has restored an old write, and the entry has not reached this node. The absence of its
+// origin from the version vector does not mean that the origin was garbage collected.
+func TestAbsentKeyIsInDoubtIfRestoredEntryHasNotArrived(t *testing.T) {
+	entries, err := memstore.New().Snapshot()
+	if err != nil {
+		t.Fatal(err)
+	}
+	view := node.ReadView{Entries: entries, Stable: timestamp(10), Epoch: membership.Epoch{Members: []membership.Member{{Node: "a"}}}}
+	w := put("k", "old")
+	w.Condition = &node.Condition{
+		Version: store.Version{Timestamp: timestamp(11), Origin: origin("a")}, Seq: 1,
+		Original: store.Version{Timestamp: timestamp(5), Origin: origin("x")}, Began: timestamp(20),
+	}
+	if got, _, err := view.Skips(w); got != node.SkipMaybeDeleted || err != nil {
+		t.Errorf("Skips = %v, %v, want %v", got, err, node.SkipMaybeDeleted)
+	}
+}
+
+// Peers could not decode an entry with such an original version, so it would block the node's log.
+func TestRestoreOfInvalidVersionIsRefused(t *testing.T) {
+	p := newPair(t)
+	p.run(8 * time.Second)
+	w := put("k", "old")
+	w.Condition = node.NewRestore(p.now, node.RestorePolicy{Foreign: true}, nil).Condition(store.Version{Timestamp: timestamp(1)}, 1)
+	out, err := p.nodes["a"].Step(p.now, []node.Input{node.WriteRequest{Ticket: 1, Writes: []node.Write{w}}})
+	if err != nil || len(out.Replies) != 1 || !errors.Is(out.Replies[0].Err, node.ErrWrite) {
+		t.Errorf("Step = %+v, %v, want a reply with %v", out.Replies, err, node.ErrWrite)
+	}
+}
+
 // Node b writes while a cannot hear it. Then a restores that key and another one.
 func TestRestoreFindsWriteThatWasInFlight(t *testing.T) {
 	p := newPair(t)

@@ -88,8 +88,9 @@ func TestBackupAndRestore(t *testing.T) {
 		t.Errorf("%v (%v) stayed of what failed", parts, err)
 	}
 	must(t, "kv", "key", "put", "k", "later", "-n", "notes", "--api", first)
-	if out := must(t, "cluster", "restore", file, "--admin", page); !strings.Contains(out, "3 keys unchanged") || !strings.Contains(out, " 0 keys written") {
-		t.Errorf("restore over what is later = %q, want all kept", out)
+	if out := must(t, "cluster", "restore", file, "--admin", page); !strings.Contains(out, "3 keys unchanged") || !strings.Contains(out, " 0 keys written") ||
+		!strings.Contains(out, `a later write or deletion: "k"`+"\n") {
+		t.Errorf("restore over what is later = %q, want all kept and k listed", out)
 	}
 	if got := must(t, "kv", "key", "get", "k", "-n", "notes", "--api", first); got != "later" {
 		t.Errorf("k = %q, want what was put later", got)
@@ -109,6 +110,9 @@ func TestBackupAndRestore(t *testing.T) {
 		if got := must(t, "kv", "key", "get", key, "-n", "notes", "--api", second); got != want {
 			t.Errorf("%s = %q in the other region, want %q", key, got, want)
 		}
+	}
+	if out := must(t, "kv", "why", "k", "-n", "notes", "--admin", fresh.URL()); !strings.Contains(out, "restored from a write of ") {
+		t.Errorf("kv why = %q, want the time of the original write", out)
 	}
 	var want, got bytes.Buffer
 	if _, err := want.ReadFrom(largeValue(1)); err != nil {
@@ -147,6 +151,17 @@ func TestBackupOfStaleNodeWarns(t *testing.T) {
 		r.Resolved.Wall = r.Taken.Add(-behind).UnixNano()
 		if strings.Contains(r.String(), "may lack writes") != want {
 			t.Errorf("%v behind: the report is %q, want a warning: %t", behind, r, want)
+		}
+	}
+}
+
+func TestReportsSayWhichDeletionsAreMissing(t *testing.T) {
+	since := time.Unix(1e9, 0).UTC()
+	var saved backupReport
+	saved.DeletionsSince = since
+	for _, report := range []fmt.Stringer{saved, restoreReport{DeletionsSince: since}, restoreReport{DeletionsSince: since, DryRun: true}} {
+		if want := "no deletions from before 2001-09-09T01:46:40Z"; !strings.Contains(report.String(), want) {
+			t.Errorf("the report is %q, want %q", report, want)
 		}
 	}
 }

@@ -2,8 +2,8 @@
 // to a cluster as new writes.
 //
 // A backup is the content of one read view of one node. It has the namespaces
-// first, followed by the live entries and the tombstones that cannot be garbage
-// collected yet. Entries of deleted namespaces are omitted.
+// first, followed by the live entries, and by the deleted and expired ones that
+// cannot be garbage collected yet. Entries of deleted namespaces are omitted.
 //
 // # Format
 //
@@ -21,28 +21,36 @@
 // # What a restore does
 //
 // [Restore] creates new writes, because an entry with its original version could
-// land below the stable timestamp, where replication no longer delivers it. By
-// default, the outcome for each key depends on what the node has:
+// land below the stable timestamp, where replication no longer delivers it. The
+// new entry stores the original version too (see store.Restoration), and so do
+// its later backups. A restore compares original versions, so the latest write
+// or deletion in a set of backups wins in any order. An entry that has expired
+// is restored as a deletion. By default, the outcome for each key depends on
+// what the node has:
 //
 //	The node has                                          The restore
-//	an earlier write                                      writes the key
+//	an earlier write or deletion                          writes the key
 //	the same write                                        skips it
-//	a later write or deletion                             skips it
-//	nothing, and the backup is from another cluster       writes it
+//	a later write or deletion                             skips and lists it
+//	nothing, and the backup is from an unrelated cluster  writes it
 //	nothing, and the write is above the stable timestamp  writes it
-//	nothing, and the cluster once had the write           leaves it deleted
-//	nothing, and the cluster may never have had it        reports it and fails
+//	nothing, and the cluster once had the write           skips and lists it
+//	nothing, and the cluster may never have had it        lists it and fails
 //	a deleted namespace                                   skips it
 //
 // The Revive option writes the keys that the cluster may never have had. This
 // case arises with the backup of a removed node, whose writes were discarded: a
-// later deletion of the key may already have been garbage collected. The
-// Overwrite option writes every key unless the node has the same write, and also
-// restores deleted namespaces under other IDs.
+// later deletion of the key may already have been garbage collected. A deletion
+// needs no such permission. The tombstone that a restore writes for an absent
+// key keeps out older values, but counts as nothing for newer ones.
 //
-// The header records the cluster's identity, so a new cluster with the same name
-// counts as another cluster. A recovered cluster does not, because it continues
-// the history of the cluster that it replaces.
+// The Overwrite option writes every key unless the node has the same entry, and
+// also restores deleted namespaces under other IDs. Its writes store no original
+// version.
+//
+// The header records the cluster's identity and those from before its
+// recoveries. Two clusters are related if they share any of these, so a new
+// cluster with the same name is unrelated.
 //
 // The node makes the decision in the step that would accept the write (see
 // node.Condition), but a write that is in flight from another node can still
@@ -79,9 +87,14 @@
 //
 // # Caveats
 //
-//   - Restoring into another cluster writes all absent keys. That includes a key
-//     that a client deleted there, once its tombstone has been garbage collected
-//     after about ten minutes, even if the restore is still running.
+//   - Restoring into an unrelated cluster writes all absent keys. That includes a
+//     key that a client or an earlier restore deleted there, once its tombstone
+//     has been garbage collected after about ten minutes, even if the restore is
+//     still running.
+//   - A backup has no deletions from before [Header.DeletionsSince].
+//   - Of two restores that write a key concurrently at different nodes, the one
+//     with the later timestamp wins, and reports the key as lost. Repeating the
+//     other restore puts that right.
 //   - The store retains old data until the backup's read view is closed, so the
 //     admin port aborts a backup that stalls for a minute.
 //   - [Save] reads each large value only when it gets to it, so the caller must
