@@ -58,6 +58,8 @@ type Observer interface {
 	WriteAccepted(m Machine, w *ClientWrite, covered store.VersionVector)
 	// Replied is called when a write is acknowledged.
 	Replied(m Machine, w *ClientWrite, r node.Reply)
+	// RestoreSkipped is called when m replies that it has skipped a write of a restore.
+	RestoreSkipped(m Machine, w *ClientWrite, why node.Skip)
 	// RestoreEnded is called when a restore at m has finished. written lists its writes, and lost
 	// lists the keys for which it reported that it overwrote concurrent writes of other nodes.
 	RestoreEnded(m Machine, written []*ClientWrite, lost []store.Key)
@@ -125,6 +127,21 @@ type ClientWrite struct {
 	// retry, so that Version belongs to an earlier attempt.
 	Version store.Version
 	Retry   bool
+	Source  *Source // nil unless the write is part of a restore
+}
+
+// A Source is what the operator knows about the entry of a backup that a write restores.
+type Source struct {
+	Version store.Version // of the entry in the backup
+	// Written is the version of the client's write that the entry repeats, if another cluster had
+	// restored it. Otherwise it is zero.
+	Written store.Version
+	Began   int64 // the wall clock of the machine when the restore began
+	// Revive says that the operator accepts the return of keys whose deletion the cluster has
+	// forgotten, either explicitly or by restoring the backup of an unrelated cluster.
+	Revive bool
+	// Overwrite says that the operator wants to replace later writes too.
+	Overwrite bool
 }
 
 // A ClientRead is a read in flight. It first reads the clock, and later takes a read view.

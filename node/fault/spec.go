@@ -425,12 +425,12 @@ func (ClusterLoseMajority) Kind() Kind {
 	return Kind{"cluster.lose_majority", Nodes, "Wipe at least half of the members, and run 'cluster recover' when the fault ends"}
 }
 
-// ClusterRestoreBackup restores a backup through one node while clients continue to write.
+// ClusterRestoreBackup restores several backups, in random order, through one node while clients continue to write.
 type ClusterRestoreBackup struct{}
 
 // Kind implements Spec.
 func (ClusterRestoreBackup) Kind() Kind {
-	return Kind{"cluster.restore_backup", Nodes, "Take a backup, and restore it when the fault ends"}
+	return Kind{"cluster.restore_backup", Nodes, "Take a backup, and restore several in random order when the fault ends"}
 }
 
 // ClientDelay holds requests back on their way to a node. A delayed write still reaches the node if

@@ -94,6 +94,7 @@ type operation struct {
 	bookmark  store.Bookmark  // the bookmark that a session sent with its write
 	action    *sim.Action     // nil without a script
 	condition *node.Condition // nil except in a restore
+	source    *sim.Source     // nil except in a restore
 }
 
 func (op *operation) id() sim.OperationID {

@@ -98,7 +98,7 @@ func (w *World) effects(spec fault.Spec) (begin, end effect) {
 	case fault.ClusterLoseMajority:
 		return w.wipe, w.restartAndRecover
 	case fault.ClusterRestoreBackup:
-		return w.takeBackup, w.restoreBackup
+		return w.takeBackup, w.restoreBackups
 	}
 	panic("sim: the engine does not implement the fault " + spec.Kind().Name)
 }

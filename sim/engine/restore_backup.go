@@ -2,7 +2,7 @@ package engine
 
 import (
 	"fmt"
-	"slices"
+	"time"
 
 	"hearsay/clock"
 	"hearsay/node"
@@ -10,28 +10,31 @@ import (
 	"hearsay/store"
 )
 
-// This file simulates an operator who restores a backup while clients keep writing. It uses
-// node.Restore, as a server does, but does not simulate the file format. Each restored put gets a
-// new, unique value, so that the checks can tell it from the original write.
+// This file simulates an operator who restores several backups, in random order, while clients keep
+// writing. It uses node.Restore, as a server does, but does not simulate the file format. Each
+// restored put gets a new, unique value, so that the checks can tell it from the original write.
 
 // backups stores the backup files of a run.
 type backups struct {
-	saved      map[*sim.Fault]savedBackup // the backup that each active cluster.restore_backup fault has taken
-	archived   []sim.Replica              // for each removed node, the writes that only it had
-	lastUnique []*store.Entry             // the entries that only the most recently removed node had
+	shelf    [][]*store.Entry // the latest backups of this cluster, including those of removed nodes
+	archived []sim.Replica    // for each removed node, the writes that only it had
 }
 
-func (b *backups) save(f *sim.Fault, backup savedBackup) {
-	if b.saved == nil {
-		b.saved = map[*sim.Fault]savedBackup{}
+const (
+	maxShelved = 4 // the number of backups that the operator keeps
+	// maxRestores is the maximum number of backups that one fault restores. The minimum is two.
+	maxRestores  = 4
+	restoreBatch = 8
+	// maxInventedKeys is the maximum number of keys in an invented backup of another cluster.
+	maxInventedKeys = 32
+	// inventedInterval is the time between two writes to a key in the invented cluster.
+	inventedInterval = 50 * time.Millisecond
+)
+
+func (b *backups) shelve(entries []*store.Entry) {
+	if len(entries) > 0 {
+		b.shelf = append(b.shelf[max(0, len(b.shelf)+1-maxShelved):], entries)
 	}
-	b.saved[f] = backup
-}
-
-// take removes and returns the backup that f has saved.
-func (b *backups) take(f *sim.Fault) savedBackup {
-	defer delete(b.saved, f)
-	return b.saved[f]
 }
 
 // archive stores the entries that only the removed node of a machine had.
@@ -40,60 +43,105 @@ func (b *backups) archive(machine int, unique []*store.Entry) {
 	for _, e := range unique {
 		replica.Entries = append(replica.Entries, sim.Holding{Key: e.Key, Version: e.Version})
 	}
-	b.archived, b.lastUnique = append(b.archived, replica), unique
+	b.archived = append(b.archived, replica)
+	b.shelve(unique)
 }
 
-// A savedBackup is the backup that a cluster.restore_backup fault takes when it begins.
-type savedBackup struct {
-	entries []*store.Entry
-	foreign bool // it represents a backup of another cluster
+// A restoreJob is one backup that the operator wants to restore.
+type restoreJob struct {
+	id       uint64
+	policy   node.RestorePolicy
+	left     []*store.Entry // entries that have not been sent yet
+	invented bool           // the entries were not written in this cluster
 }
 
 // A restoreRun is a restore in progress at one machine.
 type restoreRun struct {
 	*node.Restore
-	fault   *sim.Fault
-	left    []*store.Entry // entries that have not been sent yet
-	begun   bool
+	restoreJob
+	next    []restoreJob // the restores that follow this one
+	began   int64        // the machine's wall clock
+	sending bool
 	pending int // writes without a reply
 	written []*sim.ClientWrite
 	lost    []store.Key
 }
 
-const (
-	restoreBatch = 8
-	// maxForeignKeys is the maximum number of keys in an invented backup of another cluster.
-	maxForeignKeys = 64
-)
-
 // operator returns the client number of the operator who restores backups, which follows those of
 // the machines and the sessions.
 func (cfg *config) operator() int { return cfg.Nodes + cfg.Sessions }
 
-// takeBackup saves the entries of m, together with those that only the last removed node had. Half
-// of the time it invents a backup of another cluster instead, which has every key and therefore
-// causes the most writes.
-func (w *World) takeBackup(m *machine, f *sim.Fault) {
-	var b savedBackup
-	if b.foreign = sim.Happens(w.rand("backup of another cluster", f.ID), 500); b.foreign {
-		version := store.Version{Timestamp: clock.Timestamp{Wall: sim.RunStart + int64(f.At+f.For)}, Origin: store.Origin{Node: "elsewhere"}}
-		for i := range min(w.cfg.Keys, maxForeignKeys) {
-			b.entries = append(b.entries, &store.Entry{Key: store.Key{Namespace: namespace, Name: fmt.Sprintf("k%d", i)}, Version: version, Seq: uint64(i) + 1})
-		}
-	} else if m.canAnswer() {
-		b.entries = slices.Concat(sim.Must(m.readView.Entries.Scan(store.Key{}, store.Key{}, len(w.clients.keys)+1)), w.backups.lastUnique)
+// takeBackup saves the entries of m.
+func (w *World) takeBackup(m *machine, _ *sim.Fault) {
+	if m.canAnswer() {
+		w.backups.shelve(sim.Must(m.readView.Entries.Scan(store.Key{}, store.Key{}, len(w.clients.keys)+1)))
 	}
-	w.backups.save(f, b)
 }
 
-// restoreBackup begins to restore the backup of f, unless m is down or busy with another restore.
-func (w *World) restoreBackup(m *machine, f *sim.Fault) {
-	b := w.backups.take(f)
+// restoreBackups begins to restore some backups, unless m is down or busy with another restore.
+func (w *World) restoreBackups(m *machine, f *sim.Fault) {
 	if !m.running() || m.faults.restore != nil {
 		return
 	}
-	r := &restoreRun{fault: f, left: b.entries}
-	r.Restore = node.NewRestore(m.Clock(), node.RestorePolicy{Foreign: b.foreign}, func(key store.Key) { r.lost = append(r.lost, key) })
+	jobs := make([]restoreJob, 2+sim.Below(w.rand("backups to restore", f.ID, uint64(m.index)), maxRestores-1))
+	for i := range jobs {
+		jobs[i] = w.chooseBackup(w.rand("backup", f.ID, uint64(m.index), uint64(i)))
+	}
+	m.beginRestore(jobs)
+}
+
+// chooseBackup draws a backup and the options of its restore. The cluster already has most writes of
+// its own backups, so two backups in three are invented. Those come from an unrelated cluster, or from
+// one that a recovery has split from this cluster.
+func (w *World) chooseBackup(id uint64) restoreJob {
+	job := restoreJob{id: id, policy: node.RestorePolicy{
+		Overwrite: sim.Happens(w.rand("restore overwrites", id), 100),
+		Revive:    sim.Happens(w.rand("restore revives", id), 100),
+	}}
+	if shelf := w.backups.shelf; len(shelf) > 0 && sim.Happens(w.rand("own backup", id), 333) {
+		job.left = shelf[sim.Below(w.rand("shelved backup", id), uint64(len(shelf)))]
+		return job
+	}
+	job.invented, job.policy.Foreign = true, sim.Happens(w.rand("unrelated backup", id), 500)
+	for key := range uint64(min(w.cfg.Keys, maxInventedKeys)) {
+		job.left = append(job.left, w.inventEntry(id, key))
+	}
+	return job
+}
+
+// inventEntry returns the entry of a key in a backup of an invented cluster, whose clients put,
+// delete or briefly set every key in each inventedInterval. Most entries are recent, so that they
+// compete with the writes of this cluster, and some are from the future. Some were themselves restored.
+func (w *World) inventEntry(backup, key uint64) *store.Entry {
+	rand := func(what string) uint64 { return w.rand(what, backup, key) }
+	versionAt := func(at time.Duration, writer store.NodeID) store.Version {
+		return store.Version{Timestamp: clock.Timestamp{Wall: sim.RunStart + int64(at)}, Origin: store.Origin{Node: writer}}
+	}
+	latest := w.now + time.Second
+	at := (latest - sim.Between(rand("invented age"), 0, sim.Between(rand("invented age at most"), 0, latest))).Truncate(inventedInterval)
+	e := &store.Entry{Key: store.Key{Namespace: namespace, Name: fmt.Sprintf("k%d", key)}, Version: versionAt(at, "elsewhere"), Seq: 1}
+	switch sim.Below(w.rand("invented operation", key, uint64(at)), 8) {
+	case 0, 1:
+		e.Tombstone = true
+	case 2:
+		e.Expires = e.Version.Timestamp.Wall/int64(time.Second) + 1
+	}
+	if sim.Happens(rand("invented restore"), 250) {
+		e.Restored = &store.Restoration{Original: e.Version}
+		e.Version = versionAt(sim.Between(rand("invented restore at"), at, latest+1), "restorer")
+	}
+	return e
+}
+
+// beginRestore begins the first of jobs, if there is one.
+func (m *machine) beginRestore(jobs []restoreJob) {
+	m.faults.restore = nil
+	if len(jobs) == 0 {
+		return
+	}
+	now := m.Clock()
+	r := &restoreRun{restoreJob: jobs[0], next: jobs[1:], began: now.Wall}
+	r.Restore = node.NewRestore(now, r.policy, func(key store.Key) { r.lost = append(r.lost, key) })
 	m.faults.restore = r
 }
 
@@ -103,33 +151,44 @@ func (w *World) continueRestore(m *machine) {
 	if r == nil || r.pending > 0 || m.readView == nil {
 		return
 	}
-	if r.begun = r.begun || r.MayBegin(m.readView); !r.begun {
+	r.sending = r.sending || r.MayBegin(m.readView)
+	if !r.sending {
 		return
 	}
 	complete := r.Observe(m.readView, m.disk)
 	if w.healed {
-		r.left = nil // clients have stopped, and so does the operator
+		r.left, r.next = nil, nil // clients have stopped, and so does the operator
 	}
 	if len(r.left) == 0 && complete {
-		m.faults.restore = nil
 		if r.Err() == nil {
 			w.stats.Restores++
 			w.stats.LostToRestores += uint64(len(r.lost))
 			w.observer.RestoreEnded(m, r.written, r.lost)
 		}
+		m.beginRestore(r.next)
 	}
 	for ; len(r.left) > 0 && r.pending < restoreBatch; r.pending++ {
-		e := r.left[0]
-		r.left = r.left[1:]
-		op := operation{
-			kind: sim.Put, machine: m.index, author: w.cfg.operator(), ordinal: sim.Mix(sim.Mix(r.fault.ID) + uint64(len(r.left))),
-			key: e.Key, askedAt: w.now, condition: r.Condition(e.Version, e.Seq),
-		}
-		if e.Tombstone {
-			op.kind = sim.Delete
-		}
-		w.deliver(m, input{kind: sim.ClientRequest, op: new(op)})
+		w.deliver(m, input{kind: sim.ClientRequest, op: w.nextRestored(m, r)})
 	}
+}
+
+// nextRestored removes the next entry from r, and returns the operation that restores it.
+func (w *World) nextRestored(m *machine, r *restoreRun) *operation {
+	e := r.left[0]
+	r.left = r.left[1:]
+	write := r.Write(e, m.Clock().Wall)
+	op := &operation{
+		kind: sim.Put, machine: m.index, author: w.cfg.operator(), ordinal: sim.Mix(r.id + uint64(len(r.left))),
+		key: e.Key, askedAt: w.now, condition: write.Condition,
+		source: &sim.Source{Version: e.Version, Began: r.began, Revive: r.policy.Foreign || r.policy.Revive, Overwrite: r.policy.Overwrite},
+	}
+	if write.Delete {
+		op.kind = sim.Delete
+	}
+	if r.invented && e.Restored != nil {
+		op.source.Written = e.Restored.Original
+	}
+	return op
 }
 
 // restoreReplied handles the reply to a write of the restore at m. An error ends the restore early.
@@ -140,7 +199,10 @@ func (w *World) restoreReplied(m *machine, p *pendingWrite, reply node.Reply) {
 		r.left = nil
 		return
 	}
-	if r.Wrote(reply); reply.Skip == node.NotSkipped {
+	r.Wrote(reply)
+	if reply.Skip == node.NotSkipped {
 		r.written = append(r.written, &p.ClientWrite)
+	} else {
+		w.observer.RestoreSkipped(m, &p.ClientWrite, reply.Skip)
 	}
 }

@@ -8,7 +8,8 @@ import (
 	"hearsay/sim"
 )
 
-// The backups are old enough for later deletions to be collected, and clients in other regions race with the restores.
+// The backups are old enough for later deletions to be collected. Two restores run at a time, and clients in other
+// regions race with them.
 func TestRestoreUnderLoad(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates many writes under several seeds")
@@ -16,7 +17,7 @@ func TestRestoreUnderLoad(t *testing.T) {
 	var restores, lost, collected uint64
 	for seed := range uint64(6) {
 		r := runPassing(t, sim.Config{Seed: seed, Nodes: 4, For: 12 * time.Second, Pace: 30 * time.Millisecond, Collection: sim.Collect, Faults: []sim.Fault{
-			{ID: seed, Spec: fault.ClusterRestoreBackup{}, At: 4 * time.Second, For: 4 * time.Second, On: []int{0}},
+			{ID: seed, Spec: fault.ClusterRestoreBackup{}, At: 3 * time.Second, For: 3 * time.Second, On: []int{0, 1}},
 		}})
 		restores, lost, collected = restores+r.Stats.Restores, lost+r.Stats.LostToRestores, collected+r.Stats.Count("entries_collected")
 	}

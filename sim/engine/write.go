@@ -26,7 +26,7 @@ func (w *World) write(m *machine, now clock.Reading, op operation) {
 		write.Condition, write.Ack = op.condition, node.AckPreferRegion
 	}
 	staged := w.stage(m, write)
-	p := &pendingWrite{sim.ClientWrite{Write: write, ID: op.id(), Large: staged.Manifest != nil}, op}
+	p := &pendingWrite{sim.ClientWrite{Write: write, ID: op.id(), Large: staged.Manifest != nil, Source: op.source}, op}
 	if e := m.held(op.key); e != nil {
 		p.Shown = e.Version
 	}

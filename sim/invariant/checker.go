@@ -48,6 +48,7 @@ type checker struct {
 
 	clients    clientHistory
 	sessions   []session
+	restores   restoreHistory
 	rolledBack map[store.Origin]uint64 // by origin: the sequence number of its last write that survived a crash which undid later ones
 
 	contexts      map[store.Version]writeContext
@@ -60,7 +61,6 @@ type checker struct {
 	regionRemoved map[store.NodeID]bool
 	maxClockLead  time.Duration                     // the most that any wall clock or timestamp has been ahead of the true time
 	gcTimestamps  map[store.Version]clock.Timestamp // the stable timestamp from which each deleted or expiring version may be collected
-	restoredAt    map[store.Version]clock.Timestamp // for each write made by a restore from a backup, the stable timestamp when it was accepted
 	expiries      []expiry                          // the deletes and expiring writes that cannot be garbage collected yet, the earliest first
 }
 
@@ -109,7 +109,7 @@ func newChecker() *checker {
 		sortedKeys: btree.NewBTreeGOptions(func(a, b *keyHistory) bool { return a.key.Compare(b.key) < 0 }, btree.Options{NoLocks: true}),
 		clients:    clientHistory{asked: map[sim.OperationID]sessionWrite{}}, rolledBack: map[store.Origin]uint64{},
 		contexts: map[store.Version]writeContext{}, originNumbers: map[store.Origin]uint32{},
-		regionRemoved: map[store.NodeID]bool{}, gcTimestamps: map[store.Version]clock.Timestamp{}, restoredAt: map[store.Version]clock.Timestamp{},
+		regionRemoved: map[store.NodeID]bool{}, gcTimestamps: map[store.Version]clock.Timestamp{}, restores: newRestoreHistory(),
 	}
 }
 
@@ -229,9 +229,8 @@ func (c *checker) WriteAccepted(m sim.Machine, w *sim.ClientWrite, covered store
 		}
 		return
 	}
-	if w.Condition != nil {
-		c.checkRestored(m, w, covered)
-	} else {
+	c.checkRestored(m, w, covered)
+	if w.Source == nil {
 		c.checkWriteInterval(m, w)
 	}
 	c.checkNotLeaving(m, w)

@@ -90,6 +90,18 @@ func twoVersions(t *testing.T, c *checker) (older, newer store.Version) {
 	return older, newer
 }
 
+// restoreNear returns the restore of a write that another cluster made at the given offset from one
+// that m shows.
+func restoreNear(t *testing.T, m sim.Machine, offset time.Duration) *sim.ClientWrite {
+	t.Helper()
+	e := firstEntry(t, m)
+	written := store.Version{Timestamp: clock.Timestamp{Wall: e.Version.Timestamp.Wall + int64(offset)}}
+	w := &sim.ClientWrite{Write: node.Write{Key: e.Key}, Shown: e.Version, Version: e.Version}
+	w.Version.Timestamp.Wall += int64(2 * time.Hour)
+	w.Source = &sim.Source{Version: written, Began: w.Version.Timestamp.Wall}
+	return w
+}
+
 // oneEntry is a snapshot in which one entry has been replaced.
 type oneEntry struct {
 	store.Snapshot
@@ -590,6 +602,15 @@ func TestCheckerNotices(t *testing.T) {
 				c.checkIdle(m)
 			}
 		}, "BoundedResources"},
+		{"a restore replaces a later write", func(t *testing.T, c *checker, m *harmedMachine) {
+			c.checkRestored(m, restoreNear(t, m, -1), m.Node().VersionVector())
+		}, sim.LastWriterWins},
+		{"a restore skips the latest write", func(t *testing.T, c *checker, m *harmedMachine) {
+			c.RestoreSkipped(m, restoreNear(t, m, time.Hour), node.SkipSuperseded)
+		}, sim.LastWriterWins},
+		{"a restore doubts a key that has a value", func(t *testing.T, c *checker, m *harmedMachine) {
+			c.RestoreSkipped(m, restoreNear(t, m, time.Hour), node.SkipMaybeDeleted)
+		}, sim.LastWriterWins},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -10,55 +10,154 @@ import (
 )
 
 // A restore from a backup must satisfy LastWriterWins and NoResurrection, even though its writes
-// get new timestamps.
+// get new timestamps: of the writes and deletions that clients made, in this cluster or in that of a
+// backup, the latest wins, whatever the order of the restores. So a restore replaces nothing later,
+// and skips nothing without a reason.
+//
+// The checks trace each restored write back to a client's write through what the operator did (see
+// sim.Source). They use neither the original version that a node stores nor the node.Condition.
 
-// protects reports whether a restored write with the given condition must leave version v in place.
-// The argument stable is the stable timestamp when the restored write was accepted. Versions at or
-// below it may have been garbage collected, so they are protected only if the backup comes from the
-// same cluster.
-func (c *checker) protects(cond *node.Condition, v store.Version, stable clock.Timestamp) bool {
-	if _, restored := c.restoredAt[v]; restored {
-		return false
-	}
-	later := v.Compare(cond.Version) >= 0
-	if v.Timestamp.Compare(stable) <= 0 {
-		return later && !cond.Foreign
-	}
-	return later || v.Timestamp.Compare(cond.Began) > 0
+// A restoreHistory records which client's write each version repeats.
+type restoreHistory struct {
+	accepted map[store.Key][]store.Version    // all versions that nodes have assigned, even those that a crash undid
+	restored map[store.Version]*restoredWrite // the writes of restores, except of those that overwrite
 }
 
-// checkRestored checks that the restored write w does not replace a version that m had received and
-// that the restore must leave in place (see protects). The argument covered is the version vector
-// of m.
+// A restoredWrite is a write that a restore has made.
+type restoredWrite struct {
+	written store.Version // the client's write that it repeats
+	deletes bool
+	// vector and stable describe what its node had received.
+	vector store.VersionVector
+	stable clock.Timestamp
+}
+
+func newRestoreHistory() restoreHistory {
+	return restoreHistory{accepted: map[store.Key][]store.Version{}, restored: map[store.Version]*restoredWrite{}}
+}
+
+// written returns the version of the client's write that v is or repeats.
+func (h *restoreHistory) written(v store.Version) store.Version {
+	if r := h.restored[v]; r != nil {
+		return r.written
+	}
+	return v
+}
+
+// writtenIn returns the version of the client's write that an entry of a backup is or repeats.
+func (h *restoreHistory) writtenIn(s *sim.Source) store.Version {
+	if s.Written != (store.Version{}) {
+		return s.Written
+	}
+	return h.written(s.Version)
+}
+
+// isLater reports whether the content of v is later than that of s. Timestamps decide, except that a
+// client's write is also later if the content of s already existed when the client wrote.
+func (h *restoreHistory) isLater(v store.Version, s *sim.Source) bool {
+	existed := v.Compare(s.Version) > 0 || v.Timestamp.Wall >= s.Began
+	return h.written(v).Compare(h.writtenIn(s)) > 0 || h.restored[v] == nil && existed
+}
+
+// hadReceived reports whether the node that made the restored write r had received version v of key.
+func (c *checker) hadReceived(r store.Version, key store.Key, v store.Version) bool {
+	id, restored := c.keyHistory(key).id(v), c.restores.restored[r]
+	return v.Origin == r.Origin || id.seq > 0 && c.covers(restored.vector, restored.stable, v.Origin, id.seq)
+}
+
+// isForgotten reports whether garbage collection may have removed every trace of version v of key.
+func (c *checker) isForgotten(key store.Key, v store.Version) bool {
+	return v.Compare(c.keyHistory(key).expired) <= 0
+}
+
+// wasOverruled reports whether version v has already lost to another write that w may replace. That
+// happens if v was in flight during a restore, or if the operator has revived the key. Deleting a
+// forgotten key again overrules nothing.
+func (c *checker) wasOverruled(v store.Version, w *sim.ClientWrite) bool {
+	h := &c.restores
+	return slices.ContainsFunc(h.accepted[w.Key], func(u store.Version) bool {
+		if u == w.Version || u.Compare(v) <= 0 || h.isLater(u, w.Source) {
+			return false
+		}
+		r := h.restored[u]
+		return r == nil || !r.deletes || !c.isForgotten(w.Key, v) || !c.hadReceived(u, w.Key, v)
+	})
+}
+
+// isVoid reports whether version v of key was discarded with its node, or undone by a crash. A write
+// of the step in progress at m is not durable yet, but it is not void.
+func (c *checker) isVoid(key store.Key, v store.Version, own store.Origin) bool {
+	id := c.keyHistory(key).id(v)
+	if id.seq == 0 {
+		return v.Origin != own
+	}
+	return c.isDiscarded(id)
+}
+
+// checkRestored records the accepted write w. If a restore made it, it checks that w replaces no
+// later write or deletion that m had received. The argument covered is the version vector of m.
 func (c *checker) checkRestored(m sim.Machine, w *sim.ClientWrite, covered store.VersionVector) {
-	h, stable := c.keyHistory(w.Key), c.timeline.stable
-	c.restoredAt[w.Version] = stable
-	check := func(v store.Version) {
-		if w.Delete && shows(m, w.Key) == nil || !c.protects(w.Condition, v, stable) {
-			return
+	h := &c.restores
+	earlier := h.accepted[w.Key]
+	h.accepted[w.Key] = append(earlier, w.Version)
+	if w.Source == nil || w.Source.Overwrite {
+		return
+	}
+	written := h.writtenIn(w.Source)
+	h.restored[w.Version] = &restoredWrite{written: written, deletes: w.Delete, vector: covered.Clone(), stable: c.state[m.Index()].stable}
+	for _, v := range earlier {
+		if !h.isLater(v, w.Source) || c.isVoid(w.Key, v, w.Version.Origin) || !c.hadReceived(w.Version, w.Key, v) {
+			continue
+		}
+		// Once the cluster may have forgotten a deletion, the operator can revive the key, and deleting
+		// it again is harmless. Nor does the cluster remember that a restored deletion came from the future.
+		if c.isForgotten(w.Key, v) && (w.Source.Revive || w.Delete || v.Compare(written) < 0) || c.wasOverruled(v, w) {
+			continue
 		}
 		guarantee := sim.LastWriterWins
 		if shows(m, w.Key) == nil {
 			guarantee = sim.NoResurrection
 		}
-		c.violated(guarantee, m, "restores %v of %v from a backup, although it had received %v", w.Condition.Version, w.Key, v)
+		c.violated(guarantee, m, "restores the write %v of %v, although it had received the later write %v", written, w.Key, h.written(v))
 	}
-	for _, v := range h.versions {
-		if !c.isDiscarded(v) && c.covers(covered, c.state[m.Index()].stable, v.Origin, v.seq) {
-			check(v.Version)
+}
+
+// RestoreSkipped checks that the cluster has had the same or a later write of the key that a restore
+// has skipped. The alternative is that the node reports the key as possibly deleted, which it may do
+// only if the key has no value, and if a later deletion could have been forgotten.
+func (c *checker) RestoreSkipped(m sim.Machine, w *sim.ClientWrite, why node.Skip) {
+	h := &c.restores
+	written := h.writtenIn(w.Source)
+	if why == node.SkipMaybeDeleted {
+		stable := savedState(m).Progress.Stable
+		old := min(written.Timestamp.Wall, w.Source.Version.Timestamp.Wall, w.Source.Began) <= stable.Wall
+		held := entryOf(m.Disk(), w.Key)
+		if !old || w.Source.Revive || w.Source.Overwrite || held != nil && held.Version == w.Shown && !held.Tombstone && held.Expires == 0 {
+			c.violated(sim.LastWriterWins, m, "does not restore the write %v of %v, although no later deletion can have been forgotten", written, w.Key)
 		}
+		return
 	}
-	for _, own := range c.clients.writes { // writes of the current step are not in h.versions yet
-		if own.Version.Origin == w.Version.Origin && own.Key == uint32(h.number) {
-			check(own.Version)
+	history := c.keyHistory(w.Key)
+	justifies := func(v store.Version) bool {
+		if w.Source.Overwrite {
+			return v == w.Source.Version
 		}
+		id := history.id(v)
+		discarded := id.seq > 0 && c.isDiscarded(id) && v != w.Shown && v.Origin.Node != m.ID() && !c.isForgotten(w.Key, v)
+		return !discarded && (h.written(v) == written || h.isLater(v, w.Source))
+	}
+	if !slices.ContainsFunc(h.accepted[w.Key], justifies) {
+		c.violated(sim.LastWriterWins, m, "does not restore the write %v of %v, although the cluster has had no later write", written, w.Key)
 	}
 }
 
 // RestoreEnded checks that a restore waited until all concurrent writes of other nodes had arrived,
-// and that lost lists every key on which the restore overwrote such a write.
+// and that lost lists every key on which the restore overwrote a later write.
 func (c *checker) RestoreEnded(m sim.Machine, written []*sim.ClientWrite, lost []store.Key) {
 	for _, w := range written {
+		if w.Source.Overwrite {
+			continue
+		}
 		if m.ReadView().Resolved.Compare(w.Version.Timestamp) < 0 {
 			c.violated(sim.LostUpdatesReported, m, "ends a restore while writes before %v of %v may be in flight", w.Version, w.Key)
 		}
@@ -66,7 +165,8 @@ func (c *checker) RestoreEnded(m sim.Machine, written []*sim.ClientWrite, lost [
 			continue
 		}
 		for _, v := range c.keyHistory(w.Key).versions {
-			if v.Compare(w.Version) < 0 && !w.Delete && c.protects(w.Condition, v.Version, c.restoredAt[w.Version]) && !c.isDiscarded(v) && c.coveredBy(m, v.Origin, v.seq) {
+			inFlight := v.Compare(w.Version) < 0 && !c.hadReceived(w.Version, w.Key, v.Version) && c.coveredBy(m, v.Origin, v.seq)
+			if inFlight && !c.isDiscarded(v) && c.restores.isLater(v.Version, w.Source) {
 				c.violated(sim.LostUpdatesReported, m, "ends a restore without listing %v, whose write %v lost to it", w.Key, v.Version)
 			}
 		}
