@@ -14,9 +14,6 @@ type Reading struct {
 	Wall int64
 	// Mono is the time since the node started. It never goes backwards, so timeouts use it.
 	Mono time.Duration
-	// Latest is the greatest Wall of any reading so far, possibly rounded down to a second. It is
-	// zero if the caller does not track it.
-	Latest int64
 }
 
 // Ahead returns how far t is ahead of the wall clock. The result is negative if t is in the past. A

@@ -11,8 +11,12 @@ import (
 
 // clocks tracks this machine's clock and whether it can be trusted.
 type clocks struct {
-	wall      int64 // greatest wall time that the node has read, in Unix nanoseconds
-	savedWall int64 // upper bound on the field wall that survives a restart; see saveWall
+	// wall is the expiration clock at the current step, in Unix nanoseconds; see
+	// expiration.go. Before the first step it is savedWall.
+	wall int64
+	// savedWall is the persisted upper bound on the field wall. It leads by at
+	// most savedWallLead, so after a restart it tells when the node last ran.
+	savedWall int64
 	// bound is the clock bound: a persisted timestamp above every closed
 	// timestamp of this node, that is, above every timestamp up to which the
 	// node has promised to make no more writes. restartBound is the value that

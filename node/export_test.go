@@ -35,3 +35,6 @@ func (n *Node) Drain(now clock.Reading) error {
 	n.step.replies = n.step.replies[:last]
 	return err
 }
+
+// SavedWall returns the wall time on the node's disk.
+func (n *Node) SavedWall() int64 { return n.clocks.savedWall }

@@ -30,8 +30,6 @@ const (
 // persisted clock bound (see clocks.bound). A restarted node waits for its
 // clock to pass the bound, so this is also the longest such wait. The node
 // advances the bound as soon as it leads by less than half of clockBoundLead.
-// The bound therefore also stays above every clock reading by which a key was
-// found to have expired.
 const clockBoundLead = time.Second
 
 // ReadSavedState returns the state that a node persisted in st, or the zero
@@ -55,22 +53,11 @@ func (n *Node) loadState(newest clock.Timestamp) (gossip.SavedState, error) {
 	past, err := ReadSavedState(n.store)
 	err = errors.Join(err, readMeta(n.store, metaBootHistory, &n.bootHistory), readMeta(n.store, metaStopped, &n.stopped), readMeta(n.store, metaWall, &n.clocks.savedWall))
 	n.clocks.bound, n.clocks.restartBound = past.ClosedBound, past.ClosedBound
-	n.clocks.wall = max(past.ClosedBound.Wall, n.clocks.savedWall)
+	n.clocks.wall = n.clocks.savedWall
 	n.hlc.Restore(newest)
 	n.hlc.Restore(past.ClosedBound)
 	n.adoptEpoch(&past.Membership.Epoch)
 	return past, errors.Join(err, n.membership.removed)
-}
-
-// saveWall persists an upper bound on the wall time, so that expired keys stay
-// expired after a restart. The persisted clock bound (see clocks.bound) is
-// usually such an upper bound already, but it does not advance while the clock
-// is skewed or has not yet been compared with the peers' clocks.
-func (n *Node) saveWall() {
-	if n.clocks.wall+int64(clockBoundLead/4) > max(n.clocks.bound.Wall, n.clocks.savedWall) {
-		n.clocks.savedWall = n.clocks.wall + int64(clockBoundLead)
-		n.saveMeta(metaWall, n.clocks.savedWall)
-	}
 }
 
 // readMeta decodes the named state from st into v. It leaves v unchanged if
@@ -109,7 +96,6 @@ func (n *Node) putMeta(name string, text []byte) {
 
 // saveState adds the state that changed in this step to the step's batch.
 func (n *Node) saveState() {
-	n.saveWall()
 	if leaseGroups, changed := n.engine.SaveLeases(); changed {
 		n.saveMeta(metaLeases, leaseGroups)
 	}
@@ -120,6 +106,8 @@ func (n *Node) saveState() {
 		n.saveHardState(hardState)
 		n.adoptEpoch(&hardState.Epoch)
 	}
+	n.adjustWall()
+	n.saveWall()
 }
 
 // An epochText caches the start of an encoded membership.HardState, up to the

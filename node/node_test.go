@@ -370,10 +370,10 @@ func TestExpirationIsCheckedAtRead(t *testing.T) {
 			t.Errorf("k = %q at %d s with expiration 100, want %q", got, tt.now, tt.want)
 		}
 	}
-	n.Prepare(at(200), nil)
 	view = write(t, n, at(201), put("other", "")).ReadView
-	if got := value(t, at(50), view, "k"); got != "-" {
-		t.Errorf("k = %q after the clock stepped back from 201 to 50 s, want it gone for good", got)
+	setBack := clock.Reading{Wall: 50 * second, Mono: 202 * time.Second}
+	if got := value(t, setBack, view, "k"); got != "-" {
+		t.Errorf("k = %q after the clock stepped back from 201 to 50 s, want it to stay expired", got)
 	}
 }
 

@@ -118,7 +118,7 @@ type propagation struct {
 func (n *Node) watchPropagationBound() {
 	wall := n.step.now.Wall
 	if n.clocks.skewReported {
-		wall = n.clocks.wall // setting the clock back must not make the bound appear met
+		wall = max(wall, n.clocks.wall) // setting the clock back must not make the bound appear met
 	}
 	if n.published == nil || wall < n.propagation.startWall {
 		n.propagation.startWall = wall

@@ -59,8 +59,8 @@ type ReadView struct {
 	AwaitingStatus bool
 	// MaxSkew is a copy of Config.MaxSkew.
 	MaxSkew time.Duration
-	// Wall is the greatest wall time that the node has seen, in nanoseconds since the Unix epoch. It
-	// keeps expired keys expired when the clock steps back.
+	// Wall is the node's expiration clock at Clock, in nanoseconds since the Unix
+	// epoch; see WallAt.
 	Wall int64
 	// Clock is the clock reading of the step that produced the view. ClockSkewed
 	// is set if the clock was known to be wrong at that time.
@@ -148,8 +148,6 @@ func (view *ReadView) Staleness(now clock.Reading) (time.Duration, bool) {
 	if view.AckedThrough.IsZero() || view.NeedsSnapshot || view.Stopped || view.ClockSkewed || set.Abs() > view.MaxSkew/2 {
 		return 0, false
 	}
-	// This deliberately avoids view.Wall. That field never decreases, so it
-	// would stay too high after the clock was briefly ahead.
 	return time.Duration(max(now.Wall, view.Clock.Wall)-view.AckedThrough.Wall) + view.MaxSkew, true
 }
 
@@ -161,9 +159,12 @@ func (view *ReadView) CaughtUp() bool {
 }
 
 // LeaseValid reports whether the view reflects every write that the node's
-// region acknowledged before now. The caller must read the clock before it
-// obtains the view.
-func (view *ReadView) LeaseValid(now clock.Reading) bool { return view.Lease.Valid(now) }
+// region acknowledged before now. It is false while the clock is known to be
+// wrong, because such a clock can hide values that have not expired. The caller
+// must read the clock before it obtains the view.
+func (view *ReadView) LeaseValid(now clock.Reading) bool {
+	return !view.ClockSkewed && view.Lease.Valid(now)
+}
 
 // Read returns the entry of key in view, or store.ErrNotFound if the key is
 // absent, deleted or expired at now. The caller must read the clock before it
@@ -173,7 +174,7 @@ func Read(now clock.Reading, view *ReadView, key store.Key) (*store.Entry, error
 	if err != nil {
 		return nil, fmt.Errorf("read %v: %w", key, err)
 	}
-	if !e.Live(view.wallAt(now)) {
+	if !e.Live(view.WallAt(now)) {
 		return nil, store.ErrNotFound
 	}
 	return e, nil
@@ -188,7 +189,7 @@ func Scan(now clock.Reading, view *ReadView, start, end store.Key, limit int) (l
 	if err != nil {
 		return nil, store.Key{}, fmt.Errorf("scan from %v: %w", start, err)
 	}
-	wall := view.wallAt(now)
+	wall := view.WallAt(now)
 	for _, e := range visited {
 		if e.Live(wall) {
 			live = append(live, e)
@@ -200,5 +201,3 @@ func Scan(now clock.Reading, view *ReadView, start, end store.Key, limit int) (l
 	}
 	return live, next, nil
 }
-
-func (view *ReadView) wallAt(now clock.Reading) int64 { return max(now.Wall, now.Latest, view.Wall) }

@@ -211,8 +211,8 @@ func (n *Node) advanceTo(now clock.Reading) {
 			n.stopped.at = now
 		}
 	}
+	n.advanceWall(now)
 	n.step.now = now
-	n.clocks.wall = max(n.clocks.wall, now.Wall, now.Latest)
 	if !n.step.dirty {
 		n.step.dirty = true
 		n.receiveDeferred(now)

@@ -116,13 +116,18 @@ func (n *Node) checkWrite(now clock.Reading, w Write) error {
 
 // isTooSoon reports whether w violates its MinInterval. The check has to run
 // inside the step, because concurrent writes would all pass a check against a
-// read view.
+// read view. A timestamp far in the future comes from a clock that has since
+// been corrected, and says nothing about the age of its write.
 func (n *Node) isTooSoon(now clock.Reading, w Write) bool {
 	if w.MinInterval == 0 || n.err != nil {
 		return false
 	}
 	old := n.current(w.Key)
-	return old != nil && !w.retries(old) && -now.Ahead(old.Version.Timestamp) < w.MinInterval
+	if old == nil || w.retries(old) {
+		return false
+	}
+	ahead := now.Ahead(old.Version.Timestamp)
+	return -ahead < w.MinInterval && ahead <= n.maxAhead()
 }
 
 // accept stores w as a new entry and schedules its reply. It stores nothing if

@@ -16,10 +16,10 @@ const (
 	HonestStaleness      = "HonestStaleness"      // no read is more stale than it says
 	LastWriterWins       = "LastWriterWins"       // a write wins over every version that its node had seen
 	Durability           = "Durability"           // an acknowledged write survives crashes
-	NoResurrection       = "NoResurrection"       // a deleted or expired key never comes back
+	NoResurrection       = "NoResurrection"       // a value that was deleted or replaced never comes back
 	SessionOrder         = "SessionOrder"         // a client with a bookmark never reads backwards
 	LostUpdatesReported  = "LostUpdatesReported"  // a write that a concurrent one overwrote is reported
-	Expiration           = "Expiration"           // an expired value is never returned
+	Expiration           = "Expiration"           // a value expires at its expiration time, within 1.5s of the true time
 
 	CompletePrefix     = "CompletePrefix"     // a node has every write that its version vector covers
 	ResolvedTimestamps = "ResolvedTimestamps" // a node has every write at or below its resolved timestamp, and no such write is made later

@@ -37,9 +37,8 @@ type Observer interface {
 	// disk.
 	CopyEnded(m Machine)
 
-	// StepBegan is called with the wall clock of m when it begins a step. An idle step has no
-	// inputs.
-	StepBegan(m Machine, wall int64, idle bool)
+	// StepBegan is called with the clocks of m when it begins a step. An idle step has no inputs.
+	StepBegan(m Machine, now clock.Reading, idle bool)
 	// StepEnded is called when m has committed a step. published says whether the step produced a
 	// new read view.
 	StepEnded(m Machine, published bool)
@@ -65,9 +64,8 @@ type Observer interface {
 	RestoreEnded(m Machine, written []*ClientWrite, lost []store.Key)
 	// ReadEnded is called with the result of a get, which is nil if the key was not found.
 	ReadEnded(m Machine, r *ClientRead, shown *store.Entry)
-	// BulkRead is called with the result for each key of a bulk get, which is nil if the key was
-	// not found.
-	BulkRead(m Machine, now clock.Reading, key store.Key, shown *store.Entry)
+	// BulkRead is like ReadEnded, for each key of a bulk get.
+	BulkRead(m Machine, r *ClientRead, shown *store.Entry)
 	// Listed is called with the entries that a list returned, and with all stored entries in the
 	// same range.
 	Listed(m Machine, now clock.Reading, live, held []*store.Entry)
@@ -211,6 +209,9 @@ type Machine interface {
 	// machine got its current disk.
 	Votes() *Votes
 
+	// OnlyClockSteppedSince reports whether the only faults in the whole cluster since that time, if
+	// any, were steps of this machine's clock.
+	OnlyClockSteppedSince(since time.Duration) bool
 	// DiskFull reports whether the node has been told that its disk is full.
 	DiskFull() bool
 	// DiskInDoubt reports whether the disk was copied or rolled back, and the cluster has not

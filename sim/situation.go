@@ -20,6 +20,9 @@ func (cfg Config) situation() []Fault {
 	if cfg.Workloads != nil || cfg.For < 2*faultInterval || cfg.isMild() || !Happens(Rand(cfg.Seed, "timed"), 200) {
 		return nil
 	}
+	if Happens(Rand(cfg.Seed, "wrong clock"), 150) {
+		return cfg.wrongClock()
+	}
 	// A late join matters most if the new node is alone in its region, because it can then
 	// acknowledge writes without any other member.
 	newcomer, probability := cfg.Nodes-1, 200
@@ -32,6 +35,21 @@ func (cfg Config) situation() []Fault {
 		return cfg.lateJoin(newcomer)
 	}
 	return cfg.partitionedHolders()
+}
+
+// wrongClock sets the clock of one machine far ahead and later far back, or the other way round. The
+// other machines are healthy and contradict that clock, so its machine has no excuse for letting
+// values expire late, or for hiding them after the correction.
+func (cfg Config) wrongClock() []Fault {
+	on := cfg.someMachines(Rand(cfg.Seed, "wrong clock on"), 1)
+	by := Between(Rand(cfg.Seed, "wrong clock by"), time.Minute, 24*time.Hour)
+	if Happens(Rand(cfg.Seed, "wrong clock is behind"), 500) {
+		by = -by
+	}
+	return []Fault{
+		{ID: situationID, Spec: fault.ClockStep{By: by}, At: cfg.For / 4, For: cfg.For / 4, On: on},
+		{ID: situationID + 1, Spec: fault.ClockStep{By: -by}, At: cfg.For * 13 / 20, For: cfg.For / 4, On: on},
+	}
 }
 
 // lateJoin adds a node to the cluster while only the first machine can learn that it was admitted.

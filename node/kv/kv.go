@@ -115,9 +115,9 @@ func (v *View) GetCached(ns, key, cacheTTL string) (*store.Entry, error) {
 	return v.Get(ns, key)
 }
 
-// Wall returns the time used for expiration, in nanoseconds since the Unix
-// epoch. It does not decrease when the clock steps back.
-func (v *View) Wall() int64 { return max(v.Now.Wall, v.Now.Latest, v.ReadView.Wall) }
+// Wall returns the time against which reads compare expiration times, in
+// nanoseconds since the Unix epoch; see node.ReadView.WallAt.
+func (v *View) Wall() int64 { return v.ReadView.WallAt(v.Now) }
 
 func checkKey(key string) error {
 	switch {

@@ -33,7 +33,7 @@ type Put struct {
 }
 
 // Put returns the write for p, or an *Error if p is invalid. A TTL is relative
-// to v.Wall.
+// to the current clock.
 func (v *View) Put(p Put) (node.Write, error) {
 	if err := checkKey(p.Key); err != nil {
 		return node.Write{}, err
@@ -69,7 +69,11 @@ func (v *View) Delete(ns, key string) (node.Write, error) {
 }
 
 func (v *View) expires(ttl, expiration string) (int64, error) {
-	now := v.Wall() / int64(time.Second)
+	now := v.Now.Wall / int64(time.Second)
+	if v.ReadView.ClockSkewed {
+		// The node will reject the write because of its clock. Do not blame the client's expiration first.
+		now = v.ReadView.Wall / int64(time.Second)
+	}
 	if ttl != "" {
 		n, ok := leadingInt(ttl)
 		switch {

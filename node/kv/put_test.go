@@ -93,7 +93,7 @@ func TestPutAcceptsWhatIsAtTheLimit(t *testing.T) {
 	}
 }
 
-func TestExpiresByTheClockThatNeverRunsBack(t *testing.T) {
+func TestTTLCountsFromTheClock(t *testing.T) {
 	b := apitest.New(t)
 	w, err := look(t, b).Put(kv.Put{Namespace: ns, Key: "k", TTL: "60"})
 	if err != nil {
@@ -105,15 +105,23 @@ func TestExpiresByTheClockThatNeverRunsBack(t *testing.T) {
 		t.Errorf("Get(k) after 59 s = %v, %v, want it to expire at %d", e, err, epoch+60)
 	}
 	b.Advance(time.Second)
-	put(t, b, "another", "") // so that the node sees the time
-	b.Advance(-time.Hour)
 	v := look(t, b)
 	if _, err := v.Get(ns, "k"); !errors.Is(err, store.ErrNotFound) {
-		t.Errorf("Get(k) after 60 s, clock set back: %v, want ErrNotFound", err)
+		t.Errorf("Get(k) after 60 s: %v, want ErrNotFound", err)
 	}
-	w, err = v.Put(kv.Put{Namespace: ns, Key: "k", TTL: "60"})
+	// The view was made while the clock was a day ahead.
+	view := *v.ReadView
+	view.Wall, view.Clock = v.Now.Wall+int64(24*time.Hour), v.Now
+	w, err = (&kv.View{Now: v.Now, ReadView: &view}).Put(kv.Put{Namespace: ns, Key: "k", TTL: "60"})
 	if err != nil || w.Expires != epoch+120 {
-		t.Errorf("Put(k), clock set back, expires %d, %v, want %d", w.Expires, err, epoch+120)
+		t.Errorf("Put(k) after the clock was corrected expires %d, %v, want %d", w.Expires, err, epoch+120)
+	}
+	// The clock is known to be a day ahead, so the node will reject the write, but its expiration is valid.
+	ahead := v.Now
+	ahead.Wall += int64(24 * time.Hour)
+	view.Wall, view.ClockSkewed = v.Now.Wall, true
+	if _, err := (&kv.View{Now: ahead, ReadView: &view}).Put(kv.Put{Namespace: ns, Key: "k", Expiration: fmt.Sprint(epoch + 3600)}); err != nil {
+		t.Errorf("Put(k) that expires in an hour, with a wrong clock: %v", err)
 	}
 }
 

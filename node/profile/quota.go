@@ -80,7 +80,7 @@ type Usage struct {
 // Charge adds cost to the usage of the day that contains now. If that would exceed one of the limits,
 // Charge counts nothing and returns a QuotaError.
 func (u *Usage) Charge(now clock.Reading, limits, cost Quota) error {
-	if day := now.Wall / int64(24*time.Hour); day > u.day {
+	if day := now.Wall / int64(24*time.Hour); day != u.day {
 		*u = Usage{day: day}
 	}
 	used := u.used

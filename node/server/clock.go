@@ -1,7 +1,6 @@
 package server
 
 import (
-	"sync/atomic"
 	"time"
 
 	"hearsay/clock"
@@ -29,22 +28,4 @@ func NewSystemClock() SystemClock {
 func (s SystemClock) Read() clock.Reading {
 	now := time.Now()
 	return clock.Reading{Wall: now.UnixNano(), Mono: now.Sub(s.start)}
-}
-
-// A latestClock wraps a Clock and sets Reading.Latest to the greatest wall time
-// read so far. All reads share it, so that an entry that one read saw as
-// expired stays expired if the clock steps back.
-type latestClock struct {
-	Clock
-	latest atomic.Int64 // rounded down to a second, so that it rarely changes
-}
-
-// Read implements Clock.
-func (c *latestClock) Read() clock.Reading {
-	r := c.Clock.Read()
-	second := r.Wall - r.Wall%int64(time.Second)
-	for r.Latest = c.latest.Load(); r.Latest < second; r.Latest = c.latest.Load() {
-		c.latest.CompareAndSwap(r.Latest, second)
-	}
-	return r
 }

@@ -88,7 +88,6 @@ func Open(cfg Config) (*Server, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	cfg.Clock = &latestClock{Clock: cfg.Clock}
 	s := &Server{cfg: cfg, log: cfg.Log, names: newNodeNames(), status: status{counts: newCounts(), stallLimit: defaultStallLimit}}
 	s.life.drained, s.life.setDrained = context.WithCancel(context.Background())
 	s.life.stopped, s.life.stop = context.WithCancelCause(context.Background())

@@ -7,8 +7,6 @@ import (
 
 	"hearsay/node/fault"
 	"hearsay/sim"
-	"hearsay/sim/engine"
-	"hearsay/sim/invariant"
 	"hearsay/sim/plan"
 )
 
@@ -80,33 +78,25 @@ func TestNodeWithClockFarAheadIsReplaced(t *testing.T) {
 	}
 }
 
-// Clocks are set ahead and back again while a commit stalls. What a read took for expired stays
-// expired, though no step has ended since.
-func TestExpiredStaysExpiredWhileADiskStalls(t *testing.T) {
-	cfg := sim.Config{Seed: 1, Nodes: 3, For: 12 * time.Second, Pace: 20 * time.Millisecond, Keys: 40}
-	for at, id := 2*time.Second, uint64(1); at < 10*time.Second; at, id = at+2*time.Second, id+2 {
-		cfg.Faults = append(cfg.Faults,
-			sim.Fault{ID: id, Spec: fault.DiskStall{}, At: at, For: 1500 * time.Millisecond, On: []int{0, 1, 2}},
-			sim.Fault{ID: id + 1, Spec: fault.ClockStep{By: 3 * time.Second}, At: at + 500*time.Millisecond, For: 300 * time.Millisecond, On: []int{0}})
+// The observer compares every read with the true time. The peers of the machine with the wrong clock
+// contradict that clock, so most of these runs give it no excuse.
+func TestExpirationFollowsTrueTime(t *testing.T) {
+	step := func(by time.Duration) sim.Fault {
+		return sim.Fault{ID: 1, Spec: fault.ClockStep{By: by}, At: 4 * time.Second, For: 6 * time.Second, On: []int{0}}
 	}
-	if v := engine.Run(cfg, invariant.All()).Violation; v != nil {
-		t.Error(v)
+	during := func(spec fault.Spec, span time.Duration) sim.Fault {
+		return sim.Fault{ID: 2, Spec: spec, At: 8 * time.Second, For: span, On: []int{0}}
 	}
-}
-
-// A clock that was ahead is set right: what had expired stays so.
-func TestExpiredStaysExpired(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates many seeds")
-	}
-	jump := sim.Fault{ID: 1, Spec: fault.ClockStep{By: 4 * time.Second}, At: 2 * time.Second, For: 4 * time.Second, On: []int{0}}
-	// The clock is set right while the machine is down. When it restarts, only its disk remembers
-	// the time.
-	crash := sim.Fault{ID: 2, Spec: fault.ProcCrash{}, At: 5 * time.Second, For: 1500 * time.Millisecond, On: []int{0}}
-	for seed := range uint64(20) {
-		for _, faults := range [][]sim.Fault{{jump}, {jump, crash}} {
-			runPassing(t, sim.Config{Seed: seed, Nodes: 3, For: 10 * time.Second, Pace: 20 * time.Millisecond, Keys: 400, Faults: faults})
-		}
+	for name, faults := range map[string][]sim.Fault{
+		"ahead":                     {step(time.Hour)},
+		"ahead, corrected off-line": {step(time.Hour), during(fault.ProcCrash{}, 3*time.Second)},
+		"ahead, disk stalls":        {step(time.Hour), during(fault.DiskStall{}, 3*time.Second)},
+		"behind":                    {step(-time.Minute)},
+		"behind, restarts":          {step(-time.Minute), during(fault.ProcCrash{}, 100*time.Millisecond)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			runPassing(t, sim.Config{Seed: 1, Nodes: 3, For: 14 * time.Second, Pace: 20 * time.Millisecond, Keys: 200, Faults: faults})
+		})
 	}
 }
 

@@ -21,8 +21,6 @@ type clocks struct {
 	// how much each clock had gained before that.
 	rate, since, monoError, wallError time.Duration
 
-	latest int64 // the highest wall time that has been read since the boot
-
 	// suspended counts the active proc.suspend faults. While there are any, the monotonic clock
 	// stands still at sleptAt.
 	suspended int
@@ -56,15 +54,6 @@ func (c *clocks) read(now time.Duration) clock.Reading {
 		Wall: sim.RunStart + int64(now+c.offset+c.jump+c.wallError+c.faultGain(now)) + triangleWave(c.driftGain(now), int64(c.wander)),
 		Mono: now - c.booted + time.Duration(c.driftGain(now-c.booted)) + c.monoError + c.faultGain(now),
 	}
-}
-
-// readByNode reads the clocks for a node or for a client on its machine, and records the highest
-// wall time.
-func (c *clocks) readByNode(now time.Duration) clock.Reading {
-	r := c.read(now)
-	c.latest = max(c.latest, r.Wall)
-	r.Latest = c.latest
-	return r
 }
 
 // driftGain returns how many nanoseconds the clocks gain during span, which is negative if they are
@@ -115,7 +104,7 @@ func (c *clocks) changeRate(now, by time.Duration) {
 // boot restarts the monotonic clock.
 func (c *clocks) boot(now time.Duration) {
 	c.accumulate(now)
-	c.booted, c.monoError, c.suspended, c.latest = now, 0, 0, 0
+	c.booted, c.monoError, c.suspended = now, 0, 0
 }
 
 // sleep stops the monotonic clock until wake.

@@ -67,8 +67,8 @@ func (w *World) startStep(m *machine) {
 		return
 	}
 	m.step.open = true
-	now := m.clocks.readByNode(w.now)
-	w.observer.StepBegan(m, now.Wall, m.inbox.len() == 0)
+	now := m.clocks.read(w.now)
+	w.observer.StepBegan(m, now, m.inbox.len() == 0)
 	m.feed(node.DiskSpace{Full: m.diskFaults.reportFull()})
 	hasWrite := false
 	taken := m.inbox.take(func(in *input) {

@@ -7,6 +7,7 @@ import (
 	"hearsay/clock"
 	"hearsay/gossip/membership"
 	"hearsay/node"
+	"hearsay/node/fault"
 	"hearsay/node/profile"
 	"hearsay/sim"
 	"hearsay/store"
@@ -47,6 +48,12 @@ func (m *machine) Interrupted() bool { return m.faults.stoppedBy != nil || m.fau
 
 func (m *machine) DiskInDoubt() bool {
 	return m.faults.copy != nil || m.faults.oldDisk != nil || m.world.waitsForOperator(m)
+}
+
+func (m *machine) OnlyClockSteppedSince(since time.Duration) bool {
+	return m.world.faults.onlySince(since, m.world.now, func(f *sim.Fault) bool {
+		return fault.Is[fault.ClockStep](f.Spec) && len(f.On) == 1 && f.On[0] == m.index
+	})
 }
 
 // Config implements sim.Cluster.

@@ -62,7 +62,7 @@ func (w *World) throughProfile(m *machine, op operation, now clock.Reading, held
 	if m.profiles == nil {
 		return s
 	}
-	now = m.clocks.readByNode(w.now)
+	now = m.clocks.read(w.now)
 	access := func(f func(*profile.Table) error) error { return f(m.profiles) }
 	reader := m.profiles.Settings().NewReader(access, profile.Request{Namespace: namespace, Now: now, Bookmark: op.session != nil && op.session.sendsBookmark(), MaxStaleness: op.hasMaxStaleness()})
 	if reader == nil {

@@ -18,7 +18,7 @@ type pendingRead struct {
 }
 
 func (w *World) startRead(m *machine, op operation) *pendingRead {
-	return &pendingRead{sim.ClientRead{Key: op.key, At: w.now, Now: m.clocks.readByNode(w.now)}, op}
+	return &pendingRead{sim.ClientRead{Key: op.key, At: w.now, Now: m.clocks.read(w.now)}, op}
 }
 
 // readDelay is the time between reading the clock and taking the read view, in nanoseconds. It is
@@ -104,7 +104,8 @@ func (w *World) bulkGet(m *machine, r *pendingRead) {
 		return
 	}
 	for i, f := range found {
-		w.observer.BulkRead(m, r.Now, store.Key{Namespace: namespace, Name: keys[i]}, f.Entry)
+		key := store.Key{Namespace: namespace, Name: keys[i]}
+		w.observer.BulkRead(m, &sim.ClientRead{Key: key, At: r.At, Now: r.Now}, f.Entry)
 	}
 }
 

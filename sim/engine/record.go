@@ -2,7 +2,6 @@ package engine
 
 import (
 	"errors"
-	"time"
 
 	"hearsay/clock"
 	"hearsay/node"
@@ -22,7 +21,7 @@ func (m *machine) readRecord(now clock.Reading, claims *node.ReadView, e *store.
 	if value, err := m.Value(e); err == nil && !e.Tombstone {
 		r.Content = sim.HashBytes(0, value)
 	}
-	r.Live = !e.Tombstone && (e.Expires == 0 || e.Expires*int64(time.Second) > now.Wall)
+	r.Live = e.Live(claims.WallAt(now))
 	return r
 }
 
@@ -95,13 +94,13 @@ func (w *World) Replicas() []sim.Replica {
 		if m.readView == nil || !w.cfg.inCore(m.index) {
 			continue
 		}
-		now := m.clocks.read(w.now)
-		now.Wall = sim.RunStart + int64(w.now) // otherwise equal replicas could disagree about a value that is just expiring
 		r := sim.Replica{Machine: m.index, Stable: m.readView.Stable}
 		for _, key := range w.clients.keys {
 			if e := m.held(key); e != nil {
-				read := m.readRecord(now, m.readView, e)
-				r.Entries = append(r.Entries, sim.Holding{Key: key, Version: e.Version, Live: read.Live, Content: read.Content})
+				// Use the true time, or equal replicas could disagree about a value that is just expiring.
+				live := e.Live(sim.RunStart + int64(w.now))
+				content := m.readRecord(m.Clock(), m.readView, e).Content
+				r.Entries = append(r.Entries, sim.Holding{Key: key, Version: e.Version, Live: live, Content: content})
 			}
 		}
 		all = append(all, r)
@@ -123,7 +122,7 @@ func (w *World) SampleAgreement(keys int) (asked, alike int) {
 				continue
 			}
 			shown := store.Version{} // zero if the key has no live value
-			if e := m.held(key); e != nil && e.Live(m.clocks.read(w.now).Wall) {
+			if e := m.held(key); e != nil && e.Live(m.readView.WallAt(m.Clock())) {
 				shown = e.Version
 			}
 			answers[shown] = true

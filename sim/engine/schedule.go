@@ -51,8 +51,15 @@ func (s *faultSchedule) hasClusterInit() bool {
 
 // quietSince reports whether no fault has been active between since and now.
 func (s *faultSchedule) quietSince(since, now time.Duration) bool {
-	for i, f := range s.all {
-		if s.active[i] || f.At <= now && f.At+f.For >= since {
+	return s.onlySince(since, now, func(*sim.Fault) bool { return false })
+}
+
+// onlySince reports whether allowed returns true for every fault that has been active between since
+// and now.
+func (s *faultSchedule) onlySince(since, now time.Duration, allowed func(*sim.Fault) bool) bool {
+	for i := range s.all {
+		f := &s.all[i]
+		if (s.active[i] || f.At <= now && f.At+f.For >= since) && !allowed(f) {
 			return false
 		}
 	}

@@ -74,6 +74,6 @@ func (w *World) isTooStale(m *machine, op *operation) bool {
 	if !op.hasMaxStaleness() {
 		return false
 	}
-	staleness, known := m.readView.Staleness(m.clocks.readByNode(w.now))
+	staleness, known := m.readView.Staleness(m.clocks.read(w.now))
 	return !known || staleness > op.action.MaxStaleness()
 }

@@ -162,7 +162,7 @@ func (w *World) trySession(s *session) {
 		return
 	}
 	if !s.sendsBookmark() {
-		w.serve(m, s, m.clocks.readByNode(w.now), store.Bookmark{})
+		w.serve(m, s, m.clocks.read(w.now), store.Bookmark{})
 		return
 	}
 	bookmark, err := s.openBookmark(w.clients.bookmarks)
@@ -170,7 +170,7 @@ func (w *World) trySession(s *session) {
 		w.violated(sim.SessionOrder, m, "cannot decode %q, the bookmark of session %d: %v", s.token, s.number, err)
 		return
 	}
-	now := m.clocks.readByNode(w.now)
+	now := m.clocks.read(w.now)
 	err = m.readView.CheckBookmark(now, bookmark)
 	switch {
 	case err == nil:

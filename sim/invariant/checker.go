@@ -92,8 +92,8 @@ type machineState struct {
 	shownAcks  int
 	snapshotAt time.Duration // when it was last seen receiving a snapshot or catching up
 	stepWall   int64         // its wall clock at the start of the last step
-	firstWall  int64         // the wall clock of its first read view since it started, or 0
-	maxWall    int64         // the greatest wall clock of any of its read views, even across restarts
+	firstWall  int64         // its wall clock in the first step since it started, or 0
+	clock      clockDoubt
 }
 
 func newMachineState() machineState {
@@ -156,6 +156,7 @@ func (c *checker) entries(of store.Reader) []*store.Entry {
 // timestamp.
 func (c *checker) StepEnded(m sim.Machine, published bool) {
 	c.learn(m, allTickets)
+	c.settleClock(m, published)
 	if published {
 		c.published(m)
 	} else {
@@ -166,7 +167,6 @@ func (c *checker) StepEnded(m sim.Machine, published bool) {
 
 func (c *checker) published(m sim.Machine) {
 	state, view := &c.state[m.Index()], m.ReadView()
-	state.maxWall = max(state.maxWall, view.Wall)
 	c.checkEpoch(m)
 	c.checkStable(m)
 	c.checkCollected(m)
@@ -183,9 +183,10 @@ func (c *checker) published(m sim.Machine) {
 	state.epoch = view.Epoch
 }
 
-func (c *checker) StepBegan(m sim.Machine, wall int64, idle bool) {
+func (c *checker) StepBegan(m sim.Machine, now clock.Reading, idle bool) {
 	c.learn(m, allTickets)
-	c.clockRead(m, wall)
+	c.clockRead(m, now.Wall)
+	c.noteClock(m, now)
 	if idle {
 		c.checkIdle(m)
 	}
@@ -233,6 +234,7 @@ func (c *checker) WriteAccepted(m sim.Machine, w *sim.ClientWrite, covered store
 	if w.Source == nil {
 		c.checkWriteInterval(m, w)
 	}
+	c.state[m.Index()].clock.accepted = true
 	c.checkNotLeaving(m, w)
 	c.learnBefore(m, w)
 	c.noteWrite(m, w)
@@ -262,7 +264,7 @@ func (c *checker) Replied(m sim.Machine, w *sim.ClientWrite, r node.Reply) {
 }
 
 func (c *checker) ReadEnded(m sim.Machine, r *sim.ClientRead, shown *store.Entry) {
-	c.checkRead(m, r.Now, r.Key, shown)
+	c.checkRead(m, r, shown)
 	c.noteRegionRead(m, r.At, r.Now, r.Key)
 	c.checkStaleness(m, r)
 }
@@ -271,7 +273,7 @@ func (c *checker) Crashed(m sim.Machine) {
 	c.learn(m, allTickets)
 	state := &c.state[m.Index()]
 	state.conflicts.fresh, state.collected = nil, nil
-	state.resolved = clock.Timestamp{}
+	state.resolved, state.clock.step = clock.Timestamp{}, clock.Reading{}
 	state.coveredAcks, state.shownAcks, state.firstWall = 0, 0, 0
 	clear(state.gets)
 	c.rollBack(m)

@@ -115,6 +115,28 @@ func (s oneEntry) Get(key store.Key) (*store.Entry, error) {
 	return s.Snapshot.Get(key)
 }
 
+// readNow returns a read of key at m that begins now.
+func readNow(c *checker, m sim.Machine, key store.Key) *sim.ClientRead {
+	return &sim.ClientRead{Key: key, At: c.cluster.Now(), Now: m.Clock()}
+}
+
+// expiring makes a value of m expire at the given true time, and returns it.
+func expiring(t *testing.T, m sim.Machine, at time.Duration) *store.Entry {
+	t.Helper()
+	e := *firstEntry(t, m)
+	e.Expires = (sim.RunStart + int64(at)) / int64(time.Second)
+	m.ReadView().Entries = oneEntry{m.ReadView().Entries, &e}
+	return &e
+}
+
+// stepWithClockOff lets m begin a step while its wall clock is off by the given amount, and returns its reading.
+func stepWithClockOff(c *checker, m sim.Machine, by time.Duration) clock.Reading {
+	now := m.Clock()
+	now.Wall += int64(by)
+	c.StepBegan(m, now, false)
+	return now
+}
+
 // noEntry is a snapshot from which one key has been removed.
 type noEntry struct {
 	store.Snapshot
@@ -337,20 +359,27 @@ func TestCheckerNotices(t *testing.T) {
 			c.checkWritten(m, store.Key{Namespace: "sim", Name: "elsewhere"}, e)
 		}, "UniqueWrites"},
 		{"an expired value", func(t *testing.T, c *checker, m *harmedMachine) {
-			held := firstEntry(t, m)
-			now := m.Clock()
-			e := *held
-			e.Expires = now.Wall / int64(time.Second)
-			m.ReadView().Entries = oneEntry{m.ReadView().Entries, &e}
-			c.checkRead(m, now, e.Key, &e)
+			e := expiring(t, m, 2*time.Second)
+			c.checkRead(m, readNow(c, m, e.Key), e)
 		}, "Expiration"},
 		{"a value that is gone before it expires", func(t *testing.T, c *checker, m *harmedMachine) {
-			now := m.Clock()
-			e := *firstEntry(t, m)
-			e.Expires = now.Wall/int64(time.Second) + 1
-			m.ReadView().Entries = oneEntry{m.ReadView().Entries, &e}
-			c.checkRead(m, now, e.Key, nil)
-		}, "Convergence"},
+			c.checkRead(m, readNow(c, m, expiring(t, m, 4*time.Second).Key), nil)
+		}, "Expiration"},
+		{"a value that stays hidden after a clock was corrected", func(t *testing.T, c *checker, m *harmedMachine) {
+			stepWithClockOff(c, m, time.Hour)
+			m.ReadView().Wall += int64(time.Hour)
+			stepWithClockOff(c, m, 0)
+			c.state[m.Index()].clock.accepted = true
+			c.settleClock(m, true)
+			c.checkRead(m, readNow(c, m, expiring(t, m, time.Minute).Key), nil)
+		}, "Expiration"},
+		{"a value that outlives its expiration on a clock that the peers contradict", func(t *testing.T, c *checker, m *harmedMachine) {
+			c.cluster = laterCluster{c.cluster, 10 * time.Second}
+			c.state[m.Index()].clock.stepAt += 10 * time.Second
+			e := expiring(t, m, 10*time.Second)
+			now := stepWithClockOff(c, m, -time.Minute)
+			c.checkRead(m, &sim.ClientRead{Key: e.Key, At: c.cluster.Now(), Now: now}, e)
+		}, "Expiration"},
 		{"a list without a live key", func(t *testing.T, c *checker, m *harmedMachine) {
 			c.Listed(m, m.Clock(), nil, []*store.Entry{firstEntry(t, m)})
 		}, "Convergence"},
@@ -363,14 +392,14 @@ func TestCheckerNotices(t *testing.T) {
 			e.Version.Timestamp.Wall += int64(time.Hour)
 			e.Tombstone = true
 			m.ReadView().Entries = oneEntry{m.ReadView().Entries, &e}
-			c.checkRead(m, m.Clock(), e.Key, held)
+			c.checkRead(m, readNow(c, m, e.Key), held)
 		}, "NoResurrection"},
 		{"an old value in place of one that is covered", func(t *testing.T, c *checker, m *harmedMachine) {
 			held := firstEntry(t, m)
 			e := *held
 			e.Version.Timestamp.Wall -= int64(time.Hour)
 			m.ReadView().Entries = oneEntry{m.ReadView().Entries, &e}
-			c.checkRead(m, m.Clock(), e.Key, &e)
+			c.checkRead(m, readNow(c, m, e.Key), &e)
 		}, "CompletePrefix"},
 		{"a lost update that its winner's origin had known", func(t *testing.T, c *checker, m *harmedMachine) {
 			_, winner := twoVersions(t, c)
@@ -591,7 +620,7 @@ func TestCheckerNotices(t *testing.T) {
 		{"a deletion gone too early", func(t *testing.T, c *checker, m *harmedMachine) {
 			held := firstEntry(t, m)
 			m.ReadView().Entries = noEntry{m.ReadView().Entries, held.Key}
-			c.checkRead(m, m.Clock(), held.Key, nil)
+			c.checkRead(m, readNow(c, m, held.Key), nil)
 		}, "CompletePrefix"},
 		{"an origin gone that has not ended", func(t *testing.T, c *checker, m *harmedMachine) {
 			m.ReadView().Vector = m.ReadView().Vector.Clone()[1:]

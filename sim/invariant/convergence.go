@@ -161,8 +161,10 @@ func (c *checker) entryDifference(m, other sim.Machine) *difference {
 
 // live returns the entries of m that are neither deleted nor expired according to the true time.
 func (c *checker) live(m sim.Machine) []*store.Entry {
-	wall := sim.RunStart + int64(c.cluster.Now())
-	return slices.DeleteFunc(c.entries(m.ReadView().Entries), func(e *store.Entry) bool { return !e.Live(wall) })
+	return slices.DeleteFunc(c.entries(m.ReadView().Entries), func(e *store.Entry) bool {
+		at, expires := expiresAt(e)
+		return e.Tombstone || expires && at <= c.cluster.Now()
+	})
 }
 
 // unserved describes a session whose bookmark m handles incorrectly or cannot serve yet. It returns

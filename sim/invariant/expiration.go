@@ -8,12 +8,109 @@ import (
 	"hearsay/store"
 )
 
-// Expiration (C10): an expired value is never returned.
+// Expiration (C10): a value expires at its expiration time, even if a clock is set back.
+//
+// The check compares with the true time. It excuses a machine only for errors that its clocks really
+// had, and never asks the node what time it is or whether it trusts its clock.
 
-// hasExpired reports whether m must treat e as expired. It uses the latest time that the clock of m
-// has ever shown, because an entry must stay expired even if the clock is set back or the machine
-// restarts.
-func (c *checker) hasExpired(m sim.Machine, now clock.Reading, e *store.Entry) bool {
-	wall := max(now.Wall, now.Latest, c.state[m.Index()].maxWall)
-	return e != nil && e.Expires != 0 && e.Expires*int64(time.Second) <= wall
+const (
+	// expirationTolerance is the accuracy that the guarantee states for the default maximum skew.
+	expirationTolerance = 1500 * time.Millisecond
+	// clockMemory is how long a wrong clock may affect what other nodes think of their own clocks.
+	clockMemory = 25 * time.Second
+	// meetPeers is the time within which a node of a healthy cluster has heard its peers' clocks, in
+	// addition to two status intervals.
+	meetPeers = 3 * time.Second
+	// clockDrift is the allowance for the drift of a machine's clocks since its last step.
+	clockDrift = 100 * time.Millisecond
+)
+
+// A clockDoubt describes how wrong the time may be that a machine goes by.
+type clockDoubt struct {
+	// ahead and behind are the greatest errors of its wall clock that the machine may still believe,
+	// plus what its monotonic clock has gained or lost since.
+	ahead, behind time.Duration
+	// passed is a true time that the machine must know to have passed, because it then accepted a
+	// write with a correct clock. Its own timestamps contradict a clock that shows an earlier time.
+	passed time.Duration
+
+	stepAt   time.Duration // the true time at which the last step began
+	step     clock.Reading // the clocks at that time, or zero if the node has not stepped since it started
+	accepted bool          // whether that step has accepted a write
+}
+
+// trueTime returns the virtual time at which a correct wall clock shows wall.
+func trueTime(wall int64) time.Duration { return time.Duration(wall - sim.RunStart) }
+
+// expiresAt returns the true time at which e expires. The result is false if it never does.
+func expiresAt(e *store.Entry) (time.Duration, bool) {
+	return trueTime(e.Expires * int64(time.Second)), e.Expires != 0
+}
+
+func (c *checker) tolerance() time.Duration { return max(expirationTolerance, 3*c.cfg.MaxSkew) }
+
+// noteClock records the true errors of the clocks of m, which begins a step at now.
+func (c *checker) noteClock(m sim.Machine, now clock.Reading) {
+	d, at := &c.state[m.Index()].clock, c.cluster.Now()
+	off := trueTime(now.Wall) - at
+	if d.step == (clock.Reading{}) {
+		d.behind = max(0, -off) // only the wall clock can tell a node how long it was down
+	} else {
+		gained := (now.Mono - d.step.Mono) - (at - d.stepAt)
+		d.ahead, d.behind = d.ahead+max(0, gained), d.behind+max(0, -gained)
+	}
+	d.ahead = max(d.ahead, off)
+	if -off > c.tolerance() && c.peersSeeClock(m) {
+		off = 0
+	}
+	d.behind = max(d.behind, -off)
+	d.stepAt, d.step, d.accepted = at, now, false
+}
+
+// peersSeeClock reports whether m hears at least two other members, and all of their clocks are
+// correct, so that they can contradict its clock.
+func (c *checker) peersSeeClock(m sim.Machine) bool {
+	now := c.cluster.Now()
+	return len(c.epoch.Members) >= 3 && now-m.BootedAt() > meetPeers+2*c.cfg.StatusInterval && m.OnlyClockSteppedSince(now-clockMemory)
+}
+
+// settleClock ends the excuses of m once its clock is correct again, and either it has accepted a
+// write or the cluster has been healthy for a while. It is called at the end of a step.
+func (c *checker) settleClock(m sim.Machine, published bool) {
+	d := &c.state[m.Index()].clock
+	off := trueTime(d.step.Wall) - d.stepAt
+	if published && off.Abs() <= c.cfg.MaxSkew/2 {
+		unsettled := max(d.ahead, d.behind) > c.cfg.MaxSkew
+		if d.accepted || unsettled && c.cluster.HealthySince(c.cluster.Now()-clockMemory) {
+			d.ahead, d.behind = max(0, off), max(0, -off)
+		}
+		if d.accepted && !m.Disk().Unsynced() {
+			d.passed = d.stepAt
+		}
+	}
+	if len(m.ReadView().Epoch.Members) == 1 {
+		d.passed = 0 // a cluster of one believes its clock
+	}
+}
+
+// checkExpiration checks that m was right to return e, or to treat it as expired if shown is false.
+// The read began when the true time was at and the clocks of m showed now.
+func (c *checker) checkExpiration(m sim.Machine, at time.Duration, now clock.Reading, e *store.Entry, shown bool) {
+	expires, ok := expiresAt(e)
+	if !ok {
+		return
+	}
+	d, off := &c.state[m.Index()].clock, trueTime(now.Wall)-at
+	gained := (now.Mono - d.step.Mono) - (at - d.stepAt)
+	latest := at + max(off, d.ahead+max(0, gained)) + clockDrift
+	earliest := at - min(max(0, -off), d.behind+max(0, -gained)) - clockDrift
+	if d.passed > 0 {
+		earliest = max(earliest, min(at, d.passed)-c.tolerance())
+	}
+	switch {
+	case shown && expires <= earliest:
+		c.violated(sim.Expiration, m, "returns %s, which expired %v ago; its clock is off by %v", describe(e), at-expires, off)
+	case !shown && expires > latest:
+		c.violated(sim.Expiration, m, "hides %s, which expires only in %v; its clock is off by %v", describe(e), expires-at, off)
+	}
 }

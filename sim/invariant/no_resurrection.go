@@ -9,8 +9,8 @@ import (
 	"hearsay/store"
 )
 
-// NoResurrection (C7): a deleted or expired key never reappears, even after nodes have garbage
-// collected its tombstone.
+// NoResurrection (C7): a value that was deleted, or replaced by a write that has expired, never
+// reappears, even after nodes have garbage collected the newer entry.
 
 // An expiry is a delete or an expiring write, with the stable timestamp from which it may be
 // garbage collected.

@@ -24,14 +24,18 @@ type lastGet struct {
 
 // Answered checks the response that a profile gives for one key.
 func (c *checker) Answered(m sim.Machine, a *sim.Answer) {
-	dead := a.Entry == nil || a.Entry.Tombstone || c.hasExpired(m, a.Now, a.Entry)
+	deleted := a.Entry == nil || a.Entry.Tombstone
 	switch {
-	case a.Live && dead:
-		c.violated(sim.Expiration, m, "shows %s as a live value, although it is deleted or has expired", describe(a.Entry))
+	case a.Live && deleted:
+		c.violated(sim.NoResurrection, m, "shows %s as a live value", describe(a.Entry))
 	case a.Live:
+		c.checkExpiration(m, c.cluster.Now(), a.Now, a.Entry, true)
 		c.checkWritten(m, a.Key, a.Entry)
-	case !dead:
+	case deleted:
+	case a.Entry.Expires == 0:
 		c.violated(profileRule, m, "shows no value although the key has %s", describe(a.Entry))
+	default:
+		c.checkExpiration(m, c.cluster.Now(), a.Now, a.Entry, false)
 	}
 	if !a.List {
 		c.checkCache(m, a)
@@ -88,13 +92,13 @@ func (c *checker) checkHidden(m sim.Machine, w *sim.ClientWrite) {
 // checkWriteInterval checks that accepting w did not violate the profile's limit on the rate of
 // writes to one key. Large values are exempt, because the limit is applied to them in an earlier
 // step. So are writes that replace a tombstone or an expiring entry, because that entry may already
-// have been garbage collected.
+// have been garbage collected, or one whose timestamp is far in the future.
 func (c *checker) checkWriteInterval(m sim.Machine, w *sim.ClientWrite) {
 	if first := c.writes[w.Shown]; first != nil && first.id == w.ID {
 		return // a retry is not limited by its own first attempt
 	}
 	least, age := c.cfg.Profile.WriteInterval(), time.Duration(c.state[m.Index()].stepWall-w.Shown.Timestamp.Wall)
-	if _, collectable := c.gcTimestamps[w.Shown]; least > 0 && age < least && !w.Large && !collectable {
+	if _, collectable := c.gcTimestamps[w.Shown]; least > 0 && age < least && age >= -2*c.cfg.MaxSkew && !w.Large && !collectable {
 		c.violated(profileRule, m, "accepts a write to %v only %v after %v", w.Key, age, w.Shown)
 	}
 }

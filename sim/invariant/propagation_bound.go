@@ -22,7 +22,7 @@ import (
 func (c *checker) checkPropagation(m sim.Machine) {
 	state, now, bound := &c.state[m.Index()], c.cluster.Now(), c.cfg.PropagationBound
 	if state.firstWall == 0 {
-		state.firstWall = m.ReadView().Wall
+		state.firstWall = state.stepWall
 	}
 	if m.Node().TakingSnapshot() || m.ReadView() == nil || !m.ReadView().CaughtUp() {
 		state.snapshotAt = now

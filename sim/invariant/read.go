@@ -12,26 +12,26 @@ import (
 
 // checkRead checks the entry that a client read at m, or nil if it found nothing, against the read
 // view and the version vector of m.
-func (c *checker) checkRead(m sim.Machine, now clock.Reading, key store.Key, e *store.Entry) {
-	held := shows(m, key)
-	c.checkShowsNewest(m, key, held)
-	expired := c.hasExpired(m, now, held)
+func (c *checker) checkRead(m sim.Machine, r *sim.ClientRead, e *store.Entry) {
+	held := shows(m, r.Key)
+	c.checkShowsNewest(m, r.Key, held)
 	switch {
-	case e == nil && (held == nil || held.Tombstone || expired):
+	case e == nil && (held == nil || held.Tombstone):
+	case e == nil && held.Expires == 0:
+		c.violated(sim.Convergence, m, "reads nothing for %v, but holds %s", r.Key, describe(held))
 	case e == nil:
-		c.violated(sim.Convergence, m, "reads nothing for %v, but holds %s", key, describe(held))
+		c.checkExpiration(m, r.At, r.Now, held, false)
 	case e.Tombstone || held == nil || !sameEntry(e, held):
-		c.violated(sim.NoResurrection, m, "reads %s for %v, but holds %s", describe(e), key, describe(held))
-	case expired:
-		c.violated(sim.Expiration, m, "reads %s, which expired at %d s, a time that its clock has already reached", describe(e), e.Expires)
+		c.violated(sim.NoResurrection, m, "reads %s for %v, but holds %s", describe(e), r.Key, describe(held))
 	default:
-		c.checkWritten(m, key, e)
+		c.checkExpiration(m, r.At, r.Now, e, true)
+		c.checkWritten(m, r.Key, e)
 	}
 }
 
 // BulkRead checks the result for one key of a bulk get. In a bulk get, the entry of a large value
 // also contains the value's bytes.
-func (c *checker) BulkRead(m sim.Machine, now clock.Reading, key store.Key, shown *store.Entry) {
+func (c *checker) BulkRead(m sim.Machine, r *sim.ClientRead, shown *store.Entry) {
 	if shown != nil && shown.Manifest != nil {
 		if value, err := m.Value(shown); err == nil && !bytes.Equal(value, shown.Value) {
 			c.violated(sim.UniqueWrites, m, "returns the wrong bytes in a bulk get of %s", describe(shown))
@@ -39,7 +39,7 @@ func (c *checker) BulkRead(m sim.Machine, now clock.Reading, key store.Key, show
 		shown = new(*shown)
 		shown.Value = nil
 	}
-	c.checkRead(m, now, key, shown)
+	c.checkRead(m, r, shown)
 }
 
 // Listed checks a list by treating it as a read of each key that it visited.
@@ -49,7 +49,7 @@ func (c *checker) Listed(m sim.Machine, now clock.Reading, live, held []*store.E
 		if len(live) > 0 && live[0].Key == e.Key {
 			shown, live = live[0], live[1:]
 		}
-		c.checkRead(m, now, e.Key, shown)
+		c.checkRead(m, &sim.ClientRead{Key: e.Key, At: c.cluster.Now(), Now: now}, shown)
 		c.noteRegionRead(m, c.cluster.Now(), now, e.Key)
 	}
 	if len(live) > 0 {

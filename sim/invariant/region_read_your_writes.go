@@ -62,7 +62,7 @@ func (c *checker) answersForRegion(m sim.Machine) bool {
 // lease as a member of the new set. An overlap may last only a few milliseconds, so a client's read
 // would almost never reveal it.
 func (c *checker) checkOneHolderSet(m sim.Machine) {
-	if !m.ReadView().LeaseValid(m.Clock()) {
+	if !m.ReadView().Lease.Valid(m.Clock()) {
 		return
 	}
 	home := c.cfg.Topology.Home
@@ -79,7 +79,7 @@ func (c *checker) checkOneHolderSet(m sim.Machine) {
 	}
 	for _, other := range c.cluster.Machines() {
 		view := other.ReadView()
-		if home[other.Index()] != home[m.Index()] || view == nil || !view.LeaseValid(other.Clock()) || !c.answersForRegion(other) {
+		if home[other.Index()] != home[m.Index()] || view == nil || !view.Lease.Valid(other.Clock()) || !c.answersForRegion(other) {
 			continue
 		}
 		if earlier := other.Votes().Holders(region); earlier.Compare(holders) < 0 {

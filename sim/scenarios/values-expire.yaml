@@ -4,7 +4,7 @@ name: values-expire
 # Clock steps move the expiration: https://github.com/redis/redis/issues/217, https://github.com/redis/redis/issues/3127
 doc: >
   Values last for some seconds. One node restarts, and the clock of another one is set back by a
-  minute. Does an expired value return? One of the guarantees says that it never does.
+  minute. Do values still expire on time? One of the guarantees says that they do, within 1.5 s.
 seeds: {from: 1, count: 2}
 time: {run: 40s}
 topology: {regions: [{id: a, at: [50, 8], nodes: 3}]}

@@ -1,0 +1,88 @@
+package node_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"hearsay/clock"
+	"hearsay/node"
+)
+
+// The clock of a cluster of one is a day ahead for a moment. Once it is corrected, nothing is hidden or limited.
+func TestCorrectedClockIsBelieved(t *testing.T) {
+	disk := bootstrapped(t, "a")
+	n := open(t, "a", disk)
+	w := put("k", "v")
+	w.Expires, w.MinInterval = 3600, time.Second
+	ahead := at(10)
+	ahead.Wall += int64(24 * time.Hour)
+	write(t, n, ahead, w)
+	if err := n.Write(at(20), 2, w); err != nil {
+		t.Errorf("a rate-limited write 10 s after the previous one: %v", err)
+	}
+	if got := value(t, at(21), flush(t, n).ReadView, "k"); got != "v" {
+		t.Errorf("k = %q an hour before it expires, want v", got)
+	}
+	n = open(t, "a", disk)
+	n.Prepare(at(30), nil)
+	if got := value(t, at(31), flush(t, n).ReadView, "k"); got != "v" {
+		t.Errorf("k = %q after a restart, want v", got)
+	}
+}
+
+func TestValuesExpireWhileClockIsSetBack(t *testing.T) {
+	p := newPair(t)
+	p.run(8 * time.Second) // b is admitted
+	w := put("k", "v")
+	w.Expires = p.now.Wall/second + 5
+	p.write("b", w)
+	p.run(time.Second)
+	p.partitioned = true
+	p.now.Wall -= int64(time.Minute)
+	for _, want := range []string{"v", "-"} { // 2 s before and 2 s after the expiration
+		p.run(2 * time.Second)
+		if got := value(t, p.now, p.last["b"].ReadView, "k"); got != want {
+			t.Errorf("k = %q at %v, want %q", got, p.now.Mono, want)
+		}
+		p.run(2 * time.Second)
+	}
+}
+
+// The wall time on disk says when the node last ran, even if the node is partitioned and restarts in quick succession.
+func TestSavedWallFollowsTheClock(t *testing.T) {
+	p := newPair(t)
+	p.run(8 * time.Second) // b is admitted
+	p.partitioned = true
+	for _, runs := range []time.Duration{3 * time.Second, 10 * time.Second, 100 * time.Millisecond, 100 * time.Millisecond, time.Second} {
+		p.run(runs)
+		p.start("b")
+		if lead := time.Duration(p.nodes["b"].SavedWall() - p.now.Wall); lead < 0 || lead > time.Second {
+			t.Errorf("after running for %v, the saved wall time is %v ahead, want 0 to 1s", runs, lead)
+		}
+	}
+}
+
+func TestWrongClockMarksReadsStale(t *testing.T) {
+	p := newPair(t)
+	p.run(8 * time.Second)
+	view := *p.last["a"].ReadView
+	if !view.LeaseValid(p.now) {
+		t.Fatal("a has no lease")
+	}
+	view.ClockSkewed = true
+	if view.LeaseValid(p.now) {
+		t.Error("a read is marked region although the clock is known to be wrong")
+	}
+}
+
+// The rate limit applies to a write whose timestamp is as far ahead as that of a correct clock can be.
+func TestRateLimitAllowsForSkew(t *testing.T) {
+	n := open(t, "a", bootstrapped(t, "a"))
+	w := put("k", "v")
+	w.MinInterval = time.Second
+	write(t, n, at(11), w)
+	if err := n.Write(clock.Reading{Wall: 10 * second, Mono: 11 * time.Second}, 2, w); !errors.Is(err, node.ErrTooSoon) {
+		t.Errorf("Write = %v, want ErrTooSoon", err)
+	}
+}
