@@ -92,7 +92,7 @@ func notMeasured(c bench.Config, r *bench.Result) error {
 	case has(client.ErrNoNamespace):
 		return notFound("there is no namespace %q; 'hearsay kv namespace create' creates one", c.Namespace)
 	case has(bench.ErrDown), has(bench.ErrTimeout), has(bench.ErrConnectionLost):
-		return noResponse("no response from %s\n%s", strings.Join(c.Nodes, ", "), findNodeAdvice(client.ClientPort))
+		return noResponse("no response from %s\n%s", strings.Join(c.Nodes, ", "), findNodeAdvice(c.Nodes[0], client.ClientPort))
 	}
 	return errors.New("nothing was measured, because no request succeeded")
 }

@@ -113,8 +113,12 @@ var headersAsFlags = strings.NewReplacer(
 // portFlags has the flag that selects each kind of port.
 var portFlags = map[client.Endpoint]string{client.ClientPort: "--api", client.AdminPort: "--admin", client.MonitorPort: "--monitor"}
 
-func findNodeAdvice(port client.Endpoint) string {
-	return fmt.Sprintf("Start a cluster with 'hearsay dev', or set %s to %s.", portFlags[port], port)
+// findNodeAdvice says what to do if nothing responds at url, which should be a port of the given kind.
+func findNodeAdvice(url string, port client.Endpoint) string {
+	if url == "http://"+defaultAPI || url == defaultGateway {
+		return fmt.Sprintf("Start a cluster with 'hearsay dev', or set %s to %s.", portFlags[port], port)
+	}
+	return fmt.Sprintf("Check that the node is running, and that %s is %s. By default a node listens only on loopback.", portFlags[port], port)
 }
 
 // explainError returns the text of err. For an error of package client, it adds what to do about it on
@@ -128,7 +132,7 @@ func explainError(cmd *cobra.Command, err error) string {
 		return text + "\nThis port does not use TLS; start its address with http://."
 	}
 	if e, ok := errors.AsType[*client.NoResponseError](err); ok && !e.Sent && portFlags[e.Endpoint] != "" {
-		return text + "\n" + findNodeAdvice(e.Endpoint)
+		return text + "\n" + findNodeAdvice(e.URL, e.Endpoint)
 	}
 	switch e, ok := errors.AsType[*client.Error](err); {
 	case !ok || portFlags[e.Endpoint] == "":

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"hearsay/node/client"
 )
 
 // A command in a hint begins like the user's own.
@@ -100,5 +102,24 @@ func TestClientErrors(t *testing.T) {
 				t.Errorf("standard error %q does not say %q", r.stderr, tt.want)
 			}
 		})
+	}
+}
+
+func TestOnlyTheDefaultAddressSuggestsDev(t *testing.T) {
+	for _, tt := range []struct {
+		err client.NoResponseError
+		dev bool
+	}{
+		{err: client.NoResponseError{URL: "http://127.0.0.1:8700", Endpoint: client.AdminPort}, dev: true},
+		{err: client.NoResponseError{URL: "http://127.0.0.1:8701", Endpoint: client.ClientPort}, dev: true},
+		{err: client.NoResponseError{URL: "https://127.0.0.1:8701", Endpoint: client.ClientPort}},
+		{err: client.NoResponseError{URL: "http://127.0.0.1:8703", Endpoint: client.AdminPort}},
+		{err: client.NoResponseError{URL: "http://10.0.0.1:8701", Endpoint: client.ClientPort}},
+		{err: client.NoResponseError{URL: "https://10.0.0.1:8704", Endpoint: client.MonitorPort}},
+	} {
+		got := explainError(newRoot(), &tt.err)
+		if strings.Contains(got, "hearsay dev") != tt.dev || !strings.Contains(got, portFlags[tt.err.Endpoint]) {
+			t.Errorf("the advice is %q, want the flag, and 'hearsay dev' only for its own address", got)
+		}
 	}
 }
