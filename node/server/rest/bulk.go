@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strconv"
+	"strings"
 	"unicode/utf8"
 
 	"hearsay/node"
@@ -47,8 +49,18 @@ func (i item) write(v *kv.View, ns string) (node.Write, error) {
 	}
 	return v.Put(kv.Put{
 		Namespace: ns, Key: string(i.Key), Value: value, Metadata: i.Metadata,
-		TTL: i.TTL.String(), Expiration: i.Expiration.String(),
+		TTL: withoutExponent(i.TTL), Expiration: withoutExponent(i.Expiration),
 	})
+}
+
+// withoutExponent returns n in decimal notation. Some JSON encoders write 1900000000 as 1.9E9, of which
+// package kv would read only the leading digit.
+func withoutExponent(n json.Number) string {
+	f, err := n.Float64()
+	if err != nil || !strings.ContainsAny(n.String(), "eE") {
+		return n.String()
+	}
+	return strconv.FormatFloat(f, 'f', -1, 64)
 }
 
 func (req request) bulkPut() (any, error) {

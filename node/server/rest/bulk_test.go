@@ -170,3 +170,17 @@ func TestBulkDoesNotAlterText(t *testing.T) {
 	}
 	c.do("PUT", ns+"/bulk", "[{\"key\":\"k\",\"value\":\"\xff\"}]").wantFailure(t, 400, "not UTF-8")
 }
+
+// The SDKs declare every integer as a floating-point number, and some send it as one.
+func TestIntegersAsFloats(t *testing.T) {
+	c := start(t, api.Options{})
+	ns := c.create("n")
+	c.want("null", "PUT", ns+"/values/a?expiration=1900000000.0", "v")
+	c.want("null", "PUT", ns+"/values/b?expiration_ttl=600.0", "v")
+	c.want(`{"successful_key_count":2,"unsuccessful_keys":[]}`, "PUT", ns+"/bulk",
+		`[{"key":"c","value":"v","expiration":1.9E9}, {"key":"d","value":"v","expiration_ttl":60e1}]`)
+	want := fmt.Sprintf(`[{"name":"a","expiration":%d},{"name":"b","expiration":%d},{"name":"c","expiration":%[1]d},{"name":"d","expiration":%[2]d}]`,
+		1900000000, apitest.Epoch+600)
+	c.want(want, "GET", ns+"/keys?limit=10.0", "")
+	c.want("[]", "GET", "?page=2.0&per_page=5.0", "")
+}

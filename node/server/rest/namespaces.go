@@ -2,6 +2,7 @@ package rest
 
 import (
 	"cmp"
+	"math"
 	"net/url"
 	"slices"
 	"strconv"
@@ -96,11 +97,11 @@ func count(q url.Values, name string, otherwise, most int) (int, error) {
 	if text == "" {
 		return otherwise, nil
 	}
-	n, err := strconv.Atoi(text)
-	if err != nil || n < 1 || n > most {
+	n, err := strconv.ParseFloat(text, 64) // Cloudflare's Python SDK sends 5 as 5.0
+	if err != nil || n != math.Trunc(n) || n < 1 || n > float64(most) {
 		return 0, api.Invalid("%s must be a number from 1 to %d", name, most)
 	}
-	return n, nil
+	return int(n), nil
 }
 
 func (req request) getNamespace() (any, error) {

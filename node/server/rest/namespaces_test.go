@@ -120,6 +120,7 @@ func TestListNamespaces(t *testing.T) {
 	}{
 		{"", inOrder},
 		{"per_page=2", inOrder},
+		{"per_page=2.0", inOrder},
 		{"per_page=5&order=id", inOrder},
 		{"per_page=1&direction=desc", reversed},
 		{"per_page=100&order=title&direction=asc", []string{"a", "b", "c", "d", "e"}},
@@ -135,6 +136,8 @@ func TestListNamespaces(t *testing.T) {
 		"page=9999999999": "page must be a number from 1 to 1073741824",
 		"per_page=0":      "per_page must be a number from 1 to 1000",
 		"per_page=1001":   "per_page must be a number from 1 to 1000",
+		"per_page=2.5":    "per_page must be a number from 1 to 1000",
+		"per_page=NaN":    "per_page must be a number from 1 to 1000",
 		"per_page=x":      "per_page must be a number from 1 to 1000",
 		"order=size":      "order must be id or title",
 		"direction=up":    "direction must be asc or desc",
