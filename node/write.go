@@ -226,8 +226,8 @@ func (w Write) validate() error {
 		return fmt.Errorf("%w: request id %.80q must have at most %d bytes and no spaces", ErrWrite, w.Request, MaxRequestID)
 	case w.Ack > AckAll:
 		return fmt.Errorf("%w: unknown write level %d", ErrWrite, w.Ack)
-	case w.Expires < 0:
-		return fmt.Errorf("%w: expiration %d is negative", ErrWrite, w.Expires)
+	case w.Expires < 0 || w.Expires > store.MaxExpires:
+		return fmt.Errorf("%w: expiration is %d, must be 0 to %d", ErrWrite, w.Expires, int64(store.MaxExpires))
 	}
 	if w.Condition != nil {
 		if err := w.Condition.Original.Validate(); err != nil {

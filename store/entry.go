@@ -20,6 +20,10 @@ type NodeID string
 // MaxNodeID is the maximum length of a NodeID, in bytes.
 const MaxNodeID = 64
 
+// MaxExpires is the latest expiration that a write may have, in seconds since the Unix epoch. It is the
+// end of the year 9999, the last time that RFC 3339 can express. A current time in milliseconds exceeds it.
+const MaxExpires = 253402300799
+
 // An Incarnation identifies one run of a node's process. It begins with the node's first write after a
 // start. The nonce distinguishes processes that started at the same time from copies of one disk.
 type Incarnation struct {

@@ -104,3 +104,35 @@ func TestStaleExportWarns(t *testing.T) {
 		}
 	}
 }
+
+func TestAcceptedExpirationsSurviveEveryCommand(t *testing.T) {
+	c := startDev(t, 1, 1)
+	t.Setenv("HEARSAY_API", c.Nodes()[0].APIAddr())
+	t.Setenv("HEARSAY_ADMIN", c.URL())
+	t.Chdir(t.TempDir())
+	must(t, "kv", "namespace", "create", "notes")
+	for key, tt := range map[string]struct {
+		flag     string
+		accepted bool
+	}{
+		"int32":        {flag: "--ttl=2147483647", accepted: true},
+		"last":         {flag: "--expiration=253402300799", accepted: true},
+		"milliseconds": {flag: "--expiration=1900000000000"},
+		"nines":        {flag: "--ttl=999999999999999"},
+	} {
+		r := hearsay(t, "kv", "key", "put", key, "v", "-n", "notes", tt.flag)
+		if accepted := r.code == exitOK; accepted != tt.accepted {
+			t.Errorf("put with %s: %+v, want accepted = %v", tt.flag, r, tt.accepted)
+		} else if accepted {
+			must(t, "kv", "why", key, "-n", "notes")
+		}
+	}
+	must(t, "kv", "export", "dump")
+	must(t, "kv", "import", "dump/notes.json", "--as", "copy")
+	must(t, "cluster", "backup", "backup")
+	must(t, "cluster", "restore", "backup", "--overwrite")
+	want := must(t, "kv", "key", "list", "-n", "notes")
+	if got := must(t, "kv", "key", "list", "-n", "copy"); got != want || !strings.Contains(got, "253402300799") {
+		t.Errorf("the imported keys are\n%s\nwant\n%s", got, want)
+	}
+}

@@ -68,6 +68,8 @@ func (v *View) Delete(ns, key string) (node.Write, error) {
 	return node.Write{Key: store.Key{Namespace: ns, Name: key}, Delete: true}, nil
 }
 
+const tooLate = "Keys must expire before the year 10000. Please specify seconds, not milliseconds."
+
 func (v *View) expires(ttl, expiration string) (int64, error) {
 	now := v.Now.Wall / int64(time.Second)
 	if v.ReadView.ClockSkewed {
@@ -81,6 +83,8 @@ func (v *View) expires(ttl, expiration string) (int64, error) {
 			return 0, refuse(400, CodeInvalidTTL, "Invalid expiration_ttl of %s. Please specify integer greater than 0.", ttl)
 		case n < MinTTL:
 			return 0, refuse(400, CodeInvalidTTL, "Invalid expiration_ttl of %s. Expiration TTL must be at least %d.", ttl, MinTTL)
+		case now+n > store.MaxExpires:
+			return 0, refuse(400, CodeInvalidTTL, "Invalid expiration_ttl of %s. "+tooLate, ttl)
 		}
 		return now + n, nil
 	}
@@ -93,6 +97,8 @@ func (v *View) expires(ttl, expiration string) (int64, error) {
 		return 0, refuse(400, CodeInvalid, "Invalid expiration of %s. Please specify integer greater than the current number of seconds since the UNIX epoch.", expiration)
 	case n < now+MinTTL:
 		return 0, refuse(400, CodeInvalid, "Invalid expiration of %s. Expiration times must be at least %d seconds in the future.", expiration, MinTTL)
+	case n > store.MaxExpires:
+		return 0, refuse(400, CodeInvalid, "Invalid expiration of %s. "+tooLate, expiration)
 	}
 	return n, nil
 }

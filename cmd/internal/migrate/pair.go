@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"hearsay/node"
@@ -16,9 +17,6 @@ import (
 // maxText is the size in bytes above which a value is base64-encoded even if it is valid UTF-8.
 // JSON escapes can make text six times as long, and a request is limited to 100 MB.
 const maxText = 4 << 20
-
-// maxSeconds is the greatest expiration or TTL that a node accepts.
-const maxSeconds = 1e15 - 1
 
 // A pair is a key with its value, metadata and expiration, in the JSON format
 // of 'wrangler kv bulk put'.
@@ -73,8 +71,8 @@ func (p pair) check() error {
 		return fmt.Errorf("key %q has an expiration of %d, want seconds since 1970", p.Key, p.Expiration)
 	case !utf8.ValidString(p.Key):
 		return fmt.Errorf("key %q is not valid UTF-8", p.Key)
-	case max(p.TTL, p.Expiration) > maxSeconds:
-		return fmt.Errorf("key %q has an expiration or TTL of %d, which is too large; want a number of seconds", p.Key, max(p.TTL, p.Expiration))
+	case p.Expiration > store.MaxExpires, p.TTL > store.MaxExpires-time.Now().Unix():
+		return fmt.Errorf("key %q has an expiration or TTL of %d, which ends after the year 9999; want a number of seconds", p.Key, max(p.TTL, p.Expiration))
 	}
 	return nil
 }

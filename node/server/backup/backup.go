@@ -117,6 +117,8 @@ func (e *Entry) validate() error {
 		return errors.New("deleted key has a value")
 	case e.Expires < 0:
 		return fmt.Errorf("expiration %d is negative", e.Expires)
+	case e.Expires > store.MaxExpires:
+		return fmt.Errorf("expiration %d is after the year 9999", e.Expires)
 	case e.Original != nil:
 		return cmp.Or(e.Version.Validate(), e.Original.Validate())
 	}

@@ -42,11 +42,11 @@ func TestRequestIDIsNotReused(t *testing.T) {
 	c := start(t, api.Options{})
 	key := c.create("n") + "/values/k"
 	id := []string{"Hearsay-Request", strings.Repeat("x", node.MaxRequestID)}
-	c.want("null", "PUT", key+"?expiration_ttl=999999999999999", "v", id...)
+	c.want("null", "PUT", key+"?expiration_ttl=99999999999", "v", id...)
 	c.backend.Advance(5 * time.Second)
-	c.want("null", "PUT", key+"?expiration_ttl=999999999999999", "v", id...)
+	c.want("null", "PUT", key+"?expiration_ttl=99999999999", "v", id...)
 	c.do("PUT", key+"?expiration_ttl=60", "v", id...).wantFailure(t, 422, "a different write")
-	c.do("PUT", key+"?expiration_ttl=999999999999999", "w", id...).wantFailure(t, 422, "a different write")
+	c.do("PUT", key+"?expiration_ttl=99999999999", "w", id...).wantFailure(t, 422, "a different write")
 	c.do("DELETE", key, "", id...).wantFailure(t, 422, "a different write")
 	if got := c.do("GET", key, ""); got.body != "v" {
 		t.Errorf("the key has %q, want the first value", got.body)
