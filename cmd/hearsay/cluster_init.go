@@ -18,9 +18,10 @@ func newClusterInit(port *address) *cobra.Command {
 empty directories. That node becomes the first member, and the others join it. Nodes and
 regions that you add later need no init.
 
-If the node, or any node that it reaches, already knows a cluster, init says so, changes nothing
-and succeeds. Otherwise it fails unless every address in the node's --join responds, because a
-node that does not respond might have the data of an existing cluster.
+If the node, or a node at one of its --join addresses, already knows a cluster, init changes
+nothing. It succeeds if the node reaches a member of that cluster, and fails otherwise. If there
+is no cluster yet, init fails unless every address in --join responds, because a node that does
+not respond might have the data of an existing cluster.
 
 Concurrent calls create at most one cluster, provided that their nodes have an address in
 --join in common. Giving all nodes the same --join list ensures that.
@@ -42,6 +43,10 @@ not create a new, empty cluster.`,
 		}
 		if err != nil {
 			return err
+		}
+		if cluster.Refused != "" {
+			fmt.Fprintf(cmd.ErrOrStderr(), "warning: the node refused %s, which has the same name, because its --join does not lead there. "+
+				"If the node belongs to that cluster, start it on an empty directory with a member in --join.\n", cluster.Refused)
 		}
 		result := initResult{InitResponse: cluster}
 		if fromMarker {

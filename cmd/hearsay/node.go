@@ -27,8 +27,9 @@ func newNode() *cobra.Command {
 		SuggestFor: []string{"serve", "server"},
 		Short:      "Run one node of a cluster",
 		Long: `Run one node of a cluster. A node on an empty directory joins the cluster of the nodes
-at --join. It never creates a cluster by itself: for a new cluster, start the nodes and then
-run 'hearsay cluster init' once. Give every node the same --join list.
+at --join, and refuses other clusters that contact it; without --join it accepts any. It never
+creates a cluster by itself: for a new cluster, start the nodes and then run
+'hearsay cluster init' once. Give every node the same --join list, and keep it up to date.
 
 To listen on other addresses than loopback, a node needs --tls-cert, --tls-key, --tls-ca,
 --cluster-key and --tokens, or else --insecure. It reloads these files when they change.

@@ -25,6 +25,8 @@ var (
 	ErrClusterExists = errors.New("the cluster already exists")
 	// ErrInit is wrapped by the result of Init if no cluster was created. Init may be repeated.
 	ErrInit = errors.New("no cluster was created")
+	// ErrUnanswered is wrapped together with ErrInit if a node has not responded to its claim.
+	ErrUnanswered = errors.New("no response")
 )
 
 // claimInterval is the time after which claims and grants are sent again.
@@ -146,7 +148,7 @@ func (attempt *initAttempt) failure() error {
 		return fmt.Errorf("%w: an init on node %s has claimed some of the nodes, and may have created the cluster: "+
 			"try again, and start that node if it is down; if its disk is lost, restart the waiting nodes on empty directories", ErrInit, attempt.rival)
 	}
-	return fmt.Errorf("%w: no response from node %v: check that all nodes can reach each other's peer ports", ErrInit, attempt.missing())
+	return fmt.Errorf("%w: %w from node %v", ErrInit, ErrUnanswered, attempt.missing())
 }
 
 func (m *Membership) createIfGranted() {

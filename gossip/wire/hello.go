@@ -15,6 +15,9 @@ type Hello struct {
 	Region      string
 	Bulk        bool // the connection carries the chunks of large values
 	BootHistory bootcheck.History
+	// Seeds is a digest of the addresses through which the node joins its cluster, or 0 if it has none or
+	// cannot resolve all of them.
+	Seeds uint64
 }
 
 const kindHello = 1
@@ -57,6 +60,9 @@ func (c *codec) hello(what string, h *Hello) {
 	c.Uint("boots", &h.BootHistory.Boots)
 	c.nonces("nonces", &h.BootHistory)
 	c.Uint("cluster's nonce", &h.BootHistory.Cluster)
+	if c.More(h.Seeds != 0) {
+		c.Uint("seeds", &h.Seeds)
+	}
 }
 
 // nonces encodes the nonces of the most recent boots, newest first.

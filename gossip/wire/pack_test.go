@@ -128,7 +128,7 @@ var (
 	packedRemoved      = fields{"d", "r", "four", 2, 6, 1, 7, 0, true, list{packedRange, fields{fields{"d", 1, 0, 0}, 4, 6}}}
 	packedRange        = fields{fields{"d", 1, 0, 0}, 0, 3}
 	packedJoinRequest  = fields{int(membership.JoinRequest), 0, fields{0, ""}, fields{0, ""}, nil, fields{"c", "r", "three", 4, 0}, nil, nil, "", list{}, list{}, nil, 0}
-	packedHello        = fields{"cluster", "node", "name", "region", true, 2, list{7, 8}, 9}
+	packedHello        = fields{"cluster", "node", "name", "region", true, 2, list{7, 8}, 9, 10}
 )
 
 const (

@@ -397,7 +397,7 @@ func TestRoundTripHello(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := wire.Hello{
 			Cluster: text.Draw(t, "cluster"), Node: drawOrigin(t).Node,
-			Name: text.Draw(t, "name"), Region: text.Draw(t, "region"),
+			Name: text.Draw(t, "name"), Region: text.Draw(t, "region"), Seeds: rapid.Uint64().Draw(t, "seeds"),
 		}
 		for range rapid.IntRange(0, bootcheck.MaxBoots+2).Draw(t, "starts") {
 			want.BootHistory = want.BootHistory.Next(rapid.Uint64().Draw(t, "nonce"))

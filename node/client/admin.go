@@ -79,16 +79,19 @@ type InitResponse struct {
 	Created   bool   `json:"created"`
 	Cluster   string `json:"cluster"`    // the cluster's name
 	ClusterID string `json:"cluster_id"` // as in Status
+	// Refused describes another cluster with the same name, which contacted the node before it created this
+	// one. It is empty if there was none.
+	Refused string `json:"refused,omitempty"`
 }
 
 // initWait is the extra time that Init allows the node for its two waits, which
 // take up to 5s each: for its --join addresses to respond, and for the other
-// nodes to agree that it may create the cluster.
+// nodes to agree that it may create the cluster, or for a member to connect.
 const initWait = 20 * time.Second
 
 // Init creates a cluster with the node as its first member, unless this node,
-// or another node that it can reach, already belongs to a cluster. It is safe
-// to repeat.
+// or a node at its --join addresses, already knows a cluster. It then fails
+// unless the node reaches a member of that cluster. It is safe to repeat.
 func (a *Admin) Init(ctx context.Context) (result InitResponse, err error) {
 	err = a.call(ctx, a.request(http.MethodPost, InitPath, nil, nil), initWait, &result, func() bool { return result.ClusterID != "" })
 	return result, err

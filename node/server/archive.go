@@ -48,7 +48,7 @@ type Archive struct {
 
 // ArchiveData archives the data directory at path, which must not be in use.
 // The next node that opens the directory gets a new ID, but keeps the saved
-// addresses of peers.
+// addresses of peers and the identity of the cluster.
 func ArchiveData(path string) (Archive, error) {
 	d, err := openDirectory(path)
 	if err != nil {
@@ -76,7 +76,8 @@ func (d *directory) archive() (archive Archive, err error) {
 }
 
 // backupUnshared backs up the entries that no other node has. It writes no file
-// if there are none. The result has no Folder yet.
+// if there are none. The result has no Folder yet. While the store is open, it
+// also saves the identity of the cluster.
 func (d *directory) backupUnshared() (archive Archive, err error) {
 	cluster, _, err := d.read(clusterFile)
 	if err != nil {
@@ -93,6 +94,9 @@ func (d *directory) backupUnshared() (archive Archive, err error) {
 	}
 	saved, err := node.ReadSavedState(st)
 	if err != nil {
+		return Archive{}, err
+	}
+	if err := d.write(previousClusterFile, formatCluster(saved.Membership.Epoch.Cluster)); err != nil {
 		return Archive{}, err
 	}
 	entries, err := st.Snapshot()

@@ -1,9 +1,12 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"go.uber.org/zap"
@@ -13,13 +16,18 @@ import (
 	"hearsay/gossip/membership"
 	"hearsay/node"
 	"hearsay/node/client"
+	"hearsay/node/internal/transport"
 	"hearsay/store"
 )
 
+// memberWait is how long Init waits to reach a member of a cluster that exists already.
+const memberWait = 5 * time.Second
+
 // Init implements admin.Source. It creates a cluster with this node as its
-// first member, unless this node or a reachable node already belongs to one. It
-// fails unless every seed and every connected node agrees to let this node
-// create the cluster; see node.InitRequest.
+// first member, unless this node or a node at one of its seeds already knows a
+// cluster. It fails unless every seed and every connected node agrees to let
+// this node create the cluster; see node.InitRequest. It also fails if it finds
+// a cluster, but none of its members.
 func (s *Server) Init(ctx context.Context) (client.InitResponse, error) {
 	s.initMu.Lock()
 	defer s.initMu.Unlock()
@@ -30,44 +38,129 @@ func (s *Server) Init(ctx context.Context) (client.InitResponse, error) {
 	if state == node.Replaced {
 		return client.InitResponse{}, fmt.Errorf("%w on this node, because %w", membership.ErrInit, node.ErrReplaced)
 	}
-	cluster, created := epoch.Cluster, false
-	if cluster == 0 {
+	response := client.InitResponse{Cluster: s.identity.Cluster}
+	if epoch.Cluster == 0 {
 		var err error
-		if cluster, created, err = s.createCluster(ctx); err != nil {
-			return client.InitResponse{}, err
+		if response.Created, err = s.createCluster(ctx); err != nil {
+			return client.InitResponse{}, s.withStranger(err)
 		}
 	}
-	return client.InitResponse{Created: created, Cluster: s.identity.Cluster, ClusterID: formatCluster(cluster)}, nil
+	cluster, err := s.awaitMember(ctx)
+	if err != nil {
+		return client.InitResponse{}, err
+	}
+	response.ClusterID = formatCluster(cluster)
+	if response.Created {
+		s.log.Info("cluster created", zap.String("cluster_id", response.ClusterID))
+		response.Refused = s.describeStranger()
+	}
+	return response, nil
 }
 
-// createCluster returns the identity of the cluster that it created or found.
-func (s *Server) createCluster(ctx context.Context) (cluster uint64, created bool, err error) {
+// createCluster creates a cluster, or reports false if it finds one.
+func (s *Server) createCluster(ctx context.Context) (created bool, err error) {
 	hellos, silent := s.transport.IdentifySeeds(ctx)
 	var nodes []store.NodeID
 	for _, h := range hellos {
 		if h.BootHistory.Cluster != 0 {
-			return h.BootHistory.Cluster, false, nil
+			return false, nil
 		}
 		nodes = append(nodes, h.Node)
 	}
 	if epoch, _ := s.membership(); epoch.Cluster != 0 {
-		return epoch.Cluster, false, nil // a member has contacted this node in the meantime
+		return false, nil // a member has contacted this node in the meantime
 	}
 	if silent != nil {
-		return 0, false, fmt.Errorf("%w, because every --join address must respond, and these did not: %w", membership.ErrInit, silent)
+		return false, fmt.Errorf("%w, because every --join address must respond, and these did not: %w", membership.ErrInit, silent)
 	}
 	for _, m := range s.transport.Members() {
-		nodes = append(nodes, m.ID)
+		if m.Connected { // the others may belong to another installation
+			nodes = append(nodes, m.ID)
+		}
 	}
 	err = s.loop.ask(func(t node.Ticket) node.Input { return node.InitRequest{Ticket: t, Nodes: nodes} })
-	if err != nil && !errors.Is(err, membership.ErrClusterExists) {
-		return 0, false, err
+	switch {
+	case errors.Is(err, membership.ErrClusterExists):
+		return false, nil
+	case errors.Is(err, membership.ErrUnanswered):
+		return false, fmt.Errorf("%w: %s", err, s.unansweredAdvice())
 	}
-	epoch, _ := s.membership()
-	if err == nil {
-		s.log.Info("cluster created", zap.String("cluster_id", formatCluster(epoch.Cluster)))
+	return err == nil, err
+}
+
+// unansweredAdvice says what to do if nodes respond at their seed addresses, but not to the claim of an init.
+func (s *Server) unansweredAdvice() string {
+	addresses := []string{s.identity.Name + " advertises " + s.transport.Addr()}
+	for _, m := range s.transport.Members() {
+		if !m.Connected {
+			addresses = append(addresses, m.Name+" advertises "+m.Addr)
+		}
 	}
-	return epoch.Cluster, err == nil, nil
+	return "check that all nodes have the same --join list, and that they can reach each other at the addresses that they advertise, " +
+		"or else set --advertise (" + strings.Join(addresses, ", ") + ")"
+}
+
+// awaitMember returns the identity of the cluster once this node is a member or is connected to one. Other
+// nodes that wait to be admitted prove nothing, because they outlive the last member.
+func (s *Server) awaitMember(ctx context.Context) (cluster uint64, err error) {
+	ctx, cancel := context.WithTimeout(ctx, memberWait)
+	defer cancel()
+	for tick := time.Tick(10 * time.Millisecond); ; {
+		epoch, _ := s.membership()
+		if s.reachesMember(&epoch) {
+			return epoch.Cluster, nil
+		}
+		select {
+		case <-tick:
+		case <-ctx.Done():
+			return 0, cmp.Or(s.Alive(), noMemberError(&epoch))
+		}
+	}
+}
+
+func (s *Server) reachesMember(epoch *membership.Epoch) bool {
+	isMember := func(id store.NodeID) bool {
+		_, member := epoch.Member(id)
+		return member
+	}
+	return isMember(s.identity.Node) ||
+		slices.ContainsFunc(s.transport.Members(), func(m transport.Member) bool { return m.Connected && isMember(m.ID) })
+}
+
+func noMemberError(epoch *membership.Epoch) error {
+	found := "a node at --join knows a cluster, but this node reaches none of its members"
+	if epoch.Cluster != 0 {
+		var names []string
+		for _, m := range epoch.Members {
+			names = append(names, fmt.Sprintf("%s with id %.8s", m.Name, m.Node))
+		}
+		found = fmt.Sprintf("cluster %s exists, but this node reaches none of its members (%s)", formatCluster(epoch.Cluster), strings.Join(names, ", "))
+	}
+	return fmt.Errorf("%w, because %s: start them, and check the network and --advertise. If all of them have lost their disks, "+
+		"stop all nodes that wait to join, wipe their data directories, start them, and run init again", membership.ErrInit, found)
+}
+
+// describeStranger names the cluster that this node has refused to join. It returns "" if there is none.
+func (s *Server) describeStranger() string {
+	stranger, refused := s.transport.Stranger()
+	if !refused {
+		return ""
+	}
+	peer := cmp.Or(stranger.Name, "a node")
+	if stranger.Addr != "" {
+		peer += " at " + stranger.Addr
+	}
+	return fmt.Sprintf("cluster %s of %s", formatCluster(stranger.Cluster), peer)
+}
+
+// withStranger adds to err which cluster this node has refused to join, if any.
+func (s *Server) withStranger(err error) error {
+	stranger := s.describeStranger()
+	if stranger == "" {
+		return err
+	}
+	return fmt.Errorf("%w; this node refused %s, because its --join does not lead there: if it belongs to that cluster, "+
+		"add a member to --join", err, stranger)
 }
 
 // BootstrapTogether configures new nodes to create a cluster with all of them

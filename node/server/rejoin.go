@@ -2,6 +2,7 @@ package server
 
 import (
 	"errors"
+	"strconv"
 
 	"go.uber.org/zap"
 
@@ -26,4 +27,21 @@ func (c *Config) PrepareRejoin(cause error) error {
 			zap.String("file", archive.Backup), zap.Int("keys", archive.Keys), zap.Int("namespaces", archive.Namespaces))
 	}
 	return nil
+}
+
+// previousClusterFile has the identity of the cluster whose data was archived last.
+const previousClusterFile = "previous-cluster"
+
+// previousCluster returns the identity of the cluster that has removed this node, or 0 if there is none.
+func (s *Server) previousCluster() uint64 {
+	text, _, err := s.dir.read(previousClusterFile)
+	var cluster uint64
+	if err == nil && text != "" {
+		cluster, err = strconv.ParseUint(text, 16, 64)
+	}
+	if err != nil {
+		s.log.Warn("cannot read which cluster this node belonged to, so it joins only through --join", zap.Error(err))
+		return 0
+	}
+	return cluster
 }

@@ -291,6 +291,7 @@ func (s *Server) transportConfig() transport.Config {
 	cfg.Cluster, cfg.ID = s.identity.Cluster, s.identity.Node
 	cfg.Name, cfg.Region = s.identity.Name, s.identity.Region
 	cfg.BootHistory, cfg.KnownPeers, cfg.SavePeers = s.bootHistory, s.knownPeers, s.writeAddresses
+	cfg.PreviousCluster = s.previousCluster()
 	cfg.API = s.api.Addr().String()
 	cfg.Log = s.log
 	s.credentials.configure(&cfg)
@@ -302,11 +303,13 @@ func (s *Server) transportConfig() transport.Config {
 // transport, which sends it in new handshakes. Only the loop calls it, after a
 // step has persisted the history.
 func (s *Server) updateBootHistory(history bootcheck.History) {
-	if history == s.bootHistory || s.transport == nil {
+	if history == s.bootHistory {
 		return
 	}
 	s.bootHistory = history
-	s.transport.SetBootHistory(history)
+	if s.transport != nil { // the first step runs before the peer port is open
+		s.transport.SetBootHistory(history)
+	}
 }
 
 func (s *Server) runLoop() {

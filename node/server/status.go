@@ -109,7 +109,9 @@ func (s *Server) readyForReads(v *kv.View) error {
 func (s *Server) explainNotReady(view *node.ReadView) error {
 	switch {
 	case s.transport.Unreachable():
-		return fmt.Errorf("%w; no other node reaches it at %s", view.NotReady, s.transport.Addr())
+		return fmt.Errorf("%w; no other node reaches it at %s: open that port, or set --advertise", view.NotReady, s.transport.Addr())
+	case view.Epoch.Cluster == 0:
+		return s.withStranger(view.NotReady)
 	case view.State == node.Joining && s.status.progress.Load().cannotJoin():
 		return fmt.Errorf("%w: it cannot join, because no majority of the members is reachable", node.ErrNotReady)
 	}

@@ -40,7 +40,7 @@ func Init(ctx context.Context, admin *client.Admin, marker string, retry Retry) 
 		return cluster, false, err
 	}
 	recorded := cluster
-	recorded.Created = false
+	recorded.Created, recorded.Refused = false, ""
 	if err := writeFile(marker, func(w io.Writer) error { return json.NewEncoder(w).Encode(recorded) }); err != nil {
 		return cluster, false, fmt.Errorf("cluster %s exists, but the marker was not written: %w", cluster.Cluster, err)
 	}

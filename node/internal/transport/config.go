@@ -35,8 +35,12 @@ type Config struct {
 	Advertise string
 	API       string // host:port of the client port
 	// Seeds lists the peer ports, as host:port, through which to join the
-	// cluster. Host names are resolved on every attempt.
+	// cluster. Host names are resolved on every attempt. Until BootHistory names a
+	// cluster, the node has streams only with the nodes that the seeds lead to.
 	Seeds []string
+	// PreviousCluster is the identity of the cluster that has removed this node,
+	// or 0. The node may join it again even if no seed leads there.
+	PreviousCluster uint64
 	// KnownPeers lists the peers from an earlier run, which the transport tries
 	// to rejoin. Only their ID and Addr are used. SavePeers, if not nil, is
 	// called from a single goroutine whenever that list changes.

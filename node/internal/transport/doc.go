@@ -58,7 +58,9 @@
 //
 // 'hearsay cluster init' needs to know which node is behind each seed,
 // regardless of the address that the node advertises. For that purpose a
-// connection may ask only for the acceptor's hello (identify.go).
+// connection may ask only for the acceptor's hello (identify.go). A node without
+// a cluster uses the same question to keep away from nodes that its seeds do not
+// lead to (stranger.go).
 //
 // # Emulated network
 //

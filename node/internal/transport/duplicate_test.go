@@ -91,7 +91,7 @@ func TestEarlierProcessThatRunsWins(t *testing.T) {
 	a := open(t, cfg)
 	first := bootcheck.History{}.Next(1)
 	conn, _, _ := openAs(t, a, first)
-	heartbeat, err := wire.NewEncoder().AppendHello(nil, wire.Hello{Node: "beat"})
+	heartbeat, err := wire.NewEncoder().AppendHello(nil, wire.Hello{Node: "beat", Seeds: 1}) // with every known field
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -151,7 +151,7 @@ func TestOtherDiskIsRejectedForGood(t *testing.T) {
 // They are accepted.
 func TestMessagesOfALaterReleaseAreAccepted(t *testing.T) {
 	const lengthBytes, kind, fields, sumBytes, null = 4, 5, 6, 4, 0xc0
-	heartbeat, err := wire.NewEncoder().AppendHello(nil, wire.Hello{Node: "beat"})
+	heartbeat, err := wire.NewEncoder().AppendHello(nil, wire.Hello{Node: "beat", Seeds: 1}) // with every known field
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,6 +23,9 @@ import (
 //   - rejectFatal, which is like reject but also tells the dialer's node to
 //     stop
 //
+// It closes the connection without a response if the dialer is a stranger; see
+// stranger.go.
+//
 // After that, messages flow only from the dialer to the acceptor. The dialer
 // sends a heartbeat when it has been idle for a third of IdleTimeout, and the
 // acceptor sends one at the same interval as long as it receives data. Each
@@ -65,7 +68,7 @@ func (t *Transport) SetBootHistory(history bootcheck.History) { t.bootHistory.St
 func (t *Transport) hello(bulk bool) []byte {
 	return encodeHello(wire.Hello{
 		Cluster: t.cfg.Cluster, Node: t.cfg.ID, Name: t.cfg.Name, Region: t.cfg.Region,
-		BootHistory: *t.bootHistory.Load(), Bulk: bulk,
+		BootHistory: *t.bootHistory.Load(), Bulk: bulk, Seeds: t.seedDigest.Load(),
 	})
 }
 
@@ -130,6 +133,9 @@ func (t *Transport) handshake(s *stream, want store.NodeID, own []byte) error {
 	}
 	if hello.Node != want {
 		return fmt.Errorf("the peer is node %q, not %q", hello.Node, want)
+	}
+	if err := t.checkStranger(hello); err != nil {
+		return err
 	}
 	if err := t.inbox.VerifyDisk(hello.Node, hello.BootHistory); err != nil {
 		return err

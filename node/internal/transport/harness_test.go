@@ -154,13 +154,14 @@ type node struct {
 	id store.NodeID
 }
 
-// config returns the config of node id in cluster "c" and region "here", on a
+// config returns the config of the member id in cluster "c" and region "here", on a
 // free port, with short intervals.
 func config(id store.NodeID, seeds ...string) transport.Config {
 	return transport.Config{
 		Cluster: "c", ID: id, Name: "name-" + string(id), Region: "here",
 		Bind: "127.0.0.1:0", API: "127.0.0.1:80", Seeds: seeds,
-		BackoffMin: 5 * time.Millisecond, BackoffMax: 100 * time.Millisecond,
+		BootHistory: bootcheck.History{Cluster: 1},
+		BackoffMin:  5 * time.Millisecond, BackoffMax: 100 * time.Millisecond,
 		ReconnectInterval: 500 * time.Millisecond,
 		GossipInterval:    20 * time.Millisecond,
 		Log:               zap.NewNop(),

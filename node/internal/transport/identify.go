@@ -36,9 +36,7 @@ func (t *Transport) IdentifySeeds(ctx context.Context) ([]wire.Hello, error) {
 	signal(t.joining) // the caller is about to need streams to the seeds
 	ctx, cancel := context.WithTimeout(ctx, t.cfg.DialTimeout)
 	defer cancel()
-	t.mu.Lock()
-	seeds := t.seeds
-	t.mu.Unlock()
+	seeds := t.seedList()
 	hellos, errs := make([][]wire.Hello, len(seeds)), make([]error, len(seeds))
 	var calls sync.WaitGroup
 	for i, seed := range seeds {

@@ -55,6 +55,11 @@ func (t *Transport) serve(conn net.Conn) {
 		older.conn.Close()
 		<-older.done
 	}
+	if err := t.checkStranger(hello); err != nil {
+		// Send no verdict, because a rejection makes the dialer suspend its lease grants.
+		t.refuse(conn, "refused a stream", append(peerFields(hello.Node, hello.Name), zap.Error(err))...)
+		return
+	}
 	if err := t.inbox.VerifyDisk(hello.Node, hello.BootHistory); err != nil {
 		t.reject(conn, hello, err)
 		return

@@ -50,7 +50,7 @@ func TestStreamOutlivesAFalseDeath(t *testing.T) {
 	if tr.peers["b"] != p || !p.connected() {
 		t.Errorf("the stream to a peer that is called dead ended: %v", context.Cause(ctx))
 	}
-	if got, _ := tr.missingAddrs(); len(got) != 1 || got[0] != "1" {
+	if got := tr.missingPeers(); len(got) != 1 || got[0] != "1" {
 		t.Errorf("to rejoin: %q, want the address of the peer that is called dead", got)
 	}
 }
@@ -73,7 +73,7 @@ func TestLeavingNodeIsNotRejoined(t *testing.T) {
 		tr.addr.Store(new(netip.AddrPort))
 		tr.recordPeer(b)
 		tt.do(tr)
-		missing, _ := tr.missingAddrs()
+		missing := tr.missingPeers()
 		if got := len(missing); got != tt.want {
 			t.Errorf("%s: %d addresses to rejoin, want %d", tt.name, got, tt.want)
 		}

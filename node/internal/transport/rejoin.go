@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/netip"
+	"slices"
 	"time"
 
 	"go.uber.org/zap"
@@ -29,8 +30,7 @@ func (t *Transport) rejoin() {
 	warned := false
 	for {
 		begun := time.Now()
-		addrs, err := t.missingAddrs()
-		err = cmp.Or(t.joinAll(addrs), err)
+		err := t.joinMissing()
 		wait := t.cfg.ReconnectInterval
 		if alone := len(t.Members()) == 0; alone {
 			wait /= 10
@@ -103,55 +103,95 @@ func (t *Transport) joinAll(addrs []string) error {
 	var joins errgroup.Group
 	joins.SetLimit(maxJoins)
 	for _, addr := range addrs {
-		joins.Go(func() error {
-			if _, err := t.list.Load().Join([]string{addr}); err != nil {
-				return cmp.Or(errors.Unwrap(err), err) // unwrap memberlist's list of one error
-			}
-			t.log.Debug("joined", zap.String("addr", addr))
-			return nil
-		})
+		joins.Go(func() error { return t.join(addr) })
 	}
 	return joins.Wait()
 }
 
-// missingAddrs returns the addresses that rejoin should try, in random order.
-// If a seed cannot be resolved, it returns an error along with the other
-// addresses.
-func (t *Transport) missingAddrs() (missing []string, err error) {
-	t.mu.Lock()
-	seeds := t.seeds
-	t.mu.Unlock()
-	var addrs []string
+func (t *Transport) join(addr string) error {
+	if _, err := t.list.Load().Join([]string{addr}); err != nil {
+		return cmp.Or(errors.Unwrap(err), err) // unwrap memberlist's list of one error
+	}
+	t.log.Debug("joined", zap.String("addr", addr))
+	return nil
+}
+
+// joinMissing joins the known peers and the seeds that memberlist does not list
+// as alive, and returns the first error. No address waits for the lookup of
+// another, so a failure of DNS delays only the seeds that need it.
+func (t *Transport) joinMissing() error {
+	known := t.missingPeers()
+	var both errgroup.Group
+	both.Go(func() error { return t.joinAll(known) })
+	both.Go(func() error { return t.joinSeeds(known) })
+	return both.Wait()
+}
+
+// joinSeeds resolves all seeds concurrently, and joins each missing address as
+// soon as it is known, unless it is in skip. It also updates seedDigest.
+func (t *Transport) joinSeeds(skip []string) error {
+	type lookup struct {
+		addrs []netip.AddrPort
+		err   error
+	}
+	seeds := t.seedList()
+	lookups := make(chan lookup, len(seeds))
 	for _, seed := range seeds {
-		found, e := resolve(t.ctx, seed)
-		if e != nil {
-			err = fmt.Errorf("resolve %s: %w", seed, e)
-		}
-		for _, a := range found {
-			addrs = append(addrs, a.String())
+		t.work.Go(func() {
+			addrs, err := resolve(t.ctx, seed)
+			if err != nil {
+				err = fmt.Errorf("resolve %s: %w", seed, err)
+			}
+			lookups <- lookup{addrs: addrs, err: err}
+		})
+	}
+	var joins errgroup.Group
+	joins.SetLimit(maxJoins)
+	var all []netip.AddrPort
+	var unresolved error
+	for range seeds {
+		l := <-lookups
+		unresolved = cmp.Or(unresolved, l.err)
+		for _, addr := range l.addrs {
+			if text := addr.String(); !slices.Contains(all, addr) && !slices.Contains(skip, text) && t.isMissing(text) {
+				joins.Go(func() error { return t.join(text) })
+			}
+			all = append(all, addr)
 		}
 	}
+	if unresolved != nil {
+		all = nil
+	}
+	t.seedDigest.Store(digestSeeds(all, t.addr.Load().Addr()))
+	return cmp.Or(joins.Wait(), unresolved)
+}
+
+// missingPeers returns the addresses of the known peers that rejoin should try,
+// in random order.
+func (t *Transport) missingPeers() []string {
 	t.mu.Lock()
-	defer t.mu.Unlock()
+	var addrs []string
 	for _, k := range t.knownPeers {
 		if !k.left {
 			addrs = append(addrs, k.addr)
 		}
 	}
-	seen := map[string]bool{t.Addr(): true}
+	t.mu.Unlock()
+	addrs = slices.DeleteFunc(addrs, func(addr string) bool { return !t.isMissing(addr) })
+	shuffle(addrs)
+	return addrs
+}
+
+// isMissing reports whether neither this node nor a live peer has the address.
+func (t *Transport) isMissing(addr string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	for _, p := range t.peers {
-		if p.alive {
-			seen[p.member.Addr] = true
+		if p.alive && p.member.Addr == addr {
+			return false
 		}
 	}
-	for _, addr := range addrs {
-		if !seen[addr] {
-			seen[addr] = true
-			missing = append(missing, addr)
-		}
-	}
-	shuffle(missing)
-	return missing, err
+	return addr != t.Addr()
 }
 
 // resolve returns the addresses of seed. It does not cache them, because they

@@ -81,6 +81,10 @@ type Transport struct {
 	unreachableTicks atomic.Int64
 	work             sync.WaitGroup
 
+	seedDigest  atomic.Uint64 // see digestSeeds
+	seedAnswers seedAnswers
+	stranger    atomic.Pointer[Stranger]
+
 	lobby   lobby
 	keyring *memberlist.Keyring // nil without Config.Keys
 
@@ -115,6 +119,7 @@ func Open(cfg Config, in Inbox) (*Transport, error) {
 		peers:        make(map[store.NodeID]*peer),
 		inbound:      make(map[inboundKey]*inbound),
 		seeds:        slices.Clone(cfg.Seeds),
+		seedAnswers:  seedAnswers{hellos: make(map[string][]wire.Hello)},
 		joining:      make(chan struct{}, 1),
 		peersChanged: make(chan struct{}, 1),
 	}
@@ -197,6 +202,12 @@ func (t *Transport) Join(seed string) error {
 	}
 	signal(t.joining)
 	return nil
+}
+
+func (t *Transport) seedList() []string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.seeds
 }
 
 // Members returns the other nodes, sorted by ID.
