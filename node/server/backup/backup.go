@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"hearsay/clock"
-	"hearsay/gossip/membership"
+	"hearsay/node"
 	"hearsay/store"
 )
 
@@ -57,11 +57,12 @@ type Header struct {
 	DeletionsSince time.Time `json:"deletions_since,omitzero"`
 }
 
-// isRelated reports whether the cluster of the backup and that of epoch share a
+// isRelated reports whether the cluster of the backup and that of view share a
 // part of their history: they are the same, or recoveries have made one from the
 // other, or both from a third. A backup of unknown identity counts as related,
 // which is the cautious choice.
-func (h *Header) isRelated(epoch *membership.Epoch) bool {
+func (h *Header) isRelated(view *node.ReadView) bool {
+	epoch := &view.Epoch
 	return h.Identity == 0 || epoch.Continues(h.Identity) || slices.ContainsFunc(h.Replaces, epoch.Continues)
 }
 

@@ -50,7 +50,7 @@ func Restore(ctx context.Context, in io.Reader, to Target, uploads *api.Uploads,
 	opt.Wait = cmp.Or(opt.Wait, client.DefaultRestoreWait)
 	r := restorer{RestoreOptions: opt, ctx: ctx, in: reader, to: to, uploads: uploads}
 	v := to.View()
-	r.done.Foreign = h.Cluster != here || !h.isRelated(&v.ReadView.Epoch)
+	r.done.Foreign = h.Cluster != here || !h.isRelated(v.ReadView)
 	r.restore = node.NewRestore(v.Now, node.RestorePolicy{Foreign: r.done.Foreign, Overwrite: opt.Overwrite, Revive: opt.Revive}, r.done.Lost.Add)
 	v.Close()
 	if opt.DryRun {
