@@ -7,10 +7,11 @@ import (
 	"hearsay/store"
 )
 
-// An epochAnnouncer can send the current epoch to other nodes.
-type epochAnnouncer interface {
+// foreignMembership is the part of the membership that deals with other clusters.
+type foreignMembership interface {
 	epochSource
 	AnnounceEpoch(to ...store.NodeID)
+	Departed(id store.NodeID) bool
 }
 
 // A clusterRegistry knows which nodes have said that they belong to another cluster.
@@ -23,14 +24,14 @@ type clusterRegistry interface {
 // non-member. Epochs are the only messages that are exchanged with a foreign node.
 type foreignPeers struct {
 	out        *outbox
-	membership epochAnnouncer
+	membership foreignMembership
 	boots      clusterRegistry
 
 	cluster uint64 // this node's cluster, as of the last FollowCluster
 	peers   []Peer // sorted by ID; copied on write, because All shares it
 }
 
-func newForeignPeers(out *outbox, membership epochAnnouncer, boots clusterRegistry) *foreignPeers {
+func newForeignPeers(out *outbox, membership foreignMembership, boots clusterRegistry) *foreignPeers {
 	return &foreignPeers{out: out, membership: membership, boots: boots, cluster: membership.Epoch().Cluster}
 }
 
@@ -38,9 +39,10 @@ func newForeignPeers(out *outbox, membership epochAnnouncer, boots clusterRegist
 func (f *foreignPeers) All() []Peer { return f.peers }
 
 // IsForeign reports whether the node id belongs to another cluster. That includes a former member that
-// was declared lost when this cluster was recovered.
+// was declared lost when this cluster was recovered, and a member that has left in a recovery which this
+// node does not obey.
 func (f *foreignPeers) IsForeign(id store.NodeID) bool {
-	return f.boots.InOtherCluster(id) || f.membership.Epoch().WasLost(id)
+	return f.boots.InOtherCluster(id) || f.membership.Epoch().WasLost(id) || f.membership.Departed(id)
 }
 
 // FollowCluster reports whether this node's cluster has changed since the last call.

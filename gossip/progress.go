@@ -15,6 +15,9 @@ type MemberProgress struct {
 	Node   store.NodeID
 	Region string
 	Name   string // an optional human-readable name
+	// Complete is the timestamp up to which the node has all writes of this member, at any level. It is
+	// zero if unknown.
+	Complete clock.Timestamp
 	// AckedThrough says how far the node has caught up with the writes that this member acknowledged at
 	// level `region`: it has all that were acknowledged before this timestamp. It is zero if unknown.
 	AckedThrough clock.Timestamp
@@ -102,7 +105,13 @@ func (t *progressTracker) HeardFromMember() bool { return t.heard }
 func (t *progressTracker) ByMember() []MemberProgress {
 	all := make([]MemberProgress, len(t.Members()))
 	for i, member := range t.Members() {
-		all[i] = MemberProgress{Node: member.Node, Region: member.Region, Name: member.Name, AckedThrough: t.Acked(i)}
+		all[i] = MemberProgress{
+			Node:         member.Node,
+			Region:       member.Region,
+			Name:         member.Name,
+			Complete:     clock.Later(t.Complete(i), t.Resolved()), // Resolved may date from before a restart
+			AckedThrough: t.Acked(i),
+		}
 	}
 	return all
 }

@@ -294,3 +294,22 @@ func TestRequestIDIsNotReused(t *testing.T) {
 		})
 	}
 }
+
+// A node has given up its lease by the time that it replies, and the other node gets a new lease without
+// waiting for the old one to expire.
+func TestReleaseHandsBackTheLease(t *testing.T) {
+	p := formedPair(t)
+	const release = 1000
+	p.nodes["a"].Apply(p.now, node.ReleaseRequest{Ticket: release})
+	p.run(10 * time.Millisecond)
+	if got := p.outcome(release); got == "waiting" {
+		t.Fatal("the request has no reply after one step")
+	}
+	if p.last["a"].ReadView.LeaseValid(p.now) {
+		t.Error("a still has its lease when it replies")
+	}
+	p.run(200 * time.Millisecond)
+	if !p.last["b"].ReadView.LeaseValid(p.now) {
+		t.Error("b has no lease 200 ms later")
+	}
+}

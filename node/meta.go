@@ -23,6 +23,7 @@ const (
 	metaLeases      = "leases"       // []gossip.LeaseState
 	metaBootHistory = "boot history" // a bootcheck.History
 	metaKnownBoots  = "known boots"  // []bootcheck.KnownBoot
+	metaDowntimes   = "downtimes"    // []membership.Downtime
 	metaStopped     = "stopped"      // a *stop, which is null unless the node has stopped; see stop.go
 )
 
@@ -52,6 +53,7 @@ func ReadSavedState(st store.Store) (saved gossip.SavedState, err error) {
 func (n *Node) loadState(newest clock.Timestamp) (gossip.SavedState, error) {
 	past, err := ReadSavedState(n.store)
 	err = errors.Join(err, readMeta(n.store, metaBootHistory, &n.bootHistory), readMeta(n.store, metaStopped, &n.stopped), readMeta(n.store, metaWall, &n.clocks.savedWall))
+	err = errors.Join(err, readMeta(n.store, metaDowntimes, &n.downtimes.list))
 	n.clocks.bound, n.clocks.restartBound = past.ClosedBound, past.ClosedBound
 	n.clocks.wall = n.clocks.savedWall
 	n.hlc.Restore(newest)

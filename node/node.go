@@ -74,6 +74,7 @@ type Node struct {
 
 	clocks         clocks
 	membership     memberState
+	downtimes      downtimes
 	stopped        *stop // nil unless timestamps ran ahead of the clock; see stop.go
 	disk           diskState
 	propagation    propagation

@@ -67,6 +67,9 @@ type Progress struct {
 	// Foreign lists the connected nodes that belong to a different cluster with
 	// the same name, sorted.
 	Foreign []gossip.Peer
+	// Forgetting lists the members for which a ForgetRequest to this node is
+	// pending, sorted.
+	Forgetting []store.NodeID
 }
 
 // Progress returns the node's progress as of the last Commit. The caller owns
@@ -86,6 +89,7 @@ func (n *Node) Progress() Progress {
 		LateSince:       n.propagation.lateSince,
 		ClockRejections: n.engine.ClockRejections(),
 		Foreign:         n.engine.Foreign(),
+		Forgetting:      n.engine.Membership().Forgetting(),
 	}
 }
 

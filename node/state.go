@@ -33,8 +33,8 @@ const (
 	// not yet have the writes of all survivors. It serves neither reads nor
 	// writes.
 	Recovering
-	// Replaced means that the node's cluster was recovered without it. The node
-	// keeps its data, but never serves reads or writes again.
+	// Replaced means that the node's cluster was recovered while the node was
+	// switched off. The node keeps its data, but never serves reads or writes again.
 	Replaced
 )
 

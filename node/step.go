@@ -68,7 +68,8 @@ type (
 	// unresponsive unless Force is set. SwitchedOff is the operator's assurance
 	// that they are not running. The Reply is sent immediately, and on failure
 	// its error wraps membership.ErrForget. The removal is complete when Epoch no
-	// longer lists the members.
+	// longer lists the members. Without Force, the request for a member ends if that
+	// member responds again.
 	ForgetRequest struct {
 		Ticket             Ticket
 		IDs                []store.NodeID
@@ -207,6 +208,7 @@ func (n *Node) nextDue() time.Duration {
 func (n *Node) advanceTo(now clock.Reading) {
 	if n.step.now == (clock.Reading{}) {
 		n.clocks.waitsSince = now.Mono
+		n.recordDowntime(n.clocks.wall, now)
 		if n.stopped != nil {
 			n.stopped.at = now
 		}
@@ -215,6 +217,7 @@ func (n *Node) advanceTo(now clock.Reading) {
 	n.step.now = now
 	if !n.step.dirty {
 		n.step.dirty = true
+		n.correctDowntime(now)
 		n.receiveDeferred(now)
 	}
 }

@@ -241,14 +241,20 @@ func (m *Membership) shouldChangeGrantors(peers []store.NodeID) bool {
 // such a member cancels the declaration for that member.
 func (m *Membership) SetSwitchedOff(ids []store.NodeID) { m.switchedOff = slices.Clone(ids) }
 
-// findOffline returns the nodes among ids that can no longer be granting leases. That is so if an
-// operator has declared the node switched off, if it is disconnected and a newcomer has its name, or if
+// isOff reports whether the member id takes no further part in this cluster, because an operator has
+// declared it switched off or because it has departed.
+func (m *Membership) isOff(id store.NodeID) bool {
+	return slices.Contains(m.switchedOff, id) || m.Departed(id)
+}
+
+// findOffline returns the nodes among ids that can no longer be granting leases. That is so if isOff
+// says so, if the node is disconnected and a newcomer has its name, or if
 // it stopped because of a wrong clock and its grants have had time to expire.
 func (m *Membership) findOffline(ids []store.NodeID) []store.NodeID {
 	stopped := m.owner.Stopped(m.removable())
 	return slices.DeleteFunc(slices.Clone(ids), func(id store.NodeID) bool {
 		member, _ := m.hardState.Epoch.Member(id)
-		return !slices.Contains(m.switchedOff, id) && !slices.Contains(stopped, id) && !(m.silent(id) && m.isReplaced(member))
+		return !m.isOff(id) && !slices.Contains(stopped, id) && !(m.silent(id) && m.isReplaced(member))
 	})
 }
 
@@ -259,7 +265,7 @@ func (m *Membership) checkGrantorsRemain(ids []store.NodeID) error {
 	for i := range e.GrantorSets {
 		set := &e.GrantorSets[i]
 		goesOn := func(id store.NodeID) bool {
-			return slices.Contains(ids, id) && m.silent(id) && !slices.Contains(m.switchedOff, id) && m.silence(id) < m.cfg.Horizon
+			return slices.Contains(ids, id) && m.silent(id) && !m.isOff(id) && m.silence(id) < m.cfg.Horizon
 		}
 		if !set.hasMajority(goesOn) || !slices.ContainsFunc(e.Nodes(set.Region), func(id store.NodeID) bool { return !slices.Contains(ids, id) }) {
 			continue
@@ -301,7 +307,7 @@ func (m *Membership) removeFewer(p *proposal) {
 	if p.silence < m.cfg.Horizon {
 		m.removal.silentForAllAt = m.now + m.cfg.Horizon - p.silence
 	}
-	if m.checkGrantorsRemain(m.removal.forget) != nil {
+	if m.checkGrantorsRemain(m.Forgetting()) != nil {
 		m.removal.forget = nil
 	}
 }

@@ -37,7 +37,9 @@ type Membership struct {
 	proposal       *proposal
 	init           *initAttempt
 	recovery       *recoveryAttempt
-	due            time.Duration // when Tick next has work to do
+	downtimes      []Downtime     // see SetDowntimes
+	departed       []store.NodeID // see Departed; sorted
+	due            time.Duration  // when Tick next has work to do
 	out            []Envelope
 }
 
@@ -136,6 +138,7 @@ func (m *Membership) Tick(now time.Duration, peers func() []store.NodeID) {
 	}
 	up := peers()
 	m.markAllSeen(up)
+	m.endOutdatedForgets()
 	m.noteGrantsExpired()
 	if m.leaving && m.IsMember() {
 		m.requestLeave()
@@ -210,6 +213,7 @@ func (m *Membership) retryDelay() time.Duration {
 func (m *Membership) ObservePeer(now time.Duration, peer store.NodeID, epoch uint64) {
 	m.advanceTo(now)
 	m.markSeen(peer)
+	m.endOutdatedForgets()
 	if epoch < m.hardState.Epoch.Number {
 		m.send(Message{Step: Decided, Value: m.hardState.Epoch}, peer)
 	}
@@ -259,7 +263,7 @@ func (m *Membership) receiveDecided(from store.NodeID, e Epoch) {
 	switch own := &m.hardState.Epoch; {
 	case m.ignoresEpoch(from, &e):
 	case own.Number > 0 && e.Cluster != own.Cluster:
-		m.receiveForeignEpoch(e)
+		m.receiveForeignEpoch(from, e)
 	case e.Number > own.Number:
 		m.adopt(e)
 	}
@@ -282,7 +286,8 @@ func (m *Membership) adopt(e Epoch) {
 	if m.adoptedAt = m.now; m.grantorsAt == 0 || slices.ContainsFunc(e.GrantorSets, func(set GrantorSet) bool { return set.Epoch > old.Number }) {
 		m.grantorsAt, m.grantsExpired = m.now, clock.Timestamp{}
 	}
-	m.removal.forget = slices.DeleteFunc(m.removal.forget, func(id store.NodeID) bool { return !e.hasMember(id) })
+	m.removal.forget = slices.DeleteFunc(m.removal.forget, func(r forgetRequest) bool { return !e.hasMember(r.node) })
+	m.departed = slices.DeleteFunc(m.departed, func(id store.NodeID) bool { return e.Cluster != old.Cluster || !e.hasMember(id) })
 	m.newcomers = slices.DeleteFunc(m.newcomers, func(n newcomer) bool { return e.hasMember(n.Node) })
 	m.removal.leave = nil // leaving members ask again once the new members have their writes
 	// Newcomers for which there is no room will ask again.

@@ -100,7 +100,7 @@ type HardState struct {
 	// Claim identifies the attempt to create a cluster that this node has agreed to wait for, if any;
 	// see Membership.Init.
 	Claim Ballot `json:",omitzero"`
-	// Replaced is set, permanently, once the cluster has been recovered without this node; see
+	// Replaced is set, permanently, once this node has obeyed a recovery that left it out; see
 	// Membership.Replaced.
 	Replaced bool `json:",omitzero"`
 	// LeaveRequested says that this node has asked for its removal in this epoch; see LeavePending.

@@ -82,10 +82,6 @@ func (m *Membership) ignoresEpoch(from store.NodeID, e *Epoch) bool {
 	return m.Recovering() && !e.Continues(accepted.Cluster) && !accepted.hasMember(from)
 }
 
-// Replaced reports whether a recovery has replaced this node's cluster without this node. The node
-// then sends and handles no membership messages, even after a restart.
-func (m *Membership) Replaced() bool { return m.hardState.Replaced }
-
 // CheckRecovery returns an error if this node may not recover the cluster without the members in
 // lost. up lists the connected nodes.
 func (m *Membership) CheckRecovery(lost, up []store.NodeID) error {
@@ -226,19 +222,4 @@ func (m *Membership) draftRecovery(p *proposal) bool {
 	}
 	p.value = next
 	return true
-}
-
-// receiveForeignEpoch handles an epoch of another cluster. Two clusters never merge, so the epoch
-// matters only if its cluster has replaced this node's.
-func (m *Membership) receiveForeignEpoch(e Epoch) {
-	own, replaces := &m.hardState.Epoch, e.Recovery.Replaces
-	if !slices.Contains(replaces, own.Cluster) {
-		return
-	}
-	survived := e.hasMember(m.self.Node) && replaces[len(replaces)-1] == own.Cluster && e.Recovery.Epoch == own.Number+1
-	if survived || !m.IsMember() {
-		m.adopt(e)
-		return
-	}
-	m.hardState.Replaced, m.dirty = true, true
 }

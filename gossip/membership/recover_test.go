@@ -140,44 +140,46 @@ func TestRecoveryNeedsEverySurvivor(t *testing.T) {
 	}
 }
 
-func TestForeignEpoch(t *testing.T) {
-	members := func(ids ...store.NodeID) (all []membership.Member) {
-		for _, id := range ids {
-			all = append(all, membership.Member{Node: id})
+// The survivors' clocks differ. Wherever the recovery starts, its timestamp must be above the writes of
+// the survivor whose clock is furthest ahead.
+func TestRecoveryTimestampIsAboveEverySurvivor(t *testing.T) {
+	for proposer := range 3 {
+		for ahead := range 3 {
+			w, lost := loseMajority(t, 1)
+			wrote := clock.Timestamp{Wall: int64(w.now + 2*time.Hour)}
+			w.sites[ahead].lastTimestamp = wrote
+			s := w.sites[proposer]
+			w.await(t, "the recovery", func() bool {
+				s.membership.Recover(w.now, lost)
+				return s.disk.Epoch.Recovery.Epoch > 0
+			})
+			if got := s.disk.Epoch.Recovery.Timestamp; got.Compare(wrote) <= 0 {
+				t.Errorf("a recovery at n%d has timestamp %v, but n%d wrote at %v", proposer, got, ahead, wrote)
+			}
 		}
-		return all
 	}
-	recovered := func(number uint64, ids []membership.Member, replaces ...uint64) membership.Epoch {
-		return membership.Epoch{Number: number + 1, Cluster: 9, Members: ids, Recovery: membership.Recovery{Replaces: replaces, Epoch: number}}
-	}
-	member, waiting := membership.Epoch{Number: 4, Cluster: 1, Members: members("a", "b")}, membership.Epoch{Number: 8, Cluster: 1, Members: members("b")}
-	for _, tt := range []struct {
-		name             string
-		own, theirs      membership.Epoch
-		adopts, replaced bool
-	}{
-		{"a lone founder meets a larger cluster", membership.Epoch{Number: 1, Cluster: 1, Members: members("a")}, membership.Epoch{Number: 2, Cluster: 9, Members: members("b", "c")}, false, false},
-		{"an unrelated cluster was recovered", member, recovered(5, members("c"), 2), false, false},
-		{"a survivor missed the decision", member, recovered(5, members("a"), 1), true, false},
-		{"a survivor went on in the old cluster", member, recovered(4, members("a"), 1), false, true},
-		{"a lost member returns", member, recovered(5, members("b"), 1), false, true},
-		{"a lost member returns after two recoveries", member, recovered(7, members("b"), 1, 2), false, true},
-		{"a node was waiting to join", waiting, recovered(5, members("b"), 1), true, false},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			stamp := stubOwner(func() clock.Timestamp { return clock.Timestamp{Wall: 1} })
-			rand := func(string, uint64, uint64) uint64 { return 0 }
-			r := membership.New(nodeA, membership.DefaultConfig(), membership.HardState{Epoch: tt.own}, stamp, rand)
-			r.Receive(0, "b", &membership.Message{Step: membership.Decided, Value: tt.theirs})
-			saved, _ := r.Save()
-			r = membership.New(nodeA, membership.DefaultConfig(), saved, stamp, rand)
-			if adopts := r.Epoch().Cluster == 9; adopts != tt.adopts || r.Replaced() != tt.replaced {
-				t.Errorf("adopts: %v, replaced: %v; want %v and %v", adopts, r.Replaced(), tt.adopts, tt.replaced)
+}
+
+// One survivor still hears a lost member that the others cannot reach. Wherever the recovery starts, it
+// must wait until that survivor has lost contact too.
+func TestRecoveryNeedsTheSilenceOfEverySurvivor(t *testing.T) {
+	for proposer := range 3 {
+		for witness := range 3 {
+			w, lost := loseMajority(t, 1)
+			s := w.sites[proposer]
+			recovered := func() bool {
+				s.membership.Recover(w.now, lost)
+				return s.disk.Epoch.Recovery.Epoch > 0
 			}
-			if r.AnnounceEpoch("f"); (len(r.TakeMessages()) == 0) != tt.replaced {
-				t.Error("a node must announce its cluster exactly if that was not replaced")
+			tooEarly := w.until(time.Minute, func() bool {
+				w.sites[witness].membership.ObservePeer(w.now, lost[0], s.disk.Epoch.Number)
+				return recovered()
+			})
+			if tooEarly {
+				t.Errorf("n%d recovered the cluster while n%d was connected to a lost member", proposer, witness)
 			}
-		})
+			w.await(t, "the recovery", recovered)
+		}
 	}
 }
 

@@ -19,8 +19,8 @@ import (
 // removal tracks which members this node was asked to remove, and when it may start a ballot for
 // that.
 type removal struct {
-	forget    []store.NodeID // removals that an operator requested, sorted
-	leave     []store.NodeID // members that asked to leave in this epoch, sorted
+	forget    []forgetRequest // at most one for each member
+	leave     []store.NodeID  // members that asked to leave in this epoch, sorted
 	notBefore time.Duration
 	failures  int // the number of consecutive failed ballots
 	// silentForAllAt is the earliest time at which all members will have been out of touch with the
@@ -29,6 +29,12 @@ type removal struct {
 	// proposed lists the members that the most recent removal ballot, by any proposer, tried to remove.
 	proposed   []store.NodeID
 	proposedAt time.Duration
+}
+
+// A forgetRequest is an operator's request to remove a member.
+type forgetRequest struct {
+	node  store.NodeID
+	force bool // the member may be running
 }
 
 // ErrForget is wrapped by the errors of Forget. Nothing has changed.
@@ -55,7 +61,8 @@ func (e *Epoch) Find(name string) (store.NodeID, error) {
 }
 
 // Forget starts to remove the members ids, which must be silent unless force is set. The removal is
-// complete when Epoch no longer lists them.
+// complete when Epoch no longer lists them. Without force, the request for a member ends if that member
+// connects again before its removal is proposed.
 func (m *Membership) Forget(now time.Duration, ids []store.NodeID, force bool) error {
 	m.advanceTo(now)
 	e := &m.hardState.Epoch
@@ -93,10 +100,31 @@ func (m *Membership) Forget(now time.Duration, ids []store.NodeID, force bool) e
 		return err
 	}
 	for _, id := range ids {
-		m.removal.forget = insert(m.removal.forget, id)
+		m.removal.forget = slices.DeleteFunc(m.removal.forget, func(r forgetRequest) bool { return r.node == id })
+		m.removal.forget = append(m.removal.forget, forgetRequest{node: id, force: force})
 	}
 	m.removal.notBefore, m.due = 0, m.now
 	return nil
+}
+
+// Forgetting returns the members that this node is trying to remove because of calls to Forget, sorted.
+func (m *Membership) Forgetting() (ids []store.NodeID) {
+	for _, r := range m.removal.forget {
+		ids = insert(ids, r.node)
+	}
+	return ids
+}
+
+// endOutdatedForgets ends the requests that rest on the silence of a member which has returned. It also
+// abandons a ballot that would remove such a member, unless others may have accepted that ballot.
+func (m *Membership) endOutdatedForgets() {
+	m.removal.forget = slices.DeleteFunc(m.removal.forget, func(r forgetRequest) bool {
+		outdated := !r.force && !m.silent(r.node)
+		if p := m.proposal; outdated && p != nil && !p.proposed && slices.Contains(p.removals, r.node) {
+			m.proposal = nil
+		}
+		return outdated
+	})
 }
 
 // Leave starts to remove this node. The owner must first make sure that other members have the node's
@@ -203,9 +231,10 @@ func (m *Membership) nextRemovals() []store.NodeID {
 // removable returns the other members that should be removed for any reason except a wrong clock,
 // sorted.
 func (m *Membership) removable() (removable []store.NodeID) {
+	forget := m.Forgetting()
 	for i := range m.hardState.Epoch.Members {
 		id := m.hardState.Epoch.Members[i].Node
-		if (slices.Contains(m.removal.forget, id) || slices.Contains(m.removal.leave, id) && m.mayConsent() || m.isGone(i)) && id != m.self.Node {
+		if (slices.Contains(forget, id) || slices.Contains(m.removal.leave, id) && m.mayConsent() || m.isGone(i)) && id != m.self.Node {
 			removable = append(removable, id)
 		}
 	}

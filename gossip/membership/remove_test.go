@@ -274,3 +274,33 @@ func TestManyMembersRemoveOne(t *testing.T) {
 		}
 	}
 }
+
+// A removal cannot finish while another member installs a snapshot, and the silent member returns in the
+// meantime. Only a forced request may still remove it.
+func TestForgetEndsWhenItsTargetReturns(t *testing.T) {
+	for _, force := range []bool{false, true} {
+		w := grownNet(t, 1, 5)
+		asked, busy, target := w.sites[0], w.sites[1], w.sites[4]
+		busy.inSnapshot = true
+		target.down = true
+		removed := func() bool { return w.allKnow(target.id, false) }
+		w.until(10*time.Second, removed)
+		if err := asked.membership.Forget(w.now, []store.NodeID{target.id}, force); err != nil {
+			t.Fatal(err)
+		}
+		w.until(time.Minute, removed)
+		if got := asked.membership.Forgetting(); !slices.Equal(got, []store.NodeID{target.id}) {
+			t.Fatalf("with force %v, Forgetting = %v while the removal is blocked, want %s", force, got, target.id)
+		}
+
+		w.boot(target)
+		w.until(time.Second, removed)
+		busy.inSnapshot = false
+		if got := w.until(5*time.Minute, removed); got != force {
+			t.Errorf("with force %v, the returned member was removed: %v", force, got)
+		}
+		if got := asked.membership.Forgetting(); len(got) > 0 {
+			t.Errorf("with force %v, Forgetting = %v in the end, want none", force, got)
+		}
+	}
+}
