@@ -33,6 +33,10 @@ by itself once it has been unreachable for 7 days.
 All remaining members must be up, because each reports which writes of the removed nodes it has.
 If several members are lost, remove them in one command.
 
+If --wait runs out, the command fails, but the first node in --admin keeps trying, and
+'hearsay cluster status' shows the pending removal. The request ends when that node restarts or,
+without --force, when the lost member responds again.
+
 If a removed node starts again, it joins as a new member. It first saves the writes that no other
 node had to a backup file, whose path 'hearsay cluster status' shows.
 
@@ -55,7 +59,7 @@ acknowledge in that time.`,
 		}
 		epoch, err := operate.AwaitForgotten(cmd.Context(), admin, forgotten, *wait)
 		if err != nil {
-			return fmt.Errorf("the removal is not confirmed: %w; the node at --admin keeps trying while it runs", withoutAdvice(err))
+			return fmt.Errorf("the removal is not confirmed: %w", withoutAdvice(err))
 		}
 		return printResult(cmd, removal{forgotten.IDs, epoch, names})
 	}

@@ -5,6 +5,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 
 	"hearsay/node/client"
 	"hearsay/node/server"
@@ -110,5 +111,31 @@ func TestOtherServerIsNotAHealthyCluster(t *testing.T) {
 		if r := hearsay(t, "cluster", command, "--admin", other.URL); r.code != exitFailed || !strings.Contains(r.stderr, "--admin") {
 			t.Errorf("cluster %s at a server that is not a node: exit code %d, %q and %q", command, r.code, r.stdout, r.stderr)
 		}
+	}
+}
+
+// The other node of a region vouches for a partitioned one, so reads stay fresh. The partitioned node may
+// still have writes at level local, and an operator must see that before forgetting it.
+func TestCompleteUpToCountsLocalWrites(t *testing.T) {
+	nodes := newProcesses(t, "a-1", "a-2", "a-3")
+	for _, v := range nodes {
+		v.args = append(v.args, "--chaos")
+	}
+	initProcesses(t, nodes...)
+	nodes[0].awaitStatus(t, "three grantors", func(s client.Status) bool { return len(s.Freshness.Grantors) == 3 })
+	must(t, "chaos", "net.isolate", "a-3", "--for", "1h", "--admin", adminsOf(nodes...))
+	nodes[2].kv(t, "put", "only-here", "v", "--write", "local")
+	wrote := time.Now()
+
+	var since time.Duration
+	s := nodes[0].awaitStatus(t, "reads that are fresher than the write", func(s client.Status) bool {
+		fresh := s.Freshness.Staleness != nil && *s.Freshness.Staleness < since.Seconds()
+		if !fresh {
+			since = time.Since(wrote)
+		}
+		return fresh
+	})
+	if age := mergeStatus([]client.Status{s}).node("a-3").CompleteAge; age == nil || *age < since.Seconds() {
+		t.Errorf("the status is\n%s\nbut a-1 lacks a write that a-3 made at least %v ago", mergeStatus([]client.Status{s}), since)
 	}
 }

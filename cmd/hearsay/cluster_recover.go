@@ -20,17 +20,21 @@ func newClusterRecover(port *address) *cobra.Command {
 of its members or more. Without a majority, a cluster can neither admit nor remove nodes.
 If a majority is reachable, use 'hearsay cluster forget' instead.
 
-Run this against one surviving member. Every other member must be either reachable from
-that node or named in --lost. The command shows its plan, asks for confirmation, and saves
-a backup before it changes anything. If it is interrupted, run it again.
+List a surviving member first in --admin, and after it the admin ports of all other members.
+Every member must be either reachable from the first node or named in --lost, and the command
+refuses if a lost member responds. It shows its plan with the age of the survivors' data, asks
+for confirmation, and saves a backup before it changes anything. If it is interrupted, run it
+again.
 
 The new cluster has the same name and a new id. It has every write that any survivor had,
 with its original timestamp, and a survivor serves no requests until it has all of them.
 Writes that only lost members had are gone, and clients get status 412 for old bookmarks.
 Nodes on empty directories join the new cluster by themselves.
 
-Make sure that the lost members are switched off. A member that is only partitioned keeps
-accepting writes until it meets the new cluster; it then stops serving and keeps its data.`,
+Make sure that the lost members are switched off. A member that was off during the recovery
+stops serving when it meets the new cluster, and keeps its data. A member that was running is
+never stopped, so recovering a cluster that is only partitioned leaves two live clusters, and
+you must then give up one of them.`,
 		Example: `  hearsay cluster recover --lost eu-west-1,eu-west-2 --admin 127.0.0.1:8703 --dry-run
   hearsay cluster recover --lost eu-west-1,eu-west-2 --admin 127.0.0.1:8703`,
 	}
@@ -46,14 +50,23 @@ accepting writes until it meets the new cluster; it then stops serving and keeps
 		if err != nil {
 			return err
 		}
-		r := recovery{RecoverResponse: plan, DryRun: *dryRun}
+		r := recovery{RecoverResponse: plan, DryRun: *dryRun, Earlier: plan.ClusterID != ""}
+		if !r.Earlier {
+			if err := operate.CheckLost(cmd.Context(), port.admins(), plan); err != nil {
+				return err
+			}
+		}
 		if *dryRun {
 			return printResult(cmd, r)
 		}
-		if r.Earlier = r.ClusterID != ""; !r.Earlier {
+		if !r.Earlier {
 			fmt.Fprintln(cmd.ErrOrStderr(), r.plan())
 			if !*yes {
 				if err := confirm(cmd, "\nRecover the cluster?", "--yes"); err != nil {
+					return err
+				}
+				// A lost member may have returned while the operator was reading the plan.
+				if err := operate.CheckLost(cmd.Context(), port.admins(), plan); err != nil {
 					return err
 				}
 			}
@@ -89,13 +102,19 @@ func (r recovery) plan() string {
 		}
 	}
 	slices.Sort(rows)
+	age := "It is unknown how old the survivors' data is, so any write of the lost members may be missing."
+	if r.DataAge != nil {
+		old := time.Duration(*r.DataAge * float64(time.Second)).Round(time.Second)
+		age = fmt.Sprintf("The survivors' data is %v old: they have every write that the lost members made until then.", old)
+	}
 	return fmt.Sprintf(`Cluster %s (id %s) has no majority, and will be replaced by a new cluster.
 
 %s
 
+%s
 The new cluster will have every write that a survivor has. Writes that only the lost members
 have will be gone, and all bookmarks will be invalid. Make sure that the lost members are off.`,
-		r.Cluster, r.Replaces, table(slices.Insert(rows, 0, "REGION\tNODE\tID\tFATE")))
+		r.Cluster, r.Replaces, table(slices.Insert(rows, 0, "REGION\tNODE\tID\tFATE")), age)
 }
 
 func (r recovery) String() string {
@@ -104,7 +123,7 @@ func (r recovery) String() string {
 		return r.plan() + "\n\nThis was a dry run, and nothing was changed."
 	case !r.Complete:
 		return fmt.Sprintf("Cluster %s is being recovered: id %s replaces %s, but this node does not have all data yet.", r.Cluster, r.ClusterID, r.Replaces)
-	case r.Earlier || r.DryRun:
+	case r.Earlier:
 		return hints(fmt.Sprintf("Cluster %s has already been recovered from the loss of these nodes: id %s replaces %s. Nothing was changed.\n"+
 			"A node that has joined under one of their names is a new member. If that node is lost too, see 'hearsay cluster status'.", r.Cluster, r.ClusterID, r.Replaces))
 	}

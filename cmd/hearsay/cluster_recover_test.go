@@ -17,6 +17,15 @@ func recoverAt(t *testing.T, v *nodeProcess, answer, lost string, flags ...strin
 	return hearsayIn(t, answer, append(args, flags...)...)
 }
 
+// adminsOf returns the admin ports of nodes, as a value for --admin.
+func adminsOf(nodes ...*nodeProcess) string {
+	var ports []string
+	for _, v := range nodes {
+		ports = append(ports, v.ready.Admin)
+	}
+	return strings.Join(ports, ",")
+}
+
 // awaitPlan waits until v accepts the plan to recover without lost, and returns that plan.
 func awaitPlan(t *testing.T, v *nodeProcess, lost string) string {
 	t.Helper()
@@ -207,4 +216,56 @@ func TestRecoverOneOfTwoRegions(t *testing.T) {
 	}
 	must(t, "cluster", "restore", backup, "--admin", survivors[0].ready.Admin)
 	awaitGet(t, survivors[1], "only-in-b")
+}
+
+// An operator recovers the cluster from a node that is only partitioned. The others keep serving, and the
+// runbook makes one cluster of the two again without losing a write.
+func TestMistakenRecovery(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits twice until members count as silent")
+	}
+	t.Parallel() // it mostly waits
+	nodes := newProcesses(t, "us-east-1", "eu-west-1", "sa-east-1")
+	for _, v := range nodes {
+		v.args = append(v.args, "--chaos")
+	}
+	initProcesses(t, nodes...)
+	healthy, cutOff := nodes[:2], nodes[2]
+	const lost = "us-east-1,eu-west-1"
+	must(t, "chaos", "net.isolate", "sa-east-1", "--for", "1h", "--admin", adminsOf(nodes...))
+	healthy[0].put(t, "of-majority", "kept")
+	if plan := awaitPlan(t, cutOff, lost); !strings.Contains(plan, "The survivors' data is ") {
+		t.Errorf("the plan does not say how old the data is:\n%s", plan)
+	}
+	r := recoverAt(t, cutOff, "y\n", lost, "--admin", adminsOf(cutOff, healthy[1]))
+	if r.code != exitFailed || !strings.Contains(r.stderr, "eu-west-1 responds at --admin") {
+		t.Fatalf("recover while a lost member responds: %+v, want a refusal", r)
+	}
+	if r := recoverAt(t, cutOff, "y\n", lost); r.code != exitOK {
+		t.Fatalf("recover: %+v", r)
+	}
+	cutOff.put(t, "of-minority", "kept")
+
+	must(t, "chaos", "heal", "--admin", adminsOf(nodes...))
+	for _, v := range nodes {
+		s := v.awaitStatus(t, "the other cluster", func(s client.Status) bool { return len(s.Network.Foreign) > 0 || s.State == "replaced" })
+		if s.State != "active" {
+			t.Fatalf("%s was running during the recovery, but is %s", s.Name, s.State)
+		}
+	}
+
+	d := &drill{t: t, sh: newDocShell(t)}
+	d.sh.env = []string{"HEARSAY_ADMIN=" + adminsOf(nodes...), "OTHER=" + cutOff.ready.Admin}
+	stop := func() {
+		loseDisks(t, cutOff)
+		healthy[0].awaitStatus(t, "the silence of sa-east-1", func(s client.Status) bool {
+			unreachable := s.Freshness.Unreachable()
+			return len(unreachable) == 1 && *unreachable[0].Unreachable > 6
+		})
+	}
+	d.follow("Two clusters have the same name", stop, func() { cutOff.launch(t) })
+	for _, v := range nodes {
+		awaitGet(t, v, "of-majority")
+		awaitGet(t, v, "of-minority")
+	}
 }

@@ -32,10 +32,11 @@ func newClusterStatus(port *address) *cobra.Command {
 STATE           active: accepts reads and writes
                 joining, catching up, read-only, draining, removed: rejects writes
                 recovering, replaced: rejects all requests; see 'hearsay cluster recover'
-CONNECTION      whether the first node is connected to this node
+CONNECTION      whether the first node is connected to this node; other cluster: they exchange no data
 BEHIND          number of writes that the first node has and this node lacks
-COMPLETE UP TO  the first node has every write that this node made up to this time; the
-                oldest time in the column determines the first node's staleness
+COMPLETE UP TO  the first node has every write that this node made up to this time, at any
+                level; later writes may be lost if you forget this node. For a node that has
+                restarted, the time advances only once that node has reached all members
 STALENESS       reads at this node may miss writes that are newer than this
 CONSISTENCY     region: reads return every write that the region has acknowledged
                 stale: reads may miss some of those writes
@@ -78,12 +79,14 @@ func statusRow(n operate.NodeStatus) string {
 	switch {
 	case n.Self:
 		connection = "itself"
+	case n.Foreign:
+		connection = "other cluster"
 	case n.Connected:
 		connection = "up"
 	}
 	if n.Member {
-		complete = inSeconds(n.AckedAge)
-		if n.AckedAge != nil {
+		complete = inSeconds(n.CompleteAge)
+		if n.CompleteAge != nil {
 			complete += " ago"
 		}
 	}

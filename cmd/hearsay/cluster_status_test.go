@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -140,6 +141,58 @@ func TestClusterStatusAdviceForLostMembers(t *testing.T) {
 func TestClusterStatusShowsNodesThatTheFirstDoesNotKnow(t *testing.T) {
 	out := mergeStatus([]client.Status{{ID: "a", Name: "a"}, {ID: "x", Name: "stranger"}}).String()
 	if want := "stranger is ready, but a does not know it as a member"; !strings.Contains(out, want) {
+		t.Errorf("the status is\n%s\nwant it to say %q", out, want)
+	}
+}
+
+// memberStatus returns the status of a node whose cluster has the members ids, of which those in
+// unreachable are unreachable. A name is the first two characters of an id.
+func memberStatus(id, cluster string, epoch uint64, ids, unreachable string) client.Status {
+	s := client.Status{ID: store.NodeID(id), Name: id[:2], ClusterID: cluster, State: "active"}
+	s.Freshness.Epoch = epoch
+	for _, member := range strings.Fields(ids) {
+		m := client.Member{ID: store.NodeID(member), Name: member[:2]}
+		if slices.Contains(strings.Fields(unreachable), member) {
+			m.Unreachable = new(30.0)
+		}
+		s.Freshness.Members = append(s.Freshness.Members, m)
+	}
+	return s
+}
+
+// The views of nodes outside the cluster must not lead to advice against its healthy members.
+func TestClusterStatusOfNodesOutsideTheCluster(t *testing.T) {
+	healthy := memberStatus("n1", "new", 7, "n1 n2b n3", "")
+	replaced := memberStatus("n2a", "old", 4, "n1 n2a n4", "n1")
+	replaced.State = "replaced"
+	for _, tt := range []struct {
+		name     string
+		statuses []client.Status
+		want     string
+	}{
+		{"a lost member has returned", []client.Status{healthy, memberStatus("n2a", "old", 4, "n1 n2a n3", "n3")}, "n2 (other cluster) serves clients"},
+		{"a replaced node is asked alone", []client.Status{replaced}, "replaced"},
+		{"a removed member has returned", []client.Status{healthy, memberStatus("n2a", "new", 4, "n1 n2a n3", "n3")}, "n2 (removed) was removed"},
+		{
+			"a member has left in a recovery",
+			[]client.Status{memberStatus("n1", "old", 4, "n1 n2 n3", "n3"), memberStatus("n3", "new", 5, "n3", "")},
+			"n3 left this cluster in a recovery",
+		},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			out := mergeStatus(tt.statuses).String()
+			if !strings.Contains(out, tt.want) {
+				t.Errorf("the status is\n%s\nwant it to say %q", out, tt.want)
+			}
+			rejectText(t, out, "(new)", "cluster forget", "cluster recover", "resumes by itself")
+		})
+	}
+}
+
+func TestClusterStatusShowsPendingRemoval(t *testing.T) {
+	s := memberStatus("n1", "c", 4, "n1 n2 n3", "n3")
+	s.Freshness.Members[2].Forgetting = true
+	if out, want := mergeStatus([]client.Status{s}).String(), "n1 is still trying to remove n3"; !strings.Contains(out, want) {
 		t.Errorf("the status is\n%s\nwant it to say %q", out, want)
 	}
 }

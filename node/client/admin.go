@@ -114,7 +114,10 @@ type RecoverResponse struct {
 	Replaces  string `json:"replaces"`
 	ClusterID string `json:"cluster_id"`
 	// Complete is true once this node has every write that a survivor had.
-	Complete  bool             `json:"complete"`
+	Complete bool `json:"complete"`
+	// DataAge, in a plan, is the age in seconds up to which this node has every write of the lost
+	// members. Their later writes may be gone. It is nil if unknown.
+	DataAge   *float64         `json:"data_age_seconds,omitempty"`
 	Survivors []RecoveryMember `json:"survivors"`
 	Lost      []RecoveryMember `json:"lost"`
 }
@@ -152,6 +155,7 @@ type ForgetResponse struct {
 }
 
 // Forget starts to remove members. The removal is complete when Status shows a later epoch without them.
+// Member.Forgetting says whether it is still pending.
 func (a *Admin) Forget(ctx context.Context, in ForgetRequest) (result ForgetResponse, err error) {
 	err = a.call(ctx, a.request(http.MethodPost, ForgetPath, nil, in), 0, &result, func() bool { return len(result.IDs) > 0 })
 	return result, err

@@ -55,6 +55,11 @@ func (f Freshness) DescribeMinority() string {
 		len(f.Members)-len(f.Unreachable()), len(f.Members), f.Majority())
 }
 
+// IsMember reports whether the node is a member of its cluster, as far as the node itself knows.
+func (s Status) IsMember() bool {
+	return slices.ContainsFunc(s.Freshness.Members, func(m Member) bool { return m.ID == s.ID })
+}
+
 // NetworkProblems returns Network.Problems, preceded by the members that the node cannot reach.
 func (s Status) NetworkProblems() []string {
 	var all []string

@@ -124,6 +124,12 @@ type Member struct {
 	// are empty if unknown.
 	AckedThrough string   `json:"closed"`
 	Age          *float64 `json:"age_seconds"`
+	// CompleteAge is the age up to which the node has all writes of the member,
+	// including those that were acknowledged only `local`. It is nil if unknown.
+	CompleteAge *float64 `json:"complete_age_seconds"`
+	// Forgetting is true while the node is trying to remove the member because
+	// of a ForgetRequest.
+	Forgetting bool `json:"forgetting,omitempty"`
 	// Unreachable estimates how long the member has been unreachable. It is
 	// nil while there is a connection, and for the node itself.
 	Unreachable *float64 `json:"unreachable_seconds,omitempty"`
@@ -147,6 +153,8 @@ type Peer struct {
 	API       string       `json:"api"`               // address of the client port
 	Connected bool         `json:"connected"`         // whether this node has a stream to the peer
 	DialError string       `json:"trouble,omitempty"` // why the last dial failed
+	// Foreign is true if the peer is connected, but belongs to another cluster.
+	Foreign bool `json:"foreign,omitempty"`
 	// MissingHere is the number of writes that the peer has and this node lacks,
 	// and MissingThere is the reverse. Both are nil if the peer does not send
 	// its status to this node.
@@ -204,7 +212,8 @@ func (n Network) Problems() []string {
 		all = append(all, fmt.Sprintf("loses large messages to %s, small ones arrive: check the MTU of the path, or set net.ipv4.tcp_mtu_probing=1", strings.Join(n.Lossy, " and ")))
 	}
 	if len(n.Foreign) > 0 {
-		all = append(all, fmt.Sprintf("sees %s of another cluster with the same name, and exchanges no data with it: keep one cluster, and start the nodes of the other one on empty directories", strings.Join(n.Foreign, " and ")))
+		all = append(all, fmt.Sprintf("sees %s of another cluster with the same name, and exchanges no data with it: "+
+			"keep one of the two clusters, as the runbook describes", strings.Join(n.Foreign, " and ")))
 	}
 	return all
 }

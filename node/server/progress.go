@@ -80,9 +80,9 @@ func (s *Server) refreshProgress(n *node.Node) {
 			p.unreachable[m.Node] = since
 		case wasConnected:
 			// Estimate when the member became unreachable. Its stream breaks only
-			// some time after a partition begins, but its AckedThrough stops
-			// advancing at once.
-			silence := time.Duration(reading.Wall - m.AckedThrough.Wall)
+			// some time after a partition begins, but its Complete timestamp
+			// stops advancing at once.
+			silence := time.Duration(reading.Wall - m.Complete.Wall)
 			p.unreachable[m.Node] = now - min(max(silence, 0), maxDetection)
 		default:
 			p.unreachable[m.Node] = now

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -42,7 +43,7 @@ func (s *Server) Recover(in client.RecoverRequest) (client.RecoverResponse, erro
 	case err != nil:
 		return client.RecoverResponse{}, err
 	}
-	plan := client.RecoverResponse{Cluster: s.identity.Cluster, Replaces: formatCluster(epoch.Cluster)}
+	plan := client.RecoverResponse{Cluster: s.identity.Cluster, Replaces: formatCluster(epoch.Cluster), DataAge: s.dataAge(lost)}
 	for _, m := range epoch.Members {
 		if slices.Contains(lost, m.Node) {
 			plan.Lost = append(plan.Lost, recoveryMember(m.Node, m.Name, m.Region))
@@ -51,6 +52,22 @@ func (s *Server) Recover(in client.RecoverRequest) (client.RecoverResponse, erro
 		}
 	}
 	return plan, nil
+}
+
+// dataAge returns the age in seconds up to which this node has every write of
+// the members in ids, or nil if that is unknown.
+func (s *Server) dataAge(ids []store.NodeID) *float64 {
+	now := s.cfg.Clock.Read().Wall
+	oldest := now
+	for _, m := range s.status.progress.Load().Members {
+		if slices.Contains(ids, m.Node) {
+			oldest = min(oldest, m.Complete.Wall)
+		}
+	}
+	if oldest == 0 {
+		return nil
+	}
+	return new(seconds(time.Duration(now - oldest)))
 }
 
 // reachesAll reports whether every node in ids is either this node or connected

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -210,6 +211,13 @@ func (s *Server) freshnessStatus(v *kv.View) client.Freshness {
 		if !m.AckedThrough.IsZero() {
 			f.Members[i].Age = new(seconds(time.Duration(v.Now.Wall - m.AckedThrough.Wall)))
 		}
+		switch {
+		case m.Node == s.identity.Node:
+			f.Members[i].CompleteAge = new(0.0)
+		case !m.Complete.IsZero():
+			f.Members[i].CompleteAge = new(seconds(time.Duration(v.Now.Wall - m.Complete.Wall)))
+		}
+		f.Members[i].Forgetting = slices.Contains(p.Forgetting, m.Node)
 		if since, unreachable := p.unreachable[m.Node]; unreachable {
 			f.Members[i].Unreachable = new(seconds(max(0, v.Now.Mono-since)))
 		}
@@ -257,11 +265,12 @@ func vectorStatus(vector store.VersionVector) []client.Dot {
 }
 
 func (s *Server) peerStatus(v *kv.View) []client.Peer {
-	members, lags := s.transport.Members(), s.status.progress.Load().lags
+	members, progress := s.transport.Members(), s.status.progress.Load()
 	shown := make([]client.Peer, len(members))
 	for i, m := range members {
 		p := client.Peer{ID: m.ID, Name: m.Name, Region: m.Region, Version: m.Version, Peer: m.Addr, API: m.API, Connected: m.Connected, DialError: m.DialError}
-		if lag := lags[m.ID]; lag.Known {
+		p.Foreign = slices.ContainsFunc(progress.Foreign, func(foreign gossip.Peer) bool { return foreign.ID == m.ID })
+		if lag := progress.lags[m.ID]; lag.Known {
 			p.MissingHere, p.MissingThere = &lag.MissingHere, &lag.MissingThere
 			if !lag.AckedThrough.IsZero() {
 				p.Staleness = new(seconds(time.Duration(v.Now.Wall-lag.AckedThrough.Wall) + s.cfg.Node.MaxSkew))

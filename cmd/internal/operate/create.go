@@ -2,11 +2,13 @@ package operate
 
 import (
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"net/http"
 	"os"
 	"slices"
 
@@ -45,6 +47,46 @@ func Init(ctx context.Context, admin *client.Admin, marker string, retry Retry) 
 		return cluster, false, fmt.Errorf("cluster %s exists, but the marker was not written: %w", cluster.Cluster, err)
 	}
 	return cluster, false, nil
+}
+
+// CheckLost returns an error unless the nodes at ports confirm the assumption of plan, which is that no
+// member outside the survivors is running. A node that does not respond confirms it. A response that does
+// not identify its node, such as the refusal of a token, does not.
+func CheckLost(ctx context.Context, ports Ports, plan client.RecoverResponse) error {
+	statuses, skipped, err := AskAll(ctx, ports, (*client.Admin).Status)
+	if err != nil {
+		return err
+	}
+	var running []string
+	for _, s := range statuses {
+		// Names prove nothing, because replacements reuse them. A member that the plan does not list at
+		// all has joined the cluster since the survivors last heard from it.
+		isThis := func(m client.RecoveryMember) bool { return m.ID == s.ID }
+		unlisted := s.ClusterID == plan.Replaces && s.IsMember() && !slices.ContainsFunc(plan.Survivors, isThis)
+		if unlisted || slices.ContainsFunc(plan.Lost, isThis) {
+			running = append(running, s.Name)
+		}
+	}
+	if len(running) > 0 {
+		return fmt.Errorf("cannot recover: %s %s at --admin, so %s not lost: repair the network, or switch %s off first",
+			joinAnd(running), verb(running, "responds", "respond"), verb(running, "it is", "they are"), verb(running, "it", "them"))
+	}
+	for _, err := range skipped {
+		if isRefusal(err) {
+			return fmt.Errorf("cannot recover, because a lost member may be running: %w", err)
+		}
+	}
+	return nil
+}
+
+// isRefusal reports whether err shows that a server is running, although it gave no result. A status of
+// 500 or more does not, because a proxy uses those for a node that is down.
+func isRefusal(err error) bool {
+	if e, ok := errors.AsType[*client.Error](err); ok {
+		return e.Status < http.StatusInternalServerError
+	}
+	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	return untrusted
 }
 
 // Recover replaces a cluster that has lost its majority, and waits until the

@@ -21,7 +21,7 @@ type side struct {
 func (c Status) sides() []side {
 	var sides []side
 	for _, n := range c.Nodes {
-		if n.Status == nil || len(n.Status.Freshness.Unreachable()) == 0 {
+		if !n.knowsCluster() || len(n.Status.Freshness.Unreachable()) == 0 {
 			continue
 		}
 		view := n.Status.Freshness
@@ -45,13 +45,20 @@ func (c Status) explain(s side) []string {
 	if !s.view.ReachesMajority() {
 		lines = append(lines, fmt.Sprintf("%s %s %s.", who, verb(s.nodes, "reaches", "reach"), s.view.DescribeMinority()))
 	}
-	var running, silent []string
+	var running, silent, departed []string
 	for _, m := range s.view.Unreachable() {
-		if slices.ContainsFunc(c.Nodes, func(n NodeStatus) bool { return n.ID == m.ID && n.Status != nil }) {
+		switch i := slices.IndexFunc(c.Nodes, func(n NodeStatus) bool { return n.ID == m.ID }); {
+		case i >= 0 && c.Nodes[i].Foreign:
+			departed = append(departed, m.Label())
+		case i >= 0 && c.Nodes[i].Status != nil:
 			running = append(running, m.Label())
-		} else {
+		default:
 			silent = append(silent, m.Label())
 		}
+	}
+	if len(departed) > 0 {
+		lines = append(lines, fmt.Sprintf("%s left this cluster in a recovery, and will not return. Keep one of the two clusters, as the runbook describes.",
+			joinAnd(departed)))
 	}
 	if len(running) > 0 {
 		lines = append(lines, fmt.Sprintf("%s %s running, so the network is partitioned. Replication resumes by itself once that is repaired.",
@@ -83,7 +90,7 @@ func (c Status) DescribeBound() string {
 	var first *client.Freshness // status of the node that exceeded the bound first
 	var worst float64           // age of the oldest write that a node may lack
 	for _, n := range c.Nodes {
-		if n.Status == nil {
+		if n.Status == nil || n.Foreign || n.Removed {
 			continue
 		}
 		switch f := &n.Status.Freshness; {
@@ -111,13 +118,18 @@ func (c Status) DescribeBound() string {
 	return fmt.Sprintf("writes arrive within the bound of %v s", c.PropagationBound)
 }
 
-// label returns the name of n for a sentence. It appends "(new)" if n is
-// waiting to replace a member with the same name.
+// label returns the name of n for a sentence. If n is not a member but has the name of one, label adds
+// how the two differ.
 func (c Status) label(n NodeStatus) string {
-	if !n.Member && slices.ContainsFunc(c.Nodes, func(m NodeStatus) bool { return m.Member && m.Name == n.Name }) {
-		return n.Name + " (new)"
+	switch {
+	case n.Member || !slices.ContainsFunc(c.Nodes, func(m NodeStatus) bool { return m.Member && m.Name == n.Name }):
+		return n.Name
+	case n.Foreign:
+		return n.Name + " (other cluster)"
+	case n.Removed:
+		return n.Name + " (removed)"
 	}
-	return n.Name
+	return n.Name + " (new)"
 }
 
 // joinAnd returns "a", "a and b", or "a, b and c".

@@ -18,17 +18,28 @@ import (
 // reasons: the node may have restarted on an empty directory, or its status may
 // not show a recent join yet.
 func AwaitForgotten(ctx context.Context, admin *client.Admin, forgotten client.ForgetResponse, wait time.Duration) (epoch uint64, err error) {
+	wasPending := map[store.NodeID]bool{}
 	for end := time.Now().Add(wait); ; {
 		s, err := admin.Status(ctx)
 		if err != nil {
 			return 0, err
 		}
-		remains := slices.ContainsFunc(s.Freshness.Members, func(m client.Member) bool { return slices.Contains(forgotten.IDs, m.ID) })
+		remains := false
+		for _, m := range s.Freshness.Members {
+			if !slices.Contains(forgotten.IDs, m.ID) {
+				continue
+			}
+			if wasPending[m.ID] && !m.Forgetting {
+				return 0, fmt.Errorf("the request has ended, because %s has responded again or %s has restarted", m.Label(), s.Name)
+			}
+			wasPending[m.ID] = m.Forgetting
+			remains = true
+		}
 		if s.Freshness.Epoch > forgotten.Epoch && !remains {
 			return s.Freshness.Epoch, nil
 		}
 		if time.Now().After(end) {
-			return 0, fmt.Errorf("not done after %v; 'hearsay cluster status' shows which nodes are down", wait)
+			return 0, fmt.Errorf("it is still pending after %v; 'hearsay cluster status' shows it for as long as %s keeps trying", wait, s.Name)
 		}
 		<-time.After(retryPause)
 	}

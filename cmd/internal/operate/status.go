@@ -3,6 +3,7 @@ package operate
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -26,17 +27,20 @@ type Status struct {
 
 // A NodeStatus describes one node of a Status.
 type NodeStatus struct {
-	ID        store.NodeID `json:"id"`
-	Name      string       `json:"name"`
-	Region    string       `json:"region"`
-	Version   string       `json:"version"` // as in client.Status; empty if unknown
-	Self      bool         `json:"self"`    // whether this is the node of Status.SeenBy
-	Member    bool         `json:"member"`
-	Connected bool         `json:"connected"`
-	DialError string       `json:"trouble,omitempty"`  // why it is not connected
-	Missing   *uint64      `json:"behind"`             // writes that the SeenBy node has and this one lacks; null if unknown
-	AckedAge  *float64     `json:"closed_seconds_ago"` // age up to which the SeenBy node has this one's writes; null if unknown
-	Staleness *float64     `json:"staleness_seconds"`  // null if unknown
+	ID          store.NodeID `json:"id"`
+	Name        string       `json:"name"`
+	Region      string       `json:"region"`
+	Version     string       `json:"version"` // as in client.Status; empty if unknown
+	Self        bool         `json:"self"`    // whether this is the node of Status.SeenBy
+	Member      bool         `json:"member"`
+	Connected   bool         `json:"connected"`
+	Foreign     bool         `json:"foreign"`              // whether it belongs to another cluster than the SeenBy node
+	DialError   string       `json:"trouble,omitempty"`    // why it is not connected
+	Missing     *uint64      `json:"behind"`               // writes that the SeenBy node has and this one lacks; null if unknown
+	CompleteAge *float64     `json:"complete_age_seconds"` // age up to which the SeenBy node has all writes of this one; null if unknown
+	Staleness   *float64     `json:"staleness_seconds"`    // null if unknown
+	// Removed is true if the node believes that it is a member, although a later epoch does not list it.
+	Removed bool `json:"removed"`
 	// Status is the node's own status, or nil if the node was not asked or did not respond.
 	Status *client.Status `json:"status"`
 }
@@ -54,7 +58,7 @@ func MergeStatus(statuses []client.Status) Status {
 	for _, p := range s.Peers {
 		c.Nodes = append(c.Nodes, NodeStatus{
 			ID: p.ID, Name: p.Name, Region: p.Region, Version: p.Version,
-			Connected: p.Connected, DialError: p.DialError, Missing: p.MissingThere, Staleness: p.Staleness,
+			Connected: p.Connected, Foreign: p.Foreign, DialError: p.DialError, Missing: p.MissingThere, Staleness: p.Staleness,
 		})
 	}
 	for _, m := range f.Members {
@@ -63,7 +67,7 @@ func MergeStatus(statuses []client.Status) Status {
 			i = len(c.Nodes)
 			c.Nodes = append(c.Nodes, NodeStatus{ID: m.ID, Name: cmp.Or(m.Name, string(m.ID)), Region: m.Region})
 		}
-		c.Nodes[i].Member, c.Nodes[i].AckedAge = true, m.Age
+		c.Nodes[i].Member, c.Nodes[i].CompleteAge = true, m.CompleteAge
 	}
 	for _, own := range statuses {
 		i := slices.IndexFunc(c.Nodes, func(n NodeStatus) bool { return n.ID == own.ID })
@@ -73,7 +77,11 @@ func MergeStatus(statuses []client.Status) Status {
 			c.Nodes = append(c.Nodes, NodeStatus{ID: own.ID, Name: own.Name, Region: own.Region})
 		}
 		n := &c.Nodes[i]
-		n.Missing = new(MissingWrites(own.Vector, s.Vector))
+		n.Foreign = n.Foreign || own.ClusterID != "" && s.ClusterID != "" && own.ClusterID != s.ClusterID
+		if !n.Foreign {
+			n.Missing = new(MissingWrites(own.Vector, s.Vector))
+			n.Removed = !n.Member && own.IsMember() && own.Freshness.Epoch < f.Epoch
+		}
 		n.Version, n.Staleness, n.Status = own.Version, own.Freshness.Staleness, &own
 	}
 	slices.SortFunc(c.Nodes, func(a, b NodeStatus) int {
@@ -85,9 +93,9 @@ func MergeStatus(statuses []client.Status) Status {
 
 func (c Status) findProblems() []string {
 	problems := []string{}
-	late := func(n NodeStatus) bool { return n.Status != nil && !n.Status.Freshness.ExceededSince.IsZero() }
-	if slices.ContainsFunc(c.Nodes, late) {
-		problems = append(problems, "The propagation bound is exceeded. The member with the oldest time under COMPLETE UP TO delays the writes.")
+	late := func(n NodeStatus) bool { return n.knowsCluster() && !n.Status.Freshness.ExceededSince.IsZero() }
+	if i := slices.IndexFunc(c.Nodes, late); i >= 0 {
+		problems = append(problems, explainLate(c.Nodes[i].Status))
 	}
 	for _, s := range c.sides() {
 		problems = append(problems, c.explain(s)...)
@@ -99,6 +107,24 @@ func (c Status) findProblems() []string {
 		}
 	}
 	return problems
+}
+
+// explainLate names the member whose writes are furthest behind at a node that exceeds the propagation
+// bound.
+func explainLate(s *client.Status) string {
+	const exceeded = "The propagation bound is exceeded."
+	if len(s.Freshness.Members) == 0 {
+		return exceeded
+	}
+	age := func(m client.Member) float64 { return *cmp.Or(m.Age, new(math.Inf(1))) }
+	slowest := slices.MaxFunc(s.Freshness.Members, func(a, b client.Member) int { return cmp.Compare(age(a), age(b)) })
+	return fmt.Sprintf("%s %s has waited longest for the writes of %s.", exceeded, s.Name, slowest.Label())
+}
+
+// knowsCluster reports whether n has responded with a view of the cluster on which advice may rest. That
+// excludes a node of another cluster, a replaced node, and a node that does not know of its own removal.
+func (n NodeStatus) knowsCluster() bool {
+	return n.Status != nil && !n.Foreign && n.Status.State != node.Replaced.String() && !n.Removed
 }
 
 // MissingWrites compares two version vectors. It returns the number of writes
@@ -145,13 +171,23 @@ func (n NodeStatus) problems(seenBy string) (all []string) {
 		return all
 	}
 	all = append(all, s.Network.Problems()...)
-	if !n.Member && s.NotReady == "" {
-		all = append(all, "is ready, but "+seenBy+" does not know it as a member: it may belong to another cluster")
+	switch {
+	case n.Removed:
+		all = append(all, "was removed from the cluster, and will join as a new member once it reaches one")
+	case n.Foreign && s.NotReady == "":
+		all = append(all, "serves clients, but belongs to another cluster than "+seenBy)
+	case !n.Member && s.NotReady == "":
+		all = append(all, "is ready, but "+seenBy+" does not know it as a member")
+	}
+	for _, m := range s.Freshness.Members {
+		if m.Forgetting {
+			all = append(all, "is still trying to remove "+m.Label()+" after 'hearsay cluster forget', which needs every other member to be up and caught up")
+		}
 	}
 	if snapshot := s.Freshness.Snapshot; snapshot != nil && n.Member && !strings.Contains(s.NotReady, "by snapshot") {
 		all = append(all, "is "+snapshot.String())
 	}
-	if missing := missingGrantors(s); len(missing) > 0 {
+	if missing := missingGrantors(s); len(missing) > 0 && n.knowsCluster() {
 		all = append(all, "serves stale reads, because it does not reach "+joinAnd(missing))
 	}
 	if s.NotReady != "" {
