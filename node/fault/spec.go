@@ -52,7 +52,7 @@ func Specs() []Spec {
 		DiskSlow{}, DiskStall{}, DiskFull{}, DiskFsyncFail{}, DiskBitRot{},
 		ClockStep{}, ClockNudge{}, ClockDrift{},
 		MemberJoin{}, MemberLeave{}, MemberInterruptDrain{}, MemberForget{}, MemberSuspect{},
-		ClusterInit{}, ClusterLoseMajority{}, ClusterRestoreBackup{},
+		ClusterInit{}, ClusterLoseMajority{}, ClusterMistakenRecovery{}, ClusterRestoreBackup{},
 		ClientDelay{}, ClientTimeout{}, ClientReset{}, ClientLostResponse{},
 	}
 }
@@ -423,6 +423,17 @@ type ClusterLoseMajority struct{}
 // Kind implements Spec.
 func (ClusterLoseMajority) Kind() Kind {
 	return Kind{"cluster.lose_majority", Nodes, "Wipe at least half of the members, and run 'cluster recover' when the fault ends"}
+}
+
+// ClusterMistakenRecovery emulates an operator who takes a partition for a permanent loss, which leaves two
+// live clusters. It must name at most half of the members.
+type ClusterMistakenRecovery struct {
+	Keep bool `param:"keep" help:"keep the recovered cluster in the end, and wipe the other nodes instead"`
+}
+
+// Kind implements Spec.
+func (ClusterMistakenRecovery) Kind() Kind {
+	return Kind{"cluster.mistaken_recovery", Nodes, "Partition nodes, run 'cluster recover' on them, heal, and wipe them when the fault ends"}
 }
 
 // ClusterRestoreBackup restores several backups, in random order, through one node while clients continue to write.

@@ -16,6 +16,9 @@ func (w *World) heal() {
 			w.healCore(w.faults.get(i))
 		}
 	}
+	if w.split != nil {
+		w.endSplit(w.split.fault) // with Config.Core, the fault may name no machine that heals
+	}
 	w.healed = true
 	w.schedule(event{at: w.now, kind: sim.Probed})
 }

@@ -97,6 +97,8 @@ func (w *World) effects(spec fault.Spec) (begin, end effect) {
 		return w.scheduleInit, nothing
 	case fault.ClusterLoseMajority:
 		return w.wipe, w.restartAndRecover
+	case fault.ClusterMistakenRecovery:
+		return w.beginSplit, func(_ *machine, f *sim.Fault) { w.endSplit(f) }
 	case fault.ClusterRestoreBackup:
 		return w.takeBackup, w.restoreBackups
 	}
@@ -134,14 +136,18 @@ func (w *World) inject(i int) {
 	w.observer.FaultBegins()
 	w.stats.Faults[f.Spec.Kind().Name]++
 	if f.Spec.Kind().IsNetwork() {
-		w.network.beginFault(f)
-		w.eachCutPair(f, func(a, b int) { w.notifyDown(a, b, f.ID) })
+		w.beginNetworkFault(f)
 		return
 	}
 	begin, _ := w.effects(f.Spec)
 	for _, i := range affected(f) {
 		begin(w.machines[i], f)
 	}
+}
+
+func (w *World) beginNetworkFault(f *sim.Fault) {
+	w.network.beginFault(f)
+	w.eachCutPair(f, func(a, b int) { w.notifyDown(a, b, f.ID) })
 }
 
 // endFault ends a fault, unless it has already ended. A fault that is still active after heal has

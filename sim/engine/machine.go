@@ -22,7 +22,8 @@ type machine struct {
 	disk       sim.Disk
 	faults     machineFaults
 	diskFaults diskFaults
-	boots      uint64 // counts restarts, to recognize events from before a crash
+	hidden     *hiddenMachine // nil unless a split hides the machine from the observer
+	boots      uint64         // counts restarts, to recognize events from before a crash
 
 	node        *node.Node // nil while the power is off
 	nodeConfig  node.Config
@@ -56,7 +57,7 @@ func (m *machine) running() bool { return m.node != nil && m.faults.pauses == 0 
 // canAnswer reports whether m serves clients. Simulated clients never read from a replica that
 // still needs its first snapshot.
 func (m *machine) canAnswer() bool {
-	return m.readView != nil && m.readView.CaughtUp() && m.readView.State.Serves()
+	return m.hidden == nil && m.readView != nil && m.readView.CaughtUp() && m.readView.State.Serves()
 }
 
 // startStep begins a step of m. It calls Node.Prepare now, and schedules Node.Commit for when the
@@ -217,6 +218,10 @@ func (w *World) commit(m *machine) (node.Output, bool) {
 		w.advanceProfile(m, out.ReadView)
 		w.closeReadView(m)
 		m.readView = out.ReadView
+	}
+	w.split.stepEnded(m)
+	if m.hidden != nil {
+		return out, true
 	}
 	if !w.checkOneCluster(m) {
 		return out, false

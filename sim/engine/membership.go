@@ -23,8 +23,11 @@ func (w *World) diskPair(from, to int) diskPair {
 // survivesLossOf reports whether the cluster can survive the loss of these machines' disks. At
 // least one other machine must have every write up to the stable timestamp. In addition, every
 // other machine must be a member, must know that it is, and must not be about to leave or be
-// removed.
+// removed. A cluster that is split survives no further loss.
 func (w *World) survivesLossOf(lost ...int) bool {
+	if w.split != nil {
+		return false
+	}
 	return slices.ContainsFunc(w.present, func(other *machine) bool {
 		saved := sim.Must(node.ReadSavedState(other.disk)).Progress
 		return !slices.Contains(lost, other.index) && !saved.NeedsSnapshot && saved.Resolved.Compare(w.latest.stable) >= 0

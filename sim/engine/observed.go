@@ -69,7 +69,7 @@ func (w *World) Machines() []sim.Machine { return w.observed }
 func (w *World) BitRot() bool { return w.bitRot }
 
 // Machine implements sim.Cluster.
-func (w *World) Machine(id store.NodeID) sim.Machine { return w.machines[w.byID[id]] }
+func (w *World) Machine(id store.NodeID) sim.Machine { return w.machines[w.byID[id]].observed() }
 
 // MaxBatch implements sim.Cluster.
 func (w *World) MaxBatch() (rows, bytes int) {

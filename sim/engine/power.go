@@ -162,6 +162,7 @@ func (w *World) boot(m *machine, cause uint64) {
 	m.node, m.nodeConfig = n, cfg
 	m.peerIDs = make([]store.NodeID, len(w.machines))
 	m.clocks.boot(w.now)
+	w.split.noteBooted(m)
 	w.observer.Booted(m)
 	w.startStep(m)
 }

@@ -27,11 +27,12 @@ func (w *World) runRecover(m *machine, cluster uint64) {
 	w.schedule(event{at: w.now + initInterval/4, kind: sim.RecoverRequest, machine: (m.index + 1) % len(w.machines), id: cluster})
 }
 
-// lostMembers returns the members whose disks are lost, among those that the node of m knows.
+// lostMembers returns the members that an operator at m takes for lost, among those that the node of m
+// knows: those whose disks are lost, and those on the other side of a split.
 func (w *World) lostMembers(m *machine) []store.NodeID {
 	var lost []store.NodeID
 	for _, member := range m.node.Epoch().Members {
-		if w.isLost(member.Node) {
+		if w.isLost(member.Node) || w.split.separates(m.index, w.byID[member.Node]) {
 			lost = append(lost, member.Node)
 		}
 	}

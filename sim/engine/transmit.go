@@ -37,6 +37,7 @@ func (w *World) send(m *machine, envelopes []gossip.Envelope) {
 				w.violated("wire", m, "decode a message of %s: %v", m.peer.ID, err)
 				return
 			}
+			sent.hidden = m.hidden != nil
 			last, content = env.Message, sim.HashBytes(0, frame)
 		}
 		l := link{m.index, to}
@@ -54,6 +55,7 @@ type packet struct {
 	message   gossip.Message
 	size      int  // the length of the encoded message
 	corrupted bool // a fault has flipped bits in the encoded message
+	hidden    bool // its sender was hidden from the observer
 }
 
 // transmit sends one message over l. The message was encoded as frame, whose hash is content.
@@ -91,7 +93,10 @@ func (w *World) receive(m *machine, in *input) {
 	}
 	message := in.packet.message
 	w.stats.Received++
-	w.observer.Received(m, message)
+	w.split.noteReceived(m, message)
+	if m.hidden == nil && !in.packet.hidden {
+		w.observer.Received(m, message)
+	}
 	switch message := message.(type) {
 	case *gossip.LogBatch:
 		w.stats.Applied += uint64(len(message.Entries))

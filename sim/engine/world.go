@@ -28,6 +28,7 @@ type World struct {
 	faults    faultSchedule
 	backups   backups
 	latest    frontier
+	split     *split // nil except during a cluster.mistaken_recovery fault
 	observer  sim.Observer
 
 	machines       []*machine    // by index
@@ -242,6 +243,8 @@ func (w *World) dispatch(e *event) {
 		w.runInit(m)
 	case sim.RecoverRequest:
 		w.runRecover(m, e.id)
+	case sim.SplitCheck:
+		w.continueSplit(e.id)
 	case sim.Healed:
 		w.heal()
 	case sim.Probed:

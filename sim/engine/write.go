@@ -79,6 +79,10 @@ func (w *World) reply(m *machine, r node.Reply) {
 		w.violated("reply", m, "replied to ticket %d, which is not open", r.Ticket)
 		return
 	}
+	if m.hidden != nil {
+		w.finish(p.op, sim.Record{Outcome: sim.Unknown, Refusal: errDown})
+		return
+	}
 	if p.Condition != nil {
 		if w.restoreReplied(m, p, r); r.Skip != node.NotSkipped {
 			return

@@ -335,7 +335,11 @@ func (r *Run) waived() (all []consistency.Property) {
 		all = append(all, consistency.ReadYourWrites, consistency.MonotonicReads, consistency.MonotonicWrites, consistency.WritesFollowReads, consistency.Causal)
 	}
 	losesDisk := func(f sim.Fault) bool {
-		return fault.Is[fault.ProcWipe](f.Spec) || fault.Is[fault.ClusterLoseMajority](f.Spec) || fault.Is[fault.ProcRestore](f.Spec) || fault.Is[fault.ProcClone](f.Spec)
+		switch f.Spec.(type) {
+		case fault.ProcWipe, fault.ProcRestore, fault.ProcClone, fault.ClusterLoseMajority, fault.ClusterMistakenRecovery:
+			return true
+		}
+		return false
 	}
 	if slices.ContainsFunc(r.Case.faults(), losesDisk) || r.Result.Stats.DisksArchived > 0 || cfg.Core != nil {
 		all = append(all, consistency.NoLostAckedWrite, consistency.RegionReadYourWrites, consistency.HonestStaleness)
