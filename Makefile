@@ -164,6 +164,10 @@ kubernetes-test: build ## the Helm chart on the current kubectl context; IMAGE=r
 	@$(call need,jq,jq)
 	deploy/kubernetes-test
 
+.PHONY: guides-test
+guides-test: build ## follow the operations guides on three secured nodes in network namespaces; needs root; not in CI
+	deploy/guides-test bin/hearsay
+
 .PHONY: monitoring-test
 monitoring-test: ## five faults fire their alerts in a real Prometheus, and the runbook fixes them; not in CI
 	@$(call need,prometheus,prometheus)
