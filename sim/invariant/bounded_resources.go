@@ -30,11 +30,11 @@ func (c *checker) checkIdle(m sim.Machine) {
 }
 
 // checkBatchSize checks the size of a batch that m received. A batch with a single entry may exceed
-// the byte limit.
+// the byte limit. Whatever Entry.Size says, an entry counts for at least the bytes that its client sent.
 func (c *checker) checkBatchSize(m sim.Machine, b *gossip.LogBatch) {
 	bytes := 0
 	for _, e := range b.Entries {
-		bytes += e.Size()
+		bytes += max(e.Size(), len(e.Key.Name)+len(e.Value)+len(e.Metadata))
 	}
 	maxRows, maxBytes := c.cluster.MaxBatch()
 	if len(b.Rows) > maxRows || len(b.Entries) > 1 && bytes > maxBytes {

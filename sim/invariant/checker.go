@@ -59,9 +59,10 @@ type checker struct {
 	// regionRemoved is true for a node that was removed together with all other members of its
 	// region. The region may have new members by now.
 	regionRemoved map[store.NodeID]bool
-	maxClockLead  time.Duration                     // the most that any wall clock or timestamp has been ahead of the true time
-	gcTimestamps  map[store.Version]clock.Timestamp // the stable timestamp from which each deleted or expiring version may be collected
-	expiries      []expiry                          // the deletes and expiring writes that cannot be garbage collected yet, the earliest first
+	clockErrors   struct{ ahead, behind time.Duration } // the greatest true errors of any wall clock
+	maxClockLead  time.Duration                         // the most that any wall clock or timestamp has been ahead of the true time
+	gcTimestamps  map[store.Version]clock.Timestamp     // the stable timestamp from which each deleted or expiring version may be collected
+	expiries      []expiry                              // the deletes and expiring writes that cannot be garbage collected yet, the earliest first
 }
 
 // A machineState is the checker's state for one machine.
@@ -168,6 +169,7 @@ func (c *checker) StepEnded(m sim.Machine, published bool) {
 func (c *checker) published(m sim.Machine) {
 	state, view := &c.state[m.Index()], m.ReadView()
 	c.checkEpoch(m)
+	c.checkStopped(m)
 	c.checkStable(m)
 	c.checkCollected(m)
 	if !sameVector(state.vector, view.Vector) {
@@ -238,7 +240,7 @@ func (c *checker) WriteAccepted(m sim.Machine, w *sim.ClientWrite, covered store
 	c.checkNotLeaving(m, w)
 	c.learnBefore(m, w)
 	c.noteWrite(m, w)
-	c.timestamped(w.Version)
+	c.checkTimestamp(m, w.Version)
 	c.noteGrantsAhead(m, w.Version)
 	c.noteContext(m, w.Key, w.Version, w.Hidden, covered)
 	c.noteExpiry(w.Key, w.Version, c.issued[w.ID])

@@ -137,6 +137,26 @@ func stepWithClockOff(c *checker, m sim.Machine, by time.Duration) clock.Reading
 	return now
 }
 
+// acceptAt lets m accept a write whose timestamp is off by the given amount.
+func acceptAt(t *testing.T, c *checker, m sim.Machine, off time.Duration) {
+	t.Helper()
+	e := firstEntry(t, m)
+	w := &sim.ClientWrite{Write: node.Write{Key: e.Key}, ID: sim.OperationID{Ordinal: 1 << 20}, Version: e.Version}
+	w.Version.Timestamp.Wall = m.Clock().Wall + int64(off)
+	c.WriteRequested(m, w)
+	c.WriteAccepted(m, w, m.ReadView().Vector)
+}
+
+// converge continues the run that c observes to its end.
+func converge(t *testing.T, c *checker) {
+	t.Helper()
+	for c.cluster.(*engine.World).Step() {
+	}
+	if c.violation != nil {
+		t.Fatal(c.violation)
+	}
+}
+
 // noEntry is a snapshot from which one key has been removed.
 type noEntry struct {
 	store.Snapshot
@@ -576,6 +596,7 @@ func TestCheckerNotices(t *testing.T) {
 		{"an entry collected that is not stable", func(t *testing.T, c *checker, m *harmedMachine) {
 			e := *firstEntry(t, m)
 			e.Tombstone, e.Version.Timestamp = true, m.ReadView().Stable.Next()
+			c.noteExpiry(e.Key, e.Version, &node.Write{Delete: true})
 			c.state[m.Index()].collected = []*store.Entry{&e}
 			c.checkCollected(m)
 		}, "SafeCollection"},
@@ -584,6 +605,7 @@ func TestCheckerNotices(t *testing.T) {
 			e.Tombstone = true
 			e.Version.Timestamp.Wall++
 			m.ReadView().Stable = e.Version.Timestamp
+			c.noteExpiry(e.Key, e.Version, &node.Write{Delete: true})
 			c.state[m.Index()].collected = []*store.Entry{&e}
 			c.checkCollected(m)
 		}, "SafeCollection"},
@@ -626,6 +648,38 @@ func TestCheckerNotices(t *testing.T) {
 			m.ReadView().Vector = m.ReadView().Vector.Clone()[1:]
 			c.StepEnded(m, true)
 		}, "UniqueWrites"},
+		{"a timestamp far ahead of every clock", func(t *testing.T, c *checker, m *harmedMachine) {
+			acceptAt(t, c, m, time.Minute)
+		}, "LastWriterWins"},
+		{"a timestamp far behind its clock", func(t *testing.T, c *checker, m *harmedMachine) {
+			acceptAt(t, c, m, -time.Minute)
+		}, "LastWriterWins"},
+		{"a node that stops although all clocks are right", func(t *testing.T, c *checker, m *harmedMachine) {
+			m.ReadView().Stopped = true
+			c.StepEnded(m, true)
+		}, "LastWriterWins"},
+		{"a node that never serves reads", func(t *testing.T, c *checker, m *harmedMachine) {
+			converge(t, c)
+			m.ReadView().AwaitingStatus, c.converged = true, false
+			c.Probe(true)
+		}, "Convergence"},
+		{"a false alarm from a node that wrongly distrusts its clock", func(t *testing.T, c *checker, m *harmedMachine) {
+			m.node = restartNode(t, m)
+			for _, at := range []time.Duration{0, 2 * time.Minute} { // it hears nobody, and reports that it is late
+				if _, err := m.node.Step(clock.Reading{Wall: m.Clock().Wall + int64(at), Mono: at}, nil); err != nil {
+					t.Fatal(err)
+				}
+			}
+			m.ReadView().ClockSkewed = true
+			c.checkPropagation(m)
+		}, "PropagationBound"},
+		{"a value collected before it expires, below a stable timestamp in the future", func(t *testing.T, c *checker, m *harmedMachine) {
+			e := expiring(t, m, time.Minute)
+			c.noteExpiry(e.Key, e.Version, &node.Write{Expires: e.Expires})
+			m.ReadView().Stable = clock.Timestamp{Wall: sim.RunStart + int64(time.Hour)}
+			c.state[m.Index()].collected = []*store.Entry{e}
+			c.checkCollected(m)
+		}, "Expiration"},
 		{"a node that never sleeps", func(t *testing.T, c *checker, m *harmedMachine) {
 			for range 2 * maxIdleSteps {
 				c.checkIdle(m)

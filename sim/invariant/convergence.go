@@ -109,6 +109,13 @@ func (c *checker) notReady(m sim.Machine) *difference {
 	if view.NotReady != nil {
 		return differs(m, "does not accept writes: %v", view.NotReady)
 	}
+	// Other checks excuse a node that refuses reads or states no staleness, so both must end.
+	if !view.CaughtUp() {
+		return differs(m, "does not serve reads")
+	}
+	if _, known := view.Staleness(m.Clock()); !known {
+		return differs(m, "does not state the staleness of its reads")
+	}
 	if end := sim.RunStart + int64(c.cfg.For); view.Resolved.Wall < end {
 		return differs(m, "has a resolved timestamp that is still %v before the end of the faults", time.Duration(end-view.Resolved.Wall))
 	}

@@ -84,7 +84,7 @@ func (c *checker) uncollected(m sim.Machine, i int, all store.Bucket) (store.Buc
 		if c.isDiscarded(idOf(e)) {
 			return all, false
 		}
-		if e.CanCollect(m.ReadView().Stable) {
+		if c.isCollectable(e.Version, m.ReadView().Stable) {
 			all.Replace(e, nil)
 		}
 	}

@@ -47,7 +47,7 @@ func (c *checker) checkAck(m sim.Machine, r node.Reply) {
 	if r.Ack != node.AckAll {
 		return
 	}
-	if other := c.memberWithout(m.Node().Progress().Members, r.Version.Origin, r.Seq); other != nil {
+	if other := c.memberWithout(m.Node().Epoch().Members, r.Version.Origin, r.Seq); other != nil {
 		c.violated(sim.Durability, m, "acknowledges write %d of %v as %v, which is not synced on %s", r.Seq, r.Version.Origin, r.Ack, other.ID())
 	}
 }
@@ -149,6 +149,24 @@ func (c *checker) checkCutoff(m sim.Machine, before *membership.Epoch, removed m
 		}
 		if discarded := c.isDiscarded(w); discarded && shown || !discarded && !held && !lost {
 			c.violated(sim.Durability, m, "adopts epoch %d, whose cutoff is wrong for write %d of %v (discarded: %v, held by a remaining member: %v)", c.epoch.Number, w.seq, w.Origin, discarded, held)
+		}
+	}
+}
+
+// checkDiscardsAny checks Epoch.DiscardsAny for the writes of a removed node against the writes
+// that are discarded, which checkCutoff has verified. Several checks accept it as an excuse.
+func (c *checker) checkDiscardsAny(m sim.Machine, removed store.NodeID) {
+	for _, origin := range c.origins {
+		if origin.Node != removed {
+			continue
+		}
+		some := false
+		for i := range c.originLog(origin).writes {
+			seq := uint64(i + 1)
+			some = some || c.epoch.IsDiscarded(origin, seq)
+			if c.epoch.DiscardsAny(origin, seq) != some {
+				c.violated(sim.Durability, m, "adopts epoch %d, which contradicts itself on whether it keeps the first %d writes of %v", c.epoch.Number, seq, origin)
+			}
 		}
 	}
 }

@@ -30,6 +30,8 @@ type clockDoubt struct {
 	// ahead and behind are the greatest errors of its wall clock that the machine may still believe,
 	// plus what its monotonic clock has gained or lost since.
 	ahead, behind time.Duration
+	// maxAhead is the most that its wall clock has ever been ahead. Garbage collection cannot be undone.
+	maxAhead time.Duration
 	// passed is a true time that the machine must know to have passed, because it then accepted a
 	// write with a correct clock. Its own timestamps contradict a clock that shows an earlier time.
 	passed time.Duration
@@ -59,7 +61,7 @@ func (c *checker) noteClock(m sim.Machine, now clock.Reading) {
 		gained := (now.Mono - d.step.Mono) - (at - d.stepAt)
 		d.ahead, d.behind = d.ahead+max(0, gained), d.behind+max(0, -gained)
 	}
-	d.ahead = max(d.ahead, off)
+	d.ahead, d.maxAhead = max(d.ahead, off), max(d.maxAhead, off)
 	if -off > c.tolerance() && c.peersSeeClock(m) {
 		off = 0
 	}

@@ -2,6 +2,7 @@ package invariant
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"sort"
 	"time"
@@ -23,10 +24,10 @@ type originLog struct {
 type write struct {
 	key        *keyHistory
 	timestamp  clock.Timestamp
-	at         time.Duration     // when it became durable
-	holders    int               // the number of machines whose version vectors include it
-	reachedAll bool              // whether it has been in the version vectors of all machines at some point
-	content    store.Fingerprint // the fingerprint of its entry; zero until the checker has seen the entry
+	at         time.Duration // when it became durable
+	holders    int           // the number of machines whose version vectors include it
+	reachedAll bool          // whether it has been in the version vectors of all machines at some point
+	entry      *store.Entry  // nil until the checker has seen its entry
 }
 
 func (c *checker) originLog(origin store.Origin) *originLog {
@@ -237,7 +238,7 @@ func (c *checker) collected(h *keyHistory, stable clock.Timestamp) store.Version
 		// A version that was discarded with its removed node still counts if it, or a newer
 		// version, could be garbage collected before the removal.
 		if w.Timestamp.Compare(stable) <= 0 && (w.Compare(h.expired) <= 0 || !c.isDiscarded(w)) {
-			if due, ok := c.gcTimestamps[w.Version]; ok && due.Compare(stable) <= 0 {
+			if c.isCollectable(w.Version, stable) {
 				return w.Version
 			}
 			break
@@ -281,7 +282,7 @@ func (c *checker) writesDurable(m sim.Machine, origin store.Origin, rows []store
 		h.insert(writeID{version, row.Seq})
 		c.addToTimeline(m, writeID{version, row.Seq})
 		if e, err := m.Disk().Get(row.Key); err == nil && e.Version == version {
-			log.writes[row.Seq-1].content = e.Fingerprint()
+			log.writes[row.Seq-1].entry = e
 			c.checkMergeOrder(m, h, e)
 		}
 	}
@@ -406,6 +407,24 @@ func describe(e *store.Entry) string {
 	return fmt.Sprintf("%s in %v (write %d of %v)", what, e.Key, e.Seq, e.Version)
 }
 
-// sameEntry reports whether all fields of a and b are equal. With in-memory disks, equal entries
-// are usually the same pointer.
-func sameEntry(a, b *store.Entry) bool { return a == b || a.Fingerprint() == b.Fingerprint() }
+// sameEntry reports whether all fields of a and b are equal. It avoids Entry.Fingerprint, which is
+// under test. With in-memory disks, equal entries are usually the same pointer.
+func sameEntry(a, b *store.Entry) bool {
+	return a == b || reflect.DeepEqual(normalized(a), normalized(b))
+}
+
+// normalized returns a copy of e in which empty slices are nil, because decoding does not preserve
+// the difference.
+func normalized(e *store.Entry) store.Entry {
+	n := *e
+	n.Value, n.Metadata = nilIfEmpty(n.Value), nilIfEmpty(n.Metadata)
+	n.Context.Versions, n.Bookmark.Dots = nilIfEmpty(n.Context.Versions), nilIfEmpty(n.Bookmark.Dots)
+	return n
+}
+
+func nilIfEmpty[T any](s []T) []T {
+	if len(s) == 0 {
+		return nil
+	}
+	return s
+}

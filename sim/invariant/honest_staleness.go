@@ -5,7 +5,6 @@ import (
 
 	"hearsay/clock"
 	"hearsay/sim"
-	"hearsay/store"
 )
 
 // HonestStaleness (C4): if a read view or a response states that it is current as of some time, it
@@ -41,10 +40,10 @@ func (c *checker) checkStaleness(m sim.Machine, r *sim.ClientRead) {
 
 // trueStaleness returns how far the read view of m is behind the true time. The argument wall is
 // what the clock of m showed when the true time was at. The second result is false if that clock
-// was wrong, or if the node believes that its clock is wrong.
+// was wrong.
 func (c *checker) trueStaleness(m sim.Machine, at time.Duration, wall int64) (time.Duration, bool) {
 	view, off := m.ReadView(), time.Duration(wall-sim.RunStart)-at
-	return c.cluster.Now() - time.Duration(view.AckedThrough.Wall-sim.RunStart), off.Abs() <= c.cfg.MaxSkew/2 && !view.ClockSkewed
+	return c.cluster.Now() - time.Duration(view.AckedThrough.Wall-sim.RunStart), off.Abs() <= c.cfg.MaxSkew/2
 }
 
 // claimedBefore converts the staleness that a read states into a true time, such that the read must
@@ -69,13 +68,4 @@ func (c *checker) checkCoversAcked(m sim.Machine, before time.Duration) {
 			c.violatedMissing(sim.HonestStaleness, m, a.missingAt(m), "claims to have every write acknowledged before %v, but does not cover write %d of %v, acknowledged at %v", before, a.seq, a.Origin, a.at)
 		}
 	}
-}
-
-// timestamped records how far the timestamp of v is ahead of the true time. A timestamp can be
-// ahead even if all clocks are correct, because a new member's timestamps must exceed the minimum
-// set by its epoch.
-func (c *checker) timestamped(v store.Version) {
-	ahead := time.Duration(v.Timestamp.Wall-sim.RunStart) - c.cluster.Now()
-	c.maxClockLead = max(c.maxClockLead, ahead)
-	c.writes[v].farAhead = ahead > c.cfg.MaxSkew
 }

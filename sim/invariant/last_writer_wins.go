@@ -27,3 +27,26 @@ func (c *checker) checkRequested(m sim.Machine, key store.Key, v store.Version) 
 	}
 	return requested
 }
+
+// checkTimestamp checks that the timestamp of v, which m has just assigned, is close to the true time,
+// so that a much later write wins over it. A timestamp can be a little ahead even if all clocks are
+// correct, because a new member's timestamps must exceed the minimum set by its epoch. Other checks
+// allow for that lead, so without this one a wrong timestamp would excuse itself.
+func (c *checker) checkTimestamp(m sim.Machine, v store.Version) {
+	now := c.cluster.Now()
+	ahead, own := trueTime(v.Timestamp.Wall)-now, trueTime(c.state[m.Index()].stepWall)-now
+	if ahead < own || ahead > c.clockErrors.ahead+c.tolerance() {
+		c.violated(sim.LastWriterWins, m, "assigns a timestamp that is off by %v, although its clock is off by %v and no clock has been more than %v ahead",
+			ahead, own, c.clockErrors.ahead)
+	}
+	c.maxClockLead = max(c.maxClockLead, ahead)
+	c.writes[v].farAhead = ahead > c.cfg.MaxSkew
+}
+
+// checkStopped checks that m has stopped because of its timestamps only if some clock really was
+// wrong. Other checks excuse a cluster that has a stopped member.
+func (c *checker) checkStopped(m sim.Machine) {
+	if spread := c.clockErrors.ahead + c.clockErrors.behind; m.ReadView().Stopped && spread <= c.cfg.MaxSkew {
+		c.violated(sim.LastWriterWins, m, "stops because its timestamps are ahead, although all clocks have been within %v of each other", spread)
+	}
+}

@@ -2,6 +2,7 @@ package invariant
 
 import (
 	"slices"
+	"time"
 
 	"hearsay/clock"
 	"hearsay/node"
@@ -21,16 +22,25 @@ type expiry struct {
 }
 
 // noteExpiry records the stable timestamp from which a write may be garbage collected, if there is
-// one.
+// one. It goes by the client's request, and avoids Entry.GCTimestamp, which is under test.
 func (c *checker) noteExpiry(key store.Key, v store.Version, w *node.Write) {
-	e := store.Entry{Key: key, Version: v, Tombstone: w.Delete, Expires: w.Expires}
-	at, ok := e.GCTimestamp()
-	if !ok {
+	if !w.Delete && w.Expires == 0 {
 		return
+	}
+	at := v.Timestamp
+	if end := w.Expires * int64(time.Second); !w.Delete && end > at.Wall {
+		at = clock.Timestamp{Wall: end}
 	}
 	c.gcTimestamps[v] = at
 	i, _ := slices.BinarySearchFunc(c.expiries, at, func(x expiry, at clock.Timestamp) int { return x.at.Compare(at) })
 	c.expiries = slices.Insert(c.expiries, i, expiry{at, key, v})
+}
+
+// isCollectable reports whether the write with version v may be garbage collected at the given
+// stable timestamp.
+func (c *checker) isCollectable(v store.Version, stable clock.Timestamp) bool {
+	due, ever := c.gcTimestamps[v]
+	return ever && due.Compare(stable) <= 0
 }
 
 // expire records which deletes and expired writes may be garbage collected now that the stable

@@ -28,7 +28,7 @@ func (c *checker) checkPropagation(m sim.Machine) {
 		state.snapshotAt = now
 	}
 	if m.ReadView() != nil && m.Node().ExceedsBound() {
-		if age, ok := c.trueStaleness(m, now, state.stepWall); ok && age+c.cfg.MaxSkew < bound {
+		if age, ok := c.trueStaleness(m, now, state.stepWall); ok && age+max(c.cfg.MaxSkew, state.clock.ahead) < bound {
 			c.violated(sim.PropagationBound, m, "reports that the bound of %v is exceeded, although its clock is correct and it is only %v behind", bound, age)
 		}
 	}
@@ -71,8 +71,10 @@ func (a *regionAck) missingAt(m sim.Machine) *sim.MissingWrite {
 	return missingWrite(m, a.key.key, a.Version, shows(m, a.key.key))
 }
 
-// clockRead records the wall clock of m, and how far it is ahead of the true time.
+// clockRead records the wall clock of m, and how far it is from the true time.
 func (c *checker) clockRead(m sim.Machine, wall int64) {
 	c.state[m.Index()].stepWall = wall
-	c.maxClockLead = max(c.maxClockLead, time.Duration(wall-sim.RunStart)-c.cluster.Now())
+	off := trueTime(wall) - c.cluster.Now()
+	c.maxClockLead = max(c.maxClockLead, off)
+	c.clockErrors.ahead, c.clockErrors.behind = max(c.clockErrors.ahead, off), max(c.clockErrors.behind, -off)
 }

@@ -72,6 +72,7 @@ func (c *checker) checkEpoch(m sim.Machine) {
 				return stays
 			})
 			c.checkCutoff(m, &before, r)
+			c.checkDiscardsAny(m, r.Node)
 		}
 	}
 	c.timeline.writes = slices.DeleteFunc(c.timeline.writes, c.isDiscarded)

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"hearsay/clock"
-	"hearsay/gossip"
+	"hearsay/gossip/membership"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -35,7 +35,7 @@ func (c *checker) checkStableEverywhere(m sim.Machine) {
 	if stable.Compare(c.timeline.stable) <= 0 {
 		return
 	}
-	members := m.Node().Progress().Members
+	members := m.Node().Epoch().Members
 	for _, w := range c.timeline.writes[c.timeline.after(c.timeline.stable):c.timeline.after(stable)] {
 		if other := c.memberWithout(members, w.Origin, w.seq); other != nil {
 			c.violated(sim.SafeCollection, m, "has stable timestamp %v, but %s does not cover write %d of %v at %v",
@@ -50,7 +50,7 @@ func (c *checker) checkStableEverywhere(m sim.Machine) {
 // memberWithout returns a member that has not synced write seq of origin, or nil if there is none.
 // It skips members whose disk was destroyed or replaced by an old copy, because the cluster detects
 // those before it relies on them.
-func (c *checker) memberWithout(members []gossip.MemberProgress, origin store.Origin, seq uint64) sim.Machine {
+func (c *checker) memberWithout(members []membership.Member, origin store.Origin, seq uint64) sim.Machine {
 	for _, member := range members {
 		other := c.cluster.Machine(member.Node)
 		if other.ID() != member.Node || other.DiskInDoubt() {
@@ -81,8 +81,11 @@ func (c *checker) originCollected(o store.Origin, vector store.VersionVector, st
 func (c *checker) checkCollected(m sim.Machine) {
 	state, stable := &c.state[m.Index()], m.ReadView().Stable
 	for _, e := range state.collected {
-		if !e.CanCollect(stable) {
+		if !c.isCollectable(e.Version, stable) {
 			c.violated(sim.SafeCollection, m, "collects %s, although its stable timestamp is only %v", describe(e), stable)
+		}
+		if at, expires := expiresAt(e); expires && at > c.cluster.Now()+c.state[m.Index()].clock.maxAhead {
+			c.violated(sim.Expiration, m, "collects %s, which expires only in %v", describe(e), at-c.cluster.Now())
 		}
 		for _, other := range c.cluster.Machines() {
 			member, is := c.epoch.Member(other.ID())

@@ -62,11 +62,10 @@ func (c *checker) entriesReceived(m sim.Machine, entries []*store.Entry) {
 			c.violated(sim.Durability, m, "receives %s, which is not durable at its origin", describe(e))
 			return
 		}
-		content := e.Fingerprint()
-		if known.content == (store.Fingerprint{}) {
-			known.content = content
+		if known.entry == nil {
+			known.entry = e
 		}
-		if known.key.key != e.Key || known.timestamp != e.Version.Timestamp || known.content != content {
+		if known.key.key != e.Key || known.timestamp != e.Version.Timestamp || !sameEntry(known.entry, e) {
 			c.violated(sim.UniqueWrites, m, "receives %s as write %d of its origin, but the origin wrote something else", describe(e), e.Seq)
 		}
 		c.entryReceived(m, e)
