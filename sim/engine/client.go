@@ -175,7 +175,12 @@ func (cfg *config) value(author int, ordinal uint64) []byte {
 	if workload := cfg.workloadOf(author - cfg.Nodes); author >= cfg.Nodes && workload != nil {
 		sizes = workload.Size
 	}
-	v := make([]byte, valueHead+min(int(sizes.Sample(random)), cfg.MaxValue))
+	most := cfg.MaxValue
+	if author == cfg.operator() && cfg.Tune != nil {
+		// With the settings of real nodes, the chunks of a skipped write would outlast the run.
+		most = min(most, largeValue-valueHead)
+	}
+	v := make([]byte, valueHead+min(int(sizes.Sample(random)), most))
 	binary.BigEndian.PutUint32(v, uint32(author))
 	binary.BigEndian.PutUint64(v[4:], ordinal)
 	for i := valueHead; i < len(v); i++ {
