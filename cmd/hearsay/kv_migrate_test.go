@@ -65,7 +65,7 @@ func TestCopyToCloudflareAndBack(t *testing.T) {
 		{"export dump --as one", exitUsage, "--as needs one namespace"},
 		{"export dump/", exitOK, "copied 2 keys of back, notes"},
 		{"export dump", exitFailed, "does not exist yet"},
-		{"import dump --api 127.0.0.1:1", exitNoAnswer, "hearsay dev"},
+		{"import dump --api 127.0.0.1:1", exitNoAnswer, "Check that the node is running"},
 	} {
 		r := hearsay(t, strings.Fields("kv "+step.args)...)
 		if r.code != step.code || !strings.Contains(r.stdout+r.stderr, step.want) {
