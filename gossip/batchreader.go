@@ -35,7 +35,7 @@ func (r *batchReader) Read(origin store.Origin, after, through uint64) (*LogBatc
 		return nil, fmt.Errorf("read log of %v after row %d: %w", origin, after, err)
 	}
 	if len(rows) == 0 {
-		return nil, fmt.Errorf("log of %v ends at row %d, but later rows were applied", origin, after)
+		return nil, fmt.Errorf("%w: log of %v ends at row %d, but later rows were applied", store.ErrCorrupt, origin, after)
 	}
 	batch := &LogBatch{Origin: origin, From: after}
 	index := make(map[store.Key]int, len(rows))
@@ -80,5 +80,5 @@ func (r *batchReader) entryFor(key store.Key, wrote store.Version) (*store.Entry
 	if pending := r.pending.Newest(key); pending != nil && pending.Version.Compare(wrote) >= 0 {
 		return pending, nil
 	}
-	return nil, fmt.Errorf("no entry has version %v or later: %w", wrote, store.ErrNotFound)
+	return nil, fmt.Errorf("%w: no entry has version %v or later", store.ErrCorrupt, wrote)
 }

@@ -80,11 +80,11 @@ type Config struct {
 	// on all nodes. A value of 0 disables garbage collection, so that nodes can always catch up from
 	// logs. The default is 256.
 	Sweep int
-	// RepairInterval is the time between two comparisons that this node starts with a peer. Scrub is
+	// CompareInterval is the time between two comparisons that this node starts with a peer. Scrub is
 	// how many of its own buckets it checks against their digests each time. The defaults are 1
 	// minute and 1.
-	RepairInterval time.Duration
-	Scrub          int
+	CompareInterval time.Duration
+	Scrub           int
 	// MaxOrigins limits the origins that are tracked for one peer, and the origins with rows waiting
 	// to be forwarded. A message that would exceed it is refused. The default is 65,536.
 	MaxOrigins int
@@ -116,33 +116,33 @@ type Config struct {
 // DefaultConfig returns settings for a cluster that spans continents.
 func DefaultConfig() Config {
 	return Config{
-		Fanout:         3,
-		StatusInterval: 200 * time.Millisecond,
-		Grace:          200 * time.Millisecond,
-		PullTimeout:    150 * time.Millisecond,
-		Hedge:          20 * time.Millisecond,
-		UnknownRTT:     300 * time.Millisecond,
-		MaxBatchBytes:  256 << 10,
-		MaxBatchRows:   1024,
-		Credit:         3 << 20,
-		CreditTime:     200 * time.Millisecond,
-		FreshWindow:    2 << 20,
-		StepBytes:      1 << 20,
-		GCMinAge:       10 * time.Minute,
-		GCStep:         time.Minute,
-		MaxRows:        1_000_000,
-		Sweep:          256,
-		RepairInterval: time.Minute,
-		Scrub:          1,
-		MaxOrigins:     1 << 16,
-		FetchWindow:    4 << 20,
-		FetchTimeout:   10 * time.Second,
-		FetchPatience:  30 * time.Second,
-		OfferPatience:  time.Second,
-		KeepOffered:    10 * time.Minute,
-		MaxDownloads:   1024,
-		Membership:     membership.DefaultConfig(),
-		Lease:          lease.DefaultConfig(),
+		Fanout:          3,
+		StatusInterval:  200 * time.Millisecond,
+		Grace:           200 * time.Millisecond,
+		PullTimeout:     150 * time.Millisecond,
+		Hedge:           20 * time.Millisecond,
+		UnknownRTT:      300 * time.Millisecond,
+		MaxBatchBytes:   256 << 10,
+		MaxBatchRows:    1024,
+		Credit:          3 << 20,
+		CreditTime:      200 * time.Millisecond,
+		FreshWindow:     2 << 20,
+		StepBytes:       1 << 20,
+		GCMinAge:        10 * time.Minute,
+		GCStep:          time.Minute,
+		MaxRows:         1_000_000,
+		Sweep:           256,
+		CompareInterval: time.Minute,
+		Scrub:           1,
+		MaxOrigins:      1 << 16,
+		FetchWindow:     4 << 20,
+		FetchTimeout:    10 * time.Second,
+		FetchPatience:   30 * time.Second,
+		OfferPatience:   time.Second,
+		KeepOffered:     10 * time.Minute,
+		MaxDownloads:    1024,
+		Membership:      membership.DefaultConfig(),
+		Lease:           lease.DefaultConfig(),
 	}
 }
 

@@ -16,9 +16,10 @@
 // return value, and the Engine tells the others (see engine_effects.go).
 //
 //	sending writes     router, relays, forwarder, pushWindows, streams, batchReader
-//	receiving writes   appliedRows, gaps, credits, snapshots, repairs
+//	receiving writes   appliedRows, gaps, credits, snapshots
 //	large values       downloads, offers
 //	tracking peers     peerSet, routes, statuses, confirmations, foreignPeers
 //	timestamps         progressTracker, collector, coverage, clocks, stops
+//	finding damage     comparisons
 //	membership         leases, cutoffs, boots
 package gossip

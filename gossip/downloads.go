@@ -35,7 +35,6 @@ type download struct {
 	largevalue.Transfer
 	entry     *store.Entry // nil if the value has only been offered so far
 	via       Via          // how entry arrived
-	replace   bool         // entry repairs a corrupt entry, which it replaces regardless of versions
 	startedAt time.Duration
 
 	offeredBy store.NodeID // the writer that offered the value and awaits a Has message, if any
@@ -161,12 +160,11 @@ func (ds *downloads) Start(now clock.Reading, entry *store.Entry, via Via) {
 	d.entry, d.via = entry, via
 }
 
-// StartFromSender is like Start, for a value that via.From is known to have in full. If replace is set,
-// entry replaces the stored entry of its key regardless of versions.
-func (ds *downloads) StartFromSender(now clock.Reading, entry *store.Entry, via Via, replace bool) {
+// StartFromSender is like Start, for a value that via.From is known to have in full.
+func (ds *downloads) StartFromSender(now clock.Reading, entry *store.Entry, via Via) {
 	ds.Start(now, entry, via)
 	if d := ds.find(entry.Manifest.Upload); d != nil {
-		d.holder, d.replace = via.From, d.replace || replace
+		d.holder = via.From
 	}
 }
 
@@ -338,11 +336,7 @@ func (ds *downloads) finish(now clock.Reading, d *download) {
 	if ds.cutoffs.RejectsEntry(d.entry) {
 		return
 	}
-	if !d.replace {
-		ds.replica.Adopt(now, d.entry, d.via)
-	} else if repaired, _ := ds.replica.Repair(now, d.entry.Key, d.entry, true); repaired {
-		ds.out.Observe(EntryRepaired{Peer: d.via.From, Key: d.entry.Key})
-	}
+	ds.replica.Adopt(now, d.entry, d.via)
 	if ds.applied.JustBecameVisible(d.entry) {
 		ds.remove(d)
 	} else {

@@ -31,13 +31,13 @@ type Engine struct {
 	windows   *pushWindows
 	streams   *streams
 
-	applied   *appliedRows
-	gaps      *gaps
-	credits   *credits
-	snapshots *snapshots
-	repairs   *repairs
-	downloads *downloads
-	offers    *offers
+	applied     *appliedRows
+	gaps        *gaps
+	credits     *credits
+	snapshots   *snapshots
+	comparisons *comparisons
+	downloads   *downloads
+	offers      *offers
 
 	statuses      *statuses
 	confirmations *confirmations
@@ -91,7 +91,7 @@ func NewEngine(self Peer, config Config, rand Rand, replica Replica, saved Saved
 	e.stops = &stops{self: self.ID, cfg: cfg, peers: e.peers, coverage: e.coverage, clocks: e.clocks, gaps: e.gaps, statuses: e.statuses}
 	e.offers = &offers{cfg: cfg, out: e.out, peers: e.peers}
 	e.downloads = &downloads{cfg: cfg, out: e.out, replica: replica, peers: e.peers, routes: routes, applied: e.applied, cutoffs: e.cutoffs}
-	e.repairs = newRepairs(self.ID, cfg, rand, e.out, replica, e.peers, e.downloads)
+	e.comparisons = newComparisons(self.ID, cfg, rand, e.out, replica, e.peers, e.membership)
 	e.snapshots = &snapshots{self: self.ID, cfg: cfg, rand: rand, out: e.out, replica: replica, peers: e.peers, applied: e.applied, cutoffs: e.cutoffs, credits: e.credits, downloads: e.downloads}
 	if saved.Progress.NeedsSnapshot {
 		e.snapshots.Require(0)

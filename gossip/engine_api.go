@@ -5,6 +5,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/gossip/bootcheck"
+	"hearsay/gossip/compare"
 	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
 	"hearsay/store"
@@ -182,6 +183,17 @@ func (e *Engine) ClockMedian(now clock.Reading) time.Duration { return e.clocks.
 func (e *Engine) RejectClock(now clock.Reading, id store.NodeID, ahead time.Duration) {
 	e.clocks.Reject(now, id, ahead)
 }
+
+// A Mismatch is a lasting difference between this replica and a peer's; see package compare.
+type Mismatch = compare.Mismatch
+
+// Mismatches returns the members whose entries differ from this node's, sorted by node ID. The caller
+// owns the result.
+func (e *Engine) Mismatches() []Mismatch { return e.comparisons.Mismatches() }
+
+// Damaged reports whether the node has found, since it started, that the entries on its disk are not
+// those that it wrote.
+func (e *Engine) Damaged() bool { return e.comparisons.Damaged() }
 
 // ClockRejections returns the nodes whose timestamps this node rejects, sorted by node ID. The caller
 // owns the result.

@@ -96,9 +96,9 @@ func (e *Engine) Receive(now clock.Reading, from store.NodeID, m Message) error 
 		}
 	case *LogTruncated:
 		e.receiveLogTruncated(now, p, m)
-	case *Repair:
+	case *Comparison:
 		if e.canCompare() {
-			return e.repairs.Receive(now, e.facts(), p, m)
+			return e.comparisons.Receive(now, e.facts(), p, m)
 		}
 	case *Fetch:
 		e.offers.ReceiveFetch(e.now.Mono, p, m)
@@ -119,8 +119,8 @@ func (e *Engine) Receive(now clock.Reading, from store.NodeID, m Message) error 
 func (e *Engine) Tick(now clock.Reading) error {
 	e.now = clock.Reading{Mono: now.Mono, Wall: max(now.Wall, 0)}
 	e.enterCluster(now)
-	if now.Mono >= e.repairs.NextTick() {
-		if err := e.repairs.Tick(now, e.facts(), e.canCompare()); err != nil {
+	if now.Mono >= e.comparisons.NextTick() {
+		if err := e.comparisons.Tick(now, e.facts(), e.canCompare()); err != nil {
 			return err
 		}
 	}
@@ -229,7 +229,7 @@ func (e *Engine) NextTick() time.Duration {
 		return 0
 	}
 	mode := e.mode()
-	return min(e.statuses.NextTick(), e.repairs.NextTick(), e.membership.NextTick(), e.relays.NextTick(mode),
+	return min(e.statuses.NextTick(), e.comparisons.NextTick(), e.membership.NextTick(), e.relays.NextTick(mode),
 		e.downloads.NextTick(), e.offers.NextTick(), e.gaps.NextTick(mode), e.leases.NextTick(mode), e.snapshots.NextTick(mode))
 }
 

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"hearsay/clock"
-	"hearsay/gossip/repair"
+	"hearsay/gossip/compare"
 	"hearsay/store"
 )
 
@@ -170,12 +170,12 @@ func newWANBatch(to store.NodeID, batch *LogBatch) WANBatch {
 	return WANBatch{To: to, Origin: batch.Origin, Rows: len(batch.Rows)}
 }
 
-// These events are described in package repair.
+// These events are described in package compare.
 type (
-	// DigestMismatch is repair.DigestMismatch.
-	DigestMismatch = repair.DigestMismatch
-	// ReplicaMismatch is repair.ReplicaMismatch.
-	ReplicaMismatch = repair.ReplicaMismatch
-	// EntryRepaired is repair.EntryRepaired.
-	EntryRepaired = repair.EntryRepaired
+	// DigestMismatch is compare.DigestMismatch.
+	DigestMismatch = compare.DigestMismatch
+	// ReplicaMismatch is compare.ReplicaMismatch.
+	ReplicaMismatch = compare.ReplicaMismatch
+	// ReplicaMismatchEnded is compare.ReplicaMismatchEnded.
+	ReplicaMismatchEnded = compare.ReplicaMismatchEnded
 )

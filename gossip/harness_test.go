@@ -16,27 +16,23 @@ import (
 
 // replica is a minimal gossip.Replica in memory.
 type replica struct {
-	vector     store.VersionVector
-	trimmed    store.VersionVector
-	rows       map[store.Origin]map[uint64]store.Row
-	entries    map[store.Key]*store.Entry
-	horizon    int64 // rows with a later wall time pause their origin; 0 is none
-	events     []gossip.Event
-	net        *net  // has the time
-	skew       int64 // of its clock, in nanoseconds
-	last       int64 // wall time of the last timestamp given
-	hardState  membership.HardState
-	badBuckets map[int]bool // buckets that Recount will report
-	ahead      *store.Entry // Load delays pages with this entry
-	getErr     error        // every Get fails with it
-	// Computed once for a replica with many entries.
-	digest   []store.Bucket
-	buckets  map[int][]*store.Entry
-	progress gossip.SavedProgress
-	leases   []gossip.LeaseState
-	boots    []bootcheck.KnownBoot
-	vias     []gossip.Via // of all that was applied
-	engine   *gossip.Engine
+	vector    store.VersionVector
+	trimmed   store.VersionVector
+	rows      map[store.Origin]map[uint64]store.Row
+	entries   map[store.Key]*store.Entry
+	horizon   int64 // rows with a later wall time pause their origin; 0 is none
+	events    []gossip.Event
+	net       *net  // has the time
+	skew      int64 // of its clock, in nanoseconds
+	last      int64 // wall time of the last timestamp given
+	hardState membership.HardState
+	ahead     *store.Entry // Load delays pages with this entry
+	getErr    error        // every Get fails with it
+	progress  gossip.SavedProgress
+	leases    []gossip.LeaseState
+	boots     []bootcheck.KnownBoot
+	vias      []gossip.Via // of all that was applied
+	engine    *gossip.Engine
 }
 
 func newReplica(n *net) *replica {
@@ -479,9 +475,6 @@ func (n *net) covers(s *site, origin store.Origin, seq uint64) {
 }
 
 func (r *replica) Digest() ([]store.Bucket, error) {
-	if r.buckets != nil {
-		return r.digest, nil
-	}
 	digest := make([]store.Bucket, store.Buckets)
 	for key, e := range r.entries {
 		digest[key.Bucket()].Replace(nil, e)
@@ -490,9 +483,6 @@ func (r *replica) Digest() ([]store.Bucket, error) {
 }
 
 func (r *replica) Bucket(i int) ([]*store.Entry, error) {
-	if r.buckets != nil {
-		return slices.DeleteFunc(slices.Clone(r.buckets[i]), func(e *store.Entry) bool { return r.entries[e.Key] != e }), nil
-	}
 	var found []*store.Entry
 	for key, e := range r.entries {
 		if key.Bucket() == i {
@@ -503,22 +493,4 @@ func (r *replica) Bucket(i int) ([]*store.Entry, error) {
 	return found, nil
 }
 
-func (r *replica) Recount(i int) (bad, done bool) {
-	bad = r.badBuckets[i]
-	delete(r.badBuckets, i)
-	return bad, true
-}
-
-func (r *replica) Repair(_ clock.Reading, key store.Key, e *store.Entry, replace bool) (repaired, incomplete bool) {
-	switch {
-	case e == nil:
-		delete(r.entries, key)
-		return true, false
-	case !replace && !e.Supersedes(r.entries[key]):
-		return false, false
-	case e.Manifest == nil || r.engine.IsStaged(e.Manifest):
-		delete(r.entries, key)
-	}
-	incomplete = r.merge(e)
-	return !incomplete, incomplete
-}
+func (r *replica) SetBucket(int, store.Bucket) bool { return true }

@@ -4,12 +4,12 @@ import (
 	"slices"
 
 	"hearsay/clock"
+	"hearsay/gossip/compare"
 	"hearsay/gossip/internal/largevalue"
 	"hearsay/gossip/internal/snapshot"
 	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
 	"hearsay/gossip/progress"
-	"hearsay/gossip/repair"
 	"hearsay/store"
 )
 
@@ -26,7 +26,7 @@ type Peer struct {
 //   - LogBatch, Status and Pull, for log replication;
 //   - Fetch, Chunk, Offer and Has, for large values;
 //   - SnapshotRequest, SnapshotPage and LogTruncated, for snapshots;
-//   - Repair, MembershipMessage and LeaseMessage, for the packages of those names.
+//   - Comparison, MembershipMessage and LeaseMessage, for the packages compare, membership and lease.
 type Message interface{ GossipMessage() }
 
 // Facts is the sender's view of the cluster.
@@ -237,6 +237,6 @@ type (
 	SnapshotRequest = snapshot.Request
 	// SnapshotPage is a page of a snapshot.
 	SnapshotPage = snapshot.Page
-	// Repair is one step in the comparison of two replicas.
-	Repair = repair.Message
+	// Comparison is one step in the comparison of two replicas.
+	Comparison = compare.Message
 )

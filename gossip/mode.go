@@ -27,5 +27,5 @@ func (m mode) pullsGaps() bool { return !m.joining && !m.readOnly }
 // votesOnStable reports whether the node takes part in advancing the stable timestamp.
 func (m mode) votesOnStable() bool { return !m.joining && !m.needsSnapshot }
 
-// comparesReplicas reports whether the node takes part in repair.
+// comparesReplicas reports whether the node takes part in comparisons.
 func (m mode) comparesReplicas() bool { return !m.joining && !m.readOnly && !m.needsSnapshot }

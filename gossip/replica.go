@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"hearsay/clock"
-	"hearsay/gossip/repair"
+	"hearsay/gossip/compare"
 	"hearsay/store"
 )
 
@@ -22,7 +22,7 @@ type Replica interface {
 	SnapshotLoader
 	GarbageCollector
 	RemovalLog
-	repair.Replica
+	compare.Replica
 	Clock
 	ProgressSaver
 	Observer
@@ -68,8 +68,6 @@ type LogReader interface {
 type ValueAdopter interface {
 	// Adopt merges an entry whose large value is now complete.
 	Adopt(now clock.Reading, entry *store.Entry, via Via)
-	// Repair is described in repair.Replica.
-	Repair(now clock.Reading, key store.Key, entry *store.Entry, replace bool) (repaired, incomplete bool)
 	// RecordConflict records that this node has seen two entries of the same key and keeps only winner.
 	// The node uses that to detect lost updates.
 	RecordConflict(loser, winner *store.Entry)

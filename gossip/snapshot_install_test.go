@@ -8,8 +8,8 @@ import (
 
 	"hearsay/clock"
 	"hearsay/gossip"
+	"hearsay/gossip/compare"
 	"hearsay/gossip/membership"
-	"hearsay/gossip/repair"
 	"hearsay/store"
 )
 
@@ -201,7 +201,7 @@ func TestNodeNeedingSnapshotServesNothing(t *testing.T) {
 	}{
 		{"pull", &gossip.Pull{From: store.VersionVector{{Origin: b.origin}}, Credit: 1 << 20}},
 		{"snapshot request", &gossip.SnapshotRequest{Number: 1, Credit: 1 << 20}},
-		{"comparison", &gossip.Repair{Step: repair.Sums, Epoch: a.Membership().Epoch().Number, Stable: b.Stable(), Through: b.Resolved(), Sums: make([]uint64, 16)}},
+		{"comparison", &gossip.Comparison{Step: compare.Sums, Epoch: a.Membership().Epoch().Number, Stable: b.Stable(), Through: b.Resolved(), Sums: make([]uint64, 16)}},
 	}
 	answers := func(m gossip.Message) bool {
 		n.sent = nil
@@ -209,7 +209,7 @@ func TestNodeNeedingSnapshotServesNothing(t *testing.T) {
 		n.settle()
 		for _, s := range n.sent {
 			switch s.message.(type) {
-			case *gossip.LogBatch, *gossip.SnapshotPage, *gossip.LogTruncated, *gossip.Repair:
+			case *gossip.LogBatch, *gossip.SnapshotPage, *gossip.LogTruncated, *gossip.Comparison:
 				if s.from == "b1" {
 					return true
 				}

@@ -26,7 +26,7 @@ type SnapshotProgress struct {
 type snapshotDownloads interface {
 	HasRoomFor(entries []*store.Entry) bool
 	Stalled(now clock.Reading) bool
-	StartFromSender(now clock.Reading, entry *store.Entry, via Via, replace bool)
+	StartFromSender(now clock.Reading, entry *store.Entry, via Via)
 }
 
 // snapshots downloads a snapshot, which is a copy of a whole replica, from a peer called the donor. This
@@ -365,7 +365,7 @@ func (s *snapshots) loadPage(now clock.Reading, page *SnapshotPage) (loaded bool
 	for i, entry := range page.Entries {
 		if incomplete[i] {
 			s.applied.AwaitSnapshotValue(entry)
-			s.downloads.StartFromSender(now, entry, via, false)
+			s.downloads.StartFromSender(now, entry, via)
 		}
 	}
 	install.entries += uint64(len(page.Entries))

@@ -11,7 +11,6 @@ const (
 	PathRelay    Path = "relay"    // another node forwarded it
 	PathPull     Path = "pull"     // this node pulled it
 	PathSnapshot Path = "snapshot" // it was part of a snapshot
-	PathRepair   Path = "repair"   // a comparison of two replicas found it
 )
 
 // A Via describes how an entry reached a node.

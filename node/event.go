@@ -42,7 +42,7 @@ func Events() []Event {
 		gossip.SnapshotInstalled{},
 		gossip.DigestMismatch{},
 		gossip.ReplicaMismatch{},
-		gossip.EntryRepaired{},
+		gossip.ReplicaMismatchEnded{},
 		gossip.MessageRefused{},
 		WriteAccepted{},
 		WriteDeduplicated{},

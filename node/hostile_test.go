@@ -12,10 +12,10 @@ import (
 
 	"hearsay/clock"
 	"hearsay/gossip"
+	"hearsay/gossip/compare"
 	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
 	"hearsay/gossip/progress"
-	"hearsay/gossip/repair"
 	"hearsay/gossip/wire"
 	"hearsay/node"
 	"hearsay/store"
@@ -114,26 +114,16 @@ var (
 		}
 		return s
 	})
-	someRepairs = rapid.Custom(func(t *rapid.T) gossip.Message {
-		r := &gossip.Repair{Step: repair.Step(rapid.IntRange(1, 5).Draw(t, "step")), Epoch: 1, Through: someTimestamps.Draw(t, "through")}
-		if r.Step == repair.Sums {
-			r.Prefix, r.Depth = uint16(someNumbers.Draw(t, "prefix")), uint8(rapid.IntRange(0, 3).Draw(t, "depth"))
-			r.Sums = rapid.SliceOfN(someNumbers, 16, 16).Draw(t, "sums")
-			return r
+	someComparisons = rapid.Custom(func(t *rapid.T) gossip.Message {
+		m := &gossip.Comparison{Step: compare.Step(rapid.IntRange(1, 5).Draw(t, "step")), Epoch: 1, Through: someTimestamps.Draw(t, "through")}
+		if m.Step == compare.Sums {
+			m.Prefix, m.Depth = uint16(someNumbers.Draw(t, "prefix")), uint8(rapid.IntRange(0, 3).Draw(t, "depth"))
+			m.Sums = rapid.SliceOfN(someNumbers, 16, 16).Draw(t, "sums")
+			return m
 		}
-		e := someEntries.Draw(t, "entry")
-		hash := e.Key.Hash() // a hash that matches a stored key
-		r.Prefix, r.Depth = uint16(hash>>48), 4
-		if r.Step != repair.Differences && rapid.Bool().Draw(t, "items") {
-			r.Items = []repair.Item{{Place: hash, Fingerprint: someNumbers.Draw(t, "print")}}
-		}
-		if r.Step != repair.Items {
-			r.Requested = []uint64{hash}
-		}
-		if r.Step == repair.Differences {
-			r.Entries = []*store.Entry{e}
-		}
-		return r
+		m.Prefix, m.Depth = uint16(someEntries.Draw(t, "entry").Key.Bucket()), compare.BucketDepth
+		m.Sums, m.Settled = []uint64{someNumbers.Draw(t, "sum")}, rapid.Bool().Draw(t, "settled")
+		return m
 	})
 	someMembershipMessages = rapid.Custom(func(t *rapid.T) gossip.Message {
 		m := &gossip.MembershipMessage{Message: membership.Message{
@@ -226,7 +216,7 @@ func TestLogBatchMustMatchItsRows(t *testing.T) {
 // No well-formed message may stop a node, because a relayed message could then
 // stop every node.
 func TestNoMessageStopsANode(t *testing.T) {
-	messages := rapid.OneOf(someLogBatches, someStatuses, someRepairs, someMembershipMessages, someAsks, someOthers)
+	messages := rapid.OneOf(someLogBatches, someStatuses, someComparisons, someMembershipMessages, someAsks, someOthers)
 	// Use the same messages in every run, unless a flag sets the seed.
 	if seed := flag.Lookup("rapid.seed"); seed.Value.String() == "0" {
 		defer seed.Value.Set("0") //nolint:errcheck // restores a valid value

@@ -70,6 +70,12 @@ type Progress struct {
 	// Forgetting lists the members for which a ForgetRequest to this node is
 	// pending, sorted.
 	Forgetting []store.NodeID
+	// Mismatches lists the members whose entries differ from this node's although
+	// both have received the same writes, sorted by node ID.
+	Mismatches []gossip.Mismatch
+	// Damaged is true if the node has found, since it started, that the entries
+	// on its disk are not those that it wrote.
+	Damaged bool
 }
 
 // Progress returns the node's progress as of the last Commit. The caller owns
@@ -90,6 +96,8 @@ func (n *Node) Progress() Progress {
 		ClockRejections: n.engine.ClockRejections(),
 		Foreign:         n.engine.Foreign(),
 		Forgetting:      n.engine.Membership().Forgetting(),
+		Mismatches:      n.engine.Mismatches(),
+		Damaged:         n.engine.Damaged(),
 	}
 }
 

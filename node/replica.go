@@ -1,7 +1,6 @@
 package node
 
 import (
-	"errors"
 	"time"
 
 	"hearsay/clock"
@@ -178,54 +177,13 @@ func (r replica) RecordConflict(loser, winner *store.Entry) {
 	}
 }
 
-func (r replica) Recount(i int) (bad, done bool) {
+// SetBucket implements gossip.Replica.
+func (r replica) SetBucket(i int, c store.Bucket) bool {
 	if r.n.step.batch != nil {
-		return false, false
+		return false
 	}
-	digest, digestErr := r.Digest()
-	entries, err := r.Bucket(i)
-	if err := errors.Join(digestErr, err); err != nil {
-		r.n.failf("read bucket %d: %w", i, err)
-		return false, false
+	if err := r.n.openBatch().SetBucket(i, c); err != nil {
+		r.n.failf("correct bucket %d: %w", i, err)
 	}
-	counted := store.Bucket{Newest: digest[i].Newest}
-	for _, e := range entries {
-		counted.Replace(nil, e)
-	}
-	if counted.Equal(digest[i]) {
-		return false, true
-	}
-	if err := r.n.openBatch().SetBucket(i, counted); err != nil {
-		r.n.failf("recount bucket %d: %w", i, err)
-	}
-	return true, true
-}
-
-// Repair implements gossip.Replica.
-func (r replica) Repair(now clock.Reading, key store.Key, e *store.Entry, replace bool) (repaired, incomplete bool) {
-	if e != nil && (r.skewDelay(now, e) > 0 || r.n.engine.RejectsEntry(e)) {
-		return false, false
-	}
-	if !replace {
-		r.observeTimestamp(now, e)
-		outcome := r.merge(e)
-		r.logEntry(e, outcome)
-		return outcome == mergeWon, outcome == mergeIncomplete
-	}
-	old := r.n.current(key)
-	switch {
-	case old == nil && e == nil, old != nil && e != nil && old.Fingerprint() == e.Fingerprint():
-		return false, false
-	case old != nil && !r.n.engine.BelowStable(old.Version.Timestamp) && (e == nil || e.Version.Compare(old.Version) < 0):
-		return false, false // the key was written after the repair compared the replicas
-	case e == nil:
-		r.n.remove(old)
-	case r.lacksValue(old, e):
-		return false, true
-	default:
-		r.observeTimestamp(now, e)
-		r.n.put(old, e)
-		r.logEntry(e, mergeWon)
-	}
-	return true, false
+	return true
 }

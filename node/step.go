@@ -259,7 +259,7 @@ func (v VerifyDisk) apply(n *Node, now clock.Reading) {
 func (r RejectedAsCopy) apply(n *Node, now clock.Reading) {
 	n.advanceTo(now)
 	reason := strings.TrimPrefix(r.Reason, bootcheck.ErrOtherDisk.Error()+": ")
-	n.failf("%w: %s rejects it: %s", bootcheck.ErrOtherDisk, r.By, reason)
+	n.failf("%w: %s rejects it: %s; %s", bootcheck.ErrOtherDisk, r.By, reason, bootcheck.Remedy)
 }
 
 func (r ReleaseRequest) apply(n *Node, now clock.Reading) {

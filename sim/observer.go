@@ -185,8 +185,9 @@ type Cluster interface {
 	// member has been in progress. Other nodes accept no writes from such a member until its
 	// removal is decided.
 	HealthySince(since time.Duration) bool
-	// BitRot reports whether a disk.bit_rot fault has damaged an entry.
-	BitRot() bool
+	// Damaged reports whether a disk.bit_rot fault has damaged an entry of a node, or the node has
+	// received a snapshot from such a node.
+	Damaged(id store.NodeID) bool
 }
 
 // A Machine is an observer's view of one computer, whose disk survives crashes.

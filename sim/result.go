@@ -324,10 +324,10 @@ const (
 	StatusTraffic                         // progress, leases and membership
 	CatchUpTraffic                        // pulls and snapshots
 	LargeValueTraffic                     // chunks, and messages about who has them
-	RepairTraffic                         // comparisons of content
+	ComparisonTraffic                     // comparisons of content
 	TrafficClasses
 )
 
-var trafficClassNames = [TrafficClasses]string{"entries", "status", "catch-up", "large values", "repair"}
+var trafficClassNames = [TrafficClasses]string{"entries", "status", "catch-up", "large values", "comparison"}
 
 func (p TrafficClass) String() string { return trafficClassNames[p] }

@@ -99,10 +99,10 @@ type Config struct {
 	// Faults lists the faults of the run. If it is nil, Plan chooses random faults; an empty slice
 	// means no faults.
 	Faults []Fault
-	// RareRepair makes nodes run repair as rarely as real ones do. It suits runs without faults,
+	// RareComparisons makes nodes compare their replicas as rarely as real ones do. It suits runs without faults,
 	// but it is a separate setting so that removing the last fault while shrinking changes nothing
 	// else.
-	RareRepair bool
+	RareComparisons bool
 	// Absent and Only reduce a run, in order to shrink a failure. Absent lists machines that are
 	// removed together with their faults. Only, if not nil, lists the operations that remain. Both
 	// must be sorted.

@@ -96,9 +96,18 @@ type Staging interface {
 	Sweep() error
 }
 
+// A Verifier is a Staging that can tell whether a value is unreadable because the store is corrupt. The
+// other possible reason is that the value has been overwritten and dropped.
+type Verifier interface {
+	// Verify reads u, and returns an error that wraps ErrCorrupt if the store has an entry that refers
+	// to u and the bytes are not those of that entry.
+	Verify(u Upload) error
+}
+
 // ReadLarge reads the value that m describes and passes it to f in pieces, which f must not retain.
 // It verifies the hash of each chunk before passing on the chunk's last piece, so f never receives
-// the whole of a corrupt value.
+// the whole of a corrupt value. If the value is unreadable and s is a Verifier, ReadLarge lets s find
+// out why.
 func ReadLarge(s Staging, m *Manifest, f func(piece []byte) error) error {
 	buf := make([]byte, min(m.Size, 128<<10))
 	hash := sha256.New()
@@ -108,12 +117,12 @@ func ReadLarge(s Staging, m *Manifest, f func(piece []byte) error) error {
 		for size > 0 {
 			piece := buf[:min(size, int64(len(buf)))]
 			if err := s.ReadStaged(m.Upload, offset, piece); err != nil {
-				return fmt.Errorf("read chunk %d of %v: %w", i, m.Upload, err)
+				return explain(s, m.Upload, fmt.Errorf("read chunk %d of %v: %w", i, m.Upload, err))
 			}
 			hash.Write(piece) // never fails
 			offset, size = offset+int64(len(piece)), size-int64(len(piece))
 			if size == 0 && Hash(hash.Sum(nil)) != want {
-				return fmt.Errorf("chunk %d of %v is corrupt; read the value from another node", i, m.Upload)
+				return explain(s, m.Upload, fmt.Errorf("chunk %d of %v is corrupt", i, m.Upload))
 			}
 			if err := f(piece); err != nil {
 				return err
@@ -121,4 +130,11 @@ func ReadLarge(s Staging, m *Manifest, f func(piece []byte) error) error {
 		}
 	}
 	return nil
+}
+
+func explain(s Staging, u Upload, unreadable error) error {
+	if v, ok := s.(Verifier); ok {
+		return cmp.Or(v.Verify(u), unreadable)
+	}
+	return unreadable
 }

@@ -12,6 +12,8 @@ var (
 	ErrNotFound = errors.New("store: key not found")
 	// ErrClosed is returned by every method of a closed store.
 	ErrClosed = errors.New("store: closed")
+	// ErrCorrupt is wrapped by every error which means that stored data is missing or damaged.
+	ErrCorrupt = errors.New("the store is corrupt")
 )
 
 // A Row is one record in an origin's log. It says that the origin's write number Seq changed Key.
@@ -73,8 +75,8 @@ type Batch interface {
 	Trim(origin Origin, seq uint64) error
 	// RemoveOrigin deletes origin's log and removes origin from the version vector.
 	RemoveOrigin(origin Origin) error
-	// SetBucket overwrites bucket i of the digest. It is needed only to repair a corrupt digest,
-	// because Put and Remove keep the digest up to date.
+	// SetBucket overwrites bucket i of the digest. It is needed only to correct the digest of a
+	// damaged store, because Put and Remove keep the digest up to date.
 	SetBucket(i int, c Bucket) error
 	// SetMeta stores a piece of the node's own state under name. The caller must not modify value
 	// afterwards.

@@ -32,6 +32,27 @@ func TestClusterStatusShowsClockRejected(t *testing.T) {
 	}
 }
 
+func TestClusterStatusShowsMismatches(t *testing.T) {
+	out := mergeStatus([]client.Status{
+		{ID: "a", Name: "n1", Mismatches: []client.Mismatch{{ID: "c", Name: "n3", EntriesHere: 3100, EntriesThere: 1968}}},
+		{ID: "c", Name: "n3", Disk: client.Disk{Damaged: true}, Mismatches: []client.Mismatch{
+			{ID: "a", Name: "n1", EntriesHere: 1968, EntriesThere: 3100},
+			{ID: "b", Name: "n2", EntriesHere: 1968, EntriesThere: 3101},
+		}},
+	}).String()
+	for want, count := range map[string]int{
+		"n1 (3100 entries) and n3 (1968 entries) have different data": 1,
+		"n3 (1968 entries) and n2 (3101 entries) have different data": 1,
+		"have different data": 2,
+		"n3 has a store that has lost or changed entries: to replace the node": 1,
+		"has fewer entries; to replace the node":                               1,
+	} {
+		if strings.Count(out, want) != count {
+			t.Errorf("the status is\n%s\nwant it to say %q %d times", out, want, count)
+		}
+	}
+}
+
 // A node's own figures replace those of the first node.
 func TestClusterStatusPrefersANodesOwnStatus(t *testing.T) {
 	old, own := 16.0, 0.7

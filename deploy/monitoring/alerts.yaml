@@ -105,6 +105,24 @@ groups:
           summary: "The disk of {{ $labels.name }} in cluster {{ $labels.hearsay_cluster }} is full, so the node rejects writes and falls behind."
           runbook: docs/runbook.md#a-disk-is-full
 
+      # Both nodes of a pair report a mismatch, so this is one alert for the cluster.
+      - alert: HearsayReplicasDiffer
+        expr: |
+          count by (namespace, job, hearsay_cluster) (
+            (hearsay_replica_mismatches > 0) * on (namespace, job, instance) group_left (hearsay_cluster) hearsay:node)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} nodes of cluster {{ $labels.hearsay_cluster }} report that their data differs from a peer's."
+          runbook: docs/runbook.md#a-replica-is-damaged
+
+      - alert: HearsayStoreDamaged
+        expr: (hearsay_store_damaged == 1) * on (namespace, job, instance) group_left (hearsay_cluster, name, region) hearsay:node
+        labels: {severity: critical}
+        annotations:
+          summary: "The store of {{ $labels.name }} in cluster {{ $labels.hearsay_cluster }} has lost or changed entries."
+          runbook: docs/runbook.md#a-replica-is-damaged
+
       - alert: HearsayDiskFillingUp
         expr: |
           (predict_linear(hearsay_disk_free_bytes[6h], 24 * 3600) < hearsay_disk_reserve_bytes and hearsay_disk_full == 0)

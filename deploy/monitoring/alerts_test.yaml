@@ -19,6 +19,8 @@ tests:
       - {series: 'hearsay_epoch{job="hearsay", instance="a"}', values: 2x30}
       - {series: 'hearsay_majority_reachable{job="hearsay", instance="a"}', values: 1x9 0x3 1x20}
       - {series: 'hearsay_disk_full{job="hearsay", instance="a"}', values: 0x30}
+      - {series: 'hearsay_replica_mismatches{job="hearsay", instance="a"}', values: 0x30}
+      - {series: 'hearsay_store_damaged{job="hearsay", instance="a"}', values: 0x30}
       - {series: 'hearsay_clock_skewed{job="hearsay", instance="a"}', values: 0x30}
       - {series: 'hearsay_clock_offset_seconds{job="hearsay", instance="a"}', values: 0.1x30}
       - {series: 'hearsay_stable_timestamp_age_seconds{job="hearsay", instance="a"}', values: 600x30}
@@ -231,6 +233,30 @@ tests:
           - {labels: '{alertname="HearsayRemovedNodeHasWrites", name="us-1"}', value: 1}
           - {labels: '{alertname="HearsayCertificateExpiring", name="us-1"}', value: 1}
           - {labels: '{alertname="HearsayReloadFailing", name="us-1"}', value: 1}
+
+  - name: a damaged replica that is replaced after ten minutes
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - {series: 'hearsay_replica_mismatches{job="hearsay", instance="a"}', values: 1x9 0x20}
+      - {series: 'hearsay_replica_mismatches{job="hearsay", instance="b"}', values: 1x9 0x20}
+      - {series: 'hearsay_store_damaged{job="hearsay", instance="b"}', values: 1x9 0x20}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="HearsayReplicasDiffer"}', value: 1}
+          - {labels: '{alertname="HearsayStoreDamaged"}', value: 1}
+      - {expr: *firing, eval_time: 11m, exp_samples: []}
+    alert_rule_test:
+      - alertname: HearsayReplicasDiffer
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: hearsay, hearsay_cluster: shop}
+            exp_annotations:
+              summary: 2 nodes of cluster shop report that their data differs from a peer's.
+              runbook: docs/runbook.md#a-replica-is-damaged
 
   - name: an upgrade that was not finished
     interval: 4m

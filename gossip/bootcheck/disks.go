@@ -47,7 +47,7 @@ func (d *Disks) Verify(epoch *membership.Epoch, id store.NodeID, history History
 	}
 	i, known := d.find(id)
 	if known && d.known[i].Since == m.Since && !history.Contains(d.known[i].Boot) {
-		return fmt.Errorf("%w: boot %d of node %s is on a copy of its data or on an old backup; %s", ErrOtherDisk, history.Boots, id, remedy)
+		return fmt.Errorf("%w: boot %d of node %s is on a copy of its data or on an old backup", ErrOtherDisk, history.Boots, id)
 	}
 	d.known = slices.Grow(d.known, max(0, len(epoch.Members)-len(d.known))) // the other members will connect too
 	d.add(KnownBoot{Node: id, Since: m.Since, Boot: history.Last()})

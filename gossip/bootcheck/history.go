@@ -6,8 +6,10 @@ import "errors"
 // but a copy or an old state of it. The node must not run.
 var ErrOtherDisk = errors.New("bootcheck: this is not the disk that the cluster knows for this node ID")
 
-// remedy says what an operator can do about ErrOtherDisk.
-const remedy = "start the node on an empty directory, or stop the other copy and remove the node with 'hearsay cluster forget'"
+// Remedy says what an operator can do about ErrOtherDisk. The node that stops adds it to the error, so
+// that the reason which a peer sends stays short.
+const Remedy = "to replace the node, move its data directory away, and start it on an empty directory with the same --name and --join; " +
+	"if another copy is running, stop one of the two and remove the node with 'hearsay cluster forget'"
 
 // MaxBoots is how many boots a History remembers.
 const MaxBoots = 32

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/gossip/compare"
 	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
-	"hearsay/gossip/repair"
 	"hearsay/gossip/wire"
 	"hearsay/store"
 )
@@ -88,18 +88,15 @@ func TestDecodeRejectsMalformed(t *testing.T) {
 		{"a closed logical time beyond 32 bits", kindStatus, with(packedStatus, uint64(1)<<32, 4, 1), "status: progress: closed: 4294967296 exceeds the maximum of 4294967295"},
 		{"text for lags", kindStatus, with(packedStatus, "x", 4, 2), "status: progress: lags: expected bytes, found a string"},
 		{"a closed timestamp without lags", kindStatus, with(packedStatus, []byte{}, 4, 2), "status: progress: lags: length 0, must be 1 to 512"},
-		{"a repair with a field too few", kindRepair, packedRepair[:11], "repair: epoch: missing"},
-		{"step 0 of a repair", kindRepair, with(packedRepair, 0, 0), "repair: step: 0, must be 1 to 3"},
-		{"a step of a repair past the last", kindRepair, with(packedRepair, int(repair.Differences)+1, 0), "repair: step: 4 exceeds the maximum of 3"},
-		{"a repair too deep", kindRepair, with(packedRepair, 5, 6), "repair: depth: 5 exceeds the maximum of 4"},
-		{"differences not deep enough", kindRepair, with(packedRepair, 3, 6), "repair: depth: 3, must be 4 to 4"},
-		{"sums too deep", kindRepair, with(packedRepair, int(repair.Sums), 0), "repair: depth: 4 exceeds the maximum of 3"},
-		{"a prefix longer than its depth", kindRepair, with(with(with(packedRepair, int(repair.Sums), 0), 2, 6), 256, 5), "repair: prefix: 0x100 at depth 2"},
-		{"sums among differences", kindRepair, with(packedRepair, list{1}, 7), "repair: sum: length 1, must be 0 to 0"},
-		{"items among differences", kindRepair, with(packedRepair, list{fields{1, 2}}, 8), "repair: item: length 1, must be 0 to 0"},
-		{"too few sums", kindRepair, with(with(with(with(packedRepair, int(repair.Sums), 0), 2, 6), list{1}, 7), 0, 5), "repair: sum: length 1, must be 16 to 16"},
-		{"an item with a field too few", kindRepair, with(with(with(packedRepair, int(repair.Items), 0), list{}, 10), list{fields{1, 2}, fields{1}}, 8), "repair: item 1: fingerprint: missing"},
-		{"an entry with two rows", kindRepair, with(packedRepair, list{packedLogBatch}, 9), "must have one each"},
+		{"a comparison with a field too few", kindComparison, packedCheck[:10], "comparison: epoch: missing"},
+		{"step 0 of a comparison", kindComparison, with(packedCheck, 0, 0), "comparison: step: 0, must be 1 to 3"},
+		{"a step of a comparison past the last", kindComparison, with(packedCheck, 4, 0), "comparison: step: 4 exceeds the maximum of 3"},
+		{"a check too deep", kindComparison, with(packedCheck, 4, 6), "comparison: depth: 4 exceeds the maximum of 3"},
+		{"a check not deep enough", kindComparison, with(packedCheck, 2, 6), "comparison: depth: 2, must be 3 to 3"},
+		{"a check beyond the last bucket", kindComparison, with(packedCheck, 0x1000, 5), "comparison: prefix: 0x1000 at depth 3"},
+		{"a check without a sum", kindComparison, with(packedCheck, list{}, 7), "comparison: sum: length 0, must be 1 to 1"},
+		{"sums too deep", kindComparison, with(packedCheck, int(compare.Sums), 0), "comparison: depth: 3 exceeds the maximum of 2"},
+		{"too few sums", kindComparison, with(with(with(packedCheck, int(compare.Sums), 0), 2, 6), 0, 5), "sum: length 1, must be 16 to 16"},
 		{"a snapshot request with a field too few", kindSnapshotRequest, packedSnapshotRequest[:2], "snapshot request: credit: missing"},
 		{"a snapshot request with too much credit", kindSnapshotRequest, with(packedSnapshotRequest, wire.MaxCredit+1, 2), "snapshot request: credit: 1073741825 exceeds the maximum of 1073741824"},
 		{"a snapshot request from a key that is too long", kindSnapshotRequest, with(packedSnapshotRequest, strings.Repeat("k", store.MaxName+2), 1, 1), "snapshot request: from: name: length 514, must be 0 to 513"},

@@ -108,7 +108,7 @@ var (
 		1,
 	}
 	packedClosed          = fields{8, 0, []byte{0}}
-	packedRepair          = fields{3, 1, 0, 2, 0, 0xabcd, 4, list{}, list{}, list{}, list{7}, 1}
+	packedCheck           = fields{2, 1, 0, 2, 0, 0xabc, 3, list{7}, true, 9, 1}
 	packedKey             = fields{"ns", "one"}
 	packedSnapshotRequest = fields{7, packedKey, 100}
 	packedSnapshotPage    = fields{
@@ -138,7 +138,7 @@ const (
 	kindPull            = 4
 	kindMembership      = 5
 	kindLease           = 6
-	kindRepair          = 24
+	kindComparison      = 24
 	kindSnapshotRequest = 25
 	kindSnapshotPage    = 26
 	kindLogTruncated    = 27

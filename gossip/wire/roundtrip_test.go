@@ -16,10 +16,10 @@ import (
 	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/gossip/bootcheck"
+	"hearsay/gossip/compare"
 	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
 	"hearsay/gossip/progress"
-	"hearsay/gossip/repair"
 	"hearsay/gossip/wire"
 	"hearsay/store"
 )
@@ -285,29 +285,17 @@ func drawLease(t *rapid.T) *gossip.LeaseMessage {
 	}
 }
 
-func drawRepair(t *rapid.T) *gossip.Repair {
-	m := &gossip.Repair{
-		Step: repair.Step(rapid.IntRange(int(repair.Sums), int(repair.Differences)).Draw(t, "step")), Depth: 4,
+func drawComparison(t *rapid.T) *gossip.Comparison {
+	m := &gossip.Comparison{
+		Step: compare.Step(rapid.IntRange(int(compare.Sums), int(compare.CheckReply)).Draw(t, "step")), Depth: compare.BucketDepth,
 		Epoch: rapid.Uint64().Draw(t, "epoch"), Stable: drawTimestamp(t), Through: drawTimestamp(t), Prefix: uint16(rapid.Uint8().Draw(t, "prefix")),
+		Settled: rapid.Bool().Draw(t, "settled"), Entries: rapid.Uint64().Draw(t, "entries"),
 	}
-	switch m.Step {
-	case repair.Sums:
-		m.Depth = uint8(rapid.IntRange(2, 3).Draw(t, "depth"))
-		m.Sums = rapid.SliceOfN(rapid.Uint64(), 16, 16).Draw(t, "sums")
-	case repair.Items:
-		for range rapid.IntRange(0, 3).Draw(t, "items") {
-			m.Items = append(m.Items, repair.Item{Place: rapid.Uint64().Draw(t, "place"), Fingerprint: rapid.Uint64().Draw(t, "print")})
-		}
-	case repair.Differences:
-		for _, e := range drawLogBatch(t).Entries {
-			if e.Seq > 0 {
-				m.Entries = append(m.Entries, e)
-			}
-		}
-		for range rapid.IntRange(0, 3).Draw(t, "wants") {
-			m.Requested = append(m.Requested, rapid.Uint64().Draw(t, "want"))
-		}
+	sums := 1
+	if m.Step == compare.Sums {
+		m.Depth, sums = compare.BucketDepth-1, compare.Parts
 	}
+	m.Sums = rapid.SliceOfN(rapid.Uint64(), sums, sums).Draw(t, "sums")
 	return m
 }
 
@@ -337,7 +325,7 @@ func drawMessage(t *rapid.T) gossip.Message {
 	case 12:
 		return &gossip.LogTruncated{Vector: drawVector(t)}
 	case 9:
-		return drawRepair(t)
+		return drawComparison(t)
 	case 0:
 		return drawLogBatch(t)
 	case 1:
@@ -490,7 +478,6 @@ func TestAppendDoesNotAllocate(t *testing.T) {
 		}
 	}
 	messages := samples()
-	delete(messages, "repair-differences") // each entry travels in a batch of its own
 	messages["batch of 100"] = batchOf(100)
 	messages["batch of 100, several origins"] = mixed
 	messages["status of 1000"] = &gossip.Status{Vector: vectorOf(1000)}

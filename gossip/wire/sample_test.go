@@ -9,10 +9,10 @@ import (
 	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/gossip/bootcheck"
+	"hearsay/gossip/compare"
 	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
 	"hearsay/gossip/progress"
-	"hearsay/gossip/repair"
 	"hearsay/gossip/wire"
 	"hearsay/store"
 )
@@ -206,11 +206,11 @@ func samples() map[string]gossip.Message {
 	again := leaseReply()
 	again.Step, again.Holders.Nodes, again.Granted, again.Known, again.Vector = lease.Request, nil, false, true, nil
 	return map[string]gossip.Message{
-		"repair-sums":  &gossip.Repair{Step: repair.Sums, Epoch: 7, Stable: at(1, 0), Through: at(2, 0), Prefix: 0xab, Depth: 2, Sums: sums()},
-		"repair-items": &gossip.Repair{Step: repair.Items, Prefix: 0xabcd, Depth: 4, Items: []repair.Item{{Place: 0xabcd << 48, Fingerprint: 7}}},
-		"repair-differences": &gossip.Repair{
-			Step: repair.Differences, Prefix: 0xabcd, Depth: 4, Requested: []uint64{0xabcd << 48, math.MaxUint64},
-			Entries: []*store.Entry{mixed.Entries[1], mixed.Entries[2], deleted.Entries[0]},
+		"comparison-sums": &gossip.Comparison{
+			Step: compare.Sums, Epoch: 7, Stable: at(1, 0), Through: at(2, 0), Prefix: 0xab, Depth: 2, Sums: sums(),
+		},
+		"comparison-check": &gossip.Comparison{
+			Step: compare.Check, Prefix: 0xabc, Depth: 3, Sums: []uint64{math.MaxUint64}, Settled: true, Entries: 3100,
 		},
 		"snapshot-request": &gossip.SnapshotRequest{Number: math.MaxUint64, From: store.Key{Namespace: "settings", Name: "elsewhere\x00"}, Credit: 3 << 20},
 		"snapshot-page": &gossip.SnapshotPage{

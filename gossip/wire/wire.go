@@ -73,7 +73,7 @@ func (c *codec) message(m *gossip.Message) bool {
 		isKind(c, m, 17, "chunk", c.chunk) ||
 		isKind(c, m, 18, "offer", c.offer) ||
 		isKind(c, m, 19, "has", c.has) ||
-		isKind(c, m, 24, "repair", c.repair) ||
+		isKind(c, m, 24, "comparison", c.comparison) ||
 		isKind(c, m, 25, "snapshot request", c.snapshotRequest) ||
 		isKind(c, m, 26, "snapshot page", c.snapshotPage) ||
 		isKind(c, m, 27, "truncated log", c.logTruncated)

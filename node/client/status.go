@@ -29,6 +29,7 @@ type Status struct {
 	Network       Network         `json:"network"`
 	Freshness     Freshness       `json:"freshness"`
 	ClockRejected []ClockRejected `json:"refused"`
+	Mismatches    []Mismatch      `json:"mismatches,omitempty"`
 	Vector        []Dot           `json:"version_vector"`
 	LatestWrite   *LatestWrite    `json:"latest_write,omitempty"` // nil if there is none
 	Peers         []Peer          `json:"peers"`
@@ -45,7 +46,7 @@ type Status struct {
 // means. The node's metrics have the same figures as histograms.
 type Traffic struct {
 	Requests uint64 `json:"requests"` // completed client requests, including those that failed
-	// ReceivedWrites counts the writes of other nodes, except those that arrived by snapshot or repair.
+	// ReceivedWrites counts the writes of other nodes, except those that arrived by snapshot.
 	// Propagation is the sum of the times from their timestamps until they were readable at this node.
 	ReceivedWrites uint64  `json:"received_writes"`
 	Propagation    float64 `json:"propagation_seconds"`
@@ -87,6 +88,21 @@ func (r ClockRejected) String() string {
 	ahead := time.Duration(r.Ahead * float64(time.Second))
 	return fmt.Sprintf("rejects writes of %s with timestamps %v ahead: check both clocks", cmp.Or(r.Name, string(r.ID)), ahead)
 }
+
+// A Mismatch is a member whose entries differ from this node's, although both have received the same
+// writes. One of the two is damaged.
+type Mismatch struct {
+	ID   store.NodeID `json:"id"`
+	Name string       `json:"name"`
+	// EntriesHere and EntriesThere count the keys of this node and of the member when they were last
+	// compared, including deleted and expired keys that have not been collected yet.
+	EntriesHere  uint64 `json:"entries_here"`
+	EntriesThere uint64 `json:"entries_there"`
+}
+
+// ReplaceAdvice says what to do about a node whose data is damaged.
+const ReplaceAdvice = "to replace the node, stop it, check its disk, move its data directory away, " +
+	"and start it again with the same --name and --join"
 
 // A Snapshot is the progress of a node that catches up from a copy of another node's entries, because the
 // logs that it would need have been trimmed.
@@ -169,6 +185,9 @@ type Disk struct {
 	// Reserve is the free space below which the node accepts no data.
 	Reserve uint64 `json:"reserve_bytes"`
 	Full    bool   `json:"full"`
+	// Damaged is true if the node has found, since it started, that its store has
+	// lost or changed entries.
+	Damaged bool `json:"damaged,omitempty"`
 	// SyncInterval is how long a write that was acknowledged at level Local may
 	// remain unsynced, so that a crash would lose it. It is 0 if every write is
 	// synced before its acknowledgement.

@@ -327,8 +327,8 @@ func (DiskFsyncFail) Kind() Kind {
 	return Kind{"disk.fsync_fail", Nodes, "Fail the next sync, which stops the node until the fault ends"}
 }
 
-// DiskBitRot damages one stored entry. Until repair finds it, reads at that node can violate the
-// guarantees.
+// DiskBitRot damages one stored entry. The nodes must report the difference, but do not mend it, so
+// reads at that node can violate the guarantees.
 type DiskBitRot struct {
 	Alter bool `param:"alter" help:"change the entry's value instead of removing the entry"`
 }

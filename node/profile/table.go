@@ -68,7 +68,7 @@ func (t *Table) Observe(e node.Event) {
 	switch e := e.(type) {
 	case node.WriteAccepted:
 		t.Arrived(node.Arrival{Key: e.Key, Version: e.Version})
-	case gossip.EntryRepaired, gossip.SnapshotInstalled:
+	case gossip.SnapshotInstalled:
 		t.newSettings = true
 	}
 }

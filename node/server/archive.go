@@ -56,7 +56,7 @@ func ArchiveData(path string) (Archive, error) {
 	}
 	archive, err := d.archive()
 	if err != nil {
-		err = fmt.Errorf("archive data directory %s: %w", path, err)
+		err = fmt.Errorf("archive data directory %s: %w", path, explainCorruption(err, path))
 	}
 	return archive, errors.Join(err, d.close())
 }
@@ -79,7 +79,7 @@ func (d *directory) archive() (archive Archive, err error) {
 // if there are none. The result has no Folder yet. While the store is open, it
 // also saves the identity of the cluster.
 func (d *directory) backupUnshared() (archive Archive, err error) {
-	cluster, _, err := d.read(clusterFile)
+	cluster, _, err := d.readChecked(clusterFile)
 	if err != nil {
 		return Archive{}, err
 	}

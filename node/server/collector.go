@@ -139,6 +139,8 @@ func (w metricWriter) replication(s client.Status, v *kv.View) {
 	w.gauge("propagation_bound_seconds", "The configured propagation bound.", f.PropagationBound, nil)
 	w.flag("propagation_bound_exceeded", "1 while writes older than the propagation bound may be missing here, else 0.", !f.ExceededSince.IsZero())
 	w.gauge("origins", "Origins in the replica's version vector.", float64(len(s.Vector)), nil)
+	w.gauge("replica_mismatches", "Members whose entries differ from this node's, although both have received the same writes.",
+		float64(len(s.Mismatches)), nil)
 
 	var snapshot client.Snapshot
 	if f.Snapshot != nil {
@@ -187,6 +189,7 @@ func (w metricWriter) clock(s client.Status, v *kv.View, offset time.Duration) {
 
 func (w metricWriter) disk(d client.Disk) {
 	w.flag("disk_full", "1 while the disk is full and the node accepts no data, else 0.", d.Full)
+	w.flag("store_damaged", "1 once the node has found that its store has lost or changed entries, else 0.", d.Damaged)
 	w.gauge("disk_reserve_bytes", "Free space below which the disk counts as full.", float64(d.Reserve), nil)
 	if d.Free != nil {
 		w.gauge("disk_free_bytes", "Free bytes on the disk of the data directory, absent if unknown.", float64(*d.Free), nil)

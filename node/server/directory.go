@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"io/fs"
 	"os"
@@ -24,7 +25,10 @@ type directory struct {
 	path  string
 	id    store.NodeID
 	isNew bool // there is no store yet
-	lock  io.Closer
+	// hadStore is true if a node with this ID has opened its store, which must
+	// therefore exist.
+	hadStore bool
+	lock     io.Closer
 }
 
 const (
@@ -39,7 +43,7 @@ const (
 // dataFormat is the format version of the data directory. Increment it whenever
 // the previous release would misread a directory of this one. This release must
 // then convert the previous format; see docs/upgrades.md.
-const dataFormat = 4
+const dataFormat = 5
 
 // openDirectory opens and locks the directory at path, creating it if
 // necessary. It generates a node ID only if the directory has no store yet.
@@ -76,51 +80,78 @@ func (d *directory) write(name, line string) error {
 	return writeFile(filepath.Join(d.path, name), func(f *os.File) error { _, err := f.WriteString(line + "\n"); return err })
 }
 
+// writeChecked is like write, but adds a second line with a checksum.
+func (d *directory) writeChecked(name, line string) error { return d.write(name, withChecksum(line)) }
+
+// readChecked returns the line that writeChecked wrote.
+func (d *directory) readChecked(name string) (line string, exists bool, err error) {
+	text, exists, err := d.read(name)
+	line, _, _ = strings.Cut(text, "\n")
+	if err == nil && exists && text != withChecksum(line) {
+		err = d.damaged(name)
+	}
+	return line, exists, err
+}
+
+func withChecksum(line string) string {
+	return fmt.Sprintf("%s\ncrc32 %08x", line, crc32.ChecksumIEEE([]byte(line)))
+}
+
+func (d *directory) damaged(name string) error {
+	return fmt.Errorf("the file %s is damaged or missing. %s", name, replaceAdvice(d.path))
+}
+
 func (d *directory) loadID() error {
 	_, err := os.Stat(d.store())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("find store: %w", err)
 	}
 	d.isNew = err != nil
-	id, exists, err := d.read(idFile)
+	if err := d.checkFormat(); err != nil {
+		return err
+	}
+	id, exists, err := d.readChecked(idFile)
 	switch {
 	case err != nil:
 		return fmt.Errorf("read node id: %w", err)
 	case !exists && !d.isNew:
-		return fmt.Errorf("the store exists but %s is missing: restore that file, or delete the directory to start as a new node", idFile)
+		return d.damaged(idFile)
 	case !exists:
-		raw := make([]byte, idBytes)
-		rand.Read(raw) // never fails
-		id = hex.EncodeToString(raw)
-		if err := d.write(idFile, id); err != nil {
-			return fmt.Errorf("write node id: %w", err)
-		}
-	}
-	if raw, err := hex.DecodeString(id); err != nil || len(raw) != idBytes {
-		return fmt.Errorf("%s must have %d hex digits: restore that file, or delete the directory to start as a new node", idFile, 2*idBytes)
+		return d.createID()
 	}
 	d.id = store.NodeID(id)
-	return d.checkFormat()
+	_, d.hadStore, err = d.readChecked(clusterFile)
+	return err
+}
+
+func (d *directory) createID() error {
+	// The file may be left from a node that was archived.
+	if err := os.Remove(filepath.Join(d.path, clusterFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	raw := make([]byte, idBytes)
+	rand.Read(raw) // never fails
+	d.id = store.NodeID(hex.EncodeToString(raw))
+	if err := d.writeChecked(idFile, string(d.id)); err != nil {
+		return fmt.Errorf("write node id: %w", err)
+	}
+	return nil
 }
 
 // checkFormat rejects a directory with a different format version, before the
-// store is opened. A directory without the format file has version 1.
+// store is opened.
 func (d *directory) checkFormat() error {
 	if d.isNew {
 		return d.write(formatFile, strconv.Itoa(dataFormat))
 	}
-	text, exists, err := d.read(formatFile)
+	text, _, err := d.read(formatFile)
 	if err != nil {
 		return fmt.Errorf("read format: %w", err)
 	}
-	if !exists {
-		text = "1"
-	}
-	const startEmpty = "If a majority of the members is running, you can instead move the directory away and start this node empty: " +
-		"it then copies the data from them, but not the writes that only this directory has"
+	startEmpty := "You can instead start this node empty, without the writes that only this directory has. " + replaceAdvice(d.path)
 	switch found, err := strconv.Atoi(text); {
 	case err != nil:
-		return fmt.Errorf("the file %s is damaged: restore it. %s", formatFile, startEmpty)
+		return d.damaged(formatFile)
 	case found > dataFormat:
 		return fmt.Errorf("a later release wrote it in format %d, and hearsay %s reads only format %d: run that release again. %s",
 			found, version.Number(), dataFormat, startEmpty)
@@ -134,7 +165,7 @@ func (d *directory) checkFormat() error {
 // checkCluster records the name of the cluster. It rejects a change of name
 // once the node is a member, because that would mix the data of two clusters.
 func (d *directory) checkCluster(id string, member bool) error {
-	found, exists, err := d.read(clusterFile)
+	found, exists, err := d.readChecked(clusterFile)
 	switch {
 	case err != nil:
 		return fmt.Errorf("data directory %s: read cluster id: %w", d.path, err)
@@ -143,7 +174,7 @@ func (d *directory) checkCluster(id string, member bool) error {
 	case exists && member:
 		return fmt.Errorf("data directory %s belongs to cluster %q, not %q: correct the cluster (--cluster), or choose another directory", d.path, found, id)
 	}
-	if err := d.write(clusterFile, id); err != nil {
+	if err := d.writeChecked(clusterFile, id); err != nil {
 		return fmt.Errorf("data directory %s: write cluster id: %w", d.path, err)
 	}
 	return nil

@@ -51,11 +51,11 @@ func TestDirectoryRejectsUnreadableFiles(t *testing.T) {
 		name, id string
 		want     string
 	}{
-		{"empty", "", "must have 32 hex digits"},
-		{"short", "0123", "must have 32 hex digits"},
-		{"long", strings.Repeat("0", 34), "must have 32 hex digits"},
-		{"not hex", strings.Repeat("x", 32) + "\n", "must have 32 hex digits"},
-		{"no file but a store", "-", "the store exists but node-id is missing"},
+		{"empty", "", "node-id is damaged"},
+		{"short", "0123", "node-id is damaged"},
+		{"long", strings.Repeat("0", 34), "node-id is damaged"},
+		{"no checksum", strings.Repeat("0", 32) + "\n", "node-id is damaged"},
+		{"no file but a store", "-", "node-id is damaged or missing"},
 		{"no file", "/", "is a directory"},
 	}
 	for _, tt := range tests {
@@ -65,7 +65,8 @@ func TestDirectoryRejectsUnreadableFiles(t *testing.T) {
 			var err error
 			switch tt.id {
 			case "-":
-				err = os.Mkdir(filepath.Join(path, storePath), 0o700)
+				err = errors.Join(os.Mkdir(filepath.Join(path, storePath), 0o700),
+					os.WriteFile(filepath.Join(path, formatFile), []byte(strconv.Itoa(dataFormat)), 0o600))
 			case "/":
 				err = os.Mkdir(file, 0o700)
 			default:
@@ -114,7 +115,7 @@ func TestDirectoryRefusesAnotherFormat(t *testing.T) {
 		if err := d.write(formatFile, format); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := openDirectory(path); err == nil || !strings.Contains(err.Error(), advice) || !strings.Contains(err.Error(), "start this node empty") {
+		if _, err := openDirectory(path); err == nil || !strings.Contains(err.Error(), advice) || !strings.Contains(err.Error(), "To replace the node") {
 			t.Errorf("a directory of format %s: %v, want the advice %q, or to start empty", format, err, advice)
 		}
 		if kept, _, err := d.read(formatFile); err != nil || kept != format {
@@ -153,7 +154,7 @@ func TestArchiveData(t *testing.T) {
 		if _, err := os.Stat(filepath.Join(archive.Folder, storePath)); err != nil {
 			t.Errorf("the store is not kept: %v", err)
 		}
-		if id, err := os.ReadFile(filepath.Join(archive.Folder, idFile)); strings.TrimSpace(string(id)) != former {
+		if id, err := os.ReadFile(filepath.Join(archive.Folder, idFile)); !strings.HasPrefix(string(id), former+"\n") {
 			t.Errorf("%q is kept as the id, want %q: %v", id, former, err)
 		}
 		id := begin()

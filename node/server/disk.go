@@ -63,6 +63,7 @@ func (s *diskSpace) check(now clock.Reading) (full bool) {
 func (s *Server) diskStatus() client.Disk {
 	space := s.diskSpace
 	d := client.Disk{Reserve: space.reserve, Full: space.full.Load(), SyncInterval: s.cfg.Node.SyncInterval.Seconds()}
+	d.Damaged = s.status.progress.Load().Damaged
 	if space.readFree != nil {
 		d.Free = new(space.free.Load())
 	}

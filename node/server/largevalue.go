@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -78,6 +79,17 @@ func (l *largeValues) ReadStaged(u store.Upload, offset int64, buf []byte) error
 	return l.Staging.ReadStaged(u, offset, buf)
 }
 
+// Verify implements store.Verifier. If the store finds damage, it stops the node.
+func (l *largeValues) Verify(u store.Upload) error {
+	verifier, ok := l.Staging.(store.Verifier)
+	if !ok {
+		return nil
+	}
+	diskSlots <- struct{}{}
+	defer func() { <-diskSlots }()
+	return verifier.Verify(u)
+}
+
 // NewUpload implements api.Staging.
 func (l *largeValues) NewUpload() store.Upload {
 	return store.Upload{Boot: l.boot, Number: l.lastUpload.Add(1)}
@@ -120,6 +132,7 @@ func (l *largeValues) readChunk(c *gossip.Chunk) *gossip.Chunk {
 		err = errors.New("checksum does not match")
 	}
 	if err != nil {
+		err = cmp.Or(l.Verify(c.Upload), err)
 		if !errors.Is(err, store.ErrNotFound) {
 			l.log.Warn("cannot send a chunk of a large value", zap.Stringer("upload", c.Upload), zap.Error(err))
 		}

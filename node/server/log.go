@@ -8,6 +8,7 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/node"
+	"hearsay/node/client"
 	"hearsay/node/internal/transport"
 )
 
@@ -59,12 +60,13 @@ func (l eventLog) write(e node.Event) {
 	case node.DiskSpaceRecovered:
 		l.log.Info("disk has free space again", zap.Duration("after", e.After))
 	case gossip.DigestMismatch:
-		l.sampled.Error("the store's content does not match its digest", zap.Int("bucket", e.Bucket))
+		l.sampled.Error("the store has lost or changed entries; "+client.ReplaceAdvice, zap.Int("bucket", e.Bucket))
 	case gossip.ReplicaMismatch:
-		l.sampled.Error("this node and a peer have different entries, although both have received the same writes",
-			peerField(e.Peer), zap.Int("bucket", e.Bucket), zap.Int("here", e.Here), zap.Int("there", e.There))
-	case gossip.EntryRepaired:
-		l.sampled.Warn("repaired a divergent entry from a peer", peerField(e.Peer), zap.Stringer("key", e.Key))
+		l.sampled.Error("this node and a peer have different entries, although both have received the same writes; "+
+			"run 'hearsay cluster status', and replace the node that is damaged",
+			peerField(e.Peer), zap.Int("bucket", e.Bucket), zap.Uint64("entries_here", e.Here), zap.Uint64("entries_there", e.There))
+	case gossip.ReplicaMismatchEnded:
+		l.sampled.Info("a peer's entries no longer differ from this node's, or the peer was removed", peerField(e.Peer))
 	case node.PropagationBoundExceeded:
 		l.log.Warn("writes older than the propagation bound may be missing here",
 			zap.Duration("bound", e.Bound), zap.Stringer("acked", e.AckedThrough), zap.String("laggard", l.names.label(e.Laggard)))
@@ -104,10 +106,9 @@ func (l eventLog) write(e node.Event) {
 	}
 }
 
-func storeEvents(log *zap.Logger, corrupt func(pebble.DataCorruptionInfo)) *pebble.EventListener {
+func storeEvents(log *zap.Logger) *pebble.EventListener {
 	sampled := transport.Sampled(log, sampleFirst) // Pebble retries failed work without a delay
 	return &pebble.EventListener{
 		BackgroundError: func(err error) { sampled.Warn("store error", zap.String("error", err.Error())) },
-		DataCorruption:  corrupt,
 	}
 }

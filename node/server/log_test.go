@@ -58,7 +58,7 @@ func TestEveryEventIsCounted(t *testing.T) {
 		}
 		counted = append(counted, name)
 	}
-	declared := declaredEvents(t, "../../gossip", "../../gossip/repair", "..")
+	declared := declaredEvents(t, "../../gossip", "../../gossip/compare", "..")
 	slices.Sort(declared)
 	slices.Sort(counted)
 	if !slices.Equal(declared, counted) {
@@ -99,7 +99,7 @@ func TestEventLogLevels(t *testing.T) {
 		"propagation_bound_exceeded":     zap.WarnLevel,
 		"origin_paused_future_timestamp": zap.WarnLevel,
 		"message_refused":                zap.WarnLevel,
-		"entry_repaired":                 zap.WarnLevel,
+		"replica_mismatch_ended":         zap.InfoLevel,
 		"digest_mismatch":                zap.ErrorLevel,
 		"replica_mismatch":               zap.ErrorLevel,
 		"timestamps_rejected":            zap.ErrorLevel,

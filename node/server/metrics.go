@@ -149,10 +149,10 @@ func newVisibility(add promauto.Factory) *visibility {
 	}
 }
 
-// add notes a write from a node in region. It ignores the entries of snapshots
-// and repairs, whose age says nothing about the speed of replication.
+// add notes a write from a node in region. It ignores the entries of snapshots,
+// whose age says nothing about the speed of replication.
 func (v *visibility) add(a node.Arrival, region string) {
-	if a.Via.Path == gossip.PathSnapshot || a.Via.Path == gossip.PathRepair {
+	if a.Via.Path == gossip.PathSnapshot {
 		return
 	}
 	histogram, known := v.byRegion[region]

@@ -24,7 +24,6 @@ func TestVisibilityByRegion(t *testing.T) {
 	arrive("eu", gossip.PathFresh, 8*time.Second)
 	arrive("eu", gossip.PathPull, 11*time.Second) // the writer's clock is ahead
 	arrive("eu", gossip.PathSnapshot, 0)
-	arrive("eu", gossip.PathRepair, 0)
 	arrive("\xff", gossip.PathRelay, 9*time.Second)
 	arrive("", gossip.PathRelay, 9*time.Second)
 	for i := range maxSourceRegions { // two of these are beyond the limit

@@ -106,7 +106,7 @@ func Open(cfg Config) (*Server, error) {
 	select {
 	case err := <-opened:
 		if err != nil {
-			return nil, errors.Join(fmt.Errorf("open node: %w", s.explainCorruption(err)), s.Close())
+			return nil, errors.Join(fmt.Errorf("open node: %w", explainCorruption(err, cfg.Dir)), s.Close())
 		}
 		s.life.opened.Store(true)
 		return s, nil
@@ -196,7 +196,8 @@ func (s *Server) listen() (err error) {
 
 func (s *Server) openStore() error {
 	opt := s.cfg.Store
-	opt.Events, opt.Fatal, opt.Synced = storeEvents(s.log, s.storeCorrupt), s.fatal, s.metrics.addSync
+	opt.Events, opt.Fatal, opt.Corrupt, opt.Synced = storeEvents(s.log), s.fatal, s.storeCorrupt, s.metrics.addSync
+	opt.MustExist = s.dir.hadStore
 	st, err := pebblestore.Open(s.dir.store(), opt)
 	if err != nil {
 		return err
@@ -314,7 +315,7 @@ func (s *Server) updateBootHistory(history bootcheck.History) {
 
 func (s *Server) runLoop() {
 	s.loop.run()
-	if err := s.explainCorruption(s.loop.err); err != nil {
+	if err := explainCorruption(s.loop.err, s.cfg.Dir); err != nil {
 		s.log.Error("node stopped", zap.Error(err))
 		s.life.stop(err)
 	}

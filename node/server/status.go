@@ -164,6 +164,7 @@ func (s *Server) statusInMemory(v *kv.View) client.Status {
 		Network:       s.networkStatus(v.Now.Mono),
 		Freshness:     s.freshnessStatus(v),
 		ClockRejected: s.clockRejected(v),
+		Mismatches:    s.mismatches(),
 		Vector:        vectorStatus(vector),
 		Peers:         s.peerStatus(v),
 		Queues: []client.Queue{
@@ -230,6 +231,13 @@ func (s *Server) clockRejected(v *kv.View) []client.ClockRejected {
 	shown := make([]client.ClockRejected, len(p.ClockRejections))
 	for i, r := range p.ClockRejections {
 		shown[i] = client.ClockRejected{ID: r.Node, Name: s.names.lookup(r.Node).Name, Ahead: seconds(r.Ahead), For: seconds(v.Now.Mono - r.Since)}
+	}
+	return shown
+}
+
+func (s *Server) mismatches() (shown []client.Mismatch) {
+	for _, m := range s.status.progress.Load().Mismatches {
+		shown = append(shown, client.Mismatch{ID: m.Peer, Name: s.names.lookup(m.Peer).Name, EntriesHere: m.Here, EntriesThere: m.There})
 	}
 	return shown
 }

@@ -1,18 +1,24 @@
 package server_test
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
+	"hearsay/node"
 	"hearsay/node/kv"
 	"hearsay/node/server"
+	"hearsay/store"
+	"hearsay/store/pebblestore"
 )
 
 // getPath returns the status code and the body of a response of the admin port or the monitor
@@ -46,6 +52,44 @@ func namedConfig(t *testing.T, name string, seeds ...string) server.Config {
 	cfg := config(t.TempDir(), seeds...)
 	cfg.Name = name
 	return cfg
+}
+
+// A node loses an entry together with its digest, so that only its peer can notice.
+func TestMismatchIsReportedUntilItsCauseIsGone(t *testing.T) {
+	comparing := func(name string, seeds ...string) server.Config {
+		cfg := namedConfig(t, name, seeds...)
+		cfg.Node.Gossip.CompareInterval = 100 * time.Millisecond
+		return cfg
+	}
+	n1 := open(t, comparing("n1"))
+	cfg := comparing("n2", n1.PeerAddr())
+	n2 := open(t, cfg)
+	awaitReady(t, n1)
+	awaitReady(t, n2)
+	key := store.Key{Namespace: "ns", Name: "k"}
+	write := func() {
+		noError(n1.Write(t.Context(), []node.Write{{Key: key, Value: []byte("v"), Ack: node.AckAll}}))(t)
+	}
+	write()
+	if err := n2.Close(); err != nil {
+		t.Fatal(err)
+	}
+	st := noError(pebblestore.Open(filepath.Join(cfg.Dir, "store"), pebblestore.DefaultOptions()))(t)
+	b := st.NewBatch()
+	if err := errors.Join(b.Remove(key), b.Commit(true), b.Close(), st.Close()); err != nil {
+		t.Fatal(err)
+	}
+	n2 = open(t, cfg)
+	for _, s := range []*server.Server{n1, n2} {
+		awaitPath(t, s, "/metrics", 200, "\nhearsay_replica_mismatches 1\n")
+		awaitPath(t, s, "/readyz?write", 200, "")
+	}
+	if got := n1.Status().Mismatches; len(got) != 1 || got[0].Name != "n2" || got[0].EntriesHere != got[0].EntriesThere+1 {
+		t.Errorf("n1 reports %+v, want that n2 has one entry less", got)
+	}
+	write()
+	awaitPath(t, n1, "/metrics", 200, "\nhearsay_replica_mismatches 0\n")
+	awaitPath(t, n2, "/metrics", 200, "\nhearsay_replica_mismatches 0\n")
 }
 
 // One of two members loses its disk, and starts again under its name.

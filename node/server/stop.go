@@ -33,7 +33,7 @@ type lifecycle struct {
 // returns, because Pebble exits the process as soon as this handler returns.
 func (s *Server) fatal(err error) {
 	s.life.storeFailed.Store(true)
-	err = s.explainCorruption(err)
+	err = explainCorruption(err, s.cfg.Dir)
 	s.log.Error("node stopped: its disk failed", zap.Error(err))
 	s.life.stop(fmt.Errorf("%w: store: %w", api.ErrStopped, err))
 	select {}

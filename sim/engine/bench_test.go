@@ -26,7 +26,7 @@ func BenchmarkEvents(b *testing.B) {
 			var events, applied uint64
 			var virtual time.Duration
 			for i := range b.N {
-				r := engine.Run(sim.Config{Seed: uint64(i), Nodes: size.nodes, For: size.span, Pace: size.pace, Faults: []sim.Fault{}, RareRepair: true}, invariant.All())
+				r := engine.Run(sim.Config{Seed: uint64(i), Nodes: size.nodes, For: size.span, Pace: size.pace, Faults: []sim.Fault{}, RareComparisons: true}, invariant.All())
 				if r.Violation != nil {
 					b.Fatal(r.Violation)
 				}
@@ -63,7 +63,7 @@ func BenchmarkHealthy(b *testing.B) {
 			for i := range b.N {
 				w := engine.New(sim.Config{
 					Seed: uint64(i), Nodes: load.nodes, Regions: 5, For: meet + load.span, Pace: load.pace,
-					Start: sim.StartAsMembers, Links: sim.Streams, Faults: []sim.Fault{}, RareRepair: true,
+					Start: sim.StartAsMembers, Links: sim.Streams, Faults: []sim.Fault{}, RareComparisons: true,
 				}, invariant.All())
 				for w.Now() < meet && w.Step() {
 				}

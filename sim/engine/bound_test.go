@@ -29,7 +29,7 @@ func evenCluster(l gossip.Layout) sim.Config {
 		network.Paths[region][region].Least = 400 * time.Microsecond
 	}
 	return sim.Config{
-		Seed: 1, Topology: topology, Network: network, Start: sim.StartAsMembers, Faults: []sim.Fault{}, RareRepair: true,
+		Seed: 1, Topology: topology, Network: network, Start: sim.StartAsMembers, Faults: []sim.Fault{}, RareComparisons: true,
 		Links: sim.Streams, Collection: sim.Collect, SyncInterval: sim.SyncAlways, MaxValue: 10, Pace: 5 * time.Second, Sessions: 1,
 	}
 }

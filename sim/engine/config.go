@@ -62,7 +62,7 @@ func (w *World) emptyDisk() sim.Disk {
 // batchConfig makes log batches and snapshot pages small in half of the seeds, so that a node that
 // is behind needs several of them. With a single large one, a catch-up would rarely be interrupted.
 func (w *World) batchConfig(c *gossip.Config) {
-	if !w.cfg.RareRepair && w.cfg.Workloads == nil && sim.Happens(w.rand("small frames"), 500) {
+	if !w.cfg.RareComparisons && w.cfg.Workloads == nil && sim.Happens(w.rand("small frames"), 500) {
 		c.MaxBatchBytes, c.MaxBatchRows = 4<<10, 8
 		if sim.Happens(w.rand("small credit"), 500) {
 			c.Credit = c.MaxBatchBytes // a snapshot takes many round trips
@@ -77,7 +77,7 @@ const alignmentSalt = 162635873
 // timerConfig aligns the periodic timers in four seeds in ten, as real nodes do. The other seeds try
 // every phase. Runs that choose their own settings or measure traffic are left as they are.
 func (w *World) timerConfig(c *gossip.Config) {
-	if w.cfg.Tune == nil && !w.cfg.RareRepair && sim.Happens(w.rand("aligned timers", alignmentSalt), 400) {
+	if w.cfg.Tune == nil && !w.cfg.RareComparisons && sim.Happens(w.rand("aligned timers", alignmentSalt), 400) {
 		c.AlignRounds, c.Lease.AlignTimers = true, true
 	}
 }
@@ -113,12 +113,12 @@ func (cfg *config) gcConfig(c *gossip.Config) {
 	}
 }
 
-// Simulated nodes run repair and scrub their disks (reread them to find damaged entries) far more
-// often than real ones, so that short runs exercise both. Runs with RareRepair keep the real
+// Simulated nodes compare and scrub their disks (reread them to find damaged entries) far more
+// often than real ones, so that short runs exercise both. Runs with RareComparisons keep the real
 // settings, because their traffic is measured.
 const (
-	repairInterval = time.Second
-	scrub          = 8
+	compareInterval = time.Second
+	scrub           = 8
 )
 
 const (

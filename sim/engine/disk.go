@@ -111,6 +111,12 @@ func (w *World) keepUnsynced(m *machine, f *sim.Fault) {
 	}
 }
 
+func (w *World) markDamaged(m *machine) {
+	if !w.Damaged(m.peer.ID) {
+		w.damaged = append(w.damaged, m.peer.ID)
+	}
+}
+
 // injectBitRot removes one live entry of m or, with alter, changes its value.
 func (w *World) injectBitRot(m *machine, id uint64, alter bool) {
 	for i := range w.clients.keys {
@@ -119,7 +125,7 @@ func (w *World) injectBitRot(m *machine, id uint64, alter bool) {
 		if err != nil || e.Tombstone {
 			continue
 		}
-		w.bitRot = true
+		w.markDamaged(m)
 		if !alter {
 			m.disk.BitRot(key, nil)
 			return

@@ -82,31 +82,6 @@ func TestDeferredSyncs(t *testing.T) {
 	}
 }
 
-// A disk that loses or changes an entry says nothing. The other nodes notice. The ID of the fault picks
-// an entry that is not written again.
-func TestBitRotIsRepaired(t *testing.T) {
-	tests := []struct {
-		name  string
-		alter bool
-	}{
-		{"lost", false},
-		{"changed", true},
-	}
-	for _, tt := range tests {
-		t.Run(tt.name, func(t *testing.T) {
-			const span = 15 * time.Second
-			cfg := sim.Config{Nodes: 5, Regions: 5, For: span, Settle: 40 * time.Second, Links: sim.Streams}
-			cfg.Faults = []sim.Fault{{ID: 1, Spec: fault.DiskBitRot{Alter: tt.alter}, At: span - time.Millisecond, On: []int{2}}}
-			s := runPassing(t, cfg).Stats
-			for _, event := range []string{"digest_mismatch", "replica_mismatch", "entry_repaired"} {
-				if s.Count(event) == 0 {
-					t.Errorf("no %s was reported", event)
-				}
-			}
-		})
-	}
-}
-
 // Without a spoilt disk no difference is ever reported, whether nodes collect or not.
 func TestSoundReplicasDoNotDiffer(t *testing.T) {
 	for _, c := range []sim.Collection{sim.KeepAll, sim.Collect} {

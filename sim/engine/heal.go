@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/sim"
+	"hearsay/store"
 )
 
 // heal ends the faults and starts the phase in which the replicas must converge.
@@ -46,7 +47,7 @@ const probeInterval = 20 * time.Millisecond
 const joinTime = 5 * time.Second
 
 // deadline returns the time by which the replicas must be equal. A node that replaces a member
-// shortly before Config.Settle is over still gets joinTime.
+// shortly before Config.Settle is over still gets joinTime, and a damaged node gets detectionTime.
 func (w *World) deadline() time.Duration {
 	settled := w.cfg.For + w.cfg.Settle
 	deadline := settled
@@ -54,8 +55,19 @@ func (w *World) deadline() time.Duration {
 		if m.faults.disksLost > 0 {
 			deadline = max(deadline, min(m.BootedAt(), settled)+joinTime)
 		}
+		if w.Damaged(m.peer.ID) {
+			deadline = max(deadline, settled+w.detectionTime(m))
+		}
 	}
 	return deadline
+}
+
+// detectionTime returns how long the node of m may take to report damage. It may have to scrub the
+// bucket of every key first, and then needs a few comparisons, some of which may be skipped.
+func (w *World) detectionTime(m *machine) time.Duration {
+	const comparisons = 20
+	cfg := &m.nodeConfig.Gossip
+	return time.Duration(min(len(w.clients.keys), store.Buckets)/max(cfg.Scrub, 1)+comparisons) * cfg.CompareInterval
 }
 
 // probe asks the observer whether the replicas have converged, and ends the run if so.

@@ -65,8 +65,8 @@ func (w *World) Now() time.Duration { return w.now }
 // Machines implements sim.Cluster.
 func (w *World) Machines() []sim.Machine { return w.observed }
 
-// BitRot implements sim.Cluster.
-func (w *World) BitRot() bool { return w.bitRot }
+// Damaged implements sim.Cluster.
+func (w *World) Damaged(id store.NodeID) bool { return slices.Contains(w.damaged, id) }
 
 // Machine implements sim.Cluster.
 func (w *World) Machine(id store.NodeID) sim.Machine { return w.machines[w.byID[id]].observed() }

@@ -126,8 +126,8 @@ func (w *World) boot(m *machine, cause uint64) {
 	if w.cfg.RemovesSilentMembers() {
 		cfg.Gossip.Membership.Horizon = shortHorizon
 	}
-	if !w.cfg.RareRepair {
-		cfg.Gossip.RepairInterval, cfg.Gossip.Scrub = repairInterval, scrub
+	if !w.cfg.RareComparisons {
+		cfg.Gossip.CompareInterval, cfg.Gossip.Scrub = compareInterval, scrub
 	}
 	w.cfg.gcConfig(&cfg.Gossip)
 	w.batchConfig(&cfg.Gossip)

@@ -46,7 +46,7 @@ func TestIdleTraffic(t *testing.T) {
 		{100, 5, 4200, time.Second},
 	}
 	for _, tt := range tests {
-		cfg := sim.Config{Nodes: tt.nodes, Regions: tt.regions, For: 59 * time.Second, Pace: time.Hour, Links: sim.Streams, Faults: []sim.Fault{}, RareRepair: true}
+		cfg := sim.Config{Nodes: tt.nodes, Regions: tt.regions, For: 59 * time.Second, Pace: time.Hour, Links: sim.Streams, Faults: []sim.Fault{}, RareComparisons: true}
 		cfg.Tune = func(c *node.Config) {
 			usual := gossip.DefaultConfig()
 			c.Gossip.GCMinAge, c.Gossip.GCStep = usual.GCMinAge, usual.GCStep

@@ -103,6 +103,9 @@ func (w *World) receive(m *machine, in *input) {
 		w.countDelivery(link{in.other, m.index}, message)
 	case *gossip.SnapshotPage:
 		w.stats.Applied += uint64(len(message.Entries))
+		if w.Damaged(w.machines[in.other].peer.ID) {
+			w.markDamaged(m)
+		}
 	case *gossip.Chunk:
 		if w.stageChunk(m, message) {
 			m.feed(node.Received{From: in.from, Message: &gossip.Chunk{Piece: message.Piece, Missing: message.Missing}})
@@ -142,8 +145,8 @@ func trafficClassOf(m gossip.Message) sim.TrafficClass {
 		return sim.CatchUpTraffic
 	case *gossip.Chunk, *gossip.Fetch, *gossip.Offer, *gossip.Has:
 		return sim.LargeValueTraffic
-	case *gossip.Repair:
-		return sim.RepairTraffic
+	case *gossip.Comparison:
+		return sim.ComparisonTraffic
 	}
 	return sim.StatusTraffic
 }

@@ -44,7 +44,7 @@ type World struct {
 
 	stats     sim.Stats
 	denials   []sim.Denial
-	bitRot    bool // a fault has damaged an entry
+	damaged   []store.NodeID // see Damaged
 	healed    bool
 	converged time.Duration // time from the end of the faults until the replicas were equal
 	violation *sim.Violation

@@ -53,7 +53,7 @@ func (c *checker) checkTakesNothingWhenFull(m sim.Machine, e gossip.BatchApplied
 // leftover describes a large value whose chunks some machine has stored, although no entry refers
 // to them. It returns nil if there is none.
 func (c *checker) leftover() *difference {
-	for _, m := range c.cluster.Machines() {
+	for _, m := range c.intact(c.cluster.Machines()) {
 		if d := c.unreferencedUpload(m); d != nil {
 			return d
 		}
@@ -80,7 +80,7 @@ func (c *checker) unreferencedUpload(m sim.Machine) *difference {
 // deletes the chunks of exactly those large values that no entry refers to. It is called at the end
 // of a run.
 func (c *checker) checkSweep() {
-	for _, m := range c.cluster.Machines() {
+	for _, m := range c.intact(c.cluster.Machines()) {
 		if err := m.Disk().Sweep(); err != nil {
 			c.violated("store", m, "sweep: %v", err)
 			return

@@ -196,8 +196,6 @@ func (c *checker) StepBegan(m sim.Machine, now clock.Reading, idle bool) {
 
 func (c *checker) Received(m sim.Machine, message gossip.Message) {
 	switch message := message.(type) {
-	case *gossip.Repair:
-		c.repairReceived(m, message)
 	case *gossip.LogBatch:
 		c.batchReceived(m, message)
 	case *gossip.SnapshotPage:
@@ -214,6 +212,10 @@ func (c *checker) NodeEvent(m sim.Machine, e node.Event) {
 		state.collected = append(state.collected, e.Entries...)
 	case node.UpdateLost:
 		c.updateLost(m, e)
+	case gossip.DigestMismatch:
+		c.checkIsDamaged(m)
+	case gossip.ReplicaMismatch:
+		c.checkEitherIsDamaged(m, e.Peer)
 	}
 }
 

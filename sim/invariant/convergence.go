@@ -11,7 +11,8 @@ import (
 	"hearsay/store"
 )
 
-// Convergence (C2): after the network heals, all replicas become equal.
+// Convergence (C2): after the network heals, all replicas become equal, except for those
+// whose disks the simulator has damaged; see damage.go.
 
 // Probe compares the replicas after all faults have been healed. If late is true, the time for
 // converging is up, and any difference is a violation.
@@ -86,15 +87,16 @@ func (c *checker) difference() *difference {
 			return d
 		}
 	}
-	for _, m := range machines {
+	intact := c.intact(machines)
+	for _, m := range intact {
 		if d := c.discardedEntry(m); d != nil && c.cfg.Core == nil {
 			return d
 		}
-		if d := c.entryDifference(m, machines[0]); d != nil {
+		if d := c.entryDifference(m, intact[0]); d != nil {
 			return d
 		}
 	}
-	return nil
+	return c.misreportedDamage(machines)
 }
 
 // notReady returns nil if m is fully healthy, and otherwise describes what it cannot do yet.

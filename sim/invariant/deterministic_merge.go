@@ -37,16 +37,13 @@ func winner(entries ...*store.Entry) *store.Entry {
 	return best
 }
 
-// checkBuckets compares the hashes of the buckets of keys, as repair does, between machines that
+// checkBuckets compares the hashes of the buckets of keys between machines that
 // have equal stable timestamps. A bucket must be equal on two machines if both have resolved the
 // timestamps of all entries in it. Entries that may be garbage collected are ignored, because one
 // machine may already have collected them.
 func (c *checker) checkBuckets() {
-	if c.cluster.BitRot() {
-		return
-	}
 	var last sim.Machine
-	for _, m := range c.cluster.Machines() {
+	for _, m := range c.intact(c.cluster.Machines()) {
 		if m.Node() == nil || m.ReadView() == nil || m.ReadView().NeedsSnapshot {
 			continue
 		}

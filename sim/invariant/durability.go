@@ -84,9 +84,9 @@ func (c *checker) checkKeepsAcked(m sim.Machine) {
 	}
 }
 
-// checkDurability checks, at the end of a run, that every machine holds every acknowledged write.
+// checkDurability checks, at the end of a run, that every intact machine holds every acknowledged write.
 func (c *checker) checkDurability() {
-	if m, x := c.missingAcked(c.cluster.Machines()); x != nil {
+	if m, x := c.missingAcked(c.intact(c.cluster.Machines())); x != nil {
 		c.violatedMissing(sim.Durability, m, x, "lacks the acknowledged write %v of %v, and holds %v instead", x.Version, x.Key, x.Found)
 	}
 }

@@ -72,16 +72,6 @@ func (c *checker) entriesReceived(m sim.Machine, entries []*store.Entry) {
 	}
 }
 
-// repairReceived records the entries that m received through content repair rather than through a
-// log.
-func (c *checker) repairReceived(m sim.Machine, r *gossip.Repair) {
-	for _, e := range r.Entries {
-		if c.findWrite(e.Version.Origin, e.Seq) != nil {
-			c.entryReceived(m, e)
-		}
-	}
-}
-
 // checkWritten checks that a value which was read is complete, and that a client wrote it to this
 // key with this metadata and expiration.
 func (c *checker) checkWritten(m sim.Machine, key store.Key, e *store.Entry) {

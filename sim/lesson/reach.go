@@ -130,8 +130,8 @@ type settings struct {
 func settingsOf(cfg sim.Config) settings {
 	s := settings{cfg.Complete(), node.DefaultConfig()}
 	cfg.Tune(&s.Node)
-	// Warmup only affects statistics, and Tune overrides everything that RareRepair changes.
-	s.Run.Tune, s.Run.Warmup, s.Run.RareRepair = nil, 0, false
+	// Warmup only affects statistics, and Tune overrides everything that RareComparisons changes.
+	s.Run.Tune, s.Run.Warmup, s.Run.RareComparisons = nil, 0, false
 	return s
 }
 

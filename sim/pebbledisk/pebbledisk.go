@@ -43,6 +43,7 @@ func New() sim.Disk {
 
 func (d *Disk) open() {
 	opt := pebblestore.DefaultOptions()
+	opt.VerifyBytes = 0 // the invariants check large values, and storetest makes up their manifests
 	opt.FS, opt.CacheBytes, opt.MemTableBytes, opt.Compactions = d.fs, 1<<20, 256<<10, 1
 	s, err := pebblestore.Open("data", opt)
 	must(err)

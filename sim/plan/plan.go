@@ -42,21 +42,21 @@ type Plan struct {
 	Disk string `yaml:"disk,omitempty"`
 
 	// What remains of the run after shrinking.
-	For          time.Duration     `yaml:"for"`
-	NoiseSeed    uint64            `yaml:"noise_seed,omitempty"` // 0 means the same as Seed
-	NoJitter     bool              `yaml:"no_jitter,omitempty"`
-	RareRepair   bool              `yaml:"rare_repair,omitempty"`
-	Streams      bool              `yaml:"streams,omitempty"`
-	Collect      bool              `yaml:"collect,omitempty"`
-	SyncInterval time.Duration     `yaml:"sync_interval,omitempty"` // 0 means that every step is synced
-	MaxValue     int               `yaml:"max_value,omitempty"`
-	MaxLogRows   int               `yaml:"log_rows,omitempty"`   // 0 lets the seed choose
-	MaxBatchRows int               `yaml:"batch_rows,omitempty"` // 0 lets the seed choose
-	Absent       []int             `yaml:"absent,flow,omitempty"`
-	Faults       []Fault           `yaml:"faults"`
-	All          bool              `yaml:"all_operations,omitempty"`
-	Operations   []sim.OperationID `yaml:"operations,flow,omitempty"` // as client/ordinal
-	Script       []sim.Action      `yaml:"script,omitempty"`
+	For             time.Duration     `yaml:"for"`
+	NoiseSeed       uint64            `yaml:"noise_seed,omitempty"` // 0 means the same as Seed
+	NoJitter        bool              `yaml:"no_jitter,omitempty"`
+	RareComparisons bool              `yaml:"rare_comparisons,omitempty"`
+	Streams         bool              `yaml:"streams,omitempty"`
+	Collect         bool              `yaml:"collect,omitempty"`
+	SyncInterval    time.Duration     `yaml:"sync_interval,omitempty"` // 0 means that every step is synced
+	MaxValue        int               `yaml:"max_value,omitempty"`
+	MaxLogRows      int               `yaml:"log_rows,omitempty"`   // 0 lets the seed choose
+	MaxBatchRows    int               `yaml:"batch_rows,omitempty"` // 0 lets the seed choose
+	Absent          []int             `yaml:"absent,flow,omitempty"`
+	Faults          []Fault           `yaml:"faults"`
+	All             bool              `yaml:"all_operations,omitempty"`
+	Operations      []sim.OperationID `yaml:"operations,flow,omitempty"` // as client/ordinal
+	Script          []sim.Action      `yaml:"script,omitempty"`
 }
 
 // A Fault is a fault.Fault in a plan file.
@@ -108,7 +108,7 @@ func New(cfg sim.Config, of Source) *Plan {
 	}
 	p := &Plan{
 		Version: version, Seed: cfg.Seed, Scenario: of.Scenario, Variant: map[string]string{},
-		For: cfg.For, NoJitter: cfg.NoJitter, RareRepair: cfg.RareRepair, Streams: cfg.Links == sim.Streams, Collect: cfg.Collection == sim.Collect,
+		For: cfg.For, NoJitter: cfg.NoJitter, RareComparisons: cfg.RareComparisons, Streams: cfg.Links == sim.Streams, Collect: cfg.Collection == sim.Collect,
 		MaxValue: cfg.MaxValue, MaxLogRows: cfg.MaxLogRows, MaxBatchRows: cfg.MaxBatchRows,
 		Absent: cfg.Absent, Faults: []Fault{}, All: cfg.Only == nil, Operations: cfg.Only, Script: cfg.Script,
 	}
@@ -189,7 +189,7 @@ func (p *Plan) Case() (*scenario.Case, error) {
 		return nil, err
 	}
 	cfg.Strategy, cfg.Fanout = strategy, cmp.Or(p.Fanout, cfg.Fanout)
-	cfg.For, cfg.NoiseSeed, cfg.NoJitter, cfg.RareRepair, cfg.Absent = p.For, p.NoiseSeed, p.NoJitter, p.RareRepair, p.Absent
+	cfg.For, cfg.NoiseSeed, cfg.NoJitter, cfg.RareComparisons, cfg.Absent = p.For, p.NoiseSeed, p.NoJitter, p.RareComparisons, p.Absent
 	cfg.MaxValue, cfg.MaxLogRows, cfg.MaxBatchRows = p.MaxValue, p.MaxLogRows, p.MaxBatchRows
 	cfg.Links, cfg.Collection, cfg.SyncInterval = sim.Datagrams, sim.KeepAll, cmp.Or(p.SyncInterval, sim.SyncAlways)
 	if p.Streams {

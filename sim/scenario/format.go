@@ -102,7 +102,7 @@ type storeSpec struct {
 	MaxSkew                 duration `yaml:"max_skew"`
 	SyncInterval            duration `yaml:"sync_interval"`
 	StatusInterval          duration `yaml:"status_interval"`
-	RepairInterval          duration `yaml:"repair_interval"`
+	CompareInterval         duration `yaml:"compare_interval"`
 	GCMinAge                duration `yaml:"gc_min_age"`
 	GCStep                  duration `yaml:"gc_step"`
 }

@@ -240,7 +240,7 @@ func (r *reader) compile(s *fileSpec) *Case {
 	p.swarm(&s.Swarm, c)
 	c.Config.Faults = p.afterWarmup(warmup)
 	c.needsFaults = s.Swarm.Plan == nil
-	c.Config.RareRepair = len(c.Config.Faults) == 0
+	c.Config.RareComparisons = len(c.Config.Faults) == 0
 	c.Asserts = p.asserts(s.Assert, c)
 	r.measureBound(&s.Store, c)
 	return c

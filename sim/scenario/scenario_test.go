@@ -660,7 +660,7 @@ func TestShipped(t *testing.T) {
 func TestEvents(t *testing.T) {
 	named := regexp.MustCompile(`EventName\(\) string\s+\{ return "(\w+)" \}`)
 	count := 0
-	for _, folder := range []string{"gossip", "gossip/repair", "node"} {
+	for _, folder := range []string{"gossip", "gossip/compare", "node"} {
 		files, err := filepath.Glob("../../" + folder + "/*.go")
 		if err != nil {
 			t.Fatal(err)

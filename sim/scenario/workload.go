@@ -132,7 +132,7 @@ func (r *reader) store(s *storeSpec, cfg *sim.Config) {
 	g.GCMinAge = r.durationIn(s.GCMinAge, 10*time.Minute, time.Millisecond, sim.MaxFor)
 	g.GCStep = r.durationIn(s.GCStep, time.Minute, time.Millisecond, sim.MaxFor)
 	// For these, 0s also means the default.
-	g.RepairInterval = cmp.Or(r.duration(s.RepairInterval, 0), g.RepairInterval)
+	g.CompareInterval = cmp.Or(r.duration(s.CompareInterval, 0), g.CompareInterval)
 	g.Membership.Silence = cmp.Or(r.duration(s.Silence, 0), g.Membership.Silence)
 	g.Membership.Horizon = cmp.Or(r.duration(s.Horizon, 0), g.Membership.Horizon)
 	cfg.Tune = func(c *node.Config) {

@@ -16,7 +16,7 @@ network:
   loss: {model: iid, p: "swarm(0..3%)"}
   bandwidth: {inter_region: "swarm(2Mbit..1Gbit)", queue: 256KiB}
 
-store: {status_interval: "swarm(200ms..1s)", repair_interval: "swarm(5s..60s)", gc_min_age: 3m}
+store: {status_interval: "swarm(200ms..1s)", compare_interval: "swarm(5s..60s)", gc_min_age: 3m}
 
 workload:
   sessions: 60

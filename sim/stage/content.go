@@ -7,9 +7,9 @@ import (
 
 	"hearsay/clock"
 	"hearsay/gossip"
+	"hearsay/gossip/compare"
 	"hearsay/gossip/lease"
 	"hearsay/gossip/progress"
-	"hearsay/gossip/repair"
 	"hearsay/store"
 )
 
@@ -72,9 +72,9 @@ func (r *recorder) decode(message gossip.Message) Content {
 		d.Type = "gossip.Pull"
 		d.vector("From", m.From)
 		d.add("Credit", true, fmt.Sprint(m.Credit, " bytes"))
-	case *gossip.Repair:
-		d.Type = "repair.Message"
-		d.repair(m)
+	case *gossip.Comparison:
+		d.Type = "compare.Message"
+		d.comparison(m)
 	case *gossip.LogTruncated:
 		d.Type = "gossip.LogTruncated"
 		d.vector("Vector", m.Vector)
@@ -144,14 +144,13 @@ func (d *decoder) facts(f gossip.Facts) {
 	d.add("Facts.Stopped", f.Stopped, true)
 }
 
-func (d *decoder) repair(m *gossip.Repair) {
-	d.add("Step", true, [...]string{repair.Sums: "Sums", repair.Items: "Items", repair.Differences: "Differences"}[m.Step])
-	d.entries(m.Entries)
+func (d *decoder) comparison(m *gossip.Comparison) {
+	d.add("Step", true, [...]string{compare.Sums: "Sums", compare.Check: "Check", compare.CheckReply: "CheckReply"}[m.Step])
 	d.timestamp("Through", m.Through)
 	d.add("Prefix", m.Depth > 0, fmt.Sprintf("%0*x", m.Depth, m.Prefix))
 	d.list("Sums", len(m.Sums), func(i int) string { return fmt.Sprintf("%x: %016x", i, m.Sums[i]) })
-	d.list("Items", len(m.Items), func(i int) string { return fmt.Sprintf("%016x: %016x", m.Items[i].Place, m.Items[i].Fingerprint) })
-	d.list("Requested", len(m.Requested), func(i int) string { return fmt.Sprintf("%016x", m.Requested[i]) })
+	d.add("Settled", m.Step != compare.Sums, m.Settled)
+	d.add("Entries", m.Step != compare.Sums, m.Entries)
 }
 
 func (d *decoder) lease(m *gossip.LeaseMessage) {

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"hearsay/gossip"
+	"hearsay/gossip/compare"
 	"hearsay/gossip/membership"
-	"hearsay/gossip/repair"
 	"hearsay/sim"
 	"hearsay/sim/trace"
 	"hearsay/store"
@@ -38,7 +38,7 @@ const (
 	Ack        MessageKind = "ack"        // a status that only confirms log batches
 	Status     MessageKind = "status"     // any other status
 	Pull       MessageKind = "pull"       // a request for missing writes
-	Repair     MessageKind = "repair"     // a step in the comparison of two replicas
+	Comparison MessageKind = "comparison" // a step in the comparison of two replicas
 	Snapshot   MessageKind = "snapshot"   // a step in copying a whole replica
 	Lease      MessageKind = "lease"      // a request for a lease, or its reply
 	Membership MessageKind = "membership" // a step in agreeing on the members
@@ -147,8 +147,8 @@ func (r *recorder) classify(payload gossip.Message, m *Message) (kind MessageKin
 		return Status, !news || r.inspector.nodes[m.To].vector.Covers(p.Vector)
 	case *gossip.Pull:
 		return Pull, false
-	case *gossip.Repair:
-		return Repair, p.Step == repair.Sums && p.Depth == 0
+	case *gossip.Comparison:
+		return Comparison, p.Step == compare.Sums && p.Depth == 0
 	case *gossip.LeaseMessage:
 		return Lease, true
 	case *gossip.MembershipMessage:

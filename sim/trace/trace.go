@@ -128,8 +128,6 @@ func Entries(m any) []*store.Entry {
 		return m.Entries
 	case *gossip.SnapshotPage:
 		return m.Entries
-	case *gossip.Repair:
-		return m.Entries
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ func transcribe(t *testing.T, d *datadriven.TestData) string {
 	}
 	put := cmp.Or(when("put"), time.Hour) // the first one; the run ends before the second
 	cfg := sim.Config{
-		Seed: 1, Nodes: 4, Regions: 2, For: 19 * time.Second, Start: sim.StartAsMembers, NoJitter: true, RareRepair: true, Links: sim.Streams,
+		Seed: 1, Nodes: 4, Regions: 2, For: 19 * time.Second, Start: sim.StartAsMembers, NoJitter: true, RareComparisons: true, Links: sim.Streams,
 		SyncInterval: sim.SyncAlways, Faults: []sim.Fault{},
 		Workloads: []sim.Workload{{Sessions: 1, Weights: []int{1, 0}, Sticky: true, Interval: always(int64(put)), ClosedLoop: true, Keys: 1, Mix: [4]int{0, 1000, 0, 0}, Size: always(5)}},
 	}

@@ -124,7 +124,7 @@ func (b *batch) Put(e *store.Entry) error {
 		b.set(gcKey(t, e.Key), nil)
 	}
 	if e.Manifest != nil {
-		b.set(uploadKey(e.Manifest.Upload), []byte{recordFormat})
+		b.set(uploadKey(e.Manifest.Upload), uploadRecord(b.encoder, e.Key))
 	}
 	b.updateDigest(e.Key, old, e)
 	b.entries[e.Key] = e
@@ -248,6 +248,9 @@ func (b *batch) Commit(sync bool) error {
 	b.done = true
 	s, start := b.store, time.Now()
 	err := b.write(sync)
+	if sync && err == nil {
+		s.noteSynced()
+	}
 	if sync && s.synced != nil {
 		s.synced(time.Since(start))
 	}
@@ -303,6 +306,9 @@ func (b *batch) write(sync bool) (err error) {
 	}
 	if b.newest.Compare(b.store.newest) > 0 {
 		b.set([]byte{kindNewest}, newestRecord(b.encoder, b.newest))
+	}
+	if !b.writes.Empty() {
+		b.countCommit()
 	}
 	switch {
 	case !sync:

@@ -12,6 +12,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/store"
+	"hearsay/store/pebblestore"
 	"hearsay/store/storetest"
 )
 
@@ -22,18 +23,24 @@ func TestContract(t *testing.T) {
 			rng := rand.New(rand.NewPCG(1, uint64(kept)))
 			storetest.Run(t, func(t *testing.T) (store.Store, func() store.Store) {
 				fs := vfs.NewCrashableMem()
-				s := open(t, fs)
+				s := openCopy(t, fs)
 				return s, func() store.Store {
 					fs = fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: kept, RNG: rng})
 					if err := s.Close(); err != nil {
 						t.Fatalf("Close of the crashed store: %v", err)
 					}
-					s = open(t, fs)
+					s = openCopy(t, fs)
 					return s
 				}
 			})
 		})
 	}
+}
+
+// openCopy opens a store without verifying its large values, whose manifests storetest makes up.
+func openCopy(t *testing.T, fs vfs.FS) *pebblestore.Store {
+	t.Helper()
+	return openWith(t, fs, pebblestore.CopyOptions())
 }
 
 // The power may fail at any sync of a run that flushes and compacts. Each such

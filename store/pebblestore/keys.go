@@ -21,6 +21,8 @@ import (
 //	m name                                a value stored by SetMeta
 //	u boot number                         a retained upload
 //	b bucket                              a bucket of the digest
+//	c                                     the count of the commits that the store has; see commits.go
+//	s                                     the number of the last commit
 //	p hash text(namespace) name           the index of entries by Key.Hash
 //	g prefix                              the bytes deleted under a prefix of keys, and not yet compacted
 //
@@ -31,20 +33,22 @@ import (
 // text(s) escapes each 00 byte as 00 ff and appends 00 01, so no encoded text is a prefix of
 // another. A name needs no escaping, because it is always the last part of a key.
 const (
-	kindEntry   = 'e'
-	kindLog     = 'l'
-	kindVector  = 'w'
-	kindNewest  = 'n'
-	kindMeta    = 'm'
-	kindUpload  = 'u'
-	kindTrimmed = 't'
-	kindGC      = 'd'
-	kindBucket  = 'b'
-	kindHash    = 'p'
-	kindGarbage = 'g'
+	kindEntry      = 'e'
+	kindLog        = 'l'
+	kindVector     = 'w'
+	kindNewest     = 'n'
+	kindMeta       = 'm'
+	kindUpload     = 'u'
+	kindTrimmed    = 't'
+	kindGC         = 'd'
+	kindBucket     = 'b'
+	kindHash       = 'p'
+	kindCommits    = 'c'
+	kindLastCommit = 's'
+	kindGarbage    = 'g'
 )
 
-var errCorrupt = errors.New("pebblestore: corrupt key")
+var errCorrupt = errors.New("invalid key")
 
 const (
 	textEnd  = "\x00\x01"

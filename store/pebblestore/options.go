@@ -24,14 +24,24 @@ type Options struct {
 	// Compactions is the maximum number of concurrent compactions, from 1 to 64. The default is the
 	// number of cores, but at most 4.
 	Compactions int
+	// VerifyBytes limits how much Open reads to verify the checksums of tables and large values. It
+	// begins no further file after that many bytes, so that a large store still opens quickly. The
+	// default is 1 GiB. It must be 0 for a copy made by Checkpoint or Rewrite, which has no large values.
+	VerifyBytes int64
+	// MustExist makes Open report a missing store as corrupt instead of creating it.
+	MustExist bool
 	// FS is the file system. If it is nil, the store uses the operating system's.
 	FS vfs.FS
-	// Events receives Pebble's events and may be nil. Pebble's own log output is discarded.
+	// Events receives Pebble's events, except for DataCorruption, and may be nil. Pebble's own log
+	// output is discarded.
 	Events *pebble.EventListener
 	// Fatal is called after a disk failure from which Pebble can neither continue nor return an
 	// error. It must end the process or block forever, and pending calls to the store never return.
 	// Synced writes are safe. If Fatal is nil, the process crashes.
 	Fatal func(error)
+	// Corrupt, if not nil, is called whenever a read or a compaction of the open store finds damage,
+	// with an error that wraps store.ErrCorrupt. It must not call the store.
+	Corrupt func(error)
 	// Synced, if not nil, is called with the duration of each commit that syncs.
 	Synced func(took time.Duration)
 }
@@ -42,7 +52,15 @@ func DefaultOptions() Options {
 		CacheBytes:    64 << 20,
 		MemTableBytes: 16 << 20,
 		Compactions:   min(4, runtime.GOMAXPROCS(0)),
+		VerifyBytes:   1 << 30,
 	}
+}
+
+// CopyOptions returns the settings for a copy made by Checkpoint or Rewrite.
+func CopyOptions() Options {
+	o := DefaultOptions()
+	o.VerifyBytes = 0
+	return o
 }
 
 // Validate returns an error that names the first field out of range.
@@ -67,22 +85,19 @@ func (o Options) Validate() error {
 // undone, and an older release cannot open an upgraded directory.
 const format = pebble.FormatValueSeparation
 
-func (o Options) pebble(fatal *fatalHandler) *pebble.Options {
+func (o Options) pebble(fatal *fatalHandler, onCorrupt func(error)) *pebble.Options {
 	events := pebble.EventListener{}
 	if o.Events != nil {
 		events = *o.Events
 	}
-	// By default, Pebble logs these events and exits when it finds a corrupt block. With empty
-	// handlers, the read returns an error instead.
 	if events.BackgroundError == nil {
 		events.BackgroundError = func(error) {}
 	}
-	if events.DataCorruption == nil {
-		events.DataCorruption = func(pebble.DataCorruptionInfo) {}
-	}
+	watchCorruption(&events, onCorrupt)
 	fatal.watchEvents(&events)
 	p := &pebble.Options{
 		FormatMajorVersion: format,
+		Merger:             sumMerger,
 		FS:                 logFS{o.FS, fatal},
 		Cache:              o.SharedCache,
 		CacheSize:          o.CacheBytes,

@@ -32,6 +32,10 @@ type Store struct {
 	dir     string
 	staging string // the directory that has one file for each upload
 
+	onCorrupt  func(error) // Options.Corrupt
+	commits    uint64      // the number of the last commit; used only by the goroutine that commits
+	syncedFile vfs.File    // see commits.go
+
 	closeMu sync.RWMutex // held for reading by every call that uses db, and for writing by Close
 	// checkpointMu keeps Compact from emptying a WAL file that Checkpoint has yet to copy.
 	checkpointMu sync.Mutex
@@ -51,7 +55,8 @@ type Store struct {
 
 var _ store.Store = (*Store)(nil)
 
-// Open opens the store in dir, and creates it if needed.
+// Open opens the store in dir, and creates it if needed. If the store is damaged, Open changes no file
+// and returns an error that wraps store.ErrCorrupt.
 func Open(dir string, opt Options) (*Store, error) {
 	if err := opt.Validate(); err != nil {
 		return nil, err
@@ -65,6 +70,9 @@ func Open(dir string, opt Options) (*Store, error) {
 }
 
 func open(dir string, opt Options) (*Store, error) {
+	if _, err := opt.FS.Stat(dir); opt.MustExist && err != nil {
+		return nil, corrupt(err)
+	}
 	if err := opt.FS.MkdirAll(dir, 0o750); err != nil {
 		return nil, err
 	}
@@ -72,20 +80,29 @@ func open(dir string, opt Options) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	fatal := newFatalHandler(opt.Fatal)
-	po := opt.pebble(fatal)
-	po.Lock = lock
-	db, abandoned, err := fatal.openPebble(dir, po)
+	s := &Store{
+		fatal: newFatalHandler(opt.Fatal), lock: lock, fs: opt.FS, synced: opt.Synced, onCorrupt: opt.Corrupt,
+		dir: dir, staging: opt.FS.PathJoin(dir, stagingDir), digest: make([]store.Bucket, store.Buckets),
+	}
+	abandoned, err := verify(dir, lock, opt)
+	if err == nil {
+		po := opt.pebble(s.fatal, s.reportCorruption)
+		po.Lock = lock
+		s.db, abandoned, err = s.fatal.openPebble(dir, po)
+	}
 	if abandoned {
 		return nil, err
 	}
 	if err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
-	fatal.opened.Store(true)
-	s := &Store{db: db, dir: dir, fatal: fatal, lock: lock, digest: make([]store.Bucket, store.Buckets), fs: opt.FS, synced: opt.Synced, staging: opt.FS.PathJoin(dir, "staging")}
-	if err := errors.Join(s.fs.MkdirAll(s.staging, 0o750), s.syncDirectory(dir), s.loadDigest(), s.load()); err != nil {
-		return nil, errors.Join(err, db.Close(), lock.Close())
+	s.fatal.opened.Store(true)
+	err = errors.Join(s.fs.MkdirAll(s.staging, 0o750), s.syncDirectory(dir), s.loadDigest(), s.load())
+	if err == nil {
+		s.syncedFile, err = s.fs.OpenReadWrite(s.fs.PathJoin(dir, syncedFile), vfs.WriteCategoryUnspecified)
+	}
+	if err != nil {
+		return nil, errors.Join(err, s.db.Close(), lock.Close())
 	}
 	return s, nil
 }
@@ -100,7 +117,10 @@ func lockDirectory(dir string, fsys vfs.FS) (*pebble.Lock, error) {
 	return nil, fmt.Errorf("%w (%w)", ErrLocked, err)
 }
 
-func (s *Store) load() error {
+func (s *Store) load() (err error) {
+	if s.commits, err = readCount(s.db, kindLastCommit); err != nil {
+		return err
+	}
 	for kind, vector := range map[byte]*store.VersionVector{kindVector: &s.vector, kindTrimmed: &s.trimmed} {
 		err := each(s.db, []byte{kind}, []byte{kind + 1}, func(k, value []byte) (bool, error) {
 			origin, _, err := parseOriginKey(k)
@@ -134,7 +154,9 @@ func (s *Store) whileOpen(f func() error) error {
 	if err := s.usable(); err != nil {
 		return err
 	}
-	return f()
+	err := f()
+	s.reportCorruption(err)
+	return err
 }
 
 // read is like whileOpen, for a function that returns a result.
@@ -175,7 +197,7 @@ func (s *Store) Meta(name string) ([]byte, error) {
 			return nil, nil
 		}
 		if err != nil {
-			return nil, fmt.Errorf("meta %s: %w", name, err)
+			return nil, fmt.Errorf("meta %s: %w", name, corrupt(err))
 		}
 		defer closer.Close()
 		return slices.Clone(b), nil
@@ -202,7 +224,7 @@ func (s *Store) Close() error {
 		return err
 	}
 	s.fatal.opened.Store(false) // Close returns any further failures as errors
-	if err := errors.Join(s.db.Close(), s.lock.Close()); err != nil {
+	if err := errors.Join(s.db.Close(), s.syncedFile.Close(), s.lock.Close()); err != nil {
 		return fmt.Errorf("close: %w", err)
 	}
 	return nil

@@ -239,7 +239,9 @@ func TestCorruptionIsAnError(t *testing.T) {
 		t.Fatalf("Close: %v", err)
 	}
 	// A second key with a truncated record.
-	db, err := pebble.Open("data", &pebble.Options{FS: disk, Logger: discardLogger{}, FormatMajorVersion: pebble.FormatNewest})
+	db, err := pebble.Open("data", &pebble.Options{
+		FS: disk, Logger: discardLogger{}, FormatMajorVersion: pebble.FormatNewest, Merger: pebblestore.SumMerger,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -258,7 +260,7 @@ func TestCorruptionIsAnError(t *testing.T) {
 		t.Errorf("Get of a whole entry = %v, %v", e, err)
 	}
 	cut := store.Key{Namespace: "ns", Name: "cut"}
-	if e, err := s.Get(cut); err == nil || errors.Is(err, store.ErrNotFound) || !strings.Contains(err.Error(), cut.String()) {
+	if e, err := s.Get(cut); !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), cut.String()) {
 		t.Errorf("Get of a corrupt entry = %v, %v, want an error that names the key", e, err)
 	}
 	if _, err := s.Scan(cut, store.Key{}, 10); err == nil {

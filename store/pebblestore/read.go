@@ -34,7 +34,7 @@ func (s *Store) Rows(origin store.Origin, after uint64, limit int) ([]store.Row,
 	}
 	rows, err := read(s, func() ([]store.Row, error) { return rows(s.db, origin, after, held, limit) })
 	if err == nil && len(rows) < limit && after+uint64(len(rows)) < held {
-		err = fmt.Errorf("row %d is missing", after+uint64(len(rows))+1)
+		err = fmt.Errorf("%w: row %d is missing", store.ErrCorrupt, after+uint64(len(rows))+1)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read log of %v, which should reach row %d: %w", origin, held, err)
@@ -47,7 +47,10 @@ func (s *Store) RowsAboveGaps(node store.NodeID, limit int) ([]store.LogRow, err
 	s.mu.Lock()
 	vector := s.vector.Of(node).Clone()
 	s.mu.Unlock()
-	return read(s, func() ([]store.LogRow, error) { return rowsAboveGaps(s.db, node, vector, limit) })
+	return read(s, func() ([]store.LogRow, error) {
+		rows, err := rowsAboveGaps(s.db, node, vector, limit)
+		return rows, corrupt(err)
+	})
 }
 
 // Snapshot implements store.Store. Close the snapshot promptly, because Pebble keeps overwritten
@@ -76,7 +79,9 @@ func (s *snapshot) Get(key store.Key) (*store.Entry, error) {
 	if db == nil {
 		return nil, store.ErrClosed
 	}
-	return get(db, key)
+	e, err := get(db, key)
+	s.store.reportCorruption(err)
+	return e, err
 }
 
 func (s *snapshot) Scan(start, end store.Key, limit int) ([]*store.Entry, error) {
@@ -84,7 +89,9 @@ func (s *snapshot) Scan(start, end store.Key, limit int) ([]*store.Entry, error)
 	if db == nil {
 		return nil, store.ErrClosed
 	}
-	return scan(db, start, end, limit)
+	found, err := scan(db, start, end, limit)
+	s.store.reportCorruption(err)
+	return found, err
 }
 
 // Close must not be called concurrently with reads from s.
@@ -109,10 +116,11 @@ func get(r pebble.Reader, key store.Key) (*store.Entry, error) {
 		return nil, store.ErrNotFound
 	}
 	if err != nil {
-		return nil, fmt.Errorf("get %v: %w", key, err)
+		return nil, fmt.Errorf("get %v: %w", key, corrupt(err))
 	}
 	defer closer.Close()
-	return parseEntry(key, b)
+	e, err := parseEntry(key, b)
+	return e, corrupt(err)
 }
 
 // each calls f for every record with a key in [lower, upper), until f returns false or an error.
@@ -124,11 +132,13 @@ func each(r pebble.Reader, lower, upper []byte, f func(key, value []byte) (more 
 	}
 	for more := it.First(); more; more = more && it.Next() {
 		if more, err = f(it.Key(), it.Value()); err != nil {
-			err = fmt.Errorf("record %q: %w", it.Key(), err)
+			if !errors.Is(err, store.ErrCorrupt) {
+				err = fmt.Errorf("record %q: %w", it.Key(), err)
+			}
 			break
 		}
 	}
-	return errors.Join(err, it.Close())
+	return corrupt(errors.Join(err, it.Close()))
 }
 
 func scan(r pebble.Reader, start, end store.Key, limit int) (found []*store.Entry, err error) {

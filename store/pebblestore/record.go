@@ -17,7 +17,7 @@ import (
 //	vector     format seq
 //	newest     format timestamp
 //	bucket     format count sum newest
-//	upload     format
+//	upload     format namespace name
 //	garbage    format bytes
 //
 // The codec is lenient, because validating entries is the job of the layers above the store.
@@ -61,8 +61,12 @@ func (r *record) entry(key store.Key, e *store.Entry) {
 
 func (r *record) row(row *store.Row) {
 	r.Timestamp("timestamp", &row.Timestamp)
-	r.Text("namespace", &row.Key.Namespace, 0, store.MaxNamespace)
-	r.Text("name", &row.Key.Name, 0, store.MaxName)
+	r.key(&row.Key)
+}
+
+func (r *record) key(key *store.Key) {
+	r.Text("namespace", &key.Namespace, 0, store.MaxNamespace)
+	r.Text("name", &key.Name, 0, store.MaxName)
 }
 
 func (r *record) bucket(c *store.Bucket) {
@@ -116,6 +120,13 @@ func parseRow(seq uint64, b []byte) (store.Row, error) {
 func bucketRecord(r *record, c store.Bucket) []byte {
 	r.create()
 	r.bucket(&c)
+	return r.Written()
+}
+
+// uploadRecord returns the record of an upload to which the entry of key refers.
+func uploadRecord(r *record, key store.Key) []byte {
+	r.create()
+	r.key(&key)
 	return r.Written()
 }
 

@@ -16,6 +16,8 @@ import (
 // Each upload is stored in a separate file. If a large value went through Pebble, it would fill the
 // memtables and be written to disk at least three times.
 
+const stagingDir = "staging"
+
 const stagingWrites vfs.DiskWriteCategory = "staging" // for disk statistics
 
 func (s *Store) syncDirectory(name string) error {

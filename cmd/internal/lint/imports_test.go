@@ -61,10 +61,10 @@ var mayImport = map[string]importRule{
 	"gossip/bootcheck":           {pure: true, internal: []string{"clock", "store", "gossip/membership"}},
 	"gossip/internal/largevalue": {pure: true, internal: []string{"store"}},
 	"gossip/internal/snapshot":   {pure: true, internal: []string{"clock", "store", "gossip/progress"}},
-	"gossip/repair":              {pure: true, internal: []string{"clock", "store", "gossip/membership"}},
+	"gossip/compare":             {pure: true, internal: []string{"clock", "store", "gossip/membership"}},
 	"gossip": {pure: true, internal: []string{"clock", "store", "gossip/progress", "gossip/membership", "gossip/lease",
-		"gossip/internal/clockcheck", "gossip/bootcheck", "gossip/internal/largevalue", "gossip/repair", "gossip/internal/snapshot"}},
-	"gossip/wire": {pure: true, internal: []string{"clock", "store", "store/msgpack", "gossip", "gossip/progress", "gossip/membership", "gossip/lease", "gossip/bootcheck", "gossip/repair"}},
+		"gossip/internal/clockcheck", "gossip/bootcheck", "gossip/internal/largevalue", "gossip/compare", "gossip/internal/snapshot"}},
+	"gossip/wire": {pure: true, internal: []string{"clock", "store", "store/msgpack", "gossip", "gossip/progress", "gossip/membership", "gossip/lease", "gossip/bootcheck", "gossip/compare"}},
 
 	"node":    {pure: true, internal: []string{"clock", "store", "gossip", "gossip/membership", "gossip/lease", "gossip/bootcheck"}},
 	"node/kv": {pure: true, internal: []string{"clock", "store", "node", "node/profile"}},
@@ -142,7 +142,7 @@ var mayImport = map[string]importRule{
 	"sim/trace":             {internal: []string{"store", "gossip", "sim", "sim/engine", "sim/invariant"}},
 
 	// The browser runs sim/stage, so it must not import a YAML parser.
-	"sim/stage":          {pure: true, internal: []string{"node/fault", "clock", "store", "gossip", "gossip/lease", "gossip/membership", "gossip/progress", "gossip/repair", "node", "node/profile", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/trace"}},
+	"sim/stage":          {pure: true, internal: []string{"node/fault", "clock", "store", "gossip", "gossip/lease", "gossip/membership", "gossip/progress", "gossip/compare", "node", "node/profile", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/trace"}},
 	"sim/stage/wasm":     {internal: []string{"sim", "sim/stage"}},
 	"sim/lesson":         {internal: []string{"node", "sim", "sim/engine", "sim/invariant", "sim/plan", "sim/scenario", "sim/stage"}, external: []string{yaml}},
 	"sim/lesson/compile": {internal: []string{"sim/lesson"}},

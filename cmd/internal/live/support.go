@@ -102,7 +102,7 @@ func (s *Support) checkSettings(cfg sim.Config) {
 		{"gc_step", g.GCStep, d.GCStep},
 		{"silence", g.Membership.Silence, d.Membership.Silence},
 		{"horizon", g.Membership.Horizon, d.Membership.Horizon},
-		{"repair_interval", g.RepairInterval, d.RepairInterval},
+		{"compare_interval", g.CompareInterval, d.CompareInterval},
 	} {
 		const harmless = 5 // the index of the first setting that only causes a note
 		switch {

@@ -106,7 +106,7 @@ func (c Status) findProblems() []string {
 			problems = append(problems, fmt.Sprintf("%s %s.", c.label(n), problem))
 		}
 	}
-	return problems
+	return append(problems, c.mismatches()...)
 }
 
 // explainLate names the member whose writes are furthest behind at a node that exceeds the propagation
@@ -192,6 +192,9 @@ func (n NodeStatus) problems(seenBy string) (all []string) {
 	}
 	if s.NotReady != "" {
 		all = append(all, "is "+s.NotReady)
+	}
+	if s.Disk.Damaged {
+		all = append(all, "has a store that has lost or changed entries: "+client.ReplaceAdvice)
 	}
 	for _, r := range s.ClockRejected {
 		all = append(all, r.String())

@@ -27,7 +27,7 @@ type duplicateError struct {
 
 func (e *duplicateError) Error() string {
 	if e.final {
-		return fmt.Sprintf("node %s already runs on a copy of this data directory: stop one of the two, and start it again on an empty directory", e.node)
+		return fmt.Sprintf("node %s already runs on a copy of this data directory", e.node)
 	}
 	return fmt.Sprintf("an earlier process of node %s is still connected: if it keeps running, the data directory was copied", e.node)
 }

@@ -77,7 +77,7 @@ func TestLaterProcessWaitsForTheEarlier(t *testing.T) {
 	if _, verdict, reason := openAs(t, a, first.Next(2)); verdict != 0 || !strings.Contains(reason, "still connected") {
 		t.Errorf("verdict %d %q on the next boot of its disk, want reject", verdict, reason)
 	}
-	if _, verdict, reason := openAs(t, a, bootcheck.History{}.Next(3)); verdict != 2 || !strings.Contains(reason, "empty directory") {
+	if _, verdict, reason := openAs(t, a, bootcheck.History{}.Next(3)); verdict != 2 || !strings.Contains(reason, "already runs") {
 		t.Errorf("verdict %d %q on a copy of its disk, want rejectFatal", verdict, reason)
 	}
 	conn.Close()

@@ -42,7 +42,7 @@ var dynamicTypes = sync.OnceValue(func() map[string]reflect.Type {
 		node.InitRequest{}, node.RecoverRequest{}, node.ReleaseRequest{},
 		&gossip.LogBatch{}, &gossip.Status{}, &gossip.Pull{}, &gossip.Fetch{}, &gossip.Chunk{}, &gossip.Offer{}, &gossip.Has{},
 		&gossip.SnapshotRequest{}, &gossip.SnapshotPage{}, &gossip.LogTruncated{},
-		&gossip.Repair{}, &gossip.MembershipMessage{}, &gossip.LeaseMessage{},
+		&gossip.Comparison{}, &gossip.MembershipMessage{}, &gossip.LeaseMessage{},
 	} {
 		types[reflect.TypeOf(v).String()] = reflect.TypeOf(v)
 	}

@@ -210,7 +210,7 @@ func writeRecord(out *bufio.Writer, e *encoder, v any) error {
 // separate checksum, so that the replay of a recording from which they were
 // redacted can still verify the remaining output.
 type outputDigest struct {
-	Values uint32 // checksum of clients' values, and of the repair messages that depend on them
+	Values uint32 // checksum of clients' values, and of the comparisons that depend on them
 	Rest   uint32
 }
 
@@ -223,18 +223,18 @@ func digestOutput(redactor *encoder, out node.Output) (outputDigest, error) {
 		view.LostUpdates = nil
 		out.ReadView = &view
 	}
-	var repairs, others []gossip.Envelope
+	var comparisons, others []gossip.Envelope
 	for _, m := range out.Messages {
-		if _, is := m.Message.(*gossip.Repair); is {
-			repairs = append(repairs, m)
+		if _, is := m.Message.(*gossip.Comparison); is {
+			comparisons = append(comparisons, m)
 		} else {
 			others = append(others, m)
 		}
 	}
 	out.Messages = others
-	values, repairErr := digest(redactor.values, &repairs)
+	values, comparisonErr := digest(redactor.values, &comparisons)
 	rest, err := digest(redactor, &out)
-	return outputDigest{crc32.Update(values, castagnoli, redactor.values.buf), rest}, errors.Join(repairErr, err)
+	return outputDigest{crc32.Update(values, castagnoli, redactor.values.buf), rest}, errors.Join(comparisonErr, err)
 }
 
 func storeDigest(st store.Store) (uint32, error) {

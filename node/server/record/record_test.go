@@ -139,7 +139,7 @@ func TestReplay(t *testing.T) {
 	if events["write_accepted"] == 0 || events["batch_applied"] == 0 {
 		t.Errorf("the replay lacks events: %v", events)
 	}
-	replayed, err := pebblestore.Open(filepath.Join(work, storeName), pebblestore.DefaultOptions())
+	replayed, err := pebblestore.Open(filepath.Join(work, storeName), pebblestore.CopyOptions())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -258,18 +258,18 @@ func TestSave(t *testing.T) {
 				t.Errorf("redact %t: values in %s: %t", redact, files, got)
 			}
 		}
-		var lost, repairs bool
+		var lost, comparisons bool
 		steps, _, err := Replay(to, t.TempDir(), func(m Moment) {
 			switch w := m.What.(type) {
 			case node.UpdateLost:
 				lost = true
 			case node.Received:
-				_, is := w.Message.(*gossip.Repair)
-				repairs = repairs || is
+				_, is := w.Message.(*gossip.Comparison)
+				comparisons = comparisons || is
 			}
 		})
-		if want := p.recorder.start.Steps; err != nil || steps != want || !lost || !repairs {
-			t.Errorf("redact %t: %d steps, lost updates %t, repairs %t, %v; want %d steps with both", redact, steps, lost, repairs, err, want)
+		if want := p.recorder.start.Steps; err != nil || steps != want || !lost || !comparisons {
+			t.Errorf("redact %t: %d steps, lost updates %t, comparisons %t, %v; want %d steps with both", redact, steps, lost, comparisons, err, want)
 		}
 	}
 }

@@ -118,7 +118,7 @@ func readSegment(dir, work string, use func(st *pebblestore.Store, state []byte,
 	if err := errors.Join(os.RemoveAll(work), copyFolder(filepath.Join(dir, storeName), work)); err != nil {
 		return err
 	}
-	st, err := pebblestore.Open(work, pebblestore.DefaultOptions())
+	st, err := pebblestore.Open(work, pebblestore.CopyOptions())
 	if err != nil {
 		return err
 	}

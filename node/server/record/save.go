@@ -51,8 +51,8 @@ func valueFields(t reflect.Type) []string {
 		return []string{"Prefix"}
 	case reflect.TypeFor[gossip.Chunk]():
 		return []string{"Data"}
-	case reflect.TypeFor[gossip.Repair]():
-		return []string{"Step", "Sums", "Items"} // blanking Step makes the replayed node ignore the whole message
+	case reflect.TypeFor[gossip.Comparison]():
+		return []string{"Step", "Sums"} // blanking Step makes the replayed node ignore the whole message
 	}
 	return nil
 }
@@ -99,7 +99,7 @@ func redactStore(st *pebblestore.Store, to string) (uint32, error) {
 	if err != nil {
 		return 0, err
 	}
-	redacted, err := pebblestore.Open(to, pebblestore.DefaultOptions())
+	redacted, err := pebblestore.Open(to, pebblestore.CopyOptions())
 	if err != nil {
 		return 0, err
 	}

@@ -9,7 +9,7 @@ export const kinds: Record<Message["kind"], { name: string; purpose: string }> =
   ack: { name: "Acknowledgement", purpose: "A server confirms which of the receiver’s saves it has, so that the receiver need not send them again." },
   status: { name: "Status", purpose: "Every server regularly tells its neighbours which saves it has. A neighbour that has fewer knows that it missed something." },
   pull: { name: "Pull", purpose: "A server has noticed that it lacks some saves, and asks for them." },
-  repair: { name: "Repair", purpose: "Now and then two servers compare checksums of their data, to find damage that counting saves cannot reveal." },
+  comparison: { name: "Comparison", purpose: "Now and then two servers compare checksums of their data, to find damage that counting saves cannot reveal." },
   snapshot: { name: "Snapshot", purpose: "A server that is too far behind to catch up save by save copies all the data of another." },
   lease: { name: "Lease", purpose: "A server regularly renews its permission to answer reads for its city. Saves in that city wait for every server that has such a lease." },
   membership: { name: "Membership", purpose: "The servers agree on which of them belong to the cluster, or check that this has not changed." },

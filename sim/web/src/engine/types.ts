@@ -177,7 +177,7 @@ export interface Operation {
 
 /** A message between nodes. */
 export interface Message {
-  kind: 'push' | 'forward' | 'resend' | 'ack' | 'status' | 'pull' | 'repair' | 'snapshot' | 'lease' | 'membership'
+  kind: 'push' | 'forward' | 'resend' | 'ack' | 'status' | 'pull' | 'comparison' | 'snapshot' | 'lease' | 'membership'
   from: number
   to: number
   sent: number

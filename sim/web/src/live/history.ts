@@ -77,7 +77,7 @@ const notable: Record<string, Change> = {
   epoch_adopted: ["The membership changed", false],
   snapshot_needed: ["A catch-up by snapshot began", false],
   snapshot_installed: ["A catch-up by snapshot ended", false],
-  entry_repaired: ["A damaged or missing entry was repaired", true],
+  replica_mismatch: ["Two replicas have different data", true],
 };
 
 /** Describes what has changed between two states. The first state is compared with a cluster that has no trouble. */

@@ -1,0 +1,270 @@
+package compare
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"hearsay/clock"
+	"hearsay/store"
+)
+
+// A Replica is the data that is compared.
+type Replica interface {
+	// Digest and Bucket read committed data; see store.Store.
+	Digest() ([]store.Bucket, error)
+	Bucket(i int) ([]*store.Entry, error)
+	// SetBucket corrects bucket i of the digest. If the current step has uncommitted writes, which c
+	// would not include, it does nothing and returns false.
+	SetBucket(i int, c store.Bucket) bool
+}
+
+// A Node is the node that a Comparer works for.
+type Node interface {
+	Replica
+	// Send sends m to a node, if it is connected.
+	Send(to store.NodeID, m *Message)
+	// IsMember reports whether a node is a member of the current epoch.
+	IsMember(id store.NodeID) bool
+	Rand(purpose string, a, b uint64) uint64
+	Observe(Event)
+}
+
+// Config holds the settings of a Comparer.
+type Config struct {
+	Interval time.Duration // the time between two comparisons that the node starts
+	Scrub    int           // how many of its own buckets it rereads each time
+}
+
+// settleTime is how far below the resolved timestamp a bucket's newest entry must be for the bucket
+// to be compared. The peer's resolved timestamp is rarely further behind than that.
+const settleTime = 2 * time.Second
+
+// A Comparer compares the replica of one node with those of its peers.
+type Comparer struct {
+	cfg         Config
+	next        time.Duration // Reading.Mono of the next comparison
+	nextBucket  int           // the next bucket to scrub
+	damaged     bool
+	differences []difference // at most one for each member, sorted by peer
+}
+
+// A difference is a bucket that differed from a peer's when the two were last checked.
+type difference struct {
+	Mismatch
+	since   time.Duration // Reading.Mono of the first check that found it
+	lasting bool          // it has been reported
+}
+
+// New returns a Comparer whose first comparison is due at the Reading.Mono first.
+func New(cfg Config, first time.Duration) *Comparer { return &Comparer{cfg: cfg, next: first} }
+
+// NextTick returns when the next comparison is due.
+func (c *Comparer) NextTick() time.Duration { return c.next }
+
+// Damaged reports whether the node has found, since it started, that its entries are not those that it
+// wrote.
+func (c *Comparer) Damaged() bool { return c.damaged }
+
+// Mismatches returns the current mismatches, sorted by peer. The caller owns the result.
+func (c *Comparer) Mismatches() (all []Mismatch) {
+	for _, d := range c.differences {
+		if d.lasting {
+			all = append(all, d.Mismatch)
+		}
+	}
+	return all
+}
+
+// Tick forgets the differences with former members, and scrubs the next few buckets. It must be called
+// when NextTick is reached, and before Begin.
+func (c *Comparer) Tick(now clock.Reading, n Node) error {
+	c.next = now.Mono + c.cfg.Interval
+	for i, d := range slices.Backward(c.differences) {
+		if !n.IsMember(d.Peer) {
+			c.forget(n, i)
+		}
+	}
+	return c.scrub(n)
+}
+
+func (c *Comparer) scrub(n Node) error {
+	digest, err := n.Digest()
+	if err != nil {
+		return err
+	}
+	for tried, read := 0, 0; tried < len(digest) && read < c.cfg.Scrub; tried++ {
+		i := c.nextBucket
+		if digest[i].Count > 0 {
+			counted, err := recount(n, digest, i)
+			if err != nil {
+				return err
+			}
+			if !counted.Equal(digest[i]) {
+				c.damaged = true
+				n.Observe(DigestMismatch{Bucket: i})
+				if !n.SetBucket(i, counted) {
+					return nil // the next tick starts at this bucket
+				}
+			}
+			read++
+		}
+		c.nextBucket = (i + 1) % len(digest)
+	}
+	return nil
+}
+
+// recount computes the digest of bucket i from its entries.
+func recount(n Node, digest []store.Bucket, i int) (store.Bucket, error) {
+	entries, err := n.Bucket(i)
+	counted := store.Bucket{Newest: digest[i].Newest}
+	for _, e := range entries {
+		counted.Replace(nil, e)
+	}
+	return counted, err
+}
+
+// Begin starts a comparison with peer, and checks all known differences again. It does nothing if this
+// node has no resolved timestamp yet.
+func (c *Comparer) Begin(n Node, peer store.NodeID, epoch uint64, stable, resolved clock.Timestamp) error {
+	if resolved.Wall <= int64(settleTime) {
+		return nil
+	}
+	whole := &Message{Epoch: epoch, Stable: stable, Through: clock.Timestamp{Wall: resolved.Wall - int64(settleTime)}}
+	for _, d := range c.differences {
+		m := whole.scope(Check)
+		m.Prefix, m.Depth = uint16(d.Bucket), BucketDepth
+		if err := send(n, d.Peer, m); err != nil {
+			return err
+		}
+	}
+	return send(n, peer, whole.scope(Sums))
+}
+
+// Receive continues a comparison. This node must have the epoch and the stable timestamp of m, and
+// must have resolved m.Through.
+func (c *Comparer) Receive(now clock.Reading, n Node, from store.NodeID, m *Message) error {
+	switch m.Step {
+	case Sums:
+		return descend(now, n, from, m)
+	case Check, CheckReply:
+		return c.check(now, n, from, m)
+	}
+	return nil
+}
+
+func send(n Node, to store.NodeID, m *Message) error {
+	if err := describe(n, m); err != nil {
+		return err
+	}
+	n.Send(to, m)
+	return nil
+}
+
+// describe fills the empty message m with what this replica has in the range of m.
+func describe(n Node, m *Message) error {
+	digest, err := n.Digest()
+	if err != nil {
+		return err
+	}
+	if m.Step == Sums {
+		m.Sums = sums(digest, m)
+		return nil
+	}
+	// A check reads the entries, so that a digest which the scrub has not corrected yet raises no alarm.
+	counted, err := recount(n, digest, int(m.Prefix))
+	m.Sums, m.Settled = []uint64{counted.Sum[0]}, counted.Newest.Compare(m.Through) <= 0
+	for _, b := range digest {
+		m.Entries += b.Count
+	}
+	return err
+}
+
+// sums returns the checksums of the parts of m's prefix.
+func sums(digest []store.Bucket, m *Message) []uint64 {
+	sums := make([]uint64, Parts)
+	within := len(digest) >> (4 * (m.Depth + 1)) // the number of buckets in each part
+	first := int(m.Prefix) * within * Parts
+	for i := range Parts {
+		for _, b := range digest[first+i*within : first+(i+1)*within] {
+			if b.Newest.Compare(m.Through) > 0 {
+				if within == 1 {
+					continue
+				}
+				b = store.Bucket{}
+			}
+			sums[i] += b.Sum[0] | 1 // 0 is reserved for a bucket that is not compared
+		}
+	}
+	return sums
+}
+
+// descend continues with one of the parts whose checksums differ.
+func descend(now clock.Reading, n Node, from store.NodeID, m *Message) error {
+	own := m.scope(Sums)
+	if err := describe(n, own); err != nil {
+		return err
+	}
+	buckets := m.Depth == BucketDepth-1
+	var differ []int
+	for i, sum := range m.Sums {
+		skipped := buckets && (sum == 0 || own.Sums[i] == 0)
+		if !skipped && sum != own.Sums[i] {
+			differ = append(differ, i)
+		}
+	}
+	if len(differ) == 0 {
+		return nil
+	}
+	// Choose at random, because a part that is being written to could otherwise hide the others.
+	part := differ[n.Rand("repair part", uint64(now.Mono), uint64(m.Depth))%uint64(len(differ))]
+	next := m.scope(Sums)
+	next.Prefix, next.Depth = m.Prefix*Parts+uint16(part), m.Depth+1
+	if buckets {
+		next.Step = Check
+	}
+	return send(n, from, next)
+}
+
+// check compares one bucket with the peer's. Equal sums always end a difference in that bucket, but
+// different ones count only if neither bucket has a write that may still be in flight.
+func (c *Comparer) check(now clock.Reading, n Node, from store.NodeID, m *Message) error {
+	own := m.scope(CheckReply)
+	if err := describe(n, own); err != nil {
+		return err
+	}
+	if m.Step == Check {
+		n.Send(from, own)
+	}
+	found := Mismatch{Peer: from, Bucket: int(m.Prefix), Here: own.Entries, There: m.Entries}
+	i, known := slices.BinarySearchFunc(c.differences, from, func(d difference, id store.NodeID) int { return cmp.Compare(d.Peer, id) })
+	switch {
+	case known && c.differences[i].Bucket != found.Bucket: // one bucket is evidence enough
+	case slices.Equal(own.Sums, m.Sums):
+		if known {
+			c.forget(n, i)
+		}
+	case !own.Settled || !m.Settled:
+	case known:
+		c.confirm(now, n, &c.differences[i], found)
+	case n.IsMember(from):
+		c.differences = slices.Insert(c.differences, i, difference{Mismatch: found, since: now.Mono})
+	}
+	return nil
+}
+
+// confirm records that d has been found again, and reports it once it has lasted for an interval.
+func (c *Comparer) confirm(now clock.Reading, n Node, d *difference, found Mismatch) {
+	d.Mismatch = found
+	if !d.lasting && now.Mono-d.since >= c.cfg.Interval {
+		d.lasting = true
+		n.Observe(ReplicaMismatch(found))
+	}
+}
+
+func (c *Comparer) forget(n Node, i int) {
+	if d := c.differences[i]; d.lasting {
+		n.Observe(ReplicaMismatchEnded{Peer: d.Peer})
+	}
+	c.differences = slices.Delete(c.differences, i, i+1)
+}

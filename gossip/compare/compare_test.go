@@ -1,0 +1,258 @@
+package compare_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"hearsay/clock"
+	"hearsay/gossip/compare"
+	"hearsay/store"
+)
+
+// A node is a replica with its comparer.
+type node struct {
+	id       store.NodeID
+	entries  map[store.Key]*store.Entry
+	digest   []store.Bucket
+	busy     bool // its steps have uncommitted writes
+	removed  bool
+	comparer *compare.Comparer
+	net      *net
+	events   []compare.Event
+}
+
+// A net has two nodes, and delivers their messages in order.
+type net struct {
+	t     *testing.T
+	a, b  *node
+	now   clock.Reading
+	queue []func() error
+	sent  int
+}
+
+const (
+	entries  = 200
+	interval = time.Minute
+	resolved = int64(time.Hour)
+)
+
+// newNet returns two nodes that have the same entries.
+func newNet(t *testing.T) *net {
+	n := &net{t: t}
+	n.a, n.b = n.newNode("a"), n.newNode("b")
+	return n
+}
+
+func (n *net) newNode(id store.NodeID) *node {
+	nd := &node{id: id, entries: map[store.Key]*store.Entry{}, digest: make([]store.Bucket, store.Buckets), net: n}
+	nd.comparer = compare.New(compare.Config{Interval: interval, Scrub: store.Buckets}, 0)
+	for i := range entries {
+		nd.put(entry(i, "right", 1))
+	}
+	return nd
+}
+
+func entry(i int, value string, wall int64) *store.Entry {
+	return &store.Entry{Key: key(i), Value: []byte(value), Version: store.Version{Timestamp: clock.Timestamp{Wall: wall}}}
+}
+
+func key(i int) store.Key { return store.Key{Name: fmt.Sprint(i)} }
+
+// round lets each node start one comparison, and then advances the time by an interval.
+func (n *net) round() {
+	n.t.Helper()
+	for _, nd := range []*node{n.a, n.b} {
+		n.must(nd.comparer.Tick(n.now, nd))
+		n.must(nd.comparer.Begin(nd, nd.peer().id, 1, clock.Timestamp{}, clock.Timestamp{Wall: resolved}))
+		for ; len(n.queue) > 0; n.queue = n.queue[1:] {
+			n.must(n.queue[0]())
+		}
+	}
+	n.now.Mono += interval
+}
+
+func (n *net) must(err error) {
+	n.t.Helper()
+	if err != nil {
+		n.t.Fatal(err)
+	}
+}
+
+func (n *net) wantNoMismatch() {
+	n.t.Helper()
+	if got := slices.Concat(n.a.comparer.Mismatches(), n.b.comparer.Mismatches()); len(got) > 0 {
+		n.t.Errorf("the nodes report %+v, want no mismatch", got)
+	}
+}
+
+// newDiffering returns a net in which both nodes report that b lacks the entry 7.
+func newDiffering(t *testing.T) *net {
+	n := newNet(t)
+	delete(n.b.entries, key(7))
+	n.round()
+	n.round()
+	if len(n.a.comparer.Mismatches()) != 1 || len(n.b.comparer.Mismatches()) != 1 {
+		t.Fatal("the nodes report no mismatch")
+	}
+	return n
+}
+
+func (n *node) peer() *node {
+	if n == n.net.a {
+		return n.net.b
+	}
+	return n.net.a
+}
+
+func (n *node) put(e *store.Entry) {
+	n.digest[e.Key.Bucket()].Replace(n.entries[e.Key], e)
+	n.entries[e.Key] = e
+}
+
+func (n *node) Send(_ store.NodeID, m *compare.Message) {
+	n.net.sent++
+	n.net.queue = append(n.net.queue, func() error { return n.peer().comparer.Receive(n.net.now, n.peer(), n.id, m) })
+}
+
+func (n *node) Bucket(i int) (found []*store.Entry, err error) {
+	for _, e := range n.entries {
+		if e.Key.Bucket() == i {
+			found = append(found, e)
+		}
+	}
+	return found, nil
+}
+
+func (n *node) SetBucket(i int, c store.Bucket) bool {
+	if !n.busy {
+		n.digest[i] = c
+	}
+	return !n.busy
+}
+
+func (n *node) Digest() ([]store.Bucket, error)   { return n.digest, nil }
+func (n *node) IsMember(store.NodeID) bool        { return !n.peer().removed }
+func (n *node) Rand(_ string, a, b uint64) uint64 { return a ^ b }
+func (n *node) Observe(e compare.Event)           { n.events = append(n.events, e) }
+
+func TestEqualReplicasSayLittle(t *testing.T) {
+	n := newNet(t)
+	n.round()
+	n.round()
+	if events := slices.Concat(n.a.events, n.b.events); n.sent != 4 || len(events) > 0 {
+		t.Errorf("four comparisons of equal replicas took %d messages, with the events %v; want 4, without any", n.sent, events)
+	}
+}
+
+func TestLastingDifferenceIsReportedByBoth(t *testing.T) {
+	tests := []struct {
+		name    string
+		spoil   func(*node)
+		key     store.Key
+		entries uint64
+		damaged bool // the node's own digest reveals it
+	}{
+		{"lost", func(n *node) { delete(n.entries, key(7)) }, key(7), entries - 1, true},
+		{"changed", func(n *node) { n.entries[key(7)] = entry(7, "wrong", 1) }, key(7), entries, true},
+		{"changed with its digest", func(n *node) { n.put(entry(7, "wrong", 1)) }, key(7), entries, false},
+		{"only on one node", func(n *node) { n.put(entry(entries, "right", 1)) }, key(entries), entries + 1, false},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			n := newNet(t)
+			tt.spoil(n.b)
+			n.round()
+			n.wantNoMismatch()
+			n.round()
+			n.round()
+			for nd, want := range map[*node]compare.Mismatch{
+				n.a: {Peer: "b", Bucket: tt.key.Bucket(), Here: entries, There: tt.entries},
+				n.b: {Peer: "a", Bucket: tt.key.Bucket(), Here: tt.entries, There: entries},
+			} {
+				if got := nd.comparer.Mismatches(); !slices.Equal(got, []compare.Mismatch{want}) {
+					t.Errorf("%s reports %+v, want %+v", nd.id, got, want)
+				}
+			}
+			if len(n.a.events) != 1 {
+				t.Errorf("the intact node has the events %v, want one", n.a.events)
+			}
+			if a, b := n.a.comparer.Damaged(), n.b.comparer.Damaged(); a || b != tt.damaged {
+				t.Errorf("a and b say that they are damaged: %v and %v, want false and %v", a, b, tt.damaged)
+			}
+		})
+	}
+}
+
+func TestBriefDifferenceIsNotReported(t *testing.T) {
+	n := newNet(t)
+	n.a.put(entry(7, "newer", 2))
+	n.round()
+	n.b.put(entry(7, "newer", 2))
+	n.round()
+	n.a.put(entry(7, "newest", 3))
+	n.round()
+	if events := slices.Concat(n.a.events, n.b.events); len(events) > 0 {
+		t.Errorf("the nodes have the events %v, want none", events)
+	}
+}
+
+func TestWriteInFlightIsNoDifference(t *testing.T) {
+	n := newNet(t)
+	n.a.put(entry(7, "newer", 2))
+	n.round() // the nodes now watch the bucket
+	n.a.put(entry(7, "in flight", resolved))
+	n.round()
+	n.round()
+	n.wantNoMismatch()
+}
+
+func TestMismatchEndsWhenTheEntryIsOverwritten(t *testing.T) {
+	n := newDiffering(t)
+	newer := entry(7, "newer", resolved) // too new to count as a difference
+	n.a.put(newer)
+	n.b.put(newer)
+	n.round()
+	n.wantNoMismatch()
+	if last := n.a.events[len(n.a.events)-1]; last != (compare.ReplicaMismatchEnded{Peer: "b"}) {
+		t.Errorf("the last event is %+v, want the end of the mismatch", last)
+	}
+}
+
+// A node has at most one difference for each member, and none for other nodes.
+func TestMismatchesAreBounded(t *testing.T) {
+	n := newDiffering(t)
+	for i := range entries {
+		delete(n.b.entries, key(i))
+	}
+	for range 5 {
+		n.round()
+	}
+	if got := n.a.comparer.Mismatches(); len(got) != 1 || got[0].There != 0 {
+		t.Errorf("a reports %+v, want one mismatch with a replica without entries", got)
+	}
+	n.b.removed = true
+	for range 3 {
+		n.round()
+		if got := n.a.comparer.Mismatches(); len(got) > 0 {
+			t.Errorf("a reports %+v about a node that was removed", got)
+		}
+	}
+}
+
+func TestBusyNodeScrubs(t *testing.T) {
+	n := newNet(t)
+	delete(n.b.entries, key(7))
+	n.b.busy = true
+	n.round()
+	if !n.b.comparer.Damaged() {
+		t.Error("the busy node did not find its damage")
+	}
+	n.b.busy = false
+	n.round()
+	n.round()
+	if len(n.a.comparer.Mismatches()) != 1 {
+		t.Error("the digest was not corrected afterwards, so the peer sees no difference")
+	}
+}

@@ -1,0 +1,30 @@
+package wire
+
+import (
+	"math"
+
+	"hearsay/gossip"
+	"hearsay/gossip/compare"
+	"hearsay/store/msgpack"
+)
+
+func (c *codec) comparison(what string, m *gossip.Comparison) {
+	defer c.End(c.Begin(what))
+	msgpack.Number(&c.Cursor, "step", &m.Step, compare.Sums, compare.CheckReply)
+	var minDepth, maxDepth uint8 = compare.BucketDepth, compare.BucketDepth
+	sums := 1
+	if m.Step == compare.Sums {
+		minDepth, maxDepth, sums = 0, compare.BucketDepth-1, compare.Parts
+	}
+	c.Timestamp("stable", &m.Stable)
+	c.Timestamp("through", &m.Through)
+	msgpack.Number(&c.Cursor, "prefix", &m.Prefix, 0, math.MaxUint16)
+	msgpack.Number(&c.Cursor, "depth", &m.Depth, minDepth, maxDepth)
+	if m.Prefix>>(4*m.Depth) != 0 {
+		c.Fail("prefix", "%#x at depth %d", m.Prefix, m.Depth)
+	}
+	msgpack.List(&c.Cursor, "sum", &m.Sums, sums, sums, c.Uint)
+	c.Bool("settled", &m.Settled)
+	c.Uint("entries", &m.Entries)
+	c.Uint("epoch", &m.Epoch)
+}

@@ -1,0 +1,101 @@
+package engine
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hearsay/gossip"
+	"hearsay/node"
+	"hearsay/node/fault"
+	"hearsay/sim"
+)
+
+const damagedMachine = 2
+
+// rotting returns a run in which one disk loses or changes an entry at the very end, so that no client
+// reads or overwrites the entry afterwards.
+func rotting(spec fault.DiskBitRot) sim.Config {
+	const span = 8 * time.Second
+	return sim.Config{
+		Nodes: 4, Regions: 4, For: span, Links: sim.Streams, Collection: sim.KeepAll,
+		Faults: []sim.Fault{{ID: 1, Spec: spec, At: span - time.Millisecond, On: []int{damagedMachine}}},
+	}
+}
+
+func finish(w *World) *sim.Result {
+	for w.Step() {
+	}
+	return w.Result()
+}
+
+func TestBitRotIsReported(t *testing.T) {
+	for name, spec := range map[string]fault.DiskBitRot{"lost": {}, "changed": {Alter: true}} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(rotting(spec))
+			if v := finish(w).Violation; v != nil {
+				t.Fatal(v)
+			}
+			damaged := w.machines[damagedMachine]
+			for _, m := range w.machines {
+				p := m.node.Progress()
+				if p.Damaged != (m == damaged) || m == damaged && len(p.Mismatches) == 0 {
+					t.Errorf("%s reports damage: %v, and the mismatches %+v", m.peer.ID, p.Damaged, p.Mismatches)
+				}
+			}
+		})
+	}
+}
+
+func TestUnreportedDamageViolatesConvergence(t *testing.T) {
+	cfg := rotting(fault.DiskBitRot{})
+	cfg.Settle = 3 * time.Second
+	cfg.Tune = func(c *node.Config) { c.Gossip.CompareInterval = time.Hour }
+	w := newWorld(cfg)
+	for w.now < cfg.For+cfg.Settle && w.Step() {
+	}
+	w.observer.Probe(true) // as if the time for reporting were over
+	if v := w.observer.Violation(); v == nil || v.Invariant != sim.Convergence || !strings.Contains(v.Message, "report no mismatch") {
+		t.Errorf("the violation is %v, want one of Convergence about the missing report", v)
+	}
+}
+
+func TestFalseAlarmViolatesConvergence(t *testing.T) {
+	for _, alarm := range []node.Event{gossip.DigestMismatch{}, gossip.ReplicaMismatch{Peer: "nobody"}} {
+		w := newWorld(rotting(fault.DiskBitRot{}))
+		for len(w.damaged) == 0 && w.Step() {
+		}
+		w.observer.NodeEvent(w.machines[damagedMachine], alarm)
+		if v := w.observer.Violation(); v != nil {
+			t.Errorf("%T of the damaged machine: %v", alarm, v)
+		}
+		w.observer.NodeEvent(w.machines[0], alarm)
+		if v := w.observer.Violation(); v == nil || v.Invariant != sim.Convergence {
+			t.Errorf("%T of an intact machine causes the violation %v, want one of Convergence", alarm, v)
+		}
+	}
+}
+
+// The reports end once the operator has given the damaged machine an empty disk.
+func TestReplacementEndsMismatch(t *testing.T) {
+	cfg := rotting(fault.DiskBitRot{})
+	cfg.Settle = time.Minute
+	w := newWorld(cfg)
+	reports := func(m *machine) bool { return m.index != damagedMachine && len(m.node.Progress().Mismatches) > 0 }
+	for (len(w.damaged) == 0 || !slices.ContainsFunc(w.machines, reports)) && w.Step() {
+	}
+	if w.done {
+		t.Fatalf("the run ended before an intact node reported the damage: %v", w.Result().Violation)
+	}
+	f := &cfg.Faults[0]
+	w.wipe(w.machines[damagedMachine], f)
+	w.restart(w.machines[damagedMachine], f.ID)
+	r := finish(w)
+	if r.Violation != nil {
+		t.Fatal(r.Violation)
+	}
+	if slices.ContainsFunc(w.machines, reports) || r.Stats.Count("replica_mismatch_ended") == 0 {
+		t.Error("a node still reports the mismatch")
+	}
+}

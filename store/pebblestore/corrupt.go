@@ -1,0 +1,217 @@
+package pebblestore
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/sstable"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"hearsay/store"
+)
+
+// corrupt wraps store.ErrCorrupt around an error from reading the store's files. Pebble marks only some
+// kinds of damage as corruption, so every error counts, except for the operating system's refusals that
+// say nothing about the data, such as a lack of permissions or of file descriptors.
+func corrupt(err error) error {
+	if err == nil || errors.Is(err, store.ErrCorrupt) {
+		return err
+	}
+	if info := pebble.ExtractDataCorruptionInfo(err); info != nil {
+		return corruptFile(*info)
+	}
+	errno, refused := errors.AsType[syscall.Errno](err)
+	if refused && !errors.Is(err, fs.ErrNotExist) && errno != syscall.EIO && errno != syscall.EBADMSG {
+		return err
+	}
+	return fmt.Errorf("%w: %w", store.ErrCorrupt, err)
+}
+
+func corruptFile(info pebble.DataCorruptionInfo) error {
+	return fmt.Errorf("%w: %s: %w", store.ErrCorrupt, info.Path, info.Details)
+}
+
+// watchCorruption passes on the corruption that Pebble finds. Without a handler, Pebble would exit.
+func watchCorruption(events *pebble.EventListener, report func(error)) {
+	events.DataCorruption = func(info pebble.DataCorruptionInfo) { report(corruptFile(info)) }
+	onBackgroundError := events.BackgroundError
+	events.BackgroundError = func(err error) {
+		onBackgroundError(err)
+		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) { // a compaction has met a truncated table
+			report(corrupt(err))
+		}
+	}
+}
+
+// reportCorruption passes err to Options.Corrupt if it wraps store.ErrCorrupt and the store is open.
+func (s *Store) reportCorruption(err error) {
+	if errors.Is(err, store.ErrCorrupt) && s.onCorrupt != nil && s.fatal.opened.Load() {
+		s.onCorrupt(err)
+	}
+}
+
+// verify checks the store in dir without changing any file. It must precede a normal open, in which
+// Pebble deletes every file that the MANIFEST does not mention.
+func verify(dir string, lock *pebble.Lock, opt Options) (abandoned bool, err error) {
+	fatal := newFatalHandler(nil)
+	po := opt.pebble(fatal, func(error) {})
+	po.Lock, po.ReadOnly = lock, true
+	db, abandoned, err := fatal.openPebble(dir, po)
+	if errors.Is(err, pebble.ErrDBDoesNotExist) {
+		return false, verifyUnused(dir, opt)
+	}
+	if err != nil {
+		return abandoned, corrupt(err)
+	}
+	v := verifier{db: db, fs: opt.FS, dir: dir, budget: opt.VerifyBytes}
+	err = checkCommits(db, opt.FS, dir)
+	if err == nil {
+		err = v.tables(po)
+	}
+	if err == nil {
+		err = v.uploads()
+	}
+	return false, errors.Join(corrupt(err), db.Close())
+}
+
+// verifyUnused checks that dir, in which Pebble finds no database, has never had one. Pebble creates
+// the marker of its MANIFEST before any of the files that verifyUnused looks for.
+func verifyUnused(dir string, opt Options) error {
+	names, err := opt.FS.List(dir)
+	if err != nil {
+		return err
+	}
+	used := slices.ContainsFunc(names, func(name string) bool {
+		return name == stagingDir || name == syncedFile || strings.HasSuffix(name, ".sst") || strings.HasSuffix(name, ".log")
+	})
+	if used || opt.MustExist {
+		return fmt.Errorf("%w: the file marker.manifest.* is missing", store.ErrCorrupt)
+	}
+	return nil
+}
+
+// A verifier reads the files of a store, and checks their checksums.
+type verifier struct {
+	db     *pebble.DB
+	fs     vfs.FS
+	dir    string
+	budget int64 // it begins no further file once this many bytes have been read
+}
+
+func (v *verifier) tables(po *pebble.Options) error {
+	levels, err := v.db.SSTables()
+	if err != nil {
+		return err
+	}
+	po.EnsureDefaults()
+	for _, table := range slices.Concat(levels...) {
+		if v.budget <= 0 {
+			break
+		}
+		v.budget -= int64(table.Size)
+		name := table.BackingSSTNum.String() + ".sst"
+		if err := v.table(name, po.MakeReaderOptions()); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+func (v *verifier) table(name string, opt sstable.ReaderOptions) error {
+	f, err := v.fs.Open(v.fs.PathJoin(v.dir, name), vfs.SequentialReadsOption)
+	if err != nil {
+		return err
+	}
+	readable, err := sstable.NewSimpleReadable(f)
+	if err != nil {
+		return errors.Join(err, f.Close())
+	}
+	r, err := sstable.NewReader(context.Background(), readable, opt)
+	if err != nil {
+		return errors.Join(err, readable.Close())
+	}
+	return errors.Join(r.ValidateBlockChecksums(), r.Close())
+}
+
+func (v *verifier) uploads() error {
+	return each(v.db, []byte{kindUpload}, []byte{kindUpload + 1}, func(k, _ []byte) (bool, error) {
+		if v.budget <= 0 {
+			return false, nil
+		}
+		m, err := manifestOf(v.db, k)
+		if err != nil || m == nil {
+			return true, err
+		}
+		v.budget -= m.Size
+		return true, verifyValue(v.fs, v.fs.PathJoin(v.dir, stagingDir, m.Upload.String()), m)
+	})
+}
+
+// manifestOf returns the manifest of the retained upload whose Pebble key is k, or nil if no entry
+// refers to that upload.
+func manifestOf(r pebble.Reader, k []byte) (*store.Manifest, error) {
+	value, closer, err := r.Get(k)
+	if errors.Is(err, pebble.ErrNotFound) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, corrupt(err)
+	}
+	defer closer.Close()
+	var key store.Key
+	if err := parse(value, func(r *record) { r.key(&key) }); err != nil {
+		return nil, corrupt(err)
+	}
+	e, err := get(r, key)
+	if errors.Is(err, store.ErrNotFound) {
+		return nil, nil
+	}
+	if err != nil || e.Manifest == nil || !slices.Equal(uploadKey(e.Manifest.Upload), k) {
+		return nil, err
+	}
+	return e.Manifest, nil
+}
+
+// verifyValue checks that the file at path has the value that m describes.
+func verifyValue(fsys vfs.FS, path string, m *store.Manifest) error {
+	f, err := fsys.Open(path)
+	if err != nil {
+		return corrupt(err)
+	}
+	defer f.Close()
+	for i, want := range m.Hashes {
+		_, size := m.Chunk(i)
+		hash := sha256.New()
+		if _, err := io.CopyN(hash, f, size); err != nil {
+			return corrupt(fmt.Errorf("%s: read chunk %d: %w", path, i, err))
+		}
+		if store.Hash(hash.Sum(nil)) != want {
+			return fmt.Errorf("%w: %s: chunk %d has a wrong checksum", store.ErrCorrupt, path, i)
+		}
+	}
+	return nil
+}
+
+// Verify implements store.Verifier.
+func (s *Store) Verify(u store.Upload) error {
+	return s.whileOpen(func() error {
+		m, err := manifestOf(s.db, uploadKey(u))
+		if err != nil || m == nil {
+			return err
+		}
+		damage := verifyValue(s.fs, s.path(u), m)
+		// The value may have been overwritten and dropped in the meantime.
+		if m, err := manifestOf(s.db, uploadKey(u)); err != nil || m == nil {
+			return err
+		}
+		return damage
+	})
+}
