@@ -69,7 +69,6 @@ func TestNodeStartsOnAFullDisk(t *testing.T) {
 	if _, err := s.Write(t.Context(), []node.Write{{Key: store.Key{Namespace: "ns", Name: "k"}, Value: []byte("kept")}}); err != nil {
 		t.Fatal(err)
 	}
-	s.life.background.Wait()
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
