@@ -100,9 +100,12 @@ func (b ballast) create(ctx context.Context) error {
 	}
 	random, chunk := rand.NewChaCha8([32]byte{}), make([]byte, ballastChunk)
 	for left := b.size; left > 0 && err == nil; left -= ballastChunk {
+		if err = ctx.Err(); err != nil {
+			break
+		}
 		_, _ = random.Read(chunk) // never fails
 		_, err = f.Write(chunk[:min(left, ballastChunk)])
-		err = errors.Join(err, f.SyncData(), ctx.Err()) // one large sync at the end would delay the store's syncs
+		err = errors.Join(err, f.SyncData()) // one large sync at the end would delay the store's syncs
 	}
 	if err := errors.Join(err, f.Close()); err != nil {
 		return errors.Join(err, b.fs.Remove(b.path()))
