@@ -61,14 +61,16 @@ func (c *confirmations) RequestMissing(tiebreaker store.NodeID) {
 	c.awaitLocal = c.own.Last()
 }
 
-// HeldByAll implements Engine.HeldByAll.
-func (c *confirmations) HeldByAll(members []membership.Member, oldest uint64) uint64 {
+// HeldByAll implements Engine.HeldByAll. A member that knows a later epoch confirms nothing until this
+// node knows that epoch too, because it may have further members.
+func (c *confirmations) HeldByAll(epoch *membership.Epoch, oldest uint64) uint64 {
+	members := epoch.Members
 	least := c.own.Last()
 	for range members {
 		c.laggard %= len(members)
 		if id := members[c.laggard].Node; id != c.self {
 			p := c.peers.Get(id)
-			if p == nil {
+			if p == nil || p.Epoch() > epoch.Number {
 				return 0
 			}
 			if least = min(least, p.Vector().At(c.own.Origin())); least < oldest {

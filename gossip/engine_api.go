@@ -163,7 +163,7 @@ func (e *Engine) AwaitAll(seq uint64) { e.confirmations.AwaitAll(seq) }
 // node's current origin. oldest is the lowest number that the caller is waiting for. If any member lacks
 // that write, the result is 0, which usually takes constant time.
 func (e *Engine) HeldByAll(oldest uint64) uint64 {
-	return e.confirmations.HeldByAll(e.membership.Epoch().Members, oldest)
+	return e.confirmations.HeldByAll(e.membership.Epoch(), oldest)
 }
 
 // ClocksCompared returns how many connected peers have reported their wall clocks.

@@ -45,7 +45,7 @@ func TestShortcutsAgreeWithAllPeers(t *testing.T) {
 				want = min(want, p.Vector().At(origin))
 			}
 		}
-		if got := c.HeldByAll(members, oldest); got != want {
+		if got := c.HeldByAll(&membership.Epoch{Members: members}, oldest); got != want {
 			t.Fatalf("step %d: HeldByAll(%d) = %d, want %d", step, oldest, got, want)
 		}
 		if want > 0 {

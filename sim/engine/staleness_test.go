@@ -44,3 +44,20 @@ func TestCrashedNodeKeepsOthersFresh(t *testing.T) {
 		}
 	}
 }
+
+// A member has missed the epoch that admitted a third node, and writes at level `all`. The confirmation of
+// the only other member that it knows must not complete the write, because the new member lacks it.
+func TestAllWaitsForMembersOfLaterEpoch(t *testing.T) {
+	const joinAt, learnAt = 6 * time.Second, 14 * time.Second
+	r := run(sim.Config{
+		Seed: 1, Nodes: 3, Regions: 1, For: 16 * time.Second, Pace: 20 * time.Millisecond,
+		Faults: []sim.Fault{
+			{ID: 1, Spec: fault.MemberJoin{}, For: joinAt, On: []int{2}},
+			{ID: 2, Spec: fault.NetEpochLoss{Probability: 1}, At: joinAt, For: learnAt - joinAt, From: []int{0, 2}, To: []int{1}},
+			{ID: 3, Spec: fault.NetCut{}, At: joinAt, For: learnAt - joinAt, From: []int{1}, To: []int{2}},
+		},
+	})
+	if r.Violation != nil {
+		t.Error(r.Violation)
+	}
+}
