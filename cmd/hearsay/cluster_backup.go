@@ -163,8 +163,9 @@ A backup of this cluster or a related one restores a namespace into the one with
 applies the renames and deletions of namespaces that the cluster lacks. Such a deletion is final, even
 if clients have written to the namespace since, so use --dry-run first. Otherwise the keys go to the
 namespace that has the title, which is created if necessary, with its old id if that is unused. The
-deletions in an unrelated cluster's backup are only listed. The command names every namespace that it
-deletes, leaves out, or restores under another id or title.
+backup of an unrelated cluster never deletes a namespace that exists here, and renames only those that
+an earlier restore has created. The command names every namespace that it deletes, leaves out, or
+restores under another id or title, and every deletion that it does not apply.
 
 An interrupted restore can be repeated.`,
 		Example: `  hearsay cluster restore all.backup
@@ -225,7 +226,7 @@ func (r restoreReport) preview() (text string) {
 		text += "the backup is of another cluster, so keys that are absent here are written, even if they were deleted here long ago\n"
 	}
 	if r.Replaced.Count > 0 {
-		text += fmt.Sprintf("values of %s are replaced: %v\n", plural(r.Replaced.Count, "key"), r.Replaced)
+		text += fmt.Sprintf("values of %s are replaced or deleted: %v\n", plural(r.Replaced.Count, "key"), r.Replaced)
 	}
 	if r.DryRun && r.MaybeDeleted.Count > 0 {
 		text += fmt.Sprintf("only --revive writes %s that may have been deleted since the backup: %v\n", plural(r.MaybeDeleted.Count, "key"), r.MaybeDeleted)

@@ -153,7 +153,7 @@ func (n NamespaceNote) String() string {
 		return name + " is deleted with all its keys, because the backup has its deletion"
 	case NamespaceDeletionIgnored:
 		return name + " is deleted in the backup but not here, because the backup is of another cluster; " +
-			"if another backup restores it, delete it yourself"
+			"delete it yourself if it is the same namespace"
 	}
 	return name + ": " + string(n.Outcome)
 }

@@ -69,6 +69,7 @@
 //
 //	The cluster has the ID                   The restore
 //	live, and the backup is related          uses it
+//	live, and written by an earlier restore  uses it
 //	deleted, without Overwrite               skips it
 //	otherwise, and a namespace has the title uses that namespace
 //	unused                                   creates the title under that ID
@@ -78,7 +79,8 @@
 // receives another's keys, the title becomes "title (id)". A related cluster also
 // applies the deletions and the later renames that it lacks, as replication would
 // have. Otherwise the keys of a renamed namespace could appear under its old
-// title. An unrelated cluster only lists the deletions.
+// title. An unrelated cluster applies only the renames of namespaces that it got
+// from an earlier restore. It never deletes a live namespace, but lists it.
 //
 // A piece is used only after its checksum has been verified, so a restore never
 // writes a damaged value. However, Restore writes while it reads, so use [Check]

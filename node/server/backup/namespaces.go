@@ -78,6 +78,10 @@ func (c catalog) isUsed(id string) bool    { return c.entries[id] != nil }
 func (c catalog) isLive(id string) bool    { return c.titles[id] != "" }
 func (c catalog) isDeleted(id string) bool { return c.isUsed(id) && !c.isLive(id) }
 
+// isRestored reports whether a restore, and not a client, has written the
+// deciding entry of id.
+func (c catalog) isRestored(id string) bool { return c.isUsed(id) && c.entries[id].Restored != nil }
+
 // A namespaceStep is what a restore does about one namespace of the backup.
 type namespaceStep struct {
 	// note describes the step. Its Outcome is empty if the step goes without saying.
@@ -142,15 +146,8 @@ func (p *planner) plan(own, entries []*store.Entry) error {
 	for _, n := range unchanged {
 		p.holders[n.Title] = n.ID
 	}
-	for _, e := range entries {
-		if e.Tombstone {
-			if err := p.delete(e.Key.Name); err != nil {
-				return err
-			}
-		}
-	}
 	for _, n := range p.backup.live {
-		if !p.Foreign && p.here.isLive(n.ID) {
+		if p.isSame(n.ID) {
 			p.keep(n, changed[n.ID])
 		}
 	}
@@ -161,18 +158,36 @@ func (p *planner) plan(own, entries []*store.Entry) error {
 			}
 		}
 	}
+	// The deletions are planned last, because their notes depend on the targets.
+	placed := p.steps
+	p.steps = nil
+	for _, e := range entries {
+		if e.Tombstone {
+			if err := p.delete(e.Key.Name); err != nil {
+				return err
+			}
+		}
+	}
+	p.steps = append(p.steps, placed...)
 	return nil
+}
+
+// isSame reports whether id is live here, and means the same namespace as in the
+// backup. In an unrelated cluster that is so only if an earlier restore has
+// brought the ID there.
+func (p *planner) isSame(id string) bool {
+	return p.here.isLive(id) && (!p.Foreign || p.here.isRestored(id))
 }
 
 // changes reports whether e, an entry of the backup, deletes or renames a live
 // namespace of this cluster.
 func (p *planner) changes(e *store.Entry) (bool, error) {
 	id := e.Key.Name
-	if p.Foreign || !p.here.isLive(id) {
+	if !p.isSame(id) {
 		return false, nil
 	}
 	if e.Tombstone {
-		return true, nil
+		return !p.Foreign, nil
 	}
 	if !kv.IsRename(e.Key) {
 		return false, nil
@@ -190,27 +205,29 @@ func (p *planner) condition(id string) *node.Condition {
 	return c
 }
 
-// delete plans the step for an ID that the backup has deleted.
+// delete plans the step for an ID that the backup has deleted. An unrelated
+// cluster keeps a live namespace with that ID. It does record the deletion of an
+// unused ID, so that an older backup cannot bring the namespace back.
 func (p *planner) delete(id string) error {
-	if p.here.isDeleted(id) {
+	if p.here.isDeleted(id) || p.claimed[id] {
 		return nil
 	}
 	step := namespaceStep{note: client.NamespaceNote{ID: id, Title: p.here.titles[id]}}
+	var err error
 	switch {
+	case !p.here.isLive(id):
+		step.writes, err = p.v.Deletion(id)
 	case p.Foreign:
 		step.note.Outcome = client.NamespaceDeletionIgnored
-	case p.here.isLive(id):
+	default:
 		step.note.Outcome = client.NamespaceDeleted
-	}
-	var err error
-	if !p.Foreign {
 		step.writes, err = p.v.Deletion(id)
 	}
 	p.steps = append(p.steps, step)
 	return err
 }
 
-// keep plans the step for a namespace of a related backup that is live here. If
+// keep plans the step for a namespace that the cluster has too; see isSame. If
 // rename is true, the backup has its latest rename.
 func (p *planner) keep(n kv.Namespace, rename bool) {
 	here := n
@@ -241,7 +258,7 @@ func (p *planner) place(n kv.Namespace) error {
 		return nil
 	}
 	here := n
-	for p.claimed[p.holders[here.Title]] {
+	for p.isAnother(p.holders[here.Title]) {
 		here.Title = here.ConflictTitle()
 	}
 	var step namespaceStep
@@ -261,6 +278,12 @@ func (p *planner) place(n kv.Namespace) error {
 	}
 	p.add(step, n, here)
 	return nil
+}
+
+// isAnother reports whether the namespace id of this cluster already stands for a
+// namespace of the backup, live or deleted, so that it must receive no other's keys.
+func (p *planner) isAnother(id string) bool {
+	return p.claimed[id] || p.backup.isDeleted(id) && p.isSame(id)
 }
 
 // retitle returns the writes that store here, the counterpart of the backup's
@@ -291,26 +314,16 @@ func (r *restorer) namespaces(entries []*store.Entry) error {
 		return fmt.Errorf("namespaces: %w", err)
 	}
 	r.targets = targets
-	var unknown []client.NamespaceNote
 	for batch := range slices.Chunk(steps, batchWrites/2) { // a step has at most two writes
 		if err := r.writeNamespaces(batch); err != nil {
 			return fmt.Errorf("namespaces: %w", err)
 		}
 		for _, step := range batch {
 			r.countNamespace(step)
-			switch {
-			case step.note.Outcome == "":
-			case step.note.Title == "":
-				unknown = append(unknown, step.note)
-			default:
+			if step.note.Outcome != "" {
 				r.done.Notes.Add(step.note)
 			}
 		}
-	}
-	// The deletions of IDs that this cluster has never seen matter least, so they
-	// must not push other notes off the list.
-	for _, note := range unknown {
-		r.done.Notes.Add(note)
 	}
 	return nil
 }

@@ -112,6 +112,41 @@ func TestRestoreOfNamespaces(t *testing.T) {
 	}
 }
 
+// Two backups of one cluster are restored into a new one. In either order, no key may appear in a namespace
+// that has only taken over the title of its own.
+func TestNamespacesOfOneHistoryStayApart(t *testing.T) {
+	there := newTarget(t)
+	app, tmp := there.create(t, "app"), there.create(t, "tmp")
+	there.put(t, app, "k", "secret")
+	there.put(t, tmp, "k", "deleted")
+	older := there.saved(t)
+	there.Advance(time.Second)
+	there.rename(t, app, "vault")
+	there.deleteNamespace(t, tmp)
+	there.create(t, "app")
+	there.create(t, "tmp")
+	newer := there.saved(t)
+
+	for name, tt := range map[string]struct {
+		backups [][]byte
+		want    map[string]string
+	}{
+		// An unrelated cluster leaves the deletion of a live namespace to the operator.
+		"older first": {[][]byte{older, newer}, map[string]string{"vault": "secret", "app": "", "tmp": "deleted", "tmp (ID)": ""}},
+		"newer first": {[][]byte{newer, older}, map[string]string{"vault": "secret", "app": "", "tmp": ""}},
+	} {
+		here := newTarget(t)
+		here.Advance(time.Minute)
+		for _, whole := range tt.backups {
+			here.Advance(time.Second)
+			here.mustRestore(t, whole, client.RestoreOptions{})
+		}
+		if got := here.values(t); !maps.Equal(got, tt.want) {
+			t.Errorf("%s: the namespaces have %v, want %v", name, got, tt.want)
+		}
+	}
+}
+
 func TestRestoreRefusesNamespaceRecords(t *testing.T) {
 	const record = `{"title":"n","created":"5"}`
 	hex := func(i int) string { return fmt.Sprintf("%032x", i) }
