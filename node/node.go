@@ -47,7 +47,8 @@ var (
 	ErrLeft = errors.New("it has left the cluster")
 	// ErrReplaced accompanies ErrNotReady in the Replaced state.
 	ErrReplaced = errors.New("its cluster was replaced by 'hearsay cluster recover', which declared this node lost. " +
-		"Its data is unchanged: save it with 'hearsay cluster backup', then restart the node on an empty directory to join the new cluster")
+		"Its data is unchanged: save it with 'hearsay cluster backup', for a restore into the cluster that you keep. " +
+		"Once only that cluster is running, restart the node on an empty directory to join it")
 )
 
 // A Node is one replica. It is not safe for concurrent use.

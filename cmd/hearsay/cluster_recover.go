@@ -34,7 +34,8 @@ Nodes on empty directories join the new cluster by themselves.
 Make sure that the lost members are switched off. A member that was off during the recovery
 stops serving when it meets the new cluster, and keeps its data. A member that was running is
 never stopped, so recovering a cluster that is only partitioned leaves two live clusters, and
-you must then give up one of them.`,
+you must then give up one of them. Check the survivors' clocks first, because the other members
+judge by them whether they were off.`,
 		Example: `  hearsay cluster recover --lost eu-west-1,eu-west-2 --admin 127.0.0.1:8703 --dry-run
   hearsay cluster recover --lost eu-west-1,eu-west-2 --admin 127.0.0.1:8703`,
 	}

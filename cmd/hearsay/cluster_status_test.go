@@ -193,6 +193,7 @@ func TestClusterStatusOfNodesOutsideTheCluster(t *testing.T) {
 	}{
 		{"a lost member has returned", []client.Status{healthy, memberStatus("n2a", "old", 4, "n1 n2a n3", "n3")}, "n2 (other cluster) serves clients"},
 		{"a replaced node is asked alone", []client.Status{replaced}, "replaced"},
+		{"a member is replaced", []client.Status{memberStatus("n4", "old", 4, "n1 n2a n4", ""), replaced}, "n2 will not return"},
 		{"a removed member has returned", []client.Status{healthy, memberStatus("n2a", "new", 4, "n1 n2a n3", "n3")}, "n2 (removed) was removed"},
 		{
 			"a member has left in a recovery",

@@ -271,7 +271,7 @@ func (m *Membership) receiveDecided(from store.NodeID, e Epoch) {
 
 func (m *Membership) adopt(e Epoch) {
 	old := m.hardState.Epoch
-	m.hardState = HardState{Epoch: e, WasStopped: m.stopped}
+	m.hardState = HardState{Epoch: e, WasStopped: m.stopped, Outlived: m.hardState.Outlived}
 	m.dirty, m.isMember = true, e.hasMember(m.self.Node)
 	m.resetLastSeen(&old)
 	if p := m.proposal; p != nil && len(without(e.Members, p.removals)) < len(e.Members) {

@@ -103,6 +103,8 @@ type HardState struct {
 	// Replaced is set, permanently, once this node has obeyed a recovery that left it out; see
 	// Membership.Replaced.
 	Replaced bool `json:",omitzero"`
+	// Outlived is the identity of the last successor that this node has met and not obeyed, or 0.
+	Outlived uint64 `json:",omitzero"`
 	// LeaveRequested says that this node has asked for its removal in this epoch; see LeavePending.
 	LeaveRequested bool `json:",omitempty"`
 	// WasStopped says that this node has been stopped in this epoch; see Membership.WasStopped.

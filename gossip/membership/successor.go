@@ -50,8 +50,15 @@ func (m *Membership) receiveForeignEpoch(from store.NodeID, e Epoch) {
 		m.departed = insert(m.departed, from)
 	}
 	voted := named || m.Recovering()
-	if voted || m.wasOffWhenLost(&e) && !m.hasRemovedMemberOf(&e) {
+	// A verdict is final. Otherwise a later restart could happen to cover the timestamp of a survivor whose
+	// clock was ahead.
+	judged := m.hardState.Outlived != 0 && e.Continues(m.hardState.Outlived)
+	switch {
+	case voted || !judged && m.wasOffWhenLost(&e) && !m.hasRemovedMemberOf(&e):
 		m.hardState.Replaced = true
+		m.dirty = true
+	case !judged:
+		m.hardState.Outlived = e.Cluster
 		m.dirty = true
 	}
 }

@@ -79,6 +79,32 @@ func TestForeignEpoch(t *testing.T) {
 	}
 }
 
+// The survivor's clock was ahead, so the recovery's timestamp falls into a downtime that begins after this
+// node has met the successor.
+func TestRunningNodeNeverObeysLater(t *testing.T) {
+	stamp := stubOwner(func() clock.Timestamp { return clock.Timestamp{Wall: 1} })
+	rand := func(string, uint64, uint64) uint64 { return 0 }
+	own := membership.Epoch{Number: 4, Cluster: 1, Members: []membership.Member{{Node: "a"}, {Node: "b"}}}
+	successor := &membership.Message{Step: membership.Decided, Value: membership.Epoch{
+		Number:   5,
+		Cluster:  9,
+		Members:  own.Members[1:],
+		Recovery: membership.Recovery{Replaces: []uint64{1}, Epoch: 5, Timestamp: clock.Timestamp{Wall: 50}},
+	}}
+	r := membership.New(nodeA, membership.DefaultConfig(), membership.HardState{Epoch: own}, stamp, rand)
+	r.Receive(0, "b", successor)
+	own.Number++
+	r.Receive(0, "c", &membership.Message{Step: membership.Decided, Value: own})
+	saved, _ := r.Save()
+
+	r = membership.New(nodeA, membership.DefaultConfig(), saved, stamp, rand)
+	r.SetDowntimes([]membership.Downtime{{From: 40, Until: 60}})
+	r.Receive(0, "b", successor)
+	if r.Replaced() {
+		t.Error("the node obeys a recovery that it had already outlived")
+	}
+}
+
 // Two of the three nodes of a region have left in a mistaken recovery. They grant no more leases in the old
 // cluster, so it can remove them although they are running and keep announcing their epoch.
 func TestDepartedMembersCanBeForgotten(t *testing.T) {

@@ -174,6 +174,8 @@ func (n NodeStatus) problems(seenBy string) (all []string) {
 	switch {
 	case n.Removed:
 		all = append(all, "was removed from the cluster, and will join as a new member once it reaches one")
+	case n.Member && !n.Self && s.State == node.Replaced.String():
+		all = append(all, "will not return, and no member can be removed while it runs: back it up, switch it off, and forget it")
 	case n.Foreign && s.NotReady == "":
 		all = append(all, "serves clients, but belongs to another cluster than "+seenBy)
 	case !n.Member && s.NotReady == "":
