@@ -266,6 +266,9 @@ func (v *View) RenameNamespace(id, title string) (Namespace, []node.Write, error
 	if err := v.checkTitle(title, id); err != nil {
 		return Namespace{}, nil, err
 	}
+	if err := v.checkNotReused(id, systemTitles); err != nil {
+		return Namespace{}, nil, err
+	}
 	n.Title, n.Renamed = title, true
 	return n, n.Retitle(), nil
 }
@@ -278,7 +281,21 @@ func (v *View) DeleteNamespace(id string) ([]node.Write, error) {
 			return nil, cmp.Or(err, missing)
 		}
 	}
+	if err := v.checkNotReused(id, systemDeleted); err != nil {
+		return nil, err
+	}
 	return v.Deletion(id)
+}
+
+// checkNotReused returns node.ErrRequestReused if the request, which writes the
+// entry of id in system, has the ID of another kind of operation on that
+// namespace. The node compares request IDs only within one key.
+func (v *View) checkNotReused(id, system string) error {
+	e, err := v.decidingEntry(id)
+	if e != nil && v.Request != "" && e.Request == v.Request && e.Key.Namespace != system {
+		return node.ErrRequestReused
+	}
+	return err
 }
 
 // Deletion returns the writes that delete id, which may be unused.
