@@ -226,6 +226,6 @@ func (s *split) stepEnded(m *machine) {
 	case stopped && !s.mayStop(m):
 		s.world.violated(sim.SafeRecovery, m, "was running during the recovery between %v and %v, but has stopped serving", s.askedAt, s.decidedAt)
 	case !stopped && s.machines[m.index].informed && s.mustStop(m):
-		s.world.violated(sim.SafeRecovery, m, "was off during the recovery between %v and %v, but serves although it knows of it", s.askedAt, s.decidedAt)
+		s.world.violated(sim.SafeRecovery, m, "was off during the recovery between %v and %v, but does not obey it", s.askedAt, s.decidedAt)
 	}
 }

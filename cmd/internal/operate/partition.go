@@ -57,8 +57,7 @@ func (c Status) explain(s side) []string {
 		}
 	}
 	if len(departed) > 0 {
-		lines = append(lines, fmt.Sprintf("%s left this cluster in a recovery, and will not return. Keep one of the two clusters, as the runbook describes.",
-			joinAnd(departed)))
+		lines = append(lines, joinAnd(departed)+" left this cluster in a recovery, and will not return.")
 	}
 	if len(running) > 0 {
 		lines = append(lines, fmt.Sprintf("%s %s running, so the network is partitioned. Replication resumes by itself once that is repaired.",

@@ -183,7 +183,8 @@ func (n NodeStatus) problems(seenBy string) (all []string) {
 	}
 	for _, m := range s.Freshness.Members {
 		if m.Forgetting {
-			all = append(all, "is still trying to remove "+m.Label()+" after 'hearsay cluster forget', which needs every other member to be up and caught up")
+			all = append(all, "is still trying to remove "+m.Label()+" after 'hearsay cluster forget', "+
+				"which needs every other member to be up and caught up")
 		}
 	}
 	if snapshot := s.Freshness.Snapshot; snapshot != nil && n.Member && !strings.Contains(s.NotReady, "by snapshot") {

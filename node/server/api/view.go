@@ -100,8 +100,11 @@ func parseReadOptions(r *http.Request, b Backend) (opts readOptions, err error) 
 // check returns an error if v does not meet the conditions. The result final is
 // true if no later view can meet them either, so that waiting is pointless.
 func (opts *readOptions) check(v *kv.View) (final bool, err error) {
-	if state := v.ReadView.State; !state.Serves() {
-		return state == node.Replaced, unavailable("The node serves no requests, because it is %v after a recovery of its cluster. Please try again later, or ask another node.", state)
+	switch v.ReadView.State {
+	case node.Replaced:
+		return true, unavailable("The node will never serve requests again, because a recovery has replaced its cluster. Please ask another node.")
+	case node.Recovering:
+		return false, unavailable("The node serves no requests while its cluster is recovering. Please try again later, or ask another node.")
 	}
 	if !opts.allowNotCaughtUp && !v.ReadView.CaughtUp() {
 		return false, unavailable("The node does not have the data of its cluster yet (waited %v). Please try again, or ask another node.", opts.wait)
