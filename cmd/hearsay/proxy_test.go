@@ -154,13 +154,13 @@ func tapFrames(stream *io.PipeReader, tap func(frame []byte)) {
 	}
 }
 
-// dialer returns the name of the node that opens a replication stream, or "" for memberlist.
+// dialer returns the name of the node that opens a replication stream, or "" for any other connection.
 func dialer(in io.Reader) string {
 	magic := make([]byte, len("hearsay\n"))
 	if _, err := io.ReadFull(in, magic[:1]); err != nil || magic[0] != 'h' {
 		return ""
 	}
-	if _, err := io.ReadFull(in, magic[1:]); err != nil {
+	if _, err := io.ReadFull(in, magic[1:]); err != nil || string(magic) != "hearsay\n" {
 		return ""
 	}
 	frame, err := wire.NewReader(in).Next()
