@@ -1,8 +1,8 @@
 package sim
 
 import (
-	"cmp"
 	"slices"
+	"sort"
 	"time"
 
 	"hearsay/node/fault"
@@ -167,6 +167,6 @@ func (cfg Config) MistakenRecovery() []Fault {
 			add(Fault{Spec: fault.MemberForget{}, At: at + span/5, On: cfg.otherMachines(side), By: side[:1]})
 		}
 	}
-	slices.SortStableFunc(plan, func(a, b Fault) int { return cmp.Compare(a.At, b.At) })
+	sort.SliceStable(plan, func(i, j int) bool { return plan[i].At < plan[j].At })
 	return plan
 }

@@ -110,8 +110,12 @@ func (b Bookmark) addWrite(s SeenWrite) Bookmark {
 // first raises Through far enough to make the oldest ones redundant.
 func (b Bookmark) trim() Bookmark {
 	if n := len(b.Dots) - MaxDots; n > 0 {
-		byAge := slices.SortedFunc(slices.Values(b.Dots), func(s, t SeenWrite) int { return s.Timestamp.Compare(t.Timestamp) })
-		b.Through = clock.Later(b.Through, byAge[n-1].Timestamp)
+		times := make([]clock.Timestamp, len(b.Dots))
+		for i, dot := range b.Dots {
+			times[i] = dot.Timestamp
+		}
+		slices.SortFunc(times, clock.Timestamp.Compare)
+		b.Through = clock.Later(b.Through, times[n-1])
 	}
 	return b.without(func(s SeenWrite) bool { return s.Timestamp.Compare(b.Through) <= 0 })
 }

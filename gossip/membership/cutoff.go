@@ -3,6 +3,7 @@ package membership
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"time"
 
 	"hearsay/clock"
@@ -182,8 +183,9 @@ func intersect(a, b []SeqRange) []SeqRange {
 
 // Union merges and sorts ranges. It may reorder its argument.
 func Union(ranges []SeqRange) []SeqRange {
-	slices.SortFunc(ranges, func(a, b SeqRange) int {
-		return cmp.Or(a.Origin.Compare(b.Origin), cmp.Compare(a.From, b.From))
+	sort.SliceStable(ranges, func(i, j int) bool {
+		a, b := ranges[i], ranges[j]
+		return cmp.Or(a.Origin.Compare(b.Origin), cmp.Compare(a.From, b.From)) < 0
 	})
 	var all []SeqRange
 	for _, seqRange := range ranges {

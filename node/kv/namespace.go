@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sort"
 	"unicode/utf8"
 
 	"hearsay/node"
@@ -390,7 +391,7 @@ func (v *View) NamespaceEntries() ([]*store.Entry, error) {
 		}
 		all = append(all, entries...)
 	}
-	slices.SortStableFunc(all, func(a, b *store.Entry) int { return cmp.Compare(a.Key.Name, b.Key.Name) })
+	sort.SliceStable(all, func(i, j int) bool { return all[i].Key.Name < all[j].Key.Name })
 	return slices.CompactFunc(all, func(a, b *store.Entry) bool { return a.Key.Name == b.Key.Name }), nil
 }
 
