@@ -34,7 +34,7 @@ func (s *Store) Copy() store.Store {
 		digest: s.digest.clone(), newest: s.newest, metas: maps.Clone(s.metas), kept: maps.Clone(s.kept),
 		logs: map[store.Origin]*log{}, staged: map[store.Upload]*staged{}, undo: s.undo,
 	}
-	for _, o := range sortedKeys(s.logs) {
+	for _, o := range slices.SortedFunc(maps.Keys(s.logs), store.Origin.Compare) {
 		c.logs[o] = s.logs[o].copy()
 	}
 	for _, u := range s.Uploads() {

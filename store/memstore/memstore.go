@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sort"
 
 	"hearsay/clock"
 	"hearsay/store"
@@ -101,7 +100,7 @@ func (s *Store) Rows(origin store.Origin, after uint64, limit int) ([]store.Row,
 // RowsAboveGaps implements store.Store.
 func (s *Store) RowsAboveGaps(node store.NodeID, limit int) ([]store.LogRow, error) {
 	var found []store.LogRow
-	for _, o := range sortedKeys(s.logs) {
+	for _, o := range slices.SortedFunc(maps.Keys(s.logs), store.Origin.Compare) {
 		if o.Node != node {
 			continue
 		}
@@ -177,15 +176,4 @@ func (s *Store) log(origin store.Origin) *log {
 		s.logs[origin] = l
 	}
 	return l
-}
-
-// sortedKeys returns the keys of m in order. It avoids slices.SortedFunc, which would add a copy of the
-// algorithm for each type to the simulator that browsers download.
-func sortedKeys[K interface {
-	comparable
-	Compare(K) int
-}, V any](m map[K]V) []K {
-	keys := slices.Collect(maps.Keys(m))
-	sort.SliceStable(keys, func(i, j int) bool { return keys[i].Compare(keys[j]) < 0 })
-	return keys
 }

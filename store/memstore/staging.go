@@ -80,5 +80,5 @@ func (s *Store) Sweep() error {
 
 // Uploads returns the staged uploads, sorted, for tests and the simulator.
 func (s *Store) Uploads() []store.Upload {
-	return sortedKeys(s.staged)
+	return slices.SortedFunc(maps.Keys(s.staged), store.Upload.Compare)
 }
