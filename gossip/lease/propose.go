@@ -3,6 +3,7 @@ package lease
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"time"
 
 	"hearsay/store"
@@ -79,9 +80,8 @@ func (g *Group) bestHolders() []store.NodeID {
 			}
 		}
 	}
-	slices.SortFunc(all, func(a, b candidate) int {
-		return cmp.Or(cmp.Compare(a.complaints, b.complaints), cmp.Compare(a.id, b.id))
-	})
+	// The candidates are in the order of their IDs, which therefore breaks ties.
+	sort.SliceStable(all, func(i, j int) bool { return all[i].complaints < all[j].complaints })
 	chosen := all[:0]
 	for _, c := range all {
 		fits := len(chosen) < g.cfg.MaxNodes
