@@ -47,7 +47,8 @@ type Config struct {
 	// is 150ms.
 	Pace time.Duration
 	// MaxValue limits the size of values in bytes, not counting the prefix that identifies the
-	// write. Values above 4 KiB travel in chunks. The default is 64 KiB.
+	// write. The default is store.MaxValue with Workloads, whose values travel as between real nodes.
+	// Otherwise it is 64 KiB, and values above 4 KiB travel in chunks of 3 KiB.
 	MaxValue int
 	// Keys is how many keys the random clients use. Half of all operations go to the first HotKeys.
 	// The default is 64.
@@ -172,6 +173,9 @@ func (cfg Config) Complete() Config {
 	setDefault(&cfg.For, 20*time.Second)
 	setDefault(&cfg.Settle, 30*time.Second+time.Duration(max(cfg.Nodes-12, 0))*2*time.Second)
 	setDefault(&cfg.Pace, 150*time.Millisecond)
+	if cfg.Workloads != nil {
+		setDefault(&cfg.MaxValue, store.MaxValue)
+	}
 	setDefault(&cfg.MaxValue, 64<<10)
 	setDefault(&cfg.Keys, 64)
 	switch {
@@ -241,7 +245,7 @@ func (cfg Config) Validate() error {
 		checkRange("For", cfg.For, time.Millisecond, MaxFor),
 		checkRange("Settle", cfg.Settle, time.Millisecond, MaxFor),
 		checkRange("Pace", cfg.Pace, time.Microsecond, MaxFor),
-		checkRange("MaxValue", cfg.MaxValue, 1, 64<<10),
+		checkRange("MaxValue", cfg.MaxValue, 1, store.MaxValue),
 		checkRange("Keys", cfg.Keys, HotKeys, 1<<30),
 		checkRange("Sessions", cfg.Sessions, 0, MaxSessions),
 		checkRange("Profile", int(cfg.Profile), 0, len(profile.Names())-1),

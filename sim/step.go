@@ -30,8 +30,8 @@ type Step struct {
 type Kind uint8
 
 // The kinds. Those up to Probed are events in the queue, and so are OperatorCheck, Preconnected,
-// SessionTimeout, InitRequest, RecoverRequest and SplitCheck. The others are effects or inputs of a
-// machine. The values are part of the digest, so new kinds must be added at the end.
+// SessionTimeout, InitRequest, RecoverRequest, SplitCheck, LinkReady and StreamReset. The others are effects
+// or inputs of a machine. The values are part of the digest, so new kinds must be added at the end.
 const (
 	Wake           Kind = iota // a node's timer fires
 	Synced                     // a disk has committed its machine's current step
@@ -64,10 +64,13 @@ const (
 	RecoverRequest             // an operator runs `cluster recover` on a machine
 	ReleaseRequest             // a machine is asked to hand back its lease, because it is about to stop
 	SplitCheck                 // an operator repeats a mistaken `cluster recover`, or sees that it has succeeded
+	LinkReady                  // the queue between two regions has room for a stream that is waiting
+	StreamReset                // a stream breaks because its send buffer has overflowed
 )
 
 var kindNames = [...]string{"wake", "synced", "power loss", "arrived", "peer up", "peer down", "read view", "request", "session request", "session retry", "fault begins", "fault ends", "healed", "probed",
-	"sent", "lost", "refused", "replied", "read", "event", "forget", "drain", "rejected as copy", "operator check", "preconnected", "session timeout", "cancel drain", "init", "recover", "release", "split check"}
+	"sent", "lost", "refused", "replied", "read", "event", "forget", "drain", "rejected as copy", "operator check", "preconnected", "session timeout", "cancel drain", "init", "recover", "release", "split check",
+	"link ready", "stream reset"}
 
 func (k Kind) String() string { return kindNames[k] }
 

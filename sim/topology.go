@@ -26,8 +26,8 @@ type Network struct {
 	Losses Losses
 	// Rate is the bandwidth from one region to another in bytes per second, or 0 for no limit. It
 	// is shared by all machines of the two regions, separately for each direction. Queue is how
-	// many bytes may wait in one direction, or 0 for no limit. A message that finds the queue full
-	// is lost.
+	// many bytes may wait in one direction, or 0 for no limit. If the queue is full, a datagram
+	// is lost, and a stream waits in its sender's buffer.
 	Rate, Queue int64
 }
 

@@ -15,6 +15,9 @@ const (
 	MaxChunk  = 1 << 20  // the longest chunk of a large value
 )
 
+// ChunkBytes is the size of the chunks in which a node stages a large value.
+const ChunkBytes = MaxChunk
+
 // MaxChunks is the maximum number of chunks in one value.
 const MaxChunks = 512
 

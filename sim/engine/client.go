@@ -175,10 +175,10 @@ func (cfg *config) value(author int, ordinal uint64) []byte {
 	if workload := cfg.workloadOf(author - cfg.Nodes); author >= cfg.Nodes && workload != nil {
 		sizes = workload.Size
 	}
-	most := cfg.MaxValue
+	most := min(cfg.MaxValue, store.MaxValue-valueHead)
 	if author == cfg.operator() && cfg.Tune != nil {
 		// With the settings of real nodes, the chunks of a skipped write would outlast the run.
-		most = min(most, largeValue-valueHead)
+		most = min(most, scaledInline-valueHead)
 	}
 	v := make([]byte, valueHead+min(int(sizes.Sample(random)), most))
 	binary.BigEndian.PutUint32(v, uint32(author))

@@ -7,6 +7,7 @@ import (
 	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/sim"
+	"hearsay/store"
 )
 
 func (cfg *config) regionOf(machine int) int { return cfg.Topology.Home[machine] }
@@ -121,22 +122,36 @@ const (
 	scrub           = 8
 )
 
+// Random clients write small values, so their runs scale large values down in order to have many of them.
 const (
-	// largeValue is the size of the largest value that is stored inside its entry.
-	largeValue = 4 << 10
-	chunkBytes = 3 << 10
-	// fetchWindow allows about 100 KB per second over the longest links. With a quarter of that,
+	scaledInline = 4 << 10 // in place of store.MaxInline
+	scaledChunk  = 3 << 10 // in place of store.ChunkBytes
+	// scaledFetchWindow allows about 100 KB per second over the longest links. With a quarter of that,
 	// large values that a fault had held up missed the propagation bound.
-	fetchWindow = 8 * chunkBytes
+	scaledFetchWindow = 8 * scaledChunk
 )
 
-func largeConfig(cfg *node.Config) {
-	cfg.KeepSuperseded = time.Second
-	cfg.Gossip.FetchWindow = fetchWindow
-	cfg.Gossip.FetchTimeout = 400 * time.Millisecond
-	cfg.Gossip.FetchPatience = 2 * time.Second
-	cfg.Gossip.OfferPatience = 300 * time.Millisecond
-	cfg.Gossip.KeepOffered = 2 * time.Second
+// scalesValues reports whether the run scales large values down. Runs with workloads use the sizes of real nodes.
+func (cfg *config) scalesValues() bool { return cfg.Workloads == nil }
+
+// valueLimits returns the size of the largest value that is stored inside its entry, and the size of the chunks of
+// larger ones.
+func (cfg *config) valueLimits() (inline int, chunk int64) {
+	if cfg.scalesValues() {
+		return scaledInline, scaledChunk
+	}
+	return store.MaxInline, store.ChunkBytes
+}
+
+func (cfg *config) largeConfig(c *node.Config) {
+	c.KeepSuperseded = time.Second
+	c.Gossip.KeepOffered = 2 * time.Second
+	if cfg.scalesValues() {
+		c.Gossip.FetchWindow = scaledFetchWindow
+		c.Gossip.FetchTimeout = 400 * time.Millisecond
+		c.Gossip.FetchPatience = 2 * time.Second
+		c.Gossip.OfferPatience = 300 * time.Millisecond
+	}
 }
 
 // shortHorizon is how long a member must be unreachable before the others remove it automatically.

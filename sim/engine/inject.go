@@ -147,7 +147,10 @@ func (w *World) inject(i int) {
 
 func (w *World) beginNetworkFault(f *sim.Fault) {
 	w.network.beginFault(f)
-	w.eachCutPair(f, func(a, b int) { w.notifyDown(a, b, f.ID) })
+	w.eachCutPair(f, func(a, b int) {
+		w.discardBuffered(link{a, b})
+		w.notifyDown(a, b, f.ID)
+	})
 }
 
 // endFault ends a fault, unless it has already ended. A fault that is still active after heal has

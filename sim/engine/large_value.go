@@ -48,7 +48,8 @@ func (u *uploads) drop(upload store.Upload) {
 // stage writes a large value to the disk of m in chunks, as a server does, and returns the write
 // with a manifest in place of the value. It returns other writes unchanged.
 func (w *World) stage(m *machine, write node.Write) node.Write {
-	if len(write.Value) <= largeValue {
+	inline, chunkBytes := w.cfg.valueLimits()
+	if len(write.Value) <= inline {
 		return write
 	}
 	up := &store.Manifest{Upload: m.uploads.next(), Size: int64(len(write.Value)), ChunkBytes: chunkBytes}

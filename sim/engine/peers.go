@@ -150,6 +150,7 @@ func (w *World) connectAll(m *machine) {
 // disconnectPeer closes the stream from m to other. It tells the node unless m is still connected
 // to another machine that runs as the same node.
 func (w *World) disconnectPeer(m *machine, other int) {
+	w.discardBuffered(link{m.index, other})
 	id := m.peerIDs[other]
 	m.peerIDs[other] = ""
 	if id != "" && !slices.Contains(m.peerIDs, id) {

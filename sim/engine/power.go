@@ -86,6 +86,10 @@ func (w *World) stop(m *machine, f *sim.Fault) {
 	clear(m.reads)
 	w.recordUnanswered(m)
 	m.tickets.abandon()
+	for _, other := range w.machines {
+		w.discardBuffered(link{m.index, other.index})
+		w.discardBuffered(link{other.index, m.index})
+	}
 	w.observer.Crashed(m)
 	w.suspect(m, f.ID)
 }
@@ -132,7 +136,7 @@ func (w *World) boot(m *machine, cause uint64) {
 	w.cfg.gcConfig(&cfg.Gossip)
 	w.batchConfig(&cfg.Gossip)
 	w.timerConfig(&cfg.Gossip)
-	largeConfig(&cfg)
+	w.cfg.largeConfig(&cfg)
 	if w.cfg.SyncInterval > sim.SyncAlways {
 		cfg.SyncInterval = w.cfg.SyncInterval
 	}

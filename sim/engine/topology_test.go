@@ -84,42 +84,6 @@ func TestStreamsRetransmit(t *testing.T) {
 	}
 }
 
-// A link gets as much through as its rate, holds its queue, and loses what is too much.
-func TestRate(t *testing.T) {
-	n := twoRegions()
-	n.Rate, n.Queue, n.busyUntil = 1_000_000, 4000, make([]time.Duration, 4)
-	there := link{0, 1}
-	for i, want := range []time.Duration{11, 12, 13, 14, 0, 0} {
-		f := n.randomDelivery(there, uint64(i), 0, 1000)
-		if want == 0 && f.copies != 0 || want > 0 && f.delays[0] != want*time.Millisecond {
-			t.Errorf("message %d of 1000 bytes at once: %d copies after %v, want one after %v ms, or none for 0", i, f.copies, f.delays[0], int(want))
-		}
-	}
-	if f := n.randomDelivery(there, 9, 2*time.Millisecond, 1000); f.delays[0] != 13*time.Millisecond {
-		t.Errorf("a message 2 ms later, with 2 ms in the queue, takes %v, want 13ms", f.delays[0])
-	}
-	n.regions[1] = 0
-	if f := n.randomDelivery(there, 10, 0, 1000); f.delays[0] != 10*time.Millisecond {
-		t.Errorf("a message within a region takes %v, want 10ms: only links between regions are bounded", f.delays[0])
-	}
-}
-
-// All links from one region to another share a queue. The opposite direction has its own.
-func TestRegionsShareRate(t *testing.T) {
-	paths := twoRegions().Paths
-	n := newNetwork(config{sim.Config{
-		Topology: &sim.Topology{Regions: []string{"a", "b"}, Home: []int{0, 1, 0, 1}}, Network: &sim.Network{Paths: paths, Rate: 1_000_000},
-	}.Complete()})
-	for i, tt := range []struct {
-		link link
-		want time.Duration
-	}{{link{0, 1}, 1}, {link{0, 3}, 2}, {link{2, 1}, 3}, {link{1, 0}, 1}, {link{3, 2}, 2}, {link{0, 2}, 0}} {
-		if got, _ := n.queue(tt.link, 0, 1000); got != tt.want*time.Millisecond {
-			t.Errorf("message %d, on %v, is queued for %v, want %d ms", i, tt.link, got, tt.want)
-		}
-	}
-}
-
 // A given topology is what runs.
 func TestTopology(t *testing.T) {
 	path := sim.Path{Least: time.Millisecond, Jitter: sim.Distribution{{Below: 0, Value: 0}, {Below: 65536, Value: 0}}}

@@ -219,6 +219,10 @@ func (w *World) dispatch(e *event) {
 		if e.disks == w.diskPair(e.other, e.machine) {
 			w.deliver(m, input{kind: sim.Arrived, other: e.other, from: w.machines[e.other].peer.ID, packet: e.packet})
 		}
+	case sim.LinkReady:
+		w.linkReady(link{e.machine, e.other})
+	case sim.StreamReset:
+		w.resetStream(link{e.machine, e.other})
 	case sim.PeerUp, sim.PeerDown:
 		w.deliverPeerNews(e)
 	case sim.Preconnected:

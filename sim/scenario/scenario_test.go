@@ -152,7 +152,7 @@ func TestErrors(t *testing.T) {
 		{"a merge key", small + "time: {<<: {run: 5s}}\n", "7:8: time has no <<"},
 		{"no core", small + "swarm: {then: {demand: {within: 5s}}}\n", "7:16: swarm.then needs heal"},
 		{"a sigma that overflows", small + "workload: {values: {bytes: \"lognormal(1kB, 1000)\"}}\n", "7:28: workload.values.bytes has the sigma 1000, want 0 to 5"},
-		{"a value that is too large", small + "workload: {values: {bytes: 1MB}}\n", "7:28: workload.values.bytes is 1MB, want 0KiB to 64KiB"},
+		{"a value that is too large", small + "workload: {values: {bytes: 30MB}}\n", "7:28: workload.values.bytes is 30MB, want 0KiB to 25600KiB"},
 		{"a descending range", small + "workload: {values: {ttl: uniform(5s..1s)}}\n", "7:26: workload.values.ttl is uniform(5s..1s), want the smaller value first"},
 		{"too many nodes", strings.Replace(small, "nodes: 2", "nodes: 1000", 1), "4:3: topology has 1001 nodes in all regions together, want at most 1000"},
 		{"a city misspelt", "scenario: v1\nname: x\ntopology: {regions: [tokyo, frankfrut]}\n", "did you mean frankfurt?"},

@@ -8,12 +8,13 @@ import (
 	"hearsay/node"
 	"hearsay/node/profile"
 	"hearsay/sim"
+	"hearsay/store"
 )
 
 const (
 	maxSessions = 100_000
 	maxKeys     = 1_000_000
-	maxValue    = 64 << 10 // bytes
+	maxValue    = store.MaxValue
 	maxTime     = int64(sim.MaxFor)
 )
 

@@ -99,7 +99,7 @@ func (t *Tracer) Line(s sim.Step) (Line, bool) {
 		delete(t.inFlight, route)
 		l.What += fmt.Sprintf(" from %s: %s", t.names[s.Other], m.text)
 		selected = selected || t.selects(s.Other)
-	case sim.PeerUp, sim.PeerDown:
+	case sim.PeerUp, sim.PeerDown, sim.LinkReady, sim.StreamReset:
 		l.What += ": " + t.names[s.Other]
 		selected = selected || t.selects(s.Other)
 	case sim.FaultBegan, sim.FaultEnded:
