@@ -98,6 +98,14 @@ func (n *Network) regions() []string {
 type Arrival struct {
 	Sent         time.Time
 	Path, Faults time.Duration
+	Rate         int64 // bytes per second of the slowest queue on the way, or 0 for no limit
+}
+
+// Before returns the arrival of the byte that the last n bytes of the message follow. Rate must not
+// be 0.
+func (a Arrival) Before(n int) Arrival {
+	a.Sent = a.Sent.Add(-time.Duration(int64(n) * int64(time.Second) / a.Rate))
+	return a
 }
 
 // Send returns the arrival of a message that is written to a stream now. The path adds half the
@@ -105,7 +113,24 @@ type Arrival struct {
 // their own delay and the time for retransmissions.
 func (n *Network) Send(from, to Node, bytes int) Arrival {
 	f := n.faults.Load()
-	return Arrival{time.Now(), n.pathDelay(from, to, bytes), n.faultDelay(f, from, to, bytes) + n.resendDelay(f, from, to)}
+	return Arrival{
+		Sent:   time.Now(),
+		Path:   n.pathDelay(from, to, bytes),
+		Faults: n.faultDelay(f, from, to, bytes) + n.resendDelay(f, from, to),
+		Rate:   n.lowestRate(f, from, to),
+	}
+}
+
+func (n *Network) lowestRate(f *faults, from, to Node) (rate int64) {
+	if p := n.paths[pair{from.Region, to.Region}]; p != nil {
+		rate = p.rate
+	}
+	for _, x := range f.list {
+		if x.Rate > 0 && x.affects(from, to) && (rate == 0 || x.Rate < rate) {
+			rate = x.Rate
+		}
+	}
+	return rate
 }
 
 func (n *Network) pathDelay(from, to Node, bytes int) time.Duration {

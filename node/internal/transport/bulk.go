@@ -92,7 +92,7 @@ func (t *Transport) sendBulk(ctx context.Context, p *peer, item chunkItem) error
 		select {
 		case item = <-p.chunks:
 		case <-time.After(bulkIdle):
-			return s.closeGracefully()
+			return s.closeGracefully(s.ctx)
 		case <-s.ctx.Done():
 			return context.Cause(s.ctx)
 		}

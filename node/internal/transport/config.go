@@ -67,13 +67,11 @@ type Config struct {
 	// MaxPeers limits the number of live peers, and separately the number of
 	// addresses that are remembered for rejoining. The default is 1024.
 	MaxPeers int
-	// DialTimeout limits the time to connect to a peer, including TLS, and the
-	// time for the handshake. The default is 5s.
+	// DialTimeout limits each round trip with a peer until a stream is open: the
+	// time to connect, and the time that a handshake may receive nothing. The
+	// default is 5s.
 	DialTimeout time.Duration
-	// WriteTimeout limits the time to write each 256 KiB to a stream. The default
-	// is 10s.
-	WriteTimeout time.Duration
-	// IdleTimeout is how long a stream may receive nothing before it is closed.
+	// IdleTimeout is how long a stream may receive no byte before it is closed.
 	// Heartbeats are sent at a third of this interval. The default is 15s.
 	IdleTimeout time.Duration
 	// BackoffMin and BackoffMax are the limits of the exponential backoff between
@@ -94,7 +92,6 @@ func (c Config) withDefaults() Config {
 	c.QueueBytes = cmp.Or(c.QueueBytes, 8<<20)
 	c.MaxPeers = cmp.Or(c.MaxPeers, 1024)
 	c.DialTimeout = cmp.Or(c.DialTimeout, 5*time.Second)
-	c.WriteTimeout = cmp.Or(c.WriteTimeout, 10*time.Second)
 	c.IdleTimeout = cmp.Or(c.IdleTimeout, 15*time.Second)
 	c.BackoffMin = cmp.Or(c.BackoffMin, 50*time.Millisecond)
 	c.BackoffMax = cmp.Or(c.BackoffMax, 4*time.Second)
@@ -104,6 +101,11 @@ func (c Config) withDefaults() Config {
 	c.GossipInterval = cmp.Or(c.GossipInterval, 100*time.Millisecond)
 	return c
 }
+
+// handshakeTimeout limits a whole handshake or state exchange, so that a stranger
+// cannot keep a connection by sending a byte now and then. None of them needs more
+// than four round trips.
+func (c Config) handshakeTimeout() time.Duration { return 4 * c.DialTimeout }
 
 const maxSeeds = 1024
 

@@ -25,6 +25,7 @@
 //
 //   - A peer is up exactly while the stream to it is up. memberlist supplies only
 //     names and addresses, so it is harmless if it wrongly declares a peer dead.
+//     A peer whose stream delivers bytes stays a member, whatever the probes say.
 //   - The messages of a stream arrive in order, or the stream breaks. A new stream
 //     starts with an empty queue, and the engine resynchronizes after PeerDown.
 //   - Send never blocks. If a peer's queue is full, a Status is dropped, and any
@@ -36,6 +37,20 @@
 //     of the disk, which lets a node distinguish a restart from a copy.
 //   - Every queue, table and message has a size limit. Warnings that peers can
 //     trigger are logged only a few times per minute.
+//
+// # Slow links
+//
+// Timeouts measure silence, not the time that a message takes, and they count
+// bytes below TLS (watch.go). A stream therefore stays up at any bandwidth for as
+// long as bytes arrive. Writes have no deadline: the receiver's heartbeats say
+// that it is reading.
+//
+// Until a peer is identified, the silence is limited to DialTimeout, and the
+// whole handshake to four times as much. Opening a connection thus needs a round
+// trip of less than 5 s, including the queues of other traffic.
+//
+// The transport has no congestion control. The engine's window keeps the queues
+// short, and is smaller than a peer's send queue.
 //
 // # Security
 //
@@ -66,7 +81,8 @@
 //
 // 'hearsay dev' runs all regions on one machine. Package node/wan determines how
 // long each message takes and which links are partitioned, and the sender waits
-// accordingly before it writes. A memberlist connection is delayed only once, by
+// accordingly before it writes. A message that takes more than a second to
+// transmit is written in pieces. A memberlist connection is delayed only once, by
 // one round trip. The periodic messages of an idle node may wait up to 50 ms
 // longer, so that they share a wake-up, but never while another message is
 // queued behind them (wakeups.go).

@@ -2,3 +2,14 @@ package transport
 
 // Move changes a transport's address, as checkAddress does.
 var Move = (*Transport).changeAddress
+
+// Accept hands a connection to a transport, as its listener does.
+var Accept = (*Transport).sniff
+
+// OpenWith opens a transport that dials through d and never reads from its
+// port, so that it can run in a synctest bubble. All packets to it are lost.
+func OpenWith(cfg Config, in Inbox, d dialer) (*Transport, error) {
+	t := newTransport(cfg, in)
+	t.dialer = d
+	return t, t.open()
+}

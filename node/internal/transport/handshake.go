@@ -28,8 +28,9 @@ import (
 //
 // After that, messages flow only from the dialer to the acceptor. The dialer
 // sends a heartbeat when it has been idle for a third of IdleTimeout, and the
-// acceptor sends one at the same interval as long as it receives data. Each
-// side can therefore detect a dead peer even if the connection stays open.
+// acceptor sends one at the same interval as long as it reads bytes, even in the
+// middle of a frame. Each side can therefore tell a slow peer from a dead or stuck
+// one, even if the connection stays open.
 const (
 	// magic distinguishes a stream from a memberlist connection, whose first byte
 	// is either 244 or less than 16.
@@ -75,8 +76,7 @@ func (t *Transport) hello(bulk bool) []byte {
 type limitedConn struct {
 	net.Conn
 	count *atomic.Uint64
-	left  int64         // number of bytes that may still be read
-	idle  time.Duration // timeout of each Read; 0 leaves the deadline unchanged
+	left  int64 // number of bytes that may still be read
 }
 
 var errHelloTooLong = errors.New("peer sent too much before the handshake was over")
@@ -85,11 +85,6 @@ func (c *limitedConn) Read(p []byte) (int, error) {
 	if c.left == 0 {
 		return 0, errHelloTooLong
 	}
-	if c.idle > 0 {
-		if err := c.SetReadDeadline(time.Now().Add(c.idle)); err != nil {
-			return 0, err
-		}
-	}
 	n, err := c.Conn.Read(p[:min(int64(len(p)), c.left)])
 	c.left -= int64(n)
 	c.count.Add(uint64(n))
@@ -97,27 +92,29 @@ func (c *limitedConn) Read(p []byte) (int, error) {
 }
 
 // limitHello wraps conn so that at most maxHello bytes can be read from it.
-// liftLimit removes the limit once the peer is identified.
 func (t *Transport) limitHello(conn net.Conn) *limitedConn {
 	return &limitedConn{Conn: conn, count: &t.count.BytesIn, left: maxHello}
 }
 
+// liftLimit replaces the limits of a handshake with IdleTimeout, once the peer is
+// identified.
 func (t *Transport) liftLimit(c *limitedConn) error {
-	c.left, c.idle = math.MaxInt64, t.cfg.IdleTimeout
+	c.left = math.MaxInt64
+	watched(c.Conn).silence = t.cfg.IdleTimeout
 	return c.SetDeadline(time.Time{})
 }
 
 // handshake performs the dialer's side of the handshake, and records the peer's
-// identity in s. want is the ID that the peer must have, and own is this node's
-// encoded hello.
-func (t *Transport) handshake(s *stream, want store.NodeID, own []byte) error {
-	ctx, cancel := context.WithTimeout(s.ctx, t.cfg.DialTimeout)
-	defer cancel()
-	if err := s.path.await(ctx, s.path.send(len(own))); err != nil {
-		return err
-	}
-	if err := s.conn.SetDeadline(time.Now().Add(t.cfg.DialTimeout)); err != nil {
-		return err
+// identity in s. want is the ID that the peer must have.
+func (t *Transport) handshake(s *stream, want store.NodeID, bulk bool) error {
+	own := t.hello(bulk)
+	// The chunks of a bulk stream are in the emulated network already, so its hello would queue behind them.
+	if !bulk {
+		ctx, cancel := context.WithTimeout(s.ctx, t.cfg.DialTimeout)
+		defer cancel()
+		if err := s.path.await(ctx, s.path.send(len(own))); err != nil {
+			return err
+		}
 	}
 	if _, err := s.conn.Write(append([]byte(magic), own...)); err != nil {
 		return err

@@ -25,17 +25,15 @@ func (t *Transport) serveIdentify(conn net.Conn) {
 }
 
 // IdentifySeeds asks every seed which node listens there. For each seed that
-// responds within DialTimeout, it returns the hello, the message in which a
-// node identifies itself. One of them may be this node's own. The error names
-// the seeds that did not respond.
+// responds, it returns the hello, the message in which a node identifies itself.
+// One of them may be this node's own. The error names the seeds that did not
+// respond.
 //
 // A seed may resolve to several addresses, as a headless service in Kubernetes
 // does. It is then enough that all of its IPv4 or all of its IPv6 addresses
 // respond, because a node need not listen on both.
 func (t *Transport) IdentifySeeds(ctx context.Context) ([]wire.Hello, error) {
 	signal(t.joining) // the caller is about to need streams to the seeds
-	ctx, cancel := context.WithTimeout(ctx, t.cfg.DialTimeout)
-	defer cancel()
 	seeds := t.seedList()
 	hellos, errs := make([][]wire.Hello, len(seeds)), make([]error, len(seeds))
 	var calls sync.WaitGroup
@@ -51,7 +49,9 @@ func (t *Transport) IdentifySeeds(ctx context.Context) ([]wire.Hello, error) {
 }
 
 func (t *Transport) identifySeed(ctx context.Context, seed string) ([]wire.Hello, error) {
-	addrs, err := resolve(ctx, seed)
+	lookup, cancel := context.WithTimeout(ctx, t.cfg.DialTimeout)
+	defer cancel()
+	addrs, err := resolve(lookup, seed)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func (t *Transport) identifySeed(ctx context.Context, seed string) ([]wire.Hello
 }
 
 func (t *Transport) identify(ctx context.Context, addr netip.AddrPort) (wire.Hello, error) {
-	conn, err := t.connect(ctx, addr.String(), t.pathToAddr(addr.String()), t.cfg.DialTimeout)
+	conn, err := t.connect(ctx, addr.String(), t.pathToAddr(addr.String()))
 	if err != nil {
 		return wire.Hello{}, err
 	}

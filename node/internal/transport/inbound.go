@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -19,6 +20,10 @@ type inbound struct {
 	conn net.Conn
 	boot bootcheck.Boot // identifies the start of the peer process that dialed
 	done chan struct{}  // closed after the stream's last call to the inbox
+
+	opened   time.Time
+	lastRead atomic.Int64 // time from opened until bytes were last read, in nanoseconds
+
 	// challenged is when a second process with this peer's node ID first tried
 	// to connect, or zero if none has; see checkDuplicate. It is guarded by
 	// Transport.mu.
@@ -42,7 +47,7 @@ func (t *Transport) serve(conn net.Conn) {
 		t.reject(conn, hello, err)
 		return
 	}
-	s := &inbound{conn: conn, boot: hello.BootHistory.Last(), done: make(chan struct{})}
+	s := &inbound{conn: conn, boot: hello.BootHistory.Last(), done: make(chan struct{}), opened: time.Now()}
 	defer close(s.done)
 	key := inboundKey{hello.Node, hello.Bulk}
 	older, err := t.acceptConn(key, s, hello)
@@ -72,7 +77,7 @@ func (t *Transport) serve(conn net.Conn) {
 		return
 	}
 	t.nudge(hello.Node)
-	err = t.readStream(conn, frames, hello.Node, back)
+	err = t.readStream(s, frames, hello.Node, back)
 	if errors.Is(err, wire.ErrMalformed) || errors.Is(err, wire.ErrTooLarge) || errors.Is(err, wire.ErrVersion) {
 		t.limitedLog.Warn("closed a stream with a malformed message", zap.String("peer", string(hello.Node)), zap.String("name", hello.Name), zap.Error(err),
 			zap.Uint64("since_start", t.count.Malformed.Add(1)))
@@ -139,9 +144,19 @@ func (t *Transport) removeInbound(key inboundKey, s *inbound) {
 
 // readStream delivers the messages of a stream to the inbox, and returns the
 // error that ended the stream.
-func (t *Transport) readStream(conn net.Conn, frames *wire.Reader, from store.NodeID, back *path) error {
-	decoder := wire.NewDecoder()
+func (t *Transport) readStream(s *inbound, frames *wire.Reader, from store.NodeID, back *path) error {
 	var lastHeartbeat time.Time
+	progress := func() error {
+		now := time.Now()
+		s.lastRead.Store(int64(now.Sub(s.opened)))
+		if now.Sub(lastHeartbeat) < t.cfg.IdleTimeout/3 || back.cut() {
+			return nil
+		}
+		lastHeartbeat = now
+		return t.sendHeartbeat(s.conn)
+	}
+	watched(s.conn).progress = progress
+	decoder := wire.NewDecoder()
 	for {
 		frame, err := frames.Next()
 		if err != nil {
@@ -150,11 +165,9 @@ func (t *Transport) readStream(conn net.Conn, frames *wire.Reader, from store.No
 		if err := t.receive(from, decoder, frame); err != nil {
 			return err
 		}
-		if now := time.Now(); now.Sub(lastHeartbeat) >= t.cfg.IdleTimeout/3 && !back.cut() {
-			lastHeartbeat = now
-			if err := t.sendHeartbeat(conn); err != nil {
-				return err
-			}
+		// One read can return more frames than a slow inbox takes between two heartbeats.
+		if err := progress(); err != nil {
+			return err
 		}
 	}
 }
@@ -181,7 +194,7 @@ func (t *Transport) receive(from store.NodeID, decoder *wire.Decoder, frame []by
 // sendHeartbeat writes a heartbeat to an inbound stream. It skips the emulated
 // delay, because the peer cares only whether heartbeats arrive.
 func (t *Transport) sendHeartbeat(conn net.Conn) error {
-	if err := conn.SetWriteDeadline(time.Now().Add(t.cfg.WriteTimeout)); err != nil {
+	if err := conn.SetWriteDeadline(time.Now().Add(t.cfg.IdleTimeout)); err != nil {
 		return err
 	}
 	n, err := conn.Write(heartbeat)

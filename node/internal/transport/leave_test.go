@@ -5,31 +5,7 @@ import (
 	"net"
 	"testing"
 	"time"
-
-	"hearsay/node/internal/transport"
 )
-
-// A peer that sends heartbeats but reads nothing blocks its sender only for one
-// WriteTimeout.
-func TestStuckPeerBreaksItsStream(t *testing.T) {
-	cfg := config("a")
-	cfg.QueueBytes, cfg.WriteTimeout = 256<<20, 300*time.Millisecond
-	cfg.IdleTimeout = time.Hour
-	a := open(t, cfg)
-	in := newInbox()
-	in.gate = make(chan struct{})
-	tr, err := transport.Open(config("b", a.Addr()), in)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer tr.Close()
-	defer close(in.gate)
-	a.awaitUp(t, "b")
-	for range 64 { // more than the socket buffers can take
-		a.send("b", logBatch(1<<20))
-	}
-	a.await(t, "the stream to who reads nothing to break", func() bool { return a.downs > 0 })
-}
 
 // A node that left may return at once, with its id and address.
 func TestLeftNodeReturns(t *testing.T) {

@@ -29,6 +29,11 @@ type port struct {
 	bound netip.AddrPort
 }
 
+// A dialer opens TCP connections. It is a net.Dialer, except in tests.
+type dialer interface {
+	DialContext(ctx context.Context, network, addr string) (net.Conn, error)
+}
+
 func (t *Transport) listen() error {
 	at, err := net.ResolveTCPAddr("tcp", t.cfg.Bind)
 	if err != nil {
@@ -123,8 +128,7 @@ func (t *Transport) sniff(conn net.Conn) {
 // readHead authenticates g, and reads its first byte, or as many bytes as magic
 // has if it starts like magic.
 func (t *Transport) readHead(g *guest) (conn net.Conn, head []byte, err error) {
-	g.conn.SetDeadline(time.Now().Add(t.cfg.DialTimeout))
-	if conn, err = t.acceptTLS(g.conn, func() { t.lobby.greet(g) }); err != nil {
+	if conn, err = t.acceptTLS(t.watch(g.conn), func() { t.lobby.greet(g) }); err != nil {
 		return nil, nil, err
 	}
 	head = make([]byte, len(magic))
@@ -140,24 +144,27 @@ func (t *Transport) refuse(conn net.Conn, message string, fields ...zap.Field) {
 	conn.Close()
 }
 
-// connect dials addr and authenticates the peer, first waiting until the
-// emulated network is open in both directions. ctx applies only to the dial, not
-// to the connection.
-func (t *Transport) connect(ctx context.Context, addr string, p *path, timeout time.Duration) (net.Conn, error) {
+// connect dials addr and authenticates the peer. The connection has the limits
+// of a handshake; see watch. ctx applies only to the dial, not to the connection.
+func (t *Transport) connect(ctx context.Context, addr string, p *path) (net.Conn, error) {
+	conn, err := t.dialTCP(ctx, addr, p)
+	if err != nil {
+		return nil, err
+	}
+	return t.dialTLS(ctx, t.watch(conn))
+}
+
+// dialTCP dials addr once the emulated network is open in both directions.
+func (t *Transport) dialTCP(ctx context.Context, addr string, p *path) (net.Conn, error) {
 	if ctx.Err() != nil { // memberlist may probe after its shutdown
 		return nil, fmt.Errorf("dial %s: %w", addr, context.Cause(ctx))
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, t.cfg.DialTimeout)
 	defer cancel()
 	for _, p := range []*path{p, p.back()} {
 		if err := p.await(ctx, wan.Arrival{}); err != nil {
 			return nil, fmt.Errorf("dial %s: %w", addr, err)
 		}
 	}
-	dialer := net.Dialer{KeepAliveConfig: keepAlive}
-	conn, err := dialer.DialContext(ctx, "tcp", addr)
-	if err != nil {
-		return nil, err
-	}
-	return t.dialTLS(ctx, conn)
+	return t.dialer.DialContext(ctx, "tcp", addr)
 }

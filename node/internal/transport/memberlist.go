@@ -82,13 +82,15 @@ func (t *memberlistTransport) StreamCh() <-chan net.Conn { return t.streams }
 // label) happens before memberlist sets its own deadline.
 func (t *memberlistTransport) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
 	deadline := time.Now().Add(timeout)
+	ctx, cancel := context.WithDeadline(t.owner.ctx, deadline)
+	defer cancel()
 	p := t.owner.pathToAddr(addr)
-	conn, err := t.owner.connect(t.owner.ctx, addr, p, timeout)
+	conn, err := t.owner.connect(ctx, addr, p)
 	if err != nil {
 		return nil, err
 	}
 	conn = t.owner.wrapForMemberlist(conn, nil)
-	ctx, cancel := context.WithDeadline(t.owner.ctx, deadline)
+	ctx, cancel = context.WithTimeout(ctx, t.owner.cfg.DialTimeout)
 	defer cancel()
 	for _, p := range []*path{p, p.back()} {
 		if err := p.await(ctx, p.send(0)); err != nil {

@@ -85,7 +85,7 @@ func (t *Transport) memberlistConfig(transport *memberlistTransport) *memberlist
 	c.AdvertisePort = c.BindPort
 	c.Logger = memberlistLog(t.log)
 	c.EnableCompression = false
-	c.TCPTimeout = t.cfg.DialTimeout
+	c.TCPTimeout = t.cfg.handshakeTimeout()
 	c.ProbeInterval, c.ProbeTimeout = t.cfg.ProbeInterval, t.cfg.ProbeTimeout
 	c.GossipInterval = t.cfg.GossipInterval
 	// An unresponsive node is declared dead after three probe intervals if other

@@ -14,7 +14,7 @@ import (
 )
 
 // A peer is the outbound state for another node. It exists as long as
-// memberlist lists the node or the stream to it is up.
+// the node is present (see isPresent) or the stream to it is up.
 type peer struct {
 	id     store.NodeID
 	wake   chan struct{}  // a signal here ends the backoff before the next dial; buffered
@@ -31,6 +31,21 @@ type peer struct {
 // connected reports whether the stream to p is up. Transport.mu must be held.
 func (p *peer) connected() bool { return p.outbound != nil && p.outbound.ctx.Err() == nil }
 
+// isPresent reports whether memberlist lists p, or p's stream is delivering bytes.
+// A full queue on the link delays and drops memberlist's probes, so memberlist
+// can declare a peer dead precisely because that peer is busy. t.mu must be held.
+func (t *Transport) isPresent(p *peer) bool {
+	if p.alive {
+		return true
+	}
+	in := t.inbound[inboundKey{node: p.id}]
+	if in == nil {
+		return false
+	}
+	lastRead := in.opened.Add(time.Duration(in.lastRead.Load()))
+	return time.Since(lastRead) < t.cfg.IdleTimeout/2 // longer than between two heartbeats
+}
+
 func (p *peer) nudge() { signal(p.wake) }
 
 // nudge skips the backoff before the next dial to id. It is called when that
@@ -43,8 +58,8 @@ func (t *Transport) nudge(id store.NodeID) {
 	}
 }
 
-// maintain keeps a stream to p open, redialing with backoff, for as long as
-// memberlist lists p.
+// maintain keeps a stream to p open, redialing with backoff, for as long as p
+// is present.
 func (t *Transport) maintain(p *peer) {
 	bulk, stop := context.WithCancel(t.ctx)
 	defer stop()
@@ -102,12 +117,12 @@ func (t *Transport) setDialError(p *peer, dialError string) bool {
 }
 
 // target returns the member to dial for p, and registers cancel to be called if
-// its address changes. If memberlist no longer lists p or the transport is
+// its address changes. If p is no longer present or the transport is
 // closing, it removes p and returns false.
 func (t *Transport) target(p *peer, cancel context.CancelCauseFunc) (Member, bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.closing || !p.alive {
+	if t.closing || !t.isPresent(p) {
 		delete(t.peers, p.id)
 		return Member{}, false
 	}
@@ -132,14 +147,14 @@ func (t *Transport) dial(ctx context.Context, m Member, bulk bool) (*stream, err
 	if m.Addr == t.Addr() {
 		return nil, errors.New("the peer's last address is now this node's")
 	}
-	hello, p := t.hello(bulk), t.pathTo(m.Region, m.Name)
-	conn, err := t.connect(ctx, m.Addr, p, t.cfg.DialTimeout)
+	p := t.pathTo(m.Region, m.Name)
+	conn, err := t.connect(ctx, m.Addr, p)
 	if err != nil {
 		return nil, err
 	}
 	s := &stream{
 		conn: conn, path: p,
-		limit: t.cfg.QueueBytes, timeout: t.cfg.WriteTimeout, heartbeatInterval: t.cfg.IdleTimeout / 3,
+		limit: t.cfg.QueueBytes, heartbeatInterval: t.cfg.IdleTimeout / 3,
 		wake: make(chan struct{}, 1), sent: &t.count.BytesOut,
 		opened: time.Now(), lastHeard: time.Now(),
 	}
@@ -149,7 +164,7 @@ func (t *Transport) dial(ctx context.Context, m Member, bulk bool) (*stream, err
 		forget()
 		conn.Close()
 	})
-	if err := t.handshake(s, m.ID, hello); err != nil {
+	if err := t.handshake(s, m.ID, bulk); err != nil {
 		s.fail(err)
 		return nil, fmt.Errorf("handshake with %s: %w", m.Addr, err)
 	}

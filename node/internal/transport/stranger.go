@@ -140,9 +140,7 @@ func (t *Transport) askSeedsFor(peer wire.Hello) bool {
 // which dials the same addresses.
 func (t *Transport) askSeed(seed string) {
 	_, _, _ = t.seedAnswers.asking.Do(seed, func() (any, error) {
-		ctx, cancel := context.WithTimeout(t.ctx, t.cfg.DialTimeout)
-		defer cancel()
-		hellos, err := t.identifySeed(ctx, seed)
+		hellos, err := t.identifySeed(t.ctx, seed)
 		t.seedAnswers.record(seed, hellos)
 		return nil, err
 	})

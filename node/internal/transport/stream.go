@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"net"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,10 +16,9 @@ import (
 )
 
 const (
-	maxWrite     = 256 << 10   // maximum number of bytes written under one deadline
 	writeBuffer  = 16 << 10    // coalesces small messages
 	maxKeptItems = 1024        // take reuses the memory of a queue only up to this capacity
-	closeTimeout = time.Second // time for the peer to read the rest of a closing stream
+	closeTimeout = time.Second // time for the peer to read the rest of a stream when this node leaves
 	smallWrite   = 1200        // a write of up to this many bytes fits in one packet on any network
 )
 
@@ -36,7 +34,6 @@ type stream struct {
 	ctx               context.Context // canceled with the cause of the failure, which closes conn
 	fail              context.CancelCauseFunc
 	limit             int           // maximum value of the field queued, in bytes
-	timeout           time.Duration // timeout of each write
 	heartbeatInterval time.Duration // idle time after which a heartbeat is sent
 	wake              chan struct{} // buffered; signals new items
 	sent              *atomic.Uint64
@@ -139,7 +136,14 @@ func (s *stream) write() error {
 		items, finishing = s.take(items)
 		for i, it := range items {
 			if s.path.blocks(it.arrival) {
-				if err := cmp.Or(out.Flush(), s.awaitFirst(items[i:])); err != nil {
+				err := out.Flush()
+				if err != nil {
+					return err
+				}
+				if it.frame, err = s.trickle(it.frame, it.arrival); err != nil {
+					return err
+				}
+				if err := s.awaitFirst(items[i:]); err != nil {
 					return err
 				}
 			}
@@ -155,7 +159,9 @@ func (s *stream) write() error {
 			continue
 		}
 		if finishing {
-			return cmp.Or(s.closeGracefully(), errLeaving)
+			ctx, cancel := context.WithTimeout(s.ctx, closeTimeout)
+			defer cancel()
+			return cmp.Or(s.closeGracefully(ctx), errLeaving)
 		}
 		idle.Reset(s.heartbeatInterval)
 		select {
@@ -168,39 +174,45 @@ func (s *stream) write() error {
 	}
 }
 
-// Write implements io.Writer. It writes in pieces of at most maxWrite bytes,
-// each with its own deadline.
-func (s *stream) Write(frames []byte) (written int, err error) {
-	for piece := range slices.Chunk(frames, maxWrite) {
-		if err := s.conn.SetWriteDeadline(time.Now().Add(s.timeout)); err != nil {
-			return written, err
+// trickle writes the beginning of a frame that the emulated network takes more
+// than a second to transmit, at the pace of that network, and returns the rest.
+// The peer would otherwise see a silent connection.
+func (s *stream) trickle(frame []byte, arrival wan.Arrival) (rest []byte, err error) {
+	for arrival.Rate > 0 && int64(len(frame)) > arrival.Rate {
+		piece := frame[:arrival.Rate]
+		frame = frame[arrival.Rate:]
+		if err := s.path.await(s.ctx, arrival.Before(len(frame))); err != nil {
+			return nil, err
 		}
-		n, err := s.conn.Write(piece)
-		written += n
-		s.sent.Add(uint64(n))
-		if len(piece) > smallWrite {
-			s.lastLarge = time.Now()
-		}
-		s.mu.Lock()
-		s.queued -= len(piece)
-		s.mu.Unlock()
-		if err != nil {
-			return written, err
+		if _, err := s.Write(piece); err != nil {
+			return nil, err
 		}
 	}
-	return written, nil
+	return frame, nil
 }
 
-// closeGracefully closes the write side, and waits up to closeTimeout for the
-// peer to close too. Closing immediately could discard data that the peer has
-// not read.
-func (s *stream) closeGracefully() error {
-	if err := s.conn.(interface{ CloseWrite() error }).CloseWrite(); err != nil {
+// Write implements io.Writer. It has no deadline, because a sender cannot see
+// progress: the kernel wakes it only when much of the send buffer is free. If the
+// peer stops reading, its heartbeats stop, and readHeartbeats breaks the stream.
+func (s *stream) Write(frames []byte) (int, error) {
+	n, err := s.conn.Write(frames)
+	s.sent.Add(uint64(n))
+	if len(frames) > smallWrite {
+		s.lastLarge = time.Now()
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.queued -= len(frames)
+	return n, err
+}
+
+// closeGracefully closes the write side, and waits until the stream ends or ctx,
+// which must derive from s.ctx, is done. After an immediate close, the peer's next
+// heartbeat would reset the connection and discard the data in the send buffer.
+func (s *stream) closeGracefully(ctx context.Context) error {
+	if err := s.conn.(halfCloser).CloseWrite(); err != nil {
 		return err
 	}
-	select {
-	case <-s.ctx.Done():
-	case <-time.After(closeTimeout):
-	}
+	<-ctx.Done()
 	return nil
 }

@@ -47,7 +47,8 @@ type Inbox interface {
 	Receive(from store.NodeID, m gossip.Message, size int)
 }
 
-// A Member is a peer that memberlist lists as alive or suspect.
+// A Member is a peer that memberlist lists as alive or suspect, or whose stream
+// is delivering bytes.
 type Member struct {
 	ID        store.NodeID
 	Name      string
@@ -71,6 +72,7 @@ type Transport struct {
 	ctx         context.Context // canceled by Close
 	cancel      context.CancelFunc
 	port        port
+	dialer      dialer
 	addr        atomic.Pointer[netip.AddrPort] // advertised address
 	bootHistory atomic.Pointer[bootcheck.History]
 	meta        []byte // encoded node metadata for memberlist
@@ -109,11 +111,23 @@ type Transport struct {
 
 // Open binds the peer port and joins the seeds in the background.
 func Open(cfg Config, in Inbox) (*Transport, error) {
+	t := newTransport(cfg, in)
+	if err := t.open(); err != nil {
+		t.shut() // no need to wait: open starts its goroutines only once it cannot fail
+		return nil, fmt.Errorf("open transport: %w", err)
+	}
+	t.work.Go(t.accept)
+	t.work.Go(t.receivePackets)
+	return t, nil
+}
+
+func newTransport(cfg Config, in Inbox) *Transport {
 	cfg = cfg.withDefaults()
 	t := &Transport{
 		cfg:          cfg,
 		inbox:        in,
 		log:          cfg.Log.Named("transport"),
+		dialer:       &net.Dialer{KeepAliveConfig: keepAlive},
 		trusted:      make(map[net.Conn][][]*x509.Certificate),
 		encoder:      wire.NewEncoder(),
 		peers:        make(map[store.NodeID]*peer),
@@ -128,11 +142,7 @@ func Open(cfg Config, in Inbox) (*Transport, error) {
 		t.knownPeers = append(t.knownPeers, knownPeer{id: m.ID, addr: m.Addr})
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
-	if err := t.open(); err != nil {
-		t.shut() // no need to wait: open starts its goroutines only once it cannot fail
-		return nil, fmt.Errorf("open transport: %w", err)
-	}
-	return t, nil
+	return t
 }
 
 func (t *Transport) open() error {
@@ -155,8 +165,6 @@ func (t *Transport) open() error {
 		return err
 	}
 	t.list.Store(list)
-	t.work.Go(t.accept)
-	t.work.Go(t.receivePackets)
 	t.work.Go(t.rejoin)
 	t.every(t.cfg.ReconnectInterval, t.checkAddress)
 	t.every(t.cfg.ProbeInterval, t.countUnreachable)
@@ -216,7 +224,7 @@ func (t *Transport) Members() []Member {
 	defer t.mu.Unlock()
 	var members []Member
 	for _, p := range t.peers {
-		if p.alive {
+		if t.isPresent(p) {
 			m := p.member
 			m.Connected, m.DialError = p.connected(), p.dialError
 			m.Lossy = m.Connected && p.outbound.lossy.Load()

@@ -174,7 +174,7 @@ func TestLeaveWhileCut(t *testing.T) {
 func TestCloseEndsAllWork(t *testing.T) {
 	// Disable the timeouts that could end the wait.
 	a, b, network := delayedPair(t, 2*time.Millisecond, func(cfg *transport.Config) {
-		cfg.DialTimeout, cfg.IdleTimeout, cfg.WriteTimeout = time.Hour, time.Hour, time.Hour
+		cfg.DialTimeout, cfg.IdleTimeout = time.Hour, time.Hour
 	})
 	var conns []net.Conn
 	for _, opening := range []string{"", "h", "\xf4", magic} {

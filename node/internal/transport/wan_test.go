@@ -125,7 +125,7 @@ func TestQueueBound(t *testing.T) {
 }
 
 func TestOversized(t *testing.T) {
-	const limit, size = 1000, 1 << 20 // several writes
+	const limit, size = 1000, 1 << 20
 	a, b, network := delayedPair(t, 2*time.Millisecond, func(cfg *transport.Config) { cfg.QueueBytes = limit })
 	a.send("b", logBatch(size))
 	b.await(t, "all bytes of a large message", func() bool { return b.bytes >= size })
