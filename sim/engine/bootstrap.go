@@ -96,12 +96,13 @@ func (w *World) runInit(m *machine) {
 	w.schedule(event{at: w.now + initInterval, kind: sim.InitRequest, machine: m.index})
 }
 
-// joinList returns the nodes at the --join addresses, which are those of the machines that do not
-// wait for a member.join fault.
+// joinList returns the nodes at the --join addresses. These are the machines that do not wait for a
+// member.join fault, and those that have become members since. Init is safe only while a node in the list
+// has its disk, so the operator keeps the list up to date.
 func (w *World) joinList() []store.NodeID {
 	var ids []store.NodeID
 	for _, m := range w.present {
-		if m == w.bootstrapMachine() || !w.isNewcomer(m) {
+		if m == w.bootstrapMachine() || !w.isNewcomer(m) || w.latest.isMember(m.peer.ID) {
 			ids = append(ids, m.peer.ID)
 		}
 	}

@@ -47,6 +47,18 @@ func TestEmptyNodeWaitsDuringPartition(t *testing.T) {
 	}
 }
 
+// The founder loses its disk after all other members have joined late, and an operator runs init on it at
+// once. Its --join must by then name those members, or nothing could tell it that the cluster exists.
+func TestInitFindsMemberThatJoinedLater(t *testing.T) {
+	r := run(sim.Config{Seed: 1, Nodes: 3, For: 8 * time.Second, Faults: []sim.Fault{
+		{ID: 1, Spec: fault.MemberJoin{}, For: time.Second, On: []int{1, 2}},
+		{ID: 2, Spec: fault.ProcWipe{Init: true}, At: 6 * time.Second, For: time.Millisecond, On: []int{0}},
+	}})
+	if r.Violation != nil || r.Stats.Faults["proc.wipe"] != 1 || r.Stats.ClustersCreated != 1 {
+		t.Errorf("%d disks lost and %d clusters, want 1 and 1: %v", r.Stats.Faults["proc.wipe"], r.Stats.ClustersCreated, r.Violation)
+	}
+}
+
 var recoverySeeds = flag.Uint("recovery-seeds", 24, "number of seeds for TestRecovery")
 
 // Half of the members or more lose their disks under load. Messages are lost before and after, so the
