@@ -20,6 +20,10 @@ const maxDowntimes = 32
 type downtimes struct {
 	list      []membership.Downtime // oldest first; copied on write, because the membership shares it
 	startedAt time.Duration         // monotonic time of the first input
+	// clockBehind is set while the node's clock is known to be behind. It is
+	// persisted, because the saved wall time may then be behind too, and the next
+	// downtime would seem to begin while the node still ran.
+	clockBehind bool
 }
 
 // recordDowntime records the time since the node last ran, which is 0 on a new
@@ -28,8 +32,8 @@ type downtimes struct {
 // other nodes.
 func (n *Node) recordDowntime(lastRan int64, now clock.Reading) {
 	n.downtimes.startedAt = now.Mono
-	down := membership.Downtime{From: lastRan + int64(n.cfg.MaxSkew), Until: now.Wall}
-	if lastRan == 0 || down.From >= down.Until {
+	down := membership.Downtime{From: max(lastRan, n.cfg.RanUntil) + int64(n.cfg.MaxSkew), Until: now.Wall}
+	if lastRan == 0 || n.downtimes.clockBehind || down.From >= down.Until {
 		n.engine.Membership().SetDowntimes(n.downtimes.list)
 		return
 	}
@@ -49,6 +53,17 @@ func (n *Node) correctDowntime(now clock.Reading) {
 	list := slices.Clone(n.downtimes.list)
 	list[last].Until = started
 	n.setDowntimes(list)
+}
+
+// saveClockBehind updates downtimes.clockBehind. The clock is behind if the
+// peers say so, or if it is earlier than a time that the node has already seen.
+func (n *Node) saveClockBehind() {
+	now := n.step.now
+	behind := n.engine.ClockSkew(now, n.cfg.MaxSkew/2) > 0 || time.Duration(n.clocks.wall-now.Wall) > n.cfg.MaxSkew
+	if behind != n.downtimes.clockBehind {
+		n.downtimes.clockBehind = behind
+		n.saveMeta(metaClockBehind, behind)
+	}
 }
 
 func (n *Node) setDowntimes(list []membership.Downtime) {

@@ -12,8 +12,9 @@ import (
 )
 
 // An uptime is one run of a node, in seconds of true time. Its clock is ahead by the given number of
-// seconds during the first half of the run.
-type uptime struct{ from, until, ahead int64 }
+// seconds during the first half of the run, and behind throughout. If stalledUntil is set, the node ran on
+// until then without committing a step.
+type uptime struct{ from, until, ahead, behind, stalledUntil int64 }
 
 // obeysRecovery runs a partitioned member for the given uptimes, and reports whether it then obeys a
 // recovery that was made at the given second.
@@ -22,11 +23,13 @@ func obeysRecovery(t *testing.T, recoveredAt int64, uptimes ...uptime) bool {
 	disk := memstore.New()
 	var n *node.Node
 	var now clock.Reading
+	var ranUntil int64
 	for i, up := range uptimes {
 		disk.Crash()
-		n = open(t, "a", disk)
+		n = open(t, "a", disk, func(cfg *node.Config) { cfg.RanUntil = ranUntil })
+		ranUntil = up.stalledUntil * second
 		for s := up.from; s <= up.until; s++ {
-			now = clock.Reading{Wall: s * second, Mono: time.Duration(1+s-up.from) * time.Second}
+			now = clock.Reading{Wall: (s - up.behind) * second, Mono: time.Duration(1+s-up.from) * time.Second}
 			if 2*s < up.from+up.until {
 				now.Wall += up.ahead * second
 			}
@@ -47,7 +50,12 @@ func obeysRecovery(t *testing.T, recoveredAt int64, uptimes ...uptime) bool {
 			Timestamp: clock.Timestamp{Wall: recoveredAt * second},
 		},
 	}
-	announcement := &gossip.MembershipMessage{Message: membership.Message{Step: membership.Decided, Value: successor}}
+	announcement := &gossip.MembershipMessage{Message: membership.Message{
+		Step:        membership.Decided,
+		Value:       successor,
+		Timestamp:   clock.Timestamp{Wall: now.Wall},
+		RecoveryAge: time.Duration(now.Wall - recoveredAt*second),
+	}}
 	n.Prepare(now, []node.Input{node.Received{From: "b", Message: announcement}})
 	flush(t, n)
 	state, _ := n.State(now)
@@ -65,6 +73,12 @@ func TestNodeObeysRecoveryOnlyIfItWasOff(t *testing.T) {
 		{"it restarted before", []uptime{{from: 100, until: 110}, {from: 130, until: 200}}, false},
 		{"it restarted before and after", []uptime{{from: 100, until: 110}, {from: 130, until: 160}, {from: 190, until: 200}}, false},
 		{"it started with its clock ahead", []uptime{{from: 100, until: 110}, {from: 130, until: 200, ahead: 86400}}, false},
+		{"its disk was stalled", []uptime{{from: 100, until: 140, stalledUntil: 155}, {from: 160, until: 200}}, false},
+		{"it ran with its clock behind", []uptime{{from: 100, until: 110}, {from: 140, until: 155, behind: 100}, {from: 160, until: 200}}, false},
+		{"its disk was stalled before it was off", []uptime{{from: 100, until: 130, stalledUntil: 140}, {from: 160, until: 200}}, true},
+		{"it was off, but had once run with its clock behind", []uptime{
+			{from: 100, until: 110}, {from: 120, until: 125, behind: 100}, {from: 130, until: 140}, {from: 160, until: 200},
+		}, true},
 		{"it was off", []uptime{{from: 100, until: 140}, {from: 160, until: 200}}, true},
 		{"it was off, and started with its clock ahead", []uptime{{from: 100, until: 140}, {from: 160, until: 200, ahead: 86400}}, true},
 		{"it was off, and has restarted since", []uptime{{from: 100, until: 140}, {from: 160, until: 170}, {from: 190, until: 200}}, true},

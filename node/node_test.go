@@ -28,12 +28,15 @@ func put(name, value string) node.Write {
 	return node.Write{Key: key(name), Value: []byte(value)}
 }
 
-func open(t *testing.T, id store.NodeID, st store.Store) *node.Node {
+func open(t *testing.T, id store.NodeID, st store.Store, changes ...func(*node.Config)) *node.Node {
 	t.Helper()
 	cfg := node.DefaultConfig()
 	cfg.ID, cfg.Region = id, "r"
 	cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
 	cfg.Bootstrap = true
+	for _, change := range changes {
+		change(&cfg)
+	}
 	n, err := node.New(cfg, st)
 	if err != nil {
 		t.Fatalf("New: %v", err)

@@ -116,8 +116,9 @@ func (cfg Config) possibleGrantors(holder int) []int {
 
 // MistakenRecovery draws a situation in which an operator recovers the cluster from the machines on one
 // side of a partition. Some of these survivors have stale data, their clocks differ, and the machines on
-// the other side restart before, during or after the recovery. Operators on either side may also try to
-// forget the other side first. cfg must be complete.
+// the other side restart before, during or after the recovery. The survivors' clocks may also be so wrong
+// that they date the recovery to such a restart. Operators on either side may try to forget the other side
+// first. cfg must be complete.
 func (cfg Config) MistakenRecovery() []Fault {
 	rand := func(what string, ids ...uint64) uint64 { return Rand(cfg.Seed, what, ids...) }
 	var plan []Fault
@@ -144,12 +145,34 @@ func (cfg Config) MistakenRecovery() []Fault {
 	if Happens(rand("survivor crashes"), 300) {
 		add(Fault{Spec: fault.ProcCrashOnVote{}, At: at + span/4, For: span / 10, On: survivors[:1]})
 	}
+	// Only a cluster that is given up may have wrong clocks, because no correct clock would contradict them.
+	wrongClocks := !keep && len(others) > len(survivors) && Happens(rand("survivors' clocks are wrong"), 700)
+	if wrongClocks {
+		// The partition outlasts the recovery, so the clocks may be right again when the clusters meet.
+		add(Fault{Spec: fault.NetIsolate{}, At: at, For: span * 4 / 5, On: survivors})
+		by := Between(rand("clocks are ahead by"), span*3/10, span/2)
+		if Happens(rand("clocks are behind"), 500) {
+			by = -Between(rand("clocks are behind by"), span/14, span/6)
+		}
+		until := Between(rand("clocks are wrong until"), span/2, span*19/20)
+		if Happens(rand("survivors restart"), 400) {
+			add(Fault{Spec: fault.ProcCrash{}, At: at + span*9/20, For: span / 4, On: survivors})
+			// If a clock that was ahead is corrected while both sides are off, no node can tell that it was wrong.
+			if by > 0 {
+				until = span
+			}
+		}
+		add(Fault{Spec: fault.ClockStep{By: by}, At: at, For: until, On: survivors})
+	}
 	for _, m := range others {
 		id := uint64(m)
 		crash := func(from, until time.Duration) {
 			add(Fault{Spec: fault.ProcCrash{}, At: at + from, For: until - from, On: []int{m}})
 		}
 		switch {
+		case wrongClocks && m != others[0]:
+			crash(0, span/5)
+			crash(span/2, span*3/4)
 		case Happens(rand("restarts before", id), 300):
 			crash(0, span/5)
 		case !keep && m == others[0]: // the cluster that is kept needs a node that no recovery stops

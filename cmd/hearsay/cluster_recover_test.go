@@ -2,12 +2,14 @@ package main
 
 import (
 	"net/http"
+	"net/http/httptest"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"hearsay/node/client"
+	"hearsay/node/server/api"
 )
 
 // recoverAt runs 'hearsay cluster recover' at v, and answers its question.
@@ -52,6 +54,32 @@ func readWithBookmark(t *testing.T, v *nodeProcess, bookmark string) (int, strin
 	}
 	defer resp.Body.Close()
 	return resp.StatusCode, resp.Header.Get("Hearsay-Bookmark")
+}
+
+// The survivor says that its data is 20 s old, by a clock that may be wrong.
+func TestRecoveryPlanComparesClocks(t *testing.T) {
+	for _, tt := range []struct {
+		ahead        time.Duration
+		age, warning string
+	}{
+		{age: "20s old"},
+		{ahead: -time.Hour, age: "1h0m2", warning: "behind this machine's"},
+		{ahead: time.Hour, age: "20s old", warning: "ahead of this machine's"},
+	} {
+		port := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			var response any = client.RecoverResponse{Cluster: "shop", Replaces: "1", DataAge: new(20.0), Clock: time.Now().Add(tt.ahead)}
+			if r.URL.Path == client.StatusPath {
+				response = client.Status{ID: "survivor"}
+			}
+			api.WriteJSON(w, http.StatusOK, response)
+		}))
+		defer port.Close()
+		plan := must(t, "cluster", "recover", "--lost", "b", "--dry-run", "--admin", port.URL)
+		warned := strings.Contains(plan, "Warning")
+		if !strings.Contains(plan, "data is "+tt.age) || !strings.Contains(plan, tt.warning) || warned != (tt.warning != "") {
+			t.Errorf("with a clock %v ahead, the plan lacks the age %q or the warning %q:\n%s", tt.ahead, tt.age, tt.warning, plan)
+		}
+	}
 }
 
 func TestRecoverOneOfTwoDisks(t *testing.T) {

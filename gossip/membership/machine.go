@@ -38,6 +38,7 @@ type Membership struct {
 	init           *initAttempt
 	recovery       *recoveryAttempt
 	downtimes      []Downtime     // see SetDowntimes
+	recoveredBy    time.Duration  // the latest time at which this cluster may have been recovered; see recoveryAge
 	departed       []store.NodeID // see Departed; sorted
 	due            time.Duration  // when Tick next has work to do
 	out            []Envelope
@@ -74,11 +75,15 @@ func New(self Member, cfg Config, hardState HardState, owner Owner, rand func(pu
 	self.Since = clock.Timestamp{}
 	m := &Membership{self: self, cfg: cfg, rand: rand, owner: owner, hardState: hardState, startedAt: never}
 	m.quorum.since.Wall = hardState.QuorumAt
+	m.recoveredBy = -hardState.RecoveryAge // relative to the first input, until advanceTo knows its time
 	m.isMember, m.lastSeen = hardState.Epoch.hasMember(self.Node), make([]time.Duration, len(hardState.Epoch.Members))
 	return m
 }
 
 func (m *Membership) advanceTo(now time.Duration) {
+	if m.startedAt == never {
+		m.recoveredBy += now
+	}
 	m.now, m.startedAt = now, min(m.startedAt, now)
 }
 
@@ -133,6 +138,7 @@ func (m *Membership) Tick(now time.Duration, peers func() []store.NodeID) {
 		return
 	}
 	m.checkQuorum(peers)
+	m.saveRecoveryAge()
 	if now < m.due {
 		return
 	}
@@ -243,7 +249,7 @@ func (m *Membership) Receive(now time.Duration, from store.NodeID, msg *Message)
 	case LeaveRequest:
 		m.receiveLeaveRequest(from, msg)
 	case Decided:
-		m.receiveDecided(from, msg.Value)
+		m.receiveDecided(from, msg)
 	case Prepare:
 		m.receivePrepare(from, msg)
 	case Accept:
@@ -259,19 +265,27 @@ func (m *Membership) Receive(now time.Duration, from store.NodeID, msg *Message)
 	}
 }
 
-func (m *Membership) receiveDecided(from store.NodeID, e Epoch) {
-	switch own := &m.hardState.Epoch; {
-	case m.ignoresEpoch(from, &e):
+func (m *Membership) receiveDecided(from store.NodeID, msg *Message) {
+	own, e := &m.hardState.Epoch, &msg.Value
+	switch {
+	case m.ignoresEpoch(from, e):
 	case own.Number > 0 && e.Cluster != own.Cluster:
-		m.receiveForeignEpoch(from, e)
+		m.receiveForeignEpoch(from, msg)
 	case e.Number > own.Number:
-		m.adopt(e)
+		m.adopt(*e)
+	}
+	if e.Cluster == own.Cluster {
+		m.recoveredBy = min(m.recoveredBy, m.now-msg.RecoveryAge)
 	}
 }
 
 func (m *Membership) adopt(e Epoch) {
 	old := m.hardState.Epoch
 	m.hardState = HardState{Epoch: e, WasStopped: m.stopped, Outlived: m.hardState.Outlived}
+	if e.Cluster != old.Cluster {
+		m.recoveredBy = m.now
+	}
+	m.hardState.RecoveryAge = m.recoveryAge()
 	m.dirty, m.isMember = true, e.hasMember(m.self.Node)
 	m.resetLastSeen(&old)
 	if p := m.proposal; p != nil && len(without(e.Members, p.removals)) < len(e.Members) {

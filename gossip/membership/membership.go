@@ -105,6 +105,8 @@ type HardState struct {
 	Replaced bool `json:",omitzero"`
 	// Outlived is the identity of the last successor that this node has met and not obeyed, or 0.
 	Outlived uint64 `json:",omitzero"`
+	// RecoveryAge is a lower bound on the time since the recovery that created the cluster of Epoch.
+	RecoveryAge time.Duration `json:",omitzero"`
 	// LeaveRequested says that this node has asked for its removal in this epoch; see LeavePending.
 	LeaveRequested bool `json:",omitempty"`
 	// WasStopped says that this node has been stopped in this epoch; see Membership.WasStopped.
@@ -182,7 +184,7 @@ type Message struct {
 	// Prepare's Removals and from the nodes that were removed earlier.
 	Held []SeqRange
 	// Timestamp, in a Promise, is above every write in Held. In a CheckQuorum it is the sender's wall
-	// clock, which the QuorumAck echoes.
+	// clock, which the QuorumAck echoes. It is that clock too in a Decided of a recovered cluster.
 	Timestamp clock.Timestamp
 	// These fields are set in a Promise; see memberReport. Tiebreaker is the nearest node in another
 	// region, if the sender knows one.
@@ -190,6 +192,9 @@ type Message struct {
 	Tiebreaker              store.NodeID
 	// Silence is how long the sender of a Promise has been disconnected from all of Removals.
 	Silence time.Duration
+	// RecoveryAge, in a Decided of a recovered cluster, is a lower bound on the time since the recovery. It
+	// is measured with monotonic clocks only.
+	RecoveryAge time.Duration
 }
 
 // An Envelope is a message with its destinations.

@@ -45,9 +45,13 @@ func (m *Membership) sendToMembers(msg Message) {
 }
 
 func (m *Membership) send(msg Message, to ...store.NodeID) {
-	if len(to) > 0 && !m.Replaced() {
-		m.out = append(m.out, Envelope{To: to, Message: msg})
+	if len(to) == 0 || m.Replaced() {
+		return
 	}
+	if msg.Step == Decided {
+		m.dateRecovery(&msg)
+	}
+	m.out = append(m.out, Envelope{To: to, Message: msg})
 }
 
 func (m *Membership) reply(to store.NodeID, msg Message) {

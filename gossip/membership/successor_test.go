@@ -9,6 +9,34 @@ import (
 	"hearsay/store"
 )
 
+// A wallOwner is an Owner whose wall clock stands at the given time.
+type wallOwner struct {
+	stubOwner
+	wall int64
+}
+
+func (o wallOwner) Wall() int64 { return o.wall }
+
+// restartAt returns node a with the given hard state, and with a wall clock that stands at wall.
+func restartAt(wall int64, saved membership.HardState) *membership.Membership {
+	owner := wallOwner{stubOwner: func() clock.Timestamp { return clock.Timestamp{Wall: 1} }, wall: wall}
+	return membership.New(nodeA, membership.DefaultConfig(), saved, owner, func(string, uint64, uint64) uint64 { return 0 })
+}
+
+// announce returns the announcement of e by a node with the given wall clock, which has measured the given
+// age of the recovery.
+func announce(e membership.Epoch, wall int64, age time.Duration) *membership.Message {
+	return &membership.Message{Step: membership.Decided, Value: e, Timestamp: clock.Timestamp{Wall: wall}, RecoveryAge: age}
+}
+
+// splitEpochs returns an epoch of a and b, and the successor that b has made of it when its clock showed
+// the given time.
+func splitEpochs(recoveredAt int64) (own, successor membership.Epoch) {
+	own = membership.Epoch{Number: 4, Cluster: 1, Members: []membership.Member{{Node: "a"}, {Node: "b"}}}
+	recovery := membership.Recovery{Replaces: []uint64{1}, Epoch: 5, Timestamp: clock.Timestamp{Wall: recoveredAt}}
+	return own, membership.Epoch{Number: 5, Cluster: 9, Members: own.Members[1:], Recovery: recovery}
+}
+
 func TestForeignEpoch(t *testing.T) {
 	members := func(ids ...store.NodeID) (all []membership.Member) {
 		for _, id := range ids {
@@ -54,13 +82,11 @@ func TestForeignEpoch(t *testing.T) {
 		{name: "it was off only during the second of two", own: member, theirs: twice, downtimes: off, want: ignores},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			stamp := stubOwner(func() clock.Timestamp { return clock.Timestamp{Wall: 1} })
-			rand := func(string, uint64, uint64) uint64 { return 0 }
-			r := membership.New(nodeA, membership.DefaultConfig(), membership.HardState{Epoch: tt.own, Value: tt.voted}, stamp, rand)
+			r := restartAt(100, membership.HardState{Epoch: tt.own, Value: tt.voted})
 			r.SetDowntimes(tt.downtimes)
-			r.Receive(0, "b", &membership.Message{Step: membership.Decided, Value: tt.theirs})
+			r.Receive(0, "b", announce(tt.theirs, 100, 50))
 			saved, _ := r.Save()
-			r = membership.New(nodeA, membership.DefaultConfig(), saved, stamp, rand)
+			r = restartAt(100, saved)
 			got := ignores
 			switch {
 			case r.Replaced():
@@ -82,26 +108,91 @@ func TestForeignEpoch(t *testing.T) {
 // The survivor's clock was ahead, so the recovery's timestamp falls into a downtime that begins after this
 // node has met the successor.
 func TestRunningNodeNeverObeysLater(t *testing.T) {
-	stamp := stubOwner(func() clock.Timestamp { return clock.Timestamp{Wall: 1} })
-	rand := func(string, uint64, uint64) uint64 { return 0 }
-	own := membership.Epoch{Number: 4, Cluster: 1, Members: []membership.Member{{Node: "a"}, {Node: "b"}}}
-	successor := &membership.Message{Step: membership.Decided, Value: membership.Epoch{
-		Number:   5,
-		Cluster:  9,
-		Members:  own.Members[1:],
-		Recovery: membership.Recovery{Replaces: []uint64{1}, Epoch: 5, Timestamp: clock.Timestamp{Wall: 50}},
-	}}
-	r := membership.New(nodeA, membership.DefaultConfig(), membership.HardState{Epoch: own}, stamp, rand)
-	r.Receive(0, "b", successor)
+	own, successor := splitEpochs(50)
+	r := restartAt(30, membership.HardState{Epoch: own})
+	r.Receive(0, "b", announce(successor, 55, 5))
 	own.Number++
 	r.Receive(0, "c", &membership.Message{Step: membership.Decided, Value: own})
 	saved, _ := r.Save()
 
-	r = membership.New(nodeA, membership.DefaultConfig(), saved, stamp, rand)
+	r = restartAt(61, saved)
 	r.SetDowntimes([]membership.Downtime{{From: 40, Until: 60}})
-	r.Receive(0, "b", successor)
+	r.Receive(0, "b", announce(successor, 61, 6)) // the survivor was off too, and its clock is right again
 	if r.Replaced() {
 		t.Error("the node obeys a recovery that it had already outlived")
+	}
+}
+
+// The node was off from 40 to 60, and meets the successor at 100. The recovery's timestamp is always 50.
+func TestRecoveryIsDatedByOwnClock(t *testing.T) {
+	for _, tt := range []struct {
+		name string
+		wall int64         // the survivor's clock at 100
+		age  time.Duration // for how long the survivor has run since the recovery
+		want bool
+	}{
+		{name: "made at 50", wall: 100, age: 50, want: true},
+		{name: "made at 50, and the survivor was off briefly", wall: 100, age: 45, want: true},
+		{name: "made at 55 with a clock that is behind", wall: 95, age: 45, want: true},
+		{name: "made at 80 with a clock that is behind", wall: 70, age: 20},
+		{name: "made at 80 with a clock that was behind", wall: 100, age: 20},
+		{name: "made at 80 with a clock that was behind, and the survivor was off", wall: 100, age: 5},
+		{name: "made at 20 with a clock that is ahead", wall: 130, age: 80},
+		{name: "made at 20 with a clock that was ahead", wall: 100, age: 80},
+		{name: "made at 20 with a clock that is ahead, and the survivor was off", wall: 130, age: 50},
+	} {
+		own, successor := splitEpochs(50)
+		r := restartAt(100, membership.HardState{Epoch: own})
+		r.SetDowntimes([]membership.Downtime{{From: 40, Until: 60}})
+		r.Receive(0, "b", announce(successor, tt.wall, tt.age))
+		if r.Replaced() != tt.want {
+			t.Errorf("%s: the node obeys: %v, want %v", tt.name, r.Replaced(), tt.want)
+		}
+	}
+}
+
+func TestDelayedAnnouncementIsNotFinal(t *testing.T) {
+	own, successor := splitEpochs(50)
+	r := restartAt(100, membership.HardState{Epoch: own})
+	r.SetDowntimes([]membership.Downtime{{From: 40, Until: 60}})
+	r.Receive(0, "b", announce(successor, 70, 20))
+	if r.Replaced() || !r.Departed("b") {
+		t.Fatalf("after a delayed announcement, Replaced = %v and Departed = %v, want false and true", r.Replaced(), r.Departed("b"))
+	}
+	r.Receive(0, "b", announce(successor, 100, 50))
+	if !r.Replaced() {
+		t.Error("the node does not obey a timely announcement")
+	}
+}
+
+// A node learns the age of the recovery with its epoch, adds the time for which it runs, and keeps nearly all
+// of that across a restart.
+func TestRecoveryAgeIsALowerBound(t *testing.T) {
+	_, recovered := splitEpochs(50)
+	announcedAge := func(r *membership.Membership) time.Duration {
+		r.TakeMessages()
+		r.AnnounceEpoch("f")
+		return r.TakeMessages()[0].Message.RecoveryAge
+	}
+	const learned, ran = time.Minute, 24 * time.Hour
+	r := restartAt(100, membership.HardState{})
+	r.Receive(time.Hour, "b", announce(recovered, 100, learned))
+	var disk membership.HardState
+	writes := 0
+	for now := time.Hour; now <= time.Hour+ran; now += time.Second {
+		r.Tick(now, noPeers)
+		if saved, dirty := r.Save(); dirty {
+			disk = saved
+			writes++
+		}
+	}
+	if got := announcedAge(r); got != learned+ran || writes > 200 {
+		t.Errorf("the node announces the age %v after %d writes, want %v after at most 200", got, writes, learned+ran)
+	}
+	r = restartAt(100, disk)
+	r.Tick(1000*time.Hour, noPeers) // the monotonic clock may start anywhere
+	if got := announcedAge(r); got > learned+ran || got < ran*9/10 {
+		t.Errorf("after a restart the node announces the age %v, want a little less than %v", got, learned+ran)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -239,6 +240,7 @@ func drawMembership(t *rapid.T) *gossip.MembershipMessage {
 	}
 	if rapid.Bool().Draw(t, "settled") {
 		m.GrantsExpired, m.Resolved, m.Timestamp = drawTimestamp(t), drawTimestamp(t), drawTimestamp(t)
+		m.RecoveryAge = time.Duration(rapid.Uint32().Draw(t, "recovery age"))
 	}
 	if m.Step == membership.Accept || m.Step == membership.Decided || rapid.Bool().Draw(t, "has value") {
 		m.Value = drawEpoch(t)

@@ -43,7 +43,10 @@ func (s *Server) Recover(in client.RecoverRequest) (client.RecoverResponse, erro
 	case err != nil:
 		return client.RecoverResponse{}, err
 	}
-	plan := client.RecoverResponse{Cluster: s.identity.Cluster, Replaces: formatCluster(epoch.Cluster), DataAge: s.dataAge(lost)}
+	now := s.cfg.Clock.Read().Wall
+	plan := client.RecoverResponse{
+		Cluster: s.identity.Cluster, Replaces: formatCluster(epoch.Cluster), DataAge: s.dataAge(now, lost), Clock: time.Unix(0, now),
+	}
 	for _, m := range epoch.Members {
 		if slices.Contains(lost, m.Node) {
 			plan.Lost = append(plan.Lost, recoveryMember(m.Node, m.Name, m.Region))
@@ -56,8 +59,7 @@ func (s *Server) Recover(in client.RecoverRequest) (client.RecoverResponse, erro
 
 // dataAge returns the age in seconds up to which this node has every write of
 // the members in ids, or nil if that is unknown.
-func (s *Server) dataAge(ids []store.NodeID) *float64 {
-	now := s.cfg.Clock.Read().Wall
+func (s *Server) dataAge(now int64, ids []store.NodeID) *float64 {
 	oldest := now
 	for _, m := range s.status.progress.Load().Members {
 		if slices.Contains(ids, m.Node) {

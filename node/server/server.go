@@ -42,6 +42,7 @@ type Server struct {
 	readViews   *readViews
 	profiles    *api.Profiles
 	loop        *loop
+	stallNote   *stallNote
 	diskSpace   *diskSpace
 	largeValues *largeValues
 	uploads     *api.Uploads
@@ -149,6 +150,7 @@ func (s *Server) open() (err error) {
 	s.life.running = true
 	go s.runLoop()
 	s.life.background.Go(func() { s.credentials.watch(s.life.stopped, s.log, s.transport.SetKeys) })
+	s.life.background.Go(s.noteStalls)
 	s.life.background.Go(func() { s.gate.watch(s.life.stopped) })
 	s.life.background.Go(func() { ballast.keep(s.life.stopped, ballastRetry) })
 	s.life.background.Go(func() { s.everyGCStep("cannot remove the keys of deleted namespaces yet", s.reap) })
@@ -240,6 +242,10 @@ func (s *Server) startNode() error {
 		if s.cfg.Arrived != nil {
 			s.cfg.Arrived(a)
 		}
+	}
+	var err error
+	if s.stallNote, cfg.RanUntil, err = openStallNote(s.dir.path); err != nil {
+		return err
 	}
 	n, err := node.New(cfg, s.entryCache)
 	if err != nil {

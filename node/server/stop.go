@@ -135,6 +135,9 @@ func (s *Server) close() error {
 	if s.store != nil {
 		note("store", s.store.Close())
 	}
+	if s.stallNote != nil {
+		note(stallFile, s.stallNote.file.Close())
+	}
 	if s.dir != nil {
 		note("data directory", s.dir.close())
 	}

@@ -181,13 +181,17 @@ func (s *split) mayStop(m *machine) bool {
 }
 
 // mustStop reports whether m was certainly off during the recovery. A node is excused if its side may
-// have removed a survivor, or if a fault has set a clock.
+// have removed a survivor, if a fault has set a clock, or if a survivor has been off since, because nothing
+// but wall clocks then tells how long ago the recovery was.
 func (s *split) mustStop(m *machine) bool {
 	w := s.world
 	forgotten := func(i int) bool { return w.machines[i].faults.forgetID == w.machines[i].peer.ID }
 	setsClock := func(f sim.Fault) bool { return fault.Is[fault.ClockStep](f.Spec) }
 	mayRemove := w.cfg.RemovesSilentMembers() || slices.ContainsFunc(s.fault.On, forgotten)
-	if s.recovers(m) || mayRemove || slices.ContainsFunc(w.faults.all, setsClock) {
+	restarted := func(i int) bool {
+		return slices.ContainsFunc(s.machines[i].downtimes, func(d downtime) bool { return d.until > s.decidedAt })
+	}
+	if s.recovers(m) || mayRemove || slices.ContainsFunc(w.faults.all, setsClock) || slices.ContainsFunc(s.fault.On, restarted) {
 		return false
 	}
 	return slices.ContainsFunc(s.machines[m.index].downtimes, func(d downtime) bool {

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"time"
 
 	"hearsay/node/client"
 )
@@ -47,6 +48,28 @@ func Init(ctx context.Context, admin *client.Admin, marker string, retry Retry) 
 		return cluster, false, fmt.Errorf("cluster %s exists, but the marker was not written: %w", cluster.Cluster, err)
 	}
 	return cluster, false, nil
+}
+
+// clockTolerance is how far a node's clock may be from that of the operator's machine without a warning.
+const clockTolerance = 2 * time.Second
+
+// PlanRecovery asks a survivor for the plan of a recovery without the members in lost. offset is how far the
+// survivor's clock is ahead of this machine's at least. It is negative if that clock is behind, and 0 if the
+// two agree. Either clock may be the wrong one, so the plan has the greater of the two ages of the data.
+func PlanRecovery(ctx context.Context, admin *client.Admin, lost []string) (plan client.RecoverResponse, offset time.Duration, err error) {
+	asked := time.Now()
+	plan, err = admin.Recover(ctx, client.RecoverRequest{Lost: lost})
+	if err != nil || plan.Clock.IsZero() {
+		return plan, 0, err
+	}
+	offset = min(0, plan.Clock.Sub(asked)) + max(0, time.Until(plan.Clock))
+	if offset.Abs() <= clockTolerance {
+		return plan, 0, nil
+	}
+	if plan.DataAge != nil && offset < 0 {
+		*plan.DataAge += time.Since(plan.Clock).Seconds()
+	}
+	return plan, offset, nil
 }
 
 // CheckLost returns an error unless the nodes at ports confirm the assumption of plan, which is that no
