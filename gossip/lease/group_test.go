@@ -565,3 +565,41 @@ func TestReadOnlyNodeCostsOneLease(t *testing.T) {
 		recovers(t, w, 3*time.Second, w.nodes())
 	}
 }
+
+// A stopping node that is the only grantor could otherwise choose a set with no other holder than itself.
+func TestStoppingGrantorDoesNotReturn(t *testing.T) {
+	all := []store.NodeID{"a", "b"}
+	cfg := lease.DefaultConfig()
+	holders := lease.HolderSet{ID: lease.ID{Number: 1, Proposer: "a"}, Nodes: all}
+	g := lease.New("a", cfg, lease.HardState{Holders: holders}, clock.Reading{}, func(string, uint64, uint64) uint64 { return 0 })
+	g.Configure(1, all, all[:1])
+	g.Release()
+	for now := (clock.Reading{}); now.Mono < 4*cfg.Settle; now.Mono += cfg.Settle / 4 {
+		g.Tick(now)
+		if got, _ := g.Save(); !slices.Equal(got.Holders.Nodes, all[1:]) {
+			t.Fatalf("the holders are %v at %v, want only b", got.Holders.Nodes, now.Mono)
+		}
+	}
+}
+
+// A new holder set ends all leases of the region, so a stopping node proposes one only if others would wait for it.
+func TestStoppingNodeProposesNoNeedlessSet(t *testing.T) {
+	all := []store.NodeID{"a", "b", "c"}
+	tests := map[string]struct{ region, holders []store.NodeID }{
+		"no longer in the region": {region: all[1:], holders: all},
+		"not a holder":            {region: all, holders: all[1:]},
+		"the only holder":         {region: all, holders: all[:1]},
+	}
+	for name, tt := range tests {
+		state := lease.HardState{Holders: lease.HolderSet{ID: lease.ID{Number: 1, Proposer: "b"}, Nodes: tt.holders}}
+		g := lease.New("a", lease.DefaultConfig(), state, clock.Reading{}, func(string, uint64, uint64) uint64 { return 0 })
+		g.Configure(1, tt.region, tt.region)
+		g.Release()
+		g.Tick(clock.Reading{})
+		sent := g.TakeMessages(nil, func(store.VersionVector) bool { return true })
+		announced := slices.ContainsFunc(sent, func(e lease.Envelope) bool { return e.Message.Step == lease.Reply })
+		if got, _ := g.Save(); got.Holders.Number != 1 || announced {
+			t.Errorf("%s: the set is %v, and the node sends %v", name, got.Holders, sent)
+		}
+	}
+}
