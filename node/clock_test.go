@@ -18,6 +18,8 @@ func TestStalenessNeedsAClock(t *testing.T) {
 	off.ClockSkewed = true
 	corrected := readView
 	corrected.Wall = 3700 * second
+	allSetBack := readView
+	allSetBack.AckedThrough.Wall = 160 * second
 	set := func(by time.Duration) clock.Reading {
 		now := at(101)
 		now.Wall += int64(by)
@@ -36,6 +38,7 @@ func TestStalenessNeedsAClock(t *testing.T) {
 		{"set ahead since", readView, set(251 * time.Millisecond), 0, false},
 		{"an hour ahead earlier", corrected, set(0), 3500 * time.Millisecond, true},
 		{"known to be off", off, set(0), 0, false},
+		{"all clocks a minute ahead earlier", allSetBack, set(0), 0, false},
 	}
 	for _, tt := range tests {
 		if got, known := tt.readView.Staleness(tt.now); got != tt.want || known != tt.saw {

@@ -7,6 +7,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/node"
+	"hearsay/store"
 )
 
 // The clock of a cluster of one is a day ahead for a moment. Once it is corrected, nothing is hidden or limited.
@@ -84,5 +85,35 @@ func TestRateLimitAllowsForSkew(t *testing.T) {
 	write(t, n, at(11), w)
 	if err := n.Write(clock.Reading{Wall: 10 * second, Mono: 11 * time.Second}, 2, w); !errors.Is(err, node.ErrTooSoon) {
 		t.Errorf("Write = %v, want ErrTooSoon", err)
+	}
+}
+
+// A cluster of one keeps the timestamps that it took from a clock that was a day ahead. Its clients must not suffer from that.
+func TestClusterOfOneWithTimestampsAhead(t *testing.T) {
+	n := open(t, "a", bootstrapped(t, "a"))
+	ahead := at(10)
+	ahead.Wall += int64(24 * time.Hour)
+	n.Prepare(ahead, nil)
+	write(t, n, ahead, put("k", "1"))
+	n.Prepare(at(20), nil)
+	out := write(t, n, at(20), put("k", "2"))
+	if stale, known := out.ReadView.Staleness(at(20)); !known || stale < 0 || stale > time.Second {
+		t.Errorf("Staleness = %v, %v, want 0 to 1s", stale, known)
+	}
+
+	view, reads := out.ReadView.TrackReads(store.Bookmark{})
+	value(t, at(20), view, "k")
+	w := put("k", "3")
+	w.Bookmark = reads.Bookmark
+	if err := out.ReadView.CheckBookmark(at(20), w.Bookmark); err != nil {
+		t.Errorf("a read with the node's own bookmark: %v", err)
+	}
+	if got := value(t, at(21), write(t, n, at(21), w).ReadView, "k"); got != "3" {
+		t.Errorf("k = %q after a write with that bookmark, want 3", got)
+	}
+
+	w.Bookmark = store.Bookmark{Through: clock.Timestamp{Wall: ahead.Wall + int64(time.Hour)}}
+	if err := n.Write(at(22), 2, w); !errors.Is(err, node.ErrBookmarkAhead) {
+		t.Errorf("a write with a bookmark that is further ahead = %v, want ErrBookmarkAhead", err)
 	}
 }

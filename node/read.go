@@ -138,8 +138,9 @@ func (n *Node) countChange(key store.Key) {
 
 // Staleness returns an upper bound on how stale the view is at now: every write
 // that was acknowledged at AckRegion longer ago than that is included. It
-// returns false if no bound is known, for example because the clock is skewed
-// or has been stepped since the view was created.
+// returns false if no bound is known, for example because the clock is skewed,
+// has been stepped since the view was created, or is behind the timestamps of
+// all members. The result is never negative.
 //
 // The bound holds as long as all clocks are within MaxSkew. It grows while a
 // member is unreachable, unless that member's region continues without it.
@@ -148,8 +149,18 @@ func (view *ReadView) Staleness(now clock.Reading) (time.Duration, bool) {
 	if view.AckedThrough.IsZero() || view.NeedsSnapshot || view.Stopped || view.ClockSkewed || set.Abs() > view.MaxSkew/2 {
 		return 0, false
 	}
-	return time.Duration(max(now.Wall, view.Clock.Wall)-view.AckedThrough.Wall) + view.MaxSkew, true
+	age := time.Duration(max(now.Wall, view.Clock.Wall) - view.AckedThrough.Wall)
+	if view.alone() {
+		age = max(age, 0) // it has all writes, even if its timestamps come from a clock that was ahead
+	}
+	if age < -view.MaxSkew {
+		return 0, false
+	}
+	return age + view.MaxSkew, true
 }
+
+// alone reports whether the view belongs to a cluster of one.
+func (view *ReadView) alone() bool { return len(view.Epoch.Members) == 1 }
 
 // CaughtUp reports whether the view may serve reads that have no freshness
 // requirement. Until then, a key that is missing from the view may exist, and a

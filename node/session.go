@@ -32,7 +32,8 @@ var (
 // with bookmark b has seen. Otherwise the error wraps ErrBookmarkBehind,
 // ErrBookmarkAhead or ErrBookmarkLost.
 func (view *ReadView) CheckBookmark(now clock.Reading, b store.Bookmark) error {
-	if err := checkAhead(now, b, view.MaxSkew); err != nil {
+	// In a cluster of one, such a bookmark has the node's own timestamps, from before its clock was set back.
+	if err := checkAhead(now, b, view.MaxSkew); err != nil && !view.alone() {
 		return err
 	}
 	if b.IsZero() {

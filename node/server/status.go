@@ -209,14 +209,9 @@ func (s *Server) freshnessStatus(v *kv.View) client.Freshness {
 	f.Epoch, f.Members, f.Grantors = p.Epoch, make([]client.Member, len(p.Members)), p.Grantors
 	for i, m := range p.Members {
 		f.Members[i] = client.Member{ID: m.Node, Name: m.Name, Region: m.Region, AckedThrough: formatTimestamp(m.AckedThrough)}
-		if !m.AckedThrough.IsZero() {
-			f.Members[i].Age = new(seconds(time.Duration(v.Now.Wall - m.AckedThrough.Wall)))
-		}
-		switch {
-		case m.Node == s.identity.Node:
+		f.Members[i].Age, f.Members[i].CompleteAge = ageOf(v, m.AckedThrough, 0), ageOf(v, m.Complete, 0)
+		if m.Node == s.identity.Node {
 			f.Members[i].CompleteAge = new(0.0)
-		case !m.Complete.IsZero():
-			f.Members[i].CompleteAge = new(seconds(time.Duration(v.Now.Wall - m.Complete.Wall)))
 		}
 		f.Members[i].Forgetting = slices.Contains(p.Forgetting, m.Node)
 		if since, unreachable := p.unreachable[m.Node]; unreachable {
@@ -259,6 +254,15 @@ func formatTimestamp(t clock.Timestamp) string {
 // seconds converts d to seconds, truncated to whole milliseconds.
 func seconds(d time.Duration) float64 { return float64(d.Milliseconds()) / 1e3 }
 
+// ageOf returns the age of t plus margin, in seconds. It returns nil if t is zero, or so far ahead that a clock must be wrong.
+func ageOf(v *kv.View, t clock.Timestamp, margin time.Duration) *float64 {
+	ahead := v.Now.Ahead(t)
+	if t.IsZero() || ahead > v.ReadView.MaxSkew {
+		return nil
+	}
+	return new(seconds(max(0, margin-ahead)))
+}
+
 func vectorStatus(vector store.VersionVector) []client.Dot {
 	shown := make([]client.Dot, len(vector))
 	for i, d := range vector {
@@ -280,9 +284,7 @@ func (s *Server) peerStatus(v *kv.View) []client.Peer {
 		p.Foreign = slices.ContainsFunc(progress.Foreign, func(foreign gossip.Peer) bool { return foreign.ID == m.ID })
 		if lag := progress.lags[m.ID]; lag.Known {
 			p.MissingHere, p.MissingThere = &lag.MissingHere, &lag.MissingThere
-			if !lag.AckedThrough.IsZero() {
-				p.Staleness = new(seconds(time.Duration(v.Now.Wall-lag.AckedThrough.Wall) + s.cfg.Node.MaxSkew))
-			}
+			p.Staleness = ageOf(v, lag.AckedThrough, s.cfg.Node.MaxSkew)
 		}
 		shown[i] = p
 	}
