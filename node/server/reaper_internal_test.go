@@ -1,0 +1,53 @@
+package server
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"hearsay/node"
+	"hearsay/node/kv"
+	"hearsay/store"
+)
+
+// A write that began before a deletion, or at a node that had not heard of it, may arrive after the namespace has been emptied.
+func TestReaperTakesAllPagesAndLateWrites(t *testing.T) {
+	cfg := loneConfig(t)
+	cfg.Ballast = 0
+	cfg.Node.Gossip.GCMinAge, cfg.Node.Gossip.GCStep = 2*time.Second, 100*time.Millisecond
+	s := openReady(t, cfg)
+	doomed, kept := createNamespace(t, s, "doomed"), createNamespace(t, s, "kept")
+	fill := func(id string, keys int) {
+		submit(t, s, func(*kv.View) (ws []node.Write, _ error) {
+			for i := range keys {
+				ws = append(ws, node.Write{Key: store.Key{Namespace: id, Name: fmt.Sprint(keys, "-", i)}, Value: []byte("v")})
+			}
+			return ws, nil
+		})
+	}
+	scan := func(id string) []*store.Entry {
+		v := s.View()
+		defer v.Close()
+		entries, err := v.ReadView.Entries.Scan(store.Key{Namespace: id}, store.Key{Namespace: id + "\x00"}, 10000)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return entries
+	}
+	live := func(id string) int {
+		return len(slices.DeleteFunc(scan(id), func(e *store.Entry) bool { return e.Tombstone }))
+	}
+	fill(doomed, 2500)
+	fill(kept, 3)
+	submit(t, s, func(v *kv.View) ([]node.Write, error) { return v.DeleteNamespace(doomed) })
+	eventually(t, "the keys to be deleted", func() bool { return live(doomed) == 0 })
+	// A reaper that deleted tombstones again would keep them from being collected.
+	eventually(t, "the tombstones to be collected", func() bool { return len(scan(doomed)) == 0 })
+
+	fill(doomed, 1)
+	eventually(t, "the late write to be deleted", func() bool { return live(doomed) == 0 })
+	if got := live(kept); got != 3 {
+		t.Errorf("another namespace has %d of its 3 keys", got)
+	}
+}
