@@ -175,6 +175,29 @@ func TestEveryFileDamagedBeforeTheStart(t *testing.T) {
 	try(storePath, "removed", os.RemoveAll)
 	try(storePath, "emptied", func(path string) error { return errors.Join(os.RemoveAll(path), os.Mkdir(path, 0o700)) })
 	try(filepath.Join(storePath, "staging"), "removed", os.RemoveAll)
+
+	for _, name := range []string{idFile, clusterFile, formatFile} {
+		try(name, "unreadable", func(path string) error { return errors.Join(os.Remove(path), os.Mkdir(path, 0o700)) })
+	}
+	try(idFile, "replaced by "+clusterFile, func(path string) error {
+		return os.WriteFile(path, []byte(original.files(t)[clusterFile]), 0o600)
+	})
+	other := newFilledDirectory(t)
+	try(idFile, "of another node", func(path string) error { return os.WriteFile(path, []byte(other.files(t)[idFile]), 0o600) })
+	try(storePath, "of another node", func(path string) error {
+		return errors.Join(os.RemoveAll(path), os.CopyFS(path, os.DirFS(filepath.Join(other.cfg.Dir, storePath))))
+	})
+}
+
+// A file system that has turned read-only after an error must not be taken for a second node.
+func TestUnwritableDirectoryIsNotInUse(t *testing.T) {
+	path := t.TempDir()
+	if err := os.Mkdir(filepath.Join(path, lockFile), 0o700); err != nil { // even root cannot open this for writing
+		t.Fatal(err)
+	}
+	if _, err := openDirectory(path); !strings.Contains(fmt.Sprint(err), "is not writable") {
+		t.Errorf("openDirectory = %v, want it to say that the directory is not writable", err)
+	}
 }
 
 // A node whose reads fail must not go on looking healthy.

@@ -17,6 +17,7 @@ import (
 
 	"hearsay/node/version"
 	"hearsay/store"
+	"hearsay/store/pebblestore"
 )
 
 // A directory is a locked data directory. The node's ID is stored next to the
@@ -52,6 +53,9 @@ func openDirectory(path string) (*directory, error) {
 		return nil, fmt.Errorf("data directory: %w", err)
 	}
 	lock, err := vfs.Default.Lock(filepath.Join(path, lockFile))
+	if _, cannotCreate := errors.AsType[*fs.PathError](err); cannotCreate {
+		return nil, fmt.Errorf("data directory %s is not writable: check its permissions, its mount options and its disk: %w", path, err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("data directory %s is in use: stop the node that runs on it, or choose another directory: %w", path, err)
 	}
@@ -76,6 +80,15 @@ func (d *directory) read(name string) (line string, exists bool, err error) {
 	return strings.TrimSuffix(string(text), "\n"), true, err
 }
 
+// readEssential is like read, for a file without which the node cannot start.
+func (d *directory) readEssential(name string) (line string, exists bool, err error) {
+	line, exists, err = d.read(name)
+	if pebblestore.IsDamage(err) {
+		err = fmt.Errorf("%w. %s", err, replaceAdvice(d.path))
+	}
+	return line, exists, err
+}
+
 func (d *directory) write(name, line string) error {
 	return writeFile(filepath.Join(d.path, name), func(f *os.File) error { _, err := f.WriteString(line + "\n"); return err })
 }
@@ -85,7 +98,7 @@ func (d *directory) writeChecked(name, line string) error { return d.write(name,
 
 // readChecked returns the line that writeChecked wrote.
 func (d *directory) readChecked(name string) (line string, exists bool, err error) {
-	text, exists, err := d.read(name)
+	text, exists, err := d.readEssential(name)
 	line, _, _ = strings.Cut(text, "\n")
 	if err == nil && exists && text != withChecksum(line) {
 		err = d.damaged(name)
@@ -114,7 +127,7 @@ func (d *directory) loadID() error {
 	switch {
 	case err != nil:
 		return fmt.Errorf("read node id: %w", err)
-	case !exists && !d.isNew:
+	case !exists && !d.isNew, exists && len(id) != hex.EncodedLen(idBytes):
 		return d.damaged(idFile)
 	case !exists:
 		return d.createID()
@@ -144,7 +157,7 @@ func (d *directory) checkFormat() error {
 	if d.isNew {
 		return d.write(formatFile, strconv.Itoa(dataFormat))
 	}
-	text, _, err := d.read(formatFile)
+	text, _, err := d.readEssential(formatFile)
 	if err != nil {
 		return fmt.Errorf("read format: %w", err)
 	}

@@ -199,7 +199,7 @@ func (s *Server) listen() (err error) {
 func (s *Server) openStore() error {
 	opt := s.cfg.Store
 	opt.Events, opt.Fatal, opt.Corrupt, opt.Synced = storeEvents(s.log), s.fatal, s.storeCorrupt, s.metrics.addSync
-	opt.MustExist = s.dir.hadStore
+	opt.MustExist, opt.Owner = s.dir.hadStore, s.dir.id
 	st, err := pebblestore.Open(s.dir.store(), opt)
 	if err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"slices"
 	"strings"
 	"syscall"
@@ -18,9 +19,21 @@ import (
 	"hearsay/store"
 )
 
-// corrupt wraps store.ErrCorrupt around an error from reading the store's files. Pebble marks only some
-// kinds of damage as corruption, so every error counts, except for the operating system's refusals that
-// say nothing about the data, such as a lack of permissions or of file descriptors.
+// refusals are the errors of the operating system that say nothing about the data.
+var refusals = []syscall.Errno{
+	syscall.EACCES, syscall.EPERM, syscall.EROFS, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM, syscall.ENOSPC, syscall.EDQUOT,
+	syscall.EAGAIN, syscall.EINTR, syscall.EBUSY, syscall.ETIMEDOUT,
+}
+
+// IsDamage reports whether err, the failure to read a file that must exist, means that the file is damaged.
+// Pebble marks only some kinds of damage as corruption, and each file system has its own codes for it. So
+// every error counts, except for refusals such as a lack of permissions or of file descriptors.
+func IsDamage(err error) bool {
+	errno, _ := errors.AsType[syscall.Errno](err)
+	return err != nil && !errors.Is(err, fs.ErrPermission) && !slices.Contains(refusals, errno)
+}
+
+// corrupt wraps store.ErrCorrupt around an error from reading the store's files, if it means damage.
 func corrupt(err error) error {
 	if err == nil || errors.Is(err, store.ErrCorrupt) {
 		return err
@@ -28,8 +41,7 @@ func corrupt(err error) error {
 	if info := pebble.ExtractDataCorruptionInfo(err); info != nil {
 		return corruptFile(*info)
 	}
-	errno, refused := errors.AsType[syscall.Errno](err)
-	if refused && !errors.Is(err, fs.ErrNotExist) && errno != syscall.EIO && errno != syscall.EBADMSG {
+	if !IsDamage(err) {
 		return err
 	}
 	return fmt.Errorf("%w: %w", store.ErrCorrupt, err)
@@ -51,15 +63,27 @@ func watchCorruption(events *pebble.EventListener, report func(error)) {
 	}
 }
 
-// reportCorruption passes err to Options.Corrupt if it wraps store.ErrCorrupt and the store is open.
+// suspectFile exists if damage was found while the store was open. The next Open then ignores the limit
+// Options.VerifyBytes. Otherwise a supervisor would restart the node each time that it reads the damaged file.
+const suspectFile = "suspect"
+
+// reportCorruption creates suspectFile and passes err to Options.Corrupt, if err wraps store.ErrCorrupt and
+// the store is open.
 func (s *Store) reportCorruption(err error) {
-	if errors.Is(err, store.ErrCorrupt) && s.onCorrupt != nil && s.fatal.opened.Load() {
+	if !errors.Is(err, store.ErrCorrupt) || !s.fatal.opened.Load() {
+		return
+	}
+	// If the disk refuses even this, the damage is found again when it is read.
+	if f, err := s.fs.Create(s.fs.PathJoin(s.dir, suspectFile), vfs.WriteCategoryUnspecified); err == nil {
+		_ = f.Close()
+	}
+	if s.onCorrupt != nil {
 		s.onCorrupt(err)
 	}
 }
 
-// verify checks the store in dir without changing any file. It must precede a normal open, in which
-// Pebble deletes every file that the MANIFEST does not mention.
+// verify checks the store in dir, and changes no file unless the store is intact. It must precede a normal
+// open, in which Pebble deletes every file that the MANIFEST does not mention.
 func verify(dir string, lock *pebble.Lock, opt Options) (abandoned bool, err error) {
 	fatal := newFatalHandler(nil)
 	po := opt.pebble(fatal, func(error) {})
@@ -72,14 +96,45 @@ func verify(dir string, lock *pebble.Lock, opt Options) (abandoned bool, err err
 		return abandoned, corrupt(err)
 	}
 	v := verifier{db: db, fs: opt.FS, dir: dir, budget: opt.VerifyBytes}
+	suspect := opt.FS.PathJoin(dir, suspectFile)
+	_, err = opt.FS.Stat(suspect)
+	isSuspect := err == nil && v.budget > 0
+	if isSuspect {
+		v.budget = math.MaxInt64
+	}
 	err = checkCommits(db, opt.FS, dir)
+	if err == nil {
+		err = checkOwner(db, opt.Owner)
+	}
 	if err == nil {
 		err = v.tables(po)
 	}
 	if err == nil {
 		err = v.uploads()
 	}
-	return false, errors.Join(corrupt(err), db.Close())
+	err = errors.Join(corrupt(err), db.Close())
+	if err == nil && isSuspect {
+		err = opt.FS.Remove(suspect)
+	}
+	return false, err
+}
+
+// checkOwner returns an error if the database belongs to another node than owner, unless that is empty.
+func checkOwner(db *pebble.DB, owner store.NodeID) error {
+	return each(db, []byte{kindOwner}, []byte{kindOwner + 1}, func(_, found []byte) (bool, error) {
+		if owner != "" && store.NodeID(found) != owner {
+			return false, fmt.Errorf("it belongs to node %s and not to node %s, so the files of two nodes have been mixed", found, owner)
+		}
+		return true, nil
+	})
+}
+
+// setOwner records the node to which the store belongs, unless owner is empty. The next sync makes that durable.
+func (s *Store) setOwner(owner store.NodeID) error {
+	if owner == "" {
+		return nil
+	}
+	return s.db.Set([]byte{kindOwner}, []byte(owner), pebble.NoSync)
 }
 
 // verifyUnused checks that dir, in which Pebble finds no database, has never had one. Pebble creates

@@ -194,7 +194,8 @@ func TestInterruptedCreationIsNoDamage(t *testing.T) {
 func TestRefusalOfTheSystemIsNoDamage(t *testing.T) {
 	d := newDisk(t)
 	d.must(d.open().Close())
-	for errno, damage := range map[syscall.Errno]bool{syscall.EACCES: false, syscall.EMFILE: false, syscall.EIO: true} {
+	const needsCleaning = syscall.Errno(117) // EUCLEAN, with which ext4 and XFS report corruption
+	for errno, damage := range map[syscall.Errno]bool{syscall.EACCES: false, syscall.EMFILE: false, syscall.EIO: true, needsCleaning: true} {
 		opt := d.options()
 		opt.FS = errorfs.Wrap(d.MemFS, errorfs.InjectorFunc(func(op errorfs.Op) error {
 			if strings.Contains(op.Path, "MANIFEST") {
@@ -224,10 +225,30 @@ func TestVerificationIsBounded(t *testing.T) {
 	opt.VerifyBytes, opt.Corrupt = first.Manifest.Size, func(err error) { reported = err }
 	s, err := Open(testDir, opt)
 	d.must(err)
-	defer s.Close()
 	err = store.ReadLarge(s, second.Manifest, func([]byte) error { return nil })
 	if !errors.Is(err, store.ErrCorrupt) || !errors.Is(reported, store.ErrCorrupt) {
 		t.Errorf("ReadLarge = %v and Corrupt got %v, want ErrCorrupt for both", err, reported)
+	}
+
+	// From now on the store is checked in full, until it has passed that check once.
+	d.must(s.Close())
+	d.wantRefusal(opt, "wrong checksum")
+	for _, value := range []string{"a large value", "another value"} {
+		d.write(s.path(second.Manifest.Upload), value)
+		s, err = Open(testDir, opt)
+		d.must(err)
+		d.must(s.Close())
+	}
+}
+
+// Without the directory, a node could never again receive a large value, nor any write that follows one.
+func TestLostStagingDirectoryIsDamage(t *testing.T) {
+	d := newDisk(t)
+	s := d.open()
+	defer s.Close()
+	d.must(d.Remove(s.staging))
+	if err := s.Stage(store.Upload{Boot: 1, Number: 1}, 0, []byte("v")); !errors.Is(err, store.ErrCorrupt) {
+		t.Errorf("Stage = %v, want ErrCorrupt", err)
 	}
 }
 

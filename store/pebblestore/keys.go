@@ -23,6 +23,7 @@ import (
 //	b bucket                              a bucket of the digest
 //	c                                     the count of the commits that the store has; see commits.go
 //	s                                     the number of the last commit
+//	o                                     the node to which the store belongs
 //	p hash text(namespace) name           the index of entries by Key.Hash
 //	g prefix                              the bytes deleted under a prefix of keys, and not yet compacted
 //
@@ -46,6 +47,7 @@ const (
 	kindCommits    = 'c'
 	kindLastCommit = 's'
 	kindGarbage    = 'g'
+	kindOwner      = 'o'
 )
 
 var errCorrupt = errors.New("invalid key")

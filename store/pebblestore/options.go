@@ -8,6 +8,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"hearsay/store"
 )
 
 // Options tunes a Store. Start from DefaultOptions.
@@ -25,11 +27,14 @@ type Options struct {
 	// number of cores, but at most 4.
 	Compactions int
 	// VerifyBytes limits how much Open reads to verify the checksums of tables and large values. It
-	// begins no further file after that many bytes, so that a large store still opens quickly. The
-	// default is 1 GiB. It must be 0 for a copy made by Checkpoint or Rewrite, which has no large values.
+	// begins no further file after that many bytes, so that a large store still opens quickly, unless
+	// damage was found while the store was last open. The default is 1 GiB. It must be 0 for a copy made by
+	// Checkpoint or Rewrite, which has no large values.
 	VerifyBytes int64
 	// MustExist makes Open report a missing store as corrupt instead of creating it.
 	MustExist bool
+	// Owner, if not empty, is the node that opens the store. Open reports the store of another node as corrupt.
+	Owner store.NodeID
 	// FS is the file system. If it is nil, the store uses the operating system's.
 	FS vfs.FS
 	// Events receives Pebble's events, except for DataCorruption, and may be nil. Pebble's own log

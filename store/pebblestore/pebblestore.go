@@ -97,7 +97,7 @@ func open(dir string, opt Options) (*Store, error) {
 		return nil, errors.Join(err, lock.Close())
 	}
 	s.fatal.opened.Store(true)
-	err = errors.Join(s.fs.MkdirAll(s.staging, 0o750), s.syncDirectory(dir), s.loadDigest(), s.load())
+	err = errors.Join(s.fs.MkdirAll(s.staging, 0o750), s.syncDirectory(dir), s.loadDigest(), s.load(), s.setOwner(opt.Owner))
 	if err == nil {
 		s.syncedFile, err = s.fs.OpenReadWrite(s.fs.PathJoin(dir, syncedFile), vfs.WriteCategoryUnspecified)
 	}

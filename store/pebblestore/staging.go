@@ -46,6 +46,9 @@ func (s *Store) SyncStaged(u store.Upload) error {
 func (s *Store) edit(u store.Upload, change func(vfs.File) error) error {
 	return s.whileOpen(func() error {
 		f, err := s.fs.OpenReadWrite(s.path(u), stagingWrites)
+		if errors.Is(err, fs.ErrNotExist) { // the directory is gone
+			return corrupt(err)
+		}
 		if err == nil {
 			err = errors.Join(change(f), f.Close())
 		}
