@@ -113,6 +113,9 @@ func TestClusterOfOneWithTimestampsAhead(t *testing.T) {
 	}
 
 	w.Bookmark = store.Bookmark{Through: clock.Timestamp{Wall: ahead.Wall + int64(time.Hour)}}
+	if err := out.ReadView.CheckBookmark(at(22), w.Bookmark); !errors.Is(err, node.ErrBookmarkAhead) {
+		t.Errorf("a read with a bookmark that is further ahead = %v, want ErrBookmarkAhead", err)
+	}
 	if err := n.Write(at(22), 2, w); !errors.Is(err, node.ErrBookmarkAhead) {
 		t.Errorf("a write with a bookmark that is further ahead = %v, want ErrBookmarkAhead", err)
 	}

@@ -32,6 +32,9 @@ type ReadView struct {
 	// Stable is the stable timestamp: every member has every write at or below
 	// it. It is at most Resolved, and is zero if unknown.
 	Stable clock.Timestamp
+	// LastTimestamp is the latest timestamp that the node had issued or observed
+	// when it created the view.
+	LastTimestamp clock.Timestamp
 	// Epoch is the membership as of this view. "Every member" in the definitions
 	// above means the members of this epoch. It also records which writes of
 	// removed members were discarded.
@@ -112,6 +115,7 @@ func (n *Node) nextReadView(wrote bool) (*ReadView, error) {
 		Resolved:       status.resolved,
 		AckedThrough:   status.ackedThrough,
 		Stable:         status.stable,
+		LastTimestamp:  n.hlc.Last(),
 		Epoch:          *n.Epoch(),
 		Lease:          status.lease,
 		State:          state,

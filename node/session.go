@@ -32,8 +32,9 @@ var (
 // with bookmark b has seen. Otherwise the error wraps ErrBookmarkBehind,
 // ErrBookmarkAhead or ErrBookmarkLost.
 func (view *ReadView) CheckBookmark(now clock.Reading, b store.Bookmark) error {
-	// In a cluster of one, such a bookmark has the node's own timestamps, from before its clock was set back.
-	if err := checkAhead(now, b, view.MaxSkew); err != nil && !view.alone() {
+	// A cluster of one honors its own timestamps, even those from before its clock was set back.
+	own := view.alone() && b.MaxTimestamp().Compare(view.LastTimestamp) <= 0
+	if err := checkAhead(now, b, view.MaxSkew); err != nil && !own {
 		return err
 	}
 	if b.IsZero() {
