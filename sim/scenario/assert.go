@@ -27,6 +27,8 @@ type Assertion struct {
 	Least, Most int64
 	// Reach is the fraction of the nodes that time_to_reach waits for, in millionths.
 	Reach int64
+	// Grace is the part of the drain time that drain_ratio does not count.
+	Grace time.Duration
 	// Scope selects the operations, or is nil for all of them. From restricts reads to values that
 	// were written in that region, unless it is empty.
 	Scope *consistency.Scope
@@ -224,6 +226,7 @@ func (r *reader) metric(s *assertionSpec, a *Assertion) {
 		}
 	}
 	a.Reach = r.number(s.Nodes, millionths, 500_000, 1, 1_000_000)
+	a.Grace = r.duration(s.Grace, 0)
 	a.Kind = r.choice(s.Kind, "", "get", "put", "delete", "list")
 	if a.Verb == Expect {
 		if s.Ge == nil && s.Le == nil {

@@ -193,7 +193,7 @@ type assertionSpec struct {
 	Nodes                                     share
 	Ge, Le                                    number
 	On                                        selector
-	After, Within                             duration
+	After, Within, Grace                      duration
 	Except                                    list[text] // ids of faults
 	When                                      byName[list[text]]
 }

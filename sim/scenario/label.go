@@ -60,6 +60,11 @@ var metricLabels = map[string]string{
 	"redundant_per_write":     "Redundant deliveries per write",
 	"residue":                 "Nodes that no push reaches",
 	"time_to_reach":           "Time until a write is on {nodes} of the nodes",
+	timeToVisible:             "Time until every node shows a write",
+	drainTime:                 "Time to drain a backlog",
+	idealDrainTime:            "Time to drain a backlog on an ideal link",
+	drainRatio:                "Drain time relative to an ideal link",
+	wanBytesRatio:             "WAN bytes sent per byte needed",
 	lateWrites:                "Writes later than the bound",
 	lateness:                  "Delay beyond the bound",
 	alarmTime:                 "Time in which nodes raise the alarm",
@@ -120,6 +125,9 @@ func (a *Assertion) label(s *assertionSpec) {
 		a.Metric = strings.ReplaceAll(describeMetric(a.Subject, source(s.Kind)), "{nodes}", cmp.Or(source(s.Nodes), "50%")) + scope
 		if len(a.At) == 1 && s.At != nil {
 			a.Metric += ", " + source(s.At) + " after it"
+		}
+		if s.Grace != nil {
+			a.Metric += ", not counting " + source(s.Grace)
 		}
 		if quantile := source(s.Quantile); len(a.Quantiles) == 1 && strings.Contains(quantile, "${") {
 			a.Metric += ", quantile " + quantile

@@ -14,6 +14,7 @@ import (
 	"hearsay/sim/application"
 	"hearsay/sim/consistency"
 	"hearsay/sim/engine"
+	"hearsay/sim/internal/backlog"
 	"hearsay/sim/invariant"
 	"hearsay/store"
 )
@@ -34,6 +35,7 @@ type Run struct {
 	faultFree  *Run // the same run without faults, if a metric needs it; only Result is set
 	scripted   []sim.Record
 	totals     []Total
+	backlog    backlog.Result
 	renumbered map[uint32]uint32 // see recorder
 }
 
@@ -208,9 +210,10 @@ type Target interface {
 type Observation struct {
 	Result   *sim.Result
 	Samples  []Sample
-	Totals   []Total       // only from the simulator
-	Replicas []sim.Replica // the content of each machine at the end; nil if the run did not finish
-	Backups  []sim.Replica // for each removed node, the writes that only its backup file has
+	Totals   []Total        // only from the simulator
+	Backlog  backlog.Result // only from the simulator, and only if a metric needs it
+	Replicas []sim.Replica  // the content of each machine at the end; nil if the run did not finish
+	Backups  []sim.Replica  // for each removed node, the writes that only its backup file has
 	// Application is what a user's command did and observed, or nil if the run had none.
 	Application *application.Result
 	// Live says that the run used real nodes, which lack the simulator's internal checks.
@@ -220,10 +223,17 @@ type Observation struct {
 }
 
 // A simulator is the Target that runs in virtual time. It records a Total at each of the marks.
-type simulator struct{ marks []time.Duration }
+type simulator struct {
+	marks          []time.Duration
+	measureBacklog bool
+}
 
 func (s simulator) Run(cfg sim.Config, onProgress func(now time.Duration) error) (*Observation, error) {
-	w := engine.New(cfg, invariant.All())
+	observer := invariant.All()
+	if s.measureBacklog {
+		observer = backlog.NewMeter(&cfg, observer)
+	}
+	w := engine.New(cfg, observer)
 	o := &Observation{}
 	next, step := time.Duration(0), cfg.Complete().For/MaxSamples
 	unformed, formedAt := initialMachines(w), time.Duration(0)
@@ -248,6 +258,9 @@ func (s simulator) Run(cfg sim.Config, onProgress func(now time.Duration) error)
 	}
 	if o.Result = w.Result(); o.Result.Finished {
 		o.Replicas, o.Backups = w.Replicas(), w.Backups()
+	}
+	if meter, ok := observer.(*backlog.Meter); ok {
+		o.Backlog = *meter.Finish()
 	}
 	const late = "the cluster had not formed when the warmup ended%s, so the results include its start: raise time.warmup"
 	switch {
@@ -276,7 +289,7 @@ func hasJoined(m sim.Machine, members int) bool {
 
 // Run runs c in the simulator; see RunOn.
 func (c *Case) Run(onProgress func(now time.Duration) error) (*Run, error) {
-	return c.RunOn(simulator{c.marks()}, onProgress)
+	return c.RunOn(simulator{marks: c.marks(), measureBacklog: slices.ContainsFunc(c.Asserts, Assertion.needsBacklog)}, onProgress)
 }
 
 // RunOn runs c on target and evaluates its assertions. If onProgress is not nil, it is called
@@ -290,6 +303,10 @@ func (c *Case) RunOn(target Target, onProgress func(now time.Duration) error) (*
 	}
 	r.recordFinalState(o)
 	run := &Run{Case: c, Result: o.Result, Samples: o.Samples, History: &r.History, Live: o.Live, Notes: o.Notes, scripted: r.scripted, totals: o.Totals, renumbered: r.renumbered}
+	run.backlog = o.Backlog
+	if run.backlog.Undelivered > 0 {
+		run.Notes = append(run.Notes, run.undeliveredNote())
+	}
 	if complete := c.Config.Complete(); complete.BoundWarning() != "" {
 		run.Notes = append(run.Notes, complete.BoundWarning())
 	}

@@ -163,7 +163,7 @@ func (a Assertion) observable() bool {
 		"data_messages_per_write", "wan_crossings_per_write", "wan_bytes_per_write", "redundant_per_write", "residue", alarmTime:
 		return false
 	}
-	return true
+	return !a.needsBacklog()
 }
 
 // lacksBookmark explains a violated session guarantee if the client had no bookmark.
@@ -222,6 +222,9 @@ func (r *Run) measure(a Assertion, v *Verdict) {
 		add("without faults", []Setting{{"run", "without faults"}}, value, of)
 	}
 	v.Message = strings.Join(all, "; ")
+	if a.needsBacklog() {
+		r.qualifyBacklog(v)
+	}
 	if a.Subject == string(consistency.Availability) || a.Subject == "latency" {
 		v.note(r.refusal(a.Kind))
 	}

@@ -123,10 +123,11 @@ var mayImport = map[string]importRule{
 
 	"sim/web": {}, // files for the browser
 
-	"sim/internal/pbs": {pure: true, internal: []string{"clock", "store", "sim", "sim/consistency"}},
+	"sim/internal/backlog": {pure: true, internal: []string{"store", "gossip", "gossip/wire", "sim"}},
+	"sim/internal/pbs":     {pure: true, internal: []string{"clock", "store", "sim", "sim/consistency"}},
 
 	"sim/scenario": {
-		internal: []string{"sim/application", "node/fault", "clock", "store", "gossip", "node", "node/profile", "node/wan/latency", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/pbs"},
+		internal: []string{"sim/application", "node/fault", "clock", "store", "gossip", "node", "node/profile", "node/wan/latency", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/backlog", "sim/internal/pbs"},
 		external: []string{yaml},
 	},
 

@@ -1,0 +1,103 @@
+// Package backlog compares replication between regions with what ideal links would have done.
+//
+// A [Meter] watches a simulated run, and records which writes each region lacked and when clients could
+// first read them there. It looks at disks, read views and the true time, and uses none of the nodes' counters.
+//
+// The same writes are then replayed over an ideal link for each ordered pair of regions. That link has the real
+// bandwidth and no delay. It sends each write once, in order, and skips a write that has been overwritten
+// before its turn. A backlog consists of the writes that the ideal link sends without a pause, so its ideal
+// drain time is its size divided by the bandwidth. Its real drain time lasts from the same beginning until
+// the last of those writes has really arrived. Neither time includes outages of the link.
+//
+// Backlogs are delimited by the ideal link because under steady traffic a real link always has a write in
+// flight. The whole run would then be one backlog, whose ratio is near 1 however slowly a burst drains.
+package backlog
+
+import (
+	"math"
+	"time"
+)
+
+// never is the time of something that has not happened.
+const never time.Duration = math.MaxInt64
+
+// A Result says how well a run used the links between its regions.
+type Result struct {
+	// Drain is the longest time that any backlog took to drain. Ideal is the longest that any took on an
+	// ideal link, which is 0 if the bandwidth is unlimited.
+	Drain, Ideal time.Duration
+	// Crossings counts how often a write had to enter a region, and NeededBytes is the total size of those writes.
+	Crossings   uint64
+	NeededBytes int64
+	// Undelivered counts the writes that a node still lacked when the run ended. In all times, they arrive
+	// at the end of the time that the run had to converge.
+	Undelivered int
+	// Writes has all writes except those that the cluster lost before they had reached every node.
+	Writes []Write
+}
+
+// A Write says when a client's write became visible.
+type Write struct {
+	Client  int           // as in sim.OperationID
+	Durable time.Duration // when its own node had it
+	Visible time.Duration // when the last node first showed it, or a newer write to its key
+}
+
+// A transfer is a write that has to cross a link.
+type transfer struct {
+	bytes       int64
+	needed      time.Duration // when the receiving region began to lack the write
+	overwritten time.Duration // when a newer write to its key became durable, or never
+	arrived     time.Duration
+}
+
+// A period includes the time from, but not the time until.
+type period struct{ from, until time.Duration }
+
+func (p period) contains(t time.Duration) bool { return p.from <= t && t < p.until }
+
+// A link leads from one region to another.
+type link struct {
+	rate      int64      // in bytes per second, or 0 for no limit
+	outages   []period   // they do not overlap
+	transfers []transfer // in the order in which they were needed
+}
+
+// uptime returns for how long the link has worked until the time t.
+func (l *link) uptime(t time.Duration) time.Duration {
+	up := t
+	for _, o := range l.outages {
+		up -= max(min(o.until, t)-o.from, 0)
+	}
+	return up
+}
+
+// replay sends the transfers over the ideal link, and adds its backlogs to r.
+func (l *link) replay(r *Result) {
+	var began, idle time.Duration // the uptimes at which the current backlog began, and at which it will have been sent
+	for _, t := range l.transfers {
+		needed, arrived := l.uptime(t.needed), l.uptime(t.arrived)
+		if arrived == needed { // the write came through a third region during an outage
+			r.count(t)
+			continue
+		}
+		if needed > idle {
+			began, idle = needed, needed
+		}
+		if t.overwritten != never && l.uptime(t.overwritten) <= idle {
+			continue
+		}
+
+		r.count(t)
+		if l.rate > 0 {
+			idle += time.Duration(t.bytes * int64(time.Second) / l.rate)
+		}
+		r.Ideal = max(r.Ideal, idle-began)
+		r.Drain = max(r.Drain, arrived-began)
+	}
+}
+
+func (r *Result) count(t transfer) {
+	r.Crossings++
+	r.NeededBytes += t.bytes
+}

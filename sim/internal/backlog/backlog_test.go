@@ -1,0 +1,63 @@
+package backlog
+
+import (
+	"testing"
+	"time"
+)
+
+func TestReplay(t *testing.T) {
+	const s = time.Second
+	sent := func(bytes int64, needed, arrived time.Duration) transfer {
+		return transfer{bytes: bytes, needed: needed, overwritten: never, arrived: arrived}
+	}
+	for name, tt := range map[string]struct {
+		outages      []period
+		transfers    []transfer
+		drain, ideal time.Duration
+		bytes        int64
+	}{
+		"a burst that arrives in reverse order": {
+			transfers: []transfer{sent(2000, 1*s, 8*s), sent(3000, 2*s, 5*s)},
+			drain:     7 * s, ideal: 5 * s, bytes: 5000,
+		},
+		"later writes do not lengthen the ideal": {
+			transfers: []transfer{sent(2000, 0, 9*s), sent(10, 3*s, 9*s), sent(10, 8*s, 10*s)},
+			drain:     9 * s, ideal: 2 * s, bytes: 2020,
+		},
+		"a small backlog is the slowest": {
+			transfers: []transfer{sent(2000, 0, 2*s), sent(10, 5*s, 35*s)},
+			drain:     30 * s, ideal: 2 * s, bytes: 2010,
+		},
+		"the writes of an outage are one backlog": {
+			outages:   []period{{from: 0, until: 20 * s}},
+			transfers: []transfer{sent(1000, 1*s, 22*s), sent(1000, 15*s, 23*s)},
+			drain:     3 * s, ideal: 2 * s, bytes: 2000,
+		},
+		"an outage interrupts a backlog": {
+			outages:   []period{{from: 1 * s, until: 11 * s}},
+			transfers: []transfer{sent(4000, 0, 15*s)},
+			drain:     5 * s, ideal: 4 * s, bytes: 4000,
+		},
+		"a detour leaves no backlog": {
+			outages:   []period{{from: 0, until: 20 * s}},
+			transfers: []transfer{sent(4000, 1*s, 6*s)},
+			bytes:     4000,
+		},
+		"a write is skipped only if it is overwritten before its turn": {
+			transfers: []transfer{
+				{bytes: 3000, needed: 0, overwritten: 1 * s, arrived: 3 * s},
+				{bytes: 3000, needed: 1 * s, overwritten: 2 * s, arrived: 6 * s},
+				sent(3000, 2*s, 9*s),
+			},
+			drain: 9 * s, ideal: 6 * s, bytes: 6000,
+		},
+	} {
+		var r Result
+		l := link{rate: 1000, outages: tt.outages, transfers: tt.transfers}
+		l.replay(&r)
+		if r.Drain != tt.drain || r.Ideal != tt.ideal || r.NeededBytes != tt.bytes {
+			t.Errorf("%s: %d bytes in %v, ideally %v; want %d bytes in %v, ideally %v",
+				name, r.NeededBytes, r.Drain, r.Ideal, tt.bytes, tt.drain, tt.ideal)
+		}
+	}
+}

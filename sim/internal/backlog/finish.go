@@ -1,0 +1,93 @@
+package backlog
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/sim"
+)
+
+// Finish returns the result. Call it once, after the run has ended.
+func (m *Meter) Finish() *Result {
+	r := &Result{}
+	end := max(m.cluster.Now(), m.cfg.For+m.cfg.Settle)
+	for _, w := range m.writes {
+		if m.closeRemainingGaps(w, end) {
+			r.Undelivered++
+		}
+		if !w.lost {
+			r.Writes = append(r.Writes, w.Write)
+		}
+	}
+
+	links := make([]link, m.cfg.Regions*m.cfg.Regions)
+	for _, c := range m.crossings {
+		if c.first == never { // the write is lost, the region had a newer one, or its machines are gone
+			continue
+		}
+		l := &links[c.from*m.cfg.Regions+c.to]
+		if l.transfers == nil {
+			l.rate, l.outages = m.cfg.Network.Rate, m.outages(c.from, c.to)
+		}
+		l.transfers = append(l.transfers, transfer{bytes: c.bytes, needed: c.needed, overwritten: c.overwritten, arrived: c.last})
+	}
+	for i := range links {
+		links[i].replay(r)
+	}
+	return r
+}
+
+// closeRemainingGaps lets w arrive at the time end on the machines that still lack it, and reports whether there are any.
+// It leaves out a machine that has stayed off in a run that converged, and a write that no disk has any longer.
+func (m *Meter) closeRemainingGaps(w *write, end time.Duration) (undelivered bool) {
+	for _, at := range m.cluster.Machines() {
+		state := &m.machines[at.Index()]
+		for _, g := range state.gaps[w.key] {
+			if g.write != w || at.Node() == nil && m.Violation() == nil {
+				continue
+			}
+			if _, exists := m.nearestHolder(w, m.regionOf(at)); !exists {
+				w.lost = w.lost || !g.again
+				continue
+			}
+			state.noteArrival(g, end)
+			undelivered = true
+		}
+	}
+	return undelivered
+}
+
+// outages returns the periods in which no running machine of one region was connected to a running machine of the other.
+func (m *Meter) outages(from, to int) (all []period) {
+	senders, receivers := m.cfg.Topology.Machines(from), m.cfg.Topology.Machines(to)
+	changes := []time.Duration{0, m.cfg.For}
+	for _, f := range m.cfg.Faults {
+		changes = append(changes, f.At, f.At+f.For)
+	}
+	for _, machine := range slices.Concat(senders, receivers) {
+		for _, p := range m.machines[machine].running {
+			changes = append(changes, p.from, min(p.until, m.cluster.Now()))
+		}
+	}
+	slices.Sort(changes)
+	changes = slices.Compact(changes)
+
+	for i, t := range changes[:len(changes)-1] {
+		works := slices.ContainsFunc(senders, func(a int) bool {
+			return slices.ContainsFunc(receivers, func(b int) bool { return m.connected(a, b, t) })
+		})
+		if !works {
+			all = append(all, period{from: t, until: changes[i+1]})
+		}
+	}
+	return all
+}
+
+// connected reports whether two machines were running at the time t, and no partition separated them in either direction.
+func (m *Meter) connected(a, b int, t time.Duration) bool {
+	separates := func(f sim.Fault) bool {
+		active := period{from: f.At, until: min(f.At+f.For, m.cfg.For)}
+		return active.contains(t) && (f.BlocksLink(a, b) || f.BlocksLink(b, a))
+	}
+	return m.machines[a].ranThroughout(t, t) && m.machines[b].ranThroughout(t, t) && !slices.ContainsFunc(m.cfg.Faults, separates)
+}

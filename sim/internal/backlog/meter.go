@@ -1,0 +1,271 @@
+package backlog
+
+import (
+	"slices"
+	"time"
+
+	"hearsay/gossip"
+	"hearsay/gossip/wire"
+	"hearsay/sim"
+	"hearsay/store"
+)
+
+// A Meter is a sim.Observer that follows each write to every machine. It passes all calls on to another observer.
+type Meter struct {
+	sim.Observer
+	cluster sim.Cluster
+	cfg     sim.Config
+	encoder *wire.Encoder
+
+	clients   map[store.Version]int // the client of each write that is accepted but not yet durable
+	writes    []*write              // in the order in which they became durable
+	newest    map[store.Key]*write
+	crossings []*crossing // in the order in which they were needed
+	machines  []machine
+}
+
+type write struct {
+	Write
+	key         store.Key
+	version     store.Version
+	bytes       int64
+	overwritten time.Duration // or never
+	lost        bool
+}
+
+// A crossing is a write that no machine of a region had.
+type crossing struct {
+	*write
+	from, to    int // regions
+	needed      time.Duration
+	first, last time.Duration // when the first and the last machine of the region showed the write; first may be never
+}
+
+// A gap is a write that one machine does not show yet.
+type gap struct {
+	write    *write
+	crossing *crossing // nil if the machine's region had the write
+	again    bool      // the machine has shown the write before, on another disk
+}
+
+type machine struct {
+	gaps     map[store.Key][]gap
+	received []*store.Entry // the entries that have reached the machine, but are not in its read view yet
+	running  []period
+}
+
+// NewMeter returns a Meter that wraps checker, and adds it to cfg.Applied. Use both for a single run.
+func NewMeter(cfg *sim.Config, checker sim.Observer) *Meter {
+	m := &Meter{Observer: checker, encoder: wire.NewEncoder(), clients: map[store.Version]int{}, newest: map[store.Key]*write{}}
+	listener := cfg.Applied
+	cfg.Applied = func(machine int, key store.Key, v store.Version, at time.Duration) {
+		m.applied(machine, key, v)
+		if listener != nil {
+			listener(machine, key, v, at)
+		}
+	}
+	return m
+}
+
+// Start implements sim.Observer.
+func (m *Meter) Start(c sim.Cluster, stats *sim.Stats) {
+	m.Observer.Start(c, stats)
+	m.cluster, m.cfg = c, c.Config()
+	for range m.cfg.Nodes {
+		m.machines = append(m.machines, machine{gaps: map[store.Key][]gap{}})
+	}
+}
+
+// Booted implements sim.Observer.
+func (m *Meter) Booted(at sim.Machine) {
+	m.Observer.Booted(at)
+	state := &m.machines[at.Index()]
+	state.running = append(state.running, period{from: m.cluster.Now(), until: never})
+}
+
+// Crashed implements sim.Observer.
+func (m *Meter) Crashed(at sim.Machine) {
+	m.Observer.Crashed(at)
+	running := m.machines[at.Index()].running
+	for i := range running {
+		running[i].until = min(running[i].until, m.cluster.Now())
+	}
+}
+
+// WriteAccepted implements sim.Observer.
+func (m *Meter) WriteAccepted(at sim.Machine, w *sim.ClientWrite, covered store.VersionVector) {
+	m.Observer.WriteAccepted(at, w, covered)
+	if !w.Retry {
+		m.clients[w.Version] = w.ID.Client
+	}
+}
+
+// Received implements sim.Observer.
+func (m *Meter) Received(at sim.Machine, message gossip.Message) {
+	m.Observer.Received(at, message)
+	state := &m.machines[at.Index()]
+	switch message := message.(type) {
+	case *gossip.LogBatch:
+		state.received = append(state.received, message.Entries...)
+	case *gossip.SnapshotPage:
+		state.received = append(state.received, message.Entries...)
+	}
+}
+
+// StepEnded implements sim.Observer. It looks for the received entries in the read view, because a write
+// that overtakes a backlog is visible long before the version vector includes it.
+func (m *Meter) StepEnded(at sim.Machine, published bool) {
+	m.Observer.StepEnded(at, published)
+	if !published || !at.ReadView().CaughtUp() {
+		return
+	}
+	state := &m.machines[at.Index()]
+	state.received = slices.DeleteFunc(state.received, func(e *store.Entry) bool {
+		if !holds(at.ReadView().Entries, e.Key, e.Version) {
+			return len(state.gaps[e.Key]) == 0
+		}
+		m.closeGaps(at.Index(), e.Key, e.Version)
+		return true
+	})
+}
+
+// DiskReplaced implements sim.Observer. The writes that the region has lost with the disk must cross again.
+func (m *Meter) DiskReplaced(at sim.Machine) {
+	m.Observer.DiskReplaced(at)
+	state, to := &m.machines[at.Index()], m.regionOf(at)
+	for _, w := range m.writes {
+		lacked := slices.ContainsFunc(state.gaps[w.key], func(g gap) bool { return g.write == w })
+		if lacked || w.overwritten != never || holds(at.Disk(), w.key, w.version) {
+			continue
+		}
+		if from, ok := m.nearestHolder(w, to); ok {
+			state.gaps[w.key] = append(state.gaps[w.key], gap{write: w, crossing: m.addCrossing(w, from, to), again: true})
+		}
+	}
+}
+
+// applied is called when the version vector of a machine includes a write. That happens first at the writer.
+func (m *Meter) applied(machine int, key store.Key, v store.Version) {
+	if client, first := m.clients[v]; first {
+		delete(m.clients, v)
+		m.addWrite(client, key, v)
+	}
+	m.closeGaps(machine, key, v)
+}
+
+// addWrite records a write that has just become durable, and a gap at each machine that lacks it.
+func (m *Meter) addWrite(client int, key store.Key, v store.Version) {
+	now, writer := m.cluster.Now(), m.cluster.Machine(v.Origin.Node)
+	w := &write{Write: Write{Client: client, Durable: now, Visible: now}, key: key, version: v, overwritten: never}
+	if e, err := writer.Disk().Get(key); err == nil && e.Version == v {
+		w.bytes = m.size(e)
+	}
+	m.writes = append(m.writes, w)
+
+	switch old := m.newest[key]; {
+	case old == nil:
+		m.newest[key] = w
+	case old.version.Compare(v) < 0:
+		m.newest[key], old.overwritten = w, now
+	default:
+		w.overwritten = now
+	}
+
+	crossings := make([]*crossing, m.cfg.Regions)
+	for to := range crossings {
+		crossings[to] = m.addCrossing(w, m.regionOf(writer), to)
+	}
+	for _, at := range m.cluster.Machines() {
+		if !holds(at.Disk(), key, v) {
+			gaps := m.machines[at.Index()].gaps
+			gaps[key] = append(gaps[key], gap{write: w, crossing: crossings[m.regionOf(at)]})
+		}
+	}
+}
+
+// addCrossing records that w has to travel from one region to another. It returns nil if the regions are the same.
+func (m *Meter) addCrossing(w *write, from, to int) *crossing {
+	if from == to {
+		return nil
+	}
+	c := &crossing{write: w, from: from, to: to, needed: m.cluster.Now(), first: never}
+	m.crossings = append(m.crossings, c)
+	return c
+}
+
+// closeGaps records that a machine shows version v of key, and therefore needs no older version either.
+func (m *Meter) closeGaps(machine int, key store.Key, v store.Version) {
+	state := &m.machines[machine]
+	state.gaps[key] = slices.DeleteFunc(state.gaps[key], func(g gap) bool {
+		if g.write.version.Compare(v) > 0 {
+			return false
+		}
+		state.noteArrival(g, m.cluster.Now())
+		return true
+	})
+	if len(state.gaps[key]) == 0 {
+		delete(state.gaps, key)
+	}
+}
+
+func (m *machine) noteArrival(g gap, now time.Duration) {
+	if !g.again {
+		g.write.Visible = now
+	}
+	if c := g.crossing; c != nil {
+		c.first = min(c.first, now)
+		// The link is not to blame for a machine that has been down since the write entered its region.
+		if c.first == now || m.ranThroughout(c.first, now) {
+			c.last = now
+		}
+	}
+}
+
+func (m *machine) ranThroughout(from, to time.Duration) bool {
+	return slices.ContainsFunc(m.running, func(p period) bool { return p.contains(from) && p.contains(to) })
+}
+
+// nearestHolder returns the region that stores w and is nearest to the region to, or false if no disk has w.
+func (m *Meter) nearestHolder(w *write, to int) (nearest int, ok bool) {
+	paths := m.cfg.Network.Paths
+	for _, at := range m.cluster.Machines() {
+		switch from := m.regionOf(at); {
+		case !holds(at.Disk(), w.key, w.version):
+		case from == to:
+			return to, true
+		case !ok || paths[from][to].Least < paths[nearest][to].Least:
+			nearest, ok = from, true
+		}
+	}
+	return nearest, ok
+}
+
+func (m *Meter) regionOf(at sim.Machine) int { return m.cfg.Topology.Home[at.Index()] }
+
+// size returns the bytes that e adds to a log batch, plus its value if that travels in chunks. The batch
+// begins with another entry, because its first entry also carries what all of them have in common.
+func (m *Meter) size(e *store.Entry) int64 {
+	batch := &gossip.LogBatch{Origin: e.Version.Origin}
+	lengthWith := func(next store.Entry) int64 {
+		next.Seq = batch.Through() + 1
+		batch.Rows = append(batch.Rows, gossip.BatchRow{Timestamp: next.Version.Timestamp, Entry: len(batch.Entries)})
+		batch.Entries = append(batch.Entries, &next)
+		return int64(len(sim.Must(m.encoder.Append(nil, batch))))
+	}
+	other := store.Key{Namespace: e.Key.Namespace, Name: "a"}
+	if other == e.Key {
+		other.Name = "b"
+	}
+	before := lengthWith(store.Entry{Key: other, Version: e.Version})
+	bytes := lengthWith(*e) - before
+	if e.Manifest != nil {
+		bytes += e.Manifest.Size
+	}
+	return bytes
+}
+
+// holds reports whether r has version v of key, or a newer one.
+func holds(r store.Reader, key store.Key, v store.Version) bool {
+	e, err := r.Get(key)
+	return err == nil && e.Version.Compare(v) >= 0
+}

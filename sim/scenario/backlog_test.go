@@ -1,0 +1,108 @@
+package scenario_test
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// A backlogCase has a link of 1 MB/s from region a to region b. In the first second, a client in a overwrites
+// each key many times, so the backlog after an outage has exactly one value for each key.
+type backlogCase struct {
+	keys, bytes int
+	receivers   int    // the nodes of b; default 1
+	settle      string // default 30s
+	fault       string
+}
+
+func (c backlogCase) text(asserts ...string) string {
+	return fmt.Sprintf(`scenario: v1
+name: backlog
+time: {formed: true, warmup: 2s, run: 8s, settle: %s}
+store: {gc_min_age: 1s, gc_step: 1s}
+topology: {regions: [{id: a, at: [50, 8], nodes: 2}, {id: b, at: [51, 0], nodes: %d}]}
+network: {matrix_rtt_ms: {a-b: [20, 20, 20]}, bandwidth: {inter_region: 8Mbit}}
+workload: {until: 1s, sessions: 1, weights: {a: 1}, arrival: {rate: %d/s}, keys: {count: %d}, values: {bytes: %d}, mix: {put: 100%%}, write: local}
+faults: [%s]
+assert: [%s]
+`, cmp.Or(c.settle, "30s"), cmp.Or(c.receivers, 1), 10*c.keys, c.keys, c.bytes, c.fault, strings.Join(asserts, ", "))
+}
+
+const cutUntilTheEnd = `{at: 0s, for: 8s, do: net.cut, link: "a <-> b"}`
+
+// Each backlog has 200 kB, which take 200 ms. The 8 s before it can begin to drain must not count.
+func TestDrainTime(t *testing.T) {
+	for name, c := range map[string]backlogCase{
+		"heal":            {keys: 10, bytes: 20_000, fault: cutUntilTheEnd},
+		"three receivers": {keys: 10, bytes: 20_000, fault: cutUntilTheEnd, receivers: 3},
+		"large values":    {keys: 2, bytes: 100_000, fault: cutUntilTheEnd},
+		"new node":        {keys: 10, bytes: 20_000, fault: `{at: 7s, do: member.join, on: b-1}`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			mustHold(t, c.text("{always: contract}", "{expect: ideal_drain_time, ge: 200ms, le: 202ms}", "{expect: drain_time, ge: 210ms, le: 4s}"))
+		})
+	}
+}
+
+// A region needs the entries again if it loses its only disk, but not if another of its nodes has them.
+func TestBacklogAfterLostDisk(t *testing.T) {
+	c := backlogCase{keys: 10, bytes: 2000, fault: "{at: 6s, for: 1s, do: proc.wipe, on: b-1}"}
+	alone := mustHold(t, c.text("{expect: ideal_drain_time, ge: 20ms, le: 22ms}", "{sometimes: event.snapshot_installed}",
+		"{expect: time_to_visible, quantile: 100%, le: 500ms}"))
+	c.receivers = 2
+	together := mustHold(t, c.text("{expect: drain_time, le: 500ms}"))
+	if got := alone.Metric("drain_time", 0).Of - together.Metric("drain_time", 0).Of; got != 10 {
+		t.Errorf("%d more writes crossed for the snapshot, want 10", got)
+	}
+}
+
+// A value of 10 kB takes 100 ms to send at 800 kbit, and 100 ms to travel. A broadcast sends it once for each node.
+func TestRatiosOfSingleWrites(t *testing.T) {
+	for strategy, copies := range map[string]float64{"relay": 1, "broadcast": 2} {
+		mustHold(t, fmt.Sprintf(`scenario: v1
+name: ratios
+time: {formed: true, warmup: 2s, run: 2s}
+store: {strategy: %s}
+topology: {regions: [{id: a, at: [50, 8]}, {id: b, at: [51, 0], nodes: %v}]}
+network: {matrix_rtt_ms: {a-b: [200, 200, 200]}, bandwidth: {inter_region: 800Kbit}}
+workload: {sessions: 1, weights: {a: 1}, arrival: {model: closed, think: 1s}, values: {bytes: 10kB}, mix: {put: 100%%}}
+assert: [%s, %s, %s]
+`, strategy, copies,
+			near("wan_bytes_ratio", copies, 0.02), near("drain_ratio", copies+1, 0.05), near("drain_ratio, grace: 100ms", copies, 0.1)))
+	}
+}
+
+func TestBacklogThatNeverDrains(t *testing.T) {
+	c := backlogCase{keys: 10, bytes: 20_000, fault: cutUntilTheEnd, settle: "100ms"}
+	run, err := firstCase(t, c.text("{expect: drain_ratio, le: 100}", "{expect: wan_bytes_ratio, le: 100}", "{expect: time_to_visible, le: 1h}")).Run(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, v := range run.Verdicts {
+		if !v.Fails() || !strings.Contains(v.Message, "never drained") {
+			t.Errorf("%s: %s; want a failure that says why", v.Assertion.Text, v.Message)
+		}
+	}
+	if got, want := run.Metric("time_to_visible", 1000).Of, run.Result.Stats.Writes; got != want {
+		t.Errorf("time_to_visible has %d samples, want all %d writes", got, want)
+	}
+}
+
+func TestTimeToVisibleSelectsWrites(t *testing.T) {
+	mustHold(t, `scenario: v1
+name: visible
+time: {formed: true, warmup: 2s, run: 8s}
+topology: {regions: [{id: a, at: [50, 8]}, {id: b, at: [51, 0]}]}
+network: {matrix_rtt_ms: {a-b: [200, 200, 200]}}
+workload:
+  - {name: early, until: 1s, mix: {put: 100%}, keys: {count: 10000}, write: local}
+  - {name: late, from: 7s, mix: {put: 100%}, keys: {count: 10000}, write: local}
+faults: [{at: 0s, for: 3s, do: net.cut, link: "a <-> b"}]
+assert:
+  - {expect: time_to_visible, workload: early, quantile: [1%, 100%], ge: 2s}
+  - {expect: time_to_visible, within: 2s, quantile: [1%, 100%], ge: 2s}
+  - {expect: time_to_visible, workload: late, quantile: [1%, 100%], ge: 95ms, le: 150ms}
+  - {expect: time_to_visible, after: 2s, quantile: [1%, 100%], ge: 95ms, le: 150ms}
+`)
+}
