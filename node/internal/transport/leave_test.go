@@ -12,9 +12,11 @@ func TestLeftNodeReturns(t *testing.T) {
 	a, b := pair(t, noChange)
 	c := open(t, config("c", a.Addr()))
 	c.awaitUp(t, "a", "b")
-	for range 3 {
-		cfg := config("b", a.Addr())
-		cfg.Bind = b.Addr()
+	cfg := config("b", a.Addr())
+	cfg.Bind = b.Addr()
+	for start := range uint64(3) {
+		// Each start has its own boot, which is how a peer tells that its stream still leads to the earlier process.
+		cfg.BootHistory = cfg.BootHistory.Next(start + 1)
 		ctx, cancel := context.WithTimeout(t.Context(), patience)
 		if err := b.Leave(ctx); err != nil {
 			t.Fatal(err)
