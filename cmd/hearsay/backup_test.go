@@ -89,7 +89,7 @@ func TestBackupAndRestore(t *testing.T) {
 	}
 	must(t, "kv", "key", "put", "k", "later", "-n", "notes", "--api", first)
 	if out := must(t, "cluster", "restore", file, "--admin", page); !strings.Contains(out, "3 keys unchanged") || !strings.Contains(out, " 0 keys written") ||
-		!strings.Contains(out, `a later write or deletion: "k"`+"\n") {
+		!strings.Contains(out, `a later write or deletion: "k" in namespace "notes"`+"\n") {
 		t.Errorf("restore over what is later = %q, want all kept and k listed", out)
 	}
 	if got := must(t, "kv", "key", "get", "k", "-n", "notes", "--api", first); got != "later" {

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -9,8 +10,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"hearsay/store"
 )
 
 // Backup returns a stream of all data that the node has. The caller closes it. The backup is valid only
@@ -190,9 +189,10 @@ type KeyList struct {
 	First []KeyRef `json:"first,omitempty"`
 }
 
-// A KeyRef is a key together with the id of its namespace.
+// A KeyRef is a key together with the id and the title of its namespace.
 type KeyRef struct {
 	Namespace string `json:"namespace"`
+	Title     string `json:"title"`
 	Name      string `json:"name"`
 }
 
@@ -200,17 +200,21 @@ type KeyRef struct {
 const MaxListed = 100
 
 // Add counts key, and lists it if there is room.
-func (l *KeyList) Add(key store.Key) {
+func (l *KeyList) Add(key KeyRef) {
 	if l.Count++; len(l.First) < MaxListed {
-		l.First = append(l.First, KeyRef(key))
+		l.First = append(l.First, key)
 	}
 }
 
-// String returns the quoted names of the listed keys, and the number of the others.
+// String returns the quoted names of the listed keys grouped by namespace, and the number of the others.
 func (l KeyList) String() string {
 	var names []string
-	for _, key := range l.First {
-		names = append(names, strconv.Quote(key.Name))
+	for i, key := range l.First {
+		name := strconv.Quote(key.Name)
+		if i+1 == len(l.First) || l.First[i+1].Namespace != key.Namespace {
+			name += " in namespace " + strconv.Quote(cmp.Or(key.Title, key.Namespace))
+		}
+		names = append(names, name)
 	}
 	if more := l.Count - uint64(len(names)); more > 0 {
 		names = append(names, fmt.Sprintf("and %d more", more))

@@ -247,7 +247,7 @@ func TestRestoreFailsIfWriteInFlightLoses(t *testing.T) {
 		}
 	}
 	done, err := b.restoreThrough(t.Context(), to, whole, client.RestoreOptions{})
-	if err == nil || !strings.Contains(err.Error(), `from other nodes: "k";`) || done.Lost.Count != 1 || done.Written != 2 {
+	if err == nil || !strings.Contains(err.Error(), `from other nodes: "k" in namespace "n";`) || done.Lost.Count != 1 || done.Written != 2 {
 		t.Errorf("Restore = %+v, %v, want an error that lists the key", done, err)
 	}
 }

@@ -305,7 +305,7 @@ func (p *planner) add(step namespaceStep, n, here kv.Namespace) {
 }
 
 // namespaces restores the given namespace entries of the backup, and sets
-// r.targets.
+// r.targets and r.titles.
 func (r *restorer) namespaces(entries []*store.Entry) error {
 	v := r.to.View()
 	steps, targets, err := planNamespaces(v, entries, r.restore, node.RestorePolicy{Foreign: r.done.Foreign, Overwrite: r.Overwrite})
@@ -314,6 +314,10 @@ func (r *restorer) namespaces(entries []*store.Entry) error {
 		return fmt.Errorf("namespaces: %w", err)
 	}
 	r.targets = targets
+	r.titles = make(map[string]string)
+	for _, step := range steps {
+		r.titles[step.note.HereID] = step.note.HereTitle
+	}
 	for batch := range slices.Chunk(steps, batchWrites/2) { // a step has at most two writes
 		if err := r.writeNamespaces(batch); err != nil {
 			return fmt.Errorf("namespaces: %w", err)

@@ -204,7 +204,7 @@ func TestOverwriteWinsOverLaterRestores(t *testing.T) {
 		older, newer := rescue{at: 1, value: value, unrelated: true}, rescue{at: 2, value: "2", unrelated: true}
 		b.mustRestore(t, older.in(t, b, ns), client.RestoreOptions{Overwrite: true})
 		done, err := b.restoreThrough(t.Context(), b, newer.in(t, b, ns), client.RestoreOptions{})
-		if got := b.valueOfK(t, ns); err != nil || got != value || done.Superseded.String() != `"k"` {
+		if got := b.valueOfK(t, ns); err != nil || got != value || done.Superseded.String() != `"k" in namespace "n"` {
 			t.Errorf("Restore = %+v, %v and k = %q, want %q and the key listed as superseded", done, err, got, value)
 		}
 	}
@@ -244,9 +244,29 @@ func TestExpiredEntryIsRestoredAsDeletion(t *testing.T) {
 		b := old.successor(t, time.Second)
 		b.mustRestore(t, first, client.RestoreOptions{})
 		done, err := b.restoreThrough(t.Context(), b, whole, client.RestoreOptions{})
-		if err != nil || done.Expired.String() != `"k"` || done.Replaced.String() != `"k"` || b.valueOfK(t, ns) != "" {
+		const listed = `"k" in namespace "n"`
+		if err != nil || done.Expired.String() != listed || done.Replaced.String() != listed || b.valueOfK(t, ns) != "" {
 			t.Errorf("Restore = %+v, %v and k = %q, want the key deleted and listed", done, err, b.valueOfK(t, ns))
 		}
+	}
+}
+
+func TestRestoreListsKeysWithTheirNamespaces(t *testing.T) {
+	b := newTarget(t)
+	carts, notes := b.create(t, "carts"), b.create(t, "notes")
+	b.put(t, carts, "k", "old")
+	b.put(t, notes, "k", "old")
+	whole := b.savedHere(t)
+	b.put(t, carts, "k", "new")
+	b.put(t, notes, "k", "new")
+
+	want := `"k" in namespace "carts", "k" in namespace "notes"`
+	if notes < carts {
+		want = `"k" in namespace "notes", "k" in namespace "carts"`
+	}
+	done, err := b.restoreThrough(t.Context(), b, whole, client.RestoreOptions{})
+	if got := done.Superseded.String(); err != nil || got != want {
+		t.Errorf("Restore lists %s (%v), want %s", got, err, want)
 	}
 }
 
@@ -264,7 +284,8 @@ func TestRestoreListsWhatItLeavesOut(t *testing.T) {
 	b.delete(t, ns, "deleted")
 	b.delete(t, ns, "deleted twice")
 	done, err := b.restoreThrough(t.Context(), b, whole, client.RestoreOptions{})
-	if want := `"changed", "deleted", "written again"`; err != nil || done.Kept != 5 || done.Superseded.String() != want {
+	want := `"changed", "deleted", "written again" in namespace "n"`
+	if err != nil || done.Kept != 5 || done.Superseded.String() != want {
 		t.Errorf("Restore = %+v, %v, want 5 keys kept, of which %s are superseded", done, err, want)
 	}
 }

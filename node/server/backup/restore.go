@@ -51,7 +51,8 @@ func Restore(ctx context.Context, in io.Reader, to Target, uploads *api.Uploads,
 	r := restorer{RestoreOptions: opt, ctx: ctx, in: reader, to: to, uploads: uploads}
 	v := to.View()
 	r.done.Foreign = h.Cluster != here || !h.isRelated(v.ReadView)
-	r.restore = node.NewRestore(v.Now, node.RestorePolicy{Foreign: r.done.Foreign, Overwrite: opt.Overwrite, Revive: opt.Revive}, r.done.Lost.Add)
+	policy := node.RestorePolicy{Foreign: r.done.Foreign, Overwrite: opt.Overwrite, Revive: opt.Revive}
+	r.restore = node.NewRestore(v.Now, policy, func(key store.Key) { r.done.Lost.Add(r.keyRef(key)) })
 	v.Close()
 	if opt.DryRun {
 		err = r.all()
@@ -123,7 +124,7 @@ func sum(r *client.RestoreReport) uint64 {
 
 // An attempt describes the write that restores one entry, for the report.
 type attempt struct {
-	key      store.Key
+	key      client.KeyRef
 	deletes  bool // the write is a deletion
 	expired  bool // the write is a deletion because the entry has expired
 	replaces bool // the key had a value
@@ -162,9 +163,14 @@ type restorer struct {
 	// targets maps the ID of each namespace of the backup to the ID that receives
 	// its keys. A namespace that is left out has no element.
 	targets  map[string]string
+	titles   map[string]string // the title in this cluster of each value of targets
 	batch    []node.Write
 	attempts []attempt // one for each write of batch
 	bytes    int
+}
+
+func (r *restorer) keyRef(key store.Key) client.KeyRef {
+	return client.KeyRef{Namespace: key.Namespace, Title: r.titles[key.Namespace], Name: key.Name}
 }
 
 func (r *restorer) all() error {
@@ -235,7 +241,7 @@ func (r *restorer) classify(e *store.Entry) (*node.Write, attempt, error) {
 	if err != nil {
 		return nil, attempt{}, err
 	}
-	a := attempt{key: e.Key, deletes: w.Delete, expired: w.Delete && !e.Tombstone, replaces: held != nil && held.Live(v.Wall())}
+	a := attempt{key: r.keyRef(e.Key), deletes: w.Delete, expired: w.Delete && !e.Tombstone, replaces: held != nil && held.Live(v.Wall())}
 	if skip != node.NotSkipped || r.DryRun {
 		a.count(&r.done, skip)
 		return nil, attempt{}, nil

@@ -463,7 +463,7 @@ func TestDryRun(t *testing.T) {
 	opt := client.RestoreOptions{DryRun: true, Overwrite: true}
 	before := b.shows(t, ns)
 	done, err := b.restoreThrough(t.Context(), b, whole, opt)
-	if err != nil || done.Written != 1 || !slices.Equal(done.Replaced.First, []client.KeyRef{{Namespace: ns, Name: "k"}}) {
+	if err != nil || done.Written != 1 || !slices.Equal(done.Replaced.First, []client.KeyRef{{Namespace: ns, Title: "ns", Name: "k"}}) {
 		t.Errorf("a dry run reports %+v, %v, want 1 write that replaces the key", done, err)
 	}
 	if now := b.shows(t, ns); now != before {
