@@ -110,6 +110,9 @@ func (s *Server) awaitMember(ctx context.Context) (cluster uint64, err error) {
 		if s.reachesMember(&epoch) {
 			return epoch.Cluster, nil
 		}
+		if err := s.rivalsError(); err != nil {
+			return 0, fmt.Errorf("%w, because %w", membership.ErrInit, err)
+		}
 		select {
 		case <-tick:
 		case <-ctx.Done():
@@ -146,11 +149,28 @@ func (s *Server) describeStranger() string {
 	if !refused {
 		return ""
 	}
+	return describeClusterOf(stranger)
+}
+
+func describeClusterOf(stranger transport.Stranger) string {
 	peer := cmp.Or(stranger.Name, "a node")
 	if stranger.Addr != "" {
 		peer += " at " + stranger.Addr
 	}
 	return fmt.Sprintf("cluster %s of %s", formatCluster(stranger.Cluster), peer)
+}
+
+// rivalsError returns an error if this node joins no cluster because its seeds lead to several.
+func (s *Server) rivalsError() error {
+	var clusters []string
+	for _, rival := range s.transport.Rivals() {
+		clusters = append(clusters, describeClusterOf(rival))
+	}
+	if len(clusters) == 0 {
+		return nil
+	}
+	return fmt.Errorf("this node's --join leads to %s, so it joins none of them: switch off the nodes of the wrong cluster, "+
+		"or remove them from --join", strings.Join(clusters, " and to "))
 }
 
 // withStranger adds to err which cluster this node has refused to join, if any.

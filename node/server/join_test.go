@@ -66,6 +66,32 @@ func TestEmptyNodeJoinsOnlyTheClusterOfItsSeeds(t *testing.T) {
 	}
 }
 
+func TestEmptyNodeBetweenTwoClusters(t *testing.T) {
+	kept, other := open(t, config(t.TempDir())), open(t, config(t.TempDir()))
+	write(t, kept, "owner", "kept")
+	write(t, other, "owner", "other")
+	namesBoth := func(text string) bool {
+		return strings.Contains(text, kept.Status().ClusterID) && strings.Contains(text, other.Status().ClusterID)
+	}
+
+	empty := open(t, named(t, "empty", kept.PeerAddr(), other.PeerAddr()))
+	await(t, "a refusal of both clusters", func() bool {
+		status := empty.Status()
+		if status.ClusterID != "" {
+			t.Fatalf("the node has joined cluster %s", status.ClusterID)
+		}
+		return namesBoth(status.NotReady)
+	})
+	if _, err := empty.Init(t.Context()); !errors.Is(err, membership.ErrInit) || !namesBoth(err.Error()) {
+		t.Errorf("init: %v, want a failure that names both clusters", err)
+	}
+
+	if err := other.Close(); err != nil {
+		t.Fatal(err)
+	}
+	awaitValue(t, empty, "owner", "kept")
+}
+
 // An init whose seeds name the node of another installation must not reserve that node.
 func TestInitCannotClaimAStranger(t *testing.T) {
 	staging := open(t, named(t, "staging-1"))

@@ -275,6 +275,7 @@ func (s *Server) startNode() error {
 	s.loop = newLoop(steps, s.cfg.Clock, s.readViews, clientLimit, peerLimit)
 	s.loop.beforePublish = func(v *node.ReadView) error {
 		s.logRecovery(v)
+		s.status.replaced.Store(v.State == node.Replaced)
 		return s.profiles.Advance(v)
 	}
 	s.loop.beforeEnd = s.profiles.Close
@@ -299,6 +300,7 @@ func (s *Server) transportConfig() transport.Config {
 	cfg.Name, cfg.Region = s.identity.Name, s.identity.Region
 	cfg.BootHistory, cfg.KnownPeers, cfg.SavePeers = s.bootHistory, s.knownPeers, s.writeAddresses
 	cfg.PreviousCluster = s.previousCluster()
+	cfg.Replaced = s.status.replaced.Load
 	cfg.API = s.api.Addr().String()
 	cfg.Log = s.log
 	s.credentials.configure(&cfg)

@@ -23,6 +23,7 @@ import (
 type status struct {
 	started  time.Time
 	ready    atomic.Bool // the node has caught up since it started
+	replaced atomic.Bool // the node is in the state node.Replaced
 	progress atomic.Pointer[progress]
 	counts   counts
 	// stallLimit is how long a step may run before Ready reports that the disk
@@ -112,6 +113,9 @@ func (s *Server) explainNotReady(view *node.ReadView) error {
 	case s.transport.Unreachable():
 		return fmt.Errorf("%w; no other node reaches it at %s: open that port, or set --advertise", view.NotReady, s.transport.Addr())
 	case view.Epoch.Cluster == 0:
+		if err := s.rivalsError(); err != nil {
+			return fmt.Errorf("%w: %w", node.ErrNotReady, err)
+		}
 		return s.withStranger(view.NotReady)
 	case view.State == node.Joining && s.status.progress.Load().cannotJoin():
 		return fmt.Errorf("%w: it cannot join, because no majority of the members is reachable", node.ErrNotReady)

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
+	"maps"
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"golang.org/x/sync/singleflight"
 
@@ -29,8 +31,14 @@ import (
 //
 // Every other node is a stranger. That includes other nodes without a cluster,
 // because they could join one after the handshake, and then send its epoch.
+//
+// If the seeds lead to several live clusters, only the operator knows which is
+// the right one, so the node refuses all of them except Config.PreviousCluster.
 
-var errStranger = errors.New("this node has no cluster yet, and its --join does not lead to that peer")
+var (
+	errStranger = errors.New("this node has no cluster yet, and its --join does not lead to that peer")
+	errRivals   = errors.New("this node has no cluster yet, and its --join leads to several")
+)
 
 // A Stranger is a node of a cluster that this node has refused to join.
 type Stranger struct {
@@ -50,20 +58,60 @@ func (t *Transport) Stranger() (Stranger, bool) {
 	return *s, true
 }
 
-// seedAnswers remembers which nodes have responded at each seed.
-type seedAnswers struct {
-	asking singleflight.Group // allows one request to each seed at a time
-
-	mu     sync.Mutex
-	hellos map[string][]wire.Hello // the last response of each seed
+// Rivals returns one node of each live cluster at the seeds, if this node has no
+// cluster and has found more than one there.
+func (t *Transport) Rivals() []Stranger {
+	live := t.seedAnswers.liveClusters()
+	if len(live) < 2 || t.bootHistory.Load().Cluster != 0 {
+		return nil
+	}
+	return live
 }
 
-func (a *seedAnswers) record(seed string, hellos []wire.Hello) {
+// seedAnswers remembers which nodes have responded at each seed.
+type seedAnswers struct {
+	asking   singleflight.Group // allows one request to each seed at a time
+	compared atomic.Bool        // checkRivals has given every seed the time to respond
+
+	mu     sync.Mutex
+	bySeed map[string]seedAnswer
+}
+
+type seedAnswer struct {
+	nodes  []SeedNode // the last response
+	silent bool       // a later request has failed
+}
+
+func (a *seedAnswers) record(seed string, nodes []SeedNode) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if len(hellos) > 0 {
-		a.hellos[seed] = hellos
+	silent := len(nodes) == 0
+	if silent {
+		nodes = a.bySeed[seed].nodes
 	}
+	a.bySeed[seed] = seedAnswer{nodes: nodes, silent: silent}
+}
+
+// liveClusters returns one node of each cluster that has responded to the last
+// requests. Replaced nodes do not count.
+func (a *seedAnswers) liveClusters() []Stranger {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	var live []Stranger
+	for _, seed := range slices.Sorted(maps.Keys(a.bySeed)) {
+		answer := a.bySeed[seed]
+		if answer.silent {
+			continue
+		}
+		for _, n := range answer.nodes {
+			cluster := n.BootHistory.Cluster
+			listed := slices.ContainsFunc(live, func(s Stranger) bool { return s.Cluster == cluster })
+			if cluster != 0 && !n.Replaced && !listed {
+				live = append(live, Stranger{Cluster: cluster, Name: n.Name, Addr: seed})
+			}
+		}
+	}
+	return live
 }
 
 // leadTo reports whether peer, or a node of its cluster, has responded at a seed.
@@ -71,8 +119,8 @@ func (a *seedAnswers) leadTo(peer wire.Hello) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	cluster := peer.BootHistory.Cluster
-	for _, hellos := range a.hellos {
-		for _, h := range hellos {
+	for _, answer := range a.bySeed {
+		for _, h := range answer.nodes {
 			if h.Node == peer.Node || cluster != 0 && h.BootHistory.Cluster == cluster {
 				return true
 			}
@@ -81,11 +129,14 @@ func (a *seedAnswers) leadTo(peer wire.Hello) bool {
 	return false
 }
 
-// checkStranger returns errStranger if this node must not have a stream with
+// checkStranger returns an error if this node must not have a stream with
 // peer. It may block for half of DialTimeout.
 func (t *Transport) checkStranger(peer wire.Hello) error {
-	if t.recognizes(peer) || t.askSeedsFor(peer) {
-		return nil
+	ctx, cancel := context.WithTimeout(t.ctx, t.cfg.DialTimeout/2)
+	defer cancel()
+	t.askSeeds(ctx, func() bool { return t.recognizes(peer) })
+	if t.recognizes(peer) {
+		return t.checkRivals(ctx, peer.BootHistory.Cluster)
 	}
 	if cluster := peer.BootHistory.Cluster; cluster != 0 {
 		s := &Stranger{Cluster: cluster, Name: peer.Name}
@@ -99,6 +150,21 @@ func (t *Transport) checkStranger(peer wire.Hello) error {
 	return errStranger
 }
 
+// checkRivals returns errRivals if this node must not join cluster, because its
+// seeds lead to several. Unless it finds rivals, it waits for the seeds only once,
+// so that a dead seed cannot make every handshake on a slow link time out.
+func (t *Transport) checkRivals(ctx context.Context, cluster uint64) error {
+	if t.bootHistory.Load().Cluster != 0 || cluster == 0 || cluster == t.cfg.PreviousCluster {
+		return nil
+	}
+	t.askSeeds(ctx, func() bool { return t.seedAnswers.compared.Load() && t.Rivals() == nil })
+	t.seedAnswers.compared.Store(true)
+	if t.Rivals() != nil {
+		return errRivals
+	}
+	return nil
+}
+
 // recognizes reports whether peer is known not to be a stranger.
 func (t *Transport) recognizes(peer wire.Hello) bool {
 	cluster := peer.BootHistory.Cluster
@@ -109,10 +175,13 @@ func (t *Transport) recognizes(peer wire.Hello) bool {
 		t.seedAnswers.leadTo(peer)
 }
 
-// askSeedsFor asks all seeds who they are, and reports whether this node then
-// recognizes peer. It returns as soon as it does, so that a dead seed delays
-// nobody. A response that comes too late is remembered for the peer's next dial.
-func (t *Transport) askSeedsFor(peer wire.Hello) bool {
+// askSeeds asks all seeds who they are, unless enough reports true. It returns as
+// soon as enough does, all requests have ended, or ctx is done. A response that
+// comes too late is remembered for the next handshake.
+func (t *Transport) askSeeds(ctx context.Context, enough func() bool) {
+	if enough() {
+		return
+	}
 	seeds := t.seedList()
 	answered := make(chan struct{}, len(seeds))
 	for _, seed := range seeds {
@@ -121,19 +190,16 @@ func (t *Transport) askSeedsFor(peer wire.Hello) bool {
 			answered <- struct{}{}
 		})
 	}
-	ctx, cancel := context.WithTimeout(t.ctx, t.cfg.DialTimeout/2)
-	defer cancel()
 	for range seeds {
 		select {
 		case <-answered:
 		case <-ctx.Done():
-			return false
+			return
 		}
-		if t.recognizes(peer) {
-			return true
+		if enough() {
+			return
 		}
 	}
-	return false
 }
 
 // askSeed records which nodes respond at seed. Failures are reported by rejoin,

@@ -133,7 +133,7 @@ func newTransport(cfg Config, in Inbox) *Transport {
 		peers:        make(map[store.NodeID]*peer),
 		inbound:      make(map[inboundKey]*inbound),
 		seeds:        slices.Clone(cfg.Seeds),
-		seedAnswers:  seedAnswers{hellos: make(map[string][]wire.Hello)},
+		seedAnswers:  seedAnswers{bySeed: make(map[string]seedAnswer)},
 		joining:      make(chan struct{}, 1),
 		peersChanged: make(chan struct{}, 1),
 	}
