@@ -55,10 +55,11 @@ acknowledge in that time.`,
 		admin := port.admins().First()
 		forgotten, err := admin.Forget(cmd.Context(), client.ForgetRequest{Nodes: names, Force: *force, SwitchedOff: *off})
 		if err != nil {
-			return err
+			return operate.WithReplaced(cmd.Context(), port.admins(), err)
 		}
 		epoch, err := operate.AwaitForgotten(cmd.Context(), admin, forgotten, *wait)
 		if err != nil {
+			err = operate.WithReplaced(cmd.Context(), port.admins(), err)
 			return fmt.Errorf("the removal is not confirmed: %w", withoutAdvice(err))
 		}
 		return printResult(cmd, removal{forgotten.IDs, epoch, names})

@@ -50,7 +50,7 @@ differs from this machine's.`,
 		admin := port.admins().First()
 		plan, offset, err := operate.PlanRecovery(cmd.Context(), admin, *lost)
 		if err != nil {
-			return err
+			return operate.WithReplaced(cmd.Context(), port.admins(), err)
 		}
 		r := recovery{RecoverResponse: plan, DryRun: *dryRun, Earlier: plan.ClusterID != "", ClockOffset: offset.Seconds()}
 		if !r.Earlier {

@@ -10,6 +10,7 @@ import (
 
 	"hearsay/node/client"
 	"hearsay/node/server/api"
+	"hearsay/store"
 )
 
 // recoverAt runs 'hearsay cluster recover' at v, and answers its question.
@@ -82,13 +83,51 @@ func TestRecoveryPlanComparesClocks(t *testing.T) {
 	}
 }
 
+// A replaced member is connected but never votes, so the node either refuses a request or never completes it.
+func TestCommandsNameReplacedMember(t *testing.T) {
+	port := func(id store.NodeID, state string, refuses bool) string {
+		members := []client.Member{{ID: "a"}, {ID: "b"}, {ID: "c"}}
+		status := client.Status{ID: id, Name: string(id), State: state, ClusterID: "1", Freshness: client.Freshness{Members: members}}
+		plan := client.RecoverResponse{Replaces: "1", Survivors: []client.RecoveryMember{{ID: "a"}, {ID: "b"}}}
+		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			switch {
+			case r.URL.Path == client.StatusPath:
+				api.WriteJSON(w, http.StatusOK, status)
+			case refuses:
+				http.Error(w, `{"error": "refused"}`, http.StatusConflict)
+			case r.URL.Path == client.RecoverPath:
+				api.WriteJSON(w, http.StatusOK, plan)
+			default:
+				api.WriteJSON(w, http.StatusOK, client.ForgetResponse{IDs: []store.NodeID{"c"}})
+			}
+		}))
+		t.Cleanup(s.Close)
+		return s.URL
+	}
+	for _, state := range []string{"replaced", "active"} {
+		for _, refuses := range []bool{false, true} {
+			admins := port("a", "active", refuses) + "," + port("b", state, refuses)
+			for _, command := range []string{"forget c --wait 1ns", "recover --lost c --dry-run"} {
+				r := hearsay(t, strings.Fields("cluster "+command+" --admin "+admins)...)
+				named := r.code == exitFailed && strings.Contains(r.stderr, "b is in the state replaced")
+				if named != (state == "replaced") {
+					t.Errorf("%s while b is %s (refused: %v): %+v", command, state, refuses, r)
+				}
+			}
+		}
+	}
+}
+
 func TestRecoverOneOfTwoDisks(t *testing.T) {
 	nodes := newProcesses(t, "a-1", "a-2")
 	initProcesses(t, nodes...)
 	survivor, old := nodes[0], nodes[0].clusterID(t)
 	_, bookmark := readWithBookmark(t, survivor, "")
-	if r := recoverAt(t, survivor, "y\n", "a-2"); r.code != exitFailed || !strings.Contains(r.stderr, "a majority of the members is reachable") {
-		t.Errorf("recover of a healthy cluster: %+v, want a refusal", r)
+	refusal := recoverAt(t, survivor, "y\n", "a-2")
+	for _, want := range []string{"a majority of the members is reachable", "if you have only just lost a-2, try again"} {
+		if refusal.code != exitFailed || !strings.Contains(refusal.stderr, want) {
+			t.Errorf("recover of a healthy cluster: %+v, want a refusal with %q", refusal, want)
+		}
 	}
 
 	loseDisks(t, nodes[1])
@@ -234,6 +273,10 @@ func TestRecoverOneOfTwoRegions(t *testing.T) {
 	}
 	if r := hearsay(t, "kv", "key", "get", "only-in-b", "-n", "load", "--api", survivors[0].ready.API); r.code != exitNotFound {
 		t.Errorf("the new cluster has a write of the replaced one: %+v", r)
+	}
+	read := hearsay(t, "kv", "key", "get", "first", "-n", "load", "--api", returning.ready.API)
+	if !strings.Contains(read.stderr, "ask another node") || strings.Contains(read.stderr, "--wait") {
+		t.Errorf("a read at the replaced node: %+v, want the advice to ask another node, and not to wait", read)
 	}
 	backup := filepath.Join(t.TempDir(), "backup")
 	must(t, "cluster", "backup", backup, "--admin", returning.ready.Admin)

@@ -291,7 +291,7 @@ func (t *target) read(ctx context.Context, key string, f getFlags) (client.Entry
 	}
 	if f.wait <= 0 {
 		e, err := get(ctx)
-		if errors.Is(err, client.ErrUnavailable) {
+		if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Is(client.ErrUnavailable) && refusal.RetryAfter > 0 {
 			err = fmt.Errorf("%w; retry with --wait 10s", err)
 		}
 		return e, err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"go.uber.org/zap"
@@ -40,6 +41,8 @@ func (s *Server) Recover(in client.RecoverRequest) (client.RecoverResponse, erro
 	switch {
 	case errors.Is(err, membership.ErrHasMajority) && lostBefore && s.reachesAll(lost):
 		return s.lastRecovery(&epoch, state), nil
+	case errors.Is(err, membership.ErrRecover) && state.Serves():
+		return client.RecoverResponse{}, s.withStillConnected(err, lost)
 	case err != nil:
 		return client.RecoverResponse{}, err
 	}
@@ -55,6 +58,23 @@ func (s *Server) Recover(in client.RecoverRequest) (client.RecoverResponse, erro
 		}
 	}
 	return plan, nil
+}
+
+// withStillConnected adds advice to the refusal of a recovery if this node is connected to members in lost.
+// Their connections outlast a partition or a power failure until they time out.
+func (s *Server) withStillConnected(err error, lost []store.NodeID) error {
+	var names []string
+	for _, m := range s.transport.Members() {
+		if m.Connected && slices.Contains(lost, m.ID) {
+			names = append(names, cmp.Or(m.Name, string(m.ID)))
+		}
+	}
+	if len(names) == 0 {
+		return err
+	}
+	slices.Sort(names)
+	return fmt.Errorf("%w; a member counts as reachable until its connection times out, so if you have only just lost %s, try again in %v",
+		err, strings.Join(names, ", "), maxDetection)
 }
 
 // dataAge returns the age in seconds up to which this node has every write of

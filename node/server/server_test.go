@@ -378,8 +378,8 @@ func TestReady(t *testing.T) {
 			defer v.Close()
 			return v.ReadView.NotReady == nil
 		})
-		if err := s.Ready(); err == nil || !strings.Contains(err.Error(), "catching up") {
-			t.Errorf("Ready = %v, want it catching up", err)
+		if err := s.Ready(); err == nil || !strings.Contains(err.Error(), "reaches no other member") {
+			t.Errorf("Ready = %v, want it waiting for other members", err)
 		}
 		fast.by.Store(int64(2 * time.Hour))
 		if err := s.Ready(); err != nil {

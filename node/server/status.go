@@ -100,6 +100,8 @@ func (s *Server) readyForReads(v *kv.View) error {
 	case known && stale <= readyStaleness, v.Now.Mono-p.catchUp.advancedAt >= s.cfg.StartWait:
 		s.status.ready.Store(true)
 		return nil
+	case p.isolatedFor(v.Now.Mono) > 0:
+		return fmt.Errorf("it reaches no other member, and waits up to %v for one before it is ready with its own data", s.cfg.StartWait)
 	case !known:
 		return errors.New("catching up: no peer has reported its progress yet")
 	}

@@ -74,11 +74,14 @@ func PlanRecovery(ctx context.Context, admin *client.Admin, lost []string) (plan
 
 // CheckLost returns an error unless the nodes at ports confirm the assumption of plan, which is that no
 // member outside the survivors is running. A node that does not respond confirms it. A response that does
-// not identify its node, such as the refusal of a token, does not.
+// not identify its node, such as the refusal of a token, does not. CheckLost also fails if a replaced member runs.
 func CheckLost(ctx context.Context, ports Ports, plan client.RecoverResponse) error {
 	statuses, skipped, err := AskAll(ctx, ports, (*client.Admin).Status)
 	if err != nil {
 		return err
+	}
+	if err := checkReplaced(statuses); err != nil {
+		return fmt.Errorf("cannot recover: %w", err)
 	}
 	var running []string
 	for _, s := range statuses {

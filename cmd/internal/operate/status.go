@@ -127,6 +127,11 @@ func (n NodeStatus) knowsCluster() bool {
 	return n.Status != nil && !n.Foreign && n.Status.State != node.Replaced.String() && !n.Removed
 }
 
+// blocksRemovals reports whether n is another member that runs in the state replaced.
+func (n NodeStatus) blocksRemovals() bool {
+	return n.Member && !n.Self && n.Status != nil && n.Status.State == node.Replaced.String()
+}
+
 // MissingWrites compares two version vectors. It returns the number of writes
 // that are in the second one but not in the first.
 func MissingWrites(vector, other []client.Dot) (missing uint64) {
@@ -174,7 +179,7 @@ func (n NodeStatus) problems(seenBy string) (all []string) {
 	switch {
 	case n.Removed:
 		all = append(all, "was removed from the cluster, and will join as a new member once it reaches one")
-	case n.Member && !n.Self && s.State == node.Replaced.String():
+	case n.blocksRemovals():
 		all = append(all, "will not return, and no member can be removed while it runs: back it up, switch it off, and forget it")
 	case n.Foreign && s.NotReady == "":
 		all = append(all, "serves clients, but belongs to another cluster than "+seenBy)

@@ -102,7 +102,7 @@ func parseReadOptions(r *http.Request, b Backend) (opts readOptions, err error) 
 func (opts *readOptions) check(v *kv.View) (final bool, err error) {
 	switch v.ReadView.State {
 	case node.Replaced:
-		return true, unavailable("The node will never serve requests again, because a recovery has replaced its cluster. Please ask another node.")
+		return true, replacedError()
 	case node.Recovering:
 		return false, unavailable("The node serves no requests while its cluster is recovering. Please try again later, or ask another node.")
 	}
