@@ -20,14 +20,11 @@ type appliedRows struct {
 
 	// vector has the last applied row of each origin whose applied rows go beyond the version vector.
 	vector     store.VersionVector
-	outOfOrder map[store.Origin]span // rows that were applied above a gap
-	waits      []valueWait           // sorted by origin and sequence number
+	outOfOrder map[store.Origin]spanSet // rows that were applied above a gap
+	waits      []valueWait              // sorted by origin and sequence number
 	// visible queues the entries that have just become current, until the Engine processes them.
 	visible []*store.Entry
 }
-
-// A span is the range of sequence numbers (from, through].
-type span struct{ from, through uint64 }
 
 // A valueWait is a log row that is waiting for a large value. The version vector cannot advance past the
 // row until the replica stores the given version of key, or a later one. Entries from a snapshot have no
@@ -40,7 +37,7 @@ type valueWait struct {
 }
 
 func newAppliedRows(cfg *Config, replica BatchApplier) *appliedRows {
-	return &appliedRows{cfg: cfg, replica: replica, outOfOrder: map[store.Origin]span{}}
+	return &appliedRows{cfg: cfg, replica: replica, outOfOrder: map[store.Origin]spanSet{}}
 }
 
 // Through returns the sequence number up to which every row of origin is applied.
@@ -75,42 +72,44 @@ func (a *appliedRows) AdvanceVector(origin store.Origin) (old, seq uint64) {
 	return old, seq
 }
 
-// AddOutOfOrder records rows that were applied above a gap. It keeps only the lowest span of each
+// OutOfOrder returns the rows of origin that were applied above a gap. The caller must not modify them.
+func (a *appliedRows) OutOfOrder(origin store.Origin) spanSet { return a.outOfOrder[origin] }
+
+// AddOutOfOrder records rows that were applied above a gap. It keeps the lowest MaxSpans spans of each
 // origin, for at most Config.MaxOrigins origins. Forgetting a span is harmless, because its rows are
 // then pulled again in order.
-func (a *appliedRows) AddOutOfOrder(origin store.Origin, s span) {
-	if s.through <= s.from {
+func (a *appliedRows) AddOutOfOrder(origin store.Origin, s Span) {
+	spans, known := a.outOfOrder[origin]
+	if s.Through <= s.From || !known && len(a.outOfOrder) >= a.cfg.MaxOrigins {
 		return
 	}
-	old, known := a.outOfOrder[origin]
-	switch {
-	case !known && len(a.outOfOrder) >= a.cfg.MaxOrigins:
-		return
-	case known && s.from <= old.through && old.from <= s.through:
-		s = span{from: min(old.from, s.from), through: max(old.through, s.through)}
-	case known && old.through < s.from:
-		return
-	}
-	a.outOfOrder[origin] = s
+	spans.Add(s)
+	a.outOfOrder[origin] = spans[:min(len(spans), MaxSpans)]
 }
 
-// Join is called when the rows of origin have been applied in order up to through. If that closes the
-// gap below the origin's out-of-order span, Join removes the span. It returns the last row up to which
-// there is now no gap.
+// Join is called when the rows of origin have been applied in order up to through. It removes the
+// out-of-order spans that no longer have a gap below them, and returns the last row up to which there is
+// now no gap.
 func (a *appliedRows) Join(origin store.Origin, through uint64) uint64 {
-	if s, known := a.outOfOrder[origin]; known && s.from <= through {
+	spans := a.outOfOrder[origin]
+	for len(spans) > 0 && spans[0].From <= through {
+		through = max(through, spans[0].Through)
+		spans = spans[1:]
+	}
+	if len(spans) == 0 {
 		delete(a.outOfOrder, origin)
-		return max(through, s.through)
+	} else {
+		a.outOfOrder[origin] = spans
 	}
 	return through
 }
 
-// RemoveOrigin drops the out-of-order span of an origin that has been garbage collected.
+// RemoveOrigin drops the out-of-order spans of an origin that has been garbage collected.
 func (a *appliedRows) RemoveOrigin(origin store.Origin) { delete(a.outOfOrder, origin) }
 
 // ForgetOrigins forgets which rows were applied beyond the version vector, for the origins that match.
 func (a *appliedRows) ForgetOrigins(match func(store.Origin) bool) {
-	maps.DeleteFunc(a.outOfOrder, func(origin store.Origin, _ span) bool { return match(origin) })
+	maps.DeleteFunc(a.outOfOrder, func(origin store.Origin, _ spanSet) bool { return match(origin) })
 	a.vector = slices.DeleteFunc(a.vector, func(dot store.Dot) bool { return match(dot.Origin) })
 }
 

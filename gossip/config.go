@@ -53,15 +53,13 @@ type Config struct {
 	// MaxBatchRows limits the rows in a log batch and the entries in a snapshot page. The default is
 	// 1024.
 	MaxBatchRows int
-	// Credit limits the bytes of pulled data that may be in flight from one peer. The default is 3
-	// MiB, which allows more than 100 Mbit/s at a round-trip time of 200ms. On a slower path, the
-	// limit drops to the bytes that arrive in RTT + CreditTime, but not below Credit/8. CreditTime is
-	// therefore about how long a new write can queue behind pulled data. Its default is 200ms.
-	Credit     int
-	CreditTime time.Duration
-	// FreshWindow limits the unconfirmed bytes that are pushed to one peer, including forwarded
-	// batches. A peer that falls further behind has to pull. The default is 2 MiB.
-	FreshWindow int
+	// MaxWindow limits the bytes of log batches, snapshot pages and chunks in flight to one peer. Small
+	// writes may exceed it by an eighth, and the total must fit into the transport's send queue. The
+	// default is 6 MiB, which allows 250 Mbit/s at a round-trip time of 200ms.
+	MaxWindow int
+	// QueueDelay is how long data should wait in the queues of a saturated link between regions. Statuses,
+	// leases and small writes wait about as long. The default is 200ms.
+	QueueDelay time.Duration
 	// StepBytes limits the pulled data that one step sends to all peers together, so that steps stay
 	// short. A step may exceed it by one message. The default is 1 MiB.
 	StepBytes int
@@ -88,14 +86,12 @@ type Config struct {
 	// MaxOrigins limits the origins that are tracked for one peer, and the origins with rows waiting
 	// to be forwarded. A message that would exceed it is refused. The default is 65,536.
 	MaxOrigins int
-	// FetchWindow limits the bytes of large values that are requested from one peer at a time. The
-	// default is 4 MiB.
-	FetchWindow int64
 	// FetchTimeout is the extra time that a node waits for a chunk. After 1.5*RTT + FetchTimeout
 	// without progress, it asks another peer. The default is 10s.
 	FetchTimeout time.Duration
 	// FetchPatience is how long a node waits for its region's relay to fetch a large value from
-	// another region. After that it fetches the value across the WAN itself. The default is 30s.
+	// another region. After that it fetches the value across the WAN itself, unless the relay says that
+	// it is still receiving data. The default is 30s.
 	FetchPatience time.Duration
 	// OfferPatience is how long the write of a large value waits for a node of its region that
 	// requests no chunks. After that the write proceeds without that node. The default is 1s.
@@ -124,9 +120,8 @@ func DefaultConfig() Config {
 		UnknownRTT:      300 * time.Millisecond,
 		MaxBatchBytes:   256 << 10,
 		MaxBatchRows:    1024,
-		Credit:          3 << 20,
-		CreditTime:      200 * time.Millisecond,
-		FreshWindow:     2 << 20,
+		MaxWindow:       6 << 20,
+		QueueDelay:      200 * time.Millisecond,
 		StepBytes:       1 << 20,
 		GCMinAge:        10 * time.Minute,
 		GCStep:          time.Minute,
@@ -135,7 +130,6 @@ func DefaultConfig() Config {
 		CompareInterval: time.Minute,
 		Scrub:           1,
 		MaxOrigins:      1 << 16,
-		FetchWindow:     4 << 20,
 		FetchTimeout:    10 * time.Second,
 		FetchPatience:   30 * time.Second,
 		OfferPatience:   time.Second,

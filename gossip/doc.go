@@ -15,8 +15,8 @@
 // Engine. If something that happens in one part affects several others, the part reports it in a
 // return value, and the Engine tells the others (see engine_effects.go).
 //
-//	sending writes     router, relays, forwarder, pushWindows, streams, batchReader
-//	receiving writes   appliedRows, gaps, credits, snapshots
+//	sending writes     router, relays, forwarder, streams, windows, batchReader
+//	receiving writes   appliedRows, gaps, imports, snapshots
 //	large values       downloads, offers
 //	tracking peers     peerSet, routes, statuses, confirmations, foreignPeers
 //	timestamps         progressTracker, collector, coverage, clocks, stops

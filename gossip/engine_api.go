@@ -60,6 +60,10 @@ func (e *Engine) StatusReceived() bool { return e.progress.HeardFromMember() }
 // PeerLags returns the lag of each peer, sorted by node ID. The caller owns the result.
 func (e *Engine) PeerLags() []PeerLag { return peerLags(e.now.Mono, e.peers.All(), e.coverage) }
 
+// Links describes the links to the peers in other regions that this node has sent data to, sorted by node
+// ID. The caller owns the result.
+func (e *Engine) Links() []Link { return links(e.now.Mono, e.peers, e.relays, e.streams) }
+
 // Layout describes the part of the cluster that this node is connected to, with the latency that it has
 // measured so far.
 func (e *Engine) Layout() Layout { return e.peers.Layout() }

@@ -32,11 +32,11 @@ func TestFreshEntriesReachEveryPeerInOneStep(t *testing.T) {
 	}
 }
 
-// A log batch larger than the whole credit is sent, and overdraws it. If that batch is lost, the
+// A log batch larger than the whole window is sent, and overfills it. If that batch is lost, the
 // very next pull must bring it again.
 func TestLostBatchIsPulledAgain(t *testing.T) {
 	cfg := gossip.DefaultConfig()
-	cfg.Credit = 100
+	cfg.MaxWindow = 100
 	n := newNet(t, cfg, "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
 	pulled := 0
@@ -269,11 +269,11 @@ func TestLogBatchBounds(t *testing.T) {
 	}
 }
 
-// A peer is far behind and pulls. The source sends a bounded number of bytes until the next pull.
-func TestCreditBoundsBytesInFlight(t *testing.T) {
+// A peer is far behind and pulls. The source sends a bounded number of bytes until the next echo.
+func TestWindowBoundsBytesInFlight(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	cfg.MaxBatchBytes = 10_000
-	cfg.Credit = 50_000
+	cfg.MaxWindow = 50_000
 	n := newNet(t, cfg, "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
 	n.lose = func(_, _ store.NodeID, m gossip.Message) bool { return isLogBatch(m) }
@@ -288,24 +288,24 @@ func TestCreditBoundsBytesInFlight(t *testing.T) {
 		case *gossip.LogBatch:
 			inFlight += m.Size()
 			most = max(most, inFlight)
-		case *gossip.Pull:
+		case *gossip.Echo:
 			inFlight = 0
 		}
 		return false
 	}
 	n.run(time.Second)
 	n.covers(b, a.origin, 1000)
-	if limit := cfg.Credit + cfg.Credit/2 + 2*cfg.MaxBatchBytes; most > limit {
-		t.Errorf("%d bytes in flight on one grant, want at most %d", most, limit)
+	if limit := cfg.MaxWindow + cfg.MaxBatchBytes; most > limit {
+		t.Errorf("%d bytes in flight without an echo, want at most %d", most, limit)
 	}
 	if got := b.replica.count("pull_timed_out"); got != 0 {
 		t.Errorf("%d pulls timed out, want 0", got)
 	}
 }
 
-func TestFreshWindowMakesSlowPeerPull(t *testing.T) {
+func TestSilentPeerClosesItsWindow(t *testing.T) {
 	cfg := gossip.DefaultConfig()
-	cfg.FreshWindow = 10_000
+	cfg.MaxWindow = 10_000
 	n := newNet(t, cfg, "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
 	n.lose = func(from, _ store.NodeID, _ gossip.Message) bool { return from == "b1" } // b1 never confirms
@@ -320,7 +320,7 @@ func TestFreshWindowMakesSlowPeerPull(t *testing.T) {
 			bytes += batch.Size()
 		}
 	}
-	if limit := cfg.FreshWindow + 2000; bytes > limit {
+	if limit := cfg.MaxWindow*9/8 + 2000; bytes > limit {
 		t.Errorf("%d bytes of unconfirmed fresh batches, want at most %d", bytes, limit)
 	}
 	n.lose = nil

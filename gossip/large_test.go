@@ -8,12 +8,12 @@ import (
 	"hearsay/store"
 )
 
-// large makes s write a value under name that consists of the given number of 1 MiB chunks.
+// large makes s write a value under name that consists of the given number of chunks.
 func (n *net) large(s *site, name string, chunks int) *store.Entry {
 	e := n.write(s, name, 0)
 	e.Value = nil
 	e.Manifest = &store.Manifest{
-		Upload: store.Upload{Boot: 7, Number: uint64(len(n.wrote))}, Size: int64(chunks) << 20, ChunkBytes: 1 << 20, Hashes: make([]store.Hash, chunks),
+		Upload: store.Upload{Boot: 7, Number: uint64(len(n.wrote))}, Size: int64(chunks) * store.ChunkBytes, ChunkBytes: store.ChunkBytes, Hashes: make([]store.Hash, chunks),
 	}
 	for i := range e.Manifest.Hashes {
 		e.Manifest.Hashes[i][0] = byte(i)
@@ -65,7 +65,7 @@ func TestChunksOfAnOlderValueAreDropped(t *testing.T) {
 	values := []*store.Entry{n.large(a, "k", 2), n.large(a, "k", 2)}
 	chunks := func(i int) {
 		for _, e := range values {
-			n.deliver(sent{"a1", "a2", &gossip.Chunk{Piece: gossip.Piece{Upload: e.Manifest.Upload, Offset: int64(i) << 20, Size: 1 << 20, Hash: e.Manifest.Hashes[i]}}})
+			n.deliver(sent{"a1", "a2", &gossip.Chunk{Piece: gossip.Piece{Upload: e.Manifest.Upload, Offset: int64(i) * store.ChunkBytes, Size: store.ChunkBytes, Hash: e.Manifest.Hashes[i]}}})
 		}
 	}
 	for _, e := range []*store.Entry{values[1], values[0]} {
@@ -91,12 +91,15 @@ func TestFetchSwitchesToLocalPeer(t *testing.T) {
 	cfg.FetchPatience = time.Second
 	n := newNet(t, cfg, "a1", "b1", "b2")
 	crossed := map[store.NodeID]int{}
+	n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
+		_, importing := m.(*gossip.Importing)
+		return importing
+	}
 	n.delay = func(from, to store.NodeID, m gossip.Message) time.Duration {
-		c, chunk := m.(*gossip.Chunk)
-		if !chunk || from != "a1" {
+		if !gossip.IsBulk(m) || from != "a1" {
 			return 0
 		}
-		if !c.IsProbe() {
+		if c, chunk := m.(*gossip.Chunk); chunk && !c.IsProbe() {
 			crossed[to]++
 		}
 		return 200 * time.Millisecond
@@ -114,18 +117,18 @@ func TestFetchSwitchesToLocalPeer(t *testing.T) {
 	}
 }
 
-// The chunks requested of a peer never exceed FetchWindow.
+// The chunks requested of a peer never exceed MaxPieces.
 func TestFetchesAreBounded(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	n := newNet(t, cfg, "a1", "b1")
 	var lost int
 	n.loseChunks(&lost)
 	for i := range 10 {
-		n.large(n.sites[0], string(rune('a'+i)), 25)
+		n.large(n.sites[0], string(rune('a'+i)), 100)
 	}
 	n.run(time.Second)
-	if got, want := lost, int(cfg.FetchWindow>>20); got != want {
-		t.Errorf("%d chunks of 1 MiB are in flight, want the window of %d", got, want)
+	if got, want := lost, gossip.MaxPieces; got != want {
+		t.Errorf("%d chunks were requested, want %d", got, want)
 	}
 }
 
@@ -267,7 +270,10 @@ func TestLostChunkIsRequestedAgain(t *testing.T) {
 		resent int
 	}{
 		{"first chunk", func(m gossip.Message) bool { c, ok := m.(*gossip.Chunk); return ok && c.Offset == 0 }, 1},
-		{"last chunk", func(m gossip.Message) bool { c, ok := m.(*gossip.Chunk); return ok && c.Offset == (chunks-1)<<20 }, 1},
+		{"last chunk", func(m gossip.Message) bool {
+			c, ok := m.(*gossip.Chunk)
+			return ok && c.Offset == (chunks-1)*store.ChunkBytes
+		}, 1},
 		{"request", func(m gossip.Message) bool { _, ok := m.(*gossip.Fetch); return ok }, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -304,7 +310,7 @@ func TestSlowChunksAreSentOnce(t *testing.T) {
 		if !ok {
 			return 0
 		}
-		busyUntil = max(busyUntil, n.now.Mono) + perChunk*time.Duration(c.Size)>>20
+		busyUntil = max(busyUntil, n.now.Mono) + perChunk*time.Duration(c.Size)/store.ChunkBytes
 		return busyUntil - n.now.Mono
 	}
 	n.large(n.sites[0], "large", chunks)

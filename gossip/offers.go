@@ -9,7 +9,7 @@ import (
 )
 
 // offers is the sending side of large values. It offers a value to the other nodes of the region before
-// the value is written, and it serves the chunks that peers fetch.
+// the value is written.
 type offers struct {
 	cfg   *Config
 	out   *outbox
@@ -47,10 +47,9 @@ func (o *offers) NextTick() time.Duration { return o.open.NextTick(never) }
 // ReceiveHas records that p has finished downloading a value.
 func (o *offers) ReceiveHas(p *peer, has *Has) { o.open.Holds(p.ID, has.Upload) }
 
-// ReceiveFetch sends the chunks that p asks for. The node's driver fills in their data.
+// ReceiveFetch records that p is making progress with the values that it was offered.
 func (o *offers) ReceiveFetch(now time.Duration, p *peer, fetch *Fetch) {
 	for _, piece := range fetch.Pieces {
-		o.out.Send(p.ID, &Chunk{Piece: piece, Missing: piece.IsProbe()})
 		if !piece.IsProbe() {
 			o.open.Fetches(now, p.ID, piece.Upload)
 		}

@@ -10,7 +10,8 @@ import (
 // events to the observer immediately.
 type outbox struct {
 	Observer
-	queue []Envelope
+	queue  []Envelope
+	urgent bool
 }
 
 // Send queues m for the node to.
@@ -21,12 +22,21 @@ func (o *outbox) Send(to store.NodeID, m Message) {
 	o.queue = append(o.queue, Envelope{To: to, Message: m})
 }
 
+// SendUrgent is like Send, for a message that should not wait for the next regular sync.
+func (o *outbox) SendUrgent(to store.NodeID, m Message) {
+	o.Send(to, m)
+	o.urgent = true
+}
+
+// HasUrgent reports whether SendUrgent has queued a message.
+func (o *outbox) HasUrgent() bool { return o.urgent }
+
 // SendFirst queues envelopes ahead of all other messages.
 func (o *outbox) SendFirst(envelopes []Envelope) { o.queue = slices.Insert(o.queue, 0, envelopes...) }
 
 // Take returns the queued messages and empties the queue.
 func (o *outbox) Take() []Envelope {
 	queue := o.queue
-	o.queue = nil
+	o.queue, o.urgent = nil, false
 	return queue
 }

@@ -275,7 +275,7 @@ func TestGapAtRelayIsFilledForItsRegion(t *testing.T) {
 func TestHealedRegionPullsOnce(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	cfg.MaxBatchBytes = 2000
-	cfg.Credit = 10_000                                                   // so that it takes a while
+	cfg.MaxWindow = 10_000                                                // so that it takes a while
 	n := newUnclustered(t, cfg, "a1", "a2", "a3", "b1", "b2", "b3", "b4") // no region needs a tiebreaker
 	n.sites[0].Membership().Bootstrap()
 	n.awaitAdmission()
@@ -357,9 +357,9 @@ func TestAnswerNamesOnlyReceivedOrigins(t *testing.T) {
 	}
 }
 
-func TestRelayKeepsToFreshWindow(t *testing.T) {
+func TestRelayKeepsToMaxWindow(t *testing.T) {
 	cfg := gossip.DefaultConfig()
-	cfg.FreshWindow = 10_000
+	cfg.MaxWindow = 10_000
 	n := newNet(t, cfg, "a1", "b1", "b2")
 	a := n.sites[0]
 	relay := relayOf(n, a)
@@ -381,7 +381,7 @@ func TestRelayKeepsToFreshWindow(t *testing.T) {
 			bytes += batch.Size()
 		}
 	}
-	if limit := cfg.FreshWindow + 2000; bytes > limit || bytes < cfg.FreshWindow/2 {
+	if limit := cfg.MaxWindow + 2000; bytes > limit || bytes < cfg.MaxWindow/2 {
 		t.Errorf("%d bytes passed on unconfirmed, want some and at most %d", bytes, limit)
 	}
 	n.lose = nil
@@ -486,14 +486,13 @@ func TestLatestWritesGoFirst(t *testing.T) {
 		cut  bool // the streams break, else the window is full
 	}{{"streams broke", true}, {"window was full", false}} {
 		t.Run(tt.name, func(t *testing.T) {
-			cfg := gossip.DefaultConfig()
-			cfg.FreshWindow = 5000
-			n := newNet(t, cfg, "a1", "b1")
+			n := newNet(t, gossip.DefaultConfig(), "a1", "b1")
 			a, b := n.sites[0], n.sites[1]
 			n.delay = func(_, _ store.NodeID, _ gossip.Message) time.Duration { return time.Second }
+			unreachable := true
 			n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
 				_, pull := m.(*gossip.Pull)
-				return pull
+				return pull || unreachable
 			}
 			if tt.cut {
 				a.PeerDown(n.now, "b1")
@@ -503,6 +502,8 @@ func TestLatestWritesGoFirst(t *testing.T) {
 				n.write(a, fmt.Sprint(i), 1000)
 				n.run(10 * time.Millisecond)
 			}
+			n.run(3 * time.Second)
+			unreachable = false
 			if tt.cut {
 				n.connect(a)
 				n.connect(b)

@@ -132,12 +132,12 @@ func TestNewcomerTakesASnapshot(t *testing.T) {
 	}
 }
 
-// A page may exceed its credit and be lost. The donor still answers the next request.
-func TestLostPageCostsNoCredit(t *testing.T) {
+// A page may exceed the limit of its request and be lost. The donor still answers the next request.
+func TestLostPageDoesNotCountInNextScan(t *testing.T) {
 	n := newCollected(t, gcConfig(), 50, "a1", "b1")
 	for number := range uint64(3) {
 		n.sent = nil
-		n.deliver(sent{"a1", "b1", &gossip.SnapshotRequest{Number: number + 1, Credit: 1}})
+		n.deliver(sent{"a1", "b1", &gossip.SnapshotRequest{Number: number + 1, Limit: 1}})
 		n.settle()
 		if pages, _ := n.pages("a1"); len(pages) != 1 {
 			t.Errorf("request %d brought %d pages, want 1", number+1, len(pages))
@@ -199,8 +199,8 @@ func TestNodeNeedingSnapshotServesNothing(t *testing.T) {
 		name    string
 		message gossip.Message
 	}{
-		{"pull", &gossip.Pull{From: store.VersionVector{{Origin: b.origin}}, Credit: 1 << 20}},
-		{"snapshot request", &gossip.SnapshotRequest{Number: 1, Credit: 1 << 20}},
+		{"pull", &gossip.Pull{From: store.VersionVector{{Origin: b.origin}}}},
+		{"snapshot request", &gossip.SnapshotRequest{Number: 1, Limit: 1 << 20}},
 		{"comparison", &gossip.Comparison{Step: compare.Sums, Epoch: a.Membership().Epoch().Number, Stable: b.Stable(), Through: b.Resolved(), Sums: make([]uint64, 16)}},
 	}
 	answers := func(m gossip.Message) bool {
@@ -236,7 +236,7 @@ func TestNodeNeedingSnapshotServesNothing(t *testing.T) {
 // A snapshot continues from another donor at the key where the previous donor stopped.
 func TestSnapshotGoesOnWithAnotherDonor(t *testing.T) {
 	cfg := gcConfig()
-	cfg.MaxBatchRows, cfg.Credit = 16, 8000
+	cfg.MaxBatchRows, cfg.MaxWindow = 16, 8000
 	n := newCollected(t, cfg, 500, "a1", "b1", "b2")
 	c := n.join("b3")
 	progress := func() gossip.SnapshotProgress { p, _ := c.SnapshotProgress(); return p }
@@ -399,10 +399,10 @@ func TestPagesOfTwoReadingsAreNotMixed(t *testing.T) {
 	n.checkEqual(c, n.sites[0])
 }
 
-// The pages in flight or waiting never exceed the credit.
+// The pages in flight or waiting never exceed the limit of a request.
 func TestPagesAreBounded(t *testing.T) {
 	cfg := gcConfig()
-	cfg.MaxBatchRows, cfg.MaxBatchBytes, cfg.Credit = 64, 2000, 10_000
+	cfg.MaxBatchRows, cfg.MaxBatchBytes, cfg.MaxWindow = 64, 2000, 10_000
 	n := newCollected(t, cfg, 400, "a1", "b1")
 	c := n.join("b2")
 	flying, most := 0, 0
@@ -431,9 +431,7 @@ func TestPagesAreBounded(t *testing.T) {
 	if c.hasSnapshot() || most == 0 {
 		t.Fatalf("%d bytes of pages are in flight, want some", most)
 	}
-	// Each new request may add another credit's worth of pages, which belong to the same scan while
-	// the donor is unchanged.
-	if limit := 5 * (cfg.Credit + cfg.MaxBatchBytes + 200); most > limit {
+	if limit := cfg.MaxWindow + cfg.MaxBatchBytes + 200; most > limit {
 		t.Errorf("%d bytes of pages are in flight, want at most %d", most, limit)
 	}
 }

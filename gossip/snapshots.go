@@ -46,7 +46,7 @@ type snapshots struct {
 	peers     *peerSet
 	applied   *appliedRows
 	cutoffs   *cutoffs
-	credits   *credits
+	windows   *windows
 	downloads snapshotDownloads
 
 	current *snapshotInstall // nil if no snapshot is in progress
@@ -64,6 +64,7 @@ type snapshotInstall struct {
 	donor       store.NodeID // empty while there is none
 	pages       snapshot.Pages
 	due         time.Duration // when to repeat the request
+	progressAt  time.Duration // when the scan started or its last page arrived
 	tries       int           // the number of requests since the last page arrived
 	pausedUntil time.Duration // no page is merged before this time
 
@@ -218,6 +219,12 @@ func (s *snapshots) retry(now clock.Reading, mode mode) snapshotOutcome {
 	if donor == nil || install.tries >= maxDonorTries || donor.stopped || !s.canDonate(donor) {
 		return snapshotNeedsDonor
 	}
+	if !install.pages.HasEarly() && now.Mono < donor.DeliversBy(install.progressAt) {
+		// The next page is probably queued. Repeating the request does no harm, and it may have been lost.
+		install.due = min(now.Mono+repeatInterval, donor.DeliversBy(install.progressAt))
+		s.out.Send(donor.ID, install.pages.Request(s.cfg.MaxWindow))
+		return snapshotContinues
+	}
 	if install.pages.HasEarly() || install.tries > 1 {
 		s.renumber(now) // a page was lost
 	}
@@ -266,6 +273,7 @@ func (s *snapshots) nearestDonor() *peer {
 
 // renumber gives the next request a new number, which makes the donor seek to the next expected page.
 func (s *snapshots) renumber(now clock.Reading) {
+	s.current.progressAt = now.Mono
 	pages := &s.current.pages
 	pages.Renew(s.rand("scan", uint64(now.Wall), pages.Number()))
 }
@@ -274,8 +282,11 @@ func (s *snapshots) renumber(now clock.Reading) {
 func (s *snapshots) request(now clock.Reading, donor *peer) {
 	install := s.current
 	install.tries++
-	install.due = now.Mono + time.Duration(install.tries)*s.credits.Timeout(donor)
-	s.out.Send(donor.ID, install.pages.Request(s.credits.Begin(now, donor)))
+	install.due = now.Mono + time.Duration(install.tries)*s.peers.Timeout(donor)
+	s.out.Send(donor.ID, install.pages.Request(s.cfg.MaxWindow))
+	if donor.rtt == 0 || install.tries > 1 {
+		s.windows.Ping(now.Mono, donor)
+	}
 }
 
 // ReceivePage queues a page from the donor, followed by any later pages that arrived before it. own is
@@ -285,7 +296,11 @@ func (s *snapshots) request(now clock.Reading, donor *peer) {
 // then have missed tombstones, and the caller must turn the snapshot into a required one.
 func (s *snapshots) ReceivePage(now clock.Reading, own Facts, p *peer, page *SnapshotPage) (tooFarBehind bool) {
 	install := s.current
-	if install == nil || p.ID != install.donor || !install.pages.IsDue(page) {
+	if !s.IsDonor(p.ID) {
+		s.out.Send(p.ID, &Cancel{Snapshot: page.Number})
+		return false
+	}
+	if !install.pages.IsDue(page) {
 		return false
 	}
 	for ; page != nil; page = install.pages.NextEarly() {
@@ -314,8 +329,8 @@ func (s *snapshots) acceptPage(now clock.Reading, donor *peer, page *SnapshotPag
 		install.due = now.Mono + s.cfg.StatusInterval
 		return
 	}
-	install.tries, install.due = 0, now.Mono+s.credits.Timeout(donor)
-	s.credits.NoteResponse(now, donor)
+	install.tries, install.due = 0, now.Mono+s.peers.Timeout(donor)
+	install.progressAt = now.Mono
 }
 
 // mergePage does a bounded amount of work on the first queued page.
@@ -338,9 +353,11 @@ func (s *snapshots) mergePage(now clock.Reading) snapshotOutcome {
 	install.pages.Merged()
 	install.loaded, install.due = false, now.Mono
 	if donor := s.peers.Get(install.donor); donor != nil {
-		s.credits.Renew(now, donor, page.Size())
+		if install.pages.NeedsRequest(s.cfg.MaxWindow) {
+			s.out.Send(donor.ID, install.pages.Request(s.cfg.MaxWindow))
+		}
 		if !install.pages.Complete() {
-			install.due += s.credits.Timeout(donor) // the time spent merging does not count against the donor
+			install.due += s.peers.Timeout(donor) // the time spent merging does not count against the donor
 		}
 	}
 	return snapshotContinues

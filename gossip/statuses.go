@@ -103,7 +103,7 @@ type nextStatus struct {
 	full        bool
 	requestFull bool                // ask for a full status in return
 	leaseNews   bool                // the lease tag has changed
-	unconfirmed int                 // bytes of log batches that the peer sent since the last status
+	unconfirmed bool                // the peer has sent a log batch since the last status
 	received    store.VersionVector // the origins for which an answer confirms rows
 }
 
@@ -169,13 +169,12 @@ func (s *statuses) RemovePeer(p *peer) {
 }
 
 // NoteBatch arranges to confirm a log batch from p. The confirmation normally waits for the next round.
-// It is sent in this step if p's window is half full, or if p is a remote writer, which would otherwise
-// hedge.
+// It is sent in this step if p is a remote writer, which would otherwise hedge.
 func (s *statuses) NoteBatch(p *peer, batch *LogBatch) {
 	next := s.owe(p)
-	next.unconfirmed += batch.Size()
+	next.unconfirmed = true
 	next.received.Set(batch.Origin, batch.Through())
-	if next.unconfirmed >= s.cfg.FreshWindow/2 || p.far && p.ID == batch.Origin.Node {
+	if p.far && p.ID == batch.Origin.Node && (batch.Kind == FreshBatch || batch.Size() <= smallBatch) {
 		s.schedule(p)
 	}
 }
@@ -216,7 +215,7 @@ func (s *statuses) Receive(now clock.Reading, p *peer, status *Status, measured 
 		// A full status is answered immediately, which yields a first round-trip time.
 		took := now.Mono - exchange.fullSentAt
 		if p.far && !measured && p.rtt == 0 && exchange.fullSentAt > 0 && took < answerEvery*s.cfg.StatusInterval {
-			p.SampleRTT(took)
+			s.peers.SampleRTT(p, took)
 		}
 		exchange.fullSentAt, exchange.answeredAt = 0, now.Mono
 	case p.far && (status.Full || now.Mono >= exchange.answerDue):
@@ -329,7 +328,7 @@ func (s *statuses) scheduleRound(now clock.Reading) {
 	slices.SortFunc(s.owed, comparePeers)
 	for _, p := range s.owed {
 		exchange := p.exchange
-		if exchange.owed = false; exchange.next.requestFull || exchange.next.unconfirmed > 0 {
+		if exchange.owed = false; exchange.next.requestFull || exchange.next.unconfirmed {
 			s.schedule(p)
 		}
 	}

@@ -56,8 +56,7 @@ type router interface {
 	UsesRelays() bool
 	// Receivers returns the peers that get batch directly, and the kind as which it is sent to them. The
 	// batch is either new and from this node, or the node from has pushed it here. These pushes are not
-	// repeated, and they bypass the pushWindows. Most remote peers send this node no statuses, so a
-	// window that had closed for one of them would never open again.
+	// repeated, and are skipped if the receiver's window is full.
 	Receivers(from store.NodeID, batch *LogBatch) ([]*peer, BatchKind)
 	// Upstream returns the node that sends this node the new rows of writer, which is in another region.
 	// It returns the empty ID if no particular node does.

@@ -21,13 +21,12 @@ type Via struct {
 	OutOfOrder bool
 }
 
-// pathOf returns the path of a log batch of origin that the node from has sent. pullSource is the node
-// that the origin is being pulled from, if any.
-func pathOf(from store.NodeID, origin store.Origin, pullSource store.NodeID) Path {
-	switch from {
-	case pullSource:
+// pathOf returns the path of a log batch that the node from has sent.
+func pathOf(from store.NodeID, batch *LogBatch) Path {
+	switch {
+	case batch.Kind == PulledBatch:
 		return PathPull
-	case origin.Node:
+	case from == batch.Origin.Node:
 		return PathFresh
 	}
 	return PathRelay

@@ -5,6 +5,7 @@ import (
 	"flag"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -167,10 +168,32 @@ var (
 			GrantorEpoch: someNumbers.Draw(t, "config"), Unreachable: someHolderSets.Draw(t, "deaf").Nodes, Granted: rapid.Bool().Draw(t, "granted"), Vector: someVectors.Draw(t, "marks"),
 		}}
 	})
-	someOthers = rapid.Custom(func(t *rapid.T) gossip.Message {
-		switch rapid.IntRange(0, 9).Draw(t, "other") {
+	// The spans of these pulls may be empty, reversed, unsorted or overlapping.
+	somePulls = rapid.Custom(func(t *rapid.T) gossip.Message {
+		spans := rapid.Custom(func(t *rapid.T) gossip.Span {
+			return gossip.Span{From: someNumbers.Draw(t, "from"), Through: someNumbers.Draw(t, "through")}
+		})
+		from := someVectors.Draw(t, "from")
+		return &gossip.Pull{From: from, Held: rapid.SliceOfN(rapid.SliceOfN(spans, 0, 3), 0, len(from)).Draw(t, "held")}
+	})
+	someCongestionMessages = rapid.Custom(func(t *rapid.T) gossip.Message {
+		number := someNumbers.Draw(t, "number")
+		switch rapid.IntRange(0, 3).Draw(t, "kind") {
 		case 0:
-			return &gossip.Pull{From: someVectors.Draw(t, "from"), Credit: int(someNumbers.Draw(t, "credit") % (wire.MaxCredit + 1))}
+			return &gossip.Echo{Serial: number, At: time.Duration(someNumbers.Draw(t, "at") >> 1)}
+		case 1:
+			patience := rapid.SampledFrom([]time.Duration{0, 1, gossip.MaxPatience}).Draw(t, "patience")
+			return &gossip.Mark{Serial: number, Bulk: rapid.Bool().Draw(t, "bulk"), Patience: patience}
+		case 2:
+			return &gossip.Cancel{Origin: someOrigins.Draw(t, "origin"), Upload: someUploads.Draw(t, "upload"), Snapshot: number}
+		default:
+			return &gossip.Importing{Writes: someVectors.Draw(t, "writes")}
+		}
+	})
+	someOthers = rapid.Custom(func(t *rapid.T) gossip.Message {
+		switch rapid.IntRange(0, 10).Draw(t, "other") {
+		case 0:
+			return somePulls.Draw(t, "pull")
 		case 1:
 			return &gossip.Fetch{Pieces: rapid.SliceOfN(somePieces, 1, 3).Draw(t, "pieces")}
 		case 2:
@@ -181,7 +204,7 @@ var (
 		case 4:
 			return &gossip.LogTruncated{Vector: someVectors.Draw(t, "gone")}
 		case 5:
-			return &gossip.SnapshotRequest{Number: someNumbers.Draw(t, "scan"), Credit: int(someNumbers.Draw(t, "credit") % (wire.MaxCredit + 1))}
+			return &gossip.SnapshotRequest{Number: someNumbers.Draw(t, "scan"), Limit: someNumbers.Draw(t, "limit")}
 		case 6, 7, 8:
 			p := &gossip.SnapshotPage{Vector: someVectors.Draw(t, "marks"), Total: someNumbers.Draw(t, "total"), Facts: someFacts.Draw(t, "facts")}
 			if rapid.Bool().Draw(t, "entries") {
@@ -216,7 +239,7 @@ func TestLogBatchMustMatchItsRows(t *testing.T) {
 // No well-formed message may stop a node, because a relayed message could then
 // stop every node.
 func TestNoMessageStopsANode(t *testing.T) {
-	messages := rapid.OneOf(someLogBatches, someStatuses, someComparisons, someMembershipMessages, someAsks, someOthers)
+	messages := rapid.OneOf(someLogBatches, someStatuses, someComparisons, someMembershipMessages, someAsks, someCongestionMessages, someOthers)
 	// Use the same messages in every run, unless a flag sets the seed.
 	if seed := flag.Lookup("rapid.seed"); seed.Value.String() == "0" {
 		defer seed.Value.Set("0") //nolint:errcheck // restores a valid value
@@ -238,6 +261,9 @@ func TestNoMessageStopsANode(t *testing.T) {
 		}
 		now := at(3)
 		var scan uint64 // the snapshot scan that the node requested, so that pages match it
+
+		// The last mark to each peer, so that echoes match it.
+		marks := map[store.NodeID]uint64{}
 		turn := func() {
 			n.Prepare(now, nil)
 			out, err := n.Commit()
@@ -245,8 +271,11 @@ func TestNoMessageStopsANode(t *testing.T) {
 				t.Fatalf("Flush = %v", err)
 			}
 			for _, e := range out.Messages {
-				if s, ok := e.Message.(*gossip.SnapshotRequest); ok {
-					scan = s.Number
+				switch m := e.Message.(type) {
+				case *gossip.SnapshotRequest:
+					scan = m.Number
+				case *gossip.Mark:
+					marks[e.To] = m.Serial
 				}
 			}
 			now.Mono += 300 * time.Millisecond
@@ -267,6 +296,9 @@ func TestNoMessageStopsANode(t *testing.T) {
 				if p, ok := m.(*gossip.SnapshotPage); ok {
 					p.Number = scan
 				}
+				if e, ok := m.(*gossip.Echo); ok {
+					e.Serial = marks[from] - e.Serial
+				}
 				if r, ok := m.(*gossip.MembershipMessage); ok && n.Epoch().Number > 0 && r.Value.Number > 0 {
 					r.Value.Cluster = n.Epoch().Cluster // a founding node would stop on meeting another cluster
 				}
@@ -274,7 +306,9 @@ func TestNoMessageStopsANode(t *testing.T) {
 				taken++
 			}
 			if rapid.Bool().Draw(t, "write") {
-				_ = n.Write(now, 1, put("k", "own")) // a rejection is fine
+				value := strings.Repeat("own", rapid.SampledFrom([]int{1, 4000}).Draw(t, "length")) // a mark follows the long one
+
+				_ = n.Write(now, 1, put("k", value)) // a rejection is fine
 			}
 			turn()
 		}

@@ -129,7 +129,7 @@ func TestLateEntryBelowStableIsDropped(t *testing.T) {
 	// The row has no entry to pass on, so it is not kept either.
 	n.Apply(at(102), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
 	for seq, want := range map[uint64]int{1: 0, 2: 1} {
-		n.Apply(at(102), node.Received{From: "b", Message: &gossip.Pull{From: store.VersionVector{{Origin: from, Seq: seq}}, Credit: 1 << 20}})
+		n.Apply(at(102), node.Received{From: "b", Message: &gossip.Pull{From: store.VersionVector{{Origin: from, Seq: seq}}}})
 		if fs := logBatches(flush(t, n)); len(fs) != want {
 			t.Errorf("%d frames for who lacks rows past %d, want %d", len(fs), seq, want)
 		}

@@ -15,11 +15,12 @@ const (
 	MaxChunk  = 1 << 20  // the longest chunk of a large value
 )
 
-// ChunkBytes is the size of the chunks in which a node stages a large value.
-const ChunkBytes = MaxChunk
+// ChunkBytes is the size of the chunks in which a node stages a large value. A chunk cannot be split, so it
+// delays other messages by half a second on a link of 256 kbit/s.
+const ChunkBytes = 16 << 10
 
 // MaxChunks is the maximum number of chunks in one value.
-const MaxChunks = 512
+const MaxChunks = MaxValue / ChunkBytes
 
 // An Upload identifies the staged bytes of one large value. It is the same on every node and is
 // never reused.
@@ -114,22 +115,27 @@ type Verifier interface {
 func ReadLarge(s Staging, m *Manifest, f func(piece []byte) error) error {
 	buf := make([]byte, min(m.Size, 128<<10))
 	hash := sha256.New()
-	for i, want := range m.Hashes {
-		offset, size := m.Chunk(i)
-		hash.Reset()
-		for size > 0 {
-			piece := buf[:min(size, int64(len(buf)))]
-			if err := s.ReadStaged(m.Upload, offset, piece); err != nil {
-				return explain(s, m.Upload, fmt.Errorf("read chunk %d of %v: %w", i, m.Upload, err))
+	for offset := int64(0); offset < m.Size; {
+		piece := buf[:min(m.Size-offset, int64(len(buf)))]
+		if err := s.ReadStaged(m.Upload, offset, piece); err != nil {
+			return explain(s, m.Upload, fmt.Errorf("read chunk %d of %v: %w", offset/m.ChunkBytes, m.Upload, err))
+		}
+		for rest := piece; len(rest) > 0; {
+			i := int(offset / m.ChunkBytes)
+			start, size := m.Chunk(i)
+			n := min(int64(len(rest)), start+size-offset)
+			hash.Write(rest[:n]) // never fails
+			rest, offset = rest[n:], offset+n
+			if offset < start+size {
+				break // the chunk continues in the next piece
 			}
-			hash.Write(piece) // never fails
-			offset, size = offset+int64(len(piece)), size-int64(len(piece))
-			if size == 0 && Hash(hash.Sum(nil)) != want {
+			if Hash(hash.Sum(nil)) != m.Hashes[i] {
 				return explain(s, m.Upload, fmt.Errorf("chunk %d of %v is corrupt", i, m.Upload))
 			}
-			if err := f(piece); err != nil {
-				return err
-			}
+			hash.Reset()
+		}
+		if err := f(piece); err != nil {
+			return err
 		}
 	}
 	return nil

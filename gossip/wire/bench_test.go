@@ -19,7 +19,7 @@ var benchmarks = []struct {
 	{"status of 1000 dots", 1000, &gossip.Status{Vector: vectorOf(1000), Hash: 1 << 63, Facts: facts()}},
 	{"closed timestamp", 1, samples()["status-closed"]},
 	{"epoch of 10 members", 10, decided(10)},
-	{"pull of 1 dot", 1, &gossip.Pull{From: vectorOf(1), Credit: 3 << 20}},
+	{"pull of 1 dot", 1, &gossip.Pull{From: vectorOf(1)}},
 }
 
 // BenchmarkAppend also reports the bytes of an entry or a dot on the wire. An entry has 256 bytes

@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"math"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"hearsay/gossip"
 	"hearsay/gossip/lease"
@@ -91,7 +93,16 @@ func TestDecodeAtBounds(t *testing.T) {
 		{"piece", store.MaxChunk, number, kindFetch, packedFetch, []int{0, 0, 2}},
 		{"data", store.MaxChunk, func(n int) any { return fields{with(packedPiece, n, 2), make([]byte, n)} }, kindChunk, packedChunk, nil},
 		{"metadata", store.MaxMetadata, data, kindLogBatch, packedLogBatch, []int{3, 0, 4}},
-		{"credit", wire.MaxCredit, number, kindPull, packedPull, []int{1}},
+		{"held spans", gossip.MaxSpans, func(n int) any { return slices.Repeat(list{packedSpan}, n) }, kindPull, packedPull, []int{1, 0}},
+		{"origins with held spans", gossip.MaxHeldOrigins, func(n int) any {
+			var from list
+			for _, id := range nodes(n).(list) {
+				from = append(from, fields{with(packedOrigin, id, 0), 1})
+			}
+			return fields{from, slices.Repeat(list{list{packedSpan}}, n)}
+		}, kindPull, packedPull, nil},
+		{"excess patience", 0, func(n int) any { return int64(gossip.MaxPatience) + int64(n) }, kindMark, packedMark, []int{2}},
+		{"node id of a cancel", store.MaxNodeID, text, kindCancel, packedCancel, []int{2, 0}},
 		{"cluster", wire.MaxLabel, text, kindHello, packedHello, []int{0}},
 		{"node id of a hello", store.MaxNodeID, text, kindHello, packedHello, []int{1}},
 		{"name of a hello", wire.MaxLabel, text, kindHello, packedHello, []int{2}},
@@ -139,6 +150,15 @@ func rangesOf(id store.NodeID, n int) (ranges []membership.SeqRange) {
 		ranges = append(ranges, membership.SeqRange{Origin: origin(id), From: 2 * i, Through: 2*i + 1})
 	}
 	return ranges
+}
+
+// pullOf returns a pull with the given number of held spans for each origin. Their numbers take the most space.
+func pullOf(origins, spans int) *gossip.Pull {
+	var held []gossip.Span
+	for i := range uint64(spans) {
+		held = append(held, gossip.Span{From: 1<<63 + 2*i, Through: 1<<63 + 2*i + 1})
+	}
+	return &gossip.Pull{From: vectorOf(origins), Held: slices.Repeat([][]gossip.Span{held}, origins)}
 }
 
 // The sender must check what the receiver checks.
@@ -270,8 +290,22 @@ func TestAppendAtBounds(t *testing.T) {
 		{"a pull's dots in order", 1, 0, func(n int) gossip.Message {
 			return &gossip.Pull{From: store.VersionVector{{Origin: origin("b")}, {Origin: origin(store.NodeID("bc"[n]))}}}
 		}},
-		{"credit", wire.MaxCredit, wire.MaxCredit + 1, func(n int) gossip.Message { return &gossip.Pull{Credit: n} }},
-		{"least credit", 0, -1, func(n int) gossip.Message { return &gossip.Pull{Credit: n} }},
+		{"held spans", gossip.MaxSpans, gossip.MaxSpans + 1, func(n int) gossip.Message { return pullOf(1, n) }},
+		{"origins with held spans", gossip.MaxHeldOrigins, gossip.MaxHeldOrigins + 1, func(n int) gossip.Message {
+			return pullOf(n, gossip.MaxSpans)
+		}},
+		{"held spans of requested origins", 2, 3, func(n int) gossip.Message {
+			return &gossip.Pull{From: vectorOf(2), Held: pullOf(n, 1).Held}
+		}},
+		{"patience", 0, 1, func(n int) gossip.Message { return &gossip.Mark{Patience: gossip.MaxPatience + time.Duration(n)} }},
+		{"least patience", 0, -1, func(n int) gossip.Message { return &gossip.Mark{Patience: time.Duration(n)} }},
+		{"time of an echo", 0, -1, func(n int) gossip.Message { return &gossip.Echo{At: time.Duration(n)} }},
+		{"node id of a cancel", store.MaxNodeID, store.MaxNodeID + 1, func(n int) gossip.Message {
+			return &gossip.Cancel{Origin: origin(store.NodeID(textOf(n)))}
+		}},
+		{"imported dots in order", 1, 0, func(n int) gossip.Message {
+			return &gossip.Importing{Writes: store.VersionVector{{Origin: origin("b")}, {Origin: origin(store.NodeID("bc"[n]))}}}
+		}},
 		{"wall of a closed timestamp", 0, -1, closed(func(c *progress.Report, n int) { c.Closed.Wall = int64(n) })},
 		{"lags", (wire.MaxMembers + 1) / 2, (wire.MaxMembers+1)/2 + 1, closed(func(c *progress.Report, n int) { c.Lags = make([]byte, n) })},
 		{"acknowledged by each", 1, 2, closed(func(c *progress.Report, n int) { c.Acked = make([]byte, n) })},

@@ -74,7 +74,16 @@ func TestDecodeRejectsMalformed(t *testing.T) {
 		{"a dot twice", kindStatus, with(packedStatus, "b", 0, 0, 0, 0), "status: version vector 1: out of order"},
 		{"a dot of an empty node id", kindStatus, with(packedStatus, "", 0, 0, 0, 0), "status: version vector 0: origin: node: length 0, must be 1 to 64"},
 		{"a pull's dots out of order", kindPull, with(packedPull, list{fields{packedOrigin, 1}, fields{packedOrigin, 2}}, 0), "pull: from 1: out of order"},
-		{"a negative credit", kindPull, with(packedPull, -1, 1), "pull: credit: expected an unsigned number, found a signed or floating-point number"},
+		{"a number for held spans", kindPull, with(packedPull, 100, 1), "pull: held: expected an array, found an unsigned number"},
+		{"held spans of no origin", kindPull, with(packedPull, list{}, 0), "pull: held: length 1, must be 0 to 0"},
+		{"a span with a field too few", kindPull, with(packedPull, packedSpan[:1], 1, 0, 0), "through: missing"},
+		{"a mark with a field too few", kindMark, packedMark[:2], "mark: patience: missing"},
+		{"a negative patience", kindMark, with(packedMark, -1, 2), "mark: patience: expected an unsigned number"},
+		{"an echo with a field too few", kindEcho, packedEcho[:1], "echo: at: missing"},
+		{"an echo's time beyond int64", kindEcho, with(packedEcho, uint64(1)<<63, 1), "echo: at: 9223372036854775808 exceeds the maximum"},
+		{"a cancel with a field too few", kindCancel, packedCancel[:1], "cancel: snapshot: missing"},
+		{"a cancel of an empty node id", kindCancel, with(packedCancel, "", 2, 0), "cancel: origin: node: length 0, must be 1 to 64"},
+		{"an imported dot twice", kindImporting, fields{list{fields{packedOrigin, 1}, fields{packedOrigin, 2}}}, "writes 1: out of order"},
 		{"a status with a field too few", kindStatus, packedStatus[:5], "status: tag: missing"},
 		{"a boot history of too few nonces", kindHello, with(packedHello, list{7}, 6), "hello: nonces: length 1, must be 2 to 2"},
 		{"a boot history of too many nonces", kindHello, with(packedHello, 1, 5), "hello: nonces: length 2, must be 1 to 1"},
@@ -97,8 +106,8 @@ func TestDecodeRejectsMalformed(t *testing.T) {
 		{"a check without a sum", kindComparison, with(packedCheck, list{}, 7), "comparison: sum: length 0, must be 1 to 1"},
 		{"sums too deep", kindComparison, with(packedCheck, int(compare.Sums), 0), "comparison: depth: 3 exceeds the maximum of 2"},
 		{"too few sums", kindComparison, with(with(with(packedCheck, int(compare.Sums), 0), 2, 6), 0, 5), "sum: length 1, must be 16 to 16"},
-		{"a snapshot request with a field too few", kindSnapshotRequest, packedSnapshotRequest[:2], "snapshot request: credit: missing"},
-		{"a snapshot request with too much credit", kindSnapshotRequest, with(packedSnapshotRequest, wire.MaxCredit+1, 2), "snapshot request: credit: 1073741825 exceeds the maximum of 1073741824"},
+		{"a snapshot request with a field too few", kindSnapshotRequest, packedSnapshotRequest[:2], "snapshot request: limit: missing"},
+		{"a negative limit", kindSnapshotRequest, with(packedSnapshotRequest, -1, 2), "snapshot request: limit: expected an unsigned number"},
 		{"a snapshot request from a key that is too long", kindSnapshotRequest, with(packedSnapshotRequest, strings.Repeat("k", store.MaxName+2), 1, 1), "snapshot request: from: name: length 514, must be 0 to 513"},
 		{"a page with a field too few", kindSnapshotPage, packedSnapshotPage[:7], "snapshot page: total: missing"},
 		{"a page that ends where it begins", kindSnapshotPage, with(with(packedSnapshotPage, list{}, 4), "a", 2, 1), "snapshot page: next: not after from"},
@@ -165,7 +174,7 @@ func TestDecodeRejectsMalformed(t *testing.T) {
 
 		{"an empty node id in a hello", kindHello, with(packedHello, "", 1), "hello: node: length 0, must be 1 to 64"},
 
-		{"a fetch of nothing", kindFetch, fields{list{}}, "fetch: piece: length 0, must be 1 to 64"},
+		{"a fetch of nothing", kindFetch, fields{list{}}, "fetch: piece: length 0, must be 1 to 256"},
 		{"a probe with data", kindChunk, fields{with(packedPiece, 0, 2), []byte{}}, "chunk: data: the response to a probe has none"},
 		{"a piece past the largest value", kindFetch, with(packedFetch, store.MaxValue-49, 0, 1, 1), "piece 1: 50 bytes from"},
 		{"a long hash", kindFetch, with(packedFetch, make([]byte, 33), 0, 0, 3), "fetch: piece 0: hash: length 33, must be 32 to 32"},
@@ -243,7 +252,11 @@ func TestUnknownFields(t *testing.T) {
 		nil, true, -1, 1.5, "text", []byte("bytes"), list{1, list{2}}, map[string]int{"a": 1},
 		raw{0xd4, 1, 2}, raw{0xd8, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0}, raw{0xc7, 2, 1, 8, 9},
 	}
-	bodies := map[byte]fields{kindHello: packedHello, kindLogBatch: packedLogBatch, kindStatus: packedStatus, kindPull: packedPull, kindMembership: packedMembership}
+	bodies := map[byte]fields{
+		kindHello: packedHello, kindLogBatch: packedLogBatch, kindStatus: packedStatus, kindPull: packedPull,
+		kindMark: packedMark, kindEcho: packedEcho, kindCancel: packedCancel, kindImporting: packedImporting,
+		kindMembership: packedMembership,
+	}
 	for kind, body := range bodies {
 		want, err := decodeAny(pack(kind, body))
 		if err != nil {

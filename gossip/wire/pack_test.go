@@ -119,7 +119,12 @@ var (
 	packedLogTruncated = fields{list{fields{packedOrigin, 1}}}
 	packedStableVotes  = fields{7, 0, []byte{0}}
 	packedStatus       = fields{list{fields{packedOrigin, 1}, fields{fields{"b", 1, 0, 0}, 1}}, 1, 0, packedFacts, packedClosed, packedTag, packedStableVotes, list{}, 5, 6, 0}
-	packedPull         = fields{list{fields{packedOrigin, 1}}, 100}
+	packedSpan         = fields{3, 5}
+	packedPull         = fields{list{fields{packedOrigin, 1}}, list{list{packedSpan}}}
+	packedMark         = fields{7, true, 100}
+	packedEcho         = fields{7, 100}
+	packedCancel       = fields{fields{0, 0}, 0, packedOrigin}
+	packedImporting    = fields{list{fields{packedOrigin, 1}}}
 	packedEpoch        = fields{2, 6, list{fields{"a", "r", "one", 1, 0}, fields{"b", "r", "", 5, 0}}, "a", 5, 0, list{packedGrantorSet, fields{"s", list{"c"}, 1, nil}}, list{packedRemoved, fields{"e", "", "", 1, 0, 0, 0, 0, false, list{}}}}
 	packedGrantorSet   = fields{"r", list{"a", "b"}, 2, fields{4, 1}}
 	packedMembership   = fields{int(membership.Promise), 2, fields{2, "b"}, fields{1, "a"}, packedEpoch, nil, fields{3, 0}, nil, "z", list{"d", "e"}, list{packedRange}, fields{8, 0}, 9, 10}
@@ -138,6 +143,10 @@ const (
 	kindPull            = 4
 	kindMembership      = 5
 	kindLease           = 6
+	kindMark            = 7
+	kindEcho            = 8
+	kindCancel          = 9
+	kindImporting       = 10
 	kindComparison      = 24
 	kindSnapshotRequest = 25
 	kindSnapshotPage    = 26
@@ -157,6 +166,10 @@ func valid() map[string][]byte {
 		"log batch":        pack(kindLogBatch, packedLogBatch),
 		"status":           pack(kindStatus, packedStatus),
 		"pull":             pack(kindPull, packedPull),
+		"mark":             pack(kindMark, packedMark),
+		"echo":             pack(kindEcho, packedEcho),
+		"cancel":           pack(kindCancel, packedCancel),
+		"importing":        pack(kindImporting, packedImporting),
 		"snapshot request": pack(kindSnapshotRequest, packedSnapshotRequest),
 		"snapshot page":    pack(kindSnapshotPage, packedSnapshotPage),
 		"log truncated":    pack(kindLogTruncated, packedLogTruncated),

@@ -103,7 +103,7 @@ func drawManifest(t *rapid.T) *store.Manifest {
 	m := &store.Manifest{
 		Upload:     store.Upload{Boot: rapid.Uint64().Draw(t, "life"), Number: rapid.Uint64().Draw(t, "number")},
 		Size:       rapid.Int64Range(1, store.MaxValue).Draw(t, "size"),
-		ChunkBytes: rapid.Int64Range(store.MaxValue/store.MaxChunks+1, store.MaxChunk).Draw(t, "chunk bytes"),
+		ChunkBytes: rapid.Int64Range(store.MaxValue/store.MaxChunks, store.MaxChunk).Draw(t, "chunk bytes"),
 	}
 	for i := range (m.Size + m.ChunkBytes - 1) / m.ChunkBytes {
 		m.Hashes = append(m.Hashes, store.Hash{byte(i), 1})
@@ -318,10 +318,32 @@ func drawSnapshotPage(t *rapid.T) *gossip.SnapshotPage {
 	return p
 }
 
+func drawPull(t *rapid.T) *gossip.Pull {
+	p := &gossip.Pull{From: drawVector(t)}
+	for range rapid.IntRange(0, len(p.From)).Draw(t, "held") {
+		var spans []gossip.Span
+		for range rapid.IntRange(0, 3).Draw(t, "spans") {
+			spans = append(spans, gossip.Span{From: rapid.Uint64().Draw(t, "from"), Through: rapid.Uint64().Draw(t, "through")})
+		}
+		p.Held = append(p.Held, spans)
+	}
+	return p
+}
+
 func drawMessage(t *rapid.T) gossip.Message {
-	switch rapid.IntRange(0, 12).Draw(t, "kind") {
+	switch rapid.IntRange(0, 16).Draw(t, "kind") {
+	case 13:
+		patience := time.Duration(rapid.Int64Range(0, int64(gossip.MaxPatience)).Draw(t, "patience"))
+		return &gossip.Mark{Serial: rapid.Uint64().Draw(t, "serial"), Bulk: rapid.Bool().Draw(t, "bulk"), Patience: patience}
+	case 14:
+		return &gossip.Echo{Serial: rapid.Uint64().Draw(t, "serial"), At: time.Duration(rapid.Int64Min(0).Draw(t, "at"))}
+	case 15:
+		cancels := []*gossip.Cancel{{Origin: drawOrigin(t)}, {Upload: drawManifest(t).Upload}, {Snapshot: rapid.Uint64().Draw(t, "snapshot")}}
+		return rapid.SampledFrom(cancels).Draw(t, "cancel")
+	case 16:
+		return &gossip.Importing{Writes: drawVector(t)}
 	case 10:
-		return &gossip.SnapshotRequest{Number: rapid.Uint64().Draw(t, "number"), From: drawLogBatch(t).Entries[0].Key, Credit: rapid.IntRange(0, wire.MaxCredit).Draw(t, "credit")}
+		return &gossip.SnapshotRequest{Number: rapid.Uint64().Draw(t, "number"), From: drawLogBatch(t).Entries[0].Key, Limit: rapid.Uint64().Draw(t, "limit")}
 	case 11:
 		return drawSnapshotPage(t)
 	case 12:
@@ -355,7 +377,7 @@ func drawMessage(t *rapid.T) gossip.Message {
 	case 6:
 		return &gossip.Has{Upload: drawManifest(t).Upload}
 	default:
-		return &gossip.Pull{From: drawVector(t), Credit: rapid.IntRange(0, wire.MaxCredit).Draw(t, "credit")}
+		return drawPull(t)
 	}
 }
 

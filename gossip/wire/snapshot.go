@@ -12,7 +12,7 @@ func (c *codec) snapshotRequest(what string, r *gossip.SnapshotRequest) {
 	defer c.End(c.Begin(what))
 	c.Uint("number", &r.Number)
 	c.key("from", &r.From)
-	msgpack.Number(&c.Cursor, "credit", &r.Credit, 0, MaxCredit)
+	c.Uint("limit", &r.Limit)
 }
 
 func (c *codec) snapshotPage(what string, p *gossip.SnapshotPage) {

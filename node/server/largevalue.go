@@ -29,7 +29,8 @@ type largeValues struct {
 	lastUpload atomic.Uint64
 
 	mu           sync.Mutex
-	expected     []gossip.Piece // chunks requested from peers, oldest first
+	expected     []gossip.Piece               // chunks requested from peers, oldest first
+	arrived      map[store.NodeID]*chunkGroup // see receive
 	dropQueue    []store.Upload
 	dropping     bool
 	dropPauses   int // number of pauseDrops calls not yet resumed
@@ -45,10 +46,11 @@ var diskSlots = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1))
 
 // maxExpected is the maximum length of largeValues.expected. A chunk that is
 // evicted from it is ignored on arrival, and requested again.
-const maxExpected = 1 << 12
+const maxExpected = 64 * gossip.MaxPieces
 
 func newLargeValues(s store.Staging, log *zap.Logger, names nodeNames) (*largeValues, error) {
 	l := &largeValues{Staging: s, full: func() bool { return false }, log: log, names: names, boot: rand.Uint64()}
+	l.arrived = map[store.NodeID]*chunkGroup{}
 	l.dropDone = sync.NewCond(&l.mu)
 	return l, s.Sweep()
 }
@@ -104,8 +106,10 @@ func (l *largeValues) expectFetched(envelopes []gossip.Envelope) {
 		l.mu.Lock()
 		for _, p := range fetch.Pieces {
 			l.cancelDrop(p.Upload)
+			if !p.IsProbe() {
+				l.expected = append(l.expected, p)
+			}
 		}
-		l.expected = append(l.expected, fetch.Pieces...)
 		if n := len(l.expected) - maxExpected; n > 0 {
 			l.expected = slices.Delete(l.expected, 0, n)
 		}
@@ -141,11 +145,81 @@ func (l *largeValues) readChunk(c *gossip.Chunk) *gossip.Chunk {
 	return &gossip.Chunk{Piece: c.Piece, Data: data}
 }
 
-// stageChunk writes a chunk that a peer sent to disk. It returns the message to
-// pass on to the node, which is the chunk without its data, or nil if the node
-// should be told nothing.
+// A chunkGroup has the chunks of one peer that wait in memory for a shared sync.
+type chunkGroup struct {
+	chunks []*gossip.Chunk
+	bytes  int
+}
+
+// maxGroupBytes is the size at which a chunkGroup is staged although no mark has arrived.
+const maxGroupBytes = 1 << 20
+
+// maxGroups limits the peers whose chunks wait in memory.
+const maxGroups = 32
+
+// receive takes a message from a peer's connection for chunks, and returns the
+// messages to pass on to the node. Chunks are too small to be synced one by one,
+// so they wait for the mark that follows them.
+func (l *largeValues) receive(from store.NodeID, m gossip.Message) []gossip.Message {
+	group := l.takeGroup(from)
+	c, isChunk := m.(*gossip.Chunk)
+	if !isChunk {
+		return append(l.stageGroup(from, group), m)
+	}
+	group.chunks = append(group.chunks, c)
+	group.bytes += len(c.Data)
+	if group.bytes < maxGroupBytes && len(group.chunks) < gossip.MaxPieces && l.keepGroup(from, group) {
+		return nil
+	}
+	return l.stageGroup(from, group)
+}
+
+// keepGroup lets the chunks of a peer wait, unless maxGroups are waiting already.
+func (l *largeValues) keepGroup(from store.NodeID, group *chunkGroup) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.arrived) >= maxGroups {
+		return false
+	}
+	l.arrived[from] = group
+	return true
+}
+
+// takeGroup removes and returns the waiting chunks of a peer.
+func (l *largeValues) takeGroup(from store.NodeID) *chunkGroup {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	group := cmp.Or(l.arrived[from], &chunkGroup{})
+	delete(l.arrived, from)
+	return group
+}
+
+// stageGroup writes and syncs chunks, and returns the messages to pass on to the node.
+func (l *largeValues) stageGroup(from store.NodeID, group *chunkGroup) (messages []gossip.Message) {
+	var written []store.Upload
+	for _, c := range group.chunks {
+		staged := l.stageChunk(from, c)
+		if staged == nil {
+			continue
+		}
+		messages = append(messages, staged)
+		if !staged.Missing && !slices.Contains(written, c.Upload) {
+			written = append(written, c.Upload)
+		}
+	}
+	for _, u := range written {
+		if err := l.SyncStaged(u); err != nil {
+			l.log.Warn("cannot sync the chunks of a large value", zap.Stringer("upload", u), zap.Error(err))
+			return nil // they will be requested again
+		}
+	}
+	return messages
+}
+
+// stageChunk writes a chunk that a peer sent to disk, without a sync. It returns
+// the chunk without its data, or nil if the node should be told nothing.
 func (l *largeValues) stageChunk(from store.NodeID, c *gossip.Chunk) *gossip.Chunk {
-	if !l.takeExpected(c.Piece) {
+	if !c.IsProbe() && !l.takeExpected(c.Piece) {
 		return nil
 	}
 	if c.Missing {
@@ -158,7 +232,7 @@ func (l *largeValues) stageChunk(from store.NodeID, c *gossip.Chunk) *gossip.Chu
 		l.log.Warn("a peer sent a chunk with a wrong checksum", l.names.peerField(from), zap.Stringer("upload", c.Upload))
 		return &gossip.Chunk{Piece: c.Piece, Missing: true}
 	}
-	if err := errors.Join(l.Stage(c.Upload, c.Offset, c.Data), l.SyncStaged(c.Upload)); err != nil {
+	if err := l.Stage(c.Upload, c.Offset, c.Data); err != nil {
 		l.log.Warn("cannot stage a chunk of a large value", zap.Stringer("upload", c.Upload), zap.Error(err))
 		return nil
 	}

@@ -1,11 +1,15 @@
 package server
 
 import (
+	"bytes"
+	"crypto/sha256"
 	"errors"
+	"reflect"
 	"testing"
 
 	"go.uber.org/zap"
 
+	"hearsay/gossip"
 	"hearsay/store"
 	"hearsay/store/memstore"
 )
@@ -32,5 +36,127 @@ func TestHeldUploadsAreNotDropped(t *testing.T) {
 	l.close()
 	if err := l.ReadStaged(u, 0, make([]byte, 5)); !errors.Is(err, store.ErrNotFound) {
 		t.Errorf("ReadStaged afterwards: %v, want ErrNotFound", err)
+	}
+}
+
+// A watchedStaging records which uploads a crash could damage.
+type watchedStaging struct {
+	store.Staging
+	unsynced map[store.Upload]bool
+	syncs    int
+	syncErr  error
+}
+
+func (s *watchedStaging) Stage(u store.Upload, offset int64, data []byte) error {
+	s.unsynced[u] = true
+	return s.Staging.Stage(u, offset, data)
+}
+
+func (s *watchedStaging) SyncStaged(u store.Upload) error {
+	if s.syncErr != nil {
+		return s.syncErr
+	}
+	s.syncs++
+	delete(s.unsynced, u)
+	return s.Staging.SyncStaged(u)
+}
+
+func watchedLargeValues(t *testing.T) (*largeValues, *watchedStaging) {
+	t.Helper()
+	disk := &watchedStaging{Staging: memstore.New(), unsynced: map[store.Upload]bool{}}
+	l, err := newLargeValues(disk, zap.NewNop(), newNodeNames())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return l, disk
+}
+
+// requestChunk makes l expect chunk i of u, and returns that chunk.
+func requestChunk(l *largeValues, u store.Upload, i, size int) *gossip.Chunk {
+	data := bytes.Repeat([]byte{byte(i + 1)}, size)
+	piece := gossip.Piece{Upload: u, Offset: int64(i * size), Size: int64(size), Hash: sha256.Sum256(data)}
+	l.expectFetched([]gossip.Envelope{{Message: &gossip.Fetch{Pieces: []gossip.Piece{piece}}}})
+	return &gossip.Chunk{Piece: piece, Data: data}
+}
+
+func TestChunksAreReportedAfterTheirSync(t *testing.T) {
+	l, disk := watchedLargeValues(t)
+	u, v := l.NewUpload(), l.NewUpload()
+	chunks := []*gossip.Chunk{requestChunk(l, u, 0, 10), requestChunk(l, v, 0, 10), requestChunk(l, u, 1, 10)}
+	var want []gossip.Message
+	for _, c := range chunks {
+		if got := l.receive("a", c); len(got) > 0 {
+			t.Fatalf("reported %+v before the mark", got[0])
+		}
+		want = append(want, &gossip.Chunk{Piece: c.Piece})
+	}
+
+	mark := &gossip.Mark{Serial: 1, Bulk: true}
+	if got := l.receive("b", mark); len(got) != 1 {
+		t.Errorf("the mark of another peer yields %d messages, want only itself", len(got))
+	}
+	if got := l.receive("a", mark); !reflect.DeepEqual(got, append(want, mark)) {
+		t.Errorf("reported %v, want the chunks without their data, and then the mark", got)
+	}
+	if len(disk.unsynced) > 0 || disk.syncs != 2 {
+		t.Errorf("%d syncs left %v unsynced, want one sync for each upload", disk.syncs, disk.unsynced)
+	}
+	for i, c := range chunks {
+		if !bytes.Equal(l.readChunk(c).Data, c.Data) {
+			t.Errorf("chunk %d is not stored", i)
+		}
+	}
+}
+
+func TestChunksAreNotReportedIfTheirSyncFails(t *testing.T) {
+	l, disk := watchedLargeValues(t)
+	disk.syncErr = errors.New("I/O error")
+	l.receive("a", requestChunk(l, l.NewUpload(), 0, 10))
+	mark := &gossip.Mark{Serial: 1, Bulk: true}
+	if got := l.receive("a", mark); len(got) != 1 || got[0] != mark {
+		t.Errorf("reported %v, want only the mark", got)
+	}
+}
+
+// A peer that sends no marks cannot fill the memory.
+func TestChunkGroupsAreBounded(t *testing.T) {
+	for _, tt := range []struct {
+		name        string
+		size, limit int
+	}{
+		{name: "by bytes", size: store.ChunkBytes, limit: maxGroupBytes / store.ChunkBytes},
+		{name: "by number", size: 1, limit: gossip.MaxPieces},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			l, disk := watchedLargeValues(t)
+			u := l.NewUpload()
+			for i := range 2 * tt.limit {
+				want := 0
+				if (i+1)%tt.limit == 0 {
+					want = tt.limit
+				}
+				if got := l.receive("a", requestChunk(l, u, i, tt.size)); len(got) != want {
+					t.Fatalf("chunk %d yields %d messages, want %d", i, len(got), want)
+				}
+			}
+			if disk.unsynced[u] || disk.syncs != 2 || len(l.arrived) > 0 {
+				t.Errorf("%d syncs left %v unsynced and %d groups waiting, want 2 syncs and nothing left", disk.syncs, disk.unsynced, len(l.arrived))
+			}
+		})
+	}
+}
+
+func TestWaitingGroupsAreBounded(t *testing.T) {
+	st := memstore.New()
+	defer st.Close()
+	l, err := newLargeValues(st, zap.NewNop(), newNodeNames())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range maxGroups + 1 {
+		passed := l.receive(store.NodeID(rune('A'+i)), &gossip.Chunk{Missing: true})
+		if waits := len(passed) == 0; waits != (i < maxGroups) {
+			t.Errorf("the chunk of peer %d waits: %v, want that for the first %d peers", i, waits, maxGroups)
+		}
 	}
 }

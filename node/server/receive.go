@@ -37,16 +37,20 @@ func (s *Server) PeerUp(p gossip.Peer) {
 
 // PeerDown implements transport.Inbox.
 func (s *Server) PeerDown(id store.NodeID) {
+	s.largeValues.takeGroup(id) // the node requests those chunks again
 	s.loop.enqueue(node.PeerDown{ID: id}, 0)
 }
 
 // Receive implements transport.Inbox. It blocks while the inbox is full.
 func (s *Server) Receive(from store.NodeID, m gossip.Message, size int) {
-	if c, ok := m.(*gossip.Chunk); ok {
-		if c = s.largeValues.stageChunk(from, c); c == nil {
-			return
-		}
-		m, size = c, 0
+	if !gossip.IsBulk(m) {
+		s.loop.enqueue(node.Received{From: from, Message: m}, size)
+		return
 	}
-	s.loop.enqueue(node.Received{From: from, Message: m}, size)
+	for _, m := range s.largeValues.receive(from, m) {
+		s.loop.enqueue(node.Received{From: from, Message: m}, bulkReportBytes)
+	}
 }
+
+// bulkReportBytes is what a mark, or a chunk without its data, counts in the inbox.
+const bulkReportBytes = 128

@@ -200,7 +200,7 @@ func writeFixtures(t *testing.T, path string) {
 	put(first, "plain", []byte("overwritten"))
 	put(first, "deleted", []byte("gone"))
 	put(second, "empty", nil)
-	put(second, "große Überraschung", bytes.Repeat([]byte("two chunks\n"), 100_000))
+	put(second, "große Überraschung", bytes.Repeat([]byte("its chunks\n"), 100_000))
 	stop(first, second)
 
 	// Pebble has moved the earlier writes to tables, and keeps the following ones in its log.

@@ -11,7 +11,7 @@ import (
 // These limits of a send buffer are the same as in a real node's transport.
 const (
 	maxBufferedBytes  = 8 << 20
-	maxBufferedChunks = 256
+	maxBufferedChunks = 4 * gossip.MaxPieces
 )
 
 // segmentBytes is the payload of one TCP segment.
@@ -64,7 +64,7 @@ func (b *bottleneck) enqueue(now time.Duration, bytes int) time.Duration {
 // buffer adds o to the send buffer of its connection, or reports false if that buffer is full. An empty
 // buffer accepts a message of any size.
 func (b *bottleneck) buffer(o outgoing) bool {
-	_, chunk := o.message.(*gossip.Chunk)
+	chunk := gossip.IsBulk(o.message)
 	c := connection{link: o.link, chunks: chunk}
 	i := slices.IndexFunc(b.waiting, func(s *sendBuffer) bool { return s.connection == c })
 	switch {

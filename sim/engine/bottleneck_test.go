@@ -174,7 +174,7 @@ func TestBrokenConnectionLosesItsBuffer(t *testing.T) {
 }
 
 func TestWorkloadsHaveRealSizes(t *testing.T) {
-	for size, chunks := range map[int64]uint64{store.MaxInline - valueHead: 0, 3*store.ChunkBytes - valueHead: 3} {
+	for size, chunks := range map[int64]uint64{store.MaxInline - valueHead: 0, 5*store.ChunkBytes - valueHead: 5} {
 		always := func(v int64) sim.Distribution {
 			return sim.Distribution{{Below: 0, Value: v}, {Below: 65536, Value: v}}
 		}

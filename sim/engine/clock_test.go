@@ -140,11 +140,16 @@ func TestStoppedGrantorLeaves(t *testing.T) {
 // The only grantor of a region drains while another member has stopped. The grantor cannot consent to
 // its removal before the stopped member is gone, so a ballot for both must remove that member alone.
 func TestStoppedMemberGoesBeforeLeavingGrantor(t *testing.T) {
-	cfg := sim.Config{Seed: 2026122700065}
+	cfg := sim.Config{Seed: 2026122700065, NoiseSeed: 13}
 	// The later classes of faults did not exist when this seed failed.
 	cfg.Faults = planUpTo(cfg, fault.ClusterInit{})
-	if r := runPassing(t, cfg); r.Stats.Count("clock_ahead") == 0 {
+	r := runPassing(t, cfg)
+	if r.Stats.Count("clock_ahead") == 0 {
 		t.Error("no member stopped")
+	}
+	// A failed ballot pauses all removals for 8 s.
+	if r.Converged > 20*time.Second {
+		t.Errorf("converged after %v of virtual time, want at most 20s", r.Converged)
 	}
 }
 

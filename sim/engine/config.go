@@ -65,8 +65,8 @@ func (w *World) emptyDisk() sim.Disk {
 func (w *World) batchConfig(c *gossip.Config) {
 	if !w.cfg.RareComparisons && w.cfg.Workloads == nil && sim.Happens(w.rand("small frames"), 500) {
 		c.MaxBatchBytes, c.MaxBatchRows = 4<<10, 8
-		if sim.Happens(w.rand("small credit"), 500) {
-			c.Credit = c.MaxBatchBytes // a snapshot takes many round trips
+		if sim.Happens(w.rand("small window"), 500) {
+			c.MaxWindow = 4 * c.MaxBatchBytes // a snapshot takes many round trips
 		}
 	}
 }
@@ -126,9 +126,6 @@ const (
 const (
 	scaledInline = 4 << 10 // in place of store.MaxInline
 	scaledChunk  = 3 << 10 // in place of store.ChunkBytes
-	// scaledFetchWindow allows about 100 KB per second over the longest links. With a quarter of that,
-	// large values that a fault had held up missed the propagation bound.
-	scaledFetchWindow = 8 * scaledChunk
 )
 
 // scalesValues reports whether the run scales large values down. Runs with workloads use the sizes of real nodes.
@@ -147,7 +144,6 @@ func (cfg *config) largeConfig(c *node.Config) {
 	c.KeepSuperseded = time.Second
 	c.Gossip.KeepOffered = 2 * time.Second
 	if cfg.scalesValues() {
-		c.Gossip.FetchWindow = scaledFetchWindow
 		c.Gossip.FetchTimeout = 400 * time.Millisecond
 		c.Gossip.FetchPatience = 2 * time.Second
 		c.Gossip.OfferPatience = 300 * time.Millisecond

@@ -71,7 +71,6 @@ func (r *recorder) decode(message gossip.Message) Content {
 	case *gossip.Pull:
 		d.Type = "gossip.Pull"
 		d.vector("From", m.From)
-		d.add("Credit", true, fmt.Sprint(m.Credit, " bytes"))
 	case *gossip.Comparison:
 		d.Type = "compare.Message"
 		d.comparison(m)
@@ -82,7 +81,7 @@ func (r *recorder) decode(message gossip.Message) Content {
 		d.Type = "snapshot.Request"
 		d.add("Number", true, m.Number)
 		d.add("From", m.From.Name != "", m.From.Name)
-		d.add("Credit", true, fmt.Sprint(m.Credit, " bytes"))
+		d.add("Limit", true, fmt.Sprint(m.Limit, " bytes"))
 	case *gossip.SnapshotPage:
 		d.Type = "snapshot.Page"
 		d.entries(m.Entries)

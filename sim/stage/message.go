@@ -94,6 +94,10 @@ func (r *recorder) sent(s sim.Step) {
 	if !ok || r.now >= r.cfg.For {
 		return
 	}
+	switch payload.(type) {
+	case *gossip.Mark, *gossip.Echo, *gossip.Cancel, *gossip.Importing:
+		return // lessons show congestion control no more than they show TCP's acknowledgments
+	}
 	if s.Kind == sim.Lost {
 		s.Delay = r.cfg.Network.Paths[r.cfg.Topology.Home[s.Machine]][r.cfg.Topology.Home[s.Other]].Least
 	}

@@ -242,13 +242,13 @@ func verifyValue(fsys vfs.FS, path string, m *store.Manifest) error {
 		return corrupt(err)
 	}
 	defer f.Close()
+	buf := make([]byte, m.ChunkBytes)
 	for i, want := range m.Hashes {
 		_, size := m.Chunk(i)
-		hash := sha256.New()
-		if _, err := io.CopyN(hash, f, size); err != nil {
+		if _, err := io.ReadFull(f, buf[:size]); err != nil {
 			return corrupt(fmt.Errorf("%s: read chunk %d: %w", path, i, err))
 		}
-		if store.Hash(hash.Sum(nil)) != want {
+		if sha256.Sum256(buf[:size]) != want {
 			return fmt.Errorf("%w: %s: chunk %d has a wrong checksum", store.ErrCorrupt, path, i)
 		}
 	}

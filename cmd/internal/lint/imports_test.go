@@ -59,11 +59,12 @@ var mayImport = map[string]importRule{
 	"gossip/lease":               {pure: true, internal: []string{"clock", "store"}},
 	"gossip/internal/clockcheck": {pure: true, internal: []string{"clock", "store"}},
 	"gossip/bootcheck":           {pure: true, internal: []string{"clock", "store", "gossip/membership"}},
+	"gossip/internal/congestion": {pure: true},
 	"gossip/internal/largevalue": {pure: true, internal: []string{"store"}},
 	"gossip/internal/snapshot":   {pure: true, internal: []string{"clock", "store", "gossip/progress"}},
 	"gossip/compare":             {pure: true, internal: []string{"clock", "store", "gossip/membership"}},
 	"gossip": {pure: true, internal: []string{"clock", "store", "gossip/progress", "gossip/membership", "gossip/lease",
-		"gossip/internal/clockcheck", "gossip/bootcheck", "gossip/internal/largevalue", "gossip/compare", "gossip/internal/snapshot"}},
+		"gossip/internal/clockcheck", "gossip/bootcheck", "gossip/internal/congestion", "gossip/internal/largevalue", "gossip/compare", "gossip/internal/snapshot"}},
 	"gossip/wire": {pure: true, internal: []string{"clock", "store", "store/msgpack", "gossip", "gossip/progress", "gossip/membership", "gossip/lease", "gossip/bootcheck", "gossip/compare"}},
 
 	"node":    {pure: true, internal: []string{"clock", "store", "gossip", "gossip/membership", "gossip/lease", "gossip/bootcheck"}},

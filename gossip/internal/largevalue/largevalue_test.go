@@ -27,8 +27,8 @@ func TestTransferAsksForEachChunkOnce(t *testing.T) {
 		}
 	}
 	request()
-	if n, bytes := transfer.Requested(); len(pieces) != 3 || n != 3 || bytes != 3<<20 || pieces[2].Size != 1<<20-5 {
-		t.Fatalf("the chunks of a new transfer are %v, %d of them requested, %d bytes; want three", pieces, n, bytes)
+	if n := transfer.Requested(); len(pieces) != 3 || n != 3 || pieces[2].Size != 1<<20-5 {
+		t.Fatalf("the chunks of a new transfer are %v, %d of them requested; want three", pieces, n)
 	}
 	if valid, added := transfer.Receive(pieces[1]); !valid || !added {
 		t.Errorf("Receive of a requested chunk = %v, %v, want true, true", valid, added)
@@ -47,7 +47,7 @@ func TestTransferAsksForEachChunkOnce(t *testing.T) {
 	for _, p := range pieces { // they come all the same
 		transfer.Receive(p)
 	}
-	if n, _ := transfer.Requested(); !transfer.IsComplete() || n != 0 {
+	if n := transfer.Requested(); !transfer.IsComplete() || n != 0 {
 		t.Errorf("with all chunks complete: %v, requested: %d; want true, 0", transfer.IsComplete(), n)
 	}
 }

@@ -49,10 +49,8 @@ func (t *Transfer) IsComplete() bool { return t.held == len(t.chunks) }
 // HasStarted reports whether any chunk is requested or held.
 func (t *Transfer) HasStarted() bool { return t.requested+t.held > 0 }
 
-// Requested returns the number of requested chunks, and an upper bound on their size.
-func (t *Transfer) Requested() (pieces int, bytes int64) {
-	return t.requested, int64(t.requested) * t.manifest.ChunkBytes
-}
+// Requested returns the number of requested chunks.
+func (t *Transfer) Requested() int { return t.requested }
 
 func (t *Transfer) piece(i int) Piece {
 	offset, size := t.manifest.Chunk(i)

@@ -4,9 +4,9 @@
 // receiver puts the pages in order with [Pages], and package gossip chooses the donor and merges them.
 //
 //	receiver (Pages)                      donor (Cursor)
-//	  │ ── Request(number, from, credit) ▶ │
+//	  │ ── Request(number, from, limit) ─▶ │
 //	  │ ◀── Page(first keys, vector) ───── │  the version vector from before the scan
-//	  │ ◀── Page(next keys) ────────────── │  as many pages as the credit allows
+//	  │ ◀── Page(next keys) ────────────── │  as many pages as the limit allows
 //	  │ ◀── Page(last keys) ────────────── │
 //	  └ the receiver adopts the vector, and pulls later writes from the logs
 //

@@ -8,12 +8,14 @@ import (
 // A Request asks for a snapshot, or for more of it.
 type Request struct {
 	// Number identifies the scan, and is chosen by the requester. A new number makes the donor start a
-	// scan at From, while a known number only adds credit. The donor therefore never reads the same
+	// scan at From, while a known number only raises Limit. The donor therefore never reads the same
 	// range twice under one number. Otherwise the requester could mistake a delayed page for a newer
 	// one, and miss writes.
 	Number uint64
 	From   store.Key // the zero key means the start of the key space
-	Credit int       // in bytes, as in a gossip.Pull
+	// Limit is the total size in bytes at which the scan pauses. It bounds the pages that wait in the
+	// requester's memory, like MAX_STREAM_DATA in QUIC (RFC 9000, section 4.1).
+	Limit uint64
 }
 
 // A Page has the donor's entries in a range of keys.

@@ -14,6 +14,9 @@ type Pages struct {
 	next     store.Key // the first key of the next expected page
 	complete bool      // the last page has arrived
 
+	received uint64 // the size of the pages that were accepted under number
+	limit    uint64 // the Limit of the last request
+
 	// These fields come from the first page. Another donor can continue the snapshot only if it has all
 	// writes up to vector.
 	begun    bool
@@ -22,7 +25,8 @@ type Pages struct {
 	total    uint64
 
 	stable clock.Timestamp // the highest stable timestamp of any page
-	queue  []*Page         // accepted pages that are not merged yet, limited by the credit
+	queue  []*Page         // accepted pages that are not merged yet, bounded by Request.Limit
+	queued int             // their size in bytes
 	early  []*Page         // pages that arrived before their predecessors
 }
 
@@ -54,15 +58,27 @@ func (p *Pages) Restart() { *p = Pages{number: p.number + 1} }
 
 // Renew changes the number of future requests, which makes the donor start again at the next expected
 // page.
-func (p *Pages) Renew(number uint64) { p.number, p.early = number, nil }
+func (p *Pages) Renew(number uint64) {
+	p.number, p.early = number, nil
+	p.received, p.limit = 0, 0
+}
 
 // Number returns the number of the current request.
 func (p *Pages) Number() uint64 { return p.number }
 
-// Request returns a request for all pages from the next expected one.
-func (p *Pages) Request(credit int) *Request {
-	return &Request{Number: p.number, From: p.next, Credit: credit}
+// Request returns a request for the pages from the next expected one. It lets the donor get ahead of the
+// merged pages by buffer bytes.
+func (p *Pages) Request(buffer int) *Request {
+	p.limit = p.limitFor(buffer)
+	return &Request{Number: p.number, From: p.next, Limit: p.limit}
 }
+
+// NeedsRequest reports whether an eighth of the buffer has become free since the last request.
+func (p *Pages) NeedsRequest(buffer int) bool {
+	return !p.complete && p.limitFor(buffer) > p.limit+uint64(buffer/8)
+}
+
+func (p *Pages) limitFor(buffer int) uint64 { return p.received + uint64(max(buffer-p.queued, 0)) }
 
 // IsDue reports whether page is the next expected page. If it has arrived too early, it is kept for
 // NextEarly.
@@ -103,6 +119,8 @@ func (p *Pages) Accept(page *Page) bool {
 		return false
 	}
 	p.queue = append(p.queue, page)
+	p.queued += page.Size()
+	p.received += uint64(page.Size())
 	p.next, p.complete = page.Next, page.Next == store.Key{}
 	return true
 }
@@ -116,10 +134,13 @@ func (p *Pages) First() *Page {
 }
 
 // Merged removes the first page from the queue.
-func (p *Pages) Merged() { p.queue = slices.Delete(p.queue, 0, 1) }
+func (p *Pages) Merged() {
+	p.queued -= p.queue[0].Size()
+	p.queue = slices.Delete(p.queue, 0, 1)
+}
 
 // Rewind drops the queue. Its pages have to be requested again.
 func (p *Pages) Rewind() {
 	p.next, p.complete = p.queue[0].From, false
-	p.queue = nil
+	p.queue, p.queued = nil, 0
 }

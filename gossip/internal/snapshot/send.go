@@ -15,9 +15,10 @@ type Replica interface {
 // A Cursor is the donor's state for one snapshot. It is only a position in the key space and pins no
 // data, so a slow receiver costs nothing.
 type Cursor struct {
-	number uint64
-	next   store.Key
-	open   bool
+	number      uint64
+	next        store.Key
+	open        bool
+	sent, limit uint64 // in bytes; see Request.Limit
 }
 
 // Start starts the scan that r requests, unless it is already in progress.
@@ -25,10 +26,14 @@ func (c *Cursor) Start(r *Request) {
 	if c.number != r.Number {
 		*c = Cursor{number: r.Number, next: r.From, open: true}
 	}
+	c.limit = max(c.limit, r.Limit)
 }
 
-// IsOpen reports whether there are more pages.
-func (c *Cursor) IsOpen() bool { return c.open }
+// Stop ends the scan with the given number, if it is in progress.
+func (c *Cursor) Stop(number uint64) { c.open = c.open && c.number != number }
+
+// HasNext reports whether there is another page, and the receiver has room for it.
+func (c *Cursor) HasNext() bool { return c.open && c.sent < c.limit }
 
 // Next reads the next page, with at most maxEntries entries and maxBytes bytes. A single entry may
 // exceed maxBytes.
@@ -48,6 +53,7 @@ func (c *Cursor) Next(r Replica, facts progress.Facts, maxEntries, maxBytes int)
 		return nil, err
 	}
 	c.next, c.open = p.Next, p.Next != store.Key{}
+	c.sent += uint64(p.Size())
 	return p, nil
 }
 

@@ -44,7 +44,7 @@ func pagesOf(t *testing.T, r replica, facts progress.Facts, request *snapshot.Re
 	t.Helper()
 	var c snapshot.Cursor
 	c.Start(request)
-	for c.IsOpen() {
+	for c.HasNext() {
 		p, err := c.Next(r, facts, 10, 1<<20)
 		if err != nil {
 			t.Fatal(err)
@@ -65,7 +65,7 @@ func TestPagesAreMergedInOrder(t *testing.T) {
 	r[3] = &deleted
 	var pages snapshot.Pages
 	pages.Renew(7)
-	sent := pagesOf(t, r, facts, pages.Request(1))
+	sent := pagesOf(t, r, facts, pages.Request(1<<20))
 	if len(sent) != 10 || sent[0].Total != entries || sent[1].Vector != nil {
 		t.Fatalf("%d pages, the first of %d entries; want 10, of %d", len(sent), sent[0].Total, entries)
 	}
@@ -99,7 +99,7 @@ func TestPagesAreMergedInOrder(t *testing.T) {
 // the scan.
 func TestCollectionRestartsSnapshot(t *testing.T) {
 	var pages snapshot.Pages
-	sent := pagesOf(t, newReplica(20), facts, &snapshot.Request{Number: 1})
+	sent := pagesOf(t, newReplica(20), facts, &snapshot.Request{Number: 1, Limit: 1 << 20})
 	pages.Renew(1)
 	if !pages.IsDue(sent[0]) || !pages.Accept(sent[0]) {
 		t.Fatal("the first page is not accepted")
@@ -117,18 +117,18 @@ func TestCollectionRestartsSnapshot(t *testing.T) {
 func TestRewindAsksAgain(t *testing.T) {
 	var pages snapshot.Pages
 	pages.Renew(1)
-	sent := pagesOf(t, newReplica(30), facts, pages.Request(1))
+	sent := pagesOf(t, newReplica(30), facts, pages.Request(1<<20))
 	for _, m := range sent {
 		pages.Accept(m)
 	}
 	pages.Merged()
 	pages.Rewind()
-	if got := pages.Request(1).From; got != sent[1].From || pages.Complete() {
+	if got := pages.Request(1 << 20).From; got != sent[1].From || pages.Complete() {
 		t.Errorf("after a rewind the snapshot goes on at %v, want %v", got, sent[1].From)
 	}
 }
 
-// A second request with the same number only adds credit.
+// A second request with the same number only raises the limit.
 func TestCursorStartsOncePerNumber(t *testing.T) {
 	var c snapshot.Cursor
 	r := newReplica(30)

@@ -18,18 +18,18 @@ import (
 // effort, because the receiver requests missing chunks again.
 
 const (
-	maxBulk  = 256 // maximum number of chunks queued for one peer
+	maxBulk  = 4 * gossip.MaxPieces // maximum number of chunks and marks queued for one peer
 	bulkIdle = 3 * time.Second
 )
 
 type chunkItem struct {
-	chunk   *gossip.Chunk
-	arrival wan.Arrival // earliest arrival allowed by the emulated network
+	message gossip.Message // a chunk, or the mark that follows chunks
+	arrival wan.Arrival    // earliest arrival allowed by the emulated network
 }
 
-// sendChunk queues c for its peer. It drops c if the peer is not connected or
-// its queue is full.
-func (t *Transport) sendChunk(e gossip.Envelope, c *gossip.Chunk) {
+// queueBulk queues a message for the bulk stream. It drops the message if the peer
+// is not connected or its queue is full.
+func (t *Transport) queueBulk(e gossip.Envelope) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	p := t.peers[e.To]
@@ -37,8 +37,12 @@ func (t *Transport) sendChunk(e gossip.Envelope, c *gossip.Chunk) {
 		t.count.Undelivered.Add(1)
 		return
 	}
+	size := 0
+	if c, ok := e.Message.(*gossip.Chunk); ok {
+		size = int(c.Size)
+	}
 	select {
-	case p.chunks <- chunkItem{c, p.outbound.path.send(int(c.Size))}:
+	case p.chunks <- chunkItem{message: e.Message, arrival: p.outbound.path.send(size)}:
 	default:
 		t.count.Undelivered.Add(1)
 	}
@@ -83,7 +87,10 @@ func (t *Transport) sendBulk(ctx context.Context, p *peer, item chunkItem) error
 		if err := s.path.await(s.ctx, item.arrival); err != nil {
 			return err
 		}
-		if frame, err = encoder.Append(frame[:0], t.cfg.LoadChunk(item.chunk)); err != nil {
+		if c, ok := item.message.(*gossip.Chunk); ok {
+			item.message = t.cfg.LoadChunk(c)
+		}
+		if frame, err = encoder.Append(frame[:0], item.message); err != nil {
 			return err
 		}
 		if _, err := s.Write(frame); err != nil {

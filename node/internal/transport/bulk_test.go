@@ -2,6 +2,7 @@ package transport_test
 
 import (
 	"crypto/sha256"
+	"reflect"
 	"testing"
 	"time"
 
@@ -54,14 +55,41 @@ func TestChunksDoNotHoldUpMessages(t *testing.T) {
 	b.await(t, "the chunks", func() bool { return len(b.got["a"]) == 9 })
 }
 
+// The echo of a mark that overtook its chunks would open the window too early.
+func TestBulkMarksStayBehindTheirChunks(t *testing.T) {
+	a, b := pair(t, loaded)
+	held := make(chan struct{})
+	b.hold = held
+	bulk := []gossip.Message{
+		&gossip.Chunk{Piece: piece(0)}, &gossip.Chunk{Piece: piece(1)}, &gossip.Mark{Serial: 1, Bulk: true},
+		&gossip.Chunk{Piece: piece(2)}, &gossip.Mark{Serial: 2, Bulk: true},
+	}
+	ordinary := &gossip.Mark{Serial: 3}
+	a.send("b", append(bulk, ordinary)...)
+	b.await(t, "a mark past chunks that are held up", func() bool { return len(b.got["a"]) > 0 })
+	close(held)
+
+	got := b.awaitMessages(t, "a", 1+len(bulk))
+	for i, want := range append([]gossip.Message{ordinary}, bulk...) {
+		if c, ok := got[i].(*gossip.Chunk); ok {
+			c.Data = nil
+		}
+		if !reflect.DeepEqual(got[i], want) {
+			t.Errorf("message %d is %+v, want %+v", i, got[i], want)
+		}
+	}
+}
+
 // Chunks that do not fit in the queue are dropped, and the stream stays up.
 func TestChunksAreBounded(t *testing.T) {
 	a, b := pair(t, loaded)
 	held := make(chan struct{})
 	b.hold = held
-	const most = 256
+	const most = transport.MaxBulk
 	for i := range 2 * most {
-		a.send("b", &gossip.Chunk{Piece: piece(i % 2)})
+		p := piece(i % 2)
+		p.Size = 4 * store.ChunkBytes
+		a.send("b", &gossip.Chunk{Piece: p})
 	}
 	if got := a.Stats().Undelivered.Load(); got == 0 || got > most {
 		t.Errorf("of %d chunks to a peer that takes none %d were dropped, want some of the last %d", 2*most, got, most)

@@ -50,7 +50,9 @@
 // trip of less than 5 s, including the queues of other traffic.
 //
 // The transport has no congestion control. The engine's window keeps the queues
-// short, and is smaller than a peer's send queue.
+// short, and is smaller than a peer's send queue. The engine measures those queues
+// with marks, so a mark travels on the same stream as the data that it follows
+// (gossip.IsBulk), and neither marks nor their echoes wait for a shared wake-up.
 //
 // # Security
 //

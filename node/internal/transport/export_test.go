@@ -13,3 +13,6 @@ func OpenWith(cfg Config, in Inbox, d dialer) (*Transport, error) {
 	t.dialer = d
 	return t, t.open()
 }
+
+// MaxBulk is the length of a peer's queue of chunks.
+const MaxBulk = maxBulk

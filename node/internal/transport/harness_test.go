@@ -232,7 +232,9 @@ func cut(n *wan.Network, from, to string) {
 }
 
 // pull returns a small message that carries the number n.
-func pull(n int) gossip.Message { return &gossip.Pull{Credit: n} }
+func pull(n int) gossip.Message {
+	return &gossip.Pull{From: store.VersionVector{{Origin: store.Origin{Node: "o"}, Seq: uint64(n)}}}
+}
 
 // logBatch returns a batch whose values total size bytes.
 func logBatch(size int) *gossip.LogBatch {
@@ -261,7 +263,7 @@ func (n *node) send(to store.NodeID, messages ...gossip.Message) {
 func wantOrder(t *testing.T, messages []gossip.Message) {
 	t.Helper()
 	for i, m := range messages {
-		if p, ok := m.(*gossip.Pull); !ok || p.Credit != i {
+		if p, ok := m.(*gossip.Pull); !ok || p.From[0].Seq != uint64(i) {
 			t.Fatalf("message %d is %+v, want pull %d", i, m, i)
 		}
 	}

@@ -242,14 +242,14 @@ func (t *Transport) Members() []Member {
 // Status is dropped, and any other message breaks the stream. The inbox can
 // tell that messages may have been lost from PeerDown and PeerUp.
 //
-// Chunks are sent on a separate stream, with the data from Config.LoadChunk.
-// The receiver requests lost chunks again.
+// Chunks and their marks are sent on a separate stream, with the data from
+// Config.LoadChunk. The receiver requests lost chunks again.
 func (t *Transport) Send(envelopes []gossip.Envelope) {
 	var last gossip.Message
 	var frame []byte
 	for _, e := range envelopes {
-		if c, ok := e.Message.(*gossip.Chunk); ok {
-			t.sendChunk(e, c)
+		if gossip.IsBulk(e.Message) {
+			t.queueBulk(e)
 			continue
 		}
 		s := t.streamTo(e.To)

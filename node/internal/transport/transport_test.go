@@ -52,7 +52,7 @@ func TestAllKindsArrive(t *testing.T) {
 	if s, ok := got[1].(*gossip.Status); !ok || s.Hash != 7 {
 		t.Errorf("message 1 is %+v, want the status", got[1])
 	}
-	if p, ok := got[2].(*gossip.Pull); !ok || p.Credit != 2 {
+	if p, ok := got[2].(*gossip.Pull); !ok || p.From[0].Seq != 2 {
 		t.Errorf("message 2 is %+v, want the pull", got[2])
 	}
 	// The receiver may get the message before the sender has updated its
@@ -73,7 +73,7 @@ func TestAllKindsArrive(t *testing.T) {
 
 func TestUnencodableMessageIsDropped(t *testing.T) {
 	a, b := pair(t, noChange)
-	a.send("b", &gossip.Pull{Credit: -1}, pull(0))
+	a.send("b", &gossip.Mark{Patience: -1}, pull(0))
 	wantOrder(t, b.awaitMessages(t, "a", 1))
 	if got := a.Stats().Undelivered.Load(); got != 1 {
 		t.Errorf("%d undelivered, want 1", got)

@@ -64,3 +64,15 @@ func TestOnlyRoutineMessagesWaitForARoundTime(t *testing.T) {
 		})
 	}
 }
+
+// The window would mistake any delay of these messages for a queue.
+func TestMarksAndEchoesAreNeverDelayed(t *testing.T) {
+	for _, m := range []gossip.Message{&gossip.Mark{}, &gossip.Mark{Bulk: true}, &gossip.Mark{Patience: time.Second}, &gossip.Echo{}} {
+		if isRoutine(m) {
+			t.Errorf("the sender may delay %#v", m)
+		}
+		if gossip.Deferrable(m) {
+			t.Errorf("the receiver may defer %#v", m)
+		}
+	}
+}

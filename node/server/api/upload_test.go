@@ -28,7 +28,7 @@ func uploads(t *testing.T) (*apitest.Backend, *api.Uploads) {
 // is stored.
 func TestUploadOfEveryLength(t *testing.T) {
 	b, u := uploads(t)
-	for _, n := range []int{0, 1, store.MaxInline, store.MaxInline + 1, 128 << 10, 128<<10 + 1, store.ChunkBytes, store.ChunkBytes + 1, 3*store.ChunkBytes + 7, node.MaxValue} {
+	for _, n := range []int{0, 1, store.MaxInline, store.MaxInline + 1, 128 << 10, 128<<10 + 1, 9 * store.ChunkBytes, 9*store.ChunkBytes + 1, 3<<20 + 7, node.MaxValue} {
 		sent := bytes.Repeat([]byte("0123456789abcde"), n/15+1)[:n]
 		for _, size := range []int64{int64(n), -1, int64(n) + 1000} {
 			v, err := u.Read(t.Context(), iotest.HalfReader(bytes.NewReader(sent)), size)
@@ -105,7 +105,7 @@ func TestUploadsAreBounded(t *testing.T) {
 // A corrupt value never arrives in full.
 func TestCorruptValueIsBrokenOff(t *testing.T) {
 	b, u := uploads(t)
-	const n = 3 * store.ChunkBytes / 2
+	const n = 96*store.ChunkBytes + store.ChunkBytes/2
 	v, err := u.Read(t.Context(), io.LimitReader(endless{}, n), n)
 	if err != nil {
 		t.Fatal(err)
@@ -130,7 +130,7 @@ func TestCorruptValueIsBrokenOff(t *testing.T) {
 	srv.Close() // waits for the handler
 	select {
 	case err := <-reported:
-		if !strings.Contains(err.Error(), "chunk 1 of "+v.Manifest.Upload.String()+" is corrupt") {
+		if !strings.Contains(err.Error(), "chunk 96 of "+v.Manifest.Upload.String()+" is corrupt") {
 			t.Errorf("reported %v, want which chunk is corrupt", err)
 		}
 	default:
@@ -145,7 +145,7 @@ func (failingWriter) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }
 
 func TestDisconnectedClientIsNotReported(t *testing.T) {
 	b, u := uploads(t)
-	v, err := u.Read(t.Context(), io.LimitReader(endless{}, store.ChunkBytes), -1)
+	v, err := u.Read(t.Context(), io.LimitReader(endless{}, 1<<20), -1)
 	if err != nil {
 		t.Fatal(err)
 	}

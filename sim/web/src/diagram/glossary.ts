@@ -43,7 +43,7 @@ const fields: Record<string, string> = {
   "Tag": "The set of servers to which the sender last granted leases.",
   "gossip.Pull From": "For each listed server, the last save that the sender has. It wants all later ones.",
   "snapshot.Request From": "The key at which the copy starts.",
-  "Credit": "How much the receiver may send in return before it has to wait.",
+  "Limit": "How much the receiver may send in return before it has to wait.",
   "Step": "The step of the exchange that this message is.",
   "Through": "Only values that were saved up to this time are compared.",
   "Prefix": "The part of the data that is being compared.",

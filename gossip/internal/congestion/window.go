@@ -1,0 +1,399 @@
+package congestion
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"hearsay/clock"
+)
+
+// Config holds the settings of a Window. Sizes are in bytes, and 0 < Min <= Initial <= Max.
+type Config struct {
+	Min, Initial, Max int
+	// Target is the queueing delay at which the window stops growing.
+	Target time.Duration
+	// BaseRTT is the round-trip time that the path had when it was idle, or 0 if that is unknown.
+	BaseRTT time.Duration
+}
+
+// A Class says how data is sent.
+type Class uint8
+
+const (
+	// Normal data is sent while the window has room.
+	Normal Class = iota
+	// Urgent data may exceed the window; see Window.HasUrgentRoom.
+	Urgent
+	// Bulk data shares the window with Normal data, but has a connection of its own.
+	Bulk
+)
+
+const (
+	// quantum is the least amount of data that is worth a mark, and what a window gains in two round trips
+	// regardless of its size. That gain makes the windows that share a link converge.
+	quantum = 2 << 10
+	// maxUnmarked limits the data between two marks, unless it is a single message.
+	maxUnmarked = 32 << 10
+	// maxMarks limits the marks that wait for an echo.
+	maxMarks = 1024
+	// slowestRate is the lowest throughput that a working link is assumed to have, in bytes per second.
+	slowestRate = 4 << 10
+	// initialRTT is assumed until the first echo (RFC 6298, section 2.1).
+	initialRTT = time.Second
+	// maxProbeInterval limits the backoff of probes, and so the time that a window stays shut after an outage.
+	maxProbeInterval = time.Second
+	// halfLife is the time after which a window that is not used is halved (RFC 7661, section 4.4.3).
+	halfLife = 10 * time.Second
+)
+
+// never is the time of a timer that is not set.
+const never = time.Duration(math.MaxInt64)
+
+// A Window limits the bytes in flight to one peer.
+type Window struct {
+	cfg      Config
+	size     int
+	inFlight amount
+	unmarked amount     // the part of inFlight that no mark follows yet
+	marks    []sentMark // the marks that wait for an echo, oldest first
+	serial   uint64     // of the last mark
+
+	delay    delayFilter
+	pause    pause
+	peak     int           // the largest size since the last pause
+	rtt      time.Duration // smoothed, including queues; 0 before the first echo
+	echoedAt time.Duration
+	probes   int // the number of probes since the last echo
+
+	usedSerial uint64        // the last mark that was sent while the window was at least half full
+	usedAt     time.Duration // when that was
+
+	oversized oversizedMessage
+}
+
+// An oversizedMessage is much larger than Window.Room allows, because it cannot be split. On a slow link
+// it fills the window by itself. Waiting for its echo would leave the link idle for a round trip, so the
+// next message may follow once this one should have left the queue.
+type oversizedMessage struct {
+	bytes    int    // the size of the last one, or 0 once it is confirmed
+	serial   uint64 // of the mark that follows it
+	leavesAt time.Duration
+	left     bool
+	took     time.Duration // how long the last confirmed one took to leave the queue, or 0
+}
+
+// begin records that an oversized message is being sent, unless it is not known yet how long one takes.
+func (m *oversizedMessage) begin(now time.Duration, bytes int, serial uint64) {
+	if m.took > 0 {
+		*m = oversizedMessage{bytes: bytes, serial: serial, leavesAt: now + m.took, took: m.took}
+	}
+}
+
+// An amount is a number of bytes, of which some may be Urgent.
+type amount struct{ bytes, urgent int }
+
+func (a *amount) add(b amount) {
+	a.bytes += b.bytes
+	a.urgent += b.urgent
+}
+
+// A sentMark is a mark together with the data between it and the previous mark on its connection.
+type sentMark struct {
+	amount
+	serial uint64
+	at     time.Duration
+	bulk   bool
+	kind   markKind
+}
+
+// A markKind says what the travel time of a mark measures.
+type markKind uint8
+
+const (
+	regular        markKind = iota // the queue
+	afterOversized                 // the queue, and the transmission of the message before it
+	duringPause                    // the base delay
+	probe                          // nothing, because it may wait behind an oversized message
+)
+
+// NewWindow returns an empty window. Its marks are numbered from serial+1. That number should be random,
+// because echoes for an earlier window to the same peer may still arrive.
+func NewWindow(cfg Config, serial uint64) Window {
+	return Window{cfg: cfg, size: cfg.Initial, serial: serial, delay: delayFilter{lowestRTT: cfg.BaseRTT}}
+}
+
+// Size returns the size of the window in bytes.
+func (w *Window) Size() int { return w.size }
+
+// InFlight returns the bytes that were sent and that no echo has confirmed.
+func (w *Window) InFlight() int { return w.inFlight.bytes }
+
+// Serial returns the serial number of the last mark.
+func (w *Window) Serial() uint64 { return w.serial }
+
+// QueueDelay returns the time that data currently spends in queues, or 0 if no recent echo tells.
+func (w *Window) QueueDelay(now time.Duration) time.Duration {
+	if now > max(w.echoedAt+initialRTT, w.StallsAt()) {
+		return 0
+	}
+	return w.delay.queued(w.cfg.Target)
+}
+
+// Room returns the size that the next message should not exceed, or 0 if the window is full. That size
+// is a fraction of the window, so that several echoes arrive in each round trip.
+func (w *Window) Room(now time.Duration) int {
+	bytes := w.inFlight.bytes - w.inFlight.urgent
+	if w.oversized.left && bytes < w.oversized.bytes+quantum {
+		bytes -= w.oversized.bytes
+	}
+	if bytes >= w.size || w.pause.covers(now) {
+		return 0
+	}
+	return max(w.size/8, min(w.size/2, 2*quantum))
+}
+
+// HasUrgentRoom reports whether Urgent data may be sent. It may exceed the window by an eighth.
+func (w *Window) HasUrgentRoom() bool {
+	return w.inFlight.urgent <= min(max(w.size/8, 2*quantum), w.cfg.Max/8)
+}
+
+// Send records a message. It returns the marks to send before and after it, either of which may be nil.
+func (w *Window) Send(now time.Duration, bytes int, class Class) (before, after *Mark) {
+	if idle := (now - w.usedAt) / halfLife; idle > 0 && w.size > w.cfg.Initial {
+		w.size = max(w.size>>idle, w.cfg.Initial)
+		w.usedAt = now
+	}
+	mark := sentMark{at: now, bulk: class == Bulk}
+
+	// A message that cannot be split may take longer to transmit than the target allows. The queue is then
+	// measured ahead of the message, and so is the base delay of a new window.
+	oversized := bytes > max(w.size/8, 4*quantum)
+	if oversized || bytes >= w.markInterval() && w.rtt == 0 && len(w.marks) == 0 {
+		before = w.mark(mark, w.patience(bytes))
+	}
+
+	if oversized {
+		mark.kind = afterOversized
+		w.oversized.begin(now, bytes, w.serial+1)
+	}
+
+	sent := amount{bytes: bytes}
+	if class == Urgent {
+		sent.urgent = bytes
+	}
+	w.inFlight.add(sent)
+	if class == Bulk {
+		mark.amount = sent
+	} else {
+		w.unmarked.add(sent)
+	}
+	if class == Bulk || oversized || w.needsMark() {
+		trickle := bytes < quantum && !w.AwaitsEcho()
+		after = w.mark(mark, 0)
+		if w.IsLoaded() && !trickle {
+			after.Patience = w.patience(max(bytes, quantum))
+		}
+	}
+	if 2*w.inFlight.bytes >= w.size {
+		w.usedSerial, w.usedAt = w.serial, now
+	}
+	return before, after
+}
+
+// needsMark reports whether the unmarked data must be followed by a mark. A full window always has one.
+func (w *Window) needsMark() bool {
+	return w.unmarked.bytes >= w.markInterval() || w.unmarked.urgent > 0 && !w.HasUrgentRoom()
+}
+
+// markInterval returns how many bytes are followed by a mark.
+func (w *Window) markInterval() int { return min(max(w.size/16, quantum), maxUnmarked, w.size) }
+
+// Ping returns a mark that only measures the round-trip time.
+func (w *Window) Ping(now time.Duration) *Mark { return w.mark(sentMark{at: now}, 0) }
+
+func (w *Window) mark(m sentMark, patience time.Duration) *Mark {
+	w.serial++
+	m.serial = w.serial
+	if !m.bulk {
+		m.amount, w.unmarked = w.unmarked, amount{}
+	}
+	if len(w.marks) >= maxMarks {
+		// The new mark takes over from the previous one on its connection.
+		for i, old := range slices.Backward(w.marks) {
+			if old.bulk == m.bulk {
+				m.add(old.amount)
+				w.marks = slices.Delete(w.marks, i, i+1)
+				break
+			}
+		}
+	}
+	w.marks = append(w.marks, m)
+	return &Mark{Serial: m.serial, Bulk: m.bulk, Patience: patience}
+}
+
+// A Receipt describes the mark that an echo has confirmed.
+type Receipt struct {
+	Bulk  bool
+	Bytes int // the data that is no longer in flight
+	RTT   time.Duration
+}
+
+// Receive processes an echo. It reports false if the window was not waiting for it.
+func (w *Window) Receive(reading clock.Reading, echo *Echo) (Receipt, bool) {
+	now := reading.Mono
+	i := slices.IndexFunc(w.marks, func(m sentMark) bool { return m.serial == echo.Serial })
+	if i < 0 {
+		return Receipt{}, false
+	}
+	mark := w.marks[i]
+	receipt := Receipt{Bulk: mark.bulk, RTT: max(now-mark.at, time.Millisecond)}
+	w.marks = slices.DeleteFunc(w.marks, func(m sentMark) bool {
+		confirmed := m.bulk == mark.bulk && m.serial <= mark.serial
+		if confirmed {
+			if m.serial == w.oversized.serial {
+				w.oversized.bytes = 0
+			}
+			receipt.Bytes += m.bytes
+			w.inFlight.add(amount{bytes: -m.bytes, urgent: -m.urgent})
+		}
+		return confirmed
+	})
+	w.echoedAt, w.probes = now, 0
+	w.rtt = cmp.Or(w.rtt, receipt.RTT)
+	w.rtt += (receipt.RTT - w.rtt) / 4
+	w.rtt = min(w.rtt, 2*receipt.RTT+initialRTT) // forget an outage at once
+
+	w.measure(now, mark, sample{oneWay: echo.At - mark.at, roundTrip: receipt.RTT})
+	used := mark.serial <= w.usedSerial
+	w.resize(receipt, used, mark.kind == afterOversized)
+	if used && mark.at >= w.pause.until && w.cfg.Min < w.cfg.Max {
+		w.planPause(reading)
+	}
+	return receipt, true
+}
+
+// measure records the travel time of a mark.
+func (w *Window) measure(now time.Duration, mark sentMark, s sample) {
+	switch mark.kind {
+	case regular:
+		w.delay.add(now, s, w.cfg.Target)
+	case afterOversized:
+		w.oversized.took = s.roundTrip - w.delay.base.roundTrip
+	case duringPause:
+		if base, ok := w.pause.measure(s); ok {
+			w.delay.base = base
+		}
+		w.delay.lower(s)
+	}
+}
+
+// resize adapts the window to the queueing delay. The window grows only if it was used, because the delay
+// otherwise says nothing about a larger one.
+func (w *Window) resize(r Receipt, used, oversized bool) {
+	size, arrived, target := int64(w.size), int64(r.Bytes), w.cfg.Target
+	var change int64
+	switch {
+	case w.delay.base == (sample{}):
+	case oversized && r.RTT-w.delay.last.roundTrip > max(target/2, w.delay.base.roundTrip*9/10):
+		change = -arrived / 2 // a message that takes a round trip to transmit keeps the link busy by itself
+	case w.delay.longest() < target/2:
+		change = arrived // doubles the window in each round trip
+	default:
+		// Over two round trips, this adds the bytes that the queue lacks, or removes its excess.
+		change = (arrived*int64(target-w.delay.queued(target))/int64(r.RTT) + arrived*quantum/size) / 2
+		change = max(min(change, arrived), -arrived/2)
+	}
+	if change < 0 || used {
+		w.size = int(max(min(size+change, int64(w.cfg.Max)), int64(w.cfg.Min)))
+		w.peak = max(w.peak, w.size)
+	}
+}
+
+// planPause schedules the next regular pause if it is near and there is a queue. If the window has
+// collapsed without lowering the delay, the path has probably changed, and the pause starts at once.
+func (w *Window) planPause(now clock.Reading) {
+	wait := pauseInterval - time.Duration(now.Wall)%pauseInterval
+	switch {
+	case w.peak > 2*w.cfg.Initial && w.size < w.peak/3 && now.Mono > w.delay.onTargetAt+2*w.rtt:
+		wait = 0
+	case wait > w.rtt || w.delay.queued(w.cfg.Target) < w.cfg.Target/4:
+		return
+	}
+	length := min(w.rtt, max(w.rtt-w.delay.lowestRTT, 0)+w.cfg.Target, maxPause)
+	w.pause = pause{from: now.Mono + wait, until: now.Mono + wait + length, pings: 2}
+	w.peak = 0
+}
+
+// patience returns how long a message of the given size may take to be confirmed. It allows for a link
+// that has become four times slower than the window suggests.
+func (w *Window) patience(bytes int) time.Duration {
+	rtt := cmp.Or(w.rtt, initialRTT)
+	rate := int64(slowestRate)
+	if bytes <= w.size/8 {
+		rate = max(rate, int64(w.size)*int64(time.Second)/int64(rtt+w.cfg.Target)/4)
+	}
+	return min(2*rtt+time.Duration(int64(bytes)*int64(time.Second)/rate), MaxPatience)
+}
+
+// AwaitsEcho reports whether marked data is in flight.
+func (w *Window) AwaitsEcho() bool { return w.inFlight.bytes > w.unmarked.bytes }
+
+// IsLoaded reports whether enough data is in flight to delay other messages on a slow link.
+func (w *Window) IsLoaded() bool { return w.AwaitsEcho() && w.inFlight.bytes > quantum*3/2 }
+
+// StallsAt returns the time until which the data in flight explains why the peer confirms nothing. It
+// returns 0 unless the window IsLoaded.
+func (w *Window) StallsAt() time.Duration {
+	if !w.IsLoaded() {
+		return 0
+	}
+	oldest := w.marks[slices.IndexFunc(w.marks, func(m sentMark) bool { return m.bytes > 0 })]
+	return max(oldest.at, w.echoedAt) + w.patience(oldest.bytes)
+}
+
+// NextTick returns when Tick next has work to do, or false if it has none.
+func (w *Window) NextTick() (time.Duration, bool) {
+	next := min(w.pause.pingDue(), w.probeDue(false), w.probeDue(true))
+	if w.oversized.bytes > 0 && !w.oversized.left {
+		next = min(next, w.oversized.leavesAt)
+	}
+	return next, next != never
+}
+
+// Tick returns the marks that are due. Those are the marks of a pause, and probes, which are sent because
+// the last mark or its echo may have been lost.
+func (w *Window) Tick(now time.Duration) (marks []*Mark) {
+	w.oversized.left = now >= w.oversized.leavesAt
+	if now >= w.pause.pingDue() {
+		w.pause.pings--
+		marks = append(marks, w.mark(sentMark{at: now, kind: duringPause}, w.patience(quantum)))
+	}
+	for _, bulk := range []bool{false, true} {
+		if now >= w.probeDue(bulk) {
+			w.probes++
+			marks = append(marks, w.mark(sentMark{at: now, bulk: bulk, kind: probe}, 0))
+		}
+	}
+	return marks
+}
+
+// probeDue returns when a connection needs a probe, or never if no marked data is in flight on it.
+func (w *Window) probeDue(bulk bool) time.Duration {
+	if !bulk && w.needsMark() {
+		return 0 // the window has shrunk
+	}
+	var markedAt time.Duration
+	for _, m := range slices.Backward(w.marks) {
+		if m.bulk != bulk {
+			continue
+		}
+		markedAt = max(markedAt, m.at)
+		if m.bytes > 0 {
+			interval := (w.rtt*3/2 + w.cfg.Target/2) << min(w.probes, 4)
+			return markedAt + min(interval, maxProbeInterval)
+		}
+	}
+	return never
+}

@@ -1,0 +1,217 @@
+package congestion
+
+import (
+	"testing"
+	"time"
+
+	"hearsay/clock"
+)
+
+const ms = time.Millisecond
+
+var config = Config{Min: 4 << 10, Initial: 16 << 10, Max: 6 << 20, Target: 200 * ms}
+
+// A link is a queue of unlimited length that drains at a fixed rate. Its senders always have more data.
+type link struct {
+	rate    int // in bytes per second
+	rtt     time.Duration
+	message int // the size of a message that cannot be split, or 0
+	senders []*Window
+
+	now, emptyAt time.Duration
+	echoes       []returning // in the order of their arrival
+}
+
+type returning struct {
+	to   *Window
+	at   time.Duration
+	echo Echo
+}
+
+func (l *link) addSender() {
+	w := NewWindow(config, 0)
+	l.senders = append(l.senders, &w)
+}
+
+func (l *link) sendMark(w *Window, m *Mark) {
+	if m != nil {
+		const clockOffset = time.Hour
+		leaves := max(l.emptyAt, l.now)
+		l.echoes = append(l.echoes, returning{to: w, at: leaves + l.rtt, echo: Echo{Serial: m.Serial, At: leaves + l.rtt/2 + clockOffset}})
+	}
+}
+
+// run returns the fraction of d for which the link was busy, and the mean length of its queue.
+func (l *link) run(d time.Duration) (used float64, queue time.Duration) {
+	var busy time.Duration
+	for end := l.now + d; l.now < end; l.now += ms {
+		for ; len(l.echoes) > 0 && l.echoes[0].at <= l.now; l.echoes = l.echoes[1:] {
+			l.echoes[0].to.Receive(clock.Reading{Mono: l.now, Wall: int64(l.now)}, &l.echoes[0].echo)
+		}
+		for _, w := range l.senders {
+			for _, m := range w.Tick(l.now) {
+				l.sendMark(w, m)
+			}
+			for w.Room(l.now) > 0 {
+				bytes := max(w.Room(l.now), l.message)
+				before, after := w.Send(l.now, bytes, Normal)
+				l.sendMark(w, before)
+				l.emptyAt = max(l.emptyAt, l.now) + time.Duration(bytes)*time.Second/time.Duration(l.rate)
+				l.sendMark(w, after)
+			}
+		}
+		if l.emptyAt > l.now {
+			busy += ms
+			queue += l.emptyAt - l.now
+		}
+	}
+	return busy.Seconds() / d.Seconds(), queue / (d / ms)
+}
+
+func (l *link) check(t *testing.T, maxQueue time.Duration) {
+	t.Helper()
+	if used, queue := l.run(time.Minute); used < 0.85 || queue > maxQueue {
+		t.Errorf("the link is %.0f%% busy with a queue of %v, want 85%% and at most %v", 100*used, queue, maxQueue)
+	}
+}
+
+// By Little's law, a busy link holds its rate times the round trip and the queueing delay.
+func TestWindowFollowsLittlesLaw(t *testing.T) {
+	for _, rate := range []int{125_000, 1_000_000, 6_000_000} {
+		for _, rtt := range []time.Duration{20 * ms, 200 * ms, 600 * ms} {
+			l := &link{rate: rate, rtt: rtt}
+			l.addSender()
+			l.run(18 * time.Second)
+			want := float64(rate) * (rtt + config.Target).Seconds()
+			if got := float64(l.senders[0].Size()); got < 0.75*want || got > 1.25*want {
+				t.Errorf("at %d bytes/s and %v the window is %.0f, want about %.0f", rate, rtt, got, want)
+			}
+			l.check(t, 300*ms)
+		}
+	}
+}
+
+// A latecomer takes the queue of the others for the base delay, until all of them pause together.
+func TestLatecomersDoNotLengthenTheQueue(t *testing.T) {
+	l := &link{rate: 500_000, rtt: 100 * ms}
+	for range 5 {
+		l.addSender()
+		l.run(7 * time.Second)
+	}
+	l.run(30 * time.Second)
+	l.check(t, 300*ms)
+	for _, w := range l.senders {
+		if first := l.senders[0].Size(); w.Size() > 2*first || first > 2*w.Size() {
+			t.Errorf("windows of %d and %d bytes share a link, want similar ones", first, w.Size())
+		}
+	}
+}
+
+func TestWindowAdaptsToChanges(t *testing.T) {
+	for name, change := range map[string]func(*link){
+		"much longer path": func(l *link) { l.rtt += 800 * ms },
+		"longer path":      func(l *link) { l.rtt += 300 * ms },
+		"shorter path":     func(l *link) { l.rtt = 10 * ms },
+		"less bandwidth":   func(l *link) { l.rate /= 5 },
+		"more bandwidth":   func(l *link) { l.rate *= 10 },
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := &link{rate: 500_000, rtt: 200 * ms}
+			l.addSender()
+			l.run(13 * time.Second)
+			change(l)
+			l.run(15 * time.Second)
+			l.check(t, 300*ms)
+		})
+	}
+}
+
+// The time that a message takes to transmit is no sign of congestion.
+func TestOversizedMessagesFillTheLink(t *testing.T) {
+	for _, rtt := range []time.Duration{20 * ms, 100 * ms, 600 * ms} {
+		l := &link{rate: 200_000, rtt: rtt, message: 64 << 10}
+		l.addSender()
+		l.run(10 * time.Second)
+		transmission := time.Duration(l.message) * time.Second / time.Duration(l.rate)
+		l.check(t, config.Target+2*transmission)
+	}
+}
+
+func TestWindowStaysWithinItsLimits(t *testing.T) {
+	for rate, want := range map[int]int{2_000: config.Min, 1 << 30: config.Max} {
+		l := &link{rate: rate, rtt: 100 * ms}
+		l.addSender()
+		l.run(time.Minute)
+		if got := l.senders[0].Size(); got < config.Min || got > config.Max || got < want/2 || got > 2*want {
+			t.Errorf("at %d bytes/s the window is %d, want about %d", rate, got, want)
+		}
+	}
+}
+
+func TestUnusedWindowShrinks(t *testing.T) {
+	l := &link{rate: 1 << 30, rtt: 100 * ms}
+	l.addSender()
+	l.run(5 * time.Second)
+	w := l.senders[0]
+	l.senders = nil
+	l.run(3 * halfLife)
+	w.Send(l.now, 100, Normal)
+	if got, want := w.Size(), config.Max/8; got != want {
+		t.Errorf("after three half-lives the window is %d, want %d", got, want)
+	}
+}
+
+// However long an outage lasts, the window keeps a bounded number of marks, and one echo for each
+// connection opens it.
+func TestProbesOutlastAnOutage(t *testing.T) {
+	w := NewWindow(config, 0)
+	w.Send(0, 5000, Normal)
+	w.Send(0, 20_000, Bulk)
+	last := map[bool]uint64{}
+	var now time.Duration
+	for now < time.Hour {
+		due, ok := w.NextTick()
+		if !ok || due > now+maxProbeInterval || w.Room(now) > 0 || len(w.marks) > maxMarks {
+			t.Fatalf("at %v: next probe at %v (%v), room for %d bytes, %d marks", now, due, ok, w.Room(now), len(w.marks))
+		}
+		now = due
+		for _, m := range w.Tick(now) {
+			last[m.Bulk] = m.Serial
+		}
+	}
+	for _, step := range []struct {
+		serial   uint64
+		inFlight int
+	}{{1 << 40, 25_000}, {last[false], 20_000}, {last[false], 20_000}, {last[true], 0}} {
+		w.Receive(clock.Reading{Mono: now}, &Echo{Serial: step.serial})
+		if got := w.InFlight(); got != step.inFlight {
+			t.Errorf("after echo %d, %d bytes are in flight, want %d", step.serial, got, step.inFlight)
+		}
+	}
+	if due, ok := w.NextTick(); ok {
+		t.Errorf("an empty window has work at %v", due)
+	}
+}
+
+// Chunks can shrink the window below the data that is still unmarked on the other connection.
+func TestShrunkenWindowMarksItsData(t *testing.T) {
+	w := NewWindow(config, 0)
+	w.size = config.Max
+	w.Send(0, maxUnmarked-1, Normal)
+	w.size = config.Min
+	for _, m := range w.Tick(ms) {
+		w.Receive(clock.Reading{Mono: 2 * ms}, &Echo{Serial: m.Serial})
+	}
+	if w.Room(2*ms) == 0 {
+		t.Error("the window stays shut")
+	}
+}
+
+func TestWindowRecoversFromAStall(t *testing.T) {
+	l := &link{rate: 500_000, rtt: 100 * ms}
+	l.addSender()
+	l.run(5 * time.Second)
+	l.emptyAt += time.Minute
+	l.run(time.Minute)
+	l.check(t, 300*ms)
+}

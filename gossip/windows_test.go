@@ -1,0 +1,198 @@
+package gossip_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"hearsay/gossip"
+	"hearsay/store"
+)
+
+// shape gives each direction between two regions a queue that drains at rate(from, to) bytes per second.
+func (n *net) shape(rate func(from, to byte) int) {
+	emptyAt := map[[2]byte]time.Duration{}
+	n.delay = func(from, to store.NodeID, m gossip.Message) time.Duration {
+		if from[0] == to[0] {
+			return 0
+		}
+		link := [2]byte{from[0], to[0]}
+		emptyAt[link] = max(emptyAt[link], n.now.Mono) + time.Duration(dataBytes(m))*time.Second/time.Duration(rate(from[0], to[0]))
+		return emptyAt[link] - n.now.Mono + 50*time.Millisecond
+	}
+}
+
+const thinRate = 64_000
+
+func thin(_, _ byte) int { return thinRate }
+
+// dataBytes returns the size of the values in m.
+func dataBytes(m gossip.Message) (bytes int) {
+	var entries []*store.Entry
+	switch m := m.(type) {
+	case *gossip.Chunk:
+		return int(m.Size)
+	case *gossip.LogBatch:
+		entries = m.Entries
+	case *gossip.SnapshotPage:
+		entries = m.Entries
+	}
+	for _, e := range entries {
+		bytes += len(e.Value)
+	}
+	return bytes
+}
+
+// crossed returns the size of the values that were sent between regions.
+func (n *net) crossed() (bytes int) {
+	for _, m := range n.sent {
+		if m.from[0] != m.to[0] {
+			bytes += dataBytes(m.message)
+		}
+	}
+	return bytes
+}
+
+func (n *net) burst(s *site, count, size int) {
+	for i := range count {
+		n.write(s, fmt.Sprint("burst", i), size)
+	}
+}
+
+// Whatever a backlog consists of, it crosses a thin link once and without a timeout, and a small write
+// overtakes it. It lasts longer than Config.FetchPatience.
+func TestBacklogCrossesOnce(t *testing.T) {
+	const backlog = 160 * store.ChunkBytes
+	for name, create := range map[string]func(*net, *site){
+		"pushes":        func(n *net, a *site) { n.burst(a, 640, backlog/640) },
+		"large entries": func(n *net, a *site) { n.burst(a, 80, backlog/80) },
+		"chunks":        func(n *net, a *site) { n.large(a, "large", 160) },
+		"pulls": func(n *net, a *site) {
+			n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return from[0] != to[0] }
+			n.burst(a, 640, backlog/640)
+			n.run(10 * time.Second)
+			n.lose, n.sent = nil, nil
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newNet(t, gossip.DefaultConfig(), "a1", "a2", "b1", "b2", "b3")
+			a := n.sites[0]
+			n.shape(thin)
+			n.run(time.Second)
+			create(n, a)
+			n.run(5 * time.Second)
+			for _, s := range n.sites {
+				s.replica.events = nil
+			}
+			small := n.write(a, "small", 10)
+			n.run(1500 * time.Millisecond)
+			for _, s := range n.sites {
+				if s.replica.entries[small.Key] == nil {
+					t.Errorf("%s lacks the small write after 1.5s", s.peer.ID)
+				}
+			}
+			n.run(backlog * time.Second / thinRate)
+			n.coversAll(a.origin, small.Seq)
+			if got := n.crossed(); got > backlog*103/100 {
+				t.Errorf("%d bytes crossed, want %d", got, backlog)
+			}
+			for _, s := range n.sites {
+				if got := s.replica.count("pull_timed_out") + s.replica.count("fetch_failed"); got > 0 {
+					t.Errorf("%d requests of %s timed out on a link that was delivering", got, s.peer.ID)
+				}
+			}
+		})
+	}
+}
+
+func TestOnlyLostBatchesAreSentAgain(t *testing.T) {
+	n := newNet(t, gossip.DefaultConfig(), "a1", "b1")
+	a := n.sites[0]
+	n.shape(thin)
+	batches, lost := 0, 0
+	n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
+		if !isLogBatch(m) {
+			return false
+		}
+		batches++
+		if batches%10 != 0 {
+			return false
+		}
+		lost += dataBytes(m)
+		return true
+	}
+	n.burst(a, 200, 4000)
+	n.run(20 * time.Second)
+	n.coversAll(a.origin, 200)
+	if got, want := n.crossed(), 200*4000+lost; lost == 0 || got != want {
+		t.Errorf("%d bytes were sent and %d of them lost, want %d sent", got, lost, want)
+	}
+}
+
+// A link that delivers, but too slowly, must not hold writes back while another path is free.
+func TestBacklogTakesADetour(t *testing.T) {
+	n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "c1")
+	a := n.sites[0]
+	n.shape(func(from, to byte) int {
+		if from == 'a' && to == 'b' {
+			return 16_000
+		}
+		return 10_000_000
+	})
+	n.run(time.Second)
+	n.burst(a, 500, 4000) // 125 s on the direct link
+	n.run(15 * time.Second)
+	n.coversAll(a.origin, 500)
+}
+
+func TestPullTriesEverySource(t *testing.T) {
+	for _, working := range []store.NodeID{"b1", "c1", "d1", "e1"} {
+		n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "c1", "d1", "e1")
+		n.lose = func(from, to store.NodeID, m gossip.Message) bool {
+			batch, ok := m.(*gossip.LogBatch)
+			return ok && to == "a1" && (from != working || batch.Kind != gossip.PulledBatch)
+		}
+		writer := n.sites[1]
+		n.write(writer, "k", 10)
+		n.run(10 * time.Second)
+		n.coversAll(writer.origin, 1)
+	}
+}
+
+func TestCancelEmptiesTheBacklog(t *testing.T) {
+	n := newNet(t, gossip.DefaultConfig(), "a1", "b1")
+	a := n.sites[0]
+	n.burst(a, 100, 4000)
+	n.run(time.Second)
+	n.lose = around("b1")
+	upload := store.Upload{Boot: 1}
+	for i := range int64(3 * gossip.MaxPieces) {
+		n.deliver(sent{"b1", "a1", &gossip.Fetch{Pieces: []gossip.Piece{{Upload: upload, Offset: i, Size: 1}}}})
+	}
+	n.deliver(sent{"b1", "a1", &gossip.Pull{From: store.VersionVector{{Origin: a.origin, Seq: 10}}, Held: [][]gossip.Span{{{From: 20, Through: 50}}}}})
+	n.deliver(sent{"b1", "a1", &gossip.SnapshotRequest{Number: 7, Limit: 1 << 20}})
+	if got, want := a.Links()[0].Backlog, (gossip.Backlog{Writes: 60, Chunks: 2 * gossip.MaxPieces, Snapshot: true}); got != want {
+		t.Errorf("the backlog is %+v, want %+v", got, want)
+	}
+	for _, cancel := range []*gossip.Cancel{{Origin: a.origin}, {Upload: upload}, {Snapshot: 7}} {
+		n.deliver(sent{"b1", "a1", cancel})
+	}
+	if got := a.Links()[0].Backlog; got != (gossip.Backlog{}) {
+		t.Errorf("the backlog is %+v after it was canceled", got)
+	}
+}
+
+func TestIdleNodesSendNoMarks(t *testing.T) {
+	n := newNet(t, gossip.DefaultConfig(), "a1", "a2", "b1", "b2")
+	n.shape(thin)
+	n.burst(n.sites[0], 100, 4000)
+	n.run(15 * time.Second)
+	n.sent = nil
+	n.run(30 * time.Second)
+	for _, m := range n.sent {
+		switch m.message.(type) {
+		case *gossip.Mark, *gossip.Echo, *gossip.Importing, *gossip.Pull:
+			t.Fatalf("%s sent %T to %s long after the last write", m.from, m.message, m.to)
+		}
+	}
+}
