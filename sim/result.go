@@ -245,6 +245,9 @@ func (r *Result) topology() string {
 	if r.Config.Links == Streams {
 		links = "streams"
 	}
+	if rate := r.Config.Network.Rate; rate > 0 {
+		links += fmt.Sprintf(" of %d kbit/s", rate*8/1000)
+	}
 	return fmt.Sprintf("%d nodes: %s; links are %s; %v, then at most %v to converge", r.Config.Nodes, strings.Join(parts, ", "), links, r.Config.For, r.Config.Settle)
 }
 

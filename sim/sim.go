@@ -31,7 +31,7 @@ type Config struct {
 	Nodes   int // default 6
 	Regions int // by default drawn from 1 to 5, but at most Nodes
 	// Topology and Network replace the default machines and the links between them. Set both or
-	// neither. Topology overrides Nodes and Regions.
+	// neither. Topology overrides Nodes and Regions. In some seeds, the default links have little bandwidth.
 	Topology *Topology
 	Network  *Network
 	For      time.Duration // how long faults and clients are active; default 20s
@@ -162,6 +162,8 @@ const (
 	MaxFor      = 24 * time.Hour
 )
 
+const defaultPace = 150 * time.Millisecond
+
 // Complete returns cfg with its defaults filled in.
 func (cfg Config) Complete() Config {
 	if t := cfg.Topology; t != nil {
@@ -172,7 +174,7 @@ func (cfg Config) Complete() Config {
 	setDefault(&cfg.Regions, min(cfg.Nodes, 1+int(Below(Rand(cfg.Seed, "regions"), 5))))
 	setDefault(&cfg.For, 20*time.Second)
 	setDefault(&cfg.Settle, 30*time.Second+time.Duration(max(cfg.Nodes-12, 0))*2*time.Second)
-	setDefault(&cfg.Pace, 150*time.Millisecond)
+	setDefault(&cfg.Pace, defaultPace)
 	if cfg.Workloads != nil {
 		setDefault(&cfg.MaxValue, store.MaxValue)
 	}
@@ -207,6 +209,7 @@ func (cfg Config) Complete() Config {
 	cfg.MeasureBound = cfg.MeasureBound || cfg.Strategy != gossip.Relay
 	if cfg.Topology == nil && cfg.Network == nil && cfg.Nodes > 0 && cfg.Regions > 0 && cfg.Regions <= len(regionNames) {
 		cfg.Topology, cfg.Network = defaultTopology(cfg.Nodes, cfg.Regions), defaultNetwork(cfg.Regions)
+		cfg.Network.Rate, cfg.Network.Queue = cfg.randomBandwidth()
 	}
 	return cfg
 }

@@ -357,3 +357,20 @@ func runTwice(t *testing.T, cfg sim.Config) *sim.Result {
 	}
 	return a
 }
+
+func TestSomeSeedsHaveThinLinks(t *testing.T) {
+	thin := 0
+	for seed := range uint64(800) {
+		rate := sim.Config{Seed: seed, Regions: 3}.Complete().Network.Rate
+		if rate > 0 {
+			thin++
+		}
+		shrunk := sim.Config{Seed: seed, Regions: 3, Faults: []sim.Fault{}, Absent: []int{0}, NoJitter: true}
+		if got := shrunk.Complete().Network.Rate; got != rate {
+			t.Errorf("seed %d: shrinking changes the bandwidth from %d to %d", seed, rate, got)
+		}
+	}
+	if thin < 70 || thin > 130 {
+		t.Errorf("%d of 800 seeds have thin links, want about 100", thin)
+	}
+}

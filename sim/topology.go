@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"hearsay/gossip"
 	"hearsay/node/wan/latency"
 	"hearsay/store"
 )
@@ -80,6 +81,26 @@ func defaultNetwork(regions int) *Network {
 		}
 	}
 	return n
+}
+
+// thinRate is the least bandwidth of a random link for each machine of a region, in bytes per second. It is about twice
+// what a machine sends at the default Pace, so queues build up after faults and large values, but always drain again.
+const thinRate = 16_000
+
+// randomBandwidth returns Network.Rate and Network.Queue for the default network. One seed in eight has thin links,
+// whose queues hold between a quarter of a second and four seconds. Runs that choose their own clients or settings, or
+// that measure traffic, have no limit.
+func (cfg *Config) randomBandwidth() (rate, queue int64) {
+	custom := cfg.Workloads != nil || cfg.Pace < defaultPace || cfg.Tune != nil || cfg.RareComparisons
+	if custom || cfg.Regions == 1 || !Happens(Rand(cfg.Seed, "thin links"), 125) {
+		return 0, 0
+	}
+	regionSize := int64(len(cfg.Topology.Machines(0))) // the first region is the largest
+	rate = thinRate * regionSize << Below(Rand(cfg.Seed, "link rate"), 3)
+	if cfg.Strategy != gossip.Relay {
+		rate *= regionSize // a write may cross once for each receiver
+	}
+	return rate, rate / 4 << Below(Rand(cfg.Seed, "link queue"), 5)
 }
 
 // MaxDelay is the longest that a message may take without faults and jitter.

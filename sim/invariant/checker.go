@@ -95,6 +95,7 @@ type machineState struct {
 	stepWall   int64         // its wall clock at the start of the last step
 	firstWall  int64         // its wall clock in the first step since it started, or 0
 	clock      clockDoubt
+	backlog    backlogState
 }
 
 func newMachineState() machineState {
@@ -175,6 +176,7 @@ func (c *checker) published(m sim.Machine) {
 	if !sameVector(state.vector, view.Vector) {
 		c.checkVector(m, state.vector, view.Vector)
 		state.vector = view.Vector
+		c.noteCoverage(m)
 	}
 	c.Synced(m)
 	c.checkResolved(m)

@@ -1,16 +1,21 @@
 package invariant
 
 import (
+	"slices"
+	"sort"
 	"time"
 
+	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/sim"
+	"hearsay/store"
 )
 
 // PropagationBound (C3): a write that a region has acknowledged is readable on every running node
 // within the bound, unless that node reports that it exceeds the bound. If no fault has been active
 // since the write, the write must be readable even if the node reports that, unless the run only
-// measures the bound (see sim.Config.MeasureBound).
+// measures the bound (see sim.Config.MeasureBound). On links of limited bandwidth, the bound begins
+// when they could have carried the write and those before it.
 
 // checkPropagation checks the read view of m at the end of a step. It examines each acknowledged
 // write once the bound has passed, and keeps examining it until m shows it.
@@ -48,9 +53,60 @@ func (c *checker) checkPropagation(m sim.Machine) {
 		// With small batches, a new node needs many round trips to fetch all logs.
 		soon += time.Duration(int(c.stats.Writes)/rows) * longRoundTrip
 	}
-	if !c.cfg.MeasureBound && now > since+soon && c.cluster.HealthySince(since) {
+	if !c.cfg.MeasureBound && now > since+soon && c.cluster.HealthySince(since) && !c.waitsForLink(m, since, soon) {
 		c.violatedMissing(sim.PropagationBound, m, a.missingAt(m), "does not show write %d of %v, acknowledged at %v, although no fault was active for the bound of %v", a.seq, a.Origin, a.at, bound)
 	}
+}
+
+// A backlogState is what the checker needs to know about a machine behind links of limited bandwidth.
+type backlogState struct {
+	history      []coverage    // in the order of time
+	excusedUntil time.Duration // the latest deadline that waitsForLink has computed
+}
+
+// A coverage says which writes a machine had from the time at on.
+type coverage struct {
+	at     time.Duration
+	vector store.VersionVector
+	stable clock.Timestamp
+}
+
+func (c *checker) noteCoverage(m sim.Machine) {
+	if c.cfg.Network.Rate > 0 {
+		b, view := &c.state[m.Index()].backlog, m.ReadView()
+		b.history = append(b.history, coverage{at: c.cluster.Now(), vector: view.Vector, stable: view.Stable})
+	}
+}
+
+// waitsForLink reports whether m is still within a bound that runs from the time since, if that bound is extended by the
+// time that the busiest link needs for the writes that m lacked then. Each write counts once, whatever the nodes have
+// sent, so congestion of their own making is no excuse.
+func (c *checker) waitsForLink(m sim.Machine, since, bound time.Duration) bool {
+	b, rate := &c.state[m.Index()].backlog, c.cfg.Network.Rate
+	if rate > 0 && c.cluster.Now() > b.excusedUntil {
+		b.excusedUntil = since + bound + time.Duration(c.lackedBytes(m, since)*1000/rate)*time.Millisecond
+	}
+	return c.cluster.Now() <= b.excusedUntil
+}
+
+// lackedBytes returns the size of the writes that m lacked at the time at, from the other region for which that is largest.
+func (c *checker) lackedBytes(m sim.Machine, at time.Duration) int64 {
+	history, home := c.state[m.Index()].backlog.history, c.cfg.Topology.Home
+	var had coverage
+	if i := sort.Search(len(history), func(i int) bool { return history[i].at > at }); i > 0 {
+		had = history[i-1]
+	}
+	byRegion := make([]int64, c.cfg.Regions)
+	for _, id := range c.timeline.writes {
+		w := c.findWrite(id.Origin, id.seq)
+		if w == nil || w.entry == nil || w.at > at || c.covers(had.vector, had.stable, id.Origin, id.seq) {
+			continue
+		}
+		from := home[c.cluster.Machine(id.Origin.Node).Index()]
+		byRegion[from] += int64(w.entry.Size()-len(w.entry.Value)) + w.entry.ValueSize()
+	}
+	byRegion[home[m.Index()]] = 0
+	return slices.Max(byRegion)
 }
 
 // longRoundTrip is the round-trip time between the most distant regions, including some jitter.

@@ -106,3 +106,24 @@ assert:
   - {expect: time_to_visible, after: 2s, quantile: [1%, 100%], ge: 95ms, le: 150ms}
 `)
 }
+
+// A value of 50 kB takes 4 s at 100 kbit, which extends a bound of 2 s to 6 s, but no further.
+func TestBoundAllowsForBandwidth(t *testing.T) {
+	for rtt, want := range map[int]string{100: "", 6000: "PropagationBound"} {
+		run, err := firstCase(t, fmt.Sprintf(`scenario: v1
+name: bound
+time: {formed: true, warmup: 20s, run: 10s}
+store: {bound: 2s}
+topology: {regions: [{id: a, at: [50, 8]}, {id: b, at: [51, 0]}]}
+network: {matrix_rtt_ms: {a-b: [%d, %[1]d, %[1]d]}, bandwidth: {inter_region: 100Kbit}}
+workload: {until: 1500ms, sessions: 1, weights: {a: 1}, arrival: {model: closed, think: 1s}, values: {bytes: 50kB}, mix: {put: 100%%}}
+assert: [{always: contract}]
+`, rtt)).Run(nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if writes := run.Result.Stats.Writes; run.Violated() != want || writes != 1 {
+			t.Errorf("round trip of %d ms: %d writes and the violation %v, want 1 and %q", rtt, writes, run.Result.Violation, want)
+		}
+	}
+}
