@@ -162,8 +162,9 @@ func TestSlowStrangerIsDisconnected(t *testing.T) {
 				defer conn.Close()
 				go func() {
 					for _, b := range []byte(tt.opening) {
-						_, _ = conn.Write([]byte{b}) // fails once the node has hung up
-						time.Sleep(2 * time.Second)  // virtual time
+						// The write fails once the node has hung up.
+						_, _ = conn.Write([]byte{b})
+						time.Sleep(2 * time.Second) // virtual time
 					}
 				}()
 				conn.SetReadDeadline(time.Now().Add(tt.within)) //nolint:errcheck // the connection is open
