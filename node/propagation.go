@@ -76,6 +76,11 @@ type Progress struct {
 	// Damaged is true if the node has found, since it started, that the entries
 	// on its disk are not those that it wrote.
 	Damaged bool
+	// Links describes the data that the node sends to peers in other regions.
+	Links []gossip.Link
+	// WrittenBytes is the total size of the node's own writes since it started,
+	// measured like gossip.Link.Delivered. Each other region needs that much data.
+	WrittenBytes uint64
 }
 
 // Progress returns the node's progress as of the last Commit. The caller owns
@@ -98,6 +103,8 @@ func (n *Node) Progress() Progress {
 		Forgetting:      n.engine.Membership().Forgetting(),
 		Mismatches:      n.engine.Mismatches(),
 		Damaged:         n.engine.Damaged(),
+		Links:           n.engine.Links(),
+		WrittenBytes:    n.propagation.writtenBytes,
 	}
 }
 
@@ -122,6 +129,8 @@ type propagation struct {
 	// one propagation bound to catch up. It is lowered if the clock steps back.
 	startWall int64
 	lateSince int64 // see Progress.LateSince
+
+	writtenBytes uint64 // see Progress.WrittenBytes
 }
 
 // watchPropagationBound emits an event when the propagation bound is exceeded

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/clock"
+	"hearsay/gossip"
 	"hearsay/store"
 )
 
@@ -205,6 +206,17 @@ func (n *Node) append(now clock.Reading, e, old *store.Entry) {
 	n.own.seq = e.Seq
 	n.step.mustSync = n.step.mustSync || n.cfg.SyncInterval == 0
 	n.engine.Wrote(now, n.own.origin, n.own.seq)
+	n.propagation.writtenBytes += replicatedSize(e)
+}
+
+// replicatedSize returns the approximate number of bytes that it takes to send e to a peer.
+func replicatedSize(e *store.Entry) uint64 {
+	batch := gossip.LogBatch{Rows: []gossip.BatchRow{{}}, Entries: []*store.Entry{e}}
+	size := uint64(batch.Size())
+	if e.Manifest != nil {
+		size += uint64(e.Manifest.Size)
+	}
+	return size
 }
 
 // Size limits of a write, in bytes. They match those of Workers KV.

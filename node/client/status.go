@@ -33,6 +33,7 @@ type Status struct {
 	Vector        []Dot           `json:"version_vector"`
 	LatestWrite   *LatestWrite    `json:"latest_write,omitempty"` // nil if there is none
 	Peers         []Peer          `json:"peers"`
+	Links         []Link          `json:"links,omitempty"` // sorted by region
 	Queues        []Queue         `json:"queues"`
 	Disk          Disk            `json:"disk"`
 	// RemovedBackups lists the backup files in the data directory. Each has the writes that only this
@@ -177,6 +178,38 @@ type Peer struct {
 	MissingHere  *uint64  `json:"ahead"`
 	MissingThere *uint64  `json:"behind"`
 	Staleness    *float64 `json:"staleness_seconds"` // the peer's own staleness, as of its last status; nil if unknown
+}
+
+// A Link describes the data that this node sends to the peers in one other region.
+type Link struct {
+	Region string `json:"region"`
+	// Window is how many bytes may be in flight, and QueueDelay is how long data waits in the queues of the
+	// network. Both belong to the peer that was last sent the most data.
+	Window     int     `json:"window_bytes"`
+	QueueDelay float64 `json:"queue_delay_seconds"`
+	// DeliveryRate is how fast data has crossed the link in the last few seconds, and WriteRate is how fast
+	// this node's clients have written new data in that time. Both use estimated sizes.
+	DeliveryRate float64 `json:"delivered_bytes_per_second"`
+	WriteRate    float64 `json:"written_bytes_per_second"`
+	Backlog      Backlog `json:"backlog"`
+	// Saturated is how long there has been a backlog although the link is delivering data. It is 0 until
+	// that has lasted for several seconds.
+	Saturated float64 `json:"saturated_seconds,omitempty"`
+}
+
+// A Backlog is the data that waits at its sender for room on a link.
+type Backlog struct {
+	Writes uint64 `json:"writes"`
+	// Chunks counts only the chunks of large values that peers have requested so far.
+	Chunks    int `json:"chunks"`
+	Snapshots int `json:"snapshots"`
+}
+
+// Add adds other to b.
+func (b *Backlog) Add(other Backlog) {
+	b.Writes += other.Writes
+	b.Chunks += other.Chunks
+	b.Snapshots += other.Snapshots
 }
 
 // A Disk describes the file system of the data directory.

@@ -63,6 +63,8 @@ func TestMetricsFollowTheCluster(t *testing.T) {
 	awaitMetric(t, c, "eu-west-1", `store_entries`, 3, 3)
 	awaitMetric(t, c, "eu-west-1", `fsync_seconds_count`, 3, 1e9)
 	awaitMetric(t, c, "eu-west-1", `peer_behind_writes{peer="us-east-1",peer_id="\w+",peer_region="us-east"}`, 0, 0)
+	awaitMetric(t, c, "us-east-1", `link_window_bytes{peer_region="eu-west"}`, 4<<10, 6<<20)
+	awaitMetric(t, c, "us-east-1", `link_backlog_writes{peer_region="eu-west"}`, 0, 0)
 
 	// The status has the totals of the same histograms.
 	awaitMetric(t, c, "us-east-1", `http_request_duration_seconds_count`, 3, 3)
@@ -98,4 +100,36 @@ func TestMetricsFollowTheCluster(t *testing.T) {
 
 	inject(fault.ProcCrash{}, "eu-west-1")
 	awaitMetric(t, c, "us-east-1", `member_unreachable_seconds{peer="eu-west-1"`, 0, 1e9)
+}
+
+func TestSaturatedLinkIsReported(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a link counts as saturated only after 8 s")
+	}
+	const rate, size = 50_000, 2 << 20
+	c := nodetest.NewCluster(t, nodetest.Regions(2), nodetest.NodesPerRegion(1))
+	if err := c.Inject(fault.Fault{Spec: fault.NetBandwidth{Rate: rate}, On: []string{"us-east"}, For: time.Hour}); err != nil {
+		t.Fatal(err)
+	}
+	writer := c.Client("us-east")
+	writer.Level = client.Local
+	put := func(key string) {
+		if _, err := writer.Put(t.Context(), "notes", key, make([]byte, size)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const to = `{peer_region="eu-west"}`
+	put("first")
+	awaitMetric(t, c, "us-east-1", "link_saturated_seconds"+to, 8, 60)
+	put("second")
+	awaitMetric(t, c, "us-east-1", "link_backlog_chunks"+to, 129, 256) // more than those of one value
+
+	status, err := client.NewAdmin(c.URL() + client.NodesPath + "us-east-1").Status(t.Context())
+	if err != nil || len(status.Links) != 1 {
+		t.Fatalf("the status has the links %+v, %v; want one", status.Links, err)
+	}
+	link := status.Links[0]
+	if link.DeliveryRate < rate/2 || link.DeliveryRate > rate*1.3 || link.WriteRate < size/12 || link.WriteRate > size/7 {
+		t.Errorf("the link is %+v, want about %d bytes per second delivered and %d written", link, rate, size/8)
+	}
 }

@@ -94,6 +94,7 @@ func (c *collector) collectFromMemory(out metricWriter) {
 	out.membership(s)
 	out.replication(s, v)
 	out.peers(s.Peers)
+	out.links(s.Links)
 	out.transport(server.transport.Stats())
 	out.clock(s, v, server.status.progress.Load().clockOffset)
 	out.disk(s.Disk)
@@ -166,6 +167,18 @@ func (w metricWriter) peers(peers []client.Peer) {
 	const help = "Other nodes of the cluster, by whether a stream to them is up."
 	w.gauge("peers", help, float64(connected), prometheus.Labels{"connected": "true"})
 	w.gauge("peers", help, float64(len(peers)-connected), prometheus.Labels{"connected": "false"})
+}
+
+// links has series for regions instead of peers, because a cluster would otherwise have them for each pair of nodes.
+func (w metricWriter) links(links []client.Link) {
+	for _, l := range links {
+		to := prometheus.Labels{"peer_region": l.Region}
+		w.gauge("link_window_bytes", "Bytes that may be in flight to the busiest peer in a region.", float64(l.Window), to)
+		w.gauge("link_queue_delay_seconds", "How long data for the busiest peer in a region waits in the network.", l.QueueDelay, to)
+		w.gauge("link_backlog_writes", "Writes that wait to be sent to a region.", float64(l.Backlog.Writes), to)
+		w.gauge("link_backlog_chunks", "Requested chunks of large values that wait to be sent to a region.", float64(l.Backlog.Chunks), to)
+		w.gauge("link_saturated_seconds", "How long the link to a region has been saturated, or 0.", l.Saturated, to)
+	}
 }
 
 func (w metricWriter) transport(s *transport.Stats) {

@@ -7,6 +7,7 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/node"
+	"hearsay/node/client"
 	"hearsay/store"
 )
 
@@ -21,6 +22,7 @@ type progress struct {
 	// unreachable maps each disconnected member to the monotonic time at which
 	// it became unreachable.
 	unreachable map[store.NodeID]time.Duration
+	regionLinks []client.Link
 	catchUp     catchUp
 	latest      latestWrite
 	boundWarned bool // the node has logged that it cannot prove its propagation bound
@@ -64,6 +66,7 @@ func (s *Server) refreshProgress(n *node.Node) {
 			p.boundWarned = true
 		}
 	}
+	p.regionLinks = s.status.links.observe(now, p.Links, p.WrittenBytes, s.names)
 	lags := n.PeerLags()
 	for _, lag := range lags {
 		p.lags[lag.Peer] = lag

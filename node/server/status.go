@@ -33,6 +33,7 @@ type status struct {
 	// The remaining fields are used only by the loop.
 	progressDue time.Duration // monotonic time of the next refreshProgress
 	latest      latestWrite
+	links       linkMeter
 	logged      node.State // the last state that logRecovery saw
 }
 
@@ -173,6 +174,7 @@ func (s *Server) statusInMemory(v *kv.View) client.Status {
 		Mismatches:    s.mismatches(),
 		Vector:        vectorStatus(vector),
 		Peers:         s.peerStatus(v),
+		Links:         slices.Clone(s.status.progress.Load().regionLinks),
 		Queues: []client.Queue{
 			s.loop.inbox.status("clients", &s.loop.inbox.clients),
 			s.loop.inbox.status("peers", &s.loop.inbox.peers),

@@ -106,6 +106,7 @@ func (c Status) findProblems() []string {
 			problems = append(problems, fmt.Sprintf("%s %s.", c.label(n), problem))
 		}
 	}
+	problems = append(problems, c.saturatedLinks()...)
 	return append(problems, c.mismatches()...)
 }
 

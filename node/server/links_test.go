@@ -1,0 +1,93 @@
+package server
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"hearsay/gossip"
+	"hearsay/node/client"
+)
+
+func TestLinkSaturation(t *testing.T) {
+	// Each character is one second: '.' is idle, '-' delivers without a backlog, '#' delivers with one, and
+	// 'x' has a backlog and delivers nothing. 'S' marks the seconds in which the link counts as saturated.
+	for _, tt := range []struct{ name, link, want string }{
+		{
+			name: "a link that keeps up",
+			link: ".------------",
+			want: ".............",
+		}, {
+			name: "short bursts",
+			link: ".#######-#######.",
+			want: ".................",
+		}, {
+			name: "a lasting backlog",
+			link: "......###########-.",
+			want: "..............SSS..",
+		}, {
+			name: "large entries on a thin link",
+			link: ".#xxx#xxx#xxx#",
+			want: ".........SSSSS",
+		}, {
+			name: "a dead link that recovers",
+			link: "---#xxxxxxxxxxxx##########",
+			want: "........................SS",
+		}, {
+			name: "a saturated link that dies",
+			link: ".#########xxxxxxx",
+			want: ".........SSSSS...",
+		},
+	} {
+		for _, backlog := range []gossip.Backlog{{Writes: 1}, {Chunks: 1}, {Snapshot: true}} {
+			var meter linkMeter
+			link, names, got := gossip.Link{Peer: "a"}, newNodeNames(), ""
+			for i, state := range tt.link {
+				link.Backlog = gossip.Backlog{}
+				if state == '#' || state == 'x' {
+					link.Backlog = backlog
+				}
+				if state == '#' || state == '-' {
+					link.Delivered += 1000
+				}
+				if meter.observe(time.Duration(i)*time.Second, []gossip.Link{link}, 0, names)[0].Saturated > 0 {
+					got += "S"
+				} else {
+					got += "."
+				}
+			}
+			if got != tt.want {
+				t.Errorf("%s with %+v:\nlink %s\n got %s\nwant %s", tt.name, backlog, tt.link, got, tt.want)
+			}
+		}
+	}
+}
+
+func TestLinksAreCombinedByRegion(t *testing.T) {
+	names := newNodeNames()
+	for _, p := range []gossip.Peer{{ID: "a", Region: "us"}, {ID: "b", Region: "us"}, {ID: "c", Region: "ap"}} {
+		names.add(p)
+	}
+	var meter linkMeter
+	var got []client.Link
+	for i := range uint64(61) {
+		got = meter.observe(time.Duration(i)*time.Second, []gossip.Link{
+			{Peer: "a", Window: 9000, Delivered: (i%7 + 1) * 100, Backlog: gossip.Backlog{Writes: 1}}, // it keeps reconnecting
+			{Peer: "b", Window: 5000, QueueDelay: time.Second / 5, Delivered: i * 2000, Backlog: gossip.Backlog{Writes: 2, Chunks: 4}},
+			{Peer: "c", Window: 7000, Delivered: min(i, 50) * 500},
+		}, i*3000, names)
+	}
+	want := []client.Link{
+		{Region: "ap", Window: 7000, WriteRate: 3000},
+		{
+			Region: "us", Window: 5000, QueueDelay: 0.2, DeliveryRate: 2100, WriteRate: 3000,
+			Backlog: client.Backlog{Writes: 3, Chunks: 4}, Saturated: 60,
+		},
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got\n%+v, want\n%+v", got, want)
+	}
+	if got := meter.observe(time.Hour, nil, 0, names); len(got)+len(meter.regions)+len(meter.delivered) > 0 {
+		t.Errorf("without peers, the meter reports %+v and keeps %+v", got, meter)
+	}
+}
