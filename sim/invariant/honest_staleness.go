@@ -33,7 +33,7 @@ func (c *checker) checkStaleness(m sim.Machine, r *sim.ClientRead) {
 	c.checkCoversAcked(m, c.claimedBefore(r.At, r.Now, stale))
 	// Overstating the staleness is safe, but it needlessly fails reads that set a maximum
 	// staleness.
-	if age, ok := c.trueStaleness(m, r.At, r.Now.Wall); ok && stale > age+2*c.cfg.MaxSkew {
+	if age, ok := c.trueStaleness(m, r.At, r.Now.Wall); ok && stale > max(age, 0)+2*c.cfg.MaxSkew {
 		c.violated(sim.HonestStaleness, m, "reports a staleness of %v, although its clock is correct and it is only %v behind", stale, age)
 	}
 }
