@@ -18,22 +18,32 @@ const (
 // A node is a running hearsay node. It implements replica with the protocol of Workers' KV binding.
 type node struct {
 	*process
-	api, admin  string // the URL of the client port, and the address of the admin port
+	api         string // the URL of the client port
+	peer, admin string // the addresses of the peer port and the admin port
 	namespaceID string
+}
+
+// startNode starts node number i of b's cluster, with its peer port at the address peer.
+func startNode(g *group, b build, i int, peer string, seeds []string) (*node, error) {
+	name, api, admin := fmt.Sprint(b.name, "-", i), freeAddress(), freeAddress()
+	p, err := g.start(name, b.program("hearsay"), "node", "--cluster", b.name, "--region", "here", "--name", name, "--data", ".",
+		"--api", api, "--peer", peer, "--admin", admin, "--monitor", freeAddress(), "--join", strings.Join(seeds, ","), "--ballast", "0")
+	if err != nil {
+		return nil, err
+	}
+	return &node{process: p, api: "http://" + api, peer: peer, admin: admin}, nil
 }
 
 // startHearsay starts a cluster of n nodes in one region, and creates the namespace.
 func startHearsay(g *group, b build, n int) ([]*node, error) {
-	peers, admins := freeAddresses(n), freeAddresses(n)
+	peers, admins := freeAddresses(n), make([]string, n)
 	nodes := make([]*node, n)
 	for i := range nodes {
-		name, api := fmt.Sprint(b.name, "-", i), freeAddress()
-		p, err := g.start(name, b.program("hearsay"), "node", "--cluster", b.name, "--region", "here", "--name", name, "--data", ".",
-			"--api", api, "--peer", peers[i], "--admin", admins[i], "--monitor", freeAddress(), "--join", strings.Join(peers, ","), "--ballast", "0")
+		started, err := startNode(g, b, i, peers[i], peers)
 		if err != nil {
 			return nil, err
 		}
-		nodes[i] = &node{process: p, api: "http://" + api, admin: admins[i]}
+		nodes[i], admins[i] = started, started.admin
 	}
 	for _, args := range [][]string{{"cluster", "init", "--admin", admins[0]}, {"cluster", "ready", "--admin", strings.Join(admins, ",")}} {
 		if _, _, err := g.run(b.program("hearsay"), append(args, "--wait", patience.String())...); err != nil {

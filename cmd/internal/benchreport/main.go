@@ -28,12 +28,13 @@ import (
 var experiments = map[string]func(*bench, context.Context) error{
 	"reads":      (*bench).reads,
 	"writes":     (*bench).writes,
+	"join":       (*bench).join,
 	"visibility": (*bench).visibility,
 	"idle":       (*bench).idle,
 	"simulator":  (*bench).simulator,
 }
 
-const allExperiments = "reads,writes,visibility,idle,simulator"
+const allExperiments = "reads,writes,join,visibility,idle,simulator"
 
 // A build is a directory with the programs of one revision: hearsay, and engine.test, which is the test
 // binary of sim/engine.

@@ -78,9 +78,16 @@ func (n *node) measureAfresh(g *group, l load) ([]float64, error) {
 	return l.run(g, n.api)
 }
 
-// fill gives the keys from first to last random values, which do not compress. It then waits until the
-// node is idle, so that no measurement competes with compactions.
+// fill puts the keys from first to last, and waits until the node is idle.
 func (n *node) fill(g *group, first, last int) error {
+	if err := n.putInBulk(g, first, last, func(i int) string { return fmt.Sprint("key-", i) }); err != nil {
+		return err
+	}
+	return n.awaitIdle(g)
+}
+
+// putInBulk gives the keys from key(first) to key(last) random values, which do not compress.
+func (n *node) putInBulk(g *group, first, last int, key func(int) string) error {
 	type pair struct {
 		Key    string `json:"key"`
 		Value  []byte `json:"value"`
@@ -90,7 +97,7 @@ func (n *node) fill(g *group, first, last int) error {
 	for ; first <= last && g.ctx.Err() == nil; first += maxBulk {
 		pairs := make([]pair, min(maxBulk, last-first+1))
 		for i := range pairs {
-			pairs[i] = pair{fmt.Sprint("key-", first+i), make([]byte, valueBytes), true}
+			pairs[i] = pair{key(first + i), make([]byte, valueBytes), true}
 			rand.Read(pairs[i].Value)
 		}
 		body, err := json.Marshal(pairs)
@@ -101,6 +108,11 @@ func (n *node) fill(g *group, first, last int) error {
 			return err
 		}
 	}
+	return g.ctx.Err()
+}
+
+// awaitIdle waits until the node is idle, so that no measurement competes with its compactions.
+func (n *node) awaitIdle(g *group) error {
 	return g.await(func() error {
 		busy, err := g.cpuUsage(n.Process.Pid, time.Second)
 		if err == nil && busy > 0.1 {
