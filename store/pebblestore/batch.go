@@ -100,8 +100,9 @@ func (b *batch) lookup(key store.Key) (*store.Entry, error) {
 	if ok {
 		return e, nil
 	}
-	e, err := b.store.Get(key)
-	if err != nil && !errors.Is(err, store.ErrNotFound) {
+	s := b.store
+	e, err := read(s, func() (*store.Entry, error) { return s.finder.find(s.db, key) })
+	if err != nil {
 		return nil, err
 	}
 	b.entries[key] = e
@@ -247,6 +248,7 @@ func (b *batch) Commit(sync bool) error {
 	}
 	b.done = true
 	s, start := b.store, time.Now()
+	s.finder.reset()
 	err := b.write(sync)
 	if sync && err == nil {
 		s.noteSynced()
@@ -327,8 +329,11 @@ func (b *batch) Close() error {
 	}
 	b.release()
 	b.done, b.writes, b.workspace = true, nil, nil
+	b.store.closeMu.RLock()
+	defer b.store.closeMu.RUnlock()
 	if b.store.usable() != nil {
 		return nil
 	}
+	b.store.finder.reset()
 	return writes.Close()
 }

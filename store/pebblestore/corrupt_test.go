@@ -29,6 +29,9 @@ type disk struct {
 
 func newDisk(t *testing.T) disk { return disk{MemFS: vfs.NewCrashableMem(), t: t} }
 
+// afterCrash returns a copy of d that has only the synced data.
+func (d disk) afterCrash() disk { return disk{MemFS: d.CrashClone(vfs.CrashCloneCfg{}), t: d.t} }
+
 func (d disk) must(errs ...error) {
 	d.t.Helper()
 	if err := errors.Join(errs...); err != nil {

@@ -116,11 +116,9 @@ func (o Options) pebble(fatal *fatalHandler, onCorrupt func(error)) *pebble.Opti
 		Logger:                fatal,
 		EventListener:         &events,
 	}
-	// Bloom filters speed up the lookup that precedes each write, especially for new keys. The last
-	// level has none, because Get does not use filters there.
+	// Bloom filters speed up the lookup that precedes each write, especially for new keys.
 	for i := range p.Levels {
 		p.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
 	}
-	p.Levels[len(p.Levels)-1].FilterPolicy = pebble.NoFilterPolicy
 	return p
 }

@@ -35,6 +35,7 @@ type Store struct {
 	onCorrupt  func(error) // Options.Corrupt
 	commits    uint64      // the number of the last commit; used only by the goroutine that commits
 	syncedFile vfs.File    // see commits.go
+	finder     finder      // used only by the open batch and by Close
 
 	closeMu sync.RWMutex // held for reading by every call that uses db, and for writing by Close
 	// checkpointMu keeps Compact from emptying a WAL file that Checkpoint has yet to copy.
@@ -224,6 +225,7 @@ func (s *Store) Close() error {
 		return err
 	}
 	s.fatal.opened.Store(false) // Close returns any further failures as errors
+	s.finder.reset()
 	if err := errors.Join(s.db.Close(), s.syncedFile.Close(), s.lock.Close()); err != nil {
 		return fmt.Errorf("close: %w", err)
 	}

@@ -29,7 +29,7 @@ func TestFormatAndFilters(t *testing.T) {
 	}
 	p := opt.pebble(nil, nil)
 	p.EnsureDefaults()
-	for i := range len(p.Levels) - 1 { // the last one has none on purpose
+	for i := range p.Levels {
 		if got := p.Levels[i].FilterPolicy.Name(); !strings.Contains(strings.ToLower(got), "bloom") {
 			t.Errorf("tables of level %d have the filter %q, want a bloom filter", i, got)
 		}

@@ -1,0 +1,127 @@
+package pebblestore
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"hearsay/store"
+)
+
+func ascending(i int) *store.Entry { return small(fmt.Sprintf("%06d", i)) }
+
+// putPage commits every step-th of the ascending entries in [from, to).
+func (d disk) putPage(s *Store, from, to, step int) {
+	d.t.Helper()
+	b := s.NewBatch()
+	for i := from; i < to; i += step {
+		d.must(b.Put(ascending(i)))
+	}
+	d.must(b.Commit(true), b.Close())
+}
+
+func TestNewKeysAreFilteredInTheLastLevel(t *testing.T) {
+	d := newDisk(t)
+	s := d.open()
+	defer s.Close()
+	d.putPage(s, 0, 200, 2)
+	d.must(s.CompactAll())
+	d.putPage(s, 1, 200, 2)
+	if got := s.db.Metrics().Filter.Hits; got < 90 {
+		t.Errorf("filters answered %d of 100 lookups of new keys, want at least 90", got)
+	}
+}
+
+// While the pages of a snapshot arrive in key order, pushes write keys ahead of them. A page must find those
+// in whichever level they are, or it would overwrite newer writes and count their keys twice in the digest.
+func TestPagesFindPushedEntries(t *testing.T) {
+	const pageSize, pages = 200, 9
+	d := newDisk(t)
+	s := d.open()
+	defer func() { d.must(s.Close()) }()
+	pushed := map[int]bool{}
+	for page := range pages {
+		first := page * pageSize
+		pushes := s.NewBatch()
+		for _, i := range []int{first, first + pageSize + 7, first + 2*pageSize + 8, first + 3*pageSize - 1} {
+			d.must(pushes.Put(ascending(i)))
+			pushed[i] = true
+		}
+		d.must(pushes.Commit(true))
+		switch page % 3 {
+		case 1:
+			d.must(s.CompactAll())
+		case 2:
+			d.must(s.db.Flush())
+		}
+
+		b := s.NewBatch()
+		for i := first; i < first+pageSize; i++ {
+			if _, err := b.Get(ascending(i).Key); (err == nil) != pushed[i] {
+				t.Fatalf("Get of entry %d = %v, want an entry: %v", i, err, pushed[i])
+			}
+			d.must(b.Put(ascending(i)))
+		}
+		d.must(b.Commit(true), b.Close(), pushes.Close())
+	}
+
+	entries, err := s.Scan(store.Key{}, store.Key{}, 2*pages*pageSize)
+	d.must(err)
+	want := make([]store.Bucket, store.Buckets)
+	for _, e := range entries {
+		want[e.Key.Bucket()].Replace(nil, e)
+	}
+	restarted := d.afterCrash().open()
+	defer restarted.Close()
+	if !slices.Equal(restarted.digest, want) {
+		t.Error("the digest after a crash is not that of the entries before it")
+	}
+}
+
+func TestDamagedEntryIsNotTakenForANewKey(t *testing.T) {
+	d := newDisk(t)
+	s := d.open()
+	e := small("k")
+	d.put(s, e)
+	d.must(s.CompactAll())
+	levels, err := s.db.SSTables(pebble.WithKeyRangeFilter(namespaceSpan(e.Key.Namespace).bounds()))
+	d.must(err, s.Close())
+
+	var reported error
+	opt := d.options()
+	opt.Corrupt = func(err error) { reported = err }
+	s, err = Open(testDir, opt)
+	d.must(err)
+	defer s.Close()
+	path := d.PathJoin(testDir, slices.Concat(levels...)[0].BackingSSTNum.String()+".sst")
+	table, err := d.OpenReadWrite(path, vfs.WriteCategoryUnspecified)
+	d.must(err)
+	_, err = table.WriteAt([]byte("damage"), 0)
+	d.must(err, table.Close())
+
+	b := s.NewBatch()
+	defer b.Close()
+	for range 2 {
+		if err := b.Put(e); !errors.Is(err, store.ErrCorrupt) || reported == nil {
+			t.Errorf("Put = %v and Corrupt got %v, want ErrCorrupt for both", err, reported)
+		}
+	}
+}
+
+func TestUncommittedBatchLeavesNoIterator(t *testing.T) {
+	d := newDisk(t)
+	s := d.open()
+	d.putPage(s, 0, 10, 1)
+	d.must(s.CompactAll())
+	b := s.NewBatch()
+	d.must(b.Put(ascending(1)), b.Close())
+	if s.finder.iter != nil {
+		t.Error("the iterator is open after its batch was closed")
+	}
+	b = s.NewBatch()
+	d.must(b.Put(ascending(1)), s.Close(), b.Close())
+}
