@@ -1,6 +1,7 @@
 package pebblestore
 
 import (
+	"bytes"
 	"fmt"
 	"runtime"
 	"time"
@@ -120,5 +121,9 @@ func (o Options) pebble(fatal *fatalHandler, onCorrupt func(error)) *pebble.Opti
 	for i := range p.Levels {
 		p.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
 	}
+	// Entries get tables of their own. Every commit also writes keys on both sides of them, so a shared table
+	// would overlap all older entries even if the new ones ascend, and its compaction would rewrite them.
+	entries := pebble.KeyRange{Start: []byte{kindEntry}, End: []byte{kindEntry + 1}}
+	p.Experimental.SpanPolicyFunc = pebble.MakeStaticSpanPolicyFunc(bytes.Compare, entries, pebble.SpanPolicy{})
 	return p
 }

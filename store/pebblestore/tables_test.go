@@ -1,6 +1,7 @@
 package pebblestore
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -33,5 +34,27 @@ func TestFormatAndFilters(t *testing.T) {
 		if got := p.Levels[i].FilterPolicy.Name(); !strings.Contains(strings.ToLower(got), "bloom") {
 			t.Errorf("tables of level %d have the filter %q, want a bloom filter", i, got)
 		}
+	}
+}
+
+func TestAscendingEntriesDoNotOverlapOlderOnes(t *testing.T) {
+	d := newDisk(t)
+	s := d.open()
+	defer s.Close()
+	d.putPage(s, 0, 100, 1)
+	d.must(s.CompactAll())
+	tablesOfFirstPage := func() (numbers []uint64) {
+		levels, err := s.db.SSTables(pebble.WithKeyRangeFilter(entryKey(ascending(0).Key), entryKey(ascending(99).Key)))
+		d.must(err)
+		for _, table := range slices.Concat(levels...) {
+			numbers = append(numbers, uint64(table.FileNum))
+		}
+		return numbers
+	}
+	before := tablesOfFirstPage()
+	d.putPage(s, 100, 200, 1)
+	d.must(s.db.Flush())
+	if after := tablesOfFirstPage(); !slices.Equal(after, before) {
+		t.Errorf("the tables %v cover the first page after the second was flushed, want only %v as before", after, before)
 	}
 }
