@@ -309,6 +309,9 @@ func (b *batch) write(sync bool) (err error) {
 	if b.newest.Compare(b.store.newest) > 0 {
 		b.set([]byte{kindNewest}, newestRecord(b.encoder, b.newest))
 	}
+	if err := b.sortWrites(); err != nil {
+		return err
+	}
 	if !b.writes.Empty() {
 		b.countCommit()
 	}
