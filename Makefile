@@ -258,7 +258,7 @@ BENCH  := $(CURDIR)/.cache/bench
 bench-programs = go -C $(1) build -o $(2)/ ./cmd/hearsay && go -C $(1) test -vet=off -c -o $(2)/ ./sim/engine
 
 .PHONY: bench-report
-bench-report: ## compare with BEFORE=HEAD, net/http, Redis, NATS and etcd, into out/bench: 30 minutes; ARGS="-only reads"
+bench-report: ## compare with BEFORE=HEAD, net/http, Redis, NATS and etcd, into out/bench: 50 minutes; ARGS="-only reads"
 	@[ "$$(uname)" = Linux ] || { echo "make bench-report needs Linux" >&2; exit 1; }
 	@git rev-parse --quiet --verify '$(BEFORE)^{commit}' >/dev/null || { echo "BEFORE=$(BEFORE) is not a revision of this repository" >&2; exit 1; }
 	@$(call need,wrk,wrk)
