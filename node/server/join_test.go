@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"hearsay/gossip/membership"
 	"hearsay/node"
@@ -74,7 +75,9 @@ func TestEmptyNodeBetweenTwoClusters(t *testing.T) {
 		return strings.Contains(text, kept.Status().ClusterID) && strings.Contains(text, other.Status().ClusterID)
 	}
 
-	empty := open(t, named(t, "empty", kept.PeerAddr(), other.PeerAddr()))
+	cfg := named(t, "empty", kept.PeerAddr(), other.PeerAddr())
+	cfg.Transport.RivalTimeout = 100 * time.Millisecond
+	empty := open(t, cfg)
 	await(t, "a refusal of both clusters", func() bool {
 		status := empty.Status()
 		if status.ClusterID != "" {

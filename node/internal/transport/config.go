@@ -85,6 +85,10 @@ type Config struct {
 	// peers that are missing. It is randomly shortened by up to half, and divided
 	// by ten while the node has no peers. The default is 5s.
 	ReconnectInterval time.Duration
+	// RivalTimeout applies to a node without a cluster that has seen several at
+	// its seeds. It is how long one of them must stay silent before it counts as
+	// switched off rather than restarting. The default is 30s.
+	RivalTimeout time.Duration
 	// ProbeInterval, ProbeTimeout and GossipInterval are passed to memberlist.
 	// ProbeTimeout must exceed the longest round-trip time, which is 409ms in
 	// wan.AWS. The defaults are 1s, 700ms and 100ms.
@@ -99,6 +103,7 @@ func (c Config) withDefaults() Config {
 	c.BackoffMin = cmp.Or(c.BackoffMin, 50*time.Millisecond)
 	c.BackoffMax = cmp.Or(c.BackoffMax, 4*time.Second)
 	c.ReconnectInterval = cmp.Or(c.ReconnectInterval, 5*time.Second)
+	c.RivalTimeout = cmp.Or(c.RivalTimeout, 30*time.Second)
 	c.ProbeInterval = cmp.Or(c.ProbeInterval, time.Second)
 	c.ProbeTimeout = cmp.Or(c.ProbeTimeout, 700*time.Millisecond)
 	c.GossipInterval = cmp.Or(c.GossipInterval, 100*time.Millisecond)

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sync/singleflight"
 
@@ -34,6 +35,7 @@ import (
 //
 // If the seeds lead to several live clusters, only the operator knows which is
 // the right one, so the node refuses all of them except Config.PreviousCluster.
+// That lasts until all but one have been silent for Config.RivalTimeout.
 
 var (
 	errStranger = errors.New("this node has no cluster yet, and its --join does not lead to that peer")
@@ -61,11 +63,10 @@ func (t *Transport) Stranger() (Stranger, bool) {
 // Rivals returns one node of each live cluster at the seeds, if this node has no
 // cluster and has found more than one there.
 func (t *Transport) Rivals() []Stranger {
-	live := t.seedAnswers.liveClusters()
-	if len(live) < 2 || t.bootHistory.Load().Cluster != 0 {
+	if t.bootHistory.Load().Cluster != 0 {
 		return nil
 	}
-	return live
+	return t.seedAnswers.listRivals()
 }
 
 // seedAnswers remembers which nodes have responded at each seed.
@@ -75,6 +76,7 @@ type seedAnswers struct {
 
 	mu     sync.Mutex
 	bySeed map[string]seedAnswer
+	rivals rivalry
 }
 
 type seedAnswer struct {
@@ -90,13 +92,18 @@ func (a *seedAnswers) record(seed string, nodes []SeedNode) {
 		nodes = a.bySeed[seed].nodes
 	}
 	a.bySeed[seed] = seedAnswer{nodes: nodes, silent: silent}
+	a.rivals.observe(time.Now(), seed, a.liveClusters())
+}
+
+func (a *seedAnswers) listRivals() []Stranger {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.rivals.list()
 }
 
 // liveClusters returns one node of each cluster that has responded to the last
-// requests. Replaced nodes do not count.
+// requests. Replaced nodes do not count. The caller must hold a.mu.
 func (a *seedAnswers) liveClusters() []Stranger {
-	a.mu.Lock()
-	defer a.mu.Unlock()
 	var live []Stranger
 	for _, seed := range slices.Sorted(maps.Keys(a.bySeed)) {
 		answer := a.bySeed[seed]

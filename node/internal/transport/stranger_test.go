@@ -19,6 +19,7 @@ func member(t *testing.T, id store.NodeID, cluster uint64, seeds ...string) *nod
 	t.Helper()
 	cfg := config(id, seeds...)
 	cfg.BootHistory.Cluster = cluster
+	cfg.RivalTimeout = 100 * time.Millisecond
 	return open(t, cfg)
 }
 

@@ -133,7 +133,7 @@ func newTransport(cfg Config, in Inbox) *Transport {
 		peers:        make(map[store.NodeID]*peer),
 		inbound:      make(map[inboundKey]*inbound),
 		seeds:        slices.Clone(cfg.Seeds),
-		seedAnswers:  seedAnswers{bySeed: make(map[string]seedAnswer)},
+		seedAnswers:  seedAnswers{bySeed: make(map[string]seedAnswer), rivals: rivalry{timeout: cfg.RivalTimeout}},
 		joining:      make(chan struct{}, 1),
 		peersChanged: make(chan struct{}, 1),
 	}

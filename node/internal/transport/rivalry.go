@@ -1,0 +1,52 @@
+package transport
+
+import (
+	"slices"
+	"time"
+)
+
+// A rivalry remembers the clusters that were live at the seeds at the same time,
+// so that a restart of one does not make an empty node join another.
+type rivalry struct {
+	timeout time.Duration // see Config.RivalTimeout
+	rivals  []rival       // none, or at least two
+}
+
+type rival struct {
+	Stranger
+	silentSince time.Time // the first of a series of failed requests, or zero
+}
+
+// observe takes the clusters that are live after a request to seed has ended.
+// Only a request to a rival's own seed can remove it, because time in which
+// nobody asked is no evidence of silence.
+func (r *rivalry) observe(now time.Time, seed string, live []Stranger) {
+	var next []rival
+	for _, s := range live {
+		next = append(next, rival{Stranger: s})
+	}
+	for _, old := range r.rivals {
+		switch {
+		case slices.ContainsFunc(live, func(s Stranger) bool { return s.Cluster == old.Cluster }):
+			continue
+		case len(live) == 0: // this node may be the one that is cut off
+			old.silentSince = time.Time{}
+		case old.silentSince.IsZero():
+			old.silentSince = now
+		case old.Addr == seed && now.Sub(old.silentSince) >= r.timeout:
+			continue
+		}
+		next = append(next, old)
+	}
+	if len(next) < 2 {
+		next = nil
+	}
+	r.rivals = next
+}
+
+func (r *rivalry) list() (nodes []Stranger) {
+	for _, one := range r.rivals {
+		nodes = append(nodes, one.Stranger)
+	}
+	return nodes
+}
