@@ -243,3 +243,13 @@ func TestDamageStopsARunningNode(t *testing.T) {
 		})
 	}
 }
+
+func TestStoreIsARegularFile(t *testing.T) {
+	d := newFilledDirectory(t)
+	path := filepath.Join(d.cfg.Dir, storePath)
+	if err := errors.Join(os.RemoveAll(path), os.WriteFile(path, nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	_, err := Open(d.cfg)
+	d.wantAdvice(t, err)
+}

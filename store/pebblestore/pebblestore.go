@@ -71,8 +71,11 @@ func Open(dir string, opt Options) (*Store, error) {
 }
 
 func open(dir string, opt Options) (*Store, error) {
-	if _, err := opt.FS.Stat(dir); opt.MustExist && err != nil {
+	switch info, err := opt.FS.Stat(dir); {
+	case opt.MustExist && err != nil:
 		return nil, corrupt(err)
+	case opt.MustExist && !info.IsDir():
+		return nil, fmt.Errorf("%w: it is not a directory", store.ErrCorrupt)
 	}
 	if err := opt.FS.MkdirAll(dir, 0o750); err != nil {
 		return nil, err
