@@ -160,7 +160,7 @@ func (t *tally) add(run *Run) {
 			for _, m := range v.Measurements {
 				t.metrics.add(v.Metric, m, variant, t.runs)
 				if m.Of == 0 {
-					t.note(fmt.Sprintf("some runs had nothing to measure for %q; either operations failed, which {measure: availability} shows, or the run needs more of them", v.Metric))
+					t.noteUnmeasured(&v, run)
 				}
 			}
 		}
@@ -183,6 +183,18 @@ func (t *tally) add(run *Run) {
 	if len(run.Denied) > 0 {
 		t.denied = cmp.Or(t.denied, run.Denied[0])
 	}
+}
+
+// noteUnmeasured says why a measurement of v has no value, unless a note of the run does.
+func (t *tally) noteUnmeasured(v *Verdict, run *Run) {
+	if slices.Contains(run.Notes, v.Note) {
+		return
+	}
+	reason := "either operations failed, which {measure: availability} shows, or the run needs more of them"
+	if v.Subject == scenario.DrainRatio { // the notes of other metrics have counts, which differ in each run
+		reason = cmp.Or(v.Note, reason)
+	}
+	t.note(fmt.Sprintf("some runs had nothing to measure for %q; %s", v.Metric, reason))
 }
 
 func (t *tally) note(text string) {

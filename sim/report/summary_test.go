@@ -125,3 +125,15 @@ func TestMetricThatRealNodesLack(t *testing.T) {
 		t.Errorf("the summary does not say what is missing:\n%s", got)
 	}
 }
+
+func TestSummaryExplainsMissingDrainRatio(t *testing.T) {
+	const reason = "set network.bandwidth"
+	v := Verdict{Verb: "measure", Subject: scenario.DrainRatio, Metric: "Ratio", Holds: true, Note: reason, Measurements: []Measurement{{}}}
+	for _, notesOfRun := range [][]string{nil, {reason}} {
+		r := &Report{}
+		r.Add(&Run{Outcome: "passed", Verdicts: []Verdict{v}, Notes: notesOfRun})
+		if got := r.Summarize().Notes; len(got) != 1 || !strings.HasSuffix(got[0], reason) {
+			t.Errorf("the notes are %q, want only one, which says %q", got, reason)
+		}
+	}
+}

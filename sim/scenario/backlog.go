@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -12,16 +11,19 @@ import (
 const (
 	drainTime      = "drain_time"
 	idealDrainTime = "ideal_drain_time"
-	drainRatio     = "drain_ratio"
+	DrainRatio     = "drain_ratio"
 	wanBytesRatio  = "wan_bytes_ratio"
 	timeToVisible  = "time_to_visible"
 )
 
 func (a Assertion) needsBacklog() bool {
-	return slices.Contains([]string{drainTime, idealDrainTime, drainRatio, wanBytesRatio, timeToVisible}, a.Subject)
+	return slices.Contains([]string{drainTime, idealDrainTime, DrainRatio, wanBytesRatio, timeToVisible}, a.Subject)
 }
 
 func (r *Run) drainTime(*Assertion) (int64, uint64) {
+	if r.backlog.Undelivered > 0 {
+		return 0, 0
+	}
 	return int64(r.backlog.Drain), r.backlog.Crossings
 }
 
@@ -31,13 +33,16 @@ func (r *Run) idealDrainTime(*Assertion) (int64, uint64) {
 
 // drainRatio returns the drain time beyond a.Grace, in thousandths of the ideal.
 func (r *Run) drainRatio(a *Assertion) (int64, uint64) {
-	if r.backlog.Ideal == 0 {
+	if r.backlog.Ideal == 0 || r.backlog.Undelivered > 0 {
 		return 0, 0
 	}
 	return int64(max(r.backlog.Drain-a.Grace, 0) * 1000 / r.backlog.Ideal), r.backlog.Crossings
 }
 
 func (r *Run) wanBytesRatio(*Assertion) (int64, uint64) {
+	if r.backlog.Undelivered > 0 {
+		return 0, 0
+	}
 	return int64(r.Result.Stats.Spread.WANBytes) * 1000 / max(r.backlog.NeededBytes, 1), r.backlog.Crossings
 }
 
@@ -62,17 +67,17 @@ func (a *Assertion) selectsWrite(session int, at time.Duration) bool {
 }
 
 // qualifyBacklog fails an expectation if a backlog has never drained, because a run that gives up early
-// would otherwise look thrifty. It also explains a ratio that has no ideal.
+// would otherwise look thrifty. For the same reason, such a run has no drain time and no ratios.
+// qualifyBacklog also explains a ratio that has no ideal.
 func (r *Run) qualifyBacklog(v *Verdict) {
 	switch {
 	case r.backlog.Undelivered > 0:
 		v.Holds, v.Unchecked = v.Assertion.Verb == Measure, false
-		v.note(r.undeliveredNote())
-	case v.Assertion.Subject == drainRatio && r.Result.Config.Network.Rate == 0:
-		v.note("unlimited links have no ideal: set network.bandwidth.inter_region")
+		v.note(undeliveredNote)
+	case v.Assertion.Subject == DrainRatio && r.Result.Config.Network.Rate == 0:
+		v.note("the ideal link is unlimited and ignores net.bandwidth faults: set network.bandwidth.inter_region")
 	}
 }
 
-func (r *Run) undeliveredNote() string {
-	return fmt.Sprintf("the backlog never drained: %d writes had not reached every node when the run ended", r.backlog.Undelivered)
-}
+// undeliveredNote has no figures, so that a summary of many runs shows it once.
+const undeliveredNote = "the backlog never drained, and some writes had not reached every node when the run ended: raise time.settle"

@@ -80,8 +80,13 @@ func TestBacklogThatNeverDrains(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, v := range run.Verdicts {
-		if !v.Fails() || !strings.Contains(v.Message, "never drained") {
+		if !v.Fails() || !strings.Contains(v.Message, "raise time.settle") {
 			t.Errorf("%s: %s; want a failure that says why", v.Assertion.Text, v.Message)
+		}
+	}
+	for _, metric := range []string{"drain_time", "drain_ratio", "wan_bytes_ratio"} {
+		if m := run.Metric(metric, 0); m.Of != 0 {
+			t.Errorf("%s is %v, want no value", metric, m.Value)
 		}
 	}
 	if got, want := run.Metric("time_to_visible", 1000).Of, run.Result.Stats.Writes; got != want {

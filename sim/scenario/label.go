@@ -63,7 +63,7 @@ var metricLabels = map[string]string{
 	timeToVisible:             "Time until every node shows a write",
 	drainTime:                 "Time to drain a backlog",
 	idealDrainTime:            "Time to drain a backlog on an ideal link",
-	drainRatio:                "Drain time relative to an ideal link",
+	DrainRatio:                "Drain time relative to an ideal link",
 	wanBytesRatio:             "WAN bytes sent per byte needed",
 	lateWrites:                "Writes later than the bound",
 	lateness:                  "Delay beyond the bound",

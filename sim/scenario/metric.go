@@ -80,7 +80,7 @@ func metrics() []metric {
 		{timeToVisible, times, (*Run).timeToVisible, "quantile after within workload"},
 		{drainTime, times, (*Run).drainTime, ""},
 		{idealDrainTime, times, (*Run).idealDrainTime, ""},
-		{drainRatio, numbers, (*Run).drainRatio, "grace"},
+		{DrainRatio, numbers, (*Run).drainRatio, "grace"},
 		{wanBytesRatio, numbers, (*Run).wanBytesRatio, ""},
 		{lateWrites, counts, (*Run).lateWrites, ""},
 		{lateness, times, (*Run).lateness, "quantile"},

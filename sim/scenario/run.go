@@ -305,7 +305,7 @@ func (c *Case) RunOn(target Target, onProgress func(now time.Duration) error) (*
 	run := &Run{Case: c, Result: o.Result, Samples: o.Samples, History: &r.History, Live: o.Live, Notes: o.Notes, scripted: r.scripted, totals: o.Totals, renumbered: r.renumbered}
 	run.backlog = o.Backlog
 	if run.backlog.Undelivered > 0 {
-		run.Notes = append(run.Notes, run.undeliveredNote())
+		run.Notes = append(run.Notes, undeliveredNote)
 	}
 	if complete := c.Config.Complete(); complete.BoundWarning() != "" {
 		run.Notes = append(run.Notes, complete.BoundWarning())
