@@ -45,7 +45,10 @@ VERSION         the release and the commit that the node runs
 Below the table, the command lists problems such as a partition or a lost majority, and what to
 do about them. Pass the admin ports of all nodes, so that it can tell a partition from nodes that
 are down. The exit code is 0 if any node responds. In scripts, use 'hearsay cluster ready',
-or check that "problems" in the JSON output is empty.`,
+or check that "problems" in the JSON output is empty.
+
+A link between regions is listed as saturated once data has been waiting for it for 8 s. Only
+the sending nodes know this, so they must be in --admin.`,
 		Example: `  hearsay cluster status
   hearsay cluster status --admin http://127.0.0.1:8700/nodes/eu-west-1   # as another node of 'hearsay dev' sees them
   hearsay cluster status --admin http://10.0.0.1:8703,http://10.1.0.1:8703 --output json`,

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"go.uber.org/zap"
+
 	"hearsay/gossip"
 	"hearsay/node/client"
 	"hearsay/store"
@@ -107,4 +109,31 @@ func (h *linkHistory) rates() (delivered, written float64) {
 	first, last := h.samples[0], h.samples[len(h.samples)-1]
 	elapsed := max(last.at-first.at, linkPeriod).Seconds()
 	return float64(last.delivered-first.delivered) / elapsed, float64(last.written-first.written) / elapsed
+}
+
+// logSaturation logs the links whose saturation has begun or ended between two samples. It also ends
+// when a link fails, so the log says whether the backlog has drained.
+func logSaturation(log *zap.Logger, before, after []client.Link) {
+	for _, link := range after {
+		if old, _ := findLink(before, link.Region); link.Saturated > 0 && old.Saturated == 0 {
+			log.Warn("the link to another region is saturated; see 'hearsay cluster status'", zap.String("peer_region", link.Region),
+				zap.Int64("delivered_bytes_per_second", int64(link.DeliveryRate)), zap.Int64("written_bytes_per_second", int64(link.WriteRate)))
+		}
+	}
+	for _, old := range before {
+		if link, connected := findLink(after, old.Region); old.Saturated > 0 && link.Saturated == 0 {
+			log.Info("the link to another region is no longer saturated", zap.String("peer_region", old.Region),
+				zap.Duration("lasted", time.Duration(old.Saturated)*time.Second),
+				zap.Bool("drained", connected && link.Backlog == client.Backlog{}))
+		}
+	}
+}
+
+func findLink(links []client.Link, region string) (client.Link, bool) {
+	for _, link := range links {
+		if link.Region == region {
+			return link, true
+		}
+	}
+	return client.Link{}, false
 }

@@ -5,6 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
+
 	"hearsay/gossip"
 	"hearsay/node/client"
 )
@@ -89,5 +92,23 @@ func TestLinksAreCombinedByRegion(t *testing.T) {
 	}
 	if got := meter.observe(time.Hour, nil, 0, names); len(got)+len(meter.regions)+len(meter.delivered) > 0 {
 		t.Errorf("without peers, the meter reports %+v and keeps %+v", got, meter)
+	}
+}
+
+func TestSaturationIsLoggedOnce(t *testing.T) {
+	idle := []client.Link{{Region: "us"}}
+	waiting := []client.Link{{Region: "us", Backlog: client.Backlog{Writes: 1}}}
+	saturated := []client.Link{{Region: "us", Backlog: client.Backlog{Writes: 1}, Saturated: 9}}
+	for name, end := range map[string][]client.Link{"drained": idle, "silent": waiting, "disconnected": nil} {
+		core, logs := observer.New(zap.InfoLevel)
+		var before []client.Link
+		for _, after := range [][]client.Link{idle, waiting, saturated, saturated, end, end} {
+			logSaturation(zap.New(core), before, after)
+			before = after
+		}
+		got := logs.All()
+		if len(got) != 2 || got[0].Level != zap.WarnLevel || got[1].ContextMap()["drained"] != (name == "drained") {
+			t.Errorf("%s: the log has %v, want a warning and a line that says how the saturation ended", name, got)
+		}
 	}
 }

@@ -67,6 +67,7 @@ func (s *Server) refreshProgress(n *node.Node) {
 		}
 	}
 	p.regionLinks = s.status.links.observe(now, p.Links, p.WrittenBytes, s.names)
+	logSaturation(s.log, old.regionLinks, p.regionLinks)
 	lags := n.PeerLags()
 	for _, lag := range lags {
 		p.lags[lag.Peer] = lag

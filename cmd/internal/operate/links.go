@@ -55,11 +55,11 @@ func (l *regionLink) describe() string {
 	var outlook string
 	switch written := formatRate(l.WriteRate); {
 	case l.WriteRate > l.DeliveryRate*(1+rateTolerance):
-		outlook = fmt.Sprintf("Writes arrive faster than that, at %s: %s", written, advice)
+		outlook = fmt.Sprintf("Clients write faster than that, at %s: %s", written, advice)
 	case l.WriteRate > l.DeliveryRate*(1-rateTolerance):
-		outlook = "Writes arrive about as fast, so it is not catching up: " + advice
+		outlook = "Clients write about as fast, so it is not catching up: " + advice
 	case l.WriteRate > 0:
-		outlook = "It is catching up, because writes arrive at only " + written
+		outlook = "It is catching up, because clients write at only " + written
 	default:
 		outlook = "It is catching up"
 	}

@@ -22,7 +22,7 @@ func TestSaturatedLinksAreSummedByRegion(t *testing.T) {
 	})
 	want := []string{
 		"The link from eu to us has been saturated for 1m15s: it carries 2.0 Mbit/s, with 750 writes and 32 KiB or more of large values " +
-			"waiting. Writes arrive faster than that, at 4.0 Mbit/s: write less, or add bandwidth.",
+			"waiting. Clients write faster than that, at 4.0 Mbit/s: write less, or add bandwidth.",
 		"The link from us to eu has been saturated for 8s: it carries 256 kbit/s, with the rest of a snapshot waiting. It is catching up.",
 	}
 	got := slices.DeleteFunc(status.Problems, func(line string) bool { return !strings.Contains(line, "saturated") })
@@ -33,10 +33,10 @@ func TestSaturatedLinksAreSummedByRegion(t *testing.T) {
 
 func TestOutlookOfSaturatedLink(t *testing.T) {
 	for written, want := range map[float64]string{
-		85_000:  "It is catching up, because writes arrive at only 680 kbit/s.",
+		85_000:  "It is catching up, because clients write at only 680 kbit/s.",
 		95_000:  "not catching up",
 		105_000: "not catching up",
-		115_000: "Writes arrive faster than that, at 920 kbit/s",
+		115_000: "Clients write faster than that, at 920 kbit/s",
 	} {
 		link := regionLink{Link: client.Link{DeliveryRate: 100_000, WriteRate: written, Backlog: client.Backlog{Writes: 1}}}
 		if got := link.describe(); !strings.Contains(got, want) {
