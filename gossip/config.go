@@ -91,7 +91,7 @@ type Config struct {
 	FetchTimeout time.Duration
 	// FetchPatience is how long a node waits for its region's relay to fetch a large value from
 	// another region. After that it fetches the value across the WAN itself, unless the relay says that
-	// it is still receiving data. The default is 30s.
+	// it is still receiving data. The default is 5s.
 	FetchPatience time.Duration
 	// OfferPatience is how long the write of a large value waits for a node of its region that
 	// requests no chunks. After that the write proceeds without that node. The default is 1s.
@@ -131,7 +131,7 @@ func DefaultConfig() Config {
 		Scrub:           1,
 		MaxOrigins:      1 << 16,
 		FetchTimeout:    10 * time.Second,
-		FetchPatience:   30 * time.Second,
+		FetchPatience:   5 * time.Second,
 		OfferPatience:   time.Second,
 		KeepOffered:     10 * time.Minute,
 		MaxDownloads:    1024,

@@ -52,6 +52,8 @@ func (r *replica) Get(key store.Key) (*store.Entry, error) {
 	return nil, store.ErrNotFound
 }
 
+func (r *replica) Current(key store.Key) *store.Entry { return r.entries[key] }
+
 func (r *replica) Rows(o store.Origin, after uint64, limit int) ([]store.Row, error) {
 	var rows []store.Row
 	for seq := after + 1; len(rows) < limit; seq++ {

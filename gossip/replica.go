@@ -43,6 +43,8 @@ type BatchApplier interface {
 	// the local clock by more than the maximum skew, and it does not merge an entry whose large value
 	// has not been downloaded yet.
 	Apply(now clock.Reading, batch *LogBatch, via Via) ApplyResult
+	// Current returns the entry of key, including the open step, or nil if there is none.
+	Current(key store.Key) *store.Entry
 	// Advance raises the version vector of origin to seq. All rows up to seq are already logged.
 	Advance(origin store.Origin, seq uint64)
 }

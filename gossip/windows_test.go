@@ -143,6 +143,10 @@ func TestBacklogTakesADetour(t *testing.T) {
 	n.burst(a, 500, 4000) // 125 s on the direct link
 	n.run(15 * time.Second)
 	n.coversAll(a.origin, 500)
+	n.run(10 * time.Second)
+	n.large(a, "large", 120)
+	n.run(15 * time.Second)
+	n.coversAll(a.origin, 501)
 }
 
 func TestPullTriesEverySource(t *testing.T) {
@@ -194,5 +198,98 @@ func TestIdleNodesSendNoMarks(t *testing.T) {
 		case *gossip.Mark, *gossip.Echo, *gossip.Importing, *gossip.Pull:
 			t.Fatalf("%s sent %T to %s long after the last write", m.from, m.message, m.to)
 		}
+	}
+}
+
+// A backlog of many writes to a few keys costs little more than their current values, even if the batch
+// that has one of those values is lost.
+func TestOverwrittenValuesCrossOnce(t *testing.T) {
+	const keys, size, writes = 10, 10_000, 500
+	for _, lost := range []int{0, 3} {
+		n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "b2")
+		a := n.sites[0]
+		n.shape(thin)
+		batches := 0
+		n.lose = func(from, _ store.NodeID, m gossip.Message) bool {
+			if from != "a1" || !isLogBatch(m) {
+				return false
+			}
+			batches++
+			return batches == lost
+		}
+		for i := range writes {
+			n.write(a, fmt.Sprint(i%keys), size)
+		}
+		n.run(10 * time.Second)
+		n.coversAll(a.origin, writes)
+		for _, s := range n.sites[1:] {
+			n.checkEqual(s, a)
+		}
+		if got, most := n.crossed(), (keys+lost)*size; got > most {
+			t.Errorf("%d bytes of values crossed, want at most %d", got, most)
+		}
+	}
+}
+
+func TestStubIsNeverStored(t *testing.T) {
+	n := newNet(t, gossip.DefaultConfig(), "a1", "b1")
+	a, b := n.sites[0], n.sites[1]
+	old := n.write(a, "k", 10)
+	n.settle()
+	e := n.write(a, "k", 10)
+	n.deliver(sent{"a1", "b1", &gossip.LogBatch{
+		Origin: a.origin, From: 1, Rows: []gossip.BatchRow{{Timestamp: e.Version.Timestamp}},
+		Entries: []*store.Entry{{Key: e.Key, Version: e.Version, Seq: 2}}, Stubs: []int{0},
+	}})
+	n.covers(b, a.origin, 1)
+	if got := b.replica.entries[e.Key]; got != old {
+		t.Errorf("b1 has %v after a stub for a write that it lacks, want %v", got, old)
+	}
+}
+
+// Small writes keep overtaking although each of them leaves another gap at the relay.
+func TestSmallWritesOvertakeUnderLastingOverload(t *testing.T) {
+	n := newNet(t, gossip.DefaultConfig(), "a1", "b1")
+	a, b := n.sites[0], n.sites[1]
+	n.shape(thin)
+	var small *store.Entry
+	for i := range 2 * gossip.MaxSpans {
+		n.write(a, fmt.Sprint("large", i), 8000)
+		small = n.write(a, fmt.Sprint("small", i), 10)
+		n.run(30 * time.Millisecond)
+	}
+	n.run(time.Second)
+	if b.replica.entries[small.Key] == nil {
+		t.Error("the last small write has not arrived after 1s")
+	}
+	n.run(time.Minute)
+	n.coversAll(a.origin, small.Seq)
+}
+
+func TestValueCrossesOnceWithoutTheRelay(t *testing.T) {
+	const chunks = 160
+	n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "b2", "b3", "b4")
+	a := n.sites[0]
+	relayOf(n, a).SetReadOnly(true)
+	n.shape(thin)
+	n.large(a, "large", chunks)
+	n.run(55 * time.Second)
+	if got := n.crossed() / store.ChunkBytes; got < chunks || got > chunks*115/100 {
+		t.Errorf("%d chunks crossed, want about %d", got, chunks)
+	}
+}
+
+// Values that wait for their turn on a slow link have not stalled.
+func TestSnapshotWaitsForQueuedValues(t *testing.T) {
+	n := newCollected(t, gcConfig(), 1, "a1", "a2")
+	for i := range 200 {
+		n.large(n.sites[0], fmt.Sprint("large", i), 1)
+	}
+	n.run(10 * time.Second)
+	n.shape(thin)
+	b := n.join("b1")
+	n.run(65 * time.Second)
+	if restarts := b.replica.count("snapshot_restarted"); !b.hasSnapshot() || restarts > 0 {
+		t.Errorf("the snapshot is installed: %v after %d restarts, want it without any", b.hasSnapshot(), restarts)
 	}
 }

@@ -96,6 +96,8 @@ func (r replica) Apply(now clock.Reading, batch *gossip.LogBatch, via gossip.Via
 	return done
 }
 
+func (r replica) Current(key store.Key) *store.Entry { return r.n.current(key) }
+
 func (r replica) Adopt(now clock.Reading, e *store.Entry, via gossip.Via) { r.adopt(now, e, via) }
 
 // adopt merges an entry that did not arrive together with its own log record,

@@ -51,9 +51,16 @@ func (c *codec) logBatch(what string, b *gossip.LogBatch) {
 	entries := c.findLastRows(b.Rows)
 	msgpack.List(&c.Cursor, "entry", &b.Entries, entries, entries, c.entry)
 	c.checkKeys(b.Entries)
-	if c.More(b.Kind != gossip.FreshBatch) {
+	if c.More(b.Kind != gossip.FreshBatch || len(b.Stubs) > 0) {
 		msgpack.Number(&c.Cursor, "kind", &b.Kind, gossip.FreshBatch, gossip.OutOfOrderBatch)
 	}
+	if c.More(len(b.Stubs) > 0) {
+		msgpack.List(&c.Cursor, "stub", &b.Stubs, 0, entries, c.stub)
+	}
+}
+
+func (c *codec) stub(what string, entry *int) {
+	msgpack.Number(&c.Cursor, what, entry, 0, max(len(c.batch.Entries)-1, 0))
 }
 
 func (c *codec) row(what string, r *gossip.BatchRow) {

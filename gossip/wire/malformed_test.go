@@ -106,6 +106,7 @@ func TestDecodeRejectsMalformed(t *testing.T) {
 		{"a check without a sum", kindComparison, with(packedCheck, list{}, 7), "comparison: sum: length 0, must be 1 to 1"},
 		{"sums too deep", kindComparison, with(packedCheck, int(compare.Sums), 0), "comparison: depth: 3 exceeds the maximum of 2"},
 		{"too few sums", kindComparison, with(with(with(packedCheck, int(compare.Sums), 0), 2, 6), 0, 5), "sum: length 1, must be 16 to 16"},
+		{"a stub without an entry", kindLogBatch, with(packedLogBatch, list{2}, 5), "log batch: stub 0: 2 exceeds"},
 		{"a snapshot request with a field too few", kindSnapshotRequest, packedSnapshotRequest[:2], "snapshot request: limit: missing"},
 		{"a negative limit", kindSnapshotRequest, with(packedSnapshotRequest, -1, 2), "snapshot request: limit: expected an unsigned number"},
 		{"a snapshot request from a key that is too long", kindSnapshotRequest, with(packedSnapshotRequest, strings.Repeat("k", store.MaxName+2), 1, 1), "snapshot request: from: name: length 514, must be 0 to 513"},

@@ -105,7 +105,7 @@ var (
 		list{packedOrigin, fields{"b", 1, 0, 0}}, 41,
 		list{fields{0, 5, 0}, fields{1, 6, 0}},
 		list{packedEntry, fields{fields{1, 9, 7, 0}, nil, "two", []byte("2"), []byte("{}"), 0, "r1", packedContext, packedBookmark}},
-		1,
+		1, list{1},
 	}
 	packedClosed          = fields{8, 0, []byte{0}}
 	packedCheck           = fields{2, 1, 0, 2, 0, 0xabc, 3, list{7}, true, 9, 1}

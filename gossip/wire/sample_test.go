@@ -192,6 +192,8 @@ func samples() map[string]gossip.Message {
 
 	pulled := singleWrite()
 	pulled.Kind = gossip.PulledBatch
+	stubs := *pulled
+	stubs.Stubs = []int{0}
 
 	large := singleWrite()
 	large.Entries[0].Value = nil
@@ -244,6 +246,7 @@ func samples() map[string]gossip.Message {
 		"fetch":                    &gossip.Fetch{Pieces: []gossip.Piece{piece, piece}},
 		"chunk":                    &gossip.Chunk{Piece: piece, Data: []byte("ten bytes.")},
 		"fetch-probe":              &gossip.Fetch{Pieces: []gossip.Piece{{Upload: piece.Upload, Offset: 1}}},
+		"batch-stubs":              &stubs,
 		"chunk-probe":              &gossip.Chunk{Piece: gossip.Piece{Upload: piece.Upload, Offset: 1}, Missing: true},
 		"chunk-missing":            &gossip.Chunk{Piece: piece, Missing: true},
 		"offer":                    &gossip.Offer{Manifest: manifest(3)},

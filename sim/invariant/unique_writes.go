@@ -2,6 +2,7 @@ package invariant
 
 import (
 	"bytes"
+	"slices"
 
 	"hearsay/gossip"
 	"hearsay/sim"
@@ -38,7 +39,11 @@ func (c *checker) recordSurvived(m sim.Machine) {
 // and that both their log records and their entries match what the origin wrote.
 func (c *checker) batchReceived(m sim.Machine, b *gossip.LogBatch) {
 	c.checkBatchSize(m, b)
-	c.entriesReceived(m, b.Entries)
+	for i := range b.Entries {
+		if !slices.Contains(b.Stubs, i) { // a node that stored a stub would fail the checks of its disk
+			c.entriesReceived(m, b.Entries[i:i+1])
+		}
+	}
 	for i, row := range b.Rows {
 		seq, e := b.From+1+uint64(i), b.Entries[row.Entry]
 		if c.epoch.IsDiscarded(b.Origin, seq) {

@@ -102,10 +102,11 @@ func (a *amount) add(b amount) {
 // A sentMark is a mark together with the data between it and the previous mark on its connection.
 type sentMark struct {
 	amount
-	serial uint64
-	at     time.Duration
-	bulk   bool
-	kind   markKind
+	serial   uint64
+	at       time.Duration
+	bulk     bool
+	kind     markKind
+	inFlight int // all bytes that were in flight when it was sent
 }
 
 // A markKind says what the travel time of a mark measures.
@@ -215,7 +216,7 @@ func (w *Window) Ping(now time.Duration) *Mark { return w.mark(sentMark{at: now}
 
 func (w *Window) mark(m sentMark, patience time.Duration) *Mark {
 	w.serial++
-	m.serial = w.serial
+	m.serial, m.inFlight = w.serial, w.inFlight.bytes
 	if !m.bulk {
 		m.amount, w.unmarked = w.unmarked, amount{}
 	}
@@ -267,7 +268,7 @@ func (w *Window) Receive(reading clock.Reading, echo *Echo) (Receipt, bool) {
 
 	w.measure(now, mark, sample{oneWay: echo.At - mark.at, roundTrip: receipt.RTT})
 	used := mark.serial <= w.usedSerial
-	w.resize(receipt, used, mark.kind == afterOversized)
+	w.resize(receipt, mark, used)
 	if used && mark.at >= w.pause.until && w.cfg.Min < w.cfg.Max {
 		w.planPause(reading)
 	}
@@ -291,13 +292,17 @@ func (w *Window) measure(now time.Duration, mark sentMark, s sample) {
 
 // resize adapts the window to the queueing delay. The window grows only if it was used, because the delay
 // otherwise says nothing about a larger one.
-func (w *Window) resize(r Receipt, used, oversized bool) {
+func (w *Window) resize(r Receipt, mark sentMark, used bool) {
 	size, arrived, target := int64(w.size), int64(r.Bytes), w.cfg.Target
 	var change int64
 	switch {
 	case w.delay.base == (sample{}):
-	case oversized && r.RTT-w.delay.last.roundTrip > max(target/2, w.delay.base.roundTrip*9/10):
+	case mark.kind == afterOversized && r.RTT-w.delay.last.roundTrip > max(target/2, w.delay.base.roundTrip*9/10):
 		change = -arrived / 2 // a message that takes a round trip to transmit keeps the link busy by itself
+	case w.delay.queued(target) > 4*target && mark.kind == regular && arrived > 0:
+		// The link has become much slower. Go straight to twice the window that its rate calls for.
+		suitable := int64(mark.inFlight) * int64(w.delay.base.roundTrip+target) / int64(r.RTT)
+		change = min(2*suitable-size, -arrived/2)
 	case w.delay.longest() < target/2:
 		change = arrived // doubles the window in each round trip
 	default:
