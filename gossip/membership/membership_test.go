@@ -369,3 +369,28 @@ func TestGrantsExpireBeforeTheNextChange(t *testing.T) {
 		t.Error("an epoch with the same grantors makes them wait again")
 	}
 }
+
+// If a proposer fails after its Accept, every member tries to complete the ballot. In a large cluster they
+// must not keep interrupting each other.
+func TestManyProposersDecide(t *testing.T) {
+	w := newNet(1, 0, 1)
+	var members []membership.Member
+	for i := range 80 {
+		s := w.add(fmt.Sprintf("n%02d", i), "", "r")
+		members = append(members, membership.Member{Node: s.id, Region: "r", Since: clock.Timestamp{Wall: 1}})
+	}
+	for _, s := range w.sites {
+		s.membership.Bootstrap(members...)
+		next := *s.membership.Epoch()
+		next.Number++
+		ballot := membership.Ballot{Round: 1, Node: "n00"}
+		s.membership.Receive(w.now, "n00", &membership.Message{Step: membership.Accept, Number: next.Number, Ballot: ballot, Value: next})
+		w.flush(s)
+	}
+	for w.decided[2] == "" && w.now < 4*time.Second {
+		w.step()
+	}
+	if w.decided[2] == "" || w.failure != "" {
+		t.Errorf("epoch 2 is not decided after %v of virtual time (%s)", w.now, w.failure)
+	}
+}

@@ -83,9 +83,11 @@ func (m *Membership) receivePrepare(from store.NodeID, msg *Message) {
 	m.hardState.Promised = msg.Ballot
 	m.dirty = true
 	m.noteGrantsExpired()
-	if len(msg.Removals) > 0 && from != m.self.Node {
+	competes := m.hardState.Value.Number > 0 || m.proposal != nil && len(m.proposal.removals) == 0
+	if from != m.self.Node && (len(msg.Removals) > 0 || competes) {
 		// Postpone this node's own ballots. They need only a majority, so they would always overtake
-		// a removal, which needs all remaining members.
+		// a removal, which needs all remaining members. And if many members keep retrying, each would
+		// interrupt the ballot before it.
 		m.due = max(m.due, m.now+m.retryDelay()/2)
 	}
 	promise := Message{
