@@ -59,7 +59,7 @@ var mayImport = map[string]importRule{
 	"gossip/lease":               {pure: true, internal: []string{"clock", "store"}},
 	"gossip/internal/clockcheck": {pure: true, internal: []string{"clock", "store"}},
 	"gossip/bootcheck":           {pure: true, internal: []string{"clock", "store", "gossip/membership"}},
-	"gossip/internal/congestion": {pure: true},
+	"gossip/internal/congestion": {pure: true, internal: []string{"clock"}},
 	"gossip/internal/largevalue": {pure: true, internal: []string{"store"}},
 	"gossip/internal/snapshot":   {pure: true, internal: []string{"clock", "store", "gossip/progress"}},
 	"gossip/compare":             {pure: true, internal: []string{"clock", "store", "gossip/membership"}},
