@@ -723,3 +723,25 @@ func TestInstalledSnapshotMakesASource(t *testing.T) {
 		t.Error("b1 pulled nothing from a1, which has what it lacks and needs no snapshot any more")
 	}
 }
+
+// A donor that lacks a write of the first donor's version vector cannot continue that snapshot.
+func TestDonorThatIsBehindStartsOver(t *testing.T) {
+	cfg := gcConfig()
+	cfg.MaxBatchRows, cfg.MaxWindow = 16, 8000
+	n := newCollected(t, cfg, 500, "a1", "b1")
+	a := n.sites[0]
+	n.lose = func(_, _ store.NodeID, m gossip.Message) bool { return isLogBatch(m) }
+	n.delay = func(_, _ store.NodeID, _ gossip.Message) time.Duration { return 20 * time.Millisecond }
+	last := n.write(a, "~ the last key", 10)
+	c := n.join("a2")
+	n.until("a1 has sent some pages", func() bool {
+		p, _ := c.SnapshotProgress()
+		return p.Donor == "a1" && p.Entries > 100
+	})
+	n.lose = around("a1")
+	c.PeerDown(n.now, "a1")
+	n.until("the snapshot is installed", c.hasSnapshot)
+	if c.replica.vector.At(a.origin) >= last.Seq {
+		t.Error("the version vector covers a write that only the lost donor has")
+	}
+}
