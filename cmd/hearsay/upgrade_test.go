@@ -27,8 +27,9 @@ const nextVersion = "99.0.0"
 // adds a field to log batches and to memberlist's metadata, and sends a new kind of message with each
 // batch of messages.
 var nextRelease = []struct{ file, anchor, insert string }{
-	{"gossip/wire/batch.go", `c.More(b.Kind != gossip.FreshBatch`, ` || true`}, // the field before the new one is optional
-	{"gossip/wire/batch.go", `&b.Kind, gossip.FreshBatch, gossip.OutOfOrderBatch)`, `
+	{"gossip/wire/batch.go", `c.More(b.Kind != gossip.FreshBatch`, ` || true`}, // the fields before the new one are optional
+	{"gossip/wire/batch.go", `c.More(len(b.Stubs) > 0`, ` || true`},
+	{"gossip/wire/batch.go", `&b.Stubs, 0, entries, c.stub)`, `
 		if zone := "a new field"; c.More(true) { c.label("zone", &zone) }`},
 	{"gossip/wire/wire.go", `"log batch", c.logBatch) ||`, `
 		isKind(c, m, 200, "news", func(what string, n *News) { defer c.End(c.Begin(what)); c.label("text", &n.Text) }) ||`},
