@@ -1,6 +1,6 @@
 module benchreport
 
-go 1.26.0
+go 1.26.8
 
 // The servers that the report compares hearsay with. Debian's nats-server cannot sync every write, and
 // its etcd is several releases old.
