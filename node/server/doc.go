@@ -18,6 +18,7 @@
 //   - binding and rest implement the two protocols of Workers KV.
 //   - api has what they share: headers, bookmarks, waits and memory budgets.
 //   - auth checks the tokens of requests.
+//   - guard keeps web pages of other sites away from every port.
 //   - admin serves status and commands for operators.
 //   - monitor serves probes and metrics.
 //   - backup reads and writes backup files.

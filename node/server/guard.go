@@ -2,21 +2,13 @@ package server
 
 import (
 	"context"
-	"fmt"
-	"net"
 	"net/http"
-	"net/netip"
-	"net/url"
-	"regexp"
-	"slices"
-	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/zap"
 
-	"hearsay/node/kv"
-	"hearsay/node/server/api"
 	"hearsay/node/server/auth"
+	"hearsay/node/server/guard"
 	"hearsay/node/server/monitor"
 )
 
@@ -59,66 +51,13 @@ func (g gate) Collect(metrics chan<- prometheus.Metric) {
 	}
 }
 
-// protect lets only requests with a valid token reach handler. A node without
-// tokens checks the host name instead. With tokens that is unnecessary, because
-// a page that reaches the node through DNS rebinding has no token.
+// protect puts handler behind the guard against web pages, and requires a valid
+// token if the node has tokens.
 func (g gate) protect(port auth.Port, handler http.Handler) http.Handler {
+	own := []string{g.cfg.API, g.cfg.Admin, g.cfg.Monitor, g.cfg.Transport.Bind, g.cfg.Transport.Advertise}
+	policy := guard.Policy{Hosts: append(own, g.cfg.AllowHosts...)}
 	if g.tokens != nil {
-		return g.tokens.Protect(port, keepConn(handler))
+		policy.Authenticate = func(next http.Handler) http.Handler { return g.tokens.Protect(port, next) }
 	}
-	return g.cfg.requireAllowedHost(keepConn(handler))
-}
-
-// requireAllowedHost rejects requests whose Host header is not allowed. This
-// prevents DNS rebinding, in which an attacker points a web page's domain at
-// this node in order to read and write its data.
-func (c Config) requireAllowedHost(handler http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		name := hostname(r.Host)
-		if !c.isAllowedHost(name) {
-			rejectHost(w, r, fmt.Sprintf("This node does not accept requests for the host name %s. "+
-				"Use its IP address, or start it with --allow-host %s.", name, name))
-			return
-		}
-		handler.ServeHTTP(w, r)
-	})
-}
-
-// localNames matches host names that cannot exist in the public DNS. Containers
-// use such names, Kubernetes has "kv.default" and "kv.team.svc", and workerd
-// sends every request to "fake-host".
-var localNames = regexp.MustCompile(`^[^.]*$|\.(localhost|local|internal|svc|default)$`)
-
-func (c Config) isAllowedHost(name string) bool {
-	if _, err := netip.ParseAddr(name); err == nil || localNames.MatchString(name) {
-		return true
-	}
-	for _, address := range []string{c.API, c.Admin, c.Monitor, c.Transport.Bind, c.Transport.Advertise} {
-		if own, _, err := net.SplitHostPort(address); err == nil && hostname(own) == name {
-			return true
-		}
-	}
-	return slices.ContainsFunc(c.AllowHosts, func(own string) bool { return hostname(own) == name })
-}
-
-func hostname(host string) string {
-	name := (&url.URL{Host: host}).Hostname()
-	return strings.ToLower(strings.TrimSuffix(name, "."))
-}
-
-// rejectHost responds with 403. It puts the reason in the status line too,
-// because a Worker sees nothing else.
-func rejectHost(w http.ResponseWriter, r *http.Request, reason string) {
-	api.RequireBodyRate(w, r) // PrepareError drains the body
-	api.WriteError(w, api.PrepareError(w, r, nil, &kv.Error{Status: http.StatusForbidden, Code: kv.CodeInvalid, Reason: reason}))
-}
-
-// rejectOtherSites rejects cross-origin requests that modify data, because any
-// web page can make a browser send requests to a private port.
-func rejectOtherSites(handler http.Handler) http.Handler {
-	guard := http.NewCrossOriginProtection()
-	guard.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		http.Error(w, "Requests from web pages of other sites may not change data.", http.StatusForbidden)
-	}))
-	return guard.Handler(handler)
+	return policy.Protect(keepConn(handler))
 }

@@ -83,7 +83,7 @@ func (s *Server) newClientHandler() http.Handler {
 		BodyBudget: api.NewMemoryBudget(api.DefaultBodyBytes, api.DefaultBodyWait), Uploads: s.uploads,
 		Report: report, CreateNamespaces: s.cfg.CreateNamespaces,
 	}
-	port := rejectOtherSites(api.ClientPort(rest.New(s, opt), binding.New(s, opt)))
+	port := api.ClientPort(rest.New(s, opt), binding.New(s, opt))
 	return api.Measure(s.gate.protect(clientPort, port), s.observeRequests())
 }
 
@@ -116,7 +116,7 @@ func (c Config) ServeAdmin(l net.Listener, handler http.Handler) (io.Closer, err
 	mux := new(auth.Mux)
 	admin.HandleFaults(mux, handler)
 	mux.Handle("/", auth.NeedToken, handler)
-	server := httpServer(gate.protect(adminPort, rejectOtherSites(mux)), c.Log)
+	server := httpServer(gate.protect(adminPort, mux), c.Log)
 	server.ReadTimeout, server.WriteTimeout = 0, 0 // backups and restores can take a long time
 	ended := serveHTTP(server, newLimitListener(creds.secure(l, false), maxAdminConns, c.Log), "admin port", make(chan error, 1))
 	ctx, stop := context.WithCancel(context.Background())
@@ -131,7 +131,7 @@ func (c Config) ServeAdmin(l net.Listener, handler http.Handler) (io.Closer, err
 
 // AdminHandler returns the handler of the admin port.
 func (s *Server) AdminHandler() http.Handler {
-	operators := rejectOtherSites(s.adminRoutes())
+	operators := s.adminRoutes()
 	return s.gate.protect(adminPort, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		api.RequireBodyRate(w, r)
 		operators.ServeHTTP(w, r)

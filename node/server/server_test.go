@@ -503,7 +503,7 @@ func TestOtherSitesChangeNothing(t *testing.T) {
 		{s.AdminHandler(), "POST", "/admin/v1/drain", "cross-site", true},
 		{s.AdminHandler(), "POST", "/admin/v1/drain", "same-origin", false},
 		{s.AdminHandler(), "POST", "/admin/v1/drain", "", false}, // not from a browser
-		{s.AdminHandler(), "GET", "/admin/v1/status", "cross-site", false},
+		{s.AdminHandler(), "GET", "/admin/v1/status", "cross-site", true},
 		{s.ClientHandler(), "POST", namespaces, "cross-site", true},
 		{s.ClientHandler(), "POST", namespaces, "", false},
 		{s.Gateway(http.NotFoundHandler()), "POST", namespaces, "same-site", true},
@@ -572,7 +572,7 @@ func TestUnknownHostNamesAreRejected(t *testing.T) {
 			r.Host = name
 			w := httptest.NewRecorder()
 			port.handler.ServeHTTP(w, r)
-			const reason = "This node does not accept requests for the host name evil.example. Use its IP address, or start it with --allow-host evil.example."
+			const reason = "hearsay does not accept requests for the host name evil.example. Use its IP address, or start it with --allow-host evil.example."
 			switch {
 			case allowed && w.Code != http.StatusOK:
 				t.Errorf("the %s answers %q with %d %s, want 200", port.name, name, w.Code, w.Body)

@@ -278,7 +278,7 @@ func TestStranger(t *testing.T) {
 			if refusal.status != http.StatusUnauthorized || refusal.body != unauthenticated || strings.Contains(refusal.header, "Hearsay") {
 				t.Fatalf("an unknown route gets %v, want a 401 that says nothing else", refusal)
 			}
-			statusOnly := reply{http.StatusOK, "map[Content-Length:[0]]", ""}
+			statusOnly := reply{http.StatusOK, "map[Content-Length:[0] Cross-Origin-Resource-Policy:[same-origin] X-Content-Type-Options:[nosniff]]", ""}
 			for route, allowed := range port.access {
 				namespace := n.notes
 				if route == "DELETE "+oneNamespace {

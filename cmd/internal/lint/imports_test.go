@@ -86,6 +86,7 @@ var mayImport = map[string]importRule{
 	"node/server/api/apitest": {internal: []string{"clock", "store", "store/memstore", "node", "node/profile", "node/kv", "node/bookmark", "node/server/api"}},
 	"node/server/backup":      {internal: []string{"clock", "store", "node", "node/kv", "node/client", "node/server/api"}},
 	"node/server/auth":        {internal: []string{"node/kv", "node/server/api", "node/server/reload"}, external: []string{zap}},
+	"node/server/guard":       {internal: []string{"node/kv", "node/server/api"}},
 	"node/server/rest":        {internal: []string{"clock", "store", "node", "node/profile", "node/kv", "node/server/api", "node/server/auth"}},
 	"node/server/binding":     {internal: []string{"clock", "store", "node", "node/kv", "node/server/api", "node/server/auth"}},
 	"node/server/admin":       {internal: []string{"node/client", "node/kv", "node/server/api", "node/server/auth"}},
@@ -102,7 +103,7 @@ var mayImport = map[string]importRule{
 	},
 	"node/server": {
 		internal: []string{"clock", "store", "store/entrycache", "store/pebblestore", "gossip", "gossip/membership", "gossip/bootcheck", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "node/server/record",
-			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/server/monitor", "node/fault", "node/client", "node/internal/transport", "node/wan", "node/version", "node/server/reload", "node/certs", "node/server/auth"},
+			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/server/monitor", "node/fault", "node/client", "node/internal/transport", "node/wan", "node/version", "node/server/reload", "node/certs", "node/server/auth", "node/server/guard"},
 		external: []string{lru, pebble, prometheus, zap},
 	},
 

@@ -98,10 +98,7 @@ func New(s Source, opt Options) *auth.Mux {
 	}
 	if opt.Client != nil {
 		// Each endpoint of the REST API has a rule of its own.
-		mux.HandleFunc("/admin/v1/client/v4/", auth.NeedToken, func(w http.ResponseWriter, r *http.Request) {
-			w.Header().Set("X-Content-Type-Options", "nosniff") // a browser must not run a stored value as a script
-			http.StripPrefix("/admin/v1", opt.Client).ServeHTTP(w, r)
-		})
+		mux.Handle("/admin/v1/client/v4/", auth.NeedToken, http.StripPrefix("/admin/v1", opt.Client))
 	}
 	faults := opt.Chaos
 	if faults == nil {

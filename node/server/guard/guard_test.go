@@ -1,12 +1,21 @@
-package server
+package guard
 
-import "testing"
+import (
+	"net/http"
+	"net/http/httptest"
+	"testing"
+)
 
-func TestIsAllowedHost(t *testing.T) {
-	cfg := DefaultConfig()
-	cfg.Admin = "admin.example.net:8703"
-	cfg.Transport.Advertise = "Node1.example.com:8702"
-	cfg.AllowHosts = []string{"KV.example.com"}
+var accept = http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
+
+func respond(p Policy, r *http.Request) *httptest.ResponseRecorder {
+	w := httptest.NewRecorder()
+	p.Protect(accept).ServeHTTP(w, r)
+	return w
+}
+
+func TestHosts(t *testing.T) {
+	policy := Policy{Hosts: []string{"admin.example.net:8703", "Node1.example.com:8702", "KV.example.com"}}
 	for host, want := range map[string]bool{
 		"":                         true, // as in HTTP/1.0
 		"127.0.0.1:8703":           true,
@@ -37,8 +46,10 @@ func TestIsAllowedHost(t *testing.T) {
 		"evil.kv.example.com":      false,
 		"kv.example.com.evil.test": false,
 	} {
-		if got := cfg.isAllowedHost(hostname(host)); got != want {
-			t.Errorf("isAllowedHost(%q) = %v, want %v", host, got, want)
+		r := httptest.NewRequest("GET", "/", nil)
+		r.Host = host
+		if got := respond(policy, r).Code == http.StatusOK; got != want {
+			t.Errorf("the host %q is accepted: %v, want %v", host, got, want)
 		}
 	}
 }
