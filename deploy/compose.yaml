@@ -51,7 +51,7 @@ services:
   init:
     image: hearsay
     build: {context: .., dockerfile: deploy/Dockerfile, args: [GO_IMAGE, COMMIT]} # the nodes use the same image
-    command: [cluster, init, "--admin=us-east-1:8703", --wait=2m, --marker=/data/initialized]
+    command: [cluster, init, "--admin=us-east-1:8703", --wait=2m, --marker-file=/data/initialized]
     volumes: ["init:/data"]
     read_only: true
     cap_drop: [ALL]

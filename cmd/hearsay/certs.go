@@ -36,7 +36,7 @@ func newCertsCA(dir *certs.Dir) *cobra.Command {
 		Use:   "ca",
 		Short: "Create or rotate the cluster's certificate authority",
 		Long: `Create the cluster's certificate authority (CA) as ca.crt and ca.key. Nodes and clients
-need ca.crt, as --tls-ca.
+need ca.crt, as --tls-ca-file.
 
 To replace the CA without downtime, finish each of these steps everywhere before the next:
   1. --rotate add replaces ca.key, and lists both CAs in ca.crt. Give ca.crt to all nodes and clients.
@@ -74,7 +74,7 @@ func newCertsNode(dir *certs.Dir) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "node NAME",
 		Short: "Create or renew the certificate of a node",
-		Long: `Create NAME.crt and NAME.key, which a node needs as --tls-cert and --tls-key. NAME only names
+		Long: `Create NAME.crt and NAME.key, which a node needs as --tls-cert-file and --tls-key-file. NAME only names
 the files, and several nodes may share them.
 
 The certificate is always valid for ` + certs.PeerName + `, which is all that other nodes and
@@ -115,7 +115,7 @@ func newCertsKey(dir *certs.Dir) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "key",
 		Short: "Create or rotate the cluster key",
-		Long: `Create cluster.key, which all nodes need as --cluster-key. It encrypts the UDP packets between
+		Long: `Create cluster.key, which all nodes need as --cluster-key-file. It encrypts the UDP packets between
 nodes, and signs bookmarks. The file may list several keys: the first one is used, and all are
 accepted.
 

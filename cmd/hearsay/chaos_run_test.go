@@ -46,7 +46,7 @@ func TestChaosRun(t *testing.T) {
 	t.Chdir(t.TempDir())
 	must(t, "certs", "ca")
 	cmd := process(t.Context(), t, "chaos", "run", path, "--output", "json", "--verbose")
-	cmd.Env = append(cmd.Env, "HEARSAY_TLS_CA=certs/ca.crt", "HEARSAY_TOKENS=missing.json") // meant for another cluster
+	cmd.Env = append(cmd.Env, "HEARSAY_TLS_CA_FILE=certs/ca.crt", "HEARSAY_TOKENS_FILE=missing.json") // meant for another cluster
 	var log strings.Builder
 	cmd.Stderr = &log
 	out, err := cmd.Output()

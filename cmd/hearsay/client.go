@@ -35,7 +35,7 @@ type kvFlags struct {
 func addKVFlags(cmd *cobra.Command) *kvFlags {
 	f := &kvFlags{api: address{hosts: []string{defaultAPI}, credentials: addCredentials(cmd.PersistentFlags())}, stderr: cmd.ErrOrStderr}
 	cmd.PersistentFlags().Var(&f.api, "api", "client port of a node")
-	cmd.PersistentFlags().StringVar(&f.bookmark, "bookmark", "",
+	cmd.PersistentFlags().StringVar(&f.bookmark, "bookmark-file", "",
 		"file that records what earlier commands have read and written, so that this one sees at least as much at any node")
 	cmd.PersistentFlags().DurationVar(&f.timeout, "timeout", time.Minute,
 		"how long to wait for each response; with --write all, the node waits at most half of this time for the other regions")
@@ -65,7 +65,7 @@ func (f *kvFlags) client() (*client.Client, error) {
 	if f.bookmark != "" {
 		text, err := os.ReadFile(f.bookmark)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("--bookmark: %w", err)
+			return nil, fmt.Errorf("--bookmark-file: %w", err)
 		}
 		c.Session = &client.Session{Bookmark: strings.TrimSpace(string(text))}
 	}
@@ -106,7 +106,7 @@ func (f *kvFlags) saveBookmark(session *client.Session) error {
 		err = os.Rename(next, f.bookmark)
 	}
 	if err != nil {
-		return fmt.Errorf("--bookmark: %w", err)
+		return fmt.Errorf("--bookmark-file: %w", err)
 	}
 	return nil
 }
@@ -116,8 +116,9 @@ const headerBookmark = "Hearsay-Bookmark"
 // headersAsFlags rewrites a node's advice about HTTP headers for a user of the command line.
 var headersAsFlags = strings.NewReplacer(
 	"Please try again, ask another node, or allow a longer Hearsay-Wait.",
-	"It may be partitioned from the node that has them. Please try again later, choose another node with --api, or leave out --bookmark.",
-	headerBookmark, "--bookmark",
+	"It may be partitioned from the node that has them. "+
+		"Please try again later, choose another node with --api, or leave out --bookmark-file.",
+	headerBookmark, "--bookmark-file",
 	"Hearsay-Request", "--request-id",
 )
 
@@ -137,8 +138,8 @@ func findNodeAdvice(url string, port client.Endpoint) string {
 // the command line.
 func explainError(cmd *cobra.Command, err error) string {
 	text := err.Error()
-	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok && cmd.Flag("tls-ca") != nil {
-		return text + "\nCheck that --tls-ca is the CA of this cluster, and that the node's certificate is current."
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok && cmd.Flag("tls-ca-file") != nil {
+		return text + "\nCheck that --tls-ca-file is the CA of this cluster, and that the node's certificate is current."
 	}
 	if errors.Is(err, http.ErrSchemeMismatch) {
 		return text + "\nThis port does not use TLS; start its address with http://."
@@ -152,12 +153,12 @@ func explainError(cmd *cobra.Command, err error) string {
 	case errors.Is(e, client.ErrWrongEndpoint):
 		return text + "; check " + portFlags[e.Endpoint]
 	case errors.Is(e, client.ErrUnauthenticated) && cmd.Flag("token") != nil && cmd.Flag("token").Value.String() != "":
-		text += "\nThe node does not know the token. Check that its --tokens file has it."
+		text += "\nThe node does not know the token. Check that its --tokens-file has it."
 	case errors.Is(e, client.ErrUnauthenticated):
 		text += "\nThe node requires a token. Set HEARSAY_TOKEN or --token-file to a secret from 'hearsay token create'."
-	case strings.Contains(e.Message, headerBookmark) && cmd.Flag("bookmark") != nil:
+	case strings.Contains(e.Message, headerBookmark) && cmd.Flag("bookmark-file") != nil:
 		text += fmt.Sprintf("\n--bookmark %s: the bookmark is not valid here; remove the file to start a new session",
-			cmd.Flag("bookmark").Value)
+			cmd.Flag("bookmark-file").Value)
 	}
 	return headersAsFlags.Replace(text)
 }

@@ -26,21 +26,21 @@ not respond might have the data of an existing cluster.
 Concurrent calls create at most one cluster, provided that their nodes have an address in
 --join in common. Giving all nodes the same --join list ensures that.
 
-If a service manager runs init at every start, use --marker with a file that is stored apart
+If a service manager runs init at every start, use --marker-file with a file that is stored apart
 from the nodes' data. If all nodes then lose their disks, init still finds the file, and does
 not create a new, empty cluster.`,
 		Example: `  hearsay cluster init --admin 127.0.0.1:8703
-  hearsay cluster init --admin 127.0.0.1:8703 --wait 2m --marker /var/lib/hearsay-init/done`,
+  hearsay cluster init --admin 127.0.0.1:8703 --wait 2m --marker-file /var/lib/hearsay-init/done`,
 	}
 	wait := cmd.Flags().Duration("wait", 0, "how long to retry while nodes do not respond")
-	marker := cmd.Flags().String("marker", "",
+	marker := cmd.Flags().String("marker-file", "",
 		"file in which to record that the cluster exists; if the file is already there, init does nothing")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		ctx, stop := untilStopped(cmd.Context())
 		defer stop()
 		cluster, fromMarker, err := operate.Init(ctx, port.admins().First(), *marker, newRetry(cmd, *wait))
 		if errors.Is(err, operate.ErrBadMarker) {
-			return usageError("--marker %s: %w; remove it, or choose another file", *marker, err)
+			return usageError("--marker-file %s: %w; remove it, or choose another file", *marker, err)
 		}
 		if err != nil {
 			return err

@@ -15,7 +15,7 @@ node. A node with a full disk is not ready. A node that cannot reach other membe
 ready, because it still accepts writes; 'hearsay cluster status' shows such problems. The
 command also fails if the nodes belong to different clusters.
 
-If the nodes have --tokens, an admin port needs a token with the scope metrics. Use --monitor to
+If the nodes have --tokens-file, an admin port needs a token with the scope metrics. Use --monitor to
 ask the monitor ports instead, which needs no token and suits the health check of a container.`,
 		Example: `  hearsay cluster ready --admin 127.0.0.1:8703
   hearsay cluster ready --admin 127.0.0.1:8721,127.0.0.1:8722 --wait 1m

@@ -44,7 +44,7 @@ differs from this machine's.`,
 	completeFlag(cmd, "lost", memberNames(port))
 	dryRun := cmd.Flags().Bool("dry-run", false, "only show the plan")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
-	backup := cmd.Flags().String("backup", "", "file for the backup of the node at --admin (default before-recovery-TIME.backup)")
+	backup := cmd.Flags().String("backup-file", "", "file for the backup of the node at --admin (default before-recovery-TIME.backup)")
 	wait := cmd.Flags().Duration("wait", 5*time.Minute, "how long to wait until the node at --admin has all data")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		admin := port.admins().First()

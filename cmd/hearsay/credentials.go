@@ -17,18 +17,18 @@ import (
 // credentials are the flags with which a command and a node recognize each other.
 type credentials struct {
 	token string
-	tls   *tls.Config // nil without --tls-ca
-	// transport uses tls. It is nil, for the default, without --tls-ca.
+	tls   *tls.Config // nil without --tls-ca-file
+	// transport uses tls. It is nil, for the default, without --tls-ca-file.
 	transport http.RoundTripper
 }
 
-// addCredentials adds --token, --token-file and --tls-ca to flags.
+// addCredentials adds --token, --token-file and --tls-ca-file to flags.
 func addCredentials(flags *pflag.FlagSet) *credentials {
 	c := &credentials{}
-	flags.Var((*secret)(&c.token), "token", "secret of a token, for nodes that have --tokens; "+
+	flags.Var((*secret)(&c.token), "token", "secret of a token, for nodes that have --tokens-file; "+
 		"other users of this machine can see a command line, so prefer HEARSAY_TOKEN or --token-file")
 	flags.Var(&fileFlag{use: c.setToken}, "token-file", "file that contains the secret of a token")
-	flags.Var(&fileFlag{use: c.setCA}, "tls-ca",
+	flags.Var(&fileFlag{use: c.setCA}, "tls-ca-file",
 		"PEM file with the CA that signed the nodes' certificates; with it, an address without a scheme means https")
 	flags.Lookup("token").Annotations = map[string][]string{insteadOf: {"token-file"}}
 	flags.Lookup("token-file").Annotations = map[string][]string{insteadOf: {"token"}}
@@ -54,7 +54,7 @@ func (c *credentials) setCA(pem []byte) (err error) {
 }
 
 // url adds the default scheme to an address that has none. A token leaves the machine unencrypted only
-// if the address says http://, so that forgetting --tls-ca does not reveal the token to the network.
+// if the address says http://, so that forgetting --tls-ca-file does not reveal the token to the network.
 func (c *credentials) url(address string) string {
 	switch {
 	case strings.Contains(address, "://"):

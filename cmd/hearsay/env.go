@@ -21,7 +21,6 @@ var ownVariables = map[string]string{
 	"cluster restore --overwrite": "HEARSAY_RESTORE_OVERWRITE",
 	"cluster forget --force":      "HEARSAY_FORGET_FORCE",
 	"chaos net.bandwidth --rate":  "HEARSAY_BANDWIDTH_RATE",
-	"bench --keys":                "HEARSAY_BENCH_KEYS",
 	"sim run --until":             "HEARSAY_RUN_UNTIL",
 	"sim replay --trace":          "HEARSAY_REPLAY_TRACE",
 }
@@ -77,6 +76,23 @@ const overruledBy = "hearsay_overruled_by"
 // variable from which the flag was set.
 const fromEnv = "hearsay_from_env"
 
+// readsEnv reports whether the environment variable of f applies. given has the flags on the command line.
+func readsEnv(f *pflag.Flag, given map[string]bool) bool {
+	others := slices.Concat(f.Annotations[insteadOf], f.Annotations[overruledBy])
+	overruled := slices.ContainsFunc(others, func(other string) bool { return given[other] })
+	return !given[f.Name] && !overruled && f.Name != "help" && f.Name != "version"
+}
+
+// checkFileSuffix fails if f takes a file, and its variable is set without the suffix _FILE. A node that
+// ignored HEARSAY_TOKENS, for example, would run without access control.
+func checkFileSuffix(flags *pflag.FlagSet, f *pflag.Flag, getenv func(string) string) error {
+	short, takesFile := strings.CutSuffix(envName(f), "_FILE")
+	if !takesFile || getenv(short) == "" || flags.Lookup(strings.TrimSuffix(f.Name, "-file")) != nil {
+		return nil
+	}
+	return usageError("%s is not a setting; unset it, or set %s to the path of a file", short, envName(f))
+}
+
 func setFromEnv(flags *pflag.FlagSet, getenv func(string) string) error {
 	given := make(map[string]bool)
 	flags.Visit(func(f *pflag.Flag) { given[f.Name] = true })
@@ -84,9 +100,11 @@ func setFromEnv(flags *pflag.FlagSet, getenv func(string) string) error {
 	flags.VisitAll(func(f *pflag.Flag) {
 		name := envName(f)
 		value := getenv(name)
-		others := slices.Concat(f.Annotations[insteadOf], f.Annotations[overruledBy])
-		overruled := slices.ContainsFunc(others, func(other string) bool { return given[other] })
-		if given[f.Name] || overruled || value == "" || f.Name == "help" || f.Name == "version" {
+		if !readsEnv(f, given) {
+			return
+		}
+		if value == "" {
+			errs = append(errs, checkFileSuffix(flags, f, getenv))
 			return
 		}
 		if err := flags.Set(f.Name, value); err != nil {

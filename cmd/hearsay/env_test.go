@@ -32,8 +32,8 @@ var sharedVariables = map[string]string{
 	"HEARSAY_SEED":         "the seed of random choices",
 	"HEARSAY_STRATEGY":     "how writes reach other regions",
 	"HEARSAY_TIMEOUT":      "when to give up",
-	"HEARSAY_TLS_CA":       "the CAs of the nodes' certificates",
-	"HEARSAY_TOKENS":       "the token file",
+	"HEARSAY_TLS_CA_FILE":  "the CAs of the nodes' certificates",
+	"HEARSAY_TOKENS_FILE":  "the token file",
 	"HEARSAY_VERBOSE":      "print more",
 	"HEARSAY_WAIT":         "how long to wait for the result",
 	"HEARSAY_WAN":          "the latency between regions",
@@ -65,5 +65,17 @@ func TestEveryVariableHasOneMeaning(t *testing.T) {
 		if commands[name] == nil {
 			t.Errorf("ownVariables lists %q, but there is no such flag", flag)
 		}
+	}
+}
+
+func TestVariableWithoutFileSuffixIsRefused(t *testing.T) {
+	for _, name := range []string{"TLS_CERT", "TLS_KEY", "TLS_CA", "API_TLS_CERT", "API_TLS_KEY", "CLUSTER_KEY", "TOKENS"} {
+		t.Run(name, func(t *testing.T) {
+			t.Setenv("HEARSAY_"+name, "hunter2")
+			r := hearsay(t, "node")
+			if r.code != exitUsage || !strings.Contains(r.stderr, "set HEARSAY_"+name+"_FILE") || strings.Contains(r.stderr, "hunter2") {
+				t.Errorf("got %+v, want a usage error with the right name and without the value", r)
+			}
+		})
 	}
 }

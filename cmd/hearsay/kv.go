@@ -30,8 +30,8 @@ at any node, with the same --request-id if it had one.`,
   hearsay kv key get hello --namespace notes --api 127.0.0.1:8709
 
   # Read your own write at another node. The read waits for the write to arrive.
-  hearsay kv key put hello again --namespace notes --bookmark ./seen
-  hearsay kv key get hello --namespace notes --bookmark ./seen --api 127.0.0.1:8709`,
+  hearsay kv key put hello again --namespace notes --bookmark-file ./seen
+  hearsay kv key get hello --namespace notes --bookmark-file ./seen --api 127.0.0.1:8709`,
 	}
 	c := addKVFlags(cmd)
 	cmd.PersistentFlags().Bool("remote", false, "ignored; accepted so that scripts written for wrangler work")

@@ -93,7 +93,7 @@ func TestGetWaitBoundsAHeldRead(t *testing.T) {
 	id := strings.TrimSpace(must(t, "kv", "namespace", "create", "notes", "--api", near.API))
 	bookmark := filepath.Join(t.TempDir(), "seen")
 	must(t, "chaos", "cut", regionOf(near), regionOf(far), "--admin", c.URL())
-	must(t, "kv", "key", "put", "hello", "world", "--namespace-id", id, "--api", near.API, "--bookmark", bookmark)
+	must(t, "kv", "key", "put", "hello", "world", "--namespace-id", id, "--api", near.API, "--bookmark-file", bookmark)
 
 	var reads atomic.Int32
 	counted := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -101,12 +101,12 @@ func TestGetWaitBoundsAHeldRead(t *testing.T) {
 		c.NodesOf(regionOf(far))[0].ClientHandler().ServeHTTP(w, r)
 	}))
 	defer counted.Close()
-	get := []string{"kv", "key", "get", "hello", "--namespace-id", id, "--api", counted.URL, "--bookmark", bookmark}
+	get := []string{"kv", "key", "get", "hello", "--namespace-id", id, "--api", counted.URL, "--bookmark-file", bookmark}
 	if r := hearsay(t, append(get, "--wait", "200ms")...); reads.Load() != 1 || !strings.Contains(r.stderr, "(waited 200ms)") {
 		t.Errorf("get --wait 200ms = %+v after %d reads, want one read that waited as long", r, reads.Load())
 	}
-	byTitle := hearsay(t, "kv", "key", "get", "hello", "-n", "notes", "--api", far.API, "--bookmark", bookmark, "--wait", "50ms")
-	if text := byTitle.stderr; !strings.Contains(text, "leave out --bookmark") || strings.Contains(text, "list namespaces") || strings.Contains(text, "Hearsay-") {
+	byTitle := hearsay(t, "kv", "key", "get", "hello", "-n", "notes", "--api", far.API, "--bookmark-file", bookmark, "--wait", "50ms")
+	if text := byTitle.stderr; !strings.Contains(text, "leave out --bookmark-file") || strings.Contains(text, "list namespaces") || strings.Contains(text, "Hearsay-") {
 		t.Errorf("get --wait behind its bookmark says %q, want advice about flags, and no request or header", text)
 	}
 	must(t, "chaos", "heal", "--admin", c.URL())

@@ -40,10 +40,10 @@ Files are checked before anything is written.` + copyHelp,
 
   wrangler kv key list --binding KV --remote > keys.json
   wrangler kv bulk get keys.json --binding KV --remote > values.json
-  hearsay kv import values.json --keys keys.json --as notes`,
+  hearsay kv import values.json --keys-file keys.json --as notes`,
 	}
 	run := addCopy(cmd, c)
-	listing := cmd.Flags().String("keys", "",
+	listing := cmd.Flags().String("keys-file", "",
 		"file with the output of 'wrangler kv key list', which supplies the metadata and expirations that 'bulk get' leaves out")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		account, err := c.cloudflare(args[0])

@@ -21,11 +21,11 @@ func TestExportIgnoresProfile(t *testing.T) {
 		return must(t, append(strings.Fields(args), "--api", nodes[node].APIAddr())...)
 	}
 	at(0, "kv namespace create notes")
-	at(0, "kv namespace profile notes --set workers-kv --bookmark seen")
-	wait := " -n notes --bookmark seen --wait " + harness.Patience.String()
-	at(0, "kv key put first v -n notes --bookmark seen")
+	at(0, "kv namespace profile notes --set workers-kv --bookmark-file seen")
+	wait := " -n notes --bookmark-file seen --wait " + harness.Patience.String()
+	at(0, "kv key put first v -n notes --bookmark-file seen")
 	at(1, "kv key get first"+wait)
-	at(0, "kv key put hidden v -n notes --bookmark seen")
+	at(0, "kv key put hidden v -n notes --bookmark-file seen")
 	at(1, "kv key get hidden"+wait)
 	at(1, "kv export dump")
 	if got, err := os.ReadFile("dump/notes.json"); !strings.Contains(string(got), "hidden") {

@@ -31,8 +31,9 @@ at --join, and refuses other clusters that contact it; without --join it accepts
 creates a cluster by itself: for a new cluster, start the nodes and then run
 'hearsay cluster init' once. Give every node the same --join list, and keep it up to date.
 
-To listen on other addresses than loopback, a node needs --tls-cert, --tls-key, --tls-ca,
---cluster-key and --tokens, or else --insecure. It reloads these files when they change.
+To listen on other addresses than loopback, a node needs --tls-cert-file, --tls-key-file,
+--tls-ca-file, --cluster-key-file and --tokens-file, or else --insecure. It reloads these files
+when they change.
 
 The node logs to standard error, and prints one line to standard output when it is ready.
 SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately.`,
@@ -56,16 +57,16 @@ SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately.
 		"peer ports of other nodes, separated by commas; the list may include this node")
 	cmd.Flags().StringVar(&cfg.Transport.Advertise, "advertise", "",
 		"address at which other nodes reach the peer port, if it differs from --peer; a host name is resolved again periodically")
-	cmd.Flags().StringVar(&cfg.Security.Cert, "tls-cert", "",
+	cmd.Flags().StringVar(&cfg.Security.Cert, "tls-cert-file", "",
 		"PEM file with the node's certificate, which makes all ports use TLS; see 'hearsay certs'")
-	cmd.Flags().StringVar(&cfg.Security.Key, "tls-key", "", "PEM file with the key of --tls-cert")
-	cmd.Flags().StringVar(&cfg.Security.CA, "tls-ca", "", "PEM file with the CAs that issue the certificates of the cluster's nodes")
-	cmd.Flags().StringVar(&cfg.Security.ClusterKey, "cluster-key", "",
+	cmd.Flags().StringVar(&cfg.Security.Key, "tls-key-file", "", "PEM file with the key of --tls-cert-file")
+	cmd.Flags().StringVar(&cfg.Security.CA, "tls-ca-file", "", "PEM file with the CAs that issue the certificates of the cluster's nodes")
+	cmd.Flags().StringVar(&cfg.Security.ClusterKey, "cluster-key-file", "",
 		"file with the keys that encrypt UDP packets and sign bookmarks, which must be the same on all nodes")
-	cmd.Flags().StringVar(&cfg.Security.APICert, "api-tls-cert", "",
+	cmd.Flags().StringVar(&cfg.Security.APICert, "api-tls-cert-file", "",
 		"PEM file with a second certificate, such as one from a public CA, for clients that ask the client port for one of its names")
-	cmd.Flags().StringVar(&cfg.Security.APIKey, "api-tls-key", "", "PEM file with the key of --api-tls-cert")
-	cmd.Flags().StringVar(&cfg.TokensFile, "tokens", "", "token file from 'hearsay token create'; "+
+	cmd.Flags().StringVar(&cfg.Security.APIKey, "api-tls-key-file", "", "PEM file with the key of --api-tls-cert-file")
+	cmd.Flags().StringVar(&cfg.TokensFile, "tokens-file", "", "token file from 'hearsay token create'; "+
 		"with it, every request except a probe needs a token. The node reloads the file when it changes")
 	reserve := cmd.Flags().Int64("disk-reserve", cfg.DiskReserve>>20,
 		"the node rejects writes while fewer than this many MiB of disk space are free; 0 disables the check")
@@ -102,7 +103,7 @@ SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately.
 		}
 		if cfg.TokensFile != "" {
 			if _, err := auth.ReadFile(cfg.TokensFile); err != nil {
-				return usageError("--tokens: %w; 'hearsay token create' writes the file", err)
+				return usageError("--tokens-file: %w; 'hearsay token create' writes the file", err)
 			}
 		}
 		if faults.enabled {
@@ -140,7 +141,7 @@ func runNode(cmd *cobra.Command, cfg server.Config) error {
 		Uninitialized: func(n *server.Server) {
 			command := "hearsay cluster init --admin " + dialAddress(n.AdminAddr())
 			if cfg.Security.CA != "" {
-				command += " --tls-ca " + cfg.Security.CA
+				command += " --tls-ca-file " + cfg.Security.CA
 			}
 			cfg.Log.Warn("this node knows no cluster yet, and waits for a member; if the cluster is new, create it with this command, once",
 				zap.String("command", hints(command)))
@@ -197,7 +198,7 @@ func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(
 			"A longer interval saves idle traffic, but lost writes are noticed later and reads report more staleness")
 	cmd.Flags().StringSliceVar(&cfg.AllowHosts, "allow-host", nil, "host name that clients may use, such as kv.example.com; "+
 		"may be repeated. IP addresses, names without a dot, .local, "+
-		".internal and .svc are always allowed, and with --tokens every name is")
+		".internal and .svc are always allowed, and with --tokens-file every name is")
 	cmd.Flags().BoolVar(&cfg.Insecure, "insecure", false, "allow other machines to reach the ports, without encryption or access control")
 	cacheMiB := cmd.Flags().Int64("cache-size", 0, "size in MiB of the cache for data on disk, "+
 		"which all nodes in the process share (default an eighth of the memory of the machine or container, but between 64 and 1024)")

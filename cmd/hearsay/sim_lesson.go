@@ -41,10 +41,10 @@ events). The web UI shows the command line that repeats each of its runs.
 (net.cut, net.delay, net.isolate, proc.pause, proc.crash, clock.step), written as JSON. Times
 are in milliseconds, and the lesson's nodes and people (its clients) are numbered from 0.
 
---plan saves the run, so that you can repeat it with 'hearsay sim run' or run it on real
+--plan-file saves the run, so that you can repeat it with 'hearsay sim run' or run it on real
 nodes with 'hearsay chaos run'.`,
 		Example: `  hearsay sim lesson near-and-far
-  hearsay sim lesson near-and-far --setting all --plan plan.yaml
+  hearsay sim lesson near-and-far --setting all --plan-file plan.yaml
   hearsay sim lesson mine.yaml
   hearsay sim lesson sandbox --do '{"do":"net.cut","at":0,"node":0,"to":2}'`,
 		ValidArgsFunction: completeLesson,
@@ -57,7 +57,7 @@ nodes with 'hearsay chaos run'.`,
 	cmd.Flags().BoolVar(&q.Check, "check", false,
 		"instead of a setting, run the situation that the lesson's closing quiz question asks about")
 	actions := cmd.Flags().StringArray("do", nil, "add this `ACTION`; may be repeated")
-	planFile := cmd.Flags().String("plan", "", "also write the plan to this `FILE`")
+	planFile := cmd.Flags().String("plan-file", "", "also write the plan to this `FILE`")
 	cmd.RunE = func(cmd *cobra.Command, names []string) error {
 		if len(names) == 0 {
 			all, err := builtInLessons()
@@ -71,7 +71,7 @@ nodes with 'hearsay chaos run'.`,
 			return err
 		}
 		if isSameFile(l.File, *planFile) {
-			return usageError("--plan %s would replace the lesson; choose another name", *planFile)
+			return usageError("--plan-file %s would replace the lesson; choose another name", *planFile)
 		}
 		q.Actions = make([]play.Action, len(*actions))
 		for i, text := range *actions {

@@ -26,7 +26,7 @@ func TestLessonCommandReplays(t *testing.T) {
 		t.Fatal(err)
 	}
 	plan := filepath.Join(t.TempDir(), "plan.yaml")
-	again := append(strings.Split(strings.TrimSpace(string(words)), "\n")[1:], "--plan", plan)
+	again := append(strings.Split(strings.TrimSpace(string(words)), "\n")[1:], "--plan-file", plan)
 	for _, args := range [][]string{again, {"sim", "run", plan}} {
 		if out := must(t, args...); !strings.Contains(out, r.Digest) {
 			t.Errorf("%v prints\n%swant digest %s", args, out, r.Digest)
@@ -40,7 +40,7 @@ func TestLessonOnRealNodes(t *testing.T) {
 		t.Skip("runs a lesson in real time")
 	}
 	plan := filepath.Join(t.TempDir(), "plan.yaml")
-	must(t, "sim", "lesson", "the-login-test", "--plan", plan, "--do", `{"do":"get","at":1500,"node":2,"key":"account"}`)
+	must(t, "sim", "lesson", "the-login-test", "--plan-file", plan, "--do", `{"do":"get","at":1500,"node":2,"key":"account"}`)
 	out, err := process(t.Context(), t, "chaos", "run", plan).CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "Ann: get account at ap-northeast-1") || regexp.MustCompile(`get account .*"active"`).Match(out) {
 		t.Errorf("chaos run: %v\n%swant the learner's read, and no read of the account", err, out)

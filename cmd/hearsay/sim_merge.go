@@ -36,9 +36,9 @@ from another build of hearsay than this one.
 		Example: `  hearsay sim run my.yaml --shard 0/2 > shard-0.txt
   hearsay sim run my.yaml --shard 1/2 > shard-1.txt
   hearsay sim merge shard-*.txt
-  kubectl logs --selector job-name=hearsay-sweep --tail=-1 | hearsay sim merge --scenario my.yaml`,
+  kubectl logs --selector job-name=hearsay-sweep --tail=-1 | hearsay sim merge --scenario-file my.yaml`,
 	}
-	local := cmd.Flags().String("scenario", "",
+	local := cmd.Flags().String("scenario-file", "",
 		"check that the shards ran the scenario in this `FILE`, and use its path in commands and file names")
 	o := explore.Options{Jobs: runtime.NumCPU()}
 	keep := addShrinking(cmd, &o)

@@ -95,7 +95,7 @@ func TestMergeEqualsOneRun(t *testing.T) {
 		if entries, err := os.ReadDir("."); err != nil || len(entries) != 2 {
 			t.Errorf("%s: the shards have written files: %v, %v", tt.command, entries, err)
 		}
-		got := hearsayIn(t, logs, "sim", "merge", "--scenario", "my.yaml")
+		got := hearsayIn(t, logs, "sim", "merge", "--scenario-file", "my.yaml")
 		if got.code != want.code || got.stdout != want.stdout {
 			t.Errorf("%s: the merge exits with %d and prints\n%s%s\nwant %d and\n%s", tt.command, got.code, got.stdout, got.stderr, want.code, want.stdout)
 		}
@@ -126,7 +126,7 @@ func TestMergeRefusesForeignShards(t *testing.T) {
 		}
 	}
 	both := first + must(t, "sim", "run", "my.yaml", "--seed", "1", "--shard", "1/2")
-	if r := hearsayIn(t, both, "sim", "merge", "--scenario", "other.yaml"); r.code != exitFailed || !strings.Contains(r.stderr, "did not run the scenario") {
+	if r := hearsayIn(t, both, "sim", "merge", "--scenario-file", "other.yaml"); r.code != exitFailed || !strings.Contains(r.stderr, "did not run the scenario") {
 		t.Errorf("for another scenario: exit code %d, %s", r.code, r.stderr)
 	}
 }

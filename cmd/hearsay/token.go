@@ -16,7 +16,7 @@ func newToken() *cobra.Command {
 		Use:   "token",
 		Short: "Create, list and revoke the tokens of clients",
 		Long: `Edit a token file, which has the name, the scopes and the hash of each token. These commands
-contact no node. Give every node a copy of the file with 'hearsay node --tokens'; a node applies
+contact no node. Give every node a copy of the file with 'hearsay node --tokens-file'; a node applies
 a change to its copy within about a second.
 
 Scopes:
@@ -24,11 +24,11 @@ Scopes:
   write    write and delete keys; create, rename and delete namespaces
   metrics  read metrics and status
   admin    everything, including backups and changes of membership`,
-		Example: `  hearsay token create ops --scope admin --tokens tokens.json > ops.token
-  hearsay token create shop --scope read,write --namespaces carts,sessions --tokens tokens.json
-  hearsay token revoke shop --tokens tokens.json`,
+		Example: `  hearsay token create ops --scope admin --tokens-file tokens.json > ops.token
+  hearsay token create shop --scope read,write --namespaces carts,sessions --tokens-file tokens.json
+  hearsay token revoke shop --tokens-file tokens.json`,
 	}
-	file := cmd.PersistentFlags().String("tokens", "tokens.json", "the token file")
+	file := cmd.PersistentFlags().String("tokens-file", "tokens.json", "the token file")
 	return group(cmd, newTokenCreate(file), newTokenList(file), newTokenRevoke(file))
 }
 
@@ -85,11 +85,11 @@ func newTokenList(file *string) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List the tokens, with their scopes and namespaces",
-		Example: "  hearsay token list\n  hearsay token list --tokens /etc/hearsay/tokens.json --output json",
+		Example: "  hearsay token list\n  hearsay token list --tokens-file /etc/hearsay/tokens.json --output json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			f, err := auth.ReadFile(*file)
 			if err != nil {
-				return fmt.Errorf("--tokens: %w", err)
+				return fmt.Errorf("--tokens-file: %w", err)
 			}
 			return printResult(cmd, tokenList(f))
 		},

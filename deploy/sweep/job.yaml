@@ -4,7 +4,7 @@
 #   kubectl create configmap hearsay-sweep --from-file=scenario.yaml=my.yaml
 #   kubectl apply --filename deploy/sweep/job.yaml
 #   kubectl wait job/hearsay-sweep --for=condition=Complete --timeout=1h
-#   kubectl logs --selector job-name=hearsay-sweep --tail=-1 | hearsay sim merge --scenario my.yaml
+#   kubectl logs --selector job-name=hearsay-sweep --tail=-1 | hearsay sim merge --scenario-file my.yaml
 #   kubectl delete job,configmap hearsay-sweep
 apiVersion: batch/v1
 kind: Job

@@ -187,7 +187,7 @@ func (c Config) Validate() error {
 func (c Config) validatePorts() error {
 	missing := c.Security.missing()
 	if c.TokensFile == "" {
-		missing = append(missing, "--tokens")
+		missing = append(missing, "--tokens-file")
 	}
 	for _, p := range []struct{ name, flag, address string }{
 		{"API", "api", c.API},

@@ -40,7 +40,7 @@ func TestConfigValidate(t *testing.T) {
 		{"a host name with a port", func(c *server.Config) { c.AllowHosts = []string{"kv.example.com:80"} }, "--allow-host"},
 		{"every name", func(c *server.Config) { c.AllowHosts = []string{"*.example.com"} }, "--allow-host"},
 		{"no name", func(c *server.Config) { c.AllowHosts = []string{""} }, "--allow-host"},
-		{"TLS without tokens", func(c *server.Config) { c.API, c.Security = ":80", server.SecurityIn("certs", "n") }, "set --tokens,"},
+		{"TLS without tokens", func(c *server.Config) { c.API, c.Security = ":80", server.SecurityIn("certs", "n") }, "set --tokens-file,"},
 		{"secured", func(c *server.Config) {
 			c.API, c.Security, c.TokensFile = ":80", server.SecurityIn("certs", "n"), "tokens.json"
 		}, ""},

@@ -56,7 +56,9 @@ func (c Security) URL(address string) string {
 
 // missing returns the flags that a node lacks to secure all its traffic.
 func (c Security) missing() (flags []string) {
-	for _, f := range [][2]string{{"--tls-cert", c.Cert}, {"--tls-key", c.Key}, {"--tls-ca", c.CA}, {"--cluster-key", c.ClusterKey}} {
+	for _, f := range [][2]string{
+		{"--tls-cert-file", c.Cert}, {"--tls-key-file", c.Key}, {"--tls-ca-file", c.CA}, {"--cluster-key-file", c.ClusterKey},
+	} {
 		if f[1] == "" {
 			flags = append(flags, f[0])
 		}
@@ -66,7 +68,7 @@ func (c Security) missing() (flags []string) {
 
 func (c Security) validate() error {
 	if (c.APICert == "") != (c.APIKey == "") {
-		return errors.New("server: Security.APICert (--api-tls-cert) and Security.APIKey (--api-tls-key) must be set together")
+		return errors.New("server: Security.APICert (--api-tls-cert-file) and Security.APIKey (--api-tls-key-file) must be set together")
 	}
 	if missing := c.missing(); missing != nil && c.Cert+c.Key+c.CA+c.APICert != "" {
 		return fmt.Errorf("server: TLS also needs %s; 'hearsay certs' creates the files", strings.Join(missing, ", "))
@@ -105,13 +107,13 @@ func (c Security) open(cluster string) (*credentials, error) {
 			return certs.ParseIdentity(files[0], files[1], files[2])
 		}
 		if creds.identity, err = reload.Open(parse, c.Cert, c.Key, c.CA); err != nil {
-			return nil, fmt.Errorf("--tls-cert %s, --tls-key %s, --tls-ca %s: %w", c.Cert, c.Key, c.CA, err)
+			return nil, fmt.Errorf("--tls-cert-file %s, --tls-key-file %s, --tls-ca-file %s: %w", c.Cert, c.Key, c.CA, err)
 		}
 	}
 	if c.APICert != "" {
 		parse := func(files [][]byte) (*tls.Certificate, error) { return certs.ParsePublic(files[0], files[1]) }
 		if creds.public, err = reload.Open(parse, c.APICert, c.APIKey); err != nil {
-			return nil, fmt.Errorf("--api-tls-cert %s, --api-tls-key %s: %w", c.APICert, c.APIKey, err)
+			return nil, fmt.Errorf("--api-tls-cert-file %s, --api-tls-key-file %s: %w", c.APICert, c.APIKey, err)
 		}
 	}
 	if c.ClusterKey != "" {
@@ -124,7 +126,7 @@ func (c Security) open(cluster string) (*credentials, error) {
 			}, err
 		}
 		if creds.keys, err = reload.Open(parse, c.ClusterKey); err != nil {
-			return nil, fmt.Errorf("--cluster-key %s: %w", c.ClusterKey, err)
+			return nil, fmt.Errorf("--cluster-key-file %s: %w", c.ClusterKey, err)
 		}
 	}
 	return creds, nil
@@ -275,7 +277,7 @@ func (l *tlsListener) Accept() (net.Conn, error) {
 const plainHTTPResponse = "HTTP/1.0 400 This port requires TLS\r\nContent-Type: application/json\r\n\r\n" +
 	`{"success":false,"error":"` + useTLS + `","errors":[{"code":10000,"message":"` + useTLS + `"}]}` + "\n"
 
-const useTLS = "This port requires TLS. Use an https:// address, and --tls-ca if the cluster has its own CA."
+const useTLS = "This port requires TLS. Use an https:// address, and --tls-ca-file if the cluster has its own CA."
 
 // An httpsConn runs the handshake in its first Read, and so under the deadline
 // for the header of the first request.

@@ -20,7 +20,7 @@ func testMigration(t *testing.T, p *project) {
 	p.run(t, "hearsay", "kv", "import", ".wrangler/state")
 
 	keys := p.file(t, "keys.json", local("key", "list"))
-	p.run(t, "hearsay", "kv", "import", p.file(t, "values.json", local("bulk", "get", keys)), "--keys", keys)
+	p.run(t, "hearsay", "kv", "import", p.file(t, "values.json", local("bulk", "get", keys)), "--keys-file", keys)
 
 	for _, title := range []string{"state", "values"} {
 		p.run(t, "hearsay", "kv", "export", title, "--namespace", title)

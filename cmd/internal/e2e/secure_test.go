@@ -40,12 +40,12 @@ func startSecuredNode(t testing.TB) *securedNode {
 	}
 	admin := freeAddress(t)
 	cmd := exec.Command(filepath.Join(binDir, "hearsay"), strings.Fields(`node --cluster c --region r --data data --ballast 0 --output json
-		--tls-cert certs/n.crt --tls-key certs/n.key --tls-ca certs/ca.crt --cluster-key certs/cluster.key --tokens tokens.json
+		--tls-cert-file certs/n.crt --tls-key-file certs/n.key --tls-ca-file certs/ca.crt --cluster-key-file certs/cluster.key --tokens-file tokens.json
 		--api 127.0.0.1:0 --peer 127.0.0.1:0 --monitor 127.0.0.1:0 --admin `+admin)...)
 	lines, stdout := newPipe(t)
 	cmd.Dir, cmd.Stdout = operator.dir, stdout
 	start(t, cmd, stdout)
-	operator.env = append(operator.env, "HEARSAY_TLS_CA="+n.ca, "HEARSAY_TOKEN="+n.ops)
+	operator.env = append(operator.env, "HEARSAY_TLS_CA_FILE="+n.ca, "HEARSAY_TOKEN="+n.ops)
 	hearsay("cluster init --wait 2m --admin " + admin)
 	if line := nextLine(t, cmd, lines); json.Unmarshal(line, n) != nil {
 		t.Fatalf("hearsay node printed %q, want its addresses", line)
@@ -68,7 +68,7 @@ func freeAddress(t testing.TB) string {
 // project returns a project whose clients trust the node's CA and have the given secret.
 func (n *securedNode) project(t *testing.T, modules, secret string) *project {
 	p := newProject(t, modules, n.API)
-	p.env = append(p.env, "NODE_EXTRA_CA_CERTS="+n.ca, "CLOUDFLARE_API_TOKEN="+secret, "HEARSAY_TLS_CA="+n.ca, "HEARSAY_TOKEN="+secret)
+	p.env = append(p.env, "NODE_EXTRA_CA_CERTS="+n.ca, "CLOUDFLARE_API_TOKEN="+secret, "HEARSAY_TLS_CA_FILE="+n.ca, "HEARSAY_TOKEN="+secret)
 	return p
 }
 

@@ -51,7 +51,8 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 			"--api", api, "--peer", peer, "--admin", adminPort, "--monitor", "", "--join", strings.Join(join, ","),
 			"--wan", matrix, "--propagation-bound", cfg.PropagationBound.String(), "--disk-reserve", "1",
 			// The nodes inherit the environment, which may have these settings for another cluster.
-			"--tls-ca=", "--tls-cert=", "--tls-key=", "--api-tls-cert=", "--api-tls-key=", "--cluster-key=", "--tokens=", "--advertise="}
+			"--tls-ca-file=", "--tls-cert-file=", "--tls-key-file=", "--api-tls-cert-file=", "--api-tls-key-file=",
+			"--cluster-key-file=", "--tokens-file=", "--advertise="}
 		if cfg.StatusInterval != 0 {
 			args = append(args, "--status-interval", cfg.StatusInterval.String())
 		}

@@ -39,7 +39,7 @@ func Open(path, listing string) (sources []Source, err error) {
 	case !info.IsDir():
 		return nil, fmt.Errorf("%s is not a regular file, and an import has to read it twice; save it to a file first", path)
 	case listing != "":
-		return nil, fmt.Errorf("%s is a directory, but --keys applies only to a single file", path)
+		return nil, fmt.Errorf("%s is a directory, but --keys-file applies only to a single file", path)
 	case filepath.Ext(filepath.Clean(path)) == partial:
 		return nil, fmt.Errorf("%s is an incomplete export; resume it first", path)
 	}
@@ -98,7 +98,7 @@ func fileSource(path string, keys map[string]listed) Source {
 		slices.Sort(names)
 		if err == nil && len(keys) == 0 && slices.Equal(names, []string{"key", "value"}) {
 			return fmt.Errorf("%s contains a single pair instead of an array; "+
-				"put [ and ] around it, or add --keys if 'wrangler kv bulk get' printed it", path)
+				"put [ and ] around it, or add --keys-file if 'wrangler kv bulk get' printed it", path)
 		}
 		if err == nil && !started {
 			return fmt.Errorf("%w: %s has no key %q", ErrNoResume, path, after)
@@ -110,14 +110,14 @@ func fileSource(path string, keys map[string]listed) Source {
 // parsePair parses one item. If name is nil, the item is an array element in
 // the input format of 'wrangler kv bulk put'. Otherwise it is an object member
 // in the output format of 'wrangler kv bulk get'. keys has the metadata and
-// expirations from the file given with --keys, and is nil without that flag.
+// expirations from the file given with --keys-file, and is nil without that flag.
 func parsePair(name *string, item []byte, keys map[string]listed) (p pair, err error) {
 	if name == nil {
 		var fields map[string]json.RawMessage
 		switch {
 		case keys != nil:
 			return p, errors.New("this file is in the format of 'wrangler kv bulk put', " +
-				"which already includes metadata and expirations; leave out --keys")
+				"which already includes metadata and expirations; leave out --keys-file")
 		case json.Unmarshal(item, &fields) == nil && fields["value"] != nil:
 			err = p.setFields(fields)
 		}
@@ -143,7 +143,7 @@ func parsePair(name *string, item []byte, keys map[string]listed) (p pair, err e
 		return p, fmt.Errorf("key %q: %w", *name, err)
 	case keys != nil && !isListed && p.Value != nil:
 		return p, fmt.Errorf("key %q is not in the list of keys, so its expiration is unknown; "+
-			"pass the same list to --keys that you passed to 'wrangler kv bulk get'", *name)
+			"pass the same list to --keys-file that you passed to 'wrangler kv bulk get'", *name)
 	}
 	return p, nil
 }

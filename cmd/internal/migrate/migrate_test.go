@@ -183,7 +183,7 @@ func TestListingMustFitValues(t *testing.T) {
 	for _, tt := range [][3]string{
 		{`[{"name": "a"}]`, `{"a": "v", "b": "v"}`, `key "b" is not in the list`},
 		{`[]`, `{"a": "v"}`, `key "a" is not in the list`},
-		{`[{"name": "a"}]`, `[{"key": "a", "value": "v"}]`, "leave out --keys"},
+		{`[{"name": "a"}]`, `[{"key": "a", "value": "v"}]`, "leave out --keys-file"},
 		{`[{"name": "a\ud800"}]`, `{}`, "unpaired surrogate"},
 	} {
 		from, err := Open(file(t, "values.json", tt[1]), file(t, "keys.json", tt[0]))

@@ -30,7 +30,7 @@ spec:
             - --admin={{ .Release.Name }}-{{ (first .Values.regions).name }}-0.{{ include "hearsay.domain" . }}:8703
             - --wait=10m
             {{- if not .Values.insecure }}
-            - --tls-ca=/etc/hearsay/tls/ca.crt
+            - --tls-ca-file=/etc/hearsay/tls/ca.crt
             - --token-file=/etc/hearsay/init/token
             {{- end }}
           resources:

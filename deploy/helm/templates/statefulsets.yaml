@@ -75,10 +75,10 @@ spec:
             - --insecure
             - --allow-host={{ $name }}.{{ $.Release.Namespace }}
             {{- else }}
-            - --tls-cert=/etc/hearsay/tls/tls.crt
-            - --tls-key=/etc/hearsay/tls/tls.key
-            - --cluster-key=/etc/hearsay/auth/cluster.key
-            - --tokens=/etc/hearsay/auth/tokens.json
+            - --tls-cert-file=/etc/hearsay/tls/tls.crt
+            - --tls-key-file=/etc/hearsay/tls/tls.key
+            - --cluster-key-file=/etc/hearsay/auth/cluster.key
+            - --tokens-file=/etc/hearsay/auth/tokens.json
             {{- end }}
             {{- with $.Values.cacheSizeMiB }}
             - --cache-size={{ int . }}
@@ -95,7 +95,7 @@ spec:
               valueFrom: {configMapKeyRef: {name: {{ $.Release.Name }}-join, key: join}}
             {{- if not $.Values.insecure }}
             {{- /* This is a variable so that commands under 'kubectl exec' see it too. */}}
-            - name: HEARSAY_TLS_CA
+            - name: HEARSAY_TLS_CA_FILE
               value: /etc/hearsay/tls/ca.crt
             {{- end }}
           ports:

@@ -113,7 +113,7 @@ func (t *Transport) sniff(conn net.Conn) {
 		case head[0] == magic[0]:
 			t.refuse(conn, "rejected a connection", zap.String("reason", "unknown protocol"))
 		case head[0] == tlsRecord:
-			t.refuse(conn, "rejected a connection with TLS, because this node has no --tls-cert")
+			t.refuse(conn, "rejected a connection with TLS, because this node has no --tls-cert-file")
 		default:
 			conn.SetDeadline(time.Time{})
 			t.list.Load().transport.accept(conn, head[:1])

@@ -35,7 +35,7 @@ func (t *Transport) rejoin() {
 		if alone := len(t.Members()) == 0; alone {
 			wait /= 10
 			if err != nil && !warned && t.ctx.Err() == nil {
-				t.log.Warn("no peer of this cluster responds, retrying: check --join, --cluster and --cluster-key (EOF usually means "+
+				t.log.Warn("no peer of this cluster responds, retrying: check --join, --cluster and --cluster-key-file (EOF usually means "+
 					"that the node there belongs to another cluster, or expects TLS)", zap.String("cluster", t.cfg.Cluster), zap.Error(err))
 				warned = true
 			}

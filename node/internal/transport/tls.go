@@ -34,7 +34,7 @@ const (
 var (
 	errHandshakeTooLong = fmt.Errorf("the TLS handshake is longer than %d KiB", maxHandshake>>10)
 	errNoTLS            = errors.New("the other end does not use TLS; " +
-		"a node needs --tls-cert, --tls-key and --tls-ca to connect to this one")
+		"a node needs --tls-cert-file, --tls-key-file and --tls-ca-file to connect to this one")
 )
 
 // A TLSConn is a TLS connection that is safe to offer to strangers: its

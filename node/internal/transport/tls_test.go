@@ -128,7 +128,7 @@ func TestStrangerLearnsNothingOverTCP(t *testing.T) {
 		cert            *tls.Certificate // nil for no TLS
 		message, detail string
 	}{
-		{nil, "rejected a connection without TLS", "--tls-cert"},
+		{nil, "rejected a connection without TLS", "--tls-cert-file"},
 		{&tls.Certificate{}, "a TLS handshake on the peer port failed", "didn't provide a certificate"},
 		{newCA(t).issue(t, certs.PeerName, later), "rejected a peer whose certificate is from another CA", "its issuer is"},
 		{own.issue(t, certs.PeerName, time.Now().Add(-time.Minute)), "rejected a peer whose certificate has expired or is not valid yet", "it expired at"},

@@ -178,5 +178,5 @@ func (l *Lesson) commands(s *Setting, q Request, faults []sim.Fault) Commands {
 	if slices.ContainsFunc(faults, func(f sim.Fault) bool { return fault.Is[fault.NetHalfOpen](f.Spec) }) {
 		return Commands{Native: native}
 	}
-	return Commands{Native: native, Live: native + " --plan plan.yaml && hearsay chaos run plan.yaml"}
+	return Commands{Native: native, Live: native + " --plan-file plan.yaml && hearsay chaos run plan.yaml"}
 }

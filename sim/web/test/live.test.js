@@ -247,7 +247,7 @@ test("a node's admin port edits namespaces and keys", async (t) => {
 test("the web UI of a node with tokens takes a token as the password", async (t) => {
   const data = await mkdtemp(join(tmpdir(), "hearsay-page-"));
   cleanUp(t, () => rm(data, { recursive: true }));
-  const tokens = ["--tokens", join(data, "tokens.json")];
+  const tokens = ["--tokens-file", join(data, "tokens.json")];
   const create = async (name, scope) => (await hearsay("token", "create", name, "--scope", scope, ...tokens)).stdout.trim();
   const [ops, viewer, admin] = [await create("ops", "admin"), await create("viewer", "read,metrics"), await freeAddress()];
   const [node] = await Promise.all([

@@ -87,7 +87,7 @@ func TestInitFindsTheCluster(t *testing.T) {
 	killAll(t, nodes[1])
 	launchAll(t, nodes[0])
 	marker := filepath.Join(t.TempDir(), "done")
-	if got := must(t, "cluster", "init", "--admin", nodes[0].ready.Admin, "--marker", marker); !strings.Contains(got, id+") already exists") {
+	if got := must(t, "cluster", "init", "--admin", nodes[0].ready.Admin, "--marker-file", marker); !strings.Contains(got, id+") already exists") {
 		t.Errorf("init says %q, want that cluster %s exists", got, id)
 	}
 	nodes[1].start(t)
@@ -96,7 +96,7 @@ func TestInitFindsTheCluster(t *testing.T) {
 	// With the marker, not even the loss of all disks leads to a new cluster.
 	loseDisks(t, nodes...)
 	launchAll(t, nodes...)
-	if got := must(t, "cluster", "init", "--admin", nodes[0].ready.Admin, "--marker", marker); !strings.Contains(got, marker) {
+	if got := must(t, "cluster", "init", "--admin", nodes[0].ready.Admin, "--marker-file", marker); !strings.Contains(got, marker) {
 		t.Errorf("init says %q, want it to name the marker", got)
 	}
 	if got := nodes[0].clusterID(t); got != "" {

@@ -43,13 +43,14 @@ func TestMonitoring(t *testing.T) {
 	}
 	t.Parallel()
 	sh := newDocShell(t)
-	sh.env = []string{"HEARSAY_TLS_CA=ca.crt", "HEARSAY_ADMIN=" + sh.host + ":8703," + sh.host + ":8713"}
+	sh.env = []string{"HEARSAY_TLS_CA_FILE=ca.crt", "HEARSAY_ADMIN=" + sh.host + ":8703," + sh.host + ":8713"}
 	sh.run(t, "hearsay certs ca --dir . && hearsay certs key --dir . && hearsay certs node node --dir . --host 127.0.0.1", "")
 	sh.run(t, "hearsay token create ops --scope admin,read,write > ops.token", "")
 	sh.run(t, "hearsay token create prometheus --scope metrics > metrics.token", "")
 	for i, region := range []string{"us-east", "eu-west"} {
 		sh.run(t, fmt.Sprintf(`hearsay node --chaos --cluster shop --region %s --name %[1]s-1 --data %[1]s --disk-reserve 1 \
-			--tls-cert node.crt --tls-key node.key --cluster-key cluster.key --tokens tokens.json --join 127.0.0.1:8702,127.0.0.1:8712 \
+			--tls-cert-file node.crt --tls-key-file node.key --cluster-key-file cluster.key --tokens-file tokens.json \
+			--join 127.0.0.1:8702,127.0.0.1:8712 \
 			--api 127.0.0.1:87%[2]d1 --peer 127.0.0.1:87%[2]d2 --admin 127.0.0.1:87%[2]d3 --monitor 127.0.0.1:87%[2]d4 &`, region, i), "")
 	}
 	sh.env = append(sh.env, "HEARSAY_TOKEN_FILE=ops.token")

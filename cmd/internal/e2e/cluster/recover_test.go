@@ -17,7 +17,7 @@ import (
 // recoverAt runs 'hearsay cluster recover' at v, and answers its question.
 func recoverAt(t *testing.T, v *nodeProcess, answer, lost string, flags ...string) result {
 	t.Helper()
-	args := []string{"cluster", "recover", "--admin", v.ready.Admin, "--lost", lost, "--backup", filepath.Join(t.TempDir(), "backup")}
+	args := []string{"cluster", "recover", "--admin", v.ready.Admin, "--lost", lost, "--backup-file", filepath.Join(t.TempDir(), "backup")}
 	return hearsayIn(t, answer, append(args, flags...)...)
 }
 
@@ -151,7 +151,7 @@ func TestRecoverOneOfTwoDisks(t *testing.T) {
 	}
 
 	backup := filepath.Join(t.TempDir(), "backup")
-	if r := recoverAt(t, survivor, "y\n", "a-2", "--backup", backup); r.code != exitOK || !strings.Contains(r.stdout, "Recovered cluster shop from 1 survivor") {
+	if r := recoverAt(t, survivor, "y\n", "a-2", "--backup-file", backup); r.code != exitOK || !strings.Contains(r.stdout, "Recovered cluster shop from 1 survivor") {
 		t.Fatalf("recover: %+v", r)
 	}
 	must(t, "cluster", "backup", backup, "--check")

@@ -91,31 +91,31 @@ func TestSessionRoamsOverACut(t *testing.T) {
 		t.Errorf("put at %s: %s, want a 503, because the client has seen more", isolated, status)
 	}
 	seen := filepath.Join(t.TempDir(), "seen")
-	must(t, "kv", "key", "put", "news", "1", "-n", "notes", "--bookmark", seen, "--api", apis[first])
-	if r := hearsay(t, "kv", "key", "get", "news", "-n", "notes", "--bookmark", seen, "--api", apis[isolated]); r.code == exitOK || !strings.Contains(r.stderr, "--wait") {
-		t.Errorf("kv key get --bookmark at %s = %+v, want an error that names --wait", isolated, r)
+	must(t, "kv", "key", "put", "news", "1", "-n", "notes", "--bookmark-file", seen, "--api", apis[first])
+	if r := hearsay(t, "kv", "key", "get", "news", "-n", "notes", "--bookmark-file", seen, "--api", apis[isolated]); r.code == exitOK || !strings.Contains(r.stderr, "--wait") {
+		t.Errorf("kv key get --bookmark-file at %s = %+v, want an error that names --wait", isolated, r)
 	}
 	behind := make(chan result, 1)
 	go func() {
-		behind <- hearsay(t, "kv", "key", "get", "news", "-n", "notes", "--bookmark", seen, "--wait", harness.Patience.String(), "--api", apis[isolated])
+		behind <- hearsay(t, "kv", "key", "get", "news", "-n", "notes", "--bookmark-file", seen, "--wait", harness.Patience.String(), "--api", apis[isolated])
 	}()
 	client.ask(t, "GET", apis[isolated], "", "2.5") // nodes give up after 2 s by default
 	must(t, "chaos", "heal", "--admin", c.URL())
 	if r := <-behind; r.stdout != "1" {
-		t.Errorf("kv key get --wait --bookmark at %s = %q, exit code %d, %s; want it to wait for the heal", isolated, r.stdout, r.code, r.stderr)
+		t.Errorf("kv key get --wait --bookmark-file at %s = %q, exit code %d, %s; want it to wait for the heal", isolated, r.stdout, r.code, r.stderr)
 	}
 	if status, got := client.ask(t, "GET", apis[isolated], "", "60"); status != "200 OK" || got != last {
 		t.Errorf("get at %s after heal: %s %q, want %q", isolated, status, got, last)
 	}
 
-	must(t, "kv", "key", "put", "hello", "again", "-n", "notes", "--bookmark", seen, "--api", apis[isolated])
-	if got := must(t, "kv", "key", "get", "hello", "-n", "notes", "--bookmark", seen, "--api", apis[first]); got != "again" {
-		t.Errorf("kv key get --bookmark at %s = %q, want what was put at %s", first, got, isolated)
+	must(t, "kv", "key", "put", "hello", "again", "-n", "notes", "--bookmark-file", seen, "--api", apis[isolated])
+	if got := must(t, "kv", "key", "get", "hello", "-n", "notes", "--bookmark-file", seen, "--api", apis[first]); got != "again" {
+		t.Errorf("kv key get --bookmark-file at %s = %q, want what was put at %s", first, got, isolated)
 	}
 	if err := os.WriteFile(seen, []byte("damaged"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if r := hearsay(t, "kv", "key", "get", "hello", "-n", "notes", "--bookmark", seen, "--api", apis[first]); !strings.Contains(r.stderr, "--bookmark "+seen+": ") || !strings.Contains(r.stderr, "remove the file") {
+	if r := hearsay(t, "kv", "key", "get", "hello", "-n", "notes", "--bookmark-file", seen, "--api", apis[first]); !strings.Contains(r.stderr, "--bookmark-file "+seen+": ") || !strings.Contains(r.stderr, "remove the file") {
 		t.Errorf("kv key get with a damaged bookmark says %q, want the file's name and what to do", r.stderr)
 	}
 }
