@@ -8,8 +8,10 @@ import (
 	"hearsay/store"
 )
 
-// requestJoin asks a member to admit this node. It tries the last proposer first, so that concurrent
-// newcomers do not cause competing ballots.
+// requestJoin asks a member to admit this node. All newcomers prefer the same member: the last proposer
+// or, if that is not connected, the member with the lowest ID. This avoids competing ballots, and lets one
+// member hear from all replacements of silent members, which can only be removed together. Every second
+// request goes to a random member, in case the preferred one cannot reach a majority.
 func (m *Membership) requestJoin(peers []store.NodeID) {
 	members := slices.DeleteFunc(slices.Clone(peers), func(id store.NodeID) bool { return !m.hardState.Epoch.hasMember(id) })
 	if len(members) == 0 {
@@ -17,7 +19,10 @@ func (m *Membership) requestJoin(peers []store.NodeID) {
 		return
 	}
 	proposer := m.hardState.Epoch.Proposer
-	if m.lastAsked == proposer || !slices.Contains(members, proposer) {
+	if !slices.Contains(members, proposer) {
+		proposer = slices.Min(members)
+	}
+	if m.lastAsked == proposer {
 		proposer = members[m.rand("sponsor", uint64(m.now), 0)%uint64(len(members))]
 	}
 	m.lastAsked = proposer

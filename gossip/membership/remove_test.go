@@ -219,6 +219,34 @@ func TestNewcomerReplacesSilentNamesake(t *testing.T) {
 	}
 }
 
+// Silent members can only be removed together, so one member must hear from all of their replacements.
+// That must not be left to chance if the last proposer is among the lost members.
+func TestManyNewcomersReplaceTheirNamesakes(t *testing.T) {
+	const members, lost = 17, 8
+	w := newNet(1, 0, 1)
+	for i := range members {
+		name := fmt.Sprint("n", i)
+		w.add(name, name, name)
+	}
+	w.sites[0].membership.Bootstrap()
+	w.flush(w.sites[0])
+	if !w.until(20*time.Second, w.allJoined) {
+		t.Fatal("the cluster does not form")
+	}
+
+	proposer := slices.IndexFunc(w.sites, func(s *site) bool { return s.id == s.disk.Epoch.Proposer })
+	var newcomers []*site
+	for i := range lost {
+		old := w.sites[(proposer+i)%members]
+		old.down = true
+		newcomers = append(newcomers, w.add("new-"+old.name, old.name, old.region))
+	}
+	waits := func(s *site) bool { return !s.membership.IsMember() }
+	if !w.until(15*time.Second, func() bool { return !slices.ContainsFunc(newcomers, waits) }) {
+		t.Error("the newcomers do not replace the lost members")
+	}
+}
+
 // Members of the next epoch may not hold the leaving node's writes.
 func TestLeaveRequestHoldsForOneEpoch(t *testing.T) {
 	w := grownNet(t, 1, 4)
