@@ -18,8 +18,7 @@ type Rand func(purpose string, a, b uint64) uint64
 // never is the deadline of a part that has no work scheduled.
 const never = time.Duration(math.MaxInt64)
 
-// Config holds the settings of an Engine. Start from DefaultConfig. All values must be positive,
-// except that Sweep may be 0.
+// Config holds the settings of an Engine. Start from DefaultConfig. All values must be positive.
 type Config struct {
 	// NewSpreader, if not nil, creates the Spreader that pushes new writes in place of relays. It must be the
 	// same on all nodes. Only the simulator sets it.
@@ -73,8 +72,7 @@ type Config struct {
 	// that needs the trimmed rows takes a snapshot. The default is 1,000,000.
 	MaxRows int
 	// Sweep is how many logs or entries garbage collection processes in one step. It must be the same
-	// on all nodes. A value of 0 disables garbage collection, so that nodes can always catch up from
-	// logs. The default is 256.
+	// on all nodes. The default is 256.
 	Sweep int
 	// CompareInterval is the time between two comparisons that this node starts with a peer. Scrub is
 	// how many of its own buckets it checks against their digests each time. The defaults are 1
@@ -151,12 +149,12 @@ func (c Config) Validate() error {
 	return c.Lease.Validate()
 }
 
-// checkPositive returns an error if a numeric field of config is not positive. Sweep may be 0.
+// checkPositive returns an error if a numeric field of config is not positive.
 func checkPositive(prefix string, config any) error {
 	fields := reflect.ValueOf(config)
 	for i := range fields.NumField() {
 		name, f := fields.Type().Field(i).Name, fields.Field(i)
-		if f.CanInt() && f.Int() <= 0 && (name != "Sweep" || f.Int() < 0) {
+		if f.CanInt() && f.Int() <= 0 {
 			return fmt.Errorf("gossip: %s%s is %v, must be positive", prefix, name, f)
 		}
 	}

@@ -17,7 +17,6 @@ type timestamps interface {
 // coverage answers which writes this node has. The version vector alone does not say that, because
 // garbage collection removes origins from it. coverage has no state of its own.
 type coverage struct {
-	cfg      *Config
 	replica  VectorReader
 	progress timestamps
 }
@@ -52,13 +51,13 @@ func (c *coverage) Missing(vector store.VersionVector) store.VersionVector {
 
 // OriginRemoved reports whether garbage collection has removed origin from the version vector.
 func (c *coverage) OriginRemoved(origin store.Origin) bool {
-	return c.cfg.Sweep > 0 && beganBelow(origin, c.progress.Stable()) && c.Vector().At(origin) == 0
+	return beganBelow(origin, c.progress.Stable()) && c.Vector().At(origin) == 0
 }
 
 // BelowStable reports whether a write with timestamp t may have been garbage collected on this node.
 func (c *coverage) BelowStable(t clock.Timestamp) bool {
 	stable := c.progress.Stable()
-	return c.cfg.Sweep > 0 && !stable.IsZero() && t.Compare(stable) <= 0
+	return !stable.IsZero() && t.Compare(stable) <= 0
 }
 
 // RowsBelowStable returns the position, counting from 1, of the last row of batch that is at or below

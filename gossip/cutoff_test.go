@@ -550,7 +550,11 @@ func TestLeavingNodeWaitsForMajority(t *testing.T) {
 // A new node joins a region whose only member was removed. It must not hold the region's lease
 // before it has the writes acknowledged there.
 func TestNewMemberOfAbandonedRegionWaits(t *testing.T) {
-	n := newCluster(t, "a1", "b1", "b2")
+	cfg := gossip.DefaultConfig()
+	cfg.GCMinAge = 100 * 365 * 24 * time.Hour // nothing becomes stable, so the new node needs no snapshot
+	n := newUnclustered(t, cfg, "a1", "b1", "b2")
+	n.sites[0].Membership().Bootstrap()
+	n.awaitAdmission()
 	gone, b := n.sites[0], n.sites[1]
 	n.write(gone, "k", 10)
 	n.run(time.Second)
@@ -561,7 +565,6 @@ func TestNewMemberOfAbandonedRegionWaits(t *testing.T) {
 	}
 	n.run(5 * time.Second)
 	n.lose = func(from, to store.NodeID, m gossip.Message) bool { return isLogBatch(m) || cut(from, to, m) }
-	n.cfg.Sweep = 0 // no garbage collection, so it needs no snapshot
 	a := n.join("a2")
 	n.run(5 * time.Second)
 	if !a.Membership().IsMember() || a.Lease().Valid(n.now) {

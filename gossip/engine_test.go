@@ -435,13 +435,9 @@ func TestConfigValidate(t *testing.T) {
 		if !field.CanInt() {
 			continue // it has its own test
 		}
-		value := int64(0)
-		if name == "Sweep" {
-			value = -1
-		}
-		field.SetInt(value)
+		field.SetInt(0)
 		if err := bad.Validate(); err == nil || !strings.Contains(err.Error(), "gossip: "+name+" is ") {
-			t.Errorf("Validate with %s = %d: %v, want an error that names it", name, value, err)
+			t.Errorf("Validate with %s = 0: %v, want an error that names it", name, err)
 		}
 	}
 }

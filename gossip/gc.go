@@ -57,21 +57,15 @@ func newCollector(
 	return c
 }
 
-// Enabled reports whether the config allows garbage collection.
-func (c *collector) Enabled() bool { return c.cfg.Sweep > 0 }
-
 // HasWork reports whether there is garbage left to collect. Replicas with the same stable timestamp
 // are comparable only after both finish sweeping.
 func (c *collector) HasWork() bool {
 	stable := c.progress.Stable()
-	return c.Enabled() && (!stable.IsZero() && (c.sweep.stable != stable || !c.sweep.done) || c.rows > c.cfg.MaxRows)
+	return !stable.IsZero() && (c.sweep.stable != stable || !c.sweep.done) || c.rows > c.cfg.MaxRows
 }
 
 // Tick collects a bounded amount of garbage.
 func (c *collector) Tick() error {
-	if !c.Enabled() {
-		return nil
-	}
 	c.enforceMaxRows()
 	if stable := c.progress.Stable(); stable != c.sweep.stable {
 		c.sweep = sweep{stable: stable}
@@ -176,9 +170,6 @@ func (c *collector) TrimBelowStable(batch *LogBatch) {
 
 // RemovableOrigins returns the last write of each origin that has ended and that every member has in full.
 func (c *collector) RemovableOrigins(epoch *membership.Epoch) store.VersionVector {
-	if !c.Enabled() {
-		return nil
-	}
 	return removableOrigins(epoch, c.replica.VersionVector(), c.progress.Stable())
 }
 

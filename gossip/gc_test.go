@@ -207,17 +207,3 @@ func TestOriginsOfRemovedNodesAreRemovedAtStable(t *testing.T) {
 		}
 	}
 }
-
-// A node without garbage collection has nothing to trim, however long its logs are.
-func TestNodeWithoutGCSleeps(t *testing.T) {
-	cfg := gossip.DefaultConfig()
-	cfg.Sweep, cfg.MaxRows = 0, 5
-	n := newNet(t, cfg, "a1", "a2")
-	for i := range 10 {
-		n.write(n.sites[0], fmt.Sprint(i), 10)
-	}
-	n.settle()
-	if next := n.sites[0].NextTick(); next <= n.now.Mono {
-		t.Errorf("NextTick = %v at %v, though there is nothing to do", next, n.now.Mono)
-	}
-}

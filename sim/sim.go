@@ -95,8 +95,9 @@ type Config struct {
 	// Start says how the cluster forms. The default is StartByJoining, or StartAsMembers for more
 	// than 128 machines.
 	Start StartMode
-	// Collection says whether nodes collect garbage. By default the seed chooses.
-	Collection Collection
+	// GCMinAge is the nodes' setting of that name in gossip.Config. By default the seed chooses
+	// ShortGCAge or RealGCAge.
+	GCMinAge time.Duration
 	// SyncInterval is how long nodes may delay a sync, or SyncAlways. By default the seed chooses.
 	SyncInterval time.Duration
 	// MaxLogRows limits how many writes a node keeps in its logs, and MaxBatchRows limits how many
@@ -144,7 +145,7 @@ type Config struct {
 // Timing holds the nodes' settings of the same names in gossip.Config and membership.Config. Zero
 // selects the default; see Config.RealDefaults.
 type Timing struct {
-	GCMinAge, GCStep time.Duration
+	GCStep           time.Duration
 	CompareInterval  time.Duration
 	Silence, Horizon time.Duration
 }
@@ -173,15 +174,14 @@ const (
 	Streams Links = "streams"
 )
 
-// Collection says whether nodes collect garbage.
-type Collection string
-
+// The values of Config.GCMinAge that a seed chooses from.
 const (
-	// KeepAll never collects, so a node that is new or far behind catches up from logs.
-	KeepAll Collection = "keep-all"
-	// Collect collects up to the stable timestamp. Some seeds also keep logs short, so that nodes
-	// need snapshots.
-	Collect Collection = "collect"
+	// ShortGCAge lets nodes collect most garbage within a short run. Some seeds then also keep
+	// logs short, so that nodes need snapshots.
+	ShortGCAge = 500 * time.Millisecond
+	// RealGCAge is the default of real nodes. It outlasts most runs, so a node that is far behind
+	// catches up from logs.
+	RealGCAge = 10 * time.Minute
 )
 
 // The limits of a run.
@@ -230,7 +230,10 @@ func (cfg Config) Complete() Config {
 		setDefault(&cfg.Start, StartByJoining)
 	}
 	setDefault(&cfg.Start, StartAsMembers)
-	setDefault(&cfg.Collection, []Collection{KeepAll, Collect}[Below(Rand(cfg.Seed, "collection"), 2)])
+	if cfg.RealDefaults {
+		setDefault(&cfg.GCMinAge, RealGCAge)
+	}
+	setDefault(&cfg.GCMinAge, []time.Duration{RealGCAge, ShortGCAge}[Below(Rand(cfg.Seed, "collection"), 2)])
 	setDefault(&cfg.SyncInterval, cfg.randomSyncInterval())
 	setDefault(&cfg.MaxSkew, 500*time.Millisecond)
 	setDefault(&cfg.PropagationBound, 4*time.Second)
@@ -283,7 +286,7 @@ func (cfg Config) Validate() error {
 		checkRange("Profile", int(cfg.Profile), 0, len(profile.Names())-1),
 		cfg.Strategy.Validate(),
 		checkRange("StatusInterval", cfg.StatusInterval, 0, MaxFor),
-		checkRange("Timing.GCMinAge", cfg.Timing.GCMinAge, 0, math.MaxInt64),
+		checkRange("GCMinAge", cfg.GCMinAge, 0, math.MaxInt64),
 		checkRange("Timing.GCStep", cfg.Timing.GCStep, 0, math.MaxInt64),
 		checkRange("Timing.CompareInterval", cfg.Timing.CompareInterval, 0, math.MaxInt64),
 		checkRange("Timing.Silence", cfg.Timing.Silence, 0, math.MaxInt64),
@@ -291,7 +294,6 @@ func (cfg Config) Validate() error {
 		checkEither("Disk", cfg.Disk, MemoryDisk, PebbleDisk),
 		checkEither("Links", cfg.Links, Datagrams, Streams),
 		checkEither("Start", cfg.Start, StartByJoining, StartAsMembers),
-		checkEither("Collection", cfg.Collection, KeepAll, Collect),
 		checkRange("SyncInterval", cfg.SyncInterval, SyncAlways, node.MaxSyncInterval),
 		checkRange("MaxLogRows", cfg.MaxLogRows, 0, 1<<30),
 		checkRange("MaxBatchRows", cfg.MaxBatchRows, 0, 1<<16),
@@ -364,10 +366,10 @@ func checkRange[T cmp.Ordered](name string, value, least, most T) error {
 	return nil
 }
 
-// ApplyGossip copies those of StatusInterval and Timing that are set to c.
+// ApplyGossip copies those of StatusInterval, GCMinAge and Timing that are set to c.
 func (cfg *Config) ApplyGossip(c *gossip.Config) {
 	c.StatusInterval = cmp.Or(cfg.StatusInterval, c.StatusInterval)
-	c.GCMinAge = cmp.Or(cfg.Timing.GCMinAge, c.GCMinAge)
+	c.GCMinAge = cmp.Or(cfg.GCMinAge, c.GCMinAge)
 	c.GCStep = cmp.Or(cfg.Timing.GCStep, c.GCStep)
 	c.CompareInterval = cmp.Or(cfg.Timing.CompareInterval, c.CompareInterval)
 	c.Membership.Silence = cmp.Or(cfg.Timing.Silence, c.Membership.Silence)

@@ -115,7 +115,7 @@ func (cfg Config) mildFaults() []Fault {
 	const id = 1 << 61
 	p := fault.FromPermille(300 + int(Below(Rand(cfg.Seed, "mild loss"), 400)))
 	loss := Fault{ID: id, Spec: fault.NetLeaseLoss{Probability: p}, At: cfg.For / 5, For: cfg.For * 4 / 5}
-	if cfg.Collection != Collect {
+	if cfg.GCMinAge > ShortGCAge {
 		return []Fault{loss}
 	}
 	loss.Spec = fault.NetSnapshotLoss{Probability: p}

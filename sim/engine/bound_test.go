@@ -30,7 +30,7 @@ func evenCluster(l gossip.Layout) sim.Config {
 	}
 	return sim.Config{
 		Seed: 1, Topology: topology, Network: network, Start: sim.StartAsMembers, Faults: []sim.Fault{}, RareComparisons: true,
-		Links: sim.Streams, Collection: sim.Collect, SyncInterval: sim.SyncAlways, MaxValue: 10, Pace: 5 * time.Second, Sessions: 1,
+		Links: sim.Streams, GCMinAge: sim.ShortGCAge, SyncInterval: sim.SyncAlways, MaxValue: 10, Pace: 5 * time.Second, Sessions: 1,
 	}
 }
 

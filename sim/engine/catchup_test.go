@@ -40,7 +40,7 @@ func catchUp(home []int) sim.Config {
 	network.Rate = catchUpRate
 	cfg := sim.Config{
 		Seed: 1, Topology: &sim.Topology{Regions: []string{"us-east", "eu-central", "ap-northeast"}, Home: home}, Network: network,
-		NoJitter: true, Links: sim.Streams, Collection: sim.KeepAll, For: catchUpEnd + 8*time.Second,
+		NoJitter: true, Links: sim.Streams, GCMinAge: sim.RealGCAge, For: catchUpEnd + 8*time.Second,
 		Workloads: []sim.Workload{
 			workload(0, catchUpBegin, 3*time.Millisecond, catchUpValue),
 			workload(2, catchUpBegin, 3*time.Millisecond, catchUpValue),
@@ -77,7 +77,7 @@ func TestNewWritesOvertakeCatchUp(t *testing.T) {
 	} {
 		cfg := catchUp(tt.home)
 		if tt.logs > 0 {
-			cfg.Collection, cfg.MaxLogRows = sim.Collect, tt.logs
+			cfg.GCMinAge, cfg.MaxLogRows = sim.ShortGCAge, tt.logs
 		}
 		var fresh []consistency.Op // since the streams are there again, not shown everywhere yet
 		var hooks sim.Hooks
@@ -89,6 +89,7 @@ func TestNewWritesOvertakeCatchUp(t *testing.T) {
 		w := newWorldWith(cfg, hooks)
 		for w.now < catchUpEnd && w.Step() {
 		}
+		joinSnapshots := w.stats.Count("snapshot_installed")
 		all := w.fleet.machines[0].node.VersionVector().Clone()
 		for _, m := range w.fleet.machines[2].node.VersionVector() {
 			all.Set(m.Origin, m.Seq)
@@ -124,8 +125,8 @@ func TestNewWritesOvertakeCatchUp(t *testing.T) {
 		if worst > tt.fresh || seen < 100 {
 			t.Errorf("%s: of %d fresh writes the slowest showed after %v, want %v at most", tt.name, seen, worst, tt.fresh)
 		}
-		if snapshot := w.Result().Stats.Count("snapshot_installed") > 0; snapshot != (tt.logs > 0) {
-			t.Errorf("%s: a snapshot was taken: %v", tt.name, snapshot)
+		if snapshot := w.Result().Stats.Count("snapshot_installed") > joinSnapshots; snapshot != (tt.logs > 0) {
+			t.Errorf("%s: a snapshot was taken after the cut: %v", tt.name, snapshot)
 		}
 		t.Logf("%s: whole %v after the cut; of %d fresh writes the slowest showed after %v", tt.name, whole, seen, worst)
 	}

@@ -106,7 +106,7 @@ func TestExpirationFollowsTrueTime(t *testing.T) {
 func TestStoppedMemberVotesAfterRestart(t *testing.T) {
 	r := runPassing(t, sim.Config{
 		Seed: 410400011, Nodes: 4, Absent: []int{2, 3}, For: 2812500 * time.Microsecond, MaxValue: 1,
-		Links: sim.Streams, Collection: sim.Collect, Only: []sim.OperationID{{Client: 1, Ordinal: 17}},
+		Links: sim.Streams, GCMinAge: sim.ShortGCAge, Only: []sim.OperationID{{Client: 1, Ordinal: 17}},
 		Faults: []sim.Fault{
 			{ID: 1, Spec: fault.ClockStep{By: 2103 * time.Millisecond}, At: 220 * time.Millisecond, For: time.Millisecond, On: []int{0}},
 			{Spec: fault.ProcCrash{}, At: 2456 * time.Millisecond, For: 194 * time.Millisecond, On: []int{1}},
@@ -172,7 +172,7 @@ nodes: 6
 for: 7.389352542s
 links: datagrams
 sync_interval: 1ns
-collection: collect
+gc_min_age: 500ms
 max_value: 65536
 max_log_rows: 1
 max_batch_rows: 1

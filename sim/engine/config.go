@@ -71,24 +71,17 @@ func (cfg *config) limitConfig(c *gossip.Config) {
 }
 
 // The stable timestamp advances every second, so that it passes most writes even in a short run.
-const (
-	stableAge  = 500 * time.Millisecond
-	stableStep = time.Second
-)
+const stableStep = time.Second
 
-// gcConfig configures garbage collection. In half of the runs that collect garbage, logs are so
+// gcConfig configures garbage collection. In half of the runs with sim.ShortGCAge, logs are so
 // short that a node needs a snapshot after a few seconds of absence.
 func (cfg *config) gcConfig(c *gossip.Config) {
-	c.GCMinAge, c.GCStep = stableAge, stableStep
-	if cfg.Collection != sim.Collect {
-		c.Sweep = 0
-		return
-	}
+	c.GCStep = stableStep
 	if cfg.NoNoise {
 		return
 	}
 	c.Sweep = 64
-	if sim.Happens(sim.Rand(cfg.Seed, "short logs"), 500) {
+	if cfg.GCMinAge <= sim.ShortGCAge && sim.Happens(sim.Rand(cfg.Seed, "short logs"), 500) {
 		c.MaxRows = 24 * cfg.Nodes * int(max(1, 150*time.Millisecond/cfg.Pace))
 	}
 }

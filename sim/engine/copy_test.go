@@ -78,7 +78,7 @@ func TestWriteOfACopyOutlivesIt(t *testing.T) {
 // collected meanwhile must not count as still needed by the original.
 func TestCopyDoesNotBlockCollection(t *testing.T) {
 	const original = 2
-	cfg := sim.Config{Seed: 7000000193, Nodes: 6, For: 16167453536, NoJitter: true, Links: sim.Streams, Collection: sim.Collect, MaxValue: 1, Absent: []int{1}}
+	cfg := sim.Config{Seed: 7000000193, Nodes: 6, For: 16167453536, NoJitter: true, Links: sim.Streams, GCMinAge: sim.ShortGCAge, MaxValue: 1, Absent: []int{1}}
 	cfg.Only = []sim.OperationID{{Client: 2, Ordinal: 95}, {Client: 5, Ordinal: 51}, {Client: 5, Ordinal: 63}}
 	cfg.Faults = []sim.Fault{
 		{ID: 51539607554, Spec: fault.DiskFull{}, At: 8674919152, For: 4857935907, On: []int{original}},

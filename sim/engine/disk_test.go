@@ -85,13 +85,13 @@ func TestDeferredSyncs(t *testing.T) {
 
 // Without a spoilt disk no difference is ever reported, whether nodes collect or not.
 func TestSoundReplicasDoNotDiffer(t *testing.T) {
-	for _, c := range []sim.Collection{sim.KeepAll, sim.Collect} {
-		s := runPassing(t, sim.Config{Nodes: 6, Seed: 5, Collection: c}).Stats
+	for _, c := range []time.Duration{sim.RealGCAge, sim.ShortGCAge} {
+		s := runPassing(t, sim.Config{Nodes: 6, Seed: 5, GCMinAge: c}).Stats
 		if got := s.Count("replica_mismatch") + s.Count("digest_mismatch"); got != 0 {
-			t.Errorf("collection %v: %d differences were reported, want none", c, got)
+			t.Errorf("age %v: %d differences were reported, want none", c, got)
 		}
-		if s.BucketChecks == 0 || (s.Collected > 0) != (c == sim.Collect) {
-			t.Errorf("collection %v: buckets were compared %d times and %d entries collected", c, s.BucketChecks, s.Collected)
+		if s.BucketChecks == 0 || (s.Collected > 0) != (c == sim.ShortGCAge) {
+			t.Errorf("age %v: buckets were compared %d times and %d entries collected", c, s.BucketChecks, s.Collected)
 		}
 	}
 }

@@ -114,7 +114,7 @@ func TestDiscardedWriteIsNotTakenForCollected(t *testing.T) {
 	var lost uint64
 	for seed := range uint64(12) {
 		const nodes = 5
-		cfg := sim.Config{Seed: seed, Nodes: nodes, Regions: nodes, For: 24 * time.Second, Pace: 4 * time.Second, Sessions: 24, Collection: sim.Collect, SyncInterval: sim.SyncAlways}
+		cfg := sim.Config{Seed: seed, Nodes: nodes, Regions: nodes, For: 24 * time.Second, Pace: 4 * time.Second, Sessions: 24, GCMinAge: sim.ShortGCAge, SyncInterval: sim.SyncAlways}
 		cfg.Faults = append(apart(nodes, 1500*time.Millisecond, 16*time.Second, 1),
 			sim.Fault{ID: 103, Spec: fault.MemberForget{}, At: 5 * time.Second, On: []int{1}, By: []int{0}})
 		r := run(cfg)
@@ -135,7 +135,7 @@ func TestForgottenWhileUp(t *testing.T) {
 	}
 	var unshared uint64
 	for seed := range uint64(12) {
-		cfg := sim.Config{Seed: seed, Nodes: 5, For: 12 * time.Second, Pace: 15 * time.Millisecond, Collection: sim.Collect}
+		cfg := sim.Config{Seed: seed, Nodes: 5, For: 12 * time.Second, Pace: 15 * time.Millisecond, GCMinAge: sim.ShortGCAge}
 		cfg.Faults = []sim.Fault{
 			{ID: 1, Spec: fault.NetReorder{Probability: 0.5, Window: 400 * time.Millisecond}, At: 3 * time.Second, For: 4 * time.Second},
 			{ID: 2, Spec: fault.NetDrop{Probability: 0.1}, At: 3 * time.Second, For: 3 * time.Second},

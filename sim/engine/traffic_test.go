@@ -55,7 +55,7 @@ func TestIdleTraffic(t *testing.T) {
 	for _, tt := range tests {
 		cfg := sim.Config{Nodes: tt.nodes, Regions: tt.regions, For: 59 * time.Second, Pace: time.Hour, Links: sim.Streams, Faults: []sim.Fault{}, RareComparisons: true}
 		usual := gossip.DefaultConfig()
-		cfg.Timing = sim.Timing{GCMinAge: usual.GCMinAge, GCStep: usual.GCStep}
+		cfg.GCMinAge, cfg.Timing.GCStep = usual.GCMinAge, usual.GCStep
 		r, lags := runFrom(t, cfg, 20*time.Second) // five seconds alone waver by 1 %
 		got := r.Stats.SentBytes * uint64(time.Second) / uint64(r.At) / uint64(tt.nodes)
 		t.Logf("each of %d idle nodes sends %d bytes a second", tt.nodes, got)

@@ -255,7 +255,6 @@ func hideAcked(t *testing.T, c *checker, m *harmedMachine) {
 // collected a tombstone, and the machine may crash before it learns the donor's stable timestamp.
 func TestCollectedWhileSnapshotIsNeeded(t *testing.T) {
 	c := healthyRun(t, 3*time.Second)
-	c.cfg.Collection = sim.Collect
 	m := c.cluster.Machines()[0]
 	held, dead := twoEntries(t, m)
 	dead.Tombstone, dead.Expires = true, 0
@@ -471,7 +470,7 @@ func TestCheckerNotices(t *testing.T) {
 		}, "SessionOrder"},
 		{"a session shown what was deleted where it read nothing", func(t *testing.T, c *checker, m *harmedMachine) {
 			older, dead := twoEntries(t, m)
-			c.cfg.Collection, m.ReadView().Stable, dead.Tombstone = sim.Collect, dead.Version.Timestamp, true
+			m.ReadView().Stable, dead.Tombstone = dead.Version.Timestamp, true
 			sessionWrites(c, m, 1, dead)
 			c.keyHistory(dead.Key).insert(writeID{dead.Version, dead.Seq})
 			c.noteExpiry(dead.Key, dead.Version, &node.Write{Delete: true})
@@ -538,7 +537,7 @@ func TestCheckerNotices(t *testing.T) {
 		{"a stale answer of nothing for a stable value that has not expired", func(t *testing.T, c *checker, m *harmedMachine) {
 			e := successor(firstEntry(t, m), "other")
 			e.Expires = m.Clock().Wall/int64(time.Second) + 3600
-			c.cfg.Collection, m.ReadView().Stable = sim.Collect, e.Version.Timestamp
+			m.ReadView().Stable = e.Version.Timestamp
 			sessionWrites(c, m, 0, e)
 			c.keyHistory(e.Key).insert(idOf(e))
 			c.noteExpiry(e.Key, e.Version, &node.Write{Expires: e.Expires})
@@ -550,7 +549,6 @@ func TestCheckerNotices(t *testing.T) {
 			c.BookmarkLost(m, 0, store.Bookmark{}.WithWrite(v, 1), node.ErrBookmarkLost)
 		}, "SessionOrder"},
 		{"a session served whose bookmark names a discarded write", func(t *testing.T, c *checker, m *harmedMachine) {
-			c.cfg.Collection = sim.Collect
 			c.epoch.Removed = []membership.Removed{{Node: "gone"}}
 			v := store.Version{Origin: store.Origin{Node: "gone", Incarnation: store.Incarnation{Start: m.ReadView().Stable}}, Timestamp: m.ReadView().Stable}
 			c.SessionServed(m, 0, store.Bookmark{}.WithWrite(v, 1))
@@ -739,7 +737,7 @@ func TestSessionMayMissWhatACrashTookBack(t *testing.T) {
 // then showed it the deleted value.
 func TestEmptyReadIsMonotonic(t *testing.T) {
 	const nodes, removed = 5, 1
-	cfg := sim.Config{Seed: 1, Nodes: nodes, Regions: nodes, For: 30 * time.Second, Pace: 300 * time.Millisecond, Sessions: 1, Keys: 60, Collection: sim.Collect, SyncInterval: sim.SyncAlways}
+	cfg := sim.Config{Seed: 1, Nodes: nodes, Regions: nodes, For: 30 * time.Second, Pace: 300 * time.Millisecond, Sessions: 1, Keys: 60, GCMinAge: sim.ShortGCAge, SyncInterval: sim.SyncAlways}
 	cfg.Faults = append([]sim.Fault{{ID: 101, Spec: fault.NetIsolate{}, At: 4 * time.Second, For: 24 * time.Second, On: []int{removed}}}, sim.Fault{ID: 103, Spec: fault.MemberForget{}, At: 6 * time.Second, On: []int{removed}, By: []int{0}})
 	c := newChecker()
 	w := engine.New(cfg, c, sim.Hooks{})

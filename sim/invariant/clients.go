@@ -90,7 +90,7 @@ func (c *checker) noteClaims(m sim.Machine, key store.Key, e *store.Entry, began
 // version, even if the key was written again since.
 func (c *checker) collectable(h *keyHistory, stable clock.Timestamp) store.Version {
 	for _, w := range slices.Backward(h.versions) {
-		if c.isCollectable(w.Version, stable) && c.cfg.Collection == sim.Collect {
+		if c.isCollectable(w.Version, stable) {
 			return w.Version
 		}
 	}

@@ -152,7 +152,7 @@ func sameVector(a, b store.VersionVector) bool {
 // timestamp.
 func (c *checker) covers(vector store.VersionVector, stable clock.Timestamp, origin store.Origin, seq uint64) bool {
 	at := vector.At(origin)
-	return at >= seq || c.cfg.Collection == sim.Collect && at == 0 && origin.Incarnation.Start.Compare(stable) <= 0
+	return at >= seq || at == 0 && origin.Incarnation.Start.Compare(stable) <= 0
 }
 
 // coveredBy reports whether the version vector in the current read view of m includes write seq of
@@ -217,9 +217,6 @@ func (c *checker) isCollected(key store.Key, v store.Version, stable clock.Times
 // collected returns the newest version of a key at or below the stable timestamp, if that version
 // may have been garbage collected. Otherwise it returns zero.
 func (c *checker) collected(h *keyHistory, stable clock.Timestamp) store.Version {
-	if c.cfg.Collection != sim.Collect {
-		return store.Version{}
-	}
 	for _, w := range slices.Backward(h.versions) {
 		// A version that was discarded with its removed node still counts if it, or a newer
 		// version, could be garbage collected before the removal.

@@ -68,10 +68,9 @@ func (c *checker) memberWithout(members []membership.Member, origin store.Origin
 // the node was removed and all of its writes that the cluster kept are at or below the stable
 // timestamp.
 func (c *checker) originCollected(o store.Origin, vector store.VersionVector, stable clock.Timestamp) bool {
-	return c.cfg.Collection == sim.Collect &&
-		(c.epoch.IsCollectable(o, stable) || slices.ContainsFunc(vector.Of(o.Node), func(m store.Dot) bool {
-			return m.Origin.Compare(o) > 0 && m.Origin.Incarnation.Start.Compare(stable) <= 0
-		}))
+	return c.epoch.IsCollectable(o, stable) || slices.ContainsFunc(vector.Of(o.Node), func(m store.Dot) bool {
+		return m.Origin.Compare(o) > 0 && m.Origin.Incarnation.Start.Compare(stable) <= 0
+	})
 }
 
 // checkCollected checks the entries that m has garbage collected since its last read view. Each

@@ -238,7 +238,7 @@ func TestSeedsOfTheDeletedPost(t *testing.T) {
 			for node, inside := range s.NodeStates {
 				s.claim(s.stored(node, deletion).Tombstone, "server %d stores a tombstone", node)
 				last := inside.Entries[len(inside.Entries)-1]
-				if id == "never" {
+				if id == "10m" {
 					s.claim(last.Tombstone, "server %d keeps its tombstone", node)
 					continue
 				}

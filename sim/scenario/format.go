@@ -104,7 +104,6 @@ type lossSpec struct {
 
 type storeSpec struct {
 	Profile, Strategy       text
-	Collect                 flag
 	Bound, Silence, Horizon duration
 	MaxSkew                 duration
 	SyncInterval            duration

@@ -145,16 +145,12 @@ func (r *reader) store(s *storeSpec, cfg *sim.Config) {
 	cfg.PropagationBound = r.durationIn(s.Bound, time.Minute, node.MinPropagationBound, sim.MaxFor)
 	cfg.Profile, _ = profile.Parse(r.choice(s.Profile, profile.Names()...)) // choice reports a wrong name
 	cfg.SyncInterval = max(r.durationIn(s.SyncInterval, 0, 0, node.MaxSyncInterval), sim.SyncAlways)
-	cfg.Collection = sim.Collect
-	if !r.flag(s.Collect, true) {
-		cfg.Collection = sim.KeepAll
-	}
 	r.strategy(s, cfg)
 	cfg.RealDefaults = true
 	usual := node.DefaultConfig().Gossip
 	cfg.StatusInterval = r.durationIn(s.StatusInterval, usual.StatusInterval, time.Millisecond, sim.MaxFor)
+	cfg.GCMinAge = r.durationIn(s.GCMinAge, usual.GCMinAge, time.Millisecond, sim.MaxFor)
 	cfg.Timing = sim.Timing{
-		GCMinAge:        r.durationIn(s.GCMinAge, usual.GCMinAge, time.Millisecond, sim.MaxFor),
 		GCStep:          r.durationIn(s.GCStep, usual.GCStep, time.Millisecond, sim.MaxFor),
 		CompareInterval: r.duration(s.CompareInterval, 0),
 		Silence:         r.duration(s.Silence, 0),

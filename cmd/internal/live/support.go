@@ -122,7 +122,7 @@ func (s *Support) checkSettings(cfg sim.Config) {
 		}
 	}
 	require("max_skew", cfg.MaxSkew, standard.MaxSkew)
-	require("gc_min_age", cfg.Timing.GCMinAge, standard.Gossip.GCMinAge)
+	require("gc_min_age", cfg.GCMinAge, standard.Gossip.GCMinAge)
 	require("gc_step", cfg.Timing.GCStep, standard.Gossip.GCStep)
 	require("silence", cfg.Timing.Silence, standard.Gossip.Membership.Silence)
 	require("horizon", cfg.Timing.Horizon, standard.Gossip.Membership.Horizon)

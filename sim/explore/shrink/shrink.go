@@ -311,7 +311,7 @@ func (s *shrinker) removeNoise() {
 	for _, simplify := range []func(*sim.Config){
 		func(cfg *sim.Config) { cfg.NoJitter = true },
 		func(cfg *sim.Config) { cfg.SyncInterval = sim.SyncAlways },
-		func(cfg *sim.Config) { cfg.Collection = sim.KeepAll },
+		func(cfg *sim.Config) { cfg.GCMinAge = max(cfg.GCMinAge, sim.RealGCAge) },
 		func(cfg *sim.Config) { cfg.Links = sim.Streams },
 		func(cfg *sim.Config) { cfg.MaxValue = 1 },
 		func(cfg *sim.Config) { cfg.MaxLogRows = 0 },

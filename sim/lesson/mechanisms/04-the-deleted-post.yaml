@@ -12,8 +12,8 @@ topology:
     - {id: eu-central, name: Frankfurt, at: [50.1, 8.7]}
     - {id: ap-northeast, name: Tokyo, at: [35.7, 139.7]}
 network: {preset: wan/aws}
-vary: {collect: ["false", "true"], age: [100ms, 4s], scene: [main, check]}
-store: {collect: "${collect}", gc_min_age: "${age}", gc_step: 100ms}
+vary: {age: [10m, 4s, 100ms], scene: [main, check]}
+store: {gc_min_age: "${age}", gc_step: 100ms}
 script:
   steps:
     - {at: -1s, who: Ann, node: us-east-1, do: put, key: post, value: I quit!, when: {scene: main}}
@@ -40,8 +40,8 @@ lesson:
       - {text: “Not found”, if: [nothing]}
   slider: Tombstones may be removed
   settings:
-    - id: never
-      label: Never
+    - id: 10m
+      label: After 10 minutes
       answer: 1
       explanation: >-
         If Virginia had just erased the post, “I deleted it” would look the same as “I never got it”. Tokyo’s
@@ -50,14 +50,14 @@ lesson:
         and wins on every server.
     - id: 4s
       label: After 4 seconds
-      variant: {collect: "true", age: 4s}
+      variant: {age: 4s}
       explanation: >-
         Without cleaning up, every key that was ever deleted would take space forever. Here the servers remove
         a tombstone once it is 4 seconds old, which is called garbage collection. That is harmless now,
         because no server has the post any more. By default, hearsay waits 10 minutes.
     - id: 100ms
       label: After 100 ms
-      variant: {collect: "true"}
+      variant: {age: 100ms}
       explanation: >-
         The tombstones stay much longer than 100 ms. Removing them while Tokyo is cut off would be as bad as
         never having them, so age alone is not enough. Each server reports up to which timestamp it has all
@@ -75,7 +75,7 @@ lesson:
     choices:
       - {text: They remove them, if: [collected]}
       - {text: They keep them, if: [kept]}
-    variant: {collect: "true", scene: check}
+    variant: {age: 100ms, scene: check}
     answer: 1
     explanation: >-
       They cannot know what Tokyo has. Somebody may have saved an older post under the same key there, and
